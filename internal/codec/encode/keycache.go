@@ -8,10 +8,10 @@ type keyCache struct {
 	size    int        // how many of texts are valid
 	matched int        // how many leading keys of this record match texts
 
-	prefix *FieldPrefix // the Prefix that preceded the keys
+	prefix *FieldPrefix // the prefix that preceded the keys
 }
 
-// setPrefix records the record's Prefix, and empties the cache if it has changed. It returns how many of the record's names
+// setPrefix records the record's prefix, and empties the cache if it has changed. It returns how many of the record's names
 // precede its own keys.
 func (c *keyCache) setPrefix(p *FieldPrefix) int {
 	if c.prefix != p {

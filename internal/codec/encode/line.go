@@ -315,8 +315,8 @@ func (l *Line) Caller(file string, line int) {
 	}
 }
 
-// MarkForeign marks the record as not coming from a logbraid publisher.
-func (l *Line) MarkForeign() { l.foreign = true }
+// Foreign marks the record as not coming from a logbraid publisher.
+func (l *Line) Foreign() { l.foreign = true }
 
 // OpenGroup begins a nested object: the fields that follow go into it, until CloseGroup or
 // Finish. A group that stays empty is left out.

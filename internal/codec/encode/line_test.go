@@ -114,7 +114,7 @@ func TestLineFields(t *testing.T) {
 			l.Stack("x")
 			l.Stack("")
 			l.Caller("main.go", 0)
-			l.MarkForeign()
+			l.Foreign()
 		}, `,"caller":"main.go","foreign":true`},
 		{"callers", func(l *Line) { l.Caller(`C:\a\b\c.go`, 7) }, `,"caller":"b/c.go:7"`},
 		{"no caller", func(l *Line) { l.Caller("", 7) }, ``},
@@ -206,7 +206,7 @@ func TestLineReuse(t *testing.T) {
 		l.Err(errors.New("f"))
 		l.Stack("s")
 		l.Caller("c", 1)
-		l.MarkForeign()
+		l.Foreign()
 	}
 }
 
@@ -242,7 +242,7 @@ func TestKeyIndexMatchesLinearSearch(t *testing.T) {
 	}
 }
 
-// TestDuplicateKeysAreNotQuadratic checks that a record of 30,000 fields with the same key does not take quadratic time, which would be
+// TestDuplicateKeysAreNotQuadratic checks that a record of 30,000 fields with one key does not take quadratic time, which is
 // minutes.
 func TestDuplicateKeysAreNotQuadratic(t *testing.T) {
 	l := GetLine()

@@ -7,7 +7,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/encode"
 )
 
-// A accessLogEntry is a line of an access log in a file.
+// An accessLogEntry is a line of an access log in a file.
 type accessLogEntry struct {
 	httpRequest
 	client    []byte

@@ -9,7 +9,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A nested progress bar is drawn on a row below: newline, bar, cursor up. So each of its states is a line. The sink keeps the
+// A nested progress bar is drawn on a row below: newline, bar, cursor up. So each of its states is a line. The pipeline keeps the
 // last state of each row, and logs it when the bar is erased or finished, when other text follows, or as a preview.
 const (
 	cursorUp   = "\x1b[A"

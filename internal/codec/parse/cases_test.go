@@ -14,13 +14,13 @@ import (
 // parseReads returns the records for text on standard error, with one read for each argument.
 func parseReads(t *testing.T, delimitsCrashes bool, reads ...string) []record.Record {
 	s := newStream(t, 1<<16)
-	o := s.sink.opts
+	o := s.pipeline.opts
 	o.Level, o.DelimitsCrashes = record.Warn, delimitsCrashes
-	s.sink = newPipeline(o, s.sink.emit)
+	s.pipeline = newPipeline(o, s.pipeline.emit)
 	for _, text := range reads {
 		s.feed(text)
 	}
-	s.sink.end()
+	s.pipeline.end()
 	return s.records
 }
 
@@ -178,8 +178,8 @@ func FuzzEnvelopes(f *testing.F) {
 			fmt.Fprintf(&text, "W%dW", i)
 		}
 		asCall := newStream(t, 1<<16)
-		asCall.sink.handleLogCall([]byte(text.String() + "\n"))
-		asCall.sink.end()
+		asCall.pipeline.handleLogCall([]byte(text.String() + "\n"))
+		asCall.pipeline.end()
 		for _, records := range [][]record.Record{parseReads(t, false, text.String()), asCall.records} {
 			log.Reset()
 			for _, r := range records {

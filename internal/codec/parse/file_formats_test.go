@@ -97,7 +97,7 @@ func TestFileOnlyFormatsDoNotAffectLiveOutput(t *testing.T) {
 		`{"severityText":"ERROR","body":"x"}`, `10.0.0.2 - - [19/May/2021:08:00:01 +0000] "-" 400 0`, `10.0.0.2 - - [19/May/2021:08:00:01 +0000] "GET / HTTP/1.1" 200 0`} {
 		s := newStream(t, 1<<12)
 		s.feed(line)
-		s.sink.end()
+		s.pipeline.end()
 		if r := s.records[0]; r.Level != record.Info || r.Msg == "x" || r.Has("client", "10.0.0.2") || r.Has("status", "400") {
 			t.Errorf("%s", r.Line)
 		}

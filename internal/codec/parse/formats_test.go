@@ -19,7 +19,7 @@ func TestFormats(t *testing.T) {
 	for _, f := range Formats {
 		s := newStream(t, 1<<12)
 		s.feed(f.Example)
-		s.sink.end()
+		s.pipeline.end()
 		if len(s.records) != 1 {
 			t.Errorf("%s: records %q", f.Name, s.messages())
 			continue

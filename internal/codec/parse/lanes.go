@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-// Lines in envelopes may come from several processes, interleaved. Each source gets a separate sink, called a lane, so that
+// Lines in envelopes may come from several processes, interleaved. Each source gets a separate pipeline, called a lane, so that
 // its partial lines and traces are joined independently of the others.
 const (
 	maxLanes     = 64 // beyond this, the least recently used lane is ended
 	maxLaneDepth = 2  // a launcher in a container
 )
 
-// walk calls f for the sink and all lanes below it.
+// walk calls f for the pipeline and all lanes below it.
 func (p *pipeline) walk(f func(*pipeline)) {
 	f(p)
 	for _, lane := range p.lanes {
@@ -107,7 +107,7 @@ func (p *pipeline) flushIdleLanes(at time.Time, next *pipeline) {
 	}
 }
 
-// lane returns the lane of a source, and moves it to the end of s.lanes.
+// lane returns the lane of a source, and moves it to the end of p.lanes.
 func (p *pipeline) lane(source string) *pipeline {
 	if last := len(p.lanes) - 1; last >= 0 && p.lanes[last].source == source {
 		return p.lanes[last]

@@ -105,7 +105,7 @@ func (s *Stream) FeedLogCall(text []byte) {
 // Deadline returns the deadline for the rest of a record, and false if the stream is not waiting.
 func (s *Stream) Deadline() (time.Time, bool) { return s.pipeline.deadline() }
 
-// HandleDeadline ends that wait.
+// HandleDeadline ends the wait for the rest of a record.
 func (s *Stream) HandleDeadline() { s.step(s.pipeline.handleDeadline) }
 
 // End emits everything that the stream has buffered. If the last line of a known process has no newline, it is marked

@@ -59,7 +59,7 @@ func TestTextAroundNestedProgressBarsIsKept(t *testing.T) {
 	} {
 		s := newStream(t, 1<<12)
 		s.feed(text)
-		s.sink.end()
+		s.pipeline.end()
 		if got := s.messages(); fmt.Sprint(got) != fmt.Sprint(want) {
 			t.Errorf("%q: %q", text, got)
 		}

@@ -91,7 +91,7 @@ func (p *pipeline) feed(b []byte) {
 	p.unfinished.observeRead(len(b), fed, len(p.splitter.buf) > 0)
 }
 
-// deadline returns when to call expire if nothing is fed before then. It reports false if nothing is waiting.
+// deadline returns when to call handleDeadline if nothing is fed before then. It reports false if nothing is waiting.
 func (p *pipeline) deadline() (time.Time, bool) {
 	due := p.unfinished.deadline()
 	p.walk(func(lane *pipeline) {

@@ -15,10 +15,10 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// A stream feeds a program's output to a sink in pieces, and collects the records.
+// A stream feeds a program's output to a pipeline in pieces, and collects the records.
 type stream struct {
 	t           *testing.T
-	sink        *pipeline
+	pipeline    *pipeline
 	now         time.Time
 	records     []record.Record
 	maxBuffered int // the most bytes that were buffered
@@ -26,7 +26,7 @@ type stream struct {
 
 func newStream(t *testing.T, max int) *stream {
 	s := &stream{t: t, now: noon}
-	s.sink = newPipeline(Options{MaxRecord: max, Now: func() time.Time { return s.now }}, func(l *encode.Line) {
+	s.pipeline = newPipeline(Options{MaxRecord: max, Now: func() time.Time { return s.now }}, func(l *encode.Line) {
 		r, err := record.Parse(append(append([]byte(nil), l.Finish(1<<30)...), '}'))
 		testutil.Must(t, err)
 		s.records = append(s.records, r)
@@ -36,16 +36,16 @@ func newStream(t *testing.T, max int) *stream {
 }
 
 func (s *stream) feed(text string) {
-	s.sink.feed([]byte(text))
-	s.maxBuffered = max(s.maxBuffered, len(s.sink.splitter.buf)+len(s.sink.joiner.message)+len(s.sink.joiner.rest))
+	s.pipeline.feed([]byte(text))
+	s.maxBuffered = max(s.maxBuffered, len(s.pipeline.splitter.buf)+len(s.pipeline.joiner.message)+len(s.pipeline.joiner.rest))
 }
 
 // wait lets time pass without output, as Read's timer does.
 func (s *stream) wait(d time.Duration) {
 	end := s.now.Add(d)
-	for due, ok := s.sink.deadline(); ok && !due.After(end); due, ok = s.sink.deadline() {
+	for due, ok := s.pipeline.deadline(); ok && !due.After(end); due, ok = s.pipeline.deadline() {
 		s.now = due
-		s.sink.handleDeadline()
+		s.pipeline.handleDeadline()
 	}
 	s.now = end
 }
@@ -115,18 +115,18 @@ func FuzzStream(f *testing.F) {
 		limit = min(max(limit, 64), 1<<20)
 		text = strings.NewReplacer("\r", "", "{", "(", "\x1b", "").Replace(text) // each of these has separate tests
 		s := newStream(t, limit)
-		s.sink.depth = maxLaneDepth // envelopes become fields, and have a separate test
+		s.pipeline.depth = maxLaneDepth // envelopes become fields, and have a separate test
 		random := rand.New(rand.NewPCG(seed, 2))
 		for left := text; left != ""; {
 			n := min(1+random.IntN(300), len(left))
 			s.feed(left[:n])
 			left = left[n:]
 			if random.IntN(10) == 0 {
-				s.sink.unfinished.changed = false // a preview repeats text
+				s.pipeline.unfinished.changed = false // a preview repeats text
 				s.wait(time.Duration(random.IntN(400)) * time.Millisecond)
 			}
 		}
-		s.sink.end()
+		s.pipeline.end()
 		if err := checkText(string(toValidUTF8(withoutColours([]byte(text)))), s.records); err != nil {
 			t.Errorf("limit %d: %v", limit, err)
 		}
@@ -178,7 +178,7 @@ func TestLongTraceIsEmittedInParts(t *testing.T) {
 	text := "Traceback (most recent call last):\n" + strings.Repeat("  File \"x.py\", line 1, in f\n    f()\n", 30) + "RecursionError: too deep\n"
 	s := newStream(t, 1000)
 	s.feed(text)
-	s.sink.end()
+	s.pipeline.end()
 	if len(s.records) < 3 {
 		t.Errorf("records %q", s.messages())
 	}
@@ -210,7 +210,7 @@ func TestOverwrittenTextIsKept(t *testing.T) {
 	} {
 		s := newStream(t, 1<<12)
 		s.feed(text)
-		s.sink.end()
+		s.pipeline.end()
 		if got := s.messages(); len(got) != 1 || got[0] != want {
 			t.Errorf("%q became %q, want %q", text, got, want)
 		}
@@ -219,10 +219,10 @@ func TestOverwrittenTextIsKept(t *testing.T) {
 
 func TestPlainLeavesLinesAsTheyAre(t *testing.T) {
 	s := newStream(t, 1<<12)
-	s.sink = newPipeline(Options{Plain: true, MaxRecord: 1 << 12, Level: record.Warn}, s.sink.emit)
+	s.pipeline = newPipeline(Options{Plain: true, MaxRecord: 1 << 12, Level: record.Warn}, s.pipeline.emit)
 	text := []string{`{"level":"error","msg":"x"}`, "\x1b[31mERROR: y\x1b[0m", "Traceback (most recent call last):", `  File "x.py", line 1`, " 1%\r 2%"}
 	s.feed(strings.Join(text, "\n"))
-	s.sink.end()
+	s.pipeline.end()
 	for i, r := range s.records {
 		if r.Level != record.Warn || r.Msg != text[i] {
 			t.Errorf("%q became %v %q", text[i], r.Level, r.Msg)
@@ -253,7 +253,7 @@ func TestUndottedLoggerNameNeedsEarlierLines(t *testing.T) {
 	} {
 		s := newStream(t, 1<<12)
 		s.feed(text)
-		s.sink.end()
+		s.pipeline.end()
 		var loggers []string
 		for _, r := range s.records {
 			loggers = append(loggers, r.Logger)
@@ -268,9 +268,9 @@ func TestUndottedLoggerNameNeedsEarlierLines(t *testing.T) {
 func TestColourOnlyLineIsEmpty(t *testing.T) {
 	for _, plain := range []bool{false, true} {
 		s := newStream(t, 1<<10)
-		s.sink = newPipeline(Options{Plain: plain, MaxRecord: 1 << 10}, s.sink.emit)
+		s.pipeline = newPipeline(Options{Plain: plain, MaxRecord: 1 << 10}, s.pipeline.emit)
 		s.feed("\x1b[0m\n" + strings.Repeat("\x1b[0m", 1<<12) + "\x1b[31mred\x1b[0m\n")
-		s.sink.end()
+		s.pipeline.end()
 		if n := len(s.records); n == 0 || !plain && (n != 1 || s.records[0].Msg != "red") {
 			t.Errorf("records %.200q", s.messages())
 		}

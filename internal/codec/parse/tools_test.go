@@ -40,7 +40,7 @@ func TestOutputOfGoTest(t *testing.T) {
 		var got string
 		s := newStream(t, 1<<12)
 		s.feed(text)
-		s.sink.end()
+		s.pipeline.end()
 		for _, r := range s.records {
 			got += r.Level.String() + " "
 		}

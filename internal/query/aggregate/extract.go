@@ -23,7 +23,7 @@ type extractor struct {
 	groups       *groups
 	picker       *jsonline.Picker
 	derived      *filter.DerivedFields
-	extendedLine []byte              // the line with the fields of extraction
+	extendedLine []byte              // the line with the derived fields
 	conditions   []*filter.Predicate // by argument; nil for a field
 
 	from, to, intervalKey []byte // the cached last time interval: its bounds formatted as in a line, and its key

@@ -47,12 +47,10 @@ func (e *firstOrLast) add(v *value) {
 
 func (e *firstOrLast) result() json.RawMessage { return appendCanonical(nil, e.raw) }
 
-// valueRange is max minus min. For the field time it is in seconds.
+// valueRange computes span: max minus min. For the field time it is in seconds.
 type valueRange struct{ smallest, largest extreme }
 
-func newValueRange() *valueRange {
-	return &valueRange{smallest: extreme{sign: -1}, largest: extreme{sign: 1}}
-}
+func newValueRange() *valueRange { return &valueRange{extreme{sign: -1}, extreme{sign: 1}} }
 
 func (r *valueRange) add(v *value) {
 	r.smallest.add(v)

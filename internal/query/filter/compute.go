@@ -25,7 +25,7 @@ type computation struct {
 	shadowed  atomic.Bool // a record already had a field of this name
 }
 
-// An formulaInput is an operand of a computation: FIELD or number(FIELD).
+// A formulaInput is an operand of a computation: FIELD or number(FIELD).
 type formulaInput struct {
 	key       string
 	unit      time.Duration // if not 0, strings are parsed too, and durations converted to this unit
@@ -149,7 +149,7 @@ func (d *DerivedFields) appendComputed(dst []byte, start int, rest []byte) []byt
 	return dst
 }
 
-// inputs returns the fields that the computations read. A nil Extraction has none.
+// inputs returns the fields that the computations read. A nil receiver has none.
 func (d *DerivedFields) inputs() (keys []string) {
 	if d == nil {
 		return nil
@@ -162,7 +162,7 @@ func (d *DerivedFields) inputs() (keys []string) {
 	return keys
 }
 
-// neverComputedNote explains why no record has a computed field. It returns "" if no computation has that name, or x is nil.
+// neverComputedNote explains why no record has a computed field. It returns "" if no computation has that name, or d is nil.
 func (d *DerivedFields) neverComputedNote(name string) string {
 	if d == nil {
 		return ""
@@ -191,7 +191,7 @@ func (d *DerivedFields) neverComputedNote(name string) string {
 	return note
 }
 
-// notes returns the notes of all computations so far. A nil Extraction has none.
+// notes returns the notes of all computations so far. A nil receiver has none.
 func (d *DerivedFields) notes() (notes []string) {
 	if d == nil {
 		return nil

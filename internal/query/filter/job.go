@@ -91,7 +91,7 @@ const jobEndNote = `a job's end record matches: its "` + JobDurationKey + `" is 
 // IsJobEnd reports whether a line is the record with which logbraid ends a job.
 func IsJobEnd(line []byte) bool { return outcome.OfLine(line).Scope == outcome.Job }
 
-// JobDurationFields returns [JobDurationKey] and the fields that x computes from it. x may be nil.
+// JobDurationFields returns [JobDurationKey] and the fields that d computes from it. d may be nil.
 func (d *DerivedFields) JobDurationFields() []string {
 	fields := []string{JobDurationKey}
 	if d == nil {

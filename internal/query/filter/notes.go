@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/arith"
 )
 
-// A observations holds a matcher's observations about one comparison.
+// observations holds what a matcher has observed about one comparison.
 type observations struct {
 	typeMismatches int  // records excluded only by the field's type
 	unitGuessed    bool // a number of unknown unit was compared with a duration
@@ -136,7 +136,7 @@ func (c *Condition) notes(t observations, asNumber bool) (notes []string) {
 }
 
 // valueNotes explains why the value may not mean what it seems to. A search skips the records that cannot meet "=", so a
-// tally may not be representative. In that case [Hints] checks the types and names instead.
+// observations may not be representative. In that case [Hints] checks the types and names instead.
 func (c *Condition) valueNotes(t observations, representative bool) (notes []string) {
 	if t.zeroPadded != "" && t.zeroPadded == c.text {
 		notes = append(notes, fmt.Sprintf(`%s also equals the number %s in %q; for the text alone write "%[1]s" in quotes`,

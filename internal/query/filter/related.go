@@ -14,16 +14,16 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// The limits of a Relation: how many values it holds, and their total size.
+// The limits of RelatedValues: how many values it holds, and their total size.
 const (
 	MaxRelated      = 1_000_000
 	maxRelatedBytes = 64 << 20
 )
 
-// ErrTooManyRelated is returned when the matches have more values than a Relation holds.
+// ErrTooManyRelated is returned when the matches have more values than RelatedValues holds.
 var ErrTooManyRelated = errors.New("too many matches for --related")
 
-// A RelatedValues collects the values that a filter's matches have in the fields [Filter.Related]. It is not safe for concurrent
+// RelatedValues collects the values that a filter's matches have in the fields [Filter.Related]. It is not safe for concurrent
 // use.
 type RelatedValues struct {
 	fields       []string
@@ -38,7 +38,7 @@ type RelatedValues struct {
 	spansJobs atomic.Bool // a value occurred in a second job
 }
 
-// NewRelatedValues returns an empty Relation for the matches of f. jobOf returns a record's job or "", and must be safe for
+// NewRelatedValues returns an empty set for the matches of f. jobOf returns a record's job or "", and must be safe for
 // concurrent use.
 func NewRelatedValues(f Filter, jobOf func(line []byte) string) *RelatedValues {
 	r := &RelatedValues{fields: f.Related, jobOf: jobOf, derived: f.Derived, jobByValue: map[string]string{}}
@@ -144,7 +144,7 @@ func (r *RelatedValues) Notes() []string {
 	return []string{fmt.Sprintf("matches left out because they have no field %s for --related: %s", r.DescribeFields(), text.FormatCount(r.withoutValue))}
 }
 
-// JobNotes reports that a search with [Relation.Filter] has related records of different jobs to each other, or may have.
+// JobNotes reports that a search with [RelatedValues.Filter] has related records of different jobs to each other, or may have.
 func (r *RelatedValues) JobNotes() []string {
 	if r.jobless && slices.Contains(r.fields, wire.JobField) {
 		return []string{fmt.Sprintf("jobs are not kept apart in a pipe or another program's file, which have no %q", wire.JobField)}

@@ -8,7 +8,7 @@
 //	head         a checksum of a file's first line, which identifies the file after renaming and compression
 //	text         a file's uncompressed content; offsets refer to it, while "stored bytes" are those on disk
 //	zone         a range of whole lines that the time index describes; see package timeindex
-//	foreign      written by another program
+//	external     written by another program
 //	follower     a reader that waits for new records; see [Log.Follow]
 //
 // Sources and files:
@@ -16,7 +16,7 @@
 //	log.go           Log, Request and the main entry points
 //	file.go          one file of a log
 //	lines.go         reading a file's records, including those that another tool has reformatted
-//	external.go       foreign logs, except text copies of a JSON log; external_file.go reads them from files, pipe.go from pipes
+//	external.go      external logs, except text copies of a JSON log; external_file.go reads them from files, pipe.go from pipes
 //	caveats.go       reasons why the files may hold only part of the log, such as unrecognized names; a time range that misses it
 //	truncated.go     files that are missing or shorter than the journal records
 //

@@ -35,7 +35,7 @@ type emitter struct {
 
 	ruledOut bool // Result.RuledOut of the current line
 
-	contextBefore [][]byte // the last lines that were not shown, at most Around
+	contextBefore [][]byte // the last lines that were not shown, at most ContextRecords
 	contextLeft   int      // context lines still to show after a match
 	afterGap      bool     // lines were omitted since the last one shown
 	shownAny      bool     // emit has shown a line

@@ -17,10 +17,10 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A foreign file is another program's log. It is parsed as it is read, always from the start. Each file becomes one run of a
+// An external file is another program's log. It is parsed as it is read, always from the start. Each file becomes one run of a
 // worker that is named after the file.
 
-// ExternalApp is the app of a foreign file's records.
+// ExternalApp is the app of an external file's records.
 const ExternalApp = "file"
 
 const readSize = 64 << 10
@@ -28,7 +28,7 @@ const readSize = 64 << 10
 // AllExternal reports whether the log consists only of other programs' files. Those have no verdict.
 func (l *Log) AllExternal() bool { return len(l.nativeSources()) == 0 }
 
-// A externalReader shows the records of one foreign source.
+// An externalReader shows the records of one external source.
 type externalReader struct {
 	*emitter
 	tail *tailBuffer

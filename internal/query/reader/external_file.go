@@ -134,7 +134,7 @@ func (r *externalReader) readFile(ctx context.Context, p logFile, rotations int)
 	return nil
 }
 
-// A externalFile is the state of a foreign file that is being read.
+// An externalFile is the state of an external file that is being read.
 type externalFile struct {
 	logFile
 	text      io.Reader

@@ -34,7 +34,7 @@ func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, note
 		t.ranges = jobTable{}
 	}
 	var damage skipCounts
-	counter := new(timeindex.Summarizer) // for a foreign log, which has no index
+	counter := new(timeindex.Summarizer) // for an external log, which has no index
 	err = s.walk(ctx, Request{unchecked: true}, resultSink{skipped: &damage, visitFile: func(p logFile) error {
 		x := t.finder.index
 		zones, err := x.loadSummaries(ctx, p, byteRange{0, math.MaxInt64})

@@ -44,7 +44,7 @@ type PageRecord struct {
 }
 
 // Page returns up to Limit matches next to a bookmark, and reads only that part of the log. A compressed file is read from
-// its start. So are a log with several sources and a foreign log, which have no positions to seek to.
+// its start. So are a log with several sources and an external log, which have no positions to seek to.
 //
 // Page uses only the selection and Progress of req. It skips damage silently; Read reports it.
 func (l *Log) Page(ctx context.Context, req Request, at PageRequest) (Page, error) {

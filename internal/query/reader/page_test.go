@@ -72,14 +72,14 @@ func TestPagesOfJobsAndSeveralSources(t *testing.T) {
 		l.write(upTo(10*i+2, 10*i+7)...)
 		other.write(10*i+8, 10*i+9)
 	}
-	foreign := filepath.Join(t.TempDir(), "other.log")
-	testutil.AppendFile(l.t, foreign, externalLines(upTo(1, 7)...))
+	external := filepath.Join(t.TempDir(), "other.log")
+	testutil.AppendFile(l.t, external, externalLines(upTo(1, 7)...))
 	for _, limit := range []int{1, 3, 7, 100} {
 		for _, req := range []Request{{}, {Job: "previous"}, {Job: "last"}, {Filter: filter.Filter{Since: noon.Add(15 * time.Second)}}} {
 			samePagedAndRead(t, open(t, l.dir()), req, limit)
 		}
 		samePagedAndRead(t, open(t, l.dir(), other.dir()), Request{}, limit)
-		samePagedAndRead(t, open(t, foreign), Request{}, limit)
+		samePagedAndRead(t, open(t, external), Request{}, limit)
 	}
 }
 

@@ -43,7 +43,7 @@ func (l *Log) Piped() bool {
 	return slices.ContainsFunc(l.sources, func(s Source) bool { return s.pipe != nil })
 }
 
-// A pipe is a foreign source that can be read only once: standard input or a named pipe.
+// A pipe is an external source that can be read only once: standard input or a named pipe.
 type pipe struct {
 	path string
 

@@ -8,7 +8,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// collectRelatedValues resolves Filter.Related with one search for the matches. The notes describe what that search skipped. The error
+// collectRelatedValues resolves Filter.Related with one search for the matches. The notes describe what it skipped. The error
 // may be [filter.ErrTooManyRelated].
 func (l *Log) collectRelatedValues(ctx context.Context, req Request) (related *filter.RelatedValues, notes []string, err error) {
 	req.Filter, err = l.AttachJobResolver(ctx, req.Filter)

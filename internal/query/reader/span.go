@@ -69,7 +69,7 @@ func (r *reader) locate(ctx context.Context, all []logFile) (s span, err error) 
 	if scope.mixed || r.wait != nil && scope.id != unattributedJobID {
 		restrictTo(scope.has)
 	}
-	if scope.mixed && r.ContextRecords == 0 { // with Around, the context may belong to another job
+	if scope.mixed && r.ContextRecords == 0 { // context records may belong to another job
 		scope.skipper.job = &scope
 	}
 	if r.watch == nil || r.watch.finished {

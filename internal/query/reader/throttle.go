@@ -7,10 +7,10 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A follower reads in turns. It pauses after a turn if it is Throttled, or if the log grew by more than twice what it read. In
+// A follower reads in time slices. It pauses after one if it is Throttled, or if the log grew by more than twice what it read. In
 // that case it cannot keep up anyway, and the writer needs the CPU. See docs/adr/0002.
 const (
-	pollEvery          = 100 * time.Millisecond // the pause at the end of the log, and between throttled turns
+	pollEvery          = 100 * time.Millisecond // the pause at the end of the log, and between throttled time slices
 	throttledTimeSlice = 5 * time.Millisecond
 	fullTimeSlice      = 100 * time.Millisecond
 	behindPause        = 400 * time.Millisecond // the pause of a reader that cannot keep up
@@ -19,7 +19,7 @@ const (
 	maxBacklog = 128 << 20
 )
 
-// A timeSlice holds a deadline, and the bytes read and the file size at the turn's start.
+// A timeSlice holds a deadline, and the bytes read and the file size at its start.
 type timeSlice struct {
 	end       time.Time
 	bytesRead int64

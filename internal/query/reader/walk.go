@@ -259,7 +259,7 @@ func (r *reader) readFile(ctx context.Context, p logFile, offset int64) error {
 	}
 }
 
-// readTimeSlice emits lines until it reaches r.end or the end of the file, which it reports as atEnd, or until a follower's turn
+// readTimeSlice emits lines until it reaches r.end or the end of the file, which it reports as atEnd, or until its time slice
 // is over.
 func (r *reader) readTimeSlice(ctx context.Context, l *lineReader) (atEnd bool, err error) {
 	defer r.skipped.moveFrom(&l.skipped)
