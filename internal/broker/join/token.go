@@ -40,7 +40,7 @@ type Token struct {
 	Addresses           []string // host:port, tried in order
 	Prefix, Stream, App string
 	Fingerprint         string // SHA-256 of the server's public key, in hex
-	Secret              string // see Keys.sign
+	Secret              string // see KeyStore.sign
 }
 
 // Encode returns the token's text, secret included.

@@ -17,7 +17,7 @@
 //     password into an Authorization header. KindOf accepts the scheme plus "s" for TLS.
 //   - export.Endpoint and export.Client (internal/handler/export/client.go) are HTTP only. The sink needs its own
 //     connection handling, including PeerClosed and the redaction of secrets in errors.
-//   - Package export classifies errors by the HTTP status in an export.StatusError: isBadContent, isTooLarge and isServerError in
+//   - Package export classifies errors by the HTTP status in an export.StatusError: isBadContent, isTooLarge and isStatus500 in
 //     batch.go, isTemporary in exporter.go, isUnreachable in progress.go. Any other error counts as an outage, so the
 //     exporter rewinds and retries, and never skips a bad record. Map the protocol's errors to statuses, or change those
 //     functions.

@@ -203,7 +203,7 @@ func (r *Reader) endStream(s *stream) {
 	}
 }
 
-// A AwaitResult is the result of [Reader.Await].
+// An AwaitResult is the result of [Reader.Await].
 type AwaitResult int
 
 // The states of a command's output.
