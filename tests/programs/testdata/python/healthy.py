@@ -3,7 +3,6 @@ from __future__ import annotations
 
 import asyncio
 import concurrent.futures
-import contextlib
 import logging
 import multiprocessing
 import os
@@ -91,15 +90,14 @@ def cancelled_tasks() -> None:
             await asyncio.sleep(600)
 
     async def main() -> None:
-        with contextlib.suppress(asyncio.TimeoutError):
-            await asyncio.wait_for(asyncio.gather(*map(fetch, range(100))), 0.01)
+        await asyncio.gather(*(asyncio.wait_for(fetch(page), 0.01) for page in range(100)), return_exceptions=True)
         asyncio.ensure_future(fetch(100))
         await asyncio.sleep(0)
 
     asyncio.run(main())
 
 
-def leave(how: Callable[[], object] = sys.exit) -> None:
+def leave(how: Callable[[], object] = lambda: sys.exit(0)) -> None:
     with context(trial=17):
         how()
 
