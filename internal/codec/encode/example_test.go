@@ -29,7 +29,7 @@ func ExampleLine() {
 	// {"time":"2026-11-21T10:00:00.123456789Z","level":"info","logger":"etl.load","msg":"row loaded","rows":120,"error":"2 rows skipped","app":"etl","worker":"w3","run":"4fK9xQ2LmP","seq":4211}
 }
 
-func ExampleNewPrefix() {
+func ExampleNewFieldPrefix() {
 	p := encode.NewFieldPrefix(nil, func(l *encode.Line) {
 		l.Str("job", "nightly")
 		l.OpenGroup("request")
