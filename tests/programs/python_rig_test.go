@@ -7,8 +7,10 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
@@ -21,7 +23,13 @@ func newScript(t *testing.T) *job {
 	// A killed master leaves its directory there. The name is short, since multiprocessing makes sockets below it.
 	tmp, err := os.MkdirTemp("", "t")
 	testutil.Must(t, err)
-	t.Cleanup(func() { os.RemoveAll(tmp) })
+	t.Cleanup(func() {
+		// A master outlives a script that skips its exit handlers, and must not write while its directory is removed.
+		testutil.Until(t, "the script's master to end", func() bool {
+			return runtime.GOOS != "linux" || !slices.ContainsFunc(j.masters(), func(pid int) bool { return syscall.Kill(pid, syscall.SIGKILL) == nil })
+		})
+		os.RemoveAll(tmp)
+	})
 	j.env = append(j.env, "PYTHONPATH="+j.source("../../python"), "TMPDIR="+tmp,
 		"PATH="+filepath.Dir(harness.Program(t, "logbraid"))+":"+os.Getenv("PATH"))
 	return j
