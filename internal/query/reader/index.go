@@ -154,7 +154,7 @@ func (x *index) loadSummaries(ctx context.Context, p logFile, s byteRange) (zone
 
 // summarizeParallel is summarize on all processors, for a file that is not compressed.
 func (x *index) summarizeParallel(ctx context.Context, p logFile, s byteRange, stable int64) ([]*timeindex.Summary, error) {
-	n := min(int64(runtime.GOMAXPROCS(0)), maxSearchWorkers, 1+(s.to-s.from)/maxZoneSize)
+	n := min(int64(runtime.GOMAXPROCS(0)), maxSearchWorkers, 1+(s.to-s.from)/(4*chunkSize))
 	zones, errs, panics := make([][]*timeindex.Summary, n), make([]error, n), make([]error, n)
 	var running sync.WaitGroup
 	for i := n - 1; i >= 0; i-- {
