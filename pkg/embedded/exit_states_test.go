@@ -120,7 +120,6 @@ func TestSharedBufferDirKeepsLogsApart(t *testing.T) {
 
 // Old and new workers keep logging after the log directory is deleted.
 func TestDirectoryDeletedUnderMaster(t *testing.T) {
-	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "logs")
 	m := start(t, withFixedPort(t, testConfig(dir)))
 	old := workerPublisher(t, m, "old")

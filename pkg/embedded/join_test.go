@@ -57,7 +57,6 @@ func (m messages) await(t *testing.T, text string) {
 
 // A wrong fingerprint and a revoked token are reported, and the records wait until the token file is corrected.
 func TestJoinResumesAfterTokenIsCorrected(t *testing.T) {
-	t.Parallel()
 	cfg := withFixedPort(t, testConfig(t.TempDir()))
 	m, token := startListening(t, cfg)
 	testutil.Must(t, m.Close(testutil.Context(t)))

@@ -90,7 +90,8 @@ func testConfig(dir string) Config {
 	return Config{Dir: dir, App: "etl", Handlers: []string{"json://" + filepath.ToSlash(dir) + "/app.jsonl"}}
 }
 
-// withFixedPort gives the server a port that no other process gets while it is down.
+// withFixedPort gives the server a port that no other process gets while it is down. The test must not be parallel: between fork
+// and exec, another test's child keeps a closed listener open.
 func withFixedPort(t *testing.T, cfg Config) Config {
 	t.Helper()
 	cfg.Port = freeport.Get(t)

@@ -17,9 +17,16 @@ func Start(t testing.TB, change func(*server.Options)) *server.Server {
 	if change != nil {
 		change(opts)
 	}
-	s, err := server.NewServer(opts)
-	testutil.Must(t, err)
-	s.Start()
+	var s *server.Server
+	// Between fork and exec, another test's child keeps the port's previous listener open.
+	testutil.Until(t, "the NATS server to listen", func() bool {
+		if s != nil {
+			s.Shutdown()
+		}
+		s = testutil.Value(server.NewServer(opts))
+		s.Start()
+		return opts.DontListen || s.Addr() != nil
+	})
 	t.Cleanup(func() { s.Shutdown(); s.WaitForShutdown() })
 	if !s.ReadyForConnections(testutil.Timeout) {
 		t.Fatal("the NATS server does not get ready")
