@@ -202,6 +202,7 @@ func (c *cell) wantRows(n int) {
 	last := fmt.Sprintf("row %d ", n)
 	harness.Until(c.T, last, func() bool {
 		text := c.read("logs/app.jsonl")
+		text = text[:strings.LastIndexByte(text, '\n')+1] // a write may be in progress
 		return strings.Contains(text, last) || strings.Contains(text, "records dropped")
 	})
 	rows := c.log().with("row ")
