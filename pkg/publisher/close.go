@@ -2,6 +2,7 @@ package publisher
 
 import (
 	"context"
+	"math"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
@@ -84,7 +85,7 @@ func (p *Publisher) watchAndCleanUp() {
 		p.maintainBuffer()
 	}
 	if p.outage.used.Load() {
-		p.leftovers.timeout = p.cfg.CloseTimeout // the wait that its workers have skipped
+		p.leftovers.timeout = math.MaxInt64 // its workers have skipped their wait, so only the timeout of Close ends this one
 	}
 	p.leftovers.await(p.abort)
 	if p.ownsCrashOutput {
