@@ -87,7 +87,7 @@ func TestErrorsNewAndLogsGroupFlags(t *testing.T) {
 	if m == nil {
 		t.Fatal(stdout, stderr)
 	}
-	for args, want := range map[string]string{"": "1234", "--job last": "234", "--tail 2": "34", "--grep 137": "3"} {
+	for args, want := range map[string]string{"": "1234", "--job last": "234", "--tail 2": "34", "--grep status.137": "3"} {
 		_, stdout, stderr := runProgram(t, dir, nil, strings.Fields("logs --group "+m[1]+" "+args)...)
 		if got := regexp.MustCompile(`.* child (\d).*\n?`).ReplaceAllString(stdout, "$1"); got != want {
 			t.Errorf("%s: %s%s", args, stdout, stderr)
