@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -101,8 +102,13 @@ func (f *fleet) operatorOutput(args ...string) string {
 	return p.Stdout() + p.Stderr()
 }
 
+// oneTask keeps parallel tests apart: every publisher of a process reports all of its tasks.
+var oneTask sync.Mutex
+
 // duringTask calls do while a worker of the partition has a task open.
 func (f *fleet) duringTask(partition int, do func()) {
+	oneTask.Lock()
+	defer oneTask.Unlock()
 	name := "w"
 	for i := 0; wire.PartitionOf("trials", name, 12) != partition; i++ {
 		name = fmt.Sprint("w", i)
