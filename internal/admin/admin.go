@@ -133,7 +133,7 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 	}
 	s.routes.Store(control)
 	if o.Alert != "" {
-		s.alerter = alert.Start(alert.Config{Target: o.Alert, Level: o.AlertLevel, NewCauses: o.AlertCauses, Stats: s.Collector.Stats, Diagnostics: userLog})
+		s.alerter = alert.Start(alert.Config{Target: o.Alert, Level: o.AlertLevel, AlertOnNewCauses: o.AlertCauses, Stats: s.Collector.Stats, Diagnostics: userLog})
 	}
 	return s, nil
 }

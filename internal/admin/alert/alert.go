@@ -41,11 +41,11 @@ const (
 
 // Config describes where alerts go and what triggers them.
 type Config struct {
-	Target      string       // a URL or a shell command
-	Level       record.Level // minimum level; zero means warn
-	NewCauses   bool         // also alert on a new cause in a group that has already alerted
-	Stats       func() collector.Stats
-	Diagnostics *slog.Logger // nil means standard error
+	Target           string       // a URL or a shell command
+	Level            record.Level // minimum level; zero means warn
+	AlertOnNewCauses bool         // also alert on a new cause in a group that has already alerted
+	Stats            func() collector.Stats
+	Diagnostics      *slog.Logger // nil means standard error
 }
 
 // An Alerter follows a log from Start to Close. Its goroutine owns the fields until it exits; then Close does.
@@ -85,7 +85,7 @@ func start(cfg Config, send func(ctx context.Context, text string) error) *Alert
 		commands: commandsByGroup{}, commandCache: map[string]jobCommand{},
 		groups: groups.NewSet(cfg.Level), backoff: backoff.Backoff{First: groupWait, Max: maxRetryDelay * 2 / 3},
 	}
-	a.groups.TrackCauses = cfg.NewCauses
+	a.groups.TrackCauses = cfg.AlertOnNewCauses
 	var urls []string
 	for _, h := range stats.Handlers {
 		urls = append(urls, h.Name)
@@ -112,7 +112,7 @@ func (a *Alerter) Close() {
 }
 
 func (a *Alerter) flush() {
-	err, lastLine := a.read(closeTimeout), ""
+	err, lastLine := a.groupNewRecords(closeTimeout), ""
 	a.logReadError(err)
 	if errors.Is(err, context.DeadlineExceeded) {
 		lastLine = typed.RewriteCommands(`timed out reading the end of the log; see "logbraid errors"`)
@@ -144,7 +144,7 @@ func (a *Alerter) flush() {
 
 func (a *Alerter) run() {
 	defer close(a.done)
-	_ = guard.Run(func() { _ = a.read(readBudget) }) // fixes the starting position, if the log exists yet
+	_ = guard.Run(func() { _ = a.groupNewRecords(readBudget) }) // fixes the starting position, if the log exists yet
 	for {
 		select {
 		case <-a.stop:
@@ -156,7 +156,7 @@ func (a *Alerter) run() {
 }
 
 func (a *Alerter) tick() {
-	a.logReadError(a.read(readBudget))
+	a.logReadError(a.groupNewRecords(readBudget))
 	switch now := time.Now(); {
 	case a.sendAt.IsZero() && len(a.pendingGroups()) > 0:
 		a.sendAt = now.Add(groupWait)
@@ -174,8 +174,8 @@ func (a *Alerter) logReadError(err error) {
 	}
 }
 
-// read groups the committed records, for at most the time limit.
-func (a *Alerter) read(limit time.Duration) error {
+// groupNewRecords groups the committed records, for at most the time limit.
+func (a *Alerter) groupNewRecords(limit time.Duration) error {
 	if a.handlerIndex < 0 {
 		return nil
 	}
@@ -223,7 +223,7 @@ const maxGroupsPerKind = 10
 func (a *Alerter) pendingGroups() (lines [][]*groups.Group) {
 	for _, similar := range a.groups.ByKind() {
 		similar = slices.DeleteFunc(similar, func(g *groups.Group) bool {
-			changed := a.NewCauses && g.NewCauses() != nil || len(a.commands.pending(g)) > 0
+			changed := a.AlertOnNewCauses && g.NewCauses() != nil || len(a.commands.pending(g)) > 0
 			return g.Reported && !changed || g.Level < a.Level
 		})
 		if len(similar) > maxGroupsPerKind {

@@ -56,7 +56,7 @@ func (l *fakeCollector) start() *Alerter {
 		defer l.mu.Unlock()
 		return collector.Stats{Dir: l.dir, Handlers: []collector.HandlerStats{l.file}}
 	}
-	return start(Config{NewCauses: l.causes, Stats: stats, Diagnostics: slog.New(slog.NewTextHandler(&l.diagnostics, nil))}, func(_ context.Context, text string) error {
+	return start(Config{AlertOnNewCauses: l.causes, Stats: stats, Diagnostics: slog.New(slog.NewTextHandler(&l.diagnostics, nil))}, func(_ context.Context, text string) error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if l.fail > 0 {

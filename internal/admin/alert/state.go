@@ -17,11 +17,11 @@ const stateVersion = 1
 
 // state is the content of alerts.json, from which a restart resumes.
 type state struct {
-	Version int            `json:"version"`
-	File    string         `json:"file"`
-	Cursor  layout.Cursor  `json:"place"`
-	Groups  []groups.Group `json:"groups"`
-	Sending string         `json:"sending,omitempty"` // the message that was being sent
+	Version         int            `json:"version"`
+	File            string         `json:"file"`
+	Cursor          layout.Cursor  `json:"place"`
+	Groups          []groups.Group `json:"groups"`
+	InFlightMessage string         `json:"sending,omitempty"` // the message that was being sent
 
 	Commands commandsByGroup `json:"commands,omitempty"`
 
@@ -41,8 +41,8 @@ func (a *Alerter) load(start layout.Cursor) {
 		a.Diagnostics.Warn("cannot read which alerts were sent; each group counts as new", "error", err)
 		s = state{}
 	}
-	if s.Sending != "" {
-		a.Diagnostics.Warn("the previous process exited while sending an alert; the alert may not have arrived", "alert", s.Sending)
+	if s.InFlightMessage != "" {
+		a.Diagnostics.Warn("the previous process exited while sending an alert; the alert may not have arrived", "alert", s.InFlightMessage)
 	}
 	for _, g := range s.V0Groups {
 		g.Reported = true
@@ -70,7 +70,7 @@ func (a *Alerter) save(sending string) {
 	list, _ := a.groups.List()
 	a.commands = a.commands.forGroups(list)
 	s := state{
-		Version: stateVersion, File: a.file, Cursor: a.tail.Cursor, Groups: list, Sending: sending, RulesVersion: groups.RulesVersion, LegacyGroups: a.legacyGroups,
+		Version: stateVersion, File: a.file, Cursor: a.tail.Cursor, Groups: list, InFlightMessage: sending, RulesVersion: groups.RulesVersion, LegacyGroups: a.legacyGroups,
 		Commands: a.commands,
 	}
 	if err := statefile.SaveJSON(a.statePath(), s, statefile.ModePrivate); err != nil {
