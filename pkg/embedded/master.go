@@ -104,7 +104,7 @@ func (m *Master) ChangeLevels(ctx context.Context, change collector.LevelChange)
 		return nil, fmt.Errorf("change levels: %w", err)
 	}
 	client := control.Client{Dir: dir}
-	answers, err := client.ChangeLevels(ctx, control.LevelRequest{LevelChange: change, Local: m.Collector()})
+	answers, err := client.ChangeLevels(ctx, control.LevelRequest{LevelChange: change, LocalCollector: m.Collector()})
 	for _, r := range answers.Records {
 		workers = append(workers, r.Identity)
 	}

@@ -25,9 +25,9 @@ type LevelAcks struct {
 // maxUnresponsiveNames is how many unresponsive workers are listed by name.
 const maxUnresponsiveNames = 10
 
-// Write prints a line for each worker to out, and the unresponsive workers to notes. It returns an error if no worker
+// Print prints a line for each worker to out, and the unresponsive workers to notes. It returns an error if no worker
 // acknowledged.
-func (a LevelAcks) Write(out, notes io.Writer) error {
+func (a LevelAcks) Print(out, notes io.Writer) error {
 	// A Go worker under a wrapper acknowledges twice: through its own publisher, and through the relay of its output.
 	hasPublisher := map[string]bool{}
 	for _, r := range a.Records {

@@ -16,9 +16,9 @@ import (
 // A Client uses NATS if that is set. Otherwise it uses the socket in Dir, and falls back to the address HTTP if no collector
 // responds there. It is safe for concurrent use.
 type Client struct {
-	Dir  string           // log directory on this machine; may be empty
-	HTTP string           // host:port of a status page; may be empty
-	NATS *consumer.Config // server, prefix and delivery
+	Dir         string           // log directory on this machine; may be empty
+	HTTPAddress string           // host:port of a status page; may be empty
+	NATS        *consumer.Config // server, prefix and delivery
 
 	conn lazyConn
 }
@@ -85,12 +85,12 @@ func (c *Client) withTarget(call func(status.Target) error) error {
 	if c.Dir != "" {
 		err := call(status.Target{Dir: c.Dir})
 		switch {
-		case errors.Is(err, status.ErrNoSocket) && c.HTTP != "":
+		case errors.Is(err, status.ErrNoSocket) && c.HTTPAddress != "":
 		case !errors.Is(err, status.ErrNotRunning):
 			return err
-		case c.HTTP == "":
+		case c.HTTPAddress == "":
 			return fmt.Errorf("%w; if it runs elsewhere, name its log directory with --dir, or its address with --http or --nats-url", err)
 		}
 	}
-	return call(status.Target{Address: c.HTTP})
+	return call(status.Target{Address: c.HTTPAddress})
 }

@@ -33,11 +33,11 @@ const (
 // A LevelRequest is a level change, with options for waiting for the workers.
 type LevelRequest struct {
 	collector.LevelChange
-	// Wait is how long to wait for a running worker whose acknowledgement is queued behind its other records. The minimum is
+	// AckTimeout is how long to wait for a running worker whose acknowledgement is queued behind its other records. The minimum is
 	// MinAckWait.
-	Wait time.Duration
-	// Local is a collector in this process, which is called instead of the socket. It may be nil.
-	Local *collector.Collector
+	AckTimeout time.Duration
+	// LocalCollector is a collector in this process, which is called instead of the socket. It may be nil.
+	LocalCollector *collector.Collector
 }
 
 // ChangeLevels changes the levels of running workers and collects their acknowledgements, which are records in the log. A
@@ -73,7 +73,7 @@ func (c *Client) ChangeLevels(ctx context.Context, req LevelRequest) (LevelAcks,
 	if err := c.sendLevelChange(ctx, req); err != nil {
 		return LevelAcks{}, err
 	}
-	minWait, maxWait := time.After(MinAckWait), time.After(max(req.Wait, MinAckWait))
+	minWait, maxWait := time.After(MinAckWait), time.After(max(req.AckTimeout, MinAckWait))
 	for minWait != nil || len(a.Unresponsive) > 0 {
 		select {
 		case r := <-records:
@@ -94,8 +94,8 @@ func (c *Client) sendLevelChange(ctx context.Context, req LevelRequest) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	switch {
-	case req.Local != nil:
-		_, err := req.Local.ChangeLevels(req.LevelChange)
+	case req.LocalCollector != nil:
+		_, err := req.LocalCollector.ChangeLevels(req.LevelChange)
 		return err
 	case c.NATS != nil:
 		request, err := json.Marshal(req.LevelChange)

@@ -34,11 +34,11 @@ its output, unless it uses the Go publisher or the Python module.`,
 	}
 	var change control.LevelRequest
 	fs := c.Flags()
-	change.For, change.Wait = 10*time.Minute, 10*time.Second
+	change.For, change.AckTimeout = 10*time.Minute, 10*time.Second
 	fs.Var((*cli.Duration)(&change.For), "for", "how long the change lasts")
 	fs.StringSliceVar(&change.Apps, "app", nil, "applications, as `patterns`")
 	fs.StringSliceVarP(&change.Workers, "worker", "w", nil, "workers, as `patterns`")
-	fs.Var((*cli.Duration)(&change.Wait), "wait", "how long to wait for a running worker that has not answered")
+	fs.Var((*cli.Duration)(&change.AckTimeout), "wait", "how long to wait for a running worker that has not answered")
 	addControlFlags(fs)
 	_ = fs.MarkHidden("http") // the HTTP address is read-only
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -58,7 +58,7 @@ its output, unless it uses the Go publisher or the Python module.`,
 		if err != nil || change.Levels == "reset" {
 			return err
 		}
-		return acks.Write(c.OutOrStdout(), c.ErrOrStderr())
+		return acks.Print(c.OutOrStdout(), c.ErrOrStderr())
 	}
 	return c
 }
@@ -89,7 +89,7 @@ func controlClient(fs *pflag.FlagSet) (*control.Client, error) {
 		s.Consumer.NATS.Join, s.Consumer.NATS.JoinFile = "", "" // an exported token is for workers
 		return &control.Client{NATS: &s.Consumer}, nil
 	case fs.Changed("http") && address != "":
-		return &control.Client{HTTP: address}, nil
+		return &control.Client{HTTPAddress: address}, nil
 	}
-	return &control.Client{Dir: dir, HTTP: address}, nil
+	return &control.Client{Dir: dir, HTTPAddress: address}, nil
 }
