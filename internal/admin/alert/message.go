@@ -27,7 +27,7 @@ func FormatMessage(pendingGroups [][]*groups.Group, commands commandsByGroup) (s
 		_ = guard.Run(func() { description = describe(g, commands.pending(g)) })
 		line := text.Clip(text.Printable(g.App)+": "+description, maxLineLen)
 		if g.Location != "" { // two bugs may have the same message
-			line += text.Clip(text.Printable(" ("+strings.TrimSpace(g.Type+" in "+g.Location)+")"), maxLineLen/3)
+			line += text.Clip(text.Printable(" ("+strings.TrimSpace(g.ErrorType+" in "+g.Location)+")"), maxLineLen/3)
 		}
 		if names := commands.describePending(g); names != "" {
 			line += " [" + text.Clip(text.Printable(names), maxLineLen) + "]"

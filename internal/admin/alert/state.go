@@ -67,7 +67,7 @@ func (a *Alerter) load(start layout.Cursor) {
 
 func (a *Alerter) save(sending string) {
 	a.savedAt = time.Now()
-	list, _ := a.groups.List()
+	list, _ := a.groups.Snapshot()
 	a.commands = a.commands.forGroups(list)
 	s := state{
 		Version: stateVersion, File: a.file, Cursor: a.tail.Cursor, Groups: list, InFlightMessage: sending, RulesVersion: groups.RulesVersion, LegacyGroups: a.legacyGroups,

@@ -18,8 +18,8 @@ type Message struct {
 	Pattern string `json:"pattern"` // with # for a value and * for words that vary
 	Varies  bool   `json:"varies"`  // not all records have exactly this Text
 	Count   uint64 `json:"count"`
-	// New marks a cause that a known group did not have when it was marked Reported, or in an earlier job.
-	New bool `json:"new,omitempty"`
+	// IsNewCause marks a cause that a known group did not have when it was marked Reported, or in an earlier job.
+	IsNewCause bool `json:"new,omitempty"`
 
 	words   []string // of Pattern
 	rawText string   // the source of Text and Pattern; cleared when a group stores the Message
@@ -85,7 +85,7 @@ func (g *Group) addMessage(m Message, markNew bool) {
 		g.Messages[i].merge(&m)
 		return
 	}
-	m.New = m.New || markNew && !g.mayHaveCause(&m)
+	m.IsNewCause = m.IsNewCause || markNew && !g.mayHaveCause(&m)
 	if len(m.words) > 1 {
 		m.words = widen(m.words, g.Messages, func(known Message) []string { return known.words })
 		m.Pattern = strings.Join(m.words, " ")
@@ -94,7 +94,7 @@ func (g *Group) addMessage(m Message, markNew bool) {
 		same := matchesPattern(m.words, known.words)
 		if same {
 			m.merge(&known)
-			m.New = m.New && known.New
+			m.IsNewCause = m.IsNewCause && known.IsNewCause
 		}
 		return same
 	})
@@ -115,9 +115,9 @@ func (m *Message) merge(other *Message) {
 func (g *Group) sortedMessages() []Message {
 	return slices.SortedStableFunc(slices.Values(g.Messages), func(a, b Message) int {
 		switch {
-		case a.New == b.New:
+		case a.IsNewCause == b.IsNewCause:
 			return cmp.Compare(b.Count, a.Count)
-		case a.New:
+		case a.IsNewCause:
 			return -1
 		}
 		return 1
@@ -126,17 +126,17 @@ func (g *Group) sortedMessages() []Message {
 
 // NewCauses returns the messages that are New, the most common first.
 func (g *Group) NewCauses() []Message {
-	if !slices.ContainsFunc(g.Messages, func(m Message) bool { return m.New }) {
+	if !slices.ContainsFunc(g.Messages, func(m Message) bool { return m.IsNewCause }) {
 		return nil
 	}
-	return slices.DeleteFunc(g.sortedMessages(), func(m Message) bool { return !m.New })
+	return slices.DeleteFunc(g.sortedMessages(), func(m Message) bool { return !m.IsNewCause })
 }
 
 // MarkReported records that the group has been reported, with all its causes so far.
 func (g *Group) MarkReported() {
 	g.Reported = true
 	for i := range g.Messages {
-		g.Messages[i].New = false
+		g.Messages[i].IsNewCause = false
 	}
 }
 
@@ -146,7 +146,7 @@ func (s *Set) CompareAndMarkNew(group *Group) (has, inconclusive bool) {
 	same := s.matchingGroups(group)
 	for i := range group.Messages {
 		m := &group.Messages[i]
-		m.New = len(same) > 0 && !slices.ContainsFunc(same, func(known *Group) bool { return known.mayHaveCause(m) })
+		m.IsNewCause = len(same) > 0 && !slices.ContainsFunc(same, func(known *Group) bool { return known.mayHaveCause(m) })
 	}
 	return len(same) > 0, len(same) > 0 && group.UnlistedCount() > 0 || slices.ContainsFunc(same, func(known *Group) bool { return known.UnlistedCount() > 0 })
 }

@@ -223,7 +223,7 @@ func TestShapeCacheDoesNotChangeGroups(t *testing.T) {
 			return fmt.Sprintf(formats[random.IntN(len(formats))], []int{1, 2, 137, 404, 500}[random.IntN(5)])
 		}
 		l := withField(line(1, seq+1, record.Error, "a", text(), nil), "err", []string{"", text()}[random.IntN(2)])
-		plain.texts.entries, plain.messages.entries = nil, nil
+		plain.textCache.entries, plain.messageCache.entries = nil, nil
 		quick.Add(l)
 		plain.Add(l)
 	}

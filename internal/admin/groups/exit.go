@@ -71,7 +71,7 @@ func crashLine(stack string) string {
 	if len(t.frames) == 0 {
 		return ""
 	}
-	return t.culprit().String()
+	return t.innermostAppFrame().String()
 }
 
 // withTasks appends the tasks that were open, as in "SIGKILL with trial=3 or trial=4 and 36 more". An ellipsis replaces
@@ -163,7 +163,7 @@ func (s *Set) mergeDeath(e *entry, group *Group) {
 	switch d, replaces := s.deaths.Add(e.ending.Process, this); {
 	case !replaces:
 	case d.group.Count > 1:
-		s.retract(d, d.group == group)
+		s.retractDeath(d, d.group == group)
 	case !d.group.removed && d.group != group:
 		if d.group.Reported {
 			s.removedLastSeen[d.group.ID] = d.group.Last
@@ -172,8 +172,8 @@ func (s *Set) mergeDeath(e *entry, group *Group) {
 	}
 }
 
-// retract removes a death from a group that has other records. replaced means that the parent's report is in the same group.
-func (s *Set) retract(d unreportedDeath, replaced bool) {
+// retractDeath removes a death from a group that has other records. replaced means that the parent's report is in the same group.
+func (s *Set) retractDeath(d unreportedDeath, replaced bool) {
 	g := d.group
 	g.Count--
 	g.Messages[0].Count-- // all records of the group have the same message

@@ -58,7 +58,7 @@ func TestGroupShowsHowItsProcessesEnded(t *testing.T) {
 		for _, line := range lines {
 			groups.Add(exitLine(line))
 		}
-		list, _ := groups.List()
+		list, _ := groups.Snapshot()
 		if len(list) != 1 || list[0].Description() != want {
 			t.Errorf("%q: got %+v", want, list)
 		} else if strings.Contains(list[0].Title, "SIG") {
@@ -102,7 +102,7 @@ func TestParentReportReplacesVanishedRecord(t *testing.T) {
 	died.MarkReported()
 	groups.Add(childLine(3, "error", "failed", `"exit_status":1`))
 	want(died, 1, "with trial=2", 3)
-	if died.Seq != 2 || !strings.Contains(died.LatestExample(), "pid=2") {
+	if died.Seq != 2 || !strings.Contains(died.RefreshExample(), "pid=2") {
 		t.Errorf("the example is %d, %s", died.Seq, died.Example)
 	}
 	want(groups.Add(childLine(2, "error", "failed", `"exit_status":1`)), 2, "exit status 1 with trial=3, exit status 1 with trial=2", 2)

@@ -17,8 +17,8 @@ const placeholder = "#"
 // maxTextLen is how many bytes of a message are compared.
 const maxTextLen = 300
 
-// wordsOf returns the folded words of a record's message and error.
-func wordsOf(r *record.Record) []string {
+// foldedWords returns the folded words of a record's message and error.
+func foldedWords(r *record.Record) []string {
 	text := fold(nil, normalizePytestID(r.Msg))
 	if r.Error != "" && !strings.Contains(r.Msg, r.Error) {
 		if len(text) > 0 {
@@ -28,7 +28,7 @@ func wordsOf(r *record.Record) []string {
 	}
 	words := trimTimeAndLevel(strings.Split(string(text), " "))
 	if len(words) == 1 && words[0] == placeholder && strings.Contains(r.Msg, `"`) { // the quotes hold the message, not a value
-		return wordsOf(&record.Record{Msg: strings.ReplaceAll(r.Msg, `"`, "")})
+		return foldedWords(&record.Record{Msg: strings.ReplaceAll(r.Msg, `"`, "")})
 	}
 	for i := range words {
 		if words[i] == anyWord { // a banner such as "* * *" must not match other messages

@@ -23,20 +23,20 @@ const QuietPeriod = time.Hour
 // A Group holds the records of one bug. If their stack trace names an error, they share the app, error type, causes and
 // frames. Otherwise they share the app, logger, level and error type, and their texts differ only in values.
 type Group struct {
-	ID     string       `json:"id"` // stable across reads of the same log
-	App    string       `json:"app"`
-	Logger string       `json:"logger"`
-	Level  record.Level `json:"level"`
-	Type   string       `json:"type,omitempty"` // of the error, such as KeyError
-	Text   string       `json:"text"`           // message and error, with # for a value and * for a word that varies
+	ID        string       `json:"id"` // stable across reads of the same log
+	App       string       `json:"app"`
+	Logger    string       `json:"logger"`
+	Level     record.Level `json:"level"`
+	ErrorType string       `json:"type,omitempty"` // of the error, such as KeyError
+	Text      string       `json:"text"`           // message and error, with # for a value and * for a word that varies
 
 	Title    string    `json:"title"`    // for display; set by Snapshot
 	Messages []Message `json:"messages"` // distinct messages; in a Snapshot the new ones first, then by count
 
-	HTTPStatus  int    `json:"status,omitempty"` // HTTP status
-	Location    string `json:"where,omitempty"`  // the innermost of the application's frames
-	Cause       string `json:"cause,omitempty"`  // the type of the root cause, where the stack has a chain of errors
-	Fingerprint string `json:"trace,omitempty"`  // fingerprint of the stack
+	HTTPStatus    int    `json:"status,omitempty"` // HTTP status
+	Location      string `json:"where,omitempty"`  // the innermost of the application's frames
+	RootCauseType string `json:"cause,omitempty"`  // the type of the root cause, where the stack has a chain of errors
+	Fingerprint   string `json:"trace,omitempty"`  // fingerprint of the stack
 
 	Endings []string `json:"endings,omitempty"` // the newest signals and exit statuses of failed processes, or tasks; at most 8
 
@@ -63,10 +63,10 @@ type Group struct {
 	Bars    [30]uint32 `json:"bars"`
 	lastBar int64      // index of the last bar: Unix seconds / 30
 
-	times      histogram.Histogram // empty without Set.KeepHistograms
-	words      []string            // Text, normalized
-	latestLine []byte              // the newest record, until LatestExample formats it
-	removed    bool                // evicted, or merged into another group
+	timeHistogram histogram.Histogram // empty without Set.KeepHistograms
+	words         []string            // Text, normalized
+	latestLine    []byte              // the newest record, until LatestExample formats it
+	removed       bool                // evicted, or merged into another group
 }
 
 const (
@@ -78,7 +78,7 @@ const (
 // Snapshot returns a group that shares nothing with g.
 func (g *Group) Snapshot() Group {
 	c := *g
-	c.Example, c.latestLine = g.LatestExample(), nil
+	c.Example, c.latestLine = g.RefreshExample(), nil
 	c.Workers, c.Runs, c.Endings = slices.Clone(g.Workers), slices.Clone(g.Runs), slices.Clone(g.Endings)
 	if guard.Run(func() { c.Title, c.Messages = g.title(), g.sortedMessages() }) != nil {
 		c.Title, c.Messages = g.Text, slices.Clone(g.Messages)
@@ -108,8 +108,8 @@ func (g *Group) title() string {
 func (g *Group) Description() string {
 	title := g.title()
 	description := strings.TrimSpace(strings.ToUpper(g.Level.String())+" "+g.Logger) + " " + title
-	if !strings.Contains(title, g.Type) {
-		description += " (" + g.Type + ")"
+	if !strings.Contains(title, g.ErrorType) {
+		description += " (" + g.ErrorType + ")"
 	}
 	if g.HTTPStatus != 0 && !strings.Contains(title, fmt.Sprint("status ", g.HTTPStatus)) {
 		description += fmt.Sprintf(" (status %d)", g.HTTPStatus)
@@ -120,8 +120,8 @@ func (g *Group) Description() string {
 	if g.Location != "" {
 		description += " in " + g.Location
 	}
-	if !strings.Contains(title, g.Cause) {
-		description += ", caused by " + g.Cause
+	if !strings.Contains(title, g.RootCauseType) {
+		description += ", caused by " + g.RootCauseType
 	}
 	return text.Printable(description)
 }
@@ -137,7 +137,7 @@ func (g *Group) MatchesUnderOldRules(old Group) bool {
 		return false
 	case strings.Contains(old.Text, "msg="+placeholder): // a logfmt line whose whole message was folded
 		return true
-	case !strings.HasSuffix(g.Type, old.Type):
+	case !strings.HasSuffix(g.ErrorType, old.ErrorType):
 		return false
 	}
 	words := normalize(old.Text)
@@ -148,7 +148,7 @@ func (g *Group) MatchesUnderOldRules(old Group) bool {
 	if patternsOverlap(words, g.words) || loggerInText {
 		return true
 	}
-	return strings.Contains(g.LatestExample(), " err") && strings.HasPrefix(g.Text, old.Text+":")
+	return strings.Contains(g.RefreshExample(), " err") && strings.HasPrefix(g.Text, old.Text+":")
 }
 
 // LacksLogger reports whether the group consists of printed lines in which no logger name was found.
@@ -173,10 +173,12 @@ func (g *Group) describeWorkers() string {
 }
 
 // CountsPerBar returns the group's record count in each bar of chart. The chart must include the group's records.
-func (g *Group) CountsPerBar(chart histogram.Bars) []uint64 { return g.times.CountsPerBar(chart) }
+func (g *Group) CountsPerBar(chart histogram.Bars) []uint64 {
+	return g.timeHistogram.CountsPerBar(chart)
+}
 
-// Ref returns the location of the example in the log.
-func (g *Group) Ref() reader.Ref { return reader.Ref{Time: g.Last, Run: g.Run, Seq: g.Seq} }
+// ExampleRef returns the location of the example in the log.
+func (g *Group) ExampleRef() reader.Ref { return reader.Ref{Time: g.Last, Run: g.Run, Seq: g.Seq} }
 
 // resetIfQuiet starts a new period of activity if a record at time t ends a QuietPeriod.
 func (g *Group) resetIfQuiet(t time.Time) {
@@ -203,8 +205,8 @@ func (g *Group) add(e *entry) {
 	})
 }
 
-// LatestExample updates Example and returns it. Of the groups that a [Set] returns, only the result of Add needs this call.
-func (g *Group) LatestExample() string {
+// RefreshExample updates Example and returns it. Of the groups that a [Set] returns, only the result of Add needs this call.
+func (g *Group) RefreshExample() string {
 	if len(g.latestLine) > 0 {
 		g.Example, g.latestLine = FormatExample(g.latestLine), g.latestLine[:0]
 	}
@@ -230,7 +232,7 @@ func (g *Group) shiftBars(lastBar int64) {
 
 // merge merges other into g.
 func (g *Group) merge(other *Group) {
-	g.times.Merge(&other.times)
+	g.timeHistogram.Merge(&other.timeHistogram)
 	g.shiftBars(other.lastBar)
 	for i := range other.Bars {
 		if at := i - int(g.lastBar-other.lastBar); at >= 0 {

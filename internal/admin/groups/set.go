@@ -29,15 +29,15 @@ type Set struct {
 	// KeepHistograms makes Add keep the data for [Group.CountsPerBar].
 	KeepHistograms bool
 
-	level       record.Level
+	minLevel    record.Level
 	byKind      map[kind][]*Group
 	bySignature map[signature]*Group // cache: the group of each signature seen before
 
-	texts    shapeCache[string] // cache of signature texts
-	messages shapeCache[Message]
+	textCache    shapeCache[string] // cache of signature texts
+	messageCache shapeCache[Message]
 
-	stacks map[uint64]stackSummary
-	seed   maphash.Seed
+	stackCache map[uint64]stackSummary
+	seed       maphash.Seed
 
 	deaths          outcome.UnreportedDeaths[unreportedDeath]
 	removedLastSeen map[string]time.Time // by ID: Last of the Reported groups that a late report has emptied
@@ -63,19 +63,21 @@ type signature struct {
 
 // keyedByStack reports whether the stack alone identifies the group. A stack without an error type does not: it may be that of a
 // log call, and one function can have several. Nor does a Go pointer type, because most Go errors share a few types.
-func (g *Group) keyedByStack() bool { return g.Fingerprint != "" && g.Type != "" && g.Type[0] != '*' }
+func (g *Group) keyedByStack() bool {
+	return g.Fingerprint != "" && g.ErrorType != "" && g.ErrorType[0] != '*'
+}
 
 func (g *Group) kind() kind {
 	if g.keyedByStack() {
-		return kind{app: g.App, errorType: g.Type, status: g.HTTPStatus, fingerprint: g.Fingerprint}
+		return kind{app: g.App, errorType: g.ErrorType, status: g.HTTPStatus, fingerprint: g.Fingerprint}
 	}
-	return kind{g.App, g.Logger, g.Type, g.Level, len(g.words), g.HTTPStatus, g.Fingerprint}
+	return kind{g.App, g.Logger, g.ErrorType, g.Level, len(g.words), g.HTTPStatus, g.Fingerprint}
 }
 
 // NewSet returns a Set that groups the records at level and above.
 func NewSet(level record.Level) *Set {
 	return &Set{
-		level: level, byKind: map[kind][]*Group{}, bySignature: map[signature]*Group{}, stacks: map[uint64]stackSummary{}, seed: maphash.MakeSeed(),
+		minLevel: level, byKind: map[kind][]*Group{}, bySignature: map[signature]*Group{}, stackCache: map[uint64]stackSummary{}, seed: maphash.MakeSeed(),
 		removedLastSeen: map[string]time.Time{},
 	}
 }
@@ -90,7 +92,7 @@ type entry struct {
 
 // parse parses a log line. ok is false if the line belongs in no group.
 func (s *Set) parse(line []byte) (e entry, ok bool) {
-	if level, _ := jsonline.ScanLevel(line); record.Level(level) < s.level {
+	if level, _ := jsonline.ScanLevel(line); record.Level(level) < s.minLevel {
 		return e, false
 	}
 	r, err := record.Parse(line)
@@ -116,7 +118,7 @@ func (s *Set) parse(line []byte) (e entry, ok bool) {
 	if strings.Contains(r.Msg, r.Error) {
 		separate = ""
 	}
-	words := s.texts.get(func() string { return strings.Join(wordsOf(&r), " ") }, firstLine(r.Msg), separate)
+	words := s.textCache.get(func() string { return strings.Join(foldedWords(&r), " ") }, firstLine(r.Msg), separate)
 	return entry{r, ending, o, signature{k, words}}, true
 }
 
@@ -124,7 +126,7 @@ func (s *Set) parse(line []byte) (e entry, ok bool) {
 func (e *entry) newGroup() *Group {
 	s := &e.signature
 	return &Group{
-		App: s.app, Logger: s.logger, Level: s.level, Type: s.errorType, HTTPStatus: s.status, Fingerprint: s.fingerprint, Location: e.stack.location, Cause: e.stack.cause,
+		App: s.app, Logger: s.logger, Level: s.level, ErrorType: s.errorType, HTTPStatus: s.status, Fingerprint: s.fingerprint, Location: e.stack.location, RootCauseType: e.stack.cause,
 		Text: s.text, words: normalize(s.text),
 	}
 }
@@ -167,7 +169,7 @@ func (s *Set) add(e entry, ok bool) *Group {
 		s.mergeDeath(&e, found)
 	}
 	if s.KeepHistograms {
-		found.times.Add(e.record.Line)
+		found.timeHistogram.Add(e.record.Line)
 	}
 	return found
 }
@@ -176,7 +178,7 @@ func (s *Set) add(e entry, ok bool) *Group {
 // makes no difference to the group.
 func (s *Set) messageOf(e *entry, group *Group) Message {
 	text := fullText(&e.record, e.stack)
-	m := s.messages.get(func() Message { return newMessage(text) }, text)
+	m := s.messageCache.get(func() Message { return newMessage(text) }, text)
 	alreadyVaries := func(known Message) bool { return known.Varies && known.Pattern == m.Pattern }
 	if m.rawText == text || !hasCode(m.Pattern) && slices.ContainsFunc(group.Messages, alreadyVaries) {
 		return m
@@ -191,13 +193,13 @@ func (s *Set) summarizeStack(stack string) stackSummary {
 		return stackSummary{}
 	}
 	key := maphash.String(s.seed, stack)
-	o, ok := s.stacks[key]
+	o, ok := s.stackCache[key]
 	if !ok {
-		if len(s.stacks) >= maxGroups {
-			clear(s.stacks)
+		if len(s.stackCache) >= maxGroups {
+			clear(s.stackCache)
 		}
 		o = summarizeStack(stack)
-		s.stacks[key] = o
+		s.stackCache[key] = o
 	}
 	return o
 }
@@ -302,7 +304,7 @@ func (s *Set) evictOldest() {
 func (s *Set) ByKind() (lists [][]*Group) {
 	for _, groups := range s.byKind {
 		for _, group := range groups {
-			group.LatestExample()
+			group.RefreshExample()
 		}
 		lists = append(lists, slices.Clone(groups))
 	}
@@ -316,8 +318,8 @@ func (s *Set) All() []*Group {
 	return all
 }
 
-// List returns copies of the groups, newest first, and the number of evicted groups.
-func (s *Set) List() (list []Group, evicted int) {
+// Snapshot returns copies of the groups, newest first, and the number of evicted groups.
+func (s *Set) Snapshot() (list []Group, evicted int) {
 	list = make([]Group, 0, s.size)
 	for _, group := range s.All() {
 		list = append(list, group.Snapshot())

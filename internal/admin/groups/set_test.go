@@ -88,7 +88,7 @@ func TestGroupingMergesNamesButNotErrorTypes(t *testing.T) {
 	if n := countGroups(pairs...); n != 1 {
 		t.Errorf("a message with two names makes %d groups", n)
 	}
-	if words := wordsOf(&record.Record{Msg: `ERROR "disk 2 full"`}); strings.Join(words, " ") != "disk # full" {
+	if words := foldedWords(&record.Record{Msg: `ERROR "disk 2 full"`}); strings.Join(words, " ") != "disk # full" {
 		t.Errorf("a message in quotes: %q", words)
 	}
 	if n := countGroups("stale symbols: A", "stale symbols: B", "stale symbols: A, B"); n != 1 {
@@ -130,7 +130,7 @@ func TestUniqueMessagesDoNotEvictOtherGroups(t *testing.T) {
 			g.Add(line(1, seq+1, record.Error, "b", "the one that matters", nil))
 		}
 	}
-	list, evicted := g.List()
+	list, evicted := g.Snapshot()
 	if len(list) > maxGroups || len(g.bySignature) > 10*maxGroups || evicted == 0 {
 		t.Errorf("%d groups, %d texts, %d forgotten", len(list), len(g.bySignature), evicted)
 	}
@@ -152,7 +152,7 @@ func TestPrintedFailuresGroupByName(t *testing.T) {
 		for i, msg := range formatEach(format, "cache", "disk") {
 			groups.Add(line(1, uint64(i+1), record.Error, "stdout", msg, nil))
 		}
-		list, _ := groups.List()
+		list, _ := groups.Snapshot()
 		var texts string
 		for _, g := range list {
 			texts += g.Messages[0].String() + "\n"

@@ -9,12 +9,12 @@ const (
 // That covers most records of a log, and a lookup costs a tenth of folding.
 type shapeCache[T any] struct {
 	entries map[string]T
-	key     []byte
+	keyBuf  []byte
 }
 
 // get returns the cached value for the shape of texts. On a miss it calls compute.
 func (s *shapeCache[T]) get(compute func() T, texts ...string) T {
-	key := s.key[:0]
+	key := s.keyBuf[:0]
 	for _, text := range texts {
 		key = append(append(key, text...), '\n')
 	}
@@ -23,7 +23,7 @@ func (s *shapeCache[T]) get(compute func() T, texts ...string) T {
 			key[i] = '0'
 		}
 	}
-	s.key = key
+	s.keyBuf = key
 	value, ok := s.entries[string(key)]
 	if ok {
 		return value

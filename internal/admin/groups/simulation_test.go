@@ -130,7 +130,7 @@ func TestEachSimulatedFaultFormsOneGroup(t *testing.T) {
 	testutil.Must(t, err)
 	set := groups.NewSet(record.Warn)
 	testutil.Must(t, log.Read(ctx, reader.Request{}, func(f reader.Result) error { set.Add(f.Line); return nil }))
-	list, _ := set.List()
+	list, _ := set.Snapshot()
 	found := 0
 	for _, g := range list {
 		t.Logf("%6d %s %s", g.Count, g.ID, g.Description())

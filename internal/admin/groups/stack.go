@@ -175,9 +175,9 @@ func (t stackTrace) appFrames() []frame {
 	return t.frames
 }
 
-// culprit returns the innermost of the application's frames, or the zero frame if a Go trace has none. It skips the wrappers
+// innermostAppFrame returns the innermost of the application's frames, or the zero frame if a Go trace has none. It skips the wrappers
 // of logbraid's Python module and Go's support code. Those remain in [stackTrace.appFrames], on which stored group IDs depend.
-func (t stackTrace) culprit() frame {
+func (t stackTrace) innermostAppFrame() frame {
 	t.frames = slices.DeleteFunc(slices.Clone(t.frames), func(f frame) bool {
 		isGo := strings.HasSuffix(f.file, ".go") || strings.HasSuffix(f.file, ".s")
 		return isGo && (f.inRuntime() || goStdlibFunction.MatchString(f.function))
@@ -192,7 +192,7 @@ func (t stackTrace) culprit() frame {
 // commonLocation returns the location at which all of the application's goroutines are, or "" if they are at several.
 func commonLocation(goroutines []string) (location string) {
 	for _, g := range goroutines {
-		f := parseTrace(g).culprit()
+		f := parseTrace(g).innermostAppFrame()
 		switch {
 		case f == frame{} && strings.Contains(firstLine(g), "[running"): // Go could not unwind it, as on another thread
 			return ""
@@ -229,7 +229,7 @@ func summarizeStack(stack string) stackSummary {
 	}
 	t.errorTypes, t.frames = unique(t.errorTypes), unique(t.frames) // ignore the depth of a recursion and the number of retries
 	own := t.appFrames()
-	o := stackSummary{location: text.Clip(t.culprit().String(), maxTextLen)}
+	o := stackSummary{location: text.Clip(t.innermostAppFrame().String(), maxTextLen)}
 	if dump := strings.Split("\n\n"+before+after, "\n\ngoroutine "); len(dump) > 1 && !strings.Contains(dump[0], ".go:") {
 		switch first := firstLine(dump[1]); {
 		case externalSignalDump.MatchString(dump[0]): // it reached any thread, at any moment

@@ -64,7 +64,7 @@ func Summarize(ctx context.Context, dir string, req reader.Request) (list []Grou
 	if counted != "" {
 		notes = append(notes, "the list is truncated: it counts "+counted+program.RewriteCommands(`; "logbraid errors" counts all`))
 	}
-	list, _ = s.groups.List()
+	list, _ = s.groups.Snapshot()
 	return list, strings.Join(notes, "; "), err
 }
 

@@ -57,7 +57,7 @@ func writeTable(w io.Writer, list []Group, more int, all bool, now time.Time) er
 // messageLines lists the new messages and the most common others. It returns nil if they would add nothing to the title.
 func (g *Group) messageLines(limit int) (lines []string) {
 	all, rest := g.sortedMessages(), g.Count
-	onlyTitle := len(all) == 1 && !all[0].New && g.UnlistedCount() == 0
+	onlyTitle := len(all) == 1 && !all[0].IsNewCause && g.UnlistedCount() == 0
 	if len(all) == 0 || onlyTitle {
 		return nil
 	}
@@ -66,7 +66,7 @@ func (g *Group) messageLines(limit int) (lines []string) {
 	}
 	width := len(fmt.Sprint(g.Count))
 	for i, m := range all {
-		if m.New {
+		if m.IsNewCause {
 			lines = append(lines, fmt.Sprintf("%*d x NEW %s", width, m.Count, text.Printable(m.String())))
 		} else if i < limit {
 			lines = append(lines, fmt.Sprintf("%*d x %s", width, m.Count, text.Printable(m.String())))

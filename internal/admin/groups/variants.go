@@ -59,7 +59,7 @@ func widen[T any](words []string, others []T, wordsOf func(T) []string) []string
 		if p.n == 0 || p.n > maxVaryingWords {
 			continue
 		}
-		if p.n > 1 && !keepsMeaning(words, p) {
+		if p.n > 1 && !leavesEnoughWords(words, p) {
 			continue
 		}
 		if variants[p] == nil {
@@ -88,8 +88,8 @@ func widen[T any](words []string, others []T, wordsOf func(T) []string) []string
 	return wide
 }
 
-// keepsMeaning reports whether enough of a text remains without the words at p. "job failed: * *" would hide every reason.
-func keepsMeaning(words []string, p wordDiff) bool {
+// leavesEnoughWords reports whether enough of a text remains without the words at p. "job failed: * *" would hide every reason.
+func leavesEnoughWords(words []string, p wordDiff) bool {
 	remaining := 0
 	for i, word := range words {
 		if !slices.Contains(p.positions[:p.n], i) && strings.ContainsFunc(word, unicode.IsLetter) {

@@ -103,7 +103,7 @@ func (w *Watcher) View() View {
 	v.Chart, v.Rates, v.Workers = w.activity.Chart(now, v.BarSeconds), w.activity.Rates(now), w.activity.Workers(now)
 	v.addRunStats(r, len(w.Dirs) == 0)
 	// Sorting by the last record would reorder the active groups all the time.
-	list, evicted := w.groups.List()
+	list, evicted := w.groups.Snapshot()
 	slices.SortFunc(list, func(a, b groups.Group) int { return cmp.Or(b.Onset.Compare(a.Onset), cmp.Compare(a.ID, b.ID)) })
 	v.Groups, v.TotalGroups = list[:min(len(list), maxShownGroups)], len(list)+evicted
 	w.lastView = v

@@ -109,7 +109,7 @@ func (w *Watcher) addResult(f reader.Result) error {
 		return nil
 	}
 	if g := w.groups.Add(f.Line); g != nil && g.Level >= record.Error {
-		_, w.latestError, _ = strings.Cut(g.LatestExample(), " ") // without its time
+		_, w.latestError, _ = strings.Cut(g.RefreshExample(), " ") // without its time
 	}
 	return nil
 }

@@ -128,7 +128,7 @@ func checkWholePath(t *testing.T, output []byte) {
 			t.Errorf("%s\nis treated alike by a filter and its negation", line)
 		}
 	}
-	list, _ := set.List()
+	list, _ := set.Snapshot()
 	for _, g := range list {
 		if what := g.Description(); strings.ContainsAny(what, "\n\r\x1b") {
 			t.Errorf("a group reads %q", what)

@@ -102,7 +102,7 @@ func readSummary(r *http.Request, log *reader.Log, req reader.Request, withField
 		}
 	})
 	s.Chart, s.FieldsTruncated = chart(&histogram, req), values.Truncated
-	list, evicted := set.List()
+	list, evicted := set.Snapshot()
 	slices.SortFunc(list, func(a, b groups.Group) int {
 		return cmp.Or(cmp.Compare(b.Level, a.Level), cmp.Compare(b.Count, a.Count), cmp.Compare(a.ID, b.ID))
 	})

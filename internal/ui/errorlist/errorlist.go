@@ -114,7 +114,7 @@ func (l *lister) readPreviousJob(ctx context.Context) error {
 	} else if err == nil {
 		err = l.warnOtherApp(ctx, job)
 	}
-	if _, evicted := l.previousGroups.List(); err == nil && evicted > 0 {
+	if _, evicted := l.previousGroups.Snapshot(); err == nil && evicted > 0 {
 		return l.Show(reader.Result{Notice: fmt.Sprintf("the previous job has too many groups; %d of them may be shown as new", evicted)})
 	}
 	return err
@@ -196,7 +196,7 @@ func (l *lister) listOnce(ctx context.Context) error {
 			return err
 		}
 	}
-	list, evicted := l.groups.List()
+	list, evicted := l.groups.Snapshot()
 	for _, g := range l.groups.All() {
 		g.MarkReported()
 	}
@@ -297,7 +297,7 @@ func (l *lister) showGroup(ctx context.Context) error {
 			text.Printable(g.App), text.Printable(strings.Join(g.Workers, " ")), text.Printable(strings.Join(g.Runs, " ")),
 			fmt.Sprintf(program.RewriteCommands(`all its records: "logbraid logs --group %s" on the same log`), g.ID))
 	}
-	return overview.ReadRecordContext(ctx, l.log, g.Ref(), contextRecords, l.Show)
+	return overview.ReadRecordContext(ctx, l.log, g.ExampleRef(), contextRecords, l.Show)
 }
 
 // An appTracker detects whether a log has several apps besides logbraid's own.
