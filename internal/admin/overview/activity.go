@@ -20,13 +20,13 @@ const (
 	ChartBars = 90
 	BarWidth  = 10 * time.Second
 
-	// rateSeconds is the window over which rates are averaged.
-	rateSeconds = 5
+	// rateWindowSeconds is the window over which rates are averaged.
+	rateWindowSeconds = 5
 
 	// maxWorkers bounds memory use when every job uses a new worker name.
 	maxWorkers = 20_000
 
-	secondsLen = len("2006-01-02T15:04:05")
+	secondPrefixLen = len("2006-01-02T15:04:05")
 )
 
 // Activity counts the records of the last 15 minutes by level and by worker. It uses each record's timestamp, which comes
@@ -59,7 +59,7 @@ func (s *scanner) scan(line []byte) record.Level {
 		return 0
 	}
 	at := [jsonline.TimeLen]byte(line[len(jsonline.HeadOpen):])
-	if string(at[:secondsLen]) != string(s.timestamp[:secondsLen]) {
+	if string(at[:secondPrefixLen]) != string(s.timestamp[:secondPrefixLen]) {
 		t, err := time.Parse(time.RFC3339Nano, string(at[:]))
 		if err != nil {
 			return 0
@@ -193,10 +193,10 @@ func completeUntil(now time.Time) int64 { return now.Add(-300 * time.Millisecond
 
 // Rates returns the records per second of each level.
 func (a *Activity) Rates(now time.Time) (rates [len(histogram.LevelCounts{})]float64) {
-	for s := range int64(rateSeconds) {
+	for s := range int64(rateWindowSeconds) {
 		if levels := a.bySecond[completeUntil(now)-1-s]; levels != nil {
 			for i, n := range levels {
-				rates[i] += float64(n) / rateSeconds
+				rates[i] += float64(n) / rateWindowSeconds
 			}
 		}
 	}
@@ -214,7 +214,7 @@ func (a *Activity) Workers(now time.Time) []Worker {
 		snapshot := w.Worker
 		snapshot.LastSeen, _ = time.Parse(time.RFC3339Nano, string(w.lastSeen[:]))
 		snapshot.Failure = a.jobs.failureOf(snapshot)
-		seconds := min(rateSeconds, end-w.firstSecond)
+		seconds := min(rateWindowSeconds, end-w.firstSecond)
 		for _, r := range w.recent {
 			if end-seconds <= r.second && r.second < end {
 				snapshot.Rate += float64(r.records) / float64(seconds)

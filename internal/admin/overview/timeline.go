@@ -27,12 +27,12 @@ const (
 // A Timeline collects the runs of a log: when each logged, when it logged errors, and how it ended. The zero value is empty.
 type Timeline struct {
 	runs           map[string]*RunSpan
-	soleRuns       map[string]*RunSpan // by job; nil for a job with several
+	onlyRunByJob   map[string]*RunSpan // by job; nil for a job with several
 	processes      map[processKey]*RunSpan
 	jobs           jobHistory
 	deaths         outcome.UnreportedDeaths[[2]*RunSpan] // counted in a run, and in one of its processes or nil
 	errorTimeCount int
-	omitted        int
+	evictedRuns    int
 	pidPicker      *jsonline.Picker
 
 	scanner
@@ -75,7 +75,7 @@ func (t *Timeline) Add(line []byte) {
 	if level == 0 {
 		return
 	}
-	ms, _ := strconv.Atoi(string(t.timestamp[secondsLen+1:][:3]))
+	ms, _ := strconv.Atoi(string(t.timestamp[secondPrefixLen+1:][:3]))
 	at, own := 1000*t.second+int64(ms), string(t.trailer.App) == wire.OwnLogger
 	var end outcome.Ending
 	if level >= record.Warn || own {
@@ -86,7 +86,7 @@ func (t *Timeline) Add(line []byte) {
 		if end.Scope == outcome.Presence {
 			run := t.findOrAddRun(end.Run, end.App, end.Worker, at)
 			run.Failure = updatedFailure(end, run.Failure)
-		} else if run := t.soleRuns[end.Job]; run != nil {
+		} else if run := t.onlyRunByJob[end.Job]; run != nil {
 			run.jobFailure = end.Failure
 		}
 		return
@@ -131,16 +131,16 @@ func (t *Timeline) findOrAddRun(id, app, worker string, at int64) *RunSpan {
 		return run
 	}
 	if t.runs == nil {
-		t.runs, t.soleRuns = map[string]*RunSpan{}, map[string]*RunSpan{}
+		t.runs, t.onlyRunByJob = map[string]*RunSpan{}, map[string]*RunSpan{}
 	} else if len(t.runs) >= maxRunsKept {
 		t.evict()
 	}
 	t.runs[id] = &RunSpan{ID: id, First: at, Last: at, app: app, worker: worker, job: t.jobs.jobOf(id), minErrorGap: 1}
 	job := wire.JobOf(id)
-	if _, several := t.soleRuns[job]; several {
-		t.soleRuns[job] = nil
+	if _, several := t.onlyRunByJob[job]; several {
+		t.onlyRunByJob[job] = nil
 	} else if job != "" {
-		t.soleRuns[job] = t.runs[id]
+		t.onlyRunByJob[job] = t.runs[id]
 	}
 	return t.runs[id]
 }
@@ -158,9 +158,9 @@ func evictionCandidates[K comparable](runs map[K]*RunSpan) []*RunSpan {
 func (t *Timeline) evict() {
 	for _, run := range evictionCandidates(t.runs) {
 		delete(t.runs, run.ID)
-		delete(t.soleRuns, wire.JobOf(run.ID))
+		delete(t.onlyRunByJob, wire.JobOf(run.ID))
 		t.errorTimeCount -= len(run.ErrorTimes)
-		t.omitted++
+		t.evictedRuns++
 	}
 	t.lastRun = nil
 }
@@ -194,7 +194,7 @@ func (t *Timeline) addErrorTime(run *RunSpan, at int64) {
 // Lanes returns the workers sorted by app and name, and the number of evicted runs. Do not call Add afterwards.
 func (t *Timeline) Lanes() (lanes []Lane, omitted int) {
 	t.attachProcesses()
-	for _, run := range t.soleRuns {
+	for _, run := range t.onlyRunByJob {
 		if run != nil { // a script or a single command: the job's ending is the run's
 			run.Failure = cmp.Or(run.Failure, run.jobFailure)
 		}
@@ -220,7 +220,7 @@ func (t *Timeline) Lanes() (lanes []Lane, omitted int) {
 	for i := range lanes {
 		lanes[i].Failure = t.jobs.failureOf(lanes[i].Worker)
 	}
-	return lanes, t.omitted
+	return lanes, t.evictedRuns
 }
 
 // maxProcessesShown bounds the processes of one run. Beyond it, the oldest that did not fail are omitted.

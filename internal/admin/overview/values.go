@@ -23,7 +23,7 @@ type FieldCounter struct {
 	fields     map[string]*FieldStats
 	lastFields []*FieldStats // the previous record's fields, in order; the next record mostly has the same
 	lastIndex  int
-	name       []byte
+	nameBuf    []byte
 
 	trailer        jsonline.TrailerScanner
 	logbraidFields *FieldCounter // all fields of the records of the app logbraid
@@ -71,10 +71,10 @@ func (v *FieldCounter) Add(line []byte) {
 
 func (v *FieldCounter) walk(line []byte, visit func(name, value []byte)) {
 	if v.fields == nil {
-		v.fields, v.name = map[string]*FieldStats{}, make([]byte, 0, maxValueLength)
+		v.fields, v.nameBuf = map[string]*FieldStats{}, make([]byte, 0, maxValueLength)
 	}
 	v.lastIndex = 0
-	jsonline.Walk(line, v.name, visit)
+	jsonline.Walk(line, v.nameBuf, visit)
 }
 
 func (v *FieldCounter) visit(name, value []byte) {

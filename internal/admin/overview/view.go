@@ -31,7 +31,7 @@ type View struct {
 	LatestError   string    `json:"newest"` // the newest of those records, as text
 
 	Completeness  verdict.Verdict `json:"completeness"`   // the data behind the sentence in Headline
-	Finished      bool            `json:"finished"`       // no collector runs; Written and Completeness are those of the files
+	NoCollector   bool            `json:"finished"`       // no collector runs; Written and Completeness are those of the files
 	ConnectedRuns int             `json:"connected"`      // runs that are alive, including idle ones
 	Since         time.Time       `json:"since,omitzero"` // workers and groups count no earlier record; zero means the whole log
 	TotalWorkers  int             `json:"all_workers"`
@@ -74,8 +74,8 @@ func (w *Watcher) View() View {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	v.Errors, v.LatestError, v.Notice = w.activity.errors, w.latestError, w.noticeLocked()
-	v.Finished = !ready && r.Stats.Verdict.State != ""
-	if v.Finished {
+	v.NoCollector = !ready && r.Stats.Verdict.State != ""
+	if v.NoCollector {
 		v.OK, v.Written, v.Headline = v.Completeness.Complete(), w.activity.records, "No collector is running. The log is "
 		if v.Completeness.State == verdict.Unknown {
 			v.Headline = "No collector answers. Completeness is "
