@@ -58,7 +58,7 @@ func (p *Page) serveDownload(w http.ResponseWriter, r *http.Request) {
 	}
 	switch {
 	case err == nil:
-		file.begin()
+		file.setHeaders()
 	case !file.headersSet:
 		writeError(w, err)
 	default:
@@ -74,7 +74,7 @@ type downloadWriter struct {
 	headersSet        bool
 }
 
-func (a *downloadWriter) begin() {
+func (a *downloadWriter) setHeaders() {
 	if !a.headersSet {
 		a.w.Header().Set("Content-Type", a.contentType)
 		a.w.Header().Set("Content-Disposition", `attachment; filename="`+a.name+`"`)
@@ -84,6 +84,6 @@ func (a *downloadWriter) begin() {
 }
 
 func (a *downloadWriter) Write(p []byte) (int, error) {
-	a.begin()
+	a.setHeaders()
 	return a.w.Write(p)
 }

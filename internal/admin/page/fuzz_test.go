@@ -57,7 +57,7 @@ func TestKeyValueLineWithoutMessageIsShown(t *testing.T) {
 		set, line := groups.NewSet(record.Warn), storedLines([]byte(output))[0]
 		g := set.Add(line)
 		text, _ := alert.FormatMessage(set.ByKind(), nil)
-		onPage := newDisplayRecord(line, maxListedText, nil)
+		onPage := newDisplayRecord(line, maxListedTextLen, nil)
 		for where, shown := range map[string]string{"errors": g.Description(), "the alert": text, "the page": onPage.Text + onPage.Fields} {
 			if !strings.Contains(shown, pairs) {
 				t.Errorf("%s: %s has %q", output, where, shown)
@@ -120,7 +120,7 @@ func checkWholePath(t *testing.T, output []byte) {
 		if set.Add(line) == nil && r.Level >= record.Warn && r.Logger != wire.OwnLogger {
 			t.Errorf("%s\nis in no group", line)
 		}
-		onPage := newDisplayRecord(line, maxListedText, []string{"code"})
+		onPage := newDisplayRecord(line, maxListedTextLen, []string{"code"})
 		if shown := onPage.Text + onPage.Fields; strings.ContainsAny(shown, "\n\r\x1b") || onPage.Seq != r.Seq {
 			t.Errorf("%s\non the page: %+v", line, onPage)
 		}

@@ -82,7 +82,7 @@ func (l *lineRing) add(raw []byte) {
 func (l *lineRing) drain() (records []displayRecord, skipped int) {
 	records, skipped = []displayRecord{}, max(0, l.n-len(l.raw))
 	for i := skipped; i < l.n; i++ {
-		records = append(records, newDisplayRecord(l.raw[i%len(l.raw)], maxListedText, l.columns))
+		records = append(records, newDisplayRecord(l.raw[i%len(l.raw)], maxListedTextLen, l.columns))
 	}
 	l.n = 0
 	clear(l.raw)

@@ -45,9 +45,9 @@ type Page struct {
 	ctx     context.Context // ends with Close
 	cancel  context.CancelFunc
 
-	groups      groupPredicates
-	tasks       taskCache
-	readerSlots chan struct{} // semaphore with a slot for each open stream or search
+	groupFilters groupPredicates
+	tasks        taskCache
+	readerSlots  chan struct{} // semaphore with a slot for each open stream or search
 
 	pagingLock scanLock
 	lastSearch searchCache // guarded by pagingLock
@@ -79,7 +79,7 @@ func (p *Page) Handler(token string) http.Handler {
 		"/view": p.serveView, "/live": p.serveLive, "/download": p.serveDownload, "/tasks": p.serveTasks,
 		"/search": p.scanHandler(newScanLock(), search), "/query": p.scanHandler(newScanLock(), query), "/around": p.scanHandler(newScanLock(), recordsAround),
 		"/summary": p.scanHandler(panels, summarize), "/runs": p.scanHandler(panels, timeline), "/jobs": p.scanHandler(newScanLock(), jobs),
-		"/endings": p.scanHandler(newScanLock(), failedJobs), "/records": p.scanHandler(p.pagingLock, p.records), "/counts": p.scanHandler(newScanLock(), counts),
+		"/endings": p.scanHandler(newScanLock(), failedJobs), "/records": p.scanHandler(p.pagingLock, p.records), "/counts": p.scanHandler(newScanLock(), summarizeWithoutFields),
 	} {
 		mux.Handle("GET "+path, p.limitReaders(serve))
 	}

@@ -76,7 +76,7 @@ func TestProgressComesBeforeTheAnswer(t *testing.T) {
 			close(seen)
 		}
 	}
-	if e.Problem != "disk error" {
+	if e.Error != "disk error" {
 		t.Errorf("%+v", e)
 	}
 }

@@ -60,7 +60,7 @@ func (p *Page) openLog(r *http.Request, progress func(done, total int64)) (*read
 	}
 	log, err := reader.Open(p.watcher.Dirs...)
 	if id := v.Get("group"); id != "" && err == nil {
-		req, err = p.groups.narrow(r.Context(), log, req, id)
+		req, err = p.groupFilters.narrow(r.Context(), log, req, id)
 	}
 	return log, req, err
 }
@@ -165,8 +165,8 @@ const progressInterval = 250 * time.Millisecond
 // Problem.
 type progressEvent struct {
 	Percent int64  `json:"percent"` // of the files that are being read
-	Answer  any    `json:"answer,omitempty"`
-	Problem string `json:"problem,omitempty"`
+	Result  any    `json:"answer,omitempty"`
+	Error   string `json:"problem,omitempty"`
 }
 
 // withProgress responds with events: the progress of read, and then its result. Another goroutine sends the progress, so
@@ -191,9 +191,9 @@ func withProgress(w http.ResponseWriter, read func(progress func(done, total int
 		})
 		return read(func(done, total int64) { percent.Store(100 * done / max(1, total)) })
 	}()
-	last := progressEvent{Percent: 100, Answer: answer}
+	last := progressEvent{Percent: 100, Result: answer}
 	if err != nil {
-		last = progressEvent{Problem: err.Error()}
+		last = progressEvent{Error: err.Error()}
 	}
 	_ = events.send(last)
 }

@@ -82,11 +82,11 @@ func intParam(r *http.Request, name string, fallback int) (int, error) {
 
 // queryResult is the response to a query. Its cells are text, because JavaScript would round long numbers.
 type queryResult struct {
-	Columns    []string `json:"columns"`
-	KeyColumns int      `json:"keys"`
-	Interval   int64    `json:"every"` // milliseconds; if not 0, the first column is the time
-	Rows       [][]part `json:"rows"`
-	Notes      []string `json:"notes"`
+	Columns       []string     `json:"columns"`
+	NumKeyColumns int          `json:"keys"`
+	Interval      int64        `json:"every"` // milliseconds; if not 0, the first column is the time
+	Rows          [][]textSpan `json:"rows"`
+	Notes         []string     `json:"notes"`
 
 	SortColumn int  `json:"sort"` // the column that orders the rows
 	Descending bool `json:"descending"`
@@ -147,24 +147,24 @@ func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 		return nil, err
 	}
 	every, _ := units.ParseDuration(spec.Every)
-	t := queryResult{Columns: result.Columns, KeyColumns: result.KeyColumns, Interval: every.Milliseconds(), Rows: [][]part{}, Notes: result.Notes}
+	t := queryResult{Columns: result.Columns, NumKeyColumns: result.NumKeyColumns, Interval: every.Milliseconds(), Rows: [][]textSpan{}, Notes: result.Notes}
 	t.SortColumn = max(0, slices.Index(t.Columns, spec.Sort))
 	if every == 0 && !slices.Contains(t.Columns, spec.Sort) {
 		t.SortColumn = q.ChartColumn()
 	}
-	t.Descending = (t.SortColumn >= t.KeyColumns) != spec.Reverse
+	t.Descending = (t.SortColumn >= t.NumKeyColumns) != spec.Reverse
 	if n := len(result.Rows); every == 0 && n > maxUnbucketedRows {
 		result.Rows, t.Notes = result.Rows[:maxUnbucketedRows], append(t.Notes, fmt.Sprintf("the %s %d of %s groups", t.describeOrder(), maxUnbucketedRows, text.FormatCount(uint64(n))))
 	}
 	for _, cells := range result.Rows {
-		row := make([]part, len(cells))
+		row := make([]textSpan, len(cells))
 		for i, cell := range cells {
 			row[i] = newCell(t.Columns[i], cell)
-			if i >= t.KeyColumns || every != 0 || strings.HasSuffix(t.Columns[i], ")") { // a computed value, which no field has, gets no filter
-				row[i] = part{Text: row[i].Text}
+			if i >= t.NumKeyColumns || every != 0 || strings.HasSuffix(t.Columns[i], ")") { // a computed value, which no field has, gets no filter
+				row[i] = textSpan{Text: row[i].Text}
 			}
 			if string(cell) == "null" {
-				row[i] = part{}
+				row[i] = textSpan{}
 			}
 		}
 		t.Rows = append(t.Rows, row)
@@ -175,9 +175,9 @@ func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 // describeOrder names the rows that the table's order puts first.
 func (t queryResult) describeOrder() string {
 	switch {
-	case t.SortColumn < t.KeyColumns && t.Descending:
+	case t.SortColumn < t.NumKeyColumns && t.Descending:
 		return "last"
-	case t.SortColumn < t.KeyColumns:
+	case t.SortColumn < t.NumKeyColumns:
 		return "first"
 	case t.Descending:
 		return "largest"
@@ -196,7 +196,7 @@ func recordsAround(r *http.Request, log *reader.Log, req reader.Request) (any, e
 	err := overview.ReadRecordContext(r.Context(), log, reader.Ref{Time: at, Run: req.Filter.Run, Seq: seq}, 10, func(f reader.Result) error {
 		if f.Notice == "" {
 			l := newDisplayRecord(f.Line, math.MaxInt, nil)
-			l.Match = f.Match
+			l.IsTarget = f.Match
 			lines = append(lines, l)
 		}
 		return nil
@@ -222,7 +222,7 @@ func (p *Page) records(r *http.Request, log *reader.Log, req reader.Request) (an
 	page, err := log.Page(r.Context(), req, pageReq)
 	result := recordPage{Records: []displayRecord{}, More: page.More}
 	for _, record := range page.Records {
-		l := newDisplayRecord(record.Line, maxListedText, columns)
+		l := newDisplayRecord(record.Line, maxListedTextLen, columns)
 		l.Bookmark = record.Bookmark
 		result.Records = append(result.Records, l)
 	}

@@ -63,7 +63,7 @@ func TestSearchAndQuery(t *testing.T) {
 		c.From != noon.UnixMilli() || c.Width != 300_000 || len(c.Levels) != 140 || c.Levels[0] != (histogram.LevelCounts{0, 5}) || c.Levels[120] != (histogram.LevelCounts{0, 4, 0, 1}) {
 		t.Fatalf("%d, %d earlier, %+v", f.Total, f.Offset, c)
 	}
-	for _, p := range slices.Delete(f.Records[7].Parts, 2, 3)[1:] { // a click on the worker or any field finds this record alone
+	for _, p := range slices.Delete(f.Records[7].Spans, 2, 3)[1:] { // a click on the worker or any field finds this record alone
 		for _, query := range []string{"where=" + url.QueryEscape(p.Where), "filter=" + url.QueryEscape(p.Filter)} {
 			if one := getJSON[searchResult](t, address+"search?"+query); one.Total != 1 || one.Records[0].Run != "RUN0000507" {
 				t.Errorf("%s finds %d", query, one.Total)

@@ -51,16 +51,16 @@ func eachRecord(r *http.Request, log *reader.Log, req reader.Request, add func(l
 
 // summary holds the error groups and field statistics of a search.
 type summary struct {
-	Total           uint64         `json:"total"`
-	Chart           histogram.Bars `json:"chart"`
-	Groups          []group        `json:"groups"` // the most severe first, then the most common
-	TotalGroups     int            `json:"all_groups"`
-	Fields          []fieldStats   `json:"fields"`
-	FieldsTruncated bool           `json:"unlisted"` // some fields were not counted
-	Notes           []string       `json:"notes"`
+	Total           uint64           `json:"total"`
+	Chart           histogram.Bars   `json:"chart"`
+	Groups          []groupWithChart `json:"groups"` // the most severe first, then the most common
+	TotalGroups     int              `json:"all_groups"`
+	Fields          []fieldStats     `json:"fields"`
+	FieldsTruncated bool             `json:"unlisted"` // some fields were not counted
+	Notes           []string         `json:"notes"`
 }
 
-type group struct {
+type groupWithChart struct {
 	groups.Group
 	Chart []uint64 `json:"chart"` // its records in each bar of the summary's chart
 }
@@ -74,7 +74,7 @@ type fieldStats struct {
 }
 
 type valueCount struct {
-	part
+	textSpan
 	Count uint64 `json:"count"`
 }
 
@@ -82,12 +82,12 @@ func summarize(r *http.Request, log *reader.Log, req reader.Request) (any, error
 	return readSummary(r, log, req, true)
 }
 
-func counts(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
+func summarizeWithoutFields(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	return readSummary(r, log, req, false)
 }
 
 func readSummary(r *http.Request, log *reader.Log, req reader.Request, withFields bool) (summary, error) {
-	s := summary{Groups: []group{}, Fields: []fieldStats{}}
+	s := summary{Groups: []groupWithChart{}, Fields: []fieldStats{}}
 	var histogram histogram.Histogram
 	var values overview.FieldCounter
 	set := groups.NewSet(record.Warn)
@@ -108,7 +108,7 @@ func readSummary(r *http.Request, log *reader.Log, req reader.Request, withField
 	})
 	s.TotalGroups = len(list) + evicted
 	for _, g := range list[:min(len(list), maxShownGroups)] {
-		s.Groups = append(s.Groups, group{g, g.CountsPerBar(s.Chart)})
+		s.Groups = append(s.Groups, groupWithChart{g, g.CountsPerBar(s.Chart)})
 	}
 	for _, f := range values.Fields() {
 		s.Fields = append(s.Fields, newFieldStats(f))

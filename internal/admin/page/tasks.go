@@ -71,12 +71,12 @@ func (p *Page) fetchTasks() tasksResult {
 
 func newTaskRow(t wire.Task) taskRow {
 	row := taskRow{
-		Worker: text.Printable(t.Worker), PID: t.PID, Age: overview.FormatTaskAge(t), Fields: text.Clip(overview.FormatTaskFields(t), maxListedText),
+		Worker: text.Printable(t.Worker), PID: t.PID, Age: overview.FormatTaskAge(t), Fields: text.Clip(overview.FormatTaskFields(t), maxListedTextLen),
 		Filter: "worker=" + filter.Quote(t.Worker),
 		Since:  t.Started.UTC().Truncate(time.Millisecond), // a record's time may be coarser than the task's
 	}
 	for _, f := range record.SplitText(t.Fields).Fields {
-		if condition := newPart(f.Text, f.Key, f.Value).Filter; condition != "" && f.Key != "pid" { // in Python's records a task field "pid" is renamed
+		if condition := newTextSpan(f.Text, f.Key, f.Value).Filter; condition != "" && f.Key != "pid" { // in Python's records a task field "pid" is renamed
 			row.Filter += " " + condition
 		}
 	}

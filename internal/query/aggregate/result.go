@@ -15,10 +15,10 @@ import (
 
 // A Result is the output of a query.
 type Result struct {
-	Columns    []string            `json:"columns"`
-	KeyColumns int                 `json:"keys"`  // number of leading columns that identify the group; the functions follow
-	Rows       [][]json.RawMessage `json:"rows"`  // null where a group has no value
-	Notes      []string            `json:"notes"` // what was left out, and fields that do not exist
+	Columns       []string            `json:"columns"`
+	NumKeyColumns int                 `json:"keys"`  // number of leading columns that identify the group; the functions follow
+	Rows          [][]json.RawMessage `json:"rows"`  // null where a group has no value
+	Notes         []string            `json:"notes"` // what was left out, and fields that do not exist
 }
 
 // rows returns all groups, sorted. It empties g.
@@ -104,7 +104,7 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 		rows[i] = rows[i][:g.numVisible]
 		g.convertTimes(rows[i])
 	}
-	r := &Result{Columns: g.columns[:g.numVisible], KeyColumns: g.numKeys, Rows: rows, Notes: []string{}}
+	r := &Result{Columns: g.columns[:g.numVisible], NumKeyColumns: g.numKeys, Rows: rows, Notes: []string{}}
 	for _, note := range slices.Concat(period, notes, g.nonNumericNotes(), g.formulaNotes(), hints, havingNotes, unfilled, []string{g.sortNote}) {
 		if note != "" && !slices.Contains(r.Notes, note) {
 			r.Notes = append(r.Notes, note)

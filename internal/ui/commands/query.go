@@ -93,7 +93,7 @@ the fields.`,
 			return err
 		}
 		defer printNotes(c.ErrOrStderr(), r.Notes...)
-		return q.write(c.OutOrStdout(), &table.Table{Columns: r.Columns, Rows: r.Rows, KeyColumns: r.KeyColumns, BarColumn: query.ChartColumn()})
+		return q.write(c.OutOrStdout(), &table.Table{Columns: r.Columns, Rows: r.Rows, NumKeyColumns: r.NumKeyColumns, BarColumn: query.ChartColumn()})
 	}
 	return c
 }

@@ -16,10 +16,10 @@ import (
 
 // A Table has a value for each column in each row.
 type Table struct {
-	Columns    []string
-	Rows       [][]json.RawMessage
-	KeyColumns int // how many leading columns are keys; their numbers are never rounded
-	BarColumn  int // the column to draw as a bar chart on a terminal; 0 for none
+	Columns       []string
+	Rows          [][]json.RawMessage
+	NumKeyColumns int // how many leading columns are keys; their numbers are never rounded
+	BarColumn     int // the column to draw as a bar chart on a terminal; 0 for none
 	// Optional columns are dropped, in this order, until the last column has enough room on the terminal. The last column is
 	// then truncated to fit.
 	Optional      []string

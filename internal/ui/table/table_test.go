@@ -25,7 +25,7 @@ func TestCSVEscapesFormulas(t *testing.T) {
 }
 
 func TestTextOnATerminal(t *testing.T) {
-	table := Table{Columns: []string{"key", "sum"}, KeyColumns: 1, BarColumn: 1}
+	table := Table{Columns: []string{"key", "sum"}, NumKeyColumns: 1, BarColumn: 1}
 	table.Add("缺少", 6)
 	table.Add("\x1b[2J", -2)
 	table.Add("", 1.23456789)
@@ -43,7 +43,7 @@ func TestTextOnATerminal(t *testing.T) {
 }
 
 func TestBarsAreDrawnNextToTheirColumn(t *testing.T) {
-	table := Table{Columns: []string{"k", "count", "sum"}, KeyColumns: 1, BarColumn: 1}
+	table := Table{Columns: []string{"k", "count", "sum"}, NumKeyColumns: 1, BarColumn: 1}
 	table.Add("a", 2, -9)
 	table.Add("b", 1, 5)
 	var out strings.Builder

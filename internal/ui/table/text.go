@@ -124,7 +124,7 @@ func (t *Table) column(i int) (cells []string, numbers bool) {
 		cell, isText := cellText(row[i])
 		if isText {
 			numbers = false
-		} else if i >= t.KeyColumns && bytes.ContainsAny(row[i], ".eE") {
+		} else if i >= t.NumKeyColumns && bytes.ContainsAny(row[i], ".eE") {
 			cell = roundNumber(cell)
 		}
 		cells = append(cells, cell)
