@@ -120,7 +120,7 @@ func (v *View) addRunStats(r status.Report, all bool) {
 			v.ActiveWorkers++
 		}
 	}
-	for _, runs := range r.Workers() {
+	for _, runs := range r.TotalsByWorker() {
 		i, known := index[[2]string{runs.App, runs.Worker}]
 		if !known {
 			if !all && runs.Ended && runs.Lost+runs.Dropped == 0 {

@@ -135,7 +135,7 @@ func (r Report) writeMetrics(w io.Writer) {
 		writeMetricHeader(w, m.name, m.help, "gauge")
 		fmt.Fprintf(w, "logbraid_%s %v\n", m.name, m.value(r))
 	}
-	r.writeVerdict(w)
+	r.writeVerdictMetrics(w)
 	for _, m := range handlerMetrics {
 		writeMetricHeader(w, "handler_"+m.name, m.help, "gauge")
 		seen := make(map[string]bool) // the same URL given twice would be the same series
@@ -159,15 +159,15 @@ func (r Report) writeMetrics(w io.Writer) {
 	fmt.Fprintf(w, "logbraid_delay_seconds_sum %v\nlogbraid_delay_seconds_count %d\n", r.Delays.Seconds, sum)
 }
 
-// writeReadiness writes the metrics that also exist during startup, so that a stuck startup can fire an alert.
-func writeReadiness(w io.Writer, starting, ready bool) {
+// writeReadinessMetrics writes the metrics that also exist during startup, so that a stuck startup can fire an alert.
+func writeReadinessMetrics(w io.Writer, starting, ready bool) {
 	writeMetricHeader(w, "starting", "1 until the collector has recovered its directory and subscribed.", "gauge")
 	fmt.Fprintf(w, "logbraid_starting %v\n", boolValue(starting))
 	writeMetricHeader(w, "ready", "1 while the collector is healthy, as /readyz reports.", "gauge")
 	fmt.Fprintf(w, "logbraid_ready %v\n", boolValue(ready))
 }
 
-func (r Report) writeVerdict(w io.Writer) {
+func (r Report) writeVerdictMetrics(w io.Writer) {
 	v := r.Verdict.With()
 	writeMetricHeader(w, "verdict", "1 for the state of the log directory: complete, incomplete or unknown.", "gauge")
 	for _, state := range []verdict.State{verdict.Complete, verdict.Incomplete, verdict.Unknown} {

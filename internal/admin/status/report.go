@@ -104,8 +104,8 @@ func (r Report) Headline() (text string, ok bool) {
 	return "Every record is arriving", true
 }
 
-// Workers sums the runs of each worker, in the order of Runs.
-func (r Report) Workers() []collector.RunStats {
+// TotalsByWorker sums the runs of each worker, in the order of Runs.
+func (r Report) TotalsByWorker() []collector.RunStats {
 	var workers []collector.RunStats
 	for _, run := range r.Runs {
 		n := len(workers) - 1

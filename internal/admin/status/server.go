@@ -31,7 +31,7 @@ func Mux(report func() (r Report, ready bool)) *http.ServeMux {
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 		r, ready := report()
-		writeReadiness(w, !ready, ready && r.Health() == nil)
+		writeReadinessMetrics(w, !ready, ready && r.Health() == nil)
 		if ready {
 			r.writeMetrics(w)
 		}

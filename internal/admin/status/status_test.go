@@ -48,7 +48,7 @@ func TestReportSortsRunsAndSumsWorkers(t *testing.T) {
 		{App: "etl", Worker: "w1", Totals: collector.Totals{Logged: 30, Written: 24, Dropped: 5, Lost: 1}},
 		{App: "etl", Worker: "w2", Totals: collector.Totals{Logged: 30, Written: 30}, Ended: true},
 	}
-	if got := r.Workers(); !reflect.DeepEqual(got, want) {
+	if got := r.TotalsByWorker(); !reflect.DeepEqual(got, want) {
 		t.Errorf("workers %+v, want %+v", got, want)
 	}
 }

@@ -45,7 +45,7 @@ func (r Report) writeTable(w io.Writer, rows int) error {
 	}
 	runs := r.Runs
 	if len(runs) > rows {
-		runs = r.Workers()
+		runs = r.TotalsByWorker()
 		fmt.Fprintf(w, "%d runs, totalled by worker; --all lists each\n", len(r.Runs))
 	}
 	if err := writeRuns(w, runs, r.Totals, rows); err != nil {

@@ -161,7 +161,7 @@ const maxListedWorkers = 40
 
 func (p *collectOptions) writeSummary(w io.Writer, name string, c *collector.Collector) {
 	r := status.NewReport(c.Stats())
-	workers := r.Workers()
+	workers := r.TotalsByWorker()
 	if len(workers) > maxListedWorkers {
 		fmt.Fprintf(w, "%s: %d workers\n", name, len(workers))
 		workers = nil
