@@ -110,7 +110,7 @@ func (m *Master) stallTimeoutContext(ctx context.Context, count func() uint64) (
 	if _, bounded := ctx.Deadline(); bounded || m.closeTimeout < 0 {
 		return context.WithCancel(ctx)
 	}
-	return backoff.UntilStalled(ctx, m.closeTimeout, count)
+	return backoff.WithStallTimeout(ctx, m.closeTimeout, count)
 }
 
 // deliveryContext is a stallTimeoutContext that counts acknowledgements for the buffers and for those of dead workers.

@@ -40,7 +40,7 @@ func (p *Publisher) closeContext(ctx context.Context) (context.Context, context.
 	if _, bounded := ctx.Deadline(); bounded {
 		return p.cancelIfSupervisorDelivers(ctx, func() {})
 	}
-	return p.cancelIfSupervisorDelivers(backoff.UntilStalled(ctx, p.cfg.CloseTimeout, p.deliveredCount))
+	return p.cancelIfSupervisorDelivers(backoff.WithStallTimeout(ctx, p.cfg.CloseTimeout, p.deliveredCount))
 }
 
 // close ends the run.

@@ -78,7 +78,7 @@ func (l *leftoverDrainer) deliver(ctx context.Context, cfg sender.DrainConfig) (
 // await lets the delivery continue during Close, until abort is closed. Otherwise a short-lived worker would never
 // finish a large leftover, however often it is started.
 func (l *leftoverDrainer) await(abort <-chan struct{}) {
-	ctx, cancel := backoff.UntilStalled(context.Background(), l.timeout, l.progress.Load)
+	ctx, cancel := backoff.WithStallTimeout(context.Background(), l.timeout, l.progress.Load)
 	defer cancel()
 	select {
 	case <-l.done:

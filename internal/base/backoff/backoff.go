@@ -37,9 +37,9 @@ func Wait(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// UntilStalled returns a context that is canceled, with a [StallError] cause, when count stops changing. It polls count from
+// WithStallTimeout returns a context that is canceled, with a [StallError] cause, when count stops changing. It polls count from
 // another goroutine at intervals of timeout, so cancellation takes one to two intervals after the last change.
-func UntilStalled(ctx context.Context, timeout time.Duration, count func() uint64) (context.Context, context.CancelFunc) {
+func WithStallTimeout(ctx context.Context, timeout time.Duration, count func() uint64) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {
 		ticker := time.NewTicker(timeout)

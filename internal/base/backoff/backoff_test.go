@@ -31,7 +31,7 @@ func TestUntilStalled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var delivered atomic.Uint64
 		start := time.Now()
-		ctx, cancel := UntilStalled(t.Context(), 5*time.Second, delivered.Load)
+		ctx, cancel := WithStallTimeout(t.Context(), 5*time.Second, delivered.Load)
 		defer cancel()
 		for range 10 {
 			time.Sleep(4 * time.Second) // virtual

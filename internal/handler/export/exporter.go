@@ -287,7 +287,7 @@ func (e *Exporter) logSkipped(log func(msg string, fields ...any)) (logged bool)
 func (e *Exporter) Close(ctx context.Context) {
 	e.updateStats(func(*Stats) { e.closeCalled = true })
 	close(e.closing)
-	ctx, cancel := backoff.UntilStalled(ctx, CloseIdleTimeout+pollInterval, func() uint64 { s := e.Stats(); return s.Records + s.Refused })
+	ctx, cancel := backoff.WithStallTimeout(ctx, CloseIdleTimeout+pollInterval, func() uint64 { s := e.Stats(); return s.Records + s.Refused })
 	defer cancel()
 	select {
 	case <-e.done:

@@ -113,7 +113,7 @@ func (p *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 	fmt.Fprintln(stderr, name+": stopping: writing the records received (interrupt again to quit at once)")
 	closed := make(chan error, 1)
 	go func() {
-		ctx, cancel := backoff.UntilStalled(context.WithoutCancel(ctx), max(p.CloseTimeout, 1), service.Progress)
+		ctx, cancel := backoff.WithStallTimeout(context.WithoutCancel(ctx), max(p.CloseTimeout, 1), service.Progress)
 		defer cancel()
 		service.StopOTLP(ctx)
 		err := c.Close(ctx)

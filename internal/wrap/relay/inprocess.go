@@ -156,7 +156,7 @@ func (l *inProcessBackend) awaitAcks(ctx context.Context) (stalled bool) {
 	began, before, idleTimeout := time.Now(), acked(), l.intake.CloseTimeout()
 	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()
-	ctx, stop := backoff.UntilStalled(ctx, idleTimeout, acked)
+	ctx, stop := backoff.WithStallTimeout(ctx, idleTimeout, acked)
 	defer stop()
 	return l.pub.Flush(ctx) != nil && acked() == before && time.Since(began) >= idleTimeout
 }

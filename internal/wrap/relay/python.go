@@ -39,7 +39,7 @@ func (m *PythonRelay) Dir() string { return m.relay.dir.path }
 
 // Flush waits until everything logged so far is acknowledged. It gives up after idleTimeout without an acknowledgement.
 func (m *PythonRelay) Flush(ctx context.Context, idleTimeout time.Duration) error {
-	ctx, cancel := backoff.UntilStalled(ctx, idleTimeout, func() uint64 { return m.relay.pub.Stats().Acked })
+	ctx, cancel := backoff.WithStallTimeout(ctx, idleTimeout, func() uint64 { return m.relay.pub.Stats().Acked })
 	defer cancel()
 	m.relay.queueEndings(flushCutShort)
 	err := errors.Join(m.relay.output.Flush(ctx), m.relay.pub.Flush(ctx))
