@@ -15,14 +15,14 @@ import (
 // A LockHolder identifies the process that holds a lock file. The file contains a human-readable line, which is all that older
 // versions write and read, followed by the LockHolder as JSON.
 type LockHolder struct {
-	ID        string  `json:"id"` // unique to each acquisition of the lock
-	PID       int     `json:"process"`
-	Since     int64   `json:"since"` // in Unix seconds
-	Machine   Machine `json:"machine"`
-	Device    uint64  `json:"device"` // of the mount: two mounts of one share may not see each other's locks
-	SharedFS  bool    `json:"shared"` // see MayBeNetworkFS
-	Heartbeat uint64  `json:"beat"`
-	Released  bool    `json:"released,omitempty"`
+	ID             string  `json:"id"` // unique to each acquisition of the lock
+	PID            int     `json:"process"`
+	Since          int64   `json:"since"` // in Unix seconds
+	Machine        Machine `json:"machine"`
+	Device         uint64  `json:"device"` // of the mount: two mounts of one share may not see each other's locks
+	OnNetworkFS    bool    `json:"shared"` // see MayBeNetworkFS
+	HeartbeatCount uint64  `json:"beat"`
+	Released       bool    `json:"released,omitempty"`
 
 	description string // the human-readable line, if an older version wrote the file
 }
@@ -38,7 +38,7 @@ func newHolder(path string) LockHolder {
 	info, _ := infoOf(os.Stat(dir)) // opening the lock reports it
 	return LockHolder{
 		ID: rand.Text(), PID: os.Getpid(), Since: time.Now().Unix(),
-		Machine: ThisMachine(), Device: info.ID.Device, SharedFS: MayBeNetworkFS(dir),
+		Machine: ThisMachine(), Device: info.ID.Device, OnNetworkFS: MayBeNetworkFS(dir),
 	}
 }
 
@@ -69,7 +69,7 @@ func readHolder(f io.ReaderAt) (h LockHolder) {
 func (h LockHolder) mayNotSeeLockOf(other LockHolder) bool {
 	sameLocks := h.Machine.Same(other.Machine) && h.Device == other.Device
 	claimed := other.ID != "" && !other.Released
-	shared := h.SharedFS || other.SharedFS
+	shared := h.OnNetworkFS || other.OnNetworkFS
 	return claimed && shared && !sameLocks
 }
 
@@ -109,7 +109,7 @@ func (OS) BootID(path string) string {
 	if boot == "" {
 		return ""
 	}
-	if session := MountSession(path); session != "" {
+	if session := MountSessionID(path); session != "" {
 		return boot + "/" + session
 	}
 	return boot + mountID(path)
@@ -129,10 +129,10 @@ func (m Machine) Same(o Machine) bool {
 	return m.Host == o.Host
 }
 
-// LockProvesDeath reports whether acquiring the lock on the file at path proves that its last owner, which ran on m, is
+// IsLockReliable reports whether acquiring the lock on the file at path proves that its last owner, which ran on m, is
 // gone. That is true on the same machine. It is also true on a file system that only one machine mounts at a time, even
 // after a reboot or after the volume has moved to another node. Elsewhere locks may be local to each machine, and only a
 // stopped heartbeat is proof. The zero Machine, from an owner that recorded none, counts as this machine.
-func (m Machine) LockProvesDeath(path string) bool {
+func (m Machine) IsLockReliable(path string) bool {
 	return m == Machine{} || m.Same(ThisMachine()) || !MayBeNetworkFS(path)
 }

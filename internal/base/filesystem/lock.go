@@ -30,8 +30,8 @@ type Lock interface {
 const (
 	heartbeatInterval = time.Second
 	leaseTime         = 10 * time.Second // another machine takes over after this long without a heartbeat
-	// settleTime is how long two machines that start at once get to see each other's claim.
-	settleTime = 250 * time.Millisecond
+	// claimConfirmDelay is how long two machines that start at once get to see each other's claim.
+	claimConfirmDelay = 250 * time.Millisecond
 )
 
 // Lock acquires the lock file at path and writes the holder into it. path is two levels below the directory that it guards.
@@ -102,8 +102,8 @@ func (l *fileLock) claim() error {
 	if err := l.write(); err != nil {
 		return fmt.Errorf("write holder of lock %s: %w", l.path, err)
 	}
-	if l.self.SharedFS {
-		time.Sleep(settleTime)
+	if l.self.OnNetworkFS {
+		time.Sleep(claimConfirmDelay)
 		if current := l.read(); current.ID != "" && current.ID != l.self.ID {
 			return l.holderError(ErrLocked, current)
 		}
@@ -114,7 +114,7 @@ func (l *fileLock) claim() error {
 
 // read returns the holder that the file currently names.
 func (l *fileLock) read() LockHolder {
-	if l.self.SharedFS { // opening a file makes NFS and FUSE invalidate their cache of it
+	if l.self.OnNetworkFS { // opening a file makes NFS and FUSE invalidate their cache of it
 		if f, err := os.OpenFile(l.path, os.O_RDONLY|openFlags, 0); err == nil {
 			f.Close()
 		}
@@ -124,7 +124,7 @@ func (l *fileLock) read() LockHolder {
 
 func (l *fileLock) write() error {
 	_, err := l.file.WriteAt(l.self.encode(), holderOffset)
-	if err == nil && l.self.SharedFS {
+	if err == nil && l.self.OnNetworkFS {
 		err = l.file.Sync()
 	}
 	return err
@@ -148,7 +148,7 @@ func (l *fileLock) renewLocked() bool {
 		l.takeoverErr = l.holderError(ErrTakenOver, current)
 		return false
 	}
-	l.self.Heartbeat++
+	l.self.HeartbeatCount++
 	if l.write() == nil { // a failing disk is left for the log writer to detect
 		l.confirmedAt = began
 	}

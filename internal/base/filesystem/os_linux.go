@@ -9,12 +9,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// MountSession returns an id for the period during which path's file system has been mounted. While the id is unchanged, the
+// MountSessionID returns an id for the period during which path's file system has been mounted. While the id is unchanged, the
 // kernel has kept all written data. It is the same in all containers. It is empty if unknown, as on all file systems except
 // ext4 and XFS.
 //
 // The id is the inode of the file system's directory in sysfs, which is recreated on each mount.
-func MountSession(path string) string {
+func MountSessionID(path string) string {
 	var st unix.Stat_t
 	if unix.Stat(path, &st) != nil {
 		return ""

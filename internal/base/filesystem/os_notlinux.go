@@ -7,8 +7,8 @@ import (
 	"os"
 )
 
-// MountSession is available only on Linux.
-func MountSession(string) string { return "" }
+// MountSessionID is available only on Linux.
+func MountSessionID(string) string { return "" }
 
 // mountID is available only on Linux.
 func mountID(string) string { return "" }

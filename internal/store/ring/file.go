@@ -74,7 +74,7 @@ func newUnmapped(path string, size int, owner Owner) (r *Ring, header []byte, er
 		return nil, nil, err
 	}
 	info.Machine, info.mount = filesystem.ThisMachine(), mountOf(filepath.Dir(path))
-	info.mountSession = filesystem.MountSession(filepath.Dir(path))
+	info.mountSession = filesystem.MountSessionID(filepath.Dir(path))
 	r = newRing(info, path)
 	r.hasChecksums, r.growable = true, owner.UnlimitedBuffer
 	header, err = info.header()

@@ -145,7 +145,7 @@ func newInfo(size int, owner Owner) (Info, error) {
 // was written. Unless the ring was sealed, records that had not reached the disk are then missing without a trace.
 func (i Info) MayHaveLostTail(path string) bool {
 	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
-	return differ(i.Machine.Boot, filesystem.ThisMachine().Boot) || differ(i.mountSession, filesystem.MountSession(path))
+	return differ(i.Machine.Boot, filesystem.ThisMachine().Boot) || differ(i.mountSession, filesystem.MountSessionID(path))
 }
 
 // stringFields returns the strings of a header, in their order.

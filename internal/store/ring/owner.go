@@ -40,7 +40,7 @@ func (i Info) isLeased(path string, modified time.Time) bool {
 		return false
 	}
 	if i.mount == "" {
-		return !i.Machine.LockProvesDeath(path)
+		return !i.Machine.IsLockReliable(path)
 	}
 	return !i.Machine.Same(filesystem.ThisMachine()) || i.mount != deviceOf(filepath.Dir(path))
 }
