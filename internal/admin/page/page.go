@@ -129,7 +129,7 @@ func (p *Page) limitReaders(serve http.HandlerFunc) http.HandlerFunc {
 		defer func() { // net/http would report each panic, through the program's own logger
 			if v := recover(); v != nil {
 				if v != http.ErrAbortHandler {
-					_ = guard.Report(v)
+					_ = guard.HandlePanic(v)
 				}
 				panic(http.ErrAbortHandler)
 			}

@@ -32,16 +32,16 @@ func Disable() { disabled.Store(true) }
 func Run(interpret func()) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
-			err = Report(v)
+			err = HandlePanic(v)
 		}
 	}()
 	interpret()
 	return nil
 }
 
-// Report is the second half of [Run], for a deferred function that lets some panics through. It writes to standard error,
+// HandlePanic is the second half of [Run], for a deferred function that lets some panics through. It writes to standard error,
 // as the panic would have done, and at most once a minute.
-func Report(recovered any) error {
+func HandlePanic(recovered any) error {
 	if disabled.Load() {
 		panic(recovered)
 	}

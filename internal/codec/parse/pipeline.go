@@ -55,7 +55,7 @@ func newPipeline(o Options, emit func(*encode.Line)) *pipeline {
 func (p *pipeline) runGuarded(parse func()) (ok bool) {
 	defer func() {
 		if !ok && !*p.opts.emitting {
-			_ = guard.Report(recover())
+			_ = guard.HandlePanic(recover())
 		}
 	}()
 	parse()
