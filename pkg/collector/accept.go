@@ -64,7 +64,7 @@ func (w *writer) acceptFindings(g *commitGroup, s *journal.Settlement) error {
 		}
 		next := r.pending
 		old := next.verdictState.settled
-		stillSilent := accepted.Last == next.lastSeq && next.verdictState.silentSince != 0
+		stillSilent := accepted.LastSeq == next.lastSeq && next.verdictState.silentSince != 0
 		next.verdictState.settled = capSettled(verdict.Settled{
 			Lost: max(old.Lost, accepted.Lost), Dropped: max(old.Dropped, accepted.Dropped), Unseen: max(old.Unseen, accepted.Unseen),
 			End: old.End || accepted.End && stillSilent,
@@ -78,11 +78,11 @@ func (w *writer) acceptFindings(g *commitGroup, s *journal.Settlement) error {
 	}
 	h := w.mutableHistory(g)
 	for _, f := range s.History.Findings() {
-		*h = h.Settle(f.Cause, s.History)
+		*h = h.WithSettled(f.Cause, s.History)
 	}
 	h.FoundAt = nil // or a later finding of the same count would take the time of an accepted one
 	accepted := s.Acceptance
-	accepted.Findings = h.Accepted.And(&s.Acceptance).Findings
+	accepted.Findings = h.Accepted.Merge(&s.Acceptance).Findings
 	h.Accepted, h.AcceptedAt = &accepted, w.dir.Timestamp()
 	h.AcceptedFindings = slices.SortedFunc(slices.Values(s.History.AcceptedFindings), verdict.AcceptedFinding.Compare)
 	return w.writeCollectorRecord(g, newCollectorRecord(record.Warn, wire.MsgFindingsAccepted, "by", s.By, "reason", s.Reason, "findings", verdict.Describe(s.Findings)))

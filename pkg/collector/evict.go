@@ -70,8 +70,8 @@ func (w *writer) evict(g *commitGroup) error {
 		e.Logged += r.pending.lastSeq
 		e.Dropped += r.pending.dropped
 		e.Lost += r.pending.lost
-		e.Unseen += r.pending.unseen
-		e.Excess += r.pending.falseDrops
+		e.NotSeenHere += r.pending.unseen
+		e.DroppedButWritten += r.pending.falseDrops
 		if !r.pending.ended {
 			unfinished++
 		}
@@ -87,7 +87,7 @@ func (w *writer) evict(g *commitGroup) error {
 }
 
 func evictedTotals(e verdict.EvictedTotals) (t Totals) {
-	t.add(progress{lastSeq: e.Logged, dropped: e.Dropped, lost: e.Lost, unseen: e.Unseen, falseDrops: e.Excess})
+	t.add(progress{lastSeq: e.Logged, dropped: e.Dropped, lost: e.Lost, unseen: e.NotSeenHere, falseDrops: e.DroppedButWritten})
 	return t
 }
 

@@ -17,7 +17,7 @@ type verdictState struct {
 	settled              verdict.Settled
 	foundAt, silentSince int64
 	lostAtStart          uint64
-	skipped              verdict.Spans
+	skipped              verdict.SeqRanges
 	incident             verdict.Cause
 }
 
@@ -92,7 +92,7 @@ func (v *expiryPass) applyToHistory(h verdict.History, notResent uint64) (_ verd
 		case d.Time > v.horizon:
 			found[f.Cause] = d
 		default:
-			h, v.expired = h.Settle(f.Cause, h), append(v.expired, f)
+			h, v.expired = h.WithSettled(f.Cause, h), append(v.expired, f)
 		}
 	}
 	changed, h.FoundAt = !maps.Equal(found, h.FoundAt), found

@@ -32,7 +32,7 @@ func (w *writer) mutableHistory(g *commitGroup) *verdict.History {
 func (w *writer) addIncidents(g *commitGroup, incidents ...Finding) {
 	if len(incidents) > 0 {
 		h := w.mutableHistory(g)
-		*h = h.With(incidents...)
+		*h = h.WithIncidents(incidents...)
 	}
 }
 

@@ -79,13 +79,13 @@ func (w *writer) recordRejection(g *commitGroup, m *source.Message, b wire.Batch
 	h := w.history(g)
 	switch i := rejectionIndex(h, b.Run); {
 	case i >= 0:
-		if b.Last > h.Rejections[i].Last {
+		if b.Last > h.Rejections[i].LastSeq {
 			r := &w.mutableHistory(g).Rejections[i]
-			r.Records, r.Last = r.Records+min(uint64(b.Count), b.Last-r.Last), b.Last
+			r.Records, r.LastSeq = r.Records+min(uint64(b.Count), b.Last-r.LastSeq), b.Last
 		}
 	case len(h.Rejections) < maxRejectedRuns:
 		h = w.mutableHistory(g)
-		h.Rejections = append(h.Rejections, verdict.Rejection{Run: b.Run, Last: b.Last, Records: uint64(b.Count), Reason: reason})
+		h.Rejections = append(h.Rejections, verdict.Rejection{Run: b.Run, LastSeq: b.Last, Records: uint64(b.Count), Reason: reason})
 	case m.FromStream():
 		w.addIncidents(g, Finding{Cause: verdict.Rejected, Count: uint64(b.Count), Detail: reason})
 	}

@@ -76,7 +76,7 @@ func (t *runTable) load(committed map[string]logdir.Run, packed journal.PackedRu
 		}
 	}
 	t.evicted.current, t.evicted.before = evictedTotals(h.Evicted), evictedTotals(h.Evicted)
-	t.startHistory = h.With(t.pendingIncidents...) // what recovery has found happened before this start
+	t.startHistory = h.WithIncidents(t.pendingIncidents...) // what recovery has found happened before this start
 }
 
 // runFromJournal makes a run from what the journal keeps of it.
@@ -124,7 +124,7 @@ func (t *runTable) onCommit(g *commitGroup, counts Counts) {
 		t.startHistory = withoutDamage(t.startHistory)
 	}
 	if len(g.priorIncidents) > 0 {
-		t.startHistory = t.startHistory.With(g.priorIncidents...)
+		t.startHistory = t.startHistory.WithIncidents(g.priorIncidents...)
 	}
 	t.counts, t.pendingIncidents = counts, t.pendingIncidents[len(g.incidents):]
 }
@@ -179,7 +179,7 @@ func (t *runTable) fillJobStats(j *Job, s *Stats) {
 		runs = append(runs, t.evicted.forJob(j)...)
 		s.Totals, s.Before = t.evicted.totals(j, runs)
 	}
-	h := t.history.With(t.pendingIncidents...)
+	h := t.history.WithIncidents(t.pendingIncidents...)
 	s.Verdict = t.verdictLocked(h, all)
 	s.SinceStart = t.verdictSinceStartLocked(j, runs, s, h)
 }
@@ -196,9 +196,9 @@ func (t *runTable) expectsMore(r *runState) bool {
 
 func progressOf(r logdir.Run) progress {
 	return progress{
-		lastSeq: r.Last, dropped: r.Dropped, lost: r.Lost, unseen: r.Unseen, falseDrops: r.Excess,
+		lastSeq: r.LastSeq, dropped: r.Dropped, lost: r.Lost, unseen: r.NotSeenHere, falseDrops: r.DroppedButWritten,
 		ended: r.Ended, sendsHeartbeats: r.SendsHeartbeats, vanished: r.Vanished, silent: r.Silent, mayHaveUnseen: r.Rebuilt,
-		verdictState: verdictState{settled: r.Settled, foundAt: r.LossFoundAt, silentSince: r.UnresponsiveSince, lostAtStart: r.LostAtStart, skipped: r.Skipped, incident: r.Incident},
+		verdictState: verdictState{settled: r.Settled, foundAt: r.LossFoundAt, silentSince: r.UnresponsiveSince, lostAtStart: r.LostAtStart, skipped: r.SkippedRanges, incident: r.Incident},
 	}
 }
 
@@ -206,9 +206,9 @@ func progressOf(r logdir.Run) progress {
 func (r *runState) journalState() logdir.RunState {
 	p := r.pending
 	return logdir.RunState{ID: r.id.Run, Run: logdir.Run{
-		Subject: r.subject, Last: p.lastSeq, Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.falseDrops,
+		Subject: r.subject, LastSeq: p.lastSeq, Dropped: p.dropped, Lost: p.lost, NotSeenHere: p.unseen, DroppedButWritten: p.falseDrops,
 		Ended: p.ended, SendsHeartbeats: p.sendsHeartbeats, Vanished: p.vanished, Silent: p.silent, Rebuilt: p.mayHaveUnseen,
 		Settled: p.verdictState.settled, LossFoundAt: p.verdictState.foundAt, UnresponsiveSince: p.verdictState.silentSince, LostAtStart: p.verdictState.lostAtStart,
-		Incident: p.verdictState.incident, Skipped: p.verdictState.skipped,
+		Incident: p.verdictState.incident, SkippedRanges: p.verdictState.skipped,
 	}}
 }

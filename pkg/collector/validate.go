@@ -150,7 +150,7 @@ func (w *writer) applyHandover(g *commitGroup, r *runState, handedOver source.Pr
 	}
 	next.sendsHeartbeats = next.sendsHeartbeats || b.Alive
 	unseen := next.unseen - r.pending.unseen
-	w.mutableHistory(g).HandedOver += unseen
+	w.mutableHistory(g).HandedOverCount += unseen
 	err := w.writeGap(g, r, next.lastSeq, decision{unseen: unseen})
 	w.advance(g, r, next)
 	return err

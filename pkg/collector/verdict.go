@@ -74,7 +74,7 @@ func (t *runTable) verdictLocked(h verdict.History, totals Totals) Verdict {
 		findings = append(findings, rebuiltFinding)
 	}
 	v := verdict.Of(findings...)
-	unseen := Finding{Cause: verdict.Unseen, Count: min(v.Count(verdict.Unseen), verdict.SubSat(totals.Unseen, h.HandedOver))}
+	unseen := Finding{Cause: verdict.Unseen, Count: min(v.Count(verdict.Unseen), verdict.SubSat(totals.Unseen, h.HandedOverCount))}
 	v.Accepted = h.Accepted
 	return v.Without(verdict.Unseen).With(unseen)
 }
@@ -82,7 +82,7 @@ func (t *runTable) verdictLocked(h verdict.History, totals Totals) Verdict {
 // runCounts is the run's progress as the verdict takes it.
 func (p progress) runCounts() verdict.RunCounts {
 	return verdict.RunCounts{
-		Last: p.lastSeq, Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.falseDrops,
+		LastSeq: p.lastSeq, Dropped: p.dropped, Lost: p.lost, NotSeenHere: p.unseen, DroppedButWritten: p.falseDrops,
 		Ended: p.ended, Vanished: p.vanished, Settled: p.verdictState.settled,
 	}
 }
@@ -94,7 +94,7 @@ func (t *runTable) verdictSinceStartLocked(j *Job, runs []*runState, s *Stats, h
 	findings := []Finding{
 		{Cause: verdict.Lost, Count: verdict.SubSat(current.Lost, before.Lost)},
 		{Cause: verdict.Dropped, Count: verdict.SubSat(verdict.SubSat(current.Dropped, current.Excess), verdict.SubSat(before.Dropped, before.Excess))},
-		{Cause: verdict.Unseen, Count: verdict.SubSat(verdict.SubSat(current.Unseen, before.Unseen), verdict.SubSat(h.HandedOver, old.HandedOver))},
+		{Cause: verdict.Unseen, Count: verdict.SubSat(verdict.SubSat(current.Unseen, before.Unseen), verdict.SubSat(h.HandedOverCount, old.HandedOverCount))},
 	}
 	for _, r := range runs {
 		var open verdict.Cause
@@ -128,7 +128,7 @@ func (t *runTable) verdictSinceStartLocked(j *Job, runs []*runState, s *Stats, h
 	}
 	for _, f := range h.Incidents {
 		f.Count = verdict.SubSat(f.Count, Verdict{Findings: old.Incidents}.Count(f.Cause))
-		duringJob := j != nil && f.Cause.OfDirectory() && !t.lastIncidentAt[f.Cause].Before(j.Joined)
+		duringJob := j != nil && f.Cause.IsDirectoryWide() && !t.lastIncidentAt[f.Cause].Before(j.Joined)
 		ownRejection := f.Cause == verdict.Rejected && unshared
 		if j == nil || duringJob || ownRejection {
 			findings = append(findings, f)
@@ -170,9 +170,9 @@ func (t *runTable) deliveredLocked(id string) logdir.Run {
 	case r == nil:
 		return logdir.Run{}
 	case r.active():
-		return logdir.Run{Last: math.MaxInt64}
+		return logdir.Run{LastSeq: math.MaxInt64}
 	default:
-		return logdir.Run{Last: r.committed.lastSeq, Dropped: r.committed.dropped, Excess: r.committed.falseDrops}
+		return logdir.Run{LastSeq: r.committed.lastSeq, Dropped: r.committed.dropped, DroppedButWritten: r.committed.falseDrops}
 	}
 }
 

@@ -105,7 +105,7 @@ func limitToJob(s *collector.Stats, job collector.Job) {
 		return !job.Owns(record.Identity{App: r.App, Worker: r.Worker, Run: r.Run})
 	})
 	s.Totals, s.Before = collector.Totals{}, collector.Totals{}
-	findings := slices.DeleteFunc(s.SinceStart.Findings, func(f verdict.Finding) bool { return !f.Cause.OfDirectory() })
+	findings := slices.DeleteFunc(s.SinceStart.Findings, func(f verdict.Finding) bool { return !f.Cause.IsDirectoryWide() })
 	for _, r := range s.Runs {
 		s.Totals = s.Totals.Add(r.Totals)
 		findings = append(findings, verdict.SummarizeRun(status.RunCounts(r)).Findings()...)

@@ -111,7 +111,7 @@ func (d *localMode) listBuffersOf(job collector.Job) []ring.FileStatus {
 func uncommittedError(buffers []ring.FileStatus, log collector.Stats, cause error) error {
 	committed := map[string]journal.Run{}
 	for _, run := range log.Runs {
-		committed[run.Run] = journal.Run{Last: run.Logged, Dropped: run.Dropped, Excess: run.Excess}
+		committed[run.Run] = journal.Run{LastSeq: run.Logged, Dropped: run.Dropped, DroppedButWritten: run.Excess}
 	}
 	count := func(b ring.FileStatus) uint64 { return undelivered.Count(b, committed[b.Info.Identity.Run]) }
 	return undeliveredError(buffers, count, cause)

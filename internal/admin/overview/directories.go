@@ -49,22 +49,22 @@ func ReadVerdictWith(ctx context.Context, dirs []string, o verify.Options) verdi
 	return verifyFiles(ctx, dirs, o).Verdict
 }
 
-func verifyFiles(ctx context.Context, dirs []string, o verify.Options) verdict.Log {
+func verifyFiles(ctx context.Context, dirs []string, o verify.Options) verdict.LogSummary {
 	if log, err := reader.Open(dirs...); err == nil && log.AllExternal() {
 		return unprovenVerdict("another program has written this log")
 	}
 	r, err := verify.Check(ctx, dirs, o)
 	switch {
 	case err == nil:
-		return r.Log()
+		return r.LogSummary()
 	case ctx.Err() != nil:
 		return unprovenVerdict(program.RewriteCommands(`the files were not verified; "logbraid verify" does that`))
 	}
 	return unprovenVerdict(err.Error())
 }
 
-func unprovenVerdict(reason string) verdict.Log {
-	return verdict.Log{Verdict: verdict.Of(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: reason})}
+func unprovenVerdict(reason string) verdict.LogSummary {
+	return verdict.LogSummary{Verdict: verdict.Of(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: reason})}
 }
 
 // NewReportFunc returns a Config.Report for directories whose collectors are other processes, which may start and stop.
@@ -92,10 +92,10 @@ type verdictCache struct {
 	busy            bool
 	verifiedListing string // the file names and sizes to which last applies
 	previousListing string // the names and sizes at the previous call
-	last            verdict.Log
+	last            verdict.LogSummary
 }
 
-func (c *verdictCache) get(ctx context.Context, dirs []string) verdict.Log {
+func (c *verdictCache) get(ctx context.Context, dirs []string) verdict.LogSummary {
 	listing := fmt.Sprint(dirs, listFiles(dirs))
 	for _, dir := range dirs {
 		listing += fmt.Sprint(" ", sizeOf(dir)) // dir may be a single file

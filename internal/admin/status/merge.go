@@ -35,10 +35,10 @@ func Merge(reports []Report) Report {
 }
 
 // CombinedVerdict returns the combined verdict of the running collectors' logs and of stored logs, which have no collector.
-func CombinedVerdict(reports []Report, stored ...verdict.Log) verdict.Verdict {
+func CombinedVerdict(reports []Report, stored ...verdict.LogSummary) verdict.Verdict {
 	logs, shared := slices.Clone(stored), len(reports) > 1 && disjoint(reports)
 	for _, r := range reports {
-		l := verdict.Log{Verdict: r.Verdict, Runs: make([]verdict.RunCounts, len(r.Runs))}
+		l := verdict.LogSummary{Verdict: r.Verdict, Runs: make([]verdict.RunCounts, len(r.Runs))}
 		for i, run := range r.Runs {
 			l.Runs[i] = RunCounts(run)
 			l.Runs[i].SplitAcrossLogs = shared || r.Partitions != nil
@@ -51,8 +51,8 @@ func CombinedVerdict(reports []Report, stored ...verdict.Log) verdict.Verdict {
 // RunCounts converts a run's stats to the form that package verdict uses.
 func RunCounts(run collector.RunStats) verdict.RunCounts {
 	return verdict.RunCounts{
-		Run: run.Run, Name: run.App + "/" + run.Worker, Last: run.Logged, Dropped: run.Dropped, Lost: run.Lost, Unseen: run.Unseen, Excess: run.Excess,
-		Ended: run.Ended, Vanished: run.Vanished, Active: run.Active, Settled: run.Settled, LostAtStart: run.LostEarly, Skipped: verdict.Spans(run.Skipped),
+		Run: run.Run, Name: run.App + "/" + run.Worker, LastSeq: run.Logged, Dropped: run.Dropped, Lost: run.Lost, NotSeenHere: run.Unseen, DroppedButWritten: run.Excess,
+		Ended: run.Ended, Vanished: run.Vanished, Active: run.Active, Settled: run.Settled, LostAtStart: run.LostEarly, SkippedRanges: verdict.SeqRanges(run.Skipped),
 	}
 }
 

@@ -98,9 +98,9 @@ func (c Cause) info() (causeInfo, int) {
 	return causeInfo{c, scopeDirectory, Unknown, false, "case", "of " + string(c)}, len(causeTable)
 }
 
-// OfDirectory reports whether the cause concerns the log as a whole, and so every job that was running. Any other cause
+// IsDirectoryWide reports whether the cause concerns the log as a whole, and so every job that was running. Any other cause
 // concerns one run, and only the job that owns it.
-func (c Cause) OfDirectory() bool {
+func (c Cause) IsDirectoryWide() bool {
 	m, _ := c.info()
 	return m.scope == scopeDirectory
 }

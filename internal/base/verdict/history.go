@@ -15,8 +15,8 @@ type History struct {
 	Incidents  []Finding     `json:"incidents,omitempty"` // findings that belong to no run, one per cause
 	Rejections []Rejection   `json:"rejections,omitempty"`
 
-	// HandedOver counts the unseen records that another collector vouched for when their partition moved.
-	HandedOver uint64 `json:"handed_over,omitempty"`
+	// HandedOverCount counts the unseen records that another collector vouched for when their partition moved.
+	HandedOverCount uint64 `json:"handed_over,omitempty"`
 
 	Settled []Finding            `json:"settled,omitempty"` // the part of Totals that no longer counts
 	FoundAt map[Cause]DatedCount `json:"found,omitempty"`   // when each finding that still counts reached its count
@@ -37,20 +37,20 @@ type EvictedTotals struct {
 	Runs       uint64 `json:"runs"`
 	Unfinished uint64 `json:"unfinished,omitempty"` // how many of Runs had not closed
 
-	Logged  uint64 `json:"logged"`
-	Dropped uint64 `json:"dropped,omitempty"`
-	Lost    uint64 `json:"lost,omitempty"`
-	Unseen  uint64 `json:"unseen,omitempty"`
-	Excess  uint64 `json:"excess,omitempty"`
+	Logged            uint64 `json:"logged"`
+	Dropped           uint64 `json:"dropped,omitempty"`
+	Lost              uint64 `json:"lost,omitempty"`
+	NotSeenHere       uint64 `json:"unseen,omitempty"`
+	DroppedButWritten uint64 `json:"excess,omitempty"`
 }
 
 // A Rejection summarizes the rejected batches of a run. It is removed when a later batch of the run is accepted.
 type Rejection struct {
-	Run     string `json:"run"`
-	Last    uint64 `json:"last"`    // the highest seq among them
-	Records uint64 `json:"records"` // each counted once, however often it was sent
-	Reason  string `json:"reason"`
-	Settled uint64 `json:"settled,omitempty"` // how many of Records no longer count
+	Run          string `json:"run"`
+	LastSeq      uint64 `json:"last"`    // the highest seq among them
+	Records      uint64 `json:"records"` // each counted once, however often it was sent
+	Reason       string `json:"reason"`
+	SettledCount uint64 `json:"settled,omitempty"` // how many of Records no longer count
 }
 
 // Totals returns the monotonic counts, including their settled part: those of evicted runs and of incidents. It omits
@@ -59,8 +59,8 @@ func (h History) Totals() []Finding {
 	e := h.Evicted
 	return Of(h.Incidents...).Without(Damaged).With(
 		Finding{Cause: Lost, Count: e.Lost},
-		Finding{Cause: Dropped, Count: SubSat(e.Dropped, e.Excess)},
-		Finding{Cause: Unseen, Count: e.Unseen},
+		Finding{Cause: Dropped, Count: SubSat(e.Dropped, e.DroppedButWritten)},
+		Finding{Cause: Unseen, Count: e.NotSeenHere},
 		Finding{Cause: Unfinished, Count: e.Unfinished},
 	).Findings
 }
@@ -69,7 +69,7 @@ func (h History) Totals() []Finding {
 func (h History) Findings() []Finding {
 	var findings []Finding
 	for _, r := range h.Rejections {
-		findings = append(findings, Finding{Rejected, SubSat(r.Records, r.Settled), r.Reason})
+		findings = append(findings, Finding{Rejected, SubSat(r.Records, r.SettledCount), r.Reason})
 	}
 	settled := Verdict{Findings: h.Settled}
 	for _, f := range h.Totals() {
@@ -79,9 +79,9 @@ func (h History) Findings() []Finding {
 	return Of(findings...).Findings
 }
 
-// Settle returns a copy of h in which the findings of a cause no longer count, up to the counts in an earlier snapshot
+// WithSettled returns a copy of h in which the findings of a cause no longer count, up to the counts in an earlier snapshot
 // of the same history.
-func (h History) Settle(cause Cause, snapshot History) History {
+func (h History) WithSettled(cause Cause, snapshot History) History {
 	more := SubSat(Verdict{Findings: snapshot.Totals()}.Count(cause), Verdict{Findings: h.Settled}.Count(cause))
 	h.Settled = Of(h.Settled...).With(Finding{Cause: cause, Count: more}).Findings
 	if cause != Rejected {
@@ -91,15 +91,15 @@ func (h History) Settle(cause Cause, snapshot History) History {
 	for i, r := range h.Rejections {
 		for _, old := range snapshot.Rejections {
 			if old.Run == r.Run {
-				h.Rejections[i].Settled = min(r.Records, max(r.Settled, old.Records))
+				h.Rejections[i].SettledCount = min(r.Records, max(r.SettledCount, old.Records))
 			}
 		}
 	}
 	return h
 }
 
-// With returns a copy of h with the incidents added. A new incident's detail replaces the old detail of its cause.
-func (h History) With(incidents ...Finding) History {
+// WithIncidents returns a copy of h with the incidents added. A new incident's detail replaces the old detail of its cause.
+func (h History) WithIncidents(incidents ...Finding) History {
 	h.Incidents = Of(slices.Concat(incidents, h.Incidents)...).Findings
 	return h
 }
@@ -112,9 +112,9 @@ type Acceptance struct {
 	Findings []Finding `json:"findings,omitempty"`
 }
 
-// And returns the later of two acceptances, with the findings of both. Either may be nil. The same acceptance may be stored
+// Merge returns the later of two acceptances, with the findings of both. Either may be nil. The same acceptance may be stored
 // in several logs; it is recognized by its time and counted once.
-func (a *Acceptance) And(b *Acceptance) *Acceptance {
+func (a *Acceptance) Merge(b *Acceptance) *Acceptance {
 	switch {
 	case a == nil:
 		return b

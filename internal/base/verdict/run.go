@@ -14,11 +14,11 @@ type RunCounts struct {
 
 	// Dropped, Lost and Unseen count the seqs up to Last that were dropped, lost, or never received by this log. Excess
 	// counts records that were written although the publisher reported them as dropped.
-	Last, Dropped, Lost, Unseen, Excess uint64
+	LastSeq, Dropped, Lost, NotSeenHere, DroppedButWritten uint64
 	// LostAtStart counts the lost records that are at the very start of the run. An earlier log may still have them.
 	LostAtStart uint64
-	// Skipped holds the seq ranges of the latest unseen records, in a log of a failover pair.
-	Skipped Spans
+	// SkippedRanges holds the seq ranges of the latest unseen records, in a log of a failover pair.
+	SkippedRanges SeqRanges
 
 	Ended, Vanished bool
 	Active          bool // a running collector is receiving the run
@@ -37,14 +37,14 @@ type Settled struct {
 
 // FullSettlement returns the Settled value that would settle all of the current findings.
 func (s RunCounts) FullSettlement() Settled {
-	return Settled{Lost: s.Lost, Dropped: SubSat(s.Dropped, s.Excess), Unseen: s.Unseen, End: !s.Ended && !s.Active}
+	return Settled{Lost: s.Lost, Dropped: SubSat(s.Dropped, s.DroppedButWritten), Unseen: s.NotSeenHere, End: !s.Ended && !s.Active}
 }
 
 // A RunSummary is the combined state of a run across all logs.
 type RunSummary struct {
-	Name                        string
-	Last, Dropped, Lost, Unseen uint64
-	Active                      bool
+	Name                           string
+	LastSeq, Dropped, Lost, Unseen uint64
+	Active                         bool
 	// UnclosedCause is the reason why the run's last records may be missing. It is "" if they cannot be, or if that is settled.
 	UnclosedCause Cause
 
@@ -55,37 +55,37 @@ type RunSummary struct {
 // It sorts counts in place.
 func SummarizeRun(counts ...RunCounts) (a RunSummary) {
 	slices.SortFunc(counts, func(a, b RunCounts) int {
-		return cmp.Or(cmp.Compare(a.Unseen+a.LostAtStart, b.Unseen+b.LostAtStart), cmp.Compare(a.Unseen, b.Unseen), cmp.Compare(b.Last, a.Last), cmp.Compare(a.Lost, b.Lost))
+		return cmp.Or(cmp.Compare(a.NotSeenHere+a.LostAtStart, b.NotSeenHere+b.LostAtStart), cmp.Compare(a.NotSeenHere, b.NotSeenHere), cmp.Compare(b.LastSeq, a.LastSeq), cmp.Compare(a.Lost, b.Lost))
 	})
 	var ended, shared, early bool
 	var seen, lost uint64 // summed over all logs
 	for _, s := range counts {
 		// Copies of a log, and consecutive logs, each cover the run from some seq onward.
-		if s.Last > a.Last {
-			a.Unseen, a.Lost, a.Last = a.Unseen+SubSat(s.Unseen, a.Last), a.Lost+SubSat(s.Lost, min(s.LostAtStart, a.Last)), s.Last
+		if s.LastSeq > a.LastSeq {
+			a.Unseen, a.Lost, a.LastSeq = a.Unseen+SubSat(s.NotSeenHere, a.LastSeq), a.Lost+SubSat(s.Lost, min(s.LostAtStart, a.LastSeq)), s.LastSeq
 		}
 		all, u := s.FullSettlement(), &a.unsettled
 		a.Name, a.Dropped = cmp.Or(a.Name, s.Name), max(a.Dropped, all.Dropped)
-		seen, lost = seen+SubSat(s.Last+s.Excess, s.Dropped+s.Unseen), lost+s.Lost
+		seen, lost = seen+SubSat(s.LastSeq+s.DroppedButWritten, s.Dropped+s.NotSeenHere), lost+s.Lost
 		ended = ended || s.Ended
 		shared = shared || s.SplitAcrossLogs
 		early = early || s.LostAtStart > 0
 		a.Active = a.Active || s.Active
-		u.Lost, u.Unseen = addSat(u.Lost, SubSat(s.Lost, s.Settled.Lost)), addSat(u.Unseen, SubSat(s.Unseen, s.Settled.Unseen))
+		u.Lost, u.Unseen = addSat(u.Lost, SubSat(s.Lost, s.Settled.Lost)), addSat(u.Unseen, SubSat(s.NotSeenHere, s.Settled.Unseen))
 		u.Dropped = max(u.Dropped, SubSat(all.Dropped, s.Settled.Dropped))
 	}
 	if shared && !early && len(counts) > 1 {
-		a.Lost, a.Unseen = lost, SubSat(a.Last, a.Dropped+seen)
+		a.Lost, a.Unseen = lost, SubSat(a.LastSeq, a.Dropped+seen)
 	}
-	a.Unseen = max(a.Unseen, SubSat(skippedByAll(counts, a.Last), a.Dropped))
+	a.Unseen = max(a.Unseen, SubSat(countSkippedByAll(counts, a.LastSeq), a.Dropped))
 	// The journal of a frozen collector still lists a run as active after its partner has found the worker gone.
-	if slices.ContainsFunc(counts, func(s RunCounts) bool { return s.Skipped != "" && s.Vanished && s.Last == a.Last }) {
-		a.Active = slices.ContainsFunc(counts, func(s RunCounts) bool { return s.Active && s.Last == a.Last })
+	if slices.ContainsFunc(counts, func(s RunCounts) bool { return s.SkippedRanges != "" && s.Vanished && s.LastSeq == a.LastSeq }) {
+		a.Active = slices.ContainsFunc(counts, func(s RunCounts) bool { return s.Active && s.LastSeq == a.LastSeq })
 	}
 	switch {
 	case ended || a.Name == "": // a rebuilt journal does not record which runs have ended
 		a.Active = false
-	case a.Active, slices.ContainsFunc(counts, func(s RunCounts) bool { return s.Last == a.Last && s.Settled.End }):
+	case a.Active, slices.ContainsFunc(counts, func(s RunCounts) bool { return s.LastSeq == a.LastSeq && s.Settled.End }):
 	case slices.ContainsFunc(counts, func(s RunCounts) bool { return s.Vanished && !s.Settled.End }):
 		a.UnclosedCause = Vanished
 	default:
@@ -122,15 +122,15 @@ func SummarizeRuns(counts []RunCounts) map[string]RunSummary {
 	return summaries
 }
 
-// A Log is one log's verdict and the runs that it is based on. Runs may be a subset of them.
-type Log struct {
+// A LogSummary is one log's verdict and the runs that it is based on. Runs may be a subset of them.
+type LogSummary struct {
 	Verdict Verdict
 	Runs    []RunCounts
 }
 
 // Merge returns the combined verdict of several logs. It never adds a finding, and it removes the findings of one log that
 // another log explains.
-func Merge(logs ...Log) Verdict {
+func Merge(logs ...LogSummary) Verdict {
 	var all []RunCounts
 	var sum, rest []Finding
 	var accepted *Acceptance
@@ -141,7 +141,7 @@ func Merge(logs ...Log) Verdict {
 			f.Count = SubSat(f.Count, ofRuns.Count(f.Cause))
 			rest = append(rest, f)
 		}
-		all, accepted = append(all, l.Runs...), accepted.And(v.Accepted)
+		all, accepted = append(all, l.Runs...), accepted.Merge(v.Accepted)
 	}
 	joined, findings := verdictOfRuns(all).With(rest...), Of(sum...).Findings
 	for i, f := range findings {
@@ -173,24 +173,24 @@ func OfUnordered(findings []Finding) Verdict {
 // SubSat returns a - b, or 0 if b is greater.
 func SubSat(a, b uint64) uint64 { return a - min(a, b) }
 
-// Spans are ascending ranges of a run's seqs, such as "1-94 201-350". The type is a string so that structs containing it are
+// SeqRanges are ascending ranges of a run's seqs, such as "1-94 201-350". The type is a string so that structs containing it are
 // comparable.
-type Spans string
+type SeqRanges string
 
-// maxSpans limits the size of Spans, which the journal rewrites with each commit of a run. Older spans remain in the run's
+// maxSeqRanges limits the size of Spans, which the journal rewrites with each commit of a run. Older spans remain in the run's
 // counts.
-const maxSpans = 16
+const maxSeqRanges = 16
 
 // With returns s with the range first-last appended, keeping the latest maxSpans ranges.
-func (s Spans) With(first, last uint64) Spans {
+func (s SeqRanges) With(first, last uint64) SeqRanges {
 	all := append(strings.Fields(string(s)), fmt.Sprintf("%d-%d", first, last))
-	return Spans(strings.Join(all[max(0, len(all)-maxSpans):], " "))
+	return SeqRanges(strings.Join(all[max(0, len(all)-maxSeqRanges):], " "))
 }
 
-// skippedByAll counts the seqs up to last that every log has either skipped or not reached. Counts alone cannot reveal them
+// countSkippedByAll counts the seqs up to last that every log has either skipped or not reached. Counts alone cannot reveal them
 // when logs overlap: a record in two logs would cancel out a record in none.
-func skippedByAll(counts []RunCounts, last uint64) (n uint64) {
-	if !slices.ContainsFunc(counts, func(s RunCounts) bool { return s.Skipped != "" }) {
+func countSkippedByAll(counts []RunCounts, last uint64) (n uint64) {
+	if !slices.ContainsFunc(counts, func(s RunCounts) bool { return s.SkippedRanges != "" }) {
 		return 0
 	}
 	type edge struct {
@@ -199,13 +199,13 @@ func skippedByAll(counts []RunCounts, last uint64) (n uint64) {
 	}
 	edges := []edge{{after: math.MaxUint64}}
 	for _, s := range counts {
-		for span := range strings.FieldsSeq(string(s.Skipped)) {
+		for span := range strings.FieldsSeq(string(s.SkippedRanges)) {
 			var from, to uint64
 			if _, err := fmt.Sscanf(span, "%d-%d", &from, &to); err == nil && from > 0 {
 				edges = append(edges, edge{from - 1, 1}, edge{to, -1})
 			}
 		}
-		edges = append(edges, edge{s.Last, 1})
+		edges = append(edges, edge{s.LastSeq, 1})
 	}
 	slices.SortFunc(edges, func(a, b edge) int { return cmp.Compare(a.after, b.after) })
 	lacking := 0

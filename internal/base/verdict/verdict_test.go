@@ -36,7 +36,7 @@ func TestEveryCauseExitsNonzeroAndIsDocumented(t *testing.T) {
 	page := testutil.ReadFile(t, "../../../docs/concepts/guarantees.md")
 	for _, cause := range Causes() {
 		v := Of(Finding{Cause: cause, Count: 1})
-		scope := map[bool]string{false: "run", true: "directory"}[cause.OfDirectory()]
+		scope := map[bool]string{false: "run", true: "directory"}[cause.IsDirectoryWide()]
 		if row := fmt.Sprintf("| `%s` | %s | %s |", cause, v.State, scope); v.ExitCode() != 3 || !strings.Contains(page, row) {
 			t.Errorf("exit %d; verdict.md needs the row %s", v.ExitCode(), row)
 		}
@@ -54,14 +54,14 @@ func TestSummarizeRunAcrossOverlappingLogs(t *testing.T) {
 			s := RunCounts{SplitAcrossLogs: true}
 			for range random.IntN(5) {
 				if skip := random.Uint64N(6); skip > 0 {
-					s.Skipped, s.Unseen, s.Last = s.Skipped.With(s.Last+1, s.Last+skip), s.Unseen+skip, s.Last+skip
+					s.SkippedRanges, s.NotSeenHere, s.LastSeq = s.SkippedRanges.With(s.LastSeq+1, s.LastSeq+skip), s.NotSeenHere+skip, s.LastSeq+skip
 				}
 				for range random.IntN(8) {
-					s.Last++
-					written[s.Last] = true
+					s.LastSeq++
+					written[s.LastSeq] = true
 				}
 			}
-			counts[i], last = s, max(last, s.Last)
+			counts[i], last = s, max(last, s.LastSeq)
 		}
 		if got, want := SummarizeRun(counts...).Unseen, last-uint64(len(written)); got != want {
 			t.Fatalf("%d unseen, want %d: %+v", got, want, counts)
@@ -70,11 +70,11 @@ func TestSummarizeRunAcrossOverlappingLogs(t *testing.T) {
 }
 
 func TestSpansKeepTheLatest(t *testing.T) {
-	var s Spans
+	var s SeqRanges
 	for n := range uint64(100) {
 		s = s.With(10*n+1, 10*n+5)
 	}
-	if len(strings.Fields(string(s))) != maxSpans || !strings.HasSuffix(string(s), " 991-995") {
+	if len(strings.Fields(string(s))) != maxSeqRanges || !strings.HasSuffix(string(s), " 991-995") {
 		t.Error(s)
 	}
 }

@@ -82,14 +82,14 @@ func parsePacked(item string) RunState {
 	last, item, _ := strings.Cut(item, ",")
 	seen, subject, _ := strings.Cut(item, ",")
 	r := RunState{ID: id, Run: Run{Subject: subject, Ended: true}}
-	r.Last, _ = strconv.ParseUint(last, 10, 64) // both numbers are protected by the line's checksum
+	r.LastSeq, _ = strconv.ParseUint(last, 10, 64) // both numbers are protected by the line's checksum
 	r.LastSeen, _ = strconv.ParseInt(seen, 10, 64)
 	return r
 }
 
 // packable reports whether a run can be packed without losing information.
 func (r Run) packable() bool {
-	return r == Run{Subject: r.Subject, Last: r.Last, LastSeen: r.LastSeen, Ended: true} && r.Subject != "" && !strings.Contains(r.Subject, " ")
+	return r == Run{Subject: r.Subject, LastSeq: r.LastSeq, LastSeen: r.LastSeen, Ended: true} && r.Subject != "" && !strings.Contains(r.Subject, " ")
 }
 
 // Run returns a run from the table or from Packed, or the zero Run if it is unknown.
@@ -121,7 +121,7 @@ func (s *State) Pack(now time.Time, keep func(run string) bool) {
 	for _, r := range runs {
 		delete(s.Runs, r.ID)
 		s.VerdictHistory.Evicted.Runs++
-		s.VerdictHistory.Evicted.Logged += r.Last
+		s.VerdictHistory.Evicted.Logged += r.LastSeq
 	}
 
 	runs = slices.AppendSeq(runs, s.Packed.all())
@@ -132,7 +132,7 @@ func (s *State) Pack(now time.Time, keep func(run string) bool) {
 	slices.SortFunc(runs, func(a, b RunState) int { return cmp.Compare(a.ID, b.ID) })
 	var text []byte
 	for _, r := range runs {
-		text = fmt.Appendf(text, " %s,%d,%d,%s", r.ID, r.Last, r.LastSeen, r.Subject)
+		text = fmt.Appendf(text, " %s,%d,%d,%s", r.ID, r.LastSeq, r.LastSeen, r.Subject)
 	}
 	s.Packed = PackedRuns(text[1:])
 }
@@ -142,7 +142,7 @@ func (s *State) Unpack() {
 	for r := range s.Packed.all() {
 		s.Runs[r.ID] = r.Run
 		s.VerdictHistory.Evicted.Runs--
-		s.VerdictHistory.Evicted.Logged -= r.Last
+		s.VerdictHistory.Evicted.Logged -= r.LastSeq
 	}
 	s.Packed = ""
 }

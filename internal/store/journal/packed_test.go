@@ -10,7 +10,7 @@ import (
 func closedRuns(n int) *State {
 	s := NewState()
 	for i := range n {
-		s.Runs[fmt.Sprint("R", i)] = Run{Subject: "logs.a,b.w", Last: uint64(i + 1), Ended: true, LastSeen: int64(i + 1)}
+		s.Runs[fmt.Sprint("R", i)] = Run{Subject: "logs.a,b.w", LastSeq: uint64(i + 1), Ended: true, LastSeen: int64(i + 1)}
 	}
 	return s
 }
@@ -20,10 +20,10 @@ func keepNone(string) bool { return false }
 func TestPackingLosesNothing(t *testing.T) {
 	s := closedRuns(packThreshold + 2)
 	stay := map[string]Run{
-		"open":    {Subject: "logs.a.w", Last: 1},
-		"dropped": {Subject: "logs.a.w", Last: 2, Dropped: 1, Ended: true},
-		"doubted": {Subject: "logs.a.w", Last: 1, Ended: true, Rebuilt: true},
-		"kept":    {Subject: "logs.a.w", Last: 1, Ended: true},
+		"open":    {Subject: "logs.a.w", LastSeq: 1},
+		"dropped": {Subject: "logs.a.w", LastSeq: 2, Dropped: 1, Ended: true},
+		"doubted": {Subject: "logs.a.w", LastSeq: 1, Ended: true, Rebuilt: true},
+		"kept":    {Subject: "logs.a.w", LastSeq: 1, Ended: true},
 	}
 	maps.Copy(s.Runs, stay)
 	all := maps.Clone(s.Runs)
@@ -37,7 +37,7 @@ func TestPackingLosesNothing(t *testing.T) {
 		if _, packed := s.Packed.Run(id); packed == (s.Runs[id] == want) {
 			t.Errorf("%s: packed %v, in the table %+v", id, packed, s.Runs[id])
 		}
-		if got := read.Run(id); got.Last != want.Last || got.Subject != want.Subject || read.Run(id+"!") != (Run{}) {
+		if got := read.Run(id); got.LastSeq != want.LastSeq || got.Subject != want.Subject || read.Run(id+"!") != (Run{}) {
 			t.Errorf("%s: %+v, want %+v", id, got, want)
 		}
 	}

@@ -54,7 +54,7 @@ func (s *State) Apply(e *Entry) {
 			s.Packed = s.Packed.Without(r.ID)
 		}
 		s.Runs[r.ID] = r.Run
-		if r.Last >= s.RolledBack[r.ID] {
+		if r.LastSeq >= s.RolledBack[r.ID] {
 			delete(s.RolledBack, r.ID)
 		}
 	}
@@ -114,18 +114,18 @@ func (s *State) Snapshot() *Entry {
 type Run struct {
 	// Subject is the subject that the run is bound to.
 	Subject string `json:"subject,omitempty"`
-	// Last is the last committed seq. Of the seqs up to it, Dropped were dropped by the publisher and Lost never arrived.
+	// LastSeq is the last committed seq. Of the seqs up to it, Dropped were dropped by the publisher and Lost never arrived.
 	// Excess were reported as dropped, but are in the files. So Last-Dropped-Lost+Excess records were written, less Unseen.
-	Last    uint64 `json:"last"`
-	Dropped uint64 `json:"dropped,omitempty"`
-	Lost    uint64 `json:"lost,omitempty"`
-	Excess  uint64 `json:"excess,omitempty"`
+	LastSeq           uint64 `json:"last"`
+	Dropped           uint64 `json:"dropped,omitempty"`
+	Lost              uint64 `json:"lost,omitempty"`
+	DroppedButWritten uint64 `json:"excess,omitempty"`
 	// LostAtStart is how many of the lost records are at the start of the run.
 	LostAtStart uint64 `json:"early,omitempty"`
-	// Unseen counts the seqs that were assigned before this log saw the run. They are not written here either.
-	Unseen uint64 `json:"unseen,omitempty"`
-	// Skipped holds the most recent ranges of unseen seqs, in a log of a failover pair.
-	Skipped verdict.Spans `json:"skipped,omitempty"`
+	// NotSeenHere counts the seqs that were assigned before this log saw the run. They are not written here either.
+	NotSeenHere uint64 `json:"unseen,omitempty"`
+	// SkippedRanges holds the most recent ranges of unseen seqs, in a log of a failover pair.
+	SkippedRanges verdict.SeqRanges `json:"skipped,omitempty"`
 	// SendsHeartbeats is set if the run has promised heartbeats. Vanished is set if they have stopped although the run has not ended.
 	SendsHeartbeats bool `json:"alive,omitempty"`
 	Vanished        bool `json:"vanished,omitempty"`
@@ -173,6 +173,6 @@ type Settlement struct {
 
 // A RunSettlement is what is settled of a run that had reached the seq Last.
 type RunSettlement struct {
-	Last uint64 `json:"last"`
+	LastSeq uint64 `json:"last"`
 	verdict.Settled
 }

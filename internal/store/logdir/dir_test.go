@@ -62,7 +62,7 @@ func (s *fixture) write(run string, seq uint64, names ...string) {
 		s.must(err)
 		f.Append([]byte(line(run, seq)))
 	}
-	s.must(s.Commit(Commit{Runs: []RunState{{ID: run, Run: Run{Subject: "logs.x." + run, Last: seq}}}}))
+	s.must(s.Commit(Commit{Runs: []RunState{{ID: run, Run: Run{Subject: "logs.x." + run, LastSeq: seq}}}}))
 }
 
 // expectRecords checks that a file contains exactly the given records of a run.
@@ -151,12 +151,12 @@ func TestFailedCommitIsRolledBack(t *testing.T) {
 		f, err := s.File("app.jsonl", FileOptions{})
 		s.must(err)
 		f.Append([]byte(line("a", seq+1)))
-		if err := s.Commit(Commit{Runs: []RunState{{ID: "a", Run: Run{Subject: "logs.x.a", Last: seq + 1}}}}); err == nil {
+		if err := s.Commit(Commit{Runs: []RunState{{ID: "a", Run: Run{Subject: "logs.x.a", LastSeq: seq + 1}}}}); err == nil {
 			t.Fatal("a commit succeeds without its sync")
 		}
 		m.plan = nil
 		s.must(s.Recover())
-		if last, size := s.Runs()["a"].Last, len(m.disk.file(logDir+"/app.jsonl").data); last != seq || size != int(seq)*len(line("a", 1)) {
+		if last, size := s.Runs()["a"].LastSeq, len(m.disk.file(logDir+"/app.jsonl").data); last != seq || size != int(seq)*len(line("a", 1)) {
 			t.Errorf("behind commit %d: %d records, %d bytes", seq+1, last, size)
 		}
 		s.write("a", seq+1, "app.jsonl")
@@ -244,7 +244,7 @@ func TestRebuildFindsAllRuns(t *testing.T) {
 			}
 			s.events = nil
 			s.open()
-			if a, b := s.Runs()["a"], s.Runs()["b"]; a.Last != 5 || b.Last != 5 || !a.Rebuilt {
+			if a, b := s.Runs()["a"], s.Runs()["b"]; a.LastSeq != 5 || b.LastSeq != 5 || !a.Rebuilt {
 				t.Error(s.Runs())
 			}
 			s.expectEvents(c.want...)
@@ -280,7 +280,7 @@ func TestStaleJournalIsRebuilt(t *testing.T) {
 		m.disk.powerCuts += cuts
 		s.open()
 		text := string(m.disk.file(logDir + "/app.log").data)
-		if s.Runs()["a"].Last != 2 || s.Runs()["b"].Last != 1 || text != line("a", 1)+line("a", 2)+line("b", 1) {
+		if s.Runs()["a"].LastSeq != 2 || s.Runs()["b"].LastSeq != 1 || text != line("a", 1)+line("a", 2)+line("b", 1) {
 			t.Error(s.Runs(), text)
 		}
 		s.expectEvents(JournalDamaged, Rebuilt)
@@ -296,7 +296,7 @@ func TestStaleJournalWithTornCommitKeepsNewerRecords(t *testing.T) {
 	f, err := s.File("app.jsonl", FileOptions{})
 	s.must(err)
 	f.Append([]byte(line("a", 2) + line("a", 3)))
-	s.must(s.Commit(Commit{Runs: []RunState{{ID: "a", Run: Run{Subject: "logs.x.a", Last: 3}}}}))
+	s.must(s.Commit(Commit{Runs: []RunState{{ID: "a", Run: Run{Subject: "logs.x.a", LastSeq: 3}}}}))
 	journal := slices.Clone(m.disk.file(logDir + "/" + journalName).data)
 	s.must(s.Close())
 	log := m.disk.file(logDir + "/app.jsonl") // as if the collector had been killed here
@@ -308,7 +308,7 @@ func TestStaleJournalWithTornCommitKeepsNewerRecords(t *testing.T) {
 	s.must(s.Close())
 	m.disk.file(logDir + "/" + journalName).data = journal
 	s.open()
-	if text := string(m.disk.file(logDir + "/app.jsonl").data); s.Runs()["b"].Last != 1 || text != line("a", 1)+line("b", 1) {
+	if text := string(m.disk.file(logDir + "/app.jsonl").data); s.Runs()["b"].LastSeq != 1 || text != line("a", 1)+line("b", 1) {
 		t.Error(s.Runs(), text)
 	}
 }
@@ -323,7 +323,7 @@ func TestRunTableSurvivesDeletedDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.must(s.Recover())
-	if s.Runs()["a"].Last != 1 {
+	if s.Runs()["a"].LastSeq != 1 {
 		t.Error(s.Runs())
 	}
 	s.write("a", 2, "app.jsonl")
@@ -427,7 +427,7 @@ func TestDamagedLastCommitIsNotRolledBack(t *testing.T) {
 	disk.file(logDir + "/app.jsonl").data[len(line("a", 1))+5] ^= 1
 	s.opts.FS = disk.mount()
 	s.open()
-	if text := string(disk.file(logDir + "/app.log").data); text != line("a", 1)+line("a", 2) || s.Runs()["a"].Last != 2 {
+	if text := string(disk.file(logDir + "/app.log").data); text != line("a", 1)+line("a", 2) || s.Runs()["a"].LastSeq != 2 {
 		t.Error(text, s.Runs())
 	}
 	s.expectEvents(Damaged, JournalDamaged, Rebuilt)

@@ -76,7 +76,7 @@ func (d *driver) open(m *mount, policy SyncPolicy) error {
 func position(table map[string]Run) *Position {
 	s := &Position{Stream: "LOGS", Created: time.Unix(1_700_000_000, 1).UTC()}
 	for _, r := range table {
-		s.Seq += r.Last
+		s.Seq += r.LastSeq
 	}
 	return s
 }
@@ -90,8 +90,8 @@ func (d *driver) checkPosition() error {
 	for _, g := range d.dir.history.Base.Generations("sub/a.log") {
 		lines += g.LineCount
 	}
-	if lines != d.table["a"].Last {
-		return fmt.Errorf("the catalog has %d lines of run a, the table %d", lines, d.table["a"].Last)
+	if lines != d.table["a"].LastSeq {
+		return fmt.Errorf("the catalog has %d lines of run a, the table %d", lines, d.table["a"].LastSeq)
 	}
 	if got.Seq < d.purged {
 		return fmt.Errorf("position %v, purged up to %d", got, d.purged)
@@ -105,13 +105,13 @@ func (d *driver) checkPosition() error {
 
 // log appends the run's next record.
 func (d *driver) log(run *Run, id string) {
-	run.Last++
+	run.LastSeq++
 	run.Subject = "logs.x." + id
-	d.allLog.Append([]byte(line(id, run.Last)))
+	d.allLog.Append([]byte(line(id, run.LastSeq)))
 	if id == "a" {
-		d.runALog.Append([]byte(line(id, run.Last)))
+		d.runALog.Append([]byte(line(id, run.LastSeq)))
 	}
-	if run.Last > d.sent[id].Last {
+	if run.LastSeq > d.sent[id].LastSeq {
 		d.sent[id] = *run
 	}
 	d.table[id] = *run
@@ -210,7 +210,7 @@ func (d *driver) resendAll() error {
 		var c Commit
 		for _, id := range driverRuns {
 			run := d.table[id]
-			for run.Last < d.sent[id].Last {
+			for run.LastSeq < d.sent[id].LastSeq {
 				d.log(&run, id)
 			}
 			c.Runs = append(c.Runs, RunState{ID: id, Run: run})
@@ -302,7 +302,7 @@ func (d *disk) check(table map[string]Run) error {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 		for _, id := range driverRuns {
-			want := table[id].Last
+			want := table[id].LastSeq
 			if !slices.Contains(runs, id) {
 				want = 0
 			}
@@ -317,11 +317,11 @@ func (d *disk) check(table map[string]Run) error {
 // checkBounds returns an error if the table has fewer records of a run than were acknowledged, or more than were sent.
 func checkBounds(table, acked, sent map[string]Run) error {
 	for _, id := range driverRuns {
-		if table[id].Last < acked[id].Last {
-			return fmt.Errorf("run %s: %d was acknowledged, table says %d", id, acked[id].Last, table[id].Last)
+		if table[id].LastSeq < acked[id].LastSeq {
+			return fmt.Errorf("run %s: %d was acknowledged, table says %d", id, acked[id].LastSeq, table[id].LastSeq)
 		}
-		if table[id].Last > sent[id].Last {
-			return fmt.Errorf("run %s: %d was sent, table says %d", id, sent[id].Last, table[id].Last)
+		if table[id].LastSeq > sent[id].LastSeq {
+			return fmt.Errorf("run %s: %d was sent, table says %d", id, sent[id].LastSeq, table[id].LastSeq)
 		}
 	}
 	return nil

@@ -213,7 +213,7 @@ func TestRebuildReadsLongAndRewrittenRecords(t *testing.T) {
 	s.add("long.jsonl", FileOptions{}, strings.Replace(line("a", 1), "mmm", strings.Repeat("m", 600_000), 1))
 	s.add("edited.jsonl", FileOptions{}, "\xef\xbb\xbf"+`{"seq": 4, "run": "b", "worker": "w", "app": "x", "time": "2026-01-01T00:00:00Z"}`+"\r\n")
 	s.must(errors.Join(s.Close(), os.Remove(s.absPath(journalName))))
-	if s.open(); s.Runs()["a"].Last != 1 || s.Runs()["b"].Last != 4 {
+	if s.open(); s.Runs()["a"].LastSeq != 1 || s.Runs()["b"].LastSeq != 4 {
 		t.Error(s.Runs())
 	}
 }
@@ -256,7 +256,7 @@ func TestRecoveryAfterLogrotateOfAnUnsyncedFile(t *testing.T) {
 			_ = s.setErr(errMoved)
 			s.must(s.Recover())
 			s.expectEvents(Renamed)
-			if last := s.Runs()["a"].Last; last != 2 {
+			if last := s.Runs()["a"].LastSeq; last != 2 {
 				t.Errorf("the run is at %d, want 2", last)
 			}
 			s.write("a", 3, "app.jsonl")
@@ -280,7 +280,7 @@ func TestRebuildAfterKillDuringLargeCommit(t *testing.T) {
 				f.Append([]byte(line("a", seq)))
 			}
 		}
-		return s.Commit(Commit{Runs: []RunState{{ID: "a", Run: Run{Subject: "logs.x.a", Last: records}}}})
+		return s.Commit(Commit{Runs: []RunState{{ID: "a", Run: Run{Subject: "logs.x.a", LastSeq: records}}}})
 	}
 	var want string
 	for seq := range uint64(records) {
@@ -305,7 +305,7 @@ func TestRebuildAfterKillDuringLargeCommit(t *testing.T) {
 		if names := disk.names(); strings.Contains(names, stagedSuffix) {
 			t.Fatalf("killed at call %d: hidden files are left for a later rebuild: %s", calls, names)
 		}
-		s.must(commit(s, s.Runs()["a"].Last+1))
+		s.must(commit(s, s.Runs()["a"].LastSeq+1))
 		if got, err := disk.content(logDir + "/app.jsonl"); err != nil || got != want {
 			t.Fatalf("killed at call %d: %v\n%s", calls, err, got)
 		}

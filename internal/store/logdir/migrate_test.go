@@ -40,7 +40,7 @@ func TestBinaryJournalIsMigrated(t *testing.T) {
 				s.open()
 				s.expectEvents()
 				runs := slices.Collect(maps.Values(s.Runs()))
-				if !slices.ContainsFunc(runs, func(r Run) bool { return r.Last >= 3 && r.Ended && !r.Rebuilt }) || s.RunsOrigin() != OriginComplete {
+				if !slices.ContainsFunc(runs, func(r Run) bool { return r.LastSeq >= 3 && r.Ended && !r.Rebuilt }) || s.RunsOrigin() != OriginComplete {
 					t.Error(runs, s.RunsOrigin())
 				}
 				s.must(s.Close())

@@ -43,8 +43,8 @@ func (d *Dir) rebuild(ctx context.Context) error {
 	s.Unpack()
 	for id, seq := range last {
 		run, known := s.Runs[id]
-		if !known || run.Last < seq {
-			run.Last, run.Ended = seq, false
+		if !known || run.LastSeq < seq {
+			run.LastSeq, run.Ended = seq, false
 		}
 		run.LastSeen = d.opts.Clock().Unix()
 		s.Runs[id] = run

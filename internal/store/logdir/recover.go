@@ -260,9 +260,9 @@ func (r *recovery) reportRollback(rolledBack []*journal.Entry) {
 		}
 	}
 	for id, run := range newest.Runs {
-		records += run.Last - min(run.Last, r.history.Base.Run(id).Last)
-		if run.Last > r.history.Base.Run(id).Last {
-			r.history.Base.RolledBack[id] = max(r.history.Base.RolledBack[id], run.Last)
+		records += run.LastSeq - min(run.LastSeq, r.history.Base.Run(id).LastSeq)
+		if run.LastSeq > r.history.Base.Run(id).LastSeq {
+			r.history.Base.RolledBack[id] = max(r.history.Base.RolledBack[id], run.LastSeq)
 		}
 	}
 	if records > 0 {

@@ -49,8 +49,8 @@ func Count(f ring.FileStatus, committed journal.Run) uint64 {
 	for _, reasons := range f.Stats.Dropped {
 		rejected += reasons[ring.DropRejected]
 	}
-	accounted := verdict.SubSat(committed.Last+committed.Excess, committed.Dropped) // written, lost or unseen
-	return min(f.Stats.Held, verdict.SubSat(f.Stats.LastSeq, committed.Last), verdict.SubSat(f.Stats.Admitted, rejected+accounted))
+	accounted := verdict.SubSat(committed.LastSeq+committed.DroppedButWritten, committed.Dropped) // written, lost or unseen
+	return min(f.Stats.Held, verdict.SubSat(f.Stats.LastSeq, committed.LastSeq), verdict.SubSat(f.Stats.Admitted, rejected+accounted))
 }
 
 // CountLost returns how many of a buffer's last n records no start can deliver, because its owner has kept them in memory

@@ -42,8 +42,10 @@ type Result struct {
 	observed []verdict.AcceptedFinding
 }
 
-// Log returns the verdict with its runs, for [verdict.Merge].
-func (r Result) Log() verdict.Log { return verdict.Log{Verdict: r.Verdict, Runs: runCountsOf(r.dirs)} }
+// LogSummary returns the verdict with its runs, for [verdict.Merge].
+func (r Result) LogSummary() verdict.LogSummary {
+	return verdict.LogSummary{Verdict: r.Verdict, Runs: runCountsOf(r.dirs)}
+}
 
 // Settlements returns, for each directory, the settlement that accepts all findings. The result is empty if nothing counts
 // against either verify's verdict or a collector's.
@@ -58,7 +60,7 @@ func (r Result) Settlements(ctx context.Context, a verdict.Acceptance) (map[stri
 		}
 		for id, run := range d.state.Runs {
 			if settled := d.runCounts(id, run).FullSettlement(); settled != run.Settled {
-				s.Runs[id] = journal.RunSettlement{Last: run.Last, Settled: settled}
+				s.Runs[id] = journal.RunSettlement{LastSeq: run.LastSeq, Settled: settled}
 			}
 		}
 		damaged := slices.ContainsFunc(h.Incidents, func(f verdict.Finding) bool { return f.Cause == verdict.Damaged })

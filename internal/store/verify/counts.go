@@ -19,7 +19,7 @@ import (
 // runCounts returns the directory's counts of a run.
 func (d *directory) runCounts(id string, r journal.Run) verdict.RunCounts {
 	s := verdict.RunCounts{
-		Run: id, Last: r.Last, Dropped: r.Dropped, Lost: r.Lost, Unseen: r.Unseen, Excess: r.Excess, LostAtStart: r.LostAtStart, Skipped: r.Skipped,
+		Run: id, LastSeq: r.LastSeq, Dropped: r.Dropped, Lost: r.Lost, NotSeenHere: r.NotSeenHere, DroppedButWritten: r.DroppedButWritten, LostAtStart: r.LostAtStart, SkippedRanges: r.SkippedRanges,
 		Ended: r.Ended, Vanished: r.Vanished, Active: d.isReceiving(r), SplitAcrossLogs: d.state.SplitAcrossLogs, Settled: r.Settled,
 	}
 	if r.Subject != "" {
@@ -70,11 +70,11 @@ func (d *directory) historyFindings(summaries map[string]verdict.RunSummary) []v
 	h := d.state.VerdictHistory
 	h.Evicted = verdict.EvictedTotals{Unfinished: h.Evicted.Unfinished} // addEvicted reconciles the other counts with the files
 	h.Rejections = slices.DeleteFunc(slices.Clone(h.Rejections), func(r verdict.Rejection) bool {
-		return summaries[r.Run].Last >= r.Last && d.state.Runs[r.Run].Last < r.Last // another directory accepted these records
+		return summaries[r.Run].LastSeq >= r.LastSeq && d.state.Runs[r.Run].LastSeq < r.LastSeq // another directory accepted these records
 	})
 	var notResent uint64
 	for id, last := range d.state.RolledBack {
-		notResent += verdict.SubSat(last, summaries[id].Last)
+		notResent += verdict.SubSat(last, summaries[id].LastSeq)
 	}
 	return append(h.Findings(), verdict.Finding{Cause: verdict.Removed, Count: notResent, Detail: "rolled back after a power failure, and not resent"})
 }
@@ -87,7 +87,7 @@ func (d *directory) checkBuffers(ctx context.Context, all []*directory) {
 	}
 	stuck, unreadable := undelivered.Find(ctx, d.path, func(id string) (furthest journal.Run) {
 		for _, d := range all {
-			if r := d.state.Runs[id]; r.Last > furthest.Last {
+			if r := d.state.Runs[id]; r.LastSeq > furthest.LastSeq {
 				furthest = r
 			}
 		}

@@ -47,7 +47,7 @@ func (s *fixture) commit(id record.Identity, text string, r logdir.Run) {
 func (s *fixture) writeShortRuns() {
 	for n := range 8 {
 		id := record.Identity{App: "etl", Worker: "w1", Run: fmt.Sprint("AAAAAAAAA", n)}
-		s.commit(id, lines(id, 1, 10), logdir.Run{Last: 10, Ended: true})
+		s.commit(id, lines(id, 1, 10), logdir.Run{LastSeq: 10, Ended: true})
 	}
 	testutil.Must(s, s.dir.Close())
 }
@@ -159,7 +159,7 @@ func TestTruncatedTextLog(t *testing.T) {
 	s.file, err = s.dir.File("app.log", logdir.FileOptions{})
 	testutil.Must(s, err)
 	const text = "2026-11-21T10:00:00.123456Z INFO  x[w1] y\n"
-	s.commit(w1, text+text, logdir.Run{Last: 2, Ended: true})
+	s.commit(w1, text+text, logdir.Run{LastSeq: 2, Ended: true})
 	log := filepath.Join(s.path, "app.log")
 	testutil.Must(s, errors.Join(s.dir.Close(), os.Truncate(log, int64(len(text)))))
 	if expectVerdict(t, "incomplete: 1 log file", Options{}, log).OnlyText() {
@@ -184,7 +184,7 @@ func TestMissingFilesAreFoundWithoutCatalog(t *testing.T) {
 // Starting a collector must not turn an unproven log into a "complete" one.
 func TestRebuiltJournalGivesUnknownVerdict(t *testing.T) {
 	s := newFixture(t, "", 0, false)
-	s.commit(w1, lines(w1, 1, 25), logdir.Run{Last: 25, Ended: true})
+	s.commit(w1, lines(w1, 1, 25), logdir.Run{LastSeq: 25, Ended: true})
 	testutil.Must(s, errors.Join(s.dir.Close(), os.RemoveAll(layout.StatePath(s.path)), os.Remove(s.generation(0))))
 	var err error
 	s.dir, err = logdir.Open(t.Context(), s.path, logdir.Options{Sync: logdir.SyncNever})
@@ -196,19 +196,19 @@ func TestRebuiltJournalGivesUnknownVerdict(t *testing.T) {
 	if r := expectVerdict(t, "complete", Options{}, s.generation(0)); len(r.Notes) != 1 {
 		t.Error(r.Notes)
 	}
-	s.commit(w1, lines(w1, last+1, 26), logdir.Run{Last: 26, Ended: true}) // the run itself reports where it ends
+	s.commit(w1, lines(w1, last+1, 26), logdir.Run{LastSeq: 26, Ended: true}) // the run itself reports where it ends
 	expectVerdict(t, "complete", Options{}, s.path)
 }
 
 // The journal's counts apply with and without a filter, and are counted once.
 func TestJournalLossesAreCountedOnce(t *testing.T) {
 	for want, r := range map[string]logdir.Run{
-		"complete":                      {Last: 5, Ended: true},
-		"incomplete: 3 records lost":    {Last: 8, Lost: 3, Ended: true},
-		"incomplete: 3 records dropped": {Last: 8, Dropped: 3, Ended: true},
-		"unknown: 3 records not seen":   {Last: 8, Unseen: 3, Ended: true},
-		"unknown: 1 worker vanished":    {Last: 5, Vanished: true},
-		"unknown: 1 run not closed":     {Last: 5},
+		"complete":                      {LastSeq: 5, Ended: true},
+		"incomplete: 3 records lost":    {LastSeq: 8, Lost: 3, Ended: true},
+		"incomplete: 3 records dropped": {LastSeq: 8, Dropped: 3, Ended: true},
+		"unknown: 3 records not seen":   {LastSeq: 8, NotSeenHere: 3, Ended: true},
+		"unknown: 1 worker vanished":    {LastSeq: 5, Vanished: true},
+		"unknown: 1 run not closed":     {LastSeq: 5},
 	} {
 		for filter, text := range map[string]string{"": lines(w1, 1, 5), "level=warn": line(w1, 2, nil) + line(w1, 4, nil), "level=fatal": ""} {
 			s := newFixture(t, filter, 0, false)
@@ -228,10 +228,10 @@ func TestJournalLossesAreCountedOnce(t *testing.T) {
 func TestRunMovesBetweenDirectories(t *testing.T) {
 	for _, keep := range []int{0, 1} {
 		a, b, c := newFixture(t, "", keep, true), newFixture(t, "", keep, true), newFixture(t, "", keep, true)
-		a.commit(w1, lines(w1, 1, 40), logdir.Run{Last: 40})
-		b.commit(w1, lines(w1, 41, 50), logdir.Run{Last: 50, Unseen: 40, Vanished: true})
-		c.commit(w1, lines(w1, 51, 55), logdir.Run{Last: 55, Unseen: 50})
-		a.commit(w1, lines(w1, 56, 60), logdir.Run{Last: 60, Unseen: 15, Ended: true})
+		a.commit(w1, lines(w1, 1, 40), logdir.Run{LastSeq: 40})
+		b.commit(w1, lines(w1, 41, 50), logdir.Run{LastSeq: 50, NotSeenHere: 40, Vanished: true})
+		c.commit(w1, lines(w1, 51, 55), logdir.Run{LastSeq: 55, NotSeenHere: 50})
+		a.commit(w1, lines(w1, 56, 60), logdir.Run{LastSeq: 60, NotSeenHere: 15, Ended: true})
 		testutil.Must(a, errors.Join(a.dir.Close(), b.dir.Close(), c.dir.Close()))
 		expectVerdict(t, "complete", Options{}, c.path, a.path, b.path)
 		expectVerdict(t, "unknown: 5 records not seen", Options{}, a.path, b.path)
@@ -242,9 +242,9 @@ func TestRunMovesBetweenDirectories(t *testing.T) {
 func TestOverlappingLogsCountRecordsOnce(t *testing.T) {
 	for _, filter := range []string{"", "level=info"} {
 		first, late, later := newFixture(t, filter, 0, false), newFixture(t, filter, 0, false), newFixture(t, filter, 0, false)
-		first.commit(w1, lines(w1, 1, 20), logdir.Run{Last: 20})
-		late.commit(w1, lines(w1, 6, 30), logdir.Run{Last: 30, Unseen: 5, Ended: true})
-		later.commit(w1, lines(w1, 11, 30), logdir.Run{Last: 30, Unseen: 10, Ended: true})
+		first.commit(w1, lines(w1, 1, 20), logdir.Run{LastSeq: 20})
+		late.commit(w1, lines(w1, 6, 30), logdir.Run{LastSeq: 30, NotSeenHere: 5, Ended: true})
+		later.commit(w1, lines(w1, 11, 30), logdir.Run{LastSeq: 30, NotSeenHere: 10, Ended: true})
 		testutil.Must(first, errors.Join(first.dir.Close(), late.dir.Close(), later.dir.Close()))
 		if r := expectVerdict(t, "complete", Options{}, first.path, late.path); r.Records != 30 || r.Copies != 15 {
 			t.Error(r.Records, r.Copies)
@@ -256,7 +256,7 @@ func TestOverlappingLogsCountRecordsOnce(t *testing.T) {
 // Records that may be in other files, or may never have been meant for these, are not reported as lost.
 func TestUnprovenGapsAreNotReportedAsLost(t *testing.T) {
 	s := newFixture(t, "level=warn", 0, false)
-	s.commit(w1, lines(w1, 1, 30), logdir.Run{Last: 35, Ended: true})
+	s.commit(w1, lines(w1, 1, 30), logdir.Run{LastSeq: 35, Ended: true})
 	testutil.Must(s, s.dir.Close())
 	expectVerdict(t, "unknown: 10 records not seen here", Options{}, s.generation(2))
 	expectVerdict(t, "complete", Options{Partial: true}, s.generation(2))

@@ -39,7 +39,7 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 			d.addUnproven("uncounted", "the journal that counted the records in %s is gone, and no file holds them all", d.path)
 		}
 		t.findings = slices.Concat(t.findings, d.findings, d.historyFindings(summaries))
-		r.Notes, accepted = append(r.Notes, d.notes...), accepted.And(d.state.VerdictHistory.Accepted)
+		r.Notes, accepted = append(r.Notes, d.notes...), accepted.Merge(d.state.VerdictHistory.Accepted)
 	}
 	// The catalog also counts what gaps cannot show, and explains the gaps of runs that no journal lists.
 	t.unexplained = verdict.SubSat(t.unexplained, verdict.SubSat(removed.all, t.removed))
@@ -154,7 +154,7 @@ func (v *verifier) tally(summaries map[string]verdict.RunSummary, coverage cover
 	for _, id := range slices.Sorted(maps.Keys(v.runs)) {
 		run := v.runs[id]
 		a, listed := summaries[id]
-		run.committed = a.Last
+		run.committed = a.LastSeq
 		row := run.report(o, v.sources)
 		holes := verdict.Finding{Cause: verdict.Lost, Count: row.Lost}
 		if listed {
@@ -203,15 +203,15 @@ func (v *verifier) tally(summaries map[string]verdict.RunSummary, coverage cover
 func (t *tally) addEvicted(h verdict.History, coverage coverage, multipleDirs bool) {
 	e := h.Evicted
 	if multipleDirs && coverage == coverAll {
-		e.Unseen = min(e.Unseen, t.unexplained)
+		e.NotSeenHere = min(e.NotSeenHere, t.unexplained)
 	} else if multipleDirs {
-		e.Unseen = verdict.SubSat(e.Unseen, h.HandedOver)
+		e.NotSeenHere = verdict.SubSat(e.NotSeenHere, h.HandedOverCount)
 	}
-	t.lost, t.unseen, t.unexplained = addSat(t.lost, e.Lost), addSat(t.unseen, e.Unseen), verdict.SubSat(t.unexplained, e.Lost+e.Unseen)
-	t.droppedEvicted = addSat(t.droppedEvicted, verdict.SubSat(e.Dropped, e.Excess))
+	t.lost, t.unseen, t.unexplained = addSat(t.lost, e.Lost), addSat(t.unseen, e.NotSeenHere), verdict.SubSat(t.unexplained, e.Lost+e.NotSeenHere)
+	t.droppedEvicted = addSat(t.droppedEvicted, verdict.SubSat(e.Dropped, e.DroppedButWritten))
 	counts := verdict.Of(h.Findings()...)
 	t.findings = append(t.findings,
 		verdict.Finding{Cause: verdict.Lost, Count: counts.Count(verdict.Lost)},
 		verdict.Finding{Cause: verdict.Dropped, Count: counts.Count(verdict.Dropped)},
-		verdict.Finding{Cause: verdict.Unseen, Count: min(e.Unseen, counts.Count(verdict.Unseen))})
+		verdict.Finding{Cause: verdict.Unseen, Count: min(e.NotSeenHere, counts.Count(verdict.Unseen))})
 }

@@ -153,7 +153,7 @@ func (r *report) fillRows(workers []*worker, stats embedded.Stats, buffered, los
 			// The master's counts are stale. Whatever the relay has not dropped, lost or left in its buffer was acknowledged.
 			dropped := min(uint64(w.missing()), m.Output.Dropped-min(m.Output.Dropped, w.Dropped))
 			w.Dropped += dropped
-			w.Written += uint64(w.missing()) - min(uint64(w.missing()), max(w.Lost, m.Output.Lost)+w.Unseen)
+			w.Written += uint64(w.missing()) - min(uint64(w.missing()), max(w.Lost, m.Output.Lost)+w.NotSeenHere)
 			r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Dropped, Count: dropped})
 		}
 	}
@@ -164,7 +164,7 @@ func (r *workerRow) add(t collector.Totals) {
 	r.Written += t.Written
 	r.Dropped += t.Dropped - min(t.Dropped, t.Excess) // Excess records were dropped by the publisher, but written anyway
 	r.Lost += t.Lost
-	r.Unseen += t.Unseen
+	r.NotSeenHere += t.Unseen
 }
 
 // isOnly reports whether err is target, or joins only target.

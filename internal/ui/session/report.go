@@ -54,7 +54,7 @@ type workerRow struct {
 	Written     uint64  `json:"written"`
 	Dropped     uint64  `json:"dropped"`
 	Lost        uint64  `json:"lost"`
-	Unseen      uint64  `json:"unseen,omitempty"`
+	NotSeenHere uint64  `json:"unseen,omitempty"`
 	Undelivered uint64  `json:"undelivered"` // still in the buffer files, for the next start
 	Seconds     float64 `json:"seconds"`
 	ExitStatus  string  `json:"ended,omitempty"` // how its process ended, when not with status 0
@@ -88,9 +88,9 @@ func (r *report) finish(elapsed time.Duration) {
 		r.Total.Dropped += w.Dropped
 		r.Total.Lost += w.Lost
 		r.Total.Undelivered += w.Undelivered
-		r.Total.Unseen += w.Unseen
+		r.Total.NotSeenHere += w.NotSeenHere
 		r.AllAccountedFor = r.AllAccountedFor && w.missing() == 0
-		switch n := w.missing() - int64(w.Lost+w.Unseen); {
+		switch n := w.missing() - int64(w.Lost+w.NotSeenHere); {
 		case n > 0:
 			r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Lost, Count: uint64(n), Detail: w.Worker})
 		case n < 0:
