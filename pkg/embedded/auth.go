@@ -73,7 +73,7 @@ func (a *auth) Check(c server.ClientAuthentication) bool {
 		return true
 	}
 	given := c.GetOpts().Token
-	if strings.HasPrefix(given, join.User+".") {
+	if strings.HasPrefix(given, join.CredentialPrefix+".") {
 		return a.admitJoinToken(c, given)
 	}
 	worker, ok := workerOfToken(given)
@@ -194,9 +194,9 @@ func (a *auth) disconnectRevoked(srv *server.Server) {
 
 	revoked := map[string]bool{} // by credential, which many connections share
 	for id, s := range open {
-		if s.worker == join.User {
+		if s.worker == join.CredentialPrefix {
 			if _, checked := revoked[s.credential]; !checked {
-				_, err := a.keys.Check(s.credential, a.prefix)
+				_, err := a.keys.Authenticate(s.credential, a.prefix)
 				revoked[s.credential] = errors.Is(err, join.ErrRefused)
 			}
 			if revoked[s.credential] {

@@ -66,7 +66,7 @@ func (l *leader) issueJoinToken(at *net.TCPAddr) error {
 	if at.IP.IsLoopback() && net.ParseIP(host) == nil { // Debian gives a host's own name 127.0.1.1
 		l.master.rawConfig.warningLogger().Warn("other machines cannot join: the listen host resolves to a loopback address; use an IP address or 0.0.0.0", "name", host, "address", at.IP)
 	}
-	return l.master.stateDir.keys().Issue(join.Token{Addresses: join.Addresses(host, at.Port), Prefix: l.master.cfg.Prefix, Stream: l.master.cfg.Stream.Name, App: l.master.cfg.App})
+	return l.master.stateDir.keys().Issue(join.Token{Addresses: join.AdvertisedAddresses(host, at.Port), Prefix: l.master.cfg.Prefix, Stream: l.master.cfg.Stream.Name, App: l.master.cfg.App})
 }
 
 // watchAddresses updates the join token when the machine's addresses change, until ctx ends. The server listens on all of them.
@@ -81,7 +81,7 @@ func (l *leader) watchAddresses(ctx context.Context) {
 		}
 		at := l.auth.listenAddr.Load()
 		token, err := l.master.stateDir.keys().Token()
-		if err != nil || slices.Equal(token.Addresses, join.Addresses(l.server.host, at.Port)) {
+		if err != nil || slices.Equal(token.Addresses, join.AdvertisedAddresses(l.server.host, at.Port)) {
 			continue
 		}
 		if err := l.issueJoinToken(at); err != nil {
@@ -102,7 +102,7 @@ func (s *natsServer) enableJoinTLS(o *server.Options) error {
 
 // admitJoinToken authorizes the holder of a join token: over TLS, to publish under any worker's name of its app.
 func (a *auth) admitJoinToken(c server.ClientAuthentication, credential string) bool {
-	app, err := a.keys.Check(credential, a.prefix)
+	app, err := a.keys.Authenticate(credential, a.prefix)
 	if err != nil || c.GetTLSConnectionState() == nil {
 		return false
 	}
@@ -115,7 +115,7 @@ func (a *auth) admitJoinToken(c server.ClientAuthentication, credential string) 
 	})
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.sessions[c.GetID()] = session{worker: join.User, credential: credential}
+	a.sessions[c.GetID()] = session{worker: join.CredentialPrefix, credential: credential}
 	return true
 }
 

@@ -85,7 +85,7 @@ func TestJoinResumesAfterTokenIsCorrected(t *testing.T) {
 	testutil.Must(t, statefile.SaveText(file, token.Encode()))
 	testutil.Must(t, pub.Flush(testutil.Context(t)))
 
-	testutil.Must(t, m.stateDir.keys().Revoke())
+	testutil.Must(t, m.stateDir.keys().RevokeAll())
 	m.leader().auth.disconnectRevoked(m.leader().server.instance())
 	diagnostics.await(t, "revoked")
 	pub.Logger("work").Info("two")
@@ -123,7 +123,7 @@ func TestJoinTokenOnlyPublishesForItsApp(t *testing.T) {
 		t.Errorf("another app: %v", err)
 	}
 	token.App = "other"
-	if _, err := m.leader().auth.keys.Check(token.Credential(), "logs"); !errors.Is(err, join.ErrRefused) {
+	if _, err := m.leader().auth.keys.Authenticate(token.Credential(), "logs"); !errors.Is(err, join.ErrRefused) {
 		t.Errorf("a token with its app changed: %v", err)
 	}
 }

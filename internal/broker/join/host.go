@@ -30,9 +30,9 @@ func (k KeyStore) MasterIsLocal() bool {
 	return err == nil && string(text) == hostID()
 }
 
-// Addresses returns the addresses at which other machines may reach a server that listens on host. For 0.0.0.0 and :: they
+// AdvertisedAddresses returns the addresses at which other machines may reach a server that listens on host. For 0.0.0.0 and :: they
 // are the addresses of the interfaces that are up, IPv4 first.
-func Addresses(host string, port int) []string {
+func AdvertisedAddresses(host string, port int) []string {
 	withPort := func(host string) string { return net.JoinHostPort(host, strconv.Itoa(port)) }
 	if !net.ParseIP(host).IsUnspecified() {
 		return []string{withPort(host)}

@@ -172,8 +172,8 @@ func (k KeyStore) Token() (Token, error) {
 	return t, err
 }
 
-// Revoke invalidates every token, whether or not a master is running, and replaces the current one.
-func (k KeyStore) Revoke() error {
+// RevokeAll invalidates every token, whether or not a master is running, and replaces the current one.
+func (k KeyStore) RevokeAll() error {
 	key, _ := newKey()
 	err := statefile.SaveText(k.path("key"), string(key))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -188,9 +188,9 @@ func (k KeyStore) Revoke() error {
 	return nil
 }
 
-// Check returns the app for which a [Token.Credential] may publish under the prefix. An error other than ErrRefused means
+// Authenticate returns the app for which a [Token.Credential] may publish under the prefix. An error other than ErrRefused means
 // that the key cannot be read at the moment.
-func (k KeyStore) Check(credential, prefix string) (app string, err error) {
+func (k KeyStore) Authenticate(credential, prefix string) (app string, err error) {
 	parts := strings.Split(credential, ".")
 	if len(parts) != 4 {
 		return "", ErrRefused

@@ -23,10 +23,10 @@ import (
 )
 
 // InboxPrefix is the prefix of the subjects on which joined workers get their acknowledgements.
-const InboxPrefix = "_INBOX_" + User
+const InboxPrefix = "_INBOX_" + CredentialPrefix
 
-// User is the prefix of a joined worker's credential. A worker's name in a subject never contains "=".
-const User = "=join"
+// CredentialPrefix is the prefix of a joined worker's credential. A worker's name in a subject never contains "=".
+const CredentialPrefix = "=join"
 
 // version is the first field of a token.
 const version = "logbraid1"
@@ -110,7 +110,7 @@ func ReadToken(text, file string) (Token, error) {
 
 // Credential returns the NATS token that the worker presents once it has verified the server.
 func (t Token) Credential() string {
-	return strings.Join([]string{User, wire.EscapeToken(t.Prefix), wire.EscapeToken(t.App), t.Secret}, ".")
+	return strings.Join([]string{CredentialPrefix, wire.EscapeToken(t.Prefix), wire.EscapeToken(t.App), t.Secret}, ".")
 }
 
 // CheckServer is a tls.Config.VerifyConnection callback. It aborts the handshake unless the server's key matches the token's

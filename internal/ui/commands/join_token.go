@@ -46,7 +46,7 @@ workers are then disconnected within seconds and keep their records buffered.`,
 		}
 		keys := join.KeyStoreIn(layout.StatePath(dir))
 		if *revoke {
-			if err := keys.Revoke(); err != nil {
+			if err := keys.RevokeAll(); err != nil {
 				return fmt.Errorf("%s: %w", dir, err)
 			}
 			fmt.Fprintln(c.ErrOrStderr(), program.Name()+": all earlier join tokens are revoked")
