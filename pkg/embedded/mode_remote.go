@@ -101,7 +101,7 @@ func (r *remoteMode) natsConfig(string) (natsconn.Config, error) { return r.nats
 func (r *remoteMode) startOwnPublisher(cfg publisher.Config) error {
 	return r.master.openPublisherAsWorker(cfg, sender.DeathMessage)
 }
-func (r *remoteMode) url() string                   { return natsconn.Address(r.nats) }
+func (r *remoteMode) url() string                   { return natsconn.RedactedAddress(r.nats) }
 func (r *remoteMode) workerEnv(string) []string     { return r.clientEnv() }
 func (r *remoteMode) readerEnv() []string           { return r.hideSecrets(r.clientEnv()) }
 func (r *remoteMode) expectExit(int) func()         { return func() {} }

@@ -83,7 +83,7 @@ func (in *intakeAdapter) EnableOutageLock() string {
 
 // destination identifies where records are sent. It includes the app, since a server may permit a supervisor only its own.
 func (c *Config) destination() string {
-	return c.Prefix + "," + c.App + "," + natsconn.Address(c.NATS) + ","
+	return c.Prefix + "," + c.App + "," + natsconn.RedactedAddress(c.NATS) + ","
 }
 
 // supervisorLockPath returns the path of the outageLock of a supervisor with the same destination and buffer directory, or "".

@@ -21,8 +21,8 @@ func (noServer) InProcessConn() (net.Conn, error) { return nil, io.ErrClosedPipe
 
 func TestCloseWaitsForTheLastEvent(t *testing.T) {
 	for name, c := range map[string]struct{ hook, want time.Duration }{
-		"a slow hook":        {lastEventWait / 2, lastEventWait / 2},
-		"a hook that blocks": {time.Hour, lastEventWait},
+		"a slow hook":        {closeEventTimeout / 2, closeEventTimeout / 2},
+		"a hook that blocks": {time.Hour, closeEventTimeout},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

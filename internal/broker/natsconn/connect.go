@@ -78,13 +78,13 @@ func Close(nc *nats.Conn) {
 	nc.Close()
 	select {
 	case <-nc.Opts.CustomDialer.(*dialer).events.done:
-	case <-time.After(lastEventWait):
+	case <-time.After(closeEventTimeout):
 	}
 }
 
-// lastEventWait limits that wait, so that a blocked logger, such as one writing to a full pipe, cannot delay the program's
+// closeEventTimeout limits that wait, so that a blocked logger, such as one writing to a full pipe, cannot delay the program's
 // exit.
-const lastEventWait = time.Second
+const closeEventTimeout = time.Second
 
 // options returns the nats.go options for cfg, and the list of servers without credentials.
 func options(cfg config, d *dialer) ([]nats.Option, string, error) {
@@ -97,8 +97,8 @@ func options(cfg config, d *dialer) ([]nats.Option, string, error) {
 			return nil, "", fmt.Errorf("read NATS servers: %w", err)
 		}
 		list, websocket = s.commaSeparated(), isWebsocket(s.urls[0])
-		secure = secure || s.secure()
-		if !s.loopback() {
+		secure = secure || s.anyUsesTLS()
+		if !s.allLoopback() {
 			ceiling = maxDelay
 		}
 	}

@@ -72,7 +72,7 @@ func (d *dialer) dial(network, address string) (net.Conn, error) {
 	}
 	u := s.urls[d.nextServer%len(s.urls)]
 	d.nextServer++
-	if isWebsocket(u) != d.websocket || s.secure() && !d.secure {
+	if isWebsocket(u) != d.websocket || s.anyUsesTLS() && !d.secure {
 		return nil, errors.New("read NATS servers: the URL scheme in the file changed; restart to use it")
 	}
 	// Verify the certificate against the server that is dialled now, not the one that the file named at startup.
