@@ -237,8 +237,8 @@ func (f *feed) relocate(old *pullCursor) error {
 	if err != nil {
 		return err
 	}
-	if resume.Reason != "" && resume.Missed == 0 { // attach counts a purge
-		from = startPoint{afterSeq: resume.From - 1, changeReason: resume.Reason}
+	if resume.MismatchReason != "" && resume.MissedMessages == 0 { // attach counts a purge
+		from = startPoint{afterSeq: resume.From - 1, changeReason: resume.MismatchReason}
 	}
 	return f.attach(ctx, info, from)
 }

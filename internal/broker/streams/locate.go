@@ -23,9 +23,9 @@ type Position struct {
 // A ResumePoint is where to resume reading. If Reason is set, the stream does not match the saved position and is read from its
 // start. The reader then discards duplicates: a batch is identified by its run and seqs, not by its position in the stream.
 type ResumePoint struct {
-	From   uint64
-	Reason string
-	Missed uint64 // messages that were purged before they were read, if that is the reason
+	From           uint64
+	MismatchReason string
+	MissedMessages uint64 // messages that were purged before they were read, if that is the reason
 }
 
 // ErrMaybeStale is returned by Locate while a server of a cluster may be out of date. The caller should retry.
@@ -59,7 +59,7 @@ func (l *ResumeLocator) Locate(at Position, info *jetstream.StreamInfo, storedAt
 		}
 	}
 	l.Reset()
-	return ResumePoint{From: from, Reason: reason, Missed: missed}, nil
+	return ResumePoint{From: from, MismatchReason: reason, MissedMessages: missed}, nil
 }
 
 // Reset restarts the wait for a mismatch on a cluster to settle. Call it when the request to the server failed.
