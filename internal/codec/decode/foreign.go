@@ -28,7 +28,7 @@ func ForeignRecords(payload []byte, at time.Time) iter.Seq[[]byte] {
 		l := encode.GetLine()
 		defer l.Free()
 		parts := [][]byte{payload}
-		_ = guard.Run(func() { parts = split(payload) }) // after a panic the message is one record
+		_ = guard.Run(func() { parts = splitRecords(payload) }) // after a panic the message is one record
 		for _, raw := range parts {
 			parse.StartRecord(l, raw, parse.Defaults{Time: at, Level: record.Info, Foreign: true})
 			if !yield(l.Finish(maxRecordSize)) {
@@ -38,7 +38,7 @@ func ForeignRecords(payload []byte, at time.Time) iter.Seq[[]byte] {
 	}
 }
 
-func split(payload []byte) [][]byte {
+func splitRecords(payload []byte) [][]byte {
 	payload = bytes.TrimPrefix(payload, []byte("\ufeff"))
 	text := bytes.TrimSpace(payload)
 	parts, ok := splitObjectLines(text)
