@@ -212,7 +212,7 @@ func (w *workerRun) endingRecords(at time.Time) (lines []*encode.Line) {
 	}
 	fields, _ := encode.ParseFields(cmp.Or(w.fields, cmp.Or(w.exit, &exitState{}).Fields)) // the worker has checked them
 	for _, line := range lines {
-		line.DefaultAttrs(fields)
+		line.MergeAttrs(fields)
 	}
 	return lines
 }

@@ -50,13 +50,13 @@ func (p *Publisher) addContext(line *encode.Line, ctx context.Context) {
 		if line.CloseGroups() { // queries and the export look for a trace outside of them
 			for i, a := range attrs {
 				if a.Key == "trace_id" || a.Key == "span_id" {
-					line.DefaultAttrs(attrs[i : i+1])
+					line.MergeAttrs(attrs[i : i+1])
 				}
 			}
 		}
 	}
 	if fields := fieldsOf(ctx); len(fields) > 0 {
 		line.CloseGroups()
-		line.DefaultAttrs(fields)
+		line.MergeAttrs(fields)
 	}
 }

@@ -282,8 +282,8 @@ func (p *Publisher) isFiltered(l *encode.Line) bool {
 
 func (p *Publisher) addDefaultAttrs(l *encode.Line, attrs []slog.Attr) {
 	l.FromText = true
-	l.DefaultAttrs(attrs)
-	l.DefaultAttrs(p.constantAttrs)
+	l.MergeAttrs(attrs)
+	l.MergeAttrs(p.constantAttrs)
 }
 
 // Sync logs an unfinished line, and returns nil once all accepted records are acknowledged. It waits up to

@@ -39,7 +39,7 @@ func TestText(t *testing.T) {
 			l.Err(errors.New("no such file"))
 			l.Stack("main.main\n\t/x.go:1\r\nend\n")
 			l.Caller("a/b.go", 3)
-			l.Foreign()
+			l.MarkForeign()
 		}, head + ` error="no such file" stack="main.main\n\t/x.go:1\r\nend\n" caller=a/b.go:3 foreign=true` + "\n"},
 	} {
 		if got := string(record.AppendText([]byte("dst "), line(1, c.build), record.TextOptions{})); got != "dst "+c.want {

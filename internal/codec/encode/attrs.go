@@ -21,11 +21,11 @@ func (l *Line) Attrs(attrs []slog.Attr) {
 	}
 }
 
-// DefaultAttrs adds attributes to a record that already has its own fields. If the record has the key, it keeps its value. The
+// MergeAttrs adds attributes to a record that already has its own fields. If the record has the key, it keeps its value. The
 // attribute is then omitted if its value is equal, and is added as KEY#2 otherwise.
-func (l *Line) DefaultAttrs(attrs []slog.Attr) {
+func (l *Line) MergeAttrs(attrs []slog.Attr) {
 	for i := range attrs {
-		if a := &attrs[i]; !l.inUse(a.Key) || !l.hasEqualField(a) {
+		if a := &attrs[i]; !l.hasKey(a.Key) || !l.hasEqualField(a) {
 			l.Attr(a.Key, &a.Value)
 		}
 	}
@@ -153,7 +153,7 @@ func (l *Line) AddPrefix(p *FieldPrefix) {
 	}
 	l.prefix = p
 	if len(p.groups) > 0 {
-		l.cache.matched = math.MinInt // disables the cache, which only holds keys outside groups
+		l.cache.matchCount = math.MinInt // disables the cache, which only holds keys outside groups
 	}
 	at := len(l.buf)
 	l.buf = append(l.buf, p.text...)

@@ -44,7 +44,7 @@ func (k *keys) claimUnique(key string) string {
 		key = string([]rune(key)) // as it will be encoded
 	}
 	name := key
-	for suffix := 2; k.inUse(name); suffix++ {
+	for suffix := 2; k.hasKey(name); suffix++ {
 		if len(k.index) > 0 {
 			at := scopedKey{len(k.groups), key}
 			k.index[at]++
@@ -56,7 +56,7 @@ func (k *keys) claimUnique(key string) string {
 	return name
 }
 
-func (k *keys) inUse(name string) bool {
+func (k *keys) hasKey(name string) bool {
 	if len(k.index) > 0 {
 		return k.index[scopedKey{len(k.groups), name}] > 0
 	}
@@ -89,14 +89,14 @@ func (k *keys) buildIndex() {
 	}
 }
 
-// open begins a group. Its key is the last one taken, and begins at offset start.
-func (k *keys) open(start int) {
+// pushGroup begins a group. Its key is the last one taken, and begins at offset start.
+func (k *keys) pushGroup(start int) {
 	k.groups = append(k.groups, group{start: start, base: len(k.names)})
 }
 
-// close ends the innermost group and releases its members' keys, and also its own key if it was empty. It returns the offset
+// popGroup ends the innermost group and releases its members' keys, and also its own key if it was empty. It returns the offset
 // at which the group began.
-func (k *keys) close(empty bool) (start int) {
+func (k *keys) popGroup(empty bool) (start int) {
 	n := len(k.groups)
 	g := k.groups[n-1]
 	k.release(g.base, n)
@@ -130,9 +130,9 @@ func renameDuplicateKeys(b []byte, at int) []byte {
 		n := 1
 		switch text[0] {
 		case '{':
-			scratch.open(0)
+			scratch.pushGroup(0)
 		case '}':
-			scratch.close(false)
+			scratch.popGroup(false)
 		case '"':
 			n, _ = jsonline.ScanValue(text, 0, 1)
 			if text[n] == ':' {

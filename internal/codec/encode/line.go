@@ -67,7 +67,7 @@ func (l *Line) reset() {
 	l.buf, l.err, l.stack, l.caller, l.outOfRangeTime = l.buf[:0], l.err[:0], l.stack[:0], l.caller[:0], l.outOfRangeTime[:0]
 	l.fieldStack = l.fieldStack[:0]
 	l.keys.reset()
-	l.cache.matched, l.prefix = 0, nil
+	l.cache.matchCount, l.prefix = 0, nil
 	l.excessGroups, l.foreign, l.FromText = 0, false, false
 }
 
@@ -113,8 +113,8 @@ type headCache struct {
 
 // The years 0 to 9999, in seconds since 1970.
 const (
-	minSec = -62167219200
-	maxSec = 253402300799
+	minUnixSec = -62167219200
+	maxUnixSec = 253402300799
 )
 
 // append appends the beginning of a record, with t in UTC and nine fractional digits. It reports whether t was in
@@ -122,10 +122,10 @@ const (
 func (h *headCache) append(dst []byte, t time.Time, level record.Level, logger string) ([]byte, bool) {
 	sec, nsec := t.Unix(), uint32(t.Nanosecond())
 	ok := true
-	if sec < minSec {
-		sec, nsec, ok = minSec, 0, false
-	} else if sec > maxSec {
-		sec, nsec, ok = maxSec, 999999999, false
+	if sec < minUnixSec {
+		sec, nsec, ok = minUnixSec, 0, false
+	} else if sec > maxUnixSec {
+		sec, nsec, ok = maxUnixSec, 999999999, false
 	}
 	if sec != h.sec || level != h.level || logger != string(h.logger) {
 		h.sec, h.level, h.logger = sec, level, append(h.logger[:0], logger...)
@@ -315,8 +315,8 @@ func (l *Line) Caller(file string, line int) {
 	}
 }
 
-// Foreign marks the record as not coming from a logbraid publisher.
-func (l *Line) Foreign() { l.foreign = true }
+// MarkForeign marks the record as not coming from a logbraid publisher.
+func (l *Line) MarkForeign() { l.foreign = true }
 
 // OpenGroup begins a nested object: the fields that follow go into it, until CloseGroup or
 // Finish. A group that stays empty is left out.
@@ -331,7 +331,7 @@ func (l *Line) OpenGroup(key string) {
 	}
 	l.writeKey(key)
 	l.buf = append(l.buf, '{')
-	l.open(start)
+	l.pushGroup(start)
 }
 
 // CloseGroup ends the innermost group. Without one it does nothing.
@@ -341,9 +341,9 @@ func (l *Line) CloseGroup() {
 		l.excessGroups--
 	case len(l.groups) == 0:
 	case l.buf[len(l.buf)-1] == '{':
-		l.buf = l.buf[:l.close(true)]
+		l.buf = l.buf[:l.popGroup(true)]
 	default:
-		l.close(false)
+		l.popGroup(false)
 		l.buf = append(l.buf, '}')
 	}
 }

@@ -114,7 +114,7 @@ func TestLineFields(t *testing.T) {
 			l.Stack("x")
 			l.Stack("")
 			l.Caller("main.go", 0)
-			l.Foreign()
+			l.MarkForeign()
 		}, `,"caller":"main.go","foreign":true`},
 		{"callers", func(l *Line) { l.Caller(`C:\a\b\c.go`, 7) }, `,"caller":"b/c.go:7"`},
 		{"no caller", func(l *Line) { l.Caller("", 7) }, ``},
@@ -206,7 +206,7 @@ func TestLineReuse(t *testing.T) {
 		l.Err(errors.New("f"))
 		l.Stack("s")
 		l.Caller("c", 1)
-		l.Foreign()
+		l.MarkForeign()
 	}
 }
 

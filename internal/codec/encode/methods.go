@@ -53,8 +53,8 @@ func (w *valueWriter) appendByMethod(dst []byte, v reflect.Value, depth int) (ou
 	return jsonline.AppendString(dst, "!ERROR: "+err.Error()), ok
 }
 
-// replacesValue reports whether a type has a method whose result is logged instead of the value.
-func (w *valueWriter) replacesValue(t reflect.Type) bool {
+// hasFormattingMethod reports whether a type has a method whose result is logged instead of the value.
+func (w *valueWriter) hasFormattingMethod(t reflect.Type) bool {
 	return t.Implements(reflect.TypeFor[slog.LogValuer]()) || w.asText &&
 		(t.Implements(reflect.TypeFor[error]()) || t.Implements(reflect.TypeFor[fmt.Formatter]()) || t.Implements(reflect.TypeFor[fmt.Stringer]()))
 }
@@ -97,7 +97,7 @@ func (w *valueWriter) appendSlogValue(dst []byte, v slog.Value, depth int) []byt
 	at := len(dst)
 	dst = append(dst, '{')
 	for _, a := range v.Group() {
-		if w.full(dst) {
+		if w.exceedsSizeLimit(dst) {
 			break
 		}
 		if a.Equal(slog.Attr{}) {

@@ -7,8 +7,8 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// redacted is the replacement for a password, as in url.URL.Redacted.
-const redacted = "xxxxx"
+// passwordMask is the replacement for a password, as in url.URL.Redacted.
+const passwordMask = "xxxxx"
 
 // RedactURLs returns text with the passwords of its URLs redacted. It is for text formatted from arbitrary values, which may
 // be or contain a *url.URL. If text is JSON, it stays valid.
@@ -25,7 +25,7 @@ func RedactURLs(text string) string {
 		colon := strings.IndexByte(text[start:at], ':')
 		digest := strings.HasPrefix(text[at:], "@sha256:") // docker://alpine:3@sha256:...
 		if colon >= 0 && strings.HasSuffix(text[:start], "//") && !digest {
-			out = append(append(out, text[copied:start+colon+1]...), redacted...)
+			out = append(append(out, text[copied:start+colon+1]...), passwordMask...)
 			copied = at
 		}
 	}
@@ -59,7 +59,7 @@ func appendRedactedText(dst []byte, v any, text string) []byte {
 	}); ok { // a *url.Userinfo prints without the URL around it
 		if password, set := user.Password(); set {
 			name := user.Username()
-			text = strings.ReplaceAll(text, url.UserPassword(name, password).String(), url.UserPassword(name, redacted).String())
+			text = strings.ReplaceAll(text, url.UserPassword(name, password).String(), url.UserPassword(name, passwordMask).String())
 		}
 	}
 	return jsonline.AppendString(dst, RedactURLs(text))

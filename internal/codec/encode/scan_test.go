@@ -153,7 +153,13 @@ func TestTruncate(t *testing.T) {
 			}
 		}, []string{`"k000":0,"k001":1`}, "k499"},
 		{"long names", 2000, func(l *Line) { l.Int(long, 1); l.Int("b", 2) }, []string{`"msg":"row loaded","b":2,"tr`}, "xxx"},
-		{"everything long", 600, func(l *Line) { l.Str("a", long); l.Stack(long); l.Caller(long, 1); l.Str("error", long); l.Foreign() },
+		{"everything long", 600, func(l *Line) {
+			l.Str("a", long)
+			l.Stack(long)
+			l.Caller(long, 1)
+			l.Str("error", long)
+			l.MarkForeign()
+		},
 			[]string{`"error":"xxx`, `"stack":"xxx`, `"caller":"xxx`, `"foreign":true`}, ""},
 		{"cut before", 2000, func(l *Line) { l.Str("a", long) }, nil, ""},
 	} {

@@ -31,11 +31,11 @@ func (l *Line) saveFieldStack(key string, v any) {
 	}
 }
 
-// goroutineHead allows for profiler labels, which Go prints since 1.27: "goroutine 7 [running] {job: a}:".
-var goroutineHead = lazyregexp.New(`^goroutine \d+ [^\n]*\](?: \{[^\n]*\})?:\n`)
+// goroutineHeaderPattern allows for profiler labels, which Go prints since 1.27: "goroutine 7 [running] {job: a}:".
+var goroutineHeaderPattern = lazyregexp.New(`^goroutine \d+ [^\n]*\](?: \{[^\n]*\})?:\n`)
 
 func isGoroutineDump(b []byte) bool {
-	return bytes.HasPrefix(b, []byte("goroutine ")) && goroutineHead.Match(b)
+	return bytes.HasPrefix(b, []byte("goroutine ")) && goroutineHeaderPattern.Match(b)
 }
 
 // StackOf returns the stack trace of err, or of the innermost error in it that has one. An error has one if a method

@@ -153,7 +153,7 @@ var (
 	durationType = reflect.TypeFor[time.Duration]()
 )
 
-func (w *valueWriter) full(dst []byte) bool { return len(dst)-w.start > maxValueSize }
+func (w *valueWriter) exceedsSizeLimit(dst []byte) bool { return len(dst)-w.start > maxValueSize }
 
 func (w *valueWriter) appendValue(dst []byte, v reflect.Value, depth int) []byte {
 	if v.Kind() == reflect.Interface {
@@ -167,7 +167,7 @@ func (w *valueWriter) appendValue(dst []byte, v reflect.Value, depth int) []byte
 			return append(dst, "null"...)
 		}
 	}
-	if w.full(dst) {
+	if w.exceedsSizeLimit(dst) {
 		return append(dst, `"!SIZE: more than 4 MiB"`...)
 	}
 	switch t := v.Type(); {
@@ -241,7 +241,7 @@ func (w *valueWriter) appendContainer(dst []byte, v reflect.Value, depth int) []
 			dst = append(dst, ',')
 		}
 		dst = w.appendValue(dst, v.Index(i), depth)
-		if w.full(dst) {
+		if w.exceedsSizeLimit(dst) {
 			break // omit the remaining elements
 		}
 	}
@@ -265,7 +265,7 @@ func (w *valueWriter) appendMap(dst []byte, v reflect.Value, depth int) []byte {
 		}
 		dst = append(jsonline.AppendString(dst, e.key), ':')
 		dst = w.appendValue(dst, e.value, depth)
-		if w.full(dst) {
+		if w.exceedsSizeLimit(dst) {
 			break
 		}
 	}
@@ -274,7 +274,7 @@ func (w *valueWriter) appendMap(dst []byte, v reflect.Value, depth int) []byte {
 
 // mapKeyText returns the text of a map's key, which can be of any type.
 func (w *valueWriter) mapKeyText(k reflect.Value, depth int) string {
-	if k.Kind() == reflect.String && !w.replacesValue(k.Type()) {
+	if k.Kind() == reflect.String && !w.hasFormattingMethod(k.Type()) {
 		return k.String()
 	}
 	inner := valueWriter{ancestors: w.ancestors, asText: w.asText}
@@ -360,7 +360,7 @@ func (w *valueWriter) fieldsOf(t reflect.Type) []structField {
 		}
 		if sf.Anonymous && inner.Kind() == reflect.Struct {
 			// If two embedded structs have the same method, t has neither. Each method still replaces its struct's fields.
-			if name == "" && !(sf.IsExported() && w.replacesValue(sf.Type)) {
+			if name == "" && !(sf.IsExported() && w.hasFormattingMethod(sf.Type)) {
 				continue // its fields follow
 			}
 			unpromoted = sf.Index

@@ -114,7 +114,7 @@ func (d Defaults) start(dst *encode.Line, h head, msg []byte) {
 	}
 	dst.Start(cmp.Or(h.time, d.Time), h.level, unsafeString(h.logger), unsafeString(toValidUTF8(msg)))
 	if d.Foreign {
-		dst.Foreign()
+		dst.MarkForeign()
 	}
 }
 
