@@ -172,18 +172,18 @@ func (d *UnreportedDeaths[T]) Add(p Process, counted T) (earlier T, replaces boo
 	return earlier, false
 }
 
-// MayBeLifecycle is a prefilter for [ParseLifecycle] that allocates nothing. Few other lines pass it.
-func MayBeLifecycle(line []byte) bool {
+// MayBeJobLifecycle is a prefilter for [ParseLifecycle] that allocates nothing. Few other lines pass it.
+func MayBeJobLifecycle(line []byte) bool {
 	rest := line[min(len(line), len(jsonline.HeadOpen)+jsonline.TimeLen):]
 	const own = `","logger":"logbraid","msg":"logbraid `
 	hasPrefix := bytes.HasPrefix(rest, []byte(`","level":"info`+own)) || bytes.HasPrefix(rest, []byte(`","level":"error`+own))
 	return hasPrefix && bytes.Contains(rest, []byte(`app":"logbraid"`))
 }
 
-// ParseLifecycle parses a line if it is one of logbraid's own records of a job's start or end. A command that prints another log
+// ParseJobLifecycle parses a line if it is one of logbraid's own records of a job's start or end. A command that prints another log
 // produces records with the same text, but with its own app and worker; those are rejected.
-func ParseLifecycle(line []byte) (r record.Record, ok bool) {
-	if !MayBeLifecycle(line) {
+func ParseJobLifecycle(line []byte) (r record.Record, ok bool) {
+	if !MayBeJobLifecycle(line) {
 		return r, false
 	}
 	r, err := record.Parse(line)

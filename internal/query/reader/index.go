@@ -191,7 +191,7 @@ func (x *index) summarize(ctx context.Context, p logFile, s byteRange, stable in
 		if err != nil {
 			break
 		}
-		isLifecycle := outcome.MayBeLifecycle(line)
+		isLifecycle := outcome.MayBeJobLifecycle(line)
 		leavesStable := to <= stable && stable < l.in.Offset
 		if isLifecycle || leavesStable || to-from >= maxZoneSize {
 			cut(nil)

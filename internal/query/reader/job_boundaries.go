@@ -249,7 +249,7 @@ func (f *boundaryFinder) findBackward(ctx context.Context, all []logFile, enough
 			for _, z := range zones {
 				begin, end := position{i, z.From}, position{i, z.To}
 				f.addSummary(z, begin, end, len(found) == 0 || !isCollectorStart(found[len(found)-1]))
-				if r, ok := outcome.ParseLifecycle(jsonline.Bytes(z.Line)); ok {
+				if r, ok := outcome.ParseJobLifecycle(jsonline.Bytes(z.Line)); ok {
 					found, f.undecoded = append(found, f.addLifecycle(r, begin)...), append(f.undecoded, z.Line)
 				}
 				found = append(found, f.anchoredAfter(z, end)...)

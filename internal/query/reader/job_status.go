@@ -92,7 +92,7 @@ func (e *liveness) readBuffer(f ring.FileStatus) {
 		e.endBufferOwnerAlive[job] = false
 	}
 	for _, line := range lines {
-		if r, ok := outcome.ParseLifecycle(bytes.TrimSuffix(line, []byte("\n"))); ok {
+		if r, ok := outcome.ParseJobLifecycle(bytes.TrimSuffix(line, []byte("\n"))); ok {
 			e.buffered = append(e.buffered, r)
 		}
 	}

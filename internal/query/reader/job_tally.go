@@ -59,7 +59,7 @@ func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, note
 
 // addLine counts a record without the index. A pipe may carry lifecycle records, each of which forms its own zone.
 func (t *jobTallies) addLine(summarizer *timeindex.Summarizer, line []byte) {
-	if !outcome.MayBeLifecycle(line) {
+	if !outcome.MayBeJobLifecycle(line) {
 		summarizer.Add(line)
 		return
 	}
@@ -74,7 +74,7 @@ func (t *jobTallies) add(z *timeindex.Summary) {
 	begin, end := position{offset: t.zoneCount}, position{offset: t.zoneCount + 1}
 	t.zoneCount++
 	t.finder.addSummary(z, begin, end, t.leader == t.firstLeader)
-	r, isLifecycle := outcome.ParseLifecycle(jsonline.Bytes(z.Line))
+	r, isLifecycle := outcome.ParseJobLifecycle(jsonline.Bytes(z.Line))
 	if isLifecycle {
 		t.finder.lifecycles.add(r)
 		t.addBoundaries(t.finder.addLifecycle(r, begin))

@@ -75,7 +75,7 @@ func (w *jobEndWatch) beginAt(scope jobScope, from position) {
 }
 
 func (w *jobEndWatch) observe(line []byte) {
-	r, ok := outcome.ParseLifecycle(line)
+	r, ok := outcome.ParseJobLifecycle(line)
 	if !ok {
 		return
 	}
