@@ -61,7 +61,7 @@ func frameLevel(pc uintptr) record.Level {
 
 // addStack gives a record the stack that its text had. As in printed output, a panic's message is also the error.
 func addStack(line *encode.Line, s parse.Severity) {
-	if s.Panic {
+	if s.HasGoroutineTrace {
 		line.Err(errors.New(s.Message))
 	}
 	if s.Stack != "" {

@@ -98,9 +98,9 @@ func (w *Writer) Write(b []byte) (n int, err error) {
 		err = ErrClosed
 	}
 	w.mu.Lock()
-	if !w.split.Idle() || len(b) == 0 || b[len(b)-1] != '\n' {
+	if !w.split.AtLineStart() || len(b) == 0 || b[len(b)-1] != '\n' {
 		defer w.mu.Unlock()
-		if w.split.Idle() && w.isIndentedObject(b) {
+		if w.split.AtLineStart() && w.isIndentedObject(b) {
 			w.onLine(b, 0)
 			return len(b), err
 		}
@@ -157,13 +157,13 @@ func isOneEvent(s parse.Severity) bool {
 	stack := strings.TrimRight(s.Stack, "\n")
 	last := stack[strings.LastIndexByte(stack, '\n')+1:]
 	lineWithStack := stack != "" && !strings.Contains(s.Message, "\n")
-	return lineWithStack && (!s.Panic || strings.HasPrefix(last, "\t"))
+	return lineWithStack && (!s.HasGoroutineTrace || strings.HasPrefix(last, "\t"))
 }
 
 // parseLeveled is parseLine for text that states a level.
 func (w *Writer) parseLeveled(s parse.Severity, stdlog bool) *encode.Line {
 	l := w.parseLine([]byte(s.Message), stdlog)
-	if level := max(s.Level, w.opts.Level); l.Level() < s.Level || s.Panic && l.Level() != level {
+	if level := max(s.Level, w.opts.Level); l.Level() < s.Level || s.HasGoroutineTrace && l.Level() != level {
 		l.Start(w.pub.clock.now(), level, w.opts.Logger, s.Message)
 	}
 	addStack(l, s)

@@ -77,8 +77,8 @@ func asAddress(b []byte) []byte {
 	return b
 }
 
-// addFileFields adds the fields that head.addFields does not.
-func (r accessLogEntry) addFileFields(dst *encode.Line) {
+// addExtraFields adds the fields that head.addFields does not.
+func (r accessLogEntry) addExtraFields(dst *encode.Line) {
 	if r.malformed {
 		dst.Int("status", int64(r.status))
 		if r.size >= 0 {

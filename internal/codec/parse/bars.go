@@ -17,14 +17,14 @@ const (
 )
 
 type nestedBars struct {
-	bars   []nestedBar
-	row    int          // the cursor's row; only differences matter
-	timing previewState // of previews
+	bars          []nestedBar
+	row           int          // the cursor's row; only differences matter
+	previewTiming previewState // of previews
 }
 
 type nestedBar struct {
 	row       int
-	state     []byte
+	text      []byte
 	at        time.Time
 	previewed bool
 }
@@ -41,7 +41,7 @@ func (p *pipeline) isNestedBarLine(line []byte) bool {
 		}
 	}
 	_, _, wrapped := unwrapEnvelope(line)
-	return !wrapped || p.depth == maxLaneDepth
+	return !wrapped || p.depth == maxSubpipelineDepth
 }
 
 // consumeNestedBars takes the bars that a line begins with, and returns the text after them, if any.
@@ -54,7 +54,7 @@ func (p *pipeline) consumeNestedBars(line []byte) (text []byte) {
 		}
 		state, _, _ := bytes.Cut(line, []byte("\r"))
 		state, _, _ = bytes.Cut(state, []byte(cursorUp))
-		_, isBar := barLabel(state)
+		_, isBar := progressBarLabel(state)
 		switch {
 		case len(state) == 0:
 			line = line[1:]
@@ -80,8 +80,8 @@ func (p *pipeline) updateBar(state []byte) {
 	if len(n.bars) == maxBarRows {
 		p.endAllBars()
 	}
-	n.bars = append(n.bars, nestedBar{row: n.row, state: bytes.Clone(bytes.TrimRight(state, " ")), at: p.now})
-	n.timing.observeRead(1, p.now, true)
+	n.bars = append(n.bars, nestedBar{row: n.row, text: bytes.Clone(bytes.TrimRight(state, " ")), at: p.arrivedAt})
+	n.previewTiming.observeRead(1, p.arrivedAt, true)
 }
 
 func (p *pipeline) endAllBars() { p.endBars(func(nestedBar) bool { return true }) }
@@ -96,14 +96,14 @@ func (p *pipeline) endBars(ended func(nestedBar) bool) {
 	}
 	n.bars = slices.DeleteFunc(n.bars, ended)
 	if len(n.bars) == 0 {
-		n.timing = previewState{}
+		n.previewTiming = previewState{}
 	}
 }
 
 // previewBars logs the bars that have changed since their last preview.
 func (p *pipeline) previewBars() {
 	n := &p.nestedBars
-	n.timing.markPreviewed(p.opts.Now())
+	n.previewTiming.markPreviewed(p.opts.Now())
 	for i, b := range n.bars {
 		if !b.previewed {
 			l := p.startBarRecord(b)
@@ -119,16 +119,16 @@ func (p *pipeline) startBarRecord(b nestedBar) *encode.Line {
 	l, lineEnvelope := encode.GetLine(), p.joiner.lineEnvelope
 	d := Defaults{Time: lineEnvelope.time, Level: min(p.opts.Level, record.Info), Logger: p.opts.Logger}
 	if d.Time.IsZero() {
-		d.Time = p.timeOf(b.at)
+		d.Time = p.fallbackTime(b.at)
 	}
-	d.start(l, head{}, b.state)
+	d.start(l, head{}, b.text)
 	lineEnvelope.addFields(l)
 	return l
 }
 
-// barEnd returns the offset at which the progress bar in line ends, or -1. A bar has a rate in its final brackets: "
+// progressBarEnd returns the offset at which the progress bar in line ends, or -1. A bar has a rate in its final brackets: "
 // 40%|####      | 8/20 [00:02<00:03, 4.1it/s, loss=0.3]", "8it [00:02, 1.5s/it]".
-func barEnd(line []byte) int {
+func progressBarEnd(line []byte) int {
 	for at := 0; ; {
 		i := bytes.IndexByte(line[at:], '[')
 		if i < 0 {
@@ -146,15 +146,15 @@ func barEnd(line []byte) int {
 	}
 }
 
-// cutBar separates a progress bar, which has no trailing newline, from a log line that was printed after it or over it. For
+// cutProgressBar separates a progress bar, which has no trailing newline, from a log line that was printed after it or over it. For
 // any other line, after is nil.
-func cutBar(line []byte) (bar, after []byte) {
+func cutProgressBar(line []byte) (bar, after []byte) {
 	state := 0
 	if bytes.IndexByte(line, '\r') >= 0 { // many times faster than LastIndexByte
 		state = bytes.LastIndexByte(line, '\r') + 1
 	}
 	end := state
-	if n := barEnd(line[state:]); n >= 0 {
+	if n := progressBarEnd(line[state:]); n >= 0 {
 		end += n
 	} else if state == 0 || !bytes.ContainsAny(line[:state], "%/") {
 		return nil, nil
@@ -166,10 +166,10 @@ func cutBar(line []byte) (bar, after []byte) {
 	return nil, nil
 }
 
-// barLabel returns the text before a progress bar's percentage or count. It reports false unless the whole line is a bar.
-func barLabel(line []byte) ([]byte, bool) {
+// progressBarLabel returns the text before a progress bar's percentage or count. It reports false unless the whole line is a bar.
+func progressBarLabel(line []byte) ([]byte, bool) {
 	line = bytes.TrimRight(line, " ")
-	if barEnd(line) != len(line) {
+	if progressBarEnd(line) != len(line) {
 		return nil, false
 	}
 	label, _, _ := bytes.Cut(line[:bytes.LastIndexByte(line, '[')], []byte("%|"))
@@ -179,7 +179,7 @@ func barLabel(line []byte) ([]byte, bool) {
 // isProgress reports whether a line consists only of progress bar states.
 func isProgress(line []byte) bool {
 	for state := range bytes.SplitSeq(line, []byte("\r")) {
-		if _, ok := barLabel(bytes.TrimSuffix(state, []byte(cursorUp))); !ok { // a nested bar moves the cursor up again
+		if _, ok := progressBarLabel(bytes.TrimSuffix(state, []byte(cursorUp))); !ok { // a nested bar moves the cursor up again
 			return false
 		}
 	}

@@ -64,7 +64,7 @@ func (s *headScanner) readColumns(b []byte) {
 				if s.level == 0 { // the scanner has run into the message
 					s.level, s.logger = level, nil
 				}
-				s.loggerInColumns(before[:n], c, b)
+				s.setLoggerFromColumns(before[:n], c, b)
 			}
 			return
 		}
@@ -102,14 +102,14 @@ func (s *headScanner) isLevelColumn(before []column, level column) bool {
 	if s.stampEnd > 0 {
 		names := 0
 		for _, c := range before {
-			if !isProcessName(c.name) && !c.delimited() {
+			if !isProcessOrThreadName(c.name) && !c.delimited() {
 				names++
 			}
 		}
 		if names > 1 {
 			return false
 		}
-		afterAsctime := s.asctime && len(level.gap) > 0
+		afterAsctime := s.isAsctime && len(level.gap) > 0
 		return padded || level.delimited() || afterAsctime
 	}
 	if len(before) == 0 {
@@ -118,11 +118,11 @@ func (s *headScanner) isLevelColumn(before []column, level column) bool {
 	return padded || level.separator() != "" && level.separator() == before[0].separator()
 }
 
-// loggerInColumns finds the logger before the level, or in rest, which follows it.
-func (s *headScanner) loggerInColumns(before []column, level column, rest []byte) {
+// setLoggerFromColumns finds the logger before the level, or in rest, which follows it.
+func (s *headScanner) setLoggerFromColumns(before []column, level column, rest []byte) {
 	for _, c := range before {
 		switch bracketed := bytes.IndexByte(c.gap, ']') >= 0; {
-		case isProcessName(c.name):
+		case isProcessOrThreadName(c.name):
 		case bracketed && s.isThread(c.name):
 		case s.stampEnd == 0 && !s.isLevelColumn(before, level):
 		default:
@@ -131,11 +131,11 @@ func (s *headScanner) loggerInColumns(before []column, level column, rest []byte
 		}
 	}
 	next, rest := cutColumn(rest)
-	for len(next.name) > 0 && isProcessName(next.name) && next.delimited() {
+	for len(next.name) > 0 && isProcessOrThreadName(next.name) && next.delimited() {
 		next, rest = cutColumn(rest)
 	}
 	switch separator := level.separator(); {
-	case s.logger != nil || isProcessName(next.name):
+	case s.logger != nil || isProcessOrThreadName(next.name):
 	case separator == "|" && (next.separator() == "|" || string(next.gap) == ":"): // Loguru has name:function:line
 		s.logger = next.name
 	case separator == "-" && next.separator() == "-":
@@ -148,9 +148,9 @@ func (s *headScanner) isThread(name []byte) bool {
 	return s.logger != nil || s.head.loggerCandidate != nil || string(name) == "main"
 }
 
-// isProcessName reports whether a name is more likely that of a process or thread than of a logger: 4711, MainThread,
+// isProcessOrThreadName reports whether a name is more likely that of a process or thread than of a logger: 4711, MainThread,
 // ForkPoolWorker-3, ThreadPoolExecutor-0_1.
-func isProcessName(name []byte) bool {
+func isProcessOrThreadName(name []byte) bool {
 	stem := bytes.TrimRight(name, "0123456789_")
 	numbered := len(stem) == 0 || jsonline.IsDigit(name[0]) || hasSuffix(stem, "-")
 	return numbered || string(name) == "MainProcess" || string(name) == "MainThread"

@@ -115,12 +115,12 @@ func (f *lineEndFilter) hasBufferedCR() bool { return bytes.IndexByte(f.sample, 
 // for a log line first, because log lines, like a bar's states, may differ only in their numbers.
 func endsLinesWithCR(sample []byte) bool {
 	first, _, found := bytes.Cut(bytes.TrimLeft(sample, "\r"), []byte("\r"))
-	if !found || bytes.IndexByte(sample, '\n') >= 0 || barEnd(first) >= 0 {
+	if !found || bytes.IndexByte(sample, '\n') >= 0 || progressBarEnd(first) >= 0 {
 		return false
 	}
 	first = withoutLeadingControls(withoutColours(first))
 	h := readFileLineHead(first)
-	hasHead := h.level != 0 || h.hasTime || h.logfmt
+	hasHead := h.level != 0 || h.hasTime || h.isLogfmt
 	if _, isRequest := readAccessLogEntry(first); isRequest || hasHead || hasPrefix(first, "{") {
 		return true
 	}
@@ -128,27 +128,27 @@ func endsLinesWithCR(sample []byte) bool {
 	return bytes.IndexByte(collapseRedraws(bytes.Clone(fullLines)), '\r') >= 0
 }
 
-// A holeFilter drops the NULs before a line. After logrotate's copytruncate, a writer without O_APPEND continues at its old
+// A nulFilter drops the NULs before a line. After logrotate's copytruncate, a writer without O_APPEND continues at its old
 // offset, and the hole before that reads as NULs.
-type holeFilter struct {
-	inLine  bool
+type nulFilter struct {
+	midLine bool
 	skipped int64
 	out     []byte
 }
 
 // convert returns b without such NULs, valid until the next call.
-func (f *holeFilter) convert(b []byte) []byte {
+func (f *nulFilter) convert(b []byte) []byte {
 	if len(b) > 0 && bytes.IndexByte(b, 0) < 0 {
-		f.inLine = b[len(b)-1] != '\n'
+		f.midLine = b[len(b)-1] != '\n'
 		return b
 	}
 	f.out = f.out[:0]
 	for _, c := range b {
-		if c == 0 && !f.inLine {
+		if c == 0 && !f.midLine {
 			f.skipped++
 			continue
 		}
-		f.out, f.inLine = append(f.out, c), c != '\n'
+		f.out, f.midLine = append(f.out, c), c != '\n'
 	}
 	return f.out
 }

@@ -13,7 +13,7 @@ import (
 
 // The formats here are parsed only by a FileParser. In a running program's output they would change the stored records.
 
-var fileShapes = []Format{
+var fileOnlyFormats = []Format{
 	{Name: "HDFS", Shape: "000000 000000 # & $"},
 	{Name: "logcat", Shape: "00-00 00:00:00.# # # @ $"},
 	{Name: "logcat -v time", Shape: "00-00 00:00:00.# @/$"},
@@ -23,8 +23,8 @@ var fileShapes = []Format{
 func readFileLineHead(line []byte) head {
 	text := withoutLeadingControls(line)
 	if n := countLeadingDigits(text); n == 2 || n == 6 {
-		for i := range fileShapes {
-			if level, logger, ok := fileShapes[i].match(text); ok {
+		for i := range fileOnlyFormats {
+			if level, logger, ok := fileOnlyFormats[i].match(text); ok {
 				return head{level: level, logger: logger, matchedShape: true}
 			}
 		}
@@ -32,9 +32,9 @@ func readFileLineHead(line []byte) head {
 	return readHead(line)
 }
 
-// yearFirstForms match heads whose date begins with a two-digit year. Spark's date is distinguished from one that begins
+// yearFirstPatterns match heads whose date begins with a two-digit year. Spark's date is distinguished from one that begins
 // with the day or the month only by the rest of the head: a Log4j level, then a class.
-var yearFirstForms = []lazyregexp.Regexp{
+var yearFirstPatterns = []lazyregexp.Regexp{
 	lazyregexp.New(`^(\d\d)(\d\d)(\d\d) (\d\d)(\d\d)(\d\d) +\d+ +[A-Z]+ `), // HDFS
 	lazyregexp.New(`^(\d\d)/(\d\d)/(\d\d) (\d\d):(\d\d):(\d\d) (?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL) +(?:[\w$]+\.)*[A-Z][\w$]*: `),
 }
@@ -44,7 +44,7 @@ func (s *timestampParser) readYearFirst(line []byte) (time.Time, bool) {
 	if n := countLeadingDigits(line); n != 6 && (n != 2 || !hasPrefix(line[n:], "/")) {
 		return time.Time{}, false
 	}
-	for _, form := range yearFirstForms {
+	for _, form := range yearFirstPatterns {
 		if parts := form.FindStringSubmatch(unsafeString(line[:min(len(line), maxHeadBytes)])); parts != nil {
 			t, err := time.ParseInLocation("060102150405", strings.Join(parts[1:], ""), time.Local)
 			return t, err == nil && t.Before(s.modTime().Add(zoneSlack))
@@ -89,9 +89,9 @@ func (o *object) fillFromOTel(raw []byte) {
 	}
 }
 
-// appendParsed appends object, extended by the members that only the parser found in it: the level, and the logger, error,
+// appendWithParsedFields appends object, extended by the members that only the parser found in it: the level, and the logger, error,
 // stack and caller if they are under other keys. parsed is the parser's record.
-func appendParsed(dst, object, parsed []byte) []byte {
+func appendWithParsedFields(dst, object, parsed []byte) []byte {
 	dst = append(dst, object[:bytes.LastIndexByte(object, '}')]...)
 	jsonline.ScanObject(parsed, func(key, value []byte) {
 		switch name := unsafeString(key); name {

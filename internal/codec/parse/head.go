@@ -15,11 +15,11 @@ type head struct {
 	logger          []byte       // aliases the line
 	loggerCandidate []byte       // either the logger's name or the message's first word: "INFO search: ..."
 	time            time.Time    // zero if the line has none, or one without date or zone
-	stamp           []byte       // the time as written
+	rawTime         []byte       // the time as written
 	matchedShape    bool         // the line matches a Format.Shape; its time is not parsed
 	tabSeparated    bool         // a tab follows the level, as in zap's console format
 	msg             []byte       // if not nil, the message to use instead of the whole line
-	logfmt          bool         // the whole line is key=value pairs
+	isLogfmt        bool         // the whole line is key=value pairs
 	hasTime         bool         // a time of any form precedes the message
 	isTAPFailure    bool         // the line is TAP's "not ok"
 }
@@ -62,9 +62,9 @@ type headScanner struct {
 	rest []byte       // of the line
 	last headItemKind // the item before rest
 
-	consumed int  // bytes consumed
-	stampEnd int  // offset after the time, if the line begins with one in digits
-	asctime  bool // that time ends like Python's, in a comma and milliseconds
+	consumed  int  // bytes consumed
+	stampEnd  int  // offset after the time, if the line begins with one in digits
+	isAsctime bool // that time ends like Python's, in a comma and milliseconds
 }
 
 type headItemKind int
@@ -102,13 +102,13 @@ func (s *headScanner) scanItem() bool {
 func (s *headScanner) takeTime(text []byte, n int) {
 	s.setTime(text)
 	if s.consumed == 0 && jsonline.IsDigit(text[0]) {
-		s.stampEnd, s.asctime = n, len(text) > 4 && text[len(text)-4] == ','
+		s.stampEnd, s.isAsctime = n, len(text) > 4 && text[len(text)-4] == ','
 	}
 }
 
 func (h *head) setTime(text []byte) {
 	h.time, _ = textline.ParseTime(text)
-	h.hasTime, h.stamp = true, text
+	h.hasTime, h.rawTime = true, text
 }
 
 // scanBrackets reads an item in brackets: a level ("[error]", "[DEBUG/MainProcess]", "[core:notice]"), a time, a thread or a
@@ -143,7 +143,7 @@ func (s *headScanner) scanBrackets() bool {
 func (s *headScanner) endAtLevel(l record.Level, after []byte) bool {
 	s.level = l
 	if l != 0 {
-		s.findLogger(after)
+		s.scanLogger(after)
 	}
 	return l != 0
 }
@@ -176,7 +176,7 @@ func (s *headScanner) scanWord() bool {
 	if !s.hasTime && !colon && !jsonline.IsDigit(b[0]) {
 		return false // a sentence, like most lines without a head
 	}
-	if l := levelBySuffix(word, after); l != 0 && !meansNone(after) {
+	if l := levelBySuffix(word, after); l != 0 && !isCountOrNegation(after) {
 		s.level = l
 		return false
 	}
@@ -189,7 +189,7 @@ func (s *headScanner) scanWord() bool {
 	case jsonline.IsDigit(word[0]):
 		return (s.hasTime || next[0] == '[') && s.consume(otherItem, n)
 	case hasPrefix(after, " - "):
-		if !isProcessName(word) {
+		if !isProcessOrThreadName(word) {
 			s.logger = word
 		}
 	case !bytes.ContainsAny(word, ".[/@_-0123456789") && isAlphanumeric(next[0]) && bytes.IndexByte(next, '[') < 0:
@@ -204,7 +204,7 @@ func (s *headScanner) isLevel(word, rest []byte) bool {
 	case len(rest) == 0:
 		return isUpper(word)
 	case rest[0] == ':':
-		return !meansNone(rest[1:]) // "errors: 0" is a count
+		return !isCountOrNegation(rest[1:]) // "errors: 0" is a count
 	case isUpper(word):
 		return s.last != labelItem && bytes.IndexByte([]byte(" \t[(|!"), rest[0]) >= 0 // "PASS: ERROR is shown"
 	}
@@ -228,8 +228,8 @@ func levelBySuffix(word, after []byte) record.Level {
 	return 0
 }
 
-// meansNone reports whether a label's value makes it a count or a negation, rather than a level: "errors: 0", "error: none".
-func meansNone(value []byte) bool {
+// isCountOrNegation reports whether a label's value makes it a count or a negation, rather than a level: "errors: 0", "error: none".
+func isCountOrNegation(value []byte) bool {
 	if i := bytes.IndexAny(value, ",;\t"); i >= 0 {
 		value = value[:i]
 	}
@@ -241,9 +241,9 @@ func meansNone(value []byte) bool {
 	return countLeadingDigits(value) == len(value)
 }
 
-// findLogger finds a logger's name in b, the text after the level: "WARNING:etl.load:...", "INFO [main] app.Store - ...",
+// scanLogger finds a logger's name in b, the text after the level: "WARNING:etl.load:...", "INFO [main] app.Store - ...",
 // and "INFO etl.load: ..." if the line has a time.
-func (h *head) findLogger(b []byte) {
+func (h *head) scanLogger(b []byte) {
 	if rest, ok := bytes.CutPrefix(b, []byte(":")); ok {
 		if n := nameLen(rest); n > 0 && hasPrefix(rest[n:], ":") {
 			h.logger = rest[:n]

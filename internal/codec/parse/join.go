@@ -30,31 +30,31 @@ type joiner struct {
 	prevBuf            []byte     // backs prev, unless that is the first line
 	tentativeEnvelopes []envelope // of the tentative lines
 
-	stderr          bool     // the stream is standard error
+	isStderr        bool     // the stream is standard error
 	delimitsCrashes bool     // see Options
 	fromFile        bool     // the text is from a FileParser, so read boundaries mean nothing
 	lineEnvelope    envelope // of the current line
 	sameRead        bool     // the current line arrived in the same read as the previous one
 
-	hasLoggers       bool // the stream has logger names, so a single word in that position is one too
-	lacksLogger      bool // it had a line with time and level, but nothing in the logger's position
-	loggerCandidates int  // lines that had such a word
-	hasRawOutput     bool // it had a record without a head, so the program also prints to it directly
+	hasLoggers           bool // the stream has logger names, so a single word in that position is one too
+	sawLineWithoutLogger bool // it had a line with time and level, but nothing in the logger's position
+	loggerCandidateCount int  // lines that had such a word
+	hasRawOutput         bool // it had a record without a head, so the program also prints to it directly
 }
 
 // A blockState is the joiner's state for the open block.
 type blockState struct {
-	confirmedLen   int       // length of the confirmed prefix of rest
-	tentativeLines int       // number of lines after that prefix
-	lines          int       // total number of lines
-	confirmedAt    time.Time // arrival of the last confirmed line
-	prev           []byte    // the last non-blank line
-	afterBlank     bool      // a blank line followed prev
-	expectsTrace   bool      // the first line suggests that a trace follows
-	inException    bool      // an exception's message may continue
-	inText         bool      // a multi-line message may continue, see continuesText
-	afterException bool      // the last confirmed line is, or follows, the exception after Python's frames
-	python         bool      // the trace is Python's, which ends with the exception
+	confirmedLen    int       // length of the confirmed prefix of rest
+	tentativeCount  int       // number of lines after that prefix
+	lineCount       int       // total number of lines
+	confirmedAt     time.Time // arrival of the last confirmed line
+	prev            []byte    // the last non-blank line
+	afterBlank      bool      // a blank line followed prev
+	expectsTrace    bool      // the first line suggests that a trace follows
+	inException     bool      // an exception's message may continue
+	inMultilineText bool      // a multi-line message may continue, see continuesText
+	afterException  bool      // the last confirmed line is, or follows, the exception after Python's frames
+	isPythonTrace   bool      // the trace is Python's, which ends with the exception
 }
 
 // A block is a line and its continuation lines.
@@ -90,7 +90,7 @@ func (j *joiner) emitPart(now time.Time) {
 	j.rest = j.rest[:j.confirmedLen]
 	j.part++
 	j.pipeline.handleBlock(&j.block)
-	j.rest, j.confirmedLen, j.lines, j.at = append(j.rest[:0], tentative...), 0, j.tentativeLines, now
+	j.rest, j.confirmedLen, j.lineCount, j.at = append(j.rest[:0], tentative...), 0, j.tentativeCount, now
 }
 
 // add takes the next line of the stream.
@@ -115,8 +115,8 @@ func (j *joiner) join(line []byte, at time.Time) {
 	}
 	k := j.kindOf(line)
 	j.updateTextState(line, k)
-	tooManyTentative := k == tentative && j.tentativeLines == maxTentative
-	indentedAfterTentative := k == continuation && j.tentativeLines > 0 && isSpace(line[0])
+	tooManyTentative := k == tentative && j.tentativeCount == maxTentative
+	indentedAfterTentative := k == continuation && j.tentativeCount > 0 && isSpace(line[0])
 	if tooManyTentative || indentedAfterTentative {
 		k = unrelated
 	}
@@ -139,14 +139,14 @@ func (j *joiner) join(line []byte, at time.Time) {
 		j.prev = j.prevBuf
 	}
 	j.updateState(line, k)
-	j.lines++
+	j.lineCount++
 	if k == tentative {
-		j.tentativeEnvelopes = append(j.tentativeEnvelopes[:j.tentativeLines], j.lineEnvelope)
-		j.tentativeLines++
+		j.tentativeEnvelopes = append(j.tentativeEnvelopes[:j.tentativeCount], j.lineEnvelope)
+		j.tentativeCount++
 		return
 	}
-	j.confirmedLen, j.tentativeLines, j.confirmedAt = len(j.rest), 0, at
-	if len(j.message)+len(j.rest) > j.maxBytes || j.lines >= maxLines || at.Sub(j.at) > max(maxJoinTime, j.traceWait) {
+	j.confirmedLen, j.tentativeCount, j.confirmedAt = len(j.rest), 0, at
+	if len(j.message)+len(j.rest) > j.maxBytes || j.lineCount >= maxLines || at.Sub(j.at) > max(maxJoinTime, j.traceWait) {
 		j.emitPart(at)
 	}
 }
@@ -154,26 +154,26 @@ func (j *joiner) join(line []byte, at time.Time) {
 // begin opens a block with its first line.
 func (j *joiner) begin(line []byte, at time.Time) {
 	j.message = append(j.message, line...)
-	j.at, j.confirmedAt, j.lines, j.envelope = at, at, 1, j.lineEnvelope
+	j.at, j.confirmedAt, j.lineCount, j.envelope = at, at, 1, j.lineEnvelope
 	if line[0] == '{' && line[len(line)-1] == '}' { // a JSON record is a single line
 		j.closeBlock()
 		return
 	}
 	j.head = j.readHead(j.message)
 	if len(j.head.loggerCandidate) > 0 {
-		j.loggerCandidates++
+		j.loggerCandidateCount++
 	} else if j.head.hasTime && j.head.level != 0 && len(j.head.logger) == 0 {
-		j.lacksLogger = true
+		j.sawLineWithoutLogger = true
 	}
-	likely := !j.lacksLogger && bytes.ContainsFunc(j.head.loggerCandidate, unicode.IsLower) // AH02155 is a code
-	j.hasLoggers = j.hasLoggers || len(j.head.logger) > 0 || j.loggerCandidates > 2         // a word that keeps appearing there is a name
+	likely := !j.sawLineWithoutLogger && bytes.ContainsFunc(j.head.loggerCandidate, unicode.IsLower) // AH02155 is a code
+	j.hasLoggers = j.hasLoggers || len(j.head.logger) > 0 || j.loggerCandidateCount > 2              // a word that keeps appearing there is a name
 	if (j.hasLoggers || likely) && j.head.logger == nil {
 		j.head.logger = j.head.loggerCandidate
 	}
 	j.prev = j.message
 	j.updateState(line, unrelated)
 	j.expectsTrace = j.inException || j.head.level >= record.Error || j.leadsToTrace()
-	j.inText = j.head.level != 0 && hasSuffix(line, ":")
+	j.inMultilineText = j.head.level != 0 && hasSuffix(line, ":")
 }
 
 func (j *joiner) readHead(line []byte) head {
@@ -191,7 +191,7 @@ func (j *joiner) updateState(line []byte, k lineKind) {
 	}
 	j.isTrace = j.isTrace || k == frameLine
 	j.inException = k != frameLine && (j.inException || beginsException(line))
-	j.python = j.python || string(line) == tracebackHeader || hasPrefix(line, `  File "`)
+	j.isPythonTrace = j.isPythonTrace || string(line) == tracebackHeader || hasPrefix(line, `  File "`)
 }
 
 // flush emits all buffered lines.

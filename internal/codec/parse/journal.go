@@ -73,9 +73,9 @@ func isSyslogTag(word []byte, needsPID bool) bool {
 	return n > 0 && string(pid[n:]) == "]"
 }
 
-// restoreHeader puts syslog's header back in front of a bare message. For such a message the header is the line's head, and
+// restoreSyslogHeader puts syslog's header back in front of a bare message. For such a message the header is the line's head, and
 // names the program.
-func (b *block) restoreHeader() {
+func (b *block) restoreSyslogHeader() {
 	e := &b.envelope
 	if b.isTrace || isLogLine(b.message, &b.head) {
 		return
@@ -111,7 +111,7 @@ func unwrapJournalEntry(line []byte) (e envelope, inner []byte, ok bool) {
 	if !valid || !ok || o.dialect&syslog == 0 {
 		return e, nil, false
 	}
-	o.fill()
+	o.fillSlots()
 	if o.hasTime {
 		e.time, e.stamped = o.time, true
 	}
@@ -147,7 +147,7 @@ func journalText(value []byte) ([]byte, bool) {
 func addJournalFields(dst *encode.Line, entry []byte) {
 	var o object
 	jsonline.ScanObject(entry, o.addCandidate)
-	o.fill()
+	o.fillSlots()
 	for i, k := range &jsonKeys {
 		if k.slot == slotMsg || k.slot == slotLevel {
 			o.used[i] = k.key == "message"

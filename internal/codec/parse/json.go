@@ -102,11 +102,11 @@ func keyIndex(key []byte) int {
 
 // An object is one JSON line.
 type object struct {
-	keys       *Keys
-	found      [len(jsonKeys)][]byte // the values of jsonKeys, as JSON
-	used       [len(jsonKeys)]bool   // which of them have filled a slot
-	dialect    dialect
-	candidates [numSlots]int // how many keys could fill each slot
+	keys            *Keys
+	values          [len(jsonKeys)][]byte // the values of jsonKeys, as JSON
+	used            [len(jsonKeys)]bool   // which of them have filled a slot
+	dialect         dialect
+	candidateCounts [numSlots]int // how many keys could fill each slot
 
 	head
 	msg     []byte
@@ -124,12 +124,12 @@ func parseJSON(dst *encode.Line, raw []byte, d Defaults) bool {
 		return false
 	}
 	o.preferLibraryKeys(raw)
-	o.fill()
-	if d.file != nil {
+	o.fillSlots()
+	if d.fileParser != nil {
 		if o.level == 0 || o.msg == nil {
 			o.fillFromOTel(raw)
 		}
-		d.file.trackLocalTime(o.time)
+		d.fileParser.trackLocalTime(o.time)
 	}
 	if inner := o.wrappedLine(); inner != nil {
 		d.Time = cmp.Or(o.time, d.Time)
@@ -164,7 +164,7 @@ func (o *object) addRest(dst *encode.Line, raw []byte) {
 func levelOfObject(raw []byte) record.Level {
 	o := object{keys: detectKeys(raw, nil)}
 	jsonline.ScanObject(raw, o.addCandidate)
-	o.fill()
+	o.fillSlots()
 	return o.level
 }
 
@@ -173,17 +173,17 @@ func (o *object) addCandidate(key, value []byte) {
 	if i < 0 {
 		return
 	}
-	o.candidates[jsonKeys[i].slot]++
-	if o.found[i] == nil {
-		o.found[i] = value
+	o.candidateCounts[jsonKeys[i].slot]++
+	if o.values[i] == nil {
+		o.values[i] = value
 		o.dialect |= jsonKeys[i].implies
 	}
 }
 
-// fill fills the slots.
-func (o *object) fill() {
+// fillSlots fills the slots.
+func (o *object) fillSlots() {
 	var filled [numSlots]bool
-	for i, v := range &o.found {
+	for i, v := range &o.values {
 		if v == nil {
 			continue
 		}
@@ -194,7 +194,7 @@ func (o *object) fill() {
 			o.used[i] = filled[k.slot]
 		}
 	}
-	if log := o.found[logKeyIndex]; log != nil && o.level == 0 {
+	if log := o.values[logKeyIndex]; log != nil && o.level == 0 {
 		o.fillFromECS(log)
 	}
 }
@@ -309,7 +309,7 @@ func (o *object) takeCaller(key string, v []byte) bool {
 		return false
 	case key == "pathname" || key == "filename":
 		i := keyIndex([]byte("lineno"))
-		line, o.used[i] = o.found[i], o.found[i] != nil
+		line, o.used[i] = o.values[i], o.values[i] != nil
 	}
 	o.file = file
 	o.line, _ = parseUint(line)
@@ -328,7 +328,7 @@ func (o *object) wrappedLine() []byte {
 func (o *object) addFields(dst *encode.Line, raw []byte) {
 	jsonline.ScanObject(raw, func(key, value []byte) {
 		key = jsonline.Unescape(key)
-		if i := o.keys.keyIndex(key); i >= 0 && o.used[i] && &value[0] == &o.found[i][0] { // of duplicate keys, only one is used
+		if i := o.keys.keyIndex(key); i >= 0 && o.used[i] && &value[0] == &o.values[i][0] { // of duplicate keys, only one is used
 			if o.inlined != nil && &value[0] == &o.inlined[0] {
 				jsonline.ScanObject(value, func(key, value []byte) {
 					if string(key) != "message" {

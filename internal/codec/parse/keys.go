@@ -12,7 +12,7 @@ import (
 //	zap      level, ts, ..., msg, FIELDS
 //	zerolog  level, FIELDS, time, caller, message
 func (o *object) preferLibraryKeys(raw []byte) {
-	if o.candidates[slotTime] < 2 && o.candidates[slotMsg] < 2 {
+	if o.candidateCounts[slotTime] < 2 && o.candidateCounts[slotMsg] < 2 {
 		return
 	}
 	var keys []string
@@ -30,10 +30,10 @@ func (o *object) preferLibraryKeys(raw []byte) {
 		}
 		for i := range preferred { // keys with higher precedence stay fields
 			if jsonKeys[i].slot == jsonKeys[preferred].slot {
-				o.found[i] = nil
+				o.values[i] = nil
 			}
 		}
-		o.found[preferred] = values[at]
+		o.values[preferred] = values[at]
 	}
 	// Only these keys can follow zerolog's time.
 	stamp := len(keys) - 1

@@ -55,7 +55,7 @@ var markerFirstByte = func() (first [256]bool) {
 
 // kindOf returns a line's relation to the open block.
 func (j *joiner) kindOf(line []byte) lineKind {
-	expected := j.isTrace || j.expectsTrace || j.tentativeLines > 0
+	expected := j.isTrace || j.expectsTrace || j.tentativeCount > 0
 	switch {
 	case j.head.isTAPFailure:
 		return j.kindAfterTAP(line)
@@ -66,17 +66,17 @@ func (j *joiner) kindOf(line []byte) lineKind {
 		return unrelated
 	case !j.isTrace && j.hasTimestampGap() && !j.traceIncomplete():
 		return unrelated
-	case j.inText && j.continuesText(line):
+	case j.inMultilineText && j.continuesText(line):
 		return j.kindOfText()
 	case isSpace(line[0]):
 		return j.kindOfIndented(line)
-	case j.lines == 1 && j.part == 0 && j.completesFirstLine(line):
+	case j.lineCount == 1 && j.part == 0 && j.completesFirstLine(line):
 		return messageLine
-	case j.lines == 1 && j.beginsTraceback(line) && j.ownsTraceback():
+	case j.lineCount == 1 && j.beginsTraceback(line) && j.ownsTraceback():
 		return tentative // exc_info, at any level
 	case string(line) == stackInfoHeader && j.sameRead && j.head.level != 0:
 		return continuation
-	case j.head.tabSeparated && j.tentativeLines == 0 && isFunctionName(line):
+	case j.head.tabSeparated && j.tentativeCount == 0 && isFunctionName(line):
 		return tentative
 	case !expected:
 		return unrelated
@@ -93,7 +93,7 @@ func (j *joiner) kindOf(line []byte) lineKind {
 	}
 	switch {
 	case j.isTrace && string(line) == tracebackHeader && !chainsTraceback(j.prev),
-		!j.isTrace && j.tentativeLines > 0 && beginsException(line):
+		!j.isTrace && j.tentativeCount > 0 && beginsException(line):
 		return unrelated // a separate trace
 	case j.isTrace && isRegisterLine(line), j.isTrace && j.isPythonException(line):
 		return continuation
@@ -102,7 +102,7 @@ func (j *joiner) kindOf(line []byte) lineKind {
 		if !j.isTrace || j.mayPrecedeCause() {
 			return tentative
 		}
-	case isGoCallFrame(line), line[len(line)-1] == ':', j.inException && !j.python:
+	case isGoCallFrame(line), line[len(line)-1] == ':', j.inException && !j.isPythonTrace:
 		if h := j.readHead(line); h.level == 0 && !h.hasTime {
 			return tentative
 		}
@@ -130,7 +130,7 @@ func (j *joiner) mayPrecedeCause() bool {
 }
 
 // inPythonFrames reports whether the block is a Python trace whose exception has not been printed yet.
-func (j *joiner) inPythonFrames() bool { return j.python && !j.afterException }
+func (j *joiner) inPythonFrames() bool { return j.isPythonTrace && !j.afterException }
 
 // isPythonException reports whether a line is the exception after Python's frames.
 func (j *joiner) isPythonException(line []byte) bool {
@@ -158,7 +158,7 @@ func (j *joiner) kindOfIndented(line []byte) lineKind {
 	switch {
 	case j.mayBeCrash(text), levelOfTAP(line) != 0:
 		return unrelated
-	case j.stderr && isShellTrace(j.message): // the command's output must not become info
+	case j.isStderr && isShellTrace(j.message): // the command's output must not become info
 		return unrelated
 	case isFrame(text) && (!mayBeTestOutput || !isTestLog(text)):
 		return frameLine

@@ -9,31 +9,31 @@ import (
 // Lines in envelopes may come from several processes, interleaved. Each source gets a separate pipeline, called a lane, so that
 // its partial lines and traces are joined independently of the others.
 const (
-	maxLanes     = 64 // beyond this, the least recently used lane is ended
-	maxLaneDepth = 2  // a launcher in a container
+	maxSubpipelines     = 64 // beyond this, the least recently used lane is ended
+	maxSubpipelineDepth = 2  // a launcher in a container
 )
 
 // walk calls f for the pipeline and all lanes below it.
 func (p *pipeline) walk(f func(*pipeline)) {
 	f(p)
-	for _, lane := range p.lanes {
+	for _, lane := range p.subpipelines {
 		lane.walk(f)
 	}
 }
 
-// route passes a line that has an envelope to its lane. It returns false for any other line.
-func (p *pipeline) route(line []byte) bool {
-	if p.depth == maxLaneDepth {
+// routeToSubpipeline passes a line that has an envelope to its lane. It returns false for any other line.
+func (p *pipeline) routeToSubpipeline(line []byte) bool {
+	if p.depth == maxSubpipelineDepth {
 		return false
 	}
 	e, inner, ok := unwrapEnvelope(line)
 	if !ok {
-		return len(p.lanes) > 0 && p.continueSyslog(line)
+		return len(p.subpipelines) > 0 && p.continueSyslog(line)
 	}
-	if e.prefix != "" && p.joiner.inText && p.lastRead == p.reads { // "1: first" in a message is not a prefix
+	if e.prefix != "" && p.joiner.inMultilineText && p.lastLineReadSeq == p.readSeq { // "1: first" in a message is not a prefix
 		return false
 	}
-	lane := p.lane(e.source)
+	lane := p.ensureSubpipeline(e.source)
 	if e.prefix != "" && isBlank(inner) && !lane.joiner.isOpen() {
 		return false // no evidence that it is a prefix
 	}
@@ -41,15 +41,15 @@ func (p *pipeline) route(line []byte) bool {
 		if isBlank(inner) && lane.joiner.kindOf(inner) == unrelated {
 			return false // an empty entry is still a record
 		}
-		if f := p.opts.file; f != nil && e.hasHeader() && e.time.IsZero() {
+		if f := p.opts.fileParser; f != nil && e.hasSyslogHeader() && e.time.IsZero() {
 			e.time = f.timestamps.read(line[:len(e.journal.header)], true)
 			f.trackLocalTime(e.time)
 		}
-		p.flushIdleLanes(e.time, lane)
+		p.flushIdleSubpipelines(e.time, lane)
 	}
-	p.flushOtherLanes(lane)
-	lane.now, lane.reads = p.now, p.reads
-	if lane.splitter.Idle() {
+	p.flushOtherPipelines(lane)
+	lane.arrivedAt, lane.readSeq = p.arrivedAt, p.readSeq
+	if lane.splitter.AtLineStart() {
 		lane.joiner.lineEnvelope = e.mergeOuter(p.joiner.lineEnvelope)
 	}
 	if e.journal != nil {
@@ -70,71 +70,71 @@ func (p *pipeline) handleJournalEntry(text []byte) {
 		return
 	}
 	p.joiner.flush()
-	p.joiner.add(text, p.now)
+	p.joiner.add(text, p.arrivedAt)
 	p.joiner.flush()
 }
 
 // continueSyslog adds a line without a header to the preceding open syslog record, if it belongs there, and reports whether
 // it did. journalctl indents the continuation lines of a message by the header's width.
 func (p *pipeline) continueSyslog(line []byte) bool {
-	lane := p.lanes[len(p.lanes)-1]
+	lane := p.subpipelines[len(p.subpipelines)-1]
 	j := &lane.joiner
-	if !j.isOpen() || !j.envelope.hasHeader() || p.joiner.isOpen() {
+	if !j.isOpen() || !j.envelope.hasSyslogHeader() || p.joiner.isOpen() {
 		return false
 	}
-	j.sameRead, lane.lastRead = lane.lastRead == p.reads, p.reads
+	j.sameRead, lane.lastLineReadSeq = lane.lastLineReadSeq == p.readSeq, p.readSeq
 	if width := len(j.envelope.journal.header); indentLen(line) >= width {
 		bare := line[width:]
 		if string(bare) == tracebackHeader || j.kindOf(bare) != unrelated {
-			j.add(bare, p.now)
+			j.add(bare, p.arrivedAt)
 			return true
 		}
 	}
 	if j.kindOf(line) == unrelated {
 		return false
 	}
-	j.add(line, p.now)
+	j.add(line, p.arrivedAt)
 	return true
 }
 
-// flushIdleLanes ends the traces of the lanes, other than next, that have been idle for more than maxJoinTime as of at. In a
+// flushIdleSubpipelines ends the traces of the lanes, other than next, that have been idle for more than maxJoinTime as of at. In a
 // journal, a crashed process never sends the line that would end its trace.
-func (p *pipeline) flushIdleLanes(at time.Time, next *pipeline) {
-	for _, lane := range p.lanes {
+func (p *pipeline) flushIdleSubpipelines(at time.Time, next *pipeline) {
+	for _, lane := range p.subpipelines {
 		if j := &lane.joiner; j.isOpen() && lane != next && at.Sub(j.lineEnvelope.time) > maxJoinTime {
 			j.flush()
 		}
 	}
 }
 
-// lane returns the lane of a source, and moves it to the end of p.lanes.
-func (p *pipeline) lane(source string) *pipeline {
-	if last := len(p.lanes) - 1; last >= 0 && p.lanes[last].source == source {
-		return p.lanes[last]
+// ensureSubpipeline returns the lane of a source, and moves it to the end of p.lanes.
+func (p *pipeline) ensureSubpipeline(source string) *pipeline {
+	if last := len(p.subpipelines) - 1; last >= 0 && p.subpipelines[last].source == source {
+		return p.subpipelines[last]
 	}
 	var lane *pipeline
-	if i := slices.IndexFunc(p.lanes, func(l *pipeline) bool { return l.source == source }); i >= 0 {
-		lane = p.lanes[i]
-		p.lanes = slices.Delete(p.lanes, i, i+1)
+	if i := slices.IndexFunc(p.subpipelines, func(l *pipeline) bool { return l.source == source }); i >= 0 {
+		lane = p.subpipelines[i]
+		p.subpipelines = slices.Delete(p.subpipelines, i, i+1)
 	} else {
 		lane = newPipeline(p.opts, p.emit)
 		lane.source, lane.depth = source, p.depth+1
 	}
-	if len(p.lanes) == maxLanes {
-		p.lanes[0].end()
-		p.lanes = slices.Delete(p.lanes, 0, 1)
+	if len(p.subpipelines) == maxSubpipelines {
+		p.subpipelines[0].end()
+		p.subpipelines = slices.Delete(p.subpipelines, 0, 1)
 	}
-	p.lanes = append(p.lanes, lane)
+	p.subpipelines = append(p.subpipelines, lane)
 	return lane
 }
 
-// flushOtherLanes emits what the other lanes have buffered before next gets a line, so that records stay in arrival order.
+// flushOtherPipelines emits what the other lanes have buffered before next gets a line, so that records stay in arrival order.
 // Only a trace in progress stays buffered.
-func (p *pipeline) flushOtherLanes(next *pipeline) {
+func (p *pipeline) flushOtherPipelines(next *pipeline) {
 	if next != p {
 		p.flushUnlessInTrace()
 	}
-	for _, lane := range p.lanes {
+	for _, lane := range p.subpipelines {
 		if lane != next {
 			lane.walk((*pipeline).flushUnlessInTrace)
 		}
@@ -143,8 +143,8 @@ func (p *pipeline) flushOtherLanes(next *pipeline) {
 
 func (p *pipeline) flushUnlessInTrace() {
 	j := &p.joiner
-	traceBegun := j.isTrace || j.python || j.inException
-	inProgress := j.tentativeLines > 0 || traceBegun && !j.afterException
+	traceBegun := j.isTrace || j.isPythonTrace || j.inException
+	inProgress := j.tentativeCount > 0 || traceBegun && !j.afterException
 	if !inProgress {
 		j.flush()
 	}

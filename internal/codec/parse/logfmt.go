@@ -16,8 +16,8 @@ func readLogfmt(line []byte) (h head, ok bool) {
 	for {
 		p, rest, more := textline.CutPair(line)
 		if !more {
-			h.logfmt = h.level != 0 || pairs > 1 && len(rest) == 0
-			return h, h.logfmt
+			h.isLogfmt = h.level != 0 || pairs > 1 && len(rest) == 0
+			return h, h.isLogfmt
 		}
 		h.takePair(p)
 		line, pairs = rest, pairs+1
@@ -59,7 +59,7 @@ func logfmtMessage(line []byte) (msg []byte) {
 // addFields adds the fields of a text line in a known format: logfmt, zap's console format or an access log.
 func (h head) addFields(dst *encode.Line, line []byte) {
 	switch {
-	case h.logfmt:
+	case h.isLogfmt:
 		addPairs(dst, line)
 	case h.tabSeparated:
 		addZapFields(dst, line)

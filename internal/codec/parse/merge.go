@@ -36,7 +36,7 @@ type queuedRecord struct {
 type Stream struct {
 	merger       *Merger
 	pipeline     *pipeline
-	process      int
+	pid          int
 	emit         func(*encode.Line)
 	pendingSince time.Time // arrival of the line that it holds; zero if it holds none
 	lastRecordAt time.Time // arrival of its last record
@@ -47,7 +47,7 @@ type Stream struct {
 
 // AddStream adds a stream of a process. emit owns each Line, and must finish and free it.
 func (m *Merger) AddStream(process int, o Options, emit func(*encode.Line)) *Stream {
-	s := &Stream{merger: m, process: process, emit: emit}
+	s := &Stream{merger: m, pid: process, emit: emit}
 	o.Now = func() time.Time { return m.now }
 	s.pipeline = newPipeline(o, func(l *encode.Line) {
 		if at, ok := s.pipeline.oldestPending(); !ok {
@@ -68,7 +68,7 @@ func (m *Merger) AddStream(process int, o Options, emit func(*encode.Line)) *Str
 
 // Put emits a record that belongs to no stream, after everything that has already arrived.
 func (m *Merger) Put(l *encode.Line, emit func(*encode.Line)) {
-	m.tick()
+	m.advanceClock()
 	m.put(&Stream{merger: m, emit: emit}, l, m.now)
 }
 
@@ -86,7 +86,7 @@ func (s *Stream) Feed(b []byte) {
 
 // FeedRecord takes a record from the Python module; see parsePythonRecord. A malformed one is kept as text.
 func (s *Stream) FeedRecord(raw []byte) {
-	s.merger.tick()
+	s.merger.advanceClock()
 	s.bytesFed += len(raw)
 	l := encode.GetLine()
 	ok := false
@@ -111,7 +111,7 @@ func (s *Stream) HandleDeadline() { s.step(s.pipeline.handleDeadline) }
 // End emits everything that the stream has buffered. If the last line of a known process has no newline, it is marked
 // "unfinished": the process may have been killed while writing it.
 func (s *Stream) End() {
-	if s.process != 0 && !isBlank(s.pipeline.splitter.buf) && !s.pipeline.joiner.isTrace {
+	if s.pid != 0 && !isBlank(s.pipeline.splitter.buf) && !s.pipeline.joiner.isTrace {
 		s.step(s.pipeline.joiner.flush)
 		s.unfinished = true
 	}
@@ -119,7 +119,7 @@ func (s *Stream) End() {
 }
 
 func (s *Stream) step(do func()) {
-	s.merger.tick()
+	s.merger.advanceClock()
 	s.setPending(time.Time{})
 	do()
 	if at, ok := s.pipeline.oldestPending(); ok {
@@ -145,7 +145,7 @@ func (s *Stream) setPending(since time.Time) {
 	}
 }
 
-func (m *Merger) tick() {
+func (m *Merger) advanceClock() {
 	if now := time.Now(); now.After(m.now) {
 		m.now = now
 	} else {
@@ -174,7 +174,7 @@ func (m *Merger) put(s *Stream, l *encode.Line, at time.Time) {
 	}
 	m.queue, m.queuedBytes = slices.Insert(m.queue, i, q), m.queuedBytes+q.inputBytes
 	if m.full() {
-		m.unblock(s.process)
+		m.unblock(s.pid)
 	}
 	// Stop at this record: s may emit more that belong before the later ones.
 	for len(m.queue) > 0 && !m.queue[0].at.After(at) {
@@ -189,7 +189,7 @@ func (m *Merger) put(s *Stream, l *encode.Line, at time.Time) {
 // other processes, are overtaken instead: whole records matter more than their order.
 func (m *Merger) unblock(process int) {
 	i := slices.IndexFunc(m.pendingStreams, func(h *Stream) bool {
-		return h.process == process && !h.pipeline.joiner.isTrace && h.pipeline.splitter.Idle()
+		return h.pid == process && !h.pipeline.joiner.isTrace && h.pipeline.splitter.AtLineStart()
 	})
 	if i >= 0 {
 		h := m.pendingStreams[i]

@@ -18,15 +18,15 @@ type pipeline struct {
 	emit          func(*encode.Line)
 	splitter      Splitter
 	joiner        joiner
-	now           time.Time    // arrival of the current bytes
+	arrivedAt     time.Time    // arrival of the current bytes
 	longLineLevel record.Level // of the long line that is being emitted in parts
 
-	reads, lastRead int // the number of reads, and the one that delivered the joiner's last line
-	unfinished      previewState
-	nestedBars      nestedBars
-	lanes           []*pipeline // one for each source whose lines come in envelopes
-	source          string      // of a lane
-	depth           int         // of a lane
+	readSeq, lastLineReadSeq int // the number of reads, and the one that delivered the joiner's last line
+	linePreview              previewState
+	nestedBars               nestedBars
+	subpipelines             []*pipeline // one for each source whose lines come in envelopes
+	source                   string      // of a lane
+	depth                    int         // of a lane
 }
 
 func newPipeline(o Options, emit func(*encode.Line)) *pipeline {
@@ -44,9 +44,9 @@ func newPipeline(o Options, emit func(*encode.Line)) *pipeline {
 			*emitting = false
 		}
 	}
-	p := &pipeline{opts: o, emit: emit, splitter: Splitter{MaxRecord: o.MaxRecord, MaxObject: o.MaxObject, Terminal: !o.Plain}}
-	p.joiner = joiner{maxBytes: o.MaxRecord / 2, traceWait: o.TraceWait, pipeline: p, stderr: o.Level >= record.Warn, delimitsCrashes: o.DelimitsCrashes,
-		fromFile: o.file != nil}
+	p := &pipeline{opts: o, emit: emit, splitter: Splitter{MaxRecord: o.MaxRecord, MaxObject: o.MaxObject, CollapseRedraws: !o.Plain}}
+	p.joiner = joiner{maxBytes: o.MaxRecord / 2, traceWait: o.TraceWait, pipeline: p, isStderr: o.Level >= record.Warn, delimitsCrashes: o.DelimitsCrashes,
+		fromFile: o.fileParser != nil}
 	return p
 }
 
@@ -68,7 +68,7 @@ func (p *pipeline) emitRaw(text []byte, level record.Level, part int) {
 		return
 	}
 	l := encode.GetLine()
-	l.Start(p.timeOf(p.now), level, p.opts.Logger, unsafeString(toValidUTF8(text)))
+	l.Start(p.fallbackTime(p.arrivedAt), level, p.opts.Logger, unsafeString(toValidUTF8(text)))
 	if part > 0 {
 		l.Int("part", int64(part))
 	}
@@ -76,29 +76,29 @@ func (p *pipeline) emitRaw(text []byte, level record.Level, part int) {
 }
 
 func (p *pipeline) feed(b []byte) {
-	p.now = p.opts.Now()
-	if p.splitter.Idle() { // otherwise a write was cut between two reads
-		p.reads++
+	p.arrivedAt = p.opts.Now()
+	if p.splitter.AtLineStart() { // otherwise a write was cut between two reads
+		p.readSeq++
 	}
 	p.splitter.Feed(b, p.handleLine)
 	// Nothing is read while emit blocks, so that time must not count towards the timeouts.
 	fed := p.opts.Now()
 	p.walk(func(lane *pipeline) {
 		if j := &lane.joiner; j.isOpen() {
-			j.confirmedAt = j.confirmedAt.Add(fed.Sub(p.now))
+			j.confirmedAt = j.confirmedAt.Add(fed.Sub(p.arrivedAt))
 		}
 	})
-	p.unfinished.observeRead(len(b), fed, len(p.splitter.buf) > 0)
+	p.linePreview.observeRead(len(b), fed, len(p.splitter.buf) > 0)
 }
 
 // deadline returns when to call handleDeadline if nothing is fed before then. It reports false if nothing is waiting.
 func (p *pipeline) deadline() (time.Time, bool) {
-	due := p.unfinished.deadline()
+	due := p.linePreview.deadline()
 	p.walk(func(lane *pipeline) {
 		if j := &lane.joiner; j.isOpen() && (due.IsZero() || j.deadline().Before(due)) {
 			due = j.deadline()
 		}
-		if bars := lane.nestedBars.timing.deadline(); !bars.IsZero() && (due.IsZero() || bars.Before(due)) {
+		if bars := lane.nestedBars.previewTiming.deadline(); !bars.IsZero() && (due.IsZero() || bars.Before(due)) {
 			due = bars
 		}
 	})
@@ -112,12 +112,12 @@ func (p *pipeline) handleDeadline() {
 		if j := &lane.joiner; j.isOpen() && !j.deadline().After(due) {
 			j.closeBlock()
 		}
-		if ok && due.Equal(lane.nestedBars.timing.deadline()) {
+		if ok && due.Equal(lane.nestedBars.previewTiming.deadline()) {
 			lane.runGuarded(lane.previewBars)
 		}
 	})
-	if ok && due.Equal(p.unfinished.deadline()) {
-		p.runGuarded(p.preview)
+	if ok && due.Equal(p.linePreview.deadline()) {
+		p.runGuarded(p.emitPreview)
 	}
 }
 
@@ -134,11 +134,11 @@ func (p *pipeline) oldestPending() (oldest time.Time, ok bool) {
 // end emits everything that is buffered.
 func (p *pipeline) end() {
 	p.splitter.Flush(p.handleLine)
-	for _, lane := range p.lanes {
+	for _, lane := range p.subpipelines {
 		lane.end()
 	}
 	p.runGuarded(p.endAllBars)
-	p.joiner.endText()
+	p.joiner.confirmExceptionText()
 	p.joiner.flush()
 }
 
@@ -163,21 +163,21 @@ func (p *pipeline) handleFullLine(line []byte) {
 
 // dispatch passes a line to its lane or to the joiner.
 func (p *pipeline) dispatch(line []byte) {
-	if bar, after := cutBar(line); after != nil {
-		p.joiner.add(bar, p.now)
+	if bar, after := cutProgressBar(line); after != nil {
+		p.joiner.add(bar, p.arrivedAt)
 		line = after
 	}
-	if p.route(line) {
+	if p.routeToSubpipeline(line) {
 		return
 	}
-	p.flushOtherLanes(p)
-	p.joiner.sameRead, p.lastRead = p.lastRead == p.reads, p.reads
-	p.joiner.add(line, p.now)
+	p.flushOtherPipelines(p)
+	p.joiner.sameRead, p.lastLineReadSeq = p.lastLineReadSeq == p.readSeq, p.readSeq
+	p.joiner.add(line, p.arrivedAt)
 }
 
 // handleLine takes a line from the splitter, or, if part > 0, that part of an overlong line.
 func (p *pipeline) handleLine(line []byte, part int) {
-	if p.unfinished.finish(line) {
+	if p.linePreview.finish(line) {
 		return
 	}
 	if !p.opts.Plain {
@@ -196,10 +196,10 @@ func (p *pipeline) handleLine(line []byte, part int) {
 	p.emitRaw(line, cmp.Or(p.longLineLevel, p.opts.Level), part)
 }
 
-// timeOf returns the time for a record without a timestamp.
-func (p *pipeline) timeOf(arrival time.Time) time.Time {
-	if p.opts.file != nil {
-		return p.opts.file.fallbackTime()
+// fallbackTime returns the time for a record without a timestamp.
+func (p *pipeline) fallbackTime(arrival time.Time) time.Time {
+	if p.opts.fileParser != nil {
+		return p.opts.fileParser.fallbackTime()
 	}
 	return arrival
 }
@@ -215,31 +215,31 @@ func levelOfPartialLine(line []byte) record.Level {
 
 // handleBlock takes the lines of one record from the joiner.
 func (p *pipeline) handleBlock(b *block) {
-	if !p.runGuarded(func() { p.parseBlock(b) }) {
+	if !p.runGuarded(func() { p.parseAndEmitBlock(b) }) {
 		p.emitRaw(slices.Concat(b.message, b.rest), cmp.Or(b.head.level, p.opts.Level), b.part)
 	}
 }
 
-func (p *pipeline) parseBlock(b *block) {
-	if b.envelope.hasHeader() {
+func (p *pipeline) parseAndEmitBlock(b *block) {
+	if b.envelope.hasSyslogHeader() {
 		restored := *b // the joiner needs the original for later parts
-		restored.restoreHeader()
+		restored.restoreSyslogHeader()
 		b = &restored
 	}
 	var request accessLogEntry
-	if f := p.opts.file; f != nil {
+	if f := p.opts.fileParser; f != nil {
 		if f.passThrough(b) {
 			return
 		}
 		request = f.completeHead(b)
 	}
 	l := encode.GetLine()
-	d := Defaults{Time: p.timeOf(b.at), Level: p.opts.Level, Logger: p.opts.Logger, Keys: p.opts.Keys, file: p.opts.file}
-	b.envelope.setDefaults(&d)
+	d := Defaults{Time: p.fallbackTime(b.at), Level: p.opts.Level, Logger: p.opts.Logger, Keys: p.opts.Keys, fileParser: p.opts.fileParser}
+	b.envelope.overrideDefaults(&d)
 	if len(b.rest) > 0 || !d.startJSON(l, b.message) {
 		d.startBlock(l, b)
-		request.addFileFields(l)
-		if b.head.level == 0 && !b.head.logfmt && len(b.rest) == 0 {
+		request.addExtraFields(l)
+		if b.head.level == 0 && !b.head.isLogfmt && len(b.rest) == 0 {
 			b.envelope.prefix = "" // no evidence that it is a prefix
 		}
 	}

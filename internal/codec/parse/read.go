@@ -26,8 +26,8 @@ type Options struct {
 	// logging whole; see ownsTraceback.
 	DelimitsCrashes bool
 
-	file     *FileParser // nil for live output
-	emitting *bool       // shared by a pipeline and its lanes; see runGuarded
+	fileParser *FileParser // nil for live output
+	emitting   *bool       // shared by a pipeline and its lanes; see runGuarded
 }
 
 const defaultTraceWait = 300 * time.Millisecond

@@ -23,8 +23,8 @@ type Defaults struct {
 	Stdlog  bool  // the line is from package log, see isFalseLevel
 	Keys    *Keys // key names of a JSON line; nil for the standard ones
 
-	file     *FileParser  // that read the line; nil for live output
-	priority record.Level // of the journald entry that wraps the line; overrides Level
+	fileParser   *FileParser  // that read the line; nil for live output
+	journalLevel record.Level // of the journald entry that wraps the line; overrides Level
 }
 
 // StartRecord parses raw, one line of another program's log, and starts dst as its record. dst is then ready for more fields, or
@@ -42,15 +42,15 @@ func StartRecord(dst *encode.Line, raw []byte, d Defaults) {
 
 func (d Defaults) parseLine(dst *encode.Line, raw []byte) {
 	e, raw := unwrapStandalone(withoutColours(raw))
-	if e.hasHeader() {
+	if e.hasSyslogHeader() {
 		b := block{message: raw, head: readHead(raw), envelope: e}
-		b.restoreHeader()
+		b.restoreSyslogHeader()
 		e, raw = b.envelope, b.message
 	}
-	e.setDefaults(&d)
+	e.overrideDefaults(&d)
 	if !d.startJSON(dst, raw) {
 		h := readHead(raw)
-		if d.Stdlog && h.level >= record.Warn && isFalseLevel(raw) {
+		if d.Stdlog && h.level >= record.Warn && isFalsePositiveLevel(raw) {
 			h.level = 0
 		}
 		d.start(dst, h, raw)
@@ -97,7 +97,7 @@ func (d Defaults) startJSON(dst *encode.Line, raw []byte) bool {
 
 // start begins a record with the values in h, and uses the defaults for the rest.
 func (d Defaults) start(dst *encode.Line, h head, msg []byte) {
-	h.level = cmp.Or(h.level, d.priority)
+	h.level = cmp.Or(h.level, d.journalLevel)
 	if h.level == 0 {
 		h.level = d.Level
 		if h.hasTime && h.level > record.Info {

@@ -13,14 +13,14 @@ import (
 
 // A Severity is the level, message and stack found in the text of one logging call, if the level is warn or above.
 type Severity struct {
-	Level   record.Level // 0 if no such level was found; the other fields are then empty
-	Message string
-	Stack   string // Go's stack trace, or the indented lines that follow the first
-	Panic   bool   // Stack is a stack trace
+	Level             record.Level // 0 if no such level was found; the other fields are then empty
+	Message           string
+	Stack             string // Go's stack trace, or the indented lines that follow the first
+	HasGoroutineTrace bool   // Stack is a stack trace
 }
 
-// goroutineHead allows for profiler labels, which Go prints since 1.27: "goroutine 7 [running] {job: a}:".
-var goroutineHead = lazyregexp.New(`\n+(goroutine \d+ [^\n]*\](?: \{[^\n]*\})?:\n)`)
+// goroutineHeaderPattern allows for profiler labels, which Go prints since 1.27: "goroutine 7 [running] {job: a}:".
+var goroutineHeaderPattern = lazyregexp.New(`\n+(goroutine \d+ [^\n]*\](?: \{[^\n]*\})?:\n)`)
 
 // DetectSeverity parses the text of one logging call of a Go program as if the program had printed it. stdlog is set for a call of
 // package log, see isFalseLevel.
@@ -32,11 +32,11 @@ func DetectSeverity(text string, stdlog bool) (s Severity) {
 func detectSeverity(text string, stdlog bool) Severity {
 	first, rest, multiline := strings.Cut(text, "\n")
 	s := Severity{Level: detectLevel(first), Message: text}
-	if stdlog && s.Level >= record.Warn && isFalseLevel(withoutColours(jsonline.Bytes(first))) {
+	if stdlog && s.Level >= record.Warn && isFalsePositiveLevel(withoutColours(jsonline.Bytes(first))) {
 		s.Level = 0
 	}
 	if multiline {
-		if at := goroutineHead.FindStringSubmatchIndex(text); at != nil && at[0] > 0 {
+		if at := goroutineHeaderPattern.FindStringSubmatchIndex(text); at != nil && at[0] > 0 {
 			// The program has recovered, or it could not log this.
 			s = Severity{min(cmp.Or(s.Level, record.Error), record.Error), text[:at[0]], text[at[2]:], true}
 		} else if allIndented(rest) {
@@ -102,9 +102,9 @@ var (
 	fractionPattern = lazyregexp.New(`^[-+]?(\d*\.\d+(e[-+]?\d+)?|\d+e-\d+)%?\s`)
 )
 
-// isFalseLevel reports whether the level word in a line from package log only labels a value, or is an ordinary word: "err:
+// isFalsePositiveLevel reports whether the level word in a line from package log only labels a value, or is an ordinary word: "err:
 // <nil>", "error: 0.0132", "alert: sent to 3 subscribers".
-func isFalseLevel(line []byte) bool {
+func isFalsePositiveLevel(line []byte) bool {
 	line, _, _ = bytes.Cut(withoutLeadingControls(line), []byte("\n"))
 	for at := 0; at < min(len(line), maxHeadBytes); {
 		word, value, _ := bytes.Cut(line[at:], []byte(" "))

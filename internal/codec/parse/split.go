@@ -16,9 +16,9 @@ type Splitter struct {
 	MaxRecord int // bytes of a record
 	// MaxObject is the limit in bytes for a line that begins like a JSON object, if it is greater than MaxRecord.
 	MaxObject int
-	// Terminal treats a carriage return within a line as a redraw, as a terminal does. Only the last state of a progress bar
+	// CollapseRedraws treats a carriage return within a line as a redraw, as a terminal does. Only the last state of a progress bar
 	// is emitted; nothing else is omitted.
-	Terminal bool
+	CollapseRedraws bool
 
 	buf  []byte // the line so far
 	part int    // how many parts of it have been emitted
@@ -33,7 +33,7 @@ func (s *Splitter) Feed(p []byte, emit func(line []byte, part int)) {
 			s.buffer(p, emit)
 			return
 		}
-		if s.Idle() && i <= s.limit(p) {
+		if s.AtLineStart() && i <= s.limit(p) {
 			s.emitLine(p[:i], emit)
 		} else {
 			s.buffer(p[:i], emit)
@@ -46,14 +46,14 @@ func (s *Splitter) Feed(p []byte, emit func(line []byte, part int)) {
 
 // Flush emits the last line if it has no newline.
 func (s *Splitter) Flush(emit func(line []byte, part int)) {
-	if !s.Idle() {
+	if !s.AtLineStart() {
 		s.emitLine(s.buf, emit)
 		s.buf = s.buf[:0]
 	}
 }
 
-// Idle reports whether the Splitter is between lines.
-func (s *Splitter) Idle() bool { return len(s.buf) == 0 && s.part == 0 }
+// AtLineStart reports whether the Splitter is between lines.
+func (s *Splitter) AtLineStart() bool { return len(s.buf) == 0 && s.part == 0 }
 
 // limit returns the maximum length of the line that begins with line. Half a record leaves room for JSON escapes. A line
 // that is already JSON gets the full size, because it cannot be split.
@@ -70,7 +70,7 @@ func (s *Splitter) buffer(p []byte, emit func(line []byte, part int)) {
 		n := min(len(p), s.MaxRecord)
 		s.buf = append(s.buf, p[:n]...)
 		p = p[n:]
-		if s.Terminal && len(s.buf) > s.limit(s.buf) {
+		if s.CollapseRedraws && len(s.buf) > s.limit(s.buf) {
 			// Keep the result only if it is much shorter. Otherwise this work would be repeated for each byte.
 			if short := collapseRedraws(slices.Clone(s.buf)); len(s.buf)-len(short) > s.MaxRecord/16 {
 				endsInCR := s.buf[len(s.buf)-1] == '\r'
@@ -92,7 +92,7 @@ func (s *Splitter) buffer(p []byte, emit func(line []byte, part int)) {
 // emitLine emits a complete line, or the last part of one.
 func (s *Splitter) emitLine(line []byte, emit func(line []byte, part int)) {
 	line = bytes.TrimRight(line, "\r")
-	if s.Terminal && bytes.IndexByte(line, '\r') >= 0 {
+	if s.CollapseRedraws && bytes.IndexByte(line, '\r') >= 0 {
 		line = collapseRedraws(line)
 	}
 	part := 0
@@ -128,11 +128,11 @@ func collapseRedraws(line []byte) []byte {
 // isRedrawOf reports whether state is the next state of the progress bar prev. Either they differ only in a spinner, or prev
 // shows a fraction ("12 %", "3/7") and all its words are still present in state. The old numbers may be dropped.
 func isRedrawOf(state, prev []byte) bool {
-	if bytes.Contains(prev, []byte(cursorUp)) && barEnd(prev) >= 0 {
+	if bytes.Contains(prev, []byte(cursorUp)) && progressBarEnd(prev) >= 0 {
 		return false // state is on another row
 	}
-	if label, ok := barLabel(prev); ok {
-		if next, ok := barLabel(state); ok && bytes.Equal(lettersOf(label), lettersOf(next)) {
+	if label, ok := progressBarLabel(prev); ok {
+		if next, ok := progressBarLabel(state); ok && bytes.Equal(lettersOf(label), lettersOf(next)) {
 			return true
 		}
 	}

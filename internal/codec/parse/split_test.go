@@ -10,7 +10,7 @@ import (
 // split feeds text in pieces of n bytes and returns the lines. "3:text" is part 3.
 func split(text string, n, max int, terminal bool) []string {
 	var got []string
-	s := Splitter{MaxRecord: max, Terminal: terminal}
+	s := Splitter{MaxRecord: max, CollapseRedraws: terminal}
 	emit := func(line []byte, part int) {
 		if part > 0 {
 			got = append(got, fmt.Sprintf("%d:%s", part, line))

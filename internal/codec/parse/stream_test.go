@@ -115,14 +115,14 @@ func FuzzStream(f *testing.F) {
 		limit = min(max(limit, 64), 1<<20)
 		text = strings.NewReplacer("\r", "", "{", "(", "\x1b", "").Replace(text) // each of these has separate tests
 		s := newStream(t, limit)
-		s.pipeline.depth = maxLaneDepth // envelopes become fields, and have a separate test
+		s.pipeline.depth = maxSubpipelineDepth // envelopes become fields, and have a separate test
 		random := rand.New(rand.NewPCG(seed, 2))
 		for left := text; left != ""; {
 			n := min(1+random.IntN(300), len(left))
 			s.feed(left[:n])
 			left = left[n:]
 			if random.IntN(10) == 0 {
-				s.pipeline.unfinished.changed = false // a preview repeats text
+				s.pipeline.linePreview.changed = false // a preview repeats text
 				s.wait(time.Duration(random.IntN(400)) * time.Millisecond)
 			}
 		}

@@ -20,7 +20,7 @@ type timestampParser struct {
 
 	datePrefix string // the text before the last time of day; a cache key, as most lines repeat it
 	date       date
-	ctime      bool // datePrefix has a weekday, as in ctime and date(1), so the year follows the time of day
+	hasWeekday bool // datePrefix has a weekday, as in ctime and date(1), so the year follows the time of day
 }
 
 // A date has 0 for its unknown parts.
@@ -35,8 +35,8 @@ var weekdayPattern = lazyregexp.New(weekdayExpr)
 // zoneSlack is how far a time may be after the file's modification time: the writer may be in another zone.
 const zoneSlack = 48 * time.Hour
 
-// dateForms match the end of the text before the time of day. 03/04/2026 is not among them, because it is ambiguous.
-var dateForms = func() (forms []lazyregexp.Regexp) {
+// datePatterns match the end of the text before the time of day. 03/04/2026 is not among them, because it is ambiguous.
+var datePatterns = func() (forms []lazyregexp.Regexp) {
 	const name = `(?P<m>Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)`
 	for _, form := range []string{
 		`(?P<y>\d{4})[-/.](?P<m>\d\d?)[-/.](?P<d>\d\d?)`,
@@ -52,11 +52,11 @@ var dateForms = func() (forms []lazyregexp.Regexp) {
 	return forms
 }()
 
-// clockForm matches a time of day, and what may follow it: a fraction, AM or PM, a zone. yearForm matches the year after
+// timeOfDayPattern matches a time of day, and what may follow it: a fraction, AM or PM, a zone. yearForm matches the year after
 // that, optionally preceded by a zone that clockForm does not match, or followed by an offset.
-var clockForm = lazyregexp.New(`^(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d{1,9})\d*)?)?(?: ?([AP]M))?(?: ?(Z\b|UTC|GMT|[+-]\d\d:?\d\d\b))?`)
+var timeOfDayPattern = lazyregexp.New(`^(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d{1,9})\d*)?)?(?: ?([AP]M))?(?: ?(Z\b|UTC|GMT|[+-]\d\d:?\d\d\b))?`)
 
-var yearForm = lazyregexp.New(`^(?: [A-Z]{3,5}| ([+-]\d\d))? ((?:19|20)\d\d)\b(\]?)(?: ([+-]\d{4})\b)?`)
+var yearPattern = lazyregexp.New(`^(?: [A-Z]{3,5}| ([+-]\d\d))? ((?:19|20)\d\d)\b(\]?)(?: ([+-]\d{4})\b)?`)
 
 func (s *timestampParser) fallbackTime() time.Time {
 	s.lastFallback = s.modTime()
@@ -73,9 +73,9 @@ func (s *timestampParser) read(line []byte, allowNoDate bool) time.Time {
 	if s.datePrefix != string(line[:at]) {
 		s.datePrefix = string(line[:at])
 		s.date = readDate(s.datePrefix)
-		s.ctime = s.date.year == 0 && weekdayPattern.Match(line[:at])
+		s.hasWeekday = s.date.year == 0 && weekdayPattern.Match(line[:at])
 	}
-	c := clockForm.FindStringSubmatch(unsafeString(line[at:min(len(line), at+48)]))
+	c := timeOfDayPattern.FindStringSubmatch(unsafeString(line[at:min(len(line), at+48)]))
 	if c == nil {
 		return time.Time{}
 	}
@@ -88,10 +88,10 @@ func (s *timestampParser) read(line []byte, allowNoDate bool) time.Time {
 	}
 	zoneText := c[6]
 	after := line[at+len(c[0]):]
-	yearMayFollow := s.ctime || zoneText != ""
+	yearMayFollow := s.hasWeekday || zoneText != ""
 	if d.year == 0 && (yearMayFollow || bytes.IndexByte(after[:min(len(after), 12)], ']') >= 0) {
 		// Elsewhere four digits may begin the message.
-		if y := yearForm.FindStringSubmatch(unsafeString(after[:min(len(after), 24)])); y != nil && (yearMayFollow || y[3] != "") {
+		if y := yearPattern.FindStringSubmatch(unsafeString(after[:min(len(after), 24)])); y != nil && (yearMayFollow || y[3] != "") {
 			d.year, zoneText = atoi(y[2]), cmp.Or(zoneText, y[1], y[4])
 		}
 	}
@@ -144,7 +144,7 @@ func findTimeOfDay(b []byte) int {
 }
 
 func readDate(text string) date {
-	for _, form := range dateForms {
+	for _, form := range datePatterns {
 		parts := form.FindStringSubmatch(text)
 		if parts == nil {
 			continue
@@ -236,8 +236,8 @@ func parseEpoch(s string) (time.Time, bool) {
 	return time.Unix(0, nanos).UTC(), err == nil && countLeadingDigits(jsonline.Bytes(text)) == len(text) && nanos >= 1e17
 }
 
-// zoneHours are the offsets of common unambiguous abbreviations. CST, PST, IST and BST are ambiguous.
-var zoneHours = map[string]int{"CET": 1, "CEST": 2, "EET": 2, "EEST": 3, "JST": 9, "KST": 9, "AEST": 10, "AEDT": 11}
+// zoneOffsetHours are the offsets of common unambiguous abbreviations. CST, PST, IST and BST are ambiguous.
+var zoneOffsetHours = map[string]int{"CET": 1, "CEST": 2, "EET": 2, "EEST": 3, "JST": 9, "KST": 9, "AEST": 10, "AEDT": 11}
 
 // zoneNamed returns the zone that an abbreviation means around a local time, or nil. The local zone's own abbreviations
 // distinguish the two occurrences of the hour that repeats when daylight saving time ends.
@@ -247,7 +247,7 @@ func zoneNamed(name string, local time.Time) *time.Location {
 			return time.FixedZone("", offset)
 		}
 	}
-	if hours, ok := zoneHours[name]; ok {
+	if hours, ok := zoneOffsetHours[name]; ok {
 		return time.FixedZone("", hours*3600)
 	}
 	return nil

@@ -66,7 +66,7 @@ func shouldCutStamp(line, inner []byte, likely bool) bool {
 
 // isLogLine reports whether text, whose head is h, is a logger's complete line, and not just a message.
 func isLogLine(text []byte, h *head) bool {
-	if h.logfmt || h.matchedShape {
+	if h.isLogfmt || h.matchedShape {
 		return true
 	}
 	if hasPrefix(text, "{") {

@@ -16,10 +16,10 @@ const (
 )
 
 type previewState struct {
-	since   time.Time     // when the line began, or its last preview; zero if there is no such line
-	pause   time.Duration // until the next preview, if longer than the first
-	changed bool          // since the last preview
-	shown   []byte        // the last preview, unless the line is split into parts
+	since    time.Time     // when the line began, or its last preview; zero if there is no such line
+	pause    time.Duration // until the next preview, if longer than the first
+	changed  bool          // since the last preview
+	lastText []byte        // the last preview, unless the line is split into parts
 }
 
 // observeRead records a read of n bytes. A read of whole blocks comes from a full stdio buffer, so the program has already finished
@@ -47,7 +47,7 @@ func (u *previewState) finish(line []byte) bool {
 	if u.since.IsZero() {
 		return false
 	}
-	shown := u.shown
+	shown := u.lastText
 	*u = previewState{}
 	return len(shown) > 0 && bytes.Equal(shown, line)
 }
@@ -57,8 +57,8 @@ func (u *previewState) markPreviewed(now time.Time) {
 	u.since, u.changed, u.pause = now, false, min(2*max(u.pause, minPreviewDelay), maxPreviewDelay)
 }
 
-func (p *pipeline) preview() {
-	u := &p.unfinished
+func (p *pipeline) emitPreview() {
+	u := &p.linePreview
 	u.markPreviewed(p.opts.Now())
 	line := bytes.Clone(p.splitter.buf)
 	if !p.opts.Plain {
@@ -70,7 +70,7 @@ func (p *pipeline) preview() {
 		p.splitter.buf = append(p.splitter.buf[:0], p.consumeNestedBars(text)...)
 		line = bytes.Clone(p.splitter.buf)
 	}
-	if isBlank(line) || bytes.Equal(line, u.shown) {
+	if isBlank(line) || bytes.Equal(line, u.lastText) {
 		return
 	}
 	p.joiner.flush()
@@ -84,6 +84,6 @@ func (p *pipeline) preview() {
 	l.Bool("unfinished", true)
 	p.emit(l)
 	if p.splitter.part == 0 {
-		u.shown = line
+		u.lastText = line
 	}
 }
