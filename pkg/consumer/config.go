@@ -196,7 +196,7 @@ func singleName(patterns []string) string {
 func ConfigFromEnv(environ []string) (Config, error) {
 	var cfg Config
 	loaded := settings.Load(settings.Source{Environ: environ}, &cfg)
-	return cfg, loaded.Check(loaded.Unknown.Err(), cfg.Validate())
+	return cfg, loaded.JoinProblems(loaded.Unknown.Err(), cfg.Validate())
 }
 
 // filter joins the parts of a valid Config that choose records.

@@ -134,7 +134,9 @@ func loadEnv(environ []string) (env *envSettings, check func() error) {
 			env.Master.Listen = ""
 		}
 	}
-	return env, func() error { return loaded.Check(loaded.Unknown.Err(), env.Master.Validate(), env.Worker.Validate()) }
+	return env, func() error {
+		return loaded.JoinProblems(loaded.Unknown.Err(), env.Master.Validate(), env.Worker.Validate())
+	}
 }
 
 // inheritedByWorkers reports whether a variable takes effect through the workers' environment, since Config leaves it unset.
@@ -171,7 +173,7 @@ func (c Config) ignoredVarsFromEnv() (names []string) {
 		if s.Variable == "LOGBRAID_LISTEN" {
 			applied.Port = 0
 		}
-		invalid := settings.Load(settings.Source{Environ: []string{s.Variable + "=" + value}}, &applied).Check()
+		invalid := settings.Load(settings.Source{Environ: []string{s.Variable + "=" + value}}, &applied).JoinProblems()
 		read := slices.ContainsFunc(ours, func(o settings.Setting) bool { return o.Variable == s.Variable })
 		if !read || invalid != nil || !reflect.DeepEqual(normalize(applied), normalize(c)) {
 			names = append(names, s.Variable)

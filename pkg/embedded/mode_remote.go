@@ -39,7 +39,7 @@ type remoteMode struct {
 func startRemoteFromEnv(env *envSettings) (*Master, error) {
 	own, err := publisher.ConfigFromEnv(nil)
 	loaded := settings.Load(settings.Source{}, new(envSettings))
-	if err := loaded.Check(loaded.Unknown.Err(), err); err != nil {
+	if err := loaded.JoinProblems(loaded.Unknown.Err(), err); err != nil {
 		return nil, err
 	}
 	if !own.NATS.Configured() {
@@ -113,7 +113,7 @@ func (r *remoteMode) listJobBuffers() []ring.FileStatus {
 }
 
 // clientEnv returns the environment of a client of the server.
-func (r *remoteMode) clientEnv() []string { return r.master.withCommonEnv(settings.Environ(&r.nats)) }
+func (r *remoteMode) clientEnv() []string { return r.master.withCommonEnv(settings.ToEnviron(&r.nats)) }
 
 func (r *remoteMode) handleExit(n exitState) {
 	if n.Exit != nil {

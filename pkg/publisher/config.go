@@ -175,7 +175,7 @@ func ConfigFromEnv(environ []string) (Config, error) {
 	if err := cfg.checkAccess(); err != nil {
 		cfg = cfg.withStderrFallback(err)
 	}
-	return cfg, loaded.Check(cfg.Validate())
+	return cfg, loaded.JoinProblems(cfg.Validate())
 }
 
 func (c Config) withDefaults() Config {

@@ -99,7 +99,7 @@ func TestDefaultsAreAsDocumented(t *testing.T) {
 			environ = append(environ, s.Variable+"="+def)
 		}
 	}
-	testutil.Must(t, settings.Load(settings.Source{Environ: environ}, &documented).Check())
+	testutil.Must(t, settings.Load(settings.Source{Environ: environ}, &documented).JoinProblems())
 	want, got := Config{Levels: "info"}.withDefaults(), documented.withDefaults()
 	want.Diagnostics = got.Diagnostics
 	if !reflect.DeepEqual(got, want) {

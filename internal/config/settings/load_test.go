@@ -39,7 +39,7 @@ func TestLoadFromEnvironment(t *testing.T) {
 	c, l := load(t, "LOGBRAID_BUFFER=1.5MiB", "LOGBRAID_BLOCK_TIMEOUT= 250ms ", "LOGBRAID_OVERFLOW=Shed", "LOGBRAID_DIAGNOSTICS=warn",
 		"LOGBRAID_HANDLERS=\n  json://logs/a.jsonl\n\n  console://stderr?level=warn  \n",
 		"LOGBRAID_APP=", "LOGBRAID_BATCH=  ", "LOGBRAID_NATS_URL=nats://127.0.0.1", "OTHER=x", "EMPTY=", "NOEQUALS")
-	testutil.Must(t, l.Check(l.Unknown.Err()))
+	testutil.Must(t, l.JoinProblems(l.Unknown.Err()))
 	if c.Buffer != 1536<<10 || c.Timeout != 250*time.Millisecond || c.Overflow != "shed" || c.Level != slog.LevelWarn ||
 		c.NATS.URL != "nats://127.0.0.1" || !slices.Equal(c.Handlers, []string{"json://logs/a.jsonl", "console://stderr?level=warn"}) {
 		t.Errorf("from the environment: %+v", c)
@@ -53,7 +53,7 @@ func TestOSEnvironmentIsReadAndLeftAlone(t *testing.T) {
 	t.Setenv("LOGBRAID_APP", "etl")
 	t.Setenv("LOGBRAID_BATCH", "")
 	c := config{Batch: 7}
-	if err := Load(Source{}, &c).Check(); err != nil || c.App != "etl" || c.Batch != 7 {
+	if err := Load(Source{}, &c).JoinProblems(); err != nil || c.App != "etl" || c.Batch != 7 {
 		t.Errorf("%+v, %v", c, err)
 	}
 	if _, set := os.LookupEnv("LOGBRAID_BATCH"); !set {
@@ -72,7 +72,7 @@ func TestFlagOverridesEnvironment(t *testing.T) {
 		Environ:    []string{"LOGBRAID_APP=env", "LOGBRAID_HANDLERS=file://env", "LOGBRAID_BUFFER=1MiB", "NATS_URL=nats://fallback"},
 		FlagValues: func(name string) []string { return flags[name] },
 	}, &c)
-	if err := l.Check(); err != nil || c.App != "second" || !slices.Equal(c.Handlers, flags["handler"]) || c.Buffer != 1<<20 {
+	if err := l.JoinProblems(); err != nil || c.App != "second" || !slices.Equal(c.Handlers, flags["handler"]) || c.Buffer != 1<<20 {
 		t.Errorf("%+v, %v", c, err)
 	}
 	got := make(map[string]string)
@@ -104,7 +104,7 @@ func TestCheckReportsAllProblems(t *testing.T) {
 		"LOGBRAID_BUFER_DIR="+secret,
 		"LOGBRAID_XYZZY="+secret,
 	)
-	err := l.Check(l.Unknown.Err(), natsconn.Problems(c.NATS).Err())
+	err := l.JoinProblems(l.Unknown.Err(), natsconn.Problems(c.NATS).Err())
 	got := make(map[string]problem.Problem)
 	for _, p := range problem.FromError(err) {
 		got[p.Setting] = p
@@ -146,7 +146,7 @@ func TestProblemsNameTheOrigin(t *testing.T) {
 	more.Add("LOGBRAID_HANDLERS", "syslog://", "first", "")
 	more.Add("LOGBRAID_HANDLERS", "syslog://", "second; LOGBRAID_HANDLERS", "")
 	more.Add("LOGBRAID_BUFFER", "0", "judges the default", "")
-	text := l.Check(l.Unknown.Err(), natsconn.Problems(c.NATS).Err(), more.Err()).Error()
+	text := l.JoinProblems(l.Unknown.Err(), natsconn.Problems(c.NATS).Err(), more.Err()).Error()
 	for _, want := range []string{
 		`--nats-url="http://h"`, `NATS_CREDS="/no/such"`, "(NATS_CREDS, NATS_USER)",
 		`--handler="syslog://": first`, `--handler="syslog://": second; --handler`,
@@ -184,7 +184,7 @@ func TestFallbacksDoNotMixWithOwnSettings(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			c, l := load(t, tt.environ...)
-			if err := l.Check(l.Unknown.Err(), natsconn.Problems(c.NATS).Err()); err != nil || c.NATS != tt.want {
+			if err := l.JoinProblems(l.Unknown.Err(), natsconn.Problems(c.NATS).Err()); err != nil || c.NATS != tt.want {
 				t.Errorf("got  %+v, %v\nwant %+v", c.NATS, err, tt.want)
 			}
 		})

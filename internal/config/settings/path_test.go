@@ -23,7 +23,7 @@ func TestQuotesAndTildeInPaths(t *testing.T) {
 			Dir string `envconfig:"LOGBRAID_DIR"`
 			CA  string `envconfig:"LOGBRAID_NATS_CA"`
 		}
-		err := Load(Source{Environ: []string{"LOGBRAID_DIR=" + given, "LOGBRAID_NATS_CA=" + given}}, &c).Check()
+		err := Load(Source{Environ: []string{"LOGBRAID_DIR=" + given, "LOGBRAID_NATS_CA=" + given}}, &c).JoinProblems()
 		if reason, refused := strings.CutPrefix(want, "error: "); refused {
 			if err == nil || !strings.Contains(err.Error(), reason) {
 				t.Errorf("%s: %v, want %s", given, err, want)
@@ -40,7 +40,7 @@ func TestSecretGivenAsFileNameIsMasked(t *testing.T) {
 			File string `envconfig:"LOGBRAID_NATS_PASSWORD_FILE"`
 		}
 		l := Load(Source{Environ: []string{"LOGBRAID_NATS_PASSWORD_FILE=" + given}}, &c)
-		if err := l.Check(); l.Values[0].Text != want || err != nil && strings.Contains(err.Error(), "hunter2") {
+		if err := l.JoinProblems(); l.Values[0].Text != want || err != nil && strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s is shown as %s; %v", given, l.Values[0].Text, err)
 		}
 	}

@@ -25,7 +25,7 @@ func TestFlagsReachTheSettings(t *testing.T) {
 	AddSettingFlags(fs, new(config))
 	testutil.Must(t, fs.Parse([]string{"-d", "first", "--dir=second", "--handler", "json://my logs/a.jsonl", "--handler", "console://"}))
 	c := config{FSync: "before"}
-	testutil.Must(t, settings.Load(settings.Source{Environ: []string{"LOGBRAID_DIR=env"}, FlagValues: FlagLookup(fs)}, &c).Check())
+	testutil.Must(t, settings.Load(settings.Source{Environ: []string{"LOGBRAID_DIR=env"}, FlagValues: FlagLookup(fs)}, &c).JoinProblems())
 	if c.Dir != "second" || !slices.Equal(c.Handlers, []string{"json://my logs/a.jsonl", "console://"}) || c.FSync != "before" {
 		t.Errorf("%+v", c)
 	}

@@ -65,7 +65,7 @@ func WrappedCommandWithConfig(fs *pflag.FlagSet, args []string, otherErr error) 
 	command, flagErr := WrappedCommand(fs, args, new(publisher.Config))
 	cfg, err := publisher.ConfigFromEnv(command.Env)
 	// Attribute each invalid value that came from a flag to the flag, not to its variable.
-	err = settings.Load(settings.Source{FlagValues: FlagLookup(fs)}, new(publisher.Config)).Check(err, flagErr, otherErr)
+	err = settings.Load(settings.Source{FlagValues: FlagLookup(fs)}, new(publisher.Config)).JoinProblems(err, flagErr, otherErr)
 	return command, cfg, err
 }
 

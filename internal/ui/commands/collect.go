@@ -188,7 +188,7 @@ func loadCollectOptions(fs *pflag.FlagSet) (*collectOptions, []settings.Value, e
 		Admin:        admin.Options{Endpoints: newEndpoints},
 	}
 	loaded := settings.Load(settings.Source{FlagValues: cli.FlagLookup(fs)}, p)
-	return p, loaded.Values, loaded.Check(loaded.Unknown.Err(), p.Admin.Validate(p.Config))
+	return p, loaded.Values, loaded.JoinProblems(loaded.Unknown.Err(), p.Admin.Validate(p.Config))
 }
 
 // newEndpoints returns the endpoints of package status, with the standard go_ and process_ metrics appended to /metrics.

@@ -77,7 +77,7 @@ func loadDrainConfig(from settings.Source, dir string) (sender.DrainConfig, erro
 	default:
 		cfg.Dir, cfg.ExtraDirs = dirs[0], dirs[1:]
 	}
-	return cfg, loaded.Check(loaded.Unknown.Err(), dirErr, cfg.Validate())
+	return cfg, loaded.JoinProblems(loaded.Unknown.Err(), dirErr, cfg.Validate())
 }
 
 // drainOptions control when to drain and how to report.

@@ -41,7 +41,7 @@ workers are then disconnected within seconds and keep their records buffered.`,
 			problems.Add("--address", *address, err.Error(), "node1:4222")
 		}
 		dir, loaded := loadDirSetting(c.Flags())
-		if err := loaded.Check(problems.Err()); err != nil {
+		if err := loaded.JoinProblems(problems.Err()); err != nil {
 			return err
 		}
 		keys := join.KeyStoreIn(layout.StatePath(dir))
@@ -86,7 +86,7 @@ the directory and survives restarts.`,
 	onlyToken := c.Flags().Bool("token", false, "print only the token")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		dir, loaded := loadDirSetting(c.Flags(), &s)
-		if err := loaded.Check(); err != nil {
+		if err := loaded.JoinProblems(); err != nil {
 			return err
 		}
 		endpoint, token, err := otlpin.Endpoint(dir, s.Token)

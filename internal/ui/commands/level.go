@@ -81,7 +81,7 @@ func controlClient(fs *pflag.FlagSet) (*control.Client, error) {
 	if fs.Name() == "stats" || fs.Name() == "healthcheck" { // scripts run these, and a mistyped variable must not select the wrong collector
 		unknownErr = loaded.Unknown.Err()
 	}
-	if err := loaded.Check(unknownErr, addressErr); err != nil {
+	if err := loaded.JoinProblems(unknownErr, addressErr); err != nil {
 		return nil, err
 	}
 	switch {

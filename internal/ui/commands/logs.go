@@ -153,14 +153,14 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 		if l.group != "" {
 			problems.Add("--group", l.group, "needs the log's files, and cannot be combined with --nats-url", "")
 		}
-		if err := loaded.Check(problems.Err(), l.Consumer.Validate()); err != nil {
+		if err := loaded.JoinProblems(problems.Err(), l.Consumer.Validate()); err != nil {
 			return err
 		}
 		out.UseColumns(l.columns, l.csv)
 		out.ShowAppNames()
 		return out.PrintFromNATS(ctx, l.Consumer, filter.NewMatcher(req.Filter))
 	}
-	if err := loaded.Check(problems.Err()); err != nil {
+	if err := loaded.JoinProblems(problems.Err()); err != nil {
 		return err
 	} else if openErr != nil {
 		return openErr

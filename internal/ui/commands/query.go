@@ -178,7 +178,7 @@ func (q *tableFlags) openLog(c *cobra.Command, otherErr error) (*reader.Log, rea
 	var problems problem.List
 	req := q.request(&problems)
 	q.checkFormat(&problems)
-	if err := loaded.Check(otherErr, problems.Err()); err != nil {
+	if err := loaded.JoinProblems(otherErr, problems.Err()); err != nil {
 		return nil, req, err
 	}
 	printNotes(c.ErrOrStderr(), q.overrideNotes...)

@@ -42,7 +42,7 @@ Open the URL that it prints: it holds the token, if the page needs one.`,
 			dirs = args
 		}
 		address, addressErr := page.NormalizeAddress(s.HTTP)
-		if err := loaded.Check(addressErr); err != nil {
+		if err := loaded.JoinProblems(addressErr); err != nil {
 			return err
 		}
 		ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
@@ -87,7 +87,7 @@ it survives restarts.`,
 	addDirFlag(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		dir, loaded := loadDirSetting(c.Flags())
-		if err := loaded.Check(); err != nil {
+		if err := loaded.JoinProblems(); err != nil {
 			return err
 		}
 		url, err := page.LoadURL(dir, *host)

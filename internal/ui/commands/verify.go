@@ -63,7 +63,7 @@ Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 	c.RunE = func(c *cobra.Command, paths []string) error {
 		if len(paths) == 0 || c.Flags().Changed("dir") {
 			dirs, loaded := loadDirsSetting(c.Flags())
-			if err := loaded.Check(); err != nil {
+			if err := loaded.JoinProblems(); err != nil {
 				return err
 			}
 			paths = slices.Concat(dirs, paths)

@@ -96,7 +96,7 @@ func loadOptions(fs *pflag.FlagSet, command []string) (*options, error) {
 			l.Add("--"+name, "", "applies only to the demo, which runs without a command", "embedded --"+name+" 7")
 		}
 	}
-	return o, loaded.Check(loaded.Unknown.Err(), l.Err(), flagErr, o.Config.Validate(), worker.Validate())
+	return o, loaded.JoinProblems(loaded.Unknown.Err(), l.Err(), flagErr, o.Config.Validate(), worker.Validate())
 }
 
 // addDeprecated keeps the flags and variables of earlier releases working. Help shows none of them; docs/reference/upgrading.md

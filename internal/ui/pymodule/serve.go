@@ -110,7 +110,7 @@ func newServeCommand() *cobra.Command {
 		}
 		cfg := embedded.Config{App: *script}
 		loaded := settings.Load(settings.Source{FlagValues: cli.FlagLookup(fs)}, &cfg)
-		if err := loaded.Check(cfg.Validate()); err != nil {
+		if err := loaded.JoinProblems(cfg.Validate()); err != nil {
 			return &cli.ExitError{Code: cli.ExitUsage, Err: err}
 		}
 		_ = os.Unsetenv("LOGBRAID_HANDLERS") // the script's handlers= are not for an alert command
