@@ -175,7 +175,7 @@ func redactURLs(b []byte) []byte {
 	if bytes.IndexByte(b, '@') < 0 {
 		return b
 	}
-	return jsonline.Bytes(encode.RedactURLs(unsafe.String(&b[0], len(b))))
+	return jsonline.UnsafeBytes(encode.RedactURLs(unsafe.String(&b[0], len(b))))
 }
 
 // logLines makes records of whole lines.

@@ -60,7 +60,7 @@ func (l *Level) UnmarshalText(text []byte) error {
 // Spaces around it and a trailing colon are ignored.
 func ParseLevel(s string) (Level, error) {
 	t := strings.TrimSuffix(strings.TrimSpace(s), ":")
-	if l := jsonline.LevelOf(jsonline.Bytes(t)); l != 0 {
+	if l := jsonline.LevelOf(jsonline.UnsafeBytes(t)); l != 0 {
 		return Level(l), nil
 	}
 	if n, err := strconv.ParseUint(t, 10, 31); err == nil {

@@ -25,5 +25,5 @@ func mustCompile(text string) *fastRegexp {
 func (e *fastRegexp) matches(text string) bool {
 	match := e.matchers.Get()
 	defer e.matchers.Put(match)
-	return match.(func([]byte) bool)(jsonline.Bytes(text))
+	return match.(func([]byte) bool)(jsonline.UnsafeBytes(text))
 }

@@ -126,7 +126,7 @@ func newFieldStats(f *overview.FieldStats) fieldStats {
 		shown.Range = &[2]float64{f.Min, f.Max}
 	}
 	for _, v := range all[:min(len(all), maxShownValues)] {
-		shown.Values = append(shown.Values, valueCount{newCell(f.Name, jsonline.Bytes(v.JSON)), v.Count})
+		shown.Values = append(shown.Values, valueCount{newCell(f.Name, jsonline.UnsafeBytes(v.JSON)), v.Count})
 	}
 	return shown
 }

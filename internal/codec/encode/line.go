@@ -162,7 +162,7 @@ func (l *Line) writeKey(key string) *[]byte {
 		}
 	}
 	name := l.claimUnique(key)
-	if len(l.groups) == 0 && name == key && jsonline.PlainEnd(jsonline.Bytes(key), 0) == len(key) {
+	if len(l.groups) == 0 && name == key && jsonline.PlainEnd(jsonline.UnsafeBytes(key), 0) == len(key) {
 		l.cache.store(n, key)
 	}
 	if l.buf[len(l.buf)-1] != '{' {

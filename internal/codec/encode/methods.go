@@ -38,7 +38,7 @@ func (w *valueWriter) appendByMethod(dst []byte, v reflect.Value, depth int) (ou
 	case json.Marshaler:
 		text, err = x.MarshalJSON()
 		if err == nil {
-			return jsonline.AppendRawDepth(dst, jsonline.Bytes(RedactURLs(string(text))), maxValueDepth-depth), ok
+			return jsonline.AppendRawDepth(dst, jsonline.UnsafeBytes(RedactURLs(string(text))), maxValueDepth-depth), ok
 		}
 	case error:
 		return appendRedactedText(dst, x, x.Error()), ok

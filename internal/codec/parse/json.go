@@ -92,7 +92,7 @@ var keysByLen = func() (byLen [24][]int) {
 func keyIndex(key []byte) int {
 	if len(key) < len(keysByLen) {
 		for _, i := range keysByLen[len(key)] {
-			if k := jsonKeys[i].key; k == string(key) || bytes.EqualFold(key, jsonline.Bytes(k)) {
+			if k := jsonKeys[i].key; k == string(key) || bytes.EqualFold(key, jsonline.UnsafeBytes(k)) {
 				return i
 			}
 		}

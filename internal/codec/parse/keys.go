@@ -24,7 +24,7 @@ func (o *object) preferLibraryKeys(raw []byte) {
 		return
 	}
 	prefer := func(at int) {
-		preferred := o.keys.keyIndex(jsonline.Bytes(keys[at]))
+		preferred := o.keys.keyIndex(jsonline.UnsafeBytes(keys[at]))
 		if preferred < 0 { // the encoder has another name for it
 			return
 		}
@@ -42,7 +42,7 @@ func (o *object) preferLibraryKeys(raw []byte) {
 	}
 	stamped := keys[stamp] == "time"
 	msg := slices.IndexFunc(keys[2:], func(k string) bool { return k != "logger" && k != "caller" && k != "func" }) + 2
-	second := o.keys.keyIndex(jsonline.Bytes(keys[1]))
+	second := o.keys.keyIndex(jsonline.UnsafeBytes(keys[1]))
 	timeIsSecond := second >= 0 && jsonKeys[second].slot == slotTime
 	zapOrder := timeIsSecond && (keys[msg] == "msg" || keys[msg] == "message")
 	mayBeZerolog := stamped && keys[1] == "time"

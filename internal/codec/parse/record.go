@@ -110,7 +110,7 @@ func (d Defaults) start(dst *encode.Line, h head, msg []byte) {
 		msg = h.msg
 	}
 	if len(h.logger) == 0 {
-		h.logger = jsonline.Bytes(d.Logger)
+		h.logger = jsonline.UnsafeBytes(d.Logger)
 	}
 	dst.Start(cmp.Or(h.time, d.Time), h.level, unsafeString(h.logger), unsafeString(toValidUTF8(msg)))
 	if d.Foreign {

@@ -32,7 +32,7 @@ func DetectSeverity(text string, stdlog bool) (s Severity) {
 func detectSeverity(text string, stdlog bool) Severity {
 	first, rest, multiline := strings.Cut(text, "\n")
 	s := Severity{Level: detectLevel(first), Message: text}
-	if stdlog && s.Level >= record.Warn && isFalsePositiveLevel(withoutColours(jsonline.Bytes(first))) {
+	if stdlog && s.Level >= record.Warn && isFalsePositiveLevel(withoutColours(jsonline.UnsafeBytes(first))) {
 		s.Level = 0
 	}
 	if multiline {
@@ -55,7 +55,7 @@ func detectLevel(line string) record.Level {
 	if isSentence(line) {
 		return 0
 	}
-	text := withoutColours(jsonline.Bytes(line))
+	text := withoutColours(jsonline.UnsafeBytes(line))
 	if level := levelOfPartialLine(text); level != 0 {
 		return level
 	}

@@ -205,7 +205,7 @@ var localLayouts = []string{
 
 // parseTime reads a time from the text or the number of a JSON field.
 func parseTime(s string) (time.Time, bool) {
-	if t, ok := textline.ParseTime(jsonline.Bytes(s)); ok {
+	if t, ok := textline.ParseTime(jsonline.UnsafeBytes(s)); ok {
 		return t.UTC(), true
 	}
 	if t, ok := parseEpoch(s); ok || len(s) > 64 {
@@ -233,7 +233,7 @@ func parseEpoch(s string) (time.Time, bool) {
 	}
 	text := whole + (fraction + "000000000")[:places]
 	nanos, err := strconv.ParseInt(text, 10, 64)
-	return time.Unix(0, nanos).UTC(), err == nil && countLeadingDigits(jsonline.Bytes(text)) == len(text) && nanos >= 1e17
+	return time.Unix(0, nanos).UTC(), err == nil && countLeadingDigits(jsonline.UnsafeBytes(text)) == len(text) && nanos >= 1e17
 }
 
 // zoneOffsetHours are the offsets of common unambiguous abbreviations. CST, PST, IST and BST are ambiguous.

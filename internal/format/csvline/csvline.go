@@ -52,7 +52,7 @@ func Append[Cell ~[]byte](dst []byte, row []Cell, terminal bool) []byte {
 
 func isFormula(s string) bool {
 	first, _ := utf8.DecodeRuneInString(strings.TrimLeftFunc(s, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }))
-	_, number := jsonline.ParseDecimal(jsonline.Bytes(s))
+	_, number := jsonline.ParseDecimal(jsonline.UnsafeBytes(s))
 	negative := number && strings.HasPrefix(s, "-")
 	startsWithOperator := strings.ContainsRune("=+-@＝＋－＠", first) && !negative
 	return startsWithOperator || strings.HasPrefix(s, "\t") || strings.HasPrefix(s, "\r")

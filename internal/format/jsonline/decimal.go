@@ -106,7 +106,7 @@ func EqualsText(value []byte, text string) bool {
 		return string(Unescape(value[1:len(value)-1])) == text
 	}
 	if number, ok := ParseDecimal(value); ok {
-		want, ok := ParseDecimal(Bytes(text))
+		want, ok := ParseDecimal(UnsafeBytes(text))
 		return ok && number.Compare(&want) == 0
 	}
 	return len(value) > 0 && string(value) == text

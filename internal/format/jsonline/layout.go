@@ -29,7 +29,7 @@ func (s *TrailerScanner) IsCanonical(line []byte) bool {
 func AppendCanonical(dst, line []byte) ([]byte, bool) {
 	const timeAt, levelAt, trailerAt = 0, 1, 4
 	keys := [...]string{"time", "level", "logger", "msg", "app", "worker", "run", "seq"}
-	values := [len(keys)][]byte{nil, Bytes(`"info"`), Bytes(`""`), Bytes(`""`)}
+	values := [len(keys)][]byte{nil, UnsafeBytes(`"info"`), UnsafeBytes(`""`), UnsafeBytes(`""`)}
 	others := make([]byte, 0, 512)
 	valid := ScanObject(bytes.TrimPrefix(line, []byte("\ufeff")), func(key, value []byte) {
 		key = Unescape(key)
@@ -55,7 +55,7 @@ func AppendCanonical(dst, line []byte) ([]byte, bool) {
 			out = append(out, others...)
 		}
 		if values[i] != nil {
-			out = appendMember(out, Bytes(keys[i]), values[i])
+			out = appendMember(out, UnsafeBytes(keys[i]), values[i])
 		}
 	}
 	if _, ok := ScanHead(out[len(dst):]); !ok {

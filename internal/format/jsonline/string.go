@@ -11,10 +11,10 @@ import (
 // AppendString appends s as a JSON string. Invalid UTF-8 becomes U+FFFD. Besides the escapes that JSON requires, it escapes
 // characters that a terminal or an editor would interpret: DEL, the C1 controls, the line separators U+2028 and U+2029, the
 // bidi marks and U+FEFF.
-func AppendString(dst []byte, s string) []byte { return AppendQuoted(dst, Bytes(s)) }
+func AppendString(dst []byte, s string) []byte { return AppendQuoted(dst, UnsafeBytes(s)) }
 
-// Bytes returns the bytes of s without copying them. They must not be modified.
-func Bytes(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)) }
+// UnsafeBytes returns the bytes of s without copying them. They must not be modified.
+func UnsafeBytes(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)) }
 
 func AppendQuoted(dst, s []byte) []byte {
 	if i := PlainEnd(s, 0); i < len(s) {

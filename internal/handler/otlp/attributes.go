@@ -36,7 +36,7 @@ func attributeKey(key []byte, fields []pair) []byte {
 	var name string
 	switch conventional := conventionalNames[string(key)]; {
 	case conventional != "" && !taken(conventional):
-		return jsonline.Bytes(conventional)
+		return jsonline.UnsafeBytes(conventional)
 	case string(key) == uidKey || string(key) == wire.OTLPExactKey:
 		name = "field." + string(key)
 	case !slices.ContainsFunc(key, isAlphanumeric):

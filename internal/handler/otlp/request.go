@@ -99,7 +99,7 @@ func (r *request) add(line []byte) {
 	}
 	r.putFixed64(tagRecordObserved, r.startedAt)
 	r.putVarint(tagRecordSeverity, severities[head.Level])
-	r.putBytes(tagRecordSeverityText, jsonline.Bytes(jsonline.LevelNames[head.Level]))
+	r.putBytes(tagRecordSeverityText, jsonline.UnsafeBytes(jsonline.LevelNames[head.Level]))
 	fields := len(r.buf)
 	if guard.Run(func() { r.addFields(line) }) != nil {
 		r.buf = r.buf[:fields]
@@ -232,7 +232,7 @@ func (r *request) putID(field protowire.Number, size int, key, value []byte) {
 
 func (r *request) putStringAttr(field protowire.Number, key string, text []byte) {
 	at := r.beginMessage(field)
-	r.putBytes(tagKey, jsonline.Bytes(key))
+	r.putBytes(tagKey, jsonline.UnsafeBytes(key))
 	value := r.beginMessage(tagValue)
 	r.putBytes(tagValueString, text)
 	r.endMessage(value)

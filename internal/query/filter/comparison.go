@@ -155,11 +155,11 @@ func isLoneStar(parts []string) bool { return len(parts) == 2 && parts[0] == "" 
 
 // matchPattern reports whether text consists of the parts in order, with anything between them.
 func matchPattern(parts []string, text []byte) bool {
-	text, ok := bytes.CutPrefix(text, jsonline.Bytes(parts[0]))
+	text, ok := bytes.CutPrefix(text, jsonline.UnsafeBytes(parts[0]))
 	for _, part := range parts[1 : len(parts)-1] {
 		if ok {
-			_, text, ok = bytes.Cut(text, jsonline.Bytes(part))
+			_, text, ok = bytes.Cut(text, jsonline.UnsafeBytes(part))
 		}
 	}
-	return ok && bytes.HasSuffix(text, jsonline.Bytes(parts[len(parts)-1]))
+	return ok && bytes.HasSuffix(text, jsonline.UnsafeBytes(parts[len(parts)-1]))
 }

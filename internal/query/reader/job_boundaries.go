@@ -93,7 +93,7 @@ func (f *boundaryFinder) hasEntry(id string) bool {
 func (f *boundaryFinder) decodeLifecycle(job string) {
 	for i, line := range f.undecoded {
 		if strings.Contains(line, `"run":"`+job) {
-			r, _ := record.Parse(jsonline.Bytes(line)) // findBackward has parsed it before
+			r, _ := record.Parse(jsonline.UnsafeBytes(line)) // findBackward has parsed it before
 			f.lifecycles.add(r)
 			f.undecoded[i] = ""
 		}
@@ -249,7 +249,7 @@ func (f *boundaryFinder) findBackward(ctx context.Context, all []logFile, enough
 			for _, z := range zones {
 				begin, end := position{i, z.From}, position{i, z.To}
 				f.addSummary(z, begin, end, len(found) == 0 || !isCollectorStart(found[len(found)-1]))
-				if r, ok := outcome.ParseJobLifecycle(jsonline.Bytes(z.Line)); ok {
+				if r, ok := outcome.ParseJobLifecycle(jsonline.UnsafeBytes(z.Line)); ok {
 					found, f.undecoded = append(found, f.addLifecycle(r, begin)...), append(f.undecoded, z.Line)
 				}
 				found = append(found, f.anchoredAfter(z, end)...)

@@ -74,7 +74,7 @@ func (t *jobTallies) add(z *timeindex.Summary) {
 	begin, end := position{offset: t.zoneCount}, position{offset: t.zoneCount + 1}
 	t.zoneCount++
 	t.finder.addSummary(z, begin, end, t.leader == t.firstLeader)
-	r, isLifecycle := outcome.ParseJobLifecycle(jsonline.Bytes(z.Line))
+	r, isLifecycle := outcome.ParseJobLifecycle(jsonline.UnsafeBytes(z.Line))
 	if isLifecycle {
 		t.finder.lifecycles.add(r)
 		t.addBoundaries(t.finder.addLifecycle(r, begin))

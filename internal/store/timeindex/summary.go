@@ -86,7 +86,7 @@ func (c *Summarizer) AddBlock(block []byte) (n int) {
 		}
 		r := &c.runs[min(int(c.byHash[hashRun(line[:at])]), len(c.runs)-1)]
 		_, isAnchor := slices.BinarySearch(r.anchors, seq)
-		ofRun := r.identity != "" && bytes.HasSuffix(line[:at], jsonline.Bytes(r.identity))
+		ofRun := r.identity != "" && bytes.HasSuffix(line[:at], jsonline.UnsafeBytes(r.identity))
 		if !ofRun || isAnchor || isOwnLogger(line[logger:]) {
 			break
 		}

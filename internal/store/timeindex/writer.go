@@ -43,7 +43,7 @@ func (w *Writer) Observe(at layout.Cursor, lines []byte) {
 	if jumped {
 		w.generation, z.From, z.EndsFile, z.HeadHash = at.Generation, at.Offset, false, w.readHeadHash(at, lines)
 	}
-	oldest, newest := jsonline.Bytes(z.Oldest), jsonline.Bytes(z.Newest)
+	oldest, newest := jsonline.UnsafeBytes(z.Oldest), jsonline.UnsafeBytes(z.Newest)
 	for line := range bytes.Lines(lines) {
 		const from, to = len(jsonline.HeadOpen), len(jsonline.HeadOpen) + jsonline.TimeLen
 		if len(line) > to && bytes.Compare(line[from:to], newest) > 0 {
