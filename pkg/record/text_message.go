@@ -83,7 +83,7 @@ func (v *recordView) appendLogfmt(dst, msg []byte, fields []field) (_ []byte, re
 			return bytes.TrimSuffix(dst, []byte(" ")), redundant // each field brings its own space
 		case !ok:
 			return appendEscaped(dst, rest, false), redundant
-		case p.RecordKey() == "msg":
+		case p.StandardKey() == "msg":
 			dst = append(appendEscaped(dst, p.Value(), false), ' ')
 		case v.hasPair(p, fields):
 			redundant = true
@@ -97,7 +97,7 @@ func (v *recordView) appendLogfmt(dst, msg []byte, fields []field) (_ []byte, re
 func (v *recordView) hasPair(p textline.Pair, fields []field) bool {
 	value := p.Value()
 	same := func(json []byte) bool { return json != nil && bytes.Equal(unquote(json), value) }
-	if v.matchesHeadValue(p.RecordKey(), value) || same(v.reservedValue(p.Key)) {
+	if v.matchesHeadValue(p.StandardKey(), value) || same(v.reservedValue(p.Key)) {
 		return true
 	}
 	for _, f := range fields[:min(len(fields), 100)] { // bounds the work for a line of thousands

@@ -26,7 +26,7 @@ func readLogfmt(line []byte) (h head, ok bool) {
 
 // takePair fills an empty part of the head from p, and reports whether it did.
 func (h *head) takePair(p textline.Pair) bool {
-	switch slot := p.RecordKey(); {
+	switch slot := p.StandardKey(); {
 	case slot == "level" && h.level == 0:
 		h.level, _ = record.ParseLevel(unsafeString(p.Value()))
 		return h.level != 0
@@ -45,10 +45,10 @@ func (h *head) takePair(p textline.Pair) bool {
 func logfmtMessage(line []byte) (msg []byte) {
 	for line = withoutLeadingControls(line); len(line) > 0; {
 		p, rest, ok := textline.CutPair(line)
-		if !ok || p.RecordKey() == "msg" && msg != nil {
+		if !ok || p.StandardKey() == "msg" && msg != nil {
 			return nil
 		}
-		if p.RecordKey() == "msg" {
+		if p.StandardKey() == "msg" {
 			msg = p.Value()
 		}
 		line = rest
@@ -75,7 +75,7 @@ func addPairs(dst *encode.Line, line []byte) {
 	var taken head
 	for p, rest, ok := textline.CutPair(toValidUTF8(withoutLeadingControls(line))); ok; p, rest, ok = textline.CutPair(rest) {
 		switch key := unsafeString(p.Key); {
-		case taken.takePair(p), p.RecordKey() == "msg":
+		case taken.takePair(p), p.StandardKey() == "msg":
 		case key == "caller":
 			dst.Caller(unsafeString(p.Value()), 0)
 		case isNumberOrBool(p.Raw):

@@ -27,9 +27,9 @@ func (p Pair) Value() []byte {
 	return p.Raw[1 : len(p.Raw)-1]
 }
 
-// RecordKey returns the record key that the pair usually maps to: time, level, logger or msg. It returns "" for an ordinary
+// StandardKey returns the record key that the pair usually maps to: time, level, logger or msg. It returns "" for an ordinary
 // field.
-func (p Pair) RecordKey() string {
+func (p Pair) StandardKey() string {
 	switch string(p.Key) {
 	case "level", "lvl", "severity", "loglevel", "log.level":
 		return "level"
