@@ -186,7 +186,7 @@ func (w *writer) clearVanished(g *commitGroup, r *runState) error {
 	if !warned {
 		return nil
 	}
-	return w.writeCollectorRecord(g, r.newCollectorRecord(record.Info, wire.MsgHeardAgain))
+	return w.writeCollectorRecord(g, r.newCollectorRecord(record.Info, wire.MsgReappeared))
 }
 
 // hooks report connection events to presence. subject is that of roll calls.
@@ -216,9 +216,9 @@ func (c *Collector) requestHeartbeats() {
 	var sentAt time.Time
 	for {
 		busy := int(p.busyRuns.Load())
-		due := time.Since(sentAt) > wire.HeartbeatInterval-time.Second/2 || busy > 2*call.BusyWorkers+8 || call.BusyWorkers > 2*busy+8
+		due := time.Since(sentAt) > wire.HeartbeatInterval-time.Second/2 || busy > 2*call.ActiveWorkerCount+8 || call.ActiveWorkerCount > 2*busy+8
 		if due && c.conn.IsConnected() && !p.rollCallDenied.Load() {
-			call.BusyWorkers, sentAt = busy, time.Now()
+			call.ActiveWorkerCount, sentAt = busy, time.Now()
 			_ = c.conn.Publish(c.levels.subject, call.Encode()) // then the round trip fails too
 		}
 		p.listening.Store(c.conn.IsConnected() && c.conn.FlushTimeout(3*time.Second) == nil)

@@ -57,7 +57,7 @@ func TestSilentWorkerIsReportedVanished(t *testing.T) {
 	r.advanceTime(60, r.commitNext)
 	r.expect(nil)
 	r.expectRecords(wire.MsgVanished, 2)
-	r.expectRecords(wire.MsgHeardAgain, 2)
+	r.expectRecords(wire.MsgReappeared, 2)
 }
 
 func TestHeartbeatShowsALostTail(t *testing.T) {
@@ -152,7 +152,7 @@ func TestVerifyReportsSilentRunAsUnfinished(t *testing.T) {
 	r.heartbeat(refused, 1)
 	agree(0)
 	r.expectRecords(wire.MsgVanished, 0)
-	r.expectRecords(wire.MsgHeardAgain, 0)
+	r.expectRecords(wire.MsgReappeared, 0)
 }
 
 // After a rebuild the stream is read from its start, also for runs that ended long ago.

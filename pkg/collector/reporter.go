@@ -214,7 +214,7 @@ func (r *runState) newCollectorRecord(level record.Level, msg string, fields ...
 func (w *writer) writeGap(g *commitGroup, r *runState, last uint64, v decision) error {
 	switch {
 	case v.unseen > 0:
-		return w.writeCollectorRecord(g, r.newCollectorRecord(record.Info, wire.MsgUnseen,
+		return w.writeCollectorRecord(g, r.newCollectorRecord(record.Info, wire.MsgRecordsNotSeen,
 			"first", r.pending.lastSeq+1, "last", last, "count", v.unseen, "reason", string(cmp.Or(w.unseenReason(g), reasonRebuilt))))
 	case v.lost > 0:
 		return w.writeCollectorRecord(g, newCollectorRecord(record.Error, wire.MsgLost,

@@ -48,7 +48,7 @@ func (c *Collector) Tasks(ctx context.Context, limit int) (TaskList, error) {
 	defer w.taskQueries.Delete(question.ID)
 
 	asked := w.table.runsToQuery()
-	call := wire.RollCall{Collector: w.collectorRun.id.Run, BusyWorkers: int(w.presence.busyRuns.Load()), TaskQuery: question}
+	call := wire.RollCall{Collector: w.collectorRun.id.Run, ActiveWorkerCount: int(w.presence.busyRuns.Load()), TaskQuery: question}
 	if err := c.conn.Publish(c.levels.subject, call.Encode()); err != nil {
 		return TaskList{}, fmt.Errorf("ask for tasks: %w", err)
 	}
@@ -144,7 +144,7 @@ func (s *taskQuery) list(unanswered []string) TaskList {
 	defer s.mu.Unlock()
 	own, relayed := []TaskList{{Unanswered: unanswered}}, []TaskList{}
 	for id, a := range s.answers {
-		list := TaskList{Tasks: a.Tasks, More: map[string]int{id.App + "/" + id.Worker: a.Unlisted + a.Total - len(a.Tasks)}}
+		list := TaskList{Tasks: a.Tasks, More: map[string]int{id.App + "/" + id.Worker: a.UnlistedCount + a.Total - len(a.Tasks)}}
 		if a.FromRelay {
 			relayed = append(relayed, list)
 		} else {

@@ -39,7 +39,7 @@ func (w *writer) decodeBatch(g *commitGroup, m *source.Message) (b wire.Batch, r
 		r = found
 	}
 	if r.subject != m.Subject {
-		return b, nil, nil, wire.ErrOtherSubject
+		return b, nil, nil, wire.ErrSubjectMismatch
 	}
 	if r.trailer == nil {
 		w.cacheTrailerAndHandlers(r)

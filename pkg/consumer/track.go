@@ -103,7 +103,7 @@ func (t *tracker) decodeBatch(m *message) (wire.Batch, *runState, error) {
 	if e := t.runs[b.Run]; e != nil {
 		r := e.Value.(*runState)
 		if r.subject != m.subject {
-			return b, nil, wire.ErrOtherSubject
+			return b, nil, wire.ErrSubjectMismatch
 		}
 		t.lru.MoveToFront(e)
 		return b, r, m.decode(b, r.trailer)

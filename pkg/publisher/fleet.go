@@ -46,7 +46,7 @@ func (f *fleet) recordRollCall(c wire.RollCall, now time.Time) {
 	if f.loads == nil || len(f.loads) > maxCollectors {
 		f.loads = map[string]collectorLoad{}
 	}
-	f.loads[c.Collector] = collectorLoad{min(c.BusyWorkers, 1<<20), now}
+	f.loads[c.Collector] = collectorLoad{min(c.ActiveWorkerCount, 1<<20), now}
 	f.heartbeatDue.Store(true)
 }
 

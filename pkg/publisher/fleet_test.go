@@ -15,10 +15,10 @@ func TestBatchIntervalGrowsWithBusyWorkers(t *testing.T) {
 		after time.Duration
 		want  time.Duration
 	}{
-		{wire.RollCall{Collector: "a", BusyWorkers: 16}, 0, 5 * time.Millisecond},
-		{wire.RollCall{Collector: "b", BusyWorkers: 50}, 0, 35 * time.Millisecond},
-		{wire.RollCall{Collector: "b", BusyWorkers: 10_000}, 0, 100 * time.Millisecond},
-		{wire.RollCall{Collector: "a", BusyWorkers: 4}, time.Minute, 5 * time.Millisecond}, // b is gone
+		{wire.RollCall{Collector: "a", ActiveWorkerCount: 16}, 0, 5 * time.Millisecond},
+		{wire.RollCall{Collector: "b", ActiveWorkerCount: 50}, 0, 35 * time.Millisecond},
+		{wire.RollCall{Collector: "b", ActiveWorkerCount: 10_000}, 0, 100 * time.Millisecond},
+		{wire.RollCall{Collector: "a", ActiveWorkerCount: 4}, time.Minute, 5 * time.Millisecond}, // b is gone
 	} {
 		now = now.Add(step.after)
 		if f.recordRollCall(step.call, now); f.batchInterval(now) != step.want {

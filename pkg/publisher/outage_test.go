@@ -42,7 +42,7 @@ func refusedUntilClose(t *testing.T, p *publisher.Publisher, reason string) *pub
 }
 
 func TestRejectedRunKeepsItsRecords(t *testing.T) {
-	for reason, discarded := range map[string]uint64{wire.ErrOtherSubject.Error(): 0, "a reason of a later version": 3} {
+	for reason, discarded := range map[string]uint64{wire.ErrSubjectMismatch.Error(): 0, "a reason of a later version": 3} {
 		b := startServer(t)
 		nc := natsserver.Connect(t, b.url())
 		var messages atomic.Int64

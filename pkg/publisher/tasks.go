@@ -51,7 +51,7 @@ func (p *Publisher) queueTaskAnswer(q wire.TaskQuery) {
 		tables[os.Getpid()], _ = currentTasks()
 	}
 	for pid, table := range tables {
-		a.Unlisted += table.Overflow
+		a.UnlistedCount += table.Overflow
 		for _, t := range table.Open {
 			age, _ := t.Age(now)
 			a.Tasks = append(a.Tasks, wire.Task{PID: pid, Started: t.Start.UTC(), Age: float64(age.Microseconds()) / 1e6, Fields: t.Fields})
@@ -59,7 +59,7 @@ func (p *Publisher) queueTaskAnswer(q wire.TaskQuery) {
 	}
 	wire.SortTasks(a.Tasks)
 	listed := min(len(a.Tasks), q.Limit, wire.MaxTasks)
-	a.Unlisted += len(a.Tasks) - listed
+	a.UnlistedCount += len(a.Tasks) - listed
 	a.Tasks = a.Tasks[:listed]
 	for i, t := range a.Tasks {
 		a.Tasks[i].Fields = renameReservedKeys(t.Fields)

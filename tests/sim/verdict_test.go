@@ -73,7 +73,7 @@ func TestWorkersVanish(t *testing.T) {
 		if text, _ := r.Headline(); !strings.Contains(text, "No worker is connected") || !strings.Contains(text, "2 workers vanished") || r.Health() != nil || r.Written != 104 {
 			w.Errorf("%d written; headline: %s", r.Written, text)
 		}
-		if gone, back := w.countLogged(wire.MsgVanished), w.countLogged(wire.MsgHeardAgain); gone != 3 || back != 1 {
+		if gone, back := w.countLogged(wire.MsgVanished), w.countLogged(wire.MsgReappeared); gone != 3 || back != 1 {
 			w.Errorf("%d vanished, %d heard again", gone, back)
 		}
 	})

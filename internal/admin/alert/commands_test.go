@@ -18,7 +18,7 @@ func TestGroupAlertsOncePerJobCommand(t *testing.T) {
 		fail := func(command, label string, want ...string) {
 			t.Helper()
 			l.job = wire.NewRunID()
-			testutil.Must(t, reader.SaveJoinedJob(t.Context(), l.dir, l.job, slog.String("command", command), slog.String(wire.LabelKey, label)))
+			testutil.Must(t, reader.SaveJoinedJob(t.Context(), l.dir, l.job, slog.String("command", command), slog.String(wire.JobLabelKey, label)))
 			a := l.start()
 			l.logError("no route")
 			a.Close()

@@ -104,8 +104,8 @@ func describeTask(r *record.Record) string {
 		return fmt.Sprintf("and %d more", more)
 	}
 	description := describeTaskFields(r)
-	if _, known := r.Get(wire.AgeKey); known {
-		age := time.Duration(IntField(r, wire.AgeKey)) * time.Millisecond
+	if _, known := r.Get(wire.TaskAgeKey); known {
+		age := time.Duration(IntField(r, wire.TaskAgeKey)) * time.Millisecond
 		if age >= time.Second {
 			age = age.Round(time.Second)
 		}

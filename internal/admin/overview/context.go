@@ -69,7 +69,7 @@ func recordsBeforeEnding(ctx context.Context, log *reader.Log, line []byte, n in
 // also selects what the worker's other runs logged while the task was open.
 func processHistoryFilter(r *record.Record) filter.Filter {
 	pid := []byte(`,"pid":` + strconv.Itoa(groups.IntField(r, "pid")) + ",")
-	began := r.Time.Add(-time.Duration(groups.IntField(r, wire.AgeKey)+1) * time.Millisecond)
+	began := r.Time.Add(-time.Duration(groups.IntField(r, wire.TaskAgeKey)+1) * time.Millisecond)
 	return filter.Filter{Test: func(line []byte) bool {
 		tail, _ := jsonline.ScanTrailer(line)
 		if string(tail.Run) == r.Run {

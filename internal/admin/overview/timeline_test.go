@@ -32,7 +32,7 @@ func TestTimeline(t *testing.T) {
 		recordAt(3001, about("warn", wire.MsgVanished, "B"), "a", "w2", "B"), // printed by a command
 		recordAt(9000, about("warn", wire.MsgVanished, "C"), "logbraid", "collector", "Y"),
 		recordAt(9000, about("warn", wire.MsgVanished, "D"), "logbraid", "collector", "Y"),
-		recordAt(9500, about("info", wire.MsgHeardAgain, "D"), "logbraid", "collector", "Y"),
+		recordAt(9500, about("info", wire.MsgReappeared, "D"), "logbraid", "collector", "Y"),
 	} {
 		timeline.Add(line)
 	}

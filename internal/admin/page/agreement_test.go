@@ -65,7 +65,7 @@ func (s *scenario) log(subject int, run, worker, level, msg, fields string) {
 	line := fmt.Sprintf(`{"time":%q,"level":%q,"logger":"logbraid","msg":%q%s,"app":%q,"worker":%q,"run":%q,"seq":%d}`+"\n",
 		time.Now().UTC().Format(jsonline.TimeLayout), level, msg, fields, app, worker, run, s.seq)
 	last := len(s.files) - 1
-	s.files[last] = append(s.files[last], event{line, wire.JobOfCollectorRun(run), level, subject})
+	s.files[last] = append(s.files[last], event{line, wire.JobOfLifecycleRun(run), level, subject})
 	testutil.AppendFile(s.t, s.path(last), line)
 }
 

@@ -72,7 +72,7 @@ var endingsByMsg = map[string]Ending{
 	wire.MsgTaskCutShort: {Scope: Task},
 	wire.MsgTaskStuck:    {Scope: Task},
 	wire.MsgVanished:     {Scope: Presence, Failure: Vanished},
-	wire.MsgHeardAgain:   {Scope: Presence},
+	wire.MsgReappeared:   {Scope: Presence},
 }
 
 // OfLine is [Of] for a log line. It parses only logbraid's own records.
@@ -108,7 +108,7 @@ func Of(r *record.Record) Ending {
 	failed := e.Error != "" || e.ExitStatus != nil && *e.ExitStatus != 0
 	switch {
 	case e.Scope == Job:
-		e.Job = wire.JobOfCollectorRun(r.Run)
+		e.Job = wire.JobOfLifecycleRun(r.Run)
 		if e.Signal != "" {
 			e.Failure = cmp.Or(e.Failure, Killed)
 		} else if failed {

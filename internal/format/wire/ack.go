@@ -36,8 +36,8 @@ type Ack struct {
 	Reason string // set for a reject
 }
 
-// ErrOtherSubject is the reason for rejecting a batch whose run is already known under another subject.
-var ErrOtherSubject = errors.New("the run belongs to another subject")
+// ErrSubjectMismatch is the reason for rejecting a batch whose run is already known under another subject.
+var ErrSubjectMismatch = errors.New("the run belongs to another subject")
 
 // RejectsRun reports whether a is a rejection that every batch of the run would get, because the subject or header is
 // altered in transit. No record is at fault, so the publisher keeps them all. The phrases are part of the wire format.
@@ -46,7 +46,7 @@ func (a Ack) RejectsRun() bool {
 		return false
 	}
 	unparsable := strings.HasPrefix(a.Reason, "parse subject:") || strings.HasPrefix(a.Reason, "parse header:")
-	wrongIdentity := a.Reason == ErrOtherSubject.Error() || strings.HasSuffix(a.Reason, "line 1 does not end with the identity of its run")
+	wrongIdentity := a.Reason == ErrSubjectMismatch.Error() || strings.HasSuffix(a.Reason, "line 1 does not end with the identity of its run")
 	return unparsable || wrongIdentity
 }
 

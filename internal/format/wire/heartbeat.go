@@ -30,8 +30,8 @@ func (b Batch) IsHeartbeat() bool { return b.Alive && b.End }
 // A RollCall is a collector's request for heartbeats, published on [LevelsSubject]. It is a JSON object, so workers that
 // expect only the array of level changes ignore it.
 type RollCall struct {
-	Collector   string `json:"collector"` // an ID that changes at each start
-	BusyWorkers int    `json:"busy"`      // number of workers that sent this collector records in the last few seconds
+	Collector         string `json:"collector"` // an ID that changes at each start
+	ActiveWorkerCount int    `json:"busy"`      // number of workers that sent this collector records in the last few seconds
 
 	TaskQuery TaskQuery `json:"tasks,omitzero"` // set only when a user has requested the tasks
 }
@@ -45,5 +45,5 @@ func (c RollCall) Encode() []byte {
 // ParseRollCall parses a payload from [LevelsSubject]. It returns false for anything but a roll call.
 func ParseRollCall(payload []byte) (c RollCall, ok bool) {
 	err := json.Unmarshal(payload, &c)
-	return c, err == nil && validRunID(c.Collector) && c.BusyWorkers >= 0
+	return c, err == nil && validRunID(c.Collector) && c.ActiveWorkerCount >= 0
 }

@@ -15,7 +15,7 @@ func TestHeartbeat(t *testing.T) {
 
 // A worker that read a roll call as an empty list would end its level changes.
 func TestRollCallDoesNotParseAsLevelChange(t *testing.T) {
-	call := RollCall{Collector: "c", BusyWorkers: 3}
+	call := RollCall{Collector: "c", ActiveWorkerCount: 3}
 	if got, ok := ParseRollCall(call.Encode()); !ok || got != call || json.Unmarshal(call.Encode(), new([]LevelChange)) == nil {
 		t.Errorf("%s: %+v", call.Encode(), got)
 	}

@@ -27,16 +27,16 @@ const (
 
 // The messages that the collector logs about a run. They have the fields of_app, of_worker and of_run.
 const (
-	MsgUnseen     = "records not seen here; another log may have them"
-	MsgVanished   = "worker vanished; its last records may be missing"
-	MsgHeardAgain = "vanished worker heard from again"
-	MsgRejected   = "records rejected"
+	MsgRecordsNotSeen = "records not seen here; another log may have them"
+	MsgVanished       = "worker vanished; its last records may be missing"
+	MsgReappeared     = "vanished worker heard from again"
+	MsgRejected       = "records rejected"
 )
 
-// OTLPExactKey is the attribute in which logbraid's OTLP export preserves values that the protocol cannot carry, and from which
+// OTLPOriginalValuesKey is the attribute in which logbraid's OTLP export preserves values that the protocol cannot carry, and from which
 // its OTLP input restores them: an integer beyond 64 bits, a key that receivers reject, a time outside 1970 to 2262. It is
 // JSON text, {"SENT KEY":{"OWN KEY":VALUE}}, with the time under the sent key "".
-const OTLPExactKey = "logbraid.exact"
+const OTLPOriginalValuesKey = "logbraid.exact"
 
 // CommandLogger is the logger name for the records of a wrapper that sends to a collector elsewhere.
 const CommandLogger = "exec"
@@ -72,7 +72,7 @@ const MsgTaskCutShort = "task cut short"
 
 // The fields of the records about tasks.
 const (
-	AgeKey = "logbraid_age_ms" // how long the task had been open
+	TaskAgeKey = "logbraid_age_ms" // how long the task had been open
 	// UnreportedKey is true in the record of a child's death that no parent has reported. A report may follow, with the
 	// same run and pid.
 	UnreportedKey = "logbraid_unreported"

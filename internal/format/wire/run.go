@@ -84,8 +84,8 @@ const (
 	MsgJobDied = "logbraid job died"
 )
 
-// LabelKey is the field of a start record that names the job without its arguments, if that differs from "command".
-const LabelKey = "logbraid_label"
+// JobLabelKey is the field of a start record that names the job without its arguments, if that differs from "command".
+const JobLabelKey = "logbraid_label"
 
 // JobField is the field that readers derive for a record: the ID of its job. It is never stored.
 const JobField = "logbraid_job"
@@ -109,9 +109,9 @@ func JobOf[T string | []byte](run T) T {
 	return run[:RunIDLen]
 }
 
-// JobOfCollectorRun returns the job that a start or end record belongs to, given the record's run. A collector that finds the
+// JobOfLifecycleRun returns the job that a start or end record belongs to, given the record's run. A collector that finds the
 // directory free uses its job's ID as its run.
-func JobOfCollectorRun(run string) string { return cmp.Or(JobOf(run), run) }
+func JobOfLifecycleRun(run string) string { return cmp.Or(JobOf(run), run) }
 
 func isBase32[T string | []byte](text T) bool {
 	for i := range len(text) {

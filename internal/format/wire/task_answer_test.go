@@ -13,7 +13,7 @@ import (
 func TestLongTaskAnswerIsSplit(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 100 {
-		size, whole := 1024+random.IntN(4000), TaskAnswer{ID: NewRunID(), FromRelay: true, Unlisted: 3}
+		size, whole := 1024+random.IntN(4000), TaskAnswer{ID: NewRunID(), FromRelay: true, UnlistedCount: 3}
 		for pid := range random.IntN(40) {
 			whole.Tasks = append(whole.Tasks, Task{PID: pid, Fields: fmt.Appendf(nil, `{"s":%q}`, strings.Repeat("x", random.IntN(500)))})
 		}
@@ -22,7 +22,7 @@ func TestLongTaskAnswerIsSplit(t *testing.T) {
 		var got []Task
 		for _, header := range whole.Encode(size) {
 			part, ok := ParseTaskAnswer(header)
-			counts := [3]int{part.Offset, part.Total, part.Unlisted}
+			counts := [3]int{part.Offset, part.Total, part.UnlistedCount}
 			if !ok || len(header) > size || counts != [3]int{len(got), len(want), 4} {
 				t.Fatalf("%d of %d bytes, valid %v: %v", len(header), size, ok, counts)
 			}

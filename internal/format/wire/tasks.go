@@ -110,12 +110,12 @@ func (q TaskQuery) Valid() bool { return validRunID(q.ID) && q.Limit > 0 }
 
 // A TaskAnswer is a run's answer to a [TaskQuery], or one part of a long answer.
 type TaskAnswer struct {
-	ID        string `json:"id"`
-	FromRelay bool   `json:"relay,omitempty"`  // the tasks belong to other processes, which may answer too
-	Unlisted  int    `json:"more,omitempty"`   // open tasks that no part lists
-	Total     int    `json:"total"`            // tasks in all parts
-	Offset    int    `json:"offset,omitempty"` // tasks in the parts before this one
-	Tasks     []Task `json:"tasks,omitempty"`  // without app, worker and run, which the message identifies
+	ID            string `json:"id"`
+	FromRelay     bool   `json:"relay,omitempty"`  // the tasks belong to other processes, which may answer too
+	UnlistedCount int    `json:"more,omitempty"`   // open tasks that no part lists
+	Total         int    `json:"total"`            // tasks in all parts
+	Offset        int    `json:"offset,omitempty"` // tasks in the parts before this one
+	Tasks         []Task `json:"tasks,omitempty"`  // without app, worker and run, which the message identifies
 }
 
 // TaskAnswerBatch returns the Logbraid header of a message with [TasksHeader]. A run without an acknowledged batch does not
@@ -135,7 +135,7 @@ func (a TaskAnswer) Encode(size int) (headers []string) {
 		encoded, err := json.Marshal(t)
 		n := len(encoded) + len(",")
 		if err != nil || n > capacity {
-			a.Unlisted++
+			a.UnlistedCount++
 			continue
 		}
 		if used+n > capacity {
@@ -161,7 +161,7 @@ func ParseTaskAnswer(header string) (a TaskAnswer, ok bool) {
 	if err != nil || json.Unmarshal(decoded, &a) != nil {
 		return a, false
 	}
-	inRange := min(a.Unlisted, a.Offset, a.Total) >= 0 && a.Total <= MaxTasks && len(a.Tasks) <= a.Total-a.Offset
+	inRange := min(a.UnlistedCount, a.Offset, a.Total) >= 0 && a.Total <= MaxTasks && len(a.Tasks) <= a.Total-a.Offset
 	noObject := func(t Task) bool { return len(t.Fields) == 0 || t.Fields[0] != '{' }
 	return a, inRange && !slices.ContainsFunc(a.Tasks, noObject)
 }

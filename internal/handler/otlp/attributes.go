@@ -31,13 +31,13 @@ type pair struct{ key, value []byte }
 // attributeKey returns the key under which one of a record's fields is sent. The protocol requires unique keys.
 func attributeKey(key []byte, fields []pair) []byte {
 	taken := func(name string) bool {
-		return name == uidKey || name == wire.OTLPExactKey || slices.ContainsFunc(fields, func(f pair) bool { return string(f.key) == name })
+		return name == uidKey || name == wire.OTLPOriginalValuesKey || slices.ContainsFunc(fields, func(f pair) bool { return string(f.key) == name })
 	}
 	var name string
 	switch conventional := conventionalNames[string(key)]; {
 	case conventional != "" && !taken(conventional):
 		return jsonline.UnsafeBytes(conventional)
-	case string(key) == uidKey || string(key) == wire.OTLPExactKey:
+	case string(key) == uidKey || string(key) == wire.OTLPOriginalValuesKey:
 		name = "field." + string(key)
 	case !slices.ContainsFunc(key, isAlphanumeric):
 		name = "field_" + hex.EncodeToString(key) // Loki turns all other characters into '_', and refuses a request with such a name

@@ -145,7 +145,7 @@ func (r *request) addFields(line []byte) {
 		r.putKeyValue(tagRecordAttribute, []byte("exception.type"), kind)
 	}
 	if n := len(r.exact); n > 0 && n <= maxExactLen {
-		r.putStringAttr(tagRecordAttribute, wire.OTLPExactKey, r.exact)
+		r.putStringAttr(tagRecordAttribute, wire.OTLPOriginalValuesKey, r.exact)
 	}
 }
 

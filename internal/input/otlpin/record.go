@@ -225,7 +225,7 @@ type originalField struct {
 
 // takeOriginals removes the attribute wire.OTLPExactKey, and returns its fields by the keys under which they were sent.
 func (c *converter) takeOriginals() (originals map[string]originalField) {
-	i := slices.IndexFunc(c.attributes, func(p pair) bool { return p.key == wire.OTLPExactKey })
+	i := slices.IndexFunc(c.attributes, func(p pair) bool { return p.key == wire.OTLPOriginalValuesKey })
 	if i < 0 || c.attributes[i].value.tag != tagValueString {
 		return nil
 	}

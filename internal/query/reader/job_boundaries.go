@@ -200,7 +200,7 @@ func (f *boundaryFinder) beforeFirstRecord(entries []jobEntry, orphans bool) (bo
 	for _, e := range entries {
 		last = e.anchor()
 		if !e.Joined {
-			lastLeader, leader = last, wire.JobOfCollectorRun(e.ID)
+			lastLeader, leader = last, wire.JobOfLifecycleRun(e.ID)
 		}
 	}
 	state := sync.OnceValue(f.source.readLiveness)
@@ -324,7 +324,7 @@ func (f *boundaryFinder) deletedStart(found []jobBoundary, orphans bool) (e jobE
 	if e.ID == "" && endsFirst && !f.hasEntry(f.firstEndRecord.Run) { // there is no entry, but its end record names it
 		e.ID = f.firstEndRecord.Run
 	}
-	job := wire.JobOfCollectorRun(e.ID)
+	job := wire.JobOfLifecycleRun(e.ID)
 	f.decodeLifecycle(job)
 	l := f.lifecycles[job]
 	switch {

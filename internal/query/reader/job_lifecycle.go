@@ -64,7 +64,7 @@ type startInfo struct {
 
 // field returns the field for a key of the start record, or nil.
 func (s *startInfo) field(key string) *string {
-	i := slices.Index([]string{"command", wire.LabelKey, "host", "cwd", "of_app"}, key)
+	i := slices.Index([]string{"command", wire.JobLabelKey, "host", "cwd", "of_app"}, key)
 	return []*string{nil, &s.Command, &s.Label, &s.Host, &s.Cwd, &s.App}[i+1]
 }
 
@@ -87,7 +87,7 @@ type lifecycles map[string]lifecycle
 
 // add applies a lifecycle record. The records may be added in any order.
 func (all lifecycles) add(r record.Record) {
-	id, e := wire.JobOfCollectorRun(r.Run), outcome.Of(&r)
+	id, e := wire.JobOfLifecycleRun(r.Run), outcome.Of(&r)
 	l := all[id]
 	switch {
 	case e.Scope == outcome.Job && (e.Failure != outcome.Died || l.end.Status == ""):

@@ -79,7 +79,7 @@ func (w *jobEndWatch) observe(line []byte) {
 	if !ok {
 		return
 	}
-	if wire.JobOfCollectorRun(r.Run) == w.job.id {
+	if wire.JobOfLifecycleRun(r.Run) == w.job.id {
 		w.lifecycles.add(r)
 	}
 	if r.Msg == wire.MsgCollectorStarted {

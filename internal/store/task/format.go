@@ -170,7 +170,7 @@ func (t Task) Attrs(now time.Time) (attrs []slog.Attr) {
 		attrs = append(attrs, slog.Any(RecordKey(string(jsonline.Unescape(key))), json.RawMessage(value)))
 	}
 	if age, known := t.Age(now); known {
-		attrs = append(attrs, slog.Int64(wire.AgeKey, age.Milliseconds()))
+		attrs = append(attrs, slog.Int64(wire.TaskAgeKey, age.Milliseconds()))
 	}
 	return attrs
 }

@@ -173,7 +173,7 @@ func (s *Sender) Heartbeat() {
 
 // AnswerTasks sends an answer to a roll call's question, at most once. Call it only while no batch is in flight.
 func (s *Sender) AnswerTasks(run string, a wire.TaskAnswer) {
-	if s.lastAcked.Last == 0 && len(a.Tasks)+a.Unlisted == 0 {
+	if s.lastAcked.Last == 0 && len(a.Tasks)+a.UnlistedCount == 0 {
 		return // the collector has not seen this run, so it does not wait for its reply
 	}
 	carrier := string(wire.TaskAnswerBatch(run, s.lastAcked).AppendHeader(nil))

@@ -56,7 +56,7 @@ func (j Job) StartFields(app string, allArgs bool) []slog.Attr {
 		fields = append(fields, slog.String("of_app", app))
 	}
 	if label := j.label(); label != command {
-		fields = append(fields, slog.String(wire.LabelKey, text.Clip(label, maxLabelLen)))
+		fields = append(fields, slog.String(wire.JobLabelKey, text.Clip(label, maxLabelLen)))
 	}
 	return fields
 }
