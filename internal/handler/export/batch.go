@@ -22,8 +22,8 @@ const (
 
 	// A 500 is usually the receiver's own problem. The batch is split only after errorsBeforeSplit consecutive 500s. A
 	// single record is blamed only after it has failed in errorRounds rounds, each following an accepted canary.
-	errorsBeforeSplit = 3
-	errorRounds       = 5
+	errorsBeforeSplit    = 3
+	refusalConfirmRounds = 5
 )
 
 // A batch holds the lines that were read but are not yet settled, that is, accepted or skipped.
@@ -32,12 +32,12 @@ const (
 // on a TLS port. So a record is skipped only if it is refused on its own, between two accepted requests. If the log has no
 // records for such a request, a canary (a test record) is sent instead.
 type batch struct {
-	buffer       []byte
-	lines        [][]byte
-	suspects     int    // leading lines that were each refused on their own since the last accepted request
-	reason       string // the error for the last suspect
-	refused      bool   // lines was refused as a whole, so it is only sent in pieces from now on
-	serverErrors int    // consecutive 500 responses
+	buffer        []byte
+	lines         [][]byte
+	suspectCount  int    // leading lines that were each refused on their own since the last accepted request
+	refusalReason string // the error for the last suspect
+	refused       bool   // lines was refused as a whole, so it is only sent in pieces from now on
+	serverErrors  int    // consecutive 500 responses
 }
 
 func isBadContent(err error) bool {
@@ -53,7 +53,7 @@ func isStatus500(err error) bool {
 // deliver sends the batch and settles its lines from the front. After an error, the unsettled lines remain in the batch.
 func (e *Exporter) deliver(ctx context.Context) error {
 	b := &e.batch
-	b.suspects = 0
+	b.suspectCount = 0
 	if !b.refused {
 		err := e.send(ctx, b.lines)
 		b.serverErrors++
@@ -82,8 +82,8 @@ func (e *Exporter) deliver(ctx context.Context) error {
 func (e *Exporter) bisect(ctx context.Context) error {
 	b := &e.batch
 	for n := len(b.lines) / 2; len(b.lines) > 0; {
-		rest := b.lines[b.suspects:]
-		if len(rest) == 0 || b.suspects == maxSuspects {
+		rest := b.lines[b.suspectCount:]
+		if len(rest) == 0 || b.suspectCount == maxSuspects {
 			if err := e.sendCanary(ctx); err != nil {
 				return err
 			}
@@ -102,7 +102,7 @@ func (e *Exporter) bisect(ctx context.Context) error {
 		case n > 1:
 			n /= 2
 		default:
-			b.suspects, b.reason = b.suspects+1, err.Error()
+			b.suspectCount, b.refusalReason = b.suspectCount+1, err.Error()
 		}
 	}
 	return nil
@@ -111,7 +111,7 @@ func (e *Exporter) bisect(ctx context.Context) error {
 // confirmRefusal retries a record that got a 500. It tries twice per canary, since a load balancer may alternate between a good
 // server and a bad one.
 func (e *Exporter) confirmRefusal(ctx context.Context, line [][]byte) (err error) {
-	for range errorRounds {
+	for range refusalConfirmRounds {
 		if err := e.sendCanary(ctx); err != nil {
 			return err
 		}
@@ -137,7 +137,7 @@ func (e *Exporter) send(ctx context.Context, lines [][]byte) error {
 	if err != nil {
 		return err
 	}
-	e.settle(e.batch.suspects, e.batch.suspects, e.batch.reason)
+	e.settle(e.batch.suspectCount, e.batch.suspectCount, e.batch.refusalReason)
 	e.settle(len(lines), max(0, min(r.Rejected, len(lines))), r.Message)
 	if r.Rejected == 0 && r.Message != "" && time.Since(e.warnedAt) >= reportEvery {
 		e.warnedAt = time.Now()
@@ -158,8 +158,8 @@ func (e *Exporter) lowerBatchLimit(lines [][]byte) {
 // handleNoResponse is called when the receiver seems unreachable. If that repeats although an empty request gets a response,
 // the batch is too large, either for a slow link or for a server that closes the connection instead of returning 413.
 func (e *Exporter) handleNoResponse(ctx context.Context) {
-	e.noResponses++
-	if e.noResponses%errorsBeforeSplit == 0 && len(e.batch.buffer) > minBatchBytes {
+	e.unansweredRequests++
+	if e.unansweredRequests%errorsBeforeSplit == 0 && len(e.batch.buffer) > minBatchBytes {
 		if _, err := e.Sink.Send(ctx, nil); !isUnreachable(err) {
 			e.lowerBatchLimit(e.batch.lines)
 		}
@@ -184,7 +184,7 @@ func (e *Exporter) sendCanary(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w (%w)", err, errRefusesAll)
 	}
-	e.settle(e.batch.suspects, e.batch.suspects, e.batch.reason)
+	e.settle(e.batch.suspectCount, e.batch.suspectCount, e.batch.refusalReason)
 	return nil
 }
 
@@ -208,7 +208,7 @@ func (e *Exporter) settle(n, refused int, reason string) {
 	if refused > 0 {
 		e.state.Refused, e.state.RefusalReason = e.state.Refused+refused, reason
 	}
-	e.acceptedAt, e.probes, e.noResponses = time.Now(), 0, 0
+	e.acceptedAt, e.probes, e.unansweredRequests = time.Now(), 0, 0
 	e.backoff.Reset()
 	e.updateStats(func(s *Stats) { s.Records, s.Refused = s.Records+uint64(n-refused), s.Refused+uint64(refused) })
 }

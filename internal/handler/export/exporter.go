@@ -48,10 +48,10 @@ type Config struct {
 	Protocol, Address string // protocol and address, for messages
 	Filter            record.Filter
 
-	Dir, File     string // the log directory, and the JSON file below it
-	StatePath     string // path of the address's state file
-	ID            string // distinguishes destinations at one address
-	SharedAddress bool   // several destinations use this address
+	Dir, File       string // the log directory, and the JSON file below it
+	StatePath       string // path of the address's state file
+	ID              string // distinguishes destinations at one address
+	AddressIsShared bool   // several destinations use this address
 
 	// ReportLoss writes a record to the log about records that will never be sent.
 	ReportLoss  func(msg string, fields ...any)
@@ -78,21 +78,21 @@ type Exporter struct {
 	cancel  context.CancelFunc
 
 	// Owned by the run goroutine, and by Close once that has exited.
-	tail        *reader.Tail
-	linesRead   uint64 // lines that tail has returned
-	batch       batch
-	batchLimit  int // maximum bytes per batch
-	backoff     backoff.Backoff
-	window      replayWindow
-	acceptedAt  time.Time // when records were last settled
-	probes      int       // probes sent since then
-	noResponses int       // requests without a response since then
+	tail               *reader.Tail
+	linesRead          uint64 // lines that tail has returned
+	batch              batch
+	batchLimit         int // maximum bytes per batch
+	backoff            backoff.Backoff
+	window             replayWindow
+	acceptedAt         time.Time // when records were last settled
+	probes             int       // probes sent since then
+	unansweredRequests int       // requests without a response since then
 
 	state, saved state
 	savedAt      time.Time
 	saveFailed   bool // the last save failed
 
-	missedReported                        int // deleted files that have been reported
+	reportedMissedFiles                   int // deleted files that have been reported
 	reportedAt, warnedAt, failureLoggedAt time.Time
 
 	mu          sync.Mutex
@@ -192,7 +192,7 @@ func (e *Exporter) step(ctx context.Context, committed layout.Cursor) (more bool
 	} else {
 		err = e.deliver(ctx)
 		if err == nil {
-			e.window.markAlive()
+			e.window.promoteOldCheckpoints()
 		}
 	}
 	if err == nil {
@@ -214,7 +214,7 @@ func (e *Exporter) fill(ctx context.Context, committed layout.Cursor) (more bool
 		} else if err != nil {
 			return true, err
 		}
-		if safe := &e.window.safe.cursor; safe.Generation == 0 { // the very first record: from now on, a deleted file counts as missed
+		if safe := &e.window.durable.cursor; safe.Generation == 0 { // the very first record: from now on, a deleted file counts as missed
 			*safe = layout.Cursor{Generation: e.tail.Cursor.Generation}
 			e.save()
 		}
@@ -268,7 +268,7 @@ func (e *Exporter) logFailure(err error) {
 func (e *Exporter) reportSkipped() {
 	e.updateStats(func(s *Stats) { s.MissedFiles = uint64(e.tail.MissedFiles) })
 	if _, final := e.committedEnd(); !final && time.Since(e.reportedAt) >= reportEvery && e.logSkipped(e.ReportLoss) {
-		e.state.Refused, e.state.RefusalReason, e.missedReported, e.reportedAt = 0, "", e.tail.MissedFiles, time.Now()
+		e.state.Refused, e.state.RefusalReason, e.reportedMissedFiles, e.reportedAt = 0, "", e.tail.MissedFiles, time.Now()
 	}
 }
 
@@ -276,10 +276,10 @@ func (e *Exporter) logSkipped(log func(msg string, fields ...any)) (logged bool)
 	if e.state.Refused > 0 {
 		log("another system refused records", "to", e.Address, "count", e.state.Refused, "why", e.state.RefusalReason)
 	}
-	if e.tail.MissedFiles > e.missedReported {
-		log("log files were deleted before another system had them", "to", e.Address, "count", e.tail.MissedFiles-e.missedReported)
+	if e.tail.MissedFiles > e.reportedMissedFiles {
+		log("log files were deleted before another system had them", "to", e.Address, "count", e.tail.MissedFiles-e.reportedMissedFiles)
 	}
-	return e.state.Refused > 0 || e.tail.MissedFiles > e.missedReported
+	return e.state.Refused > 0 || e.tail.MissedFiles > e.reportedMissedFiles
 }
 
 // Close keeps sending committed records while that makes progress and ctx allows. It then logs how many are left for the
@@ -297,7 +297,7 @@ func (e *Exporter) Close(ctx context.Context) {
 	<-e.done
 	defer e.tail.Close()
 	e.Sink.Close()
-	e.window.safe = e.window.newest()
+	e.window.durable = e.window.newest()
 	e.save()
 	e.logSkipped(e.Diagnostics.Error)
 	if unsent, exact := e.countUnsent(); unsent > 0 || !exact {

@@ -14,20 +14,20 @@ import (
 )
 
 const (
-	// resendWindow is how long a receiver may hold accepted records only in memory, and so lose them if it is killed.
+	// replayWindowDuration is how long a receiver may hold accepted records only in memory, and so lose them if it is killed.
 	// VictoriaLogs checks every five seconds for data older than five seconds, and skips data that it is merging; on a busy
 	// machine it has lost records older than ten. The saved cursor lags by this time, and sending resumes from it after a
 	// crash on either side.
-	resendWindow = 30 * time.Second
+	replayWindowDuration = 30 * time.Second
 	// maxResends limits how many times outages cause one accepted record to be resent.
 	maxResends = 3
 	saveEvery  = 5 * time.Second
 
-	version = 1
+	stateVersion = 1
 )
 
 // probeAfter are the times after the last record at which an empty request checks that the receiver has survived.
-var probeAfter = [...]time.Duration{2 * time.Second, 10 * time.Second, resendWindow}
+var probeAfter = [...]time.Duration{2 * time.Second, 10 * time.Second, replayWindowDuration}
 
 // state is the content of an exporter's state file. Version 0 has only generation and offset.
 type state struct {
@@ -51,7 +51,7 @@ type checkpoint struct {
 
 // A replayWindow tracks the records that the receiver has accepted but may still lose.
 type replayWindow struct {
-	safe    checkpoint
+	durable checkpoint
 	recent  []checkpoint // after safe, oldest first
 	outages []checkpoint // the newest checkpoint at each of the last outages that caused a resend
 }
@@ -60,7 +60,7 @@ func (w *replayWindow) newest() checkpoint {
 	if n := len(w.recent); n > 0 {
 		return w.recent[n-1]
 	}
-	return w.safe
+	return w.durable
 }
 
 // advance records that every line before a cursor is settled.
@@ -71,14 +71,14 @@ func (w *replayWindow) advance(c checkpoint) {
 	case n > 0: // the cursor only passed lines that the filter excludes
 		w.recent[n-1].cursor = c.cursor
 	default:
-		w.safe = c
+		w.durable = c
 	}
 }
 
-// markAlive records that the receiver has responded, which makes the checkpoints older than resendWindow safe.
-func (w *replayWindow) markAlive() {
-	for len(w.recent) > 0 && time.Since(w.recent[0].at) >= resendWindow {
-		w.safe, w.recent = w.recent[0], w.recent[1:]
+// promoteOldCheckpoints records that the receiver has responded, which makes the checkpoints older than resendWindow safe.
+func (w *replayWindow) promoteOldCheckpoints() {
+	for len(w.recent) > 0 && time.Since(w.recent[0].at) >= replayWindowDuration {
+		w.durable, w.recent = w.recent[0], w.recent[1:]
 	}
 }
 
@@ -88,12 +88,12 @@ func (w *replayWindow) recordOutage() checkpoint {
 		w.outages, w.recent = append(w.outages, w.newest()), nil
 	}
 	if len(w.outages) > maxResends {
-		if w.outages[0].linesRead > w.safe.linesRead {
-			w.safe = w.outages[0]
+		if w.outages[0].linesRead > w.durable.linesRead {
+			w.durable = w.outages[0]
 		}
 		w.outages = w.outages[1:]
 	}
-	return w.safe
+	return w.durable
 }
 
 // isUnreachable reports whether a failure may mean that the receiver crashed: there was no response, or only one from its
@@ -127,7 +127,7 @@ func (e *Exporter) probe(ctx context.Context) error {
 		e.updateStats(func(s *Stats) { s.Errors++ })
 		return err
 	}
-	e.window.markAlive()
+	e.window.promoteOldCheckpoints()
 	return nil
 }
 
@@ -140,7 +140,7 @@ func (c Config) statePath() string {
 		return own
 	}
 	var s state
-	if _, err := statefile.Load(c.StatePath, version, &s); c.SharedAddress && (err != nil || s.ID != c.ID) {
+	if _, err := statefile.Load(c.StatePath, stateVersion, &s); c.AddressIsShared && (err != nil || s.ID != c.ID) {
 		return own
 	}
 	return c.StatePath
@@ -149,7 +149,7 @@ func (c Config) statePath() string {
 // load reads the state file. Without one, the whole retained log is sent.
 func (e *Exporter) load(committed layout.Cursor) {
 	e.StatePath = e.statePath()
-	if _, err := statefile.Load(e.StatePath, version, &e.state); err != nil {
+	if _, err := statefile.Load(e.StatePath, stateVersion, &e.state); err != nil {
 		e.Diagnostics.Warn("cannot read the export cursor; exporting the whole log", "to", e.Address, "error", err)
 		e.state = state{}
 	}
@@ -158,14 +158,14 @@ func (e *Exporter) load(committed layout.Cursor) {
 		e.state.Cursor = layout.Cursor{}
 	}
 	e.saved = e.state
-	e.state.Version, e.state.File, e.state.ID = version, e.File, e.ID
+	e.state.Version, e.state.File, e.state.ID = stateVersion, e.File, e.ID
 	e.tail = ResumeTail(filepath.Join(e.Dir, filepath.FromSlash(e.File)), e.Filter, e.state.Cursor, committed)
-	e.window.safe.cursor = e.tail.Cursor
+	e.window.durable.cursor = e.tail.Cursor
 	e.save()
 }
 
 func (e *Exporter) save() {
-	e.state.Cursor = e.window.safe.cursor
+	e.state.Cursor = e.window.durable.cursor
 	if e.state == e.saved {
 		return
 	}
