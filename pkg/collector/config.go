@@ -113,7 +113,7 @@ type Config struct {
 // The setting names under which problems are reported: the variables that a program's user sets.
 const (
 	settingDir        = "LOGBRAID_DIR"
-	settingHandlers   = handlerurl.Variable
+	settingHandlers   = handlerurl.EnvVar
 	settingFSync      = "LOGBRAID_FSYNC"
 	settingDelivery   = "LOGBRAID_DELIVERY"
 	settingStream     = "LOGBRAID_STREAM"

@@ -31,7 +31,7 @@ func newConsole(index int, h handlerurl.Spec, out io.Writer, p *resolvedConfig) 
 	text := record.TextOptions{Color: useColor(h.Color, out, p.NoColor), Stack: true}
 	c.render = newRenderer(h.Format, p.Formats, text, &c.errorCount)
 	c.asyncHandler.deliver = c.deliver
-	if !h.AllRepeats && isTerminal(out) {
+	if !h.ShowRepeats && isTerminal(out) {
 		c.enableFolding()
 	}
 	c.start()

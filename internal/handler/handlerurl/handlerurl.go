@@ -33,8 +33,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Variable is the variable in which users give handler URLs. Problems are reported under this name.
-const Variable = "LOGBRAID_HANDLERS"
+// EnvVar is the variable in which users give handler URLs. Problems are reported under this name.
+const EnvVar = "LOGBRAID_HANDLERS"
 
 // A Spec is a parsed and validated handler URL.
 type Spec struct {
@@ -47,7 +47,7 @@ type Spec struct {
 	FileOptions logdir.FileOptions // rotation and retention
 	Header      http.Header        // otlp: sent with each request
 
-	AllRepeats bool // console: do not fold repeated records on a terminal
+	ShowRepeats bool // console: do not fold repeated records on a terminal
 
 	IgnoredOptions []string // keys of [DeprecatedOptions] that the URL has
 }
@@ -86,8 +86,8 @@ func WithDefaults(dir string, urls []string) []string {
 	return append([]string{"json://" + dir + "/app.jsonl", "file://" + dir + "/app.log", "console://stderr?level=warn"}, urls...)
 }
 
-// examples has a valid value for each option. A new option also needs a case in set and a row in docs/reference/handlers.md.
-var examples = map[string]string{
+// exampleOptionValues has a valid value for each option. A new option also needs a case in set and a row in docs/reference/handlers.md.
+var exampleOptionValues = map[string]string{
 	"level": "warn", "logger": "trades.*", "app": "etl", "worker": "w1,w2", "format": "text", "color": "auto", "repeats": "all",
 	"rotate": "100MiB", "every": "24h", "keep": "7", "max_age": "30d", "max_total": "10GiB", "compress": "zstd",
 	"header": "api-key:secret",
@@ -108,10 +108,10 @@ func Parse(text string) (Spec, error) {
 		if s.URL == handler.Redacted {
 			reason += "; a space separates handlers, so write one inside a URL as %20"
 		}
-		l.Add(Variable, s.URL, reason, "json://logs/app.jsonl")
+		l.Add(EnvVar, s.URL, reason, "json://logs/app.jsonl")
 		return s, l
 	case handler.SecondURLIndex(text) > 0:
-		l.Add(Variable, s.URL, "holds two URLs; separate handlers with a space, or repeat the flag", kind.Example)
+		l.Add(EnvVar, s.URL, "holds two URLs; separate handlers with a space, or repeat the flag", kind.Example)
 		return s, l
 	}
 	// Split by hand rather than with url.Parse: in file://logs/{logger}.log the first directory is in the host position, and
@@ -131,7 +131,7 @@ func Parse(text string) (Spec, error) {
 		}
 	}
 	if err != nil {
-		l.Add(Variable, s.URL, err.Error(), kind.Example)
+		l.Add(EnvVar, s.URL, err.Error(), kind.Example)
 	}
 	s.setOptions(kind, query, &l)
 	return s, l.Err()
@@ -160,7 +160,7 @@ func (s *Spec) setPath(destination string) (err error) {
 func (s *Spec) setOptions(kind handler.Kind, query string, l *problem.List) {
 	values, err := url.ParseQuery(query)
 	if err != nil {
-		l.Add(Variable, s.URL, "options: write % as %25 and ; as %3B", kind.Example)
+		l.Add(EnvVar, s.URL, "options: write % as %25 and ; as %3B", kind.Example)
 	}
 	_, redacted, _ := strings.Cut(s.URL, "?")
 	shown, _ := url.ParseQuery(redacted)
@@ -174,28 +174,28 @@ func (s *Spec) setOptions(kind handler.Kind, query string, l *problem.List) {
 				key = handler.Redacted
 			}
 			names := strings.Join(slices.Sorted(slices.Values(kind.Options)), ", ")
-			l.Add(Variable, s.URL, fmt.Sprintf("option %q is not one of %s", key, names), kind.Example)
+			l.Add(EnvVar, s.URL, fmt.Sprintf("option %q is not one of %s", key, names), kind.Example)
 			continue
 		case !slices.Contains(kind.Options, key):
-			l.Add(Variable, s.URL, fmt.Sprintf("option %q has no meaning for %s", key, s.Kind), kind.Example)
+			l.Add(EnvVar, s.URL, fmt.Sprintf("option %q has no meaning for %s", key, s.Kind), kind.Example)
 			continue
 		}
 		for _, value := range values[key] {
 			if value == "" { // set but empty means unset, as with every setting
 				continue
 			}
-			if err := s.set(key, value); err != nil {
+			if err := s.setOption(key, value); err != nil {
 				if err != errHeader && !slices.Contains(shown[key], value) {
 					err = errors.New("is not valid; separate options with &")
 				}
-				l.Add(Variable, s.URL, key+": "+err.Error(), key+"="+examples[key])
+				l.Add(EnvVar, s.URL, key+": "+err.Error(), key+"="+exampleOptionValues[key])
 			}
 		}
 	}
 }
 
-// set parses and stores the value of one option.
-func (s *Spec) set(key, value string) (err error) {
+// setOption parses and stores the value of one option.
+func (s *Spec) setOption(key, value string) (err error) {
 	switch key {
 	case "level":
 		s.Filter.Level, err = record.ParseLevel(value)
@@ -213,8 +213,8 @@ func (s *Spec) set(key, value string) (err error) {
 			err = fmt.Errorf("%q is not one of auto, always, never", value)
 		}
 	case "repeats":
-		s.AllRepeats = value == "all"
-		if !s.AllRepeats && value != "fold" {
+		s.ShowRepeats = value == "all"
+		if !s.ShowRepeats && value != "fold" {
 			err = fmt.Errorf("%q is not one of fold, all", value)
 		}
 	case "rotate":
@@ -259,9 +259,9 @@ func setDuration(field *time.Duration, value string) (err error) {
 	return nil
 }
 
-// IneffectiveOptions returns the options that are set but have no effect, because they apply to rotated files and the handler never
+// OptionsNeedingRotation returns the options that are set but have no effect, because they apply to rotated files and the handler never
 // rotates.
-func (s Spec) IneffectiveOptions() (names []string) {
+func (s Spec) OptionsNeedingRotation() (names []string) {
 	f := s.FileOptions
 	if f.RotateSize > 0 || f.RotateEvery > 0 {
 		return nil

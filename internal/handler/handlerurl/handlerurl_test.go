@@ -98,7 +98,7 @@ func TestParseProblems(t *testing.T) {
 			continue
 		}
 		for _, p := range problem.FromError(err) {
-			if p.Example == "" || p.Setting != Variable {
+			if p.Example == "" || p.Setting != EnvVar {
 				t.Errorf("Parse(%q): problem without an example or a setting: %+v", url, p)
 			}
 		}
@@ -111,7 +111,7 @@ func TestExamplesAreValid(t *testing.T) {
 			t.Errorf("%s: %+v, %v", kind.Example, s, err)
 		}
 		for _, name := range kind.Options {
-			if _, err := Parse(strings.Split(kind.Example, "?")[0] + "?" + name + "=" + examples[name]); err != nil || examples[name] == "" {
+			if _, err := Parse(strings.Split(kind.Example, "?")[0] + "?" + name + "=" + exampleOptionValues[name]); err != nil || exampleOptionValues[name] == "" {
 				t.Errorf("%s: %v", name, err)
 			}
 		}
@@ -121,14 +121,14 @@ func TestExamplesAreValid(t *testing.T) {
 // The handlers page must list every option, with the same example as the error messages.
 func TestEveryHandlerOptionIsDocumented(t *testing.T) {
 	text := testutil.ReadFile(t, "../../../docs/reference/handlers.md")
-	for name, example := range examples {
+	for name, example := range exampleOptionValues {
 		if !strings.Contains(text, "| `"+name+"` | `"+name+"="+example+"` |") {
 			t.Errorf("docs/reference/handlers.md has no row for %s with %s", name, example)
 		}
 	}
 	ours, _, _ := strings.Cut(text, "\n### With logrotate") // that table has logrotate's directives
-	if n := strings.Count(ours, "\n| `"); n != len(examples)+len(handler.Kinds) {
-		t.Errorf("docs/reference/handlers.md has %d rows for %d options and %d kinds", n, len(examples), len(handler.Kinds))
+	if n := strings.Count(ours, "\n| `"); n != len(exampleOptionValues)+len(handler.Kinds) {
+		t.Errorf("docs/reference/handlers.md has %d rows for %d options and %d kinds", n, len(exampleOptionValues), len(handler.Kinds))
 	}
 	for url := range strings.Lines(strings.Split(text, "```")[1]) {
 		if url = strings.TrimSpace(url); url != "" {
