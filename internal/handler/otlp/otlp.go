@@ -60,7 +60,7 @@ func (s *sink) Send(ctx context.Context, lines [][]byte) (export.Result, error) 
 	case err != nil:
 	case strings.HasPrefix(r.ContentType, protobufContentType):
 		partial := findField(r.Body, 1).bytes
-		result.Rejected, result.Message = int(findField(partial, 1).number), s.Redact(string(findField(partial, 2).bytes))
+		result.Rejected, result.Message = int(findField(partial, 1).varint), s.Redact(string(findField(partial, 2).bytes))
 	case r.IsHTML():
 		err = export.StatusError{Status: http.StatusOK, Reason: "a web page, not an OTLP response; check the address and the credentials"}
 	}
@@ -69,7 +69,7 @@ func (s *sink) Send(ctx context.Context, lines [][]byte) (export.Result, error) 
 
 // A protoValue holds a protobuf field: number for a varint, bytes for a length-delimited field.
 type protoValue struct {
-	number uint64
+	varint uint64
 	bytes  []byte
 }
 
@@ -84,7 +84,7 @@ func findField(message []byte, wanted protowire.Number) protoValue {
 		var v protoValue
 		switch kind {
 		case protowire.VarintType:
-			v.number, n = protowire.ConsumeVarint(message)
+			v.varint, n = protowire.ConsumeVarint(message)
 		case protowire.BytesType:
 			v.bytes, n = protowire.ConsumeBytes(message)
 		default:
