@@ -18,7 +18,7 @@ func noReserve(int) error { return nil }
 
 // convertAll returns all messages of a request.
 func convertAll(request []byte, maxMessage int) (messages []natsMessage, err error) {
-	_, err = convert(request, maxMessage, noReserve, func(round []natsMessage) error {
+	_, err = convertAndSend(request, maxMessage, noReserve, func(round []natsMessage) error {
 		messages = append(messages, round...)
 		return nil
 	})

@@ -52,7 +52,7 @@ var fieldSpecs = map[string]map[string]fieldSpec{
 		"attributes":           {tag: tagRecordAttributes, messageType: "pair", repeated: true},
 		"traceId":              {tag: tagRecordTraceID, appendScalar: appendHex},
 		"spanId":               {tag: tagRecordSpanID, appendScalar: appendHex},
-		"eventName":            {tag: tagRecordEvent, appendScalar: appendText},
+		"eventName":            {tag: tagRecordEventName, appendScalar: appendText},
 	},
 	"pair": {"key": {tag: tagPairKey, appendScalar: appendText}, "value": {tag: tagPairValue, messageType: "value"}},
 	"value": {
@@ -82,7 +82,7 @@ func fromJSON(text []byte) ([]byte, error) {
 	if t.peek() != '{' {
 		return nil, errors.New("not a JSON object")
 	}
-	t.message("request", 0)
+	t.transcodeMessage("request", 0)
 	t.pos = jsonline.SkipSpace(text, t.pos)
 	if t.pos < len(text) {
 		t.failExpected("the end")
@@ -93,22 +93,22 @@ func fromJSON(text []byte) ([]byte, error) {
 	return t.out, t.err
 }
 
-// message converts the next object. depth is the number of enclosing values.
-func (t *transcoder) message(name string, depth int) {
+// transcodeMessage converts the next object. depth is the number of enclosing values.
+func (t *transcoder) transcodeMessage(name string, depth int) {
 	known := fieldSpecs[name]
-	t.object(func(key []byte) {
+	t.scanObject(func(key []byte) {
 		m, ok := known[string(key)]
 		switch {
 		case !ok || t.peek() == 'n' && bytes.HasPrefix(t.text[t.pos:], []byte("null")):
-			t.value()
+			t.scanValue()
 		case !m.repeated:
-			t.field(m, key, depth)
+			t.transcodeField(m, key, depth)
 		case t.peek() == '[':
-			t.list(']', func() { t.field(m, key, depth) })
+			t.scanElements(']', func() { t.transcodeField(m, key, depth) })
 		case m.hasRecords():
 			t.err = fmt.Errorf("%s: not an array", key)
 		default:
-			t.writeFault(key, "not an array", t.value())
+			t.writeFault(key, "not an array", t.scanValue())
 		}
 	})
 }
@@ -118,9 +118,9 @@ func (m fieldSpec) hasRecords() bool {
 	return m.messageType == "resources" || m.messageType == "scopes" || m.messageType == "record"
 }
 
-func (t *transcoder) field(m fieldSpec, key []byte, depth int) {
+func (t *transcoder) transcodeField(m fieldSpec, key []byte, depth int) {
 	if m.appendScalar != nil {
-		t.scalar(m, key)
+		t.transcodeScalar(m, key)
 		return
 	}
 	if m.messageType == "value" {
@@ -130,22 +130,22 @@ func (t *transcoder) field(m fieldSpec, key []byte, depth int) {
 	at := len(t.out)
 	switch {
 	case depth > maxDepth+1:
-		t.value()
+		t.scanValue()
 		t.out = protowire.AppendString(protowire.AppendVarint(t.out, uint64(tagFault)), msgTooDeep)
 	case t.peek() == '{':
-		t.message(m.messageType, depth)
+		t.transcodeMessage(m.messageType, depth)
 	case m.hasRecords() && m.messageType != "record":
 		t.err = fmt.Errorf("%s: not a JSON object", key)
 	default:
-		t.writeFault(key, "not a JSON object", t.value())
+		t.writeFault(key, "not a JSON object", t.scanValue())
 	}
 	var length [10]byte
 	t.out = slices.Insert(t.out, at, protowire.AppendVarint(length[:0], uint64(len(t.out)-at))...)
 }
 
-func (t *transcoder) scalar(m fieldSpec, key []byte) {
+func (t *transcoder) transcodeScalar(m fieldSpec, key []byte) {
 	nested := t.peek() == '{' || t.peek() == '['
-	value := t.value()
+	value := t.scanValue()
 	if nested {
 		t.writeFault(key, "not a string, a number or a boolean", value)
 		return

@@ -38,8 +38,8 @@ func (s *scanner) accept(c byte) bool {
 	return true
 }
 
-// list reads the next array or object. element must read one element.
-func (s *scanner) list(closing byte, element func()) {
+// scanElements reads the next array or object. element must read one element.
+func (s *scanner) scanElements(closing byte, element func()) {
 	s.pos++
 	if s.accept(closing) {
 		return
@@ -55,13 +55,13 @@ func (s *scanner) list(closing byte, element func()) {
 	}
 }
 
-// object reads the next object. member must read one value.
-func (s *scanner) object(member func(key []byte)) {
-	s.list('}', func() {
+// scanObject reads the next object. member must read one value.
+func (s *scanner) scanObject(member func(key []byte)) {
+	s.scanElements('}', func() {
 		if s.peek() != '"' {
 			s.failExpected("a key")
 		}
-		key := s.value()
+		key := s.scanValue()
 		if !s.accept(':') {
 			s.failExpected("a colon")
 		}
@@ -71,8 +71,8 @@ func (s *scanner) object(member func(key []byte)) {
 	})
 }
 
-// value returns the raw text of the next value. It does not recurse.
-func (s *scanner) value() []byte {
+// scanValue returns the raw text of the next value. It does not recurse.
+func (s *scanner) scanValue() []byte {
 	first := s.peek()
 	start := s.pos
 	if first != '"' && first != '{' && first != '[' {

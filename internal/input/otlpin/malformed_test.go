@@ -91,7 +91,7 @@ func TestManyResourcesAreBatched(t *testing.T) {
 			body = append(body, one...)
 		}
 		rounds, records, next := 0, 0, map[any]int{}
-		_, err := convert(body, 1<<20, noReserve, func(round []natsMessage) error {
+		_, err := convertAndSend(body, 1<<20, noReserve, func(round []natsMessage) error {
 			rounds++
 			inFlight := map[identity]bool{}
 			for _, m := range round {

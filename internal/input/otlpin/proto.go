@@ -46,7 +46,7 @@ const (
 	tagRecordTraceID      = 9<<3 | lengthDelimited
 	tagRecordSpanID       = 10<<3 | lengthDelimited
 	tagRecordObservedTime = 11<<3 | fixed64
-	tagRecordEvent        = 12<<3 | lengthDelimited
+	tagRecordEventName    = 12<<3 | lengthDelimited
 
 	tagPairKey   = 1<<3 | lengthDelimited
 	tagPairValue = 2<<3 | lengthDelimited
@@ -95,7 +95,7 @@ type protoReader struct {
 	clippedBytes int // bytes removed from the record because of maxValueLen
 }
 
-func (r *protoReader) fail(fault string) { r.fault = cmp.Or(r.fault, fault) }
+func (r *protoReader) recordFault(fault string) { r.fault = cmp.Or(r.fault, fault) }
 
 // fields yields a message's fields up to the first that is malformed.
 func (r *protoReader) fields(message []byte) iter.Seq[field] {
@@ -103,12 +103,12 @@ func (r *protoReader) fields(message []byte) iter.Seq[field] {
 		for len(message) > 0 {
 			f, n := nextField(message)
 			if n < 0 {
-				r.fail("malformed protobuf")
+				r.recordFault("malformed protobuf")
 				return
 			}
 			message = message[n:]
 			if f.tag == tagFault {
-				r.fail(string(f.bytes[:min(len(f.bytes), maxFaultLen)]))
+				r.recordFault(string(f.bytes[:min(len(f.bytes), maxFaultLen)]))
 			} else if !yield(f) {
 				return
 			}
@@ -157,8 +157,8 @@ func nextField(b []byte) (f field, length int) {
 	return f, head + length
 }
 
-// value reads an AnyValue.
-func (r *protoReader) value(message []byte) (v field) {
+// parseAnyValue reads an AnyValue.
+func (r *protoReader) parseAnyValue(message []byte) (v field) {
 	for f := range r.fields(message) {
 		switch f.tag {
 		case tagValueString, tagValueBool, tagValueInt, tagValueDouble, tagValueArray, tagValueObject, tagValueBytes:
@@ -168,13 +168,13 @@ func (r *protoReader) value(message []byte) (v field) {
 	return v
 }
 
-func (r *protoReader) pair(message []byte) (p pair) {
+func (r *protoReader) parsePair(message []byte) (p pair) {
 	for f := range r.fields(message) {
 		switch f.tag {
 		case tagPairKey:
 			p.key = string(f.bytes)
 		case tagPairValue:
-			p.value = r.value(f.bytes)
+			p.value = r.parseAnyValue(f.bytes)
 		}
 	}
 	return p
@@ -192,10 +192,10 @@ func (r *protoReader) appendPairs(dst []pair, message []byte, want tag) []pair {
 
 func (r *protoReader) appendPair(dst []pair, message []byte) []pair {
 	if len(dst) >= maxAttributes {
-		r.fail("more than 10,000 attributes")
+		r.recordFault("more than 10,000 attributes")
 		return dst
 	}
-	return append(dst, r.pair(message))
+	return append(dst, r.parsePair(message))
 }
 
 // appendJSON appends a value. Bytes become base64.
@@ -219,7 +219,7 @@ func (r *protoReader) appendJSON(dst []byte, v field, depth int) []byte {
 
 func (r *protoReader) appendList(dst []byte, list field, depth int) []byte {
 	if depth > maxDepth {
-		r.fail(msgTooDeep)
+		r.recordFault(msgTooDeep)
 		return append(dst, `"…"`...)
 	}
 	brackets := "[]"
@@ -240,10 +240,10 @@ func (r *protoReader) appendList(dst []byte, list field, depth int) []byte {
 			dst = append(dst, ',')
 		}
 		if list.tag == tagValueArray {
-			dst = r.appendJSON(dst, r.value(f.bytes), depth)
+			dst = r.appendJSON(dst, r.parseAnyValue(f.bytes), depth)
 			continue
 		}
-		p := r.pair(f.bytes)
+		p := r.parsePair(f.bytes)
 		dst = r.appendJSON(append(jsonline.AppendString(dst, clip(r, p.key)), ':'), p.value, depth)
 	}
 	return append(dst, brackets[1])

@@ -17,11 +17,11 @@ import (
 
 // A logRecord is an OTLP LogRecord without its attributes.
 type logRecord struct {
-	time, observedTime     uint64
-	severity               uint64
-	severityText           []byte
-	body                   field
-	traceID, spanID, event []byte
+	time, observedTime         uint64
+	severity                   uint64
+	severityText               []byte
+	body                       field
+	traceID, spanID, eventName []byte
 }
 
 // convertRecord converts a LogRecord to a line without its closing brace. The result is valid until the next call.
@@ -39,26 +39,26 @@ func (c *converter) convertRecord(message []byte) []byte {
 		case tagRecordSeverityText:
 			r.severityText = f.bytes
 		case tagRecordBody:
-			r.body = c.value(f.bytes)
+			r.body = c.parseAnyValue(f.bytes)
 		case tagRecordAttributes:
 			c.attributes = c.appendPair(c.attributes, f.bytes)
 		case tagRecordTraceID:
 			r.traceID = f.bytes
 		case tagRecordSpanID:
 			r.spanID = f.bytes
-		case tagRecordEvent:
-			r.event = f.bytes
+		case tagRecordEventName:
+			r.eventName = f.bytes
 		}
 	}
-	originals := c.takeOriginals()
+	originals := c.takeOriginalFields()
 	own := c.startLine(&r, originals)
 	c.addFields(own, originals)
 	c.addID("trace_id", r.traceID)
 	c.addID("span_id", r.spanID)
-	if len(r.event) > 0 {
-		c.line.Str("event.name", string(clip(&c.protoReader, r.event)))
+	if len(r.eventName) > 0 {
+		c.line.Str("event.name", string(clip(&c.protoReader, r.eventName)))
 	}
-	c.addFault()
+	c.addFaultField()
 	return c.line.Finish(c.maxPayload)
 }
 
@@ -74,7 +74,7 @@ func (c *converter) startLine(r *logRecord, originals map[string]originalField) 
 	}
 	level, msg := levelOf(r.severity, r.severityText), r.body
 	if msg.tag == 0 || msg.tag == tagValueObject {
-		msg = field{tag: tagValueString, bytes: r.event}
+		msg = field{tag: tagValueString, bytes: r.eventName}
 	}
 	if r.body.tag == tagValueObject {
 		first := len(c.attributes)
@@ -93,8 +93,8 @@ func (c *converter) startLine(r *logRecord, originals map[string]originalField) 
 	} else {
 		text = unquote(c.appendJSON(nil, msg, 0))
 	}
-	logger := clip(&c.protoReader, c.logger)
-	if r.body.tag != tagValueString || level != 0 || !c.parseBody(text, logger, at) {
+	logger := clip(&c.protoReader, c.loggerName)
+	if r.body.tag != tagValueString || level != 0 || !c.startLineFromBody(text, logger, at) {
 		c.line.Start(at, level, logger, string(text))
 	}
 	return recordAttrs
@@ -104,9 +104,9 @@ func isMsgAttribute(p pair) bool {
 	return (p.key == "msg" || p.key == "message") && p.value.tag == tagValueString
 }
 
-// parseBody begins the line from a body that an agent has read from a file without parsing it. The body is parsed like a printed
+// startLineFromBody begins the line from a body that an agent has read from a file without parsing it. The body is parsed like a printed
 // line. It reports false if the result claims to be from logbraid's own logger.
-func (c *converter) parseBody(body []byte, logger string, at time.Time) bool {
+func (c *converter) startLineFromBody(body []byte, logger string, at time.Time) bool {
 	parse.StartRecord(c.line, body, parse.Defaults{Time: at, Level: record.Info, Logger: logger})
 	return string(c.line.Logger()) != wire.OwnLogger
 }
@@ -223,8 +223,8 @@ type originalField struct {
 	value []byte // JSON
 }
 
-// takeOriginals removes the attribute wire.OTLPExactKey, and returns its fields by the keys under which they were sent.
-func (c *converter) takeOriginals() (originals map[string]originalField) {
+// takeOriginalFields removes the attribute wire.OTLPExactKey, and returns its fields by the keys under which they were sent.
+func (c *converter) takeOriginalFields() (originals map[string]originalField) {
 	i := slices.IndexFunc(c.attributes, func(p pair) bool { return p.key == wire.OTLPOriginalValuesKey })
 	if i < 0 || c.attributes[i].value.tag != tagValueString {
 		return nil
@@ -247,8 +247,8 @@ func (c *converter) takeOriginals() (originals map[string]originalField) {
 // faultKey is the field that describes what was wrong with a record.
 const faultKey = "otlp.error"
 
-// maxValueBytes returns the maximum number of bytes of a record's values that are encoded.
-func (c *converter) maxValueBytes() int { return 2 * max(c.maxPayload, batchBytes) }
+// maxTotalValueBytes returns the maximum number of bytes of a record's values that are encoded.
+func (c *converter) maxTotalValueBytes() int { return 2 * max(c.maxPayload, batchBytes) }
 
 // setValueLimit sets the length to which the record's values are clipped before they are encoded. A record may be as large as
 // a request, and six times that with escapes. What remains still exceeds a message, so the encoder does the exact
@@ -261,7 +261,7 @@ func (c *converter) setValueLimit(body field) {
 		}
 		return n
 	}
-	c.maxValueLen, c.clippedBytes = c.maxValueBytes(), 0
+	c.maxValueLen, c.clippedBytes = c.maxTotalValueBytes(), 0
 	for budget := c.maxValueLen; size() > budget; {
 		c.maxValueLen /= 2
 	}
@@ -274,11 +274,11 @@ func clip[T string | []byte](r *protoReader, value T) T {
 	return value[:n]
 }
 
-// addFault adds a field to the line if the record was malformed or clipped. It does not use the key "truncated", which the
+// addFaultField adds a field to the line if the record was malformed or clipped. It does not use the key "truncated", which the
 // collector reserves for its own truncation.
-func (c *converter) addFault() {
+func (c *converter) addFaultField() {
 	if c.clippedBytes > 0 {
-		c.fail(fmt.Sprintf("too long by more than %d bytes", c.clippedBytes))
+		c.recordFault(fmt.Sprintf("too long by more than %d bytes", c.clippedBytes))
 	}
 	if c.fault != "" {
 		c.line.Str(faultKey, c.fault)

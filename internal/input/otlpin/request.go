@@ -19,12 +19,12 @@ const (
 	batchBytes = 256 << 10
 	// A round is a set of messages that are in flight together. It has at most one per app and worker, which preserves their
 	// order.
-	maxRoundBytes    = 1 << 20
-	maxRoundMessages = 256
+	maxInFlightBytes    = 1 << 20
+	maxInFlightMessages = 256
 
-	minLineLen   = 80  // bytes of a line without logger, message and fields
-	resourceCost = 128 // bytes of memory needed to track a resource
-	lineCost     = 8   // bytes of memory needed to encode one byte: an escape takes six, and buffers have spare capacity
+	minLineLen        = 80  // bytes of a line without logger, message and fields
+	memoryPerResource = 128 // bytes of memory needed to track a resource
+	memoryPerLineByte = 8   // bytes of memory needed to encode one byte: an escape takes six, and buffers have spare capacity
 )
 
 // An identity is the app and worker that a resource's records belong to.
@@ -39,27 +39,27 @@ type natsMessage struct {
 // A converter turns one request into messages.
 type converter struct {
 	protoReader
-	now        time.Time
-	maxPayload int
-	send       func(round []natsMessage) error
-	err        error // the error from send
-	round      []natsMessage
-	roundBytes int
-	malformed  int // number of malformed records
-	firstFault string
+	now             time.Time
+	maxPayload      int
+	send            func(round []natsMessage) error
+	err             error // the error from send
+	pendingMessages []natsMessage
+	pendingBytes    int
+	malformedCount  int // number of malformed records
+	firstFault      string
 
 	identity
-	logger           string
+	loggerName       string
 	sharedAttributes []pair // attributes of the resource, then of the scope
 	line             *encode.Line
 	attributes       []pair // attributes of the current record
 	scratch          []byte
 }
 
-// convert sends the records of an ExportLogsServiceRequest, in order for each app and worker. It keeps only one round of
+// convertAndSend sends the records of an ExportLogsServiceRequest, in order for each app and worker. It keeps only one round of
 // lines in memory at a time. It calls reserve with the memory that it needs, and reserve may refuse the request. After the
 // first call of send, only send can fail.
-func convert(request []byte, maxPayload int, reserve func(bytes int) error, send func(round []natsMessage) error) (warning string, err error) {
+func convertAndSend(request []byte, maxPayload int, reserve func(bytes int) error, send func(round []natsMessage) error) (warning string, err error) {
 	c := converter{now: time.Now(), maxPayload: maxPayload, send: send, line: encode.GetLine()}
 	defer c.line.Free()
 	groups, err := c.groupResources(request, reserve)
@@ -77,8 +77,8 @@ func convert(request []byte, maxPayload int, reserve func(bytes int) error, send
 		}
 	}
 	c.flush()
-	if c.malformed > 0 {
-		warning = fmt.Sprintf("records that were cut, and marked with %s: %d; the first: %s", faultKey, c.malformed, c.firstFault)
+	if c.malformedCount > 0 {
+		warning = fmt.Sprintf("records that were cut, and marked with %s: %d; the first: %s", faultKey, c.malformedCount, c.firstFault)
 	}
 	return warning, c.err
 }
@@ -90,7 +90,7 @@ func (c *converter) groupResources(request []byte, reserve func(bytes int) error
 	for f := range c.submessages(request, tagRequestResources) {
 		before := repeated
 		for record := range c.records(f) {
-			n := minLineLen + len(c.logger)
+			n := minLineLen + len(c.loggerName)
 			for _, p := range c.sharedAttributes {
 				n += len(`"":0,`) + len(p.key) + len(p.value.bytes)
 			}
@@ -102,7 +102,7 @@ func (c *converter) groupResources(request []byte, reserve func(bytes int) error
 		if repeated == before {
 			continue
 		}
-		if err := reserve(resourceCost); err != nil {
+		if err := reserve(memoryPerResource); err != nil {
 			return nil, err
 		}
 		i, known := index[c.identity]
@@ -115,7 +115,7 @@ func (c *converter) groupResources(request []byte, reserve func(bytes int) error
 	if c.framingErr != nil {
 		return nil, c.framingErr
 	}
-	return groups, reserve(min(len(request)+repeated, maxRoundBytes) + lineCost*min(largest, c.maxValueBytes()))
+	return groups, reserve(min(len(request)+repeated, maxInFlightBytes) + memoryPerLineByte*min(largest, c.maxTotalValueBytes()))
 }
 
 // records yields the LogRecords of a ResourceLogs, whose fields may come in any order. Before each, it sets the converter's
@@ -159,7 +159,7 @@ func (c *converter) readResource(message []byte) {
 }
 
 func (c *converter) readScope(message []byte) {
-	c.logger = ""
+	c.loggerName = ""
 	for f := range c.fields(message) {
 		if f.tag != tagScope {
 			continue
@@ -167,7 +167,7 @@ func (c *converter) readScope(message []byte) {
 		for member := range c.fields(f.bytes) {
 			switch member.tag {
 			case tagScopeName:
-				c.logger = escapeReservedName(string(member.bytes))
+				c.loggerName = escapeReservedName(string(member.bytes))
 			case tagScopeAttributes:
 				c.sharedAttributes = c.appendPair(c.sharedAttributes, member.bytes)
 			}
@@ -178,25 +178,25 @@ func (c *converter) readScope(message []byte) {
 // add appends a record's body to the last message, or to a new one.
 func (c *converter) add(body []byte) {
 	if c.fault != "" {
-		c.malformed, c.firstFault = c.malformed+1, cmp.Or(c.firstFault, c.fault)
+		c.malformedCount, c.firstFault = c.malformedCount+1, cmp.Or(c.firstFault, c.fault)
 	}
-	n, last := len(body)+len("}\n"), len(c.round)-1
-	same := last >= 0 && c.round[last].identity == c.identity
-	if !same || len(c.round[last].lines)+n > min(batchBytes, c.maxPayload) {
-		if same || c.roundBytes+n > maxRoundBytes || len(c.round) == maxRoundMessages {
+	n, last := len(body)+len("}\n"), len(c.pendingMessages)-1
+	same := last >= 0 && c.pendingMessages[last].identity == c.identity
+	if !same || len(c.pendingMessages[last].lines)+n > min(batchBytes, c.maxPayload) {
+		if same || c.pendingBytes+n > maxInFlightBytes || len(c.pendingMessages) == maxInFlightMessages {
 			c.flush()
 		}
-		last, c.round = len(c.round), append(c.round, natsMessage{identity: c.identity})
+		last, c.pendingMessages = len(c.pendingMessages), append(c.pendingMessages, natsMessage{identity: c.identity})
 	}
-	c.round[last].lines = append(append(c.round[last].lines, body...), "}\n"...)
-	c.roundBytes += n
+	c.pendingMessages[last].lines = append(append(c.pendingMessages[last].lines, body...), "}\n"...)
+	c.pendingBytes += n
 }
 
 func (c *converter) flush() {
-	if len(c.round) > 0 {
-		c.err = c.send(c.round)
+	if len(c.pendingMessages) > 0 {
+		c.err = c.send(c.pendingMessages)
 	}
-	c.round, c.roundBytes = nil, 0
+	c.pendingMessages, c.pendingBytes = nil, 0
 }
 
 // stringAttribute returns the value of a string attribute, truncated to batchBytes, or "" if there is none.

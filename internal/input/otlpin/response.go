@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	retryAfter = "2"         // seconds
-	maxDiscard = 8 * maxBody // bytes of a refused request's body
+	retryAfter      = "2"         // seconds
+	maxDiscardBytes = 8 * maxBody // bytes of a refused request's body
 )
 
 // A refusal is an error response. Of the statuses used here, senders retry only 503.
@@ -85,7 +85,7 @@ func writeRefusal(w http.ResponseWriter, r *http.Request, contentType string, re
 func discardBody(w http.ResponseWriter, r *http.Request) {
 	c := http.NewResponseController(w)
 	if c.EnableFullDuplex() == nil && c.Flush() == nil {
-		_, _ = io.CopyN(io.Discard, r.Body, maxDiscard)
+		_, _ = io.CopyN(io.Discard, r.Body, maxDiscardBytes)
 	}
 }
 

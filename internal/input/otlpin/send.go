@@ -66,7 +66,7 @@ func (s *sender) request(ctx context.Context, m natsMessage) error {
 	reply, err := s.nc.RequestWithContext(ctx, wire.Subject(s.Prefix, m.app, m.worker), m.lines)
 	switch {
 	case err == nil:
-		return s.readAck(reply.Data)
+		return s.checkAck(reply.Data)
 	case !s.nc.IsConnected():
 		return errors.New("there is no connection to NATS")
 	case errors.Is(err, nats.ErrNoResponders):
@@ -77,8 +77,8 @@ func (s *sender) request(ctx context.Context, m natsMessage) error {
 	return err
 }
 
-// readAck checks that data is an acknowledgement from the collector, or from the stream that the collector reads.
-func (s *sender) readAck(data []byte) error {
+// checkAck checks that data is an acknowledgement from the collector, or from the stream that the collector reads.
+func (s *sender) checkAck(data []byte) error {
 	var ack struct {
 		Committed *uint64
 		Stream    string

@@ -83,7 +83,7 @@ func (s *Server) Close(ctx context.Context) {
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	contentType, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	if refused := s.admit(w, r, contentType); refused != nil {
-		s.warn(r, refused)
+		s.warnRefused(r, refused)
 		writeRefusal(w, r, contentType, refused)
 		return
 	}
@@ -125,8 +125,8 @@ func refuseMethod(w http.ResponseWriter) *refusal {
 	return &refusal{http.StatusMethodNotAllowed, "the method must be POST"}
 }
 
-// warn logs a request that was not admitted, at most once per status in warnEvery.
-func (s *Server) warn(r *http.Request, refused *refusal) {
+// warnRefused logs a request that was not admitted, at most once per status in warnEvery.
+func (s *Server) warnRefused(r *http.Request, refused *refusal) {
 	s.mu.Lock()
 	due := time.Since(s.warnedAt[refused.status]) >= warnEvery
 	if due {
@@ -185,7 +185,7 @@ func (s *Server) receive(w http.ResponseWriter, r *http.Request, contentType str
 	if err != nil {
 		return "", err
 	}
-	return convert(body, s.sender.maxPayload(), reserve, func(round []natsMessage) error { return s.sender.send(r.Context(), round) })
+	return convertAndSend(body, s.sender.maxPayload(), reserve, func(round []natsMessage) error { return s.sender.send(r.Context(), round) })
 }
 
 const chunkSize = 32 << 10
@@ -196,13 +196,13 @@ var (
 	chunkPool = sync.Pool{New: func() any { return new([chunkSize]byte) }}
 )
 
-// An upload is a body before decompression. It keeps the connection's error separate from the decompressor's.
-type upload struct {
+// An rawBodyReader is a body before decompression. It keeps the connection's error separate from the decompressor's.
+type rawBodyReader struct {
 	io.LimitedReader
 	err error
 }
 
-func (u *upload) Read(p []byte) (int, error) {
+func (u *rawBodyReader) Read(p []byte) (int, error) {
 	n, err := u.LimitedReader.Read(p)
 	if err != nil && err != io.EOF {
 		u.err = err
@@ -215,7 +215,7 @@ func readBody(r *http.Request, reserve func(int) error) (_ []byte, err error) {
 	if r.ContentLength > maxBody {
 		return nil, errBodyTooLong
 	}
-	sent := &upload{LimitedReader: io.LimitedReader{R: r.Body, N: maxBody + 1}}
+	sent := &rawBodyReader{LimitedReader: io.LimitedReader{R: r.Body, N: maxBody + 1}}
 	in := io.Reader(sent)
 	switch encoding := strings.ToLower(r.Header.Get("Content-Encoding")); encoding {
 	case "", "identity":
