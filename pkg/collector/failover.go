@@ -35,7 +35,7 @@ func (w *writer) role() string {
 	switch watched, ok := w.source.(*source.MonitoredSource); {
 	case !ok || !w.failover:
 		return ""
-	case watched.Standby():
+	case watched.IsStandby():
 		return RoleStandby
 	}
 	return RoleActive

@@ -70,7 +70,7 @@ func (h *health) markChecked() {
 func (h *health) beginCommit(messages []source.Message) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.pendingMessages, h.pendingForeign = len(messages), source.CountForeign(messages)
+	h.pendingMessages, h.pendingForeign = len(messages), source.CountNonRedeliverable(messages)
 }
 
 // onCommit records that the commit has succeeded.

@@ -81,8 +81,8 @@ func (w *writer) sourceState() (blocked string, partitions *PartitionStats) {
 	if !ok {
 		return "", nil
 	}
-	if err := watched.Blocked(); err != nil {
+	if err := watched.BlockedErr(); err != nil {
 		blocked = err.Error()
 	}
-	return blocked, (*PartitionStats)(watched.Partitions())
+	return blocked, (*PartitionStats)(watched.PartitionStats())
 }

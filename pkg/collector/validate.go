@@ -96,7 +96,7 @@ func (w *writer) processBatch(g *commitGroup, m *source.Message) error {
 	if replayed := m.FromStream() && b.Count > 0 && b.Last <= r.pending.lastSeq; !replayed {
 		w.presence.recordContact(r, b)
 	}
-	if err := errors.Join(w.clearVanished(g, r), w.applyHandover(g, r, m.HandedOver, b)); err != nil {
+	if err := errors.Join(w.clearVanished(g, r), w.applyHandover(g, r, m.HandoverProgress, b)); err != nil {
 		return err
 	}
 	v := decide(r.pending, b, func(seq uint64) int { _, n := wire.LinesAfter(lines, seq); return n })

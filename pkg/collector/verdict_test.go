@@ -130,7 +130,7 @@ func TestHandoverDoesNotCountAsLoss(t *testing.T) {
 	for _, last := range []uint64{6, 10} {
 		b, payload := p.batch(5, last)
 		m := incomingMessage(p.subject, header(b), payload)
-		m.HandedOver.LastSeq = 6
+		m.HandoverProgress.LastSeq = 6
 		r.queue.Push(m)
 	}
 	r.enqueueEnd(p)

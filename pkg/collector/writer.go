@@ -246,7 +246,7 @@ func (w *writer) fillGroup(g *commitGroup) error {
 	}
 	for i := range g.messages {
 		m := &g.messages[i]
-		if m.AfterPartner {
+		if m.AfterFailoverSkip {
 			w.markPossiblyUnseen(g)
 		}
 		admit := w.processBatch
@@ -369,5 +369,5 @@ func (w *writer) idle() bool {
 func (w *writer) unwritten() (messages, foreign int) {
 	waiting := w.queue.Stats()
 	messages, foreign = w.health.unwritten()
-	return waiting.Messages + messages, waiting.Foreign + foreign
+	return waiting.Messages + messages, waiting.NonRedeliverable + foreign
 }

@@ -42,17 +42,17 @@ type claim struct {
 	subjects    []string
 	description string // sent in replies; "" only probes, as stream delivery allows several collectors
 	log         *slog.Logger
-	yields      bool // gives way to a holder with a lower name
+	preemptible bool // gives way to a holder with a lower name
 
 	name string
 	subs []*nats.Subscription
 	// A rival may have been missed if a request timed out, or after a reconnect.
-	unanswered bool
-	reconnects uint64
+	requestTimedOut bool
+	reconnects      uint64
 
-	mu         sync.Mutex
-	settled    bool
-	lowerNames map[string]bool // lower names that asked before the claim was settled, and got no reply
+	mu                   sync.Mutex
+	acquired             bool
+	higherPriorityRivals map[string]bool // lower names that asked before the claim was settled, and got no reply
 }
 
 const (
@@ -89,7 +89,7 @@ func (c *claim) acquire(ctx context.Context) error {
 	if c.description == "" {
 		c.name = probeName
 	} else {
-		c.name, c.lowerNames = cmp.Or(c.name, rand.Text()), map[string]bool{}
+		c.name, c.higherPriorityRivals = cmp.Or(c.name, rand.Text()), map[string]bool{}
 		if err := c.listen(); err != nil {
 			return fmt.Errorf("listen for other collectors: %w", err)
 		}
@@ -101,14 +101,14 @@ func (c *claim) acquire(ctx context.Context) error {
 	}
 	if last := permissionError(c.nc, claimInfix); last != nil && !isPermanent(err) {
 		c.log.Warn("cannot detect collectors with another inbox prefix: permit "+commonInbox+claimInfix+">", "error", last)
-		c.unanswered, err = false, nil
+		c.requestTimedOut, err = false, nil
 	}
 	// A rival that got no reply from us assumes that it has won. It may not have been listening when we asked, but it is now,
 	// so ask again.
 	for asked := 0; err == nil; {
 		c.mu.Lock()
-		lower := len(c.lowerNames)
-		c.settled = lower == asked
+		lower := len(c.higherPriorityRivals)
+		c.acquired = lower == asked
 		c.mu.Unlock()
 		if lower == asked {
 			break
@@ -118,17 +118,17 @@ func (c *claim) acquire(ctx context.Context) error {
 	return err
 }
 
-// outranks reports whether the requester with this name must give way.
-func (c *claim) outranks(name string) bool {
+// arbitrate reports whether the requester with this name must give way.
+func (c *claim) arbitrate(name string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if holder, ok := strings.CutPrefix(name, contestPrefix); ok {
-		return c.settled && (!c.yields || holder > c.name)
+		return c.acquired && (!c.preemptible || holder > c.name)
 	}
-	if c.settled || name > c.name {
+	if c.acquired || name > c.name {
 		return true
 	}
-	c.lowerNames[name] = true
+	c.higherPriorityRivals[name] = true
 	return false
 }
 
@@ -140,7 +140,7 @@ func (c *claim) listen() error {
 	for _, inbox := range c.inboxPrefixes(commonInbox) {
 		for _, subject := range subjects {
 			sub, err := c.nc.Subscribe(inbox+claimInfix+subject, func(m *nats.Msg) {
-				if c.outranks(string(m.Data)) {
+				if c.arbitrate(string(m.Data)) {
 					_ = m.Respond([]byte(c.description))
 				}
 			})
@@ -153,13 +153,13 @@ func (c *claim) listen() error {
 	return nil
 }
 
-// withName returns a new claim on the same subjects that can be contested.
-func (c *claim) withName(name string) *claim {
-	return &claim{nc: c.nc, prefix: c.prefix, subjects: c.subjects, description: c.description, log: c.log, yields: true, name: name}
+// preemptibleCopy returns a new claim on the same subjects that can be contested.
+func (c *claim) preemptibleCopy(name string) *claim {
+	return &claim{nc: c.nc, prefix: c.prefix, subjects: c.subjects, description: c.description, log: c.log, preemptible: true, name: name}
 }
 
-// withdraw ends the claim.
-func (c *claim) withdraw() {
+// release ends the claim.
+func (c *claim) release() {
 	for _, sub := range c.subs {
 		_ = sub.Unsubscribe() // fails only on a closed connection
 	}
@@ -203,13 +203,13 @@ func (c *claim) findRivalAs(ctx context.Context, name string) error {
 	if rival := conflict.Load(); rival != nil {
 		return rival
 	}
-	c.unanswered, c.reconnects = unanswered.Load(), reconnects
+	c.requestTimedOut, c.reconnects = unanswered.Load(), reconnects
 	return ctx.Err()
 }
 
 // recheck finds a rival that was frozen when we started, or that started while we were disconnected.
 func (c *claim) recheck(ctx context.Context) error {
-	if c.description != "" && (c.unanswered || c.reconnects != c.nc.Stats().Reconnects) {
+	if c.description != "" && (c.requestTimedOut || c.reconnects != c.nc.Stats().Reconnects) {
 		if err := c.findRival(ctx); isPermanent(err) {
 			return err
 		}

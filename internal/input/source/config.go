@@ -102,7 +102,7 @@ func (o StreamOptions) applySettings(c, want jetstream.StreamConfig, ours bool) 
 	if ours || isClosed(c) != isClosed(want) {
 		c.Subjects, c.NoAck = want.Subjects, want.NoAck
 	}
-	if createdByCollector(c) && o.checkSettings(c, want) == nil {
+	if createdByCollector(c) && o.checkLosslessSettings(c, want) == nil {
 		c.MaxBytes, c.Compression, c.Replicas = want.MaxBytes, want.Compression, cmp.Or(want.Replicas, c.Replicas)
 		c.Duplicates = cmp.Or(want.Duplicates, c.Duplicates)
 	}
@@ -110,9 +110,9 @@ func (o StreamOptions) applySettings(c, want jetstream.StreamConfig, ours bool) 
 	return c, !slices.Equal(c.Subjects, old.Subjects) || storageChanged || c.Duplicates != old.Duplicates
 }
 
-// checkSettings returns an error that lists every setting of a stream that could lose an acknowledged record, or keep it from being
+// checkLosslessSettings returns an error that lists every setting of a stream that could lose an acknowledged record, or keep it from being
 // written.
-func (o StreamOptions) checkSettings(c, want jetstream.StreamConfig) error {
+func (o StreamOptions) checkLosslessSettings(c, want jetstream.StreamConfig) error {
 	covered := slices.Equal(c.Subjects, want.Subjects)
 	if !createdByCollector(c) && len(o.Apps) == 0 && !streams.IsPartitioned(want) { // an operator's stream may have other subjects too
 		covered = slices.ContainsFunc(c.Subjects, func(subject string) bool { return covers(subject, want.Subjects[0]) })

@@ -12,7 +12,7 @@ import (
 func TestUnsafeStreamSettingsAreRefused(t *testing.T) {
 	o := StreamOptions{Name: "LOGS", Prefix: "logs", MaxBytes: 1 << 30}
 	want := o.config()
-	if err := o.checkSettings(want, want); err != nil {
+	if err := o.checkLosslessSettings(want, want); err != nil {
 		t.Fatalf("our own stream: %v", err)
 	}
 	good := want
@@ -44,20 +44,20 @@ func TestUnsafeStreamSettingsAreRefused(t *testing.T) {
 		c := good
 		tt.change(&c)
 		tt.change(&all)
-		err := o.checkSettings(c, want)
+		err := o.checkLosslessSettings(c, want)
 		var refused *RefusedError
 		if !errors.As(err, &refused) || !strings.Contains(refused.Reason, tt.reason) || strings.Contains(refused.Reason, ";") {
 			t.Errorf("%s: %v", tt.reason, err)
 		}
 	}
 	var refused *RefusedError
-	if err := o.checkSettings(all, want); !errors.As(err, &refused) || strings.Count(refused.Reason, ";") != 17 {
+	if err := o.checkLosslessSettings(all, want); !errors.As(err, &refused) || strings.Count(refused.Reason, ";") != 17 {
 		t.Errorf("not all of it is told at once: %v", err)
 	}
 	for _, c := range []jetstream.StreamConfig{{Subjects: []string{">"}}, {Subjects: []string{"a.b", "logs.>"}}, {Subjects: []string{"*.>"}}} {
 		ok := good
 		ok.Subjects = c.Subjects
-		if err := o.checkSettings(ok, want); err != nil {
+		if err := o.checkLosslessSettings(ok, want); err != nil {
 			t.Errorf("%v: %v", c.Subjects, err)
 		}
 	}

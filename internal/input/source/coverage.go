@@ -21,45 +21,45 @@ const (
 	unownedAfter = 10 * time.Second
 )
 
-// coverage counts, for each partition, the rounds since a collector last announced it. It counts rounds instead of time,
+// partitionCoverage counts, for each partition, the rounds since a collector last announced it. It counts rounds instead of time,
 // because missing announcements mean nothing while we are frozen or disconnected.
-type coverage struct {
-	mu           sync.Mutex
-	silentRounds []int
+type partitionCoverage struct {
+	mu                  sync.Mutex
+	missedAnnouncements []int
 }
 
-func (c *coverage) tick(own wire.Partitions) {
+func (c *partitionCoverage) tick(own wire.Partitions) {
 	c.mu.Lock()
-	if c.silentRounds == nil {
-		c.silentRounds = make([]int, own.Total)
+	if c.missedAnnouncements == nil {
+		c.missedAnnouncements = make([]int, own.Total)
 	}
-	for n := range c.silentRounds {
-		c.silentRounds[n]++
+	for n := range c.missedAnnouncements {
+		c.missedAnnouncements[n]++
 	}
 	c.mu.Unlock()
 	c.markOwned(own)
 }
 
-func (c *coverage) reset() {
+func (c *partitionCoverage) reset() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.silentRounds = nil
+	c.missedAnnouncements = nil
 }
 
-func (c *coverage) markOwned(taken wire.Partitions) {
+func (c *partitionCoverage) markOwned(taken wire.Partitions) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if taken.Total == len(c.silentRounds) {
+	if taken.Total == len(c.missedAnnouncements) {
 		for _, n := range taken.List {
-			c.silentRounds[n] = 0
+			c.missedAnnouncements[n] = 0
 		}
 	}
 }
 
-func (c *coverage) unowned() (partitions []int) {
+func (c *partitionCoverage) unowned() (partitions []int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for n, rounds := range c.silentRounds {
+	for n, rounds := range c.missedAnnouncements {
 		if rounds > int(unownedAfter/announceEvery) {
 			partitions = append(partitions, n)
 		}
@@ -84,7 +84,7 @@ func (p *partitionSource) announceLoop(ctx context.Context) {
 			continue
 		}
 		if !sample.IsValid() { // one message per round is enough to prove that the mapping is missing
-			sample, _ = nc.Subscribe(p.Prefix+".*.*", func(m *nats.Msg) { p.reportMismatch(m.Subject) })
+			sample, _ = nc.Subscribe(p.Prefix+".*.*", func(m *nats.Msg) { p.reportMappingMismatch(m.Subject) })
 			_ = sample.AutoUnsubscribe(1)
 		}
 		own := wire.Partitions{Total: p.Partitions.Total, List: p.stats().Taken}
@@ -100,8 +100,8 @@ func (p *partitionSource) announceLoop(ctx context.Context) {
 	}
 }
 
-// reportMismatch reports a subject that the expected mapping cannot have produced.
-func (p *partitionSource) reportMismatch(subject string) {
+// reportMappingMismatch reports a subject that the expected mapping cannot have produced.
+func (p *partitionSource) reportMappingMismatch(subject string) {
 	err := fmt.Errorf(`a message arrived as %s: correct LOGBRAID_PARTITIONS, or give every NATS server the mapping "%s.*.*": `+
 		`"%[2]s.{{partition(%d,1,2)}}.{{wildcard(1)}}.{{wildcard(2)}}"`, subject, p.Prefix, p.Partitions.Total)
 	p.mu.Lock()

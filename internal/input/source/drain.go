@@ -25,11 +25,11 @@ func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 	var found *jetstream.StreamInfo
 	var usage streamUsage
 	relevant := false
-	_, statErr := os.Stat(s.marks.undrainedPath)
+	_, statErr := os.Stat(s.positionConsumer.undrainedMarkerPath)
 	unread := statErr == nil
 	used := unread || at.Stream != ""
 	err := retryUntilReady(ctx, s.nc, apiRoot, func(ctx context.Context) (err error) {
-		at, err = s.leavePreviousStream(ctx, at)
+		at, err = s.checkPreviousStream(ctx, at)
 		if err != nil {
 			s.setReadErr(err)
 			return err
@@ -98,7 +98,7 @@ func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 
 // markDrained records that the stream has nothing more for this log, so that deleting it raises no alarm.
 func (s *Stream) markDrained() error {
-	if err := os.Remove(s.marks.undrainedPath); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Remove(s.positionConsumer.undrainedMarkerPath); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("mark the stream as drained: %w", err)
 	}
 	return nil
@@ -159,9 +159,9 @@ func (s *Stream) recheckOverlap(ctx context.Context) error {
 	return nil
 }
 
-// leavePreviousStream handles a log whose stream changes because it starts or stops using partitions. It returns an error while the
+// checkPreviousStream handles a log whose stream changes because it starts or stops using partitions. It returns an error while the
 // former stream holds or receives records, and otherwise the position to start from.
-func (s *Stream) leavePreviousStream(ctx context.Context, at Position) (Position, error) {
+func (s *Stream) checkPreviousStream(ctx context.Context, at Position) (Position, error) {
 	if at.Stream == "" || at.Stream == s.Name {
 		return at, nil
 	}

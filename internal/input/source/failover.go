@@ -26,10 +26,10 @@ import (
 // skipPartnerMessages.
 type failover struct {
 	*partitionSource
-	claimTemplate  *claim // each takeover acquires a copy
-	pairSuffix     string // the suffix of the claim reply of a collector with the same settings
-	roleGoroutines goroutineGroup
-	heldClaim      *claim // nil while standing by; owned by Start, then by roleLoop
+	claimTemplate            *claim // each takeover acquires a copy
+	partnerDescriptionSuffix string // the suffix of the claim reply of a collector with the same settings
+	roleGoroutines           goroutineGroup
+	heldClaim                *claim // nil while standing by; owned by Start, then by roleLoop
 
 	mu          sync.Mutex
 	active      bool
@@ -46,7 +46,7 @@ const (
 func newFailover(p *partitionSource, template *claim) *failover {
 	pair := fmt.Sprintf(", partitions %s, failover on stream %s", p.Partitions, p.stream.Name)
 	template.description = strings.TrimSuffix(template.description, ", partitions "+p.Partitions.String()) + pair
-	return &failover{partitionSource: p, claimTemplate: template, pairSuffix: pair}
+	return &failover{partitionSource: p, claimTemplate: template, partnerDescriptionSuffix: pair}
 }
 
 // Start implements Source. If another collector holds the claim, it succeeds and this one becomes a standby.
@@ -100,7 +100,7 @@ func (f *failover) takeOver(ctx context.Context, at Position) {
 // activate acquires the claim and starts reading. After an error the collector is a standby.
 func (f *failover) activate(ctx context.Context, at Position) error {
 	// The lower name wins, and this name makes that the later claim. A wrong clock only changes which of the two continues.
-	f.heldClaim = f.claimTemplate.withName(fmt.Sprintf("%016x%s", math.MaxInt64-time.Now().UnixNano(), rand.Text()))
+	f.heldClaim = f.claimTemplate.preemptibleCopy(fmt.Sprintf("%016x%s", math.MaxInt64-time.Now().UnixNano(), rand.Text()))
 	err := f.heldClaim.acquire(ctx)
 	if err == nil {
 		f.setActive(true)
@@ -116,7 +116,7 @@ func (f *failover) activate(ctx context.Context, at Position) error {
 // stepDown stops reading, and releases the claim. Queued messages are still written.
 func (f *failover) stepDown(ctx context.Context) {
 	f.suspend(ctx)
-	f.heldClaim.withdraw()
+	f.heldClaim.release()
 	f.heldClaim = nil
 	f.setActive(false)
 }
@@ -130,7 +130,7 @@ func (f *failover) logStandby(conflict *ConflictError) {
 
 // checkPartner returns an error if the claim's holder has other settings, so that this collector could not replace it.
 func (f *failover) checkPartner(conflict *ConflictError) error {
-	if strings.HasSuffix(conflict.Holder, f.pairSuffix) {
+	if strings.HasSuffix(conflict.Holder, f.partnerDescriptionSuffix) {
 		return nil
 	}
 	return fmt.Errorf("standing by for a collector with other settings (%s): both need LOGBRAID_FAILOVER, and the same LOGBRAID_STREAM and LOGBRAID_PARTITIONS", conflict.Holder)
@@ -223,7 +223,7 @@ func (o StreamOptions) describeDifferences(have jetstream.StreamConfig) string {
 // one of them has reported the gap. A collector that takes over continues at the highest mark. Messages that are missing beyond
 // it are a gap, as for any collector.
 
-var errOvertaken = errors.New("another collector has already written the next messages")
+var errPartnerAhead = errors.New("another collector has already written the next messages")
 
 // fetchPartnerSeq returns the highest mark of the other logs; 0 without failover.
 func (s *Stream) fetchPartnerSeq(ctx context.Context) (seq uint64, err error) {
@@ -231,8 +231,8 @@ func (s *Stream) fetchPartnerSeq(ctx context.Context) (seq uint64, err error) {
 		return 0, nil
 	}
 	consumers, err := s.listConsumers(ctx)
-	eachMark(consumers, func(name string, mark map[string]string) {
-		if theirs, _ := strconv.ParseUint(mark[markSeqKey], 10, 64); name != s.marks.name {
+	eachPositionConsumer(consumers, func(name string, mark map[string]string) {
+		if theirs, _ := strconv.ParseUint(mark[positionSeqKey], 10, 64); name != s.positionConsumer.readerName {
 			seq = max(seq, theirs)
 		}
 	})
@@ -253,24 +253,24 @@ func (s *Stream) skipPartnerMessages(ctx context.Context, info *jetstream.Stream
 	defer s.mu.Unlock()
 	switch {
 	case s.readPos.Stream != "" && (s.readPos.Stream != s.Name || !s.readPos.Created.Equal(info.Created)):
-		s.afterPartner = true // findResumeSeq reports the change, and reads from the first message that the others have left
+		s.afterFailoverSkip = true // findResumeSeq reports the change, and reads from the first message that the others have left
 	case to > s.readPos.Seq:
 		s.generation++
 		s.readPos = Position{Stream: s.Name, Created: info.Created, Seq: to}
-		s.committedPos, s.afterPartner = s.readPos, true
+		s.committedPos, s.afterFailoverSkip = s.readPos, true
 	}
 	return nil
 }
 
-// checkOvertaken is called when the reader finds messages missing from seq on. The partner may have purged them while this
+// checkPartnerAhead is called when the reader finds messages missing from seq on. The partner may have purged them while this
 // collector was frozen. located is true if nothing was read since findResumeSeq.
-func (s *Stream) checkOvertaken(ctx context.Context, seq uint64, located bool) error {
+func (s *Stream) checkPartnerAhead(ctx context.Context, seq uint64, located bool) error {
 	if s.Failover && !located {
-		return errOvertaken // findResumeSeq decides, and waits if the cluster cannot list a mark at the moment
+		return errPartnerAhead // findResumeSeq decides, and waits if the cluster cannot list a mark at the moment
 	}
 	partnerSeq, err := s.fetchPartnerSeq(ctx)
 	if err == nil && partnerSeq >= seq {
-		return errOvertaken
+		return errPartnerAhead
 	}
 	return err
 }

@@ -14,11 +14,11 @@ import (
 // purgeHolds tracks the durable consumers that hold back the purge. Unlike a collector, a reader must never cause backpressure on
 // the workers, so it can hold at most three quarters of the stream. Owned by purgeLoop.
 type purgeHolds struct {
-	seen        map[string]observation // by name
-	firstUnread map[string]uint64      // each consumer's first unread seq, unless it has timed out
-	overrun     map[string]bool        // reported as losing messages
-	purgedSeq   uint64                 // where the last purge ended
-	previousSeq uint64                 // our log's position in the previous round
+	activity        map[string]consumerActivity // by name
+	firstUnread     map[string]uint64           // each consumer's first unread seq, unless it has timed out
+	overrunReported map[string]bool             // reported as losing messages
+	purgedSeq       uint64                      // where the last purge ended
+	previousSeq     uint64                      // our log's position in the previous round
 }
 
 // liveReaderGrace is how long one of several streams retains messages for a live reader, which needs time to discover a new stream,
@@ -28,7 +28,7 @@ const liveReaderGrace = 10 * time.Second
 // updateHolds refreshes s.holds, and returns the first seq that a durable consumer still needs. at is our log's position.
 func (s *Stream) updateHolds(info *jetstream.StreamInfo, consumers []*jetstream.ConsumerInfo, at uint64) uint64 {
 	from := uint64(math.MaxUint64)
-	next := purgeHolds{seen: map[string]observation{}, firstUnread: map[string]uint64{}, overrun: map[string]bool{}, purgedSeq: s.holds.purgedSeq, previousSeq: at}
+	next := purgeHolds{activity: map[string]consumerActivity{}, firstUnread: map[string]uint64{}, overrunReported: map[string]bool{}, purgedSeq: s.holds.purgedSeq, previousSeq: at}
 	multiStream := streams.BaseName(s.Name) != s.Name
 	s.mu.Lock()
 	replaced := time.Since(s.replacedAt) < liveReaderGrace // live readers have yet to find the new stream
@@ -55,20 +55,20 @@ func (s *Stream) updateHolds(info *jetstream.StreamInfo, consumers []*jetstream.
 		}
 		// A purge moves the ack floor too. So a consumer counts as alive only if it gets deliveries, saves a checkpoint, or has
 		// nothing to read.
-		seen := s.holds.seen[c.Name]
-		if activity := strconv.FormatUint(c.Delivered.Consumer, 10) + " " + c.Config.Metadata[streams.CheckpointKey]; activity != seen.value || read >= at {
-			seen = observation{value: activity, since: time.Now()}
+		seen := s.holds.activity[c.Name]
+		if activity := strconv.FormatUint(c.Delivered.Consumer, 10) + " " + c.Config.Metadata[streams.CheckpointKey]; activity != seen.fingerprint || read >= at {
+			seen = consumerActivity{fingerprint: activity, changedAt: time.Now()}
 		}
-		next.seen[c.Name] = seen
-		if time.Since(seen.since) > s.AbsenceTimeout {
-			next.overrun[c.Name] = true
-			if !s.holds.overrun[c.Name] {
+		next.activity[c.Name] = seen
+		if time.Since(seen.changedAt) > s.AbsenceTimeout {
+			next.overrunReported[c.Name] = true
+			if !s.holds.overrunReported[c.Name] {
 				s.warnOverrun(c.Name, "it has read nothing for "+s.AbsenceTimeout.String())
 			}
 			continue
 		}
 		from, next.firstUnread[c.Name] = min(from, read+1), read+1
-		next.overrun[c.Name] = s.holds.overrun[c.Name] && read+1 < next.purgedSeq
+		next.overrunReported[c.Name] = s.holds.overrunReported[c.Name] && read+1 < next.purgedSeq
 	}
 	s.holds = next
 	return from
@@ -89,8 +89,8 @@ func (h *purgeHolds) nextHoldAfter(first uint64) uint64 {
 func (s *Stream) reportOverrun(until uint64) {
 	s.holds.purgedSeq = until
 	for name, from := range s.holds.firstUnread {
-		if from < until && !s.holds.overrun[name] {
-			s.holds.overrun[name] = true
+		if from < until && !s.holds.overrunReported[name] {
+			s.holds.overrunReported[name] = true
 			s.warnOverrun(name, "it is behind by more than three quarters of LOGBRAID_STREAM_MAX_BYTES")
 		}
 	}

@@ -152,8 +152,8 @@ const MinMaxBytes = 4 << 20
 // safeHeadroom is more than workers add to a stream between a request for its size and an update.
 const safeHeadroom = 64 << 20
 
-// wantedLimit returns the limit for a stream that holds held bytes: MaxBytes, capped by the free disk space.
-func (s *Stream) wantedLimit(held int64) int64 {
+// wantedMaxBytes returns the limit for a stream that holds held bytes: MaxBytes, capped by the free disk space.
+func (s *Stream) wantedMaxBytes(held int64) int64 {
 	if s.StreamsOnDisk == 0 {
 		return s.MaxBytes
 	}
@@ -171,16 +171,16 @@ func (s *Stream) wantedLimit(held int64) int64 {
 	return limit
 }
 
-// limitFor returns the limit to ask for; info is nil if there is no stream. After the start an existing stream keeps its
+// maxBytesFor returns the limit to ask for; info is nil if there is no stream. After the start an existing stream keeps its
 // limit, which another collector may have set for a larger backlog.
-func (s *Stream) limitFor(info *jetstream.StreamInfo) int64 {
+func (s *Stream) maxBytesFor(info *jetstream.StreamInfo) int64 {
 	switch {
 	case info == nil:
-		return s.wantedLimit(0)
-	case s.limitApplied || !createdByCollector(info.Config):
+		return s.wantedMaxBytes(0)
+	case s.maxBytesApplied || !createdByCollector(info.Config):
 		return info.Config.MaxBytes
 	}
-	return s.wantedLimit(int64(info.State.Bytes))
+	return s.wantedMaxBytes(int64(info.State.Bytes))
 }
 
 // updateConfig changes a stream's configuration to c, but never lowers its limit below its size: the server would delete the oldest

@@ -130,15 +130,15 @@ func (w *MonitoredSource) watch(ctx context.Context) {
 	}
 }
 
-// Blocked returns why records cannot arrive although there is a connection; nil if they can. Any goroutine may call it.
-func (w *MonitoredSource) Blocked() error {
+// BlockedErr returns why records cannot arrive although there is a connection; nil if they can. Any goroutine may call it.
+func (w *MonitoredSource) BlockedErr() error {
 	if last := w.nc.LastError(); errors.Is(last, nats.ErrMaxSubscriptionsExceeded) {
 		return fmt.Errorf("raise max_subscriptions of the NATS server or account, and restart the collector: %w", last)
 	}
 	if last := permissionError(w.nc, `Subscription to "`+w.claim.prefix+"."); last != nil {
 		return last
 	}
-	if w.Standby() {
+	if w.IsStandby() {
 		_, problem := w.failover.state()
 		return problem
 	}
@@ -150,19 +150,19 @@ func (w *MonitoredSource) Blocked() error {
 	return w.blockedErr
 }
 
-// Partitions returns the state of the partitions, or nil without them. Any goroutine may call it.
-func (w *MonitoredSource) Partitions() *PartitionStats {
+// PartitionStats returns the state of the partitions, or nil without them. Any goroutine may call it.
+func (w *MonitoredSource) PartitionStats() *PartitionStats {
 	if w.partitions == nil {
 		return nil
 	}
-	if w.Standby() {
+	if w.IsStandby() {
 		return &PartitionStats{Of: w.partitions.Partitions.Total, Taken: []int{}}
 	}
 	return w.partitions.stats()
 }
 
-// Standby reports whether the collector waits to take over from another. Any goroutine may call it.
-func (w *MonitoredSource) Standby() bool {
+// IsStandby reports whether the collector waits to take over from another. Any goroutine may call it.
+func (w *MonitoredSource) IsStandby() bool {
 	if w.failover == nil {
 		return false
 	}

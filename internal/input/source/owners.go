@@ -36,9 +36,9 @@ type ownership struct {
 }
 
 const (
-	ownershipVersion = 1
-	ownersMaxBytes   = 32 << 20 // accounts may require a limit; this one holds about a million runs
-	ownedRunBytes    = 48       // an upper estimate for one run in a message
+	ownershipVersion     = 1
+	ownersMaxBytes       = 32 << 20 // accounts may require a limit; this one holds about a million runs
+	ownershipBytesPerRun = 48       // an upper estimate for one run in a message
 )
 
 // openOwnerStore finds or creates the stream. It returns nil on a server without JetStream, unless JetStream is required.

@@ -30,16 +30,16 @@ type partitionSource struct {
 	stream     *Stream
 	direct     *Direct     // nil in stream delivery
 	owners     *ownerStore // nil without JetStream: partitions are then taken without a handover
-	coverage   coverage
+	coverage   partitionCoverage
 	goroutines goroutineGroup
 	owned      []int // the wanted partitions that we own; used by Start, then by acquireLoop
 
-	mu           sync.Mutex
-	receiving    []int               // owned and being received
-	handedOver   map[string]Progress // by run
-	waitErr      error               // why some wanted partitions are not taken
-	mappingErr   error               // what is wrong with the server's mapping
-	mappingErrAt time.Time           // when the mismatch was last seen
+	mu               sync.Mutex
+	receiving        []int               // owned and being received
+	handoverProgress map[string]Progress // by run
+	waitErr          error               // why some wanted partitions are not taken
+	mappingErr       error               // what is wrong with the server's mapping
+	mappingErrAt     time.Time           // when the mismatch was last seen
 }
 
 // PartitionStats lists the partitions by their state, as this collector sees them.
@@ -56,7 +56,7 @@ const (
 )
 
 func newPartitionSource(o Options, stream *Stream, direct *Direct) *partitionSource {
-	p := &partitionSource{Source: stream, Options: o, stream: stream, direct: direct, handedOver: map[string]Progress{}}
+	p := &partitionSource{Source: stream, Options: o, stream: stream, direct: direct, handoverProgress: map[string]Progress{}}
 	stream.Name = stream.partitionedName()
 	stream.config.Name, stream.annotate = stream.Name, p.annotate
 	if direct != nil {
@@ -71,7 +71,7 @@ func (s *Stream) partitionedName() string {
 	if streams.BaseName(s.Name) != s.Name {
 		return s.Name
 	}
-	return s.Name + "@" + strings.TrimPrefix(s.marks.name, markPrefix)
+	return s.Name + "@" + strings.TrimPrefix(s.positionConsumer.readerName, readerNamePrefix)
 }
 
 func partitionSubjects(prefix string, partitions []int) (subjects []string) {
@@ -220,7 +220,7 @@ func (p *partitionSource) acquire(ctx context.Context) error {
 			continue
 		}
 		// Write even if it is already ours: a server that is cut off from its cluster may have returned a stale message.
-		e.PartitionCount, e.Owner, e.LogLocation = p.Partitions.Total, p.stream.Name, p.stream.marks.logLocation
+		e.PartitionCount, e.Owner, e.LogLocation = p.Partitions.Total, p.stream.Name, p.stream.positionConsumer.logLocation
 		if err := p.owners.set(ctx, n, e); err != nil {
 			return err
 		}
@@ -238,7 +238,7 @@ func (p *partitionSource) inheritRuns(e ownership) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for run, progress := range e.Runs {
-		p.handedOver[run] = Progress{LastSeq: progress[0], Dropped: progress[1]}
+		p.handoverProgress[run] = Progress{LastSeq: progress[0], Dropped: progress[1]}
 	}
 }
 
@@ -289,7 +289,7 @@ func (p *partitionSource) releasedOwnership(partition int, e ownership, runs []R
 			e.Runs[r.Run] = [2]uint64{r.LastSeq, r.Dropped}
 		}
 	}
-	if limit := int(p.stream.nc.MaxPayload()-1024) / ownedRunBytes; len(e.Runs) > limit {
+	if limit := int(p.stream.nc.MaxPayload()-1024) / ownershipBytesPerRun; len(e.Runs) > limit {
 		p.LogError("too many unfinished runs to hand over; a resent batch may be in two logs", "partition", partition, "runs", len(e.Runs), "limit", limit)
 		for run := range e.Runs {
 			if len(e.Runs) > limit {
@@ -362,11 +362,11 @@ func (p *partitionSource) annotate(m *Message) {
 	}
 	subject, n := wire.CutPartition(p.Prefix, m.Subject)
 	if app, worker, err := wire.ParseSubject(p.Prefix, subject); err == nil && n != wire.PartitionOf(app, worker, p.Partitions.Total) {
-		p.reportMismatch(m.Subject)
+		p.reportMappingMismatch(m.Subject)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	m.HandedOver = p.handedOver[b.Run]
+	m.HandoverProgress = p.handoverProgress[b.Run]
 }
 
 func (p *partitionSource) blockedErr() error {

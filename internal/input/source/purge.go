@@ -29,7 +29,7 @@ func (s *Stream) purgeLoop(ctx context.Context) {
 	defer tick.Stop()
 	lastProblem := ""
 	s.stall.restart()
-	defer s.stall.refusals.stop()
+	defer s.stall.ingest.stop()
 	for {
 		select {
 		case <-ctx.Done():
@@ -50,7 +50,7 @@ func (s *Stream) purgeLoop(ctx context.Context) {
 		}
 		lastProblem = problem
 		if s.isDrained() {
-			_ = s.js.DeleteConsumer(ctx, s.Name, s.marks.name)
+			_ = s.js.DeleteConsumer(ctx, s.Name, s.positionConsumer.readerName)
 			return
 		}
 	}
@@ -87,13 +87,13 @@ func (s *Stream) purgeSynced(ctx context.Context) error {
 	s.mu.Lock()
 	s.info = info
 	s.mu.Unlock()
-	s.reportBadSettings(s.checkSettings(info.Config, s.config))
+	s.reportBadSettings(s.checkLosslessSettings(info.Config, s.config))
 	synced := s.syncedPosition(info)
 	consumers, err := s.listConsumers(ctx)
 	if err != nil {
 		return err
 	}
-	others, err := s.exchangeMarks(ctx, info, consumers, synced.Seq)
+	others, err := s.syncPositionConsumers(ctx, info, consumers, synced.Seq)
 	if err != nil {
 		return err
 	}
@@ -173,7 +173,7 @@ func (s *Stream) findFirstRetainedSeq(ctx context.Context, info *jetstream.Strea
 	if s.Retention.Age > 0 && time.Since(s.ageCheckedAt) >= min(s.Retention.Age/50, 30*time.Second) {
 		s.ageCheckedAt = time.Now()
 		since := s.ageCheckedAt.Add(-s.Retention.Age)
-		firstRecent, _, err := s.fetchFirstMessage(ctx, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartTimePolicy, OptStartTime: &since})
+		firstRecent, _, err := s.fetchFirstSeqAndTime(ctx, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartTimePolicy, OptStartTime: &since})
 		if err != nil {
 			return 0, err
 		}

@@ -14,18 +14,18 @@ type Queue struct {
 	Ready chan struct{}
 	freed chan struct{} // likewise after something was taken
 
-	mu         sync.Mutex
-	waiting    []Message      // the oldest first
-	takenCount int            // messages before waiting[0] since the queue was last empty
-	lastBatch  map[string]int // by subject, the index of its last batch, counted like takenCount
-	stats      QueueStats     // all fields except Messages and Foreign
+	mu             sync.Mutex
+	waiting        []Message      // the oldest first
+	takenCount     int            // messages before waiting[0] since the queue was last empty
+	lastBatchIndex map[string]int // by subject, the index of its last batch, counted like takenCount
+	stats          QueueStats     // all fields except Messages and Foreign
 }
 
 // QueueStats count messages.
 type QueueStats struct {
-	Messages int // in the queue
-	Foreign  int // those of Messages that will not be resent
-	Bytes    int // the memory that they all take
+	Messages         int // in the queue
+	NonRedeliverable int // those of Messages that will not be resent
+	Bytes            int // the memory that they all take
 
 	// Messages refused because the queue was full.
 	RefusedBatches uint64 // publishers resend them
@@ -34,7 +34,7 @@ type QueueStats struct {
 
 // NewQueue returns a queue that refuses a message if it would then hold more than limit bytes.
 func NewQueue(limit int) *Queue {
-	return &Queue{maxBytes: limit, Ready: make(chan struct{}, 1), freed: make(chan struct{}, 1), lastBatch: map[string]int{}}
+	return &Queue{maxBytes: limit, Ready: make(chan struct{}, 1), freed: make(chan struct{}, 1), lastBatchIndex: map[string]int{}}
 }
 
 // Push adds a message, which the caller must not modify afterwards. A full queue refuses it.
@@ -45,7 +45,7 @@ func (q *Queue) Push(m Message) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if m.IsBatch && m.Reply != "" {
-		if at, ok := q.lastBatch[m.Subject]; ok && at >= q.takenCount && q.waiting[at-q.takenCount].Header == m.Header {
+		if at, ok := q.lastBatchIndex[m.Subject]; ok && at >= q.takenCount && q.waiting[at-q.takenCount].Header == m.Header {
 			old := &q.waiting[at-q.takenCount]
 			q.stats.Bytes += len(m.Reply) - len(old.Reply)
 			old.Reply = m.Reply
@@ -55,7 +55,7 @@ func (q *Queue) Push(m Message) {
 	switch {
 	case q.stats.Bytes+m.size() <= q.maxBytes:
 		if m.IsBatch && m.Reply != "" {
-			q.lastBatch[m.Subject] = q.takenCount + len(q.waiting)
+			q.lastBatchIndex[m.Subject] = q.takenCount + len(q.waiting)
 		}
 		q.addLocked(m)
 	case m.Redeliverable():
@@ -99,7 +99,7 @@ func (q *Queue) clear() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.waiting, q.takenCount, q.stats.Bytes = nil, 0, 0
-	clear(q.lastBatch)
+	clear(q.lastBatchIndex)
 	signal(q.freed)
 }
 
@@ -114,7 +114,7 @@ func (q *Queue) pushFront(messages []Message) {
 		q.stats.Bytes += messages[i].size()
 	}
 	q.waiting, q.takenCount = slices.Concat(messages, q.waiting), 0
-	clear(q.lastBatch) // the indexes have changed; at worst a batch is queued twice
+	clear(q.lastBatchIndex) // the indexes have changed; at worst a batch is queued twice
 	signal(q.Ready)
 }
 
@@ -126,7 +126,7 @@ func (q *Queue) Take(dst []Message, max int) []Message {
 	n, size := 0, 0
 	for ; n < len(q.waiting); n++ {
 		m := &q.waiting[n]
-		size += m.size() + m.growth()
+		size += m.size() + m.maxExpansionBytes()
 		if n > 0 && size > max {
 			break
 		}
@@ -137,7 +137,7 @@ func (q *Queue) Take(dst []Message, max int) []Message {
 	q.waiting, q.takenCount = q.waiting[n:], q.takenCount+n
 	if len(q.waiting) == 0 {
 		q.waiting, q.takenCount = nil, 0
-		clear(q.lastBatch)
+		clear(q.lastBatchIndex)
 	} else {
 		signal(q.Ready)
 	}
@@ -145,9 +145,9 @@ func (q *Queue) Take(dst []Message, max int) []Message {
 	return dst
 }
 
-// growth returns an upper bound on how much a message grows when it is written. Each record of a foreign message gets a time
+// maxExpansionBytes returns an upper bound on how much a message grows when it is written. Each record of a foreign message gets a time
 // and an identity, and may be as short as "{}".
-func (m *Message) growth() int {
+func (m *Message) maxExpansionBytes() int {
 	if m.IsBatch {
 		return m.DecodedSize
 	}
@@ -159,12 +159,12 @@ func (q *Queue) Stats() QueueStats {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	s := q.stats
-	s.Messages, s.Foreign = len(q.waiting), CountForeign(q.waiting)
+	s.Messages, s.NonRedeliverable = len(q.waiting), CountNonRedeliverable(q.waiting)
 	return s
 }
 
-// CountForeign counts the messages that will not be resent.
-func CountForeign(messages []Message) int {
+// CountNonRedeliverable counts the messages that will not be resent.
+func CountNonRedeliverable(messages []Message) int {
 	n := 0
 	for i := range messages {
 		if !messages[i].Redeliverable() {

@@ -46,7 +46,7 @@ func (s *Stream) run(ctx context.Context) {
 		if !errors.Is(err, streams.ErrMaybeStale) {
 			s.locator.Reset()
 		}
-		if !errors.Is(err, errRewound) && !errors.Is(err, errReconnected) && !errors.Is(err, errOvertaken) {
+		if !errors.Is(err, errRewound) && !errors.Is(err, errReconnected) && !errors.Is(err, errPartnerAhead) {
 			s.setReadErr(err)
 		}
 		if time.Since(began) > pause.Max {
@@ -105,7 +105,7 @@ func (s *Stream) read(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer s.endRead()
+	defer s.markPositionUnverified()
 	c, err := s.createConsumer(ctx, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: from})
 	if err != nil {
 		return err
@@ -154,7 +154,7 @@ func (s *Stream) read(ctx context.Context) error {
 			return errLostInTransit
 		}
 		if meta.Sequence.Stream != from {
-			if err := s.checkOvertaken(ctx, from, number == 1); err != nil {
+			if err := s.checkPartnerAhead(ctx, from, number == 1); err != nil {
 				return err
 			}
 		}
@@ -170,7 +170,7 @@ func (s *Stream) read(ctx context.Context) error {
 		if s.annotate != nil {
 			s.annotate(&next)
 		}
-		if !s.deliver(next) {
+		if !s.enqueue(next) {
 			return errRewound
 		}
 	}
@@ -185,22 +185,22 @@ func (s *Stream) wrapReadError(generation int, err error) error {
 	return fmt.Errorf("read: %w", err)
 }
 
-// deliver queues a message, unless the writer has rolled back since it was read.
-func (s *Stream) deliver(m Message) bool {
+// enqueue queues a message, unless the writer has rolled back since it was read.
+func (s *Stream) enqueue(m Message) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.generation != m.generation {
 		return false
 	}
-	s.readPos, m.AfterPartner, s.afterPartner = m.Position, s.afterPartner, false
+	s.readPos, m.AfterFailoverSkip, s.afterFailoverSkip = m.Position, s.afterFailoverSkip, false
 	s.queue.pushFromStream(m)
 	return true
 }
 
-// endRead is called when reading ends: the stream may be replaced before it is read again.
-func (s *Stream) endRead() {
+// markPositionUnverified is called when reading ends: the stream may be replaced before it is read again.
+func (s *Stream) markPositionUnverified() {
 	s.mu.Lock()
-	s.located = false
+	s.positionVerified = false
 	s.mu.Unlock()
 }
 

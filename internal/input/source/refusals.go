@@ -6,10 +6,10 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// refusalDetector detects a stream that stores nothing although workers are publishing, as when its server has reached a storage
+// ingestStallDetector detects a stream that stores nothing although workers are publishing, as when its server has reached a storage
 // limit. Only the workers get those errors, so while the stream does not grow the collector samples its subjects. Owned by
 // purgeLoop.
-type refusalDetector struct {
+type ingestStallDetector struct {
 	lastSeq     uint64    // the stream's last seq
 	storedAt    time.Time // when that changed
 	sampleSubs  []*nats.Subscription
@@ -21,7 +21,7 @@ type refusalDetector struct {
 const sampleAfter = 3 * time.Second
 
 // check reports whether messages have been published but not stored for stallAfter. It is called at least once a second.
-func (r *refusalDetector) check(nc *nats.Conn, subjects []string, last uint64) bool {
+func (r *ingestStallDetector) check(nc *nats.Conn, subjects []string, last uint64) bool {
 	now := time.Now()
 	if last != r.lastSeq || r.storedAt.IsZero() {
 		r.stop()
@@ -43,7 +43,7 @@ func (r *refusalDetector) check(nc *nats.Conn, subjects []string, last uint64) b
 	return r.lastSeenAt.Sub(r.firstSeenAt) >= stallAfter && now.Sub(r.lastSeenAt) <= stallAfter
 }
 
-func (r *refusalDetector) subscribe(nc *nats.Conn, subjects []string) {
+func (r *ingestStallDetector) subscribe(nc *nats.Conn, subjects []string) {
 	for _, subject := range subjects {
 		if sub, err := nc.SubscribeSync(subject); err == nil {
 			_ = sub.AutoUnsubscribe(1)
@@ -52,7 +52,7 @@ func (r *refusalDetector) subscribe(nc *nats.Conn, subjects []string) {
 	}
 }
 
-func (r *refusalDetector) hasSample() bool {
+func (r *ingestStallDetector) hasSample() bool {
 	for _, sub := range r.sampleSubs {
 		if n, _, _ := sub.Pending(); n > 0 {
 			return true
@@ -61,7 +61,7 @@ func (r *refusalDetector) hasSample() bool {
 	return false
 }
 
-func (r *refusalDetector) unsubscribe() {
+func (r *ingestStallDetector) unsubscribe() {
 	for _, sub := range r.sampleSubs {
 		_ = sub.Unsubscribe()
 	}
@@ -69,7 +69,7 @@ func (r *refusalDetector) unsubscribe() {
 }
 
 // stop ends the sampling, and resets the state.
-func (r *refusalDetector) stop() {
+func (r *ingestStallDetector) stop() {
 	r.unsubscribe()
-	*r = refusalDetector{}
+	*r = ingestStallDetector{}
 }

@@ -15,7 +15,7 @@ func TestStreamThatStoresNothingIsUnhealthy(t *testing.T) {
 	_, nc := connect(t)
 	s := newUnstartedStream(t, nc)
 	s.stall.restart()
-	r := &s.stall.refusals
+	r := &s.stall.ingest
 	// after advances time by d, with or without a message from a worker, and returns the problem that the collector then
 	// reports.
 	after := func(d time.Duration, sends bool, last uint64) string {
@@ -58,11 +58,11 @@ func TestStandbyOfTheSameNameHoldsBackThePurge(t *testing.T) {
 	_, nc := connect(t)
 	s := newUnstartedStream(t, nc)
 	marks := []*jetstream.ConsumerInfo{
-		{Name: "log-standby", Config: jetstream.ConsumerConfig{Metadata: map[string]string{markSeqKey: "7", markTimeKey: "t", markDirKey: s.marks.logLocation}}},
-		{Name: s.marks.name, Config: jetstream.ConsumerConfig{Metadata: map[string]string{markSeqKey: "0"}}},
+		{Name: "log-standby", Config: jetstream.ConsumerConfig{Metadata: map[string]string{positionSeqKey: "7", positionUpdatedAtKey: "t", positionLocationKey: s.positionConsumer.logLocation}}},
+		{Name: s.positionConsumer.readerName, Config: jetstream.ConsumerConfig{Metadata: map[string]string{positionSeqKey: "0"}}},
 	}
-	s.marks.writtenAt = time.Now()
-	if minSeq, err := s.exchangeMarks(t.Context(), new(jetstream.StreamInfo), marks, 0); minSeq != 7 || err != nil {
+	s.positionConsumer.writtenAt = time.Now()
+	if minSeq, err := s.syncPositionConsumers(t.Context(), new(jetstream.StreamInfo), marks, 0); minSeq != 7 || err != nil {
 		t.Errorf("all logs have up to %d, %v; want 7", minSeq, err)
 	}
 }

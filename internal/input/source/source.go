@@ -83,10 +83,10 @@ type Message struct {
 
 	IsServerReply bool // not a record, but the server's reply to a request whose reply subject was one of the log's
 
-	// HandedOver is the progress of the batch's run in other collectors' logs, if its partition was handed over.
-	HandedOver Progress
-	// AfterPartner is set if the messages before this one were skipped, because the other log of a failover pair has them.
-	AfterPartner bool
+	// HandoverProgress is the progress of the batch's run in other collectors' logs, if its partition was handed over.
+	HandoverProgress Progress
+	// AfterFailoverSkip is set if the messages before this one were skipped, because the other log of a failover pair has them.
+	AfterFailoverSkip bool
 
 	Position   Position // in the stream; zero in direct delivery
 	generation int      // see Stream

@@ -38,7 +38,7 @@ func TestStopQueuesReceivedMessages(t *testing.T) {
 	testutil.Until(t, "it unsubscribes", func() bool { return !d.subs[0].IsValid() || d.subs[0].IsDraining() })
 	d.queue.mu.Unlock()
 	testutil.Must(t, <-stopped)
-	if s := d.queue.Stats(); s.Messages != n || s.Foreign != n {
+	if s := d.queue.Stats(); s.Messages != n || s.NonRedeliverable != n {
 		t.Errorf("%+v", s)
 	}
 }

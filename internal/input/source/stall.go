@@ -24,14 +24,14 @@ type stallDetector struct {
 	firstSeq uint64    // the first seq that is not purged
 	freedAt  time.Time // when that last changed, or the stream had free space
 
-	refusals refusalDetector
+	ingest ingestStallDetector
 }
 
 // restart resets all timers.
 func (s *stallDetector) restart() {
 	now := time.Now()
 	s.movedAt, s.purgedAt, s.freedAt = now, now, now
-	s.refusals.stop()
+	s.ingest.stop()
 }
 
 // checkProgress is called after each round of purging, with its result.
@@ -51,7 +51,7 @@ func (s *Stream) checkProgress(ctx context.Context, purgeErr error) {
 	if first := max(state.FirstSeq, s.holds.purgedSeq); !full || first != stall.firstSeq {
 		stall.firstSeq, stall.freedAt = first, now
 	}
-	refusing := !isClosed(s.config) && stall.refusals.check(s.nc, s.config.Subjects, state.LastSeq)
+	refusing := !isClosed(s.config) && stall.ingest.check(s.nc, s.config.Subjects, state.LastSeq)
 	var stallErr error
 	switch {
 	case now.Sub(stall.movedAt) > stallAfter:

@@ -106,7 +106,7 @@ func TestMissingMarkHoldsBackThePurge(t *testing.T) {
 		consumers, err := s.listConsumers(t.Context())
 		testutil.Must(t, err)
 		// Writing our own mark fails: this server has no JetStream.
-		if minSeq, _ := s.exchangeMarks(t.Context(), &jetstream.StreamInfo{}, consumers, 100); minSeq != step.want {
+		if minSeq, _ := s.syncPositionConsumers(t.Context(), &jetstream.StreamInfo{}, consumers, 100); minSeq != step.want {
 			t.Errorf("%s: may purge up to %d, want %d", step.list, minSeq, step.want)
 		}
 	}

@@ -37,7 +37,7 @@ type Stream struct {
 	purgeNow          chan struct{} // wakes purgeLoop when purgeAfterBytes is reached
 	goroutines        goroutineGroup
 	ageCheckedAt      time.Time // when purgeLoop last checked the age of retained messages
-	marks             markState
+	positionConsumer  positionConsumerState
 	holds             purgeHolds
 	stall             stallDetector
 	needsOverlapCheck bool // direct delivery started without a reply from JetStream
@@ -46,27 +46,27 @@ type Stream struct {
 	started   bool // Start has succeeded; a failover collector calls it again with each takeover
 
 	// Owned by run.
-	locator      streams.ResumeLocator
-	limitApplied bool // this start has set the stream's limit
+	locator         streams.ResumeLocator
+	maxBytesApplied bool // this start has set the stream's limit
 
 	mu sync.Mutex
 	// generation is a generation counter. It increases when the position jumps: the writer rolled back, or the stream was
 	// replaced. Each message carries the generation in which it was read.
-	generation    int
-	startPos      Position           // the position at the start
-	readPos       Position           // of the last message in the queue, or before it
-	committedPos  Position           // of the last message committed
-	purgedTail    seqRange           // the newest messages, if they were purged unread; committedPos never gets past them
-	replacedAt    time.Time          // when the stream was last found to have been replaced
-	located       bool               // readPos and committedPos are known to refer to the current stream
-	afterPartner  bool               // the next message follows those of a partner
-	cancelRead    context.CancelFunc // cancels the current read
-	unpurgedBytes int                // committed since the last token
-	info          *jetstream.StreamInfo
-	readErr       error                              // why the stream cannot be read now
-	lastConsumers map[string]*jetstream.ConsumerInfo // the last result of consumers; replaced, never modified
-	stallErr      error                              // see checkProgress
-	badSettings   string                             // the last reason that reportBadSettings saw
+	generation        int
+	startPos          Position           // the position at the start
+	readPos           Position           // of the last message in the queue, or before it
+	committedPos      Position           // of the last message committed
+	purgedTail        seqRange           // the newest messages, if they were purged unread; committedPos never gets past them
+	replacedAt        time.Time          // when the stream was last found to have been replaced
+	positionVerified  bool               // readPos and committedPos are known to refer to the current stream
+	afterFailoverSkip bool               // the next message follows those of a partner
+	cancelRead        context.CancelFunc // cancels the current read
+	unpurgedBytes     int                // committed since the last token
+	info              *jetstream.StreamInfo
+	readErr           error                              // why the stream cannot be read now
+	lastConsumers     map[string]*jetstream.ConsumerInfo // the last result of consumers; replaced, never modified
+	stallErr          error                              // see checkProgress
+	badSettingsReason string                             // the last reason that reportBadSettings saw
 }
 
 // A seqRange is the seqs greater than after, up to and including last.
@@ -127,7 +127,7 @@ func NewStream(nc *nats.Conn, o StreamOptions, q *Queue) (*Stream, error) {
 	if err != nil {
 		return nil, fmt.Errorf("use JetStream: %w", err)
 	}
-	marks, err := loadMarkState(o.Dir)
+	marks, err := loadPositionConsumerState(o.Dir)
 	if err != nil {
 		return nil, err
 	}
@@ -135,8 +135,8 @@ func NewStream(nc *nats.Conn, o StreamOptions, q *Queue) (*Stream, error) {
 		o.OnGap = func(uint64, string) {}
 	}
 	return &Stream{
-		marks:         marks,
-		StreamOptions: o, nc: nc, js: js, config: o.config(), queue: q,
+		positionConsumer: marks,
+		StreamOptions:    o, nc: nc, js: js, config: o.config(), queue: q,
 		purgeAfterBytes: purgeAfterBytes, purgeNow: make(chan struct{}, 1), freeSpace: filesystem.FreeSpace,
 	}, nil
 }
@@ -150,7 +150,7 @@ func (s *Stream) Start(ctx context.Context, at Position) error {
 	err := retryUntilReady(ctx, s.nc, apiRoot, func(ctx context.Context) (err error) {
 		err = s.checkServer(ctx)
 		if err == nil {
-			at, err = s.leavePreviousStream(ctx, at)
+			at, err = s.checkPreviousStream(ctx, at)
 		}
 		s.setReadErr(err)
 		return err
@@ -162,7 +162,7 @@ func (s *Stream) Start(ctx context.Context, at Position) error {
 	if err := s.open(ctx); err != nil {
 		return err
 	}
-	used, err := filesystem.OpenFile(s.marks.undrainedPath, os.O_WRONLY|os.O_CREATE, 0o600)
+	used, err := filesystem.OpenFile(s.positionConsumer.undrainedMarkerPath, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err == nil {
 		err = used.Close()
 	}
@@ -193,7 +193,7 @@ func (s *Stream) open(ctx context.Context) error {
 	err := retryUntilReady(ctx, s.nc, apiRoot, func(ctx context.Context) error {
 		info, err := s.ensureStream(ctx)
 		if err == nil {
-			err = s.writeMark(ctx, s.syncedPosition(info).Seq)
+			err = s.savePositionConsumer(ctx, s.syncedPosition(info).Seq)
 		}
 		s.setReadErr(err)
 		return err
@@ -211,9 +211,9 @@ func (s *Stream) ensureStream(ctx context.Context) (*jetstream.StreamInfo, error
 	want := s.config
 	st, err := s.js.Stream(ctx, s.Name)
 	if err == nil {
-		want.MaxBytes = s.limitFor(st.CachedInfo())
+		want.MaxBytes = s.maxBytesFor(st.CachedInfo())
 	} else if errors.Is(err, jetstream.ErrStreamNotFound) {
-		want.MaxBytes = s.limitFor(nil)
+		want.MaxBytes = s.maxBytesFor(nil)
 		st, err = s.applyConfig(ctx, want, s.create)
 		if err == nil {
 			s.Diagnostics.Info("created the stream", "stream", s.Name, "subjects", want.Subjects, "max_bytes", want.MaxBytes)
@@ -239,12 +239,12 @@ func (s *Stream) ensureStream(ctx context.Context) (*jetstream.StreamInfo, error
 	if err != nil {
 		return nil, withRemedy(err, want)
 	}
-	s.limitApplied = true
+	s.maxBytesApplied = true
 	info := st.CachedInfo()
 	s.mu.Lock()
 	s.info = info
 	s.mu.Unlock()
-	return info, s.checkSettings(info.Config, s.config)
+	return info, s.checkLosslessSettings(info.Config, s.config)
 }
 
 // create creates a stream. If the new stream already has messages, it was created over the directory of a stream whose meta
@@ -303,7 +303,7 @@ func (s *Stream) Rewind(_ []Message, at Position) {
 	defer s.mu.Unlock()
 	s.generation++
 	at = cmp.Or(at, s.startPos) // a new log has no position before its first commit
-	s.readPos, s.committedPos, s.located = at, at, false
+	s.readPos, s.committedPos, s.positionVerified = at, at, false
 	s.queue.clear()
 	if s.cancelRead != nil {
 		s.cancelRead()
@@ -324,7 +324,7 @@ func (s *Stream) CatchUp(ctx context.Context) error {
 	var end *jetstream.StreamInfo // the stream's state when the current read began
 	for generation := -1; ; {
 		s.mu.Lock()
-		committed, located, current := s.committedPos, s.located, s.generation
+		committed, located, current := s.committedPos, s.positionVerified, s.generation
 		if committed.Seq == s.purgedTail.after {
 			committed.Seq = s.purgedTail.last
 		}
@@ -372,8 +372,8 @@ func (s *Stream) reportBadSettings(err error) {
 		reason = refused.Reason
 	}
 	s.mu.Lock()
-	known := s.badSettings == reason
-	s.badSettings = reason
+	known := s.badSettingsReason == reason
+	s.badSettingsReason = reason
 	s.mu.Unlock()
 	if !known && reason != "" {
 		s.LogError("the stream may lose records", "stream", s.Name, "reason", reason)
