@@ -12,8 +12,8 @@ import (
 // A bucketer groups numbers into intervals of equal width, aligned to 0. The width is stored as digits/scale, so that with a
 // width of 0.1 the third edge is the float 0.3 and not 3*0.1.
 type bucketer struct {
-	digits, scale float64
-	unitGuessed   bool // the width is a duration, and the field's name states no unit
+	scaledWidth, scale float64
+	unitGuessed        bool // the width is a duration, and the field's name states no unit
 }
 
 // parseKey parses a term, or bucket(TERM, WIDTH).
@@ -39,18 +39,18 @@ func parseKey(text string) (term, error) {
 	}
 	_, fraction, _ := strings.Cut(strconv.FormatFloat(width, 'f', -1, 64), ".")
 	scale := math.Pow10(len(fraction))
-	t.bucket, t.numeric = &bucketer{digits: math.Round(width * scale), scale: scale, unitGuessed: duration && !explicit && t.unit == 0}, true
+	t.bucket, t.numeric = &bucketer{scaledWidth: math.Round(width * scale), scale: scale, unitGuessed: duration && !explicit && t.unit == 0}, true
 	return t, nil
 }
 
-func (b *bucketer) edge(n float64) float64 { return n * b.digits / b.scale }
+func (b *bucketer) lowerEdge(n float64) float64 { return n * b.scaledWidth / b.scale }
 
 // index returns the number of the interval that x is in.
 func (b *bucketer) index(x float64) float64 {
-	n := math.Floor(x * b.scale / b.digits)
-	if b.edge(n+1) <= x {
+	n := math.Floor(x * b.scale / b.scaledWidth)
+	if b.lowerEdge(n+1) <= x {
 		return n + 1
-	} else if b.edge(n) > x {
+	} else if b.lowerEdge(n) > x {
 		return n - 1
 	}
 	return n
@@ -58,7 +58,7 @@ func (b *bucketer) index(x float64) float64 {
 
 // appendKey appends the lower edge of an interval.
 func (b *bucketer) appendKey(dst []byte, n float64) []byte {
-	edge := b.edge(n)
+	edge := b.lowerEdge(n)
 	if math.IsInf(edge, 0) {
 		return append(dst, null...)
 	}

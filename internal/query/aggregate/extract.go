@@ -12,7 +12,7 @@ import (
 type batch struct {
 	keys          []byte  // for each record: its keys as JSON, each followed by a tab, then a newline
 	values        []value // for each record: the query's arguments
-	scratch       []byte  // the text of the values
+	valueText     []byte  // the text of the values
 	jobEndOffsets []int   // the offsets in keys of job end records, if the query reads a job's duration
 }
 
@@ -26,7 +26,7 @@ type extractor struct {
 	extendedLine []byte              // the line with the derived fields
 	conditions   []*filter.Predicate // by argument; nil for a field
 
-	from, to, intervalKey []byte // the cached last time interval: its bounds formatted as in a line, and its key
+	intervalFrom, intervalTo, intervalKey []byte // the cached last time interval: its bounds formatted as in a line, and its key
 }
 
 func newExtractor(g *groups, derived *filter.DerivedFields) *extractor {
@@ -44,7 +44,7 @@ func newExtractor(g *groups, derived *filter.DerivedFields) *extractor {
 // Flush adds the batch to the groups.
 func (e *extractor) Flush() error {
 	err := e.groups.addBatch(&e.batch)
-	e.batch = batch{e.batch.keys[:0], e.batch.values[:0], e.batch.scratch[:0], e.batch.jobEndOffsets[:0]}
+	e.batch = batch{e.batch.keys[:0], e.batch.values[:0], e.batch.valueText[:0], e.batch.jobEndOffsets[:0]}
 	return err
 }
 
@@ -69,7 +69,7 @@ func (e *extractor) Add(line []byte) (valid bool) {
 			raw = e.intervalKeyOf(stamp)
 		}
 		if t.numeric {
-			b.keys = t.appendNumberKey(b.keys, parseValue(t.read(raw, &b.scratch)))
+			b.keys = t.appendNumberKey(b.keys, parseValue(t.read(raw, &b.valueText)))
 		} else {
 			b.keys = appendCanonical(b.keys, raw)
 		}
@@ -80,11 +80,11 @@ func (e *extractor) Add(line []byte) (valid bool) {
 		b.values = append(b.values, value{})
 		v := &b.values[len(b.values)-1]
 		if t := &e.terms[e.numKeys+i]; condition == nil {
-			v.parse(t.read(e.picker.Values[t.fieldIndex], &b.scratch))
+			v.parse(t.read(e.picker.Values[t.fieldIndex], &b.valueText))
 			if v.raw != nil {
-				start := len(b.scratch)
-				b.scratch = append(append(b.scratch, stamp...), v.raw...)
-				v.stamp, v.raw = (*[jsonline.TimeLen]byte)(b.scratch[start:]), b.scratch[start+jsonline.TimeLen:]
+				start := len(b.valueText)
+				b.valueText = append(append(b.valueText, stamp...), v.raw...)
+				v.stamp, v.raw = (*[jsonline.TimeLen]byte)(b.valueText[start:]), b.valueText[start+jsonline.TimeLen:]
 			}
 		} else if condition.Match(line) {
 			v.raw = trueValue
@@ -113,7 +113,7 @@ func conditionNotes(all []*extractor) (notes []string) {
 
 // intervalKeyOf returns the key of the interval that contains a time, which is the interval's start.
 func (e *extractor) intervalKeyOf(stamp []byte) []byte {
-	if bytes.Compare(stamp, e.from) >= 0 && bytes.Compare(stamp, e.to) < 0 {
+	if bytes.Compare(stamp, e.intervalFrom) >= 0 && bytes.Compare(stamp, e.intervalTo) < 0 {
 		return e.intervalKey
 	}
 	t, err := time.Parse(time.RFC3339Nano, string(stamp))
@@ -121,7 +121,7 @@ func (e *extractor) intervalKeyOf(stamp []byte) []byte {
 		return nil
 	}
 	t = e.intervalStart(t)
-	e.from, e.to = t.AppendFormat(e.from[:0], jsonline.TimeLayout), e.intervalEnd(t).AppendFormat(e.to[:0], jsonline.TimeLayout)
+	e.intervalFrom, e.intervalTo = t.AppendFormat(e.intervalFrom[:0], jsonline.TimeLayout), e.intervalEnd(t).AppendFormat(e.intervalTo[:0], jsonline.TimeLayout)
 	e.intervalKey = e.appendTimeKey(e.intervalKey[:0], t)
 	return e.intervalKey
 }

@@ -22,10 +22,10 @@ type Field struct {
 }
 
 const (
-	maxFields     = 10_000
-	maxNameLength = 1024
-	maxExamples   = 3
-	exampleLength = 60
+	maxFields        = 10_000
+	maxNameLength    = 1024
+	maxExamples      = 3
+	maxExampleLength = 60
 )
 
 // Fields lists the fields of the records that req selects, the most frequent first. The notes report what was left out.
@@ -72,9 +72,9 @@ func (f *Field) add(value []byte) {
 	}
 	switch {
 	case len(f.Examples) == maxExamples:
-	case len(value) > exampleLength:
+	case len(value) > maxExampleLength:
 		if f.Examples == nil {
-			f.Examples = append(f.Examples, jsonline.AppendString(nil, text.Clip(jsonline.Text(value), exampleLength)))
+			f.Examples = append(f.Examples, jsonline.AppendString(nil, text.Clip(jsonline.Text(value), maxExampleLength)))
 		}
 	case !slices.ContainsFunc(f.Examples, func(e json.RawMessage) bool { return bytes.Equal(e, value) }):
 		f.Examples = append(f.Examples, bytes.Clone(value))

@@ -13,8 +13,8 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// maxShownEmpty is the maximum number of rows that Spec.ShowEmpty adds.
-const maxShownEmpty = 1000
+// maxOptionalFillRows is the maximum number of rows that Spec.ShowEmpty adds.
+const maxOptionalFillRows = 1000
 
 // intervalKeyIndex returns the index of the first key whose values are intervals, or -1 if there is none.
 func (q *Query) intervalKeyIndex() int {
@@ -27,7 +27,7 @@ func (q *Query) intervalKeyIndex() int {
 // fillGaps adds an empty group for each interval that some combination of the other keys lacks.
 func (g *groups) fillGaps(f filter.Filter) (notes []string, err error) {
 	column := g.intervalKeyIndex()
-	if column < 0 || !g.fill && !g.showEmpty {
+	if column < 0 || !g.fill && !g.fillIfFew {
 		return nil, nil
 	}
 	var present []string
@@ -41,7 +41,7 @@ func (g *groups) fillGaps(f filter.Filter) (notes []string, err error) {
 	}
 	remaining := g.maxGroups - len(g.byKey)
 	if !g.fill {
-		remaining, f = min(remaining, maxShownEmpty), filter.Filter{}
+		remaining, f = min(remaining, maxOptionalFillRows), filter.Filter{}
 	} else if g.numKeys == 1 {
 		others[[2]string{"", "\t\n"}] = true // fill even if there are no records
 	}

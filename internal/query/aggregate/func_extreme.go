@@ -34,13 +34,13 @@ func (e *extreme) result() json.RawMessage { return appendCanonical(nil, e.raw) 
 // firstOrLast implements first and last: the value of the earliest or latest record that has one. Ties in time are broken by
 // log order.
 type firstOrLast struct {
-	last  bool
-	stamp [jsonline.TimeLen]byte
-	raw   []byte
+	keepLast bool
+	stamp    [jsonline.TimeLen]byte
+	raw      []byte
 }
 
 func (e *firstOrLast) add(v *value) {
-	if e.raw == nil || (bytes.Compare(v.stamp[:], e.stamp[:]) >= 0) == e.last {
+	if e.raw == nil || (bytes.Compare(v.stamp[:], e.stamp[:]) >= 0) == e.keepLast {
 		e.stamp, e.raw = *v.stamp, append(e.raw[:0], v.raw...)
 	}
 }

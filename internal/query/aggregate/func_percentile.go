@@ -66,16 +66,16 @@ func (p *percentile) result() json.RawMessage {
 		return floatJSON(p.exact[rank-1])
 	}
 	// More digits would claim a precision that the sketch does not have.
-	f, _ := strconv.ParseFloat(strconv.FormatFloat(p.estimate(float64(rank-1)), 'e', 3, 64), 64)
+	f, _ := strconv.ParseFloat(strconv.FormatFloat(p.estimateAtRank(float64(rank-1)), 'e', 3, 64), 64)
 	if !p.hasNonIntegers {
 		f = math.Round(f)
 	}
 	return floatJSON(max(p.smallest, min(f, p.largest)))
 }
 
-// estimate returns the value that has the given number of values below it. The sketch's own method takes a quantile, whose
+// estimateAtRank returns the value that has the given number of values below it. The sketch's own method takes a quantile, whose
 // rounding can select the neighbouring rank.
-func (p *percentile) estimate(below float64) float64 {
+func (p *percentile) estimateAtRank(below float64) float64 {
 	s := p.sketch
 	below -= s.GetNegativeValueStore().TotalCount()
 	switch {

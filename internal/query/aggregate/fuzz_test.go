@@ -35,7 +35,7 @@ func FuzzQuery(f *testing.F) {
 				}
 			}
 			testutil.Must(t, e.Flush())
-			rows, _ := g.applyHaving(g.rows())
+			rows, _ := g.applyHaving(g.takeRows())
 			if _, err := json.Marshal(rows); err != nil || q.ChartColumn() >= q.numVisible {
 				t.Errorf("%+v: %v; column %d of %d is charted", s, err, q.ChartColumn(), q.numVisible)
 			}

@@ -28,8 +28,8 @@ type groups struct {
 	distinct valueSet
 	jobEnds  *heldJobEnds // nil unless the query reads a job's duration
 
-	records int
-	tallies []tally // by argument
+	recordCount int
+	tallies     []tally // by argument
 
 	sawNonNumeric []bool // by column: a formula read a non-numeric value from it
 }
@@ -85,7 +85,7 @@ func (g *groups) addBatch(b *batch) error {
 
 // addRecord adds one record to a group. Its arguments are at the front of values.
 func (g *groups) addRecord(group []accumulator, values []value) {
-	g.records++
+	g.recordCount++
 	for i, a := range group {
 		if f := &g.funcs[i]; f.argIndex < 0 {
 			a.add(nil)
@@ -124,8 +124,8 @@ func (g *groups) checkLimits() error {
 	return fmt.Errorf("%w: more than %s; filter the records, choose fields with fewer values, or raise --max-groups", ErrTooLarge, what)
 }
 
-// nonNumericNotes returns notes on the values that numeric functions and keys left out, and on guessed units.
-func (g *groups) nonNumericNotes() (notes []string) {
+// valueNotes returns notes on the values that numeric functions and keys left out, and on guessed units.
+func (g *groups) valueNotes() (notes []string) {
 	for i, t := range g.tallies {
 		if a := &g.arguments()[i]; a.numeric {
 			notes = append(notes, t.notes(a)...)

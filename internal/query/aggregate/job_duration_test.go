@@ -65,7 +65,7 @@ func TestTopRanksJobDurationOnlyAsFallback(t *testing.T) {
 		notes int
 	}{{all, "30 20 ", 1}, {all[1:4], "30 20 ", 0}, {[]string{all[0], all[4]}, "3751 15 ", 0}} {
 		top, _ := NewTop("duration_ms", 2, false)
-		top.UseDerivedFields(nil)
+		top.SeparateJobDuration(nil)
 		for _, line := range tt.lines {
 			top.Add([]byte(line))
 		}

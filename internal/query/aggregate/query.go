@@ -46,7 +46,7 @@ type Spec struct {
 	Reverse   bool
 	Having    []string // expressions that a row must pass
 	Fill      bool     // add a row for each empty interval
-	ShowEmpty bool     // like Fill, but only if the rows are few and change no ranking
+	FillIfFew bool     // like Fill, but only if the rows are few and change no ranking
 	Limit     int      // rows; 0 means all
 	MaxGroups int      // 0 means DefaultMaxGroups
 
@@ -65,7 +65,7 @@ type Query struct {
 	zone       *time.Location
 
 	having          *filter.Expr
-	fill, showEmpty bool
+	fill, fillIfFew bool
 
 	sortColumn       int // a column index
 	descending       bool
@@ -110,7 +110,7 @@ func (s Spec) Parse() (Query, error) {
 	}
 	q.numVisible = len(q.columns)
 	if s.Sort != "" {
-		if err := q.sortBy(s.Sort); err != nil {
+		if err := q.setSortColumn(s.Sort); err != nil {
 			problems.Add("--sort", s.Sort, err.Error(), "")
 		}
 	}
@@ -123,7 +123,7 @@ func (s Spec) Parse() (Query, error) {
 	}
 	q.bindFormulas()
 	allRowsByKey := q.sortColumn < q.numKeys && q.limit == 0 && q.having == nil
-	q.fill, q.showEmpty = s.Fill, s.ShowEmpty && allRowsByKey
+	q.fill, q.fillIfFew = s.Fill, s.FillIfFew && allRowsByKey
 	if s.Fill && q.intervalKeyIndex() < 0 && len(problems) == 0 {
 		problems.Add("--fill", "", "needs intervals: --every, or --by with bucket()", "--every 1m")
 	}
@@ -137,15 +137,15 @@ func (s Spec) Parse() (Query, error) {
 	return q, problems.Err()
 }
 
-// sortBy finds the column to sort by. A formula that is not yet a column is added as a hidden one.
-func (q *Query) sortBy(name string) error {
+// setSortColumn finds the column to sort by. A formula that is not yet a column is added as a hidden one.
+func (q *Query) setSortColumn(name string) error {
 	q.sortColumn = q.columnIndex(name)
 	if q.sortColumn >= 0 {
 		return nil
 	}
 	f, err := q.parseColumn(name)
 	if f.formula != nil {
-		q.sortColumn, q.sortNote = len(q.columns), q.minusNote(f.formula)
+		q.sortColumn, q.sortNote = len(q.columns), q.negatedSortNote(f.formula)
 		q.addFunction(name, f)
 		return nil
 	} else if err != nil && strings.Contains(name, "(") {
@@ -154,8 +154,8 @@ func (q *Query) sortBy(name string) error {
 	return errors.New("is not among the columns: " + strings.Join(q.columns, ", "))
 }
 
-// minusNote returns a warning for a sort such as -count, which means descending in other tools.
-func (q *Query) minusNote(f *formula) string {
+// negatedSortNote returns a warning for a sort such as -count, which means descending in other tools.
+func (q *Query) negatedSortNote(f *formula) string {
 	if f.Op != arith.Negate || len(f.Operands) != 1 {
 		return ""
 	}

@@ -21,8 +21,8 @@ type Result struct {
 	Notes         []string            `json:"notes"` // what was left out, and fields that do not exist
 }
 
-// rows returns all groups, sorted. It empties g.
-func (g *groups) rows() [][]json.RawMessage {
+// takeRows returns all groups, sorted. It empties g.
+func (g *groups) takeRows() [][]json.RawMessage {
 	rows := make([][]json.RawMessage, 0, len(g.byKey))
 	for key, group := range g.byKey {
 		row := make([]json.RawMessage, 0, len(g.columns))
@@ -88,10 +88,10 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 	if err != nil {
 		return nil, err
 	}
-	rows := g.rows()
+	rows := g.takeRows()
 	period := []string{f.Period().UntilNote()}
 	checks := filter.NewHintsForMatches(f, g.possiblyMissingFields(rows)...)
-	if g.records == 0 {
+	if g.recordCount == 0 {
 		checks = filter.NewHints(f, g.possiblyMissingFields(rows)...)
 		period = append(period, log.ExplainPeriod(ctx, f))
 	}
@@ -105,7 +105,7 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 		g.convertTimes(rows[i])
 	}
 	r := &Result{Columns: g.columns[:g.numVisible], NumKeyColumns: g.numKeys, Rows: rows, Notes: []string{}}
-	for _, note := range slices.Concat(period, notes, g.nonNumericNotes(), g.formulaNotes(), hints, havingNotes, unfilled, []string{g.sortNote}) {
+	for _, note := range slices.Concat(period, notes, g.valueNotes(), g.formulaNotes(), hints, havingNotes, unfilled, []string{g.sortNote}) {
 		if note != "" && !slices.Contains(r.Notes, note) {
 			r.Notes = append(r.Notes, note)
 		}

@@ -39,8 +39,8 @@ func NewTop(field string, limit int, smallest bool) (*Top, error) {
 	return t, err
 }
 
-// UseDerivedFields declares the computed fields. Call it before Add, with nil if there are none.
-func (t *Top) UseDerivedFields(x *filter.DerivedFields) {
+// SeparateJobDuration declares the computed fields. Call it before Add, with nil if there are none.
+func (t *Top) SeparateJobDuration(x *filter.DerivedFields) {
 	if slices.Contains(x.JobDurationFields(), t.field) {
 		t.jobEnds = &Top{term: t.term, sign: t.sign, limit: t.limit}
 	}

@@ -65,7 +65,7 @@ func (r *rankingFlags) read(ctx context.Context, log *reader.Log, req reader.Req
 		idle = out.Flush
 	}
 	if r.top != nil {
-		r.top.UseDerivedFields(req.Filter.Derived)
+		r.top.SeparateJobDuration(req.Filter.Derived)
 	}
 	var matcher *filter.Matcher // a reader stopped by --limit gives no notes on comparisons, so derive them from the records shown
 	if r.limit > 0 && !follow && len(req.Filter.Related) == 0 {

@@ -80,7 +80,7 @@ the fields.`,
 	c.RunE = func(c *cobra.Command, args []string) error {
 		q.files, spec.Funcs = splitFileArgs(args, isAggregateArg)
 		spec.Zone = q.zone
-		spec.ShowEmpty = !q.json && !q.csv && table.IsTerminal(c.OutOrStdout())
+		spec.FillIfFew = !q.json && !q.csv && table.IsTerminal(c.OutOrStdout())
 		query, parseErr := spec.Parse()
 		log, req, err := q.openLog(c, parseErr)
 		if err != nil {
