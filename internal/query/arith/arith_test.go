@@ -35,12 +35,12 @@ func TestEval(t *testing.T) {
 		{op: Round, x: "-2.5", want: "-3"},
 		{op: Round, x: "-0.2", want: "0"},
 		{op: Round, x: "2.675", digits: 2, want: "2.68"},
-		{op: Round, x: "1e300", digits: MaxDigits, want: "1e+300"},
+		{op: Round, x: "1e300", digits: MaxDecimalPlaces, want: "1e+300"},
 		{op: Log10, x: "1000", want: "3"},
 		{op: Log10, x: "0", want: "null"},
 		{op: Log10, x: "-1", want: "null"},
 	} {
-		e := Expr{Op: tt.op, Left: &Expr{Op: Operand}, Right: &Expr{Op: Constant, Value: Parse([]byte(tt.y))}, Digits: tt.digits}
+		e := Expr{Op: tt.op, Left: &Expr{Op: Operand}, Right: &Expr{Op: Constant, Value: Parse([]byte(tt.y))}, DecimalPlaces: tt.digits}
 		if got := e.Eval([]Number{Parse([]byte(tt.x))}).Append(nil); string(got) != tt.want {
 			t.Errorf("%+v: %s", tt, got)
 		}

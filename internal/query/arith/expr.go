@@ -22,16 +22,16 @@ const (
 	Log10
 )
 
-// MaxDigits is the maximum number of decimal places that Round keeps.
-const MaxDigits = 15
+// MaxDecimalPlaces is the maximum number of decimal places that Round keeps.
+const MaxDecimalPlaces = 15
 
 // An Expr is a node of an expression. It is immutable once built, so goroutines share it.
 type Expr struct {
-	Op          Op
-	Left, Right *Expr  // the arguments; a single one is Left
-	Value       Number // for Constant
-	Index       int    // for Operand: its index among the operands
-	Digits      int    // for Round: decimal places, from 0 to MaxDigits
+	Op            Op
+	Left, Right   *Expr  // the arguments; a single one is Left
+	Value         Number // for Constant
+	Index         int    // for Operand: its index among the operands
+	DecimalPlaces int    // for Round: decimal places, from 0 to MaxDigits
 }
 
 // Eval returns the value of the expression. Like NULL in SQL, the result is invalid if an operand is invalid, after a
@@ -49,13 +49,13 @@ func (e *Expr) Eval(operands []Number) Number {
 	}
 	switch e.Op {
 	case Negate:
-		return binary(Subtract, fromInt(0), x)
+		return applyOp(Subtract, fromInt(0), x)
 	case Abs:
 		return abs(x)
 	case Round:
-		return round(x, e.Digits)
+		return round(x, e.DecimalPlaces)
 	case Log10:
 		return log10(x)
 	}
-	return binary(e.Op, x, e.Right.Eval(operands))
+	return applyOp(e.Op, x, e.Right.Eval(operands))
 }

@@ -5,17 +5,17 @@ import (
 	"math/big"
 )
 
-// binary applies op. It is exact if both numbers and the result are integers.
-func binary(op Op, x, y Number) Number {
+// applyOp applies op. It is exact if both numbers and the result are integers.
+func applyOp(op Op, x, y Number) Number {
 	if !y.Valid() || op == Divide && y.float == 0 {
 		return Number{}
 	}
-	f := binaryFloat(op, x.float, y.float)
+	f := applyOpFloat(op, x.float, y.float)
 	switch {
 	case x.kind == float || y.kind == float:
 		return fromFloat(f)
 	case x.kind == large || y.kind == large || math.Abs(f) >= 1<<62: // a margin for the rounding of f
-		return binaryBig(op, x.big(), y.big(), f)
+		return applyOpBig(op, x.big(), y.big(), f)
 	case op == Add:
 		return fromInt(x.small + y.small)
 	case op == Subtract:
@@ -28,7 +28,7 @@ func binary(op Op, x, y Number) Number {
 	return fromFloat(f)
 }
 
-func binaryFloat(op Op, x, y float64) float64 {
+func applyOpFloat(op Op, x, y float64) float64 {
 	switch op {
 	case Add:
 		return x + y
@@ -40,8 +40,8 @@ func binaryFloat(op Op, x, y float64) float64 {
 	return x / y
 }
 
-// binaryBig applies op to big integers. It returns the argument rounded if a quotient is not an integer.
-func binaryBig(op Op, x, y *big.Int, rounded float64) Number {
+// applyOpBig applies op to big integers. It returns the argument rounded if a quotient is not an integer.
+func applyOpBig(op Op, x, y *big.Int, rounded float64) Number {
 	z := new(big.Int)
 	switch op {
 	case Add:
@@ -59,7 +59,7 @@ func binaryBig(op Op, x, y *big.Int, rounded float64) Number {
 
 func abs(x Number) Number {
 	if x.float < 0 {
-		return binary(Subtract, fromInt(0), x)
+		return applyOp(Subtract, fromInt(0), x)
 	}
 	return x
 }

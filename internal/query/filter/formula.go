@@ -150,12 +150,12 @@ func (p *formulaParser) function(op arith.Op) *arith.Expr {
 	}
 	number := formulaNumber.FindString(p.rest())
 	digits, err := strconv.Atoi(number)
-	if err != nil || digits > arith.MaxDigits {
-		p.fail(p.at, fmt.Sprintf("expected the number of decimal places, from 0 to %d", arith.MaxDigits))
+	if err != nil || digits > arith.MaxDecimalPlaces {
+		p.fail(p.at, fmt.Sprintf("expected the number of decimal places, from 0 to %d", arith.MaxDecimalPlaces))
 		return nil
 	}
 	p.at += len(number)
-	e.Digits = digits
+	e.DecimalPlaces = digits
 	return e
 }
 
