@@ -198,7 +198,7 @@ func TestSummarizeStopsEarlyInAFlood(t *testing.T) {
 	for took, cut := range map[time.Duration]bool{0: false, time.Second: true} {
 		synctest.Test(t, func(t *testing.T) {
 			var req reader.Request
-			req.Filter.Test = func(line []byte) bool {
+			req.Filter.CustomMatch = func(line []byte) bool {
 				if bytes.HasSuffix(line, []byte(`"seq":2}`)) {
 					time.Sleep(took)
 				}

@@ -35,7 +35,7 @@ func NarrowToGroup(ctx context.Context, log *reader.Log, req reader.Request, id 
 			return nil
 		})
 		if errors.Is(err, errFound) {
-			req.Filter.Test = memberPredicate(found)
+			req.Filter.CustomMatch = memberPredicate(found)
 			return req, nil
 		} else if err != nil {
 			return req, err

@@ -46,7 +46,7 @@ func recordsBeforeEnding(ctx context.Context, log *reader.Log, line []byte, n in
 	var dead filter.Filter
 	switch end := endingOf(line); {
 	case end.Scope == outcome.Job:
-		dead.Test = func(line []byte) bool {
+		dead.CustomMatch = func(line []byte) bool {
 			tail, _ := jsonline.ScanTrailer(line)
 			return string(wire.JobOf(tail.Run)) == end.Job && string(tail.App) != wire.OwnLogger
 		}
@@ -70,7 +70,7 @@ func recordsBeforeEnding(ctx context.Context, log *reader.Log, line []byte, n in
 func processHistoryFilter(r *record.Record) filter.Filter {
 	pid := []byte(`,"pid":` + strconv.Itoa(groups.IntField(r, "pid")) + ",")
 	began := r.Time.Add(-time.Duration(groups.IntField(r, wire.TaskAgeKey)+1) * time.Millisecond)
-	return filter.Filter{Test: func(line []byte) bool {
+	return filter.Filter{CustomMatch: func(line []byte) bool {
 		tail, _ := jsonline.ScanTrailer(line)
 		if string(tail.Run) == r.Run {
 			return tail.Seq < r.Seq && bytes.Contains(line, pid)

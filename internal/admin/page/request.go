@@ -79,9 +79,9 @@ type groupPredicates struct {
 
 func (g *groupPredicates) narrow(ctx context.Context, log *reader.Log, req reader.Request, id string) (reader.Request, error) {
 	g.mu.Lock()
-	req.Filter.Test, req.Filter.Level = g.byID[id], cmp.Or(req.Filter.Level, record.Warn)
+	req.Filter.CustomMatch, req.Filter.Level = g.byID[id], cmp.Or(req.Filter.Level, record.Warn)
 	g.mu.Unlock()
-	if req.Filter.Test != nil {
+	if req.Filter.CustomMatch != nil {
 		return req, nil
 	}
 	req, err := groups.NarrowToGroup(ctx, log, req, id)
@@ -93,7 +93,7 @@ func (g *groupPredicates) narrow(ctx context.Context, log *reader.Log, req reade
 	if g.byID == nil || len(g.byID) >= 8 {
 		g.byID = map[string]func([]byte) bool{}
 	}
-	g.byID[id] = req.Filter.Test
+	g.byID[id] = req.Filter.CustomMatch
 	return req, nil
 }
 

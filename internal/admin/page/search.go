@@ -62,7 +62,7 @@ func search(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 // chart returns the bars for a request's time range. With related records it ignores the range, which selects only the
 // matches: related records may lie outside it.
 func chart(h *histogram.Histogram, req reader.Request) histogram.Bars {
-	if len(req.Filter.Related) > 0 {
+	if len(req.Filter.RelatedFields) > 0 {
 		return h.Bars(time.Time{}, time.Time{})
 	}
 	return h.Bars(req.Filter.Since, req.Filter.Until)

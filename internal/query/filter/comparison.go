@@ -17,30 +17,30 @@ import (
 // A comparison is a leaf of an expression: a field, an operator and its right side. It holds if one of values, patterns and
 // regexp matches the field or, if that is a list, one of its elements. It never holds for a record without the field.
 type comparison struct {
-	key       string
-	source    string      // the record field that the values come from: key itself, or time for the column last(time)
-	asNumber  bool        // number(key)
-	negated   bool        // != and !~: the field is present, and nothing matches
-	wholeList bool        // for --where: the elements of a list are not compared
-	values    []Condition // several for "=", but only one for < <= > >=
-	patterns  [][]string  // each split at *
-	regexp    *regexp.Regexp
+	key         string
+	sourceField string      // the record field that the values come from: key itself, or time for the column last(time)
+	asNumber    bool        // number(key)
+	negated     bool        // != and !~: the field is present, and nothing matches
+	wholeList   bool        // for --where: the elements of a list are not compared
+	values      []Condition // several for "=", but only one for < <= > >=
+	globs       [][]string  // each split at *
+	regexp      *regexp.Regexp
 }
 
 func (c *comparison) add(op, value string, quoted bool, now time.Time) error {
 	v := newCondition(c.key, op, value)
-	if err := v.interpret(c.source, quoted, now); err != nil {
+	if err := v.interpret(c.sourceField, quoted, now); err != nil {
 		return err
 	}
 	if v.number == nil && !quoted && !v.isOrdering() {
 		v.readDuration()
 	}
-	if c.source == "level" {
+	if c.sourceField == "level" {
 		if _, err := record.ParseLevel(value); err != nil {
 			return err
 		}
 	}
-	if c.asNumber && v.nonFinite != "" {
+	if c.asNumber && v.nonFiniteText != "" {
 		return errors.New(v.nonFiniteAdvice())
 	}
 	if c.asNumber && v.number == nil {
@@ -68,8 +68,8 @@ type comparisonState struct {
 	unit      time.Duration
 	numberBuf []byte
 
-	evaluated, present uint64 // record counts; present excludes a missing or null field
-	_                  cacheLine
+	evaluatedCount, presentCount uint64 // record counts; present excludes a missing or null field
+	_                            cacheLinePad
 }
 
 func newComparisonState(c *comparison) *comparisonState {
@@ -140,8 +140,8 @@ func (t *comparisonState) testValue(value []byte) truth {
 	}
 	// The brackets and quotes of a list's JSON are not its text; only a lone * matches it as a whole.
 	isList := value[0] == '['
-	matches := func(parts []string) bool { return (!isList || isLoneStar(parts)) && matchPattern(parts, text) }
-	if slices.ContainsFunc(t.patterns, matches) {
+	matches := func(parts []string) bool { return (!isList || isLoneStar(parts)) && matchGlob(parts, text) }
+	if slices.ContainsFunc(t.globs, matches) {
 		return yes
 	}
 	if t.dfa != nil && !isList && t.dfa.match(text) {
@@ -153,8 +153,8 @@ func (t *comparisonState) testValue(value []byte) truth {
 // isLoneStar reports whether a pattern, split at *, is a single *.
 func isLoneStar(parts []string) bool { return len(parts) == 2 && parts[0] == "" && parts[1] == "" }
 
-// matchPattern reports whether text consists of the parts in order, with anything between them.
-func matchPattern(parts []string, text []byte) bool {
+// matchGlob reports whether text consists of the parts in order, with anything between them.
+func matchGlob(parts []string, text []byte) bool {
 	text, ok := bytes.CutPrefix(text, jsonline.UnsafeBytes(parts[0]))
 	for _, part := range parts[1 : len(parts)-1] {
 		if ok {

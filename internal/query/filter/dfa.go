@@ -11,13 +11,13 @@ import (
 // A dfa matches a regular expression as grep does, with one table lookup per character. It builds its tables on demand (a
 // lazy DFA). Package regexp has no DFA, and takes ten times as long for an expression such as [0-9]{22}.
 type dfa struct {
-	re            *regexp.Regexp // the fallback when the tables are full
-	prog          *syntax.Prog
-	hasAssertions bool // prog has ^, $ or \b, so the previous character matters
-	lineAnchors   bool // prog has ^ or $
-	start         *dfaState
-	states        map[string]*dfaState
-	bytesLeft     int // approximate bytes left for the tables
+	re             *regexp.Regexp // the fallback when the tables are full
+	prog           *syntax.Prog
+	hasAssertions  bool // prog has ^, $ or \b, so the previous character matters
+	hasLineAnchors bool // prog has ^ or $
+	start          *dfaState
+	states         map[string]*dfaState
+	memoryBudget   int // approximate bytes left for the tables
 }
 
 // A dfaState is the state of the search between two characters.
@@ -42,20 +42,20 @@ func newDFA(re *regexp.Regexp) *dfa {
 		d.prog, err = syntax.Compile(tree.Simplify())
 	}
 	if err == nil {
-		d.bytesLeft = 2 << 20
+		d.memoryBudget = 2 << 20
 		d.hasAssertions = slices.ContainsFunc(d.prog.Inst, func(inst syntax.Inst) bool { return inst.Op == syntax.InstEmptyWidth })
-		d.lineAnchors = slices.ContainsFunc(d.prog.Inst, func(inst syntax.Inst) bool {
+		d.hasLineAnchors = slices.ContainsFunc(d.prog.Inst, func(inst syntax.Inst) bool {
 			return inst.Op == syntax.InstEmptyWidth && syntax.EmptyOp(inst.Arg)&^(syntax.EmptyWordBoundary|syntax.EmptyNoWordBoundary) != 0
 		})
 	}
-	d.start = d.state(nil, textBoundary, false)
+	d.start = d.ensureState(nil, textBoundary, false)
 	return d
 }
 
 // match is equivalent to d.re.Match.
 func (d *dfa) match(text []byte) bool {
 	s := d.start
-	for i := 0; d.bytesLeft > 0; {
+	for i := 0; d.memoryBudget > 0; {
 		for i < len(text) && text[i] < utf8.RuneSelf && s.ascii[text[i]] != nil {
 			s, i = s.ascii[text[i]], i+1
 			for i < len(text) && text[i] < utf8.RuneSelf && s.ascii[text[i]] == s {
@@ -84,7 +84,7 @@ func (d *dfa) next(s *dfaState, r rune) *dfaState {
 	if to == nil {
 		to = d.step(s, r)
 		s.nonASCII[r] = to
-		d.bytesLeft -= 32
+		d.memoryBudget -= 32
 	}
 	return to
 }
@@ -101,7 +101,7 @@ func (d *dfa) step(s *dfaState, r rune) *dfaState {
 		done[todo[0]] = true
 		switch inst := &d.prog.Inst[todo[0]]; inst.Op {
 		case syntax.InstMatch:
-			return d.state(nil, textBoundary, true)
+			return d.ensureState(nil, textBoundary, true)
 		case syntax.InstAlt, syntax.InstAltMatch:
 			todo = append(todo, inst.Out, inst.Arg)
 		case syntax.InstCapture, syntax.InstNop:
@@ -122,15 +122,15 @@ func (d *dfa) step(s *dfaState, r rune) *dfaState {
 		r = ' '
 	}
 	slices.Sort(threads)
-	return d.state(slices.Compact(threads), r, false)
+	return d.ensureState(slices.Compact(threads), r, false)
 }
 
-// state returns the state with these properties, creating it if needed.
-func (d *dfa) state(threads []uint32, before rune, matched bool) *dfaState {
+// ensureState returns the state with these properties, creating it if needed.
+func (d *dfa) ensureState(threads []uint32, before rune, matched bool) *dfaState {
 	key := fmt.Sprint(threads, before, matched)
 	if d.states[key] == nil {
 		d.states[key] = &dfaState{threads: threads, prevRune: before, matched: matched, nonASCII: map[rune]*dfaState{}}
-		d.bytesLeft -= 1300 + 2*len(key)
+		d.memoryBudget -= 1300 + 2*len(key)
 	}
 	return d.states[key]
 }

@@ -39,7 +39,7 @@ func TestDFAIsBounded(t *testing.T) {
 			t.Fatalf("wrong for %s", text)
 		}
 	}
-	if d.bytesLeft > 0 || len(d.states) > 2000 {
-		t.Errorf("%d states, and room for %d bytes", len(d.states), d.bytesLeft)
+	if d.memoryBudget > 0 || len(d.states) > 2000 {
+		t.Errorf("%d states, and room for %d bytes", len(d.states), d.memoryBudget)
 	}
 }

@@ -40,21 +40,21 @@ type Filter struct {
 	Derived      *DerivedFields // if set, Expr applies to the record with the derived fields
 	Expr         *Expr
 
-	// Related is an optional list of fields. If it is set, the other parts only choose the matches, and the result is every
+	// RelatedFields is an optional list of fields. If it is set, the other parts only choose the matches, and the result is every
 	// record that shares its values in these fields with a match. That takes two searches, which package reader runs. A
 	// Matcher ignores Related.
-	Related []string
+	RelatedFields []string
 
-	// Test, if not nil, is called last. Its line may be invalid JSON. It must be safe for concurrent use.
-	Test func(line []byte) bool
+	// CustomMatch, if not nil, is called last. Its line may be invalid JSON. It must be safe for concurrent use.
+	CustomMatch func(line []byte) bool
 	// InJob is like Test, but is called before the conditions, whose notes must not count the records of other jobs.
 	InJob func(line []byte) bool
 	JobOf JobResolver // nil if no record has a job
 
-	narrowKeys   []string    // set by [Hints.NarrowedFilter]; a Scanner skips most lines that have none of these keys
-	watch        *fieldWatch // set by [Hints.Watch]
-	outputFields []string    // set by [Filter.WithOutputFields]
-	period       *Period
+	prefilterKeys []string    // set by [Hints.NarrowedFilter]; a Scanner skips most lines that have none of these keys
+	watch         *fieldWatch // set by [Hints.Watch]
+	outputFields  []string    // set by [Filter.WithOutputFields]
+	period        *Period
 }
 
 // FastMatchFunc returns an equivalent of re.Match that is several times faster over many texts. It is not safe for concurrent
@@ -100,8 +100,8 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 	const times = "15m, 2w, yesterday, 10:30, or '2026-11-22 10:00'"
 	f := Filter{Run: s.Run}
 	for _, field := range s.Related {
-		if field != "" && !slices.Contains(f.Related, field) {
-			f.Related = append(f.Related, field)
+		if field != "" && !slices.Contains(f.RelatedFields, field) {
+			f.RelatedFields = append(f.RelatedFields, field)
 		}
 	}
 	if s.Level != "" {

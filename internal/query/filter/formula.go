@@ -41,7 +41,7 @@ func ParseFormula(text string) (*Formula, error) {
 	if p.lookingAt(")") {
 		p.fail(p.at, `")" without "("`)
 	} else if !p.atEnd() {
-		p.fail(p.at, expectedOperator)
+		p.fail(p.at, msgExpectedOperator)
 	}
 	if p.err != nil {
 		return nil, p.err
@@ -49,7 +49,7 @@ func ParseFormula(text string) (*Formula, error) {
 	return &Formula{e, p.operands}, nil
 }
 
-const expectedOperator = "expected one of + - * /; a name with characters other than letters, digits, _ and . must be in quotes"
+const msgExpectedOperator = "expected one of + - * /; a name with characters other than letters, digits, _ and . must be in quotes"
 
 // A formulaParser keeps its first error, and then skips to the end of the text.
 type formulaParser struct {
@@ -81,9 +81,9 @@ func (p *formulaParser) chain(operand func() *arith.Expr, symbols string, ops ..
 }
 
 var (
-	formulaNumber     = lazyregexp.New(`^(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?`)
-	identifierPattern = lazyregexp.New(`^[\pL_@][\pL\pM\pN_.@]*`)
-	formulaFunctions  = map[string]arith.Op{"abs": arith.Abs, "round": arith.Round, "log10": arith.Log10}
+	formulaNumberPattern = lazyregexp.New(`^(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?`)
+	identifierPattern    = lazyregexp.New(`^[\pL_@][\pL\pM\pN_.@]*`)
+	formulaFunctions     = map[string]arith.Op{"abs": arith.Abs, "round": arith.Round, "log10": arith.Log10}
 )
 
 func (p *formulaParser) factor() *arith.Expr {
@@ -106,7 +106,7 @@ func (p *formulaParser) factor() *arith.Expr {
 	case p.lookingAt(`"`) || p.lookingAt("'"):
 		return p.operand(Operand{p.quoted(true).text, true})
 	}
-	if number := formulaNumber.FindString(rest); number != "" {
+	if number := formulaNumberPattern.FindString(rest); number != "" {
 		return p.constant(number)
 	}
 	name := identifierPattern.FindString(rest)
@@ -148,7 +148,7 @@ func (p *formulaParser) function(op arith.Op) *arith.Expr {
 	if op != arith.Round || !p.accept(",") {
 		return e
 	}
-	number := formulaNumber.FindString(p.rest())
+	number := formulaNumberPattern.FindString(p.rest())
 	digits, err := strconv.Atoi(number)
 	if err != nil || digits > arith.MaxDecimalPlaces {
 		p.fail(p.at, fmt.Sprintf("expected the number of decimal places, from 0 to %d", arith.MaxDecimalPlaces))
@@ -163,7 +163,7 @@ func (p *formulaParser) closeBracket(opened int) {
 	if p.atEnd() {
 		p.fail(opened, `"(" without ")"`)
 	} else if !p.accept(")") {
-		p.fail(p.at, expectedOperator)
+		p.fail(p.at, msgExpectedOperator)
 	}
 }
 

@@ -37,8 +37,8 @@ type Hints struct {
 // A fieldCheck tracks a condition that no record so far could have met.
 type fieldCheck struct {
 	Condition
-	others   []Condition // the rest of a list of values
-	anyValue bool        // only the field's existence is checked
+	otherValues   []Condition // the rest of a list of values
+	existenceOnly bool        // only the field's existence is checked
 
 	present      bool    // some record has the field
 	types        typeSet // the field's types in those records
@@ -46,17 +46,17 @@ type fieldCheck struct {
 }
 
 func existenceCheck(key string) fieldCheck {
-	return fieldCheck{Condition: Condition{key: key}, anyValue: true}
+	return fieldCheck{Condition: Condition{key: key}, existenceOnly: true}
 }
 
 // fieldCheckOf returns the check for a comparison. It leaves the values to [Warnings], except for a plain "=", where the
 // search may skip the records that would reveal the field's types.
 func fieldCheckOf(c *comparison) fieldCheck {
 	isEquality := len(c.values) > 0 && c.values[0].op == "=" && !c.negated
-	if !isEquality || c.patterns != nil || c.asNumber {
+	if !isEquality || c.globs != nil || c.asNumber {
 		return existenceCheck(c.key)
 	}
-	return fieldCheck{Condition: c.values[0], others: c.values[1:]}
+	return fieldCheck{Condition: c.values[0], otherValues: c.values[1:]}
 }
 
 // wantsScalar reports whether the check is for an unquoted --where equality whose value is not a list.
@@ -64,10 +64,10 @@ func (d *fieldCheck) wantsScalar() bool {
 	return d.unquotedWhere && d.op == "=" && !strings.HasPrefix(d.text, "[")
 }
 
-// resolvedBy reports whether a record that has the field resolves the check. value is the field's JSON.
-func (d *fieldCheck) resolvedBy(line, value []byte) bool {
+// tryResolve reports whether a record that has the field resolves the check. value is the field's JSON.
+func (d *fieldCheck) tryResolve(line, value []byte) bool {
 	d.present, d.types = true, d.types|typeOf(value)
-	if d.anyValue || value[0] == '[' {
+	if d.existenceOnly || value[0] == '[' {
 		return true
 	}
 	d.valueIsField = d.valueIsField || d.valueNamesField(line)
@@ -75,7 +75,7 @@ func (d *fieldCheck) resolvedBy(line, value []byte) bool {
 		holds, _ := d.test(value)
 		return holds
 	}
-	return d.canEqual(d.types) || slices.ContainsFunc(d.others, func(c Condition) bool { return c.canEqual(d.types) })
+	return d.canEqual(d.types) || slices.ContainsFunc(d.otherValues, func(c Condition) bool { return c.canEqual(d.types) })
 }
 
 // Names are collected from the first records and from a sample of the rest, up to a limit.
@@ -87,7 +87,7 @@ const (
 	narrowAfter = 2000 // records; parsing them costs as much as scanning 15 MB
 )
 
-var colonComparison = lazyregexp.New(`^[\pL_][\pL\d_.]*:[^:/][^:]*$`)
+var colonComparisonPattern = lazyregexp.New(`^[\pL_][\pL\d_.]*:[^:/][^:]*$`)
 
 // NewHints returns hints that check the fields and names of a filter, and the given extra fields.
 func NewHints(f Filter, fields ...string) *Hints {
@@ -97,7 +97,7 @@ func NewHints(f Filter, fields ...string) *Hints {
 	h.addNameChecks("worker", f.Workers)
 	f.Expr.walk(func(e *Expr) {
 		switch c := e.field; {
-		case colonComparison.MatchString(e.word):
+		case colonComparisonPattern.MatchString(e.word):
 			h.wordNotes = append(h.wordNotes, fmt.Sprintf("%q was searched for as text; to compare a field write %s", e.word, strings.Replace(e.word, ":", "=", 1)))
 		case e.word != "" && nonFiniteWordNote(e.word) != "":
 			h.wordNotes = append(h.wordNotes, nonFiniteWordNote(e.word))
@@ -110,7 +110,7 @@ func NewHints(f Filter, fields ...string) *Hints {
 			h.reservedKeyConds = append(h.reservedKeyConds, d.Condition)
 		}
 	}
-	for _, name := range slices.Concat(f.Derived.inputs(), fields, f.Related) {
+	for _, name := range slices.Concat(f.Derived.inputs(), fields, f.RelatedFields) {
 		h.fieldChecks = append(h.fieldChecks, existenceCheck(name))
 	}
 	return h
@@ -150,21 +150,21 @@ func (h *Hints) CanNarrow() bool {
 	return enough && onlyFieldsRemain && h.derived == nil
 }
 
-// ResolvedByWatch reports whether all remaining checks are for fields that a watched search has found in no record.
-func (h *Hints) ResolvedByWatch() bool {
-	absent := h.watch.keys()
+// OnlyAbsentFieldsRemain reports whether all remaining checks are for fields that a watched search has found in no record.
+func (h *Hints) OnlyAbsentFieldsRemain() bool {
+	absent := h.watch.unseenKeys()
 	return len(h.nameChecks)+len(h.reservedKeyConds) == 0 &&
 		!slices.ContainsFunc(h.fieldChecks, func(d fieldCheck) bool { return !slices.Contains(absent, d.key) })
 }
 
-// NarrowedFilter returns a filter for the records that still matter: those that may have a field with a pending check, and a sample
+// StartNarrowedPass returns a filter for the records that still matter: those that may have a field with a pending check, and a sample
 // of the others for their field names. The caller must apply it to the whole log and pass the matches to Add.
-func (h *Hints) NarrowedFilter() (f Filter) {
+func (h *Hints) StartNarrowedPass() (f Filter) {
 	for _, d := range h.fieldChecks {
-		f.narrowKeys = append(f.narrowKeys, d.key)
+		f.prefilterKeys = append(f.prefilterKeys, d.key)
 	}
 	for _, c := range h.reservedKeyConds {
-		f.narrowKeys = append(f.narrowKeys, "fields."+c.key)
+		f.prefilterKeys = append(f.prefilterKeys, "fields."+c.key)
 	}
 	h.lineCount = 1
 	return f
@@ -176,7 +176,7 @@ func (h *Hints) Add(line []byte) {
 		h.extendedLine = h.derived.Append(h.extendedLine[:0], line)
 		line = h.extendedLine
 	}
-	h.nameChecks = slices.DeleteFunc(h.nameChecks, func(d nameCheck) bool { return d.matches(h.nameIn(line, d.key)) })
+	h.nameChecks = slices.DeleteFunc(h.nameChecks, func(d nameCheck) bool { return d.observe(h.nameIn(line, d.key)) })
 	h.reservedKeyConds = slices.DeleteFunc(h.reservedKeyConds, func(c Condition) bool {
 		if bytes.Contains(line, []byte("fields.")) && jsonline.Lookup(line, "fields."+c.key) != nil {
 			h.renamedKeys = append(h.renamedKeys, c.key)
@@ -190,7 +190,7 @@ func (h *Hints) Add(line []byte) {
 			if value[0] == '[' && d.wantsScalar() {
 				h.listConds = append(h.listConds, d.Condition)
 			}
-			if d.resolvedBy(line, value) {
+			if d.tryResolve(line, value) {
 				h.fieldChecks = slices.Delete(h.fieldChecks, i, i+1)
 			}
 		}

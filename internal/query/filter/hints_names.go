@@ -42,7 +42,7 @@ func (h *Hints) nameIn(line []byte, key string) []byte {
 	return h.trailer.Worker
 }
 
-func (d nameCheck) matches(name []byte) bool {
+func (d nameCheck) observe(name []byte) bool {
 	if d.seen[string(name)] {
 		return false
 	}

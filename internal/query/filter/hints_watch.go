@@ -43,8 +43,8 @@ func (h *Hints) StopWatching() {
 	}
 }
 
-// keys returns the keys that have not been found yet. A nil watch has none.
-func (w *fieldWatch) keys() []string {
+// unseenKeys returns the keys that have not been found yet. A nil watch has none.
+func (w *fieldWatch) unseenKeys() []string {
 	if w == nil {
 		return nil
 	}
@@ -53,10 +53,10 @@ func (w *fieldWatch) keys() []string {
 
 // observe removes the keys that a record has from unseen.
 func (w *fieldWatch) observe(line []byte) {
-	for _, key := range w.keys() {
+	for _, key := range w.unseenKeys() {
 		if jsonline.Lookup(line, key) != nil {
 			w.mu.Lock()
-			rest := slices.DeleteFunc(slices.Clone(w.keys()), func(k string) bool { return k == key })
+			rest := slices.DeleteFunc(slices.Clone(w.unseenKeys()), func(k string) bool { return k == key })
 			w.unseen.Store(&rest)
 			w.mu.Unlock()
 		}

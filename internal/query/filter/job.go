@@ -30,7 +30,7 @@ func (f Filter) OutputsJob() bool { return slices.Contains(f.outputFields, wire.
 
 // UsesJob reports whether f needs its JobOf.
 func (f Filter) UsesJob() bool {
-	return slices.Contains(slices.Concat(f.Expr.Fields(), f.outputFields, f.Related), wire.JobField)
+	return slices.Contains(slices.Concat(f.Expr.Fields(), f.outputFields, f.RelatedFields), wire.JobField)
 }
 
 // RequiredJob returns the value that the job field must equal for e to hold, or "". e may be nil.
@@ -42,7 +42,7 @@ func (e *Expr) RequiredJob() (job string) {
 			job = cmp.Or(job, sub.RequiredJob())
 		}
 	case e.op == exprField && e.field.key == wire.JobField && !e.field.negated:
-		if c := e.field; len(c.values) == 1 && c.values[0].op == "=" && c.patterns == nil {
+		if c := e.field; len(c.values) == 1 && c.values[0].op == "=" && c.globs == nil {
 			return c.values[0].text
 		}
 	}

@@ -22,11 +22,11 @@ type Matcher struct {
 	comparesJobDuration, matchedJobEnd bool // a condition reads JobDurationKey; an end record has passed
 
 	// The last results are cached, because consecutive records often have the same logger and worker.
-	logger, app, worker        string
-	loggerPasses, workerPasses bool
+	logger, app, worker          string
+	loggerPasses, identityPasses bool
 
-	trailer                 jsonline.TrailerScanner
-	text, extended, jobJSON []byte
+	trailer                     jsonline.TrailerScanner
+	text, extendedLine, jobJSON []byte
 }
 
 // NewMatcher returns a matcher for f.
@@ -45,7 +45,7 @@ func NewMatcher(f Filter) *Matcher {
 	if !f.Until.IsZero() {
 		m.until = f.Until.UTC().AppendFormat(nil, jsonline.TimeLayout)
 	}
-	m.loggerPasses, m.workerPasses = f.MatchLogger(""), f.MatchIdentity("", "")
+	m.loggerPasses, m.identityPasses = f.MatchLogger(""), f.MatchIdentity("", "")
 	return m
 }
 
@@ -55,7 +55,7 @@ func (m *Matcher) Match(line []byte) bool {
 		m.filter.watch.observe(line)
 	}
 	switch {
-	case m.rejectsByLevel(line), !m.InScope(line), !m.matchHead(line):
+	case m.rejectsByLevel(line), !m.InScope(line), !m.matchLevelAndLogger(line):
 		return false
 	case m.filter.InJob != nil && !m.filter.InJob(line):
 		return false
@@ -63,7 +63,7 @@ func (m *Matcher) Match(line []byte) bool {
 		return false
 	case !m.matchExpr(line):
 		return false
-	case m.filter.Test != nil && !m.filter.Test(line):
+	case m.filter.CustomMatch != nil && !m.filter.CustomMatch(line):
 		return false
 	}
 	if len(m.keyClashCheck.keys) > 0 && m.keyClashCheck.shouldSample() {
@@ -111,12 +111,12 @@ func (m *Matcher) matchIdentity(line []byte) bool {
 	}
 	if m.app != string(m.trailer.App) || m.worker != string(m.trailer.Worker) {
 		m.app, m.worker = string(m.trailer.App), string(m.trailer.Worker)
-		m.workerPasses = m.filter.MatchIdentity(m.app, m.worker)
+		m.identityPasses = m.filter.MatchIdentity(m.app, m.worker)
 	}
-	return m.workerPasses
+	return m.identityPasses
 }
 
-func (m *Matcher) matchHead(line []byte) bool {
+func (m *Matcher) matchLevelAndLogger(line []byte) bool {
 	if m.filter.Level <= record.Trace && len(m.filter.Loggers) == 0 {
 		return true
 	}
@@ -161,7 +161,7 @@ func (m *Matcher) matchText(n *node, line []byte) bool {
 		return true
 	}
 	head, _ := jsonline.ScanHead(line)
-	if !search.lineAnchors && bytes.IndexByte(flat, '\\') >= 0 && matchEscaped(search, line[head.RestOffset:]) {
+	if !search.hasLineAnchors && bytes.IndexByte(flat, '\\') >= 0 && matchEscaped(search, line[head.RestOffset:]) {
 		return true
 	}
 	fields := jsonline.Scanner{Data: line, Offset: head.RestOffset, Count: 1}
@@ -225,8 +225,8 @@ func (m *Matcher) matchExpr(line []byte) bool {
 		return true
 	}
 	if m.filter.Derived != nil {
-		m.extended = m.filter.Derived.Append(m.extended[:0], line)
-		line = m.extended
+		m.extendedLine = m.filter.Derived.Append(m.extendedLine[:0], line)
+		line = m.extendedLine
 	}
 	result, cause := m.evaluate(m.expr, line)
 	if result == unknown {
@@ -240,14 +240,14 @@ func (m *Matcher) evaluate(n *node, line []byte) (result truth, cause *compariso
 	switch n.op {
 	case exprField:
 		t := n.field
-		t.evaluated++
+		t.evaluatedCount++
 		if !n.prefilter.passes(line) {
 			return no, nil
 		}
 		value := m.lookup(line, t.key)
 		if value != nil && value[0] != 'n' {
-			t.present++
-			if !t.equaled && t.shouldSample() {
+			t.presentCount++
+			if !t.sawEqual && t.shouldSample() {
 				t.detectFieldNames(line, t.values...)
 			}
 		}

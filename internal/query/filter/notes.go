@@ -14,15 +14,15 @@ import (
 
 // observations holds what a matcher has observed about one comparison.
 type observations struct {
-	typeMismatches int  // records excluded only by the field's type
-	unitGuessed    bool // a number of unknown unit was compared with a duration
-	equaled        bool // a field equaled the value
-	equaledAsText  bool // a field equaled the value, although that looks like a misspelt infinity or NaN
+	typeMismatches        int  // records excluded only by the field's type
+	unitGuessed           bool // a number of unknown unit was compared with a duration
+	sawEqual              bool // a field equaled the value
+	sawEqualNonFiniteText bool // a field equaled the value, although that looks like a misspelt infinity or NaN
 
-	types      typeSet // seen in the fields and in the elements of lists
-	fieldName  string  // a value that is also the name of a field of the same record
-	zeroPadded string  // a value with leading zeros that a number has equaled
-	sampler            // picks the records for detectFieldNames
+	types            typeSet // seen in the fields and in the elements of lists
+	valueNamingField string  // a value that is also the name of a field of the same record
+	zeroPaddedValue  string  // a value with leading zeros that a number has equaled
+	sampler                  // picks the records for detectFieldNames
 }
 
 // A sampler picks the first records and a few of the rest, for checks that would slow the search.
@@ -39,26 +39,26 @@ func (o *observations) observeEqual(c *Condition, value []byte) {
 	if c.isOrdering() {
 		return
 	}
-	o.equaled, o.equaledAsText = true, o.equaledAsText || c.misspellsNonFinite()
+	o.sawEqual, o.sawEqualNonFiniteText = true, o.sawEqualNonFiniteText || c.misspellsNonFinite()
 	if c.hasLeadingZeros() && arith.IsNumber(value) {
-		o.zeroPadded = c.text
+		o.zeroPaddedValue = c.text
 	}
 }
 
 func (o *observations) detectFieldNames(line []byte, values ...Condition) {
 	for i := range values {
 		if values[i].valueNamesField(line) {
-			o.fieldName = values[i].text
+			o.valueNamingField = values[i].text
 		}
 	}
 }
 
 func (o *observations) add(other observations) {
 	o.typeMismatches += other.typeMismatches
-	o.equaledAsText = o.equaledAsText || other.equaledAsText
+	o.sawEqualNonFiniteText = o.sawEqualNonFiniteText || other.sawEqualNonFiniteText
 	o.unitGuessed = o.unitGuessed || other.unitGuessed
-	o.equaled = o.equaled || other.equaled
-	o.types, o.fieldName, o.zeroPadded = o.types|other.types, cmp.Or(o.fieldName, other.fieldName), cmp.Or(o.zeroPadded, other.zeroPadded)
+	o.sawEqual = o.sawEqual || other.sawEqual
+	o.types, o.valueNamingField, o.zeroPaddedValue = o.types|other.types, cmp.Or(o.valueNamingField, other.valueNamingField), cmp.Or(o.zeroPaddedValue, other.zeroPaddedValue)
 }
 
 // Warnings returns notes on why the result of one filter's matchers may not be what the user meant:
@@ -98,13 +98,13 @@ func Warnings(matchers ...*Matcher) (notes []string) {
 // notes returns the notes on each of the comparison's values.
 func (c *comparison) notes(t observations, seesAllLines bool) (notes []string) {
 	for _, v := range c.values {
-		representative := c.negated || v.isOrdering() || t.equaled || seesAllLines
+		representative := c.negated || v.isOrdering() || t.sawEqual || seesAllLines
 		sawWholeList := c.wholeList && representative && t.types&listType != 0
 		if c.negated {
 			v.op = "!=" // as it was typed
 		}
 		notes = append(notes, v.notes(t, c.asNumber)...)
-		if meant := v.meaningInExpr(); meant != "" && !t.equaled {
+		if meant := v.meaningInExpr(); meant != "" && !t.sawEqual {
 			notes = append(notes, fmt.Sprintf("--where takes all of %q as one literal value; for %s use --filter", v.text, meant))
 		} else if sawWholeList && !strings.HasPrefix(v.text, "[") && v.text != "null" {
 			notes = append(notes, v.listNote())
@@ -138,18 +138,18 @@ func (c *Condition) notes(t observations, asNumber bool) (notes []string) {
 // valueNotes explains why the value may not mean what it seems to. A search skips the records that cannot meet "=", so a
 // observations may not be representative. In that case [Hints] checks the types and names instead.
 func (c *Condition) valueNotes(t observations, representative bool) (notes []string) {
-	if t.zeroPadded != "" && t.zeroPadded == c.text {
+	if t.zeroPaddedValue != "" && t.zeroPaddedValue == c.text {
 		notes = append(notes, fmt.Sprintf(`%s also equals the number %s in %q; for the text alone write "%[1]s" in quotes`,
 			c.text, c.number.Append(nil), c.key))
 	}
 	cidr := c.cidrNote()
 	switch {
-	case c.misspellsNonFinite() && !t.equaledAsText:
+	case c.misspellsNonFinite() && !t.sawEqualNonFiniteText:
 		notes = append(notes, fmt.Sprintf("%q was compared as text; %s", c.text, c.nonFiniteAdvice()))
-	case cidr != "" && !t.equaled:
+	case cidr != "" && !t.sawEqual:
 		notes = append(notes, cidr)
 	case !representative:
-	case t.fieldName != "" && t.fieldName == c.text && !t.equaled:
+	case t.valueNamingField != "" && t.valueNamingField == c.text && !t.sawEqual:
 		notes = append(notes, c.fieldNote(t.types))
 	case t.types == numberType && c.unquoted && functionPattern.MatchString(c.text):
 		notes = append(notes, c.functionNote())

@@ -56,14 +56,14 @@ func (c *Condition) canEqual(types typeSet) bool {
 	return types&wanted != 0
 }
 
-var statusClass = lazyregexp.New(`^\d+[xX]+$`)
+var statusClassPattern = lazyregexp.New(`^\d+[xX]+$`)
 
 // typeNote returns the note for a value that cannot equal a field of any of these types.
 func (c *Condition) typeNote(types typeSet) string {
 	note := c.describeMismatch()
 	_, digits := jsonline.ParseDecimal([]byte(c.text))
 	switch {
-	case types&numberType != 0 && statusClass.MatchString(c.text):
+	case types&numberType != 0 && statusClassPattern.MatchString(c.text):
 		note += fmt.Sprintf("; for a pattern write %s* in --filter", strings.TrimRight(c.text, "xX"))
 	case types&numberType != 0 && digits:
 		note += "; for a number leave out the quotes"
@@ -97,7 +97,7 @@ func (c *Condition) valueNamesField(line []byte) bool {
 func (c *Condition) fieldNote(types typeSet) string {
 	note := fmt.Sprintf("%q is compared with the text %q, not with the field of that name; ", c.key, c.text)
 	if types&numberType != 0 {
-		return note + c.differenceAdvice(c.text)
+		return note + c.subtractionAdvice(c.text)
 	}
 	return note + fmt.Sprintf("a query with --by %s,%s lists the pairs", c.key, c.text)
 }
@@ -110,7 +110,7 @@ func (c *Condition) functionNote() string {
 
 // isArithmetic reports whether the value parses as a formula with a field, such as b/2.
 func (c *Condition) isArithmetic() bool {
-	if !c.unquoted || c.nonFinite != "" {
+	if !c.unquoted || c.nonFiniteText != "" {
 		return false
 	}
 	f, err := ParseFormula(c.text)
@@ -118,10 +118,10 @@ func (c *Condition) isArithmetic() bool {
 }
 
 func (c *Condition) arithmeticNote() string {
-	return fmt.Sprintf("%q is compared with the text %q; %s", c.key, c.text, c.differenceAdvice("("+c.text+")"))
+	return fmt.Sprintf("%q is compared with the text %q; %s", c.key, c.text, c.subtractionAdvice("("+c.text+")"))
 }
 
-func (c *Condition) differenceAdvice(operand string) string {
+func (c *Condition) subtractionAdvice(operand string) string {
 	return fmt.Sprintf("to compare two numbers use --compute 'diff=%s-%s' --filter 'diff%s0'", c.key, operand, c.op)
 }
 
@@ -151,11 +151,11 @@ func (c *Condition) cidrNote() string {
 	return note + "in --filter use patterns with *, or ~ and a regular expression"
 }
 
-var nonFiniteSpelling = lazyregexp.New(`^([+-]?)(?:(?:math|np|numpy|torch)?\.|float\(['"]([+-]?))?(inf|infinity|∞|nan)(?:['"]\))?$`)
+var nonFinitePattern = lazyregexp.New(`^([+-]?)(?:(?:math|np|numpy|torch)?\.|float\(['"]([+-]?))?(inf|infinity|∞|nan)(?:['"]\))?$`)
 
 // storedNonFinite returns the stored string for a spelling of infinity or NaN, or "" for other text.
 func storedNonFinite(text string) string {
-	parts := nonFiniteSpelling.FindStringSubmatch(strings.ToLower(text))
+	parts := nonFinitePattern.FindStringSubmatch(strings.ToLower(text))
 	switch {
 	case parts == nil:
 		return ""
@@ -170,15 +170,15 @@ func storedNonFinite(text string) string {
 // misspellsNonFinite reports whether the value means infinity or NaN, but will not match it as intended: either it is not
 // the stored spelling, or the operator orders, and those strings have no numeric order.
 func (c *Condition) misspellsNonFinite() bool {
-	return c.nonFinite != "" && (c.nonFinite != c.text || c.isOrdering())
+	return c.nonFiniteText != "" && (c.nonFiniteText != c.text || c.isOrdering())
 }
 
 func (c *Condition) nonFiniteAdvice() string {
 	op := "="
-	if asked := c.op + c.nonFinite; c.op == "!=" || asked == "<+Inf" || asked == ">-Inf" {
+	if asked := c.op + c.nonFiniteText; c.op == "!=" || asked == "<+Inf" || asked == ">-Inf" {
 		op = "!="
 	}
-	return fmt.Sprintf("that number is stored as the text %q, so write %s%s%[1]s", c.nonFinite, Quote(c.key), op)
+	return fmt.Sprintf("that number is stored as the text %q, so write %s%s%[1]s", c.nonFiniteText, Quote(c.key), op)
 }
 
 // nonFiniteWordNote returns a note if a search word names infinity or NaN but would not find its stored form, ignoring case.

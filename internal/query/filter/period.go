@@ -58,14 +58,14 @@ func (p *Period) narrow(c Condition) {
 }
 
 var (
-	timeOfDay           = lazyregexp.New(`^[\s"']*\d\d?:\d\d`)
+	timeOfDayPattern    = lazyregexp.New(`^[\s"']*\d\d?:\d\d`)
 	absoluteTimePattern = lazyregexp.New(`(?i)^[\s"']*(\d{4}[-/]|today|yesterday|@|\d\d?:\d\d)`)
 )
 
 // UntilNote returns a note with the range if its end has no date and falls on an unexpected day. If the start names its day,
 // that means over a day after the start; otherwise it means yesterday. It returns "" in other cases, and for a nil Period.
 func (p *Period) UntilNote() string {
-	if p == nil || !timeOfDay.MatchString(p.until.raw) {
+	if p == nil || !timeOfDayPattern.MatchString(p.until.raw) {
 		return ""
 	}
 	expected := p.until.at.In(p.now.Location()).YearDay() == p.now.YearDay()

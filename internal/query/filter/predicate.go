@@ -13,12 +13,12 @@ import (
 type Predicate struct {
 	matcher      *Matcher
 	countMissing bool
-	records      uint64
-	_            cacheLine
+	recordCount  uint64
+	_            cacheLinePad
 }
 
-// cacheLine pads a struct with counters, to prevent false sharing between goroutines.
-type cacheLine [64]byte
+// cacheLinePad pads a struct with counters, to prevent false sharing between goroutines.
+type cacheLinePad [64]byte
 
 // NewPredicate returns a Predicate for e. If countMissing is set, the notes also count the records that lack one of its fields.
 func NewPredicate(e *Expr, countMissing bool) *Predicate {
@@ -30,15 +30,15 @@ func NewPredicate(e *Expr, countMissing bool) *Predicate {
 // Match reports whether a record passes.
 func (p *Predicate) Match(line []byte) bool {
 	holds := p.matcher.Match(line)
-	p.records++
+	p.recordCount++
 	if !p.countMissing {
 		return holds
 	}
 	for _, f := range p.matcher.comparisons {
-		if f.evaluated < p.records { // skipped by a short-circuiting "and" or "or"
-			f.evaluated = p.records
+		if f.evaluatedCount < p.recordCount { // skipped by a short-circuiting "and" or "or"
+			f.evaluatedCount = p.recordCount
 			if value := jsonline.Lookup(line, f.key); value != nil && value[0] != 'n' {
-				f.present++
+				f.presentCount++
 			}
 		}
 	}
@@ -50,7 +50,7 @@ func PredicateWarnings(predicates ...*Predicate) []string {
 	var matchers []*Matcher
 	var records uint64
 	for _, p := range predicates {
-		matchers, records = append(matchers, p.matcher), records+p.records
+		matchers, records = append(matchers, p.matcher), records+p.recordCount
 	}
 	notes := Warnings(matchers...)
 	if !predicates[0].countMissing {
@@ -65,7 +65,7 @@ func PredicateWarnings(predicates ...*Predicate) []string {
 	for i, f := range matchers[0].comparisons {
 		missing := records
 		for _, m := range matchers {
-			missing -= m.comparisons[i].present
+			missing -= m.comparisons[i].presentCount
 		}
 		if missing > 0 && !slices.Contains(done, f.key) {
 			notes = append(notes, fmt.Sprintf("%s of %s records have no %q and count in the share's total; --filter '%s=*' leaves them out",
@@ -77,5 +77,5 @@ func PredicateWarnings(predicates ...*Predicate) []string {
 }
 
 func (c *comparison) testsPresence() bool {
-	return slices.ContainsFunc(c.patterns, isLoneStar) || slices.ContainsFunc(c.values, func(v Condition) bool { return v.text == "null" })
+	return slices.ContainsFunc(c.globs, isLoneStar) || slices.ContainsFunc(c.values, func(v Condition) bool { return v.text == "null" })
 }

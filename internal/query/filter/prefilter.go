@@ -49,8 +49,8 @@ func (p *prefilter) foundIn(line []byte) bool {
 }
 
 func newPrefilter(f Filter) prefilter {
-	if f.narrowKeys != nil {
-		return oneOf(f.narrowKeys, keyPrefilter)
+	if f.prefilterKeys != nil {
+		return oneOf(f.prefilterKeys, keyPrefilter)
 	}
 	all := []prefilter{
 		textPrefilter(f.Run), namesPrefilter(f.Loggers), namesPrefilter(f.Apps), namesPrefilter(f.Workers), grepPrefilter(f.Grep),
@@ -96,7 +96,7 @@ func comparisonPrefilter(c *comparison) prefilter {
 		return keyPrefilter(c.key)
 	}
 	values := oneOf(c.values, valuePrefilter)
-	for _, parts := range c.patterns {
+	for _, parts := range c.globs {
 		values.oneOf = append(values.oneOf, textPrefilter(strings.Join(parts, " ")))
 	}
 	return prefilter{all: []prefilter{values, keyPrefilter(c.key)}}

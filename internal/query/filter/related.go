@@ -26,14 +26,14 @@ var ErrTooManyRelated = errors.New("too many matches for --related")
 // RelatedValues collects the values that a filter's matches have in the fields [Filter.Related]. It is not safe for concurrent
 // use.
 type RelatedValues struct {
-	fields       []string
-	jobOf        func(line []byte) string
-	outputFields []string // Filter.outputFields for the related records
-	derived      *DerivedFields
-	jobByValue   map[string]string // maps each value to the job of its first match
-	valueBytes   int
-	withoutValue uint64 // matches without a value
-	jobless      bool   // a match has no known job
+	fields         []string
+	jobOf          func(line []byte) string
+	outputFields   []string // Filter.outputFields for the related records
+	derived        *DerivedFields
+	jobByValue     map[string]string // maps each value to the job of its first match
+	valueBytes     int
+	skippedMatches uint64 // matches without a value
+	sawUnknownJob  bool   // a match has no known job
 
 	spansJobs atomic.Bool // a value occurred in a second job
 }
@@ -41,7 +41,7 @@ type RelatedValues struct {
 // NewRelatedValues returns an empty set for the matches of f. jobOf returns a record's job or "", and must be safe for
 // concurrent use.
 func NewRelatedValues(f Filter, jobOf func(line []byte) string) *RelatedValues {
-	r := &RelatedValues{fields: f.Related, jobOf: jobOf, derived: f.Derived, jobByValue: map[string]string{}}
+	r := &RelatedValues{fields: f.RelatedFields, jobOf: jobOf, derived: f.Derived, jobByValue: map[string]string{}}
 	if f.OutputsJob() {
 		r.outputFields = []string{wire.JobField}
 	}
@@ -52,7 +52,7 @@ func NewRelatedValues(f Filter, jobOf func(line []byte) string) *RelatedValues {
 func (r *RelatedValues) Add(line []byte) error {
 	key, ok := r.appendKey(nil, line)
 	if !ok {
-		r.withoutValue++
+		r.skippedMatches++
 		return nil
 	} else if _, known := r.jobByValue[string(key)]; known {
 		return nil
@@ -65,7 +65,7 @@ func (r *RelatedValues) Add(line []byte) error {
 		return fmt.Errorf("%w: more than %d MiB in the values of %s; %s", ErrTooManyRelated, maxRelatedBytes>>20, r.DescribeFields(), advice)
 	}
 	job := r.jobOf(line)
-	r.jobByValue[string(key)], r.jobless = job, r.jobless || job == ""
+	r.jobByValue[string(key)], r.sawUnknownJob = job, r.sawUnknownJob || job == ""
 	return nil
 }
 
@@ -112,7 +112,7 @@ func (r *RelatedValues) valueOf(scratch, line []byte, field string) (value []byt
 // Filter returns the filter for the records that have one of the values. It derives the same fields as the original filter.
 // Add must not be called afterwards.
 func (r *RelatedValues) Filter() Filter {
-	return Filter{Derived: r.derived, JobOf: r.jobOf, outputFields: r.outputFields, Test: func(line []byte) bool {
+	return Filter{Derived: r.derived, JobOf: r.jobOf, outputFields: r.outputFields, CustomMatch: func(line []byte) bool {
 		var scratch [64]byte
 		key, ok := r.appendKey(scratch[:0], line)
 		job, known := r.jobByValue[string(key)]
@@ -138,15 +138,15 @@ func (r *RelatedValues) DescribeFields() string {
 
 // Notes reports the matches that were left out because they lack a field.
 func (r *RelatedValues) Notes() []string {
-	if r.withoutValue == 0 {
+	if r.skippedMatches == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("matches left out because they have no field %s for --related: %s", r.DescribeFields(), text.FormatCount(r.withoutValue))}
+	return []string{fmt.Sprintf("matches left out because they have no field %s for --related: %s", r.DescribeFields(), text.FormatCount(r.skippedMatches))}
 }
 
 // JobNotes reports that a search with [RelatedValues.Filter] has related records of different jobs to each other, or may have.
 func (r *RelatedValues) JobNotes() []string {
-	if r.jobless && slices.Contains(r.fields, wire.JobField) {
+	if r.sawUnknownJob && slices.Contains(r.fields, wire.JobField) {
 		return []string{fmt.Sprintf("jobs are not kept apart in a pipe or another program's file, which have no %q", wire.JobField)}
 	}
 	if !r.spansJobs.Load() {

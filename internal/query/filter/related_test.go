@@ -12,7 +12,7 @@ import (
 func noJob([]byte) string { return "" }
 
 func TestRelatedBySeveralFields(t *testing.T) {
-	r := NewRelatedValues(Filter{Related: []string{"a", "logbraid_job", "b"}}, noJob)
+	r := NewRelatedValues(Filter{RelatedFields: []string{"a", "logbraid_job", "b"}}, noJob)
 	testutil.Must(t, errors.Join(r.Add(line("m", `"a":1,"b":23`)), r.Add(line("m", `"a":4,"b":5`))))
 	m := NewMatcher(r.Filter())
 	for fields, want := range map[string]bool{`"b":23,"a":"1"`: true, `"a":12,"b":3`: false, `"a":1,"b":5`: false, `"a":1`: false} {
@@ -23,7 +23,7 @@ func TestRelatedBySeveralFields(t *testing.T) {
 }
 
 func TestRelatedValues(t *testing.T) {
-	r := NewRelatedValues(Filter{Related: []string{"id"}}, noJob)
+	r := NewRelatedValues(Filter{RelatedFields: []string{"id"}}, noJob)
 	for _, field := range []string{`"id":17`, `"id":"ä"`, `"id":[1, 2]`, `"id":1790000000000000001`, `"id":null`, `"other":1`} {
 		testutil.Must(t, r.Add(line("m", field)))
 	}
@@ -43,7 +43,7 @@ func TestRelatedValues(t *testing.T) {
 
 func TestRelatedLimits(t *testing.T) {
 	for padding, fit := range map[int]int{0: MaxRelated, 1<<20 - 8: 64} {
-		r := NewRelatedValues(Filter{Related: []string{"id"}}, noJob)
+		r := NewRelatedValues(Filter{RelatedFields: []string{"id"}}, noJob)
 		record := []byte(`{"id":"` + strings.Repeat("x", padding))
 		add := func(n int) error { return r.Add(append(strconv.AppendInt(record, int64(n), 10), `"}`...)) }
 		for n := range fit {

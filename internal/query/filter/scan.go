@@ -20,9 +20,9 @@ type Scanner struct {
 	narrowed    bool           // the lines sampled by nameSampler are candidates regardless of their content
 	nameSampler lineSampler
 
-	plan          plan
-	bytesToReplan int      // bytes until the next sample
-	watched       []string // the watched keys that the plan includes
+	plan             plan
+	bytesUntilReplan int      // bytes until the next sample
+	watchedKeys      []string // the watched keys that the plan includes
 
 	// State of the current block.
 	newlines []int32
@@ -33,17 +33,17 @@ type Scanner struct {
 // NewScanner returns a Scanner for f.
 func NewScanner(f Filter) *Scanner {
 	return &Scanner{prefilter: newPrefilter(f), escape: needle.New(needle.AnyOf('\\'), needle.AnyOf('u')),
-		watch: f.watch, narrowed: f.narrowKeys != nil}
+		watch: f.watch, narrowed: f.prefilterKeys != nil}
 }
 
 // Candidates yields the start offset and the newline offset of each candidate line in a block. A line is a candidate if it
 // may pass the filter, or if it does not begin and end in the collector's layout. The block must consist of whole lines.
 func (s *Scanner) Candidates(block []byte) iter.Seq2[int, int] {
 	return func(yield func(begin, end int) bool) {
-		if s.bytesToReplan <= 0 || len(s.watched) != len(s.watch.keys()) {
+		if s.bytesUntilReplan <= 0 || len(s.watchedKeys) != len(s.watch.unseenKeys()) {
 			s.replan(block)
 		}
-		s.bytesToReplan -= len(block)
+		s.bytesUntilReplan -= len(block)
 		var escapes bool
 		s.newlines, escapes = needle.Newlines(s.newlines[:0], block)
 		s.needles, s.hits = append(s.needles[:0], s.plan.needles...), s.hits[:0]
@@ -53,7 +53,7 @@ func (s *Scanner) Candidates(block []byte) iter.Seq2[int, int] {
 		for range s.needles {
 			s.hits = append(s.hits, -1)
 		}
-		if len(s.watched) > 0 {
+		if len(s.watchedKeys) > 0 {
 			s.sampleFieldNames(block)
 		}
 		begin, hit, levels := 0, s.nextHit(block, 0), s.plan.levels|1
@@ -122,10 +122,10 @@ func (s *Scanner) replan(block []byte) {
 	for line := range bytes.Lines(sample.text) {
 		sample.byLevel[storedLevel(line[:len(line)-1])]++
 	}
-	s.watched = s.watch.keys()
-	wanted := oneOf(s.watched, keyPrefilter)
+	s.watchedKeys = s.watch.unseenKeys()
+	wanted := oneOf(s.watchedKeys, keyPrefilter)
 	wanted.oneOf = append(wanted.oneOf, s.prefilter)
-	s.plan, s.bytesToReplan = sample.cheapestPlan(prefilter{all: []prefilter{{levels: allLevels}, wanted}}), 2000*len(sample.text)
+	s.plan, s.bytesUntilReplan = sample.cheapestPlan(prefilter{all: []prefilter{{levels: allLevels}, wanted}}), 2000*len(sample.text)
 }
 
 func (s *sample) cheapestPlan(c prefilter) (p plan) {

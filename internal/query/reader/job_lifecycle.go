@@ -157,7 +157,7 @@ func excludesEndings(f filter.Filter) bool {
 	}
 	byOrigin := len(f.Loggers)+len(f.Workers) > 0 || f.Run != ""
 	byContent := f.Grep != nil || f.Expr != nil
-	custom := f.Derived != nil || f.Test != nil
+	custom := f.Derived != nil || f.CustomMatch != nil
 	return byOrigin || byContent || custom
 }
 

@@ -252,7 +252,7 @@ func (l *Log) ResolveHints(ctx context.Context, hints *filter.Hints) ([]string, 
 	}
 	err := l.feedHints(ctx, hints, filter.Filter{}, func() bool { return hints.Done() || hints.CanNarrow() })
 	if err == nil && hints.CanNarrow() {
-		err = l.feedHints(ctx, hints, hints.NarrowedFilter(), hints.ResolvedByWatch)
+		err = l.feedHints(ctx, hints, hints.StartNarrowedPass(), hints.OnlyAbsentFieldsRemain)
 	}
 	if errors.Is(err, errReadOnce) {
 		return nil, nil
@@ -294,7 +294,7 @@ type resultSink struct {
 }
 
 func (l *Log) run(ctx context.Context, req Request, out resultSink) (err error) {
-	if len(req.Filter.Related) > 0 {
+	if len(req.Filter.RelatedFields) > 0 {
 		return l.runRelated(ctx, req, out)
 	}
 	req.Filter, err = l.AttachJobResolver(ctx, req.Filter)

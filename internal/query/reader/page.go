@@ -303,7 +303,7 @@ type PagingCache struct {
 // resolveFilter resolves Filter.Related and Filter.JobOf, once.
 func (c *PagingCache) resolveFilter(ctx context.Context, l *Log, req Request) (Request, error) {
 	if c.related == nil {
-		if len(req.Filter.Related) > 0 {
+		if len(req.Filter.RelatedFields) > 0 {
 			related, _, err := l.collectRelatedValues(ctx, req)
 			if err != nil {
 				return req, err

@@ -20,7 +20,7 @@ func (l *Log) collectRelatedValues(ctx context.Context, req Request) (related *f
 	}
 	related = filter.NewRelatedValues(req.Filter, req.Filter.JobOf)
 	matches := Request{Filter: req.Filter, Job: req.Job, JobApps: req.JobApps, Progress: req.Progress, Unordered: true}
-	matches.Filter.Related = nil
+	matches.Filter.RelatedFields = nil
 	err = l.run(ctx, matches, resultSink{skipped: new(skipCounts), show: func(f Result) error {
 		if f.Notice == "" {
 			return related.Add(f.Line)

@@ -68,7 +68,7 @@ func (r *rankingFlags) read(ctx context.Context, log *reader.Log, req reader.Req
 		r.top.SeparateJobDuration(req.Filter.Derived)
 	}
 	var matcher *filter.Matcher // a reader stopped by --limit gives no notes on comparisons, so derive them from the records shown
-	if r.limit > 0 && !follow && len(req.Filter.Related) == 0 {
+	if r.limit > 0 && !follow && len(req.Filter.RelatedFields) == 0 {
 		req.Filter, err = log.AttachJobResolver(ctx, req.Filter)
 		if err != nil {
 			return 0, err
