@@ -45,7 +45,7 @@ func (s *Scanner) Candidates(block []byte) iter.Seq2[int, int] {
 		}
 		s.bytesUntilReplan -= len(block)
 		var escapes bool
-		s.newlines, escapes = needle.Newlines(s.newlines[:0], block)
+		s.newlines, escapes = needle.AppendNewlineOffsets(s.newlines[:0], block)
 		s.needles, s.hits = append(s.needles[:0], s.plan.needles...), s.hits[:0]
 		if escapes && len(s.needles) > 0 {
 			s.needles = append(s.needles, s.escape)

@@ -36,9 +36,9 @@ type Needle struct {
 
 type position struct {
 	probe
-	set     ByteSet
-	members []byte
-	count   int // occurrences in the sample
+	set       ByteSet
+	members   []byte
+	frequency int // occurrences in the sample
 }
 
 // A probe matches a byte c if c&mask == value. It matches all members of a set, and possibly other bytes. The assembly
@@ -85,12 +85,12 @@ func CountBytes(sample []byte) *ByteCounts {
 func (n *Needle) Tune(counts *ByteCounts) {
 	for i := range n.positions {
 		p := &n.positions[i]
-		p.count = 0
+		p.frequency = 0
 		for _, c := range p.members {
-			p.count += counts[c] + 1
+			p.frequency += counts[c] + 1
 		}
 	}
-	slices.SortFunc(n.positions, func(a, b position) int { return cmp.Compare(a.count, b.count) })
+	slices.SortFunc(n.positions, func(a, b position) int { return cmp.Compare(a.frequency, b.frequency) })
 	for i := range n.probes {
 		n.probes[i] = n.positions[i%len(n.positions)].probe
 	}
@@ -148,9 +148,9 @@ func (n *Needle) matchesAt(text []byte, at int) bool {
 	return true
 }
 
-// Newlines appends the offsets of the newlines in text, which must be shorter than 2 GiB. It also reports whether text has a
+// AppendNewlineOffsets appends the offsets of the newlines in text, which must be shorter than 2 GiB. It also reports whether text has a
 // backslash, which costs nothing in the same pass.
-func Newlines(dst []int32, text []byte) (offsets []int32, escapes bool) {
+func AppendNewlineOffsets(dst []int32, text []byte) (offsets []int32, escapes bool) {
 	at := 0
 	for useAVX2 && len(text)-at >= stride {
 		// Any byte may be a newline, so a call gets no more bytes than dst has room for.

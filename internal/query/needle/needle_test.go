@@ -31,7 +31,7 @@ func check(t *testing.T, text []byte, sets []ByteSet) {
 		if got := n.Index(text); got != want {
 			t.Fatalf("AVX2 %v: found at %d, want %d in %q", useAVX2, got, want, text)
 		}
-		if got, escapes := Newlines([]int32{-1}, text); !slices.Equal(got, newlines) || escapes != slices.Contains(text, '\\') {
+		if got, escapes := AppendNewlineOffsets([]int32{-1}, text); !slices.Equal(got, newlines) || escapes != slices.Contains(text, '\\') {
 			t.Fatalf("AVX2 %v: newlines at %v, want %v; escapes %v", useAVX2, got, newlines, escapes)
 		}
 		n.Tune(CountBytes(text[:len(text)/2]))
