@@ -77,7 +77,7 @@ func newDirReader(cfg Config) (*dirReader, error) {
 	if err != nil {
 		return nil, err
 	}
-	if d.checkpoint.Cursor.Head != 0 {
+	if d.checkpoint.Cursor.HeadHash != 0 {
 		d.hints = nil // finding nothing new is no reason to read the whole log again
 	}
 	d.closeCtx, d.cancel = context.WithCancel(context.Background())
@@ -127,13 +127,13 @@ func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
 	o := source.Handler
 	unfiltered := o.DescribeOmissions() == "" && !strings.Contains(o.Path, "{logger}")
 	d.hasAllRecords = unfiltered && (o.Main || source.Name == layout.DefaultLog)
-	for _, caveat := range []string{source.PartialNote(), source.UnrecognizedNote(), source.TruncatedNote()} {
+	for _, caveat := range []string{source.OmissionsNote(), source.UnrecognizedNote(), source.TruncatedNote()} {
 		if err := out.reportOnce(d.reported, caveat); err != nil {
 			return err
 		}
 	}
 	if d.cfg.UntilEnd && d.job == "" {
-		ids, err := source.AsLog().JobIDs(ctx, reader.Request{Job: d.cfg.Job, JobApps: d.cfg.Filter.Apps}, true)
+		ids, err := source.AsLog().ResolveJobIDs(ctx, reader.Request{Job: d.cfg.Job, JobApps: d.cfg.Filter.Apps}, true)
 		if err != nil {
 			return err
 		}
@@ -150,7 +150,7 @@ func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
 		Job: cmp.Or(d.job, d.cfg.Job), JobApps: d.cfg.Filter.Apps, UntilJobEnd: d.cfg.UntilEnd,
 		Committed: true, From: d.checkpoint.Cursor, SkipTo: d.cfg.Since, Prefilter: f,
 	}
-	if req.From.Head != 0 {
+	if req.From.HeadHash != 0 {
 		req.SkipTo = time.Time{}
 		if req.Job == "last" {
 			req.Job = "" // which may be another one by now
@@ -231,7 +231,7 @@ func (d *dirReader) handleResult(f reader.Result, out deliverFunc) (err error) {
 	}
 	d.current = checkpointStep{f.Cursor, append(d.current.run[:0], run...), max(last, seq), true}
 	isNew := seq > last || seq == 0
-	if isNew && !f.RuledOut && d.matcher.Match(f.Line) {
+	if isNew && !f.FailsPrefilter && d.matcher.Match(f.Line) {
 		rec, parseErr := record.Parse(bytes.Clone(f.Line))
 		if parseErr != nil {
 			parseErr = &Gap{Err: parseErr}

@@ -83,7 +83,7 @@ func (s *summarizer) scan(ctx context.Context, level record.Level) (err error) {
 
 func (s *summarizer) read(ctx context.Context, level record.Level) error {
 	req, skip, bytes, began := s.req, s.errors, 0, time.Now()
-	req.Filter.Level, req.SkipZonesBelow = level, level
+	req.Filter.Level, req.SkipZonesBelowLevel = level, level
 	return s.log.Read(ctx, req, func(f reader.Result) error {
 		severity, _ := jsonline.ScanLevel(f.Line)
 		switch {

@@ -20,7 +20,7 @@ const maxListedEndings = 5
 func FailedJobLines(jobs []reader.Job, now time.Time) (lines []string) {
 	var bad []*reader.Job
 	for i := range jobs {
-		if jobs[i].Status.Bad() {
+		if jobs[i].Status.IsFailure() {
 			bad = append(bad, &jobs[i])
 		}
 	}

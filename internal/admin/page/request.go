@@ -53,7 +53,7 @@ func (p *Page) openLog(r *http.Request, progress func(done, total int64)) (*read
 	}
 	req := reader.Request{Filter: f, Job: v.Get("job"), JobApps: f.Apps, Progress: progress}
 	if v.Get("tz") != "" {
-		req.Zone = zone
+		req.TimeZone = zone
 	}
 	if !p.watcher.Since.IsZero() {
 		req.Progress = throttle(progress)

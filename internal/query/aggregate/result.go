@@ -93,7 +93,7 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 	checks := filter.NewHintsForMatches(f, g.possiblyMissingFields(rows)...)
 	if g.recordCount == 0 {
 		checks = filter.NewHints(f, g.possiblyMissingFields(rows)...)
-		period = append(period, log.ExplainPeriod(ctx, f))
+		period = append(period, log.OutOfRangeNote(ctx, f))
 	}
 	hints, err := log.ResolveHints(ctx, checks)
 	rows, havingNotes := g.applyHaving(rows)

@@ -50,7 +50,7 @@ func (s *emitter) makeBatch() Batch {
 	if s.newBatch != nil {
 		return s.newBatch()
 	}
-	return &lineBatch{validate: !s.unchecked && !s.Throttled, show: s.emitMatch}
+	return &lineBatch{validate: !s.skipValidation && !s.Throttled, show: s.emitMatch}
 }
 
 // A searcher finds the matches in blocks of lines. It is not safe for concurrent use.
@@ -96,7 +96,7 @@ func (r *reader) searchWithContext(block []byte) error {
 		if err := r.emitContext(block[at:begin]); err != nil {
 			return err
 		}
-		if err := r.emitRaw(block[begin:end]); err != nil {
+		if err := r.processRawLine(block[begin:end]); err != nil {
 			return err
 		}
 		at = end + 1
@@ -108,10 +108,10 @@ func (r *reader) searchWithContext(block []byte) error {
 func (r *reader) emitContext(text []byte) error {
 	for len(text) > 0 {
 		if r.contextLeft == 0 {
-			return r.emitRawLines(r.lastInScope(text, r.ContextRecords+1)) // the extra one makes the emitter mark a gap
+			return r.processRawLines(r.lastInScope(text, r.ContextRecords+1)) // the extra one makes the emitter mark a gap
 		}
 		line, rest, _ := bytes.Cut(text, []byte("\n"))
-		if err := r.emitRaw(line); err != nil {
+		if err := r.processRawLine(line); err != nil {
 			return err
 		}
 		text = rest
@@ -132,17 +132,17 @@ func (r *reader) lastInScope(text []byte, n int) []byte {
 	return text[begin:]
 }
 
-func (r *reader) emitRawLines(text []byte) error {
+func (r *reader) processRawLines(text []byte) error {
 	for line := range bytes.Lines(text) {
-		if err := r.emitRaw(line[:len(line)-1]); err != nil {
+		if err := r.processRawLine(line[:len(line)-1]); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// emitRaw passes the emitter the record in a line as read from the file, without its newline. It counts a damaged line.
-func (r *reader) emitRaw(text []byte) error {
+// processRawLine passes the emitter the record in a line as read from the file, without its newline. It counts a damaged line.
+func (r *reader) processRawLine(text []byte) error {
 	line, damaged := r.searcher.canonicalize(layout.TrimLine(text))
 	if damaged {
 		r.skipped.invalid++
@@ -150,8 +150,8 @@ func (r *reader) emitRaw(text []byte) error {
 	if line == nil {
 		return nil
 	}
-	if r.watch != nil {
-		r.watch.observe(line)
+	if r.jobWatch != nil {
+		r.jobWatch.observe(line)
 	}
 	return r.processLine(line)
 }
@@ -160,15 +160,15 @@ func (r *reader) emitRaw(text []byte) error {
 // file.
 func (r *reader) countMatches(ctx context.Context, p logFile, begin, end int64) (matches int, read int64, err error) {
 	if r.matchCounter == nil {
-		r.matchCounter = &reader{emitter: newEmitter(Request{Filter: r.Filter, Throttled: r.Throttled, unchecked: r.unchecked}, resultSink{skipped: new(skipCounts)})}
+		r.matchCounter = &reader{emitter: newEmitter(Request{Filter: r.Filter, Throttled: r.Throttled, skipValidation: r.skipValidation}, resultSink{skipped: new(skipCounts)})}
 	}
 	l, err := p.openLines(begin)
 	if err != nil {
-		return 0, 0, ignoreEOF(filesystem.IgnoreMissing(err))
+		return 0, 0, ignoreEOFOrDamage(filesystem.IgnoreMissing(err))
 	}
 	defer l.close()
 	r.matchCounter.show = func(Result) error { matches++; return nil }
-	l.final, r.matchCounter.end = true, end
+	l.assumeComplete, r.matchCounter.end = true, end
 	_, err = r.matchCounter.readTimeSlice(ctx, l)
-	return matches, l.in.Offset - begin, ignoreEOF(err)
+	return matches, l.in.Offset - begin, ignoreEOFOrDamage(err)
 }

@@ -86,7 +86,7 @@ func describe(f Result) string { return fmt.Sprint(f.Match, f.AfterGap, string(f
 func sameAsLineByLine(t *testing.T, path string, text []byte, req Request) (notes, wantNotes []string) {
 	t.Helper()
 	var got []string
-	err := open(t, path).run(t.Context(), req, resultSink{skipped: new(skipCounts), show: func(f Result) error {
+	err := open(t, path).walk(t.Context(), req, resultSink{skipped: new(skipCounts), show: func(f Result) error {
 		if f.Notice != "" {
 			notes = append(notes, f.Notice)
 		} else {

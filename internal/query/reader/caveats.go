@@ -24,7 +24,7 @@ func (l *Log) Caveats() (notes []string) {
 		if s.external {
 			continue
 		}
-		for _, note := range []string{s.copyNote, s.PartialNote(), s.UnrecognizedNote(l.sources...), s.TruncatedNote(), s.UndeliveredNote()} {
+		for _, note := range []string{s.textCopyNote, s.OmissionsNote(), s.UnrecognizedNote(l.sources...), s.TruncatedNote(), s.UndeliveredNote()} {
 			if note != "" && !slices.Contains(notes, note) {
 				notes = append(notes, note)
 			}
@@ -33,10 +33,10 @@ func (l *Log) Caveats() (notes []string) {
 	return notes
 }
 
-// PartialNote returns a note on the records of the directory that the source never received. It returns "" if the source received
+// OmissionsNote returns a note on the records of the directory that the source never received. It returns "" if the source received
 // all of them, or if the user named the file.
-func (s Source) PartialNote() string {
-	if lacks := s.Handler.DescribeOmissions(); lacks != "" && !s.explicit {
+func (s Source) OmissionsNote() string {
+	if lacks := s.Handler.DescribeOmissions(); lacks != "" && !s.namedByUser {
 		return fmt.Sprintf("this is only part of the log in %s: %s", s.Dir, lacks)
 	}
 	return ""
@@ -54,9 +54,9 @@ func (s Source) UndeliveredNote() string {
 	return fmt.Sprintf("up to %d records are not in the log yet: they stay in buffer files until the master of %s runs again", held, s.Dir)
 }
 
-// ExplainPeriod explains an empty result. It returns a note if the filter's time range lies outside the log's, and otherwise
+// OutOfRangeNote explains an empty result. It returns a note if the filter's time range lies outside the log's, and otherwise
 // "". It reads only the first and last record, so that an empty --since stays as fast as the time index makes it.
-func (l *Log) ExplainPeriod(ctx context.Context, f filter.Filter) string {
+func (l *Log) OutOfRangeNote(ctx context.Context, f filter.Filter) string {
 	if f.Period() == nil {
 		return ""
 	}
@@ -110,7 +110,7 @@ func (s Source) unrecognizedFiles() (paths []string) {
 	ext := filepath.Ext(base)
 	similar, err := regexp.Compile(`^` + regexp.QuoteMeta(strings.TrimSuffix(base, ext)) + stamp + regexp.QuoteMeta(ext) + stamp +
 		`(?:\.(?:gz|zst|bz2|xz|zip|7z|lz4|lzo|lz|br|Z|old))?$`)
-	if err != nil || s.explicit { // the name is not UTF-8, or the user named the file
+	if err != nil || s.namedByUser { // the name is not UTF-8, or the user named the file
 		return nil
 	}
 	entries, _ := os.ReadDir(filepath.Dir(s.Path)) // reading the files reports the error

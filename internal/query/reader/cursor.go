@@ -14,7 +14,7 @@ import (
 // A Cursor is the position after a record of one source. Unlike a [layout.Cursor] it needs no journal, because it identifies
 // the file and the record by their content.
 type Cursor struct {
-	Head        uint32 `json:"head"` // identifies the file; 0 means before all records
+	HeadHash    uint32 `json:"head"` // identifies the file; 0 means before all records
 	Offset      int64  `json:"offset"`
 	EndChecksum uint32 `json:"end"` // checksum of the end of the line
 }
@@ -35,8 +35,8 @@ func (r *reader) emitWithCursors(ctx context.Context, l *lineReader, end int64) 
 		showUpTo := func(to int, ruledOut bool) error {
 			for raw := range bytes.Lines(block[at:to]) {
 				at += len(raw)
-				r.cursor, r.ruledOut = cursorAfter(r.cursor.Head, offset+int64(at), raw), ruledOut
-				if err := r.emitRaw(raw[:len(raw)-1]); err != nil {
+				r.cursor, r.failsPrefilter = cursorAfter(r.cursor.HeadHash, offset+int64(at), raw), ruledOut
+				if err := r.processRawLine(raw[:len(raw)-1]); err != nil {
 					return err
 				}
 			}
@@ -58,7 +58,7 @@ func (r *reader) emitWithCursors(ctx context.Context, l *lineReader, end int64) 
 // power cut, the position is the start of the file.
 func (c Cursor) find(all []logFile) (position, bool) {
 	for i, p := range slices.Backward(all) {
-		if p.readHeadHash() != c.Head {
+		if p.readHeadHash() != c.HeadHash {
 			continue
 		}
 		l, err := p.openLines(max(0, c.Offset-lineSuffixLen))
@@ -66,7 +66,7 @@ func (c Cursor) find(all []logFile) (position, bool) {
 			return position{file: i}, true // reading the file reports the error
 		}
 		defer l.close()
-		if _, err := l.in.Next(); err != nil || cursorAfter(c.Head, l.in.Offset, l.in.Raw()) != c {
+		if _, err := l.in.Next(); err != nil || cursorAfter(c.HeadHash, l.in.Offset, l.in.Raw()) != c {
 			return position{file: i}, true
 		}
 		return position{i, c.Offset}, true

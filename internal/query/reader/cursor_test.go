@@ -40,10 +40,10 @@ func TestPrefilterKeepsEveryMatch(t *testing.T) {
 			if f.Notice == "" {
 				got = append(got, f.Cursor)
 			}
-			if f.RuledOut {
+			if f.FailsPrefilter {
 				ruledOut++
 			}
-			if f.RuledOut && matcher.Match(f.Line) {
+			if f.FailsPrefilter && matcher.Match(f.Line) {
 				t.Errorf("%+v: ruled out %.300s", sift, f.Line)
 			}
 			return nil

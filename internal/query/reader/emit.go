@@ -13,8 +13,8 @@ type Result struct {
 	Match    bool   // false for a context record
 	AfterGap bool   // with Request.ContextRecords: records were omitted between the previous one and this one
 	Cursor   Cursor // with Request.Committed: the cursor after this record
-	// RuledOut means that the record cannot pass the request's Prefilter. One that is not ruled out may still fail it.
-	RuledOut bool
+	// FailsPrefilter means that the record cannot pass the request's Prefilter. One that is not ruled out may still fail it.
+	FailsPrefilter bool
 
 	// Notice is a note for the user: that records were skipped here, or why none matched. If it is set, Line is nil.
 	Notice string
@@ -33,7 +33,7 @@ type emitter struct {
 	matchesToSkip int      // matches to skip first
 	remaining     int      // matches to show after those; negative for all
 
-	ruledOut bool // Result.RuledOut of the current line
+	failsPrefilter bool // Result.RuledOut of the current line
 
 	contextBefore [][]byte // the last lines that were not shown, at most ContextRecords
 	contextLeft   int      // context lines still to show after a match
@@ -74,10 +74,10 @@ func (s *emitter) matches(line []byte) bool {
 	return s.matcher.Match(line)
 }
 
-// valid validates the whole of a line that is about to be shown, and counts an invalid one. Checking the ends is not enough:
+// validate validates the whole of a line that is about to be shown, and counts an invalid one. Checking the ends is not enough:
 // a torn line joined to the next one starts and ends like a record.
-func (s *emitter) valid(line []byte) bool {
-	if s.unchecked || s.Throttled || s.checker.Pick(line) {
+func (s *emitter) validate(line []byte) bool {
+	if s.skipValidation || s.Throttled || s.checker.Pick(line) {
 		return true
 	}
 	s.skipped.invalid++
@@ -104,12 +104,12 @@ func (s *emitter) emitMatch(line []byte) error {
 	if !s.seen.add(line) || !s.admitMatch() {
 		return nil
 	}
-	return s.show(Result{Line: line, Match: true, Cursor: s.cursor, RuledOut: s.ruledOut})
+	return s.show(Result{Line: line, Match: true, Cursor: s.cursor, FailsPrefilter: s.failsPrefilter})
 }
 
 func (s *emitter) processLine(line []byte) error {
 	if s.ContextRecords == 0 {
-		if !s.matches(line) || !s.valid(line) {
+		if !s.matches(line) || !s.validate(line) {
 			return nil
 		}
 		return s.emitMatch(line)
@@ -118,7 +118,7 @@ func (s *emitter) processLine(line []byte) error {
 		return nil
 	}
 	match := s.matches(line)
-	if match && !s.valid(line) {
+	if match && !s.validate(line) {
 		return nil
 	}
 	switch {
@@ -145,7 +145,7 @@ func (s *emitter) processLine(line []byte) error {
 }
 
 func (s *emitter) emit(line []byte, match bool) error {
-	if !match && !s.valid(line) {
+	if !match && !s.validate(line) {
 		return nil
 	}
 	f := Result{Line: line, Match: match, AfterGap: s.afterGap && s.shownAny}

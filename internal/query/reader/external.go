@@ -89,9 +89,9 @@ func (r *externalReader) pause(d time.Duration) error {
 
 // emitRecord shows a record, after a note if it is the first whose time is not in the zone that the user named.
 func (r *externalReader) emitRecord(parser *parse.FileParser, source string, line []byte) {
-	if r.err == nil && r.Zone != nil && parser.AssumedZoneDiffers(r.Zone) {
-		r.err = showInfo(r.show, fmt.Sprintf("times without a zone in %s are read as local; if they are in %s, set TZ=%[2]s", source, r.Zone))
-		r.Zone = nil
+	if r.err == nil && r.TimeZone != nil && parser.AssumedZoneDiffers(r.TimeZone) {
+		r.err = showInfo(r.show, fmt.Sprintf("times without a zone in %s are read as local; if they are in %s, set TZ=%[2]s", source, r.TimeZone))
+		r.TimeZone = nil
 	}
 	if r.err == nil {
 		r.err = r.processLine(line)
@@ -105,9 +105,9 @@ func (r *externalReader) reportNULs(parser *parse.FileParser, source string) {
 	}
 }
 
-// newParser returns a parser that adds an identity and a seq to each record. A record that already has an app, worker, run
+// newExternalParser returns a parser that adds an identity and a seq to each record. A record that already has an app, worker, run
 // or seq is left unchanged.
-func newParser(worker, source string, modTime func() time.Time, emit func(line []byte)) *parse.FileParser {
+func newExternalParser(worker, source string, modTime func() time.Time, emit func(line []byte)) *parse.FileParser {
 	hash := fnv.New64a()
 	hash.Write([]byte(source))
 	tail := wire.AppendTrailer(nil, record.Identity{App: ExternalApp, Worker: worker, Run: fmt.Sprintf("%010x", hash.Sum64()>>24)})
@@ -146,9 +146,9 @@ func withoutTextCopies(sources []Source) []Source {
 		complete := slices.IndexFunc(sources, func(s Source) bool { return isTwin(s) && s.getsEveryRecord() })
 		if complete >= 0 {
 			copies = append(copies, text)
-			sources[complete].copyNote = fmt.Sprintf("text copies of %s, such as %s, are skipped; to read one, name it alone", sources[complete].Path, text.Path)
+			sources[complete].textCopyNote = fmt.Sprintf("text copies of %s, such as %s, are skipped; to read one, name it alone", sources[complete].Path, text.Path)
 		} else if i := slices.IndexFunc(sources, isTwin); i >= 0 {
-			sources[i].copyNote = fmt.Sprintf("records that are in both %s and %s count twice", sources[i].Path, text.Path)
+			sources[i].textCopyNote = fmt.Sprintf("records that are in both %s and %s count twice", sources[i].Path, text.Path)
 		}
 	}
 	return slices.DeleteFunc(sources, func(s Source) bool { return slices.Contains(copies, s) })

@@ -109,7 +109,7 @@ func (r *externalReader) readFile(ctx context.Context, p logFile, rotations int)
 		f.modTime = info.ModTime()
 	}
 	absolute, _ := filepath.Abs(p.Path)
-	f.parser = newParser(filepath.Base(p.Path), fmt.Sprint(absolute, rotations), func() time.Time { return f.modTime },
+	f.parser = newExternalParser(filepath.Base(p.Path), fmt.Sprint(absolute, rotations), func() time.Time { return f.modTime },
 		func(line []byte) { r.emitRecord(f.parser, p.Path, line) })
 	if _, compressed := p.stat(); compressed && p.ActiveHandle != nil {
 		r.wait = nil // the user named a compressed file, which cannot grow
@@ -146,7 +146,7 @@ type externalFile struct {
 
 // feed parses the file up to its current end.
 func (r *externalReader) feed(ctx context.Context, f *externalFile) error {
-	size := f.logFile.textSize()
+	size := f.logFile.estimateTextSize()
 	for r.err == nil && ctx.Err() == nil {
 		n, err := f.text.Read(f.buf)
 		f.parser.Feed(f.buf[:n])

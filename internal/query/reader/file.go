@@ -19,8 +19,8 @@ func openFiles(path string) (all []logFile, done func(), err error) {
 	return all, func() { layout.CloseFiles(files) }, err
 }
 
-// newestRotated returns the highest generation, or 0 if the collector has rotated no file.
-func newestRotated(all []logFile) (generation uint64) {
+// maxGeneration returns the highest generation, or 0 if the collector has rotated no file.
+func maxGeneration(all []logFile) (generation uint64) {
 	for _, p := range all {
 		generation = max(generation, p.Generation)
 	}
@@ -46,8 +46,8 @@ func (p logFile) size() int64 {
 	return size
 }
 
-// textSize returns the file's uncompressed size, which for a compressed file is an estimate.
-func (p logFile) textSize() int64 {
+// estimateTextSize returns the file's uncompressed size, which for a compressed file is an estimate.
+func (p logFile) estimateTextSize() int64 {
 	size, compressed := p.stat()
 	if compressed {
 		return 10 * size
@@ -82,14 +82,14 @@ func (p logFile) lineStartAfter(offset int64) int64 {
 func (p logFile) eachRecord(ctx context.Context, begin, end int64, visit func(line []byte)) error {
 	l, err := p.openLines(begin)
 	if err != nil {
-		return ignoreEOF(filesystem.IgnoreMissing(err))
+		return ignoreEOFOrDamage(filesystem.IgnoreMissing(err))
 	}
 	defer l.close()
-	l.final = true
+	l.assumeComplete = true
 	for l.in.Offset < end {
 		line, err := l.next(ctx)
 		if err != nil {
-			return ignoreEOF(err)
+			return ignoreEOFOrDamage(err)
 		}
 		if line != nil {
 			visit(line)

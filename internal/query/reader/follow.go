@@ -35,7 +35,7 @@ func (r *reader) readNewFiles(ctx context.Context) error {
 		return err
 	}
 	defer done()
-	if n := newestRotated(all); 0 < n && n < r.rotatedGen {
+	if n := maxGeneration(all); 0 < n && n < r.rotatedGen {
 		r.rotatedGen = 0 // the directory was emptied, and the generations restarted
 	}
 	unread, offset := r.unreadFiles(all)
@@ -101,7 +101,7 @@ func (r *reader) followActive(ctx context.Context, p logFile, l *lineReader) err
 		if head == 0 {
 			head = p.readHeadHash()
 		}
-		r.cursor.Head = head
+		r.cursor.HeadHash = head
 		noWholeLine := head == 0 && size < layout.MaxLineLen
 		switch {
 		case !r.Committed:
@@ -113,7 +113,7 @@ func (r *reader) followActive(ctx context.Context, p logFile, l *lineReader) err
 		}
 		if r.Throttled && size-at > maxBacklog {
 			at = p.lineStartAfter(size - maxBacklog/2)
-			if err := r.showNote(tooFastNote); err != nil {
+			if err := r.showNote(fellBehindNote); err != nil {
 				return err
 			}
 		}
@@ -160,7 +160,7 @@ func (r *reader) writerSwitched(f *os.File) bool {
 		r.rotatedGen = 0 // the directory was emptied
 	}
 	defer done()
-	if n := newestRotated(all); n > 0 && n != r.rotatedGen {
+	if n := maxGeneration(all); n > 0 && n != r.rotatedGen {
 		return true
 	}
 	for _, p := range slices.Backward(all) {

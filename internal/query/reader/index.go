@@ -31,29 +31,29 @@ const (
 //
 // A zone ends wherever a job can begin: before and after each lifecycle record, and after each record that a job entry names.
 type index struct {
-	source  Source
-	cache   timeindex.Cache
-	anchors map[string][]uint64     // the sorted seqs that entries name, by run
-	files   map[string]*indexedFile // by path
-	canSave func() bool             // prunes the cache on the first call
+	source         Source
+	cache          timeindex.Cache
+	anchors        map[string][]uint64     // the sorted seqs that entries name, by run
+	files          map[string]*indexedFile // by path
+	ensureWritable func() bool             // prunes the cache on the first call
 }
 
 type indexedFile struct {
 	timeindex.FileSummaries
-	stableEnd int64 // crash recovery does not truncate the text before this offset
-	unsaved   int64 // bytes of stable text that were counted but not saved
+	stableEnd    int64 // crash recovery does not truncate the text before this offset
+	unsavedBytes int64 // bytes of stable text that were counted but not saved
 }
 
 func (s Source) newIndex(entries []jobEntry) *index {
 	x := &index{source: s, cache: timeindex.Cache{Dir: s.Dir, Log: s.Name}, anchors: map[string][]uint64{}, files: map[string]*indexedFile{}}
 	for _, e := range entries {
-		x.anchors[e.Run] = append(x.anchors[e.Run], e.Seq)
+		x.anchors[e.AfterRun] = append(x.anchors[e.AfterRun], e.AfterSeq)
 	}
 	for _, seqs := range x.anchors {
 		slices.Sort(seqs)
 	}
-	x.canSave = sync.OnceValue(func() bool {
-		stray := s.explicit && s.Handler.Path != s.Name // nothing would prune its summaries
+	x.ensureWritable = sync.OnceValue(func() bool {
+		stray := s.namedByUser && s.Handler.Path != s.Name // nothing would prune its summaries
 		if stray || !x.cache.EnsureWritable() {
 			return false
 		}
@@ -129,7 +129,7 @@ func (x *index) loadSummaries(ctx context.Context, p logFile, s byteRange) (zone
 	case f.Compressed:
 		zones, err = x.summarize(ctx, p, byteRange{0, math.MaxInt64}, f.stableEnd)
 		if err == nil {
-			f.Zones, f.unsaved = zones, f.Size
+			f.Zones, f.unsavedBytes = zones, f.Size
 		}
 		return zones, err
 	}
@@ -146,7 +146,7 @@ func (x *index) loadSummaries(ctx context.Context, p logFile, s byteRange) (zone
 		}
 		zones, err = x.summarizeParallel(ctx, p, gap, f.stableEnd)
 		f.Zones = slices.Insert(f.Zones, next, zones...)
-		f.unsaved += max(0, min(gap.to, f.stableEnd)-at)
+		f.unsavedBytes += max(0, min(gap.to, f.stableEnd)-at)
 		at, next = gap.to, next+len(zones)
 	}
 	return f.Zones[first:next], err
@@ -174,7 +174,7 @@ func (x *index) summarize(ctx context.Context, p logFile, s byteRange, stable in
 		return nil, err
 	}
 	defer l.close()
-	l.final = true
+	l.assumeComplete = true
 	counter := timeindex.Summarizer{Anchors: x.anchors}
 	var damage skipCounts
 	from, to, end := s.from, s.from, readBytesBefore(l.file, s.from)
@@ -232,14 +232,14 @@ func updateLineSuffix(end, text []byte) []byte {
 // save stores a file's new summaries for later queries.
 func (x *index) save(p logFile) {
 	f := x.files[p.Path]
-	if f == nil || f.unsaved == 0 {
+	if f == nil || f.unsavedBytes == 0 {
 		return
 	}
 	x.source.cache.put(p, f.FileSummaries)
-	worthIt := p.ActiveHandle == nil || f.unsaved >= minUnsavedBytes
-	if worthIt && x.canSave() {
+	worthIt := p.ActiveHandle == nil || f.unsavedBytes >= minUnsavedBytes
+	if worthIt && x.ensureWritable() {
 		f.Save(f.stableEnd)
-		f.unsaved = 0
+		f.unsavedBytes = 0
 	}
 }
 
@@ -254,7 +254,7 @@ func (x *index) walkBackward(ctx context.Context, p logFile, visit func([]*timei
 	for end, size := f.end(), int64(chunkSize); end > 0 && !enough; size = min(2*size, maxZoneSize) {
 		begin := f.chunkStart(p, end, size)
 		zones, err := x.loadSummaries(ctx, p, byteRange{begin, end})
-		if ignoreEOF(filesystem.IgnoreMissing(err)) != nil {
+		if ignoreEOFOrDamage(filesystem.IgnoreMissing(err)) != nil {
 			return false, err
 		}
 		end, enough = begin, visit(zones)
@@ -319,18 +319,18 @@ func (m *indexCache) get(p logFile) (f timeindex.FileSummaries, ok bool) {
 	return f, f.Describes(info)
 }
 
-// Measure returns the bytes and records of each file of one source, from the index. It returns nil if the log has no source
+// FileStats returns the bytes and records of each file of one source, from the index. It returns nil if the log has no source
 // with that path, or if a file is unreadable or has a line that is not a record.
-func (l *Log) Measure(ctx context.Context, path string) []layout.FileStats {
+func (l *Log) FileStats(ctx context.Context, path string) []layout.FileStats {
 	for _, s := range l.sources {
 		if s.Path == path && !s.external {
-			return s.measure(ctx)
+			return s.fileStats(ctx)
 		}
 	}
 	return nil
 }
 
-func (s Source) measure(ctx context.Context) (files []layout.FileStats) {
+func (s Source) fileStats(ctx context.Context) (files []layout.FileStats) {
 	all, done, err := s.open()
 	if err != nil {
 		return nil

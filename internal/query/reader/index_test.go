@@ -163,7 +163,7 @@ func TestJobEntrySplitsSavedZone(t *testing.T) {
 	log := open(t, l.dir())
 	wantJobs(t, log, jobA+":3")
 	entry := newJobEntry(jobB, nil)
-	entry.Log, entry.Run, entry.Seq = "app.jsonl", run, 2
+	entry.Log, entry.AfterRun, entry.AfterSeq = "app.jsonl", run, 2
 	testutil.Must(l.t, layout.AppendStateEntry(l.dir(), layout.JobsFile, entry))
 	wantJobs(t, log, jobA+":3 "+jobB+":0")
 }

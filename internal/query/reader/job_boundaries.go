@@ -24,12 +24,12 @@ import (
 
 // A jobBoundary is where a job begins, or where one takes over a shared directory; see job_scope.go.
 type jobBoundary struct {
-	id        string // the collector's run, or the job that it names
-	kind      boundaryKind
-	started   time.Time
-	at        position
-	mayBeLate bool // the job has no entry, and its records may precede the boundary
-	deleted   bool // its start record was deleted; it is known from layout.JobStartsFile or from its run IDs
+	id           string // the collector's run, or the job that it names
+	kind         boundaryKind
+	started      time.Time
+	at           position
+	mayBeLate    bool // the job has no entry, and its records may precede the boundary
+	startDeleted bool // its start record was deleted; it is known from layout.JobStartsFile or from its run IDs
 }
 
 type boundaryKind int
@@ -52,23 +52,23 @@ func collectorBoundary(run string, when time.Time, at position) jobBoundary {
 
 // A boundaryFinder finds the boundaries in the zones of one source.
 type boundaryFinder struct {
-	source         Source
-	logHasFilter   bool
-	entries        []jobEntry // one for each ID
-	byAnchor       map[anchor][]int
-	index          *index
-	anchorFound    map[string]bool        // has a key for each entry's ID; true once the entry's anchor is found
-	ends           map[string]position    // the end of the last zone of each job that a run ID names
-	begins         map[string]jobBoundary // the zone and time of each job's first record; "" stands for the run IDs that name none
-	lifecycles     lifecycles
-	undecoded      []string      // the lifecycle records that findBackward has passed
-	firstEndRecord record.Record // the oldest end record that a collector wrote for its own job
+	source              Source
+	logHasFilter        bool
+	entries             []jobEntry // one for each ID
+	byAnchor            map[anchor][]int
+	index               *index
+	anchorFound         map[string]bool        // has a key for each entry's ID; true once the entry's anchor is found
+	lastZoneEnds        map[string]position    // the end of the last zone of each job that a run ID names
+	firstZoneStarts     map[string]jobBoundary // the zone and time of each job's first record; "" stands for the run IDs that name none
+	lifecycles          lifecycles
+	undecodedLifecycles []string      // the lifecycle records that findBackward has passed
+	firstEndRecord      record.Record // the oldest end record that a collector wrote for its own job
 }
 
 func (s Source) newBoundaryFinder() *boundaryFinder {
 	f := &boundaryFinder{
 		source: s, logHasFilter: s.Handler.Filter != "", lifecycles: lifecycles{},
-		byAnchor: map[anchor][]int{}, anchorFound: map[string]bool{}, ends: map[string]position{}, begins: map[string]jobBoundary{},
+		byAnchor: map[anchor][]int{}, anchorFound: map[string]bool{}, lastZoneEnds: map[string]position{}, firstZoneStarts: map[string]jobBoundary{},
 	}
 	for _, e := range layout.ReadStateEntries[jobEntry](s.Dir, layout.JobsFile) {
 		if !e.isFor(s) || f.hasEntry(e.ID) {
@@ -91,11 +91,11 @@ func (f *boundaryFinder) hasEntry(id string) bool {
 
 // decodeLifecycle completes a job's lifecycle. A query for one job may pass thousands of others, which need none.
 func (f *boundaryFinder) decodeLifecycle(job string) {
-	for i, line := range f.undecoded {
+	for i, line := range f.undecodedLifecycles {
 		if strings.Contains(line, `"run":"`+job) {
 			r, _ := record.Parse(jsonline.UnsafeBytes(line)) // findBackward has parsed it before
 			f.lifecycles.add(r)
-			f.undecoded[i] = ""
+			f.undecodedLifecycles[i] = ""
 		}
 	}
 }
@@ -114,9 +114,9 @@ func (f *boundaryFinder) addLifecycle(r record.Record, at position) (boundaries 
 	return nil
 }
 
-// anchoredAfter returns the boundaries of the jobs with entries that begin right after a zone. There are several if some
+// resolveAnchors returns the boundaries of the jobs with entries that begin right after a zone. There are several if some
 // wrote nothing to this log.
-func (f *boundaryFinder) anchoredAfter(z *timeindex.Summary, at position) (boundaries []jobBoundary) {
+func (f *boundaryFinder) resolveAnchors(z *timeindex.Summary, at position) (boundaries []jobBoundary) {
 	if z.LastRun == "" {
 		return nil
 	}
@@ -137,11 +137,11 @@ const unattributedJobID = "earlier"
 func (f *boundaryFinder) addSummary(z *timeindex.Summary, begin, end position, early bool) {
 	mayBegin := early && !strings.Contains(z.Line, `"msg":"`+wire.MsgJobEnded)
 	for _, counts := range z.Jobs {
-		if counts.Job != "" && !end.before(f.ends[counts.Job]) {
-			f.ends[counts.Job] = end
+		if counts.Job != "" && !end.before(f.lastZoneEnds[counts.Job]) {
+			f.lastZoneEnds[counts.Job] = end
 		}
-		if known, ok := f.begins[counts.Job]; mayBegin && (!ok || begin.before(known.at)) {
-			f.begins[counts.Job] = jobBoundary{id: counts.Job, at: begin, started: timeOf(counts.First)}
+		if known, ok := f.firstZoneStarts[counts.Job]; mayBegin && (!ok || begin.before(known.at)) {
+			f.firstZoneStarts[counts.Job] = jobBoundary{id: counts.Job, at: begin, started: timeOf(counts.First)}
 		}
 	}
 }
@@ -151,7 +151,7 @@ func (f *boundaryFinder) addSummary(z *timeindex.Summary, begin, end position, e
 func (f *boundaryFinder) addMissing(found []jobBoundary) []jobBoundary {
 	// Orphans are the jobs without an entry that have records before the first collector's boundary.
 	next := slices.IndexFunc(found, isCollectorStart)
-	orphans := slices.SortedFunc(maps.Values(f.begins), func(a, b jobBoundary) int { return cmp.Or(a.started.Compare(b.started), cmp.Compare(a.id, b.id)) })
+	orphans := slices.SortedFunc(maps.Values(f.firstZoneStarts), func(a, b jobBoundary) int { return cmp.Or(a.started.Compare(b.started), cmp.Compare(a.id, b.id)) })
 	orphans = slices.DeleteFunc(orphans, func(b jobBoundary) bool { return f.hasEntry(b.id) || next >= 0 && !b.at.before(found[next].at) })
 	old := slices.IndexFunc(f.entries, func(e jobEntry) bool {
 		return f.anchorFound[e.ID] || len(found) > 0 && e.Started.After(found[0].started)
@@ -160,18 +160,18 @@ func (f *boundaryFinder) addMissing(found []jobBoundary) []jobBoundary {
 		old = len(f.entries)
 	}
 	before := slices.Clone(f.entries[:old])
-	if e, ok := f.deletedStart(found, len(orphans) > 0); ok {
+	if e, ok := f.recoverDeletedStart(found, len(orphans) > 0); ok {
 		before = append(before, e)
 		slices.SortStableFunc(before, func(a, b jobEntry) int { return a.Started.Compare(b.Started) })
 	}
-	boundaries := f.beforeFirstRecord(before, len(orphans) > 0)
+	boundaries := f.boundariesBeforeFirstRecord(before, len(orphans) > 0)
 	var unknown []jobBoundary
 	for _, orphan := range orphans {
 		starts := func(b jobBoundary) bool { return b.id == orphan.id && b.kind != kindTookOver }
 		if orphan.id == "" && !slices.ContainsFunc(boundaries, isCollectorStart) {
-			unknown = slices.Insert(unknown, 0, jobBoundary{id: unattributedJobID, deleted: true})
+			unknown = slices.Insert(unknown, 0, jobBoundary{id: unattributedJobID, startDeleted: true})
 		} else if orphan.id != "" && !slices.ContainsFunc(boundaries, starts) && !slices.ContainsFunc(found, starts) {
-			unknown = append(unknown, jobBoundary{id: orphan.id, kind: kindJoined, deleted: true})
+			unknown = append(unknown, jobBoundary{id: orphan.id, kind: kindJoined, startDeleted: true})
 		}
 	}
 	boundaries = append(unknown, boundaries...)
@@ -192,9 +192,9 @@ func (f *boundaryFinder) addMissing(found []jobBoundary) []jobBoundary {
 	return slices.Insert(slices.Clip(found), 0, boundaries...)
 }
 
-// beforeFirstRecord returns the boundaries of the jobs with entries that begin before the first record, given the entries
+// boundariesBeforeFirstRecord returns the boundaries of the jobs with entries that begin before the first record, given the entries
 // that precede the first boundary. It omits the many jobs whose records retention has deleted entirely.
-func (f *boundaryFinder) beforeFirstRecord(entries []jobEntry, orphans bool) (boundaries []jobBoundary) {
+func (f *boundaryFinder) boundariesBeforeFirstRecord(entries []jobEntry, orphans bool) (boundaries []jobBoundary) {
 	var last, lastLeader anchor
 	leader := ""
 	for _, e := range entries {
@@ -205,11 +205,11 @@ func (f *boundaryFinder) beforeFirstRecord(entries []jobEntry, orphans bool) (bo
 	}
 	state := sync.OnceValue(f.source.readLiveness)
 	for _, e := range entries {
-		_, keep := f.ends[e.ID] // it has records
+		_, keep := f.lastZoneEnds[e.ID] // it has records
 		if !e.Joined {
 			keep = keep || e.anchor() == lastLeader
 		} else {
-			mayHaveNone := f.logHasFilter || e.Run == "" && !orphans
+			mayHaveNone := f.logHasFilter || e.AfterRun == "" && !orphans
 			newest := e.anchor() == last && mayHaveNone
 			keep = keep || newest || e.ID == leader
 			if !keep {
@@ -250,9 +250,9 @@ func (f *boundaryFinder) findBackward(ctx context.Context, all []logFile, enough
 				begin, end := position{i, z.From}, position{i, z.To}
 				f.addSummary(z, begin, end, len(found) == 0 || !isCollectorStart(found[len(found)-1]))
 				if r, ok := outcome.ParseJobLifecycle(jsonline.UnsafeBytes(z.Line)); ok {
-					found, f.undecoded = append(found, f.addLifecycle(r, begin)...), append(f.undecoded, z.Line)
+					found, f.undecodedLifecycles = append(found, f.addLifecycle(r, begin)...), append(f.undecodedLifecycles, z.Line)
 				}
-				found = append(found, f.anchoredAfter(z, end)...)
+				found = append(found, f.resolveAnchors(z, end)...)
 			}
 			boundaries = slices.Insert(boundaries, 0, found...)
 			return len(found) > 0 && enough(boundaries)
@@ -263,7 +263,7 @@ func (f *boundaryFinder) findBackward(ctx context.Context, all []logFile, enough
 	}
 	boundaries = f.addMissing(boundaries)
 	if len(boundaries)+len(f.entries) == 0 { // an empty log
-		return []jobBoundary{{id: unattributedJobID, deleted: true}}, nil
+		return []jobBoundary{{id: unattributedJobID, startDeleted: true}}, nil
 	}
 	return boundaries, nil
 }
@@ -296,15 +296,15 @@ func appendToStartsFile(dir string, e jobEntry) (err error) {
 	return err
 }
 
-// deletedStart returns the entry of the collector that ran before the first collector in found, if the files still have
+// recoverDeletedStart returns the entry of the collector that ran before the first collector in found, if the files still have
 // records from its time. orphans reports whether there are any; see addMissing.
-func (f *boundaryFinder) deletedStart(found []jobBoundary, orphans bool) (e jobEntry, ok bool) {
+func (f *boundaryFinder) recoverDeletedStart(found []jobBoundary, orphans bool) (e jobEntry, ok bool) {
 	var next time.Time // zero if no collector has started since
 	if i := slices.IndexFunc(found, isCollectorStart); i >= 0 {
 		next = found[i].started
 	}
 	sharedWith := func(other jobEntry) bool {
-		_, hasRecords := f.ends[other.ID]
+		_, hasRecords := f.lastZoneEnds[other.ID]
 		return hasRecords && other.Started.Before(next) && other.Started.After(e.Started)
 	}
 	if !orphans && !next.IsZero() && !slices.ContainsFunc(f.entries, sharedWith) {
@@ -335,6 +335,6 @@ func (f *boundaryFinder) deletedStart(found []jobBoundary, orphans bool) (e jobE
 	}
 	l.fromEntry = false // it has not ended, or its end record is in the files
 	f.lifecycles[job] = l
-	e.Run = e.ID // a unique anchor, by which jobEntry.boundary recognizes a deleted start
+	e.AfterRun = e.ID // a unique anchor, by which jobEntry.boundary recognizes a deleted start
 	return e, orphans || next.IsZero() || slices.ContainsFunc(f.entries, sharedWith)
 }

@@ -18,14 +18,14 @@ const jobEntryVersion = 1
 // A jobEntry is one line of layout.JobsFile or layout.JobStartsFile. In layout.JobsFile it names the record after which a job
 // begins, its anchor. It therefore stays valid when the files are renamed or rewritten.
 type jobEntry struct {
-	Version int       `json:"version"`
-	ID      string    `json:"id"`
-	Started time.Time `json:"started"`
-	Log     string    `json:"log"`
-	Run     string    `json:"after_run,omitempty"` // empty if the log was empty
-	Seq     uint64    `json:"after_seq,omitempty"`
-	Joined  bool      `json:"joined,omitempty"`
-	Ended   bool      `json:"ended,omitempty"` // see SaveJobEnd
+	Version  int       `json:"version"`
+	ID       string    `json:"id"`
+	Started  time.Time `json:"started"`
+	Log      string    `json:"log"`
+	AfterRun string    `json:"after_run,omitempty"` // empty if the log was empty
+	AfterSeq uint64    `json:"after_seq,omitempty"`
+	Joined   bool      `json:"joined,omitempty"`
+	Ended    bool      `json:"ended,omitempty"` // see SaveJobEnd
 	startInfo
 }
 
@@ -53,14 +53,14 @@ type anchor struct {
 	seq uint64
 }
 
-func (e jobEntry) anchor() anchor { return anchor{e.Run, e.Seq} }
+func (e jobEntry) anchor() anchor { return anchor{e.AfterRun, e.AfterSeq} }
 
 func (e jobEntry) boundary(at position) jobBoundary {
 	if e.Joined {
 		return jobBoundary{id: e.ID, kind: kindJoined, started: e.Started, at: at}
 	}
 	b := collectorBoundary(e.ID, e.Started, at)
-	b.deleted = e.Run == e.ID // see deletedStart
+	b.startDeleted = e.AfterRun == e.ID // see deletedStart
 	return b
 }
 
@@ -86,7 +86,7 @@ func appendToJobsFile(ctx context.Context, dir string, entry jobEntry) (err erro
 	for _, o := range outputs {
 		if getsJobEntries(o) && (entry.Joined || o.Filter != "") {
 			entry.Log = o.Path
-			err = errors.Join(err, entry.write(ctx, dir))
+			err = errors.Join(err, entry.anchorAndAppend(ctx, dir))
 		}
 	}
 	if err != nil {
@@ -95,9 +95,9 @@ func appendToJobsFile(ctx context.Context, dir string, entry jobEntry) (err erro
 	return nil
 }
 
-// write anchors the entry at the last committed record, and appends it to layout.JobsFile. An uncommitted record would not do:
+// anchorAndAppend anchors the entry at the last committed record, and appends it to layout.JobsFile. An uncommitted record would not do:
 // crash recovery may truncate it and write it again after the job's own records.
-func (e jobEntry) write(ctx context.Context, dir string) error {
+func (e jobEntry) anchorAndAppend(ctx context.Context, dir string) error {
 	s := Source{Log: layout.Log{Path: filepath.Join(dir, e.Log), Name: e.Log}, Dir: dir}
 	all, done, err := openFiles(s.Path)
 	if err != nil {
@@ -113,10 +113,10 @@ func (e jobEntry) write(ctx context.Context, dir string) error {
 	err = committed.eachChunkBackward(func(i int, begin, end int64) error {
 		return all[i].eachRecord(ctx, begin, end, func(line []byte) {
 			if tail, ok := jsonline.ScanTrailer(line); ok && len(tail.Run) > 0 {
-				e.Run, e.Seq = string(tail.Run), tail.Seq
+				e.AfterRun, e.AfterSeq = string(tail.Run), tail.Seq
 			}
 		})
-	}, func(position) bool { return e.Run != "" })
+	}, func(position) bool { return e.AfterRun != "" })
 	if err != nil {
 		return err
 	}

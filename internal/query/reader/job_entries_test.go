@@ -117,7 +117,7 @@ func BenchmarkManyJoinedJobs(b *testing.B) {
 	text.WriteString(l.line(jobA, layout.CollectorWorker, wire.MsgCollectorStarted, startFields))
 	for i, last := 0, jobA; i < 20_000; i++ {
 		job := wire.NewRunID()
-		_ = layout.AppendStateEntry(dir, layout.JobsFile, jobEntry{Version: jobEntryVersion, ID: job, Started: time.Now().UTC(), Log: "app.jsonl", Run: last, Seq: 1, Joined: true})
+		_ = layout.AppendStateEntry(dir, layout.JobsFile, jobEntry{Version: jobEntryVersion, ID: job, Started: time.Now().UTC(), Log: "app.jsonl", AfterRun: last, AfterSeq: 1, Joined: true})
 		last, l.n = inJob(job), 0
 		text.WriteString(l.line(last, wire.JobWorkerName, wire.MsgJobStarted, startFields))
 	}

@@ -58,7 +58,7 @@ func newJobLookup(l *Log) *jobLookup {
 func (j *jobLookup) jobOf(ctx context.Context, tail jsonline.Trailer) string {
 	job, found := j.table.Load().find(tail.Run, tail.Seq)
 	if !found && tail.Seq > 0 && !isExternalRun(tail) {
-		_ = j.update(ctx) // the search reports the same error
+		_ = j.rebuildIfChanged(ctx) // the search reports the same error
 		job, _ = j.table.Load().find(tail.Run, tail.Seq)
 	}
 	return job
@@ -70,8 +70,8 @@ func isExternalRun(tail jsonline.Trailer) bool {
 	return string(tail.App) == ExternalApp && len(bytes.Trim(tail.Run, "0123456789abcdef")) == 0
 }
 
-// update rebuilds the table if the log has changed.
-func (j *jobLookup) update(ctx context.Context) error {
+// rebuildIfChanged rebuilds the table if the log has changed.
+func (j *jobLookup) rebuildIfChanged(ctx context.Context) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	sources, files := j.log.nativeSources(), ""
@@ -87,11 +87,11 @@ func (j *jobLookup) update(ctx context.Context) error {
 	j.fingerprint = files
 	table := jobTable{}
 	for _, s := range sources {
-		tallies, _, err := s.tally(ctx, true)
+		tallies, _, err := s.tallyJobs(ctx, true)
 		if err != nil && !errors.Is(err, ErrNoLog) {
 			return err
 		}
-		tallies.list() // finds the job of the early records
+		tallies.finalize() // finds the job of the early records
 		for run, ranges := range tallies.ranges {
 			table[run] = append(table[run], ranges...)
 		}
@@ -119,7 +119,7 @@ func (l *Log) AttachJobResolver(ctx context.Context, f filter.Filter) (filter.Fi
 		tail, _ := jsonline.ScanTrailer(line)
 		return j.jobOf(detached, tail)
 	}
-	return f, j.update(ctx)
+	return f, j.rebuildIfChanged(ctx)
 }
 
 // fastJobResolver returns a cheaper JobOf that distinguishes jobs for a note. It uses the index only for a run ID that names no
@@ -140,7 +140,7 @@ func (r *reader) spanOfJobField(ctx context.Context, all []logFile) span {
 	if id := r.Filter.Expr.RequiredJob(); id != "" && r.wait == nil && r.ContextRecords == 0 {
 		if scope, err := r.source.findJob(ctx, all, id); err == nil && scope.id == id {
 			// The field assigns the runs that name no job by position, so their times rule out no zone.
-			scope.leadPeriods, scope.skipper = [][2]string{{}}, skipper{index: scope.finder.index, job: &scope}
+			scope.leaderPeriods, scope.skipper = [][2]string{{}}, skipper{index: scope.finder.index, job: &scope}
 			return scope.span
 		}
 	}

@@ -28,8 +28,8 @@ const (
 	Unknown Status = "unknown"      // the log has no lifecycle records for it, or the directory's state cannot be read
 )
 
-// Bad reports whether the job failed, was killed or died.
-func (s Status) Bad() bool { return s == Failed || s == Killed || s == Died }
+// IsFailure reports whether the job failed, was killed or died.
+func (s Status) IsFailure() bool { return s == Failed || s == Killed || s == Died }
 
 // OutcomeUnknown reports whether the job is over, and the log does not show whether it succeeded.
 func (s Status) OutcomeUnknown() bool { return s == Ended || s == Unknown }
@@ -74,7 +74,7 @@ type lifecycle struct {
 	fromEntry bool // startInfo is from an entry: the start record was filtered out or deleted, and the end record may be too
 
 	end        JobEnding // Status is empty if there is no end record
-	ended      time.Time
+	endedAt    time.Time
 	durationMS *int64 // nil without an end record, or if a master found the job dead
 }
 
@@ -96,7 +96,7 @@ func (all lifecycles) add(r record.Record) {
 			status = OK
 		}
 		l.end = JobEnding{cmp.Or(Status(e.Failure), status), e.ExitStatus, e.Signal, e.Error}
-		l.ended, l.durationMS = r.Time, outcome.IntField(&r, "duration_ms")
+		l.endedAt, l.durationMS = r.Time, outcome.IntField(&r, "duration_ms")
 	case l.expectsEnd():
 	case r.Msg == wire.MsgJobStarted, r.Msg == wire.MsgCollectorStarted && id == r.Run:
 		l.startInfo, l.fromEntry = startInfo{}, false
@@ -126,7 +126,7 @@ func (j Job) Matches(f filter.Filter) bool {
 // no numbers or counts, and only the app of their start record. The result is empty if the request selects records by
 // anything else, or selects only fatal ones.
 func (l *Log) JobStatuses(ctx context.Context, req Request) ([]Job, error) {
-	if excludesEndings(req.Filter) {
+	if excludesJobStatuses(req.Filter) {
 		return nil, nil
 	}
 	sources, err := l.sourcesWithJob(ctx, &req, false)
@@ -150,8 +150,8 @@ func (l *Log) JobStatuses(ctx context.Context, req Request) ([]Job, error) {
 	return slices.DeleteFunc(jobs, func(j Job) bool { return !j.Matches(req.Filter) }), err
 }
 
-// excludesEndings reports whether a filter selects only fatal records, or selects by something that a job as a whole lacks.
-func excludesEndings(f filter.Filter) bool {
+// excludesJobStatuses reports whether a filter selects only fatal records, or selects by something that a job as a whole lacks.
+func excludesJobStatuses(f filter.Filter) bool {
 	if f.Level > record.Error {
 		return true
 	}
@@ -169,7 +169,7 @@ func (s Source) readJob(ctx context.Context, job string) ([]Job, error) {
 		return nil, err
 	}
 	scope.finder.decodeLifecycle(scope.id)
-	e.addBuffered(scope.finder.lifecycles)
+	e.addBufferedTo(scope.finder.lifecycles)
 	j := Job{ID: scope.id, Dir: s.Dir, Started: scope.start.started}
 	e.fillJob(&j, scope.start, collectorStarts(scope.boundaries), scope.finder.lifecycles[scope.id], time.Time{})
 	return []Job{j}, nil
@@ -184,8 +184,8 @@ func (s Source) scopeOf(ctx context.Context, job string) (jobScope, error) {
 	return s.findJob(ctx, all, job)
 }
 
-// JobIDs resolves a request's job to its ID in each directory. A caller can thus keep referring to the job that is "last" now.
-func (l *Log) JobIDs(ctx context.Context, req Request, following bool) (ids []string, err error) {
+// ResolveJobIDs resolves a request's job to its ID in each directory. A caller can thus keep referring to the job that is "last" now.
+func (l *Log) ResolveJobIDs(ctx context.Context, req Request, following bool) (ids []string, err error) {
 	sources, err := l.sourcesWithJob(ctx, &req, following)
 	for _, s := range sources {
 		if !s.external {

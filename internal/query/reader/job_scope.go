@@ -20,24 +20,24 @@ import (
 // A jobScope determines which records belong to a job.
 type jobScope struct {
 	span
-	id    string
-	mixed bool // the span may have records of other jobs
-	// leadPeriods are the [start, end) times during which the job's own collector ran, formatted as in a line; "" means no
+	id           string
+	hasOtherJobs bool // the span may have records of other jobs
+	// leaderPeriods are the [start, end) times during which the job's own collector ran, formatted as in a line; "" means no
 	// limit. They are times because a filter sees only a line, not its position.
-	leadPeriods [][2]string
+	leaderPeriods [][2]string
 
 	start      jobBoundary   // has no time if the job's start is not in the files
 	boundaries []jobBoundary // at least the job's own boundary and the later ones
 	finder     *boundaryFinder
 }
 
-func (j jobScope) has(line []byte) bool {
+func (j jobScope) ownsLine(line []byte) bool {
 	tail, _ := jsonline.ScanTrailer(line)
 	if job := wire.JobOf(tail.Run); len(job) > 0 {
 		return string(job) == j.id
 	}
 	t := line[len(jsonline.HeadOpen):][:jsonline.TimeLen]
-	return string(tail.Run) == j.id || slices.ContainsFunc(j.leadPeriods, func(in [2]string) bool {
+	return string(tail.Run) == j.id || slices.ContainsFunc(j.leaderPeriods, func(in [2]string) bool {
 		return string(t) >= in[0] && (in[1] == "" || string(t) < in[1])
 	})
 }
@@ -49,7 +49,7 @@ func (j *jobScope) mayBeIn(z *timeindex.Summary) bool {
 			return s.Job == j.id
 		}
 		return slices.ContainsFunc(s.Runs, func(r timeindex.RunRange) bool { return r.ID == j.id }) ||
-			slices.ContainsFunc(j.leadPeriods, func(in [2]string) bool { return !timeindex.Period{Since: in[0], Until: in[1]}.Excludes(z.Bounds) })
+			slices.ContainsFunc(j.leaderPeriods, func(in [2]string) bool { return !timeindex.Period{Since: in[0], Until: in[1]}.Excludes(z.Bounds) })
 	})
 }
 
@@ -57,9 +57,9 @@ func (j *jobScope) mayBeIn(z *timeindex.Summary) bool {
 // the job has used another job's collector.
 func JobPredicate(id string, joined bool) func(line []byte) bool {
 	if joined {
-		return jobScope{id: id}.has
+		return jobScope{id: id}.ownsLine
 	}
-	return jobScope{id: id, leadPeriods: [][2]string{{}}}.has
+	return jobScope{id: id, leaderPeriods: [][2]string{{}}}.ownsLine
 }
 
 // jobStarts returns the boundaries at which jobs begin: the first of each job, ignoring takeovers.
@@ -73,9 +73,9 @@ func jobStarts(boundaries []jobBoundary) []jobBoundary {
 	return jobs
 }
 
-// pickJob applies a request's JobApps to its job: "last" and "previous" count only the jobs in which such an app took part, if
+// resolveJobByApps applies a request's JobApps to its job: "last" and "previous" count only the jobs in which such an app took part, if
 // there are any, and another job gets a note. A follower keeps a running last job, which the app may yet join.
-func (s Source) pickJob(ctx context.Context, req Request, following bool) (Source, error) {
+func (s Source) resolveJobByApps(ctx context.Context, req Request, following bool) (Source, error) {
 	apps := filter.Filter{Filter: record.Filter{Apps: req.JobApps}}
 	if len(apps.Apps) == 0 || s.external {
 		return s, nil
@@ -119,12 +119,12 @@ func (s Source) findJob(ctx context.Context, all []logFile, job string) (jobScop
 		jobs := jobStarts(boundaries)
 		return f.canStop(jobs, indexOfJob(jobs, job))
 	})
-	found := jobScope{span: fullSpan(all), id: strings.ToUpper(job), mixed: len(f.ends) > 0, boundaries: boundaries, finder: f}
+	found := jobScope{span: fullSpan(all), id: strings.ToUpper(job), hasOtherJobs: len(f.lastZoneEnds) > 0, boundaries: boundaries, finder: f}
 	found.start.id = found.id
 	jobs := jobStarts(boundaries)
 	i := indexOfJob(jobs, job)
 	if err != nil || i < 0 {
-		if _, named := f.ends[found.id]; named && err == nil { // its start is not in the files
+		if _, named := f.lastZoneEnds[found.id]; named && err == nil { // its start is not in the files
 			return found, nil
 		}
 		return found, cmp.Or(err, noJobError(job))
@@ -135,7 +135,7 @@ func (s Source) findJob(ctx context.Context, all []logFile, job string) (jobScop
 	} else {
 		boundaries = boundaries[slices.Index(boundaries, jobs[i]):]
 	}
-	found.setBounds(jobs[i], boundaries, f.ends[found.id])
+	found.setBounds(jobs[i], boundaries, f.lastZoneEnds[found.id])
 	if job == "last" && found.id == unattributedJobID && !s.receivesStartRecords(ctx, all) {
 		return found, fmt.Errorf("%s does not show where jobs begin, since it does not get the collector's start record; use --since", s.Path)
 	}
@@ -147,7 +147,7 @@ func (s Source) findJob(ctx context.Context, all []logFile, job string) (jobScop
 func (j *jobScope) setBounds(jobStart jobBoundary, boundaries []jobBoundary, last position) {
 	collectors := slices.DeleteFunc(slices.Clone(boundaries), func(b jobBoundary) bool { return !isCollectorStart(b) })
 	if jobStart.kind == kindStarted && len(collectors) > 1 && !collectors[1].at.before(last) {
-		j.to, j.leadPeriods = collectors[1].at, [][2]string{{}}
+		j.to, j.leaderPeriods = collectors[1].at, [][2]string{{}}
 		return
 	}
 	for i, b := range collectors {
@@ -161,7 +161,7 @@ func (j *jobScope) setBounds(jobStart jobBoundary, boundaries []jobBoundary, las
 		if i+1 < len(collectors) {
 			in[1] = collectors[i+1].started.UTC().Format(jsonline.TimeLayout)
 		}
-		j.leadPeriods = append(j.leadPeriods, in)
+		j.leaderPeriods = append(j.leaderPeriods, in)
 	}
-	j.mixed = j.mixed || jobStart.kind == kindJoined
+	j.hasOtherJobs = j.hasOtherJobs || jobStart.kind == kindJoined
 }

@@ -31,7 +31,7 @@ type liveness struct {
 
 	buffersKnown        bool
 	endBufferOwnerAlive map[string]bool // by job: whether the owner of the buffer file for its end record is alive
-	buffered            []record.Record // lifecycle records that are still in buffer files
+	bufferedLifecycles  []record.Record // lifecycle records that are still in buffer files
 	hasStream           bool            // there is a stream, so a record may have left its buffer but not yet be in the log
 }
 
@@ -93,13 +93,13 @@ func (e *liveness) readBuffer(f ring.FileStatus) {
 	}
 	for _, line := range lines {
 		if r, ok := outcome.ParseJobLifecycle(bytes.TrimSuffix(line, []byte("\n"))); ok {
-			e.buffered = append(e.buffered, r)
+			e.bufferedLifecycles = append(e.bufferedLifecycles, r)
 		}
 	}
 }
 
-func (e liveness) addBuffered(all lifecycles) {
-	for _, r := range e.buffered {
+func (e liveness) addBufferedTo(all lifecycles) {
+	for _, r := range e.bufferedLifecycles {
 		all.add(r)
 	}
 }
@@ -141,7 +141,7 @@ func collectorStarts(boundaries []jobBoundary) []jobBoundary {
 	for _, b := range boundaries {
 		if isCollectorStart(b) && !b.started.IsZero() {
 			collectors = append(collectors, b)
-		} else if b.deleted {
+		} else if b.startDeleted {
 			placeholder.id = b.id
 		}
 	}
@@ -160,7 +160,7 @@ func (e liveness) fillJob(j *Job, start jobBoundary, collectors []jobBoundary, l
 		j.Apps = []string{l.App}
 	}
 	if l.durationMS != nil {
-		j.Ended = l.ended
+		j.Ended = l.endedAt
 	} else if j.Status == Died { // it may have been found dead much later
 		j.Ended = lastOutput
 	}
@@ -184,7 +184,7 @@ func (e liveness) fillJob(j *Job, start jobBoundary, collectors []jobBoundary, l
 func (e liveness) latestDeathTime(start jobBoundary, collectors []jobBoundary, l lifecycle) time.Time {
 	switch next := slices.Index(collectors, start) + 1; {
 	case l.end.Status != "":
-		return l.ended
+		return l.endedAt
 	case start.kind == kindJoined:
 		return e.at
 	case next < len(collectors):

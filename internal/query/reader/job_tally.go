@@ -26,8 +26,8 @@ type jobTallies struct {
 	ranges jobTable // nil unless requested
 }
 
-// tally counts the source's jobs from the index. The notes describe what could not be read.
-func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, notes []string, err error) {
+// tallyJobs counts the source's jobs from the index. The notes describe what could not be read.
+func (s Source) tallyJobs(ctx context.Context, withRanges bool) (t *jobTallies, notes []string, err error) {
 	early := newJobTally()
 	t = &jobTallies{finder: s.newBoundaryFinder(), byID: map[string]*jobTally{}, firstLeader: early, leader: early}
 	if withRanges {
@@ -35,7 +35,7 @@ func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, note
 	}
 	var damage skipCounts
 	counter := new(timeindex.Summarizer) // for an external log, which has no index
-	err = s.walk(ctx, Request{unchecked: true}, resultSink{skipped: &damage, visitFile: func(p logFile) error {
+	err = s.walk(ctx, Request{skipValidation: true}, resultSink{skipped: &damage, visitFile: func(p logFile) error {
 		x := t.finder.index
 		zones, err := x.loadSummaries(ctx, p, byteRange{0, math.MaxInt64})
 		x.save(p)
@@ -92,7 +92,7 @@ func (t *jobTallies) add(z *timeindex.Summary) {
 		}
 		tally.hasStart = tally.hasStart || starts
 	}
-	t.addBoundaries(t.finder.anchoredAfter(z, end))
+	t.addBoundaries(t.finder.resolveAnchors(z, end))
 }
 
 func (t *jobTallies) addRanges(runs []timeindex.RunRange, tally *jobTally) {
@@ -134,8 +134,8 @@ func (t *jobTallies) tallyFor(job string) *jobTally {
 	return t.ensureTally(job)
 }
 
-// list returns all boundaries, and one boundary per job in start order. Call it after all records have been added.
-func (t *jobTallies) list() (boundaries, jobs []jobBoundary) {
+// finalize returns all boundaries, and one boundary per job in start order. Call it after all records have been added.
+func (t *jobTallies) finalize() (boundaries, jobs []jobBoundary) {
 	boundaries = t.finder.addMissing(t.boundaries)
 	// The early records belong to the last collector that started before them.
 	for _, b := range boundaries {

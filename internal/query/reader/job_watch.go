@@ -24,7 +24,7 @@ type jobEndWatch struct {
 	job        jobBoundary
 	lifecycles lifecycles
 	leader     jobBoundary // the newest start of a collector
-	leading    bool        // the job's collector wrote the current line
+	isLeader   bool        // the job's collector wrote the current line
 
 	finished bool // all of the job that will reach the log was committed when the follower last reached the log's end
 	stranded bool // records of the job remain in buffers, and no master is running to deliver them
@@ -51,12 +51,12 @@ func (r *reader) watchJob(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.Job, r.watch = scope.id, &jobEndWatch{source: r.source}
-	r.watch.beginAt(scope, scope.from)
-	if err := r.watch.updateFinished(e); err != nil {
+	r.Job, r.jobWatch = scope.id, &jobEndWatch{source: r.source}
+	r.jobWatch.beginAt(scope, scope.from)
+	if err := r.jobWatch.updateFinished(e); err != nil {
 		return err
 	}
-	if r.watch.finished {
+	if r.jobWatch.finished {
 		r.wait = nil
 	}
 	return nil
@@ -65,11 +65,11 @@ func (r *reader) watchJob(ctx context.Context) error {
 // beginAt initializes the watch for a follower that starts at from.
 func (w *jobEndWatch) beginAt(scope jobScope, from position) {
 	scope.finder.decodeLifecycle(scope.id)
-	w.job, w.lifecycles, w.leading = scope.start, scope.finder.lifecycles, scope.start.kind != kindJoined
+	w.job, w.lifecycles, w.isLeader = scope.start, scope.finder.lifecycles, scope.start.kind != kindJoined
 	for _, b := range collectorStarts(scope.boundaries) {
 		w.leader = b
 		if !b.at.before(w.job.at) && !from.before(b.at) {
-			w.leading = b.id == w.job.id
+			w.isLeader = b.id == w.job.id
 		}
 	}
 }
@@ -84,22 +84,22 @@ func (w *jobEndWatch) observe(line []byte) {
 	}
 	if r.Msg == wire.MsgCollectorStarted {
 		w.leader = collectorBoundary(r.Run, r.Time, position{})
-		w.leading = w.leader.id == w.job.id
+		w.isLeader = w.leader.id == w.job.id
 	}
 }
 
-// has reports whether the current line is the job's.
-func (w *jobEndWatch) has(line []byte) bool {
+// ownsLine reports whether the current line is the job's.
+func (w *jobEndWatch) ownsLine(line []byte) bool {
 	tail, _ := jsonline.ScanTrailer(line)
 	if job := wire.JobOf(tail.Run); len(job) > 0 {
 		return string(job) == w.job.id
 	}
-	return w.leading || string(tail.Run) == w.job.id
+	return w.isLeader || string(tail.Run) == w.job.id
 }
 
 // updateFinished updates w.finished and w.stranded.
 func (w *jobEndWatch) updateFinished(e liveness) error {
-	for _, r := range e.buffered {
+	for _, r := range e.bufferedLifecycles {
 		if r.Msg == wire.MsgJobStarted { // an end record counts only once it is in the log
 			w.lifecycles.add(r)
 		}
@@ -147,13 +147,13 @@ func (w *jobEndWatch) hasUndelivered(ended bool) bool {
 // idle pauses a follower that has reached the end of the log. Once the watched job is over, it lets the follower read to the
 // end once more, and then returns errJobOver.
 func (r *reader) idle() error {
-	if r.watch == nil {
+	if r.jobWatch == nil {
 		return r.pause(pollEvery)
 	}
-	if r.watch.finished {
+	if r.jobWatch.finished {
 		return errJobOver
 	}
-	if err := r.watch.updateFinished(r.source.readLiveness()); err != nil || r.watch.finished {
+	if err := r.jobWatch.updateFinished(r.source.readLiveness()); err != nil || r.jobWatch.finished {
 		return err
 	}
 	return r.pause(pollEvery)

@@ -101,13 +101,13 @@ func (j Job) isMoreComplete(other Job) bool {
 
 func (s Source) readJobs(ctx context.Context) (jobs []Job, notes []string, err error) {
 	e := s.readLiveness()
-	tallies, notes, err := s.tally(ctx, false)
+	tallies, notes, err := s.tallyJobs(ctx, false)
 	if err != nil {
 		return nil, nil, err
 	}
 	finder := tallies.finder
-	e.addBuffered(finder.lifecycles)
-	boundaries, listed := tallies.list()
+	e.addBufferedTo(finder.lifecycles)
+	boundaries, listed := tallies.finalize()
 	collectors := collectorStarts(boundaries)
 	jobs = make([]Job, 0, len(listed))
 	for _, b := range listed {
@@ -166,7 +166,7 @@ func noJobError(name string) error {
 // sourcesWithJob returns the sources that have the request's job, each as pickJob returns it, and replaces a job's number by its ID.
 func (l *Log) sourcesWithJob(ctx context.Context, req *Request, following bool) (sources []Source, err error) {
 	if n, err := strconv.ParseUint(req.Job, 10, 24); err == nil { // an ID is too long to parse as such a number
-		id, err := l.numberedJob(ctx, int(n))
+		id, err := l.jobIDByNumber(ctx, int(n))
 		if id == "" {
 			return nil, cmp.Or(err, noJobError(req.Job))
 		}
@@ -177,7 +177,7 @@ func (l *Log) sourcesWithJob(ctx context.Context, req *Request, following bool) 
 	}
 	noChoice := req.Job == "last" || len(l.sources) == 1 && (!l.AllExternal() || req.Job == unattributedJobID)
 	for _, s := range l.sources {
-		s, err := s.pickJob(ctx, *req, following)
+		s, err := s.resolveJobByApps(ctx, *req, following)
 		if err == nil && !noChoice {
 			if s.external {
 				continue
@@ -196,8 +196,8 @@ func (l *Log) sourcesWithJob(ctx context.Context, req *Request, following bool) 
 	return sources, nil
 }
 
-// numberedJob returns the ID of job number n, or "" if there is none.
-func (l *Log) numberedJob(ctx context.Context, n int) (string, error) {
+// jobIDByNumber returns the ID of job number n, or "" if there is none.
+func (l *Log) jobIDByNumber(ctx context.Context, n int) (string, error) {
 	cache := new(indexCache)
 	if len(l.sources) == 1 {
 		cache = cmp.Or(l.sources[0].cache, cache)
@@ -222,7 +222,7 @@ func indexOfJob(boundaries []jobBoundary, job string) int {
 	case "previous":
 		return len(boundaries) - 2
 	case unattributedJobID: // also matches a job whose ID is known only from an entry or its run IDs
-		return slices.IndexFunc(boundaries, func(b jobBoundary) bool { return b.deleted })
+		return slices.IndexFunc(boundaries, func(b jobBoundary) bool { return b.startDeleted })
 	}
 	return slices.IndexFunc(boundaries, func(b jobBoundary) bool { return strings.EqualFold(b.id, job) })
 }

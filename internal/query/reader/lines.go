@@ -30,9 +30,9 @@ type lineReader struct {
 	in         *layout.LineReader
 	close      func()
 
-	final   bool // the file is not expected to grow, so the last line needs no newline
-	drained bool // text has reached EOF; set only if final
-	skipped skipCounts
+	assumeComplete bool // the file is not expected to grow, so the last line needs no newline
+	drained        bool // text has reached EOF; set only if final
+	skipped        skipCounts
 
 	canonicalizer
 	linesRead int
@@ -97,7 +97,7 @@ func (l *lineReader) Read(p []byte) (int, error) {
 		return 0, io.EOF
 	}
 	n, err := l.text.Read(p)
-	if err != io.EOF || !l.final {
+	if err != io.EOF || !l.assumeComplete {
 		return n, err
 	}
 	l.drained = n == 0
@@ -126,7 +126,7 @@ func (l *lineReader) next(ctx context.Context) ([]byte, error) {
 		return nil, l.wrapError(err)
 	}
 	line, damaged := l.canonicalize(line)
-	if damaged && !(l.drained && l.beingWritten()) {
+	if damaged && !(l.drained && l.waitForGrowth()) {
 		l.skipped.invalid++
 	}
 	return line, nil
@@ -156,7 +156,7 @@ func (l *lineReader) eachBlock(ctx context.Context, before int64, visit func(blo
 }
 
 func (l *lineReader) saveLastBytes(text []byte) {
-	if !l.final {
+	if !l.assumeComplete {
 		l.last = append(l.last[:0], text[max(0, len(text)-lineSuffixLen):]...)
 	}
 }
@@ -170,9 +170,9 @@ func (l *lineReader) lastBytes() []byte {
 	return l.last
 }
 
-// beingWritten reports whether an incomplete last line is still being written rather than torn. It waits up to 50 ms for the
+// waitForGrowth reports whether an incomplete last line is still being written rather than torn. It waits up to 50 ms for the
 // file to grow.
-func (l *lineReader) beingWritten() bool {
+func (l *lineReader) waitForGrowth() bool {
 	for tries := 0; tries < 5 && !l.compressed; tries++ {
 		if info, err := l.file.Stat(); err == nil && info.Size() >= l.in.Offset {
 			return true
@@ -193,8 +193,8 @@ func (l *lineReader) wrapError(err error) error {
 	return fmt.Errorf("%s %w (%v)", l.file.Name(), errDamaged, err)
 }
 
-// ignoreEOF returns nil for the errors that mean the end of a file, including an end inside a compressed block.
-func ignoreEOF(err error) error {
+// ignoreEOFOrDamage returns nil for the errors that mean the end of a file, including an end inside a compressed block.
+func ignoreEOFOrDamage(err error) error {
 	if err == io.EOF || errors.Is(err, errDamaged) {
 		return nil
 	}

@@ -28,14 +28,14 @@ type Log struct{ sources []Source }
 // A Source is one JSON file with its rotated files.
 type Source struct {
 	layout.Log
-	Dir      string // the log directory
-	explicit bool   // the user named this file, so PartialNote and UnrecognizedNote do not warn about it
+	Dir         string // the log directory
+	namedByUser bool   // the user named this file, so PartialNote and UnrecognizedNote do not warn about it
 
 	external bool  // written by another program
 	pipe     *pipe // nil for a file
 
 	cache         *indexCache
-	copyNote      string // the caveat about text copies; see withoutTextCopies
+	textCopyNote  string // the caveat about text copies; see withoutTextCopies
 	pickedJob     string // the job that a request's "last" or "previous" means, if its apps have changed that; see pickJob
 	pickedJobNote string
 }
@@ -67,7 +67,7 @@ func openLog(paths []string, pipes bool) (*Log, error) {
 		if err != nil {
 			return nil, err
 		}
-		s.external = s.explicit && !s.Handler.JSON && isExternalLog(s.Path)
+		s.external = s.namedByUser && !s.Handler.JSON && isExternalLog(s.Path)
 		if !slices.Contains(l.sources, s) {
 			l.sources = append(l.sources, s)
 		}
@@ -88,7 +88,7 @@ func Locate(path string) (Source, error) {
 	if err == nil && !info.Mode().IsRegular() {
 		return Source{}, fmt.Errorf("%s is neither a log directory nor a regular file; save its output to a file first", path)
 	}
-	s := Source{Log: layout.Log{Path: path, Name: filepath.Base(path)}, Dir: filepath.Dir(path), explicit: true}
+	s := Source{Log: layout.Log{Path: path, Name: filepath.Base(path)}, Dir: filepath.Dir(path), namedByUser: true}
 	if dir, name, ok := layout.LogDirOf(path); ok {
 		outputs, _ := layout.ReadHandlers(dir)
 		s.Dir, s.Name = dir, name
@@ -118,16 +118,16 @@ type Request struct {
 	// ContextRecords is how many records of context to show before and after each match. Context records pass the filter's time
 	// range, run, apps and workers; its other conditions do not apply to them.
 	ContextRecords int
-	Zone           *time.Location // the zone that the user named, or nil; only for a note on another program's times
+	TimeZone       *time.Location // the zone that the user named, or nil; only for a note on another program's times
 
 	// Throttled limits Follow to about 5% of a processor. Follow then skips records if the log grows faster than it can read,
 	// and reports the gap. For Last it searches only the newest part of a large log.
 	Throttled bool
 	// Unordered makes Read read several directories one after another, which is faster than merging them.
 	Unordered bool
-	// SkipZonesBelow, together with Filter.Since, skips the zones in which the index shows no record of this level or higher.
+	// SkipZonesBelowLevel, together with Filter.Since, skips the zones in which the index shows no record of this level or higher.
 	// Damage in those zones is not reported.
-	SkipZonesBelow record.Level
+	SkipZonesBelowLevel record.Level
 	// OmitMatchHints means that the caller produces the hints for a non-empty result itself, with [filter.NewHintsForMatches].
 	OmitMatchHints bool
 	// Progress is called periodically with the bytes read and the total, both in stored bytes of the current source.
@@ -144,9 +144,9 @@ type Request struct {
 	// Result.RuledOut.
 	Prefilter filter.Filter
 
-	ref         Ref  // the record that Log.Around searches for
-	useEstimate bool // start near an estimate of ref's position
-	unchecked   bool // the caller parses the lines, so they need no validation
+	ref            Ref  // the record that Log.Around searches for
+	useEstimate    bool // start near an estimate of ref's position
+	skipValidation bool // the caller parses the lines, so they need no validation
 }
 
 // Read calls show for each selected record, oldest first, and returns at the end of the log.
@@ -187,7 +187,7 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, 
 		}
 	}
 	var skipped skipCounts
-	err := l.run(ctx, req, resultSink{skipped: &skipped, wait: wait, show: func(f Result) error {
+	err := l.walk(ctx, req, resultSink{skipped: &skipped, wait: wait, show: func(f Result) error {
 		if !matched && f.Match {
 			matched = true
 			hints.StopWatching()
@@ -200,7 +200,7 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, 
 	}
 	emptyResult := !matched && req.Last >= 0
 	if err == nil && idle == nil && emptyResult {
-		err = showInfo(show, l.ExplainPeriod(ctx, req.Filter))
+		err = showInfo(show, l.OutOfRangeNote(ctx, req.Filter))
 	}
 	if err == nil && idle != nil {
 		return idle()
@@ -222,7 +222,7 @@ func (l *Log) searchesEveryLine(req Request) bool {
 func (l *Log) ScanParallel(ctx context.Context, req Request, newBatch func() Batch) (notes []string, err error) {
 	var skipped skipCounts
 	rest, held := newBatch(), 0 // for records that arrive one at a time, such as those of several directories
-	req.Unordered, req.unchecked = true, true
+	req.Unordered, req.skipValidation = true, true
 	out := resultSink{skipped: &skipped, show: func(f Result) error {
 		if f.Notice != "" {
 			notes = append(notes, f.Notice)
@@ -239,7 +239,7 @@ func (l *Log) ScanParallel(ctx context.Context, req Request, newBatch func() Bat
 	if req.Last == 0 {
 		out.newBatch = newBatch
 	}
-	if err := l.run(ctx, req, out); err != nil {
+	if err := l.walk(ctx, req, out); err != nil {
 		return nil, err
 	}
 	return append(notes, skipped.notes()...), rest.Flush()
@@ -266,7 +266,7 @@ func (l *Log) feedHints(ctx context.Context, hints *filter.Hints, f filter.Filte
 	if enough() {
 		return nil
 	}
-	err := l.run(ctx, Request{Filter: f, Unordered: true, unchecked: true}, resultSink{skipped: new(skipCounts), show: func(f Result) error {
+	err := l.walk(ctx, Request{Filter: f, Unordered: true, skipValidation: true}, resultSink{skipped: new(skipCounts), show: func(f Result) error {
 		if f.Notice != "" {
 			return nil
 		}
@@ -293,9 +293,9 @@ type resultSink struct {
 	serial    bool                // no parallel search, because many walks run at once
 }
 
-func (l *Log) run(ctx context.Context, req Request, out resultSink) (err error) {
+func (l *Log) walk(ctx context.Context, req Request, out resultSink) (err error) {
 	if len(req.Filter.RelatedFields) > 0 {
-		return l.runRelated(ctx, req, out)
+		return l.walkRelated(ctx, req, out)
 	}
 	req.Filter, err = l.AttachJobResolver(ctx, req.Filter)
 	if err != nil {

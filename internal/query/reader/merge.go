@@ -270,7 +270,7 @@ func (s Source) prescan(ctx context.Context, req Request) (map[string]*seqQueue,
 		return runs, nil
 	}
 	var tail jsonline.TrailerScanner
-	req.unchecked = true
+	req.skipValidation = true
 	err := s.walk(ctx, req, resultSink{skipped: new(skipCounts), show: func(f Result) error {
 		if !tail.Scan(f.Line) {
 			return nil

@@ -178,10 +178,10 @@ func (p *pager) backward(ctx context.Context) (Page, error) {
 func (p *pager) search(ctx context.Context, file int, begin, end int64, visit func(line []byte, at position) error) error {
 	l, err := p.span.files[file].openLines(begin)
 	if err != nil {
-		return ignoreEOF(filesystem.IgnoreMissing(err))
+		return ignoreEOFOrDamage(filesystem.IgnoreMissing(err))
 	}
 	defer l.close()
-	l.final = true
+	l.assumeComplete = true
 	stored := int64(0)
 	if !l.compressed {
 		stored = begin
@@ -198,7 +198,7 @@ func (p *pager) search(ctx context.Context, file int, begin, end int64, visit fu
 		offset := l.in.Offset - int64(len(block))
 		for from, to := range p.searcher.scanner.Candidates(block) {
 			line, _ := p.searcher.canonicalize(layout.TrimLine(block[from:to]))
-			if line == nil || !p.matcher.Match(line) || !p.valid(line) {
+			if line == nil || !p.matcher.Match(line) || !p.validate(line) {
 				continue
 			}
 			if err := visit(line, position{file, offset + int64(from)}); err != nil {
@@ -211,7 +211,7 @@ func (p *pager) search(ctx context.Context, file int, begin, end int64, visit fu
 	if err == errEndOfText {
 		return nil
 	}
-	return ignoreEOF(err)
+	return ignoreEOFOrDamage(err)
 }
 
 func (p *pager) page(found []pageMatch, more bool) Page {
@@ -264,7 +264,7 @@ func (l *Log) pageByMatchOrdinal(ctx context.Context, req Request, at PageReques
 		end = first + int64(at.Limit)
 	}
 	last, n := lastMatches{limit: at.Limit}, int64(0)
-	err := l.run(ctx, req, resultSink{skipped: new(skipCounts), show: func(f Result) error {
+	err := l.walk(ctx, req, resultSink{skipped: new(skipCounts), show: func(f Result) error {
 		if f.Notice != "" {
 			return nil
 		} else if n >= end {
@@ -292,7 +292,7 @@ func (l *Log) pageByMatchOrdinal(ctx context.Context, req Request, at PageReques
 // A PagingCache caches the related values and the job's location across the pages of a search, since finding them can take a
 // read of the whole log. The zero value is ready to use.
 type PagingCache struct {
-	related *filter.Filter
+	resolvedFilter *filter.Filter
 
 	filesKey [3]uint32 // the cache key of the fields below: the number of files, and the heads of the first and last
 	from, to position
@@ -302,7 +302,7 @@ type PagingCache struct {
 
 // resolveFilter resolves Filter.Related and Filter.JobOf, once.
 func (c *PagingCache) resolveFilter(ctx context.Context, l *Log, req Request) (Request, error) {
-	if c.related == nil {
+	if c.resolvedFilter == nil {
 		if len(req.Filter.RelatedFields) > 0 {
 			related, _, err := l.collectRelatedValues(ctx, req)
 			if err != nil {
@@ -314,9 +314,9 @@ func (c *PagingCache) resolveFilter(ctx context.Context, l *Log, req Request) (R
 		if err != nil {
 			return req, err
 		}
-		c.related = &resolved
+		c.resolvedFilter = &resolved
 	}
-	req.Filter = *c.related
+	req.Filter = *c.resolvedFilter
 	return req, nil
 }
 

@@ -20,8 +20,8 @@ import (
 const Stdin = "-"
 
 const (
-	// maxKeptBytes is how many bytes of a pipe's records are kept for a second pass, which hints and a record's context need.
-	maxKeptBytes = 64 << 20
+	// maxReplayBytes is how many bytes of a pipe's records are kept for a second pass, which hints and a record's context need.
+	maxReplayBytes = 64 << 20
 	// continuationWait is the minimum time that a record waits for a continuation line.
 	continuationWait = 200 * time.Millisecond
 	// timestampWait is how long the first records wait for a line with a timestamp, since the pipe may never end. A follower does
@@ -38,8 +38,8 @@ func isPipe(path string) bool {
 	return path == Stdin || err == nil && info.Mode()&(os.ModeNamedPipe|os.ModeSocket) != 0
 }
 
-// Piped reports whether a source of the log is a pipe.
-func (l *Log) Piped() bool {
+// HasPipe reports whether a source of the log is a pipe.
+func (l *Log) HasPipe() bool {
 	return slices.ContainsFunc(l.sources, func(s Source) bool { return s.pipe != nil })
 }
 
@@ -47,15 +47,15 @@ func (l *Log) Piped() bool {
 type pipe struct {
 	path string
 
-	mu      sync.Mutex // held during a pass
-	reads   chan pipeRead
-	parser  *parse.FileParser
-	records [][]byte // all that were parsed, unless dropped is set
-	size    int
-	dropped bool
-	endErr  error         // io.EOF after a normal end
-	begun   bool          // the first chunk has arrived
-	waited  time.Duration // time spent waiting for more since then
+	mu              sync.Mutex // held during a pass
+	reads           chan pipeRead
+	parser          *parse.FileParser
+	records         [][]byte // all that were parsed, unless dropped is set
+	parsedBytes     int
+	replayDiscarded bool
+	endErr          error         // io.EOF after a normal end
+	begun           bool          // the first chunk has arrived
+	waited          time.Duration // time spent waiting for more since then
 }
 
 // A pipeRead is the result of one read.
@@ -71,7 +71,7 @@ func (r *externalReader) readPipe(ctx context.Context, p *pipe) error {
 		return errReadOnce
 	}
 	defer p.mu.Unlock()
-	if p.dropped {
+	if p.replayDiscarded {
 		return errReadOnce
 	} else if p.parser == nil {
 		p.start()
@@ -82,8 +82,8 @@ func (r *externalReader) readPipe(ctx context.Context, p *pipe) error {
 		for ; shown < len(p.records); shown++ {
 			r.emitRecord(p.parser, p.name(), p.records[shown])
 		}
-		if p.size > maxKeptBytes {
-			p.records, p.dropped, shown = nil, true, 0
+		if p.parsedBytes > maxReplayBytes {
+			p.records, p.replayDiscarded, shown = nil, true, 0
 		}
 		if due && r.wait != nil && r.err == nil {
 			r.err = r.pause(0)
@@ -117,8 +117,8 @@ func (p *pipe) name() string {
 }
 
 func (p *pipe) start() {
-	p.parser = newParser(p.name(), p.path, time.Now, func(line []byte) {
-		p.records, p.size = append(p.records, bytes.Clone(line)), p.size+len(line)
+	p.parser = newExternalParser(p.name(), p.path, time.Now, func(line []byte) {
+		p.records, p.parsedBytes = append(p.records, bytes.Clone(line)), p.parsedBytes+len(line)
 	})
 	p.reads = make(chan pipeRead, 1)
 	go p.read()

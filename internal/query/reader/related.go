@@ -21,7 +21,7 @@ func (l *Log) collectRelatedValues(ctx context.Context, req Request) (related *f
 	related = filter.NewRelatedValues(req.Filter, req.Filter.JobOf)
 	matches := Request{Filter: req.Filter, Job: req.Job, JobApps: req.JobApps, Progress: req.Progress, Unordered: true}
 	matches.Filter.RelatedFields = nil
-	err = l.run(ctx, matches, resultSink{skipped: new(skipCounts), show: func(f Result) error {
+	err = l.walk(ctx, matches, resultSink{skipped: new(skipCounts), show: func(f Result) error {
 		if f.Notice == "" {
 			return related.Add(f.Line)
 		}
@@ -31,8 +31,8 @@ func (l *Log) collectRelatedValues(ctx context.Context, req Request) (related *f
 	return related, append(notes, related.Notes()...), err
 }
 
-// runRelated is run for a request with Filter.Related.
-func (l *Log) runRelated(ctx context.Context, req Request, out resultSink) error {
+// walkRelated is run for a request with Filter.Related.
+func (l *Log) walkRelated(ctx context.Context, req Request, out resultSink) error {
 	related, notes, err := l.collectRelatedValues(ctx, req)
 	if err != nil {
 		return err
@@ -51,7 +51,7 @@ func (l *Log) runRelated(ctx context.Context, req Request, out resultSink) error
 		return show(f)
 	}
 	req.Filter = related.Filter()
-	if err := l.run(ctx, req, out); err != nil {
+	if err := l.walk(ctx, req, out); err != nil {
 		return err
 	}
 	return showNotes(show, related.JobNotes())

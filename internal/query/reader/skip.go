@@ -20,7 +20,7 @@ type skipper struct {
 
 // rangesToRead returns the parts of a range that must be read, in order. For a compressed file it returns at most one.
 func (k skipper) rangesToRead(p logFile, s byteRange) []byteRange {
-	rest, complete := k.bySummaries(p, s)
+	rest, complete := k.rangesFromSummaries(p, s)
 	if len(rest) == 0 || complete {
 		return rest
 	}
@@ -41,8 +41,8 @@ func (k skipper) rangesToRead(p logFile, s byteRange) []byteRange {
 	return wanted
 }
 
-// bySummaries is rangesToRead without the writer's zones. complete reports that those could not rule out any more.
-func (k skipper) bySummaries(p logFile, s byteRange) (wanted []byteRange, complete bool) {
+// rangesFromSummaries is rangesToRead without the writer's zones. complete reports that those could not rule out any more.
+func (k skipper) rangesFromSummaries(p logFile, s byteRange) (wanted []byteRange, complete bool) {
 	if k.index == nil {
 		return s.without(nil), false
 	}
@@ -124,7 +124,7 @@ func (s span) summarize(ctx context.Context) error {
 	x := s.skipper.index
 	for i := s.from.file; i <= s.to.file && ctx.Err() == nil; i++ {
 		for _, w := range s.rangesToRead(i) {
-			if x.worthSummarizing(s.files[i], w) && x.canSave() {
+			if x.worthSummarizing(s.files[i], w) && x.ensureWritable() {
 				_, _ = x.loadSummaries(ctx, s.files[i], w) // reading the file reports the error
 			}
 		}

@@ -60,26 +60,26 @@ func (r *reader) locate(ctx context.Context, all []logFile) (s span, err error) 
 	}
 	if r.wait != nil && r.Job == "last" && r.source.pickedJob != "" { // go on into later jobs, as from the newest
 		since := scope.boundaries[len(scope.boundaries)-1].started.UTC().Format(jsonline.TimeLayout)
-		scope.to, scope.leadPeriods = fullSpan(all).to, append(scope.leadPeriods, [2]string{since})
+		scope.to, scope.leaderPeriods = fullSpan(all).to, append(scope.leaderPeriods, [2]string{since})
 	}
 	restrictTo := func(has func([]byte) bool) {
 		r.Filter.InJob = has
 		r.matcher = filter.NewMatcher(r.Filter)
 	}
-	if scope.mixed || r.wait != nil && scope.id != unattributedJobID {
-		restrictTo(scope.has)
+	if scope.hasOtherJobs || r.wait != nil && scope.id != unattributedJobID {
+		restrictTo(scope.ownsLine)
 	}
-	if scope.mixed && r.ContextRecords == 0 { // context records may belong to another job
+	if scope.hasOtherJobs && r.ContextRecords == 0 { // context records may belong to another job
 		scope.skipper.job = &scope
 	}
-	if r.watch == nil || r.watch.finished {
+	if r.jobWatch == nil || r.jobWatch.finished {
 		scope.skipper.index = scope.finder.index
 		return r.narrow(ctx, scope.span)
 	}
 	scope.to = fullSpan(all).to // a later collector may deliver the job's remaining records
 	s, err = r.narrow(ctx, scope.span)
-	r.watch.beginAt(scope, s.from)
-	restrictTo(r.watch.has)
+	r.jobWatch.beginAt(scope, s.from)
+	restrictTo(r.jobWatch.ownsLine)
 	return s, err
 }
 
@@ -99,7 +99,7 @@ func (r *reader) narrow(ctx context.Context, s span) (_ span, err error) {
 		since.skipper = skipper{writerIndex: timeindex.LoadSkippable(r.source.Dir, r.source.Name, timeindex.PeriodOf(r.SkipTo, time.Time{}), 0)}
 		s.advance(since.firstToRead())
 	}
-	if r.From.Head != 0 {
+	if r.From.HeadHash != 0 {
 		at, found := r.From.find(all)
 		s.advance(at)
 		if !found {
@@ -126,8 +126,8 @@ func (r *reader) skipOutsidePeriod(k *skipper) {
 	if k.period == (timeindex.Period{}) {
 		return
 	}
-	k.writerIndex = timeindex.LoadSkippable(r.source.Dir, r.source.Name, k.period, r.SkipZonesBelow)
-	if k.index == nil && r.wait == nil && r.SkipZonesBelow == 0 {
+	k.writerIndex = timeindex.LoadSkippable(r.source.Dir, r.source.Name, k.period, r.SkipZonesBelowLevel)
+	if k.index == nil && r.wait == nil && r.SkipZonesBelowLevel == 0 {
 		k.index = r.source.newIndex(nil)
 	}
 }
@@ -152,7 +152,7 @@ func (r *reader) findTailStart(ctx context.Context, s span) (position, error) {
 		next := int64(0)
 		if begin.offset == 0 && begin.file > s.from.file {
 			if _, compressed := s.files[begin.file-1].stat(); compressed {
-				next = s.files[begin.file-1].textSize()
+				next = s.files[begin.file-1].estimateTextSize()
 			}
 		}
 		gaveUp = r.Throttled && read+next > maxBacklog/2 && begin != s.from

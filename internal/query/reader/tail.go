@@ -24,7 +24,7 @@ type Tail struct {
 	path       string
 	lines      *lineReader // nil if no file is open
 	headHash   uint32      // of the open file, if it was opened as the active file
-	end        int64       // read limit in the open file; math.MaxInt64 once the file is complete
+	readLimit  int64       // read limit in the open file; math.MaxInt64 once the file is complete
 	countedGen uint64      // MissedFiles covers the generations below this one, so that none counts twice if Cursor is rewound
 }
 
@@ -69,9 +69,9 @@ func (t *Tail) step(ctx context.Context, committed layout.Cursor) ([]byte, error
 		}
 	case err != io.EOF:
 		return nil, err
-	case t.end == math.MaxInt64:
+	case t.readLimit == math.MaxInt64:
 		t.nextFile()
-	case t.end == committed.Offset && t.Cursor.Generation == committed.Generation:
+	case t.readLimit == committed.Offset && t.Cursor.Generation == committed.Generation:
 		return nil, io.EOF
 	default:
 		t.extendReadLimit(committed)
@@ -134,7 +134,7 @@ func (t *Tail) open(committed layout.Cursor) error {
 	} else if err != nil {
 		return err
 	}
-	t.end, t.headHash = math.MaxInt64, 0
+	t.readLimit, t.headHash = math.MaxInt64, 0
 	if p.ActiveHandle != nil {
 		t.lines.close = func() { p.ActiveHandle.Close() }
 		t.extendReadLimit(committed)
@@ -149,9 +149,9 @@ func (t *Tail) extendReadLimit(committed layout.Cursor) {
 		t.Close() // the file was emptied; the rest may be in a copy
 		return
 	}
-	t.headHash, t.end = head, committed.Offset
+	t.headHash, t.readLimit = head, committed.Offset
 	if t.Cursor.Generation != committed.Generation {
-		t.end = math.MaxInt64 // it has been rotated
+		t.readLimit = math.MaxInt64 // it has been rotated
 	}
-	t.lines.seek(min(t.lines.in.Offset, t.end), t.end)
+	t.lines.seek(min(t.lines.in.Offset, t.readLimit), t.readLimit)
 }

@@ -21,19 +21,19 @@ const (
 
 // A timeSlice holds a deadline, and the bytes read and the file size at its start.
 type timeSlice struct {
-	end       time.Time
-	bytesRead int64
-	size      int64 // of the active file
+	deadline       time.Time
+	startBytesRead int64
+	startFileSize  int64 // of the active file
 }
 
-func (t timeSlice) expired() bool { return !time.Now().Before(t.end) }
+func (t timeSlice) expired() bool { return !time.Now().Before(t.deadline) }
 
 func (r *reader) beginTimeSlice() {
 	length := fullTimeSlice
 	if r.Throttled {
 		length = throttledTimeSlice
 	}
-	r.slice = timeSlice{end: time.Now().Add(length), bytesRead: r.bytesRead, size: logFile{layout.File{Path: r.source.Path}}.size()}
+	r.slice = timeSlice{deadline: time.Now().Add(length), startBytesRead: r.bytesRead, startFileSize: logFile{layout.File{Path: r.source.Path}}.size()}
 }
 
 func (r *reader) nextTimeSlice() error {
@@ -42,11 +42,11 @@ func (r *reader) nextTimeSlice() error {
 	}
 	last := r.slice
 	r.beginTimeSlice()
-	grown := r.slice.size - last.size
+	grown := r.slice.startFileSize - last.startFileSize
 	if grown < 0 {
-		grown = r.slice.size // the file was rotated, so this is a lower bound
+		grown = r.slice.startFileSize // the file was rotated, so this is a lower bound
 	}
-	if grown > 2*(r.bytesRead-last.bytesRead) {
+	if grown > 2*(r.bytesRead-last.startBytesRead) {
 		return r.pause(behindPause)
 	}
 	return nil
@@ -70,7 +70,7 @@ func (r *reader) pause(d time.Duration) error {
 func exceedsBacklog(all []logFile, offset int64) bool {
 	text := -offset
 	for _, p := range all {
-		text += p.textSize()
+		text += p.estimateTextSize()
 		if text > maxBacklog {
 			return true
 		}

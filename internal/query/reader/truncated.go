@@ -45,10 +45,10 @@ func (s Source) truncatedFiles() map[uint64]string {
 	generations := slices.DeleteFunc(state.Generations(s.Name), func(g journal.Generation) bool { return g.Gen <= state.RetiredUpTo[s.Name] || g.HeadHash == 0 })
 	var files []layout.FileStats
 	for _, p := range all {
-		files = append(files, p.measure(generations))
+		files = append(files, p.quickStats(generations))
 	}
 	for _, path := range s.unrecognizedFiles() { // UnrecognizedNote reports these, so they must not count as missing
-		files = append(files, logFile{layout.File{Path: path}}.measure(generations))
+		files = append(files, logFile{layout.File{Path: path}}.quickStats(generations))
 	}
 	history := sync.OnceValue(func() verdict.History { return journal.Parse(text).FinalState().VerdictHistory })
 	expected, _ := layout.MatchFiles(generations, state.Files[s.Name], files)
@@ -74,8 +74,8 @@ func (s Source) truncatedFiles() map[uint64]string {
 	return short
 }
 
-// measure returns the file's size, unless it is compressed, and its head, unless its name identifies it.
-func (p logFile) measure(all []journal.Generation) layout.FileStats {
+// quickStats returns the file's size, unless it is compressed, and its head, unless its name identifies it.
+func (p logFile) quickStats(all []journal.Generation) layout.FileStats {
 	m := layout.FileStats{File: p.File, Bytes: layout.Unmeasured, Lines: layout.Unmeasured}
 	if size, compressed := p.stat(); !compressed {
 		m.Bytes = size
@@ -93,7 +93,7 @@ func (p logFile) countLines() (n int64) {
 		return math.MaxInt64 // reading the file reports the error
 	}
 	defer l.close()
-	l.final = true
+	l.assumeComplete = true
 	for ; ; n++ {
 		if _, err := l.in.Next(); err != nil && err != layout.ErrTooLong {
 			return n

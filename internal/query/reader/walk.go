@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-const tooFastNote = "records skipped: live tail cannot keep up"
+const fellBehindNote = "records skipped: live tail cannot keep up"
 
 // A reader walks the files of one source.
 type reader struct {
@@ -46,7 +46,7 @@ type reader struct {
 	doneHeadHashes []uint32 // heads of the newest files that were read or skipped, oldest first
 	resumeOffset   int64    // the offset reached in the last of them when it was emptied, as by copytruncate
 	slice          timeSlice
-	watch          *jobEndWatch // nil unless the Request has UntilJobEnd
+	jobWatch       *jobEndWatch // nil unless the Request has UntilJobEnd
 
 	warningsReported bool
 }
@@ -72,7 +72,7 @@ func (s Source) walk(ctx context.Context, req Request, out resultSink) error {
 	if err != nil && err != errJobOver {
 		return err
 	}
-	if r.watch != nil && r.watch.stranded {
+	if r.jobWatch != nil && r.jobWatch.stranded {
 		if note := s.UndeliveredNote(); note != "" {
 			if err := r.showNote(note); err != nil {
 				return err
@@ -93,7 +93,7 @@ func (r *reader) readExisting(ctx context.Context) error {
 	written, _ := layout.ReadCommittedCursor(r.source.Dir, r.source.Name) // before the listing, so that it is not newer than the files; zero without a journal
 	all, done, err := r.source.open()
 	if len(all) == 0 && errors.Is(err, ErrNoLog) && r.wait != nil {
-		if r.From.Head != 0 {
+		if r.From.HeadHash != 0 {
 			return r.reportDeletedFile()
 		}
 		return nil
@@ -122,7 +122,7 @@ func (r *reader) readExisting(ctx context.Context) error {
 		r.externalRotation = r.externalRotation || p.Scheme > layout.SchemeNative
 	}
 	before, toRead := all[:requested.from.file], all[requested.from.file:requested.to.file+1]
-	r.rotatedGen = newestRotated(before)
+	r.rotatedGen = maxGeneration(before)
 	if first := toRead[0].Generation; first > 0 {
 		r.rotatedGen = max(r.rotatedGen, first-1) // files deleted before the start of the span are not a gap
 	}
@@ -175,7 +175,7 @@ func (r *reader) readFiles(ctx context.Context, all []logFile, from, to int64) e
 		}
 		var err error
 		if r.Throttled && p.ActiveHandle == nil && exceedsBacklog(all[i:], from) {
-			err = r.showNote(tooFastNote)
+			err = r.showNote(fellBehindNote)
 		} else {
 			err = r.readFile(ctx, p, from)
 			if errors.Is(err, errDamaged) {
@@ -243,12 +243,12 @@ func (r *reader) readFile(ctx context.Context, p logFile, offset int64) error {
 		return r.followActive(ctx, p, l)
 	}
 	if r.Committed {
-		r.cursor.Head = p.readHeadHash()
+		r.cursor.HeadHash = p.readHeadHash()
 		if p.ActiveHandle != nil {
 			r.end = min(r.end, r.source.committedOffset(p))
 		}
 	}
-	l.final = true
+	l.assumeComplete = true
 	for {
 		if atEnd, err := r.readTimeSlice(ctx, l); err != nil || atEnd {
 			return err
@@ -281,7 +281,7 @@ func (r *reader) readTimeSlice(ctx context.Context, l *lineReader) (atEnd bool, 
 const chunkSize = 64 << 10
 
 func (r *reader) readChunk(ctx context.Context, l *lineReader) error {
-	if err := r.betweenChunks(l); err != nil {
+	if err := r.prepareChunk(l); err != nil {
 		return err
 	}
 	end := min(r.end, l.in.Offset+chunkSize)
@@ -296,7 +296,7 @@ func (r *reader) readChunk(ctx context.Context, l *lineReader) error {
 	return r.searchParallel(ctx, l, r.end)
 }
 
-func (r *reader) betweenChunks(l *lineReader) error {
+func (r *reader) prepareChunk(l *lineReader) error {
 	for ; len(r.ranges) > 1 && r.ranges[0].to <= l.in.Offset && !l.compressed; r.ranges = r.ranges[1:] {
 		l.seek(max(l.in.Offset, r.ranges[1].from), math.MaxInt64)
 	}

@@ -103,7 +103,7 @@ func onlyFailed(jobs []reader.Job, stderr io.Writer) []reader.Job {
 	if unknown > 0 {
 		printNotes(stderr, fmt.Sprintf("left out: %d of %d jobs, whose status is unknown", unknown, len(jobs)))
 	}
-	return slices.DeleteFunc(jobs, func(j reader.Job) bool { return !j.Status.Bad() })
+	return slices.DeleteFunc(jobs, func(j reader.Job) bool { return !j.Status.IsFailure() })
 }
 
 // shortCommand drops the directory of an interpreter, which would push the script out of a narrow table.

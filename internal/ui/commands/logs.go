@@ -175,7 +175,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 			return err
 		}
 	}
-	if log.Piped() && !fs.Changed("tail") {
+	if log.HasPipe() && !fs.Changed("tail") {
 		req.Last = 0
 	}
 	out.UseColumns(l.columns, l.csv)
@@ -189,7 +189,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 		return err
 	}
 	reachedLimit := found == l.ranking.limit && found > 0
-	if log.Piped() && reachedLimit { // a pipe may never deliver more
+	if log.HasPipe() && reachedLimit { // a pipe may never deliver more
 		return nil
 	}
 	var absent []string

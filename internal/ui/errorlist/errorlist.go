@@ -65,7 +65,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	level := cmp.Or(o.Request.Filter.Level, record.Warn)
 	l := &lister{Options: o, groups: groups.NewSet(level), previousGroups: groups.NewSet(level)}
 	l.groups.TrackCauses = o.OnlyNew && o.Follow
-	o.Request.Zone = nil // it selects nothing
+	o.Request.TimeZone = nil // it selects nothing
 	l.filtered, l.Request.Filter.Level = o.OnlyNew || !reflect.ValueOf(o.Request).IsZero(), level
 	l.log, err = reader.OpenWithPipes(o.Dirs...)
 	if err != nil {
@@ -255,7 +255,7 @@ func (l *lister) readVerdict(ctx context.Context) verdict.Verdict {
 	if l.Request.Job == "" && l.Request.Filter.Period() == nil {
 		return overview.ReadVerdict(ctx, l.Dirs)
 	}
-	return overview.ReadVerdictWith(ctx, l.Dirs, verify.Options{StatFiles: l.log.Measure})
+	return overview.ReadVerdictWith(ctx, l.Dirs, verify.Options{StatFiles: l.log.FileStats})
 }
 
 // noErrorsMessage returns the message for a complete log without errors. A job whose exit status was not logged may still have

@@ -27,7 +27,7 @@ func (l *lister) previousJob(ctx context.Context) (string, error) {
 	if l.Request.Job == "last" && slices.ContainsFunc(jobs, func(j reader.Job) bool { return j.Dir != jobs[0].Dir }) {
 		return "previous", nil // each directory has its own
 	}
-	current, err := l.log.JobIDs(ctx, l.Request, l.Follow)
+	current, err := l.log.ResolveJobIDs(ctx, l.Request, l.Follow)
 	i := slices.IndexFunc(jobs, func(j reader.Job) bool { return slices.Contains(current, j.ID) })
 	if err != nil || i < 0 { // a running job may have no record of the app yet
 		return jobs[len(jobs)-1].ID, err
