@@ -71,8 +71,8 @@ func (w *writer) acceptFindings(g *commitGroup, s *journal.Settlement) error {
 		}, next.runCounts().FullSettlement())
 		g.advance(r, next)
 	}
-	for id, last := range w.dir.RolledBack() {
-		if last <= s.RolledBack[id] {
+	for id, last := range w.dir.RolledBackSeqs() {
+		if last <= s.RolledBackSeqs[id] {
 			g.settledRollbacks = append(g.settledRollbacks, id)
 		}
 	}
@@ -83,7 +83,7 @@ func (w *writer) acceptFindings(g *commitGroup, s *journal.Settlement) error {
 	h.FoundAt = nil // or a later finding of the same count would take the time of an accepted one
 	accepted := s.Acceptance
 	accepted.Findings = h.Accepted.Merge(&s.Acceptance).Findings
-	h.Accepted, h.AcceptedAt = &accepted, w.dir.Timestamp()
+	h.Accepted, h.AcceptedAt = &accepted, w.dir.LogicalTime()
 	h.AcceptedFindings = slices.SortedFunc(slices.Values(s.History.AcceptedFindings), verdict.AcceptedFinding.Compare)
 	return w.writeCollectorRecord(g, newCollectorRecord(record.Warn, wire.MsgFindingsAccepted, "by", s.By, "reason", s.Reason, "findings", verdict.Describe(s.Findings)))
 }

@@ -57,7 +57,7 @@ type expiryPass struct {
 }
 
 func (w *writer) newExpiryPass() *expiryPass {
-	return &expiryPass{now: w.dir.Timestamp(), horizon: w.dir.RetentionHorizon()}
+	return &expiryPass{now: w.dir.LogicalTime(), horizon: w.dir.RetentionHorizon()}
 }
 
 // applyToRun returns a run's verdict state after the pass.
@@ -106,7 +106,7 @@ func (v *expiryPass) applyToHistory(h verdict.History, notResent uint64) (_ verd
 
 // countNotResent counts the records that recovery has rolled back and that have not been resent.
 func (w *writer) countNotResent() (n uint64) {
-	for id, last := range w.dir.RolledBack() {
+	for id, last := range w.dir.RolledBackSeqs() {
 		if r := w.table.find(id); r != nil {
 			last = verdict.SubSat(last, r.pending.lastSeq)
 		}
@@ -141,7 +141,7 @@ func (w *writer) expireFindings(g *commitGroup) error {
 	}
 	expired := verdict.Of(v.expired...)
 	if expired.Count(verdict.Removed) > 0 {
-		g.settledRollbacks = slices.AppendSeq(g.settledRollbacks, maps.Keys(w.dir.RolledBack()))
+		g.settledRollbacks = slices.AppendSeq(g.settledRollbacks, maps.Keys(w.dir.RolledBackSeqs()))
 	}
 	if expired.Complete() {
 		return nil

@@ -12,7 +12,7 @@ type commitGroup struct {
 	messages         []source.Message  // kept until the commit has succeeded: it may fail
 	collectorRecords []collectorRecord // likewise
 	runs             []*runState       // whose progress changes, each once
-	changes          []logdir.RunState
+	changes          []logdir.RunWithID
 	replies          []source.Reply // sent once the commit has succeeded
 	delaySamples     []delaySample  // of each batch that is written
 	batches          []handlerBatch // of each handler
@@ -70,7 +70,7 @@ func (g *commitGroup) toCommit() logdir.Commit {
 		}
 	}
 	for _, r := range g.evicted {
-		g.changes = append(g.changes, logdir.RunState{ID: r.id.Run, Run: logdir.Run{Evicted: true}})
+		g.changes = append(g.changes, logdir.RunWithID{ID: r.id.Run, Run: logdir.Run{Evicted: true}})
 	}
 	c := logdir.Commit{Runs: g.changes, VerdictHistory: g.history, SettledRollbacks: g.settledRollbacks}
 	if last := len(g.messages) - 1; last >= 0 && g.messages[last].FromStream() {

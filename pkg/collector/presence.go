@@ -162,7 +162,7 @@ func (w *writer) writeVanished(g *commitGroup) error {
 		next := r.pending
 		next.vanished = w.expectsHeartbeats(r)
 		// A second more, since the log's time is cut to seconds.
-		next.verdictState.silentSince = cmp.Or(next.verdictState.silentSince, w.dir.Timestamp()-(vanishAfter-time.Second).Milliseconds())
+		next.verdictState.silentSince = cmp.Or(next.verdictState.silentSince, w.dir.LogicalTime()-(vanishAfter-time.Second).Milliseconds())
 		next.silent = !next.vanished // no warning, but verify must learn it from the journal
 		g.advance(r, next)
 		if next.silent {

@@ -197,17 +197,17 @@ func (t *runTable) expectsMore(r *runState) bool {
 func progressOf(r logdir.Run) progress {
 	return progress{
 		lastSeq: r.LastSeq, dropped: r.Dropped, lost: r.Lost, unseen: r.NotSeenHere, falseDrops: r.DroppedButWritten,
-		ended: r.Ended, sendsHeartbeats: r.SendsHeartbeats, vanished: r.Vanished, silent: r.Silent, mayHaveUnseen: r.Rebuilt,
+		ended: r.Ended, sendsHeartbeats: r.SendsHeartbeats, vanished: r.Vanished, silent: r.Silent, mayHaveUnseen: r.Uncertain,
 		verdictState: verdictState{settled: r.Settled, foundAt: r.LossFoundAt, silentSince: r.UnresponsiveSince, lostAtStart: r.LostAtStart, skipped: r.SkippedRanges, incident: r.Incident},
 	}
 }
 
 // journalState is the run as the journal keeps it.
-func (r *runState) journalState() logdir.RunState {
+func (r *runState) journalState() logdir.RunWithID {
 	p := r.pending
-	return logdir.RunState{ID: r.id.Run, Run: logdir.Run{
+	return logdir.RunWithID{ID: r.id.Run, Run: logdir.Run{
 		Subject: r.subject, LastSeq: p.lastSeq, Dropped: p.dropped, Lost: p.lost, NotSeenHere: p.unseen, DroppedButWritten: p.falseDrops,
-		Ended: p.ended, SendsHeartbeats: p.sendsHeartbeats, Vanished: p.vanished, Silent: p.silent, Rebuilt: p.mayHaveUnseen,
+		Ended: p.ended, SendsHeartbeats: p.sendsHeartbeats, Vanished: p.vanished, Silent: p.silent, Uncertain: p.mayHaveUnseen,
 		Settled: p.verdictState.settled, LossFoundAt: p.verdictState.foundAt, UnresponsiveSince: p.verdictState.silentSince, LostAtStart: p.verdictState.lostAtStart,
 		Incident: p.verdictState.incident, SkippedRanges: p.verdictState.skipped,
 	}}

@@ -125,7 +125,7 @@ func repeatJob(ctx context.Context, dir string, n int) (err error) {
 		at.Offset += int64(len(lines))
 		for id, r := range runs {
 			r.LastSeen = time.Now().Add(time.Duration(i-n) * time.Minute).Unix()
-			commit.Runs = append(commit.Runs, logdir.RunState{ID: strings.Replace(id, string(start.Run), job, 1), Run: r})
+			commit.Runs = append(commit.Runs, logdir.RunWithID{ID: strings.Replace(id, string(start.Run), job, 1), Run: r})
 		}
 	}
 	return d.Commit(commit)

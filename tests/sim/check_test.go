@@ -117,7 +117,7 @@ func (w *world) missingRecords() (missing []id) {
 		}
 		h, err := layout.ReadJournal(dir)
 		testutil.Must(w, err)
-		for run := range h.FinalState().Runs {
+		for run := range h.ApplyAll().Runs {
 			known[run] = true
 		}
 	}

@@ -263,7 +263,7 @@ func TestFindingAfterAnAcceptedOneHasItsOwnTime(t *testing.T) {
 		w.expectVerdict("unknown: 1 gap")
 		h, err := layout.ReadJournal(w.socket.dir)
 		testutil.Must(w, err)
-		if history := h.FinalState().VerdictHistory; history.FoundAt[verdict.StreamGap].Time < history.AcceptedAt {
+		if history := h.ApplyAll().VerdictHistory; history.FoundAt[verdict.StreamGap].Time < history.AcceptedAt {
 			w.Errorf("%+v is older than the acceptance", history.FoundAt)
 		}
 	})

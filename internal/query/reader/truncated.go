@@ -41,8 +41,8 @@ func (s Source) truncatedFiles() map[uint64]string {
 	if len(all) == 0 {
 		return nil
 	}
-	state := journal.ParseGenerations(text, s.Name)
-	generations := slices.DeleteFunc(state.Generations(s.Name), func(g journal.Generation) bool { return g.Gen <= state.RetiredUpTo[s.Name] || g.HeadHash == 0 })
+	state := journal.ParseCatalog(text, s.Name)
+	generations := slices.DeleteFunc(state.CatalogEntries(s.Name), func(g journal.CatalogEntry) bool { return g.Gen <= state.RetiredUpTo[s.Name] || g.HeadHash == 0 })
 	var files []layout.FileStats
 	for _, p := range all {
 		files = append(files, p.quickStats(generations))
@@ -50,7 +50,7 @@ func (s Source) truncatedFiles() map[uint64]string {
 	for _, path := range s.unrecognizedFiles() { // UnrecognizedNote reports these, so they must not count as missing
 		files = append(files, logFile{layout.File{Path: path}}.quickStats(generations))
 	}
-	history := sync.OnceValue(func() verdict.History { return journal.Parse(text).FinalState().VerdictHistory })
+	history := sync.OnceValue(func() verdict.History { return journal.Parse(text).ApplyAll().VerdictHistory })
 	expected, _ := layout.MatchFiles(generations, state.Files[s.Name], files)
 	short := map[uint64]string{}
 	for _, m := range expected {
@@ -75,7 +75,7 @@ func (s Source) truncatedFiles() map[uint64]string {
 }
 
 // quickStats returns the file's size, unless it is compressed, and its head, unless its name identifies it.
-func (p logFile) quickStats(all []journal.Generation) layout.FileStats {
+func (p logFile) quickStats(all []journal.CatalogEntry) layout.FileStats {
 	m := layout.FileStats{File: p.File, Bytes: layout.Unmeasured, Lines: layout.Unmeasured}
 	if size, compressed := p.stat(); !compressed {
 		m.Bytes = size

@@ -36,7 +36,7 @@ func ParseBinary(written time.Time, copies ...[]byte) *History {
 	h := &History{Base: NewState(), LastTime: written, Binary: true}
 	chain, complete := chainOf(copies)
 	if !complete {
-		h.Damage = errors.New("some of its entries cannot be read")
+		h.DamageErr = errors.New("some of its entries cannot be read")
 	}
 	// With the binary journal, rotation did not sync first. Recovery handles only appends, so it must start after the last
 	// rotation.
@@ -116,7 +116,7 @@ func decodeBinary(text []byte) (*binaryEntry, int) {
 	}
 	e := &binaryEntry{Entry: Entry{Number: le.Uint64(text[8:])}, previous: le.Uint64(text[16:])}
 	d := decoder{rest: payload}
-	d.payload(e)
+	d.decodePayload(e)
 	if d.failed || !e.isSnapshot && e.previous >= e.Number {
 		return nil, 1
 	}
@@ -129,23 +129,23 @@ type decoder struct {
 	failed bool
 }
 
-func (d *decoder) payload(e *binaryEntry) {
+func (d *decoder) decodePayload(e *binaryEntry) {
 	const kindSnapshot, runEnded, runRebuilt, sourceHasTime = 2, 1, 2, 2
 	e.isSnapshot, e.SyncedUpTo = d.uint() == kindSnapshot, d.uint()
 	for n := d.uint(); n > 0 && !d.failed; n-- {
-		r := RunState{ID: d.text(), Run: Run{Subject: d.text(), LastSeq: d.uint(), Dropped: d.uint(), Lost: d.uint(), DroppedButWritten: d.uint()}}
+		r := RunWithID{ID: d.text(), Run: Run{Subject: d.text(), LastSeq: d.uint(), Dropped: d.uint(), Lost: d.uint(), DroppedButWritten: d.uint()}}
 		flags := d.uint()
-		r.Ended, r.Rebuilt = flags&runEnded != 0, flags&runRebuilt != 0
+		r.Ended, r.Uncertain = flags&runEnded != 0, flags&runRebuilt != 0
 		d.uint() // the entry that changed it last
 		e.Runs = append(e.Runs, r)
 	}
-	var evicted []RunState
+	var evicted []RunWithID
 	for n := d.uint(); n > 0 && !d.failed; n-- {
-		evicted = append(evicted, RunState{ID: d.text(), Run: Run{Evicted: true}})
+		evicted = append(evicted, RunWithID{ID: d.text(), Run: Run{Evicted: true}})
 	}
 	e.Runs = append(evicted, e.Runs...)
 	for n := d.uint(); n > 0 && !d.failed; n-- {
-		d.file(e)
+		d.decodeFileRange(e)
 	}
 	d.text() // boot and mount, in a different format than Header.BootID
 	if flags := d.uint(); flags != 0 {
@@ -156,7 +156,7 @@ func (d *decoder) payload(e *binaryEntry) {
 	}
 }
 
-func (d *decoder) file(e *binaryEntry) {
+func (d *decoder) decodeFileRange(e *binaryEntry) {
 	const rotated, absent = 1, 4
 	f := FileRange{Path: d.text(), Gen: d.uint(), To: int64(d.uint())}
 	d.uint() // device

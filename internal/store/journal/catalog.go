@@ -9,10 +9,10 @@ import (
 	"slices"
 )
 
-// A Generation is the catalog's entry for one file of a log. The catalog lists the files that must exist for the log to be
+// A CatalogEntry is the catalog's entry for one file of a log. The catalog lists the files that must exist for the log to be
 // complete. An entry outlives its file, until retention expires it. Files that were rotated before there was a catalog have
 // no entry.
-type Generation struct {
+type CatalogEntry struct {
 	Path string `json:"path"`
 	Gen  uint64 `json:"gen"`
 	Size int64  `json:"size"` // uncompressed
@@ -28,7 +28,7 @@ type Generation struct {
 }
 
 // Key identifies the generation in a verdict.AcceptedFinding.
-func (g Generation) Key() string { return fmt.Sprintf("%s#%d#%08x", g.Path, g.Gen, g.HeadHash) }
+func (g CatalogEntry) Key() string { return fmt.Sprintf("%s#%d#%08x", g.Path, g.Gen, g.HeadHash) }
 
 // ContentSummary identifies and measures what was committed to a generation.
 type ContentSummary struct {
@@ -47,9 +47,9 @@ type Retirement struct {
 	Gen  uint64 `json:"gen"`
 }
 
-// Generation returns the catalog entry for what is committed to the file.
-func (st FileRange) Generation() Generation {
-	return Generation{Path: st.Path, Gen: st.Gen, Size: st.To, ContentSummary: st.ContentSummary}
+// CatalogEntry returns the catalog entry for what is committed to the file.
+func (st FileRange) CatalogEntry() CatalogEntry {
+	return CatalogEntry{Path: st.Path, Gen: st.Gen, Size: st.To, ContentSummary: st.ContentSummary}
 }
 
 // Paths returns the sorted paths of all logs in the state.
@@ -59,11 +59,11 @@ func (s *State) Paths() []string {
 	return slices.Compact(paths)
 }
 
-// Generations returns the files that a log must have, oldest first: the closed ones, then the active one unless it is empty.
-func (s *State) Generations(path string) []Generation {
+// CatalogEntries returns the files that a log must have, oldest first: the closed ones, then the active one unless it is empty.
+func (s *State) CatalogEntries(path string) []CatalogEntry {
 	all := slices.Clone(s.ClosedGenerations[path])
 	if f := s.Files[path]; f.To > 0 {
-		all = append(all, f.Generation())
+		all = append(all, f.CatalogEntry())
 	}
 	return all
 }
@@ -81,17 +81,17 @@ func (s *State) NextGen(path string) uint64 {
 // MarkActiveClosed marks the active generation of a log as closed.
 func (s *State) MarkActiveClosed(path string) {
 	if f, ok := s.Files[path]; ok {
-		s.closeGeneration(f.Generation())
+		s.closeGeneration(f.CatalogEntry())
 	}
 }
 
-func (s *State) closeGeneration(g Generation) {
+func (s *State) closeGeneration(g CatalogEntry) {
 	if slices.ContainsFunc(s.Staged[g.Path], func(f FileRange) bool { return f.Gen == g.Gen }) {
-		g.ClosedAt = s.nextTimestamp()
+		g.ClosedAt = s.advanceLogicalTime()
 	}
 	if s.Files[g.Path].Gen == g.Gen {
 		delete(s.Files, g.Path)
-		g.ClosedAt = s.nextTimestamp()
+		g.ClosedAt = s.advanceLogicalTime()
 	}
 	closed := s.ClosedGenerations[g.Path]
 	if i, known := slices.BinarySearchFunc(closed, g.Gen, CompareGen); known {
@@ -102,7 +102,7 @@ func (s *State) closeGeneration(g Generation) {
 }
 
 // CompareGen is a comparison function for a binary search among generations.
-func CompareGen(g Generation, gen uint64) int { return cmp.Compare(g.Gen, gen) }
+func CompareGen(g CatalogEntry, gen uint64) int { return cmp.Compare(g.Gen, gen) }
 
 // applyFiles is the part of Apply that concerns files.
 func (s *State) applyFiles(e *Entry) {
@@ -122,7 +122,7 @@ func (s *State) applyFiles(e *Entry) {
 		}
 		s.Files[f.Path] = s.Files[f.Path].Advance(f)
 		if s.TimeCoverage.RetainedSince[f.Path] == 0 {
-			s.TimeCoverage.RetainedSince[f.Path] = s.nextTimestamp()
+			s.TimeCoverage.RetainedSince[f.Path] = s.advanceLogicalTime()
 		}
 	}
 	for _, f := range e.Staged {
@@ -137,7 +137,7 @@ func (s *State) applyFiles(e *Entry) {
 			continue
 		}
 		s.RetiredUpTo[r.Path] = max(s.RetiredUpTo[r.Path], r.Gen)
-		s.ClosedGenerations[r.Path] = slices.DeleteFunc(s.ClosedGenerations[r.Path], func(g Generation) bool {
+		s.ClosedGenerations[r.Path] = slices.DeleteFunc(s.ClosedGenerations[r.Path], func(g CatalogEntry) bool {
 			if g.Gen <= r.Gen {
 				s.TimeCoverage.RetainedSince[r.Path], s.TimeCoverage.ExpiredUpTo = max(s.TimeCoverage.RetainedSince[r.Path], g.ClosedAt), max(s.TimeCoverage.ExpiredUpTo, g.ClosedAt)
 			}
@@ -161,23 +161,23 @@ func (s *State) snapshotFiles(e *Entry) {
 	e.AnyPathExpired = s.AnyPathExpired
 }
 
-// Location is whether and where the file of a generation was found.
-type Location int
+// FilePresence is whether and where the file of a generation was found.
+type FilePresence int
 
 // The locations.
 const (
-	NotFound Location = iota
-	InPlace           // under a name given by the writer
+	NotFound FilePresence = iota
+	InPlace               // under a name given by the writer
 	MovedByLogrotate
 )
 
-// ExpectedGenerations returns the generations of a log that must exist: all except those that logrotate's retention has deleted. A
+// ExpectedEntries returns the generations of a log that must exist: all except those that logrotate's retention has deleted. A
 // missing file counts as deleted by logrotate if logrotate had moved it and it is older than every file that logrotate still
 // has. If logrotate has no file left, none counts.
 //
 // If retired is not 0, no file is left up to that generation.
-func ExpectedGenerations(all []Generation, find func(Generation) Location) (expected []Generation, retired uint64) {
-	oldest := slices.IndexFunc(all, func(g Generation) bool { return find(g) == MovedByLogrotate })
+func ExpectedEntries(all []CatalogEntry, find func(CatalogEntry) FilePresence) (expected []CatalogEntry, retired uint64) {
+	oldest := slices.IndexFunc(all, func(g CatalogEntry) bool { return find(g) == MovedByLogrotate })
 	allGone := true
 	for i, g := range all {
 		gone := find(g) == NotFound
@@ -195,9 +195,9 @@ func ExpectedGenerations(all []Generation, find func(Generation) Location) (expe
 // At least one of catalogKeys occurs in every entry that does more than append to a file.
 var catalogKeys = [][]byte{[]byte(`from":0,`), []byte(`head":`), []byte(`born":`), []byte(`closed":`), []byte(`retired":`), []byte(`staged":`)}
 
-// ParseGenerations returns a state that is valid only for the generations of one log, and holds only bytes that have reached their file.
+// ParseCatalog returns a state that is valid only for the generations of one log, and holds only bytes that have reached their file.
 // It is much faster than Parse, since it decodes only the last of consecutive appends. A damaged journal gives an empty state.
-func ParseGenerations(text []byte, path string) *State {
+func ParseCatalog(text []byte, path string) *State {
 	s := NewState()
 	lines := bytes.Split(text, newline)
 	if len(lines) < 3 {

@@ -46,21 +46,21 @@ type Entry struct {
 	Time   time.Time `json:"time"`
 	// SyncedUpTo declares that all entries up to this number are on disk, together with the bytes that they describe.
 	SyncedUpTo uint64          `json:"synced,omitempty"`
-	Runs       []RunState      `json:"runs,omitempty"`
+	Runs       []RunWithID     `json:"runs,omitempty"`
 	Files      []FileRange     `json:"files,omitempty"`
 	Position   *StreamPosition `json:"source,omitempty"`
-	// Packed holds old runs that closed with nothing missing. Only the first entry has it.
-	Packed PackedRuns `json:"packed,omitempty"`
+	// PackedRuns holds old runs that closed with nothing missing. Only the first entry has it.
+	PackedRuns PackedRuns `json:"packed,omitempty"`
 	// Staged lists whole generations that the commit wrote to hidden files, which are not yet renamed into place.
 	Staged []FileRange `json:"staged,omitempty"`
 	// Changes to the catalog. An element of Files that begins a new generation also closes the previous one.
-	ClosedGenerations []Generation  `json:"closed,omitempty"`
-	Retired           []Retirement  `json:"retired,omitempty"`
-	AnyPathExpired    bool          `json:"forgotten,omitempty"` // retention has deleted all files of some path
-	TimeCoverage      *TimeCoverage `json:"times,omitempty"`     // only in the first entry; later entries advance it by their Time
-	// RolledBack holds, for each run, the highest seq of the commits that recovery rolled back. A run is removed once it
+	ClosedGenerations []CatalogEntry `json:"closed,omitempty"`
+	Retired           []Retirement   `json:"retired,omitempty"`
+	AnyPathExpired    bool           `json:"forgotten,omitempty"` // retention has deleted all files of some path
+	TimeCoverage      *TimeCoverage  `json:"times,omitempty"`     // only in the first entry; later entries advance it by their Time
+	// RolledBackSeqs holds, for each run, the highest seq of the commits that recovery rolled back. A run is removed once it
 	// reaches that seq again, or by a value of 0 when the loss is settled.
-	RolledBack map[string]uint64 `json:"rolled_back,omitempty"`
+	RolledBackSeqs map[string]uint64 `json:"rolled_back,omitempty"`
 	// VerdictHistory is what the verdict needs in addition to the runs.
 	VerdictHistory *verdict.History `json:"history,omitempty"`
 	// SplitAcrossLogs is set if other logs have received some of the records. At each start, any run may then have continued in one

@@ -18,9 +18,9 @@ type History struct {
 	BootID     string    // see Header.BootID
 	HasBadLine bool      // parsing stopped at a bad line, other than a last line torn by a kill
 	LastTime   time.Time // when the last entry was written
-	// Damage is why the journal cannot be trusted. Base then still holds whatever could be read of the runs. Damage is nil
+	// DamageErr is why the journal cannot be trusted. Base then still holds whatever could be read of the runs. Damage is nil
 	// if the journal is intact, except perhaps for an end torn by a crash.
-	Damage error
+	DamageErr error
 	// Binary is set for the previous format, in which an entry was written after its bytes.
 	Binary bool
 }
@@ -35,8 +35,8 @@ func (h *History) MarkSynced(upTo uint64) {
 	h.Entries, h.SyncedUpTo = slices.Delete(h.Entries, 0, n), upTo
 }
 
-// FinalState returns the state after the last entry, whose bytes may not have reached the files yet. It consumes h.
-func (h *History) FinalState() *State {
+// ApplyAll returns the state after the last entry, whose bytes may not have reached the files yet. It consumes h.
+func (h *History) ApplyAll() *State {
 	h.MarkSynced(math.MaxUint64)
 	return h.Base
 }
@@ -55,11 +55,11 @@ func (h *History) parse(text []byte) {
 	first, text, _ := bytes.Cut(text, newline)
 	var head Header
 	if err := parseLine(first, &head); err != nil || head.Format != Format {
-		h.Damage = errors.New("its first line is not a journal header")
+		h.DamageErr = errors.New("its first line is not a journal header")
 		return
 	}
 	if head.Version != Version {
-		h.Damage = fmt.Errorf("it has version %d, and this program supports version %d", head.Version, Version)
+		h.DamageErr = fmt.Errorf("it has version %d, and this program supports version %d", head.Version, Version)
 		return
 	}
 	h.BootID = head.BootID
@@ -79,7 +79,7 @@ func (h *History) parse(text []byte) {
 		synced, h.LastTime = max(synced, e.SyncedUpTo), e.Time
 	}
 	if synced == 0 {
-		h.Damage = errors.New("its first entry cannot be read")
+		h.DamageErr = errors.New("its first entry cannot be read")
 	}
 	for _, e := range list {
 		if e.Number > synced {
@@ -103,12 +103,14 @@ type TimeCoverage struct {
 	RetainedSince map[string]int64 `json:"since,omitempty"`   // by path: the log's files hold nothing from this time or earlier
 }
 
-// Timestamp returns the time of an event that happens now. It is later than the closing time of every closed file, and not later
+// LogicalTime returns the time of an event that happens now. It is later than the closing time of every closed file, and not later
 // than the one that an active file will get.
-func (s *State) Timestamp(now time.Time) int64 { return max(now.Unix()*1000, s.TimeCoverage.Latest+1) }
+func (s *State) LogicalTime(now time.Time) int64 {
+	return max(now.Unix()*1000, s.TimeCoverage.Latest+1)
+}
 
-func (s *State) nextTimestamp() int64 {
-	s.TimeCoverage.Latest = s.Timestamp(s.lastTime)
+func (s *State) advanceLogicalTime() int64 {
+	s.TimeCoverage.Latest = s.LogicalTime(s.lastTime)
 	return s.TimeCoverage.Latest
 }
 
@@ -123,11 +125,11 @@ func (s *State) RetentionHorizon(include func(path string) bool) int64 {
 	return min(horizon, s.TimeCoverage.ExpiredUpTo)
 }
 
-// MarkUnresponsive marks all open runs as not responding. It is called at startup, before any of them can have responded.
-func (s *State) MarkUnresponsive(now time.Time) {
+// MarkRunsUnresponsive marks all open runs as not responding. It is called at startup, before any of them can have responded.
+func (s *State) MarkRunsUnresponsive(now time.Time) {
 	for id, r := range s.Runs {
 		if !r.Ended && r.UnresponsiveSince == 0 {
-			r.UnresponsiveSince = s.Timestamp(now)
+			r.UnresponsiveSince = s.LogicalTime(now)
 			s.Runs[id] = r
 		}
 	}

@@ -67,8 +67,8 @@ func (p PackedRuns) find(id string) (from, to int) {
 	return 0, 0
 }
 
-func (p PackedRuns) all() iter.Seq[RunState] {
-	return func(yield func(RunState) bool) {
+func (p PackedRuns) all() iter.Seq[RunWithID] {
+	return func(yield func(RunWithID) bool) {
 		for item := range strings.SplitSeq(string(p), " ") {
 			if item != "" && !yield(parsePacked(item)) {
 				return
@@ -77,11 +77,11 @@ func (p PackedRuns) all() iter.Seq[RunState] {
 	}
 }
 
-func parsePacked(item string) RunState {
+func parsePacked(item string) RunWithID {
 	id, item, _ := strings.Cut(item, ",")
 	last, item, _ := strings.Cut(item, ",")
 	seen, subject, _ := strings.Cut(item, ",")
-	r := RunState{ID: id, Run: Run{Subject: subject, Ended: true}}
+	r := RunWithID{ID: id, Run: Run{Subject: subject, Ended: true}}
 	r.LastSeq, _ = strconv.ParseUint(last, 10, 64) // both numbers are protected by the line's checksum
 	r.LastSeen, _ = strconv.ParseInt(seen, 10, 64)
 	return r
@@ -96,26 +96,26 @@ func (r Run) packable() bool {
 func (s *State) Run(id string) Run {
 	r, ok := s.Runs[id]
 	if !ok {
-		r, _ = s.Packed.Run(id)
+		r, _ = s.PackedRuns.Run(id)
 	}
 	return r
 }
 
-// Pack moves old runs from a large table into Packed, except those for which keep returns true.
-func (s *State) Pack(now time.Time, keep func(run string) bool) {
+// PackRuns moves old runs from a large table into Packed, except those for which keep returns true.
+func (s *State) PackRuns(now time.Time, keep func(run string) bool) {
 	if len(s.Runs) <= packThreshold {
 		return
 	}
-	var runs []RunState
+	var runs []RunWithID
 	for id, r := range s.Runs {
-		if r.packable() && s.RolledBack[id] == 0 && !keep(id) {
-			runs = append(runs, RunState{id, r})
+		if r.packable() && s.RolledBackSeqs[id] == 0 && !keep(id) {
+			runs = append(runs, RunWithID{id, r})
 		}
 	}
 	if len(runs) <= packThreshold {
 		return
 	}
-	oldestFirst := func(a, b RunState) int { return cmp.Compare(a.LastSeen, b.LastSeen) }
+	oldestFirst := func(a, b RunWithID) int { return cmp.Compare(a.LastSeen, b.LastSeen) }
 	slices.SortFunc(runs, oldestFirst)
 	runs = runs[:len(runs)-packThreshold/2]
 	for _, r := range runs {
@@ -124,25 +124,25 @@ func (s *State) Pack(now time.Time, keep func(run string) bool) {
 		s.VerdictHistory.Evicted.Logged += r.LastSeq
 	}
 
-	runs = slices.AppendSeq(runs, s.Packed.all())
+	runs = slices.AppendSeq(runs, s.PackedRuns.all())
 	slices.SortFunc(runs, oldestFirst)
 	for len(runs) > maxPacked && runs[0].LastSeen < now.Add(-resendWindow).Unix() {
 		runs = runs[1:]
 	}
-	slices.SortFunc(runs, func(a, b RunState) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(runs, func(a, b RunWithID) int { return cmp.Compare(a.ID, b.ID) })
 	var text []byte
 	for _, r := range runs {
 		text = fmt.Appendf(text, " %s,%d,%d,%s", r.ID, r.LastSeq, r.LastSeen, r.Subject)
 	}
-	s.Packed = PackedRuns(text[1:])
+	s.PackedRuns = PackedRuns(text[1:])
 }
 
-// Unpack returns all packed runs to the table.
-func (s *State) Unpack() {
-	for r := range s.Packed.all() {
+// UnpackRuns returns all packed runs to the table.
+func (s *State) UnpackRuns() {
+	for r := range s.PackedRuns.all() {
 		s.Runs[r.ID] = r.Run
 		s.VerdictHistory.Evicted.Runs--
 		s.VerdictHistory.Evicted.Logged -= r.LastSeq
 	}
-	s.Packed = ""
+	s.PackedRuns = ""
 }

@@ -22,26 +22,26 @@ func TestPackingLosesNothing(t *testing.T) {
 	stay := map[string]Run{
 		"open":    {Subject: "logs.a.w", LastSeq: 1},
 		"dropped": {Subject: "logs.a.w", LastSeq: 2, Dropped: 1, Ended: true},
-		"doubted": {Subject: "logs.a.w", LastSeq: 1, Ended: true, Rebuilt: true},
+		"doubted": {Subject: "logs.a.w", LastSeq: 1, Ended: true, Uncertain: true},
 		"kept":    {Subject: "logs.a.w", LastSeq: 1, Ended: true},
 	}
 	maps.Copy(s.Runs, stay)
 	all := maps.Clone(s.Runs)
-	s.Pack(time.Now(), func(run string) bool { return run == "kept" })
+	s.PackRuns(time.Now(), func(run string) bool { return run == "kept" })
 	if len(s.Runs) != packThreshold/2+len(stay) || s.VerdictHistory.Evicted.Runs != packThreshold/2+2 {
 		t.Fatalf("%d runs in the table, %+v", len(s.Runs), s.VerdictHistory.Evicted)
 	}
 	read := NewState()
 	read.Apply(s.Snapshot())
 	for id, want := range all {
-		if _, packed := s.Packed.Run(id); packed == (s.Runs[id] == want) {
+		if _, packed := s.PackedRuns.Run(id); packed == (s.Runs[id] == want) {
 			t.Errorf("%s: packed %v, in the table %+v", id, packed, s.Runs[id])
 		}
 		if got := read.Run(id); got.LastSeq != want.LastSeq || got.Subject != want.Subject || read.Run(id+"!") != (Run{}) {
 			t.Errorf("%s: %+v, want %+v", id, got, want)
 		}
 	}
-	s.Unpack()
+	s.UnpackRuns()
 	if !maps.Equal(s.Runs, all) || s.VerdictHistory.Evicted.Runs+s.VerdictHistory.Evicted.Logged != 0 {
 		t.Errorf("%d runs of %d after unpacking, %+v", len(s.Runs), len(all), s.VerdictHistory.Evicted)
 	}
@@ -63,8 +63,8 @@ func TestOldestPackedRunsAreForgotten(t *testing.T) {
 	const over = 3
 	for now, forgotten := range map[time.Time]int{time.Now(): over, time.Unix(over, 0): 0} {
 		s := closedRuns(maxPacked + packThreshold/2 + over)
-		s.Pack(now, keepNone)
-		s.Unpack()
+		s.PackRuns(now, keepNone)
+		s.UnpackRuns()
 		if _, ok := s.Runs[fmt.Sprint("R", forgotten)]; !ok || s.VerdictHistory.Evicted.Runs != uint64(forgotten) {
 			t.Errorf("at %v: %+v, want %d forgotten", now, s.VerdictHistory.Evicted, forgotten)
 		}

@@ -13,17 +13,17 @@ import (
 // State is the result of applying a journal's entries in order.
 type State struct {
 	Runs            map[string]Run
-	Packed          PackedRuns
+	PackedRuns      PackedRuns
 	Files           map[string]FileRange   // by path
 	Staged          map[string][]FileRange // likewise
-	RolledBack      map[string]uint64
+	RolledBackSeqs  map[string]uint64
 	Position        StreamPosition
 	VerdictHistory  verdict.History
 	SplitAcrossLogs bool
 	Rebuilt         bool
 
 	// The catalog, by path.
-	ClosedGenerations map[string][]Generation
+	ClosedGenerations map[string][]CatalogEntry
 	RetiredUpTo       map[string]uint64
 	AnyPathExpired    bool
 	TimeCoverage      TimeCoverage
@@ -35,7 +35,7 @@ type State struct {
 func NewState() *State {
 	return &State{
 		Runs: map[string]Run{}, Files: map[string]FileRange{}, Staged: map[string][]FileRange{},
-		ClosedGenerations: map[string][]Generation{}, RetiredUpTo: map[string]uint64{}, RolledBack: map[string]uint64{},
+		ClosedGenerations: map[string][]CatalogEntry{}, RetiredUpTo: map[string]uint64{}, RolledBackSeqs: map[string]uint64{},
 		TimeCoverage: TimeCoverage{RetainedSince: map[string]int64{}},
 	}
 }
@@ -51,18 +51,18 @@ func (s *State) Apply(e *Entry) {
 			r.LastSeen = e.Time.Unix()
 		}
 		if _, known := s.Runs[r.ID]; !known {
-			s.Packed = s.Packed.Without(r.ID)
+			s.PackedRuns = s.PackedRuns.Without(r.ID)
 		}
 		s.Runs[r.ID] = r.Run
-		if r.LastSeq >= s.RolledBack[r.ID] {
-			delete(s.RolledBack, r.ID)
+		if r.LastSeq >= s.RolledBackSeqs[r.ID] {
+			delete(s.RolledBackSeqs, r.ID)
 		}
 	}
-	s.Packed = cmp.Or(e.Packed, s.Packed)
-	for id, last := range e.RolledBack {
-		s.RolledBack[id] = last
+	s.PackedRuns = cmp.Or(e.PackedRuns, s.PackedRuns)
+	for id, last := range e.RolledBackSeqs {
+		s.RolledBackSeqs[id] = last
 		if last == 0 {
-			delete(s.RolledBack, id)
+			delete(s.RolledBackSeqs, id)
 		}
 	}
 	if !e.Time.IsZero() {
@@ -84,16 +84,16 @@ func (s *State) Apply(e *Entry) {
 
 // MarkRunsUncertain marks every run as possibly further along than the table shows.
 func (s *State) MarkRunsUncertain() {
-	s.Unpack()
+	s.UnpackRuns()
 	for id, r := range s.Runs {
-		r.Rebuilt = true
+		r.Uncertain = true
 		s.Runs[id] = r
 	}
 }
 
 // Snapshot returns the whole state as a single entry.
 func (s *State) Snapshot() *Entry {
-	e := &Entry{Packed: s.Packed, SplitAcrossLogs: s.SplitAcrossLogs, Rebuilt: s.Rebuilt, RolledBack: s.RolledBack}
+	e := &Entry{PackedRuns: s.PackedRuns, SplitAcrossLogs: s.SplitAcrossLogs, Rebuilt: s.Rebuilt, RolledBackSeqs: s.RolledBackSeqs}
 	if !reflect.ValueOf(s.VerdictHistory).IsZero() {
 		e.VerdictHistory = &s.VerdictHistory
 	}
@@ -101,7 +101,7 @@ func (s *State) Snapshot() *Entry {
 		e.Position = &s.Position
 	}
 	for _, id := range slices.Sorted(maps.Keys(s.Runs)) {
-		e.Runs = append(e.Runs, RunState{id, s.Runs[id]})
+		e.Runs = append(e.Runs, RunWithID{id, s.Runs[id]})
 	}
 	s.snapshotFiles(e)
 	if s.TimeCoverage.Latest > 0 {
@@ -136,9 +136,9 @@ type Run struct {
 	// Incident is the cause, such as a killed relay, if the run's last record reports missing records. The count is in the
 	// verdict.History.
 	Incident verdict.Cause `json:"incident,omitempty"`
-	// Rebuilt is set if Last was taken from the log files, or if another log may have received records since. What was
+	// Uncertain is set if Last was taken from the log files, or if another log may have received records since. What was
 	// dropped or lost before the next record is then unknown.
-	Rebuilt bool `json:"rebuilt,omitempty"`
+	Uncertain bool `json:"rebuilt,omitempty"`
 	// Evicted is set in the commit that removes the run from the table.
 	Evicted bool `json:"gone,omitempty"`
 	// LastSeen is when the run was last active, in Unix seconds. If it is 0, State.Apply sets it to the time of the entry.
@@ -152,8 +152,8 @@ type Run struct {
 	UnresponsiveSince int64 `json:"quiet,omitempty"`
 }
 
-// RunState is a Run with its id.
-type RunState struct {
+// RunWithID is a Run with its id.
+type RunWithID struct {
 	ID string `json:"id"`
 	Run
 }
@@ -166,9 +166,9 @@ const SettlementVersion = 1
 type Settlement struct {
 	Version int `json:"version"`
 	verdict.Acceptance
-	Runs       map[string]RunSettlement `json:"runs,omitempty"`
-	History    verdict.History          `json:"history"` // its AcceptedFindings replace the current ones
-	RolledBack map[string]uint64        `json:"rolled_back,omitempty"`
+	Runs           map[string]RunSettlement `json:"runs,omitempty"`
+	History        verdict.History          `json:"history"` // its AcceptedFindings replace the current ones
+	RolledBackSeqs map[string]uint64        `json:"rolled_back,omitempty"`
 }
 
 // A RunSettlement is what is settled of a run that had reached the seq Last.

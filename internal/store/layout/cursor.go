@@ -104,9 +104,9 @@ func readGenerationsByHead(path string) (known map[uint32]uint64, oldest uint64)
 	if err != nil {
 		return nil, 0
 	}
-	s := h.FinalState()
+	s := h.ApplyAll()
 	known, oldest = map[uint32]uint64{}, s.NextGen(name)
-	for _, g := range s.Generations(name) {
+	for _, g := range s.CatalogEntries(name) {
 		oldest = min(oldest, g.Gen)
 		if g.HeadHash != 0 {
 			known[g.HeadHash] = g.Gen
@@ -122,7 +122,7 @@ func AtGenerationEnd(path string, at Cursor) bool {
 		return false
 	}
 	h, err := ReadJournal(dir)
-	return err == nil && slices.ContainsFunc(h.FinalState().ClosedGenerations[name], func(g journal.Generation) bool {
+	return err == nil && slices.ContainsFunc(h.ApplyAll().ClosedGenerations[name], func(g journal.CatalogEntry) bool {
 		return g.Gen == at.Generation && g.Size == at.Offset
 	})
 }
@@ -156,7 +156,7 @@ func ReadCommittedCursor(dir, name string) (Cursor, error) {
 			}
 		}
 		if window >= size {
-			if next := journal.Parse(text).FinalState().NextGen(name); next > 1 {
+			if next := journal.Parse(text).ApplyAll().NextGen(name); next > 1 {
 				return Cursor{Generation: next}, nil
 			}
 			return Cursor{}, nil

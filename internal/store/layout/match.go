@@ -23,7 +23,7 @@ type FileStats struct {
 
 // IsTruncated reports whether the file is known to hold less than a generation. The line count takes precedence over the size,
 // because another tool may have rewritten the same records in fewer bytes.
-func (m *FileStats) IsTruncated(g journal.Generation) bool {
+func (m *FileStats) IsTruncated(g journal.CatalogEntry) bool {
 	if m.Lines != Unmeasured {
 		return uint64(m.Lines) < g.LineCount || m.Bytes < g.AdoptedSize
 	}
@@ -32,18 +32,18 @@ func (m *FileStats) IsTruncated(g journal.Generation) bool {
 
 // A GenerationMatch is a generation of the catalog and its file.
 type GenerationMatch struct {
-	journal.Generation
+	journal.CatalogEntry
 	File     *FileStats // nil if it is gone
-	Location journal.Location
+	Location journal.FilePresence
 }
 
 // LacksRecords reports whether committed records are missing from the generation.
 func (m GenerationMatch) LacksRecords() bool {
-	return m.File == nil || m.WrittenAfterTruncate || m.File.IsTruncated(m.Generation)
+	return m.File == nil || m.WrittenAfterTruncate || m.File.IsTruncated(m.CatalogEntry)
 }
 
 // IdentifiedByName reports whether a file's name alone shows which generation it is, or that it is older than all of them.
-func (f File) IdentifiedByName(all []journal.Generation) bool {
+func (f File) IdentifiedByName(all []journal.CatalogEntry) bool {
 	_, listed := slices.BinarySearchFunc(all, f.Number, journal.CompareGen)
 	older := f.Scheme == SchemeNative && len(all) > 0 && f.Number < all[0].Gen
 	return f.MayBeNative() && listed || older
@@ -51,10 +51,10 @@ func (f File) IdentifiedByName(all []journal.Generation) bool {
 
 // MatchFiles finds the file of each generation, by its first line or else by its name. active is the journal's state of the active
 // file. The result omits the generations that logrotate's retention has deleted; see [journal.ExpectedGenerations] for retired.
-func MatchFiles(all []journal.Generation, active journal.FileRange, files []FileStats) (expected []GenerationMatch, retired uint64) {
+func MatchFiles(all []journal.CatalogEntry, active journal.FileRange, files []FileStats) (expected []GenerationMatch, retired uint64) {
 	found, byHead := make(map[uint64]*GenerationMatch, len(all)), make(map[uint32]*GenerationMatch, len(all))
 	for _, g := range all {
-		found[g.Gen] = &GenerationMatch{Generation: g}
+		found[g.Gen] = &GenerationMatch{CatalogEntry: g}
 		byHead[g.HeadHash] = found[g.Gen]
 	}
 	delete(byHead, 0)
@@ -79,7 +79,7 @@ func MatchFiles(all []journal.Generation, active journal.FileRange, files []File
 			m.keepBest(f, location)
 		}
 	}
-	kept, retired := journal.ExpectedGenerations(all, func(g journal.Generation) journal.Location { return found[g.Gen].Location })
+	kept, retired := journal.ExpectedEntries(all, func(g journal.CatalogEntry) journal.FilePresence { return found[g.Gen].Location })
 	for _, g := range kept {
 		expected = append(expected, *found[g.Gen])
 	}
@@ -88,7 +88,7 @@ func MatchFiles(all []journal.Generation, active journal.FileRange, files []File
 
 // keepBest makes f the match's file, unless the match has a better one. A generation has two files while it is being copied or
 // compressed.
-func (m *GenerationMatch) keepBest(f *FileStats, location journal.Location) {
+func (m *GenerationMatch) keepBest(f *FileStats, location journal.FilePresence) {
 	m.Location = max(m.Location, location)
 	old := m.File
 	switch {

@@ -49,7 +49,7 @@ func (d *Dir) diffCatalog() *journal.Entry {
 // missing.
 func diffGenerations(e *journal.Entry, expected []layout.GenerationMatch) (files, lines uint64) {
 	for _, m := range expected {
-		before, g := m.Generation, m.Generation
+		before, g := m.CatalogEntry, m.CatalogEntry
 		if m.File != nil && m.File.Bytes != layout.Unmeasured {
 			g.Truncated = m.File.IsTruncated(g)
 		}
@@ -71,11 +71,11 @@ func (d *Dir) Intact() bool { return d.intact }
 // finishAudit updates Intact and schedules the next audit. The audit's entry must already be applied.
 func (d *Dir) finishAudit() {
 	s, redundant := d.history.Base, sync.OnceValue(d.redundancyChecker)
-	damaged := func(g journal.Generation) bool {
+	damaged := func(g journal.CatalogEntry) bool {
 		return (g.ReportedMissing || g.WrittenAfterTruncate) && s.VerdictHistory.AcceptedCount(verdict.FilesMissing, g.Key()) == 0
 	}
-	d.intact = len(s.RolledBack) == 0 && !slices.ContainsFunc(s.Paths(), func(name string) bool {
-		return slices.ContainsFunc(s.Generations(name), damaged) && !redundant()(name)
+	d.intact = len(s.RolledBackSeqs) == 0 && !slices.ContainsFunc(s.Paths(), func(name string) bool {
+		return slices.ContainsFunc(s.CatalogEntries(name), damaged) && !redundant()(name)
 	})
 	files := 0
 	for _, closed := range s.ClosedGenerations {
@@ -110,7 +110,7 @@ func (d *Dir) statFiles(l listCache, name string) (all []layout.FileStats, err e
 		files = append(files, layout.File{Path: name}) // closed by recovery, and not yet written to again
 	}
 	closed := d.history.Base.ClosedGenerations[name]
-	missed := slices.DeleteFunc(slices.Clone(closed), func(g journal.Generation) bool { return !g.ReportedMissing })
+	missed := slices.DeleteFunc(slices.Clone(closed), func(g journal.CatalogEntry) bool { return !g.ReportedMissing })
 	for i, f := range files {
 		m := layout.FileStats{File: f, Bytes: layout.Unmeasured, Lines: layout.Unmeasured}
 		if !f.IdentifiedByName(closed) {
@@ -119,7 +119,7 @@ func (d *Dir) statFiles(l listCache, name string) (all []layout.FileStats, err e
 				return nil, err
 			}
 		}
-		if len(files)-i <= maxStatFiles || slices.ContainsFunc(missed, func(g journal.Generation) bool { return g.Gen == f.Number || g.HeadHash == m.HeadHash }) {
+		if len(files)-i <= maxStatFiles || slices.ContainsFunc(missed, func(g journal.CatalogEntry) bool { return g.Gen == f.Number || g.HeadHash == m.HeadHash }) {
 			switch info, err := d.root.Lstat(f.Path); {
 			case err != nil:
 			case f.Compression != layout.NoCompression:
@@ -172,15 +172,15 @@ func (d *Dir) adoptFiles() (err error) {
 
 // The collector uses these methods to date findings and to expire them.
 
-// Timestamp returns the log's current time; see journal.State.Timestamp.
-func (d *Dir) Timestamp() int64 { return d.history.Base.Timestamp(d.opts.Clock()) }
+// LogicalTime returns the log's current time; see journal.State.Timestamp.
+func (d *Dir) LogicalTime() int64 { return d.history.Base.LogicalTime(d.opts.Clock()) }
 
 // RetentionHorizon returns the time up to which retention has deleted the log's records.
 func (d *Dir) RetentionHorizon() int64 { return layout.RetentionHorizon(d.history.Base, d.handlers) }
 
-// RolledBack returns, for each run, the highest seq of the commits that recovery rolled back, as of the last sync. The map
+// RolledBackSeqs returns, for each run, the highest seq of the commits that recovery rolled back, as of the last sync. The map
 // is read-only.
-func (d *Dir) RolledBack() map[string]uint64 { return d.history.Base.RolledBack }
+func (d *Dir) RolledBackSeqs() map[string]uint64 { return d.history.Base.RolledBackSeqs }
 
 // Audit syncs all commits and compares the catalog with the files, so that RolledBack and Intact are up to date. After an
 // error the caller must call Recover.

@@ -137,8 +137,8 @@ func (f *File) adoptContent(size int64) (err error) {
 // generation, it continues that generation. Otherwise it gets the next free one.
 func (f *File) assignGeneration(l listCache) error {
 	d := f.dir
-	var last journal.Generation
-	if all := d.history.Base.Generations(f.path); len(all) > 0 {
+	var last journal.CatalogEntry
+	if all := d.history.Base.CatalogEntries(f.path); len(all) > 0 {
 		last = all[len(all)-1]
 	}
 	if f.committedState.HeadHash != 0 && f.committedState.HeadHash == last.HeadHash {

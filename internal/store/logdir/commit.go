@@ -12,15 +12,15 @@ import (
 
 // The journal stores these parts of a commit unchanged.
 type (
-	Run      = journal.Run
-	RunState = journal.RunState
-	Position = journal.StreamPosition
+	Run       = journal.Run
+	RunWithID = journal.RunWithID
+	Position  = journal.StreamPosition
 )
 
 // Commit is the state that is committed together with the appended bytes. All values are absolute, not deltas. Dir.Commit
 // retains none of it.
 type Commit struct {
-	Runs             []RunState
+	Runs             []RunWithID
 	Position         *Position        // nil: unchanged
 	VerdictHistory   *verdict.History // nil: unchanged
 	SettledRollbacks []string         // runs to remove from RolledBack; only together with VerdictHistory
@@ -87,10 +87,10 @@ func (d *Dir) commit(c Commit) error {
 		e.VerdictHistory = new(*c.VerdictHistory)
 	}
 	if len(c.SettledRollbacks) > 0 {
-		e.RolledBack = map[string]uint64{}
+		e.RolledBackSeqs = map[string]uint64{}
 	}
 	for _, id := range c.SettledRollbacks {
-		e.RolledBack[id] = 0
+		e.RolledBackSeqs[id] = 0
 	}
 	d.history.Entries = append(d.history.Entries, e)
 	if err := d.journal.append(e, d.history.SyncedUpTo); err != nil {

@@ -89,9 +89,9 @@ func (d *Dir) start(ctx context.Context) (err error) {
 	if s.SplitAcrossLogs {
 		s.MarkRunsUncertain()
 	}
-	s.MarkUnresponsive(d.opts.Clock())
+	s.MarkRunsUnresponsive(d.opts.Clock())
 	if d.opts.RunInUse != nil {
-		s.Pack(d.opts.Clock(), d.opts.RunInUse)
+		s.PackRuns(d.opts.Clock(), d.opts.RunInUse)
 	}
 	migrated := d.history.Binary
 	err = d.finishRecovery()
@@ -137,13 +137,13 @@ func (d *Dir) restoreLastCommit(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if d.history.Damage == nil {
+	if d.history.DamageErr == nil {
 		r, err := d.planRecovery(d.history)
 		if err != nil {
 			return err
 		}
-		d.history.Damage = r.checkStale()
-		if d.history.Damage == nil {
+		d.history.DamageErr = r.checkStale()
+		if d.history.DamageErr == nil {
 			// With FSYNC=always, the last commit's sync may have failed before the process died. A resend of its records is
 			// acknowledged at once, without a write, so they must be rewritten and synced now.
 			return r.apply(d.opts.Sync == SyncAlways)
@@ -360,7 +360,7 @@ func (d *Dir) VerdictHistory() verdict.History { return d.history.Base.VerdictHi
 func (d *Dir) Runs() map[string]Run { return d.history.Base.Runs }
 
 // PackedRuns returns the known runs that are not in Runs, as of the same commit.
-func (d *Dir) PackedRuns() journal.PackedRuns { return d.history.Base.Packed }
+func (d *Dir) PackedRuns() journal.PackedRuns { return d.history.Base.PackedRuns }
 
 // Position returns the stream position of the last commit.
 func (d *Dir) Position() Position { return d.position }

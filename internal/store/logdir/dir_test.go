@@ -62,7 +62,7 @@ func (s *fixture) write(run string, seq uint64, names ...string) {
 		s.must(err)
 		f.Append([]byte(line(run, seq)))
 	}
-	s.must(s.Commit(Commit{Runs: []RunState{{ID: run, Run: Run{Subject: "logs.x." + run, LastSeq: seq}}}}))
+	s.must(s.Commit(Commit{Runs: []RunWithID{{ID: run, Run: Run{Subject: "logs.x." + run, LastSeq: seq}}}}))
 }
 
 // expectRecords checks that a file contains exactly the given records of a run.
@@ -151,7 +151,7 @@ func TestFailedCommitIsRolledBack(t *testing.T) {
 		f, err := s.File("app.jsonl", FileOptions{})
 		s.must(err)
 		f.Append([]byte(line("a", seq+1)))
-		if err := s.Commit(Commit{Runs: []RunState{{ID: "a", Run: Run{Subject: "logs.x.a", LastSeq: seq + 1}}}}); err == nil {
+		if err := s.Commit(Commit{Runs: []RunWithID{{ID: "a", Run: Run{Subject: "logs.x.a", LastSeq: seq + 1}}}}); err == nil {
 			t.Fatal("a commit succeeds without its sync")
 		}
 		m.plan = nil
@@ -244,7 +244,7 @@ func TestRebuildFindsAllRuns(t *testing.T) {
 			}
 			s.events = nil
 			s.open()
-			if a, b := s.Runs()["a"], s.Runs()["b"]; a.LastSeq != 5 || b.LastSeq != 5 || !a.Rebuilt {
+			if a, b := s.Runs()["a"], s.Runs()["b"]; a.LastSeq != 5 || b.LastSeq != 5 || !a.Uncertain {
 				t.Error(s.Runs())
 			}
 			s.expectEvents(c.want...)
@@ -255,7 +255,7 @@ func TestRebuildFindsAllRuns(t *testing.T) {
 			// deleted.
 			s.must(s.Close())
 			s.open()
-			if runs := s.Runs(); runs["a"].Rebuilt || !runs["b"].Rebuilt || s.RunsOrigin() != OriginRebuilt {
+			if runs := s.Runs(); runs["a"].Uncertain || !runs["b"].Uncertain || s.RunsOrigin() != OriginRebuilt {
 				t.Error("at the next start: ", runs, s.RunsOrigin())
 			}
 		})
@@ -296,7 +296,7 @@ func TestStaleJournalWithTornCommitKeepsNewerRecords(t *testing.T) {
 	f, err := s.File("app.jsonl", FileOptions{})
 	s.must(err)
 	f.Append([]byte(line("a", 2) + line("a", 3)))
-	s.must(s.Commit(Commit{Runs: []RunState{{ID: "a", Run: Run{Subject: "logs.x.a", LastSeq: 3}}}}))
+	s.must(s.Commit(Commit{Runs: []RunWithID{{ID: "a", Run: Run{Subject: "logs.x.a", LastSeq: 3}}}}))
 	journal := slices.Clone(m.disk.file(logDir + "/" + journalName).data)
 	s.must(s.Close())
 	log := m.disk.file(logDir + "/app.jsonl") // as if the collector had been killed here

@@ -87,7 +87,7 @@ func (d *driver) checkPosition() error {
 		return fmt.Errorf("position %v, table says %v", got, want)
 	}
 	var lines uint64
-	for _, g := range d.dir.history.Base.Generations("sub/a.log") {
+	for _, g := range d.dir.history.Base.CatalogEntries("sub/a.log") {
 		lines += g.LineCount
 	}
 	if lines != d.table["a"].LastSeq {
@@ -130,7 +130,7 @@ func (d *driver) commit() error {
 		for range n {
 			d.log(&run, id)
 		}
-		c.Runs = append(c.Runs, RunState{ID: id, Run: run})
+		c.Runs = append(c.Runs, RunWithID{ID: id, Run: run})
 	}
 	return d.finish(c)
 }
@@ -213,7 +213,7 @@ func (d *driver) resendAll() error {
 			for run.LastSeq < d.sent[id].LastSeq {
 				d.log(&run, id)
 			}
-			c.Runs = append(c.Runs, RunState{ID: id, Run: run})
+			c.Runs = append(c.Runs, RunWithID{ID: id, Run: run})
 		}
 		if d.finish(c) == nil {
 			return nil

@@ -259,7 +259,7 @@ func (f *File) closeGoneGeneration() error {
 	}
 	d.opts.OnEvent(e)
 	f.inJournal, d.needsAudit = false, true
-	if err := d.recordChange(&journal.Entry{ClosedGenerations: []journal.Generation{f.committedState.Generation()}}); err != nil {
+	if err := d.recordChange(&journal.Entry{ClosedGenerations: []journal.CatalogEntry{f.committedState.CatalogEntry()}}); err != nil {
 		return err
 	}
 	f.close()

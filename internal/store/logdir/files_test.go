@@ -280,7 +280,7 @@ func TestRebuildAfterKillDuringLargeCommit(t *testing.T) {
 				f.Append([]byte(line("a", seq)))
 			}
 		}
-		return s.Commit(Commit{Runs: []RunState{{ID: "a", Run: Run{Subject: "logs.x.a", LastSeq: records}}}})
+		return s.Commit(Commit{Runs: []RunWithID{{ID: "a", Run: Run{Subject: "logs.x.a", LastSeq: records}}}})
 	}
 	var want string
 	for seq := range uint64(records) {

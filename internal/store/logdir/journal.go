@@ -122,7 +122,7 @@ func readJournal(root filesystem.Root) (*journal.History, error) {
 	h := &journal.History{Base: journal.NewState()}
 	text, err := readFile(root, journalName)
 	if errors.Is(err, fs.ErrNotExist) {
-		h.Damage = errNoJournal
+		h.DamageErr = errNoJournal
 		return h, nil
 	}
 	if err != nil {

@@ -51,7 +51,7 @@ func TestReadJournal(t *testing.T) {
 	f, err := d.File("app.jsonl", FileOptions{})
 	testutil.Must(t, err)
 	f.Append([]byte("one\n"))
-	testutil.Must(t, d.Commit(Commit{Runs: []RunState{{ID: "r1", Run: Run{Subject: "logs.etl.w3", LastSeq: 1}}}}))
+	testutil.Must(t, d.Commit(Commit{Runs: []RunWithID{{ID: "r1", Run: Run{Subject: "logs.etl.w3", LastSeq: 1}}}}))
 	m.kill()
 	node := disk.file(logDir + "/" + journalName)
 	const want = `{"format":"logbraid journal","version":1,"boot":"boot 0","crc":"CRC"}
@@ -91,7 +91,7 @@ func TestReadJournal(t *testing.T) {
 func FuzzJournal(f *testing.F) {
 	text, _ := journal.AppendLine(nil, journal.Header{Format: journal.Format, Version: journal.Version})
 	for n := range 3 {
-		text, _ = journal.AppendLine(text, &journal.Entry{Number: uint64(n + 1), SyncedUpTo: uint64(n), Runs: []RunState{{ID: fmt.Sprint(n), Run: Run{LastSeq: 7}}}})
+		text, _ = journal.AppendLine(text, &journal.Entry{Number: uint64(n + 1), SyncedUpTo: uint64(n), Runs: []RunWithID{{ID: fmt.Sprint(n), Run: Run{LastSeq: 7}}}})
 	}
 	f.Add(text)
 	f.Add(text[:len(text)-30])

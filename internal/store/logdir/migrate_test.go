@@ -40,7 +40,7 @@ func TestBinaryJournalIsMigrated(t *testing.T) {
 				s.open()
 				s.expectEvents()
 				runs := slices.Collect(maps.Values(s.Runs()))
-				if !slices.ContainsFunc(runs, func(r Run) bool { return r.LastSeq >= 3 && r.Ended && !r.Rebuilt }) || s.RunsOrigin() != OriginComplete {
+				if !slices.ContainsFunc(runs, func(r Run) bool { return r.LastSeq >= 3 && r.Ended && !r.Uncertain }) || s.RunsOrigin() != OriginComplete {
 					t.Error(runs, s.RunsOrigin())
 				}
 				s.must(s.Close())
@@ -56,7 +56,7 @@ func TestBinaryJournalIsMigrated(t *testing.T) {
 	// Truncated at any offset, it must read as the journal of an earlier moment.
 	var size int64
 	for n := range len(whole) + 1 {
-		now := journal.ParseBinary(time.Time{}, whole[:n]).FinalState().Files["app.txt"].To
+		now := journal.ParseBinary(time.Time{}, whole[:n]).ApplyAll().Files["app.txt"].To
 		if now < size || n == len(whole) && now != int64(len(log)) {
 			t.Fatalf("cut at %d it covers %d bytes, before that %d", n, now, size)
 		}

@@ -26,9 +26,9 @@ import (
 // The journal's state of a run is kept where it is ahead of the files, because retention may have deleted the run's last lines.
 // Each file is adopted as it is by the next write to it.
 func (d *Dir) rebuild(ctx context.Context) error {
-	damaged := d.history.Damage != errNoJournal
+	damaged := d.history.DamageErr != errNoJournal
 	if damaged {
-		d.opts.OnEvent(Event{Kind: JournalDamaged, Path: d.absPath(journalName), Err: d.history.Damage, Detail: "all log files are read instead"})
+		d.opts.OnEvent(Event{Kind: JournalDamaged, Path: d.absPath(journalName), Err: d.history.DamageErr, Detail: "all log files are read instead"})
 	}
 	last := map[string]uint64{}
 	r := &seqScanner{dir: d, maxSeq: last, lines: layout.NewLineReader(nil)}
@@ -40,7 +40,7 @@ func (d *Dir) rebuild(ctx context.Context) error {
 		return fmt.Errorf("finish the last commit: %w", err)
 	}
 	s := d.history.Base
-	s.Unpack()
+	s.UnpackRuns()
 	for id, seq := range last {
 		run, known := s.Runs[id]
 		if !known || run.LastSeq < seq {
@@ -83,7 +83,7 @@ func (d *Dir) markActiveClosed() error {
 		outdated := highest >= s.NextGen(name)+uint64(len(s.Staged[name]))
 		s.MarkActiveClosed(name)
 		if outdated {
-			s.ClosedGenerations[name] = slices.DeleteFunc(s.ClosedGenerations[name], func(g journal.Generation) bool { return !g.ReportedMissing })
+			s.ClosedGenerations[name] = slices.DeleteFunc(s.ClosedGenerations[name], func(g journal.CatalogEntry) bool { return !g.ReportedMissing })
 			delete(s.Staged, name)
 		}
 	}

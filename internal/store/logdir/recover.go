@@ -262,7 +262,7 @@ func (r *recovery) reportRollback(rolledBack []*journal.Entry) {
 	for id, run := range newest.Runs {
 		records += run.LastSeq - min(run.LastSeq, r.history.Base.Run(id).LastSeq)
 		if run.LastSeq > r.history.Base.Run(id).LastSeq {
-			r.history.Base.RolledBack[id] = max(r.history.Base.RolledBack[id], run.LastSeq)
+			r.history.Base.RolledBackSeqs[id] = max(r.history.Base.RolledBackSeqs[id], run.LastSeq)
 		}
 	}
 	if records > 0 {

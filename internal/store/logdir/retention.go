@@ -227,7 +227,7 @@ func (d *Dir) rotateIfIdle(e *journal.Entry, name string, family Family, l listC
 		return false, nil
 	}
 	if st, known := d.history.Base.Files[name]; known {
-		e.ClosedGenerations = append(e.ClosedGenerations, st.Generation())
+		e.ClosedGenerations = append(e.ClosedGenerations, st.CatalogEntry())
 	}
 	return true, d.root.Sync(path.Dir(name))
 }
@@ -242,7 +242,7 @@ func (d *Dir) removeFromCatalog(e *journal.Entry, name string, l listCache) {
 	if files, err := l.rotatedFiles(name); err != nil || len(files) > 0 {
 		return
 	}
-	allRetired := s.RetiredUpTo[name] > 0 && len(s.Generations(name)) == 0
+	allRetired := s.RetiredUpTo[name] > 0 && len(s.CatalogEntries(name)) == 0
 	if !allRetired || d.files[name] != nil {
 		return
 	}

@@ -50,7 +50,7 @@ func TestRotationPostponed(t *testing.T) {
 					written += line("r", seq)
 					f.Append([]byte(line("r", seq)))
 				}
-				s.must(s.Commit(Commit{Runs: []RunState{{ID: "r", Run: Run{Subject: "logs.x.r", LastSeq: seq}}}}))
+				s.must(s.Commit(Commit{Runs: []RunWithID{{ID: "r", Run: Run{Subject: "logs.x.r", LastSeq: seq}}}}))
 			}
 			disk.renameBlocked = map[string]bool{"a.log": true, journalName: true}
 			for range 3 {

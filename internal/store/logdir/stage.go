@@ -113,7 +113,7 @@ func (d *Dir) installStaged() (*journal.Entry, error) {
 		active.Inode = info.ID.Inode
 		e.Files = append(e.Files, active)
 		for _, st := range staged[:len(staged)-1] {
-			e.ClosedGenerations = append(e.ClosedGenerations, st.Generation())
+			e.ClosedGenerations = append(e.ClosedGenerations, st.CatalogEntry())
 		}
 	}
 	return e, nil

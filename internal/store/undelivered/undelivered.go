@@ -110,7 +110,7 @@ func CountInDir(dir string, timeout time.Duration) (n uint64) {
 		if state == nil {
 			state = journal.NewState()
 			if h, err := layout.ReadJournal(dir); err == nil { // without a journal, everything in the buffers counts
-				state = h.FinalState()
+				state = h.ApplyAll()
 			}
 		}
 		return state.Run(run)

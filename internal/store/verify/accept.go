@@ -55,7 +55,7 @@ func (r Result) Settlements(ctx context.Context, a verdict.Acceptance) (map[stri
 	for _, d := range r.dirs {
 		h := d.state.VerdictHistory
 		s := journal.Settlement{
-			Version: journal.SettlementVersion, Acceptance: a, Runs: map[string]journal.RunSettlement{}, RolledBack: d.state.RolledBack,
+			Version: journal.SettlementVersion, Acceptance: a, Runs: map[string]journal.RunSettlement{}, RolledBackSeqs: d.state.RolledBackSeqs,
 			History: verdict.History{Evicted: h.Evicted, Incidents: h.Incidents, Rejections: h.Rejections},
 		}
 		for id, run := range d.state.Runs {

@@ -17,7 +17,7 @@ import (
 func (d *directory) checkFiles(v *verifier) (removed shortfall) {
 	current := d.state
 	if h, err := layout.ReadJournal(d.path); d.collectorRunning && err == nil {
-		current = h.FinalState() // retention may have deleted more files meanwhile
+		current = h.ApplyAll() // retention may have deleted more files meanwhile
 	}
 	var standalone []layout.FileStats // files that were moved to an archive, and named in addition to the directory
 	for i, f := range v.report.Files {
@@ -79,7 +79,7 @@ func (c *catalogCheck) addMissingFiles(files uint64, example string) {
 
 // checkCatalogued checks the generations in the catalog, and returns how many lines they lack.
 func (c *catalogCheck) checkCatalogued(standalone []layout.FileStats) (lines shortfall) {
-	all := slices.DeleteFunc(c.state.Generations(c.Name), func(g journal.Generation) bool { return g.Gen <= c.retiredUpTo })
+	all := slices.DeleteFunc(c.state.CatalogEntries(c.Name), func(g journal.CatalogEntry) bool { return g.Gen <= c.retiredUpTo })
 	files := slices.Clone(standalone)
 	for i, f := range c.files {
 		files = append(files, c.log.results[i].stats(f))
@@ -118,16 +118,16 @@ func (c *catalogCheck) checkCatalogued(standalone []layout.FileStats) (lines sho
 }
 
 // hasMixedRotation reports whether the log has logrotate's files next to ours, or ones older than what retention has deleted.
-func (c *catalogCheck) hasMixedRotation(all []journal.Generation) bool {
+func (c *catalogCheck) hasMixedRotation(all []journal.CatalogEntry) bool {
 	i := slices.IndexFunc(c.files, func(f layout.File) bool { return f.Scheme > layout.SchemeNative })
 	return i >= 0 && (slices.ContainsFunc(c.files, func(f layout.File) bool { return f.Scheme == layout.SchemeNative }) ||
-		!slices.ContainsFunc(all, func(g journal.Generation) bool { return g.HeadHash == c.log.results[i].headHash }))
+		!slices.ContainsFunc(all, func(g journal.CatalogEntry) bool { return g.HeadHash == c.log.results[i].headHash }))
 }
 
 // checkUncatalogued checks, by their numbers, the files that were rotated before the catalog began.
 func (c *catalogCheck) checkUncatalogued() {
 	next := c.state.NextGen(c.Name) // the first generation in the journal
-	all := c.state.Generations(c.Name)
+	all := c.state.CatalogEntries(c.Name)
 	if len(all) > 0 {
 		next = all[0].Gen
 	}
@@ -146,7 +146,7 @@ func (c *catalogCheck) checkUncatalogued() {
 		case f.Scheme == layout.SchemeNative && head == 0:
 			c.addMissingFiles(1, f.Path) // an empty file is never rotated
 			files = append(files, f)
-		case head != 0 && !slices.ContainsFunc(all, func(g journal.Generation) bool { return g.HeadHash == head }):
+		case head != 0 && !slices.ContainsFunc(all, func(g journal.CatalogEntry) bool { return g.HeadHash == head }):
 			files, c.lacksLineCounts = append(files, f), true
 		}
 	}
@@ -182,9 +182,9 @@ func (d *directory) tryFileStats(ctx context.Context, o Options) bool {
 		return false
 	}
 	l := *d.logs[0]
-	all := d.state.Generations(l.Name)
+	all := d.state.CatalogEntries(l.Name)
 	for _, m := range o.StatFiles(ctx, l.Path) {
-		i := slices.IndexFunc(all, func(g journal.Generation) bool { return matchesGeneration(m, g) })
+		i := slices.IndexFunc(all, func(g journal.CatalogEntry) bool { return matchesGeneration(m, g) })
 		switch {
 		case i >= 0:
 			l.files = append(l.files, m.File)
@@ -201,7 +201,7 @@ func (d *directory) tryFileStats(ctx context.Context, o Options) bool {
 	return true
 }
 
-func matchesGeneration(m layout.FileStats, g journal.Generation) bool {
+func matchesGeneration(m layout.FileStats, g journal.CatalogEntry) bool {
 	same := m.HeadHash == g.HeadHash
 	if m.Scheme == layout.SchemeNative {
 		same = m.Number == g.Gen

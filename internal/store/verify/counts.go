@@ -73,7 +73,7 @@ func (d *directory) historyFindings(summaries map[string]verdict.RunSummary) []v
 		return summaries[r.Run].LastSeq >= r.LastSeq && d.state.Runs[r.Run].LastSeq < r.LastSeq // another directory accepted these records
 	})
 	var notResent uint64
-	for id, last := range d.state.RolledBack {
+	for id, last := range d.state.RolledBackSeqs {
 		notResent += verdict.SubSat(last, summaries[id].LastSeq)
 	}
 	return append(h.Findings(), verdict.Finding{Cause: verdict.Removed, Count: notResent, Detail: "rolled back after a power failure, and not resent"})

@@ -142,8 +142,8 @@ func (d *directory) readJournal() error {
 	if err != nil {
 		return err
 	}
-	if h.Damage != nil {
-		return h.Damage
+	if h.DamageErr != nil {
+		return h.DamageErr
 	}
 	d.journalStarted = d.collectorRunning && h.LastTime.Unix() >= d.startedAt
 	last := len(h.Entries) - 1
@@ -151,8 +151,8 @@ func (d *directory) readJournal() error {
 	if d.commitUnfinished {
 		h.Entries = h.Entries[:last]
 	}
-	d.state, d.hasJournal = h.FinalState(), true
-	d.state.Unpack() // every run is compared with the files
+	d.state, d.hasJournal = h.ApplyAll(), true
+	d.state.UnpackRuns() // every run is compared with the files
 	if h.HasBadLine {
 		return errors.New("some of its lines are damaged")
 	}
@@ -268,7 +268,7 @@ func (d *directory) read(ctx context.Context, v *verifier) error {
 
 func (d *directory) readLog(ctx context.Context, v *verifier, l *log, files []layout.File) error {
 	bases := map[uint32]int64{}
-	for _, g := range d.state.Generations(l.Name) {
+	for _, g := range d.state.CatalogEntries(l.Name) {
 		bases[g.HeadHash] = g.AdoptedSize
 	}
 	for _, f := range files {

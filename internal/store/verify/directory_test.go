@@ -40,7 +40,7 @@ func newFixture(t *testing.T, filter string, keep int, shared bool) *fixture {
 func (s *fixture) commit(id record.Identity, text string, r logdir.Run) {
 	r.Subject = "logs.etl." + id.Worker
 	s.file.Append([]byte(text))
-	testutil.Must(s, s.dir.Commit(logdir.Commit{Runs: []logdir.RunState{{ID: id.Run, Run: r}}}))
+	testutil.Must(s, s.dir.Commit(logdir.Commit{Runs: []logdir.RunWithID{{ID: id.Run, Run: r}}}))
 }
 
 // writeShortRuns writes eight files, each with one whole run of ten records.

@@ -88,7 +88,7 @@ func checkCommitted(dir string, s journal.Settlement) error {
 	if err != nil {
 		return err
 	}
-	if a := h.FinalState().VerdictHistory.Accepted; a == nil || !a.Time.Equal(s.Time) {
+	if a := h.ApplyAll().VerdictHistory.Accepted; a == nil || !a.Time.Equal(s.Time) {
 		return errors.New("another process is accepting findings at the same time; try again")
 	}
 	return nil
