@@ -127,7 +127,7 @@ func Recover(ctx context.Context, dir string) error {
 func (p *resolvedConfig) useExistingJSONFiles() error {
 	outputs, found := layout.ReadHandlers(p.dir)
 	if !found {
-		main, err := layout.Find(p.dir)
+		main, err := layout.FindMainLog(p.dir)
 		if err != nil {
 			return err
 		}

@@ -74,7 +74,7 @@ func TestDeathIsLoggedOnceAcrossRestart(t *testing.T) {
 	w.Line()
 	w.Kill()
 	m.Exited("w1", w.Wait())
-	for _, name := range []string{layout.BufferDir, layout.DeathsDir} {
+	for _, name := range []string{layout.BufferDir, layout.ExitStateDir} {
 		testutil.Must(t, os.CopyFS(filepath.Join(saved, name), os.DirFS(layout.StatePath(dir, name))))
 	}
 	m = start(t, testConfig(dir))

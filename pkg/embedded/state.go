@@ -57,7 +57,7 @@ func stateDirOf(dir, bufferDir string) (s stateDir, err error) {
 
 func (s stateDir) addressFile() string { return layout.StatePath(s.logDir, layout.AddressFile) }
 func (s stateDir) tokensDir() string   { return layout.StatePath(s.logDir, layout.TokensDir) }
-func (s stateDir) deathsDir() string   { return layout.StatePath(s.logDir, layout.DeathsDir) }
+func (s stateDir) deathsDir() string   { return layout.StatePath(s.logDir, layout.ExitStateDir) }
 func (s stateDir) storeDir() string    { return layout.StatePath(s.logDir, layout.StreamDir) }
 func (s stateDir) keys() join.KeyStore { return join.KeyStoreIn(layout.StatePath(s.logDir)) }
 func (s stateDir) bufferDir() string   { return s.bufferDirs[0] }

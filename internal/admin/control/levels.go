@@ -117,7 +117,7 @@ func (c *Client) filterNote() string {
 	if c.NATS != nil {
 		return ""
 	}
-	log, _ := layout.Find(c.Dir) // readAcks reports the error
+	log, _ := layout.FindMainLog(c.Dir) // readAcks reports the error
 	switch log.Handler.Filter {
 	case "", "level=debug", "level=info", "level=warn": // an acknowledgement is a warning
 		return ""

@@ -133,7 +133,7 @@ type FileUsage struct {
 func listFiles(dirs []string) []FileUsage {
 	all := []FileUsage{}
 	for _, dir := range dirs {
-		logs, _ := layout.Logs(dir) // the verdict reports a missing directory
+		logs, _ := layout.ListLogs(dir) // the verdict reports a missing directory
 		rotated, listed := map[string][]string{}, map[string]bool{}
 		for _, log := range logs {
 			if folder := filepath.Dir(log.Path); !listed[folder] { // list it once: it may hold a log for each of a thousand workers

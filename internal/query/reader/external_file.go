@@ -43,7 +43,7 @@ func startsWithNativeRecord(in *layout.LineReader) (ours, empty bool) {
 	for in.Offset < readSize {
 		line, err := in.Next()
 		if err != nil {
-			return false, in.Offset+in.TrailingBytes() == 0
+			return false, in.Offset+in.TrailingLen() == 0
 		}
 		hasLevel := jsonline.Lookup(bytes.TrimPrefix(line, []byte("\ufeff")), "level") != nil
 		line, ok := jsonline.AppendCanonical(nil, line)

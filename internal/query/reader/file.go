@@ -73,7 +73,7 @@ func (p logFile) lineStartAfter(offset int64) int64 {
 	}
 	defer l.close()
 	if _, err := l.in.Next(); err != nil && err != layout.ErrTooLong {
-		return offset + l.in.TrailingBytes()
+		return offset + l.in.TrailingLen()
 	}
 	return l.in.Offset
 }

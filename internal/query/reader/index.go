@@ -210,7 +210,7 @@ func (x *index) summarize(ctx context.Context, p logFile, s byteRange, stable in
 		if to <= stable {
 			limit = min(limit, stable)
 		}
-		block := l.in.NextBuffered(limit)
+		block := l.in.NextBufferedLines(limit)
 		n := counter.AddBlock(block)
 		l.in.Unread(len(block) - n)
 		to, end = l.in.Offset, updateLineSuffix(end, block[:n])

@@ -19,7 +19,7 @@ import (
 func (l *jobLog) logLarge(run string) { l.log(run, "w1", strings.Repeat("x", 2*chunkSize), "") }
 
 func (l *liveLog) summaries() []string {
-	paths, err := filepath.Glob(layout.StatePath(l.dir(), layout.IndexDir, "*"))
+	paths, err := filepath.Glob(layout.StatePath(l.dir(), layout.SummaryCacheDir, "*"))
 	testutil.Must(l.t, err)
 	return paths
 }
@@ -203,7 +203,7 @@ func TestUntilSkipsZonesButNoLateRecord(t *testing.T) {
 
 func TestUnwritableIndexIsCachedInMemory(t *testing.T) {
 	l, hidden := newJobLog(t), inJob(jobB)
-	testutil.Must(l.t, os.WriteFile(layout.StatePath(l.dir(), layout.IndexDir), nil, 0o600))
+	testutil.Must(l.t, os.WriteFile(layout.StatePath(l.dir(), layout.SummaryCacheDir), nil, 0o600))
 	l.lead(jobA)
 	l.lead(jobB)
 	l.logLarge(hidden)

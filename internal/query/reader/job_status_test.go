@@ -226,7 +226,7 @@ func TestFollowUntilStandbyJobEnds(t *testing.T) {
 	lock := l.lock()
 	l.lead(jobA)
 	b, worker := l.standBy(jobB), l.buffer(jobB, "etl", "w1")
-	note := layout.StatePath(l.dir(), layout.DeathsDir, inJob(jobB)+".json")
+	note := layout.StatePath(l.dir(), layout.ExitStateDir, inJob(jobB)+".json")
 	l.untilEnd(jobB, []int{2, 4, 5, 6}, func() {
 		l.work(jobA)
 		testutil.Must(l.t, worker.Close())

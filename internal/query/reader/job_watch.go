@@ -137,7 +137,7 @@ func (w *jobEndWatch) hasUndelivered(ended bool) bool {
 		return true
 	}
 	// Check the exit states after the buffers: an exit state is saved before its buffer file is removed.
-	entries, _ := os.ReadDir(layout.StatePath(w.source.Dir, layout.DeathsDir)) // a user who cannot read them relies on the log alone
+	entries, _ := os.ReadDir(layout.StatePath(w.source.Dir, layout.ExitStateDir)) // a user who cannot read them relies on the log alone
 	return slices.ContainsFunc(entries, func(entry os.DirEntry) bool {
 		id, complete := strings.CutSuffix(entry.Name(), ".json")
 		return complete && wire.JobOf(id) == w.job.id

@@ -101,7 +101,7 @@ func (l *lineReader) Read(p []byte) (int, error) {
 		return n, err
 	}
 	l.drained = n == 0
-	if l.drained && l.in.TrailingBytes() > 0 {
+	if l.drained && l.in.TrailingLen() > 0 {
 		n = copy(p, "\n")
 	}
 	return n, nil
@@ -135,7 +135,7 @@ func (l *lineReader) next(ctx context.Context) ([]byte, error) {
 // eachBlock calls visit with the unmodified lines that start before an offset, many at a time.
 func (l *lineReader) eachBlock(ctx context.Context, before int64, visit func(block []byte) error) error {
 	for l.in.Offset < before && ctx.Err() == nil {
-		block := l.in.NextBuffered(before)
+		block := l.in.NextBufferedLines(before)
 		if len(block) == 0 { // next refills the buffer, and handles an overlong or incomplete line
 			line, err := l.next(ctx)
 			if err == io.EOF {

@@ -82,7 +82,7 @@ func Locate(path string) (Source, error) {
 	info, err := os.Stat(path)
 	isDir := err == nil && info.IsDir()
 	if isDir || err != nil && !looksLikeFile(path) {
-		log, err := layout.Find(path)
+		log, err := layout.FindMainLog(path)
 		return Source{Log: log, Dir: path}, err
 	}
 	if err == nil && !info.Mode().IsRegular() {

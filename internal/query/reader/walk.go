@@ -206,7 +206,7 @@ func (r *reader) detectGapBefore(all []logFile, i int) bool {
 	}
 	r.externalRotation = r.externalRotation || p.Scheme > layout.SchemeNative
 	generationSkipped := !r.externalRotation && generation > r.rotatedGen+r.unnumberedFiles+1
-	return generationSkipped || i > 0 && layout.MissingBetween(all[i-1].File, p.File) > 0
+	return generationSkipped || i > 0 && layout.CountMissingBetween(all[i-1].File, p.File) > 0
 }
 
 func (r *reader) reportDeletedFile() error {

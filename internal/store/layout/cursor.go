@@ -148,7 +148,7 @@ func ReadCommittedCursor(dir, name string) (Cursor, error) {
 		lines := bytes.Split(text, []byte{'\n'})
 		for i, line := range slices.Backward(lines[:len(lines)-1]) {
 			e, ok := journal.ParseEntry(line)
-			if !ok || i == len(lines)-2 && !EntryReachedFiles(dir, e) {
+			if !ok || i == len(lines)-2 && !IsEntryDataWritten(dir, e) {
 				continue
 			}
 			if at := slices.IndexFunc(e.Files, func(f journal.FileRange) bool { return f.Path == name }); at >= 0 {
@@ -164,9 +164,9 @@ func ReadCommittedCursor(dir, name string) (Cursor, error) {
 	}
 }
 
-// EntryReachedFiles reports whether the bytes of the journal's last entry have reached its files. An entry is written before its
+// IsEntryDataWritten reports whether the bytes of the journal's last entry have reached its files. An entry is written before its
 // bytes, and the next one after them.
-func EntryReachedFiles(dir string, e *journal.Entry) bool {
+func IsEntryDataWritten(dir string, e *journal.Entry) bool {
 	return e.SyncedUpTo == e.Number || !slices.ContainsFunc(e.Files, func(f journal.FileRange) bool {
 		info, err := os.Stat(filepath.Join(dir, filepath.FromSlash(f.Path)))
 		return err == nil && f.From <= info.Size() && info.Size() < f.To

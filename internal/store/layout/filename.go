@@ -26,7 +26,7 @@ func EscapeName(logger string) string {
 	}
 	escape[0] = escape[0] || logger[0] == '.'
 	escape[len(logger)-1] = escape[len(logger)-1] || logger[len(logger)-1] == '.'
-	if dot := strings.LastIndexByte(logger, '.'); dot >= 0 && isDerivedSuffix(logger[dot+1:]) {
+	if dot := strings.LastIndexByte(logger, '.'); dot >= 0 && isReservedSuffix(logger[dot+1:]) {
 		escape[dot] = true
 	}
 

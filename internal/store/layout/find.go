@@ -30,9 +30,9 @@ func newLog(dir, name string, h FileHandler) Log {
 	return Log{filepath.Join(dir, filepath.FromSlash(name)), name, h}
 }
 
-// Logs returns the JSON and text logs that have a file in a directory, including those of former handlers. Without a list of
+// ListLogs returns the JSON and text logs that have a file in a directory, including those of former handlers. Without a list of
 // handlers it falls back to the extensions of the files at the top of the directory.
-func Logs(dir string) ([]Log, error) {
+func ListLogs(dir string) ([]Log, error) {
 	entries, err := os.ReadDir(dir)
 	if filesystem.IgnoreMissing(err) != nil {
 		return nil, fmt.Errorf("find the log: %w", err)
@@ -40,7 +40,7 @@ func Logs(dir string) ([]Log, error) {
 	var logs []Log
 	handlers, hasList := ReadHandlers(dir)
 	if !hasList {
-		handlers = []FileHandler{{Path: fallbackLog(dir), JSON: true, Main: true}}
+		handlers = []FileHandler{{Path: fallbackLogName(dir), JSON: true, Main: true}}
 	}
 	for _, h := range handlers {
 		for _, name := range h.FindLogNames(dir) {
@@ -68,25 +68,25 @@ func Logs(dir string) ([]Log, error) {
 	return logs, nil
 }
 
-// fallbackLog returns the main log of a directory that has no list of handlers.
-func fallbackLog(dir string) string {
+// fallbackLogName returns the main log of a directory that has no list of handlers.
+func fallbackLogName(dir string) string {
 	if name, _ := filesystem.ReadFile(StatePath(dir, mainLogNameFile)); filepath.IsLocal(string(name)) {
 		return string(name)
 	}
 	return DefaultLog
 }
 
-// Find returns the log to read in a directory. That is the JSON file that receives the records of all workers and loggers,
+// FindMainLog returns the log to read in a directory. That is the JSON file that receives the records of all workers and loggers,
 // or else app.jsonl if it is still written, or else the only JSON file.
-func Find(dir string) (Log, error) {
+func FindMainLog(dir string) (Log, error) {
 	handlers, hasList := ReadHandlers(dir)
-	if name := fallbackLog(dir); !hasList && name != DefaultLog {
+	if name := fallbackLogName(dir); !hasList && name != DefaultLog {
 		handlers = []FileHandler{{Path: name, JSON: true, Main: true}}
 	}
 	if i := slices.IndexFunc(handlers, func(h FileHandler) bool { return h.Main }); i >= 0 {
 		return newLog(dir, handlers[i].Path, handlers[i]), nil
 	}
-	logs, err := Logs(dir)
+	logs, err := ListLogs(dir)
 	if err != nil {
 		return Log{}, err
 	}

@@ -102,8 +102,8 @@ func TestLineReader(t *testing.T) {
 				t.Fatalf("%.20q %v, want %.20q", line, err, want)
 			}
 		}
-		if _, err := l.Next(); err != io.EOF || l.TrailingBytes() != 4 || l.Offset != int64(len(text)-4) {
-			t.Error(err, l.TrailingBytes(), l.Offset)
+		if _, err := l.Next(); err != io.EOF || l.TrailingLen() != 4 || l.Offset != int64(len(text)-4) {
+			t.Error(err, l.TrailingLen(), l.Offset)
 		}
 	}
 }
@@ -127,7 +127,7 @@ func TestFindAfterHandlersChanged(t *testing.T) {
 	testutil.Must(t, os.Mkdir(StatePath(dir), 0o700))
 	find := func(name, lacks string) {
 		t.Helper()
-		if l, err := Find(dir); err != nil || l.Name != name || !strings.Contains(l.Handler.DescribeOmissions(), lacks) || lacks == "" && l.Handler.DescribeOmissions() != "" {
+		if l, err := FindMainLog(dir); err != nil || l.Name != name || !strings.Contains(l.Handler.DescribeOmissions(), lacks) || lacks == "" && l.Handler.DescribeOmissions() != "" {
 			t.Errorf("%+v %v, want %s, lacking %q", l, err, name, lacks)
 		}
 	}
@@ -138,7 +138,7 @@ func TestFindAfterHandlersChanged(t *testing.T) {
 	testutil.Must(t, WriteHandlers(dir, []FileHandler{{Path: "{worker}.jsonl", JSON: true}}))
 	find(DefaultLog, "no longer written")
 	write(t, dir, "w1.jsonl.000001", 2)
-	if l, err := Find(dir); !errors.Is(err, ErrSeveralLogs) || !strings.Contains(err.Error(), "w1.jsonl") {
+	if l, err := FindMainLog(dir); !errors.Is(err, ErrSeveralLogs) || !strings.Contains(err.Error(), "w1.jsonl") {
 		t.Error(l, err)
 	}
 

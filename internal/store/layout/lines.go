@@ -55,9 +55,9 @@ func (l *LineReader) Next() ([]byte, error) {
 	}
 }
 
-// NextBuffered consumes and returns the buffered whole lines that begin before an offset. They are unmodified, and valid until
+// NextBufferedLines consumes and returns the buffered whole lines that begin before an offset. They are unmodified, and valid until
 // the next call. It does no I/O; if it returns nothing, call Next.
-func (l *LineReader) NextBuffered(before int64) []byte {
+func (l *LineReader) NextBufferedLines(before int64) []byte {
 	text := l.buf[l.r:l.w]
 	if l.skipped > 0 || before <= l.Offset {
 		return nil
@@ -101,9 +101,9 @@ func (l *LineReader) makeSpace() {
 // only the end of that line.
 func (l *LineReader) Raw() []byte { return l.raw }
 
-// TrailingBytes returns how many bytes follow the last newline, once Next has reached the end. They are a line that is torn
+// TrailingLen returns how many bytes follow the last newline, once Next has reached the end. They are a line that is torn
 // or still being written.
-func (l *LineReader) TrailingBytes() int64 { return l.skipped + int64(l.w-l.r) }
+func (l *LineReader) TrailingLen() int64 { return l.skipped + int64(l.w-l.r) }
 
 // TrimLine removes what editors add to a line: a leading byte order mark and a trailing CR.
 func TrimLine(line []byte) []byte {

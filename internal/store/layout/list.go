@@ -238,8 +238,8 @@ func (f File) FirstLine() ([]byte, error) {
 	return FirstLine(io.NewSectionReader(h, 0, math.MaxInt64))
 }
 
-// MissingBetween returns how many files are missing between two neighbours in a list, as far as their names show.
-func MissingBetween(older, newer File) uint64 {
+// CountMissingBetween returns how many files are missing between two neighbours in a list, as far as their names show.
+func CountMissingBetween(older, newer File) uint64 {
 	switch {
 	case older.Scheme == SchemeNative && newer.Scheme == SchemeNative && newer.Number > older.Number:
 		return newer.Number - older.Number - 1

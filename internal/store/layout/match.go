@@ -30,15 +30,15 @@ func (m *FileStats) IsTruncated(g journal.CatalogEntry) bool {
 	return m.Bytes != Unmeasured && m.Bytes < g.Size
 }
 
-// A GenerationMatch is a generation of the catalog and its file.
-type GenerationMatch struct {
+// A CatalogMatch is a generation of the catalog and its file.
+type CatalogMatch struct {
 	journal.CatalogEntry
 	File     *FileStats // nil if it is gone
-	Location journal.FilePresence
+	Presence journal.FilePresence
 }
 
 // LacksRecords reports whether committed records are missing from the generation.
-func (m GenerationMatch) LacksRecords() bool {
+func (m CatalogMatch) LacksRecords() bool {
 	return m.File == nil || m.WrittenAfterTruncate || m.File.IsTruncated(m.CatalogEntry)
 }
 
@@ -51,16 +51,16 @@ func (f File) IdentifiedByName(all []journal.CatalogEntry) bool {
 
 // MatchFiles finds the file of each generation, by its first line or else by its name. active is the journal's state of the active
 // file. The result omits the generations that logrotate's retention has deleted; see [journal.ExpectedGenerations] for retired.
-func MatchFiles(all []journal.CatalogEntry, active journal.FileRange, files []FileStats) (expected []GenerationMatch, retired uint64) {
-	found, byHead := make(map[uint64]*GenerationMatch, len(all)), make(map[uint32]*GenerationMatch, len(all))
+func MatchFiles(all []journal.CatalogEntry, active journal.FileRange, files []FileStats) (expected []CatalogMatch, retired uint64) {
+	found, byHead := make(map[uint64]*CatalogMatch, len(all)), make(map[uint32]*CatalogMatch, len(all))
 	for _, g := range all {
-		found[g.Gen] = &GenerationMatch{CatalogEntry: g}
+		found[g.Gen] = &CatalogMatch{CatalogEntry: g}
 		byHead[g.HeadHash] = found[g.Gen]
 	}
 	delete(byHead, 0)
 	for i := range files {
 		f, location := &files[i], journal.InPlace
-		var m *GenerationMatch
+		var m *CatalogMatch
 		switch {
 		case f.ActiveHandle != nil:
 			m = found[active.Gen]
@@ -79,7 +79,7 @@ func MatchFiles(all []journal.CatalogEntry, active journal.FileRange, files []Fi
 			m.keepBest(f, location)
 		}
 	}
-	kept, retired := journal.ExpectedEntries(all, func(g journal.CatalogEntry) journal.FilePresence { return found[g.Gen].Location })
+	kept, retired := journal.ExpectedEntries(all, func(g journal.CatalogEntry) journal.FilePresence { return found[g.Gen].Presence })
 	for _, g := range kept {
 		expected = append(expected, *found[g.Gen])
 	}
@@ -88,8 +88,8 @@ func MatchFiles(all []journal.CatalogEntry, active journal.FileRange, files []Fi
 
 // keepBest makes f the match's file, unless the match has a better one. A generation has two files while it is being copied or
 // compressed.
-func (m *GenerationMatch) keepBest(f *FileStats, location journal.FilePresence) {
-	m.Location = max(m.Location, location)
+func (m *CatalogMatch) keepBest(f *FileStats, location journal.FilePresence) {
+	m.Presence = max(m.Presence, location)
 	old := m.File
 	switch {
 	case old == nil, f.HeadHash == m.HeadHash && old.HeadHash != m.HeadHash && old.HeadHash != 0:

@@ -36,7 +36,7 @@ const (
 	JournalFile      = "journal"
 	JournalCopyFile  = "journal.copy" // second copy of a binary journal
 	SocketFile       = "collector.sock"
-	MarkFile         = "mark" // this log's name among the readers of a stream
+	ReaderNameFile   = "mark" // this log's name among the readers of a stream
 	AlertsFile       = "alerts.json"
 	OTLPCursorPrefix = "otlp-" // followed by EscapeName of the address: an exporter's cursor
 	AddressFile      = "address"
@@ -66,7 +66,7 @@ const (
 
 // Names in StateDir that only an embedded master writes.
 const (
-	DeathsDir          = "deaths"      // how workers and the master ended, kept until that is in the log
+	ExitStateDir       = "deaths"      // how workers and the master ended, kept until that is in the log
 	LeaderSettingsFile = "terms.json"  // the master's settings, which jobs that share the directory adopt
 	BufferDirsFile     = "buffer-dirs" // buffer directories outside the log directory, one per line
 )

@@ -24,8 +24,8 @@ type FileHandler struct {
 	HasRetention bool   `json:"retention,omitempty"` // it deletes old files, or once did
 
 	// WriteHandlers sets these.
-	Former  bool `json:"former,omitempty"`  // it was not configured at the last start
-	Changed bool `json:"changed,omitempty"` // an earlier start lacked it, or had a different filter or format
+	Former        bool `json:"former,omitempty"`  // it was not configured at the last start
+	ConfigChanged bool `json:"changed,omitempty"` // an earlier start lacked it, or had a different filter or format
 }
 
 // PlaceholderPattern matches a part of a handler's path that each record fills in.
@@ -38,7 +38,7 @@ func (h FileHandler) DescribeOmissions() string {
 		return h.Path + " is no longer written: the handlers have changed"
 	case h.Filter != "":
 		return fmt.Sprintf("%s holds only the records that pass %s", h.Path, h.Filter)
-	case h.Changed:
+	case h.ConfigChanged:
 		return h.Path + " lacks records from earlier starts with other handlers"
 	}
 	return ""
@@ -116,9 +116,9 @@ func WriteHandlers(dir string, handlers []FileHandler) error {
 	main := ""
 	for i := range handlers {
 		h := &handlers[i]
-		h.Changed = h.Changed || startedBefore && !slices.ContainsFunc(before, func(b FileHandler) bool {
+		h.ConfigChanged = h.ConfigChanged || startedBefore && !slices.ContainsFunc(before, func(b FileHandler) bool {
 			same := b.Path == h.Path && b.Filter == h.Filter && b.JSON == h.JSON
-			return same && !b.Former && !b.Changed
+			return same && !b.Former && !b.ConfigChanged
 		})
 		h.HasRetention = h.HasRetention || slices.ContainsFunc(before, func(b FileHandler) bool { return b.Path == h.Path && b.HasRetention })
 		if h.Main && h.Path != DefaultLog {
@@ -145,7 +145,7 @@ func WriteHandlers(dir string, handlers []FileHandler) error {
 // were configured as they are now.
 func inferHandlers(dir string, current []FileHandler) []FileHandler {
 	all := slices.Clone(current)
-	if name := fallbackLog(dir); !slices.ContainsFunc(current, func(h FileHandler) bool { return h.Path == name }) {
+	if name := fallbackLogName(dir); !slices.ContainsFunc(current, func(h FileHandler) bool { return h.Path == name }) {
 		all = append(all, FileHandler{Path: name, JSON: true})
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(h FileHandler) bool {

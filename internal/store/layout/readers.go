@@ -13,11 +13,11 @@ import (
 
 // Names in StateDir that only readers need.
 const (
-	JobsFile      = "jobs"      // where a job begins, if its start record is filtered out or may arrive late
-	JobStartsFile = "starts"    // the job of each collector, for when retention has deleted its start record
-	TimeIndexFile = "times"     // the time index, as recorded by the writer
-	IndexDir      = "index"     // a directory: readers' cached summaries of the log
-	ConsumersDir  = "consumers" // a directory: the cursors of durable consumers
+	JobsFile        = "jobs"      // where a job begins, if its start record is filtered out or may arrive late
+	JobStartsFile   = "starts"    // the job of each collector, for when retention has deleted its start record
+	TimeIndexFile   = "times"     // the time index, as recorded by the writer
+	SummaryCacheDir = "index"     // a directory: readers' cached summaries of the log
+	ConsumersDir    = "consumers" // a directory: the cursors of durable consumers
 )
 
 // maxEntryFileSize is the size at which the older half of a file of entries is discarded.

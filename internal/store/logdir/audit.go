@@ -25,7 +25,7 @@ func (d *Dir) diffCatalog() *journal.Entry {
 		}
 		files, err := d.statFiles(first, name)
 		expected, retired := layout.MatchFiles(closed, journal.FileRange{}, files)
-		newlyGone := func(m layout.GenerationMatch) bool { return !m.ReportedMissing && m.File == nil }
+		newlyGone := func(m layout.CatalogMatch) bool { return !m.ReportedMissing && m.File == nil }
 		if err == nil && (retired > 0 || slices.ContainsFunc(expected, newlyGone)) {
 			var again []layout.FileStats
 			again, err = d.statFiles(second, name) // it may just have been renamed or compressed
@@ -47,13 +47,13 @@ func (d *Dir) diffCatalog() *journal.Entry {
 
 // diffGenerations adds to e the closed generations of a log whose state has changed. It returns how many files and lines are newly
 // missing.
-func diffGenerations(e *journal.Entry, expected []layout.GenerationMatch) (files, lines uint64) {
+func diffGenerations(e *journal.Entry, expected []layout.CatalogMatch) (files, lines uint64) {
 	for _, m := range expected {
 		before, g := m.CatalogEntry, m.CatalogEntry
 		if m.File != nil && m.File.Bytes != layout.Unmeasured {
 			g.Truncated = m.File.IsTruncated(g)
 		}
-		g.MovedByLogrotate, g.ReportedMissing = g.MovedByLogrotate || m.Location == journal.MovedByLogrotate, m.File == nil || g.Truncated
+		g.MovedByLogrotate, g.ReportedMissing = g.MovedByLogrotate || m.Presence == journal.MovedByLogrotate, m.File == nil || g.Truncated
 		if g != before {
 			e.ClosedGenerations = append(e.ClosedGenerations, g)
 		}

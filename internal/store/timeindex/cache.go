@@ -85,7 +85,7 @@ func (c Cache) identify(h *os.File) (FileSummaries, error) {
 		key, _, _ = bytes.Cut(key, []byte{'\n'})
 	}
 	sum := sha256.Sum256(key)
-	f.path = layout.StatePath(c.Dir, layout.IndexDir, fmt.Sprintf("%s%x", c.prefix(), sum[:12]))
+	f.path = layout.StatePath(c.Dir, layout.SummaryCacheDir, fmt.Sprintf("%s%x", c.prefix(), sum[:12]))
 	return f, nil
 }
 
@@ -94,7 +94,7 @@ func (c Cache) prefix() string { return fmt.Sprintf("%08x-", crc32.ChecksumIEEE(
 // EnsureWritable creates the cache's directory, and reports whether summaries can be saved there. It returns false for a log
 // directory that has no state directory.
 func (c Cache) EnsureWritable() bool {
-	dir := layout.StatePath(c.Dir, layout.IndexDir)
+	dir := layout.StatePath(c.Dir, layout.SummaryCacheDir)
 	state, err := os.Stat(layout.StatePath(c.Dir))
 	if err != nil || filesystem.MkdirAll(dir, state.Mode().Perm()) != nil {
 		return false
@@ -135,7 +135,7 @@ func (f FileSummaries) zonesWorthLoading() (kept []*Summary) {
 
 // Prune removes the summaries of files that were deleted or compressed.
 func (c Cache) Prune() {
-	dir := layout.StatePath(c.Dir, layout.IndexDir)
+	dir := layout.StatePath(c.Dir, layout.SummaryCacheDir)
 	entries, _ := os.ReadDir(dir) // before the log's listing, so that a newer file's summaries are not removed
 	files, err := layout.List(filepath.Join(c.Dir, c.Log))
 	if err != nil {

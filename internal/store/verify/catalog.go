@@ -92,7 +92,7 @@ func (c *catalogCheck) checkCatalogued(standalone []layout.FileStats) (lines sho
 		c.coverage = coverOrderOnly
 	}
 	if c.partial {
-		expected = expected[max(0, slices.IndexFunc(expected, func(m layout.GenerationMatch) bool { return m.File != nil && m.File.Bytes > 0 })):]
+		expected = expected[max(0, slices.IndexFunc(expected, func(m layout.CatalogMatch) bool { return m.File != nil && m.File.Bytes > 0 })):]
 	}
 	for _, m := range expected {
 		if m.HeadHash == 0 {
@@ -158,7 +158,7 @@ func (c *catalogCheck) checkUncatalogued() {
 		files = append(files, layout.File{RotatedInfo: r})
 	}
 	for i := 1; i < len(files); i++ {
-		c.addMissingFiles(layout.MissingBetween(files[i-1], files[i]), layout.RotatedName(c.Path, files[i-1].Number+1))
+		c.addMissingFiles(layout.CountMissingBetween(files[i-1], files[i]), layout.RotatedName(c.Path, files[i-1].Number+1))
 	}
 	if len(files) == 0 || files[0].Number <= c.retiredUpTo+1 || c.partial {
 		return

@@ -147,7 +147,7 @@ func (d *directory) readJournal() error {
 	}
 	d.journalStarted = d.collectorRunning && h.LastTime.Unix() >= d.startedAt
 	last := len(h.Entries) - 1
-	d.commitUnfinished = last >= 0 && !layout.EntryReachedFiles(d.path, h.Entries[last])
+	d.commitUnfinished = last >= 0 && !layout.IsEntryDataWritten(d.path, h.Entries[last])
 	if d.commitUnfinished {
 		h.Entries = h.Entries[:last]
 	}
@@ -161,7 +161,7 @@ func (d *directory) readJournal() error {
 
 // chooseLogs picks the logs to read: those that were named, or else all that may hold a record that no other log has.
 func (d *directory) chooseLogs() error {
-	present, err := layout.Logs(d.path)
+	present, err := layout.ListLogs(d.path)
 	if err != nil {
 		return err
 	}
@@ -225,7 +225,7 @@ func withUnlisted(handlers []layout.FileHandler, catalog []string) []layout.File
 // assumeHandlers is the fallback for a missing list of handlers. It assumes that the main log, or else all JSON logs
 // together, have every record.
 func (d *directory) assumeHandlers(names []string) (handlers []layout.FileHandler) {
-	main, err := layout.Find(d.path)
+	main, err := layout.FindMainLog(d.path)
 	if err == nil {
 		names = append(slices.Clone(d.namedLogs), main.Name)
 	}

@@ -112,7 +112,7 @@ func namesWholeLog(log string, named map[string]bool) (dir, name string, ok bool
 		handlers, handlersKnown := layout.ReadHandlers(dir)
 		_, written := layout.HandlerOf(handlers, name)
 		if !handlersKnown {
-			main, _ := layout.Find(dir)
+			main, _ := layout.FindMainLog(dir)
 			written = main.Name == name
 		}
 		return dir, name, written

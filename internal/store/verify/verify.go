@@ -120,8 +120,8 @@ func (v *verifier) read(ctx context.Context, name string, in io.Reader, s source
 		defer text.Close()
 		v.lines.Reset(text, 0)
 		err = v.readLines(ctx, &f, s)
-		f.Bytes = v.lines.Offset + v.lines.TrailingBytes()
-		if v.lines.TrailingBytes() > 0 && !s.growing {
+		f.Bytes = v.lines.Offset + v.lines.TrailingLen()
+		if v.lines.TrailingLen() > 0 && !s.growing {
 			f.Lines++
 			if err == io.EOF {
 				err = errors.New("no newline at the end")

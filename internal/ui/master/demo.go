@@ -191,7 +191,7 @@ func newDemoReport(s *search.Summary, stats collector.Stats, began time.Time) (*
 	if s.Unread != "" {
 		return r, nil
 	}
-	log, err := layout.Find(s.Dir)
+	log, err := layout.FindMainLog(s.Dir)
 	if err != nil {
 		return nil, err
 	}
