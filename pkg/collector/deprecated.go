@@ -89,8 +89,8 @@ func ParseHandler(handler string) (HandlerSpec, error) {
 	f := s.FileOptions
 	h := HandlerSpec{
 		URL: s.URL, Kind: Kind(s.Kind), Path: s.Destination, Filter: s.Filter, Format: s.Format, Color: s.Color,
-		Rotate: f.RotateSize, Every: f.RotateEvery, Keep: f.KeepFiles, MaxAge: f.MaxAge, MaxTotal: f.MaxTotal,
-		Compress: map[layout.Compression]string{layout.Gzip: "gzip", layout.Zstd: "zstd"}[f.Compress],
+		Rotate: f.RotateSize, Every: f.RotateEvery, Keep: f.KeepFiles, MaxAge: f.MaxAge, MaxTotal: f.MaxTotalSize,
+		Compress: map[layout.Compression]string{layout.Gzip: "gzip", layout.Zstd: "zstd"}[f.Compression],
 	}
 	if h.Kind == KindConsole {
 		h.Path, h.Stream = "", s.Destination

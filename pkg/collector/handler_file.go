@@ -75,7 +75,7 @@ func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[str
 		f.fixedFile, err = f.open(h.Destination)
 		f.counts.File = h.Destination
 	} else {
-		dir.AddFamily(logdir.Family{Path: h.Destination, Options: h.FileOptions, MayOwn: f.mayWrite, OnExpired: f.onExpired, FileNameFor: f.fileNameFor})
+		dir.AddTemplate(logdir.LogTemplate{Path: h.Destination, Options: h.FileOptions, MayOwn: f.mayWrite, OnExpired: f.onExpired, FileNameFor: f.fileNameFor})
 	}
 	if f.fixedFile != nil && f.render == nil {
 		f.timeIndex = timeindex.NewWriter(dir.Path(), h.Destination)
@@ -209,7 +209,7 @@ func (h *fileHandler) openFor(key fileKey) (*logdir.File, error) {
 }
 
 func (h *fileHandler) open(name string) (*logdir.File, error) {
-	f, err := h.dir.File(name, h.options)
+	f, err := h.dir.OpenFile(name, h.options)
 	if _, known := h.handlerByPath[name]; err == nil && !known {
 		h.handlerByPath[name] = h.index
 		h.fileCount.Add(1)

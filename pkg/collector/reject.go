@@ -41,7 +41,7 @@ func (w *writer) reject(g *commitGroup, m *source.Message, b wire.Batch, lines [
 	}
 	if w.rejectedFile == nil {
 		var err error
-		w.rejectedFile, err = w.dir.File(rejectedFileName, logdir.FileOptions{RotateSize: maxRejectedFileSize, KeepFiles: 1})
+		w.rejectedFile, err = w.dir.OpenFile(rejectedFileName, logdir.FileOptions{RotateSize: maxRejectedFileSize, KeepFiles: 1})
 		if err != nil {
 			w.reporter.logThrottled(slog.LevelError, "cannot save rejected messages", "", "error", err)
 		}

@@ -217,7 +217,7 @@ func TestRestoringFilesClearsDamageFinding(t *testing.T) {
 	text, err := os.ReadFile(file)
 	after := func(change error, damaged uint64) {
 		t.Helper()
-		testutil.Must(t, errors.Join(err, change, r.dir.CheckAll()))
+		testutil.Must(t, errors.Join(err, change, r.dir.MaintainAll()))
 		r.periodicCheck()
 		r.commitNext()
 		if s, v := r.stats(), r.verifyLog(); s.Verdict.Count(verdict.Damaged) != damaged || s.Verdict.Complete() != v.Complete() {

@@ -122,7 +122,7 @@ func (w *writer) run() {
 	stopping := w.stopping
 	finalCheck := sync.OnceFunc(func() { // so that the log and the verdict include the last second
 		w.router.awaitUserHandlers(w.abortCtx)
-		w.handleDirError(w.dir.CheckAll())
+		w.handleDirError(w.dir.MaintainAll())
 		w.periodicCheck()
 	})
 	for {
@@ -335,7 +335,7 @@ func (w *writer) handleDirError(err error) {
 func (w *writer) periodicCheck() {
 	w.health.markChecked()
 	if w.retryTimer == nil {
-		w.handleDirError(w.dir.Check())
+		w.handleDirError(w.dir.Maintain())
 	}
 	if w.retryTimer == nil {
 		w.settleFindings()

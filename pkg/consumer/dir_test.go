@@ -170,7 +170,7 @@ func TestDirReadsOnlyWhatIsCommitted(t *testing.T) {
 	l := newFileLog(t)
 	d, err := logdir.Open(t.Context(), l.dir, logdir.Options{})
 	testutil.Must(l.t, err)
-	f, err := d.File(layout.DefaultLog, logdir.FileOptions{})
+	f, err := d.OpenFile(layout.DefaultLog, logdir.FileOptions{})
 	testutil.Must(l.t, err)
 	f.Append(storedLines("A", 1, 2))
 	testutil.Must(l.t, errors.Join(d.Commit(logdir.Commit{}), d.Close()))
@@ -258,7 +258,7 @@ func (l fileLog) commit(o logdir.FileOptions, run string, seqs ...int) error {
 	if err != nil {
 		return err
 	}
-	f, err := d.File(layout.DefaultLog, o)
+	f, err := d.OpenFile(layout.DefaultLog, o)
 	for i := 0; err == nil && i < len(seqs); i++ {
 		f.Append(storedLines(run, seqs[i]))
 		err = d.Commit(logdir.Commit{})

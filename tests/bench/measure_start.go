@@ -110,7 +110,7 @@ func repeatJob(ctx context.Context, dir string, n int) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
-	f, err := d.File(layout.DefaultLog, logdir.FileOptions{})
+	f, err := d.OpenFile(layout.DefaultLog, logdir.FileOptions{})
 	if err != nil {
 		return err
 	}

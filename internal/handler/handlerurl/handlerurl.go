@@ -220,7 +220,7 @@ func (s *Spec) setOption(key, value string) (err error) {
 	case "rotate":
 		err = setSize(&s.FileOptions.RotateSize, value)
 	case "max_total":
-		err = setSize(&s.FileOptions.MaxTotal, value)
+		err = setSize(&s.FileOptions.MaxTotalSize, value)
 	case "every":
 		err = setDuration(&s.FileOptions.RotateEvery, value)
 	case "max_age":
@@ -233,7 +233,7 @@ func (s *Spec) setOption(key, value string) (err error) {
 	case "header":
 		err = s.addHeader(value)
 	case "compress":
-		s.FileOptions.Compress, err = layout.ParseCompression(value)
+		s.FileOptions.Compression, err = layout.ParseCompression(value)
 	}
 	return err
 }
@@ -272,7 +272,7 @@ func (s Spec) OptionsNeedingRotation() (names []string) {
 	for _, option := range []struct {
 		name string
 		set  bool
-	}{{"keep", f.KeepFiles > 0}, {"max_age", f.MaxAge > 0}, {"max_total", f.MaxTotal > 0}, {"compress", f.Compress != layout.NoCompression}} {
+	}{{"keep", f.KeepFiles > 0}, {"max_age", f.MaxAge > 0}, {"max_total", f.MaxTotalSize > 0}, {"compress", f.Compression != layout.NoCompression}} {
 		if option.set {
 			names = append(names, option.name)
 		}

@@ -40,7 +40,7 @@ func TestParse(t *testing.T) {
 		"file://a%20b%3fc.log": {Kind: handler.File, Destination: "a b?c.log", Format: "text", Color: "auto"},
 		"file:///l/app.log?level=INFO&rotate=100MiB&every=24h&keep=7&max_age=30d&max_total=10GiB&compress=zstd": {
 			Kind: handler.File, Destination: "/l/app.log", Format: "text", Color: "auto", Filter: record.Filter{Level: record.Info},
-			FileOptions: logdir.FileOptions{RotateSize: 100 << 20, RotateEvery: 24 * time.Hour, KeepFiles: 7, MaxAge: 30 * 24 * time.Hour, MaxTotal: 10 << 30, Compress: layout.Zstd},
+			FileOptions: logdir.FileOptions{RotateSize: 100 << 20, RotateEvery: 24 * time.Hour, KeepFiles: 7, MaxAge: 30 * 24 * time.Hour, MaxTotalSize: 10 << 30, Compression: layout.Zstd},
 		},
 		"json://x.jsonl?logger=trades.*,orders&logger=!trades.test&app=etl&worker=w1,w2&level=&compress=none": {
 			Kind: handler.JSON, Destination: "x.jsonl", Format: "json", Color: "auto",

@@ -11,13 +11,13 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// rotateAndBegin rotates the files in rotate, and then begins both those and the files in begin, which are new or were
+// startGenerations rotates the files in rotate, and then begins both those and the files in begin, which are new or were
 // changed by another process. It syncs all commits before the change and the change itself afterwards, so that recovery only
 // has to handle appends.
 //
 // A crash between the rename and the journal entry is unambiguous. Recovery finds the generation that the journal lists as
 // app.log under app.log.000007, and the next generation begins.
-func (d *Dir) rotateAndBegin(rotate, begin []*File) error {
+func (d *Dir) startGenerations(rotate, begin []*File) error {
 	if len(rotate)+len(begin) == 0 {
 		return nil
 	}

@@ -10,23 +10,23 @@ import (
 // sweepInterval is how often retention by age is applied and failed housekeeping is retried.
 const sweepInterval = time.Minute
 
-// Check must be called once a second. It detects external changes to the directory and its files, rotates by time, and
+// Maintain must be called once a second. It detects external changes to the directory and its files, rotates by time, and
 // starts a sync if one is due. After an error the caller must call Recover.
-func (d *Dir) Check() error {
+func (d *Dir) Maintain() error {
 	if d.err != nil {
 		return d.err
 	}
-	return d.setErr(d.check())
+	return d.setErr(d.maintain())
 }
 
-// CheckAll is Check including the audit and the retention sweep, which Check runs only periodically. Call it before a final
+// MaintainAll is Check including the audit and the retention sweep, which Check runs only periodically. Call it before a final
 // verdict.
-func (d *Dir) CheckAll() error {
+func (d *Dir) MaintainAll() error {
 	d.lastSweep = time.Time{}
-	return d.Check()
+	return d.Maintain()
 }
 
-func (d *Dir) check() error {
+func (d *Dir) maintain() error {
 	if err := d.pollSync(); err != nil {
 		return err
 	}
@@ -44,7 +44,7 @@ func (d *Dir) check() error {
 			continue // closed and not due for rotation: leave it to the next sweep
 		}
 		known := f.inJournal
-		if err := f.detectExternalChanges(); err != nil {
+		if err := f.handleExternalChanges(); err != nil {
 			return err
 		}
 		if f.inJournal && f.rotationDueByAge(now) && f.mayRotate() {
@@ -53,7 +53,7 @@ func (d *Dir) check() error {
 			changed = append(changed, f) // it still exists, so record in the catalog what is left of it
 		}
 	}
-	if err := d.rotateAndBegin(rotate, changed); err != nil {
+	if err := d.startGenerations(rotate, changed); err != nil {
 		return err
 	}
 	if d.syncDue() {
@@ -71,7 +71,7 @@ func (d *Dir) check() error {
 		return nil
 	}
 	d.lastSweep = now
-	return d.sweep()
+	return d.sweepRetention()
 }
 
 // syncDue reports whether a sync can start, and the oldest unsynced commit cannot wait for the next Check.
@@ -79,7 +79,7 @@ func (d *Dir) syncDue() bool {
 	if d.unsyncedSince.IsZero() || d.activeSync != nil {
 		return false
 	}
-	return d.opts.synchronous || time.Since(d.unsyncedSince) >= d.opts.Sync.Interval()-checkInterval
+	return d.opts.synchronous || time.Since(d.unsyncedSince) >= d.opts.Sync.Interval()-maintainInterval
 }
 
 func (d *Dir) runAudit() error {
@@ -91,8 +91,8 @@ func (d *Dir) runAudit() error {
 	return nil
 }
 
-// checkInterval is how often Check is called.
-const checkInterval = time.Second
+// maintainInterval is how often Check is called.
+const maintainInterval = time.Second
 
 // recordSynced writes to the journal how far the last sync got, unless a commit already has. The next start then need not
 // check the earlier commits.

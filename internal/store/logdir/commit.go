@@ -65,7 +65,7 @@ func (d *Dir) commit(c Commit) error {
 	for i, f := range d.pendingFiles {
 		fits := len(f.pendingLines)
 		if f.opts.RotateSize > 0 {
-			fits = fitLen(f.pendingLines, f.opts.RotateSize-f.committedState.To)
+			fits = recordPrefixLen(f.pendingLines, f.opts.RotateSize-f.committedState.To)
 		}
 		if fits < len(f.pendingLines) && !f.mayRotate() {
 			fits = len(f.pendingLines)
@@ -131,7 +131,7 @@ func (d *Dir) afterCommit(size int64, staged bool) error {
 		d.unsyncedSince = time.Now()
 	}
 	d.unsyncedBytes += size
-	full := d.journal.size >= 2*d.journal.initialSize+d.opts.journalLimit && !d.renameBlocked(journalName)
+	full := d.journal.size >= 2*d.journal.initialSize+d.opts.maxJournalGrowth && !d.renameBlocked(journalName)
 	if full || staged || d.opts.Sync == SyncAlways {
 		if err := d.syncAll(); err != nil {
 			return err
@@ -149,7 +149,7 @@ func (d *Dir) afterCommit(size int64, staged bool) error {
 func (d *Dir) prepareFiles(now time.Time) error {
 	var rotate, begin []*File
 	for _, f := range d.pendingFiles {
-		if err := f.detectExternalChanges(); err != nil {
+		if err := f.handleExternalChanges(); err != nil {
 			return err
 		}
 		switch {
@@ -159,7 +159,7 @@ func (d *Dir) prepareFiles(now time.Time) error {
 			rotate = append(rotate, f)
 		}
 	}
-	if err := d.rotateAndBegin(rotate, begin); err != nil {
+	if err := d.startGenerations(rotate, begin); err != nil {
 		return err
 	}
 	if d.needsAudit {
@@ -168,7 +168,7 @@ func (d *Dir) prepareFiles(now time.Time) error {
 		}
 	}
 	// An existing file that was just adopted may already be due for rotation.
-	return d.rotateAndBegin(slices.DeleteFunc(begin, func(f *File) bool { return !f.rotationDue(now) || !f.mayRotate() }), nil)
+	return d.startGenerations(slices.DeleteFunc(begin, func(f *File) bool { return !f.rotationDue(now) || !f.mayRotate() }), nil)
 }
 
 // DiscardPending drops everything appended since the last Commit.

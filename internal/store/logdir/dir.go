@@ -40,7 +40,7 @@ type Dir struct {
 	pendingFiles   []*File          // appended to since the last Commit
 	bufferBytes    int              // total buffer capacity of the files that are not in touched
 	housekeeper    *housekeeper
-	families       []Family
+	templates      []LogTemplate
 	handlers       []layout.FileHandler
 	needsAudit     bool // another process has removed or replaced a file since the last audit
 	intact         bool // see Intact
@@ -49,7 +49,7 @@ type Dir struct {
 	lastSweep      time.Time // time of the last retention sweep
 	sweepInterval  time.Duration
 	err            error           // the error that blocks commits until Recover; ErrClosed after Close
-	dirty          []*File         // written since the last sync began
+	dirtyFiles     []*File         // written since the last sync began
 	unsyncedBytes  int64           // bytes committed since the last sync began
 	unsyncedSince  time.Time       // time of the first commit since the last sync began; zero if there is none
 	activeSync     *backgroundSync // the sync in progress, or nil
@@ -78,7 +78,7 @@ func Open(ctx context.Context, path string, o Options) (*Dir, error) {
 }
 
 func (d *Dir) start(ctx context.Context) (err error) {
-	if err := d.acquire(); err != nil {
+	if err := d.openAndLock(); err != nil {
 		return err
 	}
 	if err := d.restoreLastCommit(ctx); err != nil {
@@ -148,14 +148,14 @@ func (d *Dir) restoreLastCommit(ctx context.Context) (err error) {
 			// acknowledged at once, without a write, so they must be rewritten and synced now.
 			return r.apply(d.opts.Sync == SyncAlways)
 		}
-		for _, e := range d.history.Entries[:r.validCommits] {
+		for _, e := range d.history.Entries[:r.numValidCommits] {
 			d.history.Base.Apply(e)
 		}
 	}
 	return d.rebuild(ctx)
 }
 
-func (d *Dir) acquire() (err error) {
+func (d *Dir) openAndLock() (err error) {
 	system := d.opts.FS
 	d.root, err = system.Open(d.path)
 	if err != nil {
@@ -267,7 +267,7 @@ func (d *Dir) recover() error {
 		return err
 	}
 	if d.root == nil || d.checkDirectory() != nil {
-		if err := d.reacquire(); err != nil {
+		if err := d.reopenAndLock(); err != nil {
 			return err
 		}
 	}
@@ -304,9 +304,9 @@ func (d *Dir) closeHandles() {
 	d.numOpenFiles, d.unsyncedBytes, d.unsyncedSince = 0, 0, time.Time{}
 }
 
-// reacquire opens and locks the directory that is now at path. The run table in memory is kept, whatever that directory
+// reopenAndLock opens and locks the directory that is now at path. The run table in memory is kept, whatever that directory
 // contains.
-func (d *Dir) reacquire() error {
+func (d *Dir) reopenAndLock() error {
 	if info, err := d.opts.FS.Stat(d.path); err == nil && info.Mode&fs.ModeSymlink != 0 && !d.isSymlink {
 		return fmt.Errorf("%w: %s was replaced by a symbolic link, which is not followed before a restart", ErrDirectoryLost, d.path)
 	}
@@ -314,7 +314,7 @@ func (d *Dir) reacquire() error {
 		d.opts.OnEvent(Event{Kind: DirectoryLost, Path: d.path, Detail: "the directory now at its path is used instead"})
 	}
 	d.release()
-	if err := d.acquire(); err != nil {
+	if err := d.openAndLock(); err != nil {
 		d.release()
 		return err
 	}

@@ -58,7 +58,7 @@ func (s *fixture) must(err error) {
 func (s *fixture) write(run string, seq uint64, names ...string) {
 	s.t.Helper()
 	for _, name := range names {
-		f, err := s.File(name, FileOptions{})
+		f, err := s.OpenFile(name, FileOptions{})
 		s.must(err)
 		f.Append([]byte(line(run, seq)))
 	}
@@ -148,7 +148,7 @@ func TestFailedCommitIsRolledBack(t *testing.T) {
 			}
 			return outcome{}
 		}
-		f, err := s.File("app.jsonl", FileOptions{})
+		f, err := s.OpenFile("app.jsonl", FileOptions{})
 		s.must(err)
 		f.Append([]byte(line("a", seq+1)))
 		if err := s.Commit(Commit{Runs: []RunWithID{{ID: "a", Run: Run{Subject: "logs.x.a", LastSeq: seq + 1}}}}); err == nil {
@@ -182,7 +182,7 @@ func TestDeletedFileIsRecreatedOnlyOnWrite(t *testing.T) {
 	s.write("a", 1, "w1/app.log", "app.log")
 	s.must(os.RemoveAll(filepath.Join(s.dirPath, "w1")))
 	for range 3 {
-		s.must(s.Check())
+		s.must(s.Maintain())
 	}
 	if _, err := os.Stat(filepath.Join(s.dirPath, "w1")); !os.IsNotExist(err) {
 		t.Error("it is back: ", err)
@@ -226,13 +226,13 @@ func TestRebuildFindsAllRuns(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := newFixture(t, Options{})
-			f, err := s.File("w1/all.jsonl", FileOptions{Compress: layout.Zstd})
+			f, err := s.OpenFile("w1/all.jsonl", FileOptions{Compression: layout.Zstd})
 			s.must(err)
 			for seq := range uint64(5) {
 				s.write("a", seq+1, "w1/all.jsonl", fmt.Sprintf("%d.jsonl", seq%2))
 				s.write("b", seq+1, "b/b/b.jsonl")
 				if seq < 4 {
-					s.must(s.rotateAndBegin([]*File{f}, nil))
+					s.must(s.startGenerations([]*File{f}, nil))
 				}
 			}
 			s.must(s.Close())
@@ -293,7 +293,7 @@ func TestStaleJournalWithTornCommitKeepsNewerRecords(t *testing.T) {
 	m := newDisk().mount()
 	s := newFixture(t, Options{FS: m})
 	s.write("a", 1, "app.jsonl")
-	f, err := s.File("app.jsonl", FileOptions{})
+	f, err := s.OpenFile("app.jsonl", FileOptions{})
 	s.must(err)
 	f.Append([]byte(line("a", 2) + line("a", 3)))
 	s.must(s.Commit(Commit{Runs: []RunWithID{{ID: "a", Run: Run{Subject: "logs.x.a", LastSeq: 3}}}}))
@@ -319,7 +319,7 @@ func TestRunTableSurvivesDeletedDirectory(t *testing.T) {
 	s := newFixture(t, Options{})
 	s.write("a", 1, "app.jsonl")
 	s.must(os.RemoveAll(s.dirPath))
-	if err := s.Check(); !errors.Is(err, ErrDirectoryLost) {
+	if err := s.Maintain(); !errors.Is(err, ErrDirectoryLost) {
 		t.Fatal(err)
 	}
 	s.must(s.Recover())
@@ -338,7 +338,7 @@ func TestFileRejectsOutsideAndReservedNames(t *testing.T) {
 		"../app.log": ErrOutsideDir, "/tmp/app.log": ErrOutsideDir, "a/../../b": ErrOutsideDir,
 		"app.log.000001": ErrReservedName, "app.log.000001.gz": ErrReservedName, ".logbraid/journal": ErrReservedName, "x.damaged-1": ErrReservedName,
 	} {
-		if _, err := s.File(name, FileOptions{}); !errors.Is(err, want) {
+		if _, err := s.OpenFile(name, FileOptions{}); !errors.Is(err, want) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -358,9 +358,9 @@ func TestOnlyHousekeeperRemovesRotatedFiles(t *testing.T) {
 	if names, err := filepath.Glob(filepath.Join(s.dirPath, "app.log.*")); len(names) != 3 {
 		t.Error(names, err)
 	}
-	f, err := s.File("app.log", FileOptions{})
+	f, err := s.OpenFile("app.log", FileOptions{})
 	s.must(err)
-	s.must(s.rotateAndBegin([]*File{f}, nil))
+	s.must(s.startGenerations([]*File{f}, nil))
 	if names, err := filepath.Glob(filepath.Join(s.dirPath, "app.log.*")); len(names) != 2 {
 		t.Error("after its own rotation: ", names, err)
 	}

@@ -53,7 +53,7 @@ func newDriver(t *testing.T) *driver {
 func (d *driver) open(m *mount, policy SyncPolicy) error {
 	d.events, d.mount = nil, m
 	dir, err := Open(context.Background(), logDir, Options{
-		Sync: policy, FS: m, synchronous: true, journalLimit: 1500,
+		Sync: policy, FS: m, synchronous: true, maxJournalGrowth: 1500,
 		Clock:   func() time.Time { return m.disk.now },
 		OnEvent: func(e Event) { d.events = append(d.events, e) },
 	})
@@ -61,8 +61,8 @@ func (d *driver) open(m *mount, policy SyncPolicy) error {
 		return err
 	}
 	d.dir = dir
-	if d.allLog, err = dir.File("all.jsonl", FileOptions{RotateSize: 1500, Compress: layout.Gzip}); err == nil {
-		d.runALog, err = dir.File("sub/a.log", FileOptions{RotateSize: 400, KeepFiles: 1000})
+	if d.allLog, err = dir.OpenFile("all.jsonl", FileOptions{RotateSize: 1500, Compression: layout.Gzip}); err == nil {
+		d.runALog, err = dir.OpenFile("sub/a.log", FileOptions{RotateSize: 400, KeepFiles: 1000})
 	}
 	if err != nil {
 		return errors.Join(err, dir.Close())
@@ -167,7 +167,7 @@ func (d *driver) script() error {
 		switch {
 		case err != nil:
 		case i%4 == 1:
-			err = d.dir.Check()
+			err = d.dir.Maintain()
 			d.purged = max(d.purged, d.dir.SyncedPosition().Seq)
 		case i == 6:
 			err = d.dir.rotateAll()
@@ -188,14 +188,14 @@ func (d *Dir) rotateAll() error {
 	}
 	var rotate []*File
 	for _, f := range d.sortedFiles() {
-		if err := f.detectExternalChanges(); err != nil {
+		if err := f.handleExternalChanges(); err != nil {
 			return d.setErr(err)
 		}
 		if f.inJournal && f.committedState.To > 0 {
 			rotate = append(rotate, f)
 		}
 	}
-	return d.setErr(d.rotateAndBegin(rotate, nil))
+	return d.setErr(d.startGenerations(rotate, nil))
 }
 
 func (m *mount) advance(d time.Duration) {

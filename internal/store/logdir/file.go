@@ -40,12 +40,12 @@ type File struct {
 	rotationPostponed bool // rotation is postponed, and that has been reported
 }
 
-// File returns the log file with the given name, which is slash-separated and relative to the directory. The file and its
+// OpenFile returns the log file with the given name, which is slash-separated and relative to the directory. The file and its
 // parent directories are created if they are missing. Later calls with the same name return the same File, with the options
 // of the first call.
 //
 // If the file exists but is not in the journal, its content is kept, and new lines follow its last whole line.
-func (d *Dir) File(name string, o FileOptions) (*File, error) {
+func (d *Dir) OpenFile(name string, o FileOptions) (*File, error) {
 	if d.err == ErrClosed {
 		return nil, ErrClosed
 	}
@@ -105,12 +105,12 @@ func (f *File) open(create int) error {
 		return nil
 	}
 	if d.numOpenFiles >= d.opts.maxOpen {
-		if err := d.closeFiles(); err != nil {
+		if err := d.syncAndCloseFiles(); err != nil {
 			return err
 		}
 	}
 	if create != 0 {
-		if err := f.inheritAccess(); err != nil {
+		if err := f.createLikePredecessor(); err != nil {
 			return err
 		}
 	}
@@ -123,8 +123,8 @@ func (f *File) open(create int) error {
 	return nil
 }
 
-// closeFiles syncs all files and then closes them. Syncing later through another descriptor could miss write errors.
-func (d *Dir) closeFiles() error {
+// syncAndCloseFiles syncs all files and then closes them. Syncing later through another descriptor could miss write errors.
+func (d *Dir) syncAndCloseFiles() error {
 	if err := d.awaitSync(); err != nil {
 		return err
 	}
@@ -181,7 +181,7 @@ func (f *File) write(next journal.FileRange) error {
 	}
 	if !f.dirty {
 		f.dirty = true
-		f.dir.dirty = append(f.dir.dirty, f)
+		f.dir.dirtyFiles = append(f.dir.dirtyFiles, f)
 	}
 	if err := writeAll(f.file, f.pendingLines[:next.To-next.From]); err != nil {
 		return fmt.Errorf("write log file: %w", err)
@@ -193,9 +193,9 @@ func (f *File) write(next journal.FileRange) error {
 	return nil
 }
 
-// detectExternalChanges checks the file at its path. It runs before each commit, so that we write at the offset that the
+// handleExternalChanges checks the file at its path. It runs before each commit, so that we write at the offset that the
 // journal records, and never to a file that was renamed or deleted.
-func (f *File) detectExternalChanges() error {
+func (f *File) handleExternalChanges() error {
 	if !f.inJournal {
 		return nil
 	}
@@ -204,7 +204,7 @@ func (f *File) detectExternalChanges() error {
 		return err
 	}
 	if !ours {
-		return f.closeGoneGeneration()
+		return f.handleMovedOrDeleted()
 	}
 	f.lastStat = info
 	if info.Size == f.committedState.To {
@@ -245,9 +245,9 @@ func (f *File) stat() (info filesystem.Info, ours bool, err error) {
 	return info, info.ID.Inode == f.committedState.Inode, nil
 }
 
-// closeGoneGeneration closes the generation of a file that another process renamed or deleted. The next file is created when there is
+// handleMovedOrDeleted closes the generation of a file that another process renamed or deleted. The next file is created when there is
 // something to write.
-func (f *File) closeGoneGeneration() error {
+func (f *File) handleMovedOrDeleted() error {
 	d := f.dir
 	e := Event{Kind: Deleted, Path: d.absPath(f.path), ExpectedSize: f.committedState.To}
 	name, _ := d.findRenamed(f.committedState)
@@ -279,8 +279,8 @@ func createLike(root filesystem.Root, name string, template filesystem.Info) (fi
 	return root.Open(name, os.O_RDWR|os.O_TRUNC)
 }
 
-// inheritAccess creates a missing active file with the mode and owner of its predecessor, if it had one.
-func (f *File) inheritAccess() error {
+// createLikePredecessor creates a missing active file with the mode and owner of its predecessor, if it had one.
+func (f *File) createLikePredecessor() error {
 	d := f.dir
 	if _, err := d.root.Lstat(f.path); !errors.Is(err, fs.ErrNotExist) {
 		return nil

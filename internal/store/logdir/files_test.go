@@ -19,7 +19,7 @@ import (
 // add commits text to a file.
 func (s *fixture) add(name string, o FileOptions, text string) *File {
 	s.t.Helper()
-	f, err := s.File(name, o)
+	f, err := s.OpenFile(name, o)
 	s.must(err)
 	f.Append([]byte(text))
 	s.must(s.Commit(Commit{}))
@@ -68,7 +68,7 @@ func TestRotationKeepsFilesWithinSize(t *testing.T) {
 func TestModeAndOwnerAreKept(t *testing.T) {
 	for _, mode := range []fs.FileMode{0o600, 0o664} {
 		s := newFixture(t, Options{Sync: SyncNever})
-		o, log := FileOptions{RotateSize: 100, Compress: layout.Gzip}, s.absPath("app.log")
+		o, log := FileOptions{RotateSize: 100, Compression: layout.Gzip}, s.absPath("app.log")
 		s.must(errors.Join(os.WriteFile(log, []byte("torn"), 0), os.Chmod(log, mode)))
 		if os.Getuid() == 0 {
 			s.must(os.Chown(log, 12, 34))
@@ -108,18 +108,18 @@ func TestRetentionDeletesLogsOfFormerWorkers(t *testing.T) {
 			s.open()
 		}
 		var expired []string
-		s.AddFamily(Family{
+		s.AddTemplate(LogTemplate{
 			Path: "{worker}/app.jsonl", Options: o,
 			MayOwn:      func(name string) bool { return name != "other/app.jsonl" },
 			FileNameFor: func([]byte) string { return "unlisted/app.jsonl" },
 			OnExpired:   func(name string) { expired = append(expired, name) },
 		})
 		before := s.names()
-		if s.must(s.CheckAll()); !slices.Equal(s.names(), before) {
+		if s.must(s.MaintainAll()); !slices.Equal(s.names(), before) {
 			t.Error("too early:", s.names())
 		}
 		s.now = s.now.Add(48 * time.Hour)
-		s.must(errors.Join(os.Chtimes(s.absPath("busy/app.jsonl"), s.now, s.now), s.CheckAll(), s.CheckAll()))
+		s.must(errors.Join(os.Chtimes(s.absPath("busy/app.jsonl"), s.now, s.now), s.MaintainAll(), s.MaintainAll()))
 		if got := strings.Join(s.names(), " "); got != "busy busy/app.jsonl other other/app.jsonl user user/app.jsonl" {
 			t.Error(got)
 		}
@@ -128,7 +128,7 @@ func TestRetentionDeletesLogsOfFormerWorkers(t *testing.T) {
 		}
 		s.now = time.Now()
 		s.add("gone/app.jsonl", o, line("d", 1))
-		s.must(s.CheckAll())
+		s.must(s.MaintainAll())
 		s.expectRecords("gone/app.jsonl", "d", 1)
 		s.expectEvents()
 	}
@@ -139,10 +139,10 @@ func TestAuditDistinguishesLossFromRetention(t *testing.T) {
 	for seq := range uint64(8) {
 		s.add("app.jsonl", FileOptions{RotateSize: 100, KeepFiles: 3}, line("a", seq+1))
 	}
-	s.must(s.CheckAll())
+	s.must(s.MaintainAll())
 	s.expectEvents()
 	for i, damage := range []func(string) error{os.Remove, func(path string) error { return os.Truncate(path, 10) }} {
-		s.must(errors.Join(damage(s.absPath(layout.RotatedName("app.jsonl", uint64(5+i)))), s.CheckAll(), s.Close()))
+		s.must(errors.Join(damage(s.absPath(layout.RotatedName("app.jsonl", uint64(5+i)))), s.MaintainAll(), s.Close()))
 		s.open()
 		if len(s.events) != 1 || !s.events[0].RecordsMissing {
 			t.Error(s.events)
@@ -161,7 +161,7 @@ func TestAuditTracksDamageToCompressedFiles(t *testing.T) {
 	expect := func(change error, intact bool, events ...EventKind) {
 		t.Helper()
 		s.now = s.now.Add(5 * time.Second) // long before the next sweep
-		if s.must(errors.Join(change, s.Check())); s.Intact() != intact {
+		if s.must(errors.Join(change, s.Maintain())); s.Intact() != intact {
 			t.Errorf("intact: %v", !intact)
 		}
 		s.expectEvents(events...)
@@ -173,12 +173,12 @@ func TestAuditTracksDamageToCompressedFiles(t *testing.T) {
 	expect(os.Truncate(first, 10), false, FilesMissing)
 	s.must(s.Close())
 	s.open()
-	fill(FileOptions{RotateSize: 100, Compress: layout.Gzip})
+	fill(FileOptions{RotateSize: 100, Compression: layout.Gzip})
 	expect(nil, false) // compression hides its size
 	expect(errors.Join(os.Remove(first+".gz"), os.WriteFile(first, whole, 0o600)), true)
 
 	expect(os.Truncate(second+".gz", 0), false, FilesMissing)
-	s.add("app.jsonl", FileOptions{RotateSize: 100, Compress: layout.Gzip}, line("b", 1))
+	s.add("app.jsonl", FileOptions{RotateSize: 100, Compression: layout.Gzip}, line("b", 1))
 	s.must(s.Close())
 	s.open()
 	s.add("app.jsonl", FileOptions{RotateSize: 100, KeepFiles: 1}, line("b", 2))
@@ -199,7 +199,7 @@ func TestGenerationsUnderLogrotate(t *testing.T) {
 				s.open()
 			}
 		}
-		s.must(errors.Join(os.Remove(log+suffixes[0]), s.CheckAll()))
+		s.must(errors.Join(os.Remove(log+suffixes[0]), s.MaintainAll()))
 		s.expectEvents(Renamed, Renamed, Renamed)
 		files, err := layout.ListRotated(log)
 		if layout.AssignGenerations(log, files); len(files) != 2 || files[0].Generation != 2 || files[1].Generation != 3 {
@@ -272,7 +272,7 @@ func TestRebuildAfterKillDuringLargeCommit(t *testing.T) {
 	const records = 7
 	commit := func(s *fixture, from uint64) error {
 		for _, name := range []string{"app.jsonl", "copy.jsonl"} {
-			f, err := s.File(name, map[string]FileOptions{"app.jsonl": {RotateSize: int64(len(line("a", 1) + line("a", 2) + line("a", 3)))}}[name])
+			f, err := s.OpenFile(name, map[string]FileOptions{"app.jsonl": {RotateSize: int64(len(line("a", 1) + line("a", 2) + line("a", 3)))}}[name])
 			if err != nil {
 				return err
 			}

@@ -28,26 +28,26 @@ import (
 //
 // As long as the plain file exists it is authoritative, and the next plan removes any compressed or temporary copy of it.
 type housekeeper struct {
-	dir     *Dir // only its immutable fields may be used
-	ctx     context.Context
-	stop    context.CancelFunc
-	queue   chan *housekeepingPlan
-	done    chan struct{}
-	failing map[string]bool // paths whose failure has been reported
+	dir          *Dir // only its immutable fields may be used
+	ctx          context.Context
+	stop         context.CancelFunc
+	queue        chan *housekeepingPlan
+	done         chan struct{}
+	failingPaths map[string]bool // paths whose failure has been reported
 }
 
 // housekeepingPlan describes what to compress and delete among the rotated files of one log.
 type housekeepingPlan struct {
-	root       filesystem.Root
-	path       string
-	compress   layout.Compression
-	deleteUpTo uint64 // generations up to and including this one are deleted
-	activeGen  uint64 // this and later generations are not touched, because recovery may need them unchanged
-	err        error  // why planning failed; the housekeeper then only reports it
+	root        filesystem.Root
+	path        string
+	compression layout.Compression
+	deleteUpTo  uint64 // generations up to and including this one are deleted
+	activeGen   uint64 // this and later generations are not touched, because recovery may need them unchanged
+	err         error  // why planning failed; the housekeeper then only reports it
 }
 
 func newHousekeeper(d *Dir) *housekeeper {
-	k := &housekeeper{dir: d, queue: make(chan *housekeepingPlan, 4096), done: make(chan struct{}), failing: map[string]bool{}}
+	k := &housekeeper{dir: d, queue: make(chan *housekeepingPlan, 4096), done: make(chan struct{}), failingPaths: map[string]bool{}}
 	k.ctx, k.stop = context.WithCancel(context.Background())
 	if d.opts.synchronous {
 		close(k.done)
@@ -64,7 +64,7 @@ func (k *housekeeper) enqueue(plans ...*housekeepingPlan) {
 			p.root = l.Root // sync under any policy: the compressed file becomes the only copy of a generation
 		}
 		if k.dir.opts.synchronous {
-			k.do(p)
+			k.processAndReport(p)
 			continue
 		}
 		select {
@@ -78,7 +78,7 @@ func (k *housekeeper) run() {
 	defer close(k.done)
 	for p := range k.queue {
 		if k.ctx.Err() == nil || p.deleteUpTo > 0 {
-			k.do(p)
+			k.processAndReport(p)
 		}
 	}
 }
@@ -90,18 +90,18 @@ func (k *housekeeper) close() {
 	<-k.done
 }
 
-func (k *housekeeper) do(p *housekeepingPlan) {
+func (k *housekeeper) processAndReport(p *housekeepingPlan) {
 	err := k.process(p)
 	if k.ctx.Err() != nil {
 		return
 	}
-	if err != nil && !k.failing[p.path] {
+	if err != nil && !k.failingPaths[p.path] {
 		k.dir.opts.OnEvent(Event{Kind: HousekeepingFailed, Path: k.dir.absPath(p.path), Err: err})
 	}
 	if err != nil {
-		k.failing[p.path] = true
+		k.failingPaths[p.path] = true
 	} else {
-		delete(k.failing, p.path)
+		delete(k.failingPaths, p.path)
 	}
 }
 
@@ -110,12 +110,12 @@ func (k *housekeeper) process(p *housekeepingPlan) error {
 	if p.err != nil {
 		return p.err
 	}
-	old, err := p.list()
+	old, err := p.cleanAndList()
 	if filesystem.IgnoreMissing(err) != nil {
 		return err
 	}
 	old, err = p.prune(old)
-	if err != nil || k.ctx.Err() != nil || p.compress == layout.NoCompression {
+	if err != nil || k.ctx.Err() != nil || p.compression == layout.NoCompression {
 		return err
 	}
 	for _, g := range old {
@@ -135,9 +135,9 @@ type rotatedFile struct {
 	name string // with its directory
 }
 
-// list returns the rotated generations to delete or compress, oldest first. It also removes the leftovers of an interrupted
+// cleanAndList returns the rotated generations to delete or compress, oldest first. It also removes the leftovers of an interrupted
 // compression.
-func (p *housekeepingPlan) list() ([]rotatedFile, error) {
+func (p *housekeepingPlan) cleanAndList() ([]rotatedFile, error) {
 	dir, base := path.Split(p.path)
 	names, err := p.root.List(path.Dir(p.path))
 	if err != nil {
@@ -158,7 +158,7 @@ func (p *housekeepingPlan) list() ([]rotatedFile, error) {
 			}
 			continue
 		}
-		if r.Number > p.deleteUpTo && (r.Compression != layout.NoCompression || p.compress == layout.NoCompression) {
+		if r.Number > p.deleteUpTo && (r.Compression != layout.NoCompression || p.compression == layout.NoCompression) {
 			continue
 		}
 		info, err := p.root.Lstat(dir + name)
@@ -206,7 +206,7 @@ func (k *housekeeper) compress(p *housekeepingPlan, g rotatedFile) (err error) {
 	if err != nil {
 		return err
 	}
-	final := g.name + string(p.compress)
+	final := g.name + string(p.compression)
 	tmp := final + ".tmp"
 	defer func() {
 		if err == nil {
@@ -221,7 +221,7 @@ func (k *housekeeper) compress(p *housekeepingPlan, g rotatedFile) (err error) {
 	if err != nil {
 		return err
 	}
-	err = compressAndVerify(k.ctx, out, io.NewSectionReader(in, 0, info.Size), p.compress)
+	err = compressAndVerify(k.ctx, out, io.NewSectionReader(in, 0, info.Size), p.compression)
 	err = errors.Join(err, out.Close())
 	if err != nil {
 		return err

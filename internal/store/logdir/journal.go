@@ -12,9 +12,9 @@ import (
 	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
-// journalLimit is how much the journal may grow, beyond twice its initial size, before it is replaced. Reading that much
+// maxJournalGrowth is how much the journal may grow, beyond twice its initial size, before it is replaced. Reading that much
 // takes about 20 ms.
-const journalLimit = 2 << 20
+const maxJournalGrowth = 2 << 20
 
 // journalFile is the open journal. It is append-only; after a failure it is replaced.
 type journalFile struct {
@@ -26,7 +26,7 @@ type journalFile struct {
 	syncedTime  time.Time // time of the last entry that is known to be on disk
 	size        int64
 	initialSize int64 // initial size
-	line        []byte
+	lineBuf     []byte
 }
 
 var errCreateJournal = errors.New("make journal")
@@ -46,17 +46,17 @@ func replaceJournal(root filesystem.Root, boot string, s *journal.State, now tim
 			err = fmt.Errorf("%w: %w", errCreateJournal, err)
 		}
 	}()
-	j.line, err = journal.AppendLine(nil, journal.Header{Format: journal.Format, Version: journal.Version, BootID: boot})
+	j.lineBuf, err = journal.AppendLine(nil, journal.Header{Format: journal.Format, Version: journal.Version, BootID: boot})
 	if err != nil {
 		return nil, err
 	}
 	e := s.Snapshot()
 	e.Number, e.Time, e.SyncedUpTo, j.lastEntry = 1, now, 1, 1
-	j.line, err = journal.AppendLine(j.line, e)
+	j.lineBuf, err = journal.AppendLine(j.lineBuf, e)
 	if err != nil {
 		return nil, err
 	}
-	if err := writeAll(h, j.line); err != nil {
+	if err := writeAll(h, j.lineBuf); err != nil {
 		return nil, err
 	}
 	if err := h.Sync(); err != nil {
@@ -72,8 +72,8 @@ func replaceJournal(root filesystem.Root, boot string, s *journal.State, now tim
 	if err := root.Sync(stateDir); err != nil {
 		return nil, err
 	}
-	j.id, j.syncedEntry, j.lastTime, j.syncedTime, j.size = info.ID, j.lastEntry, now, now, int64(len(j.line))
-	j.initialSize, j.line = j.size, nil
+	j.id, j.syncedEntry, j.lastTime, j.syncedTime, j.size = info.ID, j.lastEntry, now, now, int64(len(j.lineBuf))
+	j.initialSize, j.lineBuf = j.size, nil
 	return j, nil
 }
 
@@ -87,9 +87,9 @@ func (j *journalFile) append(e *journal.Entry, synced uint64) (err error) {
 	if synced > j.syncedEntry {
 		e.SyncedUpTo = synced
 	}
-	j.line, err = journal.AppendLine(j.line[:0], e)
+	j.lineBuf, err = journal.AppendLine(j.lineBuf[:0], e)
 	if err == nil {
-		err = writeAll(j.file, j.line)
+		err = writeAll(j.file, j.lineBuf)
 	}
 	if err != nil {
 		return fmt.Errorf("write journal: %w", err)
@@ -97,7 +97,7 @@ func (j *journalFile) append(e *journal.Entry, synced uint64) (err error) {
 	j.lastEntry++
 	j.lastTime = e.Time
 	j.syncedEntry = max(j.syncedEntry, synced)
-	j.size += int64(len(j.line))
+	j.size += int64(len(j.lineBuf))
 	return nil
 }
 

@@ -48,7 +48,7 @@ func TestReadJournal(t *testing.T) {
 	m := disk.mount()
 	d, err := Open(t.Context(), logDir, Options{FS: m, synchronous: true, Clock: func() time.Time { return m.disk.now }})
 	testutil.Must(t, err)
-	f, err := d.File("app.jsonl", FileOptions{})
+	f, err := d.OpenFile("app.jsonl", FileOptions{})
 	testutil.Must(t, err)
 	f.Append([]byte("one\n"))
 	testutil.Must(t, d.Commit(Commit{Runs: []RunWithID{{ID: "r1", Run: Run{Subject: "logs.etl.w3", LastSeq: 1}}}}))

@@ -61,7 +61,7 @@ func runModel(t *testing.T, r *rapid.T, policy SyncPolicy) {
 		"rotate": func(*rapid.T) { must("rotate", d.dir.rotateAll()) },
 		"check": func(r *rapid.T) {
 			d.mount.advance(time.Duration(rapid.IntRange(0, 7200).Draw(r, "seconds")) * time.Second)
-			must("check", d.dir.Check())
+			must("check", d.dir.Maintain())
 		},
 		"close": func(*rapid.T) { must("close", d.dir.Close()); restart(false) },
 		"kill":  func(*rapid.T) { d.mount.kill(); restart(false) },
@@ -90,12 +90,12 @@ func runModel(t *testing.T, r *rapid.T, policy SyncPolicy) {
 				if d.commit() != nil {
 					settle()
 				}
-				if d.dir.Check() != nil {
+				if d.dir.Maintain() != nil {
 					settle()
 				}
 			}
 			d.mount.setPlan(nil)
-			if d.dir.Check() != nil { // returns the error of a failed background sync
+			if d.dir.Maintain() != nil { // returns the error of a failed background sync
 				settle()
 			}
 		},

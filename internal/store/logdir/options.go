@@ -31,9 +31,9 @@ type Options struct {
 	// packed.
 	RunInUse func(run string) bool
 	// For tests:
-	synchronous  bool  // do all work synchronously, in a deterministic order
-	journalLimit int64 // see journalLimit
-	maxOpen      int   // limit on open log files; zero means filesystem.MaxOpenFiles
+	synchronous      bool  // do all work synchronously, in a deterministic order
+	maxJournalGrowth int64 // see journalLimit
+	maxOpen          int   // limit on open log files; zero means filesystem.MaxOpenFiles
 
 	renameBlocked func(path string) bool // nil means filesystem.RenameBlocked
 }
@@ -51,7 +51,7 @@ func (o Options) withDefaults() Options {
 	if o.renameBlocked == nil {
 		o.renameBlocked = filesystem.RenameBlocked
 	}
-	o.journalLimit = cmp.Or(o.journalLimit, journalLimit)
+	o.maxJournalGrowth = cmp.Or(o.maxJournalGrowth, maxJournalGrowth)
 	o.maxOpen = cmp.Or(o.maxOpen, filesystem.MaxOpenFiles())
 	return o
 }
@@ -67,15 +67,17 @@ type FileOptions struct {
 	KeepFiles int
 	// MaxAge removes rotated files last written longer ago than this. Zero: none.
 	MaxAge time.Duration
-	// MaxTotal limits the combined size of the active and rotated files. The oldest rotated files are deleted first. Zero:
+	// MaxTotalSize limits the combined size of the active and rotated files. The oldest rotated files are deleted first. Zero:
 	// no limit.
-	MaxTotal int64
-	// Compress is the format to which rotated files are compressed, in the background.
-	Compress layout.Compression
+	MaxTotalSize int64
+	// Compression is the format to which rotated files are compressed, in the background.
+	Compression layout.Compression
 }
 
 // HasRetention reports whether old files are deleted.
-func (o FileOptions) HasRetention() bool { return o.KeepFiles > 0 || o.MaxAge > 0 || o.MaxTotal > 0 }
+func (o FileOptions) HasRetention() bool {
+	return o.KeepFiles > 0 || o.MaxAge > 0 || o.MaxTotalSize > 0
+}
 
 // SyncPolicy determines when written bytes are synced to disk: SyncAlways, SyncNever, or at most the given duration after a
 // commit. Zero means one second.

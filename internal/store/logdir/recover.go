@@ -25,10 +25,10 @@ type locatedFile struct {
 // A recovery restores the files to the last commit up to which all bytes are present. The same procedure handles a kill, a
 // power cut, a full disk and a failed sync. It is idempotent, even if it is interrupted.
 type recovery struct {
-	dir          *Dir
-	history      *journal.History
-	files        map[string]*locatedFile
-	validCommits int // how many commits of history.Entries are valid
+	dir             *Dir
+	history         *journal.History
+	files           map[string]*locatedFile
+	numValidCommits int // how many commits of history.Entries are valid
 }
 
 // planRecovery compares the files with the journal, and finds the last valid commit. It changes nothing.
@@ -48,23 +48,23 @@ func (d *Dir) planRecovery(h *journal.History) (*recovery, error) {
 		f.syncedTo, f.writtenTo = st.To, st.To
 		r.files[path] = f
 	}
-	for r.validCommits < len(h.Entries) {
-		if d.lastCommit > 0 && h.Entries[r.validCommits].Number > d.lastCommit {
+	for r.numValidCommits < len(h.Entries) {
+		if d.lastCommit > 0 && h.Entries[r.numValidCommits].Number > d.lastCommit {
 			break // this commit has just failed, so it never counts
 		}
-		if complete, err := r.isCommitComplete(h.Entries[r.validCommits]); err != nil {
+		if complete, err := r.isCommitComplete(h.Entries[r.numValidCommits]); err != nil {
 			return nil, err
 		} else if !complete {
 			break
 		}
-		for _, st := range h.Entries[r.validCommits].Files {
+		for _, st := range h.Entries[r.numValidCommits].Files {
 			if f := r.files[st.Path]; f != nil && f.state.Gen == st.Gen {
 				f.state, f.writtenTo = f.state.Advance(st), st.To
 			}
 		}
-		r.validCommits++
+		r.numValidCommits++
 	}
-	for _, e := range h.Entries[r.validCommits:] {
+	for _, e := range h.Entries[r.numValidCommits:] {
 		for _, st := range e.Files {
 			if f := r.files[st.Path]; f != nil && f.state.Gen == st.Gen {
 				f.writtenTo = max(f.writtenTo, st.To)
@@ -96,18 +96,18 @@ func (r *recovery) isCommitComplete(e *journal.Entry) (bool, error) {
 // checkStale returns why the journal must be older than the files, or nil. A current journal covers every record, except
 // those whose entry was lost in a power cut. In that case its last entry is not much older than those records.
 func (r *recovery) checkStale() error {
-	noPowerCut := r.noPowerCut()
+	noPowerCut := r.isSameBoot()
 	if noPowerCut && r.history.HasBadLine {
 		return errors.New("some of its lines cannot be read")
 	}
-	if noPowerCut && r.validCommits < len(r.history.Entries) {
+	if noPowerCut && r.numValidCommits < len(r.history.Entries) {
 		// Every commit was written completely, except perhaps the last, which a kill may have interrupted.
 		written := len(r.history.Entries)
 		if r.isCommitTorn(r.history.Entries[written-1]) {
 			written--
 		}
-		if r.validCommits < written {
-			r.validCommits = written
+		if r.numValidCommits < written {
+			r.numValidCommits = written
 			r.dir.opts.OnEvent(Event{Kind: Damaged, Path: r.dir.path, Detail: "the last commit is missing; the files are kept as they are"})
 			return errors.New("the log files do not match it")
 		}
@@ -140,7 +140,7 @@ func (r *recovery) checkStale() error {
 // lastGen returns the newest generation of a file that the valid commits have written.
 func (r *recovery) lastGen(st journal.FileRange) uint64 {
 	staged := slices.Clone(r.history.Base.Staged[st.Path])
-	for _, e := range r.history.Entries[:r.validCommits] {
+	for _, e := range r.history.Entries[:r.numValidCommits] {
 		staged = append(staged, e.Staged...)
 	}
 	for _, s := range staged {
@@ -151,8 +151,8 @@ func (r *recovery) lastGen(st journal.FileRange) uint64 {
 	return st.Gen
 }
 
-// noPowerCut reports whether the system has not rebooted since the journal was written, so that no write can have been lost.
-func (r *recovery) noPowerCut() bool {
+// isSameBoot reports whether the system has not rebooted since the journal was written, so that no write can have been lost.
+func (r *recovery) isSameBoot() bool {
 	return r.dir.opts.FS.SameBoot(r.dir.path, r.history.BootID)
 }
 
@@ -191,10 +191,10 @@ func (r *recovery) apply(rewriteUnsynced bool) error {
 			}
 		}
 	}
-	for _, e := range r.history.Entries[:r.validCommits] {
+	for _, e := range r.history.Entries[:r.numValidCommits] {
 		r.history.Base.Apply(e)
 	}
-	r.reportRollback(r.history.Entries[r.validCommits:])
+	r.recordRollback(r.history.Entries[r.numValidCommits:])
 	r.history.Entries = nil
 	for path, st := range r.history.Base.Files {
 		if f := r.files[path]; f == nil || f.name != path { // rotated, renamed, gone or changed: the next write reopens it
@@ -248,14 +248,14 @@ func rewrite(h filesystem.Handle, from, to int64) error {
 	return nil
 }
 
-// reportRollback reports commits that are rolled back although they may have been acknowledged. That happens after a power cut
+// recordRollback reports commits that are rolled back although they may have been acknowledged. That happens after a power cut
 // with an FSYNC interval, or if another process has damaged the files. A commit that an error or a kill interrupted was never
 // acknowledged, so its records are resent.
-func (r *recovery) reportRollback(rolledBack []*journal.Entry) {
+func (r *recovery) recordRollback(rolledBack []*journal.Entry) {
 	var records uint64
 	newest := journal.NewState()
 	for _, e := range rolledBack {
-		if last := r.dir.lastCommit; e.Number <= last || last == 0 && !r.noPowerCut() {
+		if last := r.dir.lastCommit; e.Number <= last || last == 0 && !r.isSameBoot() {
 			newest.Apply(e)
 		}
 	}

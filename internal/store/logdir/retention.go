@@ -18,8 +18,8 @@ import (
 // The writer decides what retention deletes, and journals the decision before the housekeeper deletes anything. That is how
 // verify distinguishes retention from loss.
 
-// A Family is the set of logs of a handler whose path has placeholders.
-type Family struct {
+// A LogTemplate is the set of logs of a handler whose path has placeholders.
+type LogTemplate struct {
 	Path    string
 	Options FileOptions
 	// MayOwn reports whether no other handler has opened a file that matches Path.
@@ -29,15 +29,15 @@ type Family struct {
 	// FileNameFor returns the file that a line belongs in, or "" if the line does not determine one.
 	FileNameFor func(line []byte) string
 
-	unjournaled []string // the family's logs that are not in the journal, as after a rebuild
+	unjournaledLogs []string // the family's logs that are not in the journal, as after a rebuild
 }
 
-// AddFamily extends retention to all logs of a family, including those that are no longer opened. With MaxAge, a log's last
+// AddTemplate extends retention to all logs of a family, including those that are no longer opened. With MaxAge, a log's last
 // file is deleted too.
-func (d *Dir) AddFamily(f Family) {
+func (d *Dir) AddTemplate(f LogTemplate) {
 	if f.Options.HasRetention() {
 		l := d.newListCache()
-		f.unjournaled = slices.DeleteFunc(layout.FileHandler{Path: f.Path}.FindLogNames(d.path), func(name string) bool {
+		f.unjournaledLogs = slices.DeleteFunc(layout.FileHandler{Path: f.Path}.FindLogNames(d.path), func(name string) bool {
 			if _, known := d.history.Base.Files[name]; known {
 				return true
 			}
@@ -46,7 +46,7 @@ func (d *Dir) AddFamily(f Family) {
 			return rotated == 0 && f.FileNameFor(first) != name
 		})
 	}
-	d.families = append(d.families, f)
+	d.templates = append(d.templates, f)
 	d.limitSweepInterval(f.Options.MaxAge)
 }
 
@@ -60,7 +60,7 @@ func (d *Dir) limitSweepInterval(age time.Duration) {
 // planHousekeeping returns the housekeeping plan for a log whose active file is st, and records in e the generations that the plan
 // deletes.
 func (d *Dir) planHousekeeping(e *journal.Entry, st journal.FileRange, o FileOptions, l listCache) *housekeepingPlan {
-	p := &housekeepingPlan{root: d.root, path: st.Path, compress: o.Compress, activeGen: cmp.Or(st.Gen, math.MaxUint64)}
+	p := &housekeepingPlan{root: d.root, path: st.Path, compression: o.Compression, activeGen: cmp.Or(st.Gen, math.MaxUint64)}
 	if o.HasRetention() {
 		p.deleteUpTo, p.err = d.expiredUpTo(st, o, l)
 	}
@@ -86,7 +86,7 @@ func (d *Dir) expiredUpTo(st journal.FileRange, o FileOptions, l listCache) (upT
 	for _, f := range slices.Backward(files) {
 		info, err := d.root.Lstat(f.Path)
 		if errors.Is(err, fs.ErrNotExist) {
-			info, err = d.root.Lstat(f.Path + string(o.Compress)) // the housekeeper has just compressed it
+			info, err = d.root.Lstat(f.Path + string(o.Compression)) // the housekeeper has just compressed it
 		}
 		if errors.Is(err, fs.ErrNotExist) || err == nil && !info.Mode.IsRegular() {
 			continue
@@ -96,7 +96,7 @@ func (d *Dir) expiredUpTo(st journal.FileRange, o FileOptions, l listCache) (upT
 		}
 		kept, total = kept+1, total+info.Size
 		tooMany := o.KeepFiles > 0 && kept > o.KeepFiles
-		tooLarge := o.MaxTotal > 0 && total > o.MaxTotal
+		tooLarge := o.MaxTotalSize > 0 && total > o.MaxTotalSize
 		switch {
 		case tooMany || tooLarge:
 			return max(upTo, f.Number), nil
@@ -135,17 +135,17 @@ func (p *housekeepingPlan) hasWork(l listCache) bool {
 	if p.err != nil || p.deleteUpTo > 0 {
 		return true
 	}
-	return p.compress != layout.NoCompression && slices.ContainsFunc(files, plain)
+	return p.compression != layout.NoCompression && slices.ContainsFunc(files, plain)
 }
 
-// sweep applies retention to all logs.
-func (d *Dir) sweep() error {
+// sweepRetention applies retention to all logs.
+func (d *Dir) sweepRetention() error {
 	logs, l := map[string]FileOptions{}, d.newListCache()
 	for name, f := range d.files {
 		logs[name] = f.opts
 	}
 	e := &journal.Entry{}
-	members := d.familiesByLog()
+	members := d.templatesByLog()
 	for _, name := range slices.Sorted(maps.Keys(members)) {
 		closed, err := d.rotateIfIdle(e, name, members[name], l)
 		if err != nil {
@@ -158,34 +158,34 @@ func (d *Dir) sweep() error {
 	if err := d.recordChange(e); err != nil {
 		return err
 	}
-	maps.DeleteFunc(logs, func(_ string, o FileOptions) bool { return !o.HasRetention() && o.Compress == layout.NoCompression })
+	maps.DeleteFunc(logs, func(_ string, o FileOptions) bool { return !o.HasRetention() && o.Compression == layout.NoCompression })
 	return d.applyRetention(logs)
 }
 
-// familiesByLog maps each log that belongs to a family to that family. A matching name is not enough to justify deletion. The log
+// templatesByLog maps each log that belongs to a family to that family. A matching name is not enough to justify deletion. The log
 // must be known to be ours, and must not belong to another handler, now or at an earlier start.
-func (d *Dir) familiesByLog() map[string]Family {
-	if len(d.families) == 0 {
+func (d *Dir) templatesByLog() map[string]LogTemplate {
+	if len(d.templates) == 0 {
 		return nil
 	}
-	members := map[string]Family{}
+	members := map[string]LogTemplate{}
 	handlers, _ := layout.ReadHandlers(d.path)
 	names := d.history.Base.Paths()
-	for _, f := range d.families {
-		names = append(names, f.unjournaled...)
+	for _, f := range d.templates {
+		names = append(names, f.unjournaledLogs...)
 	}
 	for _, name := range names {
 		if slices.ContainsFunc(handlers, func(o layout.FileHandler) bool { return o.Path == name }) {
 			continue
 		}
-		matching := slices.DeleteFunc(slices.Clone(d.families), func(f Family) bool {
+		matching := slices.DeleteFunc(slices.Clone(d.templates), func(f LogTemplate) bool {
 			return !layout.FileHandler{Path: f.Path}.Matches(name) || !f.MayOwn(name)
 		})
 		if len(matching) == 0 {
 			continue
 		}
 		// The most specific pattern wins: w1.errors.jsonl belongs to {worker}.errors.jsonl, not to {worker}.jsonl.
-		slices.SortFunc(matching, func(a, b Family) int { return layout.LiteralLen(b.Path) - layout.LiteralLen(a.Path) })
+		slices.SortFunc(matching, func(a, b LogTemplate) int { return layout.LiteralLen(b.Path) - layout.LiteralLen(a.Path) })
 		ambiguous := len(matching) > 1 && layout.LiteralLen(matching[0].Path) <= layout.LiteralLen(matching[1].Path) && matching[0].Options != matching[1].Options
 		if !ambiguous {
 			members[name] = matching[0]
@@ -196,7 +196,7 @@ func (d *Dir) familiesByLog() map[string]Family {
 
 // rotateIfIdle rotates a file that has not been written for MaxAge, without creating a successor, so that retention deletes it
 // like any rotated file. Once all files of the log are gone, it is removed from the catalog.
-func (d *Dir) rotateIfIdle(e *journal.Entry, name string, family Family, l listCache) (closed bool, err error) {
+func (d *Dir) rotateIfIdle(e *journal.Entry, name string, family LogTemplate, l listCache) (closed bool, err error) {
 	info, err := d.root.Lstat(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		d.removeFromCatalog(e, name, l)
@@ -261,13 +261,13 @@ func (d *Dir) reclaimSpace() (deleted bool) {
 	logs := map[string]FileOptions{}
 	for path, o := range d.opts.Retention {
 		if layout.PlaceholderPattern.MatchString(path) {
-			d.families = append(d.families, Family{Path: path, Options: o, MayOwn: func(string) bool { return true }})
+			d.templates = append(d.templates, LogTemplate{Path: path, Options: o, MayOwn: func(string) bool { return true }})
 		}
 	}
-	for name, family := range d.familiesByLog() {
+	for name, family := range d.templatesByLog() {
 		logs[name] = family.Options
 	}
-	d.families = nil // the handlers register them again with AddFamily
+	d.templates = nil // the handlers register them again with AddFamily
 	for path, o := range d.opts.Retention {
 		if !layout.PlaceholderPattern.MatchString(path) {
 			logs[path] = o
@@ -278,7 +278,7 @@ func (d *Dir) reclaimSpace() (deleted bool) {
 		e, st := &journal.Entry{}, d.history.Base.Files[name]
 		st.Path = name
 		p := d.planHousekeeping(e, st, logs[name], l)
-		old, err := p.list()
+		old, err := p.cleanAndList()
 		if p.err != nil || p.deleteUpTo == 0 || err != nil {
 			continue
 		}

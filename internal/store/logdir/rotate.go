@@ -20,7 +20,7 @@ func (f *File) rotationDue(now time.Time) bool {
 	}
 	more := len(f.pendingLines)
 	if f.opts.RotateSize > 0 && int64(more) > f.opts.RotateSize {
-		more = fitLen(f.pendingLines, 0) // the lines will be split anyway, so rotate only if not even the first record fits
+		more = recordPrefixLen(f.pendingLines, 0) // the lines will be split anyway, so rotate only if not even the first record fits
 	}
 	return f.opts.RotateSize > 0 && f.committedState.To+int64(more) > f.opts.RotateSize || f.rotationDueByAge(now)
 }

@@ -9,7 +9,7 @@ import (
 // TestRotateByTime checks that a new file begins every hour, whether or not anything is written then.
 func TestRotateByTime(t *testing.T) {
 	s := newFixture(t, Options{})
-	_, err := s.File("a.log", FileOptions{RotateEvery: time.Hour})
+	_, err := s.OpenFile("a.log", FileOptions{RotateEvery: time.Hour})
 	s.must(err)
 	s.write("r", 1, "a.log") // an hour has just begun
 	s.now = s.now.Add(59 * time.Minute)
@@ -17,7 +17,7 @@ func TestRotateByTime(t *testing.T) {
 	s.now = s.now.Add(time.Minute)
 	s.write("r", 3, "a.log")
 	s.now = s.now.Add(time.Hour)
-	s.must(s.Check())
+	s.must(s.Maintain())
 	s.expectRecords("a.log.000001", "r", 1, 2)
 	s.expectRecords("a.log.000002", "r", 3)
 	s.expectRecords("a.log", "r")
@@ -38,12 +38,12 @@ func TestRotationPostponed(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			disk := newDisk()
 			pinned := func(path string) bool { return disk.renameBlocked[strings.TrimPrefix(diskPath(path), logDir+"/")] }
-			s := newFixture(t, Options{FS: disk.mount(), journalLimit: 1, renameBlocked: pinned})
+			s := newFixture(t, Options{FS: disk.mount(), maxJournalGrowth: 1, renameBlocked: pinned})
 			var seq uint64
 			var written string
 			commit := func() {
 				t.Helper()
-				f, err := s.File("a.log", c.options)
+				f, err := s.OpenFile("a.log", c.options)
 				s.must(err)
 				for range c.records {
 					seq++
@@ -56,7 +56,7 @@ func TestRotationPostponed(t *testing.T) {
 			for range 3 {
 				commit()
 				s.now = s.now.Add(time.Hour)
-				s.must(s.Check())
+				s.must(s.Maintain())
 			}
 			s.expectEvents(RotationPostponed)
 

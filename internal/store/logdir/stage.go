@@ -38,9 +38,9 @@ func parseStaged(name string) (st journal.FileRange, ok bool) {
 	return st, r.MayBeNative() && stagedName(st) == name
 }
 
-// fitLen returns the length of the longest prefix of whole records that fits into size, but at least one record. Indented
+// recordPrefixLen returns the length of the longest prefix of whole records that fits into size, but at least one record. Indented
 // lines, such as the stack trace of a text record, belong to the line above.
-func fitLen(lines []byte, size int64) int {
+func recordPrefixLen(lines []byte, size int64) int {
 	if int64(len(lines)) <= size {
 		return len(lines)
 	}
@@ -61,7 +61,7 @@ func fitLen(lines []byte, size int64) int {
 func (f *File) stage(lines []byte, now time.Time) (staged []journal.FileRange, err error) {
 	var chunks [][]byte
 	for len(lines) > 0 {
-		n := fitLen(lines, f.opts.RotateSize)
+		n := recordPrefixLen(lines, f.opts.RotateSize)
 		chunks, lines = append(chunks, lines[:n]), lines[n:]
 	}
 	gen, err := f.dir.newListCache().nextFreeGen(f.path, f.committedState.Gen, len(chunks))

@@ -45,12 +45,12 @@ func (d *Dir) startSync() {
 
 // takeDirty returns the handles of the files written since the last sync began, and marks the files clean.
 func (d *Dir) takeDirty() []filesystem.Handle {
-	files := make([]filesystem.Handle, 0, len(d.dirty)+1)
-	for _, f := range d.dirty {
+	files := make([]filesystem.Handle, 0, len(d.dirtyFiles)+1)
+	for _, f := range d.dirtyFiles {
 		f.dirty = false
 		files = append(files, f.file)
 	}
-	d.dirty = d.dirty[:0]
+	d.dirtyFiles = d.dirtyFiles[:0]
 	return files
 }
 
@@ -103,7 +103,7 @@ func (d *Dir) pollSync() error {
 
 // syncAll syncs everything that is committed, and waits for that.
 func (d *Dir) syncAll() error {
-	if err := d.awaitSync(); err != nil || len(d.history.Entries) == 0 && len(d.dirty) == 0 {
+	if err := d.awaitSync(); err != nil || len(d.history.Entries) == 0 && len(d.dirtyFiles) == 0 {
 		return err
 	}
 	d.startSync()

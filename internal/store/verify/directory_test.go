@@ -32,7 +32,7 @@ func newFixture(t *testing.T, filter string, keep int, shared bool) *fixture {
 	testutil.Must(s, err)
 	t.Cleanup(func() { s.dir.Close() })
 	testutil.Must(s, s.dir.SaveHandlers([]layout.FileHandler{{Path: layout.DefaultLog, JSON: true, Main: true, Filter: filter, HasRetention: keep > 0}}))
-	s.file, err = s.dir.File(layout.DefaultLog, logdir.FileOptions{RotateSize: int64(len(lines(w1, 1, 10))), KeepFiles: keep})
+	s.file, err = s.dir.OpenFile(layout.DefaultLog, logdir.FileOptions{RotateSize: int64(len(lines(w1, 1, 10))), KeepFiles: keep})
 	testutil.Must(s, err)
 	return s
 }
@@ -156,7 +156,7 @@ func TestTruncatedTextLog(t *testing.T) {
 	s := newFixture(t, "", 0, false)
 	testutil.Must(s, s.dir.SaveHandlers([]layout.FileHandler{{Path: "app.log"}}))
 	var err error
-	s.file, err = s.dir.File("app.log", logdir.FileOptions{})
+	s.file, err = s.dir.OpenFile("app.log", logdir.FileOptions{})
 	testutil.Must(s, err)
 	const text = "2026-11-21T10:00:00.123456Z INFO  x[w1] y\n"
 	s.commit(w1, text+text, logdir.Run{LastSeq: 2, Ended: true})
@@ -190,7 +190,7 @@ func TestRebuiltJournalGivesUnknownVerdict(t *testing.T) {
 	s.dir, err = logdir.Open(t.Context(), s.path, logdir.Options{Sync: logdir.SyncNever})
 	testutil.Must(s, err)
 	testutil.Must(s, s.dir.SaveHandlers([]layout.FileHandler{{Path: layout.DefaultLog, JSON: true, Main: true}}))
-	s.file, err = s.dir.File(layout.DefaultLog, logdir.FileOptions{})
+	s.file, err = s.dir.OpenFile(layout.DefaultLog, logdir.FileOptions{})
 	testutil.Must(s, err)
 	last := expectVerdict(t, "unknown: the journal was rebuilt", Options{}, s.path).Runs[0].Last
 	if r := expectVerdict(t, "complete", Options{}, s.generation(0)); len(r.Notes) != 1 {
