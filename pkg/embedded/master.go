@@ -139,7 +139,7 @@ func (m *Master) Stats() Stats {
 	s := current.stats()
 	s.URL, s.Orphans = current.url(), m.reaper.orphans.stats()
 	for _, b := range current.listJobBuffers() {
-		s.Buffered += b.Stats.Held
+		s.Buffered += b.Stats.Pending
 	}
 	return s
 }

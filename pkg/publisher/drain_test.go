@@ -367,7 +367,7 @@ func TestDrainDamaged(t *testing.T) {
 	testutil.WriteFile(t, filepath.Join(dir, "x-1.ring"), "garbage")
 	c := startCollector(t, b, nil)
 	report, err := tryDrain(t, dir, b)
-	if !errors.Is(err, ring.ErrUnreadable) || len(report.Unreadable) != 1 {
+	if !errors.Is(err, ring.ErrBadHeader) || len(report.Unreadable) != 1 {
 		t.Errorf("the file that is no buffer: %+v, %v", report, err)
 	}
 	if len(report.Runs) != 1 || report.Runs[0].Damage != "1 records damaged" {

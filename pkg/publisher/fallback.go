@@ -30,7 +30,7 @@ func (p *Publisher) dumpUnacked() {
 	f.dumpMu.Lock()
 	defer f.dumpMu.Unlock()
 	first := true
-	for seq, line := range p.ring.HeldRecords(f.dumpedSeq) {
+	for seq, line := range p.ring.PendingRecords(f.dumpedSeq) {
 		if first {
 			p.cfg.Diagnostics.Warn("records are not acknowledged and no buffer file holds them: writing them to the console")
 		}

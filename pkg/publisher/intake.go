@@ -61,7 +61,7 @@ const throttleTimeout = time.Second
 
 func (in *intakeAdapter) Throttle() {
 	p := in.pub
-	if p.cfg.Buffer != Unlimited || !p.connected.Load() || p.ring.ApproxUsed() < segmentSize/4 {
+	if p.cfg.Buffer != Unlimited || !p.connected.Load() || p.ring.ApproxUsedBytes() < segmentSize/4 {
 		return
 	}
 	admitted, released := p.ring.Progress()

@@ -119,7 +119,7 @@ func (o *overflowGate) tryPutLocked(level record.Level, body []byte, reason ring
 	case !o.shedding.Load() && !o.closed:
 		return false, nil
 	}
-	_, err = o.ring.Drop(level, reason)
+	_, err = o.ring.CountDrop(level, reason)
 	if err == nil {
 		o.dropping.Store(true)
 	}
@@ -225,7 +225,7 @@ func (o *overflowGate) reportDrops() {
 		if !recovered && now.Sub(o.reportedAt) < dropReportEvery {
 			return
 		}
-		if err := o.ring.ReportDrops(now, func(line *encode.Line) { appendDrops(line, stats, o.reported) }); err != nil {
+		if err := o.ring.AppendDropReport(now, func(line *encode.Line) { appendDrops(line, stats, o.reported) }); err != nil {
 			return // no room yet
 		}
 		o.reported, o.reportedAt = stats, now

@@ -119,7 +119,7 @@ func TestBlockTimeoutOncePerOutage(t *testing.T) {
 			t.Errorf("%+v", s)
 		}
 		// The next outage gets a new timeout.
-		for h.ring.Stats().Held > 0 {
+		for h.ring.Stats().Pending > 0 {
 			h.ack(10)
 		}
 		h.ack(1)
@@ -228,13 +228,13 @@ func TestShedsBySeverity(t *testing.T) {
 	kept(record.Debug, 70)
 	kept(record.Info, 90)
 	kept(record.Warn, 100)
-	before := h.ring.Stats().Held
+	before := h.ring.Stats().Pending
 	h.ack(3)
 	for _, level := range []record.Level{record.Info, record.Debug, record.Error} {
 		testutil.Must(t, h.log(level))
 	}
 	// Three records were released, one drop report was added, and only the error was admitted.
-	if held := h.ring.Stats().Held; held != before-3+1+1 {
+	if held := h.ring.Stats().Pending; held != before-3+1+1 {
 		t.Errorf("held %d, before %d", held, before)
 	}
 }
@@ -290,7 +290,7 @@ func TestSealWaitsForDropReport(t *testing.T) {
 		t.Fatal("not told although there was room")
 	}
 	mustNotSeal("records held")
-	for h.ring.Stats().Held > 0 {
+	for h.ring.Stats().Pending > 0 {
 		if _, b, ok := h.ring.PeekBatch(1<<20, 1); ok {
 			h.ring.Release(b.Last)
 		}

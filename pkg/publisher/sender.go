@@ -116,12 +116,12 @@ func (p *Publisher) mustSendNow() bool {
 		return true
 	}
 	callersWait := p.flushes.count.Load() > 0 || p.overflow.blocked.Load() > 0
-	return callersWait || p.ring.Used() >= p.sendThreshold
+	return callersWait || p.ring.UsedBytes() >= p.sendThreshold
 }
 
 // onAppend wakes the sender if it is asleep and has work to do now. Otherwise it costs one atomic load.
 func (p *Publisher) onAppend() {
-	if state := p.senderState.Load(); state == senderIdle || state != senderWorking && p.ring.ApproxUsed() >= p.sendThreshold {
+	if state := p.senderState.Load(); state == senderIdle || state != senderWorking && p.ring.ApproxUsedBytes() >= p.sendThreshold {
 		p.wakeSender()
 	}
 }

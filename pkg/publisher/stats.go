@@ -41,10 +41,10 @@ func (p *Publisher) Stats() Stats {
 	s := Stats{
 		Logged:     r.LastSeq,
 		Dropped:    r.TotalDropped(),
-		Buffered:   r.Held,
+		Buffered:   r.Pending,
 		Refused:    p.refused.Load(),
 		Resent:     p.sender.Resent.Load(),
-		BufferUsed: r.Used,
+		BufferUsed: r.UsedBytes,
 		BufferSize: r.Capacity,
 		Connected:  p.connected.Load(),
 	}

@@ -54,7 +54,7 @@ func leaveBufferWith(t *testing.T, program, ledgers, buffers, app, worker string
 func bufferedRecords(buffers string, pid int) int {
 	for _, file := range ringsIn(buffers) {
 		if info, stats, err := ring.Stat(file); err == nil && info.PID == pid {
-			return int(stats.Held)
+			return int(stats.Pending)
 		}
 	}
 	return 0

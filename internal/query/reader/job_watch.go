@@ -132,7 +132,7 @@ func (w *jobEndWatch) hasUndelivered(ended bool) bool {
 		if wire.JobOf(f.Info.Identity.Run) != w.job.id {
 			return false
 		}
-		return !ended || f.Stats.Held > 0 || !f.InUse()
+		return !ended || f.Stats.Pending > 0 || !f.InUse()
 	}) {
 		return true
 	}

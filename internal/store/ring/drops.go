@@ -29,8 +29,8 @@ func (r DropReason) String() string {
 	return [...]string{"buffer full", "timeout", "too long", "rejected", "unknown"}[min(r, DropUnknown)]
 }
 
-// Drop consumes a seq for a record that is not admitted, and counts the drop.
-func (r *Ring) Drop(level record.Level, reason DropReason) (seq uint64, err error) {
+// CountDrop consumes a seq for a record that is not admitted, and counts the drop.
+func (r *Ring) CountDrop(level record.Level, reason DropReason) (seq uint64, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.sealed {
@@ -40,7 +40,7 @@ func (r *Ring) Drop(level record.Level, reason DropReason) (seq uint64, err erro
 		return 0, err
 	}
 	r.dropped++
-	return r.get(counterTail) + r.dropped, nil
+	return r.counter(counterTail) + r.dropped, nil
 }
 
 func (r *Ring) countDropLocked(level record.Level, reason DropReason) {
@@ -48,13 +48,13 @@ func (r *Ring) countDropLocked(level record.Level, reason DropReason) {
 		level = 0
 	}
 	i := counterDrops + int(level)*numReasons + int(reason)
-	r.set(i, r.get(i)+1)
+	r.setCounter(i, r.counter(i)+1)
 }
 
-// ReportDrops appends a record that reports all unreported drops; addFields adds fields to it. No drop may happen during the
+// AppendDropReport appends a record that reports all unreported drops; addFields adds fields to it. No drop may happen during the
 // call. The ring remembers what was reported, so that a drainer knows which drops are unreported after the owner's
 // death.
-func (r *Ring) ReportDrops(at time.Time, addFields func(*encode.Line)) error {
+func (r *Ring) AppendDropReport(at time.Time, addFields func(*encode.Line)) error {
 	count, first, last := r.UnreportedDrops()
 	line := encode.GetLine()
 	defer line.Free()
@@ -70,8 +70,8 @@ func (r *Ring) ReportDrops(at time.Time, addFields func(*encode.Line)) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.writeOrSpill(func() {
-		r.set(counterReportedUpTo, last)
-		r.set(counterDropsReported, drops.TotalDropped())
+		r.setCounter(counterReportedUpTo, last)
+		r.setCounter(counterDropsReported, drops.TotalDropped())
 	})
 }
 
@@ -83,5 +83,5 @@ func (r *Ring) UnreportedDrops() (count, first, last uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := r.statsLocked()
-	return s.TotalDropped() - min(r.get(counterDropsReported), s.TotalDropped()), r.get(counterReportedUpTo) + 1, s.LastSeq
+	return s.TotalDropped() - min(r.counter(counterDropsReported), s.TotalDropped()), r.counter(counterReportedUpTo) + 1, s.LastSeq
 }

@@ -34,7 +34,7 @@ func FileName(id record.Identity) string {
 func Create(path string, size int, owner Owner) (*Ring, error) {
 	r, header, err := newUnmapped(path, size, owner)
 	if err == nil {
-		err = r.create(header)
+		err = r.createFile(header)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("create buffer file: %w", err)
@@ -63,7 +63,7 @@ func CreateOrSpill(path string, size int, owner Owner) (r *Ring, fault error) {
 	}
 	copy(r.mem, header)
 	r.counters, r.spillErr = countersIn(r.mem), fault
-	r.detachLocked()
+	r.spillHeaderLocked()
 	return r, nil
 }
 
@@ -77,7 +77,7 @@ func newUnmapped(path string, size int, owner Owner) (r *Ring, header []byte, er
 	info.mountSession = filesystem.MountSessionID(filepath.Dir(path))
 	r = newRing(info, path)
 	r.hasChecksums, r.growable = true, owner.UnlimitedBuffer
-	header, err = info.header()
+	header, err = info.encodeHeader()
 	return r, header, err
 }
 
@@ -86,12 +86,12 @@ func newUnmapped(path string, size int, owner Owner) (r *Ring, header []byte, er
 func (r *Ring) Close() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	errs := []error{r.freeLocked(), r.base.close()}
+	errs := []error{r.freeLocked(), r.headerSegment.close()}
 	for s := range r.segmentsLocked {
 		errs = append(errs, s.close())
 	}
-	if r.markerFile != nil {
-		errs, r.markerFile = append(errs, r.markerFile.Close()), nil
+	if r.spillMarkerFile != nil {
+		errs, r.spillMarkerFile = append(errs, r.spillMarkerFile.Close()), nil
 	}
 	if err := errors.Join(errs...); err != nil {
 		return fmt.Errorf("close buffer: %w", err)
@@ -106,7 +106,7 @@ func (r *Ring) freeLocked() error {
 		*counters = *r.counters
 	}
 	r.counters, r.sealed = counters, true
-	errs := []error{r.base.free()}
+	errs := []error{r.headerSegment.free()}
 	for s := range r.segmentsLocked {
 		errs = append(errs, s.free())
 	}
@@ -123,7 +123,7 @@ func (r *Ring) Remove() error {
 	for _, s := range r.extraSegments {
 		names = append(names, s.filePath)
 	}
-	unmapErr := errors.Join(r.freeLocked(), r.removeMarkerLocked()) // Windows cannot remove a mapped file
+	unmapErr := errors.Join(r.freeLocked(), r.removeSpillMarkerLocked()) // Windows cannot remove a mapped file
 	r.mu.Unlock()
 	// The file is still locked, so no drainer takes it for a leftover. Remove the header first: without its segments it
 	// would look damaged.
@@ -164,9 +164,9 @@ func createAndLock(path string) (*os.File, error) {
 	}
 }
 
-// create backs the segment with a new, locked file that begins with start and contains the segment's lines. It maps the
+// createFile backs the segment with a new, locked file that begins with start and contains the segment's lines. It maps the
 // file at its maximum size. After an error the segment is unchanged.
-func (s *segment) create(start []byte) (err error) {
+func (s *segment) createFile(start []byte) (err error) {
 	l := s.layout
 	if l.size() > uint64(maxInt) {
 		return fmt.Errorf("%w: %d bytes", ErrNoMemory, l.size())
@@ -198,7 +198,7 @@ func (s *segment) create(start []byte) (err error) {
 		return err
 	}
 	s.setMemory(mem)
-	s.file, s.mapped, s.indexRegion, s.lineRegion = f, mem, index, lines
+	s.file, s.mappedMem, s.indexRegion, s.lineRegion = f, mem, index, lines
 	s.freeFuncs, s.openFiles = append(s.freeFuncs, unmap), append(s.openFiles, f)
 	return nil
 }

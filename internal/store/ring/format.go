@@ -153,8 +153,8 @@ func (i *Info) stringFields() []*string {
 	return []*string{&i.Identity.App, &i.Identity.Worker, &i.Identity.Run, &i.SubjectPrefix, &i.Secret, &i.Fields}
 }
 
-// header returns the first page of an empty ring.
-func (i Info) header() ([]byte, error) {
+// encodeHeader returns the first page of an empty ring.
+func (i Info) encodeHeader() ([]byte, error) {
 	page := make([]byte, pageSize)
 	for n := range numCounters {
 		countersIn(page)[n] = packCounter(0)
@@ -188,7 +188,7 @@ func (i Info) header() ([]byte, error) {
 func decodeInfo(page []byte) (Info, error) {
 	le := binary.LittleEndian
 	if len(page) < pageSize || [6]byte(page[:6]) != magic || le.Uint32(page[staticHeaderSize-4:]) != crc32.Checksum(page[:staticHeaderSize-4], castagnoli) {
-		return Info{}, ErrUnreadable
+		return Info{}, ErrBadHeader
 	}
 	i := Info{layout: layoutFor(le.Uint64(page[8:]))}
 	rest, names := page[16:staticHeaderSize-4], i.stringFields()
@@ -211,7 +211,7 @@ func decodeInfo(page []byte) (Info, error) {
 	for _, s := range names {
 		n := int(le.Uint16(lengths))
 		if n > len(text) {
-			return Info{}, ErrUnreadable
+			return Info{}, ErrBadHeader
 		}
 		*s, text, lengths = string(text[:n]), text[n:], lengths[2:]
 	}
@@ -221,7 +221,7 @@ func decodeInfo(page []byte) (Info, error) {
 	}
 	i.Secret = cmp.Or(i.Secret, i.Identity.Run) // version 2 used the run in its message IDs
 	if !i.layout.valid() {
-		return Info{}, ErrUnreadable
+		return Info{}, ErrBadHeader
 	}
 	return i, nil
 }
@@ -231,11 +231,11 @@ func countersIn(mem []byte) *[numCounters]uint64 {
 	return (*[numCounters]uint64)(unsafe.Pointer(&mem[staticHeaderSize]))
 }
 
-func (r *Ring) get(i int) uint64 { return r.counters[i] >> 16 }
+func (r *Ring) counter(i int) uint64 { return r.counters[i] >> 16 }
 
-// set updates a counter with one atomic store, ordered after all earlier writes. (A run that logged a million records a
+// setCounter updates a counter with one atomic store, ordered after all earlier writes. (A run that logged a million records a
 // second would overflow 48 bits after nine years.)
-func (r *Ring) set(i int, v uint64) { atomic.StoreUint64(&r.counters[i], packCounter(v)) }
+func (r *Ring) setCounter(i int, v uint64) { atomic.StoreUint64(&r.counters[i], packCounter(v)) }
 
 func packCounter(v uint64) uint64 { return v<<16 | uint64(counterChecksum(v)) }
 

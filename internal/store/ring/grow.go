@@ -34,27 +34,29 @@ func (r *Ring) newestSegment() *segment {
 	return r.segment
 }
 
-// frontTail returns the ordinal after the last record of the oldest segment.
-func (r *Ring) frontTail() uint64 {
+// oldestSegmentEnd returns the ordinal after the last record of the oldest segment.
+func (r *Ring) oldestSegmentEnd() uint64 {
 	if len(r.extraSegments) > 0 {
 		return r.extraSegments[0].first
 	}
-	return r.get(counterTail)
+	return r.counter(counterTail)
 }
 
 // A span is a range of ordinals, without its end.
 type span struct{ from, end uint64 }
 
-// frontLocked returns the records that the oldest segment holds.
-func (r *Ring) frontLocked() span { return span{min(r.get(counterHead), r.frontTail()), r.frontTail()} }
+// oldestSpanLocked returns the records that the oldest segment holds.
+func (r *Ring) oldestSpanLocked() span {
+	return span{min(r.counter(counterHead), r.oldestSegmentEnd()), r.oldestSegmentEnd()}
+}
 
 // segmentsLocked yields the segments, oldest first, each with the records that it holds.
 func (r *Ring) segmentsLocked(yield func(*segment, span) bool) {
-	if !yield(r.segment, r.frontLocked()) {
+	if !yield(r.segment, r.oldestSpanLocked()) {
 		return
 	}
 	for i, s := range r.extraSegments {
-		end := r.get(counterTail)
+		end := r.counter(counterTail)
 		if i+1 < len(r.extraSegments) {
 			end = r.extraSegments[i+1].first
 		}
@@ -67,9 +69,9 @@ func (r *Ring) segmentsLocked(yield func(*segment, span) bool) {
 // growLocked adds a segment whose first record has this ordinal: in a file, or else spilled.
 func (r *Ring) growLocked(ordinal uint64) (*segment, error) {
 	s := &segment{layout: r.info.layout, first: ordinal, filePath: segmentPath(r.Path(), ordinal)}
-	header, fault := r.base.mem[:staticHeaderSize], r.spillErr
-	if !r.detached { // a drainer ignores files beyond the header's tail
-		fault = s.create(header)
+	header, fault := r.headerSegment.mem[:staticHeaderSize], r.spillErr
+	if !r.headerSpilled { // a drainer ignores files beyond the header's tail
+		fault = s.createFile(header)
 	}
 	if fault != nil {
 		if s.spill() != nil {
@@ -91,38 +93,38 @@ func (r *Ring) AdvanceSegment() error {
 	r.renameMu.Lock()
 	defer r.renameMu.Unlock()
 	r.mu.Lock()
-	_, _ = r.segment.dropSpillMem(), r.base.dropSpillMem()
+	_, _ = r.segment.dropSpillMem(), r.headerSegment.dropSpillMem()
 	r.mu.Unlock()
 	for r.info.UnlimitedBuffer {
 		r.mu.Lock()
-		if len(r.extraSegments) == 0 || r.get(counterHead) < r.extraSegments[0].first || r.base.mem == nil {
+		if len(r.extraSegments) == 0 || r.counter(counterHead) < r.extraSegments[0].first || r.headerSegment.mem == nil {
 			r.mu.Unlock()
 			break
 		}
-		done, next, head, end := r.segment, r.extraSegments[0], r.get(counterHead), r.get(counterTail)
+		done, next, head, end := r.segment, r.extraSegments[0], r.counter(counterHead), r.counter(counterTail)
 		if len(r.extraSegments) > 1 {
 			end = r.extraSegments[1].first
 		}
 		if next.mem == nil { // no other goroutine uses it, so load it without blocking log calls
 			next = &segment{layout: next.layout, first: next.first, filePath: next.filePath}
 			r.mu.Unlock()
-			if err := next.open(); err != nil {
+			if err := next.loadFile(); err != nil {
 				return fmt.Errorf("read buffer file: %w", errors.Join(err, next.close()))
 			}
 			r.markDamaged(next, head, end)
 			r.mu.Lock()
 		}
 		r.segment, r.extraSegments = next, r.extraSegments[1:]
-		r.damaged += len(next.bad)
-		_ = r.writeOrSpill(func() { r.set(counterHead, r.skipBad(head, end)) })
+		r.damagedCount += len(next.damagedOrdinals)
+		_ = r.writeOrSpill(func() { r.setCounter(counterHead, r.skipDamaged(head, end)) })
 		r.mu.Unlock()
-		r.retire(done)
+		r.freeSegment(done)
 	}
 	return nil
 }
 
-// open reads the segment's file. If the file is missing, all its records count as damaged.
-func (s *segment) open() error {
+// loadFile reads the segment's file. If the file is missing, all its records count as damaged.
+func (s *segment) loadFile() error {
 	f, err := filesystem.OpenFile(s.filePath, os.O_RDONLY|filesystem.NoFollow, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return s.read(bytes.NewReader(nil))
@@ -134,14 +136,14 @@ func (s *segment) open() error {
 	return s.read(f)
 }
 
-// retire frees a segment whose records are released. A file that cannot be deleted now is left for Remove.
-func (r *Ring) retire(s *segment) {
+// freeSegment frees a segment whose records are released. A file that cannot be deleted now is left for Remove.
+func (r *Ring) freeSegment(s *segment) {
 	saved := r.saveProgress()
-	if s == r.base {
+	if s == r.headerSegment {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		if s.spilled && s.file != nil {
-			s.setMemory(s.mapped)
+			s.setMemory(s.mappedMem)
 			s.spilled = false
 		}
 		if s.file != nil && saved {
@@ -151,7 +153,7 @@ func (r *Ring) retire(s *segment) {
 		return
 	}
 	_ = s.close()
-	if len(s.bad) > 0 && !r.Spilled() {
+	if len(s.damagedOrdinals) > 0 && !r.OwnerHadSpilled() {
 		_, _ = Quarantine(s.filePath)
 	} else if !saved || !tryRemove(s.filePath) {
 		r.staleFiles = append(r.staleFiles, s.filePath)
@@ -171,7 +173,7 @@ func (r *Ring) saveProgress() bool {
 	if r.leftoverFile == nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		return !r.detached
+		return !r.headerSpilled
 	}
 	err := r.writeCounters(r.leftoverFile)
 	_ = os.Chtimes(r.Path(), r.modTime, r.modTime) // preserves the time of the owner's death

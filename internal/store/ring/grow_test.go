@@ -64,8 +64,8 @@ func TestUnlimitedRingLosesNoRecord(t *testing.T) {
 				held = append(held, line(b, mustAppend(t, r, b))...)
 			}
 		}
-		if _, s, err := Stat(r.Path()); err != nil || int(s.Held) != bytes.Count(held, []byte("\n")) {
-			t.Fatalf("seed %d: a glance finds %d, %v", seed, s.Held, err)
+		if _, s, err := Stat(r.Path()); err != nil || int(s.Pending) != bytes.Count(held, []byte("\n")) {
+			t.Fatalf("seed %d: a glance finds %d, %v", seed, s.Pending, err)
 		}
 		for delivered := 0; delivered < len(held); {
 			r = reopen(t, r)
@@ -119,7 +119,7 @@ func TestOpenLeftoverRespectsLease(t *testing.T) {
 		dir := t.TempDir()
 		r := createIn(t, dir)
 		r.info.Machine, r.info.mount = c.machine, deviceOf(dir)+c.mount
-		header, _ := r.info.header()
+		header, _ := r.info.encodeHeader()
 		copy(r.mem, header)
 		if c.sealed {
 			r.Seal()

@@ -13,9 +13,9 @@ import (
 	"github.com/logbraid/logbraid/internal/base/program"
 )
 
-// ErrUnreadable is returned by OpenLeftover and Stat for a file whose header is damaged: nothing in it can be
+// ErrBadHeader is returned by OpenLeftover and Stat for a file whose header is damaged: nothing in it can be
 // trusted.
-var ErrUnreadable = errors.New("not a buffer file, or its header is damaged")
+var ErrBadHeader = errors.New("not a buffer file, or its header is damaged")
 
 // ErrVersion is returned by OpenLeftover and Stat for a file written by a newer version of logbraid.
 var ErrVersion = errors.New(program.RewriteCommands("a newer version of logbraid has written this buffer file: deliver it with that version's logbraid drain"))
@@ -34,7 +34,7 @@ func Stat(path string) (Info, Stats, error) {
 	defer func() { _ = f.Close() }()
 	info, counters, err := readHeader(f)
 	if err != nil {
-		return info, Stats{}, fmt.Errorf("read buffer file %s: %w", path, explainMarker(err, path))
+		return info, Stats{}, fmt.Errorf("read buffer file %s: %w", path, wrapSpillMarkerError(err, path))
 	}
 	return info, statsOf(info, counters), nil
 }
@@ -59,11 +59,11 @@ func readHeader(f io.ReaderAt) (Info, *[numCounters]uint64, error) {
 		beforeDrops := i > counterReportedUpTo && i < counterDrops
 		unused := afterHead || beforeDrops
 		if _, ok := unpackCounter(counters[i]); !ok && !unused {
-			return info, nil, ErrUnreadable
+			return info, nil, ErrBadHeader
 		}
 	}
 	if counters[counterHead]>>16 > counters[counterTail]>>16 {
-		return info, nil, ErrUnreadable
+		return info, nil, ErrBadHeader
 	}
 	return info, counters, nil
 }
@@ -105,7 +105,7 @@ func openLeftover(f *os.File, path string) (*Ring, int, error) {
 	}
 	info, counters, err := readHeader(f)
 	if err != nil {
-		return nil, 0, fmt.Errorf("read buffer file %s: %w", path, explainMarker(err, path))
+		return nil, 0, fmt.Errorf("read buffer file %s: %w", path, wrapSpillMarkerError(err, path))
 	}
 	if !statsOf(info, counters).Sealed && info.isLeased(path, st.ModTime()) {
 		return nil, 0, fmt.Errorf("%w (%s)", ErrLeased, info.Machine.Host)
@@ -142,30 +142,30 @@ func load(f io.ReaderAt, extra ...*segment) (r *Ring, damaged int, err error) {
 	}
 	r.counters = countersIn(r.mem)
 	for _, s := range extra {
-		if s.first <= r.get(counterTail) { // after a power cut the header may be stale
+		if s.first <= r.counter(counterTail) { // after a power cut the header may be stale
 			r.extraSegments = append(r.extraSegments, s)
 		}
 	}
-	oldest, end := r.get(counterHead), r.frontTail()
+	oldest, end := r.counter(counterHead), r.oldestSegmentEnd()
 	if !info.UnlimitedBuffer && end-oldest > info.layout.slots {
-		return nil, 0, errors.Join(ErrUnreadable, r.Close())
+		return nil, 0, errors.Join(ErrBadHeader, r.Close())
 	}
 	r.markDamaged(r.segment, oldest, end)
-	r.set(counterHead, r.skipBad(oldest, end))
+	r.setCounter(counterHead, r.skipDamaged(oldest, end))
 	s := statsOf(info, r.counters)
-	r.dropped, r.damaged = s.LastSeq-s.Admitted, len(r.bad)
-	return r, r.damaged, nil
+	r.dropped, r.damagedCount = s.LastSeq-s.Admitted, len(r.damagedOrdinals)
+	return r, r.damagedCount, nil
 }
 
 // markDamaged marks the damaged records of a segment read from disk, and finds the end of its lines.
 func (r *Ring) markDamaged(in *segment, oldest, end uint64) {
-	in.bad = map[uint64]bool{}
+	in.damagedOrdinals = map[uint64]bool{}
 	for o := oldest; o < end; o++ {
 		if r.isIntact(in, o) {
 			s := in.slotOf(o)
 			in.end = uint64(s.off) + uint64(s.len)
 		} else {
-			in.bad[o] = true
+			in.damagedOrdinals[o] = true
 		}
 	}
 }
@@ -174,12 +174,12 @@ func (r *Ring) markDamaged(in *segment, oldest, end uint64) {
 func (r *Ring) DamagedCount() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.damaged
+	return r.damagedCount
 }
 
-// skipBad returns the first ordinal from o on whose record is intact, or end.
-func (s *segment) skipBad(o, end uint64) uint64 {
-	for o < end && s.bad[o] {
+// skipDamaged returns the first ordinal from o on whose record is intact, or end.
+func (s *segment) skipDamaged(o, end uint64) uint64 {
+	for o < end && s.damagedOrdinals[o] {
 		o++
 	}
 	return o

@@ -70,7 +70,7 @@ func wrappedRing(t *testing.T) (r *Ring, held map[uint64][]byte) {
 		testutil.Must(t, err)
 		held[seq] = line(b, seq)
 		if i%7 == 0 {
-			if _, err := r.Drop(record.Debug, DropFull); err != nil {
+			if _, err := r.CountDrop(record.Debug, DropFull); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -121,7 +121,7 @@ func TestLoadDetectsDamageAtEveryByte(t *testing.T) {
 			mem[at] ^= flip
 			o, n, err := load(bytes.NewReader(mem))
 			if err != nil {
-				if !errors.Is(err, ErrUnreadable) || at >= pageSize {
+				if !errors.Is(err, ErrBadHeader) || at >= pageSize {
 					t.Fatalf("byte %d ^ %#x: %v", at, flip, err)
 				}
 				unreadable++
@@ -150,7 +150,7 @@ func TestLoadHandlesTruncationAtAnyOffset(t *testing.T) {
 	for n := 0; n < len(r.mem); n += 97 {
 		o, damaged, err := load(bytes.NewReader(r.mem[:n]))
 		if n < staticHeaderSize+8*numCounters {
-			if !errors.Is(err, ErrUnreadable) && (n > 0 || !errors.Is(err, ErrEmptyFile)) {
+			if !errors.Is(err, ErrBadHeader) && (n > 0 || !errors.Is(err, ErrEmptyFile)) {
 				t.Fatalf("cut to %d: %v", n, err)
 			}
 			continue
@@ -191,7 +191,7 @@ func TestOpenLeftoverFailsWhileInUse(t *testing.T) {
 	}
 	mustAppend(t, r, body(record.Warn, 0, "left behind"))
 	testutil.Must(t, r.Close())
-	if s := r.Stats(); s.Held != 1 || s.LastSeq != 1 {
+	if s := r.Stats(); s.Pending != 1 || s.LastSeq != 1 {
 		t.Errorf("stats after close: %+v", s)
 	}
 	if _, err := r.Append([]byte("{"), 100); !errors.Is(err, ErrSealed) {
@@ -217,7 +217,7 @@ func TestOpenLeftoverFailsWhileInUse(t *testing.T) {
 	if err != nil {
 		t.Fatalf("open after a drainer died: %v", err)
 	}
-	if s := o.Stats(); s.Held != 1 {
+	if s := o.Stats(); s.Pending != 1 {
 		t.Errorf("the next drainer finds %+v", s)
 	}
 	testutil.Must(t, o.Remove())
@@ -254,10 +254,10 @@ func TestUnreadableFileIsQuarantined(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, FileName(testID))
 	testutil.Must(t, os.WriteFile(path, bytes.Repeat([]byte("garbage "), 10_000), 0o600))
-	if _, _, err := OpenLeftover(path); !errors.Is(err, ErrUnreadable) {
+	if _, _, err := OpenLeftover(path); !errors.Is(err, ErrBadHeader) {
 		t.Fatalf("open: %v", err)
 	}
-	if _, _, err := Stat(path); !errors.Is(err, ErrUnreadable) {
+	if _, _, err := Stat(path); !errors.Is(err, ErrBadHeader) {
 		t.Fatalf("glance: %v", err)
 	}
 	name, err := Quarantine(path)
@@ -376,7 +376,7 @@ func TestChecksumCoversEntireLine(t *testing.T) {
 		}
 		r.dropped = random.Uint64() >> random.IntN(64) / 2
 		seq := mustAppend(t, r, body)
-		ordinal := r.get(counterHead)
+		ordinal := r.counter(counterHead)
 		if !r.isIntact(r.segment, ordinal) {
 			t.Fatalf("body of %d bytes, seq %d: not what the whole makes", n, seq)
 		}

@@ -41,7 +41,7 @@ func List(dir, prefix string) ([]FileStatus, error) {
 			if !strings.Contains(name, Suffix+damagedSuffix) {
 				continue
 			}
-			f.Err = explainMarker(fmt.Errorf("the damaged buffer file %s was %w", f.Path, ErrQuarantined), f.Path)
+			f.Err = wrapSpillMarkerError(fmt.Errorf("the damaged buffer file %s was %w", f.Path, ErrQuarantined), f.Path)
 		case !e.Type().IsRegular():
 			f.Err = fmt.Errorf("buffer file %s: %w", f.Path, ErrNotRegular)
 		default:
@@ -75,8 +75,8 @@ func (f FileStatus) RecountUnacked() uint64 {
 	if err != nil {
 		return 0
 	}
-	released := min(f.Stats.Admitted, now.Admitted-now.Held)
-	return min(f.Stats.Held, f.Stats.Admitted-released)
+	released := min(f.Stats.Admitted, now.Admitted-now.Pending)
+	return min(f.Stats.Pending, f.Stats.Admitted-released)
 }
 
 // InUse reports whether the file's owner is alive, or a drainer holds it. It needs only read access. It briefly takes a
@@ -116,7 +116,7 @@ func (f FileStatus) ReadPending() (lines [][]byte, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("read buffer file %s: %w", f.Path, err)
 	}
-	for _, line := range r.HeldRecords(0) {
+	for _, line := range r.PendingRecords(0) {
 		lines = append(lines, bytes.Clone(line))
 	}
 	return lines, r.Close()
@@ -138,11 +138,11 @@ func CountSaved(path string) uint64 {
 	}
 	defer func() { _ = r.Close() }()
 	for s, held := range r.segmentsLocked {
-		if s != r.segment && s.open() == nil {
-			r.markDamaged(s, max(held.from, r.get(counterHead)), held.end)
-			missing += len(s.bad)
+		if s != r.segment && s.loadFile() == nil {
+			r.markDamaged(s, max(held.from, r.counter(counterHead)), held.end)
+			missing += len(s.damagedOrdinals)
 			_ = s.close()
 		}
 	}
-	return r.get(counterTail) - uint64(missing)
+	return r.counter(counterTail) - uint64(missing)
 }

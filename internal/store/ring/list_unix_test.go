@@ -17,7 +17,7 @@ func TestList(t *testing.T) {
 	dir := t.TempDir()
 	r := createIn(t, dir)
 	mustAppend(t, r, body(record.Info, 100, "one"))
-	want := map[string]error{FileName(testID): nil, "x-empty.ring": ErrEmptyFile, "x-text.ring": ErrUnreadable,
+	want := map[string]error{FileName(testID): nil, "x-empty.ring": ErrEmptyFile, "x-text.ring": ErrBadHeader,
 		"x-old.ring.damaged": ErrQuarantined, "x-pipe.ring": ErrNotRegular, "x-link.ring": ErrNotRegular}
 	err := errors.Join(syscall.Mkfifo(filepath.Join(dir, "x-pipe.ring"), 0o600), os.Symlink(FileName(testID), filepath.Join(dir, "x-link.ring")))
 	for name, text := range map[string]string{"x-empty.ring": "", "x-text.ring": "text", "x-old.ring.damaged": "text", "x.crash": "text"} {
@@ -38,7 +38,7 @@ func TestList(t *testing.T) {
 		t.Errorf("with a prefix: %v", files)
 	}
 	files = ListReadable([]string{filepath.Join(dir, "gone"), dir}, "")
-	if len(files) != 1 || files[0].Info.Identity != testID || files[0].Stats.Held != 1 {
+	if len(files) != 1 || files[0].Info.Identity != testID || files[0].Stats.Pending != 1 {
 		t.Errorf("readable: %+v", files)
 	}
 }

@@ -51,7 +51,7 @@ func TestRingMatchesModel(t *testing.T) {
 				model = append(model, held{seq, line(b, seq)})
 			},
 			"drop": func(t *rapid.T) {
-				got, err := r.Drop(record.Info, DropFull)
+				got, err := r.CountDrop(record.Info, DropFull)
 				seq++
 				drops++
 				if err != nil || got != seq {
@@ -97,7 +97,7 @@ func TestRingMatchesModel(t *testing.T) {
 				}
 				if n < len(model) && n < maxRecords && len(p)+len(model[n].line) <= maxBytes {
 					// Another record would fit, so it must have wrapped around to the start of the ring.
-					at := func(n int) uint32 { return r.slotOf(r.get(counterHead) + uint64(n)).off }
+					at := func(n int) uint32 { return r.slotOf(r.counter(counterHead) + uint64(n)).off }
 					if at(n) > at(n-1) {
 						t.Fatalf("%d records, %d bytes, and one more would fit", n, len(p))
 					}
@@ -123,7 +123,7 @@ func TestRingMatchesModel(t *testing.T) {
 			},
 			"": func(t *rapid.T) {
 				s := r.Stats()
-				if s.Held != uint64(len(model)) || s.LastSeq != seq || s.Admitted != taken || s.TotalDropped() != drops+rejected {
+				if s.Pending != uint64(len(model)) || s.LastSeq != seq || s.Admitted != taken || s.TotalDropped() != drops+rejected {
 					t.Fatalf("stats %+v", s)
 				}
 				if f := r.FillPercent(); f < 0 || f > 100 {

@@ -51,7 +51,7 @@ func (i Info) isLeased(path string, modified time.Time) bool {
 func (r *Ring) Maintain() (restored bool, err error) {
 	r.writeBack()
 	r.mu.Lock()
-	f, faulty := r.base.file, r.spillErr != nil
+	f, faulty := r.headerSegment.file, r.spillErr != nil
 	r.mu.Unlock()
 	if f == nil {
 		return false, nil
@@ -83,16 +83,16 @@ func (r *Ring) recreateFiles() (err error) {
 	oldPath := r.Path()
 	name := fmt.Sprintf("%s-%x%s", strings.TrimSuffix(FileName(r.info.Identity), Suffix), time.Now().UnixNano(), Suffix)
 	path := filepath.Join(filepath.Dir(oldPath), name)
-	rewrite := func(s *segment) error { return s.create(s.mem[:pageSize+s.indexRegion.allocated]) }
-	r.base.filePath = path
-	if err := rewrite(r.base); err != nil {
-		r.base.filePath = oldPath
+	rewrite := func(s *segment) error { return s.createFile(s.mem[:pageSize+s.indexRegion.allocated]) }
+	r.headerSegment.filePath = path
+	if err := rewrite(r.headerSegment); err != nil {
+		r.headerSegment.filePath = oldPath
 		return err
 	}
 	r.path.Store(&path)
-	r.counters = countersIn(r.base.mem)
+	r.counters = countersIn(r.headerSegment.mem)
 	for _, s := range append([]*segment{r.segment}, r.extraSegments...) {
-		if s == r.base {
+		if s == r.headerSegment {
 			continue
 		}
 		old := s.filePath
@@ -122,7 +122,7 @@ func removeEmptyFile(path string, modified time.Time) error {
 //
 // To a drainer of any version that is a buffer file without a valid header. It quarantines the file, and the verdict is
 // unknown.
-const markerSuffix = "-memory" + Suffix
+const spillMarkerSuffix = "-memory" + Suffix
 
 // spillMarkerError explains a marker, and wraps the error that any other file would have.
 type spillMarkerError struct{ error }
@@ -133,13 +133,13 @@ func (spillMarkerError) Error() string {
 	return "a worker kept its records in memory while the disk was full, so some may be missing"
 }
 
-func markerPath(path string) string { return strings.TrimSuffix(path, Suffix) + markerSuffix }
+func spillMarkerPath(path string) string { return strings.TrimSuffix(path, Suffix) + spillMarkerSuffix }
 
-// explainMarker replaces the error of a file that is a marker, or was one until it was quarantined.
-func explainMarker(err error, path string) error {
-	marker := strings.HasSuffix(strings.TrimSuffix(path, damagedSuffix), markerSuffix)
+// wrapSpillMarkerError replaces the error of a file that is a marker, or was one until it was quarantined.
+func wrapSpillMarkerError(err error, path string) error {
+	marker := strings.HasSuffix(strings.TrimSuffix(path, damagedSuffix), spillMarkerSuffix)
 	switch {
-	case marker && errors.Is(err, ErrUnreadable):
+	case marker && errors.Is(err, ErrBadHeader):
 		return spillMarkerError{err}
 	case marker && errors.Is(err, ErrQuarantined):
 		return fmt.Errorf("%s: %w", path, spillMarkerError{err})
@@ -147,42 +147,42 @@ func explainMarker(err error, path string) error {
 	return err
 }
 
-// detachLocked continues the header's counters in memory.
-func (r *Ring) detachLocked() {
+// spillHeaderLocked continues the header's counters in memory.
+func (r *Ring) spillHeaderLocked() {
 	counters := *r.counters
-	r.counters, r.detached = &counters, true
-	r.createMarkerLocked()
+	r.counters, r.headerSpilled = &counters, true
+	r.createSpillMarkerLocked()
 }
 
-// createMarkerLocked creates the marker. If there is no room even for that, the next Maintain retries.
-func (r *Ring) createMarkerLocked() {
-	if r.markerFile != nil {
+// createSpillMarkerLocked creates the marker. If there is no room even for that, the next Maintain retries.
+func (r *Ring) createSpillMarkerLocked() {
+	if r.spillMarkerFile != nil {
 		return
 	}
-	f, err := createAndLock(markerPath(r.Path()))
+	f, err := createAndLock(spillMarkerPath(r.Path()))
 	if err != nil {
 		return
 	}
-	r.markerFile = f
+	r.spillMarkerFile = f
 	makeSparse(f)
 	if f.Truncate(1) != nil {
-		_ = r.removeMarkerLocked()
+		_ = r.removeSpillMarkerLocked()
 	}
 }
 
-func (r *Ring) removeMarkerLocked() error {
-	f := r.markerFile
+func (r *Ring) removeSpillMarkerLocked() error {
+	f := r.spillMarkerFile
 	if f == nil {
 		return nil
 	}
-	r.markerFile = nil
-	return errors.Join(filesystem.Remove(markerPath(r.Path())), f.Close())
+	r.spillMarkerFile = nil
+	return errors.Join(filesystem.Remove(spillMarkerPath(r.Path())), f.Close())
 }
 
 // HeaderIsStale reports whether the owner of a leftover was detached when it ended. The run may then have gone beyond what
 // the header counts.
 func (r *Ring) HeaderIsStale() bool {
-	name := markerPath(r.Path())
+	name := spillMarkerPath(r.Path())
 	for _, name := range []string{name, name + damagedSuffix} { // in this order: another drainer may be renaming it
 		if _, err := os.Lstat(name); err == nil {
 			return true

@@ -45,30 +45,30 @@ type Ring struct {
 	growable      bool // it is unlimited, and not a drainer's copy
 	maxSpillBytes int  // see the constant
 
-	path         atomic.Pointer[string]
-	renameMu     sync.Mutex // held while files are renamed, or opened by name; acquire before mu
-	leftoverFile *os.File   // the file, if the ring is a drainer's copy of it
-	modTime      time.Time
-	staleFiles   []string     // files of released segments that still exist; guarded by renameMu
-	fileRemoved  atomic.Bool  // the file was removed
-	approxUsed   atomic.Int64 // see ApproxUsed
+	path            atomic.Pointer[string]
+	renameMu        sync.Mutex // held while files are renamed, or opened by name; acquire before mu
+	leftoverFile    *os.File   // the file, if the ring is a drainer's copy of it
+	modTime         time.Time
+	staleFiles      []string     // files of released segments that still exist; guarded by renameMu
+	fileRemoved     atomic.Bool  // the file was removed
+	approxUsedBytes atomic.Int64 // see ApproxUsed
 
-	mu            sync.Mutex
-	*segment                 // the oldest, which the sender reads
-	extraSegments []*segment // of an unlimited ring
-	base          *segment   // the first segment; its first page is the header
-	counters      *[numCounters]uint64
-	dropped       uint64 // seqs without a record: all drops except the DropRejected ones
-	damaged       int    // corrupt or missing records in the files
-	sealed        bool
-	spillErr      error    // why the ring has spilled; nil once everything is on disk again
-	detached      bool     // counters is not in the file
-	markerFile    *os.File // while it is detached
+	mu              sync.Mutex
+	*segment                   // the oldest, which the sender reads
+	extraSegments   []*segment // of an unlimited ring
+	headerSegment   *segment   // the first segment; its first page is the header
+	counters        *[numCounters]uint64
+	dropped         uint64 // seqs without a record: all drops except the DropRejected ones
+	damagedCount    int    // corrupt or missing records in the files
+	sealed          bool
+	spillErr        error    // why the ring has spilled; nil once everything is on disk again
+	headerSpilled   bool     // counters is not in the file
+	spillMarkerFile *os.File // while it is detached
 }
 
 func newRing(info Info, path string) *Ring {
 	s := &segment{layout: info.layout, filePath: path}
-	r := &Ring{info: info, trailer: wire.AppendTrailer(nil, info.Identity), segment: s, base: s, maxSpillBytes: maxSpillBytes}
+	r := &Ring{info: info, trailer: wire.AppendTrailer(nil, info.Identity), segment: s, headerSegment: s, maxSpillBytes: maxSpillBytes}
 	r.path.Store(&path)
 	return r
 }
@@ -92,7 +92,7 @@ func newInMemory(info Info) (*Ring, error) {
 	if err != nil {
 		return nil, err
 	}
-	header, err := info.header()
+	header, err := info.encodeHeader()
 	if err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
@@ -125,14 +125,14 @@ func (r *Ring) appendLocked(body []byte, sum uint32, quota int) (seq uint64, err
 	if r.sealed {
 		return 0, ErrSealed
 	}
-	ordinal := r.get(counterTail)
+	ordinal := r.counter(counterTail)
 	seq = ordinal + r.dropped + 1
 	n := uint64(len(body) + len(r.trailer) + wire.SeqEndLen(seq))
 	to, segmentQuota := r.newestSegment(), quota
 	if r.growable {
 		segmentQuota = 100
 	}
-	off, err := to.findSpace(max(r.get(counterHead), to.first), ordinal, n, uint64(segmentQuota))
+	off, err := to.findSpace(max(r.counter(counterHead), to.first), ordinal, n, uint64(segmentQuota))
 	if err == ErrFull && r.growable {
 		to, err = r.growLocked(ordinal)
 	}
@@ -158,10 +158,10 @@ func (r *Ring) appendLocked(body []byte, sum uint32, quota int) (seq uint64, err
 	if r.hasChecksums {
 		binary.LittleEndian.PutUint32(index[checksumOffset:], checksumSlot(sum, index))
 	}
-	r.set(counterTail, ordinal+1) // commits the record, for a drainer too
-	to.end = off + n              // only now: that store may fault
+	r.setCounter(counterTail, ordinal+1) // commits the record, for a drainer too
+	to.end = off + n                     // only now: that store may fault
 	if off/pageSize != (off+n)/pageSize {
-		r.approxUsed.Store(int64(r.usedLocked()))
+		r.approxUsedBytes.Store(int64(r.usedBytesLocked()))
 	}
 	return seq, nil
 }
@@ -171,7 +171,7 @@ func (r *Ring) appendLocked(body []byte, sum uint32, quota int) (seq uint64, err
 func (r *Ring) SealIfEmpty() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.get(counterHead) != r.get(counterTail) {
+	if r.counter(counterHead) != r.counter(counterTail) {
 		return false
 	}
 	r.sealLocked()
@@ -190,6 +190,6 @@ func (r *Ring) Seal() wire.Batch {
 func (r *Ring) sealLocked() {
 	if !r.sealed {
 		r.sealed = true
-		_ = r.writeOrSpill(func() { r.set(counterState, stateSealed) })
+		_ = r.writeOrSpill(func() { r.setCounter(counterState, stateSealed) })
 	}
 }

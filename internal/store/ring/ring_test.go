@@ -76,7 +76,7 @@ func TestBatchCountsDrops(t *testing.T) {
 		b := body(record.Info, 0, "m")
 		drop := func(want uint64) {
 			t.Helper()
-			if seq, err := r.Drop(record.Debug, DropFull); err != nil || seq != want {
+			if seq, err := r.CountDrop(record.Debug, DropFull); err != nil || seq != want {
 				t.Fatalf("drop: %d, %v, want %d", seq, err, want)
 			}
 		}
@@ -110,11 +110,11 @@ func TestBatchCountsDrops(t *testing.T) {
 		if _, err := r.Append(b, 100); !errors.Is(err, ErrSealed) {
 			t.Errorf("append after seal: %v", err)
 		}
-		if _, err := r.Drop(record.Info, DropFull); !errors.Is(err, ErrSealed) {
+		if _, err := r.CountDrop(record.Info, DropFull); !errors.Is(err, ErrSealed) {
 			t.Errorf("drop after seal: %v", err)
 		}
 		s := r.Stats()
-		if s.LastSeq != 6 || s.Admitted != 3 || s.Held != 1 || s.TotalDropped() != 4 ||
+		if s.LastSeq != 6 || s.Admitted != 3 || s.Pending != 1 || s.TotalDropped() != 4 ||
 			s.Dropped[record.Debug][DropFull] != 3 || s.Dropped[record.Info][DropRejected] != 1 {
 			t.Errorf("stats %+v", s)
 		}
@@ -204,7 +204,7 @@ func TestConcurrentAppendsKeepOrder(t *testing.T) {
 					b := body(record.Info, 0, fmt.Sprintf("%d %d", w, i))
 					for {
 						if i%10 == 9 {
-							if _, err := r.Drop(record.Info, DropFull); err != nil {
+							if _, err := r.CountDrop(record.Info, DropFull); err != nil {
 								t.Error(err)
 							}
 							break
@@ -270,7 +270,7 @@ func TestConcurrentAppendsKeepOrder(t *testing.T) {
 			}
 			take()
 		}
-		for r.Stats().Held > 0 {
+		for r.Stats().Pending > 0 {
 			take()
 		}
 		if total != writers*each*9/10 {
@@ -287,11 +287,11 @@ func TestConcurrentAppendsKeepOrder(t *testing.T) {
 func TestClosedRingKeepsStatsAndRejectsAppends(t *testing.T) {
 	forEachBacking(t, 1<<20, func(t *testing.T, r *Ring) {
 		mustAppend(t, r, body(record.Info, 100, "m"))
-		if _, err := r.Drop(record.Debug, DropFull); err != nil {
+		if _, err := r.CountDrop(record.Debug, DropFull); err != nil {
 			t.Fatal(err)
 		}
 		before, end := r.Stats(), r.Seal()
-		before.Sealed, before.Used = true, 0
+		before.Sealed, before.UsedBytes = true, 0
 		for range 2 {
 			testutil.Must(t, r.Close())
 		}
@@ -304,7 +304,7 @@ func TestClosedRingKeepsStatsAndRejectsAppends(t *testing.T) {
 		if _, err := r.Append(body(record.Info, 100, "m"), 100); !errors.Is(err, ErrSealed) {
 			t.Errorf("append: %v", err)
 		}
-		if _, err := r.Drop(record.Debug, DropFull); !errors.Is(err, ErrSealed) {
+		if _, err := r.CountDrop(record.Debug, DropFull); !errors.Is(err, ErrSealed) {
 			t.Errorf("drop: %v", err)
 		}
 		if admitted, released := r.Progress(); admitted != 1 || released != 0 {

@@ -18,13 +18,13 @@ type segment struct {
 
 	mem, index, data        []byte          // nil while it is on disk only
 	end                     uint64          // offset in data after the newest line
-	bad                     map[uint64]bool // ordinals of damaged records, if it was read from disk
+	damagedOrdinals         map[uint64]bool // ordinals of damaged records, if it was read from disk
 	indexRegion, lineRegion region          // allocated regions of the file
 	freeFuncs               []func() error  // release its current and earlier memory
 	openFiles               []*os.File
 
 	spilled      bool   // mem is spillMem, and the file lacks the newest records or does not exist (spill.go)
-	mapped       []byte // the file
+	mappedMem    []byte // the file
 	spillMem     []byte // outlives the spill until the sender has finished reading from it
 	freeSpillMem func() error
 }
@@ -86,7 +86,7 @@ func (s *segment) free() error {
 	for _, free := range s.freeFuncs {
 		errs = append(errs, free())
 	}
-	s.mem, s.index, s.data, s.mapped, s.file, s.freeFuncs = nil, nil, nil, nil, nil, nil
+	s.mem, s.index, s.data, s.mappedMem, s.file, s.freeFuncs = nil, nil, nil, nil, nil, nil
 	return errors.Join(errs...)
 }
 

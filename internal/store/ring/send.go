@@ -15,12 +15,12 @@ import (
 func (r *Ring) PeekBatch(maxBytes, maxRecords int) (lines []byte, b wire.Batch, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	oldest, end := r.get(counterHead), max(r.get(counterHead), r.frontTail())
+	oldest, end := r.counter(counterHead), max(r.counter(counterHead), r.oldestSegmentEnd())
 	if oldest == end || r.data == nil {
 		return nil, wire.Batch{}, false
 	}
 	first := r.slotOf(oldest)
-	next := r.firstBeyond(oldest+1, min(end, oldest+uint64(max(maxRecords, 1))), func(s slot) bool {
+	next := r.searchSlots(oldest+1, min(end, oldest+uint64(max(maxRecords, 1))), func(s slot) bool {
 		return s.off < first.off || uint64(s.off-first.off)+uint64(s.len) > uint64(maxBytes)
 	})
 	last := r.slotOf(next - 1)
@@ -36,12 +36,12 @@ func (r *Ring) PeekBatch(maxBytes, maxRecords int) (lines []byte, b wire.Batch, 
 	}, true
 }
 
-// firstBeyond returns the first ordinal from o on whose slot satisfies beyond, or end if there is none. It uses binary
+// searchSlots returns the first ordinal from o on whose slot satisfies beyond, or end if there is none. It uses binary
 // search, so beyond must be monotonic: seqs increase, and so do offsets except where the lines wrap around. It stops at
 // a damaged record, whose slot cannot be trusted.
-func (s *segment) firstBeyond(o, end uint64, beyond func(slot) bool) uint64 {
-	if len(s.bad) > 0 {
-		for o < end && !s.bad[o] && !beyond(s.slotOf(o)) {
+func (s *segment) searchSlots(o, end uint64, beyond func(slot) bool) uint64 {
+	if len(s.damagedOrdinals) > 0 {
+		for o < end && !s.damagedOrdinals[o] && !beyond(s.slotOf(o)) {
 			o++
 		}
 		return o
@@ -54,18 +54,18 @@ func (s *segment) firstBeyond(o, end uint64, beyond func(slot) bool) uint64 {
 func (r *Ring) Release(last uint64) (n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	oldest, end := r.get(counterHead), max(r.get(counterHead), r.frontTail())
+	oldest, end := r.counter(counterHead), max(r.counter(counterHead), r.oldestSegmentEnd())
 	for {
-		next := r.firstBeyond(oldest, end, func(s slot) bool { return s.seq > last })
+		next := r.searchSlots(oldest, end, func(s slot) bool { return s.seq > last })
 		n += int(next - oldest)
-		oldest = r.skipBad(next, end)
+		oldest = r.skipDamaged(next, end)
 		if oldest == next {
 			break
 		}
 	}
 	if n > 0 {
-		_ = r.writeOrSpill(func() { r.set(counterHead, oldest) })
-		r.approxUsed.Store(int64(r.usedLocked()))
+		_ = r.writeOrSpill(func() { r.setCounter(counterHead, oldest) })
+		r.approxUsedBytes.Store(int64(r.usedBytesLocked()))
 	}
 	return n
 }
@@ -75,7 +75,7 @@ func (r *Ring) Release(last uint64) (n int) {
 func (r *Ring) RejectOldest() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	oldest, end := r.get(counterHead), max(r.get(counterHead), r.frontTail())
+	oldest, end := r.counter(counterHead), max(r.counter(counterHead), r.oldestSegmentEnd())
 	if oldest == end {
 		return false
 	}
@@ -86,16 +86,16 @@ func (r *Ring) RejectOldest() bool {
 	}
 	// Move the head first. If the process is killed between the two writes, the record counts as lost; it is never both
 	// counted as dropped and still held.
-	_ = r.writeOrSpill(func() { r.set(counterHead, r.skipBad(oldest+1, end)) })
+	_ = r.writeOrSpill(func() { r.setCounter(counterHead, r.skipDamaged(oldest+1, end)) })
 	_ = r.writeOrSpill(func() {
-		r.set(counterReportedUpTo, min(r.get(counterReportedUpTo), s.seq-1))
+		r.setCounter(counterReportedUpTo, min(r.counter(counterReportedUpTo), s.seq-1))
 		r.countDropLocked(level, DropRejected)
 	})
 	return true
 }
 
-// HeldRecords yields the records with a seq above after that are held in memory now. A line is valid until the next one.
-func (r *Ring) HeldRecords(after uint64) iter.Seq2[uint64, []byte] {
+// PendingRecords yields the records with a seq above after that are held in memory now. A line is valid until the next one.
+func (r *Ring) PendingRecords(after uint64) iter.Seq2[uint64, []byte] {
 	return func(yield func(uint64, []byte) bool) {
 		var line []byte
 		for until := r.Stats().LastSeq; after < until; {
@@ -118,8 +118,8 @@ func (r *Ring) copyNext(after uint64, dst []byte) (seq uint64, line []byte) {
 		if in.data == nil {
 			continue
 		}
-		o := in.firstBeyond(held.from, held.end, func(s slot) bool { return s.seq > after })
-		for o = in.skipBad(o, held.end); o < held.end; o = in.skipBad(o+1, held.end) {
+		o := in.searchSlots(held.from, held.end, func(s slot) bool { return s.seq > after })
+		for o = in.skipDamaged(o, held.end); o < held.end; o = in.skipDamaged(o+1, held.end) {
 			if s := in.slotOf(o); s.seq > after {
 				return s.seq, append(dst, in.data[s.off:s.off+s.len]...)
 			}

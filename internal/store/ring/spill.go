@@ -25,7 +25,7 @@ type diskFullPanic struct{ error }
 // Allocated space is no guarantee: on a copy-on-write file system such as btrfs or ZFS, every change of a page may need
 // new space. A full disk then causes a memory fault, which kills the program unless it has asked for a panic.
 func (r *Ring) writeOrSpill(f func()) error {
-	if r.base.file == nil {
+	if r.headerSegment.file == nil {
 		f()
 		return nil
 	}
@@ -38,8 +38,8 @@ func (r *Ring) writeOrSpill(f func()) error {
 			if err := s.spill(); err != nil {
 				return err
 			}
-		} else if !r.detached {
-			r.detachLocked()
+		} else if !r.headerSpilled {
+			r.spillHeaderLocked()
 		} else {
 			return fault
 		}
@@ -100,14 +100,14 @@ func (r *Ring) admitSpilledLocked(n, quota int) error {
 			return ErrFull
 		}
 	}
-	r.set(counterSpilled, 1)
+	r.setCounter(counterSpilled, 1)
 	return nil
 }
 
 // spilledBytesLocked returns how many bytes the spilled segments hold.
 func (r *Ring) spilledBytesLocked() (n int) {
 	if r.segment.spilled {
-		n = r.frontUsedLocked()
+		n = r.oldestUsedBytesLocked()
 	}
 	for _, s := range r.extraSegments {
 		if s.spilled {
@@ -124,9 +124,9 @@ func (r *Ring) SpillErr() error {
 	return r.spillErr
 }
 
-// Spilled reports whether the owner of a leftover had records only in memory when it ended. Those are then missing,
+// OwnerHadSpilled reports whether the owner of a leftover had records only in memory when it ended. Those are then missing,
 // though the files are undamaged.
-func (r *Ring) Spilled() bool {
+func (r *Ring) OwnerHadSpilled() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.leftoverFile != nil && r.counters[counterSpilled] == packCounter(1)

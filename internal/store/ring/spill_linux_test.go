@@ -88,10 +88,10 @@ func (g *spillRig) missingAfterKill() (missing int) {
 	defer os.RemoveAll(dir)
 	testutil.Must(g, os.CopyFS(dir, os.DirFS(g.dir())))
 	path, want := filepath.Join(dir, FileName(testID)), slices.Collect(bytes.Lines(g.held))
-	if _, _, err := OpenLeftover(markerPath(path)); errors.Is(err, ErrUnreadable) != g.ring.detached {
-		g.Fatalf("detached: %v; the marker: %v", g.ring.detached, err)
+	if _, _, err := OpenLeftover(spillMarkerPath(path)); errors.Is(err, ErrBadHeader) != g.ring.headerSpilled {
+		g.Fatalf("detached: %v; the marker: %v", g.ring.headerSpilled, err)
 	}
-	if g.ring.detached {
+	if g.ring.headerSpilled {
 		return len(want)
 	}
 	r, _, err := OpenLeftover(path)
@@ -111,8 +111,8 @@ func (g *spillRig) missingAfterKill() (missing int) {
 	if saved, admitted := CountSaved(g.ring.Path()), g.ring.Stats().Admitted; saved != admitted-uint64(missing) {
 		g.Fatalf("%d of %d are missing; %d count as saved", missing, admitted, saved)
 	}
-	if missing > 0 && (g.ring.Durable() || !r.Spilled()) {
-		g.Fatalf("%d are missing; durable: %v; spilled: %v", missing, g.ring.Durable(), r.Spilled())
+	if missing > 0 && (g.ring.Durable() || !r.OwnerHadSpilled()) {
+		g.Fatalf("%d are missing; durable: %v; spilled: %v", missing, g.ring.Durable(), r.OwnerHadSpilled())
 	}
 	return missing
 }
@@ -149,7 +149,7 @@ func TestUnlimitedRingBoundsItsMemorySpill(t *testing.T) {
 		}
 	}
 	var rescued []byte
-	for _, l := range g.ring.HeldRecords(0) {
+	for _, l := range g.ring.PendingRecords(0) {
 		rescued = append(rescued, l...)
 	}
 	if !bytes.Equal(rescued, g.held) {
@@ -229,9 +229,9 @@ func (g *spillRig) protect(on bool) {
 	if !on {
 		prot |= unix.PROT_WRITE
 	}
-	for _, s := range append([]*segment{g.ring.base, g.ring.segment}, g.ring.extraSegments...) {
-		if s.mapped != nil {
-			testutil.Must(g, unix.Mprotect(s.mapped, prot))
+	for _, s := range append([]*segment{g.ring.headerSegment, g.ring.segment}, g.ring.extraSegments...) {
+		if s.mappedMem != nil {
+			testutil.Must(g, unix.Mprotect(s.mappedMem, prot))
 		}
 	}
 }
@@ -243,7 +243,7 @@ func TestUnwritableHeaderCreatesMarker(t *testing.T) {
 	g := newSpillRig(t)
 	g.create(1<<20, false)
 	g.add(10, 500, 100)
-	testutil.Must(g, unix.Mprotect(g.ring.mapped[:pageSize], unix.PROT_READ))
+	testutil.Must(g, unix.Mprotect(g.ring.mappedMem[:pageSize], unix.PROT_READ))
 	if n := g.add(10, 500, 100); n != 10 || !g.ring.HeaderIsStale() || g.missingAfterKill() == 0 {
 		t.Fatalf("%d have room; marked: %v", n, g.ring.HeaderIsStale())
 	}

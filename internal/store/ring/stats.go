@@ -2,14 +2,14 @@ package ring
 
 // Stats are a snapshot of a ring's counters.
 type Stats struct {
-	LastSeq  uint64 // the last seq assigned
-	Admitted uint64 // records appended
-	Held     uint64 // of those, not yet released
-	Dropped  [numLevels][numReasons]uint64
-	Used     int  // bytes
-	Capacity int  // bytes; of one segment, if the ring is unlimited
-	Sealed   bool // the owner has ended the run
-	Spilled  bool // records may be in memory only; see CountSaved
+	LastSeq   uint64 // the last seq assigned
+	Admitted  uint64 // records appended
+	Pending   uint64 // of those, not yet released
+	Dropped   [numLevels][numReasons]uint64
+	UsedBytes int  // bytes
+	Capacity  int  // bytes; of one segment, if the ring is unlimited
+	Sealed    bool // the owner has ended the run
+	Spilled   bool // records may be in memory only; see CountSaved
 }
 
 // TotalDropped returns the number of dropped records, including those that were admitted and then rejected.
@@ -31,7 +31,7 @@ func (r *Ring) Stats() Stats {
 
 func (r *Ring) statsLocked() Stats {
 	s := statsOf(r.info, r.counters)
-	s.Used = r.usedLocked()
+	s.UsedBytes = r.usedBytesLocked()
 	return s
 }
 
@@ -39,7 +39,7 @@ func (r *Ring) statsLocked() Stats {
 func statsOf(info Info, counters *[numCounters]uint64) Stats {
 	get := func(i int) uint64 { return counters[i] >> 16 }
 	s := Stats{
-		Admitted: get(counterTail), Held: get(counterTail) - get(counterHead), LastSeq: get(counterTail),
+		Admitted: get(counterTail), Pending: get(counterTail) - get(counterHead), LastSeq: get(counterTail),
 		Sealed: get(counterState) == stateSealed, Spilled: get(counterSpilled) == 1, Capacity: int(info.layout.capacity),
 	}
 	for level := range s.Dropped {
@@ -59,18 +59,18 @@ func statsOf(info Info, counters *[numCounters]uint64) Stats {
 func (r *Ring) Progress() (admitted, released uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.get(counterTail), r.get(counterHead)
+	return r.counter(counterTail), r.counter(counterHead)
 }
 
-// Used returns how many bytes are in use.
-func (r *Ring) Used() int {
+// UsedBytes returns how many bytes are in use.
+func (r *Ring) UsedBytes() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.usedLocked()
+	return r.usedBytesLocked()
 }
 
-// ApproxUsed returns Used to within a page. It takes no lock, so it is cheap enough for every log call.
-func (r *Ring) ApproxUsed() int { return int(r.approxUsed.Load()) }
+// ApproxUsedBytes returns Used to within a page. It takes no lock, so it is cheap enough for every log call.
+func (r *Ring) ApproxUsedBytes() int { return int(r.approxUsedBytes.Load()) }
 
 // FillPercent returns the percentage of the ring that is in use.
 func (r *Ring) FillPercent() int {
@@ -89,13 +89,13 @@ func (r *Ring) fillPercentLocked() int {
 	if r.growable {
 		return 0
 	}
-	held := r.get(counterTail) - r.get(counterHead)
-	return min(100, max(r.usedLocked()*100/len(r.data), int(held*100/r.info.layout.slots)))
+	held := r.counter(counterTail) - r.counter(counterHead)
+	return min(100, max(r.usedBytesLocked()*100/len(r.data), int(held*100/r.info.layout.slots)))
 }
 
-// usedLocked returns the number of bytes from the oldest line to the end of the newest, including the space skipped
+// usedBytesLocked returns the number of bytes from the oldest line to the end of the newest, including the space skipped
 // where the lines wrap around.
-func (r *Ring) usedLocked() int {
+func (r *Ring) usedBytesLocked() int {
 	if r.data == nil {
 		return 0
 	}
@@ -103,15 +103,15 @@ func (r *Ring) usedLocked() int {
 	if n := uint64(len(r.extraSegments)); n > 0 {
 		extra = (n-1)*r.layout.capacity + r.newestSegment().end
 	}
-	return int(extra) + r.frontUsedLocked()
+	return int(extra) + r.oldestUsedBytesLocked()
 }
 
-// frontUsedLocked is the oldest segment's part of that.
-func (r *Ring) frontUsedLocked() int {
-	if r.get(counterHead) >= r.frontTail() {
+// oldestUsedBytesLocked is the oldest segment's part of that.
+func (r *Ring) oldestUsedBytesLocked() int {
+	if r.counter(counterHead) >= r.oldestSegmentEnd() {
 		return 0
 	}
-	begin := uint64(r.slotOf(r.get(counterHead)).off)
+	begin := uint64(r.slotOf(r.counter(counterHead)).off)
 	if begin < r.end {
 		return int(r.end - begin)
 	}
@@ -127,7 +127,7 @@ func (r *Ring) RejectedCount() uint64 {
 
 func (r *Ring) rejectedCountLocked() (n uint64) {
 	for level := range numLevels {
-		n += r.get(counterDrops + level*numReasons + int(DropRejected))
+		n += r.counter(counterDrops + level*numReasons + int(DropRejected))
 	}
 	return n
 }

@@ -16,11 +16,11 @@ func (r *Ring) writeBack() {
 	defer r.renameMu.Unlock()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.spillErr == nil || r.base.mem == nil {
+	if r.spillErr == nil || r.headerSegment.mem == nil {
 		return
 	}
 	if r.writeBackHeaderLocked() != nil {
-		r.createMarkerLocked()
+		r.createSpillMarkerLocked()
 		return
 	}
 	for s, held := range r.segmentsLocked {
@@ -35,32 +35,32 @@ func (r *Ring) writeBack() {
 		}
 	}
 	r.spillErr = nil
-	_ = r.writeOrSpill(func() { r.set(counterSpilled, 0) })
+	_ = r.writeOrSpill(func() { r.setCounter(counterSpilled, 0) })
 }
 
 // writeBackHeaderLocked makes the header in the file current, and creates that file if there has been no room for it.
 func (r *Ring) writeBackHeaderLocked() error {
-	if !r.detached {
+	if !r.headerSpilled {
 		return nil
 	}
-	if r.base.file == nil {
+	if r.headerSegment.file == nil {
 		if err := filesystem.MkdirAll(filepath.Dir(r.Path()), 0o700); err != nil {
 			return err
 		}
 		var held span // none, if the segment is retired
-		if r.segment == r.base {
-			held = r.frontLocked()
+		if r.segment == r.headerSegment {
+			held = r.oldestSpanLocked()
 		}
-		*countersIn(r.base.mem) = *r.counters
-		if err := r.base.writeBack(held); err != nil {
+		*countersIn(r.headerSegment.mem) = *r.counters
+		if err := r.headerSegment.writeBack(held); err != nil {
 			return err
 		}
-	} else if err := r.writeCounters(r.base.file); err != nil {
+	} else if err := r.writeCounters(r.headerSegment.file); err != nil {
 		return err
 	}
-	r.counters, r.detached = countersIn(r.base.mapped), false
+	r.counters, r.headerSpilled = countersIn(r.headerSegment.mappedMem), false
 	r.staleFiles = slices.DeleteFunc(r.staleFiles, tryRemove)
-	_ = r.removeMarkerLocked() // a marker that stays only makes the verdict unknown
+	_ = r.removeSpillMarkerLocked() // a marker that stays only makes the verdict unknown
 	return nil
 }
 
@@ -74,7 +74,7 @@ func (r *Ring) writeCounters(f *os.File) error {
 func (s *segment) writeBack(held span) (err error) {
 	s.indexRegion.allocated, s.lineRegion.allocated = s.extent(held)
 	if s.file == nil {
-		err = s.create(s.mem[:pageSize+s.indexRegion.allocated])
+		err = s.createFile(s.mem[:pageSize+s.indexRegion.allocated])
 	} else {
 		err = s.overwrite()
 	}
@@ -113,7 +113,7 @@ func (s *segment) overwrite() error {
 		_ = s.file.Truncate(before.Size()) // the collector may need that space
 		return err
 	}
-	s.setMemory(s.mapped)
+	s.setMemory(s.mappedMem)
 	s.indexRegion, s.lineRegion = index, lines
 	return nil
 }

@@ -50,7 +50,7 @@ func Count(f ring.FileStatus, committed journal.Run) uint64 {
 		rejected += reasons[ring.DropRejected]
 	}
 	accounted := verdict.SubSat(committed.LastSeq+committed.DroppedButWritten, committed.Dropped) // written, lost or unseen
-	return min(f.Stats.Held, verdict.SubSat(f.Stats.LastSeq, committed.LastSeq), verdict.SubSat(f.Stats.Admitted, rejected+accounted))
+	return min(f.Stats.Pending, verdict.SubSat(f.Stats.LastSeq, committed.LastSeq), verdict.SubSat(f.Stats.Admitted, rejected+accounted))
 }
 
 // CountLost returns how many of a buffer's last n records no start can deliver, because its owner has kept them in memory
@@ -82,7 +82,7 @@ func Find(ctx context.Context, dir string, committed func(run string) journal.Ru
 		for _, f := range files {
 			if f.Err != nil {
 				unreadable = append(unreadable, f)
-			} else if f.Stats.Held > 0 {
+			} else if f.Stats.Pending > 0 {
 				b := Buffer{FileStatus: f, Records: Count(f, committed(f.Info.Identity.Run))}
 				if f.Stats.Spilled && !f.InUse() { // a running owner may yet write them
 					b.Lost = CountLost(f, b.Records)
@@ -97,7 +97,7 @@ func Find(ctx context.Context, dir string, committed func(run string) journal.Ru
 		if !backoff.Wait(ctx, min(pause, time.Until(end))) {
 			return stuck, unreadable
 		}
-		stuck = slices.DeleteFunc(stuck, func(b Buffer) bool { return b.RecountUnacked() < b.Stats.Held })
+		stuck = slices.DeleteFunc(stuck, func(b Buffer) bool { return b.RecountUnacked() < b.Stats.Pending })
 	}
 	return stuck, unreadable
 }

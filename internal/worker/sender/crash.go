@@ -120,7 +120,7 @@ func appendFinalRecords(r *ring.Ring) (crash string, err error) {
 	info := r.Info()
 	fields, _ := encode.ParseFields(info.Fields) // validated by the worker
 	if count, _, _ := r.UnreportedDrops(); count > 0 {
-		if err := r.ReportDrops(r.ModTime(), func(line *encode.Line) { line.Attrs(fields) }); err != nil {
+		if err := r.AppendDropReport(r.ModTime(), func(line *encode.Line) { line.Attrs(fields) }); err != nil {
 			return "", fmt.Errorf("report dropped records: %w", err)
 		}
 	}

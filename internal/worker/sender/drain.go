@@ -206,7 +206,7 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 		return nil
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, ring.ErrEmptyFile):
 		return nil
-	case errors.Is(err, ring.ErrUnreadable):
+	case errors.Is(err, ring.ErrBadHeader):
 		name, errAside := ring.Quarantine(path)
 		d.report.Unreadable = append(d.report.Unreadable, name)
 		return errors.Join(err, errAside)
@@ -236,7 +236,7 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 	}
 	if damaged := r.DamagedCount(); damaged == 0 {
 		err = r.Remove()
-	} else if r.Spilled() {
+	} else if r.OwnerHadSpilled() {
 		d.cfg.Diagnostics.Error("records are lost: a dead worker kept them in memory while the disk was full", "records", damaged,
 			"app", run.App, "worker", run.Worker, "run", run.Run)
 		err = r.Remove()
@@ -312,9 +312,9 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	}
 	after := r.Stats()
 	if errors.Is(err, errAborted) {
-		err = &UndeliveredError{Records: after.Held, Path: r.Path(), cause: context.Cause(ctx)}
+		err = &UndeliveredError{Records: after.Pending, Path: r.Path(), cause: context.Cause(ctx)}
 	}
-	run.Last, run.Dropped, run.Sent, run.Closed = after.LastSeq, after.TotalDropped(), before.Held-after.Held, before.Sealed
+	run.Last, run.Dropped, run.Sent, run.Closed = after.LastSeq, after.TotalDropped(), before.Pending-after.Pending, before.Sealed
 	return run, err
 }
 

@@ -104,7 +104,7 @@ func (s *Sender) Send(stop <-chan struct{}) (bool, error) {
 	}
 	s.discards = 0
 	s.refusal.Store(nil)
-	s.window.onAck(time.Since(s.publishedAt), s.ring.Used(), s.MaxBatch)
+	s.window.onAck(time.Since(s.publishedAt), s.ring.UsedBytes(), s.MaxBatch)
 	return true, nil
 }
 
