@@ -112,9 +112,9 @@ func TestListedTasksAreExactlyThoseOpen(t *testing.T) {
 				want = append(want, m.fields)
 			}
 		}
-		unnamed := table.Overflow > 0 && len(open) <= 64
-		if got := listedTasks(); !slices.Equal(got, want) || table.Overflow != len(open)-listed || unnamed {
-			t.Fatalf("seed %d, step %d: listed %s and %d more, want %s and %d more", seed, step, got, table.Overflow, want, len(open)-listed)
+		unnamed := table.OverflowCount > 0 && len(open) <= 64
+		if got := listedTasks(); !slices.Equal(got, want) || table.OverflowCount != len(open)-listed || unnamed {
+			t.Fatalf("seed %d, step %d: listed %s and %d more, want %s and %d more", seed, step, got, table.OverflowCount, want, len(open)-listed)
 		}
 	}
 }

@@ -51,7 +51,7 @@ func (p *Publisher) queueTaskAnswer(q wire.TaskQuery) {
 		tables[os.Getpid()], _ = currentTasks()
 	}
 	for pid, table := range tables {
-		a.UnlistedCount += table.Overflow
+		a.UnlistedCount += table.OverflowCount
 		for _, t := range table.Open {
 			age, _ := t.Age(now)
 			a.Tasks = append(a.Tasks, wire.Task{PID: pid, Started: t.Start.UTC(), Age: float64(age.Microseconds()) / 1e6, Fields: t.Fields})

@@ -67,10 +67,10 @@ func (t Task) Age(now time.Time) (time.Duration, bool) {
 
 // A Table is a snapshot of a process's tasks. Its lists are oldest first.
 type Table struct {
-	Open     []Task // including those that enclose others
-	Overflow int    // open tasks that have no slot
-	Unwound  []Task
-	FatalID  uint64 // ID of the unwound task that [MarkFatal] was called for, or 0
+	Open          []Task // including those that enclose others
+	OverflowCount int    // open tasks that have no slot
+	Unwound       []Task
+	FatalID       uint64 // ID of the unwound task that [MarkFatal] was called for, or 0
 }
 
 // Innermost returns the open tasks that have no open task inside them.
@@ -101,7 +101,7 @@ func Read(path string) Table {
 }
 
 func parse(file []byte) Table {
-	table := Table{Overflow: max(0, int(int32(binary.LittleEndian.Uint32(file[overflowOffset:]))))}
+	table := Table{OverflowCount: max(0, int(int32(binary.LittleEndian.Uint32(file[overflowOffset:]))))}
 	for slot := range slices.Chunk(file, slotSize) {
 		t, ok := parseSlot(slot)
 		switch {

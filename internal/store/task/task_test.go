@@ -44,8 +44,8 @@ func TestLongestSlotDoesNotOverwriteOverflowCount(t *testing.T) {
 	for range 100 {
 		w.Begin(1<<62, []byte(`{"a":"`+strings.Repeat("x", MaxFieldsSize-8)+`"}`))
 	}
-	if got := w.Table(); len(got.Open) != 64 || got.Overflow != 36 || got.Open[63].Start.IsZero() {
-		t.Errorf("%d open and %d more", len(got.Open), got.Overflow)
+	if got := w.Table(); len(got.Open) != 64 || got.OverflowCount != 36 || got.Open[63].Start.IsZero() {
+		t.Errorf("%d open and %d more", len(got.Open), got.OverflowCount)
 	}
 }
 
@@ -85,8 +85,8 @@ func TestOldestOpenTasksHaveTheSlots(t *testing.T) {
 		}
 		got, oldest := Read(path), slices.Sorted(maps.Keys(model))
 		named := min(len(model), numSlots-len(got.Unwound))
-		if len(got.Open) != named || got.Overflow != len(model)-named || len(model) <= numSlots && got.Overflow > 0 {
-			t.Fatalf("seed %d, round %d: %d named and %d more of %d", seed, round, len(got.Open), got.Overflow, len(model))
+		if len(got.Open) != named || got.OverflowCount != len(model)-named || len(model) <= numSlots && got.OverflowCount > 0 {
+			t.Fatalf("seed %d, round %d: %d named and %d more of %d", seed, round, len(got.Open), got.OverflowCount, len(model))
 		}
 		for i, task := range got.Open {
 			want := model[oldest[i]]
@@ -105,8 +105,8 @@ func TestPanicKeepsItsSlotWhileManyWait(t *testing.T) {
 	}
 	w.End(first, false)
 	w.End(second, true)
-	if got := w.Table(); len(got.Unwound) != 1 || got.Unwound[0].ID != 1 || got.Overflow != 37 {
-		t.Errorf("unwound %+v, and %d more", got.Unwound, got.Overflow)
+	if got := w.Table(); len(got.Unwound) != 1 || got.Unwound[0].ID != 1 || got.OverflowCount != 37 {
+		t.Errorf("unwound %+v, and %d more", got.Unwound, got.OverflowCount)
 	}
 }
 

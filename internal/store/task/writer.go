@@ -30,7 +30,7 @@ type Writer struct {
 	unwoundSlots []int  // offsets of unwound tasks' slots, oldest first; reused when none is free
 	lastID       uint64
 	waitQueue    Entry // head of the circular list of tasks that wait for a slot, oldest first
-	waiting      int   // its length
+	numWaiting   int   // its length
 }
 
 // An Entry is an open task. It must not be used after End.
@@ -60,11 +60,11 @@ func newWriter(file []byte) *Writer {
 func (w *Writer) Begin(parentID uint64, fields []byte) (e *Entry) {
 	e = w.entryPool.Get().(*Entry)
 	e.parentID, e.start, e.fields = parentID, time.Now().UnixNano(), append(e.fields[:0], fields...)
-	defer w.unlock(w.lock())
+	defer w.recoverAndUnlock(w.lock())
 	w.lastID++
 	e.ID, e.prev, e.next = w.lastID, w.waitQueue.prev, &w.waitQueue
 	e.prev.next, e.next.prev = e, e
-	w.waiting++
+	w.numWaiting++
 	w.assignSlotsLocked(true)
 	return e
 }
@@ -72,7 +72,7 @@ func (w *Writer) Begin(parentID uint64, fields []byte) (e *Entry) {
 // End closes a task. One that did not return is kept as unwound, since its panic may still end the process.
 func (w *Writer) End(e *Entry, returned bool) {
 	defer w.entryPool.Put(e)
-	defer w.unlock(w.lock())
+	defer w.recoverAndUnlock(w.lock())
 	switch {
 	case e.next != nil:
 		w.dequeueLocked(e)
@@ -90,12 +90,12 @@ func (w *Writer) End(e *Entry, returned bool) {
 // unless a task has just begun, or all open tasks can be named.
 func (w *Writer) assignSlotsLocked(begun bool) {
 fill:
-	for w.waiting > 0 {
+	for w.numWaiting > 0 {
 		e := w.waitQueue.next
 		switch {
 		case len(w.freeSlots) > 0:
 			e.offset, w.freeSlots = w.freeSlots[len(w.freeSlots)-1], w.freeSlots[:len(w.freeSlots)-1]
-		case len(w.unwoundSlots) >= w.waiting, len(w.unwoundSlots) > 0 && begun:
+		case len(w.unwoundSlots) >= w.numWaiting, len(w.unwoundSlots) > 0 && begun:
 			e.offset, w.unwoundSlots, begun = w.unwoundSlots[0], w.unwoundSlots[1:], false
 		default:
 			break fill
@@ -103,13 +103,13 @@ fill:
 		w.dequeueLocked(e)
 		w.writeLocked(e)
 	}
-	binary.LittleEndian.PutUint32(w.mem[overflowOffset:], uint32(w.waiting))
+	binary.LittleEndian.PutUint32(w.mem[overflowOffset:], uint32(w.numWaiting))
 }
 
 func (w *Writer) dequeueLocked(e *Entry) {
 	e.prev.next, e.next.prev = e.next, e.prev
 	e.prev, e.next = nil, nil
-	w.waiting--
+	w.numWaiting--
 }
 
 func (w *Writer) writeLocked(e *Entry) {
@@ -124,7 +124,7 @@ func (w *Writer) writeLocked(e *Entry) {
 
 // Table returns a snapshot of the tasks.
 func (w *Writer) Table() Table {
-	defer w.unlock(w.lock())
+	defer w.recoverAndUnlock(w.lock())
 	return parse(w.mem)
 }
 
@@ -140,9 +140,9 @@ func (w *Writer) lock() (panicOnFault bool) {
 	return debug.SetPanicOnFault(true)
 }
 
-// unlock must be deferred. Access to a mapping faults if its file was truncated or a copy-on-write disk is full. That must
+// recoverAndUnlock must be deferred. Access to a mapping faults if its file was truncated or a copy-on-write disk is full. That must
 // not crash the program, so unlock recovers and keeps later tasks in memory.
-func (w *Writer) unlock(panicOnFault bool) {
+func (w *Writer) recoverAndUnlock(panicOnFault bool) {
 	if recover() != nil {
 		w.mem = make([]byte, fileSize)
 	}

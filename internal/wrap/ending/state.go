@@ -53,10 +53,10 @@ type State struct {
 
 // StateOf returns the state of a process with these tasks and this faulthandler report, or nil if both are empty.
 func StateOf(table task.Table, stack string) *State {
-	if stack == "" && len(table.Open)+len(table.Unwound)+table.Overflow == 0 {
+	if stack == "" && len(table.Open)+len(table.Unwound)+table.OverflowCount == 0 {
 		return nil
 	}
-	s := &State{Stack: stack, More: table.Overflow, Unwound: table.Unwound}
+	s := &State{Stack: stack, More: table.OverflowCount, Unwound: table.Unwound}
 	s.setTasks(table.Innermost())
 	s.BlameTask(table.FatalID)
 	return s

@@ -159,7 +159,7 @@ func (c *childTracker) currentTasks() map[int]task.Table {
 	tables := map[int]task.Table{}
 	for _, pid := range c.stateDir.PIDs() {
 		table := c.stateDir.ReadTasks(pid)
-		if len(table.Open)+table.Overflow > 0 && !c.hasEnded(pid) {
+		if len(table.Open)+table.OverflowCount > 0 && !c.hasEnded(pid) {
 			tables[pid] = table
 		}
 	}
