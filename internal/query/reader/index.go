@@ -45,7 +45,7 @@ type indexedFile struct {
 }
 
 func (s Source) newIndex(entries []jobEntry) *index {
-	x := &index{source: s, cache: timeindex.Cache{Dir: s.Dir, Log: s.Name}, anchors: map[string][]uint64{}, files: map[string]*indexedFile{}}
+	x := &index{source: s, cache: timeindex.Cache{Dir: s.Dir, LogName: s.Name}, anchors: map[string][]uint64{}, files: map[string]*indexedFile{}}
 	for _, e := range entries {
 		x.anchors[e.AfterRun] = append(x.anchors[e.AfterRun], e.AfterSeq)
 	}
@@ -110,7 +110,7 @@ func (f *indexedFile) end() int64 {
 	if f.Compressed {
 		return math.MaxInt64
 	}
-	return f.Size
+	return f.LogSize
 }
 
 // firstZoneAfter returns the index of the first zone that ends after an offset.
@@ -129,12 +129,12 @@ func (x *index) loadSummaries(ctx context.Context, p logFile, s byteRange) (zone
 	case f.Compressed:
 		zones, err = x.summarize(ctx, p, byteRange{0, math.MaxInt64}, f.stableEnd)
 		if err == nil {
-			f.Zones, f.unsavedBytes = zones, f.Size
+			f.Zones, f.unsavedBytes = zones, f.LogSize
 		}
 		return zones, err
 	}
 	first := f.firstZoneAfter(s.from)
-	next, end := first, min(s.to, f.Size)
+	next, end := first, min(s.to, f.LogSize)
 	for at := s.from; at < end && err == nil; {
 		gap := byteRange{at, end}
 		if next < len(f.Zones) {
@@ -175,13 +175,13 @@ func (x *index) summarize(ctx context.Context, p logFile, s byteRange, stable in
 	}
 	defer l.close()
 	l.assumeComplete = true
-	counter := timeindex.Summarizer{Anchors: x.anchors}
+	counter := timeindex.Summarizer{BoundarySeqs: x.anchors}
 	var damage skipCounts
 	from, to, end := s.from, s.from, readBytesBefore(l.file, s.from)
 	cut := func(line []byte) {
 		if to > from {
 			z := counter.Take(from, to, end)
-			z.Invalid, z.TooLong, z.Line = damage.invalid, damage.tooLong, string(line)
+			z.InvalidLines, z.TooLongLines, z.BoundaryLine = damage.invalid, damage.tooLong, string(line)
 			zones, from, damage = append(zones, z), to, skipCounts{}
 		}
 	}
@@ -316,7 +316,7 @@ func (m *indexCache) get(p logFile) (f timeindex.FileSummaries, ok bool) {
 	}
 	f = cached.(timeindex.FileSummaries)
 	f.Zones = slices.Clone(f.Zones)
-	return f, f.Describes(info)
+	return f, f.IsCurrentFor(info)
 }
 
 // FileStats returns the bytes and records of each file of one source, from the index. It returns nil if the log has no source
@@ -348,7 +348,7 @@ func (s Source) fileStats(ctx context.Context) (files []layout.FileStats) {
 			m.HeadHash = p.readHeadHash()
 		}
 		for _, z := range zones {
-			if z.Invalid+z.TooLong > 0 {
+			if z.InvalidLines+z.TooLongLines > 0 {
 				return nil
 			}
 			m.Bytes = z.To

@@ -101,7 +101,7 @@ func TestTinyZonesAreSavedOnlyForCompressedFiles(t *testing.T) {
 		}
 		files, err := layout.List(l.path)
 		testutil.Must(l.t, err)
-		f, err := timeindex.Cache{Dir: l.dir(), Log: "app.jsonl"}.Load(files[0])
+		f, err := timeindex.Cache{Dir: l.dir(), LogName: "app.jsonl"}.Load(files[0])
 		layout.CloseFiles(files)
 		if all := len(f.Zones) == 2*len(want); err != nil || all != compressed || len(f.Zones) == 0 {
 			t.Errorf("compressed %v: %d zones are saved, %v", compressed, len(f.Zones), err)
@@ -121,7 +121,7 @@ func TestDamagedSummaries(t *testing.T) {
 	testutil.Must(l.t, err)
 	load := func(data []byte) int {
 		testutil.Must(l.t, os.WriteFile(path, data, 0o600))
-		f, err := timeindex.Cache{Dir: l.dir(), Log: "app.jsonl"}.Load(layout.File{Path: l.name(1)})
+		f, err := timeindex.Cache{Dir: l.dir(), LogName: "app.jsonl"}.Load(layout.File{Path: l.name(1)})
 		testutil.Must(l.t, err)
 		return len(f.Zones)
 	}

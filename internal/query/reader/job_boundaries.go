@@ -135,13 +135,13 @@ const unattributedJobID = "earlier"
 // addSummary records which jobs have records in a zone. An end record alone does not make a job an orphan. early is false if a
 // collector's boundary is known to precede the zone, which then has no orphans.
 func (f *boundaryFinder) addSummary(z *timeindex.Summary, begin, end position, early bool) {
-	mayBegin := early && !strings.Contains(z.Line, `"msg":"`+wire.MsgJobEnded)
+	mayBegin := early && !strings.Contains(z.BoundaryLine, `"msg":"`+wire.MsgJobEnded)
 	for _, counts := range z.Jobs {
 		if counts.Job != "" && !end.before(f.lastZoneEnds[counts.Job]) {
 			f.lastZoneEnds[counts.Job] = end
 		}
 		if known, ok := f.firstZoneStarts[counts.Job]; mayBegin && (!ok || begin.before(known.at)) {
-			f.firstZoneStarts[counts.Job] = jobBoundary{id: counts.Job, at: begin, started: timeOf(counts.First)}
+			f.firstZoneStarts[counts.Job] = jobBoundary{id: counts.Job, at: begin, started: timeOf(counts.FirstTime)}
 		}
 	}
 }
@@ -249,8 +249,8 @@ func (f *boundaryFinder) findBackward(ctx context.Context, all []logFile, enough
 			for _, z := range zones {
 				begin, end := position{i, z.From}, position{i, z.To}
 				f.addSummary(z, begin, end, len(found) == 0 || !isCollectorStart(found[len(found)-1]))
-				if r, ok := outcome.ParseJobLifecycle(jsonline.UnsafeBytes(z.Line)); ok {
-					found, f.undecodedLifecycles = append(found, f.addLifecycle(r, begin)...), append(f.undecodedLifecycles, z.Line)
+				if r, ok := outcome.ParseJobLifecycle(jsonline.UnsafeBytes(z.BoundaryLine)); ok {
+					found, f.undecodedLifecycles = append(found, f.addLifecycle(r, begin)...), append(f.undecodedLifecycles, z.BoundaryLine)
 				}
 				found = append(found, f.resolveAnchors(z, end)...)
 			}

@@ -42,7 +42,7 @@ func (s Source) tallyJobs(ctx context.Context, withRanges bool) (t *jobTallies, 
 		delete(x.files, p.Path)
 		for _, z := range zones {
 			t.add(z)
-			damage.moveFrom(&skipCounts{z.Invalid, z.TooLong})
+			damage.moveFrom(&skipCounts{z.InvalidLines, z.TooLongLines})
 		}
 		return err
 	}, show: func(f Result) error {
@@ -66,7 +66,7 @@ func (t *jobTallies) addLine(summarizer *timeindex.Summarizer, line []byte) {
 	t.add(summarizer.Take(0, 0, nil))
 	summarizer.Add(line)
 	z := summarizer.Take(0, 0, nil)
-	z.Line = string(line)
+	z.BoundaryLine = string(line)
 	t.add(z)
 }
 
@@ -74,7 +74,7 @@ func (t *jobTallies) add(z *timeindex.Summary) {
 	begin, end := position{offset: t.zoneCount}, position{offset: t.zoneCount + 1}
 	t.zoneCount++
 	t.finder.addSummary(z, begin, end, t.leader == t.firstLeader)
-	r, isLifecycle := outcome.ParseJobLifecycle(jsonline.UnsafeBytes(z.Line))
+	r, isLifecycle := outcome.ParseJobLifecycle(jsonline.UnsafeBytes(z.BoundaryLine))
 	if isLifecycle {
 		t.finder.lifecycles.add(r)
 		t.addBoundaries(t.finder.addLifecycle(r, begin))
@@ -176,7 +176,7 @@ func newJobTally() *jobTally { return &jobTally{workers: map[[2]string]bool{}} }
 
 func (t *jobTally) add(counts timeindex.JobCounts) {
 	t.Add(counts)
-	for _, p := range counts.Endings {
+	for _, p := range counts.ProcessExits {
 		if _, replaces := t.deaths.Add(p, struct{}{}); replaces {
 			t.Errors--
 		}
@@ -190,7 +190,7 @@ func (t *jobTally) add(counts timeindex.JobCounts) {
 
 func (t *jobTally) job(dir string, b jobBoundary) Job {
 	j := Job{
-		ID: b.id, Dir: dir, Started: cmp.Or(b.started, timeOf(t.First)), Ended: timeOf(t.Newest),
+		ID: b.id, Dir: dir, Started: cmp.Or(b.started, timeOf(t.FirstTime)), Ended: timeOf(t.NewestTime),
 		Records: t.Records, Warnings: t.Warnings, Errors: t.Errors, Workers: len(t.workers), Apps: []string{},
 	}
 	for worker := range t.workers {

@@ -113,7 +113,7 @@ func (s Source) readJobs(ctx context.Context) (jobs []Job, notes []string, err e
 	for _, b := range listed {
 		tally := tallies.ensureTally(b.id)
 		j := tally.job(s.Dir, b)
-		e.fillJob(&j, b, collectors, finder.lifecycles[b.id], timeOf(tally.LastOutput))
+		e.fillJob(&j, b, collectors, finder.lifecycles[b.id], timeOf(tally.LastOutputTime))
 		j.app = finder.lifecycles[b.id].App
 		jobs = append(jobs, j)
 	}

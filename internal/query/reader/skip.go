@@ -59,7 +59,7 @@ func (k skipper) rangesFromSummaries(p logFile, s byteRange) (wanted []byteRange
 	if f.Compressed {
 		skip = extendToEOF(skip, f.Zones[len(f.Zones)-1].To)
 	} else if p.ActiveHandle == nil {
-		skip = extendToEOF(skip, f.Size)
+		skip = extendToEOF(skip, f.LogSize)
 	}
 	wanted = s.without(skip)
 	if f.Compressed && len(wanted) > 1 {
@@ -69,7 +69,7 @@ func (k skipper) rangesFromSummaries(p logFile, s byteRange) (wanted []byteRange
 }
 
 func (k skipper) rulesOut(z *timeindex.Summary) bool {
-	if z.Invalid+z.TooLong > 0 { // a damaged line may have been a match, and reading reports it
+	if z.InvalidLines+z.TooLongLines > 0 { // a damaged line may have been a match, and reading reports it
 		return false
 	}
 	return k.period.Excludes(z.Bounds) || k.job != nil && !k.job.mayBeIn(z)

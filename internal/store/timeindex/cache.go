@@ -20,7 +20,7 @@ import (
 // A Cache stores the summaries of one log in the directory layout.IndexDir, in one cache file per log file. Any number of
 // readers may use it concurrently, since each replaces whole files.
 type Cache struct {
-	Dir, Log string // the log directory, and the log's name relative to it
+	Dir, LogName string // the log directory, and the log's name relative to it
 }
 
 // A FileSummaries holds the summaries of one log file, in order. Those of a compressed file cover all of it or nothing; others may
@@ -33,9 +33,9 @@ type FileSummaries struct {
 	info fs.FileInfo // of the log file
 }
 
-// Describes reports whether the log file with the given info is unchanged since f was loaded. info may be nil.
-func (f FileSummaries) Describes(info fs.FileInfo) bool {
-	return os.SameFile(f.info, info) && info.Size() == f.Size && info.ModTime().UnixNano() == f.modified
+// IsCurrentFor reports whether the log file with the given info is unchanged since f was loaded. info may be nil.
+func (f FileSummaries) IsCurrentFor(info fs.FileInfo) bool {
+	return os.SameFile(f.info, info) && info.Size() == f.LogSize && info.ModTime().UnixNano() == f.logModTime
 }
 
 // Load returns the saved summaries that are still valid for a log file. It returns an error only if the log file cannot be
@@ -46,13 +46,13 @@ func (c Cache) Load(logFile layout.File) (FileSummaries, error) {
 		return FileSummaries{}, err
 	}
 	defer done()
-	f, err := c.identify(h)
+	f, err := c.newFileSummaries(h)
 	if err != nil {
 		return f, err
 	}
 	data, _ := filesystem.ReadFile(f.path) // on an error, the caller counts the log file again
 	saved := decode(data)
-	if saved.Size == f.Size && saved.modified != f.modified { // edited in place
+	if saved.LogSize == f.LogSize && saved.logModTime != f.logModTime { // edited in place
 		return f, nil
 	}
 	for i, z := range slices.Backward(saved.Zones) { // crash recovery or a restored backup may have truncated the file
@@ -64,9 +64,9 @@ func (c Cache) Load(logFile layout.File) (FileSummaries, error) {
 	return f, nil
 }
 
-// identify returns an empty FileSummaries, with the path of the cache file for h. The cache key is the first line, which
+// newFileSummaries returns an empty FileSummaries, with the path of the cache file for h. The cache key is the first line, which
 // survives renaming. For a compressed file it is the size and the stored bytes at both ends, which needs no decompression.
-func (c Cache) identify(h *os.File) (FileSummaries, error) {
+func (c Cache) newFileSummaries(h *os.File) (FileSummaries, error) {
 	info, err := h.Stat()
 	if err != nil {
 		return FileSummaries{}, err
@@ -78,9 +78,9 @@ func (c Cache) identify(h *os.File) (FileSummaries, error) {
 	}
 	key := sample(0)
 	f := FileSummaries{Compressed: layout.IsCompressed(bytes.NewReader(key)), info: info}
-	f.Size, f.modified = info.Size(), info.ModTime().UnixNano()
+	f.LogSize, f.logModTime = info.Size(), info.ModTime().UnixNano()
 	if f.Compressed {
-		key = binary.AppendVarint(append(key, sample(f.Size-endChecksumLen)...), f.Size)
+		key = binary.AppendVarint(append(key, sample(f.LogSize-endChecksumLen)...), f.LogSize)
 	} else {
 		key, _, _ = bytes.Cut(key, []byte{'\n'})
 	}
@@ -89,7 +89,7 @@ func (c Cache) identify(h *os.File) (FileSummaries, error) {
 	return f, nil
 }
 
-func (c Cache) prefix() string { return fmt.Sprintf("%08x-", crc32.ChecksumIEEE([]byte(c.Log))) }
+func (c Cache) prefix() string { return fmt.Sprintf("%08x-", crc32.ChecksumIEEE([]byte(c.LogName))) }
 
 // EnsureWritable creates the cache's directory, and reports whether summaries can be saved there. It returns false for a log
 // directory that has no state directory.
@@ -137,7 +137,7 @@ func (f FileSummaries) zonesWorthLoading() (kept []*Summary) {
 func (c Cache) Prune() {
 	dir := layout.StatePath(c.Dir, layout.SummaryCacheDir)
 	entries, _ := os.ReadDir(dir) // before the log's listing, so that a newer file's summaries are not removed
-	files, err := layout.List(filepath.Join(c.Dir, c.Log))
+	files, err := layout.List(filepath.Join(c.Dir, c.LogName))
 	if err != nil {
 		return
 	}
@@ -145,7 +145,7 @@ func (c Cache) Prune() {
 	live := map[string]bool{}
 	for _, file := range files {
 		if h, done, err := file.Open(); err == nil {
-			f, _ := c.identify(h)
+			f, _ := c.newFileSummaries(h)
 			live[filepath.Base(f.path)] = true
 			done()
 		}

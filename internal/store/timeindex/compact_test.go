@@ -49,7 +49,7 @@ func TestIndexIsCompactedAcrossRestarts(t *testing.T) {
 
 func TestMergeZones(t *testing.T) {
 	zone := func(head uint32, from, to int64, newest string, worst int8) Zone {
-		return Zone{Version: version, HeadHash: head, Bounds: Bounds{From: from, To: to, EndChecksum: uint32(to), Newest: newest}, MaxLevel: worst}
+		return Zone{Version: version, HeadHash: head, Bounds: Bounds{From: from, To: to, EndChecksum: uint32(to), NewestTime: newest}, MaxLevel: worst}
 	}
 	got := mergeZones([]Zone{
 		zone(1, 0, 10, "b", 5), zone(2, 0, 10, "a", 0), zone(1, 10, 20, "a", 3), zone(2, 10, 20, "c", 3),

@@ -17,13 +17,13 @@ const magic = "logbraid index 2\n"
 
 // cacheFile is the content of a cache file.
 type cacheFile struct {
-	Size     int64 // of the log file, in stored bytes
-	modified int64 // the log file's modification time, in Unix nanoseconds
-	Zones    []*Summary
+	LogSize    int64 // of the log file, in stored bytes
+	logModTime int64 // the log file's modification time, in Unix nanoseconds
+	Zones      []*Summary
 }
 
 func (s *cacheFile) encodeOrDecode(c *coder) {
-	codeNumbers(c, &s.Size, &s.modified)
+	codeNumbers(c, &s.LogSize, &s.logModTime)
 	codeList(c, &s.Zones, func(item **Summary) {
 		if c.decoding {
 			*item = new(Summary)
@@ -31,13 +31,13 @@ func (s *cacheFile) encodeOrDecode(c *coder) {
 		z := *item
 		codeNumbers(c, &z.From, &z.To)
 		codeNumbers(c, &z.EndChecksum)
-		codeNumbers(c, &z.Invalid, &z.TooLong)
+		codeNumbers(c, &z.InvalidLines, &z.TooLongLines)
 		codeNumbers(c, &z.LastSeq)
-		c.text(&z.Oldest, &z.Newest, &z.LastRun, &z.Line)
+		c.text(&z.OldestTime, &z.NewestTime, &z.LastRun, &z.BoundaryLine)
 		codeList(c, &z.Jobs, func(s *JobCounts) {
 			codeNumbers(c, &s.Records, &s.Warnings, &s.Errors)
-			c.text(&s.Job, &s.First, &s.Newest, &s.LastOutput)
-			codeList(c, &s.Endings, func(p *outcome.Process) {
+			c.text(&s.Job, &s.FirstTime, &s.NewestTime, &s.LastOutputTime)
+			codeList(c, &s.ProcessExits, func(p *outcome.Process) {
 				c.text(&p.Run)
 				codeNumbers(c, &p.PID)
 				c.flag(&p.Unreported)

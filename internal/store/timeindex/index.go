@@ -32,14 +32,14 @@ type Bounds struct {
 	From        int64  `json:"from"`
 	To          int64  `json:"to"`
 	EndChecksum uint32 `json:"end"`              // checksum of the endChecksumLen bytes before To
-	Oldest      string `json:"oldest,omitempty"` // "" if unknown
-	Newest      string `json:"newest"`
+	OldestTime  string `json:"oldest,omitempty"` // "" if unknown
+	NewestTime  string `json:"newest"`
 }
 
 // A Zone is one line of layout.TimeIndexFile.
 type Zone struct {
 	Version  int    `json:"version"`
-	Log      string `json:"log"`  // the log's name, relative to the directory
+	LogName  string `json:"log"`  // the log's name, relative to the directory
 	HeadHash uint32 `json:"head"` // identifies the file; see layout.HeadHash
 	Bounds
 	MaxLevel int8   `json:"worst,omitempty"` // the most severe level; 0 if unknown
@@ -49,7 +49,7 @@ type Zone struct {
 
 // withChecksum returns the zone with Checksum set.
 func (z Zone) withChecksum() Zone {
-	z.Checksum = crc32.ChecksumIEEE(fmt.Appendln(make([]byte, 0, 160), z.Log, z.HeadHash, z.From, z.To, z.EndChecksum, z.Oldest, z.Newest, z.MaxLevel, z.EndsFile))
+	z.Checksum = crc32.ChecksumIEEE(fmt.Appendln(make([]byte, 0, 160), z.LogName, z.HeadHash, z.From, z.To, z.EndChecksum, z.OldestTime, z.NewestTime, z.MaxLevel, z.EndsFile))
 	return z
 }
 
@@ -57,8 +57,8 @@ func (z Zone) valid() bool {
 	if z.Version != version || z.To <= z.From {
 		return false
 	}
-	if z.Checksum == 0 && z.Oldest == "" {
-		_, err := time.Parse(time.RFC3339, z.Newest)
+	if z.Checksum == 0 && z.OldestTime == "" {
+		_, err := time.Parse(time.RFC3339, z.NewestTime)
 		return err == nil
 	}
 	return z == z.withChecksum()
@@ -80,8 +80,8 @@ func PeriodOf(since, until time.Time) (p Period) {
 
 // Excludes reports whether a zone has no record of the period.
 func (p Period) Excludes(z Bounds) bool {
-	later := p.Until != "" && z.Oldest >= p.Until
-	return later || z.Newest < p.Since
+	later := p.Until != "" && z.OldestTime >= p.Until
+	return later || z.NewestTime < p.Since
 }
 
 // An Index maps the head of a file to its zones, in order.
@@ -92,7 +92,7 @@ type Index map[uint32][]Zone
 func LoadSkippable(dir, name string, period Period, level record.Level) Index {
 	index := Index{}
 	for _, z := range layout.ReadStateEntries[Zone](dir, layout.TimeIndexFile) {
-		if z.Log != name || !z.valid() {
+		if z.LogName != name || !z.valid() {
 			continue
 		}
 		zones := index[z.HeadHash]

@@ -17,22 +17,22 @@ import (
 // happens to the rest of the log.
 type Summary struct {
 	Bounds
-	Jobs             []JobCounts // in the order of their first records
-	Invalid, TooLong int         // lines that are not records
+	Jobs                       []JobCounts // in the order of their first records
+	InvalidLines, TooLongLines int         // lines that are not records
 
-	LastRun string // of the last record
-	LastSeq uint64
-	Line    string // the record itself, if the zone is a single record that may be a job's start or end
+	LastRun      string // of the last record
+	LastSeq      uint64
+	BoundaryLine string // the record itself, if the zone is a single record that may be a job's start or end
 }
 
 // A JobCounts counts the records of a zone whose run IDs name the same job.
 type JobCounts struct {
 	Job                       string // "" if the run IDs name no job
 	Records, Warnings, Errors uint64
-	First, Newest             string // the time of the first record, and the newest time
-	LastOutput                string // the newest time, excluding logbraid's own records
+	FirstTime, NewestTime     string // the time of the first record, and the newest time
+	LastOutputTime            string // the newest time, excluding logbraid's own records
 	Runs                      []RunRange
-	Endings                   []outcome.Process // of the endings among Warnings and Errors, in order; the two records of one death may be in different zones
+	ProcessExits              []outcome.Process // of the endings among Warnings and Errors, in order; the two records of one death may be in different zones
 }
 
 // A RunRange is the range of one run's seqs in a zone.
@@ -43,7 +43,7 @@ type RunRange struct {
 
 // A Summarizer builds a Summary. The zero value is ready to use.
 type Summarizer struct {
-	Anchors map[string][]uint64 // by run, the sorted seqs after which the caller ends a zone
+	BoundarySeqs map[string][]uint64 // by run, the sorted seqs after which the caller ends a zone
 
 	runs       []runTally      // in the order of their first records
 	byIdentity map[string]int  // index in runs
@@ -58,7 +58,7 @@ type runTally struct {
 	oldest             [jsonline.TimeLen]byte
 	newest, lastOutput [jsonline.TimeLen]byte // output excludes logbraid's own records, and is zero if there are no others
 	lastSeq            uint64
-	anchors            []uint64
+	boundarySeqs       []uint64
 }
 
 // Add counts a record in the collector's layout, and reports whether it is one of the Anchors.
@@ -70,7 +70,7 @@ func (c *Summarizer) Add(line []byte) (isAnchor bool) {
 	}
 	c.last = c.tallyFor(line, &trailer)
 	c.last.add(line, record.Level(level), isOwnLogger(line[logger:]), trailer.Seq)
-	_, isAnchor = slices.BinarySearch(c.last.anchors, trailer.Seq)
+	_, isAnchor = slices.BinarySearch(c.last.boundarySeqs, trailer.Seq)
 	return isAnchor
 }
 
@@ -85,7 +85,7 @@ func (c *Summarizer) AddBlock(block []byte) (n int) {
 			break
 		}
 		r := &c.runs[min(int(c.byHash[hashRun(line[:at])]), len(c.runs)-1)]
-		_, isAnchor := slices.BinarySearch(r.anchors, seq)
+		_, isAnchor := slices.BinarySearch(r.boundarySeqs, seq)
 		ofRun := r.identity != "" && bytes.HasSuffix(line[:at], jsonline.UnsafeBytes(r.identity))
 		if !ofRun || isAnchor || isOwnLogger(line[logger:]) {
 			break
@@ -106,7 +106,7 @@ func hashRun(text []byte) uint64 {
 func (r *runTally) add(line []byte, level record.Level, own bool, seq uint64) {
 	t := (*[jsonline.TimeLen]byte)(line[len(jsonline.HeadOpen):])
 	if r.counts.Records == 0 {
-		r.counts.First, r.oldest, r.MinSeq = string(t[:]), *t, seq
+		r.counts.FirstTime, r.oldest, r.MinSeq = string(t[:]), *t, seq
 	}
 	isNewest := string(t[:]) >= string(r.newest[:])
 	if isNewest {
@@ -125,7 +125,7 @@ func (r *runTally) add(line []byte, level record.Level, own bool, seq uint64) {
 	}
 	if level >= record.Warn {
 		if e := outcome.OfLine(line); e.IsProcess() {
-			r.counts.Endings = append(r.counts.Endings, e.Process)
+			r.counts.ProcessExits = append(r.counts.ProcessExits, e.Process)
 		}
 	}
 	r.lastSeq, r.MinSeq, r.MaxSeq = seq, min(r.MinSeq, seq), max(r.MaxSeq, seq)
@@ -143,7 +143,7 @@ func (c *Summarizer) tallyFor(line []byte, trailer *jsonline.Trailer) *runTally 
 		}
 		i = len(c.runs)
 		c.runs = append(c.runs, runTally{identity: string(identity), RunRange: RunRange{ID: string(trailer.Run), App: string(trailer.App), Worker: string(trailer.Worker)}})
-		c.byIdentity[c.runs[i].identity], c.runs[i].anchors = i, c.Anchors[c.runs[i].ID]
+		c.byIdentity[c.runs[i].identity], c.runs[i].boundarySeqs = i, c.BoundarySeqs[c.runs[i].ID]
 	}
 	if identity != nil {
 		c.byHash[hashRun(identity)] = uint16(i)
@@ -165,13 +165,13 @@ func (c *Summarizer) Take(from, to int64, end []byte) *Summary {
 			byJob[job], z.Jobs = len(z.Jobs), append(z.Jobs, JobCounts{Job: job})
 		}
 		s := &z.Jobs[byJob[job]]
-		r.counts.Newest, r.counts.LastOutput = string(r.newest[:]), string(bytes.TrimLeft(r.lastOutput[:], "\x00"))
+		r.counts.NewestTime, r.counts.LastOutputTime = string(r.newest[:]), string(bytes.TrimLeft(r.lastOutput[:], "\x00"))
 		s.Add(r.counts)
-		s.Endings = append(s.Endings, r.counts.Endings...)
+		s.ProcessExits = append(s.ProcessExits, r.counts.ProcessExits...)
 		if r.identity != "" {
 			s.Runs = append(s.Runs, r.RunRange)
 		}
-		z.Oldest, z.Newest = min(cmp.Or(z.Oldest, r.counts.First), string(r.oldest[:])), max(z.Newest, s.Newest)
+		z.OldestTime, z.NewestTime = min(cmp.Or(z.OldestTime, r.counts.FirstTime), string(r.oldest[:])), max(z.NewestTime, s.NewestTime)
 		delete(c.byIdentity, r.identity)
 	}
 	c.runs, c.last = c.runs[:0], nil
@@ -181,5 +181,5 @@ func (c *Summarizer) Take(from, to int64, end []byte) *Summary {
 // Add adds the counts and times of later records, but not their runs and endings.
 func (s *JobCounts) Add(next JobCounts) {
 	s.Records, s.Warnings, s.Errors = s.Records+next.Records, s.Warnings+next.Warnings, s.Errors+next.Errors
-	s.First, s.Newest, s.LastOutput = cmp.Or(s.First, next.First), max(s.Newest, next.Newest), max(s.LastOutput, next.LastOutput)
+	s.FirstTime, s.NewestTime, s.LastOutputTime = cmp.Or(s.FirstTime, next.FirstTime), max(s.NewestTime, next.NewestTime), max(s.LastOutputTime, next.LastOutputTime)
 }

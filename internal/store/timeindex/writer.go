@@ -28,7 +28,7 @@ type Writer struct {
 // NewWriter returns a Writer for the log with the given name in dir. The caller must hold the directory's lock.
 func NewWriter(dir, name string) *Writer {
 	compact(dir)
-	return &Writer{dir: dir, pendingZone: Zone{Version: version, Log: name}}
+	return &Writer{dir: dir, pendingZone: Zone{Version: version, LogName: name}}
 }
 
 // Observe must be called after every write of whole lines, with the place at which they start. The write may still be rolled
@@ -43,7 +43,7 @@ func (w *Writer) Observe(at layout.Cursor, lines []byte) {
 	if jumped {
 		w.generation, z.From, z.EndsFile, z.HeadHash = at.Generation, at.Offset, false, w.readHeadHash(at, lines)
 	}
-	oldest, newest := jsonline.UnsafeBytes(z.Oldest), jsonline.UnsafeBytes(z.Newest)
+	oldest, newest := jsonline.UnsafeBytes(z.OldestTime), jsonline.UnsafeBytes(z.NewestTime)
 	for line := range bytes.Lines(lines) {
 		const from, to = len(jsonline.HeadOpen), len(jsonline.HeadOpen) + jsonline.TimeLen
 		if len(line) > to && bytes.Compare(line[from:to], newest) > 0 {
@@ -55,7 +55,7 @@ func (w *Writer) Observe(at layout.Cursor, lines []byte) {
 		level, _ := jsonline.ScanLevel(line)
 		z.MaxLevel = max(z.MaxLevel, cmp.Or(level, math.MaxInt8)) // a line in another layout may have any level
 	}
-	z.Oldest, z.Newest = string(oldest), string(newest)
+	z.OldestTime, z.NewestTime = string(oldest), string(newest)
 	z.To, z.EndChecksum = at.Offset+int64(len(lines)), crc32.ChecksumIEEE(lines[max(0, len(lines)-endChecksumLen):])
 	if jumped && at.Offset > 0 {
 		w.Flush() // immediately, since this zone invalidates those that crash recovery truncated
@@ -65,7 +65,7 @@ func (w *Writer) Observe(at layout.Cursor, lines []byte) {
 func (w *Writer) readHeadHash(at layout.Cursor, lines []byte) uint32 {
 	first, _, _ := bytes.Cut(lines, []byte{'\n'})
 	if at.Offset > 0 {
-		first, _ = layout.File{Path: filepath.Join(w.dir, w.pendingZone.Log)}.FirstLine() // on an error, the file is not indexed
+		first, _ = layout.File{Path: filepath.Join(w.dir, w.pendingZone.LogName)}.FirstLine() // on an error, the file is not indexed
 	}
 	return layout.HeadHash(first)
 }
@@ -76,7 +76,7 @@ func (w *Writer) Flush() {
 	if z.To > z.From && z.HeadHash != 0 {
 		_ = layout.AppendStateEntry(w.dir, layout.TimeIndexFile, z.withChecksum()) // on an error, readers cannot skip the zone
 	}
-	z.From, z.Oldest, z.Newest, z.MaxLevel = z.To, "", "", 0
+	z.From, z.OldestTime, z.NewestTime, z.MaxLevel = z.To, "", "", 0
 }
 
 const (
@@ -113,7 +113,7 @@ func mergeZones(zones []Zone) (merged []Zone) {
 	}
 	last := map[file]int{} // index in merged of each file's last zone
 	for _, z := range zones {
-		f := file{z.Log, z.HeadHash}
+		f := file{z.LogName, z.HeadHash}
 		if i, ok := last[f]; !ok || !merged[i].extend(z) {
 			last[f], merged = len(merged), append(merged, z)
 		}
@@ -127,7 +127,7 @@ func (z *Zone) extend(next Zone) bool {
 	if z.EndsFile || z.To != next.From || next.To-z.From > zoneSize {
 		return false
 	}
-	next.From, next.Oldest, next.Newest = z.From, min(z.Oldest, next.Oldest), max(z.Newest, next.Newest)
+	next.From, next.OldestTime, next.NewestTime = z.From, min(z.OldestTime, next.OldestTime), max(z.NewestTime, next.NewestTime)
 	if z.MaxLevel == 0 || next.MaxLevel == 0 {
 		next.MaxLevel = 0
 	} else {
