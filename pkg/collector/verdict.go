@@ -178,7 +178,7 @@ func (t *runTable) deliveredLocked(id string) logdir.Run {
 
 func (t *runTable) undeliveredLocked() (findings []Finding) {
 	for _, b := range t.stuckBuffers {
-		b.Records = undelivered.Count(b.FileStatus, t.deliveredLocked(b.Info.Identity.Run))
+		b.RecordCount = undelivered.Count(b.FileStatus, t.deliveredLocked(b.Info.Identity.Run))
 		for _, f := range b.Findings() {
 			f.Count = verdict.SubSat(f.Count, t.history.AcceptedCount(f.Cause, b.Key()))
 			findings = append(findings, f)

@@ -27,15 +27,15 @@ const StallTimeout = 3 * time.Second
 // A Buffer is a file with records that the log lacks.
 type Buffer struct {
 	ring.FileStatus
-	Records uint64
-	Lost    uint64 // of those; see [CountLost]
+	RecordCount uint64
+	LostCount   uint64 // of those; see [CountLost]
 }
 
 // Findings returns the buffer's part of the verdict.
 func (b Buffer) Findings() []verdict.Finding {
 	return []verdict.Finding{
-		{Cause: verdict.Undelivered, Count: verdict.SubSat(b.Records, b.Lost), Detail: "in " + b.Path},
-		{Cause: verdict.Lost, Count: min(b.Records, b.Lost), Detail: "not written to " + b.Path},
+		{Cause: verdict.Undelivered, Count: verdict.SubSat(b.RecordCount, b.LostCount), Detail: "in " + b.Path},
+		{Cause: verdict.Lost, Count: min(b.RecordCount, b.LostCount), Detail: "not written to " + b.Path},
 	}
 }
 
@@ -83,15 +83,15 @@ func Find(ctx context.Context, dir string, committed func(run string) journal.Ru
 			if f.Err != nil {
 				unreadable = append(unreadable, f)
 			} else if f.Stats.Pending > 0 {
-				b := Buffer{FileStatus: f, Records: Count(f, committed(f.Info.Identity.Run))}
+				b := Buffer{FileStatus: f, RecordCount: Count(f, committed(f.Info.Identity.Run))}
 				if f.Stats.Spilled && !f.InUse() { // a running owner may yet write them
-					b.Lost = CountLost(f, b.Records)
+					b.LostCount = CountLost(f, b.RecordCount)
 				}
 				stuck = append(stuck, b)
 			}
 		}
 	}
-	stuck = slices.DeleteFunc(stuck, func(b Buffer) bool { return b.Records == 0 })
+	stuck = slices.DeleteFunc(stuck, func(b Buffer) bool { return b.RecordCount == 0 })
 	end := time.Now().Add(timeout)
 	for pause := 20 * time.Millisecond; len(stuck) > 0 && time.Now().Before(end); pause *= 2 {
 		if !backoff.Wait(ctx, min(pause, time.Until(end))) {
@@ -123,7 +123,7 @@ func CountInDir(dir string, timeout time.Duration) (n uint64) {
 		stuck, _ = Find(context.Background(), dir, committed, timeout)
 	}
 	for _, b := range stuck {
-		n += b.Records
+		n += b.RecordCount
 	}
 	return n
 }
