@@ -69,7 +69,7 @@ func (r Result) Settlements(ctx context.Context, a verdict.Acceptance) (map[stri
 	if !needed {
 		return nil, nil
 	}
-	observed, err := r.observedWithCopies(ctx)
+	observed, err := r.scanRedundantLogs(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -80,9 +80,9 @@ func (r Result) Settlements(ctx context.Context, a verdict.Acceptance) (map[stri
 	return all, nil
 }
 
-// observedWithCopies returns the observed findings, plus damage to logs that only duplicate another log. Such damage is not a
+// scanRedundantLogs returns the observed findings, plus damage to logs that only duplicate another log. Such damage is not a
 // finding now, but would become one once retention or logrotate deletes files of the other log.
-func (r Result) observedWithCopies(ctx context.Context) ([]verdict.AcceptedFinding, error) {
+func (r Result) scanRedundantLogs(ctx context.Context) ([]verdict.AcceptedFinding, error) {
 	all := slices.Clone(r.observed)
 	for _, d := range r.dirs {
 		v, copies := newVerifier(Options{Filtered: true}), *d

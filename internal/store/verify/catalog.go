@@ -14,7 +14,7 @@ import (
 // checkFiles compares the files that were read with the journal's catalog. It returns how many records they lack, and how
 // many of those are not accepted. It needs no sequence numbers, so it also covers filtered files, and runs that were
 // entirely in a deleted file.
-func (d *directory) checkFiles(v *verifier) (removed shortfall) {
+func (d *directory) checkFiles(v *verifier) (removed missingCount) {
 	current := d.state
 	if h, err := layout.ReadJournal(d.path); d.collectorRunning && err == nil {
 		current = h.ApplyAll() // retention may have deleted more files meanwhile
@@ -25,13 +25,13 @@ func (d *directory) checkFiles(v *verifier) (removed shortfall) {
 			standalone = append(standalone, f.stats(layout.File{Path: f.Name}))
 		}
 	}
-	byHandler := map[string]shortfall{} // two handlers may have the same records
+	byHandler := map[string]missingCount{} // two handlers may have the same records
 	for _, l := range d.logs {
 		c := catalogCheck{directory: d, log: l, retiredUpTo: current.RetiredUpTo[l.Name], partial: v.Partial}
 		c.checkUncatalogued()
 		if lines := c.checkCatalogued(standalone); l.Handler.JSON {
 			sum := byHandler[l.Handler.Path].plus(lines)
-			byHandler[l.Handler.Path], removed = sum, shortfall{max(removed.all, sum.all), max(removed.unaccepted, sum.unaccepted)}
+			byHandler[l.Handler.Path], removed = sum, missingCount{max(removed.all, sum.all), max(removed.unaccepted, sum.unaccepted)}
 		}
 		templated := layout.PlaceholderPattern.MatchString(l.Handler.Path)
 		forgotten := templated && current.AnyPathExpired
@@ -50,11 +50,11 @@ func (d *directory) checkFiles(v *verifier) (removed shortfall) {
 	return removed
 }
 
-// A shortfall is a number of missing records, and the part of it that is not accepted.
-type shortfall struct{ all, unaccepted uint64 }
+// A missingCount is a number of missing records, and the part of it that is not accepted.
+type missingCount struct{ all, unaccepted uint64 }
 
-func (l shortfall) plus(more shortfall) shortfall {
-	return shortfall{l.all + more.all, l.unaccepted + more.unaccepted}
+func (l missingCount) plus(more missingCount) missingCount {
+	return missingCount{l.all + more.all, l.unaccepted + more.unaccepted}
 }
 
 func (f FileReport) stats(as layout.File) layout.FileStats {
@@ -78,7 +78,7 @@ func (c *catalogCheck) addMissingFiles(files uint64, example string) {
 }
 
 // checkCatalogued checks the generations in the catalog, and returns how many lines they lack.
-func (c *catalogCheck) checkCatalogued(standalone []layout.FileStats) (lines shortfall) {
+func (c *catalogCheck) checkCatalogued(standalone []layout.FileStats) (lines missingCount) {
 	all := slices.DeleteFunc(c.state.CatalogEntries(c.Name), func(g journal.CatalogEntry) bool { return g.Gen <= c.retiredUpTo })
 	files := slices.Clone(standalone)
 	for i, f := range c.files {
@@ -112,7 +112,7 @@ func (c *catalogCheck) checkCatalogued(standalone []layout.FileStats) (lines sho
 		if m.LacksRecords() && unaccepted > 0 {
 			c.findings = append(c.findings, verdict.Finding{Cause: verdict.FilesMissing, Count: 1, Detail: name})
 		}
-		lines = lines.plus(shortfall{gone, min(gone, unaccepted)})
+		lines = lines.plus(missingCount{gone, min(gone, unaccepted)})
 	}
 	return lines
 }

@@ -22,9 +22,9 @@ import (
 
 // A directory is a log directory and its recorded state.
 type directory struct {
-	path      string
-	allLogs   bool     // the whole directory was named
-	namedLogs []string // otherwise, the logs that were named
+	path         string
+	checkAllLogs bool     // the whole directory was named
+	namedLogs    []string // otherwise, the logs that were named
 
 	// state is read before the files, so everything in it must be in them, even while a collector is writing.
 	state            *journal.State
@@ -86,7 +86,7 @@ func (d *directory) open(ctx context.Context) error {
 	holder, running := filesystem.ReadLockHolder(layout.StatePath(d.path, layout.LockFile))
 	d.collectorRunning, d.startedAt = running, holder.Since
 	err := d.readJournal()
-	for err == nil && d.awaitsRollCallReplies() {
+	for err == nil && d.awaitsHeartbeats() {
 		if !backoff.Wait(ctx, 100*time.Millisecond) {
 			return ctx.Err()
 		}
@@ -99,7 +99,7 @@ func (d *directory) open(ctx context.Context) error {
 	}
 	_, statErr := os.Stat(layout.StatePath(d.path))
 	switch {
-	case errors.Is(statErr, fs.ErrNotExist) && d.allLogs:
+	case errors.Is(statErr, fs.ErrNotExist) && d.checkAllLogs:
 		d.addUnproven("", "%s has no journal, so records missing at the end of a run cannot be detected; name its files to check only those", d.path)
 	case errors.Is(statErr, fs.ErrNotExist):
 		d.notes = append(d.notes, fmt.Sprintf("%s has no journal, so records missing at the end of a run cannot be detected", d.path))
@@ -119,12 +119,12 @@ func (d *directory) open(ctx context.Context) error {
 	return d.chooseLogs()
 }
 
-// rollCallTimeout is the time after a collector's start within which every live worker responds, unless it must reconnect first.
-const rollCallTimeout = wire.HeartbeatInterval + 2*time.Second
+// startupGracePeriod is the time after a collector's start within which every live worker responds, unless it must reconnect first.
+const startupGracePeriod = wire.HeartbeatInterval + 2*time.Second
 
-// awaitsRollCallReplies reports whether the collector has just started, and an open run may still respond to it.
-func (d *directory) awaitsRollCallReplies() bool {
-	if !d.collectorRunning || time.Since(time.Unix(d.startedAt, 0)).Abs() >= rollCallTimeout {
+// awaitsHeartbeats reports whether the collector has just started, and an open run may still respond to it.
+func (d *directory) awaitsHeartbeats() bool {
+	if !d.collectorRunning || time.Since(time.Unix(d.startedAt, 0)).Abs() >= startupGracePeriod {
 		return false
 	}
 	for _, r := range d.state.Runs {
@@ -191,21 +191,21 @@ func (d *directory) chooseLogs() error {
 		l := &log{Log: layout.Log{Path: filepath.Join(d.path, name), Name: name, Handler: o}}
 		switch {
 		case !ok:
-		case slices.Contains(d.namedLogs, name) || d.allLogs && !isCopy(name):
+		case slices.Contains(d.namedLogs, name) || d.checkAllLogs && !isCopy(name):
 			d.logs = append(d.logs, l)
-			if omissions := o.DescribeOmissions(); omissions != "" && (!hasComplete || !d.allLogs) {
+			if omissions := o.DescribeOmissions(); omissions != "" && (!hasComplete || !d.checkAllLogs) {
 				d.notes = append(d.notes, omissions)
 			}
 		case o == complete:
 			hasComplete = false
-		case d.allLogs:
+		case d.checkAllLogs:
 			d.redundantLogs = append(d.redundantLogs, l)
 		}
 	}
 	if !hasComplete {
 		d.coverage = coverOrderOnly
 	}
-	if d.allLogs && !slices.ContainsFunc(handlers, func(o layout.FileHandler) bool { return o.JSON }) {
+	if d.checkAllLogs && !slices.ContainsFunc(handlers, func(o layout.FileHandler) bool { return o.JSON }) {
 		return fmt.Errorf("%w in %s", layout.ErrNoLog, d.path)
 	}
 	return nil
@@ -231,7 +231,7 @@ func (d *directory) assumeHandlers(names []string) (handlers []layout.FileHandle
 	}
 	for _, name := range names {
 		isJSONLog := name == main.Name || filepath.Ext(name) == ".jsonl" && name != layout.RejectedLog
-		if slices.Contains(d.namedLogs, name) || d.allLogs && isJSONLog {
+		if slices.Contains(d.namedLogs, name) || d.checkAllLogs && isJSONLog {
 			handlers = append(handlers, layout.FileHandler{Path: name, JSON: true})
 		}
 	}

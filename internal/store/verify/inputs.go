@@ -68,7 +68,7 @@ func resolve(ctx context.Context, paths []string) (dirs []*directory, standalone
 	for _, path := range paths {
 		if info, err := os.Stat(path); path == "-" || err == nil && !info.Mode().IsRegular() {
 			if path != "-" && info.IsDir() {
-				open(path).allLogs = true
+				open(path).checkAllLogs = true
 			} else {
 				standalone = append(standalone, path)
 			}

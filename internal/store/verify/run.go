@@ -27,14 +27,14 @@ type segment struct {
 
 // A runState collects the lines of one life of a publisher.
 type runState struct {
-	RunReport  // the row of the report; the method report fills in the totals
-	segments   []segment
-	highest    uint64 // highest seq in the current file
-	outOfOrder uint64 // out-of-order lines whose segments shrink has discarded
-	dropped    []span // reported by the publisher
-	lost       []span // reported by the collector
-	committed  uint64 // the last seq according to the journal
-	gapCount   uint64 // number of gaps
+	RunReport    // the row of the report; the method report fills in the totals
+	segments     []segment
+	highest      uint64 // highest seq in the current file
+	outOfOrder   uint64 // out-of-order lines whose segments shrink has discarded
+	dropped      []span // reported by the publisher
+	lost         []span // reported by the collector
+	committedSeq uint64 // the last seq according to the journal
+	gapCount     uint64 // number of gaps
 }
 
 // add adds the run's next line, and returns the number of new segments, 0 or 1.
@@ -161,10 +161,10 @@ func (r *runState) findMissing(present []span, partial bool) {
 	}
 	r.Dropped = countDropped(gaps, r.dropped)
 	end := r.Last
-	if r.committed > end && (end > 0 || !partial) {
-		r.LostAtEnd = r.committed - end
-		gap(end+1, r.committed, r.LostAtEnd)
-		end = r.committed
+	if r.committedSeq > end && (end > 0 || !partial) {
+		r.LostAtEnd = r.committedSeq - end
+		gap(end+1, r.committedSeq, r.LostAtEnd)
+		end = r.committedSeq
 	}
 
 	// A loss before the last line is already a gap, whether it was reported or not.
@@ -213,11 +213,11 @@ func (s span) mergesWith(next span) bool {
 	if next.first > s.last+1 {
 		return false
 	}
-	return next.first <= s.last || s.holes() == 0 && next.holes() == 0
+	return next.first <= s.last || s.missingSeqCount() == 0 && next.missingSeqCount() == 0
 }
 
-// holes returns how many seqs of a span are missing.
-func (s span) holes() uint64 { return rangeLen(s.first, s.last) - s.count }
+// missingSeqCount returns how many seqs of a span are missing.
+func (s span) missingSeqCount() uint64 { return rangeLen(s.first, s.last) - s.count }
 
 // countOverlaps returns how many files begin before another has ended: each may be in order, but
 // together they are not.

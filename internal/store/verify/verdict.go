@@ -16,7 +16,7 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 	summaries := verdict.SummarizeRuns(runCountsOf(dirs))
 	x := &v.acceptance
 	x.dirs = dirs
-	var removed shortfall
+	var removed missingCount
 	for _, d := range dirs {
 		d.acceptance = x
 		removed = removed.plus(d.checkFiles(v))
@@ -29,7 +29,7 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 		t.corrupt += x.observe(verdict.Corrupt, fmt.Sprintf("%08x", f.headHash), f.Torn)
 	}
 	r.sum()
-	manyGaps := t.gaps >= 10 && t.gaps >= r.Records/100
+	manyGaps := t.gapCount >= 10 && t.gapCount >= r.Records/100
 	r.LooksFiltered = v.Filtered || manyGaps && !slices.ContainsFunc(dirs, func(d *directory) bool { return d.handlersKnown })
 	var accepted *verdict.Acceptance
 	for _, d := range dirs {
@@ -62,7 +62,7 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 	}
 	if t.unprovenRuns > 0 {
 		text := fmt.Sprintf("the journal was rebuilt, so records missing at the end of %s from before cannot be detected", pluralize(t.unprovenRuns, "run"))
-		if slices.ContainsFunc(dirs, func(d *directory) bool { return d.allLogs }) {
+		if slices.ContainsFunc(dirs, func(d *directory) bool { return d.checkAllLogs }) {
 			t.findings = append(t.findings, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: text + "; name the log's files to check only those"})
 		} else {
 			r.Notes = append(r.Notes, text)
@@ -134,7 +134,7 @@ type tally struct {
 	droppedReported              uint64 // reported by records in the files, beyond what the journals count
 	unexplained, droppedUnlisted uint64 // of runs that no journal lists
 	droppedEvicted               uint64
-	gaps                         uint64 // number of gaps in the runs that have lost records
+	gapCount                     uint64 // number of gaps in the runs that have lost records
 	unprovenRuns                 uint64 // runs that a rebuilt journal took from their lines alone
 	activeRuns                   int
 
@@ -154,7 +154,7 @@ func (v *verifier) tally(summaries map[string]verdict.RunSummary, coverage cover
 	for _, id := range slices.Sorted(maps.Keys(v.runs)) {
 		run := v.runs[id]
 		a, listed := summaries[id]
-		run.committed = a.LastSeq
+		run.committedSeq = a.LastSeq
 		row := run.report(o, v.sources)
 		holes := verdict.Finding{Cause: verdict.Lost, Count: row.Lost}
 		if listed {
@@ -180,7 +180,7 @@ func (v *verifier) tally(summaries map[string]verdict.RunSummary, coverage cover
 			t.gapFindings[id] = []verdict.Finding{holes, {Cause: verdict.Dropped, Count: dropped}}
 		}
 		if row.Lost > 0 {
-			t.gaps += run.gapCount
+			t.gapCount += run.gapCount
 		}
 		settled := func(d *directory) bool { return d.state.Runs[id].Settled.End }
 		fromLinesOnly := listed && a.Name == "" && row.Count > 0

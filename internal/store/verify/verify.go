@@ -70,17 +70,17 @@ func CheckFiles(ctx context.Context, paths []string, o Options) (*Report, error)
 
 type verifier struct {
 	Options
-	report        *Report
-	sources       []source // parallel to report.Files
-	runs          map[string]*runState
-	lines         *layout.LineReader
-	canonicalBuf  []byte // scratch buffer for a line converted to our layout
-	spanCount     int    // total of all runs
-	spanLimit     int    // when spanCount exceeds this, the runs are shrunk
-	someFilesOnly bool   // only some files of a log were named
-	shrunk        bool
-	acceptance    acceptanceTracker
-	afterText     bool // the previous line was a text line
+	report          *Report
+	sources         []source // parallel to report.Files
+	runs            map[string]*runState
+	lines           *layout.LineReader
+	canonicalBuf    []byte // scratch buffer for a line converted to our layout
+	spanCount       int    // total of all runs
+	spanLimit       int    // when spanCount exceeds this, the runs are shrunk
+	someFilesOnly   bool   // only some files of a log were named
+	shrunk          bool
+	acceptance      acceptanceTracker
+	prevLineWasText bool // the previous line was a text line
 }
 
 func newVerifier(o Options) *verifier {
@@ -144,7 +144,7 @@ func (v *verifier) read(ctx context.Context, name string, in io.Reader, s source
 // readLines reads all lines, and returns the error that ended them: io.EOF at the end of the file.
 func (v *verifier) readLines(ctx context.Context, f *FileReport, s source) error {
 	var base int64
-	v.afterText = false
+	v.prevLineWasText = false
 	for {
 		if f.Lines%1024 == 0 {
 			if ctx.Err() != nil {
@@ -189,8 +189,8 @@ func (v *verifier) checkLine(f *FileReport, line []byte) bool {
 	}
 	hasTrailer = hasTrailer && trailer.Seq <= maxSeq
 	if !hasHead {
-		v.afterText = isText(line, v.afterText)
-		if v.afterText {
+		v.prevLineWasText = isText(line, v.prevLineWasText)
+		if v.prevLineWasText {
 			v.report.TextLines++
 			return true
 		}
