@@ -32,8 +32,8 @@ func AddIgnoredFlag(c *cobra.Command, name, why string) {
 	c.Flags().Lookup(name).Hidden = true
 }
 
-// DefaultFromEnv makes a deprecated environment variable the default of a flag. It sets the command's PreRunE.
-func DefaultFromEnv(c *cobra.Command, flag, variable string) {
+// DeprecatedDefaultFromEnv makes a deprecated environment variable the default of a flag. It sets the command's PreRunE.
+func DeprecatedDefaultFromEnv(c *cobra.Command, flag, variable string) {
 	c.PreRunE = func(c *cobra.Command, _ []string) error {
 		var problems problem.List
 		if text := strings.TrimSpace(os.Getenv(variable)); text != "" && !c.Flags().Changed(flag) && c.Flags().Set(flag, text) != nil {

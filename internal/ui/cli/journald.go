@@ -12,8 +12,8 @@ import (
 // priorities are the line prefixes of sd-daemon(3). A line without one has the unit's default, normally info.
 var priorities = map[string]string{"warn": "<4>", "error": "<3>", "fatal": "<2>", "panic": "<2>"}
 
-// lineLevel matches the level in a diagnostic, or in a console handler's text or JSON line.
-var lineLevel = lazyregexp.New(`^(?:time=\S+ level=|\d{4}-\S+ |\{"time":"[^"]*","level":")([A-Za-z]+)`)
+// lineLevelPattern matches the level in a diagnostic, or in a console handler's text or JSON line.
+var lineLevelPattern = lazyregexp.New(`^(?:time=\S+ level=|\d{4}-\S+ |\{"time":"[^"]*","level":")([A-Za-z]+)`)
 
 // A journaldWriter prefixes logbraid's own lines with their priority for systemd's journal. Each Write must begin a line. A
 // wrapped command's output does not pass through it.
@@ -44,7 +44,7 @@ func (j journaldWriter) Write(p []byte) (int, error) {
 	var out []byte
 	var prefix string
 	for line := range bytes.Lines(p) {
-		if m := lineLevel.Compiled().FindSubmatch(line); m != nil {
+		if m := lineLevelPattern.Compiled().FindSubmatch(line); m != nil {
 			prefix = priorities[strings.ToLower(string(m[1]))]
 		}
 		out = append(append(out, cmp.Or(j.fixedPrefix, prefix)...), line...)

@@ -59,9 +59,9 @@ func WrappedCommand(fs *pflag.FlagSet, args []string, config any) (process.Comma
 	return c, l.Err()
 }
 
-// WrappedCommandWithConfig is [WrappedCommand] for a command whose records go to a remote log. The returned error also lists the
+// WrappedCommandForRemoteLog is [WrappedCommand] for a command whose records go to a remote log. The returned error also lists the
 // problems in otherErr.
-func WrappedCommandWithConfig(fs *pflag.FlagSet, args []string, otherErr error) (process.Command, publisher.Config, error) {
+func WrappedCommandForRemoteLog(fs *pflag.FlagSet, args []string, otherErr error) (process.Command, publisher.Config, error) {
 	command, flagErr := WrappedCommand(fs, args, new(publisher.Config))
 	cfg, err := publisher.ConfigFromEnv(command.Env)
 	// Attribute each invalid value that came from a flag to the flag, not to its variable.

@@ -17,7 +17,7 @@ func addDeprecated(root *cobra.Command) {
 		case "collector", "run", "config", "stats", "healthcheck":
 			cli.AddFlagAlias(c, "metrics", "http")
 			if os.Getenv("LOGBRAID_HTTP") == "" {
-				cli.DefaultFromEnv(c, "http", "LOGBRAID_METRICS")
+				cli.DeprecatedDefaultFromEnv(c, "http", "LOGBRAID_METRICS")
 			}
 		case "exec":
 			cli.AddFlagAlias(c, "levels", "level")

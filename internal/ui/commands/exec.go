@@ -44,7 +44,7 @@ be run), or 2 if the settings are invalid.`,
 }
 
 func runExec(c *cobra.Command, args []string) error {
-	command, cfg, err := cli.WrappedCommandWithConfig(c.Flags(), args, nil)
+	command, cfg, err := cli.WrappedCommandForRemoteLog(c.Flags(), args, nil)
 	if err != nil {
 		return err
 	}

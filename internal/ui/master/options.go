@@ -104,7 +104,7 @@ func loadOptions(fs *pflag.FlagSet, command []string) (*options, error) {
 func addDeprecated(c *cobra.Command) {
 	const why = "the demo reads no files"
 	cli.AddIgnoredFlag(c, "input", why)
-	cli.DefaultFromEnv(c, "seed", "LOGBRAID_SEED")
+	cli.DeprecatedDefaultFromEnv(c, "seed", "LOGBRAID_SEED")
 	preRun := c.PreRunE
 	c.PreRunE = func(c *cobra.Command, command []string) error {
 		if len(command) > 0 { // both variables apply only to the demo

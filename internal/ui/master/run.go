@@ -126,7 +126,7 @@ func runWithRemoteLog(c *cobra.Command, args []string, policy session.ExitPolicy
 	})
 	flagErr := rejectFlags(fs, append(local, "json"),
 		"applies only to a log directory, but LOGBRAID_JOIN or LOGBRAID_NATS_URL sends the records elsewhere; add --dir to write one")
-	command, cfg, err := cli.WrappedCommandWithConfig(fs, args, flagErr)
+	command, cfg, err := cli.WrappedCommandForRemoteLog(fs, args, flagErr)
 	command.Transparent, command.Tee, command.Nested = true, true, !hasServerFlag(fs)
 	if err != nil {
 		return policy.HandleOpenError(command, 1, err, c.ErrOrStderr())
