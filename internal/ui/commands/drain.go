@@ -55,7 +55,7 @@ Exit codes: 0 everything was delivered, 1 not everything, 2 usage or settings,
 		if err != nil {
 			return err
 		}
-		return runDrain(c.Context(), cfg, drainOptions{WaitForSignal: *atEnd, JSON: *asJSON, Out: c.OutOrStdout(), Err: c.ErrOrStderr()})
+		return runDrain(c.Context(), cfg, drainOptions{WaitForSignal: *atEnd, JSON: *asJSON, Stdout: c.OutOrStdout(), Stderr: c.ErrOrStderr()})
 	}
 	return c
 }
@@ -82,16 +82,16 @@ func loadDrainConfig(from settings.Source, dir string) (sender.DrainConfig, erro
 
 // drainOptions control when to drain and how to report.
 type drainOptions struct {
-	WaitForSignal bool // wait for a signal first
-	JSON          bool
-	Out, Err      io.Writer
+	WaitForSignal  bool // wait for a signal first
+	JSON           bool
+	Stdout, Stderr io.Writer
 }
 
 // runDrain drains until everything is delivered or a signal arrives. Its error carries the exit code.
 func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) error {
 	ctx, stop := signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	stderr := cli.NewStatusWriter(o.Err)
+	stderr := cli.NewStatusWriter(o.Stderr)
 	cfg.Diagnostics, cfg.Progress = slog.New(slog.NewTextHandler(stderr, nil)), new(atomic.Uint64)
 	if o.WaitForSignal {
 		cfg.Diagnostics.Info("waiting for SIGTERM before draining", "dir", cfg.Dir)
@@ -110,7 +110,7 @@ func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) er
 	if report.Leased > 0 {
 		cfg.Diagnostics.Warn("buffers of other machines were left alone: if their workers are dead, drain again in a minute", "files", report.Leased)
 	}
-	if printErr := printDrainReport(o.Out, report, o.JSON); printErr != nil {
+	if printErr := printDrainReport(o.Stdout, report, o.JSON); printErr != nil {
 		return printErr
 	}
 	return drainExitError(ctx, report, err)

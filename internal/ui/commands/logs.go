@@ -29,7 +29,7 @@ type logsFlags struct {
 	columns              []string
 	tail, contextRecords int
 	group                string
-	ranking              rankingFlags
+	sorting              sortFlags
 	logsSettings
 }
 
@@ -76,7 +76,7 @@ records that the stream still has.`,
 	l.addRelatedFlag(fs)
 	fs.StringVar(&l.group, "group", "", "the records of one error group, by its `ID` from \"logbraid errors\"")
 	fs.IntVarP(&l.contextRecords, "context", "C", 0, "also show this `number` of records before and after each match")
-	l.ranking.addFlags(fs)
+	l.sorting.addFlags(fs)
 	fs.BoolVar(&l.json, "json", false, "write the records as stored, in JSON Lines")
 	fs.BoolVar(&l.csv, "csv", false, "write CSV with a header")
 	fs.StringArrayVar(&l.columns, "columns", nil, "show only these `fields`: aligned on a terminal, otherwise as CSV (default for --csv: "+defaultColumns+")")
@@ -103,7 +103,7 @@ func (l *logsFlags) buildRequest(fs *pflag.FlagSet, problems *problem.List) read
 	if l.contextRecords < 0 {
 		problems.Add("--context", strconv.Itoa(l.contextRecords), "must not be negative", "3")
 	}
-	l.ranking.check(fs, problems)
+	l.sorting.check(fs, problems)
 	if l.csv && l.columns == nil {
 		l.columns = []string{defaultColumns}
 	}
@@ -184,11 +184,11 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	if fs.Changed("columns") {
 		req.Filter = req.Filter.WithOutputFields(l.columns...)
 	}
-	found, err := l.ranking.read(ctx, log, req, out, l.follow)
+	found, err := l.sorting.printRecords(ctx, log, req, out, l.follow)
 	if err != nil || l.follow {
 		return err
 	}
-	reachedLimit := found == l.ranking.limit && found > 0
+	reachedLimit := found == l.sorting.limit && found > 0
 	if log.HasPipe() && reachedLimit { // a pipe may never deliver more
 		return nil
 	}
@@ -196,8 +196,8 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	if fs.Changed("columns") {
 		absent = out.EmptyColumns()
 	}
-	if l.ranking.top != nil {
-		absent = append(absent, l.ranking.top.MissingFields()...)
+	if l.sorting.top != nil {
+		absent = append(absent, l.sorting.top.MissingFields()...)
 	}
 	if found == 0 { // the reader has already printed hints about the filter
 		req.Filter = filter.Filter{}
@@ -218,7 +218,7 @@ func (l *logsFlags) prepareNATS(problems *problem.List, q filter.Filter) {
 		problems.Add("--since", l.spec.Since, "in direct delivery nothing is stored", "--delivery stream --since "+l.spec.Since)
 	}
 	for flag, given := range map[string]bool{"--tail": l.tail > 0, "--until": l.spec.Until != "", "--job": l.job != "", "--context": l.contextRecords > 0,
-		"--sort": l.ranking.field != "", "--limit": l.ranking.limit > 0, "--related": l.hasRelated()} {
+		"--sort": l.sorting.field != "", "--limit": l.sorting.limit > 0, "--related": l.hasRelated()} {
 		if given {
 			problems.Add(flag, "", "only works on the log files, not over NATS", "--dir logs")
 		}

@@ -20,8 +20,8 @@ import (
 // defaultSortLimit is how many records --sort shows without --limit.
 const defaultSortLimit = 20
 
-// A rankingFlags selects which matching records "logs" shows: the first ones, or those with the largest values of a field.
-type rankingFlags struct {
+// A sortFlags selects which matching records "logs" shows: the first ones, or those with the largest values of a field.
+type sortFlags struct {
 	field   string
 	reverse bool
 	limit   int
@@ -29,13 +29,13 @@ type rankingFlags struct {
 	top *aggregate.Top // nil without --sort
 }
 
-func (r *rankingFlags) addFlags(fs *pflag.FlagSet) {
+func (r *sortFlags) addFlags(fs *pflag.FlagSet) {
 	fs.StringVar(&r.field, "sort", "", "the records with the largest values of a numeric `field`, largest first")
 	fs.BoolVar(&r.reverse, "reverse", false, "with --sort: the smallest first")
 	fs.IntVar(&r.limit, "limit", 0, fmt.Sprintf("show only the first `number` records; %d by default with --sort", defaultSortLimit))
 }
 
-func (r *rankingFlags) check(fs *pflag.FlagSet, problems *problem.List) {
+func (r *sortFlags) check(fs *pflag.FlagSet, problems *problem.List) {
 	if r.limit < 1 && fs.Changed("limit") {
 		problems.Add("--limit", strconv.Itoa(r.limit), "must be at least 1", "10")
 	}
@@ -58,8 +58,8 @@ func (r *rankingFlags) check(fs *pflag.FlagSet, problems *problem.List) {
 
 var errLimitReached = errors.New("enough records were shown")
 
-// read prints the records that req selects, and returns the number found.
-func (r *rankingFlags) read(ctx context.Context, log *reader.Log, req reader.Request, out *records.Printer, follow bool) (found int, err error) {
+// printRecords prints the records that req selects, and returns the number found.
+func (r *sortFlags) printRecords(ctx context.Context, log *reader.Log, req reader.Request, out *records.Printer, follow bool) (found int, err error) {
 	var idle func() error
 	if follow {
 		idle = out.Flush
