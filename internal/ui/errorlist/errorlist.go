@@ -112,7 +112,7 @@ func (l *lister) readPreviousJob(ctx context.Context) error {
 		l.noPreviousJob = true // or Request.Job does not exist either, which the main read reports
 		return nil
 	} else if err == nil {
-		err = l.warnOtherApp(ctx, job)
+		err = l.warnIfAppsDiffer(ctx, job)
 	}
 	if _, evicted := l.previousGroups.Snapshot(); err == nil && evicted > 0 {
 		return l.Show(reader.Result{Notice: fmt.Sprintf("the previous job has too many groups; %d of them may be shown as new", evicted)})

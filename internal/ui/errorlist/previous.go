@@ -41,8 +41,8 @@ func (l *lister) previousJob(ctx context.Context) (string, error) {
 	return "", reader.ErrNoJob
 }
 
-// warnOtherApp shows a note for each directory in which --new, without --app, compares jobs that different apps started.
-func (l *lister) warnOtherApp(ctx context.Context, previous string) error {
+// warnIfAppsDiffer shows a note for each directory in which --new, without --app, compares jobs that different apps started.
+func (l *lister) warnIfAppsDiffer(ctx context.Context, previous string) error {
 	if len(l.Request.JobApps) > 0 {
 		return nil
 	}
