@@ -117,7 +117,7 @@ func (o *options) runDemo(c *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	s.defaultHandlers, s.readerProgram = len(o.Config.Handlers) == 0, readerProgram(self)
+	s.usesDefaultHandlers, s.readerProgram = len(o.Config.Handlers) == 0, readerProgram(self)
 	write := s.write
 	if o.json {
 		write = func(w io.Writer) error { return cli.WriteJSON(w, s) }
@@ -172,18 +172,18 @@ func newTrialCommand() *cobra.Command {
 // A demoReport is the demo's final report.
 type demoReport struct {
 	*search.Summary
-	Errors  []groups.Group  `json:"wrong"` // the error groups
-	Verdict verdict.Verdict `json:"verdict"`
+	ErrorGroups []groups.Group  `json:"wrong"` // the error groups
+	Verdict     verdict.Verdict `json:"verdict"`
 
-	file            string // the file that was read back
-	errorsNote      string // why Errors may be incomplete
-	defaultHandlers bool   // records went to the files of search.HandlerURLs
-	readerProgram   string // the program to name in suggested commands; see readerProgram
+	file                string // the file that was read back
+	errorsNote          string // why Errors may be incomplete
+	usesDefaultHandlers bool   // records went to the files of search.HandlerURLs
+	readerProgram       string // the program to name in suggested commands; see readerProgram
 }
 
 func newDemoReport(s *search.Summary, stats collector.Stats, began time.Time) (*demoReport, error) {
 	v := stats.SinceStart
-	r := &demoReport{Summary: s, Errors: []groups.Group{}, Verdict: v.With(
+	r := &demoReport{Summary: s, ErrorGroups: []groups.Group{}, Verdict: v.With(
 		verdict.Finding{Cause: verdict.Lost, Count: s.Accepted - min(s.Accepted, max(s.Committed, s.Written)+v.Missing)},
 		verdict.Finding{Cause: verdict.Corrupt, Count: s.Disorder},
 		verdict.Finding{Cause: verdict.Unfinished, Count: uint64(stats.Active)},
@@ -196,7 +196,7 @@ func newDemoReport(s *search.Summary, stats collector.Stats, began time.Time) (*
 		return nil, err
 	}
 	r.file = filepath.Join(s.Dir, log.Name)
-	r.Errors, r.errorsNote, err = groups.SummarizeSince(context.Background(), s.Dir, began)
+	r.ErrorGroups, r.errorsNote, err = groups.SummarizeSince(context.Background(), s.Dir, began)
 	return r, err
 }
 
@@ -213,7 +213,7 @@ func (r *demoReport) write(out io.Writer) error {
 	b.WriteString("\n")
 	row("best", r.Best.String())
 	var errorLines []string
-	for _, g := range slices.SortedFunc(slices.Values(r.Errors), func(a, b groups.Group) int {
+	for _, g := range slices.SortedFunc(slices.Values(r.ErrorGroups), func(a, b groups.Group) int {
 		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(b.Level, a.Level))
 	}) {
 		errorLines = append(errorLines, fmt.Sprintf("%2d x %s", g.Count, g.Description()))
@@ -226,7 +226,7 @@ func (r *demoReport) write(out io.Writer) error {
 	}
 	row("the log", r.describeCounts()...)
 	row("verdict", r.Verdict.String())
-	if r.defaultHandlers {
+	if r.usesDefaultHandlers {
 		row("look at it", fmt.Sprintf("%[1]s/app.log   %[1]s/orders.jsonl   %[1]s/trades.jsonl", r.Dir))
 	}
 	if r.Unread == "" {

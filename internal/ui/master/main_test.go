@@ -38,7 +38,7 @@ func TestDemoSummaryMatchesLog(t *testing.T) {
 	if s.Trials != 24 || s.Best == nil || s.Killed == 0 || s.Accepted == 0 || s.Written != s.Accepted {
 		t.Errorf("summary: %s", stdout)
 	}
-	if !slices.ContainsFunc(s.Errors, func(g groups.Group) bool { return g.Text == "worker killed" }) {
+	if !slices.ContainsFunc(s.ErrorGroups, func(g groups.Group) bool { return g.Text == "worker killed" }) {
 		t.Errorf("the death is not among what went wrong: %s", stdout)
 	}
 	if !strings.Contains(stderr, "http://127.0.0.1:") || strings.Contains(stderr, "\x1b") || strings.Contains(stderr, "so far") {

@@ -58,7 +58,7 @@ settings, 1 if the log cannot be opened or the output cannot be written. With
 	fs := c.Flags()
 	fs.SetInterspersed(false)
 	cli.AddSettingFlags(fs, new(options), new(workerSettings), new(publisher.Config))
-	for _, name := range flagsOnlyOf(new(publisher.Config), new(options), new(workerSettings)) {
+	for _, name := range flagsUniqueTo(new(publisher.Config), new(options), new(workerSettings)) {
 		fs.Lookup(name).Hidden = true
 	}
 	for name, text := range map[string]string{ // see newOptions
@@ -91,7 +91,7 @@ func runTransparent(c *cobra.Command, args []string) error {
 	if usesRemoteLog(fs) {
 		return runWithRemoteLog(c, args, policy)
 	}
-	flagErr := rejectFlags(fs, flagsOnlyOf(new(publisher.Config), new(options), new(workerSettings)),
+	flagErr := rejectFlags(fs, flagsUniqueTo(new(publisher.Config), new(options), new(workerSettings)),
 		"applies only when sending to a remote log, but this command writes a log directory")
 	o, err := loadOptions(fs, args)
 	o.command.Transparent, o.command.Tee, o.Config.Share = true, true, true
@@ -121,7 +121,7 @@ func hasServerFlag(fs *pflag.FlagSet) bool {
 
 func runWithRemoteLog(c *cobra.Command, args []string, policy session.ExitPolicy) error {
 	fs := c.Flags()
-	local := slices.DeleteFunc(flagsOnlyOf(new(options), new(publisher.Config)), func(name string) bool {
+	local := slices.DeleteFunc(flagsUniqueTo(new(options), new(publisher.Config)), func(name string) bool {
 		return name == "http-auth" || name == "share" || name == "diagnostics" // the first is always set
 	})
 	flagErr := rejectFlags(fs, append(local, "json"),
@@ -134,8 +134,8 @@ func runWithRemoteLog(c *cobra.Command, args []string, policy session.ExitPolicy
 	return session.RunWithRemoteLog(c.Context(), command, cfg, policy, c.ErrOrStderr())
 }
 
-// flagsOnlyOf lists the flags for the settings of config that none of the others has.
-func flagsOnlyOf(config any, others ...any) (names []string) {
+// flagsUniqueTo lists the flags for the settings of config that none of the others has.
+func flagsUniqueTo(config any, others ...any) (names []string) {
 	common := settings.Settings(others...)
 	for _, s := range settings.Settings(config) {
 		if s.FlagName() != "" && !slices.ContainsFunc(common, func(o settings.Setting) bool { return o.FlagName() == s.FlagName() }) {

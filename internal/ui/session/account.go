@@ -66,7 +66,7 @@ func (s *session) buildReport(closeErr error) *report {
 func (s *session) addErrorGroups(ctx context.Context, r *report) {
 	var err error
 	own := reader.JobPredicate(s.master.Job(), host.Of(s.master).Joined())
-	r.Errors, r.ErrorsPartial, err = groups.Summarize(ctx, r.Directory, reader.Request{Filter: filter.Filter{Since: s.began, CustomMatch: own}})
+	r.ErrorGroups, r.ErrorsPartial, err = groups.Summarize(ctx, r.Directory, reader.Request{Filter: filter.Filter{Since: s.began, CustomMatch: own}})
 	switch {
 	case ctx.Err() != nil:
 		r.ErrorsPartial = "the list of errors is incomplete: reading was interrupted by a signal"

@@ -29,7 +29,7 @@ type report struct {
 	Total           workerRow      `json:"total"`
 	Handlers        []handlerRow   `json:"handlers"` // their counts include the collector's own records
 	Problems        []string       `json:"problems,omitempty"`
-	Errors          []groups.Group `json:"errors,omitempty"` // error groups since this start, newest first
+	ErrorGroups     []groups.Group `json:"errors,omitempty"` // error groups since this start, newest first
 	AllAccountedFor bool           `json:"accounted"`
 	Interrupted     bool           `json:"interrupted,omitempty"`
 	Unconfirmed     bool           `json:"unconfirmed,omitempty"` // the master that owns the directory did not reply at the end
@@ -132,9 +132,9 @@ func (r *report) write(out io.Writer) error {
 		fmt.Fprintln(t)
 	}
 	_ = t.Flush()
-	if n := len(r.Errors); n > 0 {
+	if n := len(r.ErrorGroups); n > 0 {
 		b.WriteByte('\n')
-		_ = groups.WriteTable(&b, r.Errors[:min(n, maxErrorGroups)], n-maxErrorGroups, time.Now().UTC())
+		_ = groups.WriteTable(&b, r.ErrorGroups[:min(n, maxErrorGroups)], n-maxErrorGroups, time.Now().UTC())
 		b.WriteByte('\n')
 	}
 	if r.Total.Accepted == 0 {

@@ -118,14 +118,14 @@ func TestSummaryLineCountsErrors(t *testing.T) {
 	} {
 		r := &report{
 			Directory: "logs", Total: workerRow{Written: c.records}, ErrorsPartial: c.partial, Verdict: verdict.Of(),
-			Errors: []groups.Group{{Level: record.Error, Count: c.errors}, {Level: record.Warn, Count: 7}},
+			ErrorGroups: []groups.Group{{Level: record.Error, Count: c.errors}, {Level: record.Warn, Count: 7}},
 		}
 		var b strings.Builder
 		if err := r.writeSummary(&b, false); err != nil || b.String() != "logbraid: "+c.want+"\n" {
 			t.Errorf("got %q, %v; want %q", b.String(), err, c.want)
 		}
 	}
-	r := &report{Directory: "logs", Errors: []groups.Group{{Level: record.Error, Count: 3, Workers: []string{"collector"}}}}
+	r := &report{Directory: "logs", ErrorGroups: []groups.Group{{Level: record.Error, Count: 3, Workers: []string{"collector"}}}}
 	if got := r.describeErrorCounts(5); got != ", and 3 errors: see logbraid errors" {
 		t.Errorf("with five records and three errors of the collector: %q", got)
 	}

@@ -51,7 +51,7 @@ func (r *report) writeSummary(out io.Writer, quiet bool) error {
 func (r *report) describeErrorCounts(written uint64) string {
 	var n uint64
 	byCollector := false
-	for _, g := range r.Errors {
+	for _, g := range r.ErrorGroups {
 		if g.Level >= record.Error {
 			n += uint64(g.Count)
 			byCollector = byCollector || slices.Contains(g.Workers, layout.CollectorWorker)
