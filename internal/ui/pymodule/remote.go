@@ -30,7 +30,7 @@ func serveRemote(ctx context.Context, app string, requests <-chan byte, out *rep
 	// script shows each text once, whichever way it arrives.
 	var running atomic.Pointer[relay.PythonRelay]
 	warn := func(text string) {
-		out.message(text)
+		out.writeMessage(text)
 		if module := running.Load(); module != nil {
 			_ = module.QueueWarning(truncateMessage(text)) // the text is also in the replies
 		}
@@ -46,7 +46,7 @@ func serveRemote(ctx context.Context, app string, requests <-chan byte, out *rep
 	ending := &remoteEndReporter{log: func(level record.Level, msg string, attrs ...slog.Attr) {
 		module.LogFailure(ctx, level, msg, append([]slog.Attr{slog.String("command", app), slog.Int("pid", script.PID)}, attrs...)...)
 	}}
-	r := scriptRelay{module: module, endReporter: ending, script: script, remote: true, flushTimeout: module.CloseTimeout()}
+	r := scriptRelay{pythonRelay: module, endReporter: ending, script: script, remote: true, flushTimeout: module.CloseTimeout()}
 	return r.run(ctx, requests, out)
 }
 

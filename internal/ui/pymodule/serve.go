@@ -54,9 +54,9 @@ const (
 // uncaughtAttr and interruptedAttr describe a script's ending after exceptionExitRequest and interruptRequest.
 var uncaughtAttr, interruptedAttr = slog.String("error", "uncaught exception"), slog.String("error", "interrupted")
 
-// scriptVariable is the environment variable that describes the script, as JSON. It is not a flag, because the script's
+// scriptEnvVar is the environment variable that describes the script, as JSON. It is not a flag, because the script's
 // arguments may hold secrets and older versions would reject the flag.
-const scriptVariable = "_LOGBRAID_SCRIPT"
+const scriptEnvVar = "_LOGBRAID_SCRIPT"
 
 // A scriptProcess is the process that started this one.
 type scriptProcess struct {
@@ -70,7 +70,7 @@ type scriptProcess struct {
 
 // scriptFromEnv returns the script and its job.
 func scriptFromEnv() (s scriptProcess, j job.Job) {
-	s.announcesExit = json.Unmarshal([]byte(os.Getenv(scriptVariable)), &s) == nil
+	s.announcesExit = json.Unmarshal([]byte(os.Getenv(scriptEnvVar)), &s) == nil
 	if !s.announcesExit {
 		j.Name, s.PID = "python", os.Getpid()
 	}
@@ -115,7 +115,7 @@ func newServeCommand() *cobra.Command {
 		}
 		_ = os.Unsetenv("LOGBRAID_HANDLERS") // the script's handlers= are not for an alert command
 		cfg.Share, cfg.HTTPAuth, cfg.NoEnvWarning, cfg.NoColor = true, true, true, os.Getenv("NO_COLOR") != ""
-		cfg.Version, cfg.Diagnostics = program.ReadBuildInfo().Version, slog.New(lineHandler{slog.LevelWarn, out.message})
+		cfg.Version, cfg.Diagnostics = program.ReadBuildInfo().Version, slog.New(lineHandler{slog.LevelWarn, out.writeMessage})
 		cfg.ConsoleOut, cfg.ConsoleErr = io.Discard, io.Discard // the program has its own console handlers
 		if fds := *console; len(fds) == 2 {
 			cfg.ConsoleOut, cfg.ConsoleErr = os.NewFile(uintptr(fds[0]), "stdout"), os.NewFile(uintptr(fds[1]), "stderr")
@@ -136,15 +136,15 @@ func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *
 	defer func() { err = errors.Join(err, master.Close(ctx)) }()
 	// Report only errors. The relay warns when another master takes over the directory, but that is over by the time the
 	// script reads the warning.
-	module, err := relay.StartPythonRelay(append(os.Environ(), master.WorkerEnv("w1")...), slog.New(lineHandler{slog.LevelError, out.message}))
+	module, err := relay.StartPythonRelay(append(os.Environ(), master.WorkerEnv("w1")...), slog.New(lineHandler{slog.LevelError, out.writeMessage}))
 	if err != nil {
 		return err
 	}
 	if notice := destination.IgnoredVarNoticeFromEnv(cfg.Dir); notice != "" {
-		out.message(notice)
+		out.writeMessage(notice)
 	}
 	flushTimeout := cmp.Or(max(cfg.CloseTimeout, 0), embedded.DefaultCloseTimeout)
-	return scriptRelay{module: module, endReporter: host.Of(master), script: script, flushTimeout: flushTimeout}.run(ctx, requests, out)
+	return scriptRelay{pythonRelay: module, endReporter: host.Of(master), script: script, flushTimeout: flushTimeout}.run(ctx, requests, out)
 }
 
 // A scriptEndReporter records how the script ends. Its methods are those of [host.Master].
@@ -156,7 +156,7 @@ type scriptEndReporter interface {
 
 // A scriptRelay is a started relay, whether its log is local or remote.
 type scriptRelay struct {
-	module       *relay.PythonRelay
+	pythonRelay  *relay.PythonRelay
 	endReporter  scriptEndReporter
 	script       scriptProcess
 	remote       bool          // no master reports the records that are left at the end
@@ -165,9 +165,9 @@ type scriptRelay struct {
 
 // run serves the script's requests, and closes the relay after the last process of the job has ended.
 func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWriter) error {
-	module := r.module
+	module := r.pythonRelay
 	module.SetScriptPID(r.script.PID)
-	out.reply("ready " + module.Dir())
+	out.writeReply("ready " + module.Dir())
 	var exited time.Time // when the script announced its exit
 	stalled := false     // a flush has failed since then
 	flush := func(request byte) {
@@ -179,10 +179,10 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 			stalled = !exited.IsZero()
 			// A script that is about to send closeRequest gets the error then, since closing the log may still deliver the records.
 			if closesNext := stalled && request != closeRequest && !r.script.Child; !closesNext {
-				out.message(err.Error())
+				out.writeMessage(err.Error())
 			}
 		}
-		out.reply("done " + string(request))
+		out.writeReply("done " + string(request))
 	}
 	finished, status := false, int64(0)
 	for request := range requests {
@@ -243,10 +243,10 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 		r.endReporter.MarkStalled()
 	}
 	if kept := result.Buffered - result.Lost; kept > 0 && r.remote {
-		out.message(relay.StillBufferedError(kept).Error())
+		out.writeMessage(relay.StillBufferedError(kept).Error())
 	}
 	if result.Dropped > 0 {
-		out.message(fmt.Sprintf("%d records were dropped: the buffer was full", result.Dropped))
+		out.writeMessage(fmt.Sprintf("%d records were dropped: the buffer was full", result.Dropped))
 	}
 	return err
 }
@@ -254,8 +254,8 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 // logFailure logs that the script has exited with a status other than 0, and with which tasks.
 func (r scriptRelay) logFailure(ctx context.Context, at time.Time, status int64) {
 	statusAttr := slog.Int64("exit_status", status)
-	fields := append([]slog.Attr{slog.Int("pid", r.script.PID), statusAttr}, r.module.TakeDeathFields(r.script.PID)...)
-	r.module.LogFailure(ctx, record.Error, wire.MsgWorkerFailed, fields...)
+	fields := append([]slog.Attr{slog.Int("pid", r.script.PID), statusAttr}, r.pythonRelay.TakeDeathFields(r.script.PID)...)
+	r.pythonRelay.LogFailure(ctx, record.Error, wire.MsgWorkerFailed, fields...)
 	if !r.remote {
 		r.endReporter.SetJobEnded(at, statusAttr)
 	}
@@ -268,7 +268,7 @@ type replyWriter struct {
 	messageCount int // count since the last reply
 }
 
-func (r *replyWriter) message(text string) {
+func (r *replyWriter) writeMessage(text string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.messageCount++
@@ -281,7 +281,7 @@ func truncateMessage(text string) string {
 	return strings.ToValidUTF8(text[:min(len(text), maxMessageBytes)], "")
 }
 
-func (r *replyWriter) reply(line string) {
+func (r *replyWriter) writeReply(line string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.messageCount = 0
