@@ -143,7 +143,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 		files = dirs
 	}
 	log, openErr := reader.OpenWithPipes(files...)
-	out.UseExtraction(req.Filter.Derived)
+	out.UseDerivedFields(req.Filter.Derived)
 	if err := out.PrintNotes(l.overrideNotes...); err != nil {
 		return err
 	}

@@ -81,7 +81,7 @@ func (r *sortFlags) printRecords(ctx context.Context, log *reader.Log, req reade
 		}
 		found++
 		if r.top != nil {
-			r.top.Add(out.AddExtractedFields(f.Line))
+			r.top.Add(out.AddDerivedFields(f.Line))
 			return nil
 		}
 		if matcher != nil && f.Match {

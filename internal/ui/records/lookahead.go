@@ -57,7 +57,7 @@ func (o *Printer) hold(line []byte) (held, late bool) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.multipleApps = o.aligned == nil && len(line) > 0 && a.isSecondApp(line)
+	a.multipleApps = o.aligner == nil && len(line) > 0 && a.isSecondApp(line)
 	if !a.holding {
 		return false, a.multipleApps
 	}
@@ -85,9 +85,9 @@ func (o *Printer) flushHeld() {
 
 func (o *Printer) flushHeldLocked() {
 	a := o.lookahead
-	if o.aligned != nil {
+	if o.aligner != nil {
 		for line := range bytes.Lines(a.held) {
-			o.aligned.Measure(o.row(line[:len(line)-1]))
+			o.aligner.Measure(o.row(line[:len(line)-1]))
 		}
 	}
 	for line := range bytes.Lines(a.held) {

@@ -35,14 +35,14 @@ type Printer struct {
 	buf       []byte     // buffer for one record
 	lookahead *lookahead // if nil, no record is held and text never names the app
 
-	extraction   *filter.DerivedFields
-	extendedLine []byte
+	derivedFields *filter.DerivedFields
+	extendedLine  []byte
 
 	// For CSV and aligned columns.
 	columns  []string
 	picker   *jsonline.Picker
 	hasValue []bool
-	aligned  *table.RowAligner // nil for CSV
+	aligner  *table.RowAligner // nil for CSV
 }
 
 // Options control how records are written. The zero value gives plain text in UTC.
@@ -101,7 +101,7 @@ func (o *Printer) UseColumns(columns []string, csv bool) {
 	switch {
 	case columns == nil:
 	case o.terminal && !csv:
-		o.aligned, o.lookahead = table.NewRowAligner(columns), &lookahead{holding: true}
+		o.aligner, o.lookahead = table.NewRowAligner(columns), &lookahead{holding: true}
 	default:
 		o.w.Write(csvline.AppendHeader(nil, columns))
 	}
@@ -128,20 +128,20 @@ func (o *Printer) EmptyColumns() (names []string) {
 	return names
 }
 
-// UseExtraction adds the fields that x extracts to each printed record. x may be nil.
-func (o *Printer) UseExtraction(x *filter.DerivedFields) { o.extraction = x }
+// UseDerivedFields adds the fields that x extracts to each printed record. x may be nil.
+func (o *Printer) UseDerivedFields(x *filter.DerivedFields) { o.derivedFields = x }
 
-// AddExtractedFields returns line with the extracted fields added. The result is valid until the next record.
-func (o *Printer) AddExtractedFields(line []byte) []byte {
-	if o.extraction == nil {
+// AddDerivedFields returns line with the extracted fields added. The result is valid until the next record.
+func (o *Printer) AddDerivedFields(line []byte) []byte {
+	if o.derivedFields == nil {
 		return line
 	}
-	o.extendedLine = o.extraction.Append(o.extendedLine[:0], line)
+	o.extendedLine = o.derivedFields.Append(o.extendedLine[:0], line)
 	return o.extendedLine
 }
 
 func (o *Printer) printRecord(line []byte) error {
-	line = o.AddExtractedFields(line)
+	line = o.AddDerivedFields(line)
 	held, late := o.hold(line)
 	if held {
 		return nil
@@ -153,7 +153,7 @@ func (o *Printer) printRecord(line []byte) error {
 	}
 	var err error
 	switch {
-	case o.columns != nil && o.aligned == nil:
+	case o.columns != nil && o.aligner == nil:
 		o.buf = csvline.Append(o.buf[:0], o.row(line), o.terminal)
 		_, err = o.w.Write(o.buf)
 	case o.json:
@@ -174,8 +174,8 @@ func (o *Printer) writeText(line []byte) error {
 		_, err := o.w.WriteString("--\n")
 		return err
 	}
-	if o.aligned != nil {
-		o.buf = o.aligned.Append(o.buf[:0], o.row(line))
+	if o.aligner != nil {
+		o.buf = o.aligner.Append(o.buf[:0], o.row(line))
 		_, err := o.w.Write(o.buf)
 		return err
 	}
