@@ -20,12 +20,12 @@ type pool struct {
 	master   *embedded.Master
 	progress *progressView
 
-	mu        sync.Mutex
-	done      int
-	failed    int
-	best      *result
-	killedPID int               // process id of the worker that was killed on purpose
-	accepted  map[string]uint64 // by run: records accepted by log calls, as last reported by the worker
+	mu           sync.Mutex
+	trialsDone   int
+	trialsFailed int
+	best         *result
+	killedPID    int               // process id of the worker that was killed on purpose
+	accepted     map[string]uint64 // by run: records accepted by log calls, as last reported by the worker
 }
 
 func (p *pool) run(ctx context.Context) error {
@@ -104,14 +104,14 @@ func (p *pool) handleResult(i int, r *result, worker *os.Process) (killed bool) 
 	p.accepted[r.Run] = r.Accepted
 	switch {
 	case r.Error != "":
-		p.done++
-		p.failed++
+		p.trialsDone++
+		p.trialsFailed++
 	case r.Done:
-		p.done++
+		p.trialsDone++
 		if p.best == nil || r.Profit > p.best.Profit {
 			p.best = r
 		}
-	case p.killedPID == 0 && p.done >= p.Trials/2:
+	case p.killedPID == 0 && p.trialsDone >= p.Trials/2:
 		p.killedPID, killed = worker.Pid, true
 		_ = worker.Kill()
 		fmt.Fprintf(p.progress, "kill -9 %d: worker w%d dies in the middle of trial %d, on purpose; another takes its place\n", worker.Pid, i+1, r.Trial)

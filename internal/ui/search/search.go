@@ -54,12 +54,12 @@ func (j Job) Run(ctx context.Context, master *embedded.Master, display Display) 
 	began := time.Now()
 	p := &pool{Job: j, master: master, progress: &progressView{display, began, make([]string, j.Workers)}, accepted: map[string]uint64{}}
 	err := p.run(ctx)
-	s := &Summary{Seconds: time.Since(began).Seconds(), Workers: j.Workers, Dir: j.Dir, Killed: p.killedPID, Trials: p.done, Best: p.best}
+	s := &Summary{Seconds: time.Since(began).Seconds(), Workers: j.Workers, Dir: j.Dir, Killed: p.killedPID, Trials: p.trialsDone, Best: p.best}
 	// Close returns when everything that was accepted is in the files.
 	if err := errors.Join(err, master.Close(context.Background())); err != nil {
 		return nil, err
 	}
-	s.count(master.Stats().Collector, p.accepted)
+	s.sumRecordCounts(master.Stats().Collector, p.accepted)
 	if err := s.readLog(context.Background(), began, p.accepted); err != nil {
 		s.Unread = err.Error()
 	}
@@ -83,10 +83,10 @@ type progressView struct {
 func (s *progressView) show(worker int, r *result, p *pool) {
 	s.latestResults[worker] = fmt.Sprintf("  w%-2d %s", worker+1, r)
 	const bar = 30
-	full := bar * p.done / p.Trials
+	full := bar * p.trialsDone / p.Trials
 	lines := append(s.latestResults[:p.Workers:p.Workers],
 		fmt.Sprintf("  %s%s %d of %d, %d failed, %.1f s",
-			strings.Repeat("█", full), strings.Repeat("░", bar-full), p.done, p.Trials, p.failed, time.Since(s.began).Seconds()),
+			strings.Repeat("█", full), strings.Repeat("░", bar-full), p.trialsDone, p.Trials, p.trialsFailed, time.Since(s.began).Seconds()),
 		fmt.Sprintf("  best so far: %s", p.best))
 	s.Show(lines...)
 }
@@ -108,9 +108,9 @@ type Summary struct {
 	Unread    string `json:"unread,omitempty"` // why the log could not be read back, for example because it has no JSON file
 }
 
-// count totals the workers' reported counts and the collector's counts, by run. The killed worker may have logged more than
+// sumRecordCounts totals the workers' reported counts and the collector's counts, by run. The killed worker may have logged more than
 // it last reported.
-func (s *Summary) count(stats collector.Stats, accepted map[string]uint64) {
+func (s *Summary) sumRecordCounts(stats collector.Stats, accepted map[string]uint64) {
 	for _, n := range accepted {
 		s.Accepted += n
 	}

@@ -19,10 +19,10 @@ type market struct {
 }
 
 const (
-	pricesPerMarket = 2_500 // prices in a market
-	initialCash     = 10_000.0
-	fee             = 0.002 // of each trade
-	replays         = 2000  // per trial, with the prices shuffled
+	pricesPerMarket   = 2_500 // prices in a market
+	initialCash       = 10_000.0
+	fee               = 0.002 // of each trade
+	resamplesPerTrial = 2000  // per trial, with the prices shuffled
 )
 
 // makeMarkets generates prices that trend for a while, then turn. The same seed gives the same prices.
@@ -74,7 +74,7 @@ var (
 type trade struct {
 	buyIndex, sellIndex int // indexes into the prices
 	buyPrice, sellPrice float64
-	stopped             bool // sold because of the stop
+	hitStopLoss         bool // sold because of the stop
 }
 
 func (t trade) gain() float64 { return t.sellPrice/t.buyPrice - 1 - fee }
@@ -98,7 +98,7 @@ func (p Params) trades(prices []float64) iter.Seq[trade] {
 			case !holding && above:
 				holding, t = true, trade{buyIndex: i, buyPrice: price}
 			case holding && (!above || price < t.buyPrice*(1-p.Stop/100)):
-				holding, t.sellIndex, t.sellPrice, t.stopped = false, i, price, above
+				holding, t.sellIndex, t.sellPrice, t.hitStopLoss = false, i, price, above
 				if !yield(t) {
 					return
 				}
@@ -143,10 +143,10 @@ func bestFraction(gains []float64) (float64, error) {
 func (p Params) resampledProfit(markets []market, fraction float64, seed uint64) float64 {
 	const block = 250
 	r := rand.New(rand.NewPCG(seed, uint64(p.Fast*1000+p.Slow)))
-	results := make([]float64, 0, replays)
+	results := make([]float64, 0, resamplesPerTrial)
 	prices := make([]float64, pricesPerMarket)
 	var gains []float64
-	for range replays {
+	for range resamplesPerTrial {
 		gains = gains[:0]
 		for _, m := range markets {
 			level := m.prices[0]
@@ -165,5 +165,5 @@ func (p Params) resampledProfit(markets []market, fraction float64, seed uint64)
 		results = append(results, profit(gains, fraction/float64(len(markets))))
 	}
 	slices.Sort(results)
-	return results[replays/2]
+	return results[resamplesPerTrial/2]
 }
