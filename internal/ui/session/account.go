@@ -66,10 +66,10 @@ func (s *session) buildReport(closeErr error) *report {
 func (s *session) addErrorGroups(ctx context.Context, r *report) {
 	var err error
 	own := reader.JobPredicate(s.master.Job(), host.Of(s.master).Joined())
-	r.ErrorGroups, r.ErrorsPartial, err = groups.Summarize(ctx, r.Directory, reader.Request{Filter: filter.Filter{Since: s.began, CustomMatch: own}})
+	r.ErrorGroups, r.ErrorsNote, err = groups.Summarize(ctx, r.Directory, reader.Request{Filter: filter.Filter{Since: s.began, CustomMatch: own}})
 	switch {
 	case ctx.Err() != nil:
-		r.ErrorsPartial = "the list of errors is incomplete: reading was interrupted by a signal"
+		r.ErrorsNote = "the list of errors is incomplete: reading was interrupted by a signal"
 	case err != nil:
 		r.Problems = append(r.Problems, err.Error())
 	}
@@ -80,15 +80,15 @@ func (s *session) addErrorGroups(ctx context.Context, r *report) {
 func (s *session) countOpenRuns(stats embedded.Stats) (n uint64) {
 	for _, run := range stats.Collector.Runs {
 		knownOpen := run.Active && !stats.Unconfirmed
-		if knownOpen && !s.earlierRuns[run.Run] && !s.hasDaemon(run.Worker) {
+		if knownOpen && !s.earlierRuns[run.Run] && !s.leftDaemonRunning(run.Worker) {
 			n++
 		}
 	}
 	return n
 }
 
-// hasDaemon reports whether a worker left a daemon running. The next start delivers the daemon's output.
-func (s *session) hasDaemon(name string) bool {
+// leftDaemonRunning reports whether a worker left a daemon running. The next start delivers the daemon's output.
+func (s *session) leftDaemonRunning(name string) bool {
 	return slices.ContainsFunc(s.workers, func(m *worker) bool { return m.name == name && m.Output.Left })
 }
 

@@ -36,7 +36,7 @@ type report struct {
 	ExitCode        int            `json:"exit"`
 	Undelivered     uint64         `json:"undelivered"` // Total.Undelivered, under its original JSON key
 
-	ErrorsPartial string `json:"errors_partial,omitempty"` // why Errors may be incomplete
+	ErrorsNote string `json:"errors_partial,omitempty"` // why Errors may be incomplete
 
 	Verdict          verdict.Verdict `json:"verdict"`           // for this session
 	DirectoryVerdict verdict.Verdict `json:"directory_verdict"` // for the whole directory
@@ -140,8 +140,8 @@ func (r *report) write(out io.Writer) error {
 	if r.Total.Accepted == 0 {
 		fmt.Fprintln(&b, "the command printed nothing; what it writes to files of its own does not reach this log")
 	}
-	if r.ErrorsPartial != "" {
-		fmt.Fprintln(&b, r.ErrorsPartial)
+	if r.ErrorsNote != "" {
+		fmt.Fprintln(&b, r.ErrorsNote)
 	}
 	for _, p := range r.Problems {
 		fmt.Fprintln(&b, p)

@@ -117,7 +117,7 @@ func TestSummaryLineCountsErrors(t *testing.T) {
 		{1, 3, "interrupted", "1 record in logs, and 3 or more errors: see logbraid errors"},
 	} {
 		r := &report{
-			Directory: "logs", Total: workerRow{Written: c.records}, ErrorsPartial: c.partial, Verdict: verdict.Of(),
+			Directory: "logs", Total: workerRow{Written: c.records}, ErrorsNote: c.partial, Verdict: verdict.Of(),
 			ErrorGroups: []groups.Group{{Level: record.Error, Count: c.errors}, {Level: record.Warn, Count: 7}},
 		}
 		var b strings.Builder

@@ -62,7 +62,7 @@ func (r *report) describeErrorCounts(written uint64) string {
 		command += " --dir " + shortPath(r.Directory)
 	}
 	count := text.FormatCount(n)
-	if r.ErrorsPartial != "" {
+	if r.ErrorsNote != "" {
 		count += " or more"
 	}
 	separate := byCollector || n > written
