@@ -117,9 +117,9 @@ func shortCommand(command string) string {
 
 func jobsTable(jobs []reader.Job, now time.Time) *table.Table {
 	t := &table.Table{
-		Columns:      []string{"number", "id", "started", "status", "duration", "errors", "app", "command"},
-		Optional:     []string{"app", "errors", "duration"}, // never the ID: "errors" refers to jobs by it
-		MinLastWidth: 20,
+		Columns:         []string{"number", "id", "started", "status", "duration", "errors", "app", "command"},
+		OptionalColumns: []string{"app", "errors", "duration"}, // never the ID: "errors" refers to jobs by it
+		MinLastWidth:    20,
 	}
 	severalDirs := slices.ContainsFunc(jobs, func(j reader.Job) bool { return j.Dir != jobs[0].Dir })
 	if severalDirs {

@@ -136,7 +136,7 @@ the examples are truncated, then the types omitted; piped output has everything.
 		if q.json {
 			return cli.WriteJSON(c.OutOrStdout(), fields)
 		}
-		t := &table.Table{Columns: []string{"name", "types", "count", "examples"}, Optional: []string{"types"}, MinLastWidth: 12, TruncateFirst: true}
+		t := &table.Table{Columns: []string{"name", "types", "count", "examples"}, OptionalColumns: []string{"types"}, MinLastWidth: 12, TruncateFirstColumn: true}
 		for _, f := range fields {
 			var examples []string
 			for _, e := range f.Examples {

@@ -20,11 +20,11 @@ type Table struct {
 	Rows          [][]json.RawMessage
 	NumKeyColumns int // how many leading columns are keys; their numbers are never rounded
 	BarColumn     int // the column to draw as a bar chart on a terminal; 0 for none
-	// Optional columns are dropped, in this order, until the last column has enough room on the terminal. The last column is
+	// OptionalColumns columns are dropped, in this order, until the last column has enough room on the terminal. The last column is
 	// then truncated to fit.
-	Optional      []string
-	MinLastWidth  int  // the width that the last column should keep; 0 means 30
-	TruncateFirst bool // also truncate the first column if there is still too little room
+	OptionalColumns     []string
+	MinLastWidth        int  // the width that the last column should keep; 0 means 30
+	TruncateFirstColumn bool // also truncate the first column if there is still too little room
 }
 
 // Add appends a row. Each value is encoded as JSON.

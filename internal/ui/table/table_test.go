@@ -57,7 +57,7 @@ b      1  ███       5
 }
 
 func TestFitToTheTerminal(t *testing.T) {
-	table := Table{Columns: []string{"n", "id", "app", "command"}, Optional: []string{"id", "app"}}
+	table := Table{Columns: []string{"n", "id", "app", "command"}, OptionalColumns: []string{"id", "app"}}
 	table.Add(1, "W2X4HKFMWB", "etl", "python3 /srv/etl/load_all_the_orders.py")
 	for termWidth, want := range map[int]string{
 		0:  "1  W2X4HKFMWB  etl  python3 /srv/etl/load_all_the_orders.py",

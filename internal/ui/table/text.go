@@ -51,7 +51,7 @@ func (t *Table) writeText(w io.Writer, termWidth int) error {
 		}
 		columns[i], free = cells, free-align(cells, right)-2
 	}
-	if termWidth > 0 && t.Optional != nil {
+	if termWidth > 0 && t.OptionalColumns != nil {
 		columns = t.fit(columns, free+2)
 	}
 	if t.BarColumn > 0 && free > minBarWidth {
@@ -79,12 +79,12 @@ func (t *Table) fit(columns [][]string, free int) [][]string {
 	last := columns[len(columns)-1]
 	room := ansi.StringWidth(last[0]) + free
 	wanted := min(room-free, cmp.Or(t.MinLastWidth, defaultLastWidth))
-	for _, name := range t.Optional {
+	for _, name := range t.OptionalColumns {
 		if i := slices.Index(t.Columns, name); room < wanted {
 			room, columns[i] = room+ansi.StringWidth(columns[i][0])+2, nil
 		}
 	}
-	if first := columns[0]; t.TruncateFirst && room < wanted {
+	if first := columns[0]; t.TruncateFirstColumn && room < wanted {
 		room += ansi.StringWidth(first[0])
 		width := max(room-wanted, len(t.Columns[0]))
 		for n, cell := range first {
