@@ -22,9 +22,9 @@ const (
 
 // View implements tea.Model.
 func (s *topScreen) View() tea.View {
-	lines, keys := s.overview()
+	lines, keys := s.renderOverview()
 	if s.log != nil {
-		lines, keys = s.log.lines(s.pageHeight())
+		lines, keys = s.log.render(s.pageHeight())
 	}
 	screen := make([]string, max(1, s.height))
 	copy(screen, lines)
@@ -37,7 +37,7 @@ func (s *topScreen) View() tea.View {
 	return v
 }
 
-func (s *topScreen) overview() (lines []string, keys string) {
+func (s *topScreen) renderOverview() (lines []string, keys string) {
 	v := s.view
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
 	color := green
@@ -74,7 +74,7 @@ func (s *topScreen) overview() (lines []string, keys string) {
 	}
 
 	if rows := (s.height - len(lines) - 6) / 3; rows > 0 {
-		lines = append(lines, s.tasks.lines(rows)...)
+		lines = append(lines, s.tasks.render(rows)...)
 	}
 	room := max(2, s.height-len(lines)-4)
 	workers, selected := s.workers()
@@ -104,7 +104,7 @@ func (s *topScreen) overview() (lines []string, keys string) {
 		}
 		add("%s%7s%s  %s %s(first %s, last %s)", color, text.FormatCount(g.Count), reset, g.Description(), dim, formatAgo(g.Onset, v.Now), formatAgo(g.Last, v.Now))
 	}
-	if s.typing || s.filter != "" {
+	if s.editingFilter || s.filter != "" {
 		return lines, "/" + s.filter
 	}
 	return lines, "f r e n: sort by failure, rate, errors, name   /: find   enter: log   q: quit"

@@ -33,7 +33,7 @@ type workerLog struct {
 	text         []string
 	scrollOffset int        // lines below the last one shown
 	shownError   reader.Ref // the error shown; zero if none
-	state        string     // for the title
+	statusText   string     // for the title
 }
 
 func openWorkerLog(dirs []string, w overview.Worker, zone *time.Location, redraw func()) *workerLog {
@@ -58,9 +58,9 @@ func (l *workerLog) handleKey(key string, pageHeight int) {
 	default:
 		up := map[string]int{"up": 1, "k": 1, "down": -1, "j": -1, "pgup": pageHeight, "pgdown": -pageHeight, "space": -pageHeight}[key]
 		l.scrollOffset = max(0, min(l.scrollOffset+up, len(l.text)-pageHeight))
-		if l.scrollOffset > 0 && l.state == "live" {
+		if l.scrollOffset > 0 && l.statusText == "live" {
 			l.cancelRead() // so that the lines stay where they are
-			l.state = "paused"
+			l.statusText = "paused"
 		}
 	}
 }
@@ -69,7 +69,7 @@ func (l *workerLog) handleKey(key string, pageHeight int) {
 func (l *workerLog) startReadLocked(state string, read func(ctx context.Context, log *reader.Log) error) {
 	l.cancelRead()
 	ctx, cancel := context.WithCancel(context.Background())
-	l.cancelRead, l.state = cancel, state
+	l.cancelRead, l.statusText = cancel, state
 	go func() {
 		defer l.redraw()
 		log, err := reader.Open(l.dirs...)
@@ -77,7 +77,7 @@ func (l *workerLog) startReadLocked(state string, read func(ctx context.Context,
 			err = read(ctx, log)
 		}
 		if err != nil {
-			_ = l.update(ctx, func() { l.state = text.Printable(err.Error()) })
+			_ = l.update(ctx, func() { l.statusText = text.Printable(err.Error()) })
 		}
 	}()
 }
@@ -136,7 +136,7 @@ func (l *workerLog) jumpToError(ctx context.Context, log *reader.Log, from reade
 		return err
 	}
 	return l.update(ctx, func() {
-		l.text, l.scrollOffset, l.shownError, l.state = text, max(0, len(text)-max(pageHeight, errorLine+pageHeight/2)), at, "context of an error"
+		l.text, l.scrollOffset, l.shownError, l.statusText = text, max(0, len(text)-max(pageHeight, errorLine+pageHeight/2)), at, "context of an error"
 	})
 }
 
@@ -148,11 +148,11 @@ func (l *workerLog) screenLines(f reader.Result) []string {
 	return strings.Split(string(text[:len(text)-1]), "\n")
 }
 
-// lines returns a title and a page of the log, and the help line for the keys.
-func (l *workerLog) lines(pageHeight int) (lines []string, keys string) {
+// render returns a title and a page of the log, and the help line for the keys.
+func (l *workerLog) render(pageHeight int) (lines []string, keys string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	title := bold + text.Printable(l.workerFilter.Apps[0]+"/"+l.workerFilter.Workers[0]) + reset + "  " + dim + l.state
+	title := bold + text.Printable(l.workerFilter.Apps[0]+"/"+l.workerFilter.Workers[0]) + reset + "  " + dim + l.statusText
 	end := len(l.text) - l.scrollOffset
 	return slices.Concat([]string{title}, l.text[max(0, end-pageHeight):end]), "e: previous error   n: next error   up, down   f: live   escape: back   q: quit"
 }

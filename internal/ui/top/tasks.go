@@ -49,8 +49,8 @@ func pollTasks(ctx context.Context, client *control.Client, dirs []string, send 
 	}
 }
 
-// lines formats up to rows tasks. A job without tasks gets no section.
-func (o tasksReply) lines(rows int) (lines []string) {
+// render formats up to rows tasks. A job without tasks gets no section.
+func (o tasksReply) render(rows int) (lines []string) {
 	if all := len(o.list.Tasks) + o.list.Unlisted(); all > 0 {
 		lines = append(lines, fmt.Sprintf(program.RewriteCommands(`%stasks: %d open, oldest first; "logbraid tasks" lists all`), dim, all))
 	}

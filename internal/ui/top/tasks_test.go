@@ -14,7 +14,7 @@ import (
 func TestOldestTasksAreShown(t *testing.T) {
 	s := &topScreen{width: 100, height: 24}
 	screen := func() string {
-		lines, _ := s.overview()
+		lines, _ := s.renderOverview()
 		return ansi.Strip(strings.Join(lines, "\n"))
 	}
 	if strings.Contains(screen(), "tasks") {

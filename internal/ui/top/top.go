@@ -70,10 +70,10 @@ type topScreen struct {
 	tasks         tasksReply
 	width, height int
 
-	sortKey  string // the key that selected the workers' order
-	filter   string
-	typing   bool   // the user is typing the filter
-	selected string // app/worker; "" selects the first
+	sortKey       string // the key that selected the workers' order
+	filter        string
+	editingFilter bool   // the user is typing the filter
+	selected      string // app/worker; "" selects the first
 
 	log *workerLog // nil while the overview is shown
 }
@@ -104,7 +104,7 @@ func (s *topScreen) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 
 func (s *topScreen) handleKey(key, text string) tea.Cmd {
 	switch {
-	case key == "ctrl+c", key == "q" && !s.typing:
+	case key == "ctrl+c", key == "q" && !s.editingFilter:
 		if s.log != nil {
 			s.log.cancelRead()
 		}
@@ -116,12 +116,12 @@ func (s *topScreen) handleKey(key, text string) tea.Cmd {
 		} else {
 			s.log.handleKey(key, s.pageHeight())
 		}
-	case s.typing:
+	case s.editingFilter:
 		switch key {
 		case "enter":
-			s.typing = false
+			s.editingFilter = false
 		case "esc":
-			s.typing, s.filter = false, ""
+			s.editingFilter, s.filter = false, ""
 		case "backspace":
 			_, n := utf8.DecodeLastRuneInString(s.filter)
 			s.filter = s.filter[:len(s.filter)-n]
@@ -131,7 +131,7 @@ func (s *topScreen) handleKey(key, text string) tea.Cmd {
 	case sortOrders[key] != "":
 		s.sortKey = key
 	case key == "/", key == "esc":
-		s.typing, s.filter = key == "/", ""
+		s.editingFilter, s.filter = key == "/", ""
 	case key == "up", key == "k":
 		s.moveSelection(-1)
 	case key == "down", key == "j":
