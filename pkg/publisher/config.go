@@ -167,7 +167,7 @@ func ConfigFromEnv(environ []string) (Config, error) {
 	loaded := settings.Load(settings.Source{Environ: environ}, &cfg)
 	cfg.Job = wire.JobFromEnv(environ)
 	cfg.supervisor = wire.Getenv(environ, bridge.SupervisorVariable)
-	cfg.StuckAfter = cmp.Or(bridge.StuckFlagFromEnv(environ), cfg.StuckAfter)
+	cfg.StuckAfter = cmp.Or(bridge.StuckAfterFlagFromEnv(environ), cfg.StuckAfter)
 	cfg.unknownVars, cfg.stderrLogged = loaded.Unknown, stderrIsLogged(environ)
 	cfg.supervised = cfg.stderrLogged || os.Getenv(relayVariable) != ""
 	cfg.natsURLOnly = slices.ContainsFunc(loaded.Values, func(v settings.Value) bool { return v.Origin == "NATS_URL" })

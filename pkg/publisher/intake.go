@@ -50,7 +50,7 @@ func (in *intakeAdapter) withhold(l *encode.Line) {
 	}
 }
 
-func (in *intakeAdapter) EmitWithheld() {
+func (in *intakeAdapter) EmitLastFilteredStderr() {
 	if l := in.withheld.Swap(nil); l != nil {
 		in.pub.emit(l)
 	}

@@ -43,7 +43,7 @@ func WrappedCommand(fs *pflag.FlagSet, args []string, config any) (process.Comma
 	for _, s := range settings.Settings(config) {
 		variable := s.Variable
 		if variable == bridge.StuckAfterVariable {
-			variable = bridge.StuckFlagVariable
+			variable = bridge.StuckAfterFlagVariable
 		}
 		if texts := FlagLookup(fs)(s.FlagName()); texts != nil {
 			c.Env = append(c.Env, variable+"="+texts[len(texts)-1])

@@ -34,17 +34,17 @@ func SignalContext() (context.Context, context.CancelCauseFunc) {
 // MainFailed reports whether err is a failure of a program that was run with ctx. After a signal ctx.Err() is none. The
 // context's cause alone is one, although it matches ctx.Err(): programs rely on both exit codes.
 func MainFailed(ctx context.Context, err error) bool {
-	stopped := ctx.Err() != nil && canceledApartFrom(err, context.Cause(ctx))
+	stopped := ctx.Err() != nil && isCanceledIgnoringCause(err, context.Cause(ctx))
 	return err != nil && !stopped
 }
 
-// canceledApartFrom reports whether err matches [context.Canceled] other than by wrapping cause.
-func canceledApartFrom(err, cause error) bool {
+// isCanceledIgnoringCause reports whether err matches [context.Canceled] other than by wrapping cause.
+func isCanceledIgnoringCause(err, cause error) bool {
 	if !errors.Is(err, cause) {
 		return errors.Is(err, context.Canceled)
 	}
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
-		return slices.ContainsFunc(joined.Unwrap(), func(e error) bool { return canceledApartFrom(e, cause) })
+		return slices.ContainsFunc(joined.Unwrap(), func(e error) bool { return isCanceledIgnoringCause(e, cause) })
 	}
-	return err != cause && canceledApartFrom(errors.Unwrap(err), cause)
+	return err != cause && isCanceledIgnoringCause(errors.Unwrap(err), cause)
 }

@@ -22,7 +22,7 @@ const StuckCheckInterval = time.Second
 // The zero value works, and it is safe for concurrent use.
 type StuckDetector struct {
 	mu       sync.Mutex
-	reported map[taskKey]time.Time // when the task was last seen
+	lastSeen map[taskKey]time.Time // when the task was last seen
 }
 
 type taskKey struct {
@@ -31,48 +31,48 @@ type taskKey struct {
 	start int64 // pids are reused
 }
 
-// forgetAfter is how long a reported task is remembered once it is no longer seen. One failed read of a process's file
+// reportedTaskTTL is how long a reported task is remembered once it is no longer seen. One failed read of a process's file
 // must not repeat its warnings.
-const forgetAfter = time.Minute
+const reportedTaskTTL = time.Minute
 
 // Check returns the fields of a warning for each task that has newly reached the limit. tables is keyed by PID. A task
 // without a start time is never reported.
 func (d *StuckDetector) Check(tables map[int]task.Table, limit time.Duration, now time.Time) (warnings [][]slog.Attr) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.reported == nil {
-		d.reported = map[taskKey]time.Time{}
+	if d.lastSeen == nil {
+		d.lastSeen = map[taskKey]time.Time{}
 	}
 	for _, pid := range slices.Sorted(maps.Keys(tables)) {
 		for _, t := range tables[pid].Open {
 			k := taskKey{pid, t.ID, t.Start.UnixNano()}
-			if _, reported := d.reported[k]; !reported {
+			if _, reported := d.lastSeen[k]; !reported {
 				age, known := t.Age(now)
 				if !known || age < limit {
 					continue
 				}
 				warnings = append(warnings, append([]slog.Attr{slog.Int("pid", pid)}, t.Attrs(now)...))
 			}
-			d.reported[k] = now
+			d.lastSeen[k] = now
 		}
 	}
-	maps.DeleteFunc(d.reported, func(_ taskKey, seen time.Time) bool { return now.Sub(seen) > forgetAfter })
+	maps.DeleteFunc(d.lastSeen, func(_ taskKey, seen time.Time) bool { return now.Sub(seen) > reportedTaskTTL })
 	return warnings
 }
 
 const (
 	// StuckAfterVariable is the environment variable that sets the limit.
 	StuckAfterVariable = "LOGBRAID_STUCK_AFTER"
-	// StuckFlagVariable passes the flag's value to children, because version 0.5.0 refuses to start if StuckAfterVariable is set.
-	StuckFlagVariable = "_LOGBRAID_TASK_LIMIT"
+	// StuckAfterFlagVariable passes the flag's value to children, because version 0.5.0 refuses to start if StuckAfterVariable is set.
+	StuckAfterFlagVariable = "_LOGBRAID_TASK_LIMIT"
 
 	// stuckAfterFile, in a relay's directory, holds the limit that the relay applies. python/logbraid/_stuck.py writes it too.
 	stuckAfterFile = "stuck-after"
 )
 
-// StuckFlagFromEnv returns the limit that a wrapper got as a flag, or 0. A nil environ means the process's own.
-func StuckFlagFromEnv(environ []string) time.Duration {
-	return parseStuckAfter(wire.Getenv(environ, StuckFlagVariable))
+// StuckAfterFlagFromEnv returns the limit that a wrapper got as a flag, or 0. A nil environ means the process's own.
+func StuckAfterFlagFromEnv(environ []string) time.Duration {
+	return parseStuckAfter(wire.Getenv(environ, StuckAfterFlagVariable))
 }
 
 // WriteRelayStuckAfter sets the limit of the relay with that directory.

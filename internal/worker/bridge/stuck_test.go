@@ -34,7 +34,7 @@ func TestStuckTaskIsReportedOnce(t *testing.T) {
 			t.Errorf("after %d s: %s, want %s", step.second, got, step.want)
 		}
 	}
-	if len(d.reported) > 0 {
-		t.Errorf("finished tasks are remembered: %v", d.reported)
+	if len(d.lastSeen) > 0 {
+		t.Errorf("finished tasks are remembered: %v", d.lastSeen)
 	}
 }

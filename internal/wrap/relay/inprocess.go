@@ -143,7 +143,7 @@ func (l *inProcessBackend) flush(ctx context.Context, failed bool) (Result, erro
 	l.queueEndings(flushAll)
 	err := l.output.Flush(ctx)
 	if failed {
-		l.intake.EmitWithheld()
+		l.intake.EmitLastFilteredStderr()
 	}
 	l.stalled = l.awaitAcks(ctx)
 	return l.result(), err
@@ -168,7 +168,7 @@ func (l *inProcessBackend) close(ctx context.Context, failed bool) (Result, erro
 		l.logUnreported()
 	}
 	if failed {
-		l.intake.EmitWithheld()
+		l.intake.EmitLastFilteredStderr()
 	}
 	if l.deathFile != "" && err == nil && l.pub.Stats().Refused == 0 {
 		_ = os.Remove(l.deathFile)
