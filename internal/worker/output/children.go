@@ -27,20 +27,20 @@ type ExitReport struct {
 
 // ChildTracker tracks the processes that use the Python module. It is safe for concurrent use.
 type ChildTracker interface {
-	// Connected is called before a process gets its own pipe.
-	Connected(pid int)
-	// Disconnected is called when such a pipe is closed. The process may still be running.
-	Disconnected(pid int)
+	// OnConnect is called before a process gets its own pipe.
+	OnConnect(pid int)
+	// OnDisconnect is called when such a pipe is closed. The process may still be running.
+	OnDisconnect(pid int)
 	// NewTaskFile returns a new file in memory for the tasks of a process, or nil. The caller closes it.
 	NewTaskFile(pid int) *os.File
-	// Crashed is called with the stack trace of a fatal record that any process has printed.
-	Crashed(trace string)
-	// Exited returns the record of a child's ending, or nil if it needs none.
-	Exited(ExitReport) *encode.Line
+	// OnCrash is called with the stack trace of a fatal record that any process has printed.
+	OnCrash(trace string)
+	// OnExit returns the record of a child's ending, or nil if it needs none.
+	OnExit(ExitReport) *encode.Line
 }
 
 // TrackChildren makes the Reader log the endings of children. Call it before ServePython.
-func (r *Reader) TrackChildren(c ChildTracker) { r.children.Store(&c) }
+func (r *Reader) TrackChildren(c ChildTracker) { r.childTracker.Store(&c) }
 
 // An ExitRecord is a record that is held back until its process's last output is published.
 type ExitRecord struct {
@@ -65,8 +65,8 @@ func (r *Reader) reportCrash(l *encode.Line) {
 	if l.Level() < record.Fatal {
 		return
 	}
-	if children := r.children.Load(); children != nil {
-		(*children).Crashed(l.StackText())
+	if children := r.childTracker.Load(); children != nil {
+		(*children).OnCrash(l.StackText())
 	}
 }
 
@@ -79,7 +79,7 @@ func (src *source) handleControl(raw []byte) bool {
 		Exit   *ExitReport
 		Fields json.RawMessage
 	}
-	children := src.reader.children.Load()
+	children := src.reader.childTracker.Load()
 	switch {
 	case json.Unmarshal(raw, &message) != nil:
 		return false
@@ -87,7 +87,7 @@ func (src *source) handleControl(raw []byte) bool {
 		src.SetFields(message.Fields)
 	case children != nil:
 		message.Exit.Parent = src.pid
-		if line := (*children).Exited(*message.Exit); line != nil {
+		if line := (*children).OnExit(*message.Exit); line != nil {
 			src.reader.pendingExits = append(src.reader.pendingExits, ExitRecord{message.Exit.PID, line})
 		}
 	}

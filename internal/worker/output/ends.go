@@ -43,12 +43,12 @@ func (o Options) Validate() error {
 
 // A ReadEnd is the reading end of one of a command's streams.
 type ReadEnd struct {
-	File   *os.File
-	Stderr bool
-	// Writer identifies the other end, as "device:inode".
-	Writer string
-	// Terminal is set instead of Writer for a terminal, which Python's hook must not replace.
-	Terminal string
+	File     *os.File
+	IsStderr bool
+	// WriteEndID identifies the other end, as "device:inode".
+	WriteEndID string
+	// TerminalID is set instead of Writer for a terminal, which Python's hook must not replace.
+	TerminalID string
 }
 
 // OpenPipes sets cmd.Stdout and cmd.Stderr if they are nil, and returns our reading ends and the command's writing ends. The
@@ -59,7 +59,7 @@ func OpenPipes(cmd *exec.Cmd, o Options) (ours []ReadEnd, theirs []*os.File, err
 		if err != nil {
 			return nil, nil, fmt.Errorf("open terminal: %w", err)
 		}
-		return []ReadEnd{{File: r, Terminal: fileID(w)}}, []*os.File{w}, nil
+		return []ReadEnd{{File: r, TerminalID: fileID(w)}}, []*os.File{w}, nil
 	}
 	open := os.Pipe
 	switch {
@@ -88,11 +88,11 @@ func OpenPipes(cmd *exec.Cmd, o Options) (ours []ReadEnd, theirs []*os.File, err
 		} else {
 			cmd.Stderr = w
 		}
-		end := ReadEnd{File: r, Stderr: i == 1}
+		end := ReadEnd{File: r, IsStderr: i == 1}
 		if o.OutputTTY {
-			end.Terminal = fileID(w)
+			end.TerminalID = fileID(w)
 		} else {
-			end.Writer = fileID(w)
+			end.WriteEndID = fileID(w)
 		}
 		ours, theirs = append(ours, end), append(theirs, w)
 	}

@@ -25,8 +25,8 @@ const (
 	frameForward   = 8
 	frameStderr    = 16
 
-	// maxNested limits the number of unfinished records. KeyboardInterrupt can abandon one.
-	maxNested = 8
+	// maxPartialRecords limits the number of unfinished records. KeyboardInterrupt can abandon one.
+	maxPartialRecords = 8
 )
 
 // A frameSink gets the text and records that a frameDecoder has separated. The bytes are valid only during the call.
@@ -41,7 +41,7 @@ type frameSink interface {
 type frameDecoder struct {
 	carry []byte // bytes that may be the beginning of a frame
 	// Unfinished records and calls, innermost last. Module and hook share no lock, so their frames may interleave.
-	records, logCalls [][]byte
+	partialRecords, partialLogCalls [][]byte
 }
 
 func (f *frameDecoder) feed(b []byte, to frameSink) {
@@ -49,7 +49,7 @@ func (f *frameDecoder) feed(b []byte, to frameSink) {
 		b, f.carry = append(f.carry, b...), nil
 	}
 	for len(b) > 0 {
-		if i := nextFrame(b); i > 0 {
+		if i := nextFrameOffset(b); i > 0 {
 			to.Feed(b[:i])
 			b = b[i:]
 			continue
@@ -67,8 +67,8 @@ func (f *frameDecoder) feed(b []byte, to frameSink) {
 	}
 }
 
-// nextFrame returns the length of the text that b begins with.
-func nextFrame(b []byte) int {
+// nextFrameOffset returns the length of the text that b begins with.
+func nextFrameOffset(b []byte) int {
 	if i := bytes.Index(b, []byte(frameMagic)); i >= 0 {
 		return i
 	}
@@ -84,16 +84,16 @@ func (f *frameDecoder) handleFrame(flags byte, payload []byte, to frameSink) {
 		to.Forward(payload, flags&frameStderr != 0)
 		return
 	}
-	unfinished, emit := &f.records, frameSink.HandleRecord
+	unfinished, emit := &f.partialRecords, frameSink.HandleRecord
 	if flags&frameLogCall != 0 {
-		unfinished, emit = &f.logCalls, frameSink.HandleLogCall
+		unfinished, emit = &f.partialLogCalls, frameSink.HandleLogCall
 	}
 	if flags&^frameLogCall == frameFirst|frameLast {
 		emit(to, payload)
 		return
 	}
 	if flags&frameFirst != 0 || len(*unfinished) == 0 {
-		if len(*unfinished) == maxNested {
+		if len(*unfinished) == maxPartialRecords {
 			*unfinished = slices.Delete(*unfinished, 0, 1)
 		}
 		*unfinished = append(*unfinished, nil)
@@ -106,9 +106,9 @@ func (f *frameDecoder) handleFrame(flags byte, payload []byte, to frameSink) {
 	}
 }
 
-// end flushes text that looked like the beginning of a frame. A record without its last frame is discarded: its logging call
+// flush flushes text that looked like the beginning of a frame. A record without its last frame is discarded: its logging call
 // never returned.
-func (f *frameDecoder) end(to frameSink) {
+func (f *frameDecoder) flush(to frameSink) {
 	if len(f.carry) > 0 {
 		to.Feed(f.carry)
 	}

@@ -26,7 +26,7 @@ func frame(flags byte, payload string) string {
 }
 
 func TestFramesDecodeAcrossAnyReadBoundary(t *testing.T) {
-	stream := "a\x00\xffb" + strings.Repeat(frame(frameFirst, "interrupted"), 2*maxNested) +
+	stream := "a\x00\xffb" + strings.Repeat(frame(frameFirst, "interrupted"), 2*maxPartialRecords) +
 		frame(frameFirst, "ou") + "c\n" + frame(frameFirst, "in") + frame(frameLogCall|frameFirst, "te") +
 		frame(frameLast, "ner") + frame(0, "t") + frame(frameLogCall|frameLast, "xt") +
 		frame(frameFirst|frameLast, "short") + "\x00" + frame(frameLast, "er") + frame(frameFirst, "killed") + frame(frameForward|frameStderr, "it") + "d\x00\xff"
@@ -40,9 +40,9 @@ func TestFramesDecodeAcrossAnyReadBoundary(t *testing.T) {
 			clear(rest[:n]) // as the next read would
 			rest = rest[n:]
 		}
-		f.end(&got)
-		if got.text != "a\x00\xffbc\n\x00d\x00\xff" || !slices.Equal(got.records, []string{"inner", "call text", "short", "outer", "show it true"}) || len(f.records) > maxNested {
-			t.Fatalf("seed %d: %q, %d begun", seed, got, len(f.records))
+		f.flush(&got)
+		if got.text != "a\x00\xffbc\n\x00d\x00\xff" || !slices.Equal(got.records, []string{"inner", "call text", "short", "outer", "show it true"}) || len(f.partialRecords) > maxPartialRecords {
+			t.Fatalf("seed %d: %q, %d begun", seed, got, len(f.partialRecords))
 		}
 	}
 }

@@ -16,9 +16,9 @@ const fionread = 0x4004667f
 
 // An input is the reading end of a pipe or terminal, non-blocking and in Go's poller.
 type input struct {
-	file     *os.File
-	raw      syscall.RawConn
-	terminal bool
+	file       *os.File
+	raw        syscall.RawConn
+	isTerminal bool
 }
 
 // newInput takes ownership of e.File.
@@ -31,13 +31,13 @@ func newInput(e ReadEnd) (*input, error) {
 	if err := unix.SetNonblock(fd, true); err != nil {
 		return nil, errors.Join(err, unix.Close(fd))
 	}
-	in := &input{file: os.NewFile(uintptr(fd), e.File.Name()), terminal: e.Terminal != ""}
+	in := &input{file: os.NewFile(uintptr(fd), e.File.Name()), isTerminal: e.TerminalID != ""}
 	in.raw, _ = in.file.SyscallConn() // fails for a nil file only
 	return in, nil
 }
 
-// await returns when there is something to read, the input has ended or it is closed. It may return spuriously.
-func (in *input) await() { _ = in.raw.Read(readable) }
+// waitReadable returns when there is something to read, the input has ended or it is closed. It may return spuriously.
+func (in *input) waitReadable() { _ = in.raw.Read(readable) }
 
 func readable(fd uintptr) bool {
 	for {
@@ -64,10 +64,10 @@ func (in *input) read(buf []byte) (n int, err error) {
 	return n, nil
 }
 
-func (in *input) pending() (n int) {
+func (in *input) unreadBytes() (n int) {
 	_ = in.raw.Control(func(fd uintptr) {
 		switch {
-		case !in.terminal:
+		case !in.isTerminal:
 			n, _ = unix.IoctlGetInt(int(fd), fionread)
 		case readable(fd): // on this end of a terminal FIONREAD counts the command's input, not its output
 			n = maxKernelBuffer

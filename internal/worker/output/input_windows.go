@@ -27,8 +27,8 @@ func newInput(e ReadEnd) (*input, error) {
 	return &input{file: e.File, handle: windows.Handle(e.File.Fd())}, nil
 }
 
-// await returns when there is something to read, the input has ended or it is closed. It may return spuriously.
-func (in *input) await() {
+// waitReadable returns when there is something to read, the input has ended or it is closed. It may return spuriously.
+func (in *input) waitReadable() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if !in.closed {
@@ -37,17 +37,17 @@ func (in *input) await() {
 	}
 }
 
-// interrupt cancels await and acquires mu. It cancels repeatedly, since the read may not have begun yet.
-func (in *input) interrupt() {
+// interruptAndLock cancels await and acquires mu. It cancels repeatedly, since the read may not have begun yet.
+func (in *input) interruptAndLock() {
 	for !in.mu.TryLock() {
 		_ = windows.CancelIoEx(in.handle, nil)
 		runtime.Gosched()
 	}
 }
 
-// peek returns the number of bytes in the pipe. Only the reading goroutine may call peek, read and close.
-func (in *input) peek() (int, error) {
-	in.interrupt()
+// peekSize returns the number of bytes in the pipe. Only the reading goroutine may call peek, read and close.
+func (in *input) peekSize() (int, error) {
+	in.interruptAndLock()
 	defer in.mu.Unlock()
 	if in.closed {
 		return 0, os.ErrClosed
@@ -65,7 +65,7 @@ func (in *input) peek() (int, error) {
 
 // read never blocks: it returns 0 and no error if there is nothing yet. It is not called during await.
 func (in *input) read(buf []byte) (int, error) {
-	n, err := in.peek()
+	n, err := in.peekSize()
 	if n == 0 {
 		return 0, err
 	}
@@ -75,7 +75,7 @@ func (in *input) read(buf []byte) (int, error) {
 // write sends b to the other end of a named pipe. The pipe must have room for b. If the other end is gone, read reports
 // that.
 func (in *input) write(b []byte) {
-	in.interrupt()
+	in.interruptAndLock()
 	defer in.mu.Unlock()
 	if !in.closed {
 		var n uint32
@@ -83,13 +83,13 @@ func (in *input) write(b []byte) {
 	}
 }
 
-func (in *input) pending() int {
-	n, _ := in.peek()
+func (in *input) unreadBytes() int {
+	n, _ := in.peekSize()
 	return n
 }
 
 func (in *input) close() {
-	in.interrupt()
+	in.interruptAndLock()
 	defer in.mu.Unlock()
 	in.closed = true
 	_ = in.file.Close()

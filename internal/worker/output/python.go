@@ -44,7 +44,7 @@ func (r *Reader) onLevelsChange(levels map[string]record.Level) (note string) {
 			return filterOnlyNote + ": " + err.Error()
 		}
 	}
-	if !r.moduleUsed.Load() {
+	if !r.pythonModuleUsed.Load() {
 		return filterOnlyNote
 	}
 	return ""

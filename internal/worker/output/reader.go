@@ -26,19 +26,19 @@ type Reader struct {
 	ended    chan struct{} // signalled when the last stream has ended
 	listener io.Closer     // nil without ServePython
 
-	chunkCount atomic.Uint64 // number of chunks read
-	busy       atomic.Bool   // set while publishing, which may wait for the collector
-	closing    atomic.Bool
-	moduleUsed atomic.Bool // a process has used the Python module
-	hasQueued  atomic.Bool // queue is not empty; lets run check that without mu
-	children   atomic.Pointer[ChildTracker]
-	teeErr     atomic.Pointer[error]
+	chunkCount       atomic.Uint64 // number of chunks read
+	busy             atomic.Bool   // set while publishing, which may wait for the collector
+	closing          atomic.Bool
+	pythonModuleUsed atomic.Bool // a process has used the Python module
+	hasQueued        atomic.Bool // queue is not empty; lets run check that without mu
+	childTracker     atomic.Pointer[ChildTracker]
+	teeErr           atomic.Pointer[error]
 
-	mu         sync.Mutex
-	streams    map[*stream]bool
-	byWriterID map[string]*stream // by ReadEnd.Writer
-	pythonDir  string             // the directory passed to ServePython
-	queue      []func()           // see enqueue
+	mu           sync.Mutex
+	streams      map[*stream]bool
+	byWriteEndID map[string]*stream // by ReadEnd.Writer
+	pythonDir    string             // the directory passed to ServePython
+	queue        []func()           // see enqueue
 
 	dirMu    sync.Mutex // serializes writes to the files in pythonDir that Python processes read
 	warnings []string   // see QueueWarning
@@ -63,11 +63,11 @@ func Start(to bridge.Intake, ends []ReadEnd, tee Tee, o Options) (*Reader, error
 	}
 	r := &Reader{
 		intake: to, options: o, watcher: w, done: make(chan struct{}), ended: make(chan struct{}, 1),
-		streams: map[*stream]bool{}, byWriterID: map[string]*stream{}, pendingSources: map[*source]bool{},
+		streams: map[*stream]bool{}, byWriteEndID: map[string]*stream{}, pendingSources: map[*source]bool{},
 		stdout: teeTarget{file: tee.Stdout}, stderr: teeTarget{file: tee.Stderr}, binaryLogged: map[string]bool{},
 	}
 	for _, e := range ends {
-		err = errors.Join(err, r.add(&stream{ReadEnd: e, perProcess: o.PerProcess}))
+		err = errors.Join(err, r.add(&stream{ReadEnd: e, reportsWriterPID: o.PerProcess}))
 	}
 	r.watchTeeTargets()
 	go r.run()
@@ -79,8 +79,8 @@ func Start(to bridge.Intake, ends []ReadEnd, tee Tee, o Options) (*Reader, error
 }
 
 func (r *Reader) add(s *stream) error {
-	if children := r.children.Load(); children != nil && s.pid != 0 {
-		(*children).Connected(s.pid)
+	if children := r.childTracker.Load(); children != nil && s.pid != 0 {
+		(*children).OnConnect(s.pid)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -91,7 +91,7 @@ func (r *Reader) add(s *stream) error {
 	if err := r.watcher.add(s); err != nil {
 		return err
 	}
-	r.streams[s], r.byWriterID[s.Writer] = true, s
+	r.streams[s], r.byWriteEndID[s.WriteEndID] = true, s
 	return nil
 }
 
@@ -111,7 +111,7 @@ func (r *Reader) run() {
 		}
 		r.logExits()
 	}
-	r.drainStreams(r.currentStreams())
+	r.drainAndCloseStreams(r.currentStreams())
 	r.logExits()
 	r.stdout.stopWatching()
 	r.stderr.stopWatching()
@@ -144,14 +144,14 @@ func (r *Reader) catchUp(streams []*stream) {
 		if s.sources == nil {
 			continue
 		}
-		for end := s.bytesRead + int64(s.pending()); s.sources != nil && s.bytesRead < end && s.pending() > 0; {
+		for end := s.bytesRead + int64(s.unreadBytes()); s.sources != nil && s.bytesRead < end && s.unreadBytes() > 0; {
 			r.step()
 		}
 	}
 }
 
-// drainStreams publishes the bytes that are pending in the streams, and closes them.
-func (r *Reader) drainStreams(streams []*stream) {
+// drainAndCloseStreams publishes the bytes that are pending in the streams, and closes them.
+func (r *Reader) drainAndCloseStreams(streams []*stream) {
 	r.catchUp(streams)
 	for _, s := range streams {
 		if s.sources != nil {
@@ -185,8 +185,8 @@ func (r *Reader) endStream(s *stream) {
 		r.endSource(src)
 	}
 	s.sources = nil
-	if children := r.children.Load(); children != nil && s.pid != 0 {
-		(*children).Disconnected(s.pid)
+	if children := r.childTracker.Load(); children != nil && s.pid != 0 {
+		(*children).OnDisconnect(s.pid)
 	}
 	if r.releasingTee {
 		defer r.releaseUnusedTees()
@@ -195,8 +195,8 @@ func (r *Reader) endStream(s *stream) {
 	defer r.mu.Unlock()
 	r.watcher.remove(s)
 	delete(r.streams, s)
-	if r.byWriterID[s.Writer] == s {
-		delete(r.byWriterID, s.Writer)
+	if r.byWriteEndID[s.WriteEndID] == s {
+		delete(r.byWriteEndID, s.WriteEndID)
 	}
 	if len(r.streams) == 0 && len(r.ended) == 0 {
 		r.ended <- struct{}{}

@@ -78,7 +78,7 @@ func (r *Reader) serveConn(conn *net.UnixConn) {
 		return
 	}
 	r.mu.Lock()
-	stdout, stderr, open := r.byWriterID[stdoutID], r.byWriterID[stderrID], len(r.streams)
+	stdout, stderr, open := r.byWriteEndID[stdoutID], r.byWriteEndID[stderrID], len(r.streams)
 	r.mu.Unlock()
 
 	if kind == "streams" && r.options.Tee {
@@ -88,7 +88,7 @@ func (r *Reader) serveConn(conn *net.UnixConn) {
 	}
 
 	var a pipeReply
-	children := r.children.Load()
+	children := r.childTracker.Load()
 	switch {
 	case kind == "records" && stdout != nil && stdout.pid == pid:
 		a.words = []string{"stdout"}
@@ -101,8 +101,8 @@ func (r *Reader) serveConn(conn *net.UnixConn) {
 		}
 	case kind == "unlogged":
 		for _, s := range r.currentStreams() {
-			if s.Writer == stdoutID || s.Terminal == stdoutID {
-				a.addPipe(r, "pipe", pid, &stream{ReadEnd: s.ReadEnd, unlogged: true})
+			if s.WriteEndID == stdoutID || s.TerminalID == stdoutID {
+				a.addPipe(r, "pipe", pid, &stream{ReadEnd: s.ReadEnd, forwardOnly: true})
 			}
 		}
 	case kind == "streams" && stdout == stderr:
@@ -112,7 +112,7 @@ func (r *Reader) serveConn(conn *net.UnixConn) {
 		a.addPipe(r, "2", pid, stderr)
 	}
 	if kind == "records" {
-		r.moduleUsed.Store(true)
+		r.pythonModuleUsed.Store(true)
 	}
 	a.send(conn)
 }
@@ -127,7 +127,7 @@ func (r *Reader) waitDrained(s *stream) bool {
 	target := s.reads.Load() + 2 // the first read may be in progress already; each empties the pipe
 	for began := time.Now(); time.Since(began) < drainTimeout; time.Sleep(floodPause) {
 		r.mu.Lock()
-		empty := !r.streams[s] || s.pending() == 0
+		empty := !r.streams[s] || s.unreadBytes() == 0
 		r.mu.Unlock()
 		if empty || s.reads.Load() >= target {
 			return true
@@ -155,8 +155,8 @@ func (a *pipeReply) addPipe(r *Reader, word string, pid int, replaced *stream) {
 	if err != nil {
 		return
 	}
-	end := ReadEnd{File: ours, Stderr: replaced.Stderr, Writer: fileID(theirs)}
-	if r.add(&stream{ReadEnd: end, pid: pid, recordsOnly: replaced.recordsOnly, unlogged: replaced.unlogged}) != nil {
+	end := ReadEnd{File: ours, IsStderr: replaced.IsStderr, WriteEndID: fileID(theirs)}
+	if r.add(&stream{ReadEnd: end, pid: pid, recordsOnly: replaced.recordsOnly, forwardOnly: replaced.forwardOnly}) != nil {
 		_ = theirs.Close()
 		return
 	}

@@ -75,12 +75,12 @@ func (l *pipeListener) accept(pipe windows.Handle, r *Reader) {
 			}
 			return
 		}
-		l.admit(pipe, r)
+		l.registerConn(pipe, r)
 		pipe = next
 	}
 }
 
-func (l *pipeListener) admit(pipe windows.Handle, r *Reader) {
+func (l *pipeListener) registerConn(pipe windows.Handle, r *Reader) {
 	var pid uint32
 	if windows.GetNamedPipeClientProcessId(pipe, &pid) != nil {
 		_ = windows.CloseHandle(pipe)
@@ -88,7 +88,7 @@ func (l *pipeListener) admit(pipe windows.Handle, r *Reader) {
 	}
 	s := &stream{ReadEnd: ReadEnd{File: os.NewFile(uintptr(pipe), "records")}, pid: int(pid), recordsOnly: true}
 	if r.add(s) == nil {
-		r.moduleUsed.Store(true)
+		r.pythonModuleUsed.Store(true)
 		s.input.write([]byte(l.secret))
 	}
 }

@@ -14,15 +14,15 @@ import (
 type stream struct {
 	ReadEnd
 	watchState
-	pid         int  // the Python process that requested it; 0 if any process may have inherited it
-	perProcess  bool // a socket that identifies the writer of each chunk
-	recordsOnly bool // the Python module's own pipe, which is neither stdout nor stderr
-	unlogged    bool // from publisher.Unlogged: it is only forwarded
-	reads       atomic.Uint64
+	pid              int  // the Python process that requested it; 0 if any process may have inherited it
+	reportsWriterPID bool // a socket that identifies the writer of each chunk
+	recordsOnly      bool // the Python module's own pipe, which is neither stdout nor stderr
+	forwardOnly      bool // from publisher.Unlogged: it is only forwarded
+	reads            atomic.Uint64
 
 	// Owned by the reading goroutine.
 	bytesRead int64 // bytes
-	frames    frameDecoder
+	decoder   frameDecoder
 	sources   map[int]*source // by pid
 }
 
@@ -52,17 +52,17 @@ type source struct {
 // Feed handles text that the process has printed.
 func (src *source) Feed(text []byte) {
 	r := src.reader
-	if src.input.unlogged {
-		src.Forward(text, src.input.Stderr)
+	if src.input.forwardOnly {
+		src.Forward(text, src.input.IsStderr)
 		return
 	}
 	if !r.options.Tee {
 		src.Stream.Feed(text)
 		return
 	}
-	r.forward(src.input.Stderr, text)
+	r.forward(src.input.IsStderr, text)
 	if src.binary.feed(text, src.Stream.Feed) {
-		r.logBinaryOnce(src.input.Stderr)
+		r.logBinaryOnce(src.input.IsStderr)
 	}
 }
 
@@ -72,14 +72,14 @@ func (src *source) HandleLogCall(text []byte) {
 		src.Stream.Feed([]byte{'\n'})
 		return
 	}
-	src.reader.forward(src.input.Stderr, text)
+	src.reader.forward(src.input.IsStderr, text)
 	src.Stream.FeedLogCall(text)
 }
 
 // HandleRecord handles a record or control message from the Python module. It also records that the module is in use, in case the
 // process could not reach the socket.
 func (src *source) HandleRecord(raw []byte) {
-	src.reader.moduleUsed.Store(true)
+	src.reader.pythonModuleUsed.Store(true)
 	if !src.handleControl(raw) {
 		src.Stream.FeedRecord(raw)
 	}
@@ -93,7 +93,7 @@ func (r *Reader) ensureSource(c chunk) *source {
 	}
 	o := parse.Options{Logger: "stdout", Level: record.Info, Plain: r.options.Plain, MaxRecord: r.intake.MaxRecord()}
 	o.DelimitsCrashes = c.stream.pid != 0
-	if c.stream.Stderr {
+	if c.stream.IsStderr {
 		o.Logger, o.Level = "stderr", record.Warn
 	}
 	var attrs []slog.Attr
@@ -115,7 +115,7 @@ func (r *Reader) feed(c chunk) {
 	c.stream.reads.Add(1)
 	src.catchUpOffset, src.dead = 0, false
 	if c.stream.pid != 0 {
-		c.stream.frames.feed(c.data, src)
+		c.stream.decoder.feed(c.data, src)
 	} else {
 		src.Feed(c.data)
 	}
@@ -123,25 +123,25 @@ func (r *Reader) feed(c chunk) {
 		r.pendingSources[src] = true
 		r.scheduleCheck(due)
 	}
-	if c.stream.perProcess {
+	if c.stream.reportsWriterPID {
 		r.pendingSources[src] = true
-		r.scheduleCheck(time.Now().Add(reapEvery))
+		r.scheduleCheck(time.Now().Add(exitCheckEvery))
 	}
 }
 
-// caughtUp reports whether the stream has been read up to catchUpOffset. The first call after the source's last chunk sets
+// checkCaughtUp reports whether the stream has been read up to catchUpOffset. The first call after the source's last chunk sets
 // that to the end of the pending bytes. Only once it is reached does silence mean that the process is idle, rather than that
 // the reader is slow.
-func (src *source) caughtUp() bool {
+func (src *source) checkCaughtUp() bool {
 	if src.catchUpOffset == 0 {
-		src.catchUpOffset = src.input.bytesRead + int64(src.input.pending())
+		src.catchUpOffset = src.input.bytesRead + int64(src.input.unreadBytes())
 	}
 	return src.input.bytesRead >= src.catchUpOffset
 }
 
 const (
-	checkEvery = 5 * time.Millisecond   // the minimum interval between checks
-	reapEvery  = 250 * time.Millisecond // a shared socket stays open when one of its writers exits
+	minCheckInterval = 5 * time.Millisecond   // the minimum interval between checks
+	exitCheckEvery   = 250 * time.Millisecond // a shared socket stays open when one of its writers exits
 )
 
 func (r *Reader) scheduleCheck(t time.Time) {
@@ -154,23 +154,23 @@ func (r *Reader) scheduleCheck(t time.Time) {
 func (r *Reader) checkSources(now time.Time) {
 	r.nextCheck = time.Time{}
 	for src := range r.pendingSources {
-		if src.input.perProcess && !src.dead && processGone(src.pid) {
+		if src.input.reportsWriterPID && !src.dead && processGone(src.pid) {
 			src.dead, src.catchUpOffset = true, 0
 		}
-		if src.dead && src.caughtUp() {
+		if src.dead && src.checkCaughtUp() {
 			r.endSource(src)
 			continue
 		}
-		if due, pending := src.Deadline(); pending && !due.After(now) && src.caughtUp() {
+		if due, pending := src.Deadline(); pending && !due.After(now) && src.checkCaughtUp() {
 			src.HandleDeadline()
 			src.catchUpOffset = 0
 		}
 		due, pending := src.Deadline()
 		if pending {
-			r.scheduleCheck(now.Add(max(due.Sub(now), checkEvery)))
+			r.scheduleCheck(now.Add(max(due.Sub(now), minCheckInterval)))
 		}
-		if src.input.perProcess {
-			r.scheduleCheck(now.Add(reapEvery))
+		if src.input.reportsWriterPID {
+			r.scheduleCheck(now.Add(exitCheckEvery))
 		} else if !pending {
 			delete(r.pendingSources, src)
 		}
@@ -178,7 +178,7 @@ func (r *Reader) checkSources(now time.Time) {
 }
 
 func (r *Reader) endSource(src *source) {
-	src.input.frames.end(src)
+	src.input.decoder.flush(src)
 	src.End()
 	delete(r.pendingSources, src)
 	delete(src.input.sources, src.pid)

@@ -23,7 +23,7 @@ type Tee struct{ Stdout, Stderr *os.File }
 // would without the wrapper.
 type teeTarget struct {
 	file    *os.File
-	closed  atomic.Bool // its reader has closed it
+	hungUp  atomic.Bool // its reader has closed it
 	unwatch func()      // stops polling the file, and waits for that; nil if it is not being polled
 }
 
@@ -51,7 +51,7 @@ func (r *Reader) watchTeeTargets() {
 			defer close(done)
 			defer stop.Close()
 			if pollHangUp(file, stop, -1) {
-				r.enqueue(func() { r.hangUp(d) })
+				r.enqueue(func() { r.onTeeHangUp(d) })
 			}
 		}(d.file)
 	}
@@ -74,7 +74,7 @@ func (r *Reader) releaseUnusedTees() {
 	}
 	for _, d := range []*teeTarget{&r.stdout, &r.stderr} {
 		used := slices.ContainsFunc(streams, func(s *stream) bool {
-			to := r.teeTarget(s.Stderr)
+			to := r.teeTarget(s.IsStderr)
 			return !s.recordsOnly && (to == d || sameFile(to.file, d.file))
 		})
 		if d.file != nil && !used {
@@ -94,32 +94,32 @@ func (d *teeTarget) stopWatching() {
 
 func (r *Reader) forward(stderr bool, text []byte) {
 	d := r.teeTarget(stderr)
-	if d.file == nil || d.closed.Load() {
+	if d.file == nil || d.hungUp.Load() {
 		return
 	}
 	err := WriteAll(d.file, text)
 	switch {
 	case err == nil:
 	case platform.IsBrokenPipe(err):
-		d.closed.Store(true)
-		r.enqueue(func() { r.hangUp(d) })
+		d.hungUp.Store(true)
+		r.enqueue(func() { r.onTeeHangUp(d) })
 	default: // a full disk, for example; the log still gets the output
 		err = fmt.Errorf("pass on the command's output: %w", err)
 		r.teeErr.CompareAndSwap(nil, &err)
 	}
 }
 
-// hangUp closes the streams that are forwarded to d, unless OutliveTee is set. Their pending bytes are logged.
-func (r *Reader) hangUp(d *teeTarget) {
-	d.closed.Store(true)
+// onTeeHangUp closes the streams that are forwarded to d, unless OutliveTee is set. Their pending bytes are logged.
+func (r *Reader) onTeeHangUp(d *teeTarget) {
+	d.hungUp.Store(true)
 	if r.options.OutliveTee {
 		return
 	}
-	r.drainStreams(slices.DeleteFunc(r.currentStreams(), func(s *stream) bool { return s.recordsOnly || r.teeTarget(s.Stderr) != d }))
+	r.drainAndCloseStreams(slices.DeleteFunc(r.currentStreams(), func(s *stream) bool { return s.recordsOnly || r.teeTarget(s.IsStderr) != d }))
 }
 
 // TeeHungUp reports whether a reader of the Tee has closed its pipe.
-func (r *Reader) TeeHungUp() bool { return r.stdout.closed.Load() || r.stderr.closed.Load() }
+func (r *Reader) TeeHungUp() bool { return r.stdout.hungUp.Load() || r.stderr.hungUp.Load() }
 
 // TeeError returns the first error in writing to the Tee, other than a closed pipe.
 func (r *Reader) TeeError() error {

@@ -22,9 +22,9 @@ type watcher struct {
 // watchState is the watcher's part of a stream.
 type watchState struct{ fd int }
 
-// pending returns an upper bound on the number of unread bytes, or 0 if there are none.
-func (s *stream) pending() int {
-	if s.Terminal == "" {
+// unreadBytes returns an upper bound on the number of unread bytes, or 0 if there are none.
+func (s *stream) unreadBytes() int {
+	if s.TerminalID == "" {
 		n, _ := unix.IoctlGetUint32(s.fd, unix.TIOCINQ)
 		return int(n)
 	}
@@ -109,7 +109,7 @@ func (w *watcher) next(deadline time.Time) chunk {
 func (w *watcher) read(s *stream) chunk {
 	c := chunk{stream: s, pid: s.pid}
 	var n int
-	if s.perProcess {
+	if s.reportsWriterPID {
 		n, c.pid, c.err = w.receive(s.fd)
 	} else {
 		n, c.err = unix.Read(s.fd, w.buf)

@@ -36,7 +36,7 @@ func TestCloseDrainsTerminal(t *testing.T) {
 	}
 	defer theirs.Close()
 	in := &slowIntake{resume: make(chan struct{})}
-	end := ReadEnd{File: ours, Terminal: fileID(theirs)}
+	end := ReadEnd{File: ours, TerminalID: fileID(theirs)}
 	lines := fill(t, theirs)
 	r, err := Start(in, []ReadEnd{end}, Tee{}, Options{Plain: true})
 	testutil.Must(t, err)

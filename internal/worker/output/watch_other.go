@@ -18,13 +18,13 @@ type watcher struct {
 
 // watchState is the watcher's part of a stream.
 type watchState struct {
-	input   *input
-	taken   chan struct{} // signalled after each read, to make the goroutine wait again
-	removed chan struct{}
+	input    *input
+	readDone chan struct{} // signalled after each read, to make the goroutine wait again
+	removed  chan struct{}
 }
 
-// pending returns an upper bound on the number of unread bytes, or 0 if there are none.
-func (s *stream) pending() int { return s.input.pending() }
+// unreadBytes returns an upper bound on the number of unread bytes, or 0 if there are none.
+func (s *stream) unreadBytes() int { return s.input.unreadBytes() }
 
 func newWatcher() (*watcher, error) {
 	return &watcher{ready: make(chan *stream), woken: make(chan struct{}, 1), buf: make([]byte, 64<<10)}, nil
@@ -35,13 +35,13 @@ func (w *watcher) add(s *stream) (err error) {
 	if err != nil {
 		return err
 	}
-	s.taken, s.removed = make(chan struct{}, 1), make(chan struct{})
+	s.readDone, s.removed = make(chan struct{}, 1), make(chan struct{})
 	go func() {
 		for {
-			s.input.await()
+			s.input.waitReadable()
 			select {
 			case w.ready <- s:
-				<-s.taken
+				<-s.readDone
 			case <-s.removed:
 				return
 			}
@@ -71,7 +71,7 @@ func (w *watcher) next(deadline time.Time) chunk {
 }
 
 func (w *watcher) read(s *stream) chunk {
-	defer func() { s.taken <- struct{}{} }()
+	defer func() { s.readDone <- struct{}{} }()
 	select {
 	case <-s.removed:
 		return chunk{}

@@ -38,14 +38,14 @@ func TestPendingCountsUnreadBytes(t *testing.T) {
 	defer w.remove(s)
 	const line = "a line\n"
 	for round := range 200 {
-		if n := s.pending(); n != 0 {
+		if n := s.unreadBytes(); n != 0 {
 			t.Fatalf("round %d: %d bytes pending in an empty pipe", round, n)
 		}
 		for lines := 1; lines <= 2; lines++ {
 			if _, err := theirs.WriteString(line); err != nil {
 				t.Fatal(err)
 			}
-			if n := s.pending(); n != lines*len(line) {
+			if n := s.unreadBytes(); n != lines*len(line) {
 				t.Fatalf("round %d: %d bytes pending, want %d", round, n, lines*len(line))
 			}
 		}
@@ -62,7 +62,7 @@ func TestWatcherDrainsClosedPipe(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = theirs.Close()
-	if n := s.pending(); n != len("last") {
+	if n := s.unreadBytes(); n != len("last") {
 		t.Errorf("%d bytes pending", n)
 	}
 	if c := nextChunk(w); string(c.data) != "last" || c.err != nil {

@@ -67,7 +67,7 @@ func newChildTracker(states ending.StateDir, hasEnded func(pid int) bool) *child
 		taskFiles: map[int]*os.File{}, pruneSize: minPruneSize, scannedAt: time.Now()}
 }
 
-func (c *childTracker) Connected(pid int) {
+func (c *childTracker) OnConnect(pid int) {
 	watch, otherNamespace := ending.WatchProcessOOM(pid), runtime.GOOS == "linux" && c.hasEnded(pid)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -75,16 +75,16 @@ func (c *childTracker) Connected(pid int) {
 	c.checkSoon() // it may be about to set stuck_after
 }
 
-func (c *childTracker) Disconnected(pid int) {
+func (c *childTracker) OnDisconnect(pid int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.ensureProcessLocked(pid).pipeClosedAt = time.Now()
 	c.checkSoon()
 }
 
-func (c *childTracker) Crashed(trace string) { c.stateDir.MarkPanic(trace) }
+func (c *childTracker) OnCrash(trace string) { c.stateDir.MarkPanic(trace) }
 
-func (c *childTracker) Exited(exit output.ExitReport) *encode.Line {
+func (c *childTracker) OnExit(exit output.ExitReport) *encode.Line {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p := c.ensureProcessLocked(exit.PID)

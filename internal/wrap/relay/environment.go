@@ -43,10 +43,10 @@ func (e environment) set(name, value string) environment {
 
 func (e environment) withCapturedOutput(ends []output.ReadEnd) environment {
 	for _, end := range ends {
-		if end.Stderr {
-			e = e.set(stderrVariable, end.Writer)
+		if end.IsStderr {
+			e = e.set(stderrVariable, end.WriteEndID)
 		} else {
-			e = e.set(stdoutVariable, end.Writer)
+			e = e.set(stdoutVariable, end.WriteEndID)
 		}
 	}
 	return e

@@ -92,7 +92,7 @@ func startSubprocess(sp spec, log *slog.Logger) (backend, startReply, error) {
 	}
 	start := &wireSpec{Command: sp.CommandName, Options: sp.Options, Env: sp.Env}
 	for _, e := range sp.Ends {
-		start.Ends = append(start.Ends, wireReadEnd{e.Stderr, e.Writer, e.Terminal})
+		start.Ends = append(start.Ends, wireReadEnd{e.IsStderr, e.WriteEndID, e.TerminalID})
 	}
 	limit := time.AfterFunc(startTimeout, func() { _ = process.Kill() })
 	defer limit.Stop()

@@ -63,7 +63,7 @@ func (f *trackerFixture) end(pid int) { f.ended.Store(pid, true) }
 
 func (f *trackerFixture) report(exit output.ExitReport) {
 	f.end(exit.PID)
-	f.put(f.Exited(exit))
+	f.put(f.OnExit(exit))
 }
 
 func TestEndingsAreLoggedOnceWithinFiveSeconds(t *testing.T) {
@@ -77,10 +77,10 @@ func TestEndingsAreLoggedOnceWithinFiveSeconds(t *testing.T) {
 		want string
 	}{
 		"vanishes":             {func(f *trackerFixture) { f.end(2) }, died},
-		"vanishes with a pipe": {func(f *trackerFixture) { f.end(2); f.Disconnected(2) }, died},
-		"only closes its pipe": {func(f *trackerFixture) { f.Disconnected(2) }, ""},
+		"vanishes with a pipe": {func(f *trackerFixture) { f.end(2); f.OnDisconnect(2) }, died},
+		"only closes its pipe": {func(f *trackerFixture) { f.OnDisconnect(2) }, ""},
 		"has no task":          {func(f *trackerFixture) { f.write("2.context", ""); f.end(2) }, ""},
-		"reported soon":        {func(f *trackerFixture) { f.end(2); f.Disconnected(2); time.Sleep(2 * time.Second); f.report(failure) }, failed},
+		"reported soon":        {func(f *trackerFixture) { f.end(2); f.OnDisconnect(2); time.Sleep(2 * time.Second); f.report(failure) }, failed},
 		"reported late":        {func(f *trackerFixture) { f.end(2); time.Sleep(time.Minute); f.report(failure) }, died + "|" + failed},
 		"ends with the job":    {func(f *trackerFixture) { f.end(2); f.end(mainPID) }, "warn task cut short 2"},
 		"job ends by itself":   {func(f *trackerFixture) { f.end(2); f.setStatus(commandStatus{PID: mainPID, Ended: true}) }, died},
