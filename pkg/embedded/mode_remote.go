@@ -280,7 +280,7 @@ func (r *deathForwarder) deliver(ctx context.Context) (pending int) {
 	}
 	deaths, l := r.list(), r.master.reaper
 	// What cannot be delivered stays in its file, and Close reports it.
-	report, _ := sender.Drain(ctx, sender.DrainConfig{Dir: r.master.stateDir.bufferDir(), Target: l.target, Progress: &l.leftoverAcks})
+	report, _ := sender.Drain(ctx, sender.DrainConfig{Dir: r.master.stateDir.bufferDir(), Target: l.target, AckCount: &l.leftoverAcks})
 	l.orphans.add(report)
 	for _, d := range deaths {
 		if slices.ContainsFunc(d.buffers, func(b ring.FileStatus) bool { return b.RecountUnacked() > 0 }) {

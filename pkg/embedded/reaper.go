@@ -217,7 +217,7 @@ func (r *reaper) loadNewExits() []exitState {
 }
 
 func (r *reaper) drain(ctx context.Context) (errs error) {
-	cfg := sender.DrainConfig{Target: r.target, Progress: &r.leftoverAcks, OnDelivered: func(run sender.Run) error {
+	cfg := sender.DrainConfig{Target: r.target, AckCount: &r.leftoverAcks, OnDelivered: func(run sender.Run) error {
 		n := exitState{
 			ID: deathRunID(run.Run), Time: time.Now(), App: run.App, Worker: run.Worker, PID: run.PID, Run: run.Run,
 			Fields: run.Fields, LastSeq: run.Last, Recovered: run.Sent, Closed: run.Closed,

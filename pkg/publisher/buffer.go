@@ -21,7 +21,7 @@ func (p *Publisher) newBuffer() (_ *ring.Ring, err error) {
 	if size == Unlimited {
 		size, owner.UnlimitedBuffer = max(segmentSize, 2*p.cfg.MaxRecord), true
 		if p.cfg.BufferDir == "" {
-			p.cfg.BufferDir, err = sender.DefaultBufferDir(p.cfg.NATS, p.cfg.Prefix)
+			p.cfg.BufferDir, err = sender.MakeDefaultBufferDir(p.cfg.NATS, p.cfg.Prefix)
 			if err != nil {
 				return nil, err
 			}

@@ -40,7 +40,7 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target) {
 		if cfg.BufferDir == "" || natsconn.HasMaster(cfg.NATS) || p.supervisorDelivers() {
 			return
 		}
-		drain := sender.DrainConfig{Dir: cfg.BufferDir, Target: to, Progress: &l.progress}
+		drain := sender.DrainConfig{Dir: cfg.BufferDir, Target: to, AckCount: &l.progress}
 		for {
 			inUse := l.deliver(ctx, drain)
 			drain.Diagnostics = slog.New(slog.DiscardHandler) // from here on, deliver logs only new errors

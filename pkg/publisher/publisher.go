@@ -153,9 +153,9 @@ func (p *Publisher) start() (err error) {
 		return errors.Join(err, p.ring.Remove())
 	}
 	p.sender = link.NewSender(p.ring)
-	p.sender.MaxBatch, p.sender.Timeout = p.cfg.Batch, p.cfg.ackTimeout
-	p.sender.OnReject, p.sender.OnNoAck = p.overflow.onReject, p.onNoAck
-	p.sender.OnDiscard, p.sender.SendsHeartbeats = p.fallback.writeLine, true
+	p.sender.MaxBatch, p.sender.AckTimeout = p.cfg.Batch, p.cfg.ackTimeout
+	p.sender.OnDrop, p.sender.OnNoAck = p.overflow.onReject, p.onNoAck
+	p.sender.OnDroppedLine, p.sender.SendsHeartbeats = p.fallback.writeLine, true
 	p.ownsCrashOutput = p.setCrashOutput()
 	go p.sendLoop(link, ready)
 	p.leftovers.start(p, to)

@@ -43,7 +43,7 @@ func (p *Publisher) Stats() Stats {
 		Dropped:    r.TotalDropped(),
 		Buffered:   r.Pending,
 		Refused:    p.refused.Load(),
-		Resent:     p.sender.Resent.Load(),
+		Resent:     p.sender.ResendCount.Load(),
 		BufferUsed: r.UsedBytes,
 		BufferSize: r.Capacity,
 		Connected:  p.connected.Load(),

@@ -84,7 +84,7 @@ func renameReservedKeys(fields []byte) []byte {
 // sendTaskAnswers runs in the sender, between two batches.
 func (p *Publisher) sendTaskAnswers() {
 	for range len(p.taskAnswers.queue) {
-		p.sender.AnswerTasks(p.id.Run, *<-p.taskAnswers.queue)
+		p.sender.SendTaskAnswer(p.id.Run, *<-p.taskAnswers.queue)
 	}
 }
 

@@ -92,7 +92,7 @@ func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) er
 	ctx, stop := signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	stderr := cli.NewStatusWriter(o.Stderr)
-	cfg.Diagnostics, cfg.Progress = slog.New(slog.NewTextHandler(stderr, nil)), new(atomic.Uint64)
+	cfg.Diagnostics, cfg.AckCount = slog.New(slog.NewTextHandler(stderr, nil)), new(atomic.Uint64)
 	if o.WaitForSignal {
 		cfg.Diagnostics.Info("waiting for SIGTERM before draining", "dir", cfg.Dir)
 		<-ctx.Done()
@@ -100,7 +100,7 @@ func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) er
 		defer stop()
 	}
 	stopProgress := stderr.ShowProgress(func() string {
-		if n := cfg.Progress.Load(); n > 0 {
+		if n := cfg.AckCount.Load(); n > 0 {
 			return "drain: " + text.FormatCount(n) + " messages acknowledged"
 		}
 		return "drain: waiting for the NATS server and the collector"

@@ -99,7 +99,7 @@ func crashMessage(text string) string {
 			message = "fatal error: misuse of a lock"
 		case thrown && name == "runtime.newstack":
 			message = "fatal error: stack overflow"
-		case thrown && isAllocator(name):
+		case thrown && isRuntimeAllocFunc(name):
 			message = "fatal error: out of memory"
 		case !strings.HasPrefix(name, "runtime.") && !strings.HasPrefix(name, "internal/"):
 			return message + " in " + name
@@ -109,8 +109,8 @@ func crashMessage(text string) string {
 	return message
 }
 
-// isAllocator reports whether name is one of the runtime functions that throw when memory runs out.
-func isAllocator(name string) bool {
+// isRuntimeAllocFunc reports whether name is one of the runtime functions that throw when memory runs out.
+func isRuntimeAllocFunc(name string) bool {
 	return name == "runtime.sysMapOS" || name == "runtime.(*mcache).allocLarge" || name == "runtime.(*mcache).refill"
 }
 

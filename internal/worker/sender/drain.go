@@ -35,8 +35,8 @@ type DrainConfig struct {
 	Target
 	// AckTimeout is how long a buffer is retried without an acknowledgement before Drain moves on to the next. Zero: 5 s.
 	AckTimeout time.Duration
-	// Progress is incremented for each acknowledgement. It may be nil.
-	Progress *atomic.Uint64
+	// AckCount is incremented for each acknowledgement. It may be nil.
+	AckCount *atomic.Uint64
 	// OnDelivered is called when a run has been delivered, before its files are removed. If it fails, the files are kept
 	// and the next drain calls it again. It may be nil.
 	OnDelivered func(Run) error
@@ -220,7 +220,7 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 
 	run, err := d.deliver(ctx, r)
 	if err != nil {
-		d.logUndelivered(err)
+		d.handleUndelivered(err)
 		return err
 	}
 	if d.cfg.OnDelivered != nil {
@@ -250,8 +250,8 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 	return err
 }
 
-// logUndelivered logs, once per file, that a buffer is kept and what to do about it.
-func (d *drainer) logUndelivered(err error) {
+// handleUndelivered logs, once per file, that a buffer is kept and what to do about it.
+func (d *drainer) handleUndelivered(err error) {
 	var kept *UndeliveredError
 	var refusal *natsconn.PermissionError
 	if !errors.As(err, &kept) {
@@ -280,7 +280,7 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	s := d.link.NewSender(r)
-	s.OnReject = func() {} // the buffer counts it
+	s.OnDrop = func() {} // the buffer counts it
 	s.OnNoAck = func(since time.Duration) {
 		if err := s.Refusal(); err != nil {
 			cancel(err)
@@ -325,14 +325,14 @@ func (d *drainer) sendAll(ctx context.Context, s *Sender) error {
 		if err != nil || !sent {
 			return err
 		}
-		if _, after := s.ring.Progress(); after > before && d.cfg.Progress != nil {
-			d.cfg.Progress.Add(1)
+		if _, after := s.ring.Progress(); after > before && d.cfg.AckCount != nil {
+			d.cfg.AckCount.Add(1)
 		}
 	}
 }
 
-// DefaultBufferDir creates the default buffer directory for a worker that needs one. Each server and prefix has its own, such
+// MakeDefaultBufferDir creates the default buffer directory for a worker that needs one. Each server and prefix has its own, such
 // as logs-nats-127.0.0.1-4222, so that a dead worker's records do not end up in another log.
-func DefaultBufferDir(server natsserver.Config, prefix string) (string, error) {
+func MakeDefaultBufferDir(server natsserver.Config, prefix string) (string, error) {
 	return join.MakeUserBufferDir(cmp.Or(prefix, wire.DefaultPrefix) + "-" + cmp.Or(server.URLFile, natsconn.Redact(server.URL)))
 }

@@ -14,11 +14,11 @@ import (
 // A delivery is one message, which is republished until a final reply arrives.
 type delivery struct {
 	*Sender
-	out       *batchMessage
-	probing   bool // there seems to be no collector
-	timeouts  int  // consecutive timeouts
-	inDoubt   bool // it was published and not refused, so it may have arrived
-	triesLeft int  // rejections left before giving up
+	out            *batchMessage
+	probing        bool // there seems to be no collector
+	timeouts       int  // consecutive timeouts
+	mayHaveArrived bool // it was published and not refused, so it may have arrived
+	rejectionsLeft int  // rejections left before giving up
 
 	timeoutBackoff backoff.Backoff // retry delay after no reply
 	refusalBackoff backoff.Backoff // retry delay after "no responders" or a refusal
@@ -31,8 +31,8 @@ func (s *Sender) deliver(out *batchMessage, tries int, stop <-chan struct{}) (wi
 	}
 	defer s.timer.Stop()
 	d := delivery{
-		Sender: s, out: out, triesLeft: tries,
-		timeoutBackoff: backoff.Backoff{First: cmp.Or(s.Timeout, time.Second), Max: max(s.Timeout, 5*time.Second)},
+		Sender: s, out: out, rejectionsLeft: tries,
+		timeoutBackoff: backoff.Backoff{First: cmp.Or(s.AckTimeout, time.Second), Max: max(s.AckTimeout, 5*time.Second)},
 		refusalBackoff: backoff.Backoff{First: 10 * time.Millisecond, Max: time.Second / 2},
 	}
 	if s.waitingSince.IsZero() {
@@ -60,7 +60,7 @@ func (s *Sender) deliver(out *batchMessage, tries int, stop <-chan struct{}) (wi
 // shouldShrink reports whether this message should be replaced by a smaller probe. A message that may have arrived is resent
 // unchanged unless it is large, so that a stream can deduplicate it.
 func (d *delivery) shouldShrink() bool {
-	tooLarge := d.out.size > maxResendSize || d.out.size > probeSize && !d.inDoubt
+	tooLarge := d.out.size > maxResendSize || d.out.size > probeSize && !d.mayHaveArrived
 	return d.out.batch.Count > 1 && tooLarge
 }
 
@@ -82,9 +82,9 @@ func (d *delivery) publish() error {
 	err := d.link.nc.PublishMsg(d.out.msg)
 	switch {
 	case err == nil:
-		d.publishedAt, d.inDoubt = time.Now(), true
+		d.publishedAt, d.mayHaveArrived = time.Now(), true
 		if d.sentFirstSeq == d.out.batch.First {
-			d.Resent.Add(1)
+			d.ResendCount.Add(1)
 		}
 		d.sentFirstSeq = d.out.batch.First
 	case errors.Is(err, nats.ErrMaxPayload) && !d.out.batch.End && d.exceedsLimit():
@@ -142,14 +142,14 @@ func (d *delivery) handleReply(m *nats.Msg) (a wire.Ack, done bool) {
 	case a.Kind == wire.AckCommitted:
 		return a, b.End && a.Seq >= b.Last
 	case a.Kind == wire.AckReject:
-		d.triesLeft--
-		if d.triesLeft <= 0 {
+		d.rejectionsLeft--
+		if d.rejectionsLeft <= 0 {
 			return a, true
 		}
 	}
 	// Retry: the batch was refused for now, was rejected with tries left, or found no responders. Or the collector asks
 	// for earlier records, and this batch is the oldest that we hold.
-	d.timeouts, d.inDoubt = 0, false
+	d.timeouts, d.mayHaveArrived = 0, false
 	d.probing = d.probing || a.Kind == 0 || a.Kind == ackRefused
 	d.scheduleRetry(d.refusalBackoff.NextJittered())
 	if a.Kind == 0 && time.Since(d.waitingSince) >= d.refusalBackoff.Max && d.warnLimiter.allow() {

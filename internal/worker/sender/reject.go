@@ -17,9 +17,9 @@ type RefusedError struct{ Reason string }
 func (e *RefusedError) Error() string { return e.Reason }
 
 const (
-	// maxDiscards is how many consecutive records may be discarded. If the next is rejected too, the records are not
+	// maxConsecutiveDrops is how many consecutive records may be discarded. If the next is rejected too, the records are not
 	// the cause.
-	maxDiscards = 3
+	maxConsecutiveDrops = 3
 	// refusedPause is the retry delay for a refused run.
 	refusedPause = 5 * time.Second
 )
@@ -36,7 +36,7 @@ func (s *Sender) Refusal() error {
 // by record, so that only the offending records are lost.
 func (s *Sender) handleRejection(out *batchMessage, a wire.Ack, stop <-chan struct{}) error {
 	b := out.batch
-	if a.RejectsRun() || s.discards >= maxDiscards {
+	if a.RejectsRun() || s.consecutiveDrops >= maxConsecutiveDrops {
 		return s.handleRefusal(fmt.Sprintf("the collector rejects every batch (%s): check the NATS server's subject mappings for %s", a.Reason, s.subject), stop)
 	}
 	s.diag.Error("the collector rejects a batch", "first", b.First, "last", b.Last, "count", b.Count, "reason", a.Reason)
@@ -45,14 +45,14 @@ func (s *Sender) handleRejection(out *batchMessage, a wire.Ack, stop <-chan stru
 		s.diag.Warn("batch compression is turned off; retrying uncompressed")
 		s.compress = false
 	case b.Count > 1:
-		s.isolateUpTo = b.Last
+		s.sendSinglyUpTo = b.Last
 	default:
 		line := slices.Clone(out.msg.Data)
-		s.discards++
+		s.consecutiveDrops++
 		s.ring.RejectOldest()
-		s.OnReject()
-		if s.OnDiscard != nil {
-			s.OnDiscard(line)
+		s.OnDrop()
+		if s.OnDroppedLine != nil {
+			s.OnDroppedLine(line)
 		}
 	}
 	return nil
@@ -66,7 +66,7 @@ func (s *Sender) handleRefusal(reason string, stop <-chan struct{}) error {
 	s.window.onOutage()
 	s.OnNoAck(math.MaxInt64) // callers should not wait
 	select {
-	case <-time.After(cmp.Or(s.Timeout, refusedPause)):
+	case <-time.After(cmp.Or(s.AckTimeout, refusedPause)):
 		return nil
 	case <-stop:
 		return errAborted

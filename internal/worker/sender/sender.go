@@ -20,12 +20,12 @@ import (
 // they are acknowledged, and only then releases them. It is not safe for concurrent use.
 type Sender struct {
 	MaxBatch        int                       // maximum bytes in a message, before compression
-	Timeout         time.Duration             // initial acknowledgement timeout; 0 means 1 s
-	OnReject        func()                    // called when a record is discarded
+	AckTimeout      time.Duration             // initial acknowledgement timeout; 0 means 1 s
+	OnDrop          func()                    // called when a record is discarded
 	OnNoAck         func(since time.Duration) // called after each failed attempt, with the time spent waiting
-	OnDiscard       func(line []byte)         // receives each discarded record; may be nil
+	OnDroppedLine   func(line []byte)         // receives each discarded record; may be nil
 	SendsHeartbeats bool                      // the caller promises to call Heartbeat
-	Resent          atomic.Uint64             // resent messages; any goroutine may read it
+	ResendCount     atomic.Uint64             // resent messages; any goroutine may read it
 
 	link     *Link
 	ring     *ring.Ring
@@ -34,19 +34,19 @@ type Sender struct {
 	stream   string // may acknowledge on the collector's behalf
 	compress bool   // compress batches
 
-	refusal      atomic.Pointer[RefusedError]
-	window       batchWindow
-	lastAcked    wire.Batch // the last fully acknowledged batch
-	sentFirstSeq uint64     // first seq of the last message
-	publishedAt  time.Time  // when the last message was sent
-	waitingSince time.Time  // when the wait for a reply began; zero: not waiting
-	discards     int        // records discarded since the last acknowledgement
+	refusal          atomic.Pointer[RefusedError]
+	window           batchWindow
+	lastAcked        wire.Batch // the last fully acknowledged batch
+	sentFirstSeq     uint64     // first seq of the last message
+	publishedAt      time.Time  // when the last message was sent
+	waitingSince     time.Time  // when the wait for a reply began; zero: not waiting
+	consecutiveDrops int        // records discarded since the last acknowledgement
 
-	isolateUpTo uint64 // records up to this seq were rejected together: they are sent one by one
-	truncateBuf []byte // a record truncated to the server's limit
-	compressBuf []byte // the batch, compressed
-	timer       *time.Timer
-	warnLimiter rateLimiter
+	sendSinglyUpTo uint64 // records up to this seq were rejected together: they are sent one by one
+	truncateBuf    []byte // a record truncated to the server's limit
+	compressBuf    []byte // the batch, compressed
+	timer          *time.Timer
+	warnLimiter    rateLimiter
 }
 
 // NewSender returns a Sender for the records of r. The caller must set OnReject and OnNoAck.
@@ -102,7 +102,7 @@ func (s *Sender) Send(stop <-chan struct{}) (bool, error) {
 	if a.Seq >= out.batch.Last {
 		s.lastAcked = out.batch
 	}
-	s.discards = 0
+	s.consecutiveDrops = 0
 	s.refusal.Store(nil)
 	s.window.onAck(time.Since(s.publishedAt), s.ring.UsedBytes(), s.MaxBatch)
 	return true, nil
@@ -116,7 +116,7 @@ func (s *Sender) nextBatch() (out *batchMessage, tries int) {
 		return nil, 0
 	}
 	tries = maxRejections
-	if b.First <= s.isolateUpTo {
+	if b.First <= s.sendSinglyUpTo {
 		lines, b, _ = s.ring.PeekBatch(limit, 1)
 		tries = 1
 	}
@@ -171,8 +171,8 @@ func (s *Sender) Heartbeat() {
 	}
 }
 
-// AnswerTasks sends an answer to a roll call's question, at most once. Call it only while no batch is in flight.
-func (s *Sender) AnswerTasks(run string, a wire.TaskAnswer) {
+// SendTaskAnswer sends an answer to a roll call's question, at most once. Call it only while no batch is in flight.
+func (s *Sender) SendTaskAnswer(run string, a wire.TaskAnswer) {
 	if s.lastAcked.Last == 0 && len(a.Tasks)+a.UnlistedCount == 0 {
 		return // the collector has not seen this run, so it does not wait for its reply
 	}

@@ -35,7 +35,7 @@ func (l *Link) sendRun(ctx context.Context, id record.Identity, lines []*encode.
 		}
 	}
 	s := l.NewSender(r)
-	s.OnReject, s.OnNoAck = func() {}, func(time.Duration) {}
+	s.OnDrop, s.OnNoAck = func() {}, func(time.Duration) {}
 	adjust(s)
 	for sent := true; sent && err == nil; {
 		sent, err = s.Send(ctx.Done())

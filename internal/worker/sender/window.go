@@ -12,8 +12,8 @@ type batchWindow struct {
 
 const (
 	probeSize = 4 << 10
-	// probeRate limits unanswered traffic, in bytes per second. A single record can be larger than probeSize.
-	probeRate = 80_000
+	// maxProbeBytesPerSec limits unanswered traffic, in bytes per second. A single record can be larger than probeSize.
+	maxProbeBytesPerSec = 80_000
 	// maxResendSize is the largest unacknowledged batch that is resent unchanged as a probe.
 	maxResendSize = 256 << 10
 	// minWindow is the smallest batch size that is still efficient for server and collector.
@@ -55,4 +55,6 @@ func (w *batchWindow) onAck(rtt time.Duration, backlog, maxSize int) {
 }
 
 // probePause returns the minimum time between two probes of size bytes.
-func probePause(size int) time.Duration { return time.Duration(size) * time.Second / probeRate }
+func probePause(size int) time.Duration {
+	return time.Duration(size) * time.Second / maxProbeBytesPerSec
+}

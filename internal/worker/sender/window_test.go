@@ -50,7 +50,7 @@ func TestWhichBatchesShrinkToProbes(t *testing.T) {
 		size, count   int
 		inDoubt, want bool
 	}{{100 << 10, 9, false, true}, {100 << 10, 9, true, false}, {1 << 20, 9, true, true}, {1 << 20, 1, false, false}, {probeSize, 9, false, false}} {
-		if d := (delivery{out: &batchMessage{batch: wire.Batch{Count: c.count}, size: c.size}, inDoubt: c.inDoubt}); d.shouldShrink() != c.want {
+		if d := (delivery{out: &batchMessage{batch: wire.Batch{Count: c.count}, size: c.size}, mayHaveArrived: c.inDoubt}); d.shouldShrink() != c.want {
 			t.Errorf("%+v", c)
 		}
 	}

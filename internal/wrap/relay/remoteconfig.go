@@ -22,7 +22,7 @@ func RemoteConfig(cfg publisher.Config) (_ publisher.Config, env []string) {
 	}
 	if cfg.BufferDir == "" {
 		var err error
-		cfg.BufferDir, err = sender.DefaultBufferDir(cfg.NATS, cfg.Prefix)
+		cfg.BufferDir, err = sender.MakeDefaultBufferDir(cfg.NATS, cfg.Prefix)
 		if err != nil {
 			cfg.Diagnostics.Warn("the buffer is in memory: records not delivered when the command ends will be lost", "error", err)
 		}
