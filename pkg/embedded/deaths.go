@@ -106,7 +106,7 @@ func (m *Master) handleExit(n exitState) {
 	m.mode().handleExit(n)
 	r := m.reaper
 	r.mu.Lock()
-	if level, _ := n.Exit.Describe(); n.Exit != nil && n.Exit.StopCause == "" && level >= record.Error {
+	if level, _ := n.Exit.LevelAndMessage(); n.Exit != nil && n.Exit.StopCause == "" && level >= record.Error {
 		r.lastDeath = n.Time
 	}
 	delete(r.supervised, n.PID)
@@ -259,7 +259,7 @@ func (m *Master) loadTasks(n *exitState) {
 			_ = os.Remove(path) // or sweepTasks does
 		}
 	}
-	if n.Exit != nil && !cmp.Or(n.Tasks, n.Exit.State).HasUnwound() {
+	if n.Exit != nil && !cmp.Or(n.Tasks, n.Exit.State).HasUnwoundTasks() {
 		return
 	}
 	for _, b := range m.listWorkerBuffers(n.Worker) {
@@ -280,7 +280,7 @@ func (w *workerRun) attributeTasks() (how *ending.ProcessEnd, named, cut *ending
 	end := *exit.Exit
 	cmp.Or(tasks, end.State).BlameTask(panicked)
 	if tasks != nil {
-		cut = end.AttributeTasks(tasks)
+		cut = end.AttachAndSplitTasks(tasks)
 	} else {
 		cut = end.State.BystanderTasks() // the relay has logged the rest, but may not have seen the panic
 	}

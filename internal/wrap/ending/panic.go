@@ -10,8 +10,8 @@ import (
 // A Go panic unwinds its tasks before it is known to be fatal. Such a task is blamed only if it appears in the stack trace
 // that the runtime then prints. A relay finds that trace in standard error, and a master in the crash output.
 
-// MarkPanic marks the task that appears in a fatal stack trace, for [StateDir.Take]. Any process may have printed the trace.
-func (d StateDir) MarkPanic(trace string) {
+// MarkPanickedTask marks the task that appears in a fatal stack trace, for [StateDir.Take]. Any process may have printed the trace.
+func (d StateDir) MarkPanickedTask(trace string) {
 	ref := task.RefFromStack(trace)
 	recovered := strings.Contains(trace, "runtime/debug.Stack(") && !strings.Contains(trace, "\tgoroutine ") // unless it is quoted in a later panic
 	if ref.ID() != 0 && !recovered {
@@ -39,8 +39,8 @@ func (s *State) BlameTask(id uint64) {
 	s.Bystanders = slices.DeleteFunc(s.Bystanders, func(t task.Task) bool { return t.ID == outer })
 }
 
-// HasUnwound reports whether there are unwound tasks that a stack trace could still blame. s may be nil.
-func (s *State) HasUnwound() bool { return s != nil && len(s.Unwound) > 0 }
+// HasUnwoundTasks reports whether there are unwound tasks that a stack trace could still blame. s may be nil.
+func (s *State) HasUnwoundTasks() bool { return s != nil && len(s.Unwound) > 0 }
 
 // BystanderTasks returns the tasks that another task's panic cut short, or nil. s may be nil.
 func (s *State) BystanderTasks() *State {

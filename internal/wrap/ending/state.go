@@ -82,7 +82,7 @@ func (d StateDir) Take(pid int) *State {
 
 // Peek is [StateDir.Take] without removing the files.
 func (d StateDir) Peek(pid int) *State {
-	return StateOf(d.ReadTasks(pid), lastCrash(d.read(pid, stackSuffix)))
+	return StateOf(d.ReadTasks(pid), lastCrash(d.readTail(pid, stackSuffix)))
 }
 
 // ReadTasks returns the tasks of a process, which may be running.
@@ -106,23 +106,23 @@ func (d StateDir) PIDs() (pids []int) {
 	return slices.Compact(pids)
 }
 
-// HasStack reports whether a process has a stack file that has not been taken yet. Only the Python module creates one.
-func (d StateDir) HasStack(pid int) bool {
+// HasStackFile reports whether a process has a stack file that has not been taken yet. Only the Python module creates one.
+func (d StateDir) HasStackFile(pid int) bool {
 	_, err := os.Stat(d.path(pid, stackSuffix))
 	return err == nil
 }
 
 // CrashedPIDs returns the processes whose files report a fatal signal and have not been taken.
 func (d StateDir) CrashedPIDs() []int {
-	return slices.DeleteFunc(d.PIDs(), func(pid int) bool { return crashSignal(lastCrash(d.read(pid, stackSuffix))) == "" })
+	return slices.DeleteFunc(d.PIDs(), func(pid int) bool { return crashSignal(lastCrash(d.readTail(pid, stackSuffix))) == "" })
 }
 
 func (d StateDir) path(pid int, suffix string) string {
 	return filepath.Join(string(d), strconv.Itoa(pid)+suffix)
 }
 
-// read returns the last maxReadSize bytes of a file, or nil if it cannot be opened.
-func (d StateDir) read(pid int, suffix string) []byte {
+// readTail returns the last maxReadSize bytes of a file, or nil if it cannot be opened.
+func (d StateDir) readTail(pid int, suffix string) []byte {
 	if d == "" {
 		return nil
 	}

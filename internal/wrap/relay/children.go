@@ -82,7 +82,7 @@ func (c *childTracker) OnDisconnect(pid int) {
 	c.checkSoon()
 }
 
-func (c *childTracker) OnCrash(trace string) { c.stateDir.MarkPanic(trace) }
+func (c *childTracker) OnCrash(trace string) { c.stateDir.MarkPanickedTask(trace) }
 
 func (c *childTracker) OnExit(exit output.ExitReport) *encode.Line {
 	c.mu.Lock()
@@ -144,7 +144,7 @@ func (c *childTracker) ensureProcessLocked(pid int) *process {
 func (c *childTracker) canForget(pid int, p *process) bool {
 	switch {
 	case p.endedAt.IsZero():
-		return !c.stateDir.HasStack(pid) && c.hasEnded(pid)
+		return !c.stateDir.HasStackFile(pid) && c.hasEnded(pid)
 	case p.state != nil && p.parentPID == 0:
 		return time.Since(p.endedAt) > 24*time.Hour
 	}

@@ -87,11 +87,11 @@ func (r *Relay) AttachState(end *ending.ProcessEnd) {
 		return
 	}
 	pid, states := r.cmd.Process.Pid, ending.StateDirIn(environment(r.cmd.Env).get(output.RelayVariable))
-	if end.MayBePanic() && states.Peek(pid).HasUnwound() {
+	if end.MayBePanic() && states.Peek(pid).HasUnwoundTasks() {
 		r.awaitStackTrace()
 	}
 	state := states.Take(pid)
-	cut := end.AttributeTasks(state)
+	cut := end.AttachAndSplitTasks(state)
 	if cut != nil && cut != state {
 		state.Bystanders, state.More = nil, 0 // otherwise a master would log them too
 	}
