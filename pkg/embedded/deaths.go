@@ -70,7 +70,7 @@ func (m *Master) supervise(name string, cmd *exec.Cmd) (exited func(host.Command
 			if cmd.ProcessState != nil && end.Exit != nil {
 				exit := *end.Exit
 				exit.Expected = exit.Success()
-				n.Run, n.Exit, n.Shown = end.OutputRun, &exit, end.Shown
+				n.Run, n.Exit, n.Shown = end.OutputRun, &exit, end.AlreadyShown
 			}
 			m.handleExit(n)
 			reported()

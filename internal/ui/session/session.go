@@ -210,7 +210,7 @@ func (s *session) handleExit(i int, e process.ChildEnd) {
 			s.printNote(m.name + ": " + process.MsgOrphansEnded)
 		}
 	}
-	m.reportExit(host.CommandEnd{OutputRun: e.Output.Run, Exit: e.Exit, Shown: s.wrapsSingleCommand()})
+	m.reportExit(host.CommandEnd{OutputRun: e.Output.Run, Exit: e.Exit, AlreadyShown: s.wrapsSingleCommand()})
 }
 
 // showProgress shows live progress on a terminal, until hide is called.

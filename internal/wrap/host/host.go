@@ -32,9 +32,9 @@ type Master interface {
 
 // A CommandEnd is a supervisor's report of how a command ended.
 type CommandEnd struct {
-	OutputRun string
-	Exit      *ending.ProcessEnd // nil if the command was not waited for
-	Shown     bool               // the supervisor's own exit status already shows it to the user
+	OutputRun    string
+	Exit         *ending.ProcessEnd // nil if the command was not waited for
+	AlreadyShown bool               // the supervisor's own exit status already shows it to the user
 }
 
 // Of returns the internal interface of an *embedded.Master. Package embedded sets it.
