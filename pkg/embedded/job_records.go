@@ -40,7 +40,7 @@ func (m *Master) beginSharedJob(ctx context.Context) {
 	start, err := m.createJobBuffer(m.job)
 	if err == nil {
 		m.jobBoundaries.buffer, err = m.createJobBuffer(m.job)
-		err = errors.Join(err, m.saveJobStart(ctx, start, m.jobBoundaries.Began, m.jobBoundaries.StartFields(m.cfg.App, m.cfg.LogArgs)))
+		err = errors.Join(err, m.saveJobStart(ctx, start, m.jobBoundaries.StartedAt, m.jobBoundaries.StartFields(m.cfg.App, m.cfg.LogArgs)))
 	}
 	if err != nil { // no warning: the workers' buffers fail alike, and report it
 		m.cfg.Diagnostics.Info("the start or end of this job will not be in the log", "error", err)

@@ -74,7 +74,7 @@ func scriptFromEnv() (s scriptProcess, j job.Job) {
 	if !s.announcesExit {
 		j.Name, s.PID = "python", os.Getpid()
 	}
-	j.Began, j.Args, j.Dir, j.PID = time.Now(), s.Args, s.Dir, s.PID
+	j.StartedAt, j.Args, j.Dir, j.PID = time.Now(), s.Args, s.Dir, s.PID
 	return s, j
 }
 

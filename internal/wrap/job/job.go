@@ -15,17 +15,17 @@ import (
 
 // A Job is one start of a program that opens or shares a log directory.
 type Job struct {
-	Args  []string // the program and its arguments
-	Name  string   // if set, it is logged as the command instead of Args
-	Dir   string   // the working directory
-	PID   int
-	Began time.Time
+	Args      []string // the program and its arguments
+	Name      string   // if set, it is logged as the command instead of Args
+	Dir       string   // the working directory
+	PID       int
+	StartedAt time.Time
 }
 
 // Current returns the job of this process, beginning now.
 func Current() Job {
 	dir, _ := os.Getwd() // the directory may have been deleted
-	return Job{Args: os.Args, Dir: dir, PID: os.Getpid(), Began: time.Now()}
+	return Job{Args: os.Args, Dir: dir, PID: os.Getpid(), StartedAt: time.Now()}
 }
 
 type contextKey struct{}
@@ -76,5 +76,5 @@ func (j Job) DeathRecord(attrs ...slog.Attr) Record {
 }
 
 func (j Job) durationAttrs(end time.Time) []slog.Attr {
-	return []slog.Attr{slog.Int64("duration_ms", end.Sub(j.Began).Milliseconds())}
+	return []slog.Attr{slog.Int64("duration_ms", end.Sub(j.StartedAt).Milliseconds())}
 }

@@ -13,8 +13,8 @@ const maxLabelLen = 256 // bytes
 
 var (
 	// subcommandTools take a subcommand or target as their first word, which is not a secret.
-	subcommandTools = []string{"make", "go", "npm", "cargo", "git"}
-	plainWord       = lazyregexp.New(`^[A-Za-z][\w-]{0,31}$`)
+	subcommandTools   = []string{"make", "go", "npm", "cargo", "git"}
+	subcommandPattern = lazyregexp.New(`^[A-Za-z][\w-]{0,31}$`)
 	// selfContainedOption matches options that cannot take the next word as their value.
 	selfContainedOption = lazyregexp.New(`=|^(-j\d+|-[skq]|--silent|--quiet)$`)
 
@@ -63,7 +63,7 @@ func (j Job) subcommand() string {
 	}
 	for i := 1; i < len(j.Args); i++ {
 		switch arg := j.Args[i]; {
-		case plainWord.MatchString(arg):
+		case subcommandPattern.MatchString(arg):
 			return arg
 		case arg == "-C":
 			i++
