@@ -118,7 +118,7 @@ func (s *session) startMaster(ctx context.Context, supervisor *process.Superviso
 // finish writes the report and returns the exit code. A signal cuts the report short, and leaves the code as it is.
 func (s *session) finish(ctx context.Context, supervisor *process.Supervisor, closeErr error, stdout io.Writer) (code int, err error) {
 	r := s.buildReport(closeErr)
-	r.Interrupted = supervisor.StopSignal != nil
+	r.Interrupted = supervisor.FirstStopSignal != nil
 	if s.firstFailed != nil {
 		r.ExitCode = process.ExitCode(s.firstFailed.State)
 	}
@@ -128,7 +128,7 @@ func (s *session) finish(ctx context.Context, supervisor *process.Supervisor, cl
 		}
 	}
 	if r.Interrupted && supervisor.ForcedQuit && !s.wrapsSingleCommand() {
-		r.ExitCode = process.SignalExitCode(supervisor.StopSignal)
+		r.ExitCode = process.SignalExitCode(supervisor.FirstStopSignal)
 	}
 	updateExit := func() int {
 		if !s.Command.Transparent || s.Strict {

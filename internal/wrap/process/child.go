@@ -165,7 +165,7 @@ func (c *Child) exitTime() time.Time {
 	return c.exitedAt
 }
 
-func (c *Child) running() bool {
+func (c *Child) unfinished() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return !c.finished

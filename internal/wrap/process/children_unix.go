@@ -77,7 +77,7 @@ func RaiseExitSignal(st *os.ProcessState) {
 	if !ok || !ws.Signaled() {
 		return
 	}
-	if os.Getpid() != 1 && makeFatal(ws.Signal()) {
+	if os.Getpid() != 1 && makeSignalFatal(ws.Signal()) {
 		_ = syscall.Kill(os.Getpid(), ws.Signal())
 		time.Sleep(time.Second) // the signal may be delivered to another thread
 	}

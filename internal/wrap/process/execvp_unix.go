@@ -35,8 +35,8 @@ func lookPath(name string, env []string) (string, error) {
 	return "", &exec.Error{Name: name, Err: exec.ErrNotFound}
 }
 
-// execvp starts cmd. A script without "#!" runs under /bin/sh.
-func execvp(cmd *exec.Cmd) error {
+// startWithShellFallback starts cmd. A script without "#!" runs under /bin/sh.
+func startWithShellFallback(cmd *exec.Cmd) error {
 	err := cmd.Start()
 	if !errors.Is(err, syscall.ENOEXEC) || !isText(cmd.Path) {
 		return err

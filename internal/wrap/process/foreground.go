@@ -61,8 +61,8 @@ func (s *Supervisor) handleForegroundSignal(sig os.Signal, now time.Time) (quit 
 	c.trackStopSignal(sig)
 	defer s.foreground.suspension.onSignal(sig, now, c)
 	requestsExit := s.signals.requestsExit(sig)
-	if requestsExit && s.StopSignal == nil {
-		s.StopSignal = sig
+	if requestsExit && s.FirstStopSignal == nil {
+		s.FirstStopSignal = sig
 	}
 	if exited := c.exitTime(); !exited.IsZero() {
 		return requestsExit && now.Sub(exited) > SignalDebounce // an earlier signal is the one that ended the command

@@ -29,7 +29,7 @@ type group struct{ leader *os.Process }
 
 // startGroup starts cmd.
 func startGroup(cmd *exec.Cmd) (group, error) {
-	err := execvp(cmd)
+	err := startWithShellFallback(cmd)
 	return group{cmd.Process}, err
 }
 

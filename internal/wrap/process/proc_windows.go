@@ -45,7 +45,7 @@ func endedBy(sig os.Signal, st *os.ProcessState) bool {
 // lookPath finds a program in this process's PATH.
 func lookPath(name string, _ []string) (string, error) { return exec.LookPath(name) }
 
-func execvp(cmd *exec.Cmd) error { return cmd.Start() }
+func startWithShellFallback(cmd *exec.Cmd) error { return cmd.Start() }
 
 // replaceProcess does nothing: Windows has no exec.
 func replaceProcess(string, []string) error { return nil }

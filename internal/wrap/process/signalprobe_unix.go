@@ -20,7 +20,7 @@ import (
 type signalProbe struct {
 	cmd               *exec.Cmd // nil if there is no probe
 	requests, replies *os.File
-	lines             *bufio.Reader // reads replies
+	replyReader       *bufio.Reader // reads replies
 
 	received map[string]bool         // names of signals that it has reported and that are not handled yet
 	lastSent map[os.Signal]time.Time // when each signal was last sent to the group
@@ -43,7 +43,7 @@ func (w *signalProbe) start() {
 		_, _ = requests.Close(), replies.Close()
 		return
 	}
-	w.cmd, w.requests, w.replies, w.lines = cmd, requests, replies, bufio.NewReader(replies)
+	w.cmd, w.requests, w.replies, w.replyReader = cmd, requests, replies, bufio.NewReader(replies)
 }
 
 // waitReady waits until the probe is listening. It discards the signals received so far, because the command has not started
@@ -99,7 +99,7 @@ func (w *signalProbe) poll() {
 	_, _ = w.requests.WriteString("\n")
 	_ = w.replies.SetReadDeadline(time.Now().Add(5 * time.Second))
 	for {
-		line, err := w.lines.ReadString('\n')
+		line, err := w.replyReader.ReadString('\n')
 		if err != nil {
 			break
 		}

@@ -39,10 +39,10 @@ type Command struct {
 
 // A Supervisor runs copies of a command. From one goroutine, call New, then Start for each copy, then Run.
 type Supervisor struct {
-	// StopSignal is the first signal that requested an exit. ForcedQuit is set if the supervisor quit immediately. Read them after
+	// FirstStopSignal is the first signal that requested an exit. ForcedQuit is set if the supervisor quit immediately. Read them after
 	// Run.
-	StopSignal os.Signal
-	ForcedQuit bool
+	FirstStopSignal os.Signal
+	ForcedQuit      bool
 	// BeforeStart, if set, is called by Start with the run under which the output is logged, before the command starts.
 	BeforeStart func(run string)
 
@@ -179,9 +179,9 @@ func (s *Supervisor) handleSignal(sig os.Signal, now time.Time) (quit bool) {
 		first, repeated := s.firstSignalAt[sig]
 		duplicate := repeated && now.Sub(first) < SignalDebounce
 		quits := sig == os.Interrupt || s.command.SignalGroup
-		running := slices.ContainsFunc(s.children, (*Child).running)
-		if s.StopSignal == nil {
-			s.StopSignal = sig
+		running := slices.ContainsFunc(s.children, (*Child).unfinished)
+		if s.FirstStopSignal == nil {
+			s.FirstStopSignal = sig
 		}
 		switch {
 		case duplicate && (quits || !running):

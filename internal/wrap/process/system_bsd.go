@@ -20,8 +20,8 @@ func stoppedOnTerminalIO(int) bool { return false }
 // findZombie returns 0. It is needed only by a container's PID 1, which runs on Linux.
 func findZombie() int { return 0 }
 
-// makeFatal resets the signal's handling, and reports whether the Go runtime then lets it kill this process silently.
-func makeFatal(sig syscall.Signal) bool {
+// makeSignalFatal resets the signal's handling, and reports whether the Go runtime then lets it kill this process silently.
+func makeSignalFatal(sig syscall.Signal) bool {
 	signal.Reset(sig)
 	switch sig {
 	case syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGKILL:

@@ -36,9 +36,9 @@ func stoppedOnTerminalIO(pid int) bool {
 // findZombie returns the PID of a child that has exited and was not reaped, or 0.
 func findZombie() int { return int(waitid(unix.P_ALL, 0, unix.WEXITED|unix.WNOWAIT).pid) }
 
-// makeFatal restores a signal's default action, and reports whether the signal will now kill this process. The Go runtime
+// makeSignalFatal restores a signal's default action, and reports whether the signal will now kill this process. The Go runtime
 // would ignore it or print a stack trace. Core dumps are disabled: the command has written its own, if any.
-func makeFatal(sig syscall.Signal) bool {
+func makeSignalFatal(sig syscall.Signal) bool {
 	_, err := setAction(sig, &sigaction{handler: sigDefault})
 	return sig == syscall.SIGKILL || err == nil && unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0) == nil
 }

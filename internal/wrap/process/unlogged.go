@@ -34,7 +34,7 @@ func RunUnlogged(command Command, copies int) (code int, err error) {
 	var started []*exec.Cmd
 	for range copies {
 		cmd := &exec.Cmd{Path: path, Args: command.Args, Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr}
-		err = execvp(cmd)
+		err = startWithShellFallback(cmd)
 		if err != nil {
 			err = fmt.Errorf("start %s: %w", command.Args[0], err)
 			break
