@@ -130,7 +130,7 @@ func (r *remoteMode) flush(ctx context.Context) error {
 }
 
 func (r *remoteMode) hideSecrets(env []string) []string {
-	env, err := r.secrets.Hide(env)
+	env, err := r.secrets.ReplaceSecrets(env)
 	if err != nil {
 		r.master.cfg.Diagnostics.Error("a worker gets no NATS credentials: give them as a file", "error", err)
 	}

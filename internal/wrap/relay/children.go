@@ -22,14 +22,14 @@ type childTracker struct {
 	hasEnded func(pid int) bool
 	wake     chan struct{} // signalled when a record may become due
 
-	mu        sync.Mutex
-	processes map[int]*process // by pid
-	taskFiles map[int]*os.File // by pid; see NewTaskFile
-	pruneSize int              // prune processes when it reaches this size
-	command   commandStatus
-	cutShort  []cutShortTasks
-	deaths    []death   // recent deaths
-	scannedAt time.Time // when the processes were last checked
+	mu             sync.Mutex
+	processes      map[int]*process // by pid
+	taskFiles      map[int]*os.File // by pid; see NewTaskFile
+	pruneThreshold int              // prune processes when it reaches this size
+	command        commandStatus
+	cutShort       []cutShortTasks
+	deaths         []death   // recent deaths
+	scannedAt      time.Time // when the processes were last checked
 }
 
 // A process is a tracked process. It is remembered for a while after it ends, because its parent may report late.
@@ -43,7 +43,7 @@ type process struct {
 	parentPID      int       // 0 if unknown
 	stopRequested  bool      // its parent terminated it on purpose
 	daemon         bool      // see output.ExitReport
-	endedAlone     bool      // it did not end together with the whole job
+	endedBeforeJob bool      // it did not end together with the whole job
 	stateTaken     bool      // its files were read into state and removed, and its tasks are accounted for
 	state          *ending.State
 }
@@ -60,11 +60,11 @@ type commandStatus struct {
 	Cleanup bool          // see ending.ProcessEnd
 }
 
-const minPruneSize = 1024
+const minPruneThreshold = 1024
 
 func newChildTracker(states ending.StateDir, hasEnded func(pid int) bool) *childTracker {
 	return &childTracker{stateDir: states, hasEnded: hasEnded, wake: make(chan struct{}, 1), processes: map[int]*process{},
-		taskFiles: map[int]*os.File{}, pruneSize: minPruneSize, scannedAt: time.Now()}
+		taskFiles: map[int]*os.File{}, pruneThreshold: minPruneThreshold, scannedAt: time.Now()}
 }
 
 func (c *childTracker) OnConnect(pid int) {
@@ -132,9 +132,9 @@ func (c *childTracker) ensureProcessLocked(pid int) *process {
 	if c.processes[pid] != nil {
 		return c.processes[pid]
 	}
-	if len(c.processes) >= c.pruneSize {
+	if len(c.processes) >= c.pruneThreshold {
 		maps.DeleteFunc(c.processes, c.canForget)
-		c.pruneSize = minPruneSize + 2*len(c.processes)
+		c.pruneThreshold = minPruneThreshold + 2*len(c.processes)
 	}
 	c.processes[pid] = &process{}
 	return c.processes[pid]

@@ -32,8 +32,8 @@ func (e environment) get(name string) string {
 	return ""
 }
 
-// set sets a variable, or removes it if value is empty.
-func (e environment) set(name, value string) environment {
+// with sets a variable, or removes it if value is empty.
+func (e environment) with(name, value string) environment {
 	e = slices.DeleteFunc(slices.Clone(e), func(entry string) bool { return strings.HasPrefix(entry, name+"=") })
 	if value != "" {
 		e = append(e, name+"="+value)
@@ -44,9 +44,9 @@ func (e environment) set(name, value string) environment {
 func (e environment) withCapturedOutput(ends []output.ReadEnd) environment {
 	for _, end := range ends {
 		if end.IsStderr {
-			e = e.set(stderrVariable, end.WriteEndID)
+			e = e.with(stderrVariable, end.WriteEndID)
 		} else {
-			e = e.set(stdoutVariable, end.WriteEndID)
+			e = e.with(stdoutVariable, end.WriteEndID)
 		}
 	}
 	return e
@@ -67,16 +67,16 @@ func (e environment) withoutOuterRelay() environment {
 	path := slices.DeleteFunc(filepath.SplitList(e.get("PYTHONPATH")), func(dir string) bool {
 		return strings.HasPrefix(filepath.Base(dir), sourcesPrefix) || dir == outer // older versions use one directory for both
 	})
-	return e.set(output.RelayVariable, "").set("PYTHONPATH", strings.Join(path, string(os.PathListSeparator)))
+	return e.with(output.RelayVariable, "").with("PYTHONPATH", strings.Join(path, string(os.PathListSeparator)))
 }
 
 // withPython adds the relay's directory, and the directory of the Python sources unless that is "".
 func (e environment) withPython(dir, sources string) environment {
 	if sources != "" {
 		path := append([]string{sources}, filepath.SplitList(e.get("PYTHONPATH"))...)
-		e = e.set("PYTHONPATH", strings.Join(path, string(os.PathListSeparator)))
+		e = e.with("PYTHONPATH", strings.Join(path, string(os.PathListSeparator)))
 	}
-	return e.set(output.RelayVariable, dir).set(task.PathPrefixVariable, "")
+	return e.with(output.RelayVariable, dir).with(task.PathPrefixVariable, "")
 }
 
 // withUnbufferedPython makes Python print to a pipe as it does to a Windows console: unbuffered, and in UTF-8. Windows has no
@@ -84,16 +84,16 @@ func (e environment) withPython(dir, sources string) environment {
 // UnicodeEncodeError.
 func (e environment) withUnbufferedPython() environment {
 	for name, value := range map[string]string{"PYTHONUNBUFFERED": "1", "PYTHONIOENCODING": "utf-8"} {
-		e = e.set(name, cmp.Or(e.get(name), value))
+		e = e.with(name, cmp.Or(e.get(name), value))
 	}
 	return e
 }
 
 func (e environment) withTee(on bool) environment {
 	if on {
-		return e.set(output.TeeVariable, "1")
+		return e.with(output.TeeVariable, "1")
 	}
-	return e.set(output.TeeVariable, "")
+	return e.with(output.TeeVariable, "")
 }
 
 // withoutSecrets removes logbraid's secrets, because the command may print its environment into the log. Those that a worker
@@ -115,10 +115,10 @@ func (e environment) withoutSecrets(write func(name, text string) (path string, 
 		if !secret || value == "" || exported {
 			continue
 		}
-		e = e.set(name, "")
+		e = e.with(name, "")
 		if file := name + "_FILE"; kinds[file] != "" && e.get(file) == "" {
 			path, failure := write(name, value)
-			e, err = e.set(file, path), errors.Join(err, failure)
+			e, err = e.with(file, path), errors.Join(err, failure)
 		}
 	}
 	return e, err

@@ -49,7 +49,7 @@ type inProcessBackend struct {
 	pub           *publisher.Publisher
 	intake        bridge.Intake
 	ownsPublisher bool   // pub was created here, and must be closed here
-	deathFile     string // path of the file from prepareDeathMessage, or ""
+	crashFilePath string // path of the file from prepareDeathMessage, or ""
 	dir           *scratchDir
 	teePipes      []*os.File // see Options.TeePipes
 
@@ -86,7 +86,7 @@ func startInProcess(sp spec, pub *publisher.Publisher, log *slog.Logger) (*inPro
 		return nil, startReply{}, err
 	}
 	env := environment(sp.Env).withoutOuterRelay().withCapturedOutput(sp.Ends).withTee(sp.Options.Tee)
-	env = env.set(bridge.SupervisorVariable, l.intake.EnableOutageLock())
+	env = env.with(bridge.SupervisorVariable, l.intake.EnableOutageLock())
 	if runtime.GOOS == "windows" {
 		env = env.withUnbufferedPython()
 	}
@@ -128,8 +128,8 @@ func (l *inProcessBackend) prepareDeathMessage(buffer string) error {
 	if buffer == "" {
 		return nil
 	}
-	l.deathFile = sender.CrashPath(buffer)
-	return os.WriteFile(l.deathFile, []byte(wire.MsgOutputMissing+"\n"), 0o600)
+	l.crashFilePath = sender.CrashPath(buffer)
+	return os.WriteFile(l.crashFilePath, []byte(wire.MsgOutputMissing+"\n"), 0o600)
 }
 
 func (l *inProcessBackend) await(ctx context.Context, d time.Duration) output.AwaitResult {
@@ -170,8 +170,8 @@ func (l *inProcessBackend) close(ctx context.Context, failed bool) (Result, erro
 	if failed {
 		l.intake.EmitLastFilteredStderr()
 	}
-	if l.deathFile != "" && err == nil && l.pub.Stats().Refused == 0 {
-		_ = os.Remove(l.deathFile)
+	if l.crashFilePath != "" && err == nil && l.pub.Stats().Refused == 0 {
+		_ = os.Remove(l.crashFilePath)
 	}
 	l.dir.remove()
 	if l.stalled {
@@ -247,16 +247,16 @@ func (l *inProcessBackend) closeWithGrace(ctx context.Context) error {
 	return l.pub.Close(ctx)
 }
 
-func (l *inProcessBackend) detach() { go l.readToEnd() }
+func (l *inProcessBackend) detach() { go l.drainAndClose() }
 
-// readToEnd reads until the output ends, and then closes the relay. It is used when no caller waits for the relay.
-func (l *inProcessBackend) readToEnd() {
+// drainAndClose reads until the output ends, and then closes the relay. It is used when no caller waits for the relay.
+func (l *inProcessBackend) drainAndClose() {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	l.stalled = false // the final wait delays no caller, so it need not be shortened
 	for l.await(ctx, time.Hour) != output.Ended {
 	}
-	if l.deathFile != "" { // the next master delivers the buffer file
+	if l.crashFilePath != "" { // the next master delivers the buffer file
 		go l.cancelWhenDisconnected(ctx, cancel)
 	}
 	_, _ = l.close(ctx, false)

@@ -147,9 +147,9 @@ func (r *Relay) commandFailed() bool { return r.cmd.ProcessState.ExitCode() > 0 
 
 const (
 	shortWait = 100 * time.Millisecond // for what is about to happen, such as the end of the output
-	// helperWait is how long Detach waits for helpers that exit with their parent, such as Python's resource tracker. One
+	// helperExitTimeout is how long Detach waits for helpers that exit with their parent, such as Python's resource tracker. One
 	// that takes longer leaves the verdict unknown until the next start.
-	helperWait = time.Second
+	helperExitTimeout = time.Second
 )
 
 // Detach returns, as a shell would, without waiting for descendants: once everything printed before the command's exit is
@@ -159,7 +159,7 @@ func (r *Relay) Detach(ctx context.Context) (Result, error) {
 		return r.Close(ctx)
 	}
 	result, err := r.backend.flush(ctx, r.commandFailed())
-	if err != nil || r.Await(ctx, helperWait) == output.Ended {
+	if err != nil || r.Await(ctx, helperExitTimeout) == output.Ended {
 		return r.Close(ctx)
 	}
 	if process, ok := r.backend.(*subprocessBackend); ok {

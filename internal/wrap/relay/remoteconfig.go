@@ -38,9 +38,9 @@ type SecretFiles struct {
 	dirs  []*scratchDir
 }
 
-// Hide returns env with logbraid's secrets replaced by file names. env must have no duplicate names. A secret's variable is
+// ReplaceSecrets returns env with logbraid's secrets replaced by file names. env must have no duplicate names. A secret's variable is
 // set to "", so the result can be appended to os.Environ. After an error the result has neither the secret nor its file.
-func (s *SecretFiles) Hide(env []string) ([]string, error) {
+func (s *SecretFiles) ReplaceSecrets(env []string) ([]string, error) {
 	hidden, err := environment(env).withoutSecrets(func(name, text string) (string, error) {
 		return s.write(environment(env).get("LOGBRAID_BUFFER_DIR"), name, text)
 	})

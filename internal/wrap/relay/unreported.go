@@ -77,7 +77,7 @@ func (c *childTracker) setStatus(status commandStatus) {
 	if status.Ended && !status.Stopped {
 		c.scanLocked()
 		for pid, p := range c.processes {
-			p.endedAlone = p.endedAlone || !p.endedAt.IsZero() && pid != status.PID
+			p.endedBeforeJob = p.endedBeforeJob || !p.endedAt.IsZero() && pid != status.PID
 		}
 	}
 	if status.Cut != nil {
@@ -173,7 +173,7 @@ func (c *childTracker) handleUnreportedLocked(pid int, p *process) *encode.Line 
 	c.addCutShortLocked(cutShortTasks{pid: pid, process: p, at: p.endedAt, state: p.state.BystanderTasks()})
 	end := ending.Unobserved(p.state)
 	if end.Signal == "" {
-		withJob := !p.endedAlone && (c.command.Ended || c.hasEnded(c.command.PID))
+		withJob := !p.endedBeforeJob && (c.command.Ended || c.hasEnded(c.command.PID))
 		if p.stopRequested || withJob || !p.state.HasTasks() {
 			c.addCutShortLocked(cutShortTasks{pid: pid, process: p, at: p.endedAt, state: p.state})
 			return nil
@@ -223,8 +223,8 @@ func (c *childTracker) cutShortLevelLocked(tasks cutShortTasks) record.Level {
 	return record.Warn
 }
 
-// awaitsCommand reports whether the record of a child depends on whether the command was killed with its supervisor.
-func (c *childTracker) awaitsCommand() bool {
+// mustWaitForCommand reports whether the record of a child depends on whether the command was killed with its supervisor.
+func (c *childTracker) mustWaitForCommand() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.command.Orphaned && !c.hasEnded(c.command.PID) && c.scanLocked()
@@ -236,7 +236,7 @@ func (c *childTracker) finish() []output.ExitRecord {
 	for began := time.Now(); len(c.currentTasks()) > 0 && time.Since(began) < busyScanEvery; {
 		time.Sleep(5 * time.Millisecond)
 	}
-	for began := time.Now(); c.awaitsCommand() && time.Since(began) < reportWait; {
+	for began := time.Now(); c.mustWaitForCommand() && time.Since(began) < reportWait; {
 		time.Sleep(5 * time.Millisecond)
 	}
 	c.mu.Lock()

@@ -109,11 +109,11 @@ func (r *Relay) awaitStackTrace() {
 }
 
 // SetScriptPID sets the script's PID. Processes that vanish together with the script are logged as cut short, not as deaths.
-func (m *PythonRelay) SetScriptPID(pid int) { m.relay.setStatus(commandStatus{PID: pid}) }
+func (m *PythonRelay) SetScriptPID(pid int) { m.backend.setStatus(commandStatus{PID: pid}) }
 
 // TakeDeathFields returns the fields that describe the ending of a script that did not exit cleanly.
 func (m *PythonRelay) TakeDeathFields(pid int) []slog.Attr {
-	end := ending.Unobserved(m.relay.children.takeState(pid))
-	m.relay.setStatus(commandStatus{PID: pid, Ended: true, Stopped: true})
+	end := ending.Unobserved(m.backend.children.takeState(pid))
+	m.backend.setStatus(commandStatus{PID: pid, Ended: true, Stopped: true})
 	return end.Record(ending.Worker).Fields
 }
