@@ -18,8 +18,8 @@ import (
 
 // "verify --accept" leaves a journal.Settlement in the state directory. The writer commits it and removes the file.
 
-// settleFindings commits a pending settlement and an expiry pass, if either is due.
-func (w *writer) settleFindings() {
+// acceptAndExpireFindings commits a pending settlement and an expiry pass, if either is due.
+func (w *writer) acceptAndExpireFindings() {
 	w.settlement, w.expiryDue = w.readSettlement(), w.needsExpiryPass()
 	if w.settlement == nil && !w.expiryDue {
 		return
@@ -32,7 +32,7 @@ func (w *writer) settleFindings() {
 		w.handleDirError(w.dir.Audit())
 	}
 	if w.retryTimer == nil && hasSettlement && w.canClearDamage() {
-		w.repaired = true
+		w.clearDamageDue = true
 		w.commitNext()
 	}
 	if w.retryTimer == nil && hasSettlement {
@@ -113,7 +113,7 @@ func Recover(ctx context.Context, dir string) error {
 		w.commitNext()
 	}
 	if w.retryTimer == nil {
-		w.settleFindings()
+		w.acceptAndExpireFindings()
 	}
 	_, err = w.health.currentStall()
 	if err != nil {

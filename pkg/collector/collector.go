@@ -27,7 +27,7 @@ type Collector struct {
 	levels      levelChanges
 
 	closeOnce sync.Once
-	err       error // what Close returned
+	closeErr  error // what Close returned
 }
 
 // Start validates the configuration, locks the log directory, recovers from any crash, connects and subscribes. When it returns
@@ -79,7 +79,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	at, runs := w.dir.Position(), len(w.table.runs)-1 // all but the collector's own
 	found := w.reporter.take(nil)
 	w.queueStartRecord = sync.OnceFunc(func() {
-		w.reporter.prependStart(found, newCollectorRecord(record.Info, wire.MsgCollectorStarted,
+		w.reporter.prependStartRecord(found, newCollectorRecord(record.Info, wire.MsgCollectorStarted,
 			"version", p.Version, "delivery", p.Delivery, "handlers", w.router.names, "directory", p.dir, "fsync", p.syncPolicy.String(),
 			"runs", runs,
 			"recovery_seconds", recoveryTime.Seconds(), p.StartFields))
@@ -102,7 +102,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if err := reader.SaveJobStart(p.dir, w.collectorRun.id.Run, p.StartFields); err != nil {
 		w.reporter.log.Info("this job will lose its ID when retention deletes its start record", "error", err)
 	}
-	go c.requestHeartbeats()
+	go c.heartbeatRequestLoop()
 	go w.watchStuckBuffers()
 	return c, nil
 }
@@ -132,8 +132,8 @@ func (c *Collector) CatchUp(ctx context.Context) error { return c.writer.source.
 // in a stream stay there for the next start; see [Collector.CatchUp]. If ctx ends before all that has arrived is committed, the
 // error is an [UnwrittenError]. A second call waits for the first and returns the same error.
 func (c *Collector) Close(ctx context.Context) error {
-	c.closeOnce.Do(func() { c.err = c.close(ctx) })
-	return c.err
+	c.closeOnce.Do(func() { c.closeErr = c.close(ctx) })
+	return c.closeErr
 }
 
 func (c *Collector) close(ctx context.Context) error {
@@ -154,14 +154,14 @@ func (c *Collector) close(ctx context.Context) error {
 	case <-w.done:
 		err := c.release(ctx)
 		// The writer has stopped, so no message is moving between the queue, a group and the disk: the counts are exact.
-		unwritten.Messages, unwritten.Foreign = w.unwritten()
+		unwritten.Messages, unwritten.Foreign = w.unwrittenCounts()
 		if unwritten.Messages == 0 {
 			return err // all that arrived is in the log
 		}
 		return errors.Join(unwritten, err)
 	case <-time.After(abortWait):
 	}
-	unwritten.Messages, unwritten.Foreign = w.unwritten()
+	unwritten.Messages, unwritten.Foreign = w.unwrittenCounts()
 	// A writer that hangs in a system call keeps the files and the lock until it returns. No other process may write while it
 	// still might.
 	go func() {

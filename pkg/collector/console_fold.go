@@ -40,7 +40,7 @@ type repeatFolder struct {
 type repeatCounts struct {
 	key           uint64
 	shown, folded int
-	lastLine      []byte // the first line of the latest that was folded
+	sampleLine    []byte // the first line of the latest that was folded
 }
 
 const frameHeaderLen = 8 + 4
@@ -125,7 +125,7 @@ func (f *repeatFolder) fold(key uint64, text []byte) bool {
 		f.folded = append(f.folded, r)
 	}
 	first, _, _ := bytes.Cut(text, newline)
-	r.folded, r.lastLine = r.folded+1, append(r.lastLine[:0], first...)
+	r.folded, r.sampleLine = r.folded+1, append(r.sampleLine[:0], first...)
 	return true
 }
 
@@ -134,9 +134,9 @@ func (f *repeatFolder) endWindow(out []byte) []byte {
 	clear(f.seen)
 	for _, r := range f.folded {
 		if f.console.json {
-			out = fmt.Appendf(out, `{"level":"warn","logger":"logbraid","msg":"repeats folded","count":%d,"last":%s}`+"\n", r.folded, r.lastLine)
+			out = fmt.Appendf(out, `{"level":"warn","logger":"logbraid","msg":"repeats folded","count":%d,"last":%s}`+"\n", r.folded, r.sampleLine)
 		} else {
-			out = fmt.Appendf(out, "-- %d more like this: %s\n", r.folded, r.lastLine)
+			out = fmt.Appendf(out, "-- %d more like this: %s\n", r.folded, r.sampleLine)
 		}
 		if r.folded >= maxShownRepeats {
 			f.seen[r.key] = &repeatCounts{key: r.key, shown: maxShownRepeats}

@@ -17,7 +17,7 @@ func TestConsoleFoldsRepeats(t *testing.T) {
 		c.enableFolding()
 		c.start()
 		log := func(n int, level, rest string) {
-			g := &commitGroup{batches: make([]handlerBatch, 1)}
+			g := &commitGroup{handlerBatches: make([]handlerBatch, 1)}
 			for i := range n {
 				line := fmt.Sprintf(`{"time":"2026-11-21T10:00:00.123456789Z","level":%q,"logger":"","msg":%s,"seq":%d}`+"\n",
 					level, strings.ReplaceAll(rest, "N", fmt.Sprint(i)), i)

@@ -18,22 +18,24 @@ type progress struct {
 	dropped uint64 // of these, those that the publisher reported as dropped
 	lost    uint64 // of these, those that are permanently missing and were not reported as dropped
 	unseen  uint64 // of these, those that this log never saw, and another may have
-	// falseDrops counts records that the publisher reported as dropped although they were written: their acknowledgement was lost,
+	// overreportedDrops counts records that the publisher reported as dropped although they were written: their acknowledgement was lost,
 	// and then the publisher's own copy became unreadable. Without it that publisher's counts would never add up again, and
 	// every later batch would be rejected.
-	falseDrops      uint64
-	ended           bool // the publisher has closed the run
-	sendsHeartbeats bool // the publisher has promised heartbeats
-	vanished        bool // the promised heartbeats have stopped
-	silent          bool // nothing arrives, and no heartbeat is expected
-	// mayHaveUnseen is set if the run may have advanced beyond lastSeq without this log's knowledge (see writer.unseenReason). Records missing
+	overreportedDrops uint64
+	ended             bool // the publisher has closed the run
+	sendsHeartbeats   bool // the publisher has promised heartbeats
+	vanished          bool // the promised heartbeats have stopped
+	silent            bool // nothing arrives, and no heartbeat is expected
+	// mayHaveRecordsElsewhere is set if the run may have advanced beyond lastSeq without this log's knowledge (see writer.unseenReason). Records missing
 	// before its next batch then count as unseen, not lost.
-	mayHaveUnseen bool
+	mayHaveRecordsElsewhere bool
 
 	verdictState verdictState // decide passes it through unchanged
 }
 
-func (p progress) written() uint64 { return p.lastSeq + p.falseDrops - p.dropped - p.lost - p.unseen }
+func (p progress) writtenCount() uint64 {
+	return p.lastSeq + p.overreportedDrops - p.dropped - p.lost - p.unseen
+}
 
 // skipTo returns the progress of a run that other logs hold up to seq last. dropped is the run's total at that seq.
 func (p progress) skipTo(last, dropped uint64) progress {
@@ -91,7 +93,7 @@ func decide(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision 
 	}
 	missing := b.Last - p.lastSeq - newLines
 	reported := b.Dropped
-	if !p.mayHaveUnseen {
+	if !p.mayHaveRecordsElsewhere {
 		if b.Dropped < p.dropped {
 			return decision{action: actionReject, next: p, err: errDropCountDecreased}
 		}
@@ -111,18 +113,18 @@ func decide(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision 
 		return decision{action: actionRequestOlder, next: p}
 	}
 
-	next := progress{lastSeq: b.Last, dropped: b.Dropped, lost: p.lost, unseen: p.unseen, falseDrops: p.falseDrops, verdictState: p.verdictState}
+	next := progress{lastSeq: b.Last, dropped: b.Dropped, lost: p.lost, unseen: p.unseen, overreportedDrops: p.overreportedDrops, verdictState: p.verdictState}
 	next.ended = b.End && !b.IsHeartbeat()
 	next.sendsHeartbeats = (p.sendsHeartbeats || b.Alive) && !next.ended
 	v := decision{action: actionWrite, writtenUpTo: p.lastSeq}
 	switch {
-	case p.mayHaveUnseen:
+	case p.mayHaveRecordsElsewhere:
 		sent := b.Last - b.Dropped
-		next.falseDrops, next.lost = min(p.falseDrops, b.Dropped), min(p.lost, sent)
+		next.overreportedDrops, next.lost = min(p.overreportedDrops, b.Dropped), min(p.lost, sent)
 		v.unseen = verdict.SubSat(missing, verdict.SubSat(b.Dropped, p.dropped))
 		next.unseen = min(p.unseen+v.unseen, sent-next.lost)
 	case reported >= missing:
-		next.falseDrops += reported - missing
+		next.overreportedDrops += reported - missing
 	default:
 		next.lost += missing - reported
 		if !overlaps {

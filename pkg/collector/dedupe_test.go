@@ -9,7 +9,7 @@ import (
 func TestDecideClassifiesBatches(t *testing.T) {
 	type batch = wire.Batch
 	at := func(last, dropped, lost, excess uint64) progress {
-		return progress{lastSeq: last, dropped: dropped, lost: lost, falseDrops: excess}
+		return progress{lastSeq: last, dropped: dropped, lost: lost, overreportedDrops: excess}
 	}
 	for _, c := range []struct {
 		name  string
@@ -68,11 +68,11 @@ func TestDecideClassifiesBatches(t *testing.T) {
 			decision{action: actionWrite, next: progress{ended: true}}},
 		{"records after the end", progress{lastSeq: 5, ended: true}, batch{First: 6, Last: 6, Count: 1, Oldest: 6}, 0,
 			decision{action: actionWrite, writtenUpTo: 5, next: at(6, 0, 0, 0)}},
-		{"rebuilt: the publisher knows what was dropped", progress{lastSeq: 10, mayHaveUnseen: true}, batch{First: 11, Last: 12, Count: 2, Dropped: 4, Oldest: 11}, 0,
+		{"rebuilt: the publisher knows what was dropped", progress{lastSeq: 10, mayHaveRecordsElsewhere: true}, batch{First: 11, Last: 12, Count: 2, Dropped: 4, Oldest: 11}, 0,
 			decision{action: actionWrite, writtenUpTo: 10, next: at(12, 4, 0, 0)}},
-		{"rebuilt: what the files do not show is not lost", progress{lastSeq: 10, mayHaveUnseen: true}, batch{First: 15, Last: 15, Count: 1, Dropped: 1, Oldest: 15}, 0,
+		{"rebuilt: what the files do not show is not lost", progress{lastSeq: 10, mayHaveRecordsElsewhere: true}, batch{First: 15, Last: 15, Count: 1, Dropped: 1, Oldest: 15}, 0,
 			decision{action: actionWrite, writtenUpTo: 10, unseen: 3, next: progress{lastSeq: 15, dropped: 1, unseen: 3}}},
-		{"rebuilt: all that is missing was dropped", progress{lastSeq: 10, mayHaveUnseen: true}, batch{First: 15, Last: 15, Count: 1, Dropped: 4, Oldest: 15}, 0,
+		{"rebuilt: all that is missing was dropped", progress{lastSeq: 10, mayHaveRecordsElsewhere: true}, batch{First: 15, Last: 15, Count: 1, Dropped: 4, Oldest: 15}, 0,
 			decision{action: actionWrite, writtenUpTo: 10, next: at(15, 4, 0, 0)}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -50,8 +50,8 @@ func (d Delays) Within(share float64) time.Duration {
 
 // A delaySample is a batch that waits for its commit.
 type delaySample struct {
-	loggedAt time.Time // the log call of its oldest record
-	records  int
+	loggedAt    time.Time // the log call of its oldest record
+	recordCount int
 }
 
 func newDelaySample(lines []byte, records int) delaySample {
@@ -69,7 +69,7 @@ func (d *Delays) add(samples []delaySample) {
 	for _, w := range samples {
 		delay := max(0, now.Sub(w.loggedAt))
 		i, _ := slices.BinarySearch(DelaySteps[:], delay)
-		d.Records[min(i, len(DelaySteps)-1)] += uint64(w.records)
-		d.Seconds += delay.Seconds() * float64(w.records)
+		d.Records[min(i, len(DelaySteps)-1)] += uint64(w.recordCount)
+		d.Seconds += delay.Seconds() * float64(w.recordCount)
 	}
 }

@@ -38,7 +38,7 @@ func (t *runTable) evictionCandidates(n int, now time.Time) []*runState {
 			open[r.subject]++
 		}
 		switch age := now.Sub(time.Unix(0, r.lastSeen)); {
-		case r.localSeqs || r.pending != r.committed:
+		case r.isLocal || r.pending != r.committed:
 		case r.pending.ended:
 			if age > resendWindow || runs[r.subject] > maxProtectedRunsPerWorker {
 				closed = append(closed, r)
@@ -71,7 +71,7 @@ func (w *writer) evict(g *commitGroup) error {
 		e.Dropped += r.pending.dropped
 		e.Lost += r.pending.lost
 		e.NotSeenHere += r.pending.unseen
-		e.DroppedButWritten += r.pending.falseDrops
+		e.DroppedButWritten += r.pending.overreportedDrops
 		if !r.pending.ended {
 			unfinished++
 		}
@@ -87,7 +87,7 @@ func (w *writer) evict(g *commitGroup) error {
 }
 
 func evictedTotals(e verdict.EvictedTotals) (t Totals) {
-	t.add(progress{lastSeq: e.Logged, dropped: e.Dropped, lost: e.Lost, unseen: e.NotSeenHere, falseDrops: e.DroppedButWritten})
+	t.add(progress{lastSeq: e.Logged, dropped: e.Dropped, lost: e.Lost, unseen: e.NotSeenHere, overreportedDrops: e.DroppedButWritten})
 	return t
 }
 

@@ -14,18 +14,18 @@ import (
 
 // verdictState tracks which part of a run's progress still counts against the verdict, and since when. See journal.Run.
 type verdictState struct {
-	settled              verdict.Settled
-	foundAt, silentSince int64
-	lostAtStart          uint64
-	skipped              verdict.SeqRanges
-	incident             verdict.Cause
+	settled                  verdict.Settled
+	lossFoundAt, silentSince int64
+	lostAtStart              uint64
+	failoverSkippedSeqs      verdict.SeqRanges
+	tailLossCause            verdict.Cause
 }
 
 // updatedVerdictState returns the verdict state of p, given the progress before it.
 func (p progress) updatedVerdictState(before progress) verdictState {
 	s, current, old := p.verdictState, p.runCounts().FullSettlement(), before.runCounts().FullSettlement()
 	if current.Lost > old.Lost || current.Dropped > old.Dropped || current.Unseen > old.Unseen {
-		s.foundAt = 0
+		s.lossFoundAt = 0
 	}
 	if before.lastSeq == 0 && p.dropped == 0 { // with drops among them, their seqs are not known
 		s.lostAtStart = p.lost
@@ -52,12 +52,12 @@ func (s verdictState) settledFindings() []Finding {
 
 // An expiryPass dates findings and lets them expire.
 type expiryPass struct {
-	now, horizon int64
-	expired      []Finding
+	now, retentionCutoff int64
+	expired              []Finding
 }
 
 func (w *writer) newExpiryPass() *expiryPass {
-	return &expiryPass{now: w.dir.LogicalTime(), horizon: w.dir.RetentionHorizon()}
+	return &expiryPass{now: w.dir.LogicalTime(), retentionCutoff: w.dir.RetentionHorizon()}
 }
 
 // applyToRun returns a run's verdict state after the pass.
@@ -66,12 +66,12 @@ func (v *expiryPass) applyToRun(r *runState) verdictState {
 	all.End = s.settled.End
 	switch {
 	case all == s.settled:
-	case s.foundAt == 0:
-		s.foundAt = v.now
-	case s.foundAt <= v.horizon:
-		s.settled, s.foundAt = all, 0
+	case s.lossFoundAt == 0:
+		s.lossFoundAt = v.now
+	case s.lossFoundAt <= v.retentionCutoff:
+		s.settled, s.lossFoundAt = all, 0
 	}
-	s.settled.End = s.settled.End || s.silentSince != 0 && s.silentSince <= v.horizon
+	s.settled.End = s.settled.End || s.silentSince != 0 && s.silentSince <= v.retentionCutoff
 	if s.settled != r.pending.verdictState.settled {
 		old := Verdict{Findings: r.pending.verdictState.settledFindings()}
 		for _, f := range s.settledFindings() {
@@ -89,14 +89,14 @@ func (v *expiryPass) applyToHistory(h verdict.History, notResent uint64) (_ verd
 		switch d := h.FoundAt[f.Cause]; {
 		case d.Count != f.Count:
 			found[f.Cause] = verdict.DatedCount{Count: f.Count, Time: v.now}
-		case d.Time > v.horizon:
+		case d.Time > v.retentionCutoff:
 			found[f.Cause] = d
 		default:
 			h, v.expired = h.WithSettled(f.Cause, h), append(v.expired, f)
 		}
 	}
 	changed, h.FoundAt = !maps.Equal(found, h.FoundAt), found
-	if h.Accepted != nil && h.AcceptedAt <= v.horizon {
+	if h.Accepted != nil && h.AcceptedAt <= v.retentionCutoff {
 		// An excuse without a key is a sum over files that are gone now. The others end with what they name.
 		h.AcceptedFindings = slices.DeleteFunc(slices.Clone(h.AcceptedFindings), func(e verdict.AcceptedFinding) bool { return e.Key == "" })
 		h.Accepted, h.AcceptedAt, changed = nil, 0, true
@@ -146,6 +146,6 @@ func (w *writer) expireFindings(g *commitGroup) error {
 	if expired.Complete() {
 		return nil
 	}
-	g.settlesFindings = true
+	g.expiresFindings = true
 	return w.writeCollectorRecord(g, newCollectorRecord(record.Info, wire.MsgFindingsExpired, "findings", verdict.Describe(expired.Findings)))
 }

@@ -41,21 +41,21 @@ func (w *writer) role() string {
 	return RoleActive
 }
 
-// markPossiblyUnseen is called where the stream continues after messages that the partner has written. As after a restart, any open
+// markRunsPossiblyElsewhere is called where the stream continues after messages that the partner has written. As after a restart, any open
 // run may have continued or ended there.
-func (w *writer) markPossiblyUnseen(g *commitGroup) {
+func (w *writer) markRunsPossiblyElsewhere(g *commitGroup) {
 	for _, r := range w.table.runs {
-		if !r.localSeqs && !r.pending.ended {
+		if !r.isLocal && !r.pending.ended {
 			next := r.pending
-			next.mayHaveUnseen = true
+			next.mayHaveRecordsElsewhere = true
 			g.advance(r, next)
 		}
 	}
-	w.resetContacts()
+	w.resetContactStates()
 }
 
-// resetContacts keeps the silence of a run from counting as its worker's death.
-func (w *writer) resetContacts() {
+// resetContactStates keeps the silence of a run from counting as its worker's death.
+func (w *writer) resetContactStates() {
 	for _, r := range w.table.runs {
 		r.contactState.Store(contactNone)
 	}

@@ -149,7 +149,7 @@ func TestCloseOnFullDiskReportsUnwritten(t *testing.T) {
 	testutil.Must(t, b.nc.Flush())
 	// Wait until the collector has received the messages and failed to commit them. Only then start Close's deadline.
 	testutil.Until(t, "a stall", func() bool {
-		messages, _ := c.writer.unwritten()
+		messages, _ := c.writer.unwrittenCounts()
 		return messages == 5 && c.Stats().Stalled != ""
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)

@@ -9,24 +9,24 @@ import (
 	"github.com/logbraid/logbraid/internal/input/source"
 )
 
-// maxForeignRuns is how many foreign subjects the collector remembers the runs of.
-const maxForeignRuns = 1024
+// maxForeignSubjects is how many foreign subjects the collector remembers the runs of.
+const maxForeignSubjects = 1024
 
-// writeForeign writes the records of a foreign message, adding the keys that they lack. The subject identifies the sender.
+// writeForeignMessage writes the records of a foreign message, adding the keys that they lack. The subject identifies the sender.
 //
 // A foreign message that arrives twice is written twice, because it has no ID to deduplicate by.
-func (w *writer) writeForeign(g *commitGroup, m *source.Message) error {
+func (w *writer) writeForeignMessage(g *commitGroup, m *source.Message) error {
 	if m.IsServerReply {
 		return w.reject(g, m, wire.Batch{}, m.Data, decode.ErrServerReply)
 	}
-	r := w.foreignRuns[m.Subject]
+	r := w.runByForeignSubject[m.Subject]
 	if r == nil {
-		if len(w.foreignRuns) >= maxForeignRuns {
-			w.table.remove(w.foreignRuns) // they get new runs with their next message
-			clear(w.foreignRuns)
+		if len(w.runByForeignSubject) >= maxForeignSubjects {
+			w.table.remove(w.runByForeignSubject) // they get new runs with their next message
+			clear(w.runByForeignSubject)
 		}
 		r = w.newLocalRun(wire.ForeignIdentity(w.prefix, m.Subject))
-		w.foreignRuns[m.Subject] = r
+		w.runByForeignSubject[m.Subject] = r
 	}
 	before := w.counts.Foreign
 	for body := range decode.ForeignRecords(m.Data, time.Now()) {

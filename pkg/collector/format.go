@@ -67,7 +67,7 @@ func formatLogrus(f logrus.Formatter, line []byte) (out []byte, err error) {
 		if d.Decode(&v) != nil {
 			v = string(raw)
 		}
-		data[key] = exactNumbers(v)
+		data[key] = convertJSONNumbers(v)
 	}
 	for key, v := range map[string]string{
 		logrus.ErrorKey: r.Error, "stack": r.Stack, "caller": r.Caller,
@@ -84,17 +84,17 @@ func formatLogrus(f logrus.Formatter, line []byte) (out []byte, err error) {
 	})
 }
 
-// exactNumbers gives each json.Number in v the Go type that holds it: int64, uint64 or float64. An integer that
+// convertJSONNumbers gives each json.Number in v the Go type that holds it: int64, uint64 or float64. An integer that
 // is too large for these stays a json.Number.
-func exactNumbers(v any) any {
+func convertJSONNumbers(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
 		for key, member := range v {
-			v[key] = exactNumbers(member)
+			v[key] = convertJSONNumbers(member)
 		}
 	case []any:
 		for i, element := range v {
-			v[i] = exactNumbers(element)
+			v[i] = convertJSONNumbers(element)
 		}
 	case json.Number:
 		if n, err := v.Int64(); err == nil {

@@ -12,27 +12,27 @@ type commitGroup struct {
 	messages         []source.Message  // kept until the commit has succeeded: it may fail
 	collectorRecords []collectorRecord // likewise
 	runs             []*runState       // whose progress changes, each once
-	changes          []logdir.RunWithID
+	runUpdates       []logdir.RunWithID
 	replies          []source.Reply // sent once the commit has succeeded
 	delaySamples     []delaySample  // of each batch that is written
-	batches          []handlerBatch // of each handler
+	handlerBatches   []handlerBatch // of each handler
 	rejectedBytes    int            // bytes of rejected messages that are kept
 
-	evicted          []*runState      // leave the table
-	incidents        []Finding        // the first of runTable.pendingIncidents
-	history          *verdict.History // nil: unchanged
-	clearsDamage     bool             // earlier damage leaves the history
-	priorIncidents   []Finding        // those of its incidents that happened before this start
-	settledRollbacks []string         // runs whose rolled back records are settled
-	settlesFindings  bool             // findings are accepted, or expire
+	evicted              []*runState      // leave the table
+	incidents            []Finding        // the first of runTable.pendingIncidents
+	history              *verdict.History // nil: unchanged
+	clearsDamage         bool             // earlier damage leaves the history
+	incidentsBeforeStart []Finding        // those of its incidents that happened before this start
+	settledRollbacks     []string         // runs whose rolled back records are settled
+	expiresFindings      bool             // findings are accepted, or expire
 }
 
 // A handlerBatch is what a group holds for one handler. A file's lines are in logdir's buffers already; what others get waits here for the commit.
 type handlerBatch struct {
-	data    []byte
-	records int
-	skipped int // records skipped after those in data
-	bytes   int // in a file
+	data        []byte
+	recordCount int
+	skipped     int // records skipped after those in data
+	fileBytes   int // in a file
 }
 
 // reset empties the group, and keeps its capacity for the next one.
@@ -41,10 +41,10 @@ func (g *commitGroup) reset() {
 	clear(g.collectorRecords)
 	clear(g.runs)
 	clear(g.replies)
-	clear(g.batches)
-	g.messages, g.collectorRecords, g.runs, g.changes, g.replies, g.delaySamples = g.messages[:0], g.collectorRecords[:0], g.runs[:0], g.changes[:0], g.replies[:0], g.delaySamples[:0]
+	clear(g.handlerBatches)
+	g.messages, g.collectorRecords, g.runs, g.runUpdates, g.replies, g.delaySamples = g.messages[:0], g.collectorRecords[:0], g.runs[:0], g.runUpdates[:0], g.replies[:0], g.delaySamples[:0]
 	g.rejectedBytes, g.evicted, g.incidents, g.history = 0, nil, nil, nil
-	g.priorIncidents, g.settledRollbacks, g.settlesFindings = nil, nil, false
+	g.incidentsBeforeStart, g.settledRollbacks, g.expiresFindings = nil, nil, false
 }
 
 // advance changes the run's progress with this group.
@@ -65,14 +65,14 @@ func (g *commitGroup) addReply(m *source.Message, a wire.Ack) {
 // toCommit returns the run states and the stream position that the group commits.
 func (g *commitGroup) toCommit() logdir.Commit {
 	for _, r := range g.runs {
-		if !r.localSeqs {
-			g.changes = append(g.changes, r.journalState())
+		if !r.isLocal {
+			g.runUpdates = append(g.runUpdates, r.journalState())
 		}
 	}
 	for _, r := range g.evicted {
-		g.changes = append(g.changes, logdir.RunWithID{ID: r.id.Run, Run: logdir.Run{Evicted: true}})
+		g.runUpdates = append(g.runUpdates, logdir.RunWithID{ID: r.id.Run, Run: logdir.Run{Evicted: true}})
 	}
-	c := logdir.Commit{Runs: g.changes, VerdictHistory: g.history, SettledRollbacks: g.settledRollbacks}
+	c := logdir.Commit{Runs: g.runUpdates, VerdictHistory: g.history, SettledRollbacks: g.settledRollbacks}
 	if last := len(g.messages) - 1; last >= 0 && g.messages[last].FromStream() {
 		c.Position = &g.messages[last].Position
 	}

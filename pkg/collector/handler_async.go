@@ -15,7 +15,7 @@ import (
 type asyncHandler struct {
 	index          int                        // of the handler, in commitGroup.batches
 	maxQueuedBytes int                        // bytes that may wait
-	isUser         bool                       // is a UserHandler
+	isUserHandler  bool                       // is a UserHandler
 	closer         io.Closer                  // of the destination; nil: none
 	render         renderer                   // nil: lines are passed unchanged
 	accepts        func(record.Identity) bool // nil: all runs
@@ -25,7 +25,7 @@ type asyncHandler struct {
 	deliver func(data []byte, records, skipped int)
 	finish  func() // is that goroutine's last call; may be nil
 	// Of a user handler. They do not wait for deliver, which may be blocked, and only their first call has an effect.
-	onSkip, onClose func()
+	onSkip, reportSkipped func()
 
 	done chan struct{} // closed when the goroutine has ended
 
@@ -64,13 +64,13 @@ func (o *asyncHandler) add(g *commitGroup, lines []byte, _ int, from *runState) 
 	o.mu.Lock()
 	free := o.maxQueuedBytes - o.queuedBytes
 	o.mu.Unlock()
-	p := &g.batches[o.index]
+	p := &g.handlerBatches[o.index]
 	for line := range Lines(lines).All() {
 		before := len(p.data)
 		if p.skipped == 0 && before < free {
 			p.data = o.render(p.data, line)
 			if len(p.data) <= free {
-				p.records++
+				p.recordCount++
 				continue
 			}
 			p.data = p.data[:before]
@@ -81,17 +81,17 @@ func (o *asyncHandler) add(g *commitGroup, lines []byte, _ int, from *runState) 
 }
 
 func (o *asyncHandler) onCommit(g *commitGroup) {
-	p := g.batches[o.index]
-	if p.records == 0 && p.skipped == 0 {
+	p := g.handlerBatches[o.index]
+	if p.recordCount == 0 && p.skipped == 0 {
 		return
 	}
-	if o.isUser && p.skipped > 0 {
+	if o.isUserHandler && p.skipped > 0 {
 		o.onSkip()
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.counts.Skipped += uint64(p.skipped)
-	if last := len(o.queue) - 1; p.records == 0 && last >= 0 {
+	if last := len(o.queue) - 1; p.recordCount == 0 && last >= 0 {
 		o.queue[last].skipped += p.skipped
 		return
 	}
@@ -118,10 +118,10 @@ func (o *asyncHandler) run() {
 		o.queue[0] = handlerBatch{}
 		o.queue = o.queue[1:]
 		o.mu.Unlock()
-		o.deliver(p.data, p.records, p.skipped)
+		o.deliver(p.data, p.recordCount, p.skipped)
 		o.mu.Lock()
 		o.queuedBytes -= len(p.data)
-		o.counts.Records += uint64(p.records)
+		o.counts.Records += uint64(p.recordCount)
 		o.counts.Bytes += uint64(len(p.data))
 		o.changed.Broadcast()
 	}
@@ -152,8 +152,8 @@ func (o *asyncHandler) stats() HandlerStats {
 // close waits until everything queued is delivered, or ctx ends. A call that is blocked in deliver cannot be interrupted, and
 // stays blocked.
 func (o *asyncHandler) close(ctx context.Context) error {
-	if o.isUser {
-		o.onClose() // an aborted writer has not called it
+	if o.isUserHandler {
+		o.reportSkipped() // an aborted writer has not called it
 	}
 	o.mu.Lock()
 	o.closed = true

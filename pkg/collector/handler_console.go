@@ -21,9 +21,9 @@ const consoleQueueLimit = 2 * maxGroupBytes
 // pipe that is not read), and never delays the files.
 type console struct {
 	*asyncHandler
-	out  io.Writer
-	json bool
-	torn bool // the last write failed, perhaps in the middle of a line; owned by the handler's goroutine
+	out             io.Writer
+	json            bool
+	lastWriteFailed bool // the last write failed, perhaps in the middle of a line; owned by the handler's goroutine
 }
 
 func newConsole(index int, h handlerurl.Spec, out io.Writer, p *resolvedConfig) *console {
@@ -60,12 +60,12 @@ func (c *console) deliver(data []byte, _, skipped int) {
 			data = fmt.Appendf(data, "-- %d lines %s --\n", skipped, why)
 		}
 	}
-	if c.torn {
+	if c.lastWriteFailed {
 		data = append([]byte{'\n'}, data...) // end the torn line first
 	}
 	err := writeAll(c.out, data)
-	c.torn = err != nil
-	if c.torn {
+	c.lastWriteFailed = err != nil
+	if c.lastWriteFailed {
 		c.errorCount.Add(1)
 	}
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/logbraid/logbraid/internal/store/logdir"
 )
 
-// sinks has the protocol of each kind of handler that names a server.
-var sinks = map[string]func(export.Endpoint) export.Sink{
+// sinkFactories has the protocol of each kind of handler that names a server.
+var sinkFactories = map[string]func(export.Endpoint) export.Sink{
 	kinds.OTLP: otlp.NewSink,
 }
 
@@ -31,7 +31,7 @@ func newExportHandler(h handlerurl.Spec, log *fileHandler, p *resolvedConfig, re
 		return exportStateFile(o) == exportStateFile(h) && destinationID(o) != destinationID(h)
 	})
 	return &exportHandler{log.fixedFile, export.Start(export.Config{
-		Sink:     sinks[h.Kind](export.Endpoint{URL: h.Destination, Header: h.Header}),
+		Sink:     sinkFactories[h.Kind](export.Endpoint{URL: h.Destination, Header: h.Header}),
 		Protocol: strings.ToUpper(h.Kind), Address: h.Destination, Filter: h.Filter, Dir: p.dir, File: log.path,
 		StatePath: layout.StatePath(p.dir, exportStateFile(h)), ID: destinationID(h), AddressIsShared: shared,
 		ReportLoss: reporter.reportError, Diagnostics: reporter.log,

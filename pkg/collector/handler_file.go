@@ -35,14 +35,14 @@ type fileHandler struct {
 
 	fixedFile      *logdir.File      // the file, if the path has no placeholders
 	timeIndex      *timeindex.Writer // the time index of fixedFile, if that is JSON
-	files          map[fileKey]*logdir.File
+	fileCache      map[fileKey]*logdir.File
 	fileLimit      int               // the limit on files; maxFiles
 	filesPerWorker map[string]int    // by worker, how many files it was the first to use
 	createdBy      map[string]string // by file, the worker that used it first
 	lastKey        fileKey
 	lastFile       *logdir.File // the file of lastKey; consecutive records often share a logger
 
-	failures, fileCount atomic.Uint64 // failures counts format errors and unusable files
+	errorCount, fileCount atomic.Uint64 // failures counts format errors and unusable files
 
 	mu     sync.Mutex
 	counts HandlerStats // as of the last commit
@@ -67,15 +67,15 @@ const (
 func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[string]int, reporter *reporter, formats map[string]logrus.Formatter) (*fileHandler, error) {
 	f := &fileHandler{
 		index: index, path: h.Destination, options: h.FileOptions, dir: dir, handlerByPath: owner, reporter: reporter,
-		files: make(map[fileKey]*logdir.File), fileLimit: maxFiles, filesPerWorker: make(map[string]int), createdBy: make(map[string]string),
+		fileCache: make(map[fileKey]*logdir.File), fileLimit: maxFiles, filesPerWorker: make(map[string]int), createdBy: make(map[string]string),
 	}
-	f.render = newRenderer(h.Format, formats, record.TextOptions{Stack: true}, &f.failures)
+	f.render = newRenderer(h.Format, formats, record.TextOptions{Stack: true}, &f.errorCount)
 	var err error
 	if !handlerurl.HasPlaceholders(h.Destination) {
 		f.fixedFile, err = f.open(h.Destination)
 		f.counts.File = h.Destination
 	} else {
-		dir.AddTemplate(logdir.LogTemplate{Path: h.Destination, Options: h.FileOptions, MayOwn: f.mayWrite, OnExpired: f.onExpired, FileNameFor: f.fileNameFor})
+		dir.AddTemplate(logdir.LogTemplate{Path: h.Destination, Options: h.FileOptions, MayOwn: f.mayWrite, OnExpired: f.onFileExpired, FileNameFor: f.fileNameFor})
 	}
 	if f.fixedFile != nil && f.render == nil {
 		f.timeIndex = timeindex.NewWriter(dir.Path(), h.Destination)
@@ -100,8 +100,8 @@ func (h *fileHandler) fileNameFor(line []byte) string {
 	return handlerurl.Expand(h.path, string(head.Logger), string(tail.App), string(tail.Worker), "")
 }
 
-// onExpired forgets a file that retention has closed, so that it does not count against the limit on files.
-func (h *fileHandler) onExpired(name string) {
+// onFileExpired forgets a file that retention has closed, so that it does not count against the limit on files.
+func (h *fileHandler) onFileExpired(name string) {
 	if worker, counted := h.createdBy[name]; counted {
 		h.filesPerWorker[worker]--
 		if h.filesPerWorker[worker] == 0 {
@@ -111,15 +111,15 @@ func (h *fileHandler) onExpired(name string) {
 	delete(h.createdBy, name)
 	delete(h.handlerByPath, name)
 	h.fileCount.Store(h.fileCount.Load() - 1)
-	clear(h.files)
+	clear(h.fileCache)
 	h.lastKey, h.lastFile = fileKey{}, nil
 }
 
 func (h *fileHandler) add(g *commitGroup, lines []byte, n int, from *runState) error {
-	batch := &g.batches[h.index]
-	batch.records += n
+	batch := &g.handlerBatches[h.index]
+	batch.recordCount += n
 	if h.fixedFile != nil {
-		batch.bytes += h.append(h.fixedFile, lines)
+		batch.fileBytes += h.append(h.fixedFile, lines)
 		return nil
 	}
 	// Consecutive lines for the same file are appended in one call.
@@ -131,13 +131,13 @@ func (h *fileHandler) add(g *commitGroup, lines []byte, n int, from *runState) e
 			return err
 		}
 		if f != file && end > begin {
-			batch.bytes += h.append(file, lines[begin:end])
+			batch.fileBytes += h.append(file, lines[begin:end])
 			begin = end
 		}
 		file = f
 		end += len(line) + 1
 	}
-	batch.bytes += h.append(file, lines[begin:end])
+	batch.fileBytes += h.append(file, lines[begin:end])
 	return nil
 }
 
@@ -163,18 +163,18 @@ func (h *fileHandler) fileFor(line []byte, from *runState) (*logdir.File, error)
 		return h.lastFile, nil
 	}
 	key := fileKey{from, string(head.Logger)}
-	f := h.files[key]
+	f := h.fileCache[key]
 	if f == nil {
 		var err error
 		f, err = h.openFor(key)
 		if err != nil {
 			return nil, err
 		}
-		if len(h.files) >= maxFileKeys {
-			clear(h.files)
+		if len(h.fileCache) >= maxFileKeys {
+			clear(h.fileCache)
 		}
 		if len(key.logger) <= maxCachedNameLen {
-			h.files[key] = f
+			h.fileCache[key] = f
 		}
 	}
 	h.lastKey, h.lastFile = key, f
@@ -202,7 +202,7 @@ func (h *fileHandler) openFor(key fileKey) (*logdir.File, error) {
 		if err == nil || !isBadPath(err) {
 			return f, err
 		}
-		h.failures.Add(1)
+		h.errorCount.Add(1)
 		h.reporter.logThrottled(slog.LevelError, "cannot use log file; writing its records to the fallback file", overflow, "path", name, "error", err)
 	}
 	return h.open(overflow)
@@ -234,8 +234,8 @@ func isBadPath(err error) bool {
 func (h *fileHandler) onCommit(g *commitGroup) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.counts.Records += uint64(g.batches[h.index].records)
-	h.counts.Bytes += uint64(g.batches[h.index].bytes)
+	h.counts.Records += uint64(g.handlerBatches[h.index].recordCount)
+	h.counts.Bytes += uint64(g.handlerBatches[h.index].fileBytes)
 	if h.fixedFile != nil {
 		h.counts.To = Place(h.fixedFile.CommittedCursor())
 		h.counts.From = cmp.Or(h.counts.From, Place(h.fixedFile.FirstCursor()), h.counts.To)
@@ -246,7 +246,7 @@ func (h *fileHandler) stats() HandlerStats {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	s := h.counts
-	s.Errors, s.Files = h.failures.Load(), int(h.fileCount.Load())
+	s.Errors, s.Files = h.errorCount.Load(), int(h.fileCount.Load())
 	return s
 }
 

@@ -69,7 +69,7 @@ const (
 )
 
 func newUserHandler(index int, u UserHandler, reporter *reporter) *asyncHandler {
-	o := &asyncHandler{index: index, maxQueuedBytes: cmp.Or(max(u.Queue, 0), userQueueLimit), isUser: true}
+	o := &asyncHandler{index: index, maxQueuedBytes: cmp.Or(max(u.Queue, 0), userQueueLimit), isUserHandler: true}
 	if u.Handle == nil {
 		u.Handle = u.Handler.Handle
 		o.closer, _ = u.Handler.(io.Closer)
@@ -78,7 +78,7 @@ func newUserHandler(index int, u UserHandler, reporter *reporter) *asyncHandler 
 		reporter.queueRecord(record.Warn, msgHandlerBehind, "logbraid_handler", u.Name)
 		reporter.logThrottled(slog.LevelWarn, msgHandlerBehind, u.Name)
 	})
-	o.onClose = sync.OnceFunc(func() {
+	o.reportSkipped = sync.OnceFunc(func() {
 		if skipped := o.stats().Skipped; skipped > 0 {
 			reporter.queueRecord(record.Info, msgHandlerSkipped, "logbraid_handler", u.Name, "logbraid_skipped", skipped)
 			reporter.logThrottled(slog.LevelWarn, msgHandlerSkipped, u.Name, "skipped", skipped)
@@ -109,9 +109,9 @@ func newUserHandler(index int, u UserHandler, reporter *reporter) *asyncHandler 
 // while the log still takes records.
 func (r *router) awaitUserHandlers(ctx context.Context) {
 	for _, h := range r.handlers {
-		if o, ok := h.(*asyncHandler); ok && o.isUser {
+		if o, ok := h.(*asyncHandler); ok && o.isUserHandler {
 			o.awaitIdle(ctx)
-			o.onClose()
+			o.reportSkipped()
 		}
 	}
 }

@@ -34,7 +34,7 @@ func (p *resolvedConfig) resolveHandlers(l *problem.List) {
 			*l = append(*l, problem.FromError(err)...)
 			continue
 		}
-		if reason, example := p.checkHandler(&h, owner); reason != "" {
+		if reason, example := p.resolveHandler(&h, owner); reason != "" {
 			l.Add(settingHandlers, h.URL, reason, example)
 		}
 		if h.TargetKind() == kinds.TargetServer {
@@ -60,8 +60,8 @@ func (p *resolvedConfig) resolveHandlers(l *problem.List) {
 	}
 }
 
-// checkHandler validates a parsed handler URL, and makes its path relative to the log directory.
-func (p *resolvedConfig) checkHandler(h *handlerurl.Spec, owner map[string]string) (reason, example string) {
+// resolveHandler validates a parsed handler URL, and makes its path relative to the log directory.
+func (p *resolvedConfig) resolveHandler(h *handlerurl.Spec, owner map[string]string) (reason, example string) {
 	kind, _ := kinds.KindOf(h.Kind)
 	example = kind.Example
 	if h.Format != "text" && h.Format != "json" && p.Formats[h.Format] == nil {

@@ -20,18 +20,18 @@ import (
 type health struct {
 	stableAfter time.Duration // how long without a failure ends a stall
 
-	mu              sync.Mutex
-	lastCheck       time.Time // the writer's last periodic check
-	pendingMessages int       // in the group that is being written
-	pendingForeign  int       // those of messages that will not be resent
-	stallErr        error     // why nothing can be committed; nil: all is well
-	stalledSince    time.Time // when that began
-	lastFailure     time.Time // when a commit failed last
-	attempts        int       // that failed since
-	hasUnwritten    bool      // messages are to be written before the stall is over
-	failures        uint64    // since the start
+	mu                      sync.Mutex
+	lastCheck               time.Time // the writer's last periodic check
+	pendingMessages         int       // in the group that is being written
+	pendingNonRedeliverable int       // those of messages that will not be resent
+	stallErr                error     // why nothing can be committed; nil: all is well
+	stalledSince            time.Time // when that began
+	lastFailure             time.Time // when a commit failed last
+	attempts                int       // that failed since
+	hasUnwritten            bool      // messages are to be written before the stall is over
+	failures                uint64    // since the start
 
-	rejected struct { // the last run of which no batch can be accepted
+	lastRejection struct { // the last run of which no batch can be accepted
 		run, reason string
 		at          time.Time
 	}
@@ -43,14 +43,14 @@ const rejectionTTL = 20 * time.Second
 func (h *health) recordRejection(run, reason string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.rejected.run, h.rejected.reason, h.rejected.at = run, reason, time.Now()
+	h.lastRejection.run, h.lastRejection.reason, h.lastRejection.at = run, reason, time.Now()
 }
 
 func (h *health) clearRejection(run string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.rejected.run == run {
-		h.rejected.reason = ""
+	if h.lastRejection.run == run {
+		h.lastRejection.reason = ""
 	}
 }
 
@@ -70,7 +70,7 @@ func (h *health) markChecked() {
 func (h *health) beginCommit(messages []source.Message) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.pendingMessages, h.pendingForeign = len(messages), source.CountNonRedeliverable(messages)
+	h.pendingMessages, h.pendingNonRedeliverable = len(messages), source.CountNonRedeliverable(messages)
 }
 
 // onCommit records that the commit has succeeded.
@@ -78,7 +78,7 @@ func (h *health) onCommit() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.hasUnwritten = h.hasUnwritten && h.pendingMessages == 0
-	h.pendingMessages, h.pendingForeign = 0, 0
+	h.pendingMessages, h.pendingNonRedeliverable = 0, 0
 }
 
 // recordFailure returns the delay before the next retry, and whether to report this failure: it begins a stall, or makes it permanent.
@@ -100,8 +100,8 @@ func (h *health) recordFailure(err error) (delay time.Duration, first bool) {
 	return delay/2 + rand.N(delay/2), first
 }
 
-// checkRecovered ends a stall that is over, and returns how long it lasted.
-func (h *health) checkRecovered() (lasted time.Duration, over bool) {
+// endStallIfRecovered ends a stall that is over, and returns how long it lasted.
+func (h *health) endStallIfRecovered() (lasted time.Duration, over bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.stallErr == nil || h.hasUnwritten || time.Since(h.lastFailure) < h.stableAfter {
@@ -118,18 +118,18 @@ func (h *health) currentStall() (since time.Time, cause error) {
 	return h.stalledSince, h.stallErr
 }
 
-func (h *health) unwritten() (messages, foreign int) {
+func (h *health) pendingCounts() (messages, foreign int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.pendingMessages, h.pendingForeign
+	return h.pendingMessages, h.pendingNonRedeliverable
 }
 
 func (h *health) fillStats(s *Stats) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	s.Failures, s.Turned = h.failures, h.lastCheck
-	if time.Since(h.rejected.at) < rejectionTTL {
-		s.Rejecting = h.rejected.reason
+	if time.Since(h.lastRejection.at) < rejectionTTL {
+		s.Rejecting = h.lastRejection.reason
 	}
 	if h.stallErr != nil {
 		s.Stalled = h.stallErr.Error()

@@ -40,7 +40,7 @@ func (w *writer) addIncidents(g *commitGroup, incidents ...Finding) {
 func (w *writer) reportIncident(cause verdict.Cause, count uint64, detail string) {
 	t := w.table
 	t.mu.Lock()
-	if len(t.pendingIncidents) < maxCollectorRecords {
+	if len(t.pendingIncidents) < maxPendingReports {
 		t.pendingIncidents = append(t.pendingIncidents, Finding{Cause: cause, Count: count, Detail: detail})
 	}
 	if t.lastIncidentAt == nil {
@@ -65,16 +65,16 @@ func (w *writer) onDirEvent(e logdir.Event) {
 	w.reporter.reportDirEvent(e)
 }
 
-// checkRepaired withdraws the finding of damage once the files are intact again.
-func (w *writer) checkRepaired() {
+// clearDamageIfRepaired withdraws the finding of damage once the files are intact again.
+func (w *writer) clearDamageIfRepaired() {
 	if w.canClearDamage() {
-		w.repaired = true
+		w.clearDamageDue = true
 		w.reporter.queueRecord(record.Info, "missing log files were restored or have expired")
 	}
 }
 
 func (w *writer) canClearDamage() bool {
-	if w.repaired || !w.dir.Intact() {
+	if w.clearDamageDue || !w.dir.Intact() {
 		return false
 	}
 	damaged := func(findings []Finding) bool { return Verdict{Findings: findings}.Count(verdict.Damaged) > 0 }
@@ -128,8 +128,8 @@ var (
 	powerLossMarker   = []byte(`"logger":"` + wire.OwnLogger + `","msg":"` + wire.MsgPowerLoss + `"`)
 )
 
-// detectTailLossReport looks for the records by which a drain reports that the end of a dead process's log may be missing.
-func (w *writer) detectTailLossReport(g *commitGroup, r *runState, lines []byte) {
+// applyTailLossReport looks for the records by which a drain reports that the end of a dead process's log may be missing.
+func (w *writer) applyTailLossReport(g *commitGroup, r *runState, lines []byte) {
 	last := lines[bytes.LastIndexByte(lines[:len(lines)-1], '\n')+1:]
 	f := Finding{Count: 1, Detail: r.id.App + "/" + r.id.Worker}
 	switch {
@@ -147,8 +147,8 @@ func (w *writer) detectTailLossReport(g *commitGroup, r *runState, lines []byte)
 			next.ended, next.sendsHeartbeats = true, false // the buffer may be older than the log, and then its end is taken for a duplicate
 			g.advance(affected, next)
 		}
-		if rec.Time.Before(w.started) { // the first job after a reboot does not fail for it
-			g.priorIncidents = append(g.priorIncidents, f)
+		if rec.Time.Before(w.startedAt) { // the first job after a reboot does not fail for it
+			g.incidentsBeforeStart = append(g.incidentsBeforeStart, f)
 			w.addIncidents(g, f)
 			return
 		}
@@ -156,7 +156,7 @@ func (w *writer) detectTailLossReport(g *commitGroup, r *runState, lines []byte)
 		return
 	}
 	next := r.pending
-	next.verdictState.incident = f.Cause
+	next.verdictState.tailLossCause = f.Cause
 	g.advance(r, next)
 	w.addIncidents(g, f)
 }

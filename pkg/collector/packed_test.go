@@ -64,7 +64,7 @@ func TestResentRecordsOfPackedRunAreDeduplicated(t *testing.T) {
 				t.Errorf("answer %+v", a)
 			}
 		}
-		if got := linesOfRun(r.read("app.jsonl"), p.id.Run); got != p.text(1, 2, 3) || s.Duplicates != 3 || r.table.deliveredLocked(p.id.Run).LastSeq != 3 {
+		if got := linesOfRun(r.read("app.jsonl"), p.id.Run); got != p.text(1, 2, 3) || s.Duplicates != 3 || r.table.deliveredProgressLocked(p.id.Run).LastSeq != 3 {
 			t.Errorf("%d duplicates, and in the log:\n%s", s.Duplicates, got)
 		}
 		r = r.restart()

@@ -18,8 +18,8 @@ import (
 
 // This file notices workers that are gone without having closed their run. See wire.Heartbeat for their side.
 
-// vanishAfter is how long a run may be silent. It outlasts one lost heartbeat, and leaves time to warn within 20 s.
-const vanishAfter = 17 * time.Second
+// heartbeatTimeout is how long a run may be silent. It outlasts one lost heartbeat, and leaves time to warn within 20 s.
+const heartbeatTimeout = 17 * time.Second
 
 // The values of runState.contactState.
 const (
@@ -31,35 +31,35 @@ const (
 // presence measures silence. Only time counts in which the collector would have heard a worker, and only once all that
 // arrived in that time is read: neither an outage nor a backlog makes workers vanish.
 type presence struct {
-	listening      atomic.Bool  // roll calls have begun, and the last round trip to the server succeeded
-	connectionLost atomic.Bool  // the connection was lost since the last check
-	rollCallDenied atomic.Bool  // the server does not permit roll calls
-	busyRuns       atomic.Int64 // see wire.RollCall
+	serverReachable         atomic.Bool  // roll calls have begun, and the last round trip to the server succeeded
+	connectionLost          atomic.Bool  // the connection was lost since the last check
+	heartbeatRequestsDenied atomic.Bool  // the server does not permit roll calls
+	busyRunCount            atomic.Int64 // see wire.RollCall
 
 	// Owned by the writer.
-	checkedAt     time.Time
-	unfrozenTime  time.Duration    // does not advance while the process is frozen
-	outageEnd     time.Duration    // when the last outage ended
-	caughtUpTo    time.Duration    // all that arrived up to here is committed
-	catchUpTarget *backlogSnapshot // what caughtUpTo moves to next
-	committed     uint64           // messages committed
-	arrived       uint64           // those and the queued ones, at the last check
-	refused       uint64           // batches that the queue had refused at the last check
-	overdue       []*runState      // to be marked as vanished or silent by the next commit
+	checkedAt      time.Time
+	uptime         time.Duration    // does not advance while the process is frozen
+	outageEnd      time.Duration    // when the last outage ended
+	caughtUpTo     time.Duration    // all that arrived up to here is committed
+	catchUpTarget  *backlogSnapshot // what caughtUpTo moves to next
+	committedCount uint64           // messages committed
+	arrivedCount   uint64           // those and the queued ones, at the last check
+	refusedCount   uint64           // batches that the queue had refused at the last check
+	timedOutRuns   []*runState      // to be marked as vanished or silent by the next commit
 }
 
 // A backlogSnapshot is what waited at one moment.
 type backlogSnapshot struct {
-	at       time.Duration
-	messages uint64 // presence.committed once the queued messages are committed
-	seq      uint64 // the stream's last message
+	at           time.Duration
+	arrivedCount uint64 // presence.committed once the queued messages are committed
+	seq          uint64 // the stream's last message
 }
 
 // recordContact records a valid message of a run.
 func (p *presence) recordContact(r *runState, b wire.Batch) {
-	r.lastSeen, r.lastSeenClock, r.gotHeartbeat = time.Now().UnixNano(), p.unfrozenTime, r.gotHeartbeat || b.IsHeartbeat()
+	r.lastSeen, r.lastSeenUptime, r.gotHeartbeat = time.Now().UnixNano(), p.uptime, r.gotHeartbeat || b.IsHeartbeat()
 	if b.Count > 0 {
-		r.busyUntil = p.unfrozenTime + wire.HeartbeatMinIdle
+		r.busyUntil = p.uptime + wire.HeartbeatMinIdle
 	}
 	r.contactState.Store(contactActive)
 	r.bufferPercent.Store(int32(b.Full))
@@ -68,11 +68,11 @@ func (p *presence) recordContact(r *runState, b wire.Batch) {
 // mayHaveMissedHeartbeats reports whether heartbeats may have failed to arrive since the last check.
 func (w *writer) mayHaveMissedHeartbeats(q source.QueueStats, stream *source.StreamStats) bool {
 	p := &w.presence
-	refused := q.RefusedBatches != p.refused
-	p.refused = q.RefusedBatches
+	refused := q.RefusedBatches != p.refusedCount
+	p.refusedCount = q.RefusedBatches
 	blocked, _ := w.sourceState()
 	_, stalled := w.health.currentStall()
-	disconnected := p.connectionLost.Swap(false) || !p.listening.Load()
+	disconnected := p.connectionLost.Swap(false) || !p.serverReachable.Load()
 	notReceiving := refused || blocked != "" || stalled != nil
 	streamFailing := stream != nil && (stream.Trouble != "" || stream.Room < min(stream.MaxBytes/4, 1<<20))
 	return disconnected || notReceiving || streamFailing
@@ -80,7 +80,7 @@ func (w *writer) mayHaveMissedHeartbeats(q source.QueueStats, stream *source.Str
 
 // updateCaughtUp advances caughtUpTo when the target backlog is committed, and makes the current one the target.
 func (p *presence) updateCaughtUp(q source.QueueStats, stream *source.StreamStats) {
-	current := &backlogSnapshot{at: p.unfrozenTime, messages: p.committed + uint64(q.Messages)}
+	current := &backlogSnapshot{at: p.uptime, arrivedCount: p.committedCount + uint64(q.Messages)}
 	var committed uint64
 	if stream != nil {
 		committed = stream.Committed
@@ -88,14 +88,14 @@ func (p *presence) updateCaughtUp(q source.QueueStats, stream *source.StreamStat
 			current.seq = stream.Last
 		}
 	}
-	idle := current.messages == p.arrived // then what is pending in the stream has other subjects
-	p.arrived = current.messages
+	idle := current.arrivedCount == p.arrivedCount // then what is pending in the stream has other subjects
+	p.arrivedCount = current.arrivedCount
 	switch m := p.catchUpTarget; {
 	case q.Messages == 0 && (current.seq == 0 || idle):
-		p.caughtUpTo, p.catchUpTarget = p.unfrozenTime, nil
+		p.caughtUpTo, p.catchUpTarget = p.uptime, nil
 	case m == nil:
 		p.catchUpTarget = current
-	case p.committed >= m.messages && committed >= m.seq:
+	case p.committedCount >= m.arrivedCount && committed >= m.seq:
 		p.caughtUpTo, p.catchUpTarget = m.at, current
 	}
 }
@@ -107,22 +107,22 @@ func (w *writer) checkPresence(now time.Time) {
 	if elapsed < time.Second/2 {
 		return
 	}
-	p.checkedAt, p.unfrozenTime = now, p.unfrozenTime+min(elapsed, 2*time.Second)
+	p.checkedAt, p.uptime = now, p.uptime+min(elapsed, 2*time.Second)
 	q, stream := w.queue.Stats(), w.source.Stats()
 	if w.mayHaveMissedHeartbeats(q, stream) {
-		p.outageEnd, p.catchUpTarget = p.unfrozenTime, nil
+		p.outageEnd, p.catchUpTarget = p.uptime, nil
 	}
 	if w.role() == RoleStandby {
-		w.resetContacts()
+		w.resetContactStates()
 	}
 	p.updateCaughtUp(q, stream)
-	p.overdue = nil
+	p.timedOutRuns = nil
 	var busy int64
 	for _, r := range w.table.runs {
 		if r.subject == "" || r.pending.ended || r.pending.vanished {
 			continue
 		}
-		if r.busyUntil >= p.unfrozenTime {
+		if r.busyUntil >= p.uptime {
 			busy++
 		}
 		if !p.timedOut(r) {
@@ -130,31 +130,31 @@ func (w *writer) checkPresence(now time.Time) {
 		}
 		r.contactState.CompareAndSwap(contactActive, contactSilent)
 		if w.expectsHeartbeats(r) || !r.pending.silent && w.table.expectsMore(r) {
-			p.overdue = append(p.overdue, r)
+			p.timedOutRuns = append(p.timedOutRuns, r)
 			w.reporter.notify()
 		}
 	}
-	p.busyRuns.Store(busy)
+	p.busyRunCount.Store(busy)
 }
 
 // expectsHeartbeats reports whether the run's silence shows that its worker is gone.
 func (w *writer) expectsHeartbeats(r *runState) bool {
 	// It may close in another log. A run that was handed over is still heard while the stream has a backlog of it.
-	elsewhere := r.contactState.Load() == contactNone && w.dir.RunsOrigin() == logdir.OriginSplit || !w.table.collects(r.id.App, r.id.Worker)
+	elsewhere := r.contactState.Load() == contactNone && w.dir.RunsOrigin() == logdir.OriginSplit || !w.table.collectsFrom(r.id.App, r.id.Worker)
 	if !r.pending.sendsHeartbeats || elsewhere {
 		return false
 	}
-	return r.gotHeartbeat || !w.presence.rollCallDenied.Load()
+	return r.gotHeartbeat || !w.presence.heartbeatRequestsDenied.Load()
 }
 
 func (p *presence) timedOut(r *runState) bool {
-	return p.caughtUpTo-max(r.lastSeenClock, p.outageEnd) >= vanishAfter
+	return p.caughtUpTo-max(r.lastSeenUptime, p.outageEnd) >= heartbeatTimeout
 }
 
-// writeVanished commits each warning together with the run's state, so a kill neither loses nor repeats it.
-func (w *writer) writeVanished(g *commitGroup) error {
-	overdue := w.presence.overdue
-	w.presence.overdue = nil // after a failed commit, a later check finds them again
+// recordTimedOutRuns commits each warning together with the run's state, so a kill neither loses nor repeats it.
+func (w *writer) recordTimedOutRuns(g *commitGroup) error {
+	overdue := w.presence.timedOutRuns
+	w.presence.timedOutRuns = nil // after a failed commit, a later check finds them again
 	for _, r := range overdue {
 		if !w.presence.timedOut(r) {
 			continue // heard in this group
@@ -162,7 +162,7 @@ func (w *writer) writeVanished(g *commitGroup) error {
 		next := r.pending
 		next.vanished = w.expectsHeartbeats(r)
 		// A second more, since the log's time is cut to seconds.
-		next.verdictState.silentSince = cmp.Or(next.verdictState.silentSince, w.dir.LogicalTime()-(vanishAfter-time.Second).Milliseconds())
+		next.verdictState.silentSince = cmp.Or(next.verdictState.silentSince, w.dir.LogicalTime()-(heartbeatTimeout-time.Second).Milliseconds())
 		next.silent = !next.vanished // no warning, but verify must learn it from the journal
 		g.advance(r, next)
 		if next.silent {
@@ -177,8 +177,8 @@ func (w *writer) writeVanished(g *commitGroup) error {
 	return nil
 }
 
-// clearVanished withdraws the warning: the worker is back, or another process is delivering its buffer.
-func (w *writer) clearVanished(g *commitGroup, r *runState) error {
+// markResponsive withdraws the warning: the worker is back, or another process is delivering its buffer.
+func (w *writer) markResponsive(g *commitGroup, r *runState) error {
 	warned, next := r.pending.vanished, r.pending
 	next.vanished, next.silent = false, false
 	next.verdictState.silentSince, next.verdictState.settled.End = 0, false
@@ -194,34 +194,34 @@ func (p *presence) hooks(subject string) natsconn.Hooks {
 	return natsconn.Hooks{
 		Disconnected: func(*nats.Conn, error) {
 			p.connectionLost.Store(true)
-			p.rollCallDenied.Store(false) // the next server may permit it
+			p.heartbeatRequestsDenied.Store(false) // the next server may permit it
 		},
 		Error: func(_ *nats.Conn, err error) {
 			var denied *natsconn.PermissionError
 			if errors.As(err, &denied) && denied.Subject == subject {
-				p.rollCallDenied.Store(true)
+				p.heartbeatRequestsDenied.Store(true)
 			}
 		},
 	}
 }
 
-// requestHeartbeats asks workers for heartbeats until the collector stops. A round trip each second shows that the server
+// heartbeatRequestLoop asks workers for heartbeats until the collector stops. A round trip each second shows that the server
 // works: a connection to one that hangs looks fine for a long time.
-func (c *Collector) requestHeartbeats() {
+func (c *Collector) heartbeatRequestLoop() {
 	w, p := c.writer, &c.writer.presence
-	defer p.listening.Store(false)
+	defer p.serverReachable.Store(false)
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	call := wire.RollCall{Collector: w.collectorRun.id.Run}
 	var sentAt time.Time
 	for {
-		busy := int(p.busyRuns.Load())
+		busy := int(p.busyRunCount.Load())
 		due := time.Since(sentAt) > wire.HeartbeatInterval-time.Second/2 || busy > 2*call.ActiveWorkerCount+8 || call.ActiveWorkerCount > 2*busy+8
-		if due && c.conn.IsConnected() && !p.rollCallDenied.Load() {
+		if due && c.conn.IsConnected() && !p.heartbeatRequestsDenied.Load() {
 			call.ActiveWorkerCount, sentAt = busy, time.Now()
 			_ = c.conn.Publish(c.levels.subject, call.Encode()) // then the round trip fails too
 		}
-		p.listening.Store(c.conn.IsConnected() && c.conn.FlushTimeout(3*time.Second) == nil)
+		p.serverReachable.Store(c.conn.IsConnected() && c.conn.FlushTimeout(3*time.Second) == nil)
 		select {
 		case <-tick.C:
 		case <-w.stopping:

@@ -25,7 +25,7 @@ func (r *rig) heartbeat(p *publisher, last uint64) {
 // advanceTime advances virtual time by seconds, and calls each once per second.
 func (r *rig) advanceTime(seconds int, each func()) {
 	for range seconds {
-		r.presence.listening.Store(true)
+		r.presence.serverReachable.Store(true)
 		each()
 		r.checkPresence(r.presence.checkedAt.Add(time.Second))
 	}
@@ -79,13 +79,13 @@ func (s streamSource) Stats() *source.StreamStats { return &s.stats }
 
 func TestOutageDoesNotMarkWorkerVanished(t *testing.T) {
 	for name, disrupt := range map[string]func(*rig){
-		"server hangs":      func(r *rig) { r.presence.listening.Store(false) },
+		"server hangs":      func(r *rig) { r.presence.serverReachable.Store(false) },
 		"connection flaps":  func(r *rig) { r.presence.connectionLost.Store(true) },
-		"roll call refused": func(r *rig) { r.presence.rollCallDenied.Store(true) },
+		"roll call refused": func(r *rig) { r.presence.heartbeatRequestsDenied.Store(true) },
 		"stream full":       func(r *rig) { r.source = streamSource{r.out, source.StreamStats{MaxBytes: 1 << 30}} },
 		"stream unreadable": func(r *rig) { r.source = streamSource{r.out, source.StreamStats{Trouble: "no leader"}} },
 		"stream backlog": func(r *rig) {
-			r.source = streamSource{r.out, source.StreamStats{Committed: r.presence.committed, Last: 1000, Pending: 900}}
+			r.source = streamSource{r.out, source.StreamStats{Committed: r.presence.committedCount, Last: 1000, Pending: 900}}
 			r.enqueueForeign("logs.a.b", "x")
 		},
 	} {
@@ -95,7 +95,7 @@ func TestOutageDoesNotMarkWorkerVanished(t *testing.T) {
 			r.advanceTime(60, func() { disrupt(r); r.commitNext() })
 			r.expectRecords(wire.MsgVanished, 0)
 			r.source = r.out
-			r.presence.rollCallDenied.Store(false)
+			r.presence.heartbeatRequestsDenied.Store(false)
 			r.advanceTime(18, r.commitNext)
 			r.expect(counts{verdict.Vanished: 1})
 		})
@@ -137,7 +137,7 @@ func TestVerifyReportsSilentRunAsUnfinished(t *testing.T) {
 			t.Fatalf("verify: %v; collector: %v", got, want)
 		}
 	}
-	r.presence.rollCallDenied.Store(true)
+	r.presence.heartbeatRequestsDenied.Store(true)
 	r.enqueue(old, 1, 1)
 	r.startHeartbeats(refused)
 	agree(0)

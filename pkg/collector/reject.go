@@ -24,9 +24,9 @@ const rejectedFileName = layout.RejectedLog
 
 // Size limits for rejected messages, so that a faulty sender can neither fill the disk nor delay the others.
 const (
-	maxRejectedPayload   = 64 << 10
-	maxRejectedPerCommit = 1 << 20 // in one commit; the rest is only counted
-	maxRejectedFileSize  = 64 << 20
+	maxRejectedPayload        = 64 << 10
+	maxRejectedBytesPerCommit = 1 << 20 // in one commit; the rest is only counted
+	maxRejectedFileSize       = 64 << 20
 )
 
 // reject saves a message in rejected.jsonl: its lines, or its raw payload if that cannot be decoded. The run's progress does
@@ -49,12 +49,12 @@ func (w *writer) reject(g *commitGroup, m *source.Message, b wire.Batch, lines [
 	ack := wire.Ack{Kind: wire.AckReject, Run: cmp.Or(b.Run, "-"), Reason: reason.Error()} // a reply must name a run
 	w.recordRejection(g, m, b, ack)
 	onlyCopy := m.FromStream() && b.Count > 0 && ack.RejectsRun() // the stream has acknowledged it
-	if w.rejectedFile != nil && (g.rejectedBytes < maxRejectedPerCommit || onlyCopy) {
+	if w.rejectedFile != nil && (g.rejectedBytes < maxRejectedBytesPerCommit || onlyCopy) {
 		limit := maxRejectedPayload
 		if onlyCopy {
 			limit = maxGroupBytes
 		}
-		w.line = rejectedMessage{m, payload, limit, reason}.append(w.line[:0], time.Now())
+		w.line = rejectedMessage{m, payload, limit, reason}.appendJSON(w.line[:0], time.Now())
 		w.rejectedFile.Append(w.line)
 		g.rejectedBytes += len(w.line)
 	}
@@ -69,7 +69,7 @@ const maxRejectedRuns = 100
 
 // recordRejection counts a batch's records against the verdict, once however often they are resent.
 func (w *writer) recordRejection(g *commitGroup, m *source.Message, b wire.Batch, ack wire.Ack) {
-	if r := w.table.runs[b.Run]; b.Count == 0 || r != nil && !r.stillNeeds(b.Last) {
+	if r := w.table.runs[b.Run]; b.Count == 0 || r != nil && !r.awaitsSeq(b.Last) {
 		return
 	}
 	reason := jsonline.Clip(m.Subject, 128) + ": " + jsonline.Clip(ack.Reason, 256)
@@ -91,9 +91,9 @@ func (w *writer) recordRejection(g *commitGroup, m *source.Message, b wire.Batch
 	}
 }
 
-// stillNeeds reports whether the run is a publisher's, is open, and has not reached seq.
-func (r *runState) stillNeeds(seq uint64) bool {
-	return !r.localSeqs && !r.pending.ended && seq > r.pending.lastSeq
+// awaitsSeq reports whether the run is a publisher's, is open, and has not reached seq.
+func (r *runState) awaitsSeq(seq uint64) bool {
+	return !r.isLocal && !r.pending.ended && seq > r.pending.lastSeq
 }
 
 // reportRejections logs each run that is still rejected at a periodic check. A message that was damaged in transit has been
@@ -130,7 +130,7 @@ type rejectedMessage struct {
 	reason  error
 }
 
-// append appends one line of rejected.jsonl:
+// appendJSON appends one line of rejected.jsonl:
 //
 //	time     when it arrived
 //	subject  and
@@ -138,7 +138,7 @@ type rejectedMessage struct {
 //	reason   why it was rejected
 //	bytes    length of the payload, decoded if it could be
 //	payload  as much as is kept; bytes that are not UTF-8 are replaced
-func (m rejectedMessage) append(dst []byte, now time.Time) []byte {
+func (m rejectedMessage) appendJSON(dst []byte, now time.Time) []byte {
 	dst = append(dst, `{"time":"`...)
 	dst = now.UTC().AppendFormat(dst, "2006-01-02T15:04:05.000000000Z")
 	dst = append(dst, `","subject":`...)

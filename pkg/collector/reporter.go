@@ -32,7 +32,7 @@ type reporter struct {
 // A collectorRecord is one of the collector's own records, up to its identity. It has no seq yet: a failed group releases its seqs.
 type collectorRecord []byte
 
-const maxCollectorRecords = 1000
+const maxPendingReports = 1000
 
 // A throttle holds when a diagnostic was last logged, and how often it was suppressed since.
 type throttle struct {
@@ -54,7 +54,7 @@ func newReporter(log *slog.Logger) *reporter {
 func (n *reporter) queueRecord(level record.Level, msg string, fields ...any) {
 	body := newCollectorRecord(level, msg, fields...)
 	n.mu.Lock()
-	if len(n.waiting) >= maxCollectorRecords {
+	if len(n.waiting) >= maxPendingReports {
 		n.dropped++
 	} else {
 		n.waiting = append(n.waiting, body)
@@ -135,9 +135,9 @@ func (n *reporter) take(dst []collectorRecord) []collectorRecord {
 	return dst
 }
 
-// prependStart puts the start record in front, followed by the records of what the start has found. These get its time, since readers
+// prependStartRecord puts the start record in front, followed by the records of what the start has found. These get its time, since readers
 // also bound a job by time.
-func (n *reporter) prependStart(found []collectorRecord, start collectorRecord) {
+func (n *reporter) prependStartRecord(found []collectorRecord, start collectorRecord) {
 	for _, each := range found {
 		copy(each, start[:len(jsonline.HeadOpen)+jsonline.TimeLen])
 	}
@@ -182,7 +182,7 @@ func (w *writer) newLocalRun(app, worker string) *runState {
 }
 
 func (w *writer) addLocalRun(id record.Identity) *runState {
-	r := &runState{id: id, localSeqs: true}
+	r := &runState{id: id, isLocal: true}
 	w.cacheTrailerAndHandlers(r)
 	w.table.add(r)
 	return r
@@ -210,8 +210,8 @@ func (r *runState) newCollectorRecord(level record.Level, msg string, fields ...
 	return newCollectorRecord(level, msg, append([]any{"of_app", r.id.App, "of_worker", r.id.Worker, "of_run", r.id.Run}, fields...)...)
 }
 
-// writeGap logs a gap record if records of a run are missing, up to the seq last.
-func (w *writer) writeGap(g *commitGroup, r *runState, last uint64, v decision) error {
+// writeGapRecord logs a gap record if records of a run are missing, up to the seq last.
+func (w *writer) writeGapRecord(g *commitGroup, r *runState, last uint64, v decision) error {
 	switch {
 	case v.unseen > 0:
 		return w.writeCollectorRecord(g, r.newCollectorRecord(record.Info, wire.MsgRecordsNotSeen,

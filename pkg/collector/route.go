@@ -46,14 +46,14 @@ type router struct {
 	filters  []record.Filter
 	handlers []handler
 
-	unfiltered     handlerSet                   // handlers that filter by neither level nor logger
-	levels         [record.Panic + 1]handlerSet // by level, the handlers that accept it
-	loggerFiltered handlerSet                   // handlers that filter by logger
+	unfiltered      handlerSet                   // handlers that filter by neither level nor logger
+	handlersByLevel [record.Panic + 1]handlerSet // by level, the handlers that accept it
+	loggerFiltered  handlerSet                   // handlers that filter by logger
 
 	// loggerCache caches the results of match. Workers choose the names, so its size is bounded.
 	loggerCache map[string]handlerSet
 
-	nextLines [maxHandlers]linePosition // per handler, the first line that it has not received yet
+	pendingStart [maxHandlers]linePosition // per handler, the first line that it has not received yet
 }
 
 type linePosition struct{ offset, line int }
@@ -71,9 +71,9 @@ func (r *router) add(name string, f record.Filter, h handler) {
 	if f.Level <= record.Trace && len(f.Loggers) == 0 {
 		r.unfiltered |= bit
 	}
-	for l := range r.levels {
+	for l := range r.handlersByLevel {
 		if record.Level(l) >= f.Level {
-			r.levels[l] |= bit
+			r.handlersByLevel[l] |= bit
 		}
 	}
 	if len(f.Loggers) > 0 {
@@ -124,7 +124,7 @@ func (r *router) route(g *commitGroup, lines []byte, n int, from *runState) erro
 	var open handlerSet // handlers that matched the previous line
 	at := linePosition{}
 	flush := func(i int) error {
-		s := r.nextLines[i]
+		s := r.pendingStart[i]
 		return r.handlers[i].add(g, lines[s.offset:at.offset], at.line-s.line, from)
 	}
 	for at.offset < len(lines) {
@@ -133,16 +133,16 @@ func (r *router) route(g *commitGroup, lines []byte, n int, from *runState) erro
 		if !ok {
 			head.Level = int8(record.Info) // every validated line has a level
 		}
-		matched := filtered & r.levels[head.Level]
+		matched := filtered & r.handlersByLevel[head.Level]
 		if matched&r.loggerFiltered != 0 {
-			matched &= r.match(head.Logger)
+			matched &= r.handlersForLogger(head.Logger)
 		}
 		if matched != open {
 			if err := (open &^ matched).each(flush); err != nil {
 				return err
 			}
 			for begin := matched &^ open; begin != 0; begin &= begin - 1 {
-				r.nextLines[bits.TrailingZeros64(uint64(begin))] = at
+				r.pendingStart[bits.TrailingZeros64(uint64(begin))] = at
 			}
 			open = matched
 		}
@@ -151,8 +151,8 @@ func (r *router) route(g *commitGroup, lines []byte, n int, from *runState) erro
 	return open.each(flush)
 }
 
-// match returns the handlers that accept the logger, including those without a logger filter.
-func (r *router) match(logger []byte) handlerSet {
+// handlersForLogger returns the handlers that accept the logger, including those without a logger filter.
+func (r *router) handlersForLogger(logger []byte) handlerSet {
 	found, ok := r.loggerCache[string(logger)]
 	if !ok {
 		name := string(logger)

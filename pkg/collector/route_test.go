@@ -99,9 +99,9 @@ func TestRouterLoggerCacheIsBounded(t *testing.T) {
 	r := &router{loggerCache: map[string]handlerSet{}}
 	r.add("", record.Filter{Loggers: []string{"a.*"}}, &recordingHandler{})
 	for i := range 3 * maxCachedLoggers {
-		r.match([]byte(fmt.Sprint("b.", i)))
+		r.handlersForLogger([]byte(fmt.Sprint("b.", i)))
 	}
-	r.match([]byte(strings.Repeat("c", 1<<20)))
+	r.handlersForLogger([]byte(strings.Repeat("c", 1<<20)))
 	if len(r.loggerCache) > maxCachedLoggers {
 		t.Errorf("%d names", len(r.loggerCache))
 	}
@@ -110,7 +110,7 @@ func TestRouterLoggerCacheIsBounded(t *testing.T) {
 			t.Errorf("a name of %d bytes", len(name))
 		}
 	}
-	if r.match([]byte("a.x")) == 0 || r.match([]byte("b.1")) != 0 {
+	if r.handlersForLogger([]byte("a.x")) == 0 || r.handlersForLogger([]byte("b.1")) != 0 {
 		t.Error("matches wrongly")
 	}
 }

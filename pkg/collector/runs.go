@@ -15,20 +15,20 @@ import (
 
 // A runState is what the collector has in memory of one run.
 type runState struct {
-	id        record.Identity
-	subject   string // the only one that may use this run; "" with localSeqs, or if it was found in the log files
-	localSeqs bool   // the collector gives its seqs. It ends with the collector, so no journal needs it
+	id      record.Identity
+	subject string // the only one that may use this run; "" with localSeqs, or if it was found in the log files
+	isLocal bool   // the collector gives its seqs. It ends with the collector, so no journal needs it
 
 	packed bool // its committed counts are among the evicted ones; the writer changes it, under runTable.mu
 
 	// Owned by the writer.
-	pending       progress      // with everything that was appended, committed or not
-	lastSeen      int64         // when its last message arrived, in Unix nanoseconds
-	lastSeenClock time.Duration // the same by presence.unfrozenTime
-	busyUntil     time.Duration // by that clock: it counts as sending records
-	gotHeartbeat  bool          // a heartbeat has arrived
-	handlers      handlerSet    // that want this worker's records at all
-	trailer       []byte        // what every line of the run ends in, up to the seq
+	pending        progress      // with everything that was appended, committed or not
+	lastSeen       int64         // when its last message arrived, in Unix nanoseconds
+	lastSeenUptime time.Duration // the same by presence.unfrozenTime
+	busyUntil      time.Duration // by that clock: it counts as sending records
+	gotHeartbeat   bool          // a heartbeat has arrived
+	handlers       handlerSet    // that want this worker's records at all
+	trailer        []byte        // what every line of the run ends in, up to the seq
 
 	committed progress // as committed; the writer changes it, under runTable.mu
 
@@ -42,8 +42,8 @@ type runState struct {
 //
 // The writer alone changes it, so it reads without the lock; everyone else takes it.
 type runTable struct {
-	prefix   string                        // of subjects
-	collects func(app, worker string) bool // whether a worker's records come to this collector
+	prefix       string                        // of subjects
+	collectsFrom func(app, worker string) bool // whether a worker's records come to this collector
 
 	mu               sync.Mutex
 	runs             map[string]*runState // by id
@@ -75,7 +75,7 @@ func (t *runTable) load(committed map[string]logdir.Run, packed journal.PackedRu
 			t.startTotals.add(known.committed)
 		}
 	}
-	t.evicted.current, t.evicted.before = evictedTotals(h.Evicted), evictedTotals(h.Evicted)
+	t.evicted.totalsNow, t.evicted.totalsAtStart = evictedTotals(h.Evicted), evictedTotals(h.Evicted)
 	t.startHistory = h.WithIncidents(t.pendingIncidents...) // what recovery has found happened before this start
 }
 
@@ -123,8 +123,8 @@ func (t *runTable) onCommit(g *commitGroup, counts Counts) {
 	if g.clearsDamage {
 		t.startHistory = withoutDamage(t.startHistory)
 	}
-	if len(g.priorIncidents) > 0 {
-		t.startHistory = t.startHistory.WithIncidents(g.priorIncidents...)
+	if len(g.incidentsBeforeStart) > 0 {
+		t.startHistory = t.startHistory.WithIncidents(g.incidentsBeforeStart...)
 	}
 	t.counts, t.pendingIncidents = counts, t.pendingIncidents[len(g.incidents):]
 }
@@ -135,7 +135,7 @@ func (t *runTable) rollBack(committed map[string]logdir.Run, h verdict.History) 
 	defer t.mu.Unlock()
 	t.history = h
 	for id, r := range t.runs {
-		if r.localSeqs {
+		if r.isLocal {
 			r.pending = r.committed
 		} else if c, ok := committed[id]; ok {
 			r.pending = progressOf(c)
@@ -170,7 +170,7 @@ func (t *runTable) fillJobStats(j *Job, s *Stats) {
 	for i, r := range runs {
 		s.Runs[i] = RunStats{
 			App: r.id.App, Worker: r.id.Worker, Run: r.id.Run, Ended: r.committed.ended, Vanished: r.committed.vanished, Full: int(r.bufferPercent.Load()),
-			Active: r.active(), Settled: r.committed.verdictState.settled, LostEarly: r.committed.verdictState.lostAtStart, Skipped: string(r.committed.verdictState.skipped),
+			Active: r.active(), Settled: r.committed.verdictState.settled, LostEarly: r.committed.verdictState.lostAtStart, Skipped: string(r.committed.verdictState.failoverSkippedSeqs),
 		}
 		s.Runs[i].add(r.committed)
 	}
@@ -191,14 +191,14 @@ func (r *runState) active() bool {
 
 // expectsMore reports whether the rest of a run is to come here, and not to another collector.
 func (t *runTable) expectsMore(r *runState) bool {
-	return r.contactState.Load() != contactNone || t.collects(r.id.App, r.id.Worker)
+	return r.contactState.Load() != contactNone || t.collectsFrom(r.id.App, r.id.Worker)
 }
 
 func progressOf(r logdir.Run) progress {
 	return progress{
-		lastSeq: r.LastSeq, dropped: r.Dropped, lost: r.Lost, unseen: r.NotSeenHere, falseDrops: r.DroppedButWritten,
-		ended: r.Ended, sendsHeartbeats: r.SendsHeartbeats, vanished: r.Vanished, silent: r.Silent, mayHaveUnseen: r.Uncertain,
-		verdictState: verdictState{settled: r.Settled, foundAt: r.LossFoundAt, silentSince: r.UnresponsiveSince, lostAtStart: r.LostAtStart, skipped: r.SkippedRanges, incident: r.Incident},
+		lastSeq: r.LastSeq, dropped: r.Dropped, lost: r.Lost, unseen: r.NotSeenHere, overreportedDrops: r.DroppedButWritten,
+		ended: r.Ended, sendsHeartbeats: r.SendsHeartbeats, vanished: r.Vanished, silent: r.Silent, mayHaveRecordsElsewhere: r.Uncertain,
+		verdictState: verdictState{settled: r.Settled, lossFoundAt: r.LossFoundAt, silentSince: r.UnresponsiveSince, lostAtStart: r.LostAtStart, failoverSkippedSeqs: r.SkippedRanges, tailLossCause: r.Incident},
 	}
 }
 
@@ -206,9 +206,9 @@ func progressOf(r logdir.Run) progress {
 func (r *runState) journalState() logdir.RunWithID {
 	p := r.pending
 	return logdir.RunWithID{ID: r.id.Run, Run: logdir.Run{
-		Subject: r.subject, LastSeq: p.lastSeq, Dropped: p.dropped, Lost: p.lost, NotSeenHere: p.unseen, DroppedButWritten: p.falseDrops,
-		Ended: p.ended, SendsHeartbeats: p.sendsHeartbeats, Vanished: p.vanished, Silent: p.silent, Uncertain: p.mayHaveUnseen,
-		Settled: p.verdictState.settled, LossFoundAt: p.verdictState.foundAt, UnresponsiveSince: p.verdictState.silentSince, LostAtStart: p.verdictState.lostAtStart,
-		Incident: p.verdictState.incident, SkippedRanges: p.verdictState.skipped,
+		Subject: r.subject, LastSeq: p.lastSeq, Dropped: p.dropped, Lost: p.lost, NotSeenHere: p.unseen, DroppedButWritten: p.overreportedDrops,
+		Ended: p.ended, SendsHeartbeats: p.sendsHeartbeats, Vanished: p.vanished, Silent: p.silent, Uncertain: p.mayHaveRecordsElsewhere,
+		Settled: p.verdictState.settled, LossFoundAt: p.verdictState.lossFoundAt, UnresponsiveSince: p.verdictState.silentSince, LostAtStart: p.verdictState.lostAtStart,
+		Incident: p.verdictState.tailLossCause, SkippedRanges: p.verdictState.failoverSkippedSeqs,
 	}}
 }

@@ -34,8 +34,8 @@ func (s *PartitionStats) String() string {
 // isSharded reports whether other collectors get some of the records.
 func (p *resolvedConfig) isSharded() bool { return len(p.Apps) > 0 || p.partitions.Total > 0 }
 
-// collects reports whether a worker's records come to this collector.
-func (p *resolvedConfig) collects(app, worker string) bool {
+// collectsFrom reports whether a worker's records come to this collector.
+func (p *resolvedConfig) collectsFrom(app, worker string) bool {
 	if of := p.partitions.Total; of > 0 {
 		return p.partitions.Has(wire.PartitionOf(app, worker, of))
 	}

@@ -94,7 +94,7 @@ func (t Totals) combine(u Totals, op func(a, b uint64) uint64) Totals {
 }
 
 func (t *Totals) add(p progress) {
-	*t = t.Add(Totals{Logged: p.lastSeq, Written: p.written(), Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.falseDrops})
+	*t = t.Add(Totals{Logged: p.lastSeq, Written: p.writtenCount(), Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.overreportedDrops})
 }
 
 // RunStats are the counters and the state of one run.
@@ -205,40 +205,40 @@ func (j *Job) isEarlierRun(id record.Identity) bool {
 	return earlier
 }
 
-// startedRun reports whether a run names the job. All of such a run counts, also what an earlier collector has taken.
-func (j *Job) startedRun(id record.Identity) bool {
+// isJobOfRun reports whether a run names the job. All of such a run counts, also what an earlier collector has taken.
+func (j *Job) isJobOfRun(id record.Identity) bool {
 	return j != nil && j.ID != "" && wire.JobOf(id.Run) == j.ID
 }
 
 // evictedRuns holds what the jobs' totals need of the runs that were evicted since the start.
 type evictedRuns struct {
-	runs            []*runState // with an incident
-	current, before Totals      // of the others, if they name no job
+	withIncident             []*runState // with an incident
+	totalsNow, totalsAtStart Totals      // of the others, if they name no job
 }
 
 func (d *evictedRuns) add(r *runState) {
 	switch {
 	case r.subject == "":
-	case r.committed.verdictState.incident != "" && r.committed.ended:
-		d.runs = append(d.runs, r)
+	case r.committed.verdictState.tailLossCause != "" && r.committed.ended:
+		d.withIncident = append(d.withIncident, r)
 	case wire.JobOf(r.id.Run) == "":
-		d.current.add(r.committed)
-		d.before = d.before.Add(r.startTotals)
+		d.totalsNow.add(r.committed)
+		d.totalsAtStart = d.totalsAtStart.Add(r.startTotals)
 	}
 }
 
 func (d *evictedRuns) forJob(j *Job) []*runState {
-	return slices.DeleteFunc(slices.Clone(d.runs), func(r *runState) bool { return !j.covers(r.id) })
+	return slices.DeleteFunc(slices.Clone(d.withIncident), func(r *runState) bool { return !j.covers(r.id) })
 }
 
 // totals sums up a job's runs, and those that it has had besides.
 func (d *evictedRuns) totals(j *Job, runs []*runState) (current, before Totals) {
 	if j.ID == "" {
-		current, before = d.current, d.before
+		current, before = d.totalsNow, d.totalsAtStart
 	}
 	for _, r := range runs {
 		current.add(r.committed)
-		if !j.startedRun(r.id) {
+		if !j.isJobOfRun(r.id) {
 			before = before.Add(r.startTotals)
 		}
 	}

@@ -34,7 +34,7 @@ func (c *Collector) Tasks(ctx context.Context, limit int) (TaskList, error) {
 	switch {
 	case !c.conn.IsConnected():
 		return TaskList{}, errors.New("ask for tasks: the collector is not connected to NATS")
-	case w.presence.rollCallDenied.Load():
+	case w.presence.heartbeatRequestsDenied.Load():
 		return TaskList{}, fmt.Errorf("ask for tasks: the collector's NATS user may not publish to %q", c.levels.subject)
 	case w.role() == RoleStandby:
 		return TaskList{}, errStandby
@@ -48,7 +48,7 @@ func (c *Collector) Tasks(ctx context.Context, limit int) (TaskList, error) {
 	defer w.taskQueries.Delete(question.ID)
 
 	asked := w.table.runsToQuery()
-	call := wire.RollCall{Collector: w.collectorRun.id.Run, ActiveWorkerCount: int(w.presence.busyRuns.Load()), TaskQuery: question}
+	call := wire.RollCall{Collector: w.collectorRun.id.Run, ActiveWorkerCount: int(w.presence.busyRunCount.Load()), TaskQuery: question}
 	if err := c.conn.Publish(c.levels.subject, call.Encode()); err != nil {
 		return TaskList{}, fmt.Errorf("ask for tasks: %w", err)
 	}
@@ -76,7 +76,7 @@ func (t *runTable) runsToQuery() map[record.Identity]bool {
 	defer t.mu.Unlock()
 	open := map[record.Identity]bool{}
 	for _, r := range t.runs {
-		if r.subject == "" || r.committed.ended || !t.collects(r.id.App, r.id.Worker) {
+		if r.subject == "" || r.committed.ended || !t.collectsFrom(r.id.App, r.id.Worker) {
 			continue
 		}
 		responds := r.committed.sendsHeartbeats && !r.committed.vanished

@@ -23,7 +23,7 @@ func (w *writer) decodeBatch(g *commitGroup, m *source.Message) (b wire.Batch, r
 	r = w.table.find(b.Run)
 	// A run that was rebuilt from the log files has no subject, because the files do not record it. Like a new run, it takes
 	// the subject of its first valid batch.
-	unbound := r != nil && r.subject == "" && !r.localSeqs
+	unbound := r != nil && r.subject == "" && !r.isLocal
 	if r == nil || unbound {
 		id, err := decode.Identity(w.prefix, m.Subject, b)
 		if err != nil {
@@ -33,7 +33,7 @@ func (w *writer) decodeBatch(g *commitGroup, m *source.Message) (b wire.Batch, r
 		if unbound {
 			found.pending, found.committed = r.pending, r.committed
 		} else {
-			found.pending.mayHaveUnseen = w.unseenReason(g) != reasonNone
+			found.pending.mayHaveRecordsElsewhere = w.unseenReason(g) != reasonNone
 			found.committed = found.pending // so that its first batch is a change, which goes into the journal
 		}
 		r = found
@@ -89,14 +89,14 @@ func (w *writer) processBatch(g *commitGroup, m *source.Message) error {
 			if b.Count == 0 {
 				return nil // an empty batch cannot prove that the run owns this subject, and its other batches were rejected
 			}
-			r.pending.mayHaveUnseen, r.committed.mayHaveUnseen = false, false // the start of the run did arrive here, and was rejected
+			r.pending.mayHaveRecordsElsewhere, r.committed.mayHaveRecordsElsewhere = false, false // the start of the run did arrive here, and was rejected
 		}
 	}
 	// A stream that is read again, as after a rebuild, repeats batches of runs that may have ended long ago.
 	if replayed := m.FromStream() && b.Count > 0 && b.Last <= r.pending.lastSeq; !replayed {
 		w.presence.recordContact(r, b)
 	}
-	if err := errors.Join(w.clearVanished(g, r), w.applyHandover(g, r, m.HandoverProgress, b)); err != nil {
+	if err := errors.Join(w.markResponsive(g, r), w.applyHandover(g, r, m.HandoverProgress, b)); err != nil {
 		return err
 	}
 	v := decide(r.pending, b, func(seq uint64) int { _, n := wire.LinesAfter(lines, seq); return n })
@@ -113,11 +113,11 @@ func (w *writer) processBatch(g *commitGroup, m *source.Message) error {
 		return nil
 	}
 
-	if err := w.writeGap(g, r, b.First-1, v); err != nil {
+	if err := w.writeGapRecord(g, r, b.First-1, v); err != nil {
 		return err
 	}
 	if w.failover && v.unseen > 0 && b.First > v.writtenUpTo+1 {
-		v.next.verdictState.skipped = v.next.verdictState.skipped.With(v.writtenUpTo+1, b.First-1)
+		v.next.verdictState.failoverSkippedSeqs = v.next.verdictState.failoverSkippedSeqs.With(v.writtenUpTo+1, b.First-1)
 	}
 	n := b.Count
 	if b.First <= v.writtenUpTo {
@@ -136,7 +136,7 @@ func (w *writer) processBatch(g *commitGroup, m *source.Message) error {
 		return nil
 	}
 	if !b.Alive { // the batch comes from a drained buffer
-		w.detectTailLossReport(g, r, lines)
+		w.applyTailLossReport(g, r, lines)
 	}
 	g.delaySamples = append(g.delaySamples, newDelaySample(lines, n))
 	return w.router.route(g, lines, n, r)
@@ -151,7 +151,7 @@ func (w *writer) applyHandover(g *commitGroup, r *runState, handedOver source.Pr
 	next.sendsHeartbeats = next.sendsHeartbeats || b.Alive
 	unseen := next.unseen - r.pending.unseen
 	w.mutableHistory(g).HandedOverCount += unseen
-	err := w.writeGap(g, r, next.lastSeq, decision{unseen: unseen})
+	err := w.writeGapRecord(g, r, next.lastSeq, decision{unseen: unseen})
 	w.advance(g, r, next)
 	return err
 }

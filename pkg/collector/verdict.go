@@ -55,7 +55,7 @@ func (t *runTable) verdictLocked(h verdict.History, totals Totals) Verdict {
 	for _, r := range t.runs {
 		p := r.committed
 		switch {
-		case r.localSeqs:
+		case r.isLocal:
 		case r.subject == "":
 			rebuilt = rebuilt || !p.verdictState.settled.End
 		case p.lastSeq > 0 && (p.lost+p.dropped+p.unseen > 0 || !p.ended):
@@ -64,7 +64,7 @@ func (t *runTable) verdictLocked(h verdict.History, totals Totals) Verdict {
 			findings = append(findings, verdict.SummarizeRun(s).Findings()...)
 		}
 	}
-	findings = slices.Concat(verdict.OfUnordered(findings).Findings, h.Findings(), t.undeliveredLocked())
+	findings = slices.Concat(verdict.OfUnordered(findings).Findings, h.Findings(), t.undeliveredFindingsLocked())
 	for _, f := range h.Incidents {
 		if f.Cause == verdict.Damaged {
 			findings = append(findings, f)
@@ -82,7 +82,7 @@ func (t *runTable) verdictLocked(h verdict.History, totals Totals) Verdict {
 // runCounts is the run's progress as the verdict takes it.
 func (p progress) runCounts() verdict.RunCounts {
 	return verdict.RunCounts{
-		LastSeq: p.lastSeq, Dropped: p.dropped, Lost: p.lost, NotSeenHere: p.unseen, DroppedButWritten: p.falseDrops,
+		LastSeq: p.lastSeq, Dropped: p.dropped, Lost: p.lost, NotSeenHere: p.unseen, DroppedButWritten: p.overreportedDrops,
 		Ended: p.ended, Vanished: p.vanished, Settled: p.verdictState.settled,
 	}
 }
@@ -100,7 +100,7 @@ func (t *runTable) verdictSinceStartLocked(j *Job, runs []*runState, s *Stats, h
 		var open verdict.Cause
 		switch {
 		case r.committed.ended || r.active():
-		case r.contactState.Load() == contactNone && !j.startedRun(r.id): // not heard from, and not named after this job
+		case r.contactState.Load() == contactNone && !j.isJobOfRun(r.id): // not heard from, and not named after this job
 		case r.committed.vanished:
 			open = verdict.Vanished
 		default:
@@ -109,7 +109,7 @@ func (t *runTable) verdictSinceStartLocked(j *Job, runs []*runState, s *Stats, h
 		if open != "" {
 			findings = append(findings, Finding{Cause: open, Count: 1, Detail: r.id.App + "/" + r.id.Worker})
 		}
-		if cause := r.committed.verdictState.incident; cause != "" && j != nil && !j.isEarlierRun(r.id) {
+		if cause := r.committed.verdictState.tailLossCause; cause != "" && j != nil && !j.isEarlierRun(r.id) {
 			findings = append(findings, Finding{Cause: cause, Count: 1, Detail: r.id.App + "/" + r.id.Worker})
 		}
 	}
@@ -148,7 +148,7 @@ func (w *writer) watchStuckBuffers() {
 		found, _ := undelivered.Find(w.abortCtx, w.dir.Path(), func(id string) logdir.Run {
 			t.mu.Lock()
 			defer t.mu.Unlock()
-			return t.deliveredLocked(id)
+			return t.deliveredProgressLocked(id)
 		}, undelivered.StallTimeout)
 		if w.abortCtx.Err() != nil {
 			return
@@ -164,21 +164,21 @@ func (w *writer) watchStuckBuffers() {
 	}
 }
 
-// deliveredLocked returns how far a run is committed. An active worker's buffer is in flight, so all of it counts as delivered.
-func (t *runTable) deliveredLocked(id string) logdir.Run {
+// deliveredProgressLocked returns how far a run is committed. An active worker's buffer is in flight, so all of it counts as delivered.
+func (t *runTable) deliveredProgressLocked(id string) logdir.Run {
 	switch r := t.find(id); {
 	case r == nil:
 		return logdir.Run{}
 	case r.active():
 		return logdir.Run{LastSeq: math.MaxInt64}
 	default:
-		return logdir.Run{LastSeq: r.committed.lastSeq, Dropped: r.committed.dropped, DroppedButWritten: r.committed.falseDrops}
+		return logdir.Run{LastSeq: r.committed.lastSeq, Dropped: r.committed.dropped, DroppedButWritten: r.committed.overreportedDrops}
 	}
 }
 
-func (t *runTable) undeliveredLocked() (findings []Finding) {
+func (t *runTable) undeliveredFindingsLocked() (findings []Finding) {
 	for _, b := range t.stuckBuffers {
-		b.RecordCount = undelivered.Count(b.FileStatus, t.deliveredLocked(b.Info.Identity.Run))
+		b.RecordCount = undelivered.Count(b.FileStatus, t.deliveredProgressLocked(b.Info.Identity.Run))
 		for _, f := range b.Findings() {
 			f.Count = verdict.SubSat(f.Count, t.history.AcceptedCount(f.Cause, b.Key()))
 			findings = append(findings, f)

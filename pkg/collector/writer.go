@@ -27,16 +27,16 @@ const maxGroupBytes = 8 << 20
 // routes them, appends them to the files and commits. It acknowledges a batch only after the commit has succeeded.
 type writer struct {
 	// Set at the start, then read-only.
-	prefix     string
-	queue      *source.Queue
-	reporter   *reporter
-	source     source.Source
-	dir        *logdir.Dir
-	router     *router
-	table      *runTable
-	started    time.Time
-	checkEvery time.Duration                              // the interval of periodicCheck
-	lastRecord func() (record.Level, string, []slog.Attr) // Config.LastRecord
+	prefix          string
+	queue           *source.Queue
+	reporter        *reporter
+	source          source.Source
+	dir             *logdir.Dir
+	router          *router
+	table           *runTable
+	startedAt       time.Time
+	checkEvery      time.Duration                              // the interval of periodicCheck
+	finalRecordFunc func() (record.Level, string, []slog.Attr) // Config.LastRecord
 
 	commitNow chan chan struct{} // requests a commit; the writer closes the inner channel after the attempt
 	stopping  chan struct{}      // closed to stop after writing what is queued
@@ -51,21 +51,21 @@ type writer struct {
 	refusals    refusalCounter
 
 	// Owned by the goroutine.
-	group             *commitGroup         // being written; after a failure, the one to roll back
-	counts            Counts               // including the current group
-	collectorRun      *runState            // the run of the collector's own records
-	foreignRuns       map[string]*runState // the runs of foreign messages, by subject
-	rejectedFile      *logdir.File         // nil until something is rejected
-	maxRuns           int                  // the table size that triggers eviction
-	evictThreshold    int                  // a higher threshold, if the last eviction found too few candidates
-	joinedMidStream   bool                 // the log started reading its stream after the stream's first message
-	repaired          bool                 // the next commit withdraws the finding of damage
-	loggedRejections  verdict.History      // the rejections that are already logged
-	line              []byte               // scratch
-	decoded           []byte               // the decompressed lines of the current group
-	retryTimer        <-chan time.Time     // non-nil while stalled; fires when it is time to retry
-	loggedStallAt     time.Time            // the start of the last stall that was logged
-	loggedForeignLost uint64               // lost foreign messages that are already logged
+	group               *commitGroup         // being written; after a failure, the one to roll back
+	counts              Counts               // including the current group
+	collectorRun        *runState            // the run of the collector's own records
+	runByForeignSubject map[string]*runState // the runs of foreign messages, by subject
+	rejectedFile        *logdir.File         // nil until something is rejected
+	maxRuns             int                  // the table size that triggers eviction
+	evictThreshold      int                  // a higher threshold, if the last eviction found too few candidates
+	joinedMidStream     bool                 // the log started reading its stream after the stream's first message
+	clearDamageDue      bool                 // the next commit withdraws the finding of damage
+	loggedRejections    verdict.History      // the rejections that are already logged
+	line                []byte               // scratch
+	decoded             []byte               // the decompressed lines of the current group
+	retryTimer          <-chan time.Time     // non-nil while stalled; fires when it is time to retry
+	loggedStallStart    time.Time            // the start of the last stall that was logged
+	loggedForeignLost   uint64               // lost foreign messages that are already logged
 
 	// Set before run.
 	queueStartRecord func() // called from any goroutine before the source's own records are written
@@ -80,11 +80,11 @@ type writer struct {
 // newWriter opens the log directory and the handlers. The caller sets the source.
 func newWriter(ctx context.Context, p *resolvedConfig) (*writer, error) {
 	w := &writer{
-		prefix: p.Prefix, started: time.Now(), failover: p.Failover, queueStartRecord: func() {},
-		queue: source.NewQueue(p.Backlog), reporter: newReporter(p.Diagnostics), table: &runTable{prefix: p.Prefix, collects: p.collects}, maxRuns: maxRuns,
-		lastRecord: p.LastRecord, commitNow: make(chan chan struct{}), stopping: make(chan struct{}), done: make(chan struct{}),
+		prefix: p.Prefix, startedAt: time.Now(), failover: p.Failover, queueStartRecord: func() {},
+		queue: source.NewQueue(p.Backlog), reporter: newReporter(p.Diagnostics), table: &runTable{prefix: p.Prefix, collectsFrom: p.collectsFrom}, maxRuns: maxRuns,
+		finalRecordFunc: p.LastRecord, commitNow: make(chan chan struct{}), stopping: make(chan struct{}), done: make(chan struct{}),
 		checkEvery: min(time.Second, p.syncPolicy.Interval()),
-		abortCtx:   context.Background(), foreignRuns: make(map[string]*runState),
+		abortCtx:   context.Background(), runByForeignSubject: make(map[string]*runState),
 		health: health{stableAfter: cmp.Or(p.stableAfter, stableAfter)},
 	}
 	dir, err := logdir.Open(ctx, p.dir, logdir.Options{
@@ -107,7 +107,7 @@ func newWriter(ctx context.Context, p *resolvedConfig) (*writer, error) {
 	if err != nil {
 		return nil, errors.Join(err, dir.Close())
 	}
-	w.group = &commitGroup{batches: make([]handlerBatch, len(w.router.handlers))}
+	w.group = &commitGroup{handlerBatches: make([]handlerBatch, len(w.router.handlers))}
 	w.table.load(dir.Runs(), dir.PackedRuns(), dir.VerdictHistory())
 	w.loggedRejections = dir.VerdictHistory()
 	w.collectorRun = w.addLocalRun(record.Identity{App: ownApp, Worker: ownWorker, Run: cmp.Or(p.Run, wire.NewRunID())})
@@ -152,21 +152,21 @@ func (w *writer) run() {
 		if stopping == nil && w.idle() {
 			finalCheck()
 			if w.idle() {
-				w.writeLastRecord()
+				w.writeFinalRecord()
 				return
 			}
 		}
 	}
 }
 
-// writeLastRecord writes Config.LastRecord without retrying: a full disk must not delay the exit of a program whose records are all
+// writeFinalRecord writes Config.LastRecord without retrying: a full disk must not delay the exit of a program whose records are all
 // written.
-func (w *writer) writeLastRecord() {
+func (w *writer) writeFinalRecord() {
 	_ = reader.SaveJobEnd(w.dir.Path(), w.collectorRun.id.Run) // the disk then refuses the record too
-	if w.lastRecord == nil {
+	if w.finalRecordFunc == nil {
 		return
 	}
-	if level, msg, fields := w.lastRecord(); msg != "" {
+	if level, msg, fields := w.finalRecordFunc(); msg != "" {
 		w.reporter.queueRecord(level, msg, fields)
 		w.commitNext()
 	}
@@ -196,8 +196,8 @@ func (w *writer) commitNext() {
 		g.collectorRecords = w.reporter.take(g.collectorRecords)
 	}
 	g.incidents = w.table.peekIncidents() // after the messages: a gap is reported before what follows it
-	empty := len(g.collectorRecords)+len(g.messages)+len(g.incidents)+len(w.presence.overdue) == 0
-	updatesFindings := w.repaired || w.expiryDue || w.settlement != nil
+	empty := len(g.collectorRecords)+len(g.messages)+len(g.incidents)+len(w.presence.timedOutRuns) == 0
+	updatesFindings := w.clearDamageDue || w.expiryDue || w.settlement != nil
 	if empty && !updatesFindings {
 		return
 	}
@@ -220,7 +220,7 @@ func (w *writer) commitNext() {
 
 // fillGroup appends the group's records to the files' buffers.
 func (w *writer) fillGroup(g *commitGroup) error {
-	g.clearsDamage = w.repaired
+	g.clearsDamage = w.clearDamageDue
 	if g.clearsDamage {
 		h := w.mutableHistory(g)
 		*h = withoutDamage(*h)
@@ -247,17 +247,17 @@ func (w *writer) fillGroup(g *commitGroup) error {
 	for i := range g.messages {
 		m := &g.messages[i]
 		if m.AfterFailoverSkip {
-			w.markPossiblyUnseen(g)
+			w.markRunsPossiblyElsewhere(g)
 		}
 		admit := w.processBatch
 		if !m.IsBatch {
-			admit = w.writeForeign
+			admit = w.writeForeignMessage
 		}
 		if err := admit(g, m); err != nil {
 			return err
 		}
 	}
-	if err := w.writeVanished(g); err != nil {
+	if err := w.recordTimedOutRuns(g); err != nil {
 		return err
 	}
 	return w.evict(g)
@@ -274,8 +274,8 @@ func (w *writer) onCommit(g *commitGroup) {
 		h.onCommit(g)
 	}
 	w.table.onCommit(g, w.counts)
-	w.repaired, w.findingsExpired = false, g.settlesFindings
-	w.presence.committed += uint64(len(g.messages))
+	w.clearDamageDue, w.findingsExpired = false, g.expiresFindings
+	w.presence.committedCount += uint64(len(g.messages))
 	if w.source != nil { // nil in Recover
 		w.source.OnCommit(g.messages, g.replies)
 	}
@@ -312,8 +312,8 @@ func (w *writer) retryCommit() {
 	g := w.group
 	w.source.Rewind(g.messages, w.dir.Position())
 	since, cause := w.health.currentStall()
-	if w.loggedStallAt != since {
-		w.loggedStallAt = since
+	if w.loggedStallStart != since {
+		w.loggedStallStart = since
 		w.reporter.queueRecord(record.Error, "could not write the log", "since", since, "error", cause)
 	}
 	w.reporter.pushFront(g.collectorRecords)
@@ -338,12 +338,12 @@ func (w *writer) periodicCheck() {
 		w.handleDirError(w.dir.Maintain())
 	}
 	if w.retryTimer == nil {
-		w.settleFindings()
+		w.acceptAndExpireFindings()
 	}
 	if w.retryTimer == nil {
-		w.checkRepaired()
+		w.clearDamageIfRepaired()
 	}
-	if lasted, over := w.health.checkRecovered(); over {
+	if lasted, over := w.health.endStallIfRecovered(); over {
 		w.reporter.queueRecord(record.Info, "writing the log again", "after", lasted)
 		w.reporter.log.Info("writing the log again", "after", lasted)
 	}
@@ -364,10 +364,10 @@ func (w *writer) idle() bool {
 	return drained && w.retryTimer == nil
 }
 
-// unwritten returns how many received messages are not committed, and how many of those will not be resent. Any goroutine may
+// unwrittenCounts returns how many received messages are not committed, and how many of those will not be resent. Any goroutine may
 // call it.
-func (w *writer) unwritten() (messages, foreign int) {
+func (w *writer) unwrittenCounts() (messages, foreign int) {
 	waiting := w.queue.Stats()
-	messages, foreign = w.health.unwritten()
+	messages, foreign = w.health.pendingCounts()
 	return waiting.Messages + messages, waiting.NonRedeliverable + foreign
 }

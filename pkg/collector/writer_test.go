@@ -271,7 +271,7 @@ func TestRejectedPayloadIsTruncated(t *testing.T) {
 		r.queue.Push(source.Message{Subject: "logs.a.b", IsBatch: true, Data: make([]byte, maxRejectedPayload)})
 	}
 	r.commitNext()
-	if n := len(r.read("rejected.jsonl")) - one; n > maxRejectedPerCommit+8*maxRejectedPayload || r.stats().Rejected != 51 {
+	if n := len(r.read("rejected.jsonl")) - one; n > maxRejectedBytesPerCommit+8*maxRejectedPayload || r.stats().Rejected != 51 {
 		t.Errorf("%d bytes more, %d rejected", n, r.stats().Rejected)
 	}
 }
@@ -337,14 +337,14 @@ func TestForeignMessagesBecomeRecords(t *testing.T) {
 // A sender that uses a new subject for every message grows neither the collector's memory nor its run table.
 func TestForeignSubjectsAreBounded(t *testing.T) {
 	r := newRig(t, t.TempDir(), "json://DIR/app.jsonl")
-	for i := range 3 * maxForeignRuns {
+	for i := range 3 * maxForeignSubjects {
 		r.enqueueForeign(fmt.Sprintf("logs.a.w%d", i), "x")
 	}
 	r.commitNext()
-	if len(r.foreignRuns) > maxForeignRuns || len(r.table.runs) > maxForeignRuns+1 {
-		t.Errorf("%d foreign runs, %d runs", len(r.foreignRuns), len(r.table.runs))
+	if len(r.runByForeignSubject) > maxForeignSubjects || len(r.table.runs) > maxForeignSubjects+1 {
+		t.Errorf("%d foreign runs, %d runs", len(r.runByForeignSubject), len(r.table.runs))
 	}
-	if n := strings.Count(r.read("app.jsonl"), "\n"); n != 3*maxForeignRuns {
+	if n := strings.Count(r.read("app.jsonl"), "\n"); n != 3*maxForeignSubjects {
 		t.Errorf("%d records", n)
 	}
 }
