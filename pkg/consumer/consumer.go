@@ -133,9 +133,9 @@ func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] 
 func (c *Consumer) unlockingYield(yield func(record.Record, error) bool) func(record.Record, error) bool {
 	return func(rec record.Record, err error) bool {
 		if c.manualCommit && c.dir != nil {
-			c.dir.checkpoint.uncommitted.Store(true)
+			c.dir.checkpoint.hasUncommitted.Store(true)
 		} else if c.manualCommit {
-			c.source.(*streamSource).uncommitted.Store(true)
+			c.source.(*streamSource).hasUncommitted.Store(true)
 		}
 		c.readMu.Unlock()
 		defer c.readMu.Lock()

@@ -28,14 +28,14 @@ type dirReader struct {
 	cancel     func()
 
 	// Owned by the loop under way.
-	job                 string // with UntilEnd: its ID, which later loops keep
-	matcher             *filter.Matcher
-	hints               *filter.Hints // nil once a record has matched, or they were given
-	trailer             jsonline.TrailerScanner
-	hasAllRecords       bool            // the file gets every record of a run, so a seq that it lacks is a gap
-	reported            map[string]bool // caveats, which come once
-	reportedSinceRecord map[string]bool // notes since the last record, which the next loop finds again
-	current             checkpointStep  // the line that is being yielded, or on which the last loop was left
+	job                string // with UntilEnd: its ID, which later loops keep
+	matcher            *filter.Matcher
+	hints              *filter.Hints // nil once a record has matched, or they were given
+	trailerScanner     jsonline.TrailerScanner
+	logIsUnfiltered    bool            // the file gets every record of a run, so a seq that it lacks is a gap
+	reportedNotices    map[string]bool // caveats, which come once
+	noticesSinceRecord map[string]bool // notes since the last record, which the next loop finds again
+	current            checkpointStep  // the line that is being yielded, or on which the last loop was left
 }
 
 func (c Config) waitsForLog() bool { return c.Follow && !c.UntilEnd }
@@ -62,7 +62,7 @@ func (d *dirReader) commit() error {
 		return errClosed
 	}
 	err := d.markLineHandled()
-	d.checkpoint.uncommitted.Store(false)
+	d.checkpoint.hasUncommitted.Store(false)
 	return errors.Join(err, d.checkpoint.release())
 }
 
@@ -72,7 +72,7 @@ func newDirReader(cfg Config) (*dirReader, error) {
 		return nil, err
 	}
 	d := &dirReader{cfg: cfg, matcher: newMatcher(cfg), hints: filter.NewHints(cfg.filter()),
-		reported: map[string]bool{}, reportedSinceRecord: map[string]bool{}}
+		reportedNotices: map[string]bool{}, noticesSinceRecord: map[string]bool{}}
 	d.checkpoint, err = openCheckpoint(cfg, source.Dir)
 	if err != nil {
 		return nil, err
@@ -126,9 +126,9 @@ func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
 	}
 	o := source.Handler
 	unfiltered := o.DescribeOmissions() == "" && !strings.Contains(o.Path, "{logger}")
-	d.hasAllRecords = unfiltered && (o.Main || source.Name == layout.DefaultLog)
+	d.logIsUnfiltered = unfiltered && (o.Main || source.Name == layout.DefaultLog)
 	for _, caveat := range []string{source.OmissionsNote(), source.UnrecognizedNote(), source.TruncatedNote()} {
-		if err := out.reportOnce(d.reported, caveat); err != nil {
+		if err := out.reportOnce(d.reportedNotices, caveat); err != nil {
 			return err
 		}
 	}
@@ -166,7 +166,7 @@ func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
 	if err := d.warnAboutFilter(ctx, source); err != nil {
 		return err
 	}
-	return out.reportOnce(d.reported, source.UndeliveredNote())
+	return out.reportOnce(d.reportedNotices, source.UndeliveredNote())
 }
 
 // warnAboutFilter warns, as the commands do, of values that a condition could not compare and of names that no record has.
@@ -191,8 +191,8 @@ func (d *dirReader) locate(ctx context.Context) (reader.Source, error) {
 		if !d.cfg.waitsForLog() || !errors.Is(err, reader.ErrNoLog) {
 			return source, err
 		}
-		if waiting := "waiting for the log"; !d.reported[waiting] {
-			d.reported[waiting] = true
+		if waiting := "waiting for the log"; !d.reportedNotices[waiting] {
+			d.reportedNotices[waiting] = true
 			d.cfg.Diagnostics.Warn(waiting, "dir", d.cfg.Dir)
 		}
 		if !backoff.Wait(ctx, 100*time.Millisecond) {
@@ -216,15 +216,15 @@ func (d *dirReader) handleResult(f reader.Result, out deliverFunc) (err error) {
 		return nil
 	} else if f.Notice != "" {
 		d.checkpoint.markGap()
-		return out.reportOnce(d.reportedSinceRecord, f.Notice)
+		return out.reportOnce(d.noticesSinceRecord, f.Notice)
 	}
-	clear(d.reportedSinceRecord)
-	if !d.trailer.Scan(f.Line) {
-		d.trailer = jsonline.TrailerScanner{}
+	clear(d.noticesSinceRecord)
+	if !d.trailerScanner.Scan(f.Line) {
+		d.trailerScanner = jsonline.TrailerScanner{}
 	}
-	run, seq := d.trailer.Run, d.trailer.Seq
+	run, seq := d.trailerScanner.Run, d.trailerScanner.Seq
 	last, broken := d.checkpoint.lastSeq(run, seq)
-	if seq > last+1 && d.hasAllRecords && d.cfg.Filter.MatchIdentity(string(d.trailer.App), string(d.trailer.Worker)) {
+	if seq > last+1 && d.logIsUnfiltered && d.cfg.Filter.MatchIdentity(string(d.trailerScanner.App), string(d.trailerScanner.Worker)) {
 		if err := out(record.Record{}, d.gap(last+1, seq-1, broken)); err != nil {
 			return errors.Join(err, d.checkpoint.advance(d.checkpoint.Cursor, run, seq-1))
 		}
@@ -246,7 +246,7 @@ func (d *dirReader) handleResult(f reader.Result, out deliverFunc) (err error) {
 
 // gap describes seqs that the current run lacks. broken: a file was deleted or damaged since its last record.
 func (d *dirReader) gap(first, last uint64, broken bool) *Gap {
-	id := record.Identity{App: string(d.trailer.App), Worker: string(d.trailer.Worker), Run: string(d.trailer.Run)}
+	id := record.Identity{App: string(d.trailerScanner.App), Worker: string(d.trailerScanner.Worker), Run: string(d.trailerScanner.Run)}
 	g := &Gap{Identity: id, First: first, Last: last}
 	if n := last - first + 1; broken {
 		g.Missed = n

@@ -45,7 +45,7 @@ type checkpoint struct {
 	path string // "": it is not durable
 	lock *flock.Flock
 
-	uncommitted atomic.Bool // with ManualCommit: something was yielded since the last commit, so nothing is saved
+	hasUncommitted atomic.Bool // with ManualCommit: something was yielded since the last commit, so nothing is saved
 
 	mu sync.Mutex
 	progress
@@ -152,7 +152,7 @@ func (c *checkpoint) saveIfDue() error {
 }
 
 func (c *checkpoint) saveLocked() error {
-	if !c.dirty || c.uncommitted.Load() {
+	if !c.dirty || c.hasUncommitted.Load() {
 		return nil
 	}
 	_ = filesystem.MkdirAll(filepath.Dir(c.path), 0o700) // the log may have been removed; saving reports a failure

@@ -11,15 +11,15 @@ type queue struct {
 	limit int
 	wake  chan struct{} // holds a token while there may be something to read
 
-	mu    sync.Mutex
-	items []item
-	bytes int
-	gaps  map[string]*Gap // by subject and run: gaps after the last lines, which may grow
-	err   error           // returned once items is empty
+	mu            sync.Mutex
+	items         []item
+	bytes         int
+	mergeableGaps map[string]*Gap // by subject and run: gaps after the last lines, which may grow
+	err           error           // returned once items is empty
 }
 
 func newQueue(limit int) *queue {
-	return &queue{limit: limit, wake: make(chan struct{}, 1), gaps: make(map[string]*Gap)}
+	return &queue{limit: limit, wake: make(chan struct{}, 1), mergeableGaps: make(map[string]*Gap)}
 }
 
 func (q *queue) push(p item) {
@@ -33,16 +33,16 @@ func (q *queue) push(p item) {
 	}
 	switch g := p.gap; {
 	case g == nil:
-		clear(q.gaps)
+		clear(q.mergeableGaps)
 	case g.Err == nil:
 		key := p.key()
-		if old := q.gaps[key]; old != nil && (g.Run == "" || g.First == old.Last+1) {
+		if old := q.mergeableGaps[key]; old != nil && (g.Run == "" || g.First == old.Last+1) {
 			old.Last = g.Last
 			old.Missed += g.Missed
 			old.Dropped += g.Dropped
 			return
 		}
-		q.gaps[key] = g
+		q.mergeableGaps[key] = g
 	}
 	q.items = append(q.items, p)
 	q.bytes += p.size()
@@ -87,8 +87,8 @@ func (q *queue) next(ctx context.Context) (item, error) {
 			q.items[0] = item{}
 			q.items = q.items[1:]
 			q.bytes -= p.size()
-			if g := p.gap; g != nil && g.Err == nil && q.gaps[p.key()] == g {
-				delete(q.gaps, p.key()) // the reader has it now: it must not grow any more
+			if g := p.gap; g != nil && g.Err == nil && q.mergeableGaps[p.key()] == g {
+				delete(q.mergeableGaps, p.key()) // the reader has it now: it must not grow any more
 			}
 			q.mu.Unlock()
 			return p, nil

@@ -34,7 +34,7 @@ type streamSource struct {
 	pendingItems []item // of the current message
 	current      *feed  // that it is from
 
-	uncommitted atomic.Bool // with ManualCommit: something was yielded since the last commit
+	hasUncommitted atomic.Bool // with ManualCommit: something was yielded since the last commit
 
 	listingDenied bool // we may not list streams; owned by start, then by discoverLoop
 
@@ -43,8 +43,8 @@ type streamSource struct {
 }
 
 const (
-	// retryAfter is the retry interval for a stream that does not exist yet.
-	retryAfter = time.Second
+	// retryInterval is the retry interval for a stream that does not exist yet.
+	retryInterval = time.Second
 	// requestTimeout is how long the server may take for an answer.
 	requestTimeout = 5 * time.Second
 )
@@ -98,7 +98,7 @@ func (s *streamSource) start(ctx context.Context) error {
 			s.cfg.Diagnostics.Warn("the stream cannot be read yet; retrying", "stream", s.cfg.Stream, "error", err)
 			lastLogged = text
 		}
-		if !backoff.Wait(ctx, retryAfter) {
+		if !backoff.Wait(ctx, retryInterval) {
 			return errors.Join(err, ctx.Err())
 		}
 	}
@@ -122,7 +122,7 @@ func (s *streamSource) discoverLoop() {
 	lastLogged := ""
 	for {
 		select {
-		case <-time.After(retryAfter):
+		case <-time.After(retryInterval):
 		case <-s.ctx.Done():
 			return
 		}
@@ -241,7 +241,7 @@ func (s *streamSource) close() {
 	defer cancel()
 	if s.nc.IsConnected() {
 		for _, f := range s.allFeeds() {
-			f.nakCurrent(ctx)
+			f.stopDurable(ctx)
 		}
 		_ = s.nc.FlushTimeout(time.Second)
 	}

@@ -36,8 +36,8 @@ func parseRunSeq(text string) runSeq {
 	return runSeq{run, seq}
 }
 
-// trim removes those records from an item.
-func (r runSeq) trim(p item) item {
+// trimCommitted removes those records from an item.
+func (r runSeq) trimCommitted(p item) item {
 	sameRun := r.run != "" && p.gap == nil && p.run.id.Run == r.run
 	if !sameRun || p.prevSeq >= r.seq {
 		return p
@@ -61,7 +61,7 @@ func (s *streamSource) commit(ctx context.Context, rest item) error {
 	case rest.gap == nil && rest.run != nil:
 		partial = runSeq{rest.run.id.Run, rest.prevSeq}
 	}
-	s.uncommitted.Store(false)
+	s.hasUncommitted.Store(false)
 	for _, f := range s.allFeeds() {
 		if err := f.saveCheckpoint(ctx, partial); err != nil {
 			return fmt.Errorf("stream %s: %w", f.name, err)
@@ -79,7 +79,7 @@ func (f *feed) checkpointLoop() {
 			return
 		}
 		_ = f.sendAck(jetstream.Msg.InProgress)
-		if !f.source.uncommitted.Load() {
+		if !f.source.hasUncommitted.Load() {
 			_ = f.saveCheckpoint(f.ctx, runSeq{}) // an old one only retains more
 		}
 	}
@@ -133,14 +133,14 @@ func (f *feed) saveCheckpoint(ctx context.Context, partial runSeq) error {
 		read = min(read, f.head.seq-1)
 	}
 	f.pulledSeq = max(f.pulledSeq, read)
-	unreported := f.purged > 0 || f.changeReason != ""
+	unreported := f.unreportedPurgeCount > 0 || f.streamChangeReason != ""
 	f.mu.Unlock()
 
 	config := info.Config
 	config.Metadata = map[string]string{}
 	maps.Copy(config.Metadata, info.Config.Metadata)
 	// Asked last: a record counts as uncommitted before its message is finished.
-	if read > saved && !unreported && !f.source.uncommitted.Load() {
+	if read > saved && !unreported && !f.source.hasUncommitted.Load() {
 		config.Metadata[streams.CheckpointKey] = strconv.FormatUint(read, 10)
 	}
 	if partial.run != "" {
@@ -158,14 +158,14 @@ func (f *feed) fetchFinishedSeq(ctx context.Context, durable *jetstream.Consumer
 		return durable.AckFloor.Stream, durable.NumPending == 0 && durable.NumAckPending == 0
 	}
 	f.mu.Lock()
-	seq, name, pulled := f.pulledSeq, f.cursor.name, f.cursor.pulled
+	seq, name, pulled := f.pulledSeq, f.cursor.ephemeralName, f.cursor.pulledCount
 	f.mu.Unlock()
 	c, err := f.stream.Consumer(ctx, name)
 	return seq, err == nil && c.CachedInfo().NumPending == 0 && c.CachedInfo().Delivered.Consumer == pulled
 }
 
-// nakCurrent naks the current message, so that the next process need not wait for it.
-func (f *feed) nakCurrent(ctx context.Context) {
+// stopDurable naks the current message, so that the next process need not wait for it.
+func (f *feed) stopDurable(ctx context.Context) {
 	if f.durableName != "" {
 		f.mu.Lock()
 		c := f.cursor

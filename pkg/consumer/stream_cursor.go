@@ -27,11 +27,11 @@ const (
 // A pullCursor reads through one consumer of the server, until anything is wrong or the connection is made again. The
 // ordered consumer of nats.go will not do: it resumes by seq in whatever stream has the name by then.
 type pullCursor struct {
-	name     string // of a consumer without acknowledgements; "": it is the durable one
-	messages jetstream.MessagesContext
-	ctx      context.Context
-	cancel   context.CancelFunc
-	pulled   uint64 // messages; only pull changes it, under feed.mu
+	ephemeralName string // of a consumer without acknowledgements; "": it is the durable one
+	messages      jetstream.MessagesContext
+	ctx           context.Context
+	cancel        context.CancelFunc
+	pulledCount   uint64 // messages; only pull changes it, under feed.mu
 }
 
 func (c *pullCursor) next() (jetstream.Msg, *jetstream.MsgMetadata, error) {
@@ -40,7 +40,7 @@ func (c *pullCursor) next() (jetstream.Msg, *jetstream.MsgMetadata, error) {
 		return nil, nil, err
 	}
 	meta, err := m.Metadata()
-	if err == nil && c.name != "" && meta.Sequence.Consumer != c.pulled+1 {
+	if err == nil && c.ephemeralName != "" && meta.Sequence.Consumer != c.pulledCount+1 {
 		err = errors.New("messages from the server were lost in transit")
 	}
 	return m, meta, err
@@ -48,10 +48,10 @@ func (c *pullCursor) next() (jetstream.Msg, *jetstream.MsgMetadata, error) {
 
 // A startPoint is where a cursor begins, unless a durable consumer has a saved position.
 type startPoint struct {
-	afterSeq     uint64
-	time         time.Time // if not zero, the first message from then on
-	isNew        bool      // the feed is new
-	changeReason string    // why the stream is not the one that the feed has read
+	afterSeq           uint64
+	time               time.Time // if not zero, the first message from then on
+	isFirstAttach      bool      // the feed is new
+	streamChangeReason string    // why the stream is not the one that the feed has read
 }
 
 func (f *feed) consumerConfig(from startPoint) jetstream.ConsumerConfig {
@@ -77,13 +77,13 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from star
 		if !known { // of an earlier release
 			saved = max(durable.AckFloor.Stream, removed)
 		}
-		if from.isNew {
+		if from.isFirstAttach {
 			from.afterSeq, partial = saved, parseRunSeq(durable.Config.Metadata[partialCommitKey])
 		}
 		from.afterSeq, from.time = max(from.afterSeq, saved), time.Time{}
 	}
 	var purged uint64
-	if f.checksGaps || f.durableName != "" {
+	if f.checksForPurge || f.durableName != "" {
 		purged = removed - min(removed, from.afterSeq)
 	}
 	from.afterSeq = max(from.afterSeq, removed, resumeAfterSeq(consumer))
@@ -93,7 +93,7 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from star
 		if err != nil {
 			return err
 		}
-		batch, c.name, from.afterSeq = prefetch, consumer.CachedInfo().Name, max(from.afterSeq, resumeAfterSeq(consumer))
+		batch, c.ephemeralName, from.afterSeq = prefetch, consumer.CachedInfo().Name, max(from.afterSeq, resumeAfterSeq(consumer))
 	}
 	// The consumer goes away with its stream. But it may be of a stream that was made after info.
 	if current, err := f.fetchStreamInfo(ctx); err != nil {
@@ -111,13 +111,13 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from star
 
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if from.isNew {
+	if from.isFirstAttach {
 		f.partialCommit = partial
 	}
-	if from.changeReason != "" {
-		f.changeReason, f.lastStoredSeq, f.lastPos = from.changeReason, 0, streams.Position{Stream: f.name, Created: info.Created}
+	if from.streamChangeReason != "" {
+		f.streamChangeReason, f.lastStoredSeq, f.lastPos = from.streamChangeReason, 0, streams.Position{Stream: f.name, Created: info.Created}
 	}
-	f.cursor, f.pulledSeq, f.purged = c, from.afterSeq, f.purged+purged
+	f.cursor, f.pulledSeq, f.unreportedPurgeCount = c, from.afterSeq, f.unreportedPurgeCount+purged
 	f.source.notify()
 	return nil
 }
@@ -143,7 +143,7 @@ type mismatchError struct{ error }
 // ensureDurable finds the durable consumer, or creates it.
 func (f *feed) ensureDurable(ctx context.Context, from startPoint) (jetstream.Consumer, error) {
 	exclusive := f.source.cfg.Durable != ""
-	if exclusive && from.changeReason != "" { // if it has outlived the change, its position means nothing
+	if exclusive && from.streamChangeReason != "" { // if it has outlived the change, its position means nothing
 		if err := f.stream.DeleteConsumer(ctx, f.durableName); err != nil && !errors.Is(err, jetstream.ErrConsumerNotFound) {
 			return nil, err
 		}
@@ -171,7 +171,7 @@ func (f *feed) ensureDurable(ctx context.Context, from startPoint) (jetstream.Co
 		return nil, mismatchError{fmt.Errorf("consumer %s exists with incompatible acknowledgement settings: use another name, or delete it", info.Name)}
 	case have.FilterSubject != f.subject:
 		return nil, mismatchError{fmt.Errorf("consumer %s reads %q, not %q: use another name, or delete it", info.Name, have.FilterSubject, f.subject)}
-	case have.InactiveThreshold > 0 && from.isNew:
+	case have.InactiveThreshold > 0 && from.isFirstAttach:
 		f.source.cfg.Diagnostics.Warn("the server deletes this consumer's position if it is inactive for longer than the stream's inactive_threshold",
 			"consumer", info.Name, "inactive_threshold", have.InactiveThreshold)
 	}
@@ -182,14 +182,14 @@ func (f *feed) ensureDurable(ctx context.Context, from startPoint) (jetstream.Co
 func (f *feed) reattach(old *pullCursor) (*pullCursor, error) {
 	old.cancel()
 	lastLogged := ""
-	pause := backoff.Backoff{First: retryAfter / 20, Max: retryAfter}
+	pause := backoff.Backoff{First: retryInterval / 20, Max: retryInterval}
 	for {
 		select {
 		case <-time.After(pause.Next()):
 		case <-f.ctx.Done():
 			return nil, errClosed
 		}
-		err := f.relocate(old)
+		err := f.locateAndAttach(old)
 		switch {
 		case err == nil:
 			f.mu.Lock()
@@ -211,8 +211,8 @@ func (f *feed) reattach(old *pullCursor) (*pullCursor, error) {
 	}
 }
 
-// relocate finds the feed's position in the stream as it is now, and attaches there.
-func (f *feed) relocate(old *pullCursor) error {
+// locateAndAttach finds the feed's position in the stream as it is now, and attaches there.
+func (f *feed) locateAndAttach(old *pullCursor) error {
 	ctx, cancel := context.WithTimeout(f.ctx, 2*requestTimeout)
 	defer cancel()
 	if err := f.lockDurable(ctx); err != nil {
@@ -223,8 +223,8 @@ func (f *feed) relocate(old *pullCursor) error {
 	if err != nil {
 		return err
 	}
-	if old.name != "" {
-		f.deleteConsumer(ctx, old.name)
+	if old.ephemeralName != "" {
+		f.deleteConsumer(ctx, old.ephemeralName)
 	}
 	f.mu.Lock()
 	at := f.lastPos
@@ -238,7 +238,7 @@ func (f *feed) relocate(old *pullCursor) error {
 		return err
 	}
 	if resume.MismatchReason != "" && resume.MissedMessages == 0 { // attach counts a purge
-		from = startPoint{afterSeq: resume.From - 1, changeReason: resume.MismatchReason}
+		from = startPoint{afterSeq: resume.From - 1, streamChangeReason: resume.MismatchReason}
 	}
 	return f.attach(ctx, info, from)
 }

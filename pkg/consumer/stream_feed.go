@@ -16,31 +16,31 @@ import (
 
 // A feed is one stream, read a message at a time.
 type feed struct {
-	source        *streamSource
-	name          string
-	subject       string
-	durableName   string // the name under which the server keeps the position; "": none
-	usesAcks      bool   // messages come through the durable consumer, and are acknowledged
-	checksGaps    bool   // a skipped seq is checked for a purge at once
-	partialCommit runSeq // what the previous process has committed beyond its checkpoint
-	stream        jetstream.Stream
-	ctx           context.Context
-	cancel        context.CancelFunc
+	source         *streamSource
+	name           string
+	subject        string
+	durableName    string // the name under which the server keeps the position; "": none
+	usesAcks       bool   // messages come through the durable consumer, and are acknowledged
+	checksForPurge bool   // a skipped seq is checked for a purge at once
+	partialCommit  runSeq // what the previous process has committed beyond its checkpoint
+	stream         jetstream.Stream
+	ctx            context.Context
+	cancel         context.CancelFunc
 
 	locator streams.ResumeLocator // owned by pull
 
 	durableLock   chan struct{} // held while the durable consumer is changed
 	lastStoredSeq uint64        // the stream's last seq at the previous checkpoint; guarded by durableLock
 
-	mu           sync.Mutex
-	cursor       *pullCursor
-	pulling      bool
-	head         *pulledMessage   // not every item of it has been taken
-	lastPos      streams.Position // of the last message pulled, or only of its stream
-	pulledSeq    uint64           // every seq up to here was pulled, is not for us, or counts as purged
-	purged       uint64           // purged messages not yet reported to the reader
-	changeReason string           // why the stream is not the one that was read, until that is reported
-	err          error
+	mu                   sync.Mutex
+	cursor               *pullCursor
+	pulling              bool
+	head                 *pulledMessage   // not every item of it has been taken
+	lastPos              streams.Position // of the last message pulled, or only of its stream
+	pulledSeq            uint64           // every seq up to here was pulled, is not for us, or counts as purged
+	unreportedPurgeCount uint64           // purged messages not yet reported to the reader
+	streamChangeReason   string           // why the stream is not the one that was read, until that is reported
+	err                  error
 }
 
 type pulledMessage struct {
@@ -70,8 +70,8 @@ func (s *streamSource) newFeed(ctx context.Context, st jetstream.Stream, fromSta
 		f.subject = s.cfg.partitionedSubject()
 	}
 	f.usesAcks = f.durableName != "" && !s.cfg.ManualCommit
-	f.checksGaps = s.cfg.Durable != "" || f.durableName == "" && slices.Equal(info.Config.Subjects, []string{f.subject})
-	from := startPoint{isNew: true}
+	f.checksForPurge = s.cfg.Durable != "" || f.durableName == "" && slices.Equal(info.Config.Subjects, []string{f.subject})
+	from := startPoint{isFirstAttach: true}
 	switch {
 	case fromStart:
 	case s.cfg.Since.IsZero(): // what is published from now on
@@ -93,21 +93,21 @@ func (s *streamSource) newFeed(ctx context.Context, st jetstream.Stream, fromSta
 // addPurgedLocked counts what the stream has removed beyond pulledSeq.
 func (f *feed) addPurgedLocked(removed uint64) {
 	if removed > f.pulledSeq {
-		f.purged, f.pulledSeq = f.purged+removed-f.pulledSeq, removed
+		f.unreportedPurgeCount, f.pulledSeq = f.unreportedPurgeCount+removed-f.pulledSeq, removed
 		f.source.notify()
 	}
 }
 
-// peek returns the feed's next message, or the gap before it, or neither while it is being pulled.
-func (f *feed) peek() (*pulledMessage, *Gap, error) {
+// poll returns the feed's next message, or the gap before it, or neither while it is being pulled.
+func (f *feed) poll() (*pulledMessage, *Gap, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if reason := f.changeReason; reason != "" {
-		f.changeReason = ""
+	if reason := f.streamChangeReason; reason != "" {
+		f.streamChangeReason = ""
 		return nil, &Gap{Err: fmt.Errorf("stream %s has changed since this consumer last read it (%s): unread records are gone; continuing with its current contents", f.name, reason)}, nil
 	}
-	if n := f.purged; n > 0 {
-		f.purged = 0
+	if n := f.unreportedPurgeCount; n > 0 {
+		f.unreportedPurgeCount = 0
 		return nil, &Gap{Err: fmt.Errorf("up to %d batches were purged from stream %s before this consumer read them", n, f.name)}, nil
 	}
 	if f.head == nil && f.err == nil && !f.pulling {
@@ -129,7 +129,7 @@ func (f *feed) pull(c *pullCursor) {
 		m, meta, err = c.next()
 	}
 	var removed uint64
-	if err == nil && f.checksGaps && meta.Sequence.Stream > f.lastPulledSeq()+1 {
+	if err == nil && f.checksForPurge && meta.Sequence.Stream > f.lastPulledSeq()+1 {
 		removed = meta.Sequence.Stream - 1
 		if info, err := f.fetchStreamInfo(f.ctx); err == nil {
 			removed = min(removed, streams.LastRemovedSeq(info.State)) // the rest is on others' subjects
@@ -143,7 +143,7 @@ func (f *feed) pull(c *pullCursor) {
 	}
 	f.addPurgedLocked(removed)
 	f.head = &pulledMessage{Msg: m, message: messageOf(m.Subject(), m.Headers(), m.Data(), meta.Timestamp), seq: meta.Sequence.Stream}
-	f.lastPos.Seq, f.lastPos.Time, c.pulled = f.head.seq, meta.Timestamp, meta.Sequence.Consumer
+	f.lastPos.Seq, f.lastPos.Time, c.pulledCount = f.head.seq, meta.Timestamp, meta.Sequence.Consumer
 	if f.source.cfg.Group == "" { // a group advances by its checkpoint
 		f.pulledSeq = max(f.pulledSeq, f.head.seq)
 	}

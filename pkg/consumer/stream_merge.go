@@ -46,7 +46,7 @@ func (s *streamSource) next(ctx context.Context) (item, error) {
 				s.process(c)
 				return item{gap: &Gap{Err: fmt.Errorf("a stream is stalled: earlier records on %s may be missed", c.head.subject)}}, nil
 			}
-			retry = time.After(retryAfter / 4)
+			retry = time.After(retryInterval / 4)
 		}
 		select {
 		case <-s.wake:
@@ -61,37 +61,37 @@ func (s *streamSource) next(ctx context.Context) (item, error) {
 	return p, nil
 }
 
-func (s *streamSource) process(c candidate) {
+func (s *streamSource) process(c mergeCandidate) {
 	s.current = c.feed
 	s.tracker.process(c.head.message)
 	for i, p := range s.pendingItems {
-		s.pendingItems[i] = c.feed.partialCommit.trim(p)
+		s.pendingItems[i] = c.feed.partialCommit.trimCommitted(p)
 	}
 }
 
-// A candidate is a gap, or the oldest message that the feeds have ready, or neither.
-type candidate struct {
+// A mergeCandidate is a gap, or the oldest message that the feeds have ready, or neither.
+type mergeCandidate struct {
 	gap       *Gap
 	feed      *feed
 	head      *pulledMessage
 	idleFeeds []*feed // that have nothing ready
 }
 
-func (s *streamSource) nextCandidate() (c candidate, _ error) {
+func (s *streamSource) nextCandidate() (c mergeCandidate, _ error) {
 	feeds := s.allFeeds()
 	for _, f := range feeds {
-		head, gap, err := f.peek()
+		head, gap, err := f.poll()
 		switch {
 		case gap != nil:
-			return candidate{gap: gap}, nil
+			return mergeCandidate{gap: gap}, nil
 		case errors.Is(err, errClosed):
-			return candidate{}, errClosed
+			return mergeCandidate{}, errClosed
 		case err != nil:
 			if !errors.Is(err, jetstream.ErrStreamNotFound) {
-				return candidate{}, fmt.Errorf("read stream %s: %w", f.name, err)
+				return mergeCandidate{}, fmt.Errorf("read stream %s: %w", f.name, err)
 			}
 			s.removeFeed(f) // of a retired collector, presumably
-			return candidate{gap: &Gap{Err: fmt.Errorf("stream %s was deleted, with anything that this consumer had not read", f.name)}}, nil
+			return mergeCandidate{gap: &Gap{Err: fmt.Errorf("stream %s was deleted, with anything that this consumer had not read", f.name)}}, nil
 		case head == nil:
 			c.idleFeeds = append(c.idleFeeds, f)
 			continue
@@ -125,9 +125,9 @@ func mayHavePending(ctx context.Context, feeds []*feed) bool {
 // isContiguous reports whether nothing of the message's run can be missing before it.
 func (t *tracker) isContiguous(m message) bool {
 	b, err := wire.ParseBatch(m.header)
-	if err != nil || t.inGroup || b.First == 1 {
+	if err != nil || t.inConsumerGroup || b.First == 1 {
 		return true
 	}
 	known := t.runs[b.Run]
-	return known != nil && b.First <= known.Value.(*runState).last+1
+	return known != nil && b.First <= known.Value.(*runState).lastSeq+1
 }

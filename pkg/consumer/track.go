@@ -42,12 +42,12 @@ func (p *item) size() int { return 256 + len(p.lines) }
 
 // A runState is what the consumer knows of one run.
 type runState struct {
-	id      record.Identity
-	subject string
-	trailer []byte
-	wanted  bool // its worker passes the filter
+	id            record.Identity
+	subject       string
+	trailer       []byte
+	matchesFilter bool // its worker passes the filter
 
-	last    uint64 // every seq up to here is accounted for
+	lastSeq uint64 // every seq up to here is accounted for
 	dropped uint64 // seqs up to last that the publisher reports as dropped
 	ended   bool
 }
@@ -60,10 +60,10 @@ var errDropCountDecreased = errors.New("fewer records dropped than in an earlier
 
 // A tracker turns messages into items. One goroutine at a time uses it.
 type tracker struct {
-	prefix  string
-	filter  record.Filter
-	inGroup bool // others get some of the messages: what is missing means nothing
-	emit    func(item)
+	prefix          string
+	filter          record.Filter
+	inConsumerGroup bool // others get some of the messages: what is missing means nothing
+	emit            func(item)
 
 	runs    map[string]*list.Element // of *run
 	lru     list.List                // most recently active run first
@@ -71,7 +71,7 @@ type tracker struct {
 }
 
 func newTracker(prefix string, filter record.Filter, inGroup bool, emit func(item)) *tracker {
-	return &tracker{prefix: prefix, filter: filter, inGroup: inGroup, emit: emit, runs: make(map[string]*list.Element), maxRuns: maxRuns}
+	return &tracker{prefix: prefix, filter: filter, inConsumerGroup: inGroup, emit: emit, runs: make(map[string]*list.Element), maxRuns: maxRuns}
 }
 
 func (t *tracker) process(m message) {
@@ -85,7 +85,7 @@ func (t *tracker) process(m message) {
 	}
 	b, r, err := t.decodeBatch(&m)
 	if err == nil {
-		err = t.admit(r, b, m)
+		err = t.emitBatch(r, b, m)
 	}
 	if err != nil {
 		t.reject(m.subject, err)
@@ -112,7 +112,7 @@ func (t *tracker) decodeBatch(m *message) (wire.Batch, *runState, error) {
 	if err != nil {
 		return b, nil, err
 	}
-	r := &runState{id: id, subject: m.subject, trailer: wire.AppendTrailer(nil, id), wanted: t.filter.MatchIdentity(id.App, id.Worker)}
+	r := &runState{id: id, subject: m.subject, trailer: wire.AppendTrailer(nil, id), matchesFilter: t.filter.MatchIdentity(id.App, id.Worker)}
 	if err := m.decode(b, r.trailer); err != nil {
 		return b, nil, err
 	}
@@ -133,11 +133,11 @@ func (m *message) decode(b wire.Batch, tail []byte) (err error) {
 // startRun starts tracking a run at its first batch. Records sent before it are not counted as missing. If none were sent,
 // the earlier drops are reported, like all later ones.
 func (t *tracker) startRun(r *runState, b wire.Batch) {
-	r.last = b.First - 1
-	if before := b.Dropped - min(b.Dropped, b.Last-r.last-uint64(b.Count)); before < r.last {
+	r.lastSeq = b.First - 1
+	if before := b.Dropped - min(b.Dropped, b.Last-r.lastSeq-uint64(b.Count)); before < r.lastSeq {
 		r.dropped = before
 	} else {
-		r.last = 0
+		r.lastSeq = 0
 	}
 	if t.lru.Len() >= t.maxRuns {
 		oldest := t.lru.Back()
@@ -147,50 +147,50 @@ func (t *tracker) startRun(r *runState, b wire.Batch) {
 	t.runs[b.Run] = t.lru.PushFront(r)
 }
 
-// admit emits the lines of a batch that are new, after what is missing before them.
-func (t *tracker) admit(r *runState, b wire.Batch, m message) error {
-	if t.inGroup {
-		t.admitInGroup(r, b, m)
+// emitBatch emits the lines of a batch that are new, after what is missing before them.
+func (t *tracker) emitBatch(r *runState, b wire.Batch, m message) error {
+	if t.inConsumerGroup {
+		t.emitBatchInGroup(r, b, m)
 		return nil
 	}
 	endsRun := b.End && !r.ended
-	if b.Last < r.last || b.Last == r.last && !endsRun {
+	if b.Last < r.lastSeq || b.Last == r.lastSeq && !endsRun {
 		return nil // sent again
 	}
 	if b.Dropped < r.dropped {
 		return errDropCountDecreased
 	}
 	lines, n := m.data, b.Count
-	if b.First <= r.last {
-		lines, n = wire.LinesAfter(m.data, r.last)
+	if b.First <= r.lastSeq {
+		lines, n = wire.LinesAfter(m.data, r.lastSeq)
 		if b.Enc != "" {
 			lines = bytes.Clone(lines) // the rest of what was decoded may be a thousand times that
 		}
 	}
 	reported := b.Dropped - r.dropped
-	first := max(b.First, r.last+1)
+	first := max(b.First, r.lastSeq+1)
 	holes := b.Last - (first - 1) - uint64(n)
 	if reported < holes {
 		return errDropCountDecreased // between the lines of one batch only drops can be missing
 	}
-	if gap := first - 1 - r.last; gap > 0 && r.wanted {
+	if gap := first - 1 - r.lastSeq; gap > 0 && r.matchesFilter {
 		dropped := min(reported-holes, gap)
-		t.emit(item{run: r, gap: &Gap{Identity: r.id, First: r.last + 1, Last: first - 1, Missed: gap - dropped, Dropped: dropped}})
+		t.emit(item{run: r, gap: &Gap{Identity: r.id, First: r.lastSeq + 1, Last: first - 1, Missed: gap - dropped, Dropped: dropped}})
 	}
-	r.last, r.dropped, r.ended = b.Last, b.Dropped, b.End
-	if n > 0 && r.wanted {
+	r.lastSeq, r.dropped, r.ended = b.Last, b.Dropped, b.End
+	if n > 0 && r.matchesFilter {
 		t.emit(item{lines: lines, count: n, run: r, prevSeq: first - 1, lastSeq: b.Last})
 	}
 	return nil
 }
 
-// admitInGroup emits a batch of which only we know: its neighbours went to others.
-func (t *tracker) admitInGroup(r *runState, b wire.Batch, m message) {
-	if b.Last == r.last {
+// emitBatchInGroup emits a batch of which only we know: its neighbours went to others.
+func (t *tracker) emitBatchInGroup(r *runState, b wire.Batch, m message) {
+	if b.Last == r.lastSeq {
 		return // the same again, or an end
 	}
-	r.last = b.Last
-	if b.Count > 0 && r.wanted {
+	r.lastSeq = b.Last
+	if b.Count > 0 && r.matchesFilter {
 		t.emit(item{lines: m.data, count: b.Count, run: r, prevSeq: b.First - 1, lastSeq: b.Last})
 	}
 }
@@ -202,7 +202,7 @@ func (t *tracker) emitForeign(m message) {
 	if !t.filter.MatchIdentity(app, worker) {
 		return
 	}
-	from := &runState{id: record.Identity{App: app, Worker: worker}, subject: m.subject, wanted: true}
+	from := &runState{id: record.Identity{App: app, Worker: worker}, subject: m.subject, matchesFilter: true}
 	tail := jsonline.AppendString([]byte(`,"app":`), app)
 	tail = append(jsonline.AppendString(append(tail, `,"worker":`...), worker), '}', '\n')
 	for body := range decode.ForeignRecords(m.data, m.at) {
