@@ -74,7 +74,7 @@ func (a *auth) Check(c server.ClientAuthentication) bool {
 	}
 	given := c.GetOpts().Token
 	if strings.HasPrefix(given, join.CredentialPrefix+".") {
-		return a.admitJoinToken(c, given)
+		return a.authorizeJoinToken(c, given)
 	}
 	worker, ok := workerOfToken(given)
 	if !ok || !a.isLocal(c.RemoteAddress()) {
@@ -247,10 +247,10 @@ func readerPermissions(prefix, stream string) *server.Permissions {
 // Worker names such as trial-4711 are never reused, and each leaves a token file. An unused token is removed after
 // tokenTTL, or after tokenGrace if there are more than maxIdleTokens of them. A file's time is that of its last use.
 const (
-	tokenTTL      = 7 * 24 * time.Hour
-	tokenGrace    = time.Hour
-	maxIdleTokens = 1000
-	sweepEvery    = 10 * time.Minute
+	tokenTTL        = 7 * 24 * time.Hour
+	excessTokenTTL  = time.Hour
+	maxIdleTokens   = 1000
+	tokenSweepEvery = 10 * time.Minute
 )
 
 // touch records that a token is in use. If that fails it is removed early, and WorkerEnv creates another.
@@ -292,7 +292,7 @@ func (a *auth) sweep(running []string, now time.Time) {
 	}
 	slices.SortFunc(idle, func(x, y fs.FileInfo) int { return y.ModTime().Compare(x.ModTime()) })
 	for i, info := range idle {
-		if age := now.Sub(info.ModTime()); age > tokenTTL || i >= maxIdleTokens && age > tokenGrace {
+		if age := now.Sub(info.ModTime()); age > tokenTTL || i >= maxIdleTokens && age > excessTokenTTL {
 			a.knownTokens.Delete(info.Name())
 			_ = os.Remove(filepath.Join(a.dir, info.Name()))
 		}

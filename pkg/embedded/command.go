@@ -28,9 +28,9 @@ const (
 	// too, and many programs take a second signal as the order to quit without cleaning up.
 	interruptGrace = 5 * time.Second
 
-	// stoppedLinger replaces relay.Linger once the context has stopped a worker. A shell dies of SIGTERM and leaves its
+	// lingerAfterStop replaces relay.Linger once the context has stopped a worker. A shell dies of SIGTERM and leaves its
 	// child behind, which holds the output; the relay keeps reading in the background.
-	stoppedLinger = 200 * time.Millisecond
+	lingerAfterStop = 200 * time.Millisecond
 )
 
 // A Cmd is a worker process of a master; see [Master.Command]. Its fields and methods are those of [exec.Cmd]. Call the
@@ -73,7 +73,7 @@ func (m *Master) Command(ctx context.Context, name, path string, args ...string)
 	c.Env = append(os.Environ(), c.env...)
 	c.WaitDelay = stopTimeout
 	c.Cancel = func() error {
-		if causedBy(context.Cause(ctx), os.Interrupt) {
+		if causedBySignal(context.Cause(ctx), os.Interrupt) {
 			time.AfterFunc(min(interruptGrace, c.WaitDelay/2), func() { _ = c.terminate() })
 			return nil
 		}
@@ -94,13 +94,13 @@ func (c *Cmd) Start() error {
 	if c.done != nil {
 		return fmt.Errorf("start worker %q: already started", c.name)
 	}
-	watch, stopCause := ending.WatchChildOOM(), c.watchStop()
+	watch, stopCause := ending.WatchChildOOM(), c.trackStopCause()
 	output, err := c.start()
 	c.closePipes(1)
 	if err != nil {
 		c.closePipes(0)
 		if !errors.Is(err, ErrClosed) && !errors.Is(err, context.Canceled) {
-			c.master.logStartFailure(exitState{Worker: c.name, Fields: fieldsOf(c.Environ())}, err)
+			c.master.logStartFailure(exitState{Worker: c.name, Fields: fieldsInEnv(c.Environ())}, err)
 		}
 		return fmt.Errorf("start worker %q: %w", c.name, err)
 	}
@@ -116,7 +116,7 @@ func (c *Cmd) Start() error {
 		defer c.master.pendingExits.Add(-1)
 		exit, linger := watch.EndingOf(c.ProcessState), c.master.linger
 		if cause := stopCause(); cause != nil && exit != nil {
-			exit.StopCause, exit.Shutdown, linger = cause.Error(), cause == context.Canceled || isSignal(cause), stoppedLinger
+			exit.StopCause, exit.Shutdown, linger = cause.Error(), cause == context.Canceled || causedByAnySignal(cause), lingerAfterStop
 			exit.AfterSiblingDeath = c.master.reaper.sawRecentDeath()
 		}
 		output.AttachState(exit)
@@ -129,9 +129,9 @@ func (c *Cmd) Start() error {
 	return nil
 }
 
-// watchStop is called before the start. Its result, called after Wait, returns the context's cause if that has stopped
+// trackStopCause is called before the start. Its result, called after Wait, returns the context's cause if that has stopped
 // the worker. A worker that failed before its context ended was not stopped, even if Wait returns later.
-func (c *Cmd) watchStop() (cause func() error) {
+func (c *Cmd) trackStopCause() (cause func() error) {
 	cancel := c.Cancel
 	signalled := cancel == nil // then only WaitDelay applies; exec calls Cancel before Wait returns, or never
 	if cancel != nil {
@@ -146,7 +146,7 @@ func (c *Cmd) watchStop() (cause func() error) {
 		if c.err == nil || cause == nil { // also after exit status 0, exec reports that it has cancelled
 			return nil
 		}
-		if signalled || isSignal(cause) { // Ctrl-C may reach the worker first
+		if signalled || causedByAnySignal(cause) { // Ctrl-C may reach the worker first
 			return cause
 		}
 		return nil
@@ -187,7 +187,7 @@ func (c *Cmd) start() (*relay.Relay, error) {
 		return nil, err
 	}
 	if shown {
-		c.master.consoleHidden.Store(output.RunID(), true)
+		c.master.runsHiddenFromConsole.Store(output.RunID(), true)
 	}
 	err = c.Cmd.Start()
 	output.CloseWriteEnds()

@@ -14,22 +14,22 @@ import (
 // A tee connects the relay to the writers of a Cmd. As in os/exec, a file is written directly, and any other writer gets
 // a pipe and a goroutine.
 type tee struct {
-	readers []*os.File
-	copied  chan error // one for each reader
+	readers  []*os.File
+	copyErrs chan error // one for each reader
 }
 
 // startTee moves the writers that the program has set from c to the relay's options.
 func (c *Cmd) startTee(o *relay.Options) (err error) {
-	c.tee.copied = make(chan error, 2)
+	c.tee.copyErrs = make(chan error, 2)
 	stdout, stderr := c.takeWriter(&c.Stdout), c.takeWriter(&c.Stderr)
 	if c.Stdout != nil && c.Stderr != nil {
 		return nil
 	}
 	o.Tee = true
-	o.TeeTo.Stdout, err = c.tee.fileFor(stdout, o)
+	o.TeeTo.Stdout, err = c.tee.openFileFor(stdout, o)
 	o.TeeTo.Stderr = o.TeeTo.Stdout // one goroutine at a time may call a shared writer
 	if same := reflect.ValueOf(stdout).Comparable() && stdout == stderr; !same && err == nil {
-		o.TeeTo.Stderr, err = c.tee.fileFor(stderr, o)
+		o.TeeTo.Stderr, err = c.tee.openFileFor(stderr, o)
 	}
 	for i := range c.pipes {
 		o.TeePipes, c.pipes[i][1] = append(o.TeePipes, c.pipes[i][1]), nil
@@ -47,7 +47,7 @@ func (c *Cmd) takeWriter(stream *io.Writer) io.Writer {
 	return w
 }
 
-func (t *tee) fileFor(w io.Writer, o *relay.Options) (*os.File, error) {
+func (t *tee) openFileFor(w io.Writer, o *relay.Options) (*os.File, error) {
 	switch w := w.(type) {
 	case *os.File:
 		return w, nil
@@ -65,7 +65,7 @@ func (t *tee) fileFor(w io.Writer, o *relay.Options) (*os.File, error) {
 	go func() {
 		defer ours.Close()
 		_, err := io.Copy(w, ours)
-		t.copied <- err
+		t.copyErrs <- err
 	}()
 	return theirs, nil
 }
@@ -78,7 +78,7 @@ func (t *tee) wait(delay time.Duration) (err error) {
 	}
 	for left := len(t.readers); left > 0; {
 		select {
-		case failure := <-t.copied:
+		case failure := <-t.copyErrs:
 			err, left = cmp.Or(err, failure), left-1
 		case <-limit:
 			err = cmp.Or(err, exec.ErrWaitDelay)

@@ -386,11 +386,11 @@ func TestErrorCallsBlockOncePerOutage(t *testing.T) {
 	testutil.Must(t, err)
 	flusher := &errorFlusher{master: m, pub: pub}
 	pub.Logger("").Error("no input")
-	if flusher.flushIfAllowed(); len(flusher.refilledAt) > 0 {
+	if flusher.flushIfAllowed(); len(flusher.bucketFullAt) > 0 {
 		t.Error("a second error has waited")
 	}
 	go io.Copy(io.Discard, console)
-	eventually(t, m.cfg.Dir, func([]entry) bool { flusher.flushIfAllowed(); return len(flusher.refilledAt) > 0 })
+	eventually(t, m.cfg.Dir, func([]entry) bool { flusher.flushIfAllowed(); return len(flusher.bucketFullAt) > 0 })
 }
 
 func init() { otherRoles["copies"] = roleCopies }

@@ -22,8 +22,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// masterWorker is the worker name of the master's own records.
-const masterWorker = "master"
+// masterWorkerName is the worker name of the master's own records.
+const masterWorkerName = "master"
 
 // crashSuffix ends the name of a master's crash output, RUN-PID.crash, beside the exit states. RUN is that of its record.
 const crashSuffix = ".crash"
@@ -45,7 +45,7 @@ func (m *Master) setCrashOutput(path, deathMessage string) {
 	crashOutput.Lock()
 	defer crashOutput.Unlock()
 	taken := crashOutput.master != nil && crashOutput.master != m
-	if m.cfg.NoCrashOutput || taken || m.stderrInLog() {
+	if m.cfg.NoCrashOutput || taken || m.stderrGoesToOwnLog() {
 		return
 	}
 	f, err := filesystem.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -77,8 +77,8 @@ func (m *Master) openPublisherAsWorker(cfg publisher.Config, deathMessage string
 // stderrIsLogged reports whether a supervisor logs this process's standard error.
 func stderrIsLogged() bool { return relay.IsCaptured(os.Environ(), os.Stderr) }
 
-// stderrInLog reports whether those records are in this master's log.
-func (m *Master) stderrInLog() bool { return m.sameLog && stderrIsLogged() }
+// stderrGoesToOwnLog reports whether those records are in this master's log.
+func (m *Master) stderrGoesToOwnLog() bool { return m.supervisorSharesLog && stderrIsLogged() }
 
 // unsetCrashOutput releases the crash output. With keep, the runtime continues to use the file until another one replaces
 // it.
@@ -105,7 +105,7 @@ func (m *Master) logPanic(recovered any) (unlogged bool) {
 	if recovered == nil {
 		return strings.Contains(stack, "\npanic(")
 	}
-	if m.stderrInLog() {
+	if m.stderrGoesToOwnLog() {
 		return false // the supervisor logs what the runtime prints
 	}
 	if m.ownPublisher != nil && !m.isClosing() {
@@ -152,11 +152,11 @@ func (r *reaper) reportCrashes(ctx context.Context) {
 		switch crashed, err := sender.ReadCrashRecord(line, path, pid); {
 		case err != nil:
 			r.master.cfg.Diagnostics.Error("log the crash of an earlier master", "error", err)
-		case crashed && r.send(ctx, record.Identity{App: r.master.cfg.App, Worker: masterWorker, Run: run}, line) != nil:
+		case crashed && r.send(ctx, record.Identity{App: r.master.cfg.App, Worker: masterWorkerName, Run: run}, line) != nil:
 			r.addCrashes(path)
 		default:
 			if crashed {
-				r.orphans.deaths.Add(1)
+				r.orphanStats.deaths.Add(1)
 			}
 			_ = os.Remove(path)
 		}

@@ -26,9 +26,9 @@ import (
 )
 
 const (
-	// exitWait is how long a death record waits for Exited to report how the process ended: not every worker has a
+	// exitReportTimeout is how long a death record waits for Exited to report how the process ended: not every worker has a
 	// supervisor that calls it.
-	exitWait = time.Second
+	exitReportTimeout = time.Second
 
 	// closedRunTTL is how long a run is tracked after its publisher was closed, for a late call of Exited.
 	closedRunTTL = 10 * time.Second
@@ -58,7 +58,7 @@ func (m *Master) Supervise(name string, cmd *exec.Cmd) (exited func(outputRun st
 
 // supervise is Supervise for a caller that knows more about the ending than its exit status.
 func (m *Master) supervise(name string, cmd *exec.Cmd) (exited func(host.CommandEnd)) {
-	n := exitState{Worker: name, PID: cmd.Process.Pid, Fields: fieldsOf(cmd.Environ())}
+	n := exitState{Worker: name, PID: cmd.Process.Pid, Fields: fieldsInEnv(cmd.Environ())}
 	r := m.reaper
 	r.mu.Lock()
 	r.supervised[n.PID] = name
@@ -80,12 +80,12 @@ func (m *Master) supervise(name string, cmd *exec.Cmd) (exited func(host.Command
 
 // logStartFailure logs that the command of n's worker could not be started.
 func (m *Master) logStartFailure(n exitState, err error) {
-	n.Worker = cmp.Or(n.Worker[:min(len(n.Worker), 255)], masterWorker) // the name itself may be what is wrong
+	n.Worker = cmp.Or(n.Worker[:min(len(n.Worker), 255)], masterWorkerName) // the name itself may be what is wrong
 	n.Exit = ending.NotStarted(err)
 	m.handleExit(n)
 }
 
-func fieldsOf(env []string) (fields string) {
+func fieldsInEnv(env []string) (fields string) {
 	for _, variable := range env {
 		if value, ok := strings.CutPrefix(variable, "LOGBRAID_FIELDS="); ok {
 			fields = value
@@ -100,7 +100,7 @@ func (m *Master) handleExit(n exitState) {
 		n.Run = cmp.Or(n.Run, p.Identity().Run)
 	}
 	if n.Shown {
-		m.consoleHidden.Store(n.ID, true)
+		m.runsHiddenFromConsole.Store(n.ID, true)
 	}
 	m.loadTasks(&n)
 	m.mode().handleExit(n)
@@ -119,20 +119,20 @@ func (r *reaper) logDeaths(ctx context.Context, last bool) {
 	var failed error // the other deaths then wait for the next scan
 	r.workers = slices.DeleteFunc(r.workers, func(w *workerRun) bool {
 		since := r.scannedAt.Sub(w.lastSeen)
-		gone := w.drained != nil || since > 0 // its buffer file
+		gone := w.drainState != nil || since > 0 // its buffer file
 		if !gone && w.exit != nil {
 			_, err := os.Stat(w.bufferPath)
 			gone = err != nil
 		}
-		_, awaited := r.awaited[w.pid]
+		_, awaited := r.awaitedExits[w.pid]
 		switch {
 		case !gone || failed != nil:
 			return false
 		case w.exit == nil && awaited:
 			return false // at Close, its exit states stay for the next master
-		case w.exit == nil && !w.unclosed():
+		case w.exit == nil && !w.hasUnloggedDeath():
 			return since > closedRunTTL
-		case w.exit == nil && !last && since <= exitWait:
+		case w.exit == nil && !last && since <= exitReportTimeout:
 			return false
 		}
 		failed = r.logEnding(ctx, w)
@@ -141,7 +141,7 @@ func (r *reaper) logDeaths(ctx context.Context, last bool) {
 		}
 		// Remove the exit first: by itself it would become a second record, whereas the drain state is deduplicated.
 		r.store.remove(w.exit)
-		r.store.remove(w.drained)
+		r.store.remove(w.drainState)
 		w.deathLogged, w.tasksLogged = true, true // if Exited is still called, another record reports the exit status
 		return w.exit != nil
 	})
@@ -155,17 +155,17 @@ func (w *workerRun) needsEndingRecord() bool {
 	if w.exit == nil || w.exit.Exit.StopCause != "" {
 		return true
 	}
-	return !w.exit.Exit.Expected && (!w.exit.Exit.Success() || w.unclosed())
+	return !w.exit.Exit.Expected && (!w.exit.Exit.Success() || w.hasUnloggedDeath())
 }
 
 // logEnding logs a worker's end after the records that this process has logged for the worker.
 func (r *reaper) logEnding(ctx context.Context, w *workerRun) error {
 	n := w.exit
-	if w.unclosed() {
-		n = w.drained
+	if w.hasUnloggedDeath() {
+		n = w.drainState
 	}
-	if _, shown := r.master.consoleHidden.Load(cmp.Or(w.exit, n).ID); shown {
-		r.master.consoleHidden.Store(n.ID, true)
+	if _, shown := r.master.runsHiddenFromConsole.Load(cmp.Or(w.exit, n).ID); shown {
+		r.master.runsHiddenFromConsole.Store(n.ID, true)
 	}
 	lines := w.endingRecords(n.Time)
 	if len(lines) == 0 {
@@ -178,7 +178,7 @@ func (r *reaper) logEnding(ctx context.Context, w *workerRun) error {
 	}
 	err := r.send(ctx, record.Identity{App: n.App, Worker: w.name, Run: n.ID}, lines...)
 	if err == nil && w.needsEndingRecord() {
-		r.orphans.deaths.Add(1)
+		r.orphanStats.deaths.Add(1)
 	}
 	return err
 }
@@ -201,7 +201,7 @@ func (r *reaper) send(ctx context.Context, id record.Identity, lines ...*encode.
 // endingRecords returns the record of the worker's death, if it was one, and those of the tasks that its end cut short. They
 // have a run of their own, because the dead run is over and its seqs cannot be used.
 func (w *workerRun) endingRecords(at time.Time) (lines []*encode.Line) {
-	exit, named, cut := w.attributeTasks()
+	exit, named, cut := w.classifyTasks()
 	if w.needsEndingRecord() {
 		death := w.deathRecord(exit, at)
 		death.Attrs(named.Attrs())
@@ -226,24 +226,24 @@ func (w *workerRun) deathRecord(exit *ending.ProcessEnd, at time.Time) *encode.L
 	if run := cmp.Or(w.run, cmp.Or(w.exit, &exitState{}).Run); run != "" {
 		attrs = append(attrs, slog.String(wire.DeadRunKey, run))
 	}
-	if w.drained != nil {
-		attrs = append(attrs, slog.Uint64("last_seq", w.drained.LastSeq), slog.Uint64("recovered", w.drained.Recovered))
+	if w.drainState != nil {
+		attrs = append(attrs, slog.Uint64("last_seq", w.drainState.LastSeq), slog.Uint64("recovered", w.drainState.Recovered))
 	}
 	r := exit.Record(ending.Worker, attrs...)
-	if w.drained != nil && w.drained.App == layout.OwnApp && w.name == wire.JobWorkerName { // see jobBoundaryWriter
+	if w.drainState != nil && w.drainState.App == layout.OwnApp && w.name == wire.JobWorkerName { // see jobBoundaryWriter
 		r.Msg = wire.MsgJobDied
 	}
 	return r.Line(at)
 }
 
 // newRunID returns a run ID of this master's job.
-func (m *Master) newRunID() string { return wire.JobRunID(m.job, wire.NewRunID()) }
+func (m *Master) newRunID() string { return wire.JobRunID(m.jobID, wire.NewRunID()) }
 
 // A Go worker without a relay keeps its tasks beside its buffer, in WORKER-PID.context. Both of its exit states copy them,
 // since either may be the only one.
 
-// taskPrefix is the worker's task.PathPrefixVariable.
-func (s stateDir) taskPrefix(worker string) string {
+// taskFilePrefix is the worker's task.PathPrefixVariable.
+func (s stateDir) taskFilePrefix(worker string) string {
 	if s.bufferDir() == "" {
 		return ""
 	}
@@ -252,7 +252,7 @@ func (s stateDir) taskPrefix(worker string) string {
 
 // loadTasks adds the tasks of a process that has ended to its exit state. An exit is the last use of their file.
 func (m *Master) loadTasks(n *exitState) {
-	if prefix := m.stateDir.taskPrefix(n.Worker); prefix != "" {
+	if prefix := m.stateDir.taskFilePrefix(n.Worker); prefix != "" {
 		path := task.Path(prefix, n.PID)
 		n.Tasks = ending.StateOf(task.Read(path), "")
 		if n.Exit != nil {
@@ -269,9 +269,9 @@ func (m *Master) loadTasks(n *exitState) {
 	}
 }
 
-// attributeTasks returns how the worker ended, the tasks that the record of that names, and those that need records of their own.
-func (w *workerRun) attributeTasks() (how *ending.ProcessEnd, named, cut *ending.State) {
-	exit, drain := cmp.Or(w.exit, &exitState{}), cmp.Or(w.drained, &exitState{})
+// classifyTasks returns how the worker ended, the tasks that the record of that names, and those that need records of their own.
+func (w *workerRun) classifyTasks() (how *ending.ProcessEnd, named, cut *ending.State) {
+	exit, drain := cmp.Or(w.exit, &exitState{}), cmp.Or(w.drainState, &exitState{})
 	tasks, panicked := cmp.Or(exit.Tasks, drain.Tasks), cmp.Or(exit.PanickedTask, drain.PanickedTask)
 	if exit.Exit == nil {
 		tasks.BlameTask(panicked)
@@ -295,8 +295,8 @@ func (r *reaper) sawRecentDeath() bool {
 	return time.Since(r.lastDeath) <= ending.CleanupWindow
 }
 
-// sweepTasks removes the files of workers that have ended without a call of Exited.
-func (r *reaper) sweepTasks() {
+// sweepTaskFiles removes the files of workers that have ended without a call of Exited.
+func (r *reaper) sweepTaskFiles() {
 	files, _ := os.ReadDir(r.master.stateDir.bufferDir())
 	for _, f := range files {
 		name, isTasks := strings.CutSuffix(f.Name(), task.Suffix)
@@ -304,7 +304,7 @@ func (r *reaper) sweepTasks() {
 		if !isTasks || !platform.ProcessExited(pid) {
 			continue
 		}
-		_, awaited := r.awaited[pid]
+		_, awaited := r.awaitedExits[pid]
 		if !awaited && !slices.ContainsFunc(r.workers, func(w *workerRun) bool { return w.pid == pid && !w.tasksLogged }) {
 			_ = os.Remove(filepath.Join(r.master.stateDir.bufferDir(), f.Name()))
 		}

@@ -71,7 +71,7 @@ func (m *Master) startDefaultPublisher(ctx context.Context, cfg publisher.Config
 }
 
 func (m *Master) openOwnPublisher(cfg publisher.Config) (err error) {
-	m.ownPublisher, err = m.openPublisher(cmp.Or(cfg.Worker, masterWorker), cfg)
+	m.ownPublisher, err = m.openPublisher(cmp.Or(cfg.Worker, masterWorkerName), cfg)
 	return err
 }
 

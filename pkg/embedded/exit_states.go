@@ -45,8 +45,10 @@ type exitState struct {
 	Shown  bool               `json:"-"`                // its record is not for the console
 }
 
-// viaFile reports whether the state reaches the leader through its file. With Config.Share it does, even in the leader's own job.
-func (n exitState) viaFile() bool { return n.Exit != nil && (n.Nested || wire.JobOf(n.ID) != "") }
+// isReportedViaFile reports whether the state reaches the leader through its file. With Config.Share it does, even in the leader's own job.
+func (n exitState) isReportedViaFile() bool {
+	return n.Exit != nil && (n.Nested || wire.JobOf(n.ID) != "")
+}
 
 const (
 	exitStateVersion = 1
@@ -121,21 +123,21 @@ func (s exitStore) load(wanted func(id string) bool) (all []exitState) {
 
 // A standby reports a worker's exit only after its output has ended, which may be long after the leader has drained its
 // buffer. An empty file beside the exit states makes the leader wait for that report, instead of logging "worker died" first.
-const expectedFileFormat = "%d-%d.expected" // the process IDs of the worker and its master
+const pendingExitFileFormat = "%d-%d.expected" // the process IDs of the worker and its master
 
-// expect announces the process's exit state. Call done once that is saved.
-func (s exitStore) expect(pid int) (done func()) {
-	path := filepath.Join(s.dir, fmt.Sprintf(expectedFileFormat, pid, os.Getpid()))
+// markExitPending announces the process's exit state. Call done once that is saved.
+func (s exitStore) markExitPending(pid int) (done func()) {
+	path := filepath.Join(s.dir, fmt.Sprintf(pendingExitFileFormat, pid, os.Getpid()))
 	_ = os.WriteFile(path, nil, statefile.ModePrivate) // without it a death may get two records
 	return func() { _ = os.Remove(path) }
 }
 
-// listExpected returns the processes whose exit a running standby will report.
-func (s exitStore) listExpected() (pids []int) {
+// listPendingExits returns the processes whose exit a running standby will report.
+func (s exitStore) listPendingExits() (pids []int) {
 	entries, _ := os.ReadDir(s.dir)
 	for _, e := range entries {
 		var worker, master int
-		switch _, err := fmt.Sscanf(e.Name(), expectedFileFormat, &worker, &master); {
+		switch _, err := fmt.Sscanf(e.Name(), pendingExitFileFormat, &worker, &master); {
 		case err != nil:
 		case platform.ProcessExited(master):
 			_ = os.Remove(filepath.Join(s.dir, e.Name()))

@@ -45,7 +45,7 @@ const hubAccount = "hub"
 func (s *natsServer) configureLeaf(o *server.Options) {
 	o.MaxPayload = server.MAX_PAYLOAD_SIZE // the hub's, unless it was changed: it disconnects a leaf that sends more
 	o.Accounts = []*server.Account{server.NewAccount(hubAccount)}
-	o.LeafNode.Remotes = []*server.RemoteLeafOpts{{URLs: s.hub, TLS: s.hub[0].Scheme == "tls", LocalAccount: hubAccount}}
+	o.LeafNode.Remotes = []*server.RemoteLeafOpts{{URLs: s.hubURLs, TLS: s.hubURLs[0].Scheme == "tls", LocalAccount: hubAccount}}
 }
 
 // exportToHub copies the records into the hub's account.

@@ -37,9 +37,9 @@ type jobBoundaryWriter struct {
 // beginSharedJob registers a standby's job. The file for its end comes after that for its start, since the leader drains
 // the older one first, and before the job boundary, since readers treat a job without that file as dead.
 func (m *Master) beginSharedJob(ctx context.Context) {
-	start, err := m.createJobBuffer(m.job)
+	start, err := m.createJobBuffer(m.jobID)
 	if err == nil {
-		m.jobBoundaries.buffer, err = m.createJobBuffer(m.job)
+		m.jobBoundaries.buffer, err = m.createJobBuffer(m.jobID)
 		err = errors.Join(err, m.saveJobStart(ctx, start, m.jobBoundaries.StartedAt, m.jobBoundaries.StartFields(m.cfg.App, m.cfg.LogArgs)))
 	}
 	if err != nil { // no warning: the workers' buffers fail alike, and report it
@@ -104,8 +104,8 @@ func (j *jobBoundaryWriter) takeEndLocked() job.Record {
 	return end
 }
 
-// handOverEnd releases a standby's end record to the leader.
-func (j *jobBoundaryWriter) handOverEnd() error {
+// writeEndToBuffer releases a standby's end record to the leader.
+func (j *jobBoundaryWriter) writeEndToBuffer() error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	buffer := j.buffer

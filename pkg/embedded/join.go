@@ -47,7 +47,7 @@ func (m *Master) JoinToken() (string, error) {
 	if _, err := m.mode().logDir(); err != nil {
 		return "", fmt.Errorf("get join token: %w", err)
 	}
-	token, err := m.stateDir.keys().Token()
+	token, err := m.stateDir.keyStore().Token()
 	if err != nil {
 		return "", fmt.Errorf("get join token: %w", err)
 	}
@@ -61,12 +61,12 @@ func (m *Master) JoinHint() string { return m.mode().joinHint() }
 func (l *leader) issueJoinToken(at *net.TCPAddr) error {
 	host := l.server.host
 	if host == "" {
-		return l.master.stateDir.keys().RemoveToken()
+		return l.master.stateDir.keyStore().RemoveToken()
 	}
 	if at.IP.IsLoopback() && net.ParseIP(host) == nil { // Debian gives a host's own name 127.0.1.1
 		l.master.rawConfig.warningLogger().Warn("other machines cannot join: the listen host resolves to a loopback address; use an IP address or 0.0.0.0", "name", host, "address", at.IP)
 	}
-	return l.master.stateDir.keys().Issue(join.Token{Addresses: join.AdvertisedAddresses(host, at.Port), Prefix: l.master.cfg.Prefix, Stream: l.master.cfg.Stream.Name, App: l.master.cfg.App})
+	return l.master.stateDir.keyStore().Issue(join.Token{Addresses: join.AdvertisedAddresses(host, at.Port), Prefix: l.master.cfg.Prefix, Stream: l.master.cfg.Stream.Name, App: l.master.cfg.App})
 }
 
 // watchAddresses updates the join token when the machine's addresses change, until ctx ends. The server listens on all of them.
@@ -80,7 +80,7 @@ func (l *leader) watchAddresses(ctx context.Context) {
 		case <-tick.C:
 		}
 		at := l.auth.listenAddr.Load()
-		token, err := l.master.stateDir.keys().Token()
+		token, err := l.master.stateDir.keyStore().Token()
 		if err != nil || slices.Equal(token.Addresses, join.AdvertisedAddresses(l.server.host, at.Port)) {
 			continue
 		}
@@ -100,8 +100,8 @@ func (s *natsServer) enableJoinTLS(o *server.Options) error {
 	return err
 }
 
-// admitJoinToken authorizes the holder of a join token: over TLS, to publish under any worker's name of its app.
-func (a *auth) admitJoinToken(c server.ClientAuthentication, credential string) bool {
+// authorizeJoinToken authorizes the holder of a join token: over TLS, to publish under any worker's name of its app.
+func (a *auth) authorizeJoinToken(c server.ClientAuthentication, credential string) bool {
 	app, err := a.keys.Authenticate(credential, a.prefix)
 	if err != nil || c.GetTLSConnectionState() == nil {
 		return false

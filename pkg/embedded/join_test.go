@@ -85,7 +85,7 @@ func TestJoinResumesAfterTokenIsCorrected(t *testing.T) {
 	testutil.Must(t, statefile.SaveText(file, token.Encode()))
 	testutil.Must(t, pub.Flush(testutil.Context(t)))
 
-	testutil.Must(t, m.stateDir.keys().RevokeAll())
+	testutil.Must(t, m.stateDir.keyStore().RevokeAll())
 	m.leader().auth.disconnectRevoked(m.leader().server.instance())
 	diagnostics.await(t, "revoked")
 	pub.Logger("work").Info("two")

@@ -54,7 +54,7 @@ func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 		if recovered != nil {
 			defer panic(recovered)
 			unlogged = m.logPanic(recovered)
-			m.endJob(2, slog.String("error", fmt.Sprint("panic: ", recovered)))
+			m.setJobExitStatus(2, slog.String("error", fmt.Sprint("panic: ", recovered)))
 		}
 		cancel(nil)
 		m.awaitCancelledCmds()
@@ -65,17 +65,17 @@ func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 	}()
 	err := run(ctx, m)
 	if err == nil {
-		m.endJob(0)
+		m.setJobExitStatus(0)
 		return 0
 	}
 	if cause := context.Cause(ctx); cause != nil {
 		signal := slog.String("signal", "SIGTERM")
-		if causedBy(cause, os.Interrupt) {
+		if causedBySignal(cause, os.Interrupt) {
 			signal = slog.String("signal", "SIGINT")
 		}
 		m.ownPublisher.Logger(wire.OwnLogger).Warn("program stopped", slog.Any("error", cause), signal)
 		if !bridge.MainFailed(ctx, err) {
-			m.endJob(0, signal)
+			m.setJobExitStatus(0, signal)
 			return 0
 		}
 	}
@@ -83,11 +83,11 @@ func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 	if _, console := m.cfg.consoleLevel(); !console && !stderrIsLogged() {
 		fmt.Fprintln(os.Stderr, bridge.MsgProgramFailed+":", err)
 	}
-	m.endJob(1, slog.String("error", fmt.Sprint(err))) // the stack, if it has one, is in the record above
+	m.setJobExitStatus(1, slog.String("error", fmt.Sprint(err))) // the stack, if it has one, is in the record above
 	return 1
 }
 
-func (m *Master) endJob(status int, reason ...slog.Attr) {
+func (m *Master) setJobExitStatus(status int, reason ...slog.Attr) {
 	attrs := append([]slog.Attr{slog.Int("exit_status", status)}, reason...)
 	m.jobBoundaries.setEnd(m.jobBoundaries.EndRecord(time.Now(), attrs...))
 }
@@ -106,19 +106,19 @@ func (m *Master) awaitCancelledCmds() {
 	}
 }
 
-// isSignal reports whether a context's cause is a signal.
-func isSignal(cause error) bool {
+// causedByAnySignal reports whether a context's cause is a signal.
+func causedByAnySignal(cause error) bool {
 	for err := cause; err != nil; err = errors.Unwrap(err) {
 		if reflect.TypeOf(err).PkgPath() == "os/signal" { // the cause of signal.NotifyContext; its type is not exported
 			return true
 		}
 	}
-	return causedBy(cause, os.Interrupt) || causedBy(cause, syscall.SIGTERM) // bridge.SignalContext
+	return causedBySignal(cause, os.Interrupt) || causedBySignal(cause, syscall.SIGTERM) // bridge.SignalContext
 }
 
-// causedBy reports whether a context's cause is sig. signal.NotifyContext gives the signal only as the text of an error,
+// causedBySignal reports whether a context's cause is sig. signal.NotifyContext gives the signal only as the text of an error,
 // so the whole text is compared.
-func causedBy(cause error, sig os.Signal) bool {
+func causedBySignal(cause error, sig os.Signal) bool {
 	for err := cause; err != nil; err = errors.Unwrap(err) {
 		if err.Error() == sig.String()+" signal received" {
 			return true

@@ -22,18 +22,18 @@ import (
 
 // A Master runs from Start to Close. Its methods are safe for concurrent use.
 type Master struct {
-	cfg           Config
-	rawConfig     Config // cfg without the defaults
-	stateDir      stateDir
-	reaper        *reaper
-	jobBoundaries *jobBoundaryWriter
-	job           string // in the IDs of its runs; "" without Config.Share
-	startedAt     time.Time
-	joined        bool                 // another master had the directory at the start
-	sameLog       bool                 // a supervisor of this process, if there is one, writes to the same log
-	isWrapper     bool                 // it serves a command of logbraid, not a Go program
-	ownPublisher  *publisher.Publisher // the process's; nil after Start
-	inMain        atomic.Bool          // Main closes it
+	cfg                 Config
+	rawConfig           Config // cfg without the defaults
+	stateDir            stateDir
+	reaper              *reaper
+	jobBoundaries       *jobBoundaryWriter
+	jobID               string // in the IDs of its runs; "" without Config.Share
+	startedAt           time.Time
+	startedAsFollower   bool                 // another master had the directory at the start
+	supervisorSharesLog bool                 // a supervisor of this process, if there is one, writes to the same log
+	isWrapper           bool                 // it serves a command of logbraid, not a Go program
+	ownPublisher        *publisher.Publisher // the process's; nil after Start
+	inMain              atomic.Bool          // Main closes it
 
 	closeTimeout              time.Duration // that of cfg, unless a wrapper has already waited that long
 	errorFlushTimeout, linger time.Duration // the constant errorFlushTimeout and relay.Linger; tests raise them
@@ -45,13 +45,13 @@ type Master struct {
 	closing    bool
 	publishers map[string]*publisher.Publisher
 
-	consoleHidden sync.Map     // runs that are not for the console
-	runningCmds   sync.Map     // each *Cmd that has started, until it is done
-	pendingExits  atomic.Int64 // commands that have exited, until that is reported
-	flushStalled  atomic.Bool  // the wait of an error call has timed out, and delivery has not caught up since
-	echoMu        sync.Mutex   // Config.ConsoleErr need not be safe for concurrent use
-	closeOnce     sync.Once
-	closeErr      error
+	runsHiddenFromConsole sync.Map     // runs that are not for the console
+	runningCmds           sync.Map     // each *Cmd that has started, until it is done
+	pendingExits          atomic.Int64 // commands that have exited, until that is reported
+	flushStalled          atomic.Bool  // the wait of an error call has timed out, and delivery has not caught up since
+	consoleMu             sync.Mutex   // Config.ConsoleErr need not be safe for concurrent use
+	closeOnce             sync.Once
+	closeErr              error
 }
 
 // Start returns a master that is ready: it accepts workers' records, and readers find its job ([Master.Job]). Start
@@ -68,7 +68,7 @@ func Start(ctx context.Context, cfg Config) (*Master, error) {
 			"variables", strings.Join(ignored, ","))
 	}
 	outer := outerFromEnv()
-	wrapped := outer.hasDir(cfg.withDefaults().Dir) && outer.wrapper
+	wrapped := outer.hasDir(cfg.withDefaults().Dir) && outer.isWrapper
 	if !wrapped || job.InContext(ctx) {
 		outer = nil
 	}
@@ -137,7 +137,7 @@ type Stats struct {
 func (m *Master) Stats() Stats {
 	current := m.mode()
 	s := current.stats()
-	s.URL, s.Orphans = current.url(), m.reaper.orphans.stats()
+	s.URL, s.Orphans = current.url(), m.reaper.orphanStats.stats()
 	for _, b := range current.listJobBuffers() {
 		s.Buffered += b.Stats.Pending
 	}
@@ -149,16 +149,16 @@ func init() { host.Of = func(m any) host.Master { return hostAdapter{m.(*Master)
 // hostAdapter implements [host.Master].
 type hostAdapter struct{ master *Master }
 
-func (in hostAdapter) HideFromConsole(run string) { in.master.consoleHidden.Store(run, true) }
+func (in hostAdapter) HideFromConsole(run string) { in.master.runsHiddenFromConsole.Store(run, true) }
 
-func (in hostAdapter) Joined() bool { return in.master.joined }
+func (in hostAdapter) Joined() bool { return in.master.startedAsFollower }
 
 func (in hostAdapter) Supervise(name string, cmd *exec.Cmd) func(host.CommandEnd) {
 	return in.master.supervise(name, cmd)
 }
 
 func (in hostAdapter) LogStartFailure(name string, env []string, err error) {
-	in.master.logStartFailure(exitState{Worker: name, Fields: fieldsOf(env), Shown: true}, err)
+	in.master.logStartFailure(exitState{Worker: name, Fields: fieldsInEnv(env), Shown: true}, err)
 }
 
 func (in hostAdapter) SetJobEnded(at time.Time, attrs ...slog.Attr) {
@@ -169,17 +169,17 @@ func (in hostAdapter) SetJobDied(attrs ...slog.Attr) {
 	in.master.jobBoundaries.setEnd(in.master.jobBoundaries.DeathRecord(attrs...))
 }
 
-// stalledTimeout leaves Close the time to notice that the log has come back.
-const stalledTimeout = 250 * time.Millisecond
+// stalledCloseTimeout leaves Close the time to notice that the log has come back.
+const stalledCloseTimeout = 250 * time.Millisecond
 
 func (in hostAdapter) MarkStalled() {
-	in.master.closeTimeout = min(in.master.closeTimeout, stalledTimeout)
+	in.master.closeTimeout = min(in.master.closeTimeout, stalledCloseTimeout)
 }
 
 // showsOnConsole reports whether the console handlers get the records of a run. Those of other jobs do not belong on
 // this one's standard error.
 func (m *Master) showsOnConsole(id record.Identity) bool {
-	_, shown := m.consoleHidden.Load(id.Run)
+	_, shown := m.runsHiddenFromConsole.Load(id.Run)
 	job := wire.JobOf(id.Run)
-	return !shown && (job == "" || job == m.job)
+	return !shown && (job == "" || job == m.jobID)
 }

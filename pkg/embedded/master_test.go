@@ -119,7 +119,7 @@ func TestRestartKeepsPortTokensAndFiles(t *testing.T) {
 			if slices.ContainsFunc(readLog(t, cfg.Dir), func(e entry) bool { return strings.Contains(e.Msg, "not as the log left it") }) {
 				t.Error("its own store is complained of")
 			}
-			for path, mode := range map[string]os.FileMode{cfg.Dir: 0o750, (stateDir{logDir: cfg.Dir}).storeDir(): 0o700} {
+			for path, mode := range map[string]os.FileMode{cfg.Dir: 0o750, (stateDir{logDir: cfg.Dir}).streamStoreDir(): 0o700} {
 				if st, err := os.Stat(path); err == nil && needs.Modes() && st.Mode().Perm() != mode || err != nil && delivery == collector.DeliveryStream {
 					t.Errorf("%s: %v, %v", path, st, err)
 				}

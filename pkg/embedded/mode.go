@@ -89,7 +89,7 @@ func startForMain(ctx context.Context) (*Master, error) {
 		if env.Master.Dir != "" && !outer.hasDir(dir) {
 			unused = "LOGBRAID_DIR"
 		}
-		env.Master.Dir, env.Worker.Worker = outer.dir, outer.masterName()
+		env.Master.Dir, env.Worker.Worker = outer.dir, outer.nestedWorkerName()
 	case destination.UsesRemoteLogFromEnv(dir):
 		return startRemoteFromEnv(env)
 	}
@@ -124,7 +124,7 @@ func startLocal(ctx context.Context, cfg Config, outer *outerMaster) (*Master, e
 	}
 	m := newMaster(ctx, cfg, state)
 	if o := outerFromEnv(); o.hasDir(state.logDir) {
-		m.sameLog = o.running()
+		m.supervisorSharesLog = o.running()
 	}
 	dir := newLocalMode(m)
 	switch {
@@ -155,11 +155,11 @@ func (d *localMode) leadOrJoin(ctx context.Context) error {
 		if held || natsconn.IsAddressLocked(m.stateDir.addressFile()) {
 			retry, err = d.join(ctx, holder, held, began.Add(settingsWait))
 		} else {
-			m.job = wire.NewRunID() // the run of a collector, which is never used twice
-			err = d.lead(ctx, m.job)
+			m.jobID = wire.NewRunID() // the run of a collector, which is never used twice
+			err = d.lead(ctx, m.jobID)
 			hasAddress := m.cfg.HTTP != "" || m.cfg.Listen != "" || m.cfg.OTLPListen != ""
 			fixedPort := hasAddress || m.cfg.Port != 0
-			retry = errors.Is(err, ErrRunning) || fixedPort && time.Since(began) < portGrace
+			retry = errors.Is(err, ErrRunning) || fixedPort && time.Since(began) < portBusyTimeout
 		}
 		if err == nil || !retry || time.Since(began) > joinTimeout {
 			return err

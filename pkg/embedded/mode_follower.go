@@ -32,22 +32,22 @@ type follower struct {
 	statusURL string
 
 	// What the leader has reported about the job.
-	mu          sync.Mutex
-	last        collector.Stats // the last answer
-	requestedAt time.Time       // when the newest of the finished requests began
-	err         error           // of that request
-	final       bool            // that request was one of Close, after the job's records were delivered
-	probing     bool            // a request to a leader that has timed out is under way
-	closed      bool            // no more requests are made
+	mu            sync.Mutex
+	cachedStats   collector.Stats // the last answer
+	requestedAt   time.Time       // when the newest of the finished requests began
+	err           error           // of that request
+	statsAreFinal bool            // that request was one of Close, after the job's records were delivered
+	probing       bool            // a request to a leader that has timed out is under way
+	closed        bool            // no more requests are made
 }
 
 func (d *localMode) newFollower(settings leaderSettings) *follower {
 	m := d.master
-	m.joined = true
+	m.startedAsFollower = true
 	address, _ := os.ReadFile(m.stateDir.addressFile())
 	f := &follower{localMode: d, address: strings.TrimSpace(string(address))}
-	if m.job != "" {
-		f.job = collector.Job{ID: m.job, Joined: m.startedAt}
+	if m.jobID != "" {
+		f.job = collector.Job{ID: m.jobID, Joined: m.startedAt}
 	}
 	if _, serves := settings.Hashes["LOGBRAID_HTTP"]; serves && m.cfg.HTTP != "" {
 		f.statusURL, _ = page.LoadURL(m.stateDir.logDir, "") // without it the job only lacks a hint
@@ -60,10 +60,10 @@ func (f *follower) pageURL() string                   { return f.statusURL }
 func (f *follower) joinHint() string                  { return "" }
 func (f *follower) collector() *collector.Collector   { return nil }
 func (f *follower) listJobBuffers() []ring.FileStatus { return f.listBuffersOf(f.job) }
-func (f *follower) expectExit(pid int) func()         { return f.master.reaper.store.expect(pid) }
+func (f *follower) expectExit(pid int) func()         { return f.master.reaper.store.markExitPending(pid) }
 
 func (f *follower) catchUp(ctx context.Context) error {
-	return f.askLeader(ctx, statsRoute, statsRequest{Job: f.master.job, Joined: f.master.startedAt, CatchUp: true}, new(statsResponse))
+	return f.askLeader(ctx, statsRoute, statsRequest{Job: f.master.jobID, Joined: f.master.startedAt, CatchUp: true}, new(statsResponse))
 }
 
 // natsConfig returns the same configuration that a worker gets.
@@ -78,23 +78,23 @@ func (d *localMode) askLeader(ctx context.Context, route string, request, answer
 	return status.Target{Dir: d.master.stateDir.logDir}.Call(ctx, route, request, answer)
 }
 
-// refresh gets the job's stats from the leader. Between two leaders the last answer stays. final is for close.
-func (f *follower) refresh(ctx context.Context, final bool) error {
+// refreshStats gets the job's stats from the leader. Between two leaders the last answer stays. final is for close.
+func (f *follower) refreshStats(ctx context.Context, final bool) error {
 	requestedAt := time.Now()
 	var answer statsResponse
-	err := f.askLeader(ctx, statsRoute, statsRequest{Job: f.master.job, Joined: f.master.startedAt, CatchUp: final}, &answer)
+	err := f.askLeader(ctx, statsRoute, statsRequest{Job: f.master.jobID, Joined: f.master.startedAt, CatchUp: final}, &answer)
 	if err == nil && !answer.JobScoped {
 		limitToJob(&answer.Stats, f.job)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	outdated := !final && (f.final || requestedAt.Before(f.requestedAt))
+	outdated := !final && (f.statsAreFinal || requestedAt.Before(f.requestedAt))
 	if f.closed || outdated {
 		return err
 	}
-	f.requestedAt, f.err, f.final = requestedAt, err, final
+	f.requestedAt, f.err, f.statsAreFinal = requestedAt, err, final
 	if err == nil {
-		f.last = answer.Stats
+		f.cachedStats = answer.Stats
 	}
 	return err
 }
@@ -118,8 +118,8 @@ func (f *follower) stats() Stats {
 	f.askForStats()
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	closedEarly := f.closed && !f.final
-	stats, unconfirmed := f.last, f.err != nil || f.requestedAt.IsZero() || closedEarly
+	closedEarly := f.closed && !f.statsAreFinal
+	stats, unconfirmed := f.cachedStats, f.err != nil || f.requestedAt.IsZero() || closedEarly
 	if unconfirmed {
 		finding := verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: "the master of the log directory has not confirmed this job's records"}
 		stats.Verdict, stats.SinceStart = stats.Verdict.With(), verdict.Of(stats.SinceStart.Findings...).With(finding)
@@ -130,14 +130,14 @@ func (f *follower) stats() Stats {
 // askForStats refreshes the stats. It does not wait for a leader whose last answer has timed out.
 func (f *follower) askForStats() {
 	f.mu.Lock()
-	skip, timedOut := f.closed || f.final || f.probing, errors.Is(f.err, context.DeadlineExceeded)
+	skip, timedOut := f.closed || f.statsAreFinal || f.probing, errors.Is(f.err, context.DeadlineExceeded)
 	f.probing = f.probing || !skip && timedOut
 	f.mu.Unlock()
 	switch {
 	case skip:
 	case timedOut:
 		go func() {
-			_ = f.refresh(context.Background(), false)
+			_ = f.refreshStats(context.Background(), false)
 			f.mu.Lock()
 			f.probing = false
 			f.mu.Unlock()
@@ -145,7 +145,7 @@ func (f *follower) askForStats() {
 	default:
 		ctx, cancel := context.WithTimeout(context.Background(), statsTimeout)
 		defer cancel()
-		_ = f.refresh(ctx, false)
+		_ = f.refreshStats(ctx, false)
 	}
 }
 
@@ -154,7 +154,7 @@ func (f *follower) lastStats(closed bool) collector.Stats {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.closed = f.closed || closed
-	return f.last
+	return f.cachedStats
 }
 
 // closeAndDrain closes the publishers, and waits until the leader has what the buffers held and how the job's workers ended. An
@@ -163,7 +163,7 @@ func (f *follower) closeAndDrain(ctx context.Context, buffers []ring.FileStatus)
 	closeErr = f.master.closePublishers(ctx)
 	f.awaitDelivery(ctx, buffers)
 	began := time.Now()
-	return closeErr, f.awaitCommit(ctx, func() bool { return time.Since(began) > leaderTimeout || !f.master.reaper.store.hasJob(f.master.job) })
+	return closeErr, f.awaitCommit(ctx, func() bool { return time.Since(began) > leaderTimeout || !f.master.reaper.store.hasJob(f.master.jobID) })
 }
 
 // tookOver reports whether the master has become the leader.
@@ -177,7 +177,7 @@ func (f *follower) awaitCommit(ctx context.Context, taken func() bool) error {
 	pause := backoff.Backoff{First: time.Millisecond, Max: lockPollEvery}
 	for !f.tookOver() {
 		logged := taken()
-		err := f.refresh(ctx, true)
+		err := f.refreshStats(ctx, true)
 		if err == nil && logged {
 			return nil
 		}

@@ -36,8 +36,8 @@ type leader struct {
 	admin  *admin.Service // collector, socket, page and alerts
 	job    collector.Job
 
-	watchers sync.WaitGroup // watchStore and the like, until unwatch
-	unwatch  context.CancelFunc
+	watchers     sync.WaitGroup // watchStore and the like, until unwatch
+	stopWatchers context.CancelFunc
 }
 
 // lead takes the directory, starts the server and the collector, and makes the master a leader. run is the collector's own,
@@ -58,14 +58,14 @@ func (d *localMode) lead(ctx context.Context, run string) (err error) {
 	startCtx, cancelStart := context.WithCancelCause(ctx)
 	defer cancelStart(nil)
 	l.server = &natsServer{publishAddress: l.publishAddress, auth: l.auth, syncAlways: cfg.FSync == "always", onStartError: cancelStart}
-	l.server.hub, _ = hubServers(cfg.Hub) // already validated
+	l.server.hubURLs, _ = hubServers(cfg.Hub) // already validated
 	l.server.host, l.server.port, _ = cfg.listenAddress()
 	if l.server.port == 0 {
 		l.server.port, l.server.anyPortIfTaken = m.stateDir.readLastPort(), true
 	}
 	// In direct delivery, too, if there is one: it may hold what the last master has not read.
-	if _, err := os.Stat(m.stateDir.storeDir()); err == nil || cfg.Delivery == collector.DeliveryStream {
-		l.server.storeDir = m.stateDir.storeDir()
+	if _, err := os.Stat(m.stateDir.streamStoreDir()); err == nil || cfg.Delivery == collector.DeliveryStream {
+		l.server.storeDir = m.stateDir.streamStoreDir()
 	}
 	defer func() {
 		if err != nil {
@@ -77,12 +77,12 @@ func (d *localMode) lead(ctx context.Context, run string) (err error) {
 	collectorCfg := cfg.collectorConfig(l.inProcessConfig("collector"))
 	collectorCfg.ConsoleFilter, collectorCfg.Run = m.showsOnConsole, run
 	collectorCfg.LastRecord = func() (record.Level, string, []slog.Attr) {
-		if m.joined && !l.started() { // a takeover that fails does not end the job
+		if m.startedAsFollower && !l.started() { // a takeover that fails does not end the job
 			return job.Record{}.Unpack()
 		}
 		return m.jobBoundaries.takeEndRecord()
 	}
-	if !m.joined { // otherwise the job has begun already
+	if !m.startedAsFollower { // otherwise the job has begun already
 		collectorCfg.StartFields = m.jobBoundaries.StartFields(cfg.App, cfg.LogArgs)
 	}
 	options := cfg.adminOptions()
@@ -106,14 +106,14 @@ func (d *localMode) lead(ctx context.Context, run string) (err error) {
 	m.reaper.start(l)
 	m.setCrashOutput(m.newCrashPath(), "")
 	watchCtx, unwatch := context.WithCancel(context.Background())
-	l.unwatch = unwatch
+	l.stopWatchers = unwatch
 	if cfg.Delivery == collector.DeliveryStream {
 		l.watchers.Go(func() { l.watchStore(watchCtx) })
 	}
 	if net.ParseIP(l.server.host).IsUnspecified() {
 		l.watchers.Go(func() { l.watchAddresses(watchCtx) })
 	}
-	if len(l.server.hub) > 0 {
+	if len(l.server.hubURLs) > 0 {
 		l.watchers.Go(func() { l.watchHub(watchCtx) })
 	}
 	l.watchers.Add(1) // after a takeover, close may begin before the settings are published
@@ -128,8 +128,8 @@ func (l *leader) started() bool { return l.master.mode() == mode(l) }
 
 // masterJob describes the master's job to its new collector. Unless that is a takeover, the runs so far are not the job's.
 func (l *leader) masterJob() collector.Job {
-	if l.master.joined {
-		return collector.Job{ID: l.master.job, Joined: l.master.startedAt}
+	if l.master.startedAsFollower {
+		return collector.Job{ID: l.master.jobID, Joined: l.master.startedAt}
 	}
 	earlier := map[string]collector.Totals{}
 	for _, b := range l.master.listBuffers("") {
@@ -138,13 +138,13 @@ func (l *leader) masterJob() collector.Job {
 	for _, run := range l.admin.Collector.Stats().Runs {
 		earlier[run.Run] = run.Totals
 	}
-	return collector.Job{ID: l.master.job, Earlier: earlier}
+	return collector.Job{ID: l.master.jobID, Earlier: earlier}
 }
 
 // publishAddress publishes the server's address to workers here and elsewhere.
 func (l *leader) publishAddress(at *net.TCPAddr, url string) (io.Closer, error) {
-	if l.master.stateDir.deleted() {
-		if err := cmp.Or(l.master.stateDir.create(), l.auth.restore()); err != nil {
+	if l.master.stateDir.isMissing() {
+		if err := cmp.Or(l.master.stateDir.create(), l.auth.restoreTokenFiles()); err != nil {
 			return nil, err
 		}
 	}
@@ -178,7 +178,7 @@ func (l *leader) listJobBuffers() []ring.FileStatus { return l.listBuffersOf(l.j
 func (l *leader) hasConsole() bool                  { return true }
 
 func (l *leader) joinHint() string {
-	token, err := l.master.stateDir.keys().Token()
+	token, err := l.master.stateDir.keyStore().Token()
 	if err != nil || l.server.host == loopback {
 		return ""
 	}
@@ -186,8 +186,8 @@ func (l *leader) joinHint() string {
 }
 
 func (l *leader) jobID() string {
-	if l.master.job != "" {
-		return l.master.job
+	if l.master.jobID != "" {
+		return l.master.jobID
 	}
 	return l.admin.Collector.Stats().Run
 }
@@ -228,7 +228,7 @@ func (l *leader) close(ctx context.Context) error {
 	if err := l.admin.Collector.CatchUp(writeCtx); err != nil {
 		errs = append(errs, fmt.Errorf("close master: %w", err))
 	}
-	l.unwatch()
+	l.stopWatchers()
 	l.watchers.Wait()
 	var unwritten *collector.UnwrittenError
 	err := l.admin.Collector.Close(writeCtx)

@@ -23,7 +23,7 @@ type localMode struct {
 
 func newLocalMode(m *Master) *localMode {
 	a := newAuth(m.stateDir.tokensDir(), m.cfg.Prefix)
-	a.keys, a.onConnect = m.stateDir.keys(), m.reaper.onConnect
+	a.keys, a.onConnect = m.stateDir.keyStore(), m.reaper.onConnect
 	return &localMode{master: m, auth: a}
 }
 
@@ -68,7 +68,7 @@ func (d *localMode) clientEnv(tokenFile, user string) []string {
 func (d *localMode) hideSecrets(env []string) []string { return env }
 
 func (d *localMode) handleExit(n exitState) {
-	viaFile := n.Exit != nil && d.master.reaper.store.save(n) && n.viaFile()
+	viaFile := n.Exit != nil && d.master.reaper.store.save(n) && n.isReportedViaFile()
 	d.auth.release(n.Worker)
 	if n.Exit != nil && !viaFile {
 		d.master.reaper.addExit(n)

@@ -29,18 +29,18 @@ const masterPIDVariable = "_LOGBRAID_MASTER"
 // An outerMaster is the master on this machine whose WorkerEnv this process has.
 type outerMaster struct {
 	dir       string
-	job       string // "" if it does not share its directory
+	jobID     string // "" if it does not share its directory
 	worker    string // this process's name there
 	bufferDir string
-	wrapper   bool // it is a command of logbraid
+	isWrapper bool // it is a command of logbraid
 }
 
 // outerFromEnv returns nil if there is none.
 func outerFromEnv() *outerMaster {
 	address := os.Getenv("LOGBRAID_NATS_URL_FILE")
 	o := &outerMaster{
-		dir: filepath.Dir(filepath.Dir(address)), job: wire.JobFromEnv(nil), worker: os.Getenv("LOGBRAID_WORKER"),
-		bufferDir: os.Getenv("LOGBRAID_BUFFER_DIR"), wrapper: os.Getenv(masterPIDVariable) == "",
+		dir: filepath.Dir(filepath.Dir(address)), jobID: wire.JobFromEnv(nil), worker: os.Getenv("LOGBRAID_WORKER"),
+		bufferDir: os.Getenv("LOGBRAID_BUFFER_DIR"), isWrapper: os.Getenv(masterPIDVariable) == "",
 	}
 	if o.worker == "" || !natsconn.HasMaster(natsconn.Config{URLFile: address}) {
 		return nil
@@ -69,13 +69,13 @@ func (o *outerMaster) hasDir(dir string) bool {
 // holds the buffer file for its job's end.
 func (o *outerMaster) running() bool {
 	_, held := filesystem.ReadLockHolder(layout.StatePath(o.dir, layout.LockFile))
-	return held || slices.ContainsFunc(listJobRecordBuffers([]string{o.bufferDir}, o.job), ring.FileStatus.InUse)
+	return held || slices.ContainsFunc(listJobRecordBuffers([]string{o.bufferDir}, o.jobID), ring.FileStatus.InUse)
 }
 
-// masterName is the worker name for the nested master's own records. A wrapper's "w1" would mix them with a worker's.
-func (o *outerMaster) masterName() string {
-	if o.wrapper {
-		return masterWorker
+// nestedWorkerName is the worker name for the nested master's own records. A wrapper's "w1" would mix them with a worker's.
+func (o *outerMaster) nestedWorkerName() string {
+	if o.isWrapper {
+		return masterWorkerName
 	}
 	return o.worker
 }
@@ -83,7 +83,7 @@ func (o *outerMaster) masterName() string {
 // joinOuter joins the outer master's job. Without the leader's settings, the environment has what workers must agree on.
 func (d *localMode) joinOuter(o *outerMaster) {
 	m := d.master
-	m.job = o.job
+	m.jobID = o.jobID
 	holder, _ := filesystem.ReadLockHolder(layout.StatePath(m.stateDir.logDir, layout.LockFile))
 	settings, published := m.stateDir.loadSettings(holder)
 	if published {
@@ -94,10 +94,10 @@ func (d *localMode) joinOuter(o *outerMaster) {
 
 // jobID asks an outer master that does not share its directory, and is "" if that does not answer.
 func (n *nestedMode) jobID() string {
-	if n.master.job != "" {
-		return n.master.job
+	if n.master.jobID != "" {
+		return n.master.jobID
 	}
-	_ = n.refresh(context.Background(), false)
+	_ = n.refreshStats(context.Background(), false)
 	return n.lastStats(false).Run
 }
 
@@ -105,13 +105,13 @@ func (n *nestedMode) jobID() string {
 func (n *nestedMode) hasConsole() bool {
 	holder, _ := filesystem.ReadLockHolder(layout.StatePath(n.master.stateDir.logDir, layout.LockFile))
 	settings, _ := n.master.stateDir.loadSettings(holder)
-	outerLeads := n.master.job == "" || settings.Job == "" || settings.Job == n.master.job
+	outerLeads := n.master.jobID == "" || settings.Job == "" || settings.Job == n.master.jobID
 	return outerLeads && stderrIsLogged()
 }
 
 func (n *nestedMode) startOwnPublisher(publisher.Config) error {
 	cfg, _ := publisher.ConfigFromEnv(nil) // already validated; this one knows that the outer master logs standard error
-	cfg.Worker = n.outer.masterName()
+	cfg.Worker = n.outer.nestedWorkerName()
 	return n.master.openPublisherAsWorker(cfg, "")
 }
 

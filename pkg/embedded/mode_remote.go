@@ -62,7 +62,7 @@ func startRemoteFromEnv(env *envSettings) (*Master, error) {
 	ctx := context.Background()
 	m := newMaster(ctx, cfg, stateDir{bufferDirs: []string{own.BufferDir}})
 	r := &remoteMode{master: m, nats: natsconn.WithAbsolutePaths(own.NATS), deaths: newDeathForwarder(m)}
-	m.job, m.sameLog = own.Job, true
+	m.jobID, m.supervisorSharesLog = own.Job, true
 	m.reaper.target = sender.Target{
 		NATS: r.nats, Prefix: m.cfg.Prefix, Stream: m.cfg.Stream.Name, BatchCompression: m.cfg.BatchCompression,
 		// The master's own publisher warns of an outage.
@@ -93,7 +93,7 @@ func (r *remoteMode) stats() Stats {
 
 func (r *remoteMode) pageURL() string                            { return "" }
 func (r *remoteMode) joinHint() string                           { return "" }
-func (r *remoteMode) jobID() string                              { return r.master.job }
+func (r *remoteMode) jobID() string                              { return r.master.jobID }
 func (r *remoteMode) collector() *collector.Collector            { return nil }
 func (r *remoteMode) logDir() (string, error)                    { return "", ErrNoCollector }
 func (r *remoteMode) hasConsole() bool                           { return false }
@@ -211,7 +211,7 @@ func (r *deathForwarder) add(exit exitState) {
 			d.buffers = append(d.buffers, b)
 		case b.Info.PID == exit.PID && !b.Info.Created.Before(r.master.startedAt):
 			d.buffers, d.run, d.fields = append(d.buffers, b), run, b.Info.Fields
-			d.drained = &exitState{ID: exit.ID, App: exit.App, Time: exit.Time, LastSeq: b.Stats.LastSeq, Recovered: b.Stats.Pending, Closed: b.Stats.Sealed}
+			d.drainState = &exitState{ID: exit.ID, App: exit.App, Time: exit.Time, LastSeq: b.Stats.LastSeq, Recovered: b.Stats.Pending, Closed: b.Stats.Sealed}
 		}
 	}
 	if lines := d.endingRecords(exit.Time); len(lines) > 0 {
@@ -281,7 +281,7 @@ func (r *deathForwarder) deliver(ctx context.Context) (pending int) {
 	deaths, l := r.list(), r.master.reaper
 	// What cannot be delivered stays in its file, and Close reports it.
 	report, _ := sender.Drain(ctx, sender.DrainConfig{Dir: r.master.stateDir.bufferDir(), Target: l.target, AckCount: &l.leftoverAcks})
-	l.orphans.add(report)
+	l.orphanStats.add(report)
 	for _, d := range deaths {
 		if slices.ContainsFunc(d.buffers, func(b ring.FileStatus) bool { return b.RecountUnacked() > 0 }) {
 			continue

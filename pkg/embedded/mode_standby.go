@@ -42,8 +42,8 @@ const (
 	// joinTimeout is how long the lock may have a holder that is not known to be a master.
 	joinTimeout = time.Minute
 
-	// portGrace is how long a port may be held by another master that is about to take the lock, or has just freed it.
-	portGrace = 2 * time.Second
+	// portBusyTimeout is how long a port may be held by another master that is about to take the lock, or has just freed it.
+	portBusyTimeout = 2 * time.Second
 )
 
 // standby is the mode of a master that has joined another job's.
@@ -64,7 +64,7 @@ func (d *localMode) join(ctx context.Context, holder filesystem.LockHolder, held
 	if onOtherMachine(holder, held) {
 		return false, refused("only jobs on its machine can share it: send this job's records there with LOGBRAID_JOIN")
 	}
-	m.job = wire.NewRunID()
+	m.jobID = wire.NewRunID()
 	settings, published := m.stateDir.loadSettings(holder)
 	if !published || !held {
 		settings, err = d.askSettings(ctx)
@@ -76,7 +76,7 @@ func (d *localMode) join(ctx context.Context, holder filesystem.LockHolder, held
 		return false, refused("only jobs of its account can share it")
 	case status.IsNotFound(err):
 		return false, refused("is a collector or an older master, which cannot be shared: set LOGBRAID_NATS_URL to its server, or name another directory")
-	case ctx.Err() == nil && time.Now().After(deadline) && !m.stateDir.deleted(): // a master has had the directory
+	case ctx.Err() == nil && time.Now().After(deadline) && !m.stateDir.isMissing(): // a master has had the directory
 		// No warning: a busy machine is enough for this, and Close reports what is still waiting then.
 		m.cfg.Diagnostics.Info("the master of the log directory does not answer; records wait in their buffers", "master", holder.String())
 	default:
@@ -90,7 +90,7 @@ func (d *localMode) join(ctx context.Context, holder filesystem.LockHolder, held
 	return false, nil
 }
 
-func (s *standby) jobID() string    { return s.master.job }
+func (s *standby) jobID() string    { return s.master.jobID }
 func (s *standby) hasConsole() bool { return false }
 func (s *standby) startOwnPublisher(cfg publisher.Config) error {
 	return s.master.openPublisherAsWorker(cfg, "")
@@ -101,7 +101,7 @@ func (d *localMode) askSettings(ctx context.Context) (leaderSettings, error) {
 	ctx, cancel := context.WithTimeout(ctx, settingsWait)
 	defer cancel()
 	var answer joinResponse
-	err := d.askLeader(ctx, joinRoute, joinRequest{Job: d.master.job, App: d.master.cfg.App, PID: os.Getpid(), Time: time.Now(), RecordsStart: true}, &answer)
+	err := d.askLeader(ctx, joinRoute, joinRequest{Job: d.master.jobID, App: d.master.cfg.App, PID: os.Getpid(), Time: time.Now(), RecordsStart: true}, &answer)
 	return answer.Settings, err
 }
 
@@ -141,7 +141,7 @@ func (s *standby) awaitTakeover(ctx context.Context) {
 			failingSince = time.Now()
 			failures.Reset()
 		}
-		if !warned && time.Since(failingSince) > portGrace {
+		if !warned && time.Since(failingSince) > portBusyTimeout {
 			m.rawConfig.warningLogger().Warn("cannot take over the log directory; retrying", "error", err)
 			warned = true
 		}
@@ -157,10 +157,10 @@ func (s *standby) close(ctx context.Context) error {
 	defer stop()
 	err, commitErr := s.closeAndDrain(waitCtx, buffers)
 	if !s.tookOver() { // the end follows the job's other records
-		err = errors.Join(err, m.jobBoundaries.handOverEnd())
+		err = errors.Join(err, m.jobBoundaries.writeEndToBuffer())
 	}
 	if commitErr == nil && waitCtx.Err() == nil {
-		commitErr = s.awaitCommit(waitCtx, func() bool { return len(listJobRecordBuffers(m.stateDir.bufferDirs, m.job)) == 0 })
+		commitErr = s.awaitCommit(waitCtx, func() bool { return len(listJobRecordBuffers(m.stateDir.bufferDirs, m.jobID)) == 0 })
 	}
 	s.cancel()
 	<-s.done

@@ -39,7 +39,7 @@ func (m *Master) openPublisher(name string, cfg publisher.Config) (*publisher.Pu
 		return p, nil
 	}
 	cfg = m.cfg.publisherConfig(name, cfg)
-	cfg.Job = m.job
+	cfg.Job = m.jobID
 	var err error
 	cfg.NATS, err = m.mode().natsConfig(name)
 	if err != nil {
@@ -56,22 +56,22 @@ func (m *Master) openPublisher(name string, cfg publisher.Config) (*publisher.Pu
 	if minLevel, ok := m.cfg.consoleLevel(); ok {
 		bridge.IntakeOf(p).WatchWarnings(func(level record.Level, body []byte) {
 			if level >= minLevel && !m.mode().hasConsole() {
-				m.echo(p.Identity(), body)
+				m.printToConsole(p.Identity(), body)
 			}
 		})
 	}
 	return p, nil
 }
 
-// echo prints a record as a collector's console handler would.
-func (m *Master) echo(id record.Identity, body []byte) {
+// printToConsole prints a record as a collector's console handler would.
+func (m *Master) printToConsole(id record.Identity, body []byte) {
 	var out io.Writer = os.Stderr
-	if m.stderrInLog() {
+	if m.stderrGoesToOwnLog() {
 		out = publisher.Unlogged(os.Stderr)
 	}
 	line := wire.AppendSeqEnd(wire.AppendTrailer(slices.Clone(body), id), 0)
-	m.echoMu.Lock()
-	defer m.echoMu.Unlock()
+	m.consoleMu.Lock()
+	defer m.consoleMu.Unlock()
 	_, _ = cmp.Or(m.cfg.ConsoleErr, out).Write(record.AppendText(nil, line, record.TextOptions{Stack: true}))
 }
 
@@ -100,8 +100,8 @@ type errorFlusher struct {
 	master *Master
 	pub    *publisher.Publisher
 
-	mu         sync.Mutex
-	refilledAt map[callSite]time.Time // when its allowance is fully restored
+	mu           sync.Mutex
+	bucketFullAt map[callSite]time.Time // when its allowance is fully restored
 }
 
 // A callSite is the call stack of a log call, deep enough to reach through a logging library into the program.
@@ -110,21 +110,21 @@ type callSite [24]uintptr
 func (s *errorFlusher) flushIfAllowed() {
 	var from callSite
 	runtime.Callers(2, from[:])
-	if s.master.flushStalled.Load() || !s.allow(from, time.Now()) || s.deliver() {
+	if s.master.flushStalled.Load() || !s.allow(from, time.Now()) || s.tryFlush() {
 		return
 	}
 	// An outage, a blocked console or a full disk must not stop the program, so a goroutine does the waiting until that ends.
 	if s.master.flushStalled.CompareAndSwap(false, true) {
 		go func() {
 			defer s.master.flushStalled.Store(false)
-			for !s.deliver() {
+			for !s.tryFlush() {
 			}
 		}()
 	}
 }
 
-// deliver waits for the publisher's records, and reports false after a timeout.
-func (s *errorFlusher) deliver() bool {
+// tryFlush waits for the publisher's records, and reports false after a timeout.
+func (s *errorFlusher) tryFlush() bool {
 	ctx, cancel := context.WithTimeout(context.Background(), s.master.errorFlushTimeout)
 	defer cancel()
 	if s.pub.Flush(ctx) == nil {
@@ -137,13 +137,13 @@ func (s *errorFlusher) deliver() bool {
 func (s *errorFlusher) allow(from callSite, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	debt := max(s.refilledAt[from].Sub(now), 0) + errorFlushEvery
+	debt := max(s.bucketFullAt[from].Sub(now), 0) + errorFlushEvery
 	if debt > errorFlushBurst*errorFlushEvery {
 		return false
 	}
-	if s.refilledAt == nil || len(s.refilledAt) > maxCallSites {
-		s.refilledAt = map[callSite]time.Time{}
+	if s.bucketFullAt == nil || len(s.bucketFullAt) > maxCallSites {
+		s.bucketFullAt = map[callSite]time.Time{}
 	}
-	s.refilledAt[from] = now.Add(debt)
+	s.bucketFullAt[from] = now.Add(debt)
 	return true
 }

@@ -43,7 +43,7 @@ type reaper struct {
 	wake   chan struct{} // holds a token when a scan is to begin at once
 
 	leftoverAcks atomic.Uint64 // acknowledgements for leftovers
-	orphans      orphanCounters
+	orphanStats  orphanCounters
 
 	mu         sync.Mutex
 	newBuffers []ring.FileStatus // buffers of newly connected workers, for the next scan
@@ -53,12 +53,12 @@ type reaper struct {
 	lastDeath  time.Time         // of a worker that was not stopped
 
 	// Owned by the goroutine.
-	workers    []*workerRun    // alive, or dead and not reported yet
-	seenStates map[string]bool // IDs of the exit states that the last scan has seen
-	scannedAt  time.Time       // when the last scan began
-	awaited    map[int]string  // supervised, as of the last scan; a standby's workers have no name
-	link       *sender.Link    // for the records of deaths; nil before the first
-	lastError  string          // Drain's last error, so that it is logged once
+	workers      []*workerRun    // alive, or dead and not reported yet
+	seenStates   map[string]bool // IDs of the exit states that the last scan has seen
+	scannedAt    time.Time       // when the last scan began
+	awaitedExits map[int]string  // supervised, as of the last scan; a standby's workers have no name
+	link         *sender.Link    // for the records of deaths; nil before the first
+	lastError    string          // Drain's last error, so that it is logged once
 }
 
 // workerRun is one run of a worker, as far as the master knows it.
@@ -71,14 +71,16 @@ type workerRun struct {
 
 	bufferPath  string     // path of its buffer file
 	lastSeen    time.Time  // when its buffer file was last seen
-	drained     *exitState // set once its process is dead and the buffer is delivered
+	drainState  *exitState // set once its process is dead and the buffer is delivered
 	exit        *exitState // nil: not known
 	deathLogged bool       // its death has been logged
 	tasksLogged bool       // its tasks have been logged
 }
 
-// unclosed reports whether the worker left its publisher open, and that has not been logged yet.
-func (w *workerRun) unclosed() bool { return w.drained != nil && !w.drained.Closed && !w.deathLogged }
+// hasUnloggedDeath reports whether the worker left its publisher open, and that has not been logged yet.
+func (w *workerRun) hasUnloggedDeath() bool {
+	return w.drainState != nil && !w.drainState.Closed && !w.deathLogged
+}
 
 func newReaper(m *Master) *reaper {
 	return &reaper{
@@ -98,7 +100,7 @@ func (r *reaper) start(l *leader) {
 		switch {
 		case n.Exit == nil:
 			r.markDrained(n)
-		case !n.viaFile(): // every scan picks up the others
+		case !n.isReportedViaFile(): // every scan picks up the others
 			r.addExit(n)
 		}
 	}
@@ -138,7 +140,7 @@ func (r *reaper) finish(ctx context.Context) {
 	r.scan(ctx)
 	r.reportCrashes(ctx)
 	r.logDeaths(ctx, true)
-	r.sweepTasks()
+	r.sweepTaskFiles()
 	if r.link != nil {
 		r.link.Close()
 	}
@@ -156,9 +158,9 @@ func (r *reaper) watch(ctx context.Context, l *leader) {
 		r.logDeaths(ctx, false)
 		if time.Since(sweptTasks) >= closedRunTTL {
 			sweptTasks = time.Now()
-			r.sweepTasks()
+			r.sweepTaskFiles()
 		}
-		if time.Since(swept) >= sweepEvery {
+		if time.Since(swept) >= tokenSweepEvery {
 			swept = time.Now()
 			l.auth.sweep(r.workerNames(), swept)
 		}
@@ -182,11 +184,11 @@ func (r *reaper) scan(ctx context.Context) {
 	r.mu.Lock()
 	connected, exits := r.newBuffers, r.exits
 	r.newBuffers, r.exits = nil, nil
-	r.scannedAt, r.awaited = now, maps.Clone(r.supervised)
+	r.scannedAt, r.awaitedExits = now, maps.Clone(r.supervised)
 	r.mu.Unlock()
-	for _, pid := range r.store.listExpected() { // before their exit states, so that no exit is missed between the two
-		if _, own := r.awaited[pid]; !own {
-			r.awaited[pid] = ""
+	for _, pid := range r.store.listPendingExits() { // before their exit states, so that no exit is missed between the two
+		if _, own := r.awaitedExits[pid]; !own {
+			r.awaitedExits[pid] = ""
 		}
 	}
 	exits = append(exits, r.loadNewExits()...)
@@ -201,7 +203,7 @@ func (r *reaper) scan(ctx context.Context) {
 	}
 	r.lastError = failure
 	for _, e := range exits {
-		r.matchExit(e)
+		r.assignExit(e)
 	}
 }
 
@@ -213,7 +215,7 @@ func (r *reaper) loadNewExits() []exitState {
 		return !r.seenStates[id]
 	})
 	r.seenStates = present
-	return slices.DeleteFunc(states, func(n exitState) bool { return !n.viaFile() })
+	return slices.DeleteFunc(states, func(n exitState) bool { return !n.isReportedViaFile() })
 }
 
 func (r *reaper) drain(ctx context.Context) (errs error) {
@@ -223,7 +225,7 @@ func (r *reaper) drain(ctx context.Context) (errs error) {
 			Fields: run.Fields, LastSeq: run.Last, Recovered: run.Sent, Closed: run.Closed,
 		}
 		r.master.loadTasks(&n)
-		if r.markDrained(n).unclosed() {
+		if r.markDrained(n).hasUnloggedDeath() {
 			r.store.save(n)
 		}
 		return nil
@@ -231,7 +233,7 @@ func (r *reaper) drain(ctx context.Context) (errs error) {
 	for i, dir := range r.master.stateDir.bufferDirs {
 		cfg.Dir = dir
 		report, err := sender.Drain(ctx, cfg)
-		r.orphans.add(report)
+		r.orphanStats.add(report)
 		if i == 0 || !errors.Is(err, fs.ErrNotExist) {
 			errs = errors.Join(errs, err)
 		}
@@ -241,19 +243,19 @@ func (r *reaper) drain(ctx context.Context) (errs error) {
 
 func (r *reaper) markDrained(n exitState) *workerRun {
 	w := r.ensureWorker(record.Identity{Worker: n.Worker, Run: n.Run}, n.PID)
-	w.lastSeen, w.fields, w.drained = time.Now(), n.Fields, &n
+	w.lastSeen, w.fields, w.drainState = time.Now(), n.Fields, &n
 	return w
 }
 
-// matchExit assigns an exit to the run of its process. A process may have had several publishers; an unclosed one with the
+// assignExit assigns an exit to the run of its process. A process may have had several publishers; an unclosed one with the
 // worker's name is preferred. If the process ended as expected, none of them counts as dead.
-func (r *reaper) matchExit(e exitState) {
+func (r *reaper) assignExit(e exitState) {
 	var found *workerRun
 	for _, w := range r.workers {
 		switch {
 		case w.pid != e.PID || w.exit != nil:
-		case e.Exit.Expected && w.unclosed():
-			r.store.remove(w.drained)
+		case e.Exit.Expected && w.hasUnloggedDeath():
+			r.store.remove(w.drainState)
 			w.deathLogged = true
 		case w.matchesExit(e) && w.preferredTo(found):
 			found = w
@@ -268,13 +270,13 @@ func (r *reaper) matchExit(e exitState) {
 
 // preferredTo reports whether w replaces an earlier candidate for an exit, which may be nil.
 func (w *workerRun) preferredTo(earlier *workerRun) bool {
-	return earlier == nil || w.unclosed() || !earlier.unclosed()
+	return earlier == nil || w.hasUnloggedDeath() || !earlier.hasUnloggedDeath()
 }
 
 // matchesExit reports whether the record of an exit of w's process belongs to w. A nested master logs under a name of its
 // own, not under the one that its wrapper knows.
 func (w *workerRun) matchesExit(exit exitState) bool {
-	nested := w.name == masterWorker && wire.JobOf(w.run) == wire.JobOf(exit.ID)
+	nested := w.name == masterWorkerName && wire.JobOf(w.run) == wire.JobOf(exit.ID)
 	return w.name == exit.Worker || nested
 }
 
@@ -290,7 +292,7 @@ func (r *reaper) ensureWorker(id record.Identity, pid int) *workerRun {
 
 // workerNames returns the names of the running workers, as of the last scan.
 func (r *reaper) workerNames() []string {
-	names := slices.Collect(maps.Values(r.awaited))
+	names := slices.Collect(maps.Values(r.awaitedExits))
 	for _, w := range r.workers {
 		names = append(names, w.name)
 	}

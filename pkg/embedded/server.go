@@ -58,7 +58,7 @@ type natsServer struct {
 	port           int    // to listen on, 0 for a free one; after the start, the one that it listens on
 	anyPortIfTaken bool   // take a free port when port is taken
 	auth           *auth
-	hub            []*url.URL
+	hubURLs        []*url.URL
 	storeDir       string // directory of the stream's store; "" in direct delivery
 	syncAlways     bool   // sync each message before it is acknowledged
 	publishAddress func(at *net.TCPAddr, url string) (io.Closer, error)
@@ -147,9 +147,9 @@ func stopServer(srv *server.Server) {
 }
 
 func (s *natsServer) startLocked() error {
-	srv, err := s.listen(cmp.Or(s.port, server.RANDOM_PORT))
+	srv, err := s.startOnPort(cmp.Or(s.port, server.RANDOM_PORT))
 	if err != nil && s.anyPortIfTaken && s.portInUse() {
-		srv, err = s.listen(server.RANDOM_PORT)
+		srv, err = s.startOnPort(server.RANDOM_PORT)
 	}
 	if err != nil {
 		return err
@@ -179,7 +179,7 @@ func (s *natsServer) portInUse() bool {
 	return false
 }
 
-func (s *natsServer) listen(port int) (*server.Server, error) {
+func (s *natsServer) startOnPort(port int) (*server.Server, error) {
 	o := server.Options{
 		Host:          cmp.Or(s.host, loopback),
 		Port:          port,
@@ -201,7 +201,7 @@ func (s *natsServer) listen(port int) (*server.Server, error) {
 		SyncAlways:        s.syncAlways,
 		SyncInterval:      syncInterval,
 	}
-	if len(s.hub) > 0 {
+	if len(s.hubURLs) > 0 {
 		s.configureLeaf(&o)
 	}
 	if s.host != "" {
@@ -218,7 +218,7 @@ func (s *natsServer) listen(port int) (*server.Server, error) {
 			return nil, fmt.Errorf("accept records under prefix %q: %w", earlier, err)
 		}
 	}
-	if len(s.hub) > 0 {
+	if len(s.hubURLs) > 0 {
 		if err := s.exportToHub(srv); err != nil {
 			return nil, fmt.Errorf("export records to the hub: %w", err)
 		}
@@ -237,7 +237,7 @@ func (s *natsServer) listen(port int) (*server.Server, error) {
 		}
 	}
 	// With accounts the server leaves it to each of them whether it has streams.
-	if reason == "" && s.storeDir != "" && len(s.hub) > 0 {
+	if reason == "" && s.storeDir != "" && len(s.hubURLs) > 0 {
 		if err := srv.GlobalAccount().EnableJetStream(nil, nil); err != nil {
 			reason = err.Error()
 		}

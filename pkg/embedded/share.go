@@ -106,7 +106,7 @@ func (l *leader) handleStats(ctx context.Context, q statsRequest) (answer statsR
 	if q.CatchUp {
 		err = l.admin.Collector.CatchUp(ctx)
 	}
-	if q.Job == l.master.job { // a nested master
+	if q.Job == l.master.jobID { // a nested master
 		return statsResponse{l.admin.Collector.JobStats(l.job), true}, err
 	}
 	if q.Joined.IsZero() {

@@ -55,12 +55,12 @@ func stateDirOf(dir, bufferDir string) (s stateDir, err error) {
 	return s, err
 }
 
-func (s stateDir) addressFile() string { return layout.StatePath(s.logDir, layout.AddressFile) }
-func (s stateDir) tokensDir() string   { return layout.StatePath(s.logDir, layout.TokensDir) }
-func (s stateDir) deathsDir() string   { return layout.StatePath(s.logDir, layout.ExitStateDir) }
-func (s stateDir) storeDir() string    { return layout.StatePath(s.logDir, layout.StreamDir) }
-func (s stateDir) keys() join.KeyStore { return join.KeyStoreIn(layout.StatePath(s.logDir)) }
-func (s stateDir) bufferDir() string   { return s.bufferDirs[0] }
+func (s stateDir) addressFile() string     { return layout.StatePath(s.logDir, layout.AddressFile) }
+func (s stateDir) tokensDir() string       { return layout.StatePath(s.logDir, layout.TokensDir) }
+func (s stateDir) deathsDir() string       { return layout.StatePath(s.logDir, layout.ExitStateDir) }
+func (s stateDir) streamStoreDir() string  { return layout.StatePath(s.logDir, layout.StreamDir) }
+func (s stateDir) keyStore() join.KeyStore { return join.KeyStoreIn(layout.StatePath(s.logDir)) }
+func (s stateDir) bufferDir() string       { return s.bufferDirs[0] }
 
 // create makes the directories. Only the holder of the lock calls it.
 func (s stateDir) create() error {
@@ -126,15 +126,15 @@ func (m *Master) listBuffers(prefix string) []ring.FileStatus {
 // When the log directory is deleted under a running master, the collector creates and locks a new one. The master then
 // puts back what its workers need: deleting one token revokes it, deleting the log does not.
 
-// deleted reports whether the master's state is gone, or was never there.
-func (s stateDir) deleted() bool {
+// isMissing reports whether the master's state is gone, or was never there.
+func (s stateDir) isMissing() bool {
 	_, err := os.Stat(s.addressFile())
 	return errors.Is(err, fs.ErrNotExist)
 }
 
 // restoreStateDir recreates a deleted state directory, and reports whether it is in place.
 func (l *leader) restoreStateDir() bool {
-	if !l.master.stateDir.deleted() {
+	if !l.master.stateDir.isMissing() {
 		return true
 	}
 	holder, held := filesystem.ReadLockHolder(layout.StatePath(l.master.stateDir.logDir, layout.LockFile))
@@ -162,8 +162,8 @@ func (s *natsServer) restoreAddressAndCert() (err error) {
 	return err
 }
 
-// restore writes the missing files of the tokens that this master has issued or accepted.
-func (a *auth) restore() (err error) {
+// restoreTokenFiles writes the missing files of the tokens that this master has issued or accepted.
+func (a *auth) restoreTokenFiles() (err error) {
 	for worker, token := range a.knownTokens.Range {
 		if _, missing := a.readToken(worker.(string)); errors.Is(missing, fs.ErrNotExist) {
 			err = errors.Join(err, statefile.SaveText(filepath.Join(a.dir, worker.(string)), token.(string)+"\n"))

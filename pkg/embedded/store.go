@@ -50,10 +50,10 @@ func (l *leader) watchStore(ctx context.Context) {
 		if problem == "" || !restarts.due() {
 			continue
 		}
-		if free, err := filesystem.FreeSpace(l.master.stateDir.storeDir()); err == nil && free < minFreeDisk {
+		if free, err := filesystem.FreeSpace(l.master.stateDir.streamStoreDir()); err == nil && free < minFreeDisk {
 			continue
 		}
-		restarts.record()
+		restarts.recordRestart()
 		reported = ""
 		if err := l.server.restart(); err != nil {
 			l.master.cfg.Diagnostics.Error("restart the NATS server", "error", err)
@@ -65,18 +65,18 @@ func (l *leader) watchStore(ctx context.Context) {
 
 // restartBackoff doubles the pause between restarts, and resets after one that has helped.
 type restartBackoff struct {
-	last  time.Time
-	pause time.Duration
-	next  backoff.Backoff
+	last     time.Time
+	pause    time.Duration
+	schedule backoff.Backoff
 }
 
 func (b *restartBackoff) due() bool { return time.Since(b.last) >= b.pause }
 
-func (b *restartBackoff) record() {
+func (b *restartBackoff) recordRestart() {
 	if time.Since(b.last) > 2*maxRestartPause {
-		b.next = backoff.Backoff{First: storeCheckEvery, Max: maxRestartPause}
+		b.schedule = backoff.Backoff{First: storeCheckEvery, Max: maxRestartPause}
 	}
-	b.last, b.pause = time.Now(), b.next.Next()
+	b.last, b.pause = time.Now(), b.schedule.Next()
 }
 
 // storeProblem returns why a stream is not being stored, or "".

@@ -14,7 +14,7 @@ func TestRestartsBackOff(t *testing.T) {
 			var seconds []float64
 			for began := time.Now(); time.Since(began) < 30*time.Second; time.Sleep(storeCheckEvery) {
 				if b.due() {
-					b.record()
+					b.recordRestart()
 					seconds = append(seconds, time.Since(began).Seconds())
 				}
 			}

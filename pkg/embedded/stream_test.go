@@ -133,7 +133,7 @@ func TestStreamMetaFilesDamaged(t *testing.T) {
 					t.Errorf("job %s: %v", job, err)
 				}
 				if job == "before" {
-					testutil.Must(t, damage(filepath.Join(m.stateDir.storeDir(), server.JetStreamStoreDir, server.DEFAULT_GLOBAL_ACCOUNT, "streams", "LOGS")))
+					testutil.Must(t, damage(filepath.Join(m.stateDir.streamStoreDir(), server.JetStreamStoreDir, server.DEFAULT_GLOBAL_ACCOUNT, "streams", "LOGS")))
 				}
 			}
 			if got := messagesOf(t, cfg.Dir, "w1"); !slices.Equal(got, jobs) {

@@ -27,7 +27,7 @@ func TestSweepRemovesOldTokens(t *testing.T) {
 	for _, step := range []struct {
 		after time.Duration
 		left  int
-	}{{0, maxIdleTokens + 54}, {2 * tokenGrace, maxIdleTokens + 3}, {2 * tokenTTL, 3}} {
+	}{{0, maxIdleTokens + 54}, {2 * excessTokenTTL, maxIdleTokens + 3}, {2 * tokenTTL, 3}} {
 		a.sweep([]string{"running"}, now.Add(step.after))
 		if left, _ := os.ReadDir(a.dir); len(left) != step.left {
 			t.Errorf("after %s: %d tokens, want %d", step.after, len(left), step.left)

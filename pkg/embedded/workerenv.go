@@ -31,8 +31,8 @@ func (m *Master) workerEnv(name string) []string {
 		"LOGBRAID_APP="+m.cfg.App,
 		"LOGBRAID_WORKER="+name,
 		"LOGBRAID_BUFFER_DIR="+m.stateDir.bufferDir(),
-		task.PathPrefixVariable+"="+m.stateDir.taskPrefix(name),
-		wire.JobVariable+"="+m.job,
+		task.PathPrefixVariable+"="+m.stateDir.taskFilePrefix(name),
+		wire.JobVariable+"="+m.jobID,
 	)
 	if m.ownPublisher != nil {
 		env = append(env, bridge.SupervisorVariable+"="+bridge.IntakeOf(m.ownPublisher).EnableOutageLock())
