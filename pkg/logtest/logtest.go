@@ -60,7 +60,7 @@ func New(t testing.TB, configure ...func(*publisher.Config)) *Logs {
 	for _, f := range configure {
 		f(&cfg)
 	}
-	cfg.Console, cfg.ConsoleJSON = (*writer)(l), true
+	cfg.Console, cfg.ConsoleJSON = (*recordCapture)(l), true
 	var err error
 	l.pub, err = publisher.New(cfg)
 	if err != nil {
@@ -113,10 +113,10 @@ func (l *Logs) SetDefaults() {
 	l.pub.InstallLogrus(std)
 }
 
-// writer is Logs as the publisher's console: it gets one line of JSON for each record.
-type writer Logs
+// recordCapture is Logs as the publisher's console: it gets one line of JSON for each record.
+type recordCapture Logs
 
-func (w *writer) Write(line []byte) (int, error) {
+func (w *recordCapture) Write(line []byte) (int, error) {
 	r, err := record.Parse(bytes.Clone(line))
 	if err != nil {
 		return 0, err
