@@ -36,7 +36,7 @@ func newDiscardPublisher(tb testing.TB, dir string) *Publisher {
 		for !p.closed.Load() {
 			_, b, ok := p.ring.PeekBatch(2<<20, 1<<20)
 			if !ok {
-				p.sleep(senderIdle, nil, p.hasUnacked)
+				p.parkSender(senderIdle, nil, p.hasUnacked)
 				continue
 			}
 			time.Sleep(100 * time.Microsecond) // the round trip to the collector
@@ -63,7 +63,7 @@ func emitOne(p *Publisher, now time.Time) {
 	l.Int("rows", 120)
 	l.Str("table", "orders")
 	l.Float("seconds", 0.25)
-	p.emit(l)
+	p.acceptWithoutFlush(l)
 }
 
 // BenchmarkEmit measures a whole record of about 250 bytes: encoding three fields, buffering it, and waking the sender.

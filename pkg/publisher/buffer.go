@@ -44,8 +44,8 @@ func (p *Publisher) watchBuffer() {
 		<-p.senderDone
 		return
 	}
-	p.warnOfSpill()
-	defer p.warnOfSpill()
+	p.checkAndLogSpill()
+	defer p.checkAndLogSpill()
 	tick := time.NewTicker(ring.MaintainInterval)
 	defer tick.Stop()
 	for predecessor := p.cfg.predecessorDone; ; {
@@ -61,7 +61,7 @@ func (p *Publisher) watchBuffer() {
 }
 
 func (p *Publisher) maintainBuffer() {
-	oldPath, durable, spilled := p.ring.Path(), p.ring.Durable(), p.warnOfSpill()
+	oldPath, durable, spilled := p.ring.Path(), p.ring.Durable(), p.checkAndLogSpill()
 	restored, err := p.ring.Maintain()
 	if spilled && p.ring.SpillErr() == nil {
 		p.cfg.Diagnostics.Info("the buffer is on disk again", "file", p.ring.Path())
@@ -83,8 +83,8 @@ func (p *Publisher) maintainBuffer() {
 // full, it may move back and forth every second.
 const spillWarnInterval = time.Minute
 
-// warnOfSpill reports whether the buffer keeps records in memory because its file cannot be written, and logs that.
-func (p *Publisher) warnOfSpill() bool {
+// checkAndLogSpill reports whether the buffer keeps records in memory because its file cannot be written, and logs that.
+func (p *Publisher) checkAndLogSpill() bool {
 	err := p.ring.SpillErr()
 	if err == nil {
 		return false

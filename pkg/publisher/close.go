@@ -33,7 +33,7 @@ func (p *Publisher) Close(ctx context.Context) error {
 	return p.release(ctx)
 }
 
-func (p *Publisher) closeContext(ctx context.Context) (context.Context, context.CancelFunc) {
+func (p *Publisher) withCloseTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	if ctx.Err() != nil {
 		ctx = context.WithoutCancel(ctx)
 	}
@@ -84,7 +84,7 @@ func (p *Publisher) watchAndCleanUp() {
 	if !p.endDelivered {
 		p.maintainBuffer()
 	}
-	if p.outage.used.Load() {
+	if p.outage.everHeld.Load() {
 		p.leftovers.timeout = math.MaxInt64 // its workers have skipped their wait, so only the timeout of Close ends this one
 	}
 	p.leftovers.await(p.abort)
@@ -92,11 +92,11 @@ func (p *Publisher) watchAndCleanUp() {
 		p.unsetCrashOutput(p.ring.Path())
 	}
 	if p.endDelivered {
-		p.logDiagnostic("remove buffer", p.ring.Remove())
+		p.logIfError("remove buffer", p.ring.Remove())
 	} else {
 		p.ring.Seal() // shows a drainer that the process did not crash
 		p.dumpUnacked()
-		p.logDiagnostic("close buffer", p.ring.Close())
+		p.logIfError("close buffer", p.ring.Close())
 	}
 }
 
@@ -109,7 +109,7 @@ func (p *Publisher) deliveredCount() uint64 {
 	return released - min(released, p.ring.RejectedCount()) + p.leftovers.progress.Load()
 }
 
-func (p *Publisher) logDiagnostic(what string, err error) {
+func (p *Publisher) logIfError(what string, err error) {
 	if err != nil {
 		p.cfg.Diagnostics.Error(what, "error", err)
 	}

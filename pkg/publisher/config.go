@@ -144,14 +144,14 @@ type Config struct {
 
 	unknownVars problem.List // variables that ConfigFromEnv does not know; New warns of them
 
-	stderrLogged    bool            // a supervisor logs what the process prints to standard error
-	supervised      bool            // a relay reads what the process prints, unless that was redirected
-	wrapper         bool            // see bridge.MarkWrapperConfig
-	supervisor      string          // the value of bridge.SupervisorVariable
-	accessErr       error           // why the server of the environment cannot be used
-	natsURLOnly     bool            // the server is that of NATS_URL, which may be meant for the program itself
-	fromEnv         bool            // FromEnv starts the publisher
-	predecessorDone <-chan struct{} // closed when the process's previous run has ended; nil: there was none
+	stderrLogged       bool            // a supervisor logs what the process prints to standard error
+	underRelay         bool            // a relay reads what the process prints, unless that was redirected
+	isWrapper          bool            // see bridge.MarkWrapperConfig
+	supervisorLockSpec string          // the value of bridge.SupervisorVariable
+	accessErr          error           // why the server of the environment cannot be used
+	usesGenericNATSURL bool            // the server is that of NATS_URL, which may be meant for the program itself
+	fromEnv            bool            // FromEnv starts the publisher
+	predecessorDone    <-chan struct{} // closed when the process's previous run has ended; nil: there was none
 
 	ackTimeout        time.Duration // for tests; 0: the sender's default
 	drainTimeout      time.Duration // for tests; 0: leftoversTimeout
@@ -166,11 +166,11 @@ func ConfigFromEnv(environ []string) (Config, error) {
 	var cfg Config
 	loaded := settings.Load(settings.Source{Environ: environ}, &cfg)
 	cfg.Job = wire.JobFromEnv(environ)
-	cfg.supervisor = wire.Getenv(environ, bridge.SupervisorVariable)
+	cfg.supervisorLockSpec = wire.Getenv(environ, bridge.SupervisorVariable)
 	cfg.StuckAfter = cmp.Or(bridge.StuckAfterFlagFromEnv(environ), cfg.StuckAfter)
 	cfg.unknownVars, cfg.stderrLogged = loaded.Unknown, stderrIsLogged(environ)
-	cfg.supervised = cfg.stderrLogged || os.Getenv(relayVariable) != ""
-	cfg.natsURLOnly = slices.ContainsFunc(loaded.Values, func(v settings.Value) bool { return v.Origin == "NATS_URL" })
+	cfg.underRelay = cfg.stderrLogged || os.Getenv(relayVariable) != ""
+	cfg.usesGenericNATSURL = slices.ContainsFunc(loaded.Values, func(v settings.Value) bool { return v.Origin == "NATS_URL" })
 	cfg = cfg.withJoinToken()
 	if err := cfg.checkAccess(); err != nil {
 		cfg = cfg.withStderrFallback(err)

@@ -39,8 +39,8 @@ func fieldsOf(ctx context.Context) []slog.Attr {
 	return fields
 }
 
-// addContext adds what a call's context has for the record. No field may follow: it closes the groups.
-func (p *Publisher) addContext(line *encode.Line, ctx context.Context) {
+// addContextFields adds what a call's context has for the record. No field may follow: it closes the groups.
+func (p *Publisher) addContextFields(line *encode.Line, ctx context.Context) {
 	if ctx == nil {
 		return
 	}

@@ -31,7 +31,7 @@ func (p *Publisher) setCrashOutput() bool {
 		err = errors.Join(debug.SetCrashOutput(f, debug.CrashOptions{}), f.Close()) // it keeps a duplicate
 	}
 	if err != nil {
-		p.logDiagnostic("set crash output", err)
+		p.logIfError("set crash output", err)
 		crashOutputTaken.Store(false)
 	}
 	return err == nil
@@ -39,10 +39,10 @@ func (p *Publisher) setCrashOutput() bool {
 
 // unsetCrashOutput releases the crash output. The file is empty, since the process has not crashed.
 func (p *Publisher) unsetCrashOutput(buffer string) {
-	p.logDiagnostic("unset crash output", debug.SetCrashOutput(nil, debug.CrashOptions{}))
+	p.logIfError("unset crash output", debug.SetCrashOutput(nil, debug.CrashOptions{}))
 	path := sender.CrashPath(buffer)
 	if st, err := os.Stat(path); err == nil && st.Size() == 0 {
-		p.logDiagnostic("remove crash output", os.Remove(path))
+		p.logIfError("remove crash output", os.Remove(path))
 	}
 	crashOutputTaken.Store(false)
 }
@@ -56,5 +56,5 @@ func (p *Publisher) logPanic(v any) {
 	line.Start(time.Now(), record.Fatal, "", fmt.Sprintf("panic: %v", v))
 	line.AddPrefix(p.encodedFields)
 	line.Stack(string(debug.Stack()))
-	p.emit(line)
+	p.acceptWithoutFlush(line)
 }

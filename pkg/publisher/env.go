@@ -25,10 +25,10 @@ var processDefault struct {
 
 // refState is the state of a publisher that FromEnv has returned. It changes under processDefault.
 type refState struct {
-	refs      atomic.Int64              // calls of FromEnv that no Close has matched
-	owned     atomic.Bool               // by the caller of SetDefault
-	successor atomic.Pointer[Publisher] // once closed; this publisher is one of its users
-	redirect  atomic.Pointer[Publisher] // takes the records of a publisher without a server
+	refs        atomic.Int64              // calls of FromEnv that no Close has matched
+	callerOwned atomic.Bool               // by the caller of SetDefault
+	successor   atomic.Pointer[Publisher] // once closed; this publisher is one of its users
+	redirect    atomic.Pointer[Publisher] // takes the records of a publisher without a server
 }
 
 // FromEnv returns the process's publisher. The first call starts it with the settings of the environment: the LOGBRAID_
@@ -56,7 +56,7 @@ func fromEnvLocked() (*Publisher, error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg.Diagnostics, cfg.fromEnv = warningsTo(stderr()), true
+	cfg.Diagnostics, cfg.fromEnv = newWarnLogger(stderr()), true
 	if last != nil && last.console == nil {
 		cfg.predecessorDone = last.cleanupDone
 	}
@@ -74,7 +74,7 @@ func fromEnvLocked() (*Publisher, error) {
 	return p, nil
 }
 
-func warningsTo(w io.Writer) *slog.Logger {
+func newWarnLogger(w io.Writer) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: slog.LevelWarn}))
 }
 
@@ -91,7 +91,7 @@ func SetDefault(p *Publisher) {
 	if last == p {
 		return
 	}
-	if last != nil && last.ownership.owned.Swap(false) {
+	if last != nil && last.ownership.callerOwned.Swap(false) {
 		last.ownership.refs.Store(0)
 	}
 	processDefault.implicit.Store(false)
@@ -100,7 +100,7 @@ func SetDefault(p *Publisher) {
 		return
 	}
 	p.ownership.redirect.Store(nil)
-	p.ownership.owned.Store(!p.cfg.fromEnv)
+	p.ownership.callerOwned.Store(!p.cfg.fromEnv)
 	processDefault.root.Store(p.Logger(""))
 	replacesConsole := last != nil && last.console != nil && last.cfg.fromEnv
 	if replacesConsole && !p.cfg.fromEnv {
@@ -116,14 +116,14 @@ func swapDefault(p *Publisher) (restore func()) {
 	defer processDefault.Unlock()
 	last, root, implicit := processDefault.pub, processDefault.root.Swap(p.Logger("")), processDefault.implicit.Swap(false)
 	processDefault.pub = p
-	p.ownership.owned.Store(true)
+	p.ownership.callerOwned.Store(true)
 	if last != nil && last.console != nil && last.cfg.fromEnv {
 		last.ownership.redirect.Store(p) // until p is closed
 	}
 	return func() {
 		processDefault.Lock()
 		defer processDefault.Unlock()
-		p.ownership.owned.Store(false)
+		p.ownership.callerOwned.Store(false)
 		p.ownership.refs.Store(0)
 		processDefault.pub = last
 		processDefault.root.Store(root)
@@ -133,9 +133,9 @@ func swapDefault(p *Publisher) (restore func()) {
 
 // Default returns the process's publisher, and starts it as [FromEnv] does if there has been none. If
 // the settings are invalid it reports that, and returns a publisher that writes to standard error.
-func Default() *Publisher { return root().pub }
+func Default() *Publisher { return ensureRootLogger().pub }
 
-func root() *Logger {
+func ensureRootLogger() *Logger {
 	if l := processDefault.root.Load(); !needsDefaultPublisher(l) {
 		return l
 	}
@@ -144,7 +144,7 @@ func root() *Logger {
 	if needsDefaultPublisher(processDefault.root.Load()) {
 		p, err := fromEnvLocked()
 		if err != nil {
-			warningsTo(stderr()).Error("cannot start the publisher: records go to standard error", "error", err)
+			newWarnLogger(stderr()).Error("cannot start the publisher: records go to standard error", "error", err)
 			p, _ = New(Config{}) // the zero Config is valid
 		}
 		processDefault.root.Store(p.Logger(""))
@@ -185,7 +185,7 @@ func (p *Publisher) currentOrRestart() *Publisher {
 	}
 	next, err := fromEnvLocked()
 	if err != nil {
-		p.logDiagnostic("cannot restart the publisher: records go to standard error", err)
+		p.logIfError("cannot restart the publisher: records go to standard error", err)
 		p.ownership.refs.Store(0)
 		return p
 	}
@@ -210,7 +210,7 @@ func (p *Publisher) unrefLocked() bool {
 func (p *Publisher) release(ctx context.Context) error {
 	processDefault.Lock()
 	hadRef := p.unrefLocked()
-	borrowed := hadRef && p.ownership.owned.Load()
+	borrowed := hadRef && p.ownership.callerOwned.Load()
 	next := p.ownership.successor.Swap(nil)
 	current := processDefault.pub
 	alreadyClosed := hadRef && p.closed.Load()
@@ -227,7 +227,7 @@ func (p *Publisher) release(ctx context.Context) error {
 	if next != nil {
 		return next.release(ctx)
 	}
-	ctx, cancel := p.closeContext(ctx)
+	ctx, cancel := p.withCloseTimeout(ctx)
 	defer cancel()
 	if !borrowed {
 		return p.close(ctx)

@@ -16,8 +16,8 @@ type consoleFallback struct {
 	dumpMu    sync.Mutex
 	dumpedSeq uint64 // the last seq of the buffer that was written
 
-	ackWaitMu  sync.Mutex
-	refilledAt time.Time // the allowance of waits is fully restored at this time
+	ackWaitMu    sync.Mutex
+	bucketFullAt time.Time // the allowance of waits is fully restored at this time
 }
 
 // dumpUnacked writes the unacknowledged records that no file holds to the console, each once. They stay in the
@@ -48,8 +48,8 @@ const (
 	errorAckBurst = 10
 )
 
-// ensureDelivered makes sure, as far as it can, that the record just buffered outlives the process.
-func (p *Publisher) ensureDelivered(level record.Level, body []byte) {
+// awaitAckBestEffort makes sure, as far as it can, that the record just buffered outlives the process.
+func (p *Publisher) awaitAckBestEffort(level record.Level, body []byte) {
 	switch {
 	case p.cfg.Overflow == overflowShed:
 	case p.ownership.refs.Load() == 0: // started by a package-level function: Close will not be called
@@ -57,7 +57,7 @@ func (p *Publisher) ensureDelivered(level record.Level, body []byte) {
 	case level >= record.Error && p.fallback.allowAckWait(time.Now()):
 		ctx, cancel := context.WithTimeout(context.Background(), errorAckWait)
 		defer cancel()
-		if left, _ := p.flushes.wait(ctx, p.senderDone, p.wakeSender, p.ring.Progress); left > 0 {
+		if left, _ := p.flushWaiters.wait(ctx, p.senderDone, p.wakeSender, p.ring.Progress); left > 0 {
 			p.fallback.writeUnnumbered(body)
 		}
 	}
@@ -66,10 +66,10 @@ func (p *Publisher) ensureDelivered(level record.Level, body []byte) {
 func (f *consoleFallback) allowAckWait(now time.Time) bool {
 	f.ackWaitMu.Lock()
 	defer f.ackWaitMu.Unlock()
-	debt := max(f.refilledAt.Sub(now), 0) + errorAckEvery
+	debt := max(f.bucketFullAt.Sub(now), 0) + errorAckEvery
 	if debt > errorAckBurst*errorAckEvery {
 		return false
 	}
-	f.refilledAt = now.Add(debt)
+	f.bucketFullAt = now.Add(debt)
 	return true
 }

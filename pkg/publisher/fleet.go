@@ -28,8 +28,8 @@ const (
 
 // fleet holds what the collectors' roll calls report about the other workers.
 type fleet struct {
-	heartbeatDue atomic.Bool // a roll call awaits its heartbeat
-	noRollCalls  atomic.Bool // this user may not subscribe to roll calls
+	heartbeatDue    atomic.Bool // a roll call awaits its heartbeat
+	rollCallsDenied atomic.Bool // this user may not subscribe to roll calls
 
 	mu    sync.Mutex
 	loads map[string]collectorLoad // the last of each collector
@@ -69,6 +69,6 @@ func (f *fleet) batchInterval(now time.Time) time.Duration {
 func (p *Publisher) onConnectionError(_ *nats.Conn, err error) {
 	var refusal *natsconn.PermissionError
 	if errors.As(err, &refusal) && refusal.Subject == wire.LevelsSubject(p.cfg.Prefix) || errors.Is(err, nats.ErrMaxSubscriptionsExceeded) {
-		p.fleet.noRollCalls.Store(true)
+		p.fleet.rollCallsDenied.Store(true)
 	}
 }

@@ -46,7 +46,7 @@ func (p *Publisher) Flush(ctx context.Context) error {
 	if p.console != nil {
 		return nil
 	}
-	return p.unackedError(p.flushes.wait(ctx, p.senderDone, p.wakeSender, p.ring.Progress))
+	return p.unackedError(p.flushWaiters.wait(ctx, p.senderDone, p.wakeSender, p.ring.Progress))
 }
 
 func (p *Publisher) unackedError(left uint64, cause error) error {
@@ -105,7 +105,7 @@ const shedFlushTimeout = time.Second
 // onNoAck is called with how long the sender has been waiting for an acknowledgement.
 func (p *Publisher) onNoAck(since time.Duration) {
 	p.longOutage.Store(since >= p.exitFlushTimeout())
-	if !p.cfg.natsURLOnly || since < noCollectorAfter {
+	if !p.cfg.usesGenericNATSURL || since < noCollectorAfter {
 		return
 	}
 	if _, released := p.ring.Progress(); released == 0 && !p.noCollectorWarned.Swap(true) {

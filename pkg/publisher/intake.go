@@ -16,43 +16,43 @@ func init() {
 	bridge.IntakeOf = func(p any) bridge.Intake { return &intakeAdapter{pub: p.(*Publisher)} }
 	bridge.TaskReporterOf = func(p any) bridge.TaskReporter { return &intakeAdapter{pub: p.(*Publisher)} }
 	bridge.SwapDefault = func(p any) func() { return swapDefault(p.(*Publisher)) }
-	bridge.MarkWrapperConfig = func(cfg any) { cfg.(*Config).wrapper = true }
+	bridge.MarkWrapperConfig = func(cfg any) { cfg.(*Config).isWrapper = true }
 }
 
 // intakeAdapter implements [bridge.Intake] and [bridge.TaskReporter].
 type intakeAdapter struct {
-	pub      *Publisher
-	resumeAt uint64 // Throttle waits once this many records are acknowledged
+	pub                *Publisher
+	minAckedToThrottle uint64 // Throttle waits once this many records are acknowledged
 
-	withheld atomic.Pointer[encode.Line] // for EmitWithheld
+	lastFilteredStderr atomic.Pointer[encode.Line] // for EmitWithheld
 }
 
 func (in *intakeAdapter) Emit(l *encode.Line, attrs []slog.Attr) {
 	switch {
 	case !in.pub.isFiltered(l):
 		if l.Level() >= record.Error {
-			in.withhold(nil) // this record gives the reason
+			in.setLastFilteredStderr(nil) // this record gives the reason
 		}
 		in.pub.addDefaultAttrs(l, attrs)
-		in.pub.emit(l)
+		in.pub.acceptWithoutFlush(l)
 	case string(l.Logger()) == "stderr":
 		in.pub.addDefaultAttrs(l, attrs)
 		l.CloneKeys()
-		in.withhold(l)
+		in.setLastFilteredStderr(l)
 	default:
 		l.Free()
 	}
 }
 
-func (in *intakeAdapter) withhold(l *encode.Line) {
-	if last := in.withheld.Swap(l); last != nil {
+func (in *intakeAdapter) setLastFilteredStderr(l *encode.Line) {
+	if last := in.lastFilteredStderr.Swap(l); last != nil {
 		last.Free()
 	}
 }
 
 func (in *intakeAdapter) EmitLastFilteredStderr() {
-	if l := in.withheld.Swap(nil); l != nil {
-		in.pub.emit(l)
+	if l := in.lastFilteredStderr.Swap(nil); l != nil {
+		in.pub.acceptWithoutFlush(l)
 	}
 }
 
@@ -65,16 +65,16 @@ func (in *intakeAdapter) Throttle() {
 		return
 	}
 	admitted, released := p.ring.Progress()
-	if released < in.resumeAt {
+	if released < in.minAckedToThrottle {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), throttleTimeout)
 	defer cancel()
-	if left, _ := p.flushes.wait(ctx, p.senderDone, p.wakeSender, func() (uint64, uint64) {
+	if left, _ := p.flushWaiters.wait(ctx, p.senderDone, p.wakeSender, func() (uint64, uint64) {
 		_, now := p.ring.Progress()
 		return min(admitted, released+1), now
 	}); left > 0 {
-		in.resumeAt = released + 1
+		in.minAckedToThrottle = released + 1
 	}
 }
 

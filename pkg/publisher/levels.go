@@ -60,9 +60,9 @@ func (t *levelTable) lookup(name string) (level record.Level, explicit bool) {
 	}
 }
 
-// admits reports whether a record that some other library let through may pass: only an explicitly set level filters
+// allows reports whether a record that some other library let through may pass: only an explicitly set level filters
 // it.
-func (s *levelSet) admits(name string, level record.Level) bool {
+func (s *levelSet) allows(name string, level record.Level) bool {
 	threshold, explicit := s.table().lookup(name)
 	return !explicit || level >= threshold
 }

@@ -107,7 +107,7 @@ func (r *remoteLevels) replaceLocked(active []remoteChange, now time.Time) {
 		first := slices.MinFunc(active, func(a, b remoteChange) int { return a.expires.Compare(b.expires) })
 		r.expiry = time.AfterFunc(first.expires.Sub(now), r.expire)
 	}
-	begun, ended := difference(active, before), difference(before, active)
+	begun, ended := changesNotIn(active, before), changesNotIn(before, active)
 	if len(begun)+len(ended) == 0 {
 		return
 	}
@@ -140,7 +140,7 @@ func (r *remoteLevels) logChange(msg string, c remoteChange, more ...slog.Attr) 
 	if r.pub.cfg.ReplaceAttr != nil {
 		line = replacer(r.pub.cfg.ReplaceAttr).applyToRecord(line)
 	}
-	r.pub.bufferRecord(record.Warn, line.Finish(r.pub.maxLineLen), notLogCall)
+	r.pub.bufferRecord(record.Warn, line.Finish(r.pub.maxLineLen), originOther)
 	line.Free()
 }
 
@@ -161,8 +161,8 @@ func (r *remoteLevels) pushOverridesLocked(p *Publisher) {
 	p.logrus.syncLevels()
 }
 
-// difference returns those of list that are not in other.
-func difference(list, other []remoteChange) (found []remoteChange) {
+// changesNotIn returns those of list that are not in other.
+func changesNotIn(list, other []remoteChange) (found []remoteChange) {
 	for _, c := range list {
 		if !slices.ContainsFunc(other, func(o remoteChange) bool { return o.ID == c.ID }) {
 			found = append(found, c)

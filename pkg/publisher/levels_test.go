@@ -52,19 +52,19 @@ func TestDefaultLevelDoesNotFilterOtherLibraries(t *testing.T) {
 	if (&levelCache{}).enabled(s, "x", record.Debug) || !(&levelCache{}).enabled(s, "x", record.Info) {
 		t.Error("the default level is not info")
 	}
-	if !s.admits("x", record.Trace) {
+	if !s.allows("x", record.Trace) {
 		t.Error("nobody set a level, and a record that another library let through is held back")
 	}
 	s.set(map[string]record.Level{"x": record.Warn})
-	if s.admits("x.y", record.Info) || !s.admits("z", record.Info) {
+	if s.allows("x.y", record.Info) || !s.allows("z", record.Info) {
 		t.Error("a level that was set for x does not apply to x, or applies to z")
 	}
 	s.set(map[string]record.Level{"": record.Error})
-	if s.admits("z", record.Warn) {
+	if s.allows("z", record.Warn) {
 		t.Error("a level that was set for all does not apply")
 	}
 	s.set(map[string]record.Level{"": 0})
-	if !s.admits("z", record.Trace) || (&levelCache{}).enabled(s, "z", record.Debug) {
+	if !s.allows("z", record.Trace) || (&levelCache{}).enabled(s, "z", record.Debug) {
 		t.Error("taking the root's level away does not bring the default back")
 	}
 }
@@ -110,7 +110,7 @@ func TestLevelLookupDoesNotAllocate(t *testing.T) {
 	var c levelCache
 	if n := testing.AllocsPerRun(100, func() {
 		c.enabled(s, "etl.load", record.Debug)
-		s.admits("etl.load.csv", record.Debug)
+		s.allows("etl.load.csv", record.Debug)
 	}); n != 0 {
 		t.Errorf("a lookup allocates %v times", n)
 	}

@@ -22,8 +22,8 @@ type Logger struct {
 	pub         *Publisher
 	name        string
 	prefix      *encode.FieldPrefix
-	callerSkip  int    // stack frames from log to the call site; 0: no call site is recorded
-	origin      origin // 0: logCall
+	callerSkip  int          // stack frames from log to the call site; 0: no call site is recorded
+	origin      recordOrigin // 0: logCall
 	cachedLevel levelCache
 }
 
@@ -119,7 +119,7 @@ func (l *Logger) Log(level record.Level, msg string, attrs ...slog.Attr) {
 
 // withExitFlush returns l for a record after which the process may end.
 func (l *Logger) withExitFlush() *Logger {
-	return &Logger{pub: l.pub, name: l.name, prefix: l.prefix, callerSkip: l.callerSkip, origin: exitCall}
+	return &Logger{pub: l.pub, name: l.name, prefix: l.prefix, callerSkip: l.callerSkip, origin: originFatalCall}
 }
 
 // log is the hot path. Levels have been checked. The call site is two frames up.
@@ -133,7 +133,7 @@ func (l *Logger) log(level record.Level, msg string, attrs []slog.Attr) {
 			line.Caller(file, n)
 		}
 	}
-	l.pub.accept(line, cmp.Or(l.origin, logCall))
+	l.pub.accept(line, cmp.Or(l.origin, originLogCall))
 }
 
 // Exception logs err at level error, with a stack trace. If err or an error that it wraps has a stack trace, the

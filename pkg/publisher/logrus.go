@@ -46,13 +46,13 @@ func (p *Publisher) InstallLogrus(l *logrus.Logger) {
 	h := s.installed[i]
 	h.syncLevel()
 	h.detectFormat(l.Formatter)
-	l.ReplaceHooks(hooksWith(l.Hooks, h))
+	l.ReplaceHooks(chainHooks(l.Hooks, h))
 	if p.cfg.Caller {
 		l.SetReportCaller(true)
 	}
 	// Silence l last, so that a record that another goroutine logs concurrently is printed or sent, or both.
-	silence(l)
-	s.flushAtExit(p)
+	discardLogrusOutput(l)
+	s.registerExitFlushLocked(p)
 }
 
 // LogrusHook returns a hook for a logger that keeps its output, its level and its formatter. Add it
@@ -82,8 +82,8 @@ func (s *logrusState) syncLevels() {
 // exitHandlersMu guards logrus's list of exit handlers, which has no lock of its own.
 var exitHandlersMu sync.Mutex
 
-// flushAtExit makes logrus.Exit flush p. s.mu is held.
-func (s *logrusState) flushAtExit(p *Publisher) {
+// registerExitFlushLocked makes logrus.Exit flush p. s.mu is held.
+func (s *logrusState) registerExitFlushLocked(p *Publisher) {
 	if s.exitHandlerSet {
 		return
 	}
@@ -93,11 +93,11 @@ func (s *logrusState) flushAtExit(p *Publisher) {
 	logrus.RegisterExitHandler(p.flushBeforeExit)
 }
 
-// hooksWith returns hooks followed by h, at every level, and without what an earlier call added.
+// chainHooks returns hooks followed by h, at every level, and without what an earlier call added.
 //
 // logrus calls no further hooks after one fails. A record must not be lost because another hook could not reach its
 // server, so ours wraps the earlier hooks: they are called as before, and their error is still returned to logrus.
-func hooksWith(hooks logrus.LevelHooks, h *logrusHook) logrus.LevelHooks {
+func chainHooks(hooks logrus.LevelHooks, h *logrusHook) logrus.LevelHooks {
 	all := make(logrus.LevelHooks, len(logrus.AllLevels))
 	for _, level := range logrus.AllLevels {
 		c := &hookChain{level: level, hook: h}
@@ -125,7 +125,7 @@ type hookChain struct {
 func (c *hookChain) Levels() []logrus.Level { return []logrus.Level{c.level} }
 
 func (c *hookChain) Fire(e *logrus.Entry) error {
-	if !c.hook.admits(e) {
+	if !c.hook.allows(e) {
 		return nil
 	}
 	var err error
@@ -177,8 +177,8 @@ func (h *logrusHook) syncLevel() {
 	h.logger.SetLevel(level)
 }
 
-// admits reports whether the logger that e names lets e through.
-func (h *logrusHook) admits(e *logrus.Entry) bool {
+// allows reports whether the logger that e names lets e through.
+func (h *logrusHook) allows(e *logrus.Entry) bool {
 	name, _ := e.Data[loggerKey].(string)
 	if threshold, explicit := h.pub.levels.table().lookup(name); explicit {
 		return fromLogrus(e.Level) >= threshold
@@ -190,7 +190,7 @@ func (h *logrusHook) Levels() []logrus.Level { return logrus.AllLevels }
 
 // Fire never returns an error.
 func (h *logrusHook) Fire(e *logrus.Entry) error {
-	if h.admits(e) {
+	if h.allows(e) {
 		h.detectFormatOnce(e.Logger)
 		h.log(e)
 		if e.Logger != nil && h.unloggedOutput(e.Logger) != nil {
@@ -205,16 +205,16 @@ func (h *logrusHook) log(e *logrus.Entry) {
 	line := encode.GetLine()
 	line.Start(e.Time, fromLogrus(e.Level), name, encode.RedactURLs(e.Message))
 	line.AddPrefix(h.pub.encodedFields)
-	appendData(line, e.Data, named, h.json.Load())
-	h.pub.addContext(line, e.Context)
+	appendLogrusFields(line, e.Data, named, h.json.Load())
+	h.pub.addContextFields(line, e.Context)
 	if e.Caller != nil {
 		line.Caller(e.Caller.File, e.Caller.Line)
 	}
-	h.pub.submit(line)
+	h.pub.acceptAndFlushIfFatal(line)
 }
 
-// appendData adds the fields in the order of their keys, as logrus's formatters do.
-func appendData(line *encode.Line, data logrus.Fields, named, asJSON bool) {
+// appendLogrusFields adds the fields in the order of their keys, as logrus's formatters do.
+func appendLogrusFields(line *encode.Line, data logrus.Fields, named, asJSON bool) {
 	var buf [16]string
 	keys := buf[:0]
 	for k := range data {

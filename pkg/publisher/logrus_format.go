@@ -56,10 +56,10 @@ func (f *publishingFormatter) Format(e *logrus.Entry) ([]byte, error) {
 
 // unloggedOutput returns where a logger's own output goes instead of a stream that is logged, or nil.
 func (h *logrusHook) unloggedOutput(l *logrus.Logger) io.Writer {
-	if !h.pub.cfg.supervised { // logrus offers no lock for Out: look only where it matters
+	if !h.pub.cfg.underRelay { // logrus offers no lock for Out: look only where it matters
 		return nil
 	}
-	return unloggedInPlaceOf(l.Out)
+	return unloggedWriterFor(l.Out)
 }
 
 // detectFormatOnce looks at a logger's formatter, once. logrus offers no lock for that.
@@ -87,15 +87,15 @@ func (h *logrusHook) detectFormat(f logrus.Formatter) {
 		}
 		diag := h.pub.cfg.Diagnostics
 		if diag.Handler() == slog.DiscardHandler { // secrets may be at stake
-			diag = warningsTo(stderr())
+			diag = newWarnLogger(stderr())
 		}
 		diag.Warn("records bypass the custom logrus formatter: if it redacts values, do that in a hook or in Config.ReplaceAttr",
 			"formatter", fmt.Sprintf("%T", f))
 	}
 }
 
-// silence keeps a logger from formatting and writing.
-func silence(l *logrus.Logger) {
+// discardLogrusOutput keeps a logger from formatting and writing.
+func discardLogrusOutput(l *logrus.Logger) {
 	if _, ok := l.Formatter.(*silentFormatter); !ok {
 		l.SetFormatter(&silentFormatter{l.Formatter})
 	}

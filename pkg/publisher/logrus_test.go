@@ -271,7 +271,7 @@ func TestLogrusHookNeverFails(t *testing.T) {
 	p.Close(context.Background())
 	e := logrus.NewEntry(logrus.New())
 	e.Level, e.Message = logrus.FatalLevel, "after Close"
-	for _, h := range hooksWith(nil, &logrusHook{pub: p})[logrus.FatalLevel] {
+	for _, h := range chainHooks(nil, &logrusHook{pub: p})[logrus.FatalLevel] {
 		if err := h.Fire(e); err != nil {
 			t.Error(err)
 		}

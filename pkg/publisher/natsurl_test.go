@@ -35,7 +35,7 @@ func TestNATSURLWithoutCollectorWarns(t *testing.T) {
 	cfg, err := ConfigFromEnv([]string{"NATS_URL=" + s.ClientURL()})
 	testutil.Must(t, err)
 	diagnostic := make(chanWriter, 10)
-	cfg.Diagnostics, cfg.Console = warningsTo(diagnostic), discardConsole{}
+	cfg.Diagnostics, cfg.Console = newWarnLogger(diagnostic), discardConsole{}
 	p, err := New(cfg)
 	testutil.Must(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

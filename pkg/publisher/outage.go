@@ -22,17 +22,17 @@ import (
 // worker. A worker could not find that out by itself: it takes seconds to distinguish a silent server from a slow one.
 // The lock ends with the supervisor, however that ends.
 type outageLock struct {
-	used atomic.Bool // it has been held, so workers may have left buffer files
+	everHeld atomic.Bool // it has been held, so workers may have left buffer files
 
-	mu    sync.Mutex
-	path  string    // empty without workers, and after Close
-	since time.Time // of the first failed attempt
-	down  bool
-	held  filesystem.Lock
+	mu         sync.Mutex
+	path       string    // empty without workers, and after Close
+	since      time.Time // of the first failed attempt
+	serverDown bool
+	fileLock   filesystem.Lock
 }
 
 func (o *outageLock) setPath(path string) { o.update(func() { o.path = path }) }
-func (o *outageLock) endOutage()          { o.update(func() { o.down, o.since = false, time.Time{} }) }
+func (o *outageLock) endOutage()          { o.update(func() { o.serverDown, o.since = false, time.Time{} }) }
 
 // update ignores I/O errors: without the lock, workers merely wait.
 func (o *outageLock) update(change func()) {
@@ -40,15 +40,15 @@ func (o *outageLock) update(change func()) {
 	defer o.mu.Unlock()
 	path := o.path
 	change()
-	switch wanted := o.down && o.path != ""; {
-	case wanted && o.held == nil:
-		o.used.Store(true)
-		o.held, _ = filesystem.OS{}.Lock(o.path)
-	case !wanted && o.held != nil:
-		_ = o.held.Close()
-		o.held = nil
+	switch wanted := o.serverDown && o.path != ""; {
+	case wanted && o.fileLock == nil:
+		o.everHeld.Store(true)
+		o.fileLock, _ = filesystem.OS{}.Lock(o.path)
+	case !wanted && o.fileLock != nil:
+		_ = o.fileLock.Close()
+		o.fileLock = nil
 	}
-	if o.path == "" && o.used.Load() {
+	if o.path == "" && o.everHeld.Load() {
 		_ = os.Remove(path)
 	}
 }
@@ -63,7 +63,7 @@ func (p *Publisher) onUnreachable() {
 	}
 	p.outage.update(func() {
 		p.outage.since = cmp.Or(p.outage.since, now)
-		p.outage.down = !local || now.Sub(p.outage.since) >= p.cfg.CloseTimeout
+		p.outage.serverDown = !local || now.Sub(p.outage.since) >= p.cfg.CloseTimeout
 	})
 }
 
@@ -71,27 +71,27 @@ func (p *Publisher) onUnreachable() {
 func (in *intakeAdapter) EnableOutageLock() string {
 	p := in.pub
 	if p.cfg.supervisorLockPath() != "" {
-		return p.cfg.supervisor
+		return p.cfg.supervisorLockSpec
 	}
 	if in.BufferPath() == "" || p.closed.Load() {
 		return ""
 	}
 	path := sender.OutageLockPath(p.ring.Path())
 	p.outage.setPath(path)
-	return p.cfg.destination() + path
+	return p.cfg.destinationKey() + path
 }
 
-// destination identifies where records are sent. It includes the app, since a server may permit a supervisor only its own.
-func (c *Config) destination() string {
+// destinationKey identifies where records are sent. It includes the app, since a server may permit a supervisor only its own.
+func (c *Config) destinationKey() string {
 	return c.Prefix + "," + c.App + "," + natsconn.RedactedAddress(c.NATS) + ","
 }
 
 // supervisorLockPath returns the path of the outageLock of a supervisor with the same destination and buffer directory, or "".
 func (c *Config) supervisorLockPath() string {
-	if c.supervisor == "" {
+	if c.supervisorLockSpec == "" {
 		return ""
 	}
-	if path, ok := strings.CutPrefix(c.supervisor, c.destination()); ok && filepath.Dir(path) == c.BufferDir {
+	if path, ok := strings.CutPrefix(c.supervisorLockSpec, c.destinationKey()); ok && filepath.Dir(path) == c.BufferDir {
 		return path
 	}
 	return ""
@@ -100,7 +100,7 @@ func (c *Config) supervisorLockPath() string {
 // supervisorDelivers reports whether the server is unreachable, and all records are in a file that a running supervisor
 // will deliver.
 func (p *Publisher) supervisorDelivers() bool {
-	if p.cfg.supervisor == "" || p.connected.Load() || !p.ring.Durable() {
+	if p.cfg.supervisorLockSpec == "" || p.connected.Load() || !p.ring.Durable() {
 		return false
 	}
 	_, held := filesystem.ReadLockHolder(p.cfg.supervisorLockPath())
@@ -111,7 +111,7 @@ var errSupervisorDelivers = fmt.Errorf("the server is unreachable, so the master
 
 // cancelIfSupervisorDelivers ends a wait early, with errSupervisorDelivers.
 func (p *Publisher) cancelIfSupervisorDelivers(ctx context.Context, stop context.CancelFunc) (context.Context, context.CancelFunc) {
-	if p.cfg.supervisor == "" || p.console != nil {
+	if p.cfg.supervisorLockSpec == "" || p.console != nil {
 		return ctx, stop
 	}
 	ctx, cancel := context.WithCancelCause(ctx)

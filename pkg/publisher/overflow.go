@@ -22,25 +22,25 @@ import (
 // acknowledgement. From then on no call blocks, and each level is limited to its quota of the buffer, as it always is
 // in mode shed. The outage ends when half of the buffer is free.
 type overflowGate struct {
-	ring       *ring.Ring
-	block      bool
-	timeout    time.Duration
-	diag       *slog.Logger
-	wakeSender func() // makes the sender send at once
+	ring          *ring.Ring
+	blockWhenFull bool
+	timeout       time.Duration
+	diag          *slog.Logger
+	wakeSender    func() // makes the sender send at once
 
-	shedding atomic.Bool  // each level is limited to its quota; always set in mode shed
-	dropping atomic.Bool  // from the first drop until all drops are reported and there is room again
-	blocked  atomic.Int32 // length of queue
+	shedding     atomic.Bool  // each level is limited to its quota; always set in mode shed
+	dropping     atomic.Bool  // from the first drop until all drops are reported and there is room again
+	blockedCount atomic.Int32 // length of queue
 
 	// Drops get their seq under mu, so that the reports are exact.
-	mu         sync.Mutex
-	queue      []*blockedCall // the oldest first
-	progressAt time.Time      // when a call began to wait at an empty queue, or the last acknowledgement
-	timer      *time.Timer    // runs while there is a queue
-	closed     bool           // calls must not block
-	reported   ring.Stats     // at the last report of drops
-	reportedAt time.Time
-	warnedAt   time.Time // of the last diagnostic about drops
+	mu            sync.Mutex
+	queue         []*blockedCall // the oldest first
+	progressAt    time.Time      // when a call began to wait at an empty queue, or the last acknowledgement
+	timer         *time.Timer    // runs while there is a queue
+	closed        bool           // calls must not block
+	reportedStats ring.Stats     // at the last report of drops
+	reportedAt    time.Time
+	warnedAt      time.Time // of the last diagnostic about drops
 }
 
 // blockedCall is a log call that waits for room.
@@ -51,13 +51,13 @@ type blockedCall struct {
 }
 
 func newOverflowGate(r *ring.Ring, cfg Config, wakeSender func()) *overflowGate {
-	o := &overflowGate{ring: r, block: cfg.Overflow == overflowBlock, timeout: cfg.BlockTimeout, diag: cfg.Diagnostics, wakeSender: wakeSender}
-	o.shedding.Store(!o.block)
+	o := &overflowGate{ring: r, blockWhenFull: cfg.Overflow == overflowBlock, timeout: cfg.BlockTimeout, diag: cfg.Diagnostics, wakeSender: wakeSender}
+	o.shedding.Store(!o.blockWhenFull)
 	return o
 }
 
-// quota returns the percentage of the buffer that may be in use after a record of this level is appended.
-func (o *overflowGate) quota(level record.Level) int {
+// maxFillPercent returns the percentage of the buffer that may be in use after a record of this level is appended.
+func (o *overflowGate) maxFillPercent(level record.Level) int {
 	switch {
 	case level < record.Warn && !o.shedding.Load():
 		return 95 // if the wait ends in shedding, warnings and errors still find room
@@ -72,8 +72,8 @@ func (o *overflowGate) quota(level record.Level) int {
 // put buffers or drops the record, and blocks until one of the two is possible. An error means that the run is over,
 // and neither happened.
 func (o *overflowGate) put(level record.Level, body []byte) error {
-	if o.blocked.Load() == 0 {
-		if _, err := o.ring.Append(body, o.quota(level)); !errors.Is(err, ring.ErrFull) && !errors.Is(err, ring.ErrTooLong) {
+	if o.blockedCount.Load() == 0 {
+		if _, err := o.ring.Append(body, o.maxFillPercent(level)); !errors.Is(err, ring.ErrFull) && !errors.Is(err, ring.ErrTooLong) {
 			return err
 		}
 	}
@@ -97,7 +97,7 @@ func (o *overflowGate) put(level record.Level, body []byte) error {
 	}
 	call := &blockedCall{level, body, make(chan error, 1)}
 	o.queue = append(o.queue, call)
-	o.blocked.Store(int32(len(o.queue)))
+	o.blockedCount.Store(int32(len(o.queue)))
 	o.mu.Unlock()
 	o.wakeSender()
 	return <-call.done
@@ -106,7 +106,7 @@ func (o *overflowGate) put(level record.Level, body []byte) error {
 // tryPutLocked puts the record into the buffer. If there is no room, it reports false if the call may block, and
 // otherwise drops the record for the given reason.
 func (o *overflowGate) tryPutLocked(level record.Level, body []byte, reason ring.DropReason) (done bool, err error) {
-	quota := o.quota(level)
+	quota := o.maxFillPercent(level)
 	if reason == ring.DropTimeout && !o.shedding.Load() {
 		quota = 100 // it has waited, and there is progress
 	}
@@ -146,7 +146,7 @@ func (o *overflowGate) admitLocked() {
 		n++
 	}
 	o.queue = slices.Delete(o.queue, 0, n)
-	o.blocked.Store(int32(len(o.queue)))
+	o.blockedCount.Store(int32(len(o.queue)))
 }
 
 // onTimeout unblocks all calls if nothing was acknowledged for BlockTimeout.
@@ -185,18 +185,18 @@ func (o *overflowGate) close() {
 	o.admitLocked()
 }
 
-// onReject is called when the collector has rejected a buffered record.
-func (o *overflowGate) onReject() {
+// onDrop is called when the collector has rejected a buffered record.
+func (o *overflowGate) onDrop() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.dropping.Store(true)
 }
 
-// seal ends the run if nothing is pending: every record is acknowledged or discarded, every drop is reported, and the
+// trySeal ends the run if nothing is pending: every record is acknowledged or discarded, every drop is reported, and the
 // outage is over. It checks this holding both mu and the buffer's lock, because a log call that began before Close may
 // still be in progress. Its record may be buffered, dropped, or sent and rejected; each of these needs seqs, so the run
 // must still be open.
-func (o *overflowGate) seal() bool {
+func (o *overflowGate) trySeal() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return !o.dropping.Load() && o.ring.SealIfEmpty()
@@ -221,23 +221,23 @@ func (o *overflowGate) reportDrops() {
 	defer o.mu.Unlock()
 	recovered := o.ring.FillPercent() <= lowWaterPercent
 	now, stats := time.Now(), o.ring.Stats()
-	if stats.TotalDropped() > o.reported.TotalDropped() {
+	if stats.TotalDropped() > o.reportedStats.TotalDropped() {
 		if !recovered && now.Sub(o.reportedAt) < dropReportEvery {
 			return
 		}
-		if err := o.ring.AppendDropReport(now, func(line *encode.Line) { appendDrops(line, stats, o.reported) }); err != nil {
+		if err := o.ring.AppendDropReport(now, func(line *encode.Line) { appendDropCounts(line, stats, o.reportedStats) }); err != nil {
 			return // no room yet
 		}
-		o.reported, o.reportedAt = stats, now
+		o.reportedStats, o.reportedAt = stats, now
 	}
 	if recovered {
 		o.dropping.Store(false)
-		o.shedding.Store(!o.block)
+		o.shedding.Store(!o.blockWhenFull)
 	}
 }
 
-// appendDrops adds the number of drops between before and current, by level and by reason.
-func appendDrops(line *encode.Line, current, before ring.Stats) {
+// appendDropCounts adds the number of drops between before and current, by level and by reason.
+func appendDropCounts(line *encode.Line, current, before ring.Stats) {
 	var levels, reasons [len(current.Dropped)]uint64
 	for level, byReason := range current.Dropped {
 		for reason, n := range byReason {

@@ -178,7 +178,7 @@ func TestBlockedCallsResumeInOrder(t *testing.T) {
 			}()
 			synctest.Wait()
 		}
-		for h.blocked.Load() > 0 {
+		for h.blockedCount.Load() > 0 {
 			round++
 			time.Sleep(4 * time.Second) // virtual
 			h.ack(1)
@@ -278,7 +278,7 @@ func TestSealWaitsForDropReport(t *testing.T) {
 	h := newHarness(t, "shed")
 	mustNotSeal := func(reason string) {
 		t.Helper()
-		if h.seal() {
+		if h.trySeal() {
 			t.Fatalf("sealed with %s", reason)
 		}
 	}
@@ -298,7 +298,7 @@ func TestSealWaitsForDropReport(t *testing.T) {
 	h.onProgress()
 	mustNotSeal("an outage that is not over")
 	h.reportDrops()
-	if !h.seal() {
+	if !h.trySeal() {
 		t.Fatal("not sealed")
 	}
 	if err := h.log(record.Info); !errors.Is(err, ring.ErrSealed) {
@@ -311,19 +311,19 @@ func TestSealWaitsForDropReport(t *testing.T) {
 func TestSealWaitsUntilRejectionIsReported(t *testing.T) {
 	h := newHarness(t, "block")
 	testutil.Must(t, h.log(record.Error))
-	if h.seal() {
+	if h.trySeal() {
 		t.Fatal("sealed with a record held")
 	}
 	h.ring.RejectOldest()
-	h.onReject()
-	if h.seal() {
+	h.onDrop()
+	if h.trySeal() {
 		t.Fatal("sealed with the rejection untold")
 	}
 	h.reportDrops()
 	if got := strings.Join(h.messages(), ", "); got != "records dropped 1" {
 		t.Errorf("told %q", got)
 	}
-	if !h.seal() {
+	if !h.trySeal() {
 		t.Fatal("not sealed")
 	}
 	if count, _, _ := h.ring.UnreportedDrops(); count != 0 {
@@ -362,7 +362,7 @@ func TestDropWarningIsRateLimited(t *testing.T) {
 			if n := strings.Count(stderr.String(), warning); n != 3 {
 				t.Errorf("%s: %d warnings in 25 s, want 3", mode, n)
 			}
-			if n := h.reported.TotalDropped(); n != 25 {
+			if n := h.reportedStats.TotalDropped(); n != 25 {
 				t.Errorf("%s: %d drops reported in the log, want 25", mode, n)
 			}
 		})

@@ -29,14 +29,14 @@ type Publisher struct {
 	maxLineLen int // of a record, for Line.Finish
 
 	// Front ends.
-	clock             clock
-	levels            levelSet
-	remoteLevels      remoteLevels
-	logrus            logrusState
-	encodedFields     *encode.FieldPrefix // Config.Fields
-	constantAttrs     []slog.Attr         // the same, for lines that are parsed first
-	slogSites         slogSiteCache
-	duplicateWarnOnce sync.Once // see warnOfDoubleLogging
+	clock                 clock
+	levels                levelSet
+	remoteLevels          remoteLevels
+	logrus                logrusState
+	encodedFields         *encode.FieldPrefix // Config.Fields
+	constantAttrs         []slog.Attr         // the same, for lines that are parsed first
+	slogSites             slogSiteCache
+	doubleLoggingWarnOnce sync.Once // see warnOfDoubleLogging
 
 	ownership refState
 	fallback  consoleFallback
@@ -46,13 +46,13 @@ type Publisher struct {
 
 	ring            *ring.Ring
 	overflow        *overflowGate
-	flushes         flushWaiters
+	flushWaiters    flushWaiters
 	ownsCrashOutput bool // the runtime's crash output goes to a file next to the buffer file
 
 	spilledAt time.Time // when the buffer was last seen in memory; owned by watchAndCleanUp
 
 	closed            atomic.Bool
-	refused           atomic.Uint64
+	loggedAfterClose  atomic.Uint64
 	connected         atomic.Bool
 	noCollectorWarned atomic.Bool // that no collector answers at NATS_URL
 	longOutage        atomic.Bool // the outage already exceeds the exit flush timeout, so skip that wait
@@ -154,7 +154,7 @@ func (p *Publisher) start() (err error) {
 	}
 	p.sender = link.NewSender(p.ring)
 	p.sender.MaxBatch, p.sender.AckTimeout = p.cfg.Batch, p.cfg.ackTimeout
-	p.sender.OnDrop, p.sender.OnNoAck = p.overflow.onReject, p.onNoAck
+	p.sender.OnDrop, p.sender.OnNoAck = p.overflow.onDrop, p.onNoAck
 	p.sender.OnDroppedLine, p.sender.SendsHeartbeats = p.fallback.writeLine, true
 	p.ownsCrashOutput = p.setCrashOutput()
 	go p.sendLoop(link, ready)
@@ -170,7 +170,7 @@ func (p *Publisher) connectWait() time.Duration {
 	if p.supervisorDelivers() {
 		return 0
 	}
-	if p.cfg.wrapper || p.cfg.Job != "" {
+	if p.cfg.isWrapper || p.cfg.Job != "" {
 		return 200 * time.Millisecond
 	}
 	return math.MaxInt64
@@ -186,18 +186,18 @@ func (p *Publisher) target() sender.Target {
 // Identity returns the app, worker and run of the publisher's records.
 func (p *Publisher) Identity() record.Identity { return p.current().id }
 
-// An origin indicates whether the process may exit right after a record.
-type origin int
+// An recordOrigin indicates whether the process may exit right after a record.
+type recordOrigin int
 
 const (
-	notLogCall origin = iota // no: it is another program's output, or logbraid's own record
-	logCall                  // os.Exit may follow an error
-	exitCall                 // the process is about to exit
+	originOther     recordOrigin = iota // no: it is another program's output, or logbraid's own record
+	originLogCall                       // os.Exit may follow an error
+	originFatalCall                     // the process is about to exit
 )
 
 // accept is the single entry point for the records of all front ends. It frees line. If the buffer is full,
 // Config.Overflow decides whether it blocks.
-func (p *Publisher) accept(line *encode.Line, from origin) {
+func (p *Publisher) accept(line *encode.Line, from recordOrigin) {
 	to := p
 	if p.closed.Load() || p.console != nil {
 		to = p.currentOrRestart()
@@ -209,7 +209,7 @@ func (p *Publisher) accept(line *encode.Line, from origin) {
 	for !to.bufferRecord(level, body, from) {
 		next := p.currentOrRestart() // closed concurrently
 		if next == to {
-			to.refused.Add(1)
+			to.loggedAfterClose.Add(1)
 			to.fallback.writeUnnumbered(body)
 			break
 		}
@@ -219,7 +219,7 @@ func (p *Publisher) accept(line *encode.Line, from origin) {
 }
 
 // bufferRecord buffers a record, or drops and counts it. It reports false if the run is over.
-func (p *Publisher) bufferRecord(level record.Level, body []byte, from origin) bool {
+func (p *Publisher) bufferRecord(level record.Level, body []byte, from recordOrigin) bool {
 	switch {
 	case p.closed.Load():
 		return false
@@ -232,33 +232,33 @@ func (p *Publisher) bufferRecord(level record.Level, body []byte, from origin) b
 			p.expedite()
 		}
 		p.onAppend()
-		if level >= record.Warn && from != notLogCall && p.onWarning != nil {
+		if level >= record.Warn && from != originOther && p.onWarning != nil {
 			p.onWarning(level, body)
 		}
 		if level >= record.Fatal && p.overflow.dropping.Load() {
 			p.fallback.writeUnnumbered(body) // it may have been dropped
 		}
-		if from == exitCall {
+		if from == originFatalCall {
 			p.flushBeforeExit()
-		} else if from == logCall && p.cfg.fromEnv && p.ring.Path() == "" {
-			p.ensureDelivered(level, body)
+		} else if from == originLogCall && p.cfg.fromEnv && p.ring.Path() == "" {
+			p.awaitAckBestEffort(level, body)
 		}
 	}
-	if level >= record.Error && from != notLogCall && p.cfg.AfterError != nil {
+	if level >= record.Error && from != originOther && p.cfg.AfterError != nil {
 		p.cfg.AfterError()
 	}
 	return true
 }
 
-// emit accepts a record that is not from a log call of the program. It never waits for the network.
-func (p *Publisher) emit(line *encode.Line) { p.accept(line, notLogCall) }
+// acceptWithoutFlush accepts a record that is not from a log call of the program. It never waits for the network.
+func (p *Publisher) acceptWithoutFlush(line *encode.Line) { p.accept(line, originOther) }
 
-// submit accepts a record from a library that ends the process after a fatal or panic record. Such a record is flushed
+// acceptAndFlushIfFatal accepts a record from a library that ends the process after a fatal or panic record. Such a record is flushed
 // first.
-func (p *Publisher) submit(line *encode.Line) {
+func (p *Publisher) acceptAndFlushIfFatal(line *encode.Line) {
 	if line.Level() >= record.Fatal {
-		p.accept(line, exitCall)
+		p.accept(line, originFatalCall)
 	} else {
-		p.accept(line, logCall)
+		p.accept(line, originLogCall)
 	}
 }

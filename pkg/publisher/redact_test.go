@@ -55,7 +55,7 @@ func TestLogrusUsesStringAsItsFormatterWould(t *testing.T) {
 
 func TestLogrusLaterHooksAndFormatters(t *testing.T) {
 	var warnings bytes.Buffer
-	p, c := newCapture(t, Config{Diagnostics: warningsTo(&warnings)})
+	p, c := newCapture(t, Config{Diagnostics: newWarnLogger(&warnings)})
 	l, out := newLogrus()
 	p.InstallLogrus(l)
 	var text string

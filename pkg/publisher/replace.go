@@ -95,7 +95,7 @@ func (f replacer) applyToValue(groups []string, key string, text []byte) (v slog
 	switch text[0] {
 	case '"':
 		s := jsonline.Unescape(text[1 : end-1])
-		if tooDeep(s) {
+		if isDeeplyNestedJSON(s) {
 			inside, _ := f.applyToMembers(groups, key, jsonline.AppendCompact(nil, s))
 			return slog.StringValue(string(inside)), rest
 		}
@@ -111,8 +111,8 @@ func (f replacer) applyToValue(groups []string, key string, text []byte) (v slog
 	return slog.AnyValue(json.Number(text)), rest // it stays as it is written
 }
 
-// tooDeep reports whether s is JSON that the encoder may have made a string because of its depth.
-func tooDeep(s []byte) bool {
+// isDeeplyNestedJSON reports whether s is JSON that the encoder may have made a string because of its depth.
+func isDeeplyNestedJSON(s []byte) bool {
 	if len(s) == 0 || s[0] != '{' && s[0] != '[' {
 		return false
 	}
@@ -152,8 +152,8 @@ func (f replacer) applyToMembers(groups []string, key string, text []byte) (c ra
 }
 
 var (
-	textPair = lazyregexp.New(`[\pL_][\pL\pN_.-]*=("(\\.|[^"\\])*"|\S*)`)
-	jsonKey  = lazyregexp.New(`"([^"\\\n]+)"\s*:\s*`)
+	keyValuePattern = lazyregexp.New(`[\pL_][\pL\pN_.-]*=("(\\.|[^"\\])*"|\S*)`)
+	jsonKeyPattern  = lazyregexp.New(`"([^"\\\n]+)"\s*:\s*`)
 )
 
 // applyToText applies f to the fields of a line of text, which stays the record's message: key=value pairs, the
@@ -171,7 +171,7 @@ func (f replacer) applyToText(line string) string {
 		}
 		break
 	}
-	return textPair.ReplaceAllStringFunc(f.applyToJSONInText(line[:at]), f.applyToPair) + object
+	return keyValuePattern.ReplaceAllStringFunc(f.applyToJSONInText(line[:at]), f.applyToPair) + object
 }
 
 // applyToJSONInText applies f to each "key":VALUE in a text. The object around it need not be whole.
@@ -181,7 +181,7 @@ func (f replacer) applyToJSONInText(text string) string {
 	}
 	var out []byte
 	rest := []byte(text)
-	for m := jsonKey.FindSubmatchIndex(rest); m != nil && m[1] < len(rest); m = jsonKey.FindSubmatchIndex(rest) {
+	for m := jsonKeyPattern.FindSubmatchIndex(rest); m != nil && m[1] < len(rest); m = jsonKeyPattern.FindSubmatchIndex(rest) {
 		end, bad := jsonline.ScanValue(rest, m[1], jsonline.MaxValueDepth)
 		if bad != "" { // members inside it are still found
 			out, rest = append(out, rest[:m[1]]...), rest[m[1]:]

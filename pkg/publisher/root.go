@@ -10,49 +10,49 @@ import (
 
 // Trace logs at level trace through the root logger of [Default].
 func Trace(msg string, attrs ...slog.Attr) {
-	if l := root(); l.Enabled(record.Trace) {
+	if l := ensureRootLogger(); l.Enabled(record.Trace) {
 		l.log(record.Trace, msg, attrs)
 	}
 }
 
 // Debug logs at level debug through the root logger of [Default].
 func Debug(msg string, attrs ...slog.Attr) {
-	if l := root(); l.Enabled(record.Debug) {
+	if l := ensureRootLogger(); l.Enabled(record.Debug) {
 		l.log(record.Debug, msg, attrs)
 	}
 }
 
 // Info logs at level info through the root logger of [Default].
 func Info(msg string, attrs ...slog.Attr) {
-	if l := root(); l.Enabled(record.Info) {
+	if l := ensureRootLogger(); l.Enabled(record.Info) {
 		l.log(record.Info, msg, attrs)
 	}
 }
 
 // Warn logs at level warn through the root logger of [Default].
 func Warn(msg string, attrs ...slog.Attr) {
-	if l := root(); l.Enabled(record.Warn) {
+	if l := ensureRootLogger(); l.Enabled(record.Warn) {
 		l.log(record.Warn, msg, attrs)
 	}
 }
 
 // Error logs at level error through the root logger of [Default].
 func Error(msg string, attrs ...slog.Attr) {
-	if l := root(); l.Enabled(record.Error) {
+	if l := ensureRootLogger(); l.Enabled(record.Error) {
 		l.log(record.Error, msg, attrs)
 	}
 }
 
 // Critical is [Logger.Critical] of the root logger of [Default].
 func Critical(msg string, attrs ...slog.Attr) {
-	if l := root(); l.Enabled(record.Fatal) {
+	if l := ensureRootLogger(); l.Enabled(record.Fatal) {
 		l.withExitFlush().log(record.Fatal, msg, attrs)
 	}
 }
 
 // Exception is [Logger.Exception] of the root logger of [Default].
 func Exception(err error, msg string, attrs ...slog.Attr) {
-	if l := root(); l.Enabled(record.Error) {
+	if l := ensureRootLogger(); l.Enabled(record.Error) {
 		l.log(record.Error, msg, withStack(err, attrs))
 	}
 }

@@ -23,11 +23,11 @@ const (
 //	                                 └── ack: release, admit blocked calls, end flushes
 func (p *Publisher) sendLoop(link *sender.Link, ready func() error) {
 	defer close(p.senderDone)
-	if p.cfg.wrapper && p.endIfUnused(link, ready) {
+	if p.cfg.isWrapper && p.endIfUnused(link, ready) {
 		return
 	}
 	if err := ready(); err != nil { // after New has returned; the records stay in the buffer
-		p.logDiagnostic("connect to NATS", err)
+		p.logIfError("connect to NATS", err)
 		<-p.closing
 		return
 	}
@@ -49,20 +49,20 @@ func (p *Publisher) sendLoop(link *sender.Link, ready func() error) {
 		if !p.hasUnacked() {
 			if !p.closed.Load() {
 				p.sender.ReconnectIfClosed()
-				if p.fleet.heartbeatDue.Swap(false) || p.fleet.noRollCalls.Load() {
+				if p.fleet.heartbeatDue.Swap(false) || p.fleet.rollCallsDenied.Load() {
 					p.sender.Heartbeat()
 				}
-				p.sleep(senderIdle, heartbeat.C, p.hasWork)
-			} else if p.overflow.seal() { // otherwise a record arrived concurrently
+				p.parkSender(senderIdle, heartbeat.C, p.hasWork)
+			} else if p.overflow.trySeal() { // otherwise a record arrived concurrently
 				p.endDelivered = p.sender.EndRun(p.abort) == nil
 				return
 			}
 			continue
 		}
-		p.sleep(senderPacing, due.C, p.mustSendNow)
+		p.parkSender(senderPacing, due.C, p.mustSendNow)
 		if wait := time.Until(lingerUntil); wait > 0 {
 			due.Reset(wait)
-			p.sleep(senderLingering, due.C, func() bool { return p.urgent.Load() || p.mustSendNow() })
+			p.parkSender(senderLingering, due.C, func() bool { return p.urgent.Load() || p.mustSendNow() })
 		}
 		now := time.Now()
 		lingerUntil = now.Add(p.fleet.batchInterval(now))
@@ -79,15 +79,15 @@ func (p *Publisher) sendLoop(link *sender.Link, ready func() error) {
 		}
 		p.longOutage.Store(false)
 		p.overflow.onProgress()
-		if p.flushes.count.Load() > 0 {
-			p.flushes.notify()
+		if p.flushWaiters.count.Load() > 0 {
+			p.flushWaiters.notify()
 		}
 	}
 }
 
-// sleep blocks until the sender is woken, the timer fires or Close is called. It checks ready after changing the state,
+// parkSender blocks until the sender is woken, the timer fires or Close is called. It checks ready after changing the state,
 // because a log call that came just before saw a working sender and did not wake it.
-func (p *Publisher) sleep(state int32, timer <-chan time.Time, ready func() bool) {
+func (p *Publisher) parkSender(state int32, timer <-chan time.Time, ready func() bool) {
 	p.senderState.Store(state)
 	defer p.senderState.Store(senderWorking)
 	if ready() {
@@ -115,7 +115,7 @@ func (p *Publisher) mustSendNow() bool {
 	if p.backlogged || p.closed.Load() {
 		return true
 	}
-	callersWait := p.flushes.count.Load() > 0 || p.overflow.blocked.Load() > 0
+	callersWait := p.flushWaiters.count.Load() > 0 || p.overflow.blockedCount.Load() > 0
 	return callersWait || p.ring.UsedBytes() >= p.sendThreshold
 }
 

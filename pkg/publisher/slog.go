@@ -36,7 +36,7 @@ type slogHandler struct {
 	cachedLevel levelCache
 }
 
-func (h *slogHandler) derive() *slogHandler {
+func (h *slogHandler) clone() *slogHandler {
 	return &slogHandler{pub: h.pub, name: h.name, prefix: h.prefix, groupDepth: h.groupDepth}
 }
 
@@ -64,18 +64,18 @@ func (h *slogHandler) Enabled(ctx context.Context, level slog.Level) bool {
 		if fromSlog(level) >= h.pub.levels.table().lowest {
 			return true
 		}
-	} else if h.admits(fromSlog(level)) {
+	} else if h.allows(fromSlog(level)) {
 		return true
 	}
-	return level >= slog.LevelInfo && ctx == context.Background() && stdlogLevel(1, 3, maxStackDepth) != 0
+	return level >= slog.LevelInfo && ctx == context.Background() && stdlogLevelFromStack(1, 3, maxStackDepth) != 0
 }
 
-func (h *slogHandler) admits(level record.Level) bool {
+func (h *slogHandler) allows(level record.Level) bool {
 	return h.cachedLevel.enabled(&h.pub.levels, h.name, level)
 }
 
-// enabledForOtherLogger reports whether Enabled let r through only because some other logger has that level enabled.
-func (h *slogHandler) enabledForOtherLogger(r *slog.Record, level record.Level) bool {
+// enabledOnlyForOtherLogger reports whether Enabled let r through only because some other logger has that level enabled.
+func (h *slogHandler) enabledOnlyForOtherLogger(r *slog.Record, level record.Level) bool {
 	if h.name != "" || h.groupDepth > 0 || level < h.pub.levels.table().lowest {
 		return false // a wrapping handler has decided
 	}
@@ -94,13 +94,13 @@ func (h *slogHandler) Handle(ctx context.Context, r slog.Record) error {
 	if r.Time.IsZero() {
 		r.Time = h.pub.clock.now()
 	}
-	if h.pub.cfg.supervised {
-		h.pub.duplicateWarnOnce.Do(h.pub.warnOfDoubleLogging)
+	if h.pub.cfg.underRelay {
+		h.pub.doubleLoggingWarnOnce.Do(h.pub.warnOfDoubleLogging)
 	}
-	level, from := fromSlog(r.Level), logCall
+	level, from := fromSlog(r.Level), originLogCall
 	var stdLevel record.Level
 	if r.NumAttrs() == 0 && !h.pub.slogSites.has(r.PC) {
-		stdLevel = stdlogLevel(3, maxStackDepth)
+		stdLevel = stdlogLevelFromStack(3, maxStackDepth)
 		if stdLevel == 0 {
 			h.pub.slogSites.add(r.PC)
 		}
@@ -115,15 +115,15 @@ func (h *slogHandler) Handle(ctx context.Context, r slog.Record) error {
 	}
 	switch {
 	case stdLevel >= record.Fatal:
-		level, from = stdLevel, exitCall
-	case !h.admits(level) && (stdLevel != 0 || h.enabledForOtherLogger(&r, level)):
+		level, from = stdLevel, originFatalCall
+	case !h.allows(level) && (stdLevel != 0 || h.enabledOnlyForOtherLogger(&r, level)):
 		return nil
 	}
 	line := encode.GetLine()
 	name, named := h.encode(line, &r, level, h.name)
 	if named {
 		// An attribute has named the logger. The name precedes the attributes in the line, so encode it again.
-		if !h.pub.levels.admits(name, line.Level()) {
+		if !h.pub.levels.allows(name, line.Level()) {
 			line.Free()
 			return nil
 		}
@@ -132,7 +132,7 @@ func (h *slogHandler) Handle(ctx context.Context, r slog.Record) error {
 	if leveled.Stack != "" {
 		addStack(line, leveled)
 	}
-	h.pub.addContext(line, ctx)
+	h.pub.addContextFields(line, ctx)
 	if h.pub.cfg.Caller && r.PC != 0 {
 		f, _ := runtime.CallersFrames([]uintptr{r.PC}).Next()
 		line.Caller(f.File, f.Line)
@@ -164,7 +164,7 @@ func (h *slogHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	if len(attrs) == 0 {
 		return h
 	}
-	d := h.derive()
+	d := h.clone()
 	attrs = slices.Clone(attrs)
 	if h.groupDepth == 0 {
 		attrs = slices.DeleteFunc(attrs, func(a slog.Attr) bool {
@@ -185,7 +185,7 @@ func (h *slogHandler) WithGroup(name string) slog.Handler {
 	if name == "" {
 		return h
 	}
-	d := h.derive()
+	d := h.clone()
 	d.groupDepth++
 	d.prefix = encode.NewFieldPrefix(h.prefix, func(l *encode.Line) { l.OpenGroup(name) })
 	return d

@@ -35,14 +35,14 @@ func (p *Publisher) Stats() Stats {
 	p = p.current()
 	if p.console != nil {
 		n := p.console.count()
-		return Stats{Logged: n, Acked: n, Refused: p.refused.Load()}
+		return Stats{Logged: n, Acked: n, Refused: p.loggedAfterClose.Load()}
 	}
 	r := p.ring.Stats()
 	s := Stats{
 		Logged:     r.LastSeq,
 		Dropped:    r.TotalDropped(),
 		Buffered:   r.Pending,
-		Refused:    p.refused.Load(),
+		Refused:    p.loggedAfterClose.Load(),
 		Resent:     p.sender.ResendCount.Load(),
 		BufferUsed: r.UsedBytes,
 		BufferSize: r.Capacity,

@@ -15,11 +15,11 @@ import (
 // Package log has no levels: log.Fatal and log.Panic reach a slog handler or a writer just as log.Print
 // does. Only the call stack shows that the process is about to end.
 
-// stdlogLevel returns Fatal within log.Fatal and its variants, Panic within log.Panic, Info within another
+// stdlogLevelFromStack returns Fatal within log.Fatal and its variants, Panic within log.Panic, Info within another
 // function of package log, and 0 otherwise. The caller is a method of a handler or writer.
 //
 // Each frame costs time, so it looks at as many as the first of depths, and at more only if those do not decide.
-func stdlogLevel(depths ...int) record.Level {
+func stdlogLevelFromStack(depths ...int) record.Level {
 	var pcs [maxStackDepth]uintptr
 	for _, depth := range depths {
 		for _, pc := range pcs[:runtime.Callers(3, pcs[:depth])] {

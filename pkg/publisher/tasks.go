@@ -27,7 +27,7 @@ type taskAnswers struct {
 
 // ownsTasks reports whether p speaks for this process's tasks: it is the process's publisher, or none has a server.
 func (p *Publisher) ownsTasks() bool {
-	if p.cfg.wrapper {
+	if p.cfg.isWrapper {
 		return false
 	}
 	root := processDefault.root.Load()
@@ -93,7 +93,7 @@ var stuckDetector bridge.StuckDetector
 
 // watchStuck warns of this process's old tasks until Close, unless a relay does.
 func (p *Publisher) watchStuck() {
-	if p.cfg.StuckAfter == 0 || p.cfg.wrapper {
+	if p.cfg.StuckAfter == 0 || p.cfg.isWrapper {
 		return
 	}
 	go func() {
@@ -129,6 +129,6 @@ func (p *Publisher) warnStuck(fields []slog.Attr) {
 		line = replacer(p.cfg.ReplaceAttr).applyToRecord(line)
 	}
 	line.Attrs(fields) // ReplaceAttr saw them when the task began
-	p.bufferRecord(record.Warn, line.Finish(p.maxLineLen), notLogCall)
+	p.bufferRecord(record.Warn, line.Finish(p.maxLineLen), originOther)
 	line.Free()
 }

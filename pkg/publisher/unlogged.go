@@ -32,8 +32,8 @@ const relayVariable = "_LOGBRAID_RELAY"
 
 var unloggedWriters sync.Map // *os.File to a function that returns its writer
 
-// unloggedInPlaceOf returns what Unlogged does if out is a stream that is logged, and nil otherwise.
-func unloggedInPlaceOf(out io.Writer) io.Writer {
+// unloggedWriterFor returns what Unlogged does if out is a stream that is logged, and nil otherwise.
+func unloggedWriterFor(out io.Writer) io.Writer {
 	if f, ok := out.(*os.File); ok {
 		if w := Unlogged(f); w != out {
 			return w
@@ -50,7 +50,7 @@ func (p *Publisher) warnOfDoubleLogging() {
 		return
 	}
 	for _, f := range []*os.File{os.Stdout, os.Stderr} {
-		if containsFile(reflect.ValueOf(multi), f) && unloggedInPlaceOf(f) != nil {
+		if containsFile(reflect.ValueOf(multi), f) && unloggedWriterFor(f) != nil {
 			p.cfg.Diagnostics.Warn("records are logged twice, since a slog handler prints them and the output is logged too: "+
 				"wrap that handler's stream in publisher.Unlogged", "stream", f.Name())
 		}

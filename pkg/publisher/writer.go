@@ -65,16 +65,16 @@ func (o LineOptions) keys() *parse.Keys {
 // It is safe for concurrent use. A line may be written in pieces; pieces from several goroutines are joined in the
 // order in which they arrive.
 type Writer struct {
-	pub   *Publisher
-	opts  LineOptions
-	keys  *parse.Keys
-	mu    sync.Mutex
-	split parse.Splitter // guarded by mu
+	pub      *Publisher
+	opts     LineOptions
+	keys     *parse.Keys
+	mu       sync.Mutex
+	splitter parse.Splitter // guarded by mu
 }
 
 // Writer returns a writer whose lines become records.
 func (p *Publisher) Writer(o LineOptions) *Writer {
-	return &Writer{pub: p, opts: o, keys: o.keys(), split: parse.Splitter{MaxRecord: p.cfg.MaxRecord, MaxObject: p.maxObjectLen()}}
+	return &Writer{pub: p, opts: o, keys: o.keys(), splitter: parse.Splitter{MaxRecord: p.cfg.MaxRecord, MaxObject: p.maxObjectLen()}}
 }
 
 // maxObjectLen is how much of a JSON line is gathered. ReplaceAttr finds no keys in the parts of one.
@@ -98,15 +98,15 @@ func (w *Writer) Write(b []byte) (n int, err error) {
 		err = ErrClosed
 	}
 	w.mu.Lock()
-	if !w.split.AtLineStart() || len(b) == 0 || b[len(b)-1] != '\n' {
+	if !w.splitter.AtLineStart() || len(b) == 0 || b[len(b)-1] != '\n' {
 		defer w.mu.Unlock()
-		if w.split.AtLineStart() && w.isIndentedObject(b) {
+		if w.splitter.AtLineStart() && w.isIndentedObject(b) {
 			w.onLine(b, 0)
 			return len(b), err
 		}
-		w.split.Feed(b, w.onLine)
+		w.splitter.Feed(b, w.onLine)
 		if err != nil {
-			w.split.Flush(w.onLine)
+			w.splitter.Flush(w.onLine)
 		}
 		return len(b), err
 	}
@@ -114,7 +114,7 @@ func (w *Writer) Write(b []byte) (n int, err error) {
 	w.mu.Unlock()
 	var stdLevel record.Level
 	if b[0] != '{' {
-		stdLevel = stdlogLevel(4)
+		stdLevel = stdlogLevelFromStack(4)
 	}
 	w.writeFullLines(redactURLs(b), stdLevel)
 	return len(b), err
@@ -142,7 +142,7 @@ func (w *Writer) writeFullLines(b []byte, stdLevel record.Level) {
 		l := w.parseLine(text, false)
 		l.Stack(string(stack))
 		w.submit(l)
-	case hasLevel && (stdlog || isOneEvent(leveled)):
+	case hasLevel && (stdlog || isLineWithStack(leveled)):
 		w.submitParsed(w.parseLeveled(leveled, stdlog), stdlog)
 	case stdlog && w.pub.cfg.ReplaceAttr != nil: // a secret may span lines
 		w.logLine(text, 0, stdlog)
@@ -151,9 +151,9 @@ func (w *Writer) writeFullLines(b []byte, stdLevel record.Level) {
 	}
 }
 
-// isOneEvent reports whether lines that were written together belong together, though they may have been copied from
+// isLineWithStack reports whether lines that were written together belong together, though they may have been copied from
 // anywhere: one line, and nothing but its stack after it.
-func isOneEvent(s parse.Severity) bool {
+func isLineWithStack(s parse.Severity) bool {
 	stack := strings.TrimRight(s.Stack, "\n")
 	last := stack[strings.LastIndexByte(stack, '\n')+1:]
 	lineWithStack := stack != "" && !strings.Contains(s.Message, "\n")
@@ -254,20 +254,20 @@ func (w *Writer) submitParsed(l *encode.Line, stdlog bool) {
 		return
 	}
 	l.SetLevel(max(record.Error, w.opts.Level))
-	if w.pub.admitLine(l, w.opts.Attrs) {
-		w.pub.accept(l, exitCall)
+	if w.pub.prepareOrDropLine(l, w.opts.Attrs) {
+		w.pub.accept(l, originFatalCall)
 	}
 }
 
 func (w *Writer) submit(l *encode.Line) {
-	if w.pub.admitLine(l, w.opts.Attrs) {
-		w.pub.submit(l)
+	if w.pub.prepareOrDropLine(l, w.opts.Attrs) {
+		w.pub.acceptAndFlushIfFatal(l)
 	}
 }
 
-// admitLine adds what a line of text does not have, and reports whether its level lets it through;
+// prepareOrDropLine adds what a line of text does not have, and reports whether its level lets it through;
 // otherwise it frees l.
-func (p *Publisher) admitLine(l *encode.Line, attrs []slog.Attr) bool {
+func (p *Publisher) prepareOrDropLine(l *encode.Line, attrs []slog.Attr) bool {
 	if p.isFiltered(l) {
 		l.Free()
 		return false
@@ -277,7 +277,7 @@ func (p *Publisher) admitLine(l *encode.Line, attrs []slog.Attr) bool {
 }
 
 func (p *Publisher) isFiltered(l *encode.Line) bool {
-	return len(p.levels.table().byLogger) > 0 && !p.levels.admits(string(l.Logger()), l.Level())
+	return len(p.levels.table().byLogger) > 0 && !p.levels.allows(string(l.Logger()), l.Level())
 }
 
 func (p *Publisher) addDefaultAttrs(l *encode.Line, attrs []slog.Attr) {
@@ -290,7 +290,7 @@ func (p *Publisher) addDefaultAttrs(l *encode.Line, attrs []slog.Attr) {
 // CloseTimeout, then returns an [*UnackedError].
 func (w *Writer) Sync() error {
 	w.mu.Lock()
-	w.split.Flush(w.onLine)
+	w.splitter.Flush(w.onLine)
 	w.mu.Unlock()
 	ctx, cancel := w.pub.exitFlushContext()
 	defer cancel()
@@ -326,8 +326,8 @@ func (p *Publisher) Lines(ctx context.Context, r io.Reader, o LineOptions) error
 		TraceWait: o.traceWait,
 		Now:       p.clock.now,
 	}, func(l *encode.Line) {
-		if p.admitLine(l, o.Attrs) {
-			p.emit(l)
+		if p.prepareOrDropLine(l, o.Attrs) {
+			p.acceptWithoutFlush(l)
 		}
 	})
 }
