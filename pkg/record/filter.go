@@ -25,7 +25,7 @@ type Filter struct {
 
 // MatchIdentity reports whether the records of a worker pass the filter's Apps and Workers.
 func (f Filter) MatchIdentity(app, worker string) bool {
-	return matchList(f.Apps, app, glob) && matchList(f.Workers, worker, glob)
+	return matchList(f.Apps, app, matchGlob) && matchList(f.Workers, worker, matchGlob)
 }
 
 // MatchLogger reports whether a logger passes the filter's Loggers.
@@ -78,7 +78,7 @@ func matchDottedName(pattern, name string) bool {
 		}
 	}
 	part, below, deeper := strings.Cut(name, ".")
-	if !glob(head, part) {
+	if !matchGlob(head, part) {
 		return false
 	}
 	switch {
@@ -90,8 +90,8 @@ func matchDottedName(pattern, name string) bool {
 	return matchDottedName(rest, below)
 }
 
-// glob matches a whole name; linear in time but for one level of backtracking, whatever the pattern.
-func glob(pattern, name string) bool {
+// matchGlob matches a whole name; linear in time but for one level of backtracking, whatever the pattern.
+func matchGlob(pattern, name string) bool {
 	p, n := 0, 0
 	star, starEnd := -1, 0 // where the last * is, and how much of the name it has taken
 	for n < len(name) {

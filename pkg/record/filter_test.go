@@ -61,7 +61,7 @@ func TestGlobIsNotExponential(t *testing.T) {
 	for range 5000 {
 		name += "a"
 	}
-	if glob(pattern+"b", name) {
+	if matchGlob(pattern+"b", name) {
 		t.Error("matches")
 	}
 }

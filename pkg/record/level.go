@@ -64,7 +64,7 @@ func ParseLevel(s string) (Level, error) {
 		return Level(l), nil
 	}
 	if n, err := strconv.ParseUint(t, 10, 31); err == nil {
-		if l := levelByNumber(int(n)); l != 0 {
+		if l := levelFromPythonNumber(int(n)); l != 0 {
 			return l, nil
 		}
 	} else if l := parseSlogLevel(t); l != 0 {
@@ -73,9 +73,9 @@ func ParseLevel(s string) (Level, error) {
 	return 0, fmt.Errorf("%q is not a level (trace, debug, info, warn, error, fatal, panic)", jsonline.Clip(s, 64))
 }
 
-// levelByNumber reads Python's numbers. A custom level counts as the named one below it, as
+// levelFromPythonNumber reads Python's numbers. A custom level counts as the named one below it, as
 // logging.Logger.isEnabledFor orders them.
-func levelByNumber(n int) Level {
+func levelFromPythonNumber(n int) Level {
 	if n <= 0 || n > 100 {
 		return 0
 	}

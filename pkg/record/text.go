@@ -148,15 +148,15 @@ func (v *recordView) parse(dst []field, line []byte) ([]field, bool) {
 			break
 		}
 		key = jsonline.Unescape(key)
-		if !v.set(key, value) {
+		if !v.setReserved(key, value) {
 			dst = append(dst, field{key, value})
 		}
 	}
 	return dst, s.ErrText == "" && s.Offset == end
 }
 
-// set takes the value of a key of ours, and reports false for any other.
-func (v *recordView) set(key, value []byte) bool {
+// setReserved takes the value of a key of ours, and reports false for any other.
+func (v *recordView) setReserved(key, value []byte) bool {
 	switch string(key) {
 	case "time":
 		if t, err := time.Parse(time.RFC3339Nano, jsonline.Text(value)); err == nil {

@@ -30,8 +30,8 @@ func (v *recordView) appendMessage(dst []byte, fields []field) []byte {
 	return appendEscaped(dst, msg, false)
 }
 
-// startsWithWord reports whether a message begins with an ordinary word, as most do, and so has no head.
-func startsWithWord(msg, logger []byte) bool {
+// startsWithProse reports whether a message begins with an ordinary word, as most do, and so has no head.
+func startsWithProse(msg, logger []byte) bool {
 	n := 0
 	if len(msg) > 0 && 'A' <= msg[0] && msg[0] <= 'Z' {
 		n = 1
@@ -48,17 +48,17 @@ func startsWithWord(msg, logger []byte) bool {
 }
 
 func (v *recordView) appendWithoutHead(dst, msg []byte, fields []field) ([]byte, bool) {
-	if startsWithWord(msg, v.logger) {
+	if startsWithProse(msg, v.logger) {
 		return dst, false
 	}
 	if _, _, ok := textline.CutPair(msg); ok {
 		return v.appendLogfmt(dst, msg, fields)
 	}
-	return v.appendColumns(dst, v.withoutFieldColumn(msg, fields))
+	return v.appendWithoutHeadColumns(dst, v.trimRedundantJSONSuffix(msg, fields))
 }
 
-// withoutFieldColumn cuts the JSON object that ends a line of zap's console format, if the record has it as fields.
-func (v *recordView) withoutFieldColumn(msg []byte, fields []field) []byte {
+// trimRedundantJSONSuffix cuts the JSON object that ends a line of zap's console format, if the record has it as fields.
+func (v *recordView) trimRedundantJSONSuffix(msg []byte, fields []field) []byte {
 	tab := bytes.LastIndexByte(msg, '\t')
 	if tab < 0 {
 		return msg
@@ -85,7 +85,7 @@ func (v *recordView) appendLogfmt(dst, msg []byte, fields []field) (_ []byte, re
 			return appendEscaped(dst, rest, false), redundant
 		case p.StandardKey() == "msg":
 			dst = append(appendEscaped(dst, p.Value(), false), ' ')
-		case v.hasPair(p, fields):
+		case v.isRedundantPair(p, fields):
 			redundant = true
 		default:
 			dst = append(appendEscaped(dst, msg[:len(p.Key)+1+len(p.Raw)], false), ' ')
@@ -94,7 +94,7 @@ func (v *recordView) appendLogfmt(dst, msg []byte, fields []field) (_ []byte, re
 	}
 }
 
-func (v *recordView) hasPair(p textline.Pair, fields []field) bool {
+func (v *recordView) isRedundantPair(p textline.Pair, fields []field) bool {
 	value := p.Value()
 	same := func(json []byte) bool { return json != nil && bytes.Equal(unquote(json), value) }
 	if v.matchesHeadValue(p.StandardKey(), value) || same(v.reservedValue(p.Key)) {
@@ -114,7 +114,7 @@ func (v *recordView) matchesHeadValue(slot string, value []byte) bool {
 	case "time":
 		return v.matchesRecordTime(value)
 	case "level":
-		return v.hasLevel(value)
+		return v.matchesLevel(value)
 	case "logger":
 		return bytes.Equal(value, v.logger)
 	}
@@ -137,8 +137,8 @@ func (v *recordView) reservedValue(key []byte) []byte {
 // maxHeadItems is how many times and names a head may have.
 const maxHeadItems = 7
 
-// appendColumns appends a line without the time, level and logger of its head. Other names in it, such as a thread's, stay.
-func (v *recordView) appendColumns(dst, msg []byte) ([]byte, bool) {
+// appendWithoutHeadColumns appends a line without the time, level and logger of its head. Other names in it, such as a thread's, stay.
+func (v *recordView) appendWithoutHeadColumns(dst, msg []byte) ([]byte, bool) {
 	var (
 		hasTime, level, logger bool
 		rest                   []byte // of the message, after the last item that is left out
@@ -169,7 +169,7 @@ head:
 			level = true
 		case !logger && v.isLoggerItem(item, after, level):
 			logger, redundant = true, true
-		case !hasTime && !bracketed, level && isProse(item, after):
+		case !hasTime && !bracketed, level && isProseWord(item, after):
 			break head // the message has begun
 		}
 		b = after
@@ -200,25 +200,25 @@ head:
 // isLevelItem reports whether the first n bytes of b, a part of msg, are the record's level in the place of one.
 func (v *recordView) isLevelItem(msg, b []byte, n int, hasTime bool) bool {
 	switch {
-	case !v.hasLevel(b[:n]):
+	case !v.matchesLevel(b[:n]):
 		return false
 	case n < 3: // "[W 2026-12-22 10:00:00]"
 		return msg[0] == '[' && len(b) == len(msg)-1
 	case b[n-1] <= 'Z':
-		return hasTime || isDelimited(b[n:]) || len(b) < len(msg)
+		return hasTime || startsWithDelimiter(b[n:]) || len(b) < len(msg)
 	}
-	return (hasTime || isBracket(msg[0])) && isDelimited(b[n:]) // "error: no such file" is a sentence
+	return (hasTime || isBracket(msg[0])) && startsWithDelimiter(b[n:]) // "error: no such file" is a sentence
 }
 
 // isLoggerItem reports whether item is the record's logger. After the level it must be set apart from the text after it.
 func (v *recordView) isLoggerItem(item, after []byte, afterLevel bool) bool {
-	return bytes.Equal(item, v.logger) && (!afterLevel || isDelimited(after))
+	return bytes.Equal(item, v.logger) && (!afterLevel || startsWithDelimiter(after))
 }
 
-// isProse reports whether item is a word of a sentence: it is not set apart, and does not begin like a number.
-func isProse(item, after []byte) bool { return !isDelimited(after) && item[0] > '9' }
+// isProseWord reports whether item is a word of a sentence: it is not set apart, and does not begin like a number.
+func isProseWord(item, after []byte) bool { return !startsWithDelimiter(after) && item[0] > '9' }
 
-func (v *recordView) hasLevel(word []byte) bool { return Level(jsonline.LevelOf(word)) == v.level }
+func (v *recordView) matchesLevel(word []byte) bool { return Level(jsonline.LevelOf(word)) == v.level }
 
 // matchesRecordTime reports whether a time is the record's. One without a zone is taken for it if it differs by less than a minute
 // in some zone: such a record has the time at which its line arrived.
@@ -271,8 +271,8 @@ func itemLen(b []byte) int {
 	return len(b)
 }
 
-// isDelimited reports whether b begins with more than the space between two words.
-func isDelimited(b []byte) bool {
+// startsWithDelimiter reports whether b begins with more than the space between two words.
+func startsWithDelimiter(b []byte) bool {
 	if len(b) < 2 {
 		return false
 	}

@@ -18,7 +18,7 @@ func appendTextFast(dst, line []byte) ([]byte, bool) {
 	}
 	i := jsonline.PlainEnd(line, h.RestOffset+len(msgOpen))
 	msg := line[h.RestOffset+len(msgOpen) : i]
-	if i >= tail || line[i] != '"' || !startsWithWord(msg, h.Logger) {
+	if i >= tail || line[i] != '"' || !startsWithProse(msg, h.Logger) {
 		return nil, false
 	}
 	dst = append(append(dst, h.Time[:len("2006-01-02T15:04:05.000000")]...), 'Z', ' ')
@@ -70,8 +70,8 @@ func scanBareTrailer(line []byte) (worker []byte, start int) {
 	return worker, len(rest)
 }
 
-// bareBytes marks the bytes that need neither quotes in text nor an escape in JSON.
-var bareBytes = func() (is [256]bool) {
+// isBareByte marks the bytes that need neither quotes in text nor an escape in JSON.
+var isBareByte = func() (is [256]bool) {
 	for c := range utf8.RuneSelf {
 		is[c] = isBareWord([]byte{byte(c)})
 	}
@@ -79,7 +79,7 @@ var bareBytes = func() (is [256]bool) {
 }()
 
 func bareWordEnd(b []byte, i int) int {
-	for i < len(b) && bareBytes[b[i]] {
+	for i < len(b) && isBareByte[b[i]] {
 		i++
 	}
 	return i
@@ -87,7 +87,7 @@ func bareWordEnd(b []byte, i int) int {
 
 func bareSuffixStart(b []byte) int {
 	i := len(b)
-	for i > 0 && bareBytes[b[i-1]] {
+	for i > 0 && isBareByte[b[i-1]] {
 		i--
 	}
 	return i
