@@ -54,7 +54,7 @@ func (e programEnding) records() int {
 }
 
 // However the README's programs end, the reason is kept.
-func TestEveryExitReasonIsKept(t *testing.T) {
+func TestEveryExitReasonIsLogged(t *testing.T) {
 	t.Parallel()
 	master, worker := buildWithEndings(t, "master"), buildWithEndings(t, "worker")
 	fromEnv := buildWithEndings(t, "testdata/fromenv")

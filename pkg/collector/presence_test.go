@@ -60,7 +60,7 @@ func TestSilentWorkerIsReportedVanished(t *testing.T) {
 	r.expectRecords(wire.MsgReappeared, 2)
 }
 
-func TestHeartbeatShowsALostTail(t *testing.T) {
+func TestHeartbeatRevealsLostTrailingRecords(t *testing.T) {
 	r, p := jsonRig(t), publisherWithRecords("w1", 5)
 	r.startHeartbeats(p)
 	r.heartbeat(p, 5)

@@ -210,7 +210,7 @@ func TestReusedStreamSeqsLoseNothing(t *testing.T) {
 
 // A new log first sees a run in its middle. If the stream was deleted while the collector ran, the beginning is lost. If
 // not, an earlier log may have it. Either way the log reports the gap.
-func TestNewLogReportsMissingStartOfRun(t *testing.T) {
+func TestFreshLogReportsMissingStartOfRun(t *testing.T) {
 	for _, deleted := range []bool{false, true} {
 		t.Run(fmt.Sprint("deleted=", deleted), func(t *testing.T) {
 			r := newStreamRig(t)

@@ -99,7 +99,7 @@ func TestLostJournalMakesVerdictUnproven(t *testing.T) {
 	r.restart().restart().expect(counts{verdict.Unproven: 1})
 }
 
-func TestEvictionKeepsTheCounts(t *testing.T) {
+func TestRunEvictionPreservesTotals(t *testing.T) {
 	for _, closed := range []bool{true, false} {
 		r, idle := jsonRig(t).restart(), publisherWithRecords("idle", 1)
 		r.maxRuns = 128

@@ -115,7 +115,7 @@ func TestDirYieldsGapsForMissingRecords(t *testing.T) {
 	l.expect(durable, "gap B7")
 }
 
-func TestDirResumesAnywhere(t *testing.T) {
+func TestDurableDirConsumerResumesAtAnyRecord(t *testing.T) {
 	t.Parallel()
 	r, l := rand.New(rand.NewPCG(1, 2)), newFileLog(t)
 	l.write("")

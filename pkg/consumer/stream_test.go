@@ -291,7 +291,7 @@ func TestDirectFilterOnPartitioningServer(t *testing.T) {
 	expectNext(t, c, "w1 1", "cron 0", "w1 2")
 }
 
-func TestStreamCommit(t *testing.T) {
+func TestStreamConsumerResumesFromCommit(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, nil)
 	makeStream(t, s)

@@ -192,7 +192,7 @@ func TestWrongTokenIsRefused(t *testing.T) {
 	g.connect("w1", token)
 }
 
-func TestTokenFileIsAuthoritative(t *testing.T) {
+func TestChangingTokenFileRevokesOldToken(t *testing.T) {
 	for name, change := range map[string]func(path string) error{
 		"deleted": os.Remove,
 		"rotated": func(path string) error { return os.WriteFile(path, []byte("w1.another\n"), 0o600) },

@@ -70,7 +70,7 @@ func TestCommandLogsCrashesOfCProgram(t *testing.T) {
 	}
 }
 
-func TestCommandStreamsAndMisuse(t *testing.T) {
+func TestCommandStdoutCaptureAndUsageErrors(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
@@ -376,7 +376,7 @@ func TestErrorFlushIsRateLimitedPerCallSite(t *testing.T) {
 }
 
 // Only the first error of an outage waits, and the first one after it waits again.
-func TestErrorCallsBlockOncePerOutage(t *testing.T) {
+func TestLoggingAnErrorBlocksOncePerOutage(t *testing.T) {
 	t.Parallel()
 	console, blocked := io.Pipe()
 	defer console.Close()

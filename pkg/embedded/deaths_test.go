@@ -11,7 +11,7 @@ import (
 )
 
 // Each way in which a worker may end, and what is logged for it.
-func TestWorkerEndingsAreLogged(t *testing.T) {
+func TestEachKindOfWorkerExitIsLogged(t *testing.T) {
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
 	one := func(name, role string, end func(*testutil.Child)) (pid int, all []entry, st *os.ProcessState) {

@@ -89,7 +89,7 @@ func TestFromEnv(t *testing.T) {
 	testutil.Must(t, next.Close(t.Context()))
 }
 
-func TestStartNamesIgnoredVariablesAndHidesSecrets(t *testing.T) {
+func TestStartReportsIgnoredVariablesAndHidesSecrets(t *testing.T) {
 	var diagnostics strings.Builder
 	cfg := testConfig(t.TempDir())
 	cfg.ConsoleErr = &diagnostics

@@ -290,7 +290,7 @@ func TestWorkerEnvOverridesNATSVariables(t *testing.T) {
 }
 
 // "logbraid stats" and "logbraid healthcheck" find every master by its log directory.
-func TestMasterServesStatusByDirectory(t *testing.T) {
+func TestMasterStatusIsReachableViaLogDirectory(t *testing.T) {
 	needs.Sockets(t)
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))

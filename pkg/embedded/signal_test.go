@@ -15,7 +15,7 @@ import (
 )
 
 // A worker that a signal has stopped is logged at info, so no other cause may be mistaken for a signal.
-func TestStopCauseIsNotMistakenForSignal(t *testing.T) {
+func TestOtherCancelCausesAreNotMistakenForSignal(t *testing.T) {
 	signalled, stop := ossignal.NotifyContext(t.Context(), syscall.SIGUSR1)
 	defer stop()
 	testutil.Must(t, syscall.Kill(os.Getpid(), syscall.SIGUSR1))

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestRestartsBackOff(t *testing.T) {
+func TestServerRestartsBackOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var b restartBackoff
 		for range 2 { // the second fault comes after a minute without one

@@ -11,7 +11,7 @@ import (
 )
 
 // Drops are reported even if the process is killed before it can report them.
-func TestKilledWhileShedding(t *testing.T) {
+func TestDropsAreReportedAfterKill(t *testing.T) {
 	b := startServer(t)
 	dir := t.TempDir()
 	w := start(t, "shed", dir, b.url())

@@ -26,7 +26,7 @@ func listedTasks() (fields []string) {
 	return fields
 }
 
-func TestDoFields(t *testing.T) {
+func TestDoAddsFieldsToTaskAndRecords(t *testing.T) {
 	var console bytes.Buffer
 	p, err := New(Config{Console: &console, ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 		if a.Key == "password" {

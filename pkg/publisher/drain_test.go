@@ -259,7 +259,7 @@ func TestCloseWaitsForLeftoverBuffers(t *testing.T) {
 }
 
 // Each sibling dies only after the previous one's buffer was delivered, so at least the second needs another scan.
-func TestRunningWorkerDrainsNewLeftovers(t *testing.T) {
+func TestRunningWorkerDrainsDeadSiblingsBuffers(t *testing.T) {
 	b := startServer(t)
 	sent := make(chan string, 100)
 	c := startCollector(t, b, func(_ int, batch wire.Batch, _ []byte) action {
@@ -350,7 +350,7 @@ func TestCloseAbandonsStalledDrain(t *testing.T) {
 }
 
 // Only the damaged records are lost. The damage is reported, and the file is kept.
-func TestDrainDamaged(t *testing.T) {
+func TestDrainSalvagesDamagedBuffer(t *testing.T) {
 	b := startServer(t)
 	dir := t.TempDir()
 	w := start(t, "log and exit", dir, b.url())

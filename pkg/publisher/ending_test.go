@@ -161,7 +161,7 @@ func TestUnsavedRecordsFallBackToConsole(t *testing.T) {
 	})
 }
 
-func TestSetDefaultKeepsOwnership(t *testing.T) {
+func TestSetDefaultLeavesCloseToCaller(t *testing.T) {
 	early := fromEnv()
 	defer early.Close(t.Context())
 	b := startServer(t)

@@ -54,7 +54,7 @@ func TestLoggerWith(t *testing.T) {
 	testutil.CheckFields(t, got[1], map[string]any{"logger": "etl", "a": "1", "b": nil})
 }
 
-func TestCallerIsWhereTheProgramLogs(t *testing.T) {
+func TestCallerFieldIsTheCallSite(t *testing.T) {
 	p, c := newCapture(t, Config{Caller: true})
 	p.Logger("").Info("m")
 	p.Logger("").Log(record.Info, "m")

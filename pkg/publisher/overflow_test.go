@@ -133,7 +133,7 @@ func TestBlockTimeoutOncePerOutage(t *testing.T) {
 }
 
 // As long as acknowledgements keep arriving, nothing is dropped: calls are slowed to the collector's rate.
-func TestBlockIsBackPressure(t *testing.T) {
+func TestOverflowBlockAppliesBackpressure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHarness(t, "block")
 		h.fill()
@@ -193,7 +193,7 @@ func TestBlockedCallsResumeInOrder(t *testing.T) {
 	})
 }
 
-func TestBlockEndsWithClose(t *testing.T) {
+func TestCloseUnblocksLogCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHarness(t, "block")
 		h.fill()
@@ -331,7 +331,7 @@ func TestSealWaitsUntilRejectionIsReported(t *testing.T) {
 	}
 }
 
-func TestTooLongForTheBuffer(t *testing.T) {
+func TestRecordLargerThanBufferIsDropped(t *testing.T) {
 	h := newHarness(t, "block")
 	testutil.Must(t, h.put(record.Error, make([]byte, 65<<10)))
 	h.reportDrops()

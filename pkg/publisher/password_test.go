@@ -58,7 +58,7 @@ func TestURLPasswordIsRedacted(t *testing.T) {
 	}
 }
 
-func TestTextThatOnlyLooksLikeAPassword(t *testing.T) {
+func TestPasswordLookalikesAreNotRedacted(t *testing.T) {
 	for _, text := range []string{
 		"ann@example.com", "@", "a:b@c", "https://ann@example.com:8080/", "https://example.com:8080/@ann", "http://a:80?to=ann@example.com",
 		"docker://alpine:3@sha256:ab12", `"http://a:80\nann@example.com"`, `["http://a:80","ann@example.com"]`,

@@ -114,7 +114,7 @@ func FuzzPrinted(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text, fields string, mode byte) { checkPrinted(t, text, fields, mode) })
 }
 
-func TestLineKeepsItsKeysBesideConstantFields(t *testing.T) {
+func TestLineFieldsTakePrecedenceOverConstantFields(t *testing.T) {
 	p, c := newCapture(t, Config{Fields: "stack=prod trial=17 fold=3"})
 	fmt.Fprintln(p.Writer(LineOptions{}), `{"msg":"m","trial":3,"fold":3,"stack":"trace"}`)
 	testutil.CheckFields(t, c.one(t, p), map[string]any{"stack": "trace", "fields.stack": "prod", "trial": "3", "trial#2": "17", "fold": "3", "fold#2": nil})

@@ -252,7 +252,7 @@ func TestOverflowSheds(t *testing.T) {
 }
 
 // With OVERFLOW=shed a program does not block in an outage, whatever level it logs at.
-func TestFatalRecordsInAnOutage(t *testing.T) {
+func TestFatalRecordsDoNotBlockWithOverflowShed(t *testing.T) {
 	t.Parallel()
 	b := startServer(t)
 	cfg := config(b)

@@ -53,7 +53,7 @@ func TestLogrusUsesStringAsItsFormatterWould(t *testing.T) {
 	testutil.CheckFields(t, c.one(t, p), map[string]any{"c": "21"})
 }
 
-func TestLogrusLaterHooksAndFormatters(t *testing.T) {
+func TestLogrusHooksAndFormattersAddedAfterInstall(t *testing.T) {
 	var warnings bytes.Buffer
 	p, c := newCapture(t, Config{Diagnostics: newWarnLogger(&warnings)})
 	l, out := newLogrus()
@@ -79,7 +79,7 @@ func TestLogrusLaterHooksAndFormatters(t *testing.T) {
 	}
 }
 
-func TestReplaceAttrThatChangesNothing(t *testing.T) {
+func TestNoOpReplaceAttrPreservesValues(t *testing.T) {
 	p, c := newCapture(t, Config{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 		return slog.String(a.Key, strings.ReplaceAll(a.Value.String(), "t0p", "***"))
 	}})

@@ -50,7 +50,7 @@ func logField(p *Publisher) map[string]func(key string, v any) {
 	}
 }
 
-func TestStackInAField(t *testing.T) {
+func TestStackIsExtractedFromFields(t *testing.T) {
 	p, c := newCapture(t, Config{})
 	dump := debug.Stack()
 	encoded := base64.StdEncoding.EncodeToString(dump)

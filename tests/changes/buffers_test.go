@@ -13,7 +13,7 @@ import (
 
 // A cron job is killed on every start, while the server is unreachable. Each of its buffers takes only a few KiB of disk,
 // and is removed once delivered.
-func TestKilledStartsDoNotFillTheDisk(t *testing.T) {
+func TestBuffersOfKilledRunsDoNotFillDisk(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, "direct", "app", "")
 	buffers := t.TempDir()

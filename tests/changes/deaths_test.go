@@ -84,7 +84,7 @@ func deaths(t *testing.T, dir string, of map[int]logRecord) map[int]logRecord {
 }
 
 // Master and workers are killed, and started again at once under the same names.
-func TestKilledJobReportsEachDeath(t *testing.T) {
+func TestRestartLogsEachDeathOfKilledJob(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	first := job(t, dir, "while kill -0 $PPID 2>/dev/null; do sleep 0.1; done")

@@ -25,7 +25,7 @@ func (r *rig) copy(from, to string) {
 }
 
 // An old backup of .logbraid is restored beside the current log. The log files take precedence.
-func TestStateFromBackup(t *testing.T) { harness.EachDelivery(t, stateFromBackup) }
+func TestLogFilesOverrideRestoredState(t *testing.T) { harness.EachDelivery(t, stateFromBackup) }
 
 func stateFromBackup(t *testing.T, delivery string) {
 	for _, options := range []string{"", "?rotate=200KiB&compress=gzip"} {

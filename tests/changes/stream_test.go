@@ -81,7 +81,7 @@ func (r *rig) awaitPurgeCheck() {
 }
 
 // A new log directory starts with the messages that the stream still holds, and reports no loss.
-func TestNewLogReadsExistingStream(t *testing.T) {
+func TestFreshLogReadsExistingStream(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, "stream", "app", "", "--fsync", "always")
 	w := r.worker("w1")

@@ -71,7 +71,7 @@ func TestVerdictOfRandomDamage(t *testing.T) {
 }
 
 // These seeds have rare steps that a short run does not reach.
-func TestVerdictOfRareDamage(t *testing.T) {
+func TestVerdictOfDamageWithFixedSeeds(t *testing.T) {
 	t.Parallel()
 	for name, seed := range map[string]int{
 		"a file of logrotate's outlives the loss's time":       1204,

@@ -16,7 +16,7 @@ import (
 
 // The shipped storage settings, watchdog and Kubernetes probe, with busybox as in the NATS image. The test restarts the server
 // as Docker would; tests/compose does it all in containers.
-func TestServerOnAFullDisk(t *testing.T) {
+func TestNATSWatchdogAndProbeOnFullDisk(t *testing.T) {
 	long.Costly(t)
 	need(t, "busybox")
 	if err := harness.CanMount(); err != nil {

@@ -94,7 +94,7 @@ func TestEveryCommandReadsTheDirectorySettingAlike(t *testing.T) {
 	}
 }
 
-func TestPrintedLogIsNotAJobStart(t *testing.T) {
+func TestPrintingAnotherLogAddsNoJob(t *testing.T) {
 	s := newTerminal(t)
 	s.run(`embedded --dir a -- seq 5; embedded --dir b -- sh -c 'echo ERROR early failure; cat a/app.jsonl'`)
 	var jobs []struct{ Errors int }
@@ -116,7 +116,7 @@ func TestDeletedFilesWarnOnlyIfNotExported(t *testing.T) {
 	}
 }
 
-func TestZeroedStreamMarkIsTolerated(t *testing.T) {
+func TestZeroedReaderNameFileIsTolerated(t *testing.T) {
 	s := newTerminal(t)
 	out := s.run(`embedded --delivery stream -- true; head -c 14 /dev/zero >logs/.logbraid/mark
 		embedded --delivery stream -- echo second; collector verify logs; collector logs --grep second`)

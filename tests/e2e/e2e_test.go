@@ -15,7 +15,7 @@ func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
 
 // Eight workers, through each front end, some of them with several goroutines: the log has all of their records, in the order of each
 // goroutine.
-func TestEightWorkers(t *testing.T) {
+func TestConcurrentWorkersAreLoggedCompletelyInOrder(t *testing.T) {
 	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		records := long.Or(4_000, 40_000)
 		r := harness.Embedded(t, harness.MasterSpec{Delivery: delivery})

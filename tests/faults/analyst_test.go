@@ -78,7 +78,7 @@ func analystMain(r *harness.Role) error {
 
 // While two workers log, one analyst is slow, one is stopped until the server disconnects it, and one is killed. The
 // survivors get an exact count of the records that they missed, and the log is unaffected.
-func TestStalledConsumersCountGaps(t *testing.T) {
+func TestStalledConsumersCountMissedRecords(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
 	server := harness.StartServer(t, harness.ServerSpec{Config: "max_pending: 8MB\nwrite_deadline: \"2s\"\n"})

@@ -16,12 +16,12 @@ import (
 //
 // The measure uses the order of the log, not a clock: a worker's share of the lines between its first and last record. The
 // ideal is a quarter. CPU scheduling lowers that, and can starve one process for a while, so the test uses the median of the
-// three. Without fairness each would get a twentieth. TestQueueTakesInOrderWithinBounds shows that the queue starves no
+// three. Without fairness each would get a twentieth. TestQueueTakeKeepsOrderAndByteLimit shows that the queue starves no
 // single worker.
 //
 // In direct delivery the collector serves the publishers round-robin. In stream delivery the server in effect does, since
 // each publisher has one batch in flight and the log follows the order of the stream.
-func TestOnePublisherFloods(t *testing.T) { harness.EachDeliverySerial(t, flood) } // not in parallel: other tests would compete for the CPUs
+func TestFloodingPublisherDoesNotStarveOthers(t *testing.T) { harness.EachDeliverySerial(t, flood) } // not in parallel: other tests would compete for the CPUs
 
 func flood(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})

@@ -92,7 +92,7 @@ func TestJoinThreeHosts(t *testing.T) {
 }
 
 // The records that a refused worker has buffered are delivered by the next worker that has a valid token.
-func TestJoinRefusals(t *testing.T) {
+func TestRecordsOfRefusedJoinAreDeliveredLater(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
 	h := newHosts(t, "m", "a")

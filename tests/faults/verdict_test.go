@@ -176,7 +176,7 @@ func (r *verdictRig) requestJetStream(api, request string) {
 }
 
 // Workers may outlive a collector, so open runs do not make it fail. It does report them, since it has not seen them end.
-func TestVerdictNamesOpenRuns(t *testing.T) {
+func TestVerdictReportsOpenRuns(t *testing.T) {
 	t.Parallel()
 	r := newVerdictRig(t, "direct", "")
 	w := r.worker(r.server.URL, "w1", 1)

@@ -27,8 +27,8 @@ type outcome struct {
 	code                         int
 }
 
-// TestLinkedLibraryKeepsWhatWrapperLogs runs each program alone, printed through "logbraid run", and linked.
-func TestLinkedLibraryKeepsWhatWrapperLogs(t *testing.T) {
+// TestLinkedPublisherLogsSameRecordsAsWrapper runs each program alone, printed through "logbraid run", and linked.
+func TestLinkedPublisherLogsSameRecordsAsWrapper(t *testing.T) {
 	logbraid := harness.Program(t, "logbraid")
 	wrapped := []string{logbraid, "run", "--quiet", "--handler", "json://logs/app.jsonl", "--", os.Args[0]}
 	for name, p := range programs {

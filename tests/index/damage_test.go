@@ -16,7 +16,7 @@ import (
 )
 
 // The files of the other jobs are damaged in a way that only decompression detects.
-func TestOneJobDecompressesOnlyItsFiles(t *testing.T) {
+func TestJobQueryDecompressesOnlyThatJobsFiles(t *testing.T) {
 	h := newHistory(t, 1)
 	for range 3 {
 		h.sh(`seq 8000 | "$1" run -q --handler 'json://logs/app.jsonl?rotate=400KiB' -- awk '{print "WARNING:etl:" rand()}' >/dev/null`, h.program)

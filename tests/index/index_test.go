@@ -25,14 +25,14 @@ var (
 
 func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
 
-func TestSampledAnswersEqualFullScan(t *testing.T) {
+func TestSampledIndexedQueriesMatchFullScan(t *testing.T) {
 	long.Costly(t)
 	h := newHistory(t, *seed)
 	h.brief = true
 	h.play()
 }
 
-func TestAnswersEqualFullScan(t *testing.T) {
+func TestIndexedQueriesMatchFullScan(t *testing.T) {
 	long.Full(t)
 	for s := *seed; s < *seed+*histories; s++ {
 		t.Run(fmt.Sprint("seed ", s), func(t *testing.T) { newHistory(t, s).play() })

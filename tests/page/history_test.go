@@ -132,7 +132,7 @@ func TestStatusPageOfFinishedLog(t *testing.T) {
 }
 
 // A master that is killed leaves no error record.
-func TestJobThatDied(t *testing.T) {
+func TestStatusPageShowsKilledJob(t *testing.T) {
 	b, dir := open(t), t.TempDir()
 	const start = `{"time":"2020-03-10T03:0%d:00.000000000Z","level":"info","logger":"logbraid","msg":"logbraid collector started","command":%q,` +
 		`"app":"logbraid","worker":"collector","run":%q,"seq":1}` + "\n"
@@ -148,7 +148,7 @@ func TestJobThatDied(t *testing.T) {
 }
 
 // A month of nights, with more error groups and workers than the side panel has room for.
-func TestOldTimesHaveTheirDate(t *testing.T) {
+func TestOldTimestampsIncludeDate(t *testing.T) {
 	b, dir := open(t), t.TempDir()
 	const line = `{"time":"2020-03-%02dT02:00:00.000000000Z","level":"error","logger":"etl.step%d","msg":"disk full","app":"etl","worker":"w%[2]d","run":"R%09[2]d","seq":1}` + "\n"
 	var log []byte

@@ -70,7 +70,7 @@ func TestSuspendedMasterDelaysNoStart(t *testing.T) {
 	j.shell("logbraid verify")
 }
 
-func TestArgumentsAreLoggedOnRequest(t *testing.T) {
+func TestArgumentsAreLoggedOnlyWithLogArgs(t *testing.T) {
 	j := newJob(t)
 	j.write("load.sh", "")
 	j.shell(`logbraid run -- sh load.sh --key secret`)

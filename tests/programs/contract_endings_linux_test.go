@@ -169,7 +169,7 @@ func (c *cell) everyEnding() {
 }
 
 // Each case has a log of its own, since "errors" gives no all-clear for a part of one.
-func TestErrorsReportsSuccessOnlyWithExitStatus(t *testing.T) {
+func TestErrorsCommandNeedsExitStatusToReportSuccess(t *testing.T) {
 	t.Parallel()
 	const unseen = "no warnings or errors; the exit status of 1 job is not in the log"
 	for way, want := range map[string]string{"run": "nothing went wrong", "main": "nothing went wrong", "go": unseen, "python": unseen} {

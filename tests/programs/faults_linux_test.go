@@ -104,7 +104,7 @@ func TestWrappedPowerCut(t *testing.T) {
 }
 
 // On btrfs, a store to a mapped page needs new space. The program must go on, and its tasks must still be named.
-func TestContextOnFullDiskThatCopiesOnWrite(t *testing.T) {
+func TestPythonTaskTrackingSurvivesFullDiskThatCopiesOnWrite(t *testing.T) {
 	j := newScript(t)
 	disk := harness.MountBtrfs(t)
 	j.env = append(j.env, "TMPDIR="+disk)

@@ -80,7 +80,7 @@ func TestTracebackIsNotAttachedToPreviousRecord(t *testing.T) {
 	}
 }
 
-func TestPrintsOfKilledProcess(t *testing.T) {
+func TestStdoutOfKilledPythonIsLogged(t *testing.T) {
 	j := newJob(t)
 	p := j.start("--", j.python("sys"), "-c", "import os\nfor i in range(50): print('row', i)\nos.kill(os.getpid(), 9)")
 	j.equal("exit code", p.Wait(), 137)

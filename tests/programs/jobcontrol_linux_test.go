@@ -45,7 +45,7 @@ func TestIgnoredCtrlZStopsNothing(t *testing.T) {
 	})
 }
 
-func TestSuspendByProcessID(t *testing.T) {
+func TestSIGTSTPToWrapperSuspendsCommand(t *testing.T) {
 	j := newJob(t)
 	shell, terminal := j.atPrompt(j.logbraid("run", "--quiet", "--"),
 		`echo $$ $PPID >pids; echo $((6*7)); until [ -e go ] || ! [ -e job.sh ]; do :; done; echo $((7*8)) back`)

@@ -174,7 +174,7 @@ func TestTasksOfRemoteMasterAreListed(t *testing.T) {
 	})
 }
 
-func TestWorkersDoNotWaitOutAnOutage(t *testing.T) {
+func TestWorkerExitDoesNotBlockDuringOutage(t *testing.T) {
 	c := newCell(t, entry{launcher: "main", location: remoteLog})
 	server := harness.StartServer(t, harness.ServerSpec{})
 	server.Kill()

@@ -72,7 +72,7 @@ for seed in range(10): child(lambda: play(seed))
 	j.equal("records", len(j.log()), open)
 }
 
-func TestTasksBeyondTheTableAreCounted(t *testing.T) {
+func TestTasksOverTheLimitAreCounted(t *testing.T) {
 	j := newScript(t)
 	j.script(crashPrelude + `
 import contextvars

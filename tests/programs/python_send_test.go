@@ -129,7 +129,7 @@ func TestScriptSurvivesServerOutage(t *testing.T) {
 }
 
 // A directory in the call or a flag wins, with one notice. A wrapper wins over both.
-func TestDirectoryOverridesServer(t *testing.T) {
+func TestExplicitLogDirOverridesNATSURL(t *testing.T) {
 	j := newScript(t)
 	server := "LOGBRAID_NATS_URL=" + harness.StartServer(t, harness.ServerSpec{}).URL
 	notice := regexp.MustCompile(`^logbraid: LOGBRAID_NATS_URL is not used: the log is written to .*logs\n`)
@@ -149,7 +149,7 @@ if __name__ == "__main__":
 	j.equal("log", j.log().messages(), "local|wrapped")
 }
 
-func TestPythonModuleKnowsServerVariables(t *testing.T) {
+func TestPythonServerVariablesMatchGo(t *testing.T) {
 	j := newScript(t)
 	p := j.script("from logbraid import _master\nprint(*_master.SERVER_VARIABLES)")
 	j.equal("variables", strings.TrimSpace(p.Stdout()), strings.Join(destination.ServerVariables(), " "))
@@ -177,7 +177,7 @@ while not select.select([sys.stdin], [], [], 0.01)[0]: logbraid.debug("filtered"
 }
 
 // A token that is exported for srun to carry is in use, although the log is local.
-func TestOwnJoinTokenGetsNoNotice(t *testing.T) {
+func TestOwnJoinTokenIsNotReportedUnused(t *testing.T) {
 	long.Costly(t)
 	j := newScript(t)
 	j.joinableMaster()

@@ -60,7 +60,7 @@ func TestRunExitCodes(t *testing.T) {
 	j.equal("reports in "+stderr, strings.Count(stderr, "logbraid: incomplete: "), 2)
 }
 
-func TestRunFullDisk(t *testing.T) {
+func TestRunFailsWhenStdoutDeviceIsFull(t *testing.T) {
 	j := newJob(t)
 	if _, err := os.Stat("/dev/full"); err != nil {
 		t.Skip("no /dev/full on this machine")

@@ -87,7 +87,7 @@ func TestJobsShareADirectory(t *testing.T) {
 }
 
 // A job that ends while the master is suspended has old counts of its records. None of them is lost.
-func TestSharedJobEndsUnderASuspendedMaster(t *testing.T) {
+func TestJobExitLosesNothingWhileSharedMasterIsSuspended(t *testing.T) {
 	j := newJob(t)
 	first := j.printer("a")
 	j.jobID("a")

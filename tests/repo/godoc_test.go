@@ -43,7 +43,7 @@ func TestGoReferenceLinksToTheManual(t *testing.T) {
 }
 
 // go doc sorts names alphabetically, deprecated ones included, so each package comment lists the main ones.
-func TestPackageCommentsListTheMainNames(t *testing.T) {
+func TestPackageCommentsListKeyIdentifiers(t *testing.T) {
 	dirs, _ := filepath.Glob("../../pkg/*")
 	overview, err := os.ReadFile("../../doc.go")
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 )
 
 // Without the common start, tests inherit settings and ignored signals from their shell, and guard hides panics from them.
-func TestPackagesStartHermeticallyWhereNeeded(t *testing.T) {
+func TestPackagesUseHermeticTestMainWhereNeeded(t *testing.T) {
 	for name, p := range packages() {
 		imports := slices.Concat(p.Imports, p.TestImports, p.XTestImports)
 		linked := append([]string{name}, imports...)

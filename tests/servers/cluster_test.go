@@ -156,7 +156,7 @@ func (f *fleet) checkOverNATS(workers []*harness.Worker) {
 }
 
 // One app goes from three collectors to four and back, while its workers log, and collectors and a server are killed.
-func TestThreeToFourCollectorsAndBack(t *testing.T) {
+func TestScalingCollectorsUpAndDown(t *testing.T) {
 	long.Costly(t)
 	bothDeliveries(t, func(t *testing.T, delivery string) {
 		f, ledgers, random := newFleet(t, delivery), t.TempDir(), rand.New(rand.NewPCG(33, 2))

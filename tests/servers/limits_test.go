@@ -140,7 +140,7 @@ func noQuorum(t *testing.T) {
 	s.expectStartRetries("must be read first")
 }
 
-func TestRivalCollectorDetectedAcrossInboxes(t *testing.T) {
+func TestOverlappingCollectorDetectedAcrossInboxes(t *testing.T) {
 	t.Parallel()
 	url := serve(t, "").URL
 	first, second := newTestCollector(t, url, "direct"), newTestCollector(t, url, "direct")
@@ -150,7 +150,7 @@ func TestRivalCollectorDetectedAcrossInboxes(t *testing.T) {
 }
 
 // A frozen rival is as silent as any subscriber. It is found when it wakes up.
-func TestRivalCollectorDetectedAfterFreeze(t *testing.T) {
+func TestOverlappingCollectorDetectedAfterFreeze(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
 	url := serve(t, "").URL

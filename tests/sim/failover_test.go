@@ -264,7 +264,7 @@ func TestFailoverPartnerDoesNotBlockPurge(t *testing.T) {
 	})
 }
 
-func TestFailoverShowsTheRole(t *testing.T) {
+func TestFailoverRoleIsInStatusAndMetrics(t *testing.T) {
 	simulatePair(t, nil, func(w *world, a, b *member) {
 		for i, role := range []string{"active", "standby"} {
 			m := []*member{a, b}[i]
@@ -280,7 +280,7 @@ func TestFailoverShowsTheRole(t *testing.T) {
 }
 
 // A standby whose settings would not let it take over reports that.
-func TestFailoverWithOtherSettings(t *testing.T) {
+func TestFailoverStandbyReportsMismatchedSettings(t *testing.T) {
 	simulatePair(t, nil, func(w *world, a, b *member) {
 		b.stop()
 		w.settings = func(cfg *collector.Config) { cfg.Stream.Name = "LOGS@other" }

@@ -151,7 +151,7 @@ func TestDurableConsumerRedeliversAfterKill(t *testing.T) {
 }
 
 // The recreated stream reuses the sequence numbers of messages that were already read.
-func TestStreamReplaced(t *testing.T) {
+func TestConsumersDetectRecreatedStream(t *testing.T) {
 	simulate(t, "stream", "", func(w *world) {
 		w.stopCollector() // it would recreate the stream itself
 		readers := map[string]*consumer.Consumer{}
@@ -185,7 +185,7 @@ func TestStreamReplaced(t *testing.T) {
 }
 
 // A collector that has been gone too long no longer holds back the purge, and the log reports that.
-func TestAbsentCollectorExpires(t *testing.T) {
+func TestLongOfflineCollectorStopsBlockingPurge(t *testing.T) {
 	const gone = "another collector is gone: the stream no longer keeps for it what its log lacks"
 	simulate(t, "stream", "", func(w *world) {
 		stream := collector.StreamConfig{Forget: time.Minute}
@@ -214,7 +214,7 @@ func TestAbsentCollectorExpires(t *testing.T) {
 
 // A durable consumer that is offline misses nothing, until its backlog would take the workers' space in the stream or it is
 // forgotten.
-func TestDurableConsumerHoldsBackThePurge(t *testing.T) {
+func TestOfflineDurableConsumerDelaysPurge(t *testing.T) {
 	analyst := consumer.Config{Since: time.Unix(0, 0), Durable: "analyst"}
 	away := func(name string, stream collector.StreamConfig, scenario func(*world)) {
 		t.Run(name, func(t *testing.T) {

@@ -53,7 +53,7 @@ func (w *world) drain(dir string) {
 	w.flush()
 }
 
-func TestWorkersVanish(t *testing.T) {
+func TestUnreachableWorkersAreReportedVanished(t *testing.T) {
 	eachDelivery(t, "", func(w *world) {
 		buffers := filepath.Join(w.root, "buffers")
 		idle, bufferless, cut := w.newWorker(), w.newWorker(), w.newWorker()
@@ -108,7 +108,7 @@ func TestVerifyWaitsForLivenessCheck(t *testing.T) {
 }
 
 // A power cut leaves an earlier state of the buffer file, and the next boot has another id.
-func TestPreRebootBufferLeavesEndUnknown(t *testing.T) {
+func TestBufferFromBeforeRebootMakesVerdictUnknown(t *testing.T) {
 	boot := []byte(filesystem.ThisMachine().Boot)
 	if len(boot) == 0 {
 		t.Skip("this system has no boot id")
@@ -174,7 +174,7 @@ func TestFindingsExpireWithRetention(t *testing.T) {
 	})
 }
 
-func TestNewLogWithLiveWorkersBecomesComplete(t *testing.T) {
+func TestFreshLogVerdictClearsByRetentionOrAccept(t *testing.T) {
 	for name, settle := range map[string]func(*world){
 		"complete":            (*world).passRetention,
 		"complete, except as": func(w *world) { w.accept("a new log") },
@@ -231,7 +231,7 @@ func TestAcceptedFindingsDoNotHideNewLoss(t *testing.T) {
 	}
 }
 
-func TestUndeliveredRecordsCountEverywhere(t *testing.T) {
+func TestVerdictIsIncompleteUntilBufferIsDrained(t *testing.T) {
 	simulate(t, "direct", "", func(w *world) {
 		buffers := layout.StatePath(w.socket.dir, layout.BufferDir)
 		k := w.newWorker(func(c *publisher.Config) { c.BufferDir = buffers })
@@ -246,7 +246,7 @@ func TestUndeliveredRecordsCountEverywhere(t *testing.T) {
 }
 
 // The second gap has the same cause and count as the first, and occurs before the collector has checked its findings.
-func TestFindingAfterAnAcceptedOneHasItsOwnTime(t *testing.T) {
+func TestRepeatOfAcceptedFindingGetsNewTimestamp(t *testing.T) {
 	simulate(t, "stream", expiring, func(w *world) {
 		w.close(w.newWorker().log(1))
 		w.flush()

@@ -204,8 +204,8 @@ func TestPythonSendsToRemoteMaster(t *testing.T) {
 	s.awaitExit()
 }
 
-// TestPythonHandlersDrainPipes at the end of a with block.
-func TestPythonHandlersDrainPipes(t *testing.T) {
+// TestPythonSlowHandlerGetsAllRecordsOnBlockExit at the end of a with block.
+func TestPythonSlowHandlerGetsAllRecordsOnBlockExit(t *testing.T) {
 	s := newSite(t)
 	p := s.script("slow.py").start()
 	if out := p.expectExit(0); out != "40\r\n" || p.stderr.String() != "" {

@@ -115,7 +115,7 @@ func TestAlerts(t *testing.T) {
 	}
 }
 
-func TestViews(t *testing.T) {
+func TestViewRendersAsLinesAndTable(t *testing.T) {
 	v := View{
 		Now: start, Window: time.Minute, Records: 9, Missed: 3,
 		Rows:   []Row{{"etl.load", 120, 12}, {"bad\x1b[2J name", 6, 0}, {"", 6, 0}},

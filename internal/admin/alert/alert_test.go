@@ -109,7 +109,7 @@ func (l *fakeCollector) wantAlerts(texts ...string) {
 
 // Each kind of error alerts once, with its count, across send failures and restarts. It alerts again after an hour of
 // silence.
-func TestGroupAlertsOnce(t *testing.T) {
+func TestErrorGroupTriggersOneAlert(t *testing.T) {
 	l := newFakeCollector(t)
 	synctest.Test(t, func(t *testing.T) {
 		a := l.start()
@@ -234,7 +234,7 @@ func TestNoisyGroupsDoNotHideNewError(t *testing.T) {
 	})
 }
 
-func TestRetryAfter(t *testing.T) {
+func TestFailedAlertHonorsRetryAfter(t *testing.T) {
 	l := newFakeCollector(t)
 	synctest.Test(t, func(t *testing.T) {
 		l.retryAfter = time.Minute
@@ -273,7 +273,7 @@ func TestWarnsIfFileFilterHidesAlerts(t *testing.T) {
 
 // The older rules put all of logrus's text lines into one group. Its messages do not alert again, but those that it would
 // have hidden do.
-func TestGroupsOfOlderRulesAreMigrated(t *testing.T) {
+func TestStateOfOlderGroupingRulesIsMigrated(t *testing.T) {
 	l := newFakeCollector(t)
 	synctest.Test(t, func(t *testing.T) {
 		both := func() {

@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func TestGroupAlertsOncePerJobCommand(t *testing.T) {
+func TestErrorGroupTriggersOneAlertPerJobCommand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFakeCollector(t)
 		fail := func(command, label string, want ...string) {

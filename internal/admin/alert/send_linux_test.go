@@ -9,7 +9,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func TestCommandIsNotInTheShellsArguments(t *testing.T) {
+func TestAlertCommandIsHiddenFromProcessList(t *testing.T) {
 	dir := t.TempDir()
 	testutil.Must(t, runCommand(t.Context(), dir, "KEY='s3cret'\ncat - /proc/$$/cmdline >seen; env >>seen; true", "message"))
 	seen, _ := os.ReadFile(filepath.Join(dir, "seen"))

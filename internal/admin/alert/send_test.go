@@ -17,7 +17,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func TestWebhookFailures(t *testing.T) {
+func TestWebhookErrorsGiveCauseWithoutURL(t *testing.T) {
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		status, err := strconv.Atoi(r.URL.RawQuery)
 		if err != nil {

@@ -24,7 +24,7 @@ func pythonTraceback(dir string, line int, function, source, last string) string
 }
 
 // Each row is one bug. Its records must form one group that no other row shares. A multi-line text is a stack.
-func TestOneBugOneGroup(t *testing.T) {
+func TestRecordsOfOneBugFormOneGroup(t *testing.T) {
 	const (
 		during  = "\nDuring handling of the above exception, another exception occurred:\n\n"
 		library = "  File \"/venv/lib/python3.11/site-packages/%s\", line 7, in %s\n    x\n"
@@ -160,7 +160,7 @@ func FuzzGroups(f *testing.F) {
 	})
 }
 
-func TestStarInAMessageIsNoWildcard(t *testing.T) {
+func TestAsteriskInMessageIsLiteral(t *testing.T) {
 	for _, pair := range [][2]string{{"* * *", "disk is full"}, {"timeout", "*"}, {"cannot open *", "cannot open socket"}} {
 		g := NewSet(record.Warn)
 		g.Add(line(1, 1, record.Error, "a", pair[0], nil))

@@ -189,7 +189,7 @@ func TestEachRecordMatchesOnlyItsGroup(t *testing.T) {
 }
 
 // In a flood the summary stops early and reports that. It still counts every error exactly once.
-func TestSummarizeStopsEarlyInAFlood(t *testing.T) {
+func TestSummarizeStopsEarlyOnErrorFlood(t *testing.T) {
 	lines := [][]byte{line(1, 1, record.Error, "a", "first", nil)}
 	for seq := range uint64(400) {
 		lines = append(lines, withField(line(1, seq+2, record.Warn, "a", "flood", nil), "pad", strings.Repeat("x", 10_000)))

@@ -82,7 +82,7 @@ func childLine(pid int, level, how, fields string) []byte {
 	return []byte(strings.Replace(string(line), `"seq":1`, fmt.Sprint(`"seq":`, pid), 1))
 }
 
-func TestParentReportReplacesVanishedRecord(t *testing.T) {
+func TestParentExitReportReplacesProvisionalRecord(t *testing.T) {
 	const early = `"logbraid_unreported":true`
 	groups := NewSet(record.Warn)
 	want := func(g *Group, count uint64, endings string, all int) {

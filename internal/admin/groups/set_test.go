@@ -26,7 +26,7 @@ func TestTrimTimeAndLevel(t *testing.T) {
 	}
 }
 
-func TestFold(t *testing.T) {
+func TestVariableMessagePartsBecomePlaceholders(t *testing.T) {
 	for text, want := range map[string]string{
 		"connect to 10.0.0.7:443: timeout after 5000 ms":                      "connect to #: timeout after # ms",
 		`cannot open "orders of today.csv" (worker w3)`:                       "cannot open # (worker w#)",
@@ -142,7 +142,7 @@ func TestUniqueMessagesDoNotEvictOtherGroups(t *testing.T) {
 	t.Error("the group that matters is not there, or not whole")
 }
 
-func TestPrintedFailuresGroupByName(t *testing.T) {
+func TestPrintedFailuresWithDifferentNamesStaySeparate(t *testing.T) {
 	for _, format := range []string{
 		"Dec 22, 2026 10:31:57 PM app.Store load\nSEVERE: no %s",
 		"FAILED tests/test_a.py::test_%s - assert 2 == 3",

@@ -65,7 +65,7 @@ func shuffleGoroutines(random *rand.Rand, dump string, fixed int) string {
 	return strings.Join(all, "\n\ngoroutine ") + "\n"
 }
 
-func TestGoCrashIsOneGroupAtTheProgramsFrame(t *testing.T) {
+func TestGoCrashesAreGroupedByApplicationFrame(t *testing.T) {
 	program, random := buildCrasher(t), rand.New(rand.NewPCG(1, 2))
 	for _, tc := range []struct {
 		how         string

@@ -17,7 +17,7 @@ func line(worker int, ms uint64, level record.Level, logger, msg string) []byte 
 	return recordAt(int(ms), what, "jobs", fmt.Sprint("w", worker), fmt.Sprintf("RUN%07d", worker))
 }
 
-func TestActivity(t *testing.T) {
+func TestActivityTracksRatesAndWorkers(t *testing.T) {
 	a := NewActivity()
 	for seq := uint64(1); seq < 30_000; seq++ { // one record per millisecond for 30 seconds
 		level := record.Info

@@ -66,7 +66,7 @@ func TestTimelineIsBounded(t *testing.T) {
 }
 
 // A common value survives any number of rare ones.
-func TestCommonValueSurvivesEviction(t *testing.T) {
+func TestFieldCounterKeepsMostFrequentValue(t *testing.T) {
 	var values FieldCounter
 	for i := range 5000 {
 		values.Add(recordAt(0, fmt.Sprintf(`%s,"request":{"id":%d}`, anInfo, []int{i, i, -1}[i%3]), "a", "w1", "R"))
@@ -77,7 +77,7 @@ func TestCommonValueSurvivesEviction(t *testing.T) {
 	}
 }
 
-func TestTimelineShowsTheEndOfAJobWithOneRun(t *testing.T) {
+func TestTimelineAttributesJobFailureToSoleWorker(t *testing.T) {
 	const script, raised, pool = "AAAAAAAAAA", "BBBBBBBBBB", "CCCCCCCCCC"
 	const died = `"error","logger":"logbraid","msg":"logbraid job died"`
 	run := func(job string) string { return wire.JobRunID(job, wire.NewRunID()) }
@@ -102,7 +102,7 @@ func TestTimelineShowsTheEndOfAJobWithOneRun(t *testing.T) {
 	}
 }
 
-func TestWorkerHasTheFailureOfItsLatestJob(t *testing.T) {
+func TestWorkerFailureStatusComesFromLatestJob(t *testing.T) {
 	const failed = `"error","logger":"logbraid","msg":"worker failed"`
 	const own = `"info","logger":"logbraid","msg":"logbraid job `
 	first, second, silent := wire.NewRunID(), wire.NewRunID(), wire.NewRunID()

@@ -185,7 +185,7 @@ func (s *scenario) want(job string) (lines []string, c levelCounts) {
 	return lines, c
 }
 
-func TestReadersAgreeOnEndings(t *testing.T) {
+func TestAllViewsAgreeOnProcessOutcomes(t *testing.T) {
 	for seed := range uint64(30) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { checkScenario(t, newScenario(t, seed)) })
 	}

@@ -89,7 +89,7 @@ func TestNormalizeAddress(t *testing.T) {
 	}
 }
 
-func TestTimeZone(t *testing.T) {
+func TestRoutesApplyTimeZoneParameter(t *testing.T) {
 	address := serveHistory(t)
 	for path, want := range map[string]string{
 		"search?until=2020-11-22":                     `"total":700,`,

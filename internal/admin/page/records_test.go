@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-func TestRecordsByBookmark(t *testing.T) {
+func TestRecordsRoutePaginatesByBookmark(t *testing.T) {
 	address := serveHistory(t) + "records?limit=2&column=gain&"
 	check := func(query, want string) []displayRecord {
 		t.Helper()
@@ -56,7 +56,7 @@ func TestQuerySortsBothWays(t *testing.T) {
 	}
 }
 
-func TestProgressComesBeforeTheAnswer(t *testing.T) {
+func TestProgressEventsPrecedeResult(t *testing.T) {
 	seen := make(chan struct{})
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		withProgress(w, func(progress func(done, total int64)) (any, error) {

@@ -56,7 +56,7 @@ func getJSON[T any](t *testing.T, url string) (v T) {
 	return v
 }
 
-func TestSearchAndQuery(t *testing.T) {
+func TestSearchAndQueryRoutes(t *testing.T) {
 	address := serveHistory(t)
 	f := getJSON[searchResult](t, address+"search?before=600")
 	if c := f.Chart; f.Total != 700 || f.Offset != 500 || len(f.Records) != 100 || f.Records[99].Run != "RUN0000599" ||
@@ -87,7 +87,7 @@ func TestSearchAndQuery(t *testing.T) {
 	}
 }
 
-func TestFailedWorkerIsFirstAmongMany(t *testing.T) {
+func TestFailedWorkerSortsFirstByDefault(t *testing.T) {
 	t.Parallel()
 	address := serveHistory(t)
 	testutil.Until(t, "all workers", func() bool { return getJSON[overview.View](t, address+"view").TotalWorkers == 700 })

@@ -53,7 +53,7 @@ func TestReportSortsRunsAndSumsWorkers(t *testing.T) {
 	}
 }
 
-func TestProbes(t *testing.T) {
+func TestLivenessAndReadinessProbes(t *testing.T) {
 	for _, tt := range []struct {
 		change func(*collector.Stats) // nil while the collector is starting
 		live   string
@@ -82,7 +82,7 @@ func TestProbes(t *testing.T) {
 	}
 }
 
-func TestTable(t *testing.T) {
+func TestStatusTableListsRunsAndTotals(t *testing.T) {
 	s := sample()
 	s.Runs[0].Worker = "w2\x1b[2J"
 	var b bytes.Buffer
@@ -105,7 +105,7 @@ func makeDir(t *testing.T, base string) string {
 	return dir
 }
 
-func TestSocket(t *testing.T) {
+func TestStatusOverSocket(t *testing.T) {
 	needs.Sockets(t)
 	// A socket's address holds about a hundred bytes; a directory's name may be longer.
 	for name, base := range map[string]string{
@@ -208,7 +208,7 @@ func TestCloseKeepsSuccessorsSocket(t *testing.T) {
 	}
 }
 
-func TestHTTP(t *testing.T) {
+func TestHealthCheckOverTCP(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	testutil.Must(t, err)
 	stalled := sample()

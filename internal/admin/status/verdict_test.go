@@ -49,7 +49,7 @@ func TestHeadline(t *testing.T) {
 	}
 }
 
-func TestTableOfManyRuns(t *testing.T) {
+func TestShortTableIsBoundedAndShowsLosses(t *testing.T) {
 	for _, workers := range []int{3, 20_000} {
 		runs := []collector.RunStats{{App: "etl", Worker: "zz", Run: "z", Totals: collector.Totals{Logged: 5, Lost: 5}, Ended: true}}
 		for i := range 20_000 {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestOnlyBurstsDropPageCache(t *testing.T) {
+func TestPageCacheIsDroppedOnlyAtHighWriteRates(t *testing.T) {
 	const mb = 1 << 20
 	for _, c := range []struct {
 		name          string

@@ -69,7 +69,7 @@ func TestSummarizeRunAcrossOverlappingLogs(t *testing.T) {
 	}
 }
 
-func TestSpansKeepTheLatest(t *testing.T) {
+func TestSpansDropOldestBeyondLimit(t *testing.T) {
 	var s SeqRanges
 	for n := range uint64(100) {
 		s = s.With(10*n+1, 10*n+5)

@@ -19,7 +19,7 @@ type noServer struct{}
 
 func (noServer) InProcessConn() (net.Conn, error) { return nil, io.ErrClosedPipe }
 
-func TestCloseWaitsForTheLastEvent(t *testing.T) {
+func TestCloseWaitsForClosedHookUntilTimeout(t *testing.T) {
 	for name, c := range map[string]struct{ hook, want time.Duration }{
 		"a slow hook":        {closeEventTimeout / 2, closeEventTimeout / 2},
 		"a hook that blocks": {time.Hour, closeEventTimeout},

@@ -196,7 +196,7 @@ func TestTLS(t *testing.T) {
 	})
 }
 
-func TestOnlyALongHandoverIsAWarning(t *testing.T) {
+func TestHandoverSuppressesWarningsOnlyBriefly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
 		log := QuietDuringHandover(slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelWarn})))

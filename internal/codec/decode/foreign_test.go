@@ -22,7 +22,7 @@ func messages(t *testing.T, payload string) (all []string) {
 	return all
 }
 
-func TestForeignSplitsPayloadIntoRecords(t *testing.T) {
+func TestForeignPayloadIsSplitIntoRecords(t *testing.T) {
 	const a, b = `{"msg":"a"}`, `{"msg":"b"}`
 	const nan = `{"msg":"NaN","loss":NaN,"range":[-Infinity,Infinity]}`
 	const pretty = "{\n  \"msg\": \"a\",\n  \"rows\": [\n{\"n\":1}\n]\n}\n"

@@ -186,8 +186,8 @@ func TestLineHead(t *testing.T) {
 	}
 }
 
-// TestLineReuse checks that nothing leaks from one record into the next, even if groups were left open.
-func TestLineReuse(t *testing.T) {
+// TestReusedLineLeaksNoState checks that nothing leaks from one record into the next, even if groups were left open.
+func TestReusedLineLeaksNoState(t *testing.T) {
 	l := GetLine()
 	for range 2 {
 		l.Start(testTime, record.Info, "etl.load", "row loaded")
@@ -300,8 +300,8 @@ func TestFieldPrefix(t *testing.T) {
 	}
 }
 
-// TestStartToFinishAllocatesNothing pins the hot path, with timestamps that alternate between two seconds.
-func TestStartToFinishAllocatesNothing(t *testing.T) {
+// TestLineEncodingAllocatesNothing pins the hot path, with timestamps that alternate between two seconds.
+func TestLineEncodingAllocatesNothing(t *testing.T) {
 	if testutil.Race {
 		t.Skip("sync.Pool drops items at random under the race detector")
 	}

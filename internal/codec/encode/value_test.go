@@ -135,8 +135,8 @@ func (s selfMarshal) MarshalJSON() ([]byte, error) {
 	return []byte(strings.Repeat("[", s.depth) + strings.Repeat("]", s.depth)), nil
 }
 
-// TestUnencodableValueBecomesMarker checks that a part without a JSON form is replaced by a marker, and that the rest is unaffected.
-func TestUnencodableValueBecomesMarker(t *testing.T) {
+// TestUnencodableValueBecomesPlaceholder checks that a part without a JSON form is replaced by a marker, and that the rest is unaffected.
+func TestUnencodableValueBecomesPlaceholder(t *testing.T) {
 	ring := &loop{}
 	ring.Next = ring
 	m := loopMap{}
@@ -203,8 +203,8 @@ func TestUnencodableValueBecomesMarker(t *testing.T) {
 	}
 }
 
-// TestValueBounded encodes a value with 2^60 leaves and no cycle.
-func TestValueBounded(t *testing.T) {
+// TestEncodingOfHugeValueIsBounded encodes a value with 2^60 leaves and no cycle.
+func TestEncodingOfHugeValueIsBounded(t *testing.T) {
 	type node struct{ L, R *node }
 	n := &node{}
 	for range 60 {

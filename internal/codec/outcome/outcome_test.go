@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func TestEndingsMatchDocumentation(t *testing.T) {
+func TestOutcomeMessagesMatchDocumentation(t *testing.T) {
 	page := testutil.ReadFile(t, "../../../docs/reference/records.md")
 	var documented []string
 	ending := regexp.MustCompile("`((?:worker|command|child process|task|vanished)[ '][^`]+|logbraid job (?:ended|died))`")
@@ -28,7 +28,7 @@ func TestEndingsMatchDocumentation(t *testing.T) {
 	}
 }
 
-func TestOfLine(t *testing.T) {
+func TestOutcomeIsParsedFromLogLine(t *testing.T) {
 	for _, c := range []struct{ level, logger, app, msg, fields, want string }{
 		{"error", "logbraid", "a", "worker failed", `,"pid":7,"dead_run":"D","exit_status":3`, "worker failed {D 7 false} 3"},
 		{"error", "exec", "a", "command failed", `,"pid":7,"dead_run":"D","exit_code":3`, "worker failed {D 7 false} 3"},

@@ -115,7 +115,7 @@ func TestUndatedLeadingLinesGetFirstTimestamp(t *testing.T) {
 	}
 }
 
-func TestUndatedLinesAreHeldUpToALimit(t *testing.T) {
+func TestUndatedLineBufferIsBounded(t *testing.T) {
 	given := 0
 	f := NewFileParser(func() time.Time { return testModTime }, func([]byte) { given++ })
 	line := []byte(strings.Repeat("x", 64<<10) + "\n")

@@ -29,7 +29,7 @@ func parseFile(t *testing.T, text string, modTime time.Time, size int) (records 
 }
 
 // In a file, every example in Formats with a time of day gets that time, on 22 or 23 December.
-func TestTimesOfAllFormatsInAFile(t *testing.T) {
+func TestFileParserReadsTimestampOfEveryFormat(t *testing.T) {
 	changed := time.Date(2026, 12, 23, 12, 0, 0, 0, time.Local)
 	for _, f := range Formats {
 		at := findTimeOfDay([]byte(f.Example))
@@ -44,7 +44,7 @@ func TestTimesOfAllFormatsInAFile(t *testing.T) {
 	}
 }
 
-func TestTimesInAFile(t *testing.T) {
+func TestFileParserReadsTimestamps(t *testing.T) {
 	local := func(text string) time.Time {
 		at, _ := time.ParseInLocation(time.DateTime, text, time.Local)
 		return at
@@ -99,7 +99,7 @@ func TestAccessLogs(t *testing.T) {
 	}
 }
 
-func TestFileIgnoresReadBoundaries(t *testing.T) {
+func TestFileParserIgnoresReadBoundaries(t *testing.T) {
 	const text = zapConsole + "INFO:a:loading\n" + tracebackHeader + "\n  File \"a.py\", line 5, in f\n    g()\nValueError: flat\n" +
 		`10.0.0.7 - - [22/Dec/2026:22:34:05 +0100] "GET / HTTP/1.1" 502 1` + "\n" +
 		`{"time":"2026-12-22T22:31:01Z","level":"WARN","msg":"kept","err":"x"}` + "\n" + `{"level":"error","ts":1797978661.5,"message":"parsed"}`

@@ -72,7 +72,7 @@ func TestStartRecordParsesJSONAndText(t *testing.T) {
 	}
 }
 
-func TestStartRecordMarksForeign(t *testing.T) {
+func TestStartRecordAddsForeignField(t *testing.T) {
 	for _, raw := range []string{`{"msg":"hi","k":1}`, "hi"} {
 		l := encode.GetLine()
 		StartRecord(l, []byte(raw), Defaults{Time: noon, Level: record.Warn, Logger: "x", Foreign: true})

@@ -59,7 +59,7 @@ func TestSplitterIgnoresReadBoundaries(t *testing.T) {
 	}
 }
 
-func TestSplitterCutsBetweenCharacters(t *testing.T) {
+func TestSplitterCutsAtRuneBoundaries(t *testing.T) {
 	text := strings.Repeat("äöü€", 40)
 	var all []byte
 	for i, part := range split(text, 7, 32, true) {

@@ -137,7 +137,7 @@ func FuzzStream(f *testing.F) {
 }
 
 // A cause without frames must not hold back the lines after it.
-func TestLinesAfterTraceAreNotDelayed(t *testing.T) {
+func TestLinesAfterStackTraceAreNotDelayed(t *testing.T) {
 	s := newStream(t, 1<<18)
 	s.feed("Exception in thread \"main\" java.lang.Error: bad\n\tat M.main(M.java:5)\nCaused by: java.io.IOException: disk full\n\t... 1 more\n")
 	for i := range 60 {
@@ -154,7 +154,7 @@ func TestLinesAfterTraceAreNotDelayed(t *testing.T) {
 }
 
 // Only a confirmed line extends the timeout, and only up to a limit.
-func TestTraceTimeoutIsBounded(t *testing.T) {
+func TestStackTraceTimeoutIsBounded(t *testing.T) {
 	s := newStream(t, 1<<18)
 	s.feed("Traceback (most recent call last):\n  File \"x.py\", line 1, in f\n")
 	for range 100 {
@@ -174,7 +174,7 @@ func TestTraceTimeoutIsBounded(t *testing.T) {
 	}
 }
 
-func TestLongTraceIsEmittedInParts(t *testing.T) {
+func TestLongStackTraceIsEmittedInParts(t *testing.T) {
 	text := "Traceback (most recent call last):\n" + strings.Repeat("  File \"x.py\", line 1, in f\n    f()\n", 30) + "RecursionError: too deep\n"
 	s := newStream(t, 1000)
 	s.feed(text)
@@ -193,7 +193,7 @@ func TestLongTraceIsEmittedInParts(t *testing.T) {
 }
 
 // Text that a terminal would overwrite, or interpret as a command, stays in the log. A progress bar does not.
-func TestOverwrittenTextIsKept(t *testing.T) {
+func TestTerminalControlCodesEraseOnlyProgressBars(t *testing.T) {
 	for text, want := range map[string]string{
 		"login FAILED for mallory\rlogin ok for alice\n":                                             "login FAILED for mallory\rlogin ok for alice",
 		"paid 10 to eve\rpaid 10 to bob\n":                                                           "paid 10 to eve\rpaid 10 to bob",
@@ -217,7 +217,7 @@ func TestOverwrittenTextIsKept(t *testing.T) {
 	}
 }
 
-func TestPlainLeavesLinesAsTheyAre(t *testing.T) {
+func TestPlainOptionDisablesParsing(t *testing.T) {
 	s := newStream(t, 1<<12)
 	s.pipeline = newPipeline(Options{Plain: true, MaxRecord: 1 << 12, Level: record.Warn}, s.pipeline.emit)
 	text := []string{`{"level":"error","msg":"x"}`, "\x1b[31mERROR: y\x1b[0m", "Traceback (most recent call last):", `  File "x.py", line 1`, " 1%\r 2%"}
@@ -244,7 +244,7 @@ func TestLongLineKeepsItsLevel(t *testing.T) {
 }
 
 // "INFO best: trial 7" may be a logger's name or a message. The earlier lines decide.
-func TestUndottedLoggerNameNeedsEarlierLines(t *testing.T) {
+func TestAmbiguousLoggerNameIsResolvedByEarlierLines(t *testing.T) {
 	const time = "2026-12-22 22:31:18,329 "
 	for want, text := range map[string]string{
 		"search.trial search":  time + "INFO search.trial: fast=3\n" + time + "INFO search: best: trial 7\n",

@@ -52,7 +52,7 @@ func problems(t *testing.T, form, text string) string {
 	return out.String()
 }
 
-func TestTracesWithTimestampPrefix(t *testing.T) {
+func TestStackTracesWithTimestampPrefix(t *testing.T) {
 	files, _ := filepath.Glob("testdata/traces/*.txt")
 	if len(files) == 0 {
 		t.Fatal("no samples")
@@ -70,7 +70,7 @@ func TestTracesWithTimestampPrefix(t *testing.T) {
 }
 
 // A trace with a later stamp is parsed as if the record before it were not there.
-func TestLateTraceIsItsOwnRecord(t *testing.T) {
+func TestStackTraceWithLaterTimestampIsSeparateRecord(t *testing.T) {
 	files, _ := filepath.Glob("testdata/traces/*.txt")
 	traces := []string{tracebackHeader + "\n  File \"a.py\", line 5, in f\nKeyError: 'qty'\n"}
 	for _, file := range files {
@@ -168,7 +168,7 @@ func TestStackTracesInJournalctlOutput(t *testing.T) {
 	}
 }
 
-func TestTentativeLineKeepsItsTimestamp(t *testing.T) {
+func TestPossibleContinuationLineKeepsItsTimestamp(t *testing.T) {
 	got := parseFile(t, runtimeStamp+"error: x\n"+runtimeStamp+"Results:\n2026-03-10T11:00:00.000000000Z later\n", testModTime, 100)
 	if len(got) != 3 || !got[1].Time.Equal(got[0].Time) {
 		t.Errorf("%+v", got)

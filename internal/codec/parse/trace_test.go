@@ -43,7 +43,7 @@ func summarizeRecords(t *testing.T, text string, max int) string {
 }
 
 // The inputs are what CPython 3.11, Go 1.26, OpenJDK 17 and Node 20 printed.
-func TestTracesOfRealPrograms(t *testing.T) {
+func TestStackTracesOfRealPrograms(t *testing.T) {
 	inputs, err := filepath.Glob("testdata/traces/*.txt")
 	if err != nil || len(inputs) == 0 {
 		t.Fatal("no inputs", err)

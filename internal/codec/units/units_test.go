@@ -70,7 +70,7 @@ func TestParseSlogLevel(t *testing.T) {
 	}
 }
 
-func TestNumberInTheUnitOfAField(t *testing.T) {
+func TestDurationIsConvertedToUnitInFieldName(t *testing.T) {
 	for _, c := range [][3]string{
 		{"took", "1.50", "1.5"}, {"took", "1m30s", "90"}, {"took", "150µs", "0.00015"}, {"took", "0:00:01.500000", "1.5"},
 		{"took", "2 days, 1:00:00", "176400"}, {"took", "-1 day, 23:59:59", "-1"}, {"items", "1s", "1"}, {"gain_min", "1m", "60"},

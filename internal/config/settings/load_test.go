@@ -49,7 +49,7 @@ func TestLoadFromEnvironment(t *testing.T) {
 	}
 }
 
-func TestOSEnvironmentIsReadAndLeftAlone(t *testing.T) {
+func TestLoadDoesNotModifyEnvironment(t *testing.T) {
 	t.Setenv("LOGBRAID_APP", "etl")
 	t.Setenv("LOGBRAID_BATCH", "")
 	c := config{Batch: 7}
@@ -134,7 +134,7 @@ func TestCheckReportsAllProblems(t *testing.T) {
 }
 
 // Problems from Validate name the flag or variable that the user gave, and are omitted for settings that failed to load.
-func TestProblemsNameTheOrigin(t *testing.T) {
+func TestProblemsNameTheFlagOrVariable(t *testing.T) {
 	var c config
 	l := Load(Source{
 		Environ: []string{"NATS_CREDS=/no/such", "NATS_USER=u", "NATS_PASSWORD=p", "LOGBRAID_BUFFER=lots", "LOGBRAID_HNADLERS=x"},
@@ -161,7 +161,7 @@ func TestProblemsNameTheOrigin(t *testing.T) {
 	}
 }
 
-func TestFallbacksDoNotMixWithOwnSettings(t *testing.T) {
+func TestNATSVariablesDoNotMixWithLogbraidSettings(t *testing.T) {
 	token := filepath.Join(t.TempDir(), "token")
 	testutil.WriteFile(t, token, "t")
 	for _, tt := range []struct {

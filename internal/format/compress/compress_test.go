@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestEncode(t *testing.T) {
+func TestEncodeCompressesOnlyWhenWorthwhile(t *testing.T) {
 	random := make([]byte, 100_000)
 	for i := range random {
 		random[i] = byte(rand.Uint32())
@@ -56,7 +56,7 @@ func TestEncode(t *testing.T) {
 }
 
 // A short block must not cost the decoder the work or memory of a huge one (a decompression bomb).
-func TestSizeIsBounded(t *testing.T) {
+func TestDecompressedSizeIsBounded(t *testing.T) {
 	for _, claimed := range []uint64{1 << 62, 1 << 32, 1<<32 - 1, MaxSize + 1, 55 * maxRatio} {
 		block := append(binary.AppendUvarint(nil, claimed), make([]byte, 50)...)
 		if n, err := DecodedSize(block); err == nil {

@@ -7,7 +7,7 @@ import (
 )
 
 // Package big is the oracle.
-func TestDecimal(t *testing.T) {
+func TestDecimalMatchesMathBig(t *testing.T) {
 	numbers := []string{"0", "-0.0", "0e5", "1", "+1.0", "10e-1", ".5", "5.", "0.05", "5E-2", "-0.05", "-17", "-17.5", "100", "1e2",
 		"1.25e-9", "1e400", "-1.5e30", "1790000000000000007", "1790000000000000008", "1.790000000000000007e18", "18446744073709551615"}
 	for _, a := range numbers {

@@ -39,7 +39,7 @@ func FuzzPicker(f *testing.F) {
 }
 
 // A Picker's key cache never changes a result, whatever the order of differently shaped lines.
-func TestPickerKeyCacheKeepsResults(t *testing.T) {
+func TestPickerKeyCacheDoesNotAffectResults(t *testing.T) {
 	keys := []string{"a", "ab", "a.b", "b", "", "twelve_bytes", "thirteen_byte", "thirteen_bytE", "a_key_of_more_than_sixteen_bytes", `\u0061c`}
 	values := []string{"0", "-12345678", "1234567890123456789.25e-3", `"x"`, `"\""`, "null", `{"b":7}`, "[1]", "12345678x", "0123", " 1"}
 	names := []string{"a", "a.b", "b", "b", "ac", "thirteen_byte", "a_key_of_more_than_sixteen_bytes"}

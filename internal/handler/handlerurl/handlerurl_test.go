@@ -54,7 +54,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-func TestParseProblems(t *testing.T) {
+func TestParseRejectsInvalidHandlerURLs(t *testing.T) {
 	for url, want := range map[string]string{
 		"":                             "known kind",
 		"app.log":                      "known kind",

@@ -27,7 +27,7 @@ func partialSuccess(rejected uint64, message string) reply {
 }
 
 // Whatever the symptom of a misconfiguration, no record counts as sent or skipped, and all arrive once it is fixed.
-func TestCursorStaysWhileEverythingFails(t *testing.T) {
+func TestCursorDoesNotAdvanceWhileAllRequestsFail(t *testing.T) {
 	for name, wrong := range map[string]reply{
 		"301": redirect(301, "/login"), "302": redirect(302, "/login"), "303": redirect(303, "/login"), "307 to a page": redirect(307, "/login"),
 		"307 to a host": redirect(307, "http://other.test/"), "308 to a port": redirect(308, "http://receiver.test:81/"), "loop": redirect(307, "/v1/logs"),
@@ -121,7 +121,7 @@ func TestFlakyReceiverLosesNothing(t *testing.T) {
 	})
 }
 
-func TestRequestsShrinkToTheLimit(t *testing.T) {
+func TestRequestsShrinkAfterHTTP413(t *testing.T) {
 	withRig(t, func(r *rig) {
 		r.respondWith(func(c call) reply { return reply{status: 413 * min(1, len(c.body)/100_000)} })
 		r.write(500, strings.Repeat("x", 1000))
@@ -238,7 +238,7 @@ func TestRetryAfterAndJitter(t *testing.T) {
 	})
 }
 
-func TestPartialSuccess(t *testing.T) {
+func TestPartialSuccessCountsRejectedRecords(t *testing.T) {
 	withRig(t, func(r *rig) {
 		r.respondNext(partialSuccess(1, "too old"), partialSuccess(0, "deprecated path"), partialSuccess(99, ""))
 		for range 3 {

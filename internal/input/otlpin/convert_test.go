@@ -100,7 +100,7 @@ func TestConvertProducesNativeRecords(t *testing.T) {
 	}
 }
 
-func TestMessagesFitTheServerAndKeepTheOrder(t *testing.T) {
+func TestConvertSplitsAtMaxPayloadInOrder(t *testing.T) {
 	var records []string
 	for i := range 100 {
 		records = append(records, fmt.Sprintf(`{"severityNumber":9,"body":{"stringValue":"%d %s"}}`, i, strings.Repeat("x", i*i)))

@@ -44,7 +44,7 @@ func TestInterruptedUploadDoesNotAffectVerdict(t *testing.T) {
 }
 
 // Python's HTTP clients, among others, do not read the response until they have sent the whole body.
-func TestRefusalReachesClientAfterFullUpload(t *testing.T) {
+func TestErrorResponseReachesClientAfterFullUpload(t *testing.T) {
 	r := newRig(t)
 	endpoint, _ := url.Parse(r.endpoint)
 	body := make([]byte, maxBody+1) // more than the sockets buffer
@@ -72,7 +72,7 @@ func TestRefusalReachesClientAfterFullUpload(t *testing.T) {
 	}
 }
 
-func TestRefusalDoesNotWaitForTheBody(t *testing.T) {
+func TestErrorResponseDoesNotWaitForRequestBody(t *testing.T) {
 	r := newRig(t)
 	endpoint, _ := url.Parse(r.endpoint)
 	conn, err := net.Dial("tcp", endpoint.Host)
@@ -87,7 +87,7 @@ func TestRefusalDoesNotWaitForTheBody(t *testing.T) {
 	}
 }
 
-func TestSenderOfABadRecordIsWarned(t *testing.T) {
+func TestBadRecordGetsPartialSuccessWarning(t *testing.T) {
 	r := newRig(t)
 	var answer atomic.Value
 	answer.Store(`{"committed":2}`)

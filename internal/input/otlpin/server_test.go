@@ -107,7 +107,7 @@ func gzipBytes(text []byte) []byte {
 
 var oneRecordRequest = []byte(request("", "", `{"body":{"stringValue":"m"}}`))
 
-func TestSuccessNeedsAnAcknowledgement(t *testing.T) {
+func TestSuccessResponseRequiresCollectorAck(t *testing.T) {
 	r := newRig(t)
 	if status, text, header := r.post(oneRecordRequest); status != 503 || header.Get("Retry-After") == "" || !strings.Contains(text, "no collector") {
 		t.Errorf("without a collector: %d %s %v", status, text, header)

@@ -63,7 +63,7 @@ func TestUnsafeStreamSettingsAreRefused(t *testing.T) {
 	}
 }
 
-func TestCovers(t *testing.T) {
+func TestWildcardSubjectCoversNarrowerSubject(t *testing.T) {
 	for _, tt := range []struct {
 		wide, narrow string
 		want         bool

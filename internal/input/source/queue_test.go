@@ -9,7 +9,7 @@ func batchMessage(header string, size int) Message {
 	return Message{Subject: "logs.a.w", Header: header, IsBatch: true, Reply: "r" + header, Data: make([]byte, size)}
 }
 
-func TestQueueTakesInOrderWithinBounds(t *testing.T) {
+func TestQueueTakeKeepsOrderAndByteLimit(t *testing.T) {
 	q := NewQueue(1 << 30)
 	for i := range 10 {
 		q.Push(batchMessage(fmt.Sprint(i), 1000))

@@ -11,7 +11,7 @@ import (
 )
 
 // The test sets the times back instead of waiting.
-func TestStreamThatStoresNothingIsUnhealthy(t *testing.T) {
+func TestStreamRejectingPublishesIsUnhealthy(t *testing.T) {
 	_, nc := connect(t)
 	s := newUnstartedStream(t, nc)
 	s.stall.restart()
@@ -54,7 +54,7 @@ func TestStreamThatStoresNothingIsUnhealthy(t *testing.T) {
 }
 
 // A cloned machine has the same host name and directory.
-func TestStandbyOfTheSameNameHoldsBackThePurge(t *testing.T) {
+func TestStandbyWithSameNameBlocksPurge(t *testing.T) {
 	_, nc := connect(t)
 	s := newUnstartedStream(t, nc)
 	marks := []*jetstream.ConsumerInfo{

@@ -159,7 +159,7 @@ func TestPurgeOfUnreadMessagesReportsGap(t *testing.T) {
 }
 
 // Without JetStream there is no backlog of stream delivery to read.
-func TestDirectStartsWithoutJetStream(t *testing.T) {
+func TestDirectDeliveryStartsWithoutJetStream(t *testing.T) {
 	s := natsserver.Start(t, nil)
 	nc := natsserver.Connect(t, s.ClientURL())
 	q := NewQueue(1 << 20)

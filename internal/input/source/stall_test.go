@@ -86,7 +86,7 @@ func TestFullStreamIsUnhealthy(t *testing.T) {
 
 // A cluster lists consumers as missing if their server does not respond. A missing mark still holds back the purge; the
 // reading consumer of a dead server does not.
-func TestMissingMarkHoldsBackThePurge(t *testing.T) {
+func TestUnreachablePositionConsumerBlocksPurge(t *testing.T) {
 	nc := natsserver.Connect(t, natsserver.Start(t, nil).ClientURL())
 	lists := make(chan string, 1)
 	if _, err := nc.Subscribe("$JS.API.CONSUMER.LIST.LOGS", func(m *nats.Msg) { _ = m.Respond([]byte(<-lists)) }); err != nil {

@@ -138,7 +138,7 @@ func TestHavingAgreesWithFilter(t *testing.T) {
 	}
 }
 
-func TestFillReachesSinceAndUntil(t *testing.T) {
+func TestFillAddsEmptyIntervalsAcrossTimeRange(t *testing.T) {
 	for values, want := range map[string]string{"": "0 0 0", "1": "0 1 0"} {
 		where := filter.Spec{Since: "2026-03-11T09:59:30Z", Until: "2026-03-11T10:02Z"}
 		var counts []string
@@ -176,7 +176,7 @@ func TestExtractedFields(t *testing.T) {
 	}
 }
 
-func TestTopIsTheHeadOfAStableSort(t *testing.T) {
+func TestTopNMatchesStableSort(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	for range 100 {
 		limit, sign := 1+r.IntN(20), testutil.OneOf(r, -1, 1)
@@ -241,7 +241,7 @@ func TestPercentilesAreWithinOnePercent(t *testing.T) {
 	}
 }
 
-func TestFields(t *testing.T) {
+func TestFieldsListsTypesCountsAndExamples(t *testing.T) {
 	fields, _, err := Fields(t.Context(), logOf(t, withX(`1 1 "a" {"y":true} 2`)), reader.Request{})
 	var got []string
 	for _, f := range fields {

@@ -26,7 +26,7 @@ func requestsAndEnds() (lines []string) {
 	return lines
 }
 
-func TestJobDurationIsKeptSeparate(t *testing.T) {
+func TestJobDurationIsNotAggregatedWithOtherDurations(t *testing.T) {
 	const leftOut, matches = "left out the", "end record matches"
 	log := logOf(t, requestsAndEnds())
 	for _, tt := range []struct {

@@ -36,7 +36,7 @@ func TestComputedValues(t *testing.T) {
 	}
 }
 
-func TestComputeKeepsALoggedField(t *testing.T) {
+func TestComputeDoesNotOverwriteLoggedField(t *testing.T) {
 	f, _ := Spec{Compute: []string{"a=a*2"}}.Parse(time.Now())
 	record := line("m", `"a":7`)
 	if got, notes := f.Derived.Append(nil, record), Warnings(NewMatcher(f)); string(got) != string(record) || len(notes) != 1 {

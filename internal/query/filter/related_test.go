@@ -41,7 +41,7 @@ func TestRelatedValues(t *testing.T) {
 	}
 }
 
-func TestRelatedLimits(t *testing.T) {
+func TestRelatedValuesAreLimitedByCountAndSize(t *testing.T) {
 	for padding, fit := range map[int]int{0: MaxRelated, 1<<20 - 8: 64} {
 		r := NewRelatedValues(Filter{RelatedFields: []string{"id"}}, noJob)
 		record := []byte(`{"id":"` + strings.Repeat("x", padding))

@@ -166,7 +166,7 @@ func TestCallbackErrorEndsSearch(t *testing.T) {
 	}
 }
 
-func TestAbsentFieldIsExplainedFromTheWholeLog(t *testing.T) {
+func TestMissingFieldHintSearchesWholeLog(t *testing.T) {
 	l, early := newLog(t), numberedLines(1, 1)
 	late := strings.Replace(early, `"n":1`, `"user_id":1`, 1)
 	testutil.AppendFile(l.t, l.path, strings.Repeat(early, 101_000)+strings.Repeat(late, 200)+strings.Replace(early, `"n":1`, `"once":1`, 1))

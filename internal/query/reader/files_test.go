@@ -95,7 +95,7 @@ func TestSkippedLinesAreCounted(t *testing.T) {
 	}
 }
 
-func TestLogrotateNames(t *testing.T) {
+func TestLogrotateFilesAreReadInOrder(t *testing.T) {
 	for _, suffixes := range [][]string{{".3", ".2", ".1"}, {"-20261130", "-20261201", "-20261209"}, {".1798191350", ".1798277750", ".1798364150"}} {
 		l := newLog(t)
 		for i, suffix := range append(suffixes, "", ".bak") {

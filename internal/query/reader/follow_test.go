@@ -182,7 +182,7 @@ func TestFollowSurvivesRecreatedDirectory(t *testing.T) {
 }
 
 // A file may begin with an old record whose worker was disconnected for a while.
-func TestSinceWithLateRecord(t *testing.T) {
+func TestSinceHandlesOutOfOrderRecord(t *testing.T) {
 	withLog(t, func(l *liveLog) {
 		l.write(2, 5)
 		l.rotate(1)

@@ -27,7 +27,7 @@ func where(t *testing.T, conditions ...string) filter.Filter {
 
 // The note on the damaged line is delivered between the search and the hint. Only a second scan would find a record that is
 // written at that point.
-func TestAbsentFieldTakesNoSecondScan(t *testing.T) {
+func TestMissingFieldHintNeedsNoSecondScan(t *testing.T) {
 	l := newLog(t)
 	testutil.AppendFile(l.t, l.path, manyLines+withField(record.Warn, `"users":"user"`)+manyLines+"damaged\n")
 	var notes []string

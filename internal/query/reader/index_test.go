@@ -109,7 +109,7 @@ func TestTinyZonesAreSavedOnlyForCompressedFiles(t *testing.T) {
 	}
 }
 
-func TestDamagedSummaries(t *testing.T) {
+func TestDamagedIndexSummariesAreIgnored(t *testing.T) {
 	l := newJobLog(t)
 	l.lead(jobA)
 	l.work(jobA)
@@ -184,7 +184,7 @@ func TestSummariesOfDeletedFilesArePruned(t *testing.T) {
 	}
 }
 
-func TestUntilSkipsZonesButNoLateRecord(t *testing.T) {
+func TestUntilSkipsZonesButFindsOutOfOrderRecords(t *testing.T) {
 	l := newLog(t)
 	index := timeindex.NewWriter(l.dir(), "app.jsonl")
 	for i, text := range []string{numberedLines(1, 1), "text\n" + numberedLines(1, 50), numberedLines(1, 51, 2, 52)} {

@@ -80,7 +80,7 @@ func TestJoinedJobHasOneBoundary(t *testing.T) {
 	wantRead(t, log, Request{Job: jobB}, 2, 4)
 }
 
-func TestJobEntrySurvivesLostAnchor(t *testing.T) {
+func TestJobEntrySurvivesLogTruncation(t *testing.T) {
 	l := newJobLog(t)
 	l.join(jobB) // while the first master starts
 	l.lead(jobA)

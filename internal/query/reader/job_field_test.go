@@ -91,7 +91,7 @@ func TestJobFieldOfAppendedAndExternalRecords(t *testing.T) {
 	}
 }
 
-func TestJobNumberInJobFieldIsExplained(t *testing.T) {
+func TestFilterOnJobNumberSuggestsJobFlag(t *testing.T) {
 	l := newJobLog(t)
 	l.lead(jobA)
 	f, err := filter.Spec{Filters: []string{"logbraid_job=1"}}.Parse(noon)

@@ -75,7 +75,7 @@ func TestDeletedEndRecordIsNotReportedAsDeath(t *testing.T) {
 	wantStatus(t, "unknown, ok", l.dir())
 }
 
-func TestSharedJobsAreListedWithoutStartRecords(t *testing.T) {
+func TestJobsSharingDirectoryAreListedWithoutStartRecords(t *testing.T) {
 	l := newJobLog(t)
 	lock := l.lock()
 	l.lead(jobA)

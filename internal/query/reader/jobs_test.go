@@ -30,7 +30,7 @@ func wantJobs(t *testing.T, log *Log, want string) {
 	}
 }
 
-func TestJobs(t *testing.T) {
+func TestJobsAreListedAndSelectedAcrossRotations(t *testing.T) {
 	l := newLog(t)
 	l.startJob("A", 1)
 	l.rotate(1)

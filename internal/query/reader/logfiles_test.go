@@ -242,7 +242,7 @@ func TestFollowReportsTypeMismatches(t *testing.T) {
 	})
 }
 
-func TestLastRecordsOfAGrowingLog(t *testing.T) {
+func TestLastIgnoresRecordsAppendedDuringRead(t *testing.T) {
 	for _, around := range []int{0, 1} {
 		l := newJobLog(t)
 		for _, msg := range []string{"a", "b", "c"} {

@@ -65,7 +65,7 @@ func TestPagedResultsEqualFullRead(t *testing.T) {
 	}
 }
 
-func TestPagesOfJobsAndSeveralSources(t *testing.T) {
+func TestPaginationByJobAndAcrossSources(t *testing.T) {
 	l, other := newLog(t), newLog(t)
 	for i, job := range []string{"AAA", "BBB", "CCC"} {
 		l.startJob(job, 10*i+1)
@@ -138,7 +138,7 @@ func TestPaginationStaysWithItsJob(t *testing.T) {
 }
 
 // A page reads little of a large log, and rare matches do not wait for the search to end.
-func TestPageReadsLittleOfLargeLog(t *testing.T) {
+func TestPaginationAvoidsFullScan(t *testing.T) {
 	l := newLog(t)
 	warning := func(n int) string { return line("w1", n, record.Warn, "rare") }
 	testutil.AppendFile(l.t, l.path, warning(1))

@@ -62,7 +62,7 @@ func TestTailResumesFromCursor(t *testing.T) {
 }
 
 // Uncommitted data is not read, even if it is later truncated and overwritten. Rotation loses nothing.
-func TestTailReadsWhatIsCommitted(t *testing.T) {
+func TestTailReadsOnlyCommittedRecords(t *testing.T) {
 	path := t.TempDir() + "/app.jsonl"
 	text := ""
 	write := func(n int) layout.Cursor {

@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func TestTextCopiesCountOnce(t *testing.T) {
+func TestTextLogDuplicatingJSONLogIsSkippedOrReported(t *testing.T) {
 	for _, c := range []struct {
 		filter, names string
 		records       int

@@ -47,7 +47,7 @@ func TestPackingLosesNothing(t *testing.T) {
 	}
 }
 
-func TestPackedRunsWithoutRemovesOneRun(t *testing.T) {
+func TestRemovingPackedRunKeepsOthers(t *testing.T) {
 	const all PackedRuns = "A,1,1,s AB,1,1,s C,1,1,s"
 	for id, want := range map[string]PackedRuns{"A": "AB,1,1,s C,1,1,s", "AB": "A,1,1,s C,1,1,s", "C": "A,1,1,s AB,1,1,s", "B": all, "": all} {
 		if got := all.Without(id); got != want {
@@ -59,7 +59,7 @@ func TestPackedRunsWithoutRemovesOneRun(t *testing.T) {
 	}
 }
 
-func TestOldestPackedRunsAreForgotten(t *testing.T) {
+func TestOldestPackedRunsAreEvicted(t *testing.T) {
 	const over = 3
 	for now, forgotten := range map[time.Time]int{time.Now(): over, time.Unix(over, 0): 0} {
 		s := closedRuns(maxPacked + packThreshold/2 + over)

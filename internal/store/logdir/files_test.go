@@ -186,7 +186,7 @@ func TestAuditTracksDamageToCompressedFiles(t *testing.T) {
 }
 
 // Cursors rely on generations 1, 2, 3, ... however logrotate names the files.
-func TestGenerationsUnderLogrotate(t *testing.T) {
+func TestFileGenerationsStaySequentialUnderLogrotate(t *testing.T) {
 	for _, suffixes := range [][]string{{".3", ".2", ".1"}, {".1798191350", ".1798277750", ".1798364150"}} {
 		s := newFixture(t, Options{Sync: SyncNever})
 		log := s.absPath("app.jsonl")

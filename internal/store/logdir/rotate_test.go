@@ -23,9 +23,9 @@ func TestRotateByTime(t *testing.T) {
 	s.expectRecords("a.log", "r")
 }
 
-// TestRotationPostponed checks that every kind of rotation is postponed while another program blocks renaming. One warning is
+// TestRotationIsPostponedWhileRenameIsBlocked checks that every kind of rotation is postponed while another program blocks renaming. One warning is
 // reported, writing continues, also across a restart, and the file is rotated once it is free.
-func TestRotationPostponed(t *testing.T) {
+func TestRotationIsPostponedWhileRenameIsBlocked(t *testing.T) {
 	size := int64(len(line("r", 1)))
 	for name, c := range map[string]struct {
 		options FileOptions

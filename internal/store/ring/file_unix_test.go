@@ -34,7 +34,7 @@ func TestAbandonedEmptyFileIsRemoved(t *testing.T) {
 }
 
 // Workers create their files while others drain those of dead workers. That must not make any start fail.
-func TestCreateWhileOthersDrain(t *testing.T) {
+func TestCreateSucceedsDuringConcurrentDrains(t *testing.T) {
 	path := filepath.Join(t.TempDir(), FileName(testID))
 	stop := make(chan struct{})
 	var drainers sync.WaitGroup

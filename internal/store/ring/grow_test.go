@@ -85,7 +85,7 @@ func TestUnlimitedRingLosesNoRecord(t *testing.T) {
 	}
 }
 
-func TestMissingSegmentCostsOnlyItsRecords(t *testing.T) {
+func TestMissingSegmentLosesOnlyItsRecords(t *testing.T) {
 	for _, dead := range []bool{false, true} {
 		r := createUnlimited(t, t.TempDir())
 		for i := range 200 {

@@ -227,7 +227,7 @@ func TestOpenLeftoverFailsWhileInUse(t *testing.T) {
 }
 
 // File systems allow names of up to 255 bytes.
-func TestFileNameFits(t *testing.T) {
+func TestFileNameStaysWithin255Bytes(t *testing.T) {
 	for _, worker := range []string{"w3", strings.Repeat("w", 255), strings.Repeat("\xff", 255), ""} {
 		name := FileName(record.Identity{App: "etl", Worker: worker, Run: wire.NewRunID()})
 		if len(name)+len(damagedSuffix) > 255 || strings.ContainsAny(name, "/\x00") {

@@ -149,7 +149,7 @@ func TestAppendToFullRingConsumesNoSeq(t *testing.T) {
 }
 
 // The index is as bounded as the data.
-func TestShortRecordsFillIndex(t *testing.T) {
+func TestRingIsFullWhenIndexSlotsRunOut(t *testing.T) {
 	r, err := New(minCapacity, testID)
 	testutil.Must(t, err)
 	n := 0
@@ -179,7 +179,7 @@ func TestEmptiedRingReusesFirstPages(t *testing.T) {
 	}
 }
 
-func TestIdentityTooLong(t *testing.T) {
+func TestNewRejectsLongIdentityAndTinyCapacity(t *testing.T) {
 	id := testID
 	id.App = strings.Repeat("a", staticHeaderSize)
 	if _, err := New(minCapacity, id); err == nil {

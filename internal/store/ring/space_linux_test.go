@@ -44,7 +44,7 @@ func TestFullDiskSpillsToMemory(t *testing.T) {
 
 // A page that was written before cannot be written again, as on a full copy-on-write disk. The test uses a page beyond the
 // end of the file, which causes the same fault.
-func TestPageFaultSpillsToMemory(t *testing.T) {
+func TestMmapWriteFaultSpillsToMemory(t *testing.T) {
 	onFaultyFile(t, t.TempDir(), func(r *Ring) { r.lineRegion.allocated = r.lineRegion.size })
 }
 

@@ -162,7 +162,7 @@ func TestUnlimitedRingBoundsItsMemorySpill(t *testing.T) {
 	g.expectDrained()
 }
 
-func TestSpillReturnsToDisk(t *testing.T) {
+func TestMemorySpillIsWrittenBackWhenDiskHasSpace(t *testing.T) {
 	for _, unlimited := range []bool{false, true} {
 		for _, fullAtStart := range []bool{false, true} {
 			t.Run(fmt.Sprintf("unlimited=%v,fullAtStart=%v", unlimited, fullAtStart), func(t *testing.T) {
@@ -193,7 +193,7 @@ func TestSpillReturnsToDisk(t *testing.T) {
 }
 
 // The disk has room again before Maintain has run, so the newest segments are on disk and earlier ones are not.
-func TestKillLosesOnlyTheSpilledSegments(t *testing.T) {
+func TestKillLosesOnlyInMemorySegments(t *testing.T) {
 	g := newSpillRig(t)
 	g.create(minCapacity, true)
 	g.add(100, 500, 100)
@@ -236,7 +236,7 @@ func (g *spillRig) protect(on bool) {
 	}
 }
 
-func TestUnwritableHeaderCreatesMarker(t *testing.T) {
+func TestUnwritableHeaderIsFlaggedStale(t *testing.T) {
 	if testutil.Race {
 		t.Skip("a fault in an atomic store is fatal under the race detector")
 	}
@@ -256,7 +256,7 @@ func TestUnwritableHeaderCreatesMarker(t *testing.T) {
 }
 
 // The disk fills and empties at random, while the owner appends and delivers. It may be killed after any step.
-func TestSpillLosesNoRecord(t *testing.T) {
+func TestMemorySpillLosesNoRecord(t *testing.T) {
 	for seed := range uint64(24) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			g, random, unlimited := newSpillRig(t), rand.New(rand.NewPCG(seed, 6)), seed%3 > 0

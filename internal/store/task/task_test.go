@@ -38,7 +38,7 @@ func TestLegacySlotHasNoStartTime(t *testing.T) {
 	}
 }
 
-func TestLongestSlotDoesNotOverwriteOverflowCount(t *testing.T) {
+func TestMaxSizeTaskDoesNotOverwriteOverflowCount(t *testing.T) {
 	w := NewInMemory()
 	w.lastID = 1 << 62
 	for range 100 {
@@ -50,7 +50,7 @@ func TestLongestSlotDoesNotOverwriteOverflowCount(t *testing.T) {
 }
 
 // In each round four goroutines begin and end tasks at random, until each has its quota of a random total.
-func TestOldestOpenTasksHaveTheSlots(t *testing.T) {
+func TestFullTableListsOldestOpenTasks(t *testing.T) {
 	type openTask struct {
 		entry         *Entry
 		fields        string
@@ -97,7 +97,7 @@ func TestOldestOpenTasksHaveTheSlots(t *testing.T) {
 	}
 }
 
-func TestPanicKeepsItsSlotWhileManyWait(t *testing.T) {
+func TestPanickedTaskIsKeptWhenTableOverflows(t *testing.T) {
 	w := NewInMemory()
 	first, second := w.Begin(0, []byte("{}")), w.Begin(0, []byte("{}"))
 	for range 100 {

@@ -152,7 +152,7 @@ func TestLogOfUnlistedHandlerIsChecked(t *testing.T) {
 	expectVerdict(t, "incomplete: 10 records missing from the log files; 1 log file", Options{}, s.path)
 }
 
-func TestTruncatedTextLog(t *testing.T) {
+func TestTruncatedTextLogGivesIncompleteVerdict(t *testing.T) {
 	s := newFixture(t, "", 0, false)
 	testutil.Must(s, s.dir.SaveHandlers([]layout.FileHandler{{Path: "app.log"}}))
 	var err error
@@ -225,7 +225,7 @@ func TestJournalLossesAreCountedOnce(t *testing.T) {
 	expectVerdict(t, "unknown: the files hold no record", Options{}, newFixture(t, "", 0, false).path)
 }
 
-func TestRunMovesBetweenDirectories(t *testing.T) {
+func TestVerdictOfRunSplitAcrossDirectories(t *testing.T) {
 	for _, keep := range []int{0, 1} {
 		a, b, c := newFixture(t, "", keep, true), newFixture(t, "", keep, true), newFixture(t, "", keep, true)
 		a.commit(w1, lines(w1, 1, 40), logdir.Run{LastSeq: 40})

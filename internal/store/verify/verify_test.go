@@ -175,7 +175,7 @@ incomplete: 6 records lost; 6 records dropped by workers; 3 lines torn, duplicat
 	}
 }
 
-func TestStdinAndErrors(t *testing.T) {
+func TestCheckFilesReadsStdinAndRejectsBadPaths(t *testing.T) {
 	p := filepath.Join(t.TempDir(), "f")
 	testutil.WriteFile(t, p, lines(w1, 1, 5))
 	for _, in := range []string{lines(w1, 6, 9), testutil.Gzip(lines(w1, 6, 9)), zst(lines(w1, 6, 9))} {
@@ -374,7 +374,7 @@ func TestFilteredFilesAreRecognized(t *testing.T) {
 }
 
 // Memory does not grow with the number of gaps. Beyond a limit their positions are forgotten, but not their count.
-func TestShrinkKeepsGapCounts(t *testing.T) {
+func TestGapCountsSurviveMemoryLimit(t *testing.T) {
 	var with, without [2]runState
 	for i := range with {
 		for seq := uint64(1); seq <= 20000; seq++ {

@@ -272,7 +272,7 @@ func TestStats(t *testing.T) {
 }
 
 // An address that is in use is detected before anything is started.
-func TestPageAddressTaken(t *testing.T) {
+func TestCollectFailsEarlyIfHTTPAddressInUse(t *testing.T) {
 	first, server, _ := startCollector(t, nil, "--http", "0")
 	m := regexp.MustCompile(`serving the status page and metrics" address=http://(\S+)/`).FindStringSubmatch(first.Stderr())
 	dir := t.TempDir()

@@ -17,7 +17,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-func TestHealthcheckSeesAStuckStart(t *testing.T) {
+func TestHealthcheckFailsDuringStartup(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	untilStderr(t, startProgram(t, dir, nil, "run", "--nats-url", fmt.Sprintf("nats://127.0.0.1:%d", freeport.Get(t))), "NATS connection")
@@ -29,7 +29,7 @@ func TestHealthcheckSeesAStuckStart(t *testing.T) {
 }
 
 // Over NATS, stats are summed over all collectors, and partitions without a reply are named.
-func TestControlReachesAllCollectors(t *testing.T) {
+func TestStatsAndHealthcheckQueryAllCollectors(t *testing.T) {
 	t.Parallel()
 	server := harness.StartServer(t, harness.ServerSpec{})
 	nc := server.Connect()

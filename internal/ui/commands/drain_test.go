@@ -111,7 +111,7 @@ func TestDrainFindsTheBuffersOfAMaster(t *testing.T) {
 }
 
 // An unreadable buffer file is set aside, and the exit code reports that records may be missing.
-func TestDrainSetsDamagedBufferAside(t *testing.T) {
+func TestDrainQuarantinesDamagedBuffer(t *testing.T) {
 	_, server, _ := startCollector(t, nil)
 	buffers := t.TempDir()
 	testutil.WriteFile(t, filepath.Join(buffers, "w1.ring"), "this is no buffer")

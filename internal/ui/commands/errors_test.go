@@ -30,7 +30,7 @@ func jobWithErrors(t *testing.T, dir, options string, errs ...string) {
 	testutil.Must(t, m.Close(t.Context()))
 }
 
-func TestErrorsAcrossJobsAndDirectories(t *testing.T) {
+func TestErrorsCommandAcrossJobsAndDirectories(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	jobWithErrors(t, dir+"/logs", "", "timeout after 5 ms", "only once")
@@ -77,7 +77,7 @@ func TestErrorsAcrossJobsAndDirectories(t *testing.T) {
 	}
 }
 
-func TestErrorsNewAndLogsGroupFlags(t *testing.T) {
+func TestNewErrorGroupIsListedAndSelectable(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	jobWithErrors(t, dir+"/logs", "", "child 1 ended: exit status 1", "row 1 is bad")
@@ -98,7 +98,7 @@ func TestErrorsNewAndLogsGroupFlags(t *testing.T) {
 	}
 }
 
-func TestErrorsShowsLastRecordsOfKilledWorker(t *testing.T) {
+func TestErrorsCommandShowsLastRecordsOfKilledWorker(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	m := harness.StartMaster(t, harness.MasterSpec{Dir: dir + "/logs"})

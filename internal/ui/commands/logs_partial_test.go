@@ -34,7 +34,7 @@ func jobWithHandler(t *testing.T, dir, file string, work func(*publisher.Publish
 	work(p)
 }
 
-func TestReadersWarnOfFilteredFile(t *testing.T) {
+func TestReadCommandsWarnOfFilteredFile(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for i, file := range []string{"app.jsonl", "app.jsonl?level=warn", "app.jsonl?level=warn"} {
@@ -57,7 +57,7 @@ func TestReadersWarnOfFilteredFile(t *testing.T) {
 	}
 }
 
-func TestReadersReportDeletedRotatedFile(t *testing.T) {
+func TestReadCommandsReportDeletedRotatedFile(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	jobWithHandler(t, dir, "app.jsonl?rotate=64KiB", func(p *publisher.Publisher) {
@@ -74,7 +74,7 @@ func TestReadersReportDeletedRotatedFile(t *testing.T) {
 	}
 }
 
-func TestReadersMentionUndeliveredBuffers(t *testing.T) {
+func TestReadCommandsReportUndeliveredBuffers(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	m := harness.StartMaster(t, harness.MasterSpec{Dir: filepath.Join(dir, "logs")})
@@ -90,7 +90,7 @@ func TestReadersMentionUndeliveredBuffers(t *testing.T) {
 
 // Under the real logrotate, each record is read once: by "logs", by an exporter's cursor that keeps up, and by a cursor that
 // resumes later.
-func TestReadersUnderLogrotate(t *testing.T) {
+func TestRecordsAreReadOnceUnderLogrotate(t *testing.T) {
 	logrotate, err := exec.LookPath("/usr/sbin/logrotate")
 	if err != nil {
 		t.Skip("needs logrotate")

@@ -42,7 +42,7 @@ func waitSubscribed(t *testing.T, nc *nats.Conn, subject string, shown func() bo
 	})
 }
 
-func TestLogsOverNATS(t *testing.T) {
+func TestLogsCommandReadsFromNATS(t *testing.T) {
 	b := harness.StartServer(t, harness.ServerSpec{})
 	nc := b.Connect()
 	tails := map[string]*harness.Process{}
@@ -253,7 +253,7 @@ func TestLogsUsageErrors(t *testing.T) {
 }
 
 // "logs" and "errors" read the files of a running master: old records, new records, and errors with their context.
-func TestLogsAndErrorsOfRunningMaster(t *testing.T) {
+func TestLogsAndErrorsCommandsReadLiveLog(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	logs := filepath.Join(dir, "logs")
@@ -343,7 +343,7 @@ func TestEachCommandReportsTypeMismatchOnce(t *testing.T) {
 }
 
 // The reading commands take the files of other programs, and pipes.
-func TestReadersAcceptExternalLogs(t *testing.T) {
+func TestReadCommandsAcceptExternalLogs(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	const text = `2026/12/22 22:34:05 [error] 7#7: disk full

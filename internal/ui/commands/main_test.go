@@ -83,7 +83,7 @@ func TestShellCompletion(t *testing.T) {
 	}
 }
 
-func TestConfig(t *testing.T) {
+func TestConfigCommandShowsValuesAndOrigins(t *testing.T) {
 	const secret = "s3cr3t"
 	env := []string{"LOGBRAID_FSYNC=always", "NATS_USER=u", "NATS_PASSWORD=" + secret, "LOGBRAID_NATS_URL=nats://127.0.0.1:4333", "LOGBRAID_BUFFER=16MiB"}
 	dir := t.TempDir() // config checks that it can be written to
@@ -135,7 +135,7 @@ func TestConfigShowsDefaults(t *testing.T) {
 	}
 }
 
-func TestConfigWithProblems(t *testing.T) {
+func TestConfigCommandReportsInvalidSettings(t *testing.T) {
 	code, stdout, stderr := runProgram(t, t.TempDir(), []string{"LOGBRAID_DELIVERY=pigeon"}, "config")
 	if code != 2 || !strings.Contains(stdout, "LOGBRAID_DIR") || !strings.Contains(stderr, `LOGBRAID_DELIVERY="pigeon": must be direct or stream`) {
 		t.Errorf("exit code %d\n%s\n%s", code, stdout, stderr)

@@ -39,7 +39,7 @@ func TestMetricsReferenceIsCurrent(t *testing.T) {
 	cmdref.Part(t, "../../../docs/reference/records.md", "metrics", page+"\n")
 }
 
-func TestMetricsForAlerts(t *testing.T) {
+func TestMetricsExposeLossAndCapacity(t *testing.T) {
 	metrics := scrape(t)
 	if !strings.Contains(metrics, "\ngo_goroutines ") {
 		t.Error("the metrics of Go are missing")

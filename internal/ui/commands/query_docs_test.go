@@ -215,7 +215,7 @@ func TestStatusPageGuideExamples(t *testing.T) {
 }
 
 // The status page's search box takes the language of --filter.
-func TestStatusPageGuideFilterWorksInLogs(t *testing.T) {
+func TestStatusPageGuideFilterWorksInLogsCommand(t *testing.T) {
 	t.Parallel()
 	sh := sampleShell(t)
 	filter := listing.Read(t, "../../../docs/guides/status-page.md").In("text")[0].Text

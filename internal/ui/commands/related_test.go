@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func TestComputeAndRelatedFlags(t *testing.T) {
+func TestComputeFlagAndRelatedFlag(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	tradingJob(t, dir, 1, func() {})

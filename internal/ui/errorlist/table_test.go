@@ -28,7 +28,7 @@ func list(t *testing.T, o Options) (out string, notes []string) {
 	return b.String(), notes
 }
 
-func TestOnlyANarrowTerminalLosesColumns(t *testing.T) {
+func TestColumnsAreHiddenOnlyOnNarrowTerminal(t *testing.T) {
 	const whole = `^count +first +last +workers +id +what\n1 .*refused the connection\n$`
 	for width, want := range map[int]string{0: whole, 200: whole, 80: `^count +last +id +what\n1 .{70,78}\n {34}refused the connection\n$`} {
 		if out, _ := list(t, Options{Width: width}); !regexp.MustCompile(want).MatchString(out) {

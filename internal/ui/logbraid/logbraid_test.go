@@ -35,7 +35,7 @@ func TestHelpGroupsCommandsAndFlags(t *testing.T) {
 	}
 }
 
-func TestOnlyNamedCommandIsBuilt(t *testing.T) {
+func TestNewRootConstructsOnlyRequestedSubcommand(t *testing.T) {
 	calls := [][]string{{"--help"}, {"help", "logs"}, {"log"}, {"--version"}, {"completion", "bash"}, {"__complete", "lo"}, {"__complete", "logs", "--ta"}}
 	for _, c := range NewRoot().Commands() {
 		if made := NewRoot(c.Name()).Commands(); len(made) != 1 || made[0].Name() != c.Name() {

@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func TestPageAlwaysNeedsItsToken(t *testing.T) {
+func TestStatusPageTokenCannotBeDisabled(t *testing.T) {
 	for _, c := range NewRoot().Commands() {
 		if serves := c.Flags().Lookup("http") != nil && c.Flags().Lookup("alert") != nil; serves && c.Flags().Lookup("http-auth") == nil {
 			t.Errorf("%s serves a page without a token", c.Name())

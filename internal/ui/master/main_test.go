@@ -139,7 +139,7 @@ func TestSecondMasterIsRefused(t *testing.T) {
 	}
 }
 
-func TestInterruptedDemo(t *testing.T) {
+func TestInterruptedDemoPrintsSummary(t *testing.T) {
 	dir := t.TempDir()
 	p := startProgram(t, dir, "--trials", "1000000", "--handler", "json://logs/app.jsonl", "--handler", "console://stderr")
 	untilStderr(t, p, "trial ends")
@@ -181,7 +181,7 @@ func TestAllInvalidSettingsAreReported(t *testing.T) {
 }
 
 // A reader that closes the report's pipe early does not affect the log.
-func TestReportIntoClosedPipe(t *testing.T) {
+func TestClosedReportPipeDoesNotAffectLog(t *testing.T) {
 	dir := t.TempDir()
 	r, w, err := os.Pipe()
 	testutil.Must(t, err)

@@ -29,7 +29,7 @@ func startCommand(t *testing.T, dir string, command ...string) *harness.Process 
 	return startProgram(t, dir, append(append(onConsole[:len(onConsole):len(onConsole)], "--"), command...)...)
 }
 
-func TestInterruptedCommand(t *testing.T) {
+func TestFirstInterruptDrainsAndSecondQuits(t *testing.T) {
 	t.Run("once: drains", func(t *testing.T) {
 		t.Parallel()
 		dir := t.TempDir()
@@ -86,7 +86,7 @@ func TestInterruptedCommand(t *testing.T) {
 	})
 }
 
-func TestExitCodesOfCommands(t *testing.T) {
+func TestWrappedCommandExitCodes(t *testing.T) {
 	dir := t.TempDir()
 	script := filepath.Join(dir, "not-executable")
 	testutil.Must(t, os.WriteFile(script, []byte("#!/bin/sh\n"), 0o644))
@@ -134,7 +134,7 @@ func TestKilledCommandIsLoggedAndExits137(t *testing.T) {
 	}
 }
 
-func TestOutputOfCommands(t *testing.T) {
+func TestWrappedCommandOutputIsLogged(t *testing.T) {
 	t.Parallel()
 	python := needs.Program(t, "python3")
 	dir := t.TempDir()
@@ -194,7 +194,7 @@ sys.stdout.write("no newline")
 
 // If the command is itself a logbraid worker, what it publishes and what it prints are logged under one worker name, as two
 // runs.
-func TestPublishedAndPrintedUseOneWorkerName(t *testing.T) {
+func TestPublishedRecordsAndStdoutShareWorkerName(t *testing.T) {
 	dir := t.TempDir()
 	code, stdout, stderr := run(t, dir, "-n", "2", "--", "sh", "-c", `echo printed; exec "$0" exec -- seq 1 100`, harness.Program(t, "collector"))
 	if code != 0 {

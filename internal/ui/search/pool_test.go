@@ -15,7 +15,7 @@ type noDisplay struct{ io.Writer }
 
 func (noDisplay) Show(...string) {}
 
-func TestWorkerInterruptedWhileStarting(t *testing.T) {
+func TestWorkerKilledAtStartupIsReplaced(t *testing.T) {
 	dir := t.TempDir()
 	master, err := embedded.Start(t.Context(), embedded.Config{Dir: dir, Handlers: []string{"json://" + dir + "/app.jsonl"}})
 	testutil.Must(t, err)

@@ -44,7 +44,7 @@ func TestWrappedMessages(t *testing.T) {
 	}
 }
 
-func TestLongNamesAreTruncatedLast(t *testing.T) {
+func TestFirstColumnIsTruncatedAsLastResort(t *testing.T) {
 	table := Table{Columns: []string{"name", "types", "examples"}, OptionalColumns: []string{"types"}, MinLastWidth: 10, TruncateFirstColumn: true}
 	table.Add("request.headers.user_agent", "string", "curl/8.5.0, Go-http-client/1.1")
 	for termWidth, want := range map[int]string{

@@ -45,7 +45,7 @@ func TestProbesAreRateLimited(t *testing.T) {
 	})
 }
 
-func TestWhichBatchesShrinkToProbes(t *testing.T) {
+func TestOnlyLargeMultiRecordBatchesShrinkToProbes(t *testing.T) {
 	for _, c := range []struct {
 		size, count   int
 		inDoubt, want bool

@@ -14,7 +14,7 @@ import (
 )
 
 // The messages and keys are stored in logs.
-func TestEndingRecordsEncodeAndDecode(t *testing.T) {
+func TestProcessExitRecordsRoundTrip(t *testing.T) {
 	trial := StateOf(task.Table{Open: []task.Task{{ID: 1, Fields: json.RawMessage(`{"trial":3}`)}}}, "")
 	crash := StateOf(task.Table{}, "Fatal Python error: Aborted")
 	for _, c := range []struct {

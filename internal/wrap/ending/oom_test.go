@@ -9,7 +9,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func TestOOMKillsSinceTheStart(t *testing.T) {
+func TestNewOOMKillsAreCountedFromCgroup(t *testing.T) {
 	const (
 		v1 = "oom_kill_disable 0\nunder_oom 0\noom_kill %d\n"
 		v2 = "low 0\nhigh 0\nmax 31\noom 9\noom_kill %d\noom_group_kill 0\n"

@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func TestLabelDistinguishesJobsWithoutSecrets(t *testing.T) {
+func TestJobLabelIsDistinctAndOmitsSecrets(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("PATH", dir)
 	for _, name := range []string{"make", "nice", "login", "backup", "a.sh", "main.go"} {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestSecretsBecomeFiles(t *testing.T) {
+func TestSecretsMoveFromEnvironmentToFiles(t *testing.T) {
 	for _, name := range []string{"LOGBRAID_NATS_TOKEN", "LOGBRAID_NATS_PASSWORD", "LOGBRAID_NATS_URL", "LOGBRAID_JOIN"} {
 		const secret = "me:hunter2@127.0.0.1"
 		given := environment{name + "=" + secret, "LOGBRAID_HUB=" + secret, "OWN=kept"}

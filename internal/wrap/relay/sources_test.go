@@ -39,7 +39,7 @@ func TestDamagedPythonSourcesAreRewritten(t *testing.T) {
 	}
 }
 
-func TestSourcesAreNotPutWhereOthersCanWrite(t *testing.T) {
+func TestPythonSourcesAvoidInsecureDirectories(t *testing.T) {
 	for name, spoil := range map[string]func(base string) error{
 		"writable for all": func(base string) error { return os.Chmod(base, 0o777) },
 		"of another account": func(base string) error {

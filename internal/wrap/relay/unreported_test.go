@@ -66,7 +66,7 @@ func (f *trackerFixture) report(exit output.ExitReport) {
 	f.put(f.OnExit(exit))
 }
 
-func TestEndingsAreLoggedOnceWithinFiveSeconds(t *testing.T) {
+func TestChildExitsAreLoggedOnceWithinFiveSeconds(t *testing.T) {
 	failure := output.ExitReport{PID: 2, Parent: mainPID, Code: 7}
 	request := output.ExitReport{PID: 3, Parent: mainPID, Code: terminated, Expected: true}
 	raised := output.ExitReport{PID: 2, Parent: mainPID, Code: 1, Expected: true}
@@ -117,7 +117,7 @@ func TestEndingsAreLoggedOnceWithinFiveSeconds(t *testing.T) {
 }
 
 // One signal kills the whole job, and the command is the last process to be seen as ended.
-func TestChildrenKilledWithCommandAreCutShort(t *testing.T) {
+func TestKilledJobWarnsOfUnfinishedChildTasks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newTrackerFixture(t)
 		f.setStatus(commandStatus{PID: mainPID, Orphaned: true})

@@ -275,7 +275,7 @@ func TestFilteredDestination(t *testing.T) {
 	}
 }
 
-func TestGenerationsAreReadInOrder(t *testing.T) {
+func TestRotatedFilesAreCheckedInOrder(t *testing.T) {
 	dir, good := newFixture(t)
 	path := filepath.Join(dir, "app.jsonl")
 	piece := func(from, to int) []byte { return []byte(strings.Join(good[from:to], "\n") + "\n") }

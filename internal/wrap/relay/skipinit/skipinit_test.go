@@ -10,7 +10,7 @@ import (
 )
 
 // If a relay used an uninitialized package, it would fail in ways that are hard to trace.
-func TestNeededPrefixesCoverRelayImports(t *testing.T) {
+func TestInitAllowlistCoversRelayImports(t *testing.T) {
 	needs.Program(t, "go")
 	out, err := exec.Command("go", "list", "-deps", "-f", `{{.ImportPath}} {{join .Imports " "}}`, modulePrefix+"cmd/...").Output()
 	testutil.Must(t, err)
@@ -27,7 +27,7 @@ func TestNeededPrefixesCoverRelayImports(t *testing.T) {
 	}
 }
 
-func TestUserPackagesAreSkipped(t *testing.T) {
+func TestRelaySkipsInitOfUserPackages(t *testing.T) {
 	for _, pkg := range []string{"main", "myapp/report", "go.uber.org/zap", "network/dial", "example.com/os", modulePrefix + "pkg/collector"} {
 		if needed(pkg) {
 			t.Errorf("%s is initialized in a relay", pkg)
