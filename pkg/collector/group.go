@@ -24,7 +24,7 @@ type commitGroup struct {
 	clearsDamage         bool             // earlier damage leaves the history
 	incidentsBeforeStart []Finding        // those of its incidents that happened before this start
 	settledRollbacks     []string         // runs whose rolled back records are settled
-	expiresFindings      bool             // findings are accepted, or expire
+	expiresFindings      bool             // some findings expire with this commit
 }
 
 // A handlerBatch is what a group holds for one handler. A file's lines are in logdir's buffers already; what others get waits here for the commit.

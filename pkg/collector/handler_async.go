@@ -13,7 +13,7 @@ import (
 // writer never waits for it. Records that do not fit in its queue are skipped and counted, and the count is passed to the
 // destination at the position of the gap.
 type asyncHandler struct {
-	index          int                        // of the handler, in commitGroup.batches
+	index          int                        // of the handler, in commitGroup.handlerBatches
 	maxQueuedBytes int                        // bytes that may wait
 	isUserHandler  bool                       // is a UserHandler
 	closer         io.Closer                  // of the destination; nil: none

@@ -23,7 +23,7 @@ import (
 // fileHandler writes records, unchanged or rendered, to one file, or to one file for each value of the placeholders in its
 // path. The writer owns it.
 type fileHandler struct {
-	index   int    // the handler's index in commitGroup.batches
+	index   int    // the handler's index in commitGroup.handlerBatches
 	path    string // relative to the log directory
 	options logdir.FileOptions
 	dir     *logdir.Dir

@@ -51,7 +51,7 @@ type presence struct {
 // A backlogSnapshot is what waited at one moment.
 type backlogSnapshot struct {
 	at           time.Duration
-	arrivedCount uint64 // presence.committed once the queued messages are committed
+	arrivedCount uint64 // presence.committedCount once the queued messages are committed
 	seq          uint64 // the stream's last message
 }
 

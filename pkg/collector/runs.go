@@ -16,7 +16,7 @@ import (
 // A runState is what the collector has in memory of one run.
 type runState struct {
 	id      record.Identity
-	subject string // the only one that may use this run; "" with localSeqs, or if it was found in the log files
+	subject string // the only one that may use this run; "" with isLocal, or if it was found in the log files
 	isLocal bool   // the collector gives its seqs. It ends with the collector, so no journal needs it
 
 	packed bool // its committed counts are among the evicted ones; the writer changes it, under runTable.mu
@@ -24,7 +24,7 @@ type runState struct {
 	// Owned by the writer.
 	pending        progress      // with everything that was appended, committed or not
 	lastSeen       int64         // when its last message arrived, in Unix nanoseconds
-	lastSeenUptime time.Duration // the same by presence.unfrozenTime
+	lastSeenUptime time.Duration // the same by presence.uptime
 	busyUntil      time.Duration // by that clock: it counts as sending records
 	gotHeartbeat   bool          // a heartbeat has arrived
 	handlers       handlerSet    // that want this worker's records at all

@@ -71,7 +71,7 @@ type writer struct {
 	queueStartRecord func() // called from any goroutine before the source's own records are written
 	startRecordFirst bool   // it is also called before the source's messages are
 
-	// Also owned by the goroutine; see settleFindings.
+	// Also owned by the goroutine; see acceptAndExpireFindings.
 	settlement      *journal.Settlement // for the next group to commit
 	expiryDue       bool                // the next group includes an expiry pass
 	findingsExpired bool                // findings expired with the last group

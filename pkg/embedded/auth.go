@@ -28,7 +28,7 @@ import (
 // auth authenticates and authorizes the server's clients. In-process connections may do everything. A worker's token
 // permits only publishing to that worker's subject and subscribing to its inbox and to level changes. The readers'
 // token permits reading: see readerPermissions. Both are valid only on this machine; for other machines see
-// admitJoinToken.
+// authorizeJoinToken.
 //
 // A token is one line, `<worker>.<secret>`, in the file tokens/<worker>, where <worker> is the name in subject form
 // (wire.EscapeToken), or readerUser. The file is authoritative: it is read at every connect, so rotating or deleting a token
@@ -58,7 +58,7 @@ type session struct {
 	worker    string // as in the subject, or readerUser
 	tokenHash [sha256.Size]byte
 
-	credential string // of a join token; worker is then join.User
+	credential string // of a join token; worker is then join.CredentialPrefix
 }
 
 func newAuth(dir, prefix string) *auth {
@@ -245,7 +245,7 @@ func readerPermissions(prefix, stream string) *server.Permissions {
 }
 
 // Worker names such as trial-4711 are never reused, and each leaves a token file. An unused token is removed after
-// tokenTTL, or after tokenGrace if there are more than maxIdleTokens of them. A file's time is that of its last use.
+// tokenTTL, or after excessTokenTTL if there are more than maxIdleTokens of them. A file's time is that of its last use.
 const (
 	tokenTTL        = 7 * 24 * time.Hour
 	excessTokenTTL  = time.Hour

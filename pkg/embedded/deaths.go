@@ -256,7 +256,7 @@ func (m *Master) loadTasks(n *exitState) {
 		path := task.Path(prefix, n.PID)
 		n.Tasks = ending.StateOf(task.Read(path), "")
 		if n.Exit != nil {
-			_ = os.Remove(path) // or sweepTasks does
+			_ = os.Remove(path) // or sweepTaskFiles does
 		}
 	}
 	if n.Exit != nil && !cmp.Or(n.Tasks, n.Exit.State).HasUnwoundTasks() {

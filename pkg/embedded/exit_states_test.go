@@ -155,7 +155,7 @@ func TestLateStandbyExitReportLogsOneDeath(t *testing.T) {
 	supervised := startRole(t, "leave", standby.WorkerEnv("supervised")...)
 	exited := standby.Supervise("supervised", supervised.Cmd)
 	kill(supervised)
-	kill(startRole(t, "leave", standby.WorkerEnv("clock")...)) // its record shows that exitWait has passed
+	kill(startRole(t, "leave", standby.WorkerEnv("clock")...)) // its record shows that exitReportTimeout has passed
 	eventually(t, cfg.Dir, func(log []entry) bool { return len(deaths(log, "clock")) > 0 })
 	exited("")
 	log := eventually(t, cfg.Dir, func(log []entry) bool { return len(deaths(log, "supervised")) > 0 })

@@ -116,7 +116,7 @@ func (j *jobBoundaryWriter) writeEndToBuffer() error {
 	return writeAndSeal(buffer, time.Now(), j.takeEndLocked())
 }
 
-// takeEndRecord returns the end record for this master's own collector to write. It is empty after handOverEnd.
+// takeEndRecord returns the end record for this master's own collector to write. It is empty after writeEndToBuffer.
 func (j *jobBoundaryWriter) takeEndRecord() (record.Level, string, []slog.Attr) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

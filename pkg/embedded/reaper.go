@@ -32,7 +32,7 @@ const (
 //
 //	onConnect ---------------------> run, pid -+
 //	buffer files --sender.Drain--> collector   |
-//	     run, pid, closed or not --------------+--> a record, when all is known or exitWait is over
+//	     run, pid, closed or not --------------+--> a record, when all is known or exitReportTimeout is over
 //	Exited: pid, exit status or signal --------+
 type reaper struct {
 	master *Master

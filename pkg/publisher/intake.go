@@ -24,7 +24,7 @@ type intakeAdapter struct {
 	pub                *Publisher
 	minAckedToThrottle uint64 // Throttle waits once this many records are acknowledged
 
-	lastFilteredStderr atomic.Pointer[encode.Line] // for EmitWithheld
+	lastFilteredStderr atomic.Pointer[encode.Line] // for EmitLastFilteredStderr
 }
 
 func (in *intakeAdapter) Emit(l *encode.Line, attrs []slog.Attr) {

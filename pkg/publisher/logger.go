@@ -23,7 +23,7 @@ type Logger struct {
 	name        string
 	prefix      *encode.FieldPrefix
 	callerSkip  int          // stack frames from log to the call site; 0: no call site is recorded
-	origin      recordOrigin // 0: logCall
+	origin      recordOrigin // 0: originLogCall
 	cachedLevel levelCache
 }
 

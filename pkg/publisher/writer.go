@@ -120,7 +120,7 @@ func (w *Writer) Write(b []byte) (n int, err error) {
 	return len(b), err
 }
 
-// writeFullLines makes records of the lines of one Write. stdLevel is stdlogLevel's result for its caller.
+// writeFullLines makes records of the lines of one Write. stdLevel is stdlogLevelFromStack's result for its caller.
 func (w *Writer) writeFullLines(b []byte, stdLevel record.Level) {
 	text := b[:len(b)-1]
 	multiline := b[0] != '{' && !w.opts.Plain && bytes.IndexByte(text, '\n') >= 0

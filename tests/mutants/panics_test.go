@@ -40,9 +40,9 @@ var panics = []plantedPanic{
 	{"internal/admin/alert", "Alerter.commandOf", "line", false},
 	{"internal/admin/alert", "describe", "g.Text", false},
 	{"internal/admin/overview", "Activity.Add", "line", false},
-	{"internal/admin/page", "formatLine", "p.Fields", false},
+	{"internal/admin/page", "displayRecordFromParts", "p.Fields", false},
 	{"internal/handler/otlp", "request.addFields", "line", false},
-	{"internal/ui/session", "report.describeErrorCounts", "r.Errors", false},
+	{"internal/ui/session", "report.describeErrorCounts", "r.ErrorGroups", false},
 }
 
 // plant returns the changed files. One build has all panics, and the variable PLANTED selects one.

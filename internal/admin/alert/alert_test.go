@@ -29,7 +29,7 @@ type fakeCollector struct {
 	recordAge time.Duration // how old records are when they arrive
 
 	job    string // of each record
-	causes bool   // Config.NewCauses
+	causes bool   // Config.AlertOnNewCauses
 	fields string // added to each record: JSON with a leading comma
 
 	retryAfter  time.Duration // of a failure
@@ -303,7 +303,7 @@ func TestStateOfOlderGroupingRulesIsMigrated(t *testing.T) {
 
 const stackField = `,"stack":"Traceback (most recent call last):\n  File \"job.py\", line 1, in save\n    f.write(x)\nOSError: no"`
 
-// With Config.NewCauses, a new cause in a known group alerts once, across a send failure and a restart. A different ID in the
+// With Config.AlertOnNewCauses, a new cause in a known group alerts once, across a send failure and a restart. A different ID in the
 // message is not a new cause.
 func TestNewCauseAlertsOnce(t *testing.T) {
 	for _, causes := range []bool{false, true} {

@@ -13,7 +13,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/consumer"
 )
 
-// A Client uses NATS if that is set. Otherwise it uses the socket in Dir, and falls back to the address HTTP if no collector
+// A Client uses NATS if that is set. Otherwise it uses the socket in Dir, and falls back to HTTPAddress if no collector
 // responds there. It is safe for concurrent use.
 type Client struct {
 	Dir         string           // log directory on this machine; may be empty

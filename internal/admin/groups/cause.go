@@ -124,7 +124,7 @@ func (g *Group) sortedMessages() []Message {
 	})
 }
 
-// NewCauses returns the messages that are New, the most common first.
+// NewCauses returns the messages with IsNewCause, the most common first.
 func (g *Group) NewCauses() []Message {
 	if !slices.ContainsFunc(g.Messages, func(m Message) bool { return m.IsNewCause }) {
 		return nil
@@ -140,7 +140,7 @@ func (g *Group) MarkReported() {
 	}
 }
 
-// CompareAndMarkNew reports whether s has the same bug as a group from another Set. If so, it marks as New those messages of group
+// CompareAndMarkNew reports whether s has the same bug as a group from another Set. If so, it marks as new those messages of group
 // whose cause s lacks. inconclusive means that either side has unlisted messages, so a new cause may go undetected.
 func (s *Set) CompareAndMarkNew(group *Group) (has, inconclusive bool) {
 	same := s.matchingGroups(group)

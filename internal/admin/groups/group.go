@@ -65,7 +65,7 @@ type Group struct {
 
 	timeHistogram histogram.Histogram // empty without Set.KeepHistograms
 	words         []string            // Text, normalized
-	latestLine    []byte              // the newest record, until LatestExample formats it
+	latestLine    []byte              // the newest record, until RefreshExample formats it
 	removed       bool                // evicted, or merged into another group
 }
 

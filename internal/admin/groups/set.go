@@ -24,7 +24,7 @@ const (
 
 // A Set sorts the records of a log into groups. It is not safe for concurrent use.
 type Set struct {
-	// TrackCauses makes Add mark a message as New if it adds a cause to a group that is already Reported.
+	// TrackCauses makes Add mark a message as new if it adds a cause to a group that is already Reported.
 	TrackCauses bool
 	// KeepHistograms makes Add keep the data for [Group.CountsPerBar].
 	KeepHistograms bool

@@ -161,8 +161,8 @@ func throttle(progress func(done, total int64)) func(done, total int64) {
 
 const progressInterval = 250 * time.Millisecond
 
-// A progressEvent is one event of the response to a request with the parameter "progress". The last one has Answer or
-// Problem.
+// A progressEvent is one event of the response to a request with the parameter "progress". The last one has Result or
+// Error.
 type progressEvent struct {
 	Percent int64  `json:"percent"` // of the files that are being read
 	Result  any    `json:"answer,omitempty"`

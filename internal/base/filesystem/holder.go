@@ -103,7 +103,7 @@ func ThisMachine() Machine {
 	return Machine{Boot: bootID(), Host: host}
 }
 
-// BootID returns the system's boot id, followed by the file system's [MountSession] or, failing that, the mount id if there is one.
+// BootID returns the system's boot id, followed by the file system's [MountSessionID] or, failing that, the mount id if there is one.
 func (OS) BootID(path string) string {
 	boot := bootID()
 	if boot == "" {

@@ -12,7 +12,7 @@ import (
 type RunCounts struct {
 	Run, Name string // Name is for display; "" if the run is known only from lines in the log files
 
-	// Dropped, Lost and Unseen count the seqs up to Last that were dropped, lost, or never received by this log. Excess
+	// Dropped, Lost and NotSeenHere count the seqs up to LastSeq that were dropped, lost, or never received by this log. DroppedButWritten
 	// counts records that were written although the publisher reported them as dropped.
 	LastSeq, Dropped, Lost, NotSeenHere, DroppedButWritten uint64
 	// LostAtStart counts the lost records that are at the very start of the run. An earlier log may still have them.
@@ -30,7 +30,7 @@ type RunCounts struct {
 // the retained log.
 type Settled struct {
 	Lost    uint64 `json:"lost,omitempty"`
-	Dropped uint64 `json:"dropped,omitempty"` // net of RunCounts.Excess
+	Dropped uint64 `json:"dropped,omitempty"` // net of RunCounts.DroppedButWritten
 	Unseen  uint64 `json:"unseen,omitempty"`
 	End     bool   `json:"end,omitempty"` // the run's missing close is settled; reset when the run sends again
 }
@@ -177,11 +177,11 @@ func SubSat(a, b uint64) uint64 { return a - min(a, b) }
 // comparable.
 type SeqRanges string
 
-// maxSeqRanges limits the size of Spans, which the journal rewrites with each commit of a run. Older spans remain in the run's
+// maxSeqRanges limits the size of SeqRanges, which the journal rewrites with each commit of a run. Older spans remain in the run's
 // counts.
 const maxSeqRanges = 16
 
-// With returns s with the range first-last appended, keeping the latest maxSpans ranges.
+// With returns s with the range first-last appended, keeping the latest maxSeqRanges ranges.
 func (s SeqRanges) With(first, last uint64) SeqRanges {
 	all := append(strings.Fields(string(s)), fmt.Sprintf("%d-%d", first, last))
 	return SeqRanges(strings.Join(all[max(0, len(all)-maxSeqRanges):], " "))

@@ -31,7 +31,7 @@ const secretSize = 16
 // ErrNotListening is returned if the directory's last master accepted no workers from other machines.
 var ErrNotListening = errors.New("the master accepts no workers from other machines: start it with --listen HOST:PORT (LOGBRAID_LISTEN, Config.Listen)")
 
-// ErrRefused is returned by [KeyStore.Check] for a credential that is revoked or was never valid.
+// ErrRefused is returned by [KeyStore.Authenticate] for a credential that is revoked or was never valid.
 var ErrRefused = errors.New("the join token is not valid")
 
 // KeyStore manages the files that a master needs for joining. They are all 0600, in a subdirectory of its state directory:

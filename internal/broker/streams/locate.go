@@ -20,7 +20,7 @@ type Position struct {
 	Time    time.Time // when the message was stored; zero if unknown
 }
 
-// A ResumePoint is where to resume reading. If Reason is set, the stream does not match the saved position and is read from its
+// A ResumePoint is where to resume reading. If MismatchReason is set, the stream does not match the saved position and is read from its
 // start. The reader then discards duplicates: a batch is identified by its run and seqs, not by its position in the stream.
 type ResumePoint struct {
 	From           uint64

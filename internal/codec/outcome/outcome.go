@@ -172,7 +172,7 @@ func (d *UnreportedDeaths[T]) Add(p Process, counted T) (earlier T, replaces boo
 	return earlier, false
 }
 
-// MayBeJobLifecycle is a prefilter for [ParseLifecycle] that allocates nothing. Few other lines pass it.
+// MayBeJobLifecycle is a prefilter for [ParseJobLifecycle] that allocates nothing. Few other lines pass it.
 func MayBeJobLifecycle(line []byte) bool {
 	rest := line[min(len(line), len(jsonline.HeadOpen)+jsonline.TimeLen):]
 	const own = `","logger":"logbraid","msg":"logbraid `

@@ -29,7 +29,7 @@ type nestedBar struct {
 	previewed bool
 }
 
-// isNestedBarLine reports whether a line begins or continues nested bars. One in an envelope is left to its lane.
+// isNestedBarLine reports whether a line begins or continues nested bars. One in an envelope is left to its subpipeline.
 func (p *pipeline) isNestedBarLine(line []byte) bool {
 	if len(p.nestedBars.bars) == 0 {
 		if bytes.IndexByte(line, cursorUp[0]) < 0 {

@@ -39,7 +39,7 @@ var yearFirstPatterns = []lazyregexp.Regexp{
 	lazyregexp.New(`^(\d\d)/(\d\d)/(\d\d) (\d\d):(\d\d):(\d\d) (?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL) +(?:[\w$]+\.)*[A-Z][\w$]*: `),
 }
 
-// readYearFirst returns the time of a line that matches one of yearFirstForms. It reports false for any other line.
+// readYearFirst returns the time of a line that matches one of yearFirstPatterns. It reports false for any other line.
 func (s *timestampParser) readYearFirst(line []byte) (time.Time, bool) {
 	if n := countLeadingDigits(line); n != 6 && (n != 2 || !hasPrefix(line[n:], "/")) {
 		return time.Time{}, false

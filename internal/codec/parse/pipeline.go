@@ -25,8 +25,8 @@ type pipeline struct {
 	linePreview              previewState
 	nestedBars               nestedBars
 	subpipelines             []*pipeline // one for each source whose lines come in envelopes
-	source                   string      // of a lane
-	depth                    int         // of a lane
+	source                   string      // of a subpipeline
+	depth                    int         // of a subpipeline
 }
 
 func newPipeline(o Options, emit func(*encode.Line)) *pipeline {
@@ -83,8 +83,8 @@ func (p *pipeline) feed(b []byte) {
 	p.splitter.Feed(b, p.handleLine)
 	// Nothing is read while emit blocks, so that time must not count towards the timeouts.
 	fed := p.opts.Now()
-	p.walk(func(lane *pipeline) {
-		if j := &lane.joiner; j.isOpen() {
+	p.walk(func(sub *pipeline) {
+		if j := &sub.joiner; j.isOpen() {
 			j.confirmedAt = j.confirmedAt.Add(fed.Sub(p.arrivedAt))
 		}
 	})
@@ -94,11 +94,11 @@ func (p *pipeline) feed(b []byte) {
 // deadline returns when to call handleDeadline if nothing is fed before then. It reports false if nothing is waiting.
 func (p *pipeline) deadline() (time.Time, bool) {
 	due := p.linePreview.deadline()
-	p.walk(func(lane *pipeline) {
-		if j := &lane.joiner; j.isOpen() && (due.IsZero() || j.deadline().Before(due)) {
+	p.walk(func(sub *pipeline) {
+		if j := &sub.joiner; j.isOpen() && (due.IsZero() || j.deadline().Before(due)) {
 			due = j.deadline()
 		}
-		if bars := lane.nestedBars.previewTiming.deadline(); !bars.IsZero() && (due.IsZero() || bars.Before(due)) {
+		if bars := sub.nestedBars.previewTiming.deadline(); !bars.IsZero() && (due.IsZero() || bars.Before(due)) {
 			due = bars
 		}
 	})
@@ -108,12 +108,12 @@ func (p *pipeline) deadline() (time.Time, bool) {
 // handleDeadline emits whatever has the earliest deadline.
 func (p *pipeline) handleDeadline() {
 	due, ok := p.deadline()
-	p.walk(func(lane *pipeline) {
-		if j := &lane.joiner; j.isOpen() && !j.deadline().After(due) {
+	p.walk(func(sub *pipeline) {
+		if j := &sub.joiner; j.isOpen() && !j.deadline().After(due) {
 			j.closeBlock()
 		}
-		if ok && due.Equal(lane.nestedBars.previewTiming.deadline()) {
-			lane.runGuarded(lane.previewBars)
+		if ok && due.Equal(sub.nestedBars.previewTiming.deadline()) {
+			sub.runGuarded(sub.previewBars)
 		}
 	})
 	if ok && due.Equal(p.linePreview.deadline()) {
@@ -123,8 +123,8 @@ func (p *pipeline) handleDeadline() {
 
 // oldestPending returns the arrival time of the oldest complete line that has not been emitted.
 func (p *pipeline) oldestPending() (oldest time.Time, ok bool) {
-	p.walk(func(lane *pipeline) {
-		if j := &lane.joiner; j.isOpen() && (!ok || j.at.Before(oldest)) {
+	p.walk(func(sub *pipeline) {
+		if j := &sub.joiner; j.isOpen() && (!ok || j.at.Before(oldest)) {
 			oldest, ok = j.at, true
 		}
 	})
@@ -134,8 +134,8 @@ func (p *pipeline) oldestPending() (oldest time.Time, ok bool) {
 // end emits everything that is buffered.
 func (p *pipeline) end() {
 	p.splitter.Flush(p.handleLine)
-	for _, lane := range p.subpipelines {
-		lane.end()
+	for _, sub := range p.subpipelines {
+		sub.end()
 	}
 	p.runGuarded(p.endAllBars)
 	p.joiner.confirmExceptionText()
@@ -161,7 +161,7 @@ func (p *pipeline) handleFullLine(line []byte) {
 	}
 }
 
-// dispatch passes a line to its lane or to the joiner.
+// dispatch passes a line to its subpipeline or to the joiner.
 func (p *pipeline) dispatch(line []byte) {
 	if bar, after := cutProgressBar(line); after != nil {
 		p.joiner.add(bar, p.arrivedAt)

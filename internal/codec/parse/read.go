@@ -27,7 +27,7 @@ type Options struct {
 	DelimitsCrashes bool
 
 	fileParser *FileParser // nil for live output
-	emitting   *bool       // shared by a pipeline and its lanes; see runGuarded
+	emitting   *bool       // shared by a pipeline and its subpipelines; see runGuarded
 }
 
 const defaultTraceWait = 300 * time.Millisecond

@@ -20,7 +20,7 @@ type Defaults struct {
 	Level   record.Level
 	Logger  string
 	Foreign bool  // mark the record "foreign":true
-	Stdlog  bool  // the line is from package log, see isFalseLevel
+	Stdlog  bool  // the line is from package log, see isFalsePositiveLevel
 	Keys    *Keys // key names of a JSON line; nil for the standard ones
 
 	fileParser   *FileParser  // that read the line; nil for live output

@@ -23,7 +23,7 @@ type Severity struct {
 var goroutineHeaderPattern = lazyregexp.New(`\n+(goroutine \d+ [^\n]*\](?: \{[^\n]*\})?:\n)`)
 
 // DetectSeverity parses the text of one logging call of a Go program as if the program had printed it. stdlog is set for a call of
-// package log, see isFalseLevel.
+// package log, see isFalsePositiveLevel.
 func DetectSeverity(text string, stdlog bool) (s Severity) {
 	_ = guard.Run(func() { s = detectSeverity(text, stdlog) }) // after a panic the text has no level
 	return s

@@ -82,7 +82,7 @@ func (j *joiner) hasTimestampGap() bool {
 	return !first.IsZero() && j.lineEnvelope.time.After(first.Add(time.Second))
 }
 
-// handleTimestamped takes a line that may begin with a runtime's timestamp. Such lines need no lane: they have one source.
+// handleTimestamped takes a line that may begin with a runtime's timestamp. Such lines need no subpipeline: they have one source.
 func (p *pipeline) handleTimestamped(line []byte) {
 	j := &p.joiner
 	outer := j.lineEnvelope

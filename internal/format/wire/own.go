@@ -7,7 +7,7 @@ const (
 	MsgLost    = "records lost"    // by the collector: fields count, first, last
 )
 
-// MsgTaskStuck is the warning for a task that is older than LOGBRAID_STUCK_AFTER. It has the task's fields, pid and AgeKey.
+// MsgTaskStuck is the warning for a task that is older than LOGBRAID_STUCK_AFTER. It has the task's fields, pid and TaskAgeKey.
 const MsgTaskStuck = "task may be stuck"
 
 // MsgOutputMissing is the message of the last record of a run whose relay was killed. Later output of the wrapped command never
@@ -67,7 +67,7 @@ const (
 )
 
 // MsgTaskCutShort is the message for a task that an ending interrupted, unless the record of that ending names the task. The
-// record has the task's fields, pid and AgeKey.
+// record has the task's fields, pid and TaskAgeKey.
 const MsgTaskCutShort = "task cut short"
 
 // The fields of the records about tasks.

@@ -126,7 +126,7 @@ func TaskAnswerBatch(run string, acked Batch) Batch {
 	return b
 }
 
-// Encode splits a whole answer into header values of at most size bytes. A task too large for one value is counted in Unlisted.
+// Encode splits a whole answer into header values of at most size bytes. A task too large for one value is counted in UnlistedCount.
 func (a TaskAnswer) Encode(size int) (headers []string) {
 	const envelope = 192 // upper bound on the JSON around the tasks
 	capacity := base64.StdEncoding.DecodedLen(size) - envelope

@@ -21,7 +21,7 @@ const (
 	maxSuspects = 64 // consecutive refused records before a canary checks the receiver
 
 	// A 500 is usually the receiver's own problem. The batch is split only after errorsBeforeSplit consecutive 500s. A
-	// single record is blamed only after it has failed in errorRounds rounds, each following an accepted canary.
+	// single record is blamed only after it has failed in refusalConfirmRounds rounds, each following an accepted canary.
 	errorsBeforeSplit    = 3
 	refusalConfirmRounds = 5
 )

@@ -75,7 +75,7 @@ func (w *replayWindow) advance(c checkpoint) {
 	}
 }
 
-// promoteOldCheckpoints records that the receiver has responded, which makes the checkpoints older than resendWindow safe.
+// promoteOldCheckpoints records that the receiver has responded, which makes the checkpoints older than replayWindowDuration safe.
 func (w *replayWindow) promoteOldCheckpoints() {
 	for len(w.recent) > 0 && time.Since(w.recent[0].at) >= replayWindowDuration {
 		w.durable, w.recent = w.recent[0], w.recent[1:]

@@ -10,7 +10,7 @@ import (
 // handler that gets all of them. Failing that, it prefers one without logger, app or worker filters, and then the lowest
 // level. It returns -1 if no handler writes a single JSON file.
 //
-// The file for record.Trace is "the log": the collector records its name in the directory, for layout.Find.
+// The file for record.Trace is "the log": the collector records its name in the directory, for layout.FindMainLog.
 func BestJSONHandler(handlers []Spec, level record.Level) (index int) {
 	if i := slices.IndexFunc(handlers, func(h Spec) bool { return h.IsFullJSONLogAt(level) }); i >= 0 {
 		return i

@@ -15,7 +15,7 @@ const (
 	maxStackLen      = 48 << 10
 	truncationMarker = "\n... cut; the log file has the whole stack ...\n"
 
-	maxExactLen = 8 << 10 // see wire.OTLPExactKey
+	maxExactLen = 8 << 10 // see wire.OTLPOriginalValuesKey
 
 	uidKey = "log.record.uid"
 )
@@ -66,7 +66,7 @@ func truncateStack(stack []byte) []byte {
 	return bytes.ToValidUTF8(slices.Concat(stack[:maxStackLen/2], []byte(truncationMarker), stack[len(stack)-maxStackLen/2:]), nil)
 }
 
-// exactFields builds the text of wire.OTLPExactKey; it is empty if the record needs none.
+// exactFields builds the text of wire.OTLPOriginalValuesKey; it is empty if the record needs none.
 type exactFields []byte
 
 func (e *exactFields) add(sentKey, key, value []byte) {

@@ -223,7 +223,7 @@ type originalField struct {
 	value []byte // JSON
 }
 
-// takeOriginalFields removes the attribute wire.OTLPExactKey, and returns its fields by the keys under which they were sent.
+// takeOriginalFields removes the attribute wire.OTLPOriginalValuesKey, and returns its fields by the keys under which they were sent.
 func (c *converter) takeOriginalFields() (originals map[string]originalField) {
 	i := slices.IndexFunc(c.attributes, func(p pair) bool { return p.key == wire.OTLPOriginalValuesKey })
 	if i < 0 || c.attributes[i].value.tag != tagValueString {

@@ -219,20 +219,20 @@ func (o StreamOptions) describeDifferences(have jetstream.StreamConfig) string {
 }
 
 // This file divides one stream between the logs of a failover pair. The active collector purges up to its own log's position
-// alone, and always writes its mark first. So a mark at N guarantees that each message up to N is in one of the logs, or that
-// one of them has reported the gap. A collector that takes over continues at the highest mark. Messages that are missing beyond
+// alone, and always writes its position first. So a position at N guarantees that each message up to N is in one of the logs, or that
+// one of them has reported the gap. A collector that takes over continues at the highest position. Messages that are missing beyond
 // it are a gap, as for any collector.
 
 var errPartnerAhead = errors.New("another collector has already written the next messages")
 
-// fetchPartnerSeq returns the highest mark of the other logs; 0 without failover.
+// fetchPartnerSeq returns the highest position of the other logs; 0 without failover.
 func (s *Stream) fetchPartnerSeq(ctx context.Context) (seq uint64, err error) {
 	if !s.Failover {
 		return 0, nil
 	}
 	consumers, err := s.listConsumers(ctx)
-	eachPositionConsumer(consumers, func(name string, mark map[string]string) {
-		if theirs, _ := strconv.ParseUint(mark[positionSeqKey], 10, 64); name != s.positionConsumer.readerName {
+	eachPositionConsumer(consumers, func(name string, metadata map[string]string) {
+		if theirs, _ := strconv.ParseUint(metadata[positionSeqKey], 10, 64); name != s.positionConsumer.readerName {
 			seq = max(seq, theirs)
 		}
 	})
@@ -240,7 +240,7 @@ func (s *Stream) fetchPartnerSeq(ctx context.Context) (seq uint64, err error) {
 }
 
 // skipPartnerMessages moves the position past the messages that other logs hold. info must have been fetched before the call;
-// otherwise it could show a purge that is newer than the marks.
+// otherwise it could show a purge that is newer than the positions.
 func (s *Stream) skipPartnerMessages(ctx context.Context, info *jetstream.StreamInfo) error {
 	partnerSeq, err := s.fetchPartnerSeq(ctx)
 	if partnerSeq == 0 || err != nil {
@@ -266,7 +266,7 @@ func (s *Stream) skipPartnerMessages(ctx context.Context, info *jetstream.Stream
 // collector was frozen. located is true if nothing was read since findResumeSeq.
 func (s *Stream) checkPartnerAhead(ctx context.Context, seq uint64, located bool) error {
 	if s.Failover && !located {
-		return errPartnerAhead // findResumeSeq decides, and waits if the cluster cannot list a mark at the moment
+		return errPartnerAhead // findResumeSeq decides, and waits if the cluster cannot list a position at the moment
 	}
 	partnerSeq, err := s.fetchPartnerSeq(ctx)
 	if err == nil && partnerSeq >= seq {

@@ -46,7 +46,7 @@ func noJetStream(err error) bool {
 	return errors.Is(err, nats.ErrNoResponders) || errors.Is(err, jetstream.ErrJetStreamNotEnabled) || errors.Is(err, jetstream.ErrJetStreamNotEnabledForAccount)
 }
 
-// consumersNeeded is how many consumers a collector uses: its mark, the reader, and one that checks a message before a purge.
+// consumersNeeded is how many consumers a collector uses: one for its position, the reader, and one that checks a message before a purge.
 const consumersNeeded = 3
 
 // withRemedy adds the remedy to a JetStream error about a stream.
@@ -79,7 +79,7 @@ func overlapError(c jetstream.StreamConfig) error {
 		Do: "assign each app to one collector (LOGBRAID_APPS); or start the other stream's collector once with LOGBRAID_DELIVERY=direct, which reads and closes it"}
 }
 
-// isOldServer reports whether JetStream is older than 2.10, which added the metadata that marks need. The version of a remote
+// isOldServer reports whether JetStream is older than 2.10, which added the metadata that positions need. The version of a remote
 // domain is not known.
 func (s *Stream) isOldServer() bool {
 	var major, minor int

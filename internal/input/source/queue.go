@@ -18,7 +18,7 @@ type Queue struct {
 	waiting        []Message      // the oldest first
 	takenCount     int            // messages before waiting[0] since the queue was last empty
 	lastBatchIndex map[string]int // by subject, the index of its last batch, counted like takenCount
-	stats          QueueStats     // all fields except Messages and Foreign
+	stats          QueueStats     // all fields except Messages and NonRedeliverable
 }
 
 // QueueStats count messages.

@@ -57,12 +57,12 @@ func TestStreamRejectingPublishesIsUnhealthy(t *testing.T) {
 func TestStandbyWithSameNameBlocksPurge(t *testing.T) {
 	_, nc := connect(t)
 	s := newUnstartedStream(t, nc)
-	marks := []*jetstream.ConsumerInfo{
+	positions := []*jetstream.ConsumerInfo{
 		{Name: "log-standby", Config: jetstream.ConsumerConfig{Metadata: map[string]string{positionSeqKey: "7", positionUpdatedAtKey: "t", positionLocationKey: s.positionConsumer.logLocation}}},
 		{Name: s.positionConsumer.readerName, Config: jetstream.ConsumerConfig{Metadata: map[string]string{positionSeqKey: "0"}}},
 	}
 	s.positionConsumer.writtenAt = time.Now()
-	if minSeq, err := s.syncPositionConsumers(t.Context(), new(jetstream.StreamInfo), marks, 0); minSeq != 7 || err != nil {
+	if minSeq, err := s.syncPositionConsumers(t.Context(), new(jetstream.StreamInfo), positions, 0); minSeq != 7 || err != nil {
 		t.Errorf("all logs have up to %d, %v; want 7", minSeq, err)
 	}
 }

@@ -14,7 +14,7 @@
 //	holds.go       retaining what durable consumers have not read
 //	stall.go       detecting that the stream has stalled
 //	refusals.go    detecting that it stores nothing although workers publish
-//	marks.go       several collectors on one stream; finding a log's position in it
+//	positions.go   several collectors on one stream; finding a log's position in it
 //	failover.go    an active and a standby collector on one stream, and what each skips
 //	drain.go       switching from stream delivery to direct delivery
 //	limits.go      the limits of a server or an account; its size limit, capped by the free disk space

@@ -84,7 +84,7 @@ func TestFullStreamIsUnhealthy(t *testing.T) {
 	})
 }
 
-// A cluster lists consumers as missing if their server does not respond. A missing mark still holds back the purge; the
+// A cluster lists consumers as missing if their server does not respond. A missing position still holds back the purge; the
 // reading consumer of a dead server does not.
 func TestUnreachablePositionConsumerBlocksPurge(t *testing.T) {
 	nc := natsserver.Connect(t, natsserver.Start(t, nil).ClientURL())
@@ -105,7 +105,7 @@ func TestUnreachablePositionConsumerBlocksPurge(t *testing.T) {
 		lists <- step.list
 		consumers, err := s.listConsumers(t.Context())
 		testutil.Must(t, err)
-		// Writing our own mark fails: this server has no JetStream.
+		// Writing our own position fails: this server has no JetStream.
 		if minSeq, _ := s.syncPositionConsumers(t.Context(), &jetstream.StreamInfo{}, consumers, 100); minSeq != step.want {
 			t.Errorf("%s: may purge up to %d, want %d", step.list, minSeq, step.want)
 		}

@@ -127,7 +127,7 @@ func NewStream(nc *nats.Conn, o StreamOptions, q *Queue) (*Stream, error) {
 	if err != nil {
 		return nil, fmt.Errorf("use JetStream: %w", err)
 	}
-	marks, err := loadPositionConsumerState(o.Dir)
+	positionState, err := loadPositionConsumerState(o.Dir)
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +135,7 @@ func NewStream(nc *nats.Conn, o StreamOptions, q *Queue) (*Stream, error) {
 		o.OnGap = func(uint64, string) {}
 	}
 	return &Stream{
-		positionConsumer: marks,
+		positionConsumer: positionState,
 		StreamOptions:    o, nc: nc, js: js, config: o.config(), queue: q,
 		purgeAfterBytes: purgeAfterBytes, purgeNow: make(chan struct{}, 1), freeSpace: filesystem.FreeSpace,
 	}, nil
@@ -188,7 +188,7 @@ func (s *Stream) resetPositions(at Position) {
 	s.startPos, s.readPos, s.committedPos = at, at, at
 }
 
-// open waits until the stream exists with the right settings, and writes our mark.
+// open waits until the stream exists with the right settings, and writes our position.
 func (s *Stream) open(ctx context.Context) error {
 	err := retryUntilReady(ctx, s.nc, apiRoot, func(ctx context.Context) error {
 		info, err := s.ensureStream(ctx)

@@ -13,7 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// maxOptionalFillRows is the maximum number of rows that Spec.ShowEmpty adds.
+// maxOptionalFillRows is the maximum number of rows that Spec.FillIfFew adds.
 const maxOptionalFillRows = 1000
 
 // intervalKeyIndex returns the index of the first key whose values are intervals, or -1 if there is none.

@@ -31,7 +31,7 @@ type Expr struct {
 	Left, Right   *Expr  // the arguments; a single one is Left
 	Value         Number // for Constant
 	Index         int    // for Operand: its index among the operands
-	DecimalPlaces int    // for Round: decimal places, from 0 to MaxDigits
+	DecimalPlaces int    // for Round: decimal places, from 0 to MaxDecimalPlaces
 }
 
 // Eval returns the value of the expression. Like NULL in SQL, the result is invalid if an operand is invalid, after a

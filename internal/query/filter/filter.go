@@ -42,16 +42,16 @@ type Filter struct {
 
 	// RelatedFields is an optional list of fields. If it is set, the other parts only choose the matches, and the result is every
 	// record that shares its values in these fields with a match. That takes two searches, which package reader runs. A
-	// Matcher ignores Related.
+	// Matcher ignores RelatedFields.
 	RelatedFields []string
 
 	// CustomMatch, if not nil, is called last. Its line may be invalid JSON. It must be safe for concurrent use.
 	CustomMatch func(line []byte) bool
-	// InJob is like Test, but is called before the conditions, whose notes must not count the records of other jobs.
+	// InJob is like CustomMatch, but is called before the conditions, whose notes must not count the records of other jobs.
 	InJob func(line []byte) bool
 	JobOf JobResolver // nil if no record has a job
 
-	prefilterKeys []string    // set by [Hints.NarrowedFilter]; a Scanner skips most lines that have none of these keys
+	prefilterKeys []string    // set by [Hints.StartNarrowedPass]; a Scanner skips most lines that have none of these keys
 	watch         *fieldWatch // set by [Hints.Watch]
 	outputFields  []string    // set by [Filter.WithOutputFields]
 	period        *Period
@@ -70,7 +70,7 @@ type Spec struct {
 	Filters                       []string // expressions, all of which must hold
 	Extract                       []string // regular expressions whose named groups become fields
 	Compute                       []string // NAME=FORMULA; evaluated in this order, after Extract
-	Related                       []string // fields; see [Filter.Related]
+	Related                       []string // fields; see [Filter.RelatedFields]
 }
 
 // SpecFromURL reads query parameters, which have the same names as the flags.

@@ -23,7 +23,7 @@ const (
 // ErrTooManyRelated is returned when the matches have more values than RelatedValues holds.
 var ErrTooManyRelated = errors.New("too many matches for --related")
 
-// RelatedValues collects the values that a filter's matches have in the fields [Filter.Related]. It is not safe for concurrent
+// RelatedValues collects the values that a filter's matches have in the fields [Filter.RelatedFields]. It is not safe for concurrent
 // use.
 type RelatedValues struct {
 	fields         []string

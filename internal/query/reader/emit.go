@@ -33,7 +33,7 @@ type emitter struct {
 	matchesToSkip int      // matches to skip first
 	remaining     int      // matches to show after those; negative for all
 
-	failsPrefilter bool // Result.RuledOut of the current line
+	failsPrefilter bool // Result.FailsPrefilter of the current line
 
 	contextBefore [][]byte // the last lines that were not shown, at most ContextRecords
 	contextLeft   int      // context lines still to show after a match

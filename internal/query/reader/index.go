@@ -311,7 +311,7 @@ func (m *indexCache) get(p logFile) (f timeindex.FileSummaries, ok bool) {
 	var info os.FileInfo // nil after an error
 	if p.ActiveHandle != nil {
 		info, _ = p.ActiveHandle.Stat()
-	} else if p.Scheme != layout.SchemeNumbered { // logrotate may have given a Counted name to another file
+	} else if p.Scheme != layout.SchemeNumbered { // logrotate may have given a numbered name to another file
 		info, _ = os.Stat(p.Path)
 	}
 	f = cached.(timeindex.FileSummaries)

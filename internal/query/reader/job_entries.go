@@ -60,7 +60,7 @@ func (e jobEntry) boundary(at position) jobBoundary {
 		return jobBoundary{id: e.ID, kind: kindJoined, started: e.Started, at: at}
 	}
 	b := collectorBoundary(e.ID, e.Started, at)
-	b.startDeleted = e.AfterRun == e.ID // see deletedStart
+	b.startDeleted = e.AfterRun == e.ID // see recoverDeletedStart
 	return b
 }
 

@@ -64,7 +64,7 @@ func (j *jobLookup) jobOf(ctx context.Context, tail jsonline.Trailer) string {
 	return job
 }
 
-// isExternalRun reports whether newParser generated a record's identity. Such a run ID is hexadecimal, which a real one is
+// isExternalRun reports whether newExternalParser generated a record's identity. Such a run ID is hexadecimal, which a real one is
 // only by rare chance.
 func isExternalRun(tail jsonline.Trailer) bool {
 	return string(tail.App) == ExternalApp && len(bytes.Trim(tail.Run, "0123456789abcdef")) == 0

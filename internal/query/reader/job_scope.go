@@ -142,7 +142,7 @@ func (s Source) findJob(ctx context.Context, all []logFile, job string) (jobScop
 	return found, nil
 }
 
-// setBounds sets the job's end and leadPeriods. boundaries are the job's own boundary and the later ones, and last is the
+// setBounds sets the job's end and leaderPeriods. boundaries are the job's own boundary and the later ones, and last is the
 // end of the last zone with a run ID that names the job.
 func (j *jobScope) setBounds(jobStart jobBoundary, boundaries []jobBoundary, last position) {
 	collectors := slices.DeleteFunc(slices.Clone(boundaries), func(b jobBoundary) bool { return !isCollectorStart(b) })

@@ -29,14 +29,14 @@ type Log struct{ sources []Source }
 type Source struct {
 	layout.Log
 	Dir         string // the log directory
-	namedByUser bool   // the user named this file, so PartialNote and UnrecognizedNote do not warn about it
+	namedByUser bool   // the user named this file, so OmissionsNote and UnrecognizedNote do not warn about it
 
 	external bool  // written by another program
 	pipe     *pipe // nil for a file
 
 	cache         *indexCache
 	textCopyNote  string // the caveat about text copies; see withoutTextCopies
-	pickedJob     string // the job that a request's "last" or "previous" means, if its apps have changed that; see pickJob
+	pickedJob     string // the job that a request's "last" or "previous" means, if its apps have changed that; see resolveJobByApps
 	pickedJobNote string
 }
 
@@ -141,7 +141,7 @@ type Request struct {
 	// UntilJobEnd makes Follow return once Job has ended or died and all its records are read. It implies Committed.
 	UntilJobEnd bool
 	// Prefilter is a prefilter for a caller that needs every record and does its own matching. It omits nothing and only sets
-	// Result.RuledOut.
+	// Result.FailsPrefilter.
 	Prefilter filter.Filter
 
 	ref            Ref  // the record that Log.Around searches for

@@ -29,7 +29,7 @@ const (
 	timestampWait = 2 * time.Second
 )
 
-// errReadOnce is returned by a second pass over a pipe that exceeded maxKeptBytes, or by a concurrent pass.
+// errReadOnce is returned by a second pass over a pipe that exceeded maxReplayBytes, or by a concurrent pass.
 var errReadOnce = errors.New("a pipe can be read only once; this input is too large to keep in memory, so save it to a file first")
 
 // isPipe reports whether a path can be read only once.

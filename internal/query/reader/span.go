@@ -119,7 +119,7 @@ func (r *reader) narrow(ctx context.Context, s span) (_ span, err error) {
 // skipOutsidePeriod configures k to skip the zones outside the request's time range.
 //
 // Two kinds of request use only the writer's zones, without summaries. One is a follower, whose files change after they are
-// summarized. The other is a job's final report, which sets SkipZonesBelow and must not pay for loading the summaries of earlier
+// summarized. The other is a job's final report, which sets SkipZonesBelowLevel and must not pay for loading the summaries of earlier
 // jobs.
 func (r *reader) skipOutsidePeriod(k *skipper) {
 	k.period = timeindex.PeriodOf(r.Filter.Since, r.Filter.Until)

@@ -23,7 +23,7 @@ type CatalogEntry struct {
 	ReportedMissing bool `json:"missed,omitempty"`
 	// Truncated is set if the file was found truncated. Its size no longer shows that once it is compressed.
 	Truncated bool `json:"short,omitempty"`
-	// ClosedAt is when the generation was closed; see [State.Timestamp]. It is 0 if an older release closed it.
+	// ClosedAt is when the generation was closed; see [State.LogicalTime]. It is 0 if an older release closed it.
 	ClosedAt int64 `json:"until,omitempty"`
 }
 

@@ -24,7 +24,7 @@ const (
 )
 
 // PackedRuns holds runs as "id,last,seen,subject", sorted by id and separated by spaces. Their counts are in
-// verdict.History.Evicted, so a version that ignores Packed still has the right totals. A run is either here or in the
+// verdict.History.Evicted, so a version that ignores PackedRuns still has the right totals. A run is either here or in the
 // table. An entry that names a packed run unpacks it, and the entry's VerdictHistory must subtract it from Evicted.
 type PackedRuns string
 
@@ -92,7 +92,7 @@ func (r Run) packable() bool {
 	return r == Run{Subject: r.Subject, LastSeq: r.LastSeq, LastSeen: r.LastSeen, Ended: true} && r.Subject != "" && !strings.Contains(r.Subject, " ")
 }
 
-// Run returns a run from the table or from Packed, or the zero Run if it is unknown.
+// Run returns a run from the table or from PackedRuns, or the zero Run if it is unknown.
 func (s *State) Run(id string) Run {
 	r, ok := s.Runs[id]
 	if !ok {
@@ -101,7 +101,7 @@ func (s *State) Run(id string) Run {
 	return r
 }
 
-// PackRuns moves old runs from a large table into Packed, except those for which keep returns true.
+// PackRuns moves old runs from a large table into PackedRuns, except those for which keep returns true.
 func (s *State) PackRuns(now time.Time, keep func(run string) bool) {
 	if len(s.Runs) <= packThreshold {
 		return

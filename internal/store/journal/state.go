@@ -115,7 +115,7 @@ type Run struct {
 	// Subject is the subject that the run is bound to.
 	Subject string `json:"subject,omitempty"`
 	// LastSeq is the last committed seq. Of the seqs up to it, Dropped were dropped by the publisher and Lost never arrived.
-	// Excess were reported as dropped, but are in the files. So Last-Dropped-Lost+Excess records were written, less Unseen.
+	// DroppedButWritten were reported as dropped, but are in the files. So LastSeq-Dropped-Lost+DroppedButWritten records were written, less NotSeenHere.
 	LastSeq           uint64 `json:"last"`
 	Dropped           uint64 `json:"dropped,omitempty"`
 	Lost              uint64 `json:"lost,omitempty"`
@@ -136,7 +136,7 @@ type Run struct {
 	// Incident is the cause, such as a killed relay, if the run's last record reports missing records. The count is in the
 	// verdict.History.
 	Incident verdict.Cause `json:"incident,omitempty"`
-	// Uncertain is set if Last was taken from the log files, or if another log may have received records since. What was
+	// Uncertain is set if LastSeq was taken from the log files, or if another log may have received records since. What was
 	// dropped or lost before the next record is then unknown.
 	Uncertain bool `json:"rebuilt,omitempty"`
 	// Evicted is set in the commit that removes the run from the table.
@@ -145,7 +145,7 @@ type Run struct {
 	LastSeen int64 `json:"seen,omitempty"`
 
 	Settled verdict.Settled `json:"settled,omitzero"`
-	// LossFoundAt is the time of the last unsettled loss; see [State.Timestamp]. It is 0 if there is none, or if the loss is
+	// LossFoundAt is the time of the last unsettled loss; see [State.LogicalTime]. It is 0 if there is none, or if the loss is
 	// not dated yet.
 	LossFoundAt int64 `json:"found,omitempty"`
 	// UnresponsiveSince is the time, on the same clock, since which an open run has not responded. It is 0 while the run responds.
@@ -171,7 +171,7 @@ type Settlement struct {
 	RolledBackSeqs map[string]uint64        `json:"rolled_back,omitempty"`
 }
 
-// A RunSettlement is what is settled of a run that had reached the seq Last.
+// A RunSettlement is what is settled of a run that had reached the seq LastSeq.
 type RunSettlement struct {
 	LastSeq uint64 `json:"last"`
 	verdict.Settled

@@ -13,9 +13,9 @@ import (
 )
 
 var (
-	// ErrNoLog is returned by Find if a directory has no JSON log.
+	// ErrNoLog is returned by FindMainLog if a directory has no JSON log.
 	ErrNoLog = errors.New("no JSON log")
-	// ErrSeveralLogs is returned by Find if the records are spread over several logs. Logs lists them.
+	// ErrSeveralLogs is returned by FindMainLog if the records are spread over several logs. ListLogs lists them.
 	ErrSeveralLogs = errors.New("several JSON logs, and none with all records")
 )
 

@@ -31,7 +31,7 @@ func (l *LineReader) Reset(in io.Reader, offset int64) {
 }
 
 // Next returns the next line without its LF or CRLF and without a byte order mark, valid until the next call. io.EOF
-// means that no whole line is left; see TrailingBytes.
+// means that no whole line is left; see TrailingLen.
 func (l *LineReader) Next() ([]byte, error) {
 	for searched := 0; ; {
 		if i := bytes.IndexByte(l.buf[l.r+searched:l.w], '\n'); i >= 0 {
@@ -75,7 +75,7 @@ func (l *LineReader) NextBufferedLines(before int64) []byte {
 	return text[:n]
 }
 
-// Unread pushes back the last n bytes that Next or NextBuffered has just consumed.
+// Unread pushes back the last n bytes that Next or NextBufferedLines has just consumed.
 func (l *LineReader) Unread(n int) { l.r, l.Offset, l.raw = l.r-n, l.Offset-int64(n), nil }
 
 // makeSpace moves the unfinished line to the front of the buffer. If the buffer is full it grows it, or at MaxLineLen discards

@@ -50,7 +50,7 @@ func (f File) IdentifiedByName(all []journal.CatalogEntry) bool {
 }
 
 // MatchFiles finds the file of each generation, by its first line or else by its name. active is the journal's state of the active
-// file. The result omits the generations that logrotate's retention has deleted; see [journal.ExpectedGenerations] for retired.
+// file. The result omits the generations that logrotate's retention has deleted; see [journal.ExpectedEntries] for retired.
 func MatchFiles(all []journal.CatalogEntry, active journal.FileRange, files []FileStats) (expected []CatalogMatch, retired uint64) {
 	found, byHead := make(map[uint64]*CatalogMatch, len(all)), make(map[uint32]*CatalogMatch, len(all))
 	for _, g := range all {
@@ -100,7 +100,7 @@ func (m *CatalogMatch) keepBest(f *FileStats, location journal.FilePresence) {
 }
 
 // RetentionHorizon returns the time up to which retention has deleted the records of all current handlers; see
-// [journal.State.Timestamp]. If the handlers are unknown, every log except RejectedLog counts.
+// [journal.State.LogicalTime]. If the handlers are unknown, every log except RejectedLog counts.
 func RetentionHorizon(s *journal.State, handlers []FileHandler) int64 {
 	return s.RetentionHorizon(func(name string) bool {
 		if len(handlers) == 0 {

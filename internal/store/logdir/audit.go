@@ -172,7 +172,7 @@ func (d *Dir) adoptFiles() (err error) {
 
 // The collector uses these methods to date findings and to expire them.
 
-// LogicalTime returns the log's current time; see journal.State.Timestamp.
+// LogicalTime returns the log's current time; see journal.State.LogicalTime.
 func (d *Dir) LogicalTime() int64 { return d.history.Base.LogicalTime(d.opts.Clock()) }
 
 // RetentionHorizon returns the time up to which retention has deleted the log's records.
@@ -182,7 +182,7 @@ func (d *Dir) RetentionHorizon() int64 { return layout.RetentionHorizon(d.histor
 // is read-only.
 func (d *Dir) RolledBackSeqs() map[string]uint64 { return d.history.Base.RolledBackSeqs }
 
-// Audit syncs all commits and compares the catalog with the files, so that RolledBack and Intact are up to date. After an
+// Audit syncs all commits and compares the catalog with the files, so that RolledBackSeqs and Intact are up to date. After an
 // error the caller must call Recover.
 func (d *Dir) Audit() error {
 	if d.err != nil {

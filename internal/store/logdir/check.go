@@ -19,7 +19,7 @@ func (d *Dir) Maintain() error {
 	return d.setErr(d.maintain())
 }
 
-// MaintainAll is Check including the audit and the retention sweep, which Check runs only periodically. Call it before a final
+// MaintainAll is Maintain including the audit and the retention sweep, which Maintain runs only periodically. Call it before a final
 // verdict.
 func (d *Dir) MaintainAll() error {
 	d.lastSweep = time.Time{}
@@ -74,7 +74,7 @@ func (d *Dir) maintain() error {
 	return d.sweepRetention()
 }
 
-// syncDue reports whether a sync can start, and the oldest unsynced commit cannot wait for the next Check.
+// syncDue reports whether a sync can start, and the oldest unsynced commit cannot wait for the next Maintain.
 func (d *Dir) syncDue() bool {
 	if d.unsyncedSince.IsZero() || d.activeSync != nil {
 		return false
@@ -91,7 +91,7 @@ func (d *Dir) runAudit() error {
 	return nil
 }
 
-// maintainInterval is how often Check is called.
+// maintainInterval is how often Maintain is called.
 const maintainInterval = time.Second
 
 // recordSynced writes to the journal how far the last sync got, unless a commit already has. The next start then need not

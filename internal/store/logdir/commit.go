@@ -23,7 +23,7 @@ type Commit struct {
 	Runs             []RunWithID
 	Position         *Position        // nil: unchanged
 	VerdictHistory   *verdict.History // nil: unchanged
-	SettledRollbacks []string         // runs to remove from RolledBack; only together with VerdictHistory
+	SettledRollbacks []string         // runs to remove from RolledBackSeqs; only together with VerdictHistory
 }
 
 // Commit atomically writes everything appended since the last Commit. Once it returns nil, the data survives a crash of the

@@ -18,7 +18,7 @@ import (
 // Dir owns a log directory and all log files below it. Only one goroutine, the writer, may call its methods, except for
 // SyncedPosition.
 //
-// After an error from Commit, Check or Audit, nothing is committed until Recover succeeds.
+// After an error from Commit, Maintain or Audit, nothing is committed until Recover succeeds.
 type Dir struct {
 	opts Options // with defaults filled in
 	path string  // absolute
@@ -38,7 +38,7 @@ type Dir struct {
 	files          map[string]*File // by path
 	numOpenFiles   int              // number of files with an open handle
 	pendingFiles   []*File          // appended to since the last Commit
-	bufferBytes    int              // total buffer capacity of the files that are not in touched
+	bufferBytes    int              // total buffer capacity of the files that are not in pendingFiles
 	housekeeper    *housekeeper
 	templates      []LogTemplate
 	handlers       []layout.FileHandler

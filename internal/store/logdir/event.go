@@ -70,8 +70,8 @@ var (
 	ErrDirectoryLost = errors.New("log directory lost")
 	// ErrClosed is returned after Close.
 	ErrClosed = errors.New("log directory is closed")
-	// ErrReservedName is returned by File for a name that the Dir uses itself, such as app.log.000001.
+	// ErrReservedName is returned by OpenFile for a name that the Dir uses itself, such as app.log.000001.
 	ErrReservedName = errors.New("name is reserved for rotated files")
-	// ErrOutsideDir is returned by File for a path that is not below the directory.
+	// ErrOutsideDir is returned by OpenFile for a path that is not below the directory.
 	ErrOutsideDir = errors.New("not below the log directory")
 )

@@ -32,7 +32,7 @@ type Options struct {
 	RunInUse func(run string) bool
 	// For tests:
 	synchronous      bool  // do all work synchronously, in a deterministic order
-	maxJournalGrowth int64 // see journalLimit
+	maxJournalGrowth int64 // see maxJournalGrowth
 	maxOpen          int   // limit on open log files; zero means filesystem.MaxOpenFiles
 
 	renameBlocked func(path string) bool // nil means filesystem.RenameBlocked

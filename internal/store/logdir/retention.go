@@ -24,7 +24,7 @@ type LogTemplate struct {
 	Options FileOptions
 	// MayOwn reports whether no other handler has opened a file that matches Path.
 	MayOwn func(name string) bool
-	// OnExpired is called from within Check when a File is closed permanently because nothing was written to it for MaxAge.
+	// OnExpired is called from within Maintain when a File is closed permanently because nothing was written to it for MaxAge.
 	OnExpired func(name string)
 	// FileNameFor returns the file that a line belongs in, or "" if the line does not determine one.
 	FileNameFor func(line []byte) string
@@ -267,7 +267,7 @@ func (d *Dir) reclaimSpace() (deleted bool) {
 	for name, family := range d.templatesByLog() {
 		logs[name] = family.Options
 	}
-	d.templates = nil // the handlers register them again with AddFamily
+	d.templates = nil // the handlers register them again with AddTemplate
 	for path, o := range d.opts.Retention {
 		if !layout.PlaceholderPattern.MatchString(path) {
 			logs[path] = o

@@ -125,7 +125,7 @@ type Info struct {
 	Machine filesystem.Machine // of the owner; zero: not known
 
 	mount           string // see mountOf
-	mountSession    string // filesystem.MountSession of the file
+	mountSession    string // filesystem.MountSessionID of the file
 	layout          layout
 	legacyChecksums bool // written by an earlier version, whose checksums cannot be verified
 }

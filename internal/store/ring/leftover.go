@@ -25,7 +25,7 @@ var ErrVersion = errors.New(program.RewriteCommands("a newer version of logbraid
 var ErrEmptyFile = errors.New("buffer file is empty")
 
 // Stat returns a file's owner and counters, even while the owner is using it. It takes no lock and changes nothing.
-// The counters are not read atomically, so Held may be off by concurrent appends and releases. Used is not set.
+// The counters are not read atomically, so Pending may be off by concurrent appends and releases. UsedBytes is not set.
 func Stat(path string) (Info, Stats, error) {
 	f, err := filesystem.OpenFile(path, os.O_RDONLY|filesystem.NoFollow, 0)
 	if err != nil {

@@ -51,7 +51,7 @@ type Ring struct {
 	modTime         time.Time
 	staleFiles      []string     // files of released segments that still exist; guarded by renameMu
 	fileRemoved     atomic.Bool  // the file was removed
-	approxUsedBytes atomic.Int64 // see ApproxUsed
+	approxUsedBytes atomic.Int64 // see ApproxUsedBytes
 
 	mu              sync.Mutex
 	*segment                   // the oldest, which the sender reads

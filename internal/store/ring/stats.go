@@ -69,7 +69,7 @@ func (r *Ring) UsedBytes() int {
 	return r.usedBytesLocked()
 }
 
-// ApproxUsedBytes returns Used to within a page. It takes no lock, so it is cheap enough for every log call.
+// ApproxUsedBytes returns UsedBytes to within a page. It takes no lock, so it is cheap enough for every log call.
 func (r *Ring) ApproxUsedBytes() int { return int(r.approxUsedBytes.Load()) }
 
 // FillPercent returns the percentage of the ring that is in use.

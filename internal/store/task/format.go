@@ -36,7 +36,7 @@ const (
 	// Suffix follows the pid in the name of a process's file.
 	Suffix = ".context"
 
-	// OverflowKey is the key of [Table.Overflow] in a record.
+	// OverflowKey is the key of [Table.OverflowCount] in a record.
 	OverflowKey = "logbraid_more_tasks"
 
 	slotSize, numSlots = 1024, 64

@@ -17,7 +17,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A Cache stores the summaries of one log in the directory layout.IndexDir, in one cache file per log file. Any number of
+// A Cache stores the summaries of one log in the directory layout.SummaryCacheDir, in one cache file per log file. Any number of
 // readers may use it concurrently, since each replaces whole files.
 type Cache struct {
 	Dir, LogName string // the log directory, and the log's name relative to it

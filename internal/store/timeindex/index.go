@@ -44,7 +44,7 @@ type Zone struct {
 	Bounds
 	MaxLevel int8   `json:"worst,omitempty"` // the most severe level; 0 if unknown
 	EndsFile bool   `json:"last,omitempty"`  // the file ends here
-	Checksum uint32 `json:"sum,omitempty"`   // checksum of the other fields; older releases write neither it nor Oldest
+	Checksum uint32 `json:"sum,omitempty"`   // checksum of the other fields; older releases write neither it nor OldestTime
 }
 
 // withChecksum returns the zone with Checksum set.

@@ -54,14 +54,14 @@ type Summarizer struct {
 type runTally struct {
 	RunRange
 	identity           string    // as encoded in a line
-	counts             JobCounts // without Newest and LastOutput
+	counts             JobCounts // without NewestTime and LastOutputTime
 	oldest             [jsonline.TimeLen]byte
 	newest, lastOutput [jsonline.TimeLen]byte // output excludes logbraid's own records, and is zero if there are no others
 	lastSeq            uint64
 	boundarySeqs       []uint64
 }
 
-// Add counts a record in the collector's layout, and reports whether it is one of the Anchors.
+// Add counts a record in the collector's layout, and reports whether it is one of the BoundarySeqs.
 func (c *Summarizer) Add(line []byte) (isAnchor bool) {
 	level, logger := jsonline.ScanLevel(line)
 	trailer, ok := jsonline.ScanTrailer(line)

@@ -176,7 +176,7 @@ type demoReport struct {
 	Verdict     verdict.Verdict `json:"verdict"`
 
 	file                string // the file that was read back
-	errorsNote          string // why Errors may be incomplete
+	errorsNote          string // why ErrorGroups may be incomplete
 	usesDefaultHandlers bool   // records went to the files of search.HandlerURLs
 	readerProgram       string // the program to name in suggested commands; see readerProgram
 }

@@ -36,7 +36,7 @@ type report struct {
 	ExitCode        int            `json:"exit"`
 	Undelivered     uint64         `json:"undelivered"` // Total.Undelivered, under its original JSON key
 
-	ErrorsNote string `json:"errors_partial,omitempty"` // why Errors may be incomplete
+	ErrorsNote string `json:"errors_partial,omitempty"` // why ErrorGroups may be incomplete
 
 	Verdict          verdict.Verdict `json:"verdict"`           // for this session
 	DirectoryVerdict verdict.Verdict `json:"directory_verdict"` // for the whole directory

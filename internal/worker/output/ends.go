@@ -47,7 +47,7 @@ type ReadEnd struct {
 	IsStderr bool
 	// WriteEndID identifies the other end, as "device:inode".
 	WriteEndID string
-	// TerminalID is set instead of Writer for a terminal, which Python's hook must not replace.
+	// TerminalID is set instead of WriteEndID for a terminal, which Python's hook must not replace.
 	TerminalID string
 }
 
@@ -99,7 +99,7 @@ func OpenPipes(cmd *exec.Cmd, o Options) (ours []ReadEnd, theirs []*os.File, err
 	return ours, theirs, nil
 }
 
-// FileID identifies the pipe or file that f refers to, in the form of ReadEnd.Writer.
+// FileID identifies the pipe or file that f refers to, in the form of ReadEnd.WriteEndID.
 func FileID(f *os.File) string { return fileID(f) }
 
 func sameFile(a, b *os.File) bool { return fileID(a) != "" && fileID(a) == fileID(b) }

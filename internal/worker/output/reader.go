@@ -36,7 +36,7 @@ type Reader struct {
 
 	mu           sync.Mutex
 	streams      map[*stream]bool
-	byWriteEndID map[string]*stream // by ReadEnd.Writer
+	byWriteEndID map[string]*stream // by ReadEnd.WriteEndID
 	pythonDir    string             // the directory passed to ServePython
 	queue        []func()           // see enqueue
 

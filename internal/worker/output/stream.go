@@ -42,7 +42,7 @@ type source struct {
 	*parse.Stream
 	input         *stream
 	pid           int
-	catchUpOffset int64 // see caughtUp; 0 if not set
+	catchUpOffset int64 // see checkCaughtUp; 0 if not set
 	dead          bool  // the process is known to have exited
 
 	reader *Reader

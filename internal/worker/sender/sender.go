@@ -49,7 +49,7 @@ type Sender struct {
 	warnLimiter    rateLimiter
 }
 
-// NewSender returns a Sender for the records of r. The caller must set OnReject and OnNoAck.
+// NewSender returns a Sender for the records of r. The caller must set OnDrop and OnNoAck.
 func (l *Link) NewSender(r *ring.Ring) *Sender {
 	owner := r.Info().Owner
 	return &Sender{

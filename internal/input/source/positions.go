@@ -26,27 +26,27 @@ import (
 )
 
 // This file lets several collectors read one stream, each into a complete log of its own, as for a hot standby. Each stores its
-// log's position in the stream as a mark. It purges nothing that another log lacks, unless that log's collector has been gone
+// log's position in the stream. It purges nothing that another log lacks, unless that log's collector has been gone
 // for too long.
 //
-// A mark is a consumer that never gets a message. The server stores it with the stream, and only its own collector updates it.
+// A position is the metadata of a consumer that never gets a message. The server stores it with the stream, and only its own collector updates it.
 
 const (
-	// positionRefreshInterval is how often a mark is refreshed, to show the others that its collector is alive.
+	// positionRefreshInterval is how often a position is refreshed, to show the others that its collector is alive.
 	positionRefreshInterval = 10 * time.Second
 	// absenceTimeoutWhenFull is how long a collector may be gone once the stream is 7/8 full, when its backlog starts to crowd out the
 	// workers.
 	absenceTimeoutWhenFull = time.Minute
 )
 
-// readerNamePrefix is the prefix of every mark's name.
+// readerNamePrefix is the prefix of every reader name.
 const readerNamePrefix = "log-"
 
-// readerNamePattern matches the content of the file that names a log's mark. Anything else is damage, such as the zeros that a power cut
-// leaves, and the log gets a new mark.
+// readerNamePattern matches the content of the file with a log's reader name. Anything else is damage, such as the zeros that a power cut
+// leaves, and the log gets a new name.
 var readerNamePattern = lazyregexp.New(`^` + readerNamePrefix + `[\w-]+$`)
 
-// Keys of a mark's metadata.
+// Keys of a position consumer's metadata.
 const (
 	positionSeqKey       = "logbraid-at"   // seq up to which the log has everything
 	positionLocationKey  = "logbraid-log"  // host and directory, for display
@@ -57,22 +57,22 @@ const (
 
 // positionConsumerState is owned by purgeLoop after Start.
 type positionConsumerState struct {
-	readerName          string // of our own mark
+	readerName          string // also the name of our position consumer
 	logLocation         string
 	undrainedMarkerPath string // a file that exists while the log has a stream that it has not drained
-	seq                 uint64 // the position in our mark
+	seq                 uint64 // the position that we last published
 	writtenAt           time.Time
 	others              map[string]consumerActivity // by name
 }
 
-// An consumerActivity is when we first saw a mark's current value. It uses our clock, because another host's cannot be trusted.
+// A consumerActivity is when we first saw a position's current value. It uses our clock, because another host's cannot be trusted.
 type consumerActivity struct {
 	fingerprint string
 	changedAt   time.Time
 	seq         uint64
 }
 
-// loadPositionConsumerState loads or creates the name of the log's mark, which is kept in the log directory.
+// loadPositionConsumerState loads or creates the log's reader name, which is kept in the log directory.
 func loadPositionConsumerState(dir string) (positionConsumerState, error) {
 	host, _ := os.Hostname()
 	m := positionConsumerState{logLocation: host + ":" + dir}
@@ -116,7 +116,7 @@ func (s *Stream) savePositionConsumer(ctx context.Context, at uint64) error {
 }
 
 // listConsumers lists the stream's consumers. A cluster omits those whose server does not respond and lists them as missing, which
-// nats.go does not expose. For a missing consumer the last known state is used. A missing mark that was never seen counts as
+// nats.go does not expose. For a missing consumer the last known state is used. A missing position that was never seen counts as
 // position 0.
 func (s *Stream) listConsumers(ctx context.Context) ([]*jetstream.ConsumerInfo, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
@@ -163,8 +163,8 @@ func (s *Stream) listConsumers(ctx context.Context) ([]*jetstream.ConsumerInfo, 
 	return slices.Collect(maps.Values(listed)), nil
 }
 
-// eachPositionConsumer calls do for each log's mark.
-func eachPositionConsumer(consumers []*jetstream.ConsumerInfo, do func(name string, mark map[string]string)) {
+// eachPositionConsumer calls do for each log's position consumer.
+func eachPositionConsumer(consumers []*jetstream.ConsumerInfo, do func(name string, metadata map[string]string)) {
 	for _, c := range consumers {
 		if c.Config.Metadata[positionSeqKey] != "" {
 			do(c.Name, c.Config.Metadata)
@@ -172,7 +172,7 @@ func eachPositionConsumer(consumers []*jetstream.ConsumerInfo, do func(name stri
 	}
 }
 
-// syncPositionConsumers publishes our log's position in its mark, and returns the lowest position of the other logs.
+// syncPositionConsumers publishes our log's position, and returns the lowest position of the other logs.
 func (s *Stream) syncPositionConsumers(ctx context.Context, info *jetstream.StreamInfo, consumers []*jetstream.ConsumerInfo, at uint64) (_ uint64, err error) {
 	timeout := s.AbsenceTimeout
 	if limit := info.Config.MaxBytes; limit > 0 && info.State.Bytes > uint64(limit)/8*7 {
@@ -180,24 +180,24 @@ func (s *Stream) syncPositionConsumers(ctx context.Context, info *jetstream.Stre
 	}
 	minSeq, others := uint64(math.MaxUint64), map[string]consumerActivity{}
 	marked := false
-	eachPositionConsumer(consumers, func(name string, mark map[string]string) {
+	eachPositionConsumer(consumers, func(name string, metadata map[string]string) {
 		if name == s.positionConsumer.readerName {
 			marked = true
 			return
 		}
-		theirs, _ := strconv.ParseUint(mark[positionSeqKey], 10, 64)
+		theirs, _ := strconv.ParseUint(metadata[positionSeqKey], 10, 64)
 		seen := s.positionConsumer.others[name]
-		if seen.fingerprint != mark[positionUpdatedAtKey] {
-			seen = consumerActivity{mark[positionUpdatedAtKey], time.Now(), theirs}
+		if seen.fingerprint != metadata[positionUpdatedAtKey] {
+			seen = consumerActivity{metadata[positionUpdatedAtKey], time.Now(), theirs}
 		}
-		if s.Failover || mark[positionFailoverKey] != "" {
+		if s.Failover || metadata[positionFailoverKey] != "" {
 			others[name] = consumerActivity{seen.fingerprint, seen.changedAt, math.MaxUint64}
-			if time.Since(seen.changedAt) > s.AbsenceTimeout && theirs <= s.positionConsumer.seq { // our mark covers as much
+			if time.Since(seen.changedAt) > s.AbsenceTimeout && theirs <= s.positionConsumer.seq { // our position covers as much
 				_ = s.js.DeleteConsumer(ctx, s.Name, name)
 			}
 			return
 		}
-		// Host and directory do not identify a log: a cloned machine has the same ones. So a mark left by our own deleted state
+		// Host and directory do not identify a log: a cloned machine has the same ones. So a position left by our own deleted state
 		// expires like any other.
 		if time.Since(seen.changedAt) <= timeout {
 			others[name], minSeq = seen, min(minSeq, theirs)
@@ -205,10 +205,10 @@ func (s *Stream) syncPositionConsumers(ctx context.Context, info *jetstream.Stre
 		}
 		if err := s.js.DeleteConsumer(ctx, s.Name, name); err == nil && theirs < info.State.LastSeq {
 			s.LogError("another collector is gone: the stream no longer keeps for it what its log lacks",
-				"stream", s.Name, "log", mark[positionLocationKey], "log_at", theirs, "last", info.State.LastSeq, "gone_for", timeout.String())
+				"stream", s.Name, "log", metadata[positionLocationKey], "log_at", theirs, "last", info.State.LastSeq, "gone_for", timeout.String())
 		}
 	})
-	if info.Config.ConsumerLimits.InactiveThreshold > 0 { // the server deletes marks by itself
+	if info.Config.ConsumerLimits.InactiveThreshold > 0 { // the server deletes consumers by itself
 		for name, seen := range s.positionConsumer.others {
 			if _, listed := others[name]; !listed && time.Since(seen.changedAt) <= timeout {
 				others[name], minSeq = seen, min(minSeq, seen.seq)
@@ -217,7 +217,7 @@ func (s *Stream) syncPositionConsumers(ctx context.Context, info *jetstream.Stre
 	}
 	s.positionConsumer.others = others
 	moved := at != s.positionConsumer.seq
-	// A collector that cannot write its log counts as gone, so it does not refresh its mark.
+	// A collector that cannot write its log counts as gone, so it does not refresh its position.
 	alive := moved || s.queue.Stats().Messages == 0
 	refreshDue := alive && (!marked || time.Since(s.positionConsumer.writtenAt) > min(positionRefreshInterval, s.AbsenceTimeout/4))
 	othersNeedUpdate := moved && (len(others) > 0 || s.Failover)
@@ -237,13 +237,13 @@ type streamUsage struct {
 
 func (s *Stream) fetchUsage(ctx context.Context) (r streamUsage, err error) {
 	consumers, err := s.listConsumers(ctx)
-	eachPositionConsumer(consumers, func(name string, mark map[string]string) {
+	eachPositionConsumer(consumers, func(name string, metadata map[string]string) {
 		r.readByAnyLog = true
-		written, _ := time.Parse(time.RFC3339Nano, mark[positionUpdatedAtKey])
-		if name == s.positionConsumer.readerName || mark[positionLocationKey] == s.positionConsumer.logLocation {
+		written, _ := time.Parse(time.RFC3339Nano, metadata[positionUpdatedAtKey])
+		if name == s.positionConsumer.readerName || metadata[positionLocationKey] == s.positionConsumer.logLocation {
 			r.readByThisLog = true
 		} else if time.Since(written) < absenceTimeoutWhenFull {
-			r.busyErr = fmt.Errorf("another collector reads it, for the log in %s: stop that one, or give both the same LOGBRAID_DELIVERY, LOGBRAID_PREFIX and LOGBRAID_APPS", mark[positionLocationKey])
+			r.busyErr = fmt.Errorf("another collector reads it, for the log in %s: stop that one, or give both the same LOGBRAID_DELIVERY, LOGBRAID_PREFIX and LOGBRAID_APPS", metadata[positionLocationKey])
 		}
 	})
 	return r, err

@@ -6,22 +6,22 @@ import (
 	"time"
 )
 
-// Lines in envelopes may come from several processes, interleaved. Each source gets a separate pipeline, called a lane, so that
+// Lines in envelopes may come from several processes, interleaved. Each source gets a subpipeline, so that
 // its partial lines and traces are joined independently of the others.
 const (
-	maxSubpipelines     = 64 // beyond this, the least recently used lane is ended
+	maxSubpipelines     = 64 // beyond this, the least recently used subpipeline is ended
 	maxSubpipelineDepth = 2  // a launcher in a container
 )
 
-// walk calls f for the pipeline and all lanes below it.
+// walk calls f for the pipeline and all subpipelines below it.
 func (p *pipeline) walk(f func(*pipeline)) {
 	f(p)
-	for _, lane := range p.subpipelines {
-		lane.walk(f)
+	for _, sub := range p.subpipelines {
+		sub.walk(f)
 	}
 }
 
-// routeToSubpipeline passes a line that has an envelope to its lane. It returns false for any other line.
+// routeToSubpipeline passes a line that has an envelope to its subpipeline. It returns false for any other line.
 func (p *pipeline) routeToSubpipeline(line []byte) bool {
 	if p.depth == maxSubpipelineDepth {
 		return false
@@ -33,32 +33,32 @@ func (p *pipeline) routeToSubpipeline(line []byte) bool {
 	if e.prefix != "" && p.joiner.inMultilineText && p.lastLineReadSeq == p.readSeq { // "1: first" in a message is not a prefix
 		return false
 	}
-	lane := p.ensureSubpipeline(e.source)
-	if e.prefix != "" && isBlank(inner) && !lane.joiner.isOpen() {
+	sub := p.ensureSubpipeline(e.source)
+	if e.prefix != "" && isBlank(inner) && !sub.joiner.isOpen() {
 		return false // no evidence that it is a prefix
 	}
 	if e.journal != nil {
-		if isBlank(inner) && lane.joiner.kindOf(inner) == unrelated {
+		if isBlank(inner) && sub.joiner.kindOf(inner) == unrelated {
 			return false // an empty entry is still a record
 		}
 		if f := p.opts.fileParser; f != nil && e.hasSyslogHeader() && e.time.IsZero() {
 			e.time = f.timestamps.read(line[:len(e.journal.header)], true)
 			f.trackLocalTime(e.time)
 		}
-		p.flushIdleSubpipelines(e.time, lane)
+		p.flushIdleSubpipelines(e.time, sub)
 	}
-	p.flushOtherPipelines(lane)
-	lane.arrivedAt, lane.readSeq = p.arrivedAt, p.readSeq
-	if lane.splitter.AtLineStart() {
-		lane.joiner.lineEnvelope = e.mergeOuter(p.joiner.lineEnvelope)
+	p.flushOtherPipelines(sub)
+	sub.arrivedAt, sub.readSeq = p.arrivedAt, p.readSeq
+	if sub.splitter.AtLineStart() {
+		sub.joiner.lineEnvelope = e.mergeOuter(p.joiner.lineEnvelope)
 	}
 	if e.journal != nil {
-		lane.handleJournalEntry(inner)
+		sub.handleJournalEntry(inner)
 		return true
 	}
-	lane.splitter.Feed(inner, lane.handleLine)
+	sub.splitter.Feed(inner, sub.handleLine)
 	if !e.partial {
-		lane.splitter.Feed([]byte{'\n'}, lane.handleLine)
+		sub.splitter.Feed([]byte{'\n'}, sub.handleLine)
 	}
 	return true
 }
@@ -77,12 +77,12 @@ func (p *pipeline) handleJournalEntry(text []byte) {
 // continueSyslog adds a line without a header to the preceding open syslog record, if it belongs there, and reports whether
 // it did. journalctl indents the continuation lines of a message by the header's width.
 func (p *pipeline) continueSyslog(line []byte) bool {
-	lane := p.subpipelines[len(p.subpipelines)-1]
-	j := &lane.joiner
+	sub := p.subpipelines[len(p.subpipelines)-1]
+	j := &sub.joiner
 	if !j.isOpen() || !j.envelope.hasSyslogHeader() || p.joiner.isOpen() {
 		return false
 	}
-	j.sameRead, lane.lastLineReadSeq = lane.lastLineReadSeq == p.readSeq, p.readSeq
+	j.sameRead, sub.lastLineReadSeq = sub.lastLineReadSeq == p.readSeq, p.readSeq
 	if width := len(j.envelope.journal.header); indentLen(line) >= width {
 		bare := line[width:]
 		if string(bare) == tracebackHeader || j.kindOf(bare) != unrelated {
@@ -97,46 +97,46 @@ func (p *pipeline) continueSyslog(line []byte) bool {
 	return true
 }
 
-// flushIdleSubpipelines ends the traces of the lanes, other than next, that have been idle for more than maxJoinTime as of at. In a
+// flushIdleSubpipelines ends the traces of the subpipelines, other than next, that have been idle for more than maxJoinTime as of at. In a
 // journal, a crashed process never sends the line that would end its trace.
 func (p *pipeline) flushIdleSubpipelines(at time.Time, next *pipeline) {
-	for _, lane := range p.subpipelines {
-		if j := &lane.joiner; j.isOpen() && lane != next && at.Sub(j.lineEnvelope.time) > maxJoinTime {
+	for _, sub := range p.subpipelines {
+		if j := &sub.joiner; j.isOpen() && sub != next && at.Sub(j.lineEnvelope.time) > maxJoinTime {
 			j.flush()
 		}
 	}
 }
 
-// ensureSubpipeline returns the lane of a source, and moves it to the end of p.lanes.
+// ensureSubpipeline returns the subpipeline of a source, and moves it to the end of p.subpipelines.
 func (p *pipeline) ensureSubpipeline(source string) *pipeline {
 	if last := len(p.subpipelines) - 1; last >= 0 && p.subpipelines[last].source == source {
 		return p.subpipelines[last]
 	}
-	var lane *pipeline
+	var sub *pipeline
 	if i := slices.IndexFunc(p.subpipelines, func(l *pipeline) bool { return l.source == source }); i >= 0 {
-		lane = p.subpipelines[i]
+		sub = p.subpipelines[i]
 		p.subpipelines = slices.Delete(p.subpipelines, i, i+1)
 	} else {
-		lane = newPipeline(p.opts, p.emit)
-		lane.source, lane.depth = source, p.depth+1
+		sub = newPipeline(p.opts, p.emit)
+		sub.source, sub.depth = source, p.depth+1
 	}
 	if len(p.subpipelines) == maxSubpipelines {
 		p.subpipelines[0].end()
 		p.subpipelines = slices.Delete(p.subpipelines, 0, 1)
 	}
-	p.subpipelines = append(p.subpipelines, lane)
-	return lane
+	p.subpipelines = append(p.subpipelines, sub)
+	return sub
 }
 
-// flushOtherPipelines emits what the other lanes have buffered before next gets a line, so that records stay in arrival order.
+// flushOtherPipelines emits what the other subpipelines have buffered before next gets a line, so that records stay in arrival order.
 // Only a trace in progress stays buffered.
 func (p *pipeline) flushOtherPipelines(next *pipeline) {
 	if next != p {
 		p.flushUnlessInTrace()
 	}
-	for _, lane := range p.subpipelines {
-		if lane != next {
-			lane.walk((*pipeline).flushUnlessInTrace)
+	for _, sub := range p.subpipelines {
+		if sub != next {
+			sub.walk((*pipeline).flushUnlessInTrace)
 		}
 	}
 }
