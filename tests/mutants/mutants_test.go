@@ -43,7 +43,7 @@ var mutants = []mutant{
 	{"the end of a run is not sent", "internal/worker/sender", "Sender.EndRun", prepend("if true { return nil }"), "pkg/publisher TestEveryRecordOnceInOrder|TestOverflowSheds"},
 	{"a dead worker's records are thrown away", "internal/worker/sender", "drainer.sendAll", prepend("if true { return nil }"), "pkg/publisher TestKilledUnderLoad|TestDrainWithDeadline"},
 	{"a dropped record has no number", "internal/store/ring", "Ring.CountDrop", add("dropped", -1), "TestBatchCountsDrops"},
-	{"a consumer goes on by seq in a replaced stream", "pkg/consumer", "feed.relocate", forceFalse("Reason"), "tests/sim TestSimulation"},
+	{"a consumer goes on by seq in a replaced stream", "pkg/consumer", "feed.locateAndAttach", forceFalse("MismatchReason"), "tests/sim TestSimulation"},
 	{"the verdicts of several logs are added up", "internal/admin/status", "CombinedVerdict", prepend("for i := range stored { stored[i].Runs = nil }"), "tests/sim TestSimulation"},
 	{"a consumer skips the record that it failed on", "pkg/consumer", "dirReader.handleResult", forceFalse("errStopped"), "tests/sim TestSimulation"},
 }

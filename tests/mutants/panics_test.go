@@ -31,7 +31,7 @@ type plantedPanic struct {
 var panics = []plantedPanic{
 	{"internal/codec/parse", "readHead", "line", false},
 	{"internal/codec/parse", "joiner.kindOf", "line", false},
-	{"internal/codec/parse", "pipeline.route", "line", false},
+	{"internal/codec/parse", "pipeline.routeToSubpipeline", "line", false},
 	{"internal/codec/parse", "Defaults.startJSON", "raw", false},
 	{"pkg/record", "appendText", "line", true},
 	{"internal/admin/groups", "reduceToMessage", "r.Msg", true},

@@ -23,7 +23,7 @@ const (
 	maxResends = 3
 	saveEvery  = 5 * time.Second
 
-	stateVersion = 1
+	version = 1
 )
 
 // probeAfter are the times after the last record at which an empty request checks that the receiver has survived.
@@ -140,7 +140,7 @@ func (c Config) statePath() string {
 		return own
 	}
 	var s state
-	if _, err := statefile.Load(c.StatePath, stateVersion, &s); c.AddressIsShared && (err != nil || s.ID != c.ID) {
+	if _, err := statefile.Load(c.StatePath, version, &s); c.AddressIsShared && (err != nil || s.ID != c.ID) {
 		return own
 	}
 	return c.StatePath
@@ -149,7 +149,7 @@ func (c Config) statePath() string {
 // load reads the state file. Without one, the whole retained log is sent.
 func (e *Exporter) load(committed layout.Cursor) {
 	e.StatePath = e.statePath()
-	if _, err := statefile.Load(e.StatePath, stateVersion, &e.state); err != nil {
+	if _, err := statefile.Load(e.StatePath, version, &e.state); err != nil {
 		e.Diagnostics.Warn("cannot read the export cursor; exporting the whole log", "to", e.Address, "error", err)
 		e.state = state{}
 	}
@@ -158,7 +158,7 @@ func (e *Exporter) load(committed layout.Cursor) {
 		e.state.Cursor = layout.Cursor{}
 	}
 	e.saved = e.state
-	e.state.Version, e.state.File, e.state.ID = stateVersion, e.File, e.ID
+	e.state.Version, e.state.File, e.state.ID = version, e.File, e.ID
 	e.tail = ResumeTail(filepath.Join(e.Dir, filepath.FromSlash(e.File)), e.Filter, e.state.Cursor, committed)
 	e.window.durable.cursor = e.tail.Cursor
 	e.save()
