@@ -26,7 +26,7 @@ func Only(t testing.TB) {
 // Costly skips a test that would use much of the short suite's time, unless CI is set, as it is in .ci/run.
 func Costly(t testing.TB) {
 	t.Helper()
-	if !thorough() {
+	if !Thorough() {
 		t.Skip("takes long: with CI=true, as .ci/run has it, or with TEST_LONG=1")
 	}
 }
@@ -40,11 +40,12 @@ func Full(t testing.TB) {
 	}
 }
 
-func thorough() bool { return Wanted() || os.Getenv("CI") != "" || os.Getenv("TEST_FULL") != "" }
+// Thorough reports whether any tier above the default was asked for.
+func Thorough() bool { return Wanted() || os.Getenv("CI") != "" || os.Getenv("TEST_FULL") != "" }
 
 // Deliveries returns the delivery modes for a test that is not specific to one: by default only direct.
 func Deliveries() []string {
-	if thorough() {
+	if Thorough() {
 		return []string{"direct", "stream"}
 	}
 	return []string{"direct"}
@@ -52,7 +53,7 @@ func Deliveries() []string {
 
 // Stride returns the step for a loop over all bytes or calls: n by default, and 1 when Costly tests run.
 func Stride(n int) int {
-	if thorough() {
+	if Thorough() {
 		return 1
 	}
 	return n
