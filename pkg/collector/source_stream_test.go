@@ -90,6 +90,7 @@ func TestStreamPurgesOnlySyncedMessages(t *testing.T) {
 
 // After 32 MiB, the sync and the purge run without waiting for their intervals.
 func TestStreamIsPurgedEarlyUnderLoad(t *testing.T) {
+	t.Parallel()
 	r := newStreamRig(t)
 	r.cfg.FSync = "24h"
 	c := r.collector()
@@ -351,6 +352,7 @@ func TestStreamRetainsBySizeAndAge(t *testing.T) {
 
 // The writer's queue is bounded in bytes, however much the stream holds.
 func TestStreamPrefetchIsBounded(t *testing.T) {
+	t.Parallel()
 	r := newStreamRig(t)
 	fs := &faultFS{FS: filesystem.OS{}, skipSync: true}
 	r.cfg.fs = fs

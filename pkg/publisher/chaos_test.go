@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -16,9 +17,15 @@ import (
 // overflows. Every accepted record arrives once and in order, and the counts agree exactly.
 func TestChaos(t *testing.T) {
 	t.Parallel()
-	blocks := 0
+	var compressed atomic.Bool
+	t.Cleanup(func() {
+		if !compressed.Load() {
+			t.Error("no batch was compressed")
+		}
+	})
 	for seed := range uint64(6) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+			t.Parallel()
 			random := rand.New(rand.NewPCG(seed, 1)) // the collector's
 			b := startServer(t)
 			c := startCollector(t, b, func(int, wire.Batch, []byte) action {
@@ -96,13 +103,10 @@ func TestChaos(t *testing.T) {
 			defer c.mu.Unlock()
 			for _, b := range c.batches {
 				if b.Enc != "" {
-					blocks++
+					compressed.Store(true)
 				}
 			}
 			t.Logf("%d logged, %d dropped, %d messages, %d sent again", s.Logged, s.Dropped, c.messages, s.Resent)
 		})
-	}
-	if blocks == 0 {
-		t.Error("no batch was compressed")
 	}
 }

@@ -212,6 +212,7 @@ func TestStreamKeepsRebatchedRecords(t *testing.T) {
 
 // A PubAck does not identify its batch. A late one must not count for the buffer that is drained next.
 func TestStreamIgnoresLateAckOfOtherBuffer(t *testing.T) {
+	t.Parallel()
 	b := startServer(t)
 	nc := natsserver.Connect(t, b.url())
 	dir := t.TempDir()

@@ -56,6 +56,7 @@ func adaptFile(t *testing.T, path string, change ...string) string {
 }
 
 func TestSystemdUnit(t *testing.T) {
+	t.Parallel()
 	need(t, "systemd-analyze")
 	unit := adaptFile(t, "systemd/logbraid-collector.service", "/usr/local/bin/collector", harness.Program(t, "collector"))
 	if out := run(t, "systemd-analyze", "verify", unit); out != "" {

@@ -195,6 +195,7 @@ func TestWorkerExitDoesNotBlockDuringOutage(t *testing.T) {
 
 // The server is back before the job ends, so the wrapper must deliver what the worker has left to it.
 func TestWrapperDrainsGoWorkerAfterOutage(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"run refused", "run silent", "exec refused", "exec silent"} {
 		t.Run(name, func(t *testing.T) {
 			launcher, outage, _ := strings.Cut(name, " ")
@@ -222,6 +223,7 @@ func TestWrapperDrainsGoWorkerAfterOutage(t *testing.T) {
 }
 
 func TestWrapperReportsUndeliveredGoRecords(t *testing.T) {
+	t.Parallel()
 	for _, launcher := range []string{"run", "exec", "shared"} {
 		t.Run(launcher, func(t *testing.T) {
 			c := newCell(t, entry{launcher: "run", location: sharedLog})

@@ -50,10 +50,10 @@ func (j *job) masters() (pids []int) {
 		j.Skip("needs /proc")
 	}
 	dir, _ := filepath.EvalSymlinks(j.dir)
-	files, _ := filepath.Glob("/proc/[0-9]*/cmdline")
-	for _, file := range files {
-		if text, _ := os.ReadFile(file); strings.Contains(string(text), "\x00serve\x00--dir="+dir+"/") {
-			pid, _ := strconv.Atoi(filepath.Base(filepath.Dir(file)))
+	processes, _ := filepath.Glob("/proc/[0-9]*")
+	for _, process := range processes {
+		if text, _ := os.ReadFile(process + "/cmdline"); strings.Contains(string(text), "\x00serve\x00--dir="+dir+"/") {
+			pid, _ := strconv.Atoi(filepath.Base(process))
 			pids = append(pids, pid)
 		}
 	}

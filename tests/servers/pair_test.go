@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -102,13 +101,9 @@ func (f *fleet) operatorOutput(args ...string) string {
 	return p.Stdout() + p.Stderr()
 }
 
-// oneTask keeps parallel tests apart: every publisher of a process reports all of its tasks.
-var oneTask sync.Mutex
-
-// duringTask calls do while a worker of the partition has a task open.
+// duringTask calls do while a worker of the partition has a task open. The task is named after the test, since a
+// publisher reports every task of its process, also those of a parallel test.
 func (f *fleet) duringTask(partition int, do func()) {
-	oneTask.Lock()
-	defer oneTask.Unlock()
 	name := "w"
 	for i := 0; wire.PartitionOf("trials", name, 12) != partition; i++ {
 		name = fmt.Sprint("w", i)
@@ -119,13 +114,13 @@ func (f *fleet) duringTask(partition int, do func()) {
 	defer func() { testutil.Must(f.t, pub.Close(timeoutContext(f.t))) }()
 	pub.Logger("load").Info("row")
 	testutil.Must(f.t, pub.Flush(timeoutContext(f.t)))
-	testutil.Must(f.t, publisher.Do(f.t.Context(), func(context.Context) error { do(); return nil }, "trial", partition))
+	testutil.Must(f.t, publisher.Do(f.t.Context(), func(context.Context) error { do(); return nil }, f.t.Name(), partition))
 }
 
 // awaitTaskListed waits until "tasks" lists the task of duringTask once, and misses no answer.
 func (f *fleet) awaitTaskListed(partition int, where ...string) {
 	harness.Until(f.t, fmt.Sprint("tasks ", where), func() bool {
 		out := f.operatorOutput(append([]string{"tasks"}, where...)...)
-		return strings.Count(out, fmt.Sprint("trial=", partition)) == 1 && !strings.Contains(out, "no answer")
+		return strings.Count(out, fmt.Sprint(f.t.Name(), "=", partition)) == 1 && !strings.Contains(out, "no answer")
 	})
 }

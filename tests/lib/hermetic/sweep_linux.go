@@ -58,11 +58,11 @@ func killMarked(mark string) {
 
 // marked lists the processes whose mark begins with the given one.
 func marked(mark string) (pids []int) {
-	files, _ := filepath.Glob("/proc/[0-9]*/environ")
-	for _, file := range files {
-		env, _ := os.ReadFile(file) // fails if the process has exited or belongs to another user
+	processes, _ := filepath.Glob("/proc/[0-9]*")
+	for _, process := range processes {
+		env, _ := os.ReadFile(process + "/environ") // fails if the process has exited or belongs to another user
 		if bytes.Contains(env, []byte(markVariable+"="+mark)) {
-			pid, _ := strconv.Atoi(filepath.Base(filepath.Dir(file)))
+			pid, _ := strconv.Atoi(filepath.Base(process))
 			pids = append(pids, pid)
 		}
 	}
