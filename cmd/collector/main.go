@@ -9,4 +9,6 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/commands"
 )
 
-func main() { os.Exit(cli.Run(context.Background(), commands.NewCollectorRoot(), os.Args[1:])) }
+func main() {
+	os.Exit(cli.Run(context.Background(), commands.NewCollectorRoot(os.Args[1:]...), os.Args[1:]))
+}

@@ -23,7 +23,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(asProgram) != "" {
 		os.Unsetenv(asProgram)
 		os.Args[0] = "collector"
-		os.Exit(cli.Run(context.Background(), NewCollectorRoot(), os.Args[1:]))
+		os.Exit(cli.Run(context.Background(), NewCollectorRoot(os.Args[1:]...), os.Args[1:]))
 	}
 	harness.Main(m.Run, nil)
 }
