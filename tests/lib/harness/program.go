@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"syscall"
@@ -63,7 +64,7 @@ var programs = sync.OnceValues(func() (dir string, err error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", err
 	}
-	lock, err := os.Create(filepath.Join(dir, "lock"))
+	lock, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
 		return "", err
 	}
@@ -71,9 +72,23 @@ var programs = sync.OnceValues(func() (dir string, err error) {
 	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
 		return "", fmt.Errorf("lock %s: %w", lock.Name(), err)
 	}
+	// Even an up-to-date build takes half a second, so only the first package of a "go test" command runs it.
+	builtFor, _ := os.ReadFile(lock.Name())
+	current := goTestWorkDir()
+	if current != "" && current == string(builtFor) {
+		return dir, nil
+	}
 	// Use the same build settings as "go test", which has just compiled and cached nearly all of the commands' packages.
-	return dir, build(root, nil, dir+"/", "./cmd/logbraid", "./cmd/collector", "./cmd/embedded")
+	if err := build(root, nil, dir+"/", "./cmd/logbraid", "./cmd/collector", "./cmd/embedded"); err != nil {
+		return "", err
+	}
+	return dir, os.WriteFile(lock.Name(), []byte(current), 0o644)
 })
+
+// goTestWorkDir returns the temporary directory of the "go test" command that runs this binary, or "".
+func goTestWorkDir() string {
+	return regexp.MustCompile(`.*/go-build\d+/`).FindString(os.Args[0])
+}
 
 func isModule(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, "cmd", "embedded"))
