@@ -45,6 +45,10 @@ func Main(run func() int, extra map[string]RoleFunc) {
 			os.Exit(1)
 		}
 	}
+	if err := filterIfTraced(); err != nil {
+		fmt.Fprintf(os.Stderr, "install the tracer's filter: %v\n", err)
+		os.Exit(1)
+	}
 	roleMain := extra[name]
 	if roleMain == nil {
 		roleMain = roles()[name]

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -56,6 +57,33 @@ var calls = map[uint64]call{
 // syscallStop is the stop signal for a system call under PTRACE_O_TRACESYSGOOD.
 const syscallStop = syscall.SIGTRAP | 0x80
 
+const tracedVariable = "BRAIDTEST_TRACED"
+
+// filterIfTraced installs a seccomp filter in a traced role, so that it stops only at the system calls in calls. The role must
+// not start processes: they would inherit the filter without a tracer.
+func filterIfTraced() error {
+	if os.Getenv(tracedVariable) == "" {
+		return nil
+	}
+	filter := []unix.SockFilter{{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS}} // load the call's number
+	for number := range calls {
+		filter = append(filter, unix.SockFilter{Code: unix.BPF_JMP | unix.BPF_JEQ, K: uint32(number), Jf: 1},
+			unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_TRACE})
+	}
+	filter = append(filter, unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ALLOW})
+	program := unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
+		return err
+	}
+	_, _, errno := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, unix.SECCOMP_FILTER_FLAG_TSYNC, uintptr(unsafe.Pointer(&program)))
+	if errno != 0 {
+		return errno
+	}
+	return nil
+}
+
 // trace is the tracer's role. It runs the job's role as its only child.
 func trace(text string) error {
 	var job traceJob
@@ -87,7 +115,7 @@ func trace(text string) error {
 		return fmt.Errorf("find own binary: %w", err)
 	}
 	cmd := exec.Command(self)
-	cmd.Env = append(os.Environ(), roleVariable+"="+job.Role, specVariable+"="+string(job.Spec))
+	cmd.Env = append(os.Environ(), roleVariable+"="+job.Role, specVariable+"="+string(job.Spec), tracedVariable+"=1")
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Ptrace: true}
 
@@ -119,9 +147,8 @@ type tracer struct {
 
 // thread is the state of a traced thread between a system call's entry and its exit.
 type thread struct {
-	inSyscall bool
-	fault     Fault
-	restore   uint64 // the third argument as it was before ShortWrite
+	fault   Fault
+	restore uint64 // the third argument as it was before ShortWrite
 }
 
 func (tr *tracer) run(pid int) (syscall.WaitStatus, error) {
@@ -130,12 +157,12 @@ func (tr *tracer) run(pid int) (syscall.WaitStatus, error) {
 	if _, err := syscall.Wait4(pid, &ws, 0, nil); err != nil {
 		return ws, fmt.Errorf("wait for exec: %w", err)
 	}
-	options := syscall.PTRACE_O_TRACECLONE | syscall.PTRACE_O_TRACESYSGOOD | unix.PTRACE_O_EXITKILL
+	options := syscall.PTRACE_O_TRACECLONE | syscall.PTRACE_O_TRACESYSGOOD | unix.PTRACE_O_EXITKILL | unix.PTRACE_O_TRACESECCOMP
 	if err := syscall.PtraceSetOptions(pid, options); err != nil {
 		return ws, fmt.Errorf("set options: %w", err)
 	}
 	tr.threads[pid] = &thread{}
-	if err := syscall.PtraceSyscall(pid, 0); err != nil {
+	if err := syscall.PtraceCont(pid, 0); err != nil {
 		return ws, fmt.Errorf("start: %w", err)
 	}
 	for {
@@ -156,8 +183,12 @@ func (tr *tracer) run(pid int) (syscall.WaitStatus, error) {
 		if !ws.Stopped() {
 			continue
 		}
+		signal, resume := tr.handleStop(tid, ws), syscall.PtraceCont
+		if tr.threads[tid].fault != "" {
+			resume = syscall.PtraceSyscall // stop again when the call returns
+		}
 		// The process can be killed at any moment. The call then returns ESRCH, and Wait4 reports the exit.
-		if err := syscall.PtraceSyscall(tid, tr.handleStop(tid, ws)); err != nil && err != syscall.ESRCH {
+		if err := resume(tid, signal); err != nil && err != syscall.ESRCH {
 			return ws, fmt.Errorf("continue thread: %w", err)
 		}
 	}
@@ -171,13 +202,11 @@ func (tr *tracer) handleStop(tid int, ws syscall.WaitStatus) int {
 		tr.threads[tid] = th
 	}
 	switch sig := ws.StopSignal(); {
+	case ws.TrapCause() == unix.PTRACE_EVENT_SECCOMP:
+		tr.enter(tid, th)
+		return 0
 	case sig == syscallStop:
-		th.inSyscall = !th.inSyscall
-		if th.inSyscall {
-			tr.enter(tid, th)
-		} else if th.fault != "" {
-			tr.leave(tid, th)
-		}
+		tr.leave(tid, th)
 		return 0
 	case sig == syscall.SIGTRAP: // clone, exec
 		return 0
@@ -233,7 +262,7 @@ func (tr *tracer) enter(tid int, th *thread) {
 			syscall.PtraceSetRegs(tid, &regs)
 		}
 	case Delay:
-		// This stalls the tracer, and with it every other thread at its next system call.
+		// This stalls the tracer, and with it every other thread at its next traced call.
 		time.Sleep(time.Duration(tr.spec.Delay) * time.Millisecond)
 	}
 }

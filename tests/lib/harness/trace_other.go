@@ -8,3 +8,5 @@ import "errors"
 func CanTrace() error { return errors.New("the tracer knows only Linux on amd64") }
 
 func trace(string) error { return CanTrace() }
+
+func filterIfTraced() error { return nil }
