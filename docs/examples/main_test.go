@@ -6,4 +6,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
 )
 
-func TestMain(m *testing.M) { hermetic.Run(m.Run) }
+func TestMain(m *testing.M) {
+	hermetic.TuneForManyProcesses()
+	hermetic.Run(m.Run)
+}

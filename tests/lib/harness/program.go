@@ -14,6 +14,8 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // ProgramsVariable is the environment variable that names a directory of prebuilt commands, which tests then run instead of
@@ -78,9 +80,17 @@ var programs = sync.OnceValues(func() (dir string, err error) {
 	if current != "" && current == string(builtFor) {
 		return dir, nil
 	}
+	before, _ := os.Stat(filepath.Join(dir, "logbraid"))
 	// Use the same build settings as "go test", which has just compiled and cached nearly all of the commands' packages.
 	if err := build(root, nil, dir+"/", "./cmd/logbraid", "./cmd/collector", "./cmd/embedded"); err != nil {
 		return "", err
+	}
+	if after, _ := os.Stat(filepath.Join(dir, "logbraid")); !os.SameFile(before, after) { // else another run may be using them
+		for _, name := range []string{"logbraid", "collector", "embedded"} {
+			if err := testutil.CacheInHugePages(filepath.Join(dir, name)); err != nil {
+				return "", err
+			}
+		}
 	}
 	return dir, os.WriteFile(lock.Name(), []byte(current), 0o644)
 })

@@ -37,6 +37,7 @@ func roles() map[string]RoleFunc {
 func Main(run func() int, extra map[string]RoleFunc) {
 	name := os.Getenv(roleVariable)
 	if name == "" {
+		hermetic.TuneForManyProcesses()
 		hermetic.Run(run)
 	}
 	if name == "trace" { // the traced role inherits stdin, so the tracer must not read it

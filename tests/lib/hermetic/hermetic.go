@@ -30,7 +30,6 @@ func Run(tests func() int) {
 	if os.Getenv(markVariable) != "" {
 		os.Exit(tests())
 	}
-	useBatchScheduling()
 	for _, entry := range os.Environ() {
 		if name, _, _ := strings.Cut(entry, "="); isSetting(name) {
 			os.Unsetenv(name)

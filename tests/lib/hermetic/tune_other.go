@@ -1,0 +1,6 @@
+//go:build !linux
+
+package hermetic
+
+// TuneForManyProcesses does nothing on this system.
+func TuneForManyProcesses() {}
