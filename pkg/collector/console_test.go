@@ -35,6 +35,7 @@ func (s *blockedWriter) release() { s.once.Do(func() { close(s.released) }) }
 // A blocked console does not delay the files, uses bounded memory, and reports how many lines it skipped, at the position of
 // the gap.
 func TestBlockedConsoleDoesNotDelayFiles(t *testing.T) {
+	t.Parallel()
 	out := &blockedWriter{released: make(chan struct{})}
 	defer out.release()
 	r := newRigWith(t, Config{

@@ -25,6 +25,7 @@ import (
 func TestMain(m *testing.M) {
 	switch role := os.Getenv("EMBEDDED_TEST_ROLE"); role {
 	case "":
+		hermetic.TuneForManyProcesses()
 		hermetic.Run(m.Run)
 	case "master":
 		roleMaster()

@@ -14,6 +14,7 @@ import (
 )
 
 func TestDeprecatedCommandsWork(t *testing.T) {
+	t.Parallel()
 	now, dir := current(t), t.TempDir()
 	server := "LOGBRAID_NATS_URL=" + harness.StartServer(t, harness.ServerSpec{}).URL
 	address := fmt.Sprintf("127.0.0.1:%d", freeport.Get(t))
@@ -51,6 +52,7 @@ func TestDeprecatedCommandsWork(t *testing.T) {
 }
 
 func TestDeprecatedSeedVariableStillWorks(t *testing.T) {
+	t.Parallel()
 	best := func(flags string, env ...string) string {
 		r := current(t).run(t, t.TempDir(), "embedded --trials 2 "+flags, env...)
 		if r.code != 0 {

@@ -208,6 +208,7 @@ func jobWith(t *testing.T, dir, handler string, command ...string) (output strin
 
 // The troubleshooting advice for a full disk, a restart with retention, must work.
 func TestRetentionOnFullDisk(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"app.jsonl", "{worker}.jsonl"} {
 		disk := tmpfs(t, 24<<20)
 		dir := filepath.Join(disk.Dir, "logs")
@@ -223,6 +224,7 @@ func TestRetentionOnFullDisk(t *testing.T) {
 }
 
 func TestRetentionWithoutRotationWarns(t *testing.T) {
+	t.Parallel()
 	for handler, want := range map[string]bool{
 		"app.jsonl?max_total=100KiB": true, "app.jsonl?max_age=30d&compress=gzip": true, "{worker}.jsonl?max_age=30d": false, "app.jsonl?keep=3&every=24h": false,
 	} {

@@ -19,6 +19,9 @@ import (
 //
 // A log call is the same in both delivery modes.
 func TestLatencyOfLogCalls(t *testing.T) {
+	if !long.Wanted() { // only the long run's table is a measurement
+		t.Parallel()
+	}
 	wait := long.Or(300*time.Millisecond, 2*time.Second)
 	// Longer than any scheduling delay, and shorter than a call would take if it waited for a missing acknowledgement.
 	const late = 20 * time.Second

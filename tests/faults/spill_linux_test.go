@@ -79,6 +79,7 @@ func TestKilledWhileBufferIsInMemory(t *testing.T) {
 // Once the disk has space, the buffer moves back to it and is unlimited again. An outage with twice as much data as fits in
 // memory, followed by a kill, loses nothing.
 func TestLongOutageAfterFullDisk(t *testing.T) {
+	t.Parallel()
 	for _, when := range []string{"before the start", "later"} {
 		t.Run(when, func(t *testing.T) {
 			t.Parallel()

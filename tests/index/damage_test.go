@@ -17,6 +17,7 @@ import (
 
 // The files of the other jobs are damaged in a way that only decompression detects.
 func TestJobQueryDecompressesOnlyThatJobsFiles(t *testing.T) {
+	t.Parallel()
 	h := newHistory(t, 1)
 	for range 3 {
 		h.sh(`seq 8000 | "$1" run -q --handler 'json://logs/app.jsonl?rotate=400KiB' -- awk '{print "WARNING:etl:" rand()}' >/dev/null`, h.program)
@@ -54,6 +55,7 @@ func TestJobQueryDecompressesOnlyThatJobsFiles(t *testing.T) {
 
 // An empty list of errors must not hide records that the job has lost since it was indexed.
 func TestDamagedJobIsReportedIncomplete(t *testing.T) {
+	t.Parallel()
 	for name, damage := range map[string]string{
 		"zeros":          "dd if=/dev/zero of=logs/app.jsonl.000002 bs=4096 seek=5 count=1 conv=notrunc",
 		"a deleted line": "sed 9d logs/app.jsonl.000002 >rest; mv rest logs/app.jsonl.000002",
