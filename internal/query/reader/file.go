@@ -2,6 +2,8 @@ package reader
 
 import (
 	"context"
+	"io"
+	"math"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -64,18 +66,19 @@ func (p logFile) readHeadHash() uint32 {
 // lineStartAfter returns the start of the first line after an offset, or the end of the file if there is none. It returns 0 if
 // the offset is not positive or the file is compressed.
 func (p logFile) lineStartAfter(offset int64) int64 {
-	if _, compressed := p.stat(); compressed || offset <= 0 {
-		return 0
-	}
-	l, err := p.openLines(offset)
+	f, done, err := p.Open()
 	if err != nil {
 		return 0 // reading the file reports the error
 	}
-	defer l.close()
-	if _, err := l.in.Next(); err != nil && err != layout.ErrTooLong {
-		return offset + l.in.TrailingLen()
+	defer done()
+	if offset <= 0 || layout.IsCompressed(f) {
+		return 0
 	}
-	return l.in.Offset
+	l := layout.NewSmallLineReader(io.NewSectionReader(f, offset, math.MaxInt64))
+	if _, err := l.Next(); err != nil && err != layout.ErrTooLong {
+		return offset + l.TrailingLen()
+	}
+	return offset + l.Offset
 }
 
 // eachRecord calls visit for each record between two offsets.

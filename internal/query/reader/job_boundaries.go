@@ -93,8 +93,9 @@ func (f *boundaryFinder) hasEntry(id string) bool {
 func (f *boundaryFinder) decodeLifecycle(job string) {
 	for i, line := range f.undecodedLifecycles {
 		if strings.Contains(line, `"run":"`+job) {
-			r, _ := record.Parse(jsonline.UnsafeBytes(line)) // findBackward has parsed it before
-			f.lifecycles.add(r)
+			if r, ok := outcome.ParseJobLifecycle(jsonline.UnsafeBytes(line)); ok {
+				f.lifecycles.add(r)
+			}
 			f.undecodedLifecycles[i] = ""
 		}
 	}
@@ -135,7 +136,7 @@ const unattributedJobID = "earlier"
 // addSummary records which jobs have records in a zone. An end record alone does not make a job an orphan. early is false if a
 // collector's boundary is known to precede the zone, which then has no orphans.
 func (f *boundaryFinder) addSummary(z *timeindex.Summary, begin, end position, early bool) {
-	mayBegin := early && !strings.Contains(z.BoundaryLine, `"msg":"`+wire.MsgJobEnded)
+	mayBegin := early && !isEndRecord(z)
 	for _, counts := range z.Jobs {
 		if counts.Job != "" && !end.before(f.lastZoneEnds[counts.Job]) {
 			f.lastZoneEnds[counts.Job] = end
@@ -144,6 +145,10 @@ func (f *boundaryFinder) addSummary(z *timeindex.Summary, begin, end position, e
 			f.firstZoneStarts[counts.Job] = jobBoundary{id: counts.Job, at: begin, started: timeOf(counts.FirstTime)}
 		}
 	}
+}
+
+func isEndRecord(z *timeindex.Summary) bool {
+	return strings.Contains(z.BoundaryLine, `"msg":"`+wire.MsgJobEnded)
 }
 
 // addMissing returns found plus the boundaries of the jobs that begin before the first record, or whose entries have lost their
@@ -248,8 +253,11 @@ func (f *boundaryFinder) findBackward(ctx context.Context, all []logFile, enough
 			var found []jobBoundary
 			for _, z := range zones {
 				begin, end := position{i, z.From}, position{i, z.To}
-				f.addSummary(z, begin, end, len(found) == 0 || !isCollectorStart(found[len(found)-1]))
-				if r, ok := outcome.ParseJobLifecycle(jsonline.UnsafeBytes(z.BoundaryLine)); ok {
+				early := len(found) == 0 || !isCollectorStart(found[len(found)-1])
+				f.addSummary(z, begin, end, early)
+				if !early && isEndRecord(z) { // it is neither a boundary nor that of a deleted start
+					f.undecodedLifecycles = append(f.undecodedLifecycles, z.BoundaryLine)
+				} else if r, ok := outcome.ParseJobLifecycle(jsonline.UnsafeBytes(z.BoundaryLine)); ok {
 					found, f.undecodedLifecycles = append(found, f.addLifecycle(r, begin)...), append(f.undecodedLifecycles, z.BoundaryLine)
 				}
 				found = append(found, f.resolveAnchors(z, end)...)

@@ -25,6 +25,11 @@ type LineReader struct {
 // NewLineReader returns a reader of the lines of in, which must not be compressed; see Decompress.
 func NewLineReader(in io.Reader) *LineReader { return &LineReader{in: in, buf: make([]byte, 256<<10)} }
 
+// NewSmallLineReader is NewLineReader for a caller that reads only one line.
+func NewSmallLineReader(in io.Reader) *LineReader {
+	return &LineReader{in: in, buf: make([]byte, 4<<10)}
+}
+
 // Reset switches to in, which begins at the given offset of the text. The buffer is reused.
 func (l *LineReader) Reset(in io.Reader, offset int64) {
 	*l = LineReader{Offset: offset, in: in, buf: l.buf}
@@ -122,7 +127,7 @@ func FirstLine(file io.Reader) ([]byte, error) {
 	var line []byte
 	if err == nil {
 		defer text.Close()
-		line, err = (&LineReader{in: text, buf: make([]byte, 4<<10)}).Next()
+		line, err = NewSmallLineReader(text).Next()
 	}
 	if err == io.EOF || err == io.ErrUnexpectedEOF || err == ErrTooLong {
 		return nil, nil
