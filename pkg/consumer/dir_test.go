@@ -218,7 +218,7 @@ func TestDirWarnsOfMistypedFilter(t *testing.T) {
 	}
 }
 
-func TestDirRedeliversRecordAfterBreak(t *testing.T) {
+func TestDirRedeliversLastRecordAfterEarlyLoopExit(t *testing.T) {
 	l, durable := newFileLog(t), Config{Durable: "d"}
 	l.write("A", 1, 2, 3, 4, 5)
 	c := l.start(durable)

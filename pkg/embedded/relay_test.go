@@ -102,7 +102,7 @@ func TestOutputLeavesExitErrorStderrEmpty(t *testing.T) {
 }
 
 // Without a relay process the output ends with the master, and the next master reports that.
-func TestNoRelayOutputLossIsReportedAfterKill(t *testing.T) {
+func TestOutputLossIsReportedAfterKillWithoutRelay(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	master := startRole(t, "norelay", "LOGBRAID_DIR="+dir)

@@ -52,7 +52,7 @@ func (s *headScanner) readColumns(b []byte) {
 	timed := s.stampEnd > 0
 	if timed {
 		b = b[gapLen(b):]
-	} else if beginsAsSentence(b) {
+	} else if startsWithLowercaseProse(b) {
 		return
 	}
 	var before [maxColumns]column
@@ -78,8 +78,8 @@ func (s *headScanner) readColumns(b []byte) {
 	}
 }
 
-// beginsAsSentence is a fast check for plain text: a word that does not begin with a capital, one space, another word.
-func beginsAsSentence(b []byte) bool {
+// startsWithLowercaseProse is a fast check for plain text: a word that does not begin with a capital, one space, another word.
+func startsWithLowercaseProse(b []byte) bool {
 	n := nameLen(b)
 	wordFollows := n+1 < len(b) && b[n] == ' ' && isLetter(b[n+1])
 	return wordFollows && b[0] > 'Z'

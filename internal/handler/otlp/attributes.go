@@ -66,10 +66,10 @@ func truncateStack(stack []byte) []byte {
 	return bytes.ToValidUTF8(slices.Concat(stack[:maxStackLen/2], []byte(truncationMarker), stack[len(stack)-maxStackLen/2:]), nil)
 }
 
-// exactFields builds the text of wire.OTLPOriginalValuesKey; it is empty if the record needs none.
-type exactFields []byte
+// originalValues builds the text of wire.OTLPOriginalValuesKey; it is empty if the record needs none.
+type originalValues []byte
 
-func (e *exactFields) add(sentKey, key, value []byte) {
+func (e *originalValues) add(sentKey, key, value []byte) {
 	opening := byte(',')
 	if len(*e) == 0 {
 		opening = '{'

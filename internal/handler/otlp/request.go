@@ -19,9 +19,9 @@ import (
 // The encoding is hand-written, because the module with the generated messages depends on gRPC.
 type request struct {
 	buf       []byte
-	fields    []pair      // of the record that is being added
-	exact     exactFields // likewise
-	startedAt uint64      // when the request was begun
+	fields    []pair         // of the record that is being added
+	exact     originalValues // likewise
+	startedAt uint64         // when the request was begun
 
 	app, worker, logger       string
 	resourceStart, scopeStart int // offsets of the open resource and scope in buf; 0 if none is open

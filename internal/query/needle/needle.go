@@ -101,7 +101,7 @@ func (n *Needle) Tune(counts *ByteCounts) {
 func (n *Needle) Index(text []byte) int {
 	at := 0
 	for starts := len(text) - n.Len() + 1; useAVX2 && starts-at >= stride; at++ {
-		skipped, hit := probeAVX2(text[at:starts], &n.probes)
+		skipped, hit := indexProbesAVX2(text[at:starts], &n.probes)
 		at += skipped
 		if !hit {
 			break

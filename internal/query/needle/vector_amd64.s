@@ -26,8 +26,8 @@
 	SHLQ $32, R11; \
 	ORQ R11, DX
 
-// func probeAVX2(starts []byte, probes *[3]probe) (at int, hit bool)
-TEXT ·probeAVX2(SB), NOSPLIT, $0-41
+// func indexProbesAVX2(starts []byte, probes *[3]probe) (at int, hit bool)
+TEXT ·indexProbesAVX2(SB), NOSPLIT, $0-41
 	MOVQ starts_base+0(FP), SI
 	MOVQ starts_len+8(FP), CX
 	MOVQ probes+24(FP), BX

@@ -68,7 +68,7 @@ func newReadCommand() *cobra.Command {
 		}
 		err = cli.UntilInterrupted(c.Context(), c.OutOrStdout(), func(ctx context.Context) error {
 			program := bufio.NewReadWriter(bufio.NewReader(c.InOrStdin()), out)
-			return errors.Join(read(ctx, log, cfg, names, program), out.Flush())
+			return errors.Join(streamRecords(ctx, log, cfg, names, program), out.Flush())
 		})
 		// An interrupted read is abandoned after a moment, but the checkpoint must be saved however slow the disk is.
 		return errors.Join(err, log.Close())
@@ -76,7 +76,7 @@ func newReadCommand() *cobra.Command {
 	return c
 }
 
-func read(ctx context.Context, c *consumer.Consumer, cfg consumer.Config, names []string, program *bufio.ReadWriter) error {
+func streamRecords(ctx context.Context, c *consumer.Consumer, cfg consumer.Config, names []string, program *bufio.ReadWriter) error {
 	out, columns, withJob := program.Writer, newProjection(names), jobFieldAdder(ctx, cfg.Dir, names)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
