@@ -6,7 +6,6 @@
 //	dir.go      Dir: open, lock, recover, close
 //	options.go  Options, FileOptions and the fsync policy
 //	event.go    the events that a Dir reports; sentinel errors
-//	names.go    paths in the state directory
 //
 // # Commits
 //

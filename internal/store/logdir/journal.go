@@ -10,6 +10,15 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/store/journal"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// Paths of a Dir's state files, relative to the directory.
+const (
+	stateDir        = layout.StateDir
+	lockName        = stateDir + "/" + layout.LockFile
+	journalName     = stateDir + "/" + layout.JournalFile
+	journalCopyName = stateDir + "/" + layout.JournalCopyFile
 )
 
 // maxJournalGrowth is how much the journal may grow, beyond twice its initial size, before it is replaced. Reading that much
