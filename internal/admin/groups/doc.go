@@ -9,7 +9,6 @@
 //	stack.go       the fingerprint of a stack trace
 //	cause.go       the distinct messages of a group, how they are compared, and which is a new cause
 //	exit.go        records of failed processes and their tasks; counts a death and its late report once
-//	shapes.go      a cache for texts that differ only in digits
 //	members.go     selects the records of one group
 //	summary.go     the groups at the end of a job, in bounded time
 //	table.go       groups as a text table

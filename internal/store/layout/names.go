@@ -32,18 +32,17 @@ const (
 
 // Names in StateDir.
 const (
-	LockFile         = "lock"
-	JournalFile      = "journal"
-	JournalCopyFile  = "journal.copy" // second copy of a binary journal
-	SocketFile       = "collector.sock"
-	ReaderNameFile   = "mark" // this log's name among the readers of a stream
-	AlertsFile       = "alerts.json"
-	OTLPCursorPrefix = "otlp-" // followed by EscapeName of the address: an exporter's cursor
-	AddressFile      = "address"
-	TokensDir        = "tokens"
-	BufferDir        = "buffer"
-	StreamDir        = "stream"
-	SettlementFile   = "accept.json" // written by "verify --accept"; kept until the collector has committed it
+	LockFile        = "lock"
+	JournalFile     = "journal"
+	JournalCopyFile = "journal.copy" // second copy of a binary journal
+	SocketFile      = "collector.sock"
+	ReaderNameFile  = "mark" // this log's name among the readers of a stream
+	AlertsFile      = "alerts.json"
+	AddressFile     = "address"
+	TokensDir       = "tokens"
+	BufferDir       = "buffer"
+	StreamDir       = "stream"
+	SettlementFile  = "accept.json" // written by "verify --accept"; kept until the collector has committed it
 
 	gitIgnore        = ".gitignore"
 	handlersFileName = "outputs.json"

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path"
 	"slices"
 	"time"
 
@@ -164,4 +165,14 @@ func (f *File) assignGeneration(l listCache) error {
 	}
 	f.committedState.Gen, err = l.nextFreeGen(f.path, gen, 1)
 	return err
+}
+
+// parentDirs returns a file's parent directories, from the innermost up to ".".
+func parentDirs(name string) []string {
+	var dirs []string
+	for name != "." {
+		name = path.Dir(name)
+		dirs = append(dirs, name)
+	}
+	return dirs
 }

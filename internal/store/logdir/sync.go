@@ -2,7 +2,6 @@ package logdir
 
 import (
 	"cmp"
-	"path"
 	"sync"
 	"time"
 
@@ -127,13 +126,3 @@ func (l noSyncRoot) Open(name string, flag int) (filesystem.Handle, error) {
 type noSyncHandle struct{ filesystem.Handle }
 
 func (noSyncHandle) Sync() error { return nil }
-
-// parentDirs returns a file's parent directories, from the innermost up to ".".
-func parentDirs(name string) []string {
-	var dirs []string
-	for name != "." {
-		name = path.Dir(name)
-		dirs = append(dirs, name)
-	}
-	return dirs
-}
