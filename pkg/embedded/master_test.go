@@ -153,7 +153,6 @@ func TestWorkerOutlivesItsMaster(t *testing.T) {
 }
 
 func TestCloseReportsUndeliveredRecords(t *testing.T) {
-	t.Parallel()
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
 	// Simulate a stopped worker: its buffer is locked and holds records, and no process sends them.

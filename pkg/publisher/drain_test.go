@@ -233,7 +233,6 @@ func TestUndeliverableBufferBlocksNoOther(t *testing.T) {
 
 // If a run ends before an earlier run's buffer is drained, Close waits for the drain.
 func TestCloseWaitsForLeftoverBuffers(t *testing.T) {
-	t.Parallel()
 	b := startServer(t)
 	dir := t.TempDir()
 	earlier := record.Identity{App: "etl", Worker: "w1", Run: "0000000000"}

@@ -212,7 +212,6 @@ func TestStreamKeepsRebatchedRecords(t *testing.T) {
 
 // A PubAck does not identify its batch. A late one must not count for the buffer that is drained next.
 func TestStreamIgnoresLateAckOfOtherBuffer(t *testing.T) {
-	t.Parallel()
 	b := startServer(t)
 	nc := natsserver.Connect(t, b.url())
 	dir := t.TempDir()
@@ -276,6 +275,7 @@ func identity(worker string) record.Identity {
 }
 
 // leftover makes the buffer file of a run that has died with n records in it.
+// The test must not be parallel: between fork and exec, another test's child keeps the file locked.
 func leftover(t testing.TB, dir string, id record.Identity, prefix string, n int) *deadRunBuffer {
 	t.Helper()
 	g := &deadRunBuffer{id: id, path: filepath.Join(dir, ring.FileName(id))}

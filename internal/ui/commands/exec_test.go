@@ -96,6 +96,7 @@ func TestExecKeepsRecordsWhileServerIsDown(t *testing.T) {
 	}
 
 	// They must not be sent to a different server's log.
+	env[2] = "LOGBRAID_CLOSE_TIMEOUT=1m"
 	_, other, dir := startCollector(t, nil)
 	code, _, stderr = runProgram(t, t.TempDir(), append(env[1:], "LOGBRAID_NATS_URL="+other.URL), "exec", "--app", "etl", "--", "echo", "from elsewhere")
 	untilFile(t, filepath.Join(dir, "logs", "app.jsonl"), "from elsewhere")
@@ -107,7 +108,6 @@ func TestExecKeepsRecordsWhileServerIsDown(t *testing.T) {
 	dir = t.TempDir()
 	collector := startProgram(t, dir, []string{"LOGBRAID_NATS_URL=" + server.URL})
 	untilStderr(t, collector, "msg=collecting")
-	env[2] = "LOGBRAID_CLOSE_TIMEOUT=1m"
 	path := filepath.Join(dir, "logs", "app.jsonl")
 	// Even a very short run waits until its predecessor's records are delivered.
 	code, _, stderr = runProgram(t, t.TempDir(), env, "exec", "--app", "etl", "--", "echo", "from the second run")
