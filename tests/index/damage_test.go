@@ -76,6 +76,9 @@ func TestDamagedJobIsReportedIncomplete(t *testing.T) {
 // damageInside keeps a file's size, time and both ends.
 func damageInside(t *testing.T, path string) {
 	stored, info := testutil.Value(os.ReadFile(path)), testutil.Value(os.Stat(path))
+	if len(stored) < 4<<10 { // the index identifies a file by its first 2 KiB, so it would notice
+		return
+	}
 	clear(stored[len(stored)/2:][:256])
 	testutil.Must(t, errors.Join(os.WriteFile(path, stored, 0o600), os.Chtimes(path, time.Time{}, info.ModTime())))
 }
