@@ -62,8 +62,8 @@ settings, 1 if the log cannot be opened or the output cannot be written. With
 		fs.Lookup(name).Hidden = true
 	}
 	for name, text := range map[string]string{ // see newOptions
-		"app": "the command's name", "workers": "1", "level": "info, or the command's own", "diagnostics": "warn", "close-timeout": "10s",
-		"buffer": "16MiB; unlimited for a command's output", "buffer-dir": "in the log directory",
+		"app": "the command's name", "workers": "1", "level": "info, or the command's own", "diagnostics": "warn",
+		"buffer": "16MiB; unlimited for a command's output", "buffer-dir": "in the log directory", "close-timeout": "10s; 5s for a remote log",
 	} {
 		fs.Lookup(name).DefValue = text
 	}
