@@ -32,7 +32,7 @@ pager there. For a program that needs a terminal, pass --tty.
 
 The log is in ./logs or --dir. Jobs that overlap share the directory. With
 LOGBRAID_JOIN or LOGBRAID_NATS_URL, and without --dir, the records are sent there
-instead; the connection flags of "logbraid exec" work too.
+instead, with the connection flags and close timeout of "logbraid exec".
 
 At the end one line on standard error counts the records. It prints more only if
 something went wrong.
@@ -62,8 +62,8 @@ settings, 1 if the log cannot be opened or the output cannot be written. With
 		fs.Lookup(name).Hidden = true
 	}
 	for name, text := range map[string]string{ // see newOptions
-		"app": "the command's name", "workers": "1", "level": "info, or the command's own", "diagnostics": "warn",
-		"buffer": "16MiB; unlimited for a command's output", "buffer-dir": "in the log directory", "close-timeout": "10s; 5s for a remote log",
+		"app": "the command's name", "workers": "1", "level": "info, or the command's own", "diagnostics": "warn", "close-timeout": "10s",
+		"buffer": "16MiB; unlimited for a command's output", "buffer-dir": "in the log directory",
 	} {
 		fs.Lookup(name).DefValue = text
 	}
