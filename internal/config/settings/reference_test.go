@@ -42,8 +42,8 @@ variable overrides the default. An empty variable counts as not set.
 ^logbraid config^ shows a collector's settings, and where each comes from:
 
 ^^^console
-$ LOGBRAID_FSYNC=always logbraid config --dir /var/log/etl | grep -E '_(DIR|PREFIX|FSYNC) ' | tr -s ' '
-LOGBRAID_DIR /var/log/etl --dir
+$ LOGBRAID_FSYNC=always logbraid config --dir etl | grep -E '_(DIR|PREFIX|FSYNC) ' | tr -s ' '
+LOGBRAID_DIR etl --dir
 LOGBRAID_PREFIX logs default
 LOGBRAID_FSYNC always LOGBRAID_FSYNC
 ^^^
