@@ -35,7 +35,7 @@ USER 65532:65532
 ENTRYPOINT ["/usr/local/bin/analyst"]
 
 # The official image with the roles of deploy/nats, and with directories that a user other than root may write to.
-FROM nats:2.15.2-alpine AS nats
+FROM nats:2.15.3-alpine AS nats
 COPY --chown=65532:65532 deploy/nats /etc/logbraid
 COPY --from=build --chown=65532:65532 /out/empty /data
 COPY --from=build --chown=65532:65532 /out/empty /run/secrets/collector
