@@ -12,6 +12,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -52,7 +53,7 @@ var entryLogger = &logrus.Logger{Out: io.Discard, Formatter: &logrus.TextFormatt
 func formatLogrus(f logrus.Formatter, line []byte) (out []byte, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("format record: panic: %v", p)
+			err = fmt.Errorf("format record: %s", redact.Func(nil).PanicText(p))
 		}
 	}()
 	r, err := record.Parse(line)

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -122,7 +123,7 @@ var errPanic = errors.New("panic")
 func catchPanic(call func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("%w: %v\n%s", errPanic, p, debug.Stack())
+			err = fmt.Errorf("%.0w%s\n%s", errPanic, redact.Func(nil).PanicText(p), debug.Stack())
 		}
 	}()
 	return call()

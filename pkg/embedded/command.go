@@ -116,7 +116,9 @@ func (c *Cmd) Start() error {
 		defer c.master.pendingExits.Add(-1)
 		exit, linger := watch.EndingOf(c.ProcessState), c.master.linger
 		if cause := stopCause(); cause != nil && exit != nil {
-			exit.StopCause, exit.Shutdown, linger = cause.Error(), cause == context.Canceled || causedByAnySignal(cause), lingerAfterStop
+			linger = lingerAfterStop
+			exit.StopCause = c.master.cfg.redactor().ErrorText(cause)
+			exit.Shutdown = cause == context.Canceled || causedByAnySignal(cause)
 			exit.AfterSiblingDeath = c.master.reaper.sawRecentDeath()
 		}
 		output.AttachState(exit)

@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/codec/redact"
 	kinds "github.com/logbraid/logbraid/internal/config/handler"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
@@ -84,7 +85,8 @@ type Config struct {
 	BatchCompression string `envconfig:"LOGBRAID_BATCH_COMPRESSION"`
 
 	// ReplaceAttr and ContextAttrs are those of [publisher.Config], for the publishers of this process; see
-	// [Master.Publisher]. They do not apply to workers.
+	// [Master.Publisher]. ReplaceAttr also sees the errors and panics that the master logs when a job or a worker ends.
+	// Neither applies to a worker's own records.
 	ReplaceAttr  func(groups []string, a slog.Attr) slog.Attr
 	ContextAttrs func(ctx context.Context) []slog.Attr
 
@@ -200,6 +202,9 @@ func (c Config) publisherConfig(name string, p publisher.Config) publisher.Confi
 	p.NoCrashOutput = true // the process is the master's, not this worker's
 	return p
 }
+
+// redactor redacts what the master stores or prints without a publisher.
+func (c Config) redactor() redact.Func { return c.ReplaceAttr }
 
 // consoleLevel returns the level of the first console handler, if there is one.
 func (c Config) consoleLevel() (level record.Level, ok bool) {

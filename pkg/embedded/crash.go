@@ -108,12 +108,14 @@ func (m *Master) logPanic(recovered any) (unlogged bool) {
 	if m.stderrGoesToOwnLog() {
 		return false // the supervisor logs what the runtime prints
 	}
+	message := m.cfg.redactor().PanicText(recovered)
 	if m.ownPublisher != nil && !m.isClosing() {
-		m.ownPublisher.Logger(wire.OwnLogger).Log(record.Fatal, fmt.Sprintf("panic: %v", recovered), slog.Int("pid", os.Getpid()), slog.String("stack", stack))
+		log := m.ownPublisher.Logger(wire.OwnLogger)
+		log.Log(record.Fatal, message, slog.Int("pid", os.Getpid()), slog.String("stack", stack))
 		return false
 	}
 	path := m.newCrashPath()
-	if err := os.WriteFile(path, fmt.Appendf(nil, "panic: %v\n\n%s", recovered, stack), 0o600); err != nil {
+	if err := os.WriteFile(path, []byte(m.cfg.redactor().MessageText(message)+"\n\n"+stack), 0o600); err != nil {
 		return true
 	}
 	m.reaper.addCrashes(path)

@@ -3,7 +3,9 @@ package embedded
 import (
 	"cmp"
 	"context"
+	"errors"
 	"log/slog"
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -81,7 +83,7 @@ func (m *Master) supervise(name string, cmd *exec.Cmd) (exited func(host.Command
 // logStartFailure logs that the command of n's worker could not be started.
 func (m *Master) logStartFailure(n exitState, err error) {
 	n.Worker = cmp.Or(n.Worker[:min(len(n.Worker), 255)], masterWorkerName) // the name itself may be what is wrong
-	n.Exit = ending.NotStarted(err)
+	n.Exit = ending.NotStarted(errors.New(m.cfg.redactor().ErrorText(err)))
 	m.handleExit(n)
 }
 
@@ -96,6 +98,10 @@ func fieldsInEnv(env []string) (fields string) {
 
 func (m *Master) handleExit(n exitState) {
 	n.ID, n.App, n.Time = m.newRunID(), m.cfg.App, time.Now()
+	if m.cfg.ReplaceAttr != nil {
+		fields, _ := encode.ParseFields(n.Fields) // the worker reports invalid ones
+		n.Fields = m.cfg.redactor().ApplyToFields(fields, math.MaxInt)
+	}
 	if p := m.findPublisher(n.Worker); p != nil { // what it printed is in the run of this publisher
 		n.Run = cmp.Or(n.Run, p.Identity().Run)
 	}

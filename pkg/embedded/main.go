@@ -48,13 +48,15 @@ func Main(run func(ctx context.Context, m *Master) error) {
 
 func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 	m.inMain.Store(true)
+	redactor := m.cfg.redactor()
 	ctx, cancel := bridge.SignalContext()
 	defer func() {
 		recovered, unlogged := recover(), false
 		if recovered != nil {
 			defer panic(recovered)
 			unlogged = m.logPanic(recovered)
-			m.setJobExitStatus(2, slog.String("error", fmt.Sprint("panic: ", recovered)))
+			message := redactor.MessageText(redactor.PanicText(recovered))
+			m.setJobExitStatus(2, slog.String("error", redactor.ErrorText(errors.New(message))))
 		}
 		cancel(nil)
 		m.awaitCancelledCmds()
@@ -80,10 +82,11 @@ func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 		}
 	}
 	m.ownPublisher.Logger("").Error(bridge.MsgProgramFailed, slog.Any("error", err))
+	reason := redactor.ErrorText(err)
 	if _, console := m.cfg.consoleLevel(); !console && !stderrIsLogged() {
-		fmt.Fprintln(os.Stderr, bridge.MsgProgramFailed+":", err)
+		fmt.Fprintln(os.Stderr, bridge.MsgProgramFailed+":", reason)
 	}
-	m.setJobExitStatus(1, slog.String("error", fmt.Sprint(err))) // the stack, if it has one, is in the record above
+	m.setJobExitStatus(1, slog.String("error", reason)) // the stack, if it has one, is in the record above
 	return 1
 }
 

@@ -80,6 +80,11 @@ func (m *Master) setMode(next mode) {
 
 func startForMain(ctx context.Context) (*Master, error) {
 	env, check := loadEnv(nil)
+	return startWithSettings(ctx, env, check)
+}
+
+// startWithSettings is startForMain with the results of loadEnv. The functions in env.Master apply in every mode.
+func startWithSettings(ctx context.Context, env *envSettings, check func() error) (*Master, error) {
 	dir := env.Master.withDefaults().Dir
 	outer := outerFromEnv()
 	unused := destination.IgnoredVarFromEnv(dir)

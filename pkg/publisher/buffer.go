@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 )
@@ -16,7 +17,7 @@ const segmentSize = 8 << 20
 func (p *Publisher) newBuffer() (_ *ring.Ring, err error) {
 	size, owner := p.cfg.Buffer, ring.Owner{Identity: p.id, SubjectPrefix: p.cfg.Prefix, Fields: p.cfg.Fields}
 	if p.cfg.ReplaceAttr != nil {
-		owner.Fields = replacer(p.cfg.ReplaceAttr).applyToFields(p.constantAttrs)
+		owner.Fields = redact.Func(p.cfg.ReplaceAttr).ApplyToFields(p.constantAttrs, maxFieldsLen)
 	}
 	if size == Unlimited {
 		size, owner.UnlimitedBuffer = max(segmentSize, 2*p.cfg.MaxRecord), true

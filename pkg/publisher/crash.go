@@ -2,13 +2,13 @@ package publisher
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"runtime/debug"
 	"sync/atomic"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -53,7 +53,7 @@ func (p *Publisher) logPanic(v any) {
 		return
 	}
 	line := encode.GetLine()
-	line.Start(time.Now(), record.Fatal, "", fmt.Sprintf("panic: %v", v))
+	line.Start(time.Now(), record.Fatal, "", redact.Func(p.current().cfg.ReplaceAttr).PanicText(v))
 	line.AddPrefix(p.encodedFields)
 	line.Stack(string(debug.Stack()))
 	p.acceptWithoutFlush(line)

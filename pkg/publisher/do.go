@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -97,7 +98,7 @@ func (t *processTasks) begin(outer uint64, fields []slog.Attr) *task.Entry {
 	line.Attrs(fields)
 	if root := processDefault.root.Load(); root != nil {
 		if replace := root.pub.current().cfg.ReplaceAttr; replace != nil {
-			line = replacer(replace).applyToRecord(line)
+			line = redact.Func(replace).ApplyToRecord(line)
 		}
 	}
 	defer line.Free()

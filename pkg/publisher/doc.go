@@ -78,7 +78,6 @@ package publisher
 //	intake.go                    the entry point for logbraid's own internal packages
 //	context.go, clock.go         a record's fields from its context; its time
 //	levels.go, levels_remote.go  levels by logger name; their temporary overrides by "logbraid level"
-//	replace.go                   Config.ReplaceAttr, for JSON and for text
 //
 // Start and end:
 //

@@ -10,6 +10,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -138,7 +139,7 @@ func (r *remoteLevels) logChange(msg string, c remoteChange, more ...slog.Attr) 
 	line.Str("levels", c.Levels)
 	line.Attrs(more)
 	if r.pub.cfg.ReplaceAttr != nil {
-		line = replacer(r.pub.cfg.ReplaceAttr).applyToRecord(line)
+		line = redact.Func(r.pub.cfg.ReplaceAttr).ApplyToRecord(line)
 	}
 	r.pub.bufferRecord(record.Warn, line.Finish(r.pub.maxLineLen), originOther)
 	line.Free()

@@ -14,6 +14,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
@@ -203,7 +204,7 @@ func (p *Publisher) accept(line *encode.Line, from recordOrigin) {
 		to = p.currentOrRestart()
 	}
 	if to.cfg.ReplaceAttr != nil {
-		line = replacer(to.cfg.ReplaceAttr).applyToRecord(line)
+		line = redact.Func(to.cfg.ReplaceAttr).ApplyToRecord(line)
 	}
 	level, body := line.Level(), line.Finish(to.maxLineLen)
 	for !to.bufferRecord(level, body, from) {

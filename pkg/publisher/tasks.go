@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/task"
@@ -126,7 +127,7 @@ func (p *Publisher) warnStuck(fields []slog.Attr) {
 	line.Start(time.Now(), record.Warn, wire.OwnLogger, wire.MsgTaskStuck)
 	line.AddPrefix(p.encodedFields)
 	if p.cfg.ReplaceAttr != nil {
-		line = replacer(p.cfg.ReplaceAttr).applyToRecord(line)
+		line = redact.Func(p.cfg.ReplaceAttr).ApplyToRecord(line)
 	}
 	line.Attrs(fields) // ReplaceAttr saw them when the task began
 	p.bufferRecord(record.Warn, line.Finish(p.maxLineLen), originOther)

@@ -50,7 +50,7 @@ func (w *valueWriter) appendByMethod(dst []byte, v reflect.Value, depth int) (ou
 	default:
 		return dst, false
 	}
-	return jsonline.AppendString(dst, "!ERROR: "+err.Error()), ok
+	return jsonline.AppendString(dst, "!ERROR: "+RedactURLs(err.Error())), ok
 }
 
 // hasFormattingMethod reports whether a type has a method whose result is logged instead of the value.

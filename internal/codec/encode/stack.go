@@ -42,7 +42,7 @@ func isGoroutineDump(b []byte) bool {
 // StackTrace, Callers or Stack returns it, or if %+v prints more lines than its message has.
 func StackOf(err error) string {
 	budget := maxWrapped
-	return innermostStack(err, &budget, directStack)
+	return RedactURLs(innermostStack(err, &budget, directStack)) // it may repeat the message
 }
 
 // maxWrapped limits how many errors are searched for a stack, because an error may wrap itself.

@@ -54,6 +54,14 @@ func AppendValue(dst []byte, v any) []byte {
 	return appendAny(dst, v, false)
 }
 
+// AppendValueAsText is like [AppendValue], but appends a value's own text wherever fmt would use it. If v itself is a
+// [slog.LogValuer], it is resolved first, as in a log call.
+func AppendValueAsText(dst []byte, v any) (out []byte) {
+	defer recoverAsText(&out, dst)
+	w := valueWriter{start: len(dst), asText: true}
+	return w.appendSlogValue(dst, slog.AnyValue(v), 0)
+}
+
 func appendAny(dst []byte, v any, asText bool) (out []byte) {
 	defer recoverAsText(&out, dst)
 	w := valueWriter{start: len(dst), asText: asText}
@@ -76,7 +84,7 @@ const (
 // and a value that is modified concurrently can be in any state.
 func recoverAsText(out *[]byte, dst []byte) {
 	if r := recover(); r != nil {
-		*out = jsonline.AppendString(dst, "!PANIC: "+panicMessage(r))
+		*out = jsonline.AppendString(dst, "!PANIC: "+RedactURLs(panicMessage(r)))
 	}
 }
 

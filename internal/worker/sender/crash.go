@@ -35,7 +35,7 @@ const maxCrashOutput = 8 << 20
 // maxCrashRecordLen is the maximum size of the resulting record, the same as a publisher's default.
 const maxCrashRecordLen = 256 << 10
 
-// readCrash returns the crash output of a dead process, or "" if there is none.
+// readCrash returns the crash output of a dead process without the passwords of its URLs, or "" if there is none.
 func readCrash(path string) (text string, at time.Time, err error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -53,7 +53,7 @@ func readCrash(path string) (text string, at time.Time, err error) {
 	if err != nil {
 		return "", time.Time{}, fmt.Errorf("read crash output: %w", err)
 	}
-	return string(b), st.ModTime(), nil
+	return encode.RedactURLs(string(b)), st.ModTime(), nil
 }
 
 // ReadCrashedTaskID returns the ID of the task in which the process of a buffer file crashed, or 0.

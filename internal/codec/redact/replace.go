@@ -1,4 +1,6 @@
-package publisher
+// Package redact applies a program's ReplaceAttr to its records, and to the text that logbraid makes from its errors
+// and panics.
+package redact
 
 import (
 	"bytes"
@@ -16,12 +18,12 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A replacer applies Config.ReplaceAttr. It decodes an encoded record and rebuilds it, so it works the same for every
+// A Func is a Config.ReplaceAttr. It decodes an encoded record and rebuilds it, so it works the same for every
 // front end, and sees the fields of a struct.
-type replacer func(groups []string, a slog.Attr) slog.Attr
+type Func func(groups []string, a slog.Attr) slog.Attr
 
-// applyToRecord returns a line with f applied to l, and frees l.
-func (f replacer) applyToRecord(l *encode.Line) *encode.Line {
+// ApplyToRecord returns a line with f applied to l, and frees l.
+func (f Func) ApplyToRecord(l *encode.Line) *encode.Line {
 	defer l.Free()
 	out := encode.GetLine()
 	r, err := record.Parse(append(l.Finish(math.MaxInt), '}'))
@@ -55,7 +57,7 @@ type rawJSON string
 func (c rawJSON) MarshalJSON() ([]byte, error) { return []byte(c), nil }
 
 // applyToAttr applies f to a key and its value, and reports whether the attribute is kept.
-func (f replacer) applyToAttr(groups []string, key string, v slog.Value) (slog.Attr, bool) {
+func (f Func) applyToAttr(groups []string, key string, v slog.Value) (slog.Attr, bool) {
 	original := originalKey(key)
 	a := f(groups, slog.Attr{Key: original, Value: v})
 	a.Value = a.Value.Resolve()
@@ -85,7 +87,7 @@ func originalKey(key string) string {
 }
 
 // applyToValue reads the value with which text begins, and replaces what is inside it. text is valid and compact.
-func (f replacer) applyToValue(groups []string, key string, text []byte) (v slog.Value, rest []byte) {
+func (f Func) applyToValue(groups []string, key string, text []byte) (v slog.Value, rest []byte) {
 	if text[0] == '{' || text[0] == '[' {
 		inside, rest := f.applyToMembers(groups, key, text)
 		return slog.AnyValue(inside), rest
@@ -121,7 +123,7 @@ func isDeeplyNestedJSON(s []byte) bool {
 }
 
 // applyToMembers applies f to each field of an object, and each element of a list under the list's key.
-func (f replacer) applyToMembers(groups []string, key string, text []byte) (c rawJSON, rest []byte) {
+func (f Func) applyToMembers(groups []string, key string, text []byte) (c rawJSON, rest []byte) {
 	object := text[0] == '{'
 	if object && key != "" {
 		groups = append(slices.Clip(groups), originalKey(key))
@@ -158,7 +160,7 @@ var (
 
 // applyToText applies f to the fields of a line of text, which stays the record's message: key=value pairs, the
 // JSON object with which zap's console encoder ends a line, and members of JSON objects elsewhere.
-func (f replacer) applyToText(line string) string {
+func (f Func) applyToText(line string) string {
 	at, object := len(line), ""
 	for _, i := range []int{strings.Index(line, `{"`), strings.LastIndex(line, "\t{") + 1} {
 		if i < 0 || !strings.HasPrefix(line[i:], "{") || !json.Valid([]byte(line[i:])) {
@@ -175,7 +177,7 @@ func (f replacer) applyToText(line string) string {
 }
 
 // applyToJSONInText applies f to each "key":VALUE in a text. The object around it need not be whole.
-func (f replacer) applyToJSONInText(text string) string {
+func (f Func) applyToJSONInText(text string) string {
 	if !strings.Contains(text, `"`) {
 		return text
 	}
@@ -200,7 +202,7 @@ func (f replacer) applyToJSONInText(text string) string {
 
 // applyToDottedAttr is applyToAttr for a key of a text format, where db.password means password in the group db. f sees it in that form
 // if it has left the whole key alone.
-func (f replacer) applyToDottedAttr(key string, v slog.Value) (slog.Attr, bool) {
+func (f Func) applyToDottedAttr(key string, v slog.Value) (slog.Attr, bool) {
 	a, ok := f.applyToAttr(nil, key, v)
 	dot := strings.LastIndexByte(key, '.')
 	if !ok || dot < 0 || !a.Equal(slog.Attr{Key: key, Value: v}) {
@@ -211,7 +213,7 @@ func (f replacer) applyToDottedAttr(key string, v slog.Value) (slog.Attr, bool) 
 	return a, ok
 }
 
-func (f replacer) applyToPair(pair string) string {
+func (f Func) applyToPair(pair string) string {
 	key, value, _ := strings.Cut(pair, "=")
 	if plain, err := strconv.Unquote(value); err == nil {
 		value = plain
@@ -229,9 +231,9 @@ func (f replacer) applyToPair(pair string) string {
 	}
 }
 
-// applyToFields applies f to the constant fields, and returns them in the form of Config.Fields. The result is stored in the buffer
-// file, for the records about the process's death.
-func (f replacer) applyToFields(constants []slog.Attr) (text string) {
+// ApplyToFields applies f to the constant fields, and returns those that fit into maxLen bytes, in the form of
+// Config.Fields. The result is stored for the records about the process's death.
+func (f Func) ApplyToFields(constants []slog.Attr, maxLen int) (text string) {
 	for _, a := range constants {
 		a, ok := f.applyToAttr(nil, a.Key, a.Value)
 		value := a.Value.String()
@@ -239,7 +241,7 @@ func (f replacer) applyToFields(constants []slog.Attr) (text string) {
 			value = strconv.Quote(value)
 		}
 		pair := a.Key + "=" + value + " "
-		if _, err := encode.ParseFields(pair); ok && err == nil && len(text)+len(pair) <= maxFieldsLen {
+		if _, err := encode.ParseFields(pair); ok && err == nil && len(text)+len(pair) <= maxLen {
 			text += pair
 		}
 	}
