@@ -17,8 +17,8 @@ import (
 // to Config.Console. If ctx has no deadline, or has ended before the call (as after a signal), Close times out after
 // CloseTimeout without an acknowledgement. A second call waits for the first and returns the same result.
 //
-// A worker that is not connected times out at once while its master or wrapper, which will deliver its buffer file,
-// cannot reach the server either.
+// Without a deadline, a worker that is not connected times out early once its master or wrapper has been unable to reach
+// the server for a close timeout. That process will deliver the worker's buffer file.
 //
 // When deferred directly, as in "defer pub.Close(ctx)", Close also logs a panic of the deferring function, with its
 // stack, and then re-panics.
@@ -38,7 +38,7 @@ func (p *Publisher) withCloseTimeout(ctx context.Context) (context.Context, cont
 		ctx = context.WithoutCancel(ctx)
 	}
 	if _, bounded := ctx.Deadline(); bounded {
-		return p.cancelIfSupervisorDelivers(ctx, func() {})
+		return ctx, func() {}
 	}
 	return p.cancelIfSupervisorDelivers(backoff.WithStallTimeout(ctx, p.cfg.CloseTimeout, p.deliveredCount))
 }
@@ -84,8 +84,8 @@ func (p *Publisher) watchAndCleanUp() {
 	if !p.endDelivered {
 		p.maintainBuffer()
 	}
-	if p.outage.everHeld.Load() {
-		p.leftovers.timeout = math.MaxInt64 // its workers have skipped their wait, so only the timeout of Close ends this one
+	if p.outage.sawOutage.Load() {
+		p.leftovers.timeout = math.MaxInt64 // its workers rely on this wait, so only the timeout of Close ends it
 	}
 	p.leftovers.await(p.abort)
 	if p.ownsCrashOutput {

@@ -49,7 +49,7 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target) {
 			select {
 			case <-time.After(pause):
 			case <-p.closing:
-				if p.outage.everHeld.Load() {
+				if p.outage.sawOutage.Load() {
 					l.deliver(ctx, drain)
 				}
 				return

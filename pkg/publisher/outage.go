@@ -17,12 +17,12 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/sender"
 )
 
-// An outageLock is a file that the publisher of a supervisor, a master or a relay, keeps locked while it cannot reach the
-// server. Its workers then leave their buffer files to it, so that an outage costs a job one timeout and not one for each
-// worker. A worker could not find that out by itself: it takes seconds to distinguish a silent server from a slow one.
+// An outageLock is a file that the publisher of a supervisor, a master or a relay, keeps locked once the server has
+// been unreachable for a close timeout. Its workers then leave their buffer files to it, so that an outage costs a job
+// two timeouts and not one for each worker. A new worker cannot know by itself how long the outage has lasted.
 // The lock ends with the supervisor, however that ends.
 type outageLock struct {
-	everHeld atomic.Bool // it has been held, so workers may have left buffer files
+	sawOutage atomic.Bool // the server was unreachable, however briefly, so workers may have left buffer files
 
 	mu         sync.Mutex
 	path       string    // empty without workers, and after Close
@@ -40,30 +40,32 @@ func (o *outageLock) update(change func()) {
 	defer o.mu.Unlock()
 	path := o.path
 	change()
+	if o.path != "" && !o.since.IsZero() {
+		o.sawOutage.Store(true)
+	}
 	switch wanted := o.serverDown && o.path != ""; {
 	case wanted && o.fileLock == nil:
-		o.everHeld.Store(true)
 		o.fileLock, _ = filesystem.OS{}.Lock(o.path)
 	case !wanted && o.fileLock != nil:
 		_ = o.fileLock.Close()
 		o.fileLock = nil
 	}
-	if o.path == "" && o.everHeld.Load() {
+	if o.path == "" && o.sawOutage.Load() {
 		_ = os.Remove(path)
 	}
 }
 
-// onUnreachable begins an outage. A master's own server is also away during a takeover, which is worth the wait, so it
-// counts only once a running master has been silent for a close timeout.
+// onUnreachable notes a failed attempt to connect. A restart of the server is worth the wait, so it counts as down only
+// after a close timeout. The time between two masters of a directory does not count: the next one is about to take over.
 func (p *Publisher) onUnreachable() {
-	now, local := time.Now(), natsconn.HasMaster(p.cfg.NATS)
-	if local && !natsconn.IsAddressLocked(p.cfg.NATS.URLFile) {
+	now := time.Now()
+	if natsconn.HasMaster(p.cfg.NATS) && !natsconn.IsAddressLocked(p.cfg.NATS.URLFile) {
 		p.outage.endOutage()
 		return
 	}
 	p.outage.update(func() {
 		p.outage.since = cmp.Or(p.outage.since, now)
-		p.outage.serverDown = !local || now.Sub(p.outage.since) >= p.cfg.CloseTimeout
+		p.outage.serverDown = now.Sub(p.outage.since) >= p.cfg.CloseTimeout
 	})
 }
 

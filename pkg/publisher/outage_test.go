@@ -166,13 +166,13 @@ func TestBufferFileIsRemoved(t *testing.T) {
 }
 
 func TestOutageWaitIsSkippedOnlyWithLiveMaster(t *testing.T) {
-	skipping := []string{"Close", "deadline", "Critical", "later outage"}
+	skipping := []string{"Close", "Critical", "later outage"}
 	for _, name := range append(skipping, "on its own", "dead master", "closed master", "memory", "other directory", "other app", "other server", "server is back") {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := startServer(t)
 			cfg := config(b)
-			cfg.BufferDir = t.TempDir()
+			cfg.BufferDir, cfg.CloseTimeout = t.TempDir(), 50*time.Millisecond
 			if name != "later outage" {
 				b.stop()
 			}
@@ -204,9 +204,7 @@ func TestOutageWaitIsSkippedOnlyWithLiveMaster(t *testing.T) {
 			testutil.Must(t, err)
 			worker.App, worker.NATS, worker.BufferDir, worker.CloseTimeout = cfg.App, cfg.NATS, cfg.BufferDir, time.Hour
 			ctx, skips := t.Context(), slices.Contains(skipping, name)
-			if name == "deadline" {
-				ctx = timeoutContext(t, time.Hour)
-			} else if !skips && name != "server is back" {
+			if !skips && name != "server is back" {
 				worker.CloseTimeout = 100 * time.Millisecond
 			}
 			p := open(t, worker)

@@ -207,7 +207,7 @@ func TestWrapperDrainsGoWorkerAfterOutage(t *testing.T) {
 			}
 			stop()
 			c.env = append(c.env, "LOGBRAID_NATS_URL="+server.URL, "LOGBRAID_CLOSE_TIMEOUT=1h", "ORDERS=orders")
-			const script = `echo rows 1 3 >orders; "$@" && echo yes >exited; until [ -e back ]; do sleep 0.05; done`
+			const script = `echo rows 1 3 >orders; LOGBRAID_CLOSE_TIMEOUT=100ms "$@" && echo yes >exited; until [ -e back ]; do sleep 0.05; done`
 			p := harness.Start(t, harness.Command{Dir: c.dir, Env: c.env, Role: "go worker", Args: c.logbraid(launcher, "--", "sh", "-c", script, "sh")})
 			harness.Until(t, "the worker to exit", func() bool { _, err := os.Stat(c.path("exited")); return err == nil })
 			resume()

@@ -10,6 +10,7 @@
 //	verdict_test.go   scripted faults that need minutes of virtual time
 //	failover_test.go  random and scripted faults of a failover pair
 //	deadlines_test.go guarantees of the kind "within a second"
+//	outage_test.go    what an outage of the server costs a job
 //	timeouts_test.go  pings, heartbeats, leases and other timeouts
 package sim
 
