@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/sirupsen/logrus"
 
@@ -146,15 +147,35 @@ func TestMainAndSignals(t *testing.T) {
 			}
 		})
 	}
-	t.Run("twice: the process ends", func(t *testing.T) {
+	stopped := func(t *testing.T, first os.Signal) childProcess {
 		c := startChild(t, "context hangs")
 		c.Line()
-		c.Cmd.Process.Signal(syscall.SIGTERM)
+		c.Cmd.Process.Signal(first)
 		c.Line()
-		c.Cmd.Process.Signal(syscall.SIGTERM)
-		c.Wait()
-		if st := c.Cmd.ProcessState.Sys().(syscall.WaitStatus); !st.Signaled() {
-			t.Errorf("ended by %v, want by the second signal", c.Cmd.ProcessState)
+		return c
+	}
+	t.Run("a second Ctrl-C kills at once", func(t *testing.T) {
+		c := stopped(t, os.Interrupt)
+		c.Cmd.Process.Signal(os.Interrupt)
+		if state := c.Wait().String(); state != "signal: interrupt" {
+			t.Errorf("ended with %q, want SIGINT", state)
+		}
+	})
+	t.Run("only a later TERM kills", func(t *testing.T) {
+		began := time.Now()
+		c := stopped(t, syscall.SIGTERM)
+		go func() {
+			for range time.Tick(10 * time.Millisecond) {
+				if c.Cmd.Process.Signal(syscall.SIGTERM) != nil {
+					return
+				}
+			}
+		}()
+		if state := c.Wait().String(); state != "signal: terminated" {
+			t.Errorf("ended with %q, want SIGTERM", state)
+		}
+		if lived := time.Since(began); lived < time.Second { // a slow machine only makes it longer
+			t.Errorf("killed after %v, want it to survive the repeats of the first second", lived)
 		}
 	})
 }

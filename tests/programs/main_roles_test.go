@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"syscall"
+	"time"
 
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/embedded"
@@ -43,7 +44,8 @@ var mainScenarios = map[string]func(context.Context, *embedded.Master) error{
 			return nil
 		}, "table", "orders")
 	},
-	"elsewhere": remoteScenario,
+	"elsewhere":     remoteScenario,
+	"stopped twice": stopTwice,
 	"patient workers": func(ctx context.Context, m *embedded.Master) error {
 		for _, script := range []string{"echo row", "logbraid exec -- echo row", "echo row; exit 7"} {
 			cmd := m.Command(ctx, goWorker, "sh", "-c", script)
@@ -67,6 +69,43 @@ func signalSelf(sig syscall.Signal, result func(context.Context) error) func(con
 	}
 }
 
+// stopTwice plays a SIGTERM to the whole job in its worst order: the master and its worker each get the second signal
+// after they have handled the first.
+func stopTwice(ctx context.Context, m *embedded.Master) error {
+	cmd := m.Command(ctx, goWorker, os.Args[0])
+	role, roleErr := harness.RoleEnv("main act", "checkpoint")
+	cmd.Env = append(cmd.Env, role...)
+	_, inErr := cmd.StdinPipe() // a role ends with its stdin
+	out, outErr := cmd.StdoutPipe()
+	terminate := cmd.Cancel
+	cmd.Cancel = func() error { return errors.Join(terminate(), os.WriteFile("forwarded", nil, 0o600)) }
+	if err := errors.Join(roleErr, inErr, outErr, cmd.Start()); err != nil {
+		return err
+	}
+	if _, err := out.Read(make([]byte, 1)); err != nil {
+		return err
+	}
+	for range 2 {
+		_ = syscall.Kill(os.Getpid(), syscall.SIGTERM)
+		<-ctx.Done()
+	}
+	_ = cmd.Wait() // it reports the cancellation
+	return os.WriteFile("saved.master", nil, 0o600)
+}
+
+// saveCheckpoint is the worker of stopTwice. It saves after the master has forwarded its signal.
+func saveCheckpoint(ctx context.Context, _ *publisher.Publisher) error {
+	_ = syscall.Kill(os.Getpid(), syscall.SIGTERM)
+	<-ctx.Done()
+	fmt.Println("stopping")
+	for range time.Tick(10 * time.Millisecond) {
+		if _, err := os.Stat("forwarded"); err == nil {
+			break
+		}
+	}
+	return os.WriteFile("saved.worker", nil, 0o600)
+}
+
 // beginWork leaves a worker running, for which the master does not wait, and records on their way.
 func beginWork(ctx context.Context, m *embedded.Master) error {
 	cmd := m.Command(ctx, goWorker, "sh", "-c", `trap "exit 0" TERM; echo up; while kill -0 $PPID; do sleep 0.05; done`)
@@ -86,6 +125,9 @@ func mainScenarioRole(r *harness.Role) error {
 	var name string
 	if err := r.Spec(&name); err != nil {
 		return err
+	}
+	if name == "checkpoint" {
+		publisher.Main(saveCheckpoint)
 	}
 	embedded.Main(func(ctx context.Context, m *embedded.Master) error {
 		if name == "nothing" {

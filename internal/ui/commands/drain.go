@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"text/tabwriter"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -22,6 +23,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/store/undelivered"
 	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 )
 
@@ -87,6 +89,19 @@ type drainOptions struct {
 	Stdout, Stderr io.Writer
 }
 
+// untilSecondSignal returns a context that ends at a SIGINT, or at a SIGTERM that is no repeat of the one just received.
+// The handler of the first signal must stay installed.
+func untilSecondSignal(parent context.Context) (context.Context, context.CancelFunc) {
+	ctx, stop := signal.NotifyContext(parent, os.Interrupt)
+	time.AfterFunc(bridge.RepeatedTermWindow, func() {
+		terminated, release := signal.NotifyContext(ctx, syscall.SIGTERM)
+		defer release()
+		<-terminated.Done()
+		stop()
+	})
+	return ctx, stop
+}
+
 // runDrain drains until everything is delivered or a signal arrives. Its error carries the exit code.
 func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) error {
 	ctx, stop := signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)
@@ -96,7 +111,7 @@ func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) er
 	if o.WaitForSignal {
 		cfg.Diagnostics.Info("waiting for SIGTERM before draining", "dir", cfg.Dir)
 		<-ctx.Done()
-		ctx, stop = signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)
+		ctx, stop = untilSecondSignal(parent)
 		defer stop()
 	}
 	stopProgress := stderr.ShowProgress(func() string {

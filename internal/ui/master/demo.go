@@ -26,6 +26,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/ui/search"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/wrap/job"
 	"github.com/logbraid/logbraid/internal/wrap/process"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -82,7 +83,10 @@ func (o *options) runDemo(c *cobra.Command) error {
 	}
 	ctx, stop := signal.NotifyContext(ctx, process.StopSignals...)
 	defer stop()
-	context.AfterFunc(ctx, stop)
+	context.AfterFunc(ctx, func() {
+		bridge.IgnoreRepeatedTerm()
+		stop()
+	})
 	display := &demoDisplay{StatusWriter: cli.NewStatusWriter(stderr)}
 	cfg := o.Config
 	cfg.Diagnostics = slog.New(slog.NewTextHandler(display, &slog.HandlerOptions{Level: o.Diagnostics}))

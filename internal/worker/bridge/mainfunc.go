@@ -8,13 +8,15 @@ import (
 	"os/signal"
 	"slices"
 	"syscall"
+	"time"
 )
 
 // MsgProgramFailed is the message of the record with the error that a program has returned.
 const MsgProgramFailed = "program failed"
 
 // SignalContext returns a context that is cancelled by the first SIGINT or SIGTERM, with a cause like that of
-// [signal.NotifyContext]: it names the signal, and matches [context.Canceled].
+// [signal.NotifyContext]: it names the signal, and matches [context.Canceled]. The next signal has its default effect,
+// except for a SIGTERM within [RepeatedTermWindow].
 func SignalContext() (context.Context, context.CancelCauseFunc) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	signals := make(chan os.Signal, 1)
@@ -25,10 +27,26 @@ func SignalContext() (context.Context, context.CancelCauseFunc) {
 	}
 	go func() {
 		sig := <-signals
+		IgnoreRepeatedTerm()
 		signal.Stop(signals) // first, so that the next signal has its default effect; NotifyContext would swallow it
 		cancel(fmt.Errorf("%v signal received%.0w", sig, context.Canceled))
 	}()
 	return ctx, cancel
+}
+
+// RepeatedTermWindow is how long after a stop signal a SIGTERM counts as the same request. timeout(1) and systemd signal
+// every process of a job, and a parent also forwards its own signal to its children.
+const RepeatedTermWindow = time.Second
+
+// IgnoreRepeatedTerm keeps SIGTERM from killing the process for [RepeatedTermWindow]. Call it after a stop signal, before
+// removing that signal's handler.
+func IgnoreRepeatedTerm() {
+	if signal.Ignored(syscall.SIGTERM) {
+		return
+	}
+	repeats := make(chan os.Signal, 1)
+	signal.Notify(repeats, syscall.SIGTERM)
+	time.AfterFunc(RepeatedTermWindow, func() { signal.Stop(repeats) })
 }
 
 // MainFailed reports whether err is a failure of a program that was run with ctx. After a signal ctx.Err() is none. The
