@@ -241,7 +241,7 @@ func (l *lister) listOnce(ctx context.Context) error {
 	case l.log.AllExternal():
 		message = "no line was recognised as a warning or an error"
 	default:
-		message = noErrorsMessage(jobs)
+		message = noErrorsMessage(jobs, l.Width > 0)
 	}
 	_, err = fmt.Fprintln(l.Out, message)
 	return err
@@ -259,11 +259,14 @@ func (l *lister) readVerdict(ctx context.Context) verdict.Verdict {
 }
 
 // noErrorsMessage returns the message for a complete log without errors. A job whose exit status was not logged may still have
-// failed.
-func noErrorsMessage(jobs []reader.Job) string {
+// failed. Scripts match the line "nothing went wrong", so only a terminal gets what it rests on.
+func noErrorsMessage(jobs []reader.Job, terminal bool) string {
 	unseen := slices.DeleteFunc(slices.Clone(jobs), func(j reader.Job) bool { return !j.Status.OutcomeUnknown() })
 	switch len(unseen) {
 	case 0:
+		if terminal {
+			return "nothing went wrong: no warning or error was logged, and no job failed"
+		}
 		return "nothing went wrong"
 	case 1:
 		return "no warnings or errors; the exit status of 1 job is not in the log"

@@ -45,3 +45,14 @@ func TestTimeRangeNoteDoesNotMakeResultPartial(t *testing.T) {
 		t.Errorf("%q, %q", out, notes)
 	}
 }
+
+func TestAllClearGivesItsGroundsOnlyOnATerminal(t *testing.T) {
+	for terminal, want := range map[bool]string{
+		false: "nothing went wrong",
+		true:  "nothing went wrong: no warning or error was logged, and no job failed",
+	} {
+		if got := noErrorsMessage(nil, terminal); got != want {
+			t.Errorf("terminal %v: got %q, want %q", terminal, got, want)
+		}
+	}
+}
