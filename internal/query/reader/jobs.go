@@ -155,10 +155,13 @@ func (l *Log) JobBefore(ctx context.Context, job string) (string, error) {
 	return "", fmt.Errorf("%w: none ran before %s", ErrNoJob, req.Job)
 }
 
-func noJobError(name string) error {
+func noJobError(name string, apps ...string) error {
 	reason := program.RewriteCommands(`must be last, previous, or a number or ID that "logbraid jobs" lists`)
 	if name == "previous" {
 		reason = "the log has no earlier job"
+	}
+	if len(apps) > 0 {
+		reason += " of the app " + strings.Join(apps, ",")
 	}
 	return fmt.Errorf("%w: %w", ErrNoJob, problem.Problem{Setting: "--job", Value: name, Reason: reason})
 }

@@ -60,7 +60,7 @@ func TestJobFlagSelectsWithinApp(t *testing.T) {
 		{logs + `--job last --related trial`, 0, `^at\nlogs3\nlogs3$`},
 		{logs + `--job last logs other`, 0, `^at\n(logs3\nother2|other2\nlogs3)$`},
 		{logs + `--job previous once other`, 0, `^at\nother1$`},
-		{`logbraid logs --job previous --app pool once`, 2, `no earlier job`},
+		{`logbraid logs --job previous --app pool once`, 2, `no earlier job of the app pool`},
 		{`logbraid errors --new --app backup once other`, 0, `^nothing new[^\n]*one$`},
 		{logs + `--job 3`, 0, `^at\nlogs3$`},
 		{`logbraid logs --job 2 --app backup`, 0, `^\S+ ` + note},
