@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -163,7 +164,7 @@ func (c *Consumer) Commit(ctx context.Context) (err error) {
 		err = c.source.(*streamSource).commit(ctx, c.current)
 	}
 	if err != nil {
-		return fmt.Errorf("commit: %w", err)
+		return fmt.Errorf("commit: %w", natsconn.ExplainDisconnected(err))
 	}
 	return nil
 }

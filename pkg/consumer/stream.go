@@ -83,7 +83,7 @@ func (s *streamSource) onReconnect(nc *nats.Conn) {
 func (s *streamSource) start(ctx context.Context) error {
 	var lastLogged string
 	for {
-		err := s.openFeeds(ctx, false)
+		err := natsconn.ExplainDisconnected(s.openFeeds(ctx, false))
 		if err == nil {
 			return nil
 		}

@@ -89,7 +89,7 @@ func (c *Client) requestMany(ctx context.Context, subject string, request []byte
 	}
 	defer func() { _ = sub.Unsubscribe() }()
 	if err := b.conn.PublishRequest(subject, sub.Subject, request); err != nil {
-		return err
+		return natsconn.ExplainDisconnected(err)
 	}
 	var idleTimeout <-chan time.Time // nil until the first reply
 	for {

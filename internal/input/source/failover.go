@@ -14,6 +14,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/broker/streams"
 	"github.com/logbraid/logbraid/internal/config/settings"
 )
@@ -144,6 +145,7 @@ func (f *failover) setActive(active bool) {
 
 // setTakeoverErr logs a problem when it changes.
 func (f *failover) setTakeoverErr(err error) {
+	err = natsconn.ExplainDisconnected(err)
 	f.mu.Lock()
 	before := f.takeoverErr
 	f.takeoverErr = err

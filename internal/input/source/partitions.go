@@ -13,6 +13,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/broker/streams"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
@@ -345,6 +346,7 @@ func (p *partitionSource) logPartitions(msg string, partitions []int) {
 
 // setWaitErr records why partitions are not taken yet, and logs the reason when it changes.
 func (p *partitionSource) setWaitErr(err error) {
+	err = natsconn.ExplainDisconnected(err)
 	p.mu.Lock()
 	before := p.waitErr
 	p.waitErr = err

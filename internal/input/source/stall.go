@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 )
 
 // stallAfter is how long reading or purging may make no progress before the collector is unhealthy. It is longer than a
@@ -57,7 +59,7 @@ func (s *Stream) checkProgress(ctx context.Context, purgeErr error) {
 	case now.Sub(stall.movedAt) > stallAfter:
 		stallErr = fmt.Errorf("its backlog of %d messages has not moved for %s", min(state.Msgs, state.LastSeq-committed.Seq), now.Sub(stall.movedAt).Round(time.Second))
 	case now.Sub(stall.purgedAt) > stallAfter:
-		stallErr = fmt.Errorf("it cannot be purged and will fill up: %w", purgeErr)
+		stallErr = fmt.Errorf("it cannot be purged and will fill up: %w", natsconn.ExplainDisconnected(purgeErr))
 	case now.Sub(stall.freedAt) > stallAfter:
 		stallErr = errors.New("it is full of messages that another collector has not written, or that are on other subjects; " +
 			"workers keep their records: start that collector, or raise the stream's size")

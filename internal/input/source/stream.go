@@ -17,6 +17,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/broker/streams"
 )
 
@@ -351,6 +352,7 @@ func isAtEnd(at Position, info *jetstream.StreamInfo) bool {
 
 // setReadErr records why the stream cannot be read, or nil if it can, and logs each change.
 func (s *Stream) setReadErr(err error) {
+	err = natsconn.ExplainDisconnected(err)
 	s.mu.Lock()
 	before := s.readErr
 	s.readErr = err
