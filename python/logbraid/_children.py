@@ -16,6 +16,7 @@ from typing import Any, Callable
 from . import _console, _pipe, _signals, _state
 
 _ASKED, _DAEMON, _REPORTED = "_logbraid_asked", "_logbraid_daemon", "_logbraid_reported"  # of a Popen
+_JOINED = "_logbraid_joined"  # a join is over, so if the child still runs, its parent has waited in vain
 _REQUESTS = {getattr(signal, name, None) for name in ("SIGTERM", "SIGKILL", "SIGINT")}
 
 # joblib's loky kills the other workers of a broken pool by their pids, with one of these functions.
@@ -53,7 +54,11 @@ def _wrap(owner: object, name: str, wrapper: Callable[[Any], Any]) -> None:
 
 def _reporting(plain: Callable[..., Any]) -> Callable[..., Any]:
     def reap(popen: Any, *args: Any, **kwargs: Any) -> Any:
-        code = plain(popen, *args, **kwargs)
+        try:
+            code = plain(popen, *args, **kwargs)
+        finally:  # an alarm ends a join with an exception
+            if sys._getframe(1).f_code.co_name == "join":  # on Windows, poll calls wait too
+                setattr(popen, _JOINED, True)
         _report(popen)
         return code
 
@@ -67,7 +72,8 @@ def _asking(plain: Callable[..., Any]) -> Callable[..., Any]:
             _reap_if_dying(popen)
             setattr(popen, _ASKED, True)
             # That function ends the daemons. A busy pool's workers are ended earlier, by the pool's finalizer.
-            if sys._getframe(1).f_code.co_name == "_exit_function" and not _pipe._uncaught():
+            at_normal_exit = sys._getframe(1).f_code.co_name == "_exit_function" and not _pipe._uncaught()
+            if at_normal_exit and not hasattr(popen, _JOINED):
                 setattr(popen, _DAEMON, True)
             if getattr(popen, "returncode", 0) is None:
                 _state.mark_asked(popen.pid)

@@ -157,7 +157,9 @@ func TestHealthyProgramsGetNoHangWarning(t *testing.T) {
 	t.Parallel()
 	const stopped = `"task cut short".*"trial":17,.*"stopped by its parent"`
 	const idle = "^$|" + stopped // an idle worker may exit before the pool's signal arrives
-	quick := []string{"daemon process", "os._exit in a fork", "queue", "two forks", "busy pool at the exit"}
+	quick := []string{
+		"daemon process", "join with a timeout", "os._exit in a fork", "queue", "two forks", "busy pool at the exit",
+	}
 	for name, warning := range map[string]string{
 		"finished pool": "", "idle terminate": "", "cancelled threads": "", "cancelled forks": "", "cancelled spawns": "",
 		"daemon thread": "", "daemon thread in a child": "", "daemon thread at os._exit": "", "daemon process": "",
@@ -165,6 +167,8 @@ func TestHealthyProgramsGetNoHangWarning(t *testing.T) {
 		"sys.exit": "", "sys.exit in a child": "", "sys.exit in a thread": "", "os._exit in a fork": "", "queue": "", "two forks": "",
 
 		"leaving a busy pool": stopped, "terminating a busy pool": stopped, "busy pool at the exit": stopped,
+		"join with a timeout": stopped, "join with no time left": stopped,
+		"join under a fork server": stopped, "join until an alarm": stopped,
 		"daemon thread in a pool": idle, "suspended generator in a pool": idle, "handled TERM": `"task cut short".*"trial":17,`,
 	} {
 		for _, log := range []string{"dir", "run"} {

@@ -21,7 +21,7 @@ type ExitReport struct {
 	PID      int
 	Code     int64 // Python's exitcode; negative if killed by a signal
 	Expected bool  // the parent terminated it, or the child has logged why it exits
-	Daemon   bool  // multiprocessing terminated it as a daemon, at its parent's normal exit
+	Daemon   bool  // multiprocessing terminated it as a daemon, at the normal exit of a parent that never joined it
 	Parent   int   `json:"-"`
 }
 

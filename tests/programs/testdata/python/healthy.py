@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import asyncio
 import concurrent.futures
+import contextlib
 import logging
 import multiprocessing
 import os
@@ -74,9 +75,29 @@ def cancel_futures(executor: Any) -> None:
     executor.shutdown()
 
 
-def daemon(kind: Any = threading.Thread) -> None:
-    kind(target=hang, daemon=True).start()
+def daemon() -> None:
+    threading.Thread(target=hang, daemon=True).start()
     told()
+
+
+def daemon_process(wait: Callable[[Any], object], method: str = "fork") -> None:
+    made: Any = multiprocessing.get_context(method)
+    child = made.Process(target=hang, daemon=True)
+    child.start()
+    told()
+    wait(child)
+
+
+def join_until_alarm(child: Any) -> None:
+    def expire(_: int, frame: Any) -> None:
+        if frame.f_code.co_name == "poll":
+            raise LookupError
+        signal.setitimer(signal.ITIMER_REAL, 0.01)
+
+    signal.signal(signal.SIGALRM, expire)
+    signal.setitimer(signal.ITIMER_REAL, 0.01)
+    with contextlib.suppress(LookupError):
+        child.join()
 
 
 def suspended_generator() -> None:
@@ -147,7 +168,7 @@ PROGRAMS: dict[str, Callable[[], object]] = {
     "daemon thread": daemon,
     "daemon thread in a child": lambda: in_child(daemon),
     "daemon thread at os._exit": lambda: (daemon(), os._exit(0)),
-    "daemon process": lambda: daemon(fork.Process),
+    "daemon process": lambda: daemon_process(lambda child: child.is_alive()),
     "closed generator": lambda: next(rows()),
     "suspended generator": suspended_generator,
     "suspended generator in a child": lambda: in_child(suspended_generator),
@@ -163,6 +184,10 @@ PROGRAMS: dict[str, Callable[[], object]] = {
     "busy pool at the exit": pool_at_exit,
     "daemon thread in a pool": lambda: in_pool(daemon),
     "suspended generator in a pool": lambda: in_pool(suspended_generator),
+    "join with a timeout": lambda: daemon_process(lambda child: child.join(0.01)),
+    "join with no time left": lambda: daemon_process(lambda child: child.join(0), "spawn"),
+    "join under a fork server": lambda: daemon_process(lambda child: child.join(0.01), "forkserver"),
+    "join until an alarm": lambda: daemon_process(join_until_alarm),
     "handled TERM": handled_term,
 }
 
