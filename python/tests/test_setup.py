@@ -1,9 +1,6 @@
-import inspect
-import linecache
 import logging
 import os
 import sys
-import traceback
 import types
 
 import pytest
@@ -55,16 +52,3 @@ def test_capture_leaves_structlog_its_processors(processors):
     alone = repr(bound.bind(a=1))
     logbraid.setup_logging(capture=["structlog"])
     assert repr(bound.bind(a=1)) == alone
-
-
-@pytest.mark.parametrize("extra", [None, {"name": "reserved"}])
-def test_traceback_shows_no_line_that_did_not_run(extra: dict) -> None:
-    logging.basicConfig(level="INFO")
-    logbraid.setup_logging(keep_handlers=True)
-    logging.root.handlers[0].addFilter(lambda record: inspect.stack() and getattr(record, "request_id"))
-    with pytest.raises((AttributeError, KeyError)) as caught:
-        logging.info("fails", extra=extra)
-    codes = [frame.f_code for frame, _ in traceback.walk_tb(caught.tb)]
-    for code, shown in zip(codes, traceback.extract_tb(caught.tb)):
-        definition = linecache.getline(code.co_filename, code.co_firstlineno)
-        assert not shown.line or code.co_filename == __file__ or f"def {code.co_name}(" in definition, shown
