@@ -216,6 +216,7 @@ def _table_file() -> str | int:
         return _path + ".context"
     files = _relay.request("tasks", directory)[1]
     if not files:
+        _notice.once("the tasks of some processes are not watched: cannot open a file for them")
         raise OSError("the relay has no file for tasks")
     return files[0]
 

@@ -33,6 +33,8 @@ type ChildTracker interface {
 	OnDisconnect(pid int)
 	// NewTaskFile returns a new file in memory for the tasks of a process, or nil. The caller closes it.
 	NewTaskFile(pid int) *os.File
+	// TaskFileCount returns the number of descriptors that the tracker keeps open for such files.
+	TaskFileCount() int
 	// OnCrash is called with the stack trace of a fatal record that any process has printed.
 	OnCrash(trace string)
 	// OnExit returns the record of a child's ending, or nil if it needs none.

@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 )
@@ -54,10 +55,11 @@ func (r *Reader) listen(path string) (io.Closer, error) {
 		return nil, errors.Join(err, l.Close())
 	}
 	go func() {
+		var grantMu sync.Mutex
 		for {
 			switch conn, err := l.AcceptUnix(); {
 			case err == nil:
-				go r.serveConn(conn)
+				go r.serveConn(conn, &grantMu)
 			case errors.Is(err, net.ErrClosed):
 				return
 			default:
@@ -68,7 +70,8 @@ func (r *Reader) listen(path string) (io.Closer, error) {
 	return l, nil
 }
 
-func (r *Reader) serveConn(conn *net.UnixConn) {
+// serveConn answers one request. grantMu keeps concurrent requests from counting on the same spare descriptors.
+func (r *Reader) serveConn(conn *net.UnixConn, grantMu *sync.Mutex) {
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(requestTimeout))
 	var kind, stdoutID, stderrID string
@@ -78,7 +81,7 @@ func (r *Reader) serveConn(conn *net.UnixConn) {
 		return
 	}
 	r.mu.Lock()
-	stdout, stderr, open := r.byWriteEndID[stdoutID], r.byWriteEndID[stderrID], len(r.streams)
+	stdout, stderr := r.byWriteEndID[stdoutID], r.byWriteEndID[stderrID]
 	r.mu.Unlock()
 
 	if kind == "streams" && r.options.Tee {
@@ -87,12 +90,14 @@ func (r *Reader) serveConn(conn *net.UnixConn) {
 		}
 	}
 
+	grantMu.Lock()
+	defer grantMu.Unlock()
 	var a pipeReply
 	children := r.childTracker.Load()
 	switch {
 	case kind == "records" && stdout != nil && stdout.pid == pid:
 		a.words = []string{"stdout"}
-	case !hasSpareFDs(open):
+	case !r.hasSpareFDs(kind):
 	case kind == "records":
 		a.addPipe(r, "pipe", pid, &stream{recordsOnly: true})
 	case kind == "tasks" && children != nil:
@@ -136,9 +141,20 @@ func (r *Reader) waitDrained(s *stream) bool {
 	return false
 }
 
-func hasSpareFDs(streams int) bool {
+// hasSpareFDs reports whether there are descriptors for a request of this kind. The last quarter is for pipes only,
+// since a process needs those for its records.
+func (r *Reader) hasSpareFDs(kind string) bool {
+	r.mu.Lock()
+	used := len(r.streams)
+	r.mu.Unlock()
+	if children := r.childTracker.Load(); children != nil {
+		used += (*children).TaskFileCount()
+	}
+	if kind == "tasks" {
+		used = used * 4 / 3
+	}
 	var limit syscall.Rlimit
-	return syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) != nil || uint64(streams+reservedFDs) < uint64(limit.Cur)
+	return syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) != nil || uint64(used+reservedFDs) < uint64(limit.Cur)
 }
 
 type pipeReply struct {

@@ -65,6 +65,12 @@ func (c *childTracker) NewTaskFile(pid int) *os.File {
 	return theirs
 }
 
+func (c *childTracker) TaskFileCount() int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.taskFiles)
+}
+
 func (c *childTracker) closeTaskFileLocked(pid int) {
 	_ = c.taskFiles[pid].Close() // most processes have none
 	delete(c.taskFiles, pid)
