@@ -105,6 +105,15 @@ def _redirect(fd: int) -> None:
     _stack.own(_stack.fd)
 
 
+def _discard_survived_report() -> None:
+    """PID 1 survives a fatal signal that is sent to it, after faulthandler has reported it.
+
+    Call this at an orderly exit: a relay outside the PID namespace cannot tell that from a death.
+    """
+    if _path and os.getpid() == 1:
+        _touch(_path + ".stack")
+
+
 def _move_up() -> None:
     """If the program closes all descriptors, a low number would soon be one of its files, and get the report."""
     if sys.platform != "win32":
@@ -302,6 +311,7 @@ class _Exit:
 
     def __call__(self, status: int) -> None:
         try:
+            _discard_survived_report()
             if status == 0:
                 _end_as_at_exit()
             if isinstance(status, int) and hasattr(sys, "_logbraid_master"):
@@ -345,6 +355,7 @@ def mark_asked(pid: int) -> None:
 
 
 def _touch(name: str) -> None:
+    """Create a file, or empty it."""
     try:
         open(name, "wb").close()
     except OSError:
@@ -366,6 +377,7 @@ def _remove(name: str) -> bool:
 
 def _at_exit() -> None:
     global _tried
+    _discard_survived_report()
     # A child of multiprocessing may run exit handlers before it has joined its threads.
     if not threading.main_thread().is_alive() or _is_main_process():
         exiting(getattr(sys, "last_value", None) if _pipe._uncaught() else None)

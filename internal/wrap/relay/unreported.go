@@ -243,6 +243,9 @@ func (c *childTracker) finish() []output.ExitRecord {
 	c.command.Supervised = false
 	c.scanLocked()
 	for _, pid := range c.stateDir.CrashedPIDs() { // a crash report is conclusive, even if the PID seems alive
+		if pid == 1 && pid == c.command.PID {
+			continue // it has survived the signal: the death of PID 1 would have killed this process
+		}
 		c.ensureProcessLocked(pid).endedAt = time.Now()
 	}
 	c.mu.Unlock()
