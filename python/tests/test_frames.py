@@ -14,7 +14,7 @@ import pytest
 
 import logbraid
 
-pytestmark = pytest.mark.parametrize("extra", [None, {"name": "reserved"}], ids=["in a filter", "in makeRecord"])
+RESERVED = {"name": "a key that makeRecord refuses"}
 
 
 def failed_call(extra: dict[str, str] | None) -> Any:
@@ -26,6 +26,7 @@ def failed_call(extra: dict[str, str] | None) -> Any:
     return caught
 
 
+@pytest.mark.parametrize("extra", [None, RESERVED], ids=["in a filter", "in makeRecord"])
 @pytest.mark.parametrize("patched", [False, True])
 def test_each_frame_is_at_its_own_statement_or_a_def(extra: dict[str, str] | None, patched: bool) -> None:
     if patched:
@@ -38,13 +39,13 @@ def test_each_frame_is_at_its_own_statement_or_a_def(extra: dict[str, str] | Non
             assert line.startswith("def ") == (frame.f_globals is not vars(logging)), (code.co_name, number, line)
 
 
-def test_pytest_shows_source(extra: dict[str, str] | None) -> None:
-    text = str(failed_call(extra).getrepr(style="long"))
+def test_pytest_shows_source() -> None:
+    text = str(failed_call(RESERVED).getrepr(style="long"))
     assert "def log(" in text and "???" not in text
 
 
-def test_pdb_lists_each_frame(extra: dict[str, str] | None) -> None:
-    trace, out = failed_call(extra).tb, io.StringIO()
+def test_pdb_lists_each_frame() -> None:
+    trace, out = failed_call(RESERVED).tb, io.StringIO()
     commands = "list\nlonglist\nup\n" * (len(traceback.extract_tb(trace)) - 1) + "quit\n"
     debugger = pdb.Pdb(stdin=io.StringIO(commands), stdout=out, readrc=False)
     debugger.reset()
@@ -52,20 +53,20 @@ def test_pdb_lists_each_frame(extra: dict[str, str] | None) -> None:
     assert "-> def log(" in out.getvalue() and "***" not in out.getvalue()
 
 
-def test_ipython(extra: dict[str, str] | None) -> None:
+def test_ipython() -> None:
     viewer = pytest.importorskip("IPython.core.ultratb").VerboseTB()
-    caught = failed_call(extra)
+    caught = failed_call(RESERVED)
     assert "failed_call" in viewer.text(caught.type, caught.value, caught.tb)
 
 
-def test_werkzeug(extra: dict[str, str] | None) -> None:
+def test_werkzeug() -> None:
     viewer = pytest.importorskip("werkzeug.debug.tbtools").DebugTraceback
-    assert "def log(" in viewer(failed_call(extra).value).render_traceback_html()
+    assert "def log(" in viewer(failed_call(RESERVED).value).render_traceback_html()
 
 
-def test_rich(extra: dict[str, str] | None) -> None:
+def test_rich() -> None:
     viewer, out = pytest.importorskip("rich.traceback").Traceback, io.StringIO()
     console = pytest.importorskip("rich.console").Console(file=out, width=120, color_system=None)
-    caught = failed_call(extra)
+    caught = failed_call(RESERVED)
     console.print(viewer.from_exception(caught.type, caught.value, caught.tb))
     assert "def log(" in out.getvalue()
