@@ -3,10 +3,13 @@ package programs
 import (
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // The relay has descriptors for each child's pipe, but not for each child's task file as well.
 func TestTaskFilesAreRefusedBeforePipes(t *testing.T) {
+	long.Costly(t)
 	j := newScript(t)
 	j.write("main.py", `
 import logbraid, logging, multiprocessing, os, resource
