@@ -14,8 +14,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/internal/worker/output"
-	"github.com/logbraid/logbraid/internal/wrap/ending"
 	"github.com/logbraid/logbraid/internal/wrap/host"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 )

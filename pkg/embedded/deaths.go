@@ -21,8 +21,8 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/task"
+	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/internal/worker/sender"
-	"github.com/logbraid/logbraid/internal/wrap/ending"
 	"github.com/logbraid/logbraid/internal/wrap/host"
 	"github.com/logbraid/logbraid/pkg/record"
 )

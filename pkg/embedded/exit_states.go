@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/platform"
 	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/wrap/ending"
+	"github.com/logbraid/logbraid/internal/worker/ending"
 )
 
 // An exitState is one half of what the master learns of a worker's end: its buffer was drained, or its process has exited.

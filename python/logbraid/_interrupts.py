@@ -1,7 +1,7 @@
 """Tasks that Ctrl-C or a signal handler's sys.exit unwinds. They leave the table, so each gets a mark for the relay.
 
 Whether the exception will be logged is not known yet. The relay therefore waits a moment, and the mark is removed if
-the exception's record names the task. The file is described in internal/wrap/ending/markers.go.
+the exception's record names the task. The file is described in internal/worker/ending/markers.go.
 """
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 """Keeps what this process is doing in files that outlive it: its open blocks, and the stack of a crash.
 
-The relay reads them when the process has died. The files are described in internal/wrap/ending/state.go.
+The relay reads them when the process has died. The files are described in internal/worker/ending/state.go.
 """
 from __future__ import annotations
 

@@ -6,7 +6,7 @@ import (
 	"os/exec"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/wrap/ending"
+	"github.com/logbraid/logbraid/internal/worker/ending"
 )
 
 // A Master is the internal interface of an embedded master. It is safe for concurrent use.

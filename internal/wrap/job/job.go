@@ -9,7 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/wrap/ending"
+	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 

@@ -15,8 +15,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/internal/worker/output"
-	"github.com/logbraid/logbraid/internal/wrap/ending"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/store/task"
+	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/internal/worker/output"
-	"github.com/logbraid/logbraid/internal/wrap/ending"
 )
 
 // childTracker tracks the processes that keep their state in the relay's directory, and builds the records of their endings.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/store/task"
+	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/internal/worker/output"
-	"github.com/logbraid/logbraid/internal/wrap/ending"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 

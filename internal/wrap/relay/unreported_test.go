@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/internal/worker/output"
-	"github.com/logbraid/logbraid/internal/wrap/ending"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 

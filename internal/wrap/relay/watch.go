@@ -9,8 +9,8 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/platform"
+	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/internal/worker/output"
-	"github.com/logbraid/logbraid/internal/wrap/ending"
 )
 
 // servePython populates the relay's directory, and starts watching the processes that use it.
