@@ -1,8 +1,6 @@
 package embedded
 
 import (
-	"crypto/sha256"
-	"encoding/base32"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -54,12 +52,6 @@ const (
 	exitStateVersion = 1
 	exitSuffix       = ".json"
 )
-
-// deathRunID is the ID of the exit state of a drained run. Draining the buffer again gives the same ID.
-func deathRunID(run string) string {
-	sum := sha256.Sum256([]byte("death of " + run))
-	return wire.JobRunID(wire.JobOf(run), base32.StdEncoding.EncodeToString(sum[:])[:wire.RunIDLen])
-}
 
 // exitStore is the directory of the exit states. Like buffer files they are not synced: they outlive a process, not the machine.
 type exitStore struct {

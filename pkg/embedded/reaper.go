@@ -1,6 +1,7 @@
 package embedded
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -219,17 +221,19 @@ func (r *reaper) loadNewExits() []exitState {
 }
 
 func (r *reaper) drain(ctx context.Context) (errs error) {
-	cfg := sender.DrainConfig{Target: r.target, AckCount: &r.leftoverAcks, OnDelivered: func(run sender.Run) error {
+	cfg := sender.DrainConfig{Target: r.target, AckCount: &r.leftoverAcks}
+	cfg.OnDelivered = func(run sender.Run, tasks *ending.State) error {
 		n := exitState{
-			ID: deathRunID(run.Run), Time: time.Now(), App: run.App, Worker: run.Worker, PID: run.PID, Run: run.Run,
+			ID: sender.DeathRunID(run.Run), Time: time.Now(), App: run.App, Worker: run.Worker, PID: run.PID, Run: run.Run,
 			Fields: run.Fields, LastSeq: run.Last, Recovered: run.Sent, Closed: run.Closed,
 		}
 		r.master.loadTasks(&n)
+		n.Tasks = cmp.Or(n.Tasks, tasks)
 		if r.markDrained(n).hasUnloggedDeath() {
 			r.store.save(n)
 		}
 		return nil
-	}}
+	}
 	for i, dir := range r.master.stateDir.bufferDirs {
 		cfg.Dir = dir
 		report, err := sender.Drain(ctx, cfg)

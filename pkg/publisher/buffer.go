@@ -49,12 +49,17 @@ func (p *Publisher) watchBuffer() {
 	defer p.checkAndLogSpill()
 	tick := time.NewTicker(ring.MaintainInterval)
 	defer tick.Stop()
-	for predecessor := p.cfg.predecessorDone; ; {
+	defer processEvidence.remove(p)
+	for predecessor, closing := p.cfg.predecessorDone, p.closing; ; {
 		select {
+		case <-closing: // a kill while Close waits for the server is no death
+			closing = nil
+			processEvidence.remove(p)
 		case <-predecessor: // it has released the crash output
 			predecessor, p.ownsCrashOutput = nil, p.ownsCrashOutput || p.setCrashOutput()
 		case <-tick.C:
 			p.maintainBuffer()
+			processEvidence.maintain()
 		case <-p.senderDone:
 			return
 		}

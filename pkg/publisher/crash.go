@@ -9,6 +9,8 @@ import (
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/codec/redact"
+	"github.com/logbraid/logbraid/internal/store/task"
+	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -56,5 +58,32 @@ func (p *Publisher) logPanic(v any) {
 	line.Start(time.Now(), record.Fatal, "", redact.Func(p.current().cfg.ReplaceAttr).PanicText(v))
 	line.AddPrefix(p.encodedFields)
 	line.Stack(string(debug.Stack()))
-	p.acceptWithoutFlush(line)
+	if !p.current().logPanicWithTasks(line, originOther) {
+		p.acceptWithoutFlush(line)
+	}
+}
+
+// logPanicWithTasks logs the record of the calling goroutine's panic with the task to blame, and then the tasks that it
+// cuts short. No drainer will, since the run is about to be closed. It reports false and leaves line to the caller if
+// there are no tasks, or they are not p's to log.
+func (p *Publisher) logPanicWithTasks(line *encode.Line, from recordOrigin) bool {
+	table, _ := currentTasks()
+	tasks := ending.StateOf(table, "")
+	tasks.BlameTask(task.RefFromStack(string(debug.Stack())).ID())
+	if !tasks.HasTasks() || !p.logsTasksOfPanic() {
+		return false
+	}
+	p.logWithTaskFields(line, tasks.Attrs(), from)
+	constants, _ := encode.ParseFields(p.ring.Info().Fields) // redacted
+	for _, cut := range tasks.BystanderTasks().CutShortRecords(os.Getpid(), time.Now(), record.Warn) {
+		cut.MergeAttrs(constants)
+		p.bufferRecord(record.Warn, cut.Finish(p.maxLineLen), originOther)
+		cut.Free()
+	}
+	return true
+}
+
+// logsTasksOfPanic reports whether the tasks are kept next to p's buffer file, and not with a supervisor.
+func (p *Publisher) logsTasksOfPanic() bool {
+	return processEvidence.holder.Load() == p && !p.closed.Load() && !isSupervisedFromEnv()
 }

@@ -2,7 +2,6 @@ package publisher
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"log/slog"
 	"math"
@@ -25,12 +24,13 @@ import (
 //	err := publisher.Do(ctx, train, "trial", 17)
 //
 // Until f returns, "logbraid tasks" lists the task. If the process panics, is killed or exits meanwhile, the log names
-// the task's fields, which include those of ctx. That needs a master or a wrapper such as "logbraid run".
+// the task's fields, which include those of ctx. That needs a buffer directory, a master, or a wrapper such as
+// "logbraid run".
 //
 // Calls may nest and run concurrently. Do does not recover a panic, and a task whose panic the caller recovers is not
 // blamed for a later death. The fields are encoded when the task begins, with the ReplaceAttr of the process's publisher
-// (see [SetDefault]). Beyond about 950 bytes, the longest are only on the task's own records. While over 64 tasks are
-// open, the newest are only counted.
+// (see [SetDefault]), or else of the oldest open one with a buffer file. Beyond about 950 bytes, the longest are only on
+// the task's own records. While over 64 tasks are open, the newest are only counted.
 func Do(ctx context.Context, f func(ctx context.Context) error, args ...any) error {
 	ctx = WithFields(ctx, args...)
 	tasks := ensureTasks()
@@ -50,8 +50,7 @@ type taskKey struct{}
 type processTasks struct {
 	*task.Writer
 	pid     int
-	path    string // "": they are in memory only
-	relayed bool   // a relay reads the file
+	relayed bool // a relay reads the file
 }
 
 var (
@@ -62,17 +61,20 @@ var (
 func createTasksFromEnv() *processTasks {
 	tasksInitialized.Store(true)
 	pid, masterPrefix := os.Getpid(), os.Getenv(task.PathPrefixVariable)
-	if prefix := cmp.Or(masterPrefix, task.RelayPrefix(os.Getenv(relayVariable))); prefix != "" {
-		path := task.Path(prefix, pid)
-		w, err := task.Create(path)
+	if prefix := supervisorTaskPrefixFromEnv(); prefix != "" {
+		w, err := task.Create(task.Path(prefix, pid))
 		if err == nil {
-			return &processTasks{Writer: w, pid: pid, path: path, relayed: masterPrefix == ""}
+			return &processTasks{Writer: w, pid: pid, relayed: masterPrefix == ""}
 		}
 		if root := processDefault.root.Load(); root != nil && !os.IsNotExist(err) { // the directory may be another machine's
 			root.pub.cfg.Diagnostics.Warn("if this process dies, its tasks will not be logged", "error", err)
 		}
 	}
-	return &processTasks{Writer: task.NewInMemory(), pid: pid}
+	w := task.NewInMemory()
+	if !isSupervisedFromEnv() {
+		processEvidence.setTasks(w)
+	}
+	return &processTasks{Writer: w, pid: pid}
 }
 
 // currentTasks returns the tasks of this process, and whether a relay can read them too.
@@ -86,8 +88,8 @@ func currentTasks() (table task.Table, relayed bool) {
 // markPanickedTask marks the task that the calling goroutine's panic has unwound, if any. Close calls it, because after
 // Close the runtime's crash output no longer reaches the log.
 func markPanickedTask() {
-	if tasksInitialized.Load() && ensureTasks().path != "" {
-		task.MarkFatal(ensureTasks().path, task.RefFromStack(string(debug.Stack())).ID())
+	if tasksInitialized.Load() && ensureTasks().Path() != "" && isSupervisedFromEnv() {
+		task.MarkFatal(ensureTasks().Path(), task.RefFromStack(string(debug.Stack())).ID())
 	}
 }
 
@@ -96,10 +98,8 @@ func (t *processTasks) begin(outer uint64, fields []slog.Attr) *task.Entry {
 	line := encode.GetLine()
 	line.Start(time.Unix(0, 0), record.Info, "", "")
 	line.Attrs(fields)
-	if root := processDefault.root.Load(); root != nil {
-		if replace := root.pub.current().cfg.ReplaceAttr; replace != nil {
-			line = redact.Func(replace).ApplyToRecord(line)
-		}
+	if replace := taskRedactor(); replace != nil {
+		line = replace.ApplyToRecord(line)
 	}
 	defer line.Free()
 	object := fieldsObject(line.Finish(math.MaxInt))
@@ -107,6 +107,17 @@ func (t *processTasks) begin(outer uint64, fields []slog.Attr) *task.Entry {
 		object = dropLongestMembers(object, task.MaxFieldsSize)
 	}
 	return t.Begin(outer, object)
+}
+
+// taskRedactor returns the ReplaceAttr for the fields of tasks, or nil.
+func taskRedactor() redact.Func {
+	if root := processDefault.root.Load(); root != nil && root.pub.current().cfg.ReplaceAttr != nil {
+		return root.pub.current().cfg.ReplaceAttr
+	}
+	if holder := processEvidence.holder.Load(); holder != nil {
+		return holder.cfg.ReplaceAttr
+	}
+	return nil
 }
 
 // fieldsObject turns what follows the message in a record's body into a JSON object, in place.

@@ -85,6 +85,7 @@ package publisher
 //	env.go, main.go     the process's shared publisher; Main
 //	close.go            Close
 //	crash.go            capturing panics and the runtime's crash output
+//	death.go            what a drainer needs to log the death of a process without a supervisor
 //	deprecated.go       names that are kept for compatibility
 //
 // Delivery:

@@ -47,17 +47,18 @@ func tryDrain(t testing.TB, dir string, b *natsServer) (sender.Report, error) {
 	return sender.Drain(testutil.Context(t), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}})
 }
 
-// onlyRun returns the collector's single run.
+// onlyRun returns the collector's single run, apart from the one that reports its death.
 func (c *fakeCollector) onlyRun() (string, *fakeRun) {
 	c.t.Helper()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.runs) != 1 {
-		c.t.Fatalf("%d runs", len(c.runs))
-	}
 	for id, r := range c.runs {
-		return id, r
+		_, died := c.runs[sender.DeathRunID(id)]
+		if len(c.runs) == 1 || len(c.runs) == 2 && died {
+			return id, r
+		}
 	}
+	c.t.Fatalf("got %d runs, want 1", len(c.runs))
 	return "", nil
 }
 

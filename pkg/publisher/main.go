@@ -18,7 +18,7 @@ import (
 //
 // The first SIGINT or SIGTERM cancels ctx, so that run can shut down gracefully; a second one kills the process. An
 // error from run is logged at level error and sets the exit code to 1. A panic is logged with its stack, and re-raised;
-// see [Publisher.Close].
+// see [Publisher.Close]. With a buffer directory, a kill or os.Exit is logged as an error when the buffer is drained.
 func Main(run func(ctx context.Context, pub *Publisher) error) {
 	pub, err := FromEnv()
 	if err != nil {
@@ -29,6 +29,8 @@ func Main(run func(ctx context.Context, pub *Publisher) error) {
 }
 
 func (p *Publisher) main(run func(context.Context, *Publisher) error) (code int) {
+	processEvidence.setInMain(true)
+	defer processEvidence.setInMain(false)
 	defer p.Close(context.Background()) // for a panic; after the Close below it does nothing
 	ctx, cancel := bridge.SignalContext()
 	defer cancel(nil)

@@ -158,6 +158,7 @@ func (p *Publisher) start() (err error) {
 	p.sender.OnDrop, p.sender.OnNoAck = p.overflow.onDrop, p.onNoAck
 	p.sender.OnDroppedLine, p.sender.SendsHeartbeats = p.fallback.writeLine, true
 	p.ownsCrashOutput = p.setCrashOutput()
+	processEvidence.add(p)
 	go p.sendLoop(link, ready)
 	p.leftovers.start(p, to)
 	go p.watchAndCleanUp()

@@ -126,10 +126,15 @@ func (p *Publisher) warnStuck(fields []slog.Attr) {
 	line := encode.GetLine()
 	line.Start(time.Now(), record.Warn, wire.OwnLogger, wire.MsgTaskStuck)
 	line.AddPrefix(p.encodedFields)
+	p.logWithTaskFields(line, fields, originOther)
+}
+
+// logWithTaskFields adds the fields of tasks to a record, logs it whatever the levels are, and frees it.
+func (p *Publisher) logWithTaskFields(line *encode.Line, fields []slog.Attr, from recordOrigin) {
 	if p.cfg.ReplaceAttr != nil {
 		line = redact.Func(p.cfg.ReplaceAttr).ApplyToRecord(line)
 	}
 	line.Attrs(fields) // ReplaceAttr saw them when the task began
-	p.bufferRecord(record.Warn, line.Finish(p.maxLineLen), originOther)
+	p.bufferRecord(line.Level(), line.Finish(p.maxLineLen), from)
 	line.Free()
 }

@@ -15,6 +15,7 @@ import (
 )
 
 // A programEnding is a way to end. A program logs a last line first, and creates the file APP.up before it waits.
+// The Go programs are in loneWorkerRole.
 type programEnding struct {
 	name string
 	source
@@ -38,6 +39,11 @@ var endings = []programEnding{
 		shell:  "echo 1000 >/proc/self/oom_score_adj; exec dd if=/dev/zero of=/dev/null bs=1G count=1",
 		python: `print(1000, file=open("/proc/self/oom_score_adj", "w"), flush=True); b"x" * 2**30`,
 	}},
+	{name: "panic"},
+	{name: "goroutine"},
+	{name: "runtime"},
+	{name: "unclosed"},
+	{name: "abandoned"},
 	{name: "missing", source: source{program: "no-such-program"}},
 	{name: "interpreter", source: source{program: "./orphan"}},
 	{name: "stopped", source: waitingProgram, signal: syscall.SIGTERM},
@@ -133,6 +139,21 @@ var (
 			x.group, x.cause = "error command failed", "uncaught exception"
 		}
 	})
+	loneDied    = expectedEnding{-1, "", "error worker died", unknown, "died"}
+	loneEndings = map[string]expectedEnding{
+		"ok":        {0, "", "", "", ""},
+		"stopped":   {0, "", "", "", ""},
+		"exception": {1, "", "error program failed", "bad row", ""},
+		"code":      {7, "", "error worker died", unknown, "died"},
+		"panic":     {2, "", "fatal panic: bad row", "task=17", "crashed"},
+		"goroutine": {2, "", "fatal panic: bad row", "task=17", "crashed"},
+		"runtime":   {2, "", "fatal fatal error: misuse of a lock", "task=17", "crashed"},
+		"signal":    {2, "", "fatal SIGSEGV", "SIGSEGV", "crashed"},
+		"unclosed":  {0, "", "warn worker ended without closing", "killed, or it exited without calling Close", ""},
+		"abandoned": {0, "", "error worker died", "task=17", "died"},
+		"memory":    loneDied,
+		"killed":    loneDied,
+	}
 	collectorEndings = map[string]expectedEnding{"stopped": {0, "ended", "", "", ""}, "killed": {-1, "died", "", unknown, ""}}
 )
 
@@ -199,6 +220,9 @@ func (c *cell) checkEnding(e programEnding, want expectedEnding) {
 	}
 	c.equal("exit code; "+p.Output(), p.Wait(), want.code)
 	c.awaitScriptMasters()
+	if c.launcher == loneWorker {
+		c.drainBuffers()
+	}
 
 	scope, jobs := "--app "+e.name, c.jobs()[known:]
 	if want.status == "" {
@@ -229,6 +253,9 @@ func (c *cell) checkEnding(e programEnding, want expectedEnding) {
 	}
 	group := find()
 	c.equal(fmt.Sprint("has ", want.group, " in ", groups), group >= 0, want.group != "")
+	if c.launcher == loneWorker {
+		c.equal(fmt.Sprint("one ending at most in ", groups), len(groups) <= 1, true)
+	}
 	said, _ := c.shell("logbraid errors " + scope + " 2>&1 || true")
 	if want.isFailure() || want.group != "" {
 		c.equal(said, strings.Contains(said, "nothing went wrong"), false)
@@ -265,6 +292,7 @@ func (c *cell) startProgram(e programEnding) *harness.Process {
 	}
 	e.shell = `echo "last words of $LOGBRAID_APP"; ` + e.shell
 	e.python = `logbraid.info("last words of " + os.environ["LOGBRAID_APP"]); ` + e.python
+	e.golang = e.name
 	start := c.command(e.name, e.source)
 	if e.name == "memory" {
 		start.Args = append([]string{"sh", "-c", `echo $$ >"$0" && exec "$@"`, memoryCgroup(c.T, "256M")}, start.Args...)

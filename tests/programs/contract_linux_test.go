@@ -36,6 +36,9 @@ var promises = []promise{
 // masterEnding is the row that only embedded.Main has.
 const masterEnding = "master"
 
+// loneWorker is the launcher of a Go worker that has a buffer directory, and no master or wrapper.
+const loneWorker = "lone"
+
 // A logLocation is where an entry point's log is.
 type logLocation string
 
@@ -74,6 +77,8 @@ var (
 	ownKill    = limitation{"a collector", "it cannot log what killed it. `errors` says that its job died, without the signal"}
 	wrappedJob = limitation{"a Go master under a wrapper", "the job has the status of the process: `ok` if `run` returns `ctx.Err()`, and never `died`. " +
 		"`errors` still has the signal"}
+	loneStatus = limitation{"a Go worker on its own", "no process of logbraid is its parent. " +
+		"The drain of its buffer file logs its death, its panic and its tasks, but not the signal or status"}
 	sentJob = limitation{"a Go master that sends to another server", "it is part of the collector's job, so `errors` has its ending and `jobs` does not"}
 )
 
@@ -96,6 +101,8 @@ var entries = []entry{
 	{launcher: "python", location: remoteLog, endings: sentPythonEndings, limits: map[string]limitation{"endings": scriptStatus}, tier: long.Costly},
 	{launcher: "worker", location: remoteLog, covers: []string{"collect", "cmd/collector"}, endings: collectorEndings,
 		limits: map[string]limitation{"endings": ownKill}, tier: long.Costly},
+	{launcher: loneWorker, location: remoteLog, endings: loneEndings,
+		limits: map[string]limitation{"endings": loneStatus}, tier: long.Full},
 	{launcher: "embedded", location: ownLog, covers: []string{"cmd/embedded", "demo"}, endings: embeddedEndings, tier: long.Full},
 	{launcher: "embedded", location: sharedLog, endings: embeddedEndings, tier: long.Full},
 	{launcher: "exec", location: remoteLog, covers: []string{"exec"}, endings: execEndings, tier: long.Full},
@@ -106,6 +113,7 @@ var sampledCells = []string{
 	"run-own/endings", "run-shared/kill", "run-elsewhere/full-end",
 	"main-own/master", "go-shared/retention", "main-elsewhere/paths",
 	"python-own/disk", "python-shared/paths", "python-elsewhere/kill",
+	"lone-elsewhere/endings",
 }
 
 func (e entry) name() string { return fmt.Sprintf("%s-%s", e.launcher, e.location) }

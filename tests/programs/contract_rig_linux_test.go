@@ -58,6 +58,7 @@ func (c *cell) startCollector() *harness.Process {
 type source struct {
 	shell, python string
 	program       string // instead of a shell
+	golang        string // the spec of loneWorkerRole
 }
 
 // command returns what starts a program through the entry point, under an app of its own.
@@ -78,6 +79,9 @@ func (c *cell) command(app string, s source) harness.Command {
 		start = c.master(start, "go main", args)
 	case "worker":
 		start.Role = "go worker" // it always obeys
+		start.Env = append([]string{"LOGBRAID_BUFFER_DIR=" + c.path("state")}, start.Env...)
+	case loneWorker:
+		start.Role, start.Spec = "lone worker", s.golang
 		start.Env = append([]string{"LOGBRAID_BUFFER_DIR=" + c.path("state")}, start.Env...)
 	case "python":
 		setup := `import logbraid, os, sys; logbraid.setup_logging(dir="logs")`
@@ -117,6 +121,7 @@ func (e entry) goMaster() bool { return e.launcher == "go" || e.launcher == "mai
 //	fail           log an error
 //	move           change the working directory
 var controlledProgram = source{
+	golang: "orders",
 	shell: `exec <"$ORDERS"; pad=$(printf %01000d 0)
 while read order from to; do
 	case $order in
@@ -233,3 +238,6 @@ func (c *cell) hasOwnedBuffer() bool {
 	files := ring.ListReadable(append(dirs, c.path("state"), c.path("logs/.logbraid/buffer")), "")
 	return slices.ContainsFunc(files, ring.FileStatus.InUse)
 }
+
+// drainBuffers delivers what the workers without a parent have left.
+func (c *cell) drainBuffers() { c.program(c.logbraid("drain", c.path("state"))...).WaitOK() }

@@ -4,10 +4,13 @@ package programs
 
 import (
 	"bufio"
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/signal"
+	"sync"
 	"syscall"
 
 	"github.com/logbraid/logbraid/pkg/embedded"
@@ -58,6 +61,59 @@ func runSpec(ctx context.Context, m *embedded.Master, r *harness.Role) error {
 func goWorkerRole(*harness.Role) error {
 	publisher.Main(func(_ context.Context, pub *publisher.Publisher) error { return serveOrders(pub.Logger("")) })
 	return nil
+}
+
+func init() { roles["lone worker"] = loneWorkerRole }
+
+// loneWorkerRole ends in the way that its spec names, or takes orders. Unlike goWorkerRole it does that in a task.
+func loneWorkerRole(r *harness.Role) error {
+	var ending string
+	if err := r.Spec(&ending); err != nil {
+		return err
+	}
+	if ending == "unclosed" || ending == "abandoned" { // without Main
+		publisher.Info("last words of " + ending)
+		inTask(context.Background(), 16, func() {})
+		if ending == "abandoned" {
+			hangInTask(context.Background(), 17)
+		}
+		return nil
+	}
+	publisher.Main(func(ctx context.Context, pub *publisher.Publisher) (err error) {
+		if ending == "orders" {
+			inTask(ctx, 17, func() { err = serveOrders(pub.Logger("")) })
+			return err
+		}
+		publisher.Info("last words of " + ending)
+		return endLoneWorker(ctx, ending)
+	})
+	return nil
+}
+
+func endLoneWorker(ctx context.Context, ending string) error {
+	switch ending {
+	case "ok":
+		return nil
+	case "exception":
+		return errors.New("bad row")
+	case "code":
+		os.Exit(7)
+	case "panic":
+		inTask(ctx, 17, func() { panic("bad row") })
+	case "goroutine":
+		go inTask(ctx, 17, func() { panic("bad row") })
+	case "runtime":
+		inTask(ctx, 17, new(sync.Mutex).Unlock)
+	case "signal":
+		_ = syscall.Kill(os.Getpid(), syscall.SIGSEGV)
+	case "memory":
+		fmt.Println(len(bytes.Repeat([]byte("x"), 1<<30)))
+	default:
+		hangInTask(ctx, 17)
+		_ = os.WriteFile(ending+".up", nil, 0o600)
+	}
+	<-ctx.Done()
+	return ctx.Err()
 }
 
 // serveOrders is controlledProgram in Go.

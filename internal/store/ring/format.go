@@ -39,6 +39,7 @@ import (
 //	2048     counters, 8 bytes each: a 48-bit value and a 16-bit checksum
 //	         0 head, 8 tail, 9 state, 10 reported drops, 11 reported up to,
 //	         12 spilled: 1 if records may be in memory only (spill.go); readers need not know it,
+//	         13 the UnclosedPolicy (unclosed.go); readers need not know it,
 //	         16.. dropped by level and reason
 //
 // The slot of the record with ordinal o is at index (o - first) % slots. Ordinals count admitted records from 0. first
@@ -72,6 +73,7 @@ const (
 	counterDropsReported = 10
 	counterReportedUpTo  = 11
 	counterSpilled       = 12
+	counterUnclosed      = 13
 	counterDrops         = 16
 	numCounters          = counterDrops + numLevels*numReasons
 

@@ -19,5 +19,7 @@ func mapFile(f *os.File) ([]byte, error) {
 	return unsafe.Slice((*byte)(unsafe.Add(nil, address)), fileSize), nil
 }
 
+func unmapFile(mem []byte) error { return syscall.UnmapViewOfFile(uintptr(unsafe.Pointer(&mem[0]))) }
+
 // ownedByUser is always true: a relay's directory is in the user's profile.
 func ownedByUser(string) bool { return true }

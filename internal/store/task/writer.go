@@ -2,17 +2,12 @@ package task
 
 import (
 	"encoding/binary"
-	"errors"
-	"os"
-	"path/filepath"
 	"runtime/debug"
 	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 	"unsafe"
-
-	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
 // MaxFieldsSize is the size in bytes of the longest JSON object that fits in a slot along with the slot's numbers.
@@ -26,6 +21,7 @@ type Writer struct {
 
 	mu           sync.Mutex
 	mem          []byte // mapped, or on the heap
+	path         string // of the mapped file, or ""
 	freeSlots    []int  // offsets of free slots
 	unwoundSlots []int  // offsets of unwound tasks' slots, oldest first; reused when none is free
 	lastID       uint64
@@ -45,10 +41,8 @@ type Entry struct {
 }
 
 // NewInMemory returns a Writer without a file.
-func NewInMemory() *Writer { return newWriter(make([]byte, fileSize)) }
-
-func newWriter(file []byte) *Writer {
-	w := &Writer{mem: file, entryPool: sync.Pool{New: func() any { return new(Entry) }}}
+func NewInMemory() *Writer {
+	w := &Writer{mem: make([]byte, fileSize), entryPool: sync.Pool{New: func() any { return new(Entry) }}}
 	w.waitQueue.prev, w.waitQueue.next = &w.waitQueue, &w.waitQueue
 	for at := fileSize - slotSize; at >= 0; at -= slotSize {
 		w.freeSlots = append(w.freeSlots, at)
@@ -141,45 +135,13 @@ func (w *Writer) lock() (panicOnFault bool) {
 }
 
 // recoverAndUnlock must be deferred. Access to a mapping faults if its file was truncated or a copy-on-write disk is full. That must
-// not crash the program, so unlock recovers and keeps later tasks in memory.
+// not crash the program, so unlock recovers and keeps later tasks in memory. It removes the file, which would go on
+// listing tasks that have ended.
 func (w *Writer) recoverAndUnlock(panicOnFault bool) {
 	if recover() != nil {
-		w.mem = make([]byte, fileSize)
+		removeFile(w.mem, w.path)
+		w.mem, w.path = make([]byte, fileSize), ""
 	}
 	debug.SetPanicOnFault(panicOnFault)
 	w.mu.Unlock()
-}
-
-// PathPrefixVariable is the environment variable that a master sets for a worker without a relay. The path of the worker's file
-// is its value, followed by the pid and Suffix.
-const PathPrefixVariable = "_LOGBRAID_TASKS"
-
-// Path returns the path of a process's file.
-func Path(prefix string, pid int) string { return prefix + strconv.Itoa(pid) + Suffix }
-
-// RelayPrefix returns the path prefix of the files that a relay reads, or "" if relayDir is empty or not owned by this user.
-func RelayPrefix(relayDir string) string {
-	if relayDir == "" || !ownedByUser(relayDir) {
-		return ""
-	}
-	return DirIn(relayDir) + string(filepath.Separator)
-}
-
-// Create returns a Writer with a new file, which stays mapped until the process ends.
-func Create(path string) (*Writer, error) {
-	_ = os.Remove(path) // left by an earlier process with the same pid
-	f, err := filesystem.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	var file []byte
-	_, err = f.Write(make([]byte, fileSize)) // not sparse, so that a full disk fails now and not as a fault later
-	if err == nil {
-		file, err = mapFile(f)
-	}
-	if err != nil {
-		return nil, errors.Join(err, os.Remove(path))
-	}
-	return newWriter(file), nil
 }

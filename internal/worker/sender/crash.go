@@ -1,6 +1,7 @@
 package sender
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/store/task"
+	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -24,7 +26,7 @@ func CrashPath(ringPath string) string {
 // OutageLockPath returns the path of the file that a supervisor's run locks during an outage.
 func OutageLockPath(buffer string) string { return strings.TrimSuffix(buffer, ring.Suffix) + ".outage" }
 
-// DeathMessage is written in advance to the crash output of a process that no supervisor watches. If the process ends without
+// DeathMessage is written in advance to the crash output of a master that sends to another server. If it ends without
 // closing its publisher, and the runtime has added nothing, the drainer logs that it died.
 const DeathMessage = wire.MsgWorkerDied + "\n"
 
@@ -114,40 +116,55 @@ func isRuntimeAllocFunc(name string) bool {
 	return name == "runtime.sysMapOS" || name == "runtime.(*mcache).allocLarge" || name == "runtime.(*mcache).refill"
 }
 
-// appendFinalRecords appends the records that the dead process could no longer log: its unreported drops, and its
-// crash. The buffer must be empty. Time and text come from the files, so every drainer produces the same records.
-func appendFinalRecords(r *ring.Ring) (crash string, err error) {
-	info := r.Info()
-	fields, _ := encode.ParseFields(info.Fields) // validated by the worker
+// sendFinalRecords sends the records that the dead process could no longer log: its unreported drops, and its crash
+// with the tasks, which may be nil. The buffer must be empty. The records come from the files, so every drainer
+// produces the same ones.
+func (d *drainer) sendFinalRecords(ctx context.Context, s *Sender, tasks *ending.State) (crash string, err error) {
+	r := s.ring
 	if count, _, _ := r.UnreportedDrops(); count > 0 {
-		if err := r.AppendDropReport(r.ModTime(), func(line *encode.Line) { line.Attrs(fields) }); err != nil {
+		if err := r.AppendDropReport(r.ModTime(), func(line *encode.Line) { addConstantFields(line, r) }); err != nil {
 			return "", fmt.Errorf("report dropped records: %w", err)
 		}
 	}
+	crash, lines, err := crashRecords(r, tasks)
+	if err != nil {
+		return "", err
+	}
+	for _, line := range lines {
+		addConstantFields(line, r)
+		if _, err := r.Append(line.Finish(min(maxCrashRecordLen, r.Stats().Capacity/2)), 100); err != nil {
+			return "", fmt.Errorf("add crash output: %w", err)
+		}
+		line.Free()
+		if err := d.sendAll(ctx, s); err != nil { // a small buffer does not hold them all
+			return "", err
+		}
+	}
+	return crash, d.sendAll(ctx, s)
+}
+
+// crashRecords returns the message and the record of a leftover's crash output, if it has one. The records of the
+// tasks that another task's panic cut short follow.
+func crashRecords(r *ring.Ring, tasks *ending.State) (crash string, lines []*encode.Line, err error) {
 	text, at, err := readCrash(CrashPath(r.Path()))
 	if text != DeathMessage || r.Stats().Sealed {
 		text = strings.TrimPrefix(text, DeathMessage)
 	}
 	if err != nil || text == "" {
-		return "", err
+		return "", nil, err
 	}
-	line := encode.GetLine()
-	defer line.Free()
-	// DeathMessage is written at the start. The process died at some point before its next lease renewal.
-	died := r.ModTime().Add(min(time.Since(r.ModTime()), ring.MaintainInterval))
+	line, pid := encode.GetLine(), r.Info().PID
 	switch {
 	case strings.TrimSpace(text) == wire.MsgOutputMissing: // a relay's death message
-		line.Start(died, record.Fatal, wire.OwnLogger, wire.MsgOutputMissing)
-		line.Int("relay_pid", int64(info.PID))
+		line.Start(timeOfDeath(r), record.Fatal, wire.OwnLogger, wire.MsgOutputMissing)
+		line.Int("relay_pid", int64(pid))
 	case text == DeathMessage:
-		line.Start(died, record.Error, wire.OwnLogger, wire.MsgWorkerDied)
-		line.Int("pid", int64(info.PID))
+		line.Start(timeOfDeath(r), record.Error, wire.OwnLogger, wire.MsgWorkerDied)
+		line.Int("pid", int64(pid))
 	default:
-		startCrashRecord(line, text, at, info.PID)
+		startCrashRecord(line, text, at, pid)
 	}
-	line.Attrs(fields)
-	if _, err := r.Append(line.Finish(min(maxCrashRecordLen, r.Stats().Capacity/2)), 100); err != nil {
-		return "", fmt.Errorf("add crash output: %w", err)
-	}
-	return crashMessage(text), nil
+	line.Attrs(tasks.Attrs())
+	lines = append([]*encode.Line{line}, tasks.BystanderTasks().CutShortRecords(pid, at, record.Warn)...)
+	return crashMessage(text), lines, nil
 }

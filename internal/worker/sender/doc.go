@@ -11,4 +11,5 @@
 //	sendrun.go    short runs that are built in memory and sent in one call, such as that of a power loss
 //	drain.go      buffer files without an owner; the default buffer directory
 //	crash.go      the crash output of their owners
+//	death.go      the death and the tasks of an owner that no parent watched
 package sender

@@ -21,6 +21,7 @@ import (
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/pkg/natsserver"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -38,8 +39,9 @@ type DrainConfig struct {
 	// AckCount is incremented for each acknowledgement. It may be nil.
 	AckCount *atomic.Uint64
 	// OnDelivered is called when a run has been delivered, before its files are removed. If it fails, the files are kept
-	// and the next drain calls it again. It may be nil.
-	OnDelivered func(Run) error
+	// and the next drain calls it again. It may be nil. Otherwise it is responsible for the records of the process's
+	// death, and gets the tasks that were kept next to the buffer, or nil.
+	OnDelivered func(Run, *ending.State) error
 }
 
 // Validate reports every invalid setting, each by the name of its variable.
@@ -93,9 +95,9 @@ func (e *UndeliveredError) Error() string {
 func (e *UndeliveredError) Unwrap() error { return e.cause }
 
 // Drain delivers the buffer files of dead processes. For each it sends the records under their original run and seqs,
-// then a record with the crash output if there is one, then the end of the run. It takes only files that it can lock,
-// so two drainers never take the same one. The collector discards duplicates, so a drainer may be killed at any point
-// and restarted.
+// then a record with the crash output if there is one, then the end of the run. If no parent watched the process, it
+// also logs its death and its open tasks. It takes only files that it can lock, so two drainers never take the same
+// one. The collector discards duplicates, so a drainer may be killed at any point and restarted.
 //
 // Drain returns when everything deliverable has been acknowledged. No buffer blocks another: one that gets no
 // acknowledgement for a few seconds is retried after the others. One that the server does not permit this user to
@@ -114,6 +116,7 @@ func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 	}
 	d := drainer{cfg: cfg, report: &report, warned: map[string]bool{}, refused: map[string]error{}}
 	defer d.close()
+	removeOrphanedTaskFiles(cfg.Dir)
 	for {
 		paths, err := bufferFiles(append([]string{cfg.Dir}, cfg.ExtraDirs...))
 		errs, retry := []error{err}, false
@@ -224,11 +227,15 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 		return err
 	}
 	if d.cfg.OnDelivered != nil {
-		if err := d.cfg.OnDelivered(run); err != nil {
+		if err := d.cfg.OnDelivered(run, readTasks(r, run)); err != nil {
 			return err
 		}
 	}
 	_ = os.Remove(OutageLockPath(path)) // only a killed supervisor leaves one, and unlocked it means nothing
+	_ = os.Remove(TasksPath(path))      // or the next drain does
+	if run.Crash != "" && r.UnclosedPolicy() != ring.UnclosedIgnored {
+		_ = r.MarkDeathLogged() // without its crash output, the file would look like that of a killed process
+	}
 	// Remove the crash output first: a buffer without one can be drained again, but a crash output without its buffer
 	// belongs to no run.
 	if err := os.Remove(CrashPath(path)); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -296,14 +303,15 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 
 	info, before := r.Info(), r.Stats()
 	run := Run{Identity: info.Identity, PID: info.PID, Started: info.Created, Fields: info.Fields, Ended: r.ModTime()}
+	run.PowerLoss = !before.Sealed && (info.MayHaveLostTail(r.Path()) || r.HeaderIsStale())
+	var tasks *ending.State
+	if d.cfg.OnDelivered == nil {
+		tasks = readTasks(r, run)
+	}
 	err := d.sendAll(ctx, s)
 	if err == nil {
-		run.Crash, err = appendFinalRecords(r)
-		if err == nil {
-			err = d.sendAll(ctx, s)
-		}
+		run.Crash, err = d.sendFinalRecords(ctx, s, tasks)
 	}
-	run.PowerLoss = !before.Sealed && (info.MayHaveLostTail(r.Path()) || r.HeaderIsStale())
 	if err == nil && run.PowerLoss {
 		err = s.reportPowerLoss(ctx)
 	}
@@ -311,10 +319,13 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 		err = s.EndRun(ctx.Done())
 	}
 	after := r.Stats()
+	run.Last, run.Dropped, run.Sent, run.Closed = after.LastSeq, after.TotalDropped(), before.Pending-after.Pending, before.Sealed
+	if err == nil && d.cfg.OnDelivered == nil {
+		err = s.reportDeath(ctx, run, tasks)
+	}
 	if errors.Is(err, errAborted) {
 		err = &UndeliveredError{Records: after.Pending, Path: r.Path(), cause: context.Cause(ctx)}
 	}
-	run.Last, run.Dropped, run.Sent, run.Closed = after.LastSeq, after.TotalDropped(), before.Pending-after.Pending, before.Sealed
 	return run, err
 }
 

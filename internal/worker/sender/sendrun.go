@@ -60,17 +60,27 @@ func ReadCrashRecord(line *encode.Line, path string, pid int) (bool, error) {
 // record.
 func (s *Sender) reportPowerLoss(ctx context.Context) error {
 	info := s.ring.Info()
-	id, sum := info.Identity, sha256.Sum256([]byte("power loss of "+info.Identity.Run))
-	id.Run = base32.StdEncoding.EncodeToString(sum[:])[:wire.RunIDLen]
 	line := encode.GetLine()
-	defer line.Free()
 	line.Start(s.ring.ModTime(), record.Error, wire.OwnLogger, wire.MsgPowerLoss)
 	line.Any("of_run", info.Identity.Run)
 	line.Any("host", info.Machine.Host)
 	if s.ring.HeaderIsStale() {
 		line.Any("logbraid_reason", "the disk was full")
 	}
-	fields, _ := encode.ParseFields(info.Fields) // validated by the worker
-	line.Attrs(fields)
+	return s.sendAboutRun(ctx, deriveRunID("power loss of "+info.Identity.Run), line)
+}
+
+// deriveRunID returns the same run ID for the same text.
+func deriveRunID(text string) string {
+	sum := sha256.Sum256([]byte(text))
+	return base32.StdEncoding.EncodeToString(sum[:])[:wire.RunIDLen]
+}
+
+// sendAboutRun sends a record about a leftover as the only one of another run of the same worker. It frees line.
+func (s *Sender) sendAboutRun(ctx context.Context, run string, line *encode.Line) error {
+	defer line.Free()
+	id := s.ring.Info().Identity
+	id.Run = run
+	addConstantFields(line, s.ring)
 	return s.link.sendRun(ctx, id, []*encode.Line{line}, func(own *Sender) { own.subject, own.OnNoAck = s.subject, s.OnNoAck })
 }

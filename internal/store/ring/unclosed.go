@@ -1,0 +1,39 @@
+package ring
+
+import "encoding/binary"
+
+// An UnclosedPolicy tells the drainer of a file what to log if the owner has ended without closing it. It is stored in
+// the header, where it needs no further disk space, and where versions before 0.8.0 ignore it.
+type UnclosedPolicy uint64
+
+// The policies.
+const (
+	UnclosedIgnored    UnclosedPolicy = iota // a parent, or another file of the process, accounts for its end
+	UnclosedMayBeDeath                       // the process may also have returned from main
+	UnclosedIsDeath                          // a healthy process would have closed it
+)
+
+// UnclosedPolicy returns the policy in the header.
+func (r *Ring) UnclosedPolicy() UnclosedPolicy {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	policy, valid := unpackCounter(r.counters[counterUnclosed])
+	if !valid {
+		return UnclosedIgnored
+	}
+	return UnclosedPolicy(policy)
+}
+
+// SetUnclosedPolicy stores the owner's policy in the header.
+func (r *Ring) SetUnclosedPolicy(policy UnclosedPolicy) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	_ = r.writeOrSpill(func() { r.setCounter(counterUnclosed, uint64(policy)) }) // Append reports such a failure
+}
+
+// MarkDeathLogged stores UnclosedIgnored in the file of a leftover, for the next drainer if this one is killed.
+func (r *Ring) MarkDeathLogged() error {
+	counter := binary.NativeEndian.AppendUint64(nil, packCounter(uint64(UnclosedIgnored)))
+	_, err := r.leftoverFile.WriteAt(counter, staticHeaderSize+8*counterUnclosed)
+	return err
+}

@@ -1,0 +1,93 @@
+package sender
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/store/task"
+	"github.com/logbraid/logbraid/internal/worker/ending"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+const tasksSuffix = ".tasks"
+
+// TasksPath returns the path of the task file of a process that no parent watches, which is next to its buffer file.
+func TasksPath(ringPath string) string { return ringPath + tasksSuffix }
+
+// DeathRunID returns the ID of the run that has the record of a drained run's death. Every drainer gets the same ID,
+// so the collector writes the record once.
+func DeathRunID(run string) string {
+	return wire.JobRunID(wire.JobOf(run), deriveRunID("death of "+run))
+}
+
+// errKilledOrUnclosed is the error in the warning about a process that has left no evidence of a death.
+var errKilledOrUnclosed = errors.New("it was killed, or it exited without calling Close")
+
+// readTasks returns the tasks that the owner of a leftover has kept next to it, or nil.
+func readTasks(r *ring.Ring, run Run) *ending.State {
+	if run.PowerLoss {
+		return nil // the file may list tasks that had ended
+	}
+	tasks := ending.StateOf(task.Read(TasksPath(r.Path())), "")
+	if tasks.HasUnwoundTasks() {
+		tasks.BlameTask(ReadCrashedTaskID(r.Path()))
+	}
+	return tasks
+}
+
+// timeOfDeath returns the latest time at which the owner of a leftover can have died: before its next lease renewal.
+func timeOfDeath(r *ring.Ring) time.Time {
+	return r.ModTime().Add(min(time.Since(r.ModTime()), ring.MaintainInterval))
+}
+
+// reportDeath logs that the owner of a leftover has ended without closing it, unless another record says so.
+//
+// The record has a run of its own, as a master's has. On a shared file system the owner may only have been suspended,
+// and it would then use the leftover's next seq itself.
+func (s *Sender) reportDeath(ctx context.Context, run Run, tasks *ending.State) error {
+	policy := s.ring.UnclosedPolicy()
+	hasRecord := run.Crash != "" || run.PowerLoss
+	if policy == ring.UnclosedIgnored || run.Closed || hasRecord {
+		return nil
+	}
+	death := ending.Unobserved(tasks).Record(ending.Worker,
+		slog.Int("pid", run.PID),
+		slog.String(wire.DeadRunKey, run.Run),
+		slog.Uint64("last_seq", run.Last),
+		slog.Uint64("recovered", run.Sent),
+	)
+	if policy != ring.UnclosedIsDeath && !tasks.HasTasks() {
+		death.Level, death.Msg = record.Warn, wire.MsgWorkerUnclosed
+		death.Fields = append(death.Fields, slog.Any("error", errKilledOrUnclosed))
+	}
+	return s.sendAboutRun(ctx, DeathRunID(run.Run), death.Line(timeOfDeath(s.ring)))
+}
+
+// addConstantFields adds the constant fields of a leftover's owner to a record about it.
+func addConstantFields(line *encode.Line, r *ring.Ring) {
+	fields, _ := encode.ParseFields(r.Info().Fields) // validated by the worker
+	line.MergeAttrs(fields)
+}
+
+// removeOrphanedTaskFiles removes the task files whose buffer file is gone. Versions before 0.8.0 leave them behind.
+func removeOrphanedTaskFiles(dir string) {
+	entries, _ := os.ReadDir(dir)
+	for _, e := range entries {
+		if !strings.HasSuffix(e.Name(), TasksPath(ring.Suffix)) {
+			continue
+		}
+		path := filepath.Join(dir, e.Name())
+		if _, err := os.Lstat(strings.TrimSuffix(path, tasksSuffix)); errors.Is(err, fs.ErrNotExist) {
+			_ = os.Remove(path) // or the next drain does
+		}
+	}
+}

@@ -1,0 +1,99 @@
+package publisher
+
+import (
+	"cmp"
+	"os"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/store/task"
+	"github.com/logbraid/logbraid/internal/worker/sender"
+)
+
+// deathEvidence leaves in the buffer directory what a drainer needs to log the death of a process that no master or
+// wrapper watches: a [ring.UnclosedPolicy], and the tasks. One death must be one record, so only one buffer file has
+// them: that of the oldest open publisher.
+type deathEvidence struct {
+	holder atomic.Pointer[Publisher] // the first of open, or nil
+
+	mu     sync.Mutex
+	open   []*Publisher // those with a buffer file, oldest first
+	inMain bool         // Main is running, and will close its publisher
+	tasks  *task.Writer // nil before the first call of Do
+}
+
+// processEvidence belongs to the process, as its death does.
+var processEvidence deathEvidence
+
+// supervisorTaskPrefixFromEnv returns the path prefix of the task files that a master or relay reads, or "".
+func supervisorTaskPrefixFromEnv() string {
+	return cmp.Or(os.Getenv(task.PathPrefixVariable), task.RelayPrefix(os.Getenv(relayVariable)))
+}
+
+// isSupervisedFromEnv reports whether a master or wrapper logs how this process ends.
+func isSupervisedFromEnv() bool { return supervisorTaskPrefixFromEnv() != "" || stderrIsLogged(nil) }
+
+func (e *deathEvidence) add(p *Publisher) {
+	if p.ring.Path() != "" && !p.cfg.isWrapper { // a relay leaves a message of its own
+		e.update(func() { e.open = append(e.open, p) })
+	}
+}
+
+func (e *deathEvidence) remove(p *Publisher) {
+	e.update(func() { e.open = slices.DeleteFunc(e.open, func(other *Publisher) bool { return other == p }) })
+}
+
+func (e *deathEvidence) setInMain(inMain bool)   { e.update(func() { e.inMain = inMain }) }
+func (e *deathEvidence) setTasks(w *task.Writer) { e.update(func() { e.tasks = w }) }
+
+// update applies a change, and brings the files in line with it.
+func (e *deathEvidence) update(change func()) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	change()
+	var holder *Publisher
+	if len(e.open) > 0 {
+		holder = e.open[0]
+	}
+	previous := e.holder.Swap(holder)
+	if isSupervisedFromEnv() {
+		return
+	}
+	if previous != nil && previous != holder {
+		previous.ring.SetUnclosedPolicy(ring.UnclosedIgnored)
+	}
+	if holder != nil && e.inMain {
+		holder.ring.SetUnclosedPolicy(ring.UnclosedIsDeath)
+	} else if holder != nil {
+		holder.ring.SetUnclosedPolicy(ring.UnclosedMayBeDeath)
+	}
+	e.placeTasksLocked()
+}
+
+// maintain recreates the task file after a full disk, and follows a buffer file that has got a new name.
+func (e *deathEvidence) maintain() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.placeTasksLocked()
+}
+
+func (e *deathEvidence) placeTasksLocked() {
+	if e.tasks == nil {
+		return
+	}
+	holder := e.holder.Load()
+	if holder == nil {
+		e.tasks.MoveToMemory()
+		return
+	}
+	path := sender.TasksPath(holder.ring.Path())
+	if path == e.tasks.Path() {
+		return
+	}
+	// On a full disk the records get any room first. maintain retries.
+	if !holder.ring.Durable() || e.tasks.MoveToFile(path) != nil {
+		e.tasks.MoveToMemory()
+	}
+}
