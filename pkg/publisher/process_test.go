@@ -28,6 +28,7 @@ var roles = map[string]func(cfg publisher.Config) error{
 	"panic":        crashWith(func() { panic("the worker's last words") }),
 	"drain":        drainOnce,
 	"log and exit": logAndExit,
+	"hang":         hangInTask,
 }
 
 // TestHelperProcess is not a test but the entry point of a child process. The role runs in its own goroutine, so that the test
