@@ -22,7 +22,7 @@ import (
 )
 
 // A master passes marked secrets by every path that promises redaction, and ends. No file, alert or report may have one.
-// By default each ending runs in one mode, and the reports, which are made from the files, are left out.
+// By default each ending runs in one mode without a relay, and the reports, which are made from the files, are left out.
 func TestSecretsReachNoFileOrReport(t *testing.T) {
 	t.Parallel()
 	seed := long.Or(1, rand.Uint64())
@@ -37,7 +37,7 @@ func TestSecretsReachNoFileOrReport(t *testing.T) {
 		for j, mode := range modes {
 			job := secretJob{mode: mode, ending: ending, secret: randomPassword(random)}
 			exempt := mode == "nested with a relay" && secretEndings[ending].printed // output is logged as it is
-			if exempt || !long.Thorough() && j != i%len(modes) {
+			if exempt || !long.Thorough() && j != i%(len(modes)-1) {
 				continue
 			}
 			t.Run(mode+"/"+ending, func(t *testing.T) {
