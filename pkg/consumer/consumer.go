@@ -90,44 +90,55 @@ func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] 
 		yield = c.unlockingYield(yield)
 		if c.dir != nil {
 			c.dir.records(ctx, yield)
-			return
-		}
-		for {
-			for c.current.gap == nil && len(c.current.lines) > 0 {
-				if ctx.Err() != nil || c.closed.Load() {
-					return
-				}
-				line, gap := c.nextLine()
-				if gap != nil {
-					if !yield(record.Record{}, gap) {
-						return
-					}
-					continue
-				}
-				if !c.matcher.Match(line) {
-					continue
-				}
-				rec, err := record.Parse(line)
-				if err != nil {
-					err = &Gap{Identity: c.current.run.id, Err: err}
-				}
-				if !yield(rec, err) {
-					return
-				}
-			}
-			p, err := c.source.next(ctx)
-			if err != nil {
-				if ctx.Err() == nil && !c.closed.Load() {
-					yield(record.Record{}, err)
-				}
-				return
-			}
-			c.current = p
-			if p.gap != nil && !yield(record.Record{}, p.gap) {
-				return
-			}
+		} else {
+			c.sourceRecords(ctx, yield)
 		}
 	}
+}
+
+// sourceRecords yields what arrives over NATS, item by item.
+func (c *Consumer) sourceRecords(ctx context.Context, yield func(record.Record, error) bool) {
+	for c.yieldCurrent(ctx, yield) {
+		next, err := c.source.next(ctx)
+		if err != nil {
+			if ctx.Err() == nil && !c.closed.Load() {
+				yield(record.Record{}, err)
+			}
+			return
+		}
+		c.current = next
+		if next.gap != nil && !yield(record.Record{}, next.gap) {
+			return
+		}
+	}
+}
+
+// yieldCurrent yields the matching records that are left of the current item, and the gaps between them. It reports
+// whether the loop continues.
+func (c *Consumer) yieldCurrent(ctx context.Context, yield func(record.Record, error) bool) bool {
+	for c.current.gap == nil && len(c.current.lines) > 0 {
+		if ctx.Err() != nil || c.closed.Load() {
+			return false
+		}
+		line, gap := c.nextLine()
+		if gap != nil {
+			if !yield(record.Record{}, gap) {
+				return false
+			}
+			continue
+		}
+		if !c.matcher.Match(line) {
+			continue
+		}
+		rec, err := record.Parse(line)
+		if err != nil {
+			err = &Gap{Identity: c.current.run.id, Err: err}
+		}
+		if !yield(rec, err) {
+			return false
+		}
+	}
+	return true
 }
 
 // unlockingYield returns a yield in which Commit may be called.
