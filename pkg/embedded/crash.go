@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -110,8 +111,10 @@ func (m *Master) logPanic(recovered any) (unlogged bool) {
 	}
 	message := m.cfg.redactor().PanicText(recovered)
 	if m.ownPublisher != nil && !m.isClosing() {
-		log := m.ownPublisher.Logger(wire.OwnLogger)
-		log.Log(record.Fatal, message, slog.Int("pid", os.Getpid()), slog.String("stack", stack))
+		attrs := []slog.Attr{slog.Int("pid", os.Getpid()), slog.String("stack", stack)}
+		if !bridge.LogPanicWithTasks(m.ownPublisher, message, attrs) {
+			m.ownPublisher.Logger(wire.OwnLogger).Log(record.Fatal, message, attrs...)
+		}
 		return false
 	}
 	path := m.newCrashPath()
@@ -137,6 +140,19 @@ func (r *reaper) addCrashes(paths ...string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.crashFiles = append(r.crashFiles, paths...)
+}
+
+// findCrashedTask returns the ID of the task in which an earlier master with this pid crashed, or 0.
+func (r *reaper) findCrashedTask(pid int) uint64 {
+	r.mu.Lock()
+	paths := slices.Clone(r.crashFiles)
+	r.mu.Unlock()
+	for _, path := range paths {
+		if ref := sender.ReadCrashedTask(path); ref.PID() == pid {
+			return ref.ID()
+		}
+	}
+	return 0
 }
 
 // reportCrashes logs the pending crash outputs, and removes them.

@@ -228,7 +228,8 @@ func (r *reaper) drain(ctx context.Context) (errs error) {
 			Fields: run.Fields, LastSeq: run.Last, Recovered: run.Sent, Closed: run.Closed,
 		}
 		r.master.loadTasks(&n)
-		n.Tasks = cmp.Or(n.Tasks, tasks)
+		n.Tasks = cmp.Or(n.Tasks, tasks) // as those of an earlier master
+		n.PanickedTask = cmp.Or(n.PanickedTask, r.findCrashedTask(n.PID))
 		if r.markDrained(n).hasUnloggedDeath() {
 			r.store.save(n)
 		}

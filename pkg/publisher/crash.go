@@ -2,6 +2,7 @@ package publisher
 
 import (
 	"errors"
+	"log/slog"
 	"os"
 	"runtime/debug"
 	"sync/atomic"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/codec/redact"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/internal/worker/sender"
@@ -61,6 +63,15 @@ func (p *Publisher) logPanic(v any) {
 	if !p.current().logPanicWithTasks(line, originOther) {
 		p.acceptWithoutFlush(line)
 	}
+}
+
+// logMasterPanicWithTasks is bridge.LogPanicWithTasks.
+func logMasterPanicWithTasks(publisher any, message string, attrs []slog.Attr) bool {
+	p, line := publisher.(*Publisher), encode.GetLine()
+	line.Start(time.Now(), record.Fatal, wire.OwnLogger, message)
+	line.AddPrefix(p.encodedFields)
+	line.Attrs(attrs)
+	return p.logPanicWithTasks(line, originLogCall)
 }
 
 // logPanicWithTasks logs the record of the calling goroutine's panic with the task to blame, and then the tasks that it

@@ -15,6 +15,7 @@ import (
 func init() {
 	bridge.IntakeOf = func(p any) bridge.Intake { return &intakeAdapter{pub: p.(*Publisher)} }
 	bridge.TaskReporterOf = func(p any) bridge.TaskReporter { return &intakeAdapter{pub: p.(*Publisher)} }
+	bridge.LogPanicWithTasks = logMasterPanicWithTasks
 	bridge.SwapDefault = func(p any) func() { return swapDefault(p.(*Publisher)) }
 	bridge.MarkWrapperConfig = func(cfg any) { cfg.(*Config).isWrapper = true }
 }

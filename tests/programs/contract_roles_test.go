@@ -116,7 +116,7 @@ func endLoneWorker(ctx context.Context, ending string) error {
 	return ctx.Err()
 }
 
-// serveOrders is controlledProgram in Go.
+// serveOrders is controlledProgram in Go. The order "task N" runs a task to its end.
 func serveOrders(log *publisher.Logger) error {
 	orders, err := os.Open(os.Getenv("ORDERS"))
 	if err != nil {
@@ -134,6 +134,8 @@ func serveOrders(log *publisher.Logger) error {
 			}
 		case "fail":
 			log.Error("table is missing")
+		case "task":
+			inTask(context.Background(), from, func() {})
 		case "move":
 			err = os.Chdir("moved")
 		}

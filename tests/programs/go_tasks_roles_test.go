@@ -136,3 +136,18 @@ func goTaskMasterRole(r *harness.Role) error {
 	}
 	return errors.Join(run(ctx, m), m.Close(ctx))
 }
+
+func init() { roles["master's tasks"] = masterTasksRole }
+
+// masterTasksRole is a master whose own tasks end as its spec says.
+func masterTasksRole(r *harness.Role) error {
+	var ending string
+	if err := r.Spec(&ending); err != nil {
+		return err
+	}
+	embedded.Main(func(ctx context.Context, _ *embedded.Master) error {
+		endGoTasks(ctx, ending)
+		return nil
+	})
+	return nil
+}

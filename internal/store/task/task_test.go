@@ -140,11 +140,16 @@ func TestWriterSurvivesMappingFault(t *testing.T) {
 	}
 	w, path := create(t)
 	first := w.Begin(0, []byte(`{"a":1}`))
+	w.Begin(0, []byte(`{"a":2}`))
 	testutil.Must(t, os.Truncate(path, 0))
 	w.End(first, true)
-	w.Begin(0, []byte(`{"a":2}`))
-	if open := w.Table().Open; len(open) != 1 || string(open[0].Fields) != `{"a":2}` {
-		t.Errorf("%+v", open)
+	w.Begin(0, []byte(`{"a":3}`))
+	if _, err := os.Stat(path); !os.IsNotExist(err) {
+		t.Errorf("stat of the stale file: got %v, want it removed", err)
+	}
+	testutil.Must(t, w.MoveToFile(path))
+	if open := Read(path).Open; len(open) != 2 || open[0].ID != 2 || open[1].ID != 3 {
+		t.Errorf("got the open tasks %+v, want 2 and 3", open)
 	}
 }
 

@@ -20,10 +20,11 @@ type Writer struct {
 	entryPool sync.Pool
 
 	mu           sync.Mutex
-	mem          []byte // mapped, or on the heap
-	path         string // of the mapped file, or ""
-	freeSlots    []int  // offsets of free slots
-	unwoundSlots []int  // offsets of unwound tasks' slots, oldest first; reused when none is free
+	mem          []byte           // mapped, or on the heap
+	path         string           // of the mapped file, or ""
+	open         [numSlots]*Entry // the open tasks that have a slot
+	freeSlots    []int            // offsets of free slots
+	unwoundSlots []int            // offsets of unwound tasks' slots, oldest first; reused when none is free
 	lastID       uint64
 	waitQueue    Entry // head of the circular list of tasks that wait for a slot, oldest first
 	numWaiting   int   // its length
@@ -71,9 +72,11 @@ func (w *Writer) End(e *Entry, returned bool) {
 	case e.next != nil:
 		w.dequeueLocked(e)
 	case returned:
+		w.open[e.offset/slotSize] = nil
 		w.freeSlots = append(w.freeSlots, e.offset)
 		w.setStateLocked(e.offset, stateFree)
 	default:
+		w.open[e.offset/slotSize] = nil
 		w.unwoundSlots = append(w.unwoundSlots, e.offset)
 		w.setStateLocked(e.offset, stateUnwound)
 	}
@@ -95,6 +98,7 @@ fill:
 			break fill
 		}
 		w.dequeueLocked(e)
+		w.open[e.offset/slotSize] = e
 		w.writeLocked(e)
 	}
 	binary.LittleEndian.PutUint32(w.mem[overflowOffset:], uint32(w.numWaiting))
@@ -135,12 +139,18 @@ func (w *Writer) lock() (panicOnFault bool) {
 }
 
 // recoverAndUnlock must be deferred. Access to a mapping faults if its file was truncated or a copy-on-write disk is full. That must
-// not crash the program, so unlock recovers and keeps later tasks in memory. It removes the file, which would go on
+// not crash the program, so it recovers and continues in memory. It removes the file, which would go on
 // listing tasks that have ended.
 func (w *Writer) recoverAndUnlock(panicOnFault bool) {
 	if recover() != nil {
 		removeFile(w.mem, w.path)
 		w.mem, w.path = make([]byte, fileSize), ""
+		for _, e := range w.open {
+			if e != nil {
+				w.writeLocked(e)
+			}
+		}
+		w.assignSlotsLocked(false)
 	}
 	debug.SetPanicOnFault(panicOnFault)
 	w.mu.Unlock()

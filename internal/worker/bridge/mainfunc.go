@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"os/signal"
 	"slices"
@@ -66,3 +67,7 @@ func isCanceledIgnoringCause(err, cause error) bool {
 	}
 	return err != cause && isCanceledIgnoringCause(errors.Unwrap(err), cause)
 }
+
+// LogPanicWithTasks logs the calling goroutine's panic through a master's own *publisher.Publisher, with the task to
+// blame. It logs nothing and reports false if there are no tasks, or a wrapper logs them. Package publisher sets it.
+var LogPanicWithTasks func(publisher any, message string, attrs []slog.Attr) bool

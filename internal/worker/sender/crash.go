@@ -59,9 +59,12 @@ func readCrash(path string) (text string, at time.Time, err error) {
 }
 
 // ReadCrashedTaskID returns the ID of the task in which the process of a buffer file crashed, or 0.
-func ReadCrashedTaskID(ringPath string) uint64 {
-	text, _, _ := readCrash(CrashPath(ringPath))
-	return task.RefFromStack(text).ID()
+func ReadCrashedTaskID(ringPath string) uint64 { return ReadCrashedTask(CrashPath(ringPath)).ID() }
+
+// ReadCrashedTask returns the task in a file of Go runtime crash output, or the zero Ref.
+func ReadCrashedTask(path string) task.Ref {
+	text, _, _ := readCrash(path)
+	return task.RefFromStack(text)
 }
 
 // startCrashRecord begins the record for a crash output. The message is a one-line summary, and the stack is the whole text.
