@@ -81,7 +81,7 @@ func TestDrainAddsNoDeathUnderMasterOrWrapper(t *testing.T) {
 			c.runToEnd("KILL", start)
 			c.drainBuffers()
 			log := c.log()
-			c.equal("records above info in "+log.messages(), len(log)-len(log.with(`"level":"info"`)), 1)
+			c.equal("records: "+log.messages(), len(log), 1)
 			c.equal("tasks", c.namedGoTasks(), "17 died")
 		})
 	}
@@ -94,7 +94,7 @@ func TestVanishedGoWorkerDiesOnceWithTwoDrainers(t *testing.T) {
 	worker.do("rows 1 1")
 	c.wantRows(1)
 	worker.Kill()
-	c.await(1, "worker vanished")
+	harness.Until(t, "the warning", func() bool { return strings.Contains(c.read("logs/app.jsonl"), "worker vanished") })
 	other := c.program(c.logbraid("drain", c.path("state"))...)
 	c.drainBuffers()
 	other.WaitOK()

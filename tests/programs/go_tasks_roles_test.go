@@ -77,7 +77,11 @@ func endGoTasks(ctx context.Context, ending string) {
 	case "KILL":
 		inTask(ctx, 17, func() { raise(syscall.SIGKILL); sleepForever() })
 	case "TERM":
-		inTask(ctx, 17, func() { raise(syscall.SIGTERM); <-ctx.Done(); raise(syscall.SIGTERM); sleepForever() })
+		inTask(ctx, 17, func() {
+			for range time.Tick(50 * time.Millisecond) { // at first, a repeated signal counts as the same request
+				raise(syscall.SIGTERM)
+			}
+		})
 	case "Ctrl-C":
 		hangInTask(ctx, 17)
 		inTask(ctx, 18, func() { raise(syscall.SIGINT); <-ctx.Done() })
