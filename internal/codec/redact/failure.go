@@ -3,6 +3,7 @@ package redact
 import (
 	"fmt"
 	"log/slog"
+	"reflect"
 
 	"github.com/sirupsen/logrus"
 
@@ -26,7 +27,14 @@ func (f Func) MessageText(msg string) string {
 // PanicText returns the message for a recovered panic: "panic: " and its value. f sees an error as the field "error",
 // the fields of a struct or map, and the key=value pairs in a text, such as that of log.Panicf. It has yet to see the
 // result as a message. f may be nil.
-func (f Func) PanicText(recovered any) string {
+//
+// A value with nothing to hide is printed as by fmt. JSON would omit its unexported fields, which are often all it has.
+func (f Func) PanicText(recovered any) (message string) {
+	defer func() {
+		if recover() != nil { // f may not expect these keys, and the caller has yet to close the log
+			message = "panic: " + removedText
+		}
+	}()
 	switch v := recovered.(type) {
 	case *logrus.Entry: // its fields are in the record that logrus has logged, and its context is not for the log
 		if v != nil {
@@ -35,7 +43,12 @@ func (f Func) PanicText(recovered any) string {
 	case error:
 		return "panic: " + f.ErrorText(v)
 	}
-	value := f.loggedValue("", recovered)
+	var value slog.Value
+	if f.changesLoggedValue(recovered) || f.hidesPartOf(reflect.ValueOf(recovered), nil, 0) {
+		value = f.loggedValue("", recovered)
+	} else {
+		value = slog.StringValue(fmt.Sprint(recovered))
+	}
 	text := encode.RedactURLs(value.String())
 	if _, composite := value.Any().(rawJSON); composite {
 		return fmt.Sprintf("panic: (%T) %s", recovered, text)
@@ -48,6 +61,76 @@ func (f Func) PanicText(recovered any) string {
 func (f Func) loggedValue(key string, v any) slog.Value {
 	value, _ := f.orIdentity().applyToValue(nil, key, encode.AppendValueAsText(nil, v))
 	return value
+}
+
+func (f Func) changesLoggedValue(v any) bool {
+	encoded := encode.AppendValueAsText(nil, v)
+	before, _ := Func(nil).orIdentity().applyToValue(nil, "", encoded)
+	after, _ := f.orIdentity().applyToValue(nil, "", encoded)
+	return !after.Equal(before)
+}
+
+// maxPrintedDepth keeps a map or slice that contains itself from fmt, which would overflow the stack.
+const maxPrintedDepth = 32
+
+// hidesPartOf reports whether fmt would print something that the program keeps out of its records: a slog.LogValuer, a
+// field that is tagged json:"-", or a value that f changes, also an unexported one. path has the keys that lead to v.
+func (f Func) hidesPartOf(v reflect.Value, path []string, depth int) bool {
+	if v.Kind() == reflect.Interface {
+		v = v.Elem()
+	}
+	if depth == 0 {
+		v = reflect.Indirect(v) // fmt follows only the outermost pointer
+	}
+	if !v.IsValid() {
+		return false
+	}
+	valuer := reflect.TypeFor[slog.LogValuer]()
+	if depth > maxPrintedDepth || v.Type().Implements(valuer) || reflect.PointerTo(v.Type()).Implements(valuer) {
+		return true
+	}
+	switch v.Kind() {
+	case reflect.Struct:
+		for i := range v.NumField() {
+			field := v.Type().Field(i)
+			if field.Tag.Get("json") == "-" || f.hidesPartOf(v.Field(i), append(path, field.Name), depth+1) {
+				return true
+			}
+		}
+	case reflect.Map:
+		for entry := v.MapRange(); entry.Next(); {
+			if f.hidesPartOf(entry.Value(), append(path, fmt.Sprint(entry.Key())), depth+1) {
+				return true
+			}
+		}
+	case reflect.Slice, reflect.Array:
+		for i := range v.Len() {
+			if f.hidesPartOf(v.Index(i), path, depth+1) {
+				return true
+			}
+		}
+	}
+	if f == nil || len(path) == 0 || v.Kind() == reflect.Pointer {
+		return false
+	}
+	last := len(path) - 1
+	printed := printedValue(v)
+	a, kept := f.applyToAttr(path[:last], path[last], printed)
+	return !kept || !a.Value.Equal(printed)
+}
+
+// printedValue returns v for a ReplaceAttr, which may rely on integers and booleans having the kinds that they have in
+// a record.
+func printedValue(v reflect.Value) slog.Value {
+	switch {
+	case v.CanInt():
+		return slog.Int64Value(v.Int())
+	case v.CanUint():
+		return slog.Int64Value(int64(v.Uint()))
+	case v.Kind() == reflect.Bool:
+		return slog.BoolValue(v.Bool())
+	}
+	return slog.StringValue(fmt.Sprint(v))
 }
 
 func (f Func) textOf(key string, v slog.Value) string {

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/sirupsen/logrus"
 )
@@ -25,6 +26,15 @@ type valuerError struct{ error }
 
 func (valuerError) LogValue() slog.Value { return slog.StringValue("denied") }
 
+type bailout struct {
+	reason any
+	line   int
+}
+
+type omitted struct {
+	Key string `json:"-"`
+}
+
 // replacing returns a rule that gives a key this value.
 func replacing(key, value string) Func {
 	return func(_ []string, a slog.Attr) slog.Attr {
@@ -37,6 +47,8 @@ func replacing(key, value string) Func {
 
 func TestPanicText(t *testing.T) {
 	password := replacing("password", "***")
+	cycle := map[string]any{}
+	cycle["self"] = cycle
 	for _, c := range []struct {
 		rule  Func
 		value any
@@ -44,6 +56,16 @@ func TestPanicText(t *testing.T) {
 	}{
 		{nil, "no table\n\tid=\"7\" {\"a\": 1}", "no table\n\tid=\"7\" {\"a\": 1}"},
 		{nil, 42, "42"},
+		{nil, time.Second, "1s"},
+		{nil, []string{"a", "b"}, "[a b]"},
+		{nil, bailout{"unexpected token", 7}, "{unexpected token 7}"},
+		{password, &bailout{"unexpected token", 7}, "&{unexpected token 7}"},
+		{nil, bailout{"db://u:s3cret@h", 7}, "{db://u:xxxxx@h 7}"},
+		{replacing("reason", "***"), bailout{"s3cret", 7}, "(redact.bailout) {}"},
+		{password, bailout{map[string]string{"password": "s3cret"}, 7}, "(redact.bailout) {}"},
+		{nil, bailout{[]any{valuerError{}}, 7}, "(redact.bailout) {}"},
+		{nil, bailout{cycle, 7}, "(redact.bailout) {}"},
+		{nil, omitted{"s3cret"}, "(redact.omitted) {}"},
 		{nil, syscall.EINVAL, syscall.EINVAL.Error()},
 		{nil, (*url.Error)(nil), "<nil>"},
 		{nil, (*logrus.Entry)(nil), "<nil>"},
@@ -60,6 +82,18 @@ func TestPanicText(t *testing.T) {
 		if got, want := c.rule.PanicText(c.value), "panic: "+c.want; got != want {
 			t.Errorf("a panic with a %T: got %q, want %q", c.value, got, want)
 		}
+	}
+}
+
+func TestPanicTextSurvivesAPanicInTheRule(t *testing.T) {
+	var rule Func = func(_ []string, a slog.Attr) slog.Attr {
+		if a.Key == slog.TimeKey {
+			a.Value = slog.TimeValue(a.Value.Time().UTC())
+		}
+		return a
+	}
+	if got, want := rule.PanicText("too slow: time=3s"), "panic: "+removedText; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
