@@ -21,10 +21,12 @@ import (
 //
 //	func run(ctx context.Context, m *embedded.Master) error { ... }
 //
-// The first SIGINT or SIGTERM cancels ctx; a second one kills the process. An error from run is logged, fails the job and
-// sets the exit code to 1. If it is ctx's own after a signal, the exit code is 0, and the job counts as killed by that
-// signal. A panic is logged with its stack, and re-raised. When run has ended, so has ctx: Main waits for the workers that
-// this stops. Within run, [Master.Close] only waits for delivery.
+// The first SIGINT or SIGTERM cancels ctx; a second one kills the process. A SIGTERM within a second of the first
+// signal counts as the same request.
+//
+// An error from run is logged, fails the job and sets the exit code to 1. If it is ctx's own after a signal, the exit
+// code is 0, and the job counts as killed by that signal. A panic is logged with its stack, and re-raised. When run has
+// ended, so has ctx: Main waits for the workers that this stops. Within run, [Master.Close] only waits for delivery.
 // If the master cannot start, the exit code is 2 for an invalid setting, and otherwise 1.
 //
 // The settings are those of [FromEnv]. The first of these that applies decides where the records go:

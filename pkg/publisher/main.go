@@ -16,9 +16,12 @@ import (
 //
 //	func run(ctx context.Context, pub *publisher.Publisher) error { ... }
 //
-// The first SIGINT or SIGTERM cancels ctx, so that run can shut down gracefully; a second one kills the process. An
-// error from run is logged at level error and sets the exit code to 1. A panic is logged with its stack, and re-raised;
-// see [Publisher.Close]. With a buffer directory, a kill or os.Exit is logged as an error when the buffer is drained.
+// The first SIGINT or SIGTERM cancels ctx, so that run can shut down gracefully; a second one kills the process.
+// A SIGTERM within a second of the first signal counts as the same request.
+//
+// An error from run is logged at level error and sets the exit code to 1. A panic is logged with its stack, and
+// re-raised; see [Publisher.Close]. With a buffer directory, a kill or os.Exit is logged as an error when the buffer is
+// drained.
 func Main(run func(ctx context.Context, pub *Publisher) error) {
 	pub, err := FromEnv()
 	if err != nil {
