@@ -9,7 +9,7 @@ COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -ldflags='-s -w' -o /out/bin/ ./cmd/logbraid ./cmd/collector ./docs/examples/trials ./docs/examples/analyst \
 	&& mkdir -p -m 0750 /out/empty
 
-FROM gcr.io/distroless/static-debian12:nonroot AS collector
+FROM gcr.io/distroless/static-debian13:nonroot AS collector
 COPY --from=build /out/bin/logbraid /out/bin/collector /usr/local/bin/
 COPY --from=build --chown=65532:65532 /out/empty /var/log/logbraid
 COPY --from=build --chown=65532:65532 /out/empty /var/lib/logbraid
@@ -20,7 +20,7 @@ HEALTHCHECK --interval=5s --timeout=30s --start-period=30s --retries=5 CMD ["/us
 ENTRYPOINT ["/usr/local/bin/collector"]
 
 # The example worker: docs/examples/trials. A worker of your own looks the same.
-FROM gcr.io/distroless/static-debian12:nonroot AS worker
+FROM gcr.io/distroless/static-debian13:nonroot AS worker
 COPY --from=build /out/bin/trials /usr/local/bin/trials
 COPY --from=build --chown=65532:65532 /out/empty /var/lib/logbraid
 COPY --from=build --chown=65532:65532 /out/empty /var/lib/trials
@@ -29,7 +29,7 @@ HEALTHCHECK --interval=5s --timeout=30s --start-period=30s --retries=5 CMD ["/us
 ENTRYPOINT ["/usr/local/bin/trials"]
 
 # The example analyst: docs/examples/analyst. Whether it does its work shows in what it prints.
-FROM gcr.io/distroless/static-debian12:nonroot AS analyst
+FROM gcr.io/distroless/static-debian13:nonroot AS analyst
 COPY --from=build /out/bin/analyst /usr/local/bin/analyst
 USER 65532:65532
 ENTRYPOINT ["/usr/local/bin/analyst"]
