@@ -30,12 +30,12 @@ jobs:
           go-version: 1.26.x
           check-latest: true
           cache: false
-      - uses: goreleaser/goreleaser-action@v6
+      - uses: goreleaser/goreleaser-action@v7
         with:
           version: ${{ env.GORELEASER }}
           args: release --clean --skip=publish,docker ${{ github.event_name != 'push' && '--snapshot' || '' }}
       - run: mkdir dist/packages && cp dist/wheels/*.whl python/build/sdist/*.tar.gz dist/packages
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: packages
           path: dist/packages
@@ -64,7 +64,7 @@ jobs:
         with:
           go-version: 1.26.x
           cache: false
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           name: packages
           path: dist/packages
@@ -89,13 +89,13 @@ jobs:
         with:
           go-version: ${{ needs.build.outputs.go }}
           cache: false
-      - uses: docker/setup-buildx-action@v3
-      - uses: docker/login-action@v3
+      - uses: docker/setup-buildx-action@v4
+      - uses: docker/login-action@v4
         with:
           registry: ghcr.io
           username: ${{ github.actor }}
           password: ${{ github.token }}
-      - uses: goreleaser/goreleaser-action@v6
+      - uses: goreleaser/goreleaser-action@v7
         with:
           version: ${{ env.GORELEASER }}
           args: release --clean
@@ -111,7 +111,7 @@ jobs:
     permissions:
       id-token: write # trusted publishing
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           name: packages
           path: dist
