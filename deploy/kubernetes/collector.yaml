@@ -57,8 +57,11 @@ spec:
 # For Prometheus, at /metrics.
 apiVersion: v1
 kind: Service
-metadata: {name: logbraid}
+metadata:
+  name: logbraid
+  labels: {app: logbraid} # for a ServiceMonitor to select
 spec:
   clusterIP: None
+  publishNotReadyAddresses: true # a stalled collector is not ready, and its metrics say why
   selector: {app: logbraid}
   ports: [{name: http, port: 9464}]

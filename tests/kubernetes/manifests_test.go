@@ -68,6 +68,14 @@ func TestManifests(t *testing.T) {
 	}
 }
 
+func TestPrometheusFindsAStalledCollector(t *testing.T) {
+	service := load(t, deploy+"kubernetes").service
+	if service.Labels["app"] != "logbraid" || !service.Spec.PublishNotReadyAddresses {
+		t.Errorf("got labels %v and publishNotReadyAddresses %v, want app=logbraid and true",
+			service.Labels, service.Spec.PublishNotReadyAddresses)
+	}
+}
+
 func relative(t *testing.T, from, to string) string {
 	t.Helper()
 	to, err := filepath.Abs(to)
