@@ -4,6 +4,9 @@ project_name: logbraid
 
 before:
   hooks: # dist must be empty at this point
+    - >-
+      go run ./deploy/release/licenses -o THIRD_PARTY_LICENSES
+      -platforms linux/amd64,linux/arm64,darwin/amd64,darwin/arm64,windows/amd64,windows/arm64 ./cmd/...
     - rm -rf python/build/sdist
     - python3 python/build_wheel.py --sdist {{ .Version }} python/build/sdist
 
@@ -27,24 +30,24 @@ builds:
     binary: logbraid
     hooks:
       post: # a wheel for each platform
-        - python3 python/build_wheel.py "{{ .Path }}" {{ .Os }} {{ .Arch }} {{ .Version }} dist/wheels
+        - python3 python/build_wheel.py "{{ .Path }}" {{ .Os }} {{ .Arch }} {{ .Version }} dist/wheels THIRD_PARTY_LICENSES
 
 archives:
   - id: logbraid
     ids: [logbraid]
     format_overrides: &zip [{goos: windows, formats: [zip]}]
     name_template: "logbraid_{{ .Version }}_{{ .Os }}_{{ .Arch }}"
-    files: [LICENSE, CHANGELOG.md, deploy/systemd/*, deploy/logrotate/*, deploy/lnav/*]
+    files: [LICENSE, THIRD_PARTY_LICENSES, CHANGELOG.md, deploy/systemd/*, deploy/logrotate/*, deploy/lnav/*]
   - id: collector
     ids: [collector, logbraid]
     format_overrides: *zip
     name_template: "logbraid-collector_{{ .Version }}_{{ .Os }}_{{ .Arch }}"
-    files: [LICENSE, CHANGELOG.md, deploy/systemd/*, deploy/logrotate/*, deploy/lnav/*]
+    files: [LICENSE, THIRD_PARTY_LICENSES, CHANGELOG.md, deploy/systemd/*, deploy/logrotate/*, deploy/lnav/*]
   - id: embedded
     ids: [embedded, logbraid]
     format_overrides: *zip
     name_template: "logbraid-embedded_{{ .Version }}_{{ .Os }}_{{ .Arch }}"
-    files: [LICENSE, CHANGELOG.md]
+    files: [LICENSE, THIRD_PARTY_LICENSES, CHANGELOG.md]
 
 checksum:
   name_template: checksums.txt
@@ -54,6 +57,7 @@ checksum:
 dockers_v2:
   - ids: [collector, logbraid]
     dockerfile: deploy/release/Dockerfile
+    extra_files: [LICENSE, THIRD_PARTY_LICENSES]
     images: [ghcr.io/logbraid/logbraid-collector]
     tags: ["{{ .Version }}", "{{ if not .Prerelease }}latest{{ end }}"]
 

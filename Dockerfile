@@ -6,10 +6,14 @@ FROM golang:1.26 AS build
 WORKDIR /src
 COPY . .
 # "empty" becomes the directories that volumes are mounted on: a new named volume takes over their owner and mode.
-RUN CGO_ENABLED=0 go build -trimpath -ldflags='-s -w' -o /out/bin/ ./cmd/logbraid ./cmd/collector ./docs/examples/trials ./docs/examples/analyst \
+RUN programs='./cmd/logbraid ./cmd/collector ./docs/examples/trials ./docs/examples/analyst' \
+	&& export CGO_ENABLED=0 \
+	&& go build -trimpath -ldflags='-s -w' -o /out/bin/ $programs \
+	&& go run -trimpath ./deploy/release/licenses -o /out/THIRD_PARTY_LICENSES $programs \
 	&& mkdir -p -m 0750 /out/empty
 
 FROM gcr.io/distroless/static-debian13:nonroot AS collector
+COPY --from=build /src/LICENSE /out/THIRD_PARTY_LICENSES /usr/share/doc/logbraid/
 COPY --from=build /out/bin/logbraid /out/bin/collector /usr/local/bin/
 COPY --from=build --chown=65532:65532 /out/empty /var/log/logbraid
 COPY --from=build --chown=65532:65532 /out/empty /var/lib/logbraid
@@ -21,6 +25,7 @@ ENTRYPOINT ["/usr/local/bin/collector"]
 
 # The example worker: docs/examples/trials. A worker of your own looks the same.
 FROM gcr.io/distroless/static-debian13:nonroot AS worker
+COPY --from=build /src/LICENSE /out/THIRD_PARTY_LICENSES /usr/share/doc/logbraid/
 COPY --from=build /out/bin/trials /usr/local/bin/trials
 COPY --from=build --chown=65532:65532 /out/empty /var/lib/logbraid
 COPY --from=build --chown=65532:65532 /out/empty /var/lib/trials
@@ -30,6 +35,7 @@ ENTRYPOINT ["/usr/local/bin/trials"]
 
 # The example analyst: docs/examples/analyst. Whether it does its work shows in what it prints.
 FROM gcr.io/distroless/static-debian13:nonroot AS analyst
+COPY --from=build /src/LICENSE /out/THIRD_PARTY_LICENSES /usr/share/doc/logbraid/
 COPY --from=build /out/bin/analyst /usr/local/bin/analyst
 USER 65532:65532
 ENTRYPOINT ["/usr/local/bin/analyst"]

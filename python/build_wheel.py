@@ -2,7 +2,7 @@
 
 It needs no other package, so it works offline. A release packs a program that is built already, and the source:
 
-    python3 build_wheel.py PROGRAM GOOS GOARCH VERSION OUTPUT_DIRECTORY
+    python3 build_wheel.py PROGRAM GOOS GOARCH VERSION OUTPUT_DIRECTORY [THIRD_PARTY_LICENSES]
     python3 build_wheel.py --sdist VERSION OUTPUT_DIRECTORY
 """
 from __future__ import annotations
@@ -22,7 +22,7 @@ import tarfile
 import tempfile
 import zipfile
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 HERE = Path(__file__).resolve().parent
 MAIN = HERE.parent / "cmd" / "logbraid"
@@ -40,8 +40,14 @@ PLATFORMS = {
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 
 # What the source distribution takes from the repository, in the same layout.
-GO_SOURCES = ["LICENSE", "go.mod", "go.sum", "cmd/logbraid/**/*", "internal/**/*", "pkg/**/*"]
+GO_SOURCES = ["LICENSE", "go.mod", "go.sum", "cmd/logbraid/**/*", "internal/**/*", "pkg/**/*",
+              "deploy/release/licenses/*"]
 PYTHON_SOURCES = ["README.md", "build_wheel.py", "embed.go", "hook/*.py", "logbraid/*.py", "logbraid/py.typed"]
+
+
+class _Program(NamedTuple):
+    binary: bytes
+    licenses: bytes  # of the modules that it links
 
 
 def _project() -> dict[str, Any]:
@@ -85,7 +91,7 @@ def _linker_flags() -> str:
     return f"-ldflags=-s -w -X github.com/logbraid/logbraid/internal/base/program.packagedVersion=v{tag}"
 
 
-def _compile() -> bytes | None:
+def _compile() -> _Program | None:
     """Return the program for this machine, or say why there is none."""
     system, architecture = _target() if _target() in PLATFORMS else ("", "")  # empty: Go's own
     environment = dict(os.environ, CGO_ENABLED="0", GOOS=system, GOARCH=architecture)
@@ -98,7 +104,10 @@ def _compile() -> bytes | None:
             program = Path(scratch, "logbraid")
             subprocess.run(["go", "build", _linker_flags(), "-o", str(program), "./cmd/logbraid"],
                            cwd=HERE.parent, env=environment, check=True)
-            return program.read_bytes()
+            licenses = Path(scratch, "licenses")
+            subprocess.run(["go", "run", "./deploy/release/licenses", "-o", str(licenses), "./cmd/logbraid"],
+                           cwd=HERE.parent, env=environment, check=True)
+            return _Program(program.read_bytes(), licenses.read_bytes())
     except (OSError, subprocess.CalledProcessError) as error:
         _say(f"logbraid: building the module without the logbraid program: {error}. It writes no log until that is in"
              f" PATH; see {REPOSITORY}/releases, or install again with Go and --no-cache-dir.\n")
@@ -119,12 +128,14 @@ def _digest(data: bytes) -> str:
     return base64.urlsafe_b64encode(hashlib.sha256(data).digest()).decode().rstrip("=")
 
 
-def _write(directory: str, files: dict[str, bytes], version: str, program: bytes | None,
+def _write(directory: str, files: dict[str, bytes], version: str, program: _Program | None,
            target: tuple[str, str]) -> str:
     platforms = _platforms(target) if program else ["any"]
     info, scripts = f"logbraid-{version}.dist-info", f"logbraid-{version}.data/scripts/"
     if program:
-        files[scripts + ("logbraid.exe" if target[0] == "windows" else "logbraid")] = program
+        files[scripts + ("logbraid.exe" if target[0] == "windows" else "logbraid")] = program.binary
+        if program.licenses:
+            files[f"{info}/THIRD_PARTY_LICENSES"] = program.licenses
     if (HERE.parent / "LICENSE").is_file():
         files[f"{info}/LICENSE"] = (HERE.parent / "LICENSE").read_bytes()
     files[f"{info}/METADATA"] = _metadata(version)
@@ -192,8 +203,9 @@ def _python_version(tag: str) -> str:
 if __name__ == "__main__":
     if len(sys.argv) == 4 and sys.argv[1] == "--sdist":
         print(_write_sdist(sys.argv[3], _python_version(sys.argv[2])))
-    elif len(sys.argv) == 6 and tuple(sys.argv[2:4]) in PLATFORMS:
-        _, built, goos, goarch, release_tag, output = sys.argv
-        print(_write(output, _module(), _python_version(release_tag), Path(built).read_bytes(), (goos, goarch)))
+    elif len(sys.argv) in (6, 7) and tuple(sys.argv[2:4]) in PLATFORMS:
+        _, built, goos, goarch, release_tag, output, *legal = sys.argv
+        packed = _Program(Path(built).read_bytes(), Path(legal[0]).read_bytes() if legal else b"")
+        print(_write(output, _module(), _python_version(release_tag), packed, (goos, goarch)))
     else:
         sys.exit(__doc__)

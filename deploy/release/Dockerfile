@@ -1,6 +1,7 @@
 # The collector's image in a release. goreleaser has built the programs; the rest is as in the stage "collector" of the main Dockerfile.
 FROM gcr.io/distroless/static-debian13:nonroot
 ARG TARGETPLATFORM
+COPY LICENSE THIRD_PARTY_LICENSES /usr/share/doc/logbraid/
 COPY $TARGETPLATFORM/logbraid /usr/local/bin/logbraid
 COPY $TARGETPLATFORM/logbraid-collector /usr/local/bin/collector
 # An empty directory of the user 65532: a new named volume takes over its owner and mode.

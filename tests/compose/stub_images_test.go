@@ -55,7 +55,7 @@ func buildStubImages(t *testing.T) {
 			root = natsImage(t, box, name)
 		case strings.HasPrefix(name, "alpine:"):
 			root = newRootFS(t)
-			root.shell(box, "sh", "echo")
+			root.shell(box, "sh", "echo", "sleep", "rm")
 		case strings.Contains(name, "/distroless/static"):
 			root = newRootFS(t)
 			root.dir("home/nonroot", 0o700)
@@ -160,10 +160,15 @@ func goImage(t *testing.T, box string) *rootFS {
 		r.check(harness.Build(program, "../../"+pkg))
 		r.copy(program, "built/"+filepath.Base(pkg), 0o755)
 	}
+	licenses := filepath.Join(dir, "licenses")
+	_, err := execute("../..", nil, nil, "go", "run", "./deploy/release/licenses", "-o", licenses, "./cmd/logbraid")
+	r.check(err)
+	r.copy(licenses, "built/licenses", 0o644)
 	script := filepath.Join(dir, "go")
 	r.check(os.WriteFile(script, []byte(`#!/bin/sh
 while [ $# -gt 0 ]; do
 	case $1 in
+	*/licenses) exec cp /built/licenses "$3" ;;
 	-o) out=$2; mkdir -p "$out"; shift ;;
 	./*) cp "/built/$(basename "$1")" "$out" || exit 1 ;;
 	esac
@@ -243,7 +248,7 @@ func busybox(t *testing.T) string {
 func buildContext(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	for _, name := range []string{"Dockerfile", ".dockerignore", "docker-compose.yml", "go.mod", "go.sum", "cmd", "internal", "pkg", "python", "deploy", "docs/examples"} {
+	for _, name := range []string{"Dockerfile", ".dockerignore", "LICENSE", "docker-compose.yml", "go.mod", "go.sum", "cmd", "internal", "pkg", "python", "deploy", "docs/examples"} {
 		err := filepath.WalkDir(filepath.Join("../..", name), func(path string, d fs.DirEntry, err error) error {
 			rel, _ := filepath.Rel("../..", path)
 			to := filepath.Join(dir, rel)

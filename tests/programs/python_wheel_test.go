@@ -42,6 +42,8 @@ func TestWheel(t *testing.T) {
 	wheels, _ := filepath.Glob(j.path("logbraid-*-py3-none-manylinux*.whl"))
 	j.equal("wheels", len(wheels), 1)
 	j.pip(python, "install", wheels[0])
+	licenses, _ := filepath.Glob(j.path("venv/lib/*/site-packages/logbraid-*.dist-info/THIRD_PARTY_LICENSES"))
+	j.equal("files with the linked modules' licences", len(licenses), 1)
 	j.program(j.path("venv/bin/logbraid"), "version").WaitOK()
 
 	type program struct {
