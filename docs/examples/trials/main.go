@@ -10,16 +10,13 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"math"
 	"math/rand/v2"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"strconv"
-	"syscall"
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -37,25 +34,11 @@ func main() {
 		}
 		return
 	}
-	if err := run(); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
+	publisher.Main(run)
 }
 
-func run() error {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
+func run(ctx context.Context, pub *publisher.Publisher) error {
 	rounds, pause, err := settings()
-	if err != nil {
-		return err
-	}
-	cfg, err := publisher.ConfigFromEnv(nil)
-	if err != nil {
-		return err
-	}
-	cfg.Diagnostics = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
-	pub, err := publisher.New(cfg)
 	if err != nil {
 		return err
 	}
@@ -67,11 +50,13 @@ func run() error {
 	log := slog.New(pub.SlogHandler()).With("logger", "trials.price")
 	for n := 1; (rounds == 0 || n <= rounds) && ctx.Err() == nil; n++ {
 		id := fmt.Sprintf("%s.0.%d", pub.Identity().Run, n)
-		o := draw()
-		began := time.Now()
-		price, deviation := o.simulate(20_000)
-		level := o.report(log, id, price, deviation, time.Since(began))
-		if _, err := fmt.Fprintf(results, "%d %s %.4f\n", n, level, price); err != nil {
+		// Each round is a task: "logbraid tasks" lists it, and the log names it if the worker dies in it.
+		err := publisher.Do(ctx, func(ctx context.Context) error {
+			price, level := draw().price(ctx, log.With("id", id))
+			_, err := fmt.Fprintf(results, "%d %s %.4f\n", n, level, price)
+			return err
+		}, "trial", n)
+		if err != nil {
 			return fmt.Errorf("write result: %w", err)
 		}
 		if err := os.WriteFile(alive, nil, 0o600); err != nil {
@@ -82,7 +67,7 @@ func run() error {
 		case <-ctx.Done():
 		}
 	}
-	return finish(pub)
+	return nil
 }
 
 // settings reads this program's own environment variables.
@@ -110,19 +95,6 @@ func openResults(id record.Identity) (*os.File, error) {
 		return nil, fmt.Errorf("open results: %w", err)
 	}
 	return f, nil
-}
-
-// finish waits up to LOGBRAID_CLOSE_TIMEOUT for all records to be acknowledged. Any others stay in the buffer directory, and
-// the next worker to start delivers them.
-func finish(pub *publisher.Publisher) error {
-	err := pub.Close(context.Background())
-	s := pub.Stats()
-	fmt.Printf("run %s: %d records, %d acknowledged, %d dropped\n", pub.Identity().Run, s.Logged, s.Acked, s.Dropped)
-	var unacked *publisher.UnackedError
-	if errors.As(err, &unacked) && unacked.Kept != "" {
-		return nil
-	}
-	return err
 }
 
 // An option is a call option that expires in a year, under the Black-Scholes model.
@@ -158,8 +130,11 @@ func (o option) exact() float64 {
 	return o.spot*normal(d) - o.strike*math.Exp(-o.rate)*normal(d-o.volatility)
 }
 
-// report logs a round and returns the name of the level that it used.
-func (o option) report(log *slog.Logger, id string, price, deviation float64, took time.Duration) string {
+// price runs a round and logs it. It returns the price, and the name of the level that it used.
+func (o option) price(ctx context.Context, log *slog.Logger) (float64, string) {
+	began := time.Now()
+	price, deviation := o.simulate(20_000)
+	took := time.Since(began)
 	level, msg, name := slog.LevelInfo, "round priced", "info"
 	switch off := math.Abs(price - o.exact()); {
 	case deviation > 0.75: // about one in twenty
@@ -167,8 +142,8 @@ func (o option) report(log *slog.Logger, id string, price, deviation float64, to
 	case off > 2*deviation: // about as many
 		level, msg, name = slog.LevelWarn, "price is off the formula's", "warn"
 	}
-	log.LogAttrs(context.Background(), level, msg, slog.String("id", id),
+	log.LogAttrs(ctx, level, msg,
 		slog.Float64("price", price), slog.Float64("deviation", deviation), slog.Float64("exact", o.exact()),
 		slog.Float64("volatility", o.volatility), slog.Duration("took", took))
-	return name
+	return price, name
 }
