@@ -83,6 +83,9 @@ services:
       LOGBRAID_NATS_INBOX: _INBOX.collector
       # The volumes share a disk, so free space caps the stream's default limit: docs/reference/limits.md#disk-space
       LOGBRAID_STREAMS_ON_DISK: "1"
+      LOGBRAID_STREAM_KEEP: ${STREAM_KEEP:-}
+      LOGBRAID_ALERT: ${ALERT:-} # a webhook: the image has no shell for a command
+      LOGBRAID_ALERT_LEVEL: ${ALERT_LEVEL:-}
       LOGBRAID_HANDLERS: >-
         json:///var/log/logbraid/app.jsonl?rotate=100MiB&keep=10&compress=zstd
         file:///var/log/logbraid/app.log?rotate=100MiB&keep=10&compress=zstd
@@ -95,11 +98,14 @@ services:
       LOGBRAID_CLOSE_TIMEOUT: 20s
     volumes:
       - logs:/var/log/logbraid
+      # A new volume takes its owner from this image, so a worker's image need not have the directory.
+      - buffer:/var/lib/logbraid
       - password-collector:/run/secrets:ro
       - password-otlp:/run/otlp:ro
 
   worker:
     <<: *service
+    extends: {file: deploy/compose/base.yml, service: worker}
     build: {context: ., target: worker}
     scale: ${WORKERS:-4}
     # Workers wait for neither; but what depends on others is stopped before them, and so gets its last records acknowledged.
@@ -110,22 +116,12 @@ services:
     cpus: 1.0
     tmpfs: [/tmp]
     environment:
-      LOGBRAID_NATS_URL: nats://nats:4222
-      LOGBRAID_NATS_USER: worker
-      LOGBRAID_NATS_PASSWORD_FILE: /run/secrets/password
-      LOGBRAID_NATS_INBOX: _INBOX.worker
-      LOGBRAID_APP: trials
-      # LOGBRAID_WORKER is not set: each replica has its container's host name.
-      LOGBRAID_BUFFER_DIR: /var/lib/logbraid/buffer
       LOGBRAID_BATCH_COMPRESSION: ${LOGBRAID_BATCH_COMPRESSION:-none}
       LOGBRAID_CLOSE_TIMEOUT: 20s
       TRIALS_PAUSE: ${TRIALS_PAUSE:-250ms}
       TRIALS_RESULTS: /var/lib/trials
     volumes:
-      # All replicas share it: what one that is gone has left, the others deliver.
-      - buffer:/var/lib/logbraid
       - results:/var/lib/trials
-      - password-worker:/run/secrets:ro
 
   # docker compose --profile analyst up --detach; docker compose logs --follow analyst
   analyst:

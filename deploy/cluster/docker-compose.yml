@@ -2,7 +2,8 @@
 #
 #   docker compose --file deploy/cluster/docker-compose.yml up --build --detach
 #
-# Settings, in deploy/cluster/.env: WORKERS, APPS, LOGBRAID_DELIVERY, PARTITIONS_1 to PARTITIONS_4, NATS_PORT.
+# Settings, in deploy/cluster/.env: WORKERS, APPS, LOGBRAID_DELIVERY, PARTITIONS_1 to PARTITIONS_4, NATS_PORT,
+# ALERT, ALERT_LEVEL, STUCK_AFTER, STREAM_KEEP.
 # For a failover pair, set FAILOVER=true and STREAM_1=LOGS@1, and add --profile failover.
 # The collectors write to 1/, 2/ and 3/ in the volume "logs". Confinement and passwords are those of ../../docker-compose.yml.
 
@@ -44,6 +45,7 @@ x-collector: &collector
   working_dir: /var/log/logbraid
   volumes:
     - logs:/var/log/logbraid
+    - buffer:/var/lib/logbraid # a new volume takes its owner from this image
     - password-collector:/run/secrets:ro
 
 x-client: &client
@@ -58,6 +60,9 @@ x-collector-environment: &collector-environment
   LOGBRAID_NATS_INBOX: _INBOX.collector
   LOGBRAID_STREAM_REPLICAS: "3"
   LOGBRAID_STREAMS_ON_DISK: "12" # up to four streams of three replicas share the log's disk: docs/reference/limits.md#disk-space
+  LOGBRAID_STREAM_KEEP: ${STREAM_KEEP:-}
+  LOGBRAID_ALERT: ${ALERT:-} # a webhook: the image has no shell for a command
+  LOGBRAID_ALERT_LEVEL: ${ALERT_LEVEL:-}
   LOGBRAID_HTTP: 0.0.0.0:9464
 
 services:
@@ -161,6 +166,7 @@ services:
       LOGBRAID_NATS_INBOX: _INBOX.worker
       LOGBRAID_APP: trials
       LOGBRAID_BUFFER_DIR: /var/lib/logbraid/buffer
+      LOGBRAID_STUCK_AFTER: ${STUCK_AFTER:-}
       TRIALS_PAUSE: ${TRIALS_PAUSE:-250ms}
       TRIALS_RESULTS: /var/lib/trials
     volumes:

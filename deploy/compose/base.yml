@@ -1,0 +1,21 @@
+# The base of every service that logs to the collector of docker-compose.yml: its connection, user and volumes.
+# See docs/guides/deploy.md#your-own-workers
+#
+# depends_on is left to the service, because some versions of Compose refuse to extend a service that has it.
+
+services:
+  worker:
+    user: "65532:65532" # owns the password and the buffers
+    environment:
+      LOGBRAID_NATS_URL: nats://nats:4222
+      LOGBRAID_NATS_USER: worker
+      LOGBRAID_NATS_PASSWORD_FILE: /run/secrets/password
+      LOGBRAID_NATS_INBOX: _INBOX.worker
+      LOGBRAID_APP: trials # any other app must be in APPS
+      # LOGBRAID_WORKER is not set: each replica has its container's host name.
+      LOGBRAID_BUFFER_DIR: /var/lib/logbraid/buffer
+      LOGBRAID_STUCK_AFTER: ${STUCK_AFTER:-}
+    volumes:
+      # All workers share it: what one that is gone has left, the others deliver.
+      - buffer:/var/lib/logbraid
+      - password-worker:/run/secrets:ro
