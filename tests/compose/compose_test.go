@@ -148,21 +148,21 @@ func (p *project) logFromHost(port int) {
 // oldBuilder is the engine's own: it is always there, and asks no registry for what has a name here.
 const oldBuilder = "DOCKER_BUILDKIT=0"
 
-// exec builds the guide's wrapper for programs that only print, as the page says, and runs it with a new volume for its buffer.
+// exec builds the guide's wrapper for programs that only print, as the page says, and runs it once on a read-only root.
 func (p *project) exec() {
 	p.t.Helper()
 	if _, err := execute(p.dir, []string{oldBuilder}, nil, "sh", "-c", tagCollector(p.t)); err != nil {
 		p.t.Fatal(err)
 	}
-	image, volume := p.name+"_job", p.name+"_job"
+	image, volume := p.name+"_job", p.name+"_buffer"
 	if _, err := execute("", []string{oldBuilder}, strings.NewReader(wrapper(p.t)), "docker", "build", "--tag", image, "-"); err != nil {
 		p.t.Fatal(err)
 	}
-	p.t.Cleanup(func() { docker(p.t, "volume", "rm", volume) })
 	docker(p.t, "run", "--rm", "--read-only", "--network", p.name+"_default", "--volume", volume+":/var/lib/logbraid",
 		"--volume", p.name+"_password-worker:/run/secrets:ro", "--env", "LOGBRAID_NATS_URL=nats://nats:4222", "--env", "LOGBRAID_NATS_USER=worker",
 		"--env", "LOGBRAID_NATS_PASSWORD_FILE=/run/secrets/password", "--env", "LOGBRAID_NATS_INBOX=_INBOX.worker",
-		"--env", "LOGBRAID_APP=etl", "--env", "LOGBRAID_BUFFER_DIR=/var/lib/logbraid/buffer", image)
+		"--env", "LOGBRAID_APP=etl", "--env", "LOGBRAID_BUFFER_DIR=/var/lib/logbraid/buffer", "--user", "65532:65532",
+		image, "sh", "-c", "echo table loaded; echo no such row >&2")
 	harness.Until(p.t, "what the job printed", func() bool {
 		logs := p.containerLogs("collector")
 		return strings.Contains(logs, "] table loaded") && strings.Contains(logs, "] no such row")
@@ -176,6 +176,7 @@ func (p *project) checkReleaseImage() {
 	for name, pkg := range map[string]string{"logbraid-collector": "../../cmd/collector", "logbraid": "../../cmd/logbraid"} {
 		testutil.Must(p.t, harness.Build(filepath.Join(dir, platform, name), pkg))
 	}
+	docker(p.t, "cp", p.containers("collector")[0]+":/usr/share/doc/logbraid/.", dir)
 	if _, err := execute("", []string{oldBuilder}, nil, "docker", "build", "--file", "../../deploy/release/Dockerfile",
 		"--build-arg", "TARGETPLATFORM="+platform, "--tag", image, dir); err != nil {
 		p.t.Fatal(err)
@@ -192,7 +193,10 @@ func (p *project) describe(image string) string {
 	defer docker(p.t, "rm", id)
 	c := ".Config."
 	text := docker(p.t, "inspect", "--format", "{{json "+c+"User}} {{json "+c+"Env}} {{json "+c+"Volumes}} {{json "+c+"Healthcheck}} {{json "+c+"Entrypoint}} {{json "+c+"Cmd}}", image)
-	for _, path := range []string{"/usr/local/bin/logbraid", "/usr/local/bin/collector", "/var/log/logbraid", "/var/lib/logbraid"} {
+	for _, path := range []string{
+		"/usr/local/bin/logbraid", "/usr/local/bin/collector", "/var/log/logbraid", "/var/lib/logbraid",
+		"/usr/share/doc/logbraid/LICENSE", "/usr/share/doc/logbraid/THIRD_PARTY_LICENSES",
+	} {
 		archive, err := execute("", nil, nil, "docker", "cp", id+":"+path, "-")
 		testutil.Must(p.t, err)
 		h, err := tar.NewReader(strings.NewReader(archive)).Next()
@@ -283,6 +287,7 @@ func (p *project) countEndedRuns() int {
 // A runStats is one life of a worker, as the collector knows it.
 type runStats struct {
 	Run     string
+	Worker  string
 	Written int
 	Ended   bool
 }

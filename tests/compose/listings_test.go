@@ -22,25 +22,13 @@ func clusterGuide(t *testing.T) listing.Page {
 }
 
 // wrapper is the guide's Dockerfile for a program that only prints.
-func wrapper(t *testing.T) string { return guide(t).With(`"exec", "--tee"`).Text }
+func wrapper(t *testing.T) string { return guide(t).With("FROM alpine:").Text }
 
 // tagCollector is the guide's command that builds the image from which workers copy logbraid.
-func tagCollector(t *testing.T) string { return guide(t).With("--tag logbraid/collector").Text }
+func tagCollector(t *testing.T) string { return strings.SplitAfter(startOwnServices(t), "\n")[0] }
 
-// pythonFiles are the files of the guide's Python service, by their paths.
-func pythonFiles(t *testing.T) map[string]string {
-	page := guide(t)
-	return map[string]string{
-		"pricer/main.py":              page.With("import logbraid").Text,
-		"pricer/Dockerfile":           page.With("FROM python:").Text,
-		"docker-compose.override.yml": page.With("build: pricer").Text,
-	}
-}
-
-// startPython is the guide's commands that build and start that service.
-func startPython(t *testing.T) string {
-	return tagCollector(t) + guide(t).With("cp -r python/logbraid").Text
-}
+// startOwnServices is the guide's commands that build and start the services of an override file.
+func startOwnServices(t *testing.T) string { return guide(t).With("--tag logbraid/collector").Text }
 
 // readLog and readCluster are the arguments of each "docker compose exec" in the listings that read a log.
 func readLog(t *testing.T) [][]string { return execs(guide(t).With("collector logbraid errors")) }
@@ -62,13 +50,10 @@ func TestGuideCodeBlocksAreFound(t *testing.T) {
 		}
 		return text
 	}
-	files := pythonFiles(t)
+	ownServiceFiles(t)
+	endingsTable(t)
 	for _, c := range [][2]string{
-		{wrapper(t), `^FROM alpine:(?s:.*)echo table loaded; echo no such row`},
-		{startPython(t), `^docker build .*\ncp .*\ndocker compose up .* pricer\n$`},
-		{files["pricer/main.py"], `"trial %d priced"`},
-		{files["pricer/Dockerfile"], `^FROM python:(?s:.*)/app/main.py`},
-		{files["docker-compose.override.yml"], `^services:\n  pricer:\n`},
+		{startOwnServices(t), `^docker build .*\ndocker compose up .*\n$`},
 		{subcommands(readLog(t)), `^logs errors query top page $`},
 		{subcommands(readCluster(t)), `^logs query stats $`},
 		{guide(t).With("passwords rotate").Text, `^docker compose run .*\ndocker compose restart nats\n$`},

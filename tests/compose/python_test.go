@@ -21,30 +21,12 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// The guide's Python service, from its listings. It is stopped while the server is away, and then killed.
+// A service as the guide of version 0.7.0 had it: without the base service, and with the script as the first process.
+// It is stopped while the server is away, and then killed.
 func TestPythonService(t *testing.T) {
-	long.Full(t) // it builds images
-	if err := exec.Command("docker", "version").Run(); err != nil {
-		t.Skipf("no Docker Engine answers here (docker version: %v)", err)
-	}
-	commands := composeCommands(t)
-	if len(commands) == 0 {
-		t.Skip("neither docker-compose nor the compose plugin of docker is installed")
-	}
-	files := pythonFiles(t)
-	buildStubImages(t)
-	buildPythonStub(t, strings.Fields(files["pricer/Dockerfile"])[1])
-	p := &project{
-		t: t, name: fmt.Sprintf("lbtest%08x", rand.Uint32()), dir: buildContext(t), compose: commands[slices.Max(slices.Collect(maps.Keys(commands)))],
-		env: []string{fmt.Sprintf("NATS_PORT=%d", freeport.Get(t)), fmt.Sprintf("METRICS_PORT=%d", freeport.Get(t)), oldBuilder, "COMPOSE_DOCKER_CLI_BUILD=0"},
-	}
-	for name, text := range files {
-		path := filepath.Join(p.dir, name)
-		testutil.Must(t, os.MkdirAll(filepath.Dir(path), 0o755))
-		testutil.Must(t, os.WriteFile(path, []byte(text), 0o644))
-	}
-	t.Cleanup(p.remove)
-	p.shell(startPython(t))
+	p := newPythonProject(t)
+	testutil.Must(t, os.CopyFS(p.dir, os.DirFS("testdata/without-base")))
+	p.shell(tagCollector(t) + "cp -r python/logbraid pricer/; docker compose up --build --detach pricer")
 	pricer, collector := p.containers("pricer")[0], p.containers("collector")[0]
 	trials := func(text string) []string { return regexp.MustCompile(`trial \d+ priced`).FindAllString(text, -1) }
 	log := func() string { return docker(t, "exec", collector, "logbraid", "logs", "--json") }
@@ -87,6 +69,33 @@ func TestPythonService(t *testing.T) {
 	if out, err := execute("", nil, nil, "docker", "exec", collector, "logbraid", "verify"); err == nil || !strings.Contains(out, "unknown") {
 		t.Errorf("the verdict after the kill of the container: %v\n%s", err, out)
 	}
+}
+
+// newPythonProject prepares a project for the newest Compose on this machine, with Python among the base images.
+func newPythonProject(t *testing.T) *project {
+	t.Helper()
+	long.Full(t) // it builds images
+	if err := exec.Command("docker", "version").Run(); err != nil {
+		t.Skipf("no Docker Engine answers here (docker version: %v)", err)
+	}
+	commands := composeCommands(t)
+	if len(commands) == 0 {
+		t.Skip("neither docker-compose nor the compose plugin of docker is installed")
+	}
+	buildStubImages(t)
+	buildPythonStub(t, strings.Fields(guide(t).With("FROM python:").Text)[1])
+	p := &project{
+		t:       t,
+		name:    fmt.Sprintf("lbtest%08x", rand.Uint32()),
+		dir:     buildContext(t),
+		compose: commands[slices.Max(slices.Collect(maps.Keys(commands)))],
+		env: []string{
+			fmt.Sprintf("NATS_PORT=%d", freeport.Get(t)), fmt.Sprintf("METRICS_PORT=%d", freeport.Get(t)),
+			oldBuilder, "COMPOSE_DOCKER_CLI_BUILD=0", "COMPOSE_HTTP_TIMEOUT=600",
+		},
+	}
+	t.Cleanup(p.remove)
+	return p
 }
 
 // buildPythonStub makes an image of the system's Python under a name, unless that is on this machine. buildStubImages removes it.
