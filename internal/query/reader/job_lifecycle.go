@@ -140,6 +140,7 @@ func (l *Log) JobStatuses(ctx context.Context, req Request) ([]Job, error) {
 		}
 		jobs, _, err := s.readJobs(ctx)
 		for i, j := range jobs {
+			jobs[i].allApps = j.Apps
 			jobs[i].Records, jobs[i].Warnings, jobs[i].Errors, jobs[i].Workers, jobs[i].Apps = 0, 0, 0, 0, []string{}
 			if j.app != "" {
 				jobs[i].Apps = []string{j.app}

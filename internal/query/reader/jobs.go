@@ -43,7 +43,11 @@ type Job struct {
 
 	latestEnd time.Time // the latest time at which it may have been running
 	app       string    // of its start record
+	allApps   []string  // of its workers, where JobStatuses has narrowed Apps
 }
+
+// KnownApps returns Apps, and the workers' apps that JobStatuses has seen and left out of it. Names may repeat.
+func (j Job) KnownApps() []string { return slices.Concat(j.Apps, j.allApps) }
 
 // Title returns the command for display. That is the label, unless the command contains all of the label's words, as with
 // --log-args.

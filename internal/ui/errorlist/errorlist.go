@@ -213,7 +213,7 @@ func (l *lister) listOnce(ctx context.Context) error {
 		return err
 	}
 	for _, j := range jobs {
-		l.apps.add(j.Apps...)
+		l.apps.add(j.KnownApps()...)
 	}
 	if len(list) == 0 && !l.log.AllExternal() {
 		if v := l.readVerdict(ctx); !v.Complete() { // missing records may have been errors
