@@ -48,9 +48,10 @@ package consumer
 //	track.go                   validating and deduplicating batches from NATS, and finding gaps
 //	direct.go, queue.go        direct delivery: a subscription, and the bounded queue between it and the reader
 //	stream.go                  stream delivery: finding the log's streams, including those that are created later
-//	stream_feed.go             reading one stream, and detecting purged messages
+//	stream_feed.go             reading one stream
+//	stream_gaps.go             detecting purged messages, and a closed stream
 //	stream_cursor.go           finding a feed's position, again after an error, and detecting a replaced stream
-//	stream_checkpoint.go       a durable consumer's checkpoint
+//	stream_checkpoint.go       the checkpoint, behind which the collector purges
 //	stream_merge.go            merging the streams' messages in order
 //	dir.go, dir_checkpoint.go  reading a log directory, and the checkpoint for that
 //	deprecated.go              names that are kept for compatibility

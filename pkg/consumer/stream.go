@@ -2,6 +2,7 @@ package consumer
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
@@ -22,6 +23,7 @@ import (
 // one reads later and loses nothing, unless the stream removes messages before they are read.
 type streamSource struct {
 	cfg        Config
+	processID  string // see processKey
 	nc         *nats.Conn
 	js         jetstream.JetStream
 	ctx        context.Context // until close
@@ -50,7 +52,7 @@ const (
 )
 
 func newStreamSource(ctx context.Context, cfg Config) (source, error) {
-	s := &streamSource{cfg: cfg, wake: make(chan struct{}, 1)}
+	s := &streamSource{cfg: cfg, processID: rand.Text(), wake: make(chan struct{}, 1)}
 	s.tracker = newTracker(cfg.Prefix, cfg.Filter, cfg.Group != "", func(p item) { s.pendingItems = append(s.pendingItems, p) })
 	var err error
 	s.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, natsconn.Hooks{Connected: s.onReconnect})
@@ -155,7 +157,7 @@ func (s *streamSource) openFeeds(ctx context.Context, fromStart bool) error {
 		}
 		c := st.CachedInfo().Config
 		if c.NoAck {
-			noStreamErr = fmt.Errorf("stream %s accepts no records: the collector has switched to direct delivery; set LOGBRAID_DELIVERY=direct here, too", name)
+			noStreamErr = closedStreamError(name)
 			continue
 		}
 		added = append(added, st)
@@ -241,7 +243,7 @@ func (s *streamSource) close() {
 	defer cancel()
 	if s.nc.IsConnected() {
 		for _, f := range s.allFeeds() {
-			f.stopDurable(ctx)
+			f.stop(ctx)
 		}
 		_ = s.nc.FlushTimeout(time.Second)
 	}

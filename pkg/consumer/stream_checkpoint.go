@@ -1,6 +1,7 @@
 package consumer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,7 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// A durable consumer's checkpoint is in the metadata of its consumer on the server. With ManualCommit that consumer
+// A reader's checkpoint is in the metadata of its consumer on the server. With ManualCommit that consumer
 // delivers nothing and only holds the checkpoint: it would deliver no second message before the first is acknowledged.
 
 // checkpointEvery is as often as the collector purges.
@@ -23,6 +24,9 @@ const checkpointEvery = time.Second
 
 // partialCommitKey is the metadata key for how far a commit reached into the message after the checkpoint, as "RUN:SEQ".
 const partialCommitKey = "logbraid-taken"
+
+// processKey is the metadata key for the process that last saved the checkpoint of a Durable consumer.
+const processKey = "logbraid-process"
 
 // A runSeq identifies the records of a run up to a seq.
 type runSeq struct {
@@ -79,9 +83,12 @@ func (f *feed) checkpointLoop() {
 			return
 		}
 		_ = f.sendAck(jetstream.Msg.InProgress)
-		if !f.source.hasUncommitted.Load() {
-			_ = f.saveCheckpoint(f.ctx, runSeq{}) // an old one only retains more
+		if f.isLive() { // without a current message, a pull shows the server that the reader is there
+			f.mu.Lock()
+			f.startPullLocked()
+			f.mu.Unlock()
 		}
+		_ = f.saveCheckpoint(f.ctx, runSeq{}) // an old one only retains more
 	}
 }
 
@@ -105,73 +112,83 @@ func (f *feed) saveCheckpoint(ctx context.Context, partial runSeq) error {
 		return err
 	}
 	defer f.unlockDurable()
-	c, err := f.stream.Consumer(ctx, f.durableName)
+	cursorName := cmp.Or(f.currentCursor().ephemeralName, f.durableName)
+	cursor, cursorErr := f.stream.Consumer(ctx, cursorName)
+	stream, err := f.fetchStreamInfo(ctx)
 	if err != nil {
 		return err
 	}
-	info := c.CachedInfo()
-	read, idle := f.fetchFinishedSeq(ctx, info)
-	stream, err := f.fetchStreamInfo(ctx) // last, so that it shows any purge that has moved the ack floor
+	// Fetched last, so that it shows the checkpoint of another process that has allowed a purge.
+	holder, err := f.stream.Consumer(ctx, cmp.Or(f.durableName, cursorName))
 	if err != nil {
 		return err
 	}
+	info := holder.CachedInfo()
 	saved, _ := streams.Checkpoint(info)
-	removed := streams.LastRemovedSeq(stream.State)
 
 	f.mu.Lock()
 	if !stream.Created.Equal(f.lastPos.Created) {
 		f.mu.Unlock()
 		return errors.New("it was deleted and recreated")
 	}
-	if idle {
-		read = max(read, f.lastStoredSeq) // all on others' subjects
+	f.setClosedLocked(stream.Config.NoAck)
+	f.pulledSeq = max(f.pulledSeq, saved)
+	read := f.pulledSeq
+	if cursorErr == nil {
+		read = f.advanceLocked(cursor.CachedInfo(), stream)
 	}
-	f.lastStoredSeq, f.pulledSeq = stream.State.LastSeq, max(f.pulledSeq, saved)
-	f.addPurgedLocked(removed)
-	read = max(read, removed)
-	if f.head != nil {
-		read = min(read, f.head.seq-1)
+	if !f.isLive() { // the next process must get what this one has not finished
+		if f.head != nil {
+			read = min(read, f.head.seq-1)
+		}
+		if f.unreportedPurgeCount > 0 || f.streamChangeReason != "" {
+			read = saved
+		}
 	}
-	f.pulledSeq = max(f.pulledSeq, read)
-	unreported := f.unreportedPurgeCount > 0 || f.streamChangeReason != ""
 	f.mu.Unlock()
 
 	config := info.Config
 	config.Metadata = map[string]string{}
 	maps.Copy(config.Metadata, info.Config.Metadata)
 	// Asked last: a record counts as uncommitted before its message is finished.
-	if read > saved && !unreported && !f.source.hasUncommitted.Load() {
+	if read > saved && !f.source.hasUncommitted.Load() {
 		config.Metadata[streams.CheckpointKey] = strconv.FormatUint(read, 10)
 	}
 	if partial.run != "" {
 		config.Metadata[partialCommitKey] = partial.run + ":" + strconv.FormatUint(partial.seq, 10)
 	}
+	if f.source.cfg.Durable != "" {
+		f.warnIfShared(config.Metadata[processKey])
+		config.Metadata[processKey] = f.source.processID
+	}
 	if !maps.Equal(config.Metadata, info.Config.Metadata) {
 		_, err = f.stream.UpdateConsumer(ctx, config)
 	}
+	f.hasSigned = f.hasSigned || err == nil
 	return err
 }
 
-// fetchFinishedSeq returns up to which seq the messages were pulled or acknowledged, and whether none is left for this feed.
-func (f *feed) fetchFinishedSeq(ctx context.Context, durable *jetstream.ConsumerInfo) (seq uint64, idle bool) {
-	if f.usesAcks {
-		return durable.AckFloor.Stream, durable.NumPending == 0 && durable.NumAckPending == 0
+// warnIfShared warns, once, of a process that has saved the checkpoint after this one. A predecessor that has ended
+// does not do that, even if it was killed.
+func (f *feed) warnIfShared(process string) {
+	known := process == "" || process == f.source.processID || process == f.otherProcess
+	if f.hasSigned && !known {
+		f.otherProcess = process
+		f.source.cfg.Diagnostics.Warn("another process is reading with the same durable name, so each may miss records: "+
+			"give each its own name, or share the work in a group", "stream", f.name, "consumer", f.durableName)
 	}
-	f.mu.Lock()
-	seq, name, pulled := f.pulledSeq, f.cursor.ephemeralName, f.cursor.pulledCount
-	f.mu.Unlock()
-	c, err := f.stream.Consumer(ctx, name)
-	return seq, err == nil && c.CachedInfo().NumPending == 0 && c.CachedInfo().Delivered.Consumer == pulled
 }
 
-// stopDurable naks the current message, so that the next process need not wait for it.
-func (f *feed) stopDurable(ctx context.Context) {
-	if f.durableName != "" {
-		f.mu.Lock()
-		c := f.cursor
-		f.mu.Unlock()
-		c.messages.Stop()
+// stop deletes the cursor's own consumer. A durable feed saves its checkpoint first, and naks the current message so
+// that the next process need not wait for it.
+func (f *feed) stop(ctx context.Context) {
+	c := f.currentCursor()
+	c.messages.Stop()
+	if !f.isLive() {
 		_ = f.saveCheckpoint(ctx, runSeq{})
 		_ = f.sendAck(jetstream.Msg.Nak)
+	}
+	if c.ephemeralName != "" {
+		f.deleteConsumer(ctx, c.ephemeralName)
 	}
 }

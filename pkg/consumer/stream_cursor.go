@@ -2,6 +2,7 @@ package consumer
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"strconv"
@@ -22,16 +23,20 @@ const (
 	prefetch = 16
 	// heartbeatInterval is the interval of an idle stream's heartbeats. Two missed ones end a cursor.
 	heartbeatInterval = 2 * time.Second
+	// liveThreshold is how long the server keeps the consumer of a live reader that it does not hear from.
+	liveThreshold = 30 * time.Second
 )
 
 // A pullCursor reads through one consumer of the server, until anything is wrong or the connection is made again. The
 // ordered consumer of nats.go will not do: it resumes by seq in whatever stream has the name by then.
 type pullCursor struct {
-	ephemeralName string // of a consumer without acknowledgements; "": it is the durable one
+	ephemeralName string // of a consumer that ends with the cursor; "": it is the durable one
 	messages      jetstream.MessagesContext
 	ctx           context.Context
 	cancel        context.CancelFunc
-	pulledCount   uint64 // messages; only pull changes it, under feed.mu
+	pulledCount   uint64      // messages; only pull changes it, under feed.mu
+	checkedCount  uint64      // no purge lies before any of so many messages; owned by pull
+	waiting       waitingPull // guarded by feed.mu
 }
 
 func (c *pullCursor) next() (jetstream.Msg, *jetstream.MsgMetadata, error) {
@@ -82,18 +87,19 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from star
 		}
 		from.afterSeq, from.time = max(from.afterSeq, saved), time.Time{}
 	}
-	var purged uint64
-	if f.checksForPurge || f.durableName != "" {
-		purged = removed - min(removed, from.afterSeq)
-	}
+	purged := removed - min(removed, from.afterSeq)
 	from.afterSeq = max(from.afterSeq, removed, resumeAfterSeq(consumer))
 	batch := 1 // what one member holds no other can have
 	if !f.usesAcks {
-		consumer, err = f.createEphemeral(ctx, info, f.consumerConfig(from))
+		consumer, err = f.createCursorConsumer(ctx, info, from)
 		if err != nil {
 			return err
 		}
-		batch, c.ephemeralName, from.afterSeq = prefetch, consumer.CachedInfo().Name, max(from.afterSeq, resumeAfterSeq(consumer))
+		batch, c.ephemeralName = prefetch, consumer.CachedInfo().Name
+		if !from.time.IsZero() { // otherwise the server has skipped only what was purged meanwhile, which is a gap
+			from.afterSeq = max(from.afterSeq, resumeAfterSeq(consumer))
+			f.warnIfSincePurged()
+		}
 	}
 	// The consumer goes away with its stream. But it may be of a stream that was made after info.
 	if current, err := f.fetchStreamInfo(ctx); err != nil {
@@ -130,6 +136,22 @@ func resumeAfterSeq(c jetstream.Consumer) uint64 {
 	return c.CachedInfo().Delivered.Stream
 }
 
+// createCursorConsumer makes a consumer that ends with its cursor. That of a live reader also holds the checkpoint. Its
+// acknowledgements cause no redelivery: they keep the server from deleting it while the reader takes its time.
+func (f *feed) createCursorConsumer(
+	ctx context.Context, info *jetstream.StreamInfo, from startPoint,
+) (jetstream.Consumer, error) {
+	c := f.consumerConfig(from)
+	if !f.isLive() {
+		return f.createEphemeral(ctx, info, c)
+	}
+	c.Durable, c.MemoryStorage, c.Replicas = "live-"+rand.Text(), true, 1
+	c.AckPolicy, c.AckWait, c.MaxDeliver = jetstream.AckExplicitPolicy, ackWait, 1
+	c.InactiveThreshold = streams.ClampInactiveThreshold(info.Config, liveThreshold)
+	c.Metadata = map[string]string{streams.LiveKey: "true", streams.CheckpointKey: strconv.FormatUint(from.afterSeq, 10)}
+	return f.stream.CreateConsumer(ctx, c)
+}
+
 // createEphemeral makes a consumer that keeps nothing on the disk and gives every message once.
 func (f *feed) createEphemeral(ctx context.Context, info *jetstream.StreamInfo, c jetstream.ConsumerConfig) (jetstream.Consumer, error) {
 	c.AckPolicy, c.MemoryStorage, c.Replicas = jetstream.AckNonePolicy, true, 1
@@ -156,6 +178,9 @@ func (f *feed) ensureDurable(ctx context.Context, from startPoint) (jetstream.Co
 		if exclusive {
 			// One at a time: what is unread when a process ends comes again before anything newer.
 			want.MaxAckPending = 1
+		}
+		if !from.time.IsZero() {
+			f.warnIfSincePurged()
 		}
 		c, err = f.stream.CreateConsumer(ctx, want)
 		if errors.Is(err, jetstream.ErrConsumerExists) { // another member was quicker

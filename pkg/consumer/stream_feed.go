@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -16,21 +15,22 @@ import (
 
 // A feed is one stream, read a message at a time.
 type feed struct {
-	source         *streamSource
-	name           string
-	subject        string
-	durableName    string // the name under which the server keeps the position; "": none
-	usesAcks       bool   // messages come through the durable consumer, and are acknowledged
-	checksForPurge bool   // a skipped seq is checked for a purge at once
-	partialCommit  runSeq // what the previous process has committed beyond its checkpoint
-	stream         jetstream.Stream
-	ctx            context.Context
-	cancel         context.CancelFunc
+	source        *streamSource
+	name          string
+	subject       string
+	durableName   string // the name under which the server keeps the position; "": none
+	usesAcks      bool   // messages come through the durable consumer, and are acknowledged
+	partialCommit runSeq // what the previous process has committed beyond its checkpoint
+	stream        jetstream.Stream
+	ctx           context.Context
+	cancel        context.CancelFunc
 
 	locator streams.ResumeLocator // owned by pull
 
 	durableLock   chan struct{} // held while the durable consumer is changed
 	lastStoredSeq uint64        // the stream's last seq at the previous checkpoint; guarded by durableLock
+	hasSigned     bool          // the durable consumer has had our processKey; likewise
+	otherProcess  string        // the last one that we warned of; likewise
 
 	mu                   sync.Mutex
 	cursor               *pullCursor
@@ -40,6 +40,8 @@ type feed struct {
 	pulledSeq            uint64           // every seq up to here was pulled, is not for us, or counts as purged
 	unreportedPurgeCount uint64           // purged messages not yet reported to the reader
 	streamChangeReason   string           // why the stream is not the one that was read, until that is reported
+	closed               bool             // the collector has switched to direct delivery
+	closeUnreported      bool             // the reader has yet to get the gap for that
 	err                  error
 }
 
@@ -70,7 +72,6 @@ func (s *streamSource) newFeed(ctx context.Context, st jetstream.Stream, fromSta
 		f.subject = s.cfg.partitionedSubject()
 	}
 	f.usesAcks = f.durableName != "" && !s.cfg.ManualCommit
-	f.checksForPurge = s.cfg.Durable != "" || f.durableName == "" && slices.Equal(info.Config.Subjects, []string{f.subject})
 	from := startPoint{isFirstAttach: true}
 	switch {
 	case fromStart:
@@ -84,19 +85,12 @@ func (s *streamSource) newFeed(ctx context.Context, st jetstream.Stream, fromSta
 		f.cancel()
 		return nil, err
 	}
-	if f.durableName != "" {
-		s.goroutines.Go(f.checkpointLoop)
-	}
+	s.goroutines.Go(f.checkpointLoop)
 	return f, nil
 }
 
-// addPurgedLocked counts what the stream has removed beyond pulledSeq.
-func (f *feed) addPurgedLocked(removed uint64) {
-	if removed > f.pulledSeq {
-		f.unreportedPurgeCount, f.pulledSeq = f.unreportedPurgeCount+removed-f.pulledSeq, removed
-		f.source.notify()
-	}
-}
+// isLive reports whether the feed's position ends with this process.
+func (f *feed) isLive() bool { return f.durableName == "" }
 
 // poll returns the feed's next message, or the gap before it, or neither while it is being pulled.
 func (f *feed) poll() (*pulledMessage, *Gap, error) {
@@ -110,30 +104,31 @@ func (f *feed) poll() (*pulledMessage, *Gap, error) {
 		f.unreportedPurgeCount = 0
 		return nil, &Gap{Err: fmt.Errorf("up to %d batches were purged from stream %s before this consumer read them", n, f.name)}, nil
 	}
+	if f.closeUnreported {
+		f.closeUnreported = false
+		return nil, &Gap{Err: closedStreamError(f.name)}, nil
+	}
+	f.startPullLocked()
+	return f.head, nil, f.err
+}
+
+func (f *feed) startPullLocked() {
 	if f.head == nil && f.err == nil && !f.pulling {
 		f.pulling = true
 		go f.pull(f.cursor)
 	}
-	return f.head, nil, f.err
 }
 
 // pull fetches the next message. After any error it rechecks the stream before it continues.
 func (f *feed) pull(c *pullCursor) {
 	defer f.source.notify()
-	m, meta, err := c.next()
+	m, meta, err := f.nextChecked(c)
 	for err != nil {
 		c, err = f.reattach(c)
 		if err != nil {
 			break
 		}
-		m, meta, err = c.next()
-	}
-	var removed uint64
-	if err == nil && f.checksForPurge && meta.Sequence.Stream > f.lastPulledSeq()+1 {
-		removed = meta.Sequence.Stream - 1
-		if info, err := f.fetchStreamInfo(f.ctx); err == nil {
-			removed = min(removed, streams.LastRemovedSeq(info.State)) // the rest is on others' subjects
-		}
+		m, meta, err = f.nextChecked(c)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -141,7 +136,6 @@ func (f *feed) pull(c *pullCursor) {
 	if err != nil {
 		return
 	}
-	f.addPurgedLocked(removed)
 	f.head = &pulledMessage{Msg: m, message: messageOf(m.Subject(), m.Headers(), m.Data(), meta.Timestamp), seq: meta.Sequence.Stream}
 	f.lastPos.Seq, f.lastPos.Time, c.pulledCount = f.head.seq, meta.Timestamp, meta.Sequence.Consumer
 	if f.source.cfg.Group == "" { // a group advances by its checkpoint
@@ -149,10 +143,10 @@ func (f *feed) pull(c *pullCursor) {
 	}
 }
 
-func (f *feed) lastPulledSeq() uint64 {
+func (f *feed) currentCursor() *pullCursor {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.pulledSeq
+	return f.cursor
 }
 
 func (f *feed) fetchStreamInfo(ctx context.Context) (*jetstream.StreamInfo, error) {
@@ -182,7 +176,7 @@ func (f *feed) sendAck(send func(jetstream.Msg) error) error {
 	f.mu.Lock()
 	head := f.head
 	f.mu.Unlock()
-	if head == nil || !f.usesAcks {
+	if head == nil || f.source.cfg.ManualCommit {
 		return nil
 	}
 	return send(head.Msg)

@@ -12,6 +12,8 @@
 //	deadlines_test.go guarantees of the kind "within a second"
 //	outage_test.go    what an outage of the server costs a job
 //	timeouts_test.go  pings, heartbeats, leases and other timeouts
+//	consumers_test.go what the stream retains for consumers, and what they report
+//	consumers_model_test.go  the same under random faults, against a model
 package sim
 
 import (

@@ -41,6 +41,10 @@ func IsPartitioned(c jetstream.StreamConfig) bool {
 // cannot be used for that: the server advances it on a purge, which hides the loss.
 const CheckpointKey = "logbraid-read"
 
+// LiveKey is the metadata key that marks the consumer of a live reader, which has neither Durable nor Group. It is
+// durable in form, so that a collector of any release retains what follows its checkpoint, but it ends with its reader.
+const LiveKey = "logbraid-live"
+
 // Checkpoint returns a durable consumer's checkpoint, if it keeps one.
 func Checkpoint(c *jetstream.ConsumerInfo) (seq uint64, ok bool) {
 	seq, err := strconv.ParseUint(c.Config.Metadata[CheckpointKey], 10, 64)

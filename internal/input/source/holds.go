@@ -1,9 +1,9 @@
 package source
 
 import (
-	"cmp"
+	"fmt"
 	"math"
-	"strconv"
+	"slices"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/streams"
 )
 
-// purgeHolds tracks the durable consumers that hold back the purge. Unlike a collector, a reader must never cause backpressure on
+// purgeHolds tracks the readers that hold back the purge. Unlike a collector, a reader must never cause backpressure on
 // the workers, so it can hold at most three quarters of the stream. Owned by purgeLoop.
 type purgeHolds struct {
 	activity        map[string]consumerActivity // by name
@@ -19,59 +19,116 @@ type purgeHolds struct {
 	overrunReported map[string]bool             // reported as losing messages
 	purgedSeq       uint64                      // where the last purge ended
 	previousSeq     uint64                      // our log's position in the previous round
+	live            []jetstream.ConsumerInfo    // of the live readers that have not timed out
 }
 
-// liveReaderGrace is how long one of several streams retains messages for a live reader, which needs time to discover a new stream,
-// and may be waiting for another one.
-const liveReaderGrace = 10 * time.Second
+const (
+	// discoveryGrace is how long a new stream retains everything, so that running readers can find it.
+	discoveryGrace = 10 * time.Second
+	// liveReaderTimeout is how long a reader that is not durable holds the purge without a sign of life.
+	liveReaderTimeout = time.Minute
+)
 
-// updateHolds refreshes s.holds, and returns the first seq that a durable consumer still needs. at is our log's position.
+// isReader reports whether a consumer belongs to a reader, as opposed to a collector.
+func isReader(c *jetstream.ConsumerInfo) bool {
+	return c.Config.Description != consumerDescription && c.Config.Metadata[positionSeqKey] == ""
+}
+
+// isLive reports whether a consumer belongs to a live reader that keeps a checkpoint.
+func isLive(c *jetstream.ConsumerInfo) bool { return c.Config.Metadata[streams.LiveKey] != "" }
+
+// isDurable reports whether a consumer's reader resumes after a restart.
+func isDurable(c *jetstream.ConsumerInfo) bool {
+	return c.Config.Durable != "" && c.Config.AckPolicy != jetstream.AckNonePolicy && !isLive(c)
+}
+
+// updateHolds refreshes s.holds, and returns the first seq that a reader still needs. at is our log's position.
 func (s *Stream) updateHolds(info *jetstream.StreamInfo, consumers []*jetstream.ConsumerInfo, at uint64) uint64 {
 	from := uint64(math.MaxUint64)
-	next := purgeHolds{activity: map[string]consumerActivity{}, firstUnread: map[string]uint64{}, overrunReported: map[string]bool{}, purgedSeq: s.holds.purgedSeq, previousSeq: at}
+	next := purgeHolds{
+		activity:        map[string]consumerActivity{},
+		firstUnread:     map[string]uint64{},
+		overrunReported: map[string]bool{},
+		purgedSeq:       s.holds.purgedSeq,
+		previousSeq:     at,
+	}
 	multiStream := streams.BaseName(s.Name) != s.Name
 	s.mu.Lock()
-	replaced := time.Since(s.replacedAt) < liveReaderGrace // live readers have yet to find the new stream
+	replaced := time.Since(s.replacedAt) < discoveryGrace
 	s.mu.Unlock()
-	if replaced || multiStream && info.TimeStamp.Sub(info.Created) < liveReaderGrace {
+	if replaced || multiStream && info.TimeStamp.Sub(info.Created) < discoveryGrace {
 		from = 0
 	}
-	for _, c := range consumers {
-		liveReader := c.Config.Durable == "" && c.Config.Description != consumerDescription
-		if multiStream && liveReader && info.TimeStamp.Sub(*cmp.Or(c.Delivered.Last, &c.Created)) < liveReaderGrace {
-			from = min(from, c.Delivered.Stream+1)
-		}
-		if c.Config.Durable == "" || c.Config.AckPolicy == jetstream.AckNonePolicy {
+	for _, c := range slices.Concat(consumers, s.holds.vanishedReaders(consumers)) {
+		if !isReader(c) {
 			continue
 		}
-		read, ok := streams.Checkpoint(c)
-		if !ok { // a consumer of an earlier release, or of another client
-			read = c.AckFloor.Stream
-			caughtUp := c.NumPending == 0 && c.NumAckPending == 0
-			countsValid := !c.TimeStamp.IsZero() && (c.Cluster == nil || c.Cluster.Leader != "")
-			if caughtUp && countsValid {
-				read = max(read, s.holds.previousSeq) // not at: the server counts pending messages a moment after it stores them
-			}
+		read := s.holds.lastReadSeq(c)
+		next.activity[c.Name] = s.holds.lastActivity(c, read >= at)
+		timeout, reported := s.AbsenceTimeout, s.holds.overrunReported[c.Name]
+		if !isDurable(c) {
+			timeout, reported = liveReaderTimeout, true // its loss concerns only itself
 		}
-		// A purge moves the ack floor too. So a consumer counts as alive only if it gets deliveries, saves a checkpoint, or has
-		// nothing to read.
-		seen := s.holds.activity[c.Name]
-		if activity := strconv.FormatUint(c.Delivered.Consumer, 10) + " " + c.Config.Metadata[streams.CheckpointKey]; activity != seen.fingerprint || read >= at {
-			seen = consumerActivity{fingerprint: activity, changedAt: time.Now()}
-		}
-		next.activity[c.Name] = seen
-		if time.Since(seen.changedAt) > s.AbsenceTimeout {
+		if time.Since(next.activity[c.Name].changedAt) > timeout {
 			next.overrunReported[c.Name] = true
-			if !s.holds.overrunReported[c.Name] {
-				s.warnOverrun(c.Name, "it has read nothing for "+s.AbsenceTimeout.String())
+			if !reported {
+				s.warnOverrun(c.Name, "it has read nothing for "+timeout.String())
 			}
 			continue
 		}
 		from, next.firstUnread[c.Name] = min(from, read+1), read+1
-		next.overrunReported[c.Name] = s.holds.overrunReported[c.Name] && read+1 < next.purgedSeq
+		next.overrunReported[c.Name] = !isDurable(c) || reported && read+1 < next.purgedSeq
+		if isLive(c) {
+			next.live = append(next.live, *c)
+		}
 	}
 	s.holds = next
 	return from
+}
+
+// vanishedReaders returns the live readers that are no longer listed. They keep their hold until they time out, since
+// a reader replaces its consumer after a reconnect, and a restarted server has forgotten it.
+func (h *purgeHolds) vanishedReaders(listed []*jetstream.ConsumerInfo) (vanished []*jetstream.ConsumerInfo) {
+	for _, c := range h.live {
+		if !slices.ContainsFunc(listed, func(other *jetstream.ConsumerInfo) bool { return other.Name == c.Name }) {
+			c.TimeStamp = time.Time{} // a last activity, so that an outage of the server does not use up the timeout
+			vanished = append(vanished, &c)
+		}
+	}
+	return vanished
+}
+
+// lastReadSeq returns the seq up to which a reader needs no message.
+func (h *purgeHolds) lastReadSeq(c *jetstream.ConsumerInfo) uint64 {
+	if read, ok := streams.Checkpoint(c); ok {
+		return read
+	}
+	// A consumer of an earlier release, or of another client.
+	read := c.AckFloor.Stream
+	if !isDurable(c) {
+		read = c.Delivered.Stream
+	}
+	caughtUp := c.NumPending == 0 && c.NumAckPending == 0
+	countsValid := !c.TimeStamp.IsZero() && (c.Cluster == nil || c.Cluster.Leader != "")
+	if caughtUp && countsValid {
+		// Not our current position: the server counts pending messages a moment after it stores them.
+		read = max(read, h.previousSeq)
+	}
+	return read
+}
+
+// lastActivity returns a reader's last sign of life. A purge moves the ack floor too. So a consumer counts as alive
+// only if it gets deliveries, saves a checkpoint, or has nothing to read. That of a live reader is alive as long as the
+// server reports on it.
+func (h *purgeHolds) lastActivity(c *jetstream.ConsumerInfo, caughtUp bool) consumerActivity {
+	fingerprint := fmt.Sprint(c.Delivered.Consumer, " ", c.Config.Metadata[streams.CheckpointKey])
+	if isLive(c) {
+		fingerprint, caughtUp = c.TimeStamp.String(), false
+	}
+	if seen := h.activity[c.Name]; seen.fingerprint == fingerprint && !caughtUp {
+		return seen
+	}
+	return consumerActivity{fingerprint: fingerprint, changedAt: time.Now()}
 }
 
 // nextHoldAfter returns the lowest seq above first from which a consumer needs the stream.

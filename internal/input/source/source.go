@@ -11,7 +11,7 @@
 //	config.go      the stream's settings
 //	read.go        reading it from the collector's own position
 //	purge.go       purging committed messages
-//	holds.go       retaining what durable consumers have not read
+//	holds.go       retaining what readers have not read
 //	stall.go       detecting that the stream has stalled
 //	refusals.go    detecting that it stores nothing although workers publish
 //	positions.go   several collectors on one stream; finding a log's position in it

@@ -1,0 +1,133 @@
+package consumer
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/internal/broker/streams"
+)
+
+// The server skips purged messages as silently as those on other subjects, and does not say whose they were. So a feed
+// moves its position over other subjects while they are still stored, and the collector purges only behind its
+// checkpoint. A purge beyond the position is then a gap.
+
+// A waitingPull records that the server had nothing left for a feed, and held its request for more. The server sends
+// the next matching message at once then, so whatever it skips before that one is on other subjects.
+type waitingPull struct {
+	seenAt    time.Time
+	delivered uint64 // messages until then
+}
+
+// covers reports whether a request was waiting after so many deliveries. An old observation does not count: the request
+// of a suspended process expires.
+func (w waitingPull) covers(delivered uint64) bool {
+	return w.delivered == delivered && time.Since(w.seenAt) < 2*heartbeatInterval
+}
+
+// nextChecked returns the cursor's next message, and counts what was purged before it.
+func (f *feed) nextChecked(c *pullCursor) (jetstream.Msg, *jetstream.MsgMetadata, error) {
+	m, meta, err := c.next()
+	if err != nil || f.source.cfg.Group != "" { // a member skips what the others get
+		return m, meta, err
+	}
+	f.mu.Lock()
+	skipped := meta.Sequence.Stream > f.pulledSeq+1 && !c.waiting.covers(meta.Sequence.Consumer-1)
+	f.mu.Unlock()
+	if skipped && meta.Sequence.Consumer > c.checkedCount {
+		err = f.countPurgedBefore(c, meta.Sequence.Stream)
+	}
+	return m, meta, err
+}
+
+// countPurgedBefore counts the purged messages between the feed's position and seq. If there are none, the answer holds
+// for all prefetched messages, which saves a round trip for each.
+func (f *feed) countPurgedBefore(c *pullCursor, seq uint64) error {
+	ctx, cancel := context.WithTimeout(c.ctx, requestTimeout)
+	defer cancel()
+	var delivered uint64
+	if c.ephemeralName != "" {
+		if consumer, err := f.stream.Consumer(ctx, c.ephemeralName); err == nil {
+			delivered = consumer.CachedInfo().Delivered.Consumer
+		}
+	}
+	info, err := f.fetchStreamInfo(ctx)
+	if err != nil {
+		return err
+	}
+	removed := streams.LastRemovedSeq(info.State)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if removed <= seq {
+		c.checkedCount = delivered
+	}
+	f.addPurgedLocked(min(removed, seq-1))
+	return nil
+}
+
+// advanceLocked moves the position as far as the cursor's consumer shows that nothing is left to read, and counts what
+// was purged beyond it. It returns the seq up to which every message is accounted for. stream must be newer than
+// consumer, so that it shows any purge that has emptied the consumer or moved its ack floor.
+func (f *feed) advanceLocked(consumer *jetstream.ConsumerInfo, stream *jetstream.StreamInfo) uint64 {
+	c, delivered := f.cursor, consumer.Delivered.Consumer
+	read, idle := f.pulledSeq, consumer.NumPending == 0
+	if f.usesAcks {
+		read, idle = consumer.AckFloor.Stream, idle && consumer.NumAckPending == 0
+	} else if delivered != c.pulledCount {
+		return read // prefetched messages are not lost in a purge; nextChecked looks between them
+	}
+	if idle {
+		// The rest is on other subjects. Not up to the current end: the server counts a message after it stores it.
+		read = max(read, f.lastStoredSeq)
+	}
+	if !c.waiting.covers(delivered) {
+		removed := streams.LastRemovedSeq(stream.State)
+		f.addPurgedLocked(removed)
+		read = max(read, removed)
+	}
+	filtered := f.subject != f.source.cfg.Prefix+".>"
+	waiting := idle && f.pulling && consumer.NumWaiting > 0
+	if filtered && waiting {
+		c.waiting = waitingPull{seenAt: time.Now(), delivered: delivered}
+	}
+	f.lastStoredSeq, f.pulledSeq = stream.State.LastSeq, max(f.pulledSeq, read)
+	return read
+}
+
+// addPurgedLocked counts what the stream has removed beyond pulledSeq.
+func (f *feed) addPurgedLocked(removed uint64) {
+	if removed > f.pulledSeq {
+		f.unreportedPurgeCount, f.pulledSeq = f.unreportedPurgeCount+removed-f.pulledSeq, removed
+		f.source.notify()
+	}
+}
+
+// setClosedLocked arranges one gap each time that the stream is closed. The feed stays, since it may be opened again.
+func (f *feed) setClosedLocked(closed bool) {
+	if closed && !f.closed {
+		f.closeUnreported = true
+		f.source.notify()
+	}
+	f.closed = closed
+}
+
+func closedStreamError(name string) error {
+	return fmt.Errorf("stream %s accepts no records: the collector has switched to direct delivery; "+
+		"set LOGBRAID_DELIVERY=direct here, too", name)
+}
+
+// warnIfSincePurged warns if a new feed's stream may have purged records from Config.Since on.
+func (f *feed) warnIfSincePurged() {
+	state := f.stream.CachedInfo().State
+	keptFrom := state.FirstTime
+	if state.Msgs == 0 {
+		keptFrom = state.LastTime
+	}
+	if streams.LastRemovedSeq(state) > 0 && f.source.cfg.Since.Before(keptFrom) {
+		f.source.cfg.Diagnostics.Warn("the stream does not reach back to the start time: "+
+			"read the log directory for older records, or raise the collector's LOGBRAID_STREAM_KEEP",
+			"stream", f.name, "kept_from", keptFrom)
+	}
+}
