@@ -40,6 +40,7 @@ type Consumer struct {
 	// readMu is held by the loop, except while its body runs, and by Commit.
 	readMu  sync.Mutex
 	matcher *filter.Matcher
+	parser  *parser
 	current item // what is left of the current item
 }
 
@@ -66,7 +67,13 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Consumer{source: s, matcher: newMatcher(cfg), durable: cfg.Durable != "", manualCommit: cfg.ManualCommit}, nil
+	return &Consumer{
+		source:       s,
+		durable:      cfg.Durable != "",
+		manualCommit: cfg.ManualCommit,
+		matcher:      newMatcher(cfg),
+		parser:       newParser(),
+	}, nil
 }
 
 // Records yields records as they arrive. It stops when ctx ends, at the end of a directory that is not followed, or
@@ -130,7 +137,7 @@ func (c *Consumer) yieldCurrent(ctx context.Context, yield func(record.Record, e
 		if !c.matcher.Match(line) {
 			continue
 		}
-		rec, err := record.Parse(line)
+		rec, err := c.parser.parse(line)
 		if err != nil {
 			err = &Gap{Identity: c.current.run.id, Err: err}
 		}
@@ -185,12 +192,12 @@ func (c *Consumer) nextLine() ([]byte, *Gap) {
 	end := bytes.IndexByte(c.current.lines, '\n')
 	line := c.current.lines[:end:end]
 	if c.current.run.id.Run != "" {
-		tail, _ := jsonline.ScanTrailer(line)
+		seq, _, _ := jsonline.ScanSeq(line)
 		before := c.current.prevSeq
-		c.current.prevSeq = tail.Seq
-		if missing := tail.Seq - before - 1; missing > 0 {
-			c.current.prevSeq = tail.Seq - 1
-			return nil, &Gap{Identity: c.current.run.id, First: before + 1, Last: tail.Seq - 1, Dropped: missing}
+		c.current.prevSeq = seq
+		if missing := seq - before - 1; missing > 0 {
+			c.current.prevSeq = seq - 1
+			return nil, &Gap{Identity: c.current.run.id, First: before + 1, Last: seq - 1, Dropped: missing}
 		}
 	}
 	c.current.lines = c.current.lines[end+1:]

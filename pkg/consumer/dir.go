@@ -30,6 +30,7 @@ type dirReader struct {
 	// Owned by the loop under way.
 	job                string // with UntilEnd: its ID, which later loops keep
 	matcher            *filter.Matcher
+	parser             *parser
 	hints              *filter.Hints // nil once a record has matched, or they were given
 	trailerScanner     jsonline.TrailerScanner
 	logIsUnfiltered    bool            // the file gets every record of a run, so a seq that it lacks is a gap
@@ -71,7 +72,7 @@ func newDirReader(cfg Config) (*dirReader, error) {
 	if err != nil && !(cfg.waitsForLog() && errors.Is(err, reader.ErrNoLog)) {
 		return nil, err
 	}
-	d := &dirReader{cfg: cfg, matcher: newMatcher(cfg), hints: filter.NewHints(cfg.filter()),
+	d := &dirReader{cfg: cfg, matcher: newMatcher(cfg), parser: newParser(), hints: filter.NewHints(cfg.filter()),
 		reportedNotices: map[string]bool{}, noticesSinceRecord: map[string]bool{}}
 	d.checkpoint, err = openCheckpoint(cfg, source.Dir)
 	if err != nil {
@@ -148,7 +149,7 @@ func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
 	// The filter is applied here, since gaps show only among all records.
 	req := reader.Request{
 		Job: cmp.Or(d.job, d.cfg.Job), JobApps: d.cfg.Filter.Apps, UntilJobEnd: d.cfg.UntilEnd,
-		Committed: true, From: d.checkpoint.Cursor, SkipTo: d.cfg.Since, Prefilter: f,
+		Committed: true, From: d.checkpoint.Cursor, SkipTo: d.cfg.Since, Prefilter: f, Checker: d.parser.picker,
 	}
 	if req.From.HeadHash != 0 {
 		req.SkipTo = time.Time{}
@@ -232,7 +233,7 @@ func (d *dirReader) handleResult(f reader.Result, out deliverFunc) (err error) {
 	d.current = checkpointStep{f.Cursor, append(d.current.run[:0], run...), max(last, seq), true}
 	isNew := seq > last || seq == 0
 	if isNew && !f.FailsPrefilter && d.matcher.Match(f.Line) {
-		rec, parseErr := record.Parse(bytes.Clone(f.Line))
+		rec, parseErr := d.parser.parsePicked(bytes.Clone(f.Line))
 		if parseErr != nil {
 			parseErr = &Gap{Err: parseErr}
 		}

@@ -112,7 +112,7 @@ func (r Record) Fields() iter.Seq2[string, json.RawMessage] {
 // Get returns the JSON of a key. Where there is no such key, dots lead into objects:
 // request.status is the status in request.
 func (r Record) Get(key string) (json.RawMessage, bool) {
-	v := jsonline.Lookup(r.Line, key)
+	v := jsonline.Search(r.Line, key)
 	return v, v != nil
 }
 
@@ -127,7 +127,10 @@ func (r Record) Str(key string) (string, bool) {
 
 // Int returns the value of a key that holds an integer, and false for one that does not fit.
 func (r Record) Int(key string) (int64, bool) {
-	v, _ := r.Get(key)
+	v, ok := r.Get(key)
+	if !ok {
+		return 0, false
+	}
 	n, err := strconv.ParseInt(string(v), 10, 64)
 	return n, err == nil
 }
@@ -145,7 +148,7 @@ func (r Record) Float(key string) (float64, bool) {
 // Has reports whether a key has a value, given as a string's text, as a number in any spelling, or as JSON.
 // Numbers are compared exactly, whatever their length.
 func (r Record) Has(key, value string) bool {
-	return jsonline.EqualsText(jsonline.Lookup(r.Line, key), value)
+	return jsonline.EqualsText(jsonline.Search(r.Line, key), value)
 }
 
 // String returns the record as one line of text, as [AppendText] does.

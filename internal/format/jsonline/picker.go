@@ -11,6 +11,8 @@ type Picker struct {
 	needsHead, needsTrailer bool // a wanted name is in that part, so it cannot be skipped
 	trailer                 TrailerScanner
 	keys                    [32]cachedKey // indexed by position in the line
+	head                    Head          // of the last line
+	reachedTrailer          bool          // the fast path read the last line up to its trailer
 }
 
 // NewPicker returns a Picker for the named fields.
@@ -28,12 +30,28 @@ func NewPicker(names ...string) *Picker {
 	return p
 }
 
+// NewBodyPicker returns a Picker that skips the head and the trailer whatever the names are. The caller gets those from
+// [Picker.Ends].
+func NewBodyPicker(names ...string) *Picker {
+	p := NewPicker(names...)
+	p.needsHead, p.needsTrailer = false, false
+	return p
+}
+
+// Ends returns the head and the trailer that the last Pick skipped, until the next one. It reports true only for a line
+// in the collector's layout that is valid JSON throughout.
+func (p *Picker) Ends() (*Head, *Trailer, bool) {
+	return &p.head, &p.trailer.Trailer, p.reachedTrailer && p.trailer.isValid()
+}
+
 // Pick sets Values, and reports whether line is one JSON object. If it skips the trailer, it checks only the trailer's shape.
 func (p *Picker) Pick(line []byte) bool {
 	names, values := p.names, p.Values
 	clear(values)
 	at, n, stop := 0, 0, -1
-	if head, ok := ScanHead(line); !ok {
+	head, ok := ScanHead(line)
+	p.head, p.reachedTrailer = head, false
+	if !ok {
 		return lookupRest(Scanner{Data: line}, names, values)
 	} else if !p.needsHead {
 		at, n = head.RestOffset, 1
@@ -69,6 +87,7 @@ func (p *Picker) Pick(line []byte) bool {
 		}
 		at = end
 	}
+	p.reachedTrailer = true
 	return true
 }
 

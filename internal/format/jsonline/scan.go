@@ -127,6 +127,7 @@ func ScanTrailer(line []byte) (Trailer, bool) {
 type TrailerScanner struct {
 	Trailer        // of the last line; valid until the next call
 	cached  []byte // that line's bytes from ,"app": through ,"seq":
+	valid   bool   // isValid has accepted cached
 }
 
 // Scan is like ScanTrailer, for a line without its newline.
@@ -142,10 +143,19 @@ func (s *TrailerScanner) Scan(line []byte) bool {
 		}
 		end := append(s.cached[:0], line[t.Start:]...)
 		s.Trailer, _ = ScanTrailer(end)
-		s.cached = end[:at-t.Start]
+		s.cached, s.valid = end[:at-t.Start], false
 	}
 	s.Seq, s.Start = seq, at-len(s.cached)
 	return true
+}
+
+// isValid reports whether the strings of the last trailer are valid JSON. Scan checks only its shape.
+func (s *TrailerScanner) isValid() bool {
+	for fields := (Scanner{Data: s.cached, Count: 1}); !s.valid && fields.ErrText == ""; {
+		_, _, ok := fields.Next()
+		s.valid = ok && fields.Offset == len(s.cached)-len(`,"seq":`)
+	}
+	return s.valid
 }
 
 // ScanSeq reads the number before the closing brace at the end of line, and returns it and its offset.

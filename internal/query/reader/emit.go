@@ -27,7 +27,6 @@ type emitter struct {
 	Request
 	resultSink
 	matcher       *filter.Matcher
-	checker       jsonline.Picker
 	seen          *seenSet // nil if no line can be read twice
 	cursor        Cursor   // after the current line
 	matchesToSkip int      // matches to skip first
@@ -43,6 +42,9 @@ type emitter struct {
 
 func newEmitter(req Request, out resultSink) *emitter {
 	s := &emitter{Request: req, resultSink: out, matcher: filter.NewMatcher(req.Filter), remaining: -1}
+	if s.Checker == nil {
+		s.Checker = new(jsonline.Picker)
+	}
 	if out.wait != nil && !req.Committed {
 		s.seen = newSeenSet(maxTrackedRuns)
 	}
@@ -77,7 +79,7 @@ func (s *emitter) matches(line []byte) bool {
 // validate validates the whole of a line that is about to be shown, and counts an invalid one. Checking the ends is not enough:
 // a torn line joined to the next one starts and ends like a record.
 func (s *emitter) validate(line []byte) bool {
-	if s.skipValidation || s.Throttled || s.checker.Pick(line) {
+	if s.skipValidation || s.Throttled || s.Checker.Pick(line) {
 		return true
 	}
 	s.skipped.invalid++

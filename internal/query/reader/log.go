@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -143,6 +144,9 @@ type Request struct {
 	// Prefilter is a prefilter for a caller that needs every record and does its own matching. It omits nothing and only sets
 	// Result.FailsPrefilter.
 	Prefilter filter.Filter
+	// Checker, with Committed, validates each record just before it is shown, so the caller finds the record's fields
+	// in it without a second scan. It may be nil.
+	Checker *jsonline.Picker
 
 	ref            Ref  // the record that Log.Around searches for
 	useEstimate    bool // start near an estimate of ref's position
