@@ -5,6 +5,7 @@ import (
 	"io"
 	"log/slog"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/problem"
@@ -139,6 +140,9 @@ func (c Config) problems() problem.List {
 	}
 	if _, err := filter.ParseExpr(c.FilterExpr, time.Now()); err != nil {
 		l.Add("FilterExpr", "", err.Error(), "")
+	}
+	if scheme, _, ok := strings.Cut(c.Dir, "://"); ok && slices.Contains([]string{"nats", "tls", "ws", "wss"}, scheme) {
+		l.Add("Dir", "", "is a URL: set NATS.URL instead", "")
 	}
 	if c.Dir != "" && c.Group != "" {
 		l.Add("Group", c.Group, "needs NATS: leave out Dir", "")

@@ -12,6 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/readahead"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -42,6 +43,9 @@ type Consumer struct {
 	matcher *filter.Matcher
 	parser  *parser
 	current item // what is left of the current item
+
+	window *readahead.Window // nil unless the loop reads a stream ahead of another process
+	rests  []item            // with window: current at first, and after each value that was yielded from it
 }
 
 // Start connects, and returns once the consumer is certain to receive everything that is published from then on, or
@@ -53,15 +57,16 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 		return nil, err
 	}
 	if cfg.Dir != "" {
-		d, err := newDirReader(cfg)
+		d, err := newDirReader(cfg, readahead.FromContext(ctx))
 		if err != nil {
 			return nil, err
 		}
 		return &Consumer{dir: d, durable: cfg.Durable != "", manualCommit: cfg.ManualCommit}, nil
 	}
 	open := newDirectSource
+	var window *readahead.Window
 	if cfg.Delivery == "stream" {
-		open = newStreamSource
+		open, window = newStreamSource, readahead.FromContext(ctx)
 	}
 	s, err := open(ctx, cfg)
 	if err != nil {
@@ -73,6 +78,7 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 		manualCommit: cfg.ManualCommit,
 		matcher:      newMatcher(cfg),
 		parser:       newParser(),
+		window:       window,
 	}, nil
 }
 
@@ -105,7 +111,11 @@ func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] 
 
 // sourceRecords yields what arrives over NATS, item by item.
 func (c *Consumer) sourceRecords(ctx context.Context, yield func(record.Record, error) bool) {
-	for c.yieldCurrent(ctx, yield) {
+	yieldItem := c.yieldCurrent
+	if c.window != nil {
+		yieldItem = c.yieldAhead
+	}
+	for yieldItem(ctx, yield) {
 		next, err := c.source.next(ctx)
 		if err != nil {
 			if ctx.Err() == nil && !c.closed.Load() {

@@ -12,6 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/readahead"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -44,7 +45,7 @@ func (c Config) waitsForLog() bool { return c.Follow && !c.UntilEnd }
 // A checkpointStep moves the checkpoint past one line.
 type checkpointStep struct {
 	to      reader.Cursor
-	run     []byte
+	run     string
 	seq     uint64
 	pending bool
 }
@@ -55,7 +56,7 @@ func (d *dirReader) markLineHandled() error {
 		return nil
 	}
 	d.current.pending = false
-	return d.checkpoint.advance(d.current.to, d.current.run, d.current.seq)
+	return d.checkpoint.advance(d.current)
 }
 
 func (d *dirReader) commit() error {
@@ -67,7 +68,7 @@ func (d *dirReader) commit() error {
 	return errors.Join(err, d.checkpoint.release())
 }
 
-func newDirReader(cfg Config) (*dirReader, error) {
+func newDirReader(cfg Config, window *readahead.Window) (*dirReader, error) {
 	source, err := reader.Locate(cfg.Dir)
 	if err != nil && !(cfg.waitsForLog() && errors.Is(err, reader.ErrNoLog)) {
 		return nil, err
@@ -82,6 +83,10 @@ func newDirReader(cfg Config) (*dirReader, error) {
 		d.hints = nil // finding nothing new is no reason to read the whole log again
 	}
 	d.closeCtx, d.cancel = context.WithCancel(context.Background())
+	if window != nil {
+		d.checkpoint.acked = newAckedProgress(d.checkpoint.progress, window)
+		go d.checkpoint.saveLoop(d.closeCtx)
+	}
 	return d, nil
 }
 
@@ -223,14 +228,17 @@ func (d *dirReader) handleResult(f reader.Result, out deliverFunc) (err error) {
 	if !d.trailerScanner.Scan(f.Line) {
 		d.trailerScanner = jsonline.TrailerScanner{}
 	}
-	run, seq := d.trailerScanner.Run, d.trailerScanner.Seq
+	run, seq := d.current.run, d.trailerScanner.Seq
+	setString(&run, d.trailerScanner.Run)
 	last, broken := d.checkpoint.lastSeq(run, seq)
 	if seq > last+1 && d.logIsUnfiltered && d.cfg.Filter.MatchIdentity(string(d.trailerScanner.App), string(d.trailerScanner.Worker)) {
-		if err := out(record.Record{}, d.gap(last+1, seq-1, broken)); err != nil {
-			return errors.Join(err, d.checkpoint.advance(d.checkpoint.Cursor, run, seq-1))
+		err := out(record.Record{}, d.gap(last+1, seq-1, broken))
+		pastGap := checkpointStep{to: d.checkpoint.Cursor, run: run, seq: seq - 1}
+		if err := errors.Join(err, d.checkpoint.advance(pastGap)); err != nil {
+			return err
 		}
 	}
-	d.current = checkpointStep{f.Cursor, append(d.current.run[:0], run...), max(last, seq), true}
+	d.current = checkpointStep{f.Cursor, run, max(last, seq), true}
 	isNew := seq > last || seq == 0
 	if isNew && !f.FailsPrefilter && d.matcher.Match(f.Line) {
 		rec, parseErr := d.parser.parsePicked(bytes.Clone(f.Line))

@@ -2,6 +2,7 @@ package consumer
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/gofrs/flock"
 
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/query/reader"
@@ -33,6 +35,8 @@ type progress struct {
 	Lines       uint64                  `json:"lines"`   // passed so far
 	LastGapLine uint64                  `json:"break"`   // Lines when part of the log was last found missing
 	Partial     bool                    `json:"partial"` // a run that is not in Runs may have had records before
+
+	dirty bool // changed since it was saved
 }
 
 type runProgress struct {
@@ -49,8 +53,8 @@ type checkpoint struct {
 
 	mu sync.Mutex
 	progress
-	refs    int // the consumer, and its loop
-	dirty   bool
+	refs    int            // the consumer, and its loop
+	acked   *ackedProgress // if not nil, it is saved in place of progress
 	savedAt time.Time
 }
 
@@ -99,8 +103,8 @@ func (c *checkpoint) load() error {
 
 // lastSeq returns the seq up to which a run is accounted for when its record next comes, and whether part of the log may have
 // gone missing since.
-func (c *checkpoint) lastSeq(run []byte, next uint64) (seq uint64, broken bool) {
-	if r := c.Runs[string(run)]; r != nil {
+func (c *checkpoint) lastSeq(run string, next uint64) (seq uint64, broken bool) {
+	if r := c.Runs[run]; r != nil {
 		return r.Seq, r.Line <= c.LastGapLine
 	}
 	if c.Partial {
@@ -115,28 +119,43 @@ func (c *checkpoint) markGap() {
 	c.LastGapLine = c.Lines
 }
 
-func (c *checkpoint) advance(to reader.Cursor, run []byte, seq uint64) error {
+func (c *checkpoint) advance(step checkpointStep) error {
 	c.mu.Lock()
-	r := c.Runs[string(run)]
-	if r == nil {
-		c.evictLocked()
-		r = new(runProgress)
-		c.Runs[string(run)] = r
-	}
-	c.Lines++
-	c.Cursor, *r, c.dirty = to, runProgress{seq, c.Lines}, true
+	c.apply(step)
+	full := c.acked != nil && c.acked.add(step, c.LastGapLine)
 	c.mu.Unlock()
+	if full && c.acked.window.Wait() > 0 {
+		return errStopped
+	}
 	return c.saveIfDue()
 }
 
-// evictLocked forgets the half of a full table that was silent longest.
-func (c *checkpoint) evictLocked() {
-	if len(c.Runs) < maxRuns {
+func (p *progress) apply(step checkpointStep) {
+	r := p.Runs[step.run]
+	if r == nil {
+		p.evict()
+		r = new(runProgress)
+		p.Runs[step.run] = r
+	}
+	p.Lines++
+	p.Cursor, *r, p.dirty = step.to, runProgress{step.seq, p.Lines}, true
+}
+
+// evict forgets the half of a full table that was silent longest.
+func (p *progress) evict() {
+	if len(p.Runs) < maxRuns {
 		return
 	}
-	byAge := slices.SortedFunc(maps.Values(c.Runs), func(a, b *runProgress) int { return cmp.Compare(a.Line, b.Line) })
-	maps.DeleteFunc(c.Runs, func(_ string, r *runProgress) bool { return r.Line < byAge[len(byAge)/2].Line })
-	c.Partial = true
+	byAge := slices.SortedFunc(maps.Values(p.Runs), func(a, b *runProgress) int { return cmp.Compare(a.Line, b.Line) })
+	maps.DeleteFunc(p.Runs, func(_ string, r *runProgress) bool { return r.Line < byAge[len(byAge)/2].Line })
+	p.Partial = true
+}
+
+// saveLoop saves what a slow receiver acknowledges while the loop waits for it.
+func (c *checkpoint) saveLoop(ctx context.Context) {
+	for backoff.Wait(ctx, saveEvery/4) {
+		_ = c.saveIfDue() // the loop's next save reports a failure
+	}
 }
 
 func (c *checkpoint) saveIfDue() error {
@@ -145,21 +164,26 @@ func (c *checkpoint) saveIfDue() error {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if time.Since(c.savedAt) < saveEvery {
+	if c.refs == 0 || time.Since(c.savedAt) < saveEvery {
 		return nil
 	}
 	return c.saveLocked()
 }
 
 func (c *checkpoint) saveLocked() error {
-	if !c.dirty || c.hasUncommitted.Load() {
+	p := &c.progress
+	if c.acked != nil {
+		c.acked.catchUp()
+		p = &c.acked.progress
+	}
+	if !p.dirty || c.hasUncommitted.Load() {
 		return nil
 	}
 	_ = filesystem.MkdirAll(filepath.Dir(c.path), 0o700) // the log may have been removed; saving reports a failure
-	if err := statefile.SaveJSON(c.path, &c.progress, statefile.ModeShared); err != nil {
+	if err := statefile.SaveJSON(c.path, p, statefile.ModeShared); err != nil {
 		return fmt.Errorf("save checkpoint: %w", err)
 	}
-	c.dirty, c.savedAt = false, time.Now()
+	p.dirty, c.savedAt = false, time.Now()
 	return nil
 }
 

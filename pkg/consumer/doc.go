@@ -55,4 +55,5 @@ package consumer
 //	stream_checkpoint.go       the checkpoint, behind which the collector purges
 //	stream_merge.go            merging the streams' messages in order
 //	dir.go, dir_checkpoint.go  reading a log directory, and the checkpoint for that
+//	readahead.go               checkpoints for a loop that passes its records on to another process
 //	deprecated.go              names that are kept for compatibility

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -17,107 +16,137 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/readahead"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/pkg/consumer"
 )
 
-// newReadCommand returns the command that backs logbraid.read. Each line of its output is a record, ["gap", TEXT] or ["hint",
-// TEXT].
+// lastAcksTimeout is how long an interrupted read waits for its input to end. The module writes its last
+// acknowledgements before it sends the signal, but a forked child may keep the pipe open.
+const lastAcksTimeout = 250 * time.Millisecond
+
+// readOptions are the arguments of logbraid.read.
+type readOptions struct {
+	consumer.Config
+	overNATS bool
+	since    string
+	columns  []string
+}
+
+// newReadCommand returns the command that backs logbraid.read. Each line of its output is a record, ["gap", TEXT] or
+// ["hint", TEXT].
 //
-// With --durable it waits for one byte of input after each record and gap, which acknowledges it. If the checkpoint advanced
-// as soon as a line was written, it would skip lines that are still in the pipe. EOF on the input ends a durable read, even
-// while it waits for records, because Windows has no signal for that.
+// With --durable or --group, each byte of input acknowledges one record or gap. The output runs ahead, but the
+// checkpoint does not, or it would skip lines that are still in the pipe. EOF on the input ends a durable read, because
+// Windows has no signal for that. It also ends a read over NATS, even one that still waits for its server.
 func newReadCommand() *cobra.Command {
-	c := &cobra.Command{Use: "read", Short: "Write the records of a log directory", Args: cli.NoArgs}
-	var cfg consumer.Config
-	var since string
-	var names []string
+	c := &cobra.Command{Use: "read", Short: "Write the records of a log", Args: cli.NoArgs}
+	var o readOptions
 	fs := c.Flags()
-	fs.StringVar(&cfg.Dir, "dir", "logs", "the log directory")
-	fs.StringVar(&cfg.FilterExpr, "filter", "", "the records to write")
-	fs.BoolVar(&cfg.Follow, "follow", false, "wait for more records")
-	fs.StringVar(&cfg.Durable, "durable", "", "the name of a checkpoint")
-	fs.StringArrayVar(&names, "column", nil, "a field to write instead of the whole record")
-	fs.StringVar(&since, "since", "", "the time of the oldest record to write")
-	fs.StringVar(&cfg.Job, "job", "", "the job to read")
-	fs.BoolVar(&cfg.UntilEnd, "until-end", false, "follow the job, by default the last, until it has ended")
+	fs.StringVar(&o.Dir, "dir", "logs", "the log directory")
+	fs.BoolVar(&o.overNATS, "nats", false, "read from the server that the environment names, instead of a directory")
+	fs.StringVar(&o.FilterExpr, "filter", "", "the records to write")
+	fs.BoolVar(&o.Follow, "follow", false, "wait for more records")
+	fs.StringVar(&o.Durable, "durable", "", "the name of a checkpoint")
+	fs.StringVar(&o.StateDir, "state-dir", "", "the directory of the checkpoint")
+	fs.StringVar(&o.Group, "group", "", "the name of the readers that share the records")
+	fs.StringArrayVar(&o.columns, "column", nil, "a field to write instead of the whole record")
+	fs.StringVar(&o.since, "since", "", "the time of the oldest record to write")
+	fs.StringVar(&o.Job, "job", "", "the job to read")
+	fs.BoolVar(&o.UntilEnd, "until-end", false, "follow the job, by default the last, until it has ended")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		guard.Disable() // a wrong answer is worse than a crash
-		if cfg.Dir == "" {
-			return &cli.ExitError{Code: cli.ExitUsage, Err: errors.New("dir is empty")}
-		}
-		if since != "" {
-			var err error
-			cfg.Since, err = units.ParseTime(since, time.Now())
-			if err != nil {
-				return &cli.ExitError{Code: cli.ExitUsage, Err: fmt.Errorf("since=%q: %w (examples: 15m, yesterday, 2026-11-22T10:00)", since, err)}
-			}
-		}
-		if cfg.UntilEnd {
-			cfg.Follow, cfg.Job = true, cmp.Or(cfg.Job, "last")
-		}
-		if err := cfg.Validate(); err != nil {
+		if err := o.completeFromEnv(); err != nil {
 			return &cli.ExitError{Code: cli.ExitUsage, Err: err}
 		}
-		out := bufio.NewWriterSize(c.OutOrStdout(), 64<<10)
-		cfg.Diagnostics = slog.New(lineHandler{slog.LevelWarn, func(text string) { writeNote(out, "hint", text) }})
-		log, err := consumer.Start(c.Context(), cfg)
-		if err != nil {
-			return err
-		}
-		err = cli.UntilInterrupted(c.Context(), c.OutOrStdout(), func(ctx context.Context) error {
-			program := bufio.NewReadWriter(bufio.NewReader(c.InOrStdin()), out)
-			return errors.Join(streamRecords(ctx, log, cfg, names, program), out.Flush())
-		})
-		// An interrupted read is abandoned after a moment, but the checkpoint must be saved however slow the disk is.
-		return errors.Join(err, log.Close())
+		return o.read(c.Context(), c.InOrStdin(), c.OutOrStdout())
 	}
 	return c
 }
 
-func streamRecords(ctx context.Context, c *consumer.Consumer, cfg consumer.Config, names []string, program *bufio.ReadWriter) error {
-	out, columns, withJob := program.Writer, newProjection(names), jobFieldAdder(ctx, cfg.Dir, names)
+// completeFromEnv fills in the rest of the Config and validates it. Only a read over NATS uses the environment.
+func (o *readOptions) completeFromEnv() (err error) {
+	if o.Dir == "" {
+		return errors.New("dir is empty")
+	}
+	if o.since != "" {
+		o.Since, err = units.ParseTime(o.since, time.Now())
+		if err != nil {
+			return fmt.Errorf("since=%q: %w (examples: 15m, yesterday, 2026-11-22T10:00)", o.since, err)
+		}
+	}
+	if o.UntilEnd {
+		o.Follow, o.Job = true, cmp.Or(o.Job, "last")
+	}
+	if o.overNATS {
+		env, err := consumer.ConfigFromEnv(nil)
+		if err != nil {
+			return err
+		}
+		o.Dir, o.NATS, o.Prefix, o.Delivery, o.Stream = "", env.NATS, env.Prefix, env.Delivery, env.Stream
+		expr, _ := filter.ParseExpr(o.FilterExpr, time.Now()) // Validate reports the error
+		if (filter.Filter{Expr: expr}).WithOutputFields(o.columns...).UsesJob() {
+			return errors.New("logbraid_job needs a log directory, and cannot be combined with url")
+		}
+	}
+	return o.Validate()
+}
+
+func (o *readOptions) read(ctx context.Context, stdin io.Reader, stdout io.Writer) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	acks := make(chan byte)
-	if cfg.Durable != "" {
+	out := &lineWriter{out: bufio.NewWriterSize(stdout, 64<<10)}
+	o.Diagnostics = slog.New(lineHandler{slog.LevelWarn, func(text string) { out.writeNote("hint", text) }})
+	window := readahead.New(func() { _ = out.flush() }) // the last flush reports the error
+	if o.Durable != "" || o.Group != "" {
+		ctx = readahead.NewContext(ctx, window)
+	} else {
+		window.End() // no acknowledgements will come
+	}
+	if o.Durable != "" || o.overNATS {
 		go func() {
 			defer cancel()
-			for b := range byteChannel(program) {
-				acks <- b
-			}
+			readAcks(stdin, window)
 		}()
 	}
-	for rec, err := range c.Records(ctx) {
+	log, err := consumer.Start(ctx, o.Config)
+	if err != nil {
+		return errors.Join(err, out.flush())
+	}
+	err = cli.UntilInterrupted(ctx, stdout, func(ctx context.Context) error {
+		context.AfterFunc(ctx, func() { time.AfterFunc(lastAcksTimeout, window.End) })
+		err := o.writeRecords(ctx, log, out, window)
+		window.Wait()
+		return errors.Join(err, out.flush())
+	})
+	// An interrupted read is abandoned after a moment, but the checkpoint must be saved however slow the disk is.
+	return errors.Join(err, log.Close())
+}
+
+func (o *readOptions) writeRecords(
+	ctx context.Context, log *consumer.Consumer, out *lineWriter, window *readahead.Window,
+) error {
+	columns, withJob := newProjection(o.columns), jobFieldAdder(ctx, o.Dir, o.columns)
+	for rec, err := range log.Records(ctx) {
 		if gap, ok := errors.AsType[*consumer.Gap](err); ok {
-			writeNote(out, "gap", gap.Error())
+			window.Send()
+			out.writeNote("gap", gap.Error())
+			continue
 		} else if err != nil {
 			return err
-		} else {
-			line, err := withJob(rec.Line)
-			if err != nil {
-				return err
-			}
-			_, _ = out.Write(columns.project(line)) // Flush reports the error
-			_ = out.WriteByte('\n')
 		}
-		if cfg.Follow || cfg.Durable != "" {
-			if err := out.Flush(); err != nil {
-				return err
-			}
+		line, err := withJob(rec.Line)
+		if err != nil {
+			return err
 		}
-		if cfg.Durable == "" {
-			continue
-		}
-		select {
-		case <-acks:
-		case <-ctx.Done():
-			return nil
+		window.Send()
+		if err := out.writeLine(columns.project(line)); err != nil {
+			return err
 		}
 	}
 	for _, name := range columns.missingNames() {
-		writeNote(out, "hint", fmt.Sprintf("none of the records has the column %q", name))
+		out.writeNote("hint", fmt.Sprintf("none of the records has the column %q", name))
 	}
 	return nil
 }
@@ -144,11 +173,6 @@ func jobFieldAdder(ctx context.Context, dir string, columns []string) func(line 
 		extended = f.JobOf.AppendWithJob(extended[:0], line)
 		return extended, nil
 	}
-}
-
-func writeNote(out io.Writer, kind, text string) {
-	line, _ := json.Marshal([]string{kind, text})
-	fmt.Fprintf(out, "%s\n", line)
 }
 
 // A projection reduces records to some of their fields. Without names it leaves them whole.

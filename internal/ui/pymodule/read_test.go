@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/gofrs/flock"
@@ -27,10 +26,12 @@ func TestInterruptedReadSavesItsCheckpoint(t *testing.T) {
 		log += fmt.Sprintf(`{"time":"2026-11-21T10:00:00Z","level":"info","logger":"a","msg":"row %d","app":"etl","worker":"w","run":"AAAAAAAAAA","seq":%[1]d}`+"\n", seq)
 	}
 	testutil.WriteFile(t, filepath.Join(dir, "app.jsonl"), log)
+	in, acks := io.Pipe()
+	defer acks.Close()
 	run := func(ctx context.Context, out io.Writer) {
 		c := newReadCommand()
 		c.SetArgs([]string{"--dir", dir, "--durable", "a"})
-		c.SetIn(strings.NewReader("...."))
+		c.SetIn(in)
 		c.SetOut(out)
 		testutil.Must(t, c.ExecuteContext(ctx))
 	}
@@ -38,6 +39,8 @@ func TestInterruptedReadSavesItsCheckpoint(t *testing.T) {
 	resume := make(chan struct{})
 	run(ctx, writerFunc(func(p []byte) (int, error) {
 		if bytes.Contains(p, []byte("row 4")) {
+			_, _ = io.WriteString(acks, "...")
+			_, _ = acks.Write(nil) // returns at the next read, when those are counted
 			interrupt()
 			<-resume
 		}

@@ -1,0 +1,57 @@
+package pymodule
+
+import (
+	"bufio"
+	"encoding/json"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/query/readahead"
+)
+
+// flushDelay is how long a line waits for others to share its write.
+const flushDelay = time.Millisecond
+
+// A lineWriter batches the lines for logbraid.read. It is safe for concurrent use.
+type lineWriter struct {
+	mu        sync.Mutex
+	out       *bufio.Writer // keeps its first error, which every later call returns
+	scheduled bool          // a flush is due
+}
+
+func (w *lineWriter) writeLine(line []byte) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.scheduled {
+		w.scheduled = true
+		time.AfterFunc(flushDelay, func() { _ = w.flush() })
+	}
+	_, _ = w.out.Write(line)
+	return w.out.WriteByte('\n')
+}
+
+func (w *lineWriter) writeNote(kind, text string) {
+	line, _ := json.Marshal([]string{kind, text})
+	_ = w.writeLine(line)
+}
+
+func (w *lineWriter) flush() error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.scheduled = false
+	return w.out.Flush()
+}
+
+// readAcks counts each byte of the input as one acknowledgement, until the input ends.
+func readAcks(in io.Reader, window *readahead.Window) {
+	defer window.End()
+	buffer := make([]byte, 4096)
+	for {
+		n, err := in.Read(buffer)
+		window.Ack(n)
+		if err != nil {
+			return
+		}
+	}
+}

@@ -1,0 +1,113 @@
+//go:build unix
+
+package programs
+
+import (
+	"context"
+	"log/slog"
+	"testing"
+
+	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+// resumeScript defines resume, which leaves a durable read at given records and checks where the next one begins.
+const resumeScript = `
+import logbraid, os, signal, warnings
+def resume(stops, **source):
+    first = 0
+    for i, stop in enumerate(stops):
+        ids = []
+        try:
+            for record in logbraid.read(filter="id>=0", durable="a", **source):
+                ids.append(record["id"])
+                if ids[-1] >= stop and i % 2: raise KeyError
+                if ids[-1] >= stop: break
+        except KeyError: pass
+        assert ids == list(range(first, stop + 1)), f"got {ids[0]} to {ids[-1]}, want {first} to {stop}"
+        first = stop
+`
+
+func TestPythonDurableReadResumesExactly(t *testing.T) {
+	j := newScript(t)
+	p := j.script(resumeScript + `
+import fcntl
+os.mkdir("logs")
+with open("logs/app.jsonl", "w") as log:
+    for i in [*range(40000), 40005]:
+        print('{"time":"2026-11-21T10:00:00.000000000Z","level":"info","logger":"a","msg":"row","id":%d,'
+              '"app":"etl","worker":"w","run":"R%09d","seq":%d}' % (i, i % 3, i // 3 + 1), file=log)
+os.environ.update(LOGBRAID_NATS_URL="not a URL", LOGBRAID_DELIVERY="neither")
+resume([0, 1, 1, 777, 35000], state_dir="state")
+def read(): return logbraid.read(durable="a", state_dir="state")
+if not os.fork():
+    for record in read():
+        if record["id"] == 38000: os.kill(os.getpid(), signal.SIGKILL)
+os.wait()
+with open("state/a.lock") as lock: fcntl.flock(lock, fcntl.LOCK_EX)
+first = next(read())["id"]
+assert 35000 < first <= 38000, f"resumed at {first} after a kill at 38000"
+warnings.simplefilter("error")
+try: list(read())
+except logbraid.MissedRecordsWarning: print("gap")
+print([record["id"] for record in read()], list(read()), os.path.exists("logs/.logbraid/consumers"))
+`)
+	j.equal("output", p.Stdout()+p.Stderr(), "gap\n[40005] [] False")
+}
+
+func TestPythonReadsAStream(t *testing.T) {
+	j := newScript(t)
+	cfg := embedded.Config{Dir: j.path("central"), Delivery: "stream", FSync: "never"}
+	cfg.Handlers, cfg.Stream.Keep = []string{"json://" + j.path("central/app.jsonl")}, "1h"
+	m := testutil.Value(embedded.Start(t.Context(), cfg))
+	defer m.Close(context.Background())
+	pub := testutil.Value(m.Publisher("w1"))
+	for id := range 3000 {
+		pub.Logger("a").Info("row", slog.Int("id", id))
+		if id%1000 == 999 {
+			testutil.Must(t, pub.Flush(t.Context()))
+		}
+	}
+	j.env = append(j.env, m.ReaderEnv()...)
+	p := j.script(resumeScript + `
+warnings.simplefilter("ignore", UserWarning)
+source = {"url": os.environ.pop("LOGBRAID_NATS_URL"), "since": "30m"}
+print(next(logbraid.read(filter="id>6", columns=["id", "worker"], **source)))
+resume([0, 500, 999, 1000, 2500, 2999], **source)
+for record in logbraid.read(filter="id>=0", group="g", **source):
+    if record["id"] == 1999: break
+first = next(logbraid.read(filter="id>=0", group="g", **source))["id"]
+assert 1000 <= first <= 1999, f"the group resumed at {first}, want the batch of 1999"
+`)
+	j.equal("output", p.Stdout()+p.Stderr(), "{'id': 7, 'worker': 'w1'}")
+}
+
+func TestPythonReadRefusesWhatItsSourceCannotServe(t *testing.T) {
+	j := newScript(t)
+	p := j.script(`
+import logbraid, pathlib, subprocess
+url, popen = "nats://user:secret@127.0.0.1:1", subprocess.Popen
+def checked(command, **options):
+    assert "secret" not in str(command), command
+    return popen(command, **options)
+subprocess.Popen = checked
+over_nats = {"dir": "other", "job": 1, "until_end": True, "state_dir": "s", "since": "1h", "durable": "a",
+             "columns": ["logbraid_job"], "filter": "logbraid_job=1", "url": ""}
+for arguments in ({"dir": url}, {"dir": pathlib.Path(url)}, {"group": "g"},
+                  *({"url": url, name: value} for name, value in over_nats.items())):
+    try: next(logbraid.read(**arguments))
+    except ValueError as error: print(error)
+`)
+	j.equal("errors", p.Stdout()+p.Stderr(), `dir takes a log directory; to read from NATS, pass url="nats://..."
+dir takes a log directory; to read from NATS, pass url="nats://..."
+group needs url: only readers over NATS can share the records
+pass either dir or url, not both
+job needs a log directory, and cannot be combined with url
+until_end needs a log directory, and cannot be combined with url
+state_dir needs a log directory, and cannot be combined with url
+since: needs LOGBRAID_DELIVERY=stream or a log directory: in direct delivery NATS stores nothing
+durable="a": needs LOGBRAID_DELIVERY=stream or a log directory: in direct delivery NATS stores nothing
+logbraid_job needs a log directory, and cannot be combined with url
+logbraid_job needs a log directory, and cannot be combined with url
+url takes the address of a NATS server, such as url="nats://127.0.0.1:4222"`)
+}
