@@ -65,6 +65,9 @@ type setup struct {
 	Env []string `json:"-"` // further settings of the workers
 
 	StartReaders func(dir, page string) (stop func(), err error) `json:"-"` // nil: no readers
+
+	// AroundWorkers, if set, is called while the master runs, and must call runWorkers.
+	AroundWorkers func(master *process, runWorkers func() error) error `json:"-"`
 }
 
 // logbraid runs one master and the workers, each a process of its own. The round ends when the master has closed: by then every
@@ -111,9 +114,17 @@ func logbraid(s setup) func(context.Context, *Round) (string, error) {
 		// A worker is done when its Close has returned: all its records are acknowledged, so in direct delivery
 		// committed. A stream acknowledges what it stores; there the round ends when the master has closed, behind
 		// its last commit.
-		if err := r.RunWorkers("logbraid-worker", func(w int) []string {
-			return append(append(env[w], s.Env...), "BENCH_LOGGERS="+strings.Join(s.Loggers, ","))
-		}); err != nil {
+		runWorkers := func() error {
+			return r.RunWorkers("logbraid-worker", func(w int) []string {
+				return append(append(env[w], s.Env...), "BENCH_LOGGERS="+strings.Join(s.Loggers, ","))
+			})
+		}
+		if s.AroundWorkers != nil {
+			err = s.AroundWorkers(m, runWorkers)
+		} else {
+			err = runWorkers()
+		}
+		if err != nil {
 			return "", err
 		}
 		err = r.Stop(m)
@@ -142,6 +153,9 @@ func master() error {
 		fmt.Println(string(text))
 	}
 	fmt.Println(m.PageURL())
+	if err := json.NewEncoder(os.Stdout).Encode(m.ReaderEnv()); err != nil {
+		return err
+	}
 	stop := make(chan os.Signal, 1)
 	signal.Notify(stop, syscall.SIGTERM)
 	<-stop

@@ -47,6 +47,9 @@ var roles = map[string]func() error{
 	"readers":         runReaders,
 	"logbraid-master": master,
 	"demo-log":        writeDemoLog,
+	"dir-analyst":     dirAnalyst,
+	"live-analyst":    liveAnalyst,
+	"nats-analyst":    natsAnalyst,
 }
 
 func runRole(role string) error {
