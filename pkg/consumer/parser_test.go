@@ -49,7 +49,7 @@ func TestParserAndGetAgreeWithAFullScan(t *testing.T) {
 			t.Fatalf("the previous record changed to %#v, want %#v", kept, wantKept)
 		}
 		kept, wantKept = got, want
-		for _, key := range []string{"gain", "rows", "db.rows", "msg", "etl", "none", ",", "", `msg":"again","gain`} {
+		for _, key := range []string{"gain", "rows", "db.rows", "msg", "seq", "etl", "none", ",", "", `msg":"again","gain`} {
 			value, _ := got.Get(key)
 			if want := jsonline.Lookup(got.Line, key); !bytes.Equal(value, want) {
 				t.Fatalf("%s: Get(%q) = %s, want %s", line, key, value, want)

@@ -2,6 +2,8 @@ package jsonline
 
 import (
 	"bytes"
+	"encoding/binary"
+	"math/bits"
 	"strings"
 )
 
@@ -29,17 +31,21 @@ func Search(object []byte, name string) []byte {
 	return Lookup(object, name)
 }
 
-// quotedEnd returns the offset after the first occurrence of text in quotes, or len(b) if there is none.
+// quotedEnd returns the offset after the first occurrence of text in quotes, or len(b) if there is none. It tests eight
+// offsets at once for the first letter and the closing quote; bytes.Index would stop at each such letter.
 func quotedEnd(b, text []byte) int {
-	for at := 1; at < len(b); {
-		i := bytes.Index(b[at:len(b)-1], text)
-		if i < 0 {
-			break
+	first := lowBits * uint64(text[0])
+	for at, n := 1, len(text); at+n < len(b); at++ {
+		for ; at+n+8 < len(b); at += 8 {
+			letters, quotes := binary.LittleEndian.Uint64(b[at:]), binary.LittleEndian.Uint64(b[at+n:])
+			x := (letters ^ first) | (quotes ^ lowBits*'"')
+			if zeros := (x - lowBits) &^ x & highBits; zeros != 0 {
+				at += bits.TrailingZeros64(zeros) / 8
+				break
+			}
 		}
-		begin := at + i
-		at = begin + len(text)
-		if b[begin-1] == '"' && b[at] == '"' {
-			return at + 1
+		if b[at-1] == '"' && b[at+n] == '"' && bytes.Equal(b[at:at+n], text) {
+			return at + n + 1
 		}
 	}
 	return len(b)
