@@ -126,6 +126,7 @@ services:
   # docker compose --profile analyst up --detach; docker compose logs --follow analyst
   analyst:
     <<: *service
+    extends: {file: deploy/compose/base.yml, service: analyst}
     profiles: [analyst]
     build: {context: ., target: analyst}
     depends_on:
@@ -133,15 +134,8 @@ services:
     mem_limit: 128m
     cpus: 0.5
     environment:
-      LOGBRAID_DELIVERY: ${LOGBRAID_DELIVERY:-stream}
-      LOGBRAID_NATS_URL: nats://nats:4222
-      LOGBRAID_NATS_USER: analyst
-      LOGBRAID_NATS_PASSWORD_FILE: /run/secrets/password
-      LOGBRAID_NATS_INBOX: _INBOX.analyst
       ANALYST_WINDOW: 30s
       ANALYST_EVERY: 10s
-    volumes:
-      - password-analyst:/run/secrets:ro
 
 volumes:
   nats:

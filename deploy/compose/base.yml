@@ -1,5 +1,5 @@
-# The base of every service that logs to the collector of docker-compose.yml: its connection, user and volumes.
-# See docs/guides/deploy.md#your-own-workers
+# The bases of the services that write or read the log of docker-compose.yml: their connection, user and volumes.
+# See docs/guides/deploy.md#your-own-workers and docs/guides/consumers.md#run-an-analyst-in-compose
 #
 # depends_on is left to the service, because some versions of Compose refuse to extend a service that has it.
 
@@ -19,3 +19,14 @@ services:
       # All workers share it: what one that is gone has left, the others deliver.
       - buffer:/var/lib/logbraid
       - password-worker:/run/secrets:ro
+
+  analyst:
+    user: "65532:65532" # owns the password
+    environment:
+      LOGBRAID_DELIVERY: ${LOGBRAID_DELIVERY:-stream}
+      LOGBRAID_NATS_URL: nats://nats:4222
+      LOGBRAID_NATS_USER: analyst
+      LOGBRAID_NATS_PASSWORD_FILE: /run/secrets/password
+      LOGBRAID_NATS_INBOX: _INBOX.analyst
+    volumes:
+      - password-analyst:/run/secrets:ro

@@ -76,7 +76,7 @@ func TestGoSnippetsInGuidesRun(t *testing.T) {
 	needs.Program(t, "go")
 	consumers, levels := listing.Read(t, "../../docs/guides/consumers.md"), listing.Read(t, "../../docs/guides/errors.md")
 	blocks := []listing.Listing{
-		consumers.With("UntilEnd: true"), consumers.With("ManualCommit: true"), consumers.With("ConfigFromEnv"), levels.With("ChangeLevels"),
+		consumers.With("UntilEnd: true"), consumers.With("ManualCommit: true"), consumers.With("cfg.Filter ="), levels.With("ChangeLevels"),
 	}
 	shown := []string{"...\n...[w1] order N\n...\n", "order N\n", "", "... workers log more\n"} // their number depends on a timeout
 	program := listing.Frame{
