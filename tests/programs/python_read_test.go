@@ -70,7 +70,6 @@ func TestPythonReadsAStream(t *testing.T) {
 	}
 	j.env = append(j.env, m.ReaderEnv()...)
 	p := j.script(resumeScript + `
-warnings.simplefilter("ignore", UserWarning)
 source = {"url": os.environ.pop("LOGBRAID_NATS_URL"), "since": "30m"}
 print(next(logbraid.read(filter="id>6", columns=["id", "worker"], **source)))
 resume([0, 500, 999, 1000, 2500, 2999], **source)
