@@ -50,6 +50,8 @@ type runState struct {
 	lastSeq uint64 // every seq up to here is accounted for
 	dropped uint64 // seqs up to last that the publisher reports as dropped
 	ended   bool
+
+	lastBatch [2]uint64 // in a group: the first and last seq of the last batch with records
 }
 
 // maxRuns bounds the memory of runs: about 300 bytes each. The one that was silent longest is forgotten; when it sends
@@ -186,11 +188,12 @@ func (t *tracker) emitBatch(r *runState, b wire.Batch, m message) error {
 
 // emitBatchInGroup emits a batch of which only we know: its neighbours went to others.
 func (t *tracker) emitBatchInGroup(r *runState, b wire.Batch, m message) {
-	if b.Last == r.lastSeq {
-		return // the same again, or an end
+	seqs := [2]uint64{b.First, b.Last}
+	if b.Count == 0 || seqs == r.lastBatch {
+		return // a heartbeat, an end, or the same again
 	}
-	r.lastSeq = b.Last
-	if b.Count > 0 && r.matchesFilter {
+	r.lastBatch = seqs
+	if r.matchesFilter {
 		t.emit(item{lines: m.data, count: b.Count, run: r, prevSeq: b.First - 1, lastSeq: b.Last})
 	}
 }

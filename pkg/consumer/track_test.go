@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/nats-io/nats.go"
+
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -147,5 +149,18 @@ func TestTrackerSplitsForeignBatchesAndRejectsServerReplies(t *testing.T) {
 	}
 	if want := []string{"a", "b", "c", "d", "rejected"}; !slices.Equal(got, want) {
 		t.Errorf("got %q", got)
+	}
+}
+
+// A batch that another member has left unfinished is redelivered after later messages of its run.
+func TestGroupMemberYieldsBatchAfterEndOfItsRun(t *testing.T) {
+	var got []int
+	tracker := newTracker("logs", record.Filter{}, true, func(p item) { got = append(got, p.count) })
+	s := &sender{t: t, id: record.Identity{App: "etl", Worker: "w1", Run: wire.NewRunID()}}
+	for _, m := range []*nats.Msg{s.endMessage(3), s.message(2, 3), s.message(2, 3), s.message(1, 2, 3)} {
+		tracker.process(messageOf(m.Subject, m.Header, m.Data, s.at))
+	}
+	if want := []int{2, 3}; !slices.Equal(got, want) {
+		t.Errorf("got batches of %v records, want %v", got, want)
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/nats-io/nats.go/jetstream"
+
 	"github.com/logbraid/logbraid/pkg/consumer"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/long"
@@ -192,11 +194,12 @@ func (t *consumerTrial) disturb(a *analyst) {
 // settleTime covers a reconnect, a redelivery and two checkpoints.
 const settleTime = 15 * time.Second
 
-// purge empties the stream, once the readers that run have caught up.
+// purge removes all records, once the readers that run have saved a checkpoint after them.
 func (t *consumerTrial) purge() {
+	last := t.stream().CachedInfo().State.LastSeq // heartbeats follow
 	time.Sleep(settleTime)
 	t.trace("the operator purges")
-	testutil.Must(t, t.stream().Purge(t.Context()))
+	testutil.Must(t, t.stream().Purge(t.Context(), jetstream.WithPurgeSequence(last+1)))
 	for _, a := range t.analysts {
 		paused := slices.ContainsFunc(a.processes, func(p *analystProcess) bool { return p.endLoop == nil })
 		a.mayMiss = a.mayMiss || paused
