@@ -187,3 +187,15 @@ func TestDrainRemovesTaskFilesThatOlderDrainersLeave(t *testing.T) {
 		t.Errorf("got the files %q, want only %s", left, other)
 	}
 }
+
+// BenchmarkDoWithoutParent keeps the tasks next to a buffer file. Run it on its own, like BenchmarkDo.
+func BenchmarkDoWithoutParent(b *testing.B) {
+	server := startServer(b)
+	startCollector(b, server, nil)
+	cfg := publisher.Config{BufferDir: b.TempDir()}
+	cfg.NATS.URL = server.url()
+	defer testutil.Value(publisher.New(cfg)).Close(context.Background())
+	for n := 0; b.Loop(); n++ {
+		_ = publisher.Do(b.Context(), func(context.Context) error { return nil }, "study", "momentum", "trial", n)
+	}
+}

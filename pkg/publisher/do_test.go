@@ -119,20 +119,6 @@ func TestListedTasksAreExactlyThoseOpen(t *testing.T) {
 	}
 }
 
-// BenchmarkDoWithoutParent keeps the tasks next to a buffer file. Run it on its own, like BenchmarkDo.
-func BenchmarkDoWithoutParent(b *testing.B) {
-	cfg := Config{BufferDir: b.TempDir(), CloseTimeout: time.Millisecond}
-	cfg.NATS.URLFile = b.TempDir() + "/no-server"
-	p, err := New(cfg)
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer p.Close(context.Background())
-	for n := 0; b.Loop(); n++ {
-		_ = Do(b.Context(), func(context.Context) error { return nil }, "study", "momentum", "trial", n)
-	}
-}
-
 // Run it without tests: the first Do of a process decides whether there is a file.
 func BenchmarkDo(b *testing.B) {
 	b.Setenv(task.PathPrefixVariable, b.TempDir()+"/")
