@@ -83,6 +83,8 @@ func (in *intakeAdapter) MaxRecord() int { return in.pub.cfg.MaxRecord }
 
 func (in *intakeAdapter) CloseTimeout() time.Duration { return in.pub.cfg.CloseTimeout }
 
+func (in *intakeAdapter) DrainAtClose() { in.pub.leftovers.atClose.Store(true) }
+
 func (in *intakeAdapter) CloseTimedOut() bool {
 	select {
 	case <-in.pub.abort:

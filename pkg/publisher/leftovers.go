@@ -19,6 +19,7 @@ import (
 // Under an embedded master, the master does this instead. So does a supervisor after an outage; see [outageLock].
 type leftoverDrainer struct {
 	progress  atomic.Uint64 // incremented for each acknowledgement
+	atClose   atomic.Bool   // Close scans once more
 	timeout   time.Duration
 	diag      *slog.Logger
 	stop      context.CancelFunc
@@ -49,7 +50,7 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target) {
 			select {
 			case <-time.After(pause):
 			case <-p.closing:
-				if p.outage.sawOutage.Load() {
+				if p.outage.sawOutage.Load() || l.atClose.Load() {
 					l.deliver(ctx, drain)
 				}
 				return

@@ -163,6 +163,7 @@ func (p *Publisher) start() (err error) {
 	p.leftovers.start(p, to)
 	go p.watchAndCleanUp()
 	p.watchStuck()
+	p.announceRunFromEnv()
 	return nil
 }
 

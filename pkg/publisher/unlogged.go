@@ -6,6 +6,8 @@ import (
 	"os"
 	"reflect"
 	"sync"
+
+	"github.com/logbraid/logbraid/internal/store/task"
 )
 
 // Unlogged returns a writer for a second copy of your records on f, which is os.Stdout or os.Stderr:
@@ -29,6 +31,14 @@ func Unlogged(f *os.File) io.Writer {
 
 // relayVariable names the directory of the relay that reads this process's output.
 const relayVariable = "_LOGBRAID_RELAY"
+
+// announceRunFromEnv lets a wrapper name this run in the record of the process's death. Of several publishers, that of
+// FromEnv counts, or else the first that was configured from the environment.
+func (p *Publisher) announceRunFromEnv() {
+	if p.cfg.underRelay && !p.cfg.isWrapper {
+		_ = task.WriteRun(os.Getenv(relayVariable), p.id.Run, p.cfg.fromEnv) // the death is logged without it too
+	}
+}
 
 var unloggedWriters sync.Map // *os.File to a function that returns its writer
 

@@ -28,7 +28,7 @@ func ReadRecordContext(ctx context.Context, log *reader.Log, ref reader.Ref, n i
 	})
 	if i := slices.IndexFunc(found, func(f reader.Result) bool { return f.Match }); err == nil && i >= 0 {
 		var last []reader.Result
-		last, err = recordsBeforeEnding(ctx, log, found[i].Line, 2*n)
+		last, err = recordsBeforeEnding(ctx, log, found[:i+1], 2*n)
 		if last != nil {
 			found = last
 		}
@@ -39,9 +39,10 @@ func ReadRecordContext(ctx context.Context, log *reader.Log, ref reader.Ref, n i
 	return err
 }
 
-// recordsBeforeEnding returns the last n records of the run, job or process whose ending line reports, followed by line. It returns
-// nil if the line's neighbours are the right context.
-func recordsBeforeEnding(ctx context.Context, log *reader.Log, line []byte, n int) (last []reader.Result, err error) {
+// recordsBeforeEnding returns the last n records of the run, job or process that has ended, followed by the ending.
+// own holds the ending, after the preceding records of its own run. The result is nil if those are the right context.
+func recordsBeforeEnding(ctx context.Context, log *reader.Log, own []reader.Result, n int) ([]reader.Result, error) {
+	line := own[len(own)-1].Line
 	r, _ := record.Parse(line)
 	var dead filter.Filter
 	switch end := endingOf(line); {
@@ -57,12 +58,23 @@ func recordsBeforeEnding(ctx context.Context, log *reader.Log, line []byte, n in
 	default:
 		return nil, nil
 	}
-	err = log.Read(ctx, reader.Request{Filter: dead, Last: n}, func(f reader.Result) error {
+	var last []reader.Result
+	err := log.Read(ctx, reader.Request{Filter: dead, Last: n}, func(f reader.Result) error {
 		f.Line, f.Match = slices.Clone(f.Line), false
 		last = append(last, f)
 		return nil
 	})
+	if dead.Run != "" && r.Logger == wire.CommandLogger { // the run of "logbraid exec" has what the worker printed
+		last = append(last, own[:len(own)-1]...)
+		slices.SortStableFunc(last, compareTimes)
+	}
 	return append(last, reader.Result{Line: line, Match: true}), err
+}
+
+func compareTimes(a, b reader.Result) int {
+	headA, _ := jsonline.ScanHead(a.Line)
+	headB, _ := jsonline.ScanHead(b.Line)
+	return bytes.Compare(headA.Time, headB.Time)
 }
 
 // processHistoryFilter selects the records before r that have its run and pid. A Go process has a separate run, so for a task it

@@ -30,11 +30,11 @@ type View struct {
 	Errors        uint64    `json:"errors"` // records at error and above
 	LatestError   string    `json:"newest"` // the newest of those records, as text
 
-	Completeness  verdict.Verdict `json:"completeness"`   // the data behind the sentence in Headline
-	NoCollector   bool            `json:"finished"`       // no collector runs; Written and Completeness are those of the files
-	ConnectedRuns int             `json:"connected"`      // runs that are alive, including idle ones
-	Since         time.Time       `json:"since,omitzero"` // workers and groups count no earlier record; zero means the whole log
-	TotalWorkers  int             `json:"all_workers"`
+	Completeness verdict.Verdict `json:"completeness"`   // the data behind the sentence in Headline
+	NoCollector  bool            `json:"finished"`       // no collector runs; Written and Completeness are those of the files
+	Connected    int             `json:"connected"`      // workers with a run that is alive, even if idle
+	Since        time.Time       `json:"since,omitzero"` // workers and groups count no earlier record; zero means the whole log
+	TotalWorkers int             `json:"all_workers"`
 
 	// P50 and P99 are the median and 99th-percentile latency from the log call to the file, over the newest records.
 	P50 time.Duration `json:"half"`
@@ -82,7 +82,6 @@ func (w *Watcher) View() View {
 		}
 		v.Headline += v.Completeness.String()
 	} else if ready {
-		v.ConnectedRuns = int(r.Active)
 		v.Headline, v.OK = r.Headline()
 		v.Started, v.Written, v.Dropped, v.Lost = r.Started, r.Written+r.Foreign, r.Dropped, r.Lost
 		if v.Written > w.lastView.Written && v.Started.Equal(w.lastView.Started) {
@@ -121,6 +120,9 @@ func (v *View) addRunStats(r status.Report, all bool) {
 		}
 	}
 	for _, runs := range r.TotalsByWorker() {
+		if runs.Active {
+			v.Connected++
+		}
 		i, known := index[[2]string{runs.App, runs.Worker}]
 		if !known {
 			if !all && runs.Ended && runs.Lost+runs.Dropped == 0 {

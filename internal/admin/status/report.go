@@ -116,6 +116,7 @@ func (r Report) TotalsByWorker() []collector.RunStats {
 		w := &workers[n]
 		w.Totals = w.Totals.Add(run.Totals)
 		w.Vanished = w.Vanished || run.Vanished
+		w.Active = w.Active || run.Active
 		w.Ended = w.Ended && run.Ended
 		if !run.Ended {
 			w.Full = max(w.Full, run.Full)

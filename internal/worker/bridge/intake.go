@@ -31,6 +31,8 @@ type Intake interface {
 	CloseTimeout() time.Duration
 	// CloseTimedOut reports whether Close has stopped waiting for the collector, even if no record was left.
 	CloseTimedOut() bool
+	// DrainAtClose makes Close deliver the buffer files of workers that have died since the last scan.
+	DrainAtClose()
 	// BufferPath returns the path of the buffer file, or "" if there is none.
 	BufferPath() string
 	// EnableOutageLock makes the publisher deliver the buffer files that its workers leave while the server is unreachable. It

@@ -30,6 +30,7 @@ type ProcessEnd struct {
 
 	OOMKills uint64 `json:"oom_kills,omitempty"` // with SIGKILL: out-of-memory kills in its cgroup while it ran; 0 if all are attributed to other deaths
 	State    *State `json:"state,omitempty"`     // what it was doing
+	Run      string `json:"-"`                   // of its own publisher, if its relay knows of one
 }
 
 type signal struct {

@@ -20,11 +20,14 @@ import (
 //
 //	PID.stack     only with the Python module: empty until faulthandler reports a crash
 //	PID.context   its tasks; see package task
+//	PID.run       only with a Go publisher: the ID of its run
 const (
 	stackSuffix, tasksSuffix = ".stack", task.Suffix
 
 	maxReadSize = 64 << 10
 )
+
+var stateSuffixes = []string{stackSuffix, tasksSuffix, task.RunSuffix}
 
 // A StateDir is the directory of those files. If it exists, the Python module assumes that the relay logs deaths.
 type StateDir string
@@ -75,7 +78,9 @@ func (s *State) setTasks(tasks []task.Task) {
 func (d StateDir) Take(pid int) *State {
 	s := d.Peek(pid)
 	if d != "" {
-		_, _ = os.Remove(d.path(pid, tasksSuffix)), os.Remove(d.path(pid, stackSuffix)) // on error, they are removed with the directory
+		for _, suffix := range stateSuffixes {
+			_ = os.Remove(d.path(pid, suffix)) // on error, it is removed with the directory
+		}
 	}
 	return s
 }
@@ -93,12 +98,16 @@ func (d StateDir) ReadTasks(pid int) task.Table {
 	return task.Read(d.path(pid, tasksSuffix))
 }
 
+// ReadRun returns the run of a process's own publisher, or "" if it has none.
+func (d StateDir) ReadRun(pid int) string { return string(d.readTail(pid, task.RunSuffix)) }
+
 // PIDs returns the processes that have files, in ascending order. Some may have ended.
 func (d StateDir) PIDs() (pids []int) {
 	files, _ := os.ReadDir(string(d))
 	for _, f := range files {
-		name := strings.TrimSuffix(strings.TrimSuffix(f.Name(), stackSuffix), tasksSuffix)
-		if pid, err := strconv.Atoi(name); err == nil {
+		suffix := filepath.Ext(f.Name())
+		pid, err := strconv.Atoi(strings.TrimSuffix(f.Name(), suffix))
+		if err == nil && slices.Contains(stateSuffixes, suffix) {
 			pids = append(pids, pid)
 		}
 	}

@@ -90,6 +90,7 @@ func (r *Relay) AttachState(end *ending.ProcessEnd) {
 	if end.MayBePanic() && states.Peek(pid).HasUnwoundTasks() {
 		r.awaitStackTrace()
 	}
+	end.Run = states.ReadRun(pid)
 	state := states.Take(pid)
 	cut := end.AttachAndSplitTasks(state)
 	if cut != nil && cut != state {
