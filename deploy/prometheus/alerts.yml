@@ -57,6 +57,16 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: A worker vanished, and its last records may be missing. "logbraid stats" says which.
+      - alert: LogbraidCrashLoop
+        # changes() counts the scrapes with new deaths, so workers that die together are no loop. A collector's restart
+        # is a change too. The window holds three restarts at Kubernetes' longest back-off, which is five minutes.
+        expr: >-
+          sum without (cause) (
+            changes(logbraid_worker_deaths_total{cause!="unclosed"}[20m]) - resets(logbraid_worker_deaths_total[20m])
+          ) >= 3
+        labels: {severity: warning}
+        annotations:
+          summary: Workers of {{ $labels.instance }} keep dying. "logbraid errors" says which, and why.
       - alert: LogbraidLost
         # increase() needs an earlier sample in its window. After a long outage there is none, and that is when buffers overflow.
         expr: >-

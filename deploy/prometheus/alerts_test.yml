@@ -133,3 +133,20 @@ tests:
           - {labels: '{alertname="LogbraidLost"}', value: 1}
       - expr: ALERTS
         eval_time: 50m
+
+  - name: only deaths that keep coming are a crash loop
+    interval: 1m
+    input_series:
+      - {series: 'up{job="logbraid",instance="c"}', values: 1x60}
+      - {series: 'logbraid_worker_deaths_total{instance="loop",cause="oom"}', values: 0x4 1x9 2x45}
+      - {series: 'logbraid_worker_deaths_total{instance="loop",cause="failed"}', values: 0x9 1x50}
+      - {series: 'logbraid_worker_deaths_total{instance="together",cause="killed"}', values: 0x9 30x50}
+      - {series: 'logbraid_worker_deaths_total{instance="restart",cause="died"}', values: 0x4 1x4 2x2 0x47}
+      - {series: 'logbraid_worker_deaths_total{instance="no Close",cause="unclosed"}', values: 0+1x60}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="LogbraidCrashLoop",instance="loop"}', value: 1}
+      - expr: ALERTS
+        eval_time: 30m

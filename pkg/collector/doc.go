@@ -78,6 +78,7 @@ package collector
 //	health.go                          stalls after failed commits, and their backoff; detecting a full disk
 //	reporter.go                        queueing the collector's own records and diagnostics; writing those records
 //	stats.go, delays.go                the counters, those of one job, and the latency histogram
+//	tally.go                           counting records by level, and deaths by cause
 //
 // The verdict:
 //

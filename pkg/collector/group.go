@@ -16,6 +16,7 @@ type commitGroup struct {
 	replies          []source.Reply // sent once the commit has succeeded
 	delaySamples     []delaySample  // of each batch that is written
 	handlerBatches   []handlerBatch // of each handler
+	tally            groupTally     // of its records
 	rejectedBytes    int            // bytes of rejected messages that are kept
 
 	evicted              []*runState      // leave the table
@@ -45,6 +46,7 @@ func (g *commitGroup) reset() {
 	g.messages, g.collectorRecords, g.runs, g.runUpdates, g.replies, g.delaySamples = g.messages[:0], g.collectorRecords[:0], g.runs[:0], g.runUpdates[:0], g.replies[:0], g.delaySamples[:0]
 	g.rejectedBytes, g.evicted, g.incidents, g.history = 0, nil, nil, nil
 	g.incidentsBeforeStart, g.settledRollbacks, g.expiresFindings = nil, nil, false
+	g.tally = groupTally{}
 }
 
 // advance changes the run's progress with this group.

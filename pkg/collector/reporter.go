@@ -196,6 +196,7 @@ func (w *writer) writeLocalRecord(g *commitGroup, body []byte, r *runState) erro
 	w.line = append(w.line[:0], body...)
 	w.line = append(w.line, r.trailer...)
 	w.line = wire.AppendSeqEnd(w.line, next.lastSeq)
+	g.tally.add(w.line, wire.SummaryOf(w.line))
 	return w.router.route(g, w.line, 1, r)
 }
 

@@ -50,6 +50,7 @@ type runTable struct {
 	packed           journal.PackedRuns   // as committed
 	history          verdict.History      // as committed
 	counts           Counts               // since the start, as committed
+	tally            tally                // likewise
 	pendingIncidents []Finding            // incidents that wait for a commit; any goroutine adds, so the writer locks too
 	stuckBuffers     []undelivered.Buffer // buffer files that released nothing during the last scan of watchStuckBuffers
 
@@ -126,6 +127,7 @@ func (t *runTable) onCommit(g *commitGroup, counts Counts) {
 	if len(g.incidentsBeforeStart) > 0 {
 		t.startHistory = t.startHistory.WithIncidents(g.incidentsBeforeStart...)
 	}
+	t.tally.onCommit(&g.tally)
 	t.counts, t.pendingIncidents = counts, t.pendingIncidents[len(g.incidents):]
 }
 
@@ -166,6 +168,7 @@ func (t *runTable) fillJobStats(j *Job, s *Stats) {
 			runs = append(runs, r)
 		}
 	}
+	t.tally.fillStats(s)
 	s.Counts, s.Runs = t.counts, make([]RunStats, len(runs))
 	for i, r := range runs {
 		s.Runs[i] = RunStats{

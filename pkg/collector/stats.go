@@ -44,6 +44,11 @@ type Stats struct {
 	Counts
 	Failures uint64 `json:"failures"` // commits that failed and were rolled back, and file checks that failed
 
+	// Levels counts the records that were committed since the start by level, including foreign and own ones.
+	Levels map[string]uint64 `json:"levels,omitempty"`
+	// Deaths counts the deaths that those records report, by cause: oom, killed, crashed, failed, died or unclosed.
+	Deaths map[string]uint64 `json:"deaths,omitempty"`
+
 	Queued      int    `json:"queued"`       // messages that wait for their commit
 	QueuedBytes int    `json:"queued_bytes"` // the memory that they take
 	Discarded   uint64 `json:"discarded"`    // batches refused because the queue was full; publishers resend them

@@ -44,7 +44,11 @@ func (w *writer) decodeBatch(g *commitGroup, m *source.Message) (b wire.Batch, r
 	if r.trailer == nil {
 		w.cacheTrailerAndHandlers(r)
 	}
-	lines, err = decode.Lines(w.reserveDecodeBuffer(b, m), b, m.Data, r.trailer)
+	lines, err = decode.Payload(w.reserveDecodeBuffer(b, m), b, m.Data)
+	if err != nil {
+		return b, r, nil, err
+	}
+	w.summary, err = b.Summarize(lines, r.trailer)
 	if err == nil && unbound {
 		w.table.add(r)
 	}
@@ -123,6 +127,7 @@ func (w *writer) processBatch(g *commitGroup, m *source.Message) error {
 	if b.First <= v.writtenUpTo {
 		lines, n = wire.LinesAfter(lines, v.writtenUpTo)
 		w.counts.Duplicates += uint64(b.Count - n)
+		w.summary = wire.SummaryOf(lines)
 	}
 	w.advance(g, r, v.next)
 	w.clearRejection(g, b.Run)
@@ -139,6 +144,7 @@ func (w *writer) processBatch(g *commitGroup, m *source.Message) error {
 		w.applyTailLossReport(g, r, lines)
 	}
 	g.delaySamples = append(g.delaySamples, newDelaySample(lines, n))
+	g.tally.add(lines, w.summary)
 	return w.router.route(g, lines, n, r)
 }
 

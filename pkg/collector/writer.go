@@ -63,6 +63,7 @@ type writer struct {
 	loggedRejections    verdict.History      // the rejections that are already logged
 	line                []byte               // scratch
 	decoded             []byte               // the decompressed lines of the current group
+	summary             wire.Summary         // of the lines of the current batch
 	retryTimer          <-chan time.Time     // non-nil while stalled; fires when it is time to retry
 	loggedStallStart    time.Time            // the start of the last stall that was logged
 	loggedForeignLost   uint64               // lost foreign messages that are already logged

@@ -34,6 +34,7 @@ var panics = []plantedPanic{
 	{"internal/codec/parse", "pipeline.routeToSubpipeline", "line", false},
 	{"internal/codec/parse", "Defaults.startJSON", "raw", false},
 	{"pkg/record", "appendText", "line", true},
+	{"pkg/collector", "groupTally.addDeath", `"poison"`, false}, // strikes at the exit status of the job
 	{"internal/admin/groups", "reduceToMessage", "r.Msg", true},
 	{"internal/admin/groups", "normalize", "folded", true},
 	{"internal/admin/groups", "Group.title", "g.Text", true},

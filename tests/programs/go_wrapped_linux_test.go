@@ -65,6 +65,14 @@ func TestDeathOfWrappedGoWorkerIsTiedToItsRun(t *testing.T) {
 			}
 			c.equal("the worker's run is marked", marked, true)
 
+			var stats struct{ Deaths map[string]int }
+			testutil.Must(t, json.Unmarshal([]byte(c.outputOf("stats", "--json")), &stats))
+			deaths := 0
+			for _, n := range stats.Deaths {
+				deaths += n
+			}
+			c.equal(fmt.Sprint("deaths in ", stats.Deaths), deaths, 1)
+
 			groups := c.outputOf("errors")
 			id := regexp.MustCompile(`([0-9a-f]{6}) +\w+ exec`).FindStringSubmatch(groups)
 			if id == nil {

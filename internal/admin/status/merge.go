@@ -2,6 +2,7 @@ package status
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -159,6 +160,7 @@ func addCounts(all *collector.Stats, s collector.Stats) {
 	all.Rejected += s.Rejected
 	all.Vanished += s.Vanished
 	all.Own += s.Own
+	all.Levels, all.Deaths = addByKey(all.Levels, s.Levels), addByKey(all.Deaths, s.Deaths)
 	all.Failures += s.Failures
 	all.Queued += s.Queued
 	all.QueuedBytes += s.QueuedBytes
@@ -168,4 +170,14 @@ func addCounts(all *collector.Stats, s collector.Stats) {
 	for i, n := range s.Delays.Records {
 		all.Delays.Records[i] += n
 	}
+}
+
+func addByKey(sum, counts map[string]uint64) map[string]uint64 {
+	if sum == nil {
+		return maps.Clone(counts)
+	}
+	for key, n := range counts {
+		sum[key] += n
+	}
+	return sum
 }

@@ -8,7 +8,9 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // A metric is computed from the collector's stats at scrape time; there is no second copy of them. No metric has a worker
@@ -135,6 +137,7 @@ func (r Report) writeMetrics(w io.Writer) {
 		writeMetricHeader(w, m.name, m.help, "gauge")
 		fmt.Fprintf(w, "logbraid_%s %v\n", m.name, m.value(r))
 	}
+	r.writeWorkerMetrics(w)
 	r.writeVerdictMetrics(w)
 	for _, m := range handlerMetrics {
 		writeMetricHeader(w, "handler_"+m.name, m.help, "gauge")
@@ -165,6 +168,18 @@ func writeReadinessMetrics(w io.Writer, starting, ready bool) {
 	fmt.Fprintf(w, "logbraid_starting %v\n", boolValue(starting))
 	writeMetricHeader(w, "ready", "1 while the collector is healthy, as /readyz reports.", "gauge")
 	fmt.Fprintf(w, "logbraid_ready %v\n", boolValue(ready))
+}
+
+// writeWorkerMetrics writes every label value from the start, since increase() misses the first sample of a series.
+func (r Report) writeWorkerMetrics(w io.Writer) {
+	writeMetricHeader(w, "records_total", "Records committed, by level. Includes foreign and own records.", "counter")
+	for level := record.Trace; level <= record.Panic; level++ {
+		fmt.Fprintf(w, "logbraid_records_total{level=%q} %d\n", level, r.Levels[level.String()])
+	}
+	writeMetricHeader(w, "worker_deaths_total", "Deaths of workers and their child processes, by cause.", "counter")
+	for _, cause := range outcome.DeathCauses() {
+		fmt.Fprintf(w, "logbraid_worker_deaths_total{cause=%q} %d\n", cause, r.Deaths[cause])
+	}
 }
 
 func (r Report) writeVerdictMetrics(w io.Writer) {

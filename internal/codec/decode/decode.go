@@ -28,14 +28,19 @@ func Identity(prefix, subject string, b wire.Batch) (record.Identity, error) {
 // Lines returns the lines of a batch, checked against its header and the trailer of its run (wire.AppendTrailer). A compressed
 // payload is decoded into scratch if that has the capacity. Lines that fail the check are returned with the error.
 func Lines(scratch []byte, b wire.Batch, payload, trailer []byte) (lines []byte, err error) {
-	lines = payload
-	if b.Enc != "" {
-		lines, err = compress.Decode(scratch, payload)
-		if err != nil {
-			return nil, err
-		}
+	lines, err = Payload(scratch, b, payload)
+	if err != nil {
+		return nil, err
 	}
 	return lines, b.Check(lines, trailer)
+}
+
+// Payload is [Lines] without the check.
+func Payload(scratch []byte, b wire.Batch, payload []byte) ([]byte, error) {
+	if b.Enc == "" {
+		return payload, nil
+	}
+	return compress.Decode(scratch, payload)
 }
 
 // ErrServerReply is the reason for rejecting a message for which IsServerReply is true.

@@ -187,13 +187,19 @@ func Checksum(p []byte) uint32 { return crc32.Checksum(p, castagnoli) }
 // identity that the subject and b name. Each line must begin in logbraid's layout, and end with trailer, its seq and a brace.
 // The seqs must strictly increase from First to Last. Check parses only the two ends of a line; the CRC covers the middle.
 func (b Batch) Check(payload, trailer []byte) error {
-	if err := b.check(payload, trailer); err != nil {
-		return fmt.Errorf("check batch: %w", err)
-	}
-	return nil
+	_, err := b.Summarize(payload, trailer)
+	return err
 }
 
-func (b Batch) check(payload, trailer []byte) error {
+// Summarize is [Batch.Check], and also returns the summary of the lines.
+func (b Batch) Summarize(payload, trailer []byte) (s Summary, err error) {
+	if err := b.check(payload, trailer, &s); err != nil {
+		return s, fmt.Errorf("check batch: %w", err)
+	}
+	return s, nil
+}
+
+func (b Batch) check(payload, trailer []byte, s *Summary) error {
 	if sum := Checksum(payload); sum != b.CRC {
 		return fmt.Errorf("crc is %08x, header says %08x", sum, b.CRC)
 	}
@@ -212,9 +218,11 @@ func (b Batch) check(payload, trailer []byte) error {
 		}
 		line := payload[:end]
 		payload = payload[end+1:]
-		if level, _ := jsonline.ScanLevel(line); level == 0 {
+		level, loggerAt := jsonline.ScanLevel(line)
+		if level == 0 {
 			return fmt.Errorf("line %d does not begin as a record", n)
 		}
+		s.add(level, line, loggerAt)
 		seq, at, ok := jsonline.ScanSeq(line)
 		if !ok || !bytes.HasSuffix(line[:at], trailer) {
 			return fmt.Errorf("line %d does not end with the identity of its run", n)

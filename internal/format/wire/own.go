@@ -66,6 +66,12 @@ const (
 	MsgChildDied      = ChildMsgPrefix + "died" // with a task open; its parent may still report how
 )
 
+// A Go program logs its own bad ending to the root logger.
+const (
+	MsgProgramFailed = "program failed" // with the error that it has returned
+	PanicMsgPrefix   = "panic: "
+)
+
 // MsgTaskCutShort is the message for a task that an ending interrupted, unless the record of that ending names the task. The
 // record has the task's fields, pid and TaskAgeKey.
 const MsgTaskCutShort = "task cut short"

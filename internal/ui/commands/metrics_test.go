@@ -24,6 +24,7 @@ func scrape(t *testing.T) string {
 	stats := collector.Stats{
 		Dir: t.TempDir(), Stream: &collector.StreamStats{Trouble: "gone"}, Handlers: []collector.HandlerStats{{Name: "json://app.jsonl"}},
 		Totals: collector.Totals{Lost: 5}, Before: collector.Totals{Lost: 3}, Runs: []collector.RunStats{{Full: 50}, {Full: 20}},
+		Levels: map[string]uint64{"error": 4}, Deaths: map[string]uint64{"oom": 3},
 	}
 	w := httptest.NewRecorder()
 	newEndpoints(func() (status.Report, bool) { return status.NewReport(stats), true }).
@@ -48,6 +49,19 @@ func TestMetricsExposeLossAndCapacity(t *testing.T) {
 		if !regexp.MustCompile("(?m)^logbraid_" + want).MatchString(metrics) {
 			t.Errorf("%s is missing in\n%s", want, metrics)
 		}
+	}
+}
+
+func TestMetricsCountLevelsAndDeathsFromZero(t *testing.T) {
+	series := regexp.MustCompile(`(?m)^logbraid_(?:records_total{level|worker_deaths_total{cause)="(\w+)"} (\d+)$`)
+	var counts []string
+	for _, m := range series.FindAllStringSubmatch(scrape(t), -1) {
+		counts = append(counts, m[1]+"="+m[2])
+	}
+	const want = "trace=0 debug=0 info=0 warn=0 error=4 fatal=0 panic=0 " +
+		"oom=3 killed=0 crashed=0 failed=0 died=0 unclosed=0"
+	if got := strings.Join(counts, " "); got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 

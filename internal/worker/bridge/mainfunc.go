@@ -10,10 +10,12 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
 // MsgProgramFailed is the message of the record with the error that a program has returned.
-const MsgProgramFailed = "program failed"
+const MsgProgramFailed = wire.MsgProgramFailed
 
 // SignalContext returns a context that is cancelled by the first SIGINT or SIGTERM, with a cause like that of
 // [signal.NotifyContext]: it names the signal, and matches [context.Canceled]. The next signal has its default effect,
