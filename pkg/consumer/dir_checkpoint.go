@@ -124,10 +124,13 @@ func (c *checkpoint) advance(step checkpointStep) error {
 	c.apply(step)
 	full := c.acked != nil && c.acked.add(step, c.LastGapLine)
 	c.mu.Unlock()
+	if c.acked == nil {
+		return c.saveIfDue()
+	}
 	if full && c.acked.window.Wait() > 0 {
 		return errStopped
 	}
-	return c.saveIfDue()
+	return nil
 }
 
 func (p *progress) apply(step checkpointStep) {
@@ -151,10 +154,10 @@ func (p *progress) evict() {
 	p.Partial = true
 }
 
-// saveLoop saves what a slow receiver acknowledges while the loop waits for it.
+// saveLoop saves what the receiver acknowledges, also while the loop waits for it.
 func (c *checkpoint) saveLoop(ctx context.Context) {
 	for backoff.Wait(ctx, saveEvery/4) {
-		_ = c.saveIfDue() // the loop's next save reports a failure
+		_ = c.saveIfDue() // the loop reports a failure when it is idle or ends
 	}
 }
 

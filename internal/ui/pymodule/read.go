@@ -105,9 +105,13 @@ func (o *readOptions) read(ctx context.Context, stdin io.Reader, stdout io.Write
 		window.End() // no acknowledgements will come
 	}
 	if o.Durable != "" || o.overNATS {
+		pause := flushDelay
+		if o.overNATS {
+			pause = 0 // a stream's next message waits for the acknowledgements
+		}
 		go func() {
 			defer cancel()
-			readAcks(stdin, window)
+			readAcks(stdin, window, pause)
 		}()
 	}
 	log, err := consumer.Start(ctx, o.Config)

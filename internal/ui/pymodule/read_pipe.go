@@ -11,7 +11,7 @@ import (
 )
 
 // flushDelay is how long a line waits for others to share its write.
-const flushDelay = time.Millisecond
+const flushDelay = 10 * time.Millisecond
 
 // A lineWriter batches the lines for logbraid.read. It is safe for concurrent use.
 type lineWriter struct {
@@ -43,15 +43,17 @@ func (w *lineWriter) flush() error {
 	return w.out.Flush()
 }
 
-// readAcks counts each byte of the input as one acknowledgement, until the input ends.
-func readAcks(in io.Reader, window *readahead.Window) {
+// readAcks counts each byte of the input as one acknowledgement, until the input ends. It pauses between reads, so
+// that the writer need not wake this process each time.
+func readAcks(in io.Reader, window *readahead.Window, pause time.Duration) {
 	defer window.End()
-	buffer := make([]byte, 4096)
+	buffer := make([]byte, 64<<10)
 	for {
 		n, err := in.Read(buffer)
 		window.Ack(n)
 		if err != nil {
 			return
 		}
+		time.Sleep(pause)
 	}
 }
