@@ -1,7 +1,6 @@
 package consumer
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -241,7 +240,9 @@ func (d *dirReader) handleResult(f reader.Result, out deliverFunc) (err error) {
 	d.current = checkpointStep{f.Cursor, run, max(last, seq), true}
 	isNew := seq > last || seq == 0
 	if isNew && !f.FailsPrefilter && d.matcher.Match(f.Line) {
-		rec, parseErr := d.parser.parsePicked(bytes.Clone(f.Line))
+		line := make([]byte, len(f.Line)) // the loop may keep it; bytes.Clone is slower
+		copy(line, f.Line)
+		rec, parseErr := d.parser.parsePicked(line)
 		if parseErr != nil {
 			parseErr = &Gap{Err: parseErr}
 		}

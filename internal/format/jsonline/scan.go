@@ -151,6 +151,9 @@ func (s *TrailerScanner) Scan(line []byte) bool {
 
 // isValid reports whether the strings of the last trailer are valid JSON. Scan checks only its shape.
 func (s *TrailerScanner) isValid() bool {
+	if s.valid {
+		return true
+	}
 	for fields := (Scanner{Data: s.cached, Count: 1}); !s.valid && fields.ErrText == ""; {
 		_, _, ok := fields.Next()
 		s.valid = ok && fields.Offset == len(s.cached)-len(`,"seq":`)

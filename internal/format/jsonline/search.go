@@ -31,22 +31,28 @@ func Search(object []byte, name string) []byte {
 	return Lookup(object, name)
 }
 
-// quotedEnd returns the offset after the first occurrence of text in quotes, or len(b) if there is none. It tests eight
-// offsets at once for the first letter and the closing quote; bytes.Index would stop at each such letter.
+// quotedEnd returns the offset after the first occurrence of text in quotes, or len(b) if there is none. It looks for
+// the first letter together with the closing quote; bytes.Index would stop at each such letter.
 func quotedEnd(b, text []byte) int {
-	first := lowBits * uint64(text[0])
 	for at, n := 1, len(text); at+n < len(b); at++ {
-		for ; at+n+8 < len(b); at += 8 {
-			letters, quotes := binary.LittleEndian.Uint64(b[at:]), binary.LittleEndian.Uint64(b[at+n:])
-			x := (letters ^ first) | (quotes ^ lowBits*'"')
-			if zeros := (x - lowBits) &^ x & highBits; zeros != 0 {
-				at += bits.TrailingZeros64(zeros) / 8
-				break
-			}
-		}
+		at += skipToPair(b[at:], b[at+n:], text[0])
 		if b[at-1] == '"' && b[at+n] == '"' && bytes.Equal(b[at:at+n], text) {
 			return at + n + 1
 		}
 	}
 	return len(b)
+}
+
+// skipToPair returns the first i at which letters has the letter and quotes has a quote, testing eight at once. It
+// leaves up to eight bytes at the end untested.
+func skipToPair(letters, quotes []byte, letter byte) (i int) {
+	letters = letters[:len(quotes)]
+	for want := lowBits * uint64(letter); i < len(quotes)-8; i += 8 {
+		x := binary.LittleEndian.Uint64(letters[i:i+8]) ^ want
+		x |= binary.LittleEndian.Uint64(quotes[i:i+8]) ^ lowBits*'"'
+		if zeros := (x - lowBits) &^ x & highBits; zeros != 0 {
+			return i + bits.TrailingZeros64(zeros)/8
+		}
+	}
+	return i
 }
