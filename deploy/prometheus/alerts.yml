@@ -29,6 +29,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The stream holds messages that {{ $labels.instance }} does not read.
+      - alert: LogbraidConsumerLag
+        expr: >-
+          logbraid_consumer_lag_bytes > ignoring (consumer) group_left () (logbraid_stream_max_bytes > 0) / 2
+          or logbraid_consumer_pending_messages > 0 and logbraid_consumer_checkpoint_seq == logbraid_consumer_checkpoint_seq offset 30m
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: The consumer {{ $labels.consumer }} of {{ $labels.instance }} has stopped or is far behind. "logbraid stats" says how far.
       - alert: LogbraidPartitionUntaken
         expr: logbraid_partitions_untaken > 0
         for: 1m

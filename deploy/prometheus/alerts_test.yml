@@ -150,3 +150,30 @@ tests:
           - {labels: '{alertname="LogbraidCrashLoop",instance="loop"}', value: 1}
       - expr: ALERTS
         eval_time: 30m
+
+  - name: a consumer lags if it has stopped with messages to read, or is behind by half of the stream
+    interval: 1m
+    input_series:
+      - {series: 'logbraid_stream_max_bytes{instance="c"}', values: 1000x60}
+      - {series: 'logbraid_stream_max_bytes{instance="d"}', values: 0x60}
+      - {series: 'logbraid_consumer_pending_messages{instance="c",consumer="stopped"}', values: 7x60}
+      - {series: 'logbraid_consumer_checkpoint_seq{instance="c",consumer="stopped"}', values: 5x60}
+      - {series: 'logbraid_consumer_lag_bytes{instance="c",consumer="stopped"}', values: 10x60}
+      - {series: 'logbraid_consumer_pending_messages{instance="c",consumer="slow"}', values: 7x60}
+      - {series: 'logbraid_consumer_checkpoint_seq{instance="c",consumer="slow"}', values: 0+1x60}
+      - {series: 'logbraid_consumer_lag_bytes{instance="c",consumer="slow"}', values: 600x60}
+      - {series: 'logbraid_consumer_pending_messages{instance="c",consumer="busy"}', values: 7x60}
+      - {series: 'logbraid_consumer_checkpoint_seq{instance="c",consumer="busy"}', values: 0+9x60}
+      - {series: 'logbraid_consumer_lag_bytes{instance="c",consumer="busy"}', values: 10x60}
+      - {series: 'logbraid_consumer_pending_messages{instance="c",consumer="idle"}', values: 0x60}
+      - {series: 'logbraid_consumer_checkpoint_seq{instance="c",consumer="idle"}', values: 5x60}
+      - {series: 'logbraid_consumer_lag_bytes{instance="c",consumer="idle"}', values: 0x60}
+      - {series: 'logbraid_consumer_pending_messages{instance="d",consumer="unlimited"}', values: 7x60}
+      - {series: 'logbraid_consumer_checkpoint_seq{instance="d",consumer="unlimited"}', values: 0+1x60}
+      - {series: 'logbraid_consumer_lag_bytes{instance="d",consumer="unlimited"}', values: 600x60}
+    promql_expr_test:
+      - expr: count by (consumer) (ALERTS{alertname="LogbraidConsumerLag",alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{consumer="slow"}', value: 1}
+          - {labels: '{consumer="stopped"}', value: 1}

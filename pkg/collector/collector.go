@@ -113,7 +113,8 @@ func (c *Collector) Stats() Stats { return c.stats(nil) }
 func (c *Collector) stats(j *Job) Stats {
 	w := c.writer
 	s := c.staticStats
-	s.Connected, s.Stream = c.conn.IsConnected(), (*StreamStats)(w.source.Stats())
+	s.Connected = c.conn.IsConnected()
+	s.Stream, s.Consumers = w.streamStats()
 	s.Blocked, s.Partitions = w.sourceState()
 	s.Role = w.role()
 	s.Handlers = w.router.stats()

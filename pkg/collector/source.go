@@ -86,3 +86,27 @@ func (w *writer) sourceState() (blocked string, partitions *PartitionStats) {
 	}
 	return blocked, (*PartitionStats)(watched.PartitionStats())
 }
+
+// streamStats describes the stream and its durable consumers. They are apart so that StreamStats stays comparable.
+func (w *writer) streamStats() (_ *StreamStats, consumers []ConsumerStats) {
+	s := w.source.Stats()
+	if s == nil {
+		return nil, nil
+	}
+	for _, c := range s.Consumers {
+		consumers = append(consumers, ConsumerStats(c))
+	}
+	return &StreamStats{
+		Name:         s.Name,
+		Created:      s.Created,
+		Committed:    s.Committed,
+		Last:         s.Last,
+		Pending:      s.Pending,
+		PendingBytes: s.PendingBytes,
+		Messages:     s.Messages,
+		Bytes:        s.Bytes,
+		MaxBytes:     s.MaxBytes,
+		Room:         s.Room,
+		Trouble:      s.Trouble,
+	}, consumers
+}

@@ -26,6 +26,8 @@ type Stats struct {
 	Stream   *StreamStats `json:"stream,omitempty"` // nil in direct delivery, and for a standby
 	Role     string       `json:"role,omitempty"`   // RoleActive or RoleStandby; "" without Config.Failover
 
+	Consumers []ConsumerStats `json:"consumers,omitempty"` // the stream's durable consumers and groups
+
 	Blocked    string          `json:"blocked,omitempty"`    // why records cannot arrive despite a connection; "" if they can
 	Rejecting  string          `json:"rejecting,omitempty"`  // why a worker's batches keep being rejected; "" if none are
 	Partitions *PartitionStats `json:"partitions,omitempty"` // nil without partitions
@@ -148,6 +150,19 @@ type StreamStats struct {
 
 	Room    uint64 `json:"room"`              // bytes left; 0 without a limit
 	Trouble string `json:"trouble,omitempty"` // why the stream cannot be read; "" if it can
+}
+
+// ConsumerStats is the lag of a durable consumer or a group in one stream. It is up to three seconds old.
+type ConsumerStats struct {
+	Name   string `json:"name"`
+	Stream string `json:"stream"`
+	// Checkpoint is the stream seq up to which it has finished.
+	Checkpoint uint64 `json:"checkpoint"`
+	// Pending counts the stored messages that it has not finished. With a filter and manual commits it is an upper bound.
+	Pending uint64 `json:"pending"`
+	// LagBytes estimates the size of all messages after Checkpoint. At three quarters of the stream's limit, the
+	// collector purges the oldest of them.
+	LagBytes uint64 `json:"lag_bytes"`
 }
 
 // HandlerStats are the counters of one handler since the start.

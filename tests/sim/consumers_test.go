@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
@@ -181,5 +182,29 @@ func TestSharedDurableNameIsWarnedOf(t *testing.T) {
 		start(consumer.Config{Group: "g"})
 		member, _ := start(consumer.Config{Group: "g"})
 		w.expectWarnings(member, warning, 0)
+	})
+}
+
+func TestStatsShowLagOfDurableConsumers(t *testing.T) {
+	simulateWithoutRetention(t, func(w *world) {
+		w.consumer(consumer.Config{})
+		w.consumer(consumer.Config{Group: "group"})
+		w.consumer(consumer.Config{Durable: "quiet", Filter: onlyETL})
+		auto, _ := w.consumer(consumer.Config{Durable: "auto"})
+		manual, _ := w.consumer(consumer.Config{Durable: "manual", ManualCommit: true})
+		k := w.newWorker()
+		w.logBatches(9, k)
+		w.close(k)                  // the tenth message
+		w.expectRecords(auto, 1, 3) // it has not finished the third
+		w.expectRecords(manual, 1, 6)
+		testutil.Must(w, manual.Commit(w.Context()))
+		time.Sleep(4 * time.Second)
+		got := ""
+		for _, c := range w.collector.Stats().Consumers {
+			got += fmt.Sprintln(c.Name, c.Checkpoint, c.Pending, c.LagBytes > 0)
+		}
+		if want := "auto 2 8 true\ngroup 0 10 true\nmanual 6 4 true\nquiet 10 0 false\n"; got != want {
+			w.Errorf("got name, checkpoint, pending and lag:\n%swant:\n%s", got, want)
+		}
 	})
 }

@@ -139,6 +139,7 @@ func (r Report) writeMetrics(w io.Writer) {
 	}
 	r.writeWorkerMetrics(w)
 	r.writeVerdictMetrics(w)
+	r.writeConsumerMetrics(w)
 	for _, m := range handlerMetrics {
 		writeMetricHeader(w, "handler_"+m.name, m.help, "gauge")
 		seen := make(map[string]bool) // the same URL given twice would be the same series
@@ -192,6 +193,21 @@ func (r Report) writeVerdictMetrics(w io.Writer) {
 	for _, cause := range verdict.Causes() {
 		fmt.Fprintf(w, "logbraid_verdict_findings{cause=%q} %d\n", cause, v.Count(cause))
 	}
+}
+
+func (r Report) writeConsumerMetrics(w io.Writer) {
+	write := func(name, help string, value func(collector.ConsumerStats) uint64) {
+		writeMetricHeader(w, name, help, "gauge")
+		for _, c := range r.Consumers {
+			fmt.Fprintf(w, "logbraid_%s{consumer=\"%s\"} %d\n", name, labelEscaper.Replace(c.Name), value(c))
+		}
+	}
+	write("consumer_pending_messages", "Messages in the stream that a durable consumer or group has not finished.",
+		func(c collector.ConsumerStats) uint64 { return c.Pending })
+	write("consumer_checkpoint_seq", "Stream sequence up to which a durable consumer or group has finished.",
+		func(c collector.ConsumerStats) uint64 { return c.Checkpoint })
+	write("consumer_lag_bytes", "Estimated size of the stream after the checkpoint of a durable consumer or group.",
+		func(c collector.ConsumerStats) uint64 { return c.LagBytes })
 }
 
 func writeMetricHeader(w io.Writer, name, help, kind string) {

@@ -43,6 +43,13 @@ func (r Report) writeTable(w io.Writer, rows int) error {
 		fmt.Fprintf(w, "stream %s: %d messages (about %d bytes) are not in the log yet; it holds %d (%d bytes), %s\n\n",
 			text.Printable(s.Name), s.Pending, s.PendingBytes, s.Messages, s.Bytes, room)
 	}
+	for _, c := range r.Consumers {
+		fmt.Fprintf(w, "consumer %s: %d messages to read, about %d bytes behind in stream %s\n",
+			text.Printable(c.Name), c.Pending, c.LagBytes, text.Printable(c.Stream))
+	}
+	if len(r.Consumers) > 0 {
+		fmt.Fprintln(w)
+	}
 	runs := r.Runs
 	if len(runs) > rows {
 		runs = r.TotalsByWorker()

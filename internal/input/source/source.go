@@ -12,6 +12,7 @@
 //	read.go        reading it from the collector's own position
 //	purge.go       purging committed messages
 //	holds.go       retaining what readers have not read
+//	lag.go         how far each durable consumer is behind
 //	stall.go       detecting that the stream has stalled
 //	refusals.go    detecting that it stores nothing although workers publish
 //	positions.go   several collectors on one stream; finding a log's position in it

@@ -114,6 +114,8 @@ type StreamStats struct {
 
 	Room    uint64 // bytes left; 0 without a limit
 	Trouble string // why the stream cannot be read; "" if it can
+
+	Consumers []ConsumerStats
 }
 
 // apiRoot is the prefix of the JetStream API's subjects in every domain.
@@ -393,6 +395,7 @@ func (s *Stream) Stats() *StreamStats {
 	if s.info == nil {
 		return t
 	}
+	t.Consumers = s.consumerStatsLocked()
 	state := s.info.State
 	t.Created, t.Last, t.Messages, t.Bytes = s.info.Created, max(state.LastSeq, s.committedPos.Seq), state.Msgs, state.Bytes
 	t.MaxBytes = uint64(max(0, s.info.Config.MaxBytes))

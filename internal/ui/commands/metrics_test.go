@@ -25,6 +25,7 @@ func scrape(t *testing.T) string {
 		Dir: t.TempDir(), Stream: &collector.StreamStats{Trouble: "gone"}, Handlers: []collector.HandlerStats{{Name: "json://app.jsonl"}},
 		Totals: collector.Totals{Lost: 5}, Before: collector.Totals{Lost: 3}, Runs: []collector.RunStats{{Full: 50}, {Full: 20}},
 		Levels: map[string]uint64{"error": 4}, Deaths: map[string]uint64{"oom": 3},
+		Consumers: []collector.ConsumerStats{{Name: "etl", Checkpoint: 9, Pending: 7, LagBytes: 800}},
 	}
 	w := httptest.NewRecorder()
 	newEndpoints(func() (status.Report, bool) { return status.NewReport(stats), true }).
@@ -62,6 +63,16 @@ func TestMetricsCountLevelsAndDeathsFromZero(t *testing.T) {
 		"oom=3 killed=0 crashed=0 failed=0 died=0 unclosed=0"
 	if got := strings.Join(counts, " "); got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestMetricsExposeConsumerLag(t *testing.T) {
+	metrics := scrape(t)
+	for name, value := range map[string]int{"checkpoint_seq": 9, "pending_messages": 7, "lag_bytes": 800} {
+		want := fmt.Sprintf("\nlogbraid_consumer_%s{consumer=\"etl\"} %d\n", name, value)
+		if !strings.Contains(metrics, want) {
+			t.Errorf("%s is missing in\n%s", want, metrics)
+		}
 	}
 }
 
