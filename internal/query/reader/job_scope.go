@@ -101,7 +101,7 @@ func (s Source) resolveJobByApps(ctx context.Context, req Request, following boo
 			s.pickedJobNote = fmt.Sprintf("job %s has no record of the app %s", named[0].ID, strings.Join(apps.Apps, ","))
 		}
 	case i < 0 && len(jobs) > 0:
-		return s, noJobError(req.Job, apps.Apps...)
+		return s, noJobError(req.Job)
 	case i >= 0 && jobs[i].ID != named[0].ID:
 		s.pickedJob = jobs[i].ID
 	}

@@ -163,9 +163,9 @@ func noJobError(name string, apps ...string) error {
 	reason := program.RewriteCommands(`must be last, previous, or a number or ID that "logbraid jobs" lists`)
 	if name == "previous" {
 		reason = "the log has no earlier job"
-	}
-	if len(apps) > 0 {
-		reason += " of the app " + strings.Join(apps, ",")
+		if len(apps) > 0 {
+			reason += " of the app " + strings.Join(apps, ",")
+		}
 	}
 	return fmt.Errorf("%w: %w", ErrNoJob, problem.Problem{Setting: "--job", Value: name, Reason: reason})
 }
@@ -198,7 +198,7 @@ func (l *Log) sourcesWithJob(ctx context.Context, req *Request, following bool) 
 		}
 	}
 	if sources == nil {
-		return nil, noJobError(req.Job)
+		return nil, noJobError(req.Job, req.JobApps...)
 	}
 	return sources, nil
 }
