@@ -36,7 +36,9 @@ type progress struct {
 	LastGapLine uint64                  `json:"break"`   // Lines when part of the log was last found missing
 	Partial     bool                    `json:"partial"` // a run that is not in Runs may have had records before
 
-	dirty bool // changed since it was saved
+	dirty   bool // changed since it was saved
+	lastRun string
+	last    *runProgress // caches Runs[lastRun]; may be nil
 }
 
 type runProgress struct {
@@ -104,7 +106,7 @@ func (c *checkpoint) load() error {
 // lastSeq returns the seq up to which a run is accounted for when its record next comes, and whether part of the log may have
 // gone missing since.
 func (c *checkpoint) lastSeq(run string, next uint64) (seq uint64, broken bool) {
-	if r := c.Runs[run]; r != nil {
+	if r := c.lookup(run); r != nil {
 		return r.Seq, r.Line <= c.LastGapLine
 	}
 	if c.Partial {
@@ -120,6 +122,10 @@ func (c *checkpoint) markGap() {
 }
 
 func (c *checkpoint) advance(step checkpointStep) error {
+	if c.path == "" { // nothing saves it, so it needs no lock
+		c.apply(step)
+		return nil
+	}
 	c.mu.Lock()
 	c.apply(step)
 	full := c.acked != nil && c.acked.add(step, c.LastGapLine)
@@ -133,8 +139,16 @@ func (c *checkpoint) advance(step checkpointStep) error {
 	return nil
 }
 
+// lookup returns Runs[run]. Most lines belong to the run of the previous line.
+func (p *progress) lookup(run string) *runProgress {
+	if p.last == nil || p.lastRun != run {
+		p.last, p.lastRun = p.Runs[run], run
+	}
+	return p.last
+}
+
 func (p *progress) apply(step checkpointStep) {
-	r := p.Runs[step.run]
+	r := p.lookup(step.run)
 	if r == nil {
 		p.evict()
 		r = new(runProgress)

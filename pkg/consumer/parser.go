@@ -83,6 +83,9 @@ func (p *parser) setTime(text []byte) bool {
 
 // setText sets s to [jsonline.Text] of a value.
 func setText(s *string, value []byte) {
+	if value == nil && *s == "" {
+		return
+	}
 	if len(value) > 0 && value[0] == '"' {
 		value = jsonline.Unescape(value[1 : len(value)-1])
 	}

@@ -27,7 +27,7 @@ type pendingStep struct {
 
 func newAckedProgress(from progress, window *readahead.Window) *ackedProgress {
 	a := &ackedProgress{progress: from, window: window}
-	a.Runs = map[string]*runProgress{}
+	a.Runs, a.last = map[string]*runProgress{}, nil
 	for run, r := range from.Runs {
 		a.Runs[run] = new(*r)
 	}
