@@ -36,15 +36,19 @@ type Collector struct {
 //
 // The error lists every invalid setting, or names the process that has locked the log directory. After an error nothing is left
 // running, and the lock is released.
+//
+// Until its last collector is closed, the process holds a heap ballast of 32 MiB, which makes garbage collection rarer.
+// With a memory limit (GOMEMLIMIT) there is none.
 func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	p, err := cfg.resolve()
 	if err != nil {
 		return nil, err
 	}
-	allocateBallast() // before recovery makes garbage: Go clears a block that overlaps used memory, and so touches all of it
+	acquireBallast() // before recovery makes garbage: Go clears a block that overlaps used memory, and so touches all of it
 	begin := time.Now()
 	w, err := newWriter(ctx, p)
 	if err != nil {
+		releaseBallast()
 		return nil, err
 	}
 	recoveryTime := time.Since(begin)
@@ -132,6 +136,9 @@ func (c *Collector) CatchUp(ctx context.Context) error { return c.writer.source.
 // Close commits and acknowledges the messages that have arrived, waits for the handlers, and releases the lock. Messages still
 // in a stream stay there for the next start; see [Collector.CatchUp]. If ctx ends before all that has arrived is committed, the
 // error is an [UnwrittenError]. A second call waits for the first and returns the same error.
+//
+// Unlike the Close of a publisher or a master, it does not wait if ctx has ended before the call, so handlers may miss
+// records. After a signal has cancelled ctx, pass [context.WithoutCancel] of it.
 func (c *Collector) Close(ctx context.Context) error {
 	c.closeOnce.Do(func() { c.closeErr = c.close(ctx) })
 	return c.closeErr
@@ -192,6 +199,7 @@ const abortWait = 100 * time.Millisecond
 
 // release closes the connection, the handlers and the directory. The writer must have stopped.
 func (c *Collector) release(ctx context.Context) error {
+	defer releaseBallast()
 	c.abort()
 	if c.conn != nil {
 		natsconn.Close(c.conn)

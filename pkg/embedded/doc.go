@@ -36,6 +36,10 @@
 // in the pipe is lost, and the worker's next write to it fails, usually with SIGPIPE. Records that a worker logs with
 // package publisher are not affected.
 //
+// # Memory
+//
+// While the master runs a collector, the process holds a heap ballast of 32 MiB; see [collector.Start].
+//
 // # Workers
 //
 // [Master.Command] is [os/exec.CommandContext] for a worker in any language: it logs what the worker prints, and how it
