@@ -45,7 +45,19 @@ type Config struct {
 	Extra []UserHandler
 	// Formats are custom formatters, selected by name with a handler URL's format option. A formatter is called by one
 	// goroutine at a time. Its output is written unchanged, with a newline added if it has none.
+	// If it fails or panics, the record is written as text, and the failure is reported as for a [UserHandler].
+	//
+	// The entry is rebuilt from the stored record, so it differs from a live one:
+	//
+	//   - Caller has only File (its last directory and name) and Line. It is nil if the record has no caller, as with
+	//     logbraid's own records and printed output, and for logrus's own two formatters, which print Data["caller"].
+	//   - Data has JSON values: an error is a string, a struct a map, and a number an int64, uint64 or float64. It also
+	//     has app, worker, run and seq, and the record's logger, caller and stack.
+	//   - Time is in UTC. Context and Buffer are nil, and Logger is not the program's.
 	Formats map[string]logrus.Formatter
+	// ReplaceAttr, if not nil, redacts the errors and panics of Extra and Formats before they are reported. It gets
+	// them under the key "error", and must be safe for concurrent use. It does not see the records that arrive.
+	ReplaceAttr func(groups []string, a slog.Attr) slog.Attr
 
 	// Prefix is the first part of the subjects: the collector subscribes to PREFIX.>. "" means "logs".
 	Prefix string `envconfig:"LOGBRAID_PREFIX"`

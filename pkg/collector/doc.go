@@ -68,6 +68,7 @@ package collector
 //	handler_console.go                 consoles
 //	console_fold.go                    folding repeats on a terminal
 //	handler_user.go                    the caller's functions
+//	handler_failure.go                 reporting the failures of those functions, and of custom formatters
 //	handler_export.go                  OTLP export
 //	format.go                          rendering a record as text or with a logrus formatter
 //

@@ -6,13 +6,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync/atomic"
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -20,9 +20,16 @@ import (
 // handler has its own, and only the writer calls it.
 type renderer func(dst, line []byte) []byte
 
-// newRenderer returns the renderer of a format that Config.resolve has found to exist. failed counts the records that
-// a formatter could not format; they are written as text instead, since no handler leaves a record out.
-func newRenderer(format string, formats map[string]logrus.Formatter, text record.TextOptions, failed *atomic.Uint64) renderer {
+// A customFormat is a handler's formatter from Config.Formats, and where its failures go.
+type customFormat struct {
+	formatter  logrus.Formatter
+	failures   *failureReporter
+	errorCount *atomic.Uint64
+}
+
+// newRenderer returns the renderer of a format that Config.resolve has found to exist. Records that a formatter
+// cannot format are written as text instead, since no handler leaves a record out.
+func newRenderer(format string, text record.TextOptions, custom customFormat) renderer {
 	plain := func(dst, line []byte) []byte { return record.AppendText(dst, line, text) }
 	switch format {
 	case "json":
@@ -30,11 +37,11 @@ func newRenderer(format string, formats map[string]logrus.Formatter, text record
 	case "text":
 		return plain
 	}
-	f := formats[format]
 	return func(dst, line []byte) []byte {
-		out, err := formatLogrus(f, line)
+		out, err := custom.format(line)
 		if err != nil {
-			failed.Add(1)
+			custom.errorCount.Add(1)
+			custom.failures.add(msgFormatterFailed, line, err)
 			return plain(dst, line)
 		}
 		dst = append(dst, out...)
@@ -50,12 +57,7 @@ var entryLogger = &logrus.Logger{Out: io.Discard, Formatter: &logrus.TextFormatt
 
 // formatLogrus shows a record to a logrus formatter as the entry that it may once have been. What
 // logbraid adds is among the data: logger, app, worker, run and seq.
-func formatLogrus(f logrus.Formatter, line []byte) (out []byte, err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			err = fmt.Errorf("format record: %s", redact.Func(nil).PanicText(p))
-		}
-	}()
+func formatLogrus(f logrus.Formatter, line []byte) ([]byte, error) {
 	r, err := record.Parse(line)
 	if err != nil {
 		return nil, fmt.Errorf("format record: %w", err)
@@ -80,9 +82,37 @@ func formatLogrus(f logrus.Formatter, line []byte) (out []byte, err error) {
 	}
 	data["seq"] = r.Seq
 	level := logrus.Level(record.Panic - cmp.Or(r.Level, record.Info)) // logrus counts the same levels from the other end
-	return f.Format(&logrus.Entry{
-		Logger: entryLogger, Data: data, Time: r.Time, Level: level, Message: r.Msg,
-	})
+	entry := &logrus.Entry{Logger: entryLogger, Data: data, Time: r.Time, Level: level, Message: r.Msg}
+	switch f.(type) {
+	case *logrus.TextFormatter, *logrus.JSONFormatter: // they print the caller from Data, and would repeat it
+	default:
+		entry.Caller = callerFrame(r.Caller)
+	}
+	return f.Format(entry)
+}
+
+// callerFrame parses a record's caller, which is FILE:LINE or FILE. It returns nil if there is none.
+func callerFrame(caller string) *runtime.Frame {
+	if caller == "" {
+		return nil
+	}
+	colon := strings.LastIndexByte(caller, ':')
+	line, err := strconv.Atoi(caller[colon+1:])
+	if colon < 0 || err != nil {
+		return &runtime.Frame{File: caller}
+	}
+	return &runtime.Frame{File: caller[:colon], Line: line}
+}
+
+// format calls the formatter, and turns its panic into an error. Unlike catchPanic it takes no stack trace, since the
+// writer would wait for one at every record.
+func (c customFormat) format(line []byte) (out []byte, err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("%.0w%s", errPanic, c.failures.redactor.PanicText(p))
+		}
+	}()
+	return formatLogrus(c.formatter, line)
 }
 
 // convertJSONNumbers gives each json.Number in v the Go type that holds it: int64, uint64 or float64. An integer that

@@ -162,7 +162,7 @@ func (o *asyncHandler) close(ctx context.Context) error {
 	select {
 	case <-o.done:
 		if o.closer != nil {
-			return catchPanic(o.closer.Close)
+			return catchPanic(nil, o.closer.Close)
 		}
 		return nil
 	case <-ctx.Done():

@@ -26,10 +26,11 @@ type console struct {
 	lastWriteFailed bool // the last write failed, perhaps in the middle of a line; owned by the handler's goroutine
 }
 
-func newConsole(index int, h handlerurl.Spec, out io.Writer, p *resolvedConfig) *console {
+func newConsole(index int, h handlerurl.Spec, p *resolvedConfig, failures *failureReporter) *console {
+	out := p.consoleWriter(h.Destination)
 	c := &console{asyncHandler: &asyncHandler{index: index, maxQueuedBytes: consoleQueueLimit}, out: out, json: h.Format == "json"}
 	text := record.TextOptions{Color: useColor(h.Color, out, p.NoColor), Stack: true}
-	c.render = newRenderer(h.Format, p.Formats, text, &c.errorCount)
+	c.render = newRenderer(h.Format, text, customFormat{p.Formats[h.Format], failures, &c.errorCount})
 	c.asyncHandler.deliver = c.deliver
 	if !h.ShowRepeats && isTerminal(out) {
 		c.enableFolding()

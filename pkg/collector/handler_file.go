@@ -64,12 +64,13 @@ const (
 )
 
 // newFileHandler opens the file at once if the path has no placeholders, so that an unwritable file fails the start.
-func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[string]int, reporter *reporter, formats map[string]logrus.Formatter) (*fileHandler, error) {
+func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[string]int, failures *failureReporter, formats map[string]logrus.Formatter) (*fileHandler, error) {
 	f := &fileHandler{
-		index: index, path: h.Destination, options: h.FileOptions, dir: dir, handlerByPath: owner, reporter: reporter,
+		index: index, path: h.Destination, options: h.FileOptions, dir: dir, handlerByPath: owner, reporter: failures.reporter,
 		fileCache: make(map[fileKey]*logdir.File), fileLimit: maxFiles, filesPerWorker: make(map[string]int), createdBy: make(map[string]string),
 	}
-	f.render = newRenderer(h.Format, formats, record.TextOptions{Stack: true}, &f.errorCount)
+	custom := customFormat{formats[h.Format], failures, &f.errorCount}
+	f.render = newRenderer(h.Format, record.TextOptions{Stack: true}, custom)
 	var err error
 	if !handlerurl.HasPlaceholders(h.Destination) {
 		f.fixedFile, err = f.open(h.Destination)

@@ -5,15 +5,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"iter"
 	"log/slog"
-	"runtime/debug"
 	"sync"
-	"time"
 
-	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -25,9 +21,10 @@ import (
 //
 // A handler cannot delay or damage the files. While more than Queue bytes wait for it, records are skipped and counted in
 // [HandlerStats].Skipped. The log and Config.Diagnostics get a warning at the first skip, and the count at Close.
-// An error or a panic is counted and reported to Config.Diagnostics, and a panic is also logged with its stack as
-// "log handler panicked". Those records are not retried. Records still queued when the process is killed are not
-// handled either, so a program that needs every record should read the files.
+//
+// The first error is reported there as "log handler failed", and the first panic with its stack. Later ones are
+// reported as a count, at most every 10 s and at Close. Those records are not retried. Records still queued when the
+// process is killed are not handled either, so a program that needs every record should read the files.
 //
 // [Collector.Close] waits until Handle has received all queued records, or until its context ends.
 type UserHandler struct {
@@ -69,7 +66,8 @@ const (
 	msgHandlerSkipped = "log handler skipped records"
 )
 
-func newUserHandler(index int, u UserHandler, reporter *reporter) *asyncHandler {
+func newUserHandler(index int, u UserHandler, failures *failureReporter) *asyncHandler {
+	reporter := failures.reporter
 	o := &asyncHandler{index: index, maxQueuedBytes: cmp.Or(max(u.Queue, 0), userQueueLimit), isUserHandler: true}
 	if u.Handle == nil {
 		u.Handle = u.Handler.Handle
@@ -85,29 +83,26 @@ func newUserHandler(index int, u UserHandler, reporter *reporter) *asyncHandler 
 			reporter.logThrottled(slog.LevelWarn, msgHandlerSkipped, u.Name, "skipped", skipped)
 		}
 	})
-	reported, reportedAt := false, time.Time{}
 	o.deliver = func(data []byte, records, _ int) {
 		if records == 0 {
 			return
 		}
-		err := catchPanic(func() error { return u.Handle(data) })
+		err := catchPanic(failures.redactor, func() error { return u.Handle(data) })
 		if err == nil {
-			reported = false
 			return
 		}
 		o.errorCount.Add(1)
-		reporter.logThrottled(slog.LevelError, "log handler failed", u.Name, "records", records, "error", err)
-		// The handler receives this record too, and may panic on it. So log only once until a call has succeeded.
-		if errors.Is(err, errPanic) && !reported && time.Since(reportedAt) >= logThrottleInterval {
-			reported, reportedAt = true, time.Now()
-			reporter.queueRecord(record.Error, "log handler panicked", "handler", u.Name, "records", records, "error", err)
+		msg := msgHandlerFailed
+		if errors.Is(err, errPanic) {
+			msg = msgHandlerPanicked
 		}
+		failures.add(msg, data, err)
 	}
 	return o.start()
 }
 
 // awaitUserHandlers waits until the user handlers have emptied their queues, or ctx ends. Then it reports what they have skipped,
-// while the log still takes records.
+// and the remaining failures of all handlers, while the log still takes records.
 func (r *router) awaitUserHandlers(ctx context.Context) {
 	for _, h := range r.handlers {
 		if o, ok := h.(*asyncHandler); ok && o.isUserHandler {
@@ -115,16 +110,7 @@ func (r *router) awaitUserHandlers(ctx context.Context) {
 			o.reportSkipped()
 		}
 	}
-}
-
-var errPanic = errors.New("panic")
-
-// catchPanic turns a panic of the caller's code into an error.
-func catchPanic(call func() error) (err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			err = fmt.Errorf("%.0w%s\n%s", errPanic, redact.Func(nil).PanicText(p), debug.Stack())
-		}
-	}()
-	return call()
+	for _, f := range r.failures {
+		f.flush()
+	}
 }

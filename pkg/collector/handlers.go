@@ -98,6 +98,11 @@ func (p *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*rou
 	r := &router{loggerCache: make(map[string]handlerSet)}
 	var l problem.List
 	owner := map[string]int{rejectedFileName: -1} // no handler's
+	failuresOf := func(handler string) *failureReporter {
+		f := &failureReporter{handler: handler, reporter: reporter, redactor: p.ReplaceAttr}
+		r.failures = append(r.failures, f)
+		return f
+	}
 	for i, h := range p.handlers {
 		for _, option := range h.IgnoredOptions {
 			reporter.log.Warn("handler option is deprecated and has no effect", "option", option, "use", handlerurl.DeprecatedOptions[option], "handler", h.URL)
@@ -108,7 +113,7 @@ func (p *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*rou
 		}
 		switch kind, _ := kinds.KindOf(h.Kind); kind.Target {
 		case kinds.TargetStdio:
-			c := newConsole(i, h, p.consoleWriter(h.Destination), p)
+			c := newConsole(i, h, p, failuresOf(h.URL))
 			c.accepts = p.ConsoleFilter
 			r.add(h.URL, h.Filter, c)
 		case kinds.TargetServer:
@@ -121,7 +126,7 @@ func (p *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*rou
 			}
 			r.add(name, record.Filter{}, newExportHandler(h, r.handlers[handlerurl.BestJSONHandler(p.handlers, h.Filter.Level)].(*fileHandler), p, reporter))
 		case kinds.TargetFile:
-			f, err := newFileHandler(i, h, dir, owner, reporter, p.Formats)
+			f, err := newFileHandler(i, h, dir, owner, failuresOf(h.URL), p.Formats)
 			if isDiskFull(err) { // not a bad setting: a service manager must retry
 				return nil, errors.Join(fmt.Errorf("open handler %s: %w", h.URL, err), r.close(context.Background()))
 			}
@@ -133,7 +138,7 @@ func (p *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*rou
 		}
 	}
 	for i, u := range p.Extra {
-		r.add(u.Name, u.Filter, newUserHandler(len(p.handlers)+i, u, reporter))
+		r.add(u.Name, u.Filter, newUserHandler(len(p.handlers)+i, u, failuresOf(u.Name)))
 	}
 	if err := l.Err(); err != nil {
 		return nil, errors.Join(err, r.close(context.Background()))

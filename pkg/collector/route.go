@@ -44,6 +44,7 @@ type handler interface {
 type router struct {
 	names    []string // as shown in Stats
 	filters  []record.Filter
+	failures []*failureReporter
 	handlers []handler
 
 	unfiltered      handlerSet                   // handlers that filter by neither level nor logger

@@ -50,7 +50,7 @@ func TestUserHandlers(t *testing.T) {
 		}
 	}
 	// The failure is logged once, not with every call.
-	if n := strings.Count(diagnostics.String(), "log handler failed"); n != 2 {
+	if n := strings.Count(diagnostics.String(), `"log handler failed"`); n != 2 {
 		t.Errorf("diagnostics:\n%s", diagnostics)
 	}
 }
@@ -150,6 +150,32 @@ func TestFormattersGetExactNumbers(t *testing.T) {
 	for _, want := range []string{"rows=12345678", "id=18446744073709551615", "big=123456789012345678901234", "took=0.25", "[1790000000000000007]"} {
 		if !strings.Contains(string(out), want) {
 			t.Errorf("no %s in %q, %v", want, out, err)
+		}
+	}
+}
+
+func TestFormattersGetTheCaller(t *testing.T) {
+	own := formatFunc(func(e *logrus.Entry) ([]byte, error) {
+		if !e.HasCaller() {
+			return []byte("none"), nil
+		}
+		return fmt.Appendf(nil, "%s %d %s", e.Caller.File, e.Caller.Line, e.Data["caller"]), nil
+	})
+	for _, tt := range []struct {
+		formatter logrus.Formatter
+		caller    string
+		want      string
+	}{
+		{own, "etl/load.go:88", "etl/load.go 88 etl/load.go:88"},
+		{own, "C:/load.go", "C:/load.go 0 C:/load.go"},
+		{own, "", "none"},
+		{&logrus.TextFormatter{DisableTimestamp: true}, "a.go:1", `level=info msg=m caller="a.go:1" seq=0`},
+		{&logrus.JSONFormatter{DisableTimestamp: true}, "a.go:1", `{"caller":"a.go:1","level":"info","msg":"m","seq":0}`},
+	} {
+		const line = `{"time":"2026-11-21T10:00:00.000000000Z","level":"info","logger":"","msg":"m","caller":%q}`
+		got, err := formatLogrus(tt.formatter, fmt.Appendf(nil, line, tt.caller))
+		if strings.TrimSpace(string(got)) != tt.want {
+			t.Errorf("%T with %q: got %q (%v), want %q", tt.formatter, tt.caller, got, err, tt.want)
 		}
 	}
 }

@@ -47,7 +47,7 @@ type Config struct {
 	Handlers []string `envconfig:"LOGBRAID_HANDLERS"`
 	// Extra are handlers of the caller's own types.
 	Extra []collector.UserHandler
-	// Formats can be named by a handler URL's format option.
+	// Formats can be named by a handler URL's format option. [collector.Config] describes the entry that they get.
 	Formats map[string]logrus.Formatter
 	// FSync is "never", "always" or a duration; "" means "1s".
 	FSync string `envconfig:"LOGBRAID_FSYNC"`
@@ -85,8 +85,8 @@ type Config struct {
 	BatchCompression string `envconfig:"LOGBRAID_BATCH_COMPRESSION"`
 
 	// ReplaceAttr and ContextAttrs are those of [publisher.Config], for the publishers of this process; see
-	// [Master.Publisher]. ReplaceAttr also sees the errors and panics that the master logs when a job or a worker ends.
-	// Neither applies to a worker's own records.
+	// [Master.Publisher]. ReplaceAttr also sees the errors and panics that the master logs when a job or a worker ends,
+	// and those of Extra and Formats. Neither applies to a worker's own records.
 	ReplaceAttr  func(groups []string, a slog.Attr) slog.Attr
 	ContextAttrs func(ctx context.Context) []slog.Attr
 
@@ -181,6 +181,7 @@ func (c Config) collectorConfig(nats natsconn.Config) collector.Config {
 		Handlers:    c.Handlers,
 		Extra:       c.Extra,
 		Formats:     c.Formats,
+		ReplaceAttr: c.ReplaceAttr,
 		Prefix:      c.Prefix,
 		Delivery:    c.Delivery,
 		Stream:      c.Stream,
