@@ -20,6 +20,8 @@ var processDefault struct {
 	pub  *Publisher
 	root atomic.Pointer[Logger] // of the package-level functions
 
+	config *Config // from MainWith, for every later run; nil: that of the environment
+
 	implicit atomic.Bool // they have started the publisher, so a Close comes from another caller
 }
 
@@ -52,11 +54,14 @@ func fromEnvLocked() (*Publisher, error) {
 	if last != nil && !last.closed.Load() {
 		return last, nil
 	}
-	cfg, err := ConfigFromEnv(nil)
+	cfg, err := defaultConfigFromEnv()
+	if processDefault.config != nil {
+		cfg, err = *processDefault.config, nil
+	}
 	if err != nil {
 		return nil, err
 	}
-	cfg.Diagnostics, cfg.fromEnv = newWarnLogger(stderr()), true
+	cfg.fromEnv = true
 	if last != nil && last.console == nil {
 		cfg.predecessorDone = last.cleanupDone
 	}
@@ -72,6 +77,13 @@ func fromEnvLocked() (*Publisher, error) {
 		processDefault.root.Store(p.Logger(""))
 	}
 	return p, nil
+}
+
+// defaultConfigFromEnv returns the environment's configuration for the process's publisher.
+func defaultConfigFromEnv() (Config, error) {
+	cfg, err := ConfigFromEnv(nil)
+	cfg.Diagnostics = newWarnLogger(stderr())
+	return cfg, err
 }
 
 func newWarnLogger(w io.Writer) *slog.Logger {

@@ -22,7 +22,7 @@ import (
 //	log := logrus.WithField("logger", "etl.load")
 //
 // A value with a String method is logged as that text, unless l has a [logrus.JSONFormatter]. A formatter
-// of your own is bypassed, with a warning.
+// of your own is bypassed, with a warning unless Config.ReplaceAttr is set.
 //
 // l keeps its level. Levels that were set for the publisher (LOGBRAID_LEVELS, [Publisher.SetLevel]) take precedence.
 //
@@ -60,7 +60,8 @@ func (p *Publisher) InstallLogrus(l *logrus.Logger) {
 //
 //	logrus.AddHook(pub.LogrusHook())
 //
-// Output to os.Stdout or os.Stderr goes through [Unlogged], so that a master does not log the records twice.
+// If the logger's output is os.Stdout or os.Stderr itself, it goes through [Unlogged], so that a master does not log
+// the records twice. In an [io.MultiWriter] or a hook that prints, wrap the stream in Unlogged yourself.
 func (p *Publisher) LogrusHook() logrus.Hook { return &logrusHook{pub: p} }
 
 // logrusState tracks the logrus loggers on which a publisher is installed.

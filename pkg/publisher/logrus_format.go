@@ -82,7 +82,7 @@ func (h *logrusHook) detectFormat(f logrus.Formatter) {
 		h.json.Store(false)
 	default:
 		h.json.Store(false)
-		if h.warned.Swap(true) {
+		if h.pub.cfg.ReplaceAttr != nil || h.warned.Swap(true) {
 			return
 		}
 		diag := h.pub.cfg.Diagnostics

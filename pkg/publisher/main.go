@@ -2,6 +2,7 @@ package publisher
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -22,13 +23,49 @@ import (
 // An error from run is logged at level error and sets the exit code to 1. A panic is logged with its stack, and
 // re-raised; see [Publisher.Close]. With a buffer directory, a kill or os.Exit is logged as an error when the buffer is
 // drained.
-func Main(run func(ctx context.Context, pub *Publisher) error) {
-	pub, err := FromEnv()
+func Main(run func(ctx context.Context, pub *Publisher) error) { MainWith(nil, run) }
+
+// MainWith is [Main] for a program with settings in code. Before the publisher starts, it calls configure, if that is
+// not nil, with the configuration from the environment. The result also applies to [FromEnv] and to the package-level
+// functions.
+//
+// If one of those has started a publisher before, as in a package initializer, that run ends. Its loggers continue in
+// the new run, with the new ReplaceAttr. After [SetDefault], configure cannot take effect, and the exit code is 2.
+func MainWith(configure func(cfg *Config), run func(ctx context.Context, pub *Publisher) error) {
+	pub, err := startForMain(configure)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(2)
 	}
 	os.Exit(pub.main(run))
+}
+
+func startForMain(configure func(*Config)) (*Publisher, error) {
+	if configure == nil {
+		return FromEnv()
+	}
+	cfg, err := defaultConfigFromEnv()
+	if err != nil {
+		return nil, err
+	}
+	configure(&cfg)
+
+	processDefault.Lock()
+	processDefault.config = &cfg
+	early := processDefault.pub
+	processDefault.Unlock()
+	if early != nil && !early.closed.Load() {
+		if early.ownership.callerOwned.Load() {
+			return nil, errors.New("publisher.MainWith: cannot configure the publisher that was given to SetDefault")
+		}
+		early.ownership.refs.Add(2) // one for this Close, and one that sends its later records to a successor
+		early.logIfError("cannot close the earlier publisher", early.Close(context.Background()))
+	}
+	pub, err := FromEnv()
+	if err == nil {
+		processDefault.root.Store(pub.Logger(""))
+	}
+	return pub, err
 }
 
 func (p *Publisher) main(run func(context.Context, *Publisher) error) (code int) {

@@ -41,6 +41,8 @@ func runChild(as string) {
 		pub.InstallLogrus(nil)
 		logrus.RegisterExitHandler(func() { logrus.Info("exit handler") })
 		logrus.Exit(5)
+	case "configured":
+		configuredMain()
 	case "ignored":
 		signal.Ignore(os.Interrupt)
 	}
@@ -72,6 +74,26 @@ func runChild(as string) {
 	})
 }
 
+// configuredMain logs a password through each way to the process's publisher.
+func configuredMain() {
+	password := slog.String("password", "s3cret")
+	early := Default().Logger("")
+	MainWith(func(cfg *Config) {
+		cfg.ContextAttrs = func(context.Context) []slog.Attr { return []slog.Attr{password} }
+		cfg.ReplaceAttr = func(_ []string, a slog.Attr) slog.Attr {
+			return slog.String(a.Key, strings.ReplaceAll(a.Value.String(), "s3cret", "x"))
+		}
+	}, func(ctx context.Context, pub *Publisher) error {
+		logrus.SetFormatter(&countingFormatter{})
+		pub.InstallLogrus(nil)
+		logrus.WithContext(ctx).Info("logrus")
+		early.Info("early", password)
+		err := testutil.Value(FromEnv()).Close(ctx) // as a library may
+		Info("restarted", password)
+		return err
+	})
+}
+
 // A childProcess is this program, running one of the roles of runChild.
 type childProcess struct {
 	*testutil.Child
@@ -99,6 +121,7 @@ func TestMainExitCodes(t *testing.T) {
 		{"main", 0, []string{"worked"}, "panic"},
 		{"main fails", 1, []string{"worked", "ERROR", "program failed", "bad luck"}, "panic"},
 		{"main panics", 2, []string{"worked", "FATAL", "panic: boom", "publisher.panicsHere", "goroutine 1 [running]:"}, "ERROR"},
+		{"configured", 0, []string{"logrus password=x", "early password=x", "restarted password=x"}, "formatter"},
 		{"logrus exit", 5, []string{"exit handler"}, "panic"},
 	} {
 		t.Run(tt.as, func(t *testing.T) {
