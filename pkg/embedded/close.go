@@ -32,7 +32,10 @@ const pollEvery = 10 * time.Millisecond
 //
 // With Config.Share, while another master has the directory, Close waits until that has committed this job's records.
 //
-// ctx limits the waiting, but skips no step. Without a deadline, Close times out after Config.CloseTimeout without an
+// ctx limits the waiting. If it ends while the collector has a backlog, the job's end may not be written, and the job
+// is then listed as died. The lock is still released, and the server stopped.
+//
+// Without a deadline, Close times out after Config.CloseTimeout without an
 // acknowledgement. Records that are undelivered by then are reported by an *[UndeliveredError]. Records that are still
 // in the stream stay there for the next master, which is also an error. Close can inspect only buffers in files; a
 // worker with a buffer in memory reports its records in the error of its own Close. Later calls return the same result.

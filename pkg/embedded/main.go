@@ -36,8 +36,26 @@ import (
 //  3. With LOGBRAID_JOIN or LOGBRAID_NATS_URL: to the collector behind that server. The master then has no server,
 //     collector or log directory, and the methods that need one return [ErrNoCollector].
 //  4. To its own log directory, by default ./logs.
-func Main(run func(ctx context.Context, m *Master) error) {
-	m, err := acquireDefaultMaster(context.Background(), startForMain)
+func Main(run func(ctx context.Context, m *Master) error) { MainWith(nil, run) }
+
+// MainWith is [Main] for a program with settings in code. Before the master starts, it calls configure, if that is not
+// nil, with the configuration from the environment.
+//
+// ReplaceAttr and ContextAttrs apply wherever the records go. Handlers, Extra and Formats need a collector in this
+// process; without one, a warning says that they are not used. Changing Dir, Listen or Port keeps the records from
+// going to another server, as in rule 2 of Main. If [FromEnv] has already started the master, configure cannot take
+// effect, and the exit code is 2.
+func MainWith(configure func(cfg *Config), run func(ctx context.Context, m *Master) error) {
+	configured := configure == nil
+	m, err := acquireDefaultMaster(context.Background(), func(ctx context.Context) (*Master, error) {
+		configured = true
+		return startForMain(ctx, configure)
+	})
+	if !configured { // going on could log what configure would redact
+		err = problem.Problem{Setting: "embedded.MainWith", Reason: "FromEnv has already started the master"}
+		m.setJobExitStatus(2, slog.Any("error", err))
+		_ = m.shutDown(context.Background(), false)
+	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		if problem.FromError(err) != nil {

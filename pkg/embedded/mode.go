@@ -78,13 +78,13 @@ func (m *Master) setMode(next mode) {
 	m.currentMode = next
 }
 
-func startForMain(ctx context.Context) (*Master, error) {
+func startForMain(ctx context.Context, configure func(*Config)) (*Master, error) {
 	env, check := loadEnv(nil)
-	return startWithSettings(ctx, env, check)
-}
-
-// startWithSettings is startForMain with the results of loadEnv. The functions in env.Master apply in every mode.
-func startWithSettings(ctx context.Context, env *envSettings, check func() error) (*Master, error) {
+	change := configChange{before: env.config(), after: env.config()}
+	if configure != nil {
+		configure(&change.after)
+	}
+	env.Master = change.after
 	dir := env.Master.withDefaults().Dir
 	outer := outerFromEnv()
 	unused := destination.IgnoredVarFromEnv(dir)
@@ -94,16 +94,21 @@ func startWithSettings(ctx context.Context, env *envSettings, check func() error
 		if env.Master.Dir != "" && !outer.hasDir(dir) {
 			unused = "LOGBRAID_DIR"
 		}
+		nested := outer.running() && !env.Master.Share
+		if nested || !outer.hasDir(dir) { // the paths of the program's handlers are for its own directory
+			change.warnOfUnused("the records go to the log in "+outer.dir, "Handlers", "Extra", "Formats")
+			env.Master.Handlers, env.Master.Extra = change.before.Handlers, nil
+		}
 		env.Master.Dir, env.Worker.Worker = outer.dir, outer.nestedWorkerName()
-	case destination.UsesRemoteLogFromEnv(dir):
-		return startRemoteFromEnv(env)
+	case destination.UsesRemoteLogFromEnv(dir) && len(change.changed("Dir", "Listen", "Port")) == 0:
+		return startRemoteFromEnv(env, change)
 	}
 	if err := check(); err != nil {
 		return nil, err
 	}
-	cfg := env.config()
+	cfg := env.Master
 	if unused != "" {
-		cfg.Diagnostics.Warn(unused+" is not used", "log", cfg.withDefaults().Dir)
+		cfg.warningLogger().Warn(unused+" is not used", "log", cfg.withDefaults().Dir)
 	}
 	m, err := startLocal(ctx, cfg, outer)
 	if errors.Is(err, ErrRunning) && destination.HasMasterTokenFromEnv(dir) {

@@ -36,8 +36,8 @@ type remoteMode struct {
 	deaths  *deathForwarder
 }
 
-func startRemoteFromEnv(env *envSettings) (*Master, error) {
-	own, err := publisher.ConfigFromEnv(nil)
+func startRemoteFromEnv(env *envSettings, change configChange) (*Master, error) {
+	own, err := publisher.ConfigFromEnv(change.environ())
 	loaded := settings.Load(settings.Source{}, new(envSettings))
 	if err := loaded.JoinProblems(loaded.Unknown.Err(), err); err != nil {
 		return nil, err
@@ -45,10 +45,13 @@ func startRemoteFromEnv(env *envSettings) (*Master, error) {
 	if !own.NATS.Configured() {
 		return nil, errors.New("start master: no access to the files of its supervisor, which runs as another user")
 	}
-	cfg := env.config()
+	cfg := env.Master
 	if unused := collectorOnlyVars(loaded); len(unused) > 0 && !stderrIsLogged() {
-		cfg.Diagnostics.Warn("these variables are not used: the records go to another server", "variables", strings.Join(unused, ","))
+		cfg.warningLogger().Warn("these variables are not used: the records go to another server",
+			"variables", strings.Join(unused, ","))
 	}
+	change.warnOfUnused("the records go to another server", "Handlers", "Extra", "Formats", "Share", "LogArgs", "FSync",
+		"Hub", "HTTP", "HTTPAuth", "OTLPListen", "OTLPToken", "Alert", "AlertLevel", "AlertCauses")
 	cfg.App, cfg.Prefix, cfg.Stream.Name = own.App, own.Prefix, own.Stream // a join token sets them
 	cfg.Handlers = nil                                                     // unused, so they do not turn off the console either
 	own.Diagnostics = cfg.Diagnostics

@@ -116,12 +116,8 @@ func roleSecretWorker() {
 	}, "login", credentials{secret("task")}, "error", secretError("task"))
 }
 
-// roleSecretMaster is Main with a ReplaceAttr.
 func roleSecretMaster() {
-	env, check := loadEnv(nil)
-	env.Master.ReplaceAttr = hideTestSecrets
-	m := testutil.Value(startWithSettings(context.Background(), env, check))
-	os.Exit(m.main(func(ctx context.Context, m *Master) error {
+	MainWith(func(cfg *Config) { cfg.ReplaceAttr = hideTestSecrets }, func(ctx context.Context, m *Master) error {
 		ending, ok := secretEndings[os.Getenv("ENDING")]
 		if !ok {
 			return nil
@@ -130,7 +126,7 @@ func roleSecretMaster() {
 		logSecrets(ctx, publisher.Default())
 		endWorkersWithSecrets(ctx, m)
 		return ending.end(ctx)
-	}))
+	})
 }
 
 var secretEndings = map[string]struct {

@@ -129,7 +129,7 @@ type leaderSettings struct {
 	Stream     string   `json:"stream"`
 	BufferDirs []string `json:"buffer_dirs"`
 
-	Handlers []string `json:"handlers"` // without consoles and secrets
+	Handlers []string `json:"handlers"` // without secrets, and without consoles in a built-in format
 	// Hashes has a hash of each further setting that is not at its default, by its variable.
 	Hashes map[string]string `json:"others"`
 }
@@ -180,7 +180,7 @@ func (m *Master) settings() leaderSettings {
 			_, options, _ := strings.Cut(h.URL, "?")
 			name = strings.TrimSuffix(h.Kind+"://"+path+"?"+options, "?")
 		}
-		if h.TargetKind() != kinds.TargetStdio {
+		if h.TargetKind() != kinds.TargetStdio || c.Formats[h.Format] != nil {
 			t.Handlers = append(t.Handlers, name)
 		}
 	}

@@ -1,0 +1,88 @@
+//go:build unix
+
+package embedded
+
+import (
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+func init() { otherRoles["configured master"] = roleConfiguredMaster }
+
+func roleConfiguredMaster() {
+	if os.Getenv("CASE") == "too late" {
+		testutil.Value(FromEnv(context.Background()))
+	}
+	MainWith(func(cfg *Config) {
+		if os.Getenv("CASE") == "directory in code" {
+			cfg.Dir = "logs"
+		}
+		cfg.Diagnostics, cfg.Levels, cfg.ReplaceAttr = nil, "debug", hideTestSecrets
+		cfg.ContextAttrs = func(context.Context) []slog.Attr { return []slog.Attr{slog.Int("trial", 17)} }
+		cfg.Handlers = []string{"json://logs/app.jsonl", "console://stderr?level=warn"}
+		down := func(collector.Lines) error { return errors.New("bad token abc") }
+		cfg.Extra = []collector.UserHandler{{Name: "db", Handle: down}}
+	}, func(ctx context.Context, _ *Master) error {
+		slog.New(publisher.Default().SlogHandler()).DebugContext(ctx, "login", "password", "abc")
+		return nil
+	})
+}
+
+func TestMainWithInEachMode(t *testing.T) {
+	t.Parallel()
+	for name, notice := range map[string]string{
+		"leader":            `log handler failed logbraid_handler=db`,
+		"standby":           "has other handlers",
+		"nested":            "fields=Handlers,Extra",
+		"remote":            "fields=Handlers,Extra",
+		"directory in code": "LOGBRAID_JOIN is not used",
+		"too late":          "embedded.MainWith",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			cmd := testutil.Self(hermetic.Env(t), "EMBEDDED_TEST_ROLE=configured master", "CASE="+name)
+			cmd.Dir = t.TempDir()
+			logDir := filepath.Join(cmd.Dir, "logs")
+			other := Config{Dir: t.TempDir(), FSync: "never", ConsoleErr: io.Discard}
+			wantCode, want := 0, `"msg":"login","password":"***","trial":17`
+			switch name {
+			case "standby":
+				other.Dir, other.Share = logDir, true
+				start(t, other)
+				cmd.Env = append(cmd.Env, "LOGBRAID_SHARE=true")
+			case "nested":
+				logDir = other.Dir
+				cmd.Env = append(cmd.Env, start(t, other).WorkerEnv("inner")...)
+			case "remote":
+				logDir = other.Dir
+				fallthrough
+			case "directory in code":
+				other.Listen = "127.0.0.1:0"
+				token := testutil.Value(start(t, other).JoinToken())
+				cmd.Env = append(cmd.Env, "LOGBRAID_JOIN="+token, "LOGBRAID_BUFFER_DIR=buffers")
+			case "too late":
+				wantCode, want = 2, `"exit_status":2`
+				cmd.Env = append(cmd.Env, "LOGBRAID_HANDLERS=json://logs/app.jsonl")
+			}
+			output, err := cmd.CombinedOutput()
+			if cmd.ProcessState.ExitCode() != wantCode || strings.Count(string(output), notice) != 1 {
+				t.Errorf("got %v and %q, want exit code %d and %q once", err, output, wantCode, notice)
+			}
+			log := testutil.ReadFile(t, filepath.Join(logDir, "app.jsonl"))
+			if strings.Count(log, want) != 1 || strings.Contains(log, "token abc") {
+				t.Errorf("want %s once and no token in the log, got:\n%s", want, log)
+			}
+		})
+	}
+}
