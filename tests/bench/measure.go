@@ -71,7 +71,7 @@ func (t *Table) peers() (results []Result) {
 		results = t.compare(results, "slog, default handlers", "logbraid-default", peer, 1.3)
 		results = t.compare(results, "native logger, one JSON file", reference, peer, 2.2)
 	}
-	return results
+	return t.compare(results, "logrus, default handlers", "logbraid-logrus", "logrus-append", 2)
 }
 
 func (t *Table) compare(results []Result, what, ours, peer string, limit float64) []Result {

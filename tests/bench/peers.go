@@ -18,7 +18,12 @@ var queueScript string
 // contestants lists all, ours first.
 func contestants() []Contestant {
 	return append(logbraidContestants(),
-		Contestant{Name: "zerolog-append", About: "four processes appending to one file, zerolog, a write(2) per record", Run: runAppend},
+		Contestant{Name: "zerolog-append", About: "four processes appending to one file, zerolog, a write(2) per record", Run: runAppend("append")},
+		Contestant{
+			Name:  "logrus-append",
+			About: "four processes appending to one file, logrus with its JSONFormatter",
+			Run:   runAppend("append-logrus"),
+		},
 		perRecord,
 		Contestant{Name: "python-queue", About: "Python workers: multiprocessing.Queue, QueueHandler, QueueListener, FileHandler", LoadDivisor: 10, Prepare: need("python3"), Run: python},
 		Contestant{Name: "rsyslog-tuned", About: "rsyslog, imptcp, large batches and buffers", Prepare: need("rsyslogd"), Run: rsyslog},
@@ -26,12 +31,11 @@ func contestants() []Contestant {
 	)
 }
 
-func runAppend(_ context.Context, r *Round) (string, error) {
-	file := filepath.Join(r.Dir, "app.jsonl")
-	if err := r.RunWorkers("append", func(int) []string { return []string{"BENCH_FILE=" + file} }); err != nil {
-		return "", err
+func runAppend(role string) func(context.Context, *Round) (string, error) {
+	return func(_ context.Context, r *Round) (string, error) {
+		file := filepath.Join(r.Dir, "app.jsonl")
+		return file, r.RunWorkers(role, func(int) []string { return []string{"BENCH_FILE=" + file} })
 	}
-	return file, nil
 }
 
 // need leaves a contestant out where its program is not installed.

@@ -7,9 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/sirupsen/logrus"
 
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/bench/job"
 )
 
@@ -53,6 +54,10 @@ func (w worker) logbraid() error {
 			}
 			slog.Log(ctx, level, msg, "rows", i, "table", "orders", "took", 0.25)
 		}
+	}
+	if os.Getenv("BENCH_LOGRUS") != "" {
+		pub.InstallLogrus(logrus.StandardLogger())
+		log = logWithLogrus
 	}
 	w.Each(log)
 	return pub.Close(ctx)

@@ -28,17 +28,24 @@ func (w worker) log(l *zerolog.Logger, msg string, i int) {
 		Str("app", "bench").Int("worker", w.Worker).Str("run", "4fK9xQ2LmP").Int("seq", i+1).Msg(msg)
 }
 
-// append adds to a file that others add to as well.
 func (w worker) append() error {
+	return w.appendToFile(func(file io.Writer) func(string, int) {
+		l := w.zerologTo(file)
+		return func(msg string, i int) { w.log(&l, msg, i) }
+	})
+}
+
+// appendToFile adds to a file that others add to as well, with the log call that connect returns.
+func (w worker) appendToFile(connect func(io.Writer) func(msg string, i int)) error {
 	f, err := os.OpenFile(os.Getenv("BENCH_FILE"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o640)
 	if err != nil {
 		return err
 	}
-	l := w.zerologTo(f)
+	log := connect(f)
 	if err := job.Await(); err != nil {
 		return err
 	}
-	w.Each(func(msg string, i int) { w.log(&l, msg, i) })
+	w.Each(log)
 	return f.Close()
 }
 
