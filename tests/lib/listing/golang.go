@@ -30,9 +30,13 @@ type Frame struct {
 }
 
 // program returns the source of a main package. A fragment becomes the body of a function that has ctx and returns an error.
+// One that declares func main needs only its imports.
 func (f Frame) program(code string) string {
 	if regexp.MustCompile(`(?m)^package main$`).MatchString(code) {
 		return code
+	}
+	if strings.HasPrefix(code, "func main()") {
+		return withImports(code + f.Decls)
 	}
 	for _, name := range []string{"cfg", "err"} { // a fragment need not use these
 		if regexp.MustCompile(`(?m)^` + name + `\s+:=`).MatchString(code) {
@@ -45,6 +49,10 @@ func (f Frame) program(code string) string {
 	}
 	code = "func main() {\nif err := run(context.Background()); err != nil {\npanic(err)\n}\n}\n" +
 		"func run(ctx context.Context) error {\n" + code + "return nil\n}\n" + f.Decls
+	return withImports(code)
+}
+
+func withImports(code string) string {
 	bare := regexp.MustCompile(`//.*`).ReplaceAllString(code, "")
 	source := "package main\n"
 	for _, path := range packages {
