@@ -37,6 +37,7 @@ func measures() []Measure {
 		{"aged", "a job in a directory of 20,000 jobs and in a new one, beside -release", agedDirectory},
 		{"standby", "wake-ups of an idle job that shares a directory, beside -release", idleStandby},
 		{"python", "a script with dir=, beside three other ways to log from several processes, and a call beside a FileHandler", pythonScript},
+		{"python-handlers", "a FileHandler in handlers=, and behind a QueueListener", pythonHandlers},
 		{"python-release", "records/s, start and end of a script with dir=, beside -release", pythonAgainstRelease},
 		{"listing", "logbraid tasks with 100 workers", listTasks},
 		{"idle", "1,000 idle workers, beside -release", idleWorkersCost},

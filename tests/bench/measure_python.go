@@ -67,6 +67,35 @@ func pythonScript(ctx context.Context, b *Bench) ([]Result, error) {
 		Result{What: "size of the wheel, MB", Got: float64(wheel) / 1e6, Limit: 15, AtMost: true, Detail: "with the logbraid program"}), nil
 }
 
+// pythonHandlers measures one FileHandler in setup_logging(dir=..., handlers=...) and behind a QueueListener.
+func pythonHandlers(ctx context.Context, b *Bench) ([]Result, error) {
+	const python = "/usr/bin/python3"
+	if exec.CommandContext(ctx, python, "-c", "import pip").Run() != nil {
+		fmt.Fprintln(b.Progress, "skipped:", python, "needs pip")
+		return nil, nil
+	}
+	dir := filepath.Join(b.Dir, "python")
+	defer os.RemoveAll(dir)
+	script, err := filepath.Abs("script.py")
+	if err != nil {
+		return nil, err
+	}
+	if _, err := installWheel(ctx, python, dir); err != nil {
+		return nil, err
+	}
+	start := []string{python, script, "reap", "env", "PYTHONPATH=" + filepath.Join(dir, "site"), python, script}
+	each := max(1, b.Load.Records/20)
+	with := func(system string) wrappedJob {
+		return wrappedJob{slices.Concat(start, []string{system, strconv.Itoa(each)}), 4 * each}
+	}
+	rows, err := interleaveJobs(ctx, b, dir, with("handlers"), with("queue"))
+	if err != nil {
+		return nil, err
+	}
+	const what = "records/s of four processes, with `handlers=`"
+	return []Result{compareRates(what, &rows[0], &rows[1], "QueueHandler and QueueListener", 1/1.25)}, nil
+}
+
 // installWheel builds the wheel, installs it into dir/site, and returns its size.
 func installWheel(ctx context.Context, python, dir string) (int64, error) {
 	const steps = `"$0" -m pip wheel --no-index -w "$1" ../../python && "$0" -m pip install --no-index --target "$1/site" "$1"/*.whl`

@@ -1,6 +1,6 @@
 """The job of design.py as a plain script, with one of several ways to log into logs/app.jsonl.
 
-python3 script.py logbraid|loguru|concurrent_log_handler|logging RECORDS
+python3 script.py logbraid|handlers|queue|loguru|concurrent_log_handler|logging RECORDS
 python3 script.py reap COMMAND...    waits for orphans too, so that their CPU time counts as this process's (Linux)
 """
 import logging
@@ -29,11 +29,23 @@ def work(system: str, worker: int, records: int) -> None:
             log.log(level, message, extra={"rows": i, "table": "orders", "took": 0.25})
 
 
+def file_handler() -> logging.Handler:
+    handler = logging.FileHandler("logs/app.jsonl")
+    handler.setFormatter(logging.Formatter(LINE))
+    return handler
+
+
 def main(system: str, records: int) -> None:
-    module = __import__(system)
+    module = __import__({"handlers": "logbraid", "queue": "logging.handlers"}.get(system, system))
     if system == "logbraid":
         module.setup_logging(dir="logs")
         logging.lastResort = None  # the others show no warnings on the console either
+    elif system == "handlers":
+        module.setup_logging(dir="logs/braid", handlers=[file_handler()])
+    elif system == "queue":
+        listener = module.handlers.QueueListener(multiprocessing.Queue(), file_handler())
+        logging.basicConfig(level="INFO", format="%(message)s", handlers=[module.handlers.QueueHandler(listener.queue)])
+        listener.start()
     elif system == "loguru":
         module.logger.remove()
         module.logger.add("logs/app.jsonl", enqueue=True, format=LOGURU_LINE)
@@ -47,6 +59,8 @@ def main(system: str, records: int) -> None:
         p.start()
     for p in processes:
         p.join()
+    if system == "queue":
+        listener.stop()
 
 
 def reap(command: list) -> int:
