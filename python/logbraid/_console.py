@@ -84,10 +84,21 @@ def _fd(stream: Any) -> int:
     return {"/dev/stdout": 1, "/dev/stderr": 2}.get(getattr(stream, "name", ""), fd if fd in (1, 2) else 0) if fd else 0
 
 
+def _behind_colorama(stream: Any) -> Any:
+    """Return the stream that colorama's wrappers write to, or None for any other. Each init() adds a wrapper."""
+    if type(stream).__name__ == "AnsiToWin32":  # Werkzeug uses it as a stream
+        stream = getattr(stream, "stream", None)
+    if not type(stream).__module__.endswith("colorama.ansitowin32"):
+        return None
+    return getattr(getattr(stream, "flush", None), "__self__", None)  # a wrapper has the methods of what it wraps
+
+
 def is_console(handler: logging.Handler) -> bool:
     """Report whether a handler writes to the process's stdout or stderr."""
     stream = stream_of(handler)
-    return stream is not None and (stream is sys.stderr or stream is sys.stdout or bool(_fd(stream)))
+    if stream is None:
+        return False
+    return stream is sys.stderr or stream is sys.stdout or bool(_fd(_behind_colorama(stream) or stream))
 
 
 def _logged(stream: Any) -> bool:
@@ -135,7 +146,11 @@ def write(text: str) -> None:
     stream: Any = sys.__stderr__ if outer else sys.stderr  # a replacement may log what it gets
     try:
         thread.writing = outer if stream is sys.__stderr__ else text
-        if stream:
+        if _logged(_behind_colorama(stream)):
+            allow_muting()
+            with Muted(text):
+                stream.write(text)
+        elif stream:
             (_Unlogged(stream) if _logged(stream) else stream).write(text)
             getattr(stream, "flush", lambda: None)()
     finally:
@@ -153,7 +168,7 @@ def emit(handler: logging.Handler, record: logging.LogRecord) -> None:
     if not _relay.WRAPPER:
         return handler.emit(record)
     stream = stream_of(handler)
-    if type(stream).__name__ == "AnsiToWin32" and _logged(getattr(stream, "wrapped", None)):  # colorama, for Werkzeug
+    if _logged(_behind_colorama(stream)):
         allow_muting()
         with Muted(str(record.msg)):
             return handler.emit(record)
