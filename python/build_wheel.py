@@ -68,9 +68,12 @@ def _metadata(version: str) -> bytes:
     return ("\n".join(lines) + readme).encode()
 
 
-def _module() -> dict[str, bytes]:
+def _module(version: str) -> dict[str, bytes]:
     paths = [*sorted(HERE.glob("logbraid/*.py")), HERE / "logbraid" / "py.typed"]
-    return {f"logbraid/{path.name}": path.read_bytes() for path in paths}
+    files = {f"logbraid/{path.name}": path.read_bytes() for path in paths}
+    stamp = f'__version__ = "{version}"'.encode()  # a release takes its version from the tag
+    files["logbraid/__init__.py"] = re.sub(rb'__version__ = ".*"', stamp, files["logbraid/__init__.py"])
+    return files
 
 
 def _target() -> tuple[str, str]:
@@ -155,7 +158,8 @@ def _write(directory: str, files: dict[str, bytes], version: str, program: _Prog
 
 
 def build_wheel(wheel_directory: str, config_settings: object = None, metadata_directory: object = None) -> str:
-    return _write(wheel_directory, _module(), _project()["version"], _compile(), _target())
+    version = _project()["version"]
+    return _write(wheel_directory, _module(version), version, _compile(), _target())
 
 
 def build_editable(wheel_directory: str, config_settings: object = None, metadata_directory: object = None) -> str:
@@ -206,6 +210,7 @@ if __name__ == "__main__":
     elif len(sys.argv) in (6, 7) and tuple(sys.argv[2:4]) in PLATFORMS:
         _, built, goos, goarch, release_tag, output, *legal = sys.argv
         packed = _Program(Path(built).read_bytes(), Path(legal[0]).read_bytes() if legal else b"")
-        print(_write(output, _module(), _python_version(release_tag), packed, (goos, goarch)))
+        released = _python_version(release_tag)
+        print(_write(output, _module(released), released, packed, (goos, goarch)))
     else:
         sys.exit(__doc__)

@@ -25,6 +25,8 @@ from ._read import MissedRecordsWarning, read
 if TYPE_CHECKING:
     from datetime import timedelta
 
+__version__ = "0.8.0"
+
 __all__ = [
     "setup_logging", "context", "read", "Setup", "Handler", "MissedRecordsWarning", "configure_worker",
     "MPLoggingConfig",
