@@ -41,7 +41,7 @@ class _Carried(dict):  # type: ignore[type-arg]
     earlier: weakref.WeakKeyDictionary[_Key, _Raise] | None = None  # for other threads and tasks
 
     def __reduce__(self) -> tuple[Callable[[str], Any], tuple[str]]:
-        return json.loads, (_encode._value(self),)
+        return json.loads, (_encode.fields_object(self),)
 
 
 def add(error: BaseException, block: Block, blocks: tuple[Block, ...]) -> bool:

@@ -9,7 +9,7 @@ import os
 import re
 import sys
 import traceback
-from typing import Any, Callable
+from typing import Any, Callable, Iterable
 
 from . import _signals
 
@@ -21,6 +21,7 @@ _NOT_EXTRA = _BUILT_IN | {"message", "asctime", SENT}  # the formatters of other
 _STRUCTLOG = ("_logger", "_name")  # what it attaches for its own Formatter
 _CALLER = os.environ.get("LOGBRAID_CALLER", "").lower() in ("1", "t", "true")
 _MAX_DEPTH = 32
+_MAX_SIZE = 4 << 20  # characters of one value; a small one whose parts are shared can expand exponentially
 _NUMBERS = int, float, bool
 _CONTAINERS = dict, list, tuple, set, frozenset
 
@@ -35,11 +36,11 @@ def _text(value: object) -> str:
         return f"<unprintable {type(value).__name__}>"
 
 
-def _value(value: object, parents: tuple[int, ...] = ()) -> str:
-    """Return valid JSON for anything: NaN, cycles and objects whose __str__ raises."""
+def _value(value: object, parents: tuple[int, ...] = (), room: int = _MAX_SIZE) -> str:
+    """Return valid JSON for anything: NaN, cycles and objects whose __str__ raises. Stop after room characters."""
     try:
         if isinstance(value, str):
-            return _quote(value)
+            return _string(value, room)
         if isinstance(value, bool):
             return "true" if value else "false"
         if isinstance(value, int):
@@ -54,10 +55,7 @@ def _value(value: object, parents: tuple[int, ...] = ()) -> str:
             if id(value) in parents or len(parents) == _MAX_DEPTH:
                 return '"..."'
             parents += (id(value),)
-            if isinstance(value, dict):
-                members = {_text(k): _value(v, parents) for k, v in value.items()}
-                return "{" + ",".join([f"{_quote(k)}:{v}" for k, v in members.items()]) + "}"
-            return "[" + ",".join([_value(v, parents) for v in value]) + "]"
+            return _object(value, parents, room) if isinstance(value, dict) else _array(value, parents, room)
         if isinstance(value, numbers.Real):  # NumPy's scalars
             return _value(int(value) if isinstance(value, numbers.Integral) else float(value))
         if type(value).__module__ == "numpy":  # its boolean is no number, nor is an array without dimensions
@@ -66,7 +64,40 @@ def _value(value: object, parents: tuple[int, ...] = ()) -> str:
                 return _value(scalar.item())
     except Exception as error:
         _signals.reraise(error)
-    return _quote(_text(value))
+    return _string(_text(value), room)
+
+
+def _string(text: str, room: int) -> str:
+    return _quote(text if len(text) <= room else text[:room] + "!SIZE")
+
+
+def _array(values: Iterable[object], parents: tuple[int, ...], room: int) -> str:
+    elements = []
+    for value in values:
+        if room <= 0:
+            elements.append('"!SIZE"')
+            break
+        element = _value(value, parents, room)
+        elements.append(element)
+        room -= len(element) + 1
+    return "[" + ",".join(elements) + "]"
+
+
+def _object(values: dict[Any, object], parents: tuple[int, ...], room: int) -> str:
+    members = {}  # two keys may have the same text
+    for key, value in values.items():
+        name = _string(_text(key), _MAX_SIZE)
+        if room <= 0:
+            members[name] = name + ':"!SIZE"'
+            break
+        member = members[name] = f"{name}:{_value(value, parents, room)}"
+        room -= len(member) + 1
+    return "{" + ",".join(members.values()) + "}"
+
+
+def fields_object(fields: dict[str, Any]) -> str:
+    """Encode fields. The size limit applies to each, so that a large one does not displace those after it."""
+    return "{" + ",".join([f"{_quote(_text(key))}:{_value(value)}" for key, value in fields.items()]) + "}"
 
 
 def utf8(text: str) -> bytes:
@@ -161,7 +192,7 @@ def forwarded(record: logging.LogRecord) -> bytes:
         attributes["msg"] = f"{_text(record.msg)} {_text(record.args)}"
     if record.exc_info and record.exc_info[0] is not None and not record.exc_text:
         attributes["exc_text"] = logging.Formatter().formatException(record.exc_info)
-    return _value(attributes).encode("utf-8", "backslashreplace")
+    return fields_object(attributes).encode("utf-8", "backslashreplace")
 
 
 def encode(record: logging.LogRecord) -> bytes:
@@ -188,7 +219,7 @@ def encode(record: logging.LogRecord) -> bytes:
                 value = attributes[key]
                 kind = type(value)
                 if not ((kind is int or kind is float) and -1e18 < value < 1e18):  # whose text is JSON already
-                    value = _quote(value) if kind is str else _value(value)
+                    value = _quote(value) if kind is str and len(value) <= _MAX_SIZE else _value(value)
                 fields.append(f"{_quote(str(key))}:{value}")
     if names:
         fields.append(f'"thread":{_value(record.threadName)},"process":{_value(record.processName)}')

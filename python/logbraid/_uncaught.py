@@ -63,7 +63,7 @@ def _add_to_prints(fields: dict[str, object]) -> bool:
         return False
     try:
         sys.stderr.flush()
-        _relay.send(2, _encode.utf8(_encode._value({"fields": _state.masked(fields)})))
+        _relay.send(2, _encode.utf8('{"fields":' + _encode.fields_object(_state.masked(fields)) + "}"))
     except (AttributeError, OSError, ValueError):
         return False
     return True

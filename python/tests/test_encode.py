@@ -25,3 +25,30 @@ def test_file_names_stay_distinct(name, stored):
     line = json.loads(_encode.encode(logging.makeLogRecord({"msg": name, "sizes": {name: [name]}})))
     assert (line["msg"], line["fields"]) == (stored, {"sizes": {stored: [stored]}})
     assert json.loads(_encode.bounded({"path": name}, 100)) == {"path": stored}
+
+
+@pytest.mark.parametrize("double", [lambda x: [x, x], lambda x: {"left": x, "right": x}, lambda x: x + x],
+                         ids=["list", "dict", "str"])
+def test_value_stops_at_the_size_limit(double):
+    value = "x" * 1000
+    for _ in range(12):
+        value = double(value)
+    record = logging.makeLogRecord({"fits": value, "large": double(double(value)), "after": 1})
+    fields = json.loads(_encode.encode(record))["fields"]
+    large = json.dumps(fields["large"], separators=(",", ":"))
+    assert len(large) == pytest.approx(4 << 20, abs=1000)
+    assert "!SIZE" in large[-1000:]
+    assert (fields["fits"] == value, fields["after"]) == (True, 1)
+
+
+def test_parts_beyond_the_size_limit_are_not_visited():
+    class Leaf:
+        visits = 0
+
+        def __str__(self):
+            self.visits += 1
+            return "x" * (1 << 20)
+
+    leaf = Leaf()
+    attributes = json.loads(_encode.forwarded(logging.makeLogRecord({"grid": [{"row": [leaf] * 5}] * 5, "after": 1})))
+    assert (leaf.visits, attributes["after"]) == (4, 1)
