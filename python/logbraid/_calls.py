@@ -70,12 +70,15 @@ def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any
         while top.propagate and top.parent and not top.handlers:
             top = top.parent
         usual = top is root and unwrapped and not (
-            _masks.detached or _listener.active or _calls or SENT in record.__dict__
+            _masks.detached or _calls or SENT in record.__dict__
+            or _listener.active and (_listener.handlers() or _masks.of_listener)
             or _console.muting and _console.thread.muted is not None)
         if usual and root.handlers == alone and not handler.filters:
+            if _listener.active:
+                _listener.forward(record)
             if record.levelno >= handler.level:  # the usual set-up has nothing to note
                 handler.emit(record)
-        elif usual and _all_plain(root.handlers, handle):
+        elif usual and not _listener.active and _all_plain(root.handlers, handle):
             _call_plain(record, root.handlers)
         else:
             loggers, handlers = chain(self)

@@ -5,8 +5,8 @@ it lacks attributes that formatters use, such as processName and lineno.
 """
 from __future__ import annotations
 
+import _socket
 import collections
-import json
 import logging
 import os
 import sys
@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Callable
 from . import _masks, _notice, _signals
 from ._console import is_console
 from ._descriptor import Descriptor
-from ._encode import forwarded
+from ._encode import forwarded, received
 
 if sys.platform == "win32":
     from . import _windows
@@ -27,6 +27,7 @@ if TYPE_CHECKING:
     import socket
 
 UNCAUGHT = "uncaught"  # the logger of exceptions that Python has printed itself
+_NO_SIGPIPE = getattr(_socket, "MSG_NOSIGNAL", 0)
 
 active = False  # this process, or its main process, has handlers
 address = ""  # of the main process's socket
@@ -104,7 +105,7 @@ def _take(data: bytes, receive: Callable[[logging.LogRecord], object]) -> bytes:
     *lines, rest = data.split(b"\n")
     for line in filter(None, lines):
         try:
-            record = logging.makeLogRecord(json.loads(line))
+            record = received(line)
         except ValueError:
             continue  # its logging call never returned
         with _handling:
@@ -115,9 +116,17 @@ def _take(data: bytes, receive: Callable[[logging.LogRecord], object]) -> bytes:
     return rest
 
 
+class _BorrowedSocket(_socket.socket):
+    """Leaves its descriptor open at its end: the number may be one of the program's files by then."""
+
+    def __del__(self) -> None:
+        self.detach()
+
+
 class _Client:
     def __init__(self) -> None:
         self.connection = Descriptor()
+        self._socket: _BorrowedSocket | None = None
         self._lock, self._busy, self._gone = threading.RLock(), False, False
         self._waiting: collections.deque[bytes] = collections.deque()
 
@@ -139,8 +148,6 @@ class _Client:
                 self._busy = False
 
     def _write(self, line: bytes) -> None:
-        import _socket
-
         fresh = not self.connection.intact()
         if sys.platform == "win32":
             if fresh:
@@ -148,19 +155,22 @@ class _Client:
             while line:
                 line = line[os.write(self.connection.fd, line):]
             return
-        # Lent for this call: a socket object would close the descriptor at its end, whose it may be by then.
-        lent = _socket.socket(_socket.AF_UNIX, _socket.SOCK_STREAM, 0, None if fresh else self.connection.fd)
+        if fresh or not self._socket:
+            self._socket = None  # in case an exception interrupts the next line
+            self._socket = self._connect()
+        self._socket.sendall(line, _NO_SIGPIPE)
+
+    def _connect(self) -> _BorrowedSocket:
+        new = _socket.socket(_socket.AF_UNIX)
         try:
-            lent.setblocking(True)
-            if fresh:
-                lent.connect(address)
-                self.connection.adopt(os.dup(lent.fileno()))
-            lent.sendall(line, getattr(_socket, "MSG_NOSIGNAL", 0))
+            new.setblocking(True)  # the program may have set a default timeout
+            new.connect(address)
+            self.connection.adopt(os.dup(new.fileno()))
         finally:
-            if fresh:
-                lent.close()
-            else:
-                lent.detach()
+            new.close()
+        borrowed = _BorrowedSocket(_socket.AF_UNIX, _socket.SOCK_STREAM, 0, self.connection.fd)
+        borrowed.setblocking(True)
+        return borrowed
 
 
 class _Server:
