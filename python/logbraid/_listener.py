@@ -13,7 +13,7 @@ import sys
 import threading
 from typing import TYPE_CHECKING, Callable
 
-from . import _masks, _notice, _signals
+from . import _failures, _masks, _signals
 from ._console import is_console
 from ._descriptor import Descriptor
 from ._encode import forwarded, received
@@ -84,12 +84,19 @@ def _close_server() -> None:
     server, _server = _server, None
     if server:
         server.close()
+        _failures.flush()
 
 
 def handle(record: logging.LogRecord) -> None:
     for handler in _handlers:
         if record.levelno >= handler.level and not (record.name == UNCAUGHT and is_console(handler)):
-            handler.handle(record)
+            try:
+                handler.handle(record)
+            except RecursionError:
+                raise  # as logging does: a handler that logs would start over at each level
+            except Exception as error:
+                _signals.reraise(error)
+                _failures.note(f"the {type(handler).__name__}", error)
 
 
 def forward(record: logging.LogRecord) -> None:
@@ -112,7 +119,7 @@ def _take(data: bytes, receive: Callable[[logging.LogRecord], object]) -> bytes:
             try:
                 receive(record)
             except Exception as error:
-                _notice.once(f"a handler of handlers= has raised {type(error).__name__}")
+                _failures.note("a handler", error)
     return rest
 
 

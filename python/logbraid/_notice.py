@@ -28,8 +28,12 @@ def first(text: str) -> bool:
 
 def once(text: str) -> None:
     """Write a line to stderr, unless a process of this job has."""
-    if not first(text):
-        return
+    if first(text):
+        write(text)
+
+
+def write(text: str) -> None:
+    """Write a line to stderr."""
     try:
         sys.stderr.write(f"logbraid: {text}\n")
         sys.stderr.flush()

@@ -6,11 +6,13 @@ import multiprocessing
 import os
 import signal
 import socket
+import sys
+import types
 
 import pytest
 
 import logbraid
-from logbraid import _listener
+from logbraid import _listener, _pipe
 
 
 def handled(work, *others):
@@ -61,3 +63,44 @@ def test_reused_descriptor_stays_the_programs():
         logging.info("size %d", os.lseek(fd, 0, os.SEEK_END))
 
     assert [each.msg for each in handled(work)] == ["before", "after", "size 0"]
+
+
+class Database(logging.Handler):
+    def emit(self, record):
+        raise ConnectionError("it is down")
+
+
+RAISED = "logbraid: the Database of handlers= has raised ConnectionError"
+
+
+def test_failures_are_reported_and_spare_other_handlers(capfd):
+    seen = handled(lambda: [logging.info("row") for _ in range(200)], Database())
+    assert capfd.readouterr().err == f"{RAISED}: it is down\n{RAISED} for 199 more records\n"
+    assert len(seen) == 200
+
+
+def test_failure_in_the_main_process_spares_the_call_and_the_log(monkeypatch):
+    sent = []
+    monkeypatch.setattr(_pipe, "expected", lambda: True)
+    monkeypatch.setattr(_pipe, "send", lambda line, *_: sent.append(line) or True)
+    with logbraid.setup_logging(handlers=[Database()]):
+        logging.info("row")
+    assert len(sent) == 1
+
+
+def test_report_is_rate_limited_and_does_not_feed_itself(monkeypatch):
+    lines, now = [], 0
+    logged_stderr = types.SimpleNamespace(write=lambda text: (lines.append(text), logging.error(text)))
+    monkeypatch.setattr(sys, "stderr", logged_stderr)
+    monkeypatch.setattr("logbraid._failures.monotonic", lambda: now)
+    with logbraid.setup_logging(handlers=[Database()]):
+        for now in range(62):
+            logging.info("row")
+    assert lines == [f"{RAISED}: it is down\n", f"{RAISED} for 60 more records\n", f"{RAISED} for 1 more record\n"]
+
+
+def test_failing_formatter_gets_the_report_of_logging(capfd):
+    file = logging.FileHandler("own.log")
+    file.setFormatter(logging.Formatter("%(absent)s"))
+    handled(lambda: logging.info("row"), file)
+    assert "KeyError: 'absent'" in capfd.readouterr().err

@@ -1,0 +1,67 @@
+"""Reports the exceptions of the handlers of handlers=: the first of a kind with its text, later ones as a count."""
+from __future__ import annotations
+
+import os
+import threading
+from time import monotonic
+
+from . import _notice
+from ._encode import _text
+
+_INTERVAL = 60.0  # seconds between two reports of a kind
+
+
+class _Thread(threading.local):
+    reporting = False  # a replacement of sys.stderr may log the report, and the handler then fails on that too
+
+
+class _Kind:
+    """The exceptions of one type from one class of handler."""
+
+    def __init__(self, text: str) -> None:
+        self.text = text
+        self.lock = threading.RLock()
+        self.unreported = 0
+        self.reported_at = monotonic()
+
+    def report_count(self) -> None:
+        with self.lock:
+            count, self.unreported = self.unreported, 0
+            self.reported_at = monotonic()
+        if count:
+            _report(f"{self.text} for {count} more record{'s' if count > 1 else ''}")
+
+
+_thread = _Thread()
+_kinds: dict[str, _Kind] = {}
+
+
+def note(source: str, error: Exception) -> None:
+    if _thread.reporting:
+        return
+    new = _Kind(f"{source} of handlers= has raised {type(error).__name__}")
+    kind = _kinds.setdefault(new.text, new)
+    if kind is new:
+        return _report(f"{kind.text}: {_text(error)}")
+    with kind.lock:
+        kind.unreported += 1
+    if monotonic() - kind.reported_at >= _INTERVAL:
+        kind.report_count()
+
+
+def flush() -> None:
+    """Report the remaining counts."""
+    for kind in list(_kinds.values()):
+        kind.report_count()
+
+
+def _report(text: str) -> None:
+    try:
+        _thread.reporting = True
+        _notice.write(text)
+    finally:
+        _thread.reporting = False
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_kinds.clear)
