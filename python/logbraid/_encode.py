@@ -14,7 +14,6 @@ from typing import Any, Callable, Iterable
 from . import _signals
 
 _quote: Callable[[str], str] = getattr(json.encoder, "encode_basestring")
-_dumps = json.JSONEncoder(check_circular=False, separators=(",", ":")).encode
 
 _BUILT_IN = frozenset(vars(logging.LogRecord("", 0, "", 0, "", None, None)))
 SENT = "_logbraid_sent"  # marks a record that a QueueHandler may bring back
@@ -181,36 +180,6 @@ def _structured(record: logging.LogRecord, message: str) -> dict[str, object]:
         except (ValueError, RecursionError):
             members = None
     return {_text(key): value for key, value in members.items()} if isinstance(members, dict) else {}
-
-
-def forwarded(record: logging.LogRecord) -> bytes:
-    """Encode all attributes of a record for logging.makeLogRecord, as a QueueHandler would prepare it."""
-    attributes = dict(record.__dict__, args=None, exc_info=None)
-    try:
-        attributes["msg"] = record.getMessage()
-    except Exception as error:
-        _signals.reraise(error)
-        attributes["msg"] = f"{_text(record.msg)} {_text(record.args)}"
-    if record.exc_info and record.exc_info[0] is not None and not record.exc_text:
-        attributes["exc_text"] = logging.Formatter().formatException(record.exc_info)
-    for key, value in attributes.items():
-        kind = type(value)
-        is_json = kind is str or value is None or (kind in _NUMBERS and -1e18 < value < 1e18)
-        if not is_json:
-            attributes[key] = json.loads(_value(value))
-    if set(map(type, attributes)) != {str}:
-        attributes = {_text(key): value for key, value in attributes.items()}
-    return _dumps(attributes).encode()
-
-
-def received(line: bytes) -> logging.LogRecord:
-    """Decode the result of forwarded."""
-    attributes = json.loads(line.decode())
-    if logging.getLogRecordFactory() is not logging.LogRecord or not attributes.keys() >= _BUILT_IN:
-        return logging.makeLogRecord(attributes)
-    record = object.__new__(logging.LogRecord)  # all that __init__ computes would be overwritten
-    record.__dict__ = attributes
-    return record
 
 
 def encode(record: logging.LogRecord) -> bytes:

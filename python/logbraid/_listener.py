@@ -1,6 +1,6 @@
 """Runs the logging.Handlers of handlers= in the main process, for the records of all its children.
 
-Children send a line of JSON for each record over a Unix socket, or on Windows a named pipe. The log cannot serve here:
+Children send a line for each record over a Unix socket, or on Windows a named pipe. The log cannot serve here:
 it lacks attributes that formatters use, such as processName and lineno.
 """
 from __future__ import annotations
@@ -13,10 +13,9 @@ import sys
 import threading
 from typing import TYPE_CHECKING, Callable
 
-from . import _failures, _masks, _signals
+from . import _failures, _forwarded, _masks, _signals
 from ._console import is_console
 from ._descriptor import Descriptor
-from ._encode import forwarded, received
 
 if sys.platform == "win32":
     from . import _windows
@@ -104,7 +103,7 @@ def forward(record: logging.LogRecord) -> None:
     global _client
     if address and not _handlers:
         client = _client = _client or _Client()
-        client.send(forwarded(record) + b"\n")
+        client.send(_forwarded.encode(record, address))
 
 
 def _take(data: bytes, receive: Callable[[logging.LogRecord], object]) -> bytes:
@@ -112,8 +111,8 @@ def _take(data: bytes, receive: Callable[[logging.LogRecord], object]) -> bytes:
     *lines, rest = data.split(b"\n")
     for line in filter(None, lines):
         try:
-            record = received(line)
-        except ValueError:
+            record = _forwarded.decode(line)
+        except (ValueError, EOFError):
             continue  # its logging call never returned
         with _handling:
             try:
@@ -186,7 +185,8 @@ class _Server:
         import tempfile
 
         short = len(os.fsencode(tempfile.gettempdir())) < 70  # the address of a socket has about 100 bytes
-        self.address = os.path.join(tempfile.mkdtemp(prefix="logbraid-", dir=None if short else "/tmp"), "socket")
+        directory = tempfile.mkdtemp(prefix="logbraid-", dir=None if short else "/tmp")
+        self.address = os.path.join(directory, _forwarded.VERSION_2)
         self._receive = receive
         self._listener = socket.socket(socket.AF_UNIX)
         self._listener.bind(self.address)

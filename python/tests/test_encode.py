@@ -50,5 +50,5 @@ def test_parts_beyond_the_size_limit_are_not_visited():
             return "x" * (1 << 20)
 
     leaf = Leaf()
-    attributes = json.loads(_encode.forwarded(logging.makeLogRecord({"grid": [{"row": [leaf] * 5}] * 5, "after": 1})))
-    assert (leaf.visits, attributes["after"]) == (4, 1)
+    line = json.loads(_encode.encode(logging.makeLogRecord({"grid": [{"row": [leaf] * 5}] * 5, "after": 1})))
+    assert (leaf.visits, line["fields"]["after"]) == (4, 1)

@@ -1,6 +1,7 @@
 """The logging.Handlers of handlers=."""
 import decimal
 import http
+import json
 import logging
 import multiprocessing
 import os
@@ -12,7 +13,7 @@ import types
 import pytest
 
 import logbraid
-from logbraid import _listener, _pipe
+from logbraid import _forwarded, _listener, _pipe
 
 
 def handled(work, *others):
@@ -63,6 +64,19 @@ def test_reused_descriptor_stays_the_programs():
         logging.info("size %d", os.lseek(fd, 0, os.SEEK_END))
 
     assert [each.msg for each in handled(work)] == ["before", "after", "size 0"]
+
+
+def test_older_main_process_gets_json():
+    record = logging.makeLogRecord({"msg": "row", "args": None})
+    assert json.loads(_forwarded.encode(record, "/tmp/logbraid-x/socket")) == vars(record)
+
+
+@pytest.mark.parametrize("address", ["socket", _forwarded.VERSION_2])
+def test_cut_lines_are_skipped(address):
+    line = _forwarded.encode(logging.makeLogRecord({"msg": "é"}), address)
+    seen = []
+    _listener._take(b"".join(line[:size] + b"\n" for size in range(len(line))), seen.append)
+    assert [each.msg for each in seen] == ["é"]
 
 
 class Database(logging.Handler):

@@ -1,0 +1,54 @@
+"""A LogRecord as the line that a child sends to the handlers of handlers=.
+
+The line holds all attributes, as values that JSON has. In version 1 it is a JSON object. In version 2 it is the same
+dict from marshal, in base64, which is several times as fast. Only the program's own user can reach the socket.
+"""
+from __future__ import annotations
+
+import binascii
+import json
+import logging
+import marshal
+import math
+
+from . import _signals
+from ._encode import _BUILT_IN, _text, _value, fields_object
+
+VERSION_2 = "lines2"  # ends the address of a main process that reads both versions
+_MARSHAL_VERSION = 4  # a child may run another Python
+_PLAIN = frozenset([str, int, bool, type(None)])
+
+
+def encode(record: logging.LogRecord, address: str) -> bytes:
+    """Encode a record for the main process at an address, as a QueueHandler would prepare it."""
+    attributes = record.__dict__.copy()
+    attributes["args"] = attributes["exc_info"] = None
+    try:
+        attributes["msg"] = record.getMessage()
+    except Exception as error:
+        _signals.reraise(error)
+        attributes["msg"] = f"{_text(record.msg)} {_text(record.args)}"
+    if record.exc_info and record.exc_info[0] is not None and not record.exc_text:
+        attributes["exc_text"] = logging.Formatter().formatException(record.exc_info)
+    for key, value in attributes.items():
+        if type(value) not in _PLAIN and not (type(value) is float and math.isfinite(value)):
+            attributes[key] = json.loads(_value(value))
+    if set(map(type, attributes)) != {str}:
+        attributes = {_text(key): value for key, value in attributes.items()}
+    if address.endswith(VERSION_2):
+        return binascii.b2a_base64(marshal.dumps(attributes, _MARSHAL_VERSION))
+    try:
+        return json.dumps(attributes).encode() + b"\n"
+    except ValueError as error:  # an int with more digits than Python converts
+        _signals.reraise(error)
+        return fields_object(attributes).encode("utf-8", "backslashreplace") + b"\n"
+
+
+def decode(line: bytes) -> logging.LogRecord:
+    """Raise ValueError or EOFError for a line that was cut."""
+    attributes = json.loads(line) if line[:1] == b"{" else marshal.loads(binascii.a2b_base64(line))
+    if logging.getLogRecordFactory() is not logging.LogRecord or not attributes.keys() >= _BUILT_IN:
+        return logging.makeLogRecord(attributes)
+    record = object.__new__(logging.LogRecord)  # all that __init__ computes would be overwritten
+    record.__dict__ = attributes
+    return record
