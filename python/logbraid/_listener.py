@@ -258,7 +258,7 @@ class _Server:
     def _read(self, connection: socket.socket) -> int:
         """Handle the whole lines of one read. Return its size, which is 0 at the end."""
         try:
-            data = connection.recv(1 << 20)
+            data = connection.recv(1 << 16)  # malloc would map new pages for each larger buffer
         except OSError:
             return 0
         self._unread[connection] = _take(self._unread[connection] + data, self._receive)
