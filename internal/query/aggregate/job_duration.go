@@ -10,7 +10,7 @@ import (
 
 const jobDurationNote = `left out the "` + filter.JobDurationKey + `" of job end records, which is the job's length; --logger logbraid selects them`
 
-// heldJobEnds keeps a job's duration separate from the program's own values under the same key. Whether a group has both is known
+// heldJobEnds keeps a job's duration separate from the program's own values under the same key. Whether a query has both is known
 // only after the last record, so the end records are held back until then. Each job has only one end record.
 type heldJobEnds struct {
 	termIndexes  []int // indexes of the query's terms that read the duration
@@ -54,21 +54,19 @@ func (e *heldJobEnds) hold(key []byte, values []value) {
 	e.held = append(e.held, heldRecord{string(key), values})
 }
 
-// addJobEnds adds the end records to their groups. In a group where the program also logs the key, they count as records
-// without it.
+// addJobEnds adds the end records to their groups. If any selected record has the key from the program, they count
+// as records without it.
 func (g *groups) addJobEnds() (notes []string, err error) {
 	if g.jobEnds == nil || len(g.jobEnds.held) == 0 {
 		return nil, nil
 	}
-	mixed := map[string]bool{}
-	for key, group := range g.byKey {
-		if group[g.jobEnds.counterIndex].(*count).n > 0 {
-			mixed[g.keyWithoutJobDuration(key)] = true
-		}
+	mixed := false
+	for _, group := range g.byKey {
+		mixed = mixed || group[g.jobEnds.counterIndex].(*count).n > 0
 	}
 	for _, r := range g.jobEnds.held {
-		if key := g.keyWithoutJobDuration(r.key); mixed[key] {
-			r.key, notes = key, []string{jobDurationNote}
+		if mixed {
+			r.key, notes = g.keyWithoutJobDuration(r.key), []string{jobDurationNote}
 			for _, term := range g.jobEnds.termIndexes {
 				if term >= g.numKeys {
 					r.values[term-g.numKeys] = value{}
@@ -80,8 +78,7 @@ func (g *groups) addJobEnds() (notes []string, err error) {
 	return notes, g.checkLimits()
 }
 
-// keyWithoutJobDuration returns the key that a record would have without the field. That way all rows of a histogram count as
-// one group.
+// keyWithoutJobDuration returns the key that a record would have without the field.
 func (g *groups) keyWithoutJobDuration(key string) string {
 	cells := strings.Split(key, "\t")
 	for _, term := range g.jobEnds.termIndexes {

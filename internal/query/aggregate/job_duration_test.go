@@ -36,10 +36,11 @@ func TestJobDurationIsNotAggregatedWithOtherDurations(t *testing.T) {
 		{"", "", "avg(duration_ms),max(duration_ms),p99(number(duration_ms))", "", "[[20 30 30]]", leftOut},
 		{"", "", "count,count(duration_ms),distinct(duration_ms),first(duration_ms),last(duration_ms),max(seq)", "", "[[5 3 3 10 30 5]]", leftOut},
 		{"", "", "sum(duration_ms)/count(duration_ms)", "", "[[20]]", leftOut},
-		{"", "", "max(duration_ms)", "app", `[["http" 30] ["logbraid" 3751]]`, ""},
-		{"", "", "min(duration_ms)", "level", `[["error" 15] ["info" 10]]`, leftOut},
+		{"", "", "max(duration_ms)", "app", `[["http" 30] ["logbraid" null]]`, leftOut},
+		{"logger=logbraid", "", "max(duration_ms)", "level", `[["error" 15] ["info" 3751]]`, ""},
+		{"", "", "min(duration_ms)", "level", `[["error" null] ["info" 10]]`, leftOut},
 		{"", "", "count,max(duration_ms)", "bucket(duration_ms,100)", "[[0 3 30] [null 2 null]]", leftOut},
-		{"", "", "count", "app,bucket(duration_ms,100)", `[["http" 0 3] ["logbraid" 0 1] ["logbraid" 3700 1]]`, ""},
+		{"", "", "count", "app,bucket(duration_ms,100)", `[["http" 0 3] ["logbraid" null 2]]`, leftOut},
 		{"logger=logbraid", "", "sum(duration_ms),first(duration_ms)", "", "[[3766 15]]", ""},
 		{"", "twice=duration_ms*2", "avg(twice)", "", "[[40]]", leftOut},
 		{"", "", "count", "", "[[5]]", ""},
@@ -54,6 +55,14 @@ func TestJobDurationIsNotAggregatedWithOtherDurations(t *testing.T) {
 		if rows != tt.rows || len(r.Notes) != min(1, len(tt.note)) || !strings.Contains(notes, tt.note) {
 			t.Errorf("%+v: got %s, %q", tt, rows, notes)
 		}
+	}
+}
+
+func TestJobDurationIsAggregatedIfTheProgramHasNone(t *testing.T) {
+	log := logOf(t, append(withX("1 2"), requestsAndEnds()[4]))
+	r := runQuery(t, log, filter.Spec{}, Spec{Funcs: []string{"max(duration_ms)"}, By: []string{"app"}})
+	if got, want := fmt.Sprintf("%s", r.Rows), `[["a" null] ["logbraid" 3751]]`; got != want || len(r.Notes) > 0 {
+		t.Errorf("got %s and the notes %q, want %s and none", got, r.Notes, want)
 	}
 }
 
