@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/undelivered"
@@ -21,16 +22,25 @@ import (
 // stuck records from those in transit.
 func (l *Log) Caveats() (notes []string) {
 	for _, s := range l.sources {
-		if s.external {
-			continue
-		}
-		for _, note := range []string{s.textCopyNote, s.OmissionsNote(), s.UnrecognizedNote(l.sources...), s.TruncatedNote(), s.UndeliveredNote()} {
+		for _, note := range s.caveats(l.sources) {
 			if note != "" && !slices.Contains(notes, note) {
 				notes = append(notes, note)
 			}
 		}
 	}
 	return notes
+}
+
+// caveats returns the notes on one of the sources that are read. Some may be empty.
+func (s Source) caveats(read []Source) []string {
+	if s.pipe != nil {
+		return nil
+	}
+	unrecognized := s.UnrecognizedNote(read...)
+	if s.external {
+		return []string{unrecognized}
+	}
+	return []string{s.textCopyNote, s.OmissionsNote(), unrecognized, s.TruncatedNote(), s.UndeliveredNote()}
 }
 
 // OmissionsNote returns a note on the records of the directory that the source never received. It returns "" if the source received
@@ -92,16 +102,57 @@ func (s Source) readFirstTime(ctx context.Context, req Request) (t time.Time, ok
 // app.jsonl.gz, app.1.jsonl and app.jsonl.1.zip. It ignores files that are among the sources in read. It returns "" if there
 // are none.
 func (s Source) UnrecognizedNote(read ...Source) string {
-	paths := slices.DeleteFunc(s.unrecognizedFiles(), func(path string) bool {
-		return slices.ContainsFunc(read, func(other Source) bool { return other.Path == path })
+	all := s.unrecognizedFiles()
+	paths := slices.DeleteFunc(slices.Clone(all), func(path string) bool {
+		dir, name := filepath.Split(path)
+		active := dir + layout.ActiveNameOf(name)
+		return slices.ContainsFunc(read, func(other Source) bool { return other.Path == path || other.Path == active })
 	})
+	addOne, addEach := "add it with another --dir", "add each with another --dir"
+	if s.external {
+		addOne = s.backupAdvice(all)
+		addEach = addOne
+	}
 	switch len(paths) {
 	case 0:
 		return ""
 	case 1:
-		return fmt.Sprintf("%s is not read: it is not named like a rotated file; add it with another --dir", paths[0])
+		return fmt.Sprintf("%s is not read: it is not named like a rotated file; %s", paths[0], addOne)
 	}
-	return fmt.Sprintf("%s and %d more are not read: they are not named like rotated files; add each with another --dir", paths[0], len(paths)-1)
+	return fmt.Sprintf("%s and %d more are not read: they are not named like rotated files; %s",
+		paths[0], len(paths)-1, addEach)
+}
+
+var (
+	stampPattern              = lazyregexp.New(`\d(?:[-_.:T\d]*\d)?`)
+	unsupportedArchivePattern = lazyregexp.New(`\.(?:xz|zip|7z|lz4|lzo|lz|br|Z)$`)
+	shellSpecialPattern       = lazyregexp.New(`[^\pL\pN_./:@+-]`)
+)
+
+// backupAdvice returns the shell patterns that name another program's file together with its backups. They are narrow,
+// because shop*.log would also name shopping.log.
+func (s Source) backupAdvice(backups []string) string {
+	advice := "to read all, pass the arguments "
+	stem := strings.TrimSuffix(s.Path, filepath.Ext(s.Path))
+	var patterns []string
+	for _, path := range backups {
+		unpacked := unsupportedArchivePattern.ReplaceAllString(path, "")
+		if unpacked != path {
+			advice = "to read all, unpack the " + filepath.Ext(path) + " files and pass the arguments "
+		}
+		pattern := shellWord(stem) + stampPattern.ReplaceAllString(strings.TrimPrefix(unpacked, stem), "[0-9]*")
+		if !slices.Contains(patterns, pattern) {
+			patterns = append(patterns, pattern)
+		}
+	}
+	return advice + strings.Join(append(patterns, shellWord(s.Path)), " ")
+}
+
+func shellWord(text string) string {
+	if !shellSpecialPattern.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
 func (s Source) unrecognizedFiles() (paths []string) {
@@ -110,13 +161,16 @@ func (s Source) unrecognizedFiles() (paths []string) {
 	ext := filepath.Ext(base)
 	similar, err := regexp.Compile(`^` + regexp.QuoteMeta(strings.TrimSuffix(base, ext)) + stamp + regexp.QuoteMeta(ext) + stamp +
 		`(?:\.(?:gz|zst|bz2|xz|zip|7z|lz4|lzo|lz|br|Z|old))?$`)
-	if err != nil || s.namedByUser { // the name is not UTF-8, or the user named the file
+	if err != nil || s.namedByUser && !s.external { // the name is not UTF-8, or the user chose one file of our log
 		return nil
 	}
 	entries, _ := os.ReadDir(filepath.Dir(s.Path)) // reading the files reports the error
 	outputs, _ := layout.ReadHandlers(s.Dir)
 	for _, e := range entries {
-		if log := layout.ActiveNameOf(e.Name()); log != base && !e.IsDir() && similar.MatchString(e.Name()) {
+		if e.IsDir() || e.Name() == base || !similar.MatchString(e.Name()) {
+			continue
+		}
+		if log := layout.ActiveNameOf(e.Name()); log != base {
 			if _, handled := layout.HandlerOf(outputs, strings.TrimSuffix(s.Name, base)+log); !handled {
 				paths = append(paths, dir+e.Name())
 			}

@@ -30,7 +30,7 @@ type Log struct{ sources []Source }
 type Source struct {
 	layout.Log
 	Dir         string // the log directory
-	namedByUser bool   // the user named this file, so OmissionsNote and UnrecognizedNote do not warn about it
+	namedByUser bool   // the user named this file, not its directory
 
 	external bool  // written by another program
 	pipe     *pipe // nil for a file
