@@ -19,6 +19,7 @@ import (
 type comparison struct {
 	key         string
 	sourceField string      // the record field that the values come from: key itself, or time for the column last(time)
+	isColumn    bool        // key names a column of a result, as in --having
 	asNumber    bool        // number(key)
 	negated     bool        // != and !~: the field is present, and nothing matches
 	wholeList   bool        // for --where: the elements of a list are not compared

@@ -43,6 +43,7 @@ type fieldCheck struct {
 	present      bool    // some record has the field
 	types        typeSet // the field's types in those records
 	valueIsField bool    // the value is the name of another field of such a record
+	timeNote     string  // set if the value is a time, and the field has times in another form
 }
 
 func existenceCheck(key string) fieldCheck {
@@ -71,7 +72,11 @@ func (d *fieldCheck) tryResolve(line, value []byte) bool {
 		return true
 	}
 	d.valueIsField = d.valueIsField || d.valueNamesField(line)
-	if d.valueIsField {
+	mayHoldTime := d.key != "time" && value[0] == '"'
+	if d.span != nil && mayHoldTime && d.timeNote == "" {
+		d.timeNote = d.timeAsTextNote(Quote(d.key), jsonline.Text(value))
+	}
+	if d.valueIsField || d.timeNote != "" {
 		holds, _ := d.test(value)
 		return holds
 	}
@@ -227,6 +232,8 @@ func (h *Hints) Notes() (notes []string) {
 		note := fmt.Sprintf(program.RewriteCommands(`no record has the field %q; "logbraid fields" lists those that exist`), d.key)
 		if d.present && d.types == 0 {
 			note = fmt.Sprintf("%q is null in every record that has it", d.key)
+		} else if d.timeNote != "" {
+			note = d.timeNote
 		} else if d.valueIsField {
 			note = d.fieldNote(d.types)
 		} else if d.present {

@@ -249,6 +249,7 @@ func (m *Matcher) evaluate(n *node, line []byte) (result truth, cause *compariso
 			t.presentCount++
 			if !t.sawEqual && t.shouldSample() {
 				t.detectFieldNames(line, t.values...)
+				t.observeText(value, t.values)
 			}
 		}
 		return t.test(value), t

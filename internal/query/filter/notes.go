@@ -22,7 +22,8 @@ type observations struct {
 	types            typeSet // seen in the fields and in the elements of lists
 	valueNamingField string  // a value that is also the name of a field of the same record
 	zeroPaddedValue  string  // a value with leading zeros that a number has equaled
-	sampler                  // picks the records for detectFieldNames
+	exampleText      string  // a value of a field that is compared with a time
+	sampler                  // picks the records for detectFieldNames and observeText
 }
 
 // A sampler picks the first records and a few of the rest, for checks that would slow the search.
@@ -58,6 +59,7 @@ func (o *observations) add(other observations) {
 	o.sawEqualNonFiniteText = o.sawEqualNonFiniteText || other.sawEqualNonFiniteText
 	o.unitGuessed = o.unitGuessed || other.unitGuessed
 	o.sawEqual = o.sawEqual || other.sawEqual
+	o.exampleText = betterExample(o.exampleText, other.exampleText)
 	o.types, o.valueNamingField, o.zeroPaddedValue = o.types|other.types, cmp.Or(o.valueNamingField, other.valueNamingField), cmp.Or(o.zeroPaddedValue, other.zeroPaddedValue)
 }
 
@@ -66,6 +68,7 @@ func (o *observations) add(other observations) {
 //   - a unit was guessed
 //   - a value of --where was taken literally
 //   - no field could equal a value
+//   - a time was compared as text, or as one instant
 //   - a reserved key hides a logged field
 //   - a job's duration was compared
 func Warnings(matchers ...*Matcher) (notes []string) {
@@ -108,6 +111,8 @@ func (c *comparison) notes(t observations, seesAllLines bool) (notes []string) {
 			notes = append(notes, fmt.Sprintf("--where takes all of %q as one literal value; for %s use --filter", v.text, meant))
 		} else if sawWholeList && !strings.HasPrefix(v.text, "[") && v.text != "null" {
 			notes = append(notes, v.listNote())
+		} else if note := c.timeNote(v, t, representative); note != "" {
+			notes = append(notes, note)
 		} else {
 			notes = append(notes, v.valueNotes(t, representative)...)
 		}

@@ -2,6 +2,7 @@ package filter
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
@@ -22,6 +23,11 @@ type bound struct {
 
 // Period returns the time range of a filter made by [Spec.Parse], or nil if it has none.
 func (f Filter) Period() *Period { return f.period }
+
+// ComparesTime reports whether a record's time can decide if it passes.
+func (f Filter) ComparesTime() bool {
+	return !f.Since.IsZero() || !f.Until.IsZero() || slices.Contains(f.Expr.Fields(), "time")
+}
 
 // periodOf returns the time range of f, or nil.
 func periodOf(s Spec, f Filter, now time.Time) *Period {

@@ -90,6 +90,7 @@ func (r *externalReader) readPipe(ctx context.Context, p *pipe) error {
 		}
 		if r.err != nil || p.endErr == io.EOF {
 			r.reportNULs(p.parser, p.name())
+			r.reportArrivalTimes(p)
 			return r.err
 		} else if errors.Is(p.endErr, errDamaged) {
 			return r.showNote("records are missing here: " + p.endErr.Error())
@@ -106,6 +107,15 @@ func (r *externalReader) readPipe(ctx context.Context, p *pipe) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		}
+	}
+}
+
+// reportArrivalTimes reports that a time filter was applied to a pipe whose lines have no time.
+func (r *externalReader) reportArrivalTimes(p *pipe) {
+	undated := p.parsedBytes > 0 && !p.parser.HasTimestamp()
+	if r.err == nil && undated && r.Filter.ComparesTime() {
+		r.err = showInfo(r.show, "no time was recognised in "+p.name()+
+			"; its records get the time of arrival, so search for a date as text, with --grep")
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/codec/parse"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -144,5 +145,34 @@ func TestFollowedPipeShowsAShortLineWithoutATime(t *testing.T) {
 	shown := errors.New("shown")
 	if err := log.Follow(t.Context(), Request{}, func(Result) error { return shown }, func() error { return nil }); !errors.Is(err, shown) {
 		t.Error(err)
+	}
+}
+
+func TestTimeFilterOnPipeWithoutTimesGetsANote(t *testing.T) {
+	const undated = "03/13/2026 01:20:10 PM ERROR no cash\n"
+	for _, tt := range []struct {
+		text  string
+		spec  filter.Spec
+		noted bool
+	}{
+		{undated, filter.Spec{Since: "2000-01-01"}, true},
+		{undated, filter.Spec{Until: "2200-01-01"}, true},
+		{undated, filter.Spec{Filters: []string{"not time<2000-01-01"}}, true},
+		{undated, filter.Spec{Grep: "03/13/2026"}, false}, // what the note suggests
+		{"2026-03-13 13:20:10 ERROR no cash\n", filter.Spec{Since: "2000-01-01"}, false},
+	} {
+		log, w := openStdin(t)
+		w.WriteString(tt.text)
+		w.Close()
+		f, err := tt.spec.Parse(noon)
+		testutil.Must(t, err)
+		var lines, notes string
+		testutil.Must(t, log.Read(t.Context(), Request{Filter: f}, func(r Result) error {
+			lines, notes = lines+string(r.Line), notes+r.Notice
+			return nil
+		}))
+		if !strings.Contains(lines, "no cash") || strings.Contains(notes, "no time was recognised") != tt.noted {
+			t.Errorf("%+v: got %q and the notes %q; want the record, and a note: %v", tt.spec, lines, notes, tt.noted)
+		}
 	}
 }
