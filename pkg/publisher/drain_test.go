@@ -18,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -322,6 +323,7 @@ func TestCloseAbandonsStalledDrain(t *testing.T) {
 			cfg.Diagnostics = slog.New(slog.NewTextHandler(diagnostics, nil))
 			p := open(t, cfg)
 			p.Logger("test").Info("hello")
+			bridge.IntakeOf(p).DrainAtClose() // as exec does after a failure
 			coll.await("the earlier run's record", func() bool {
 				return slices.ContainsFunc(coll.batches, func(b wire.Batch) bool { return b.Run == earlier.Run })
 			})
@@ -338,8 +340,8 @@ func TestCloseAbandonsStalledDrain(t *testing.T) {
 			}
 			mustClose(t, p) // returns when everything has ended
 			coll.check(p)
-			if !strings.Contains(diagnostics.String(), "kept for the next start") {
-				t.Errorf("diagnostics: %s", diagnostics)
+			if n := strings.Count(diagnostics.String(), "kept for the next start"); n != 1 {
+				t.Errorf("got %d warnings about the kept buffer, want 1: %s", n, diagnostics)
 			}
 			taken.Store(true)
 			if report := drain(t, dir, b); len(report.Runs) != 1 || report.InUse != 0 || report.Runs[0].Identity != earlier {

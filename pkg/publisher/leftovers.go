@@ -50,7 +50,7 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target) {
 			select {
 			case <-time.After(pause):
 			case <-p.closing:
-				if p.outage.sawOutage.Load() || l.atClose.Load() {
+				if ctx.Err() == nil && (p.outage.sawOutage.Load() || l.atClose.Load()) {
 					l.deliver(ctx, drain)
 				}
 				return
