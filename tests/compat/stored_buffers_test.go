@@ -1,0 +1,54 @@
+//go:build unix
+
+package compat
+
+import (
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+// A worker of one version is killed before any collector runs, and a worker of the other delivers its buffer.
+// What an old worker leaves of a new one's files goes with the next new drain.
+func TestOldAndNewWorkersShareBufferDirectory(t *testing.T) {
+	eachRelease(t, "0.7.0", func(t *testing.T, old tree) {
+		now, bin := current(t), t.TempDir()
+		source := testutil.Value(filepath.Abs("testdata/lone/worker.go"))
+		for _, v := range []tree{old, now} {
+			shell(t, v.src, `go build -ldflags='-s -w' -o "$1" "$2"`, filepath.Join(bin, v.name), source)
+		}
+		workers := tree{name: "worker", bin: bin}
+		bothWays(t, old, func(t *testing.T, writer, reader tree) {
+			dir := t.TempDir()
+			server := "LOGBRAID_NATS_URL=" + harness.StartServer(t, harness.ServerSpec{}).URL
+			env := []string{server, "LOGBRAID_APP=job", "LOGBRAID_BUFFER_DIR=buffer", "LOGBRAID_CLOSE_TIMEOUT=1m"}
+			if r := workers.run(t, dir, writer.name+" kill", env...); r.code != -1 {
+				t.Fatalf("the first worker ended with %+v, want a kill", r)
+			}
+			collector := now.start(t, dir, "collector --handler json://logs/app.jsonl", server)
+			harness.Until(t, "the collector", func() bool { return now.run(t, dir, "logbraid stats", server).code == 0 })
+			if r := workers.run(t, dir, reader.name+" return", env...); r.code != 0 {
+				t.Fatalf("the second worker ended with %+v, want exit code 0", r)
+			}
+			for _, msg := range []string{"kill", "return"} {
+				r := now.run(t, dir, "logbraid logs --app job --columns msg,trial --grep "+msg)
+				if want := "msg,trial\n" + msg + ",17\n"; r.stdout != want {
+					t.Errorf("logs: got %+v, want %q", r, want)
+				}
+			}
+			r := now.run(t, dir, "logbraid drain buffer", env...)
+			if left := testutil.Value(os.ReadDir(filepath.Join(dir, "buffer"))); r.code != 0 || len(left) > 0 {
+				t.Errorf("drain ended with %+v and left %v, want exit code 0 and no file", r, left)
+			}
+			collector.Signal(syscall.SIGTERM)
+			collector.Wait()
+			if r := now.run(t, dir, "logbraid verify logs"); r.code != 0 {
+				t.Errorf("verify: got %+v, want exit code 0", r)
+			}
+		})
+	})
+}
