@@ -53,6 +53,7 @@ package consumer
 //	stream_gaps.go             detecting purged messages, and a closed stream
 //	stream_cursor.go           finding a feed's position, again after an error, and detecting a replaced stream
 //	stream_checkpoint.go       the checkpoint, behind which the collector purges
+//	stream_role.go             a live reader whose role forbids a checkpoint
 //	stream_merge.go            merging the streams' messages in order
 //	dir.go, dir_checkpoint.go  reading a log directory, and the checkpoint for that
 //	readahead.go               checkpoints for a loop that passes its records on to another process

@@ -31,6 +31,10 @@ type streamSource struct {
 	goroutines sync.WaitGroup // that keep checkpoints and look for streams
 	wake       chan struct{}  // holds a token when a feed may have a message or a gap
 
+	// Denied only to a live reader.
+	checkpointing permission // to acknowledge, and to get a consumer's info
+	deleting      permission // to delete a consumer
+
 	// Owned by the reader.
 	tracker      *tracker
 	pendingItems []item // of the current message
@@ -54,8 +58,9 @@ const (
 func newStreamSource(ctx context.Context, cfg Config) (source, error) {
 	s := &streamSource{cfg: cfg, processID: rand.Text(), wake: make(chan struct{}, 1)}
 	s.tracker = newTracker(cfg.Prefix, cfg.Filter, cfg.Group != "", func(p item) { s.pendingItems = append(s.pendingItems, p) })
+	s.checkpointing, s.deleting = newPermission(), newPermission()
 	var err error
-	s.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, natsconn.Hooks{Connected: s.onReconnect})
+	s.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, natsconn.Hooks{Connected: s.onReconnect, Error: s.onError})
 	if err != nil {
 		return nil, err
 	}

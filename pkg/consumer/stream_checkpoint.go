@@ -79,7 +79,7 @@ func (f *feed) checkpointLoop() {
 	for {
 		select {
 		case <-time.After(checkpointEvery):
-		case <-f.ctx.Done():
+		case <-f.checkpointCtx.Done():
 			return
 		}
 		_ = f.sendAck(jetstream.Msg.InProgress)
@@ -88,7 +88,7 @@ func (f *feed) checkpointLoop() {
 			f.startPullLocked()
 			f.mu.Unlock()
 		}
-		_ = f.saveCheckpoint(f.ctx, runSeq{}) // an old one only retains more
+		_ = f.saveCheckpoint(f.checkpointCtx, runSeq{}) // an old one only retains more
 	}
 }
 

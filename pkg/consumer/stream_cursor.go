@@ -112,7 +112,11 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from star
 	if err != nil {
 		return err
 	}
-	c.ctx, c.cancel = context.WithCancel(f.ctx)
+	lifetime := f.ctx
+	if _, holdsCheckpoint := streams.Checkpoint(consumer.CachedInfo()); holdsCheckpoint {
+		lifetime = f.checkpointCtx
+	}
+	c.ctx, c.cancel = context.WithCancel(lifetime)
 	context.AfterFunc(c.ctx, c.messages.Stop)
 
 	f.mu.Lock()
@@ -142,11 +146,12 @@ func (f *feed) createCursorConsumer(
 	ctx context.Context, info *jetstream.StreamInfo, from startPoint,
 ) (jetstream.Consumer, error) {
 	c := f.consumerConfig(from)
-	if !f.isLive() {
+	if !f.isLive() || f.source.checkpointing.isDenied() {
 		return f.createEphemeral(ctx, info, c)
 	}
 	c.Durable, c.MemoryStorage, c.Replicas = "live-"+rand.Text(), true, 1
 	c.AckPolicy, c.AckWait, c.MaxDeliver = jetstream.AckExplicitPolicy, ackWait, 1
+	c.MaxAckPending = -1 // prefetch is the limit, also if a leaf node drops the acknowledgements
 	c.InactiveThreshold = streams.ClampInactiveThreshold(info.Config, liveThreshold)
 	c.Metadata = map[string]string{streams.LiveKey: "true", streams.CheckpointKey: strconv.FormatUint(from.afterSeq, 10)}
 	return f.stream.CreateConsumer(ctx, c)
@@ -287,7 +292,7 @@ func (f *feed) fetchStoredAt(ctx context.Context, info *jetstream.StreamInfo, se
 func (f *feed) deleteConsumer(ctx context.Context, name string) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	_ = f.stream.DeleteConsumer(ctx, name)
+	_ = f.stream.DeleteConsumer(f.source.deleting.bind(ctx), name)
 }
 
 // interrupt ends the feed's cursor, so that it rechecks the stream.

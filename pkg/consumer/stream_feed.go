@@ -24,8 +24,10 @@ type feed struct {
 	stream        jetstream.Stream
 	ctx           context.Context
 	cancel        context.CancelFunc
+	checkpointCtx context.Context // ends early if the role forbids a checkpoint
 
-	locator streams.ResumeLocator // owned by pull
+	locator  streams.ResumeLocator // owned by pull
+	hasAcked bool                  // owned by the reader
 
 	durableLock   chan struct{} // held while the durable consumer is changed
 	lastStoredSeq uint64        // the stream's last seq at the previous checkpoint; guarded by durableLock
@@ -81,6 +83,7 @@ func (s *streamSource) newFeed(ctx context.Context, st jetstream.Stream, fromSta
 		from.afterSeq, from.time = streams.LastRemovedSeq(info.State), s.cfg.Since.Add(-maxClockSkew)
 	}
 	f.ctx, f.cancel = context.WithCancel(s.ctx)
+	f.checkpointCtx = s.checkpointing.bind(f.ctx)
 	if err := f.attach(ctx, info, from); err != nil {
 		f.cancel()
 		return nil, err
@@ -91,6 +94,9 @@ func (s *streamSource) newFeed(ctx context.Context, st jetstream.Stream, fromSta
 
 // isLive reports whether the feed's position ends with this process.
 func (f *feed) isLive() bool { return f.durableName == "" }
+
+// isFiltered reports whether the server leaves out the messages of some apps or workers.
+func (f *feed) isFiltered() bool { return f.subject != f.source.cfg.Prefix+".>" }
 
 // poll returns the feed's next message, or the gap before it, or neither while it is being pulled.
 func (f *feed) poll() (*pulledMessage, *Gap, error) {
@@ -165,7 +171,11 @@ func (f *feed) fetchStreamInfo(ctx context.Context) (*jetstream.StreamInfo, erro
 // ackCurrent acknowledges the message of which everything has been taken. An acknowledgement that gets lost brings the
 // message again, which the tracker drops.
 func (f *feed) ackCurrent() {
-	_ = f.sendAck(jetstream.Msg.Ack)
+	ack := jetstream.Msg.Ack
+	if f.isLive() && !f.hasAcked {
+		ack, f.hasAcked = f.ackAndWait, true
+	}
+	_ = f.sendAck(ack)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.head = nil
@@ -176,7 +186,7 @@ func (f *feed) sendAck(send func(jetstream.Msg) error) error {
 	f.mu.Lock()
 	head := f.head
 	f.mu.Unlock()
-	if head == nil || f.source.cfg.ManualCommit {
+	if head == nil || f.source.cfg.ManualCommit || f.source.checkpointing.isDenied() {
 		return nil
 	}
 	return send(head.Msg)

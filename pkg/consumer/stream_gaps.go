@@ -33,6 +33,9 @@ func (f *feed) nextChecked(c *pullCursor) (jetstream.Msg, *jetstream.MsgMetadata
 	if err != nil || f.source.cfg.Group != "" { // a member skips what the others get
 		return m, meta, err
 	}
+	if f.isFiltered() && f.source.checkpointing.isDenied() { // every purge of other subjects would count
+		return m, meta, nil
+	}
 	f.mu.Lock()
 	skipped := meta.Sequence.Stream > f.pulledSeq+1 && !c.waiting.covers(meta.Sequence.Consumer-1)
 	f.mu.Unlock()
@@ -48,7 +51,7 @@ func (f *feed) countPurgedBefore(c *pullCursor, seq uint64) error {
 	ctx, cancel := context.WithTimeout(c.ctx, requestTimeout)
 	defer cancel()
 	var delivered uint64
-	if c.ephemeralName != "" {
+	if c.ephemeralName != "" && !f.source.checkpointing.isDenied() {
 		if consumer, err := f.stream.Consumer(ctx, c.ephemeralName); err == nil {
 			delivered = consumer.CachedInfo().Delivered.Consumer
 		}
@@ -87,9 +90,8 @@ func (f *feed) advanceLocked(consumer *jetstream.ConsumerInfo, stream *jetstream
 		f.addPurgedLocked(removed)
 		read = max(read, removed)
 	}
-	filtered := f.subject != f.source.cfg.Prefix+".>"
 	waiting := idle && f.pulling && consumer.NumWaiting > 0
-	if filtered && waiting {
+	if f.isFiltered() && waiting {
 		c.waiting = waitingPull{seenAt: time.Now(), delivered: delivered}
 	}
 	f.lastStoredSeq, f.pulledSeq = stream.State.LastSeq, max(f.pulledSeq, read)

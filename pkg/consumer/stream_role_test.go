@@ -1,0 +1,77 @@
+package consumer
+
+import (
+	"fmt"
+	"log/slog"
+	"testing"
+
+	"github.com/nats-io/nats-server/v2/server"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+// startWithRole starts a server with a stream, and a live reader of w1 that may not publish to the denied subjects.
+func startWithRole(t *testing.T, denied ...string) (*server.Server, jetstream.Stream, *Consumer) {
+	t.Helper()
+	s := startServer(t, func(o *server.Options) {
+		role := &server.Permissions{Publish: &server.SubjectPermission{Deny: denied}}
+		o.Users = []*server.User{{Username: "admin"}, {Username: "reader", Password: "secret", Permissions: role}}
+		o.NoAuthUser = "admin"
+	})
+	st := makeStream(t, s)
+	cfg := Config{
+		Delivery:    "stream",
+		Filter:      record.Filter{Apps: []string{"etl"}, Workers: []string{"w1"}},
+		Diagnostics: slog.New(slog.NewTextHandler(t.Output(), nil)),
+	}
+	cfg.NATS.URL = "nats://reader:secret@" + s.Addr().String()
+	c, err := Start(t.Context(), cfg)
+	testutil.Must(t, err)
+	t.Cleanup(func() { c.Close() })
+	return s, st, c
+}
+
+func TestLiveReaderWorksWithNarrowRole(t *testing.T) {
+	const ack, info, remove = "$JS.ACK.>", "$JS.API.CONSUMER.INFO.>", "$JS.API.CONSUMER.DELETE.>"
+	for _, tc := range []struct {
+		name          string
+		denied        []string
+		wantEphemeral bool
+	}{
+		{"no ack", []string{ack}, true},
+		{"no info", []string{info}, true},
+		{"none of them", []string{ack, info, remove}, true},
+		{"no delete", []string{remove}, false},
+		{"no durable create", []string{"$JS.API.CONSUMER.DURABLE.>"}, false},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			t.Parallel()
+			s, st, c := startWithRole(t, tc.denied...)
+			w1, w2 := newSender(t, s, "w1"), newSender(t, s, "w2")
+			w2.store(1)
+			const batches = 1100 // by default the server waits after 1,000 without an acknowledgement
+			var want []string
+			for _, seq := range span(1, batches) {
+				w1.store(seq)
+				want = append(want, fmt.Sprint("w1 ", seq))
+			}
+			expectNext(t, c, want...)
+
+			ephemeral := false
+			for consumer := range st.ListConsumers(t.Context()).Info() {
+				ephemeral = ephemeral || consumer.Config.Durable == ""
+			}
+			if ephemeral != tc.wantEphemeral {
+				t.Fatalf("the reader has an ephemeral consumer: got %t, want %t", ephemeral, tc.wantEphemeral)
+			}
+			if ephemeral { // the collector purges the other workers' messages without waiting for a checkpoint
+				w2.store(2)
+				testutil.Must(t, st.Purge(t.Context()))
+				w1.store(batches + 1)
+				expectNext(t, c, fmt.Sprint("w1 ", batches+1))
+			}
+		})
+	}
+}
