@@ -7,12 +7,14 @@ import (
 	"strings"
 	"time"
 	"unicode"
+	"unicode/utf8"
 )
 
 // Printable quotes a string that contains anything unprintable, so that untrusted names cannot control a terminal.
+// It escapes only those characters: the letters and spaces of every script stay.
 func Printable(s string) string {
-	if strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) }) {
-		return strconv.QuoteToASCII(s)
+	if !utf8.ValidString(s) || strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsGraphic(r) }) {
+		return strconv.QuoteToGraphic(s)
 	}
 	return s
 }
@@ -23,6 +25,15 @@ func Clip(s string, n int) string {
 		return strings.Clone(s)
 	}
 	return strings.ToValidUTF8(s[:n-3], "") + "..."
+}
+
+// ClipMiddle is like [Clip], but cuts the middle of s, since a wrapped error has its reason at the end.
+func ClipMiddle(s string, n int) string {
+	if len(s) <= n {
+		return s
+	}
+	end := (n - 3) / 2
+	return Clip(s, n-end) + strings.ToValidUTF8(s[len(s)-end:], "")
 }
 
 // FormatCount formats a number with thousands separators: 1,234,567.
