@@ -189,6 +189,22 @@ func (t stackTrace) innermostAppFrame() frame {
 	return append(t.appFrames(), frame{})[0]
 }
 
+// remoteTraceback matches up to the end of the last traceback that a Python process pool has quoted as a cause.
+var remoteTraceback = lazyregexp.New(`(?s)^(.*)\n"""\s+The above exception was the direct cause`)
+
+// remoteFrames returns the frames in a pool's worker, innermost first, of an exception that the parent has re-raised.
+// It returns nil if the parent went on to raise another exception.
+func remoteFrames(stack string) []frame {
+	if !strings.Contains(stack, `"""`) {
+		return nil
+	}
+	m := remoteTraceback.FindStringSubmatch(stack)
+	if m == nil || strings.Count(stack[len(m[0]):], "\nTraceback (") > 1 {
+		return nil
+	}
+	return append(remoteFrames(m[1]), parseTrace(m[1]).frames...) // the worker may have a pool of its own
+}
+
 // commonLocation returns the location at which all of the application's goroutines are, or "" if they are at several.
 func commonLocation(goroutines []string) (location string) {
 	for _, g := range goroutines {
@@ -229,7 +245,8 @@ func summarizeStack(stack string) stackSummary {
 	}
 	t.errorTypes, t.frames = unique(t.errorTypes), unique(t.frames) // ignore the depth of a recursion and the number of retries
 	own := t.appFrames()
-	o := stackSummary{location: text.Clip(t.innermostAppFrame().String(), maxTextLen)}
+	raised := stackTrace{frames: slices.Concat(remoteFrames(stack), t.frames)}
+	o := stackSummary{location: text.Clip(raised.innermostAppFrame().String(), maxTextLen)}
 	if dump := strings.Split("\n\n"+before+after, "\n\ngoroutine "); len(dump) > 1 && !strings.Contains(dump[0], ".go:") {
 		switch first := firstLine(dump[1]); {
 		case externalSignalDump.MatchString(dump[0]): // it reached any thread, at any moment
