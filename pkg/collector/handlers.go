@@ -111,6 +111,10 @@ func (p *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*rou
 			reporter.log.Warn("the file grows without limit unless another program rotates it: these options apply to rotated files; add rotate= or every=",
 				"options", strings.Join(ineffective, ","), "handler", h.URL)
 		}
+		if size := h.FileOptions.RotateSize; 0 < size && size < 1<<10 {
+			reporter.log.Warn("each file will hold only a few records: rotate= is in bytes unless it has a unit, as in 100MiB",
+				"bytes", size, "handler", h.URL)
+		}
 		switch kind, _ := kinds.KindOf(h.Kind); kind.Target {
 		case kinds.TargetStdio:
 			c := newConsole(i, h, p, failuresOf(h.URL))

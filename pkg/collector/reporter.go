@@ -99,6 +99,10 @@ func (n *reporter) reportDirEvent(e logdir.Event) {
 		level, severity = record.Error, slog.LevelError
 	case logdir.Renamed:
 		level, severity = record.Info, slog.LevelInfo
+	case logdir.Rebuilt:
+		if e.Err == nil { // not urgent, and a job's console shows the record
+			severity = slog.LevelInfo
+		}
 	}
 	n.queueRecord(level, string(e.Kind), e.Fields()...)
 	n.logThrottled(severity, string(e.Kind), e.Path, e.Fields()...)

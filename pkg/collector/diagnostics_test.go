@@ -1,0 +1,39 @@
+package collector
+
+import (
+	"bytes"
+	"io"
+	"log/slog"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/store/logdir"
+)
+
+func TestTinyRotateSizeGetsWarning(t *testing.T) {
+	for size, want := range map[string]int{"100": 1, "1KiB": 0, "100MiB": 0} {
+		var out bytes.Buffer
+		dir := t.TempDir()
+		newRigWith(t, Config{
+			Dir:         dir,
+			Handlers:    []string{"json://" + filepath.ToSlash(dir) + "/app.jsonl?rotate=" + size},
+			Diagnostics: slog.New(slog.NewTextHandler(&out, nil)),
+		})
+		if got := strings.Count(out.String(), "is in bytes"); got != want {
+			t.Errorf("rotate=%s: got %d warnings, want %d: %s", size, got, want, &out)
+		}
+	}
+}
+
+func TestRebuildWarnsOnlyInItsRecordUnlessItFails(t *testing.T) {
+	for err, want := range map[error]int{nil: 0, io.ErrUnexpectedEOF: 1} {
+		var out bytes.Buffer
+		r := newReporter(slog.New(slog.NewTextHandler(&out, nil)))
+		r.reportDirEvent(logdir.Event{Kind: logdir.Rebuilt, Err: err})
+		records, warnings := len(r.take(nil)), strings.Count(out.String(), "level=WARN")
+		if records != 1 || warnings != want {
+			t.Errorf("error %v: got %d records and %d warnings, want 1 and %d", err, records, warnings, want)
+		}
+	}
+}
