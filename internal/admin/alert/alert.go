@@ -37,6 +37,9 @@ const (
 	readBudget       = 50 * time.Millisecond   // per second; a flood delays the alerts instead of slowing the writer
 	closeTimeout     = export.CloseIdleTimeout // how long Close reads, and then how long it waits for each message
 	maxCloseAttempts = 5                       // send attempts in Close; more messages at once would flood a channel
+
+	closeRetryDelay   = time.Second     // before Close retries a failed send
+	closeRetryTimeout = 2 * time.Second // for that attempt
 )
 
 // Config describes where alerts go and what triggers them.
@@ -86,6 +89,7 @@ func start(cfg Config, send func(ctx context.Context, text string) error) *Alert
 		groups: groups.NewSet(cfg.Level), backoff: backoff.Backoff{First: groupWait, Max: maxRetryDelay * 2 / 3},
 	}
 	a.groups.TrackCauses = cfg.AlertOnNewCauses
+	a.groups.BriefExamples = true
 	var urls []string
 	for _, h := range stats.Handlers {
 		urls = append(urls, h.Name)
@@ -121,25 +125,49 @@ func (a *Alerter) flush() {
 		return
 	}
 	defer a.tail.Close()
-	// Continue while sending succeeds. After a failure, retry only if the webhook gave a Retry-After within closeTimeout.
-	for range maxCloseAttempts {
-		if time.Until(a.throttledUntil) > closeTimeout {
-			break
-		}
-		if lastLine == "" && len(a.pendingGroups()) == 0 {
-			break
-		}
-		time.Sleep(time.Until(a.throttledUntil))
-		if a.sendPending(closeTimeout, lastLine) {
-			lastLine = ""
-		} else if !a.throttledUntil.After(time.Now()) {
-			break
-		}
-	}
+	a.sendRemaining(lastLine)
 	a.save("")
 	if n := len(slices.Concat(a.pendingGroups()...)); n > 0 {
 		a.Diagnostics.Warn("alerts are pending; the next start on this log directory sends them", "unsent", n)
 	}
+}
+
+// sendRemaining sends messages until none is pending. It retries one failure, and any with a short Retry-After.
+func (a *Alerter) sendRemaining(lastLine string) {
+	limit, retried := closeTimeout, false
+	for attempt := 1; attempt <= maxCloseAttempts && !a.throttledBeyondClose(); attempt++ {
+		if lastLine == "" && len(a.pendingGroups()) == 0 {
+			return
+		}
+		time.Sleep(time.Until(a.throttledUntil))
+		err := a.sendPending(limit, lastLine)
+		if err == nil {
+			limit, lastLine = closeTimeout, ""
+			continue
+		}
+		throttled := export.RetryAfter(err) > 0
+		retry := attempt < maxCloseAttempts && (throttled || !retried)
+		a.logSendError(err, retry)
+		if !retry {
+			return
+		}
+		if !throttled {
+			limit, retried = closeRetryTimeout, true
+			time.Sleep(closeRetryDelay)
+		}
+	}
+}
+
+// throttledBeyondClose reports whether the webhook has asked for a longer pause than Close would wait.
+func (a *Alerter) throttledBeyondClose() bool { return time.Until(a.throttledUntil) > closeTimeout }
+
+// logSendError announces a retry only if it will happen even if the job ends now.
+func (a *Alerter) logSendError(err error, retry bool) {
+	msg := "could not send an alert; it stays pending"
+	if retry && !a.throttledBeyondClose() {
+		msg = "could not send an alert; retrying"
+	}
+	a.Diagnostics.Warn(msg, "error", err)
 }
 
 func (a *Alerter) run() {
@@ -161,7 +189,9 @@ func (a *Alerter) tick() {
 	case a.sendAt.IsZero() && len(a.pendingGroups()) > 0:
 		a.sendAt = now.Add(groupWait)
 	case !a.sendAt.IsZero() && !now.Before(a.sendAt) && !now.Before(a.notBefore):
-		a.sendPending(sendTimeout, "")
+		if err := a.sendPending(sendTimeout, ""); err != nil {
+			a.logSendError(err, true)
+		}
 	case a.tail != nil && now.Sub(a.savedAt) > time.Minute: // limits what must be reread after a crash
 		a.save("")
 	}
@@ -240,13 +270,13 @@ func (a *Alerter) pendingGroups() (lines [][]*groups.Group) {
 
 // sendPending sends one message if anything is pending. It saves the state before sending, so that a crash cannot cause a
 // duplicate.
-func (a *Alerter) sendPending(limit time.Duration, lastLine string) (ok bool) {
+func (a *Alerter) sendPending(limit time.Duration, lastLine string) error {
 	defer a.save("")
 	a.sendAt = time.Time{}
 	text, included := FormatMessage(a.pendingGroups(), a.commands)
 	text = strings.TrimSpace(text + "\n" + lastLine)
 	if text == "" {
-		return true
+		return nil
 	}
 	before, commandsBefore := make([]groups.Group, len(included)), maps.Clone(a.commands)
 	for i, g := range included {
@@ -261,13 +291,12 @@ func (a *Alerter) sendPending(limit time.Duration, lastLine string) (ok bool) {
 	if err == nil {
 		a.notBefore = time.Now().Add(minInterval)
 		a.backoff.Reset()
-		return true
+		return nil
 	}
 	for i, g := range included {
 		*g = before[i]
 	}
 	a.commands = commandsBefore
-	a.Diagnostics.Warn("could not send an alert; retrying", "error", err)
 	a.sendAt, a.throttledUntil = time.Now().Add(export.RetryDelay(&a.backoff, err)), time.Now().Add(export.RetryAfter(err))
-	return false
+	return err
 }

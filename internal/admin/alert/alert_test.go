@@ -131,7 +131,7 @@ func TestErrorGroupTriggersOneAlert(t *testing.T) {
 
 		l.logError("told by the next start")
 		time.Sleep(time.Second)
-		l.failNext(1)
+		l.failNext(2)
 		a.Close()
 		l.wantAlerts()
 		l.logError("while nobody read")
@@ -258,6 +258,33 @@ func TestFailedAlertHonorsRetryAfter(t *testing.T) {
 	})
 }
 
+func TestCloseRetriesAsAnnounced(t *testing.T) {
+	for _, tc := range []struct {
+		failures   int
+		retryAfter time.Duration
+		retries    int
+		sent       int
+	}{
+		{1, 0, 1, 1},
+		{9, 0, 1, 0},
+		{9, time.Second, 4, 0},
+		{1, 400 * time.Second, 0, 0},
+	} {
+		l := newFakeCollector(t)
+		l.fail, l.retryAfter = tc.failures, tc.retryAfter
+		synctest.Test(t, func(t *testing.T) {
+			a := l.start()
+			l.logError("disk full")
+			a.Close()
+		})
+		retries := tc.failures - l.fail + len(l.sent) - 1
+		announced := strings.Count(l.diagnostics.String(), "retrying")
+		if retries != tc.retries || announced != tc.retries || len(l.sent) != tc.sent {
+			t.Errorf("got %d retries, %d announced and %d alerts, want %+v", retries, announced, len(l.sent), tc)
+		}
+	}
+}
+
 func TestWarnsIfFileFilterHidesAlerts(t *testing.T) {
 	for options, want := range map[string]bool{"": false, "?level=warn": false, "?level=error": true, "?logger=orders": true} {
 		l := newFakeCollector(t)
@@ -318,7 +345,7 @@ func TestNewCauseAlertsOnce(t *testing.T) {
 			l.logError("file 3: name too long")
 			time.Sleep(2 * time.Minute)
 			l.wantAlerts()
-			l.failNext(1)
+			l.failNext(2)
 			l.logError("file 4: no space left")
 			a.Close()
 			l.failNext(0)

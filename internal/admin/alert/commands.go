@@ -66,7 +66,7 @@ func (all commandsByGroup) add(g *groups.Group, c jobCommand, line []byte) {
 	} else if len(list) < maxCommands {
 		c.LastSeen, c.Pending = g.Last, !inherited
 		if c.Pending && g.Reported {
-			c.Example = groups.FormatExample(line)
+			c.Example = g.FormatExample(line)
 		}
 		list = append(list, c)
 	}

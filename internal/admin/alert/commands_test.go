@@ -27,7 +27,7 @@ func TestErrorGroupTriggersOneAlertPerJobCommand(t *testing.T) {
 		fail("make", "make backup", "no route [make backup]")
 		fail("make", "make report", "no route [make report]")
 		fail("make", "make backup")
-		l.failNext(1)
+		l.failNext(2)
 		fail("./sync secret", "./sync")
 		fail("make", "make report", "no route [./sync]")
 		for range 2 { // one command keeps the group from falling silent

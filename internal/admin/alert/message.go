@@ -15,7 +15,8 @@ import (
 
 const (
 	maxMessageLen = 1850 // bytes; Discord allows 2,000 characters
-	maxLineLen    = 400
+	maxLineLen    = groups.MaxBriefLen
+	maxNamesLen   = 100 // of the app, and of the list of workers
 )
 
 // FormatMessage formats the text of an alert. It also returns the groups that fit into it.
@@ -23,9 +24,9 @@ func FormatMessage(pendingGroups [][]*groups.Group, commands commandsByGroup) (s
 	var b strings.Builder
 	for i, similar := range pendingGroups {
 		g := similar[0]
-		description := g.Example // after a panic
+		description := withoutTime(g.Example) // after a panic
 		_ = guard.Run(func() { description = describe(g, commands.pending(g)) })
-		line := text.Clip(text.Printable(g.App)+": "+description, maxLineLen)
+		line := text.Clip(text.Printable(g.App), maxNamesLen) + ": " + description
 		if g.Location != "" { // two bugs may have the same message
 			line += text.Clip(text.Printable(" ("+strings.TrimSpace(g.ErrorType+" in "+g.Location)+")"), maxLineLen/3)
 		}
@@ -47,17 +48,16 @@ func FormatMessage(pendingGroups [][]*groups.Group, commands commandsByGroup) (s
 // or else the record from a new command.
 func describe(g *groups.Group, pending []jobCommand) string {
 	if g.Reported && g.NewCauses() == nil {
-		_, line, _ := strings.Cut(cmp.Or(pending[0].Example, g.Example), " ")
-		return line
+		return withoutTime(cmp.Or(pending[0].Example, g.Example))
 	}
 	if g.Reported {
 		var causes []string
 		for _, m := range g.NewCauses() {
 			causes = append(causes, fmt.Sprintf("%d x %s", m.Count, text.Printable(m.String())))
 		}
-		return fmt.Sprintf("new cause in group %s: %s", g.ID, strings.Join(causes, "; "))
+		return fmt.Sprintf("new cause in group %s: %s", g.ID, text.Clip(strings.Join(causes, "; "), 2*maxLineLen))
 	}
-	_, line, _ := strings.Cut(g.Example, " ") // without its time
+	line := withoutTime(g.Example)
 	if g.Count == 1 {
 		return line
 	}
@@ -65,7 +65,14 @@ func describe(g *groups.Group, pending []jobCommand) string {
 	if len(g.Messages) > 1 { // the count includes other messages than the one shown
 		others = ", with different messages, the last"
 	}
-	return fmt.Sprintf("%d times in %s on %s%s: %s", g.Count, formatDuration(g.Last.Sub(g.First)), g.WorkerSummary(), others, line)
+	workers := text.Clip(g.WorkerSummary(), maxNamesLen)
+	return fmt.Sprintf("%d times in %s on %s%s: %s", g.Count, formatDuration(g.Last.Sub(g.First)), workers, others, line)
+}
+
+// withoutTime returns the rest of an example. Only one that an older release has saved can be too long.
+func withoutTime(example string) string {
+	_, line, _ := strings.Cut(example, " ")
+	return text.ClipMiddle(line, maxLineLen)
 }
 
 func formatDuration(d time.Duration) string {

@@ -161,7 +161,7 @@ func (s *Set) mergeDeath(e *entry, group *Group) {
 	var this unreportedDeath
 	if r := &e.record; e.ending.Unreported {
 		group.Reported = group.Reported || r.Time.Sub(s.removedLastSeen[group.ID]) < QuietPeriod // otherwise each such death would alert
-		this = unreportedDeath{group, r.Time, r.Run, describeExit(r, &e.ending), FormatExample(r.Line), r.Seq}
+		this = unreportedDeath{group, r.Time, r.Run, describeExit(r, &e.ending), group.FormatExample(r.Line), r.Seq}
 	}
 	switch d, replaces := s.deaths.Add(e.ending.Process, this); {
 	case !replaces:

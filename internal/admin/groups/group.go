@@ -1,7 +1,6 @@
 package groups
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -66,6 +65,7 @@ type Group struct {
 	timeHistogram histogram.Histogram // empty without Set.KeepHistograms
 	words         []string            // Text, normalized
 	latestLine    []byte              // the newest record, until RefreshExample formats it
+	brief         bool                // see Set.BriefExamples
 	removed       bool                // evicted, or merged into another group
 }
 
@@ -208,15 +208,9 @@ func (g *Group) add(e *entry) {
 // RefreshExample updates Example and returns it. Of the groups that a [Set] returns, only the result of Add needs this call.
 func (g *Group) RefreshExample() string {
 	if len(g.latestLine) > 0 {
-		g.Example, g.latestLine = FormatExample(g.latestLine), g.latestLine[:0]
+		g.Example, g.latestLine = g.FormatExample(g.latestLine), g.latestLine[:0]
 	}
 	return g.Example
-}
-
-// FormatExample formats a record as a group's example.
-func FormatExample(line []byte) string {
-	first, _, _ := bytes.Cut(record.AppendText(nil, line, record.TextOptions{Stack: true}), []byte("\n")) // without the stack
-	return text.Clip(string(first), maxExampleLen)
 }
 
 // shiftBars shifts Bars so that they end with bar number lastBar, if that is later.
@@ -246,7 +240,7 @@ func (g *Group) merge(other *Group) {
 		g.Last, g.Example, g.Run, g.Seq = other.Last, other.Example, other.Run, other.Seq
 		g.latestLine = g.latestLine[:0]
 		if len(other.latestLine) > 2*maxExampleLen { // too long to keep
-			g.Example = FormatExample(other.latestLine)
+			g.Example = g.FormatExample(other.latestLine)
 		} else {
 			g.latestLine = append(g.latestLine, other.latestLine...)
 		}

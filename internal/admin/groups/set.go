@@ -28,6 +28,8 @@ type Set struct {
 	TrackCauses bool
 	// KeepHistograms makes Add keep the data for [Group.CountsPerBar].
 	KeepHistograms bool
+	// BriefExamples limits the examples to MaxBriefLen, and makes each include its record's error.
+	BriefExamples bool
 
 	minLevel    record.Level
 	byKind      map[kind][]*Group
@@ -42,8 +44,9 @@ type Set struct {
 	deaths          outcome.UnreportedDeaths[unreportedDeath]
 	removedLastSeen map[string]time.Time // by ID: Last of the Reported groups that a late report has emptied
 
-	size    int
-	evicted int
+	size          int
+	evicted       int
+	evictedErrors bool // an evicted group was at level error or above
 }
 
 // A kind holds the attributes that groups must share to be merged.
@@ -259,6 +262,7 @@ func (s *Set) Put(group *Group) {
 	for i := range group.Messages {
 		group.Messages[i].words = splitPattern(group.Messages[i].Pattern)
 	}
+	group.brief = s.BriefExamples
 	s.byKind[group.kind()] = append(s.byKind[group.kind()], group)
 	s.size++
 }
@@ -295,6 +299,7 @@ func (s *Set) evictOldest() {
 			}
 		}
 	}
+	s.evictedErrors = s.evictedErrors || oldest.Level >= record.Error
 	s.remove(oldest)
 	s.evicted++
 }

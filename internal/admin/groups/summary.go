@@ -64,6 +64,9 @@ func Summarize(ctx context.Context, dir string, req reader.Request) (list []Grou
 	if counted != "" {
 		notes = append(notes, "the list is truncated: it counts "+counted+program.RewriteCommands(`; "logbraid errors" counts all`))
 	}
+	if s.groups.evictedErrors {
+		notes = append(notes, "the list lacks some errors: it is limited to "+text.FormatCount(maxGroups)+" groups")
+	}
 	list, _ = s.groups.Snapshot()
 	return list, strings.Join(notes, "; "), err
 }
