@@ -32,6 +32,7 @@ func measures() []Measure {
 		{"outage", "what it costs the writer that an otlp handler catches up", outage},
 		{"server-away", "jobs of 4 and of 40 short workers whose server is unreachable", serverAway},
 		{"files", "300 active files and 3", manyFiles},
+		{"retention", "a job with 300 loggers and with 30, each with 30 rotated files", retentionCost},
 		{"fleet", "200 workers at 500 records/s each, beside -release", fleetLoad},
 		{"start", "\"logbraid logs --tail 1\" and \"logbraid run -- true\", beside -release", startupCost},
 		{"aged", "a job in a directory of 20,000 jobs and in a new one, beside -release", agedDirectory},

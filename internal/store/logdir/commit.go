@@ -147,6 +147,9 @@ func (d *Dir) afterCommit(size int64, staged bool) error {
 
 // prepareFiles opens or rotates the files that are about to be written.
 func (d *Dir) prepareFiles(now time.Time) error {
+	if err := d.applyStartRetention(); err != nil {
+		return err
+	}
 	var rotate, begin []*File
 	for _, f := range d.pendingFiles {
 		if err := f.handleExternalChanges(); err != nil {

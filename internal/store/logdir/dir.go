@@ -35,10 +35,11 @@ type Dir struct {
 	lastCommit uint64   // entry number of the last successful commit; 0 before the first journal is created
 	position   Position // of the last commit
 
-	files          map[string]*File // by path
-	numOpenFiles   int              // number of files with an open handle
-	pendingFiles   []*File          // appended to since the last Commit
-	bufferBytes    int              // total buffer capacity of the files that are not in pendingFiles
+	files          map[string]*File       // by path
+	numOpenFiles   int                    // number of files with an open handle
+	pendingFiles   []*File                // appended to since the last Commit
+	bufferBytes    int                    // total buffer capacity of the files that are not in pendingFiles
+	unswept        map[string]FileOptions // see applyStartRetention
 	housekeeper    *housekeeper
 	templates      []LogTemplate
 	handlers       []layout.FileHandler
@@ -69,6 +70,7 @@ func Open(ctx context.Context, path string, o Options) (*Dir, error) {
 		return nil, fmt.Errorf("open log directory: %w", err)
 	}
 	d := &Dir{opts: o, path: absolute, files: map[string]*File{}, sweepInterval: sweepInterval}
+	d.unswept = map[string]FileOptions{}
 	if err := d.start(ctx); err != nil {
 		d.release()
 		return nil, fmt.Errorf("open log directory %s: %w", path, err)

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/store/journal"
@@ -66,7 +67,11 @@ func (d *Dir) OpenFile(name string, o FileOptions) (*File, error) {
 	}
 	d.files[name] = f
 	d.limitSweepInterval(o.MaxAge)
-	if d.err == nil {
+	matches := func(t LogTemplate) bool { return layout.FileHandler{Path: t.Path}.Matches(name) }
+	switch ofTemplate := slices.ContainsFunc(d.templates, matches); {
+	case ofTemplate && d.lastSweep.IsZero(): // a sweep covers these logs whether or not they are open
+		d.unswept[name] = o
+	case !ofTemplate && d.err == nil:
 		_ = d.setErr(d.applyRetention(map[string]FileOptions{name: o})) // the next Commit returns it
 	}
 	return f, nil

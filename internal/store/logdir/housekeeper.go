@@ -19,7 +19,7 @@ import (
 )
 
 // housekeeper compresses rotated files and deletes expired ones, in its own goroutine. While it runs, no other code removes
-// a rotated file. It lists the directory for each plan, and may be interrupted at any step of a compression:
+// a rotated file. It may be interrupted at any step of a compression:
 //
 //  1. compress app.log.000007 into app.log.000007.gz.tmp
 //  2. fsync it and read it back
@@ -28,7 +28,7 @@ import (
 //
 // As long as the plain file exists it is authoritative, and the next plan removes any compressed or temporary copy of it.
 type housekeeper struct {
-	dir          *Dir // only its immutable fields may be used
+	dir          *Dir // the goroutine may use only its immutable fields
 	ctx          context.Context
 	stop         context.CancelFunc
 	queue        chan *housekeepingPlan
@@ -40,6 +40,7 @@ type housekeeper struct {
 type housekeepingPlan struct {
 	root        filesystem.Root
 	path        string
+	listing     listCache // shared by the plans of one pass
 	compression layout.Compression
 	deleteUpTo  uint64 // generations up to and including this one are deleted
 	activeGen   uint64 // this and later generations are not touched, because recovery may need them unchanged
@@ -57,9 +58,11 @@ func newHousekeeper(d *Dir) *housekeeper {
 	return k
 }
 
-// enqueue queues plans without blocking.
+// enqueue queues plans without blocking. The writer calls it with the plans of one pass, at most one for each log.
 func (k *housekeeper) enqueue(plans ...*housekeepingPlan) {
+	listing := k.dir.newListCache() // not the writer's, which the plans queued earlier may yet outdate
 	for _, p := range plans {
+		p.listing = listing
 		if l, ok := p.root.(noSyncRoot); ok {
 			p.root = l.Root // sync under any policy: the compressed file becomes the only copy of a generation
 		}
@@ -139,16 +142,15 @@ type rotatedFile struct {
 // compression.
 func (p *housekeepingPlan) cleanAndList() ([]rotatedFile, error) {
 	dir, base := path.Split(p.path)
-	names, err := p.root.List(path.Dir(p.path))
+	names, err := p.listing.rotatedNames(p.path)
 	if err != nil {
-		return nil, fmt.Errorf("list rotated files: %w", err)
+		return nil, err
 	}
 	slices.Sort(names)
 	var out []rotatedFile
 	for _, name := range names {
-		r, ok := layout.ParseRotated(name)
-		ofThisLog := ok && r.MayBeNative() && r.Base == base
-		if !ofThisLog || r.Number >= p.activeGen {
+		r, _ := layout.ParseRotated(name)
+		if !r.MayBeNative() || r.Number >= p.activeGen {
 			continue
 		}
 		_, plain := slices.BinarySearch(names, layout.RotatedName(base, r.Number))

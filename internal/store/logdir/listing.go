@@ -25,6 +25,13 @@ func (d *Dir) newListCache() listCache { return listCache{d.root, map[string]map
 // rotatedFiles returns the rotated files of a log, oldest first within each naming scheme. A file that is being compressed may
 // appear twice.
 func (l listCache) rotatedFiles(name string) ([]layout.File, error) {
+	names, err := l.rotatedNames(name)
+	lists := layout.SelectRotated(name, names)
+	return slices.Concat(lists[:]...), err
+}
+
+// rotatedNames returns the base names of a log's rotated files, including temporary ones, in no particular order.
+func (l listCache) rotatedNames(name string) ([]string, error) {
 	dir := path.Dir(name)
 	logs := l.dirs[dir]
 	if logs == nil {
@@ -40,8 +47,7 @@ func (l listCache) rotatedFiles(name string) ([]layout.File, error) {
 		}
 		l.dirs[dir] = logs
 	}
-	lists := layout.SelectRotated(name, logs[path.Base(name)])
-	return slices.Concat(lists[:]...), nil
+	return logs[path.Base(name)], nil
 }
 
 // highestGen returns the highest generation in the names of a log's rotated files. A timestamp suffix does not count as a

@@ -116,7 +116,7 @@ func (d *Dir) applyRetention(logs map[string]FileOptions) error {
 	for _, name := range slices.Sorted(maps.Keys(logs)) {
 		st := d.history.Base.Files[name]
 		st.Path = name
-		// Skip unused logs that need no work. There may be thousands, and each plan costs a directory listing.
+		// Skip unused logs that need no work. There may be more than the queue holds.
 		if p := d.planHousekeeping(e, st, logs[name], l); d.files[name] != nil || p.hasWork(l) {
 			plans = append(plans, p)
 		}
@@ -127,6 +127,16 @@ func (d *Dir) applyRetention(logs map[string]FileOptions) error {
 	}
 	d.housekeeper.enqueue(plans...)
 	return err
+}
+
+// applyStartRetention applies retention, in one pass, to the templates' logs that were opened before the first sweep.
+// It precedes a commit, which may need the room.
+func (d *Dir) applyStartRetention() error {
+	if len(d.unswept) == 0 {
+		return nil
+	}
+	defer clear(d.unswept)
+	return d.applyRetention(d.unswept)
 }
 
 func (p *housekeepingPlan) hasWork(l listCache) bool {
@@ -278,6 +288,7 @@ func (d *Dir) reclaimSpace() (deleted bool) {
 		e, st := &journal.Entry{}, d.history.Base.Files[name]
 		st.Path = name
 		p := d.planHousekeeping(e, st, logs[name], l)
+		p.listing = l
 		old, err := p.cleanAndList()
 		if p.err != nil || p.deleteUpTo == 0 || err != nil {
 			continue
