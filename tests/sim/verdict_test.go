@@ -134,7 +134,7 @@ func TestBufferFromBeforeRebootMakesVerdictUnknown(t *testing.T) {
 		if n := len(w.missingRecords()); n != 50 {
 			w.Errorf("%d records are missing, want the 50 that were never on the disk", n)
 		}
-		w.expectVerdict("unknown: 1 worker cut off by a reboot or power loss")
+		w.expectVerdict("unknown: 1 worker cut off by a full disk, reboot or power loss")
 		if n := w.countLogged(wire.MsgPowerLoss); n != 1 {
 			w.Errorf("%d records about the power loss", n)
 		}

@@ -36,7 +36,7 @@ const (
 	Vanished    Cause = "vanished"     // runs that went silent without closing
 	Unfinished  Cause = "unfinished"   // runs that have not closed, and are not known to be alive
 	RelayKilled Cause = "relay_killed" // wrapped commands whose output was not read to its end
-	PowerLoss   Cause = "power_loss"   // runs whose buffer file was open when its machine or disk went down
+	PowerLoss   Cause = "power_loss"   // runs whose buffer file was open when its machine went down or its disk failed
 	Unseen      Cause = "unseen"       // records that this log never received, but another log may have
 	Unproven    Cause = "unproven"     // anything else that prevents a proof; Detail describes it
 )
@@ -73,7 +73,8 @@ var causeTable = [...]causeInfo{
 	{Vanished, scopeRun, Unknown, false, "worker", "vanished, whose last records may be missing"},
 	{Unfinished, scopeRun, Unknown, false, "run", "not closed, whose last records may be missing"},
 	{RelayKilled, scopeRun, Unknown, false, "relay", "killed, so output of a wrapped command may be missing"},
-	{PowerLoss, scopeRun, Unknown, false, "worker", "cut off by a reboot or power loss, whose last records may be missing"},
+	{PowerLoss, scopeRun, Unknown, false, "worker",
+		"cut off by a full disk, reboot or power loss, whose last records may be missing"},
 	{Unseen, scopeRun, Unknown, false, "record", "not seen here, possibly in another log"},
 	{Unproven, scopeDirectory, Unknown, false, "check", "not possible"},
 }
@@ -139,7 +140,7 @@ func Describe(findings []Finding) string {
 
 func printable(text string) string {
 	return strings.Map(func(r rune) rune {
-		if !unicode.IsPrint(r) {
+		if !unicode.IsGraphic(r) {
 			return unicode.ReplacementChar
 		}
 		return r

@@ -164,7 +164,7 @@ func printDrainReport(w io.Writer, r sender.Report, asJSON bool) error {
 			who += ": " + text.Printable(run.Crash)
 		}
 		if run.PowerLoss {
-			who += ": open during a reboot or power loss, so its last records may be missing"
+			who += ": cut off by a full disk, reboot or power loss, so its last records may be missing"
 		}
 		if run.Damage != "" {
 			who += ": damaged, set aside as " + text.Printable(run.SetAside)
