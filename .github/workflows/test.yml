@@ -1,4 +1,4 @@
-# The README's two commands, on each system. .ci/run is the whole suite, and needs Debian.
+# The gate, and the README's two commands on each system.
 name: test
 
 on:
@@ -10,6 +10,19 @@ permissions:
   contents: read
 
 jobs:
+  gate:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    container: # .ci/run needs Debian and root, and its tests mount file systems and make network namespaces
+      image: golang:1.26-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # tests/compat reads the releases
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/run
   readme:
     strategy:
       fail-fast: false
