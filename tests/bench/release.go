@@ -64,7 +64,8 @@ func writeAgainstRelease(ctx context.Context, b *Bench) (results []Result, err e
 	if err != nil {
 		return nil, err
 	}
-	for i, limit := range []float64{0.95, 1.1} {
+	const limit = 0.97 // equal speed, within 3 %
+	for i := range len(all) / 2 {
 		now, was := &t.Rows[2*i], &t.Rows[2*i+1]
 		results = append(results, compareRates(now.Name+": records/s", now, was, theRelease, limit),
 			compareCosts(now.Name+": CPU time per million records", Pair{theRelease, now.CPU, was.CPU, "s"}, noLimit))
