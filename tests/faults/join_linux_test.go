@@ -154,7 +154,7 @@ func TestJoinAsDocumented(t *testing.T) {
 		"pipeline": "cat",
 		"task":     "echo done",
 	} {
-		testutil.Must(t, os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+script+"\n"), 0o700))
+		testutil.WriteExecutable(t, filepath.Join(dir, name), "#!/bin/sh\n"+script+"\n")
 	}
 	page := listing.Read(t, "../../docs/guides/several-machines.md")
 	testutil.WriteFile(t, filepath.Join(home, "load.py"), page.With("setup_logging()").Text)

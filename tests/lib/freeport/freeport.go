@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"runtime"
+	"syscall"
 	"testing"
 )
 
@@ -19,22 +20,29 @@ func Get(t testing.TB) int {
 	t.Helper()
 	for range 1000 {
 		port := 12_000 + rand.IntN(20_000)
-		address := fmt.Sprintf("127.0.0.1:%d", port)
 		claim, err := claimPort(port)
 		if err != nil {
 			continue
 		}
-		l, err := net.Listen("tcp", address)
-		if err != nil {
+		if !canListen(port) {
 			claim.Close()
 			continue
 		}
-		l.Close()
 		t.Cleanup(func() { claim.Close() })
 		return port
 	}
 	t.Fatalf("find a free port: none among a thousand")
 	return 0
+}
+
+// canListen tries the port. No process is forked meanwhile: until its exec it would hold the listener, and the port with it.
+func canListen(port int) bool {
+	if runtime.GOOS != "darwin" { // there package net takes this lock itself, and it is not reentrant
+		syscall.ForkLock.RLock()
+		defer syscall.ForkLock.RUnlock()
+	}
+	l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
+	return err == nil && l.Close() == nil
 }
 
 func claimPort(port int) (io.Closer, error) {

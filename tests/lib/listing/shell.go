@@ -45,7 +45,7 @@ func (s *Shell) Write(name, text string) {
 	s.T.Helper()
 	path := filepath.Join(s.Dir, name)
 	testutil.Must(s.T, os.MkdirAll(filepath.Dir(path), 0o755))
-	testutil.Must(s.T, os.WriteFile(path, []byte(text), 0o755))
+	testutil.WriteExecutable(s.T, path, text)
 }
 
 // Start starts a script, with its standard error joined to its standard output.

@@ -12,6 +12,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -84,6 +85,15 @@ func WriteFile(t testing.TB, path, text string) string {
 	t.Helper()
 	Must(t, os.WriteFile(path, []byte(text), 0o600))
 	return path
+}
+
+// WriteExecutable writes a file that the test will run. No process is forked meanwhile: until its exec it would have the
+// file open for writing, and running the file would fail with ETXTBSY.
+func WriteExecutable(t testing.TB, path, text string) {
+	t.Helper()
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+	Must(t, os.WriteFile(path, []byte(text), 0o755))
 }
 
 // AppendFile appends to a file, which it creates if necessary.
