@@ -117,6 +117,21 @@ func TestFullStreamOverrunsOnlyReadersThatAreBehind(t *testing.T) {
 	})
 }
 
+func TestPausedReaderDoesNotFillSmallStream(t *testing.T) {
+	simulateWithoutRetention(t, func(w *world) {
+		w.consumer(consumer.Config{})
+		k, stream := w.newWorker(), w.stream()
+		for range 200 { // each second, more than the quarter of the stream that a reader leaves free
+			w.flush(k.log(1, slog.String("text", strings.Repeat("x", 50_000))))
+			time.Sleep(30 * time.Millisecond)
+			info := testutil.Value(stream.Info(w.Context()))
+			if limit := uint64(info.Config.MaxBytes) / 10 * 9; info.State.Bytes > limit {
+				w.Fatalf("the stream holds %d bytes, want at most %d", info.State.Bytes, limit)
+			}
+		}
+	})
+}
+
 func TestSinceBeyondRetentionIsNoted(t *testing.T) {
 	simulateWithoutRetention(t, func(w *world) {
 		expectNotes := func(cfg consumer.Config, want int) {

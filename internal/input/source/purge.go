@@ -23,6 +23,15 @@ const (
 	maxPurgeSteps = 32
 )
 
+// purgeThresholdLocked returns the number of committed bytes that triggers an early purge. Readers may hold all but a
+// quarter of the stream, so a small stream must be purged well before that quarter is full.
+func (s *Stream) purgeThresholdLocked() int {
+	if s.info == nil || s.info.Config.MaxBytes <= 0 {
+		return s.purgeAfterBytes
+	}
+	return int(min(int64(s.purgeAfterBytes), s.info.Config.MaxBytes/16))
+}
+
 // purgeLoop purges the stream until ctx ends.
 func (s *Stream) purgeLoop(ctx context.Context) {
 	tick := time.NewTicker(purgeEvery)

@@ -294,7 +294,7 @@ func (s *Stream) OnCommit(messages []Message, _ []Reply) {
 	for i := range messages {
 		s.unpurgedBytes += len(messages[i].Data)
 	}
-	if s.unpurgedBytes >= s.purgeAfterBytes {
+	if s.unpurgedBytes >= s.purgeThresholdLocked() {
 		s.unpurgedBytes = 0
 		signal(s.purgeNow)
 	}
