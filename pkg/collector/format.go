@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"reflect"
 	"runtime"
 	"strconv"
 	"strings"
@@ -37,8 +39,19 @@ func newRenderer(format string, text record.TextOptions, custom customFormat) re
 	case "text":
 		return plain
 	}
+	// logrus's formatters print the caller from Data. With Entry.Caller they would repeat it as "file", and rename the
+	// program's field of that name.
+	withCaller := !wrapsLogrusFormatter(reflect.ValueOf(custom.formatter), maxWrapperDepth)
 	return func(dst, line []byte) []byte {
-		out, err := custom.format(line)
+		out, err := custom.format(line, withCaller)
+		if withCaller && repeatsCaller(out) { // it reaches one of them by other means than a field
+			withCaller = false
+			out, err = custom.format(line, false)
+		}
+		if errors.Is(err, errPanic) && bytes.Contains(line, []byte(`"caller":`)) {
+			// A wrapper may need Caller after all. Another formatter may need its Function, which is not stored.
+			out, err = custom.format(line, !withCaller)
+		}
 		if err != nil {
 			custom.errorCount.Add(1)
 			custom.failures.add(msgFormatterFailed, line, err)
@@ -52,12 +65,47 @@ func newRenderer(format string, text record.TextOptions, custom customFormat) re
 	}
 }
 
+// maxWrapperDepth ends the search among formatters that refer to each other.
+const maxWrapperDepth = 4
+
+// wrapsLogrusFormatter reports whether v is one of logrus's two formatters, or a formatter with one in its fields.
+func wrapsLogrusFormatter(v reflect.Value, depth int) bool {
+	if v.Kind() == reflect.Interface {
+		v = v.Elem()
+	}
+	v = reflect.Indirect(v)
+	if v.Kind() != reflect.Struct || !reflect.PointerTo(v.Type()).Implements(reflect.TypeFor[logrus.Formatter]()) {
+		return false
+	}
+	if v.Type() == reflect.TypeFor[logrus.TextFormatter]() || v.Type() == reflect.TypeFor[logrus.JSONFormatter]() {
+		return true
+	}
+	for i := range v.NumField() {
+		if depth > 0 && wrapsLogrusFormatter(v.Field(i), depth-1) {
+			return true
+		}
+	}
+	return false
+}
+
+// repeatsCaller reports whether out has the record's caller as both "caller" and "file", in logrus's text or JSON.
+func repeatsCaller(out []byte) bool {
+	for _, key := range [][2]string{{`caller="`, `file="`}, {`"caller":"`, `"file":"`}} {
+		_, rest, _ := bytes.Cut(out, []byte(key[0]))
+		caller, _, found := bytes.Cut(rest, []byte(`"`))
+		if found && bytes.Contains(out, []byte(key[1]+string(caller)+`"`)) {
+			return true
+		}
+	}
+	return false
+}
+
 // entryLogger is the entry.Logger that formatters get; some inspect its output.
 var entryLogger = &logrus.Logger{Out: io.Discard, Formatter: &logrus.TextFormatter{}, Level: logrus.TraceLevel}
 
 // formatLogrus shows a record to a logrus formatter as the entry that it may once have been. What
 // logbraid adds is among the data: logger, app, worker, run and seq.
-func formatLogrus(f logrus.Formatter, line []byte) ([]byte, error) {
+func formatLogrus(f logrus.Formatter, line []byte, withCaller bool) ([]byte, error) {
 	r, err := record.Parse(line)
 	if err != nil {
 		return nil, fmt.Errorf("format record: %w", err)
@@ -83,9 +131,7 @@ func formatLogrus(f logrus.Formatter, line []byte) ([]byte, error) {
 	data["seq"] = r.Seq
 	level := logrus.Level(record.Panic - cmp.Or(r.Level, record.Info)) // logrus counts the same levels from the other end
 	entry := &logrus.Entry{Logger: entryLogger, Data: data, Time: r.Time, Level: level, Message: r.Msg}
-	switch f.(type) {
-	case *logrus.TextFormatter, *logrus.JSONFormatter: // they print the caller from Data, and would repeat it
-	default:
+	if withCaller {
 		entry.Caller = callerFrame(r.Caller)
 	}
 	return f.Format(entry)
@@ -106,13 +152,13 @@ func callerFrame(caller string) *runtime.Frame {
 
 // format calls the formatter, and turns its panic into an error. Unlike catchPanic it takes no stack trace, since the
 // writer would wait for one at every record.
-func (c customFormat) format(line []byte) (out []byte, err error) {
+func (c customFormat) format(line []byte, withCaller bool) (out []byte, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("%.0w%s", errPanic, c.failures.redactor.PanicText(p))
 		}
 	}()
-	return formatLogrus(c.formatter, line)
+	return formatLogrus(c.formatter, line, withCaller)
 }
 
 // convertJSONNumbers gives each json.Number in v the Go type that holds it: int64, uint64 or float64. An integer that

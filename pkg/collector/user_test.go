@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/sirupsen/logrus"
@@ -146,12 +147,20 @@ func TestHandlerThatFallsBehindIsReported(t *testing.T) {
 
 func TestFormattersGetExactNumbers(t *testing.T) {
 	out, err := formatLogrus(&logrus.TextFormatter{}, []byte(`{"time":"2026-11-21T10:00:00.000000000Z","level":"info","logger":"","msg":"m",`+
-		`"rows":12345678,"id":18446744073709551615,"big":123456789012345678901234,"took":0.25,"in":{"l":[1790000000000000007]}}`))
+		`"rows":12345678,"id":18446744073709551615,"big":123456789012345678901234,"took":0.25,"in":{"l":[1790000000000000007]}}`), false)
 	for _, want := range []string{"rows=12345678", "id=18446744073709551615", "big=123456789012345678901234", "took=0.25", "[1790000000000000007]"} {
 		if !strings.Contains(string(out), want) {
 			t.Errorf("no %s in %q, %v", want, out, err)
 		}
 	}
+}
+
+type wrappingFormatter struct{ logrus.Formatter }
+
+type lineNumberFormatter struct{ logrus.TextFormatter }
+
+func (*lineNumberFormatter) Format(e *logrus.Entry) ([]byte, error) {
+	return fmt.Append(nil, e.Caller.Line), nil
 }
 
 func TestFormattersGetTheCaller(t *testing.T) {
@@ -161,6 +170,13 @@ func TestFormattersGetTheCaller(t *testing.T) {
 		}
 		return fmt.Appendf(nil, "%s %d %s", e.Caller.File, e.Caller.Line, e.Data["caller"]), nil
 	})
+	needsFunction := formatFunc(func(e *logrus.Entry) ([]byte, error) {
+		if e.Caller == nil {
+			return []byte("none"), nil
+		}
+		return []byte(strings.Split(e.Caller.Function, ".")[1]), nil
+	})
+	wrapper := wrappingFormatter{&logrus.TextFormatter{DisableTimestamp: true}}
 	for _, tt := range []struct {
 		formatter logrus.Formatter
 		caller    string
@@ -169,13 +185,24 @@ func TestFormattersGetTheCaller(t *testing.T) {
 		{own, "etl/load.go:88", "etl/load.go 88 etl/load.go:88"},
 		{own, "C:/load.go", "C:/load.go 0 C:/load.go"},
 		{own, "", "none"},
+		{wrappingFormatter{own}, "a.go:1", "a.go 1 a.go:1"},
+		{wrapper, "a.go:1", `level=info msg=m caller="a.go:1" seq=0`},
+		{&wrappingFormatter{wrapper}, "a.go:1", `level=info msg=m caller="a.go:1" seq=0`},
+		{formatFunc(wrapper.Format), "a.go:1", `level=info msg=m caller="a.go:1" seq=0`},
+		{
+			formatFunc((&logrus.JSONFormatter{DisableTimestamp: true}).Format),
+			"a.go:1", `{"caller":"a.go:1","level":"info","msg":"m","seq":0}`,
+		},
+		{&lineNumberFormatter{}, "a.go:1", "1"},
+		{needsFunction, "a.go:1", "none"},
 		{&logrus.TextFormatter{DisableTimestamp: true}, "a.go:1", `level=info msg=m caller="a.go:1" seq=0`},
 		{&logrus.JSONFormatter{DisableTimestamp: true}, "a.go:1", `{"caller":"a.go:1","level":"info","msg":"m","seq":0}`},
 	} {
 		const line = `{"time":"2026-11-21T10:00:00.000000000Z","level":"info","logger":"","msg":"m","caller":%q}`
-		got, err := formatLogrus(tt.formatter, fmt.Appendf(nil, line, tt.caller))
+		custom := customFormat{tt.formatter, &failureReporter{reporter: newReporter(nil)}, new(atomic.Uint64)}
+		got := newRenderer("own", record.TextOptions{}, custom)(nil, fmt.Appendf(nil, line, tt.caller))
 		if strings.TrimSpace(string(got)) != tt.want {
-			t.Errorf("%T with %q: got %q (%v), want %q", tt.formatter, tt.caller, got, err, tt.want)
+			t.Errorf("%T with %q: got %q, want %q", tt.formatter, tt.caller, got, tt.want)
 		}
 	}
 }
