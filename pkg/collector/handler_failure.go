@@ -34,6 +34,15 @@ type failureReporter struct {
 	reportedAt time.Time
 	unreported int // records
 	lastErr    error
+	panickedAt time.Time // of the last panic that was reported as one
+	recovered  bool      // a call has succeeded since then
+}
+
+// succeeded notes a call without a failure. A later panic is then a new incident, and is logged as an error again.
+func (f *failureReporter) succeeded() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.recovered = true
 }
 
 // add notes that the caller's code has failed on lines.
@@ -52,6 +61,10 @@ func (f *failureReporter) add(msg string, lines Lines, err error) {
 	defer f.mu.Unlock()
 	if !slices.Contains(f.seen, msg) {
 		f.seen = append(f.seen, msg)
+		f.reportLocked(msg, records, err)
+		return
+	}
+	if msg == msgHandlerPanicked && f.recovered && time.Since(f.panickedAt) >= logThrottleInterval {
 		f.reportLocked(msg, records, err)
 		return
 	}
@@ -80,6 +93,7 @@ func (f *failureReporter) reportLocked(msg string, records int, err error) {
 	f.reportedAt = time.Now()
 	err = f.redact(err)
 	if msg == msgHandlerPanicked {
+		f.panickedAt, f.recovered = f.reportedAt, false
 		f.reporter.queueRecord(record.Error, msg, "handler", f.handler, "records", records, "error", err)
 		msg = msgHandlerFailed
 	} else {

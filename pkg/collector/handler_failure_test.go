@@ -72,3 +72,34 @@ func TestFailureReportsAreLimitedAndDoNotFeedThemselves(t *testing.T) {
 		fail("etl", "third", 1)
 	})
 }
+
+func TestPanicAfterRecoveryIsAnErrorAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &failureReporter{handler: "db", reporter: newReporter(nil)}
+		h := newUserHandler(0, UserHandler{Handle: func(lines Lines) error {
+			if strings.Contains(string(lines), "bad") {
+				panic("bug")
+			}
+			return nil
+		}}, f)
+		defer h.close(t.Context())
+		for i, step := range []struct {
+			wait time.Duration
+			msg  string
+			want int
+		}{
+			{0, "bad", 1},
+			{0, "good", 0},
+			{0, "bad", 0},
+			{logThrottleInterval, "bad", 1},
+			{logThrottleInterval, "bad", 0},
+		} {
+			time.Sleep(step.wait)
+			h.deliver(makeLine(record.Identity{App: "etl", Worker: "w", Run: "r"}, 1, record.Info, "", step.msg), 1, 0)
+			got := strings.Count(fmt.Sprintf("%s", f.reporter.take(nil)), msgHandlerPanicked)
+			if got != step.want {
+				t.Errorf("step %d: got %d panic records, want %d", i, got, step.want)
+			}
+		}
+	})
+}

@@ -23,8 +23,9 @@ import (
 // [HandlerStats].Skipped. The log and Config.Diagnostics get a warning at the first skip, and the count at Close.
 //
 // The first error is reported there as "log handler failed", and the first panic with its stack. Later ones are
-// reported as a count, at most every 10 s and at Close. Those records are not retried. Records still queued when the
-// process is killed are not handled either, so a program that needs every record should read the files.
+// reported as a count, at most every 10 s and at Close. A panic that follows a successful call is reported like the
+// first, at most every 10 s. Those records are not retried. Records still queued when the process is killed are not
+// handled either, so a program that needs every record should read the files.
 //
 // [Collector.Close] waits until Handle has received all queued records, or until its context ends.
 type UserHandler struct {
@@ -89,6 +90,7 @@ func newUserHandler(index int, u UserHandler, failures *failureReporter) *asyncH
 		}
 		err := catchPanic(failures.redactor, func() error { return u.Handle(data) })
 		if err == nil {
+			failures.succeeded()
 			return
 		}
 		o.errorCount.Add(1)
