@@ -28,6 +28,18 @@ _CONTAINERS = dict, list, tuple, set, frozenset
 names = False  # whether records carry the names of their thread and process
 
 
+def size_limit_from_env() -> int:
+    """Return the size at which a value is cut. A larger MAX_RECORD raises it; the relay validates that setting."""
+    match = re.match(r"\s*(\d*\.?\d+)\.?\s*([kmgt]?)", os.environ.get("LOGBRAID_MAX_RECORD", "").lower())
+    if not match:
+        return _MAX_SIZE
+    unit = 1024 ** ["", "k", "m", "g", "t"].index(match[2])  # a little too much for MB, which does no harm
+    return max(_MAX_SIZE, int(float(match[1]) * unit))
+
+
+size_limit = size_limit_from_env()
+
+
 def _text(value: object) -> str:
     try:
         return str(value)
@@ -36,8 +48,10 @@ def _text(value: object) -> str:
         return f"<unprintable {type(value).__name__}>"
 
 
-def _value(value: object, parents: tuple[int, ...] = (), room: int = _MAX_SIZE) -> str:
+def _value(value: object, parents: tuple[int, ...] = (), room: int | None = None) -> str:
     """Return valid JSON for anything: NaN, cycles and objects whose __str__ raises. Stop after room characters."""
+    if room is None:
+        room = size_limit
     try:
         if isinstance(value, str):
             return _string(value, room)
@@ -86,13 +100,36 @@ def _array(values: Iterable[object], parents: tuple[int, ...], room: int) -> str
 def _object(values: dict[Any, object], parents: tuple[int, ...], room: int) -> str:
     members = {}  # two keys may have the same text
     for key, value in values.items():
-        name = _string(_text(key), _MAX_SIZE)
+        name = _string(_text(key), size_limit)
         if room <= 0:
             members[name] = name + ':"!SIZE"'
             break
         member = members[name] = f"{name}:{_value(value, parents, room)}"
         room -= len(member) + 1
     return "{" + ",".join(members.values()) + "}"
+
+
+def whole_value(value: object) -> str:
+    """Encode a value that is not for the log. Only the repeats of its shared parts count towards the size limit."""
+    text = _value(value)
+    if len(text) < size_limit:
+        return text
+    try:
+        return _value(value, (), size_limit + _distinct_size(value, set()))
+    except Exception as error:
+        _signals.reraise(error)
+        return text
+
+
+def _distinct_size(value: object, seen: set[int]) -> int:
+    """Return an upper bound for the encoded size, if each container were encoded once."""
+    if not isinstance(value, _CONTAINERS):
+        return len(_value(value, (), sys.maxsize))
+    if id(value) in seen:
+        return 0
+    seen.add(id(value))
+    parts = [*map(_text, value), *value.values()] if isinstance(value, dict) else value
+    return 2 + sum(_distinct_size(part, seen) + 1 for part in parts)
 
 
 def fields_object(fields: dict[str, Any]) -> str:
@@ -206,7 +243,7 @@ def encode(record: logging.LogRecord) -> bytes:
                 value = attributes[key]
                 kind = type(value)
                 if not ((kind is int or kind is float) and -1e18 < value < 1e18):  # whose text is JSON already
-                    value = _quote(value) if kind is str and len(value) <= _MAX_SIZE else _value(value)
+                    value = _quote(value) if kind is str and len(value) <= size_limit else _value(value)
                 fields.append(f"{_quote(str(key))}:{value}")
     if names:
         fields.append(f'"thread":{_value(record.threadName)},"process":{_value(record.processName)}')

@@ -12,7 +12,7 @@ import marshal
 import math
 
 from . import _signals
-from ._encode import _BUILT_IN, _text, _value, fields_object
+from ._encode import _BUILT_IN, _text, fields_object, whole_value
 
 VERSION_2 = "lines2"  # ends the address of a main process that reads both versions
 _MARSHAL_VERSION = 4  # a child may run another Python
@@ -32,7 +32,7 @@ def encode(record: logging.LogRecord, address: str) -> bytes:
         attributes["exc_text"] = logging.Formatter().formatException(record.exc_info)
     for key, value in attributes.items():
         if type(value) not in _PLAIN and not (type(value) is float and math.isfinite(value)):
-            attributes[key] = json.loads(_value(value))
+            attributes[key] = json.loads(whole_value(value))
     if set(map(type, attributes)) != {str}:
         attributes = {_text(key): value for key, value in attributes.items()}
     if address.endswith(VERSION_2):
