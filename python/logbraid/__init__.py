@@ -95,6 +95,7 @@ def setup_logging(level: int | str | Iterable[tuple[str, int | str]] = _Default(
         _root_handler = root_handler
     if names is not None:
         _encode.names = names
+    _encode.size_limit = _encode.size_limit_from_env()
     in_fork_server = _forkserver.is_caller()
     if (in_fork_server or getattr(multiprocessing.current_process(), "_inheriting", False)) and _PARENT in os.environ:
         _join(*json.loads(os.environ[_PARENT]))
@@ -104,7 +105,7 @@ def setup_logging(level: int | str | Iterable[tuple[str, int | str]] = _Default(
         elif not _pipe.job and _master.sends_to_server():
             _pipe.use(_master.new_job())
         if own:
-            _listener.start(own, lambda record: _calls.run_apart(record, _listener.handle))
+            _listener.start(own, lambda record: _calls.run_apart(record, _listener.handle_forwarded, []))
             _passed.handlers = _listener.handlers() or _passed.handlers
     _install(keep_handlers)
     if "" not in levels:

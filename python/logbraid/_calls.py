@@ -55,7 +55,8 @@ def install() -> None:
         setattr(logging.Logger, "hasHandlers", _wrap_has_handlers(logging.Logger.hasHandlers))
         setattr(logging, "basicConfig", _wrap_basic_config(logging.basicConfig))
         _frames.hide(logging.Logger.callHandlers, logging.Handler.handle, _call_plain, _filter, _end, _finish,
-                     run_apart, _handle_patched, _console.emit, _listener.handle, _masks.apply, _masks.run)
+                     run_apart, _handle_patched, _console.emit, _listener.handle, _listener.handle_forwarded,
+                     _masks.apply, _masks.run, _emit)
 
 
 def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any], None]:
@@ -176,14 +177,21 @@ def _end(call: _Call, loggers: list[logging.Logger], handlers: list[logging.Hand
         elif not call.returned:
             if not any(isinstance(each, Handler) for each in handlers) and record.levelno >= handler.level:
                 handler.handle(record)
-            masked = _finish(record, call, loggers, handlers)
-            if SENT in masked.__dict__:  # which emit ignores
-                masked = copy.copy(masked)
-                delattr(masked, SENT)
-            if call.taker:
-                call.taker.emit(masked)
+            _finish(call, loggers, handlers, _emit)
     finally:
         del _calls[id(record)]
+
+
+def _emit(taker: Handler, record: logging.LogRecord) -> None:
+    if SENT in record.__dict__:  # which emit ignores
+        record = copy.copy(record)
+        delattr(record, SENT)
+    taker.emit(record)
+
+
+def _send(_: Handler, record: logging.LogRecord) -> None:
+    if _pipe.expected():
+        _pipe.send(encode(record), 0, record.process)
 
 
 def log_only(record: logging.LogRecord, logger: logging.Logger) -> None:
@@ -197,9 +205,7 @@ def log_only(record: logging.LogRecord, logger: logging.Logger) -> None:
     try:
         if record.levelno >= handler.level:
             handler.handle(record)
-        masked = _finish(record, call, loggers, handlers)
-        if call.taker and _pipe.expected():
-            _pipe.send(encode(masked), 0, record.process)
+        _finish(call, loggers, handlers, _send)
     except Exception as error:
         _signals.reraise(error)
         handler.handleError(record)
@@ -226,27 +232,33 @@ def _is_captured(record: logging.LogRecord) -> bool:
         return False
 
 
-def _finish(record: logging.LogRecord, call: _Call, loggers: list[logging.Logger],
-            handlers: list[logging.Handler]) -> logging.LogRecord:
-    """Run the filters that logging has not, and handlers=. Return the record for the log."""
+def _finish(call: _Call, loggers: list[logging.Logger], handlers: list[logging.Handler],
+            log: Callable[[Handler, logging.LogRecord], None]) -> None:
+    """Run the filters that logging has not, and handlers=. Then log the record, even if one of those raises."""
     filters = list(_masks.of_handlers([each for each in (*handlers, handler) if not _passed.has(each)]))
     if _masks.detached:
         detached = [each for one in loggers for each in _masks.detached.get(one.name, ())]
         filters += _masks.missing(detached, list(_masks.of_handlers([*handlers, handler])))
-    masked = _masks.apply(record, filters, call.applied)
-    if _listener.active:
-        _listener.forward(masked)
-        if _listener.handlers():
-            call.applied += run_apart(masked, _listener.handle)
-        filters = list(_masks.of_handlers([*_listener.handlers(), *filter(_passed.has, handlers)]))
-        masked = _masks.apply(masked, filters + _masks.missing(_masks.of_listener, filters), call.applied)
-    return masked
+    masked = _masks.apply(call.record, filters, call.applied)
+    active = _listener.active
+    try:
+        if active:
+            _listener.forward(masked)
+            if _listener.handlers():
+                run_apart(masked, _listener.handle, call.applied)
+    finally:
+        if active:
+            filters = list(_masks.of_handlers([*_listener.handlers(), *filter(_passed.has, handlers)]))
+            masked = _masks.apply(masked, filters + _masks.missing(_masks.of_listener, filters), call.applied)
+        if call.taker:
+            log(call.taker, masked)
 
 
-def run_apart(record: logging.LogRecord, run_handlers: Callable[[logging.LogRecord], None]) -> list[_masks.Filter]:
-    """Run handlers on a record that gets into the log elsewhere, and return the filters that were applied."""
+def run_apart(record: logging.LogRecord, run_handlers: Callable[[logging.LogRecord], None],
+              applied: list[_masks.Filter]) -> None:
+    """Run handlers on a record that gets into the log elsewhere, and add the filters that ran to applied."""
     key, call = id(record), _Call(record)
-    call.apart = True
+    call.apart, call.applied = True, applied
     outer, _calls[key] = _calls.get(key), call
     try:
         run_handlers(record)
@@ -254,7 +266,6 @@ def run_apart(record: logging.LogRecord, run_handlers: Callable[[logging.LogReco
         del _calls[key]
         if outer:
             _calls[key] = outer
-    return call.applied
 
 
 def _wrap_handle(plain: Callable[[Any, Any], Any]) -> Callable[[Any, Any], Any]:

@@ -5,7 +5,7 @@ import os
 import threading
 from time import monotonic
 
-from . import _notice
+from . import _notice, _signals
 from ._encode import _text
 
 _INTERVAL = 60.0  # seconds between two reports of a kind
@@ -59,6 +59,8 @@ def _report(text: str) -> None:
     try:
         _thread.reporting = True
         _notice.write(text)
+    except Exception as error:  # from the handler again, if sys.stderr logs
+        _signals.reraise(error)
     finally:
         _thread.reporting = False
 

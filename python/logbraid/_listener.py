@@ -86,15 +86,24 @@ def _close_server() -> None:
         _failures.flush()
 
 
+def _takes(handler: logging.Handler, record: logging.LogRecord) -> bool:
+    return record.levelno >= handler.level and not (record.name == UNCAUGHT and is_console(handler))
+
+
 def handle(record: logging.LogRecord) -> None:
+    """Handle a record of this process. As in logging, a handler's exception reaches the logging call."""
     for handler in _handlers:
-        if record.levelno >= handler.level and not (record.name == UNCAUGHT and is_console(handler)):
+        if _takes(handler, record):
+            handler.handle(record)
+
+
+def handle_forwarded(record: logging.LogRecord) -> None:
+    """Handle a child's record. No logging call waits for it, so exceptions are reported."""
+    for handler in _handlers:
+        if _takes(handler, record):
             try:
                 handler.handle(record)
-            except RecursionError:
-                raise  # as logging does: a handler that logs would start over at each level
             except Exception as error:
-                _signals.reraise(error)
                 _failures.note(f"the {type(handler).__name__}", error)
 
 
@@ -194,7 +203,7 @@ class _Server:
         self._listener.setblocking(False)
         self._intact = Descriptor().own(self._listener.fileno()).intact  # until a daemon closes all descriptors
         self._woken, self._wake = socket.socketpair()
-        self._unread: dict[socket.socket, bytes] = {}  # by connection
+        self._unread: dict[socket.socket, list[bytes]] = {}  # by connection
         self._thread = threading.Thread(target=self._run, name="logbraid-handlers", daemon=True)
         self._thread.start()
 
@@ -251,7 +260,7 @@ class _Server:
         try:
             while True:
                 new.append(self._listener.accept()[0])
-                self._unread[new[-1]] = b""
+                self._unread[new[-1]] = []
         except OSError:
             return new
 
@@ -261,7 +270,10 @@ class _Server:
             data = connection.recv(1 << 16)  # malloc would map new pages for each larger buffer
         except OSError:
             return 0
-        self._unread[connection] = _take(self._unread[connection] + data, self._receive)
+        pieces = self._unread[connection]
+        pieces.append(data)
+        if b"\n" in data:  # joining at each read would take quadratic time for a long line
+            pieces[:] = [_take(b"".join(pieces), self._receive)]
         return len(data)
 
 

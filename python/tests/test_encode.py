@@ -3,6 +3,7 @@ import logging
 
 import pytest
 
+import logbraid
 from logbraid import _encode
 
 
@@ -52,3 +53,13 @@ def test_parts_beyond_the_size_limit_are_not_visited():
     leaf = Leaf()
     line = json.loads(_encode.encode(logging.makeLogRecord({"grid": [{"row": [leaf] * 5}] * 5, "after": 1})))
     assert (leaf.visits, line["fields"]["after"]) == (4, 1)
+
+
+@pytest.mark.parametrize("setting, whole", [("8MiB", True), ("6.5 mb", True), ("8000000", True), ("512KiB", False)])
+def test_larger_max_record_raises_the_size_limit(monkeypatch, setting, whole):
+    monkeypatch.setattr(_encode, "size_limit", _encode.size_limit)  # restores it afterwards
+    monkeypatch.setenv("LOGBRAID_MAX_RECORD", setting)
+    text = "x" * (5 << 20)
+    with logbraid.setup_logging():
+        fields = json.loads(_encode.encode(logging.makeLogRecord({"text": text, "list": [text, 1]})))["fields"]
+    assert (fields["text"] == text, fields["list"] == [text, 1]) == (whole, whole)

@@ -93,13 +93,21 @@ def test_failures_are_reported_and_spare_other_handlers(capfd):
     assert len(seen) == 200
 
 
-def test_failure_in_the_main_process_spares_the_call_and_the_log(monkeypatch):
+@pytest.mark.parametrize("error", [ConnectionError, SystemExit])
+def test_failure_in_the_main_process_reaches_the_call_and_spares_the_log(monkeypatch, error):
+    def fail(record):
+        raise error
+
+    failing, later = logging.Handler(), logging.NullHandler()
+    failing.emit = fail
+    failing.addFilter(lambda record: setattr(record, "msg", record.msg + "!") or True)
+    later.addFilter(lambda record: setattr(record, "msg", record.msg.replace("secret", "***")) or True)
     sent = []
     monkeypatch.setattr(_pipe, "expected", lambda: True)
     monkeypatch.setattr(_pipe, "send", lambda line, *_: sent.append(line) or True)
-    with logbraid.setup_logging(handlers=[Database()]):
-        logging.info("row")
-    assert len(sent) == 1
+    with logbraid.setup_logging(handlers=[failing, later]), pytest.raises(error):
+        logging.info("secret")
+    assert [json.loads(line)["msg"] for line in sent] == ["***!"]
 
 
 def test_report_is_rate_limited_and_does_not_feed_itself(monkeypatch):
@@ -109,7 +117,7 @@ def test_report_is_rate_limited_and_does_not_feed_itself(monkeypatch):
     monkeypatch.setattr("logbraid._failures.monotonic", lambda: now)
     with logbraid.setup_logging(handlers=[Database()]):
         for now in range(62):
-            logging.info("row")
+            _listener.handle_forwarded(logging.makeLogRecord({"levelno": logging.INFO}))
     assert lines == [f"{RAISED}: it is down\n", f"{RAISED} for 60 more records\n", f"{RAISED} for 1 more record\n"]
 
 
@@ -118,3 +126,13 @@ def test_failing_formatter_gets_the_report_of_logging(capfd):
     file.setFormatter(logging.Formatter("%(absent)s"))
     handled(lambda: logging.info("row"), file)
     assert "KeyError: 'absent'" in capfd.readouterr().err
+
+
+def test_large_value_arrives_whole_unless_it_is_made_of_repeats():
+    rows = [{"text": "x" * (1 << 20)} for _ in range(10)]
+    linked = ["x" * 10000]
+    for _ in range(30):
+        linked = [linked, linked]
+    [got] = handled(lambda: logging.info("row", extra={"rows": rows, "linked": linked}))
+    assert [len(row["text"]) for row in got.rows] == [1 << 20] * 10
+    assert got.linked[1] == "!SIZE"
