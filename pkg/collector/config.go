@@ -51,8 +51,7 @@ type Config struct {
 	//
 	//   - Caller has only File (its last directory and name) and Line. It is nil if the record has no caller, as with
 	//     logbraid's own records and printed output, and for logrus's own two formatters, which print Data["caller"].
-	//     It is also nil for a formatter that has one of those in a field, or that prints the caller as both "caller"
-	//     and "file". A formatter that panics with Caller is called again without it, and the other way round.
+	//     It is also nil for a formatter that has one of those in a field, embedded or not.
 	//   - Data has JSON values: an error is a string, a struct a map, and a number an int64, uint64 or float64. It also
 	//     has app, worker, run and seq, and the record's logger, caller and stack.
 	//   - Time is in UTC. Context and Buffer are nil, and Logger is not the program's.

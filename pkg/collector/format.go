@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"reflect"
@@ -44,14 +43,6 @@ func newRenderer(format string, text record.TextOptions, custom customFormat) re
 	withCaller := !wrapsLogrusFormatter(reflect.ValueOf(custom.formatter), maxWrapperDepth)
 	return func(dst, line []byte) []byte {
 		out, err := custom.format(line, withCaller)
-		if withCaller && repeatsCaller(out) { // it reaches one of them by other means than a field
-			withCaller = false
-			out, err = custom.format(line, false)
-		}
-		if errors.Is(err, errPanic) && bytes.Contains(line, []byte(`"caller":`)) {
-			// A wrapper may need Caller after all. Another formatter may need its Function, which is not stored.
-			out, err = custom.format(line, !withCaller)
-		}
 		if err != nil {
 			custom.errorCount.Add(1)
 			custom.failures.add(msgFormatterFailed, line, err)
@@ -82,18 +73,6 @@ func wrapsLogrusFormatter(v reflect.Value, depth int) bool {
 	}
 	for i := range v.NumField() {
 		if depth > 0 && wrapsLogrusFormatter(v.Field(i), depth-1) {
-			return true
-		}
-	}
-	return false
-}
-
-// repeatsCaller reports whether out has the record's caller as both "caller" and "file", in logrus's text or JSON.
-func repeatsCaller(out []byte) bool {
-	for _, key := range [][2]string{{`caller="`, `file="`}, {`"caller":"`, `"file":"`}} {
-		_, rest, _ := bytes.Cut(out, []byte(key[0]))
-		caller, _, found := bytes.Cut(rest, []byte(`"`))
-		if found && bytes.Contains(out, []byte(key[1]+string(caller)+`"`)) {
 			return true
 		}
 	}

@@ -157,24 +157,12 @@ func TestFormattersGetExactNumbers(t *testing.T) {
 
 type wrappingFormatter struct{ logrus.Formatter }
 
-type lineNumberFormatter struct{ logrus.TextFormatter }
-
-func (*lineNumberFormatter) Format(e *logrus.Entry) ([]byte, error) {
-	return fmt.Append(nil, e.Caller.Line), nil
-}
-
 func TestFormattersGetTheCaller(t *testing.T) {
 	own := formatFunc(func(e *logrus.Entry) ([]byte, error) {
 		if !e.HasCaller() {
 			return []byte("none"), nil
 		}
 		return fmt.Appendf(nil, "%s %d %s", e.Caller.File, e.Caller.Line, e.Data["caller"]), nil
-	})
-	needsFunction := formatFunc(func(e *logrus.Entry) ([]byte, error) {
-		if e.Caller == nil {
-			return []byte("none"), nil
-		}
-		return []byte(strings.Split(e.Caller.Function, ".")[1]), nil
 	})
 	wrapper := wrappingFormatter{&logrus.TextFormatter{DisableTimestamp: true}}
 	for _, tt := range []struct {
@@ -188,13 +176,6 @@ func TestFormattersGetTheCaller(t *testing.T) {
 		{wrappingFormatter{own}, "a.go:1", "a.go 1 a.go:1"},
 		{wrapper, "a.go:1", `level=info msg=m caller="a.go:1" seq=0`},
 		{&wrappingFormatter{wrapper}, "a.go:1", `level=info msg=m caller="a.go:1" seq=0`},
-		{formatFunc(wrapper.Format), "a.go:1", `level=info msg=m caller="a.go:1" seq=0`},
-		{
-			formatFunc((&logrus.JSONFormatter{DisableTimestamp: true}).Format),
-			"a.go:1", `{"caller":"a.go:1","level":"info","msg":"m","seq":0}`,
-		},
-		{&lineNumberFormatter{}, "a.go:1", "1"},
-		{needsFunction, "a.go:1", "none"},
 		{&logrus.TextFormatter{DisableTimestamp: true}, "a.go:1", `level=info msg=m caller="a.go:1" seq=0`},
 		{&logrus.JSONFormatter{DisableTimestamp: true}, "a.go:1", `{"caller":"a.go:1","level":"info","msg":"m","seq":0}`},
 	} {
