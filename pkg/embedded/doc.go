@@ -60,3 +60,44 @@
 //
 // [embedding guide]: https://github.com/logbraid/logbraid/blob/main/docs/guides/go-master.md
 package embedded
+
+// The files of this package.
+//
+// Starting and stopping:
+//
+//	main.go                     Main and MainWith: signals, run's result and the exit code
+//	env.go, configure.go        the process's master, with the environment's settings and the program's changes to them
+//	config.go                   Config, and the collector's and publishers' settings that follow from it
+//	master.go                   Master and Start
+//	close.go                    waiting for delivery, and shutting down
+//	errors.go, deprecated.go    the errors; names kept for compatibility
+//
+// The four modes, which differ in where the log is:
+//
+//	mode.go                     their interface, and how one is chosen
+//	mode_leader.go              this master has the log directory
+//	mode_standby.go, share.go   another job's master has it; how that master answers
+//	mode_nested.go              the wrapper or master that started this one has it
+//	mode_remote.go              the log is behind another server
+//	mode_local.go               what leader, standby and nested masters have in common
+//	mode_follower.go            what standby and nested masters have in common
+//
+// The NATS server:
+//
+//	server.go, store.go         running it; restarting it when JetStream's store fails
+//	auth.go                     tokens, and what each client may do
+//	join.go, hub.go             workers on other machines; copying records to a hub
+//	state.go                    the master's files in Dir/.logbraid
+//
+// Workers, from start to end:
+//
+//	workerenv.go                a worker's environment
+//	command.go, command_tee.go  starting and stopping it; passing its output on
+//	reaper.go                   delivering the buffer of a dead worker
+//	deaths.go, exit_states.go   logging how it ended; the files that make this exactly-once
+//
+// The master's own records:
+//
+//	publishers.go               publishers in this process
+//	job_records.go              the start and end of the job
+//	crash.go                    the master's own crash
