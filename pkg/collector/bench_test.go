@@ -70,7 +70,7 @@ func BenchmarkWriter(b *testing.B) {
 			}
 			reportPerRecord(b, batch.Count)
 			if s := r.stats(); s.Rejected > 0 || s.Duplicates > 0 || s.Failures > 0 {
-				b.Fatalf("%+v", s)
+				b.Fatalf("got %+v, want no rejections, duplicates or failures", s)
 			}
 		})
 	}

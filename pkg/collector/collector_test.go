@@ -31,29 +31,30 @@ func TestFromPublisherToFile(t *testing.T) {
 	}
 	p.drop(2)
 	if a := p.end(); a.Kind != wire.AckCommitted || a.Seq != 5 {
-		t.Fatalf("answer to the end: %+v", a)
+		t.Fatalf("got answer to the end: %+v, want seq 5 committed", a)
 	}
 	s := c.Stats()
 	if want := (RunStats{App: "etl", Worker: "w1", Run: p.id.Run, Totals: Totals{Logged: 5, Written: 3, Dropped: 2}, Ended: true}); len(s.Runs) != 1 || s.Runs[0] != want || s.Totals != want.Totals {
-		t.Errorf("runs %+v", s.Runs)
+		t.Errorf("got runs %+v and totals %+v, want only %+v and its totals", s.Runs, s.Totals, want)
 	}
 	if !s.Connected || s.Own != 1 || s.Handlers[0].Records != 4 || s.Started.IsZero() || s.Run == "" {
-		t.Errorf("stats: %+v", s)
+		t.Errorf("stats: got %+v, want a connection, 1 own record, 4 handled records, a start time and a run", s)
 	}
 	closeNow(t, c)
 	again := b.start(t, Config{Dir: dir})
 	if got := again.Stats(); got.Before != s.Totals || got.Totals != s.Totals {
-		t.Errorf("after a second start: %+v", got)
+		t.Errorf("after a second start: got %+v, want Before and Totals to be %+v", got, s.Totals)
 	}
 	closeNow(t, again)
 
 	lines := strings.SplitAfter((&rig{t: t, logDir: dir}).read("app.jsonl"), "\n")
 	if len(lines) != 6 || strings.Join(lines[1:4], "") != p.text(1, 2, 3) {
-		t.Errorf("file: %q", lines)
+		t.Errorf("got file %q, want 5 lines, with records 1 to 3 after the first", lines)
 	}
 	first, err := record.Parse([]byte(lines[0]))
 	if err != nil || first.Msg != "logbraid collector started" || first.Level != record.Info || first.App != ownApp || first.Worker != ownWorker || first.Run != s.Run || first.Seq != 1 {
-		t.Errorf("the first record: %s, %v", lines[0], err)
+		t.Errorf(`the first record: got %s, %v; want "logbraid collector started" at info from %v/%v, run %v, seq 1`,
+			lines[0], err, ownApp, ownWorker, s.Run)
 	}
 	inURL := strings.ReplaceAll(dir, " ", "%20")
 	for key, want := range map[string]string{
@@ -79,7 +80,7 @@ func TestCloseWritesReceivedRecords(t *testing.T) {
 	closeNow(t, c)
 	text := (&rig{t: t, logDir: dir}).read("app.jsonl")
 	if got := strings.Count(text, `"foreign":true`); got != n {
-		t.Errorf("%d of %d", got, n)
+		t.Errorf("got %d foreign records, want %d", got, n)
 	}
 	checkSeqs(t, text)
 	// A second Close succeeds, and the lock is released.
@@ -116,7 +117,7 @@ func TestCollectorStartsBeforeAndOutlivesServer(t *testing.T) {
 	second.WaitForShutdown()
 	closeNow(t, got.c) // without a server
 	if text := (&rig{t: t, logDir: dir}).read("app.jsonl"); linesOfRun(text, p.id.Run) != p.text(1) {
-		t.Errorf("file:\n%s", text)
+		t.Errorf("got file:\n%s\nwant record 1", text)
 	}
 }
 
@@ -126,7 +127,7 @@ func TestStartTimesOutWithoutServer(t *testing.T) {
 	defer cancel()
 	_, err := Start(ctx, Config{Dir: dir, NATS: natsconn.Config{URL: "nats://127.0.0.1:1"}, Handlers: []string{"console://stderr", "json://" + dir + "/x.jsonl"}})
 	if !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("start: %v", err)
+		t.Errorf("start: got %v, want context.DeadlineExceeded", err)
 	}
 	// The failed start has released the lock.
 	b := startServer(t)
@@ -143,7 +144,7 @@ func TestStartFailsOnDeniedSubscription(t *testing.T) {
 	defer cancel()
 	_, err := Start(ctx, Config{Dir: t.TempDir(), NATS: natsconn.Config{URL: s.ClientURL(), User: "u", Password: "p"}})
 	if !errors.Is(err, nats.ErrPermissionViolation) {
-		t.Errorf("start: %v", err)
+		t.Errorf("start: got %v, want a permission violation", err)
 	}
 }
 
@@ -160,6 +161,6 @@ func TestBatchWithoutReplySubjectIsWritten(t *testing.T) {
 	testutil.Must(t, b.nc.Flush())
 	closeNow(t, c)
 	if got := (&rig{t: t, logDir: dir}).read("app.jsonl"); linesOfRun(got, p.id.Run) != p.text(1, 2) || strings.Contains(got, "not ours") {
-		t.Errorf("file:\n%s", got)
+		t.Errorf("got file:\n%s\nwant records 1 and 2, without \"not ours\"", got)
 	}
 }

@@ -29,7 +29,7 @@ func TestStartReportsEveryProblem(t *testing.T) {
 		"is not in the log directory", "LOGBRAID_DELIVERY", "LOGBRAID_STREAM=", "LOGBRAID_STREAM_MAX_BYTES", "LOGBRAID_STREAM_KEEP", "LOGBRAID_STREAM_COMPRESSION",
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) && !strings.Contains(err.Error(), strings.ReplaceAll(want, `\`, "")) {
-			t.Errorf("%q is not among:\n%v", want, err)
+			t.Errorf("want %q in the error, got:\n%v", want, err)
 		}
 	}
 	var l problem.List
@@ -41,11 +41,11 @@ func TestStartReportsEveryProblem(t *testing.T) {
 	}
 	err = Config{Dir: t.TempDir(), Stream: StreamConfig{MaxBytes: 4 << 20, Keep: "4MiB"}}.Validate()
 	if err == nil || !strings.Contains(err.Error(), "more than half") {
-		t.Errorf("as much kept as there is room: %v", err)
+		t.Errorf(`as much kept as there is room: got %v, want an error with "more than half"`, err)
 	}
 	dir = t.TempDir()
 	err = Config{Dir: dir, Handlers: []string{"json://" + dir + "/{logger}.jsonl", "json://" + dir + "/bad.jsonl?level=warn", "otlp://h?level=info"}}.Validate()
 	if err == nil || !strings.Contains(err.Error(), "needs a JSON file") {
-		t.Errorf("nothing to read for otlp: %v", err)
+		t.Errorf(`nothing to read for otlp: got %v, want an error with "needs a JSON file"`, err)
 	}
 }

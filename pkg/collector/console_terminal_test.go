@@ -44,7 +44,7 @@ func TestRepeatsAreFoldedOnlyOnTerminal(t *testing.T) {
 		r.commitNext()
 		testutil.Must(t, r.router.close(t.Context()))
 		if shown := tt.out.(interface{ String() string }).String(); strings.Count(shown, "refused") != tt.lines {
-			t.Errorf("%s on a %T:\n%s", tt.url, tt.out, shown)
+			t.Errorf("%s on a %T: want \"refused\" %v times, got:\n%s", tt.url, tt.out, tt.lines, shown)
 		}
 	}
 }

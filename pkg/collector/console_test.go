@@ -49,23 +49,23 @@ func TestBlockedConsoleDoesNotDelayFiles(t *testing.T) {
 		r.commitNext()
 	}
 	if got := r.acks(); len(got) != batches || got[batches-1].Seq != batches*each {
-		t.Fatalf("%d answers", len(got))
+		t.Fatalf("got %d answers, want %v, the last for seq %v", len(got), batches, batches*each)
 	}
 	c := r.router.handlers[1].(*console)
 	c.mu.Lock()
 	if c.queuedBytes > consoleQueueLimit {
-		t.Errorf("%d bytes wait", c.queuedBytes)
+		t.Errorf("got %d queued bytes, want at most %v", c.queuedBytes, consoleQueueLimit)
 	}
 	c.mu.Unlock()
 	skipped := r.stats().Handlers[1].Skipped
 	if skipped == 0 || skipped == batches*each {
-		t.Errorf("%d skipped", skipped)
+		t.Errorf("got %d skipped, want some but not all of %v", skipped, batches*each)
 	}
 	// Closing a blocked console ends at the deadline.
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
 	defer cancel()
 	if err := r.router.close(ctx); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("close: %v", err)
+		t.Errorf("close: got %v, want context.DeadlineExceeded", err)
 	}
 
 	out.release()
@@ -78,14 +78,15 @@ func TestBlockedConsoleDoesNotDelayFiles(t *testing.T) {
 		} else if strings.Contains(line, "INFO  l[w1] m") && len(line) > 64<<10 {
 			shown++
 		} else {
-			t.Fatalf("a torn line: %.100q", line)
+			t.Fatalf("got %.100q, want a whole record or a count of lines left out", line)
 		}
 	}
 	if uint64(reported) != skipped || shown+reported != batches*each {
-		t.Errorf("%d shown, %d told as left out, %d counted", shown, reported, skipped)
+		t.Errorf("got %d shown and %d reported as skipped, want %d reported and %v in all",
+			shown, reported, skipped, batches*each)
 	}
 	if s := r.stats().Handlers[1]; s.Records != uint64(shown) {
-		t.Errorf("stats %+v", s)
+		t.Errorf("got stats %+v, want %v records", s, shown)
 	}
 }
 
@@ -101,7 +102,7 @@ func TestConsoleHandlesShortWrites(t *testing.T) {
 	out := &shortWriter{}
 	text := strings.Repeat("a line of some length\n", 50)
 	if err := writeAll(out, []byte(text)); err != nil || out.String() != text {
-		t.Errorf("%v: %q", err, out.String())
+		t.Errorf("got error %v and output %q, want no error and %q", err, out.String(), text)
 	}
 }
 
@@ -138,10 +139,10 @@ func TestConsoleRecoversFromWriteError(t *testing.T) {
 	testutil.Must(t, r.router.close(t.Context()))
 	lines := strings.Split(out.String(), "\n")
 	if len(lines) != 4 || !strings.HasSuffix(lines[0], "m 1") || !strings.HasSuffix(lines[2], "m 3") {
-		t.Errorf("%q", lines)
+		t.Errorf(`got %q, want three lines, from "m 1" to "m 3"`, lines)
 	}
 	if s := r.stats(); s.Handlers[1].Errors != 1 || len(r.acks()) != 3 {
-		t.Errorf("stats %+v", s)
+		t.Errorf("got stats %+v, want 1 error of the second handler and 3 answers", s)
 	}
 }
 
@@ -159,7 +160,7 @@ func TestConsoleFormatsAndColors(t *testing.T) {
 	}
 	plain := show("console://stderr", Config{})
 	if !strings.Contains(plain, "WARN  l[w1] m") || strings.Contains(plain, "\x1b") {
-		t.Errorf("not a terminal: %q", plain)
+		t.Errorf(`not a terminal: got %q, want "WARN l[w1] m" without escape sequences`, plain)
 	}
 	notTerminal, err := os.CreateTemp(t.TempDir(), "")
 	testutil.Must(t, err)
@@ -168,19 +169,19 @@ func TestConsoleFormatsAndColors(t *testing.T) {
 		t.Error("coloured for a file, or against the user's will")
 	}
 	if got := show("console://stderr?color=never", Config{}); got != plain {
-		t.Errorf("never: %q", got)
+		t.Errorf("never: got %q, want %q", got, plain)
 	}
 	if got := show("console://stderr?color=always", Config{NoColor: true}); !strings.Contains(got, "\x1b[") || strings.Contains(got, "\x1b[2J") {
-		t.Errorf("always: %q", got)
+		t.Errorf("always: got %q, want colors, but not the message's own escape sequence", got)
 	}
 	if got := show("console://stderr?format=json", Config{}); got != p.text(1) {
-		t.Errorf("json: %q", got)
+		t.Errorf("json: got %q, want %q", got, p.text(1))
 	}
 	formats := map[string]logrus.Formatter{"lf": &logrus.TextFormatter{DisableColors: true}}
 	if got := show("console://stderr?format=lf", Config{Formats: formats}); !strings.Contains(got, `level=warning msg="m\x1b[2J 1" app=etl`) {
-		t.Errorf("a formatter: %q", got)
+		t.Errorf("a formatter: got %q, want it to contain %q", got, `level=warning msg="m\x1b[2J 1" app=etl`)
 	}
 	if got := show("console://stderr?level=error", Config{}); got != "" {
-		t.Errorf("filtered: %q", got)
+		t.Errorf("filtered: got %q, want no output", got)
 	}
 }

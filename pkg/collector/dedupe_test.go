@@ -82,7 +82,9 @@ func TestDecideClassifiesBatches(t *testing.T) {
 			}
 			got := decide(c.p, c.b, func(seq uint64) int {
 				if seq != c.p.lastSeq || c.b.First > c.p.lastSeq {
-					t.Errorf("asked for the lines after %d", seq)
+					t.Errorf("asked for the lines after %d of a batch from %v, want those after %v, "+
+						"and only if the batch overlaps",
+						seq, c.b.First, c.p.lastSeq)
 				}
 				return c.after
 			})

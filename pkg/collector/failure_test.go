@@ -45,14 +45,15 @@ func TestFailedCommitRollsBack(t *testing.T) {
 			r.enqueue(p, 3, 6) // the batch may have grown meanwhile
 			r.enqueueForeign("logs.etl.x", "later")
 			if got := r.acks(); len(got) != 0 {
-				t.Fatalf("answered %+v", got)
+				t.Fatalf("got answers %+v, want none", got)
 			}
 			s := r.stats()
 			if !strings.Contains(s.Stalled, syscall.ENOSPC.Error()) || s.Totals != good.Totals || s.Foreign != 1 || s.Failures == 0 {
-				t.Errorf("stats %+v", s)
+				t.Errorf("got stats %+v, want a stall for ENOSPC, totals %+v, 1 foreign record and some failures",
+					s, good.Totals)
 			}
 			if got := r.read("app.jsonl"); !strings.HasPrefix(got, log) {
-				t.Errorf("what was committed has changed:\n%s", got)
+				t.Errorf("got file:\n%s\nwant it to begin with what was committed:\n%v", got, log)
 			}
 			r.retryCommit() // fails again
 			if r.acks() != nil || r.stats().Stalled == "" {
@@ -62,27 +63,29 @@ func TestFailedCommitRollsBack(t *testing.T) {
 			fs.repair()
 			r.retryCommit()
 			if got := r.acks(); len(got) != 1 || got[0].Seq != 6 {
-				t.Errorf("answers %+v", got)
+				t.Errorf("got answers %+v, want one, for seq 6", got)
 			}
 			all := r.read("app.jsonl")
 			if got := linesOfRun(all, p.id.Run); got != p.text(1, 2, 3, 4, 5, 6) {
-				t.Errorf("file:\n%s", got)
+				t.Errorf("got file:\n%s\nwant records 1 to 6", got)
 			}
 			for _, once := range []string{`"before"`, `"in between"`, `"later"`, `"said in between"`, `"could not write the log"`} {
 				if n := strings.Count(all, once); n != 1 {
-					t.Errorf("%s is in the log %d times", once, n)
+					t.Errorf("%s is in the log %d times, want 1", once, n)
 				}
 			}
 			if lines := strings.Count(r.read("app.log"), "\n"); lines != strings.Count(all, "\n") || !strings.HasPrefix(r.read("app.log"), text) {
-				t.Errorf("the text has %d lines", lines)
+				t.Errorf("the text has %d lines, want %v, beginning with the committed text",
+					lines, strings.Count(all, "\n"))
 			}
 			checkSeqs(t, all)
 			r.periodicCheck()
 			if s := r.stats(); s.Stalled != "" || s.Written != 6 || s.Foreign != 3 {
-				t.Errorf("stats %+v", s)
+				t.Errorf("got stats %+v, want no stall, 6 written and 3 foreign", s)
 			}
 			if got := diagnostics.String(); strings.Count(got, "cannot write the log") != 1 || strings.Count(got, "writing the log again") != 1 {
-				t.Errorf("diagnostics:\n%s", got)
+				t.Errorf("got diagnostics:\n%s\nwant \"cannot write the log\" and \"writing the log again\" once each",
+					got)
 			}
 		})
 	}
@@ -95,10 +98,11 @@ func checkSeqs(t *testing.T, text string) {
 	for line := range strings.Lines(text) {
 		tail, ok := jsonline.ScanTrailer([]byte(line))
 		if !ok {
-			t.Fatalf("no line of ours: %s", line)
+			t.Fatalf("got %q, want a line with a logbraid trailer", line)
 		}
 		if run := string(tail.Run); tail.Seq != last[run]+1 {
-			t.Errorf("run %s (%s/%s): %d after %d", run, tail.App, tail.Worker, tail.Seq, last[run])
+			t.Errorf("run %s (%s/%s): %d after %d, want %v",
+				run, tail.App, tail.Worker, tail.Seq, last[run], last[run]+1)
 		} else {
 			last[run] = tail.Seq
 		}
@@ -124,7 +128,7 @@ func TestRecoversFromPeriodicCheckFailure(t *testing.T) {
 	p.send()
 	closeNow(t, c)
 	if got := linesOfRun((&rig{t: t, logDir: dir}).readAll(), p.id.Run); got != p.text(1, 2) {
-		t.Errorf("files:\n%s", got)
+		t.Errorf("got files:\n%s\nwant records 1 and 2", got)
 	}
 }
 
@@ -157,9 +161,9 @@ func TestCloseOnFullDiskReportsUnwritten(t *testing.T) {
 	err := c.Close(ctx)
 	var unwritten *UnwrittenError
 	if !errors.As(err, &unwritten) || unwritten.Messages != 5 || unwritten.Foreign != 5 || !errors.Is(err, syscall.ENOSPC) {
-		t.Errorf("close: %v", err)
+		t.Errorf("close: got %v, want ENOSPC with 5 unwritten messages, all foreign", err)
 	}
 	if again := c.Close(t.Context()); again != err {
-		t.Errorf("the second close: %v", again)
+		t.Errorf("the second close: got %v, want %v", again, err)
 	}
 }

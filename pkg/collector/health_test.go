@@ -18,7 +18,7 @@ func TestDirTakeoverErrorReplacesStallCause(t *testing.T) {
 	}{{logdir.ErrDirectoryLost, logdir.ErrDirectoryLost, true}, {taken, taken, true}, {taken, taken, false}} {
 		_, logged := h.recordFailure(step.err)
 		if _, cause := h.currentStall(); cause != step.cause || logged != step.logged {
-			t.Errorf("failure %d: cause %v, logged %v", i+1, cause, logged)
+			t.Errorf("failure %d: cause %v, logged %v; want %v and %v", i+1, cause, logged, step.cause, step.logged)
 		}
 	}
 }

@@ -18,7 +18,7 @@ func TestStartFieldsAndLastRecordAreWritten(t *testing.T) {
 	log := &rig{t: t, logDir: dir}
 	c := b.start(t, Config{Dir: dir, StartFields: []slog.Attr{slog.String("command", "load")}, LastRecord: lastRecord})
 	if got := log.read("app.jsonl"); !strings.Contains(got, `"command":"load"`) {
-		t.Errorf("when Start returns, the log has %q", got)
+		t.Errorf("when Start returns, the log has %q; want a record with the command load", got)
 	}
 	p := b.publisher(t, "etl", "w1")
 	p.log(2, record.Info, "l", "a")
@@ -26,7 +26,8 @@ func TestStartFieldsAndLastRecordAreWritten(t *testing.T) {
 	closeNow(t, c)
 	lines := strings.Split(strings.TrimSpace(log.read("app.jsonl")), "\n")
 	if len(lines) != 4 || !strings.Contains(lines[3], `"msg":"the end","exit_status":4`) || c.Stats().Written != 2 {
-		t.Errorf("%d records counted of %q", c.Stats().Written, lines)
+		t.Errorf(`got %d records counted of %q, want 2 counted of 4 lines, the last "the end" with exit status 4`,
+			c.Stats().Written, lines)
 	}
 }
 

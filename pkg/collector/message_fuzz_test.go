@@ -44,29 +44,30 @@ func FuzzMessage(f *testing.F) {
 			r.commitNext()
 		}
 		if err := r.stats().Stalled; err != "" {
-			t.Fatalf("stalled: %v", err)
+			t.Fatalf("got stall %q, want none", err)
 		}
 		text, s := r.read("app.jsonl"), r.stats()
 		if got := linesOfRun(text, p.id.Run); s.Rejected+s.Foreign+s.Wanted > 0 && got != p.text(1, 2, 3, 6, 7, 8) {
-			t.Errorf("the right records:\n%s", got)
+			t.Errorf("want records 1 to 3 and 6 to 8, got:\n%s", got)
 		}
 		last := map[string]uint64{}
 		for line := range strings.Lines(text) {
 			if _, ok := jsonline.ScanHead([]byte(line)); !ok || !strings.HasSuffix(line, "}\n") {
-				t.Errorf("no line of ours: %q", line)
+				t.Errorf("got %q, want a whole logbraid line", line)
 			}
 			tail, ok := jsonline.ScanTrailer([]byte(line))
 			if run := string(tail.Run); !ok || tail.Seq <= last[run] {
-				t.Errorf("no line of ours, twice or out of order: %q", line)
+				t.Errorf("got %q, want a logbraid line with a seq above %v", line, last[run])
 			} else {
 				last[run] = tail.Seq
 			}
 		}
 		if s.Logged+s.Excess != s.Written+s.Dropped+s.Lost {
-			t.Errorf("the numbers do not add up: %+v", s.Totals)
+			t.Errorf("got %+v, want Logged + Excess = Written + Dropped + Lost", s.Totals)
 		}
 		if wrote := uint64(strings.Count(text, "\n")); wrote != s.Written+s.Foreign+s.Own {
-			t.Errorf("%d lines, but %d written, %d foreign, %d own", wrote, s.Written, s.Foreign, s.Own)
+			t.Errorf("got %d lines, want the sum of %d written, %d foreign and %d own",
+				wrote, s.Written, s.Foreign, s.Own)
 		}
 	})
 }

@@ -54,18 +54,20 @@ func TestResentRecordsOfPackedRunAreDeduplicated(t *testing.T) {
 	r := agedRig(t, Config{Dir: t.TempDir()}, p)
 	for range 2 {
 		if s := r.expect(nil); hasRun(s, p) || len(s.Runs) > otherJobs/2 || s.Written != otherJobs+3 || s.Before != s.Totals {
-			t.Fatalf("%+v, before %+v, in %d runs", s.Totals, s.Before, len(s.Runs))
+			t.Fatalf("got %+v, before %+v, in %d runs; want equal totals with %v written, "+
+				"in at most %v runs without %v",
+				s.Totals, s.Before, len(s.Runs), otherJobs+3, otherJobs/2, p.id.Run)
 		}
 		r.enqueue(p, 1, 3)
 		r.enqueueEnd(p)
 		s := r.expect(nil)
 		for _, a := range r.acks() {
 			if a.Kind != wire.AckCommitted || a.Seq != 3 {
-				t.Errorf("answer %+v", a)
+				t.Errorf("got answer %+v, want seq 3 committed", a)
 			}
 		}
 		if got := linesOfRun(r.read("app.jsonl"), p.id.Run); got != p.text(1, 2, 3) || s.Duplicates != 3 || r.table.deliveredProgressLocked(p.id.Run).LastSeq != 3 {
-			t.Errorf("%d duplicates, and in the log:\n%s", s.Duplicates, got)
+			t.Errorf("got %d duplicates, want 3, with records 1 to 3 delivered and in the log:\n%s", s.Duplicates, got)
 		}
 		r = r.restart()
 	}
@@ -80,7 +82,7 @@ func TestResentRecordsOfPackedRunAreDeduplicated(t *testing.T) {
 	r.expectRecords(wire.MsgPowerLoss, 1)
 	r.close()
 	if v := r.verifyLog(); !v.Complete() {
-		t.Error(v)
+		t.Errorf("got %v, want a complete log", v)
 	}
 }
 
@@ -92,7 +94,7 @@ func TestPackedRunCanResume(t *testing.T) {
 	fs.failWith(syscall.ENOSPC)
 	r.enqueue(p, 2, 5)
 	if s := r.expect(nil); s.Written != otherJobs+3 {
-		t.Errorf("after a failed commit: %+v", s.Totals)
+		t.Errorf("after a failed commit: got %+v, want %v written", s.Totals, otherJobs+3)
 	}
 	fs.repair()
 	r.retryCommit()
@@ -100,13 +102,14 @@ func TestPackedRunCanResume(t *testing.T) {
 	r.enqueueEnd(p)
 	for range 2 {
 		if s := r.expect(nil); !hasRun(s, p) || s.Written != otherJobs+5 || strings.Contains(string(r.table.packed), p.id.Run) {
-			t.Errorf("%+v; listed: %v", s.Totals, hasRun(s, p))
+			t.Errorf("got %+v; listed: %v; want %v written, and the run listed and no longer packed",
+				s.Totals, hasRun(s, p), otherJobs+5)
 		}
 		r = r.restart()
 	}
 	r.close()
 	if got := linesOfRun(r.read("app.jsonl"), p.id.Run); got != p.text(1, 2, 3, 4, 5) || !r.verifyLog().Complete() {
-		t.Errorf("%v:\n%s", r.verifyLog(), got)
+		t.Errorf("got verdict %v and records:\n%s\nwant a complete log with records 1 to 5", r.verifyLog(), got)
 	}
 }
 
@@ -125,7 +128,7 @@ func TestPackedRunsSurviveJournalRebuild(t *testing.T) {
 	r = r.restart()
 	r.enqueue(p, 1, 3)
 	if s := r.expect(counts{verdict.Unproven: 1}); s.Written != otherJobs+3 || s.Duplicates != 3 {
-		t.Errorf("%+v, %d duplicates", s.Totals, s.Duplicates)
+		t.Errorf("got %+v, %d duplicates; want %v written and 3 duplicates", s.Totals, s.Duplicates, otherJobs+3)
 	}
 }
 
@@ -147,7 +150,7 @@ func TestRunsOfActiveJobsAreNotPacked(t *testing.T) {
 	s := agedRig(t, Config{Dir: dir, Run: of(leader)}, runs...).stats()
 	for i, want := range []bool{true, true, false} {
 		if hasRun(s, runs[i]) != want {
-			t.Errorf("run %d is listed: %v", i, !want)
+			t.Errorf("run %d is listed: %v, want %v", i, !want, want)
 		}
 	}
 }

@@ -38,11 +38,12 @@ func TestSilentWorkerIsReportedVanished(t *testing.T) {
 	r.startHeartbeats(killed)
 	r.advanceTime(15, func() { r.heartbeat(idle, 1); r.commitNext() })
 	if s := r.expect(nil); s.Active != 3 || s.Commits != 2 || s.Batches != 3 {
-		t.Errorf("heartbeats are to cost no commit: %d active, %+v", s.Active, s.Counts)
+		t.Errorf("got %d active and %+v, want 3 active, 3 batches and 2 commits (none for heartbeats)",
+			s.Active, s.Counts)
 	}
 	r.advanceTime(3, r.commitNext)
 	if s := r.expect(counts{verdict.Vanished: 1, verdict.Unfinished: 1}); s.Active != 1 || !strings.Contains(s.SinceStart.String(), "etl/killed") {
-		t.Errorf("%d active, %v", s.Active, s.SinceStart)
+		t.Errorf("got %d active, %v; want 1 active and a verdict that names etl/killed", s.Active, s.SinceStart)
 	}
 	r.enqueueEnd(old)
 	r.commitNext()
@@ -134,7 +135,7 @@ func TestVerifyReportsSilentRunAsUnfinished(t *testing.T) {
 		r.commitNext()
 		want := r.stats().Verdict
 		if got := r.verifyLog(); want.Count(verdict.Unfinished) != unfinished || got.Count(verdict.Unfinished) != unfinished {
-			t.Fatalf("verify: %v; collector: %v", got, want)
+			t.Fatalf("verify: got %v; collector: %v; want %v unfinished in both", got, want, unfinished)
 		}
 	}
 	r.presence.heartbeatRequestsDenied.Store(true)
@@ -169,9 +170,10 @@ func TestReplayedBatchDoesNotMarkRunActive(t *testing.T) {
 	r.commitNext()
 	r = r.restart()
 	if stored(1, 1, 5); r.stats().Active != 0 || r.stats().Duplicates != 5 {
-		t.Errorf("after a batch that the log has: %d active, %d duplicates", r.stats().Active, r.stats().Duplicates)
+		t.Errorf("after a batch that the log has: got %d active, %d duplicates; want 0 and 5",
+			r.stats().Active, r.stats().Duplicates)
 	}
 	if stored(2, 6, 6); r.stats().Active != 1 {
-		t.Errorf("after a new batch: %d active", r.stats().Active)
+		t.Errorf("after a new batch: got %d active, want 1", r.stats().Active)
 	}
 }

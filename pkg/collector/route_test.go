@@ -89,7 +89,7 @@ func TestRoutingMatchesNaiveImplementation(t *testing.T) {
 			}
 		}
 		if s := handlers[0]; s.calls > 3 {
-			t.Fatalf("what is taken whole came in %d pieces", s.calls)
+			t.Fatalf("what is taken whole came in %d pieces, want at most 3", s.calls)
 		}
 	}
 }
@@ -103,15 +103,16 @@ func TestRouterLoggerCacheIsBounded(t *testing.T) {
 	}
 	r.handlersForLogger([]byte(strings.Repeat("c", 1<<20)))
 	if len(r.loggerCache) > maxCachedLoggers {
-		t.Errorf("%d names", len(r.loggerCache))
+		t.Errorf("got %d names, want at most %v in the cache", len(r.loggerCache), maxCachedLoggers)
 	}
 	for name := range r.loggerCache {
 		if len(name) > maxCachedLoggerLen {
-			t.Errorf("a name of %d bytes", len(name))
+			t.Errorf("cached a name of %d bytes, want at most %v", len(name), maxCachedLoggerLen)
 		}
 	}
 	if r.handlersForLogger([]byte("a.x")) == 0 || r.handlersForLogger([]byte("b.1")) != 0 {
-		t.Error("matches wrongly")
+		t.Errorf("got handlers %v for a.x and %v for b.1, want some and 0",
+			r.handlersForLogger([]byte("a.x")), r.handlersForLogger([]byte("b.1")))
 	}
 }
 
@@ -145,13 +146,13 @@ func TestRoutingToFiles(t *testing.T) {
 	}
 	for name, want := range map[string]int{"warn.log": 4, "shop/w1.log": 5, "shop/w2.log": 5} {
 		if got := r.read(name); strings.Count(got, "\n") != want || strings.Contains(got, `"seq"`) {
-			t.Errorf("%s:\n%s", name, got)
+			t.Errorf("%s has:\n%s\nwant %v lines without seq", name, got, want)
 		}
 	}
 	s := r.stats()
 	for i, want := range []HandlerStats{{Records: 10, Files: 1}, {Records: 6, Files: 1}, {Records: 4, Files: 1}, {Records: 10, Files: 3}, {Records: 5, Files: 1}, {Records: 10, Files: 2}} {
 		if got := s.Handlers[i]; got.Records != want.Records || got.Files != want.Files || got.Bytes == 0 {
-			t.Errorf("handler %d: %+v", i, got)
+			t.Errorf("handler %d: %+v, want %v records, %v files and some bytes", i, got, want.Records, want.Files)
 		}
 	}
 }
@@ -174,24 +175,26 @@ func TestLoggerNamesCannotEscapeDirectory(t *testing.T) {
 	r.enqueue(p, 1, uint64(len(badNames)))
 	r.commitNext()
 	if got := r.acks(); len(got) != 1 || got[0].Kind != wire.AckCommitted {
-		t.Fatalf("answers %+v", got)
+		t.Fatalf("got answers %+v, want one, committed", got)
 	}
 	files := filesBelow(t, dir)
 	lines := 0
 	for name, text := range files {
 		if !strings.HasPrefix(name, "logs/") || strings.Count(name, "/") > 1 && !strings.HasPrefix(name, "logs/.logbraid/") {
-			t.Errorf("a file at %s", name)
+			t.Errorf("a file at %s, want files only directly in logs/ or under logs/.logbraid/", name)
 		}
 		if strings.HasSuffix(name, ".jsonl") {
 			lines += strings.Count(text, "\n")
 		}
 	}
 	if lines != len(badNames) {
-		t.Errorf("%d lines of %d", lines, len(badNames))
+		t.Errorf("got %d lines, want %d", lines, len(badNames))
 	}
 	// Two handlers never share a file: the logger "app" has one beside the handler's app.jsonl.
 	if files["logs/app.jsonl"] != "" || files["logs/app%also1.jsonl"] == "" || files["logs/rejected%also1.jsonl"] == "" {
-		t.Errorf("the files: %v", slices.Sorted(maps.Keys(files)))
+		t.Errorf("the files: got %v, want records in app%%also1.jsonl and rejected%%also1.jsonl, "+
+			"and none in app.jsonl",
+			slices.Sorted(maps.Keys(files)))
 	}
 }
 
@@ -206,10 +209,11 @@ func TestUnusablePathDoesNotBlockOtherFiles(t *testing.T) {
 	r.enqueue(p, 1, 4)
 	r.commitNext()
 	if got := r.acks(); len(got) != 1 || got[0].Seq != 4 {
-		t.Errorf("answers %+v, stalled by %q", got, r.stats().Stalled)
+		t.Errorf("got answers %+v, stalled by %q; want one answer, for seq 4", got, r.stats().Stalled)
 	}
 	if r.read("good.jsonl") != p.text(1, 2) || r.read("%other.jsonl") != p.text(3, 4) || r.stats().Handlers[0].Errors != 1 {
-		t.Errorf("%+v, files: %v", r.stats().Handlers[0], slices.Sorted(maps.Keys(filesBelow(t, dir))))
+		t.Errorf("got %+v, files: %v; want 1 error, records 1 and 2 in good.jsonl, and 3 and 4 in %%other.jsonl",
+			r.stats().Handlers[0], slices.Sorted(maps.Keys(filesBelow(t, dir))))
 	}
 }
 
@@ -228,7 +232,8 @@ func TestFileCountPerHandlerIsBounded(t *testing.T) {
 	r.enqueue(other, 1, 1)
 	r.commitNext()
 	if got := strings.Count(r.read("%other.jsonl"), "\n"); got != 10 || r.read("orders.jsonl") != other.text(1) {
-		t.Errorf("%d records in the file for all others; files: %v", got, slices.Sorted(maps.Keys(filesBelow(t, dir))))
+		t.Errorf("got %d records in %%other.jsonl, want 10, and the other run's record in orders.jsonl; files: %v",
+			got, slices.Sorted(maps.Keys(filesBelow(t, dir))))
 	}
 }
 

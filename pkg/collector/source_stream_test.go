@@ -38,7 +38,9 @@ func TestStreamBacklogIsWrittenOnceAndPurged(t *testing.T) {
 	r.until("the stream is freed", func() bool { return r.info().State.FirstSeq == last && c.Stats().Stream.Committed == last })
 	s := c.Stats()
 	if s.Delivery != "stream" || s.Stream == nil || s.Stream.Name != "LOGS" || s.Stream.Committed != last || s.Stream.Trouble != "" || s.Duplicates != 10 {
-		t.Errorf("stats %+v, stream %+v", s, s.Stream)
+		t.Errorf("got stats %+v, stream %+v; want stream delivery from LOGS, committed up to %v, "+
+			"no trouble and 10 duplicates",
+			s, s.Stream, last)
 	}
 	r.until("nothing is pending", func() bool { s := c.Stats().Stream; return s.Pending == 0 && s.Last == last })
 	closeNow(t, c)
@@ -53,7 +55,7 @@ func TestStreamBacklogIsWrittenOnceAndPurged(t *testing.T) {
 		t.Errorf("%d foreign records, want 2:\n%s", n, r.read())
 	}
 	if strings.Contains(r.read(), "not as the log left it") {
-		t.Errorf("a stream that is as it was left is complained of:\n%s", r.read())
+		t.Errorf("want no \"not as the log left it\" for an unchanged stream, got:\n%s", r.read())
 	}
 }
 
@@ -76,7 +78,7 @@ func TestStreamPurgesOnlySyncedMessages(t *testing.T) {
 	r.batch(p, 31, 40)
 	held(4) // so another poll has followed the one that could have purged
 	if first := r.info().State.FirstSeq; first != 1 {
-		t.Errorf("what is not synced is purged up to %d", first)
+		t.Errorf("the stream begins at %d, want 1: nothing is purged before it is synced", first)
 	}
 	closeNow(t, c)
 	r.cfg.FSync = "10ms"
@@ -119,10 +121,10 @@ func TestStreamGapIsReportedImmediately(t *testing.T) {
 	r.awaitWritten(c, p, 5)
 	s := c.Stats()
 	if s.Lost != 5 || s.Wanted != 0 {
-		t.Errorf("stats %+v", s)
+		t.Errorf("got stats %+v, want Lost 5 and Wanted 0", s)
 	}
 	if !strings.Contains(r.read(), wire.MsgLost) {
-		t.Errorf("not told:\n%s", r.read())
+		t.Errorf("want %q in the log, got:\n%s", wire.MsgLost, r.read())
 	}
 }
 
@@ -142,7 +144,7 @@ func TestStreamResumesAfterServerRestart(t *testing.T) {
 	closeNow(t, c)
 	r.checkComplete(p, 50)
 	if strings.Contains(r.read(), "not as the log left it") {
-		t.Errorf("complained:\n%s", r.read())
+		t.Errorf("want no \"not as the log left it\" in the log, got:\n%s", r.read())
 	}
 }
 
@@ -203,7 +205,7 @@ func TestReusedStreamSeqsLoseNothing(t *testing.T) {
 			closeNow(t, c)
 			r.checkComplete(p, last) // after CatchUp everything is written
 			if text := r.read(); !strings.Contains(text, "not as the log left it") {
-				t.Errorf("not told:\n%s", text)
+				t.Errorf("want \"not as the log left it\" in the log, got:\n%s", text)
 			}
 		})
 	}
@@ -273,25 +275,25 @@ func TestStreamSettingsAreCheckedAndApplied(t *testing.T) {
 	_, err := Start(t.Context(), r.cfg)
 	var refused *source.RefusedError
 	if !errors.As(err, &refused) || !strings.Contains(err.Error(), "max age") || !strings.Contains(err.Error(), "discards old") {
-		t.Fatalf("start: %v", err)
+		t.Fatalf(`start: got %v, want a refusal with "max age" and "discards old"`, err)
 	}
 	testutil.Must(t, r.js.DeleteStream(t.Context(), "LOGS"))
 	r.cfg.Stream.MaxBytes = 10 << 20
 	closeNow(t, r.collector())
 	if c := r.info().Config; c.MaxBytes != 10<<20 || c.Discard != jetstream.DiscardNew || c.Storage != jetstream.FileStorage || c.MaxAge != 0 {
-		t.Errorf("made %+v", c)
+		t.Errorf("got stream %+v, want 10 MiB of file storage, DiscardNew and no max age", c)
 	}
 	r.cfg.Stream.MaxBytes, r.cfg.Stream.Compression = 20<<20, "s2"
 	closeNow(t, r.collector())
 	if c := r.info().Config; c.MaxBytes != 20<<20 || c.Compression != jetstream.S2Compression {
-		t.Errorf("not changed: %+v", c)
+		t.Errorf("got stream %+v, want 20 MiB and S2 compression", c)
 	}
 	// A stream that an operator created keeps its settings.
 	testutil.Must(t, r.js.DeleteStream(t.Context(), "LOGS"))
 	testutil.Must(t, r.createStream(jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>", "other.>"}, Discard: jetstream.DiscardNew, MaxBytes: 5 << 20}))
 	c := r.collector()
 	if got := r.info().Config.MaxBytes; got != 5<<20 {
-		t.Errorf("room became %d", got)
+		t.Errorf("got MaxBytes %d, want 5 MiB", got)
 	}
 	// Messages on other subjects are neither read nor purged.
 	p := r.publisher(t, "etl", "w1")
@@ -330,7 +332,7 @@ func TestStreamRetainsBySizeAndAge(t *testing.T) {
 	r.awaitWritten(c, p, 300)
 	r.until("the rest is freed", func() bool { return r.info().State.Bytes < 80<<10 })
 	if bytes := r.info().State.Bytes; bytes < 60<<10 {
-		t.Errorf("only %d bytes are kept", bytes)
+		t.Errorf("only %d bytes are kept, want at least 60 KiB", bytes)
 	}
 	closeNow(t, c)
 
@@ -342,7 +344,7 @@ func TestStreamRetainsBySizeAndAge(t *testing.T) {
 	r.until("it has been looked at", func() bool { return c.Stats().Stream.Last == 301 })
 	closeNow(t, c)
 	if s := r.info().State; s.Msgs < 50 {
-		t.Errorf("only %d messages are kept for an hour", s.Msgs)
+		t.Errorf("only %d messages are kept for an hour, want at least 50", s.Msgs)
 	}
 	r.cfg.Stream.Keep = "1s"
 	c = r.collector()
@@ -366,7 +368,7 @@ func TestStreamPrefetchIsBounded(t *testing.T) {
 	}
 	r.until("as much is fetched as may be", func() bool { return c.Stats().QueuedBytes >= (24<<20)/2 })
 	if most := c.Stats().QueuedBytes; most > (24<<20)+1<<20 {
-		t.Errorf("%d bytes wait", most)
+		t.Errorf("got %d queued bytes, want at most 25 MiB", most)
 	}
 	fs.repair()
 	r.awaitWritten(c, p, n)

@@ -99,7 +99,7 @@ func (r *streamRig) put(subject, header string, payload []byte) uint64 {
 			last = err
 		}
 	}
-	r.t.Fatalf("not stored: %v", last)
+	r.t.Fatalf("got %v, want the message stored", last)
 	return 0
 }
 
@@ -121,7 +121,7 @@ func (r *streamRig) until(what string, ok func() bool) {
 	r.t.Helper()
 	for deadline := time.Now().Add(2 * time.Minute); !ok(); time.Sleep(2 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			r.t.Fatalf("never: %s\n%s", what, r.read())
+			r.t.Fatalf("timed out waiting for: %s\n%s", what, r.read())
 		}
 	}
 }

@@ -82,10 +82,10 @@ func TestVerdictSurvivesARestart(t *testing.T) {
 	r.onDirEvent(logdir.Event{Kind: logdir.Renamed})
 	want := counts{verdict.Unseen: 4, verdict.Lost: 2, verdict.StreamGap: 1, verdict.Damaged: 1, verdict.RelayKilled: 1}
 	if s := r.expect(want); s.Written != 5 || s.SinceStart.String() != s.Verdict.String() {
-		t.Errorf("%+v, since the start: %v", s.Totals, s.SinceStart)
+		t.Errorf("got %+v, since the start: %v; want 5 written and %v", s.Totals, s.SinceStart, s.Verdict)
 	}
 	if s := r.restart().expect(want); s.Written != 5 || !s.SinceStart.Complete() {
-		t.Errorf("%+v, since the start: %v", s.Totals, s.SinceStart)
+		t.Errorf("got %+v, since the start: %v; want 5 written and a complete verdict", s.Totals, s.SinceStart)
 	}
 }
 
@@ -120,7 +120,7 @@ func TestRunEvictionPreservesTotals(t *testing.T) {
 			want = counts{verdict.Unseen: 7, verdict.Unfinished: 500}
 		}
 		if s := r.expect(want); s.Written != 1504 || len(s.Runs) > 129 {
-			t.Errorf("closed %v: %+v in %d runs", closed, s.Totals, len(s.Runs))
+			t.Errorf("closed %v: %+v in %d runs, want 1504 written in at most 129 runs", closed, s.Totals, len(s.Runs))
 		}
 	}
 }
@@ -136,7 +136,7 @@ func TestHandoverDoesNotCountAsLoss(t *testing.T) {
 	r.enqueueEnd(p)
 	r.expect(nil)
 	if s := r.restart().expect(nil); s.Written != 4 || s.Unseen != 6 || linesOfRun(r.read("app.jsonl"), p.id.Run) != p.text(7, 8, 9, 10) {
-		t.Errorf("%+v\n%s", s.Totals, r.read("app.jsonl"))
+		t.Errorf("got %+v, want 4 written, 6 unseen, and records 7 to 10 in:\n%s", s.Totals, r.read("app.jsonl"))
 	}
 }
 
@@ -146,13 +146,13 @@ func TestRejectedRecordsCountOnceUntilTheyArrive(t *testing.T) {
 		b, payload := p.batch(1, last)
 		r.queue.Push(incomingMessage("logs.etl.mapped", header(b), payload))
 		if s := r.expect(counts{verdict.Rejected: last}); !strings.Contains(s.Rejecting, "logs.etl.mapped") || !r.acks()[0].RejectsRun() {
-			t.Errorf("rejecting %q", s.Rejecting)
+			t.Errorf("rejecting %q, want logs.etl.mapped and an answer that rejects the run", s.Rejecting)
 		}
 		r.periodicCheck()
 	}
 	r.enqueue(p, 1, 10)
 	if s := r.expect(nil); s.Rejecting != "" {
-		t.Errorf("still rejecting %s", s.Rejecting)
+		t.Errorf("still rejecting %s, want no rejection", s.Rejecting)
 	}
 	r.expectRecords(wire.MsgRejected, 1)
 }
@@ -161,13 +161,14 @@ func TestForeignRequestIsAnsweredAfterTheCommit(t *testing.T) {
 	r := jsonRig(t)
 	r.group.messages = []source.Message{{Subject: "logs.web.n1", Reply: "reply", Data: bytes.Repeat([]byte("{\"msg\":\"hit\"}\n"), 4000)}}
 	if err := r.fillGroup(r.group); err != nil || len(r.out.take()) != 0 {
-		t.Fatalf("answered before the commit, or %v", err)
+		t.Fatalf("fillGroup returned %v, want no error and no answer before the commit", err)
 	}
 	r.dir.DiscardPending()
 	r.onFailure(errors.New("disk full"))
 	r.retryCommit()
 	if got := fmt.Sprintf("%s", r.out.take()); got != `[{"committed":4000}]` || r.stats().Foreign != 4000 {
-		t.Errorf("answers %s, %d counted", got, r.stats().Foreign)
+		t.Errorf("got answers %s, %d counted; want one answer for 4000 committed, and 4000 counted",
+			got, r.stats().Foreign)
 	}
 	r.expectRecords("hit", 4000)
 }
@@ -184,7 +185,7 @@ func TestHandlerPanicIsLogged(t *testing.T) {
 	r := &rig{t: t, logDir: dir}
 	r.expectRecords("log handler panicked", 1)
 	if log := r.read("app.jsonl"); !strings.Contains(log, "panic: no table") || !strings.Contains(log, "verdict_test.go") {
-		t.Errorf("no reason or no stack:\n%s", log)
+		t.Errorf("want \"panic: no table\" and a stack through verdict_test.go, got:\n%s", log)
 	}
 }
 
@@ -221,7 +222,9 @@ func TestRestoringFilesClearsDamageFinding(t *testing.T) {
 		r.periodicCheck()
 		r.commitNext()
 		if s, v := r.stats(), r.verifyLog(); s.Verdict.Count(verdict.Damaged) != damaged || s.Verdict.Complete() != v.Complete() {
-			t.Fatalf("collector: %v; verify: %v", s.Verdict, v)
+			t.Fatalf("collector: got %v; verify: %v; want %v damaged in the collector's verdict, "+
+				"and both to agree on completeness",
+				s.Verdict, v, damaged)
 		}
 	}
 	after(os.Remove(file), 1)

@@ -30,20 +30,20 @@ func TestDeduplicationSurvivesRestart(t *testing.T) {
 
 	r = newRig(t, dir, "json://DIR/app.jsonl")
 	if s := r.stats(); len(s.Runs) != 1 || s.Runs[0].App != "etl" || s.Runs[0].Worker != "w1" || s.Written != 6 {
-		t.Errorf("stats after the restart: %+v", s)
+		t.Errorf("got stats after the restart: %+v, want one run, of etl/w1, and 6 written", s)
 	}
 	r.enqueue(p, 1, 6) // its acknowledgement was lost
 	r.enqueue(p, 4, 8) // a drainer rebatches
 	r.enqueue(p, 9, 9)
 	r.commitNext()
 	if got := r.acks(); len(got) != 3 || got[0].Seq != 6 || got[1].Seq != 8 || got[2].Seq != 9 {
-		t.Errorf("answers %+v", got)
+		t.Errorf("got answers %+v, want three, for seq 6, 8 and 9", got)
 	}
 	if got := r.read("app.jsonl"); got != p.text(1, 2, 3, 4, 5, 6, 7, 8, 9) {
-		t.Errorf("file:\n%s", got)
+		t.Errorf("got file:\n%s\nwant records 1 to 9", got)
 	}
 	if s := r.stats(); s.Duplicates != 9 || s.Written != 9 {
-		t.Errorf("stats %+v", s)
+		t.Errorf("got stats %+v, want 9 duplicates and 9 written", s)
 	}
 }
 
@@ -65,7 +65,7 @@ func TestNewRunIsJournaledAfterRebuild(t *testing.T) {
 	give(p, 4, 6)
 	text, err := os.ReadFile(filepath.Join(dir, "app.jsonl"))
 	if err != nil || strings.Contains(string(text), "records lost") {
-		t.Errorf("%v: nothing is lost in\n%s", err, text)
+		t.Errorf("want a log without \"records lost\", got error %v and:\n%s", err, text)
 	}
 }
 
@@ -80,7 +80,7 @@ func TestDropsAndLossesAreCountedSeparately(t *testing.T) {
 	r.enqueue(p, 10, 11) // 8 and 9 are gone
 	r.commitNext()
 	if got := linesOfRun(r.read("app.jsonl"), p.id.Run); got != p.text(1, 2, 6, 7, 10, 11) {
-		t.Errorf("file:\n%s", got)
+		t.Errorf("got file:\n%s\nwant records 1, 2, 6, 7, 10 and 11", got)
 	}
 	s := r.stats()
 	if want := (Totals{Logged: 11, Written: 6, Dropped: 3, Lost: 2}); s.Totals != want || s.Runs[0].Full != 7 {
@@ -97,7 +97,8 @@ func TestDropsAndLossesAreCountedSeparately(t *testing.T) {
 	testutil.Must(t, json.Unmarshal([]byte(lines[4]), &gap))
 	if gap.Msg != wire.MsgLost || gap.Level != "error" || gap.App != ownApp || gap.Worker != ownWorker || gap.Seq != 1 ||
 		gap.LostRun != p.id.Run || gap.LostWorker != "w1" || gap.Count != 2 || gap.First != 8 || gap.Last != 9 {
-		t.Errorf("gap record: %s", lines[4])
+		t.Errorf("gap record: got %s, want the error %q as own record 1, for the 2 records 8 and 9 of w1's run %v",
+			lines[4], wire.MsgLost, p.id.Run)
 	}
 }
 
@@ -111,10 +112,10 @@ func TestOutOfOrderBatchRequestsOlderRecords(t *testing.T) {
 	r.queue.Push(source.Message{Subject: p.subject, Reply: "r", Header: header(b), IsBatch: true, Data: payload})
 	r.commitNext()
 	if got := r.acks(); len(got) != 1 || got[0].Kind != wire.AckResend || got[0].Seq != 1 {
-		t.Errorf("answers %+v", got)
+		t.Errorf("got answers %+v, want one resend request with seq 1", got)
 	}
 	if s := r.stats(); s.Wanted != 1 || len(s.Runs) != 0 || s.Commits != 0 || r.read("app.jsonl") != "" {
-		t.Errorf("stats %+v", s)
+		t.Errorf("got stats %+v, want 1 resend request, no runs, no commits and an empty file", s)
 	}
 }
 
@@ -181,13 +182,13 @@ func TestInvalidMessagesAreRejected(t *testing.T) {
 			r.queue.Push(m)
 			r.commitNext()
 			if got := r.acks(); len(got) != 1 || got[0].Kind != wire.AckReject || got[0].Reason == "" {
-				t.Errorf("answers %+v", got)
+				t.Errorf("got answers %+v, want one rejection with a reason", got)
 			}
 			if now := r.table.runs[p.id.Run].pending; now != before || len(r.table.runs) != 2 {
-				t.Errorf("progress %+v became %+v, %d runs", before, now, len(r.table.runs))
+				t.Errorf("progress %+v became %+v, %d runs; want no change and 2 runs", before, now, len(r.table.runs))
 			}
 			if got := r.read("app.jsonl"); got != log {
-				t.Errorf("the log has it:\n%s", got)
+				t.Errorf("got log:\n%s\nwant it unchanged:\n%v", got, log)
 			}
 			var kept struct{ Time, Subject, Reason, Header, Payload string }
 			if err := json.Unmarshal([]byte(r.read("rejected.jsonl")), &kept); err != nil {
@@ -198,16 +199,17 @@ func TestInvalidMessagesAreRejected(t *testing.T) {
 				payload = lines
 			}
 			if kept.Subject != m.Subject || kept.Header != m.Header || kept.Payload != string([]rune(string(payload))) || kept.Reason == "" {
-				t.Errorf("kept %+v", kept)
+				t.Errorf("kept %+v, want subject %q, header %q, payload %q and a reason",
+					kept, m.Subject, m.Header, payload)
 			}
 			if s := r.stats(); s.Rejected != 1 {
-				t.Errorf("stats %+v", s)
+				t.Errorf("got stats %+v, want 1 rejected", s)
 			}
 			// The run that was impersonated continues.
 			r.enqueue(p, 5, 6)
 			r.commitNext()
 			if got := r.acks(); len(got) != 1 || got[0].Kind != wire.AckCommitted || got[0].Seq != 6 {
-				t.Errorf("the true batch: %+v", got)
+				t.Errorf("the true batch: got %+v, want one answer, seq 6 committed", got)
 			}
 		})
 	}
@@ -240,22 +242,23 @@ func TestCompressedBatchesAreWritten(t *testing.T) {
 		groups++
 	}
 	if total := len(p.text(all...)); groups <= total/maxGroupBytes {
-		t.Errorf("%d bytes in %d groups", total, groups)
+		t.Errorf("got %d bytes in %d groups, want more than %v groups", total, groups, total/maxGroupBytes)
 	}
 	for _, name := range []string{"app.jsonl", "by/l.jsonl"} {
 		if text := r.read(name); linesOfRun(text, p.id.Run) != p.text(all...) || linesOfRun(text, other.id.Run) != other.text(others...) {
-			t.Errorf("%s: %d bytes", name, len(text))
+			t.Errorf("%s: got %d bytes, want every record of both runs, in order", name, len(text))
 		}
 	}
 	n := 0
 	for line := range strings.Lines(r.read("app.log")) {
 		if n == len(text) || !strings.HasSuffix(line, text[n]+"\n") {
-			t.Fatalf("app.log has, as line %d: %s", n+1, line)
+			t.Fatalf("app.log has, as line %d: %q, want %v lines, each ending in its record's message",
+				n+1, line, len(text))
 		}
 		n++
 	}
 	if s := r.stats(); n != len(text) || s.Rejected != 0 || len(r.acks()) != 2*batches {
-		t.Errorf("%d lines, stats %+v", n, s)
+		t.Errorf("got %d lines, stats %+v; want %v lines, no rejections and %v answers", n, s, len(text), 2*batches)
 	}
 }
 
@@ -265,14 +268,15 @@ func TestRejectedPayloadIsTruncated(t *testing.T) {
 	r.commitNext()
 	one := len(r.read("rejected.jsonl"))
 	if one > 8*maxRejectedPayload {
-		t.Errorf("%d bytes", one)
+		t.Errorf("got %d bytes, want at most %v", one, 8*maxRejectedPayload)
 	}
 	for range 50 {
 		r.queue.Push(source.Message{Subject: "logs.a.b", IsBatch: true, Data: make([]byte, maxRejectedPayload)})
 	}
 	r.commitNext()
 	if n := len(r.read("rejected.jsonl")) - one; n > maxRejectedBytesPerCommit+8*maxRejectedPayload || r.stats().Rejected != 51 {
-		t.Errorf("%d bytes more, %d rejected", n, r.stats().Rejected)
+		t.Errorf("got %d bytes more, %d rejected; want at most %v bytes more and 51 rejected",
+			n, r.stats().Rejected, maxRejectedBytesPerCommit+8*maxRejectedPayload)
 	}
 }
 
@@ -311,7 +315,7 @@ func TestForeignMessagesBecomeRecords(t *testing.T) {
 		got = append(got, f)
 	}
 	if len(got) != 10 {
-		t.Fatalf("%d records", len(got))
+		t.Fatalf("got %d records, want 10", len(got))
 	}
 	x, host, colon, lonely, abc := got[0].Run, got[3].Run, got[4].Run, got[5].Run, got[6].Run
 	want := []foreign{
@@ -330,7 +334,7 @@ func TestForeignMessagesBecomeRecords(t *testing.T) {
 		t.Errorf("\n got %+v\nwant %+v", got, want)
 	}
 	if s := r.stats(); s.Foreign != 10 || len(s.Runs) != 0 || s.Logged != 0 {
-		t.Errorf("stats %+v", s)
+		t.Errorf("got stats %+v, want 10 foreign, no runs and 0 logged", s)
 	}
 }
 
@@ -342,10 +346,11 @@ func TestForeignSubjectsAreBounded(t *testing.T) {
 	}
 	r.commitNext()
 	if len(r.runByForeignSubject) > maxForeignSubjects || len(r.table.runs) > maxForeignSubjects+1 {
-		t.Errorf("%d foreign runs, %d runs", len(r.runByForeignSubject), len(r.table.runs))
+		t.Errorf("got %d foreign runs, %d runs; want at most %v and %v",
+			len(r.runByForeignSubject), len(r.table.runs), maxForeignSubjects, maxForeignSubjects+1)
 	}
 	if n := strings.Count(r.read("app.jsonl"), "\n"); n != 3*maxForeignSubjects {
-		t.Errorf("%d records", n)
+		t.Errorf("got %d records, want %v", n, 3*maxForeignSubjects)
 	}
 }
 
@@ -362,7 +367,8 @@ func TestLostForeignMessagesAreReported(t *testing.T) {
 	s := r.stats()
 	text := r.read("app.jsonl")
 	if s.ForeignLost == 0 || s.Foreign+s.ForeignLost != 100 || strings.Count(text, "foreign messages lost") != 1 || !strings.Contains(text, fmt.Sprintf(`"count":%d`, s.ForeignLost)) {
-		t.Errorf("stats %+v, file:\n%s", s, text)
+		t.Errorf("got stats %+v, want some of 100 foreign messages lost, and one record with their count in:\n%s",
+			s, text)
 	}
 }
 
@@ -376,7 +382,8 @@ func TestCommitGroupSizeIsBounded(t *testing.T) {
 	}
 	r.commitNext()
 	if n := len(r.acks()); n < 30 || n > 50 || r.stats().Commits != 1 {
-		t.Errorf("%d messages of 200 KiB in one group, %d commits", n, r.stats().Commits)
+		t.Errorf("got %d messages of 200 KiB in one group, %d commits; want 30 to 50 messages and 1 commit",
+			n, r.stats().Commits)
 	}
 }
 

@@ -159,7 +159,7 @@ func TestDirFollowsFromBeforeTheLogExists(t *testing.T) {
 		testutil.Must(l.t, os.CopyFS(crashed, os.DirFS(layout.StatePath(l.dir, layout.ConsumersDir))))
 		testutil.Must(l.t, c.Close())
 		if got := <-got; got != "A1 A2 A3" {
-			t.Error(got)
+			t.Errorf("got records %q, want A1 A2 A3", got)
 		}
 		l.write("A", 4)
 		l.expect(Config{Durable: "d", StateDir: crashed}, "A4")
@@ -181,7 +181,7 @@ func TestDirReadsOnlyWhatIsCommitted(t *testing.T) {
 		defer cancel()
 		l.t = t
 		if got := describeNext(ctx, l.start(Config{Follow: true}), -1); got != "A1 A2" {
-			t.Errorf("following: %s", got)
+			t.Errorf("following: got %s, want A1 A2", got)
 		}
 	})
 }
@@ -223,7 +223,7 @@ func TestDirRedeliversLastRecordAfterEarlyLoopExit(t *testing.T) {
 	l.write("A", 1, 2, 3, 4, 5)
 	c := l.start(durable)
 	if got := describeNext(t.Context(), c, 2) + ", " + describeNext(t.Context(), c, 1); got != "A1 A2, A3" {
-		t.Errorf("two loops of one process: %s", got)
+		t.Errorf(`two loops of one process: got %q, want "A1 A2, A3"`, got)
 	}
 	testutil.Must(l.t, c.Close())
 	l.expect(durable, "A3 A4 A5")
@@ -326,7 +326,7 @@ func TestDirReportsNoTruncationDuringWrites(t *testing.T) {
 	go func() { done <- l.commit(logdir.FileOptions{RotateSize: 600, KeepFiles: 1}, "B", seqs...) }()
 	for len(done) == 0 && !t.Failed() {
 		if note := source.TruncatedNote(); note != "" {
-			t.Error(note)
+			t.Errorf("got truncation note %q, want none", note)
 		}
 	}
 	testutil.Must(l.t, <-done)

@@ -97,20 +97,20 @@ func TestForeignMessagesAreYielded(t *testing.T) {
 			t.Errorf("%v: %s", err, rec.Line)
 		}
 		if !rec.Foreign || rec.Seq != 0 || rec.App != "shell" || time.Since(rec.Time) > testutil.Timeout {
-			t.Errorf("%+v", rec)
+			t.Errorf("got %+v, want a recent foreign record of app shell with seq 0", rec)
 		}
 		if got = append(got, rec); len(got) == 3 {
 			break
 		}
 	}
 	if n, _ := got[0].Int("n"); n != 7 || got[0].Level != record.Warn || got[0].Msg != "hi" || got[0].Worker != "host1" {
-		t.Errorf("%s", got[0].Line)
+		t.Errorf(`got %s, want the warning "hi" from host1 with n=7`, got[0].Line)
 	}
 	if got[1].Msg != "plain\x1b[2J" || got[1].Worker != "my:host" {
-		t.Errorf("%s", got[1].Line)
+		t.Errorf("got %s, want message %q from my:host", got[1].Line, "plain\x1b[2J")
 	}
 	if app, _ := got[1].Str("app"); app != "shell" {
-		t.Errorf("%s", got[1].Line)
+		t.Errorf("got %s, want app shell", got[1].Line)
 	}
 }
 
@@ -178,7 +178,7 @@ func TestSlowReaderGetsExactGap(t *testing.T) {
 					next[gap.Worker] = gap.Last + 1
 				}
 			default:
-				t.Fatal(err)
+				t.Fatalf("got %v, want a record or a gap", err)
 			}
 			if records+int(missed) == 2*batches*10+1 {
 				break
@@ -186,7 +186,8 @@ func TestSlowReaderGetsExactGap(t *testing.T) {
 		}
 		cancel()
 		if records == 0 || missed == 0 || next["w1"] != batches*10+1 || next["w2"] != batches*10+1 {
-			t.Errorf("%d records, %d missed, next %v", records, missed, next)
+			t.Errorf("got %d records, %d missed, next %v; want some received, some missed, and %v next for w1 and w2",
+				records, missed, next, batches*10+1)
 		}
 		// Reading continues after the gap.
 		a.send(batches*10+1, batches*10+2)
@@ -223,18 +224,18 @@ func TestGroupMembersSplitRecords(t *testing.T) {
 			}
 			testutil.Must(t, err)
 			if rec.Seq <= prev {
-				t.Errorf("%d after %d", rec.Seq, prev)
+				t.Errorf("got seq %d after %d, want a higher one", rec.Seq, prev)
 			}
 			prev = rec.Seq
 			seen[rec.Seq]++
 			received++
 		}
 		if received == 0 || received == last {
-			t.Errorf("a member got %d of %d", received, last)
+			t.Errorf("a member got %d of %d, want some but not all", received, last)
 		}
 	}
 	if len(seen) != last {
-		t.Errorf("%d records of %d", len(seen), last)
+		t.Errorf("got %d records, want %d", len(seen), last)
 	}
 }
 
@@ -249,7 +250,7 @@ func TestRecordsStopsOnBreakCancelAndClose(t *testing.T) {
 	for range c.Records(t.Context()) {
 		for _, err := range c.Records(t.Context()) {
 			if !errors.Is(err, errBusy) {
-				t.Errorf("a second iteration: %v", err)
+				t.Errorf("a second iteration: got %v, want %v", err, errBusy)
 			}
 		}
 		break
@@ -258,24 +259,24 @@ func TestRecordsStopsOnBreakCancelAndClose(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	go cancel()
 	for rec, err := range c.Records(ctx) {
-		t.Error(rec, err)
+		t.Errorf("got %v, %v; want nothing from a canceled iteration", rec, err)
 	}
 	closing := make(chan struct{})
 	go func() { c.Close(); c.Close(); close(closing) }()
 	for rec, err := range c.Records(t.Context()) {
 		if !errors.Is(err, errClosed) { // if Close came first
-			t.Error(rec, err)
+			t.Errorf("got %v, %v; want %v", rec, err, errClosed)
 		}
 	}
 	<-closing
 	n := 0
 	for _, err := range c.Records(t.Context()) {
 		if n++; !errors.Is(err, errClosed) {
-			t.Error(err)
+			t.Errorf("got %v, want %v", err, errClosed)
 		}
 	}
 	if n != 1 {
-		t.Errorf("%d errors after Close", n)
+		t.Errorf("got %d errors after Close, want 1", n)
 	}
 }
 
@@ -298,7 +299,7 @@ func TestDisconnectYieldsGap(t *testing.T) {
 	}
 	testutil.Must(t, s.DisconnectClientByID(id))
 	if got := take(t, c, 1); !strings.HasPrefix(got[0], "not connected for ") {
-		t.Errorf("%q", got)
+		t.Errorf(`got %q, want a notice that begins with "not connected for "`, got)
 	}
 	testutil.Must(t, d.nc.FlushTimeout(testutil.Timeout))
 	w.send(5, 6)
@@ -308,7 +309,7 @@ func TestDisconnectYieldsGap(t *testing.T) {
 func TestStartReportsConfigAndServerErrors(t *testing.T) {
 	if _, err := Start(t.Context(), Config{NATS: natsconn.Config{URL: "http://h"}, Since: time.Now(), Group: "a.b", Filter: record.Filter{Apps: []string{""}}}); err == nil ||
 		!strings.Contains(err.Error(), "LOGBRAID_NATS_URL") || !strings.Contains(err.Error(), "Since") || !strings.Contains(err.Error(), "Group") || !strings.Contains(err.Error(), "Filter.Apps") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error that names LOGBRAID_NATS_URL, Since, Group and Filter.Apps", err)
 	}
 	s := startServer(t, func(o *server.Options) {
 		o.Users = []*server.User{{Username: "w3", Password: "p", Permissions: &server.Permissions{
@@ -320,12 +321,12 @@ func TestStartReportsConfigAndServerErrors(t *testing.T) {
 	_, err := Start(ctx, Config{NATS: natsconn.Config{URL: s.ClientURL(), User: "w3", Password: "p"}})
 	var pe *natsconn.PermissionError
 	if !errors.As(err, &pe) || pe.Subject != "logs.>" {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want a permission error for logs.>", err)
 	}
 	// Without a server, Start waits until its context ends.
 	waiting, stop := context.WithCancel(t.Context())
 	go stop()
 	if _, err := Start(waiting, Config{NATS: natsconn.Config{URL: "nats://127.0.0.1:1"}}); !errors.Is(err, context.Canceled) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want context.Canceled", err)
 	}
 }

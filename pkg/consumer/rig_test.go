@@ -133,7 +133,7 @@ func take(t testing.TB, c *Consumer, n int) (got []string) {
 			return got
 		}
 	}
-	t.Errorf("the iteration ended: %v", ctx.Err())
+	t.Errorf("the iteration ended (context error: %v), want more records", ctx.Err())
 	return got
 }
 

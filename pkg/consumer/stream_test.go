@@ -94,7 +94,7 @@ func TestPurgeWhileReadingYieldsGap(t *testing.T) {
 		}
 	}
 	if received+missed != 500 || missed < 300 {
-		t.Errorf("%d received, %d missed", received, missed)
+		t.Errorf("got %d received, %d missed; want 500 in all and at least 300 missed", received, missed)
 	}
 }
 
@@ -135,12 +135,12 @@ func TestDurableResumesAfterRestart(t *testing.T) {
 	testutil.Must(t, st.Purge(ctx, jetstream.WithPurgeSequence(6)))
 	second.Close()
 	if got := take(t, start(t, s, cfg), 2); !strings.Contains(got[0], "batches were purged from stream LOGS") || got[1] != "w1 10" {
-		t.Errorf("after a purge: %q", got)
+		t.Errorf(`after a purge: got %q, want a notice of batches purged from LOGS, then "w1 10"`, got)
 	}
 
 	cfg.Filter.Workers = []string{"w9"}
 	if _, err := Start(ctx, Config{NATS: first.config().NATS, Delivery: "stream", Durable: "errors", Filter: cfg.Filter}); err == nil || !strings.Contains(err.Error(), "use another name") {
-		t.Errorf("a consumer of another subject: %v", err)
+		t.Errorf(`a consumer of another subject: got %v, want an error with "use another name"`, err)
 	}
 }
 
@@ -170,12 +170,12 @@ func TestStreamGroupReceivesEveryRecord(t *testing.T) {
 		select {
 		case what := <-seen:
 			if _, what, _ := strings.Cut(what, " "); !strings.HasPrefix(what, "w1 ") || strings.Contains(what, "gap") {
-				t.Fatal(what)
+				t.Fatalf("got %q, want a record of w1 and no gap", what)
 			} else {
 				got[what] = true
 			}
 		case <-ctx.Done():
-			t.Fatalf("%d of 40", len(got))
+			t.Fatalf("timed out with %d records, want 40", len(got))
 		}
 	}
 }
@@ -209,7 +209,7 @@ func TestStartFailsOnClosedStream(t *testing.T) {
 		c.Close()
 	}
 	if err == nil || !strings.Contains(err.Error(), "LOGBRAID_DELIVERY=direct") {
-		t.Errorf("start: %v", err)
+		t.Errorf(`start: got %v, want an error with "LOGBRAID_DELIVERY=direct"`, err)
 	}
 }
 

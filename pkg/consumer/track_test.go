@@ -84,7 +84,9 @@ func TestTrackerModel(t *testing.T) {
 		m := (&sender{id: s.id, dropped: shed}).endMessage(last)
 		tr.process(messageOf(m.Subject, m.Header, m.Data, s.at))
 		if next != last+1 || uint64(len(got))+missed+dropped != last || dropped != shed || missed != uint64(len(kept)-len(got)) {
-			t.Fatalf("seed %d: %d received, %d missed, %d dropped (%d); up to %d", seed, len(got), missed, dropped, shed, next-1)
+			t.Fatalf("seed %d: got %d received, %d missed, %d dropped (want %d), up to %d; want %v missed, "+
+				"and %v as the sum and the last seq",
+				seed, len(got), missed, dropped, shed, next-1, len(kept)-len(got), last)
 		}
 	}
 }
@@ -100,7 +102,7 @@ func TestTrackerBoundsRunCount(t *testing.T) {
 		tr.process(messageOf(m.Subject, m.Header, m.Data, s.at))
 	}
 	if n != 100 || len(tr.runs) != 10 || tr.lru.Len() != 10 {
-		t.Errorf("%d parts, %d runs", n, len(tr.runs))
+		t.Errorf("got %d parts, %d runs and %v LRU entries, want 100, 10 and 10", n, len(tr.runs), tr.lru.Len())
 	}
 }
 
@@ -123,7 +125,7 @@ func BenchmarkRecords(b *testing.B) {
 			}
 		}
 		if seen != n {
-			b.Fatal(seen)
+			b.Fatalf("got %d records, want %v", seen, n)
 		}
 	}
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/n, "ns/record")
@@ -140,7 +142,7 @@ func TestTrackerSplitsForeignBatchesAndRejectsServerReplies(t *testing.T) {
 		if p.gap != nil {
 			r.Msg = "rejected"
 		} else if err := json.Unmarshal(p.lines, &r); err != nil || r.Worker != "n1" {
-			t.Errorf("%s: %v", p.lines, err)
+			t.Errorf("got %s (error %v), want a JSON record of worker n1", p.lines, err)
 		}
 		got = append(got, r.Msg)
 	})
@@ -148,7 +150,7 @@ func TestTrackerSplitsForeignBatchesAndRejectsServerReplies(t *testing.T) {
 		tracker.process(messageOf("logs.web.n1", nil, []byte(payload), time.Now()))
 	}
 	if want := []string{"a", "b", "c", "d", "rejected"}; !slices.Equal(got, want) {
-		t.Errorf("got %q", got)
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

@@ -38,7 +38,7 @@ func TestChangeLevels(t *testing.T) {
 				}
 			}
 			if len(workers) != 1 || workers[0] != w1.Identity() || w1.Logger("a").Enabled(record.Warn) || !other.Logger("a").Enabled(record.Warn) {
-				t.Errorf("answers of %v; only w1 is to log less", workers)
+				t.Errorf("got answers of %v, want only w1 to answer and to stop logging warnings", workers)
 			}
 			if _, err := m.ChangeLevels(ctx, collector.LevelChange{Levels: "loud", For: time.Hour}); err == nil {
 				t.Error("an unknown level is taken")
@@ -96,6 +96,6 @@ func TestPageAddressServesMetrics(t *testing.T) {
 	testutil.Must(t, err)
 	defer answer.Body.Close()
 	if text, _ := io.ReadAll(answer.Body); !strings.Contains(string(text), "\nlogbraid_connected 1\n") {
-		t.Errorf("%s: %s", answer.Status, text)
+		t.Errorf("got status %s, want \"logbraid_connected 1\" in the body:\n%s", answer.Status, text)
 	}
 }

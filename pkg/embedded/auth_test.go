@@ -79,7 +79,7 @@ func await(t *testing.T, ch <-chan error, want error) {
 			t.Fatalf("got %v, want %v", err, want)
 		}
 	case <-time.After(testutil.Timeout):
-		t.Fatalf("waited in vain for: %v", want)
+		t.Fatalf("timed out, want %v", want)
 	}
 }
 
@@ -149,7 +149,7 @@ func TestWorkerMaySubscribeOnlyToOwnInbox(t *testing.T) {
 	testutil.Must(t, master.Flush())
 	reply, err := nc.Request("logs.etl.w1", []byte("x"), testutil.Timeout)
 	if err != nil || string(reply.Data) != "ack" {
-		t.Fatalf("request: %v", err)
+		t.Fatalf(`request: got %v, want no error and the reply "ack"`, err)
 	}
 }
 
@@ -181,7 +181,7 @@ func TestWrongTokenIsRefused(t *testing.T) {
 			nc, err := nats.Connect(g.url(), opts...)
 			if err == nil {
 				nc.Close()
-				t.Fatal("was let in")
+				t.Fatal("the connection was accepted, want it refused")
 			}
 			if !errors.Is(err, nats.ErrAuthorization) {
 				t.Fatalf("got %v, want %v", err, nats.ErrAuthorization)
@@ -211,7 +211,7 @@ func TestChangingTokenFileRevokesOldToken(t *testing.T) {
 			}
 			select {
 			case err := <-closed:
-				t.Fatalf("closed too early: %v", err)
+				t.Fatalf("the connection closed with %v, want it still open", err)
 			default:
 			}
 			g.auth.disconnectRevoked(g.srv)
@@ -225,7 +225,7 @@ func TestChangingTokenFileRevokesOldToken(t *testing.T) {
 			}
 			select {
 			case err := <-bystander:
-				t.Errorf("another worker was disturbed: %v", err)
+				t.Errorf("another worker got %v, want no error", err)
 			default:
 			}
 		})
@@ -239,7 +239,7 @@ func TestTokenFileIsPrivateAndKept(t *testing.T) {
 	st, err := os.Stat(path)
 	testutil.Must(t, err)
 	if needs.Modes() && st.Mode().Perm()&0o077 != 0 {
-		t.Errorf("mode is %v", st.Mode())
+		t.Errorf("mode is %v, want no access for group or others", st.Mode())
 	}
 	first := testutil.ReadFile(t, path)
 	if _, err := a.issue("w 1"); err != nil {

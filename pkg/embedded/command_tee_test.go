@@ -73,7 +73,7 @@ func TestTee(t *testing.T) {
 					t.Errorf("%d rows and %d warnings logged, want %d and 1", n, warnings, rows)
 				}
 				if n := strings.Count(string(shown)+console.String(), "slow query"); n != 1 {
-					t.Errorf("the warning is shown %d times", n)
+					t.Errorf("the warning is shown %d times, want 1", n)
 				}
 			})
 		}

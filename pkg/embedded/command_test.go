@@ -37,10 +37,11 @@ func TestCommandLogsOutputAndExit(t *testing.T) {
 	death := all[len(all)-1]
 	if death.ExitStatus == nil || *death.ExitStatus != 7 || death.DeadRun != out.Run || death.PID != cmd.Process.Pid ||
 		count(all, func(e entry) bool { return e.Worker == "w1" && e.Trial == 17 }) != 3 {
-		t.Errorf("%+v", all)
+		t.Errorf("want exit status 7 for run %v of process %v, and 3 records of w1 with trial 17; got %+v",
+			out.Run, cmd.Process.Pid, all)
 	}
 	if exit, ok := errors.AsType[*exec.ExitError](cmd.Wait()); !ok || exit.ExitCode() != 7 {
-		t.Errorf("Wait: %v", cmd.Wait())
+		t.Errorf("Wait: got %v, want exit status 7", cmd.Wait())
 	}
 }
 
@@ -59,14 +60,14 @@ func TestCommandLogsCrashesOfCProgram(t *testing.T) {
 	for _, cmd := range []*Cmd{m.Command(t.Context(), "SIGABRT", program), m.Command(t.Context(), "SIGSEGV", program, "x")} {
 		cmd.Dir = t.TempDir() // for core files
 		if cmd.Run() == nil {
-			t.Error("it did not fail")
+			t.Error("Run succeeded, want an error")
 		}
 	}
 	testutil.Must(t, m.Close(testutil.Context(t)))
 	all := readLog(t, dir)
 	if count(all, func(e entry) bool { return e.Level == "fatal" && e.Signal == e.Worker }) != 2 ||
 		count(all, func(e entry) bool { return strings.Contains(e.Msg, "n == 2") }) != 1 {
-		t.Errorf("%+v", all)
+		t.Errorf(`want 2 fatal records with the signal that names their worker, and 1 with "n == 2"; got %+v`, all)
 	}
 }
 
@@ -75,7 +76,7 @@ func TestCommandStdoutCaptureAndUsageErrors(t *testing.T) {
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
 	if out, err := m.Command(t.Context(), "w1", "sh", "-c", "echo result; echo remark >&2").Output(); err != nil || string(out) != "result\n" {
-		t.Errorf("Output: %q, %v", out, err)
+		t.Errorf("Output: got %q, %v; want %q and no error", out, err, "result\n")
 	}
 
 	ctx, cancel := context.WithCancel(t.Context())
@@ -89,7 +90,8 @@ func TestCommandStdoutCaptureAndUsageErrors(t *testing.T) {
 	cancel()
 	<-cmd.done
 	if rest, err := io.ReadAll(out); string(rest) != "cleaned up\n" || !errors.Is(cmd.Wait(), context.Canceled) {
-		t.Errorf("after the context has ended: %q, %v, %v", rest, err, cmd.Wait())
+		t.Errorf("after the context has ended: got %q, %v, %v; want %q, and context.Canceled from Wait",
+			rest, err, cmd.Wait(), "cleaned up\n")
 	}
 
 	for what, err := range map[string]error{
@@ -100,12 +102,12 @@ func TestCommandStdoutCaptureAndUsageErrors(t *testing.T) {
 		"cancelled":     m.Command(ctx, "w1", "true").Run(),
 	} {
 		if err == nil {
-			t.Errorf("%s: no error", what)
+			t.Errorf("%s: got no error, want one", what)
 		}
 	}
 	testutil.Must(t, m.Close(testutil.Context(t)))
 	if err := m.Command(t.Context(), "w1", "true").Run(); !errors.Is(err, ErrClosed) {
-		t.Errorf("after Close: %v", err)
+		t.Errorf("after Close: got %v, want ErrClosed", err)
 	}
 	if all := readLog(t, dir); count(all, func(e entry) bool { return e.Worker == "w1" }) != 2 ||
 		count(all, func(e entry) bool { return e.Msg == "worker stopped" && e.Level == "info" }) != 1 ||
@@ -113,7 +115,9 @@ func TestCommandStdoutCaptureAndUsageErrors(t *testing.T) {
 		count(all, func(e entry) bool {
 			return e.Worker == "w2" && e.Level == "error" && strings.Contains(e.Error, "no-such-program")
 		}) != 1 {
-		t.Errorf("%+v", all)
+		t.Errorf(`want 2 records of w1, 1 "worker stopped" at info, 1 "remark", `+
+			"and 1 error of w2 about no-such-program; got %+v",
+			all)
 	}
 }
 
@@ -135,7 +139,7 @@ func TestCommandOutlivesItsMaster(t *testing.T) {
 		return count(all, func(e entry) bool { return e.Msg == fmt.Sprint(lines) }) > 0 && len(m.listBuffers("")) == 0
 	})
 	if n := count(all, func(e entry) bool { return e.Worker == "w1" }); n != lines {
-		t.Errorf("%d records of %d lines", n, lines)
+		t.Errorf("got %d records, want %d, one for each line", n, lines)
 	}
 }
 
@@ -151,7 +155,7 @@ func TestCommandGetsNoSecondSignalAfterCtrlC(t *testing.T) {
 	testutil.Must(t, <-cancelled)
 	_ = input.Close()
 	if _ = cmd.Wait(); !cmd.ProcessState.Success() {
-		t.Error(cmd.ProcessState)
+		t.Errorf("got %v, want exit status 0", cmd.ProcessState)
 	}
 }
 
@@ -166,7 +170,8 @@ func TestMasterErrorReachesConsoleAtOnce(t *testing.T) {
 		for i := range errorFlushBurst {
 			pub.Logger("").Error("no input")
 			if len(console) <= i {
-				t.Fatalf("%s: error %d is not on the console", delivery, i)
+				t.Fatalf("%s: after error %d the console has %v messages, want at least %v",
+					delivery, i, len(console), i+1)
 			}
 		}
 	}
@@ -189,11 +194,11 @@ func TestCommandLogsAPanicOnce(t *testing.T) {
 	cmd := m.Command(t.Context(), "w1", os.Args[0], "-test.run=^"+t.Name()+"$")
 	cmd.Env = append(cmd.Env, "PANICS=1")
 	if cmd.Run() == nil {
-		t.Error("it did not fail")
+		t.Error("Run succeeded, want an error")
 	}
 	testutil.Must(t, m.Close(testutil.Context(t)))
 	if all := readLog(t, dir); count(all, func(e entry) bool { return e.Msg == "panic: the reason" }) != 1 {
-		t.Errorf("%+v", all)
+		t.Errorf(`want 1 record "panic: the reason", got %+v`, all)
 	}
 }
 
@@ -215,7 +220,7 @@ func TestCommandKeepsTheLastLineOfAFailure(t *testing.T) {
 	all := readLog(t, cfg.Dir)
 	if count(all, func(e entry) bool { return strings.HasSuffix(e.Msg, "the reason") }) != 3 ||
 		count(all, func(e entry) bool { return strings.HasSuffix(e.Msg, "filtered") }) != 0 {
-		t.Errorf("%+v", all)
+		t.Errorf(`want 3 records that end in "the reason" and none in "filtered", got %+v`, all)
 	}
 }
 
@@ -250,7 +255,8 @@ func TestStoppedWorkerRecordHasCancelCause(t *testing.T) {
 		cancel(errors.New("out of time"))
 		hangs := time.AfterFunc(testutil.Timeout, func() { closeAll(hold) })
 		if err := cmd.Wait(); err == nil || !hangs.Stop() {
-			t.Errorf("%s: Wait returned %v, or waited for the process that was left behind", name, err)
+			t.Errorf("%s: Wait returned %v, want an error without waiting for the process that was left behind",
+				name, err)
 		}
 	}
 	testutil.Must(t, m.Close(testutil.Context(t)))
@@ -330,11 +336,11 @@ func TestLateCancelDoesNotMaskWorkerFailure(t *testing.T) {
 	cancel()
 	closeAll(hold)
 	if cmd.Wait() == nil {
-		t.Error("it did not fail")
+		t.Error("Wait succeeded, want an error")
 	}
 	testutil.Must(t, m.Close(testutil.Context(t)))
 	if all := readLog(t, dir); count(all, func(e entry) bool { return e.Msg == "worker failed" && e.Error == "" }) != 1 {
-		t.Errorf("%+v", all)
+		t.Errorf(`want 1 record "worker failed" without an error field, got %+v`, all)
 	}
 }
 
@@ -354,7 +360,7 @@ func TestErrorFlushIsRateLimitedPerCallSite(t *testing.T) {
 		}
 	}
 	if waits != errorFlushBurst+2 {
-		t.Errorf("%d of 3000 errors wait", waits)
+		t.Errorf("%d of 3000 errors wait, want %v", waits, errorFlushBurst+2)
 	}
 
 	console := make(messages, 1000)
@@ -371,7 +377,7 @@ func TestErrorFlushIsRateLimitedPerCallSite(t *testing.T) {
 		shown += <-console
 	}
 	if strings.Count(shown, "bad row") != 500 || !strings.Contains(shown, "giving up") {
-		t.Errorf("the console has %d lines", strings.Count(shown, "\n"))
+		t.Errorf(`the console has %d lines, want 500 with "bad row", and "giving up"`, strings.Count(shown, "\n"))
 	}
 }
 
@@ -436,6 +442,7 @@ func TestPrintedCopiesAreNotLoggedTwice(t *testing.T) {
 		}
 	}
 	if sums["recipe"] != 111 || warnings["recipe"] != 0 || sums["careless"] != 112 || warnings["careless"] != 1 {
-		t.Errorf("sums %v, warnings %v", sums, warnings)
+		t.Errorf("sums %v, warnings %v; want 111 with no warning for recipe, and 112 with 1 warning for careless",
+			sums, warnings)
 	}
 }

@@ -18,7 +18,7 @@ func TestEachKindOfWorkerExitIsLogged(t *testing.T) {
 		t.Helper()
 		w := startRole(t, role, append(m.WorkerEnv(name), "LOGBRAID_FIELDS=trial=17")...)
 		if l := w.Line(); l != "logged" {
-			t.Fatal(l)
+			t.Fatalf(`the worker printed %q, want "logged"`, l)
 		}
 		end(w)
 		st = w.Wait()
@@ -42,7 +42,9 @@ func TestEachKindOfWorkerExitIsLogged(t *testing.T) {
 		e, _ := find(all, func(e entry) bool { return e.Worker == "killed" && e.DeadRun != "" })
 		dead, _ := find(all, func(e entry) bool { return e.Worker == "killed" && e.Logger == "work" })
 		if e.Level != "fatal" || e.Signal != "SIGKILL" || e.PID != pid || e.LastSeq != 10 || e.DeadRun != dead.Run || e.ExitStatus != nil || e.Trial != 17 {
-			t.Errorf("%+v", e)
+			t.Errorf("got %+v, want a fatal record of SIGKILL for process %v, run %v, with last seq 10, "+
+				"trial 17 and no exit status",
+				e, pid, dead.Run)
 		}
 	})
 	t.Run("panic", func(t *testing.T) {
@@ -51,7 +53,9 @@ func TestEachKindOfWorkerExitIsLogged(t *testing.T) {
 		crash, ok := find(all, func(e entry) bool { return e.Worker == "panics" && e.Stack != "" })
 		if !ok || crash.Level != "fatal" || crash.Run != dead.Run || crash.Seq != 11 || crash.Trial != 17 ||
 			!strings.Contains(crash.Msg, "the worker's own panic") || !strings.Contains(crash.Stack, "roleWorker") {
-			t.Errorf("crash: %+v", crash)
+			t.Errorf("crash: got %+v, want fatal record 11 of run %v with trial 17, "+
+				"the worker's own panic and a stack through roleWorker",
+				crash, dead.Run)
 		}
 		// Either the crash's record or the death's has the status.
 		if _, ok := find(all, func(e entry) bool {
@@ -67,19 +71,19 @@ func TestEachKindOfWorkerExitIsLogged(t *testing.T) {
 		_, all, _ := one("leaves", "leave", func(w *testutil.Child) { _ = w.Stdin.Close() })
 		e, _ := find(all, func(e entry) bool { return e.Worker == "leaves" && e.DeadRun != "" })
 		if e.Level != "warn" || e.ExitStatus == nil || *e.ExitStatus != 0 || e.LastSeq != 10 {
-			t.Errorf("%+v", e)
+			t.Errorf("got %+v, want a warning with exit status 0 and last seq 10", e)
 		}
 	})
 	t.Run("closed", func(t *testing.T) {
 		_, _, st := one("closes", "close", func(w *testutil.Child) { _ = w.Stdin.Close() })
 		if !st.Success() {
-			t.Error(st)
+			t.Errorf("got %v, want exit status 0", st)
 		}
 	})
 	testutil.Must(t, m.Close(testutil.Context(t)))
 	all := readLog(t, dir)
 	if e, ok := find(all, func(e entry) bool { return e.Worker == "closes" && e.Logger == "logbraid" }); ok {
-		t.Errorf("a worker that ended well is told of: %+v", e)
+		t.Errorf("got %+v, want no logbraid record for a worker that ended well", e)
 	}
 	deaths := map[string]int{}
 	for _, e := range all {
@@ -89,7 +93,7 @@ func TestEachKindOfWorkerExitIsLogged(t *testing.T) {
 	}
 	for name, n := range deaths {
 		if n != 1 {
-			t.Errorf("%s died %d times", name, n)
+			t.Errorf("%s died %d times, want 1", name, n)
 		}
 	}
 }
@@ -129,10 +133,11 @@ func TestDeathsOfSameNamedWorkersAreNotMixed(t *testing.T) {
 		}
 		deaths++
 		if pid := runs[e.DeadRun]; e.PID != pid || (e.Signal == "SIGKILL") != killed[pid] || (e.ExitStatus != nil) == killed[pid] {
-			t.Errorf("process %d, killed %v: %+v", pid, killed[pid], e)
+			t.Errorf("process %d, killed %v: %+v; want that PID, with SIGKILL if killed and an exit status otherwise",
+				pid, killed[pid], e)
 		}
 	}
 	if deaths != len(all) {
-		t.Errorf("%d records of %d deaths", deaths, len(all))
+		t.Errorf("got %d death records, want %d", deaths, len(all))
 	}
 }

@@ -33,7 +33,8 @@ func TestConfigFromEnv(t *testing.T) {
 
 	got, err = configFromEnv([]string{"LOGBRAID_DIR=" + dir, "LOGBRAID_LEVELS="})
 	if err != nil || got.Levels != "" || got.Buffer != 0 || got.App != "" || got.Port != 0 || len(got.Handlers) != 0 {
-		t.Errorf("without settings: %+v, %v", got, err)
+		t.Errorf("without settings: got %+v, %v; want no error, and no levels, buffer, app, port or handlers",
+			got, err)
 	}
 
 	_, err = configFromEnv([]string{
@@ -56,7 +57,7 @@ func TestConfigFromEnv(t *testing.T) {
 		}
 	}
 	if !strings.Contains(err.Error(), "did you mean LOGBRAID_HANDLERS?") {
-		t.Errorf("no hint at the misspelt one: %v", err)
+		t.Errorf(`got %v, want "did you mean LOGBRAID_HANDLERS?"`, err)
 	}
 }
 
@@ -82,7 +83,7 @@ func TestFromEnv(t *testing.T) {
 	cancel()
 	testutil.Must(t, host.Close(cancelled))
 	if n := count(readLog(t, dir), func(e entry) bool { return e.Worker == "master" && e.Trial == 17 }); n != 5001 {
-		t.Errorf("%d of 5001 records", n)
+		t.Errorf("got %d records, want 5001", n)
 	}
 	next, err := FromEnv(t.Context())
 	testutil.Must(t, err)
@@ -106,7 +107,7 @@ func TestStartReportsIgnoredVariablesAndHidesSecrets(t *testing.T) {
 	for _, env := range [][]string{m.WorkerEnv("w1"), m.ReaderEnv(), m.Command(t.Context(), "w1", "true").Env} {
 		for name, value := range environment(append(os.Environ(), env...)) {
 			if strings.Contains(value, "s3cret") {
-				t.Errorf("%s is passed on", name)
+				t.Errorf("%s is passed on, want no variable with the secret", name)
 			}
 		}
 	}
@@ -130,6 +131,7 @@ func TestMastersOwnRecordsAreRedacted(t *testing.T) {
 	slog.New(pub.SlogHandler()).InfoContext(t.Context(), "s3cret")
 	testutil.Must(t, m.Close(testutil.Context(t)))
 	if all := readLog(t, cfg.Dir); count(all, func(e entry) bool { return e.Msg == "***" && e.Trial == 17 }) != 1 || diagnostics.Len() > 0 {
-		t.Errorf("%+v\n%s", all, &diagnostics)
+		t.Errorf("want 1 record \"***\" with trial 17 and no diagnostics, got %+v and diagnostics:\n%s",
+			all, &diagnostics)
 	}
 }

@@ -59,7 +59,7 @@ func TestDeathsAreLoggedOnceDespiteMasterKills(t *testing.T) {
 	}
 	for pid, missing := range deaths {
 		if missing != 0 {
-			t.Errorf("the death of process %d is logged %d times", pid, 1-missing)
+			t.Errorf("the death of process %d is logged %d times, want 1", pid, 1-missing)
 		}
 	}
 }
@@ -81,16 +81,17 @@ func TestDeathIsLoggedOnceAcrossRestart(t *testing.T) {
 	_, err := Start(t.Context(), testConfig(dir))
 	testutil.Must(t, m.Close(testutil.Context(t)))
 	if running, ok := errors.AsType[*RunningError](err); !ok || running.PID != os.Getpid() || m.Stats().Orphans.Records != 10 {
-		t.Errorf("the first release's names: %v, %+v", err, m.Stats().Orphans)
+		t.Errorf("the first release's names: got %v, %+v; want a RunningError with PID %v, and 10 orphaned records",
+			err, m.Stats().Orphans, os.Getpid())
 	}
 	testutil.Must(t, os.CopyFS(layout.StatePath(dir), os.DirFS(saved)))
 	testutil.Must(t, start(t, testConfig(dir)).Close(testutil.Context(t)))
 	all := readLog(t, dir)
 	if count(all, func(e entry) bool { return e.Worker == "w1" }) != 11 || count(all, func(e entry) bool { return e.Signal == "SIGKILL" && e.LastSeq == 10 }) != 1 {
-		t.Errorf("%+v", all)
+		t.Errorf("want 11 records of w1, and 1 record of SIGKILL with last seq 10; got %+v", all)
 	}
 	if left, _ := os.ReadDir(m.stateDir.deathsDir()); len(left) > 0 {
-		t.Errorf("left behind: %v", left)
+		t.Errorf("got leftover files %v, want none", left)
 	}
 }
 
@@ -107,13 +108,13 @@ func TestSharedBufferDirKeepsLogsApart(t *testing.T) {
 	w.Kill()
 	w.Wait()
 	if files, _ := filepath.Glob(filepath.Join(disk, "*", "w1-*.ring")); len(files) != 1 {
-		t.Fatalf("buffers on the disk: %v", files)
+		t.Fatalf("buffers on the disk: got %v, want 1", files)
 	}
 	ours.BufferDir = ""
 	for i, cfg := range []Config{other, ours} {
 		testutil.Must(t, start(t, cfg).Close(testutil.Context(t)))
 		if n := count(readLog(t, cfg.Dir), func(e entry) bool { return e.Logger == "work" }); n != 10*i {
-			t.Errorf("log %d has %d records", i, n)
+			t.Errorf("log %d has %d records, want %v", i, n, 10*i)
 		}
 	}
 }
@@ -133,7 +134,7 @@ func TestDirectoryDeletedUnderMaster(t *testing.T) {
 		testutil.Must(t, pub.Close(testutil.Context(t)))
 	}
 	if n := bytes.Count(readFile(t, filepath.Join(dir, "app.jsonl")), []byte(`"msg":"after"`)); n != 2 {
-		t.Errorf("%d of 2 records", n)
+		t.Errorf(`got %d records "after", want 2`, n)
 	}
 }
 
@@ -160,6 +161,6 @@ func TestLateStandbyExitReportLogsOneDeath(t *testing.T) {
 	exited("")
 	log := eventually(t, cfg.Dir, func(log []entry) bool { return len(deaths(log, "supervised")) > 0 })
 	if got := deaths(log, "supervised"); len(got) != 1 || got[0].Msg == "worker died" {
-		t.Errorf("deaths: %+v", got)
+		t.Errorf(`deaths: got %+v, want one, with a message other than "worker died"`, got)
 	}
 }

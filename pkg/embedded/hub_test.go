@@ -18,14 +18,14 @@ func TestHubErrorIsReportedWithoutPassword(t *testing.T) {
 	m, ctx := start(t, cfg), testutil.Context(t)
 	for reason := ""; !strings.Contains(reason, "refused"); reason = m.leader().server.hubProblem() {
 		if strings.Contains(reason, "secret") || ctx.Err() != nil {
-			t.Fatal(reason)
+			t.Fatalf(`got reason %q (context error: %v), want "refused" without the password`, reason, ctx.Err())
 		}
 		time.Sleep(time.Millisecond)
 	}
 	for _, wrong := range []string{"nats://m:secret@hub:4222", "nats-leaf://m:secret@", "nats-leaf://m:secret%@hub", "m:secret@hub"} {
 		cfg.Hub = wrong
 		if _, err := Start(context.Background(), cfg); err == nil || !strings.Contains(err.Error(), "LOGBRAID_HUB") || strings.Contains(err.Error(), "secret") {
-			t.Errorf("%s: %v", wrong, err)
+			t.Errorf("%s: got %v, want an error that names LOGBRAID_HUB without the secret", wrong, err)
 		}
 	}
 }

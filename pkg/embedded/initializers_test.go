@@ -21,9 +21,9 @@ func TestCommandRunsNoInitializerAgain(t *testing.T) {
 	// This program as a worker does run it.
 	testutil.Must(t, m.Command(t.Context(), "w1", os.Args[0], "-test.run=^$").Run())
 	if got := string(readFile(t, runs)); got != os.Args[0]+"\n" {
-		t.Errorf("the initializer ran in %q", got)
+		t.Errorf("the initializer ran in %q, want only %q", got, os.Args[0])
 	}
 	if len(warnings) > 0 {
-		t.Error(<-warnings)
+		t.Errorf("got warning %v, want none", <-warnings)
 	}
 }

@@ -33,7 +33,7 @@ func TestJobExistsWhenStartReturns(t *testing.T) {
 		m := start(t, cfg)
 		masters = append(masters, m)
 		if j := jobsIn(t, cfg.Dir)[m.Job()]; j.Status != logreader.Running || !strings.Contains(j.Command, os.Args[0]) {
-			t.Errorf("job %d: %+v", len(masters), j)
+			t.Errorf("job %d: %+v, want a running job with %v in its command", len(masters), j, os.Args[0])
 		}
 	}
 	testutil.Must(t, masters[1].Close(testutil.Context(t)))
@@ -46,10 +46,11 @@ func TestJobExistsWhenStartReturns(t *testing.T) {
 	jobs := jobsIn(t, cfg.Dir)
 	for i, want := range []logreader.Status{logreader.Ended, logreader.Ended, logreader.Failed} {
 		if j := jobs[masters[i].Job()]; j.Status != want || masters[i].Stats().Collector.Written > 1 {
-			t.Errorf("job %d: %+v, %+v", i+1, j, masters[i].Stats().Collector.Totals)
+			t.Errorf("job %d: %+v, %+v; want status %v and at most 1 written",
+				i+1, j, masters[i].Stats().Collector.Totals, want)
 		}
 	}
 	if text := string(readFile(t, cfg.Dir+"/app.jsonl")); len(jobs) != 3 || strings.Count(text, "logbraid job ended") != 3 {
-		t.Errorf("%d jobs in\n%s", len(jobs), text)
+		t.Errorf("got %d jobs, want 3, and 3 end records in:\n%s", len(jobs), text)
 	}
 }

@@ -50,7 +50,7 @@ func (m messages) await(t *testing.T, text string) {
 				return
 			}
 		case <-ctx.Done():
-			t.Fatalf("no message has %q", text)
+			t.Fatalf("timed out, want a message with %q", text)
 		}
 	}
 }
@@ -113,18 +113,18 @@ func TestJoinTokenOnlyPublishesForItsApp(t *testing.T) {
 		diagnostics.await(t, `publish to \"`+subject)
 	}
 	if _, err := nats.Connect(m.URL(), nats.Token(token.Credential())); !errors.Is(err, nats.ErrAuthorization) {
-		t.Errorf("without TLS: %v", err)
+		t.Errorf("without TLS: got %v, want nats.ErrAuthorization", err)
 	}
 	if m.leader().auth.isLocal(&net.TCPAddr{IP: net.IPv4(192, 0, 2, 1)}) {
 		t.Error("the tokens of local workers and readers are accepted from other machines")
 	}
 	if _, err := publisher.ConfigFromEnv([]string{"LOGBRAID_JOIN=" + token.Encode(), "LOGBRAID_APP=other", "LOGBRAID_BUFFER_DIR=" + t.TempDir()}); err == nil ||
 		!strings.Contains(err.Error(), `for the app "etl"`) {
-		t.Errorf("another app: %v", err)
+		t.Errorf("another app: got %v, want an error with %q", err, `for the app "etl"`)
 	}
 	token.App = "other"
 	if _, err := m.leader().auth.keys.Authenticate(token.Credential(), "logs"); !errors.Is(err, join.ErrRefused) {
-		t.Errorf("a token with its app changed: %v", err)
+		t.Errorf("a token with its app changed: got %v, want join.ErrRefused", err)
 	}
 }
 
@@ -135,7 +135,7 @@ func TestDamagedJoinTokens(t *testing.T) {
 	_, token := startListening(t, cfg)
 	text, buffers := token.Encode(), "LOGBRAID_BUFFER_DIR="+t.TempDir()
 	if got, err := publisher.ConfigFromEnv([]string{"LOGBRAID_JOIN='" + text + "'\r\n", buffers}); err != nil || got.App != cfg.App || got.Prefix != cfg.Prefix {
-		t.Errorf("app %q, prefix %q, %v", got.App, got.Prefix, err)
+		t.Errorf("app %q, prefix %q, %v; want %q, %q and no error", got.App, got.Prefix, err, cfg.App, cfg.Prefix)
 	}
 	wrong := []string{"LOGBRAID_JOIN_FILE=" + text, "LOGBRAID_JOIN_FILE=" + os.DevNull}
 	for i := 1; i < len(text); i++ {
@@ -143,7 +143,7 @@ func TestDamagedJoinTokens(t *testing.T) {
 	}
 	for _, variable := range wrong {
 		if _, err := publisher.ConfigFromEnv([]string{variable, buffers}); err == nil || strings.Contains(err.Error(), token.Secret[:12]) {
-			t.Fatalf("%s: %v", variable, err)
+			t.Fatalf("%s: got %v, want an error without the secret", variable, err)
 		}
 	}
 }
@@ -156,7 +156,8 @@ func TestListenWithoutHostBindsLoopback(t *testing.T) {
 	for _, cfg.Listen = range []string{"0", ":0"} {
 		m := start(t, cfg)
 		if _, err := m.JoinToken(); !errors.Is(err, join.ErrNotListening) || !m.leader().auth.listenAddr.Load().IP.IsLoopback() {
-			t.Errorf("%q listens on %s: %v", cfg.Listen, m.leader().auth.listenAddr.Load(), err)
+			t.Errorf("%q listens on %s: %v, want a loopback address and join.ErrNotListening",
+				cfg.Listen, m.leader().auth.listenAddr.Load(), err)
 		}
 		testutil.Must(t, m.Close(testutil.Context(t)))
 	}
@@ -172,6 +173,6 @@ func TestMissingTokenErrorSuggestsJoinToken(t *testing.T) {
 		env[i] = strings.Replace(env[i], dir, filepath.Join(dir, "elsewhere"), 1)
 	}
 	if _, err := publisher.ConfigFromEnv(env); err == nil || !strings.Contains(err.Error(), "join-token") {
-		t.Error(err)
+		t.Errorf("got %v, want an error that names join-token", err)
 	}
 }

@@ -88,7 +88,7 @@ func TestCommandsSurviveKilledMasters(t *testing.T) {
 	}
 	for name, n := range want {
 		if linked, printed := next[[2]string{"linked", name}], next[[2]string{"printed", name}]; linked != n || printed != n {
-			t.Errorf("%s: of %d records %d linked and %d printed ones are in the log", name, n, linked, printed)
+			t.Errorf("%s: want %d records of each kind, got %d linked and %d printed", name, n, linked, printed)
 		}
 	}
 	t.Logf("%d kills, %d records", rounds, total)

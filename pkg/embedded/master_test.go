@@ -46,7 +46,7 @@ func TestRecordsOfManyWorkers(t *testing.T) {
 	own, err := m.Publisher("master")
 	testutil.Must(t, err)
 	if again, err := m.Publisher("master"); err != nil || again != own {
-		t.Errorf("the same name gave another publisher (%v)", err)
+		t.Errorf("the same name gave publisher %p (error %v), want %p again", again, err, own)
 	}
 	own.Logger("main").Info("started")
 	wg.Wait()
@@ -58,7 +58,7 @@ func TestRecordsOfManyWorkers(t *testing.T) {
 				t.Fatalf("%s: record %d, want %d", e.Worker, *e.I, count[e.Worker])
 			}
 			if e.App != "etl" {
-				t.Fatalf("app is %q", e.App)
+				t.Fatalf("app is %q, want etl", e.App)
 			}
 		}
 		count[e.Worker]++
@@ -72,10 +72,10 @@ func TestRecordsOfManyWorkers(t *testing.T) {
 		t.Errorf("master: %d records, want 1", count["master"])
 	}
 	if left := m.listBuffers(""); len(left) > 0 {
-		t.Errorf("buffers left behind: %v", left)
+		t.Errorf("got leftover buffers %v, want none", left)
 	}
 	if _, err := m.Publisher("late"); !errors.Is(err, ErrClosed) {
-		t.Errorf("a publisher after Close: %v", err)
+		t.Errorf("a publisher after Close: got %v, want ErrClosed", err)
 	}
 	if err := m.Close(context.Background()); err != nil {
 		t.Errorf("second Close: %v", err)
@@ -95,17 +95,17 @@ func TestRestartKeepsPortTokensAndFiles(t *testing.T) {
 			p.Logger("x").Info("before")
 			testutil.Must(t, p.Flush(testutil.Context(t)))
 			if _, err := Start(t.Context(), cfg); !errors.Is(err, ErrRunning) {
-				t.Errorf("a second master: %v", err)
+				t.Errorf("a second master: got %v, want ErrRunning", err)
 			}
 			testutil.Must(t, first.Close(testutil.Context(t)))
 			if got := messagesOf(t, cfg.Dir, "w1"); !slices.Equal(got, []string{"before"}) {
-				t.Errorf("when the master is closed the log has %v", got)
+				t.Errorf("when the master is closed the log has %v, want [before]", got)
 			}
 			p.Logger("x").Info("meanwhile")
 
 			second := start(t, cfg)
 			if got := second.WorkerEnv("w1"); second.URL() != url || !slices.Equal(got, env) {
-				t.Errorf("%s became %s, the environment\n%v\n%v", url, second.URL(), env, got)
+				t.Errorf("want URL %s, got %s\nwant environment %v\ngot %v", url, second.URL(), env, got)
 			}
 			p.Logger("x").Info("after")
 			testutil.Must(t, p.Close(testutil.Context(t)))
@@ -114,14 +114,14 @@ func TestRestartKeepsPortTokensAndFiles(t *testing.T) {
 			}
 			testutil.Must(t, second.Close(testutil.Context(t)))
 			if got := messagesOf(t, cfg.Dir, "w1"); !slices.Equal(got, []string{"before", "meanwhile", "after"}) {
-				t.Errorf("got %v", got)
+				t.Errorf("got %v, want [before meanwhile after]", got)
 			}
 			if slices.ContainsFunc(readLog(t, cfg.Dir), func(e entry) bool { return strings.Contains(e.Msg, "not as the log left it") }) {
 				t.Error("its own store is complained of")
 			}
 			for path, mode := range map[string]os.FileMode{cfg.Dir: 0o750, (stateDir{logDir: cfg.Dir}).streamStoreDir(): 0o700} {
 				if st, err := os.Stat(path); err == nil && needs.Modes() && st.Mode().Perm() != mode || err != nil && delivery == collector.DeliveryStream {
-					t.Errorf("%s: %v, %v", path, st, err)
+					t.Errorf("%s: got %v, %v; want mode %v", path, st, err, mode)
 				}
 			}
 		})
@@ -148,7 +148,7 @@ func TestWorkerOutlivesItsMaster(t *testing.T) {
 	}
 	// The worker closed its publisher, so no death is logged.
 	if e, ok := find(all, func(e entry) bool { return e.DeadRun != "" }); ok {
-		t.Errorf("a death was told: %+v", e)
+		t.Errorf("got %+v, want no death record", e)
 	}
 }
 
@@ -177,16 +177,16 @@ func TestCloseReportsUndeliveredRecords(t *testing.T) {
 		t.Fatalf("got %v, want an UndeliveredError", err)
 	}
 	if undelivered.Records != 7 || undelivered.Runs[id] != 7 || len(undelivered.Runs) != 1 {
-		t.Errorf("got %+v", undelivered)
+		t.Errorf("got %+v, want 7 records, all of %v", undelivered, id)
 	}
 	if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "w9: 7") {
-		t.Errorf("error: %v", err)
+		t.Errorf(`error: got %v, want context.DeadlineExceeded with "w9: 7"`, err)
 	}
 	if again := m.Close(context.Background()); !errors.As(again, &undelivered) {
-		t.Errorf("second Close: %v", again)
+		t.Errorf("second Close: got %v, want a %T", again, undelivered)
 	}
 	if got := len(readLog(t, dir)); got != 2 { // the job's start and end
-		t.Errorf("%d records in the log", got)
+		t.Errorf("got %d records in the log, want 2", got)
 	}
 
 	// Now the worker dies. The next master delivers its buffer.
@@ -198,7 +198,9 @@ func TestCloseReportsUndeliveredRecords(t *testing.T) {
 	})
 	death, _ := find(all, func(e entry) bool { return e.DeadRun == id.Run })
 	if death.Level != "error" || death.Worker != "w9" || death.LastSeq != 7 || death.Recovered != 7 || death.Run == id.Run {
-		t.Errorf("record of the death: %+v", death)
+		t.Errorf("record of the death: got %+v, want an error of w9 with last seq 7 and 7 recovered, "+
+			"in a run other than %v",
+			death, id.Run)
 	}
 	if n := len(slices.DeleteFunc(all, func(e entry) bool { return e.Run != id.Run })); n != 7 {
 		t.Errorf("%d records of the dead run, want 7", n)
@@ -234,7 +236,8 @@ func TestCloseWaitsAsLongAsRecordsArrive(t *testing.T) {
 		<-tick.C
 		select {
 		case err := <-closed:
-			t.Fatalf("closed when %d records were acknowledged: %v", seq, err)
+			t.Fatalf("Close returned after %d acknowledged records (error %v), want it to wait for all %v",
+				seq, err, records)
 		default:
 		}
 		r.Release(seq + 1)
@@ -252,7 +255,7 @@ func TestValidateReportsAllProblems(t *testing.T) {
 		Prefix: "a b", Port: 70000, Buffer: 1, Levels: "loud",
 	})
 	if err == nil {
-		t.Fatal("started")
+		t.Fatal("Start succeeded, want an error")
 	}
 	settings := map[string]bool{}
 	for _, p := range problem.FromError(err) {
@@ -260,11 +263,11 @@ func TestValidateReportsAllProblems(t *testing.T) {
 	}
 	for _, want := range []string{"LOGBRAID_APP", "LOGBRAID_HANDLERS", "LOGBRAID_FSYNC", "LOGBRAID_PREFIX", "LOGBRAID_LISTEN", "LOGBRAID_BUFFER", "LOGBRAID_LEVELS"} {
 		if !settings[want] {
-			t.Errorf("%s is not among the problems: %v", want, err)
+			t.Errorf("want %s among the problems, got %v", want, err)
 		}
 	}
 	if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("something was made all the same: %v", err)
+		t.Errorf("stat of the log directory returned %v, want os.ErrNotExist", err)
 	}
 }
 
@@ -278,11 +281,11 @@ func TestWorkerEnvOverridesNATSVariables(t *testing.T) {
 	}, m.WorkerEnv("w1")...)
 	w := startRole(t, "close", env...)
 	if l := w.Line(); l != "logged" {
-		t.Fatal(l)
+		t.Fatalf(`the worker printed %q, want "logged"`, l)
 	}
 	_ = w.Stdin.Close()
 	if st := w.Wait(); !st.Success() {
-		t.Fatal(st)
+		t.Fatalf("got %v, want exit status 0", st)
 	}
 	if n := len(readLog(t, dir)); n != 11 {
 		t.Errorf("%d records, want the collector's and 10", n)
@@ -299,10 +302,10 @@ func TestMasterStatusIsReachableViaLogDirectory(t *testing.T) {
 		t.Error(err)
 	}
 	if r, err := target.Stats(testutil.Context(t)); err != nil || r.PID != os.Getpid() || r.Dir != dir {
-		t.Errorf("%+v, %v", r, err)
+		t.Errorf("got %+v, %v; want PID %v and directory %v", r, err, os.Getpid(), dir)
 	}
 	testutil.Must(t, m.Close(testutil.Context(t)))
 	if err := target.Health(testutil.Context(t)); !errors.Is(err, status.ErrNotRunning) {
-		t.Errorf("after the end: %v", err)
+		t.Errorf("after the end: got %v, want status.ErrNotRunning", err)
 	}
 }

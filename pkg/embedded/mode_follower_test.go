@@ -37,7 +37,7 @@ func TestKilledRelayCountsAgainstItsJobOnly(t *testing.T) {
 			for i, m := range jobs { // each takes over from the one before
 				testutil.Must(t, m.Close(testutil.Context(t)))
 				if v := m.Stats().Collector.SinceStart; v.Complete() == (i == victim) || i == victim && v.Count(verdict.RelayKilled) != 1 {
-					t.Errorf("job %d: %v", i, v)
+					t.Errorf("job %d: %v, want only job %v incomplete, with 1 killed relay", i, v, victim)
 				}
 			}
 		})
@@ -57,6 +57,8 @@ func TestOlderLeadersStatsAreLimitedToJob(t *testing.T) {
 	}
 	limitToJob(&s, job)
 	if s.Totals != ours || len(s.Runs) != 1 || s.SinceStart.String() != "incomplete: 1 record dropped by workers; 1 gap in the stream" {
-		t.Errorf("%+v in %d runs: %v", s.Totals, len(s.Runs), s.SinceStart)
+		t.Errorf("got %+v in %d runs: %v, want %+v in 1 run, "+
+			"incomplete for 1 record dropped by workers and 1 gap in the stream",
+			s.Totals, len(s.Runs), s.SinceStart, ours)
 	}
 }

@@ -37,6 +37,7 @@ func TestWorkerOfAnotherUserLogsViaStderr(t *testing.T) {
 	if count(all, func(e entry) bool {
 		return e.Worker == "w1" && e.Logger == "work" && e.Level == "info" && e.Msg == "step" && e.I != nil && e.Trial == 17
 	}) != 10 || count(all, func(e entry) bool { return e.Level != "info" }) != 0 {
-		t.Errorf("%+v", all)
+		t.Errorf(`want 10 numbered "step" records of w1's logger work with trial 17, and no level but info; got %+v`,
+			all)
 	}
 }

@@ -23,7 +23,9 @@ func TestStatusPageAuthIsOptionalOnLoopback(t *testing.T) {
 		testutil.Must(t, err)
 		address, token, _ := strings.Cut(m.PageURL(), "?")
 		if kept, err := page.LoadURL(dir, ""); kept != m.PageURL() || tokens[token] || (token != "") != auth {
-			t.Errorf("auth %v: %s; the directory has %s, %v", auth, m.PageURL(), kept, err)
+			t.Errorf("auth %v: %s; the directory has %s, %v; want equal URLs, "+
+				"with a new token if and only if auth is on",
+				auth, m.PageURL(), kept, err)
 		}
 		tokens[token] = true
 		for path, open := range map[string]bool{
@@ -33,12 +35,13 @@ func TestStatusPageAuthIsOptionalOnLoopback(t *testing.T) {
 			testutil.Must(t, err)
 			response.Body.Close()
 			if (response.StatusCode != http.StatusForbidden) != open {
-				t.Errorf("auth %v: /%s: %s", auth, path, response.Status)
+				t.Errorf("auth %v: /%s: %s, want forbidden=%v", auth, path, response.Status, !open)
 			}
 		}
 		testutil.Must(t, m.Close(t.Context()))
 		if warned := strings.Contains(stderr.String(), "every account of this machine"); warned == auth {
-			t.Errorf("auth %v: standard error has %q", auth, &stderr)
+			t.Errorf("auth %v: standard error has %q, want the warning about every account if and only if auth is off",
+				auth, &stderr)
 		}
 	}
 }

@@ -68,7 +68,7 @@ func TestReaderCannotPublish(t *testing.T) {
 		path, err := g.auth.issueEscaped(readerUser)
 		testutil.Must(t, err)
 		if info, err := os.Stat(path); err != nil || needs.Modes() && info.Mode().Perm() != 0o600 {
-			t.Errorf("the token's file: %v, %v", info, err)
+			t.Errorf("the token's file: got %v, %v; want mode 0600", info, err)
 		}
 		token, err := g.auth.readToken(readerUser)
 		testutil.Must(t, err)

@@ -44,7 +44,9 @@ func TestRelayVariablesAloneDoNothing(t *testing.T) {
 		}
 		out, err := cmd.CombinedOutput()
 		if err != nil || !strings.HasPrefix(string(out), "hello\n") || len(readFile(t, runs)) == 0 {
-			t.Errorf("%s: %v, initializer ran in %q, output %q", variable, err, readFile(t, runs), out)
+			t.Errorf("%s: got %v, initializer ran in %q, output %q; want no error, "+
+				`a run of the initializer and the first line "hello"`,
+				variable, err, readFile(t, runs), out)
 		}
 	}
 }
@@ -61,7 +63,8 @@ func TestNoRelay(t *testing.T) {
 		input, err := cmd.StdinPipe()
 		testutil.Must(t, errors.Join(err, cmd.Start()))
 		if inMaster := m.listBuffers("w1")[0].Info.PID == os.Getpid(); inMaster != (noRelay || !builtWithRelay) {
-			t.Errorf("NoRelay %v: the master reads the output: %v", noRelay, inMaster)
+			t.Errorf("NoRelay %v: the master reads the output: %v, want %v",
+				noRelay, inMaster, noRelay || !builtWithRelay)
 		}
 		testutil.Must(t, input.Close())
 		_ = cmd.Wait()
@@ -70,7 +73,8 @@ func TestNoRelay(t *testing.T) {
 		n := count(all, func(e entry) bool { return e.Worker == "w1" && e.Trial == 17 })
 		failed := count(all, func(e entry) bool { return e.Msg == "worker failed" })
 		if v := m.Stats().Collector.Verdict; n != 5001 || failed != 1 || !v.Complete() {
-			t.Errorf("NoRelay %v: %d records, %d failures, %v", noRelay, n, failed, v)
+			t.Errorf("NoRelay %v: %d records, %d failures, %v; want 5001 records, 1 failure and a complete verdict",
+				noRelay, n, failed, v)
 		}
 	}
 }
@@ -82,7 +86,7 @@ func TestBuildTagLeavesOutSkipinit(t *testing.T) {
 		out, err := exec.Command("go", "list", "-deps", "-tags="+tags, ".").Output()
 		testutil.Must(t, err)
 		if linked := strings.Contains(string(out), "/skipinit\n"); linked != want {
-			t.Errorf("tags %q: skipinit is linked: %v", tags, linked)
+			t.Errorf("tags %q: skipinit is linked: %v, want %v", tags, linked, want)
 		}
 	}
 }
@@ -93,11 +97,11 @@ func TestOutputLeavesExitErrorStderrEmpty(t *testing.T) {
 	m := start(t, testConfig(dir))
 	_, err := m.Command(t.Context(), "w1", "sh", "-c", "echo reason >&2; exit 1").Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || len(exit.Stderr) > 0 {
-		t.Errorf("Output: %#v", err)
+		t.Errorf("Output: got %#v, want an ExitError with an empty Stderr", err)
 	}
 	testutil.Must(t, m.Close(testutil.Context(t)))
 	if all := readLog(t, dir); count(all, func(e entry) bool { return e.Msg == "reason" }) != 1 {
-		t.Errorf("%+v", all)
+		t.Errorf(`want 1 record "reason", got %+v`, all)
 	}
 }
 
@@ -116,7 +120,7 @@ func TestOutputLossIsReportedAfterKillWithoutRelay(t *testing.T) {
 	})
 	testutil.Must(t, m.Close(testutil.Context(t)))
 	if v := m.Stats().Collector.Verdict; v.Complete() {
-		t.Error(v)
+		t.Errorf("got %v, want an incomplete verdict", v)
 	}
 }
 

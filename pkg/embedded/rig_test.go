@@ -197,7 +197,7 @@ func eventually(t *testing.T, dir string, want func([]entry) bool) []entry {
 			return all
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("not in the log after %v: %+v", testutil.Timeout, all)
+			t.Fatalf("timed out after %v, want the log to meet the condition; got %+v", testutil.Timeout, all)
 		}
 		<-tick.C
 	}

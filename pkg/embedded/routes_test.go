@@ -47,11 +47,11 @@ func TestDebugRoutesAreNeverServed(t *testing.T) {
 			testutil.Must(t, err)
 			testutil.Must(t, response.Body.Close())
 			if response.StatusCode != http.StatusNotFound {
-				t.Errorf("%s: %s", url, response.Status)
+				t.Errorf("%s: got %s, want 404", url, response.Status)
 			}
 		}
 		if err := (status.Target{Dir: cfg.Dir}).Call(testutil.Context(t), route, nil, new(any)); !status.IsNotFound(err) {
-			t.Errorf("%s on the control socket: %v", route, err)
+			t.Errorf("got %s on the control socket: %v, want not found", route, err)
 		}
 	}
 }

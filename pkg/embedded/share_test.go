@@ -44,10 +44,12 @@ func TestMastersShareALogDirectory(t *testing.T) {
 	brief, quiet := start(Config{})
 	successor, warnings := start(Config{Prefix: "other"})
 	if brief.Collector() != nil || quiet.Len() > 0 || !strings.Contains(warnings.String(), "LOGBRAID_PREFIX") {
-		t.Fatalf("collector %v, warnings %q and %q", brief.Collector(), quiet, warnings)
+		t.Fatalf("collector %v, warnings %q and %q; want no collector, no warnings in the first, "+
+			"and LOGBRAID_PREFIX in the second",
+			brief.Collector(), quiet, warnings)
 	}
 	if _, err := Start(t.Context(), Config{Dir: dir}); !errors.Is(err, ErrRunning) || !strings.Contains(err.Error(), "Config.Share") {
-		t.Fatal(err)
+		t.Fatalf("got %v, want ErrRunning with a hint at Config.Share", err)
 	}
 	log(leader, 1)
 	log(brief, 2)
@@ -90,7 +92,7 @@ func TestStandbysPanicIsLoggedOnce(t *testing.T) {
 			testutil.Must(t, m.Close(testutil.Context(t)))
 			testutil.Must(t, start(t, cfg).Close(testutil.Context(t)))
 			if all := readLog(t, cfg.Dir); count(all, func(e entry) bool { return e.Msg == "panic: index is corrupt" }) != 1 {
-				t.Errorf("%s, closes %q: %+v", open, closes, all)
+				t.Errorf(`got %s, closes %q: %+v; want 1 record "panic: index is corrupt"`, open, closes, all)
 			}
 		}
 	}

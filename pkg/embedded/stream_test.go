@@ -104,11 +104,13 @@ func TestStreamCompressed(t *testing.T) {
 	st, err := js.Stream(testutil.Context(t), "LOGS")
 	testutil.Must(t, err)
 	if state := st.CachedInfo().State; state.Msgs < 4 || state.Bytes > records*size {
-		t.Errorf("the stream takes %d bytes in %d messages for %d records of %d", state.Bytes, state.Msgs, 2*records, size)
+		t.Errorf("the stream takes %d bytes in %d messages for %d records of %d, "+
+			"want at most %v bytes in at least 4 messages",
+			state.Bytes, state.Msgs, 2*records, size, records*size)
 	}
 	testutil.Must(t, m.Close(testutil.Context(t)))
 	if n, own := len(messagesOf(t, cfg.Dir, "w1")), len(messagesOf(t, cfg.Dir, "own")); n != records || own != records {
-		t.Errorf("%d and %d records in the log", n, own)
+		t.Errorf("got %d and %d records in the log, want %v each", n, own, records)
 	}
 }
 
@@ -130,17 +132,17 @@ func TestStreamMetaFilesDamaged(t *testing.T) {
 				p.Logger("load").Info(job)
 				testutil.Must(t, p.Close(testutil.Context(t)))
 				if err := m.Close(testutil.Context(t)); err != nil && job != "damaged" {
-					t.Errorf("job %s: %v", job, err)
+					t.Errorf("job %s: %v, want no error from Close", job, err)
 				}
 				if job == "before" {
 					testutil.Must(t, damage(filepath.Join(m.stateDir.streamStoreDir(), server.JetStreamStoreDir, server.DEFAULT_GLOBAL_ACCOUNT, "streams", "LOGS")))
 				}
 			}
 			if got := messagesOf(t, cfg.Dir, "w1"); !slices.Equal(got, jobs) {
-				t.Errorf("the log holds %q", got)
+				t.Errorf("the log holds %q, want %q", got, jobs)
 			}
 			if gaps := bytes.Count(readFile(t, filepath.Join(cfg.Dir, "app.jsonl")), []byte("the stream is not as the log left it")); gaps != 1 {
-				t.Errorf("%d gaps", gaps)
+				t.Errorf("got %d gaps, want 1", gaps)
 			}
 		})
 	}

@@ -109,7 +109,7 @@ func TestEmitAllocatesNothing(t *testing.T) {
 			p := newDiscardPublisher(t, dir)
 			now := time.Now()
 			if n := testing.AllocsPerRun(2000, func() { emitOne(p, now) }); n != 0 {
-				t.Errorf("%v allocations", n)
+				t.Errorf("got %v allocations, want 0", n)
 			}
 		})
 	}

@@ -88,13 +88,13 @@ func TestChaos(t *testing.T) {
 					t.Fatal(err)
 				}
 				if before, ok := last[rec.Logger]; ok && i <= before {
-					t.Fatalf("logger %s: %d after %d", rec.Logger, i, before)
+					t.Fatalf("logger %s: %d after %d, want a higher number", rec.Logger, i, before)
 				}
 				last[rec.Logger] = i
 			}
 			s := p.Stats()
 			if reportedDrops, _ := r.reportedDrops(t); reportedDrops != s.Dropped {
-				t.Errorf("told of %d, dropped %d", reportedDrops, s.Dropped)
+				t.Errorf("got %d reported drops, want %d", reportedDrops, s.Dropped)
 			}
 			if cfg.BufferDir != "" {
 				checkNoFiles(t, cfg.BufferDir)

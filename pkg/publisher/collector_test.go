@@ -164,7 +164,8 @@ func (c *fakeCollector) handle(m *nats.Msg) {
 			away = 0 // the batch overlaps an earlier one
 		}
 		if away < 0 {
-			c.t.Errorf("batch %+v after last %d, dropped %d: the numbers contradict each other", b, r.last, r.dropped)
+			c.t.Errorf("got batch %+v after last %d, dropped %d; want no more new drops than skipped seqs",
+				b, r.last, r.dropped)
 		}
 		if away > 0 && b.Oldest < b.First {
 			answer(wire.Ack{Kind: wire.AckResend, Run: b.Run, Seq: r.last + 1})
@@ -208,7 +209,7 @@ func (c *fakeCollector) await(what string, ok func() bool) {
 	defer c.mu.Unlock()
 	for !ok() {
 		if !time.Now().Before(end) {
-			c.t.Fatalf("waited in vain: %s", what)
+			c.t.Fatalf("timed out waiting for: %s", what)
 		}
 		c.changed.Wait()
 	}
@@ -232,15 +233,16 @@ func (c *fakeCollector) check(p *publisher.Publisher) *fakeRun {
 	defer c.mu.Unlock()
 	for i := 1; i < len(r.seqs); i++ {
 		if r.seqs[i] <= r.seqs[i-1] {
-			c.t.Fatalf("seq %d after %d", r.seqs[i], r.seqs[i-1])
+			c.t.Fatalf("got seq %d after %d, want a higher one", r.seqs[i], r.seqs[i-1])
 		}
 	}
 	s := p.Stats()
 	if s.Logged != s.Acked+s.Dropped+s.Buffered {
-		c.t.Errorf("the publisher's numbers do not add up: %+v", s)
+		c.t.Errorf("the publisher has %+v, want Logged = Acked + Dropped + Buffered", s)
 	}
 	if !r.ended || r.last != s.Logged || r.dropped != s.Dropped || r.lost != 0 || uint64(len(r.lines)) != r.last-r.dropped {
-		c.t.Errorf("the collector's numbers do not fit: %d lines, last %d, dropped %d, lost %d, ended %v; the publisher says %+v",
+		c.t.Errorf("the collector has %d lines, last %d, dropped %d, lost %d, ended %v; "+
+			"want an ended run without loss that matches the publisher's %+v",
 			len(r.lines), r.last, r.dropped, r.lost, r.ended, s)
 	}
 	return r

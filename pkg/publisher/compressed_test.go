@@ -32,7 +32,7 @@ func TestCompressedBatchesAreResentUnchanged(t *testing.T) {
 		if before, ok := sent[span]; !ok {
 			sent[span] = slices.Clone(payload)
 		} else if again++; !bytes.Equal(before, payload) {
-			t.Errorf("%+v is not what it was", batch)
+			t.Errorf("batch %+v was resent with another payload, want the same bytes", batch)
 		}
 		if batch.End {
 			return commit
@@ -40,7 +40,8 @@ func TestCompressedBatchesAreResentUnchanged(t *testing.T) {
 		if batch.Count >= 30 { // the first and last batch may be too small to compress
 			lines, err := s2.Decode(nil, payload)
 			if batch.Enc != wire.S2 || err != nil || len(payload) > len(lines)/4 {
-				t.Errorf("%+v: %d bytes, %v", batch, len(payload), err)
+				t.Errorf("got %+v: %d bytes, %v; want valid S2 of at most %v bytes",
+					batch, len(payload), err, len(lines)/4)
 			}
 		}
 		if n%5 == 0 {
@@ -50,7 +51,7 @@ func TestCompressedBatchesAreResentUnchanged(t *testing.T) {
 	})
 	mustClose(t, p)
 	if r := c.check(p); len(r.lines) != records {
-		t.Errorf("%d lines of %d", len(r.lines), records)
+		t.Errorf("got %d lines, want %d", len(r.lines), records)
 	}
 	if again == 0 {
 		t.Error("nothing was sent again")
@@ -80,7 +81,9 @@ func TestIncompressibleBatchIsSentPlain(t *testing.T) {
 		enc = append(enc, batch.Enc)
 	}
 	if !slices.Equal(enc, []string{"", "", wire.S2, ""}) {
-		t.Errorf("encodings of a short one, one without a pattern, one with, and the end: %q", enc)
+		t.Errorf("encodings of a short one, one without a pattern, one with, and the end: got %q; "+
+			"want S2 for the third and none for the others",
+			enc)
 	}
 }
 
@@ -104,6 +107,7 @@ func TestRejectedCompressionFallsBackToPlain(t *testing.T) {
 	}
 	mustClose(t, p)
 	if r := c.check(p); len(r.lines) != records || blocks == 0 {
-		t.Errorf("%d lines of %d, after %d blocks: %+v", len(r.lines), records, blocks, c.batches)
+		t.Errorf("got %d lines, want %d; got %d blocks, want at least 1: %+v",
+			len(r.lines), records, blocks, c.batches)
 	}
 }

@@ -40,21 +40,23 @@ func TestConfigReportsAllProblems(t *testing.T) {
 	}
 	for _, name := range strings.Fields(`APP PREFIX LEVELS BUFFER OVERFLOW BLOCK_TIMEOUT BATCH MAX_RECORD CLOSE_TIMEOUT NATS_URL`) {
 		if !got["LOGBRAID_"+name] {
-			t.Errorf("nothing about %s in %v", name, err)
+			t.Errorf("want a problem with LOGBRAID_%s, got %v", name, err)
 		}
 	}
 }
 
 func TestMaxRecordIsAtMostHalfTheBuffer(t *testing.T) {
 	if c := (Config{Buffer: 100 << 10}).withDefaults(); c.MaxRecord != 50<<10 {
-		t.Errorf("max record %d", c.MaxRecord)
+		t.Errorf("max record %d, want 50 KiB", c.MaxRecord)
 	}
 	if err := (Config{Buffer: 100 << 10, MaxRecord: 60 << 10}).Validate(); err == nil {
 		t.Error("a record may be longer than half of the buffer")
 	}
 	if c := (Config{}).withDefaults(); c.Validate() != nil || c.Buffer != defaultBufferSize || c.MaxRecord != defaultMaxRecord ||
 		c.Worker == "" || c.App == "" || c.Overflow != "block" || c.BlockTimeout != defaultTimeout {
-		t.Errorf("defaults %+v", c)
+		t.Errorf("got defaults %+v, want a valid config with an app, a worker, buffer %v, max record %v, "+
+			"overflow block and timeout %v",
+			c, defaultBufferSize, defaultMaxRecord, defaultTimeout)
 	}
 }
 
@@ -67,13 +69,15 @@ func TestConfigFromEnv(t *testing.T) {
 	testutil.Must(t, err)
 	if cfg.App != "etl" || cfg.Worker != "w3" || cfg.Buffer != 128<<10 || cfg.BufferDir != "/var/lib/etl" || cfg.Overflow != "shed" ||
 		cfg.BlockTimeout != 250*time.Millisecond || cfg.Levels != "warn,etl=debug" || cfg.NATS.Inbox != "_INBOX_w3" || !cfg.NATS.Configured() {
-		t.Errorf("%+v", cfg)
+		t.Errorf("got %+v, want app etl, worker w3, a 128 KiB buffer in /var/lib/etl, overflow shed, "+
+			"timeout 250ms, levels warn,etl=debug, and NATS configured with inbox _INBOX_w3",
+			cfg)
 	}
 
 	_, err = ConfigFromEnv([]string{"LOGBRAID_BUFFER=0", "LOGBRAID_BATCH=lots", "LOGBRAID_LEVELS=loud"})
 	for _, want := range []string{"LOGBRAID_BUFFER=", "LOGBRAID_BATCH=", "LOGBRAID_LEVELS="} {
 		if err == nil || strings.Count(err.Error(), want) != 1 {
-			t.Errorf("%s is not told once: %v", want, err)
+			t.Errorf("want %s once in the error, got %v", want, err)
 		}
 	}
 }
@@ -86,7 +90,8 @@ func TestUnknownVariableIsAWarning(t *testing.T) {
 	cfg.Diagnostics = slog.New(slog.NewTextHandler(&diagnostic, nil))
 	cfg.Console = io.Discard
 	if _, err := New(cfg); err != nil || !strings.Contains(diagnostic.String(), "level=WARN") || !strings.Contains(diagnostic.String(), "did you mean LOGBRAID_BUFFER_DIR?") {
-		t.Errorf("%v: %s", err, diagnostic.String())
+		t.Errorf("got error %v and diagnostics %q, want no error and a warning that suggests LOGBRAID_BUFFER_DIR",
+			err, diagnostic.String())
 	}
 }
 
@@ -103,7 +108,7 @@ func TestDefaultsAreAsDocumented(t *testing.T) {
 	want, got := Config{Levels: "info"}.withDefaults(), documented.withDefaults()
 	want.Diagnostics = got.Diagnostics
 	if !reflect.DeepEqual(got, want) {
-		t.Errorf("documented %+v\nactual     %+v", got, want)
+		t.Errorf("got documented %+v\nwant the actual %+v", got, want)
 	}
 }
 
@@ -115,7 +120,7 @@ func TestConsole(t *testing.T) {
 	p.Logger("etl.load").Debug("not shown")
 	lines := strings.Split(strings.TrimSuffix(out.String(), "\n"), "\n")
 	if len(lines) != 1 || !strings.HasSuffix(lines[0], `WARN  etl.load[w3] row \x1b[2J odd rows=3`) {
-		t.Errorf("%q", lines)
+		t.Errorf("got %q, want one line that ends in %q", lines, `WARN etl.load[w3] row \x1b[2J odd rows=3`)
 	}
 	ctx := context.Background()
 	if err := p.Flush(ctx); err != nil {
@@ -126,10 +131,10 @@ func TestConsole(t *testing.T) {
 	}
 	p.Logger("x").Error("late")
 	if s := p.Stats(); s.Logged != 1 || s.Acked != 1 || s.Refused != 1 {
-		t.Errorf("%+v", s)
+		t.Errorf("got %+v, want 1 logged, 1 acked and 1 refused", s)
 	}
 	if err := p.Flush(ctx); !errors.Is(err, ErrClosed) {
-		t.Errorf("flush after close: %v", err)
+		t.Errorf("flush after close: got %v, want ErrClosed", err)
 	}
 	if err := p.Close(ctx); err != nil {
 		t.Errorf("second close: %v", err)
@@ -146,7 +151,7 @@ func TestLongAppAndWorkerNamesFitMaxRecord(t *testing.T) {
 	line.Start(time.Now(), record.Info, "x", strings.Repeat("m", 20<<10))
 	body := line.Finish(p.maxLineLen)
 	if n := len(wire.AppendSeqEnd(wire.AppendTrailer(bytes.Clone(body), p.id), 1<<62)); n > 8<<10 {
-		t.Errorf("%d bytes", n)
+		t.Errorf("got %d bytes, want at most 8 KiB", n)
 	}
 	line.Free()
 }

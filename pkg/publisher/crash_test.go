@@ -17,7 +17,7 @@ func TestDropsAreReportedAfterKill(t *testing.T) {
 	w := start(t, "shed", dir, b.url())
 	var dropped uint64
 	if _, err := fmt.Sscan(w.Line(), &dropped); err != nil || dropped == 0 {
-		t.Fatal(dropped, err)
+		t.Fatalf("got %d dropped records (error %v), want at least 1", dropped, err)
 	}
 	w.Kill()
 	w.Wait()
@@ -26,8 +26,9 @@ func TestDropsAreReportedAfterKill(t *testing.T) {
 	_, r := c.onlyRun()
 	reportedDrops, records := r.reportedDrops(t)
 	if reportedDrops != dropped || r.dropped != dropped || records == 0 || r.last != 5000+uint64(records) || !r.ended || r.lost != 0 || report.Runs[0].Dropped != dropped {
-		t.Errorf("dropped %d, told of %d in %d records; last %d, dropped %d, lost %d, ended %v; %+v",
-			dropped, reportedDrops, records, r.last, r.dropped, r.lost, r.ended, report)
+		t.Errorf("want %d drops reported and counted, in an ended run without loss up to seq %v; "+
+			"got %d reported in %d records, last %d, dropped %d, lost %d, ended %v; %+v",
+			dropped, 5000+records, reportedDrops, records, r.last, r.dropped, r.lost, r.ended, report)
 	}
 }
 
@@ -41,21 +42,23 @@ func TestCrashOutput(t *testing.T) {
 			w := start(t, "panic", dir, b.url(), "GOTRACEBACK="+trace)
 			run := w.Line()
 			if st := w.Wait(); st.ExitCode() != 2 {
-				t.Fatalf("the child ended with %v", st)
+				t.Fatalf("the child ended with %v, want exit status 2", st)
 			}
 			report := drain(t, dir, b)
 			if len(report.Runs) != 1 || report.Runs[0].Crash != msg {
-				t.Fatalf("drain: %+v", report)
+				t.Fatalf("drain: got %+v, want 1 run with the crash %q", report, msg)
 			}
 			id, r := coll.onlyRun()
 			rec := parse(t, r.lines[len(r.lines)-1])
 			if trial, _ := rec.Int("trial"); trial != 17 {
-				t.Errorf("the crash record lacks the constant fields: %s", rec.Line)
+				t.Errorf("got crash record %s, want the constant field trial=17", rec.Line)
 			}
 			if id != run || len(r.lines) != 2 || !r.ended || r.lost != 0 || rec.Level != record.Fatal || rec.Msg != msg ||
 				rec.Worker != "child" || rec.Seq != 2 ||
 				!strings.Contains(rec.Stack, "goroutine ") || !strings.Contains(rec.Stack, has) {
-				t.Errorf("%d lines, the last: %s", len(r.lines), r.lines[len(r.lines)-1])
+				t.Errorf("got %d lines, the last: %s; want run %v ended without loss in 2 lines, "+
+					"the last a fatal %q of child with seq 2 and %q in a goroutine's stack",
+					len(r.lines), r.lines[len(r.lines)-1], run, msg, has)
 			}
 			checkNoFiles(t, dir)
 		})
@@ -89,6 +92,6 @@ func TestCrashRecordIsResentWithSameSeq(t *testing.T) {
 	mu.Unlock()
 	drain(t, dir, b)
 	if _, r := c.onlyRun(); len(r.lines) != 2 || !r.ended || r.last != 2 {
-		t.Errorf("%d lines, last %d, ended %v", len(r.lines), r.last, r.ended)
+		t.Errorf("got %d lines, last %d, ended %v; want 2, 2 and true", len(r.lines), r.last, r.ended)
 	}
 }

@@ -13,14 +13,14 @@ import (
 func TestDeprecatedNames(t *testing.T) {
 	p, c := newCapture(t, Config{Overflow: Shed, Buffer: DefaultBuffer, Levels: "other=trace"})
 	if err := p.SetLevels("etl=debug"); err != nil || p.Enabled("other", record.Debug) || p.SetLevels("loud") == nil {
-		t.Errorf("SetLevels: %v", err)
+		t.Errorf(`SetLevels: got %v, want no error, debug still off for other loggers, and "loud" refused`, err)
 	}
 	log := p.Named("etl").WithCaller(0).Named("load").With([]Field{Int("rows", 7)}...)
 	log.Debug("m", Err(io.EOF), Group("", String("file", "a")))
 	r := c.one(t, p)
 	testutil.CheckFields(t, r, map[string]any{"logger": "etl.load", "rows": "7", "error": "EOF", "file": "a"})
 	if !strings.Contains(fmt.Sprint(r["caller"]), "deprecated_test.go") {
-		t.Error(r)
+		t.Errorf("got %v, want a caller in deprecated_test.go", r)
 	}
 	func() {
 		defer log.Recover("recovered")
@@ -28,7 +28,7 @@ func TestDeprecatedNames(t *testing.T) {
 		log.Panic("boom")
 	}()
 	if got := c.records(t, p); len(got) != 3 || got[1]["level"] != "panic" || got[2]["error"] != "boom" {
-		t.Error(got)
+		t.Errorf("got %v, want 3 records, the second at level panic and the third with error boom", got)
 	}
 	if cfg := (Config{Conn: Connection{URL: "nats://127.0.0.1:1"}}); cfg.withDefaults().NATS.URL != cfg.Conn.URL {
 		t.Error("Conn is ignored")

@@ -52,7 +52,7 @@ func TestDoAddsFieldsToTaskAndRecords(t *testing.T) {
 			return io.EOF
 		}, args...)
 		if err != io.EOF || !strings.Contains(console.String(), "study=") {
-			t.Errorf("%s: returned %v and logged %q", want, err, &console)
+			t.Errorf("%s: returned %v and logged %q, want io.EOF and a study field", want, err, &console)
 		}
 	}
 }

@@ -30,7 +30,7 @@ func checkNoFiles(t testing.TB, dir string) {
 	entries, err := os.ReadDir(dir)
 	testutil.Must(t, err)
 	for _, e := range entries {
-		t.Errorf("left behind: %s", e.Name())
+		t.Errorf("got file %s, want an empty directory", e.Name())
 	}
 }
 
@@ -79,7 +79,7 @@ func checkComplete(t testing.TB, r *fakeRun, accepted []string) {
 	for i, l := range r.lines {
 		rec := parse(t, l)
 		if rec.Seq != r.seqs[i] || i > 0 && r.seqs[i] != r.seqs[i-1]+1 {
-			t.Fatalf("line %d has seq %d", i, rec.Seq)
+			t.Fatalf("line %d has seq %d, want %v and no gap before it", i, rec.Seq, r.seqs[i])
 		}
 		if rec.Logger == wire.OwnLogger {
 			continue
@@ -96,7 +96,9 @@ func checkComplete(t testing.TB, r *fakeRun, accepted []string) {
 		}
 	}
 	if !r.ended || r.lost != 0 || r.dropped != 0 || uint64(len(r.lines)) != r.last {
-		t.Errorf("%d lines, last %d, dropped %d, lost %d, ended %v", len(r.lines), r.last, r.dropped, r.lost, r.ended)
+		t.Errorf("got %d lines, last %d, dropped %d, lost %d, ended %v; want an ended run with every line, "+
+			"none dropped or lost",
+			len(r.lines), r.last, r.dropped, r.lost, r.ended)
 	}
 }
 
@@ -116,12 +118,12 @@ func TestKilledUnderLoad(t *testing.T) {
 		w.Wait()
 		report := drain(t, dir, b)
 		if len(report.Runs) != 1 || report.Runs[0].Closed || report.Runs[0].PID != w.Cmd.Process.Pid || report.Runs[0].Crash != "" {
-			t.Errorf("report %+v", report)
+			t.Errorf("got report %+v, want 1 unclosed run of process %v without a crash", report, w.Cmd.Process.Pid)
 		}
 		_, r := c.onlyRun()
 		checkComplete(t, r, append(accepted, rest...))
 		if report.Runs[0].Last != r.last {
-			t.Errorf("report %+v, last seq %d", report, r.last)
+			t.Errorf("got report %+v, want last seq %d", report, r.last)
 		}
 		checkNoFiles(t, dir)
 	}
@@ -148,7 +150,7 @@ func TestDrainersLockBufferFiles(t *testing.T) {
 		accepted[i] = w.Line()
 	}
 	if report := drain(t, dir, b); report.InUse != 1 || len(report.Runs) != 0 {
-		t.Errorf("with a living owner: %+v", report)
+		t.Errorf("with a living owner: got %+v, want 1 buffer in use and no runs", report)
 	}
 	w.Kill()
 	rest := w.Rest()
@@ -164,7 +166,7 @@ func TestDrainersLockBufferFiles(t *testing.T) {
 	d := start(t, "drain", dir, b.url())
 	c.await("the drainer's first message", func() bool { return c.messages > before })
 	if report := drain(t, dir, b); report.InUse != 1 {
-		t.Errorf("with another drainer: %+v", report)
+		t.Errorf("with another drainer: got %+v, want 1 buffer in use", report)
 	}
 	d.Kill()
 	d.Wait()
@@ -179,7 +181,7 @@ func TestDrainersLockBufferFiles(t *testing.T) {
 	}
 	wg.Wait()
 	if a, b := <-sum, <-sum; a+b != 1 {
-		t.Errorf("two drainers delivered %d and %d runs", a, b)
+		t.Errorf("two drainers delivered %d and %d runs, want 1 in all", a, b)
 	}
 	_, r := c.onlyRun()
 	checkComplete(t, r, accepted)
@@ -188,7 +190,7 @@ func TestDrainersLockBufferFiles(t *testing.T) {
 
 func TestDrainRejectsInvalidSettings(t *testing.T) {
 	if _, err := sender.Drain(t.Context(), sender.DrainConfig{Dir: t.TempDir(), Target: sender.Target{BatchCompression: "gzip"}}); err == nil || !strings.Contains(err.Error(), "LOGBRAID_BATCH_COMPRESSION") {
-		t.Errorf("drain with gzip: %v", err)
+		t.Errorf(`drain with gzip: got %v, want an error with "LOGBRAID_BATCH_COMPRESSION"`, err)
 	}
 }
 
@@ -201,11 +203,11 @@ func TestDrainWithDeadline(t *testing.T) {
 	_, err := sender.Drain(timeoutContext(t, 100*time.Millisecond), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}})
 	var kept *sender.UndeliveredError
 	if !errors.As(err, &kept) || kept.Records != 10 || !errors.Is(err, context.DeadlineExceeded) {
-		t.Fatalf("drain without a collector: %v", err)
+		t.Fatalf("drain without a collector: got %v, want context.DeadlineExceeded with 10 records kept", err)
 	}
 	startCollector(t, b, nil)
 	if report := drain(t, dir, b); len(report.Runs) != 1 || report.Runs[0].Sent != 10 {
-		t.Errorf("report %+v", report)
+		t.Errorf("got report %+v, want 1 run with 10 records sent", report)
 	}
 	checkNoFiles(t, dir) // the empty crash output included
 }
@@ -229,7 +231,7 @@ func TestUndeliverableBufferBlocksNoOther(t *testing.T) {
 	cancel()
 	var kept *sender.UndeliveredError
 	if err := <-done; !errors.As(err, &kept) || kept.Records != 1 || !strings.Contains(kept.Path, lost.Run) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error for 1 record kept in the buffer of run %v", err, lost.Run)
 	}
 }
 
@@ -255,7 +257,7 @@ func TestCloseWaitsForLeftoverBuffers(t *testing.T) {
 	mustClose(t, p)
 	c.check(p)
 	if r := c.run(earlier); len(r.lines) != 1 || !r.ended {
-		t.Errorf("%d lines of the earlier run, ended: %v", len(r.lines), r.ended)
+		t.Errorf("got %d lines of the earlier run, ended: %v; want 1 and true", len(r.lines), r.ended)
 	}
 	checkNoFiles(t, dir)
 }
@@ -290,7 +292,7 @@ func TestRunningWorkerDrainsDeadSiblingsBuffers(t *testing.T) {
 	mustClose(t, p)
 	for _, id := range siblings {
 		if r := c.run(id); len(r.lines) != 3 {
-			t.Errorf("%d lines of run %s", len(r.lines), id.Run)
+			t.Errorf("got %d lines of run %s, want 3", len(r.lines), id.Run)
 		}
 	}
 }
@@ -345,7 +347,7 @@ func TestCloseAbandonsStalledDrain(t *testing.T) {
 			}
 			taken.Store(true)
 			if report := drain(t, dir, b); len(report.Runs) != 1 || report.InUse != 0 || report.Runs[0].Identity != earlier {
-				t.Errorf("drained afterwards: %+v", report)
+				t.Errorf("drained afterwards: got %+v, want only the run %v and no buffer in use", report, earlier)
 			}
 			checkNoFiles(t, dir)
 		})
@@ -360,7 +362,7 @@ func TestDrainSalvagesDamagedBuffer(t *testing.T) {
 	w.Wait()
 	files, err := filepath.Glob(filepath.Join(dir, "*"+ring.Suffix))
 	if err != nil || len(files) != 1 {
-		t.Fatal(files, err)
+		t.Fatalf("got files %v (error %v), want 1 file", files, err)
 	}
 	text, err := os.ReadFile(files[0])
 	testutil.Must(t, err)
@@ -371,18 +373,19 @@ func TestDrainSalvagesDamagedBuffer(t *testing.T) {
 	c := startCollector(t, b, nil)
 	report, err := tryDrain(t, dir, b)
 	if !errors.Is(err, ring.ErrBadHeader) || len(report.Unreadable) != 1 {
-		t.Errorf("the file that is no buffer: %+v, %v", report, err)
+		t.Errorf("the file that is no buffer: got %+v, %v; want 1 unreadable file and ring.ErrBadHeader", report, err)
 	}
 	if len(report.Runs) != 1 || report.Runs[0].Damage != "1 records damaged" {
-		t.Fatalf("report %+v", report)
+		t.Fatalf(`got report %+v, want 1 run with "1 records damaged"`, report)
 	}
 	if _, err := os.Stat(report.Runs[0].SetAside); err != nil {
 		t.Errorf("the damaged file: %v", err)
 	}
 	if _, r := c.onlyRun(); len(r.lines) != 9 || r.lost != 1 || r.last != 10 || !r.ended {
-		t.Errorf("%d lines, lost %d, last %d, ended %v", len(r.lines), r.lost, r.last, r.ended)
+		t.Errorf("got %d lines, lost %d, last %d, ended %v; want 9, 1, 10 and true",
+			len(r.lines), r.lost, r.last, r.ended)
 	}
 	if report := drain(t, dir, b); len(report.Runs) != 0 {
-		t.Errorf("drained again: %+v", report)
+		t.Errorf("drained again: got %+v, want no runs", report)
 	}
 }

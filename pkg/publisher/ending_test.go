@@ -116,7 +116,9 @@ func TestLastRecordReachesLogOrStderr(t *testing.T) {
 				return string(out)
 			}
 			if out := run(20 * time.Millisecond); strings.Count(out, "the reason") != 1 || strings.Contains(out, "filtered") {
-				t.Errorf("without a collector, standard error has:\n%s", out)
+				t.Errorf(`without a collector, want "the reason" once and no "filtered" on standard error, `+
+					"got:\n%s",
+					out)
 			}
 			b = startServer(t)
 			c := startCollector(t, b, nil)
@@ -126,7 +128,7 @@ func TestLastRecordReachesLogOrStderr(t *testing.T) {
 			var level record.Level
 			for _, r := range c.runs {
 				if ending.ends && !r.ended {
-					t.Errorf("a run has not ended: %q", r.lines)
+					t.Errorf("got an open run, want it ended: %q", r.lines)
 				}
 				for _, line := range r.lines {
 					if rec := parse(t, line); rec.Msg == "the reason" {
@@ -135,7 +137,9 @@ func TestLastRecordReachesLogOrStderr(t *testing.T) {
 				}
 			}
 			if ending.level != 0 && level != ending.level || level == 0 && !strings.Contains(out, "the reason") {
-				t.Errorf("in the log at level %q; standard error has:\n%s", level, out)
+				t.Errorf("got the reason in the log at level %q, want level %q if that is set, "+
+					"and the reason in the log or on standard error:\n%s",
+					level, ending.level, out)
 			}
 		})
 	}
@@ -156,7 +160,7 @@ func TestUnsavedRecordsFallBackToConsole(t *testing.T) {
 			held = 0
 		}
 		if out := console.String(); strings.Count(out, "held") != held || strings.Count(out, "late") != 2 {
-			t.Errorf("console:\n%s", out)
+			t.Errorf("got console:\n%s\nwant \"held\" %v times and \"late\" twice", out, held)
 		}
 	})
 }
@@ -180,7 +184,9 @@ func TestSetDefaultLeavesCloseToCaller(t *testing.T) {
 	mustClose(t, p)
 	r := c.check(p)
 	if len(r.lines) != 4 || errorsSeen != 1 || !strings.Contains(r.lines[0], "publisher/ending_test.go:") {
-		t.Errorf("AfterError was called %d times; records: %q", errorsSeen, r.lines)
+		t.Errorf("AfterError was called %d times; records: %q; want 1 call and 4 records, "+
+			"the first with a caller in ending_test.go",
+			errorsSeen, r.lines)
 	}
 }
 

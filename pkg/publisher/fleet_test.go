@@ -36,6 +36,6 @@ func TestErrorAckWaitsAreRateLimited(t *testing.T) {
 		}
 	}
 	if confirmed != errorAckBurst+5 {
-		t.Errorf("%d in five seconds", confirmed)
+		t.Errorf("got %d confirmed in five seconds, want %v", confirmed, errorAckBurst+5)
 	}
 }

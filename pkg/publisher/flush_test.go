@@ -55,10 +55,10 @@ func TestFlushMissesNoAcknowledgement(t *testing.T) {
 				s := &ackSimulator{at: c.at, after: c.after}
 				left, err := s.flushes.wait(t.Context(), make(chan struct{}), func() {}, s.progress)
 				if left != 0 || err != nil {
-					t.Errorf("left %d, %v", left, err)
+					t.Errorf("left %d, %v; want 0 and no error", left, err)
 				}
 				if n := s.flushes.count.Load(); n != 0 {
-					t.Errorf("%d calls are still registered", n)
+					t.Errorf("got %d calls still registered, want 0", n)
 				}
 			})
 		})
@@ -92,7 +92,7 @@ func TestFlushCountsAckAtCancellation(t *testing.T) {
 				t.Errorf("left %d, %v; want %d, %v", left, err, c.left, c.cause)
 			}
 			if s.flushes.count.Load() != 0 {
-				t.Error("still registered")
+				t.Errorf("got %v calls still registered, want 0", s.flushes.count.Load())
 			}
 		})
 	}

@@ -73,7 +73,7 @@ func TestLevelsChangeAtRunTime(t *testing.T) {
 	s := mustLevels(t, "info")
 	var c levelCache
 	if c.enabled(s, "etl.load", record.Debug) {
-		t.Fatal("debug is on")
+		t.Fatal("debug is on for etl.load, want it off")
 	}
 	s.set(map[string]record.Level{"etl": record.Debug})
 	if !c.enabled(s, "etl.load", record.Debug) {
@@ -92,7 +92,7 @@ func TestLevelsChangeAtRunTime(t *testing.T) {
 func TestParseLevelsReportsAllErrors(t *testing.T) {
 	_, err := units.ParseLevels("loud,info,debug,etl=,etl..load=debug,*=info,etl.*=debug,a=info,a=warn,=info")
 	if err == nil {
-		t.Fatal("no error")
+		t.Fatal("got no error, want one")
 	}
 	for _, want := range []string{
 		`"loud"`, `"debug": the level of all loggers is given twice`, `"etl=": "" is not a level`,
@@ -100,7 +100,7 @@ func TestParseLevelsReportsAllErrors(t *testing.T) {
 		`write "etl=debug"`, `the level of a is given twice`, `"=info": "" is not a logger's name`,
 	} {
 		if !strings.Contains(err.Error(), want) {
-			t.Errorf("the error does not say %s:\n%v", want, err)
+			t.Errorf("want %s in the error, got:\n%v", want, err)
 		}
 	}
 }
@@ -112,7 +112,7 @@ func TestLevelLookupDoesNotAllocate(t *testing.T) {
 		c.enabled(s, "etl.load", record.Debug)
 		s.allows("etl.load.csv", record.Debug)
 	}); n != 0 {
-		t.Errorf("a lookup allocates %v times", n)
+		t.Errorf("a lookup allocates %v times, want 0", n)
 	}
 }
 
@@ -164,7 +164,7 @@ func TestLevelsFromTheEnvironment(t *testing.T) {
 		cfg, err := ConfigFromEnv([]string{tt.set})
 		testutil.Must(t, err)
 		if _, given := mustLevels(t, cfg.Levels).table().lookup("x"); given != tt.given {
-			t.Errorf("%s: levels count as set: %v", tt.set, given)
+			t.Errorf("%s: levels count as set: %v, want %v", tt.set, given, tt.given)
 		}
 	}
 }
@@ -177,7 +177,7 @@ func TestLevelChangesOfTwoCollectorsCombine(t *testing.T) {
 	holds := func(wantA, wantB bool) {
 		t.Helper()
 		if a, b := p.Logger("a").Enabled(record.Debug), p.Logger("b").Enabled(record.Debug); a != wantA || b != wantB {
-			t.Errorf("a logs at debug: %t, b: %t", a, b)
+			t.Errorf("debug is on for a: %t, for b: %t; want %v and %v", a, b, wantA, wantB)
 		}
 	}
 	for range 2 {

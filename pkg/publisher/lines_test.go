@@ -42,7 +42,7 @@ func TestLines(t *testing.T) {
 			readLines(t, p, r, LineOptions{Logger: "child", Level: record.Debug, Attrs: []slog.Attr{slog.String("stream", "stderr")}})
 			got := c.records(t, p)
 			if len(got) != 6 {
-				t.Fatalf("records %v", got)
+				t.Fatalf("got records %v, want 6", got)
 			}
 			testutil.CheckFields(t, got[0], map[string]any{"msg": "starting", "level": "debug", "logger": "child", "stream": "stderr"})
 			testutil.CheckFields(t, got[1], map[string]any{"msg": "slow", "level": "warn", "logger": "db", "took": "1.5", "stream": "stderr"})
@@ -60,7 +60,7 @@ func TestLinesObeyLevelsThatWereSet(t *testing.T) {
 	readLines(t, p, strings.NewReader("chatter\n{\"level\":\"error\",\"msg\":\"bad\"}\npanic: x\n\ngoroutine 1 [running]:\nmain.main()\n\t/src/main.go:3 +0x1d\nexit status 2\n"), LineOptions{})
 	got := c.records(t, p)
 	if len(got) != 2 || got[0]["msg"] != "bad" || got[1]["level"] != "fatal" {
-		t.Errorf("records %v", got)
+		t.Errorf(`got records %v, want 2: "bad" and a fatal one`, got)
 	}
 }
 
@@ -76,11 +76,11 @@ func TestLinesEndsWithItsContext(t *testing.T) {
 	reason := errors.New("enough")
 	cancel(reason)
 	if err := <-done; !errors.Is(err, reason) {
-		t.Error(err)
+		t.Errorf("got %v, want %v", err, reason)
 	}
 	got := c.records(t, p)
 	if len(got) != 2 || !strings.HasPrefix(got[1]["msg"].(string), "unfinished") {
-		t.Errorf("records %v", got)
+		t.Errorf(`got records %v, want 2, the second beginning with "unfinished"`, got)
 	}
 }
 
@@ -89,10 +89,10 @@ func TestLinesReportsAReadError(t *testing.T) {
 	bad := errors.New("bad disk")
 	err := p.Lines(context.Background(), io.MultiReader(strings.NewReader("one\ntwo"), iotest.ErrReader(bad)), LineOptions{})
 	if !errors.Is(err, bad) {
-		t.Error(err)
+		t.Errorf("got %v, want %v", err, bad)
 	}
 	if got := c.records(t, p); len(got) != 2 {
-		t.Errorf("records %v", got)
+		t.Errorf("got records %v, want 2", got)
 	}
 }
 
@@ -112,11 +112,11 @@ func TestLinesLogsOutputOfChildProcess(t *testing.T) {
 	}
 	got := c.records(t, p)
 	if len(got) != 2 {
-		t.Fatalf("records %v", got)
+		t.Fatalf("got records %v, want 2", got)
 	}
 	testutil.CheckFields(t, got[0], map[string]any{"msg": "about to panic", "level": "info"})
 	testutil.CheckFields(t, got[1], map[string]any{"level": "fatal", "error": "panic: boom"})
 	if s, _ := got[1]["stack"].(string); !strings.HasPrefix(s, "goroutine ") || !strings.Contains(s, "publisher.runChild") {
-		t.Errorf("stack %q", s)
+		t.Errorf("got stack %q, want a goroutine's stack through publisher.runChild", s)
 	}
 }

@@ -26,7 +26,7 @@ func TestBatchesShrinkToAccountPayloadLimit(t *testing.T) {
 		p := newBackloggedPublisher(t, b)
 		mustClose(t, p)
 		if r := c.check(p); len(r.lines) != 3000 {
-			t.Errorf("%d lines", len(r.lines))
+			t.Errorf("got %d lines, want 3000", len(r.lines))
 		}
 	}
 }
@@ -42,7 +42,7 @@ func TestBatchesShrinkWhenPayloadLimitDrops(t *testing.T) {
 	c := startCollector(t, b, nil, nats.UserInfo("w", "w"))
 	mustClose(t, p)
 	if r := c.check(p); len(r.lines) != 3000 {
-		t.Errorf("%d lines", len(r.lines))
+		t.Errorf("got %d lines, want 3000", len(r.lines))
 	}
 }
 

@@ -35,10 +35,10 @@ func TestLoggerLevelsAndAttributes(t *testing.T) {
 	testutil.CheckFields(t, got[1], map[string]any{"b": true, "t": "2026-11-21T10:00:00Z", "d": "1", "error": "EOF"})
 	testutil.CheckFields(t, got[2], map[string]any{"error": nil, "": nil})
 	if s := fmt.Sprint(got[2]["g"]); s != "map[a:1]" {
-		t.Errorf("a group became %s", s)
+		t.Errorf("a group became %s, want map[a:1]", s)
 	}
 	if s := fmt.Sprint(got[4]["stack"]); !strings.Contains(s, "TestLoggerLevelsAndAttributes") {
-		t.Errorf("the stack is %s", s)
+		t.Errorf("the stack is %s, want TestLoggerLevelsAndAttributes in it", s)
 	}
 }
 
@@ -64,7 +64,7 @@ func TestCallerFieldIsTheCallSite(t *testing.T) {
 	l.Info("m")
 	for i, r := range c.records(t, p) {
 		if s, _ := r["caller"].(string); !strings.HasPrefix(s, "publisher/logger_test.go:") {
-			t.Errorf("call %d: caller is %q", i, s)
+			t.Errorf("call %d: caller is %q, want a line of publisher/logger_test.go", i, s)
 		}
 	}
 }
@@ -80,11 +80,11 @@ func TestDeferredCloseLogsPanic(t *testing.T) {
 		}()
 		all := c.received(t)
 		if got != v || len(all) != 1 {
-			t.Fatalf("panic %v, records %v", got, all)
+			t.Fatalf("panic %v, records %v; want panic %v and 1 record", got, all, v)
 		}
 		testutil.CheckFields(t, all[0], map[string]any{"level": "fatal", "msg": fmt.Sprint("panic: ", v), "trial": "17"})
 		if s := fmt.Sprint(all[0]["stack"]); !strings.Contains(s, "publisher.panicsHere(") {
-			t.Errorf("the stack is %s", s)
+			t.Errorf("the stack is %s, want publisher.panicsHere in it", s)
 		}
 	}
 }
@@ -105,7 +105,7 @@ func TestLoggerDoesNotAllocate(t *testing.T) {
 		l.Error("not loaded", slog.String("file", file), slog.Any("error", io.EOF), slog.Time("at", at))
 		l.Debug("not let through", slog.String("file", file), slog.Int("rows", 120), slog.Any("error", io.EOF))
 	}); n > 0 {
-		t.Errorf("a call allocates %v times", n)
+		t.Errorf("a call allocates %v times, want 0", n)
 	}
 }
 
@@ -142,7 +142,7 @@ func TestConstantFieldsAreOnEveryRecord(t *testing.T) {
 	}
 	got := c.records(t, p)
 	if len(got) != 7 {
-		t.Errorf("%d records", len(got))
+		t.Errorf("got %d records, want 7", len(got))
 	}
 	for _, r := range got {
 		testutil.CheckFields(t, r, map[string]any{"msg": "m", "trial": "17", "rate": "0.5", "dry": true, "note": "second try", "id": "007"})
@@ -152,7 +152,7 @@ func TestConstantFieldsAreOnEveryRecord(t *testing.T) {
 	}
 	for _, bad := range []string{"trial", "=17", "trial=17 fold", `note="open`, `a b=1`} {
 		if _, err := New(Config{Fields: bad}); err == nil || !strings.Contains(err.Error(), "LOGBRAID_FIELDS") {
-			t.Errorf("%s: %v", bad, err)
+			t.Errorf("%s: got %v, want an error that names LOGBRAID_FIELDS", bad, err)
 		}
 	}
 }
@@ -161,16 +161,16 @@ func TestFromEnvTwiceIsOnePublisher(t *testing.T) {
 	first, err := FromEnv()
 	testutil.Must(t, err)
 	if again, err := FromEnv(); err != nil || again != first {
-		t.Errorf("a second publisher, or %v", err)
+		t.Errorf("got publisher %p (error %v), want %p again", again, err, first)
 	}
 	first.Close(context.Background())
 	after, err := FromEnv()
 	if err != nil || after == first {
-		t.Errorf("after Close the same publisher, or %v", err)
+		t.Errorf("after Close: got publisher %p (error %v), want one other than %p", after, err, first)
 	}
 	after.Close(context.Background())
 	if _, err := io.WriteString(after.Writer(LineOptions{}), "m\n"); !errors.Is(err, ErrClosed) {
-		t.Error(err)
+		t.Errorf("got %v, want ErrClosed", err)
 	}
 }
 
@@ -207,15 +207,15 @@ func TestReplaceAttrSeesEveryFrontEnd(t *testing.T) {
 	for _, r := range got {
 		testutil.CheckFields(t, r, map[string]any{"token": "***", "gone": nil})
 		if s := fmt.Sprint(r); strings.Contains(s, "t0p") {
-			t.Errorf("a secret is out: %s", s)
+			t.Errorf("got %s, want the secret t0p redacted", s)
 		}
 	}
 	testutil.CheckFields(t, got[0], map[string]any{"logger": "a", "level": "error", "msg": "***", "fields.msg": "1", "f": "1e+100", "error": "***", "stack": "***"})
 	if s := fmt.Sprint(got[0]["login"]); s != "map[Inner:[map[x:***]] Password:*** Tokens:[*** b] User:alice]" {
-		t.Errorf("login is %s", s)
+		t.Errorf("login is %s, want map[Inner:[map[x:***]] Password:*** Tokens:[*** b] User:alice]", s)
 	}
 	if s := fmt.Sprint(got[1]["g"]); s != "map[k:*** stays:true]" {
-		t.Errorf("g is %s", s)
+		t.Errorf("g is %s, want map[k:*** stays:true]", s)
 	}
 	testutil.CheckFields(t, got[3], map[string]any{"caller": "a/b.go:7"})
 	for _, key := range []string{"msg", "login.Password", "login.Tokens", "login.Inner.x", "g.k"} {

@@ -52,7 +52,7 @@ func TestLogrusLevels(t *testing.T) {
 		t.Errorf("levels %v, want %v", got, want)
 	}
 	if out.Len() > 0 {
-		t.Errorf("the logger's own output is not silent: %q", out)
+		t.Errorf("the logger's own output is %q, want none", out)
 	}
 }
 
@@ -89,13 +89,13 @@ func TestLogrusFields(t *testing.T) {
 		"app": "etl", "worker": "w1",
 	})
 	if m, ok := r["p"].(map[string]any); !ok || fmt.Sprintf("%v %v", m["X"], m["Y"]) != "1 2" {
-		t.Errorf("a struct became %v", r["p"])
+		t.Errorf("a struct became %v, want a map with X=1 and Y=2", r["p"])
 	}
 	if v, ok := r["n"]; !ok || v != nil {
-		t.Errorf("nil became %v", v)
+		t.Errorf("nil became %v (present: %v), want a null field", v, ok)
 	}
 	if s := fmt.Sprint(r["explosive"]); !strings.Contains(s, "boom") {
-		t.Errorf("a panicking MarshalJSON became %q", s)
+		t.Errorf(`a panicking MarshalJSON became %q, want "boom" in it`, s)
 	}
 }
 
@@ -109,7 +109,7 @@ func TestLogrusFieldsAreInTheOrderOfTheirKeys(t *testing.T) {
 	p.Flush(context.Background())
 	for _, line := range c.lines {
 		if !bytes.Contains(line, []byte(`"a":1,"b":1,"c":1,"d":1,"e":1`)) {
-			t.Fatalf("%s", line)
+			t.Fatalf("got %s, want the fields a to e in order, each 1", line)
 		}
 	}
 }
@@ -134,7 +134,7 @@ func TestLogrusCaller(t *testing.T) {
 	l.SetReportCaller(true)
 	l.WithField("k", 1).Info("m")
 	if s, _ := c.one(t, p)["caller"].(string); !strings.HasPrefix(s, "publisher/logrus_test.go:") {
-		t.Errorf("caller is %q", s)
+		t.Errorf("caller is %q, want a line of publisher/logrus_test.go", s)
 	}
 }
 
@@ -159,7 +159,7 @@ func TestInstallLogrusTwice(t *testing.T) {
 	l.Info("once")
 	testutil.CheckFields(t, d.one(t, later), map[string]any{"msg": "once"})
 	if got := c.records(t, p); len(got) > 0 {
-		t.Errorf("the earlier publisher gets %v", got)
+		t.Errorf("the earlier publisher gets %v, want no records", got)
 	}
 }
 
@@ -193,16 +193,16 @@ func TestLogrusOutput(t *testing.T) {
 	l.AddHook(p.LogrusHook())
 	l.Info("kept")
 	if !strings.Contains(out.String(), "kept") || f.n != 1 {
-		t.Errorf("the hook alone: output %q, formatted %d times", out, f.n)
+		t.Errorf(`the hook alone: output %q, formatted %d times; want "kept", formatted once`, out, f.n)
 	}
 	p.InstallLogrus(l)
 	out.Reset()
 	l.Info("silent")
 	if out.Len() > 0 || f.n != 1 {
-		t.Errorf("output %q, formatted %d times", out, f.n)
+		t.Errorf("got output %q, formatted %d times; want no output, formatted once", out, f.n)
 	}
 	if got := c.records(t, p); len(got) != 2 {
-		t.Errorf("records: %v", got)
+		t.Errorf("got records %v, want 2", got)
 	}
 }
 
@@ -239,10 +239,11 @@ func TestLogrusKeepsThirdPartyHooks(t *testing.T) {
 	l.Info("m")
 	testutil.CheckFields(t, c.one(t, p), map[string]any{"host": "h1"})
 	if adds.n != 1 || after.n != 1 {
-		t.Errorf("the hooks of others were called %d and %d times", adds.n, after.n)
+		t.Errorf("the hooks of others were called %d and %d times, want once each", adds.n, after.n)
 	}
 	if !strings.Contains(text, "msg=m") || out.Len() > 0 {
-		t.Errorf("a hook gets %q as the entry's text, and the output %q", text, out)
+		t.Errorf("a hook gets %q as the entry's text, and the output %q; want msg=m in the text and no output",
+			text, out)
 	}
 	l.Trace("not enabled")
 	l.SetLevel(logrus.TraceLevel)
@@ -262,7 +263,8 @@ func TestLogrusHookThatFailsLosesNoRecord(t *testing.T) {
 	l.Info("m")
 	testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "m"})
 	if first.n != 1 || second.n != 0 || third.n != 0 {
-		t.Errorf("a failing hook ends the hooks after it, as logrus does: called %d, %d, %d times", first.n, second.n, third.n)
+		t.Errorf("a failing hook ends the hooks after it, as logrus does: called %d, %d, %d times; want 1, 0, 0",
+			first.n, second.n, third.n)
 	}
 }
 
@@ -299,7 +301,7 @@ func TestLogrusFatalAndPanicFlushBeforeExit(t *testing.T) {
 				log(l)
 			}()
 			if delivered != 1 {
-				t.Errorf("%d records were there when the process would end", delivered)
+				t.Errorf("got %d records delivered when the process would end, want 1", delivered)
 			}
 		})
 	}
@@ -318,7 +320,7 @@ func TestLogrusLoggerFieldSelectsLevel(t *testing.T) {
 	store.WithField("k", 1).Info("b")
 	got := c.records(t, p)
 	if len(got) != 2 || other.n != 1 { // its lowest level is info
-		t.Fatalf("%d records for the other hook; records: %v", other.n, got)
+		t.Fatalf("got %d records for the other hook; records: %v; want 1 for the hook and 2 records", other.n, got)
 	}
 	testutil.CheckFields(t, got[0], map[string]any{"logger": "etl.load", "msg": "a", "fields.logger": nil})
 	testutil.CheckFields(t, got[1], map[string]any{"logger": "etl.store", "msg": "b", "k": "1"})
@@ -349,7 +351,7 @@ func TestLogrusLevelAndPublisherLevel(t *testing.T) {
 		testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "c"})
 		p.SetLevel("etl", 0)
 		if l.GetLevel() != logrus.InfoLevel {
-			t.Errorf("the logger's level is %v", l.GetLevel())
+			t.Errorf("the logger's level is %v, want info", l.GetLevel())
 		}
 	})
 	t.Run("set: it counts", func(t *testing.T) {
@@ -406,6 +408,6 @@ func TestLogrusConcurrent(t *testing.T) {
 		}
 	}
 	if len(next) != goroutines {
-		t.Errorf("records of %d goroutines", len(next))
+		t.Errorf("got records of %d goroutines, want %v", len(next), goroutines)
 	}
 }

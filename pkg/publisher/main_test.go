@@ -131,11 +131,11 @@ func TestMainExitCodes(t *testing.T) {
 			}
 			for _, want := range tt.want {
 				if !strings.Contains(stderr, want) {
-					t.Errorf("standard error lacks %q", want)
+					t.Errorf("want %q on standard error, got:\n%v", want, stderr)
 				}
 			}
 			if strings.Contains(stderr, tt.not) {
-				t.Errorf("standard error has %q", tt.not)
+				t.Errorf("want no %q on standard error, got:\n%v", tt.not, stderr)
 			}
 			if t.Failed() {
 				t.Log(stderr)
@@ -166,7 +166,7 @@ func TestMainAndSignals(t *testing.T) {
 			}
 			want := fmt.Sprintf(`shut down cause="%v signal received" canceled=true`, tt.signals[len(tt.signals)-1])
 			if code, stderr := c.result(); code != tt.code || !strings.Contains(stderr, want) {
-				t.Errorf("exit code %d, standard error: %s", code, stderr)
+				t.Errorf("got exit code %d, want %v and %q on standard error:\n%s", code, tt.code, want, stderr)
 			}
 		})
 	}

@@ -30,7 +30,7 @@ func TestNATSURLWithoutCollectorWarns(t *testing.T) {
 	s := natsserver.Start(t, func(*server.Options) {})
 	nc := natsserver.Connect(t, s.ClientURL())
 	if _, err := nc.SubscribeSync(">"); err != nil || nc.Flush() != nil {
-		t.Fatal(err)
+		t.Fatalf("subscribe returned %v (connection error: %v), want it and the flush to succeed", err, nc.LastError())
 	}
 	cfg, err := ConfigFromEnv([]string{"NATS_URL=" + s.ClientURL()})
 	testutil.Must(t, err)
@@ -50,7 +50,7 @@ func TestNATSURLWithoutCollectorWarns(t *testing.T) {
 		select {
 		case text = <-diagnostic:
 		case <-ctx.Done():
-			t.Fatal("nothing was said")
+			t.Fatal("timed out, want a warning")
 		}
 	}
 }

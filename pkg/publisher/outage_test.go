@@ -31,12 +31,12 @@ func refusedUntilClose(t *testing.T, p *publisher.Publisher, reason string) *pub
 	t.Helper()
 	for guard := testutil.Context(t); !strings.Contains(fmt.Sprint(p.Flush(timeoutContext(t, 5*time.Millisecond))), reason); {
 		if guard.Err() != nil {
-			t.Fatalf("Flush never says %q", reason)
+			t.Fatalf("timed out, want an error from Flush with %q", reason)
 		}
 	}
 	var unacked *publisher.UnackedError
 	if err := p.Close(t.Context()); !errors.As(err, &unacked) || !strings.Contains(err.Error(), reason) {
-		t.Fatalf("close: %v", err)
+		t.Fatalf("close: got %v, want an UnackedError with %q", err, reason)
 	}
 	return unacked
 }
@@ -59,14 +59,15 @@ func TestRejectedRunKeepsItsRecords(t *testing.T) {
 		}
 		unacked := refusedUntilClose(t, p, reason)
 		if unacked.Rejected != discarded || unacked.Kept == "" || messages.Load() > 50 {
-			t.Errorf("%v, after %d messages", unacked, messages.Load())
+			t.Errorf("got %v, after %d messages; want %v rejected, a kept buffer and at most 50 messages",
+				unacked, messages.Load(), discarded)
 		}
 		<-p.Finished()
 		b = startServer(t)
 		c := startCollector(t, b, nil)
 		drain(t, cfg.BufferDir, b)
 		if all := fmt.Sprint(c.run(p.Identity()).lines, console); strings.Count(all, "precious") != 10 {
-			t.Errorf("log and console: %s", all)
+			t.Errorf(`log and console: got %s, want "precious" 10 times`, all)
 		}
 	}
 }
@@ -84,7 +85,7 @@ func TestTooSmallMaxPayloadIsReported(t *testing.T) {
 		p.Logger("").Info(strings.Repeat("m", 2000))
 	}
 	if unacked := refusedUntilClose(t, p, "max_payload"); unacked.Records != 100 {
-		t.Error(unacked)
+		t.Errorf("got %v, want 100 unacknowledged records", unacked)
 	}
 }
 
@@ -107,7 +108,9 @@ func TestBatchesAreSmallDuringAnOutage(t *testing.T) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if sizes[0] > 4<<10 || sizes[1] > 64<<10 || slices.Max(sizes) < 32<<10 {
-		t.Errorf("sizes of messages: %v", sizes)
+		t.Errorf("sizes of messages: got %v, want at most 4 KiB for the first, at most 64 KiB for the second, "+
+			"and at least 32 KiB for the largest",
+			sizes)
 	}
 }
 
@@ -130,7 +133,7 @@ func TestUnlimitedBuffer(t *testing.T) {
 	dirs, _ := filepath.Glob(filepath.Join(state, "logbraid", "*"))
 	drain(t, dirs[0], b)
 	if a, b := len(c.check(running).lines), len(c.check(dead).lines); a != records || b != records {
-		t.Errorf("%d and %d records", a, b)
+		t.Errorf("got %d and %d records, want %v each", a, b, records)
 	}
 	checkNoFiles(t, dirs[0])
 }
@@ -160,7 +163,7 @@ func TestBufferFileIsRemoved(t *testing.T) {
 			found = fmt.Sprint(c.run(p.Identity()).lines)
 		}
 		if strings.Count(found, "precious") != 2 {
-			t.Errorf("with its directory %v: found %q", withDirectory, found)
+			t.Errorf(`with its directory %v: found %q, want "precious" twice`, withDirectory, found)
 		}
 	}
 }
@@ -222,7 +225,8 @@ func TestOutageWaitIsSkippedOnlyWithLiveMaster(t *testing.T) {
 			err = p.Close(ctx)
 			unacked, ok := errors.AsType[*publisher.UnackedError](err)
 			if !ok || !errors.Is(err, context.DeadlineExceeded) || errors.As(err, new(backoff.StallError)) == skips || (unacked.Kept == "") != (name == "memory") {
-				t.Errorf("close: %v", err)
+				t.Errorf("close: got %v, want an UnackedError for the deadline, with stalled=%v and kept=%v",
+					err, !skips, name != "memory")
 			}
 		})
 	}
@@ -240,6 +244,6 @@ func TestErrorsAreNotDroppedAfterBlockTimeout(t *testing.T) {
 		p.Logger("").Error("m")
 	}
 	if s := p.Stats(); before == 0 || s.Dropped != before {
-		t.Errorf("%d dropped before the errors, then %+v", before, s)
+		t.Errorf("got %d dropped before the errors, then %+v; want some drops before and no more after", before, s)
 	}
 }

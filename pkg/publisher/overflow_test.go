@@ -101,7 +101,7 @@ func TestBlockTimeoutOncePerOutage(t *testing.T) {
 					t.Error(err)
 				}
 				if d := time.Since(start); d != 5*time.Second {
-					t.Errorf("a call waited %v", d)
+					t.Errorf("a call waited %v, want 5s", d)
 				}
 			})
 		}
@@ -112,11 +112,11 @@ func TestBlockTimeoutOncePerOutage(t *testing.T) {
 			testutil.Must(t, h.log(record.Info))
 		}
 		if d := time.Since(before); d != 0 {
-			t.Errorf("later calls waited %v", d)
+			t.Errorf("later calls waited %v, want 0s", d)
 		}
 		s := h.ring.Stats()
 		if s.TotalDropped() != 110 || s.Dropped[record.Info][ring.DropTimeout] != 10 || s.Dropped[record.Info][ring.DropFull] != 100 {
-			t.Errorf("%+v", s)
+			t.Errorf("got %+v, want 110 drops at info: 10 for the timeout and 100 for a full buffer", s)
 		}
 		// The next outage gets a new timeout.
 		for h.ring.Stats().Pending > 0 {
@@ -127,7 +127,7 @@ func TestBlockTimeoutOncePerOutage(t *testing.T) {
 		before = time.Now()
 		_ = h.log(record.Info)
 		if d := time.Since(before); d != 5*time.Second {
-			t.Errorf("in the next outage a call waited %v", d)
+			t.Errorf("in the next outage a call waited %v, want 5s", d)
 		}
 	})
 }
@@ -152,12 +152,12 @@ func TestOverflowBlockAppliesBackpressure(t *testing.T) {
 			start := time.Now()
 			testutil.Must(t, h.log(record.Debug))
 			if d := time.Since(start); d > 5*time.Second {
-				t.Errorf("a call waited %v", d)
+				t.Errorf("a call waited %v, want at most 5s", d)
 			}
 		}
 		close(stop)
 		if s := h.ring.Stats(); s.TotalDropped() != 0 {
-			t.Errorf("%+v", s)
+			t.Errorf("got %+v, want no drops", s)
 		}
 	})
 }
@@ -185,10 +185,12 @@ func TestBlockedCallsResumeInOrder(t *testing.T) {
 			synctest.Wait()
 		}
 		if !slices.IsSorted(resumed) || resumed[0] == 0 || round < 5 {
-			t.Errorf("the calls went on after so many acknowledgements: %v", resumed)
+			t.Errorf("the calls resumed after %v acknowledgements in %v rounds, "+
+				"want sorted counts above 0 and at least 5 rounds",
+				resumed, round)
 		}
 		if s := h.ring.Stats(); s.TotalDropped() != 0 || h.shedding.Load() {
-			t.Errorf("%+v", s)
+			t.Errorf("got %+v and shedding %v, want no drops and no shedding", s, h.shedding.Load())
 		}
 	})
 }
@@ -203,11 +205,11 @@ func TestCloseUnblocksLogCall(t *testing.T) {
 		synctest.Wait()
 		h.close()
 		if err := <-done; err != nil || time.Since(start) != 0 {
-			t.Errorf("%v after %v", err, time.Since(start))
+			t.Errorf("got %v after %v, want no error and no wait", err, time.Since(start))
 		}
 		h.ring.Seal()
 		if err := h.log(record.Info); !errors.Is(err, ring.ErrSealed) {
-			t.Errorf("after the end of the run: %v", err)
+			t.Errorf("after the end of the run: got %v, want ring.ErrSealed", err)
 		}
 	})
 }
@@ -235,7 +237,7 @@ func TestShedsBySeverity(t *testing.T) {
 	}
 	// Three records were released, one drop report was added, and only the error was admitted.
 	if held := h.ring.Stats().Pending; held != before-3+1+1 {
-		t.Errorf("held %d, before %d", held, before)
+		t.Errorf("held %d, before %d; want %v held", held, before, before-3+1+1)
 	}
 }
 
@@ -248,7 +250,7 @@ func TestDropsAreReportedOnceThereIsRoom(t *testing.T) {
 		}
 		h.reportDrops()
 		if _, b, _ := h.ring.PeekBatch(1<<20, 1000); b.Dropped != 0 {
-			t.Error("told of drops in a full buffer")
+			t.Errorf("got %v drops reported in a full buffer, want 0", b.Dropped)
 		}
 		h.ack(2) // room for one record
 		for range 3 {
@@ -265,10 +267,10 @@ func TestDropsAreReportedOnceThereIsRoom(t *testing.T) {
 			t.Errorf("told %q, want %q", got, want)
 		}
 		if h.dropping.Load() || !h.shedding.Load() {
-			t.Error("the outage is not over, or mode shed is")
+			t.Errorf("got dropping %v and shedding %v, want false and true", h.dropping.Load(), h.shedding.Load())
 		}
 		if count, _, _ := h.ring.UnreportedDrops(); count != 0 {
-			t.Errorf("%d untold", count)
+			t.Errorf("got %d unreported drops, want 0", count)
 		}
 	})
 }
@@ -279,7 +281,7 @@ func TestSealWaitsForDropReport(t *testing.T) {
 	mustNotSeal := func(reason string) {
 		t.Helper()
 		if h.trySeal() {
-			t.Fatalf("sealed with %s", reason)
+			t.Fatalf("sealed with %s, want the buffer still open", reason)
 		}
 	}
 	h.fill()
@@ -287,7 +289,7 @@ func TestSealWaitsForDropReport(t *testing.T) {
 	mustNotSeal("untold drops")
 	h.ack(5)
 	if count, _, _ := h.ring.UnreportedDrops(); count != 0 {
-		t.Fatal("not told although there was room")
+		t.Fatalf("got %v unreported drops although there was room, want 0", count)
 	}
 	mustNotSeal("records held")
 	for h.ring.Stats().Pending > 0 {
@@ -299,10 +301,10 @@ func TestSealWaitsForDropReport(t *testing.T) {
 	mustNotSeal("an outage that is not over")
 	h.reportDrops()
 	if !h.trySeal() {
-		t.Fatal("not sealed")
+		t.Fatal("trySeal returned false, want true")
 	}
 	if err := h.log(record.Info); !errors.Is(err, ring.ErrSealed) {
-		t.Errorf("after the end of the run: %v", err)
+		t.Errorf("after the end of the run: got %v, want ring.ErrSealed", err)
 	}
 }
 
@@ -321,13 +323,13 @@ func TestSealWaitsUntilRejectionIsReported(t *testing.T) {
 	}
 	h.reportDrops()
 	if got := strings.Join(h.messages(), ", "); got != "records dropped 1" {
-		t.Errorf("told %q", got)
+		t.Errorf(`got messages %q, want "records dropped 1"`, got)
 	}
 	if !h.trySeal() {
-		t.Fatal("not sealed")
+		t.Fatal("trySeal returned false, want true")
 	}
 	if count, _, _ := h.ring.UnreportedDrops(); count != 0 {
-		t.Errorf("%d untold", count)
+		t.Errorf("got %d unreported drops, want 0", count)
 	}
 }
 
@@ -336,7 +338,7 @@ func TestRecordLargerThanBufferIsDropped(t *testing.T) {
 	testutil.Must(t, h.put(record.Error, make([]byte, 65<<10)))
 	h.reportDrops()
 	if got := strings.Join(h.messages(), ", "); got != "records dropped 1" {
-		t.Errorf("told %q", got)
+		t.Errorf(`got messages %q, want "records dropped 1"`, got)
 	}
 }
 
@@ -350,11 +352,12 @@ func TestDropWarningIsRateLimited(t *testing.T) {
 			for range 25 {
 				h.fill()
 				if err := h.log(record.Info); err != nil || !h.dropping.Load() {
-					t.Fatalf("%s: no drop: %v", mode, err)
+					t.Fatalf("%s: got error %v and dropping %v, want a drop without an error",
+						mode, err, h.dropping.Load())
 				}
 				h.ack(1000)
 				if h.dropping.Load() {
-					t.Fatalf("%s: the outage has not ended", mode)
+					t.Fatalf("%s: still dropping, want the outage ended", mode)
 				}
 				time.Sleep(time.Second)
 			}

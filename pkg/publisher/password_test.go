@@ -50,11 +50,11 @@ func TestURLPasswordIsRedacted(t *testing.T) {
 	}
 	for line := range strings.Lines(out.String()) {
 		if strings.Contains(line, "SECRET") || !json.Valid([]byte(line)) {
-			t.Error(line)
+			t.Errorf("got %v, want valid JSON without the password", line)
 		}
 	}
 	if first, _, _ := strings.Cut(out.String(), "\n"); !strings.Contains(first, `"db":"`+u.Redacted()+`"`) {
-		t.Error(first)
+		t.Errorf("got %v, want db=%v", first, u.Redacted())
 	}
 }
 
@@ -64,7 +64,7 @@ func TestPasswordLookalikesAreNotRedacted(t *testing.T) {
 		"docker://alpine:3@sha256:ab12", `"http://a:80\nann@example.com"`, `["http://a:80","ann@example.com"]`,
 	} {
 		if got := encode.RedactURLs(text); got != text {
-			t.Errorf("%s becomes %s", text, got)
+			t.Errorf("%s becomes %s, want it unchanged", text, got)
 		}
 	}
 }

@@ -59,7 +59,9 @@ func checkPrinted(t *testing.T, text, fields string, mode byte) (n int) {
 		d := json.NewDecoder(bytes.NewReader(line))
 		d.UseNumber()
 		if err := eachKeyOnce(d); err != nil || !json.Valid(line) || !utf8.Valid(line) || bytes.Contains(line, []byte("record withheld")) {
-			t.Fatalf("%q with fields %q, mode %d: %v\n%s", text, fields, mode, err, line)
+			t.Fatalf("%q with fields %q, mode %d: want valid JSON in UTF-8, with each key once and not withheld; "+
+				"got error %v and:\n%s",
+				text, fields, mode, err, line)
 		}
 		n++
 	}
@@ -101,7 +103,7 @@ func TestRandomOutputYieldsValidRecords(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(500) {
 		if text, fields, mode := randomPrinted(seed); checkPrinted(t, text, fields, mode) < 2 {
-			t.Fatalf("seed %d: no records of %q with fields %q", seed, text, fields)
+			t.Fatalf("seed %d: too few records of %q with fields %q, want at least 2", seed, text, fields)
 		}
 	}
 }

@@ -67,12 +67,12 @@ func TestEveryRecordOnceInOrder(t *testing.T) {
 		wg.Wait()
 		testutil.Must(t, p.Flush(testutil.Context(t)))
 		if s := p.Stats(); s.Acked != writers*each || s.Buffered != 0 || !s.Connected {
-			t.Errorf("after flush: %+v", s)
+			t.Errorf("after flush: got %+v, want %v acked, 0 buffered and a connection", s, writers*each)
 		}
 		mustClose(t, p)
 		r := c.check(p)
 		if len(r.lines) != writers*each {
-			t.Fatalf("%d lines", len(r.lines))
+			t.Fatalf("got %d lines, want %v", len(r.lines), writers*each)
 		}
 		next := map[string]int{}
 		for _, l := range r.lines {
@@ -93,7 +93,7 @@ func TestResentBytesAreTheSame(t *testing.T) {
 	seen := map[uint64]string{}
 	c := startCollector(t, b, func(n int, batch wire.Batch, payload []byte) action {
 		if old, ok := seen[batch.First]; ok && old != string(payload) {
-			t.Errorf("batch %+v was %q, is %q", batch, old, payload)
+			t.Errorf("batch %+v was %q, is %q; want it unchanged", batch, old, payload)
 		}
 		seen[batch.First] = string(payload)
 		if n == 1 {
@@ -133,16 +133,16 @@ func TestRejectedRecordIsDropped(t *testing.T) {
 	for _, wait := range []func(context.Context) error{p.Flush, p.Close} {
 		var unacked *publisher.UnackedError
 		if err := wait(testutil.Context(t)); !errors.As(err, &unacked) || unacked.Rejected != 1 || unacked.Records != 0 {
-			t.Errorf("%v", err)
+			t.Errorf("got %v, want an error for 1 rejected and 0 unacknowledged records", err)
 		}
 	}
 	r := c.check(p)
 	s := p.Stats()
 	if s.Dropped != 1 || len(s.Drops) != 1 || s.Drops[0] != (publisher.Drop{Level: record.Error, Reason: "rejected", Count: 1}) {
-		t.Errorf("%+v", s)
+		t.Errorf("got %+v, want 1 drop, of a rejected error record", s)
 	}
 	if reportedDrops, _ := r.reportedDrops(t); reportedDrops != 1 {
-		t.Errorf("told of %d", reportedDrops)
+		t.Errorf("got %d reported drops, want 1", reportedDrops)
 	}
 }
 
@@ -159,7 +159,7 @@ func TestRejectedBatchIsResent(t *testing.T) {
 	p.Logger("test").Info("hello")
 	mustClose(t, p)
 	if c.check(p); p.Stats().Dropped != 0 {
-		t.Errorf("%+v", p.Stats())
+		t.Errorf("got %+v, want no drops", p.Stats())
 	}
 }
 
@@ -170,18 +170,18 @@ func TestStartsBeforeServerAndCollector(t *testing.T) {
 	p := open(t, config(b))
 	p.Logger("test").Info("early")
 	if s := p.Stats(); s.Buffered != 1 || s.Connected {
-		t.Errorf("%+v", s)
+		t.Errorf("got %+v, want 1 record buffered and no connection", s)
 	}
 	b.start()
 	err := p.Flush(timeoutContext(t, 300*time.Millisecond))
 	var unacked *publisher.UnackedError
 	if !errors.As(err, &unacked) || unacked.Records != 1 || !errors.Is(err, context.DeadlineExceeded) {
-		t.Fatalf("flush without a collector: %v", err)
+		t.Fatalf("flush without a collector: got %v, want context.DeadlineExceeded with 1 unacknowledged record", err)
 	}
 	c := startCollector(t, b, nil)
 	mustClose(t, p)
 	if r := c.check(p); len(r.lines) != 1 {
-		t.Errorf("%d lines", len(r.lines))
+		t.Errorf("got %d lines, want 1", len(r.lines))
 	}
 }
 
@@ -199,7 +199,7 @@ func TestLongRecordIsTruncatedAndBlocksNothing(t *testing.T) {
 	mustClose(t, p)
 	r := c.check(p)
 	if len(r.lines) != 3 || !strings.Contains(r.lines[1], `"truncated":true`) || !strings.Contains(r.lines[2], "after") {
-		t.Errorf("%d lines", len(r.lines))
+		t.Errorf(`got %d lines, want 3, the second truncated and the third with "after"`, len(r.lines))
 	}
 }
 
@@ -226,7 +226,7 @@ func TestOverflowSheds(t *testing.T) {
 		dropped := map[record.Level]uint64{}
 		for _, d := range s.Drops {
 			if d.Reason != "buffer full" {
-				t.Errorf("%+v", d)
+				t.Errorf(`got %+v, want reason "buffer full"`, d)
 			}
 			dropped[d.Level] += d.Count
 		}
@@ -236,17 +236,18 @@ func TestOverflowSheds(t *testing.T) {
 		}
 		if kept[record.Debug] < 200 || kept[record.Info] < 50 || kept[record.Warn] < 20 ||
 			kept[record.Debug] < 3*kept[record.Info] || kept[record.Info] < kept[record.Warn] {
-			t.Errorf("kept %v", kept)
+			t.Errorf("kept %v, want at least 200 debug, 50 info and 20 warn, with debug >= 3*info and info >= warn",
+				kept)
 		}
 		if s.Logged < 3000 || s.Logged != s.Dropped+s.Buffered {
-			t.Errorf("the numbers do not add up: %+v", s)
+			t.Errorf("got %+v, want at least 3000 logged, each dropped or buffered", s)
 		}
 		c := startCollector(t, b, nil)
 		mustClose(t, p)
 		r := c.check(p)
 		reportedDrops, records := r.reportedDrops(t)
 		if reportedDrops != s.Dropped || records == 0 {
-			t.Errorf("told of %d in %d records, dropped %d", reportedDrops, records, s.Dropped)
+			t.Errorf("got %d drops reported in %d records, want %d in at least 1", reportedDrops, records, s.Dropped)
 		}
 	})
 }
@@ -269,7 +270,7 @@ func TestFatalRecordsDoNotBlockWithOverflowShed(t *testing.T) {
 	c := startCollector(t, b, nil)
 	mustClose(t, p)
 	if r := c.check(p); len(r.lines) != 1000 {
-		t.Errorf("%d lines", len(r.lines))
+		t.Errorf("got %d lines, want 1000", len(r.lines))
 	}
 }
 
@@ -285,27 +286,27 @@ func TestCloseWithDeadline(t *testing.T) {
 		err := p.Close(timeoutContext(t, 50*time.Millisecond))
 		var unacked *publisher.UnackedError
 		if !errors.As(err, &unacked) || unacked.Records != 7 || (unacked.Kept != "") != (dir != "") {
-			t.Fatalf("close: %v", err)
+			t.Fatalf("close: got %v, want 7 unacknowledged records, with kept=%v", err, dir != "")
 		}
 		if err := p.Close(context.Background()); !errors.As(err, &unacked) || unacked.Records != 7 {
-			t.Errorf("second close: %v", err)
+			t.Errorf("second close: got %v, want 7 unacknowledged records", err)
 		}
 		if err := p.Flush(context.Background()); !errors.Is(err, publisher.ErrClosed) {
-			t.Errorf("flush after close: %v", err)
+			t.Errorf("flush after close: got %v, want ErrClosed", err)
 		}
 		p.Logger("test").Info("late")
 		if s := p.Stats(); s.Refused != 1 || s.Logged != 7 || s.Buffered != 7 {
-			t.Errorf("%+v", s)
+			t.Errorf("got %+v, want 1 refused, 7 logged and 7 buffered", s)
 		}
 		if dir == "" {
 			return
 		}
 		c := startCollector(t, b, nil)
 		if report := drain(t, dir, b); len(report.Runs) != 1 || report.Runs[0].Sent != 7 || report.Runs[0].Last != 7 {
-			t.Fatalf("drain: %+v", report)
+			t.Fatalf("drain: got %+v, want 1 run with 7 records sent and last seq 7", report)
 		}
 		if r := c.run(p.Identity()); len(r.lines) != 7 || !r.ended {
-			t.Errorf("%d lines, ended %v", len(r.lines), r.ended)
+			t.Errorf("got %d lines, ended %v; want 7 and true", len(r.lines), r.ended)
 		}
 		checkNoFiles(t, dir)
 	})

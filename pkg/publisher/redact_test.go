@@ -35,7 +35,7 @@ func TestNestedLogValuersAreResolved(t *testing.T) {
 	slog.New(p.SlogHandler()).Info("m", "order", &order, "endless", []any{recursiveValuer{}})
 	for _, r := range c.records(t, p) {
 		if s := fmt.Sprint(r["order"]); s != "map[Cards:[map[kind:visa last:42] map[kind:visa last:42]]]" {
-			t.Error(s)
+			t.Errorf("got %v, want map[Cards:[map[kind:visa last:42] map[kind:visa last:42]]]", s)
 		}
 	}
 }
@@ -46,7 +46,7 @@ func TestLogrusUsesStringAsItsFormatterWould(t *testing.T) {
 	p.InstallLogrus(l)
 	l.WithFields(logrus.Fields{"p": password("t0p"), "in": struct{ M map[password][]password }{map[password][]password{"t0p": {"t0p"}}}}).Info("m")
 	if r := c.one(t, p); fmt.Sprint(r["p"], r["in"]) != "***map[M:map[***:[***]]]" {
-		t.Error(r)
+		t.Errorf("got %v, want p=*** and in=map[M:map[***:[***]]]", r)
 	}
 	l.SetFormatter(&logrus.JSONFormatter{})
 	l.WithField("c", celsius(21)).Info("m")
@@ -68,14 +68,15 @@ func TestLogrusHooksAndFormattersAddedAfterInstall(t *testing.T) {
 		l.WithField("password", "t0p").Info("t0p")
 		testutil.CheckFields(t, c.one(t, p), map[string]any{"password": "***", "msg": "clean"})
 		if !strings.Contains(text, "msg=clean") || strings.Count(out.String(), "clean") != i {
-			t.Errorf("the hook got %q, the output %q", text, out)
+			t.Errorf(`the hook got %q, the output %q; want msg=clean for the hook and "clean" %v times in the output`,
+				text, out, i)
 		}
 		l.SetFormatter(&countingFormatter{})
 		l.SetOutput(out)
 	}
 	p.Close(t.Context())
 	if strings.Count(warnings.String(), "countingFormatter") != 1 {
-		t.Errorf("warnings: %s", &warnings)
+		t.Errorf("warnings: got %s, want countingFormatter named once", &warnings)
 	}
 }
 
@@ -85,7 +86,7 @@ func TestNoOpReplaceAttrPreservesValues(t *testing.T) {
 	}})
 	p.Logger("").Info("m", slog.Any("v", map[string]any{"l": []string{"a"}, "e": struct{}{}}))
 	if s := fmt.Sprint(c.one(t, p)["v"]); s != "map[e:map[] l:[a]]" {
-		t.Error(s)
+		t.Errorf("got %v, want map[e:map[] l:[a]]", s)
 	}
 	const line = `loaded file="a b" n=3 {"rows": "7"}`
 	fmt.Fprintln(p.Writer(LineOptions{}), line)
@@ -122,11 +123,11 @@ func TestFormattingMethodPrecedenceKeepsRedaction(t *testing.T) {
 	}{Login{"t0p"}, Account{"ann"}}
 	l.WithFields(logrus.Fields{"a": masked{"t0p"}, "b": formatted{"t0p"}, "c": both, "d": slog.AnyValue(card{"t0p"})}).Info("m")
 	if r := c.one(t, p); fmt.Sprint(r["a"], r["b"], r["c"], r["d"]) != "******map[Account:ann Login:***] map[kind:visa last:42]" {
-		t.Error(r)
+		t.Errorf("got %v, want a=***, b=***, c=map[Account:ann Login:***] and d=map[kind:visa last:42]", r)
 	}
 	slog.New(p.SlogHandler()).Info("m", "c", both)
 	if r := c.one(t, p); fmt.Sprint(r["c"]) != "map[Account:ann Login:***]" {
-		t.Error(r)
+		t.Errorf("got %v, want c=map[Account:ann Login:***]", r)
 	}
 }
 
@@ -145,7 +146,7 @@ func TestReplaceAttrSeesKeysInText(t *testing.T) {
 	} {
 		fmt.Fprintln(p.Writer(LineOptions{}), line)
 		if r := c.one(t, p); r["msg"] != want || strings.Contains(fmt.Sprint(r), "t0p") {
-			t.Errorf("%s: %v", line, r)
+			t.Errorf("%s: got %v, want message %q and no secret", line, r, want)
 		}
 	}
 	fmt.Fprint(p.Writer(LineOptions{}), "{\n \"msg\": \"no newline\",\n \"password\": \"t0p\"\n}")

@@ -28,7 +28,7 @@ func TestSlogtest(t *testing.T) {
 			// Every record has a time: a zero one is replaced by the time of the call.
 			at, err := time.Parse(time.RFC3339Nano, r["time"].(string))
 			if err != nil || at.Before(began.Add(-time.Second)) || at.After(time.Now().Add(time.Second)) {
-				t.Errorf("a record without a time got %v (%v)", at, err)
+				t.Errorf("a record without a time got %v (%v), want the current time", at, err)
 			}
 			delete(r, "time")
 		}
@@ -54,7 +54,7 @@ func TestSlogLevels(t *testing.T) {
 	l.Info("not let through", "logger", "quiet.one")
 	got := c.records(t, p)
 	if len(got) != 2 {
-		t.Fatalf("records: %v", got)
+		t.Fatalf("got records %v, want 2", got)
 	}
 	testutil.CheckFields(t, got[0], map[string]any{"logger": "etl.load", "msg": "a", "level": "debug"})
 	testutil.CheckFields(t, got[1], map[string]any{"logger": "quiet", "msg": "b"})
@@ -90,13 +90,13 @@ func TestSlogValues(t *testing.T) {
 		"t": "2026-11-21T10:00:00Z", "secret": "***", "error": "bad", "fields.level": "mine", "!BADKEY": "dangling",
 	})
 	if got := fmt.Sprint(r["nested"]); got != "map[bottom:1 s:***]" {
-		t.Errorf("a nested LogValuer became %s", got)
+		t.Errorf("a nested LogValuer became %s, want map[bottom:1 s:***]", got)
 	}
 	if got := fmt.Sprint(r["g"]); got != "map[a:1 inlined:true]" {
-		t.Errorf("a group became %s", got)
+		t.Errorf("a group became %s, want map[a:1 inlined:true]", got)
 	}
 	if got := fmt.Sprint(r["panicky"]); !strings.Contains(got, "LogValue panicked") {
-		t.Errorf("a panicking LogValue became %s", got)
+		t.Errorf(`a panicking LogValue became %s, want "LogValue panicked" in it`, got)
 	}
 }
 
@@ -111,11 +111,11 @@ func TestSlogGroupsAndAttrs(t *testing.T) {
 	base.Info("m", "a", 5)
 	got := c.records(t, p)
 	if s := fmt.Sprint(got[0]["g"]); s != "map[b:2 c:3 logger:stays a field logger#2:stays as well]" {
-		t.Errorf("g is %s", s)
+		t.Errorf("g is %s, want map[b:2 c:3 logger:stays a field logger#2:stays as well]", s)
 	}
 	testutil.CheckFields(t, got[0], map[string]any{"a": "1", "logger": "", "h": nil})
 	if s := fmt.Sprint(got[1]["h"]); s != "map[c:4]" {
-		t.Errorf("h is %s", s)
+		t.Errorf("h is %s, want map[c:4]", s)
 	}
 	testutil.CheckFields(t, got[2], map[string]any{"a": "1", "h": nil, "g": nil})
 	testutil.CheckFields(t, got[3], map[string]any{"a": "1", "a#2": "5"})
@@ -142,7 +142,7 @@ func TestSlogWithAttrsIsEncodedOnce(t *testing.T) {
 		testutil.CheckFields(t, r, map[string]any{"v": "1", "k": "1"})
 	}
 	if asked != 1 {
-		t.Errorf("the value was asked for %d times", asked)
+		t.Errorf("the value was asked for %d times, want 1", asked)
 	}
 }
 
@@ -175,7 +175,7 @@ func TestSlogFatalDoesNotWait(t *testing.T) {
 	defer c.holdUntil()()
 	slog.New(p.SlogHandler()).Log(context.Background(), slog.LevelError+4, "last words")
 	if s := p.Stats(); s.Buffered != 1 {
-		t.Errorf("%+v", s)
+		t.Errorf("got %+v, want 1 record buffered", s)
 	}
 }
 
@@ -193,7 +193,7 @@ func TestSlogDoesNotAllocate(t *testing.T) {
 			slog.Duration("took", time.Millisecond), slog.Bool("ok", true), slog.Time("at", at))
 		l.LogAttrs(ctx, slog.LevelDebug, "not let through", slog.Int("rows", 120))
 	}); n > 0 {
-		t.Errorf("a call allocates %v times", n)
+		t.Errorf("a call allocates %v times, want 0", n)
 	}
 }
 

@@ -61,7 +61,7 @@ func TestStackIsExtractedFromFields(t *testing.T) {
 					log(key, err)
 					r := c.one(t, p)
 					if stack, _ := r["stack"].(string); r[key] != err.Error() || !strings.Contains(stack, ".failInLoad(...)\n\t") {
-						t.Errorf("%s: %v", key, r)
+						t.Errorf("%s: got %v, want %q under that key and a stack with failInLoad", key, r, err)
 					}
 				}
 			}

@@ -35,7 +35,7 @@ func TestStdlogLevelIsParsedFromText(t *testing.T) {
 		} {
 			l.Print(text)
 			if r := c.one(t, p); r["level"] != level || !strings.HasSuffix(r["msg"].(string), text) {
-				t.Errorf("%s: %q gives %v", name, text, r)
+				t.Errorf("%s: %q gives %v, want that text at level %v", name, text, r, level)
 			}
 		}
 	}
@@ -58,13 +58,15 @@ func TestHTTPHandlerPanicIsOneErrorRecord(t *testing.T) {
 		s.Config.ErrorLog = l
 		s.Start()
 		if _, err := http.Get(s.URL); err == nil {
-			t.Fatal("it did not panic")
+			t.Fatal("the request succeeded, want it to fail with the handler's panic")
 		}
 		s.Close()
 		r := c.one(t, p)
 		if stack, _ := r["stack"].(string); r["level"] != "error" || !strings.HasSuffix(r["msg"].(string), ": no such row") ||
 			!strings.HasPrefix(stack, "goroutine ") || !strings.Contains(stack, "stdlog_test.go") {
-			t.Errorf("%s: %v", name, r)
+			t.Errorf(`%s: got %v, want an error record that ends in ": no such row", `+
+				"with a goroutine's stack through stdlog_test.go",
+				name, r)
 		}
 	}
 	w := p.Writer(LineOptions{})
@@ -74,7 +76,7 @@ func TestHTTPHandlerPanicIsOneErrorRecord(t *testing.T) {
 	// Unrelated lines in one Write stay separate records.
 	_, _ = io.WriteString(w, "ERROR one\nWARN two\n")
 	if got := c.records(t, p); len(got) != 2 {
-		t.Error(got)
+		t.Errorf("got %v, want 2 records", got)
 	}
 }
 
@@ -98,7 +100,7 @@ func TestTraceIDIsCopiedOutOfGroup(t *testing.T) {
 	r := c.one(t, p)
 	testutil.CheckFields(t, r, map[string]any{"trace_id": "0a0b", "span_id": "0c", "user": nil})
 	if got := fmt.Sprint(r["db"]); got != "map[rows:3 span_id:0c trace_id:0a0b user:ann]" {
-		t.Errorf("the group is %s", got)
+		t.Errorf("the group is %s, want map[rows:3 span_id:0c trace_id:0a0b user:ann]", got)
 	}
 }
 

@@ -57,7 +57,7 @@ func (s *jetStreamServer) stream(name string, maxBytes int64) jetstream.Stream {
 		case err == nil:
 			return st
 		case !errors.As(err, &api) || api.ErrorCode != storeFailed:
-			s.t.Fatal(err)
+			s.t.Fatalf("create stream: got %v, want success or API error %v", err, storeFailed)
 		}
 	}
 }
@@ -110,7 +110,7 @@ func TestPublisherWaitsForMissingStream(t *testing.T) {
 			}
 			testutil.Until(t, diagnostic, func() bool { return strings.Contains(diagnostics.String(), diagnostic) })
 			if s := p.Stats(); s.Acked != 0 {
-				t.Fatalf("stats %+v", s)
+				t.Fatalf("got stats %+v, want 0 acked", s)
 			}
 			if other {
 				testutil.Must(t, b.js.DeleteStream(testutil.Context(t), "OTHER"))
@@ -119,7 +119,7 @@ func TestPublisherWaitsForMissingStream(t *testing.T) {
 			mustClose(t, p)
 			b.read("LOGS").check(p)
 			if strings.Count(diagnostics.String(), diagnostic) != 1 {
-				t.Errorf("said more than once: %s", diagnostics)
+				t.Errorf("want %q once in the diagnostics, got:\n%s", diagnostic, diagnostics)
 			}
 		})
 	}
@@ -152,7 +152,7 @@ func TestStreamAppliesBackpressureWhenFull(t *testing.T) {
 	full := false
 	for end := time.Now().Add(time.Minute); ; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatalf("in vain: %+v", p.Stats())
+			t.Fatalf("timed out with stats %+v, want all records delivered", p.Stats())
 		}
 		full = full || strings.Contains(diagnostics.String(), "the stream refuses records")
 		if !full {
@@ -168,10 +168,10 @@ func TestStreamAppliesBackpressureWhenFull(t *testing.T) {
 	mustClose(t, p)
 	c.feed(b, "LOGS")
 	if r := c.check(p); len(r.lines) != n || r.dropped != 0 {
-		t.Errorf("%d records, %d dropped", len(r.lines), r.dropped)
+		t.Errorf("got %d records, %d dropped; want %v and 0", len(r.lines), r.dropped, n)
 	}
 	if n := strings.Count(diagnostics.String(), "the stream refuses records"); n != 1 {
-		t.Errorf("said %d times:\n%s", n, diagnostics)
+		t.Errorf("got \"the stream refuses records\" %d times, want once:\n%s", n, diagnostics)
 	}
 }
 
@@ -195,18 +195,18 @@ func TestStreamKeepsRebatchedRecords(t *testing.T) {
 	for range 2 { // the drainer is killed before it removes the file, and runs again
 		report, err := sender.Drain(testutil.Context(t), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}})
 		if err != nil || len(report.Runs) != 1 || report.Runs[0].Sent != 10 {
-			t.Fatalf("%+v, %v", report, err)
+			t.Fatalf("got %+v, %v; want 1 run with 10 records sent", report, err)
 		}
 		p.restore(t)
 	}
 	_, r := b.read("LOGS").onlyRun()
 	if len(r.lines) != 10 || !r.ended || r.lost != 0 {
-		t.Errorf("%d records, ended %v, lost %d", len(r.lines), r.ended, r.lost)
+		t.Errorf("got %d records, ended %v, lost %d; want 10, true and 0", len(r.lines), r.ended, r.lost)
 	}
 	// The same batch is stored once: the three, the ten, the end.
 	info, err := st.Info(testutil.Context(t))
 	if err != nil || info.State.Msgs != 3 {
-		t.Errorf("%d messages, %v", info.State.Msgs, err)
+		t.Errorf("got %d messages, %v; want 3 and no error", info.State.Msgs, err)
 	}
 }
 
@@ -257,7 +257,7 @@ func TestStreamIgnoresLateAckOfOtherBuffer(t *testing.T) {
 	mu.Lock()
 	defer mu.Unlock()
 	if want := fmt.Sprint(second.id.Run, 1, false); !slices.Contains(took, want) {
-		t.Errorf("the second buffer's records were given up: %v", took)
+		t.Errorf("got %q, want the second buffer's batch %q among them", took, want)
 	}
 }
 

@@ -46,6 +46,6 @@ func TestFatalTextIsDeliveredBeforeTheCallReturns(t *testing.T) {
 	c.hold(50 * time.Millisecond)
 	log.New(p.Writer(LineOptions{}), "", log.LstdFlags).Print("FATAL: no config")
 	if got := c.received(t); len(got) != 1 || got[0]["level"] != "error" {
-		t.Error(got)
+		t.Errorf("got %v, want 1 record at level error", got)
 	}
 }

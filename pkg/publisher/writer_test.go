@@ -30,7 +30,7 @@ func TestWriterPlainLines(t *testing.T) {
 		msgs = append(msgs, r["msg"].(string))
 	}
 	if s := strings.Join(msgs, "|"); s != "one|two|lines" {
-		t.Errorf("messages %s", s)
+		t.Errorf("got messages %s, want one|two|lines", s)
 	}
 }
 
@@ -52,11 +52,11 @@ func TestWriterJoinsPartialWrites(t *testing.T) {
 	w := p.Writer(LineOptions{})
 	for _, b := range []byte("{\"msg\":\"a\"}\nplain\nunfinished") {
 		if n, err := w.Write([]byte{b}); n != 1 || err != nil {
-			t.Fatal(n, err)
+			t.Fatalf("Write returned %d, %v; want 1, nil", n, err)
 		}
 	}
 	if got := c.records(t, p); len(got) != 2 || got[0]["msg"] != "a" || got[1]["msg"] != "plain" {
-		t.Errorf("records %v", got)
+		t.Errorf(`got records %v, want "a" and "plain"`, got)
 	}
 	testutil.Must(t, w.Sync())
 	testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "unfinished"})
@@ -80,7 +80,7 @@ func TestWriterSyncWaitsForTheAcknowledgement(t *testing.T) {
 	c.hold(50 * time.Millisecond)
 	io.WriteString(w, "m\n")
 	if err := w.Sync(); err != nil || len(c.received(t)) != 1 {
-		t.Errorf("Sync returned %v with %d records there", err, len(c.received(t)))
+		t.Errorf("Sync returned %v with %d records there, want no error and 1 record", err, len(c.received(t)))
 	}
 
 	p, c = newCapture(t, Config{CloseTimeout: time.Millisecond})
@@ -89,7 +89,7 @@ func TestWriterSyncWaitsForTheAcknowledgement(t *testing.T) {
 	io.WriteString(w, "m\n")
 	var unacked *UnackedError
 	if err := w.Sync(); !errors.As(err, &unacked) || unacked.Records != 1 {
-		t.Errorf("Sync returned %v", err)
+		t.Errorf("Sync returned %v, want an error for 1 unacknowledged record", err)
 	}
 }
 
@@ -104,7 +104,7 @@ func TestWriterAfterClose(t *testing.T) {
 	}
 	p.Close(context.Background())
 	if _, err := io.WriteString(w, "m\n"); !errors.Is(err, ErrClosed) {
-		t.Error("after the publisher's Close:", err)
+		t.Errorf("after the publisher's Close: got %v, want ErrClosed", err)
 	}
 }
 
@@ -113,7 +113,7 @@ func TestWriterFlushesFatalLineBeforeReturning(t *testing.T) {
 	c.hold(50 * time.Millisecond)
 	fmt.Fprintln(p.Writer(LineOptions{}), `{"level":"fatal","msg":"last words"}`)
 	if n := len(c.received(t)); n != 1 {
-		t.Errorf("%d records were there when Write returned", n)
+		t.Errorf("got %d records delivered when Write returned, want 1", n)
 	}
 }
 
