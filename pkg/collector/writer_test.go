@@ -307,10 +307,10 @@ func TestForeignMessagesBecomeRecords(t *testing.T) {
 	for line := range strings.SplitSeq(strings.TrimSuffix(r.read("app.jsonl"), "\n"), "\n") {
 		var f foreign
 		if err := json.Unmarshal([]byte(line), &f); err != nil {
-			t.Fatalf("%v: %s", err, line)
+			t.Fatalf("got error %v, want a valid record: %s", err, line)
 		}
 		if err := jsonline.Validate([]byte(line)); err != nil {
-			t.Errorf("%v: %s", err, line)
+			t.Errorf("got error %v, want a valid record: %s", err, line)
 		}
 		got = append(got, f)
 	}

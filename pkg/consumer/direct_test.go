@@ -94,7 +94,7 @@ func TestForeignMessagesAreYielded(t *testing.T) {
 	for rec, err := range c.Records(ctx) {
 		testutil.Must(t, err)
 		if err := jsonline.Validate(rec.Line); err != nil {
-			t.Errorf("%v: %s", err, rec.Line)
+			t.Errorf("got error %v, want a valid record: %s", err, rec.Line)
 		}
 		if !rec.Foreign || rec.Seq != 0 || rec.App != "shell" || time.Since(rec.Time) > testutil.Timeout {
 			t.Errorf("got %+v, want a recent foreign record of app shell with seq 0", rec)

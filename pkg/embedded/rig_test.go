@@ -173,7 +173,7 @@ func parseLog(t *testing.T, text []byte) []entry {
 		}
 		var e entry
 		if err := json.Unmarshal(line, &e); err != nil {
-			t.Fatalf("%v: %s", err, line)
+			t.Fatalf("got error %v, want a valid record: %s", err, line)
 		}
 		if next[e.Run]++; e.Seq != next[e.Run] {
 			t.Fatalf("run %s of %s: seq %d, want %d", e.Run, e.Worker, e.Seq, next[e.Run])

@@ -97,7 +97,7 @@ func (c *capture) received(t testing.TB) []map[string]any {
 		d := json.NewDecoder(bytes.NewReader(line))
 		d.UseNumber()
 		if err := d.Decode(&m); err != nil {
-			t.Fatalf("%v: %s", err, line)
+			t.Fatalf("got error %v, want a valid record: %s", err, line)
 		}
 		all = append(all, m)
 	}
