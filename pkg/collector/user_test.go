@@ -41,18 +41,19 @@ func TestUserHandlers(t *testing.T) {
 	}
 	all := p.text(1, 2, 3, 4)
 	if got := r.acks(); len(got) != 4 || linesOfRun(r.read("app.jsonl"), p.id.Run) != all {
-		t.Errorf("answers %+v, file:\n%s", got, r.read("app.jsonl"))
+		t.Errorf("got answers %+v, want 4, and every record in the file:\n%s", got, r.read("app.jsonl"))
 	}
 	testutil.Must(t, r.router.close(t.Context()))
 	s := r.stats().Handlers[1:]
 	for i, want := range []string{all, p.text(3, 4), all, all} {
 		if linesOfRun(got[i].String(), p.id.Run) != want || s[i].Errors != []uint64{0, 0, 4, 4}[i] || s[i].Records != uint64(strings.Count(got[i].String(), "\n")) {
-			t.Errorf("%+v got:\n%s", s[i], got[i].String())
+			t.Errorf("got %+v and:\n%s\nwant %v errors, each line counted, and:\n%v",
+				s[i], got[i].String(), []uint64{0, 0, 4, 4}[i], want)
 		}
 	}
 	// The failure is logged once, not with every call.
 	if n := strings.Count(diagnostics.String(), `"log handler failed"`); n != 2 {
-		t.Errorf("diagnostics:\n%s", diagnostics)
+		t.Errorf("got diagnostics:\n%s\nwant \"log handler failed\" twice", diagnostics)
 	}
 }
 
@@ -79,17 +80,18 @@ func TestCustomFormattersLoseNoRecord(t *testing.T) {
 	r.commitNext()
 	text := r.read("text.log")
 	if strings.Count(text, "\n") != 2 {
-		t.Errorf("text: %q", text)
+		t.Errorf("text: got %q, want 2 lines", text)
 	}
 	// Whatever a formatter does, no record is missing.
 	if r.read("panic.log") != text || r.read("fail.log") != text {
-		t.Errorf("panic: %q\nfail: %q", r.read("panic.log"), r.read("fail.log"))
+		t.Errorf("got %q in panic.log and %q in fail.log, want %q in both",
+			r.read("panic.log"), r.read("fail.log"), text)
 	}
 	if got := r.read("short.log"); got != "warning hello 1\nwarning hello 2\n" {
-		t.Errorf("short: %q", got)
+		t.Errorf("short: got %q, want %q", got, "warning hello 1\nwarning hello 2\n")
 	}
 	if got := r.read("none.log"); got != "" {
-		t.Errorf("none: %q", got)
+		t.Errorf("none: got %q, want an empty file", got)
 	}
 	var e struct {
 		Level, Msg, Logger, App, Worker, Time string
@@ -97,14 +99,16 @@ func TestCustomFormattersLoseNoRecord(t *testing.T) {
 	}
 	line, _, _ := bytes.Cut([]byte(r.read("lj.log")), newline)
 	if err := json.Unmarshal(line, &e); err != nil || e.Level != "warning" || e.Msg != "hello 1" || e.Logger != "a.b" || e.Worker != "w1" || e.Seq != 1 || e.Time != "2026-11-21T10:00:00Z" {
-		t.Errorf("logrus JSON: %v, %+v in %s", err, e, line)
+		t.Errorf(`logrus JSON: got %v, %+v in %s; want the warning "hello 1" of logger a.b, worker w1, seq 1, `+
+			"at 2026-11-21T10:00:00Z",
+			err, e, line)
 	}
 	failed := uint64(0)
 	for _, h := range r.stats().Handlers {
 		failed += h.Errors
 	}
 	if failed != 4 {
-		t.Errorf("%d failures counted", failed)
+		t.Errorf("got %d failures, want 4", failed)
 	}
 }
 
@@ -130,7 +134,7 @@ func TestHandlerThatFallsBehindIsReported(t *testing.T) {
 		}
 	}
 	if n := strings.Count(diagnostics.String(), msgHandlerBehind); n != 1 {
-		t.Errorf("%d warnings while the handler is blocked:\n%s", n, diagnostics)
+		t.Errorf("got %d warnings while the handler is blocked, want 1:\n%s", n, diagnostics)
 	}
 	close(release)
 	closeNow(t, c)
@@ -138,7 +142,7 @@ func TestHandlerThatFallsBehindIsReported(t *testing.T) {
 	r.expectRecords(msgHandlerBehind, 1)
 	r.expectRecords(msgHandlerSkipped, 1)
 	if want := fmt.Sprintf(`"logbraid_handler":"db","logbraid_skipped":%d,`, total-handled); !strings.Contains(r.read("app.jsonl"), want) {
-		t.Errorf("the log lacks %s", want)
+		t.Errorf("want %s in the log, but it is missing", want)
 	}
 	if want := fmt.Sprintf("skipped=%d about=db\n", total-handled); strings.Count(diagnostics.String(), want) != 1 || strings.Contains(diagnostics.String(), "fast") {
 		t.Errorf("want %q once:\n%s", want, diagnostics)
@@ -150,7 +154,7 @@ func TestFormattersGetExactNumbers(t *testing.T) {
 		`"rows":12345678,"id":18446744073709551615,"big":123456789012345678901234,"took":0.25,"in":{"l":[1790000000000000007]}}`), false)
 	for _, want := range []string{"rows=12345678", "id=18446744073709551615", "big=123456789012345678901234", "took=0.25", "[1790000000000000007]"} {
 		if !strings.Contains(string(out), want) {
-			t.Errorf("no %s in %q, %v", want, out, err)
+			t.Errorf("want %s in the output, got %q, %v", want, out, err)
 		}
 	}
 }
