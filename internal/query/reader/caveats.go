@@ -21,8 +21,9 @@ import (
 // truncated file, a file with an unrecognized name, or records stuck in buffer files. It may wait briefly to distinguish
 // stuck records from those in transit.
 func (l *Log) Caveats() (notes []string) {
+	dirs := dirCache{}
 	for _, s := range l.sources {
-		for _, note := range s.caveats(l.sources) {
+		for _, note := range s.caveats(l.sources, dirs) {
 			if note != "" && !slices.Contains(notes, note) {
 				notes = append(notes, note)
 			}
@@ -32,11 +33,11 @@ func (l *Log) Caveats() (notes []string) {
 }
 
 // caveats returns the notes on one of the sources that are read. Some may be empty.
-func (s Source) caveats(read []Source) []string {
+func (s Source) caveats(read []Source, dirs dirCache) []string {
 	if s.pipe != nil {
 		return nil
 	}
-	unrecognized := s.UnrecognizedNote(read...)
+	unrecognized := s.unrecognizedNote(read, dirs)
 	if s.external {
 		return []string{unrecognized}
 	}
@@ -101,8 +102,10 @@ func (s Source) readFirstTime(ctx context.Context, req Request) (t time.Time, ok
 // UnrecognizedNote returns a note on the files that seem to belong to the log but are not named like its rotated files, such as
 // app.jsonl.gz, app.1.jsonl and app.jsonl.1.zip. It ignores files that are among the sources in read. It returns "" if there
 // are none.
-func (s Source) UnrecognizedNote(read ...Source) string {
-	all := s.unrecognizedFiles()
+func (s Source) UnrecognizedNote(read ...Source) string { return s.unrecognizedNote(read, dirCache{}) }
+
+func (s Source) unrecognizedNote(read []Source, dirs dirCache) string {
+	all := s.unrecognizedFiles(dirs)
 	paths := slices.DeleteFunc(slices.Clone(all), func(path string) bool {
 		dir, name := filepath.Split(path)
 		active := dir + layout.ActiveNameOf(name)
@@ -155,19 +158,29 @@ func shellWord(text string) string {
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
-func (s Source) unrecognizedFiles() (paths []string) {
+// A dirCache lists each directory once, since a shell pattern may name thousands of its files.
+type dirCache map[string][]os.DirEntry
+
+func (c dirCache) list(dir string) []os.DirEntry {
+	if c[dir] == nil {
+		c[dir], _ = os.ReadDir(dir) // reading the files reports the error
+	}
+	return c[dir]
+}
+
+func (s Source) unrecognizedFiles(dirs dirCache) (paths []string) {
 	const stamp = `(?:[-_.]\d[-_.:T\d]*)?`
 	dir, base := filepath.Split(s.Path)
 	ext := filepath.Ext(base)
-	similar, err := regexp.Compile(`^` + regexp.QuoteMeta(strings.TrimSuffix(base, ext)) + stamp + regexp.QuoteMeta(ext) + stamp +
+	stem := strings.TrimSuffix(base, ext)
+	similar, err := regexp.Compile(`^` + regexp.QuoteMeta(stem) + stamp + regexp.QuoteMeta(ext) + stamp +
 		`(?:\.(?:gz|zst|bz2|xz|zip|7z|lz4|lzo|lz|br|Z|old))?$`)
 	if err != nil || s.namedByUser && !s.external { // the name is not UTF-8, or the user chose one file of our log
 		return nil
 	}
-	entries, _ := os.ReadDir(filepath.Dir(s.Path)) // reading the files reports the error
 	outputs, _ := layout.ReadHandlers(s.Dir)
-	for _, e := range entries {
-		if e.IsDir() || e.Name() == base || !similar.MatchString(e.Name()) {
+	for _, e := range dirs.list(filepath.Dir(s.Path)) {
+		if e.IsDir() || e.Name() == base || !strings.HasPrefix(e.Name(), stem) || !similar.MatchString(e.Name()) {
 			continue
 		}
 		if log := layout.ActiveNameOf(e.Name()); log != base {

@@ -47,7 +47,8 @@ func (s Source) truncatedFiles() map[uint64]string {
 	for _, p := range all {
 		files = append(files, p.quickStats(generations))
 	}
-	for _, path := range s.unrecognizedFiles() { // UnrecognizedNote reports these, so they must not count as missing
+	// UnrecognizedNote reports these, so they must not count as missing
+	for _, path := range s.unrecognizedFiles(dirCache{}) {
 		files = append(files, logFile{layout.File{Path: path}}.quickStats(generations))
 	}
 	history := sync.OnceValue(func() verdict.History { return journal.Parse(text).ApplyAll().VerdictHistory })
