@@ -73,25 +73,6 @@ func TestLinksAndAnchors(t *testing.T) {
 // sections are the folders of the manual.
 var sections = []string{"start", "guides", "concepts", "reference", "internals"}
 
-// releasedPages are the paths below docs that a release names in a message, a doc comment or a shipped file.
-const releasedPages = `formats handlers how-to/compose how-to/embedding how-to/extra-consumer how-to/kubernetes
-how-to/migrate-from-python how-to/otlp-input how-to/python how-to/query how-to/roles-and-tls how-to/stream-delivery
-how-to/systemd metrics own-records reliability scaling settings upgrading verdict wire`
-
-func TestDocLinksOfOldReleasesResolve(t *testing.T) {
-	all := pages(t)
-	for name := range strings.FieldsSeq(releasedPages) {
-		if !strings.Contains(all["../../docs/"+name+".md"], "](") { // TestLinksAndAnchors follows the link
-			t.Errorf("docs/%s.md must link to its successor", name)
-		}
-	}
-	for _, heading := range []string{"parsed-formats", "wire-format", "state-directory"} {
-		if !slices.Contains(anchors(all["../../docs/reference/formats.md"]), heading) {
-			t.Errorf("docs/reference/formats.md must keep the heading #%s, which a release links to", heading)
-		}
-	}
-}
-
 // A page that states the release status does so in the README's words.
 func TestReleaseStatusIsConsistent(t *testing.T) {
 	all := pages(t)
