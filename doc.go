@@ -3,21 +3,21 @@
 //
 // The program that starts the workers, the master, runs the NATS server and the collector in its own process:
 //
-//	m, err := embedded.FromEnv(ctx) // the log goes to ./logs
-//	if err != nil {
-//		return err
+//	func main() { embedded.Main(run) } // the log goes to ./logs
+//
+//	func run(ctx context.Context, m *embedded.Master) error {
+//		return m.Command(ctx, "w1", "./worker").Run() // logs its output and exit
 //	}
-//	defer m.Close(ctx)
-//	return m.Command(ctx, "w1", "./worker").Run() // logs its output and exit
 //
 // A worker in any language just prints. One in Go can connect its logger instead:
 //
-//	pub, err := publisher.FromEnv()
-//	if err != nil {
-//		return err
+//	func main() { publisher.Main(run) }
+//
+//	func run(ctx context.Context, pub *publisher.Publisher) error {
+//		pub.InstallLogrus(logrus.StandardLogger()) // or slog.SetDefault(slog.New(pub.SlogHandler()))
+//		logrus.Info("table loaded")
+//		return nil
 //	}
-//	defer pub.Close(ctx)
-//	slog.SetDefault(slog.New(pub.SlogHandler()))
 //
 // # Packages
 //

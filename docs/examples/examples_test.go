@@ -1,4 +1,4 @@
-// Package examples holds the README's two programs, and the test that they are
+// Package examples holds the README's programs, and the test that they are
 // what the README shows, compile, and do what it says.
 package examples
 
@@ -15,7 +15,7 @@ import (
 )
 
 // programs are those of the README's Go listings, in order.
-var programs = []string{"master", "worker", "crash"}
+var programs = []string{"master", "worker", "reader", "crash"}
 
 // The README's Go listings are in the programs, perhaps indented.
 func TestReadmeCodeMatchesExamples(t *testing.T) {
@@ -45,7 +45,7 @@ func TestReadmeExamplesRun(t *testing.T) {
 	needs.Program(t, "go")
 	t.Parallel()
 	dir := t.TempDir()
-	for _, name := range []string{"master", "worker"} {
+	for _, name := range []string{"master", "worker", "reader"} {
 		testutil.Build(t, filepath.Join(dir, name), "./"+name)
 	}
 	master := exec.Command(filepath.Join(dir, "master"))
@@ -56,6 +56,13 @@ func TestReadmeExamplesRun(t *testing.T) {
 	}
 	if !strings.Contains(string(out), "slow query") || strings.Contains(string(out), "order placed") {
 		t.Errorf("the console shows warnings, and this:\n%s", out)
+	}
+
+	reader := exec.Command(filepath.Join(dir, "reader"))
+	reader.Dir = dir
+	out, err = reader.CombinedOutput()
+	if want := "load slow query\n"; err != nil || string(out) != want {
+		t.Errorf("the consumer printed %q (error: %v), want %q", out, err, want)
 	}
 
 	text := testutil.ReadFile(t, filepath.Join(dir, "logs", "app.jsonl"))

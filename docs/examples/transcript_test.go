@@ -56,7 +56,7 @@ func TestReadmeOutput(t *testing.T) {
 	}
 }
 
-const goCrash = "in main.evaluate"
+const goCrash = "exit status 2 with trial=17"
 
 func TestReadmeGoCrash(t *testing.T) {
 	long.Costly(t)

@@ -3,28 +3,22 @@ package main
 
 import (
 	"context"
-	"log"
-	"log/slog"
+
+	"github.com/sirupsen/logrus"
 
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-func main() {
-	if err := run(context.Background()); err != nil {
-		log.Fatal(err)
-	}
+func main() { publisher.Main(run) }
+
+func run(ctx context.Context, pub *publisher.Publisher) error {
+	pub.InstallLogrus(logrus.StandardLogger())
+	logrus.WithField("rows", 120).Info("table loaded")
+	return placeOrder()
 }
 
-func run(ctx context.Context) error {
-	pub, err := publisher.FromEnv()
-	if err != nil {
-		return err
-	}
-	defer pub.Close(ctx)
-	slog.SetDefault(slog.New(pub.SlogHandler())) // or pub.InstallLogrus(logrus.StandardLogger())
-
-	slog.Info("table loaded", "rows", 120)
-	slog.Warn("slow query", "ms", 812)
-	slog.With("logger", "orders").Info("order placed")
+func placeOrder() error {
+	logrus.WithField("ms", 812).Warn("slow query")
+	logrus.WithField("logger", "orders").Info("order placed")
 	return nil
 }

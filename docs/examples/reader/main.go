@@ -1,0 +1,31 @@
+// Reader is the README's consumer as a whole program. It prints the warnings and errors in ./logs.
+package main
+
+import (
+	"context"
+	"fmt"
+	"log"
+
+	"github.com/logbraid/logbraid/pkg/consumer"
+)
+
+func main() {
+	if err := run(context.Background()); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func run(ctx context.Context) error {
+	c, err := consumer.Start(ctx, consumer.Config{Dir: "logs", FilterExpr: "level>=warn"})
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	for rec, err := range c.Records(ctx) {
+		if err != nil {
+			return err
+		}
+		fmt.Println(rec.Worker, rec.Msg)
+	}
+	return nil
+}
