@@ -5,9 +5,9 @@
 //
 //  1. Add a name constant, and a row in Kinds with TargetServer and its Options.
 //  2. Implement export.Sink in a new package under internal/handler, as internal/handler/otlp does.
-//  3. Register its constructor in the sinks map in pkg/collector/handler_export.go.
+//  3. Register its constructor in sinkFactories in pkg/collector/handler_export.go.
 //  4. Add a row to docs/reference/handlers.md. A test counts the rows.
-//  5. For a new option, add a field to Spec, a case to Spec.set and an entry to examples, all in
+//  5. For a new option, add a field to Spec, a case to Spec.setOption and an entry to exampleOptionValues, all in
 //     internal/handler/handlerurl/handlerurl.go, and a row to the same page. A sink receives only an export.Endpoint,
 //     so extend that and newExportHandler too. List a secret option in secretOptions.
 //

@@ -22,10 +22,12 @@
 //     admin.Options, and embedded.Config (pkg/embedded/config.go), which is copied to it. Package admin copies it again,
 //     to the Config of the component that uses it, here alert.Config.
 //   - A field of collector.Config applies to an embedded master only if embedded.Config has the same tagged field and its
-//     collector method copies it.
+//     collectorConfig method copies it.
 //   - A master's workers inherit the variable of a publisher.Config field, but not its flag. For the flag to work when
-//     "logbraid run" writes a log directory, add the field to commandSettings (internal/ui/master/options.go), or add it
-//     to embedded.Config and pass it on in that type's publisher method and in pkg/embedded/workerenv.go.
+//     "logbraid run" writes a log directory, add the field to workerSettings (internal/ui/master/options.go), or add it
+//     to embedded.Config and pass it on in that type's publisherConfig method and in pkg/embedded/workerenv.go.
+//   - If jobs share a log directory, only the settings of the master that holds it apply to server and collector. List such
+//     a setting in Master.settings (pkg/embedded/share.go), so that a job which asks for another value gets a warning.
 package settings
 
 // EnvPrefix is the prefix of every logbraid environment variable.
