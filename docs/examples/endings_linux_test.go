@@ -53,10 +53,10 @@ func (e programEnding) records() int {
 	return 1
 }
 
-// However the README's programs end, the reason is kept.
+// However the README's master or a worker with slog ends, the reason is kept.
 func TestEveryExitReasonIsLogged(t *testing.T) {
 	t.Parallel()
-	master, worker := buildWithEndings(t, "master"), buildWithEndings(t, "worker")
+	master, worker := buildWithEndings(t, "master"), buildWithEndings(t, "testdata/slogworker")
 	fromEnv := buildWithEndings(t, "testdata/fromenv")
 	for _, e := range endings {
 		for _, buffered := range []bool{true, false} {
@@ -147,7 +147,7 @@ func workerEnv(e programEnding, bufferDir bool) []string {
 	return []string{"ENDING=" + e.name, "LOGBRAID_BUFFER_DIR="}
 }
 
-// buildWithEndings builds a README program in which only the context and the last statement are replaced.
+// buildWithEndings builds an example in which only the context and the last statement are replaced.
 func buildWithEndings(t *testing.T, name string) string {
 	t.Helper()
 	text := strings.NewReplacer("context.Background()", "begin()", "embedded.Main(", "begin(); embedded.Main(").Replace(source(t, name))

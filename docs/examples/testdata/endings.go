@@ -1,4 +1,4 @@
-// This file is compiled into the README's programs by endings_test.go. $ENDING says how the program ends.
+// This file is compiled into the examples by endings_linux_test.go. $ENDING says how the program ends.
 package main
 
 import (
