@@ -180,7 +180,8 @@ func (s Source) unrecognizedFiles(dirs dirCache) (paths []string) {
 	}
 	outputs, _ := layout.ReadHandlers(s.Dir)
 	for _, e := range dirs.list(filepath.Dir(s.Path)) {
-		if e.IsDir() || e.Name() == base || !strings.HasPrefix(e.Name(), stem) || !similar.MatchString(e.Name()) {
+		isSimilar := strings.HasPrefix(e.Name(), stem) && similar.MatchString(e.Name())
+		if e.IsDir() || e.Name() == base || !isSimilar {
 			continue
 		}
 		if log := layout.ActiveNameOf(e.Name()); log != base {
