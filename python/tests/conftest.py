@@ -14,6 +14,7 @@ from typing import Any, Callable, Iterator
 import pytest
 
 import logbraid
+from logbraid import _pipe
 
 _PYTEST_PID = os.getpid()
 
@@ -68,6 +69,20 @@ def records() -> Iterator[list[Any]]:
     logging.root.addHandler(handler)
     yield seen
     logging.root.removeHandler(handler)
+
+
+@pytest.fixture
+def logged(monkeypatch: pytest.MonkeyPatch) -> list[Any]:
+    """Stands in for a relay, and holds the JSON objects that this process has sent to it."""
+    sent: list[Any] = []
+
+    def send(line: bytes, *_: object) -> bool:
+        sent.append(json.loads(line))
+        return True
+
+    monkeypatch.setattr(_pipe, "expected", lambda: True)
+    monkeypatch.setattr(_pipe, "send", send)
+    return sent
 
 
 @pytest.fixture

@@ -9,11 +9,12 @@ import signal
 import socket
 import sys
 import types
+from pathlib import Path
 
 import pytest
 
 import logbraid
-from logbraid import _forwarded, _listener, _pipe
+from logbraid import _forwarded, _listener
 
 
 def handled(work, *others):
@@ -37,6 +38,27 @@ def test_attributes_keep_their_order_and_types():
     vars(sent).update(other)
     [got] = handled(lambda: logging.root.handle(sent))
     assert (type(got), repr(vars(got))) == (logging.LogRecord, repr(want))
+
+
+def test_handler_that_is_on_a_logger_too_gets_each_record_once():
+    file = logging.FileHandler("own.log")
+    log = logging.getLogger("orders")
+    log.addHandler(file)
+    handled(lambda: log.info("child"), file)
+    with logbraid.setup_logging(handlers=[file]):
+        log.info("parent")
+    assert Path("own.log").read_text() == "child\nparent\n"
+
+
+def test_handler_keeps_its_level_and_gets_nothing_after_stop(logged):
+    file = logging.FileHandler("own.log")
+    file.setLevel(logging.ERROR)
+    with logbraid.setup_logging(handlers=[file]):
+        logging.info("low")
+        logging.error("high")
+    logging.error("late")
+    assert Path("own.log").read_text() == "high\n"
+    assert [each["msg"] for each in logged] == ["low", "high", "late"]
 
 
 def test_record_factory_makes_the_records_of_children():
@@ -94,7 +116,7 @@ def test_failures_are_reported_and_spare_other_handlers(capfd):
 
 
 @pytest.mark.parametrize("error", [ConnectionError, SystemExit])
-def test_failure_in_the_main_process_reaches_the_call_and_spares_the_log(monkeypatch, error):
+def test_failure_in_the_main_process_reaches_the_call_and_spares_the_log(logged, error):
     def fail(record):
         raise error
 
@@ -102,12 +124,9 @@ def test_failure_in_the_main_process_reaches_the_call_and_spares_the_log(monkeyp
     failing.emit = fail
     failing.addFilter(lambda record: setattr(record, "msg", record.msg + "!") or True)
     later.addFilter(lambda record: setattr(record, "msg", record.msg.replace("secret", "***")) or True)
-    sent = []
-    monkeypatch.setattr(_pipe, "expected", lambda: True)
-    monkeypatch.setattr(_pipe, "send", lambda line, *_: sent.append(line) or True)
     with logbraid.setup_logging(handlers=[failing, later]), pytest.raises(error):
         logging.info("secret")
-    assert [json.loads(line)["msg"] for line in sent] == ["***!"]
+    assert [each["msg"] for each in logged] == ["***!"]
 
 
 def test_report_is_rate_limited_and_does_not_feed_itself(monkeypatch):

@@ -6,7 +6,6 @@ import types
 import pytest
 
 import logbraid
-from logbraid import _pipe
 
 
 def test_capture_refuses_an_unknown_name():
@@ -36,14 +35,12 @@ def test_bad_level_pair_changes_nothing(bad, message):
     assert logging.getLogger("etl").level == 0
 
 
-def test_handler_needs_only_handle_and_level(monkeypatch):
-    handled, sent = [], []
-    monkeypatch.setattr(_pipe, "expected", lambda: True)
-    monkeypatch.setattr(_pipe, "send", lambda line, *_: sent.append(line) or True)
+def test_handler_needs_only_handle_and_level(logged):
+    handled = []
     logging.root.addHandler(types.SimpleNamespace(handle=handled.append, level=0))
     logbraid.setup_logging(keep_handlers=True)
     logging.info("once")
-    assert (len(handled), len(sent)) == (1, 1)
+    assert (len(handled), len(logged)) == (1, 1)
 
 
 @pytest.mark.parametrize("processors", [None, [print]])

@@ -1,0 +1,80 @@
+"""The three paths of callHandlers: logbraid's handler alone, beside standard handlers, and beside any others."""
+import io
+import logging
+from unittest import mock
+
+import pytest
+
+import logbraid
+from logbraid import _calls, _handler
+
+
+class Custom(logging.StreamHandler):
+    pass
+
+
+def set_up_beside(kind):
+    """Set up logging, and return a handler of this class that follows logbraid's on the root logger."""
+    logbraid.setup_logging()
+    if kind is None:
+        return None
+    handler = kind(io.StringIO())
+    logging.root.addHandler(handler)
+    return handler
+
+
+@pytest.mark.parametrize("kind, path", [(None, []), (logging.StreamHandler, ["_call_plain"]), (Custom, ["_begin"])])
+def test_call_is_one_record_by_the_cheapest_path(logged, monkeypatch, kind, path):
+    set_up_beside(kind)
+    spies = {name: mock.Mock(wraps=getattr(_calls, name)) for name in ("_call_plain", "_begin")}
+    for name, spy in spies.items():
+        monkeypatch.setattr(_calls, name, spy)
+    logging.getLogger("orders.db").info("row %d", 7)
+    assert [each["msg"] for each in logged] == ["row 7"]
+    assert [name for name, spy in spies.items() if spy.called] == path
+
+
+@pytest.mark.parametrize("kind", [None, logging.StreamHandler, Custom])
+def test_level_of_our_handler_limits_the_log(logged, kind):
+    set_up_beside(kind)
+    _handler.handler.setLevel(logging.ERROR)
+    logging.info("low")
+    logging.error("high")
+    assert [each["msg"] for each in logged] == ["high"]
+
+
+@pytest.mark.parametrize("kind", [logging.StreamHandler, Custom])
+def test_level_and_filter_of_another_handler_limit_only_that(logged, kind):
+    other = set_up_beside(kind)
+    other.setLevel(logging.ERROR)
+    other.addFilter(lambda record: record.msg != "dropped")
+    logging.info("low")
+    logging.error("dropped")
+    logging.error("high")
+    assert other.stream.getvalue() == "high\n"
+    assert [each["msg"] for each in logged] == ["low", "dropped", "high"]
+
+
+@pytest.mark.parametrize("kind", [logging.StreamHandler, Custom])
+def test_record_is_logged_if_another_handler_raises(logged, kind):
+    set_up_beside(kind).emit = mock.Mock(side_effect=ConnectionError)
+    with pytest.raises(ConnectionError):
+        logging.info("row")
+    assert [each["msg"] for each in logged] == ["row"]
+
+
+def test_record_is_logged_after_our_handler_is_removed(logged):
+    set_up_beside(logging.StreamHandler)
+    logging.root.removeHandler(_handler.handler)
+    logging.info("row")
+    assert [each["msg"] for each in logged] == ["row"]
+
+
+@pytest.mark.parametrize("console, want", [(True, ["row"]), (False, [])])
+def test_logger_that_does_not_propagate_is_logged_only_with_a_console(logged, console, want):
+    logbraid.setup_logging()
+    log = logging.getLogger("audit")
+    log.propagate = False
+    log.addHandler(logging.StreamHandler() if console else logging.FileHandler("audit.log"))
+    log.info("row")
+    assert [each["msg"] for each in logged] == want
