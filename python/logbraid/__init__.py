@@ -94,8 +94,8 @@ def setup_logging(level: int | str | Iterable[tuple[str, int | str]] = _Default(
     if root_handler is not None:
         _root_handler = root_handler
     if names is not None:
-        _encode.names = names
-    _encode.size_limit = _encode.size_limit_from_env()
+        _encode.set_names(names)
+    _encode.reload_size_limit()
     in_fork_server = _forkserver.is_caller()
     if (in_fork_server or getattr(multiprocessing.current_process(), "_inheriting", False)) and _PARENT in os.environ:
         _join(*json.loads(os.environ[_PARENT]))
@@ -106,7 +106,7 @@ def setup_logging(level: int | str | Iterable[tuple[str, int | str]] = _Default(
             _pipe.use(_master.new_job())
         if own:
             _listener.start(own, lambda record: _calls.run_apart(record, _listener.handle_forwarded, []))
-            _passed.handlers = _listener.handlers() or _passed.handlers
+            _passed.remember()
     _install(keep_handlers)
     if "" not in levels:
         _omitted.level_changed(level_before)
@@ -179,8 +179,7 @@ def _install(keep_handlers: bool) -> None:
     if not (keep_handlers or _pipe.has_dir()):
         for other in [each for each in root.handlers if each is not _handler.handler]:
             root.removeHandler(other)
-            for each in _masks.of_handlers([other]):
-                _masks.detached.setdefault(root.name, []).append(each)
+            _masks.keep_detached(root, other)
     # multiprocessing copies this dictionary into each Process and pickles it for spawn, forkserver and joblib. An
     # environment variable would miss a fork server that runs already.
     getattr(multiprocessing.current_process(), "_config", {})["logbraid"] = _Inherited(keep_handlers)
@@ -201,10 +200,11 @@ def _join(job: list[Any] | None, directory: str, failed: bool, listener: str | N
     """Become part of the job that _job has described in the parent."""
     if job:
         _pipe.use(_master.Job(job[0], tuple(job[1]), *job[2:]), directory)
-        _pipe.failed = _pipe.failed or failed
+        if failed:
+            _pipe.mark_failed()
     if listener is not None:
         _listener.join(listener)
-        _passed.inherited = passed
+        _passed.inherit(passed)
 
 
 class _Inherited:
@@ -223,7 +223,9 @@ class _Inherited:
 
 def _inherit(level: int, levels: dict[str, int], keep_handlers: bool, more: tuple[Any, ...]) -> _Inherited:
     global _root_handler
-    job, filters, _handler.handler.level, _encode.names, _root_handler, kept_level, captured = more
+    job, filters, handler_level, names, _root_handler, kept_level, captured = more
+    _handler.handler.setLevel(handler_level)
+    _encode.set_names(names)
     _join(*job)
     logging.root.setLevel(level)
     for name, own in levels.items():

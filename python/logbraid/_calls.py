@@ -59,6 +59,11 @@ def install() -> None:
                      _masks.apply, _masks.run, _emit)
 
 
+def forget_last_error() -> None:
+    global last_error
+    last_error = 0
+
+
 def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any], None]:
     root, alone, unwrapped = logging.root, [handler], plain.__globals__ is vars(logging)
     handle = logging.Handler.handle if vars(logging.Handler.handle)["unwrapped"] else None
@@ -314,15 +319,17 @@ def _wrap_handle(plain: Callable[[Any, Any], Any]) -> Callable[[Any, Any], Any]:
 
 def _handle_patched(patched: Callable[[Any, Any], Any], of: logging.Handler, call: _Call) -> Any:
     """Run a Handler.handle that the program had patched before setup_logging."""
-    outer = _thread.emitting, _console.thread.muted
+    outer = _thread.emitting
     try:
         _thread.emitting = call.record
         if _relay.WRAPPER and _console.is_console(of):
             _console.allow_muting()
-            _console.thread.muted = str(call.record.msg)
-        passed = patched(of, call.record)
+            with _console.Muted(str(call.record.msg)):
+                passed = patched(of, call.record)
+        else:
+            passed = patched(of, call.record)
     finally:
-        _thread.emitting, _console.thread.muted = outer
+        _thread.emitting = outer
     call.applied += of.filters if passed is True or passed is call.record else []
     return passed
 

@@ -21,8 +21,7 @@ _PRUNE_FROM = 8  # blocks; ordinary nesting does not pay for it
 # The blocks of this thread or task, outermost first.
 _current: contextvars.ContextVar[tuple[Block, ...]] = contextvars.ContextVar("logbraid", default=())
 _installed = False
-
-before_carrying: Callable[[], None] | None = None  # called when an exception leaves a block
+_on_exception: Callable[[], None] | None = None
 
 
 class context:
@@ -77,8 +76,8 @@ class context:
         except BaseException:
             self._discard(block or self._ending())
             raise
-        if error is not None and before_carrying:
-            before_carrying()
+        if error is not None and _on_exception:
+            _on_exception()
 
     def _ending(self) -> Block:
         """With generators, blocks end in any order, and in any thread or task."""
@@ -115,6 +114,12 @@ class context:
                 return await function(*args, **kwargs)
 
         return cast(_Function, functools.wraps(function)(call_async if inspect.iscoroutinefunction(function) else call))
+
+
+def on_exception(callback: Callable[[], None]) -> None:
+    """Set the callback that runs whenever an exception leaves a block."""
+    global _on_exception
+    _on_exception = callback
 
 
 def _apply(record: logging.LogRecord, extra: Any) -> None:

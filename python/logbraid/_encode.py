@@ -28,7 +28,7 @@ _CONTAINERS = dict, list, tuple, set, frozenset
 names = False  # whether records carry the names of their thread and process
 
 
-def size_limit_from_env() -> int:
+def _size_limit_from_env() -> int:
     """Return the size at which a value is cut. A larger MAX_RECORD raises it; the relay validates that setting."""
     match = re.match(r"\s*(\d*\.?\d+)\.?\s*([kmgt]?)", os.environ.get("LOGBRAID_MAX_RECORD", "").lower())
     if not match:
@@ -37,7 +37,18 @@ def size_limit_from_env() -> int:
     return max(_MAX_SIZE, int(float(match[1]) * unit))
 
 
-size_limit = size_limit_from_env()
+size_limit = _size_limit_from_env()
+
+
+def reload_size_limit() -> None:
+    """The program may have changed its environment since the import."""
+    global size_limit
+    size_limit = _size_limit_from_env()
+
+
+def set_names(enabled: bool) -> None:
+    global names
+    names = enabled
 
 
 def _text(value: object) -> str:

@@ -15,13 +15,19 @@ from typing import Callable
 
 from . import _descriptor, _notice
 
-refused: Callable[[logging.Logger], None] | None = None  # is told of calls from INFO up that a logger's level refuses
+_on_refused: Callable[[logging.Logger], None] | None = None
 
-# Reports that the relay enables no call of a level, and that refused need not be told of it.
+# Reports that the relay enables no call of a level, and that _on_refused does not need it.
 ignores: Callable[[float], bool] = lambda level: True
 
 _followed = ""
 _wrapper: object = None  # the program may have wrapped it in turn
+
+
+def on_refused(callback: Callable[[logging.Logger], None] | None) -> None:
+    """Set or clear the callback for calls from INFO up that a logger's level refuses."""
+    global _on_refused
+    _on_refused = callback
 
 
 def follow(directory: str) -> None:
@@ -53,14 +59,14 @@ def follow(directory: str) -> None:
                 return level >= threshold and level > self.manager.disable and not self.disabled
         if own(self, level):
             return True
-        report = refused
+        report = _on_refused
         if report and level >= logging.INFO and level > self.manager.disable and not self.disabled:
             report(self)
         return False
 
     def ignores_level(level: float) -> bool:
         current = generation[0] == seen
-        return current and level < lowest and not (refused and level >= logging.INFO)
+        return current and level < lowest and not (_on_refused and level >= logging.INFO)
 
     def unmap() -> None:
         nonlocal generation

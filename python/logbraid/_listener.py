@@ -295,7 +295,7 @@ def _after_fork() -> None:
         _server.close_sockets()  # or children would wait for ever for a parent that was killed
     if _client:
         _client.connection.close()
-    _masks.of_listener += _masks.of_handlers(_handlers)
+    _masks.keep_of_listener(_handlers)
     _client, _handlers, _server = None, [], None
 
 

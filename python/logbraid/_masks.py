@@ -29,6 +29,17 @@ _LAYOUTS = frozenset("""logging absl celery colorlog coloredlogs django gunicorn
 layouts: set[type] = {type(None), logging.Formatter}  # formatters that are known not to mask
 
 
+def keep_detached(logger: logging.Logger, handler: logging.Handler) -> None:
+    """Go on applying the filters of a handler that was removed from logger."""
+    for each in of_handlers([handler]):
+        detached.setdefault(logger.name, []).append(each)
+
+
+def keep_of_listener(handlers: list[logging.Handler]) -> None:
+    """In a forked child, go on applying the filters of the parent's handlers=."""
+    of_listener.extend(of_handlers(handlers))
+
+
 def run(each: Filter, record: logging.LogRecord) -> Any:
     return each.filter(record) if hasattr(each, "filter") else each(record)
 

@@ -17,7 +17,7 @@ def watch_level(level: int) -> None:
     """Log a notice when the root logger first refuses a call at this level that INFO would let through. 0 ends that."""
     global kept_level
     kept_level = level if level > logging.INFO else 0
-    _levels.refused = _refused if kept_level else None
+    _levels.on_refused(_refused if kept_level else None)
 
 
 def _refused(logger: logging.Logger) -> None:
@@ -25,7 +25,7 @@ def _refused(logger: logging.Logger) -> None:
     while not root.level and root.parent:
         root = root.parent
     if root is logging.root and root.level == kept_level:  # otherwise the program has set a level that would win
-        _levels.refused = None
+        _levels.on_refused(None)
         _log("calls below the root logger's level are not logged", root_level=logging.getLevelName(kept_level),
              of_logger=logger.name, hint='the root logger had handlers, so it kept its level: pass level="INFO" to'
              " setup_logging")

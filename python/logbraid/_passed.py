@@ -6,19 +6,29 @@ import os
 
 from . import _listener, _masks
 
-handlers: list[logging.Handler] = []  # a forked child keeps them
-inherited: list[str] = []  # the result of keys in the parent of a child, which may have made its own copies
+_handlers: list[logging.Handler] = []  # a forked child keeps them
+_inherited: list[str] = []  # the result of keys in the parent of a child, which may have made its own copies
+
+
+def remember() -> None:
+    """Note the handlers that the listener has started with. In a child it has none, and the parent's stay."""
+    global _handlers
+    _handlers = _listener.handlers() or _handlers
+
+
+def inherit(parent_keys: list[str]) -> None:
+    _inherited[:] = parent_keys
 
 
 def has(handler: logging.Handler) -> bool:
-    return _listener.active and (handler in handlers or bool(inherited) and _key(handler) in inherited)
+    return _listener.active and (handler in _handlers or bool(_inherited) and _key(handler) in _inherited)
 
 
 def keys() -> list[str]:
     """Describe those that are on a logger, unless a child could not tell them from another handler."""
     configured = [each for logger in _masks.loggers() for each in logger.handlers] if _listener.active else []
     passed = {_key(each) for each in configured if has(each)}
-    return sorted(passed.union(inherited) - {_key(each) for each in configured if not has(each)})
+    return sorted(passed.union(_inherited) - {_key(each) for each in configured if not has(each)})
 
 
 def _key(handler: logging.Handler) -> str:
@@ -27,7 +37,7 @@ def _key(handler: logging.Handler) -> str:
 
 
 def _after_fork() -> None:
-    inherited[:] = keys()
+    inherit(keys())
 
 
 if hasattr(os, "register_at_fork"):

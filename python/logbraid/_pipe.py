@@ -58,7 +58,14 @@ def use(new: Job, directory: str = "") -> None:
             return
         _leave()
         disconnect()
-        job, failed, _relay.DIRECTORY = new, False, directory or _relay.WRAPPER
+        _relay.use(directory or _relay.WRAPPER)
+        job, failed = new, False
+
+
+def mark_failed() -> None:
+    """Stop trying to reach the job's relay, without a warning."""
+    global failed
+    failed = True
 
 
 def connect() -> bool:
@@ -107,9 +114,8 @@ def _open() -> None:
 
 
 def _give_up(reason: str) -> None:
-    global failed
     if job and not failed:
-        failed = True
+        mark_failed()
         what = f"write the log in {job.dir}" if job.dir else "send the log"
         _notice.once(f"cannot {what}: {reason}; logging to stderr")
 
@@ -133,7 +139,7 @@ def _start(new: Job) -> None:
 
     _leave()
     master = Master(new, _pipe)
-    _relay.DIRECTORY = master.directory
+    _relay.use(master.directory)
     # Exit handlers and destructors still log. The attributes of sys go last, and with them the master's only reference.
     setattr(sys, "_logbraid_master", master)
     # This runs after multiprocessing has joined the children, also in a child, which ends without a shutdown.

@@ -31,6 +31,12 @@ _FIRST, _LAST, TEXT, SHOW, STDERR = 1, 2, 4, 8, 16
 _PAYLOAD = (4096 if sys.platform == "linux" else 512) - len(_FRAME % (0, 0, 0, b""))
 
 
+def use(new_directory: str) -> None:
+    """Send later requests to the relay in this directory."""
+    global DIRECTORY
+    DIRECTORY = new_directory
+
+
 def identity(fd: int) -> str:
     """Name the open file behind fd, the same in every process."""
     try:

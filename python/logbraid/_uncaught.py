@@ -19,7 +19,7 @@ def install() -> None:
     if _pipe.job:
         _wrap_hooks()
     else:  # the hooks would have nothing to add yet, and libraries look whether there are any
-        _context.before_carrying = _wrap_hooks
+        _context.on_exception(_wrap_hooks)
 
 
 @functools.lru_cache(None)
@@ -39,7 +39,7 @@ def _wrap_hooks() -> None:
 
 
 def _after(hook: Callable[[], object], error: BaseException | None, message: str) -> None:
-    _calls.last_error = 0
+    _calls.forget_last_error()
     fields = _context.of_exception(error)
     if fields:
         _add_to_prints(fields)
