@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, Callable, Iterable
 
 from . import _calls, _capture, _context, _encode, _forkserver, _handler, _listener, _masks, _master, _notice, _omitted
 from . import _passed, _pipe, _relay, _uncaught
-from . import _children, _state, _stuck
+from . import _children, _inheritance, _state, _stuck
 from ._console import is_console  # noqa: F401 (released under this name)
 from ._context import context
 from ._handler import Handler
@@ -98,7 +98,7 @@ def setup_logging(level: int | str | Iterable[tuple[str, int | str]] = _Default(
     _encode.reload_size_limit()
     in_fork_server = _forkserver.is_caller()
     if (in_fork_server or getattr(multiprocessing.current_process(), "_inheriting", False)) and _PARENT in os.environ:
-        _join(*json.loads(os.environ[_PARENT]))
+        _join(_inheritance.Destination.unpack(json.loads(os.environ[_PARENT])))
     else:
         if dir is not None:
             _pipe.use(_master.new_job(os.fspath(dir), urls))
@@ -119,7 +119,7 @@ def setup_logging(level: int | str | Iterable[tuple[str, int | str]] = _Default(
     atexit.register(_capture.check_omitted)
     if urls and _pipe.wrapped():
         _notice.once("handler URLs are ignored under a wrapper; give them to it with --handler")
-    _tell_children()
+    _export_destination()
     if in_fork_server:
         _forkserver.release_pipe()
     return Setup()
@@ -182,60 +182,76 @@ def _install(keep_handlers: bool) -> None:
             _masks.keep_detached(root, other)
     # multiprocessing copies this dictionary into each Process and pickles it for spawn, forkserver and joblib. An
     # environment variable would miss a fork server that runs already.
-    getattr(multiprocessing.current_process(), "_config", {})["logbraid"] = _Inherited(keep_handlers)
+    getattr(multiprocessing.current_process(), "_config", {})["logbraid"] = _ChildSetup(keep_handlers)
 
 
-def _job() -> list[Any]:
-    return [_pipe.job, _relay.DIRECTORY, _pipe.failed, _listener.address if _listener.active else None, _passed.keys()]
+def _destination() -> _inheritance.Destination:
+    return _inheritance.Destination(
+        job=_pipe.job,
+        relay_directory=_relay.DIRECTORY,
+        failed=_pipe.failed,
+        listener_address=_listener.address if _listener.active else None,
+        handler_keys=_passed.keys(),
+    )
 
 
-def _tell_children() -> None:
+def _export_destination() -> None:
     if _pipe.job or _listener.active:
-        os.environ[_PARENT] = json.dumps(_job())
+        os.environ[_PARENT] = json.dumps(_destination().pack())
     else:
         os.environ.pop(_PARENT, None)
 
 
-def _join(job: list[Any] | None, directory: str, failed: bool, listener: str | None, passed: list[str]) -> None:
-    """Become part of the job that _job has described in the parent."""
-    if job:
-        _pipe.use(_master.Job(job[0], tuple(job[1]), *job[2:]), directory)
-        if failed:
+def _join(destination: _inheritance.Destination) -> None:
+    """Send this process's records where its parent's go."""
+    if destination.job:
+        _pipe.use(destination.job, destination.relay_directory)
+        if destination.failed:
             _pipe.mark_failed()
-    if listener is not None:
-        _listener.join(listener)
-        _passed.inherit(passed)
+    if destination.listener_address is not None:
+        _listener.join(destination.listener_address)
+        _passed.inherit(destination.handler_keys)
 
 
-class _Inherited:
+class _ChildSetup:
     """Sets up logging in the process that unpickles it."""
 
     def __init__(self, keep_handlers: bool) -> None:
         self.keep_handlers = keep_handlers
 
-    def __reduce__(self) -> tuple[Callable[..., _Inherited], tuple[Any, ...]]:
-        levels = {each.name: each.level for each in _masks.loggers()[1:] if each.level}
-        filters = _masks.pack(_handler.handler, _listener.handlers())
-        return _inherit, (logging.root.level, levels, self.keep_handlers,
-                          (_job(), filters, _handler.handler.level, _encode.names, _root_handler, _omitted.kept_level,
-                           _capture.active))
+    def __reduce__(self) -> tuple[Callable[..., _ChildSetup], tuple[Any, ...]]:
+        inheritance = _inheritance.Inheritance(
+            root_level=logging.root.level,
+            logger_levels={each.name: each.level for each in _masks.loggers()[1:] if each.level},
+            keep_handlers=self.keep_handlers,
+            filters=_masks.pack(_handler.handler, _listener.handlers()),
+            destination=_destination(),
+            handler_level=_handler.handler.level,
+            names=_encode.names,
+            root_handler=_root_handler,
+            kept_level=_omitted.kept_level,
+            capture=_capture.active,
+        )
+        return _inherit, inheritance.pack()
 
 
-def _inherit(level: int, levels: dict[str, int], keep_handlers: bool, more: tuple[Any, ...]) -> _Inherited:
+def _inherit(*packed: Any) -> _ChildSetup:
+    """Repeat the parent's set-up. The pickles of other releases name this function, so it cannot move."""
     global _root_handler
-    job, filters, handler_level, names, _root_handler, kept_level, captured = more
-    _handler.handler.setLevel(handler_level)
-    _encode.set_names(names)
-    _join(*job)
-    logging.root.setLevel(level)
-    for name, own in levels.items():
-        logging.getLogger(name).setLevel(own)
+    parent = _inheritance.Inheritance.unpack(packed)
+    _root_handler = parent.root_handler
+    _handler.handler.setLevel(parent.handler_level)
+    _encode.set_names(parent.names)
+    _join(parent.destination)
+    logging.root.setLevel(parent.root_level)
+    for name, level in parent.logger_levels.items():
+        logging.getLogger(name).setLevel(level)
     # If importing the main module has set up logging already, the handlers that it added afterwards stay.
-    _install(keep_handlers or _set_up)
-    _masks.unpack(filters, _handler.handler)
-    _omitted.watch_level(kept_level)
-    _capture.install(captured)
-    return _Inherited(keep_handlers)
+    _install(parent.keep_handlers or _set_up)
+    _masks.unpack(parent.filters, _handler.handler)
+    _omitted.watch_level(parent.kept_level)
+    _capture.install(parent.capture)
+    return _ChildSetup(parent.keep_handlers)
 
 
 class _Queue:
@@ -272,7 +288,7 @@ class Setup:
         """
         _listener.stop()
         _pipe.flush()
-        _tell_children()
+        _export_destination()
 
     def __enter__(self) -> Setup:
         return self
