@@ -14,9 +14,8 @@ from logging import CRITICAL, DEBUG, ERROR, INFO, WARNING, critical, debug, erro
 from logging import warning
 from typing import TYPE_CHECKING, Any, Callable, Iterable
 
-from . import _calls, _capture, _context, _encode, _forkserver, _handler, _listener, _masks, _master, _notice, _omitted
-from . import _passed, _pipe, _relay, _uncaught
-from . import _children, _inheritance, _state, _stuck
+from . import _calls, _capture, _children, _context, _encode, _forkserver, _handler, _inheritance, _listener
+from . import _listener_handlers, _masks, _master, _notice, _pipe, _relay, _state, _stuck, _uncaught, _unlogged
 from ._console import is_console  # noqa: F401 (released under this name)
 from ._context import context
 from ._handler import Handler
@@ -105,18 +104,18 @@ def setup_logging(level: int | str | Iterable[tuple[str, int | str]] = _Default(
         elif not _pipe.job and _master.sends_to_server():
             _pipe.use(_master.new_job())
         if own:
-            _listener.start(own, lambda record: _calls.run_apart(record, _listener.handle_forwarded, []))
-            _passed.remember()
+            _listener.start(own, lambda record: _calls.run_listener(record, _listener.handle_forwarded, []))
+            _listener_handlers.remember()
     _install(keep_handlers)
     if "" not in levels:
-        _omitted.level_changed(level_before)
+        _unlogged.level_changed(level_before)
     if stuck_seconds is not None:
         _stuck.apply(stuck_seconds)
     _capture.install(captured)
     if _capture.active is None:
-        _omitted.check_loguru()
-    atexit.unregister(_capture.check_omitted)
-    atexit.register(_capture.check_omitted)
+        _unlogged.check_loguru()
+    atexit.unregister(_capture.check_uncaptured)
+    atexit.register(_capture.check_uncaptured)
     if urls and _pipe.wrapped():
         _notice.once("handler URLs are ignored under a wrapper; give them to it with --handler")
     _export_destination()
@@ -143,7 +142,7 @@ def _set_levels(levels: dict[str, int]) -> None:
         logging.getLogger(name).setLevel(level)
     if "" in levels:
         _level_given = True
-        _omitted.watch_level(0)
+        _unlogged.watch_level(0)
 
 
 def _default_level(dir: str | os.PathLike[str] | None) -> None:
@@ -158,7 +157,7 @@ def _default_level(dir: str | os.PathLike[str] | None) -> None:
     elif all(type(each).__module__.startswith("_pytest.") for each in others):
         root.setLevel(min(root.level, INFO))  # its log_level may ask for more
     else:
-        _omitted.watch_level(root.level)
+        _unlogged.watch_level(root.level)
 
 
 def _install(keep_handlers: bool) -> None:
@@ -169,10 +168,10 @@ def _install(keep_handlers: bool) -> None:
     _pipe.connect()
     root = logging.root
     (root.addHandler if _root_handler else root.removeHandler)(_handler.handler)
-    if _pipe.expected():
+    if _pipe.wants_relay():
         for handler in [each for logger in _masks.loggers() for each in logger.handlers] + _listener.handlers():
             _masks.check(handler)
-    if _pipe.job or _pipe.expected():
+    if _pipe.job or _pipe.wants_relay():
         _uncaught.install()
         _children.install()
         _state.keep()
@@ -188,10 +187,10 @@ def _install(keep_handlers: bool) -> None:
 def _destination() -> _inheritance.Destination:
     return _inheritance.Destination(
         job=_pipe.job,
-        relay_directory=_relay.DIRECTORY,
+        relay_directory=_relay.directory,
         failed=_pipe.failed,
         listener_address=_listener.address if _listener.active else None,
-        handler_keys=_passed.keys(),
+        handler_keys=_listener_handlers.keys(),
     )
 
 
@@ -210,7 +209,7 @@ def _join(destination: _inheritance.Destination) -> None:
             _pipe.mark_failed()
     if destination.listener_address is not None:
         _listener.join(destination.listener_address)
-        _passed.inherit(destination.handler_keys)
+        _listener_handlers.inherit(destination.handler_keys)
 
 
 class _ChildSetup:
@@ -229,7 +228,7 @@ class _ChildSetup:
             handler_level=_handler.handler.level,
             names=_encode.names,
             root_handler=_root_handler,
-            kept_level=_omitted.kept_level,
+            kept_level=_unlogged.kept_level,
             capture=_capture.active,
         )
         return _inherit, inheritance.pack()
@@ -249,7 +248,7 @@ def _inherit(*packed: Any) -> _ChildSetup:
     # If importing the main module has set up logging already, the handlers that it added afterwards stay.
     _install(parent.keep_handlers or _set_up)
     _masks.unpack(parent.filters, _handler.handler)
-    _omitted.watch_level(parent.kept_level)
+    _unlogged.watch_level(parent.kept_level)
     _capture.install(parent.capture)
     return _ChildSetup(parent.keep_handlers)
 

@@ -14,7 +14,7 @@ import sys
 import threading
 from typing import Any, Callable
 
-from . import _console, _frames, _listener, _masks, _omitted, _passed, _pipe, _relay, _signals
+from . import _console, _frames, _listener, _listener_handlers, _masks, _pipe, _relay, _signals, _unlogged
 from ._encode import SENT, encode
 from ._handler import Handler, chain, handler, wraps_ours
 
@@ -27,14 +27,14 @@ _installed = False
 class _Call:
     """A record on its way through the handlers."""
 
-    returned = False  # from a queue, after it was logged
-    apart = False  # it is with the handlers of handlers=
+    requeued = False  # it has come back from a queue after it was logged
+    in_listener = False  # it is with the handlers of handlers=
     captured = False  # a library passes on a call that capture= logs
 
     def __init__(self, record: logging.LogRecord) -> None:
         self.record = record  # so that its id stays taken, even in a child that another thread has forked
         self.applied: list[_masks.Filter] = []  # filters that have had the record itself, not a copy
-        self.taker: Handler | None = None  # the first of logbraid's handlers that has accepted it
+        self.log_handler: Handler | None = None  # the first of logbraid's handlers that has accepted it
 
 
 class _Thread(threading.local):
@@ -54,8 +54,8 @@ def install() -> None:
         setattr(logging.Logger, "callHandlers", _wrap_call_handlers(logging.Logger.callHandlers))
         setattr(logging.Logger, "hasHandlers", _wrap_has_handlers(logging.Logger.hasHandlers))
         setattr(logging, "basicConfig", _wrap_basic_config(logging.basicConfig))
-        _frames.hide(logging.Logger.callHandlers, logging.Handler.handle, _call_plain, _filter, _end, _finish,
-                     run_apart, _handle_patched, _console.emit, _listener.handle, _listener.handle_forwarded,
+        _frames.hide(logging.Logger.callHandlers, logging.Handler.handle, _call_standard, _filter, _end, _finish,
+                     run_listener, _handle_patched, _console.emit, _listener.handle, _listener.handle_forwarded,
                      _masks.apply, _masks.run, _emit)
 
 
@@ -75,17 +75,17 @@ def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any
         top: Any = self
         while top.propagate and top.parent and not top.handlers:
             top = top.parent
-        usual = top is root and unwrapped and not (
+        fast_path = top is root and unwrapped and not (
             _masks.detached or _calls or SENT in record.__dict__
             or _listener.active and (_listener.handlers() or _masks.of_listener)
             or _console.muting and _console.thread.muted is not None)
-        if usual and root.handlers == alone and not handler.filters:
+        if fast_path and root.handlers == alone and not handler.filters:  # no filter has to be tracked
             if _listener.active:
                 _listener.forward(record)
-            if record.levelno >= handler.level:  # the usual set-up has nothing to note
+            if record.levelno >= handler.level:
                 handler.emit(record)
-        elif usual and not _listener.active and _all_plain(root.handlers, handle):
-            _call_plain(record, root.handlers)
+        elif fast_path and not _listener.active and _all_standard(root.handlers, handle):
+            _call_standard(record, root.handlers)
         else:
             loggers, handlers = chain(self)
             new, captures = id(record) not in _calls, _thread.captures
@@ -101,13 +101,13 @@ def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any
                 if call:
                     _end(call, loggers, handlers)
                 elif new and captures == _thread.captures:  # else a handler has passed it to a captured library
-                    _omitted.not_propagated(record, loggers[-1], handlers)
+                    _unlogged.not_propagated(record, loggers[-1], handlers)
 
     return callHandlers
 
 
-def _all_plain(handlers: list[logging.Handler], handle: object) -> bool:
-    """Report whether logbraid's handler has only such beside it as write a record themselves, in a known layout."""
+def _all_standard(handlers: list[logging.Handler], handle: object) -> bool:
+    """Report whether logbraid's handler is there, and the others are logging's own, with a known formatter."""
     for each in handlers:
         kind = type(each)
         if each is not handler and not (
@@ -117,8 +117,8 @@ def _all_plain(handlers: list[logging.Handler], handle: object) -> bool:
     return handler in handlers
 
 
-def _call_plain(record: logging.LogRecord, handlers: list[logging.Handler]) -> None:
-    """Run handlers about which nothing has to be found out, without _begin and _end."""
+def _call_standard(record: logging.LogRecord, handlers: list[logging.Handler]) -> None:
+    """Run handlers that _all_standard has accepted, without the cost of _begin and _end."""
     call, taken = None, False
     try:
         for each in handlers:
@@ -156,15 +156,15 @@ def _reaches_log(loggers: list[logging.Logger], handlers: list[logging.Handler])
 
 def _leads_to_log(each: logging.Handler) -> bool:
     ours = isinstance(each, Handler) or wraps_ours(each) or hasattr(getattr(each, "queue", None), "logbraid_queue")
-    return ours or _console.is_console(each) or _passed.has(each)
+    return ours or _console.is_console(each) or _listener_handlers.has(each)
 
 
 def _begin(record: logging.LogRecord, handlers: list[logging.Handler]) -> _Call:
     """Note a record that the program's handlers are about to get. _end must follow."""
     call = _Call(record)
-    call.returned, call.captured = SENT in record.__dict__, _is_captured(record)
+    call.requeued, call.captured = SENT in record.__dict__, _is_captured(record)
     for each in handlers + _listener.handlers():
-        if _pipe.expected():
+        if _pipe.wants_relay():
             _masks.check(each)
         if _masks.is_queue(each) or wraps_ours(each):
             setattr(record, SENT, True)
@@ -177,9 +177,9 @@ def _end(call: _Call, loggers: list[logging.Logger], handlers: list[logging.Hand
     record = call.record
     try:
         if call.captured:
-            if call.taker and record.levelno >= logging.WARNING and _pipe.has_dir():
-                call.taker._show(record, lost=False)
-        elif not call.returned:
+            if call.log_handler and record.levelno >= logging.WARNING and _pipe.has_dir():
+                call.log_handler._show(record, lost=False)
+        elif not call.requeued:
             if not any(isinstance(each, Handler) for each in handlers) and record.levelno >= handler.level:
                 handler.handle(record)
             _finish(call, loggers, handlers, _emit)
@@ -187,15 +187,15 @@ def _end(call: _Call, loggers: list[logging.Logger], handlers: list[logging.Hand
         del _calls[id(record)]
 
 
-def _emit(taker: Handler, record: logging.LogRecord) -> None:
+def _emit(log_handler: Handler, record: logging.LogRecord) -> None:
     if SENT in record.__dict__:  # which emit ignores
         record = copy.copy(record)
         delattr(record, SENT)
-    taker.emit(record)
+    log_handler.emit(record)
 
 
 def _send(_: Handler, record: logging.LogRecord) -> None:
-    if _pipe.expected():
+    if _pipe.wants_relay():
         _pipe.send(encode(record), 0, record.process)
 
 
@@ -240,7 +240,7 @@ def _is_captured(record: logging.LogRecord) -> bool:
 def _finish(call: _Call, loggers: list[logging.Logger], handlers: list[logging.Handler],
             log: Callable[[Handler, logging.LogRecord], None]) -> None:
     """Run the filters that logging has not, and handlers=. Then log the record, even if one of those raises."""
-    filters = list(_masks.of_handlers([each for each in (*handlers, handler) if not _passed.has(each)]))
+    filters = list(_masks.of_handlers([each for each in (*handlers, handler) if not _listener_handlers.has(each)]))
     if _masks.detached:
         detached = [each for one in loggers for each in _masks.detached.get(one.name, ())]
         filters += _masks.missing(detached, list(_masks.of_handlers([*handlers, handler])))
@@ -250,20 +250,20 @@ def _finish(call: _Call, loggers: list[logging.Logger], handlers: list[logging.H
         if active:
             _listener.forward(masked)
             if _listener.handlers():
-                run_apart(masked, _listener.handle, call.applied)
+                run_listener(masked, _listener.handle, call.applied)
     finally:
         if active:
-            filters = list(_masks.of_handlers([*_listener.handlers(), *filter(_passed.has, handlers)]))
+            filters = list(_masks.of_handlers([*_listener.handlers(), *filter(_listener_handlers.has, handlers)]))
             masked = _masks.apply(masked, filters + _masks.missing(_masks.of_listener, filters), call.applied)
-        if call.taker:
-            log(call.taker, masked)
+        if call.log_handler:
+            log(call.log_handler, masked)
 
 
-def run_apart(record: logging.LogRecord, run_handlers: Callable[[logging.LogRecord], None],
-              applied: list[_masks.Filter]) -> None:
+def run_listener(record: logging.LogRecord, run_handlers: Callable[[logging.LogRecord], None],
+                 applied: list[_masks.Filter]) -> None:
     """Run handlers on a record that gets into the log elsewhere, and add the filters that ran to applied."""
     key, call = id(record), _Call(record)
-    call.apart, call.applied = True, applied
+    call.in_listener, call.applied = True, applied
     outer, _calls[key] = _calls.get(key), call
     try:
         run_handlers(record)
@@ -291,13 +291,13 @@ def _wrap_handle(plain: Callable[[Any, Any], Any]) -> Callable[[Any, Any], Any]:
                 call = _Call(record)  # behind a QueueListener
             elif not unwrapped:
                 return plain(self, record)
-        if call and not call.apart and _passed.has(self):
+        if call and not call.in_listener and _listener_handlers.has(self):
             return True
         if call and not unwrapped and not isinstance(self, Handler):
             return _handle_patched(plain, self, call)
         passed = _filter(self, record, call) if call else self.filter(record)
         if passed and call and isinstance(self, Handler):
-            call.taker = call.taker or self
+            call.log_handler = call.log_handler or self
         elif passed:
             record = passed if isinstance(passed, logging.LogRecord) and _FILTERS_REPLACE else record
             outer = _thread.emitting

@@ -6,7 +6,7 @@ import logging
 import warnings
 from typing import Any, Iterable
 
-from . import _console, _omitted
+from . import _console, _unlogged
 from ._capture_record import log
 
 _NAMES = ("loguru", "structlog", "warnings")
@@ -46,11 +46,11 @@ def install(names: list[str] | None) -> None:
         warnings.showwarning = _ShowWarning(warnings.showwarning)
 
 
-def check_omitted() -> None:
+def check_uncaptured() -> None:
     """Log a notice for each library that the program uses and has not decided on."""
     if active is None:
-        _omitted.check_loguru()
-        _omitted.check_structlog()
+        _unlogged.check_loguru()
+        _unlogged.check_structlog()
 
 
 class _ShowWarning:

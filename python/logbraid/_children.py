@@ -72,7 +72,7 @@ def _asking(plain: Callable[..., Any]) -> Callable[..., Any]:
             _reap_if_dying(popen)
             setattr(popen, _ASKED, True)
             # That function ends the daemons. A busy pool's workers are ended earlier, by the pool's finalizer.
-            at_normal_exit = sys._getframe(1).f_code.co_name == "_exit_function" and not _pipe._uncaught()
+            at_normal_exit = sys._getframe(1).f_code.co_name == "_exit_function" and not _pipe.ends_by_exception()
             if at_normal_exit and not hasattr(popen, _JOINED):
                 setattr(popen, _DAEMON, True)
             if getattr(popen, "returncode", 0) is None:

@@ -11,9 +11,9 @@ import os
 import sys
 from typing import Any, Callable, TypeVar, cast
 
-from . import _carried, _encode, _frames, _handler, _omitted, _relay, _state
+from . import _encode, _exception_fields, _frames, _handler, _relay, _state, _unlogged
 from ._block import Block, fields_of, pruned
-from ._carried import of_exception as of_exception
+from ._exception_fields import of_exception as of_exception
 
 _Function = TypeVar("_Function", bound=Callable[..., Any])
 _PRUNE_FROM = 8  # blocks; ordinary nesting does not pay for it
@@ -37,8 +37,8 @@ class context:
     """
 
     def __init__(self, **fields: object) -> None:
-        if not _encode._NOT_EXTRA.isdisjoint(fields):
-            taken = min(_encode._NOT_EXTRA.intersection(fields))
+        if not _encode.NOT_EXTRA.isdisjoint(fields):
+            taken = min(_encode.NOT_EXTRA.intersection(fields))
             raise ValueError(f"{taken!r} is an attribute of every LogRecord; give the field another name")
         self._own = fields
         # Several, if the object is used by more than one with statement at a time.
@@ -70,7 +70,7 @@ class context:
                 block.abandoned = True
             _current.set(blocks[:-1] if in_order else tuple([each for each in blocks if each is not block]))
             block.ended = True
-            innermost = error is not None and _carried.add(error, block, blocks)
+            innermost = error is not None and _exception_fields.add(error, block, blocks)
             if block.task:
                 _state.end(block.task, error if innermost else None)
         except BaseException:
@@ -156,9 +156,9 @@ def install() -> None:
 
 def _install_without_setup() -> None:
     install()
-    has_effect = _state._WATCHER in os.environ or any(isinstance(h, _handler.Handler) for h in logging.root.handlers)
+    has_effect = _state.WATCHER in os.environ or any(isinstance(h, _handler.Handler) for h in logging.root.handlers)
     if _relay.WRAPPER and not has_effect:
-        _omitted.no_setup()
+        _unlogged.no_setup()
 
 
 def _after_fork() -> None:

@@ -15,9 +15,9 @@ from . import _signals
 
 _quote: Callable[[str], str] = getattr(json.encoder, "encode_basestring")
 
-_BUILT_IN = frozenset(vars(logging.LogRecord("", 0, "", 0, "", None, None)))
+BUILT_IN = frozenset(vars(logging.LogRecord("", 0, "", 0, "", None, None)))
 SENT = "_logbraid_sent"  # marks a record that a QueueHandler may bring back
-_NOT_EXTRA = _BUILT_IN | {"message", "asctime", SENT}  # the formatters of other handlers add the first two
+NOT_EXTRA = BUILT_IN | {"message", "asctime", SENT}  # the formatters of other handlers add the first two
 _STRUCTLOG = ("_logger", "_name")  # what it attaches for its own Formatter
 _CALLER = os.environ.get("LOGBRAID_CALLER", "").lower() in ("1", "t", "true")
 _MAX_DEPTH = 32
@@ -51,7 +51,7 @@ def set_names(enabled: bool) -> None:
     names = enabled
 
 
-def _text(value: object) -> str:
+def safe_str(value: object) -> str:
     try:
         return str(value)
     except Exception as error:
@@ -89,7 +89,7 @@ def _value(value: object, parents: tuple[int, ...] = (), room: int | None = None
                 return _value(scalar.item())
     except Exception as error:
         _signals.reraise(error)
-    return _string(_text(value), room)
+    return _string(safe_str(value), room)
 
 
 def _string(text: str, room: int) -> str:
@@ -111,7 +111,7 @@ def _array(values: Iterable[object], parents: tuple[int, ...], room: int) -> str
 def _object(values: dict[Any, object], parents: tuple[int, ...], room: int) -> str:
     members = {}  # two keys may have the same text
     for key, value in values.items():
-        name = _string(_text(key), size_limit)
+        name = _string(safe_str(key), size_limit)
         if room <= 0:
             members[name] = name + ':"!SIZE"'
             break
@@ -139,13 +139,13 @@ def _distinct_size(value: object, seen: set[int]) -> int:
     if id(value) in seen:
         return 0
     seen.add(id(value))
-    parts = [*map(_text, value), *value.values()] if isinstance(value, dict) else value
+    parts = [*map(safe_str, value), *value.values()] if isinstance(value, dict) else value
     return 2 + sum(_distinct_size(part, seen) + 1 for part in parts)
 
 
 def fields_object(fields: dict[str, Any]) -> str:
     """Encode fields. The size limit applies to each, so that a large one does not displace those after it."""
-    return "{" + ",".join([f"{_quote(_text(key))}:{_value(value)}" for key, value in fields.items()]) + "}"
+    return "{" + ",".join([f"{_quote(safe_str(key))}:{_value(value)}" for key, value in fields.items()]) + "}"
 
 
 def utf8(text: str) -> bytes:
@@ -206,7 +206,7 @@ def _exception(record: logging.LogRecord) -> str:
         name = kind.__qualname__
         if kind.__module__ not in ("builtins", "__main__", "__mp_main__"):
             name = f"{kind.__module__}.{name}"
-        text = _text(error)
+        text = safe_str(error)
         text = name + ": " + text if text else name
         if stack and text not in stack:  # a filter has masked exc_text
             at = stack.rfind("\n" + name + ": ")
@@ -221,13 +221,13 @@ def _structured(record: logging.LogRecord, message: str) -> dict[str, object]:
     """Return the members of a message that is a dict or a JSON object."""
     members: object = record.msg
     if type(members) is dict:
-        members = members if message == _text(members) else None
+        members = members if message == safe_str(members) else None
     else:
         try:
             members = json.loads(message) if message.startswith('{"') else None
         except (ValueError, RecursionError):
             members = None
-    return {_text(key): value for key, value in members.items()} if isinstance(members, dict) else {}
+    return {safe_str(key): value for key, value in members.items()} if isinstance(members, dict) else {}
 
 
 def encode(record: logging.LogRecord) -> bytes:
@@ -237,8 +237,8 @@ def encode(record: logging.LogRecord) -> bytes:
         message = record.getMessage()
     except Exception as error:
         _signals.reraise(error)
-        message = _text(record.msg)
-        fields.append(f'"args":{_value(record.args)},"format_error":{_quote(_text(error))}')
+        message = safe_str(record.msg)
+        fields.append(f'"args":{_value(record.args)},"format_error":{_quote(safe_str(error))}')
     attributes = record.__dict__
     if message[:1] == "{":
         members = _structured(record, message)
@@ -247,10 +247,10 @@ def encode(record: logging.LogRecord) -> bytes:
                 record = logging.makeLogRecord(dict(attributes, exc_info=exc_info(members["exc_info"])))
             attributes = {key: value for key, value in attributes.items() if key not in _STRUCTLOG}
             fields += [f"{_quote(key)}:{_value(value)}" for key, value in members.items()
-                       if key in _NOT_EXTRA or key not in attributes]
-    if len(attributes) > len(_BUILT_IN):
-        for key in list(attributes)[len(_BUILT_IN):]:  # in the order of their creation
-            if key not in _NOT_EXTRA:
+                       if key in NOT_EXTRA or key not in attributes]
+    if len(attributes) > len(BUILT_IN):
+        for key in list(attributes)[len(BUILT_IN):]:  # in the order of their creation
+            if key not in NOT_EXTRA:
                 value = attributes[key]
                 kind = type(value)
                 if not ((kind is int or kind is float) and -1e18 < value < 1e18):  # whose text is JSON already

@@ -6,7 +6,7 @@ import threading
 from time import monotonic
 
 from . import _notice, _signals
-from ._encode import _text
+from ._encode import safe_str
 
 _INTERVAL = 60.0  # seconds between two reports of a kind
 
@@ -42,7 +42,7 @@ def note(source: str, error: Exception) -> None:
     new = _Kind(f"{source} of handlers= has raised {type(error).__name__}")
     kind = _kinds.setdefault(new.text, new)
     if kind is new:
-        return _report(f"{kind.text}: {_text(error)}")
+        return _report(f"{kind.text}: {safe_str(error)}")
     with kind.lock:
         kind.unreported += 1
     if monotonic() - kind.reported_at >= _INTERVAL:

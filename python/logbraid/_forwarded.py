@@ -12,7 +12,7 @@ import marshal
 import math
 
 from . import _signals
-from ._encode import _BUILT_IN, _text, fields_object, whole_value
+from ._encode import BUILT_IN, fields_object, safe_str, whole_value
 
 VERSION_2 = "lines2"  # ends the address of a main process that reads both versions
 _MARSHAL_VERSION = 4  # a child may run another Python
@@ -27,14 +27,14 @@ def encode(record: logging.LogRecord, address: str) -> bytes:
         attributes["msg"] = record.getMessage()
     except Exception as error:
         _signals.reraise(error)
-        attributes["msg"] = f"{_text(record.msg)} {_text(record.args)}"
+        attributes["msg"] = f"{safe_str(record.msg)} {safe_str(record.args)}"
     if record.exc_info and record.exc_info[0] is not None and not record.exc_text:
         attributes["exc_text"] = logging.Formatter().formatException(record.exc_info)
     for key, value in attributes.items():
         if type(value) not in _PLAIN and not (type(value) is float and math.isfinite(value)):
             attributes[key] = json.loads(whole_value(value))
     if set(map(type, attributes)) != {str}:
-        attributes = {_text(key): value for key, value in attributes.items()}
+        attributes = {safe_str(key): value for key, value in attributes.items()}
     if address.endswith(VERSION_2):
         return binascii.b2a_base64(marshal.dumps(attributes, _MARSHAL_VERSION))
     try:
@@ -47,7 +47,7 @@ def encode(record: logging.LogRecord, address: str) -> bytes:
 def decode(line: bytes) -> logging.LogRecord:
     """Raise ValueError or EOFError for a line that was cut."""
     attributes = json.loads(line) if line[:1] == b"{" else marshal.loads(binascii.a2b_base64(line))
-    if logging.getLogRecordFactory() is not logging.LogRecord or not attributes.keys() >= _BUILT_IN:
+    if logging.getLogRecordFactory() is not logging.LogRecord or not attributes.keys() >= BUILT_IN:
         return logging.makeLogRecord(attributes)
     record = object.__new__(logging.LogRecord)  # all that __init__ computes would be overwritten
     record.__dict__ = attributes

@@ -32,13 +32,13 @@ class Handler(logging.Handler):
             if _console.thread.writing and _console.is_echo(record) and _pipe.connect():
                 return
             job = _pipe.job
-            has_dir = job and job.dir  # without the calls of has_dir and expected, which each record would pay for
-            sent = (has_dir or _pipe.expected()) and _pipe.send(encode(record), 0, record.process)
+            has_dir = job and job.dir  # saves each record the calls of has_dir and wants_relay
+            sent = (has_dir or _pipe.wants_relay()) and _pipe.send(encode(record), 0, record.process)
             if record.exc_info and sent:
                 _interrupts.note_record(record)
             # With dir= the console gets nothing new; without, what it gets when the program runs alone.
             if not sent or (record.levelno >= logging.WARNING if has_dir else job or _console.PASSED_ON):
-                self._show(record, lost=not sent and _pipe.expected())
+                self._show(record, lost=not sent and _pipe.wants_relay())
         except RecursionError:
             raise
         except Exception as error:

@@ -15,8 +15,8 @@ def first(text: str) -> bool:
     if text in _said:
         return False
     _said.add(text)
-    if _relay.DIRECTORY:
-        marker = os.path.join(_relay.DIRECTORY, f"said-{zlib.crc32(ascii(text).encode())}")
+    if _relay.directory:
+        marker = os.path.join(_relay.directory, f"said-{zlib.crc32(ascii(text).encode())}")
         try:
             os.close(os.open(marker, os.O_CREAT | os.O_EXCL, 0o600))
         except FileExistsError:

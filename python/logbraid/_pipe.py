@@ -31,11 +31,11 @@ _BROKEN = (errno.EPIPE, errno.EINVAL) if os.name == "nt" else (errno.EPIPE,)
 _KILLED = "its process was killed"
 
 
-def expected() -> bool:
+def wants_relay() -> bool:
     """Report whether records are meant to reach a relay."""
     if job and not job.dir:
         return not failed  # then the program logs as it does without a server
-    return bool(_relay.DIRECTORY or job)
+    return bool(_relay.directory or job)
 
 
 def has_dir() -> bool:
@@ -45,14 +45,14 @@ def has_dir() -> bool:
 
 def wrapped() -> bool:
     """Report whether records go to a relay that also reads this process's output."""
-    return bool(_relay.WRAPPER) and connect() and _relay.DIRECTORY == _relay.WRAPPER
+    return bool(_relay.WRAPPER) and connect() and _relay.directory == _relay.WRAPPER
 
 
 def use(new: Job, directory: str = "") -> None:
     """Make new the job of this process. directory is its relay's, if a parent has started one."""
     global job, failed
     with _lock:
-        if job and job.dir == new.dir and directory in ("", _relay.DIRECTORY) and not failed:
+        if job and job.dir == new.dir and directory in ("", _relay.directory) and not failed:
             if new.urls and new.urls != job.urls:
                 _notice.once(f"the log in {job.dir} is open already: its handler URLs stay as they are")
             return
@@ -77,15 +77,15 @@ def connect() -> bool:
         _pipe.close()
         _pid = os.getpid()
         try:
-            if expected() and not failed:
+            if wants_relay() and not failed:
                 _open()
         except BaseException as error:
             if not isinstance(error, OSError) or _signals.from_handler(error):
                 _pid = 0  # Ctrl-C or a time limit during the start; the next record tries again
                 raise
             _give_up(str(error))
-        if _relay.DIRECTORY and _relay.trusted():
-            _levels.follow(_relay.DIRECTORY)
+        if _relay.directory and _relay.trusted():
+            _levels.follow(_relay.directory)
         return _pipe.fd >= 0
 
 
@@ -100,10 +100,10 @@ def _open() -> None:
     master = getattr(sys, "_logbraid_master", None)
     detached = master and master.is_detached()  # only a new one can learn how this process ends
     try:
-        if _relay.DIRECTORY and not detached and _request():
+        if _relay.directory and not detached and _request():
             return
     except ConnectionRefusedError:
-        if _relay.DIRECTORY != _relay.WRAPPER:
+        if _relay.directory != _relay.WRAPPER:
             raise OSError(_KILLED) from None
     except OSError as error:
         _signals.reraise(error)
@@ -122,7 +122,7 @@ def _give_up(reason: str) -> None:
 
 def _request() -> bool:
     if sys.platform == "win32":
-        _pipe.adopt(_windows.connect_relay(_relay.DIRECTORY))
+        _pipe.adopt(_windows.connect_relay(_relay.directory))
         return True
     try:
         words, pipes = _relay.request("records")
@@ -150,11 +150,11 @@ def _start(new: Job) -> None:
 
 def _exit() -> None:
     interrupted = isinstance(getattr(sys, "last_value", None), KeyboardInterrupt)
-    flush((b"i" if interrupted else b"x") if _uncaught() else b"e")
+    flush((b"i" if interrupted else b"x") if ends_by_exception() else b"e")
     _levels.unfollow()
 
 
-def _uncaught() -> bool:
+def ends_by_exception() -> bool:
     """Report whether an exception is ending the program. pytest and a prompt set last_traceback too, and go on."""
     trace = getattr(sys, "last_traceback", None)
     return trace is not None and trace.tb_frame.f_back is None and not hasattr(sys, "ps1")

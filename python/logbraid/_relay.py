@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 system: Any = sys.modules.get("posix") or sys.modules["nt"]
 
 WRAPPER = os.environ.get("_LOGBRAID_RELAY", "")  # the directory of a wrapper's relay
-DIRECTORY = WRAPPER  # of the relay in use
+directory = WRAPPER  # of the relay in use
 
 _TIMEOUT = 10.0  # seconds; a relay answers at once unless it is stopped
 _hooked = False
@@ -33,8 +33,8 @@ _PAYLOAD = (4096 if sys.platform == "linux" else 512) - len(_FRAME % (0, 0, 0, b
 
 def use(new_directory: str) -> None:
     """Send later requests to the relay in this directory."""
-    global DIRECTORY
-    DIRECTORY = new_directory
+    global directory
+    directory = new_directory
 
 
 def identity(fd: int) -> str:
@@ -49,28 +49,28 @@ def identity(fd: int) -> str:
 
 
 def trusted() -> bool:
-    """Report whether DIRECTORY is the relay's. After the job, another account may have made one of that name."""
+    """Report whether directory is the relay's. After the job, another account may have made one of that name."""
     if sys.platform == "win32":
-        return os.path.isdir(DIRECTORY)  # it is in the user's profile
+        return os.path.isdir(directory)  # it is in the user's profile
     try:
-        owner = system.lstat(DIRECTORY).st_uid
+        owner = system.lstat(directory).st_uid
         return owner in (0, os.geteuid()) or owner == system.stat(__file__).st_uid
     except OSError:
         return False
 
 
-def request(what: str, directory: str = "") -> tuple[list[str], list[int]]:
+def request(what: str, checked_directory: str = "") -> tuple[list[str], list[int]]:
     """Return the words of the relay's answer and the descriptors that came with it, which the caller closes.
 
     A caller that gives the relay's directory has checked its owner.
     """
-    if not (directory or trusted()):
+    if not (checked_directory or trusted()):
         raise FileNotFoundError("the relay is gone")
     line = f"{what} {os.getpid()} {identity(1)} {identity(2)}\n"
     connection = _socket.socket(_socket.AF_UNIX, _socket.SOCK_STREAM)
     try:
         connection.settimeout(_TIMEOUT)
-        connection.connect(os.path.join(directory or DIRECTORY, "socket"))
+        connection.connect(os.path.join(checked_directory or directory, "socket"))
         connection.sendall(line.encode(), getattr(_socket, "MSG_NOSIGNAL", 0))
         words, ancillary, _, _ = connection.recvmsg(64, _socket.CMSG_SPACE(8))
     finally:
@@ -169,7 +169,7 @@ def is_hooked(fd: int) -> bool:
 def install_hook() -> bool:
     """Give this process, and each that it forks, its own pipes. Report whether this call got any."""
     global _hooked
-    if not DIRECTORY or _hooked or os.name != "posix":
+    if not directory or _hooked or os.name != "posix":
         return False
     _own_pipes()
     _hooked = True

@@ -19,7 +19,7 @@ from ._block import Block
 from ._descriptor import Descriptor, release
 from ._table import MOST_TEXT, Table, Task
 
-_WATCHER = "_LOGBRAID_WATCHER"  # the directory of the files, for a descendant that does not call setup_logging
+WATCHER = "_LOGBRAID_WATCHER"  # the directory of the files, for a descendant that does not call setup_logging
 _EXITS = SystemExit, KeyboardInterrupt
 _CRASHES = [getattr(signal, name) for name in "SIGSEGV SIGABRT SIGFPE SIGILL SIGBUS".split() if hasattr(signal, name)]
 
@@ -37,8 +37,8 @@ _programs: set[int] = set()  # the fatal signals that the program has handled or
 
 def path(pid: int) -> str:
     """Return the path of a process's files without a suffix, or "" if there is no relay that would read them."""
-    directory = os.path.join(_relay.DIRECTORY, "processes")
-    return os.path.join(directory, str(pid)) if _relay.DIRECTORY and os.path.isdir(directory) else ""
+    directory = os.path.join(_relay.directory, "processes")
+    return os.path.join(directory, str(pid)) if _relay.directory and os.path.isdir(directory) else ""
 
 
 def keep() -> None:
@@ -46,7 +46,7 @@ def keep() -> None:
     global _set_up
     _set_up, new = True, path(os.getpid())
     if new and new != _path and _relay.trusted():
-        os.environ[_WATCHER] = os.path.dirname(new)
+        os.environ[WATCHER] = os.path.dirname(new)
         _keep_in(new)
 
 
@@ -72,7 +72,7 @@ def _keep_in(new: str) -> None:
 
 def _keep_for_ancestor() -> None:
     """Begin to keep the state of a process that multiprocessing has not started, if an ancestor keeps its own."""
-    directory = os.environ.get(_WATCHER, "")
+    directory = os.environ.get(WATCHER, "")
     if not directory:
         return
     # After the job the directory is gone, or another account may have made one of that name.
@@ -380,7 +380,7 @@ def _at_exit() -> None:
     _discard_survived_report()
     # A child of multiprocessing may run exit handlers before it has joined its threads.
     if not threading.main_thread().is_alive() or _is_main_process():
-        exiting(getattr(sys, "last_value", None) if _pipe._uncaught() else None)
+        exiting(getattr(sys, "last_value", None) if _pipe.ends_by_exception() else None)
     if sys.platform == "win32" and hasattr(sys, "_logbraid_master"):
         # This process waits for the relay's end, and Windows removes no file that is open or mapped.
         table = _table

@@ -35,7 +35,7 @@ def apply(seconds: float) -> None:
     if not (_pipe.connect() and _relay.trusted()):
         return _notice.once('stuck_after has no effect without a log, such as dir="logs"')
     try:
-        with open(os.path.join(_relay.DIRECTORY, "stuck-after"), "w", encoding="ascii") as file:
+        with open(os.path.join(_relay.directory, "stuck-after"), "w", encoding="ascii") as file:
             file.write(f"{seconds:.9f}s")  # a part of it has no unit, so the relay ignores it
     except OSError as error:
         _notice.once(f"stuck_after has no effect: {error}")

@@ -80,7 +80,7 @@ def logged(monkeypatch: pytest.MonkeyPatch) -> list[Any]:
         sent.append(json.loads(line))
         return True
 
-    monkeypatch.setattr(_pipe, "expected", lambda: True)
+    monkeypatch.setattr(_pipe, "wants_relay", lambda: True)
     monkeypatch.setattr(_pipe, "send", send)
     return sent
 

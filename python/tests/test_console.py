@@ -20,7 +20,7 @@ def test_colorama_console_is_shown_and_not_logged(script, console):
         logbraid.setup_logging(keep_handlers=True)
         records, shown = [], []
         _relay.WRAPPER, _console.PASSED_ON = "wrapper", True
-        _pipe.wrapped = _pipe.expected = lambda: True
+        _pipe.wrapped = _pipe.wants_relay = lambda: True
         _pipe.send = lambda data, kind, pid=None: (shown if kind else records).append(data) or True
         log.error(colorama.Fore.RED + "order failed")
         print("printed", file=sys.stderr)

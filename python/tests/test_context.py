@@ -16,7 +16,7 @@ log = logging.getLogger("test")
 
 
 def fields(records):
-    return [{key: value for key, value in vars(each).items() if key not in _encode._NOT_EXTRA} for each in records]
+    return [{key: value for key, value in vars(each).items() if key not in _encode.NOT_EXTRA} for each in records]
 
 
 @contextlib.contextmanager

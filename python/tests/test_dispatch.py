@@ -23,10 +23,10 @@ def set_up_beside(kind):
     return handler
 
 
-@pytest.mark.parametrize("kind, path", [(None, []), (logging.StreamHandler, ["_call_plain"]), (Custom, ["_begin"])])
+@pytest.mark.parametrize("kind, path", [(None, []), (logging.StreamHandler, ["_call_standard"]), (Custom, ["_begin"])])
 def test_call_is_one_record_by_the_cheapest_path(logged, monkeypatch, kind, path):
     set_up_beside(kind)
-    spies = {name: mock.Mock(wraps=getattr(_calls, name)) for name in ("_call_plain", "_begin")}
+    spies = {name: mock.Mock(wraps=getattr(_calls, name)) for name in ("_call_standard", "_begin")}
     for name, spy in spies.items():
         monkeypatch.setattr(_calls, name, spy)
     logging.getLogger("orders.db").info("row %d", 7)

@@ -20,7 +20,7 @@ def expire(number: int, frame: object) -> None:
 
 def test_limit_after_each_builtin_of_a_call() -> None:
     logbraid.setup_logging()
-    _relay.DIRECTORY = "relay"
+    _relay.directory = "relay"
     _pipe._pipe.adopt(os.open("pipe", os.O_CREAT | os.O_WRONLY))
 
     def profile(frame: Any, event: str, argument: object) -> None:
@@ -55,7 +55,7 @@ def test_limit_inside_a_value(place: str) -> None:
             return str(len("slow"))
 
     logbraid.setup_logging()
-    _relay.DIRECTORY = "relay"
+    _relay.directory = "relay"
     _pipe._pipe.adopt(os.open(os.devnull, os.O_WRONLY))
     signal.signal(signal.SIGALRM, expire)
     values = {"argument": None, "field": None, place: Slow()}

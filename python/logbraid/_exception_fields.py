@@ -33,7 +33,7 @@ class _Key:
 _key = contextvars.ContextVar("logbraid raise", default=_Key())
 
 
-class _Carried(dict):  # type: ignore[type-arg]
+class _Fields(dict):  # type: ignore[type-arg]
     """The fields of the last raise. They are pickled as JSON, which cannot fail and needs no logbraid to load."""
 
     last: _Raise
@@ -53,16 +53,16 @@ def add(error: BaseException, block: Block, blocks: tuple[Block, ...]) -> bool:
         fields = {**fields, **inner.fields}
         if block in inner.blocks or own.keys() == inner.own.keys():  # the latter bounds the chain of sources
             own, source = inner.own, inner.source
-    carried = _Carried(fields)
-    carried.last, carried.key = _Raise(fields, own, blocks, get_ident(), source), _Key()
-    _key.set(carried.key)
+    attached = _Fields(fields)
+    attached.last, attached.key = _Raise(fields, own, blocks, get_ident(), source), _Key()
+    _key.set(attached.key)
     try:
         with _lock:
             previous = vars(error).get(_ATTRIBUTE)
-            if isinstance(previous, _Carried):
-                carried.earlier = previous.earlier or weakref.WeakKeyDictionary()
-                carried.earlier[previous.key] = previous.last
-            setattr(error, _ATTRIBUTE, carried)
+            if isinstance(previous, _Fields):
+                attached.earlier = previous.earlier or weakref.WeakKeyDictionary()
+                attached.earlier[previous.key] = previous.last
+            setattr(error, _ATTRIBUTE, attached)
     except Exception as failure:
         _signals.reraise(failure)  # else its class is frozen
     return not (inner and marked)
@@ -80,14 +80,14 @@ def _find(error: BaseException | None, block: Block | None) -> _Raise | None:
     while isinstance(error, BaseException) and id(error) not in effects and not vars(error).get(_ATTRIBUTE):
         effects.add(id(error))
         error = error.__cause__
-    carried = vars(error).get(_ATTRIBUTE) if isinstance(error, BaseException) else None
-    if not isinstance(carried, _Carried):
-        return _Raise(carried) if carried else None  # unpickled
+    attached = vars(error).get(_ATTRIBUTE) if isinstance(error, BaseException) else None
+    if not isinstance(attached, _Fields):
+        return _Raise(attached) if attached else None  # unpickled
     key = _key.get()
-    mine = carried.last if key is carried.key else None
-    if carried.earlier:
-        mine = carried.earlier.get(key, mine)
-    found = mine or carried.last
+    mine = attached.last if key is attached.key else None
+    if attached.earlier:
+        mine = attached.earlier.get(key, mine)
+    found = mine or attached.last
     if not block or block.handling == id(error):
         return found
     while found and block not in found.blocks:

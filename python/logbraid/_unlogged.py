@@ -42,8 +42,8 @@ def level_changed(before: int) -> None:
 def not_propagated(record: logging.LogRecord, logger: logging.Logger, handlers: list[logging.Handler]) -> None:
     places = [str(getattr(each, "baseFilename", type(each).__name__)) for each in handlers
               if record.levelno >= each.level and not isinstance(each, logging.NullHandler)]
-    if places and _pipe.expected():
-        _report_logger(_relay.DIRECTORY, logger.name, ", ".join(places))
+    if places and _pipe.wants_relay():
+        _report_logger(_relay.directory, logger.name, ", ".join(places))
 
 
 @functools.lru_cache(1024)
@@ -85,7 +85,7 @@ def _not_captured(library: str) -> None:
 
 
 def _log(message: str, **fields: str) -> bool:
-    first = _pipe.expected() and _pipe.connect() and _notice.first(f"{_relay.DIRECTORY} {message}")
+    first = _pipe.wants_relay() and _pipe.connect() and _notice.first(f"{_relay.directory} {message}")
     return first and _pipe.send(_encoded(message, **fields))
 
 
