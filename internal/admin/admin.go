@@ -43,10 +43,12 @@ type Options struct {
 func (o Options) Validate(cfg collector.Config) error {
 	var l problem.List
 	if natsconn.UsesJoinToken(cfg.NATS) {
-		l.Add("LOGBRAID_JOIN", "", "a join token is for workers and cannot read records: unset it, and LOGBRAID_JOIN_FILE, for a collector", "")
+		l.Add("LOGBRAID_JOIN", "",
+			"a join token is for workers and cannot read records: unset it, and LOGBRAID_JOIN_FILE, for a collector", "")
 	}
 	_, addressErr := page.NormalizeAddress(o.HTTP)
-	return problem.Join(l.Err(), cfg.Validate(), addressErr, o.OTLP.Problems().Err(), alert.CheckConfig(o.Alert, o.AlertLevel, cfg.Handlers)).Err()
+	alertErr := alert.CheckConfig(o.Alert, o.AlertLevel, cfg.Handlers)
+	return problem.Join(l.Err(), cfg.Validate(), addressErr, o.OTLP.Problems().Err(), alertErr).Err()
 }
 
 // A Service is a running collector with its listeners and alerts. Close the collector first and then the service, so that
@@ -118,9 +120,14 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 	}
 	if o.OTLP.Listen != "" {
 		s.otlpInput, err = otlpin.Start(otlpin.Config{
-			Settings: o.OTLP, Dir: dir, NATS: cfg.NATS, Prefix: cmp.Or(cfg.Prefix, wire.DefaultPrefix), Stream: cmp.Or(cfg.Stream.Name, wire.DefaultStream), Diagnostics: log,
-			Stalled:   func() bool { return cfg.Delivery != collector.DeliveryStream && s.Collector.Stats().Stalled != "" },
-			OnRefused: s.Collector.ReportRefused,
+			Settings:    o.OTLP,
+			Dir:         dir,
+			NATS:        cfg.NATS,
+			Prefix:      cmp.Or(cfg.Prefix, wire.DefaultPrefix),
+			Stream:      cmp.Or(cfg.Stream.Name, wire.DefaultStream),
+			Diagnostics: log,
+			Stalled:     func() bool { return cfg.Delivery != collector.DeliveryStream && s.Collector.Stats().Stalled != "" },
+			OnRefused:   s.Collector.ReportRefused,
 		})
 		if err != nil {
 			return nil, errors.Join(err, s.Collector.Close(ctx))
@@ -133,7 +140,13 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 	}
 	s.routes.Store(control)
 	if o.Alert != "" {
-		s.alerter = alert.Start(alert.Config{Target: o.Alert, Level: o.AlertLevel, AlertOnNewCauses: o.AlertCauses, Stats: s.Collector.Stats, Diagnostics: userLog})
+		s.alerter = alert.Start(alert.Config{
+			Target:           o.Alert,
+			Level:            o.AlertLevel,
+			AlertOnNewCauses: o.AlertCauses,
+			Stats:            s.Collector.Stats,
+			Diagnostics:      userLog,
+		})
 	}
 	return s, nil
 }

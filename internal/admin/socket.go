@@ -65,7 +65,8 @@ func (s *socketServer) watch(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		if info, err := os.Lstat(layout.StatePath(s.dir, layout.SocketFile)); (err != nil || !os.SameFile(s.fileInfo, info)) && s.holdsDirLock() {
+		info, err := os.Lstat(layout.StatePath(s.dir, layout.SocketFile))
+		if (err != nil || !os.SameFile(s.fileInfo, info)) && s.holdsDirLock() {
 			_ = s.listen() // retried at the next tick
 		}
 	}

@@ -48,7 +48,9 @@ func (a *Alerter) commandOf(line []byte) jobCommand {
 	}
 	full, label := reader.SavedCommand(a.dir, job, app)
 	a.commandCache[key] = jobCommand{
-		Hash: crc32.ChecksumIEEE([]byte(full + "\n" + label)), Name: cmp.Or(label, full), Ambiguous: label != "" || strings.Contains(full, " ... "),
+		Hash:      crc32.ChecksumIEEE([]byte(full + "\n" + label)),
+		Name:      cmp.Or(label, full),
+		Ambiguous: label != "" || strings.Contains(full, " ... "),
 	}
 	return a.commandCache[key]
 }
@@ -60,7 +62,9 @@ func (all commandsByGroup) add(g *groups.Group, c jobCommand, line []byte) {
 	}
 	// A group that an older release has alerted on, or that was merged from others, has no commands yet.
 	inherited := g.Reported && len(all[g.ID]) == 0
-	list := slices.DeleteFunc(all[g.ID], func(old jobCommand) bool { return !old.Pending && g.Last.Sub(old.LastSeen) >= groups.QuietPeriod })
+	list := slices.DeleteFunc(all[g.ID], func(old jobCommand) bool {
+		return !old.Pending && g.Last.Sub(old.LastSeen) >= groups.QuietPeriod
+	})
 	if i := slices.IndexFunc(list, func(old jobCommand) bool { return old.Hash == c.Hash }); i >= 0 {
 		list[i].LastSeen = g.Last
 	} else if len(list) < maxCommands {

@@ -37,7 +37,9 @@ func FormatMessage(pendingGroups [][]*groups.Group, commands commandsByGroup) (s
 			line += fmt.Sprintf(" (and %d more groups of this logger)", len(similar)-1)
 		}
 		if b.Len()+len(line) > maxMessageLen {
-			return b.String() + fmt.Sprintf(typed.RewriteCommands(`and %d more; "logbraid errors" lists them`), len(pendingGroups)-i), slices.Concat(pendingGroups[:i]...)
+			more := fmt.Sprintf(typed.RewriteCommands(`and %d more; "logbraid errors" lists them`),
+				len(pendingGroups)-i)
+			return b.String() + more, slices.Concat(pendingGroups[:i]...)
 		}
 		b.WriteString(line + "\n")
 	}

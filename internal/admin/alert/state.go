@@ -70,8 +70,14 @@ func (a *Alerter) save(sending string) {
 	list, _ := a.groups.Snapshot()
 	a.commands = a.commands.forGroups(list)
 	s := state{
-		Version: stateVersion, File: a.file, Cursor: a.tail.Cursor, Groups: list, InFlightMessage: sending, RulesVersion: groups.RulesVersion, LegacyGroups: a.legacyGroups,
-		Commands: a.commands,
+		Version:         stateVersion,
+		File:            a.file,
+		Cursor:          a.tail.Cursor,
+		Groups:          list,
+		InFlightMessage: sending,
+		RulesVersion:    groups.RulesVersion,
+		LegacyGroups:    a.legacyGroups,
+		Commands:        a.commands,
 	}
 	if err := statefile.SaveJSON(a.statePath(), s, statefile.ModePrivate); err != nil {
 		a.Diagnostics.Warn("cannot save which alerts were sent; a restart may send them again", "error", err)

@@ -49,7 +49,8 @@ func (a LevelAcks) Print(out, notes io.Writer) error {
 		}
 	}
 	if a.filterNote != "" && len(a.Records) == 0 {
-		return fmt.Errorf("the change was sent, but no answer was seen: %s. With --nats-url the answers are read from the server", a.filterNote)
+		return fmt.Errorf("the change was sent, but no answer was seen: %s. With --nats-url the answers are read from the server",
+			a.filterNote)
 	}
 	if a.filterNote != "" && len(a.Unresponsive) > 0 {
 		fmt.Fprintf(notes, "answers may be hidden: %s\n", a.filterNote)

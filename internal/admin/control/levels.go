@@ -67,7 +67,8 @@ func (c *Client) ChangeLevels(ctx context.Context, req LevelRequest) (LevelAcks,
 		if c.NATS != nil {
 			return LevelAcks{}, err
 		}
-		return LevelAcks{}, cmp.Or(c.sendLevelChange(ctx, req), fmt.Errorf("the change was sent, but the workers' answers cannot be read: %w", err))
+		unreadable := fmt.Errorf("the change was sent, but the workers' answers cannot be read: %w", err)
+		return LevelAcks{}, cmp.Or(c.sendLevelChange(ctx, req), unreadable)
 	}
 	a := LevelAcks{changeID: req.ID, Unresponsive: c.matchingRuns(ctx, req), filterNote: c.filterNote()}
 	if err := c.sendLevelChange(ctx, req); err != nil {

@@ -75,7 +75,9 @@ func (e *serviceError) Error() string { return e.text }
 
 // requestMany sends one request and passes each reply to handle, which reports whether more replies are expected. It returns when
 // ctx ends, or when no reply has arrived for replyIdleTimeout, plus MinAckWait if more are expected. No reply at all is an error.
-func (c *Client) requestMany(ctx context.Context, subject string, request []byte, handle func(reply []byte) (expectMore bool, err error)) error {
+func (c *Client) requestMany(
+	ctx context.Context, subject string, request []byte, handle func(reply []byte) (expectMore bool, err error),
+) error {
 	b := &c.conn
 	b.mu.Lock()
 	defer b.mu.Unlock()

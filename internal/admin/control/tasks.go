@@ -102,5 +102,6 @@ func UnansweredNote(list wire.TaskList) string {
 	if len(list.Unanswered) == 0 {
 		return ""
 	}
-	return "no answer from " + text.Printable(strings.Join(list.Unanswered, ", ")) + ": stopped, disconnected, backlogged, or older than 0.6.0"
+	return "no answer from " + text.Printable(strings.Join(list.Unanswered, ", ")) +
+		": stopped, disconnected, backlogged, or older than 0.6.0"
 }

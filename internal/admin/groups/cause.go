@@ -148,7 +148,8 @@ func (s *Set) CompareAndMarkNew(group *Group) (has, inconclusive bool) {
 		m := &group.Messages[i]
 		m.IsNewCause = len(same) > 0 && !slices.ContainsFunc(same, func(known *Group) bool { return known.mayHaveCause(m) })
 	}
-	return len(same) > 0, len(same) > 0 && group.UnlistedCount() > 0 || slices.ContainsFunc(same, func(known *Group) bool { return known.UnlistedCount() > 0 })
+	return len(same) > 0, len(same) > 0 && group.UnlistedCount() > 0 ||
+		slices.ContainsFunc(same, func(known *Group) bool { return known.UnlistedCount() > 0 })
 }
 
 // fullText returns a record's whole description of the problem: its message, its error, and any errors named only in its

@@ -133,7 +133,8 @@ func fold(dst []byte, text string) []byte {
 		core := strings.TrimRight(rest, ")]}>,;:.!?")
 		dst = append(dst, word[:len(word)-len(rest)]...)
 		dst = append(append(dst, foldWord(core)...), rest[len(core):]...)
-		if bytes.HasSuffix(dst, []byte(" #, #, #,")) || bytes.HasSuffix(dst, []byte(" # # # #")) { // collapse a long list, so that it is not truncated
+		if bytes.HasSuffix(dst, []byte(" #, #, #,")) || bytes.HasSuffix(dst, []byte(" # # # #")) {
+			// Collapse a long list, so that it is not truncated.
 			dst = dst[:bytes.LastIndexByte(dst, ' ')]
 		}
 		if len(dst) > begin+maxTextLen { // truncate after folding, so that a longer value does not move the cut
@@ -224,12 +225,14 @@ func isLetterByte(c byte) bool {
 }
 
 const (
-	dayOrMonth = `(?i:(?:mon|tues|wednes|thurs|fri|satur|sun)day|january|february|april|june|july|august|september|october|november|december)|` +
+	dayOrMonth = `(?i:(?:mon|tues|wednes|thurs|fri|satur|sun)day|` +
+		`january|february|april|june|july|august|september|october|november|december)|` +
 		`Mon|Tues?|Wed|Thu(?:rs)?|Fri|Sat|Sun|Jan|Feb|Mar(?:ch)?|Apr|May|Jun|Jul|Aug|Sept?|Oct|Nov|Dec`
 	unit = `[nuµm]?s|m|h|d|(?:nano|micro|milli|m)?sec(?:ond)?s?|min(?:ute)?s?|hours?|hrs?|days?|weeks?|months?|years?|` +
 		`(?i:(?:[kmgtp]i?)?(?:b|bytes?|bits?|bps)(?:/s)?|[ap]m)`
-	noun     = `row|item|record|file|error|attempt|time|line|column|field|job|task|message|worker|key|id`
-	plural   = `(?:row|item|record|file|line|column|field|job|task|worker|key|id|\p{Ll}+[^se ]s|tables|names|values|quotes|prices|types|pages|nodes|services|packages|modules|entries|dependencies|missing)`
+	noun   = `row|item|record|file|error|attempt|time|line|column|field|job|task|message|worker|key|id`
+	plural = `(?:row|item|record|file|line|column|field|job|task|worker|key|id|\p{Ll}+[^se ]s|` +
+		`tables|names|values|quotes|prices|types|pages|nodes|services|packages|modules|entries|dependencies|missing)`
 	listItem = `[\pL#_.-]+`
 	// notVerb matches an item that does not end in -ing or -ed. It keeps "for db, retrying" from being read as a list.
 	notVerb = `[\pL#_.-]*(?:[^\PLgd]|#|[^\PLn]g|[^\PLe]d)`
@@ -249,9 +252,14 @@ var rewriteRules = []struct {
 	{mustCompile(`(^|[ (=])(?:\[[^\[\]]*,[^\[\]]*(?:\]|$)|\[\]|\{[^{}]*\})`), "$1[#]"},
 	{mustCompile(`( )\[\p{Ll}[\pL#_.-]*(?: ` + listItem + `)+\]`), "$1[#]"},
 	{mustCompile(`\b(` + plural + `:? )\[[^\[\]:]*\]`), "$1[#]"},
-	{mustCompile(`\b((?:missing|unknown|unexpected|invalid|required|duplicate) ` + plural + `:? )` + listItem + `(?:, ?` + listItem + `)*$`), "$1#"},
-	{mustCompile(`\b(` + plural + `: )` + listItem + `(?:(?:, ?| and )` + listItem + `)+$`), "$1" + anyWord}, // anyWord also matches a list of one
-	{mustCompile(`\b((?:for|from|in|of|on|to) )(?:` + listItem + `(?:, ` + listItem + `){2,}(?:,? and ` + listItem + `)?|[A-Z][A-Z.-]+(?:, [A-Z][A-Z.-]+)+)( |$)`), "$1" + anyWord + "$2"},
+	{mustCompile(`\b((?:missing|unknown|unexpected|invalid|required|duplicate) ` + plural + `:? )` +
+		listItem + `(?:, ?` + listItem + `)*$`), "$1#"},
+	// anyWord also matches a list of one.
+	{mustCompile(`\b(` + plural + `: )` + listItem + `(?:(?:, ?| and )` + listItem + `)+$`), "$1" + anyWord},
+	{mustCompile(`\b((?:for|from|in|of|on|to) )` +
+		`(?:` + listItem + `(?:, ` + listItem + `){2,}(?:,? and ` + listItem + `)?` +
+		`|[A-Z][A-Z.-]+(?:, [A-Z][A-Z.-]+)+)( |$)`),
+		"$1" + anyWord + "$2"},
 	{mustCompile(`\b((?:for|of) )` + listItem + `, ` + notVerb + `$`), "$1" + anyWord},
 	{mustCompile(`(: )[A-Z][A-Z.-]+(?:, [A-Z][A-Z.-]+)+$`), "$1" + anyWord},
 	{mustCompile(listItem + `(?:, ` + listItem + `){2,}(?:,? (?:and|or) ` + listItem + `)?`), "#"},

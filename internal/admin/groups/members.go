@@ -46,7 +46,9 @@ func NarrowToGroup(ctx context.Context, log *reader.Log, req reader.Request, id 
 
 // UnknownIDError returns the error for an unknown group ID.
 func UnknownIDError(id string) error {
-	return fmt.Errorf(program.RewriteCommands(`no group %s among these records; "logbraid errors" lists them, and --dir names a log directory`), text.Printable(id))
+	return fmt.Errorf(
+		program.RewriteCommands(`no group %s among these records; "logbraid errors" lists them, and --dir names a log directory`),
+		text.Printable(id))
 }
 
 // memberPredicate returns a predicate that reports whether a line belongs to group. It is safe for concurrent use.

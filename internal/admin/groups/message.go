@@ -95,7 +95,11 @@ func stackOf(r *record.Record) string {
 	if r.Stack != "" || !bytes.Contains(r.Line, []byte(`\n`)) {
 		return r.Stack
 	}
-	for _, key := range []string{"exception", "exc_info", "stacktrace", "traceback", "exception.stacktrace", "err.stack", "error.stack", "error", "err", "msg"} {
+	stackKeys := []string{
+		"exception", "exc_info", "stacktrace", "traceback", "exception.stacktrace", "err.stack", "error.stack",
+		"error", "err", "msg",
+	}
+	for _, key := range stackKeys {
 		if text, _ := r.Str(key); strings.Contains(text, "\n") {
 			return text
 		}
@@ -105,7 +109,8 @@ func stackOf(r *record.Record) string {
 
 var (
 	statusLabel = mustCompile(`(?i)(?:status|status[ _-]?code|\bcode|http(?:/[\d.]+)?|http ?error|response)(?: was| of)?[ :="'(\[]+$`)
-	statusHint  = mustCompile(`\b(?i:returned|answered|responded|replied|said|(?:responded|failed) with|error|20\d,? got|re(?:quest|sponse) failed):? \(?$|` +
+	statusHint  = mustCompile(`\b(?i:returned|answered|responded|replied|said|(?:responded|failed) with|` +
+		`error|20\d,? got|re(?:quest|sponse) failed):? \(?$|` +
 		`(?:\b(?:GET|POST|PUT|PATCH|DELETE|HEAD) |https?://)\S+ (?:-> |failed: |got )?$`)
 	receivedVerb     = mustCompile(`(?i)\b(?:got|received)(?: an?)? $`)
 	numberTerminator = mustCompile(`^(?:$|[.,:;)](?: |$)| (?:for|from|on|in|after|at|[-(\d]))`)
@@ -114,7 +119,10 @@ var (
 // httpStatusOf returns the HTTP error status in a record, or 0. Unlike other numbers, a status identifies the problem.
 func httpStatusOf(r *record.Record) int {
 	if bytes.Contains(r.Line, []byte("status")) {
-		for _, key := range []string{"status", "status_code", "statusCode", "http_status", "http.status_code", "http.response.status_code"} {
+		statusKeys := []string{
+			"status", "status_code", "statusCode", "http_status", "http.status_code", "http.response.status_code",
+		}
+		for _, key := range statusKeys {
 			value, _ := r.Get(key)
 			if n, _ := strconv.Atoi(strings.Trim(string(value), `"`)); 400 <= n && n < 600 {
 				return n

@@ -80,7 +80,11 @@ func (g *Group) kind() kind {
 // NewSet returns a Set that groups the records at level and above.
 func NewSet(level record.Level) *Set {
 	return &Set{
-		minLevel: level, byKind: map[kind][]*Group{}, bySignature: map[signature]*Group{}, stackCache: map[uint64]stackSummary{}, seed: maphash.MakeSeed(),
+		minLevel:        level,
+		byKind:          map[kind][]*Group{},
+		bySignature:     map[signature]*Group{},
+		stackCache:      map[uint64]stackSummary{},
+		seed:            maphash.MakeSeed(),
 		removedLastSeen: map[string]time.Time{},
 	}
 }
@@ -129,8 +133,16 @@ func (s *Set) parse(line []byte) (e entry, ok bool) {
 func (e *entry) newGroup() *Group {
 	s := &e.signature
 	return &Group{
-		App: s.app, Logger: s.logger, Level: s.level, ErrorType: s.errorType, HTTPStatus: s.status, Fingerprint: s.fingerprint, Location: e.stack.location, RootCauseType: e.stack.cause,
-		Text: s.text, words: normalize(s.text),
+		App:           s.app,
+		Logger:        s.logger,
+		Level:         s.level,
+		ErrorType:     s.errorType,
+		HTTPStatus:    s.status,
+		Fingerprint:   s.fingerprint,
+		Location:      e.stack.location,
+		RootCauseType: e.stack.cause,
+		Text:          s.text,
+		words:         normalize(s.text),
 	}
 }
 

@@ -30,17 +30,21 @@ var (
 	goLocation  = lazyregexp.New(`^(.+\.(?:go|s)):\d+(?: \+0x.*| fp=.*)?$`)
 	atFrame     = lazyregexp.New(`^at (?:async )?(?:(.*?) ?\((.*?)(?::\d+)*\)|(\S+?)(?::\d+)+$)`)
 	rubyFrame   = lazyregexp.New("^(?:from )?(\\S+):\\d+:in [`'](.+?)'")
-	typeLine    = lazyregexp.New(`^(?:Caused by: |\[cause\]: |---> |Exception in thread ".*" |Unhandled exception\. |Uncaught )?([\pL_][\pL\d_.$<>]*(?: \[\w+\])?)(?::|$)`)
+	typeLine    = lazyregexp.New(`^(?:Caused by: |\[cause\]: |---> |Exception in thread ".*" |Unhandled exception\. |Uncaught )?` +
+		`([\pL_][\pL\d_.$<>]*(?: \[\w+\])?)(?::|$)`)
 
 	runtimeFile     = lazyregexp.New(`(?i)^<frozen |^node:|^/rustc/|/lib(?:64)?/python[\d.]*/|/python\d+/lib/|/lib/ruby/`)
-	runtimeFunction = lazyregexp.New(`^(?:javax?|jdk|sun|kotlinx?|scala|System|Microsoft|runtime|testing|reflect|sync|net/http|log/slog|runtime/debug)\.|^panic$|\.(?:go|defer)wrap$`)
+	runtimeFunction = lazyregexp.New(`^(?:javax?|jdk|sun|kotlinx?|scala|System|Microsoft|` +
+		`runtime|testing|reflect|sync|net/http|log/slog|runtime/debug)\.|^panic$|\.(?:go|defer)wrap$`)
 	libraryFile     = lazyregexp.New(`/(?:site-packages|dist-packages|node_modules|vendor|gems|\.cargo)/|@v\d`)
 	ourPythonFile   = lazyregexp.New(`/(?:logbraid/_|_logbraid_)\w+\.py\b`)
 	generatedSuffix = lazyregexp.New(`(\.func|\.gowrap|\.deferwrap|\$|Proxy|Accessor|-input-)[\d.]+|0x[0-9a-f]+`)
 
 	// goStdlibFunction matches the functions of Go's standard library, and logbraid's private ones. A module's name need not have a dot.
-	goStdlibFunction = lazyregexp.New(`^(?:archive|bufio|bytes|cmp|compress|container|context|crypto|database|debug|encoding|errors|flag|fmt|go|hash|` +
-		`html|image|internal|io|iter|log|maps|math|mime|net|os|path|reflect|regexp|runtime|slices|sort|strconv|strings|sync|syscall|testing|` +
+	goStdlibFunction = lazyregexp.New(`^(?:archive|bufio|bytes|cmp|compress|container|context|crypto|` +
+		`database|debug|encoding|errors|flag|fmt|go|hash|` +
+		`html|image|internal|io|iter|log|maps|math|mime|net|os|path|reflect|regexp|` +
+		`runtime|slices|sort|strconv|strings|sync|syscall|testing|` +
 		`text|time|unicode|unique|github\.com/logbraid/logbraid/internal)(?:/[\w/]+)?\.[^/]*$`)
 	// externalSignalDump matches Go's dump for a signal from another process (SI_USER) or from the terminal (SI_KERNEL, no address).
 	externalSignalDump = lazyregexp.New(`(?m)^PC=\S+ m=\d+ sigcode=(?:0\b|128$)`)

@@ -21,7 +21,14 @@ func Rows(list []Group, all bool, now time.Time) [][]string {
 	}
 	rows := [][]string{{"count", "first", "last", "workers", "id", "what"}}
 	for _, g := range list {
-		rows = append(rows, []string{fmt.Sprint(g.Count), text.FormatTime(g.First, now), text.FormatTime(g.Last, now), g.WorkerSummary(), g.ID, g.Description()})
+		rows = append(rows, []string{
+			fmt.Sprint(g.Count),
+			text.FormatTime(g.First, now),
+			text.FormatTime(g.Last, now),
+			g.WorkerSummary(),
+			g.ID,
+			g.Description(),
+		})
 		for _, line := range g.messageLines(messages) {
 			rows = append(rows, []string{"", "", "", "", "", "  " + line})
 		}

@@ -21,7 +21,10 @@ const maxBars = 240
 
 // widths are the possible bar widths in milliseconds. Each divides the next, so bars merge exactly. Beyond a day the width
 // doubles.
-var widths = []int64{1, 5, 10, 50, 100, 500, 1000, 5000, 10_000, 30_000, 60_000, 300_000, 600_000, 1_800_000, 3_600_000, 21_600_000, 86_400_000}
+var widths = []int64{
+	1, 5, 10, 50, 100, 500, 1000, 5000, 10_000, 30_000, 60_000, 300_000, 600_000, 1_800_000, 3_600_000, 21_600_000,
+	86_400_000,
+}
 
 // A Histogram counts records by time and level in one pass. It needs no time range in advance: its bars widen as the range
 // grows. The zero value is empty.

@@ -32,7 +32,8 @@ func FailedJobLines(jobs []reader.Job, now time.Time) (lines []string) {
 		if title != "" {
 			title = text.Printable(title) + ", "
 		}
-		lines = append(lines, fmt.Sprintf("job %s (%sstarted %s) %s", j.ID, title, text.FormatTime(j.Started, now), describeEnding(j.JobEnding)))
+		lines = append(lines, fmt.Sprintf("job %s (%sstarted %s) %s",
+			j.ID, title, text.FormatTime(j.Started, now), describeEnding(j.JobEnding)))
 	}
 	if more := len(bad) - maxListedEndings; more > 0 {
 		lines = append(lines, fmt.Sprintf(program.RewriteCommands(`and %d more; "logbraid jobs --failed" lists all`), more))

@@ -201,7 +201,12 @@ func (t *Timeline) Lanes() (lanes []Lane, omitted int) {
 	}
 	lanes = []Lane{}
 	for _, run := range slices.SortedFunc(maps.Values(t.runs), func(a, b *RunSpan) int {
-		return cmp.Or(cmp.Compare(a.app, b.app), text.CompareNames(a.worker, b.worker), cmp.Compare(a.First, b.First), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(
+			cmp.Compare(a.app, b.app),
+			text.CompareNames(a.worker, b.worker),
+			cmp.Compare(a.First, b.First),
+			cmp.Compare(a.ID, b.ID),
+		)
 	}) {
 		if n := len(lanes); n == 0 || lanes[n-1].App != run.app || lanes[n-1].Name != run.worker {
 			lanes = append(lanes, Lane{Worker: Worker{App: run.app, Name: run.worker}})

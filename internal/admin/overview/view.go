@@ -66,7 +66,14 @@ func (w *Watcher) View() View {
 		return w.lastView
 	}
 	r, ready := w.Report()
-	v := View{Now: now, Since: w.Since, BarSeconds: 1, Headline: "No collector answers", Completeness: r.Stats.Verdict.With(), Files: listFiles(w.Dirs)}
+	v := View{
+		Now:          now,
+		Since:        w.Since,
+		BarSeconds:   1,
+		Headline:     "No collector answers",
+		Completeness: r.Stats.Verdict.With(),
+		Files:        listFiles(w.Dirs),
+	}
 	if len(w.Dirs) == 1 {
 		v.DiskFree, _ = filesystem.FreeSpace(w.Dirs[0])
 	}

@@ -132,7 +132,8 @@ func (w *Watcher) noticeLocked() string {
 	case w.readErr != nil:
 		notes = append(notes, "the log cannot be read: "+w.readErr.Error())
 	case w.skipNote != "":
-		notes = append(notes, "not all records are counted ("+w.skipNote+program.RewriteCommands(`); "logbraid errors" reads all that the files hold`))
+		notes = append(notes, "not all records are counted ("+w.skipNote+
+			program.RewriteCommands(`); "logbraid errors" reads all that the files hold`))
 	case !w.caughtUp:
 		notes = append(notes, "still reading the log")
 	}

@@ -76,16 +76,27 @@ func (p *Page) Handler(token string) http.Handler {
 	mux.Handle("GET /", http.FileServerFS(static))
 	panels := newScanLock()
 	for path, serve := range map[string]http.HandlerFunc{
-		"/view": p.serveView, "/live": p.serveLive, "/download": p.serveDownload, "/tasks": p.serveTasks,
-		"/search": p.scanHandler(newScanLock(), search), "/query": p.scanHandler(newScanLock(), query), "/around": p.scanHandler(newScanLock(), recordsAround),
-		"/summary": p.scanHandler(panels, summarize), "/runs": p.scanHandler(panels, timeline), "/jobs": p.scanHandler(newScanLock(), jobs),
-		"/endings": p.scanHandler(newScanLock(), failedJobs), "/records": p.scanHandler(p.pagingLock, p.records), "/counts": p.scanHandler(newScanLock(), summarizeWithoutFields),
+		"/view":     p.serveView,
+		"/live":     p.serveLive,
+		"/download": p.serveDownload,
+		"/tasks":    p.serveTasks,
+		"/search":   p.scanHandler(newScanLock(), search),
+		"/query":    p.scanHandler(newScanLock(), query),
+		"/around":   p.scanHandler(newScanLock(), recordsAround),
+		"/summary":  p.scanHandler(panels, summarize),
+		"/runs":     p.scanHandler(panels, timeline),
+		"/jobs":     p.scanHandler(newScanLock(), jobs),
+		"/endings":  p.scanHandler(newScanLock(), failedJobs),
+		"/records":  p.scanHandler(p.pagingLock, p.records),
+		"/counts":   p.scanHandler(newScanLock(), summarizeWithoutFields),
 	} {
 		mux.Handle("GET "+path, p.limitReaders(serve))
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
-		h.Set("Content-Security-Policy", "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'")
+		h.Set("Content-Security-Policy",
+			"default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; "+
+				"img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'")
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("Cache-Control", "no-cache")
@@ -94,7 +105,9 @@ func (p *Page) Handler(token string) http.Handler {
 		}
 		if token == "" && !isLocalhostOrIP(r.Host) {
 			// Prevent DNS rebinding: a site whose name resolves to this address could read the log.
-			http.Error(w, "open this page as http://127.0.0.1 or http://localhost; a proxy must send one of them as Host", http.StatusForbidden)
+			http.Error(w,
+				"open this page as http://127.0.0.1 or http://localhost; a proxy must send one of them as Host",
+				http.StatusForbidden)
 			return
 		}
 		if token != "" && !authenticate(w, r, token) {
@@ -120,7 +133,9 @@ func (p *Page) limitReaders(serve http.HandlerFunc) http.HandlerFunc {
 			defer func() { <-p.readerSlots }()
 		default:
 			w.Header().Set("Retry-After", "5")
-			http.Error(w, fmt.Sprintf(program.RewriteCommands(`too many viewers: the limit is %d streams and searches; close a tab, or start "logbraid serve"`), maxReaders), http.StatusServiceUnavailable)
+			tooMany := program.RewriteCommands(
+				`too many viewers: the limit is %d streams and searches; close a tab, or start "logbraid serve"`)
+			http.Error(w, fmt.Sprintf(tooMany, maxReaders), http.StatusServiceUnavailable)
 			return
 		}
 		ctx, cancel := context.WithCancel(r.Context())

@@ -130,7 +130,12 @@ func operandEnd(text string) int {
 // and "reverse". By default those are the largest.
 func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	v := r.URL.Query()
-	spec := aggregate.Spec{Funcs: splitAggregates(strings.Join(v["func"], " ")), By: v["by"], Every: v.Get("every"), MaxGroups: maxQueryGroups}
+	spec := aggregate.Spec{
+		Funcs:     splitAggregates(strings.Join(v["func"], " ")),
+		By:        v["by"],
+		Every:     v.Get("every"),
+		MaxGroups: maxQueryGroups,
+	}
 	spec.Zone, _ = zoneOf(r) // openLog has checked it
 	if len(spec.Funcs) == 0 {
 		spec.Funcs = []string{"count"}
@@ -147,20 +152,29 @@ func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 		return nil, err
 	}
 	every, _ := units.ParseDuration(spec.Every)
-	t := queryResult{Columns: result.Columns, NumKeyColumns: result.NumKeyColumns, Interval: every.Milliseconds(), Rows: [][]textSpan{}, Notes: result.Notes}
+	t := queryResult{
+		Columns:       result.Columns,
+		NumKeyColumns: result.NumKeyColumns,
+		Interval:      every.Milliseconds(),
+		Rows:          [][]textSpan{},
+		Notes:         result.Notes,
+	}
 	t.SortColumn = max(0, slices.Index(t.Columns, spec.Sort))
 	if every == 0 && !slices.Contains(t.Columns, spec.Sort) {
 		t.SortColumn = q.ChartColumn()
 	}
 	t.Descending = (t.SortColumn >= t.NumKeyColumns) != spec.Reverse
 	if n := len(result.Rows); every == 0 && n > maxUnbucketedRows {
-		result.Rows, t.Notes = result.Rows[:maxUnbucketedRows], append(t.Notes, fmt.Sprintf("the %s %d of %s groups", t.describeOrder(), maxUnbucketedRows, text.FormatCount(uint64(n))))
+		result.Rows = result.Rows[:maxUnbucketedRows]
+		t.Notes = append(t.Notes,
+			fmt.Sprintf("the %s %d of %s groups", t.describeOrder(), maxUnbucketedRows, text.FormatCount(uint64(n))))
 	}
 	for _, cells := range result.Rows {
 		row := make([]textSpan, len(cells))
 		for i, cell := range cells {
 			row[i] = newCell(t.Columns[i], cell)
-			if i >= t.NumKeyColumns || every != 0 || strings.HasSuffix(t.Columns[i], ")") { // a computed value, which no field has, gets no filter
+			if i >= t.NumKeyColumns || every != 0 || strings.HasSuffix(t.Columns[i], ")") {
+				// A computed value, which no field has, gets no filter.
 				row[i] = textSpan{Text: row[i].Text}
 			}
 			if string(cell) == "null" {
@@ -193,7 +207,8 @@ func recordsAround(r *http.Request, log *reader.Log, req reader.Request) (any, e
 		return nil, errors.New("run, seq and time must identify a record")
 	}
 	lines := []displayRecord{}
-	err := overview.ReadRecordContext(r.Context(), log, reader.Ref{Time: at, Run: req.Filter.Run, Seq: seq}, 10, func(f reader.Result) error {
+	ref := reader.Ref{Time: at, Run: req.Filter.Run, Seq: seq}
+	err := overview.ReadRecordContext(r.Context(), log, ref, 10, func(f reader.Result) error {
 		if f.Notice == "" {
 			l := newDisplayRecord(f.Line, math.MaxInt, nil)
 			l.IsTarget = f.Match
@@ -218,7 +233,12 @@ func (p *Page) records(r *http.Request, log *reader.Log, req reader.Request) (an
 		return nil, err
 	}
 	v, columns := r.URL.Query(), columnsOf(r)
-	pageReq := reader.PageRequest{From: v.Get("from"), Forward: v.Has("forward"), Limit: min(limit, maxPageSize), Cache: p.lastSearch.pageCacheFor(r)}
+	pageReq := reader.PageRequest{
+		From:    v.Get("from"),
+		Forward: v.Has("forward"),
+		Limit:   min(limit, maxPageSize),
+		Cache:   p.lastSearch.pageCacheFor(r),
+	}
 	page, err := log.Page(r.Context(), req, pageReq)
 	result := recordPage{Records: []displayRecord{}, More: page.More}
 	for _, record := range page.Records {

@@ -83,7 +83,8 @@ func serve(cfg ListenConfig, log overview.Config, mux *http.ServeMux) (*Server, 
 	if err != nil {
 		return nil, fmt.Errorf("serve the status page: %w; choose another address with --http", err)
 	}
-	s := &Server{page: Start(log), access: accessState{Version: accessVersion, Token: rand.Text(), Address: l.Addr().String(), Auth: cfg.Auth}}
+	access := accessState{Version: accessVersion, Token: rand.Text(), Address: l.Addr().String(), Auth: cfg.Auth}
+	s := &Server{page: Start(log), access: access}
 	// Reuse a saved token only for a single directory, because it must not grant access to others. Do not reuse it on a
 	// loopback address with Auth: between two starts any local user can take the port, and a tab that was left open would
 	// send them the old token.

@@ -148,7 +148,11 @@ func timeline(r *http.Request, log *reader.Log, req reader.Request) (any, error)
 	result := timelineResult{Lanes: lanes, TotalLanes: len(lanes), Notes: notes}
 	if len(lanes) > maxLanes {
 		rank := func(a, b overview.Lane) int {
-			return cmp.Or(cmp.Compare(min(len(b.Failure), 1), min(len(a.Failure), 1)), b.LastSeen.Compare(a.LastSeen), cmp.Compare(a.Run, b.Run))
+			return cmp.Or(
+				cmp.Compare(min(len(b.Failure), 1), min(len(a.Failure), 1)),
+				b.LastSeen.Compare(a.LastSeen),
+				cmp.Compare(a.Run, b.Run),
+			)
 		}
 		last := slices.SortedFunc(slices.Values(lanes), rank)[maxLanes-1]
 		result.Lanes = slices.DeleteFunc(lanes, func(l overview.Lane) bool { return rank(l, last) > 0 })
@@ -175,7 +179,17 @@ func jobs(r *http.Request, log *reader.Log, _ reader.Request) (any, error) {
 	all, err := log.Jobs(r.Context(), nil)
 	list := []jobRow{}
 	for _, j := range slices.Backward(all[max(0, len(all)-maxJobs):]) {
-		list = append(list, jobRow{j.Number, j.ID, j.Started, j.Records, j.Errors, j.Apps, j.Title(), j.Brief(), overview.FormatJobDuration(j)})
+		list = append(list, jobRow{
+			j.Number,
+			j.ID,
+			j.Started,
+			j.Records,
+			j.Errors,
+			j.Apps,
+			j.Title(),
+			j.Brief(),
+			overview.FormatJobDuration(j),
+		})
 	}
 	return list, err
 }

@@ -58,7 +58,11 @@ func (p *Page) fetchTasks() tasksResult {
 		return c.last
 	}
 	list, err := control.TasksIn(p.ctx, p.watcher.Dirs, maxTasks)
-	open := tasksResult{Tasks: []taskRow{}, Total: len(list.Tasks) + list.Unlisted(), Note: text.Clip(control.UnansweredNote(list), maxConditionLen)}
+	open := tasksResult{
+		Tasks: []taskRow{},
+		Total: len(list.Tasks) + list.Unlisted(),
+		Note:  text.Clip(control.UnansweredNote(list), maxConditionLen),
+	}
 	if err != nil && !errors.Is(err, status.ErrNotRunning) {
 		open.Note = err.Error()
 	}
@@ -71,12 +75,16 @@ func (p *Page) fetchTasks() tasksResult {
 
 func newTaskRow(t wire.Task) taskRow {
 	row := taskRow{
-		Worker: text.Printable(t.Worker), PID: t.PID, Age: overview.FormatTaskAge(t), Fields: text.Clip(overview.FormatTaskFields(t), maxListedTextLen),
+		Worker: text.Printable(t.Worker),
+		PID:    t.PID,
+		Age:    overview.FormatTaskAge(t),
+		Fields: text.Clip(overview.FormatTaskFields(t), maxListedTextLen),
 		Filter: "worker=" + filter.Quote(t.Worker),
 		Since:  t.Started.UTC().Truncate(time.Millisecond), // a record's time may be coarser than the task's
 	}
 	for _, f := range record.SplitText(t.Fields).Fields {
-		if condition := newTextSpan(f.Text, f.Key, f.Value).Filter; condition != "" && f.Key != "pid" { // in Python's records a task field "pid" is renamed
+		if condition := newTextSpan(f.Text, f.Key, f.Value).Filter; condition != "" && f.Key != "pid" {
+			// In Python's records a task field "pid" is renamed.
 			row.Filter += " " + condition
 		}
 	}

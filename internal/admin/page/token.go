@@ -84,7 +84,8 @@ func LoadURL(dir, host string) (string, error) {
 	case err != nil:
 		return "", fmt.Errorf("read the page's address: %w", err)
 	case a.Address == "":
-		return "", fmt.Errorf(program.RewriteCommands(`no collector has served a page for %s: start it with --http 9464, or use "logbraid serve"`), dir)
+		return "", fmt.Errorf(
+			program.RewriteCommands(`no collector has served a page for %s: start it with --http 9464, or use "logbraid serve"`), dir)
 	}
 	return a.url(host), nil
 }

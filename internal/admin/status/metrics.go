@@ -74,12 +74,18 @@ func unclaimedPartitions(r Report) float64 {
 }
 
 var metrics = []metric{
-	counter("records_logged", "Records that workers logged, up to their last committed batch.", func(r Report) uint64 { return countSinceStart(r.Totals.Logged, r.Before.Logged) }),
-	counter("records_written", "Records written into the log.", func(r Report) uint64 { return countSinceStart(r.Totals.Written, r.Before.Written) }),
-	counter("records_dropped", "Records that workers dropped, mostly because their buffers were full.", func(r Report) uint64 { return countSinceStart(r.Totals.Dropped, r.Before.Dropped) }),
-	counter("records_lost", "Records that never arrived and cannot be resent.", func(r Report) uint64 { return countSinceStart(r.Totals.Lost, r.Before.Lost) }),
-	counter("records_unseen", "Records that this log never saw; another log may have them.", func(r Report) uint64 { return countSinceStart(r.Totals.Unseen, r.Before.Unseen) }),
-	counter("records_excess", "Records that workers reported as dropped although they were written.", func(r Report) uint64 { return countSinceStart(r.Totals.Excess, r.Before.Excess) }),
+	counter("records_logged", "Records that workers logged, up to their last committed batch.",
+		func(r Report) uint64 { return countSinceStart(r.Totals.Logged, r.Before.Logged) }),
+	counter("records_written", "Records written into the log.",
+		func(r Report) uint64 { return countSinceStart(r.Totals.Written, r.Before.Written) }),
+	counter("records_dropped", "Records that workers dropped, mostly because their buffers were full.",
+		func(r Report) uint64 { return countSinceStart(r.Totals.Dropped, r.Before.Dropped) }),
+	counter("records_lost", "Records that never arrived and cannot be resent.",
+		func(r Report) uint64 { return countSinceStart(r.Totals.Lost, r.Before.Lost) }),
+	counter("records_unseen", "Records that this log never saw; another log may have them.",
+		func(r Report) uint64 { return countSinceStart(r.Totals.Unseen, r.Before.Unseen) }),
+	counter("records_excess", "Records that workers reported as dropped although they were written.",
+		func(r Report) uint64 { return countSinceStart(r.Totals.Excess, r.Before.Excess) }),
 	counter("records_duplicate", "Resent records that were deduplicated.", func(r Report) uint64 { return r.Duplicates }),
 	counter("records_foreign", "Records written that came without logbraid's header.", func(r Report) uint64 { return r.Foreign }),
 	counter("records_own", "Records that the collector itself logged.", func(r Report) uint64 { return r.Own }),
@@ -89,28 +95,40 @@ var metrics = []metric{
 	counter("commits", "Commits.", func(r Report) uint64 { return r.Commits }),
 	counter("commit_failures", "Commits that failed and were rolled back.", func(r Report) uint64 { return r.Failures }),
 	counter("messages_rejected", "Messages that failed validation, kept in rejected.jsonl.", func(r Report) uint64 { return r.Rejected }),
-	counter("messages_discarded", "Batches discarded because the queue was full; workers retry them.", func(r Report) uint64 { return r.Discarded }),
+	counter("messages_discarded", "Batches discarded because the queue was full; workers retry them.",
+		func(r Report) uint64 { return r.Discarded }),
 	counter("messages_foreign_lost", "Foreign messages lost because the queue was full.", func(r Report) uint64 { return r.ForeignLost }),
 	gauge("queue_messages", "Messages waiting to be committed.", func(r Report) float64 { return float64(r.Queued) }),
 	gauge("queue_bytes", "Bytes waiting to be committed.", func(r Report) float64 { return float64(r.QueuedBytes) }),
 	gauge("runs", "Runs in the run table.", func(r Report) float64 { return float64(len(r.Runs)) }),
 	gauge("workers_active", "Open runs that sent a message in the last 17 seconds.", func(r Report) float64 { return float64(r.Active) }),
-	counter("workers_vanished", "Runs that went silent without closing, including those that came back.", func(r Report) uint64 { return r.Vanished }),
+	counter("workers_vanished", "Runs that went silent without closing, including those that came back.",
+		func(r Report) uint64 { return r.Vanished }),
 	gauge("rejecting", "1 while every batch of some worker is rejected.", func(r Report) float64 { return boolValue(r.Rejecting != "") }),
-	gauge("source_blocked", "1 while records cannot arrive although NATS is connected.", func(r Report) float64 { return boolValue(r.Blocked != "") }),
+	gauge("source_blocked", "1 while records cannot arrive although NATS is connected.",
+		func(r Report) float64 { return boolValue(r.Blocked != "") }),
 	gauge("partitions_untaken", "Partitions without a collector.", unclaimedPartitions),
-	gauge("standby", "1 while this collector of a failover pair waits to take over.", func(r Report) float64 { return boolValue(r.Role == collector.RoleStandby) }),
+	gauge("standby", "1 while this collector of a failover pair waits to take over.",
+		func(r Report) float64 { return boolValue(r.Role == collector.RoleStandby) }),
 	gauge("connected", "1 while connected to NATS.", func(r Report) float64 { return boolValue(r.Connected) }),
 	gauge("stalled", "1 while nothing can be committed.", func(r Report) float64 { return boolValue(r.Stalled != "") }),
 	gauge("disk_free_bytes", "Free space on the disk of the log directory.", diskFree),
-	gauge("buffer_full_ratio", "Highest buffer usage that a worker reported last, 0 to 1. At 1 its log calls block or drop records.", maxBufferRatio),
-	streamGauge("unreadable", "1 while the stream cannot be read, or its backlog makes no progress.", func(s *collector.StreamStats) uint64 { return uint64(boolValue(s.Trouble != "")) }),
-	streamGauge("pending_messages", "Messages in the stream that are not in the log yet.", func(s *collector.StreamStats) uint64 { return s.Pending }),
-	streamGauge("committed_seq", "Stream sequence up to which all messages are in the log.", func(s *collector.StreamStats) uint64 { return s.Committed }),
-	streamGauge("pending_bytes", "Estimated size of the pending messages.", func(s *collector.StreamStats) uint64 { return s.PendingBytes }),
-	streamGauge("bytes", "Bytes in the stream, including those retained for consumers.", func(s *collector.StreamStats) uint64 { return s.Bytes }),
+	gauge("buffer_full_ratio",
+		"Highest buffer usage that a worker reported last, 0 to 1. At 1 its log calls block or drop records.",
+		maxBufferRatio),
+	streamGauge("unreadable", "1 while the stream cannot be read, or its backlog makes no progress.",
+		func(s *collector.StreamStats) uint64 { return uint64(boolValue(s.Trouble != "")) }),
+	streamGauge("pending_messages", "Messages in the stream that are not in the log yet.",
+		func(s *collector.StreamStats) uint64 { return s.Pending }),
+	streamGauge("committed_seq", "Stream sequence up to which all messages are in the log.",
+		func(s *collector.StreamStats) uint64 { return s.Committed }),
+	streamGauge("pending_bytes", "Estimated size of the pending messages.",
+		func(s *collector.StreamStats) uint64 { return s.PendingBytes }),
+	streamGauge("bytes", "Bytes in the stream, including those retained for consumers.",
+		func(s *collector.StreamStats) uint64 { return s.Bytes }),
 	streamGauge("max_bytes", "Maximum stream size; 0: unlimited.", func(s *collector.StreamStats) uint64 { return s.MaxBytes }),
-	gauge("start_time_seconds", "When the collector started, in seconds since 1970.", func(r Report) float64 { return float64(r.Started.UnixNano()) / 1e9 }),
+	gauge("start_time_seconds", "When the collector started, in seconds since 1970.",
+		func(r Report) float64 { return float64(r.Started.UnixNano()) / 1e9 }),
 }
 
 var handlerMetrics = []struct {
@@ -119,14 +137,27 @@ var handlerMetrics = []struct {
 }{
 	{"records_total", "Records written or handled.", func(h collector.HandlerStats) float64 { return float64(h.Records) }},
 	{"bytes_total", "Bytes written.", func(h collector.HandlerStats) float64 { return float64(h.Bytes) }},
-	{"skipped_total", "Records skipped because the handler was too slow, or its receiver refused them.", func(h collector.HandlerStats) float64 { return float64(h.Skipped) }},
+	{
+		"skipped_total",
+		"Records skipped because the handler was too slow, or its receiver refused them.",
+		func(h collector.HandlerStats) float64 { return float64(h.Skipped) },
+	},
 	{"errors_total", "Failures of this handler.", func(h collector.HandlerStats) float64 { return float64(h.Errors) }},
-	{"missed_files_total", "Log files that were deleted before an otlp handler had exported them.", func(h collector.HandlerStats) float64 { return float64(h.Missed) }},
-	{"behind_seconds", "Seconds since an otlp handler was last caught up with the log.", func(h collector.HandlerStats) float64 { return h.Behind }},
+	{
+		"missed_files_total",
+		"Log files that were deleted before an otlp handler had exported them.",
+		func(h collector.HandlerStats) float64 { return float64(h.Missed) },
+	},
+	{
+		"behind_seconds",
+		"Seconds since an otlp handler was last caught up with the log.",
+		func(h collector.HandlerStats) float64 { return h.Behind },
+	},
 	{"files", "Files that this handler has written to.", func(h collector.HandlerStats) float64 { return float64(h.Files) }},
 }
 
-const delayHelp = "Latency from the log call to the file. All records of a batch count with the latency of its oldest. A negative value, caused by clock skew, counts as 0."
+const delayHelp = "Latency from the log call to the file. All records of a batch count with the latency of its oldest. " +
+	"A negative value, caused by clock skew, counts as 0."
 
 var labelEscaper = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
