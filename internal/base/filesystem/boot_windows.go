@@ -15,7 +15,8 @@ func bootID() string {
 		TimeZoneID, Reserved                uint32
 		BootTimeBias, SleepTimeBias         int64
 	}
-	if windows.NtQuerySystemInformation(windows.SystemTimeOfDayInformation, unsafe.Pointer(&info), uint32(unsafe.Sizeof(info)), nil) != nil {
+	size := uint32(unsafe.Sizeof(info))
+	if windows.NtQuerySystemInformation(windows.SystemTimeOfDayInformation, unsafe.Pointer(&info), size, nil) != nil {
 		return ""
 	}
 	return strconv.FormatInt(info.BootTime-info.BootTimeBias, 16)

@@ -67,7 +67,8 @@ func acquireLock(path string, self LockHolder, try func(f *os.File, exclusive bo
 	switch {
 	case isLockUnsupported(err):
 		err = fmt.Errorf("lock %s: %w; its file system has no working file locks: put the log directory (LOGBRAID_DIR) "+
-			"on a local disk, or mount it with locks (NFS: run the lock daemon or use local_lock=flock; Lustre: flock or localflock)", path, err)
+			"on a local disk, or mount it with locks (NFS: run the lock daemon or use local_lock=flock; Lustre: flock or localflock)",
+			path, err)
 	case err != nil:
 		err = fmt.Errorf("lock %s: %w", path, err)
 	case !ok:

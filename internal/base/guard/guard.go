@@ -48,7 +48,8 @@ func HandlePanic(recovered any) error {
 	last, now := lastReportAt.Load(), time.Now()
 	due := last == nil || now.Sub(*last) >= reportEvery
 	if due && lastReportAt.CompareAndSwap(last, &now) {
-		slog.New(slog.NewTextHandler(os.Stderr, nil)).Error("a bug in logbraid: a record could not be interpreted; it is stored, and the job continues",
+		slog.New(slog.NewTextHandler(os.Stderr, nil)).Error(
+			"a bug in logbraid: a record could not be interpreted; it is stored, and the job continues",
 			"panic", fmt.Sprint(recovered), "stack", string(debug.Stack()))
 	}
 	return ErrPanic

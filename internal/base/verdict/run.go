@@ -55,14 +55,21 @@ type RunSummary struct {
 // It sorts counts in place.
 func SummarizeRun(counts ...RunCounts) (a RunSummary) {
 	slices.SortFunc(counts, func(a, b RunCounts) int {
-		return cmp.Or(cmp.Compare(a.NotSeenHere+a.LostAtStart, b.NotSeenHere+b.LostAtStart), cmp.Compare(a.NotSeenHere, b.NotSeenHere), cmp.Compare(b.LastSeq, a.LastSeq), cmp.Compare(a.Lost, b.Lost))
+		return cmp.Or(
+			cmp.Compare(a.NotSeenHere+a.LostAtStart, b.NotSeenHere+b.LostAtStart),
+			cmp.Compare(a.NotSeenHere, b.NotSeenHere),
+			cmp.Compare(b.LastSeq, a.LastSeq),
+			cmp.Compare(a.Lost, b.Lost),
+		)
 	})
 	var ended, shared, early bool
 	var seen, lost uint64 // summed over all logs
 	for _, s := range counts {
 		// Copies of a log, and consecutive logs, each cover the run from some seq onward.
 		if s.LastSeq > a.LastSeq {
-			a.Unseen, a.Lost, a.LastSeq = a.Unseen+SubSat(s.NotSeenHere, a.LastSeq), a.Lost+SubSat(s.Lost, min(s.LostAtStart, a.LastSeq)), s.LastSeq
+			a.Unseen += SubSat(s.NotSeenHere, a.LastSeq)
+			a.Lost += SubSat(s.Lost, min(s.LostAtStart, a.LastSeq))
+			a.LastSeq = s.LastSeq
 		}
 		all, u := s.FullSettlement(), &a.unsettled
 		a.Name, a.Dropped = cmp.Or(a.Name, s.Name), max(a.Dropped, all.Dropped)
