@@ -29,7 +29,8 @@ import (
 const secretSize = 16
 
 // ErrNotListening is returned if the directory's last master accepted no workers from other machines.
-var ErrNotListening = errors.New("the master accepts no workers from other machines: start it with --listen HOST:PORT (LOGBRAID_LISTEN, Config.Listen)")
+var ErrNotListening = errors.New(
+	"the master accepts no workers from other machines: start it with --listen HOST:PORT (LOGBRAID_LISTEN, Config.Listen)")
 
 // ErrRefused is returned by [KeyStore.Authenticate] for a credential that is revoked or was never valid.
 var ErrRefused = errors.New("the join token is not valid")
@@ -65,7 +66,8 @@ func (k KeyStore) EnsureCertificate() (tls.Certificate, error) {
 		cert.Leaf, err = x509.ParseCertificate(cert.Certificate[0])
 	}
 	if err != nil {
-		return cert, fmt.Errorf("load the server's certificate: %w; restore %s, or delete it and give the workers a new join token", err, k.path("server.pem"))
+		return cert, fmt.Errorf("load the server's certificate: %w; restore %s, or delete it and give the workers a new join token",
+			err, k.path("server.pem"))
 	}
 	return cert, nil
 }
@@ -111,7 +113,8 @@ func newCertificate() ([]byte, error) {
 		return nil, err
 	}
 	private, err := x509.MarshalPKCS8PrivateKey(key)
-	return append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...), err
+	certPEM := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert})
+	return append(certPEM, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...), err
 }
 
 func newKey() ([]byte, error) { return []byte(rand.Text() + rand.Text() + "\n"), nil }

@@ -46,18 +46,26 @@ type Token struct {
 // Encode returns the token's text, secret included.
 func (t Token) Encode() string {
 	return strings.Join([]string{
-		version, strings.Join(t.Addresses, "+"), wire.EscapeToken(t.Prefix), wire.EscapeToken(t.Stream), wire.EscapeToken(t.App), t.Fingerprint, t.Secret,
+		version,
+		strings.Join(t.Addresses, "+"),
+		wire.EscapeToken(t.Prefix),
+		wire.EscapeToken(t.Stream),
+		wire.EscapeToken(t.App),
+		t.Fingerprint,
+		t.Secret,
 	}, "/")
 }
 
-var errDamaged = errors.New(program.RewriteCommands(`the join token is truncated or damaged: copy the whole line that "logbraid join-token" prints`))
+var errDamaged = errors.New(
+	program.RewriteCommands(`the join token is truncated or damaged: copy the whole line that "logbraid join-token" prints`))
 
 // Parse parses a token, ignoring surrounding white space, quotes and a byte order mark. Errors never quote the text.
 func Parse(text string) (Token, error) {
 	parts := strings.Split(strings.Trim(text, " \t\r\n\"'\ufeff"), "/")
 	switch {
 	case !strings.HasPrefix(parts[0], "logbraid"):
-		return Token{}, errors.New(program.RewriteCommands(`not a join token: run "logbraid join-token" on the master's machine; a file's path belongs in LOGBRAID_JOIN_FILE`))
+		return Token{}, errors.New(program.RewriteCommands(
+			`not a join token: run "logbraid join-token" on the master's machine; a file's path belongs in LOGBRAID_JOIN_FILE`))
 	case parts[0] != version:
 		return Token{}, errors.New("the join token is from a newer version of logbraid: upgrade this worker")
 	case len(parts) != 7 || !isHex(parts[5], sha256.Size) || !isHex(parts[6], secretSize):

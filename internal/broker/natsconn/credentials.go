@@ -171,9 +171,11 @@ func configFromToken(cfg Config) (Config, []nats.Option, error) {
 func explainJoinError(err error) error {
 	switch {
 	case errors.Is(err, nats.ErrAuthorization):
-		return fmt.Errorf(program.RewriteCommands(`the master refuses the join token: it was revoked, or the master's prefix has changed; records stay buffered; get a new one with "logbraid join-token": %w`), nats.ErrAuthorization)
+		return fmt.Errorf(program.RewriteCommands(`the master refuses the join token: it was revoked, or the master's prefix has changed; records stay buffered; get a new one with "logbraid join-token": %w`),
+			nats.ErrAuthorization)
 	case errors.Is(err, nats.ErrSecureConnWanted):
-		return fmt.Errorf("the server at the join token's address offers no TLS: start the master with --listen HOST:PORT: %w", nats.ErrSecureConnWanted)
+		return fmt.Errorf("the server at the join token's address offers no TLS: start the master with --listen HOST:PORT: %w",
+			nats.ErrSecureConnWanted)
 	}
 	return err
 }

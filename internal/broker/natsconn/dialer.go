@@ -32,7 +32,8 @@ func (d *dialer) reportHandshakeError() {
 	if nc == nil {
 		return
 	}
-	if err := nc.LastError(); errors.Is(err, nats.ErrTLS) || errors.Is(err, nats.ErrSecureConnWanted) || errors.Is(err, nats.ErrSecureConnRequired) {
+	if err := nc.LastError(); errors.Is(err, nats.ErrTLS) ||
+		errors.Is(err, nats.ErrSecureConnWanted) || errors.Is(err, nats.ErrSecureConnRequired) {
 		d.events.onError(nc, nil, err)
 	}
 }

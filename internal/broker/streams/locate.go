@@ -39,8 +39,16 @@ type ResumeLocator struct{ mismatchSince time.Time }
 
 // Locate compares a stream with a saved position and returns where to resume. storedAt must return the time at which the
 // message with a seq was stored, or zero if there is no such message.
-func (l *ResumeLocator) Locate(at Position, info *jetstream.StreamInfo, storedAt func(seq uint64) (time.Time, error)) (_ ResumePoint, err error) {
-	f := streamState{saved: at, name: info.Config.Name, created: info.Created, first: LastRemovedSeq(info.State) + 1, last: info.State.LastSeq}
+func (l *ResumeLocator) Locate(
+	at Position, info *jetstream.StreamInfo, storedAt func(seq uint64) (time.Time, error),
+) (_ ResumePoint, err error) {
+	f := streamState{
+		saved:   at,
+		name:    info.Config.Name,
+		created: info.Created,
+		first:   LastRemovedSeq(info.State) + 1,
+		last:    info.State.LastSeq,
+	}
 	if f.first <= at.Seq && at.Seq <= f.last {
 		f.storedAt, err = storedAt(at.Seq)
 		if err != nil {
