@@ -56,7 +56,9 @@ func (w *valueWriter) appendByMethod(dst []byte, v reflect.Value, depth int) (ou
 // hasFormattingMethod reports whether a type has a method whose result is logged instead of the value.
 func (w *valueWriter) hasFormattingMethod(t reflect.Type) bool {
 	return t.Implements(reflect.TypeFor[slog.LogValuer]()) || w.asText &&
-		(t.Implements(reflect.TypeFor[error]()) || t.Implements(reflect.TypeFor[fmt.Formatter]()) || t.Implements(reflect.TypeFor[fmt.Stringer]()))
+		(t.Implements(reflect.TypeFor[error]()) ||
+			t.Implements(reflect.TypeFor[fmt.Formatter]()) ||
+			t.Implements(reflect.TypeFor[fmt.Stringer]()))
 }
 
 // printedText returns what fmt prints for a value with an Error, Format or String method.

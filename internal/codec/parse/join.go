@@ -166,7 +166,8 @@ func (j *joiner) begin(line []byte, at time.Time) {
 		j.sawLineWithoutLogger = true
 	}
 	likely := !j.sawLineWithoutLogger && bytes.ContainsFunc(j.head.loggerCandidate, unicode.IsLower) // AH02155 is a code
-	j.hasLoggers = j.hasLoggers || len(j.head.logger) > 0 || j.loggerCandidateCount > 2              // a word that keeps appearing there is a name
+	// A word that keeps appearing there is a name.
+	j.hasLoggers = j.hasLoggers || len(j.head.logger) > 0 || j.loggerCandidateCount > 2
 	if (j.hasLoggers || likely) && j.head.logger == nil {
 		j.head.logger = j.head.loggerCandidate
 	}

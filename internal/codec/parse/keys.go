@@ -99,7 +99,13 @@ func (k *Keys) keyIndex(key []byte) int {
 
 func (k *Keys) namedKeyIndex(key []byte) int {
 	names := [numSlots]string{
-		slotTime: k.Time, slotLevel: k.Level, slotMsg: k.Msg, slotLogger: k.Logger, slotError: k.Error, slotStack: k.Stack, slotCaller: k.Caller,
+		slotTime:   k.Time,
+		slotLevel:  k.Level,
+		slotMsg:    k.Msg,
+		slotLogger: k.Logger,
+		slotError:  k.Error,
+		slotStack:  k.Stack,
+		slotCaller: k.Caller,
 	}
 	for s, name := range names {
 		if name != "" && name == string(key) {

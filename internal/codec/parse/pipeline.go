@@ -45,8 +45,14 @@ func newPipeline(o Options, emit func(*encode.Line)) *pipeline {
 		}
 	}
 	p := &pipeline{opts: o, emit: emit, splitter: Splitter{MaxRecord: o.MaxRecord, MaxObject: o.MaxObject, CollapseRedraws: !o.Plain}}
-	p.joiner = joiner{maxBytes: o.MaxRecord / 2, traceWait: o.TraceWait, pipeline: p, isStderr: o.Level >= record.Warn, delimitsCrashes: o.DelimitsCrashes,
-		fromFile: o.fileParser != nil}
+	p.joiner = joiner{
+		maxBytes:        o.MaxRecord / 2,
+		traceWait:       o.TraceWait,
+		pipeline:        p,
+		isStderr:        o.Level >= record.Warn,
+		delimitsCrashes: o.DelimitsCrashes,
+		fromFile:        o.fileParser != nil,
+	}
 	return p
 }
 

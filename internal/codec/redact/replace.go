@@ -189,7 +189,12 @@ func (f Func) applyToJSONInText(text string) string {
 			out, rest = append(out, rest[:m[1]]...), rest[m[1]:]
 			continue
 		}
-		member := slices.Concat(jsonline.AppendString([]byte{'{'}, string(rest[m[2]:m[3]])), []byte{':'}, jsonline.AppendCompact(nil, rest[m[1]:end]), []byte{'}'})
+		member := slices.Concat(
+			jsonline.AppendString([]byte{'{'}, string(rest[m[2]:m[3]])),
+			[]byte{':'},
+			jsonline.AppendCompact(nil, rest[m[1]:end]),
+			[]byte{'}'},
+		)
 		if replaced, _ := f.applyToMembers(nil, "", member); string(replaced) == string(member) {
 			out = append(out, rest[:end]...)
 		} else {
