@@ -69,10 +69,29 @@ func withFilters(options ...string) []string { return slices.Concat(filterOption
 
 // Kinds lists every kind of handler.
 var Kinds = []Kind{
-	{Name: Console, Target: TargetStdio, DefaultFormat: "text", Options: withFilters("format", "color", "repeats"), Example: "console://stderr?level=warn"},
-	{Name: File, Target: TargetFile, DefaultFormat: "text", Options: fileOptions, Example: "file:///var/log/etl/app.log?level=info&rotate=100MiB&keep=7"},
+	{
+		Name:          Console,
+		Target:        TargetStdio,
+		DefaultFormat: "text",
+		Options:       withFilters("format", "color", "repeats"),
+		Example:       "console://stderr?level=warn",
+	},
+	{
+		Name:          File,
+		Target:        TargetFile,
+		DefaultFormat: "text",
+		Options:       fileOptions,
+		Example:       "file:///var/log/etl/app.log?level=info&rotate=100MiB&keep=7",
+	},
 	{Name: JSON, Target: TargetFile, DefaultFormat: "json", Options: fileOptions, Example: "json://logs/app.jsonl"},
-	{Name: OTLP, Target: TargetServer, DefaultFormat: "text", Options: withFilters("header"), DefaultPath: "/v1/logs", Example: "otlp://127.0.0.1:4318/v1/logs"},
+	{
+		Name:          OTLP,
+		Target:        TargetServer,
+		DefaultFormat: "text",
+		Options:       withFilters("header"),
+		DefaultPath:   "/v1/logs",
+		Example:       "otlp://127.0.0.1:4318/v1/logs",
+	},
 }
 
 // KindOf returns the kind of a URL, or of a scheme alone.
