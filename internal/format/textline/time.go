@@ -80,7 +80,8 @@ func timeWord(b []byte) []byte {
 }
 
 func isMonthOrWeekday(w []byte) bool {
-	return len(w) == 3 && w[0] <= 'Z' && strings.Contains("Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec Mon Tue Wed Thu Fri Sat Sun", string(w))
+	return len(w) == 3 && w[0] <= 'Z' &&
+		strings.Contains("Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec Mon Tue Wed Thu Fri Sat Sun", string(w))
 }
 
 // isZoneOrAMPM reports whether w can follow the time of day: "UTC", "CEST", "PM", "+0100".

@@ -46,7 +46,8 @@ func (a Ack) RejectsRun() bool {
 		return false
 	}
 	unparsable := strings.HasPrefix(a.Reason, "parse subject:") || strings.HasPrefix(a.Reason, "parse header:")
-	wrongIdentity := a.Reason == ErrSubjectMismatch.Error() || strings.HasSuffix(a.Reason, "line 1 does not end with the identity of its run")
+	wrongIdentity := a.Reason == ErrSubjectMismatch.Error() ||
+		strings.HasSuffix(a.Reason, "line 1 does not end with the identity of its run")
 	return unparsable || wrongIdentity
 }
 
