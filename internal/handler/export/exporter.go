@@ -107,8 +107,14 @@ type Exporter struct {
 func Start(c Config, committed layout.Cursor) *Exporter {
 	ctx, cancel := context.WithCancel(context.Background())
 	e := &Exporter{
-		Config: c, committed: committed, batchLimit: maxBatchBytes, backoff: backoff.Backoff{First: 100 * time.Millisecond, Max: 40 * time.Second},
-		closing: make(chan struct{}), done: make(chan struct{}), cancel: cancel, caughtUpAt: time.Now(),
+		Config:     c,
+		committed:  committed,
+		batchLimit: maxBatchBytes,
+		backoff:    backoff.Backoff{First: 100 * time.Millisecond, Max: 40 * time.Second},
+		closing:    make(chan struct{}),
+		done:       make(chan struct{}),
+		cancel:     cancel,
+		caughtUpAt: time.Now(),
 	}
 	e.load(committed)
 	go func() {
@@ -287,7 +293,10 @@ func (e *Exporter) logSkipped(log func(msg string, fields ...any)) (logged bool)
 func (e *Exporter) Close(ctx context.Context) {
 	e.updateStats(func(*Stats) { e.closeCalled = true })
 	close(e.closing)
-	ctx, cancel := backoff.WithStallTimeout(ctx, CloseIdleTimeout+pollInterval, func() uint64 { s := e.Stats(); return s.Records + s.Refused })
+	ctx, cancel := backoff.WithStallTimeout(ctx, CloseIdleTimeout+pollInterval, func() uint64 {
+		s := e.Stats()
+		return s.Records + s.Refused
+	})
 	defer cancel()
 	select {
 	case <-e.done:

@@ -154,7 +154,8 @@ func (e *Exporter) load(committed layout.Cursor) {
 		e.state = state{}
 	}
 	if e.state.Version > 0 && e.state.File != e.File {
-		e.Diagnostics.Warn("the export's source file changed; exporting it from the beginning", "to", e.Address, "file", e.File, "before", e.state.File)
+		e.Diagnostics.Warn("the export's source file changed; exporting it from the beginning",
+			"to", e.Address, "file", e.File, "before", e.state.File)
 		e.state.Cursor = layout.Cursor{}
 	}
 	e.saved = e.state

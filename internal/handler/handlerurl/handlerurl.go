@@ -272,7 +272,12 @@ func (s Spec) OptionsNeedingRotation() (names []string) {
 	for _, option := range []struct {
 		name string
 		set  bool
-	}{{"keep", f.KeepFiles > 0}, {"max_age", f.MaxAge > 0}, {"max_total", f.MaxTotalSize > 0}, {"compress", f.Compression != layout.NoCompression}} {
+	}{
+		{"keep", f.KeepFiles > 0},
+		{"max_age", f.MaxAge > 0},
+		{"max_total", f.MaxTotalSize > 0},
+		{"compress", f.Compression != layout.NoCompression},
+	} {
 		if option.set {
 			names = append(names, option.name)
 		}

@@ -31,7 +31,8 @@ type pair struct{ key, value []byte }
 // attributeKey returns the key under which one of a record's fields is sent. The protocol requires unique keys.
 func attributeKey(key []byte, fields []pair) []byte {
 	taken := func(name string) bool {
-		return name == uidKey || name == wire.OTLPOriginalValuesKey || slices.ContainsFunc(fields, func(f pair) bool { return string(f.key) == name })
+		return name == uidKey || name == wire.OTLPOriginalValuesKey ||
+			slices.ContainsFunc(fields, func(f pair) bool { return string(f.key) == name })
 	}
 	var name string
 	switch conventional := conventionalNames[string(key)]; {
