@@ -53,7 +53,8 @@ func (s Settings) Problems() (l problem.List) {
 		l.Add("LOGBRAID_OTLP_NATS_CREDS", s.Creds, "cannot be combined with LOGBRAID_OTLP_NATS_USER", "")
 	}
 	if (s.User == "") != (s.PasswordFile == "") {
-		l.Add("LOGBRAID_OTLP_NATS_PASSWORD_FILE", s.PasswordFile, "and LOGBRAID_OTLP_NATS_USER must be set together", "/run/secrets/otlp-password")
+		l.Add("LOGBRAID_OTLP_NATS_PASSWORD_FILE", s.PasswordFile, "and LOGBRAID_OTLP_NATS_USER must be set together",
+			"/run/secrets/otlp-password")
 	}
 	return l
 }

@@ -170,7 +170,8 @@ func (c *converter) addFields(recordAttrs int, originals map[string]originalFiel
 		}
 		c.addField(p)
 	}
-	if file := cmp.Or(stringAttribute(all, "code.file.path"), stringAttribute(all, "code.filepath")); file != "" && stringAttribute(all, "caller") == "" {
+	file := cmp.Or(stringAttribute(all, "code.file.path"), stringAttribute(all, "code.filepath"))
+	if file != "" && stringAttribute(all, "caller") == "" {
 		c.line.Caller(file, callerLine(all))
 	}
 	// The collector uses a foreign record's "err" as its error, unless the record has an "error" field, even a null one.

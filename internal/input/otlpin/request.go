@@ -59,7 +59,9 @@ type converter struct {
 // convertAndSend sends the records of an ExportLogsServiceRequest, in order for each app and worker. It keeps only one round of
 // lines in memory at a time. It calls reserve with the memory that it needs, and reserve may refuse the request. After the
 // first call of send, only send can fail.
-func convertAndSend(request []byte, maxPayload int, reserve func(bytes int) error, send func(round []natsMessage) error) (warning string, err error) {
+func convertAndSend(
+	request []byte, maxPayload int, reserve func(bytes int) error, send func(round []natsMessage) error,
+) (warning string, err error) {
 	c := converter{now: time.Now(), maxPayload: maxPayload, send: send, line: encode.GetLine()}
 	defer c.line.Free()
 	groups, err := c.groupResources(request, reserve)
@@ -146,7 +148,11 @@ func (c *converter) readResource(message []byte) {
 		}
 	}
 	c.app = escapeReservedName(clipName(cmp.Or(stringAttribute(c.sharedAttributes, "service.name"), "unknown_service")))
-	c.worker = clipName(cmp.Or(stringAttribute(c.sharedAttributes, "service.instance.id"), stringAttribute(c.sharedAttributes, "host.name"), "otlp"))
+	c.worker = clipName(cmp.Or(
+		stringAttribute(c.sharedAttributes, "service.instance.id"),
+		stringAttribute(c.sharedAttributes, "host.name"),
+		"otlp",
+	))
 	c.sharedAttributes = slices.DeleteFunc(c.sharedAttributes, func(p pair) bool {
 		switch p.key {
 		case "service.name":

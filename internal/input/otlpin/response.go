@@ -29,8 +29,14 @@ func (r *refusal) Error() string { return r.reason }
 var (
 	errBusy           = &refusal{http.StatusServiceUnavailable, "too many requests are in progress"}
 	errBodyTooLong    = &refusal{http.StatusRequestEntityTooLarge, "the body has more than 32 MiB; send smaller batches"}
-	errTooManyRecords = &refusal{http.StatusRequestEntityTooLarge, "too many records or resources: with the attributes that each record repeats, they may take 128 MiB; send smaller batches"}
-	errGRPC           = &refusal{http.StatusUnsupportedMediaType, "gRPC is not supported; set OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf, or use the OTLP/HTTP exporter"}
+	errTooManyRecords = &refusal{
+		http.StatusRequestEntityTooLarge,
+		"too many records or resources: with the attributes that each record repeats, they may take 128 MiB; send smaller batches",
+	}
+	errGRPC = &refusal{
+		http.StatusUnsupportedMediaType,
+		"gRPC is not supported; set OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf, or use the OTLP/HTTP exporter",
+	}
 )
 
 // refusalOf returns the refusal in err. Any other error counts as a malformed request.

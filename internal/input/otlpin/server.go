@@ -113,7 +113,10 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request, contentType strin
 		return &refusal{http.StatusNotFound, "only logs are accepted, at " + logsPath}
 	case subtle.ConstantTimeCompare(given[:], s.tokenHash[:]) != 1 || !strings.EqualFold(scheme, "Bearer"):
 		w.Header().Set("WWW-Authenticate", "Bearer")
-		return &refusal{http.StatusUnauthorized, program.RewriteCommands(`the header "Authorization: Bearer TOKEN" is missing or wrong; "logbraid otlp-env" prints it`)}
+		return &refusal{
+			http.StatusUnauthorized,
+			program.RewriteCommands(`the header "Authorization: Bearer TOKEN" is missing or wrong; "logbraid otlp-env" prints it`),
+		}
 	case r.Method != http.MethodPost && r.ContentLength == 0:
 		return refuseMethod(w)
 	}
@@ -134,7 +137,8 @@ func (s *Server) warnRefused(r *http.Request, refused *refusal) {
 	}
 	s.mu.Unlock()
 	if due {
-		s.sender.Diagnostics.Warn("OTLP sender refused", "sender", remoteHost(r), "path", jsonline.Clip(r.URL.Path, 128), "reason", refused.reason)
+		s.sender.Diagnostics.Warn("OTLP sender refused",
+			"sender", remoteHost(r), "path", jsonline.Clip(r.URL.Path, 128), "reason", refused.reason)
 	}
 }
 
@@ -185,7 +189,9 @@ func (s *Server) receive(w http.ResponseWriter, r *http.Request, contentType str
 	if err != nil {
 		return "", err
 	}
-	return convertAndSend(body, s.sender.maxPayload(), reserve, func(round []natsMessage) error { return s.sender.send(r.Context(), round) })
+	return convertAndSend(body, s.sender.maxPayload(), reserve, func(round []natsMessage) error {
+		return s.sender.send(r.Context(), round)
+	})
 }
 
 const chunkSize = 32 << 10

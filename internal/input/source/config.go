@@ -122,21 +122,33 @@ func (o StreamOptions) checkLosslessSettings(c, want jetstream.StreamConfig) err
 		wrong  bool
 		reason string
 	}{
-		{!covered, fmt.Sprintf("its subjects are %s, and this collector's are %s (LOGBRAID_PREFIX, LOGBRAID_APPS)", strings.Join(c.Subjects, " "), strings.Join(want.Subjects, " "))},
+		{
+			!covered,
+			fmt.Sprintf("its subjects are %s, and this collector's are %s (LOGBRAID_PREFIX, LOGBRAID_APPS)",
+				strings.Join(c.Subjects, " "), strings.Join(want.Subjects, " ")),
+		},
 		{c.Discard != jetstream.DiscardNew, "it discards old messages when it is full (discard must be new)"},
 		{c.Retention != jetstream.LimitsPolicy, fmt.Sprintf("its retention is %s, not limits", strings.ToLower(c.Retention.String()))},
 		{c.Storage != jetstream.FileStorage, "it is stored in memory"},
 		{c.MaxAge > 0, fmt.Sprintf("messages expire after %s (max age)", c.MaxAge)},
 		{c.MaxMsgs > 0, fmt.Sprintf("it is limited to %d messages, however small (limit its bytes instead)", c.MaxMsgs)},
 		{c.MaxMsgsPerSubject > 0, fmt.Sprintf("it is limited to %d messages of one worker", c.MaxMsgsPerSubject)},
-		{c.MaxMsgSize > 0, fmt.Sprintf("it rejects messages above %d bytes, which workers cannot detect (limit the server's max_payload instead)", c.MaxMsgSize)},
+		{
+			c.MaxMsgSize > 0,
+			fmt.Sprintf("it rejects messages above %d bytes, which workers cannot detect (limit the server's max_payload instead)",
+				c.MaxMsgSize),
+		},
 		{c.PersistMode == jetstream.AsyncPersistMode, "it acknowledges before it has written (persist mode async)"},
 		{c.AllowRollup, "a message may replace all others (rollup)"},
 		{c.AllowMsgTTL, "messages may expire (per-message TTL)"},
 		{c.AllowMsgCounter, "its messages are counters"},
 		{c.AllowMsgSchedules, "its messages are schedules"},
 		{c.NoAck && !want.NoAck, "it does not acknowledge"},
-		{c.MaxConsumers > 0 && c.MaxConsumers < consumersNeeded, fmt.Sprintf("it allows %d consumers and a collector needs %d (max_consumers)", c.MaxConsumers, consumersNeeded)},
+		{
+			c.MaxConsumers > 0 && c.MaxConsumers < consumersNeeded,
+			fmt.Sprintf("it allows %d consumers and a collector needs %d (max_consumers)",
+				c.MaxConsumers, consumersNeeded),
+		},
 		{c.Sealed, "it is sealed"},
 		{c.DenyPurge, "it cannot be purged, so it fills up (deny purge)"},
 		{c.Mirror != nil || len(c.Sources) > 0, "it mirrors or sources other streams"},

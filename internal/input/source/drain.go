@@ -38,7 +38,8 @@ func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 		unresponsive := apiCode(err) == codeUnavailable || errors.Is(err, context.DeadlineExceeded)
 		s.needsOverlapCheck = !used && unresponsive && ctx.Err() == nil
 		if s.needsOverlapCheck {
-			s.Diagnostics.Warn("JetStream is not responding; starting anyway, since this log never had a stream", "error", withRemedy(err, s.config))
+			s.Diagnostics.Warn("JetStream is not responding; starting anyway, since this log never had a stream",
+				"error", withRemedy(err, s.config))
 			return nil
 		}
 		if s.timedOutWithoutJetStream(err) && ctx.Err() == nil {
@@ -77,8 +78,11 @@ func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 			return s.markDrained() // all its messages are in a log
 		}
 	case !slices.Equal(found.Config.Subjects, s.config.Subjects) && !(usage.readByThisLog && createdByCollector(found.Config)):
-		return &RefusedError{Stream: s.Name, Reason: "LOGBRAID_DELIVERY=direct does not read it, and cannot close it, because it takes other subjects: " +
-			strings.Join(found.Config.Subjects, " ")}
+		return &RefusedError{
+			Stream: s.Name,
+			Reason: "LOGBRAID_DELIVERY=direct does not read it, and cannot close it, because it takes other subjects: " +
+				strings.Join(found.Config.Subjects, " "),
+		}
 	}
 	s.resetPositions(at)
 	if !isClosed(found.Config) {
@@ -177,7 +181,8 @@ func (s *Stream) checkPreviousStream(ctx context.Context, at Position) (Position
 		if streams.IsPartitioned(former.Config) {
 			setting = "LOGBRAID_PARTITIONS=none/N"
 		}
-		return at, setupErrorf("this log's former stream %s still receives or holds records: start once with the former settings and %s", at.Stream, setting)
+		return at, setupErrorf("this log's former stream %s still receives or holds records: start once with the former settings and %s",
+			at.Stream, setting)
 	}
 	return Position{}, nil
 }

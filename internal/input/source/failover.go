@@ -134,7 +134,8 @@ func (f *failover) checkPartner(conflict *ConflictError) error {
 	if strings.HasSuffix(conflict.Holder, f.partnerDescriptionSuffix) {
 		return nil
 	}
-	return fmt.Errorf("standing by for a collector with other settings (%s): both need LOGBRAID_FAILOVER, and the same LOGBRAID_STREAM and LOGBRAID_PARTITIONS", conflict.Holder)
+	return fmt.Errorf("standing by for a collector with other settings (%s): both need LOGBRAID_FAILOVER, and the same LOGBRAID_STREAM and LOGBRAID_PARTITIONS",
+		conflict.Holder)
 }
 
 func (f *failover) setActive(active bool) {
@@ -193,7 +194,8 @@ func (f *failover) watchSettings(ctx context.Context) {
 		}
 		found := f.stream.describeDifferences(st.CachedInfo().Config)
 		if found != "" && found != reported {
-			f.Diagnostics.Warn("this standby's stream settings differ; a takeover may change the stream", "stream", f.stream.Name, "differences", found)
+			f.Diagnostics.Warn("this standby's stream settings differ; a takeover may change the stream",
+				"stream", f.stream.Name, "differences", found)
 		}
 		reported = found
 	}

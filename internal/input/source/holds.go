@@ -154,7 +154,8 @@ func (s *Stream) reportOverrun(until uint64) {
 }
 
 func (s *Stream) warnOverrun(consumer, reason string) {
-	s.Diagnostics.Warn("the stream no longer retains a durable consumer's unread messages", "stream", s.Name, "consumer", consumer, "reason", reason)
+	s.Diagnostics.Warn("the stream no longer retains a durable consumer's unread messages",
+		"stream", s.Name, "consumer", consumer, "reason", reason)
 }
 
 // firstSeqToFit estimates, from the mean message size, the first seq to keep so that the stream fits in bytes; 0 means no limit. It

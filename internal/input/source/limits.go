@@ -43,7 +43,9 @@ func apiCode(err error) jetstream.ErrorCode {
 }
 
 func noJetStream(err error) bool {
-	return errors.Is(err, nats.ErrNoResponders) || errors.Is(err, jetstream.ErrJetStreamNotEnabled) || errors.Is(err, jetstream.ErrJetStreamNotEnabledForAccount)
+	return errors.Is(err, nats.ErrNoResponders) ||
+		errors.Is(err, jetstream.ErrJetStreamNotEnabled) ||
+		errors.Is(err, jetstream.ErrJetStreamNotEnabledForAccount)
 }
 
 // consumersNeeded is how many consumers a collector uses: one for its position, the reader, and one that checks a message before a purge.
@@ -57,13 +59,16 @@ func withRemedy(err error, c jetstream.StreamConfig) error {
 			"(LOGBRAID_NATS_DOMAIN); or set LOGBRAID_DELIVERY=direct", err)
 	case code == codeSubjectOverlap:
 		return overlapError(c)
-	case code == codeNoStorage, code == codeAccountExhausted, code == codeStreamTooLarge, code == codeNoPeers && strings.Contains(err.Error(), "insufficient storage"):
-		return setupErrorf("JetStream cannot reserve %s for stream %s: lower LOGBRAID_STREAM_MAX_BYTES, or raise max_file of the server or account: %w",
+	case code == codeNoStorage, code == codeAccountExhausted, code == codeStreamTooLarge,
+		code == codeNoPeers && strings.Contains(err.Error(), "insufficient storage"):
+		return setupErrorf(
+			"JetStream cannot reserve %s for stream %s: lower LOGBRAID_STREAM_MAX_BYTES, or raise max_file of the server or account: %w",
 			settings.Size(c.MaxBytes), c.Name, err)
 	case code == codeTooManyStreams:
 		return setupErrorf("raise max_streams of the NATS account: %w", err)
 	case code == codeNotClustered, code == codeNoTier:
-		return setupErrorf("this server or account does not support streams with %d replicas: change LOGBRAID_STREAM_REPLICAS: %w", max(c.Replicas, 1), err)
+		return setupErrorf("this server or account does not support streams with %d replicas: change LOGBRAID_STREAM_REPLICAS: %w",
+			max(c.Replicas, 1), err)
 	case code == codeNoPeers:
 		return fmt.Errorf("too few servers are up for LOGBRAID_STREAM_REPLICAS=%d: %w", max(c.Replicas, 1), err)
 	case code == codeUnavailable:
@@ -92,7 +97,9 @@ func (s *Stream) isOldServer() bool {
 // It creates nothing.
 func (s *Stream) checkServer(ctx context.Context) error {
 	if s.isOldServer() {
-		return setupErrorf("stream delivery needs nats-server 2.10 or later, and this is %s: upgrade it, or set LOGBRAID_DELIVERY=direct", s.nc.ConnectedServerVersion())
+		return setupErrorf(
+			"stream delivery needs nats-server 2.10 or later, and this is %s: upgrade it, or set LOGBRAID_DELIVERY=direct",
+			s.nc.ConnectedServerVersion())
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
@@ -105,7 +112,9 @@ func (s *Stream) checkServer(ctx context.Context) error {
 		tier = account.Tier
 	}
 	if limit := tier.Limits.MaxConsumers; limit > 0 && limit < consumersNeeded {
-		return setupErrorf("the NATS account allows %d consumers and a collector needs %d: raise max_consumers, or set LOGBRAID_DELIVERY=direct", limit, consumersNeeded)
+		return setupErrorf(
+			"the NATS account allows %d consumers and a collector needs %d: raise max_consumers, or set LOGBRAID_DELIVERY=direct",
+			limit, consumersNeeded)
 	}
 	return nil
 }
@@ -138,7 +147,8 @@ func checkSubscriptionLimit(ctx context.Context, nc *nats.Conn, needed int) erro
 	}
 	err := roundTrip(ctx, nc)
 	if errors.Is(nc.LastError(), nats.ErrMaxSubscriptionsExceeded) {
-		return setupErrorf("the collector needs up to %d subscriptions: raise max_subscriptions of the NATS server, account or user", needed)
+		return setupErrorf("the collector needs up to %d subscriptions: raise max_subscriptions of the NATS server, account or user",
+			needed)
 	}
 	return err
 }

@@ -104,7 +104,8 @@ func (p *partitionSource) Start(ctx context.Context, at Position) error {
 		return fmt.Errorf("take partitions %s: %w", p.Partitions, err)
 	}
 	if p.owners == nil {
-		p.Diagnostics.Warn("without JetStream partitions move without a handover: a batch whose acknowledgement was lost may be in two logs")
+		p.Diagnostics.Warn(
+			"without JetStream partitions move without a handover: a batch whose acknowledgement was lost may be in two logs")
 	}
 	p.stream.config.Subjects = p.streamSubjects()
 	if p.direct != nil {
@@ -248,7 +249,8 @@ func (p *partitionSource) release(ctx context.Context, partitions []int) error {
 	if p.direct == nil {
 		// The stream still stores and acknowledges messages that it received before its subjects changed. This fence queues
 		// behind them.
-		fence := fmt.Appendf(nil, `{"logger":%q,"msg":"handing over partitions","partitions":%q}`, wire.OwnLogger, wire.FormatRanges(partitions))
+		fence := fmt.Appendf(nil, `{"logger":%q,"msg":"handing over partitions","partitions":%q}`,
+			wire.OwnLogger, wire.FormatRanges(partitions))
 		requestCtx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
 		stored, err := p.stream.js.Publish(requestCtx, streams.HandoverSubject(p.stream.Name), fence)
@@ -283,7 +285,8 @@ func (p *partitionSource) releasedOwnership(partition int, e ownership, runs []R
 	}
 	for _, r := range runs {
 		switch {
-		case r.Worker != "" && wire.PartitionOf(r.App, r.Worker, e.PartitionCount) != partition: // a run rebuilt from the files has no name yet
+		case r.Worker != "" && wire.PartitionOf(r.App, r.Worker, e.PartitionCount) != partition:
+			// A run rebuilt from the files has no name yet.
 		case r.Ended: // its publisher had every acknowledgement before it closed the run
 			delete(e.Runs, r.Run)
 		case r.LastSeq > e.Runs[r.Run][0]:
@@ -291,7 +294,8 @@ func (p *partitionSource) releasedOwnership(partition int, e ownership, runs []R
 		}
 	}
 	if limit := int(p.stream.nc.MaxPayload()-1024) / ownershipBytesPerRun; len(e.Runs) > limit {
-		p.LogError("too many unfinished runs to hand over; a resent batch may be in two logs", "partition", partition, "runs", len(e.Runs), "limit", limit)
+		p.LogError("too many unfinished runs to hand over; a resent batch may be in two logs",
+			"partition", partition, "runs", len(e.Runs), "limit", limit)
 		for run := range e.Runs {
 			if len(e.Runs) > limit {
 				delete(e.Runs, run)
@@ -387,7 +391,10 @@ func (p *partitionSource) stats() *PartitionStats {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return &PartitionStats{
-		Of: p.Partitions.Total, Taken: append([]int{}, p.receiving...), Waiting: without(p.Partitions.List, p.receiving), Untaken: p.coverage.unowned(),
+		Of:      p.Partitions.Total,
+		Taken:   append([]int{}, p.receiving...),
+		Waiting: without(p.Partitions.List, p.receiving),
+		Untaken: p.coverage.unowned(),
 	}
 }
 

@@ -99,12 +99,19 @@ func (s *Stream) savePositionConsumer(ctx context.Context, at uint64) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	metadata := map[string]string{positionSeqKey: strconv.FormatUint(at, 10), positionLocationKey: s.positionConsumer.logLocation, positionUpdatedAtKey: time.Now().UTC().Format(time.RFC3339Nano)}
+	metadata := map[string]string{
+		positionSeqKey:       strconv.FormatUint(at, 10),
+		positionLocationKey:  s.positionConsumer.logLocation,
+		positionUpdatedAtKey: time.Now().UTC().Format(time.RFC3339Nano),
+	}
 	if s.Failover {
 		metadata[positionFailoverKey] = "true"
 	}
 	_, err := s.js.CreateOrUpdateConsumer(ctx, s.Name, jetstream.ConsumerConfig{
-		Durable: s.positionConsumer.readerName, Description: "how far a log is", AckPolicy: jetstream.AckNonePolicy, DeliverPolicy: jetstream.DeliverNewPolicy,
+		Durable:       s.positionConsumer.readerName,
+		Description:   "how far a log is",
+		AckPolicy:     jetstream.AckNonePolicy,
+		DeliverPolicy: jetstream.DeliverNewPolicy,
 		FilterSubject: closedSubject(s.Name), // matches no message
 		Metadata:      metadata,
 	})
@@ -146,7 +153,12 @@ func (s *Stream) listConsumers(ctx context.Context) ([]*jetstream.ConsumerInfo, 
 			if c := before[name]; c != nil {
 				listed[name] = c
 			} else if strings.HasPrefix(name, readerNamePrefix) {
-				listed[name] = &jetstream.ConsumerInfo{Name: name, Config: jetstream.ConsumerConfig{Metadata: map[string]string{positionSeqKey: "0", positionUpdatedAtKey: "unknown"}}}
+				listed[name] = &jetstream.ConsumerInfo{
+					Name: name,
+					Config: jetstream.ConsumerConfig{
+						Metadata: map[string]string{positionSeqKey: "0", positionUpdatedAtKey: "unknown"},
+					},
+				}
 			}
 		}
 		for _, c := range page.Consumers {
@@ -173,7 +185,9 @@ func eachPositionConsumer(consumers []*jetstream.ConsumerInfo, do func(name stri
 }
 
 // syncPositionConsumers publishes our log's position, and returns the lowest position of the other logs.
-func (s *Stream) syncPositionConsumers(ctx context.Context, info *jetstream.StreamInfo, consumers []*jetstream.ConsumerInfo, at uint64) (_ uint64, err error) {
+func (s *Stream) syncPositionConsumers(
+	ctx context.Context, info *jetstream.StreamInfo, consumers []*jetstream.ConsumerInfo, at uint64,
+) (_ uint64, err error) {
 	timeout := s.AbsenceTimeout
 	if limit := info.Config.MaxBytes; limit > 0 && info.State.Bytes > uint64(limit)/8*7 {
 		timeout = min(timeout, absenceTimeoutWhenFull)
@@ -205,7 +219,8 @@ func (s *Stream) syncPositionConsumers(ctx context.Context, info *jetstream.Stre
 		}
 		if err := s.js.DeleteConsumer(ctx, s.Name, name); err == nil && theirs < info.State.LastSeq {
 			s.LogError("another collector is gone: the stream no longer keeps for it what its log lacks",
-				"stream", s.Name, "log", metadata[positionLocationKey], "log_at", theirs, "last", info.State.LastSeq, "gone_for", timeout.String())
+				"stream", s.Name, "log", metadata[positionLocationKey], "log_at", theirs,
+				"last", info.State.LastSeq, "gone_for", timeout.String())
 		}
 	})
 	if info.Config.ConsumerLimits.InactiveThreshold > 0 { // the server deletes consumers by itself
@@ -243,7 +258,8 @@ func (s *Stream) fetchUsage(ctx context.Context) (r streamUsage, err error) {
 		if name == s.positionConsumer.readerName || metadata[positionLocationKey] == s.positionConsumer.logLocation {
 			r.readByThisLog = true
 		} else if time.Since(written) < absenceTimeoutWhenFull {
-			r.busyErr = fmt.Errorf("another collector reads it, for the log in %s: stop that one, or give both the same LOGBRAID_DELIVERY, LOGBRAID_PREFIX and LOGBRAID_APPS", metadata[positionLocationKey])
+			r.busyErr = fmt.Errorf("another collector reads it, for the log in %s: stop that one, or give both the same LOGBRAID_DELIVERY, LOGBRAID_PREFIX and LOGBRAID_APPS",
+				metadata[positionLocationKey])
 		}
 	})
 	return r, err
@@ -293,7 +309,10 @@ func (s *Stream) findResumeSeq(ctx context.Context, info *jetstream.StreamInfo) 
 
 // fetchStoredAt returns when the message with this seq was stored, or zero if there is none.
 func (s *Stream) fetchStoredAt(ctx context.Context, seq uint64) (time.Time, error) {
-	at, stored, err := s.fetchFirstSeqAndTime(ctx, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: seq})
+	at, stored, err := s.fetchFirstSeqAndTime(ctx, jetstream.ConsumerConfig{
+		DeliverPolicy: jetstream.DeliverByStartSequencePolicy,
+		OptStartSeq:   seq,
+	})
 	if at != seq {
 		return time.Time{}, err
 	}

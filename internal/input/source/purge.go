@@ -182,7 +182,10 @@ func (s *Stream) findFirstRetainedSeq(ctx context.Context, info *jetstream.Strea
 	if s.Retention.Age > 0 && time.Since(s.ageCheckedAt) >= min(s.Retention.Age/50, 30*time.Second) {
 		s.ageCheckedAt = time.Now()
 		since := s.ageCheckedAt.Add(-s.Retention.Age)
-		firstRecent, _, err := s.fetchFirstSeqAndTime(ctx, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartTimePolicy, OptStartTime: &since})
+		firstRecent, _, err := s.fetchFirstSeqAndTime(ctx, jetstream.ConsumerConfig{
+			DeliverPolicy: jetstream.DeliverByStartTimePolicy,
+			OptStartTime:  &since,
+		})
 		if err != nil {
 			return 0, err
 		}

@@ -151,7 +151,8 @@ func (m *Message) maxExpansionBytes() int {
 	if m.IsBatch {
 		return m.DecodedSize
 	}
-	return (128 + len(m.Subject)) * (bytes.Count(m.Data, []byte("\n")) + bytes.Count(m.Data, []byte(",")) + bytes.Count(m.Data, []byte("{")))
+	separators := bytes.Count(m.Data, []byte("\n")) + bytes.Count(m.Data, []byte(",")) + bytes.Count(m.Data, []byte("{"))
+	return (128 + len(m.Subject)) * separators
 }
 
 // Stats returns the current counts.

@@ -57,7 +57,8 @@ func (s *Stream) checkProgress(ctx context.Context, purgeErr error) {
 	var stallErr error
 	switch {
 	case now.Sub(stall.movedAt) > stallAfter:
-		stallErr = fmt.Errorf("its backlog of %d messages has not moved for %s", min(state.Msgs, state.LastSeq-committed.Seq), now.Sub(stall.movedAt).Round(time.Second))
+		stallErr = fmt.Errorf("its backlog of %d messages has not moved for %s",
+			min(state.Msgs, state.LastSeq-committed.Seq), now.Sub(stall.movedAt).Round(time.Second))
 	case now.Sub(stall.purgedAt) > stallAfter:
 		stallErr = fmt.Errorf("it cannot be purged and will fill up: %w", natsconn.ExplainDisconnected(purgeErr))
 	case now.Sub(stall.freedAt) > stallAfter:

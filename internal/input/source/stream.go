@@ -173,7 +173,8 @@ func (s *Stream) Start(ctx context.Context, at Position) error {
 		return fmt.Errorf("record that the log has a stream: %w", err)
 	}
 	if limit := s.info.Config.ConsumerLimits.InactiveThreshold; limit > 0 {
-		s.Diagnostics.Warn("the stream's inactive_threshold deletes the position of a durable consumer or standby collector that is away for longer",
+		s.Diagnostics.Warn(
+			"the stream's inactive_threshold deletes the position of a durable consumer or standby collector that is away for longer",
 			"stream", s.Name, "inactive_threshold", limit)
 	}
 	// Record the identity of an unused stream, so that findResumeSeq notices if it is deleted before we read the first message.
@@ -264,7 +265,11 @@ func (s *Stream) create(ctx context.Context, c jetstream.StreamConfig) (jetstrea
 }
 
 // applyConfig creates or updates the stream. If the server allows only a shorter duplicate window than ours, its limit applies.
-func (s *Stream) applyConfig(ctx context.Context, c jetstream.StreamConfig, call func(context.Context, jetstream.StreamConfig) (jetstream.Stream, error)) (jetstream.Stream, error) {
+func (s *Stream) applyConfig(
+	ctx context.Context,
+	c jetstream.StreamConfig,
+	call func(context.Context, jetstream.StreamConfig) (jetstream.Stream, error),
+) (jetstream.Stream, error) {
 	st, err := call(ctx, c)
 	if apiCode(err) != 0 && strings.Contains(err.Error(), "duplicates window") {
 		c.Duplicates = 0
