@@ -39,7 +39,12 @@ func parseKey(text string) (term, error) {
 	}
 	_, fraction, _ := strings.Cut(strconv.FormatFloat(width, 'f', -1, 64), ".")
 	scale := math.Pow10(len(fraction))
-	t.bucket, t.numeric = &bucketer{scaledWidth: math.Round(width * scale), scale: scale, unitGuessed: duration && !explicit && t.unit == 0}, true
+	t.bucket = &bucketer{
+		scaledWidth: math.Round(width * scale),
+		scale:       scale,
+		unitGuessed: duration && !explicit && t.unit == 0,
+	}
+	t.numeric = true
 	return t, nil
 }
 

@@ -121,7 +121,8 @@ func (e *extractor) intervalKeyOf(stamp []byte) []byte {
 		return nil
 	}
 	t = e.intervalStart(t)
-	e.intervalFrom, e.intervalTo = t.AppendFormat(e.intervalFrom[:0], jsonline.TimeLayout), e.intervalEnd(t).AppendFormat(e.intervalTo[:0], jsonline.TimeLayout)
+	e.intervalFrom = t.AppendFormat(e.intervalFrom[:0], jsonline.TimeLayout)
+	e.intervalTo = e.intervalEnd(t).AppendFormat(e.intervalTo[:0], jsonline.TimeLayout)
 	e.intervalKey = e.appendTimeKey(e.intervalKey[:0], t)
 	return e.intervalKey
 }

@@ -58,7 +58,8 @@ func Fields(ctx context.Context, log *reader.Log, req reader.Request) (fields []
 		return nil
 	})
 	if unlisted > 0 {
-		notes = append(notes, fmt.Sprintf("the list is limited to %d fields with names of up to %d bytes; %s values of others were left out",
+		notes = append(notes, fmt.Sprintf(
+			"the list is limited to %d fields with names of up to %d bytes; %s values of others were left out",
 			maxFields, maxNameLength, text.FormatCount(unlisted)))
 	}
 	slices.SortStableFunc(fields, func(a, b Field) int { return cmp.Compare(b.Count, a.Count) })

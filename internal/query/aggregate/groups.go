@@ -133,7 +133,8 @@ func (g *groups) valueNotes() (notes []string) {
 	}
 	for _, t := range g.terms[:g.numKeys] {
 		if t.bucket != nil && t.bucket.unitGuessed {
-			notes = append(notes, fmt.Sprintf("%q has no unit in its name and was taken as seconds; for another unit give a plain width", t.field))
+			notes = append(notes, fmt.Sprintf("%q has no unit in its name and was taken as seconds; for another unit give a plain width",
+				t.field))
 		}
 	}
 	return notes
@@ -144,7 +145,8 @@ func (t *tally) notes(of *term) []string {
 		return nil
 	}
 	note := fmt.Sprintf("%s of %s values of %q are not numbers and were left out, such as %s",
-		text.FormatCount(t.nonNumbers), text.FormatCount(t.numbers+t.nonNumbers), of.field, text.Printable(text.Clip(string(t.example), 40)))
+		text.FormatCount(t.nonNumbers), text.FormatCount(t.numbers+t.nonNumbers),
+		of.field, text.Printable(text.Clip(string(t.example), 40)))
 	if of.unit == 0 && t.example[0] == '"' {
 		note += fmt.Sprintf("; number(%s) reads text such as 1.50 and 1.5s", of.field)
 	}

@@ -105,7 +105,17 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 		g.convertTimes(rows[i])
 	}
 	r := &Result{Columns: g.columns[:g.numVisible], NumKeyColumns: g.numKeys, Rows: rows, Notes: []string{}}
-	for _, note := range slices.Concat(period, notes, g.valueNotes(), g.formulaNotes(), hints, havingNotes, unfilled, []string{g.sortNote}) {
+	allNotes := slices.Concat(
+		period,
+		notes,
+		g.valueNotes(),
+		g.formulaNotes(),
+		hints,
+		havingNotes,
+		unfilled,
+		[]string{g.sortNote},
+	)
+	for _, note := range allNotes {
 		if note != "" && !slices.Contains(r.Notes, note) {
 			r.Notes = append(r.Notes, note)
 		}

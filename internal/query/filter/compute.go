@@ -128,7 +128,8 @@ func (c *computation) notes() (notes []string) {
 		notes = append(notes, note)
 	}
 	if c.undefined.Load() {
-		notes = append(notes, fmt.Sprintf("%q is not computed for some records: division by zero, log10 of zero or less, or overflow", c.name))
+		notes = append(notes, fmt.Sprintf("%q is not computed for some records: division by zero, log10 of zero or less, or overflow",
+			c.name))
 	}
 	if c.shadowed.Load() {
 		notes = append(notes, fmt.Sprintf("records that have a field %q keep their value; give the computed field another name", c.name))

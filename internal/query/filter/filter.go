@@ -79,9 +79,20 @@ func SpecFromURL(v url.Values) Spec {
 		return slices.DeleteFunc(slices.Clone(v[name]), func(s string) bool { return s == "" })
 	}
 	return Spec{
-		Level: v.Get("level"), Since: v.Get("since"), Until: v.Get("until"), Run: v.Get("run"), Grep: v.Get("grep"), Text: v.Get("text"),
-		Loggers: all("logger"), Apps: all("app"), Workers: all("worker"), Where: all("where"), Filters: all("filter"), Extract: all("extract"),
-		Compute: all("compute"), Related: all("related"),
+		Level:   v.Get("level"),
+		Since:   v.Get("since"),
+		Until:   v.Get("until"),
+		Run:     v.Get("run"),
+		Grep:    v.Get("grep"),
+		Text:    v.Get("text"),
+		Loggers: all("logger"),
+		Apps:    all("app"),
+		Workers: all("worker"),
+		Where:   all("where"),
+		Filters: all("filter"),
+		Extract: all("extract"),
+		Compute: all("compute"),
+		Related: all("related"),
 	}
 }
 
@@ -122,7 +133,8 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 		f.Derived = &DerivedFields{}
 	}
 	for _, text := range s.Extract {
-		f.Derived.patterns = append(f.Derived.patterns, parseOption(&problems, option{"--extract", `'took (?<ms>\d+) ms'`}, text, parseExtraction))
+		f.Derived.patterns = append(f.Derived.patterns,
+			parseOption(&problems, option{"--extract", `'took (?<ms>\d+) ms'`}, text, parseExtraction))
 	}
 	for _, text := range s.Compute {
 		c, err := parseComputation(text)

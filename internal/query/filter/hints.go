@@ -103,7 +103,8 @@ func NewHints(f Filter, fields ...string) *Hints {
 	f.Expr.walk(func(e *Expr) {
 		switch c := e.field; {
 		case colonComparisonPattern.MatchString(e.word):
-			h.wordNotes = append(h.wordNotes, fmt.Sprintf("%q was searched for as text; to compare a field write %s", e.word, strings.Replace(e.word, ":", "=", 1)))
+			h.wordNotes = append(h.wordNotes, fmt.Sprintf("%q was searched for as text; to compare a field write %s",
+				e.word, strings.Replace(e.word, ":", "=", 1)))
 		case e.word != "" && nonFiniteWordNote(e.word) != "":
 			h.wordNotes = append(h.wordNotes, nonFiniteWordNote(e.word))
 		case c != nil:
@@ -187,7 +188,8 @@ func (h *Hints) Add(line []byte) {
 			h.renamedKeys = append(h.renamedKeys, c.key)
 			return true
 		}
-		return h.lineCount >= sampleNamesAfter && c.key != "run" // for the other keys an empty result is too common to justify reading the log twice
+		// For the other keys an empty result is too common to justify reading the log twice.
+		return h.lineCount >= sampleNamesAfter && c.key != "run"
 	})
 	for i := len(h.fieldChecks) - 1; i >= 0; i-- {
 		d := &h.fieldChecks[i]

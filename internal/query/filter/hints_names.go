@@ -68,5 +68,6 @@ func (d nameCheck) note() string {
 	if near := settings.ClosestMatch(strings.ToLower(d.pattern), maps.Keys(names)); near != "" {
 		return fmt.Sprintf("no record has the %s %q; did you mean %q?", d.key, d.pattern, names[near])
 	}
-	return fmt.Sprintf(program.RewriteCommands(`no record has the %s %q; "logbraid query count --by %[1]s" lists those that exist`), d.key, d.pattern)
+	return fmt.Sprintf(program.RewriteCommands(`no record has the %s %q; "logbraid query count --by %[1]s" lists those that exist`),
+		d.key, d.pattern)
 }

@@ -60,7 +60,9 @@ func (o *observations) add(other observations) {
 	o.unitGuessed = o.unitGuessed || other.unitGuessed
 	o.sawEqual = o.sawEqual || other.sawEqual
 	o.exampleText = betterExample(o.exampleText, other.exampleText)
-	o.types, o.valueNamingField, o.zeroPaddedValue = o.types|other.types, cmp.Or(o.valueNamingField, other.valueNamingField), cmp.Or(o.zeroPaddedValue, other.zeroPaddedValue)
+	o.types |= other.types
+	o.valueNamingField = cmp.Or(o.valueNamingField, other.valueNamingField)
+	o.zeroPaddedValue = cmp.Or(o.zeroPaddedValue, other.zeroPaddedValue)
 }
 
 // Warnings returns notes on why the result of one filter's matchers may not be what the user meant:
@@ -131,7 +133,8 @@ func (c *Condition) notes(t observations, asNumber bool) (notes []string) {
 		notes = append(notes, note)
 	}
 	if t.unitGuessed && c.unitGuessed {
-		notes = append(notes, fmt.Sprintf("%q has no unit in its name and was taken as seconds, so %s is %s; for another unit give a plain number",
+		notes = append(notes, fmt.Sprintf(
+			"%q has no unit in its name and was taken as seconds, so %s is %s; for another unit give a plain number",
 			c.key, c.text, c.number.Append(nil)))
 	}
 	if c.isOrdering() && c.number == nil && versionPattern.MatchString(c.text) {

@@ -105,7 +105,8 @@ func (c *Condition) fieldNote(types typeSet) string {
 var functionPattern = lazyregexp.New(`^(count$|[\w.]+\()`)
 
 func (c *Condition) functionNote() string {
-	return fmt.Sprintf("%q is compared with the text %q; to compare two functions in --having write '%[1]s-%[2]s%[3]s0'", c.key, c.text, c.op)
+	return fmt.Sprintf("%q is compared with the text %q; to compare two functions in --having write '%[1]s-%[2]s%[3]s0'",
+		c.key, c.text, c.op)
 }
 
 // isArithmetic reports whether the value parses as a formula with a field, such as b/2.

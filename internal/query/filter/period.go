@@ -81,7 +81,8 @@ func (p *Period) UntilNote() string {
 	if expected {
 		return ""
 	}
-	return fmt.Sprintf("the time range was read as %s; a time without a date is the latest such time, so give the end a date for another day", p)
+	return fmt.Sprintf(
+		"the time range was read as %s; a time without a date is the latest such time, so give the end a date for another day", p)
 }
 
 // OutOfRangeNote returns a note with the range if that is empty or lies outside the log, and "" otherwise. first and last are the

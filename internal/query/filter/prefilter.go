@@ -158,7 +158,10 @@ func numberPrefilters(plain []byte) []prefilter {
 	if !bytes.ContainsRune(plain, '.') {
 		sets = append(sets, digit.Not())
 	}
-	return []prefilter{{needle: needle.New(sets...)}, {needle: needle.New(digit, needle.AnyOf('e', 'E'), needle.AnyOf([]byte(digits+"+-")...))}}
+	return []prefilter{
+		{needle: needle.New(sets...)},
+		{needle: needle.New(digit, needle.AnyOf('e', 'E'), needle.AnyOf([]byte(digits+"+-")...))},
+	}
 }
 
 func namesPrefilter(patterns []string) prefilter {

@@ -62,7 +62,8 @@ func (r *RelatedValues) Add(line []byte) error {
 	if len(r.jobByValue) == MaxRelated {
 		return fmt.Errorf("%w: more than %s values of %s; %s", ErrTooManyRelated, text.FormatCount(MaxRelated), r.DescribeFields(), advice)
 	} else if r.valueBytes > maxRelatedBytes {
-		return fmt.Errorf("%w: more than %d MiB in the values of %s; %s", ErrTooManyRelated, maxRelatedBytes>>20, r.DescribeFields(), advice)
+		return fmt.Errorf("%w: more than %d MiB in the values of %s; %s",
+			ErrTooManyRelated, maxRelatedBytes>>20, r.DescribeFields(), advice)
 	}
 	job := r.jobOf(line)
 	r.jobByValue[string(key)], r.sawUnknownJob = job, r.sawUnknownJob || job == ""
@@ -141,7 +142,10 @@ func (r *RelatedValues) Notes() []string {
 	if r.skippedMatches == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("matches left out because they have no field %s for --related: %s", r.DescribeFields(), text.FormatCount(r.skippedMatches))}
+	return []string{
+		fmt.Sprintf("matches left out because they have no field %s for --related: %s",
+			r.DescribeFields(), text.FormatCount(r.skippedMatches)),
+	}
 }
 
 // JobNotes reports that a search with [RelatedValues.Filter] has related records of different jobs to each other, or may have.

@@ -160,7 +160,8 @@ func (r *reader) processRawLine(text []byte) error {
 // file.
 func (r *reader) countMatches(ctx context.Context, p logFile, begin, end int64) (matches int, read int64, err error) {
 	if r.matchCounter == nil {
-		r.matchCounter = &reader{emitter: newEmitter(Request{Filter: r.Filter, Throttled: r.Throttled, skipValidation: r.skipValidation}, resultSink{skipped: new(skipCounts)})}
+		countRequest := Request{Filter: r.Filter, Throttled: r.Throttled, skipValidation: r.skipValidation}
+		r.matchCounter = &reader{emitter: newEmitter(countRequest, resultSink{skipped: new(skipCounts)})}
 	}
 	l, err := p.openLines(begin)
 	if err != nil {

@@ -90,7 +90,8 @@ func (r *externalReader) pause(d time.Duration) error {
 // emitRecord shows a record, after a note if it is the first whose time is not in the zone that the user named.
 func (r *externalReader) emitRecord(parser *parse.FileParser, source string, line []byte) {
 	if r.err == nil && r.TimeZone != nil && parser.AssumedZoneDiffers(r.TimeZone) {
-		r.err = showInfo(r.show, fmt.Sprintf("times without a zone in %s are read as local; if they are in %s, set TZ=%[2]s", source, r.TimeZone))
+		r.err = showInfo(r.show, fmt.Sprintf("times without a zone in %s are read as local; if they are in %s, set TZ=%[2]s",
+			source, r.TimeZone))
 		r.TimeZone = nil
 	}
 	if r.err == nil {
@@ -146,7 +147,8 @@ func withoutTextCopies(sources []Source) []Source {
 		complete := slices.IndexFunc(sources, func(s Source) bool { return isTwin(s) && s.getsEveryRecord() })
 		if complete >= 0 {
 			copies = append(copies, text)
-			sources[complete].textCopyNote = fmt.Sprintf("text copies of %s, such as %s, are skipped; to read one, name it alone", sources[complete].Path, text.Path)
+			sources[complete].textCopyNote = fmt.Sprintf("text copies of %s, such as %s, are skipped; to read one, name it alone",
+				sources[complete].Path, text.Path)
 		} else if i := slices.IndexFunc(sources, isTwin); i >= 0 {
 			sources[i].textCopyNote = fmt.Sprintf("records that are in both %s and %s count twice", sources[i].Path, text.Path)
 		}

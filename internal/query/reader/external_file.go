@@ -178,7 +178,8 @@ func (r *externalReader) follow(ctx context.Context, f *externalFile) error {
 			return err
 		}
 		_, statErr := os.Stat(f.Path)
-		replaced = statErr == nil && !layout.SameFile(f.Path, f.ActiveHandle) || f.size() < f.bytesRead // check before reading, so that the read below includes the last writes
+		// Check before reading, so that the read below includes the last writes.
+		replaced = statErr == nil && !layout.SameFile(f.Path, f.ActiveHandle) || f.size() < f.bytesRead
 		before, f.modTime = f.bytesRead, time.Now()
 		if err := r.feed(ctx, f); err != nil {
 			return err

@@ -165,7 +165,8 @@ func (r *reader) writerSwitched(f *os.File) bool {
 	}
 	for _, p := range slices.Backward(all) {
 		if head := p.readHeadHash(); head != 0 {
-			return p.ActiveHandle != nil || head != logFile{layout.File{ActiveHandle: f}}.readHeadHash() && !slices.Contains(r.doneHeadHashes, head)
+			return p.ActiveHandle != nil ||
+				head != logFile{layout.File{ActiveHandle: f}}.readHeadHash() && !slices.Contains(r.doneHeadHashes, head)
 		}
 	}
 	return false

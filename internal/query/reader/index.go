@@ -45,7 +45,12 @@ type indexedFile struct {
 }
 
 func (s Source) newIndex(entries []jobEntry) *index {
-	x := &index{source: s, cache: timeindex.Cache{Dir: s.Dir, LogName: s.Name}, anchors: map[string][]uint64{}, files: map[string]*indexedFile{}}
+	x := &index{
+		source:  s,
+		cache:   timeindex.Cache{Dir: s.Dir, LogName: s.Name},
+		anchors: map[string][]uint64{},
+		files:   map[string]*indexedFile{},
+	}
 	for _, e := range entries {
 		x.anchors[e.AfterRun] = append(x.anchors[e.AfterRun], e.AfterSeq)
 	}

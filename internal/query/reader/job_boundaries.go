@@ -67,8 +67,13 @@ type boundaryFinder struct {
 
 func (s Source) newBoundaryFinder() *boundaryFinder {
 	f := &boundaryFinder{
-		source: s, logHasFilter: s.Handler.Filter != "", lifecycles: lifecycles{},
-		byAnchor: map[anchor][]int{}, anchorFound: map[string]bool{}, lastZoneEnds: map[string]position{}, firstZoneStarts: map[string]jobBoundary{},
+		source:          s,
+		logHasFilter:    s.Handler.Filter != "",
+		lifecycles:      lifecycles{},
+		byAnchor:        map[anchor][]int{},
+		anchorFound:     map[string]bool{},
+		lastZoneEnds:    map[string]position{},
+		firstZoneStarts: map[string]jobBoundary{},
 	}
 	for _, e := range layout.ReadStateEntries[jobEntry](s.Dir, layout.JobsFile) {
 		if !e.isFor(s) || f.hasEntry(e.ID) {
@@ -156,7 +161,9 @@ func isEndRecord(z *timeindex.Summary) bool {
 func (f *boundaryFinder) addMissing(found []jobBoundary) []jobBoundary {
 	// Orphans are the jobs without an entry that have records before the first collector's boundary.
 	next := slices.IndexFunc(found, isCollectorStart)
-	orphans := slices.SortedFunc(maps.Values(f.firstZoneStarts), func(a, b jobBoundary) int { return cmp.Or(a.started.Compare(b.started), cmp.Compare(a.id, b.id)) })
+	orphans := slices.SortedFunc(maps.Values(f.firstZoneStarts), func(a, b jobBoundary) int {
+		return cmp.Or(a.started.Compare(b.started), cmp.Compare(a.id, b.id))
+	})
 	orphans = slices.DeleteFunc(orphans, func(b jobBoundary) bool { return f.hasEntry(b.id) || next >= 0 && !b.at.before(found[next].at) })
 	old := slices.IndexFunc(f.entries, func(e jobEntry) bool {
 		return f.anchorFound[e.ID] || len(found) > 0 && e.Started.After(found[0].started)

@@ -49,7 +49,9 @@ func (j *jobScope) mayBeIn(z *timeindex.Summary) bool {
 			return s.Job == j.id
 		}
 		return slices.ContainsFunc(s.Runs, func(r timeindex.RunRange) bool { return r.ID == j.id }) ||
-			slices.ContainsFunc(j.leaderPeriods, func(in [2]string) bool { return !timeindex.Period{Since: in[0], Until: in[1]}.Excludes(z.Bounds) })
+			slices.ContainsFunc(j.leaderPeriods, func(in [2]string) bool {
+				return !timeindex.Period{Since: in[0], Until: in[1]}.Excludes(z.Bounds)
+			})
 	})
 }
 
@@ -119,7 +121,13 @@ func (s Source) findJob(ctx context.Context, all []logFile, job string) (jobScop
 		jobs := jobStarts(boundaries)
 		return f.canStop(jobs, indexOfJob(jobs, job))
 	})
-	found := jobScope{span: fullSpan(all), id: strings.ToUpper(job), hasOtherJobs: len(f.lastZoneEnds) > 0, boundaries: boundaries, finder: f}
+	found := jobScope{
+		span:         fullSpan(all),
+		id:           strings.ToUpper(job),
+		hasOtherJobs: len(f.lastZoneEnds) > 0,
+		boundaries:   boundaries,
+		finder:       f,
+	}
 	found.start.id = found.id
 	jobs := jobStarts(boundaries)
 	i := indexOfJob(jobs, job)
@@ -137,7 +145,8 @@ func (s Source) findJob(ctx context.Context, all []logFile, job string) (jobScop
 	}
 	found.setBounds(jobs[i], boundaries, f.lastZoneEnds[found.id])
 	if job == "last" && found.id == unattributedJobID && !s.receivesStartRecords(ctx, all) {
-		return found, fmt.Errorf("%s does not show where jobs begin, since it does not get the collector's start record; use --since", s.Path)
+		return found, fmt.Errorf("%s does not show where jobs begin, since it does not get the collector's start record; use --since",
+			s.Path)
 	}
 	return found, nil
 }

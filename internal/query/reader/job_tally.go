@@ -128,7 +128,8 @@ func (t *jobTallies) tallyFor(job string) *jobTally {
 	if job == "" {
 		return t.leader
 	}
-	if t.byID[job] == nil && !t.finder.hasEntry(job) && t.leader != t.firstLeader { // a placeholder for a job whose start is not in the files
+	if t.byID[job] == nil && !t.finder.hasEntry(job) && t.leader != t.firstLeader {
+		// A placeholder for a job whose start is not in the files.
 		t.boundaries = append(t.boundaries, jobBoundary{id: job, kind: kindJoined})
 	}
 	return t.ensureTally(job)

@@ -108,7 +108,8 @@ func (w *jobEndWatch) updateFinished(e liveness) error {
 	status := e.status(w.job, w.leader, l)
 	if status == Unknown && !e.canObserve(w.job, w.leader) {
 		if !l.expectsEnd() {
-			return fmt.Errorf("cannot tell when job %s ends: %s has no record of its command, and the directory's lock and buffers cannot be read",
+			return fmt.Errorf(
+				"cannot tell when job %s ends: %s has no record of its command, and the directory's lock and buffers cannot be read",
 				w.job.id, w.source.Path)
 		}
 		return nil // only its end record can show that it is over

@@ -270,7 +270,8 @@ func (l *Log) feedHints(ctx context.Context, hints *filter.Hints, f filter.Filte
 	if enough() {
 		return nil
 	}
-	err := l.walk(ctx, Request{Filter: f, Unordered: true, skipValidation: true}, resultSink{skipped: new(skipCounts), show: func(f Result) error {
+	req := Request{Filter: f, Unordered: true, skipValidation: true}
+	err := l.walk(ctx, req, resultSink{skipped: new(skipCounts), show: func(f Result) error {
 		if f.Notice != "" {
 			return nil
 		}

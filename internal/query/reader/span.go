@@ -96,7 +96,8 @@ func (r *reader) narrow(ctx context.Context, s span) (_ span, err error) {
 	}
 	if !r.SkipTo.IsZero() {
 		since := s
-		since.skipper = skipper{writerIndex: timeindex.LoadSkippable(r.source.Dir, r.source.Name, timeindex.PeriodOf(r.SkipTo, time.Time{}), 0)}
+		period := timeindex.PeriodOf(r.SkipTo, time.Time{})
+		since.skipper = skipper{writerIndex: timeindex.LoadSkippable(r.source.Dir, r.source.Name, period, 0)}
 		s.advance(since.firstToRead())
 	}
 	if r.From.HeadHash != 0 {

@@ -33,7 +33,11 @@ func (r *reader) beginTimeSlice() {
 	if r.Throttled {
 		length = throttledTimeSlice
 	}
-	r.slice = timeSlice{deadline: time.Now().Add(length), startBytesRead: r.bytesRead, startFileSize: logFile{layout.File{Path: r.source.Path}}.size()}
+	r.slice = timeSlice{
+		deadline:       time.Now().Add(length),
+		startBytesRead: r.bytesRead,
+		startFileSize:  logFile{layout.File{Path: r.source.Path}}.size(),
+	}
 }
 
 func (r *reader) nextTimeSlice() error {

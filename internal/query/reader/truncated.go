@@ -24,7 +24,9 @@ func (s Source) TruncatedNote() string {
 	again := s.truncatedFiles() // rotation or retention may have run between reading the journal and listing the files
 	for _, generation := range slices.Sorted(maps.Keys(again)) {
 		if first[generation] != "" {
-			return fmt.Sprintf(program.RewriteCommands(`records are missing: %s is gone or shorter than what was committed to it; run "logbraid verify %s"`), again[generation], s.Dir)
+			return fmt.Sprintf(program.RewriteCommands(
+				`records are missing: %s is gone or shorter than what was committed to it; run "logbraid verify %s"`),
+				again[generation], s.Dir)
 		}
 	}
 	return ""
@@ -32,7 +34,8 @@ func (s Source) TruncatedNote() string {
 
 // truncatedFiles returns the paths of the missing and shortened files, by generation.
 func (s Source) truncatedFiles() map[uint64]string {
-	text, err := filesystem.ReadFile(layout.StatePath(s.Dir, layout.JournalFile)) // before the listing, so that it is not newer than the files
+	// Read before the listing, so that it is not newer than the files.
+	text, err := filesystem.ReadFile(layout.StatePath(s.Dir, layout.JournalFile))
 	if err != nil {
 		return nil
 	}
@@ -42,7 +45,9 @@ func (s Source) truncatedFiles() map[uint64]string {
 		return nil
 	}
 	state := journal.ParseCatalog(text, s.Name)
-	generations := slices.DeleteFunc(state.CatalogEntries(s.Name), func(g journal.CatalogEntry) bool { return g.Gen <= state.RetiredUpTo[s.Name] || g.HeadHash == 0 })
+	generations := slices.DeleteFunc(state.CatalogEntries(s.Name), func(g journal.CatalogEntry) bool {
+		return g.Gen <= state.RetiredUpTo[s.Name] || g.HeadHash == 0
+	})
 	var files []layout.FileStats
 	for _, p := range all {
 		files = append(files, p.quickStats(generations))

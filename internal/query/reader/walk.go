@@ -90,7 +90,8 @@ func (s Source) walk(ctx context.Context, req Request, out resultSink) error {
 
 // readExisting reads the files that exist now, from the start of the request's span.
 func (r *reader) readExisting(ctx context.Context) error {
-	written, _ := layout.ReadCommittedCursor(r.source.Dir, r.source.Name) // before the listing, so that it is not newer than the files; zero without a journal
+	// Read before the listing, so that it is not newer than the files; zero without a journal.
+	written, _ := layout.ReadCommittedCursor(r.source.Dir, r.source.Name)
 	all, done, err := r.source.open()
 	if len(all) == 0 && errors.Is(err, ErrNoLog) && r.wait != nil {
 		if r.From.HeadHash != 0 {
