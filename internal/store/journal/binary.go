@@ -133,7 +133,16 @@ func (d *decoder) decodePayload(e *binaryEntry) {
 	const kindSnapshot, runEnded, runRebuilt, sourceHasTime = 2, 1, 2, 2
 	e.isSnapshot, e.SyncedUpTo = d.uint() == kindSnapshot, d.uint()
 	for n := d.uint(); n > 0 && !d.failed; n-- {
-		r := RunWithID{ID: d.text(), Run: Run{Subject: d.text(), LastSeq: d.uint(), Dropped: d.uint(), Lost: d.uint(), DroppedButWritten: d.uint()}}
+		r := RunWithID{
+			ID: d.text(),
+			Run: Run{
+				Subject:           d.text(),
+				LastSeq:           d.uint(),
+				Dropped:           d.uint(),
+				Lost:              d.uint(),
+				DroppedButWritten: d.uint(),
+			},
+		}
 		flags := d.uint()
 		r.Ended, r.Uncertain = flags&runEnded != 0, flags&runRebuilt != 0
 		d.uint() // the entry that changed it last

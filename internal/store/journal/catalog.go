@@ -54,7 +54,9 @@ func (st FileRange) CatalogEntry() CatalogEntry {
 
 // Paths returns the sorted paths of all logs in the state.
 func (s *State) Paths() []string {
-	paths := slices.AppendSeq(slices.AppendSeq(slices.Collect(maps.Keys(s.Files)), maps.Keys(s.ClosedGenerations)), maps.Keys(s.RetiredUpTo))
+	paths := slices.Collect(maps.Keys(s.Files))
+	paths = slices.AppendSeq(paths, maps.Keys(s.ClosedGenerations))
+	paths = slices.AppendSeq(paths, maps.Keys(s.RetiredUpTo))
 	slices.Sort(paths)
 	return slices.Compact(paths)
 }
@@ -139,7 +141,8 @@ func (s *State) applyFiles(e *Entry) {
 		s.RetiredUpTo[r.Path] = max(s.RetiredUpTo[r.Path], r.Gen)
 		s.ClosedGenerations[r.Path] = slices.DeleteFunc(s.ClosedGenerations[r.Path], func(g CatalogEntry) bool {
 			if g.Gen <= r.Gen {
-				s.TimeCoverage.RetainedSince[r.Path], s.TimeCoverage.ExpiredUpTo = max(s.TimeCoverage.RetainedSince[r.Path], g.ClosedAt), max(s.TimeCoverage.ExpiredUpTo, g.ClosedAt)
+				s.TimeCoverage.RetainedSince[r.Path] = max(s.TimeCoverage.RetainedSince[r.Path], g.ClosedAt)
+				s.TimeCoverage.ExpiredUpTo = max(s.TimeCoverage.ExpiredUpTo, g.ClosedAt)
 			}
 			return g.Gen <= r.Gen
 		})
@@ -193,7 +196,14 @@ func ExpectedEntries(all []CatalogEntry, find func(CatalogEntry) FilePresence) (
 }
 
 // At least one of catalogKeys occurs in every entry that does more than append to a file.
-var catalogKeys = [][]byte{[]byte(`from":0,`), []byte(`head":`), []byte(`born":`), []byte(`closed":`), []byte(`retired":`), []byte(`staged":`)}
+var catalogKeys = [][]byte{
+	[]byte(`from":0,`),
+	[]byte(`head":`),
+	[]byte(`born":`),
+	[]byte(`closed":`),
+	[]byte(`retired":`),
+	[]byte(`staged":`),
+}
 
 // ParseCatalog returns a state that is valid only for the generations of one log, and holds only bytes that have reached their file.
 // It is much faster than Parse, since it decodes only the last of consecutive appends. A damaged journal gives an empty state.

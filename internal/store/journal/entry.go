@@ -89,7 +89,9 @@ type FileRange struct {
 func (st FileRange) Advance(next FileRange) FileRange {
 	if next.Inode == 0 && next.StartedAt == 0 && st.Gen == next.Gen {
 		next.Inode, next.StartedAt = st.Inode, st.StartedAt
-		next.HeadHash, next.AdoptedSize, next.WrittenAfterTruncate = cmp.Or(next.HeadHash, st.HeadHash), st.AdoptedSize, st.WrittenAfterTruncate
+		next.HeadHash = cmp.Or(next.HeadHash, st.HeadHash)
+		next.AdoptedSize = st.AdoptedSize
+		next.WrittenAfterTruncate = st.WrittenAfterTruncate
 	}
 	return next
 }

@@ -89,7 +89,8 @@ func parsePacked(item string) RunWithID {
 
 // packable reports whether a run can be packed without losing information.
 func (r Run) packable() bool {
-	return r == Run{Subject: r.Subject, LastSeq: r.LastSeq, LastSeen: r.LastSeen, Ended: true} && r.Subject != "" && !strings.Contains(r.Subject, " ")
+	return r == Run{Subject: r.Subject, LastSeq: r.LastSeq, LastSeen: r.LastSeen, Ended: true} &&
+		r.Subject != "" && !strings.Contains(r.Subject, " ")
 }
 
 // Run returns a run from the table or from PackedRuns, or the zero Run if it is unknown.

@@ -104,7 +104,8 @@ func FindMainLog(dir string) (Log, error) {
 	if len(names) > 10 {
 		names = append(names[:10], "...")
 	}
-	return Log{}, fmt.Errorf(program.RewriteCommands("%s has %w: add the handler json://%[1]s/app.jsonl, or name one to \"logbraid logs\": %[3]s"),
+	return Log{}, fmt.Errorf(
+		program.RewriteCommands("%s has %w: add the handler json://%[1]s/app.jsonl, or name one to \"logbraid logs\": %[3]s"),
 		dir, ErrSeveralLogs, strings.Join(names, ", "))
 }
 

@@ -120,7 +120,9 @@ func WriteHandlers(dir string, handlers []FileHandler) error {
 			same := b.Path == h.Path && b.Filter == h.Filter && b.JSON == h.JSON
 			return same && !b.Former && !b.ConfigChanged
 		})
-		h.HasRetention = h.HasRetention || slices.ContainsFunc(before, func(b FileHandler) bool { return b.Path == h.Path && b.HasRetention })
+		h.HasRetention = h.HasRetention || slices.ContainsFunc(before, func(b FileHandler) bool {
+			return b.Path == h.Path && b.HasRetention
+		})
 		if h.Main && h.Path != DefaultLog {
 			main = h.Path
 		}
@@ -133,7 +135,10 @@ func WriteHandlers(dir string, handlers []FileHandler) error {
 	}
 	text, err := json.Marshal(handlerList{outputsVersion, handlers})
 	if err == nil {
-		err = errors.Join(saveIfChanged(StatePath(dir, handlersFileName), append(text, '\n')), saveIfChanged(StatePath(dir, mainLogNameFile), []byte(main)))
+		err = errors.Join(
+			saveIfChanged(StatePath(dir, handlersFileName), append(text, '\n')),
+			saveIfChanged(StatePath(dir, mainLogNameFile), []byte(main)),
+		)
 	}
 	if err != nil {
 		return fmt.Errorf("save the list of handlers: %w", err)

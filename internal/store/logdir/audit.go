@@ -119,7 +119,8 @@ func (d *Dir) statFiles(l listCache, name string) (all []layout.FileStats, err e
 				return nil, err
 			}
 		}
-		if len(files)-i <= maxStatFiles || slices.ContainsFunc(missed, func(g journal.CatalogEntry) bool { return g.Gen == f.Number || g.HeadHash == m.HeadHash }) {
+		matchesFile := func(g journal.CatalogEntry) bool { return g.Gen == f.Number || g.HeadHash == m.HeadHash }
+		if len(files)-i <= maxStatFiles || slices.ContainsFunc(missed, matchesFile) {
 			switch info, err := d.root.Lstat(f.Path); {
 			case err != nil:
 			case f.Compression != layout.NoCompression:

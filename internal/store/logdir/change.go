@@ -100,7 +100,12 @@ func (f *File) beginGeneration(l listCache) (err error) {
 	if err != nil {
 		return err
 	}
-	f.committedState = journal.FileRange{Path: f.path, Gen: f.committedState.Gen, Inode: f.lastStat.ID.Inode, StartedAt: f.dir.opts.Clock().Unix()}
+	f.committedState = journal.FileRange{
+		Path:      f.path,
+		Gen:       f.committedState.Gen,
+		Inode:     f.lastStat.ID.Inode,
+		StartedAt: f.dir.opts.Clock().Unix(),
+	}
 	if f.lastStat.Size > 0 {
 		if err := f.adoptContent(f.lastStat.Size); err != nil {
 			return err
@@ -146,7 +151,14 @@ func (f *File) assignGeneration(l listCache) error {
 		last.WrittenAfterTruncate = last.WrittenAfterTruncate || f.committedState.To < last.Size
 		if f.committedState.To < last.Size && !last.ReportedMissing {
 			d.intact = false
-			d.opts.OnEvent(Event{Kind: FilesMissing, Path: d.absPath(f.path), ExpectedSize: last.Size, ActualSize: f.committedState.To, RecordsMissing: !d.redundancyChecker()(f.path), Detail: "it was truncated"})
+			d.opts.OnEvent(Event{
+				Kind:           FilesMissing,
+				Path:           d.absPath(f.path),
+				ExpectedSize:   last.Size,
+				ActualSize:     f.committedState.To,
+				RecordsMissing: !d.redundancyChecker()(f.path),
+				Detail:         "it was truncated",
+			})
 		}
 		f.committedState.Gen = last.Gen
 		if last.WrittenAfterTruncate || f.committedState.To == last.Size {

@@ -61,7 +61,11 @@ func (d *Dir) commit(c Commit) error {
 			return err
 		}
 	}
-	e := &journal.Entry{Time: now.UTC().Truncate(time.Second), Runs: slices.Clone(c.Runs), Files: make([]journal.FileRange, len(d.pendingFiles))}
+	e := &journal.Entry{
+		Time:  now.UTC().Truncate(time.Second),
+		Runs:  slices.Clone(c.Runs),
+		Files: make([]journal.FileRange, len(d.pendingFiles)),
+	}
 	for i, f := range d.pendingFiles {
 		fits := len(f.pendingLines)
 		if f.opts.RotateSize > 0 {

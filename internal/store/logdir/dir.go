@@ -193,7 +193,8 @@ func (d *Dir) checkLock() error {
 		return nil
 	}
 	if err := d.lock.Check(); err != nil {
-		return fmt.Errorf("%w; this collector has stopped writing: restart it once the other has ended, or with a directory of its own", err)
+		return fmt.Errorf("%w; this collector has stopped writing: restart it once the other has ended, or with a directory of its own",
+			err)
 	}
 	return nil
 }
@@ -230,7 +231,8 @@ func (d *Dir) release() {
 // renewJournal replaces the journal with a snapshot of the current state, which must already be on disk.
 func (d *Dir) renewJournal() error {
 	if d.journal != nil {
-		_ = d.journal.file.Close() // first: Windows cannot replace an open file on FAT or SMB. After an error, recovery creates a new journal
+		// Close first: Windows cannot replace an open file on FAT or SMB. After an error, recovery creates a new journal.
+		_ = d.journal.file.Close()
 	}
 	s := d.history.Base
 	j, err := replaceJournal(d.root, d.opts.FS.BootID(d.path), s, d.opts.Clock())

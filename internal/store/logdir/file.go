@@ -153,7 +153,13 @@ func (f *File) close() {
 // appendedRange returns the journal's description of lines appended to a file whose state is st.
 func appendedRange(st journal.FileRange, lines []byte) journal.FileRange {
 	newline := []byte{'\n'}
-	next := journal.FileRange{Path: st.Path, Gen: st.Gen, From: st.To, To: st.To + int64(len(lines)), CRC: crc32.Checksum(lines, castagnoli)}
+	next := journal.FileRange{
+		Path: st.Path,
+		Gen:  st.Gen,
+		From: st.To,
+		To:   st.To + int64(len(lines)),
+		CRC:  crc32.Checksum(lines, castagnoli),
+	}
 	next.LineCount = st.LineCount + uint64(bytes.Count(lines, newline))
 	if st.To == 0 {
 		first, _, _ := bytes.Cut(lines, newline)

@@ -39,7 +39,14 @@ func (d *Dir) quarantineRange(name string, h filesystem.Handle, from, to int64, 
 		_ = d.root.Remove(kept)
 		return fmt.Errorf("save the end of %s: %w", name, err)
 	}
-	d.opts.OnEvent(Event{Kind: Quarantined, Path: d.absPath(name), NewPath: d.absPath(kept), ExpectedSize: from, ActualSize: to, Detail: why})
+	d.opts.OnEvent(Event{
+		Kind:         Quarantined,
+		Path:         d.absPath(name),
+		NewPath:      d.absPath(kept),
+		ExpectedSize: from,
+		ActualSize:   to,
+		Detail:       why,
+	})
 	return nil
 }
 

@@ -28,7 +28,12 @@ import (
 func (d *Dir) rebuild(ctx context.Context) error {
 	damaged := d.history.DamageErr != errNoJournal
 	if damaged {
-		d.opts.OnEvent(Event{Kind: JournalDamaged, Path: d.absPath(journalName), Err: d.history.DamageErr, Detail: "all log files are read instead"})
+		d.opts.OnEvent(Event{
+			Kind:   JournalDamaged,
+			Path:   d.absPath(journalName),
+			Err:    d.history.DamageErr,
+			Detail: "all log files are read instead",
+		})
 	}
 	last := map[string]uint64{}
 	r := &seqScanner{dir: d, maxSeq: last, lines: layout.NewLineReader(nil)}
@@ -83,7 +88,9 @@ func (d *Dir) markActiveClosed() error {
 		outdated := highest >= s.NextGen(name)+uint64(len(s.Staged[name]))
 		s.MarkActiveClosed(name)
 		if outdated {
-			s.ClosedGenerations[name] = slices.DeleteFunc(s.ClosedGenerations[name], func(g journal.CatalogEntry) bool { return !g.ReportedMissing })
+			s.ClosedGenerations[name] = slices.DeleteFunc(s.ClosedGenerations[name], func(g journal.CatalogEntry) bool {
+				return !g.ReportedMissing
+			})
 			delete(s.Staged, name)
 		}
 	}
@@ -144,7 +151,8 @@ func (r *seqScanner) adoptStaged(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(slices.Collect(maps.Keys(hidden.minSeq)), func(run string) bool { return hidden.minSeq[run] <= r.maxSeq[run] }) {
+	overlaps := func(run string) bool { return hidden.minSeq[run] <= r.maxSeq[run] }
+	if !slices.ContainsFunc(slices.Collect(maps.Keys(hidden.minSeq)), overlaps) {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(byLog)) {

@@ -196,7 +196,9 @@ func (d *Dir) templatesByLog() map[string]LogTemplate {
 		}
 		// The most specific pattern wins: w1.errors.jsonl belongs to {worker}.errors.jsonl, not to {worker}.jsonl.
 		slices.SortFunc(matching, func(a, b LogTemplate) int { return layout.LiteralLen(b.Path) - layout.LiteralLen(a.Path) })
-		ambiguous := len(matching) > 1 && layout.LiteralLen(matching[0].Path) <= layout.LiteralLen(matching[1].Path) && matching[0].Options != matching[1].Options
+		ambiguous := len(matching) > 1 &&
+			layout.LiteralLen(matching[0].Path) <= layout.LiteralLen(matching[1].Path) &&
+			matching[0].Options != matching[1].Options
 		if !ambiguous {
 			members[name] = matching[0]
 		}

@@ -44,7 +44,11 @@ func (d *Dir) renameBlocked(name string) bool { return d.opts.renameBlocked(d.ab
 func (f *File) mayRotate() bool {
 	blocked := f.dir.renameBlocked(f.path)
 	if blocked && !f.rotationPostponed {
-		f.dir.opts.OnEvent(Event{Kind: RotationPostponed, Path: f.dir.absPath(f.path), Detail: "another program has the file open; it grows until that program closes it"})
+		f.dir.opts.OnEvent(Event{
+			Kind:   RotationPostponed,
+			Path:   f.dir.absPath(f.path),
+			Detail: "another program has the file open; it grows until that program closes it",
+		})
 	}
 	f.rotationPostponed = blocked
 	return !blocked

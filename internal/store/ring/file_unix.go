@@ -36,7 +36,8 @@ func explainError(err error, path string) error {
 	case errors.Is(err, unix.ENOSPC), errors.Is(err, unix.EDQUOT), errors.Is(err, unix.EFBIG):
 		return fmt.Errorf("%w %s: %w", ErrNoSpace, path, err)
 	case errors.As(err, &call) && !errors.Is(err, ErrNoMemory):
-		return fmt.Errorf("%w: buffers need flock and shared mmap, which the file system of %s does not provide: set LOGBRAID_BUFFER_DIR to a directory on a local disk", err, filepath.Dir(path))
+		return fmt.Errorf("%w: buffers need flock and shared mmap, which the file system of %s does not provide: set LOGBRAID_BUFFER_DIR to a directory on a local disk",
+			err, filepath.Dir(path))
 	}
 	return err
 }

@@ -19,7 +19,8 @@ func makeSparse(f *os.File) {
 
 // mapFile maps size bytes of f. Writes outlive the process, since the pages belong to the file cache.
 func mapFile(f *os.File, size int) (mem []byte, unmap func() error, err error) {
-	mapping, err := windows.CreateFileMapping(windows.Handle(f.Fd()), nil, windows.PAGE_READWRITE, uint32(uint64(size)>>32), uint32(size), nil)
+	mapping, err := windows.CreateFileMapping(
+		windows.Handle(f.Fd()), nil, windows.PAGE_READWRITE, uint32(uint64(size)>>32), uint32(size), nil)
 	if err != nil {
 		return nil, nil, os.NewSyscallError("CreateFileMapping", err)
 	}
@@ -52,10 +53,13 @@ func bytesAt(address uintptr, size int) []byte {
 func explainError(err error, path string) error {
 	var call *os.SyscallError
 	switch {
-	case errors.Is(err, windows.ERROR_DISK_FULL), errors.Is(err, windows.ERROR_HANDLE_DISK_FULL), errors.Is(err, windows.ERROR_DISK_QUOTA_EXCEEDED):
+	case errors.Is(err, windows.ERROR_DISK_FULL),
+		errors.Is(err, windows.ERROR_HANDLE_DISK_FULL),
+		errors.Is(err, windows.ERROR_DISK_QUOTA_EXCEEDED):
 		return fmt.Errorf("%w %s: %w", ErrNoSpace, path, err)
 	case errors.As(err, &call) && !errors.Is(err, ErrNoMemory):
-		return fmt.Errorf("%w: buffers need file locks and file mappings, which the file system of %s does not provide: set LOGBRAID_BUFFER_DIR to a directory on a local disk", err, filepath.Dir(path))
+		return fmt.Errorf("%w: buffers need file locks and file mappings, which the file system of %s does not provide: set LOGBRAID_BUFFER_DIR to a directory on a local disk",
+			err, filepath.Dir(path))
 	}
 	return err
 }

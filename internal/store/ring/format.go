@@ -189,7 +189,8 @@ func (i Info) encodeHeader() ([]byte, error) {
 // 3 exists with and without the fields.
 func decodeInfo(page []byte) (Info, error) {
 	le := binary.LittleEndian
-	if len(page) < pageSize || [6]byte(page[:6]) != magic || le.Uint32(page[staticHeaderSize-4:]) != crc32.Checksum(page[:staticHeaderSize-4], castagnoli) {
+	if len(page) < pageSize || [6]byte(page[:6]) != magic ||
+		le.Uint32(page[staticHeaderSize-4:]) != crc32.Checksum(page[:staticHeaderSize-4], castagnoli) {
 		return Info{}, ErrBadHeader
 	}
 	i := Info{layout: layoutFor(le.Uint64(page[8:]))}

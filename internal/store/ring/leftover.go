@@ -18,7 +18,8 @@ import (
 var ErrBadHeader = errors.New("not a buffer file, or its header is damaged")
 
 // ErrVersion is returned by OpenLeftover and Stat for a file written by a newer version of logbraid.
-var ErrVersion = errors.New(program.RewriteCommands("a newer version of logbraid has written this buffer file: deliver it with that version's logbraid drain"))
+var ErrVersion = errors.New(
+	program.RewriteCommands("a newer version of logbraid has written this buffer file: deliver it with that version's logbraid drain"))
 
 // ErrEmptyFile is returned by OpenLeftover and Stat for an empty file. Its process is about to write the header, or
 // died before it could; in that case OpenLeftover removes the file.

@@ -184,7 +184,14 @@ func (r *Ring) Seal() wire.Batch {
 	defer r.mu.Unlock()
 	r.sealLocked()
 	s := r.statsLocked()
-	return wire.Batch{Run: r.info.Identity.Run, First: s.LastSeq + 1, Last: s.LastSeq, Dropped: s.TotalDropped(), Oldest: s.LastSeq + 1, End: true}
+	return wire.Batch{
+		Run:     r.info.Identity.Run,
+		First:   s.LastSeq + 1,
+		Last:    s.LastSeq,
+		Dropped: s.TotalDropped(),
+		Oldest:  s.LastSeq + 1,
+		End:     true,
+	}
 }
 
 func (r *Ring) sealLocked() {

@@ -114,7 +114,8 @@ func (f FileSummaries) Save(upTo int64) {
 		f.Zones = f.Zones[:i]
 	}
 	f.Zones = f.zonesWorthLoading()
-	_ = statefile.Save(f.path, f.encode(), f.info.Mode()&statefile.ModeShared|statefile.ModePrivate) // on an error, the next reader counts again
+	// On an error, the next reader counts again.
+	_ = statefile.Save(f.path, f.encode(), f.info.Mode()&statefile.ModeShared|statefile.ModePrivate)
 }
 
 // zonesWorthLoading omits long series of tiny zones, such as those of many short jobs, unless the file is compressed. Loading their

@@ -49,7 +49,8 @@ type Zone struct {
 
 // withChecksum returns the zone with Checksum set.
 func (z Zone) withChecksum() Zone {
-	z.Checksum = crc32.ChecksumIEEE(fmt.Appendln(make([]byte, 0, 160), z.LogName, z.HeadHash, z.From, z.To, z.EndChecksum, z.OldestTime, z.NewestTime, z.MaxLevel, z.EndsFile))
+	z.Checksum = crc32.ChecksumIEEE(fmt.Appendln(make([]byte, 0, 160),
+		z.LogName, z.HeadHash, z.From, z.To, z.EndChecksum, z.OldestTime, z.NewestTime, z.MaxLevel, z.EndsFile))
 	return z
 }
 

@@ -32,7 +32,8 @@ type JobCounts struct {
 	FirstTime, NewestTime     string // the time of the first record, and the newest time
 	LastOutputTime            string // the newest time, excluding logbraid's own records
 	Runs                      []RunRange
-	ProcessExits              []outcome.Process // of the endings among Warnings and Errors, in order; the two records of one death may be in different zones
+	// The exits of the endings among Warnings and Errors, in order; the two records of one death may be in different zones.
+	ProcessExits []outcome.Process
 }
 
 // A RunRange is the range of one run's seqs in a zone.
@@ -142,7 +143,10 @@ func (c *Summarizer) tallyFor(line []byte, trailer *jsonline.Trailer) *runTally 
 			c.byIdentity = map[string]int{}
 		}
 		i = len(c.runs)
-		c.runs = append(c.runs, runTally{identity: string(identity), RunRange: RunRange{ID: string(trailer.Run), App: string(trailer.App), Worker: string(trailer.Worker)}})
+		c.runs = append(c.runs, runTally{
+			identity: string(identity),
+			RunRange: RunRange{ID: string(trailer.Run), App: string(trailer.App), Worker: string(trailer.Worker)},
+		})
 		c.byIdentity[c.runs[i].identity], c.runs[i].boundarySeqs = i, c.BoundarySeqs[c.runs[i].ID]
 	}
 	if identity != nil {
@@ -181,5 +185,7 @@ func (c *Summarizer) Take(from, to int64, end []byte) *Summary {
 // Add adds the counts and times of later records, but not their runs and endings.
 func (s *JobCounts) Add(next JobCounts) {
 	s.Records, s.Warnings, s.Errors = s.Records+next.Records, s.Warnings+next.Warnings, s.Errors+next.Errors
-	s.FirstTime, s.NewestTime, s.LastOutputTime = cmp.Or(s.FirstTime, next.FirstTime), max(s.NewestTime, next.NewestTime), max(s.LastOutputTime, next.LastOutputTime)
+	s.FirstTime = cmp.Or(s.FirstTime, next.FirstTime)
+	s.NewestTime = max(s.NewestTime, next.NewestTime)
+	s.LastOutputTime = max(s.LastOutputTime, next.LastOutputTime)
 }

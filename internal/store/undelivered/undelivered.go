@@ -76,7 +76,9 @@ func (e LostError) Error() string {
 // Find returns the buffers of a log directory that hold records beyond their run's last commit, and the buffer files that
 // cannot be read. It waits up to timeout, and omits a buffer that releases a record meanwhile: its records are merely in
 // flight.
-func Find(ctx context.Context, dir string, committed func(run string) journal.Run, timeout time.Duration) (stuck []Buffer, unreadable []ring.FileStatus) {
+func Find(
+	ctx context.Context, dir string, committed func(run string) journal.Run, timeout time.Duration,
+) (stuck []Buffer, unreadable []ring.FileStatus) {
 	for _, dir := range layout.BufferDirs(dir) {
 		files, _ := ring.List(dir, "") // only an embedded master has them
 		for _, f := range files {

@@ -55,8 +55,11 @@ func (r Result) Settlements(ctx context.Context, a verdict.Acceptance) (map[stri
 	for _, d := range r.dirs {
 		h := d.state.VerdictHistory
 		s := journal.Settlement{
-			Version: journal.SettlementVersion, Acceptance: a, Runs: map[string]journal.RunSettlement{}, RolledBackSeqs: d.state.RolledBackSeqs,
-			History: verdict.History{Evicted: h.Evicted, Incidents: h.Incidents, Rejections: h.Rejections},
+			Version:        journal.SettlementVersion,
+			Acceptance:     a,
+			Runs:           map[string]journal.RunSettlement{},
+			RolledBackSeqs: d.state.RolledBackSeqs,
+			History:        verdict.History{Evicted: h.Evicted, Incidents: h.Incidents, Rejections: h.Rejections},
 		}
 		for id, run := range d.state.Runs {
 			if settled := d.runCounts(id, run).FullSettlement(); settled != run.Settled {
@@ -93,7 +96,8 @@ func (r Result) scanRedundantLogs(ctx context.Context) ([]verdict.AcceptedFindin
 		v.buildReport(ctx, []*directory{&copies})
 		for _, e := range v.acceptance.observed {
 			// A finding without a key is a total, and would also accept a later loss in the other log.
-			if e.Key != "" && !slices.ContainsFunc(r.observed, func(old verdict.AcceptedFinding) bool { return old.Cause == e.Cause && old.Key == e.Key }) {
+			sameFinding := func(old verdict.AcceptedFinding) bool { return old.Cause == e.Cause && old.Key == e.Key }
+			if e.Key != "" && !slices.ContainsFunc(r.observed, sameFinding) {
 				all = append(all, e)
 			}
 		}

@@ -92,7 +92,8 @@ func (c *catalogCheck) checkCatalogued(standalone []layout.FileStats) (lines mis
 		c.coverage = coverOrderOnly
 	}
 	if c.partial {
-		expected = expected[max(0, slices.IndexFunc(expected, func(m layout.CatalogMatch) bool { return m.File != nil && m.File.Bytes > 0 })):]
+		hasData := func(m layout.CatalogMatch) bool { return m.File != nil && m.File.Bytes > 0 }
+		expected = expected[max(0, slices.IndexFunc(expected, hasData)):]
 	}
 	for _, m := range expected {
 		if m.HeadHash == 0 {
@@ -168,7 +169,9 @@ func (c *catalogCheck) checkUncatalogued() {
 		c.expired = true
 	case !c.handlersKnown:
 		c.coverage = max(c.coverage, coverSuffix)
-		c.addUnproven(c.Name, "the oldest %d files of %s are gone, and nothing records why; if retention deleted them, use --partial", gone, c.Path)
+		c.addUnproven(c.Name,
+			"the oldest %d files of %s are gone, and nothing records why; if retention deleted them, use --partial",
+			gone, c.Path)
 	default:
 		c.addMissingFiles(gone, layout.RotatedName(c.Path, c.retiredUpTo+1))
 	}
@@ -188,7 +191,12 @@ func (d *directory) tryFileStats(ctx context.Context, o Options) bool {
 		switch {
 		case i >= 0:
 			l.files = append(l.files, m.File)
-			l.results = append(l.results, FileReport{Name: m.Path, Bytes: m.Bytes, headHash: all[i].HeadHash, catalogLines: all[i].LineCount})
+			l.results = append(l.results, FileReport{
+				Name:         m.Path,
+				Bytes:        m.Bytes,
+				headHash:     all[i].HeadHash,
+				catalogLines: all[i].LineCount,
+			})
 			all = slices.Delete(all, i, i+1) // a second copy must not match
 		case m.Bytes > 0 || m.ActiveHandle == nil:
 			return false

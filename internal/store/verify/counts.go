@@ -19,8 +19,19 @@ import (
 // runCounts returns the directory's counts of a run.
 func (d *directory) runCounts(id string, r journal.Run) verdict.RunCounts {
 	s := verdict.RunCounts{
-		Run: id, LastSeq: r.LastSeq, Dropped: r.Dropped, Lost: r.Lost, NotSeenHere: r.NotSeenHere, DroppedButWritten: r.DroppedButWritten, LostAtStart: r.LostAtStart, SkippedRanges: r.SkippedRanges,
-		Ended: r.Ended, Vanished: r.Vanished, Active: d.isReceiving(r), SplitAcrossLogs: d.state.SplitAcrossLogs, Settled: r.Settled,
+		Run:               id,
+		LastSeq:           r.LastSeq,
+		Dropped:           r.Dropped,
+		Lost:              r.Lost,
+		NotSeenHere:       r.NotSeenHere,
+		DroppedButWritten: r.DroppedButWritten,
+		LostAtStart:       r.LostAtStart,
+		SkippedRanges:     r.SkippedRanges,
+		Ended:             r.Ended,
+		Vanished:          r.Vanished,
+		Active:            d.isReceiving(r),
+		SplitAcrossLogs:   d.state.SplitAcrossLogs,
+		Settled:           r.Settled,
 	}
 	if r.Subject != "" {
 		tokens := strings.Split("."+r.Subject, ".")
@@ -76,7 +87,11 @@ func (d *directory) historyFindings(summaries map[string]verdict.RunSummary) []v
 	for id, last := range d.state.RolledBackSeqs {
 		notResent += verdict.SubSat(last, summaries[id].LastSeq)
 	}
-	return append(h.Findings(), verdict.Finding{Cause: verdict.Removed, Count: notResent, Detail: "rolled back after a power failure, and not resent"})
+	return append(h.Findings(), verdict.Finding{
+		Cause:  verdict.Removed,
+		Count:  notResent,
+		Detail: "rolled back after a power failure, and not resent",
+	})
 }
 
 // checkBuffers counts the records in the directory's buffer files that none of the journals has.

@@ -100,7 +100,9 @@ func (d *directory) open(ctx context.Context) error {
 	_, statErr := os.Stat(layout.StatePath(d.path))
 	switch {
 	case errors.Is(statErr, fs.ErrNotExist) && d.checkAllLogs:
-		d.addUnproven("", "%s has no journal, so records missing at the end of a run cannot be detected; name its files to check only those", d.path)
+		d.addUnproven("",
+			"%s has no journal, so records missing at the end of a run cannot be detected; name its files to check only those",
+			d.path)
 	case errors.Is(statErr, fs.ErrNotExist):
 		d.notes = append(d.notes, fmt.Sprintf("%s has no journal, so records missing at the end of a run cannot be detected", d.path))
 	case errors.Is(err, fs.ErrPermission):

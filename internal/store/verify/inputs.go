@@ -36,7 +36,8 @@ func Check(ctx context.Context, paths []string, o Options) (Result, error) {
 		}
 	}
 	if len(dirs) == 0 {
-		v.report.Notes = append(v.report.Notes, "only sequence numbers were checked, so records missing at the end of a run cannot be detected")
+		v.report.Notes = append(v.report.Notes,
+			"only sequence numbers were checked, so records missing at the end of a run cannot be detected")
 	}
 	for _, d := range dirs {
 		measured := len(paths) == 1 && d.tryFileStats(ctx, o) // several logs must be read, since their seqs fill each other's gaps

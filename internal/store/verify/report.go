@@ -138,7 +138,8 @@ func (r *Report) writeTable(w io.Writer, runs []RunReport) error {
 	}
 	for _, s := range runs {
 		fmt.Fprintf(t, "%s\t%s\t%s\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%s\t%s\n",
-			quoteName(s.App), quoteName(s.Worker), quoteName(s.Run), s.First, s.Last, s.Count, s.Dropped, s.Lost, s.Duplicates, s.OutOfOrder, s.formatGaps(), s.formatCauses())
+			quoteName(s.App), quoteName(s.Worker), quoteName(s.Run),
+			s.First, s.Last, s.Count, s.Dropped, s.Lost, s.Duplicates, s.OutOfOrder, s.formatGaps(), s.formatCauses())
 	}
 	if err := t.Flush(); err != nil {
 		return err
@@ -200,12 +201,14 @@ func (r *Report) summary() string {
 	case r.Records == 0 && r.Torn+r.Lost == 0 && !r.OK:
 		b.WriteString("nothing to verify")
 	case r.OK && r.Lost+r.Duplicates+r.OutOfOrder+r.Torn > 0:
-		fmt.Fprintf(&b, "%d lost, %d twice, %d out of order, %d torn; all of that is accepted or has expired", r.Lost, r.Duplicates, r.OutOfOrder, r.Torn)
+		fmt.Fprintf(&b, "%d lost, %d twice, %d out of order, %d torn; all of that is accepted or has expired",
+			r.Lost, r.Duplicates, r.OutOfOrder, r.Torn)
 	case r.OK && r.LooksFiltered:
 		b.WriteString("a part of the log, in order, each once")
 	case r.LooksFiltered && r.Lost > 0 && r.Verdict.Count(verdict.FilesMissing) == 0:
 		fmt.Fprintf(&b, "only some of the records; %d others are not here, %d twice, %d out of order, %d torn\n"+
-			"Verify the files of a handler without a filter; or use --filtered to ignore the gaps.", r.Lost, r.Duplicates, r.OutOfOrder, r.Torn)
+			"Verify the files of a handler without a filter; or use --filtered to ignore the gaps.",
+			r.Lost, r.Duplicates, r.OutOfOrder, r.Torn)
 	case !r.OK && r.Lost == 0 && r.Duplicates+r.OutOfOrder+r.Torn == 0:
 		b.WriteString("those that are here are in order, each once")
 	case !r.OK:
@@ -223,7 +226,9 @@ func (r *Report) summary() string {
 		fmt.Fprintf(&b, "; %d lines are not logbraid's", r.OtherLines)
 	}
 	if r.TextLines > 0 {
-		fmt.Fprintf(&b, "\n%d lines are text. They have no run or seq, so a missing one cannot be detected: verify the JSON files of the same log.", r.TextLines)
+		fmt.Fprintf(&b,
+			"\n%d lines are text. They have no run or seq, so a missing one cannot be detected: verify the JSON files of the same log.",
+			r.TextLines)
 	}
 	return b.String()
 }

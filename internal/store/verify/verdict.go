@@ -61,9 +61,14 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 		r.LooksFiltered, t.removed = true, 0
 	}
 	if t.unprovenRuns > 0 {
-		text := fmt.Sprintf("the journal was rebuilt, so records missing at the end of %s from before cannot be detected", pluralize(t.unprovenRuns, "run"))
+		text := fmt.Sprintf("the journal was rebuilt, so records missing at the end of %s from before cannot be detected",
+			pluralize(t.unprovenRuns, "run"))
 		if slices.ContainsFunc(dirs, func(d *directory) bool { return d.checkAllLogs }) {
-			t.findings = append(t.findings, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: text + "; name the log's files to check only those"})
+			t.findings = append(t.findings, verdict.Finding{
+				Cause:  verdict.Unproven,
+				Count:  1,
+				Detail: text + "; name the log's files to check only those",
+			})
 		} else {
 			r.Notes = append(r.Notes, text)
 		}
@@ -75,14 +80,18 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 	r.Notes = slices.Compact(r.Notes)
 	r.Verdict = verdict.Of(append(t.findings, unexplained,
 		verdict.Finding{Cause: verdict.Removed, Count: t.removed},
-		verdict.Finding{Cause: verdict.Dropped, Count: x.observe(verdict.Dropped, "", addSat(t.droppedReported, verdict.SubSat(t.droppedUnlisted, t.droppedEvicted)))},
+		verdict.Finding{
+			Cause: verdict.Dropped,
+			Count: x.observe(verdict.Dropped, "", addSat(t.droppedReported, verdict.SubSat(t.droppedUnlisted, t.droppedEvicted))),
+		},
 		verdict.Finding{Cause: verdict.Corrupt, Count: t.corrupt},
 	)...)
 	r.Verdict.Accepted = accepted
 	partial := r.Verdict.Count(verdict.Unseen) > 0 || r.Verdict.Count(verdict.Unfinished) > 0
 	alone := len(dirs) == 1 && dirs[0].state.SplitAcrossLogs
 	if partial && alone {
-		r.Notes = append(r.Notes, "after a failover or handover, another collector has the rest of a run; verify their directories together")
+		r.Notes = append(r.Notes,
+			"after a failover or handover, another collector has the rest of a run; verify their directories together")
 	}
 	// An empty file proves something only if a journal shows that all records were filtered out or have expired.
 	provesNothing := r.Records == 0 && (len(summaries) == 0 || r.TextLines > 0)
@@ -161,7 +170,8 @@ func (v *verifier) tally(summaries map[string]verdict.RunSummary, coverage cover
 			var removed uint64
 			a, removed = attributeMissing(a, &row, coverage, v.Partial)
 			t.lost, t.unseen, t.removed = addSat(t.lost, a.Lost), addSat(t.unseen, a.Unseen), addSat(t.removed, removed)
-			t.droppedReported, holes = addSat(t.droppedReported, row.Dropped-a.Dropped), verdict.Finding{Cause: verdict.Removed, Count: removed}
+			t.droppedReported = addSat(t.droppedReported, row.Dropped-a.Dropped)
+			holes = verdict.Finding{Cause: verdict.Removed, Count: removed}
 			if a.UnclosedCause != "" {
 				a.Name = row.App + "/" + row.Worker // the subject may spell them differently
 			}
@@ -207,7 +217,9 @@ func (t *tally) addEvicted(h verdict.History, coverage coverage, multipleDirs bo
 	} else if multipleDirs {
 		e.NotSeenHere = verdict.SubSat(e.NotSeenHere, h.HandedOverCount)
 	}
-	t.lost, t.unseen, t.unexplained = addSat(t.lost, e.Lost), addSat(t.unseen, e.NotSeenHere), verdict.SubSat(t.unexplained, e.Lost+e.NotSeenHere)
+	t.lost = addSat(t.lost, e.Lost)
+	t.unseen = addSat(t.unseen, e.NotSeenHere)
+	t.unexplained = verdict.SubSat(t.unexplained, e.Lost+e.NotSeenHere)
 	t.droppedEvicted = addSat(t.droppedEvicted, verdict.SubSat(e.Dropped, e.DroppedButWritten))
 	counts := verdict.Of(h.Findings()...)
 	t.findings = append(t.findings,
