@@ -67,7 +67,8 @@ func commitSettlement(ctx context.Context, dir string, s journal.Settlement) (ru
 			return running, checkCommitted(dir, s)
 		}
 		if time.Now().After(end) {
-			return running, errors.New("timed out waiting for its collector, which cannot write or is too old for --accept; stop it and try again")
+			return running, errors.New(
+				"timed out waiting for its collector, which cannot write or is too old for --accept; stop it and try again")
 		}
 		if _, held := filesystem.ReadLockHolder(layout.StatePath(dir, layout.LockFile)); held {
 			running = true

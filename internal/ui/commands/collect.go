@@ -99,7 +99,9 @@ func (p *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 	if role := c.Stats().Role; role != "" {
 		log = log.With("role", role)
 	}
-	log.Info("collecting", "subjects", strings.Join(source.Subjects(p.Config.Prefix, p.Config.Apps), " "), "dir", p.Config.Dir, "pid", os.Getpid())
+	log.Info("collecting",
+		"subjects", strings.Join(source.Subjects(p.Config.Prefix, p.Config.Apps), " "),
+		"dir", p.Config.Dir, "pid", os.Getpid())
 	if err := admin.NotifySystemd(os.Getenv("NOTIFY_SOCKET"), "READY=1"); err != nil {
 		log.Warn("cannot notify systemd that the collector is ready", "error", err)
 	}
@@ -183,7 +185,12 @@ type collectOptions struct {
 // even then.
 func loadCollectOptions(fs *pflag.FlagSet) (*collectOptions, []settings.Value, error) {
 	p := &collectOptions{
-		Config:       collector.Config{Dir: "logs", Prefix: wire.DefaultPrefix, Version: program.ReadBuildInfo().Version, NoColor: os.Getenv("NO_COLOR") != ""},
+		Config: collector.Config{
+			Dir:     "logs",
+			Prefix:  wire.DefaultPrefix,
+			Version: program.ReadBuildInfo().Version,
+			NoColor: os.Getenv("NO_COLOR") != "",
+		},
 		CloseTimeout: 5 * time.Second,
 		Admin:        admin.Options{Endpoints: newEndpoints},
 	}

@@ -17,7 +17,9 @@ import (
 type zoneFlag struct{ zone **time.Location }
 
 func addZoneFlag(fs *pflag.FlagSet, zone **time.Location) {
-	fs.Var(zoneFlag{zone}, "tz", "show times, and read those of flags, in this `zone`: local, or a name such as Europe/Berlin; without it they are shown in UTC and read as local. A file's times without a zone follow TZ instead")
+	fs.Var(zoneFlag{zone}, "tz",
+		"show times, and read those of flags, in this `zone`: local, or a name such as Europe/Berlin; "+
+			"without it they are shown in UTC and read as local. A file's times without a zone follow TZ instead")
 }
 
 func (f zoneFlag) Type() string { return "zone" }

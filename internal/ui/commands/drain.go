@@ -57,7 +57,12 @@ Exit codes: 0 everything was delivered, 1 not everything, 2 usage or settings,
 		if err != nil {
 			return err
 		}
-		return runDrain(c.Context(), cfg, drainOptions{WaitForSignal: *atEnd, JSON: *asJSON, Stdout: c.OutOrStdout(), Stderr: c.ErrOrStderr()})
+		return runDrain(c.Context(), cfg, drainOptions{
+			WaitForSignal: *atEnd,
+			JSON:          *asJSON,
+			Stdout:        c.OutOrStdout(),
+			Stderr:        c.ErrOrStderr(),
+		})
 	}
 	return c
 }
@@ -123,7 +128,8 @@ func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) er
 	report, err := sender.Drain(ctx, cfg)
 	stopProgress()
 	if report.Leased > 0 {
-		cfg.Diagnostics.Warn("buffers of other machines were left alone: if their workers are dead, drain again in a minute", "files", report.Leased)
+		cfg.Diagnostics.Warn("buffers of other machines were left alone: if their workers are dead, drain again in a minute",
+			"files", report.Leased)
 	}
 	if printErr := printDrainReport(o.Stdout, report, o.JSON); printErr != nil {
 		return printErr
@@ -140,7 +146,13 @@ func drainExitError(ctx context.Context, r sender.Report, err error) error {
 		}
 	}
 	if damaged > 0 {
-		return &cli.ExitError{Code: cli.ExitLoss, Err: errors.Join(fmt.Errorf("%d buffer files were damaged and set aside; records may be missing", damaged), err)}
+		return &cli.ExitError{
+			Code: cli.ExitLoss,
+			Err: errors.Join(
+				fmt.Errorf("%d buffer files were damaged and set aside; records may be missing", damaged),
+				err,
+			),
+		}
 	}
 	if err != nil && ctx.Err() != nil {
 		return fmt.Errorf("interrupted; unacknowledged records stay for the next drain: %w", err)

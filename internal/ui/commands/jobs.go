@@ -126,7 +126,15 @@ func jobsTable(jobs []reader.Job, now time.Time) *table.Table {
 		t.Columns = slices.Insert(t.Columns, len(t.Columns)-1, "dir")
 	}
 	for _, j := range jobs {
-		row := []any{j.Number, j.ID, text.FormatTime(j.Started, now), j.Brief(), overview.FormatJobDuration(j), j.Errors, orNil(strings.Join(j.Apps, ","))}
+		row := []any{
+			j.Number,
+			j.ID,
+			text.FormatTime(j.Started, now),
+			j.Brief(),
+			overview.FormatJobDuration(j),
+			j.Errors,
+			orNil(strings.Join(j.Apps, ",")),
+		}
 		if severalDirs {
 			row = append(row, j.Dir)
 		}

@@ -78,7 +78,8 @@ func controlClient(fs *pflag.FlagSet) (*control.Client, error) {
 	dir, loaded := loadDirSetting(fs, &s)
 	address, addressErr := page.NormalizeAddress(s.HTTP)
 	var unknownErr error
-	if fs.Name() == "stats" || fs.Name() == "healthcheck" { // scripts run these, and a mistyped variable must not select the wrong collector
+	if fs.Name() == "stats" || fs.Name() == "healthcheck" {
+		// Scripts run these, and a mistyped variable must not select the wrong collector.
 		unknownErr = loaded.Unknown.Err()
 	}
 	if err := loaded.JoinProblems(unknownErr, addressErr); err != nil {

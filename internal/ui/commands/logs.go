@@ -79,11 +79,16 @@ records that the stream still has.`,
 	l.sorting.addFlags(fs)
 	fs.BoolVar(&l.json, "json", false, "write the records as stored, in JSON Lines")
 	fs.BoolVar(&l.csv, "csv", false, "write CSV with a header")
-	fs.StringArrayVar(&l.columns, "columns", nil, "show only these `fields`: aligned on a terminal, otherwise as CSV (default for --csv: "+defaultColumns+")")
+	fs.StringArrayVar(&l.columns, "columns", nil,
+		"show only these `fields`: aligned on a terminal, otherwise as CSV (default for --csv: "+defaultColumns+")")
 	color := addColorFlag(fs)
 	addDirsFlag(fs, &l.logsSettings)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		out := records.NewPrinter(c.OutOrStdout(), c.ErrOrStderr(), records.Options{JSON: l.json, Color: color.enableIfWanted(c.OutOrStdout()), Zone: l.zone})
+		out := records.NewPrinter(c.OutOrStdout(), c.ErrOrStderr(), records.Options{
+			JSON:  l.json,
+			Color: color.enableIfWanted(c.OutOrStdout()),
+			Zone:  l.zone,
+		})
 		return cli.UntilInterrupted(c.Context(), c.OutOrStdout(), func(ctx context.Context) error {
 			return errors.Join(l.show(ctx, fs, args, out), out.Flush())
 		})
@@ -217,8 +222,15 @@ func (l *logsFlags) prepareNATS(problems *problem.List, q filter.Filter) {
 	} else if l.spec.Since != "" {
 		problems.Add("--since", l.spec.Since, "in direct delivery nothing is stored", "--delivery stream --since "+l.spec.Since)
 	}
-	for flag, given := range map[string]bool{"--tail": l.tail > 0, "--until": l.spec.Until != "", "--job": l.job != "", "--context": l.contextRecords > 0,
-		"--sort": l.sorting.field != "", "--limit": l.sorting.limit > 0, "--related": l.hasRelated()} {
+	for flag, given := range map[string]bool{
+		"--tail":    l.tail > 0,
+		"--until":   l.spec.Until != "",
+		"--job":     l.job != "",
+		"--context": l.contextRecords > 0,
+		"--sort":    l.sorting.field != "",
+		"--limit":   l.sorting.limit > 0,
+		"--related": l.hasRelated(),
+	} {
 		if given {
 			problems.Add(flag, "", "only works on the log files, not over NATS", "--dir logs")
 		}

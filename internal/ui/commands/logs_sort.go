@@ -42,7 +42,15 @@ func (r *sortFlags) check(fs *pflag.FlagSet, problems *problem.List) {
 	if r.reverse && r.field == "" {
 		problems.Add("--reverse", "", "needs --sort", "--sort time")
 	}
-	for _, pair := range [][2]string{{"sort", "follow"}, {"sort", "until-end"}, {"sort", "tail"}, {"sort", "context"}, {"limit", "tail"}, {"limit", "context"}} {
+	conflicts := [][2]string{
+		{"sort", "follow"},
+		{"sort", "until-end"},
+		{"sort", "tail"},
+		{"sort", "context"},
+		{"limit", "tail"},
+		{"limit", "context"},
+	}
+	for _, pair := range conflicts {
 		if fs.Changed(pair[0]) && fs.Changed(pair[1]) {
 			problems.Add("--"+pair[0], "", "cannot be combined with --"+pair[1], "")
 		}
@@ -59,7 +67,9 @@ func (r *sortFlags) check(fs *pflag.FlagSet, problems *problem.List) {
 var errLimitReached = errors.New("enough records were shown")
 
 // printRecords prints the records that req selects, and returns the number found.
-func (r *sortFlags) printRecords(ctx context.Context, log *reader.Log, req reader.Request, out *records.Printer, follow bool) (found int, err error) {
+func (r *sortFlags) printRecords(
+	ctx context.Context, log *reader.Log, req reader.Request, out *records.Printer, follow bool,
+) (found int, err error) {
 	var idle func() error
 	if follow {
 		idle = out.Flush

@@ -93,7 +93,12 @@ the fields.`,
 			return err
 		}
 		defer printNotes(c.ErrOrStderr(), r.Notes...)
-		return q.write(c.OutOrStdout(), &table.Table{Columns: r.Columns, Rows: r.Rows, NumKeyColumns: r.NumKeyColumns, BarColumn: query.ChartColumn()})
+		return q.write(c.OutOrStdout(), &table.Table{
+			Columns:       r.Columns,
+			Rows:          r.Rows,
+			NumKeyColumns: r.NumKeyColumns,
+			BarColumn:     query.ChartColumn(),
+		})
 	}
 	return c
 }
@@ -136,7 +141,12 @@ the examples are truncated, then the types omitted; piped output has everything.
 		if q.json {
 			return cli.WriteJSON(c.OutOrStdout(), fields)
 		}
-		t := &table.Table{Columns: []string{"name", "types", "count", "examples"}, OptionalColumns: []string{"types"}, MinLastWidth: 12, TruncateFirstColumn: true}
+		t := &table.Table{
+			Columns:             []string{"name", "types", "count", "examples"},
+			OptionalColumns:     []string{"types"},
+			MinLastWidth:        12,
+			TruncateFirstColumn: true,
+		}
 		for _, f := range fields {
 			var examples []string
 			for _, e := range f.Examples {

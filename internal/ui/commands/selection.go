@@ -41,7 +41,9 @@ func (v lastWinsFlag) Type() string   { return "string" }
 
 func (v lastWinsFlag) Set(text string) error {
 	if *v.value != "" && *v.value != text {
-		*v.notes = append(*v.notes, fmt.Sprintf(`--%s %q is ignored: only the last --%[1]s counts; --filter combines conditions with "and" and "or"`, v.name, *v.value))
+		*v.notes = append(*v.notes, fmt.Sprintf(
+			`--%s %q is ignored: only the last --%[1]s counts; --filter combines conditions with "and" and "or"`,
+			v.name, *v.value))
 	}
 	*v.value = text
 	return nil
@@ -54,7 +56,8 @@ func (s *selectionFlags) addFlags(fs *pflag.FlagSet) {
 	fs.StringArrayVar(&s.spec.Filters, "filter", nil,
 		"an `expression` with and, or, not, comparisons and words to search for: 'level>=error or status=500,502 route=/api/*'")
 	single(&s.spec.Level, "level", "l", "this `level` and above")
-	single(&s.spec.Since, "since", "", "from a `time` on: 15m, 2w, yesterday, 10:30, 2026-11-22T10:00; local or in --tz, unless it ends in Z or an offset")
+	single(&s.spec.Since, "since", "",
+		"from a `time` on: 15m, 2w, yesterday, 10:30, 2026-11-22T10:00; local or in --tz, unless it ends in Z or an offset")
 	single(&s.spec.Until, "until", "", "before a `time`, written as for --since")
 	addZoneFlag(fs, &s.zone)
 	single(&s.job, "job", "", "one `job`: last or previous, among the jobs of --app, or a number or ID from \"logbraid jobs\"")
@@ -62,10 +65,13 @@ func (s *selectionFlags) addFlags(fs *pflag.FlagSet) {
 	fs.StringArrayVar(&s.spec.Apps, "app", nil, "applications, as `patterns`")
 	fs.StringArrayVarP(&s.spec.Workers, "worker", "w", nil, "workers, as `patterns`")
 	single(&s.spec.Run, "run", "", "one run of a worker, by its `id`")
-	fs.StringArrayVar(&s.spec.Where, "where", nil, "a `condition` on a field, with = != < <= > >=: trial=17, 'request.status>=500'; if repeated, all must match")
+	fs.StringArrayVar(&s.spec.Where, "where", nil,
+		"a `condition` on a field, with = != < <= > >=: trial=17, 'request.status>=500'; if repeated, all must match")
 	single(&s.spec.Grep, "grep", "e", "records whose text matches this regular `expression`")
-	fs.StringArrayVar(&s.spec.Extract, "extract", nil, "extract fields from the message with the named groups of a regular `expression`: 'took (?<ms>\\d+) ms'")
-	fs.StringArrayVar(&s.spec.Compute, "compute", nil, "compute a field from a `formula` with + - * /, brackets, abs, round and log10: 'slip=price-limit'")
+	fs.StringArrayVar(&s.spec.Extract, "extract", nil,
+		"extract fields from the message with the named groups of a regular `expression`: 'took (?<ms>\\d+) ms'")
+	fs.StringArrayVar(&s.spec.Compute, "compute", nil,
+		"compute a field from a `formula` with + - * /, brackets, abs, round and log10: 'slip=price-limit'")
 }
 
 // addRelatedFlag defines --related, for the commands that show or aggregate whole trials and requests.

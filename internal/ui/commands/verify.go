@@ -73,7 +73,9 @@ Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 			return &cli.ExitError{Code: cli.ExitUsage, Err: err}
 		}
 		o.Stdin = c.InOrStdin()
-		stop := cli.NewStatusWriter(c.ErrOrStderr()).ShowProgress(func() string { return "verify: " + text.FormatCount(lines.Load()) + " lines read" })
+		stop := cli.NewStatusWriter(c.ErrOrStderr()).ShowProgress(func() string {
+			return "verify: " + text.FormatCount(lines.Load()) + " lines read"
+		})
 		var report *verify.Report
 		var changed bool
 		var err error

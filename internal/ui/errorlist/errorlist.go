@@ -154,7 +154,8 @@ func (l *lister) handleResult(f reader.Result) error {
 	case l.JSON:
 		return l.writeJSON([]groups.Group{shown.Snapshot()})
 	}
-	_, err := fmt.Fprintf(l.Out, "new    %s  %s  %s  %s\n", text.FormatTime(g.Last, l.now()), shown.WorkerSummary(), g.ID, shown.Description())
+	_, err := fmt.Fprintf(l.Out, "new    %s  %s  %s  %s\n",
+		text.FormatTime(g.Last, l.now()), shown.WorkerSummary(), g.ID, shown.Description())
 	return err
 }
 
@@ -183,7 +184,9 @@ func (l *lister) onlyNew(list []groups.Group) ([]groups.Group, error) {
 	if len(inconclusiveIDs) == 0 {
 		return fresh, nil
 	}
-	return fresh, l.handleResult(reader.Result{Notice: "too many different messages to detect a new cause in: " + strings.Join(inconclusiveIDs, ", ")})
+	return fresh, l.handleResult(reader.Result{
+		Notice: "too many different messages to detect a new cause in: " + strings.Join(inconclusiveIDs, ", "),
+	})
 }
 
 func (l *lister) listOnce(ctx context.Context) error {

@@ -55,7 +55,8 @@ func (l *lister) warnIfAppsDiffer(ctx context.Context, previous string) error {
 		i := slices.IndexFunc(before, func(b reader.Job) bool { return b.Dir == j.Dir && len(b.Apps) > 0 })
 		bothKnown := i >= 0 && len(j.Apps) > 0
 		if err == nil && bothKnown && j.Apps[0] != before[i].Apps[0] {
-			note := fmt.Sprintf("comparing a job of %s with one of %s; --app %[1]s compares it with its own previous job", j.Apps[0], before[i].Apps[0])
+			note := fmt.Sprintf("comparing a job of %s with one of %s; --app %[1]s compares it with its own previous job",
+				j.Apps[0], before[i].Apps[0])
 			err = l.Show(reader.Result{Notice: text.Printable(note), Informational: true})
 		}
 	}

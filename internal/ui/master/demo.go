@@ -50,7 +50,11 @@ be missing, 130 interrupted.`,
 	}
 	cli.AddSettingFlags(c.Flags(), new(options))
 	for name, text := range map[string]string{ // see newOptions
-		"app": "search", "http": "a free port of this machine", "diagnostics": "warn", "close-timeout": "10s", "buffer-dir": "in the log directory",
+		"app":           "search",
+		"http":          "a free port of this machine",
+		"diagnostics":   "warn",
+		"close-timeout": "10s",
+		"buffer-dir":    "in the log directory",
 	} {
 		c.Flags().Lookup(name).DefValue = text
 	}

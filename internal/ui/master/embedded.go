@@ -58,8 +58,13 @@ signal N, 126 and 127 if it cannot be run). Otherwise 0 success, 1 failure,
 	}
 	cli.AddSettingFlags(c.Flags(), new(options), new(workerSettings))
 	for name, text := range map[string]string{ // see newOptions
-		"app": "search, or the command's name", "http": "off; the search: a free port of this machine", "level": "info, or the command's own", "diagnostics": "warn", "close-timeout": "10s",
-		"buffer": "16MiB; unlimited for a command's output", "buffer-dir": "in the log directory",
+		"app":           "search, or the command's name",
+		"http":          "off; the search: a free port of this machine",
+		"level":         "info, or the command's own",
+		"diagnostics":   "warn",
+		"close-timeout": "10s",
+		"buffer":        "16MiB; unlimited for a command's output",
+		"buffer-dir":    "in the log directory",
 	} {
 		c.Flags().Lookup(name).DefValue = text
 	}

@@ -101,7 +101,14 @@ func runTransparent(c *cobra.Command, args []string) error {
 	if notice := destination.IgnoredVarNoticeFromEnv(o.Config.Dir); notice != "" && !policy.Quiet && !o.json {
 		fmt.Fprintln(c.ErrOrStderr(), "logbraid:", notice)
 	}
-	cfg := session.Config{Master: o.Config, Command: o.command, Workers: o.Workers, Diagnostics: o.Diagnostics, JSON: o.json, ExitPolicy: policy}
+	cfg := session.Config{
+		Master:      o.Config,
+		Command:     o.command,
+		Workers:     o.Workers,
+		Diagnostics: o.Diagnostics,
+		JSON:        o.json,
+		ExitPolicy:  policy,
+	}
 	return session.Run(c.Context(), cfg, c.OutOrStdout(), c.ErrOrStderr())
 }
 

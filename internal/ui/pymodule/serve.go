@@ -136,7 +136,8 @@ func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *
 	defer func() { err = errors.Join(err, master.Close(ctx)) }()
 	// Report only errors. The relay warns when another master takes over the directory, but that is over by the time the
 	// script reads the warning.
-	module, err := relay.StartPythonRelay(append(os.Environ(), master.WorkerEnv("w1")...), slog.New(lineHandler{slog.LevelError, out.writeMessage}))
+	moduleLog := slog.New(lineHandler{slog.LevelError, out.writeMessage})
+	module, err := relay.StartPythonRelay(append(os.Environ(), master.WorkerEnv("w1")...), moduleLog)
 	if err != nil {
 		return err
 	}
@@ -144,7 +145,8 @@ func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *
 		out.writeMessage(notice)
 	}
 	flushTimeout := cmp.Or(max(cfg.CloseTimeout, 0), embedded.DefaultCloseTimeout)
-	return scriptRelay{pythonRelay: module, endReporter: host.Of(master), script: script, flushTimeout: flushTimeout}.run(ctx, requests, out)
+	runner := scriptRelay{pythonRelay: module, endReporter: host.Of(master), script: script, flushTimeout: flushTimeout}
+	return runner.run(ctx, requests, out)
 }
 
 // A scriptEndReporter records how the script ends. Its methods are those of [host.Master].

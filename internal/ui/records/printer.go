@@ -54,7 +54,14 @@ type Options struct {
 
 // NewPrinter returns a Printer that writes records to w and notes to stderr.
 func NewPrinter(w, stderr io.Writer, o Options) *Printer {
-	return &Printer{w: bufio.NewWriterSize(w, 64<<10), stderr: stderr, terminal: table.IsTerminal(w), json: o.JSON, color: o.Color, zone: o.Zone}
+	return &Printer{
+		w:        bufio.NewWriterSize(w, 64<<10),
+		stderr:   stderr,
+		terminal: table.IsTerminal(w),
+		json:     o.JSON,
+		color:    o.Color,
+		zone:     o.Zone,
+	}
 }
 
 // Write puts other text between the records.
@@ -147,7 +154,9 @@ func (o *Printer) printRecord(line []byte) error {
 		return nil
 	}
 	if late {
-		if err := o.PrintNotes(fmt.Sprintf("records below show their app; those above are from %s", text.Printable(o.lookahead.firstApp))); err != nil {
+		note := fmt.Sprintf("records below show their app; those above are from %s",
+			text.Printable(o.lookahead.firstApp))
+		if err := o.PrintNotes(note); err != nil {
 			return err
 		}
 	}

@@ -114,7 +114,9 @@ func (p *pool) handleResult(i int, r *result, worker *os.Process) (killed bool) 
 	case p.killedPID == 0 && p.trialsDone >= p.Trials/2:
 		p.killedPID, killed = worker.Pid, true
 		_ = worker.Kill()
-		fmt.Fprintf(p.progress, "kill -9 %d: worker w%d dies in the middle of trial %d, on purpose; another takes its place\n", worker.Pid, i+1, r.Trial)
+		fmt.Fprintf(p.progress,
+			"kill -9 %d: worker w%d dies in the middle of trial %d, on purpose; another takes its place\n",
+			worker.Pid, i+1, r.Trial)
 	}
 	p.progress.show(i, r, p)
 	return killed

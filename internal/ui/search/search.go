@@ -54,7 +54,14 @@ func (j Job) Run(ctx context.Context, master *embedded.Master, display Display) 
 	began := time.Now()
 	p := &pool{Job: j, master: master, progress: &progressView{display, began, make([]string, j.Workers)}, accepted: map[string]uint64{}}
 	err := p.run(ctx)
-	s := &Summary{Seconds: time.Since(began).Seconds(), Workers: j.Workers, Dir: j.Dir, Killed: p.killedPID, Trials: p.trialsDone, Best: p.best}
+	s := &Summary{
+		Seconds: time.Since(began).Seconds(),
+		Workers: j.Workers,
+		Dir:     j.Dir,
+		Killed:  p.killedPID,
+		Trials:  p.trialsDone,
+		Best:    p.best,
+	}
 	// Close returns when everything that was accepted is in the files.
 	if err := errors.Join(err, master.Close(context.Background())); err != nil {
 		return nil, err
@@ -86,7 +93,8 @@ func (s *progressView) show(worker int, r *result, p *pool) {
 	full := bar * p.trialsDone / p.Trials
 	lines := append(s.latestResults[:p.Workers:p.Workers],
 		fmt.Sprintf("  %s%s %d of %d, %d failed, %.1f s",
-			strings.Repeat("█", full), strings.Repeat("░", bar-full), p.trialsDone, p.Trials, p.trialsFailed, time.Since(s.began).Seconds()),
+			strings.Repeat("█", full), strings.Repeat("░", bar-full), p.trialsDone, p.Trials,
+			p.trialsFailed, time.Since(s.began).Seconds()),
 		fmt.Sprintf("  best so far: %s", p.best))
 	s.Show(lines...)
 }

@@ -28,7 +28,9 @@ func (s *session) buildReport(closeErr error) *report {
 	var buffered map[record.Identity]uint64
 	// Output that a daemon prints after the command has ended does not count as undelivered.
 	ofDaemon := func(id record.Identity, _ uint64) bool {
-		return slices.ContainsFunc(s.workers, func(m *worker) bool { return m.Output.Run == id.Run && m.Output.Left && m.Output.Buffered == 0 })
+		return slices.ContainsFunc(s.workers, func(m *worker) bool {
+			return m.Output.Run == id.Run && m.Output.Left && m.Output.Buffered == 0
+		})
 	}
 	if e, ok := errors.AsType[*embedded.UndeliveredError](closeErr); ok {
 		buffered = e.Runs
@@ -50,7 +52,11 @@ func (s *session) buildReport(closeErr error) *report {
 		case m.Output.Lost > 0 && len(lost) == 0: // the master has not seen the loss in the buffer's header
 			r.Problems = append(r.Problems, undelivered.LostError{{Run: m.Output.Run}: m.Output.Lost}.Error())
 		case m.Err != nil && m.Output.Lost == 0 && !logged:
-			r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: "output of " + m.name + ": " + m.Err.Error()})
+			r.Verdict = r.Verdict.With(verdict.Finding{
+				Cause:  verdict.Unproven,
+				Count:  1,
+				Detail: "output of " + m.name + ": " + m.Err.Error(),
+			})
 		}
 	}
 	if closeErr != nil && !(r.Unconfirmed && errors.Is(closeErr, context.DeadlineExceeded)) { // the verdict already covers that timeout
@@ -66,7 +72,8 @@ func (s *session) buildReport(closeErr error) *report {
 func (s *session) addErrorGroups(ctx context.Context, r *report) {
 	var err error
 	own := reader.JobPredicate(s.master.Job(), host.Of(s.master).Joined())
-	r.ErrorGroups, r.ErrorsNote, err = groups.Summarize(ctx, r.Directory, reader.Request{Filter: filter.Filter{Since: s.began, CustomMatch: own}})
+	req := reader.Request{Filter: filter.Filter{Since: s.began, CustomMatch: own}}
+	r.ErrorGroups, r.ErrorsNote, err = groups.Summarize(ctx, r.Directory, req)
 	switch {
 	case ctx.Err() != nil:
 		r.ErrorsNote = "the list of errors is incomplete: reading was interrupted by a signal"
@@ -104,7 +111,9 @@ func bufferedRuns(dir string) map[string]bool {
 // fillRows fills in the rows. A relay reports how many records it accepted. If it was killed, the count comes from its
 // buffer. A command that publishes its own records reports its count at the end of its run.
 func (r *report) fillRows(workers []*worker, stats embedded.Stats, buffered, lost map[record.Identity]uint64) {
-	r.Workers, r.EarlierRuns, r.OtherWorkers = make([]workerRow, len(workers)), workerRow{Worker: "earlier starts"}, workerRow{Worker: "other runs"}
+	r.Workers = make([]workerRow, len(workers))
+	r.EarlierRuns = workerRow{Worker: "earlier starts"}
+	r.OtherWorkers = workerRow{Worker: "other runs"}
 	rows := map[string]*workerRow{}
 	for i, m := range workers {
 		r.Workers[i] = workerRow{Worker: m.name, Seconds: m.Duration.Seconds()}

@@ -94,7 +94,11 @@ func (r *report) finish(elapsed time.Duration) {
 		case n > 0:
 			r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Lost, Count: uint64(n), Detail: w.Worker})
 		case n < 0:
-			r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: "more records written than accepted for " + w.Worker})
+			r.Verdict = r.Verdict.With(verdict.Finding{
+				Cause:  verdict.Unproven,
+				Count:  1,
+				Detail: "more records written than accepted for " + w.Worker,
+			})
 		}
 	}
 	r.Undelivered = r.Total.Undelivered
@@ -115,7 +119,9 @@ func (r *report) write(out io.Writer) error {
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(t, "worker\taccepted\twritten\tdropped\tlost\ttime\t")
 	for _, w := range append(r.rows(), r.Total) {
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%.2f s\t", w.Worker, text.FormatCount(w.Accepted), text.FormatCount(w.Written), text.FormatCount(w.Dropped), text.FormatCount(w.Lost), w.Seconds)
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%.2f s\t",
+			w.Worker, text.FormatCount(w.Accepted), text.FormatCount(w.Written), text.FormatCount(w.Dropped),
+			text.FormatCount(w.Lost), w.Seconds)
 		if w.ExitStatus != "" {
 			fmt.Fprint(t, "  ", w.ExitStatus)
 		}
@@ -173,7 +179,9 @@ func (r *report) verdictText() string {
 		}
 		return text
 	case r.Undelivered > 0:
-		return formatRecordCount(r.Undelivered) + " of those accepted are not in the log yet: the next start on this directory delivers them\n" + r.Verdict.String()
+		return formatRecordCount(r.Undelivered) +
+			" of those accepted are not in the log yet: the next start on this directory delivers them\n" +
+			r.Verdict.String()
 	case !r.Verdict.Complete():
 		return r.Verdict.String()
 	case len(r.DirectoryVerdict.Findings) > 0:

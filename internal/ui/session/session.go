@@ -112,7 +112,10 @@ func (s *session) startMaster(ctx context.Context, supervisor *process.Superviso
 		host.Of(s.master).SetJobEnded(time.Now(), slog.String("signal", process.SignalName(sig)))
 		_ = s.master.Close(ctx) // it has no records of ours
 	}
-	return &cli.ExitError{Code: process.SignalExitCode(sig), Err: fmt.Errorf("%s during startup: the command was not run", process.SignalName(sig))}
+	return &cli.ExitError{
+		Code: process.SignalExitCode(sig),
+		Err:  fmt.Errorf("%s during startup: the command was not run", process.SignalName(sig)),
+	}
 }
 
 // finish writes the report and returns the exit code. A signal cuts the report short, and leaves the code as it is.
@@ -222,7 +225,8 @@ func (s *session) showProgress() (hide func()) {
 	stop := s.stderr.ShowProgress(func() string {
 		stats := s.master.Stats()
 		return fmt.Sprintf("embedded: %.0f s, %s in the log, %s in flight\n  %s", time.Since(s.began).Seconds(),
-			formatRecordCount(stats.Collector.Written-stats.Collector.Before.Written), text.FormatCount(stats.Buffered), strings.Join(watch.View().ProgressLines(), "\n  "))
+			formatRecordCount(stats.Collector.Written-stats.Collector.Before.Written), text.FormatCount(stats.Buffered),
+			strings.Join(watch.View().ProgressLines(), "\n  "))
 	})
 	return func() {
 		stop()

@@ -52,7 +52,9 @@ func (s *topScreen) renderOverview() (lines []string, keys string) {
 	}
 	wrap(color+"●"+reset, bold, v.Headline)
 	if !v.Started.IsZero() {
-		add("  %s written · %s dropped · %s lost · running for %s", text.FormatCount(v.Written), text.FormatCount(v.Dropped), text.FormatCount(v.Lost), v.Now.Sub(v.Started).Round(time.Second))
+		add("  %s written · %s dropped · %s lost · running for %s",
+			text.FormatCount(v.Written), text.FormatCount(v.Dropped), text.FormatCount(v.Lost),
+			v.Now.Sub(v.Started).Round(time.Second))
 	}
 	if v.P99 > 0 {
 		add("  %v from call to file (99 %%: %v)", v.P50, v.P99)
@@ -91,18 +93,22 @@ func (s *topScreen) renderOverview() (lines []string, keys string) {
 		if len(s.dirs) == 0 { // not known without the files
 			perSecond, errors = "-", "-"
 		}
-		add(row, prefix, text.Printable(fullName(w)), perSecond, errors, text.FormatCount(w.Dropped), text.FormatCount(w.Lost), formatAgo(w.LastSeen, v.Now)+" "+red+w.Failure)
+		add(row, prefix, text.Printable(fullName(w)), perSecond, errors,
+			text.FormatCount(w.Dropped), text.FormatCount(w.Lost), formatAgo(w.LastSeen, v.Now)+" "+red+w.Failure)
 	}
 	add("")
 	if len(s.dirs) > 0 && !v.Now.IsZero() {
-		add(program.RewriteCommands(`%swhat went wrong: %d in the last %.0f minutes; "logbraid errors" reads all`), dim, v.TotalGroups, v.Now.Sub(v.Since).Minutes())
+		add(program.RewriteCommands(`%swhat went wrong: %d in the last %.0f minutes; "logbraid errors" reads all`),
+			dim, v.TotalGroups, v.Now.Sub(v.Since).Minutes())
 	}
 	for _, g := range v.Groups {
 		color := red
 		if g.Level == record.Warn {
 			color = yellow
 		}
-		add("%s%7s%s  %s %s(first %s, last %s)", color, text.FormatCount(g.Count), reset, g.Description(), dim, formatAgo(g.Onset, v.Now), formatAgo(g.Last, v.Now))
+		add("%s%7s%s  %s %s(first %s, last %s)",
+			color, text.FormatCount(g.Count), reset, g.Description(), dim, formatAgo(g.Onset, v.Now),
+			formatAgo(g.Last, v.Now))
 	}
 	if s.editingFilter || s.filter != "" {
 		return lines, "/" + s.filter

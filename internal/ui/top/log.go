@@ -37,7 +37,13 @@ type workerLog struct {
 }
 
 func openWorkerLog(dirs []string, w overview.Worker, zone *time.Location, redraw func()) *workerLog {
-	l := &workerLog{dirs: dirs, workerFilter: record.Filter{Apps: []string{w.App}, Workers: []string{w.Name}}, zone: zone, redraw: redraw, cancelRead: func() {}}
+	l := &workerLog{
+		dirs:         dirs,
+		workerFilter: record.Filter{Apps: []string{w.App}, Workers: []string{w.Name}},
+		zone:         zone,
+		redraw:       redraw,
+		cancelRead:   func() {},
+	}
 	l.handleKey("end", 0)
 	return l
 }
@@ -93,7 +99,8 @@ func (l *workerLog) update(ctx context.Context, do func()) error {
 }
 
 func (l *workerLog) follow(ctx context.Context, log *reader.Log) error {
-	return log.Follow(ctx, reader.Request{Filter: filter.Filter{Filter: l.workerFilter}, Last: maxLogLines, Throttled: true}, func(f reader.Result) error {
+	req := reader.Request{Filter: filter.Filter{Filter: l.workerFilter}, Last: maxLogLines, Throttled: true}
+	return log.Follow(ctx, req, func(f reader.Result) error {
 		return l.update(ctx, func() {
 			l.text = append(l.text, l.screenLines(f)...)
 			l.text = l.text[max(0, len(l.text)-maxLogLines):]
@@ -136,7 +143,10 @@ func (l *workerLog) jumpToError(ctx context.Context, log *reader.Log, from reade
 		return err
 	}
 	return l.update(ctx, func() {
-		l.text, l.scrollOffset, l.shownError, l.statusText = text, max(0, len(text)-max(pageHeight, errorLine+pageHeight/2)), at, "context of an error"
+		l.text = text
+		l.scrollOffset = max(0, len(text)-max(pageHeight, errorLine+pageHeight/2))
+		l.shownError = at
+		l.statusText = "context of an error"
 	})
 }
 
@@ -154,5 +164,6 @@ func (l *workerLog) render(pageHeight int) (lines []string, keys string) {
 	defer l.mu.Unlock()
 	title := bold + text.Printable(l.workerFilter.Apps[0]+"/"+l.workerFilter.Workers[0]) + reset + "  " + dim + l.statusText
 	end := len(l.text) - l.scrollOffset
-	return slices.Concat([]string{title}, l.text[max(0, end-pageHeight):end]), "e: previous error   n: next error   up, down   f: live   escape: back   q: quit"
+	return slices.Concat([]string{title}, l.text[max(0, end-pageHeight):end]),
+		"e: previous error   n: next error   up, down   f: live   escape: back   q: quit"
 }

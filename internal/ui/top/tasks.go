@@ -56,7 +56,8 @@ func (o tasksReply) render(rows int) (lines []string) {
 	}
 	for _, t := range o.list.Tasks[:min(len(o.list.Tasks), rows, maxTasks)] {
 		worker := text.Printable(t.App + "/" + t.Worker)
-		lines = append(lines, fmt.Sprintf("%-24.24s %10s  %spid %d%s  %s", worker, overview.FormatTaskAge(t), dim, t.PID, reset, overview.FormatTaskFields(t)))
+		lines = append(lines, fmt.Sprintf("%-24.24s %10s  %spid %d%s  %s",
+			worker, overview.FormatTaskAge(t), dim, t.PID, reset, overview.FormatTaskFields(t)))
 	}
 	note := control.UnansweredNote(o.list)
 	if o.err != nil && !errors.Is(o.err, status.ErrNotRunning) {
