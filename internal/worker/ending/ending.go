@@ -28,9 +28,10 @@ type ProcessEnd struct {
 	AfterSiblingDeath bool   `json:"cleanup,omitempty"`  // it was stopped within CleanupWindow of a sibling's death
 	unobserved        bool   // no parent has reported it, so Status is unknown
 
-	OOMKills uint64 `json:"oom_kills,omitempty"` // with SIGKILL: out-of-memory kills in its cgroup while it ran; 0 if all are attributed to other deaths
-	State    *State `json:"state,omitempty"`     // what it was doing
-	Run      string `json:"-"`                   // of its own publisher, if its relay knows of one
+	// With SIGKILL: out-of-memory kills in its cgroup while it ran; 0 if all are attributed to other deaths.
+	OOMKills uint64 `json:"oom_kills,omitempty"`
+	State    *State `json:"state,omitempty"` // what it was doing
+	Run      string `json:"-"`               // of its own publisher, if its relay knows of one
 }
 
 type signal struct {

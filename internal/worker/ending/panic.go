@@ -13,7 +13,8 @@ import (
 // MarkPanickedTask marks the task that appears in a fatal stack trace, for [StateDir.Take]. Any process may have printed the trace.
 func (d StateDir) MarkPanickedTask(trace string) {
 	ref := task.RefFromStack(trace)
-	recovered := strings.Contains(trace, "runtime/debug.Stack(") && !strings.Contains(trace, "\tgoroutine ") // unless it is quoted in a later panic
+	// A trace from debug.Stack means a recovered panic, unless it is quoted in a later panic.
+	recovered := strings.Contains(trace, "runtime/debug.Stack(") && !strings.Contains(trace, "\tgoroutine ")
 	if ref.ID() != 0 && !recovered {
 		task.MarkFatal(d.path(ref.PID(), tasksSuffix), ref.ID())
 	}

@@ -5,8 +5,10 @@ import "time"
 // A program that writes line by line at full speed wakes the reader for each line, which costs both sides more than the line
 // itself. During such a flood the reader sleeps briefly, and then reads many lines at once.
 const (
-	floodPause       = time.Millisecond
-	minFloodReads    = 256                    // consecutive reads, all from stdout or all from stderr: a pause would lose the order between the two
+	floodPause = time.Millisecond
+	// minFloodReads counts consecutive reads, all from stdout or all from stderr: a pause would lose the order
+	// between the two.
+	minFloodReads    = 256
 	maxFloodGap      = 250 * time.Microsecond // a longer wait between reads halves the count
 	maxFloodReadSize = 60 << 10               // a larger read means that a pause would fill the pipe
 )

@@ -115,7 +115,9 @@ func (r *Reader) onTeeHangUp(d *teeTarget) {
 	if r.options.OutliveTee {
 		return
 	}
-	r.drainAndCloseStreams(slices.DeleteFunc(r.currentStreams(), func(s *stream) bool { return s.recordsOnly || r.teeTarget(s.IsStderr) != d }))
+	r.drainAndCloseStreams(slices.DeleteFunc(r.currentStreams(), func(s *stream) bool {
+		return s.recordsOnly || r.teeTarget(s.IsStderr) != d
+	}))
 }
 
 // TeeHungUp reports whether a reader of the Tee has closed its pipe.

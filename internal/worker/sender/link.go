@@ -106,7 +106,8 @@ func (l *Link) reconnectIfClosed(out *batchMessage) error {
 	cause := l.nc.LastError()
 	if err := l.connect(); err != nil {
 		if l.warnLimiter.allow() {
-			l.target.Diagnostics.Warn("reconnect to NATS", "error", err) // a missing credentials file, for example; retried with the message
+			// A credentials file may be missing, for example. The connection is retried with the message.
+			l.target.Diagnostics.Warn("reconnect to NATS", "error", err)
 		}
 		return nil
 	}
@@ -154,7 +155,8 @@ func (l *Link) batchLimit(want int) int {
 func (l *Link) checkMaxPayload() error {
 	const minPayload = MinBatchSize + headerRoom/4
 	if maxPayload := l.nc.MaxPayload(); maxPayload > 0 && maxPayload < minPayload {
-		return fmt.Errorf("the NATS server limits messages to %d bytes: raise its max_payload to at least %d (its default is 1 MiB)", maxPayload, MinBatchSize+headerRoom)
+		return fmt.Errorf("the NATS server limits messages to %d bytes: raise its max_payload to at least %d (its default is 1 MiB)",
+			maxPayload, MinBatchSize+headerRoom)
 	}
 	return nil
 }

@@ -37,7 +37,9 @@ func (s *Sender) Refusal() error {
 func (s *Sender) handleRejection(out *batchMessage, a wire.Ack, stop <-chan struct{}) error {
 	b := out.batch
 	if a.RejectsRun() || s.consecutiveDrops >= maxConsecutiveDrops {
-		return s.handleRefusal(fmt.Sprintf("the collector rejects every batch (%s): check the NATS server's subject mappings for %s", a.Reason, s.subject), stop)
+		return s.handleRefusal(fmt.Sprintf(
+			"the collector rejects every batch (%s): check the NATS server's subject mappings for %s",
+			a.Reason, s.subject), stop)
 	}
 	s.diag.Error("the collector rejects a batch", "first", b.First, "last", b.Last, "count", b.Count, "reason", a.Reason)
 	switch {
