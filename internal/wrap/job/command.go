@@ -13,9 +13,15 @@ const maxCommandLen = 4096
 
 var (
 	// interpreters lists program names without version or extension. An interpreter's script may have any name.
-	interpreters = []string{"sh", "bash", "dash", "ksh", "zsh", "python", "pythonw", "pypy", "py", "node", "ruby", "perl", "php", "lua", "julia", "Rscript"}
+	interpreters = []string{
+		"sh", "bash", "dash", "ksh", "zsh", "python", "pythonw", "pypy", "py", "node", "ruby", "perl", "php", "lua",
+		"julia", "Rscript",
+	}
 	// scriptExtensions are the extensions that identify a script after any other program, such as "uv run" or "java -jar".
-	scriptExtensions = []string{".py", ".sh", ".js", ".mjs", ".cjs", ".ts", ".rb", ".pl", ".php", ".lua", ".jl", ".R", ".jar", ".go", ".ipynb", ".ps1"}
+	scriptExtensions = []string{
+		".py", ".sh", ".js", ".mjs", ".cjs", ".ts", ".rb", ".pl", ".php", ".lua", ".jl", ".R", ".jar", ".go",
+		".ipynb", ".ps1",
+	}
 )
 
 func (j Job) command(allArgs bool) string {

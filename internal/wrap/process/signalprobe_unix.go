@@ -38,7 +38,14 @@ func (w *signalProbe) start() {
 	replies, stdout, err2 := os.Pipe()
 	defer stdin.Close()
 	defer stdout.Close()
-	cmd := &exec.Cmd{Path: "/bin/sh", Args: []string{"sh", "-c", probeScript, "logbraid-signals"}, Env: []string{}, Dir: "/", Stdin: stdin, Stdout: stdout}
+	cmd := &exec.Cmd{
+		Path:   "/bin/sh",
+		Args:   []string{"sh", "-c", probeScript, "logbraid-signals"},
+		Env:    []string{},
+		Dir:    "/",
+		Stdin:  stdin,
+		Stdout: stdout,
+	}
 	if errors.Join(err1, err2) != nil || cmd.Start() != nil {
 		_, _ = requests.Close(), replies.Close()
 		return

@@ -58,7 +58,8 @@ const (
 // setAction calls rt_sigaction(2) directly, because os/signal cannot restore a signal's default action. A nil action only
 // queries the current one.
 func setAction(sig syscall.Signal, action *sigaction) (old sigaction, err error) {
-	_, _, errno := unix.RawSyscall6(unix.SYS_RT_SIGACTION, uintptr(sig), uintptr(unsafe.Pointer(action)), uintptr(unsafe.Pointer(&old)), 8, 0, 0)
+	_, _, errno := unix.RawSyscall6(unix.SYS_RT_SIGACTION,
+		uintptr(sig), uintptr(unsafe.Pointer(action)), uintptr(unsafe.Pointer(&old)), 8, 0, 0)
 	if errno != 0 {
 		return old, errno
 	}

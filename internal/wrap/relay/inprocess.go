@@ -203,7 +203,13 @@ func (l *inProcessBackend) closeOutput(ctx context.Context) error {
 
 func (l *inProcessBackend) result() Result {
 	stats := l.pub.Stats()
-	r := Result{Run: l.pub.Identity().Run, Logged: stats.Logged, Dropped: stats.Dropped, Buffered: stats.Buffered, HungUp: l.output.TeeHungUp()}
+	r := Result{
+		Run:      l.pub.Identity().Run,
+		Logged:   stats.Logged,
+		Dropped:  stats.Dropped,
+		Buffered: stats.Buffered,
+		HungUp:   l.output.TeeHungUp(),
+	}
 	r.Stalled, r.Lost = l.stalled, l.lost
 	if err := l.output.TeeError(); err != nil {
 		r.TeeError = err.Error()

@@ -30,7 +30,8 @@ func startWithFiles(cmd *exec.Cmd, files []*os.File) error {
 	for _, f := range files {
 		var inheritable windows.Handle
 		self := windows.CurrentProcess()
-		if err := windows.DuplicateHandle(self, windows.Handle(f.Fd()), self, &inheritable, 0, true, windows.DUPLICATE_SAME_ACCESS); err != nil {
+		err := windows.DuplicateHandle(self, windows.Handle(f.Fd()), self, &inheritable, 0, true, windows.DUPLICATE_SAME_ACCESS)
+		if err != nil {
 			return fmt.Errorf("pass on %s: %w", f.Name(), err)
 		}
 		defer windows.CloseHandle(inheritable)

@@ -30,7 +30,9 @@ func (l *inProcessBackend) servePython(dir string) error {
 	}
 	l.children = c
 	checkLimit := l.startTaskReporting(c, dir)
-	go c.watch(l.output.Done(), checkLimit, func() { l.output.QueueExitRecords(func() []output.ExitRecord { return c.takeRecords(flushDue) }) })
+	go c.watch(l.output.Done(), checkLimit, func() {
+		l.output.QueueExitRecords(func() []output.ExitRecord { return c.takeRecords(flushDue) })
+	})
 	return nil
 }
 
