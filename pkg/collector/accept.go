@@ -85,7 +85,9 @@ func (w *writer) acceptFindings(g *commitGroup, s *journal.Settlement) error {
 	accepted.Findings = h.Accepted.Merge(&s.Acceptance).Findings
 	h.Accepted, h.AcceptedAt = &accepted, w.dir.LogicalTime()
 	h.AcceptedFindings = slices.SortedFunc(slices.Values(s.History.AcceptedFindings), verdict.AcceptedFinding.Compare)
-	return w.writeCollectorRecord(g, newCollectorRecord(record.Warn, wire.MsgFindingsAccepted, "by", s.By, "reason", s.Reason, "findings", verdict.Describe(s.Findings)))
+	notice := newCollectorRecord(record.Warn, wire.MsgFindingsAccepted,
+		"by", s.By, "reason", s.Reason, "findings", verdict.Describe(s.Findings))
+	return w.writeCollectorRecord(g, notice)
 }
 
 // Recover repairs a log directory as [Start] does, without connecting or receiving records. It rolls back an interrupted

@@ -134,7 +134,9 @@ func (f *repeatFolder) endWindow(out []byte) []byte {
 	clear(f.seen)
 	for _, r := range f.folded {
 		if f.console.json {
-			out = fmt.Appendf(out, `{"level":"warn","logger":"logbraid","msg":"repeats folded","count":%d,"last":%s}`+"\n", r.folded, r.sampleLine)
+			out = fmt.Appendf(out,
+				`{"level":"warn","logger":"logbraid","msg":"repeats folded","count":%d,"last":%s}`+"\n",
+				r.folded, r.sampleLine)
 		} else {
 			out = fmt.Appendf(out, "-- %d more like this: %s\n", r.folded, r.sampleLine)
 		}

@@ -113,7 +113,14 @@ func decide(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision 
 		return decision{action: actionRequestOlder, next: p}
 	}
 
-	next := progress{lastSeq: b.Last, dropped: b.Dropped, lost: p.lost, unseen: p.unseen, overreportedDrops: p.overreportedDrops, verdictState: p.verdictState}
+	next := progress{
+		lastSeq:           b.Last,
+		dropped:           b.Dropped,
+		lost:              p.lost,
+		unseen:            p.unseen,
+		overreportedDrops: p.overreportedDrops,
+		verdictState:      p.verdictState,
+	}
 	next.ended = b.End && !b.IsHeartbeat()
 	next.sendsHeartbeats = (p.sendsHeartbeats || b.Alive) && !next.ended
 	v := decision{action: actionWrite, writtenUpTo: p.lastSeq}

@@ -82,7 +82,8 @@ func (w *writer) evict(g *commitGroup) error {
 	if unfinished == 0 {
 		return nil
 	}
-	return w.writeCollectorRecord(g, newCollectorRecord(record.Warn, "runs forgotten that never ended: there were too many; what still comes of them is taken for new",
+	return w.writeCollectorRecord(g, newCollectorRecord(record.Warn,
+		"runs forgotten that never ended: there were too many; what still comes of them is taken for new",
 		"count", unfinished, "detail", "run table full: unfinished runs evicted; resent records may be duplicated"))
 }
 

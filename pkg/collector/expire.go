@@ -36,13 +36,20 @@ func (p progress) updatedVerdictState(before progress) verdictState {
 
 // capSettled keeps what is settled within the counts: more would hide a later loss.
 func capSettled(s, all verdict.Settled) verdict.Settled {
-	return verdict.Settled{Lost: min(s.Lost, all.Lost), Dropped: min(s.Dropped, all.Dropped), Unseen: min(s.Unseen, all.Unseen), End: s.End && all.End}
+	return verdict.Settled{
+		Lost:    min(s.Lost, all.Lost),
+		Dropped: min(s.Dropped, all.Dropped),
+		Unseen:  min(s.Unseen, all.Unseen),
+		End:     s.End && all.End,
+	}
 }
 
 // settledFindings returns what is settled.
 func (s verdictState) settledFindings() []Finding {
 	findings := []Finding{
-		{Cause: verdict.Lost, Count: s.settled.Lost}, {Cause: verdict.Dropped, Count: s.settled.Dropped}, {Cause: verdict.Unseen, Count: s.settled.Unseen},
+		{Cause: verdict.Lost, Count: s.settled.Lost},
+		{Cause: verdict.Dropped, Count: s.settled.Dropped},
+		{Cause: verdict.Unseen, Count: s.settled.Unseen},
 	}
 	if s.settled.End {
 		findings = append(findings, Finding{Cause: verdict.Unfinished, Count: 1})
@@ -98,7 +105,9 @@ func (v *expiryPass) applyToHistory(h verdict.History, notResent uint64) (_ verd
 	changed, h.FoundAt = !maps.Equal(found, h.FoundAt), found
 	if h.Accepted != nil && h.AcceptedAt <= v.retentionCutoff {
 		// An excuse without a key is a sum over files that are gone now. The others end with what they name.
-		h.AcceptedFindings = slices.DeleteFunc(slices.Clone(h.AcceptedFindings), func(e verdict.AcceptedFinding) bool { return e.Key == "" })
+		h.AcceptedFindings = slices.DeleteFunc(slices.Clone(h.AcceptedFindings), func(e verdict.AcceptedFinding) bool {
+			return e.Key == ""
+		})
 		h.Accepted, h.AcceptedAt, changed = nil, 0, true
 	}
 	return h, changed
@@ -147,5 +156,6 @@ func (w *writer) expireFindings(g *commitGroup) error {
 		return nil
 	}
 	g.expiresFindings = true
-	return w.writeCollectorRecord(g, newCollectorRecord(record.Info, wire.MsgFindingsExpired, "findings", verdict.Describe(expired.Findings)))
+	return w.writeCollectorRecord(g,
+		newCollectorRecord(record.Info, wire.MsgFindingsExpired, "findings", verdict.Describe(expired.Findings)))
 }

@@ -43,7 +43,12 @@ func (g *commitGroup) reset() {
 	clear(g.runs)
 	clear(g.replies)
 	clear(g.handlerBatches)
-	g.messages, g.collectorRecords, g.runs, g.runUpdates, g.replies, g.delaySamples = g.messages[:0], g.collectorRecords[:0], g.runs[:0], g.runUpdates[:0], g.replies[:0], g.delaySamples[:0]
+	g.messages = g.messages[:0]
+	g.collectorRecords = g.collectorRecords[:0]
+	g.runs = g.runs[:0]
+	g.runUpdates = g.runUpdates[:0]
+	g.replies = g.replies[:0]
+	g.delaySamples = g.delaySamples[:0]
 	g.rejectedBytes, g.evicted, g.incidents, g.history = 0, nil, nil, nil
 	g.incidentsBeforeStart, g.settledRollbacks, g.expiresFindings = nil, nil, false
 	g.tally = groupTally{}

@@ -64,10 +64,25 @@ const (
 )
 
 // newFileHandler opens the file at once if the path has no placeholders, so that an unwritable file fails the start.
-func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[string]int, failures *failureReporter, formats map[string]logrus.Formatter) (*fileHandler, error) {
+func newFileHandler(
+	index int,
+	h handlerurl.Spec,
+	dir *logdir.Dir,
+	owner map[string]int,
+	failures *failureReporter,
+	formats map[string]logrus.Formatter,
+) (*fileHandler, error) {
 	f := &fileHandler{
-		index: index, path: h.Destination, options: h.FileOptions, dir: dir, handlerByPath: owner, reporter: failures.reporter,
-		fileCache: make(map[fileKey]*logdir.File), fileLimit: maxFiles, filesPerWorker: make(map[string]int), createdBy: make(map[string]string),
+		index:          index,
+		path:           h.Destination,
+		options:        h.FileOptions,
+		dir:            dir,
+		handlerByPath:  owner,
+		reporter:       failures.reporter,
+		fileCache:      make(map[fileKey]*logdir.File),
+		fileLimit:      maxFiles,
+		filesPerWorker: make(map[string]int),
+		createdBy:      make(map[string]string),
 	}
 	custom := customFormat{formats[h.Format], failures, &f.errorCount}
 	f.render = newRenderer(h.Format, record.TextOptions{Stack: true}, custom)
@@ -76,7 +91,13 @@ func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[str
 		f.fixedFile, err = f.open(h.Destination)
 		f.counts.File = h.Destination
 	} else {
-		dir.AddTemplate(logdir.LogTemplate{Path: h.Destination, Options: h.FileOptions, MayOwn: f.mayWrite, OnExpired: f.onFileExpired, FileNameFor: f.fileNameFor})
+		dir.AddTemplate(logdir.LogTemplate{
+			Path:        h.Destination,
+			Options:     h.FileOptions,
+			MayOwn:      f.mayWrite,
+			OnExpired:   f.onFileExpired,
+			FileNameFor: f.fileNameFor,
+		})
 	}
 	if f.fixedFile != nil && f.render == nil {
 		f.timeIndex = timeindex.NewWriter(dir.Path(), h.Destination)
@@ -204,7 +225,8 @@ func (h *fileHandler) openFor(key fileKey) (*logdir.File, error) {
 			return f, err
 		}
 		h.errorCount.Add(1)
-		h.reporter.logThrottled(slog.LevelError, "cannot use log file; writing its records to the fallback file", overflow, "path", name, "error", err)
+		h.reporter.logThrottled(slog.LevelError, "cannot use log file; writing its records to the fallback file",
+			overflow, "path", name, "error", err)
 	}
 	return h.open(overflow)
 }

@@ -47,7 +47,8 @@ func (p *resolvedConfig) resolveHandlers(l *problem.List) {
 	p.handlers = append(p.handlers, exporters...)
 	for _, h := range exporters {
 		if i := handlerurl.BestJSONHandler(p.handlers, h.Filter.Level); i < 0 || !p.handlers[i].IsFullJSONLogAt(h.Filter.Level) {
-			l.Add(settingHandlers, h.URL, "needs a JSON file without placeholders that gets at least the same records", "json://logs/app.jsonl")
+			l.Add(settingHandlers, h.URL, "needs a JSON file without placeholders that gets at least the same records",
+				"json://logs/app.jsonl")
 		}
 	}
 	for i, u := range p.Extra {
@@ -105,7 +106,8 @@ func (p *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*rou
 	}
 	for i, h := range p.handlers {
 		for _, option := range h.IgnoredOptions {
-			reporter.log.Warn("handler option is deprecated and has no effect", "option", option, "use", handlerurl.DeprecatedOptions[option], "handler", h.URL)
+			reporter.log.Warn("handler option is deprecated and has no effect",
+				"option", option, "use", handlerurl.DeprecatedOptions[option], "handler", h.URL)
 		}
 		if ineffective := h.OptionsNeedingRotation(); len(ineffective) > 0 {
 			reporter.log.Warn("the file grows without limit unless another program rotates it: these options apply to rotated files; add rotate= or every=",
@@ -128,7 +130,8 @@ func (p *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*rou
 			for n := 2; slices.Contains(r.names, name); n++ { // tenants differ only in what is redacted
 				name = fmt.Sprintf("%s#%d", h.URL, n)
 			}
-			r.add(name, record.Filter{}, newExportHandler(h, r.handlers[handlerurl.BestJSONHandler(p.handlers, h.Filter.Level)].(*fileHandler), p, reporter))
+			jsonFile := r.handlers[handlerurl.BestJSONHandler(p.handlers, h.Filter.Level)].(*fileHandler)
+			r.add(name, record.Filter{}, newExportHandler(h, jsonFile, p, reporter))
 		case kinds.TargetFile:
 			f, err := newFileHandler(i, h, dir, owner, failuresOf(h.URL), p.Formats)
 			if isDiskFull(err) { // not a bad setting: a service manager must retry
@@ -164,7 +167,10 @@ func (p *resolvedConfig) fileHandlers() []layout.FileHandler {
 	for i, h := range p.handlers {
 		if h.WritesFiles() {
 			outputs = append(outputs, layout.FileHandler{
-				Path: h.Destination, JSON: h.Format == "json", Filter: describeFilter(h.Filter), Main: i == log && h.IsFullJSONLogAt(record.Panic),
+				Path:         h.Destination,
+				JSON:         h.Format == "json",
+				Filter:       describeFilter(h.Filter),
+				Main:         i == log && h.IsFullJSONLogAt(record.Panic),
 				HasRetention: h.FileOptions.HasRetention(),
 			})
 		}

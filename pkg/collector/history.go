@@ -144,7 +144,8 @@ func (w *writer) applyTailLossReport(g *commitGroup, r *runState, lines []byte) 
 				return // it did close: the power cut has only brought its file back
 			}
 			next := affected.pending
-			next.ended, next.sendsHeartbeats = true, false // the buffer may be older than the log, and then its end is taken for a duplicate
+			// The buffer may be older than the log, and then its end is taken for a duplicate.
+			next.ended, next.sendsHeartbeats = true, false
 			g.advance(affected, next)
 		}
 		if rec.Time.Before(w.startedAt) { // the first job after a reboot does not fail for it

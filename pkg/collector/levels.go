@@ -87,7 +87,11 @@ func (c *Collector) ChangeLevels(change LevelChange) (id string, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	id = cmp.Or(change.ID, wire.NewRunID())
-	l.active = append(l.active, levelChange{wire.LevelChange{ID: id, Levels: change.Levels, Apps: change.Apps, Workers: change.Workers}, time.Now().Add(change.For), false})
+	l.active = append(l.active, levelChange{
+		wire.LevelChange{ID: id, Levels: change.Levels, Apps: change.Apps, Workers: change.Workers},
+		time.Now().Add(change.For),
+		false,
+	})
 	l.publishLocked()
 	return id, nil
 }

@@ -140,7 +140,8 @@ func (w *writer) checkPresence(now time.Time) {
 // expectsHeartbeats reports whether the run's silence shows that its worker is gone.
 func (w *writer) expectsHeartbeats(r *runState) bool {
 	// It may close in another log. A run that was handed over is still heard while the stream has a backlog of it.
-	elsewhere := r.contactState.Load() == contactNone && w.dir.RunsOrigin() == logdir.OriginSplit || !w.table.collectsFrom(r.id.App, r.id.Worker)
+	elsewhere := r.contactState.Load() == contactNone && w.dir.RunsOrigin() == logdir.OriginSplit ||
+		!w.table.collectsFrom(r.id.App, r.id.Worker)
 	if !r.pending.sendsHeartbeats || elsewhere {
 		return false
 	}
@@ -162,7 +163,10 @@ func (w *writer) recordTimedOutRuns(g *commitGroup) error {
 		next := r.pending
 		next.vanished = w.expectsHeartbeats(r)
 		// A second more, since the log's time is cut to seconds.
-		next.verdictState.silentSince = cmp.Or(next.verdictState.silentSince, w.dir.LogicalTime()-(heartbeatTimeout-time.Second).Milliseconds())
+		next.verdictState.silentSince = cmp.Or(
+			next.verdictState.silentSince,
+			w.dir.LogicalTime()-(heartbeatTimeout-time.Second).Milliseconds(),
+		)
 		next.silent = !next.vanished // no warning, but verify must learn it from the journal
 		g.advance(r, next)
 		if next.silent {
@@ -170,7 +174,9 @@ func (w *writer) recordTimedOutRuns(g *commitGroup) error {
 		}
 		w.counts.Vanished++
 		w.reporter.logThrottled(slog.LevelWarn, wire.MsgVanished, "", "app", r.id.App, "worker", r.id.Worker)
-		if err := w.writeCollectorRecord(g, r.newCollectorRecord(record.Warn, wire.MsgVanished, "last", r.pending.lastSeq, "last_heard", time.Unix(0, r.lastSeen).UTC())); err != nil {
+		vanished := r.newCollectorRecord(record.Warn, wire.MsgVanished,
+			"last", r.pending.lastSeq, "last_heard", time.Unix(0, r.lastSeen).UTC())
+		if err := w.writeCollectorRecord(g, vanished); err != nil {
 			return err
 		}
 	}
@@ -216,7 +222,8 @@ func (c *Collector) heartbeatRequestLoop() {
 	var sentAt time.Time
 	for {
 		busy := int(p.busyRunCount.Load())
-		due := time.Since(sentAt) > wire.HeartbeatInterval-time.Second/2 || busy > 2*call.ActiveWorkerCount+8 || call.ActiveWorkerCount > 2*busy+8
+		due := time.Since(sentAt) > wire.HeartbeatInterval-time.Second/2 ||
+			busy > 2*call.ActiveWorkerCount+8 || call.ActiveWorkerCount > 2*busy+8
 		if due && c.conn.IsConnected() && !p.heartbeatRequestsDenied.Load() {
 			call.ActiveWorkerCount, sentAt = busy, time.Now()
 			_ = c.conn.Publish(c.levels.subject, call.Encode()) // then the round trip fails too

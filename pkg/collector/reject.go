@@ -102,7 +102,8 @@ func (w *writer) reportRejections() {
 	h := &w.table.history
 	for _, r := range h.Rejections {
 		if rejectionIndex(&w.loggedRejections, r.Run) < 0 {
-			w.reporter.queueRecord(record.Error, wire.MsgRejected, "of_run", r.Run, "count", r.Records, "reason", r.Reason, "kept", rejectedFileName)
+			w.reporter.queueRecord(record.Error, wire.MsgRejected,
+				"of_run", r.Run, "count", r.Records, "reason", r.Reason, "kept", rejectedFileName)
 		}
 	}
 	w.loggedRejections = *h

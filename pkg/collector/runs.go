@@ -83,7 +83,13 @@ func (t *runTable) load(committed map[string]logdir.Run, packed journal.PackedRu
 // runFromJournal makes a run from what the journal keeps of it.
 func (t *runTable) runFromJournal(id string, stored logdir.Run) *runState {
 	p := progressOf(stored)
-	r := &runState{id: record.Identity{Run: id}, subject: wire.ReplacePrefix(t.prefix, stored.Subject), pending: p, committed: p, lastSeen: stored.LastSeen * int64(time.Second)}
+	r := &runState{
+		id:        record.Identity{Run: id},
+		subject:   wire.ReplacePrefix(t.prefix, stored.Subject),
+		pending:   p,
+		committed: p,
+		lastSeen:  stored.LastSeen * int64(time.Second),
+	}
 	r.id.App, r.id.Worker, _ = wire.ParseSubject(t.prefix, r.subject)
 	r.startTotals.add(p)
 	return r
@@ -172,8 +178,16 @@ func (t *runTable) fillJobStats(j *Job, s *Stats) {
 	s.Counts, s.Runs = t.counts, make([]RunStats, len(runs))
 	for i, r := range runs {
 		s.Runs[i] = RunStats{
-			App: r.id.App, Worker: r.id.Worker, Run: r.id.Run, Ended: r.committed.ended, Vanished: r.committed.vanished, Full: int(r.bufferPercent.Load()),
-			Active: r.active(), Settled: r.committed.verdictState.settled, LostEarly: r.committed.verdictState.lostAtStart, Skipped: string(r.committed.verdictState.failoverSkippedSeqs),
+			App:       r.id.App,
+			Worker:    r.id.Worker,
+			Run:       r.id.Run,
+			Ended:     r.committed.ended,
+			Vanished:  r.committed.vanished,
+			Full:      int(r.bufferPercent.Load()),
+			Active:    r.active(),
+			Settled:   r.committed.verdictState.settled,
+			LostEarly: r.committed.verdictState.lostAtStart,
+			Skipped:   string(r.committed.verdictState.failoverSkippedSeqs),
 		}
 		s.Runs[i].add(r.committed)
 	}
@@ -201,7 +215,14 @@ func progressOf(r logdir.Run) progress {
 	return progress{
 		lastSeq: r.LastSeq, dropped: r.Dropped, lost: r.Lost, unseen: r.NotSeenHere, overreportedDrops: r.DroppedButWritten,
 		ended: r.Ended, sendsHeartbeats: r.SendsHeartbeats, vanished: r.Vanished, silent: r.Silent, mayHaveRecordsElsewhere: r.Uncertain,
-		verdictState: verdictState{settled: r.Settled, lossFoundAt: r.LossFoundAt, silentSince: r.UnresponsiveSince, lostAtStart: r.LostAtStart, failoverSkippedSeqs: r.SkippedRanges, tailLossCause: r.Incident},
+		verdictState: verdictState{
+			settled:             r.Settled,
+			lossFoundAt:         r.LossFoundAt,
+			silentSince:         r.UnresponsiveSince,
+			lostAtStart:         r.LostAtStart,
+			failoverSkippedSeqs: r.SkippedRanges,
+			tailLossCause:       r.Incident,
+		},
 	}
 }
 
@@ -209,9 +230,22 @@ func progressOf(r logdir.Run) progress {
 func (r *runState) journalState() logdir.RunWithID {
 	p := r.pending
 	return logdir.RunWithID{ID: r.id.Run, Run: logdir.Run{
-		Subject: r.subject, LastSeq: p.lastSeq, Dropped: p.dropped, Lost: p.lost, NotSeenHere: p.unseen, DroppedButWritten: p.overreportedDrops,
-		Ended: p.ended, SendsHeartbeats: p.sendsHeartbeats, Vanished: p.vanished, Silent: p.silent, Uncertain: p.mayHaveRecordsElsewhere,
-		Settled: p.verdictState.settled, LossFoundAt: p.verdictState.lossFoundAt, UnresponsiveSince: p.verdictState.silentSince, LostAtStart: p.verdictState.lostAtStart,
-		Incident: p.verdictState.tailLossCause, SkippedRanges: p.verdictState.failoverSkippedSeqs,
+		Subject:           r.subject,
+		LastSeq:           p.lastSeq,
+		Dropped:           p.dropped,
+		Lost:              p.lost,
+		NotSeenHere:       p.unseen,
+		DroppedButWritten: p.overreportedDrops,
+		Ended:             p.ended,
+		SendsHeartbeats:   p.sendsHeartbeats,
+		Vanished:          p.vanished,
+		Silent:            p.silent,
+		Uncertain:         p.mayHaveRecordsElsewhere,
+		Settled:           p.verdictState.settled,
+		LossFoundAt:       p.verdictState.lossFoundAt,
+		UnresponsiveSince: p.verdictState.silentSince,
+		LostAtStart:       p.verdictState.lostAtStart,
+		Incident:          p.verdictState.tailLossCause,
+		SkippedRanges:     p.verdictState.failoverSkippedSeqs,
 	}}
 }

@@ -46,9 +46,22 @@ func (p *resolvedConfig) collectsFrom(app, worker string) bool {
 func (w *writer) openSource(ctx context.Context, p *resolvedConfig, nc *nats.Conn) (source.Source, error) {
 	return source.Open(ctx, nc, source.Options{
 		StreamOptions: source.StreamOptions{
-			Name: p.Stream.Name, Prefix: p.Prefix, Apps: p.Apps, MaxBytes: p.Stream.MaxBytes, Compression: p.Stream.Compression, Replicas: p.Stream.Replicas,
-			DuplicateWindow: p.Stream.Duplicates, StreamsOnDisk: p.Stream.OnDisk, Domain: p.NATS.Domain, Retention: p.streamRetention, AbsenceTimeout: p.Stream.Forget, Dir: p.dir, Failover: p.Failover,
-			SyncedPosition: w.dir.SyncedPosition, OnGap: w.onStreamGap, Diagnostics: w.reporter.log,
+			Name:            p.Stream.Name,
+			Prefix:          p.Prefix,
+			Apps:            p.Apps,
+			MaxBytes:        p.Stream.MaxBytes,
+			Compression:     p.Stream.Compression,
+			Replicas:        p.Stream.Replicas,
+			DuplicateWindow: p.Stream.Duplicates,
+			StreamsOnDisk:   p.Stream.OnDisk,
+			Domain:          p.NATS.Domain,
+			Retention:       p.streamRetention,
+			AbsenceTimeout:  p.Stream.Forget,
+			Dir:             p.dir,
+			Failover:        p.Failover,
+			SyncedPosition:  w.dir.SyncedPosition,
+			OnGap:           w.onStreamGap,
+			Diagnostics:     w.reporter.log,
 			LogError: func(msg string, fields ...any) {
 				w.queueStartRecord()
 				w.reporter.reportError(msg, fields...)
@@ -69,7 +82,9 @@ func (w *writer) committedRuns() []source.RunProgress {
 	runs := make([]source.RunProgress, len(s.Runs))
 	for i, r := range s.Runs {
 		runs[i] = source.RunProgress{
-			Identity: record.Identity{App: r.App, Worker: r.Worker, Run: r.Run}, Progress: source.Progress{LastSeq: r.Logged, Dropped: r.Dropped}, Ended: r.Ended,
+			Identity: record.Identity{App: r.App, Worker: r.Worker, Run: r.Run},
+			Progress: source.Progress{LastSeq: r.Logged, Dropped: r.Dropped},
+			Ended:    r.Ended,
 		}
 	}
 	return runs

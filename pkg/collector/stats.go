@@ -101,7 +101,14 @@ func (t Totals) combine(u Totals, op func(a, b uint64) uint64) Totals {
 }
 
 func (t *Totals) add(p progress) {
-	*t = t.Add(Totals{Logged: p.lastSeq, Written: p.writtenCount(), Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.overreportedDrops})
+	*t = t.Add(Totals{
+		Logged:  p.lastSeq,
+		Written: p.writtenCount(),
+		Dropped: p.dropped,
+		Lost:    p.lost,
+		Unseen:  p.unseen,
+		Excess:  p.overreportedDrops,
+	})
 }
 
 // RunStats are the counters and the state of one run.
@@ -170,9 +177,10 @@ type HandlerStats struct {
 	Name    string `json:"name"`    // its URL, or the name of a user handler
 	Records uint64 `json:"records"` // written, handled or sent
 	Bytes   uint64 `json:"bytes"`
-	Skipped uint64 `json:"skipped"` // console and user handlers: records skipped because the queue was full; otlp: records that were refused
-	Errors  uint64 `json:"errors"`  // failed console writes, user handler calls and requests; format errors; unusable files
-	Files   int    `json:"files"`   // files that it has written to
+	// Console and user handlers: records skipped because the queue was full; otlp: records that were refused.
+	Skipped uint64 `json:"skipped"`
+	Errors  uint64 `json:"errors"` // failed console writes, user handler calls and requests; format errors; unusable files
+	Files   int    `json:"files"`  // files that it has written to
 
 	// For a handler with one file:
 	File string `json:"file,omitempty"` // relative to the log directory

@@ -93,7 +93,8 @@ func (w *writer) processBatch(g *commitGroup, m *source.Message) error {
 			if b.Count == 0 {
 				return nil // an empty batch cannot prove that the run owns this subject, and its other batches were rejected
 			}
-			r.pending.mayHaveRecordsElsewhere, r.committed.mayHaveRecordsElsewhere = false, false // the start of the run did arrive here, and was rejected
+			// The start of the run did arrive here, and was rejected.
+			r.pending.mayHaveRecordsElsewhere, r.committed.mayHaveRecordsElsewhere = false, false
 		}
 	}
 	// A stream that is read again, as after a rebuild, repeats batches of runs that may have ended long ago.

@@ -46,7 +46,11 @@ type Finding = verdict.Finding
 // the verdict. End is set if the same holds for the run's missing end.
 type Settled = verdict.Settled
 
-var rebuiltFinding = Finding{Cause: verdict.Unproven, Count: 1, Detail: program.RewriteCommands("the journal was rebuilt, so only logbraid verify can check the records from before")}
+var rebuiltFinding = Finding{
+	Cause:  verdict.Unproven,
+	Count:  1,
+	Detail: program.RewriteCommands("the journal was rebuilt, so only logbraid verify can check the records from before"),
+}
 
 // verdictLocked judges the retained log. h is the history with the pending incidents.
 func (t *runTable) verdictLocked(h verdict.History, totals Totals) Verdict {
@@ -93,8 +97,15 @@ func (t *runTable) verdictSinceStartLocked(j *Job, runs []*runState, s *Stats, h
 	current, before, old := s.Totals, s.Before, &t.startHistory
 	findings := []Finding{
 		{Cause: verdict.Lost, Count: verdict.SubSat(current.Lost, before.Lost)},
-		{Cause: verdict.Dropped, Count: verdict.SubSat(verdict.SubSat(current.Dropped, current.Excess), verdict.SubSat(before.Dropped, before.Excess))},
-		{Cause: verdict.Unseen, Count: verdict.SubSat(verdict.SubSat(current.Unseen, before.Unseen), verdict.SubSat(h.HandedOverCount, old.HandedOverCount))},
+		{
+			Cause: verdict.Dropped,
+			Count: verdict.SubSat(verdict.SubSat(current.Dropped, current.Excess), verdict.SubSat(before.Dropped, before.Excess)),
+		},
+		{
+			Cause: verdict.Unseen,
+			Count: verdict.SubSat(
+				verdict.SubSat(current.Unseen, before.Unseen), verdict.SubSat(h.HandedOverCount, old.HandedOverCount)),
+		},
 	}
 	for _, r := range runs {
 		var open verdict.Cause

@@ -81,12 +81,22 @@ type writer struct {
 // newWriter opens the log directory and the handlers. The caller sets the source.
 func newWriter(ctx context.Context, p *resolvedConfig) (*writer, error) {
 	w := &writer{
-		prefix: p.Prefix, startedAt: time.Now(), failover: p.Failover, queueStartRecord: func() {},
-		queue: source.NewQueue(p.Backlog), reporter: newReporter(p.Diagnostics), table: &runTable{prefix: p.Prefix, collectsFrom: p.collectsFrom}, maxRuns: maxRuns,
-		finalRecordFunc: p.LastRecord, commitNow: make(chan chan struct{}), stopping: make(chan struct{}), done: make(chan struct{}),
-		checkEvery: min(time.Second, p.syncPolicy.Interval()),
-		abortCtx:   context.Background(), runByForeignSubject: make(map[string]*runState),
-		health: health{stableAfter: cmp.Or(p.stableAfter, stableAfter)},
+		prefix:              p.Prefix,
+		startedAt:           time.Now(),
+		failover:            p.Failover,
+		queueStartRecord:    func() {},
+		queue:               source.NewQueue(p.Backlog),
+		reporter:            newReporter(p.Diagnostics),
+		table:               &runTable{prefix: p.Prefix, collectsFrom: p.collectsFrom},
+		maxRuns:             maxRuns,
+		finalRecordFunc:     p.LastRecord,
+		commitNow:           make(chan chan struct{}),
+		stopping:            make(chan struct{}),
+		done:                make(chan struct{}),
+		checkEvery:          min(time.Second, p.syncPolicy.Interval()),
+		abortCtx:            context.Background(),
+		runByForeignSubject: make(map[string]*runState),
+		health:              health{stableAfter: cmp.Or(p.stableAfter, stableAfter)},
 	}
 	dir, err := logdir.Open(ctx, p.dir, logdir.Options{
 		Sync:            p.syncPolicy,

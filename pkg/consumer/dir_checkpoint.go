@@ -79,12 +79,14 @@ func openCheckpoint(cfg Config, logDir string) (*checkpoint, error) {
 		locked, err = c.lock.TryLock()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open the checkpoint of %q: %w; set Config.StateDir to a directory that this user can write", cfg.Durable, err)
+		return nil, fmt.Errorf("open the checkpoint of %q: %w; set Config.StateDir to a directory that this user can write",
+			cfg.Durable, err)
 	} else if !locked {
 		return nil, fmt.Errorf("durable consumer %q is in use by another reader", cfg.Durable)
 	}
 	if err := c.load(); err != nil {
-		return nil, errors.Join(fmt.Errorf("read checkpoint %s: %w; delete it to read the log from its beginning", c.path, err), c.lock.Close())
+		err = fmt.Errorf("read checkpoint %s: %w; delete it to read the log from its beginning", c.path, err)
+		return nil, errors.Join(err, c.lock.Close())
 	}
 	return c, nil
 }

@@ -124,7 +124,10 @@ func (d *directSource) hooks(refused chan<- error) natsconn.Hooks {
 			d.mu.Lock()
 			defer d.mu.Unlock()
 			if !d.disconnectedAt.IsZero() {
-				d.queue.push(item{gap: &Gap{Err: fmt.Errorf("not connected for %s: records published in that time were missed", time.Since(d.disconnectedAt).Round(time.Millisecond))}})
+				outage := time.Since(d.disconnectedAt).Round(time.Millisecond)
+				d.queue.push(item{gap: &Gap{
+					Err: fmt.Errorf("not connected for %s: records published in that time were missed", outage),
+				}})
 			}
 			d.disconnectedAt = time.Time{}
 		},

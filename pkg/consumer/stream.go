@@ -212,9 +212,11 @@ func (s *streamSource) streamNames(ctx context.Context) (names []string, _ error
 			names = append(names, name)
 		}
 	}
-	if last := s.nc.LastError(); list.Err() != nil && errors.Is(last, nats.ErrPermissionViolation) && strings.Contains(last.Error(), "STREAM.NAMES") {
+	last := s.nc.LastError()
+	if list.Err() != nil && errors.Is(last, nats.ErrPermissionViolation) && strings.Contains(last.Error(), "STREAM.NAMES") {
 		s.listingDenied = true
-		s.cfg.Diagnostics.Warn("streams of other collectors are not read: this user may not publish to $JS.API.STREAM.NAMES", "stream", base)
+		s.cfg.Diagnostics.Warn("streams of other collectors are not read: this user may not publish to $JS.API.STREAM.NAMES",
+			"stream", base)
 		return []string{base}, nil
 	}
 	return names, list.Err()

@@ -61,9 +61,17 @@ type startPoint struct {
 
 func (f *feed) consumerConfig(from startPoint) jetstream.ConsumerConfig {
 	if !from.time.IsZero() {
-		return jetstream.ConsumerConfig{FilterSubject: f.subject, DeliverPolicy: jetstream.DeliverByStartTimePolicy, OptStartTime: &from.time}
+		return jetstream.ConsumerConfig{
+			FilterSubject: f.subject,
+			DeliverPolicy: jetstream.DeliverByStartTimePolicy,
+			OptStartTime:  &from.time,
+		}
 	}
-	return jetstream.ConsumerConfig{FilterSubject: f.subject, DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: from.afterSeq + 1}
+	return jetstream.ConsumerConfig{
+		FilterSubject: f.subject,
+		DeliverPolicy: jetstream.DeliverByStartSequencePolicy,
+		OptStartSeq:   from.afterSeq + 1,
+	}
 }
 
 // attach gives the feed a cursor in the stream that info describes.
@@ -125,7 +133,9 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from star
 		f.partialCommit = partial
 	}
 	if from.streamChangeReason != "" {
-		f.streamChangeReason, f.lastStoredSeq, f.lastPos = from.streamChangeReason, 0, streams.Position{Stream: f.name, Created: info.Created}
+		f.streamChangeReason = from.streamChangeReason
+		f.lastStoredSeq = 0
+		f.lastPos = streams.Position{Stream: f.name, Created: info.Created}
 	}
 	f.cursor, f.pulledSeq, f.unreportedPurgeCount = c, from.afterSeq, f.unreportedPurgeCount+purged
 	f.source.notify()
@@ -198,11 +208,15 @@ func (f *feed) ensureDurable(ctx context.Context, from startPoint) (jetstream.Co
 	info := c.CachedInfo()
 	switch have := info.Config; {
 	case have.AckPolicy != jetstream.AckExplicitPolicy || exclusive && have.MaxAckPending != 1:
-		return nil, mismatchError{fmt.Errorf("consumer %s exists with incompatible acknowledgement settings: use another name, or delete it", info.Name)}
+		return nil, mismatchError{fmt.Errorf(
+			"consumer %s exists with incompatible acknowledgement settings: use another name, or delete it",
+			info.Name)}
 	case have.FilterSubject != f.subject:
-		return nil, mismatchError{fmt.Errorf("consumer %s reads %q, not %q: use another name, or delete it", info.Name, have.FilterSubject, f.subject)}
+		return nil, mismatchError{fmt.Errorf("consumer %s reads %q, not %q: use another name, or delete it",
+			info.Name, have.FilterSubject, f.subject)}
 	case have.InactiveThreshold > 0 && from.isFirstAttach:
-		f.source.cfg.Diagnostics.Warn("the server deletes this consumer's position if it is inactive for longer than the stream's inactive_threshold",
+		f.source.cfg.Diagnostics.Warn(
+			"the server deletes this consumer's position if it is inactive for longer than the stream's inactive_threshold",
 			"consumer", info.Name, "inactive_threshold", have.InactiveThreshold)
 	}
 	return c, nil

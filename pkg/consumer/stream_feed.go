@@ -104,7 +104,9 @@ func (f *feed) poll() (*pulledMessage, *Gap, error) {
 	defer f.mu.Unlock()
 	if reason := f.streamChangeReason; reason != "" {
 		f.streamChangeReason = ""
-		return nil, &Gap{Err: fmt.Errorf("stream %s has changed since this consumer last read it (%s): unread records are gone; continuing with its current contents", f.name, reason)}, nil
+		return nil, &Gap{Err: fmt.Errorf(
+			"stream %s has changed since this consumer last read it (%s): unread records are gone; continuing with its current contents",
+			f.name, reason)}, nil
 	}
 	if n := f.unreportedPurgeCount; n > 0 {
 		f.unreportedPurgeCount = 0

@@ -91,7 +91,8 @@ func (s *streamSource) nextCandidate() (c mergeCandidate, _ error) {
 				return mergeCandidate{}, fmt.Errorf("read stream %s: %w", f.name, err)
 			}
 			s.removeFeed(f) // of a retired collector, presumably
-			return mergeCandidate{gap: &Gap{Err: fmt.Errorf("stream %s was deleted, with anything that this consumer had not read", f.name)}}, nil
+			return mergeCandidate{gap: &Gap{Err: fmt.Errorf("stream %s was deleted, with anything that this consumer had not read",
+				f.name)}}, nil
 		case head == nil:
 			c.idleFeeds = append(c.idleFeeds, f)
 			continue

@@ -73,7 +73,14 @@ type tracker struct {
 }
 
 func newTracker(prefix string, filter record.Filter, inGroup bool, emit func(item)) *tracker {
-	return &tracker{prefix: prefix, filter: filter, inConsumerGroup: inGroup, emit: emit, runs: make(map[string]*list.Element), maxRuns: maxRuns}
+	return &tracker{
+		prefix:          prefix,
+		filter:          filter,
+		inConsumerGroup: inGroup,
+		emit:            emit,
+		runs:            make(map[string]*list.Element),
+		maxRuns:         maxRuns,
+	}
 }
 
 func (t *tracker) process(m message) {
@@ -114,7 +121,12 @@ func (t *tracker) decodeBatch(m *message) (wire.Batch, *runState, error) {
 	if err != nil {
 		return b, nil, err
 	}
-	r := &runState{id: id, subject: m.subject, trailer: wire.AppendTrailer(nil, id), matchesFilter: t.filter.MatchIdentity(id.App, id.Worker)}
+	r := &runState{
+		id:            id,
+		subject:       m.subject,
+		trailer:       wire.AppendTrailer(nil, id),
+		matchesFilter: t.filter.MatchIdentity(id.App, id.Worker),
+	}
 	if err := m.decode(b, r.trailer); err != nil {
 		return b, nil, err
 	}

@@ -165,7 +165,8 @@ func (a *auth) issueEscaped(worker string) (string, error) {
 			a.touch(worker, time.Now())
 			return path, nil
 		}
-		return "", fmt.Errorf("read token of worker %q: %s does not hold a token of this worker; delete it to have it recreated", worker, path)
+		return "", fmt.Errorf("read token of worker %q: %s does not hold a token of this worker; delete it to have it recreated",
+			worker, path)
 	case !errors.Is(err, fs.ErrNotExist):
 		return "", fmt.Errorf("read token of worker %q: %w", worker, err)
 	}

@@ -164,7 +164,11 @@ func (c Config) Validate() error {
 		l = append(l, problem.FromError(err)...)
 	}
 	var nats natsconn.Config // there is none yet
-	return problem.Join(l.Err(), c.adminOptions().Validate(c.collectorConfig(nats)), c.publisherConfig("w1", publisher.Config{}).Validate()).Err()
+	return problem.Join(
+		l.Err(),
+		c.adminOptions().Validate(c.collectorConfig(nats)),
+		c.publisherConfig("w1", publisher.Config{}).Validate(),
+	).Err()
 }
 
 func (c Config) adminOptions() admin.Options {

@@ -18,7 +18,8 @@ var ErrClosed = errors.New("the master is closed")
 var ErrRunning = errors.New("the log directory is in use")
 
 // ErrNoCollector is returned by the methods that need a collector on this machine, when [Main] sends to another server.
-var ErrNoCollector = errors.New("this master has no local collector: LOGBRAID_JOIN or LOGBRAID_NATS_URL sends its records to another server")
+var ErrNoCollector = errors.New(
+	"this master has no local collector: LOGBRAID_JOIN or LOGBRAID_NATS_URL sends its records to another server")
 
 // UndeliveredError is returned by Close when records could not be delivered. They are still in the workers' buffers,
 // and the next master on the directory delivers them. Records that a full disk has kept out of the buffer files are not

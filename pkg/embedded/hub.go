@@ -78,7 +78,8 @@ func (l *leader) watchHub(ctx context.Context) {
 		down = reason != ""
 		switch {
 		case down && !wasDown:
-			l.master.cfg.Diagnostics.Warn("the hub is unreachable: its readers miss new records; the log files are not affected", "reason", reason)
+			l.master.cfg.Diagnostics.Warn("the hub is unreachable: its readers miss new records; the log files are not affected",
+				"reason", reason)
 		case wasDown && !down:
 			l.master.cfg.Diagnostics.Info("reconnected to the hub")
 		}

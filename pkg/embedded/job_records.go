@@ -59,12 +59,15 @@ func (m *Master) saveJobStart(ctx context.Context, buffer *ring.Ring, at time.Ti
 
 func (m *Master) createJobBuffer(id string) (*ring.Ring, error) {
 	run := record.Identity{App: layout.OwnApp, Worker: wire.JobWorkerName, Run: wire.JobRunID(id, wire.NewRunID())}
-	return ring.Create(filepath.Join(m.stateDir.bufferDir(), ring.FileName(run)), jobBufferSize, ring.Owner{Identity: run, SubjectPrefix: m.cfg.Prefix})
+	owner := ring.Owner{Identity: run, SubjectPrefix: m.cfg.Prefix}
+	return ring.Create(filepath.Join(m.stateDir.bufferDir(), ring.FileName(run)), jobBufferSize, owner)
 }
 
 // listJobRecordBuffers lists the files with a job's own records that the leader has not drained yet.
 func listJobRecordBuffers(dirs []string, id string) []ring.FileStatus {
-	return slices.DeleteFunc(ring.ListReadable(dirs, wire.JobWorkerName+"-"+id), func(b ring.FileStatus) bool { return b.Info.Identity.App != layout.OwnApp })
+	return slices.DeleteFunc(ring.ListReadable(dirs, wire.JobWorkerName+"-"+id), func(b ring.FileStatus) bool {
+		return b.Info.Identity.App != layout.OwnApp
+	})
 }
 
 // writeAndSeal puts one record into a buffer file and releases the file.

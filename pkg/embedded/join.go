@@ -32,7 +32,12 @@ func (c Config) listenAddress() (host string, port int, err error) {
 	}
 	port = cmp.Or(c.Port, port)
 	if err != nil || port < 0 || port > 65535 {
-		return "", 0, problem.Problem{Setting: "LOGBRAID_LISTEN", Value: cmp.Or(c.Listen, strconv.Itoa(port)), Reason: "not a TCP port, or HOST:PORT", Example: "10.0.0.5:4222"}
+		return "", 0, problem.Problem{
+			Setting: "LOGBRAID_LISTEN",
+			Value:   cmp.Or(c.Listen, strconv.Itoa(port)),
+			Reason:  "not a TCP port, or HOST:PORT",
+			Example: "10.0.0.5:4222",
+		}
 	}
 	if host == "localhost" {
 		host = loopback
@@ -64,9 +69,16 @@ func (l *leader) issueJoinToken(at *net.TCPAddr) error {
 		return l.master.stateDir.keyStore().RemoveToken()
 	}
 	if at.IP.IsLoopback() && net.ParseIP(host) == nil { // Debian gives a host's own name 127.0.1.1
-		l.master.rawConfig.warningLogger().Warn("other machines cannot join: the listen host resolves to a loopback address; use an IP address or 0.0.0.0", "name", host, "address", at.IP)
+		l.master.rawConfig.warningLogger().Warn(
+			"other machines cannot join: the listen host resolves to a loopback address; use an IP address or 0.0.0.0",
+			"name", host, "address", at.IP)
 	}
-	return l.master.stateDir.keyStore().Issue(join.Token{Addresses: join.AdvertisedAddresses(host, at.Port), Prefix: l.master.cfg.Prefix, Stream: l.master.cfg.Stream.Name, App: l.master.cfg.App})
+	return l.master.stateDir.keyStore().Issue(join.Token{
+		Addresses: join.AdvertisedAddresses(host, at.Port),
+		Prefix:    l.master.cfg.Prefix,
+		Stream:    l.master.cfg.Stream.Name,
+		App:       l.master.cfg.App,
+	})
 }
 
 // watchAddresses updates the join token when the machine's addresses change, until ctx ends. The server listens on all of them.

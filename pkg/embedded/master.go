@@ -76,7 +76,13 @@ func Start(ctx context.Context, cfg Config) (*Master, error) {
 }
 
 func newMaster(ctx context.Context, given Config, state stateDir) *Master {
-	m := &Master{cfg: given.withDefaults(), rawConfig: given, stateDir: state, startedAt: time.Now(), publishers: map[string]*publisher.Publisher{}}
+	m := &Master{
+		cfg:        given.withDefaults(),
+		rawConfig:  given,
+		stateDir:   state,
+		startedAt:  time.Now(),
+		publishers: map[string]*publisher.Publisher{},
+	}
 	m.closeTimeout = m.cfg.CloseTimeout
 	m.errorFlushTimeout, m.linger = errorFlushTimeout, relay.Linger
 	m.jobBoundaries, m.isWrapper = &jobBoundaryWriter{Job: job.FromContext(ctx)}, job.InContext(ctx)

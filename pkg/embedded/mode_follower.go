@@ -69,7 +69,12 @@ func (f *follower) catchUp(ctx context.Context) error {
 // natsConfig returns the same configuration that a worker gets.
 func (f *follower) natsConfig(name string) (natsconn.Config, error) {
 	token, err := f.auth.issue(name)
-	return natsconn.Config{URL: f.address, URLFile: f.master.stateDir.addressFile(), TokenFile: token, Inbox: inboxPrefix(wire.EscapeToken(name))}, err
+	return natsconn.Config{
+		URL:       f.address,
+		URLFile:   f.master.stateDir.addressFile(),
+		TokenFile: token,
+		Inbox:     inboxPrefix(wire.EscapeToken(name)),
+	}, err
 }
 
 func (d *localMode) askLeader(ctx context.Context, route string, request, answer any) error {
@@ -121,7 +126,11 @@ func (f *follower) stats() Stats {
 	closedEarly := f.closed && !f.statsAreFinal
 	stats, unconfirmed := f.cachedStats, f.err != nil || f.requestedAt.IsZero() || closedEarly
 	if unconfirmed {
-		finding := verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: "the master of the log directory has not confirmed this job's records"}
+		finding := verdict.Finding{
+			Cause:  verdict.Unproven,
+			Count:  1,
+			Detail: "the master of the log directory has not confirmed this job's records",
+		}
 		stats.Verdict, stats.SinceStart = stats.Verdict.With(), verdict.Of(stats.SinceStart.Findings...).With(finding)
 	}
 	return Stats{Collector: stats, Unconfirmed: unconfirmed}
@@ -163,7 +172,9 @@ func (f *follower) closeAndDrain(ctx context.Context, buffers []ring.FileStatus)
 	closeErr = f.master.closePublishers(ctx)
 	f.awaitDelivery(ctx, buffers)
 	began := time.Now()
-	return closeErr, f.awaitCommit(ctx, func() bool { return time.Since(began) > leaderTimeout || !f.master.reaper.store.hasJob(f.master.jobID) })
+	return closeErr, f.awaitCommit(ctx, func() bool {
+		return time.Since(began) > leaderTimeout || !f.master.reaper.store.hasJob(f.master.jobID)
+	})
 }
 
 // tookOver reports whether the master has become the leader.

@@ -182,7 +182,8 @@ func (l *leader) joinHint() string {
 	if err != nil || l.server.host == loopback {
 		return ""
 	}
-	return fmt.Sprintf(program.RewriteCommands("other machines join at %s (TLS) with LOGBRAID_JOIN=$(logbraid join-token --dir %s)"), strings.Join(token.Addresses, " or "), l.master.cfg.Dir)
+	return fmt.Sprintf(program.RewriteCommands("other machines join at %s (TLS) with LOGBRAID_JOIN=$(logbraid join-token --dir %s)"),
+		strings.Join(token.Addresses, " or "), l.master.cfg.Dir)
 }
 
 func (l *leader) jobID() string {

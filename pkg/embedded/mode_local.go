@@ -39,14 +39,16 @@ func (d *localMode) workerEnv(name string) []string {
 	if d.master.cfg.OTLPListen != "" {
 		env = append(env, otlpin.ExporterEnvForChild(d.master.stateDir.logDir, d.master.cfg.OTLPToken)...)
 	}
-	if !destination.HasMasterTokenFromEnv(d.master.stateDir.logDir) { // its own token stays, for a launcher such as srun to carry to other machines
+	if !destination.HasMasterTokenFromEnv(d.master.stateDir.logDir) {
+		// Its own token stays, for a launcher such as srun to carry to other machines.
 		env = append(env, "LOGBRAID_JOIN=", "LOGBRAID_JOIN_FILE=")
 	}
 	return env
 }
 
 func (d *localMode) readerEnv() []string {
-	return append(d.clientEnv(filepath.Join(d.master.stateDir.tokensDir(), readerUser), readerUser), "LOGBRAID_JOIN=", "LOGBRAID_JOIN_FILE=")
+	return append(d.clientEnv(filepath.Join(d.master.stateDir.tokensDir(), readerUser), readerUser),
+		"LOGBRAID_JOIN=", "LOGBRAID_JOIN_FILE=")
 }
 
 // clientEnv returns the environment of a client with a token. user is its name in subject form.
@@ -58,7 +60,10 @@ func (d *localMode) clientEnv(tokenFile, user string) []string {
 		"LOGBRAID_NATS_INBOX=" + inboxPrefix(user),
 	}
 	// What the master's own environment, or the worker's, has for another server must not compete with the token.
-	for _, other := range []string{"CREDS", "NKEY", "TOKEN", "USER", "PASSWORD", "PASSWORD_FILE", "CERT", "KEY", "CA", "TLS_FIRST", "DOMAIN"} {
+	otherSettings := []string{
+		"CREDS", "NKEY", "TOKEN", "USER", "PASSWORD", "PASSWORD_FILE", "CERT", "KEY", "CA", "TLS_FIRST", "DOMAIN",
+	}
+	for _, other := range otherSettings {
 		env = append(env, "LOGBRAID_NATS_"+other+"=")
 	}
 	return d.master.withCommonEnv(env)

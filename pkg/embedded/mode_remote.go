@@ -214,7 +214,14 @@ func (r *deathForwarder) add(exit exitState) {
 			d.buffers = append(d.buffers, b)
 		case b.Info.PID == exit.PID && !b.Info.Created.Before(r.master.startedAt):
 			d.buffers, d.run, d.fields = append(d.buffers, b), run, b.Info.Fields
-			d.drainState = &exitState{ID: exit.ID, App: exit.App, Time: exit.Time, LastSeq: b.Stats.LastSeq, Recovered: b.Stats.Pending, Closed: b.Stats.Sealed}
+			d.drainState = &exitState{
+				ID:        exit.ID,
+				App:       exit.App,
+				Time:      exit.Time,
+				LastSeq:   b.Stats.LastSeq,
+				Recovered: b.Stats.Pending,
+				Closed:    b.Stats.Sealed,
+			}
 		}
 	}
 	if lines := d.endingRecords(exit.Time); len(lines) > 0 {

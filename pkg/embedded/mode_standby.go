@@ -75,7 +75,8 @@ func (d *localMode) join(ctx context.Context, holder filesystem.LockHolder, held
 	case errors.Is(err, os.ErrPermission):
 		return false, refused("only jobs of its account can share it")
 	case status.IsNotFound(err):
-		return false, refused("is a collector or an older master, which cannot be shared: set LOGBRAID_NATS_URL to its server, or name another directory")
+		return false, refused(
+			"is a collector or an older master, which cannot be shared: set LOGBRAID_NATS_URL to its server, or name another directory")
 	case ctx.Err() == nil && time.Now().After(deadline) && !m.stateDir.isMissing(): // a master has had the directory
 		// No warning: a busy machine is enough for this, and Close reports what is still waiting then.
 		m.cfg.Diagnostics.Info("the master of the log directory does not answer; records wait in their buffers", "master", holder.String())
@@ -101,7 +102,14 @@ func (d *localMode) askSettings(ctx context.Context) (leaderSettings, error) {
 	ctx, cancel := context.WithTimeout(ctx, settingsWait)
 	defer cancel()
 	var answer joinResponse
-	err := d.askLeader(ctx, joinRoute, joinRequest{Job: d.master.jobID, App: d.master.cfg.App, PID: os.Getpid(), Time: time.Now(), RecordsStart: true}, &answer)
+	request := joinRequest{
+		Job:          d.master.jobID,
+		App:          d.master.cfg.App,
+		PID:          os.Getpid(),
+		Time:         time.Now(),
+		RecordsStart: true,
+	}
+	err := d.askLeader(ctx, joinRoute, request, &answer)
 	return answer.Settings, err
 }
 

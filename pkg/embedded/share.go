@@ -190,10 +190,17 @@ func (m *Master) settings() leaderSettings {
 	slices.Sort(t.Handlers)
 	host, port, _ := c.listenAddress()
 	for variable, v := range map[string]struct{ value, byDefault string }{
-		"LOGBRAID_DELIVERY": {c.Delivery, collector.DeliveryDirect}, "LOGBRAID_FSYNC": {cmp.Or(c.FSync, "1s"), "1s"},
-		"LOGBRAID_PREFIX": {c.Prefix, wire.DefaultPrefix}, "LOGBRAID_STREAM": {c.Stream.Name, wire.DefaultStream}, "LOGBRAID_BUFFER_DIR": {c.BufferDir, ""},
-		"LOGBRAID_LISTEN": {host + ":" + strconv.Itoa(port), ":0"}, "LOGBRAID_HTTP": {c.HTTP, ""},
-		"LOGBRAID_HUB": {c.Hub, ""}, "LOGBRAID_ALERT": {c.Alert, ""}, "LOGBRAID_OTLP_LISTEN": {c.OTLPListen, ""}, "LOGBRAID_OTLP_TOKEN": {c.OTLPToken, ""},
+		"LOGBRAID_DELIVERY":    {c.Delivery, collector.DeliveryDirect},
+		"LOGBRAID_FSYNC":       {cmp.Or(c.FSync, "1s"), "1s"},
+		"LOGBRAID_PREFIX":      {c.Prefix, wire.DefaultPrefix},
+		"LOGBRAID_STREAM":      {c.Stream.Name, wire.DefaultStream},
+		"LOGBRAID_BUFFER_DIR":  {c.BufferDir, ""},
+		"LOGBRAID_LISTEN":      {host + ":" + strconv.Itoa(port), ":0"},
+		"LOGBRAID_HTTP":        {c.HTTP, ""},
+		"LOGBRAID_HUB":         {c.Hub, ""},
+		"LOGBRAID_ALERT":       {c.Alert, ""},
+		"LOGBRAID_OTLP_LISTEN": {c.OTLPListen, ""},
+		"LOGBRAID_OTLP_TOKEN":  {c.OTLPToken, ""},
 	} {
 		if v.value != v.byDefault {
 			t.Hashes[variable] = fmt.Sprintf("%.8x", sha256.Sum256([]byte(v.value)))

@@ -75,7 +75,10 @@ func (s stateDir) create() error {
 		err = os.Chmod(s.bufferDir(), 0o700) // fails if another user has made it, in /tmp for example
 	}
 	if err == nil && !slices.Contains(known, s.bufferDir()) {
-		err = statefile.SaveText(layout.StatePath(s.logDir, layout.BufferDirsFile), strings.Join(append(known[1:], s.bufferDir()), "\n")+"\n")
+		err = statefile.SaveText(
+			layout.StatePath(s.logDir, layout.BufferDirsFile),
+			strings.Join(append(known[1:], s.bufferDir()), "\n")+"\n",
+		)
 	}
 	if err != nil {
 		return fmt.Errorf("create buffer directory (LOGBRAID_BUFFER_DIR): %w", err)

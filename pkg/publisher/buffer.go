@@ -75,13 +75,15 @@ func (p *Publisher) maintainBuffer() {
 	}
 	switch {
 	case restored:
-		p.cfg.Diagnostics.Warn("the buffer file was removed and has been rewritten; if machines share its directory, set LOGBRAID_BUFFER_DIR to a local disk", "file", p.ring.Path())
+		p.cfg.Diagnostics.Warn("the buffer file was removed and has been rewritten; if machines share its directory, set LOGBRAID_BUFFER_DIR to a local disk",
+			"file", p.ring.Path())
 		if p.ownsCrashOutput {
 			p.unsetCrashOutput(oldPath)
 			p.ownsCrashOutput = p.setCrashOutput()
 		}
 	case err != nil && durable:
-		p.cfg.Diagnostics.Error("the buffer file was removed: unacknowledged records are lost if the process is killed", "file", p.ring.Path(), "error", err)
+		p.cfg.Diagnostics.Error("the buffer file was removed: unacknowledged records are lost if the process is killed",
+			"file", p.ring.Path(), "error", err)
 	}
 }
 
@@ -96,7 +98,9 @@ func (p *Publisher) checkAndLogSpill() bool {
 		return false
 	}
 	if time.Since(p.spilledAt) >= spillWarnInterval {
-		p.cfg.Diagnostics.Error("the buffer file cannot be written: records are kept in memory until it can, and lost if the process is killed", "file", p.ring.Path(), "error", err)
+		p.cfg.Diagnostics.Error(
+			"the buffer file cannot be written: records are kept in memory until it can, and lost if the process is killed",
+			"file", p.ring.Path(), "error", err)
 	}
 	p.spilledAt = time.Now()
 	return true

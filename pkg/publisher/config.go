@@ -232,7 +232,8 @@ func (c Config) problems() problem.List {
 	}
 	size := func(setting string, v, low, high int, example string) {
 		if v < low || v > high {
-			l.Add(setting, settings.Size(v).String(), fmt.Sprintf("must be from %s to %s", settings.Size(low), settings.Size(high)), example)
+			l.Add(setting, settings.Size(v).String(),
+				fmt.Sprintf("must be from %s to %s", settings.Size(low), settings.Size(high)), example)
 		}
 	}
 	if c.Buffer != Unlimited {

@@ -120,7 +120,9 @@ const noCollectorAfter = time.Second
 
 // wait blocks until all records admitted so far are released. If it stops early, it returns how many are left, and why.
 // progress returns the buffer's admitted and released counts; ended is closed when the sender has stopped.
-func (f *flushWaiters) wait(ctx context.Context, ended <-chan struct{}, wakeSender func(), progress func() (admitted, released uint64)) (left uint64, cause error) {
+func (f *flushWaiters) wait(
+	ctx context.Context, ended <-chan struct{}, wakeSender func(), progress func() (admitted, released uint64),
+) (left uint64, cause error) {
 	f.count.Add(1)
 	defer f.count.Add(-1)
 	target, _ := progress()

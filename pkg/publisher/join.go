@@ -62,7 +62,8 @@ func (c Config) withJoinToken() Config {
 func (c Config) joinTokenProblems() (l problem.List) {
 	usesMasterFiles := c.NATS.URLFile != "" && c.NATS.TokenFile != ""
 	if usesMasterFiles && isMissing(c.NATS.TokenFile) && isMissing(filepath.Dir(c.NATS.URLFile)) {
-		l.Add("LOGBRAID_JOIN", "", program.RewriteCommands(`not set, and the master's log directory is not here: on another machine, set it to what "logbraid join-token" prints`), "")
+		l.Add("LOGBRAID_JOIN", "", program.RewriteCommands(
+			`not set, and the master's log directory is not here: on another machine, set it to what "logbraid join-token" prints`), "")
 		return l
 	}
 	token, err := join.ReadToken(c.NATS.Join, c.NATS.JoinFile)

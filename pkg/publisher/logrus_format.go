@@ -19,7 +19,12 @@ type publishingFormatter struct {
 func (h *logrusHook) proxyFor(l *logrus.Logger) *logrus.Logger {
 	proxy := h.proxy.Load()
 	if proxy == nil || l != h.logger {
-		proxy = &logrus.Logger{Out: io.Discard, Hooks: logrus.LevelHooks{}, Formatter: &publishingFormatter{h, l}, ExitFunc: func(code int) { l.Exit(code) }}
+		proxy = &logrus.Logger{
+			Out:       io.Discard,
+			Hooks:     logrus.LevelHooks{},
+			Formatter: &publishingFormatter{h, l},
+			ExitFunc:  func(code int) { l.Exit(code) },
+		}
 		if l == h.logger {
 			h.proxy.Store(proxy)
 		}

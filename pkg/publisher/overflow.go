@@ -51,7 +51,13 @@ type blockedCall struct {
 }
 
 func newOverflowGate(r *ring.Ring, cfg Config, wakeSender func()) *overflowGate {
-	o := &overflowGate{ring: r, blockWhenFull: cfg.Overflow == overflowBlock, timeout: cfg.BlockTimeout, diag: cfg.Diagnostics, wakeSender: wakeSender}
+	o := &overflowGate{
+		ring:          r,
+		blockWhenFull: cfg.Overflow == overflowBlock,
+		timeout:       cfg.BlockTimeout,
+		diag:          cfg.Diagnostics,
+		wakeSender:    wakeSender,
+	}
 	o.shedding.Store(!o.blockWhenFull)
 	return o
 }

@@ -154,7 +154,8 @@ func (p *Publisher) endIfUnused(link *sender.Link, ready func() error) bool {
 		return false
 	case <-p.closing:
 	}
-	p.endDelivered = p.ring.Stats().LastSeq == 0 && p.ring.SealIfEmpty() && p.ring.Stats().LastSeq == 0 // a log call may have been in progress
+	// A log call may have been in progress.
+	p.endDelivered = p.ring.Stats().LastSeq == 0 && p.ring.SealIfEmpty() && p.ring.Stats().LastSeq == 0
 	if p.endDelivered {
 		go func() {
 			if <-attempted == nil {

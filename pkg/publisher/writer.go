@@ -242,7 +242,13 @@ func (w *Writer) logLine(text []byte, part int, stdlog bool) {
 
 func (w *Writer) parseLine(text []byte, stdlog bool) *encode.Line {
 	l := encode.GetLine()
-	parse.StartRecord(l, text, parse.Defaults{Time: w.pub.clock.now(), Level: w.opts.Level, Logger: w.opts.Logger, Stdlog: stdlog, Keys: w.keys})
+	parse.StartRecord(l, text, parse.Defaults{
+		Time:   w.pub.clock.now(),
+		Level:  w.opts.Level,
+		Logger: w.opts.Logger,
+		Stdlog: stdlog,
+		Keys:   w.keys,
+	})
 	return l
 }
 

@@ -66,7 +66,9 @@ func (v *recordView) trimRedundantJSONSuffix(msg []byte, fields []field) []byte 
 	redundant := true
 	valid := jsonline.ScanObject(msg[tab+1:], func(key, _ []byte) {
 		isError := string(key) == "error" && v.err != nil
-		redundant = redundant && (isError || slices.ContainsFunc(fields[:min(len(fields), 100)], func(f field) bool { return bytes.Equal(f.key, key) }))
+		redundant = redundant && (isError || slices.ContainsFunc(fields[:min(len(fields), 100)], func(f field) bool {
+			return bytes.Equal(f.key, key)
+		}))
 	})
 	if valid && redundant {
 		return msg[:tab]
