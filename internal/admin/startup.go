@@ -49,11 +49,11 @@ type warningRecorder struct {
 	last *atomic.Pointer[string]
 }
 
-func (h warningRecorder) Enabled(ctx context.Context, level slog.Level) bool {
-	return level >= slog.LevelWarn || h.next.Enabled(ctx, level)
+func (w warningRecorder) Enabled(ctx context.Context, level slog.Level) bool {
+	return level >= slog.LevelWarn || w.next.Enabled(ctx, level)
 }
 
-func (h warningRecorder) Handle(ctx context.Context, r slog.Record) error {
+func (w warningRecorder) Handle(ctx context.Context, r slog.Record) error {
 	if r.Level >= slog.LevelWarn {
 		text := r.Message
 		for a := range r.Attrs {
@@ -61,20 +61,20 @@ func (h warningRecorder) Handle(ctx context.Context, r slog.Record) error {
 				text += ": " + a.Value.String()
 			}
 		}
-		h.last.Store(&text)
+		w.last.Store(&text)
 	}
-	if !h.next.Enabled(ctx, r.Level) {
+	if !w.next.Enabled(ctx, r.Level) {
 		return nil
 	}
-	return h.next.Handle(ctx, r)
+	return w.next.Handle(ctx, r)
 }
 
-func (h warningRecorder) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return warningRecorder{h.next.WithAttrs(attrs), h.last}
+func (w warningRecorder) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return warningRecorder{w.next.WithAttrs(attrs), w.last}
 }
 
-func (h warningRecorder) WithGroup(name string) slog.Handler {
-	return warningRecorder{h.next.WithGroup(name), h.last}
+func (w warningRecorder) WithGroup(name string) slog.Handler {
+	return warningRecorder{w.next.WithGroup(name), w.last}
 }
 
 // NotifySystemd sends a state such as READY=1 to the socket that systemd names in $NOTIFY_SOCKET for a service of

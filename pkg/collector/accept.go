@@ -126,10 +126,10 @@ func Recover(ctx context.Context, dir string) error {
 
 // useExistingJSONFiles replaces the default handlers by the directory's JSON files that get every record, or else by one with a
 // filter. They neither rotate nor expire.
-func (p *resolvedConfig) useExistingJSONFiles() error {
-	outputs, found := layout.ReadHandlers(p.dir)
+func (rc *resolvedConfig) useExistingJSONFiles() error {
+	outputs, found := layout.ReadHandlers(rc.dir)
 	if !found {
-		main, err := layout.FindMainLog(p.dir)
+		main, err := layout.FindMainLog(rc.dir)
 		if err != nil {
 			return err
 		}
@@ -137,17 +137,17 @@ func (p *resolvedConfig) useExistingJSONFiles() error {
 	}
 	outputs = slices.DeleteFunc(outputs, func(o layout.FileHandler) bool { return !o.JSON || o.Former })
 	if len(outputs) == 0 {
-		return fmt.Errorf("%w in %s", layout.ErrNoLog, p.dir)
+		return fmt.Errorf("%w in %s", layout.ErrNoLog, rc.dir)
 	}
 	chosen := slices.DeleteFunc(slices.Clone(outputs), func(o layout.FileHandler) bool { return o.Filter != "" })
 	if len(chosen) == 0 {
 		chosen = outputs[:1]
 	}
-	spec := p.handlers[0]
-	p.handlers = nil
+	spec := rc.handlers[0]
+	rc.handlers = nil
 	for _, o := range chosen {
 		spec.Destination, spec.URL = o.Path, "json://"+o.Path
-		p.handlers = append(p.handlers, spec)
+		rc.handlers = append(rc.handlers, spec)
 	}
 	return nil
 }

@@ -273,16 +273,16 @@ const (
 )
 
 // resolveStream fills in the stream's defaults and adds its problems to l.
-func (p *resolvedConfig) resolveStream(l *problem.List) {
-	if p.Delivery == "" {
-		p.Delivery = DeliveryDirect
+func (rc *resolvedConfig) resolveStream(l *problem.List) {
+	if rc.Delivery == "" {
+		rc.Delivery = DeliveryDirect
 	}
-	s := &p.Stream
+	s := &rc.Stream
 	if s.Name == "" {
 		s.Name = wire.DefaultStream
 	}
-	settings.CheckPrefixAndStream(l, p.Prefix, s.Name)
-	settings.CheckChoice(l, settingDelivery, p.Delivery, DeliveryDirect, DeliveryStream)
+	settings.CheckPrefixAndStream(l, rc.Prefix, s.Name)
+	settings.CheckChoice(l, settingDelivery, rc.Delivery, DeliveryDirect, DeliveryStream)
 	if s.OnDisk < 0 {
 		l.Add("LOGBRAID_STREAMS_ON_DISK", strconv.Itoa(s.OnDisk), "must be 0 or more", "1")
 	}
@@ -311,10 +311,10 @@ func (p *resolvedConfig) resolveStream(l *problem.List) {
 	}
 	settings.CheckChoice(l, settingStream+"_COMPRESSION", s.Compression, "none", "s2")
 	var err error
-	p.streamRetention, err = source.ParseRetention(s.Keep)
+	rc.streamRetention, err = source.ParseRetention(s.Keep)
 	if err != nil {
 		l.Add(settingStream+"_KEEP", s.Keep, err.Error(), "24h 512MiB")
-	} else if p.streamRetention.Bytes > s.MaxBytes/2 {
+	} else if rc.streamRetention.Bytes > s.MaxBytes/2 {
 		l.Add(settingStream+"_KEEP", s.Keep, "more than half of "+settingStream+"_MAX_BYTES: the rest is needed for new records", "512MiB")
 	}
 }

@@ -68,21 +68,21 @@ func (w *writer) newExpiryPass() *expiryPass {
 }
 
 // applyToRun returns a run's verdict state after the pass.
-func (v *expiryPass) applyToRun(r *runState) verdictState {
+func (p *expiryPass) applyToRun(r *runState) verdictState {
 	s, all := r.pending.verdictState, r.pending.runCounts().FullSettlement()
 	all.End = s.settled.End
 	switch {
 	case all == s.settled:
 	case s.lossFoundAt == 0:
-		s.lossFoundAt = v.now
-	case s.lossFoundAt <= v.retentionCutoff:
+		s.lossFoundAt = p.now
+	case s.lossFoundAt <= p.retentionCutoff:
 		s.settled, s.lossFoundAt = all, 0
 	}
-	s.settled.End = s.settled.End || s.silentSince != 0 && s.silentSince <= v.retentionCutoff
+	s.settled.End = s.settled.End || s.silentSince != 0 && s.silentSince <= p.retentionCutoff
 	if s.settled != r.pending.verdictState.settled {
 		old := Verdict{Findings: r.pending.verdictState.settledFindings()}
 		for _, f := range s.settledFindings() {
-			v.expired = append(v.expired, Finding{Cause: f.Cause, Count: f.Count - old.Count(f.Cause)})
+			p.expired = append(p.expired, Finding{Cause: f.Cause, Count: f.Count - old.Count(f.Cause)})
 		}
 	}
 	return s
@@ -90,20 +90,20 @@ func (v *expiryPass) applyToRun(r *runState) verdictState {
 
 // applyToHistory returns the history after the pass, and whether it has changed. notResent counts the records that were rolled
 // back and not resent.
-func (v *expiryPass) applyToHistory(h verdict.History, notResent uint64) (_ verdict.History, changed bool) {
+func (p *expiryPass) applyToHistory(h verdict.History, notResent uint64) (_ verdict.History, changed bool) {
 	found := map[verdict.Cause]verdict.DatedCount{}
 	for _, f := range verdict.Of(h.Findings()...).With(Finding{Cause: verdict.Removed, Count: notResent}).Findings {
 		switch d := h.FoundAt[f.Cause]; {
 		case d.Count != f.Count:
-			found[f.Cause] = verdict.DatedCount{Count: f.Count, Time: v.now}
-		case d.Time > v.retentionCutoff:
+			found[f.Cause] = verdict.DatedCount{Count: f.Count, Time: p.now}
+		case d.Time > p.retentionCutoff:
 			found[f.Cause] = d
 		default:
-			h, v.expired = h.WithSettled(f.Cause, h), append(v.expired, f)
+			h, p.expired = h.WithSettled(f.Cause, h), append(p.expired, f)
 		}
 	}
 	changed, h.FoundAt = !maps.Equal(found, h.FoundAt), found
-	if h.Accepted != nil && h.AcceptedAt <= v.retentionCutoff {
+	if h.Accepted != nil && h.AcceptedAt <= p.retentionCutoff {
 		// An excuse without a key is a sum over files that are gone now. The others end with what they name.
 		h.AcceptedFindings = slices.DeleteFunc(slices.Clone(h.AcceptedFindings), func(e verdict.AcceptedFinding) bool {
 			return e.Key == ""

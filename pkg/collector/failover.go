@@ -15,17 +15,17 @@ const (
 const settingFailover = "LOGBRAID_FAILOVER"
 
 // checkFailover finds the settings that a pair lacks.
-func (p *resolvedConfig) checkFailover(l *problem.List) {
-	if !p.Failover {
+func (rc *resolvedConfig) checkFailover(l *problem.List) {
+	if !rc.Failover {
 		return
 	}
-	if p.Delivery != DeliveryStream {
-		l.Add(settingDelivery, p.Delivery, "must be stream with "+settingFailover, DeliveryStream)
+	if rc.Delivery != DeliveryStream {
+		l.Add(settingDelivery, rc.Delivery, "must be stream with "+settingFailover, DeliveryStream)
 	}
-	if p.Partitions == "" {
+	if rc.Partitions == "" {
 		l.Add(settingPartitions, "", "is needed with "+settingFailover, "0-3/12")
 	}
-	if name := p.Stream.Name; streams.BaseName(name) == name {
+	if name := rc.Stream.Name; streams.BaseName(name) == name {
 		l.Add(settingStream, name, "must name the pair's own stream with "+settingFailover, name+"@a")
 	}
 }

@@ -37,38 +37,38 @@ type asyncHandler struct {
 	counts      HandlerStats
 }
 
-func (o *asyncHandler) start() *asyncHandler {
-	if o.render == nil {
-		o.render = renderAsIs
+func (h *asyncHandler) start() *asyncHandler {
+	if h.render == nil {
+		h.render = renderAsIs
 	}
-	o.changed.L, o.done = &o.mu, make(chan struct{})
-	go o.run()
-	return o
+	h.changed.L, h.done = &h.mu, make(chan struct{})
+	go h.run()
+	return h
 }
 
 func renderAsIs(dst, line []byte) []byte { return append(append(dst, line...), '\n') }
 
 // wake triggers a call of deliver, with no records if none are waiting.
-func (o *asyncHandler) wake() {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.queue = append(o.queue, handlerBatch{})
-	o.changed.Broadcast()
+func (h *asyncHandler) wake() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.queue = append(h.queue, handlerBatch{})
+	h.changed.Broadcast()
 }
 
 // add renders only as much as there is room for, so that a console that is behind costs nothing.
-func (o *asyncHandler) add(g *commitGroup, lines []byte, _ int, from *runState) error {
-	if o.accepts != nil && !o.accepts(from.id) {
+func (h *asyncHandler) add(g *commitGroup, lines []byte, _ int, from *runState) error {
+	if h.accepts != nil && !h.accepts(from.id) {
 		return nil
 	}
-	o.mu.Lock()
-	free := o.maxQueuedBytes - o.queuedBytes
-	o.mu.Unlock()
-	p := &g.handlerBatches[o.index]
+	h.mu.Lock()
+	free := h.maxQueuedBytes - h.queuedBytes
+	h.mu.Unlock()
+	p := &g.handlerBatches[h.index]
 	for line := range Lines(lines).All() {
 		before := len(p.data)
 		if p.skipped == 0 && before < free {
-			p.data = o.render(p.data, line)
+			p.data = h.render(p.data, line)
 			if len(p.data) <= free {
 				p.recordCount++
 				continue
@@ -80,89 +80,89 @@ func (o *asyncHandler) add(g *commitGroup, lines []byte, _ int, from *runState) 
 	return nil
 }
 
-func (o *asyncHandler) onCommit(g *commitGroup) {
-	p := g.handlerBatches[o.index]
+func (h *asyncHandler) onCommit(g *commitGroup) {
+	p := g.handlerBatches[h.index]
 	if p.recordCount == 0 && p.skipped == 0 {
 		return
 	}
-	if o.isUserHandler && p.skipped > 0 {
-		o.onSkip()
+	if h.isUserHandler && p.skipped > 0 {
+		h.onSkip()
 	}
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.counts.Skipped += uint64(p.skipped)
-	if last := len(o.queue) - 1; p.recordCount == 0 && last >= 0 {
-		o.queue[last].skipped += p.skipped
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.counts.Skipped += uint64(p.skipped)
+	if last := len(h.queue) - 1; p.recordCount == 0 && last >= 0 {
+		h.queue[last].skipped += p.skipped
 		return
 	}
-	o.queue = append(o.queue, p)
-	o.queuedBytes += len(p.data)
-	o.changed.Broadcast()
+	h.queue = append(h.queue, p)
+	h.queuedBytes += len(p.data)
+	h.changed.Broadcast()
 }
 
-func (o *asyncHandler) run() {
-	defer close(o.done)
-	if o.finish != nil {
-		defer o.finish()
+func (h *asyncHandler) run() {
+	defer close(h.done)
+	if h.finish != nil {
+		defer h.finish()
 	}
-	o.mu.Lock()
-	defer o.mu.Unlock()
+	h.mu.Lock()
+	defer h.mu.Unlock()
 	for {
-		for len(o.queue) == 0 {
-			if o.closed {
+		for len(h.queue) == 0 {
+			if h.closed {
 				return
 			}
-			o.changed.Wait()
+			h.changed.Wait()
 		}
-		p := o.queue[0]
-		o.queue[0] = handlerBatch{}
-		o.queue = o.queue[1:]
-		o.mu.Unlock()
-		o.deliver(p.data, p.recordCount, p.skipped)
-		o.mu.Lock()
-		o.queuedBytes -= len(p.data)
-		o.counts.Records += uint64(p.recordCount)
-		o.counts.Bytes += uint64(len(p.data))
-		o.changed.Broadcast()
+		p := h.queue[0]
+		h.queue[0] = handlerBatch{}
+		h.queue = h.queue[1:]
+		h.mu.Unlock()
+		h.deliver(p.data, p.recordCount, p.skipped)
+		h.mu.Lock()
+		h.queuedBytes -= len(p.data)
+		h.counts.Records += uint64(p.recordCount)
+		h.counts.Bytes += uint64(len(p.data))
+		h.changed.Broadcast()
 	}
 }
 
 // awaitIdle returns when nothing waits, or ctx ends.
-func (o *asyncHandler) awaitIdle(ctx context.Context) {
+func (h *asyncHandler) awaitIdle(ctx context.Context) {
 	defer context.AfterFunc(ctx, func() {
-		o.mu.Lock()
-		defer o.mu.Unlock()
-		o.changed.Broadcast()
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		h.changed.Broadcast()
 	})()
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	for o.queuedBytes > 0 && ctx.Err() == nil {
-		o.changed.Wait()
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for h.queuedBytes > 0 && ctx.Err() == nil {
+		h.changed.Wait()
 	}
 }
 
-func (o *asyncHandler) stats() HandlerStats {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	s := o.counts
-	s.Errors = o.errorCount.Load()
+func (h *asyncHandler) stats() HandlerStats {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	s := h.counts
+	s.Errors = h.errorCount.Load()
 	return s
 }
 
 // close waits until everything queued is delivered, or ctx ends. A call that is blocked in deliver cannot be interrupted, and
 // stays blocked.
-func (o *asyncHandler) close(ctx context.Context) error {
-	if o.isUserHandler {
-		o.reportSkipped() // an aborted writer has not called it
+func (h *asyncHandler) close(ctx context.Context) error {
+	if h.isUserHandler {
+		h.reportSkipped() // an aborted writer has not called it
 	}
-	o.mu.Lock()
-	o.closed = true
-	o.changed.Broadcast()
-	o.mu.Unlock()
+	h.mu.Lock()
+	h.closed = true
+	h.changed.Broadcast()
+	h.mu.Unlock()
 	select {
-	case <-o.done:
-		if o.closer != nil {
-			return catchPanic(nil, o.closer.Close)
+	case <-h.done:
+		if h.closer != nil {
+			return catchPanic(nil, h.closer.Close)
 		}
 		return nil
 	case <-ctx.Done():

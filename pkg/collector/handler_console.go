@@ -109,8 +109,8 @@ func (c *Collector) FlushConsole(ctx context.Context) error {
 }
 
 // progress counts the bytes that were delivered, and those that were taken.
-func (o *asyncHandler) progress() (delivered, taken uint64) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.counts.Bytes, o.counts.Bytes + uint64(o.queuedBytes)
+func (h *asyncHandler) progress() (delivered, taken uint64) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.counts.Bytes, h.counts.Bytes + uint64(h.queuedBytes)
 }

@@ -20,9 +20,9 @@ import (
 )
 
 // resolveHandlers checks all handlers, each by itself and against the others.
-func (p *resolvedConfig) resolveHandlers(l *problem.List) {
-	urls := handlerurl.WithDefaults(p.Dir, p.Handlers)
-	if len(urls)+len(p.Extra) > maxHandlers {
+func (rc *resolvedConfig) resolveHandlers(l *problem.List) {
+	urls := handlerurl.WithDefaults(rc.Dir, rc.Handlers)
+	if len(urls)+len(rc.Extra) > maxHandlers {
 		l.Add(settingHandlers, "", fmt.Sprintf("names more than %d handlers", maxHandlers), "")
 		return
 	}
@@ -34,38 +34,38 @@ func (p *resolvedConfig) resolveHandlers(l *problem.List) {
 			*l = append(*l, problem.FromError(err)...)
 			continue
 		}
-		if reason, example := p.resolveHandler(&h, owner); reason != "" {
+		if reason, example := rc.resolveHandler(&h, owner); reason != "" {
 			l.Add(settingHandlers, h.URL, reason, example)
 		}
 		if h.TargetKind() == kinds.TargetServer {
 			exporters = append(exporters, h)
 		} else {
-			p.handlers = append(p.handlers, h)
+			rc.handlers = append(rc.handlers, h)
 		}
 	}
 	// Exporters come after the files that they read.
-	p.handlers = append(p.handlers, exporters...)
+	rc.handlers = append(rc.handlers, exporters...)
 	for _, h := range exporters {
-		if i := handlerurl.BestJSONHandler(p.handlers, h.Filter.Level); i < 0 || !p.handlers[i].IsFullJSONLogAt(h.Filter.Level) {
+		if i := handlerurl.BestJSONHandler(rc.handlers, h.Filter.Level); i < 0 || !rc.handlers[i].IsFullJSONLogAt(h.Filter.Level) {
 			l.Add(settingHandlers, h.URL, "needs a JSON file without placeholders that gets at least the same records",
 				"json://logs/app.jsonl")
 		}
 	}
-	for i, u := range p.Extra {
+	for i, u := range rc.Extra {
 		switch {
 		case u.Name == "" || u.Handle == nil && u.Handler == nil:
 			l.Add("Config.Extra", u.Name, fmt.Sprintf("handler %d lacks a name or a function", i), "")
-		case slices.ContainsFunc(p.Extra[:i], func(o UserHandler) bool { return o.Name == u.Name }):
+		case slices.ContainsFunc(rc.Extra[:i], func(o UserHandler) bool { return o.Name == u.Name }):
 			l.Add("Config.Extra", u.Name, "is the name of two handlers", "")
 		}
 	}
 }
 
 // resolveHandler validates a parsed handler URL, and makes its path relative to the log directory.
-func (p *resolvedConfig) resolveHandler(h *handlerurl.Spec, owner map[string]string) (reason, example string) {
+func (rc *resolvedConfig) resolveHandler(h *handlerurl.Spec, owner map[string]string) (reason, example string) {
 	kind, _ := kinds.KindOf(h.Kind)
 	example = kind.Example
-	if h.Format != "text" && h.Format != "json" && p.Formats[h.Format] == nil {
+	if h.Format != "text" && h.Format != "json" && rc.Formats[h.Format] == nil {
 		return fmt.Sprintf("unknown format %q", h.Format), "format=text"
 	}
 	switch kind.Target {
@@ -79,9 +79,9 @@ func (p *resolvedConfig) resolveHandler(h *handlerurl.Spec, owner map[string]str
 		owner[key] = h.URL
 		return "", ""
 	}
-	path, err := handlerurl.RelativePath(p.dir, h.Destination)
+	path, err := handlerurl.RelativePath(rc.dir, h.Destination)
 	if err != nil {
-		return err.Error(), h.Kind + "://" + filepath.ToSlash(filepath.Join(p.dir, filepath.Base(h.Destination)))
+		return err.Error(), h.Kind + "://" + filepath.ToSlash(filepath.Join(rc.dir, filepath.Base(h.Destination)))
 	}
 	h.Destination = path
 	if top, _, _ := strings.Cut(path, "/"); path == rejectedFileName || top == layout.StateDir {
@@ -95,16 +95,16 @@ func (p *resolvedConfig) resolveHandler(h *handlerurl.Spec, owner map[string]str
 }
 
 // openHandlers makes the router and opens the files that are known now.
-func (p *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*router, error) {
+func (rc *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*router, error) {
 	r := &router{loggerCache: make(map[string]handlerSet)}
 	var l problem.List
 	owner := map[string]int{rejectedFileName: -1} // no handler's
 	failuresOf := func(handler string) *failureReporter {
-		f := &failureReporter{handler: handler, reporter: reporter, redactor: p.ReplaceAttr}
+		f := &failureReporter{handler: handler, reporter: reporter, redactor: rc.ReplaceAttr}
 		r.failures = append(r.failures, f)
 		return f
 	}
-	for i, h := range p.handlers {
+	for i, h := range rc.handlers {
 		for _, option := range h.IgnoredOptions {
 			reporter.log.Warn("handler option is deprecated and has no effect",
 				"option", option, "use", handlerurl.DeprecatedOptions[option], "handler", h.URL)
@@ -119,8 +119,8 @@ func (p *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*rou
 		}
 		switch kind, _ := kinds.KindOf(h.Kind); kind.Target {
 		case kinds.TargetStdio:
-			c := newConsole(i, h, p, failuresOf(h.URL))
-			c.accepts = p.ConsoleFilter
+			c := newConsole(i, h, rc, failuresOf(h.URL))
+			c.accepts = rc.ConsoleFilter
 			r.add(h.URL, h.Filter, c)
 		case kinds.TargetServer:
 			if len(l) > 0 {
@@ -130,10 +130,10 @@ func (p *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*rou
 			for n := 2; slices.Contains(r.names, name); n++ { // tenants differ only in what is redacted
 				name = fmt.Sprintf("%s#%d", h.URL, n)
 			}
-			jsonFile := r.handlers[handlerurl.BestJSONHandler(p.handlers, h.Filter.Level)].(*fileHandler)
-			r.add(name, record.Filter{}, newExportHandler(h, jsonFile, p, reporter))
+			jsonFile := r.handlers[handlerurl.BestJSONHandler(rc.handlers, h.Filter.Level)].(*fileHandler)
+			r.add(name, record.Filter{}, newExportHandler(h, jsonFile, rc, reporter))
 		case kinds.TargetFile:
-			f, err := newFileHandler(i, h, dir, owner, failuresOf(h.URL), p.Formats)
+			f, err := newFileHandler(i, h, dir, owner, failuresOf(h.URL), rc.Formats)
 			if isDiskFull(err) { // not a bad setting: a service manager must retry
 				return nil, errors.Join(fmt.Errorf("open handler %s: %w", h.URL, err), r.close(context.Background()))
 			}
@@ -144,8 +144,8 @@ func (p *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*rou
 			r.add(h.URL, h.Filter, f)
 		}
 	}
-	for i, u := range p.Extra {
-		r.add(u.Name, u.Filter, newUserHandler(len(p.handlers)+i, u, failuresOf(u.Name)))
+	for i, u := range rc.Extra {
+		r.add(u.Name, u.Filter, newUserHandler(len(rc.handlers)+i, u, failuresOf(u.Name)))
 	}
 	if err := l.Err(); err != nil {
 		return nil, errors.Join(err, r.close(context.Background()))
@@ -153,18 +153,18 @@ func (p *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*rou
 	return r, nil
 }
 
-func (p *resolvedConfig) consoleWriter(stream string) io.Writer {
+func (rc *resolvedConfig) consoleWriter(stream string) io.Writer {
 	if stream == "stdout" {
-		return cmp.Or[io.Writer](p.ConsoleOut, os.Stdout)
+		return cmp.Or[io.Writer](rc.ConsoleOut, os.Stdout)
 	}
-	return cmp.Or[io.Writer](p.ConsoleErr, os.Stderr)
+	return cmp.Or[io.Writer](rc.ConsoleErr, os.Stderr)
 }
 
 // fileHandlers describes the file handlers for the directory's readers.
-func (p *resolvedConfig) fileHandlers() []layout.FileHandler {
+func (rc *resolvedConfig) fileHandlers() []layout.FileHandler {
 	var outputs []layout.FileHandler
-	log := handlerurl.BestJSONHandler(p.handlers, record.Trace)
-	for i, h := range p.handlers {
+	log := handlerurl.BestJSONHandler(rc.handlers, record.Trace)
+	for i, h := range rc.handlers {
 		if h.WritesFiles() {
 			outputs = append(outputs, layout.FileHandler{
 				Path:         h.Destination,
@@ -196,9 +196,9 @@ func describeFilter(f record.Filter) string {
 }
 
 // fileOptions has the options of each file handler, by its path.
-func (p *resolvedConfig) fileOptions() map[string]logdir.FileOptions {
+func (rc *resolvedConfig) fileOptions() map[string]logdir.FileOptions {
 	options := map[string]logdir.FileOptions{}
-	for _, h := range p.handlers {
+	for _, h := range rc.handlers {
 		if h.WritesFiles() {
 			options[h.Destination] = h.FileOptions
 		}

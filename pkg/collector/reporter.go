@@ -51,48 +51,48 @@ func newReporter(log *slog.Logger) *reporter {
 }
 
 // queueRecord puts a record into the log. Fields are pairs of key and value.
-func (n *reporter) queueRecord(level record.Level, msg string, fields ...any) {
+func (r *reporter) queueRecord(level record.Level, msg string, fields ...any) {
 	body := newCollectorRecord(level, msg, fields...)
-	n.mu.Lock()
-	if len(n.waiting) >= maxPendingReports {
-		n.dropped++
+	r.mu.Lock()
+	if len(r.waiting) >= maxPendingReports {
+		r.dropped++
 	} else {
-		n.waiting = append(n.waiting, body)
+		r.waiting = append(r.waiting, body)
 	}
-	n.mu.Unlock()
-	n.notify()
+	r.mu.Unlock()
+	r.notify()
 }
 
 // logThrottled logs to the injected logger, rate-limited per msg and scope, so that one handler's errors do not suppress another's.
-func (n *reporter) logThrottled(level slog.Level, msg, scope string, fields ...any) {
-	n.mu.Lock()
+func (r *reporter) logThrottled(level slog.Level, msg, scope string, fields ...any) {
+	r.mu.Lock()
 	key := msg + "\x00" + scope
-	last, now := n.throttles[key], time.Now()
+	last, now := r.throttles[key], time.Now()
 	if !last.at.IsZero() && now.Sub(last.at) < logThrottleInterval {
 		last.suppressed++
-		n.throttles[key] = last
-		n.mu.Unlock()
+		r.throttles[key] = last
+		r.mu.Unlock()
 		return
 	}
-	n.throttles[key] = throttle{at: now}
-	n.mu.Unlock()
+	r.throttles[key] = throttle{at: now}
+	r.mu.Unlock()
 	if scope != "" {
 		fields = append(fields, "about", scope)
 	}
 	if last.suppressed > 0 {
 		fields = append(fields, "repeated", last.suppressed)
 	}
-	n.log.Log(context.Background(), level, msg, fields...)
+	r.log.Log(context.Background(), level, msg, fields...)
 }
 
 // reportError writes an error record and logs a diagnostic.
-func (n *reporter) reportError(msg string, fields ...any) {
-	n.queueRecord(record.Error, msg, fields...)
-	n.logThrottled(slog.LevelError, msg, "", fields...)
+func (r *reporter) reportError(msg string, fields ...any) {
+	r.queueRecord(record.Error, msg, fields...)
+	r.logThrottled(slog.LevelError, msg, "", fields...)
 }
 
 // reportDirEvent reports an event of the log directory, as a record and as a diagnostic.
-func (n *reporter) reportDirEvent(e logdir.Event) {
+func (r *reporter) reportDirEvent(e logdir.Event) {
 	level, severity := record.Warn, slog.LevelWarn
 	switch e.Kind {
 	case logdir.Damaged, logdir.JournalDamaged, logdir.CommitsRolledBack, logdir.Truncated, logdir.DirectoryLost, logdir.Quarantined:
@@ -104,8 +104,8 @@ func (n *reporter) reportDirEvent(e logdir.Event) {
 			severity = slog.LevelInfo
 		}
 	}
-	n.queueRecord(level, string(e.Kind), e.Fields()...)
-	n.logThrottled(severity, string(e.Kind), e.Path, e.Fields()...)
+	r.queueRecord(level, string(e.Kind), e.Fields()...)
+	r.logThrottled(severity, string(e.Kind), e.Path, e.Fields()...)
 }
 
 // newCollectorRecord encodes a collectorRecord. Its fields are pairs of key and value, which a []slog.Attr may follow.
@@ -126,45 +126,45 @@ func newCollectorRecord(level record.Level, msg string, fields ...any) collector
 }
 
 // take appends all records to dst.
-func (n *reporter) take(dst []collectorRecord) []collectorRecord {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	dst = append(dst, n.waiting...)
-	clear(n.waiting)
-	n.waiting = n.waiting[:0]
-	if n.dropped > 0 {
-		dst = append(dst, newCollectorRecord(record.Warn, "more happened than the collector could note", "count", n.dropped))
-		n.dropped = 0
+func (r *reporter) take(dst []collectorRecord) []collectorRecord {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	dst = append(dst, r.waiting...)
+	clear(r.waiting)
+	r.waiting = r.waiting[:0]
+	if r.dropped > 0 {
+		dst = append(dst, newCollectorRecord(record.Warn, "more happened than the collector could note", "count", r.dropped))
+		r.dropped = 0
 	}
 	return dst
 }
 
 // prependStartRecord puts the start record in front, followed by the records of what the start has found. These get its time, since readers
 // also bound a job by time.
-func (n *reporter) prependStartRecord(found []collectorRecord, start collectorRecord) {
+func (r *reporter) prependStartRecord(found []collectorRecord, start collectorRecord) {
 	for _, each := range found {
 		copy(each, start[:len(jsonline.HeadOpen)+jsonline.TimeLen])
 	}
-	n.pushFront(append([]collectorRecord{start}, found...))
+	r.pushFront(append([]collectorRecord{start}, found...))
 }
 
 // pushFront puts the records of a failed group back in front.
-func (n *reporter) pushFront(records []collectorRecord) {
-	n.mu.Lock()
-	n.waiting = slices.Concat(records, n.waiting)
-	n.mu.Unlock()
-	n.notify()
+func (r *reporter) pushFront(records []collectorRecord) {
+	r.mu.Lock()
+	r.waiting = slices.Concat(records, r.waiting)
+	r.mu.Unlock()
+	r.notify()
 }
 
-func (n *reporter) empty() bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return len(n.waiting) == 0 && n.dropped == 0
+func (r *reporter) empty() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.waiting) == 0 && r.dropped == 0
 }
 
-func (n *reporter) notify() {
+func (r *reporter) notify() {
 	select {
-	case n.ready <- struct{}{}:
+	case r.ready <- struct{}{}:
 	default:
 	}
 }

@@ -32,14 +32,14 @@ func (s *PartitionStats) String() string {
 }
 
 // isSharded reports whether other collectors get some of the records.
-func (p *resolvedConfig) isSharded() bool { return len(p.Apps) > 0 || p.partitions.Total > 0 }
+func (rc *resolvedConfig) isSharded() bool { return len(rc.Apps) > 0 || rc.partitions.Total > 0 }
 
 // collectsFrom reports whether a worker's records come to this collector.
-func (p *resolvedConfig) collectsFrom(app, worker string) bool {
-	if of := p.partitions.Total; of > 0 {
-		return p.partitions.Has(wire.PartitionOf(app, worker, of))
+func (rc *resolvedConfig) collectsFrom(app, worker string) bool {
+	if of := rc.partitions.Total; of > 0 {
+		return rc.partitions.Has(wire.PartitionOf(app, worker, of))
 	}
-	return len(p.Apps) == 0 || slices.ContainsFunc(p.Apps, func(a string) bool { return strings.TrimSpace(a) == app })
+	return len(rc.Apps) == 0 || slices.ContainsFunc(rc.Apps, func(a string) bool { return strings.TrimSpace(a) == app })
 }
 
 // openSource checks that no other collector takes the same records, and returns their source, not yet started.

@@ -244,25 +244,25 @@ type evictedRuns struct {
 	totalsNow, totalsAtStart Totals      // of the others, if they name no job
 }
 
-func (d *evictedRuns) add(r *runState) {
+func (e *evictedRuns) add(r *runState) {
 	switch {
 	case r.subject == "":
 	case r.committed.verdictState.tailLossCause != "" && r.committed.ended:
-		d.withIncident = append(d.withIncident, r)
+		e.withIncident = append(e.withIncident, r)
 	case wire.JobOf(r.id.Run) == "":
-		d.totalsNow.add(r.committed)
-		d.totalsAtStart = d.totalsAtStart.Add(r.startTotals)
+		e.totalsNow.add(r.committed)
+		e.totalsAtStart = e.totalsAtStart.Add(r.startTotals)
 	}
 }
 
-func (d *evictedRuns) forJob(j *Job) []*runState {
-	return slices.DeleteFunc(slices.Clone(d.withIncident), func(r *runState) bool { return !j.covers(r.id) })
+func (e *evictedRuns) forJob(j *Job) []*runState {
+	return slices.DeleteFunc(slices.Clone(e.withIncident), func(r *runState) bool { return !j.covers(r.id) })
 }
 
 // totals sums up a job's runs, and those that it has had besides.
-func (d *evictedRuns) totals(j *Job, runs []*runState) (current, before Totals) {
+func (e *evictedRuns) totals(j *Job, runs []*runState) (current, before Totals) {
 	if j.ID == "" {
-		current, before = d.totalsNow, d.totalsAtStart
+		current, before = e.totalsNow, e.totalsAtStart
 	}
 	for _, r := range runs {
 		current.add(r.committed)

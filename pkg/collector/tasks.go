@@ -104,10 +104,10 @@ func (w *writer) handleTaskAnswer(from record.Identity, header string) {
 	}
 }
 
-func (s *taskQuery) add(from record.Identity, part wire.TaskAnswer) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	earlier := s.answers[from].Tasks
+func (q *taskQuery) add(from record.Identity, part wire.TaskAnswer) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	earlier := q.answers[from].Tasks
 	if part.Offset != len(earlier) {
 		return // redelivered, or after a lost part
 	}
@@ -116,20 +116,20 @@ func (s *taskQuery) add(from record.Identity, part wire.TaskAnswer) {
 		t.App, t.Worker, t.Run = from.App, from.Worker, from.Run
 	}
 	part.Tasks = append(earlier, part.Tasks...)
-	s.answers[from] = part
+	q.answers[from] = part
 	select {
-	case s.arrived <- struct{}{}:
+	case q.arrived <- struct{}{}:
 	default:
 	}
 }
 
 // unansweredWorkers names the workers whose runs were asked, are still open and have not answered in full. keepWaiting reports whether one
 // of them is worth waiting for.
-func (s *taskQuery) unansweredWorkers(asked, open map[record.Identity]bool) (workers []string, keepWaiting bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+func (q *taskQuery) unansweredWorkers(asked, open map[record.Identity]bool) (workers []string, keepWaiting bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
 	for id := range asked {
-		a, begun := s.answers[id]
+		a, begun := q.answers[id]
 		answered := begun && len(a.Tasks) == a.Total
 		if responds, isOpen := open[id]; isOpen && !answered {
 			workers, keepWaiting = append(workers, id.App+"/"+id.Worker), keepWaiting || responds
@@ -139,11 +139,11 @@ func (s *taskQuery) unansweredWorkers(asked, open map[record.Identity]bool) (wor
 }
 
 // list prefers a worker's own answer to its relay's, since the task's records have the worker's run.
-func (s *taskQuery) list(unanswered []string) TaskList {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+func (q *taskQuery) list(unanswered []string) TaskList {
+	q.mu.Lock()
+	defer q.mu.Unlock()
 	own, relayed := []TaskList{{Unanswered: unanswered}}, []TaskList{}
-	for id, a := range s.answers {
+	for id, a := range q.answers {
 		list := TaskList{Tasks: a.Tasks, More: map[string]int{id.App + "/" + id.Worker: a.UnlistedCount + a.Total - len(a.Tasks)}}
 		if a.FromRelay {
 			relayed = append(relayed, list)

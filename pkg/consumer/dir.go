@@ -207,12 +207,12 @@ func (d *dirReader) locate(ctx context.Context) (reader.Source, error) {
 }
 
 // reportOnce yields a note as a gap, unless it is empty or was already reported.
-func (out deliverFunc) reportOnce(reported map[string]bool, note string) error {
+func (f deliverFunc) reportOnce(reported map[string]bool, note string) error {
 	if note == "" || reported[note] {
 		return nil
 	}
 	reported[note] = true
-	return out(record.Record{}, &Gap{Err: errors.New(note)})
+	return f(record.Record{}, &Gap{Err: errors.New(note)})
 }
 
 func (d *dirReader) handleResult(f reader.Result, out deliverFunc) (err error) {

@@ -49,14 +49,14 @@ func (q *queue) push(p item) {
 	q.notify()
 }
 
-func (p *item) key() string { return p.run.subject + " " + p.run.id.Run }
+func (it *item) key() string { return it.run.subject + " " + it.run.id.Run }
 
 // asGap returns the gap that replaces the item's lines.
-func (p *item) asGap() *Gap {
-	g := &Gap{Identity: p.run.id, Missed: uint64(p.count)}
+func (it *item) asGap() *Gap {
+	g := &Gap{Identity: it.run.id, Missed: uint64(it.count)}
 	if g.Run != "" {
-		g.First, g.Last = p.prevSeq+1, p.lastSeq
-		g.Dropped = p.lastSeq - p.prevSeq - uint64(p.count)
+		g.First, g.Last = it.prevSeq+1, it.lastSeq
+		g.Dropped = it.lastSeq - it.prevSeq - uint64(it.count)
 	}
 	return g
 }

@@ -38,7 +38,7 @@ type item struct {
 	gap     *Gap
 }
 
-func (p *item) size() int { return 256 + len(p.lines) }
+func (it *item) size() int { return 256 + len(it.lines) }
 
 // A runState is what the consumer knows of one run.
 type runState struct {

@@ -116,10 +116,10 @@ type envSettings struct {
 }
 
 // config is the configuration of the process's master.
-func (v *envSettings) config() Config {
-	cfg := v.Master
+func (s *envSettings) config() Config {
+	cfg := s.Master
 	cfg.NoColor = os.Getenv("NO_COLOR") != ""
-	cfg.Diagnostics = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: v.Diagnostics}))
+	cfg.Diagnostics = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: s.Diagnostics}))
 	return cfg
 }
 

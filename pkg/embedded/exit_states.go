@@ -44,8 +44,8 @@ type exitState struct {
 }
 
 // isReportedViaFile reports whether the state reaches the leader through its file. With Config.Share it does, even in the leader's own job.
-func (n exitState) isReportedViaFile() bool {
-	return n.Exit != nil && (n.Nested || wire.JobOf(n.ID) != "")
+func (s exitState) isReportedViaFile() bool {
+	return s.Exit != nil && (s.Nested || wire.JobOf(s.ID) != "")
 }
 
 const (

@@ -155,31 +155,31 @@ func init() { host.Of = func(m any) host.Master { return hostAdapter{m.(*Master)
 // hostAdapter implements [host.Master].
 type hostAdapter struct{ master *Master }
 
-func (in hostAdapter) HideFromConsole(run string) { in.master.runsHiddenFromConsole.Store(run, true) }
+func (a hostAdapter) HideFromConsole(run string) { a.master.runsHiddenFromConsole.Store(run, true) }
 
-func (in hostAdapter) Joined() bool { return in.master.startedAsFollower }
+func (a hostAdapter) Joined() bool { return a.master.startedAsFollower }
 
-func (in hostAdapter) Supervise(name string, cmd *exec.Cmd) func(host.CommandEnd) {
-	return in.master.supervise(name, cmd)
+func (a hostAdapter) Supervise(name string, cmd *exec.Cmd) func(host.CommandEnd) {
+	return a.master.supervise(name, cmd)
 }
 
-func (in hostAdapter) LogStartFailure(name string, env []string, err error) {
-	in.master.logStartFailure(exitState{Worker: name, Fields: fieldsInEnv(env), Shown: true}, err)
+func (a hostAdapter) LogStartFailure(name string, env []string, err error) {
+	a.master.logStartFailure(exitState{Worker: name, Fields: fieldsInEnv(env), Shown: true}, err)
 }
 
-func (in hostAdapter) SetJobEnded(at time.Time, attrs ...slog.Attr) {
-	in.master.jobBoundaries.setEnd(in.master.jobBoundaries.EndRecord(at, attrs...))
+func (a hostAdapter) SetJobEnded(at time.Time, attrs ...slog.Attr) {
+	a.master.jobBoundaries.setEnd(a.master.jobBoundaries.EndRecord(at, attrs...))
 }
 
-func (in hostAdapter) SetJobDied(attrs ...slog.Attr) {
-	in.master.jobBoundaries.setEnd(in.master.jobBoundaries.DeathRecord(attrs...))
+func (a hostAdapter) SetJobDied(attrs ...slog.Attr) {
+	a.master.jobBoundaries.setEnd(a.master.jobBoundaries.DeathRecord(attrs...))
 }
 
 // stalledCloseTimeout leaves Close the time to notice that the log has come back.
 const stalledCloseTimeout = 250 * time.Millisecond
 
-func (in hostAdapter) MarkStalled() {
-	in.master.closeTimeout = min(in.master.closeTimeout, stalledCloseTimeout)
+func (a hostAdapter) MarkStalled() {
+	a.master.closeTimeout = min(a.master.closeTimeout, stalledCloseTimeout)
 }
 
 // showsOnConsole reports whether the console handlers get the records of a run. Those of other jobs do not belong on

@@ -155,18 +155,18 @@ func startLocal(ctx context.Context, cfg Config, outer *outerMaster) (*Master, e
 }
 
 // leadOrJoin leads the directory if it is free, and joins its leader otherwise.
-func (d *localMode) leadOrJoin(ctx context.Context) error {
-	m := d.master
+func (lm *localMode) leadOrJoin(ctx context.Context) error {
+	m := lm.master
 	pause := backoff.Backoff{First: 2 * time.Millisecond, Max: lockPollEvery}
 	for began := time.Now(); ; {
 		var err error
 		var retry bool
 		holder, held := filesystem.ReadLockHolder(layout.StatePath(m.stateDir.logDir, layout.LockFile))
 		if held || natsconn.IsAddressLocked(m.stateDir.addressFile()) {
-			retry, err = d.join(ctx, holder, held, began.Add(settingsWait))
+			retry, err = lm.join(ctx, holder, held, began.Add(settingsWait))
 		} else {
 			m.jobID = wire.NewRunID() // the run of a collector, which is never used twice
-			err = d.lead(ctx, m.jobID)
+			err = lm.lead(ctx, m.jobID)
 			hasAddress := m.cfg.HTTP != "" || m.cfg.Listen != "" || m.cfg.OTLPListen != ""
 			fixedPort := hasAddress || m.cfg.Port != 0
 			retry = errors.Is(err, ErrRunning) || fixedPort && time.Since(began) < portBusyTimeout

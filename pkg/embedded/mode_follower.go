@@ -41,11 +41,11 @@ type follower struct {
 	closed        bool            // no more requests are made
 }
 
-func (d *localMode) newFollower(settings leaderSettings) *follower {
-	m := d.master
+func (lm *localMode) newFollower(settings leaderSettings) *follower {
+	m := lm.master
 	m.startedAsFollower = true
 	address, _ := os.ReadFile(m.stateDir.addressFile())
-	f := &follower{localMode: d, address: strings.TrimSpace(string(address))}
+	f := &follower{localMode: lm, address: strings.TrimSpace(string(address))}
 	if m.jobID != "" {
 		f.job = collector.Job{ID: m.jobID, Joined: m.startedAt}
 	}
@@ -77,10 +77,10 @@ func (f *follower) natsConfig(name string) (natsconn.Config, error) {
 	}, err
 }
 
-func (d *localMode) askLeader(ctx context.Context, route string, request, answer any) error {
+func (lm *localMode) askLeader(ctx context.Context, route string, request, answer any) error {
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
-	return status.Target{Dir: d.master.stateDir.logDir}.Call(ctx, route, request, answer)
+	return status.Target{Dir: lm.master.stateDir.logDir}.Call(ctx, route, request, answer)
 }
 
 // refreshStats gets the job's stats from the leader. Between two leaders the last answer stays. final is for close.

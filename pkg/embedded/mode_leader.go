@@ -42,9 +42,9 @@ type leader struct {
 
 // lead takes the directory, starts the server and the collector, and makes the master a leader. run is the collector's own,
 // or "". After an error it may be called again.
-func (d *localMode) lead(ctx context.Context, run string) (err error) {
-	m := d.master
-	cfg, l := m.cfg, &leader{localMode: d}
+func (lm *localMode) lead(ctx context.Context, run string) (err error) {
+	m := lm.master
+	cfg, l := m.cfg, &leader{localMode: lm}
 	l.auth.prefix = cfg.Prefix
 	for _, b := range m.listBuffers("") {
 		if prefix := b.Info.SubjectPrefix; prefix != cfg.Prefix && !slices.Contains(l.auth.oldPrefixes, prefix) {

@@ -27,35 +27,35 @@ func newLocalMode(m *Master) *localMode {
 	return &localMode{master: m, auth: a}
 }
 
-func (d *localMode) logDir() (string, error) { return d.master.stateDir.logDir, nil }
+func (lm *localMode) logDir() (string, error) { return lm.master.stateDir.logDir, nil }
 
-func (d *localMode) workerEnv(name string) []string {
-	path, err := d.auth.issue(name)
+func (lm *localMode) workerEnv(name string) []string {
+	path, err := lm.auth.issue(name)
 	if err != nil {
-		path = filepath.Join(d.master.stateDir.tokensDir(), wire.EscapeToken(name))
-		d.master.cfg.Diagnostics.Error("issue token", "worker", name, "error", err)
+		path = filepath.Join(lm.master.stateDir.tokensDir(), wire.EscapeToken(name))
+		lm.master.cfg.Diagnostics.Error("issue token", "worker", name, "error", err)
 	}
-	env := d.clientEnv(path, wire.EscapeToken(name))
-	if d.master.cfg.OTLPListen != "" {
-		env = append(env, otlpin.ExporterEnvForChild(d.master.stateDir.logDir, d.master.cfg.OTLPToken)...)
+	env := lm.clientEnv(path, wire.EscapeToken(name))
+	if lm.master.cfg.OTLPListen != "" {
+		env = append(env, otlpin.ExporterEnvForChild(lm.master.stateDir.logDir, lm.master.cfg.OTLPToken)...)
 	}
-	if !destination.HasMasterTokenFromEnv(d.master.stateDir.logDir) {
+	if !destination.HasMasterTokenFromEnv(lm.master.stateDir.logDir) {
 		// Its own token stays, for a launcher such as srun to carry to other machines.
 		env = append(env, "LOGBRAID_JOIN=", "LOGBRAID_JOIN_FILE=")
 	}
 	return env
 }
 
-func (d *localMode) readerEnv() []string {
-	return append(d.clientEnv(filepath.Join(d.master.stateDir.tokensDir(), readerUser), readerUser),
+func (lm *localMode) readerEnv() []string {
+	return append(lm.clientEnv(filepath.Join(lm.master.stateDir.tokensDir(), readerUser), readerUser),
 		"LOGBRAID_JOIN=", "LOGBRAID_JOIN_FILE=")
 }
 
 // clientEnv returns the environment of a client with a token. user is its name in subject form.
-func (d *localMode) clientEnv(tokenFile, user string) []string {
+func (lm *localMode) clientEnv(tokenFile, user string) []string {
 	env := []string{
-		"LOGBRAID_NATS_URL=" + d.master.URL(),
-		"LOGBRAID_NATS_URL_FILE=" + d.master.stateDir.addressFile(),
+		"LOGBRAID_NATS_URL=" + lm.master.URL(),
+		"LOGBRAID_NATS_URL_FILE=" + lm.master.stateDir.addressFile(),
 		"LOGBRAID_NATS_TOKEN_FILE=" + tokenFile,
 		"LOGBRAID_NATS_INBOX=" + inboxPrefix(user),
 	}
@@ -66,34 +66,34 @@ func (d *localMode) clientEnv(tokenFile, user string) []string {
 	for _, other := range otherSettings {
 		env = append(env, "LOGBRAID_NATS_"+other+"=")
 	}
-	return d.master.withCommonEnv(env)
+	return lm.master.withCommonEnv(env)
 }
 
 // hideSecrets has nothing to move: tokens are in files.
-func (d *localMode) hideSecrets(env []string) []string { return env }
+func (lm *localMode) hideSecrets(env []string) []string { return env }
 
-func (d *localMode) handleExit(n exitState) {
-	viaFile := n.Exit != nil && d.master.reaper.store.save(n) && n.isReportedViaFile()
-	d.auth.release(n.Worker)
+func (lm *localMode) handleExit(n exitState) {
+	viaFile := n.Exit != nil && lm.master.reaper.store.save(n) && n.isReportedViaFile()
+	lm.auth.release(n.Worker)
 	if n.Exit != nil && !viaFile {
-		d.master.reaper.addExit(n)
+		lm.master.reaper.addExit(n)
 	}
 }
 
-func (d *localMode) flush(ctx context.Context) error {
-	buffers := d.master.listBuffers("")
-	ctx, stop := d.master.deliveryContext(ctx, buffers)
+func (lm *localMode) flush(ctx context.Context) error {
+	buffers := lm.master.listBuffers("")
+	ctx, stop := lm.master.deliveryContext(ctx, buffers)
 	defer stop()
-	d.awaitDelivery(ctx, buffers)
+	lm.awaitDelivery(ctx, buffers)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	return d.master.mode().catchUp(ctx) // a standby may have taken over meanwhile
+	return lm.master.mode().catchUp(ctx) // a standby may have taken over meanwhile
 }
 
 // awaitDelivery waits until what the buffers held is acknowledged, or ctx ends.
-func (d *localMode) awaitDelivery(ctx context.Context, buffers []ring.FileStatus) {
-	d.master.reaper.scanNow()
+func (lm *localMode) awaitDelivery(ctx context.Context, buffers []ring.FileStatus) {
+	lm.master.reaper.scanNow()
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
 	for _, b := range buffers {
@@ -108,8 +108,8 @@ func (d *localMode) awaitDelivery(ctx context.Context, buffers []ring.FileStatus
 }
 
 // listBuffersOf lists the buffers of a job's workers.
-func (d *localMode) listBuffersOf(job collector.Job) []ring.FileStatus {
-	return slices.DeleteFunc(d.master.listBuffers(""), func(b ring.FileStatus) bool { return !job.Owns(b.Info.Identity) })
+func (lm *localMode) listBuffersOf(job collector.Job) []ring.FileStatus {
+	return slices.DeleteFunc(lm.master.listBuffers(""), func(b ring.FileStatus) bool { return !job.Owns(b.Info.Identity) })
 }
 
 // uncommittedError counts what is in the buffers and not in the log.

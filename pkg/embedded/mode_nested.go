@@ -81,15 +81,15 @@ func (o *outerMaster) nestedWorkerName() string {
 }
 
 // joinOuter joins the outer master's job. Without the leader's settings, the environment has what workers must agree on.
-func (d *localMode) joinOuter(o *outerMaster) {
-	m := d.master
+func (lm *localMode) joinOuter(o *outerMaster) {
+	m := lm.master
 	m.jobID = o.jobID
 	holder, _ := filesystem.ReadLockHolder(layout.StatePath(m.stateDir.logDir, layout.LockFile))
 	settings, published := m.stateDir.loadSettings(holder)
 	if published {
 		m.adoptSettings(settings, false)
 	}
-	m.setMode(&nestedMode{d.newFollower(settings), o})
+	m.setMode(&nestedMode{lm.newFollower(settings), o})
 }
 
 // jobID asks an outer master that does not share its directory, and is "" if that does not answer.

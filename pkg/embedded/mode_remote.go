@@ -203,16 +203,16 @@ func newDeathForwarder(m *Master) *deathForwarder {
 }
 
 // add queues a worker's exit. The death, if it was one, is in a file when add returns.
-func (r *deathForwarder) add(exit exitState) {
+func (f *deathForwarder) add(exit exitState) {
 	d := &pendingDeath{
 		workerRun: workerRun{name: exit.Worker, pid: exit.PID, exit: &exit},
 		id:        record.Identity{App: exit.App, Worker: exit.Worker, Run: exit.ID},
 	}
-	for _, b := range r.master.listWorkerBuffers(exit.Worker) {
+	for _, b := range f.master.listWorkerBuffers(exit.Worker) {
 		switch run := b.Info.Identity.Run; {
 		case run == exit.Run:
 			d.buffers = append(d.buffers, b)
-		case b.Info.PID == exit.PID && !b.Info.Created.Before(r.master.startedAt):
+		case b.Info.PID == exit.PID && !b.Info.Created.Before(f.master.startedAt):
 			d.buffers, d.run, d.fields = append(d.buffers, b), run, b.Info.Fields
 			d.drainState = &exitState{
 				ID:        exit.ID,
@@ -225,20 +225,20 @@ func (r *deathForwarder) add(exit exitState) {
 		}
 	}
 	if lines := d.endingRecords(exit.Time); len(lines) > 0 {
-		d.save(r.master.stateDir.bufferDir(), r.master.cfg.Prefix, lines)
+		d.save(f.master.stateDir.bufferDir(), f.master.cfg.Prefix, lines)
 	} else if len(d.buffers) == 0 {
 		return
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.ctx.Err() != nil {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.ctx.Err() != nil {
 		d.release()
 		return
 	}
-	r.pending = append(r.pending, d)
-	if !r.retrying {
-		r.retrying = true
-		go r.retry()
+	f.pending = append(f.pending, d)
+	if !f.retrying {
+		f.retrying = true
+		go f.retry()
 	}
 }
 
@@ -268,29 +268,29 @@ func (d *pendingDeath) release() {
 	}
 }
 
-func (r *deathForwarder) retry() {
+func (f *deathForwarder) retry() {
 	for again := true; again; {
-		if r.deliver(r.ctx) > 0 {
+		if f.deliver(f.ctx) > 0 {
 			time.Sleep(scanEvery)
 		}
-		r.mu.Lock()
-		again = len(r.pending) > 0 && r.ctx.Err() == nil
-		r.retrying = again
-		r.mu.Unlock()
+		f.mu.Lock()
+		again = len(f.pending) > 0 && f.ctx.Err() == nil
+		f.retrying = again
+		f.mu.Unlock()
 	}
 }
 
 // deliver drains the buffer directory, and sends the deaths that are due then. It returns how many are still pending.
-func (r *deathForwarder) deliver(ctx context.Context) (pending int) {
+func (f *deathForwarder) deliver(ctx context.Context) (pending int) {
 	select {
-	case r.deliverLock <- struct{}{}:
-		defer func() { <-r.deliverLock }()
+	case f.deliverLock <- struct{}{}:
+		defer func() { <-f.deliverLock }()
 	case <-ctx.Done():
-		return len(r.list())
+		return len(f.list())
 	}
-	deaths, l := r.list(), r.master.reaper
+	deaths, l := f.list(), f.master.reaper
 	// What cannot be delivered stays in its file, and Close reports it.
-	report, _ := sender.Drain(ctx, sender.DrainConfig{Dir: r.master.stateDir.bufferDir(), Target: l.target, AckCount: &l.leftoverAcks})
+	report, _ := sender.Drain(ctx, sender.DrainConfig{Dir: f.master.stateDir.bufferDir(), Target: l.target, AckCount: &l.leftoverAcks})
 	l.orphanStats.add(report)
 	for _, d := range deaths {
 		if slices.ContainsFunc(d.buffers, func(b ring.FileStatus) bool { return b.RecountUnacked() > 0 }) {
@@ -302,30 +302,30 @@ func (r *deathForwarder) deliver(ctx context.Context) (pending int) {
 		if d.file != nil {
 			_ = d.file.Remove() // one that stays costs a duplicate, which is not written
 		}
-		r.mu.Lock()
-		r.pending = slices.DeleteFunc(r.pending, func(other *pendingDeath) bool { return other == d })
-		r.mu.Unlock()
+		f.mu.Lock()
+		f.pending = slices.DeleteFunc(f.pending, func(other *pendingDeath) bool { return other == d })
+		f.mu.Unlock()
 	}
-	return len(r.list())
+	return len(f.list())
 }
 
-func (r *deathForwarder) list() []*pendingDeath {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return slices.Clone(r.pending)
+func (f *deathForwarder) list() []*pendingDeath {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.Clone(f.pending)
 }
 
 // close returns how many deaths are neither delivered nor in a file.
-func (r *deathForwarder) close() (lost int) {
-	r.stop()
-	r.deliverLock <- struct{}{} // never released
-	for _, d := range r.list() {
+func (f *deathForwarder) close() (lost int) {
+	f.stop()
+	f.deliverLock <- struct{}{} // never released
+	for _, d := range f.list() {
 		d.release()
 		if d.file == nil && d.needsEndingRecord() {
 			lost++
 		}
 	}
-	if link := r.master.reaper.link; link != nil {
+	if link := f.master.reaper.link; link != nil {
 		link.Close()
 	}
 	return lost

@@ -56,8 +56,8 @@ type standby struct {
 
 // join makes this master a standby. retry reports that the directory may be changing owners. After deadline it no longer
 // waits for a master.
-func (d *localMode) join(ctx context.Context, holder filesystem.LockHolder, held bool, deadline time.Time) (retry bool, err error) {
-	m := d.master
+func (lm *localMode) join(ctx context.Context, holder filesystem.LockHolder, held bool, deadline time.Time) (retry bool, err error) {
+	m := lm.master
 	refused := func(reason string) error {
 		return runningError(m.cfg.Dir, fmt.Errorf("%s has %s, and %s", holder, m.stateDir.logDir, reason))
 	}
@@ -67,7 +67,7 @@ func (d *localMode) join(ctx context.Context, holder filesystem.LockHolder, held
 	m.jobID = wire.NewRunID()
 	settings, published := m.stateDir.loadSettings(holder)
 	if !published || !held {
-		settings, err = d.askSettings(ctx)
+		settings, err = lm.askSettings(ctx)
 	}
 	switch {
 	case err == nil:
@@ -84,7 +84,7 @@ func (d *localMode) join(ctx context.Context, holder filesystem.LockHolder, held
 		return true, refused("cannot be joined: " + err.Error())
 	}
 	waitCtx, cancel := context.WithCancel(context.Background())
-	s := &standby{follower: d.newFollower(settings), cancel: cancel, done: make(chan struct{}), closing: make(chan struct{})}
+	s := &standby{follower: lm.newFollower(settings), cancel: cancel, done: make(chan struct{}), closing: make(chan struct{})}
 	m.setMode(s)
 	m.beginSharedJob(ctx)
 	go s.awaitTakeover(waitCtx)
@@ -98,18 +98,18 @@ func (s *standby) startOwnPublisher(cfg publisher.Config) error {
 }
 
 // askSettings is for a leader that has not published its settings: it is still starting, or of an older release.
-func (d *localMode) askSettings(ctx context.Context) (leaderSettings, error) {
+func (lm *localMode) askSettings(ctx context.Context) (leaderSettings, error) {
 	ctx, cancel := context.WithTimeout(ctx, settingsWait)
 	defer cancel()
 	var answer joinResponse
 	request := joinRequest{
-		Job:          d.master.jobID,
-		App:          d.master.cfg.App,
+		Job:          lm.master.jobID,
+		App:          lm.master.cfg.App,
 		PID:          os.Getpid(),
 		Time:         time.Now(),
 		RecordsStart: true,
 	}
-	err := d.askLeader(ctx, joinRoute, request, &answer)
+	err := lm.askLeader(ctx, joinRoute, request, &answer)
 	return answer.Settings, err
 }
 

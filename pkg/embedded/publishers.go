@@ -107,43 +107,43 @@ type errorFlusher struct {
 // A callSite is the call stack of a log call, deep enough to reach through a logging library into the program.
 type callSite [24]uintptr
 
-func (s *errorFlusher) flushIfAllowed() {
+func (f *errorFlusher) flushIfAllowed() {
 	var from callSite
 	runtime.Callers(2, from[:])
-	if s.master.flushStalled.Load() || !s.allow(from, time.Now()) || s.tryFlush() {
+	if f.master.flushStalled.Load() || !f.allow(from, time.Now()) || f.tryFlush() {
 		return
 	}
 	// An outage, a blocked console or a full disk must not stop the program, so a goroutine does the waiting until that ends.
-	if s.master.flushStalled.CompareAndSwap(false, true) {
+	if f.master.flushStalled.CompareAndSwap(false, true) {
 		go func() {
-			defer s.master.flushStalled.Store(false)
-			for !s.tryFlush() {
+			defer f.master.flushStalled.Store(false)
+			for !f.tryFlush() {
 			}
 		}()
 	}
 }
 
 // tryFlush waits for the publisher's records, and reports false after a timeout.
-func (s *errorFlusher) tryFlush() bool {
-	ctx, cancel := context.WithTimeout(context.Background(), s.master.errorFlushTimeout)
+func (f *errorFlusher) tryFlush() bool {
+	ctx, cancel := context.WithTimeout(context.Background(), f.master.errorFlushTimeout)
 	defer cancel()
-	if s.pub.Flush(ctx) == nil {
-		_ = s.master.mode().catchUp(ctx)
+	if f.pub.Flush(ctx) == nil {
+		_ = f.master.mode().catchUp(ctx)
 	}
 	return ctx.Err() == nil
 }
 
 // allow takes one wait from a call site's allowance.
-func (s *errorFlusher) allow(from callSite, now time.Time) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	debt := max(s.bucketFullAt[from].Sub(now), 0) + errorFlushEvery
+func (f *errorFlusher) allow(from callSite, now time.Time) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	debt := max(f.bucketFullAt[from].Sub(now), 0) + errorFlushEvery
 	if debt > errorFlushBurst*errorFlushEvery {
 		return false
 	}
-	if s.bucketFullAt == nil || len(s.bucketFullAt) > maxCallSites {
-		s.bucketFullAt = map[callSite]time.Time{}
+	if f.bucketFullAt == nil || len(f.bucketFullAt) > maxCallSites {
+		f.bucketFullAt = map[callSite]time.Time{}
 	}
-	s.bucketFullAt[from] = now.Add(debt)
+	f.bucketFullAt[from] = now.Add(debt)
 	return true
 }

@@ -116,13 +116,13 @@ func (l *Logs) SetDefaults() {
 // recordCapture is Logs as the publisher's console: it gets one line of JSON for each record.
 type recordCapture Logs
 
-func (w *recordCapture) Write(line []byte) (int, error) {
+func (c *recordCapture) Write(line []byte) (int, error) {
 	r, err := record.Parse(bytes.Clone(line))
 	if err != nil {
 		return 0, err
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.records = append(w.records, r)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.records = append(c.records, r)
 	return len(line), nil
 }

@@ -189,7 +189,7 @@ func (p *Publisher) target() sender.Target {
 // Identity returns the app, worker and run of the publisher's records.
 func (p *Publisher) Identity() record.Identity { return p.current().id }
 
-// An recordOrigin indicates whether the process may exit right after a record.
+// A recordOrigin indicates whether the process may exit right after a record.
 type recordOrigin int
 
 const (

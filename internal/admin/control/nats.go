@@ -30,19 +30,19 @@ type lazyConn struct {
 	events chan error // connection errors; a nil event means connected
 }
 
-func (b *lazyConn) close() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.conn != nil {
-		b.conn.Close()
+func (c *lazyConn) close() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.conn != nil {
+		c.conn.Close()
 	}
 }
 
-func (b *lazyConn) connectLocked(ctx context.Context, cfg natsconn.Config) (err error) {
-	for len(b.events) > 0 {
-		<-b.events
+func (c *lazyConn) connectLocked(ctx context.Context, cfg natsconn.Config) (err error) {
+	for len(c.events) > 0 {
+		<-c.events
 	}
-	if b.conn == nil {
+	if c.conn == nil {
 		events := make(chan error, 16)
 		notify := func(_ *nats.Conn, err error) {
 			select {
@@ -50,16 +50,16 @@ func (b *lazyConn) connectLocked(ctx context.Context, cfg natsconn.Config) (err 
 			default:
 			}
 		}
-		cfg.Name, b.events = "logbraid control", events
+		cfg.Name, c.events = "logbraid control", events
 		hooks := natsconn.Hooks{Connected: func(nc *nats.Conn) { notify(nc, nil) }, Error: notify}
-		b.conn, err = natsconn.Connect(cfg, slog.New(slog.DiscardHandler), hooks)
+		c.conn, err = natsconn.Connect(cfg, slog.New(slog.DiscardHandler), hooks)
 		if err != nil {
 			return err
 		}
 	}
-	for !b.conn.IsConnected() {
+	for !c.conn.IsConnected() {
 		select {
-		case failure := <-b.events: // another server in the list may be reachable
+		case failure := <-c.events: // another server in the list may be reachable
 			err = cmp.Or(failure, err)
 		case <-ctx.Done():
 			return cmp.Or(err, context.Cause(ctx))

@@ -307,8 +307,8 @@ func mustCompile(text string) *fastRegexp {
 }
 
 // matches is a faster MatchString.
-func (e *fastRegexp) matches(text string) bool {
-	match := e.matchers.Get()
-	defer e.matchers.Put(match)
+func (r *fastRegexp) matches(text string) bool {
+	match := r.matchers.Get()
+	defer r.matchers.Put(match)
 	return match.(func([]byte) bool)(jsonline.UnsafeBytes(text))
 }

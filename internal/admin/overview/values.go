@@ -52,32 +52,32 @@ type Value struct {
 
 // Add counts a log line. In the collector's own records only the reserved keys count, unless the log has no other records.
 // Otherwise the collector's settings would crowd out the program's fields.
-func (v *FieldCounter) Add(line []byte) {
-	if !v.trailer.Scan(line) || string(v.trailer.App) != wire.OwnLogger {
-		v.hasAppRecords = true
-		v.walk(line, v.visit)
+func (c *FieldCounter) Add(line []byte) {
+	if !c.trailer.Scan(line) || string(c.trailer.App) != wire.OwnLogger {
+		c.hasAppRecords = true
+		c.walk(line, c.visit)
 		return
 	}
-	if v.logbraidFields == nil {
-		v.logbraidFields = new(FieldCounter)
+	if c.logbraidFields == nil {
+		c.logbraidFields = new(FieldCounter)
 	}
-	v.logbraidFields.walk(line, v.logbraidFields.visit)
-	v.walk(line, func(name, value []byte) {
+	c.logbraidFields.walk(line, c.logbraidFields.visit)
+	c.walk(line, func(name, value []byte) {
 		if jsonline.IsReservedKey(string(name)) {
-			v.visit(name, value)
+			c.visit(name, value)
 		}
 	})
 }
 
-func (v *FieldCounter) walk(line []byte, visit func(name, value []byte)) {
-	if v.fields == nil {
-		v.fields, v.nameBuf = map[string]*FieldStats{}, make([]byte, 0, maxValueLength)
+func (c *FieldCounter) walk(line []byte, visit func(name, value []byte)) {
+	if c.fields == nil {
+		c.fields, c.nameBuf = map[string]*FieldStats{}, make([]byte, 0, maxValueLength)
 	}
-	v.lastIndex = 0
-	jsonline.Walk(line, v.nameBuf, visit)
+	c.lastIndex = 0
+	jsonline.Walk(line, c.nameBuf, visit)
 }
 
-func (v *FieldCounter) visit(name, value []byte) {
+func (c *FieldCounter) visit(name, value []byte) {
 	switch string(name) {
 	case "time", "seq", "run", "stack": // different in every record, or shown elsewhere
 		return
@@ -85,30 +85,30 @@ func (v *FieldCounter) visit(name, value []byte) {
 	if value[0] == '{' {
 		return // its fields are visited next
 	}
-	if v.lastIndex == len(v.lastFields) {
-		v.lastFields = append(v.lastFields, nil)
+	if c.lastIndex == len(c.lastFields) {
+		c.lastFields = append(c.lastFields, nil)
 	}
-	f := v.lastFields[v.lastIndex]
+	f := c.lastFields[c.lastIndex]
 	if f == nil || f.Name != string(name) {
-		f = v.findOrAddField(name)
+		f = c.findOrAddField(name)
 	}
 	if f != nil {
-		v.lastFields[v.lastIndex] = f
-		v.lastIndex++
+		c.lastFields[c.lastIndex] = f
+		c.lastIndex++
 		f.add(value)
 	}
 }
 
-func (v *FieldCounter) findOrAddField(name []byte) *FieldStats {
-	if f := v.fields[string(name)]; f != nil {
+func (c *FieldCounter) findOrAddField(name []byte) *FieldStats {
+	if f := c.fields[string(name)]; f != nil {
 		return f
 	}
-	if len(v.fields) == maxFields || len(name) > maxValueLength {
-		v.Truncated = true
+	if len(c.fields) == maxFields || len(name) > maxValueLength {
+		c.Truncated = true
 		return nil
 	}
 	f := &FieldStats{Name: string(name), values: map[string]*uint64{}}
-	v.fields[f.Name] = f
+	c.fields[f.Name] = f
 	return f
 }
 
@@ -163,11 +163,11 @@ func (f *FieldStats) MostCommon() []Value {
 }
 
 // Fields returns the fields, the most common first.
-func (v *FieldCounter) Fields() []*FieldStats {
-	if v.logbraidFields != nil && !v.hasAppRecords {
-		return v.logbraidFields.Fields()
+func (c *FieldCounter) Fields() []*FieldStats {
+	if c.logbraidFields != nil && !c.hasAppRecords {
+		return c.logbraidFields.Fields()
 	}
-	return slices.SortedFunc(maps.Values(v.fields), func(a, b *FieldStats) int {
+	return slices.SortedFunc(maps.Values(c.fields), func(a, b *FieldStats) int {
 		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.Name, b.Name))
 	})
 }

@@ -74,16 +74,16 @@ type downloadWriter struct {
 	headersSet        bool
 }
 
-func (a *downloadWriter) setHeaders() {
-	if !a.headersSet {
-		a.w.Header().Set("Content-Type", a.contentType)
-		a.w.Header().Set("Content-Disposition", `attachment; filename="`+a.name+`"`)
+func (w *downloadWriter) setHeaders() {
+	if !w.headersSet {
+		w.w.Header().Set("Content-Type", w.contentType)
+		w.w.Header().Set("Content-Disposition", `attachment; filename="`+w.name+`"`)
 	}
-	a.headersSet = true
-	_ = http.NewResponseController(a.w).SetWriteDeadline(time.Now().Add(time.Minute))
+	w.headersSet = true
+	_ = http.NewResponseController(w.w).SetWriteDeadline(time.Now().Add(time.Minute))
 }
 
-func (a *downloadWriter) Write(p []byte) (int, error) {
-	a.setHeaders()
-	return a.w.Write(p)
+func (w *downloadWriter) Write(p []byte) (int, error) {
+	w.setHeaders()
+	return w.w.Write(p)
 }

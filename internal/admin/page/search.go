@@ -187,13 +187,13 @@ func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 }
 
 // describeOrder names the rows that the table's order puts first.
-func (t queryResult) describeOrder() string {
+func (r queryResult) describeOrder() string {
 	switch {
-	case t.SortColumn < t.NumKeyColumns && t.Descending:
+	case r.SortColumn < r.NumKeyColumns && r.Descending:
 		return "last"
-	case t.SortColumn < t.NumKeyColumns:
+	case r.SortColumn < r.NumKeyColumns:
 		return "first"
-	case t.Descending:
+	case r.Descending:
 		return "largest"
 	}
 	return "smallest"
@@ -256,13 +256,13 @@ type searchCache struct {
 	pages *reader.PagingCache
 }
 
-func (l *searchCache) pageCacheFor(r *http.Request) *reader.PagingCache {
+func (c *searchCache) pageCacheFor(r *http.Request) *reader.PagingCache {
 	v := r.URL.Query()
 	first := v.Get("from") == ""
 	v.Del("from")
 	v.Del("forward")
-	if first || v.Encode() != l.query || l.pages == nil {
-		l.query, l.pages = v.Encode(), new(reader.PagingCache)
+	if first || v.Encode() != c.query || c.pages == nil {
+		c.query, c.pages = v.Encode(), new(reader.PagingCache)
 	}
-	return l.pages
+	return c.pages
 }

@@ -22,15 +22,15 @@ type burstDetector struct {
 
 // observeSync records the size of the file after an fsync. If that completes a burst, it returns the offset at which the burst
 // began.
-func (g *burstDetector) observeSync(size int64, now time.Time) (from int64, burst bool) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	from = min(g.startSize, size) // the file may have been truncated
+func (d *burstDetector) observeSync(size int64, now time.Time) (from int64, burst bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	from = min(d.startSize, size) // the file may have been truncated
 	if size-from < burstSize {
-		g.startSize = from
+		d.startSize = from
 		return 0, false
 	}
-	burst = float64(size-from)/burstSize > float64(now.Sub(g.startTime))/float64(burstTime)
-	g.startSize, g.startTime = size, now
+	burst = float64(size-from)/burstSize > float64(now.Sub(d.startTime))/float64(burstTime)
+	d.startSize, d.startTime = size, now
 	return from, burst
 }

@@ -155,6 +155,6 @@ func (h History) AcceptedCount(cause Cause, key string) uint64 {
 }
 
 // Compare defines the sort order of History.AcceptedFindings.
-func (e AcceptedFinding) Compare(other AcceptedFinding) int {
-	return cmp.Or(cmp.Compare(e.Cause, other.Cause), cmp.Compare(e.Key, other.Key))
+func (f AcceptedFinding) Compare(other AcceptedFinding) int {
+	return cmp.Or(cmp.Compare(f.Cause, other.Cause), cmp.Compare(f.Key, other.Key))
 }

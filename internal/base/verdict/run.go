@@ -36,8 +36,8 @@ type Settled struct {
 }
 
 // FullSettlement returns the Settled value that would settle all of the current findings.
-func (s RunCounts) FullSettlement() Settled {
-	return Settled{Lost: s.Lost, Dropped: SubSat(s.Dropped, s.DroppedButWritten), Unseen: s.NotSeenHere, End: !s.Ended && !s.Active}
+func (c RunCounts) FullSettlement() Settled {
+	return Settled{Lost: c.Lost, Dropped: SubSat(c.Dropped, c.DroppedButWritten), Unseen: c.NotSeenHere, End: !c.Ended && !c.Active}
 }
 
 // A RunSummary is the combined state of a run across all logs.
@@ -102,12 +102,12 @@ func SummarizeRun(counts ...RunCounts) (a RunSummary) {
 }
 
 // Findings returns the unsettled findings of the run, or nil if there are none.
-func (a RunSummary) Findings() (findings []Finding) {
+func (s RunSummary) Findings() (findings []Finding) {
 	for _, f := range [...]Finding{
-		{Cause: Lost, Count: min(a.Lost, a.unsettled.Lost)},
-		{Cause: Dropped, Count: min(a.Dropped, a.unsettled.Dropped)},
-		{Cause: Unseen, Count: min(a.Unseen, a.unsettled.Unseen)},
-		{Cause: a.UnclosedCause, Count: 1, Detail: a.Name},
+		{Cause: Lost, Count: min(s.Lost, s.unsettled.Lost)},
+		{Cause: Dropped, Count: min(s.Dropped, s.unsettled.Dropped)},
+		{Cause: Unseen, Count: min(s.Unseen, s.unsettled.Unseen)},
+		{Cause: s.UnclosedCause, Count: 1, Detail: s.Name},
 	} {
 		if f.Count > 0 && f.Cause != "" {
 			findings = append(findings, f)

@@ -91,26 +91,26 @@ type streamState struct {
 }
 
 // resumePoint returns the fields of a ResumePoint.
-func (f streamState) resumePoint() (from uint64, reason string, missed uint64) {
-	at := f.saved
+func (s streamState) resumePoint() (from uint64, reason string, missed uint64) {
+	at := s.saved
 	switch {
 	case at.Stream == "": // no saved position
-		return f.first, "", 0
-	case at.Stream != f.name:
-		return f.first, "it is a different stream", 0
-	case !at.Created.Equal(f.created):
-		return f.first, "it was deleted and recreated", 0
-	case f.last < at.Seq:
-		return f.first, "it has lost its last messages", 0
-	case f.first > at.Seq+1:
-		return f.first, "messages were purged before they were read", f.first - at.Seq - 1
-	case f.first == at.Seq+1 || at.Time.IsZero():
+		return s.first, "", 0
+	case at.Stream != s.name:
+		return s.first, "it is a different stream", 0
+	case !at.Created.Equal(s.created):
+		return s.first, "it was deleted and recreated", 0
+	case s.last < at.Seq:
+		return s.first, "it has lost its last messages", 0
+	case s.first > at.Seq+1:
+		return s.first, "messages were purged before they were read", s.first - at.Seq - 1
+	case s.first == at.Seq+1 || at.Time.IsZero():
 		return at.Seq + 1, "", 0 // the saved message is purged, or has no time: nothing to compare
-	case f.storedAt.IsZero():
-		return f.first, "the last known message was deleted", 0
-	case !f.storedAt.Equal(at.Time):
+	case s.storedAt.IsZero():
+		return s.first, "the last known message was deleted", 0
+	case !s.storedAt.Equal(at.Time):
 		// The end of the stream was lost to damage, and new messages reused the lost seqs.
-		return f.first, "it has reused the sequence numbers of known messages", 0
+		return s.first, "it has reused the sequence numbers of known messages", 0
 	}
 	return at.Seq + 1, "", 0
 }

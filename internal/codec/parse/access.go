@@ -78,15 +78,15 @@ func asAddress(b []byte) []byte {
 }
 
 // addExtraFields adds the fields that head.addFields does not.
-func (r accessLogEntry) addExtraFields(dst *encode.Line) {
-	if r.malformed {
-		dst.Int("status", int64(r.status))
-		if r.size >= 0 {
-			dst.Int("size", int64(r.size))
+func (e accessLogEntry) addExtraFields(dst *encode.Line) {
+	if e.malformed {
+		dst.Int("status", int64(e.status))
+		if e.size >= 0 {
+			dst.Int("size", int64(e.size))
 		}
 	}
-	if r.client != nil {
-		dst.Str("client", unsafeString(toValidUTF8(r.client)))
+	if e.client != nil {
+		dst.Str("client", unsafeString(toValidUTF8(e.client)))
 	}
 }
 

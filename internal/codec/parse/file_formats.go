@@ -40,14 +40,14 @@ var yearFirstPatterns = []lazyregexp.Regexp{
 }
 
 // readYearFirst returns the time of a line that matches one of yearFirstPatterns. It reports false for any other line.
-func (s *timestampParser) readYearFirst(line []byte) (time.Time, bool) {
+func (p *timestampParser) readYearFirst(line []byte) (time.Time, bool) {
 	if n := countLeadingDigits(line); n != 6 && (n != 2 || !hasPrefix(line[n:], "/")) {
 		return time.Time{}, false
 	}
 	for _, form := range yearFirstPatterns {
 		if parts := form.FindStringSubmatch(unsafeString(line[:min(len(line), maxHeadBytes)])); parts != nil {
 			t, err := time.ParseInLocation("060102150405", strings.Join(parts[1:], ""), time.Local)
-			return t, err == nil && t.Before(s.modTime().Add(zoneSlack))
+			return t, err == nil && t.Before(p.modTime().Add(zoneSlack))
 		}
 	}
 	return time.Time{}, false

@@ -58,37 +58,37 @@ var timeOfDayPattern = lazyregexp.New(`^(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d{1,9})
 
 var yearPattern = lazyregexp.New(`^(?: [A-Z]{3,5}| ([+-]\d\d))? ((?:19|20)\d\d)\b(\]?)(?: ([+-]\d{4})\b)?`)
 
-func (s *timestampParser) fallbackTime() time.Time {
-	s.lastFallback = s.modTime()
-	return s.lastFallback
+func (p *timestampParser) fallbackTime() time.Time {
+	p.lastFallback = p.modTime()
+	return p.lastFallback
 }
 
 // read returns the time in a line, or the zero time if it has none. A time of day without a date is accepted only if allowNoDate is
 // set.
-func (s *timestampParser) read(line []byte, allowNoDate bool) time.Time {
+func (p *timestampParser) read(line []byte, allowNoDate bool) time.Time {
 	at := findTimeOfDay(line[:min(len(line), maxHeadBytes)])
 	if at < 0 {
 		return time.Time{}
 	}
-	if s.datePrefix != string(line[:at]) {
-		s.datePrefix = string(line[:at])
-		s.date = readDate(s.datePrefix)
-		s.hasWeekday = s.date.year == 0 && weekdayPattern.Match(line[:at])
+	if p.datePrefix != string(line[:at]) {
+		p.datePrefix = string(line[:at])
+		p.date = readDate(p.datePrefix)
+		p.hasWeekday = p.date.year == 0 && weekdayPattern.Match(line[:at])
 	}
 	c := timeOfDayPattern.FindStringSubmatch(unsafeString(line[at:min(len(line), at+48)]))
 	if c == nil {
 		return time.Time{}
 	}
-	if s.date.day == 0 && (!allowNoDate || strings.ContainsAny(s.datePrefix, "0123456789")) {
+	if p.date.day == 0 && (!allowNoDate || strings.ContainsAny(p.datePrefix, "0123456789")) {
 		return time.Time{}
 	}
-	d, hour := s.date, atoi(c[1])
+	d, hour := p.date, atoi(c[1])
 	if c[5] != "" {
 		hour = hour%12 + 12*strings.Count(c[5], "P")
 	}
 	zoneText := c[6]
 	after := line[at+len(c[0]):]
-	yearMayFollow := s.hasWeekday || zoneText != ""
+	yearMayFollow := p.hasWeekday || zoneText != ""
 	if d.year == 0 && (yearMayFollow || bytes.IndexByte(after[:min(len(after), 12)], ']') >= 0) {
 		// Elsewhere four digits may begin the message.
 		if y := yearPattern.FindStringSubmatch(unsafeString(after[:min(len(after), 24)])); y != nil && (yearMayFollow || y[3] != "") {
@@ -115,7 +115,7 @@ func (s *timestampParser) read(line []byte, allowNoDate bool) time.Time {
 	if d.year != 0 && d.day != 0 {
 		return timeOn(d)
 	}
-	modTime := s.modTime().In(zone)
+	modTime := p.modTime().In(zone)
 	earlier, slack := date{modTime.Year() - 1, d.month, d.day}, zoneSlack
 	d.year = modTime.Year()
 	if d.day == 0 {

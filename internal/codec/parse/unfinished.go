@@ -24,37 +24,37 @@ type previewState struct {
 
 // observeRead records a read of n bytes. A read of whole blocks comes from a full stdio buffer, so the program has already finished
 // that line and it needs no preview.
-func (u *previewState) observeRead(n int, now time.Time, waiting bool) {
+func (s *previewState) observeRead(n int, now time.Time, waiting bool) {
 	if n == 0 {
 		return
 	}
-	u.changed = waiting && n%stdioBlockSize != 0
-	if u.changed && u.since.IsZero() {
-		u.since = now
+	s.changed = waiting && n%stdioBlockSize != 0
+	if s.changed && s.since.IsZero() {
+		s.since = now
 	}
 }
 
 // deadline returns the time of the next preview, or zero.
-func (u *previewState) deadline() time.Time {
-	if !u.changed {
+func (s *previewState) deadline() time.Time {
+	if !s.changed {
 		return time.Time{}
 	}
-	return u.since.Add(max(u.pause, minPreviewDelay))
+	return s.since.Add(max(s.pause, minPreviewDelay))
 }
 
 // finish takes the finished line, and reports whether a preview has already shown exactly that text.
-func (u *previewState) finish(line []byte) bool {
-	if u.since.IsZero() {
+func (s *previewState) finish(line []byte) bool {
+	if s.since.IsZero() {
 		return false
 	}
-	shown := u.lastText
-	*u = previewState{}
+	shown := s.lastText
+	*s = previewState{}
 	return len(shown) > 0 && bytes.Equal(shown, line)
 }
 
 // markPreviewed starts the pause before the next preview.
-func (u *previewState) markPreviewed(now time.Time) {
-	u.since, u.changed, u.pause = now, false, min(2*max(u.pause, minPreviewDelay), maxPreviewDelay)
+func (s *previewState) markPreviewed(now time.Time) {
+	s.since, s.changed, s.pause = now, false, min(2*max(s.pause, minPreviewDelay), maxPreviewDelay)
 }
 
 func (p *pipeline) emitPreview() {

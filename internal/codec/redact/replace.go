@@ -54,7 +54,7 @@ func (f Func) ApplyToRecord(l *encode.Line) *encode.Line {
 // A rawJSON is the JSON of an object or a list, as ReplaceAttr sees it.
 type rawJSON string
 
-func (c rawJSON) MarshalJSON() ([]byte, error) { return []byte(c), nil }
+func (j rawJSON) MarshalJSON() ([]byte, error) { return []byte(j), nil }
 
 // applyToAttr applies f to a key and its value, and reports whether the attribute is kept.
 func (f Func) applyToAttr(groups []string, key string, v slog.Value) (slog.Attr, bool) {

@@ -70,14 +70,14 @@ func truncateStack(stack []byte) []byte {
 // originalValues builds the text of wire.OTLPOriginalValuesKey; it is empty if the record needs none.
 type originalValues []byte
 
-func (e *originalValues) add(sentKey, key, value []byte) {
+func (v *originalValues) add(sentKey, key, value []byte) {
 	opening := byte(',')
-	if len(*e) == 0 {
+	if len(*v) == 0 {
 		opening = '{'
 	}
-	b := jsonline.AppendQuoted(append(bytes.TrimSuffix(*e, []byte("}")), opening), sentKey)
+	b := jsonline.AppendQuoted(append(bytes.TrimSuffix(*v, []byte("}")), opening), sentKey)
 	b = jsonline.AppendQuoted(append(b, ":{"...), key)
-	*e = append(append(append(b, ':'), value...), "}}"...)
+	*v = append(append(append(b, ':'), value...), "}}"...)
 }
 
 // overflowsInt64 reports whether a JSON value contains an integer that overflows int64, and so is sent as a double.

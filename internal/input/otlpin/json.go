@@ -114,8 +114,8 @@ func (t *transcoder) transcodeMessage(name string, depth int) {
 }
 
 // hasRecords reports whether the field is a record or contains records.
-func (m fieldSpec) hasRecords() bool {
-	return m.messageType == "resources" || m.messageType == "scopes" || m.messageType == "record"
+func (s fieldSpec) hasRecords() bool {
+	return s.messageType == "resources" || s.messageType == "scopes" || s.messageType == "record"
 }
 
 func (t *transcoder) transcodeField(m fieldSpec, key []byte, depth int) {

@@ -202,16 +202,16 @@ var (
 	chunkPool = sync.Pool{New: func() any { return new([chunkSize]byte) }}
 )
 
-// An rawBodyReader is a body before decompression. It keeps the connection's error separate from the decompressor's.
+// A rawBodyReader is a body before decompression. It keeps the connection's error separate from the decompressor's.
 type rawBodyReader struct {
 	io.LimitedReader
 	err error
 }
 
-func (u *rawBodyReader) Read(p []byte) (int, error) {
-	n, err := u.LimitedReader.Read(p)
+func (r *rawBodyReader) Read(p []byte) (int, error) {
+	n, err := r.LimitedReader.Read(p)
 	if err != nil && err != io.EOF {
-		u.err = err
+		r.err = err
 	}
 	return n, err
 }

@@ -98,74 +98,74 @@ func Open(ctx context.Context, nc *nats.Conn, o Options, q *Queue) (*MonitoredSo
 }
 
 // Start implements Source.
-func (w *MonitoredSource) Start(ctx context.Context, at Position) error {
-	if err := w.Source.Start(ctx, at); err != nil {
-		return errors.Join(err, w.stream.Stop(ctx))
+func (s *MonitoredSource) Start(ctx context.Context, at Position) error {
+	if err := s.Source.Start(ctx, at); err != nil {
+		return errors.Join(err, s.stream.Stop(ctx))
 	}
-	if w.failover == nil { // failover monitors its own claim
-		w.goroutines.start(w.watch)
+	if s.failover == nil { // failover monitors its own claim
+		s.goroutines.start(s.watch)
 	}
 	return nil
 }
 
 // Stop implements Source.
-func (w *MonitoredSource) Stop(ctx context.Context) error {
-	w.goroutines.stop()
-	return w.Source.Stop(ctx)
+func (s *MonitoredSource) Stop(ctx context.Context) error {
+	s.goroutines.stop()
+	return s.Source.Stop(ctx)
 }
 
-func (w *MonitoredSource) watch(ctx context.Context) {
+func (s *MonitoredSource) watch(ctx context.Context) {
 	for backoff.Wait(ctx, watchEvery) {
-		if !w.nc.IsConnected() {
+		if !s.nc.IsConnected() {
 			continue
 		}
-		err := errors.Join(w.claim.recheck(ctx), w.stream.recheckOverlap(ctx))
-		w.mu.Lock()
-		before := w.blockedErr
-		w.blockedErr = err
-		w.mu.Unlock()
+		err := errors.Join(s.claim.recheck(ctx), s.stream.recheckOverlap(ctx))
+		s.mu.Lock()
+		before := s.blockedErr
+		s.blockedErr = err
+		s.mu.Unlock()
 		if err != nil && before == nil {
-			w.stream.LogError("records may bypass this log", "error", err)
+			s.stream.LogError("records may bypass this log", "error", err)
 		}
 	}
 }
 
 // BlockedErr returns why records cannot arrive although there is a connection; nil if they can. Any goroutine may call it.
-func (w *MonitoredSource) BlockedErr() error {
-	if last := w.nc.LastError(); errors.Is(last, nats.ErrMaxSubscriptionsExceeded) {
+func (s *MonitoredSource) BlockedErr() error {
+	if last := s.nc.LastError(); errors.Is(last, nats.ErrMaxSubscriptionsExceeded) {
 		return fmt.Errorf("raise max_subscriptions of the NATS server or account, and restart the collector: %w", last)
 	}
-	if last := permissionError(w.nc, `Subscription to "`+w.claim.prefix+"."); last != nil {
+	if last := permissionError(s.nc, `Subscription to "`+s.claim.prefix+"."); last != nil {
 		return last
 	}
-	if w.IsStandby() {
-		_, problem := w.failover.state()
+	if s.IsStandby() {
+		_, problem := s.failover.state()
 		return problem
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.blockedErr == nil && w.partitions != nil {
-		return w.partitions.blockedErr()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.blockedErr == nil && s.partitions != nil {
+		return s.partitions.blockedErr()
 	}
-	return w.blockedErr
+	return s.blockedErr
 }
 
 // PartitionStats returns the state of the partitions, or nil without them. Any goroutine may call it.
-func (w *MonitoredSource) PartitionStats() *PartitionStats {
-	if w.partitions == nil {
+func (s *MonitoredSource) PartitionStats() *PartitionStats {
+	if s.partitions == nil {
 		return nil
 	}
-	if w.IsStandby() {
-		return &PartitionStats{Of: w.partitions.Partitions.Total, Taken: []int{}}
+	if s.IsStandby() {
+		return &PartitionStats{Of: s.partitions.Partitions.Total, Taken: []int{}}
 	}
-	return w.partitions.stats()
+	return s.partitions.stats()
 }
 
 // IsStandby reports whether the collector waits to take over from another. Any goroutine may call it.
-func (w *MonitoredSource) IsStandby() bool {
-	if w.failover == nil {
+func (s *MonitoredSource) IsStandby() bool {
+	if s.failover == nil {
 		return false
 	}
-	active, _ := w.failover.state()
+	active, _ := s.failover.state()
 	return !active
 }

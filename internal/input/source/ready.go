@@ -68,17 +68,17 @@ type goroutineGroup struct {
 	running sync.WaitGroup
 }
 
-func (t *goroutineGroup) start(all ...func(context.Context)) {
+func (g *goroutineGroup) start(all ...func(context.Context)) {
 	ctx, cancel := context.WithCancel(context.Background())
-	t.cancel = cancel
+	g.cancel = cancel
 	for _, task := range all {
-		t.running.Go(func() { task(ctx) })
+		g.running.Go(func() { task(ctx) })
 	}
 }
 
-func (t *goroutineGroup) stop() {
-	if t.cancel != nil {
-		t.cancel()
+func (g *goroutineGroup) stop() {
+	if g.cancel != nil {
+		g.cancel()
 	}
-	t.running.Wait()
+	g.running.Wait()
 }

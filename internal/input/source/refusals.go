@@ -21,39 +21,39 @@ type ingestStallDetector struct {
 const sampleAfter = 3 * time.Second
 
 // check reports whether messages have been published but not stored for stallAfter. It is called at least once a second.
-func (r *ingestStallDetector) check(nc *nats.Conn, subjects []string, last uint64) bool {
+func (d *ingestStallDetector) check(nc *nats.Conn, subjects []string, last uint64) bool {
 	now := time.Now()
-	if last != r.lastSeq || r.storedAt.IsZero() {
-		r.stop()
-		r.lastSeq, r.storedAt = last, now
+	if last != d.lastSeq || d.storedAt.IsZero() {
+		d.stop()
+		d.lastSeq, d.storedAt = last, now
 	}
-	if now.Sub(r.storedAt) < sampleAfter || !nc.IsConnected() {
+	if now.Sub(d.storedAt) < sampleAfter || !nc.IsConnected() {
 		return false
 	}
-	if r.hasSample() {
-		r.unsubscribe()
-		if now.Sub(r.lastSeenAt) > stallAfter {
-			r.firstSeenAt = now
+	if d.hasSample() {
+		d.unsubscribe()
+		if now.Sub(d.lastSeenAt) > stallAfter {
+			d.firstSeenAt = now
 		}
-		r.lastSeenAt = now
+		d.lastSeenAt = now
 	}
-	if r.sampleSubs == nil {
-		r.subscribe(nc, subjects)
+	if d.sampleSubs == nil {
+		d.subscribe(nc, subjects)
 	}
-	return r.lastSeenAt.Sub(r.firstSeenAt) >= stallAfter && now.Sub(r.lastSeenAt) <= stallAfter
+	return d.lastSeenAt.Sub(d.firstSeenAt) >= stallAfter && now.Sub(d.lastSeenAt) <= stallAfter
 }
 
-func (r *ingestStallDetector) subscribe(nc *nats.Conn, subjects []string) {
+func (d *ingestStallDetector) subscribe(nc *nats.Conn, subjects []string) {
 	for _, subject := range subjects {
 		if sub, err := nc.SubscribeSync(subject); err == nil {
 			_ = sub.AutoUnsubscribe(1)
-			r.sampleSubs = append(r.sampleSubs, sub)
+			d.sampleSubs = append(d.sampleSubs, sub)
 		}
 	}
 }
 
-func (r *ingestStallDetector) hasSample() bool {
-	for _, sub := range r.sampleSubs {
+func (d *ingestStallDetector) hasSample() bool {
+	for _, sub := range d.sampleSubs {
 		if n, _, _ := sub.Pending(); n > 0 {
 			return true
 		}
@@ -61,15 +61,15 @@ func (r *ingestStallDetector) hasSample() bool {
 	return false
 }
 
-func (r *ingestStallDetector) unsubscribe() {
-	for _, sub := range r.sampleSubs {
+func (d *ingestStallDetector) unsubscribe() {
+	for _, sub := range d.sampleSubs {
 		_ = sub.Unsubscribe()
 	}
-	r.sampleSubs = nil
+	d.sampleSubs = nil
 }
 
 // stop ends the sampling, and resets the state.
-func (r *ingestStallDetector) stop() {
-	r.unsubscribe()
-	*r = ingestStallDetector{}
+func (d *ingestStallDetector) stop() {
+	d.unsubscribe()
+	*d = ingestStallDetector{}
 }

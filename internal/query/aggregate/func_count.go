@@ -37,18 +37,18 @@ func (d *distinct) add(v *value) {
 // matchFraction implements share: the fraction of a group's records for which a condition holds. It is given every record.
 type matchFraction struct{ all, matches uint64 }
 
-func (s *matchFraction) add(v *value) {
-	s.all++
+func (f *matchFraction) add(v *value) {
+	f.all++
 	if v.raw != nil {
-		s.matches++
+		f.matches++
 	}
 }
 
-func (s *matchFraction) result() json.RawMessage {
-	if s.all == 0 {
+func (f *matchFraction) result() json.RawMessage {
+	if f.all == 0 {
 		return nil
 	}
-	return floatJSON(float64(s.matches) / float64(s.all))
+	return floatJSON(float64(f.matches) / float64(f.all))
 }
 
 // isShareArgument reports whether an argument is used by share. Records that lack its fields lower the share, which a note must

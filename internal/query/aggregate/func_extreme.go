@@ -39,13 +39,13 @@ type firstOrLast struct {
 	raw      []byte
 }
 
-func (e *firstOrLast) add(v *value) {
-	if e.raw == nil || (bytes.Compare(v.stamp[:], e.stamp[:]) >= 0) == e.keepLast {
-		e.stamp, e.raw = *v.stamp, append(e.raw[:0], v.raw...)
+func (l *firstOrLast) add(v *value) {
+	if l.raw == nil || (bytes.Compare(v.stamp[:], l.stamp[:]) >= 0) == l.keepLast {
+		l.stamp, l.raw = *v.stamp, append(l.raw[:0], v.raw...)
 	}
 }
 
-func (e *firstOrLast) result() json.RawMessage { return appendCanonical(nil, e.raw) }
+func (l *firstOrLast) result() json.RawMessage { return appendCanonical(nil, l.raw) }
 
 // valueRange computes span: max minus min. For the field time it is in seconds.
 type valueRange struct{ smallest, largest extreme }

@@ -83,19 +83,19 @@ func newComparisonState(c *comparison) *comparisonState {
 }
 
 // test applies the comparison to the field's JSON, which is nil if the field is missing.
-func (t *comparisonState) test(value []byte) truth {
+func (s *comparisonState) test(value []byte) truth {
 	switch {
-	case value == nil || t.negated && string(value) == "null":
+	case value == nil || s.negated && string(value) == "null":
 		return no
-	case t.negated:
-		return -t.testElements(value)
+	case s.negated:
+		return -s.testElements(value)
 	}
-	return t.testElements(value)
+	return s.testElements(value)
 }
 
-func (t *comparisonState) testElements(value []byte) truth {
-	result := t.testValue(value)
-	if value[0] != '[' || result == yes || t.wholeList {
+func (s *comparisonState) testElements(value []byte) truth {
+	result := s.testValue(value)
+	if value[0] != '[' || result == yes || s.wholeList {
 		return result
 	}
 	result = no
@@ -104,33 +104,33 @@ func (t *comparisonState) testElements(value []byte) truth {
 		if bad != "" {
 			break
 		}
-		result = max(result, t.testValue(value[at:end]))
+		result = max(result, s.testValue(value[at:end]))
 		at = jsonline.SkipSpace(value, jsonline.SkipSpace(value, end)+1)
 	}
 	return result
 }
 
-func (t *comparisonState) testValue(value []byte) truth {
+func (s *comparisonState) testValue(value []byte) truth {
 	text, duration := value, false
 	if value[0] == '"' {
 		text = jsonline.Unescape(value[1 : len(value)-1])
 	}
-	if t.asNumber && value[0] == '"' {
-		t.numberBuf, duration = units.AppendNumber(t.numberBuf[:0], text, t.unit)
-		if len(t.numberBuf) == 0 {
+	if s.asNumber && value[0] == '"' {
+		s.numberBuf, duration = units.AppendNumber(s.numberBuf[:0], text, s.unit)
+		if len(s.numberBuf) == 0 {
 			return unknown
 		}
-		value, text = t.numberBuf, t.numberBuf
+		value, text = s.numberBuf, s.numberBuf
 	}
 	result := no
-	t.types |= typeOf(value)
-	for i := range t.values {
-		c := &t.values[i]
+	s.types |= typeOf(value)
+	for i := range s.values {
+		c := &s.values[i]
 		if c.unitGuessed && !duration && arith.IsNumber(value) {
-			t.unitGuessed = true
+			s.unitGuessed = true
 		}
 		if holds, typeMatches := c.test(value); holds {
-			t.observeEqual(c, value)
+			s.observeEqual(c, value)
 			return yes
 		} else if !typeMatches && c.isOrdering() {
 			result = unknown
@@ -142,10 +142,10 @@ func (t *comparisonState) testValue(value []byte) truth {
 	// The brackets and quotes of a list's JSON are not its text; only a lone * matches it as a whole.
 	isList := value[0] == '['
 	matches := func(parts []string) bool { return (!isList || isLoneStar(parts)) && matchGlob(parts, text) }
-	if slices.ContainsFunc(t.globs, matches) {
+	if slices.ContainsFunc(s.globs, matches) {
 		return yes
 	}
-	if t.dfa != nil && !isList && t.dfa.match(text) {
+	if s.dfa != nil && !isList && s.dfa.match(text) {
 		return yes
 	}
 	return result

@@ -61,26 +61,26 @@ func fieldCheckOf(c *comparison) fieldCheck {
 }
 
 // wantsScalar reports whether the check is for an unquoted --where equality whose value is not a list.
-func (d *fieldCheck) wantsScalar() bool {
-	return d.unquotedWhere && d.op == "=" && !strings.HasPrefix(d.text, "[")
+func (f *fieldCheck) wantsScalar() bool {
+	return f.unquotedWhere && f.op == "=" && !strings.HasPrefix(f.text, "[")
 }
 
 // tryResolve reports whether a record that has the field resolves the check. value is the field's JSON.
-func (d *fieldCheck) tryResolve(line, value []byte) bool {
-	d.present, d.types = true, d.types|typeOf(value)
-	if d.existenceOnly || value[0] == '[' {
+func (f *fieldCheck) tryResolve(line, value []byte) bool {
+	f.present, f.types = true, f.types|typeOf(value)
+	if f.existenceOnly || value[0] == '[' {
 		return true
 	}
-	d.valueIsField = d.valueIsField || d.valueNamesField(line)
-	mayHoldTime := d.key != "time" && value[0] == '"'
-	if d.span != nil && mayHoldTime && d.timeNote == "" {
-		d.timeNote = d.timeAsTextNote(Quote(d.key), jsonline.Text(value))
+	f.valueIsField = f.valueIsField || f.valueNamesField(line)
+	mayHoldTime := f.key != "time" && value[0] == '"'
+	if f.span != nil && mayHoldTime && f.timeNote == "" {
+		f.timeNote = f.timeAsTextNote(Quote(f.key), jsonline.Text(value))
 	}
-	if d.valueIsField || d.timeNote != "" {
-		holds, _ := d.test(value)
+	if f.valueIsField || f.timeNote != "" {
+		holds, _ := f.test(value)
 		return holds
 	}
-	return d.canEqual(d.types) || slices.ContainsFunc(d.otherValues, func(c Condition) bool { return c.canEqual(d.types) })
+	return f.canEqual(f.types) || slices.ContainsFunc(f.otherValues, func(c Condition) bool { return c.canEqual(f.types) })
 }
 
 // Names are collected from the first records and from a sample of the rest, up to a limit.

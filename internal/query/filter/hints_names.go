@@ -42,32 +42,32 @@ func (h *Hints) nameIn(line []byte, key string) []byte {
 	return h.trailer.Worker
 }
 
-func (d nameCheck) observe(name []byte) bool {
-	if d.seen[string(name)] {
+func (n nameCheck) observe(name []byte) bool {
+	if n.seen[string(name)] {
 		return false
 	}
-	if len(d.seen) < maxNames {
-		d.seen[string(name)] = true
+	if len(n.seen) < maxNames {
+		n.seen[string(name)] = true
 	}
-	if d.key == "logger" {
-		return record.Filter{Loggers: []string{d.pattern}}.MatchLogger(string(name))
+	if n.key == "logger" {
+		return record.Filter{Loggers: []string{n.pattern}}.MatchLogger(string(name))
 	}
-	return record.Filter{Apps: []string{d.pattern}}.MatchIdentity(string(name), "") // worker patterns match in the same way
+	return record.Filter{Apps: []string{n.pattern}}.MatchIdentity(string(name), "") // worker patterns match in the same way
 }
 
-func (d nameCheck) note() string {
+func (n nameCheck) note() string {
 	names := map[string]string{} // keyed by their lower case
-	for _, name := range slices.Sorted(maps.Keys(d.seen)) {
+	for _, name := range slices.Sorted(maps.Keys(n.seen)) {
 		for i, c := range name + "." {
-			selectsName := i == len(name) || d.key == "logger" // a logger's parents select it too
+			selectsName := i == len(name) || n.key == "logger" // a logger's parents select it too
 			if c == '.' && i > 0 && selectsName {
 				names[strings.ToLower(name[:i])] = name[:i]
 			}
 		}
 	}
-	if near := settings.ClosestMatch(strings.ToLower(d.pattern), maps.Keys(names)); near != "" {
-		return fmt.Sprintf("no record has the %s %q; did you mean %q?", d.key, d.pattern, names[near])
+	if near := settings.ClosestMatch(strings.ToLower(n.pattern), maps.Keys(names)); near != "" {
+		return fmt.Sprintf("no record has the %s %q; did you mean %q?", n.key, n.pattern, names[near])
 	}
 	return fmt.Sprintf(program.RewriteCommands(`no record has the %s %q; "logbraid query count --by %[1]s" lists those that exist`),
-		d.key, d.pattern)
+		n.key, n.pattern)
 }

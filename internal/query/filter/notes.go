@@ -223,13 +223,13 @@ type keyClashCheck struct {
 	sampler
 }
 
-func (r *keyClashCheck) observe(line []byte) {
+func (c *keyClashCheck) observe(line []byte) {
 	if !bytes.Contains(line, []byte("fields.")) {
 		return
 	}
-	for _, key := range r.keys {
-		if !slices.Contains(r.found, key) && jsonline.Lookup(line, "fields."+key) != nil {
-			r.found = append(r.found, key)
+	for _, key := range c.keys {
+		if !slices.Contains(c.found, key) && jsonline.Lookup(line, "fields."+key) != nil {
+			c.found = append(c.found, key)
 		}
 	}
 }

@@ -46,11 +46,11 @@ func (b *lineBatch) Flush() error {
 	return nil
 }
 
-func (s *emitter) makeBatch() Batch {
-	if s.newBatch != nil {
-		return s.newBatch()
+func (e *emitter) makeBatch() Batch {
+	if e.newBatch != nil {
+		return e.newBatch()
 	}
-	return &lineBatch{validate: !s.skipValidation && !s.Throttled, show: s.emitMatch}
+	return &lineBatch{validate: !e.skipValidation && !e.Throttled, show: e.emitMatch}
 }
 
 // A searcher finds the matches in blocks of lines. It is not safe for concurrent use.

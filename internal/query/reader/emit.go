@@ -67,90 +67,90 @@ func showInfo(show func(Result) error, note string) error {
 	return show(Result{Notice: note, Informational: true})
 }
 
-func (s *emitter) matches(line []byte) bool {
-	if s.ref.Seq > 0 {
-		if seq, _, _ := jsonline.ScanSeq(line); seq != s.ref.Seq {
+func (e *emitter) matches(line []byte) bool {
+	if e.ref.Seq > 0 {
+		if seq, _, _ := jsonline.ScanSeq(line); seq != e.ref.Seq {
 			return false
 		}
 	}
-	return s.matcher.Match(line)
+	return e.matcher.Match(line)
 }
 
 // validate validates the whole of a line that is about to be shown, and counts an invalid one. Checking the ends is not enough:
 // a torn line joined to the next one starts and ends like a record.
-func (s *emitter) validate(line []byte) bool {
-	if s.skipValidation || s.Throttled || s.Checker.Pick(line) {
+func (e *emitter) validate(line []byte) bool {
+	if e.skipValidation || e.Throttled || e.Checker.Pick(line) {
 		return true
 	}
-	s.skipped.invalid++
+	e.skipped.invalid++
 	return false
 }
 
-func (s *emitter) showNote(note string) error { return s.show(Result{Notice: note}) }
+func (e *emitter) showNote(note string) error { return e.show(Result{Notice: note}) }
 
 // admitMatch counts a match, and reports whether it is among those that Request.Last selects.
-func (s *emitter) admitMatch() bool {
+func (e *emitter) admitMatch() bool {
 	switch {
-	case s.matchesToSkip > 0:
-		s.matchesToSkip--
+	case e.matchesToSkip > 0:
+		e.matchesToSkip--
 		return false
-	case s.remaining > 0:
-		s.remaining--
+	case e.remaining > 0:
+		e.remaining--
 		return true
 	}
-	return s.remaining < 0
+	return e.remaining < 0
 }
 
 // emitMatch emits a valid line that passes the filter, for a request without context.
-func (s *emitter) emitMatch(line []byte) error {
-	if !s.seen.add(line) || !s.admitMatch() {
+func (e *emitter) emitMatch(line []byte) error {
+	if !e.seen.add(line) || !e.admitMatch() {
 		return nil
 	}
-	return s.show(Result{Line: line, Match: true, Cursor: s.cursor, FailsPrefilter: s.failsPrefilter})
+	return e.show(Result{Line: line, Match: true, Cursor: e.cursor, FailsPrefilter: e.failsPrefilter})
 }
 
-func (s *emitter) processLine(line []byte) error {
-	if s.ContextRecords == 0 {
-		if !s.matches(line) || !s.validate(line) {
+func (e *emitter) processLine(line []byte) error {
+	if e.ContextRecords == 0 {
+		if !e.matches(line) || !e.validate(line) {
 			return nil
 		}
-		return s.emitMatch(line)
+		return e.emitMatch(line)
 	}
-	if !s.matcher.InScope(line) || !s.seen.add(line) {
+	if !e.matcher.InScope(line) || !e.seen.add(line) {
 		return nil
 	}
-	match := s.matches(line)
-	if match && !s.validate(line) {
+	match := e.matches(line)
+	if match && !e.validate(line) {
 		return nil
 	}
 	switch {
-	case match && s.admitMatch():
-		for _, b := range s.contextBefore {
-			if err := s.emit(b, false); err != nil {
+	case match && e.admitMatch():
+		for _, b := range e.contextBefore {
+			if err := e.emit(b, false); err != nil {
 				return err
 			}
 		}
-		s.contextBefore, s.contextLeft = s.contextBefore[:0], s.ContextRecords
-		return s.emit(line, true)
-	case s.contextLeft > 0:
-		s.contextLeft--
-		return s.emit(line, false)
-	case len(s.contextBefore) < s.ContextRecords:
-		s.contextBefore = append(s.contextBefore, bytes.Clone(line))
+		e.contextBefore, e.contextLeft = e.contextBefore[:0], e.ContextRecords
+		return e.emit(line, true)
+	case e.contextLeft > 0:
+		e.contextLeft--
+		return e.emit(line, false)
+	case len(e.contextBefore) < e.ContextRecords:
+		e.contextBefore = append(e.contextBefore, bytes.Clone(line))
 	default:
-		oldest := s.contextBefore[0]
-		copy(s.contextBefore, s.contextBefore[1:])
-		s.contextBefore[len(s.contextBefore)-1] = append(oldest[:0], line...)
-		s.afterGap = true
+		oldest := e.contextBefore[0]
+		copy(e.contextBefore, e.contextBefore[1:])
+		e.contextBefore[len(e.contextBefore)-1] = append(oldest[:0], line...)
+		e.afterGap = true
 	}
 	return nil
 }
 
-func (s *emitter) emit(line []byte, match bool) error {
-	if !match && !s.validate(line) {
+func (e *emitter) emit(line []byte, match bool) error {
+	if !match && !e.validate(line) {
 		return nil
 	}
-	f := Result{Line: line, Match: match, AfterGap: s.afterGap && s.shownAny}
-	s.afterGap, s.shownAny = false, true
-	return s.show(f)
+	f := Result{Line: line, Match: match, AfterGap: e.afterGap && e.shownAny}
+	e.afterGap, e.shownAny = false, true
+	return e.show(f)
 }

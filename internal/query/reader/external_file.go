@@ -58,8 +58,8 @@ func startsWithNativeRecord(in *layout.LineReader) (ours, empty bool) {
 }
 
 // openText returns the text of a file. If the file is not compressed and grows, reading can continue after io.EOF.
-func (p logFile) openText() (text io.Reader, done func(), err error) {
-	f, release, err := p.Open()
+func (lf logFile) openText() (text io.Reader, done func(), err error) {
+	f, release, err := lf.Open()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -70,7 +70,7 @@ func (p logFile) openText() (text io.Reader, done func(), err error) {
 	decompressed, err := layout.Decompress(stored)
 	if err != nil {
 		release()
-		return nil, nil, fmt.Errorf("%s %w (%v)", p.Path, errDamaged, err)
+		return nil, nil, fmt.Errorf("%s %w (%v)", lf.Path, errDamaged, err)
 	}
 	return decompressed, func() { decompressed.Close(); release() }, nil
 }

@@ -30,8 +30,8 @@ func maxGeneration(all []logFile) (generation uint64) {
 }
 
 // stat returns the file's stored size, or 0 if it is gone, and whether it is now compressed.
-func (p logFile) stat() (size int64, compressed bool) {
-	f, done, err := p.Open()
+func (lf logFile) stat() (size int64, compressed bool) {
+	f, done, err := lf.Open()
 	if err != nil {
 		return 0, false
 	}
@@ -43,14 +43,14 @@ func (p logFile) stat() (size int64, compressed bool) {
 	return info.Size(), layout.IsCompressed(f)
 }
 
-func (p logFile) size() int64 {
-	size, _ := p.stat()
+func (lf logFile) size() int64 {
+	size, _ := lf.stat()
 	return size
 }
 
 // estimateTextSize returns the file's uncompressed size, which for a compressed file is an estimate.
-func (p logFile) estimateTextSize() int64 {
-	size, compressed := p.stat()
+func (lf logFile) estimateTextSize() int64 {
+	size, compressed := lf.stat()
 	if compressed {
 		return 10 * size
 	}
@@ -58,15 +58,15 @@ func (p logFile) estimateTextSize() int64 {
 }
 
 // readHeadHash returns the checksum that identifies the file, or 0 if the file has no line or cannot be read.
-func (p logFile) readHeadHash() uint32 {
-	head, _ := p.ReadHeadHash() // reading the file reports the error
+func (lf logFile) readHeadHash() uint32 {
+	head, _ := lf.ReadHeadHash() // reading the file reports the error
 	return head
 }
 
 // lineStartAfter returns the start of the first line after an offset, or the end of the file if there is none. It returns 0 if
 // the offset is not positive or the file is compressed.
-func (p logFile) lineStartAfter(offset int64) int64 {
-	f, done, err := p.Open()
+func (lf logFile) lineStartAfter(offset int64) int64 {
+	f, done, err := lf.Open()
 	if err != nil {
 		return 0 // reading the file reports the error
 	}
@@ -82,8 +82,8 @@ func (p logFile) lineStartAfter(offset int64) int64 {
 }
 
 // eachRecord calls visit for each record between two offsets.
-func (p logFile) eachRecord(ctx context.Context, begin, end int64, visit func(line []byte)) error {
-	l, err := p.openLines(begin)
+func (lf logFile) eachRecord(ctx context.Context, begin, end int64, visit func(line []byte)) error {
+	l, err := lf.openLines(begin)
 	if err != nil {
 		return ignoreEOFOrDamage(filesystem.IgnoreMissing(err))
 	}

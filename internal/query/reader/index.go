@@ -68,38 +68,38 @@ func (s Source) newIndex(entries []jobEntry) *index {
 	return x
 }
 
-func (x *index) load(p logFile) (*indexedFile, error) {
-	if f := x.files[p.Path]; f != nil {
+func (idx *index) load(p logFile) (*indexedFile, error) {
+	if f := idx.files[p.Path]; f != nil {
 		return f, nil
 	}
-	saved, cached := x.source.cache.get(p)
+	saved, cached := idx.source.cache.get(p)
 	if !cached {
 		var err error
-		saved, err = x.cache.Load(p.File)
+		saved, err = idx.cache.Load(p.File)
 		if err != nil {
 			return nil, err
 		}
-		x.source.cache.put(p, saved)
+		idx.source.cache.put(p, saved)
 	}
 	f := &indexedFile{FileSummaries: saved}
 	f.stableEnd = f.end()
 	if p.ActiveHandle != nil && !f.Compressed {
-		f.stableEnd = min(f.stableEnd, x.source.committedOffset(p))
+		f.stableEnd = min(f.stableEnd, idx.source.committedOffset(p))
 	}
-	f.Zones = slices.DeleteFunc(f.Zones, x.mayContainAnchor)
+	f.Zones = slices.DeleteFunc(f.Zones, idx.mayContainAnchor)
 	if f.Compressed && len(f.Zones) < len(saved.Zones) {
 		f.Zones = nil
 	}
-	x.files[p.Path] = f
+	idx.files[p.Path] = f
 	return f, nil
 }
 
 // mayContainAnchor reports whether a job may begin inside a zone. That happens if the job's entry was written after the zone was
 // counted.
-func (x *index) mayContainAnchor(z *timeindex.Summary) bool {
+func (idx *index) mayContainAnchor(z *timeindex.Summary) bool {
 	for _, counts := range z.Jobs {
 		for _, run := range counts.Runs {
-			seqs := x.anchors[run.ID]
+			seqs := idx.anchors[run.ID]
 			for i, _ := slices.BinarySearch(seqs, run.MinSeq); i < len(seqs) && seqs[i] <= run.MaxSeq; i++ {
 				if run.ID != z.LastRun || seqs[i] != z.LastSeq {
 					return true
@@ -124,15 +124,15 @@ func (f *indexedFile) firstZoneAfter(offset int64) int {
 }
 
 // loadSummaries returns the summaries that cover a range of a file, or all of a compressed file. After an error they may have gaps.
-func (x *index) loadSummaries(ctx context.Context, p logFile, s byteRange) (zones []*timeindex.Summary, err error) {
-	f, err := x.load(p)
+func (idx *index) loadSummaries(ctx context.Context, p logFile, s byteRange) (zones []*timeindex.Summary, err error) {
+	f, err := idx.load(p)
 	switch {
 	case err != nil:
 		return nil, err
 	case f.Compressed && f.Zones != nil:
 		return f.Zones, nil
 	case f.Compressed:
-		zones, err = x.summarize(ctx, p, byteRange{0, math.MaxInt64}, f.stableEnd)
+		zones, err = idx.summarize(ctx, p, byteRange{0, math.MaxInt64}, f.stableEnd)
 		if err == nil {
 			f.Zones, f.unsavedBytes = zones, f.LogSize
 		}
@@ -149,7 +149,7 @@ func (x *index) loadSummaries(ctx context.Context, p logFile, s byteRange) (zone
 			at, next = f.Zones[next].To, next+1
 			continue
 		}
-		zones, err = x.summarizeParallel(ctx, p, gap, f.stableEnd)
+		zones, err = idx.summarizeParallel(ctx, p, gap, f.stableEnd)
 		f.Zones = slices.Insert(f.Zones, next, zones...)
 		f.unsavedBytes += max(0, min(gap.to, f.stableEnd)-at)
 		at, next = gap.to, next+len(zones)
@@ -158,14 +158,14 @@ func (x *index) loadSummaries(ctx context.Context, p logFile, s byteRange) (zone
 }
 
 // summarizeParallel is summarize on all processors, for a file that is not compressed.
-func (x *index) summarizeParallel(ctx context.Context, p logFile, s byteRange, stable int64) ([]*timeindex.Summary, error) {
+func (idx *index) summarizeParallel(ctx context.Context, p logFile, s byteRange, stable int64) ([]*timeindex.Summary, error) {
 	n := min(int64(runtime.GOMAXPROCS(0)), maxSearchWorkers, 1+(s.to-s.from)/(4*chunkSize))
 	zones, errs, panics := make([][]*timeindex.Summary, n), make([]error, n), make([]error, n)
 	var running sync.WaitGroup
 	for i := n - 1; i >= 0; i-- {
 		chunk := byteRange{p.chunkStart(s.from, s.to, 1+(s.to-s.from)/(i+1)), s.to}
 		s.to = chunk.from
-		running.Go(func() { panics[i] = guard.Run(func() { zones[i], errs[i] = x.summarize(ctx, p, chunk, stable) }) })
+		running.Go(func() { panics[i] = guard.Run(func() { zones[i], errs[i] = idx.summarize(ctx, p, chunk, stable) }) })
 	}
 	running.Wait()
 	return slices.Concat(zones...), cmp.Or(append(panics, errs...)...)
@@ -173,14 +173,14 @@ func (x *index) summarizeParallel(ctx context.Context, p logFile, s byteRange, s
 
 // summarize returns the zones of the lines that start in a range. It also ends a zone at the offset stable, so that everything before
 // that can be saved.
-func (x *index) summarize(ctx context.Context, p logFile, s byteRange, stable int64) (zones []*timeindex.Summary, err error) {
+func (idx *index) summarize(ctx context.Context, p logFile, s byteRange, stable int64) (zones []*timeindex.Summary, err error) {
 	l, err := p.openLines(s.from)
 	if err != nil {
 		return nil, err
 	}
 	defer l.close()
 	l.assumeComplete = true
-	counter := timeindex.Summarizer{BoundarySeqs: x.anchors}
+	counter := timeindex.Summarizer{BoundarySeqs: idx.anchors}
 	var damage skipCounts
 	from, to, end := s.from, s.from, readBytesBefore(l.file, s.from)
 	cut := func(line []byte) {
@@ -235,14 +235,14 @@ func updateLineSuffix(end, text []byte) []byte {
 }
 
 // save stores a file's new summaries for later queries.
-func (x *index) save(p logFile) {
-	f := x.files[p.Path]
+func (idx *index) save(p logFile) {
+	f := idx.files[p.Path]
 	if f == nil || f.unsavedBytes == 0 {
 		return
 	}
-	x.source.cache.put(p, f.FileSummaries)
+	idx.source.cache.put(p, f.FileSummaries)
 	worthIt := p.ActiveHandle == nil || f.unsavedBytes >= minUnsavedBytes
-	if worthIt && x.ensureWritable() {
+	if worthIt && idx.ensureWritable() {
 		f.Save(f.stableEnd)
 		f.unsavedBytes = 0
 	}
@@ -250,15 +250,15 @@ func (x *index) save(p logFile) {
 
 // walkBackward calls visit with the zones of each chunk of a file, newest chunk first, until visit returns true. The first chunks
 // are small, since a query about the last job must not count the whole log.
-func (x *index) walkBackward(ctx context.Context, p logFile, visit func([]*timeindex.Summary) (enough bool)) (enough bool, err error) {
-	f, err := x.load(p)
+func (idx *index) walkBackward(ctx context.Context, p logFile, visit func([]*timeindex.Summary) (enough bool)) (enough bool, err error) {
+	f, err := idx.load(p)
 	if err != nil {
 		return false, filesystem.IgnoreMissing(err)
 	}
-	defer x.save(p)
+	defer idx.save(p)
 	for end, size := f.end(), int64(chunkSize); end > 0 && !enough; size = min(2*size, maxZoneSize) {
 		begin := f.chunkStart(p, end, size)
-		zones, err := x.loadSummaries(ctx, p, byteRange{begin, end})
+		zones, err := idx.loadSummaries(ctx, p, byteRange{begin, end})
 		if ignoreEOFOrDamage(filesystem.IgnoreMissing(err)) != nil {
 			return false, err
 		}
@@ -297,19 +297,19 @@ type indexCache struct {
 	jobIDs sync.Map // by number
 }
 
-func (m *indexCache) put(p logFile, f timeindex.FileSummaries) {
-	if m != nil {
+func (c *indexCache) put(p logFile, f timeindex.FileSummaries) {
+	if c != nil {
 		f.Zones = slices.Clone(f.Zones)
-		m.byPath.Store(p.Path, f)
+		c.byPath.Store(p.Path, f)
 	}
 }
 
 // get returns a file's cached summaries, and whether they exist and the file is unchanged.
-func (m *indexCache) get(p logFile) (f timeindex.FileSummaries, ok bool) {
-	if m == nil {
+func (c *indexCache) get(p logFile) (f timeindex.FileSummaries, ok bool) {
+	if c == nil {
 		return f, false
 	}
-	cached, ok := m.byPath.Load(p.Path)
+	cached, ok := c.byPath.Load(p.Path)
 	if !ok {
 		return f, false
 	}

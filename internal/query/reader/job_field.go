@@ -148,18 +148,18 @@ func (r *reader) spanOfJobField(ctx context.Context, all []logFile) span {
 }
 
 // withJobField returns a sink that adds the field to each record before out gets it.
-func (out resultSink) withJobField(jobOf filter.JobResolver) resultSink {
+func (s resultSink) withJobField(jobOf filter.JobResolver) resultSink {
 	var line []byte
-	with := out
+	with := s
 	with.show = func(f Result) error {
 		if f.Line != nil {
 			line = jobOf.AppendWithJob(line[:0], f.Line)
 			f.Line = line
 		}
-		return out.show(f)
+		return s.show(f)
 	}
-	if out.newBatch != nil {
-		with.newBatch = func() Batch { return &jobFieldBatch{Batch: out.newBatch(), jobOf: jobOf} }
+	if s.newBatch != nil {
+		with.newBatch = func() Batch { return &jobFieldBatch{Batch: s.newBatch(), jobOf: jobOf} }
 	}
 	return with
 }

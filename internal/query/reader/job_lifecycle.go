@@ -86,9 +86,9 @@ func (l lifecycle) expectsEnd() bool { return l.Command != "" && !l.fromEntry }
 type lifecycles map[string]lifecycle
 
 // add applies a lifecycle record. The records may be added in any order.
-func (all lifecycles) add(r record.Record) {
+func (li lifecycles) add(r record.Record) {
 	id, e := wire.JobOfLifecycleRun(r.Run), outcome.Of(&r)
-	l := all[id]
+	l := li[id]
 	switch {
 	case e.Scope == outcome.Job && (e.Failure != outcome.Died || l.end.Status == ""):
 		status := Ended
@@ -106,7 +106,7 @@ func (all lifecycles) add(r record.Record) {
 			}
 		}
 	}
-	all[id] = l
+	li[id] = l
 }
 
 // Matches reports whether the job has one of the filter's apps and may have run during its time range. It ignores the rest

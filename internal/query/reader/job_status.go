@@ -57,7 +57,7 @@ func (s Source) readLiveness() liveness {
 }
 
 // readBuffers reads the buffer files of joined jobs. missing reports that a buffer directory does not exist on this machine.
-func (e *liveness) readBuffers(dir string) (missing bool, readErr error) {
+func (live *liveness) readBuffers(dir string) (missing bool, readErr error) {
 	for _, dir := range layout.BufferDirs(dir) {
 		files, err := ring.List(dir, wire.JobWorkerName+"-")
 		if errors.Is(err, fs.ErrNotExist) {
@@ -69,69 +69,69 @@ func (e *liveness) readBuffers(dir string) (missing bool, readErr error) {
 			if errors.Is(f.Err, fs.ErrPermission) || errors.Is(f.Err, ring.ErrInUse) {
 				readErr = f.Err
 			} else if f.Err == nil && f.Info.Identity.App == layout.OwnApp {
-				e.readBuffer(f)
+				live.readBuffer(f)
 			}
 		}
 	}
 	return missing, readErr
 }
 
-func (e *liveness) readBuffer(f ring.FileStatus) {
+func (live *liveness) readBuffer(f ring.FileStatus) {
 	job := wire.JobOf(f.Info.Identity.Run)
 	if job == "" {
 		return
 	}
 	if !f.Stats.Sealed && f.InUse() {
-		e.endBufferOwnerAlive[job] = true
+		live.endBufferOwnerAlive[job] = true
 		return
 	}
 	lines, err := f.ReadPending() // fails if it has just been delivered
 	// An empty, unsealed buffer without an owner means that the job died without writing its end record.
 	abandoned := err == nil && len(lines) == 0 && !f.Stats.Sealed
-	if abandoned && !e.endBufferOwnerAlive[job] {
-		e.endBufferOwnerAlive[job] = false
+	if abandoned && !live.endBufferOwnerAlive[job] {
+		live.endBufferOwnerAlive[job] = false
 	}
 	for _, line := range lines {
 		if r, ok := outcome.ParseJobLifecycle(bytes.TrimSuffix(line, []byte("\n"))); ok {
-			e.bufferedLifecycles = append(e.bufferedLifecycles, r)
+			live.bufferedLifecycles = append(live.bufferedLifecycles, r)
 		}
 	}
 }
 
-func (e liveness) addBufferedTo(all lifecycles) {
-	for _, r := range e.bufferedLifecycles {
+func (live liveness) addBufferedTo(all lifecycles) {
+	for _, r := range live.bufferedLifecycles {
 		all.add(r)
 	}
 }
 
 // status decides the status of the job that begins at a boundary. leader is the newest start of a collector in the log.
-func (e liveness) status(job, leader jobBoundary, l lifecycle) Status {
-	alive, hasBuffer := e.endBufferOwnerAlive[job.id]
+func (live liveness) status(job, leader jobBoundary, l lifecycle) Status {
+	alive, hasBuffer := live.endBufferOwnerAlive[job.id]
 	leads := leader.id == job.id
-	endMayBeInStream := job.kind == kindJoined && !leads && e.hasStream
+	endMayBeInStream := job.kind == kindJoined && !leads && live.hasStream
 	switch {
 	case l.end.Status != "":
 		return l.end.Status
-	case alive, leads && e.lockHeld && e.heldSince <= leader.started.Unix():
+	case alive, leads && live.lockHeld && live.heldSince <= leader.started.Unix():
 		return Running
-	case job.started.After(e.at) && !job.started.After(time.Now()): // it began while the log was read
+	case job.started.After(live.at) && !job.started.After(time.Now()): // it began while the log was read
 		return Running
 	case hasBuffer:
 		return Died
-	case !l.expectsEnd(), !e.canObserve(job, leader):
+	case !l.expectsEnd(), !live.canObserve(job, leader):
 		return Unknown
-	case endMayBeInStream && e.lockHeld:
+	case endMayBeInStream && live.lockHeld:
 		return Running
 	}
 	return Died
 }
 
 // canObserve reports whether the lock and the buffer files would show the job if it were running.
-func (e liveness) canObserve(job, leader jobBoundary) bool {
+func (live liveness) canObserve(job, leader jobBoundary) bool {
 	if job.kind == kindJoined {
-		return e.buffersKnown
+		return live.buffersKnown
 	}
-	return e.lockKnown || leader.id != job.id
+	return live.lockKnown || leader.id != job.id
 }
 
 // collectorStarts returns the collector starts among boundaries. If retention has left none, it returns a placeholder for the last
@@ -153,9 +153,9 @@ func collectorStarts(boundaries []jobBoundary) []jobBoundary {
 
 // fillJob fills in a job's command, status and duration. j must already have the times of its records. lastOutput is the
 // time of the newest record that is not logbraid's own.
-func (e liveness) fillJob(j *Job, start jobBoundary, collectors []jobBoundary, l lifecycle, lastOutput time.Time) {
+func (live liveness) fillJob(j *Job, start jobBoundary, collectors []jobBoundary, l lifecycle, lastOutput time.Time) {
 	j.Command, j.Label, j.Host, j.Cwd, j.JobEnding = l.Command, l.Label, l.Host, l.Cwd, l.end
-	j.Status = e.status(start, collectors[len(collectors)-1], l)
+	j.Status = live.status(start, collectors[len(collectors)-1], l)
 	if len(j.Apps) == 0 && l.App != "" {
 		j.Apps = []string{l.App}
 	}
@@ -172,23 +172,23 @@ func (e liveness) fillJob(j *Job, start jobBoundary, collectors []jobBoundary, l
 	case l.durationMS != nil:
 		j.DurationMS = *l.durationMS
 	case j.Status == Running:
-		j.DurationMS, j.latestEnd = max(0, e.at.Sub(j.Started).Milliseconds()), time.Now()
+		j.DurationMS, j.latestEnd = max(0, live.at.Sub(j.Started).Milliseconds()), time.Now()
 	case j.Status == Died:
-		if by := e.latestDeathTime(start, collectors, l); by.After(j.latestEnd) {
+		if by := live.latestDeathTime(start, collectors, l); by.After(j.latestEnd) {
 			j.latestEnd = by
 		}
 	}
 }
 
 // latestDeathTime returns the latest time at which a job can have died.
-func (e liveness) latestDeathTime(start jobBoundary, collectors []jobBoundary, l lifecycle) time.Time {
+func (live liveness) latestDeathTime(start jobBoundary, collectors []jobBoundary, l lifecycle) time.Time {
 	switch next := slices.Index(collectors, start) + 1; {
 	case l.end.Status != "":
 		return l.endedAt
 	case start.kind == kindJoined:
-		return e.at
+		return live.at
 	case next < len(collectors):
 		return collectors[next].started
 	}
-	return e.heartbeat.Add(time.Second)
+	return live.heartbeat.Add(time.Second)
 }

@@ -59,8 +59,8 @@ func (c *canonicalizer) canonicalize(line []byte) (record []byte, damaged bool) 
 }
 
 // openLines opens a file at an offset of its text, which must be the start of a line.
-func (p logFile) openLines(offset int64) (*lineReader, error) {
-	f, done, err := p.Open()
+func (lf logFile) openLines(offset int64) (*lineReader, error) {
+	f, done, err := lf.Open()
 	if err != nil {
 		return nil, err
 	}

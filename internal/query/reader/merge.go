@@ -231,32 +231,32 @@ type tailBuffer struct {
 	held  []Result
 }
 
-func (n *tailBuffer) add(f Result) error {
-	if n.limit == 0 {
-		return n.show(f)
+func (b *tailBuffer) add(f Result) error {
+	if b.limit == 0 {
+		return b.show(f)
 	}
 	f.Line = bytes.Clone(f.Line)
-	n.held = append(n.held, f)
+	b.held = append(b.held, f)
 	return nil
 }
 
 // flush shows the last matches with their context, and passes later records through.
-func (n *tailBuffer) flush() error {
-	from := len(n.held)
+func (b *tailBuffer) flush() error {
+	from := len(b.held)
 	for ; from > 0; from-- {
 		// Once there are enough matches, go back only through the context of the oldest.
-		if n.limit <= 0 && (n.held[from-1].Match || n.held[from].AfterGap) {
+		if b.limit <= 0 && (b.held[from-1].Match || b.held[from].AfterGap) {
 			break
 		}
-		if n.held[from-1].Match {
-			n.limit--
+		if b.held[from-1].Match {
+			b.limit--
 		}
 	}
-	held := n.held[from:]
-	n.held, n.limit = nil, 0
+	held := b.held[from:]
+	b.held, b.limit = nil, 0
 	for i, f := range held {
 		f.AfterGap = f.AfterGap && i > 0
-		if err := n.show(f); err != nil {
+		if err := b.show(f); err != nil {
 			return err
 		}
 	}

@@ -19,12 +19,12 @@ type skipper struct {
 }
 
 // rangesToRead returns the parts of a range that must be read, in order. For a compressed file it returns at most one.
-func (k skipper) rangesToRead(p logFile, s byteRange) []byteRange {
-	rest, complete := k.rangesFromSummaries(p, s)
+func (sk skipper) rangesToRead(p logFile, s byteRange) []byteRange {
+	rest, complete := sk.rangesFromSummaries(p, s)
 	if len(rest) == 0 || complete {
 		return rest
 	}
-	zones, skipAll := k.writerIndex.SkippableZones(p.File)
+	zones, skipAll := sk.writerIndex.SkippableZones(p.File)
 	if skipAll {
 		return nil
 	}
@@ -42,17 +42,17 @@ func (k skipper) rangesToRead(p logFile, s byteRange) []byteRange {
 }
 
 // rangesFromSummaries is rangesToRead without the writer's zones. complete reports that those could not rule out any more.
-func (k skipper) rangesFromSummaries(p logFile, s byteRange) (wanted []byteRange, complete bool) {
-	if k.index == nil {
+func (sk skipper) rangesFromSummaries(p logFile, s byteRange) (wanted []byteRange, complete bool) {
+	if sk.index == nil {
 		return s.without(nil), false
 	}
-	f, err := k.index.load(p) // reading the file reports the error
+	f, err := sk.index.load(p) // reading the file reports the error
 	if err != nil || len(f.Zones) == 0 {
 		return s.without(nil), false
 	}
 	var skip []byteRange
 	for _, z := range f.Zones {
-		if z.To <= f.stableEnd && k.rulesOut(z) {
+		if z.To <= f.stableEnd && sk.rulesOut(z) {
 			skip = append(skip, byteRange{z.From, z.To})
 		}
 	}
@@ -68,11 +68,11 @@ func (k skipper) rangesFromSummaries(p logFile, s byteRange) (wanted []byteRange
 	return wanted, f.Compressed
 }
 
-func (k skipper) rulesOut(z *timeindex.Summary) bool {
+func (sk skipper) rulesOut(z *timeindex.Summary) bool {
 	if z.InvalidLines+z.TooLongLines > 0 { // a damaged line may have been a match, and reading reports it
 		return false
 	}
-	return k.period.Excludes(z.Bounds) || k.job != nil && !k.job.mayBeIn(z)
+	return sk.period.Excludes(z.Bounds) || sk.job != nil && !sk.job.mayBeIn(z)
 }
 
 // extendToEOF extends the last range to math.MaxInt64 if it ends at size. The file must no longer be growing.
@@ -83,16 +83,16 @@ func extendToEOF(all []byteRange, size int64) []byteRange {
 	return all
 }
 
-// without returns the parts of s outside skip, which must be in order.
-func (s byteRange) without(skip []byteRange) (rest []byteRange) {
+// without returns the parts of r outside skip, which must be in order.
+func (r byteRange) without(skip []byteRange) (rest []byteRange) {
 	for _, cut := range skip {
-		if to := min(cut.from, s.to); s.from < to {
-			rest = append(rest, byteRange{s.from, to})
+		if to := min(cut.from, r.to); r.from < to {
+			rest = append(rest, byteRange{r.from, to})
 		}
-		s.from = max(s.from, cut.to)
+		r.from = max(r.from, cut.to)
 	}
-	if s.from < s.to {
-		rest = append(rest, s)
+	if r.from < r.to {
+		rest = append(rest, r)
 	}
 	return rest
 }
@@ -134,8 +134,8 @@ func (s span) summarize(ctx context.Context) error {
 }
 
 // worthSummarizing reports whether enough of a range lacks a summary to be worth counting.
-func (x *index) worthSummarizing(p logFile, s byteRange) bool {
-	f, err := x.load(p)
+func (idx *index) worthSummarizing(p logFile, s byteRange) bool {
+	f, err := idx.load(p)
 	if err != nil || f.Compressed {
 		return err == nil && f.Zones == nil
 	}

@@ -189,9 +189,9 @@ func (s span) eachChunkBackward(read func(file int, begin, end int64) error, eno
 
 // chunkStart returns the start of a chunk of about size bytes of whole lines that ends at end and starts no earlier than first. A
 // compressed file is a single chunk.
-func (p logFile) chunkStart(first, end, size int64) int64 {
+func (lf logFile) chunkStart(first, end, size int64) int64 {
 	for ; end-size > first; size *= 2 { // repeats only if end-size is inside a long last line
-		if begin := p.lineStartAfter(end - size); begin < end {
+		if begin := lf.lineStartAfter(end - size); begin < end {
 			return max(first, begin)
 		}
 	}

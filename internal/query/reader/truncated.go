@@ -81,20 +81,20 @@ func (s Source) truncatedFiles() map[uint64]string {
 }
 
 // quickStats returns the file's size, unless it is compressed, and its head, unless its name identifies it.
-func (p logFile) quickStats(all []journal.CatalogEntry) layout.FileStats {
-	m := layout.FileStats{File: p.File, Bytes: layout.Unmeasured, Lines: layout.Unmeasured}
-	if size, compressed := p.stat(); !compressed {
+func (lf logFile) quickStats(all []journal.CatalogEntry) layout.FileStats {
+	m := layout.FileStats{File: lf.File, Bytes: layout.Unmeasured, Lines: layout.Unmeasured}
+	if size, compressed := lf.stat(); !compressed {
 		m.Bytes = size
 	}
-	if !p.IdentifiedByName(all) {
-		m.HeadHash = p.readHeadHash()
+	if !lf.IdentifiedByName(all) {
+		m.HeadHash = lf.readHeadHash()
 	}
 	return m
 }
 
 // countLines returns the number of the file's lines.
-func (p logFile) countLines() (n int64) {
-	l, err := p.openLines(0)
+func (lf logFile) countLines() (n int64) {
+	l, err := lf.openLines(0)
 	if err != nil {
 		return math.MaxInt64 // reading the file reports the error
 	}

@@ -28,7 +28,7 @@ type CatalogEntry struct {
 }
 
 // Key identifies the generation in a verdict.AcceptedFinding.
-func (g CatalogEntry) Key() string { return fmt.Sprintf("%s#%d#%08x", g.Path, g.Gen, g.HeadHash) }
+func (e CatalogEntry) Key() string { return fmt.Sprintf("%s#%d#%08x", e.Path, e.Gen, e.HeadHash) }
 
 // ContentSummary identifies and measures what was committed to a generation.
 type ContentSummary struct {
@@ -48,8 +48,8 @@ type Retirement struct {
 }
 
 // CatalogEntry returns the catalog entry for what is committed to the file.
-func (st FileRange) CatalogEntry() CatalogEntry {
-	return CatalogEntry{Path: st.Path, Gen: st.Gen, Size: st.To, ContentSummary: st.ContentSummary}
+func (r FileRange) CatalogEntry() CatalogEntry {
+	return CatalogEntry{Path: r.Path, Gen: r.Gen, Size: r.To, ContentSummary: r.ContentSummary}
 }
 
 // Paths returns the sorted paths of all logs in the state.

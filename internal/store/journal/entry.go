@@ -86,12 +86,12 @@ type FileRange struct {
 
 // Advance returns the file's state after a commit that records next. It carries over the fields that are constant within a
 // generation, because later entries omit them.
-func (st FileRange) Advance(next FileRange) FileRange {
-	if next.Inode == 0 && next.StartedAt == 0 && st.Gen == next.Gen {
-		next.Inode, next.StartedAt = st.Inode, st.StartedAt
-		next.HeadHash = cmp.Or(next.HeadHash, st.HeadHash)
-		next.AdoptedSize = st.AdoptedSize
-		next.WrittenAfterTruncate = st.WrittenAfterTruncate
+func (r FileRange) Advance(next FileRange) FileRange {
+	if next.Inode == 0 && next.StartedAt == 0 && r.Gen == next.Gen {
+		next.Inode, next.StartedAt = r.Inode, r.StartedAt
+		next.HeadHash = cmp.Or(next.HeadHash, r.HeadHash)
+		next.AdoptedSize = r.AdoptedSize
+		next.WrittenAfterTruncate = r.WrittenAfterTruncate
 	}
 	return next
 }

@@ -264,21 +264,21 @@ func SameFile(path string, open *os.File) bool {
 type ListingCache map[string]map[string][]string // names of rotated files, by directory and log
 
 // List is like the function List.
-func (s ListingCache) List(path string) ([]File, error) {
+func (c ListingCache) List(path string) ([]File, error) {
 	dir := filepath.Dir(path)
-	if s[dir] == nil {
+	if c[dir] == nil {
 		entries, err := os.ReadDir(dir)
 		if filesystem.IgnoreMissing(err) != nil {
 			return nil, fmt.Errorf("list the log files: %w", err)
 		}
-		s[dir] = map[string][]string{}
+		c[dir] = map[string][]string{}
 		for _, e := range entries {
 			if r, ok := ParseRotated(e.Name()); ok && !e.IsDir() {
-				s[dir][r.Base] = append(s[dir][r.Base], e.Name())
+				c[dir][r.Base] = append(c[dir][r.Base], e.Name())
 			}
 		}
 	}
-	all := rotatedAmong(path, s[dir][filepath.Base(path)])
+	all := rotatedAmong(path, c[dir][filepath.Base(path)])
 	active, err := filesystem.Open(path)
 	if err != nil {
 		return all, filesystem.IgnoreMissing(err)

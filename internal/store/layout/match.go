@@ -23,11 +23,11 @@ type FileStats struct {
 
 // IsTruncated reports whether the file is known to hold less than a generation. The line count takes precedence over the size,
 // because another tool may have rewritten the same records in fewer bytes.
-func (m *FileStats) IsTruncated(g journal.CatalogEntry) bool {
-	if m.Lines != Unmeasured {
-		return uint64(m.Lines) < g.LineCount || m.Bytes < g.AdoptedSize
+func (s *FileStats) IsTruncated(g journal.CatalogEntry) bool {
+	if s.Lines != Unmeasured {
+		return uint64(s.Lines) < g.LineCount || s.Bytes < g.AdoptedSize
 	}
-	return m.Bytes != Unmeasured && m.Bytes < g.Size
+	return s.Bytes != Unmeasured && s.Bytes < g.Size
 }
 
 // A CatalogMatch is a generation of the catalog and its file.

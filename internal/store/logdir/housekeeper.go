@@ -59,57 +59,57 @@ func newHousekeeper(d *Dir) *housekeeper {
 }
 
 // enqueue queues plans without blocking. The writer calls it with the plans of one pass, at most one for each log.
-func (k *housekeeper) enqueue(plans ...*housekeepingPlan) {
-	listing := k.dir.newListCache() // not the writer's, which the plans queued earlier may yet outdate
+func (h *housekeeper) enqueue(plans ...*housekeepingPlan) {
+	listing := h.dir.newListCache() // not the writer's, which the plans queued earlier may yet outdate
 	for _, p := range plans {
 		p.listing = listing
 		if l, ok := p.root.(noSyncRoot); ok {
 			p.root = l.Root // sync under any policy: the compressed file becomes the only copy of a generation
 		}
-		if k.dir.opts.synchronous {
-			k.processAndReport(p)
+		if h.dir.opts.synchronous {
+			h.processAndReport(p)
 			continue
 		}
 		select {
-		case k.queue <- p:
+		case h.queue <- p:
 		default: // the queue is full; the next sweep queues the plan again
 		}
 	}
 }
 
-func (k *housekeeper) run() {
-	defer close(k.done)
-	for p := range k.queue {
-		if k.ctx.Err() == nil || p.deleteUpTo > 0 {
-			k.processAndReport(p)
+func (h *housekeeper) run() {
+	defer close(h.done)
+	for p := range h.queue {
+		if h.ctx.Err() == nil || p.deleteUpTo > 0 {
+			h.processAndReport(p)
 		}
 	}
 }
 
 // close aborts compression and waits for the queued deletions, so that retention also applies to short-lived processes.
-func (k *housekeeper) close() {
-	k.stop()
-	close(k.queue)
-	<-k.done
+func (h *housekeeper) close() {
+	h.stop()
+	close(h.queue)
+	<-h.done
 }
 
-func (k *housekeeper) processAndReport(p *housekeepingPlan) {
-	err := k.process(p)
-	if k.ctx.Err() != nil {
+func (h *housekeeper) processAndReport(p *housekeepingPlan) {
+	err := h.process(p)
+	if h.ctx.Err() != nil {
 		return
 	}
-	if err != nil && !k.failingPaths[p.path] {
-		k.dir.opts.OnEvent(Event{Kind: HousekeepingFailed, Path: k.dir.absPath(p.path), Err: err})
+	if err != nil && !h.failingPaths[p.path] {
+		h.dir.opts.OnEvent(Event{Kind: HousekeepingFailed, Path: h.dir.absPath(p.path), Err: err})
 	}
 	if err != nil {
-		k.failingPaths[p.path] = true
+		h.failingPaths[p.path] = true
 	} else {
-		delete(k.failingPaths, p.path)
+		delete(h.failingPaths, p.path)
 	}
 }
 
 // process deletes the expired generations, and compresses the rest.
-func (k *housekeeper) process(p *housekeepingPlan) error {
+func (h *housekeeper) process(p *housekeepingPlan) error {
 	if p.err != nil {
 		return p.err
 	}
@@ -118,14 +118,14 @@ func (k *housekeeper) process(p *housekeepingPlan) error {
 		return err
 	}
 	old, err = p.prune(old)
-	if err != nil || k.ctx.Err() != nil || p.compression == layout.NoCompression {
+	if err != nil || h.ctx.Err() != nil || p.compression == layout.NoCompression {
 		return err
 	}
 	for _, g := range old {
 		if g.Compression != layout.NoCompression {
 			continue
 		}
-		if err := k.compress(p, g); err != nil {
+		if err := h.compress(p, g); err != nil {
 			return fmt.Errorf("compress %s: %w", g.name, err)
 		}
 	}
@@ -195,7 +195,7 @@ func (p *housekeepingPlan) prune(old []rotatedFile) ([]rotatedFile, error) {
 }
 
 // compress replaces a plain file with a compressed one.
-func (k *housekeeper) compress(p *housekeepingPlan, g rotatedFile) (err error) {
+func (h *housekeeper) compress(p *housekeepingPlan, g rotatedFile) (err error) {
 	in, err := p.root.Open(g.name, os.O_RDONLY)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -223,7 +223,7 @@ func (k *housekeeper) compress(p *housekeepingPlan, g rotatedFile) (err error) {
 	if err != nil {
 		return err
 	}
-	err = compressAndVerify(k.ctx, out, io.NewSectionReader(in, 0, info.Size), p.compression)
+	err = compressAndVerify(h.ctx, out, io.NewSectionReader(in, 0, info.Size), p.compression)
 	err = errors.Join(err, out.Close())
 	if err != nil {
 		return err

@@ -114,15 +114,15 @@ type seqScanner struct {
 
 // resolveStaged adopts or removes every hidden file that the journal does not list. Otherwise a later rebuild would adopt it
 // after its records were resent.
-func (r *seqScanner) resolveStaged(ctx context.Context) error {
-	if len(r.dir.history.Base.Staged) > 0 {
+func (s *seqScanner) resolveStaged(ctx context.Context) error {
+	if len(s.dir.history.Base.Staged) > 0 {
 		return nil // recoverStaged handles them
 	}
-	if err := r.adoptStaged(ctx); err != nil {
+	if err := s.adoptStaged(ctx); err != nil {
 		return err
 	}
-	for _, st := range r.staged {
-		if err := filesystem.IgnoreMissing(r.dir.root.Remove(stagedName(st))); err != nil {
+	for _, st := range s.staged {
+		if err := filesystem.IgnoreMissing(s.dir.root.Remove(stagedName(st))); err != nil {
 			return err
 		}
 	}
@@ -132,12 +132,12 @@ func (r *seqScanner) resolveStaged(ctx context.Context) error {
 // adoptStaged finishes a commit that was interrupted after step 1 of stage.go, and whose journal entry is gone. The sign of
 // that is a record in the hidden files that another log file also has. Such a record is not resent, so the hidden files are the
 // only copy for their log.
-func (r *seqScanner) adoptStaged(ctx context.Context) error {
-	d := r.dir
-	hidden := &seqScanner{dir: d, lines: r.lines, maxSeq: map[string]uint64{}, minSeq: map[string]uint64{}}
+func (s *seqScanner) adoptStaged(ctx context.Context) error {
+	d := s.dir
+	hidden := &seqScanner{dir: d, lines: s.lines, maxSeq: map[string]uint64{}, minSeq: map[string]uint64{}}
 	byLog := map[string][]journal.FileRange{}
-	slices.SortFunc(r.staged, func(a, b journal.FileRange) int { return cmp.Compare(a.Gen, b.Gen) })
-	for _, st := range r.staged {
+	slices.SortFunc(s.staged, func(a, b journal.FileRange) int { return cmp.Compare(a.Gen, b.Gen) })
+	for _, st := range s.staged {
 		if highest, err := d.newListCache().highestGen(st.Path); err != nil {
 			return err
 		} else if st.Gen <= highest {
@@ -151,7 +151,7 @@ func (r *seqScanner) adoptStaged(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	overlaps := func(run string) bool { return hidden.minSeq[run] <= r.maxSeq[run] }
+	overlaps := func(run string) bool { return hidden.minSeq[run] <= s.maxSeq[run] }
 	if !slices.ContainsFunc(slices.Collect(maps.Keys(hidden.minSeq)), overlaps) {
 		return nil
 	}
@@ -161,14 +161,14 @@ func (r *seqScanner) adoptStaged(ctx context.Context) error {
 		}
 	}
 	for run, seq := range hidden.maxSeq {
-		r.maxSeq[run] = max(r.maxSeq[run], seq)
+		s.maxSeq[run] = max(s.maxSeq[run], seq)
 	}
 	return nil
 }
 
 // readAll reads the files of a directory recursively, and returns how many of them contain records.
-func (r *seqScanner) readAll(ctx context.Context, dir string) (files int, err error) {
-	d := r.dir
+func (s *seqScanner) readAll(ctx context.Context, dir string) (files int, err error) {
+	d := s.dir
 	names, err := d.root.List(dir)
 	if dir != "." && isInaccessible(err) {
 		return 0, nil
@@ -190,7 +190,7 @@ func (r *seqScanner) readAll(ctx context.Context, dir string) (files int, err er
 		}
 		switch {
 		case info.Mode.IsDir():
-			below, err := r.readAll(ctx, name)
+			below, err := s.readAll(ctx, name)
 			files += below
 			if err != nil {
 				return files, err
@@ -198,10 +198,10 @@ func (r *seqScanner) readAll(ctx context.Context, dir string) (files int, err er
 		case strings.HasSuffix(name, stagedSuffix):
 			if st, ok := parseStaged(name); ok && info.Mode.IsRegular() {
 				st.To = info.Size
-				r.staged = append(r.staged, st)
+				s.staged = append(s.staged, st)
 			}
 		case info.Mode.IsRegular():
-			found, err := r.readRuns(ctx, name, info.Size)
+			found, err := s.readRuns(ctx, name, info.Size)
 			if ctx.Err() != nil {
 				return files, ctx.Err()
 			}
@@ -217,8 +217,8 @@ func (r *seqScanner) readAll(ctx context.Context, dir string) (files int, err er
 }
 
 // readRuns adds the runs of one file. It skips a file that does not begin with one of our lines.
-func (r *seqScanner) readRuns(ctx context.Context, name string, size int64) (found bool, err error) {
-	h, err := r.dir.root.Open(name, os.O_RDONLY)
+func (s *seqScanner) readRuns(ctx context.Context, name string, size int64) (found bool, err error) {
+	h, err := s.dir.root.Open(name, os.O_RDONLY)
 	if err != nil {
 		return false, err
 	}
@@ -228,10 +228,10 @@ func (r *seqScanner) readRuns(ctx context.Context, name string, size int64) (fou
 		return false, err
 	}
 	defer in.Close()
-	r.lines.Reset(in, 0)
+	s.lines.Reset(in, 0)
 	var trailer jsonline.TrailerScanner
 	for n := 0; ; n++ {
-		line, err := r.lines.Next()
+		line, err := s.lines.Next()
 		if err == nil && !jsonline.IsCanonical(line) {
 			if canonical, ok := jsonline.AppendCanonical(nil, line); ok {
 				line = canonical
@@ -247,11 +247,11 @@ func (r *seqScanner) readRuns(ctx context.Context, name string, size int64) (fou
 			return found, err
 		case trailer.Scan(line):
 			found = true
-			if trailer.Seq > r.maxSeq[string(trailer.Run)] {
-				r.maxSeq[string(trailer.Run)] = trailer.Seq
+			if trailer.Seq > s.maxSeq[string(trailer.Run)] {
+				s.maxSeq[string(trailer.Run)] = trailer.Seq
 			}
-			if r.minSeq != nil && r.minSeq[string(trailer.Run)] == 0 {
-				r.minSeq[string(trailer.Run)] = trailer.Seq
+			if s.minSeq != nil && s.minSeq[string(trailer.Run)] == 0 {
+				s.minSeq[string(trailer.Run)] = trailer.Seq
 			}
 		case !found:
 			return false, nil

@@ -115,8 +115,8 @@ type noSyncRoot struct{ filesystem.Root }
 
 func (noSyncRoot) Sync(string) error { return nil }
 
-func (l noSyncRoot) Open(name string, flag int) (filesystem.Handle, error) {
-	h, err := l.Root.Open(name, flag)
+func (r noSyncRoot) Open(name string, flag int) (filesystem.Handle, error) {
+	h, err := r.Root.Open(name, flag)
 	if err != nil {
 		return nil, err
 	}

@@ -209,15 +209,15 @@ const maxGrowStep = 64 << 10
 var zeros [maxGrowStep]byte
 
 // growTo extends the region up to the offset end. Call it before writing there.
-func (m *region) growTo(end uint64) error {
-	for m.allocated < min(end, m.size) {
-		at := m.base + m.allocated
-		step := min(max(m.allocated, pageSize), maxGrowStep)
-		step = min(step-at%pageSize, m.size-m.allocated)
-		if _, err := m.file.WriteAt(zeros[:step], int64(at)); err != nil {
+func (r *region) growTo(end uint64) error {
+	for r.allocated < min(end, r.size) {
+		at := r.base + r.allocated
+		step := min(max(r.allocated, pageSize), maxGrowStep)
+		step = min(step-at%pageSize, r.size-r.allocated)
+		if _, err := r.file.WriteAt(zeros[:step], int64(at)); err != nil {
 			return err
 		}
-		m.allocated += step
+		r.allocated += step
 	}
 	return nil
 }

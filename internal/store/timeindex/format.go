@@ -22,9 +22,9 @@ type cacheFile struct {
 	Zones      []*Summary
 }
 
-func (s *cacheFile) encodeOrDecode(c *coder) {
-	codeNumbers(c, &s.LogSize, &s.logModTime)
-	codeList(c, &s.Zones, func(item **Summary) {
+func (f *cacheFile) encodeOrDecode(c *coder) {
+	codeNumbers(c, &f.LogSize, &f.logModTime)
+	codeList(c, &f.Zones, func(item **Summary) {
 		if c.decoding {
 			*item = new(Summary)
 		}
@@ -50,9 +50,9 @@ func (s *cacheFile) encodeOrDecode(c *coder) {
 	})
 }
 
-func (s cacheFile) encode() []byte {
+func (f cacheFile) encode() []byte {
 	c := coder{data: []byte(magic)}
-	s.encodeOrDecode(&c)
+	f.encodeOrDecode(&c)
 	return binary.LittleEndian.AppendUint32(c.data, crc32.ChecksumIEEE(c.data))
 }
 

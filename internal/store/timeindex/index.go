@@ -110,8 +110,8 @@ func LoadSkippable(dir, name string, period Period, level record.Level) Index {
 
 // SkippableZones returns the zones of a file that need not be read. A compressed file is skipped entirely or not at all: there
 // are then no zones, and skipAll reports which.
-func (x Index) SkippableZones(f layout.File) (zones []Zone, skipAll bool) {
-	if len(x) == 0 {
+func (idx Index) SkippableZones(f layout.File) (zones []Zone, skipAll bool) {
+	if len(idx) == 0 {
 		return nil, false
 	}
 	h, done, err := f.Open()
@@ -120,7 +120,7 @@ func (x Index) SkippableZones(f layout.File) (zones []Zone, skipAll bool) {
 	}
 	defer done()
 	head, _ := f.ReadHeadHash()
-	zones = x[head]
+	zones = idx[head]
 	if !layout.IsCompressed(h) {
 		return slices.DeleteFunc(slices.Clone(zones), func(z Zone) bool { return !z.matchesFile(h) }), false
 	}
@@ -135,8 +135,8 @@ func (x Index) SkippableZones(f layout.File) (zones []Zone, skipAll bool) {
 }
 
 // matchesFile reports whether the file still has the zone's last record at the zone's end. It may have been edited.
-func (z Bounds) matchesFile(file io.ReaderAt) bool {
+func (b Bounds) matchesFile(file io.ReaderAt) bool {
 	var end [endChecksumLen]byte
-	_, err := file.ReadAt(end[:], z.To-endChecksumLen)
-	return err == nil && crc32.ChecksumIEEE(end[:]) == z.EndChecksum
+	_, err := file.ReadAt(end[:], b.To-endChecksumLen)
+	return err == nil && crc32.ChecksumIEEE(end[:]) == b.EndChecksum
 }

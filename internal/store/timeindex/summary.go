@@ -63,36 +63,36 @@ type runTally struct {
 }
 
 // Add counts a record in the collector's layout, and reports whether it is one of the BoundarySeqs.
-func (c *Summarizer) Add(line []byte) (isAnchor bool) {
+func (su *Summarizer) Add(line []byte) (isAnchor bool) {
 	level, logger := jsonline.ScanLevel(line)
 	trailer, ok := jsonline.ScanTrailer(line)
 	if !ok {
 		trailer = jsonline.Trailer{}
 	}
-	c.last = c.tallyFor(line, &trailer)
-	c.last.add(line, record.Level(level), isOwnLogger(line[logger:]), trailer.Seq)
-	_, isAnchor = slices.BinarySearch(c.last.boundarySeqs, trailer.Seq)
+	su.last = su.tallyFor(line, &trailer)
+	su.last.add(line, record.Level(level), isOwnLogger(line[logger:]), trailer.Seq)
+	_, isAnchor = slices.BinarySearch(su.last.boundarySeqs, trailer.Seq)
 	return isAnchor
 }
 
 // AddBlock is a faster Add for the leading lines of a block, and returns their length. It stops at a line that may end the
 // zone, is in another layout, or is not of a known run.
-func (c *Summarizer) AddBlock(block []byte) (n int) {
+func (su *Summarizer) AddBlock(block []byte) (n int) {
 	for raw := range bytes.Lines(block) {
 		line := raw[:len(raw)-1]
 		level, logger := jsonline.ScanLevel(line)
 		seq, at, hasSeq := jsonline.ScanSeq(line)
-		if level == 0 || !hasSeq || c.last == nil {
+		if level == 0 || !hasSeq || su.last == nil {
 			break
 		}
-		r := &c.runs[min(int(c.byHash[hashRun(line[:at])]), len(c.runs)-1)]
+		r := &su.runs[min(int(su.byHash[hashRun(line[:at])]), len(su.runs)-1)]
 		_, isAnchor := slices.BinarySearch(r.boundarySeqs, seq)
 		ofRun := r.identity != "" && bytes.HasSuffix(line[:at], jsonline.UnsafeBytes(r.identity))
 		if !ofRun || isAnchor || isOwnLogger(line[logger:]) {
 			break
 		}
 		r.add(line, record.Level(level), false, seq)
-		c.last, n = r, n+len(raw)
+		su.last, n = r, n+len(raw)
 	}
 	return n
 }
@@ -132,38 +132,38 @@ func (r *runTally) add(line []byte, level record.Level, own bool, seq uint64) {
 	r.lastSeq, r.MinSeq, r.MaxSeq = seq, min(r.MinSeq, seq), max(r.MaxSeq, seq)
 }
 
-func (c *Summarizer) tallyFor(line []byte, trailer *jsonline.Trailer) *runTally {
+func (su *Summarizer) tallyFor(line []byte, trailer *jsonline.Trailer) *runTally {
 	var identity []byte
 	if trailer.Start > 0 {
 		identity = line[trailer.Start : bytes.LastIndexByte(line, ':')+1] // up to the seq's value
 	}
-	i, known := c.byIdentity[string(identity)]
+	i, known := su.byIdentity[string(identity)]
 	if !known {
-		if c.byIdentity == nil {
-			c.byIdentity = map[string]int{}
+		if su.byIdentity == nil {
+			su.byIdentity = map[string]int{}
 		}
-		i = len(c.runs)
-		c.runs = append(c.runs, runTally{
+		i = len(su.runs)
+		su.runs = append(su.runs, runTally{
 			identity: string(identity),
 			RunRange: RunRange{ID: string(trailer.Run), App: string(trailer.App), Worker: string(trailer.Worker)},
 		})
-		c.byIdentity[c.runs[i].identity], c.runs[i].boundarySeqs = i, c.BoundarySeqs[c.runs[i].ID]
+		su.byIdentity[su.runs[i].identity], su.runs[i].boundarySeqs = i, su.BoundarySeqs[su.runs[i].ID]
 	}
 	if identity != nil {
-		c.byHash[hashRun(identity)] = uint16(i)
+		su.byHash[hashRun(identity)] = uint16(i)
 	}
-	return &c.runs[i]
+	return &su.runs[i]
 }
 
 // Take returns the counts as the summary of the range [from, to), and resets the Summarizer. end is the text before to; its
 // last 64 bytes are checksummed.
-func (c *Summarizer) Take(from, to int64, end []byte) *Summary {
+func (su *Summarizer) Take(from, to int64, end []byte) *Summary {
 	z := &Summary{Bounds: Bounds{From: from, To: to, EndChecksum: crc32.ChecksumIEEE(end[max(0, len(end)-endChecksumLen):])}}
-	if c.last != nil {
-		z.LastRun, z.LastSeq = c.last.ID, c.last.lastSeq
+	if su.last != nil {
+		z.LastRun, z.LastSeq = su.last.ID, su.last.lastSeq
 	}
 	byJob := map[string]int{}
-	for _, r := range c.runs {
+	for _, r := range su.runs {
 		job := wire.JobOf(r.ID)
 		if _, known := byJob[job]; !known {
 			byJob[job], z.Jobs = len(z.Jobs), append(z.Jobs, JobCounts{Job: job})
@@ -176,16 +176,16 @@ func (c *Summarizer) Take(from, to int64, end []byte) *Summary {
 			s.Runs = append(s.Runs, r.RunRange)
 		}
 		z.OldestTime, z.NewestTime = min(cmp.Or(z.OldestTime, r.counts.FirstTime), string(r.oldest[:])), max(z.NewestTime, s.NewestTime)
-		delete(c.byIdentity, r.identity)
+		delete(su.byIdentity, r.identity)
 	}
-	c.runs, c.last = c.runs[:0], nil
+	su.runs, su.last = su.runs[:0], nil
 	return z
 }
 
 // Add adds the counts and times of later records, but not their runs and endings.
-func (s *JobCounts) Add(next JobCounts) {
-	s.Records, s.Warnings, s.Errors = s.Records+next.Records, s.Warnings+next.Warnings, s.Errors+next.Errors
-	s.FirstTime = cmp.Or(s.FirstTime, next.FirstTime)
-	s.NewestTime = max(s.NewestTime, next.NewestTime)
-	s.LastOutputTime = max(s.LastOutputTime, next.LastOutputTime)
+func (c *JobCounts) Add(next JobCounts) {
+	c.Records, c.Warnings, c.Errors = c.Records+next.Records, c.Warnings+next.Warnings, c.Errors+next.Errors
+	c.FirstTime = cmp.Or(c.FirstTime, next.FirstTime)
+	c.NewestTime = max(c.NewestTime, next.NewestTime)
+	c.LastOutputTime = max(c.LastOutputTime, next.LastOutputTime)
 }

@@ -15,21 +15,21 @@ type acceptanceTracker struct {
 }
 
 // observe records a finding, and returns how much of its count is not accepted.
-func (x *acceptanceTracker) observe(cause verdict.Cause, key string, count uint64) uint64 {
+func (t *acceptanceTracker) observe(cause verdict.Cause, key string, count uint64) uint64 {
 	if count == 0 {
 		return 0
 	}
-	x.observed = append(x.observed, verdict.AcceptedFinding{Cause: cause, Key: key, Count: count})
-	return verdict.SubSat(count, x.acceptedCount(cause, key))
+	t.observed = append(t.observed, verdict.AcceptedFinding{Cause: cause, Key: key, Count: count})
+	return verdict.SubSat(count, t.acceptedCount(cause, key))
 }
 
 // carryOver records a total that cannot be measured now. It uses the accepted count, or minCount if that is higher.
-func (x *acceptanceTracker) carryOver(cause verdict.Cause, minCount uint64) {
-	x.observe(cause, "", max(minCount, x.acceptedCount(cause, "")))
+func (t *acceptanceTracker) carryOver(cause verdict.Cause, minCount uint64) {
+	t.observe(cause, "", max(minCount, t.acceptedCount(cause, "")))
 }
 
-func (x *acceptanceTracker) acceptedCount(cause verdict.Cause, key string) (n uint64) {
-	for _, d := range x.dirs {
+func (t *acceptanceTracker) acceptedCount(cause verdict.Cause, key string) (n uint64) {
+	for _, d := range t.dirs {
 		n = max(n, d.state.VerdictHistory.AcceptedCount(cause, key))
 	}
 	return n

@@ -53,8 +53,8 @@ func (d *directory) checkFiles(v *verifier) (removed missingCount) {
 // A missingCount is a number of missing records, and the part of it that is not accepted.
 type missingCount struct{ all, unaccepted uint64 }
 
-func (l missingCount) plus(more missingCount) missingCount {
-	return missingCount{l.all + more.all, l.unaccepted + more.unaccepted}
+func (c missingCount) plus(more missingCount) missingCount {
+	return missingCount{c.all + more.all, c.unaccepted + more.unaccepted}
 }
 
 func (f FileReport) stats(as layout.File) layout.FileStats {

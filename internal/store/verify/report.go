@@ -165,20 +165,20 @@ func quoteName(s string) string {
 	return s
 }
 
-func (s RunReport) formatCauses() string {
+func (r RunReport) formatCauses() string {
 	var causes []string
-	for _, f := range s.Findings {
+	for _, f := range r.Findings {
 		causes = append(causes, string(f.Cause))
 	}
 	return cmp.Or(strings.Join(causes, ","), "-")
 }
 
-func (s RunReport) formatGaps() string {
-	if len(s.Gaps) == 0 {
+func (r RunReport) formatGaps() string {
+	if len(r.Gaps) == 0 {
 		return "-"
 	}
 	var b strings.Builder
-	for i, g := range s.Gaps {
+	for i, g := range r.Gaps {
 		if i > 0 {
 			b.WriteByte(',')
 		}
@@ -186,7 +186,7 @@ func (s RunReport) formatGaps() string {
 		if g.Last > g.First {
 			fmt.Fprintf(&b, "-%d", g.Last)
 		}
-		if i == 2 && len(s.Gaps) > 3 {
+		if i == 2 && len(r.Gaps) > 3 {
 			b.WriteString(",...")
 			break
 		}

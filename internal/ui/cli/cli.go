@@ -174,11 +174,11 @@ type CommandBuilders map[string]func() *cobra.Command
 
 // Build builds the command that the first argument names. If it names none, it builds them all, since help, completion and
 // suggestions need them.
-func (all CommandBuilders) Build(args []string) (built []*cobra.Command) {
-	if len(args) > 0 && all[args[0]] != nil {
-		return []*cobra.Command{all[args[0]]()}
+func (b CommandBuilders) Build(args []string) (built []*cobra.Command) {
+	if len(args) > 0 && b[args[0]] != nil {
+		return []*cobra.Command{b[args[0]]()}
 	}
-	for _, build := range all {
+	for _, build := range b {
 		built = append(built, build()) // cobra sorts them
 	}
 	return built

@@ -34,60 +34,60 @@ func NewStatusWriter(out io.Writer) *StatusWriter {
 }
 
 // IsTerminal reports whether the output is a terminal. If not, Show has no visible effect.
-func (l *StatusWriter) IsTerminal() bool { return l.terminal }
+func (w *StatusWriter) IsTerminal() bool { return w.terminal }
 
 // Fd returns the output's file descriptor, so that callers can detect a terminal.
-func (l *StatusWriter) Fd() uintptr { return l.fd }
+func (w *StatusWriter) Fd() uintptr { return w.fd }
 
 // Write writes p, which must be whole lines, above the status lines.
-func (l *StatusWriter) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.draw(nil)
-	defer l.draw(l.lines)
-	return l.out.Write(p)
+func (w *StatusWriter) Write(p []byte) (int, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.draw(nil)
+	defer w.draw(w.lines)
+	return w.out.Write(p)
 }
 
 // Show replaces the status lines.
-func (l *StatusWriter) Show(lines ...string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.lines = lines
-	l.draw(lines)
+func (w *StatusWriter) Show(lines ...string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.lines = lines
+	w.draw(lines)
 }
 
-func (l *StatusWriter) draw(lines []string) {
-	if !l.terminal || l.drawnLines+len(lines) == 0 {
+func (w *StatusWriter) draw(lines []string) {
+	if !w.terminal || w.drawnLines+len(lines) == 0 {
 		return
 	}
 	var b strings.Builder // one write, so that no half-drawn state is seen
-	if l.drawnLines > 0 {
-		fmt.Fprintf(&b, "\x1b[%dA", l.drawnLines)
+	if w.drawnLines > 0 {
+		fmt.Fprintf(&b, "\x1b[%dA", w.drawnLines)
 	}
 	b.WriteString("\x1b[?7l") // turn off wrapping, so that long lines are truncated
 	for _, line := range lines {
 		b.WriteString(line + "\x1b[K\n")
 	}
 	b.WriteString("\x1b[?7h\x1b[J")
-	l.drawnLines = len(lines)
-	_, _ = io.WriteString(l.out, b.String())
+	w.drawnLines = len(lines)
+	_, _ = io.WriteString(w.out, b.String())
 }
 
 // ShowProgress shows the progress of an operation that takes longer than two seconds. It calls text once a second until stop is
 // called.
-func (l *StatusWriter) ShowProgress(text func() string) (stop func()) {
-	if !l.terminal {
+func (w *StatusWriter) ShowProgress(text func() string) (stop func()) {
+	if !w.terminal {
 		return func() {}
 	}
 	done, ended := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(ended)
-		defer l.Show()
+		defer w.Show()
 		tick := time.NewTicker(time.Second)
 		defer tick.Stop()
 		for n := 0; ; n++ {
 			if n > 1 {
-				_ = guard.Run(func() { l.Show(strings.Split(text(), "\n")...) }) // a panic costs one update
+				_ = guard.Run(func() { w.Show(strings.Split(text(), "\n")...) }) // a panic costs one update
 			}
 			select {
 			case <-done:

@@ -62,11 +62,11 @@ are still open, or that began in another log, do not count against it.`,
 
 // logAsJob makes the collector log its own start and end as a job. The end record has no exit code, because the code depends
 // on the commit of that record.
-func (p *collectOptions) logAsJob(command string) {
+func (o *collectOptions) logAsJob(command string) {
 	this := job.Current()
 	this.Name = command
-	p.Config.StartFields = this.StartFields("", false)
-	p.Config.LastRecord = func() (record.Level, string, []slog.Attr) { return this.EndRecord(time.Now()).Unpack() }
+	o.Config.StartFields = this.StartFields("", false)
+	o.Config.LastRecord = func() (record.Level, string, []slog.Attr) { return this.EndRecord(time.Now()).Unpack() }
 }
 
 // signalDebounce is the period in which a second signal counts as a duplicate of the first. A terminal sends Ctrl-C to a whole
@@ -74,18 +74,18 @@ func (p *collectOptions) logAsJob(command string) {
 const signalDebounce = 300 * time.Millisecond
 
 // run starts the collector, collects until the first stop signal, and shuts down.
-func (p *collectOptions) run(ctx context.Context, name string, stdout, stderr io.Writer) error {
+func (o *collectOptions) run(ctx context.Context, name string, stdout, stderr io.Writer) error {
 	// The handler is never removed: a signal that arrives after run returns must not replace the exit code.
 	signalCtx, _ := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	// External log rotation sends SIGHUP. SIGPIPE from a closed standard output must not kill the collector either; the
 	// console handler gets an error instead.
 	signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE)
 
-	log := slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: p.Diagnostics}))
-	p.Config.Diagnostics = log
-	p.Config.ConsoleOut, p.Config.ConsoleErr = stdout, stderr
+	log := slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: o.Diagnostics}))
+	o.Config.Diagnostics = log
+	o.Config.ConsoleOut, o.Config.ConsoleErr = stdout, stderr
 
-	service, err := admin.Start(signalCtx, p.Config, p.Admin)
+	service, err := admin.Start(signalCtx, o.Config, o.Admin)
 	if err != nil {
 		if signalCtx.Err() != nil {
 			err = fmt.Errorf("interrupted while starting: %w", err)
@@ -93,20 +93,20 @@ func (p *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 		return err
 	}
 	c := service.Collector
-	if p.Config.Partitions != "" {
-		log = log.With("partitions", p.Config.Partitions)
+	if o.Config.Partitions != "" {
+		log = log.With("partitions", o.Config.Partitions)
 	}
 	if role := c.Stats().Role; role != "" {
 		log = log.With("role", role)
 	}
 	log.Info("collecting",
-		"subjects", strings.Join(source.Subjects(p.Config.Prefix, p.Config.Apps), " "),
-		"dir", p.Config.Dir, "pid", os.Getpid())
+		"subjects", strings.Join(source.Subjects(o.Config.Prefix, o.Config.Apps), " "),
+		"dir", o.Config.Dir, "pid", os.Getpid())
 	if err := admin.NotifySystemd(os.Getenv("NOTIFY_SOCKET"), "READY=1"); err != nil {
 		log.Warn("cannot notify systemd that the collector is ready", "error", err)
 	}
 
-	if !p.Config.Retires() { // a retiring collector has handed over its partitions in Start, and is done
+	if !o.Config.Retires() { // a retiring collector has handed over its partitions in Start, and is done
 		<-signalCtx.Done()
 	}
 	signals := make(chan os.Signal, 16)
@@ -115,7 +115,7 @@ func (p *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 	fmt.Fprintln(stderr, name+": stopping: writing the records received (interrupt again to quit at once)")
 	closed := make(chan error, 1)
 	go func() {
-		ctx, cancel := backoff.WithStallTimeout(context.WithoutCancel(ctx), max(p.CloseTimeout, 1), service.Progress)
+		ctx, cancel := backoff.WithStallTimeout(context.WithoutCancel(ctx), max(o.CloseTimeout, 1), service.Progress)
 		defer cancel()
 		service.StopOTLP(ctx)
 		err := c.Close(ctx)
@@ -130,7 +130,7 @@ func (p *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 			}
 			return errors.New("quit without waiting; workers will resend unacknowledged records")
 		case err := <-closed:
-			p.writeSummary(stderr, name, c)
+			o.writeSummary(stderr, name, c)
 			if err != nil {
 				return fmt.Errorf("stop: %w", err)
 			}
@@ -161,7 +161,7 @@ func reportVerdict(w io.Writer, name string, s collector.Stats) error {
 // maxListedWorkers is the most workers that the summary lists individually.
 const maxListedWorkers = 40
 
-func (p *collectOptions) writeSummary(w io.Writer, name string, c *collector.Collector) {
+func (o *collectOptions) writeSummary(w io.Writer, name string, c *collector.Collector) {
 	r := status.NewReport(c.Stats())
 	workers := r.TotalsByWorker()
 	if len(workers) > maxListedWorkers {

@@ -29,17 +29,17 @@ type sortFlags struct {
 	top *aggregate.Top // nil without --sort
 }
 
-func (r *sortFlags) addFlags(fs *pflag.FlagSet) {
-	fs.StringVar(&r.field, "sort", "", "the records with the largest values of a numeric `field`, largest first")
-	fs.BoolVar(&r.reverse, "reverse", false, "with --sort: the smallest first")
-	fs.IntVar(&r.limit, "limit", 0, fmt.Sprintf("show only the first `number` records; %d by default with --sort", defaultSortLimit))
+func (s *sortFlags) addFlags(fs *pflag.FlagSet) {
+	fs.StringVar(&s.field, "sort", "", "the records with the largest values of a numeric `field`, largest first")
+	fs.BoolVar(&s.reverse, "reverse", false, "with --sort: the smallest first")
+	fs.IntVar(&s.limit, "limit", 0, fmt.Sprintf("show only the first `number` records; %d by default with --sort", defaultSortLimit))
 }
 
-func (r *sortFlags) check(fs *pflag.FlagSet, problems *problem.List) {
-	if r.limit < 1 && fs.Changed("limit") {
-		problems.Add("--limit", strconv.Itoa(r.limit), "must be at least 1", "10")
+func (s *sortFlags) check(fs *pflag.FlagSet, problems *problem.List) {
+	if s.limit < 1 && fs.Changed("limit") {
+		problems.Add("--limit", strconv.Itoa(s.limit), "must be at least 1", "10")
 	}
-	if r.reverse && r.field == "" {
+	if s.reverse && s.field == "" {
 		problems.Add("--reverse", "", "needs --sort", "--sort time")
 	}
 	conflicts := [][2]string{
@@ -57,9 +57,9 @@ func (r *sortFlags) check(fs *pflag.FlagSet, problems *problem.List) {
 	}
 	if fs.Changed("sort") {
 		var err error
-		r.top, err = aggregate.NewTop(r.field, cmp.Or(r.limit, defaultSortLimit), r.reverse)
+		s.top, err = aggregate.NewTop(s.field, cmp.Or(s.limit, defaultSortLimit), s.reverse)
 		if err != nil {
-			problems.Add("--sort", r.field, err.Error(), "duration_ms")
+			problems.Add("--sort", s.field, err.Error(), "duration_ms")
 		}
 	}
 }
@@ -67,18 +67,18 @@ func (r *sortFlags) check(fs *pflag.FlagSet, problems *problem.List) {
 var errLimitReached = errors.New("enough records were shown")
 
 // printRecords prints the records that req selects, and returns the number found.
-func (r *sortFlags) printRecords(
+func (s *sortFlags) printRecords(
 	ctx context.Context, log *reader.Log, req reader.Request, out *records.Printer, follow bool,
 ) (found int, err error) {
 	var idle func() error
 	if follow {
 		idle = out.Flush
 	}
-	if r.top != nil {
-		r.top.SeparateJobDuration(req.Filter.Derived)
+	if s.top != nil {
+		s.top.SeparateJobDuration(req.Filter.Derived)
 	}
 	var matcher *filter.Matcher // a reader stopped by --limit gives no notes on comparisons, so derive them from the records shown
-	if r.limit > 0 && !follow && len(req.Filter.RelatedFields) == 0 {
+	if s.limit > 0 && !follow && len(req.Filter.RelatedFields) == 0 {
 		req.Filter, err = log.AttachJobResolver(ctx, req.Filter)
 		if err != nil {
 			return 0, err
@@ -90,15 +90,15 @@ func (r *sortFlags) printRecords(
 			return out.PrintResult(f)
 		}
 		found++
-		if r.top != nil {
-			r.top.Add(out.AddDerivedFields(f.Line))
+		if s.top != nil {
+			s.top.Add(out.AddDerivedFields(f.Line))
 			return nil
 		}
 		if matcher != nil && f.Match {
 			matcher.Match(f.Line)
 		}
 		err := out.PrintResult(f)
-		if err == nil && found == r.limit {
+		if err == nil && found == s.limit {
 			return errLimitReached
 		}
 		return err
@@ -107,16 +107,16 @@ func (r *sortFlags) printRecords(
 		return found, out.PrintNotes(filter.Warnings(matcher)...)
 	} else if errors.Is(err, errLimitReached) {
 		return found, nil
-	} else if err != nil || r.top == nil {
+	} else if err != nil || s.top == nil {
 		return found, err
 	}
-	lines, ranked, notes := r.top.Result()
+	lines, ranked, notes := s.top.Result()
 	for _, line := range lines {
 		if err := out.PrintResult(reader.Result{Line: line, Match: true}); err != nil {
 			return found, err
 		}
 	}
-	if r.limit == 0 && ranked > defaultSortLimit {
+	if s.limit == 0 && ranked > defaultSortLimit {
 		notes = append(notes, fmt.Sprintf("the first %d of %s records; --limit shows more", defaultSortLimit, text.FormatCount(ranked)))
 	}
 	return found, out.PrintNotes(notes...)

@@ -166,44 +166,44 @@ type tableFlags struct {
 	files     []string // from the arguments; they replace --dir
 }
 
-func (q *tableFlags) addTableFlags(fs *pflag.FlagSet) {
-	q.addFormatFlags(fs)
+func (f *tableFlags) addTableFlags(fs *pflag.FlagSet) {
+	f.addFormatFlags(fs)
 	addDirsFlag(fs)
 }
 
-func (q *tableFlags) addFormatFlags(fs *pflag.FlagSet) {
-	fs.BoolVar(&q.json, "json", false, "write JSON instead of a table")
-	fs.BoolVar(&q.csv, "csv", false, "write CSV with a header instead of a table")
+func (f *tableFlags) addFormatFlags(fs *pflag.FlagSet) {
+	fs.BoolVar(&f.json, "json", false, "write JSON instead of a table")
+	fs.BoolVar(&f.csv, "csv", false, "write CSV with a header instead of a table")
 }
 
-func (q *tableFlags) checkFormat(problems *problem.List) {
-	if q.json && q.csv {
+func (f *tableFlags) checkFormat(problems *problem.List) {
+	if f.json && f.csv {
 		problems.Add("--csv", "", "cannot be combined with --json", "")
 	}
 }
 
 // openLog validates the flags and opens the log. The problems in otherErr are reported together with those of the flags.
-func (q *tableFlags) openLog(c *cobra.Command, otherErr error) (*reader.Log, reader.Request, error) {
+func (f *tableFlags) openLog(c *cobra.Command, otherErr error) (*reader.Log, reader.Request, error) {
 	dirs, loaded := loadDirsSetting(c.Flags())
 	var problems problem.List
-	req := q.request(&problems)
-	q.checkFormat(&problems)
+	req := f.request(&problems)
+	f.checkFormat(&problems)
 	if err := loaded.JoinProblems(otherErr, problems.Err()); err != nil {
 		return nil, req, err
 	}
-	printNotes(c.ErrOrStderr(), q.overrideNotes...)
-	if len(q.files) > 0 {
-		dirs = q.files
+	printNotes(c.ErrOrStderr(), f.overrideNotes...)
+	if len(f.files) > 0 {
+		dirs = f.files
 	}
 	log, err := openLog(dirs, c.ErrOrStderr())
 	return log, req, err
 }
 
-func (q *tableFlags) write(w io.Writer, t *table.Table) error {
+func (f *tableFlags) write(w io.Writer, t *table.Table) error {
 	switch {
-	case q.json:
+	case f.json:
 		return t.WriteJSON(w)
-	case q.csv:
+	case f.csv:
 		return t.WriteCSV(w)
 	}
 	return t.WriteText(w)

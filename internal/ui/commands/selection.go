@@ -36,16 +36,16 @@ type lastWinsFlag struct {
 	notes *[]string
 }
 
-func (v lastWinsFlag) String() string { return *v.value }
-func (v lastWinsFlag) Type() string   { return "string" }
+func (f lastWinsFlag) String() string { return *f.value }
+func (f lastWinsFlag) Type() string   { return "string" }
 
-func (v lastWinsFlag) Set(text string) error {
-	if *v.value != "" && *v.value != text {
-		*v.notes = append(*v.notes, fmt.Sprintf(
+func (f lastWinsFlag) Set(text string) error {
+	if *f.value != "" && *f.value != text {
+		*f.notes = append(*f.notes, fmt.Sprintf(
 			`--%s %q is ignored: only the last --%[1]s counts; --filter combines conditions with "and" and "or"`,
-			v.name, *v.value))
+			f.name, *f.value))
 	}
-	*v.value = text
+	*f.value = text
 	return nil
 }
 

@@ -312,11 +312,11 @@ type appTracker struct {
 	several bool
 }
 
-func (c *appTracker) add(apps ...string) {
+func (t *appTracker) add(apps ...string) {
 	for _, app := range apps {
 		if app != layout.OwnApp {
-			c.first = cmp.Or(c.first, app)
-			c.several = c.several || app != c.first
+			t.first = cmp.Or(t.first, app)
+			t.several = t.several || app != t.first
 		}
 	}
 }

@@ -58,16 +58,16 @@ type lineHandler struct {
 	emit  func(text string)
 }
 
-func (s lineHandler) Enabled(_ context.Context, level slog.Level) bool { return level >= s.level }
-func (s lineHandler) WithAttrs([]slog.Attr) slog.Handler               { return s }
-func (s lineHandler) WithGroup(string) slog.Handler                    { return s }
+func (h lineHandler) Enabled(_ context.Context, level slog.Level) bool { return level >= h.level }
+func (h lineHandler) WithAttrs([]slog.Attr) slog.Handler               { return h }
+func (h lineHandler) WithGroup(string) slog.Handler                    { return h }
 
-func (s lineHandler) Handle(_ context.Context, r slog.Record) error {
+func (h lineHandler) Handle(_ context.Context, r slog.Record) error {
 	text := r.Message
 	r.Attrs(func(a slog.Attr) bool {
 		text += fmt.Sprintf("; %s: %v", a.Key, a.Value)
 		return true
 	})
-	s.emit(strings.ReplaceAll(text, "\n", " "))
+	h.emit(strings.ReplaceAll(text, "\n", " "))
 	return nil
 }

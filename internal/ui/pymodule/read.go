@@ -193,29 +193,29 @@ func newProjection(names []string) *projection {
 
 // project returns a JSON object with a member for each name, null if the record lacks it. The result is valid until the next
 // call.
-func (c *projection) project(line []byte) []byte {
-	if len(c.names) == 0 {
+func (p *projection) project(line []byte) []byte {
+	if len(p.names) == 0 {
 		return line
 	}
-	c.picker.Pick(line) // the consumer has validated it
-	c.row = append(c.row[:0], '{')
-	for i, value := range c.picker.Values {
-		c.row = append(jsonline.AppendString(c.row, c.names[i]), ':')
+	p.picker.Pick(line) // the consumer has validated it
+	p.row = append(p.row[:0], '{')
+	for i, value := range p.picker.Values {
+		p.row = append(jsonline.AppendString(p.row, p.names[i]), ':')
 		if value == nil {
-			c.row = append(c.row, "null,"...)
+			p.row = append(p.row, "null,"...)
 			continue
 		}
-		c.found[i] = true
-		c.row = append(append(c.row, value...), ',')
+		p.found[i] = true
+		p.row = append(append(p.row, value...), ',')
 	}
-	c.row[len(c.row)-1] = '}'
-	return c.row
+	p.row[len(p.row)-1] = '}'
+	return p.row
 }
 
 // missingNames returns the names that no record had, if there was any record.
-func (c *projection) missingNames() (names []string) {
-	for i, name := range c.names {
-		if c.row != nil && !c.found[i] {
+func (p *projection) missingNames() (names []string) {
+	for i, name := range p.names {
+		if p.row != nil && !p.found[i] {
 			names = append(names, name)
 		}
 	}

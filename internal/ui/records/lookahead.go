@@ -31,70 +31,70 @@ type lookahead struct {
 
 // ShowAppNames makes text output include each record's app, if the records come from several apps. logbraid's own records do not
 // count.
-func (o *Printer) ShowAppNames() {
-	if !o.json && o.columns == nil {
-		o.lookahead = &lookahead{holding: true}
+func (pr *Printer) ShowAppNames() {
+	if !pr.json && pr.columns == nil {
+		pr.lookahead = &lookahead{holding: true}
 	}
 }
 
 // isSecondApp reports whether a record's app differs from the first app seen.
-func (a *lookahead) isSecondApp(line []byte) bool {
-	if !a.trailer.Scan(line) || len(a.trailer.App) == 0 || string(a.trailer.App) == layout.OwnApp {
+func (l *lookahead) isSecondApp(line []byte) bool {
+	if !l.trailer.Scan(line) || len(l.trailer.App) == 0 || string(l.trailer.App) == layout.OwnApp {
 		return false
 	}
-	if a.firstApp == "" {
-		a.firstApp = string(a.trailer.App)
+	if l.firstApp == "" {
+		l.firstApp = string(l.trailer.App)
 	}
-	return string(a.trailer.App) != a.firstApp
+	return string(l.trailer.App) != l.firstApp
 }
 
 // hold is called with each line before it is printed as text, and reports whether it held the line back. late reports that
 // the line is the first of a second app, and that earlier records were already printed without their app.
-func (o *Printer) hold(line []byte) (held, late bool) {
-	a := o.lookahead
+func (pr *Printer) hold(line []byte) (held, late bool) {
+	a := pr.lookahead
 	if a == nil || a.multipleApps {
 		return false, false
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.multipleApps = o.aligner == nil && len(line) > 0 && a.isSecondApp(line)
+	a.multipleApps = pr.aligner == nil && len(line) > 0 && a.isSecondApp(line)
 	if !a.holding {
 		return false, a.multipleApps
 	}
 	if a.multipleApps || len(a.held)+len(line) > maxHeldBytes {
-		o.flushHeldLocked()
+		pr.flushHeldLocked()
 		return false, false
 	}
 	a.held = append(append(a.held, line...), '\n')
-	if o.terminal && a.timer == nil {
-		a.timer = time.AfterFunc(maxHeldTime, o.flushHeld)
+	if pr.terminal && a.timer == nil {
+		a.timer = time.AfterFunc(maxHeldTime, pr.flushHeld)
 	}
 	return true, false
 }
 
 // flushHeld prints the held records and stops holding. If none are held yet, it does nothing.
-func (o *Printer) flushHeld() {
-	if a := o.lookahead; a != nil {
+func (pr *Printer) flushHeld() {
+	if a := pr.lookahead; a != nil {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		if len(a.held) > 0 {
-			o.flushHeldLocked()
+			pr.flushHeldLocked()
 		}
 	}
 }
 
-func (o *Printer) flushHeldLocked() {
-	a := o.lookahead
-	if o.aligner != nil {
+func (pr *Printer) flushHeldLocked() {
+	a := pr.lookahead
+	if pr.aligner != nil {
 		for line := range bytes.Lines(a.held) {
-			o.aligner.Measure(o.row(line[:len(line)-1]))
+			pr.aligner.Measure(pr.row(line[:len(line)-1]))
 		}
 	}
 	for line := range bytes.Lines(a.held) {
-		_ = o.writeText(line[:len(line)-1]) // the next write reports the error
+		_ = pr.writeText(line[:len(line)-1]) // the next write reports the error
 	}
 	a.holding, a.held = false, nil
-	if o.terminal {
-		_ = o.w.Flush()
+	if pr.terminal {
+		_ = pr.w.Flush()
 	}
 }

@@ -65,70 +65,70 @@ func NewPrinter(w, stderr io.Writer, o Options) *Printer {
 }
 
 // Write puts other text between the records.
-func (o *Printer) Write(p []byte) (int, error) {
-	o.flushHeld()
-	return o.w.Write(p)
+func (pr *Printer) Write(p []byte) (int, error) {
+	pr.flushHeld()
+	return pr.w.Write(p)
 }
 
 // PrintNotes flushes the records, and then writes notes to stderr.
-func (o *Printer) PrintNotes(notes ...string) error {
-	err := o.Flush()
+func (pr *Printer) PrintNotes(notes ...string) error {
+	err := pr.Flush()
 	for _, note := range notes {
-		fmt.Fprintln(o.stderr, program.Name()+":", note)
+		fmt.Fprintln(pr.stderr, program.Name()+":", note)
 	}
 	return err
 }
 
 // Flush writes what is buffered.
-func (o *Printer) Flush() error {
-	o.flushHeld()
-	if err := o.w.Flush(); err != nil {
+func (pr *Printer) Flush() error {
+	pr.flushHeld()
+	if err := pr.w.Flush(); err != nil {
 		return fmt.Errorf("write records: %w", err)
 	}
 	return nil
 }
 
 // PrintResult prints one result of a query. Like grep, it prints a separator line between records that are not adjacent.
-func (o *Printer) PrintResult(f reader.Result) error {
+func (pr *Printer) PrintResult(f reader.Result) error {
 	if f.Notice != "" {
-		return o.PrintNotes(f.Notice)
+		return pr.PrintNotes(f.Notice)
 	}
-	if f.AfterGap && !o.json && o.columns == nil {
-		if held, _ := o.hold(nil); !held {
-			_ = o.writeText(nil) // writing the record reports the error
+	if f.AfterGap && !pr.json && pr.columns == nil {
+		if held, _ := pr.hold(nil); !held {
+			_ = pr.writeText(nil) // writing the record reports the error
 		}
 	}
-	return o.printRecord(f.Line)
+	return pr.printRecord(f.Line)
 }
 
 // UseColumns restricts the output to these fields, unless columns is nil. They are aligned on a terminal, and written as CSV
 // elsewhere or if csv is set.
-func (o *Printer) UseColumns(columns []string, csv bool) {
-	o.columns, o.picker, o.hasValue = columns, jsonline.NewPicker(columns...), make([]bool, len(columns))
+func (pr *Printer) UseColumns(columns []string, csv bool) {
+	pr.columns, pr.picker, pr.hasValue = columns, jsonline.NewPicker(columns...), make([]bool, len(columns))
 	switch {
 	case columns == nil:
-	case o.terminal && !csv:
-		o.aligner, o.lookahead = table.NewRowAligner(columns), &lookahead{holding: true}
+	case pr.terminal && !csv:
+		pr.aligner, pr.lookahead = table.NewRowAligner(columns), &lookahead{holding: true}
 	default:
-		o.w.Write(csvline.AppendHeader(nil, columns))
+		pr.w.Write(csvline.AppendHeader(nil, columns))
 	}
 }
 
 // row returns a record's values for the columns. They are valid until the next call.
-func (o *Printer) row(line []byte) [][]byte {
-	o.picker.Pick(line)
-	for i, cell := range o.picker.Values {
-		o.hasValue[i] = o.hasValue[i] || cell != nil
+func (pr *Printer) row(line []byte) [][]byte {
+	pr.picker.Pick(line)
+	for i, cell := range pr.picker.Values {
+		pr.hasValue[i] = pr.hasValue[i] || cell != nil
 	}
-	timezone.ConvertRow(o.columns, o.picker.Values, o.zone)
-	return o.picker.Values
+	timezone.ConvertRow(pr.columns, pr.picker.Values, pr.zone)
+	return pr.picker.Values
 }
 
 // EmptyColumns returns the columns for which no record had a value.
-func (o *Printer) EmptyColumns() (names []string) {
-	o.flushHeld()
-	for i, name := range o.columns {
-		if !o.hasValue[i] {
+func (pr *Printer) EmptyColumns() (names []string) {
+	pr.flushHeld()
+	for i, name := range pr.columns {
+		if !pr.hasValue[i] {
 			names = append(names, name)
 		}
 	}
@@ -136,68 +136,68 @@ func (o *Printer) EmptyColumns() (names []string) {
 }
 
 // UseDerivedFields adds the fields that x extracts to each printed record. x may be nil.
-func (o *Printer) UseDerivedFields(x *filter.DerivedFields) { o.derivedFields = x }
+func (pr *Printer) UseDerivedFields(x *filter.DerivedFields) { pr.derivedFields = x }
 
 // AddDerivedFields returns line with the extracted fields added. The result is valid until the next record.
-func (o *Printer) AddDerivedFields(line []byte) []byte {
-	if o.derivedFields == nil {
+func (pr *Printer) AddDerivedFields(line []byte) []byte {
+	if pr.derivedFields == nil {
 		return line
 	}
-	o.extendedLine = o.derivedFields.Append(o.extendedLine[:0], line)
-	return o.extendedLine
+	pr.extendedLine = pr.derivedFields.Append(pr.extendedLine[:0], line)
+	return pr.extendedLine
 }
 
-func (o *Printer) printRecord(line []byte) error {
-	line = o.AddDerivedFields(line)
-	held, late := o.hold(line)
+func (pr *Printer) printRecord(line []byte) error {
+	line = pr.AddDerivedFields(line)
+	held, late := pr.hold(line)
 	if held {
 		return nil
 	}
 	if late {
 		note := fmt.Sprintf("records below show their app; those above are from %s",
-			text.Printable(o.lookahead.firstApp))
-		if err := o.PrintNotes(note); err != nil {
+			text.Printable(pr.lookahead.firstApp))
+		if err := pr.PrintNotes(note); err != nil {
 			return err
 		}
 	}
 	var err error
 	switch {
-	case o.columns != nil && o.aligner == nil:
-		o.buf = csvline.Append(o.buf[:0], o.row(line), o.terminal)
-		_, err = o.w.Write(o.buf)
-	case o.json:
-		o.buf = append(append(o.buf[:0], line...), '\n')
-		_, err = o.w.Write(o.buf)
+	case pr.columns != nil && pr.aligner == nil:
+		pr.buf = csvline.Append(pr.buf[:0], pr.row(line), pr.terminal)
+		_, err = pr.w.Write(pr.buf)
+	case pr.json:
+		pr.buf = append(append(pr.buf[:0], line...), '\n')
+		_, err = pr.w.Write(pr.buf)
 	default:
-		err = o.writeText(line)
+		err = pr.writeText(line)
 	}
-	if err != nil || !o.terminal {
+	if err != nil || !pr.terminal {
 		return err
 	}
-	return o.Flush() // the search for the next one may take long
+	return pr.Flush() // the search for the next one may take long
 }
 
 // writeText writes a record as text. For an empty line it writes the separator.
-func (o *Printer) writeText(line []byte) error {
+func (pr *Printer) writeText(line []byte) error {
 	if len(line) == 0 {
-		_, err := o.w.WriteString("--\n")
+		_, err := pr.w.WriteString("--\n")
 		return err
 	}
-	if o.aligner != nil {
-		o.buf = o.aligner.Append(o.buf[:0], o.row(line))
-		_, err := o.w.Write(o.buf)
+	if pr.aligner != nil {
+		pr.buf = pr.aligner.Append(pr.buf[:0], pr.row(line))
+		_, err := pr.w.Write(pr.buf)
 		return err
 	}
-	options := record.TextOptions{Color: o.color, Stack: true, Zone: o.zone}
-	if several := o.lookahead != nil && o.lookahead.multipleApps; several || o.color {
+	options := record.TextOptions{Color: pr.color, Stack: true, Zone: pr.zone}
+	if several := pr.lookahead != nil && pr.lookahead.multipleApps; several || pr.color {
 		tail, _ := jsonline.ScanTrailer(line)
 		options.App = several && string(tail.App) != layout.OwnApp
-		if o.color {
+		if pr.color {
 			options.Worker = workerColor(tail.App, tail.Worker)
 		}
 	}
-	o.buf = record.AppendText(o.buf[:0], line, options)
-	_, err := o.w.Write(o.buf)
+	pr.buf = record.AppendText(pr.buf[:0], line, options)
+	_, err := pr.w.Write(pr.buf)
 	return err
 }
 
@@ -214,15 +214,15 @@ func workerColor(app, worker []byte) string {
 }
 
 // PrintFromNATS prints matching records as they are published, and reports missing ones on stderr.
-func (o *Printer) PrintFromNATS(ctx context.Context, cfg consumer.Config, matcher *filter.Matcher) error {
-	printNote := func(format string, args ...any) { fmt.Fprintf(o.stderr, program.Name()+": "+format+"\n", args...) }
-	cfg.Diagnostics = slog.New(slog.NewTextHandler(o.stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
+func (pr *Printer) PrintFromNATS(ctx context.Context, cfg consumer.Config, matcher *filter.Matcher) error {
+	printNote := func(format string, args ...any) { fmt.Fprintf(pr.stderr, program.Name()+": "+format+"\n", args...) }
+	cfg.Diagnostics = slog.New(slog.NewTextHandler(pr.stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	c, err := consumer.Start(ctx, cfg)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	if err := o.PrintNotes(filter.Warnings(matcher)...); err != nil { // notes on the filter itself, before any record
+	if err := pr.PrintNotes(filter.Warnings(matcher)...); err != nil { // notes on the filter itself, before any record
 		return err
 	}
 	var missed, dropped uint64
@@ -231,7 +231,7 @@ func (o *Printer) PrintFromNATS(ctx context.Context, cfg consumer.Config, matche
 		switch {
 		case err == nil && !matcher.Match(rec.Line):
 		case err == nil:
-			if err := errors.Join(o.printRecord(rec.Line), o.Flush()); err != nil {
+			if err := errors.Join(pr.printRecord(rec.Line), pr.Flush()); err != nil {
 				return err
 			}
 		case errors.As(err, &gap):

@@ -87,16 +87,16 @@ type progressView struct {
 }
 
 // show displays a worker's result and the pool's progress. The pool never calls it concurrently.
-func (s *progressView) show(worker int, r *result, p *pool) {
-	s.latestResults[worker] = fmt.Sprintf("  w%-2d %s", worker+1, r)
+func (v *progressView) show(worker int, r *result, p *pool) {
+	v.latestResults[worker] = fmt.Sprintf("  w%-2d %s", worker+1, r)
 	const bar = 30
 	full := bar * p.trialsDone / p.Trials
-	lines := append(s.latestResults[:p.Workers:p.Workers],
+	lines := append(v.latestResults[:p.Workers:p.Workers],
 		fmt.Sprintf("  %s%s %d of %d, %d failed, %.1f s",
 			strings.Repeat("█", full), strings.Repeat("░", bar-full), p.trialsDone, p.Trials,
-			p.trialsFailed, time.Since(s.began).Seconds()),
+			p.trialsFailed, time.Since(v.began).Seconds()),
 		fmt.Sprintf("  best so far: %s", p.best))
-	s.Show(lines...)
+	v.Show(lines...)
 }
 
 // A Summary is the result of a search.

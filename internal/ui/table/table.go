@@ -100,9 +100,9 @@ func NewRowAligner(headings []string) *RowAligner {
 }
 
 // Measure widens the columns for a row that will be written later. A very long value shifts only its own row.
-func (s *RowAligner) Measure(row [][]byte) {
+func (a *RowAligner) Measure(row [][]byte) {
 	for i, value := range row {
-		c := &s.columns[i]
+		c := &a.columns[i]
 		cell, isText := cellText(value)
 		c.cell, c.hasText = cell, c.hasText || isText
 		if width := ansi.StringWidth(cell); width <= maxCellWidth {
@@ -112,17 +112,17 @@ func (s *RowAligner) Measure(row [][]byte) {
 }
 
 // Append appends a row's line to dst. The first call appends the headings before it.
-func (s *RowAligner) Append(dst []byte, row [][]byte) []byte {
-	s.Measure(row)
-	if !s.wroteHeader {
-		s.wroteHeader = true
-		dst = s.appendLine(dst, func(c alignedColumn) string { return c.heading })
+func (a *RowAligner) Append(dst []byte, row [][]byte) []byte {
+	a.Measure(row)
+	if !a.wroteHeader {
+		a.wroteHeader = true
+		dst = a.appendLine(dst, func(c alignedColumn) string { return c.heading })
 	}
-	return s.appendLine(dst, func(c alignedColumn) string { return c.cell })
+	return a.appendLine(dst, func(c alignedColumn) string { return c.cell })
 }
 
-func (s *RowAligner) appendLine(dst []byte, cell func(alignedColumn) string) []byte {
-	for _, c := range s.columns {
+func (a *RowAligner) appendLine(dst []byte, cell func(alignedColumn) string) []byte {
+	for _, c := range a.columns {
 		dst = append(append(dst, pad(cell(c), c.width, !c.hasText)...), "  "...)
 	}
 	return append(bytes.TrimRight(dst, " "), '\n')

@@ -50,18 +50,18 @@ func pollTasks(ctx context.Context, client *control.Client, dirs []string, send 
 }
 
 // render formats up to rows tasks. A job without tasks gets no section.
-func (o tasksReply) render(rows int) (lines []string) {
-	if all := len(o.list.Tasks) + o.list.Unlisted(); all > 0 {
+func (r tasksReply) render(rows int) (lines []string) {
+	if all := len(r.list.Tasks) + r.list.Unlisted(); all > 0 {
 		lines = append(lines, fmt.Sprintf(program.RewriteCommands(`%stasks: %d open, oldest first; "logbraid tasks" lists all`), dim, all))
 	}
-	for _, t := range o.list.Tasks[:min(len(o.list.Tasks), rows, maxTasks)] {
+	for _, t := range r.list.Tasks[:min(len(r.list.Tasks), rows, maxTasks)] {
 		worker := text.Printable(t.App + "/" + t.Worker)
 		lines = append(lines, fmt.Sprintf("%-24.24s %10s  %spid %d%s  %s",
 			worker, overview.FormatTaskAge(t), dim, t.PID, reset, overview.FormatTaskFields(t)))
 	}
-	note := control.UnansweredNote(o.list)
-	if o.err != nil && !errors.Is(o.err, status.ErrNotRunning) {
-		note = text.Printable(o.err.Error())
+	note := control.UnansweredNote(r.list)
+	if r.err != nil && !errors.Is(r.err, status.ErrNotRunning) {
+		note = text.Printable(r.err.Error())
 	}
 	if note != "" {
 		lines = append(lines, dim+"tasks: "+note)

@@ -163,7 +163,7 @@ type pipeReply struct {
 }
 
 // addPipe adds a new pipe that substitutes for replaced. It does nothing if replaced is nil.
-func (a *pipeReply) addPipe(r *Reader, word string, pid int, replaced *stream) {
+func (pr *pipeReply) addPipe(r *Reader, word string, pid int, replaced *stream) {
 	if replaced == nil {
 		return
 	}
@@ -176,12 +176,12 @@ func (a *pipeReply) addPipe(r *Reader, word string, pid int, replaced *stream) {
 		_ = theirs.Close()
 		return
 	}
-	a.words, a.pipes = append(a.words, word), append(a.pipes, theirs)
+	pr.words, pr.pipes = append(pr.words, word), append(pr.pipes, theirs)
 }
 
-func (a *pipeReply) send(conn *net.UnixConn) {
+func (pr *pipeReply) send(conn *net.UnixConn) {
 	var fds []int
-	for _, p := range a.pipes {
+	for _, p := range pr.pipes {
 		defer p.Close()
 		fds = append(fds, int(p.Fd())) // Fd makes it blocking, as programs expect
 	}
@@ -189,5 +189,5 @@ func (a *pipeReply) send(conn *net.UnixConn) {
 	if len(fds) > 0 {
 		rights = syscall.UnixRights(fds...)
 	}
-	_, _, _ = conn.WriteMsgUnix([]byte(strings.Join(a.words, " ")+"\n"), rights, nil)
+	_, _, _ = conn.WriteMsgUnix([]byte(strings.Join(pr.words, " ")+"\n"), rights, nil)
 }

@@ -85,10 +85,10 @@ func (r *Reader) releaseUnusedTees() {
 	}
 }
 
-func (d *teeTarget) stopWatching() {
-	if d.unwatch != nil {
-		d.unwatch()
-		d.unwatch = nil
+func (t *teeTarget) stopWatching() {
+	if t.unwatch != nil {
+		t.unwatch()
+		t.unwatch = nil
 	}
 }
 

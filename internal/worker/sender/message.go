@@ -178,11 +178,11 @@ func (s *Sender) parseReply(m *nats.Msg, reply string, b wire.Batch) (a wire.Ack
 // A rateLimiter limits a recurring warning to one every 30 seconds.
 type rateLimiter struct{ last time.Time }
 
-func (n *rateLimiter) allow() bool {
+func (l *rateLimiter) allow() bool {
 	now := time.Now()
-	if !n.last.IsZero() && now.Sub(n.last) < 30*time.Second {
+	if !l.last.IsZero() && now.Sub(l.last) < 30*time.Second {
 		return false
 	}
-	n.last = now
+	l.last = now
 	return true
 }

@@ -33,7 +33,7 @@ for s in HUP INT QUIT TERM USR1 USR2 TSTP; do trap "echo SIG$s; trapped=1" $s; d
 while trapped=; read -r line && echo || [ "$trapped" ]; do :; done`
 
 // start starts the shell. It does nothing if there is none.
-func (w *signalProbe) start() {
+func (p *signalProbe) start() {
 	stdin, requests, err1 := os.Pipe()
 	replies, stdout, err2 := os.Pipe()
 	defer stdin.Close()
@@ -50,34 +50,34 @@ func (w *signalProbe) start() {
 		_, _ = requests.Close(), replies.Close()
 		return
 	}
-	w.cmd, w.requests, w.replies, w.replyReader = cmd, requests, replies, bufio.NewReader(replies)
+	p.cmd, p.requests, p.replies, p.replyReader = cmd, requests, replies, bufio.NewReader(replies)
 }
 
 // waitReady waits until the probe is listening. It discards the signals received so far, because the command has not started
 // yet.
-func (w *signalProbe) waitReady() {
-	w.received, w.lastSent = map[string]bool{}, map[os.Signal]time.Time{}
-	if w.cmd != nil {
-		w.poll()
+func (p *signalProbe) waitReady() {
+	p.received, p.lastSent = map[string]bool{}, map[os.Signal]time.Time{}
+	if p.cmd != nil {
+		p.poll()
 	}
-	clear(w.received)
+	clear(p.received)
 }
 
 // stop kills the probe and returns its exit state, or nil if there is no probe.
-func (w *signalProbe) stop() *os.ProcessState {
-	cmd := w.cmd
+func (p *signalProbe) stop() *os.ProcessState {
+	cmd := p.cmd
 	if cmd == nil {
 		return nil
 	}
 	_ = cmd.Process.Kill() // it may be stopped
 	_ = cmd.Wait()
-	_, _ = w.requests.Close(), w.replies.Close()
-	w.cmd = nil
+	_, _ = p.requests.Close(), p.replies.Close()
+	p.cmd = nil
 	return cmd.ProcessState
 }
 
 // reachedCommand reports whether a signal that this process received has also reached the command.
-func (w *signalProbe) reachedCommand(sig os.Signal, command *os.Process) bool {
+func (p *signalProbe) reachedCommand(sig os.Signal, command *os.Process) bool {
 	isForeground, _ := inForeground()
 	switch sig {
 	case syscall.SIGWINCH, statusSignal: // the probe ignores them
@@ -87,14 +87,14 @@ func (w *signalProbe) reachedCommand(sig os.Signal, command *os.Process) bool {
 	}
 	keyboardSignal := sig == syscall.SIGINT || sig == syscall.SIGQUIT || sig == syscall.SIGTSTP
 	group := isForeground && keyboardSignal // a guess, for when there is no probe
-	if w.cmd != nil {
-		w.poll()
+	if p.cmd != nil {
+		p.poll()
 		// Two signals that we receive separately may be coalesced for the probe.
-		group = w.received[SignalName(sig)] || time.Since(w.lastSent[sig]) < SignalDebounce
-		if w.received[SignalName(sig)] {
-			w.lastSent[sig] = time.Now()
+		group = p.received[SignalName(sig)] || time.Since(p.lastSent[sig]) < SignalDebounce
+		if p.received[SignalName(sig)] {
+			p.lastSent[sig] = time.Now()
 		}
-		delete(w.received, SignalName(sig))
+		delete(p.received, SignalName(sig))
 	}
 	theirs, err := unix.Getpgid(command.Pid)
 	ours, _ := unix.Getpgid(0)
@@ -102,21 +102,21 @@ func (w *signalProbe) reachedCommand(sig os.Signal, command *os.Process) bool {
 }
 
 // poll adds the signals sent to the group so far to received. It replaces a probe that does not reply.
-func (w *signalProbe) poll() {
-	_, _ = w.requests.WriteString("\n")
-	_ = w.replies.SetReadDeadline(time.Now().Add(5 * time.Second))
+func (p *signalProbe) poll() {
+	_, _ = p.requests.WriteString("\n")
+	_ = p.replies.SetReadDeadline(time.Now().Add(5 * time.Second))
 	for {
-		line, err := w.replyReader.ReadString('\n')
+		line, err := p.replyReader.ReadString('\n')
 		if err != nil {
 			break
 		}
 		if line == "\n" {
 			return
 		}
-		w.received[strings.TrimSpace(line)] = true
+		p.received[strings.TrimSpace(line)] = true
 	}
-	if st := w.stop(); st != nil {
-		w.received[SignalName(syscall.Signal(ExitCode(st)-128))] = true
+	if st := p.stop(); st != nil {
+		p.received[SignalName(syscall.Signal(ExitCode(st)-128))] = true
 	}
-	w.start()
+	p.start()
 }

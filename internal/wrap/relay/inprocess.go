@@ -124,75 +124,75 @@ func newPublisher(env environment, log *slog.Logger) (*publisher.Publisher, erro
 
 // prepareDeathMessage writes the message for this relay's death in advance, to the file that would get a Go crash output. If the
 // relay is killed, the process that drains its buffer logs the message once.
-func (l *inProcessBackend) prepareDeathMessage(buffer string) error {
+func (b *inProcessBackend) prepareDeathMessage(buffer string) error {
 	if buffer == "" {
 		return nil
 	}
-	l.crashFilePath = sender.CrashPath(buffer)
-	return os.WriteFile(l.crashFilePath, []byte(wire.MsgOutputMissing+"\n"), 0o600)
+	b.crashFilePath = sender.CrashPath(buffer)
+	return os.WriteFile(b.crashFilePath, []byte(wire.MsgOutputMissing+"\n"), 0o600)
 }
 
-func (l *inProcessBackend) await(ctx context.Context, d time.Duration) output.AwaitResult {
-	return l.output.Await(ctx, d)
+func (b *inProcessBackend) await(ctx context.Context, d time.Duration) output.AwaitResult {
+	return b.output.Await(ctx, d)
 }
 
 // flushTimeout is how long flush waits for the collector. The relay keeps delivering afterwards.
 const flushTimeout = 2 * time.Second
 
-func (l *inProcessBackend) flush(ctx context.Context, failed bool) (Result, error) {
-	l.queueEndings(flushAll)
-	err := l.output.Flush(ctx)
+func (b *inProcessBackend) flush(ctx context.Context, failed bool) (Result, error) {
+	b.queueEndings(flushAll)
+	err := b.output.Flush(ctx)
 	if failed {
-		l.intake.EmitLastFilteredStderr()
+		b.intake.EmitLastFilteredStderr()
 	}
-	l.stalled = l.awaitAcks(ctx)
-	return l.result(), err
+	b.stalled = b.awaitAcks(ctx)
+	return b.result(), err
 }
 
 // awaitAcks waits up to flushTimeout for the collector, and reports whether a whole close timeout passed without an
 // acknowledgement.
-func (l *inProcessBackend) awaitAcks(ctx context.Context) (stalled bool) {
-	acked := func() uint64 { return l.pub.Stats().Acked }
-	began, before, idleTimeout := time.Now(), acked(), l.intake.CloseTimeout()
+func (b *inProcessBackend) awaitAcks(ctx context.Context) (stalled bool) {
+	acked := func() uint64 { return b.pub.Stats().Acked }
+	began, before, idleTimeout := time.Now(), acked(), b.intake.CloseTimeout()
 	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()
 	ctx, stop := backoff.WithStallTimeout(ctx, idleTimeout, acked)
 	defer stop()
-	return l.pub.Flush(ctx) != nil && acked() == before && time.Since(began) >= idleTimeout
+	return b.pub.Flush(ctx) != nil && acked() == before && time.Since(began) >= idleTimeout
 }
 
-func (l *inProcessBackend) close(ctx context.Context, failed bool) (Result, error) {
-	err := l.closeOutput(ctx)
-	closeAll(l.teePipes...)
+func (b *inProcessBackend) close(ctx context.Context, failed bool) (Result, error) {
+	err := b.closeOutput(ctx)
+	closeAll(b.teePipes...)
 	if err == nil {
-		l.logUnreported()
+		b.logUnreported()
 	}
 	if failed {
-		l.intake.EmitLastFilteredStderr()
+		b.intake.EmitLastFilteredStderr()
 	}
-	if l.crashFilePath != "" && err == nil && l.pub.Stats().Refused == 0 {
-		_ = os.Remove(l.crashFilePath)
+	if b.crashFilePath != "" && err == nil && b.pub.Stats().Refused == 0 {
+		_ = os.Remove(b.crashFilePath)
 	}
-	l.dir.remove()
-	if l.stalled {
+	b.dir.remove()
+	if b.stalled {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, shortWait)
 		defer cancel()
 	}
-	err = errors.Join(err, l.closePublisher(ctx))
-	l.stalled = l.stalled || l.intake.CloseTimedOut()
-	return l.result(), err
+	err = errors.Join(err, b.closePublisher(ctx))
+	b.stalled = b.stalled || b.intake.CloseTimedOut()
+	return b.result(), err
 }
 
-func (l *inProcessBackend) closeOutput(ctx context.Context) error {
+func (b *inProcessBackend) closeOutput(ctx context.Context) error {
 	closed := make(chan error, 1)
-	go func() { closed <- l.output.Close() }()
+	go func() { closed <- b.output.Close() }()
 	select {
 	case err := <-closed:
 		return err
 	case <-ctx.Done():
 	}
-	_ = l.closeWithGrace(ctx) // the reader may be blocked on a full buffer, and only closing the publisher unblocks it
+	_ = b.closeWithGrace(ctx) // the reader may be blocked on a full buffer, and only closing the publisher unblocks it
 	select {
 	case err := <-closed:
 		return err
@@ -201,41 +201,41 @@ func (l *inProcessBackend) closeOutput(ctx context.Context) error {
 	}
 }
 
-func (l *inProcessBackend) result() Result {
-	stats := l.pub.Stats()
+func (b *inProcessBackend) result() Result {
+	stats := b.pub.Stats()
 	r := Result{
-		Run:      l.pub.Identity().Run,
+		Run:      b.pub.Identity().Run,
 		Logged:   stats.Logged,
 		Dropped:  stats.Dropped,
 		Buffered: stats.Buffered,
-		HungUp:   l.output.TeeHungUp(),
+		HungUp:   b.output.TeeHungUp(),
 	}
-	r.Stalled, r.Lost = l.stalled, l.lost
-	if err := l.output.TeeError(); err != nil {
+	r.Stalled, r.Lost = b.stalled, b.lost
+	if err := b.output.TeeError(); err != nil {
 		r.TeeError = err.Error()
 	}
 	return r
 }
 
-func (l *inProcessBackend) closePublisher(ctx context.Context) error {
-	if !l.ownsPublisher {
+func (b *inProcessBackend) closePublisher(ctx context.Context) error {
+	if !b.ownsPublisher {
 		return nil
 	}
-	err := l.closeWithGrace(ctx)
+	err := b.closeWithGrace(ctx)
 	unacked, ok := errors.AsType[*publisher.UnackedError](err)
 	if !ok || unacked.Records == 0 {
 		return err
 	}
 	if unacked.Kept == "" {
 		// The file's header may be outdated or missing, so only the publisher knows how many records it has admitted.
-		stats := l.pub.Stats()
+		stats := b.pub.Stats()
 		admitted := stats.Logged - stats.Dropped + unacked.Rejected
-		l.lost = min(unacked.Records, admitted-min(admitted, ring.CountSaved(l.intake.BufferPath())))
+		b.lost = min(unacked.Records, admitted-min(admitted, ring.CountSaved(b.intake.BufferPath())))
 	}
-	if l.lost == 0 {
+	if b.lost == 0 {
 		return nil // the master delivers and counts the kept records
 	}
-	return fmt.Errorf("%w; %w", err, undelivered.LostError{l.pub.Identity(): l.lost})
+	return fmt.Errorf("%w; %w", err, undelivered.LostError{b.pub.Identity(): b.lost})
 }
 
 // GraceContext returns a child of ctx, or a context with a short timeout if ctx is already done. For a wrapper, a done context
@@ -247,36 +247,36 @@ func GraceContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithCancel(ctx)
 }
 
-func (l *inProcessBackend) closeWithGrace(ctx context.Context) error {
+func (b *inProcessBackend) closeWithGrace(ctx context.Context) error {
 	ctx, cancel := GraceContext(ctx)
 	defer cancel()
-	return l.pub.Close(ctx)
+	return b.pub.Close(ctx)
 }
 
-func (l *inProcessBackend) detach() { go l.drainAndClose() }
+func (b *inProcessBackend) detach() { go b.drainAndClose() }
 
 // drainAndClose reads until the output ends, and then closes the relay. It is used when no caller waits for the relay.
-func (l *inProcessBackend) drainAndClose() {
+func (b *inProcessBackend) drainAndClose() {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	l.stalled = false // the final wait delays no caller, so it need not be shortened
-	for l.await(ctx, time.Hour) != output.Ended {
+	b.stalled = false // the final wait delays no caller, so it need not be shortened
+	for b.await(ctx, time.Hour) != output.Ended {
 	}
-	if l.crashFilePath != "" { // the next master delivers the buffer file
-		go l.cancelWhenDisconnected(ctx, cancel)
+	if b.crashFilePath != "" { // the next master delivers the buffer file
+		go b.cancelWhenDisconnected(ctx, cancel)
 	}
-	_, _ = l.close(ctx, false)
+	_, _ = b.close(ctx, false)
 }
 
 // cancelWhenDisconnected calls cancel when the publisher is disconnected. The relay must not wait for a master that has
 // exited: the reader of the forwarded output gets no EOF until the relay exits.
-func (l *inProcessBackend) cancelWhenDisconnected(ctx context.Context, cancel func()) {
+func (b *inProcessBackend) cancelWhenDisconnected(ctx context.Context, cancel func()) {
 	for tick := time.Tick(shortWait); ; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick:
-			if !l.pub.Stats().Connected {
+			if !b.pub.Stats().Connected {
 				cancel()
 			}
 		}

@@ -35,18 +35,18 @@ func StartPythonRelay(env []string, log *slog.Logger) (*PythonRelay, error) {
 }
 
 // Dir returns the directory with the socket and the levels file.
-func (m *PythonRelay) Dir() string { return m.backend.dir.path }
+func (r *PythonRelay) Dir() string { return r.backend.dir.path }
 
 // Flush waits until everything logged so far is acknowledged. It gives up after idleTimeout without an acknowledgement.
-func (m *PythonRelay) Flush(ctx context.Context, idleTimeout time.Duration) error {
-	ctx, cancel := backoff.WithStallTimeout(ctx, idleTimeout, func() uint64 { return m.backend.pub.Stats().Acked })
+func (r *PythonRelay) Flush(ctx context.Context, idleTimeout time.Duration) error {
+	ctx, cancel := backoff.WithStallTimeout(ctx, idleTimeout, func() uint64 { return r.backend.pub.Stats().Acked })
 	defer cancel()
-	m.backend.queueEndings(flushCutShort)
-	err := errors.Join(m.backend.output.Flush(ctx), m.backend.pub.Flush(ctx))
+	r.backend.queueEndings(flushCutShort)
+	err := errors.Join(r.backend.output.Flush(ctx), r.backend.pub.Flush(ctx))
 	if err == nil {
 		return nil
 	}
-	n := m.backend.pub.Stats().Buffered
+	n := r.backend.pub.Stats().Buffered
 	if unacked, ok := errors.AsType[*publisher.UnackedError](err); ok && unacked.Records > 0 && unacked.Kept == "" {
 		return fmt.Errorf("%d records are not in the files yet; those that are only in memory are lost if the job ends now", n)
 	}
@@ -59,22 +59,22 @@ func StillBufferedError(n uint64) error {
 }
 
 // CloseTimeout returns the publisher's close timeout.
-func (m *PythonRelay) CloseTimeout() time.Duration { return m.backend.intake.CloseTimeout() }
+func (r *PythonRelay) CloseTimeout() time.Duration { return r.backend.intake.CloseTimeout() }
 
 // QueueWarning calls [output.Reader.QueueWarning].
-func (m *PythonRelay) QueueWarning(text string) error { return m.backend.output.QueueWarning(text) }
+func (r *PythonRelay) QueueWarning(text string) error { return r.backend.output.QueueWarning(text) }
 
 // LogFailure logs the script's failure, after everything that its processes have logged so far.
-func (m *PythonRelay) LogFailure(ctx context.Context, level record.Level, msg string, attrs ...slog.Attr) {
-	_ = m.backend.output.Flush(ctx) // a failure affects only the order
-	m.backend.pub.Logger(wire.CommandLogger).Log(level, msg, attrs...)
+func (r *PythonRelay) LogFailure(ctx context.Context, level record.Level, msg string, attrs ...slog.Attr) {
+	_ = r.backend.output.Flush(ctx) // a failure affects only the order
+	r.backend.pub.Logger(wire.CommandLogger).Log(level, msg, attrs...)
 }
 
 // WaitPipesClosed waits up to d for the last pipe to be closed, and reports whether it was. If so, no new pipes are handed out, and
 // the caller must only call Close.
-func (m *PythonRelay) WaitPipesClosed(ctx context.Context, d time.Duration) bool {
-	return m.backend.output.Await(ctx, d) == output.Ended && m.backend.output.StopIfEnded()
+func (r *PythonRelay) WaitPipesClosed(ctx context.Context, d time.Duration) bool {
+	return r.backend.output.Await(ctx, d) == output.Ended && r.backend.output.StopIfEnded()
 }
 
 // Close ends the relay as [Relay.Close] does.
-func (m *PythonRelay) Close(ctx context.Context) (Result, error) { return m.backend.close(ctx, false) }
+func (r *PythonRelay) Close(ctx context.Context) (Result, error) { return r.backend.close(ctx, false) }

@@ -164,54 +164,54 @@ func closeAll(files ...*os.File) {
 	}
 }
 
-func (r *subprocessBackend) call(ctx context.Context, q request) (reply, error) {
-	if r.err != nil {
-		return reply{}, r.err
+func (b *subprocessBackend) call(ctx context.Context, q request) (reply, error) {
+	if b.err != nil {
+		return reply{}, b.err
 	}
-	_ = r.encoder.Encode(q) // if the process is gone, replies is closed
+	_ = b.encoder.Encode(q) // if the process is gone, replies is closed
 	select {
-	case answer, ok := <-r.replies:
+	case answer, ok := <-b.replies:
 		if answer.Error != "" {
 			return answer, errors.New(answer.Error)
 		} else if ok {
 			return answer, nil
 		}
-		r.err = ErrKilled
+		b.err = ErrKilled
 	case <-ctx.Done():
-		r.err = context.Cause(ctx)
+		b.err = context.Cause(ctx)
 	}
-	return reply{}, r.err
+	return reply{}, b.err
 }
 
 // await returns Ended if there is no reply; close then returns the error.
-func (r *subprocessBackend) await(ctx context.Context, d time.Duration) output.AwaitResult {
-	answer, _ := r.call(ctx, request{Await: d})
+func (b *subprocessBackend) await(ctx context.Context, d time.Duration) output.AwaitResult {
+	answer, _ := b.call(ctx, request{Await: d})
 	return answer.State
 }
 
-func (r *subprocessBackend) flush(ctx context.Context, failed bool) (Result, error) {
-	answer, err := r.call(ctx, request{Flush: true, Failed: failed})
+func (b *subprocessBackend) flush(ctx context.Context, failed bool) (Result, error) {
+	answer, err := b.call(ctx, request{Flush: true, Failed: failed})
 	return answer.Result, err
 }
 
-func (r *subprocessBackend) close(ctx context.Context, failed bool) (Result, error) {
-	defer r.detach()
-	answer, err := r.call(ctx, request{Close: true, Failed: failed})
-	if r.err == nil {
-		<-r.replies // wait until the relay is reaped, so that no zombie is left to a container's PID 1
+func (b *subprocessBackend) close(ctx context.Context, failed bool) (Result, error) {
+	defer b.detach()
+	answer, err := b.call(ctx, request{Close: true, Failed: failed})
+	if b.err == nil {
+		<-b.replies // wait until the relay is reaped, so that no zombie is left to a container's PID 1
 	}
 	return answer.Result, err
 }
 
-func (r *subprocessBackend) setStatus(s commandStatus) { _ = r.encoder.Encode(request{News: &s}) }
+func (b *subprocessBackend) setStatus(s commandStatus) { _ = b.encoder.Encode(request{News: &s}) }
 
-func (r *subprocessBackend) detach() { _ = r.requests.Close() }
+func (b *subprocessBackend) detach() { _ = b.requests.Close() }
 
-func (r *subprocessBackend) forwardDiagnostics(from *os.File, log *slog.Logger) {
+func (b *subprocessBackend) forwardDiagnostics(from *os.File, log *slog.Logger) {
 	defer from.Close()
 	for lines := bufio.NewReader(from); ; {
 		line, err := lines.ReadBytes('\n')
-		if err != nil || r.detached.Load() {
+		if err != nil || b.detached.Load() {
 			return
 		}
 		var fields map[string]any

@@ -14,10 +14,10 @@ import (
 
 // startTaskReporting makes the publisher answer "logbraid tasks" for the watched processes, and warn about stuck tasks. A script
 // may set the limit at any time, so the caller must call checkLimit regularly. Without a limit no timer runs.
-func (l *inProcessBackend) startTaskReporting(c *childTracker, dir string) (checkLimit func()) {
-	pub := bridge.TaskReporterOf(l.pub)
+func (b *inProcessBackend) startTaskReporting(c *childTracker, dir string) (checkLimit func()) {
+	pub := bridge.TaskReporterOf(b.pub)
 	pub.SetTaskSource(c.currentTasks)
-	start := sync.OnceFunc(func() { go c.warnAboutStuckTasks(l.output.Done(), pub, dir) })
+	start := sync.OnceFunc(func() { go c.warnAboutStuckTasks(b.output.Done(), pub, dir) })
 	if limit := pub.StuckAfter(); limit > 0 {
 		_ = bridge.WriteRelayStuckAfter(dir, limit) // if the disk is full, a Go worker duplicates the warnings
 		start()

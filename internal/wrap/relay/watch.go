@@ -14,7 +14,7 @@ import (
 )
 
 // servePython populates the relay's directory, and starts watching the processes that use it.
-func (l *inProcessBackend) servePython(dir string) error {
+func (b *inProcessBackend) servePython(dir string) error {
 	c := newChildTracker(ending.StateDirIn(dir), platform.ProcessExited)
 	if err := os.Mkdir(string(c.stateDir), 0o700); err != nil {
 		return err
@@ -24,14 +24,14 @@ func (l *inProcessBackend) servePython(dir string) error {
 			return err
 		}
 	}
-	l.output.TrackChildren(c)
-	if err := l.output.ServePython(dir); err != nil {
+	b.output.TrackChildren(c)
+	if err := b.output.ServePython(dir); err != nil {
 		return err
 	}
-	l.children = c
-	checkLimit := l.startTaskReporting(c, dir)
-	go c.watch(l.output.Done(), checkLimit, func() {
-		l.output.QueueExitRecords(func() []output.ExitRecord { return c.takeRecords(flushDue) })
+	b.children = c
+	checkLimit := b.startTaskReporting(c, dir)
+	go c.watch(b.output.Done(), checkLimit, func() {
+		b.output.QueueExitRecords(func() []output.ExitRecord { return c.takeRecords(flushDue) })
 	})
 	return nil
 }
@@ -61,9 +61,9 @@ func (c *childTracker) watch(done <-chan struct{}, onCheck, log func()) {
 }
 
 // queueEndings makes the next flush of the output include the pending records that scope selects.
-func (l *inProcessBackend) queueEndings(scope flushScope) {
-	if c := l.children; c != nil {
-		l.output.QueueExitRecords(func() []output.ExitRecord {
+func (b *inProcessBackend) queueEndings(scope flushScope) {
+	if c := b.children; c != nil {
+		b.output.QueueExitRecords(func() []output.ExitRecord {
 			c.scan()
 			return c.takeRecords(scope)
 		})
@@ -71,16 +71,16 @@ func (l *inProcessBackend) queueEndings(scope flushScope) {
 }
 
 // logUnreported logs the endings that are still pending when the output is closed.
-func (l *inProcessBackend) logUnreported() {
-	if l.children == nil {
+func (b *inProcessBackend) logUnreported() {
+	if b.children == nil {
 		return
 	}
-	for _, e := range l.children.finish() {
-		l.intake.Emit(e.Line, nil)
+	for _, e := range b.children.finish() {
+		b.intake.Emit(e.Line, nil)
 	}
 }
 
-func (l *inProcessBackend) setStatus(status commandStatus) { l.children.setStatus(status) }
+func (b *inProcessBackend) setStatus(status commandStatus) { b.children.setStatus(status) }
 
 // AttachState attaches to the command's ending what the command was doing. If that ending's record would not show its tasks, the
 // relay logs them as cut short. Call it after cmd.Wait, before the relay is closed. r and end may be nil.
@@ -112,11 +112,11 @@ func (r *Relay) awaitStackTrace() {
 }
 
 // SetScriptPID sets the script's PID. Processes that vanish together with the script are logged as cut short, not as deaths.
-func (m *PythonRelay) SetScriptPID(pid int) { m.backend.setStatus(commandStatus{PID: pid}) }
+func (r *PythonRelay) SetScriptPID(pid int) { r.backend.setStatus(commandStatus{PID: pid}) }
 
 // TakeDeathFields returns the fields that describe the ending of a script that did not exit cleanly.
-func (m *PythonRelay) TakeDeathFields(pid int) []slog.Attr {
-	end := ending.Unobserved(m.backend.children.takeState(pid))
-	m.backend.setStatus(commandStatus{PID: pid, Ended: true, Stopped: true})
+func (r *PythonRelay) TakeDeathFields(pid int) []slog.Attr {
+	end := ending.Unobserved(r.backend.children.takeState(pid))
+	r.backend.setStatus(commandStatus{PID: pid, Ended: true, Stopped: true})
 	return end.Record(ending.Worker).Fields
 }
