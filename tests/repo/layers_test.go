@@ -97,7 +97,7 @@ func TestForbiddenDependencies(t *testing.T) {
 // Users copy the demo's search and the examples.
 func TestExamplesImportPublicPackagesOnly(t *testing.T) {
 	for name, p := range packages() {
-		isExample := name == ours+"internal/ui/search" || strings.HasPrefix(name, ours+"docs/examples/")
+		isExample := name == ours+"internal/ui/demo" || strings.HasPrefix(name, ours+"docs/examples/")
 		if isExample && strings.Contains(strings.Join(p.Imports, " "), "/internal/") {
 			t.Errorf("%s imports an internal package: %v", name, p.Imports)
 		}

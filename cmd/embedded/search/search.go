@@ -1,12 +1,12 @@
 // Package search exposes the demo's job under the import path of earlier releases.
 //
-// Deprecated: copy internal/ui/search, which is an example and not an API.
+// Deprecated: copy internal/ui/demo, which is an example and not an API.
 package search
 
 import (
 	"io"
 
-	demo "github.com/logbraid/logbraid/internal/ui/search"
+	"github.com/logbraid/logbraid/internal/ui/demo"
 )
 
 // DefaultSeed is the default random seed for the demo's prices.

@@ -25,7 +25,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/ui/cli"
-	"github.com/logbraid/logbraid/internal/ui/search"
+	"github.com/logbraid/logbraid/internal/ui/demo"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/wrap/job"
 	"github.com/logbraid/logbraid/internal/wrap/process"
@@ -74,7 +74,7 @@ be missing, 130 interrupted.`,
 func addDemo(c *cobra.Command) {
 	c.Flags().Bool("json", false, "write the report as JSON instead of a table")
 	c.Flags().Int("trials", 240, "number of trials in the demo's search")
-	c.Flags().Uint64("seed", search.DefaultSeed, "random seed of the demo's prices")
+	c.Flags().Uint64("seed", demo.DefaultSeed, "random seed of the demo's prices")
 	c.AddCommand(newTrialCommand())
 }
 
@@ -95,7 +95,7 @@ func (o *options) runDemo(c *cobra.Command) error {
 	cfg := o.Config
 	cfg.Diagnostics = slog.New(slog.NewTextHandler(display, &slog.HandlerOptions{Level: o.Diagnostics}))
 	if len(cfg.Handlers) == 0 {
-		cfg.Handlers = search.HandlerURLs(cfg.Dir)
+		cfg.Handlers = demo.HandlerURLs(cfg.Dir)
 	}
 	this := job.Current()
 	this.Name = c.CommandPath()
@@ -116,7 +116,7 @@ func (o *options) runDemo(c *cobra.Command) error {
 		defer display.watcher.Close()
 	}
 	trial := slices.Concat([]string{self}, strings.Fields(c.CommandPath())[1:], []string{"trial", strconv.FormatUint(o.seed, 10)})
-	work := search.Job{Trials: o.trials, Workers: o.Workers, Seed: o.seed, Program: trial, Dir: cfg.Dir}
+	work := demo.Job{Trials: o.trials, Workers: o.Workers, Seed: o.seed, Program: trial, Dir: cfg.Dir}
 	summary, err := work.Run(ctx, master, display)
 	if err != nil {
 		return err
@@ -147,7 +147,7 @@ type demoDisplay struct {
 	watcher *overview.Watcher // nil without a terminal
 }
 
-// Show implements search.Display.
+// Show implements demo.Display.
 func (d *demoDisplay) Show(lines ...string) {
 	if d.watcher != nil && len(lines) > 0 {
 		for _, line := range d.watcher.View().ProgressLines() {
@@ -172,24 +172,24 @@ func newTrialCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return search.WorkerMain(seed, trial, c.OutOrStdout())
+			return demo.WorkerMain(seed, trial, c.OutOrStdout())
 		},
 	}
 }
 
 // A demoReport is the demo's final report.
 type demoReport struct {
-	*search.Summary
+	*demo.Summary
 	ErrorGroups []groups.Group  `json:"wrong"` // the error groups
 	Verdict     verdict.Verdict `json:"verdict"`
 
 	file                string // the file that was read back
 	errorsNote          string // why ErrorGroups may be incomplete
-	usesDefaultHandlers bool   // records went to the files of search.HandlerURLs
+	usesDefaultHandlers bool   // records went to the files of demo.HandlerURLs
 	readerProgram       string // the program to name in suggested commands; see readerProgram
 }
 
-func newDemoReport(s *search.Summary, stats collector.Stats, began time.Time) (*demoReport, error) {
+func newDemoReport(s *demo.Summary, stats collector.Stats, began time.Time) (*demoReport, error) {
 	v := stats.SinceStart
 	r := &demoReport{Summary: s, ErrorGroups: []groups.Group{}, Verdict: v.With(
 		verdict.Finding{Cause: verdict.Lost, Count: s.Accepted - min(s.Accepted, max(s.Committed, s.Written)+v.Missing)},

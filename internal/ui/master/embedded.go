@@ -1,7 +1,7 @@
 // Package master implements the commands that run a master: a NATS server and a collector in this process, plus worker
 // processes that write to one log.
 //
-// Given a command to wrap, it delegates to internal/ui/session. Otherwise it runs the demo in internal/ui/search, an example
+// Given a command to wrap, it delegates to internal/ui/session. Otherwise it runs the demo in internal/ui/demo, an example
 // of a program with a master and workers. Data goes to standard output, and diagnostics to standard error.
 package master
 

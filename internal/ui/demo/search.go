@@ -1,5 +1,6 @@
-// Package search is the demo, and an example of how to structure a program with many worker processes. It searches for the
-// best parameters of a trading strategy. Each trial is a process, and all of them write to one log.
+// Package demo is what "logbraid demo" runs, and an example of how to structure a program with many worker
+// processes. It searches for the best parameters of a trading strategy. Each trial is a process, and all of them
+// write to one log.
 //
 //	search.go     the master: runs the trials, then checks the final counts against the log; the progress display
 //	pool.go       starts worker processes, watches them, and restarts killed ones
@@ -8,7 +9,7 @@
 //
 // One worker is killed on purpose halfway through, and none of its records are lost. The package uses only the public API,
 // so you can copy it as a starting point.
-package search
+package demo
 
 import (
 	"context"
