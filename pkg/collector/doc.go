@@ -33,7 +33,7 @@ package collector
 //	  |
 //	  v                         the writer: one goroutine that owns all files
 //	writer.go     commitNext    take the queued messages as one group (group.go)
-//	validate.go   processBatch  validate a batch and find its run; an invalid one goes to rejected.jsonl (reject.go); requests that an input has refused
+//	validate.go   processBatch  validate a batch and find its run; an invalid one goes to rejected.jsonl (reject.go)
 //	dedupe.go     decide        write it, skip a duplicate, request older records first, or reject it
 //	foreign.go    writeForeignMessage  a message without the header skips those two steps, and gets its seqs here
 //	route.go      route         match lines to handlers
@@ -55,6 +55,7 @@ package collector
 //
 //	collector.go   Start, Stats and Close
 //	config.go      Config, its defaults and its validation
+//	recover.go     Recover, which repairs a log directory without receiving records
 //	source.go      opening the source, and which workers this collector takes
 //	failover.go    the roles in an active and standby pair
 //	gc_ballast.go  a heap ballast that makes garbage collection rarer
@@ -78,6 +79,7 @@ package collector
 //	evict.go                           evicting runs from a full table; old closed runs in compact form
 //	health.go                          stalls after failed commits, and their backoff; detecting a full disk
 //	reporter.go                        queueing the collector's own records and diagnostics; writing those records
+//	reject.go                          keeping invalid messages; requests that an input has refused
 //	stats.go, delays.go                the counters, those of one job, and the latency histogram
 //	tally.go                           counting records by level, and deaths by cause
 //
@@ -87,7 +89,7 @@ package collector
 //	history.go                incidents that must outlive a restart
 //	presence.go               detecting vanished workers, and requesting their heartbeats
 //	expire.go                 a finding ends when retention deletes the records of its time
-//	accept.go                 or when a person accepts it; also Recover
+//	accept.go                 or when a person accepts it
 //
 // Control:
 //

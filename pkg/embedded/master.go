@@ -3,8 +3,6 @@ package embedded
 import (
 	"context"
 	"fmt"
-	"log/slog"
-	"os/exec"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -12,7 +10,6 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/control"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/wrap/host"
 	"github.com/logbraid/logbraid/internal/wrap/job"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -148,38 +145,6 @@ func (m *Master) Stats() Stats {
 		s.Buffered += b.Stats.Pending
 	}
 	return s
-}
-
-func init() { host.Of = func(m any) host.Master { return hostAdapter{m.(*Master)} } }
-
-// hostAdapter implements [host.Master].
-type hostAdapter struct{ master *Master }
-
-func (a hostAdapter) HideFromConsole(run string) { a.master.runsHiddenFromConsole.Store(run, true) }
-
-func (a hostAdapter) Joined() bool { return a.master.startedAsFollower }
-
-func (a hostAdapter) Supervise(name string, cmd *exec.Cmd) func(host.CommandEnd) {
-	return a.master.supervise(name, cmd)
-}
-
-func (a hostAdapter) LogStartFailure(name string, env []string, err error) {
-	a.master.logStartFailure(exitState{Worker: name, Fields: fieldsInEnv(env), Shown: true}, err)
-}
-
-func (a hostAdapter) SetJobEnded(at time.Time, attrs ...slog.Attr) {
-	a.master.jobBoundaries.setEnd(a.master.jobBoundaries.EndRecord(at, attrs...))
-}
-
-func (a hostAdapter) SetJobDied(attrs ...slog.Attr) {
-	a.master.jobBoundaries.setEnd(a.master.jobBoundaries.DeathRecord(attrs...))
-}
-
-// stalledCloseTimeout leaves Close the time to notice that the log has come back.
-const stalledCloseTimeout = 250 * time.Millisecond
-
-func (a hostAdapter) MarkStalled() {
-	a.master.closeTimeout = min(a.master.closeTimeout, stalledCloseTimeout)
 }
 
 // showsOnConsole reports whether the console handlers get the records of a run. Those of other jobs do not belong on
