@@ -26,8 +26,8 @@ type progress struct {
 	sendsHeartbeats   bool // the publisher has promised heartbeats
 	vanished          bool // the promised heartbeats have stopped
 	silent            bool // nothing arrives, and no heartbeat is expected
-	// mayHaveRecordsElsewhere is set if the run may have advanced beyond lastSeq without this log's knowledge (see writer.unseenReason). Records missing
-	// before its next batch then count as unseen, not lost.
+	// mayHaveRecordsElsewhere is set if the run may have advanced beyond lastSeq without this log's knowledge (see
+	// writer.unseenReason). Records missing before its next batch then count as unseen, not lost.
 	mayHaveRecordsElsewhere bool
 
 	verdictState verdictState // decide passes it through unchanged

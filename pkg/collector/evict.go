@@ -21,8 +21,8 @@ const (
 	resendWindow = 10 * time.Minute
 	// silentRunTTL is how long a silent run may still come back: from a pause, or with the rest of its buffer.
 	silentRunTTL = 30 * 24 * time.Hour
-	// maxProtectedRunsPerWorker is how many runs of one worker these two timeouts protect. More indicate a crash loop, or an attempt to exhaust
-	// the collector's memory.
+	// maxProtectedRunsPerWorker is how many runs of one worker these two timeouts protect. More indicate a crash loop,
+	// or an attempt to exhaust the collector's memory.
 	maxProtectedRunsPerWorker = 100
 )
 

@@ -136,7 +136,8 @@ func (w *writer) needsExpiryPass() bool {
 	return changed
 }
 
-// expireFindings commits an expiry pass with the group. It comes before the group's messages, whose findings are dated after their commit.
+// expireFindings commits an expiry pass with the group. It comes before the group's messages, whose findings are dated
+// after their commit.
 func (w *writer) expireFindings(g *commitGroup) error {
 	v := w.newExpiryPass()
 	for _, r := range w.table.runs {

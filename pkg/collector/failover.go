@@ -41,8 +41,8 @@ func (w *writer) role() string {
 	return RoleActive
 }
 
-// markRunsPossiblyElsewhere is called where the stream continues after messages that the partner has written. As after a restart, any open
-// run may have continued or ended there.
+// markRunsPossiblyElsewhere is called where the stream continues after messages that the partner has written. As after
+// a restart, any open run may have continued or ended there.
 func (w *writer) markRunsPossiblyElsewhere(g *commitGroup) {
 	for _, r := range w.table.runs {
 		if !r.isLocal && !r.pending.ended {

@@ -28,7 +28,8 @@ type commitGroup struct {
 	expiresFindings      bool             // some findings expire with this commit
 }
 
-// A handlerBatch is what a group holds for one handler. A file's lines are in logdir's buffers already; what others get waits here for the commit.
+// A handlerBatch is what a group holds for one handler. A file's lines are in logdir's buffers already; what others
+// get waits here for the commit.
 type handlerBatch struct {
 	data        []byte
 	recordCount int

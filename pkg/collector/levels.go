@@ -88,9 +88,8 @@ func (c *Collector) ChangeLevels(change LevelChange) (id string, err error) {
 	defer l.mu.Unlock()
 	id = cmp.Or(change.ID, wire.NewRunID())
 	l.active = append(l.active, levelChange{
-		wire.LevelChange{ID: id, Levels: change.Levels, Apps: change.Apps, Workers: change.Workers},
-		time.Now().Add(change.For),
-		false,
+		LevelChange: wire.LevelChange{ID: id, Levels: change.Levels, Apps: change.Apps, Workers: change.Workers},
+		expiresAt:   time.Now().Add(change.For),
 	})
 	l.publishLocked()
 	return id, nil

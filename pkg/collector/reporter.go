@@ -139,8 +139,8 @@ func (r *reporter) take(dst []collectorRecord) []collectorRecord {
 	return dst
 }
 
-// prependStartRecord puts the start record in front, followed by the records of what the start has found. These get its time, since readers
-// also bound a job by time.
+// prependStartRecord puts the start record in front, followed by the records of what the start has found. These get
+// its time, since readers also bound a job by time.
 func (r *reporter) prependStartRecord(found []collectorRecord, start collectorRecord) {
 	for _, each := range found {
 		copy(each, start[:len(jsonline.HeadOpen)+jsonline.TimeLen])

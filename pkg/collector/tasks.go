@@ -123,8 +123,8 @@ func (q *taskQuery) add(from record.Identity, part wire.TaskAnswer) {
 	}
 }
 
-// unansweredWorkers names the workers whose runs were asked, are still open and have not answered in full. keepWaiting reports whether one
-// of them is worth waiting for.
+// unansweredWorkers names the workers whose runs were asked, are still open and have not answered in full. keepWaiting
+// reports whether one of them is worth waiting for.
 func (q *taskQuery) unansweredWorkers(asked, open map[record.Identity]bool) (workers []string, keepWaiting bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -43,7 +43,8 @@ type exitState struct {
 	Shown  bool               `json:"-"`                // its record is not for the console
 }
 
-// isReportedViaFile reports whether the state reaches the leader through its file. With Config.Share it does, even in the leader's own job.
+// isReportedViaFile reports whether the state reaches the leader through its file. With Config.Share it does, even in
+// the leader's own job.
 func (s exitState) isReportedViaFile() bool {
 	return s.Exit != nil && (s.Nested || wire.JobOf(s.ID) != "")
 }

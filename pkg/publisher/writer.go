@@ -310,7 +310,8 @@ func (w *Writer) Close() error { return w.Sync() }
 // Lines reads another program's output, such as a child's standard error, and turns it into records until r ends:
 //
 //   - A line is a record, with the level, the time and the logger that it begins with. For the
-//     supported formats see https://github.com/logbraid/logbraid/blob/main/docs/reference/formats.md#parsed-formats. Colours are stripped.
+//     supported formats see https://github.com/logbraid/logbraid/blob/main/docs/reference/formats.md#parsed-formats.
+//     Colours are stripped.
 //   - A line that is a JSON object keeps its fields, as with [Writer].
 //   - A stack trace, or a message with indented continuation lines, is one record: the summary in
 //     msg, the rest in stack. Its level is error at least, or fatal where the runtime ended its process.

@@ -56,13 +56,13 @@ func (a *Alerter) commandOf(line []byte) jobCommand {
 }
 
 // add records the command of a record that the group has just counted.
-func (cbg commandsByGroup) add(g *groups.Group, c jobCommand, line []byte) {
+func (byGroup commandsByGroup) add(g *groups.Group, c jobCommand, line []byte) {
 	if c.Name == "" {
 		return
 	}
 	// A group that an older release has alerted on, or that was merged from others, has no commands yet.
-	inherited := g.Reported && len(cbg[g.ID]) == 0
-	list := slices.DeleteFunc(cbg[g.ID], func(old jobCommand) bool {
+	inherited := g.Reported && len(byGroup[g.ID]) == 0
+	list := slices.DeleteFunc(byGroup[g.ID], func(old jobCommand) bool {
 		return !old.Pending && g.Last.Sub(old.LastSeen) >= groups.QuietPeriod
 	})
 	if i := slices.IndexFunc(list, func(old jobCommand) bool { return old.Hash == c.Hash }); i >= 0 {
@@ -74,18 +74,18 @@ func (cbg commandsByGroup) add(g *groups.Group, c jobCommand, line []byte) {
 		}
 		list = append(list, c)
 	}
-	cbg[g.ID] = list
+	byGroup[g.ID] = list
 }
 
-func (cbg commandsByGroup) pending(g *groups.Group) []jobCommand {
-	return slices.DeleteFunc(slices.Clone(cbg[g.ID]), func(c jobCommand) bool { return !c.Pending })
+func (byGroup commandsByGroup) pending(g *groups.Group) []jobCommand {
+	return slices.DeleteFunc(slices.Clone(byGroup[g.ID]), func(c jobCommand) bool { return !c.Pending })
 }
 
 // describePending lists the commands that a group's alert covers. It returns "" if the app name is enough.
-func (cbg commandsByGroup) describePending(g *groups.Group) string {
+func (byGroup commandsByGroup) describePending(g *groups.Group) string {
 	var names []string
-	for _, c := range cbg.pending(g) {
-		if c.Ambiguous || len(cbg[g.ID]) > 1 {
+	for _, c := range byGroup.pending(g) {
+		if c.Ambiguous || len(byGroup[g.ID]) > 1 {
 			names = append(names, c.Name)
 		}
 	}
@@ -93,19 +93,19 @@ func (cbg commandsByGroup) describePending(g *groups.Group) string {
 }
 
 // markSent clears Pending in a copy of the list, so that a shallow copy of the map can undo the change.
-func (cbg commandsByGroup) markSent(g *groups.Group) {
-	list := slices.Clone(cbg[g.ID])
+func (byGroup commandsByGroup) markSent(g *groups.Group) {
+	list := slices.Clone(byGroup[g.ID])
 	for i := range list {
 		list[i].Pending, list[i].Example = false, ""
 	}
-	cbg[g.ID] = list
+	byGroup[g.ID] = list
 }
 
 // forGroups returns the commands of the groups that still exist.
-func (cbg commandsByGroup) forGroups(list []groups.Group) commandsByGroup {
+func (byGroup commandsByGroup) forGroups(list []groups.Group) commandsByGroup {
 	kept := commandsByGroup{}
 	for _, g := range list {
-		if list := cbg[g.ID]; len(list) > 0 {
+		if list := byGroup[g.ID]; len(list) > 0 {
 			kept[g.ID] = list
 		}
 	}

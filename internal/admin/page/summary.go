@@ -180,15 +180,15 @@ func jobs(r *http.Request, log *reader.Log, _ reader.Request) (any, error) {
 	list := []jobRow{}
 	for _, j := range slices.Backward(all[max(0, len(all)-maxJobs):]) {
 		list = append(list, jobRow{
-			j.Number,
-			j.ID,
-			j.Started,
-			j.Records,
-			j.Errors,
-			j.Apps,
-			j.Title(),
-			j.Brief(),
-			overview.FormatJobDuration(j),
+			Number:   j.Number,
+			ID:       j.ID,
+			Started:  j.Started,
+			Records:  j.Records,
+			Errors:   j.Errors,
+			Apps:     j.Apps,
+			Command:  j.Title(),
+			Status:   j.Brief(),
+			Duration: overview.FormatJobDuration(j),
 		})
 	}
 	return list, err

@@ -12,8 +12,8 @@ import (
 type RunCounts struct {
 	Run, Name string // Name is for display; "" if the run is known only from lines in the log files
 
-	// Dropped, Lost and NotSeenHere count the seqs up to LastSeq that were dropped, lost, or never received by this log. DroppedButWritten
-	// counts records that were written although the publisher reported them as dropped.
+	// Dropped, Lost and NotSeenHere count the seqs up to LastSeq that were dropped, lost, or never received by this
+	// log. DroppedButWritten counts records that were written although the publisher reported them as dropped.
 	LastSeq, Dropped, Lost, NotSeenHere, DroppedButWritten uint64
 	// LostAtStart counts the lost records that are at the very start of the run. An earlier log may still have them.
 	LostAtStart uint64

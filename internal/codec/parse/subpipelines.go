@@ -97,8 +97,8 @@ func (p *pipeline) continueSyslog(line []byte) bool {
 	return true
 }
 
-// flushIdleSubpipelines ends the traces of the subpipelines, other than next, that have been idle for more than maxJoinTime as of at. In a
-// journal, a crashed process never sends the line that would end its trace.
+// flushIdleSubpipelines ends the traces of the subpipelines, other than next, that have been idle for more than
+// maxJoinTime as of at. In a journal, a crashed process never sends the line that would end its trace.
 func (p *pipeline) flushIdleSubpipelines(at time.Time, next *pipeline) {
 	for _, sub := range p.subpipelines {
 		if j := &sub.joiner; j.isOpen() && sub != next && at.Sub(j.lineEnvelope.time) > maxJoinTime {

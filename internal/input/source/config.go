@@ -110,8 +110,8 @@ func (o StreamOptions) applySettings(c, want jetstream.StreamConfig, ours bool) 
 	return c, !slices.Equal(c.Subjects, old.Subjects) || storageChanged || c.Duplicates != old.Duplicates
 }
 
-// checkLosslessSettings returns an error that lists every setting of a stream that could lose an acknowledged record, or keep it from being
-// written.
+// checkLosslessSettings returns an error that lists every setting of a stream that could lose an acknowledged record,
+// or keep it from being written.
 func (o StreamOptions) checkLosslessSettings(c, want jetstream.StreamConfig) error {
 	covered := slices.Equal(c.Subjects, want.Subjects)
 	if !createdByCollector(c) && len(o.Apps) == 0 && !streams.IsPartitioned(want) { // an operator's stream may have other subjects too

@@ -66,8 +66,8 @@ func newPartitionSource(o Options, stream *Stream, direct *Direct) *partitionSou
 	return p
 }
 
-// partitionedName returns the stream's name with partitions. Unless one is configured it derives from the log directory's reader name, so it
-// stays the same when partitions move.
+// partitionedName returns the stream's name with partitions. Unless one is configured it derives from the log
+// directory's reader name, so it stays the same when partitions move.
 func (s *Stream) partitionedName() string {
 	if streams.BaseName(s.Name) != s.Name {
 		return s.Name

@@ -29,7 +29,8 @@ import (
 // log's position in the stream. It purges nothing that another log lacks, unless that log's collector has been gone
 // for too long.
 //
-// A position is the metadata of a consumer that never gets a message. The server stores it with the stream, and only its own collector updates it.
+// A position is the metadata of a consumer that never gets a message. The server stores it with the stream, and only
+// its own collector updates it.
 
 const (
 	// positionRefreshInterval is how often a position is refreshed, to show the others that its collector is alive.
@@ -319,8 +320,8 @@ func (s *Stream) fetchStoredAt(ctx context.Context, seq uint64) (time.Time, erro
 	return stored, err
 }
 
-// fetchFirstSeqAndTime returns the seq and time of the first message that a consumer with this config would get, or zero if there is none. It
-// reads only the headers, because the message may be large.
+// fetchFirstSeqAndTime returns the seq and time of the first message that a consumer with this config would get, or
+// zero if there is none. It reads only the headers, because the message may be large.
 func (s *Stream) fetchFirstSeqAndTime(ctx context.Context, config jetstream.ConsumerConfig) (seq uint64, stored time.Time, err error) {
 	defer func() {
 		if err != nil {

@@ -63,26 +63,26 @@ func splitISOTime(value string) (isoTime, bool) {
 	return isoTime{separator: parts[1], clock: parts[2], fraction: parts[3], zone: parts[4]}, true
 }
 
-// prefixOf returns t in the form and zone of it, without the zone's text. It sorts before every stored form of t.
-func (it isoTime) prefixOf(t time.Time) string {
-	if it.zone != "" {
-		if zoned, err := units.ParseTime("00:00"+it.zone, t); err == nil {
+// prefixOf returns t in the form and zone of iso, without the zone's text. It sorts before every stored form of t.
+func (iso isoTime) prefixOf(t time.Time) string {
+	if iso.zone != "" {
+		if zoned, err := units.ParseTime("00:00"+iso.zone, t); err == nil {
 			t = t.In(zoned.Location())
 		}
 	}
-	if len(it.clock) == len(time.TimeOnly) {
-		return t.Format(time.DateOnly + it.separator + time.TimeOnly + ".999999999")
+	if len(iso.clock) == len(time.TimeOnly) {
+		return t.Format(time.DateOnly + iso.separator + time.TimeOnly + ".999999999")
 	}
-	return t.Format(time.DateOnly + it.separator + time.TimeOnly[:len(it.clock)])
+	return t.Format(time.DateOnly + iso.separator + time.TimeOnly[:len(iso.clock)])
 }
 
-// format returns t in the form and zone of it.
-func (it isoTime) format(t time.Time) string {
-	if it.fraction == "" {
-		return it.prefixOf(t) + it.zone
+// format returns t in the form and zone of iso.
+func (iso isoTime) format(t time.Time) string {
+	if iso.fraction == "" {
+		return iso.prefixOf(t) + iso.zone
 	}
-	fraction := t.Format(it.fraction[:1] + strings.Repeat("0", len(it.fraction)-1))
-	return it.prefixOf(t.Truncate(time.Second)) + fraction + it.zone
+	fraction := t.Format(iso.fraction[:1] + strings.Repeat("0", len(iso.fraction)-1))
+	return iso.prefixOf(t.Truncate(time.Second)) + fraction + iso.zone
 }
 
 // observeText keeps an example of a field's text, if the field is compared with a time. value is the field's JSON.

@@ -86,9 +86,9 @@ func (l lifecycle) expectsEnd() bool { return l.Command != "" && !l.fromEntry }
 type lifecycles map[string]lifecycle
 
 // add applies a lifecycle record. The records may be added in any order.
-func (li lifecycles) add(r record.Record) {
+func (lc lifecycles) add(r record.Record) {
 	id, e := wire.JobOfLifecycleRun(r.Run), outcome.Of(&r)
-	l := li[id]
+	l := lc[id]
 	switch {
 	case e.Scope == outcome.Job && (e.Failure != outcome.Died || l.end.Status == ""):
 		status := Ended
@@ -106,7 +106,7 @@ func (li lifecycles) add(r record.Record) {
 			}
 		}
 	}
-	li[id] = l
+	lc[id] = l
 }
 
 // Matches reports whether the job has one of the filter's apps and may have run during its time range. It ignores the rest

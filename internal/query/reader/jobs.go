@@ -170,7 +170,8 @@ func noJobError(name string, apps ...string) error {
 	return fmt.Errorf("%w: %w", ErrNoJob, problem.Problem{Setting: "--job", Value: name, Reason: reason})
 }
 
-// sourcesWithJob returns the sources that have the request's job, each as resolveJobByApps returns it, and replaces a job's number by its ID.
+// sourcesWithJob returns the sources that have the request's job, each as resolveJobByApps returns it, and replaces a
+// job's number by its ID.
 func (l *Log) sourcesWithJob(ctx context.Context, req *Request, following bool) (sources []Source, err error) {
 	if n, err := strconv.ParseUint(req.Job, 10, 24); err == nil { // an ID is too long to parse as such a number
 		id, err := l.jobIDByNumber(ctx, int(n))

@@ -133,8 +133,8 @@ func (r *reader) skipOutsidePeriod(k *skipper) {
 	}
 }
 
-// findTailStart searches backwards for a position before the newest r.Last matches. It sets r.matchesToSkip to the number of extra matches
-// after that position.
+// findTailStart searches backwards for a position before the newest r.Last matches. It sets r.matchesToSkip to the
+// number of extra matches after that position.
 func (r *reader) findTailStart(ctx context.Context, s span) (position, error) {
 	found, matches, read, gaveUp := s.from, 0, int64(0), false
 	want := max(0, r.Last)

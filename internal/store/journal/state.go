@@ -114,8 +114,9 @@ func (s *State) Snapshot() *Entry {
 type Run struct {
 	// Subject is the subject that the run is bound to.
 	Subject string `json:"subject,omitempty"`
-	// LastSeq is the last committed seq. Of the seqs up to it, Dropped were dropped by the publisher and Lost never arrived.
-	// DroppedButWritten were reported as dropped, but are in the files. So LastSeq-Dropped-Lost+DroppedButWritten records were written, less NotSeenHere.
+	// LastSeq is the last committed seq. Of the seqs up to it, Dropped were dropped by the publisher and Lost never
+	// arrived. DroppedButWritten were reported as dropped, but are in the files. So
+	// LastSeq-Dropped-Lost+DroppedButWritten records were written, less NotSeenHere.
 	LastSeq           uint64 `json:"last"`
 	Dropped           uint64 `json:"dropped,omitempty"`
 	Lost              uint64 `json:"lost,omitempty"`

@@ -2,8 +2,8 @@
 // that outlives the process. It assigns the seqs, so that their order is the order of the records, and keeps each
 // record until it is released.
 //
-// Many goroutines may append and drop. Only one, the sender, calls AdvanceSegment, PeekBatch, Release and RejectOldest (send.go). PeekBatch
-// returns a slice of the ring itself: consecutive lines, ready to send without a copy.
+// Many goroutines may append and drop. Only one, the sender, calls AdvanceSegment, PeekBatch, Release and RejectOldest
+// (send.go). PeekBatch returns a slice of the ring itself: consecutive lines, ready to send without a copy.
 package ring
 
 import (

@@ -63,36 +63,36 @@ type runTally struct {
 }
 
 // Add counts a record in the collector's layout, and reports whether it is one of the BoundarySeqs.
-func (su *Summarizer) Add(line []byte) (isAnchor bool) {
+func (sum *Summarizer) Add(line []byte) (isAnchor bool) {
 	level, logger := jsonline.ScanLevel(line)
 	trailer, ok := jsonline.ScanTrailer(line)
 	if !ok {
 		trailer = jsonline.Trailer{}
 	}
-	su.last = su.tallyFor(line, &trailer)
-	su.last.add(line, record.Level(level), isOwnLogger(line[logger:]), trailer.Seq)
-	_, isAnchor = slices.BinarySearch(su.last.boundarySeqs, trailer.Seq)
+	sum.last = sum.tallyFor(line, &trailer)
+	sum.last.add(line, record.Level(level), isOwnLogger(line[logger:]), trailer.Seq)
+	_, isAnchor = slices.BinarySearch(sum.last.boundarySeqs, trailer.Seq)
 	return isAnchor
 }
 
 // AddBlock is a faster Add for the leading lines of a block, and returns their length. It stops at a line that may end the
 // zone, is in another layout, or is not of a known run.
-func (su *Summarizer) AddBlock(block []byte) (n int) {
+func (sum *Summarizer) AddBlock(block []byte) (n int) {
 	for raw := range bytes.Lines(block) {
 		line := raw[:len(raw)-1]
 		level, logger := jsonline.ScanLevel(line)
 		seq, at, hasSeq := jsonline.ScanSeq(line)
-		if level == 0 || !hasSeq || su.last == nil {
+		if level == 0 || !hasSeq || sum.last == nil {
 			break
 		}
-		r := &su.runs[min(int(su.byHash[hashRun(line[:at])]), len(su.runs)-1)]
+		r := &sum.runs[min(int(sum.byHash[hashRun(line[:at])]), len(sum.runs)-1)]
 		_, isAnchor := slices.BinarySearch(r.boundarySeqs, seq)
 		ofRun := r.identity != "" && bytes.HasSuffix(line[:at], jsonline.UnsafeBytes(r.identity))
 		if !ofRun || isAnchor || isOwnLogger(line[logger:]) {
 			break
 		}
 		r.add(line, record.Level(level), false, seq)
-		su.last, n = r, n+len(raw)
+		sum.last, n = r, n+len(raw)
 	}
 	return n
 }
@@ -132,38 +132,38 @@ func (r *runTally) add(line []byte, level record.Level, own bool, seq uint64) {
 	r.lastSeq, r.MinSeq, r.MaxSeq = seq, min(r.MinSeq, seq), max(r.MaxSeq, seq)
 }
 
-func (su *Summarizer) tallyFor(line []byte, trailer *jsonline.Trailer) *runTally {
+func (sum *Summarizer) tallyFor(line []byte, trailer *jsonline.Trailer) *runTally {
 	var identity []byte
 	if trailer.Start > 0 {
 		identity = line[trailer.Start : bytes.LastIndexByte(line, ':')+1] // up to the seq's value
 	}
-	i, known := su.byIdentity[string(identity)]
+	i, known := sum.byIdentity[string(identity)]
 	if !known {
-		if su.byIdentity == nil {
-			su.byIdentity = map[string]int{}
+		if sum.byIdentity == nil {
+			sum.byIdentity = map[string]int{}
 		}
-		i = len(su.runs)
-		su.runs = append(su.runs, runTally{
+		i = len(sum.runs)
+		sum.runs = append(sum.runs, runTally{
 			identity: string(identity),
 			RunRange: RunRange{ID: string(trailer.Run), App: string(trailer.App), Worker: string(trailer.Worker)},
 		})
-		su.byIdentity[su.runs[i].identity], su.runs[i].boundarySeqs = i, su.BoundarySeqs[su.runs[i].ID]
+		sum.byIdentity[sum.runs[i].identity], sum.runs[i].boundarySeqs = i, sum.BoundarySeqs[sum.runs[i].ID]
 	}
 	if identity != nil {
-		su.byHash[hashRun(identity)] = uint16(i)
+		sum.byHash[hashRun(identity)] = uint16(i)
 	}
-	return &su.runs[i]
+	return &sum.runs[i]
 }
 
 // Take returns the counts as the summary of the range [from, to), and resets the Summarizer. end is the text before to; its
 // last 64 bytes are checksummed.
-func (su *Summarizer) Take(from, to int64, end []byte) *Summary {
+func (sum *Summarizer) Take(from, to int64, end []byte) *Summary {
 	z := &Summary{Bounds: Bounds{From: from, To: to, EndChecksum: crc32.ChecksumIEEE(end[max(0, len(end)-endChecksumLen):])}}
-	if su.last != nil {
-		z.LastRun, z.LastSeq = su.last.ID, su.last.lastSeq
+	if sum.last != nil {
+		z.LastRun, z.LastSeq = sum.last.ID, sum.last.lastSeq
 	}
 	byJob := map[string]int{}
-	for _, r := range su.runs {
+	for _, r := range sum.runs {
 		job := wire.JobOf(r.ID)
 		if _, known := byJob[job]; !known {
 			byJob[job], z.Jobs = len(z.Jobs), append(z.Jobs, JobCounts{Job: job})
@@ -176,9 +176,9 @@ func (su *Summarizer) Take(from, to int64, end []byte) *Summary {
 			s.Runs = append(s.Runs, r.RunRange)
 		}
 		z.OldestTime, z.NewestTime = min(cmp.Or(z.OldestTime, r.counts.FirstTime), string(r.oldest[:])), max(z.NewestTime, s.NewestTime)
-		delete(su.byIdentity, r.identity)
+		delete(sum.byIdentity, r.identity)
 	}
-	su.runs, su.last = su.runs[:0], nil
+	sum.runs, sum.last = sum.runs[:0], nil
 	return z
 }
 

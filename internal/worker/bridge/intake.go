@@ -19,8 +19,8 @@ type Intake interface {
 	// Emit adds attrs and the constant fields to l, publishes it if its level is enabled, and frees it. It may block, like a
 	// log call.
 	Emit(l *encode.Line, attrs []slog.Attr)
-	// EmitLastFilteredStderr publishes the last record of the logger "stderr" that was filtered out by level, unless an error followed it. A
-	// failing program prints its reason there, often without a level, as Go's log.Fatal does.
+	// EmitLastFilteredStderr publishes the last record of the logger "stderr" that was filtered out by level, unless
+	// an error followed it. A failing program prints its reason there, often without a level, as Go's log.Fatal does.
 	EmitLastFilteredStderr()
 	// Throttle applies backpressure if the buffer is unlimited, so that it grows only while nothing is acknowledged. Call it
 	// from one goroutine, after each piece of input.
