@@ -69,6 +69,7 @@ package embedded
 //	env.go, configure.go        the process's master, with the environment's settings and the program's changes to them
 //	config.go                   Config, and the collector's and publishers' settings that follow from it
 //	master.go                   Master and Start
+//	host_adapter.go             what the logbraid command needs of a Master beyond its public API
 //	close.go                    waiting for delivery, and shutting down
 //	errors.go, deprecated.go    the errors; names kept for compatibility
 //
@@ -95,6 +96,7 @@ package embedded
 //	command.go, command_tee.go  starting and stopping it; passing its output on
 //	reaper.go                   delivering the buffer of a dead worker
 //	deaths.go, exit_states.go   logging how it ended; the files that make this exactly-once
+//	death_forwarder.go          sending its buffer and its ending to another server
 //
 // The master's own records:
 //
