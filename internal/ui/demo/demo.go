@@ -2,7 +2,7 @@
 // processes. It searches for the best parameters of a trading strategy. Each trial is a process, and all of them
 // write to one log.
 //
-//	search.go     the master: runs the trials, then checks the final counts against the log; the progress display
+//	demo.go       the master: runs the trials, then checks the final counts against the log; the progress display
 //	pool.go       starts worker processes, watches them, and restarts killed ones
 //	worker.go     a worker process: runs one trial and logs
 //	strategy.go   the simulation, which does no logging
