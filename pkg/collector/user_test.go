@@ -163,7 +163,7 @@ type wrappingFormatter struct{ logrus.Formatter }
 
 func TestFormattersGetTheCaller(t *testing.T) {
 	own := formatFunc(func(e *logrus.Entry) ([]byte, error) {
-		if !e.HasCaller() {
+		if e.Caller == nil {
 			return []byte("none"), nil
 		}
 		return fmt.Appendf(nil, "%s %d %s", e.Caller.File, e.Caller.Line, e.Data["caller"]), nil

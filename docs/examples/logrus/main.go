@@ -85,7 +85,7 @@ type lineFormatter struct{}
 
 func (lineFormatter) Format(e *logrus.Entry) ([]byte, error) {
 	line := fmt.Appendf(nil, "%s %s [%s] %s", e.Time.Local().Format(time.DateTime), e.Level, e.Data["worker"], e.Message)
-	if e.HasCaller() {
+	if e.Caller != nil {
 		line = fmt.Appendf(line, " (%s:%d)", e.Caller.File, e.Caller.Line)
 	}
 	return append(line, '\n'), nil
