@@ -21,7 +21,7 @@ func logbraidContestants() []Contestant {
 	one := []string{"json://DIR/app.jsonl"}
 	return []Contestant{
 		{Name: reference, About: "native logger, embedded, buffer file, one JSON file, FSYNC=1s", Run: logbraid(setup{Handlers: one})},
-		{Name: "logbraid-default", About: "as in the README: slog and the default handlers (JSON file, text file, console)", Run: logbraid(setup{Env: []string{"BENCH_SLOG=1"}})},
+		{Name: "logbraid-default", About: "slog and the default handlers (JSON file, text file, console)", Run: logbraid(setup{Env: []string{"BENCH_SLOG=1"}})},
 		{
 			Name:  "logbraid-logrus",
 			About: "logrus with InstallLogrus, and the default handlers",
