@@ -91,6 +91,7 @@ func TestFirstStepsWithPythonAndACommand(t *testing.T) {
 // The Go steps run as listed, except that the test builds the program in this module, and waits for the workers instead of sleeping.
 func TestTutorialRuns(t *testing.T) {
 	long.Costly(t)
+	needs.Program(t, "ps")
 	t.Parallel()
 	_, steps := firstSteps(t)
 	if len(steps) != 4 {
@@ -103,7 +104,13 @@ func TestTutorialRuns(t *testing.T) {
 	const untilAllLog = `for w in w1 w2 w3; do
 		until logbraid logs --job 2 --worker $w | grep -q 'row loaded' && [ $(wc -l <pids) = 3 ]; do kill -0 $!; sleep 0.05; done
 	done`
-	shell(t, dir, installedEnv(t), strings.Replace(steps[2].Text, "sleep 4", untilAllLog, 1)+"wait")
+	// kill signals one process after another, and a running worker could warn of the lost master in between.
+	const freezeWorkers = `
+	for pid in $(cat pids); do
+		kill -STOP $pid
+		until ps -o stat= -p $pid | grep -q T; do kill -0 $pid; sleep 0.01; done
+	done`
+	shell(t, dir, installedEnv(t), strings.Replace(steps[2].Text, "sleep 4", untilAllLog+freezeWorkers, 1)+"wait")
 	replay(t, dir, steps[3:])
 }
 
