@@ -88,7 +88,7 @@ var entries = []entry{
 	{launcher: "run", location: remoteLog, endings: sentEndings, tier: long.Costly},
 	{launcher: "go", location: ownLog, covers: []string{"embedded.FromEnv", "embedded.Start"}, endings: goMasterEndings, tier: long.Costly},
 	{launcher: "go", location: sharedLog, endings: goMasterEndings, tier: long.Full},
-	{launcher: "main", location: ownLog, covers: []string{"embedded.Main"}, endings: mainEndings, tier: long.Full},
+	{launcher: "main", location: ownLog, covers: []string{"embedded.Main", "embedded.MainWith"}, endings: mainEndings, tier: long.Full},
 	{launcher: "main", location: sharedLog, endings: mainEndings, tier: long.Full},
 	{launcher: "main", location: remoteLog, endings: sentMainEndings, limits: map[string]limitation{masterEnding: sentJob}, tier: long.Costly},
 	{launcher: "wrapped main", location: ownLog, endings: mainEndings, limits: map[string]limitation{masterEnding: wrappedJob}, tier: long.Full},

@@ -147,7 +147,8 @@ logbraid.setup_logging(dir="logs")
 structlog.configure([structlog.stdlib.ProcessorFormatter.wrap_for_formatter], structlog.stdlib.BoundLogger,
                     logger_factory=structlog.stdlib.LoggerFactory())
 logging.root.addHandler(logging.StreamHandler())
-logging.root.handlers[1].setFormatter(structlog.stdlib.ProcessorFormatter(structlog.dev.ConsoleRenderer(colors=False)))
+renderer = structlog.dev.ConsoleRenderer(colors=False, exception_formatter=structlog.dev.plain_traceback)  # not rich's
+logging.root.handlers[1].setFormatter(structlog.stdlib.ProcessorFormatter(renderer))
 try: 1 / 0
 except Exception as error:
     structlog.get_logger().exception("failed"); caught = error

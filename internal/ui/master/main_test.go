@@ -94,13 +94,13 @@ func TestDemoSummaryIsIndependentOfHandlers(t *testing.T) {
 }
 
 func TestDemoUsesOnlyThePublicAPI(t *testing.T) {
-	p, err := build.ImportDir("../search", 0)
+	p, err := build.ImportDir("../demo", 0)
 	if err != nil || len(p.Imports) == 0 {
 		t.Fatal(err)
 	}
 	for _, path := range p.Imports {
 		if strings.Contains(path, "/internal/") {
-			t.Errorf("search imports %s, so nobody can copy it", path)
+			t.Errorf("the demo imports %s, so nobody can copy it", path)
 		}
 	}
 }
