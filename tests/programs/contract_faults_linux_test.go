@@ -150,6 +150,13 @@ func (c *cell) retention() {
 		s.end()
 		s = c.startControlled()
 	}
+	if c.location == sharedLog {
+		// The leader removes the job's buffer file before it logs the death. In between, a job without a start is "unknown".
+		harness.Until(c.T, "the record of the death", func() bool {
+			text, _ := c.shell("cat logs/app.jsonl* 2>/dev/null || true")
+			return strings.Contains(text, `"msg":"logbraid job died"`)
+		})
+	}
 	c.equal("the job's death after the next start", died(), true)
 	s.end()
 }
