@@ -103,3 +103,8 @@ func pythonException(stack []byte) []byte {
 		rest = after
 	}
 }
+
+// isShellTrace recognizes what set -x prints with the default PS4: a plus sign for each level of nesting, then the command.
+func isShellTrace(line []byte) bool {
+	return hasPrefix(line, "+") && hasPrefix(bytes.TrimLeft(line, "+"), " ")
+}
