@@ -83,9 +83,10 @@ services:
       LOGBRAID_NATS_INBOX: _INBOX.collector
       # The volumes share a disk, so free space caps the stream's default limit: docs/reference/limits.md#disk-space
       LOGBRAID_STREAMS_ON_DISK: "1"
-      LOGBRAID_STREAM_KEEP: ${STREAM_KEEP:-}
-      LOGBRAID_ALERT: ${ALERT:-} # a webhook: the image has no shell for a command
-      LOGBRAID_ALERT_LEVEL: ${ALERT_LEVEL:-}
+      # Defaults, so that LOGBRAID_ALERT and the others still apply if your env_file or image sets them.
+      _LOGBRAID_DEFAULT_STREAM_KEEP: ${STREAM_KEEP:-}
+      _LOGBRAID_DEFAULT_ALERT: ${ALERT:-} # a webhook: the image has no shell for a command
+      _LOGBRAID_DEFAULT_ALERT_LEVEL: ${ALERT_LEVEL:-}
       LOGBRAID_HANDLERS: >-
         json:///var/log/logbraid/app.jsonl?rotate=100MiB&keep=10&compress=zstd
         file:///var/log/logbraid/app.log?rotate=100MiB&keep=10&compress=zstd
@@ -105,7 +106,7 @@ services:
 
   worker:
     <<: *service
-    extends: {file: deploy/compose/base.yml, service: worker}
+    extends: {file: deploy/compose/base.yml, service: publisher}
     build: {context: ., target: worker}
     scale: ${WORKERS:-4}
     # Workers wait for neither; but what depends on others is stopped before them, and so gets its last records acknowledged.
@@ -118,6 +119,7 @@ services:
     environment:
       LOGBRAID_BATCH_COMPRESSION: ${LOGBRAID_BATCH_COMPRESSION:-none}
       LOGBRAID_CLOSE_TIMEOUT: 20s
+      _LOGBRAID_DEFAULT_STUCK_AFTER: ${STUCK_AFTER:-}
       TRIALS_PAUSE: ${TRIALS_PAUSE:-250ms}
       TRIALS_RESULTS: /var/lib/trials
     volumes:

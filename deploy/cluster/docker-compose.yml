@@ -60,9 +60,10 @@ x-collector-environment: &collector-environment
   LOGBRAID_NATS_INBOX: _INBOX.collector
   LOGBRAID_STREAM_REPLICAS: "3"
   LOGBRAID_STREAMS_ON_DISK: "12" # up to four streams of three replicas share the log's disk: docs/reference/limits.md#disk-space
-  LOGBRAID_STREAM_KEEP: ${STREAM_KEEP:-}
-  LOGBRAID_ALERT: ${ALERT:-} # a webhook: the image has no shell for a command
-  LOGBRAID_ALERT_LEVEL: ${ALERT_LEVEL:-}
+  # Defaults, so that LOGBRAID_ALERT and the others still apply if your env_file or image sets them.
+  _LOGBRAID_DEFAULT_STREAM_KEEP: ${STREAM_KEEP:-}
+  _LOGBRAID_DEFAULT_ALERT: ${ALERT:-} # a webhook: the image has no shell for a command
+  _LOGBRAID_DEFAULT_ALERT_LEVEL: ${ALERT_LEVEL:-}
   LOGBRAID_HTTP: 0.0.0.0:9464
 
 services:
@@ -166,7 +167,7 @@ services:
       LOGBRAID_NATS_INBOX: _INBOX.worker
       LOGBRAID_APP: trials
       LOGBRAID_BUFFER_DIR: /var/lib/logbraid/buffer
-      LOGBRAID_STUCK_AFTER: ${STUCK_AFTER:-}
+      _LOGBRAID_DEFAULT_STUCK_AFTER: ${STUCK_AFTER:-}
       TRIALS_PAUSE: ${TRIALS_PAUSE:-250ms}
       TRIALS_RESULTS: /var/lib/trials
     volumes:

@@ -5,6 +5,13 @@
 
 services:
   worker:
+    extends: {service: publisher}
+    environment:
+      # The variable itself, since your image may hold a release that does not read the defaults of docker-compose.yml.
+      LOGBRAID_STUCK_AFTER: ${STUCK_AFTER:-}
+
+  # What your workers share with the example worker.
+  publisher:
     user: "65532:65532" # owns the password and the buffers
     environment:
       LOGBRAID_NATS_URL: nats://nats:4222
@@ -14,7 +21,6 @@ services:
       LOGBRAID_APP: trials # any other app must be in APPS
       # LOGBRAID_WORKER is not set: each replica has its container's host name.
       LOGBRAID_BUFFER_DIR: /var/lib/logbraid/buffer
-      LOGBRAID_STUCK_AFTER: ${STUCK_AFTER:-}
     volumes:
       # All workers share it: what one that is gone has left, the others deliver.
       - buffer:/var/lib/logbraid

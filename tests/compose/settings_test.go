@@ -3,49 +3,92 @@
 package compose
 
 import (
+	"fmt"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"testing"
 
+	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// What a shell exports for local jobs must not reach the containers.
-func TestSettingsComeFromDotEnvWithoutThePrefix(t *testing.T) {
+// dotEnvSettings are the settings that .env takes without their prefix.
+type dotEnvSettings struct {
+	Alert      string `envconfig:"LOGBRAID_ALERT"`
+	AlertLevel string `envconfig:"LOGBRAID_ALERT_LEVEL"`
+	StreamKeep string `envconfig:"LOGBRAID_STREAM_KEEP"`
+	StuckAfter string `envconfig:"LOGBRAID_STUCK_AFTER"`
+}
+
+// serviceSettings returns what a service's program would load, given the output of "compose config".
+func serviceSettings(t *testing.T, config, service string) (loaded dotEnvSettings) {
+	t.Helper()
+	block := regexp.MustCompile(`(?m)^  ` + service + `:\n(    .*\n)+`).FindString(config)
+	var environ []string
+	for _, m := range regexp.MustCompile(`(\w*LOGBRAID_\w+): ['"]?([^'"\n]*)`).FindAllStringSubmatch(block, -1) {
+		environ = append(environ, m[1]+"="+m[2])
+	}
+	if !slices.Contains(environ, "LOGBRAID_NATS_PASSWORD_FILE=/run/secrets/password") {
+		t.Fatalf("got no connection settings for the service %s in:\n%s", service, config)
+	}
+	testutil.Must(t, settings.Load(settings.Source{Environ: environ}, &loaded).JoinProblems())
+	return loaded
+}
+
+func TestSettingsComeFromEnvFileThenDotEnv(t *testing.T) {
 	long.Full(t)
 	commands := composeCommands(t)
 	if len(commands) == 0 {
 		t.Skip("neither docker-compose nor the compose plugin of docker is installed")
 	}
-	names := []string{"ALERT", "ALERT_LEVEL", "STUCK_AFTER", "STREAM_KEEP"}
-	var all string
-	var exported []string
-	for _, name := range names {
-		all += name + "=my" + name + "\n"
-		exported = append(exported, "LOGBRAID_"+name+"=local")
+	// What a shell exports for local jobs must not reach the containers.
+	exported := []string{"LOGBRAID_ALERT=shell", "LOGBRAID_ALERT_LEVEL=info", "LOGBRAID_STREAM_KEEP=3h", "LOGBRAID_STUCK_AFTER=3s"}
+	const (
+		dotEnv   = "ALERT=dot\nALERT_LEVEL=error\nSTREAM_KEEP=1h\nSTUCK_AFTER=1s\n"
+		envFile  = "LOGBRAID_ALERT=file\nLOGBRAID_ALERT_LEVEL=fatal\nLOGBRAID_STREAM_KEEP=2h\nLOGBRAID_STUCK_AFTER=2s\n"
+		override = `services:
+  %[1]s: {env_file: [%[2]q]}
+  worker: {env_file: [%[2]q]}
+  own: {image: own, extends: {file: %[3]q, service: worker}}
+`
+	)
+	cases := []struct {
+		name, dotEnv, envFile string
+		want                  dotEnvSettings
+		wantOwnStuckAfter     string
+	}{
+		{"neither", "", "", dotEnvSettings{}, ""},
+		{".env", dotEnv, "", dotEnvSettings{"dot", "error", "1h", "1s"}, "1s"},
+		{"env_file", "", envFile, dotEnvSettings{"file", "fatal", "2h", "2s"}, ""},
+		{"both", dotEnv, envFile, dotEnvSettings{"file", "fatal", "2h", "2s"}, "1s"},
 	}
-	file := filepath.Join(t.TempDir(), ".env")
-	check := func(compose []string, dir, settings string) {
-		testutil.WriteFile(t, file, settings)
-		config, err := execute(dir, exported, nil, slices.Concat(compose, []string{"--env-file", file, "config"})...)
-		testutil.Must(t, err)
-		for _, name := range names {
-			want := "my" + name
-			if settings == "" {
-				want = ""
-			}
-			got := regexp.MustCompile(`LOGBRAID_` + name + `: ['"]?(\w*)`).FindStringSubmatch(config)
-			if got == nil || got[1] != want {
-				t.Errorf("%s in %s: got %q, want LOGBRAID_%s=%q", compose, dir, got, name, want)
-			}
-		}
+	base, err := filepath.Abs("../../deploy/compose/base.yml")
+	testutil.Must(t, err)
+	temp := t.TempDir()
+	write := func(name, text string) string {
+		path := filepath.Join(temp, name)
+		testutil.WriteFile(t, path, text)
+		return path
 	}
 	for _, compose := range commands {
-		for _, dir := range []string{"../..", "../../deploy/cluster"} {
-			check(compose, dir, "")
-			check(compose, dir, all)
+		for dir, collector := range map[string]string{"../..": "collector", "../../deploy/cluster": "collector1"} {
+			for _, c := range cases {
+				own := write("override.yml", fmt.Sprintf(override, collector, write("own.env", c.envFile), base))
+				args := []string{"--env-file", write(".env", c.dotEnv), "-f", "docker-compose.yml", "-f", own, "config"}
+				config, err := execute(dir, exported, nil, slices.Concat(compose, args)...)
+				testutil.Must(t, err)
+
+				got := serviceSettings(t, config, collector)
+				got.StuckAfter = serviceSettings(t, config, "worker").StuckAfter
+				if got != c.want {
+					t.Errorf("%s in %s, %s: got %+v, want %+v", compose, dir, c.name, got, c.want)
+				}
+				if got := serviceSettings(t, config, "own").StuckAfter; got != c.wantOwnStuckAfter {
+					t.Errorf("%s in %s, %s: an own worker got the limit %q, want %q", compose, dir, c.name, got, c.wantOwnStuckAfter)
+				}
+			}
 		}
 	}
 }

@@ -61,6 +61,21 @@ func TestLoadDoesNotModifyEnvironment(t *testing.T) {
 	}
 }
 
+func TestDefaultAppliesOnlyWithoutTheVariable(t *testing.T) {
+	for environ, want := range map[string]string{
+		"_LOGBRAID_DEFAULT_APP=shipped":                  "shipped",
+		"_LOGBRAID_DEFAULT_APP=shipped LOGBRAID_APP=own": "own",
+		"_LOGBRAID_DEFAULT_APP=shipped LOGBRAID_APP=":    "",
+		"_LOGBRAID_DEFAULT_APP= LOGBRAID_APP=own":        "own",
+	} {
+		c, l := load(t, strings.Fields(environ)...)
+		testutil.Must(t, l.JoinProblems(l.Unknown.Err()))
+		if c.App != want {
+			t.Errorf("%s: got app %q, want %q", environ, c.App, want)
+		}
+	}
+}
+
 func TestFlagOverridesEnvironment(t *testing.T) {
 	flags := map[string][]string{
 		"app":     {"first", "second"},
