@@ -39,7 +39,7 @@ func measures() []Measure {
 		{"standby", "wake-ups of an idle job that shares a directory, beside -release", idleStandby},
 		{"python", "a script with dir=, beside three other ways to log from several processes, and a call beside a FileHandler", pythonScript},
 		{"python-handlers", "a FileHandler in handlers=, and behind a QueueListener", pythonHandlers},
-		{"python-release", "records/s, start and end of a script with dir=, beside -release", pythonAgainstRelease},
+		{"python-release", "records/s, a call, start and end of a script with dir=, beside -release", pythonAgainstRelease},
 		{"listing", "logbraid tasks with 100 workers", listTasks},
 		{"idle", "1,000 idle workers, beside -release", idleWorkersCost},
 		{"query", "a group-by beside DuckDB, on 500 MB and 5 GB", groupBy},

@@ -8,8 +8,14 @@ import (
 	"strconv"
 )
 
+// A callCase is a case of calls.py, with the command line that starts Python for it.
+type callCase struct {
+	python []string
+	name   string
+}
+
 // timePythonCalls runs cases of calls.py in turns, and returns the median CPU time of a call in each, in µs.
-func timePythonCalls(ctx context.Context, b *Bench, python []string, cases ...string) (medians []float64, err error) {
+func timePythonCalls(ctx context.Context, b *Bench, cases []callCase) (medians []float64, err error) {
 	dir, err := os.MkdirTemp(b.Dir, "calls")
 	if err != nil {
 		return nil, err
@@ -21,9 +27,9 @@ func timePythonCalls(ctx context.Context, b *Bench, python []string, cases ...st
 	calls, result := max(1, b.Load.Records/20), filepath.Join(dir, "seconds")
 	micros := make([][]float64, len(cases))
 	for range 3 * b.Rounds {
-		for i, name := range cases {
-			job := wrappedJob{slices.Concat(python, []string{script, name, strconv.Itoa(calls), result}), calls}
-			if name == "context" {
+		for i, c := range cases {
+			job := wrappedJob{slices.Concat(c.python, []string{script, c.name, strconv.Itoa(calls), result}), calls}
+			if c.name == "context" {
 				job.records = 0
 			}
 			if _, err := job.run(ctx, dir); err != nil {
@@ -48,7 +54,7 @@ func timePythonCalls(ctx context.Context, b *Bench, python []string, cases ...st
 
 // compareFileHandler compares a logging call with one to a plain FileHandler, and measures logbraid.context.
 func compareFileHandler(ctx context.Context, b *Bench, python []string) ([]Result, error) {
-	cpu, err := timePythonCalls(ctx, b, python, "logbraid", "file", "context")
+	cpu, err := timePythonCalls(ctx, b, []callCase{{python, "logbraid"}, {python, "file"}, {python, "context"}})
 	if err != nil {
 		return nil, err
 	}

@@ -28,6 +28,7 @@ func bothPythons(ctx context.Context, b *Bench) (pythons [][]string, err error) 
 }
 
 // pythonAgainstRelease runs a script with dir= in turns with the release: under load, and with one record for each child.
+// It also times a logging call.
 func pythonAgainstRelease(ctx context.Context, b *Bench) ([]Result, error) {
 	pythons, err := bothPythons(ctx, b)
 	if pythons == nil {
@@ -65,10 +66,15 @@ func pythonAgainstRelease(ctx context.Context, b *Bench) ([]Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	call, err := timePythonCalls(ctx, b, []callCase{{pythons[0], "logbraid"}, {pythons[1], "logbraid"}})
+	if err != nil {
+		return nil, err
+	}
 	rate := Pair{theRelease, float64(4*each) / median(long[0].wall) / 1e3, float64(4*each) / median(long[1].wall) / 1e3, "k/s"}
 	return []Result{
 		{What: "four Python processes with dir=: records/s", Got: rate.Ours / rate.Theirs, Limit: 0.9, Pair: rate},
 		compareCosts("four Python processes with dir=: CPU time", long[0].cpuPair(theRelease, &long[1]), 1.1),
+		compareCosts("a logging call: CPU time of the calling thread", Pair{theRelease, call[0], call[1], "µs"}, 1.03),
 		compareCosts("start and end of that script: CPU time", short[0].cpuPair(theRelease, &short[1]), 1.1),
 		compareCosts("start and end of that script: elapsed time", short[0].wallPair(theRelease, &short[1]), 1.1),
 	}, nil
