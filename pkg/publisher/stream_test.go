@@ -205,8 +205,9 @@ func TestStreamKeepsRebatchedRecords(t *testing.T) {
 	}
 	// The same batch is stored once: the three, the ten, the end.
 	info, err := st.Info(testutil.Context(t))
-	if err != nil || info.State.Msgs != 3 {
-		t.Errorf("got %d messages, %v; want 3 and no error", info.State.Msgs, err)
+	testutil.Must(t, err)
+	if info.State.Msgs != 3 {
+		t.Errorf("got %d messages, want 3", info.State.Msgs)
 	}
 }
 

@@ -26,7 +26,7 @@ type programSpec struct {
 	End     string // see programMain
 }
 
-// programMain is a program that uses publisher.Main, as in the README.
+// programMain is a program that uses publisher.Main.
 func programMain(r *harness.Role) error {
 	var spec programSpec
 	if err := r.Spec(&spec); err != nil {
