@@ -56,7 +56,7 @@ def install() -> None:
         setattr(logging, "basicConfig", _wrap_basic_config(logging.basicConfig))
         _frames.hide(logging.Logger.callHandlers, logging.Handler.handle, _call_standard, _filter, _end, _finish,
                      run_listener, _handle_patched, _console.emit, _listener.handle, _listener.handle_forwarded,
-                     _masks.apply, _masks.run, _emit)
+                     _masks.apply, _masks.run, _emit, _console.call_muted)
 
 
 def forget_last_error() -> None:
@@ -324,8 +324,7 @@ def _handle_patched(patched: Callable[[Any, Any], Any], of: logging.Handler, cal
         _thread.emitting = call.record
         if _relay.WRAPPER and _console.is_console(of):
             _console.allow_muting()
-            with _console.Muted(str(call.record.msg)):
-                passed = patched(of, call.record)
+            passed = _console.call_muted(str(call.record.msg), patched, of, call.record)
         else:
             passed = patched(of, call.record)
     finally:

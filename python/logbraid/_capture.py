@@ -67,5 +67,4 @@ class _ShowWarning:
             log("py.warnings", logging.WARNING, f"{category.__name__}: {message}",
                 {"category": category.__name__, "file": filename, "line": lineno}, pathname=filename, lineno=lineno)
         finally:
-            with _console.Muted(str(message)):
-                self._plain(message, category, filename, lineno, file, line)
+            _console.call_muted(str(message), self._plain, message, category, filename, lineno, file, line)

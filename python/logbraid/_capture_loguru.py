@@ -57,8 +57,7 @@ def install() -> None:
 
 def _muted(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any], None]:
     def write(self: Any, message: Any) -> None:
-        with _console.Muted(message.record["message"]):
-            plain(self, message)
+        _console.call_muted(message.record["message"], plain, self, message)
 
     return write
 

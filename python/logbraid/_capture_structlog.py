@@ -57,8 +57,7 @@ class _Call:
             fields = dict(result)
         _log(method, fields)
         if _relay.WRAPPER and isinstance(result, str) and type(logger).__name__ in ("PrintLogger", "WriteLogger"):
-            with _console.Muted(result):
-                getattr(logger, method)(result)
+            _console.call_muted(result, getattr(logger, method), result)
             raise _structlog.DropEvent
         return result
 

@@ -7,12 +7,14 @@ import os
 import stat
 import sys
 import threading
-from typing import Any
+from typing import Any, Callable, TypeVar
 
 from . import _pipe, _relay, _signals
 
 if sys.platform == "win32":
     from . import _windows
+
+_T = TypeVar("_T")
 
 PASSED_ON = os.environ.get("_LOGBRAID_TEE") == "1"  # the wrapper shows the program's output
 
@@ -26,20 +28,18 @@ thread = _Thread()
 muting = False  # whether any thread may be muted
 
 
-class Muted:
-    """A block in which a library outputs a call that the log gets by itself: its text is not logged.
+def call_muted(message: str, output: Callable[..., _T], *args: Any) -> _T:
+    """Let a library output a call that the log gets by itself: its text is not logged.
 
-    Nor is a record with its message, which the library may pass to logging.
+    Nor is a record with its message, which the library may pass to logging. This is no context manager, since a signal
+    handler can raise on entry to __exit__, which would leave the thread muted.
     """
-
-    def __init__(self, message: str) -> None:
-        self._message = message
-
-    def __enter__(self) -> None:
-        self._outer, thread.muted = thread.muted, self._message
-
-    def __exit__(self, *exception: object) -> None:
-        thread.muted = self._outer
+    outer = thread.muted
+    try:
+        thread.muted = message
+        return output(*args)
+    finally:
+        thread.muted = outer
 
 
 def allow_muting() -> None:
@@ -148,8 +148,7 @@ def write(text: str) -> None:
         thread.writing = outer if stream is sys.__stderr__ else text
         if _logged(_behind_colorama(stream)):
             allow_muting()
-            with Muted(text):
-                stream.write(text)
+            call_muted(text, stream.write, text)
         elif stream:
             (_Unlogged(stream) if _logged(stream) else stream).write(text)
             getattr(stream, "flush", lambda: None)()
@@ -170,8 +169,7 @@ def emit(handler: logging.Handler, record: logging.LogRecord) -> None:
     stream = stream_of(handler)
     if _logged(_behind_colorama(stream)):
         allow_muting()
-        with Muted(str(record.msg)):
-            return handler.emit(record)
+        return call_muted(str(record.msg), handler.emit, record)
     if stream is None or not _logged(stream):
         return handler.emit(record)
     stand_in = _Unlogged(stream)
