@@ -188,7 +188,13 @@ func TestHealthyProgramsGetNoHangWarning(t *testing.T) {
 				harness.Until(t, "the end of the script's master", func() bool { return len(j.masters()) == 0 })
 				all := j.read("logs/app.jsonl")
 				got := regexp.MustCompile(`"level":"(warn|error|fatal)".*\n`).FindAllString(all, -1)
-				j.equal("warnings in "+all, len(got) <= min(len(warning), 1), true)
+				allowed := 0
+				if warning != "" {
+					allowed = 1
+				}
+				if len(got) > allowed {
+					t.Fatalf("got %d warnings, want at most %d:\n%s", len(got), allowed, all)
+				}
 				j.equal(warning+" in "+all, regexp.MustCompile(warning).MatchString(strings.Join(got, "")), true)
 				j.equal("an end in "+all, strings.Contains(all, `"logbraid job ended"`), true)
 				j.equal("the daemon's record in "+all, strings.Contains(all, `"detached"`), name == "two forks")
