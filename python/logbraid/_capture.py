@@ -4,7 +4,7 @@ from __future__ import annotations
 import importlib
 import logging
 import warnings
-from typing import Any, Iterable
+from typing import Iterable
 
 from . import _console, _unlogged
 from ._capture_record import log
@@ -42,8 +42,9 @@ def install(names: list[str] | None) -> None:
         from . import _capture_structlog
 
         _capture_structlog.install()
-    if "warnings" in active and not isinstance(warnings.showwarning, _ShowWarning):  # catch_warnings restores the old
-        warnings.showwarning = _ShowWarning(warnings.showwarning)
+    # Also if it is not new: catch_warnings restores the old function.
+    if "warnings" in active and not isinstance(warnings.showwarning, _console.ShowWarning):
+        warnings.showwarning = _console.ShowWarning(warnings.showwarning, _log_warning)
 
 
 def check_uncaptured() -> None:
@@ -53,18 +54,6 @@ def check_uncaptured() -> None:
         _unlogged.check_structlog()
 
 
-class _ShowWarning:
-    def __init__(self, plain: Any) -> None:
-        self._plain = plain
-
-    def __call__(self, message: Warning | str, category: type[Warning], filename: str, lineno: int,
-                 file: Any = None, line: str | None = None) -> None:
-        # With a file the program only formats a warning. After logging.captureWarnings it reaches the log by itself.
-        if file is not None or getattr(self._plain, "__module__", None) == "logging":
-            self._plain(message, category, filename, lineno, file, line)
-            return
-        try:
-            log("py.warnings", logging.WARNING, f"{category.__name__}: {message}",
-                {"category": category.__name__, "file": filename, "line": lineno}, pathname=filename, lineno=lineno)
-        finally:
-            _console.call_muted(str(message), self._plain, message, category, filename, lineno, file, line)
+def _log_warning(message: Warning | str, category: type[Warning], filename: str, lineno: int) -> None:
+    log("py.warnings", logging.WARNING, f"{category.__name__}: {message}",
+        {"category": category.__name__, "file": filename, "line": lineno}, pathname=filename, lineno=lineno)

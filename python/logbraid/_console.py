@@ -42,6 +42,29 @@ def call_muted(message: str, output: Callable[..., _T], *args: Any) -> _T:
         thread.muted = outer
 
 
+class ShowWarning:
+    """Replaces warnings.showwarning: it logs a warning, and then lets the plain function show it, muted."""
+
+    def __init__(self, plain: Any, log: Callable[[Warning | str, type[Warning], str, int], None]) -> None:
+        self._plain, self._log = plain, log
+
+    def __call__(self, message: Warning | str, category: type[Warning], filename: str, lineno: int,
+                 file: Any = None, line: str | None = None) -> None:
+        # With a file the program only formats a warning. After logging.captureWarnings it reaches the log by itself.
+        if file is not None or getattr(self._plain, "__module__", None) == "logging":
+            self._plain(message, category, filename, lineno, file, line)
+            return
+        outer = thread.muted
+        try:
+            self._log(message, category, filename, lineno)
+        finally:
+            try:  # call_muted would add a frame, and a program's own function may count them to find its caller
+                thread.muted = str(message)
+                self._plain(message, category, filename, lineno, file, line)
+            finally:
+                thread.muted = outer
+
+
 def allow_muting() -> None:
     """Intercept writes to the standard streams under a wrapper. Libraries hold the stream objects."""
     global muting
