@@ -4,6 +4,7 @@ import (
 	"os"
 	"strconv"
 
+	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
@@ -61,5 +62,6 @@ func (m *Master) ReaderEnv() []string { return m.mode().readerEnv() }
 func (m *Master) withCommonEnv(env []string) []string {
 	env = append(env, "LOGBRAID_PREFIX="+m.cfg.Prefix, "LOGBRAID_DELIVERY="+m.cfg.Delivery, "LOGBRAID_STREAM="+m.cfg.Stream.Name)
 	// The hub's password, the webhook's address, the keys of OTLP handlers: a worker that prints its environment would log them.
-	return append(env, "LOGBRAID_HUB=", "LOGBRAID_ALERT=", "LOGBRAID_HANDLERS=", "LOGBRAID_OTLP_TOKEN=")
+	return append(env, "LOGBRAID_HUB=", "LOGBRAID_ALERT=", settings.DefaultVariable("LOGBRAID_ALERT")+"=",
+		"LOGBRAID_HANDLERS=", "LOGBRAID_OTLP_TOKEN=")
 }

@@ -25,7 +25,8 @@ func TestWrappersAcceptSameSettings(t *testing.T) {
 
 func TestNoSecretInTheEnvironment(t *testing.T) {
 	eachWrapper(t, func(j *job, wrapper []string) {
-		j.env = append(j.env, "LOGBRAID_ALERT=true hunter2", "LOGBRAID_HANDLERS=otlp://me:hunter2@127.0.0.1:1")
+		j.env = append(j.env, "LOGBRAID_ALERT=true hunter2", "_LOGBRAID_DEFAULT_ALERT=true hunter2",
+			"LOGBRAID_HANDLERS=otlp://me:hunter2@127.0.0.1:1")
 		j.program(append(wrapper, "--no-parse", "--", "sh", "-c", "env | grep LOGBRAID")...).WaitOK()
 		j.await(1, "LOGBRAID_WORKER=")
 		j.equal("secrets", j.log().with("hunter2").messages(), "")

@@ -109,6 +109,9 @@ func (e environment) withoutSecrets(write func(name, text string) (path string, 
 		value := strings.TrimSpace(e.get(name))
 		urlWithCredentials := kind == "url" && strings.Contains(value, "@")
 		secret := kind == "secret" || kind == "urls" || urlWithCredentials
+		if secret {
+			e = e.with(settings.DefaultVariable(name), "")
+		}
 		// A master keeps its own join token in the environment if the user exported it, so that srun can pass it to machines
 		// that cannot see our files.
 		exported := name == "LOGBRAID_JOIN" && e.get("LOGBRAID_NATS_TOKEN_FILE") != "" && e.get("LOGBRAID_NATS_URL_FILE") != ""
