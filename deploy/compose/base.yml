@@ -4,16 +4,10 @@
 # depends_on is left to the service, because some versions of Compose refuse to extend a service that has it.
 
 services:
-  worker:
-    extends: {service: publisher}
-    environment:
-      # The variable itself, since your image may hold a release that does not read the defaults of docker-compose.yml.
-      LOGBRAID_STUCK_AFTER: ${STUCK_AFTER:-}
-
   # What your workers share with the example worker.
-  publisher:
+  publisher: &publisher
     user: "65532:65532" # owns the password and the buffers
-    environment:
+    environment: &publisher-environment
       LOGBRAID_NATS_URL: nats://nats:4222
       LOGBRAID_NATS_USER: worker
       LOGBRAID_NATS_PASSWORD_FILE: /run/secrets/password
@@ -25,6 +19,13 @@ services:
       # All workers share it: what one that is gone has left, the others deliver.
       - buffer:/var/lib/logbraid
       - password-worker:/run/secrets:ro
+
+  worker:
+    <<: *publisher
+    environment:
+      <<: *publisher-environment
+      # The variable itself, since your image may hold a release that does not read the defaults of docker-compose.yml.
+      LOGBRAID_STUCK_AFTER: ${STUCK_AFTER:-}
 
   analyst:
     user: "65532:65532" # owns the password
