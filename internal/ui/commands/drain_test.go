@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/config/settings"
@@ -83,6 +84,28 @@ func TestDrain(t *testing.T) {
 	code, stdout, _ := runProgram(t, t.TempDir(), nil, "drain", "--nats-url", server.URL, buffers)
 	if code != 0 || !strings.Contains(stdout, "nothing to drain") {
 		t.Errorf("again: %d, %s", code, stdout)
+	}
+}
+
+func TestDrainAtEndIsInterruptedOnlyByALaterTerm(t *testing.T) {
+	p, server, _ := startCollector(t, nil)
+	p.Signal(syscall.SIGTERM)
+	p.WaitOK()
+	buffers := t.TempDir()
+	createOrphanBuffer(t, server.URL, buffers, 1)
+	drain := startProgram(t, t.TempDir(), nil, "drain", "--at-end", "--nats-url", server.URL, buffers)
+	untilStderr(t, drain, "waiting for SIGTERM")
+
+	began := time.Now()
+	harness.Until(t, "a SIGTERM to end the drain", func() bool {
+		drain.Signal(syscall.SIGTERM)
+		return drain.Exited()
+	})
+	if lived := time.Since(began); lived < time.Second { // a slow machine only makes it longer
+		t.Errorf("ended after %v, want it to survive the repeats of the first second", lived)
+	}
+	if left := bufferFiles(t, buffers); len(left) != 1 {
+		t.Errorf("got the buffers %v, want the undelivered one", left)
 	}
 }
 
