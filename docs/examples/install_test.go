@@ -148,7 +148,7 @@ func publish(t *testing.T, repo, versions string) {
 		}
 		return err
 	}
-	for _, top := range []string{"go.mod", "go.sum", "cmd", "internal", "pkg", "python", "tests/lib"} {
+	for _, top := range []string{"go.mod", "go.sum", "cmd", "deploy/release", "internal", "pkg", "python", "tests/lib"} {
 		testutil.Must(t, fs.WalkDir(tree, top, add))
 	}
 	testutil.Must(t, zipped.Close())
