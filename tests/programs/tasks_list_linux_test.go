@@ -58,7 +58,7 @@ func TestHungTaskAtEveryEntryPoint(t *testing.T) {
 			c := newCell(t, e)
 			c.prepare()
 			start := c.command("etl", source{program: worker, python: hangingScript})
-			if e.launcher == "worker" {
+			if e.launcher == "worker" || e.launcher == loneWorker {
 				start.Role, start.Args = "", []string{worker}
 			}
 			start.Env = append(start.Env, "LOGBRAID_STUCK_AFTER=1s")
