@@ -145,7 +145,11 @@ func FuzzTruncate(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, b []byte, max int) {
 		got := Truncate(nil, b, max)
-		if len(b) <= max || len(b) <= minBodyLen {
+		body, trailer := len(b), len("}\n")
+		if s, ok := jsonline.ScanTrailer(b); ok {
+			body, trailer = s.Start, len(b)-s.Start
+		}
+		if len(b) <= max || body <= minBodyLen {
 			if !bytes.Equal(got, b) {
 				t.Fatal("changed what fits")
 			}
@@ -153,10 +157,6 @@ func FuzzTruncate(f *testing.F) {
 		}
 		if !json.Valid(got) {
 			t.Fatalf("not JSON: %.300s", got)
-		}
-		trailer := len("}\n")
-		if s, ok := jsonline.ScanTrailer(b); ok {
-			trailer = len(b) - s.Start
 		}
 		if len(got) > max && len(got) > minBodyLen+trailer {
 			t.Fatalf("%d bytes for %d", len(got), max)
