@@ -335,9 +335,10 @@ func (s *scenario) purge() {
 	defer nc.Close()
 	js, err := jetstream.New(nc)
 	testutil.Must(s, err)
-	stream, err := js.Stream(s.Context(), "LOGS")
+	ctx := testutil.Context(s) // without a deadline nats.go waits only 5 s, which a busy machine can exceed
+	stream, err := js.Stream(ctx, "LOGS")
 	testutil.Must(s, err)
-	testutil.Must(s, stream.Purge(s.Context()))
+	testutil.Must(s, stream.Purge(ctx))
 	s.damaged, s.purged, s.lostAt = true, true, s.logged
 }
 
