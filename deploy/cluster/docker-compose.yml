@@ -1,4 +1,4 @@
-# One app on three NATS servers and three collectors, which share 12 partitions. See docs/guides/several-machines.md#partitions
+# One app on three NATS servers and three collectors, which share 12 partitions. See docs/guides/scaling.md#partitions
 #
 #   docker compose --file deploy/cluster/docker-compose.yml up --build --detach
 #

@@ -66,7 +66,7 @@ type Config struct {
 	Apps []string `envconfig:"LOGBRAID_APPS"`
 	// Partitions selects this collector's partitions, if the NATS server spreads the workers over a fixed number of them:
 	// "0-3/12". "none/12" hands over all that it owned. "" means no partitioning. See
-	// https://github.com/logbraid/logbraid/blob/main/docs/guides/several-machines.md#scaling.
+	// https://github.com/logbraid/logbraid/blob/main/docs/guides/scaling.md.
 	Partitions string `envconfig:"LOGBRAID_PARTITIONS"`
 	// Failover makes this collector one of a pair with the same Stream.Name and Partitions, in stream delivery. While the other
 	// one reads, Start succeeds and the collector is the standby. It takes over when the other is gone or frozen.

@@ -18,7 +18,7 @@ import (
 func guide(t *testing.T) listing.Page { return listing.Read(t, "../../docs/guides/deploy.md") }
 
 func clusterGuide(t *testing.T) listing.Page {
-	return listing.Read(t, "../../docs/guides/several-machines.md")
+	return listing.Read(t, "../../docs/guides/scaling.md")
 }
 
 // wrapper is the guide's Dockerfile for a program that only prints.

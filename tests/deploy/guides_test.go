@@ -43,7 +43,7 @@ func TestGuideNATSRoles(t *testing.T) {
 }
 
 func TestGuideSplitByApp(t *testing.T) {
-	s := newShell(t, "several-machines.md")
+	s := newShell(t, "scaling.md")
 	s.must("nats-server --addr 127.0.0.1 &")
 	s.runListings("--apps search")
 	s.must("for app in etl search; do logbraid exec --app $app -- echo from $app; done")
@@ -51,13 +51,13 @@ func TestGuideSplitByApp(t *testing.T) {
 }
 
 func TestGuidePartitions(t *testing.T) {
-	s := newShell(t, "several-machines.md")
+	s := newShell(t, "scaling.md")
 	s.write("server.conf", s.page.With("mappings {").Text)
 	s.runListings("-c server.conf", "logbraid verify logs-a")
 }
 
 func TestGuideFailover(t *testing.T) {
-	s := newShell(t, "several-machines.md")
+	s := newShell(t, "scaling.md")
 	s.write("server.conf", s.page.With("mappings {").Text)
 	s.must(s.page.With("-c server.conf").Steps()[0].Command)
 	s.runListings("--dir logs-a1")
