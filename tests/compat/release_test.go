@@ -139,6 +139,16 @@ func buildCommit(t *testing.T, commit string) tree {
 	return v
 }
 
+// buildWithEach builds a Go file with each version's code. The result has one command for each version, under its name.
+func buildWithEach(t *testing.T, file string, versions ...tree) tree {
+	t.Helper()
+	built := tree{name: file, bin: t.TempDir()}
+	for _, v := range versions {
+		shell(t, v.src, `go build -ldflags='-s -w' -o "$1" "$2"`, built.command(v.name), testutil.Value(filepath.Abs(file)))
+	}
+	return built
+}
+
 // onceCache has an entry for each key of [once].
 var onceCache sync.Map
 

@@ -14,14 +14,10 @@ import (
 
 // A worker of one version is killed before any collector runs, and a worker of the other delivers its buffer.
 // What an old worker leaves of a new one's files goes with the next new drain.
-func TestOldAndNewWorkersShareBufferDirectory(t *testing.T) {
+func TestStoredBufferAndTaskFile(t *testing.T) {
 	eachRelease(t, "0.7.0", func(t *testing.T, old tree) {
-		now, bin := current(t), t.TempDir()
-		source := testutil.Value(filepath.Abs("testdata/lone/worker.go"))
-		for _, v := range []tree{old, now} {
-			shell(t, v.src, `go build -ldflags='-s -w' -o "$1" "$2"`, filepath.Join(bin, v.name), source)
-		}
-		workers := tree{name: "worker", bin: bin}
+		now := current(t)
+		workers := buildWithEach(t, "testdata/lone/worker.go", old, now)
 		bothWays(t, old, func(t *testing.T, writer, reader tree) {
 			dir := t.TempDir()
 			server := "LOGBRAID_NATS_URL=" + harness.StartServer(t, harness.ServerSpec{}).URL
@@ -38,6 +34,12 @@ func TestOldAndNewWorkersShareBufferDirectory(t *testing.T) {
 				r := now.run(t, dir, "logbraid logs --app job --columns msg,trial --grep "+msg)
 				if want := "msg,trial\n" + msg + ",17\n"; r.stdout != want {
 					t.Errorf("logs: got %+v, want %q", r, want)
+				}
+			}
+			if old.atLeast(t, "0.8.0") {
+				r := now.run(t, dir, "logbraid logs --app job --level error --columns msg,trial")
+				if want := "msg,trial\nworker died,17\n"; r.stdout != want {
+					t.Errorf("the death with the task of the task file: got %+v, want %q", r, want)
 				}
 			}
 			r := now.run(t, dir, "logbraid drain buffer", env...)
