@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"syscall"
 	"time"
 )
 
@@ -20,20 +19,30 @@ type cost struct {
 }
 
 func (c *cost) run(ctx context.Context, dir string, args []string) error {
+	peakFile, err := os.CreateTemp("", "peak")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(peakFile.Name())
+	defer peakFile.Close()
 	var stderr bytes.Buffer
-	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
-	cmd.Dir, cmd.Stderr, cmd.Env = dir, &stderr, append(os.Environ(), "LC_ALL=C") // where grep is fastest
+	measured := withPeakFile(peakFile.Name(), args)
+	cmd := exec.CommandContext(ctx, measured[0], measured[1:]...)
+	cmd.Dir = dir
+	cmd.Stderr = &stderr
+	cmd.Env = append(os.Environ(), "LC_ALL=C") // where grep is fastest
 	began := time.Now()
 	out, err := cmd.Output()
 	if err != nil {
 		return fmt.Errorf("%v: %w: %s", args, err, &stderr)
 	}
 	state := cmd.ProcessState
-	c.wall, c.cpu = append(c.wall, time.Since(began).Seconds()), append(c.cpu, (state.UserTime()+state.SystemTime()).Seconds())
-	// Linux counts this process's peak as the child's least, so it must stay small.
-	usage := state.SysUsage().(*syscall.Rusage)
-	c.memory, c.output = max(c.memory, float64(usage.Maxrss)*1024/1e6), out
-	return nil
+	c.wall = append(c.wall, time.Since(began).Seconds())
+	c.cpu = append(c.cpu, (state.UserTime() + state.SystemTime()).Seconds())
+	c.output = out
+	peak, err := readPeakFile(peakFile.Name())
+	c.memory = max(c.memory, float64(peak)/1e6)
+	return err
 }
 
 // runInterleaved runs commands one after another, once for each round.

@@ -145,7 +145,11 @@ type process struct {
 	stdout *bufio.Reader
 	stderr bytes.Buffer
 	ended  bool
+	peak   int64 // largest resident size, in bytes, as of the last notePeak
 }
+
+// notePeak is called before anything that may end the process. Memory that it takes only while it stops is missed.
+func (p *process) notePeak() { p.peak = max(p.peak, peakSoFar(p.cmd.Process.Pid)) }
 
 func (b *Bench) round(ctx context.Context, dir string) *Round {
 	return &Round{Dir: dir, Load: b.Load, ctx: ctx, worker: b.Worker, watch: b.watch}
@@ -198,19 +202,19 @@ func (p *process) Await(word string) error {
 
 // Send writes a line to the process.
 func (p *process) Send(word string) error {
+	p.notePeak()
 	_, err := io.WriteString(p.stdin, word+"\n")
 	return err
 }
 
 // Wait waits for the process's end and counts its CPU time. ok lists exit codes that are fine besides 0.
 func (r *Round) Wait(p *process, ok ...int) error {
+	p.notePeak()
 	err := p.cmd.Wait()
 	p.ended = true
 	state := p.cmd.ProcessState
 	r.cpu += state.UserTime() + state.SystemTime()
-	if usage, ok := state.SysUsage().(*syscall.Rusage); ok {
-		r.memory = max(r.memory, usage.Maxrss<<10) // Linux counts in KiB
-	}
+	r.memory = max(r.memory, p.peak)
 	for _, code := range ok {
 		if state.ExitCode() == code {
 			return nil
@@ -224,6 +228,7 @@ func (r *Round) Wait(p *process, ok ...int) error {
 
 // Stop sends SIGTERM, then waits.
 func (r *Round) Stop(p *process, ok ...int) error {
+	p.notePeak()
 	if err := p.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		return err
 	}

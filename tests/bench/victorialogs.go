@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"syscall"
 	"time"
 )
 
@@ -35,10 +34,11 @@ func (s searchBench) compareVictoriaLogs(ctx context.Context) (results []Result,
 		return nil, err
 	}
 	defer func() {
+		peak := peakSoFar(server.Process.Pid)
 		_ = server.Process.Kill()
 		_ = server.Wait() // was killed
 		if ingest := len(results) - 1; err == nil {
-			results[ingest].What += fmt.Sprintf(" (its server took %.0f MB)", float64(server.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)*1024/1e6)
+			results[ingest].What += fmt.Sprintf(" (its server took %.0f MB)", float64(peak)/1e6)
 		}
 	}()
 	if err := s.round(ctx, s.dir).awaitPort(port); err != nil {
