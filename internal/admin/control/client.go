@@ -86,6 +86,8 @@ func (c *Client) withTarget(call func(status.Target) error) error {
 		err := call(status.Target{Dir: c.Dir})
 		switch {
 		case errors.Is(err, status.ErrNoSocket) && c.HTTPAddress != "":
+		case errors.Is(err, status.ErrNoSocket):
+			return fmt.Errorf("%w. Or give both the collector and this command an address with --http", err)
 		case !errors.Is(err, status.ErrNotRunning):
 			return err
 		case c.HTTPAddress == "":

@@ -53,8 +53,6 @@ func TasksIn(ctx context.Context, dirs []string, limit int) (wire.TaskList, erro
 			standby = err
 		case status.IsNotFound(err):
 			return wire.TaskList{}, fmt.Errorf("%s: %w", dirs[i], errTasksUnsupported)
-		case errors.Is(err, status.ErrNoSocket): // drop its advice to use --http, which cannot list tasks
-			return wire.TaskList{}, fmt.Errorf("%s: %w", dirs[i], status.ErrNoSocket)
 		case !errors.Is(err, status.ErrNotRunning):
 			return wire.TaskList{}, err
 		}

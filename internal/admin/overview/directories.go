@@ -7,11 +7,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/control"
 	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/query/reader"
@@ -34,6 +36,19 @@ func fetchReports(ctx context.Context, dirs []string) (reports []status.Report, 
 		}
 	}
 	return reports, finished
+}
+
+// collectorHosts returns the hosts whose collectors hold the locks of dirs, as a list for people, or "" if no lock is held.
+// On a shared file system the lock is visible from other machines, where the collector's socket does not answer.
+func collectorHosts(dirs []string) string {
+	var hosts []string
+	for _, dir := range dirs {
+		if holder, held := filesystem.ReadLockHolder(layout.StatePath(dir, layout.LockFile)); held {
+			hosts = append(hosts, cmp.Or(holder.Machine.Host, "an unknown host"))
+		}
+	}
+	slices.Sort(hosts)
+	return strings.Join(slices.Compact(hosts), ", ")
 }
 
 // ReadVerdict returns the collectors' verdict if every directory has a running collector. Otherwise it verifies the files.
@@ -96,7 +111,7 @@ type verdictCache struct {
 }
 
 func (c *verdictCache) get(ctx context.Context, dirs []string) verdict.LogSummary {
-	listing := fmt.Sprint(dirs, listFiles(dirs))
+	listing := fmt.Sprint(dirs, listFiles(dirs), collectorHosts(dirs)) // a collector can die without changing a file
 	for _, dir := range dirs {
 		listing += fmt.Sprint(" ", sizeOf(dir)) // dir may be a single file
 	}
@@ -115,7 +130,9 @@ func (c *verdictCache) get(ctx context.Context, dirs []string) verdict.LogSummar
 			v := verifyFiles(ctx, dirs, verify.Options{})
 			c.mu.Lock()
 			defer c.mu.Unlock()
-			c.busy, c.verifiedListing, c.last = false, listing, v
+			c.busy = false
+			c.verifiedListing = listing
+			c.last = v
 		}()
 	}
 	return unprovenVerdict("the files are being verified")

@@ -36,6 +36,9 @@ type View struct {
 	Since        time.Time       `json:"since,omitzero"` // workers and groups count no earlier record; zero means the whole log
 	TotalWorkers int             `json:"all_workers"`
 
+	// RunningOn names the hosts of collectors that run, if none answers here. Written and Completeness are those of the files.
+	RunningOn string `json:"running_on,omitempty"`
+
 	// P50 and P99 are the median and 99th-percentile latency from the log call to the file, over the newest records.
 	P50 time.Duration `json:"half"`
 	P99 time.Duration `json:"most"`
@@ -77,17 +80,21 @@ func (w *Watcher) View() View {
 	if len(w.Dirs) == 1 {
 		v.DiskFree, _ = filesystem.FreeSpace(w.Dirs[0])
 	}
+	fromFiles := !ready && r.Stats.Verdict.State != ""
+	if fromFiles {
+		v.RunningOn = collectorHosts(w.Dirs)
+	}
 	w.refreshCaveats()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	v.Errors, v.LatestError, v.Notice = w.activity.errors, w.latestError, w.noticeLocked()
-	v.NoCollector = !ready && r.Stats.Verdict.State != ""
-	if v.NoCollector {
-		v.OK, v.Written, v.Headline = v.Completeness.Complete(), w.activity.records, "No collector is running. The log is "
-		if v.Completeness.State == verdict.Unknown {
-			v.Headline = "No collector answers. Completeness is "
-		}
-		v.Headline += v.Completeness.String()
+	v.Errors = w.activity.errors
+	v.LatestError = w.latestError
+	v.Notice = w.noticeLocked()
+	if fromFiles {
+		v.NoCollector = v.RunningOn == ""
+		v.OK = v.Completeness.Complete()
+		v.Written = w.activity.records
+		v.Headline = v.headlineOfFiles()
 	} else if ready {
 		v.Headline, v.OK = r.Headline()
 		v.Started, v.Written, v.Dropped, v.Lost = r.Started, r.Written+r.Foreign, r.Dropped, r.Lost
@@ -114,6 +121,17 @@ func (w *Watcher) View() View {
 	v.Groups, v.TotalGroups = list[:min(len(list), maxShownGroups)], len(list)+evicted
 	w.lastView = v
 	return v
+}
+
+// headlineOfFiles is the headline when no collector answers.
+func (v *View) headlineOfFiles() string {
+	switch {
+	case v.RunningOn != "":
+		return "The collector is running on " + v.RunningOn + ". Ask there for its tasks. The files so far: " + v.Completeness.String()
+	case v.Completeness.State == verdict.Unknown:
+		return "No collector answers. Completeness is " + v.Completeness.String()
+	}
+	return "No collector is running. The log is " + v.Completeness.String()
 }
 
 // addRunStats adds the collector's counters to the workers. It also adds the workers that have no record in the view, if they

@@ -126,8 +126,8 @@ func (t Target) do(ctx context.Context, method, path string, payload []byte) ([]
 func (t Target) unreachableError() error {
 	if t.Address == "" {
 		if holder, held := filesystem.ReadLockHolder(layout.StatePath(t.Dir, layout.LockFile)); held {
-			return fmt.Errorf("%w: %s is held by %s. It is starting or stopping, runs on another machine, or the file system has no "+
-				"Unix sockets; give both the collector and this command an address with --http", ErrNoSocket, t, holder)
+			return fmt.Errorf("%w: %s is held by %s. Ask on that host; if this is it, the collector is starting or stopping, "+
+				"or the file system has no Unix sockets", ErrNoSocket, t, holder)
 		}
 	}
 	return fmt.Errorf("%w on %s", ErrNotRunning, t)

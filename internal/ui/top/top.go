@@ -40,7 +40,11 @@ func Run(ctx context.Context, client *control.Client, dirs []string, zone *time.
 		report = overview.NewReportFunc(ctx, dirs)
 	}
 	if _, running := report(); !running {
-		if _, err := fetchStats(); err != nil {
+		_, err := fetchStats()
+		if errors.Is(err, status.ErrNoSocket) {
+			return err
+		}
+		if err != nil {
 			return fmt.Errorf(program.RewriteCommands(`%w; "logbraid serve" shows a finished log`), err)
 		}
 	}

@@ -50,13 +50,19 @@ function headline(className, text) {
 
 const delay = ns => ns < 1e9 ? ns / 1e6 + " ms" : span(ns / 1e9)
 
+function tone(v, verdict) {
+  if (v.running_on) return v.completeness.state === "incomplete" ? "bad" : "unknown" // the files do not show what it has yet to write
+  if (v.ok) return "good"
+  return verdict.startsWith("Completeness is unknown") ? "unknown" : "bad"
+}
+
 function show(v) {
   const b = text => make("b", "", text), number = (n, noun) => [b(count(n)), " " + plural(n, noun)]
   const [, aside, verdict] = v.verdict.match(/^(?:(No collector is running|No collector answers|No worker is connected)\. )?(.*)$/s) // the verdict comes first
   document.body.classList.remove("stale")
-  headline(v.ok ? "good" : verdict.startsWith("Completeness is unknown") ? "unknown" : "bad", verdict)
+  headline(tone(v, verdict), verdict)
   let numbers = []
-  if (v.finished) {
+  if (v.finished || v.running_on) {
     numbers = [number(v.written, "record"), number(v.errors, "error"), number(v.all_workers, "worker")]
   } else if (Date.parse(v.started) > 0) {
     numbers = [number(v.connected, "worker"), [b(rate(v.rate)), " records/s"], [b(count(v.written)), " written"],
