@@ -100,7 +100,8 @@ func startForMain(ctx context.Context, configure func(*Config)) (*Master, error)
 			env.Master.Handlers, env.Master.Extra = change.before.Handlers, nil
 		}
 		env.Master.Dir, env.Worker.Worker = outer.dir, outer.nestedWorkerName()
-	case destination.UsesRemoteLogFromEnv(dir) && len(change.changed("Dir", "Listen", "Port")) == 0:
+	case destination.IsRemoteMasterDirFromEnv(dir),
+		destination.UsesRemoteLogFromEnv(dir) && len(change.changed("Dir", "Listen", "Port")) == 0:
 		return startRemoteFromEnv(env, change)
 	}
 	if err := check(); err != nil {

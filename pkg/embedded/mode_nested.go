@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/broker/destination"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -45,14 +46,10 @@ func outerFromEnv() *outerMaster {
 	if o.worker == "" || !natsconn.HasMaster(natsconn.Config{URLFile: address}) {
 		return nil
 	}
-	if onOtherMachine(filesystem.ReadLockHolder(layout.StatePath(o.dir, layout.LockFile))) { // a launcher has carried the variables here
+	if destination.OuterMasterIsRemoteFromEnv() { // a launcher has carried the variables here
 		return nil
 	}
 	return o
-}
-
-func onOtherMachine(holder filesystem.LockHolder, held bool) bool {
-	return held && holder.ID != "" && !holder.Machine.Same(filesystem.ThisMachine())
 }
 
 // hasDir reports whether dir is the outer master's log directory. o may be nil.

@@ -4,6 +4,7 @@ import (
 	"os"
 	"strconv"
 
+	"github.com/logbraid/logbraid/internal/base/origin"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/task"
@@ -27,12 +28,14 @@ func (m *Master) workerEnv(name string) []string {
 	if m.isWrapper {
 		pid = ""
 	}
+	taskPrefix := m.stateDir.taskFilePrefix(name)
 	env := append(m.mode().workerEnv(name),
 		masterPIDVariable+"="+pid,
 		"LOGBRAID_APP="+m.cfg.App,
 		"LOGBRAID_WORKER="+name,
 		"LOGBRAID_BUFFER_DIR="+m.stateDir.bufferDir(),
-		task.PathPrefixVariable+"="+m.stateDir.taskFilePrefix(name),
+		task.PathPrefixVariable+"="+taskPrefix,
+		task.PathPrefixVariable+origin.Suffix+"="+origin.Stamp(taskPrefix),
 		wire.JobVariable+"="+m.jobID,
 	)
 	if m.ownPublisher != nil {

@@ -2,11 +2,11 @@ package publisher
 
 import (
 	"cmp"
-	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
 
+	"github.com/logbraid/logbraid/internal/base/origin"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/internal/worker/sender"
@@ -29,7 +29,7 @@ var processEvidence deathEvidence
 
 // supervisorTaskPrefixFromEnv returns the path prefix of the task files that a master or relay reads, or "".
 func supervisorTaskPrefixFromEnv() string {
-	return cmp.Or(os.Getenv(task.PathPrefixVariable), task.RelayPrefix(os.Getenv(relayVariable)))
+	return cmp.Or(origin.TaskPrefixFromEnv(), task.RelayPrefix(origin.RelayDirFromEnv()))
 }
 
 // isSupervisedFromEnv reports whether a master or wrapper logs how this process ends.

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/origin"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
@@ -60,13 +61,14 @@ var (
 
 func createTasksFromEnv() *processTasks {
 	tasksInitialized.Store(true)
-	pid, masterPrefix := os.Getpid(), os.Getenv(task.PathPrefixVariable)
+	pid := os.Getpid()
+	masterPrefix := origin.TaskPrefixFromEnv()
 	if prefix := supervisorTaskPrefixFromEnv(); prefix != "" {
 		w, err := task.Create(task.Path(prefix, pid))
 		if err == nil {
 			return &processTasks{Writer: w, pid: pid, relayed: masterPrefix == ""}
 		}
-		if root := processDefault.root.Load(); root != nil && !os.IsNotExist(err) { // the directory may be another machine's
+		if root := processDefault.root.Load(); root != nil && !os.IsNotExist(err) { // the supervisor may have ended
 			root.pub.cfg.Diagnostics.Warn("if this process dies, its tasks will not be logged", "error", err)
 		}
 	}

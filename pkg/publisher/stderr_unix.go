@@ -37,6 +37,9 @@ var duplicateStderr = sync.OnceValue(func() io.Writer {
 // stderrIsLogged reports whether standard error is still the file that a supervisor reads into the log.
 // The supervisor names it by device and inode.
 func stderrIsLogged(environ []string) bool {
+	if wrapperIsOnOtherMachine(environ) {
+		return false
+	}
 	if environ == nil {
 		environ = os.Environ()
 	}

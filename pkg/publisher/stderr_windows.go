@@ -13,6 +13,9 @@ func stderr() io.Writer { return os.Stderr }
 
 // stderrIsLogged reports whether standard error is still the pipe that a supervisor reads into the log.
 func stderrIsLogged(environ []string) bool {
+	if wrapperIsOnOtherMachine(environ) {
+		return false
+	}
 	if environ == nil {
 		environ = os.Environ()
 	}

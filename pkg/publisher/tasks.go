@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/origin"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
@@ -119,7 +120,7 @@ func (p *Publisher) checkStuck() {
 	}
 }
 
-func relayWarnsOfStuckFromEnv() bool { return bridge.ReadRelayStuckAfter(os.Getenv(relayVariable)) > 0 }
+func relayWarnsOfStuckFromEnv() bool { return bridge.ReadRelayStuckAfter(origin.RelayDirFromEnv()) > 0 }
 
 // warnStuck logs whatever the levels are, since the user has asked for this warning.
 func (p *Publisher) warnStuck(fields []slog.Attr) {

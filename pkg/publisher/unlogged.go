@@ -7,6 +7,8 @@ import (
 	"reflect"
 	"sync"
 
+	"github.com/logbraid/logbraid/internal/base/origin"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/task"
 )
 
@@ -18,6 +20,8 @@ import (
 // A master or "logbraid run" logs what its workers print, so a copy on f itself would put each record into the log
 // twice. Output to the returned writer is shown wherever the process's output is, but is not logged. If f is not being
 // logged, Unlogged returns f. The function and the writer are safe for concurrent use.
+//
+// If the wrapper is on another machine, as under srun, a pipe or socket leads back into its log. The copy is then discarded.
 func Unlogged(f *os.File) io.Writer {
 	if f != os.Stdout && f != os.Stderr {
 		return f
@@ -29,14 +33,19 @@ func Unlogged(f *os.File) io.Writer {
 	return open.(func() io.Writer)()
 }
 
-// relayVariable names the directory of the relay that reads this process's output.
-const relayVariable = "_LOGBRAID_RELAY"
+// relayVariable names the directory of the relay that reads this process's output, possibly through a launcher.
+const relayVariable = origin.RelayVariable
+
+// wrapperIsOnOtherMachine reports whether the pipes that environ names are another kernel's. nil is the process's environment.
+func wrapperIsOnOtherMachine(environ []string) bool {
+	return origin.OfRelay(func(name string) string { return wire.Getenv(environ, name) }) == origin.OtherMachine
+}
 
 // announceRunFromEnv lets a wrapper name this run in the record of the process's death. Of several publishers, that of
 // FromEnv counts, or else the first that was configured from the environment.
 func (p *Publisher) announceRunFromEnv() {
 	if p.cfg.underRelay && !p.cfg.isWrapper {
-		_ = task.WriteRun(os.Getenv(relayVariable), p.id.Run, p.cfg.fromEnv) // the death is logged without it too
+		_ = task.WriteRun(origin.RelayDirFromEnv(), p.id.Run, p.cfg.fromEnv) // the death is logged without it too
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/base/origin"
 )
 
 // relayTimeout is how long the relay of this process's output may take to answer.
@@ -24,11 +26,20 @@ func openUnlogged(f *os.File) io.Writer {
 	if f == originalStderr && stderrIsLogged(nil) && os.Getenv("_LOGBRAID_TEE") == "" {
 		return io.Discard
 	}
+	if returnsToRemoteWrapper(f) {
+		return io.Discard
+	}
 	return f
 }
 
+// returnsToRemoteWrapper reports whether f may be a launcher's connection to a wrapper that this process cannot reach.
+func returnsToRemoteWrapper(f *os.File) bool {
+	info, err := f.Stat()
+	return err == nil && info.Mode()&(os.ModeNamedPipe|os.ModeSocket) != 0 && origin.OfRelay(os.Getenv) != origin.Here
+}
+
 func requestUnloggedPipe(f *os.File) *os.File {
-	dir := os.Getenv(relayVariable)
+	dir := origin.RelayDirFromEnv()
 	info, err := f.Stat()
 	if dir == "" || err != nil {
 		return nil

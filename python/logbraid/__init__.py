@@ -40,6 +40,10 @@ _set_up = False
 _level_given = False
 _root_handler = True
 
+if _relay.is_remote(_state.WATCHER):  # a launcher has brought these from a script on another machine
+    os.environ.pop(_state.WATCHER, None)
+    os.environ.pop(_PARENT, None)
+
 
 class _Default(int):
     """A level that the caller did not give."""
@@ -57,6 +61,7 @@ def setup_logging(level: int | str | Iterable[tuple[str, int | str]] = _Default(
 
     Without dir and without a wrapper, records go to stderr as text, and also to the server that LOGBRAID_JOIN or
     LOGBRAID_NATS_URL names. The root logger's other handlers are removed unless keep_handlers is true.
+    If the wrapper is on another machine, as under srun, records go to its server, and not also into a pipe or socket.
 
     level is the root logger's, as a number or a name. With dir, the default leaves a root logger with handlers alone.
     A list of pairs sets those of several loggers, where "" is the root: [("", "INFO"), ("urllib3", "ERROR")].
@@ -116,7 +121,7 @@ def setup_logging(level: int | str | Iterable[tuple[str, int | str]] = _Default(
         _unlogged.check_loguru()
     atexit.unregister(_capture.check_uncaptured)
     atexit.register(_capture.check_uncaptured)
-    if urls and _pipe.wrapped():
+    if urls and (_pipe.wrapped() or _pipe.joined()):
         _notice.once("handler URLs are ignored under a wrapper; give them to it with --handler")
     _export_destination()
     if in_fork_server:

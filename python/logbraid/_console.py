@@ -16,7 +16,7 @@ if sys.platform == "win32":
 
 _T = TypeVar("_T")
 
-PASSED_ON = os.environ.get("_LOGBRAID_TEE") == "1"  # the wrapper shows the program's output
+PASSED_ON = os.environ.get("_LOGBRAID_TEE") == "1" and not _relay.REMOTE  # the wrapper shows the program's output
 
 
 class _Thread(threading.local):
@@ -124,8 +124,24 @@ def is_console(handler: logging.Handler) -> bool:
     return stream is sys.stderr or stream is sys.stdout or bool(_fd(_behind_colorama(stream) or stream))
 
 
+def _is_pipe(fd: int) -> bool:
+    return stat.S_IFMT(_relay.system.fstat(fd).st_mode) in (stat.S_IFIFO, stat.S_IFSOCK)
+
+
+def returns_to_log(stream: Any) -> bool:
+    """Report whether a launcher such as srun may bring a stream back to the log that this process has joined."""
+    fd = _fd(stream) if _relay.REMOTE else 0
+    try:
+        return bool(fd) and _is_pipe(fd) and _pipe.joined()
+    except OSError as error:
+        _signals.reraise(error)
+        return False  # the program has closed it
+
+
 def _logged(stream: Any) -> bool:
     """Report whether what is written to a stream would become a record."""
+    if _relay.REMOTE:
+        return returns_to_log(stream)
     fd = _fd(stream) if _relay.WRAPPER else 0
     if not fd or not _pipe.wrapped():
         return False
@@ -134,7 +150,7 @@ def _logged(stream: Any) -> bool:
     hook = sys.modules.get("_logbraid_relay")
     if hook and (hook.is_hooked(1) or hook.is_hooked(2)):
         return bool(hook.is_hooked(fd))
-    return os.isatty(fd) or not hook and stat.S_IFMT(os.fstat(fd).st_mode) in (stat.S_IFIFO, stat.S_IFSOCK)
+    return os.isatty(fd) or not hook and _is_pipe(fd)
 
 
 class _Unlogged:

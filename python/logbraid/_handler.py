@@ -3,11 +3,19 @@ from __future__ import annotations
 
 import logging
 import sys
+import threading
 import traceback
 
-from . import _console, _interrupts, _listener, _pipe, _signals
+from . import _console, _interrupts, _listener, _pipe, _relay, _signals
 from ._console import is_console
 from ._encode import SENT, encode
+
+
+class _Thread(threading.local):
+    sent_silently = 0  # counts the records that were sent, and kept off a stderr that returns to the log
+
+
+thread = _Thread()
 
 
 class Handler(logging.Handler):
@@ -33,9 +41,16 @@ class Handler(logging.Handler):
                 return
             job = _pipe.job
             has_dir = job and job.dir  # saves each record the calls of has_dir and wants_relay
+            muted = _relay.REMOTE and _console.returns_to_log(sys.stderr)
             sent = (has_dir or _pipe.wants_relay()) and _pipe.send(encode(record), 0, record.process)
             if record.exc_info and sent:
                 _interrupts.note_record(record)
+            if muted:
+                if sent:
+                    thread.sent_silently += 1
+                elif not _is_uncaught(record):  # the program's console handlers have left it out too
+                    _console.write(self.format(record) + "\n")
+                return
             # With dir= the console gets nothing new; without, what it gets when the program runs alone.
             if not sent or (record.levelno >= logging.WARNING if has_dir else job or _console.PASSED_ON):
                 self._show(record, lost=not sent and _pipe.wants_relay())
@@ -50,7 +65,7 @@ class Handler(logging.Handler):
         handlers = chain(named if isinstance(named, logging.Logger) else logging.root)[1]
         handlers = [self if wraps_ours(each) else each for each in handlers]
         last_resort = logging.lastResort
-        if record.name == _listener.UNCAUGHT and record.exc_info and not record.pathname:
+        if _is_uncaught(record):
             return
         if lost:
             others = handlers + _listener.handlers() or ([last_resort] if last_resort else [])
@@ -73,6 +88,11 @@ handler = Handler()  # the one that setup_logging adds to the root logger; it go
 def wraps_ours(other: logging.Handler) -> bool:
     """Report whether a handler passes records on to logbraid's, as that of multiprocessing-logging does."""
     return Handler in map(type, getattr(other, "__dict__", {}).values())
+
+
+def _is_uncaught(record: logging.LogRecord) -> bool:
+    """Report whether a record is that of an uncaught exception, which Python prints by itself."""
+    return record.name == _listener.UNCAUGHT and bool(record.exc_info) and not record.pathname
 
 
 def _in_root_function() -> bool:

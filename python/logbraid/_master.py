@@ -6,6 +6,7 @@ The protocol is described in internal/ui/pymodule/serve.go.
 """
 from __future__ import annotations
 
+import functools
 import itertools
 import json
 import multiprocessing
@@ -14,7 +15,7 @@ import re
 import sys
 from typing import Any, NamedTuple
 
-from . import _binary, _notice
+from . import _binary, _notice, _relay
 from ._descriptor import Descriptor
 from ._relay import system
 
@@ -39,11 +40,20 @@ _WRAPPER_VARIABLES = ("_LOGBRAID_RELAY", "_LOGBRAID_STDERR")
 
 
 def sends_to_server() -> bool:
-    """Report whether a job without a directory has a server. Under a wrapper, that has the records already."""
+    """Report whether a job without a directory has a server. A local wrapper has the records already."""
     def any_set(names: tuple[str, ...]) -> bool:
         return any(os.environ.get(name, "").strip() for name in names)
 
-    return any_set(SERVER_VARIABLES) and not any_set(_WRAPPER_VARIABLES)
+    return _relay.REMOTE or any_set(SERVER_VARIABLES) and not any_set(_WRAPPER_VARIABLES)
+
+
+@functools.lru_cache(None)
+def is_wrappers_log(directory: str) -> bool:
+    """Report whether a job with this directory, or with none, has the log that the inherited variables name."""
+    if not directory:
+        return True
+    state = os.path.dirname(os.environ.get("LOGBRAID_NATS_URL_FILE", ""))
+    return bool(state) and os.path.realpath(directory) == os.path.realpath(os.path.dirname(state))
 
 
 def new_job(directory: str = "", urls: tuple[str, ...] = ()) -> Job:

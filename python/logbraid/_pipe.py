@@ -11,7 +11,7 @@ import threading
 
 from . import _levels, _notice, _relay, _signals
 from ._descriptor import Descriptor
-from ._master import Job, Master
+from ._master import Job, Master, is_wrappers_log
 
 if sys.platform == "darwin":
     import fcntl
@@ -48,6 +48,11 @@ def wrapped() -> bool:
     return bool(_relay.WRAPPER) and connect() and _relay.directory == _relay.WRAPPER
 
 
+def joined() -> bool:
+    """Report whether records go to the log of a remote wrapper, through a relay that the module has started."""
+    return _relay.REMOTE and job is not None and is_wrappers_log(job.dir) and connect()
+
+
 def use(new: Job, directory: str = "") -> None:
     """Make new the job of this process. directory is its relay's, if a parent has started one."""
     global job, failed
@@ -58,7 +63,7 @@ def use(new: Job, directory: str = "") -> None:
             return
         _leave()
         disconnect()
-        _relay.use(directory or _relay.WRAPPER)
+        _relay.use(directory)
         job, failed = new, False
 
 

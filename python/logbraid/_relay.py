@@ -17,8 +17,45 @@ if TYPE_CHECKING:
 # The module behind os. pyfakefs, eventlet and mocks replace the functions of os, for the program's own files.
 system: Any = sys.modules.get("posix") or sys.modules["nt"]
 
+
+def _here() -> tuple[str, str]:
+    """Return the kernel's boot ID or "", and the mount namespace or else the host name."""
+    boot = ""
+    try:
+        with io.FileIO("/proc/sys/kernel/random/boot_id") as file:
+            boot = file.read().decode().strip()
+        return boot, system.readlink("/proc/self/ns/mnt")
+    except OSError:
+        return boot, _socket.gethostname()
+
+
+def export(variable: str, path: str) -> None:
+    """Pass a directory to descendants, with the stamp that internal/base/origin describes."""
+    os.environ[variable] = path
+    os.environ[variable + "_ORIGIN"] = ",".join(["1", *_here(), path])
+
+
+def is_remote(variable: str) -> bool:
+    """Report whether a variable was set on another machine, or names a directory that is hidden from this process."""
+    path = os.environ.get(variable, "")
+    stamp = os.environ.get(variable + "_ORIGIN", "").split(",", 3)
+    if len(stamp) == 4 and stamp[0] == "1" and stamp[3] == path:
+        boot, view = _here()
+        their_boot, their_view = stamp[1:3]
+        if boot and their_boot and boot != their_boot:
+            return True
+        if view == their_view:
+            return False
+    try:
+        system.lstat(path)
+    except OSError as error:
+        return bool(path) and isinstance(error, FileNotFoundError)
+    return False
+
+
 WRAPPER = os.environ.get("_LOGBRAID_RELAY", "")  # the directory of a wrapper's relay
-directory = WRAPPER  # of the relay in use
+REMOTE = is_remote("_LOGBRAID_RELAY")  # that relay is out of reach, but a launcher may bring our output back to it
+directory = "" if REMOTE else WRAPPER  # of the relay in use
 
 _TIMEOUT = 10.0  # seconds; a relay answers at once unless it is stopped
 _hooked = False
@@ -32,9 +69,9 @@ _PAYLOAD = (4096 if sys.platform == "linux" else 512) - len(_FRAME % (0, 0, 0, b
 
 
 def use(new_directory: str) -> None:
-    """Send later requests to the relay in this directory."""
+    """Send later requests to the relay in this directory, or with "" to a local wrapper's."""
     global directory
-    directory = new_directory
+    directory = new_directory or ("" if REMOTE else WRAPPER)
 
 
 def identity(fd: int) -> str:

@@ -46,7 +46,7 @@ def keep() -> None:
     global _set_up
     _set_up, new = True, path(os.getpid())
     if new and new != _path and _relay.trusted():
-        os.environ[WATCHER] = os.path.dirname(new)
+        _relay.export(WATCHER, os.path.dirname(new))
         _keep_in(new)
 
 

@@ -1,6 +1,10 @@
-"""Logs uncaught exceptions, which Python goes on to print as ever. Under a wrapper, that print is the record."""
+"""Logs uncaught exceptions, which Python goes on to print as ever. Under a wrapper, that print is the record.
+
+Under a remote wrapper the print would be a second record, so it is left out.
+"""
 from __future__ import annotations
 
+import _thread
 import functools
 import logging
 import multiprocessing.process
@@ -9,7 +13,7 @@ import threading
 from types import TracebackType
 from typing import Any, Callable
 
-from . import _calls, _context, _encode, _handler, _interrupts, _listener, _masks, _pipe, _relay, _state
+from . import _calls, _console, _context, _encode, _handler, _interrupts, _listener, _masks, _pipe, _relay, _state
 
 _child_error: BaseException | None = None  # ends this child of multiprocessing, and is logged
 
@@ -28,17 +32,22 @@ def _wrap_hooks() -> None:
     of_thread: Any = getattr(threading, "excepthook", None)
 
     def excepthook(kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
-        _after(lambda: of_process(kind, error, trace), error, "uncaught exception")
+        _after(lambda: of_process(kind, error, trace), error, "uncaught exception", of_process is sys.__excepthook__)
         if of_process is sys.__excepthook__ and _prints_take_fields():  # another hook may print nothing
             _interrupts.logged(error)
 
     sys.excepthook = excepthook
     if of_thread:  # since Python 3.8
+        is_default = of_thread is getattr(_thread, "_excepthook", None)
         setattr(threading, "excepthook", lambda args: _after(
-            lambda: of_thread(args), args.exc_value, "uncaught exception in a thread"))
+            lambda: of_thread(args), args.exc_value, "uncaught exception in a thread", is_default))
 
 
-def _after(hook: Callable[[], object], error: BaseException | None, message: str) -> None:
+def _after(hook: Callable[[], object], error: BaseException | None, message: str, only_prints: bool) -> None:
+    if only_prints and error is not None and _console.returns_to_log(sys.stderr):
+        if not (_can_log(error) and _log(error, message)):
+            hook()
+        return
     _calls.forget_last_error()
     fields = _context.of_exception(error)
     if fields:
@@ -48,7 +57,7 @@ def _after(hook: Callable[[], object], error: BaseException | None, message: str
     finally:
         if fields:
             _add_to_prints({})
-        if error is not None and _calls.last_error != id(error):  # the program's own hook may have logged it
+        if error is not None and _calls.last_error != id(error) and _can_log(error):  # the hook may have logged it
             _log(error, message)
 
 
@@ -101,7 +110,8 @@ def _watch_run(process: Any) -> None:
             own()
         except BaseException as error:
             error.__traceback__ = error.__traceback__ and error.__traceback__.tb_next  # without this frame
-            _child_raised(error, error.__traceback__)
+            if _child_raised(error, error.__traceback__):
+                sys.exit(1)
             raise
 
     process.run = run
@@ -116,30 +126,40 @@ def _watch_exit(process: Any) -> None:
 
     def exit_function() -> None:
         error, trace = sys.exc_info()[1:]
-        if error is not None and error is not parents:
-            _child_raised(error, trace and trace.tb_next)
+        silent = error is not None and error is not parents and _child_raised(error, trace and trace.tb_next)
         plain()
+        if silent:
+            sys.exit(1)
 
     setattr(exit_function, "_logbraid", plain)
     setattr(util, "_exit_function", exit_function)
 
 
-def _child_raised(error: BaseException, trace: TracebackType | None) -> None:
-    """Give the child's end one record: the exception, or else the death that its parent reports."""
+def _child_raised(error: BaseException, trace: TracebackType | None) -> bool:
+    """Give the child's end one record: the exception, or else the death that its parent reports.
+
+    Report whether the child must exit without printing the exception.
+    """
     global _child_error
     fields = _context.of_exception(error)
     succeeds = isinstance(error, SystemExit) and error.code in (None, 0)
-    if not isinstance(error, SystemExit) and (
-            _add_to_prints(fields) or _log(error, "uncaught exception in a child process", trace)):
+    print_is_record = not isinstance(error, SystemExit) and _add_to_prints(fields)
+    silent = False
+    if print_is_record or _can_log(error):
+        silent = not print_is_record and _log(error, "uncaught exception in a child process", trace)
         _state.mark_logged()
         _child_error = error
     elif fields and not succeeds:
         _state.blame(error, fields)
+    return silent
+
+
+def _can_log(error: BaseException) -> bool:
+    return not isinstance(error, SystemExit) and bool(_pipe.job) and not _pipe.wrapped() and _pipe.connect()
 
 
 def _log(error: BaseException, message: str, trace: TracebackType | None = None) -> bool:
-    if isinstance(error, SystemExit) or not _pipe.job or _pipe.wrapped() or not _pipe.connect():
-        return False
+    """Log an exception, and report whether printing it would log it again."""
     level = logging.WARNING if isinstance(error, KeyboardInterrupt) else logging.ERROR
     record = logging.root.makeRecord(
         _listener.UNCAUGHT, level, "", 0, message, (), (type(error), error, trace or error.__traceback__))
@@ -147,5 +167,6 @@ def _log(error: BaseException, message: str, trace: TracebackType | None = None)
     for key in fields:
         vars(record).pop(key, None)
     vars(record).update(_masks.of_fields(fields, _masks.of_loggers()))  # the handler applies the other filters
+    before = _handler.thread.sent_silently
     _handler.handler.handle(record)
-    return True
+    return _handler.thread.sent_silently > before

@@ -90,6 +90,9 @@ func ReadLockHolder(path string) (h LockHolder, held bool) {
 	return h, err == nil && newHolder(path).mayNotSeeLockOf(h) && time.Since(info.ModTime()).Abs() < leaseTime
 }
 
+// OnOtherMachine reports whether the holder is known to run on another machine.
+func (h LockHolder) OnOtherMachine() bool { return h.ID != "" && !h.Machine.Same(ThisMachine()) }
+
 // A Machine is a running kernel: the scope in which a file lock is certain to work. Containers on one host are the same
 // machine. After a reboot, a host is a different machine.
 type Machine struct {

@@ -20,6 +20,9 @@ import (
 // link package layout.
 const DirName = ".logbraid"
 
+// LockName is the name of the file in that directory that the log's writer keeps locked.
+const LockName = "lock"
+
 // The modes of state files.
 const (
 	ModePrivate fs.FileMode = 0o600

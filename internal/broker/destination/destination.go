@@ -1,6 +1,6 @@
 // Package destination decides where records go. The rule is the same for every entry point:
 //
-//  1. A Python script or embedded.Main under a wrapper logs to that wrapper.
+//  1. A Python script or embedded.Main under a wrapper on this machine logs to that wrapper.
 //  2. A directory given in the call or by a flag gets the log, and [IgnoredVarFromEnv] names a server that it overrides.
 //  3. Otherwise the records go to the server of [ServerVarFromEnv].
 //  4. Otherwise the entry point's default applies.
@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
@@ -33,9 +34,11 @@ func ServerVarFromEnv() string {
 }
 
 // IgnoredVarFromEnv returns the server variable that a log in dir overrides, or "". It ignores variables that the user did not
-// intend for another server: dir's own join token, exported for a launcher, and those set by an outer master.
+// intend for another server: dir's own join token, exported for a launcher, and those set by an outer master on this
+// machine.
 func IgnoredVarFromEnv(dir string) string {
-	if natsconn.HasMaster(natsconn.Config{URLFile: trimmedEnv("LOGBRAID_NATS_URL_FILE")}) || HasMasterTokenFromEnv(dir) {
+	hasOuter := natsconn.HasMaster(natsconn.Config{URLFile: trimmedEnv("LOGBRAID_NATS_URL_FILE")})
+	if hasOuter && !OuterMasterIsRemoteFromEnv() || HasMasterTokenFromEnv(dir) {
 		return ""
 	}
 	return ServerVarFromEnv()
@@ -47,6 +50,24 @@ func UsesRemoteLogFromEnv(dir string) bool {
 	given, err := join.ReadToken(os.Getenv("LOGBRAID_JOIN"), os.Getenv("LOGBRAID_JOIN_FILE"))
 	own := err == nil && join.KeyStoreIn(filepath.Join(dir, statefile.DirName)).HasIssued(given)
 	return ServerVarFromEnv() != "" && trimmedEnv("LOGBRAID_LISTEN") == "" && !own
+}
+
+// OuterMasterIsRemoteFromEnv reports whether this process has the variables of a master that runs on another machine, and sees
+// its log directory.
+func OuterMasterIsRemoteFromEnv() bool {
+	address := trimmedEnv("LOGBRAID_NATS_URL_FILE")
+	if !natsconn.HasMaster(natsconn.Config{URLFile: address}) {
+		return false
+	}
+	holder, held := filesystem.ReadLockHolder(filepath.Join(filepath.Dir(address), statefile.LockName))
+	return held && holder.OnOtherMachine()
+}
+
+// IsRemoteMasterDirFromEnv reports whether dir is the directory of that master. Records can reach it only through its server.
+func IsRemoteMasterDirFromEnv(dir string) bool {
+	ours, _ := os.Stat(filepath.Join(dir, statefile.DirName))
+	theirs, _ := os.Stat(filepath.Dir(trimmedEnv("LOGBRAID_NATS_URL_FILE")))
+	return os.SameFile(ours, theirs) && OuterMasterIsRemoteFromEnv()
 }
 
 // HasMasterTokenFromEnv reports whether the environment has a join token of the master of dir.

@@ -32,7 +32,7 @@ const (
 
 // Names in StateDir.
 const (
-	LockFile        = "lock"
+	LockFile        = statefile.LockName
 	JournalFile     = "journal"
 	JournalCopyFile = "journal.copy" // second copy of a binary journal
 	SocketFile      = "collector.sock"

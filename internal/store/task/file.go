@@ -7,11 +7,12 @@ import (
 	"strconv"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/origin"
 )
 
 // PathPrefixVariable is the environment variable that a master sets for a worker without a relay. The path of the worker's file
 // is its value, followed by the pid and Suffix.
-const PathPrefixVariable = "_LOGBRAID_TASKS"
+const PathPrefixVariable = origin.TasksVariable
 
 // Path returns the path of a process's file.
 func Path(prefix string, pid int) string { return prefix + strconv.Itoa(pid) + Suffix }

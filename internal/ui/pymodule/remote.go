@@ -9,7 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/origin"
 	"github.com/logbraid/logbraid/internal/broker/destination"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -25,6 +27,10 @@ func serveRemote(ctx context.Context, app string, requests <-chan byte, out *rep
 	cfg, err := publisher.ConfigFromEnv(nil)
 	if err != nil {
 		return err
+	}
+	hasOnlyLocalAddress := !natsconn.UsesJoinToken(cfg.NATS) && destination.OuterMasterIsRemoteFromEnv()
+	if hasOnlyLocalAddress && origin.OfRelay(os.Getenv) != origin.Here {
+		return errors.New("the master is on another machine and has no join token: start it with --listen")
 	}
 	// The script reads replies only when it exits, which a service may never do, so warnings also go through the relay. The
 	// script shows each text once, whichever way it arrives.

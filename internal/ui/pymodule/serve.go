@@ -113,6 +113,9 @@ func newServeCommand() *cobra.Command {
 		if err := loaded.JoinProblems(cfg.Validate()); err != nil {
 			return &cli.ExitError{Code: cli.ExitUsage, Err: err}
 		}
+		if destination.IsRemoteMasterDirFromEnv(cfg.Dir) {
+			return serveRemote(c.Context(), *script, byteChannel(c.InOrStdin()), out)
+		}
 		_ = os.Unsetenv("LOGBRAID_HANDLERS") // the script's handlers= are not for an alert command
 		cfg.Share, cfg.HTTPAuth, cfg.NoEnvWarning, cfg.NoColor = true, true, true, os.Getenv("NO_COLOR") != ""
 		cfg.Version, cfg.Diagnostics = program.ReadBuildInfo().Version, slog.New(lineHandler{slog.LevelWarn, out.writeMessage})

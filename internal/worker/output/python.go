@@ -9,12 +9,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/base/origin"
 	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // RelayVariable passes the directory of [Reader.ServePython] to the hook and the module.
-const RelayVariable = "_LOGBRAID_RELAY"
+const RelayVariable = origin.RelayVariable
 
 // ServePython creates the socket and the levels file for Python processes in an empty directory. The caller passes the
 // directory to them in RelayVariable.

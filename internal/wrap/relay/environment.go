@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/base/origin"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/internal/worker/output"
@@ -55,19 +56,34 @@ func (e environment) withCapturedOutput(ends []output.ReadEnd) environment {
 // IsCaptured reports whether f is read by the relay of the wrapper that set up env.
 func IsCaptured(env []string, f *os.File) bool {
 	id := output.FileID(f)
-	return id != "" && (id == environment(env).get(stdoutVariable) || id == environment(env).get(stderrVariable))
+	e := environment(env).withoutRemoteStreams()
+	return id != "" && (id == e.get(stdoutVariable) || id == e.get(stderrVariable))
+}
+
+// withoutRemoteStreams removes the streams of a wrapper on another machine. A pipe here may have the same number.
+func (e environment) withoutRemoteStreams() environment {
+	if origin.OfRelay(e.get) != origin.OtherMachine {
+		return e
+	}
+	return e.with(stdoutVariable, "").with(stderrVariable, "")
+}
+
+// withRelayDir names a relay on this machine. dir is "" if it has no directory.
+func (e environment) withRelayDir(dir string) environment {
+	return e.with(output.RelayVariable, dir).with(output.RelayVariable+origin.Suffix, origin.Stamp(dir))
 }
 
 // withoutOuterRelay undoes an outer wrapper's withPython.
 func (e environment) withoutOuterRelay() environment {
 	outer := e.get(output.RelayVariable)
+	e = e.withoutRemoteStreams().withRelayDir("")
 	if outer == "" {
 		return e
 	}
 	path := slices.DeleteFunc(filepath.SplitList(e.get("PYTHONPATH")), func(dir string) bool {
 		return strings.HasPrefix(filepath.Base(dir), sourcesPrefix) || dir == outer // older versions use one directory for both
 	})
-	return e.with(output.RelayVariable, "").with("PYTHONPATH", strings.Join(path, string(os.PathListSeparator)))
+	return e.with("PYTHONPATH", strings.Join(path, string(os.PathListSeparator)))
 }
 
 // withPython adds the relay's directory, and the directory of the Python sources unless that is "".
@@ -76,7 +92,7 @@ func (e environment) withPython(dir, sources string) environment {
 		path := append([]string{sources}, filepath.SplitList(e.get("PYTHONPATH"))...)
 		e = e.with("PYTHONPATH", strings.Join(path, string(os.PathListSeparator)))
 	}
-	return e.with(output.RelayVariable, dir).with(task.PathPrefixVariable, "")
+	return e.withRelayDir(dir).with(task.PathPrefixVariable, "").with(task.PathPrefixVariable+origin.Suffix, "")
 }
 
 // withUnbufferedPython makes Python print to a pipe as it does to a Windows console: unbuffered, and in UTF-8. Windows has no
@@ -121,7 +137,8 @@ func (e environment) withoutSecrets(write func(name, text string) (path string, 
 		e = e.with(name, "")
 		if file := name + "_FILE"; kinds[file] != "" && e.get(file) == "" {
 			path, failure := write(name, value)
-			e, err = e.with(file, path), errors.Join(err, failure)
+			e = e.with(file, path)
+			err = errors.Join(err, failure)
 		}
 	}
 	return e, err
