@@ -11,13 +11,11 @@ import (
 // A foregroundState holds the state for a foreground command. Such a command stays in our process group, so the terminal, job control
 // and group signals reach it as they would without the wrapper. Except for prepare, the methods do nothing on a nil receiver.
 type foregroundState struct {
-	probe      signalProbe
 	suspension suspendHandler
 	terminal   *terminalProxy // nil unless the command has its own terminal instead of ours
 }
 
 func (f *foregroundState) prepare(cmd *exec.Cmd, o *relay.Options) {
-	f.probe.start()
 	if o.TTY && canProxyTerminal() {
 		o.OnTerminal = func(theirs *os.File) { f.terminal = newTerminalProxy(theirs) }
 		return
@@ -33,7 +31,6 @@ func (f *foregroundState) beforeStart(s *signalCatcher) {
 	if f.terminal == nil { // the proxy reads Ctrl-Z as a key, not as a signal
 		f.suspension.catch(s.incoming)
 	}
-	f.probe.waitReady()
 }
 
 func (f *foregroundState) afterStart(p *os.Process) {
@@ -45,13 +42,6 @@ func (f *foregroundState) afterStart(p *os.Process) {
 func (f *foregroundState) restoreTerminal() {
 	if f != nil && f.terminal != nil {
 		f.terminal.close()
-	}
-}
-
-func (f *foregroundState) close() {
-	if f != nil {
-		f.restoreTerminal()
-		f.probe.stop()
 	}
 }
 
@@ -67,8 +57,6 @@ func (s *Supervisor) handleForegroundSignal(sig os.Signal, now time.Time) (quit 
 	if exited := c.exitTime(); !exited.IsZero() {
 		return requestsExit && now.Sub(exited) > SignalDebounce // an earlier signal is the one that ended the command
 	}
-	if !s.foreground.probe.reachedCommand(sig, c.Cmd.Process) {
-		s.forwardSignal(sig, false)
-	}
+	s.forwardSignal(sig, false)
 	return false
 }

@@ -2,16 +2,18 @@ package process
 
 import "os"
 
-// A signalProbe does nothing on Windows: the console delivers Ctrl-C to every attached process.
-type signalProbe struct{}
+// A signalProbe needs no process on Windows: the console delivers Ctrl-C to a foreground command.
+type signalProbe struct{ foreground bool }
 
-func (signalProbe) start() {}
+func (p *signalProbe) start(foreground bool) { p.foreground = foreground }
 
-func (signalProbe) waitReady() {}
+func (*signalProbe) waitReady() {}
 
-func (signalProbe) stop() {}
+func (*signalProbe) stop() {}
 
-func (signalProbe) reachedCommand(os.Signal, *os.Process) bool { return true }
+func (p *signalProbe) gotToo(os.Signal, func() bool) bool { return p.foreground }
+
+func (*signalProbe) standsFor(*os.Process) bool { return true }
 
 type terminalProxy struct{}
 

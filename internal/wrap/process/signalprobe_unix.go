@@ -3,10 +3,8 @@
 package process
 
 import (
-	"bufio"
-	"errors"
+	"fmt"
 	"os"
-	"os/exec"
 	"strings"
 	"syscall"
 	"time"
@@ -14,109 +12,110 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A signalProbe distinguishes a signal sent to our process group, which the command has received too, from one sent only to this
-// process. Go does not expose a signal's origin. So an idle shell runs in the group, and is polled for the signals that it
-// has received.
-type signalProbe struct {
-	cmd               *exec.Cmd // nil if there is no probe
-	requests, replies *os.File
-	replyReader       *bufio.Reader // reads replies
+const (
+	// probeWait is how long a signal is held back, in case its sender is still on the way to the other processes.
+	probeWait = 100 * time.Millisecond
+	// probePollInterval is the pause between two polls during probeWait.
+	probePollInterval = 5 * time.Millisecond
+	// probeMemory is how long the probe's copy of a signal stands for ours. An older one was sent to our children only.
+	probeMemory = time.Second
+)
 
-	received map[string]bool         // names of signals that it has reported and that are not handled yet
-	lastSent map[os.Signal]time.Time // when each signal was last sent to the group
+// A signalProbe distinguishes a signal that the command has received too from one sent only to this process. Go does not expose a
+// signal's origin. So an idle shell runs beside the command, and reports the signals that it receives.
+//
+// Like the command, the shell is either in our process group or in one of its own. There it is reached only by a sender that
+// signals every process, as Slurm and systemd do.
+type signalProbe struct {
+	shell      *probeShell // nil if there is none
+	foreground bool        // the command and the shell are in our process group
+
+	received    signalTimes             // by the shell, and not matched with one of ours yet
+	lastMatched map[os.Signal]time.Time // when each signal last reached both the shell and us
 }
 
-// probeScript prints the name of each common signal that it receives, and replies to each input line with an empty line.
-// Other signals kill it. A trap makes read fail just as EOF does, so $trapped distinguishes them.
-const probeScript = `ulimit -c 0
-for s in HUP INT QUIT TERM USR1 USR2 TSTP; do trap "echo SIG$s; trapped=1" $s; done
-while trapped=; read -r line && echo || [ "$trapped" ]; do :; done`
-
-// start starts the shell. It does nothing if there is none.
-func (p *signalProbe) start() {
-	stdin, requests, err1 := os.Pipe()
-	replies, stdout, err2 := os.Pipe()
-	defer stdin.Close()
-	defer stdout.Close()
-	cmd := &exec.Cmd{
-		Path:   "/bin/sh",
-		Args:   []string{"sh", "-c", probeScript, "logbraid-signals"},
-		Env:    []string{},
-		Dir:    "/",
-		Stdin:  stdin,
-		Stdout: stdout,
+// start starts the shell, unless it is running or the system has none.
+func (p *signalProbe) start(foreground bool) {
+	p.foreground = foreground
+	if p.shell == nil {
+		p.shell = startProbeShell(!foreground, &p.received)
 	}
-	if errors.Join(err1, err2) != nil || cmd.Start() != nil {
-		_, _ = requests.Close(), replies.Close()
-		return
-	}
-	p.cmd, p.requests, p.replies, p.replyReader = cmd, requests, replies, bufio.NewReader(replies)
 }
 
 // waitReady waits until the probe is listening. It discards the signals received so far, because the command has not started
 // yet.
 func (p *signalProbe) waitReady() {
-	p.received, p.lastSent = map[string]bool{}, map[os.Signal]time.Time{}
-	if p.cmd != nil {
-		p.poll()
-	}
-	clear(p.received)
+	p.poll()
+	p.received.clear()
+	p.lastMatched = map[os.Signal]time.Time{}
 }
 
-// stop kills the probe and returns its exit state, or nil if there is no probe.
-func (p *signalProbe) stop() *os.ProcessState {
-	cmd := p.cmd
-	if cmd == nil {
-		return nil
+func (p *signalProbe) stop() {
+	if p.shell != nil {
+		p.shell.stop()
+		p.shell = nil
 	}
-	_ = cmd.Process.Kill() // it may be stopped
-	_ = cmd.Wait()
-	_, _ = p.requests.Close(), p.replies.Close()
-	p.cmd = nil
-	return cmd.ProcessState
 }
 
-// reachedCommand reports whether a signal that this process received has also reached the command.
-func (p *signalProbe) reachedCommand(sig os.Signal, command *os.Process) bool {
-	isForeground, _ := inForeground()
+// poll brings received up to date. It replaces a shell that does not reply.
+func (p *signalProbe) poll() {
+	if p.shell != nil && !p.shell.sync() {
+		p.stop()
+		p.start(p.foreground)
+	}
+}
+
+// gotToo reports whether a signal that this process received has also reached the probe. It waits up to probeWait for that,
+// while mayWait returns true.
+func (p *signalProbe) gotToo(sig os.Signal, mayWait func() bool) bool {
+	hasTerminal, _ := inForeground()
 	switch sig {
-	case syscall.SIGWINCH, statusSignal: // the probe ignores them
-		return isForeground
-	case syscall.SIGCONT, syscall.SIGTTIN, syscall.SIGTTOU: // caught only without a terminal
+	case syscall.SIGWINCH, statusSignal: // the shell ignores them
+		return hasTerminal && p.foreground
+	case syscall.SIGCONT, syscall.SIGTTIN, syscall.SIGTTOU: // the shell does not report them
 		return false
 	}
 	keyboardSignal := sig == syscall.SIGINT || sig == syscall.SIGQUIT || sig == syscall.SIGTSTP
-	group := isForeground && keyboardSignal // a guess, for when there is no probe
-	if p.cmd != nil {
-		p.poll()
-		// Two signals that we receive separately may be coalesced for the probe.
-		group = p.received[SignalName(sig)] || time.Since(p.lastSent[sig]) < SignalDebounce
-		if p.received[SignalName(sig)] {
-			p.lastSent[sig] = time.Now()
-		}
-		delete(p.received, SignalName(sig))
+	fromKeyboard := hasTerminal && keyboardSignal
+	if p.shell == nil {
+		return fromKeyboard && p.foreground // a guess
 	}
-	theirs, err := unix.Getpgid(command.Pid)
-	ours, _ := unix.Getpgid(0)
-	return group && err == nil && theirs == ours
+	arrived := time.Now()
+	for {
+		p.poll()
+		if arrived.Sub(p.received.take(SignalName(sig))) < probeMemory {
+			p.lastMatched[sig] = time.Now()
+			return true
+		}
+		// Two signals that we receive separately may be coalesced for the shell.
+		if arrived.Sub(p.lastMatched[sig]) < SignalDebounce {
+			return true
+		}
+		if fromKeyboard || time.Since(arrived) >= probeWait || !mayWait() {
+			return false
+		}
+		time.Sleep(probePollInterval)
+	}
 }
 
-// poll adds the signals sent to the group so far to received. It replaces a probe that does not reply.
-func (p *signalProbe) poll() {
-	_, _ = p.requests.WriteString("\n")
-	_ = p.replies.SetReadDeadline(time.Now().Add(5 * time.Second))
-	for {
-		line, err := p.replyReader.ReadString('\n')
-		if err != nil {
-			break
-		}
-		if line == "\n" {
-			return
-		}
-		p.received[strings.TrimSpace(line)] = true
+// standsFor reports whether a signal that reached the probe has reached the command. That may have moved out of the sender's sight.
+func (p *signalProbe) standsFor(command *os.Process) bool {
+	if p.foreground {
+		theirs, err := unix.Getpgid(command.Pid)
+		ours, _ := unix.Getpgid(0)
+		return err == nil && theirs == ours
 	}
-	if st := p.stop(); st != nil {
-		p.received[SignalName(syscall.Signal(ExitCode(st)-128))] = true
+	theirs := cgroupOf(command.Pid)
+	return theirs == "" || strings.HasPrefix(theirs, cgroupOf(os.Getpid()))
+}
+
+// cgroupOf returns the path of a process's cgroup (v2) with a final slash, or "" if that is unknown.
+func cgroupOf(pid int) string {
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pid))
+	for line := range strings.Lines(string(text)) {
+		if path, ok := strings.CutPrefix(line, "0::"); ok {
+			return strings.TrimRight(path, "/\n") + "/"
+		}
 	}
-	p.start()
+	return ""
 }

@@ -23,7 +23,7 @@ type signalCatcher struct {
 // catchSignals starts catching signals, except for those that the commands may have to inherit as ignored: a caught signal
 // is reset to its default in a child.
 func catchSignals() *signalCatcher {
-	s := &signalCatcher{incoming: make(chan os.Signal, 16)}
+	s := &signalCatcher{incoming: make(chan os.Signal, 256)}
 	// Go's runtime preserves an inherited SIG_IGN only for HUP and INT. A shell that ignores INT for a background job also
 	// ignores QUIT.
 	if signal.Ignored(syscall.SIGINT) {

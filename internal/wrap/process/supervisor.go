@@ -24,6 +24,9 @@ const (
 
 	// quitTimeout is the time allowed for delivery when quitting immediately.
 	quitTimeout = time.Second
+
+	// maxSignalBacklog is how many signals may queue up while one waits for the probe. A full queue would drop signals.
+	maxSignalBacklog = 3
 )
 
 // A Command is a program to wrap, with its options.
@@ -51,6 +54,7 @@ type Supervisor struct {
 	log           *slog.Logger
 	printLine     func(string)
 	signals       *signalCatcher
+	probe         signalProbe
 	children      []*Child
 	foreground    *foregroundState        // nil if no copy is in the foreground
 	firstSignalAt map[os.Signal]time.Time // when each exit-requesting signal first arrived
@@ -93,20 +97,26 @@ func (s *Supervisor) Start(env []string, pub *publisher.Publisher, single bool) 
 		}
 	}
 	if s.command.Transparent && o.TTY && o.OnTerminal == nil {
-		o.TTY, o.OutputTTY = false, true
+		o.TTY = false
+		o.OutputTTY = true
 	}
+	s.probe.start(s.foreground != nil)
 	launch := startGroup
 	if single {
 		launch = startWithActivation
 	}
 	c, err := start(cmd, o, launch, func(run string) {
 		s.foreground.beforeStart(s.signals)
+		s.probe.waitReady()
 		if s.BeforeStart != nil {
 			s.BeforeStart(run)
 		}
 	})
 	if err != nil {
-		s.foreground.close()
+		if len(s.children) == 0 {
+			s.probe.stop()
+		}
+		s.foreground.restoreTerminal()
 		s.foreground = nil
 		return nil, err
 	}
@@ -117,7 +127,11 @@ func (s *Supervisor) Start(env []string, pub *publisher.Publisher, single bool) 
 }
 
 // Kill kills all copies and their process groups. The caller must still call Run.
-func (s *Supervisor) Kill() { s.forwardSignal(os.Kill, true) }
+func (s *Supervisor) Kill() {
+	for _, c := range s.children {
+		s.signalChild(c, os.Kill, true)
+	}
+}
 
 // Run forwards signals until every copy has exited and deliver has returned, and returns deliver's error. onExit is called
 // for each copy with its index, one call at a time. Cancelling ctx makes it quit immediately: it kills the copies, and
@@ -125,7 +139,8 @@ func (s *Supervisor) Kill() { s.forwardSignal(os.Kill, true) }
 func (s *Supervisor) Run(ctx context.Context, onExit func(int, ChildEnd), deliver func(context.Context) error) error {
 	s.signals.catchRemaining(s.foreground != nil)
 	defer s.watchChildren()()
-	defer s.foreground.close()
+	defer s.probe.stop()
+	defer s.foreground.restoreTerminal()
 	waitCtx, abandon := context.WithCancel(context.WithoutCancel(ctx))
 	defer abandon()
 	delivered := make(chan error, 1)
@@ -202,12 +217,22 @@ func (s *Supervisor) handleSignal(sig os.Signal, now time.Time) (quit bool) {
 	return false
 }
 
+// forwardSignal passes on a signal that this process has received, unless its sender has reached the command too.
 func (s *Supervisor) forwardSignal(sig os.Signal, group bool) {
 	for _, c := range s.children {
 		c.trackStopSignal(sig)
-		if err := c.signal(sig, group); err != nil {
-			s.log.Error("forward signal", "pid", c.Cmd.Process.Pid, "signal", SignalName(sig), "error", err)
+	}
+	sentToAll := s.probe.gotToo(sig, func() bool { return len(s.signals.incoming) <= maxSignalBacklog })
+	for _, c := range s.children {
+		if !sentToAll || !s.probe.standsFor(c.Cmd.Process) {
+			s.signalChild(c, sig, group)
 		}
+	}
+}
+
+func (s *Supervisor) signalChild(c *Child, sig os.Signal, group bool) {
+	if err := c.signal(sig, group); err != nil {
+		s.log.Error("forward signal", "pid", c.Cmd.Process.Pid, "signal", SignalName(sig), "error", err)
 	}
 }
 
@@ -244,7 +269,8 @@ func (s *Supervisor) RunInterruptible(ctx context.Context, do func(context.Conte
 			if !slices.Contains(StopSignals, sig) || s.signals.wasIgnored(sig) {
 				kept = append(kept, sig)
 			} else if stop == nil {
-				stop, giveUp = sig, time.After(quitTimeout)
+				stop = sig
+				giveUp = time.After(quitTimeout)
 				cancel()
 			}
 		}
