@@ -44,8 +44,8 @@ func (p *Publisher) addContextFields(line *encode.Line, ctx context.Context) {
 	if ctx == nil {
 		return
 	}
-	if p.cfg.ContextAttrs != nil {
-		attrs := p.cfg.ContextAttrs(ctx)
+	if contextAttrs := p.recipient().cfg.ContextAttrs; contextAttrs != nil {
+		attrs := contextAttrs(ctx)
 		line.Attrs(attrs)
 		if line.CloseGroups() { // queries and the export look for a trace outside of them
 			for i, a := range attrs {

@@ -78,6 +78,8 @@ func runChild(as string) {
 func configuredMain() {
 	password := slog.String("password", "s3cret")
 	early := Default().Logger("")
+	earlyLogrus := logrus.New()
+	Default().InstallLogrus(earlyLogrus)
 	MainWith(func(cfg *Config) {
 		cfg.ContextAttrs = func(context.Context) []slog.Attr { return []slog.Attr{password} }
 		cfg.ReplaceAttr = func(_ []string, a slog.Attr) slog.Attr {
@@ -87,6 +89,7 @@ func configuredMain() {
 		logrus.SetFormatter(&countingFormatter{})
 		pub.InstallLogrus(nil)
 		logrus.WithContext(ctx).Info("logrus")
+		earlyLogrus.WithContext(ctx).Info("installed")
 		early.Info("early", password)
 		err := testutil.Value(FromEnv()).Close(ctx) // as a library may
 		Info("restarted", password)
@@ -121,7 +124,7 @@ func TestMainExitCodes(t *testing.T) {
 		{"main", 0, []string{"worked"}, "panic"},
 		{"main fails", 1, []string{"worked", "ERROR", "program failed", "bad luck"}, "panic"},
 		{"main panics", 2, []string{"worked", "FATAL", "panic: boom", "publisher.panicsHere", "goroutine 1 [running]:"}, "ERROR"},
-		{"configured", 0, []string{"logrus password=x", "early password=x", "restarted password=x"}, "formatter"},
+		{"configured", 0, []string{"logrus password=x", "installed password=x", "early password=x", "restarted password=x"}, "formatter"},
 		{"logrus exit", 5, []string{"exit handler"}, "panic"},
 	} {
 		t.Run(tt.as, func(t *testing.T) {

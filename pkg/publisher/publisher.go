@@ -198,13 +198,18 @@ const (
 	originFatalCall                     // the process is about to exit
 )
 
+// recipient is currentOrRestart with a shortcut for a publisher that is sending.
+func (p *Publisher) recipient() *Publisher {
+	if p.closed.Load() || p.console != nil {
+		return p.currentOrRestart()
+	}
+	return p
+}
+
 // accept is the single entry point for the records of all front ends. It frees line. If the buffer is full,
 // Config.Overflow decides whether it blocks.
 func (p *Publisher) accept(line *encode.Line, from recordOrigin) {
-	to := p
-	if p.closed.Load() || p.console != nil {
-		to = p.currentOrRestart()
-	}
+	to := p.recipient()
 	if to.cfg.ReplaceAttr != nil {
 		line = redact.Func(to.cfg.ReplaceAttr).ApplyToRecord(line)
 	}
