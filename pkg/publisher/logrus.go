@@ -17,6 +17,8 @@ import (
 // effect, and a later publisher replaces an earlier one. Other goroutines may log during the call, but must not
 // configure l.
 //
+// The program may replace l's hooks, formatter or output afterwards. Only replacing all three disconnects l.
+//
 // A string field "logger" names the record's logger:
 //
 //	log := logrus.WithField("logger", "etl.load")
@@ -36,14 +38,12 @@ func (p *Publisher) InstallLogrus(l *logrus.Logger) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	i := slices.IndexFunc(s.installed, func(h *logrusHook) bool { return h.logger == l })
-	if i < 0 {
-		i = len(s.installed)
-		h := &logrusHook{pub: p, logger: l}
+	h := s.installedOn(l)
+	if h == nil {
+		h = &logrusHook{pub: p, logger: l}
 		h.appliedLevel.Store(math.MaxUint32) // not a level, so syncLevel takes l's current level as the program's
-		s.installed = append(s.installed, h)
+		s.installed.Store(new(append(s.hooks(), h)))
 	}
-	h := s.installed[i]
 	h.syncLevel()
 	h.detectFormat(l.Formatter)
 	l.ReplaceHooks(chainHooks(l.Hooks, h))
@@ -51,7 +51,7 @@ func (p *Publisher) InstallLogrus(l *logrus.Logger) {
 		l.SetReportCaller(true)
 	}
 	// Silence l last, so that a record that another goroutine logs concurrently is printed or sent, or both.
-	discardLogrusOutput(l)
+	h.silenceLogger()
 	s.registerExitFlushLocked(p)
 }
 
@@ -67,15 +67,32 @@ func (p *Publisher) LogrusHook() logrus.Hook { return &logrusHook{pub: p} }
 // logrusState tracks the logrus loggers on which a publisher is installed.
 type logrusState struct {
 	mu             sync.Mutex
-	installed      []*logrusHook
+	installed      atomic.Pointer[[]*logrusHook] // grows under mu
 	exitHandlerSet bool
+}
+
+func (s *logrusState) hooks() []*logrusHook {
+	if hooks := s.installed.Load(); hooks != nil {
+		return *hooks
+	}
+	return nil
+}
+
+// installedOn returns the hook that InstallLogrus made for l, or nil. l may be that hook's proxy.
+func (s *logrusState) installedOn(l *logrus.Logger) *logrusHook {
+	for _, h := range s.hooks() {
+		if l != nil && (l == h.logger || l == h.proxy.Load()) {
+			return h
+		}
+	}
+	return nil
 }
 
 // syncLevels updates the loggers after a change of the publisher's levels.
 func (s *logrusState) syncLevels() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, h := range s.installed {
+	for _, h := range s.hooks() {
 		h.syncLevel()
 	}
 }
@@ -191,6 +208,9 @@ func (h *logrusHook) Levels() []logrus.Level { return logrus.AllLevels }
 
 // Fire never returns an error.
 func (h *logrusHook) Fire(e *logrus.Entry) error {
+	if installed := h.pub.logrus.installedOn(e.Logger); installed != nil { // one record, not one from each
+		return (&hookChain{hook: installed}).Fire(e)
+	}
 	if h.allows(e) {
 		h.detectFormatOnce(e.Logger)
 		h.log(e)

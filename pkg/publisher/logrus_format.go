@@ -18,6 +18,9 @@ type publishingFormatter struct {
 
 func (h *logrusHook) proxyFor(l *logrus.Logger) *logrus.Logger {
 	proxy := h.proxy.Load()
+	if l == proxy { // the logger has our hook twice
+		return proxy
+	}
 	if proxy == nil || l != h.logger {
 		proxy = &logrus.Logger{
 			Out:       io.Discard,
@@ -42,7 +45,7 @@ func (f *publishingFormatter) Format(e *logrus.Entry) ([]byte, error) {
 		return entry.Bytes()
 	}
 	e.Logger = f.logger
-	text, err := e.Bytes()
+	text, err := formatHooked(e)
 	if len(text) > 0 { // the program has set a formatter since
 		f.hook.detectFormatOnce(f.logger)
 	}
@@ -97,24 +100,4 @@ func (h *logrusHook) detectFormat(f logrus.Formatter) {
 		diag.Warn("records bypass the custom logrus formatter: if it redacts values, do that in a hook or in Config.ReplaceAttr",
 			"formatter", fmt.Sprintf("%T", f))
 	}
-}
-
-// discardLogrusOutput keeps a logger from formatting and writing.
-func discardLogrusOutput(l *logrus.Logger) {
-	if _, ok := l.Formatter.(*silentFormatter); !ok {
-		l.SetFormatter(&silentFormatter{l.Formatter})
-	}
-	l.SetOutput(io.Discard)
-}
-
-// A silentFormatter formats nothing for the logger's output. But a hook may ask for an entry's
-// text, as logrus's own writer and syslog hooks do: that goes to the formatter that was there. The
-// two differ in Entry.Buffer, which logrus sets for its output only.
-type silentFormatter struct{ original logrus.Formatter }
-
-func (f *silentFormatter) Format(e *logrus.Entry) ([]byte, error) {
-	if e.Buffer != nil || f.original == nil {
-		return nil, nil
-	}
-	return f.original.Format(e)
 }

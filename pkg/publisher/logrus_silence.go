@@ -1,0 +1,99 @@
+package publisher
+
+import (
+	"bytes"
+	"context"
+	"slices"
+
+	"github.com/sirupsen/logrus"
+)
+
+// InstallLogrus sets a logger's hooks, formatter and output, and the program may replace any of them later. The first
+// of the three that is still ours makes the record.
+
+// silenceLogger keeps the logger from formatting and writing.
+func (h *logrusHook) silenceLogger() {
+	original := h.logger.Formatter
+	if earlier, ok := original.(*silentFormatter); ok {
+		original = earlier.original
+	}
+	h.logger.SetFormatter(&silentFormatter{h, original})
+	h.logger.SetOutput(&silentOutput{h, h.pub.Writer(LineOptions{})})
+}
+
+// A silentFormatter formats nothing for the logger's output. But a hook may ask for an entry's
+// text, as logrus's own writer and syslog hooks do: that goes to the formatter that was there. The
+// two differ in Entry.Buffer, which logrus sets for its output only.
+type silentFormatter struct {
+	hook     *logrusHook
+	original logrus.Formatter
+}
+
+func (f *silentFormatter) Format(e *logrus.Entry) ([]byte, error) {
+	if e.Buffer == nil && f.original != nil {
+		return f.original.Format(e)
+	}
+	if e.Buffer != nil && !isHooked(e) && f.hook.allows(e) {
+		f.hook.log(e)
+	}
+	return nil, nil
+}
+
+// A hookedContext marks an entry whose record our hook makes. The mark is in the context because a formatter that wraps
+// ours may copy the entry.
+type hookedContext struct{ context.Context }
+
+// hookedBackground saves an allocation for an entry without a context.
+var hookedBackground context.Context = hookedContext{context.Background()}
+
+func isHooked(e *logrus.Entry) bool {
+	_, hooked := e.Context.(hookedContext)
+	return hooked
+}
+
+// formatHooked calls the logger's formatter for an entry whose record the caller makes.
+func formatHooked(e *logrus.Entry) ([]byte, error) {
+	ctx := e.Context
+	e.Context = hookedBackground
+	if ctx != nil {
+		e.Context = hookedContext{ctx}
+	}
+	text, err := e.Bytes()
+	e.Context = ctx
+	return text, err
+}
+
+// A silentOutput gets text only if the program has replaced the formatter. It discards that text unless our hook is
+// gone too.
+type silentOutput struct {
+	hook   *logrusHook
+	writer *Writer
+}
+
+// Write gets one entry. logrus calls it with the lock that guards the logger's hooks.
+func (o *silentOutput) Write(text []byte) (int, error) {
+	if len(text) == 0 || !slices.ContainsFunc(logrus.AllLevels, o.lacksHook) {
+		return len(text), nil
+	}
+	line := o.writer.parseLine(redactURLs(bytes.TrimRight(text, "\r\n")), false)
+	if o.lacksHook(toLogrus(line.Level())) {
+		o.writer.submit(line)
+	} else {
+		line.Free()
+	}
+	return len(text), nil
+}
+
+func (o *silentOutput) lacksHook(level logrus.Level) bool {
+	for _, hook := range o.hook.logger.Hooks[level] {
+		switch hook := hook.(type) {
+		case *hookChain:
+			return false
+		case *logrusHook:
+			if hook.pub == o.hook.pub {
+				return false
+			}
+		}
+	}
+	return true
+}
