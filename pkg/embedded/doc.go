@@ -102,4 +102,5 @@ package embedded
 //
 //	publishers.go               publishers in this process
 //	job_records.go              the start and end of the job
+//	exit.go                     the end of the job at an exit through logrus
 //	crash.go                    the master's own crash

@@ -21,6 +21,8 @@ import (
 //
 //	func run(ctx context.Context, m *embedded.Master) error { ... }
 //
+// Parse flags before Main: it creates and locks the log directory, and after os.Exit the job is listed as died.
+//
 // The first SIGINT or SIGTERM cancels ctx; a second one kills the process. A SIGTERM within a second of the first
 // signal counts as the same request.
 //
@@ -71,7 +73,8 @@ func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 	redactor := m.cfg.redactor()
 	ctx, cancel := bridge.SignalContext()
 	defer func() {
-		recovered, unlogged := recover(), false
+		recovered := recover()
+		unlogged := false
 		if recovered != nil {
 			defer panic(recovered)
 			unlogged = m.logPanic(recovered)

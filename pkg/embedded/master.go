@@ -47,6 +47,7 @@ type Master struct {
 	pendingExits          atomic.Int64 // commands that have exited, until that is reported
 	flushStalled          atomic.Bool  // the wait of an error call has timed out, and delivery has not caught up since
 	consoleMu             sync.Mutex   // Config.ConsoleErr need not be safe for concurrent use
+	exitOnce              sync.Once
 	closeOnce             sync.Once
 	closeErr              error
 }

@@ -52,7 +52,9 @@ func (m *Master) openPublisher(name string, cfg publisher.Config) (*publisher.Pu
 	if err != nil {
 		return nil, fmt.Errorf("create publisher %q: %w", name, err)
 	}
-	flusher.pub, m.publishers[name] = p, p
+	flusher.pub = p
+	m.publishers[name] = p
+	bridge.IntakeOf(p).WatchExit(m.endJobAtExit)
 	if minLevel, ok := m.cfg.consoleLevel(); ok {
 		bridge.IntakeOf(p).WatchWarnings(func(level record.Level, body []byte) {
 			if level >= minLevel && !m.mode().hasConsole() {

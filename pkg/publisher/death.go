@@ -22,6 +22,8 @@ type deathEvidence struct {
 	open   []*Publisher // those with a buffer file, oldest first
 	inMain bool         // Main is running, and will close its publisher
 	tasks  *task.Writer // nil before the first call of Do
+
+	exitPolicy ring.UnclosedPolicy // of an announced exit; otherwise UnclosedIgnored
 }
 
 // processEvidence belongs to the process, as its death does.
@@ -48,6 +50,16 @@ func (e *deathEvidence) remove(p *Publisher) {
 func (e *deathEvidence) setInMain(inMain bool)   { e.update(func() { e.inMain = inMain }) }
 func (e *deathEvidence) setTasks(w *task.Writer) { e.update(func() { e.tasks = w }) }
 
+func (e *deathEvidence) setExitPolicy(policy ring.UnclosedPolicy) {
+	e.update(func() { e.exitPolicy = policy })
+}
+
+func (e *deathEvidence) publishers() []*Publisher {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return slices.Clone(e.open)
+}
+
 // update applies a change, and brings the files in line with it.
 func (e *deathEvidence) update(change func()) {
 	e.mu.Lock()
@@ -58,18 +70,25 @@ func (e *deathEvidence) update(change func()) {
 		holder = e.open[0]
 	}
 	previous := e.holder.Swap(holder)
-	if isSupervisedFromEnv() {
-		return
-	}
 	if previous != nil && previous != holder {
 		previous.ring.SetUnclosedPolicy(ring.UnclosedIgnored)
 	}
-	if holder != nil && e.inMain {
-		holder.ring.SetUnclosedPolicy(ring.UnclosedIsDeath)
-	} else if holder != nil {
-		holder.ring.SetUnclosedPolicy(ring.UnclosedMayBeDeath)
+	if holder != nil {
+		holder.ring.SetUnclosedPolicy(e.policyLocked())
 	}
 	e.placeTasksLocked()
+}
+
+func (e *deathEvidence) policyLocked() ring.UnclosedPolicy {
+	switch {
+	case e.exitPolicy != ring.UnclosedIgnored:
+		return e.exitPolicy
+	case isSupervisedFromEnv():
+		return ring.UnclosedIgnored
+	case e.inMain:
+		return ring.UnclosedIsDeath
+	}
+	return ring.UnclosedMayBeDeath
 }
 
 // maintain recreates the task file after a full disk, and follows a buffer file that has got a new name.

@@ -8,8 +8,6 @@ import (
 	"runtime/debug"
 	"time"
 
-	"github.com/sirupsen/logrus"
-
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
@@ -183,7 +181,7 @@ func (l *Logger) WithCaller(skip int) *Logger {
 // Deprecated: Use [Logger.Critical] and os.Exit.
 func (l *Logger) Fatal(msg string, attrs ...slog.Attr) {
 	l.withExitFlush().log(record.Fatal, msg, attrs)
-	logrus.Exit(1)
+	exitThroughLogrus(1)
 }
 
 // Panic logs at level panic, flushes, and panics with msg.
@@ -249,7 +247,7 @@ func MainContext(run func(ctx context.Context) int) {
 	defer cancel(nil)
 	code := run(ctx)
 	closeDefault()
-	logrus.Exit(code)
+	exitThroughLogrus(code)
 }
 
 // DrainConfig specifies which buffer files to drain, and where to send their records.

@@ -85,6 +85,8 @@ package publisher
 //	config.go, join.go  Config and its validation; completing it from a join token
 //	env.go, main.go     the process's shared publisher; Main
 //	close.go            Close
+//	logrus_exit.go      observing an exit through logrus
+//	exit.go             delivering the last records and ending the run at such an exit
 //	crash.go            capturing panics and the runtime's crash output
 //	death.go            what a drainer needs to log the death of a process without a supervisor
 //	deprecated.go       names that are kept for compatibility

@@ -76,9 +76,14 @@ func (p *Publisher) flushBeforeExit() {
 	}
 	ctx, cancel := p.exitFlushContext()
 	defer cancel()
+	deliveredBefore := p.deliveredCount()
 	if err := p.Flush(ctx); err != nil {
 		p.cfg.Diagnostics.Error("flush before the process ends", "error", err)
 		p.dumpUnacked()
+	}
+	p.awaitEndIfDue(ctx)
+	if ctx.Err() == context.DeadlineExceeded && p.deliveredCount() == deliveredBefore {
+		p.longOutage.Store(true) // the sender reports it only with its next attempt
 	}
 }
 
@@ -104,7 +109,9 @@ const shedFlushTimeout = time.Second
 
 // onNoAck is called with how long the sender has been waiting for an acknowledgement.
 func (p *Publisher) onNoAck(since time.Duration) {
-	p.longOutage.Store(since >= p.exitFlushTimeout())
+	if since >= p.exitFlushTimeout() {
+		p.longOutage.Store(true)
+	}
 	if !p.cfg.usesGenericNATSURL || since < noCollectorAfter {
 		return
 	}

@@ -103,6 +103,8 @@ func (in *intakeAdapter) BufferPath() string {
 
 func (in *intakeAdapter) WatchWarnings(watch func(record.Level, []byte)) { in.pub.onWarning = watch }
 
+func (in *intakeAdapter) WatchExit(watch func(status *int)) { in.pub.exit.watch.Store(&watch) }
+
 func (in *intakeAdapter) WatchLevels(watch func(map[string]record.Level) string) {
 	r := &in.pub.remoteLevels
 	r.mu.Lock()

@@ -28,12 +28,13 @@ import (
 //
 // l keeps its level. Levels that were set for the publisher (LOGBRAID_LEVELS, [Publisher.SetLevel]) take precedence.
 //
-// logrus's Fatal and Panic wait until the record is delivered, up to CloseTimeout, and [logrus.Exit] does the same for
-// all records. To keep l's own output as well, add [Publisher.LogrusHook] instead.
+// logrus's Fatal and Panic wait until the record is delivered, up to CloseTimeout. Fatal and [logrus.Exit] also deliver
+// what exit handlers log, and end the run. To keep l's own output as well, add [Publisher.LogrusHook] instead.
 func (p *Publisher) InstallLogrus(l *logrus.Logger) {
 	if l == nil {
 		l = logrus.StandardLogger()
 	}
+	logrusExit.add(p)
 	s := &p.logrus
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -52,7 +53,6 @@ func (p *Publisher) InstallLogrus(l *logrus.Logger) {
 	}
 	// Silence l last, so that a record that another goroutine logs concurrently is printed or sent, or both.
 	h.silenceLogger()
-	s.registerExitFlushLocked(p)
 }
 
 // LogrusHook returns a hook for a logger that keeps its output, its level and its formatter. Add it
@@ -62,13 +62,15 @@ func (p *Publisher) InstallLogrus(l *logrus.Logger) {
 //
 // If the logger's output is os.Stdout or os.Stderr itself, it goes through [Unlogged], so that a master does not log
 // the records twice. In an [io.MultiWriter] or a hook that prints, wrap the stream in Unlogged yourself.
-func (p *Publisher) LogrusHook() logrus.Hook { return &logrusHook{pub: p} }
+func (p *Publisher) LogrusHook() logrus.Hook {
+	logrusExit.add(p)
+	return &logrusHook{pub: p}
+}
 
 // logrusState tracks the logrus loggers on which a publisher is installed.
 type logrusState struct {
-	mu             sync.Mutex
-	installed      atomic.Pointer[[]*logrusHook] // grows under mu
-	exitHandlerSet bool
+	mu        sync.Mutex
+	installed atomic.Pointer[[]*logrusHook] // grows under mu
 }
 
 func (s *logrusState) hooks() []*logrusHook {
@@ -95,20 +97,6 @@ func (s *logrusState) syncLevels() {
 	for _, h := range s.hooks() {
 		h.syncLevel()
 	}
-}
-
-// exitHandlersMu guards logrus's list of exit handlers, which has no lock of its own.
-var exitHandlersMu sync.Mutex
-
-// registerExitFlushLocked makes logrus.Exit flush p. s.mu is held.
-func (s *logrusState) registerExitFlushLocked(p *Publisher) {
-	if s.exitHandlerSet {
-		return
-	}
-	s.exitHandlerSet = true
-	exitHandlersMu.Lock()
-	defer exitHandlersMu.Unlock()
-	logrus.RegisterExitHandler(p.flushBeforeExit)
 }
 
 // chainHooks returns hooks followed by h, at every level, and without what an earlier call added.
@@ -230,6 +218,9 @@ func (h *logrusHook) log(e *logrus.Entry) {
 	h.pub.addContextFields(line, e.Context)
 	if e.Caller != nil {
 		line.Caller(e.Caller.File, e.Caller.Line)
+	}
+	if e.Level == logrus.FatalLevel {
+		logrusExit.fatalLogger.Store(e.Logger)
 	}
 	h.pub.acceptAndFlushIfFatal(line)
 }

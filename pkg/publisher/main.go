@@ -22,7 +22,7 @@ import (
 //
 // An error from run is logged at level error and sets the exit code to 1. A panic is logged with its stack, and
 // re-raised; see [Publisher.Close]. With a buffer directory, a kill or os.Exit is logged as an error when the buffer is
-// drained.
+// drained, so parse flags before Main.
 func Main(run func(ctx context.Context, pub *Publisher) error) { MainWith(nil, run) }
 
 // MainWith is [Main] for a program with settings in code. Before the publisher starts, it calls configure, if that is

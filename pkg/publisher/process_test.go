@@ -23,12 +23,14 @@ const (
 )
 
 var roles = map[string]func(cfg publisher.Config) error{
-	"log for ever": logForEver,
-	"shed":         shedForEver,
-	"panic":        crashWith(func() { panic("the worker's last words") }),
-	"drain":        drainOnce,
-	"log and exit": logAndExit,
-	"hang":         hangInTask,
+	"log for ever":  logForEver,
+	"shed":          shedForEver,
+	"panic":         crashWith(func() { panic("the worker's last words") }),
+	"drain":         drainOnce,
+	"log and exit":  logAndExit,
+	"hang":          hangInTask,
+	"random logrus": runRandomLogrus,
+	"logrus outage": fatalDuringOutage,
 }
 
 // TestHelperProcess is not a test but the entry point of a child process. The role runs in its own goroutine, so that the test

@@ -40,6 +40,7 @@ type Publisher struct {
 	doubleLoggingWarnOnce sync.Once // see warnOfDoubleLogging
 
 	ownership refState
+	exit      exitState
 	fallback  consoleFallback
 	onWarning func(record.Level, []byte) // see Intake.WatchWarnings; may be nil
 
@@ -246,7 +247,10 @@ func (p *Publisher) bufferRecord(level record.Level, body []byte, from recordOri
 		if level >= record.Fatal && p.overflow.dropping.Load() {
 			p.fallback.writeUnnumbered(body) // it may have been dropped
 		}
-		if from == originFatalCall {
+		if level == record.Fatal && from != originOther {
+			p.exit.fatalLogged.Store(true)
+		}
+		if from == originFatalCall || from == originLogCall && p.exit.expected.Load() {
 			p.flushBeforeExit()
 		} else if from == originLogCall && p.cfg.fromEnv && p.ring.Path() == "" {
 			p.awaitAckBestEffort(level, body)

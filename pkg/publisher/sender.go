@@ -49,6 +49,7 @@ func (p *Publisher) sendLoop(link *sender.Link, ready func() error) {
 		if !p.hasUnacked() {
 			if !p.closed.Load() {
 				p.sender.ReconnectIfClosed()
+				p.sendEndIfDue()
 				if p.fleet.heartbeatDue.Swap(false) || p.fleet.rollCallsDenied.Load() {
 					p.sender.Heartbeat()
 				}
@@ -106,7 +107,7 @@ func (p *Publisher) hasUnacked() bool {
 }
 
 func (p *Publisher) hasWork() bool {
-	asked := p.fleet.heartbeatDue.Load() || len(p.taskAnswers.queue) > 0
+	asked := p.fleet.heartbeatDue.Load() || len(p.taskAnswers.queue) > 0 || p.isEndDue()
 	return p.hasUnacked() || p.overflow.dropping.Load() || asked
 }
 

@@ -32,6 +32,9 @@ type Death struct {
 
 // DeathOf decodes a record. The result is false if it reports no death. [wire.Summary] is its prefilter.
 func DeathOf(r *record.Record) (Death, bool) {
+	if r.Logger == wire.OwnLogger && r.Msg == wire.MsgProgramExited {
+		return deathOfExit(r)
+	}
 	e := Of(r)
 	pid := cmp.Or(IntField(r, "relay_pid"), IntField(r, "pid"), new(int64))
 	if r.Logger == "" {
@@ -40,6 +43,16 @@ func DeathOf(r *record.Record) (Death, bool) {
 	d := Death{Cause: causeOfDeath(r, e), app: r.App, worker: r.Worker, run: cmp.Or(e.Run, r.Run), pid: int(*pid)}
 	d.byParent = e.IsProcess() && !e.Unreported && e.Failure != Died
 	return d, d.Cause != ""
+}
+
+// deathOfExit is DeathOf for an exit that the process announced. One with an unknown status may have been a success.
+func deathOfExit(r *record.Record) (Death, bool) {
+	_, fatal := r.Get(wire.FatalExitKey)
+	if !fatal && IntField(r, "exit_status") == nil {
+		return Death{}, false
+	}
+	deadRun, _ := r.Str(wire.DeadRunKey)
+	return Death{Cause: Failed, app: r.App, worker: r.Worker, run: cmp.Or(deadRun, r.Run)}, true
 }
 
 func causeOfDeath(r *record.Record, e Ending) string {

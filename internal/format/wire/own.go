@@ -66,6 +66,12 @@ const (
 	MsgChildDied      = ChildMsgPrefix + "died" // with a task open; its parent may still report how
 )
 
+// MsgProgramExited is about an exit through logrus whose status is not known to be 0.
+const MsgProgramExited = "program exited"
+
+// FatalExitKey marks a MsgProgramExited that follows a fatal record and lacks the exit status.
+const FatalExitKey = "logbraid_fatal"
+
 // A Go program logs its own bad ending to the root logger.
 const (
 	MsgProgramFailed = "program failed" // with the error that it has returned

@@ -9,6 +9,9 @@ import (
 // warnLevel is record.Warn, whose package imports this one.
 const warnLevel = 4
 
+// exitedPrefix begins, at its logger, the only record below warnLevel that can report a death.
+const exitedPrefix = `"` + OwnLogger + `","msg":"` + MsgProgramExited
+
 // A Summary is what the collector's counters need of some lines. [Batch.Summarize] makes it while it checks them,
 // which saves the writer a second pass.
 type Summary struct {
@@ -30,6 +33,8 @@ func (s *Summary) add(level int8, line []byte, loggerAt int) {
 	s.Levels[level]++
 	if level >= warnLevel {
 		s.checkForDeath(line[loggerAt:])
+	} else if bytes.HasPrefix(line[loggerAt:], []byte(exitedPrefix)) {
+		s.MayHaveDeath = true
 	}
 }
 

@@ -183,6 +183,17 @@ func (r *Ring) Seal() wire.Batch {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.sealLocked()
+	return r.endLocked()
+}
+
+// EndIfEmpty returns the batch that would end the run now, without sealing it. It is valid only if the ring is empty.
+func (r *Ring) EndIfEmpty() (end wire.Batch, empty bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.endLocked(), r.counter(counterHead) == r.counter(counterTail)
+}
+
+func (r *Ring) endLocked() wire.Batch {
 	s := r.statsLocked()
 	return wire.Batch{
 		Run:     r.info.Identity.Run,

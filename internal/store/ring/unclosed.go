@@ -8,9 +8,11 @@ type UnclosedPolicy uint64
 
 // The policies.
 const (
-	UnclosedIgnored    UnclosedPolicy = iota // a parent, or another file of the process, accounts for its end
-	UnclosedMayBeDeath                       // the process may also have returned from main
-	UnclosedIsDeath                          // a healthy process would have closed it
+	UnclosedIgnored     UnclosedPolicy = iota // a parent, or another file of the process, accounts for its end
+	UnclosedMayBeDeath                        // the process may also have returned from main
+	UnclosedIsDeath                           // a healthy process would have closed it
+	UnclosedIsExit                            // it announced its exit, so only its open tasks are logged
+	UnclosedIsFatalExit                       // likewise, but after a fatal record, and the exit is not logged yet
 )
 
 // UnclosedPolicy returns the policy in the header.
@@ -29,6 +31,21 @@ func (r *Ring) SetUnclosedPolicy(policy UnclosedPolicy) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	_ = r.writeOrSpill(func() { r.setCounter(counterUnclosed, uint64(policy)) }) // Append reports such a failure
+}
+
+// SetExiting marks the file as sealed, or takes that back, while the ring still accepts records. Drainers of every
+// version then log no death.
+func (r *Ring) SetExiting(exiting bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.sealed {
+		return
+	}
+	var state uint64
+	if exiting {
+		state = stateSealed
+	}
+	_ = r.writeOrSpill(func() { r.setCounter(counterState, state) }) // Append reports such a failure
 }
 
 // MarkDeathLogged stores UnclosedIgnored in the file of a leftover, for the next drainer if this one is killed.

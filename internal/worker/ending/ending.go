@@ -126,6 +126,15 @@ func (e *ProcessEnd) StatusAttrs() []slog.Attr {
 	return []slog.Attr{slog.Int("exit_status", e.Status)}
 }
 
+// ExitRecord returns the record of an exit that the process itself has announced. status is nil if it is unknown.
+func ExitRecord(level record.Level, status *int) Record {
+	r := Record{Level: level, Msg: wire.MsgProgramExited}
+	if status != nil {
+		r.Fields = append(r.Fields, slog.Int("exit_status", *status))
+	}
+	return r
+}
+
 // A Record is a record about a process, a task or a job, without time and identity.
 type Record struct {
 	Level  record.Level

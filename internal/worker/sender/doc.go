@@ -12,4 +12,5 @@
 //	drain.go      buffer files without an owner; the default buffer directory
 //	crash.go      the crash output of their owners
 //	death.go      the death and the tasks of an owner that no parent watched
+//	exit.go       the end of an owner that announced its exit
 package sender

@@ -323,6 +323,9 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	if err == nil && d.cfg.OnDelivered == nil {
 		err = s.reportDeath(ctx, run, tasks)
 	}
+	if err == nil {
+		err = s.reportExit(ctx, run)
+	}
 	if errors.Is(err, errAborted) {
 		err = &UndeliveredError{Records: after.Pending, Path: r.Path(), cause: context.Cause(ctx)}
 	}

@@ -147,8 +147,9 @@ func (s *Sender) pack(b wire.Batch, lines []byte) *batchMessage {
 }
 
 // EndRun delivers the end-of-run message. It fails only if stop is closed first.
-func (s *Sender) EndRun(stop <-chan struct{}) error {
-	b := s.ring.Seal()
+func (s *Sender) EndRun(stop <-chan struct{}) error { return s.sendEnd(s.ring.Seal(), stop) }
+
+func (s *Sender) sendEnd(b wire.Batch, stop <-chan struct{}) error {
 	if b.Last == 0 {
 		return nil // the run has no records, so the collector has never seen it
 	}

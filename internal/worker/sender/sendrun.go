@@ -76,11 +76,16 @@ func deriveRunID(text string) string {
 	return base32.StdEncoding.EncodeToString(sum[:])[:wire.RunIDLen]
 }
 
-// sendAboutRun sends a record about a leftover as the only one of another run of the same worker. It frees line.
-func (s *Sender) sendAboutRun(ctx context.Context, run string, line *encode.Line) error {
-	defer line.Free()
+// sendAboutRun sends records about a leftover as another run of the same worker. It frees lines.
+func (s *Sender) sendAboutRun(ctx context.Context, run string, lines ...*encode.Line) error {
 	id := s.ring.Info().Identity
 	id.Run = run
-	addConstantFields(line, s.ring)
-	return s.link.sendRun(ctx, id, []*encode.Line{line}, func(own *Sender) { own.subject, own.OnNoAck = s.subject, s.OnNoAck })
+	for _, line := range lines {
+		defer line.Free()
+		addConstantFields(line, s.ring)
+	}
+	return s.link.sendRun(ctx, id, lines, func(own *Sender) {
+		own.subject = s.subject
+		own.OnNoAck = s.OnNoAck
+	})
 }

@@ -1,0 +1,136 @@
+package publisher
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/worker/ending"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// exitState is the state of a publisher whose process is about to exit without Close. The publisher stays open, since
+// exit handlers may still log; see docs/adr/0003-a-publisher-assumes-that-the-process-may-exit.md.
+type exitState struct {
+	fatalLogged atomic.Bool   // a fatal record gives the reason for an exit
+	expected    atomic.Bool   // any log call may be the last, so each waits for delivery
+	endsRun     atomic.Bool   // the sender ends the run whenever it has caught up
+	endedAfter  atomic.Uint64 // the number of admitted records that the latest such end follows
+
+	watch atomic.Pointer[func(status *int)] // see Intake.WatchExit; may be nil
+}
+
+// A plannedExit is an exit that the program has asked for.
+type plannedExit struct {
+	status  *int // nil if it is unknown
+	certain bool // otherwise it is up to a function of the program, which may return
+}
+
+func (e plannedExit) failed() bool { return e.status != nil && *e.status != 0 }
+
+// expectExit delivers what the publishers hold, and makes their later log calls wait for delivery too.
+func expectExit(open []*Publisher) {
+	var flushes sync.WaitGroup // together, so that an outage costs one timeout
+	for _, p := range open {
+		p.exit.expected.Store(true)
+		flushes.Go(p.flushBeforeExit)
+	}
+	flushes.Wait()
+}
+
+// announceExit is expectExit that also keeps the exit from looking like a kill.
+func announceExit(open []*Publisher, exit plannedExit) {
+	if len(open) == 0 || open[0].exit.endsRun.Load() { // another goroutine is exiting
+		return
+	}
+	if recordExit(open, exit) {
+		for _, p := range open {
+			p.ring.SetExiting(true)
+			p.exit.endsRun.Store(exit.certain)
+		}
+	}
+	expectExit(open)
+	for _, p := range open {
+		if watch := p.exit.watch.Load(); watch != nil && exit.certain {
+			(*watch)(exit.status)
+		}
+	}
+}
+
+// recordExit logs an exit, or leaves that to the drainer if the exit is not certain. It reports false if the exit needs
+// the usual record of a death, as its only error or to name its tasks.
+func recordExit(open []*Publisher, exit plannedExit) bool {
+	supervised := isSupervisedFromEnv()
+	if tasks, _ := currentTasks(); supervised && ending.StateOf(tasks, "").HasTasks() {
+		return false
+	}
+	fatal := slices.IndexFunc(open, func(p *Publisher) bool { return p.exit.fatalLogged.Load() })
+	level := record.Info
+	if exit.failed() && fatal < 0 {
+		if supervised || !exit.certain {
+			return false
+		}
+		level = record.Error
+	}
+	policy := ring.UnclosedIsExit
+	switch {
+	case exit.failed() && !exit.certain:
+		policy = ring.UnclosedIsFatalExit
+	case exit.failed(), exit.status == nil:
+		p := open[max(fatal, 0)]
+		line := ending.ExitRecord(level, exit.status).Line(time.Now())
+		line.MergeAttrs(p.constantAttrs)
+		p.acceptWithoutFlush(line)
+	}
+	processEvidence.setExitPolicy(policy)
+	return true
+}
+
+// cancelExit undoes expectExit and announceExit for a process that continues.
+func cancelExit(open []*Publisher) {
+	if len(open) == 0 || open[0].exit.endsRun.Load() { // another goroutine is exiting
+		return
+	}
+	processEvidence.setExitPolicy(ring.UnclosedIgnored)
+	for _, p := range open {
+		p.ring.SetExiting(false)
+		p.exit.expected.Store(false)
+		p.exit.fatalLogged.Store(false)
+	}
+}
+
+// endProgress returns the number of admitted records, and how many of them an end of the run has followed.
+func (p *Publisher) endProgress() (admitted, ended uint64) {
+	admitted, _ = p.ring.Progress()
+	return admitted, p.exit.endedAfter.Load()
+}
+
+func (p *Publisher) isEndDue() bool {
+	if !p.exit.endsRun.Load() {
+		return false
+	}
+	admitted, ended := p.endProgress()
+	return ended < admitted
+}
+
+// sendEndIfDue runs in the sending goroutine.
+func (p *Publisher) sendEndIfDue() {
+	if !p.isEndDue() {
+		return
+	}
+	admitted, _ := p.ring.Progress()
+	if p.sender.EndRunSoFar(p.abort) {
+		p.exit.endedAfter.Store(admitted)
+		p.flushWaiters.notify()
+	}
+}
+
+// awaitEndIfDue waits for sendEndIfDue. If ctx ends first, the collector reports the run as vanished.
+func (p *Publisher) awaitEndIfDue(ctx context.Context) {
+	if p.isEndDue() {
+		_, _ = p.flushWaiters.wait(ctx, p.senderDone, p.wakeSender, p.endProgress)
+	}
+}

@@ -1,0 +1,137 @@
+package publisher
+
+import (
+	"os"
+	"reflect"
+	"runtime"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/sirupsen/logrus"
+)
+
+// An exitWatcher observes exits through logrus, which has two ways to exit:
+//
+//	Logger.Exit, Fatal:  the exit handlers, then the logger's ExitFunc, which gets the status and may return
+//	logrus.Exit:         the exit handlers, then os.Exit
+//
+// A handler gets no status, and cannot arrange to run last. So ours wraps the ExitFunc in the first case, and announces
+// the exit at once in the second.
+type exitWatcher struct {
+	fatalLogger atomic.Pointer[logrus.Logger] // of the latest fatal entry; LogrusHook learns of its logger only so
+	status      atomic.Pointer[int]           // of the exit in progress, if it is known
+
+	mu         sync.Mutex
+	registered bool
+	connected  []*Publisher // to a logrus logger
+}
+
+// logrusExit belongs to the process, as logrus's exit handlers do.
+var logrusExit exitWatcher
+
+func (w *exitWatcher) add(p *Publisher) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.registered {
+		w.registered = true
+		logrus.RegisterExitHandler(w.handleExit)
+	}
+	if !slices.Contains(w.connected, p) {
+		w.connected = append(w.connected, p)
+	}
+}
+
+// handleExit is the exit handler.
+func (w *exitWatcher) handleExit() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	open := w.openPublishersLocked()
+	if len(open) == 0 {
+		return
+	}
+	if isCalledBy(logrus.Exit) {
+		announceExit(open, plannedExit{status: w.status.Load(), certain: true})
+		return
+	}
+	// Not before now, because the program may set an ExitFunc at any time.
+	w.wrapExitFuncLocked(logrus.StandardLogger())
+	w.wrapExitFuncLocked(w.fatalLogger.Load())
+	for _, p := range w.connected {
+		for _, h := range p.logrus.hooks() {
+			w.wrapExitFuncLocked(h.logger)
+		}
+	}
+	expectExit(open)
+}
+
+// openPublishersLocked returns the runs that an exit would leave open: those of logrus, and any with a buffer file.
+func (w *exitWatcher) openPublishersLocked() (open []*Publisher) {
+	for _, p := range slices.Concat(w.connected, processEvidence.publishers()) {
+		p = p.recipient()
+		if p.console == nil && !p.closed.Load() && !slices.Contains(open, p) {
+			open = append(open, p)
+		}
+	}
+	return open
+}
+
+func (w *exitWatcher) wrapExitFuncLocked(l *logrus.Logger) {
+	if l == nil {
+		return
+	}
+	wrapper := exitWrapper{watcher: w, original: l.ExitFunc}
+	if wrapper.original == nil {
+		wrapper.original = os.Exit
+	}
+	if funcName(wrapper.original) != funcName(wrapper.exit) {
+		l.ExitFunc = wrapper.exit
+	}
+}
+
+// An exitWrapper runs after all exit handlers.
+type exitWrapper struct {
+	watcher  *exitWatcher
+	original func(int)
+}
+
+func (e exitWrapper) exit(status int) {
+	w := e.watcher
+	w.status.Store(&status) // original may call logrus.Exit
+	defer w.status.Store(nil)
+
+	w.mu.Lock()
+	open := w.openPublishersLocked()
+	announceExit(open, plannedExit{status: &status, certain: funcName(e.original) == funcName(os.Exit)})
+	w.mu.Unlock()
+
+	defer func() { // original has returned or panicked
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		cancelExit(open)
+	}()
+	e.original(status)
+}
+
+// exitThroughLogrus is logrus.Exit with a status that our exit handler can see.
+func exitThroughLogrus(status int) {
+	logrusExit.status.Store(&status)
+	logrus.Exit(status)
+}
+
+func funcName(f func(int)) string { return runtime.FuncForPC(reflect.ValueOf(f).Pointer()).Name() }
+
+// isCalledBy reports whether f is among the nearest callers.
+func isCalledBy(f func(int)) bool {
+	var pcs [maxStackDepth]uintptr
+	frames := runtime.CallersFrames(pcs[:runtime.Callers(2, pcs[:])])
+	for {
+		frame, more := frames.Next()
+		if frame.Function == funcName(f) {
+			return true
+		}
+		if !more {
+			return false
+		}
+	}
+}

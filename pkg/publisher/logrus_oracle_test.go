@@ -1,0 +1,200 @@
+package publisher_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+// A random program runs with logrus alone, and then with a publisher. The log must have the entries that logrus alone
+// wrote, once and in order, and the exit status must be the same.
+func TestLogrusAloneIsTheOracle(t *testing.T) {
+	first := long.Or(0, rand.IntN(1<<30))
+	count := 2 * len(logrusEndings)
+	if long.Thorough() {
+		count = long.Or(42, 500)
+	}
+	for seed := first; seed < first+count; seed++ {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			scenario := fmt.Sprint(scenarioEnv, "=", seed)
+			alone := start(t, "random logrus", "", "", scenario)
+			transcript := strings.Join(alone.Rest(), "\n")
+			want := entryPattern.FindAllString(transcript, -1)
+			wantStatus := alone.Wait().ExitCode()
+
+			for _, dir := range []string{"", t.TempDir()} {
+				if dir == "" && strings.Contains(transcript, "# os.Exit") { // only a buffer file survives it
+					continue
+				}
+				got, status := runWithPublisher(t, dir, scenario)
+				if !slices.Equal(got, want) || status != wantStatus {
+					t.Errorf("buffer directory %q:\ngot  %v, status %d\nwant %v, status %d\nlogrus alone:\n%s",
+						dir, got, status, want, wantStatus, transcript)
+				}
+			}
+		})
+	}
+}
+
+var entryPattern = regexp.MustCompile(`entry-\d+`)
+
+func runWithPublisher(t *testing.T, dir, scenario string) (entries []string, status int) {
+	b := startServer(t)
+	c := startCollector(t, b, nil)
+	w := start(t, "random logrus", dir, b.url(), scenario)
+	w.Rest()
+	status = w.Wait().ExitCode()
+	if dir != "" {
+		drain(t, dir, b)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, run := range c.runs {
+		for _, line := range run.lines {
+			if msg := parse(t, line).Msg; !strings.HasPrefix(msg, "panic: ") { // Close logs the panic that follows an entry
+				entries = append(entries, entryPattern.FindAllString(msg, -1)...)
+			}
+		}
+	}
+	return entries, status
+}
+
+// A logrusProgram makes the same calls for the same seed. It prints their names, and its logger prints to stdout.
+type logrusProgram struct {
+	random  *rand.Rand
+	logger  *logrus.Logger
+	pub     *publisher.Publisher // nil for logrus alone, and before the install
+	entries int
+	removed logrus.LevelHooks
+}
+
+func runRandomLogrus(cfg publisher.Config) error {
+	seed := testutil.Value(strconv.Atoi(os.Getenv(scenarioEnv)))
+	p := &logrusProgram{random: rand.New(rand.NewPCG(uint64(seed), 0))}
+	p.logger = testutil.OneOf(p.random, logrus.StandardLogger(), logrus.New())
+	p.logger.SetOutput(os.Stdout)
+	for range p.random.IntN(6) {
+		p.change("nothing")
+	}
+	fmt.Println("# install")
+	if cfg.NATS.URL != "" {
+		cfg.Levels = ""
+		p.pub = testutil.Value(publisher.New(cfg))
+		defer p.pub.Close(context.Background())
+		p.pub.InstallLogrus(p.logger)
+	}
+	kept := testutil.OneOf(p.random, "hooks:", "formatter:", "output:") // replacing all three disconnects the logger
+	for range 25 {
+		p.change(kept)
+		p.log()
+	}
+	ending := slices.Sorted(maps.Keys(logrusEndings))[seed%len(logrusEndings)]
+	fmt.Println("#", ending)
+	logrusEndings[ending](p)
+	p.log()
+	return nil
+}
+
+func (p *logrusProgram) nextMessage() string {
+	p.entries++
+	return fmt.Sprint("entry-", p.entries)
+}
+
+func (p *logrusProgram) log() {
+	for range 3 {
+		entry := p.logger.WithField("rows", 120).WithContext(testutil.OneOf(p.random, nil, context.Background()))
+		entry.Log(p.level(), p.nextMessage())
+	}
+}
+
+func (p *logrusProgram) level() logrus.Level {
+	return testutil.OneOf(p.random, logrus.AllLevels[logrus.ErrorLevel:]...)
+}
+
+// change makes a random change whose name does not begin with kept.
+func (p *logrusProgram) change(kept string) {
+	l := p.logger
+	connect := func(how func()) func() {
+		return func() {
+			if p.pub != nil {
+				how()
+			}
+		}
+	}
+	changes := map[string]func(){
+		"hooks: remove all":       func() { p.removed = l.ReplaceHooks(logrus.LevelHooks{}) },
+		"hooks: remove a level's": func() { delete(l.Hooks, p.level()) },
+		"hooks: restore":          func() { maps.Copy(l.Hooks, p.removed) },
+		"formatter: JSON":         func() { l.SetFormatter(&logrus.JSONFormatter{PrettyPrint: p.random.IntN(2) == 0}) },
+		"formatter: text":         func() { l.Formatter = &logrus.TextFormatter{} },
+		"output: stdout":          func() { l.SetOutput(os.Stdout) },
+		"wrap the formatter":      func() { l.SetFormatter(copyingFormatter{l.Formatter}) },
+		"wrap the output":         func() { l.SetOutput(io.MultiWriter(l.Out, io.Discard)) },
+		"add a hook":              func() { l.AddHook(formattingHook{}) },
+		"add a failing hook":      func() { l.AddHook(formattingHook{errors.New("server is away")}) },
+		"set the level":           func() { l.SetLevel(p.level()) },
+		"report the caller":       func() { l.SetReportCaller(true) },
+		"register a handler":      func() { logrus.RegisterExitHandler(p.log) },
+		"defer a handler":         func() { logrus.DeferExitHandler(p.log) },
+		"set the ExitFunc":        p.setExitFunc,
+		"install again":           connect(func() { p.pub.InstallLogrus(l) }),
+		"add our hook":            connect(func() { l.AddHook(p.pub.LogrusHook()) }),
+	}
+	if kept == "output:" { // the output cannot tell that a failing hook has kept ours from running
+		delete(changes, "add our hook")
+	}
+	if name := testutil.OneOf(p.random, slices.Sorted(maps.Keys(changes))...); !strings.HasPrefix(name, kept) {
+		fmt.Println("#", name)
+		changes[name]()
+	}
+}
+
+func (p *logrusProgram) setExitFunc() {
+	p.logger.ExitFunc = testutil.OneOf(p.random, nil, os.Exit, logrus.Exit, func(int) {}, func(status int) {
+		p.log()
+		os.Exit(status + 10)
+	})
+}
+
+var logrusEndings = map[string]func(*logrusProgram){
+	"return":                 func(*logrusProgram) {},
+	"Fatal":                  func(p *logrusProgram) { p.logger.Fatal(p.nextMessage()) },
+	"Panic":                  func(p *logrusProgram) { p.logger.Panic(p.nextMessage()) },
+	"Logger.Exit":            func(p *logrusProgram) { p.logger.Exit(p.random.IntN(2)) },
+	"logrus.Exit":            func(p *logrusProgram) { logrus.Exit(p.random.IntN(2)) },
+	"another logger's Fatal": func(*logrusProgram) { logrus.New().Fatal("a library gives up") },
+	"os.Exit":                func(*logrusProgram) { os.Exit(3) },
+}
+
+type copyingFormatter struct{ logrus.Formatter }
+
+func (f copyingFormatter) Format(e *logrus.Entry) ([]byte, error) {
+	inUTC := *e
+	inUTC.Time = e.Time.UTC()
+	return f.Formatter.Format(&inUTC)
+}
+
+// A formattingHook asks for the entry's text, as logrus's syslog hook does.
+type formattingHook struct{ err error }
+
+func (formattingHook) Levels() []logrus.Level { return logrus.AllLevels }
+
+func (h formattingHook) Fire(e *logrus.Entry) error {
+	_, err := e.String()
+	return errors.Join(err, h.err)
+}
