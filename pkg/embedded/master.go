@@ -82,8 +82,10 @@ func newMaster(ctx context.Context, given Config, state stateDir) *Master {
 		publishers: map[string]*publisher.Publisher{},
 	}
 	m.closeTimeout = m.cfg.CloseTimeout
-	m.errorFlushTimeout, m.linger = errorFlushTimeout, relay.Linger
-	m.jobBoundaries, m.isWrapper = &jobBoundaryWriter{Job: job.FromContext(ctx)}, job.InContext(ctx)
+	m.errorFlushTimeout = errorFlushTimeout
+	m.linger = relay.Linger
+	m.jobBoundaries = &jobBoundaryWriter{Job: job.FromContext(ctx)}
+	m.isWrapper = job.InContext(ctx)
 	m.reaper = newReaper(m)
 	return m
 }
@@ -141,7 +143,8 @@ type Stats struct {
 func (m *Master) Stats() Stats {
 	current := m.mode()
 	s := current.stats()
-	s.URL, s.Orphans = current.url(), m.reaper.orphanStats.stats()
+	s.URL = current.url()
+	s.Orphans = m.reaper.orphanStats.stats()
 	for _, b := range current.listJobBuffers() {
 		s.Buffered += b.Stats.Pending
 	}

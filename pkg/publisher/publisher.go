@@ -155,9 +155,12 @@ func (p *Publisher) start() (err error) {
 		return errors.Join(err, p.ring.Remove())
 	}
 	p.sender = link.NewSender(p.ring)
-	p.sender.MaxBatch, p.sender.AckTimeout = p.cfg.Batch, p.cfg.ackTimeout
-	p.sender.OnDrop, p.sender.OnNoAck = p.overflow.onDrop, p.onNoAck
-	p.sender.OnDroppedLine, p.sender.SendsHeartbeats = p.fallback.writeLine, true
+	p.sender.MaxBatch = p.cfg.Batch
+	p.sender.AckTimeout = p.cfg.ackTimeout
+	p.sender.OnDrop = p.overflow.onDrop
+	p.sender.OnNoAck = p.onNoAck
+	p.sender.OnDroppedLine = p.fallback.writeLine
+	p.sender.SendsHeartbeats = true
 	p.ownsCrashOutput = p.setCrashOutput()
 	processEvidence.add(p)
 	go p.sendLoop(link, ready)
@@ -214,7 +217,8 @@ func (p *Publisher) accept(line *encode.Line, from recordOrigin) {
 	if to.cfg.ReplaceAttr != nil {
 		line = redact.Func(to.cfg.ReplaceAttr).ApplyToRecord(line)
 	}
-	level, body := line.Level(), line.Finish(to.maxLineLen)
+	level := line.Level()
+	body := line.Finish(to.maxLineLen)
 	for !to.bufferRecord(level, body, from) {
 		next := p.currentOrRestart() // closed concurrently
 		if next == to {

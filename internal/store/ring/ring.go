@@ -128,7 +128,8 @@ func (r *Ring) appendLocked(body []byte, sum uint32, quota int) (seq uint64, err
 	ordinal := r.counter(counterTail)
 	seq = ordinal + r.dropped + 1
 	n := uint64(len(body) + len(r.trailer) + wire.SeqEndLen(seq))
-	to, segmentQuota := r.newestSegment(), quota
+	to := r.newestSegment()
+	segmentQuota := quota
 	if r.growable {
 		segmentQuota = 100
 	}

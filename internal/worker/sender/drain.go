@@ -119,7 +119,8 @@ func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 	removeOrphanedTaskFiles(cfg.Dir)
 	for {
 		paths, err := bufferFiles(append([]string{cfg.Dir}, cfg.ExtraDirs...))
-		errs, retry := []error{err}, false
+		errs := []error{err}
+		retry := false
 		report.InUse, report.Leased = 0, 0
 		for _, path := range paths {
 			err := d.refused[path]
@@ -301,7 +302,8 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	d.current.Store(&activeDrain{s.subject, cancel})
 	defer d.current.Store(nil)
 
-	info, before := r.Info(), r.Stats()
+	info := r.Info()
+	before := r.Stats()
 	run := Run{Identity: info.Identity, PID: info.PID, Started: info.Created, Fields: info.Fields, Ended: r.ModTime()}
 	run.PowerLoss = !before.Sealed && (info.MayHaveLostTail(r.Path()) || r.HeaderIsStale())
 	var tasks *ending.State
@@ -319,7 +321,10 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 		err = s.EndRun(ctx.Done())
 	}
 	after := r.Stats()
-	run.Last, run.Dropped, run.Sent, run.Closed = after.LastSeq, after.TotalDropped(), before.Pending-after.Pending, before.Sealed
+	run.Last = after.LastSeq
+	run.Dropped = after.TotalDropped()
+	run.Sent = before.Pending-after.Pending
+	run.Closed = before.Sealed
 	if err == nil && d.cfg.OnDelivered == nil {
 		err = s.reportDeath(ctx, run, tasks)
 	}

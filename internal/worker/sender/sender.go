@@ -140,7 +140,8 @@ func (s *Sender) pack(b wire.Batch, lines []byte) *batchMessage {
 		block, smaller := compress.Encode(s.compressBuf, lines)
 		s.compressBuf = block
 		if smaller {
-			b.Enc, payload = wire.S2, block
+			b.Enc = wire.S2
+			payload = block
 		}
 	}
 	return &batchMessage{batch: b, size: len(lines), msg: &nats.Msg{Subject: s.subject, Header: s.headers(b), Data: payload}}

@@ -35,7 +35,8 @@ func (l *Link) sendRun(ctx context.Context, id record.Identity, lines []*encode.
 		}
 	}
 	s := l.NewSender(r)
-	s.OnDrop, s.OnNoAck = func() {}, func(time.Duration) {}
+	s.OnDrop = func() {}
+	s.OnNoAck = func(time.Duration) {}
 	adjust(s)
 	for sent := true; sent && err == nil; {
 		sent, err = s.Send(ctx.Done())
