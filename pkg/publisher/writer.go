@@ -10,7 +10,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-	"unsafe"
 
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 	"github.com/logbraid/logbraid/internal/codec/encode"
@@ -116,7 +115,7 @@ func (w *Writer) Write(b []byte) (n int, err error) {
 	if b[0] != '{' {
 		stdLevel = stdlogLevelFromStack(4)
 	}
-	w.writeFullLines(redactURLs(b), stdLevel)
+	w.writeFullLines(encode.RedactURLBytes(b), stdLevel)
 	return len(b), err
 }
 
@@ -170,14 +169,6 @@ func (w *Writer) parseLeveled(s parse.Severity, stdlog bool) *encode.Line {
 	return l
 }
 
-// redactURLs returns b itself if it has no password.
-func redactURLs(b []byte) []byte {
-	if bytes.IndexByte(b, '@') < 0 {
-		return b
-	}
-	return jsonline.UnsafeBytes(encode.RedactURLs(unsafe.String(&b[0], len(b))))
-}
-
 // logLines makes records of whole lines.
 func (w *Writer) logLines(b []byte, stdlog bool) {
 	for len(b) > 0 {
@@ -227,7 +218,7 @@ func (w *Writer) logLine(text []byte, part int, stdlog bool) {
 	if len(bytes.TrimSpace(text)) == 0 {
 		return
 	}
-	text = redactURLs(text) // it may have come in pieces
+	text = encode.RedactURLBytes(text) // it may have come in pieces
 	if part == 0 && !w.opts.Plain {
 		w.submitParsed(w.parseLine(text, stdlog), stdlog)
 		return

@@ -3,7 +3,9 @@ package encode
 import (
 	"net/url"
 	"strings"
+	"unsafe"
 
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
@@ -13,43 +15,62 @@ const passwordMask = "xxxxx"
 // RedactURLs returns text with the passwords of its URLs redacted. It is for text formatted from arbitrary values, which may
 // be or contain a *url.URL. If text is JSON, it stays valid.
 func RedactURLs(text string) string {
-	var out []byte
-	copied := 0
-	for at := 0; ; at++ {
-		next := strings.IndexByte(text[at:], '@')
-		if next < 0 {
-			break
-		}
-		at += next
-		start := userinfoStart(text[:at])
-		colon := strings.IndexByte(text[start:at], ':')
-		digest := strings.HasPrefix(text[at:], "@sha256:") // docker://alpine:3@sha256:...
-		if colon >= 0 && strings.HasSuffix(text[:start], "//") && !digest {
-			out = append(append(out, text[copied:start+colon+1]...), passwordMask...)
-			copied = at
-		}
-	}
-	if out == nil {
+	if !strings.Contains(text, "//") {
 		return text
 	}
-	return string(out) + text[copied:]
-}
-
-// userinfoStart returns the start of the longest suffix of text that has only characters valid in a URL's userinfo; see RFC
-// 3986, section 3.2.1.
-func userinfoStart(text string) int {
-	for i := len(text) - 1; i >= 0; i-- {
-		c := text[i]
-		alphanumeric := jsonline.IsDigit(c) || isLetter(c)
-		ampersand := c == '\\' && strings.HasPrefix(strings.TrimLeft(text[i:], `\`), "u0026") // as encoding/json writes it
-		if !alphanumeric && !ampersand && strings.IndexByte("-._~%!$&'()*+,;=:", c) < 0 {
-			return i + 1
-		}
+	s := passwordScanner{text: text, hasAt: strings.Contains(text, "@"), firstQuote: strings.IndexByte(text, '"')}
+	start, end, found := s.next()
+	if !found {
+		return text
 	}
-	return 0
+	out := []byte(text[:start])
+	for found {
+		from := end
+		start, end, found = s.next()
+		if !found {
+			start = len(text)
+		}
+		out = append(out, passwordMask...)
+		out = appendWithoutExcerpts(out, text[from:start], s.isJSON)
+	}
+	return string(out)
 }
 
-func isLetter(c byte) bool { return 'a' <= c|0x20 && c|0x20 <= 'z' }
+// RedactURLBytes is like [RedactURLs]. It never changes text. The result may alias it, and must not be modified.
+func RedactURLBytes(text []byte) []byte {
+	return jsonline.UnsafeBytes(RedactURLs(unsafe.String(unsafe.SliceData(text), len(text))))
+}
+
+// excerptPattern matches an error of url.Parse up to the part of the URL that it repeats. The group is the backslashes
+// of the opening quote.
+var excerptPattern = lazyregexp.New(`(?:invalid (?:port|URL escape|character) |ParseAddr\(|\(at )(\\*)"`)
+
+// appendWithoutExcerpts appends the text that follows a password. It redacts what url.Parse repeats of the URL, as in
+// `invalid port ":s3c" after host`, unless that is from the part after the password.
+func appendWithoutExcerpts(dst []byte, text string, isJSON func() bool) []byte {
+	visible, _, _ := strings.Cut(text, ": ")
+	visible, _, _ = strings.Cut(visible, `"`)
+	for strings.Contains(text, `"`) {
+		m := excerptPattern.FindStringSubmatchIndex(text)
+		if m == nil {
+			break
+		}
+		dst = append(dst, text[:m[1]]...)
+		text = text[m[1]:]
+		backslashes := m[3] - m[2]
+		closesString := backslashes%2 == 0 && isJSON()
+		excerpt, _, ok := cutQuoted(text, backslashes)
+		if !ok || closesString || strings.Contains(visible, excerpt) {
+			continue
+		}
+		if excerpt[0] == ':' {
+			dst = append(dst, ':')
+		}
+		dst = append(dst, passwordMask...)
+		text = text[len(excerpt):]
+	}
+	return append(dst, text...)
+}
 
 // appendRedactedText appends the text that a method of v returned, with passwords redacted.
 func appendRedactedText(dst []byte, v any, text string) []byte {
