@@ -44,9 +44,13 @@ func parsePythonRecord(dst *encode.Line, raw []byte) bool {
 	}) {
 		return false
 	}
+	if failure != nil || stack != nil { // as in a printed trace
+		msg = encode.RedactURLBytes(msg)
+		stack = encode.RedactURLBytes(stack)
+	}
 	dst.Start(time.UnixMicro(micros), record.Trace+record.Level(min(level, 50)/10), unsafeString(logger), unsafeString(msg))
 	if failure != nil {
-		dst.Raw("error", failure)
+		dst.Raw("error", encode.RedactURLBytes(failure))
 		dst.Raw("error_type", failureType)
 	}
 	if fields != nil {

@@ -16,7 +16,14 @@ const (
 // startBlock begins the record of a block. The first line is its message, and the others are its stack. If the first line of
 // a trace is uninformative, such as Python's "Traceback", the exception becomes the message, and the whole trace the stack.
 func (d Defaults) startBlock(l *encode.Line, b *block) {
-	h, message, stack := b.head, b.message, bytes.TrimLeft(b.rest, "\n")
+	isFailure := b.isTrace || hasPrefix(b.message, "panic: ") // with GOTRACEBACK=none, a panic has no frames
+	if isFailure && d.fileParser == nil {                     // a reader shows a file as it is
+		redacted := b.withoutPasswords()
+		b = &redacted
+	}
+	h := b.head
+	message := b.message
+	stack := bytes.TrimLeft(b.rest, "\n")
 	if !b.isTrace || hasPrefix(stack, stackInfoHeader) {
 		warnsByDefault := h.level == 0 && d.Level > record.Info
 		if warnsByDefault && (isProgress(message) || isShellTrace(message)) {
@@ -35,7 +42,8 @@ func (d Defaults) startBlock(l *encode.Line, b *block) {
 		if b.part <= 1 {
 			stack = append(append(bytes.Clone(message), '\n'), stack...)
 		}
-		message, h.level = exception, max(readHead(exception).level, record.Error)
+		message = exception
+		h.level = max(readHead(exception).level, record.Error)
 	} else {
 		message = b.envelope.withPrefix(message)
 	}
@@ -47,6 +55,18 @@ func (d Defaults) startBlock(l *encode.Line, b *block) {
 	}
 	l.Stack(unsafeString(toValidUTF8(stack)))
 	h.addFields(l, b.message)
+}
+
+// withoutPasswords returns a copy of b with the passwords of URLs redacted. A runtime prints a trace, so the program
+// cannot hide them itself.
+func (b *block) withoutPasswords() block {
+	redacted := *b
+	redacted.message = encode.RedactURLBytes(b.message)
+	redacted.rest = encode.RedactURLBytes(b.rest)
+	if len(b.head.msg) > 0 {
+		redacted.head.msg = encode.RedactURLBytes(b.head.msg)
+	}
+	return redacted
 }
 
 // exception returns the text of a trace that describes the failure. In a Python chain that is the last exception, the one

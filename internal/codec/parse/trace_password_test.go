@@ -1,0 +1,50 @@
+package parse
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+func TestPasswordsAreHiddenInTracesOnly(t *testing.T) {
+	const (
+		dsn    = "pg://app:s3c/ret@db"
+		python = "Traceback (most recent call last):\n  File \"a.py\", line 1, in f\n    open('" + dsn + "')\nOSError: " + dsn
+	)
+	check := func(text, got string, hidden bool) {
+		t.Helper()
+		if strings.Contains(got, "s3c") == hidden || strings.Contains(got, "pg://app:xxxxx@db") != hidden {
+			t.Errorf("%s\nbecomes %s\nwant the password hidden: %v", text, got, hidden)
+		}
+	}
+	for _, tt := range []struct {
+		text   string
+		hidden bool
+	}{
+		{"panic: " + dsn + "\n\ngoroutine 1 [running]:\nmain.main()\n\t/a/main.go:7 +0x1d", true},
+		{"panic: " + dsn, true}, // GOTRACEBACK=none
+		{python, true},
+		{`level=error msg="open ` + dsn + `" db=` + dsn + "\n" + python, true},
+		{"java.io.IOException: " + dsn + "\n\tat A.main(A.java:3)", true},
+		{"Error: " + dsn + "\n    at main (/a/main.js:3:9)", true},
+		{"opening " + dsn, false},
+		{"settings:\n  db: " + dsn, false},
+	} {
+		var got []byte
+		o := Options{MaxRecord: 1 << 20, TraceWait: time.Hour, Now: func() time.Time { return noon }}
+		testutil.Must(t, Read(t.Context(), strings.NewReader(tt.text+"\n"), o, func(l *encode.Line) {
+			got = append(got, l.Finish(1<<20)...)
+		}))
+		check(tt.text, string(got), tt.hidden)
+	}
+
+	l := encode.GetLine()
+	defer l.Free()
+	raw := `{"msg":"` + dsn + `","error":"` + dsn + `","error_type":"OSError","stack":` + strconv.Quote(python) + "}"
+	parsePythonRecord(l, []byte(raw))
+	check(raw, string(l.Finish(1<<20)), true)
+}
