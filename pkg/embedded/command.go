@@ -94,7 +94,8 @@ func (c *Cmd) Start() error {
 	if c.done != nil {
 		return fmt.Errorf("start worker %q: already started", c.name)
 	}
-	watch, stopCause := ending.WatchChildOOM(), c.trackStopCause()
+	watch := ending.WatchChildOOM()
+	stopCause := c.trackStopCause()
 	output, err := c.start()
 	c.closePipes(1)
 	if err != nil {
@@ -114,7 +115,8 @@ func (c *Cmd) Start() error {
 		c.err = c.Cmd.Wait()
 		c.master.pendingExits.Add(1)
 		defer c.master.pendingExits.Add(-1)
-		exit, linger := watch.EndingOf(c.ProcessState), c.master.linger
+		exit := watch.EndingOf(c.ProcessState)
+		linger := c.master.linger
 		if cause := stopCause(); cause != nil && exit != nil {
 			linger = lingerAfterStop
 			exit.StopCause = c.master.cfg.redactor().ErrorText(cause)
@@ -183,7 +185,7 @@ func (c *Cmd) start() (*relay.Relay, error) {
 		c.Env = c.master.mode().hideSecrets(c.Environ()) // otherwise the relay does that, whose files outlive the master
 		return nil, c.Cmd.Start()
 	}
-	output, err := relay.Attach(c.Cmd, o)
+	output, err := c.attachRelay(o)
 	if err != nil {
 		closeFiles(o.TeePipes)
 		return nil, err
@@ -284,7 +286,8 @@ func (c *Cmd) pipe(stream *io.Writer) (io.ReadCloser, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create pipe for worker %q: %w", c.name, err)
 	}
-	*stream, c.pipes = w, append(c.pipes, [2]*os.File{r, w})
+	*stream = w
+	c.pipes = append(c.pipes, [2]*os.File{r, w})
 	return r, nil
 }
 

@@ -260,8 +260,7 @@ func (c Config) problems() problem.List {
 	return append(l, c.joinTokenProblems()...)
 }
 
-// maxFieldsLen bounds the constant fields, in bytes: they are stored in the header of a buffer file.
-const maxFieldsLen = 1000
+const maxFieldsLen = encode.MaxFieldsLen
 
 // maxNameLen bounds an app's and a worker's name, in bytes.
 const maxNameLen = 255

@@ -75,6 +75,9 @@ func (l *Line) Attr(key string, v *slog.Value) {
 	}
 }
 
+// MaxFieldsLen bounds the constant fields, in bytes: they are stored in the header of a buffer file.
+const MaxFieldsLen = 1000
+
 // ParseFields reads constant fields, as in "trial=17 note=\"second try\"".
 func ParseFields(text string) ([]slog.Attr, error) {
 	var attrs []slog.Attr

@@ -33,7 +33,8 @@ func (f Func) ApplyToRecord(l *encode.Line) *encode.Line {
 	}
 	replace := func(key string, v slog.Value) (slog.Attr, bool) { return f.applyToAttr(nil, key, v) }
 	if l.FromText {
-		r.Msg, replace = f.applyToText(r.Msg), f.applyToDottedAttr
+		r.Msg = f.applyToText(r.Msg)
+		replace = f.applyToDottedAttr
 	}
 	out.Start(r.Time, r.Level, r.Logger, f(nil, slog.String("msg", r.Msg)).Value.Resolve().String())
 	for k, value := range jsonline.Fields(r.Line) {
@@ -132,7 +133,8 @@ func (f Func) applyToMembers(groups []string, key string, text []byte) (c rawJSO
 	for text = text[1:]; text[0] != '}' && text[0] != ']'; text = bytes.TrimPrefix(text, []byte{','}) {
 		if object {
 			end, _ := jsonline.ScanValue(text, 0, 1)
-			key, text = string(jsonline.Unescape(text[1:end-1])), text[end+1:]
+			key = string(jsonline.Unescape(text[1 : end-1]))
+			text = text[end+1:]
 		}
 		var v slog.Value
 		v, text = f.applyToValue(groups, key, text)
@@ -161,12 +163,14 @@ var (
 // applyToText applies f to the fields of a line of text, which stays the record's message: key=value pairs, the
 // JSON object with which zap's console encoder ends a line, and members of JSON objects elsewhere.
 func (f Func) applyToText(line string) string {
-	at, object := len(line), ""
+	at := len(line)
+	object := ""
 	for _, i := range []int{strings.Index(line, `{"`), strings.LastIndex(line, "\t{") + 1} {
 		if i < 0 || !strings.HasPrefix(line[i:], "{") || !json.Valid([]byte(line[i:])) {
 			continue
 		}
-		at, object = i, line[i:]
+		at = i
+		object = line[i:]
 		compact := jsonline.AppendCompact(nil, []byte(object))
 		if replaced, _ := f.applyToMembers(nil, "", compact); string(replaced) != string(compact) {
 			object = string(replaced)
@@ -186,7 +190,8 @@ func (f Func) applyToJSONInText(text string) string {
 	for m := jsonKeyPattern.FindSubmatchIndex(rest); m != nil && m[1] < len(rest); m = jsonKeyPattern.FindSubmatchIndex(rest) {
 		end, bad := jsonline.ScanValue(rest, m[1], jsonline.MaxValueDepth)
 		if bad != "" { // members inside it are still found
-			out, rest = append(out, rest[:m[1]]...), rest[m[1]:]
+			out = append(out, rest[:m[1]]...)
+			rest = rest[m[1]:]
 			continue
 		}
 		member := slices.Concat(
@@ -248,6 +253,21 @@ func (f Func) ApplyToFields(constants []slog.Attr, maxLen int) (text string) {
 		pair := a.Key + "=" + value + " "
 		if _, err := encode.ParseFields(pair); ok && err == nil && len(text)+len(pair) <= maxLen {
 			text += pair
+		}
+	}
+	return text
+}
+
+// FieldsText applies f to a Config.Fields. It returns text itself if f changes nothing, or if a publisher would reject
+// text. f may be nil.
+func (f Func) FieldsText(text string) string {
+	constants, err := encode.ParseFields(text)
+	if f == nil || err != nil || len(text) > encode.MaxFieldsLen {
+		return text
+	}
+	for _, before := range constants {
+		if after, _ := f.applyToAttr(nil, before.Key, before.Value); !after.Equal(before) {
+			return f.ApplyToFields(constants, encode.MaxFieldsLen)
 		}
 	}
 	return text
