@@ -24,19 +24,34 @@ func init() {
 	otherRoles["secret worker"] = roleSecretWorker
 }
 
-// secretMark begins every secret. The path by which it went in follows, so that a leak names its source.
+// secretMark begins and ends every secret. It includes the path by which it went in, so that a leak names its source.
 const secretMark = "S3CRET"
 
-func secret(path string) string { return secretMark + "-" + path + "-" + os.Getenv("SECRET") }
+func secret(path string) string {
+	return secretMark + "-" + path + "-" + os.Getenv("SECRET") + secretMark
+}
 
 func secretURL(path string) *url.URL {
 	return &url.URL{Scheme: "postgres", User: url.UserPassword("shop", secret(path)), Host: "db.example"}
 }
 
+// secretDSN is secretURL as a program concatenates it, without escaping.
+func secretDSN(path string) string { return "postgres://shop:" + secret(path) + "@db.example" }
+
 // secretError has one secret for the redaction of URLs, and one for hideTestSecrets.
 func secretError(path string) error {
-	return fmt.Errorf("%s: open %s with token %s", path, secretURL(path), secret(path))
+	return fmt.Errorf("%s: open %s with token %s", path, secretDSN(path), secret(path))
 }
+
+// parseError returns an error that repeats the password up to delimiter.
+func parseError(delimiter string) error {
+	_, err := url.Parse("postgres://shop:" + secretMark + "-port" + delimiter + secret("parse") + "@db.example")
+	return err
+}
+
+// panicSecret is a secret in a panic's text that only hideTestSecrets knows. That cannot apply where a relay logs what
+// the runtime prints.
+const panicSecret = secretMark + "-printed"
 
 // redactedError is what must be left of secretError.
 func redactedError(path string) string {
@@ -82,10 +97,15 @@ func logSecrets(ctx context.Context, pub *publisher.Publisher) {
 		"fails", marshalerFunc(func() error { return urlError("method-error") }),
 		"panics", marshalerFunc(func() error { panic(urlError("method-panic")) }))
 	logrus.WithField("password", secret("logrus")).Warn("logrus ", secretURL("logrus"))
-	log.Print("log ", secretURL("log"))
+	log.Print("log ", secretDSN("log"))
 	writer := pub.Writer(publisher.LineOptions{})
 	defer writer.Close()
 	fmt.Fprintf(writer, "writer %s db.password=%s\n", secretURL("writer"), secret("pair"))
+	for _, delimiter := range []string{"/", "?", "#", " ", `"`, "%"} {
+		slog.Info("parse", "cause", parseError(delimiter))
+		logrus.Info(parseError(delimiter))
+		slog.New(slog.NewJSONHandler(writer, nil)).Info("parse", "cause", parseError(delimiter))
+	}
 	publisher.Exception(verboseError{urlError("stack")}, "native", slog.String("password", secret("native")))
 }
 
@@ -98,7 +118,7 @@ func endWorkersWithSecrets(ctx context.Context, m *Master) {
 
 	ctx, cancel := context.WithCancelCause(ctx)
 	stopped := m.Command(ctx, "stopped", testutil.Value(os.Executable()))
-	stopped.Env = append(stopped.Env, "EMBEDDED_TEST_ROLE=secret worker")
+	stopped.Env = append(stopped.Env, "EMBEDDED_TEST_ROLE=secret worker", "LOGBRAID_FIELDS=password="+secret("printing"))
 	ready := testutil.Value(stopped.StdoutPipe())
 	_ = stopped.Start() // the test looks for the record of its end
 	_, _ = ready.Read(make([]byte, 1))
@@ -111,6 +131,7 @@ func roleSecretWorker() {
 	cfg.ReplaceAttr, cfg.Fields = hideTestSecrets, "password="+secret("worker-constant")
 	publisher.SetDefault(testutil.Value(publisher.New(cfg)))
 	_ = publisher.Do(context.Background(), func(context.Context) error {
+		fmt.Fprintln(os.Stderr, "a printed line")
 		fmt.Println("ready")
 		select {}
 	}, "login", credentials{secret("task")}, "error", secretError("task"))
@@ -130,10 +151,9 @@ func roleSecretMaster() {
 }
 
 var secretEndings = map[string]struct {
-	end     func(context.Context) error
-	want    string // in the log
-	printed bool   // the Go runtime prints the secret to standard error
-	died    bool   // the next start completes the log
+	end  func(context.Context) error
+	want string // in the log
+	died bool   // the next start completes the log
 }{
 	"ok": {end: func(context.Context) error { return nil }},
 	"error": {
@@ -156,14 +176,14 @@ var secretEndings = map[string]struct {
 		died: true,
 	},
 	"panic with an error": {
-		end:     func(context.Context) error { panic(secretError("end")) },
-		want:    "panic: " + redactedError("end"),
-		printed: true,
+		end: func(context.Context) error {
+			panic(fmt.Errorf("end: open %s with token %s", secretDSN("end"), panicSecret))
+		},
+		want: "panic: " + redactedError("end"),
 	},
 	"panic with a text": {
-		end:     func(context.Context) error { panic(fmt.Sprint(secretURL("end"), " pin ", secret("end"))) },
-		want:    "panic: postgres://shop:xxxxx@db.example pin ***",
-		printed: true,
+		end:  func(context.Context) error { panic(fmt.Sprint(secretDSN("end"), " pin ", panicSecret)) },
+		want: "panic: postgres://shop:xxxxx@db.example pin ***",
 	},
 	"panic with a struct": {
 		end:  func(context.Context) error { panic(credentials{secret("end")}) },
@@ -174,9 +194,8 @@ var secretEndings = map[string]struct {
 			go func() { panic(secretURL("end")) }()
 			select {}
 		},
-		want:    "panic: postgres://shop:xxxxx@db.example",
-		printed: true,
-		died:    true,
+		want: "panic: postgres://shop:xxxxx@db.example",
+		died: true,
 	},
 	"logrus.Panic": {end: panicInLogrus, want: "cannot log in"},
 	"logrus.Panic through a publisher's Close": {

@@ -21,8 +21,11 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
+const relayedMode = "nested with a relay"
+
 // A master passes marked secrets by every path that promises redaction, and ends. No file, alert or report may have one.
-// By default each ending runs in one mode without a relay, and the reports, which are made from the files, are left out.
+// By default each ending runs in one mode without a relay, and one with it. The reports, which are made from the files,
+// are left out.
 func TestSecretsReachNoFileOrReport(t *testing.T) {
 	t.Parallel()
 	seed := long.Or(1, rand.Uint64())
@@ -32,12 +35,12 @@ func TestSecretsReachNoFileOrReport(t *testing.T) {
 	if long.Thorough() {
 		logbraid = testutil.Build(t, filepath.Join(t.TempDir(), "logbraid"), "../../cmd/logbraid")
 	}
-	modes := []string{"leader", "standby", "nested", "remote", "nested with a relay"}
+	modes := []string{"leader", "standby", "nested", "remote", relayedMode}
 	for i, ending := range slices.Sorted(maps.Keys(secretEndings)) {
 		for j, mode := range modes {
 			job := secretJob{mode: mode, ending: ending, secret: randomPassword(random)}
-			exempt := mode == "nested with a relay" && secretEndings[ending].printed // output is logged as it is
-			if exempt || !long.Thorough() && j != i%(len(modes)-1) {
+			byDefault := j == i%(len(modes)-1) || mode == relayedMode && ending == "panic with an error"
+			if !byDefault && !long.Thorough() {
 				continue
 			}
 			t.Run(mode+"/"+ending, func(t *testing.T) {
@@ -46,17 +49,17 @@ func TestSecretsReachNoFileOrReport(t *testing.T) {
 				job.run(t, root)
 				job.checkFiles(t, root)
 				if logbraid != "" {
-					checkReportsForSecrets(t, logbraid, root)
+					job.checkReports(t, logbraid, root)
 				}
 			})
 		}
 	}
 }
 
-// randomPassword has characters that a URL or JSON escapes.
+// randomPassword has characters that a URL or JSON escapes, and that break a URL if they are not escaped.
 func randomPassword(random *rand.Rand) (password string) {
 	for range 12 {
-		password += testutil.OneOf(random, strings.Split("aZ7@:/?#%&+$<é", "")...)
+		password += testutil.OneOf(random, strings.Split(`aZ7@:/?#%&+$<é^=[]{|\'*`, "")...)
 	}
 	return password
 }
@@ -94,7 +97,7 @@ func (j secretJob) run(t *testing.T, root string) {
 	runMaster := func(ending string) {
 		cmd := testutil.Self(append(env, "ENDING="+ending)...)
 		cmd.Dir = root
-		if j.mode == "nested with a relay" {
+		if j.mode == relayedMode {
 			relayed := other.Command(testutil.Context(t), "inner", cmd.Path)
 			relayed.Dir, relayed.Env = root, cmd.Env
 			t.Log("the master has ended:", relayed.Run())
@@ -119,15 +122,16 @@ func (j secretJob) checkFiles(t *testing.T, root string) {
 	testutil.Must(t, filepath.WalkDir(root, func(path string, entry fs.DirEntry, _ error) error {
 		if entry.Type().IsRegular() {
 			data, _ := os.ReadFile(path) // a relay may just have removed its file
-			checkNoSecret(t, path, string(data))
+			checkNoSecret(t, path, j.withoutExempt(string(data)))
 		}
 		return nil
 	}))
-	log := testutil.ReadFile(t, filepath.Join(root, "logs", "app.jsonl"))
+	log := j.withoutExempt(testutil.ReadFile(t, filepath.Join(root, "logs", "app.jsonl")))
 	for _, want := range []string{
 		"mode *embedded." + strings.Fields(j.mode)[0], secretEndings[j.ending].want,
 		redactedError("slog"), redactedError("start"), redactedError("cause"), redactedError("task"),
 		"logrus postgres:", "log postgres:", "writer postgres:", "!ERROR: postgres:", "!PANIC: postgres:", "f.go:1",
+		`invalid port \":xxxxx\" after host`, "a printed line",
 	} {
 		if !strings.Contains(log, want) {
 			t.Errorf("want %q in the log, got:\n%s", want, log)
@@ -138,14 +142,22 @@ func (j secretJob) checkFiles(t *testing.T, root string) {
 	}
 }
 
-func checkReportsForSecrets(t *testing.T, logbraid, root string) {
+// withoutExempt hides panicSecret where the manual says that logbraid cannot.
+func (j secretJob) withoutExempt(text string) string {
+	if j.mode == relayedMode {
+		return strings.ReplaceAll(text, panicSecret, "***")
+	}
+	return text
+}
+
+func (j secretJob) checkReports(t *testing.T, logbraid, root string) {
 	for args, want := range map[string]string{
 		"errors": "xxxxx", "errors --json": "xxxxx", "jobs": "embedded", "jobs --json": "embedded",
 	} {
 		cmd := exec.Command(logbraid, strings.Fields(args)...)
 		cmd.Dir = root
 		output, err := cmd.CombinedOutput()
-		checkNoSecret(t, "logbraid "+args, string(output))
+		checkNoSecret(t, "logbraid "+args, j.withoutExempt(string(output)))
 		if !strings.Contains(string(output), want) {
 			t.Errorf("logbraid %s: got %q (%v), want %q in it", args, output, err, want)
 		}
