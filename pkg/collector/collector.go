@@ -44,7 +44,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if err != nil {
 		return nil, err
 	}
-	acquireBallast() // before recovery makes garbage: Go clears a block that overlaps used memory, and so touches all of it
+	acquireBallast() // before recovery makes garbage, whose pages would stay resident as a part of the block
 	begin := time.Now()
 	w, err := newWriter(ctx, p)
 	if err != nil {

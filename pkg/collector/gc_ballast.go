@@ -3,6 +3,7 @@ package collector
 import (
 	"math"
 	"runtime/debug"
+	"strings"
 	"sync"
 )
 
@@ -18,7 +19,8 @@ const ballastSize = 32 << 20
 // A memory limit (GOMEMLIMIT) would count the block as used, so with one there is none.
 var ballast struct {
 	sync.Mutex
-	block []byte
+	// A Builder does not clear its memory. make clears memory that was used before, and so makes all of it resident.
+	block strings.Builder
 	users int
 }
 
@@ -28,7 +30,7 @@ func acquireBallast() {
 	defer ballast.Unlock()
 	ballast.users++
 	if ballast.users == 1 && debug.SetMemoryLimit(-1) == math.MaxInt64 {
-		ballast.block = make([]byte, ballastSize)
+		ballast.block.Grow(ballastSize)
 	}
 }
 
@@ -37,6 +39,6 @@ func releaseBallast() {
 	defer ballast.Unlock()
 	ballast.users--
 	if ballast.users == 0 {
-		ballast.block = nil
+		ballast.block.Reset()
 	}
 }

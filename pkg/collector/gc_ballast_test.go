@@ -13,7 +13,7 @@ func TestBallastEndsWithTheLastCollector(t *testing.T) {
 		t.Helper()
 		ballast.Lock()
 		defer ballast.Unlock()
-		if got := len(ballast.block); got != want {
+		if got := ballast.block.Cap(); got != want {
 			t.Errorf("%s: got a ballast of %d bytes, want %d", when, got, want)
 		}
 	}
