@@ -45,13 +45,15 @@ type Config struct {
 	Extra []UserHandler
 	// Formats are custom formatters, selected by name with a handler URL's format option. A formatter is called by one
 	// goroutine at a time. Its output is written unchanged, with a newline added if it has none.
-	// If it fails or panics, the record is written as text, and the failure is reported as for a [UserHandler].
+	// If it fails or panics, the record is written as text, and the failure is reported as for a [UserHandler],
+	// unless the record is one of logbraid's own.
 	//
 	// The entry is rebuilt from the stored record, so it differs from a live one:
 	//
 	//   - Caller has only File (its last directory and name) and Line. It is nil if the record has no caller, as with
 	//     logbraid's own records and printed output, and for logrus's own two formatters, which print Data["caller"].
-	//     It is also nil for a formatter that has one of those in a field, embedded or not.
+	//     It is also nil for a formatter that has one of those in a field, embedded or not. If a formatter fails or
+	//     repeats the call site, it gets the record again with the opposite choice; its handler keeps the one that works.
 	//   - Data has JSON values: an error is a string, a struct a map, and a number an int64, uint64 or float64. It also
 	//     has app, worker, run and seq, and the record's logger, caller and stack.
 	//   - Time is in UTC. Context and Buffer are nil, and Logger is not the program's.

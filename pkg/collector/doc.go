@@ -72,6 +72,7 @@ package collector
 //	handler_failure.go                 reporting the failures of those functions, and of custom formatters
 //	handler_export.go                  OTLP export
 //	format.go                          rendering a record as text or with a logrus formatter
+//	format_caller.go                   whether a formatter gets Entry.Caller
 //
 // The writer's state:
 //

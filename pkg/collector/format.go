@@ -6,14 +6,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"reflect"
-	"runtime"
 	"strconv"
 	"strings"
 	"sync/atomic"
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -38,14 +37,18 @@ func newRenderer(format string, text record.TextOptions, custom customFormat) re
 	case "text":
 		return plain
 	}
-	// logrus's formatters print the caller from Data. With Entry.Caller they would repeat it as "file", and rename the
-	// program's field of that name.
-	withCaller := !wrapsLogrusFormatter(reflect.ValueOf(custom.formatter), maxWrapperDepth)
+	choice := newCallerChoice(custom)
 	return func(dst, line []byte) []byte {
-		out, err := custom.format(line, withCaller)
+		r, err := record.Parse(line)
 		if err != nil {
-			custom.errorCount.Add(1)
-			custom.failures.add(msgFormatterFailed, line, err)
+			custom.reportFailure(line, fmt.Errorf("format record: %w", err))
+			return plain(dst, line)
+		}
+		out, err := choice.format(r)
+		if err != nil {
+			if r.Logger != wire.OwnLogger { // a formatter may rely on the caller or fields of the program's records
+				custom.reportFailure(line, err)
+			}
 			return plain(dst, line)
 		}
 		dst = append(dst, out...)
@@ -56,27 +59,9 @@ func newRenderer(format string, text record.TextOptions, custom customFormat) re
 	}
 }
 
-// maxWrapperDepth ends the search among formatters that refer to each other.
-const maxWrapperDepth = 4
-
-// wrapsLogrusFormatter reports whether v is one of logrus's two formatters, or a formatter with one in its fields.
-func wrapsLogrusFormatter(v reflect.Value, depth int) bool {
-	if v.Kind() == reflect.Interface {
-		v = v.Elem()
-	}
-	v = reflect.Indirect(v)
-	if v.Kind() != reflect.Struct || !reflect.PointerTo(v.Type()).Implements(reflect.TypeFor[logrus.Formatter]()) {
-		return false
-	}
-	if v.Type() == reflect.TypeFor[logrus.TextFormatter]() || v.Type() == reflect.TypeFor[logrus.JSONFormatter]() {
-		return true
-	}
-	for i := range v.NumField() {
-		if depth > 0 && wrapsLogrusFormatter(v.Field(i), depth-1) {
-			return true
-		}
-	}
-	return false
+func (c customFormat) reportFailure(line []byte, err error) {
+	c.errorCount.Add(1)
+	c.failures.add(msgFormatterFailed, line, err)
 }
 
 // entryLogger is the entry.Logger that formatters get; some inspect its output.
@@ -84,11 +69,7 @@ var entryLogger = &logrus.Logger{Out: io.Discard, Formatter: &logrus.TextFormatt
 
 // formatLogrus shows a record to a logrus formatter as the entry that it may once have been. What
 // logbraid adds is among the data: logger, app, worker, run and seq.
-func formatLogrus(f logrus.Formatter, line []byte, withCaller bool) ([]byte, error) {
-	r, err := record.Parse(line)
-	if err != nil {
-		return nil, fmt.Errorf("format record: %w", err)
-	}
+func formatLogrus(f logrus.Formatter, r record.Record, withCaller bool) ([]byte, error) {
 	data := make(logrus.Fields, 8)
 	for key, raw := range r.Fields() {
 		var v any
@@ -116,28 +97,15 @@ func formatLogrus(f logrus.Formatter, line []byte, withCaller bool) ([]byte, err
 	return f.Format(entry)
 }
 
-// callerFrame parses a record's caller, which is FILE:LINE or FILE. It returns nil if there is none.
-func callerFrame(caller string) *runtime.Frame {
-	if caller == "" {
-		return nil
-	}
-	colon := strings.LastIndexByte(caller, ':')
-	line, err := strconv.Atoi(caller[colon+1:])
-	if colon < 0 || err != nil {
-		return &runtime.Frame{File: caller}
-	}
-	return &runtime.Frame{File: caller[:colon], Line: line}
-}
-
 // format calls the formatter, and turns its panic into an error. Unlike catchPanic it takes no stack trace, since the
 // writer would wait for one at every record.
-func (c customFormat) format(line []byte, withCaller bool) (out []byte, err error) {
+func (c customFormat) format(r record.Record, withCaller bool) (out []byte, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("%.0w%s", errPanic, c.failures.redactor.PanicText(p))
 		}
 	}()
-	return formatLogrus(c.formatter, line, withCaller)
+	return formatLogrus(c.formatter, r, withCaller)
 }
 
 // convertJSONNumbers gives each json.Number in v the Go type that holds it: int64, uint64 or float64. An integer that
