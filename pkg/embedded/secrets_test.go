@@ -61,7 +61,8 @@ func randomPassword(random *rand.Rand) (password string) {
 	for range 12 {
 		password += testutil.OneOf(random, strings.Split(`aZ7@:/?#%&+$<é^=[]{|\'*`, "")...)
 	}
-	return password
+	// A host after an @, or a second URL, would be read as the end of the password.
+	return strings.NewReplacer("@", "@!", "://", ":!/").Replace(password)
 }
 
 type secretJob struct {
