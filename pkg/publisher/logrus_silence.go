@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/sirupsen/logrus"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
 )
 
 // InstallLogrus sets a logger's hooks, formatter and output, and the program may replace any of them later. The first
@@ -75,7 +77,7 @@ func (o *silentOutput) Write(text []byte) (int, error) {
 	if len(text) == 0 || !slices.ContainsFunc(logrus.AllLevels, o.lacksHook) {
 		return len(text), nil
 	}
-	line := o.writer.parseLine(redactURLs(bytes.TrimRight(text, "\r\n")), false)
+	line := o.writer.parseLine(encode.RedactURLBytes(bytes.TrimRight(text, "\r\n")), false)
 	if o.lacksHook(toLogrus(line.Level())) {
 		o.writer.submit(line)
 	} else {
