@@ -14,7 +14,8 @@ import sys
 import threading
 from typing import Any, Callable
 
-from . import _console, _frames, _listener, _listener_handlers, _masks, _pipe, _relay, _signals, _unlogged
+from . import _console, _failures, _filters, _frames, _listener, _listener_handlers, _masks, _pipe, _relay, _signals
+from . import _unlogged
 from ._encode import SENT, encode
 from ._handler import Handler, chain, handler, wraps_ours
 
@@ -30,6 +31,7 @@ class _Call:
     requeued = False  # it has come back from a queue after it was logged
     in_listener = False  # it is with the handlers of handlers=
     captured = False  # a library passes on a call that capture= logs
+    raised = False  # a filter has ended the logging call
 
     def __init__(self, record: logging.LogRecord) -> None:
         self.record = record  # so that its id stays taken, even in a child that another thread has forked
@@ -51,12 +53,14 @@ def install() -> None:
     if not _installed:
         _installed = True
         setattr(logging.Handler, "handle", _wrap_handle(logging.Handler.handle))
+        if not vars(logging.Handler.handle)["unwrapped"] and "filter" not in vars(logging.Handler):
+            setattr(logging.Handler, "filter", _filter_patched)
         setattr(logging.Logger, "callHandlers", _wrap_call_handlers(logging.Logger.callHandlers))
         setattr(logging.Logger, "hasHandlers", _wrap_has_handlers(logging.Logger.hasHandlers))
         setattr(logging, "basicConfig", _wrap_basic_config(logging.basicConfig))
         _frames.hide(logging.Logger.callHandlers, logging.Handler.handle, _call_standard, _filter, _end, _finish,
                      run_listener, _handle_patched, _console.emit, _listener.handle, _listener.handle_forwarded,
-                     _masks.apply, _masks.run, _emit, _console.call_muted)
+                     _masks.apply, _emit, _console.call_muted, _filter_patched, *_filters.CALLERS)
 
 
 def forget_last_error() -> None:
@@ -141,12 +145,23 @@ def _call_standard(record: logging.LogRecord, handlers: list[logging.Handler]) -
                 else:
                     each.emit(shown)
     finally:
-        if taken:
+        if taken or call and _cut_off(call):
             for each in handlers:
                 if each.filters:
-                    record = _masks.apply(record, _masks.of_handlers(handlers), call.applied if call else [])
+                    applied = call.applied if call else []
+                    record = _for_log(_masks.apply(record, _masks.of_handlers(handlers), applied), applied)
                     break
             handler.emit(record)
+
+
+def _cut_off(call: _Call) -> bool:
+    """Report whether a filter's exception has kept a record from logbraid's handler."""
+    return call.raised and call.record.levelno >= handler.level and _pipe.wants_relay()
+
+
+def _for_log(record: logging.LogRecord, applied: list[_masks.Filter]) -> logging.LogRecord:
+    failure = _masks.failure(applied)
+    return _failures.withhold(record, failure) if failure and _pipe.wants_relay() else record
 
 
 def _reaches_log(loggers: list[logging.Logger], handlers: list[logging.Handler]) -> bool:
@@ -205,8 +220,10 @@ def log_only(record: logging.LogRecord, logger: logging.Logger) -> None:
     loggers, handlers = chain(logger)
     if loggers[-1] is not logging.root:
         loggers, handlers = [*loggers, logging.root], handlers + logging.root.handlers
-    record = _masks.apply(record, logger.filters, [])
+    applied: list[_masks.Filter] = []
+    record = _masks.apply(record, logger.filters, applied)
     call = _calls[id(record)] = _Call(record)
+    call.applied += filter(None, [_masks.failure(applied)])
     try:
         if record.levelno >= handler.level:
             handler.handle(record)
@@ -244,19 +261,18 @@ def _finish(call: _Call, loggers: list[logging.Logger], handlers: list[logging.H
     if _masks.detached:
         detached = [each for one in loggers for each in _masks.detached.get(one.name, ())]
         filters += _masks.missing(detached, list(_masks.of_handlers([*handlers, handler])))
-    masked = _masks.apply(call.record, filters, call.applied)
-    active = _listener.active
+    queued = _listener_handlers.filters(handlers)
+    masked = _masks.apply(call.record, filters, call.applied, queued)
     try:
-        if active:
+        if _listener.active:
             _listener.forward(masked)
             if _listener.handlers():
                 run_listener(masked, _listener.handle, call.applied)
     finally:
-        if active:
-            filters = list(_masks.of_handlers([*_listener.handlers(), *filter(_listener_handlers.has, handlers)]))
-            masked = _masks.apply(masked, filters + _masks.missing(_masks.of_listener, filters), call.applied)
-        if call.log_handler:
-            log(call.log_handler, masked)
+        if queued:
+            masked = _masks.apply(masked, queued, call.applied, queued)
+        if call.log_handler or _cut_off(call):
+            log(call.log_handler or handler, _for_log(masked, call.applied) if call.applied else masked)
 
 
 def run_listener(record: logging.LogRecord, run_handlers: Callable[[logging.LogRecord], None],
@@ -295,7 +311,10 @@ def _wrap_handle(plain: Callable[[Any, Any], Any]) -> Callable[[Any, Any], Any]:
             return True
         if call and not unwrapped and not isinstance(self, Handler):
             return _handle_patched(plain, self, call)
-        passed = _filter(self, record, call) if call else self.filter(record)
+        if call or _listener.active and self.filters:  # a MemoryHandler's target gets its records after their calls
+            passed = _filter(self, record, call or _Call(record))
+        else:
+            passed = self.filter(record)
         if passed and call and isinstance(self, Handler):
             call.log_handler = call.log_handler or self
         elif passed:
@@ -333,22 +352,39 @@ def _handle_patched(patched: Callable[[Any, Any], Any], of: logging.Handler, cal
     return passed
 
 
+def _filter_patched(self: logging.Handler, record: logging.LogRecord) -> Any:
+    """Handler.filter for a patched Handler.handle, which does not call _filter."""
+    plain = super(logging.Handler, self).filter
+    if self.filters and _listener_handlers.has(self):
+        return _filters.run_watched(plain, record, set())
+    return plain(record)
+
+
 def _filter(of: logging.Handler, record: logging.LogRecord, call: _Call) -> Any:
-    """Do what Handler.filter does, and note each filter."""
-    if getattr(of.filter, "__func__", None) is not logging.Filterer.filter:
-        passed: Any = of.filter(record)
-        call.applied += of.filters if passed is True or passed is record else []
-        return passed
+    """Do what Handler.filter does, and note each filter. Those of handlers= also get the finished text."""
+    each: _masks.Filter = of.filter
     current = record
-    filters: list[_masks.Filter] = of.filters
-    for each in filters:
-        result = each.filter(current) if hasattr(each, "filter") else each(current)  # _masks.run would add a frame
-        if isinstance(result, logging.LogRecord) and _FILTERS_REPLACE:
-            current = result
-        if current is record:
-            call.applied.append(each)
-        if not result:
-            return False
+    try:
+        if getattr(each, "__func__", None) is not logging.Filterer.filter:
+            passed = _filters.run_watched(each, record, set()) if _listener_handlers.has(of) else each(record)
+            call.applied += of.filters if passed is True or passed is record else []
+            return passed
+        for each in of.filters:
+            if _listener.active and _masks.among(each, _listener_handlers.filters([])):
+                result = _filters.run_watched(each, current, set())
+            else:  # _filters.run would add a frame
+                result = each.filter(current) if hasattr(each, "filter") else each(current)
+            if isinstance(result, logging.LogRecord) and _FILTERS_REPLACE:
+                current = result
+            if current is record:
+                call.applied.append(each)
+            if not result:
+                return False
+    except Exception as error:
+        if not _signals.from_handler(error):
+            call.applied += [each, _masks.Failure(each, type(error))]
+            call.raised = True
+        raise
     return current if _FILTERS_REPLACE else True
 
 

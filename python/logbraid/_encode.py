@@ -199,18 +199,28 @@ def exc_info(value: Any) -> Any:
     return sys.exc_info() if value is True and sys.exc_info()[0] else None
 
 
+def type_name(kind: type) -> str:
+    if kind.__module__ in ("builtins", "__main__", "__mp_main__"):
+        return kind.__qualname__
+    return f"{kind.__module__}.{kind.__qualname__}"
+
+
+def error_text(name: str, error: object, exc_text: str) -> str:
+    """Return "name: text". If a filter has masked exc_text, the text comes from there."""
+    text = safe_str(error)
+    text = name + ": " + text if text else name
+    if exc_text and text not in exc_text:
+        at = ("\n" + exc_text).rfind("\n" + name + ": ")
+        return exc_text[at:].rstrip("\n") if at >= 0 else name
+    return text
+
+
 def _exception(record: logging.LogRecord) -> str:
     members, stack = "", record.exc_text or ""
     if record.exc_info and record.exc_info[0] is not None:
         kind, error, trace = record.exc_info
-        name = kind.__qualname__
-        if kind.__module__ not in ("builtins", "__main__", "__mp_main__"):
-            name = f"{kind.__module__}.{name}"
-        text = safe_str(error)
-        text = name + ": " + text if text else name
-        if stack and text not in stack:  # a filter has masked exc_text
-            at = stack.rfind("\n" + name + ": ")
-            text = stack[at + 1:].rstrip("\n") if at >= 0 else name
+        name = type_name(kind)
+        text = error_text(name, error, stack)
         members = f',"error_type":{_quote(name)},"error":{_quote(text)}'
         stack = stack or "".join(traceback.format_exception(kind, error, trace)).rstrip("\n")
     stack = "\n".join(filter(None, (stack, record.stack_info)))

@@ -1,12 +1,13 @@
-"""Reports the exceptions of the handlers of handlers=: the first of a kind with its text, later ones as a count."""
+"""Reports the exceptions of the program's filters, and of the handlers of handlers=."""
 from __future__ import annotations
 
+import logging
 import os
 import threading
 from time import monotonic
 
-from . import _notice, _signals
-from ._encode import safe_str
+from . import _filters, _masks, _notice, _signals
+from ._encode import BUILT_IN, safe_str
 
 _INTERVAL = 60.0  # seconds between two reports of a kind
 
@@ -36,13 +37,27 @@ _thread = _Thread()
 _kinds: dict[str, _Kind] = {}
 
 
-def note(source: str, error: Exception) -> None:
+def withhold(record: logging.LogRecord, failure: _masks.Failure) -> logging.LogRecord:
+    """Return what the log gets in place of a record that a filter has failed to mask."""
+    if _notice.first(str(failure)):
+        _report(f"{failure} for the call at {record.pathname}:{record.lineno}."
+                " Such records are logged without their text and fields")
+    bare = object.__new__(logging.LogRecord)
+    vars(bare).update({name: getattr(record, name, None) for name in BUILT_IN})
+    vars(bare).update(msg=f"record withheld: {failure}", args=(), exc_info=None, exc_text=None, stack_info=None)
+    return bare
+
+
+def note(source: str, error: Exception, record: logging.LogRecord, handlers: list[logging.Handler]) -> None:
+    """Report that one of handlers has failed: the first time with the masked text, later as a count."""
     if _thread.reporting:
         return
     new = _Kind(f"{source} of handlers= has raised {type(error).__name__}")
     kind = _kinds.setdefault(new.text, new)
     if kind is new:
-        return _report(f"{kind.text}: {safe_str(error)}")
+        # A filter's exception may quote what it has failed to mask.
+        text = None if _filters.has_raised(error) else _masks.of_text(safe_str(error), record, handlers)
+        return _report(kind.text if text is None else f"{kind.text}: {text}")
     with kind.lock:
         kind.unreported += 1
     if monotonic() - kind.reported_at >= _INTERVAL:

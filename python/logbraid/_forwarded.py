@@ -11,7 +11,7 @@ import logging
 import marshal
 import math
 
-from . import _signals
+from . import _signals, _text
 from ._encode import BUILT_IN, fields_object, safe_str, whole_value
 
 VERSION_2 = "lines2"  # ends the address of a main process that reads both versions
@@ -23,13 +23,9 @@ def encode(record: logging.LogRecord, address: str) -> bytes:
     """Encode a record for the main process at an address, as a QueueHandler would prepare it."""
     attributes = record.__dict__.copy()
     attributes["args"] = attributes["exc_info"] = None
-    try:
-        attributes["msg"] = record.getMessage()
-    except Exception as error:
-        _signals.reraise(error)
-        attributes["msg"] = f"{safe_str(record.msg)} {safe_str(record.args)}"
-    if record.exc_info and record.exc_info[0] is not None and not record.exc_text:
-        attributes["exc_text"] = logging.Formatter().formatException(record.exc_info)
+    attributes["msg"] = _text.message(record)
+    if record.exc_info:
+        attributes["exc_text"] = _text.exception(record) or None
     for key, value in attributes.items():
         if type(value) not in _PLAIN and not (type(value) is float and math.isfinite(value)):
             attributes[key] = json.loads(whole_value(value))

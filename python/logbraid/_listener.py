@@ -104,7 +104,7 @@ def handle_forwarded(record: logging.LogRecord) -> None:
             try:
                 handler.handle(record)
             except Exception as error:
-                _failures.note(f"the {type(handler).__name__}", error)
+                _failures.note(f"the {type(handler).__name__}", error, record, _handlers)
 
 
 def forward(record: logging.LogRecord) -> None:
@@ -127,7 +127,7 @@ def _take(data: bytes, receive: Callable[[logging.LogRecord], object]) -> bytes:
             try:
                 receive(record)
             except Exception as error:
-                _failures.note("a handler", error)
+                _failures.note("a handler", error, record, _handlers)
     return rest
 
 

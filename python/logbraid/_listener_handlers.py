@@ -24,6 +24,14 @@ def has(handler: logging.Handler) -> bool:
     return _listener.active and (handler in _handlers or bool(_inherited) and _key(handler) in _inherited)
 
 
+def filters(handlers: list[logging.Handler]) -> list[_masks.Filter]:
+    """Return the filters of handlers=. handlers are those of a record's loggers, where a child may have its copies."""
+    if not _listener.active:
+        return []
+    found = list(_masks.of_handlers([*_listener.handlers(), *filter(has, handlers)]))
+    return found + _masks.missing(_masks.of_listener, found) if _masks.of_listener else found
+
+
 def keys() -> list[str]:
     """Describe those that are on a logger, unless a child could not tell them from another handler."""
     configured = [each for logger in _masks.loggers() for each in logger.handlers] if _listener.active else []

@@ -6,27 +6,43 @@ handler that setup_logging has removed, or in the parent of a spawned child.
 """
 from __future__ import annotations
 
-import copy
 import logging
 import sys
-import types
-from typing import Any, Iterable, Iterator, List, Tuple
+from typing import Iterable, Iterator, List, NamedTuple, Sequence, Tuple
 
-from . import _notice, _signals
+from . import _filters, _notice, _signals, _text
+from ._filters import Filter as Filter
 
-Filter = Any  # an object with a filter method, or a function
-Packed = List[Tuple[str, str, str, List[bytes]]]  # place, logger, description, pickles
+Packed = List[Tuple[str, str, str, List[bytes]]]  # place, logger (for LISTENER a level), description, pickles
 
 # Where a filter stands: on a handler of a logger, on the logger, on logbraid's own handler, on one of handlers=.
 HANDLER, LOGGER, OWN, LISTENER = "handler", "logger", "own", "listener"
 
 detached: dict[str, list[Filter]] = {}  # by logger: the filters of handlers that this process does not have
 of_listener: list[Filter] = []  # in a child
+_levels: dict[int, int] = {}  # by the id of each of those: the lowest level of its handlers
 
 # Packages whose formatters only lay a record out.
 _LAYOUTS = frozenset("""logging absl celery colorlog coloredlogs django gunicorn kombu optuna _pytest pythonjsonlogger
     rich structlog tornado traitlets uvicorn""".split())
 layouts: set[type] = {type(None), logging.Formatter}  # formatters that are known not to mask
+
+
+class Failure(NamedTuple):
+    """Joins the filters that were applied to a record when one has raised, and so may have left a secret in it."""
+
+    filter: Filter
+    error: type
+
+    def __str__(self) -> str:
+        return f"the filter {_name(self.filter)} has raised {self.error.__name__}"
+
+
+def failure(applied: list[Filter]) -> Failure | None:
+    for each in applied:
+        if type(each) is Failure:
+            return each
+    return None
 
 
 def keep_detached(logger: logging.Logger, handler: logging.Handler) -> None:
@@ -37,31 +53,57 @@ def keep_detached(logger: logging.Logger, handler: logging.Handler) -> None:
 
 def keep_of_listener(handlers: list[logging.Handler]) -> None:
     """In a forked child, go on applying the filters of the parent's handlers=."""
-    of_listener.extend(of_handlers(handlers))
+    for handler in handlers:
+        for each in of_handlers([handler]):
+            of_listener.append(each)
+            _note_level(each, handler.level)
 
 
-def run(each: Filter, record: logging.LogRecord) -> Any:
-    return each.filter(record) if hasattr(each, "filter") else each(record)
+def _note_level(each: Filter, level: int) -> None:
+    for kept in of_listener:
+        if _equal(each, kept):
+            _levels[id(kept)] = min(level, _levels.get(id(kept), level))
 
 
-def apply(record: logging.LogRecord, filters: Iterable[Filter], applied: list[Filter]) -> logging.LogRecord:
-    """Return the record as it is after those filters that are not in applied. Other handlers keep the original."""
+def among(each: Filter, filters: Iterable[Filter]) -> bool:
+    return id(each) in map(id, filters)
+
+
+def apply(record: logging.LogRecord, filters: Iterable[Filter], applied: list[Filter],
+          queued: Sequence[Filter] = ()) -> logging.LogRecord:
+    """Return the record as it is after those filters that are not in applied. Other handlers keep the original.
+
+    The filters in queued also get the finished text.
+    """
     original = record
+    dropped = False
     for each in filters:
-        if type(each) is logging.Filter or any(each is other for other in applied):
+        if type(each) is logging.Filter:
+            dropped = dropped or not each.filter(record)
+            continue
+        if among(each, applied):
             continue
         applied.append(each)
         if record is original:
-            record = object.__new__(type(original))
-            vars(record).update(vars(original))
+            record = _filters.copy_record(original)
+        read: set[str] = set()
         try:
-            result = run(each, record)
+            result = _filters.run_watched(each, record, read, both=among(each, queued))
         except Exception as error:
             _signals.reraise(error)
-            continue  # it counts on what its handler's level or an earlier filter would have kept from it
+            # Any other filter counts on what its handler's level or an earlier filter would have kept from it.
+            if read & _filters.TEXT or not dropped and _runs_in_listener(each, record):
+                applied.append(Failure(each, type(error)))
+            continue
+        dropped = dropped or not result
         if isinstance(result, logging.LogRecord):
             record = result
     return record
+
+
+def _runs_in_listener(each: Filter, record: logging.LogRecord) -> bool:
+    """In a child, report whether a record has the level for a handler of handlers= that has this filter."""
+    return any(_equal(each, kept) and record.levelno >= _levels[id(kept)] for kept in of_listener)
 
 
 def missing(filters: Iterable[Filter], present: list[Filter]) -> list[Filter]:
@@ -138,26 +180,36 @@ def of_fields(fields: dict[str, object], filters: list[Filter]) -> dict[str, obj
         return fields
     record = logging.LogRecord("logbraid", logging.ERROR, "", 0, "", (), None)
     vars(record).update(fields)
-    attributes = vars(apply(record, map(_copy, {id(each): each for each in filters}.values()), []))
+    attributes = vars(apply(record, _copies(filters), []))
     return {key: attributes[key] for key in fields if key in attributes}
 
 
-def _copy(each: Filter) -> Filter:
-    """Return a shallow copy of a filter object, so that the program's own counters do not move."""
-    if hasattr(each, "__del__"):
-        return each  # the copy would close what the two share
+def of_text(text: str, about: logging.LogRecord, listener: list[logging.Handler]) -> str | None:
+    """Return a text as all filters leave it in place of a record's own, or None if one may have failed to mask it."""
+    record = _filters.copy_record(about)
+    vars(record).update(msg="%s", args=(text,), exc_info=None, exc_text=None, stack_info=None)
+    vars(record).pop("message", None)
+    others = _copies([*of_loggers(), *of_handlers(logging.root.handlers), *detached.get("root", ())])
+    applied: list[Filter] = []
+    record = apply(record, others, applied, others)
     try:
-        if isinstance(each, types.MethodType):
-            return types.MethodType(each.__func__, _copy(each.__self__))
-        return copy.copy(each)
+        for each in _copies(list(of_handlers(listener))):
+            result = _filters.run_watched(each, record, set())
+            record = result if isinstance(result, logging.LogRecord) else record
     except Exception as error:
         _signals.reraise(error)
-        return each
+        return None
+    return None if failure(applied) else _text.message(record)
+
+
+def _copies(filters: list[Filter]) -> list[Filter]:
+    return [_filters.copy_filter(each) for each in {id(each): each for each in filters}.values()]
 
 
 def _all(own: logging.Handler, listener: list[logging.Handler]) -> list[tuple[str, str, Filter]]:
     found = [(OWN, "", each) for each in own.filters]
-    found += [(LISTENER, "", each) for each in (*of_handlers(listener), *of_listener)]
+    found += [(LISTENER, str(handler.level), each) for handler in listener for each in of_handlers([handler])]
+    found += [(LISTENER, str(_levels[id(each)]), each) for each in of_listener]
     found += [(HANDLER, name, each) for name, filters in detached.items() for each in filters]
     for logger in loggers():
         found += [(LOGGER, logger.name, each) for each in logger.filters]
@@ -189,7 +241,7 @@ def unpack(packed: Packed, own: logging.Handler) -> None:
 
     made_here = {_name(each) for _, _, each in _all(own, [])}
     for place, name, description, pickles in packed:
-        logger = logging.root if name in ("", "root") else logging.getLogger(name)
+        logger = logging.root if place == LISTENER or name in ("", "root") else logging.getLogger(name)
         for data in pickles:
             try:
                 each = pickle.loads(data)
@@ -198,6 +250,8 @@ def unpack(packed: Packed, own: logging.Handler) -> None:
             filters = {OWN: own.filters, LISTENER: of_listener, LOGGER: logger.filters}.get(place)
             filters = detached.setdefault(name, []) if filters is None else filters
             filters += missing([each], filters)
+            if place == LISTENER:
+                _note_level(each, int(name) if name else sys.maxsize)  # 0.8.0 sends no level
             break
         else:
             if description not in made_here:

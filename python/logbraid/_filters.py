@@ -1,0 +1,168 @@
+"""Runs one filter of the program, as logging does or also as a QueueListener does.
+
+Behind a queue, msg is the finished text, with arguments and traceback. A filter of handlers= may be written for either
+form, so one that reads the text gets both. The second call counts only for what it hides.
+"""
+from __future__ import annotations
+
+import copy
+import logging
+import traceback
+import types
+from typing import Any
+
+from . import _signals, _text
+
+Filter = Any  # an object with a filter method, or a function
+
+_RAW_TEXT = frozenset(["msg", "message", "__dict__", "__reduce_ex__"])  # the last is for copy.copy
+TEXT = _RAW_TEXT | {"getMessage"}  # the attributes through which a filter reads the message
+_PARTS = "msg", "args", "exc_info", "exc_text", "stack_info"
+_TRACEBACK = "Traceback (most recent call last):"
+
+
+class _Watched(logging.LogRecord):
+    """Stands in for a record, and notes which attributes are read. So a filter that only counts is called once."""
+
+    __slots__ = ("_watch",)
+
+    def __init__(self, record: logging.LogRecord, read: set[str]) -> None:
+        self.__dict__ = record.__dict__
+        self._watch = record, read
+
+    def __getattribute__(self, name: str) -> Any:
+        record, read = object.__getattribute__(self, "_watch")
+        read.add(name)
+        return getattr(record, name)
+
+
+def copy_record(record: logging.LogRecord) -> logging.LogRecord:
+    new = object.__new__(type(record))
+    vars(new).update(vars(record))
+    return new
+
+
+def copy_filter(each: Filter) -> Filter:
+    """Return a shallow copy of a filter object, so that the program's own counters do not move."""
+    if hasattr(each, "__del__"):
+        return each  # the copy would close what the two share
+    try:
+        if isinstance(each, types.MethodType):
+            return types.MethodType(each.__func__, copy_filter(each.__self__))
+        return copy.copy(each)
+    except Exception as error:
+        _signals.reraise(error)
+        return each
+
+
+def run(each: Filter, record: logging.LogRecord) -> Any:
+    return each.filter(record) if hasattr(each, "filter") else each(record)
+
+
+def has_raised(error: Exception) -> bool:
+    """Report whether an exception comes from a filter that this module has run."""
+    return any(frame.f_code is run.__code__ for frame, _ in traceback.walk_tb(error.__traceback__))
+
+
+def run_watched(each: Filter, record: logging.LogRecord, read: set[str], both: bool = True) -> Any:
+    """Run a filter, and add the attributes that it reads to read. Raise its exception if it can take neither form.
+
+    Without both, it gets the finished text only if it fails on the record.
+    """
+    if type(each) is logging.Filter:
+        return each.filter(record)
+    before = copy_record(record)
+    has_trace = record.exc_info or record.exc_text or record.stack_info
+    is_finished = _is_formatted(record) and not has_trace
+    spare = copy_filter(each) if both and not is_finished else None
+    watched = _Watched(record, read)
+    try:
+        result = run(each, watched)
+    except Exception as error:
+        _signals.reraise(error)
+        if read.isdisjoint(["message"] if is_finished else TEXT):
+            raise
+        try:
+            passed = _run_instead(each, before)
+            record.__dict__ = before.__dict__
+            return passed
+        except Exception as again:
+            _signals.reraise(again)
+        raise
+    if result is watched:
+        result = record
+    reads_part = "args" in read or read & (TEXT if has_trace else _RAW_TEXT)
+    if spare is None or not reads_part:
+        return result
+    after = result if isinstance(result, logging.LogRecord) else record
+    try:
+        return _run_again(spare, before, after, read) and result
+    except Exception as error:
+        _signals.reraise(error)
+        return result  # it is not written for a queue: it may count on args, or on a dict
+
+
+def _run_finished(each: Filter, record: logging.LogRecord, text: str) -> tuple[bool, logging.LogRecord]:
+    """Run a filter on a copy as QueueHandler.prepare makes it. Return whether it passes, and the copy."""
+    finished = copy_record(record)
+    vars(finished).update(dict.fromkeys(_PARTS), msg=text, message=text)
+    result = run(each, finished)
+    return bool(result), result if isinstance(result, logging.LogRecord) else finished
+
+
+def _run_instead(each: Filter, record: logging.LogRecord) -> bool:
+    """Run a filter that can only take the finished text."""
+    text = _text.of(record)
+    passed, finished = _run_finished(each, record, text.joined())
+    masked = text.split(_text.message(finished))
+    parts = {name: getattr(record, name) for name in _PARTS}
+    record.__dict__ = {**vars(finished), **parts}
+    record.message = masked.message
+    if masked.message != text.message:
+        _text.set_message(record, masked.message)
+    if masked.exception != text.exception:
+        _text.set_exception(record, masked.exception)
+    record.stack_info = masked.stack or None
+    return passed
+
+
+def _run_again(each: Filter, before: logging.LogRecord, after: logging.LogRecord, read: set[str]) -> bool:
+    """Hide in after what a filter hides in the finished text. Return False if it drops that for what it contains."""
+    text = _text.of(after)._replace(message=_unedited_message(before, after))
+    passed, finished = _run_finished(each, before, text.joined())
+    masked = text.split(_text.message(finished))
+    hides_more = text.message not in masked.message and not _has_formatted(before, after, read)
+    holds_trace = any(text[1:]) and not any(masked[1:])
+    if (hides_more or holds_trace) and masked.message != _text.message(after):
+        _text.set_message(after, masked.message)
+    if masked.exception != (_text.exception(before) if after.exc_text else text.exception):
+        _text.set_exception(after, masked.exception)
+    after.stack_info = masked.stack or None
+    # A filter that drops an empty text too selects records, by a format string for example, and has selected this one.
+    return passed or not _run_finished(each, before, "")[0]
+
+
+def _unedited_message(before: logging.LogRecord, after: logging.LogRecord) -> str:
+    """Return the message with the values that a filter has masked, but without its edits of the text, as a prefix."""
+    record = copy_record(before)
+    if not isinstance(after.msg, str):
+        record.msg = after.msg
+    if len(after.args or ()) == len(before.args or ()):
+        record.args = after.args
+    return _text.message(record)
+
+
+def _is_formatted(record: logging.LogRecord) -> bool:
+    return isinstance(record.msg, str) and not record.args
+
+
+def _has_formatted(before: logging.LogRecord, after: logging.LogRecord, read: set[str]) -> bool:
+    """Report whether a filter has itself turned values into the message. It may have masked them on the way."""
+    if not _is_formatted(after):
+        return False
+    if _TRACEBACK in after.msg and not (after.exc_info or after.exc_text):
+        return True
+    return "args" in read if before.args else not isinstance(before.msg, str)
+
+
+CALLERS = run, run_watched, _run_finished, _run_instead, _run_again  # their frames lie above a filter
