@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/sender"
@@ -66,7 +67,9 @@ func (f *deathForwarder) add(exit exitState) {
 		}
 	}
 	if lines := d.endingRecords(exit.Time); len(lines) > 0 {
-		d.save(f.master.stateDir.bufferDir(), f.master.cfg.Prefix, lines)
+		token, _ := natsconn.JoinToken(f.master.reaper.target.NATS)
+		owner := ring.Owner{Identity: d.id, SubjectPrefix: f.master.cfg.Prefix, LogKey: token.LogKey()}
+		d.save(f.master.stateDir.bufferDir(), owner, lines)
 	} else if len(d.buffers) == 0 {
 		return
 	}
@@ -84,11 +87,11 @@ func (f *deathForwarder) add(exit exitState) {
 }
 
 // save may fail, as on a full disk. The death is then lost if the master ends before the server is back.
-func (d *pendingDeath) save(dir, prefix string, lines []*encode.Line) {
+func (d *pendingDeath) save(dir string, owner ring.Owner, lines []*encode.Line) {
 	if dir == "" {
 		return
 	}
-	file, err := ring.Create(filepath.Join(dir, ring.FileName(d.id)), deathBufferSize, ring.Owner{Identity: d.id, SubjectPrefix: prefix})
+	file, err := ring.Create(filepath.Join(dir, ring.FileName(d.id)), deathBufferSize, owner)
 	if err != nil {
 		return
 	}
@@ -131,7 +134,8 @@ func (f *deathForwarder) deliver(ctx context.Context) (pending int) {
 	}
 	deaths, l := f.list(), f.master.reaper
 	// What cannot be delivered stays in its file, and Close reports it.
-	report, _ := sender.Drain(ctx, sender.DrainConfig{Dir: f.master.stateDir.bufferDir(), Target: l.target, AckCount: &l.leftoverAcks})
+	cfg := sender.DrainConfig{Dir: f.master.stateDir.bufferDir(), SameLog: true, Target: l.target, AckCount: &l.leftoverAcks}
+	report, _ := sender.Drain(ctx, cfg)
 	l.orphanStats.add(report)
 	for _, d := range deaths {
 		if slices.ContainsFunc(d.buffers, func(b ring.FileStatus) bool { return b.RecountUnacked() > 0 }) {

@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/store/ring"
@@ -27,10 +28,11 @@ import (
 // publishers, its workers and their relays each connect to that server, and keep their records in one buffer directory.
 // Other programs may use that directory too, and any publisher in it delivers what a dead one has left.
 type remoteMode struct {
-	master  *Master
-	nats    natsconn.Config
-	secrets relay.SecretFiles
-	deaths  *deathForwarder
+	master     *Master
+	nats       natsconn.Config
+	firstToken join.Token // at the start, or zero; a token file may be replaced
+	secrets    relay.SecretFiles
+	deaths     *deathForwarder
 }
 
 func startRemoteFromEnv(env *envSettings, change configChange) (*Master, error) {
@@ -49,8 +51,10 @@ func startRemoteFromEnv(env *envSettings, change configChange) (*Master, error) 
 	}
 	change.warnOfUnused("the records go to another server", "Handlers", "Extra", "Formats", "Share", "LogArgs", "FSync",
 		"Hub", "HTTP", "HTTPAuth", "OTLPListen", "OTLPToken", "Alert", "AlertLevel", "AlertCauses")
-	cfg.App, cfg.Prefix, cfg.Stream.Name = own.App, own.Prefix, own.Stream // a join token sets them
-	cfg.Handlers = nil                                                     // unused, so they do not turn off the console either
+	cfg.App = own.App // a join token sets these three
+	cfg.Prefix = own.Prefix
+	cfg.Stream.Name = own.Stream
+	cfg.Handlers = nil // unused, so they do not turn off the console either
 	own.Diagnostics = cfg.Diagnostics
 	if completed, _ := relay.RemoteConfig(own); completed.BufferDir != "" {
 		own.BufferDir, err = filepath.Abs(completed.BufferDir)
@@ -62,7 +66,9 @@ func startRemoteFromEnv(env *envSettings, change configChange) (*Master, error) 
 	ctx := context.Background()
 	m := newMaster(ctx, cfg, stateDir{bufferDirs: []string{own.BufferDir}})
 	r := &remoteMode{master: m, nats: natsconn.WithAbsolutePaths(own.NATS), deaths: newDeathForwarder(m)}
-	m.jobID, m.supervisorSharesLog = own.Job, true
+	r.firstToken, _ = natsconn.JoinToken(r.nats)
+	m.jobID = own.Job
+	m.supervisorSharesLog = true
 	m.reaper.target = sender.Target{
 		NATS: r.nats, Prefix: m.cfg.Prefix, Stream: m.cfg.Stream.Name, BatchCompression: m.cfg.BatchCompression,
 		// The master's own publisher warns of an outage.
@@ -107,9 +113,13 @@ func (r *remoteMode) readerEnv() []string           { return r.hideSecrets(r.cli
 func (r *remoteMode) expectExit(int) func()         { return func() {} }
 func (r *remoteMode) catchUp(context.Context) error { return nil }
 
-// listJobBuffers leaves out those of other programs that use the buffer directory.
+// listJobBuffers leaves out those of other programs and logs that use the buffer directory.
 func (r *remoteMode) listJobBuffers() []ring.FileStatus {
-	return slices.DeleteFunc(r.master.listBuffers(""), func(b ring.FileStatus) bool { return b.Info.Identity.App != r.master.cfg.App })
+	token, _ := natsconn.JoinToken(r.nats)
+	return slices.DeleteFunc(r.master.listBuffers(""), func(b ring.FileStatus) bool {
+		ofOtherLog := sender.IsOfOtherLog(b.Path, b.Info, r.firstToken) && sender.IsOfOtherLog(b.Path, b.Info, token)
+		return b.Info.Identity.App != r.master.cfg.App || ofOtherLog
+	})
 }
 
 // clientEnv returns the environment of a client of the server.

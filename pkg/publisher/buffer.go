@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/sender"
@@ -15,12 +16,15 @@ const segmentSize = 8 << 20
 
 // newBuffer creates the buffer, in a file if there is a directory for it.
 func (p *Publisher) newBuffer() (_ *ring.Ring, err error) {
-	size, owner := p.cfg.Buffer, ring.Owner{Identity: p.id, SubjectPrefix: p.cfg.Prefix, Fields: p.cfg.Fields}
+	size := p.cfg.Buffer
+	token, _ := natsconn.JoinToken(p.cfg.NATS)
+	owner := ring.Owner{Identity: p.id, SubjectPrefix: p.cfg.Prefix, Fields: p.cfg.Fields, LogKey: token.LogKey()}
 	if p.cfg.ReplaceAttr != nil {
 		owner.Fields = redact.Func(p.cfg.ReplaceAttr).ApplyToFields(p.constantAttrs, maxFieldsLen)
 	}
 	if size == Unlimited {
-		size, owner.UnlimitedBuffer = max(segmentSize, 2*p.cfg.MaxRecord), true
+		size = max(segmentSize, 2*p.cfg.MaxRecord)
+		owner.UnlimitedBuffer = true
 		if p.cfg.BufferDir == "" {
 			p.cfg.BufferDir, err = sender.MakeDefaultBufferDir(p.cfg.NATS, p.cfg.Prefix)
 			if err != nil {
@@ -39,6 +43,12 @@ func (p *Publisher) newBuffer() (_ *ring.Ring, err error) {
 	return ring.CreateOrSpill(filepath.Join(p.cfg.BufferDir, ring.FileName(p.id)), size, owner)
 }
 
+// onJoining assigns the buffer to the log that is about to get its records, so that a kill leaves the rest to the same log.
+func (p *Publisher) onJoining(logKey uint64) error {
+	p.ring.SetLogKey(logKey)
+	return nil
+}
+
 // watchBuffer checks the buffer file periodically until the sender has stopped.
 func (p *Publisher) watchBuffer() {
 	if p.ring.Path() == "" {
@@ -50,13 +60,16 @@ func (p *Publisher) watchBuffer() {
 	tick := time.NewTicker(ring.MaintainInterval)
 	defer tick.Stop()
 	defer processEvidence.remove(p)
-	for predecessor, closing := p.cfg.predecessorDone, p.closing; ; {
+	predecessor := p.cfg.predecessorDone
+	closing := p.closing
+	for {
 		select {
 		case <-closing: // a kill while Close waits for the server is no death
 			closing = nil
 			processEvidence.remove(p)
 		case <-predecessor: // it has released the crash output
-			predecessor, p.ownsCrashOutput = nil, p.ownsCrashOutput || p.setCrashOutput()
+			predecessor = nil
+			p.ownsCrashOutput = p.ownsCrashOutput || p.setCrashOutput()
 		case <-tick.C:
 			p.maintainBuffer()
 			processEvidence.maintain()
@@ -67,7 +80,9 @@ func (p *Publisher) watchBuffer() {
 }
 
 func (p *Publisher) maintainBuffer() {
-	oldPath, durable, spilled := p.ring.Path(), p.ring.Durable(), p.checkAndLogSpill()
+	oldPath := p.ring.Path()
+	durable := p.ring.Durable()
+	spilled := p.checkAndLogSpill()
 	restored, err := p.ring.Maintain()
 	if spilled && p.ring.SpillErr() == nil {
 		p.cfg.Diagnostics.Info("the buffer is on disk again", "file", p.ring.Path())

@@ -15,7 +15,7 @@ import (
 )
 
 // leftoverDrainer delivers the buffer files of dead workers alongside the publisher's own records: at startup, and then twice
-// a minute. It takes those of any worker, because a recreated container has a new name and the old name never returns.
+// a minute. It takes those of any worker of its log, because a recreated container has a new name and the old one never returns.
 // Under an embedded master, the master does this instead. So does a supervisor after an outage; see [outageLock].
 type leftoverDrainer struct {
 	progress  atomic.Uint64 // incremented for each acknowledgement
@@ -24,7 +24,8 @@ type leftoverDrainer struct {
 	diag      *slog.Logger
 	stop      context.CancelFunc
 	done      chan struct{}
-	lastError string // the last error logged
+	lastError string          // the last error logged
+	seenKept  map[string]bool // files of other logs, by path
 }
 
 // leftoversTimeout is how long Close waits for leftovers without an acknowledgement. It allows for one lost reply and
@@ -33,7 +34,10 @@ const leftoversTimeout = 2 * time.Second
 
 func (l *leftoverDrainer) start(p *Publisher, to sender.Target) {
 	cfg := p.cfg
-	l.timeout, l.diag, l.done = cmp.Or(cfg.drainTimeout, leftoversTimeout), cfg.Diagnostics, make(chan struct{})
+	l.timeout = cmp.Or(cfg.drainTimeout, leftoversTimeout)
+	l.diag = cfg.Diagnostics
+	l.done = make(chan struct{})
+	l.seenKept = map[string]bool{}
 	ctx, cancel := context.WithCancel(context.Background())
 	l.stop = cancel
 	go func() {
@@ -41,7 +45,10 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target) {
 		if cfg.BufferDir == "" || natsconn.HasMaster(cfg.NATS) || p.supervisorDelivers() {
 			return
 		}
-		drain := sender.DrainConfig{Dir: cfg.BufferDir, Target: to, AckCount: &l.progress}
+		drain := sender.DrainConfig{Dir: cfg.BufferDir, SameLog: true, Target: to, AckCount: &l.progress}
+		if token, ok := natsconn.JoinToken(cfg.NATS); ok {
+			drain.FoundDirs = token.SiblingBufferDirs(cfg.BufferDir)
+		}
 		for {
 			inUse := l.deliver(ctx, drain)
 			drain.Diagnostics = slog.New(slog.DiscardHandler) // from here on, deliver logs only new errors
@@ -65,6 +72,7 @@ func (l *leftoverDrainer) deliver(ctx context.Context, cfg sender.DrainConfig) (
 	for _, run := range report.Runs {
 		l.diag.Info("delivered a dead worker's buffer", "worker", run.Worker, "run", run.Run, "records", run.Sent, "crash", run.Crash)
 	}
+	l.warnOfOtherLogs(ctx, report.OtherLogs)
 	var kept *sender.UndeliveredError
 	switch {
 	case errors.As(err, &kept) && ctx.Err() != nil:
@@ -74,6 +82,21 @@ func (l *leftoverDrainer) deliver(ctx context.Context, cfg sender.DrainConfig) (
 		l.diag.Error("deliver the buffers of dead workers", "error", err)
 	}
 	return report.InUse
+}
+
+// warnOfOtherLogs names the buffers that no worker has named yet. Otherwise every task of every later job would.
+func (l *leftoverDrainer) warnOfOtherLogs(ctx context.Context, buffers []sender.KeptBuffer) {
+	if !l.diag.Enabled(ctx, slog.LevelWarn) {
+		return
+	}
+	var unreported []sender.KeptBuffer
+	for _, b := range buffers {
+		if !l.seenKept[b.Path] && b.ClaimWarning() {
+			unreported = append(unreported, b)
+		}
+		l.seenKept[b.Path] = true
+	}
+	sender.WarnOfKept(l.diag, unreported)
 }
 
 // await lets the delivery continue during Close, until abort is closed. Otherwise a short-lived worker would never

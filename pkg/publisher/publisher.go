@@ -148,6 +148,7 @@ func (p *Publisher) start() (err error) {
 	link, ready, err := sender.ConnectWithin(p.connectWait(), to, natsconn.Hooks{
 		Connected:    func(nc *nats.Conn) { p.connected.Store(true); p.outage.endOutage(); p.remoteLevels.subscribe(nc) },
 		Disconnected: func(*nats.Conn, error) { p.connected.Store(false) },
+		Joining:      p.onJoining,
 		Unreachable:  p.onUnreachable,
 		Error:        p.onConnectionError,
 	})

@@ -91,7 +91,7 @@ func TestJoinThreeHosts(t *testing.T) {
 	})
 }
 
-// The records that a refused worker has buffered are delivered by the next worker that has a valid token.
+// The records that a refused worker has buffered are delivered by the next worker that has a valid token of the same log.
 func TestRecordsOfRefusedJoinAreDeliveredLater(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
@@ -112,7 +112,9 @@ func TestRecordsOfRefusedJoinAreDeliveredLater(t *testing.T) {
 		}
 	}
 	p := h[1].start([]string{"LOGBRAID_JOIN=" + token, state}, harness.Program(t, "collector"), "exec", "--", "cat")
-	harness.Until(t, "the buffered records", func() bool { return timesLogged(t, dir, "kept") == 2 })
+	harness.Until(t, "the revoked token's record, and a warning of the other", func() bool {
+		return timesLogged(t, dir, "kept") == 1 && strings.Contains(p.Stderr(), "another log")
+	})
 	for _, p := range []*harness.Process{p, master} {
 		p.CloseInput()
 		p.WaitOK()

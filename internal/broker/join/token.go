@@ -1,9 +1,10 @@
 // Package join lets a worker on another machine connect to an embedded master, using one token that holds the master's
 // address, the fingerprint of its key, and a secret.
 //
-//	token.go   the token's format, and the worker's check of the server
-//	keys.go    what the master keeps: certificate, signing key, current token
-//	host.go    whether a process is on the master's machine, and where it buffers if not
+//	token.go      the token's format, and the worker's check of the server
+//	keys.go       what the master keeps: certificate, signing key, current token
+//	host.go       whether a process is on the master's machine, and that machine's addresses
+//	bufferdir.go  where a worker buffers by default
 package join
 
 import (
@@ -114,6 +115,16 @@ func ReadToken(text, file string) (Token, error) {
 		text = string(b)
 	}
 	return Parse(text)
+}
+
+// LogKey identifies the token's log in buffer files and directory names. It is the first 48 bits of the fingerprint, and 0 only
+// for the zero Token. It guards against mix-ups; CheckServer compares the whole fingerprint.
+func (t Token) LogKey() uint64 {
+	if t.Fingerprint == "" {
+		return 0
+	}
+	key, _ := strconv.ParseUint(t.Fingerprint[:12], 16, 64) // validated by Parse
+	return max(key, 1)
 }
 
 // Credential returns the NATS token that the worker presents once it has verified the server.

@@ -50,17 +50,19 @@ func Connect(cfg Config, log *slog.Logger, hooks Hooks) (*nats.Conn, error) {
 	}
 	cfg = WithAbsolutePaths(cfg)
 	e := &eventHandler{log: log, hooks: hooks, usesJoinToken: UsesJoinToken(cfg), done: make(chan struct{})}
+	d := &dialer{events: e, onDial: hooks.Dialing}
 	var pin []nats.Option
 	if e.usesJoinToken {
 		var err error
-		cfg, pin, err = configFromToken(cfg)
+		d.joiner, err = newJoiner(cfg, hooks)
 		if err != nil {
 			return nil, err
 		}
+		cfg = d.joiner.config()
+		pin = d.joiner.options()
 	}
-	c := config{cfg}
-	d := &dialer{cfg: c, events: e, onDial: hooks.Dialing}
-	opts, list, err := options(c, d)
+	d.cfg = config{cfg}
+	opts, list, err := options(d.cfg, d)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +90,8 @@ const closeEventTimeout = time.Second
 
 // options returns the nats.go options for cfg, and the list of servers without credentials.
 func options(cfg config, d *dialer) ([]nats.Option, string, error) {
-	ceiling, list := maxDelayLoopback, ""
+	ceiling := maxDelayLoopback
+	list := ""
 	secure := cfg.CA != "" || cfg.Cert != "" || cfg.TLSFirst
 	websocket := false
 	if cfg.InProcess == nil {
@@ -96,7 +99,8 @@ func options(cfg config, d *dialer) ([]nats.Option, string, error) {
 		if err != nil {
 			return nil, "", fmt.Errorf("read NATS servers: %w", err)
 		}
-		list, websocket = s.commaSeparated(), isWebsocket(s.urls[0])
+		list = s.commaSeparated()
+		websocket = isWebsocket(s.urls[0])
 		secure = secure || s.anyUsesTLS()
 		if !s.allLoopback() {
 			ceiling = maxDelay
@@ -138,7 +142,8 @@ func options(cfg config, d *dialer) ([]nats.Option, string, error) {
 	}
 
 	d.tls = &tls.Config{MinVersion: tls.VersionTLS12}
-	d.secure, d.websocket = secure, websocket
+	d.secure = secure
+	d.websocket = websocket
 	opts = append(opts, func(o *nats.Options) error {
 		if secure { // since 1.56, nats.go requires TLS of the server if it is given a configuration
 			o.TLSConfig = d.tls

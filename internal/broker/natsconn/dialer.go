@@ -15,6 +15,7 @@ import (
 // settings for the attempt.
 type dialer struct {
 	cfg               config
+	joiner            *joiner     // nil without a join token
 	tls               *tls.Config // handed to nats.go, which clones it after each dial
 	secure, websocket bool
 	nextServer        int                       // rotates over the URL file's servers
@@ -61,9 +62,12 @@ func (d *dialer) Dial(network, address string) (net.Conn, error) {
 	return d.attempt(func() (net.Conn, error) { return d.dial(network, address) })
 }
 
-// dial dials the address that nats.go chose or, with a URL file, the address that the file holds now.
+// dial dials the address that nats.go chose or, with a URL file or token file, the address that the file holds now.
 func (d *dialer) dial(network, address string) (net.Conn, error) {
 	nd := net.Dialer{Timeout: connectTimeout, KeepAliveConfig: keepAlive}
+	if d.joiner != nil {
+		return d.joiner.dial(nd, network, address)
+	}
 	if d.cfg.URLFile == "" {
 		return nd.Dial(network, address)
 	}

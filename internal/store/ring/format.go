@@ -40,6 +40,7 @@ import (
 //	         0 head, 8 tail, 9 state, 10 reported drops, 11 reported up to,
 //	         12 spilled: 1 if records may be in memory only (spill.go); readers need not know it,
 //	         13 the UnclosedPolicy (unclosed.go); readers need not know it,
+//	         14 the log key (logkey.go); readers need not know it,
 //	         16.. dropped by level and reason
 //
 // The slot of the record with ordinal o is at index (o - first) % slots. Ordinals count admitted records from 0. first
@@ -74,6 +75,7 @@ const (
 	counterReportedUpTo  = 11
 	counterSpilled       = 12
 	counterUnclosed      = 13
+	counterLogKey        = 14
 	counterDrops         = 16
 	numCounters          = counterDrops + numLevels*numReasons
 
@@ -114,11 +116,12 @@ type Owner struct {
 	Identity      record.Identity
 	SubjectPrefix string // of the subject
 	Fields        string // constant fields of the process, as configured
+	LogKey        uint64 // 48 bits that identify the log of a joined worker; 0: not known. See Ring.SetLogKey
 
 	UnlimitedBuffer bool // the ring grows on disk
 }
 
-// Info is the part of a header that never changes.
+// Info is the part of a header that describes its run. Only LogKey may change.
 type Info struct {
 	Owner
 	Secret  string // known only to the run; part of its message IDs
@@ -161,8 +164,10 @@ func (i Info) encodeHeader() ([]byte, error) {
 	for n := range numCounters {
 		countersIn(page)[n] = packCounter(0)
 	}
+	countersIn(page)[counterLogKey] = packCounter(i.LogKey)
 	le := binary.LittleEndian
-	at, lengths := namesOffset, page[28:namesOffset]
+	at := namesOffset
+	lengths := page[28:namesOffset]
 	for _, s := range i.stringFields() {
 		if at+len(*s) > staticHeaderSize-4 {
 			return nil, fmt.Errorf("app, worker, run, prefix and fields are longer than %d bytes", maxNamesSize)

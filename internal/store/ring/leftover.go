@@ -66,6 +66,7 @@ func readHeader(f io.ReaderAt) (Info, *[numCounters]uint64, error) {
 	if counters[counterHead]>>16 > counters[counterTail]>>16 {
 		return info, nil, ErrBadHeader
 	}
+	info.LogKey = logKeyIn(counters)
 	return info, counters, nil
 }
 

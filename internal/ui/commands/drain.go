@@ -9,6 +9,8 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"path/filepath"
+	"slices"
 	"sync/atomic"
 	"syscall"
 	"text/tabwriter"
@@ -21,6 +23,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/store/undelivered"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
@@ -38,6 +41,10 @@ removed once it is fully acknowledged, by a collector or, in stream delivery, by
 the stream. Files of running processes are skipped. On a shared file system, a
 process on another machine counts as running for a minute after its last heartbeat.
 
+Buffers in DIR itself go to the log that you name, even if they were written for
+another, unless you pass --same-log. Drain also searches the directories below DIR.
+There it keeps and names the buffers of other logs and servers.
+
 It waits for the NATS server and the collector. It is safe to interrupt or kill
 it and run it again: no record is written twice.
 
@@ -46,17 +53,20 @@ stops after the workers, such as a Kubernetes sidecar.
 
 Exit codes: 0 everything was delivered, 1 not everything, 2 usage or settings,
 3 a file was damaged and records may be missing.`,
-		Example: `  logbraid drain --nats-url nats://127.0.0.1:4222 /var/lib/etl/buffer`,
-		Args:    cli.ExactArgs(1),
+		Example: `  logbraid drain --nats-url nats://127.0.0.1:4222 /var/lib/etl/buffer
+  logbraid drain --join-file join-token ~/.local/state/logbraid`,
+		Args: cli.ExactArgs(1),
 	}
 	asJSON := addJSONFlag(c.Flags())
 	atEnd := c.Flags().Bool("at-end", false, "drain on SIGTERM, not now; a second signal interrupts")
+	sameLog := c.Flags().Bool("same-log", false, "keep buffers that were written with another log's join token; they are no failure")
 	cli.AddSettingFlags(c.Flags(), new(sender.DrainConfig))
 	c.RunE = func(c *cobra.Command, args []string) error {
 		cfg, err := loadDrainConfig(settings.Source{FlagValues: cli.FlagLookup(c.Flags())}, args[0])
 		if err != nil {
 			return err
 		}
+		cfg.SameLog = *sameLog
 		return runDrain(c.Context(), cfg, drainOptions{
 			WaitForSignal: *atEnd,
 			JSON:          *asJSON,
@@ -72,8 +82,9 @@ func loadDrainConfig(from settings.Source, dir string) (sender.DrainConfig, erro
 	cfg := sender.DrainConfig{Dir: dir}
 	loaded := settings.Load(from, &cfg)
 	cfg.NATS.Name = "logbraid drain"
-	if token, err := join.ReadToken(cfg.NATS.Join, cfg.NATS.JoinFile); err == nil && natsconn.UsesJoinToken(cfg.NATS) {
-		cfg.Prefix, cfg.Stream = token.Prefix, token.Stream
+	if token, ok := natsconn.JoinToken(cfg.NATS); ok {
+		cfg.Prefix = token.Prefix
+		cfg.Stream = token.Stream
 	}
 	var dirErr error
 	switch dirs, err := undelivered.Dirs(dir, join.BufferDirPrefix); {
@@ -85,6 +96,27 @@ func loadDrainConfig(from settings.Source, dir string) (sender.DrainConfig, erro
 		cfg.Dir, cfg.ExtraDirs = dirs[0], dirs[1:]
 	}
 	return cfg, loaded.JoinProblems(loaded.Unknown.Err(), dirErr, cfg.Validate())
+}
+
+// findBufferDirs returns the buffer directories below parent that cfg does not name. It follows no symbolic links.
+func findBufferDirs(cfg sender.DrainConfig, parent string) (found []string) {
+	entries, err := os.ReadDir(parent)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		cfg.Diagnostics.Warn("cannot search a directory for buffers", "error", err)
+	}
+	for _, e := range entries {
+		dir := filepath.Join(parent, e.Name())
+		absolute, err := filepath.Abs(dir)
+		if err != nil || !e.IsDir() || slices.Contains(cfg.ExtraDirs, dir) {
+			continue
+		}
+		// A file's suffix is not enough: another program's file would be set aside as a damaged buffer.
+		if join.IsDefaultBufferDir(absolute) || len(ring.ListReadable([]string{dir}, "")) > 0 {
+			found = append(found, absolute)
+		}
+		found = append(found, findBufferDirs(cfg, dir)...)
+	}
+	return found
 }
 
 // drainOptions control when to drain and how to report.
@@ -112,13 +144,15 @@ func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) er
 	ctx, stop := signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	stderr := cli.NewStatusWriter(o.Stderr)
-	cfg.Diagnostics, cfg.AckCount = slog.New(slog.NewTextHandler(stderr, nil)), new(atomic.Uint64)
+	cfg.Diagnostics = slog.New(slog.NewTextHandler(stderr, nil))
+	cfg.AckCount = new(atomic.Uint64)
 	if o.WaitForSignal {
 		cfg.Diagnostics.Info("waiting for SIGTERM before draining", "dir", cfg.Dir)
 		<-ctx.Done()
 		ctx, stop = untilSecondSignal(parent)
 		defer stop()
 	}
+	cfg.FoundDirs = findBufferDirs(cfg, cfg.Dir)
 	stopProgress := stderr.ShowProgress(func() string {
 		if n := cfg.AckCount.Load(); n > 0 {
 			return "drain: " + text.FormatCount(n) + " messages acknowledged"
@@ -127,6 +161,11 @@ func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) er
 	})
 	report, err := sender.Drain(ctx, cfg)
 	stopProgress()
+	sender.WarnOfKept(cfg.Diagnostics, report.OtherLogs)
+	if len(report.OtherLogs) > 0 && !cfg.SameLog {
+		err = errors.Join(err, fmt.Errorf("%d buffer files were not delivered; to send them to this log, drain their own directory",
+			len(report.OtherLogs)))
+	}
 	if report.Leased > 0 {
 		cfg.Diagnostics.Warn("buffers of other machines were left alone: if their workers are dead, drain again in a minute",
 			"files", report.Leased)
@@ -165,7 +204,11 @@ func printDrainReport(w io.Writer, r sender.Report, asJSON bool) error {
 		return cli.WriteJSON(w, r)
 	}
 	if len(r.Runs) == 0 && len(r.Unreadable) == 0 {
-		_, err := fmt.Fprintf(w, "nothing to drain; %d files are in use\n", r.InUse)
+		summary := "nothing to drain"
+		if len(r.OtherLogs) > 0 {
+			summary = "no buffers of this log"
+		}
+		_, err := fmt.Fprintf(w, "%s; %d files are in use\n", summary, r.InUse)
 		return err
 	}
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)

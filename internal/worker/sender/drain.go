@@ -8,7 +8,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
-	"slices"
+	"path/filepath"
 	"sync/atomic"
 	"time"
 
@@ -22,7 +22,6 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/ending"
-	"github.com/logbraid/logbraid/pkg/natsserver"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -32,6 +31,11 @@ type DrainConfig struct {
 	Dir string
 	// ExtraDirs lists additional buffer directories.
 	ExtraDirs []string
+	// SameLog keeps the buffers in Dir and ExtraDirs that are known to belong to another log than the target.
+	SameLog bool
+	// FoundDirs lists, by absolute path, directories that the user has not named. Buffers in them that were written for another
+	// log or address are always kept.
+	FoundDirs []string
 	// Target's server defaults to nats://127.0.0.1:4222. Drain connects only when there is something to deliver.
 	Target
 	// AckTimeout is how long a buffer is retried without an acknowledgement before Drain moves on to the next. Zero: 5 s.
@@ -54,10 +58,11 @@ func (c DrainConfig) Validate() error {
 
 // A Report describes what [Drain] found and did.
 type Report struct {
-	Runs       []Run    `json:"runs"`                 // runs of dead processes that were fully delivered
-	InUse      int      `json:"in_use"`               // files whose owner is alive, or that another drainer holds
-	Leased     int      `json:"leased,omitempty"`     // of those, files whose owner on another machine was alive within ring.LeaseDuration
-	Unreadable []string `json:"unreadable,omitempty"` // unreadable files, by the name under which they were set aside
+	Runs       []Run        `json:"runs"`                 // runs of dead processes that were fully delivered
+	InUse      int          `json:"in_use"`               // files whose owner is alive, or that another drainer holds
+	Leased     int          `json:"leased,omitempty"`     // of those, files whose owner on another machine was alive within ring.LeaseDuration
+	Unreadable []string     `json:"unreadable,omitempty"` // unreadable files, by the name under which they were set aside
+	OtherLogs  []KeptBuffer `json:"other_logs,omitempty"` // files of dead processes that were written for another log or address
 }
 
 // A Run is the result of draining a dead process's buffer.
@@ -118,10 +123,12 @@ func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 	defer d.close()
 	removeOrphanedTaskFiles(cfg.Dir)
 	for {
-		paths, err := bufferFiles(append([]string{cfg.Dir}, cfg.ExtraDirs...))
+		report.InUse, report.Leased = 0, 0
+		report.OtherLogs = nil
+		d.reloadToken()
+		paths, err := d.selectFiles()
 		errs := []error{err}
 		retry := false
-		report.InUse, report.Leased = 0, 0
 		for _, path := range paths {
 			err := d.refused[path]
 			if err == nil {
@@ -139,33 +146,13 @@ func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 	}
 }
 
-// bufferFiles lists the files in dirs, oldest first, so that a worker's runs reach the log in order. Some of them may
-// be in use.
-func bufferFiles(dirs []string) ([]string, error) {
-	var files []ring.FileStatus
-	for _, dir := range dirs {
-		listed, err := ring.List(dir, "")
-		if err != nil {
-			return nil, fmt.Errorf("drain buffers: %w", err)
-		}
-		files = append(files, listed...)
-	}
-	slices.SortStableFunc(files, func(a, b ring.FileStatus) int { return a.Info.Created.Compare(b.Info.Created) })
-	var paths []string
-	for _, f := range files {
-		if !errors.Is(f.Err, ring.ErrNotRegular) && !errors.Is(f.Err, ring.ErrQuarantined) {
-			paths = append(paths, f.Path)
-		}
-	}
-	return paths, nil
-}
-
 var errNoAck = errors.New("no acknowledgement; they will be resent")
 
 type drainer struct {
 	cfg         DrainConfig
 	report      *Report
-	link        *Link // opened for the first leftover: most files are in use
+	token       join.Token // the target's in this round, or zero
+	link        *Link      // opened for the first leftover: most files are in use
 	warnLimiter rateLimiter
 	warned      map[string]bool  // files that were already logged as kept
 	refused     map[string]error // files that this user may not deliver
@@ -180,7 +167,7 @@ type activeDrain struct {
 
 func (d *drainer) connect() (err error) {
 	if d.link == nil {
-		d.link, err = Connect(d.cfg.Target, natsconn.Hooks{Error: d.onError})
+		d.link, err = Connect(d.cfg.Target, natsconn.Hooks{Error: d.onError, Joining: onlyLog(d.token.LogKey())})
 	}
 	return err
 }
@@ -196,6 +183,7 @@ func (d *drainer) onError(_ *nats.Conn, err error) {
 func (d *drainer) close() {
 	if d.link != nil {
 		d.link.Close()
+		d.link = nil
 	}
 }
 
@@ -217,7 +205,10 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 	case err != nil:
 		return fmt.Errorf("drain buffer: %w", err)
 	}
-	defer func() { _ = r.Close() }() // leaves the file in place, unless it was removed
+	defer func() { _ = r.Close() }()   // leaves the file in place, unless it was removed
+	if !d.mayDeliver(path, r.Info()) { // its owner has changed logs since the listing
+		return nil
+	}
 	if err := d.connect(); err != nil {
 		return err
 	}
@@ -232,6 +223,7 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 			return err
 		}
 	}
+	_ = os.Remove(reportedPath(path))
 	_ = os.Remove(OutageLockPath(path)) // only a killed supervisor leaves one, and unlocked it means nothing
 	_ = os.Remove(TasksPath(path))      // or the next drain does
 	if run.Crash != "" && r.UnclosedPolicy() != ring.UnclosedIgnored {
@@ -265,12 +257,13 @@ func (d *drainer) handleUndelivered(err error) {
 	if !errors.As(err, &kept) {
 		return
 	}
-	text, advice := "", ""
+	var text, advice string
 	switch {
 	case errors.As(err, &refusal):
 		d.refused[kept.Path] = err
+		dir := filepath.Dir(kept.Path)
 		text = "the NATS server does not permit this user to deliver a dead worker's buffer: keeping it"
-		advice = "start a worker that may publish to " + refusal.Subject + program.RewriteCommands(", or run: logbraid drain ") + d.cfg.Dir
+		advice = "start a worker that may publish to " + refusal.Subject + program.RewriteCommands(", or run: logbraid drain ") + dir
 	case errors.As(err, new(*RefusedError)): // the sender has logged it
 		d.refused[kept.Path] = err
 	case errors.Is(err, errNoAck):
@@ -323,7 +316,7 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	after := r.Stats()
 	run.Last = after.LastSeq
 	run.Dropped = after.TotalDropped()
-	run.Sent = before.Pending-after.Pending
+	run.Sent = before.Pending - after.Pending
 	run.Closed = before.Sealed
 	if err == nil && d.cfg.OnDelivered == nil {
 		err = s.reportDeath(ctx, run, tasks)
@@ -348,10 +341,4 @@ func (d *drainer) sendAll(ctx context.Context, s *Sender) error {
 			d.cfg.AckCount.Add(1)
 		}
 	}
-}
-
-// MakeDefaultBufferDir creates the default buffer directory for a worker that needs one. Each server and prefix has its own, such
-// as logs-nats-127.0.0.1-4222, so that a dead worker's records do not end up in another log.
-func MakeDefaultBufferDir(server natsserver.Config, prefix string) (string, error) {
-	return join.MakeUserBufferDir(cmp.Or(prefix, wire.DefaultPrefix) + "-" + cmp.Or(server.URLFile, natsconn.Redact(server.URL)))
 }

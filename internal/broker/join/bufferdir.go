@@ -1,0 +1,141 @@
+package join
+
+import (
+	"fmt"
+	"os"
+	"os/user"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/base/statefile"
+)
+
+// The default buffer directory of a joined worker is join-log-KEY-HOST-APP. It includes the host name, because home
+// directories are often shared. Up to release 0.8.0 it was join-ADDRESS-HOST-APP.
+const joinDirPrefix = "join-"
+
+var (
+	keyedDirPattern = lazyregexp.New(`^` + joinDirPrefix + `log-([0-9a-f]{12})-`)
+	unsafeInName    = lazyregexp.New(`[^A-Za-z0-9._]+`)
+)
+
+func joinDirName(log, app string) string {
+	host, _ := os.Hostname()
+	return DirName(joinDirPrefix + log + "-" + host + "-" + app)
+}
+
+func keyedDirName(key uint64, app string) string {
+	return joinDirName(fmt.Sprintf("log-%012x", key), app)
+}
+
+// LogKeyOfDir returns the [Token.LogKey] that a default buffer directory is named after, or 0.
+func LogKeyOfDir(dir string) uint64 {
+	match := keyedDirPattern.FindStringSubmatch(filepath.Base(dir))
+	if match == nil {
+		return 0
+	}
+	key, _ := strconv.ParseUint(match[1], 16, 64)
+	return key
+}
+
+// IsAddressBufferDir reports whether an earlier release has named dir after an address of the token.
+func (t Token) IsAddressBufferDir(dir string) bool {
+	return slices.ContainsFunc(t.Addresses, func(address string) bool {
+		return strings.HasPrefix(filepath.Base(dir), DirName(joinDirPrefix+address+"-"))
+	})
+}
+
+// SiblingBufferDirs returns the other directories in which this machine's workers of the app may have left buffers, if own is a
+// default directory: the one that earlier releases use for the token, which need not exist, and those of other logs that are not empty.
+func (t Token) SiblingBufferDirs(own string) []string {
+	if LogKeyOfDir(own) == 0 {
+		return nil
+	}
+	base := filepath.Dir(own)
+	dirs := []string{filepath.Join(base, joinDirName(t.Addresses[0], t.App))}
+	entries, _ := os.ReadDir(base)
+	for _, e := range entries {
+		dir := filepath.Join(base, e.Name())
+		if dir == own || e.Name() != keyedDirName(LogKeyOfDir(dir), t.App) {
+			continue
+		}
+		if files, _ := os.ReadDir(dir); len(files) > 0 {
+			dirs = append(dirs, dir)
+		}
+	}
+	return dirs
+}
+
+// IsDefaultBufferDir reports whether the absolute path dir has the form of one that logbraid makes for a single log or server.
+func IsDefaultBufferDir(dir string) bool {
+	name := filepath.Base(dir)
+	parent := filepath.Base(filepath.Dir(dir))
+	ofMaster := parent == statefile.DirName || strings.HasPrefix(name, BufferDirPrefix)
+	return ofMaster || parent == userDirName || strings.HasPrefix(name, joinDirPrefix)
+}
+
+// MakeBufferDir creates the directory in which this machine's workers buffer records for the token's log and app. Its name
+// omits the address and secret, so it stays the same when the master moves or revokes its tokens. Without a writable home,
+// the directory is below os.TempDir.
+func (t Token) MakeBufferDir() (string, error) {
+	name := keyedDirName(t.LogKey(), t.App)
+	dir, err := MakeUserBufferDir(name)
+	if err == nil {
+		return dir, nil
+	}
+	base := filepath.Join(os.TempDir(), "logbraid-"+strconv.Itoa(os.Getuid()))
+	_ = os.Mkdir(base, 0o700)
+	// Another user may have created it. With mode 0700 only its owner and root can enter it, so root must not use it.
+	st, statErr := os.Lstat(base)
+	private := statErr == nil && st.IsDir() && st.Mode().Perm() == 0o700
+	if !private || os.Geteuid() == 0 {
+		return "", err
+	}
+	return makeDir(base, name)
+}
+
+// BufferDirPrefix is the name prefix of the directory in which a master keeps buffers outside its log directory.
+const BufferDirPrefix = "logbraid-buffer-"
+
+// IsMasterBufferDir reports whether dir is the buffer directory of the master with this state directory, rather than one that a
+// user has chosen for a worker. Neither directory needs to exist on this machine.
+func IsMasterBufferDir(state, dir string) bool {
+	return filepath.Dir(dir) == state || strings.HasPrefix(filepath.Base(dir), BufferDirPrefix)
+}
+
+const userDirName = "logbraid"
+
+// MakeUserBufferDir creates a buffer directory below the user's state directory, as defined by the XDG Base Directory Specification.
+// name identifies the log, so that a dead worker's records are not delivered to another log.
+func MakeUserBufferDir(name string) (string, error) {
+	base := os.Getenv("XDG_STATE_HOME")
+	if !filepath.IsAbs(base) { // the specification says to ignore a relative path
+		home, err := os.UserHomeDir()
+		if err != nil {
+			u, userErr := user.Current() // services and "env -i" have no $HOME
+			if userErr != nil || !filepath.IsAbs(u.HomeDir) {
+				return "", fmt.Errorf("find buffer directory: %w", err)
+			}
+			home = u.HomeDir
+		}
+		base = filepath.Join(home, ".local", "state")
+	}
+	return makeDir(filepath.Join(base, userDirName), name)
+}
+
+// DirName returns the file name that [MakeUserBufferDir] uses for name.
+func DirName(name string) string {
+	name = unsafeInName.ReplaceAllString(name, "-")
+	return name[:min(len(name), 200)]
+}
+
+func makeDir(base, name string) (string, error) {
+	dir := filepath.Join(base, DirName(name))
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return "", fmt.Errorf("create buffer directory: %w", err)
+	}
+	return dir, nil
+}

@@ -1,0 +1,153 @@
+package sender
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/broker/join"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/pkg/natsserver"
+)
+
+// MakeDefaultBufferDir creates the default buffer directory for a worker that needs one. Each server and prefix has its own, such
+// as logs-nats-127.0.0.1-4222, so that a dead worker's records do not end up in another log.
+func MakeDefaultBufferDir(server natsserver.Config, prefix string) (string, error) {
+	return join.MakeUserBufferDir(defaultDirName(server, prefix))
+}
+
+func defaultDirName(server natsserver.Config, prefix string) string {
+	return join.DirName(cmp.Or(prefix, wire.DefaultPrefix) + "-" + cmp.Or(server.URLFile, natsconn.Redact(server.URL)))
+}
+
+// logKeyOf returns the key of a buffer's log, or 0. A worker of an earlier release stores none, but may have got its directory
+// from a newer wrapper.
+func logKeyOf(path string, info ring.Info) uint64 {
+	return cmp.Or(info.LogKey, join.LogKeyOfDir(filepath.Dir(path)))
+}
+
+// IsOfOtherLog reports whether a buffer is known to belong to another log than that of the token, which may be zero.
+func IsOfOtherLog(path string, info ring.Info, token join.Token) bool {
+	key := logKeyOf(path, info)
+	return key != 0 && key != token.LogKey()
+}
+
+// mayDeliver reports whether a buffer is to go to the target.
+func (d *drainer) mayDeliver(path string, info ring.Info) bool {
+	dir := filepath.Dir(path)
+	named := !slices.Contains(d.cfg.FoundDirs, dir)
+	switch {
+	case IsOfOtherLog(path, info, d.token):
+		return named && !d.cfg.SameLog
+	case named, logKeyOf(path, info) != 0, !join.IsDefaultBufferDir(dir):
+		return true
+	case natsconn.UsesJoinToken(d.cfg.NATS):
+		return d.token.IsAddressBufferDir(dir)
+	}
+	return filepath.Base(dir) == defaultDirName(d.cfg.NATS, d.cfg.Prefix)
+}
+
+// selectFiles lists the files to deliver, oldest first, so that a worker's runs reach the log in order. Some of them may
+// be in use. It adds those of other logs to the report.
+func (d *drainer) selectFiles() ([]string, error) {
+	var files []ring.FileStatus
+	for _, dir := range append([]string{d.cfg.Dir}, d.cfg.ExtraDirs...) {
+		listed, err := ring.List(dir, "")
+		if err != nil {
+			return nil, fmt.Errorf("drain buffers: %w", err)
+		}
+		files = append(files, listed...)
+	}
+	var errs []error
+	for _, dir := range d.cfg.FoundDirs {
+		listed, err := ring.List(dir, "")
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			errs = append(errs, fmt.Errorf("drain buffers: %w", err))
+		}
+		files = append(files, listed...)
+	}
+	slices.SortStableFunc(files, func(a, b ring.FileStatus) int { return a.Info.Created.Compare(b.Info.Created) })
+	var paths []string
+	for _, f := range files {
+		switch {
+		case errors.Is(f.Err, ring.ErrNotRegular), errors.Is(f.Err, ring.ErrQuarantined):
+		case d.mayDeliver(f.Path, f.Info):
+			paths = append(paths, f.Path)
+		case f.InUse():
+			d.report.InUse++
+		default:
+			d.reportKept(f.Path)
+		}
+	}
+	return paths, errors.Join(errs...)
+}
+
+// reportKept reads the file again, because its owner may have delivered and removed it since the listing.
+func (d *drainer) reportKept(path string) {
+	if _, stats, err := ring.Stat(path); err == nil {
+		d.report.OtherLogs = append(d.report.OtherLogs, KeptBuffer{Path: path, Records: stats.Pending})
+	}
+}
+
+// reloadToken reads the target's join token for the next round. A link serves one log, so that replacing the token file cannot
+// redirect the files that have been selected.
+func (d *drainer) reloadToken() {
+	token, ok := natsconn.JoinToken(d.cfg.NATS)
+	if !ok {
+		return
+	}
+	if token.LogKey() != d.token.LogKey() {
+		d.close()
+	}
+	d.token = token
+}
+
+func onlyLog(want uint64) func(uint64) error {
+	return func(key uint64) error {
+		if key != want {
+			return errors.New("the token file now names another log")
+		}
+		return nil
+	}
+}
+
+// A KeptBuffer is a dead process's buffer that was written for another log or address.
+type KeptBuffer struct {
+	Path    string `json:"file"`
+	Records uint64 `json:"records"` // not acknowledged
+}
+
+// reportedPath returns the path of the empty file which shows that a worker has warned of a kept buffer. A mark in the buffer
+// itself would change its modification time, which is the time of its owner's death.
+func reportedPath(ringPath string) string { return ringPath + ".reported" }
+
+// ClaimWarning reports whether the caller is the first process to warn of the buffer, as far as that can be recorded.
+func (b KeptBuffer) ClaimWarning() bool {
+	f, err := filesystem.OpenFile(reportedPath(b.Path), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err == nil {
+		_ = f.Close()
+	}
+	return !errors.Is(err, fs.ErrExist)
+}
+
+// WarnOfKept logs one warning for each directory of the buffers.
+func WarnOfKept(log *slog.Logger, buffers []KeptBuffer) {
+	records := map[string]uint64{}
+	for _, b := range buffers {
+		records[filepath.Dir(b.Path)] += b.Records
+	}
+	for _, dir := range slices.Sorted(maps.Keys(records)) {
+		log.Warn("dead workers have left buffers for another log or address: keeping them", "records", records[dir],
+			"do", program.RewriteCommands("with the join token or server of their log, run: logbraid drain --same-log ")+dir)
+	}
+}
