@@ -52,7 +52,7 @@ func (m *Master) JoinToken() (string, error) {
 	if _, err := m.mode().logDir(); err != nil {
 		return "", fmt.Errorf("get join token: %w", err)
 	}
-	token, err := m.stateDir.keyStore().Token()
+	token, err := m.stateDir.keyStore().ExportToken(m.jobID, m.cfg.App)
 	if err != nil {
 		return "", fmt.Errorf("get join token: %w", err)
 	}
@@ -79,6 +79,16 @@ func (l *leader) issueJoinToken(at *net.TCPAddr) error {
 		Stream:    l.master.cfg.Stream.Name,
 		App:       l.master.cfg.App,
 	})
+}
+
+// announce lets the job's workers on other machines join the leader under the job's app, and find this master after a takeover.
+func (s *standby) announce() error {
+	m := s.master
+	entry := join.Standby{App: m.cfg.App}
+	if host, port, _ := m.cfg.listenAddress(); host != "" {
+		entry.Addresses = join.AdvertisedAddresses(host, cmp.Or(port, m.stateDir.readLastPort()))
+	}
+	return m.stateDir.keyStore().Announce(m.jobID, entry)
 }
 
 // watchAddresses updates the join token when the machine's addresses change, until ctx ends. The server listens on all of them.

@@ -44,7 +44,8 @@ type leader struct {
 // or "". After an error it may be called again.
 func (lm *localMode) lead(ctx context.Context, run string) (err error) {
 	m := lm.master
-	cfg, l := m.cfg, &leader{localMode: lm}
+	cfg := m.cfg
+	l := &leader{localMode: lm}
 	l.auth.prefix = cfg.Prefix
 	for _, b := range m.listBuffers("") {
 		if prefix := b.Info.SubjectPrefix; prefix != cfg.Prefix && !slices.Contains(l.auth.oldPrefixes, prefix) {
@@ -61,7 +62,9 @@ func (lm *localMode) lead(ctx context.Context, run string) (err error) {
 	l.server.hubURLs, _ = hubServers(cfg.Hub) // already validated
 	l.server.host, l.server.port, _ = cfg.listenAddress()
 	if l.server.port == 0 {
-		l.server.port, l.server.anyPortIfTaken = m.stateDir.readLastPort(), true
+		l.server.port = m.stateDir.readLastPort()
+		l.server.anyPortIfTaken = true
+		l.server.inheritsPort = m.startedAsFollower && l.server.host != ""
 	}
 	// In direct delivery, too, if there is one: it may hold what the last master has not read.
 	if _, err := os.Stat(m.stateDir.streamStoreDir()); err == nil || cfg.Delivery == collector.DeliveryStream {
@@ -75,7 +78,8 @@ func (lm *localMode) lead(ctx context.Context, run string) (err error) {
 	// Until the collector holds the lock nothing in the directory may be changed. The server starts
 	// with its connection, which comes after that.
 	collectorCfg := cfg.collectorConfig(l.inProcessConfig("collector"))
-	collectorCfg.ConsoleFilter, collectorCfg.Run = m.showsOnConsole, run
+	collectorCfg.ConsoleFilter = m.showsOnConsole
+	collectorCfg.Run = run
 	collectorCfg.LastRecord = func() (record.Level, string, []slog.Attr) {
 		if m.startedAsFollower && !l.started() { // a takeover that fails does not end the job
 			return job.Record{}.Unpack()
@@ -99,6 +103,9 @@ func (lm *localMode) lead(ctx context.Context, run string) (err error) {
 		return err
 	}
 	l.job = l.masterJob()
+	if !m.startedAsFollower {
+		m.stateDir.keyStore().ClearStandbys()
+	}
 	_, err = l.auth.issueEscaped(readerUser)
 	if err != nil {
 		return err

@@ -87,6 +87,9 @@ func (lm *localMode) join(ctx context.Context, holder filesystem.LockHolder, hel
 	s := &standby{follower: lm.newFollower(settings), cancel: cancel, done: make(chan struct{}), closing: make(chan struct{})}
 	m.setMode(s)
 	m.beginSharedJob(ctx)
+	if err := s.announce(); err != nil {
+		m.rawConfig.warningLogger().Warn("workers on other machines cannot join under this job's app; retrying", "error", err)
+	}
 	go s.awaitTakeover(waitCtx)
 	return false, nil
 }
@@ -119,16 +122,19 @@ func (s *standby) awaitTakeover(ctx context.Context) {
 	defer close(s.done)
 	defer s.cancel()
 	m := s.master
+	defer m.stateDir.keyStore().RemoveStandby(m.jobID)
 	failures := backoff.Backoff{First: 2 * lockPollEvery, Max: 2 * time.Second}
 	var failingSince time.Time
 	warned := false
-	closing, longest := s.closing, maxStandbyPause
+	closing := s.closing
+	longest := maxStandbyPause
 	for pause := lockPollEvery; ; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-closing:
-			closing, longest = nil, lockPollEvery
+			closing = nil
+			longest = lockPollEvery
 		case <-time.After(pause):
 		}
 		pause = min(pause+pause/4, longest)
@@ -136,6 +142,9 @@ func (s *standby) awaitTakeover(ctx context.Context) {
 		_, held := filesystem.ReadLockHolder(layout.StatePath(m.stateDir.logDir, layout.LockFile))
 		if held || natsconn.IsAddressLocked(m.stateDir.addressFile()) {
 			failingSince = time.Time{}
+			if err := s.announce(); err != nil {
+				m.cfg.Diagnostics.Debug("cannot update the job's join token", "error", err)
+			}
 			continue
 		}
 		err := s.lead(ctx, m.newRunID())
@@ -160,7 +169,8 @@ func (s *standby) awaitTakeover(ctx context.Context) {
 // close waits until this job's records are in the log, whichever master leads, and stops waiting for the lock.
 func (s *standby) close(ctx context.Context) error {
 	close(s.closing)
-	m, buffers := s.master, s.listJobBuffers()
+	m := s.master
+	buffers := s.listJobBuffers()
 	waitCtx, stop := m.deliveryContext(ctx, buffers)
 	defer stop()
 	err, commitErr := s.closeAndDrain(waitCtx, buffers)

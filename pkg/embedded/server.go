@@ -57,6 +57,7 @@ type natsServer struct {
 	host           string // of Config.Listen; "": loopback, and no other machine can join
 	port           int    // to listen on, 0 for a free one; after the start, the one that it listens on
 	anyPortIfTaken bool   // take a free port when port is taken
+	inheritsPort   bool   // from a leader that may still be stopping
 	auth           *auth
 	hubURLs        []*url.URL
 	storeDir       string // directory of the stream's store; "" in direct delivery
@@ -84,6 +85,9 @@ func (s *natsServer) start() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.srv == nil && s.err == nil {
+		if s.inheritsPort {
+			s.awaitPort()
+		}
 		s.err = s.startLocked()
 		if s.err != nil {
 			s.onStartError(s.err)
@@ -159,7 +163,9 @@ func (s *natsServer) startLocked() error {
 		stopServer(srv)
 		return errors.New("start nats server: it listens on no TCP address")
 	}
-	s.srv, s.port, s.anyPortIfTaken = srv, addr.Port, false
+	s.srv = srv
+	s.port = addr.Port
+	s.anyPortIfTaken = false
 	s.auth.listenAddr.Store(addr)
 	s.addressLock, err = s.publishAddress(addr, s.urlLocked())
 	if err != nil {
@@ -168,8 +174,15 @@ func (s *natsServer) startLocked() error {
 	return err
 }
 
-// portInUse reports whether another program holds the port. It is called only after
-// the server has failed to listen: the server gives its reason as text.
+// awaitPort gives the last leader time to free the port, which it does after it has released its locks. Copies of the join
+// token name that port.
+func (s *natsServer) awaitPort() {
+	for began := time.Now(); s.portInUse() && time.Since(began) < portBusyTimeout; {
+		time.Sleep(lockPollEvery)
+	}
+}
+
+// portInUse reports whether another program holds the port. A server that fails to listen gives its reason only as text.
 func (s *natsServer) portInUse() bool {
 	l, err := net.Listen("tcp", net.JoinHostPort(cmp.Or(s.host, loopback), strconv.Itoa(s.port)))
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 // withJoinToken completes a configuration from its join token: app, prefix, stream, and a buffer directory on this machine.
 //
 // Launchers such as srun carry a master's WorkerEnv to other machines, where its loopback address and buffer directory
-// are of no use. A token replaces them there: the one that was given, else the master's own if its log directory is shared.
+// are of no use. A token replaces them there: the one that was given, else its job's if the log directory is shared.
 // On the master's machine they stay in force, unless the worker has taken another name than its local token permits.
 func (c Config) withJoinToken() Config {
 	if c.NATS.InProcess != nil {
@@ -34,7 +34,7 @@ func (c Config) withJoinToken() Config {
 		case readErr == nil && asIssued && given.Fingerprint == masterToken.Fingerprint:
 			c.NATS.Join, c.NATS.JoinFile = "", ""
 		case readErr == nil && !asIssued && !natsconn.UsesJoinToken(c.NATS):
-			c.NATS.JoinFile = keys.TokenFile()
+			c.NATS.JoinFile = keys.TokenFileFor(c.Job, c.App)
 		}
 		if natsconn.UsesJoinToken(c.NATS) && join.IsMasterBufferDir(state, c.BufferDir) {
 			c.BufferDir = ""
@@ -51,7 +51,9 @@ func (c Config) withJoinToken() Config {
 	if err != nil {
 		return c // natsconn.Problems names it
 	}
-	c.App, c.Prefix, c.Stream = cmp.Or(c.App, token.App), token.Prefix, token.Stream
+	c.App = cmp.Or(c.App, token.App)
+	c.Prefix = token.Prefix
+	c.Stream = token.Stream
 	if c.BufferDir == "" {
 		c.BufferDir, _ = token.MakeBufferDir() // joinTokenProblems names the error
 	}

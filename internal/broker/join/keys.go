@@ -41,8 +41,10 @@ var ErrRefused = errors.New("the join token is not valid")
 //	key         signs secrets; replacing it revokes every token
 //	token       the current token; missing if the last master did not listen
 //	host        the machine of that master, see hostID
+//	apps/       the current token of each app that has had a job here
+//	standbys/   the app and addresses of each job that may take over
 //
-// A secret is the HMAC of prefix and app. The master therefore keeps no list of tokens, and a token from an earlier start
+// A secret is the HMAC of prefix and app. The master therefore needs no list of tokens, and a token from an earlier start
 // stays valid for its app.
 type KeyStore struct{ dir string }
 
@@ -141,7 +143,10 @@ func (k KeyStore) saveToken(t Token) (err error) {
 	if err != nil {
 		return err
 	}
-	return statefile.SaveText(k.TokenFile(), t.Encode()+"\n")
+	if err := statefile.SaveText(k.TokenFile(), t.Encode()+"\n"); err != nil {
+		return err
+	}
+	return k.updateAppTokens(t)
 }
 
 func (k KeyStore) sign(prefix, app string) (string, error) {
@@ -167,15 +172,17 @@ func (k KeyStore) RemoveToken() error {
 }
 
 // Token returns the current token, or ErrNotListening.
-func (k KeyStore) Token() (Token, error) {
-	t, err := ReadToken("", k.TokenFile())
+func (k KeyStore) Token() (Token, error) { return readIssued(k.TokenFile()) }
+
+func readIssued(path string) (Token, error) {
+	t, err := ReadToken("", path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return t, ErrNotListening
 	}
 	return t, err
 }
 
-// RevokeAll invalidates every token, whether or not a master is running, and replaces the current one.
+// RevokeAll invalidates every token, whether or not a master is running, and replaces the current ones.
 func (k KeyStore) RevokeAll() error {
 	key, _ := newKey()
 	err := statefile.SaveText(k.path("key"), string(key))

@@ -3,6 +3,7 @@
 //
 //	token.go      the token's format, and the worker's check of the server
 //	keys.go       what the master keeps: certificate, signing key, current token
+//	jobs.go       the tokens of jobs that share its directory
 //	host.go       whether a process is on the master's machine, and that machine's addresses
 //	bufferdir.go  where a worker buffers by default
 package join

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -11,6 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/broker/join"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/input/otlpin"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/ui/cli"
@@ -24,9 +26,12 @@ func newJoinTokenCommand() *cobra.Command {
 directory, the fingerprint of its certificate, and a secret. The master must have
 been started with --listen HOST:PORT; it need not be running.
 
-The token's holder can publish records for the master's app, but not read. It stays
+The token's holder can publish records for one app, but not read. It stays
 valid across restarts. --revoke invalidates all tokens and prints a new one. Joined
-workers are then disconnected within seconds and keep their records buffered.`,
+workers are then disconnected within seconds and keep their records buffered.
+
+Jobs that share the directory each have the token of their own app. Within a job,
+join-token prints that job's. Elsewhere it prints the master's, or that of --app.`,
 		Example: `  logbraid join-token --dir logs
   logbraid join-token --dir logs | ssh node2 'umask 077; cat > join-token'
   logbraid join-token --dir logs --revoke`,
@@ -34,6 +39,7 @@ workers are then disconnected within seconds and keep their records buffered.`,
 	}
 	addDirFlag(c.Flags())
 	revoke := c.Flags().Bool("revoke", false, "invalidate all earlier tokens")
+	app := c.Flags().String("app", "", "print the token of the job with this app `name`")
 	address := c.Flags().String("address", "", "the `host:port` that workers dial, if it is not the one that the master listens on")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		var problems problem.List
@@ -51,7 +57,7 @@ workers are then disconnected within seconds and keep their records buffered.`,
 			}
 			fmt.Fprintln(c.ErrOrStderr(), program.Name()+": all earlier join tokens are revoked")
 		}
-		token, err := keys.Token()
+		token, err := exportTokenFromEnv(keys, *app)
 		switch {
 		case *revoke && errors.Is(err, join.ErrNotListening):
 			return nil
@@ -64,6 +70,18 @@ workers are then disconnected within seconds and keep their records buffered.`,
 		return err
 	}
 	return c
+}
+
+// exportTokenFromEnv returns the token of app or, if that is empty, of the job that this process is part of.
+func exportTokenFromEnv(keys join.KeyStore, app string) (join.Token, error) {
+	if app == "" {
+		return keys.ExportToken(wire.JobFromEnv(nil), os.Getenv("LOGBRAID_APP"))
+	}
+	token, err := keys.ExportToken("", app)
+	if err == nil && token.App != app {
+		return join.Token{}, fmt.Errorf("no job with the app %q has run there; the master's app is %q", app, token.App)
+	}
+	return token, err
 }
 
 func newOTLPEnvCommand() *cobra.Command {
