@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/broker/join"
@@ -49,8 +50,8 @@ func (w joinedWorker) setToken(t *testing.T, token join.Token) {
 
 // closeAtOnce leaves what is not acknowledged in the buffer file.
 func closeAtOnce(pub *publisher.Publisher) error {
-	ctx, cancel := context.WithCancel(context.Background())
-	cancel()
+	ctx, cancel := context.WithTimeout(context.Background(), 50*time.Millisecond)
+	defer cancel()
 	return pub.Close(ctx)
 }
 

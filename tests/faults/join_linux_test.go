@@ -102,7 +102,9 @@ func TestRecordsOfRefusedJoinAreDeliveredLater(t *testing.T) {
 	revoked, token := joinToken(t, dir), joinToken(t, dir, "--revoke")
 	parts := strings.Split(token, "/")
 	parts[5] = strings.Repeat("0", 64)
-	for reason, token := range map[string]string{"revoked": revoked, "fingerprint": strings.Join(parts, "/")} {
+	refused := map[string]string{"revoked": revoked, "fingerprint": strings.Join(parts, "/")}
+	for _, reason := range []string{"revoked", "fingerprint"} { // in this order: only the next worker warns of a kept buffer
+		token := refused[reason]
 		p := h[1].start([]string{"LOGBRAID_JOIN=" + token, state}, harness.Program(t, "collector"), "exec", "--close-timeout", "100ms", "--", "sh", "-c", "echo kept; cat")
 		harness.Until(t, "the refusal", func() bool { return strings.Contains(p.Stderr(), reason) })
 		p.CloseInput()
