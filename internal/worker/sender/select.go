@@ -148,6 +148,7 @@ func WarnOfKept(log *slog.Logger, buffers []KeptBuffer) {
 	}
 	for _, dir := range slices.Sorted(maps.Keys(records)) {
 		log.Warn("dead workers have left buffers for another log or address: keeping them", "records", records[dir],
-			"do", program.RewriteCommands("with the join token or server of their log, run: logbraid drain --same-log ")+dir)
+			"do", program.RewriteCommands("with the join token or server of their log, run: logbraid drain --same-log ")+dir,
+			"or", "omit --same-log to send them to a different log")
 	}
 }
