@@ -22,8 +22,10 @@ func (m *Master) endJobAtExit(status *int) {
 		if err := errors.Join(m.ensureLeaderEndBuffer(), m.jobBoundaries.writeEndToBuffer()); err != nil {
 			m.cfg.Diagnostics.Warn("the end of this job will not be in the log", "error", err)
 		}
-		m.flushBriefly()
 	})
+	if !m.isClosing() {
+		m.flushBriefly()
+	}
 }
 
 // ensureLeaderEndBuffer gives a master that runs the collector a buffer file for its job's end.
@@ -41,7 +43,7 @@ func (m *Master) ensureLeaderEndBuffer() (err error) {
 	return err
 }
 
-// flushBriefly waits for the buffer files of the job as long as a log call waits for an error.
+// flushBriefly waits for the buffer files of the job as long as a log call waits for an error. It times out once.
 func (m *Master) flushBriefly() {
 	if m.flushStalled.Load() {
 		return
@@ -54,6 +56,9 @@ func (m *Master) flushBriefly() {
 		time.Sleep(pollEvery)
 	}
 	_ = m.mode().catchUp(ctx)
+	if ctx.Err() != nil {
+		m.flushStalled.Store(true)
+	}
 }
 
 // hasJobRecordBuffers reports whether a record of this job waits to be drained.

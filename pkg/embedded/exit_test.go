@@ -123,7 +123,7 @@ var logrusExits = map[string]struct {
 // By default each ending runs at one entry point.
 func TestExitThroughLogrusIsAnObservedEnding(t *testing.T) {
 	t.Parallel()
-	entries := []string{"leader", "lone", "command", "standby", "remote", "lone in memory", "lone without Main", "nested"}
+	entries := []string{"leader", "lone", "command", "standby", "remote", "lone in memory", "lone without Main", "nested", "stream"}
 	for i, ending := range slices.Sorted(maps.Keys(logrusExits)) {
 		want := logrusExits[ending]
 		for j, entry := range entries {
@@ -159,7 +159,7 @@ func runLogrusExit(t *testing.T, entry, ending string) string {
 	cfg := Config{Dir: filepath.Join(root, "logs"), App: "etl", FSync: "never", ConsoleErr: io.Discard}
 	role := map[string]string{
 		"lone": "worker", "lone in memory": "worker", "lone without Main": "worker without Main", "command": "worker",
-		"leader": "master", "standby": "master", "remote": "master", "nested": "master",
+		"leader": "master", "standby": "master", "remote": "master", "nested": "master", "stream": "master",
 	}[entry]
 	env := []string{hermetic.Env(t), "EMBEDDED_TEST_ROLE=logrus " + role, "LOGBRAID_APP=etl", "LOGBRAID_CLOSE_TIMEOUT=1m"}
 	run := func(ending string) {
@@ -170,8 +170,15 @@ func runLogrusExit(t *testing.T, entry, ending string) string {
 	}
 	var m *Master
 	switch entry {
-	case "leader":
+	case "leader", "stream":
+		if entry == "stream" {
+			env = append(env, "LOGBRAID_DELIVERY=stream")
+		}
 		run(ending)
+		log := string(readFile(t, filepath.Join(cfg.Dir, "app.jsonl")))
+		if logrusExits[ending].job != "died" && !strings.Contains(log, "cleaned up") {
+			t.Errorf("want the exit handler's record before the next start, got:\n%s", log)
+		}
 		checkOnlyJob(t, cfg.Dir, "", logrusExits[ending].job)
 		m = start(t, cfg)
 	case "standby":

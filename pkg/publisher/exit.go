@@ -20,7 +20,8 @@ type exitState struct {
 	endsRun     atomic.Bool   // the sender ends the run whenever it has caught up
 	endedAfter  atomic.Uint64 // the number of admitted records that the latest such end follows
 
-	watch atomic.Pointer[func(status *int)] // see Intake.WatchExit; may be nil
+	watch   atomic.Pointer[func(status *int)] // see Intake.WatchExit; may be nil
+	watched atomic.Bool                       // its first call has returned
 }
 
 // A plannedExit is an exit that the program has asked for.
@@ -56,7 +57,15 @@ func announceExit(open []*Publisher, exit plannedExit) {
 	for _, p := range open {
 		if watch := p.exit.watch.Load(); watch != nil && exit.certain {
 			(*watch)(exit.status)
+			p.exit.watched.Store(true)
 		}
+	}
+}
+
+// notifyOfLateRecord calls the watcher again, for a record that follows the announcement.
+func (e *exitState) notifyOfLateRecord() {
+	if e.watched.Load() {
+		(*e.watch.Load())(nil)
 	}
 }
 

@@ -257,6 +257,7 @@ func (p *Publisher) bufferRecord(level record.Level, body []byte, from recordOri
 		}
 		if from == originFatalCall || from == originLogCall && p.exit.expected.Load() {
 			p.flushBeforeExit()
+			p.exit.notifyOfLateRecord()
 		} else if from == originLogCall && p.cfg.fromEnv && p.ring.Path() == "" {
 			p.awaitAckBestEffort(level, body)
 		}

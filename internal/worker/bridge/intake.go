@@ -41,8 +41,8 @@ type Intake interface {
 	// WatchWarnings calls watch with each record at warn or above that the program logs, before the log call waits for its
 	// delivery. body lacks the identity and seq, and must not be kept or changed. Call it before the publisher is used.
 	WatchWarnings(watch func(level record.Level, body []byte))
-	// WatchExit calls watch, perhaps more than once, when the process is certain to exit through logrus. Exit handlers
-	// may still run afterwards. status is nil if it is unknown.
+	// WatchExit calls watch when the process is certain to exit through logrus; status is nil if it is unknown. Exit
+	// handlers may still log, so watch is called again, with nil, after each later record.
 	WatchExit(watch func(status *int))
 	// WatchLevels calls watch with the current levels, now and after each remote change, one call at a time. A non-empty
 	// note is included in the reply to "collector level".
