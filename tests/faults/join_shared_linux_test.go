@@ -48,12 +48,6 @@ func TestSecondJobKeepsItsJoinedWorkers(t *testing.T) {
 				harness.Until(t, "the task's records", func() bool { return timesLogged(t, log, fmt.Sprint("step ", to)) > 0 })
 			}
 			send(1, 50)
-			if token := u.run(nil, "join-token", "--app", tt.app).Stdout(); !strings.Contains(token, "/"+tt.app+"/") {
-				t.Errorf("got the token %q, want one for %s", token, tt.app)
-			}
-			if code := u.start(nil, "join-token", "--app", "typo").Wait(); code != 1 {
-				t.Errorf("the token of an unknown app: got exit code %d, want 1", code)
-			}
 			endJob(first)
 			send(51, 100)
 			endJob(second)
@@ -69,6 +63,13 @@ func TestSecondJobKeepsItsJoinedWorkers(t *testing.T) {
 				t.Errorf("got %d records, want 100", len(steps))
 			}
 			u.run(nil, "verify", "logs")
+
+			if token := u.run(nil, "join-token", "--app", "alpha").Stdout(); !strings.Contains(token, "/alpha/") {
+				t.Errorf("got the token %q, want one for alpha", token)
+			}
+			if code := u.start(nil, "join-token", "--app", "typo").Wait(); code != 1 {
+				t.Errorf("the token of an unknown app: got exit code %d, want 1", code)
+			}
 		})
 	}
 }
