@@ -8,6 +8,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -105,6 +106,7 @@ func TestBufferStaysWithItsLog(t *testing.T) {
 }
 
 func TestDrainSendsToAnotherLogOnlyWhenAsked(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	u := newJoinUser(t)
 	for _, log := range []string{"monday", "tuesday"} {

@@ -22,7 +22,7 @@ func TestSecondJobKeepsItsJoinedWorkers(t *testing.T) {
 		anyPort, costly    bool
 	}{
 		{name: "token in the directory", app: "beta"},
-		{name: "exported token", app: "beta", prepare: export},
+		{name: "exported token", app: "beta", prepare: export, costly: true},
 		{name: "same app", app: "alpha", costly: true},
 		{name: "same app, exported token", app: "alpha", prepare: export, costly: true},
 		{name: "any port, exported token", app: "beta", prepare: export, anyPort: true, costly: true},
