@@ -28,24 +28,31 @@ const commitTimeout = 10 * time.Second
 func AcceptFindings(ctx context.Context, dirs []string, by, reason string, o verify.Options) (_ *verify.Report, changed bool, err error) {
 	// Without a running collector, the first round also recovers the directory. The same damage may then appear as a
 	// different finding, so a second round follows.
-	for round, again := 0, true; ; round++ {
+	const maxRounds = 2
+	for range maxRounds {
 		r, err := verify.Check(ctx, dirs, o)
-		if err != nil || !again {
+		if err != nil {
 			return r.Report, changed, err
 		}
 		settlements, err := r.Settlements(ctx, verdict.Acceptance{Time: time.Now().UTC(), By: by, Reason: reason})
 		if err != nil || len(settlements) == 0 {
 			return r.Report, changed, err
 		}
-		again = round == 0
+		anyRunning := false
 		for _, dir := range slices.Sorted(maps.Keys(settlements)) {
 			running, err := commitSettlement(ctx, dir, settlements[dir])
 			if err != nil {
 				return nil, changed, fmt.Errorf("accept the findings of %s: %w", dir, err)
 			}
-			changed, again = true, again && !running
+			changed = true
+			anyRunning = anyRunning || running
+		}
+		if anyRunning { // a further finding may be a new one, which the user has not seen
+			break
 		}
 	}
+	r, err := verify.Check(ctx, dirs, o)
+	return r.Report, changed, err
 }
 
 // commitSettlement submits a settlement and waits until it is in the directory's journal and log.
