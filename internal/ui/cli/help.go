@@ -71,8 +71,22 @@ func writeFlags(b *strings.Builder, c *cobra.Command, title string) {
 		}
 	})
 	if group.HasAvailableFlags() {
-		fmt.Fprintf(b, "\n%s:\n%s", title, group.FlagUsagesWrapped(helpWidth))
+		fmt.Fprintf(b, "\n%s:\n%s", title, FlagUsages(group, helpWidth))
 	}
+}
+
+// FlagUsages lists flags in lines of at most width columns. A switch is shown as it is typed, without pflag's "[=true|false]".
+func FlagUsages(flags *pflag.FlagSet, width int) string {
+	listed := pflag.NewFlagSet("", pflag.ContinueOnError)
+	listed.SortFlags = false
+	flags.VisitAll(func(f *pflag.Flag) {
+		shown := *f
+		if f.Value.Type() == "bool" {
+			shown.Value = struct{ pflag.Value }{f.Value} // without the method IsBoolFlag
+		}
+		listed.AddFlag(&shown)
+	})
+	return listed.FlagUsagesWrapped(width)
 }
 
 // reflow rewraps the paragraphs that have a line wider than helpWidth. Paragraphs with an indented line are tables, and are

@@ -78,7 +78,7 @@ func render(root *cobra.Command) string {
 			sections += "\n[Settings](settings.md): " + strings.Join(settings, ", ") + ".\n"
 		}
 	}
-	return top + "\n### Shared flags\n\n```text\n" + shared.FlagUsagesWrapped(100) + "```\n" + sections
+	return top + "\n### Shared flags\n\n```text\n" + cli.FlagUsages(shared, 100) + "```\n" + sections
 }
 
 func section(heading string, c *cobra.Command) string {
