@@ -174,8 +174,11 @@ func (w *writer) recordTimedOutRuns(g *commitGroup) error {
 		}
 		w.counts.Vanished++
 		w.reporter.logThrottled(slog.LevelWarn, wire.MsgVanished, "", "app", r.id.App, "worker", r.id.Worker)
-		vanished := r.newCollectorRecord(record.Warn, wire.MsgVanished,
-			"last", r.pending.lastSeq, "last_heard", time.Unix(0, r.lastSeen).UTC())
+		fields := []any{"last", r.pending.lastSeq, "last_heard", time.Unix(0, r.lastSeen).UTC()}
+		if r.host != "" {
+			fields = append(fields, wire.HostKey, r.host)
+		}
+		vanished := r.newCollectorRecord(record.Warn, wire.MsgVanished, fields...)
 		if err := w.writeCollectorRecord(g, vanished); err != nil {
 			return err
 		}

@@ -28,6 +28,7 @@ type runState struct {
 	busyUntil      time.Duration // by that clock: it counts as sending records
 	gotHeartbeat   bool          // a heartbeat has arrived
 	handlers       handlerSet    // that want this worker's records at all
+	host           string        // of its process; "" if it has named none
 	trailer        []byte        // what every line of the run ends in, up to the seq
 
 	committed progress // as committed; the writer changes it, under runTable.mu
@@ -86,6 +87,7 @@ func (t *runTable) runFromJournal(id string, stored logdir.Run) *runState {
 	r := &runState{
 		id:        record.Identity{Run: id},
 		subject:   wire.ReplacePrefix(t.prefix, stored.Subject),
+		host:      stored.Host,
 		pending:   p,
 		committed: p,
 		lastSeen:  stored.LastSeen * int64(time.Second),
@@ -229,6 +231,10 @@ func progressOf(r logdir.Run) progress {
 // journalState is the run as the journal keeps it.
 func (r *runState) journalState() logdir.RunWithID {
 	p := r.pending
+	host := ""
+	if p.sendsHeartbeats {
+		host = r.host
+	}
 	return logdir.RunWithID{ID: r.id.Run, Run: logdir.Run{
 		Subject:           r.subject,
 		LastSeq:           p.lastSeq,
@@ -239,6 +245,7 @@ func (r *runState) journalState() logdir.RunWithID {
 		Ended:             p.ended,
 		SendsHeartbeats:   p.sendsHeartbeats,
 		Vanished:          p.vanished,
+		Host:              host,
 		Silent:            p.silent,
 		Uncertain:         p.mayHaveRecordsElsewhere,
 		Settled:           p.verdictState.settled,

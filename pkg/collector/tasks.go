@@ -9,15 +9,18 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // A Task is an open block of logbraid.context in Python, or a running call of publisher.Do. It has the fields App, Worker,
-// Run, PID, Started, Age (in seconds) and Fields (a JSON object). Started and Age are zero if the worker does not know them.
+// Run, Host, PID, Started, Age (in seconds) and Fields (a JSON object). Host, Started and Age are zero if the worker
+// does not report them.
 type Task = wire.Task
 
 // A TaskList has the open Tasks, oldest first. More counts, by APP/WORKER, those that were left out. Unanswered names the
-// workers that did not answer: they are stopped, disconnected, backlogged or older than 0.6.0.
+// workers that did not answer: they are stopped, disconnected, backlogged or older than 0.6.0. SeveralHosts is set if a
+// worker of the log has run on another host than its collector.
 type TaskList = wire.TaskList
 
 const (
@@ -44,6 +47,7 @@ func (c *Collector) Tasks(ctx context.Context, limit int) (TaskList, error) {
 	}
 	question := wire.TaskQuery{ID: wire.NewRunID(), Limit: limit}
 	s := &taskQuery{answers: map[record.Identity]wire.TaskAnswer{}, arrived: make(chan struct{}, 1)}
+	s.severalHosts = layout.HasSeveralHosts(w.dir.Path())
 	w.taskQueries.Store(question.ID, s)
 	defer w.taskQueries.Delete(question.ID)
 
@@ -90,17 +94,21 @@ func (t *runTable) runsToQuery() map[record.Identity]bool {
 
 // A taskQuery gathers the answers to one question.
 type taskQuery struct {
-	arrived chan struct{} // holds a token after an answer
+	arrived      chan struct{} // holds a token after an answer
+	severalHosts bool
 
 	mu      sync.Mutex
 	answers map[record.Identity]wire.TaskAnswer // each with the tasks of all its parts so far
 }
 
 // handleTaskAnswer passes an answer to its query. One that is invalid, late or for another collector is ignored.
-func (w *writer) handleTaskAnswer(from record.Identity, header string) {
+func (w *writer) handleTaskAnswer(from *runState, header string) {
 	part, valid := wire.ParseTaskAnswer(header)
 	if s, open := w.taskQueries.Load(part.ID); valid && open {
-		s.(*taskQuery).add(from, part)
+		for i := range part.Tasks {
+			part.Tasks[i].Host = from.host
+		}
+		s.(*taskQuery).add(from.id, part)
 	}
 }
 
@@ -142,7 +150,7 @@ func (q *taskQuery) unansweredWorkers(asked, open map[record.Identity]bool) (wor
 func (q *taskQuery) list(unanswered []string) TaskList {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	own, relayed := []TaskList{{Unanswered: unanswered}}, []TaskList{}
+	own, relayed := []TaskList{{Unanswered: unanswered, SeveralHosts: q.severalHosts}}, []TaskList{}
 	for id, a := range q.answers {
 		list := TaskList{Tasks: a.Tasks, More: map[string]int{id.App + "/" + id.Worker: a.UnlistedCount + a.Total - len(a.Tasks)}}
 		if a.FromRelay {

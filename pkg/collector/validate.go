@@ -81,8 +81,9 @@ func (w *writer) processBatch(g *commitGroup, m *source.Message) error {
 	if err != nil {
 		return w.reject(g, m, b, lines, err)
 	}
+	w.recordHost(r, b.Host)
 	if m.TasksHeader != "" {
-		w.handleTaskAnswer(r.id, m.TasksHeader)
+		w.handleTaskAnswer(r, m.TasksHeader)
 		if b.Last == 0 {
 			return nil // the run has logged nothing, and an answer does not begin it
 		}

@@ -66,7 +66,7 @@ func (f *deathForwarder) add(exit exitState) {
 			}
 		}
 	}
-	if lines := d.endingRecords(exit.Time); len(lines) > 0 {
+	if lines := d.endingRecords(exit.Host, exit.Time); len(lines) > 0 {
 		token, _ := natsconn.JoinToken(f.master.reaper.target.NATS)
 		owner := ring.Owner{Identity: d.id, SubjectPrefix: f.master.cfg.Prefix, LogKey: token.LogKey()}
 		d.save(f.master.stateDir.bufferDir(), owner, lines)

@@ -97,7 +97,10 @@ func fieldsInEnv(env []string) (fields string) {
 }
 
 func (m *Master) handleExit(n exitState) {
-	n.ID, n.App, n.Time = m.newRunID(), m.cfg.App, time.Now()
+	n.ID = m.newRunID()
+	n.App = m.cfg.App
+	n.Time = time.Now()
+	n.Host = ending.LocalHost()
 	if m.cfg.ReplaceAttr != nil {
 		fields, _ := encode.ParseFields(n.Fields) // the worker reports invalid ones
 		n.Fields = m.cfg.redactor().ApplyToFields(fields, math.MaxInt)
@@ -173,7 +176,7 @@ func (r *reaper) logEnding(ctx context.Context, w *workerRun) error {
 	if _, shown := r.master.runsHiddenFromConsole.Load(cmp.Or(w.exit, n).ID); shown {
 		r.master.runsHiddenFromConsole.Store(n.ID, true)
 	}
-	lines := w.endingRecords(n.Time)
+	lines := w.endingRecords(n.Host, n.Time)
 	if len(lines) == 0 {
 		return nil
 	}
@@ -206,15 +209,15 @@ func (r *reaper) send(ctx context.Context, id record.Identity, lines ...*encode.
 
 // endingRecords returns the record of the worker's death, if it was one, and those of the tasks that its end cut short. They
 // have a run of their own, because the dead run is over and its seqs cannot be used.
-func (w *workerRun) endingRecords(at time.Time) (lines []*encode.Line) {
+func (w *workerRun) endingRecords(hostname string, at time.Time) (lines []*encode.Line) {
 	exit, named, cut := w.classifyTasks()
 	if w.needsEndingRecord() {
 		death := w.deathRecord(exit, at)
-		death.Attrs(named.Attrs())
+		death.Attrs(ending.WithHost(hostname, named.Attrs()...))
 		lines = append(lines, death)
 	}
 	if !w.tasksLogged {
-		lines = append(lines, cut.CutShortRecords(w.pid, at, exit.CutShortLevel())...)
+		lines = append(lines, cut.CutShortRecords(hostname, w.pid, at, exit.CutShortLevel())...)
 	}
 	fields, _ := encode.ParseFields(cmp.Or(w.fields, cmp.Or(w.exit, &exitState{}).Fields)) // the worker has checked them
 	for _, line := range lines {

@@ -28,6 +28,7 @@ type exitState struct {
 	App     string    `json:"app"`
 	Worker  string    `json:"worker"`
 	PID     int       `json:"pid"`
+	Host    string    `json:"host,omitempty"`
 	Run     string    `json:"run,omitempty"`    // that was drained; of an exit, the one that has the process's output
 	Fields  string    `json:"fields,omitempty"` // constant fields of the process
 

@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
+	"github.com/logbraid/logbraid/internal/worker/ending"
 )
 
 // Main is the body of a master's main function. It starts the process's master, calls run with it, closes it, and exits:
@@ -104,7 +105,7 @@ func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 			return 0
 		}
 	}
-	m.ownPublisher.Logger("").Error(bridge.MsgProgramFailed, slog.Any("error", err))
+	m.ownPublisher.Logger("").Error(bridge.MsgProgramFailed, ending.WithHost(ending.LocalHost(), slog.Any("error", err))...)
 	reason := redactor.ErrorText(err)
 	if _, console := m.cfg.consoleLevel(); !console && !stderrIsLogged() {
 		fmt.Fprintln(os.Stderr, bridge.MsgProgramFailed+":", reason)

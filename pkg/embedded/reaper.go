@@ -225,7 +225,7 @@ func (r *reaper) drain(ctx context.Context) (errs error) {
 	cfg.OnDelivered = func(run sender.Run, tasks *ending.State) error {
 		n := exitState{
 			ID: sender.DeathRunID(run.Run), Time: time.Now(), App: run.App, Worker: run.Worker, PID: run.PID, Run: run.Run,
-			Fields: run.Fields, LastSeq: run.Last, Recovered: run.Sent, Closed: run.Closed,
+			Fields: run.Fields, LastSeq: run.Last, Recovered: run.Sent, Closed: run.Closed, Host: run.Host,
 		}
 		r.master.loadTasks(&n)
 		n.Tasks = cmp.Or(n.Tasks, tasks) // as those of an earlier master

@@ -59,6 +59,7 @@ func (p *Publisher) logPanic(v any) {
 	line := encode.GetLine()
 	line.Start(time.Now(), record.Fatal, "", redact.Func(p.current().cfg.ReplaceAttr).PanicText(v))
 	line.AddPrefix(p.encodedFields)
+	line.Attrs(ending.WithHost(ending.LocalHost()))
 	line.Stack(string(debug.Stack()))
 	if !p.current().logPanicWithTasks(line, originOther) {
 		p.acceptWithoutFlush(line)
@@ -70,7 +71,7 @@ func logMasterPanicWithTasks(publisher any, message string, attrs []slog.Attr) b
 	p, line := publisher.(*Publisher), encode.GetLine()
 	line.Start(time.Now(), record.Fatal, wire.OwnLogger, message)
 	line.AddPrefix(p.encodedFields)
-	line.Attrs(attrs)
+	line.Attrs(ending.WithHost(ending.LocalHost(), attrs...))
 	return p.logPanicWithTasks(line, originLogCall)
 }
 
@@ -86,7 +87,7 @@ func (p *Publisher) logPanicWithTasks(line *encode.Line, from recordOrigin) bool
 	}
 	p.logWithTaskFields(line, tasks.Attrs(), from)
 	constants, _ := encode.ParseFields(p.ring.Info().Fields) // redacted
-	for _, cut := range tasks.BystanderTasks().CutShortRecords(os.Getpid(), time.Now(), record.Warn) {
+	for _, cut := range tasks.BystanderTasks().CutShortRecords(ending.LocalHost(), os.Getpid(), time.Now(), record.Warn) {
 		cut.MergeAttrs(constants)
 		p.bufferRecord(record.Warn, cut.Finish(p.maxLineLen), originOther)
 		cut.Free()

@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"github.com/logbraid/logbraid/internal/worker/bridge"
+	"github.com/logbraid/logbraid/internal/worker/ending"
 )
 
 // Main is the body of a worker's main function. It starts the publisher of the environment, as
@@ -78,7 +79,7 @@ func (p *Publisher) main(run func(context.Context, *Publisher) error) (code int)
 	err := run(ctx, p)
 	if bridge.MainFailed(ctx, err) {
 		code = 1
-		p.Logger("").Error(bridge.MsgProgramFailed, slog.Any("error", err))
+		p.Logger("").Error(bridge.MsgProgramFailed, ending.WithHost(ending.LocalHost(), slog.Any("error", err))...)
 	}
 	if err := p.Close(context.Background()); err != nil {
 		fmt.Fprintln(os.Stderr, "logbraid:", err)

@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
+	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -127,7 +128,7 @@ func (p *Publisher) warnStuck(fields []slog.Attr) {
 	line := encode.GetLine()
 	line.Start(time.Now(), record.Warn, wire.OwnLogger, wire.MsgTaskStuck)
 	line.AddPrefix(p.encodedFields)
-	p.logWithTaskFields(line, fields, originOther)
+	p.logWithTaskFields(line, ending.WithHost(ending.LocalHost(), fields...), originOther)
 }
 
 // logWithTaskFields adds the fields of tasks to a record, logs it whatever the levels are, and frees it.

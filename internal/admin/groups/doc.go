@@ -10,6 +10,7 @@
 //	stack.go       the fingerprint of a stack trace
 //	cause.go       the distinct messages of a group, how they are compared, and which is a new cause
 //	exit.go        records of failed processes and their tasks; counts a death and its late report once
+//	hosts.go       names the host of each ending, once the log has several
 //	members.go     selects the records of one group
 //	summary.go     the groups at the end of a job, in bounded time
 //	table.go       groups as a text table

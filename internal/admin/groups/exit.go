@@ -150,10 +150,11 @@ func describeFields(object []byte, skip func(key string) bool) string {
 
 // An unreportedDeath is the record of an unreported death that a group has counted.
 type unreportedDeath struct {
-	group                *Group
-	time                 time.Time
-	run, ending, example string
-	seq                  uint64
+	group        *Group
+	time         time.Time
+	ending       endingText
+	run, example string
+	seq          uint64
 }
 
 // mergeDeath is called after the ending of a process was added to a group. A parent's report replaces the earlier record.
@@ -161,7 +162,8 @@ func (s *Set) mergeDeath(e *entry, group *Group) {
 	var this unreportedDeath
 	if r := &e.record; e.ending.Unreported {
 		group.Reported = group.Reported || r.Time.Sub(s.removedLastSeen[group.ID]) < QuietPeriod // otherwise each such death would alert
-		this = unreportedDeath{group, r.Time, r.Run, describeExit(r, &e.ending), group.FormatExample(r.Line), r.Seq}
+		ending := endingText{describeExit(r, &e.ending), hostOf(r)}
+		this = unreportedDeath{group, r.Time, ending, r.Run, group.FormatExample(r.Line), r.Seq}
 	}
 	switch d, replaces := s.deaths.Add(e.ending.Process, this); {
 	case !replaces:
@@ -183,15 +185,19 @@ func (s *Set) retractDeath(d unreportedDeath, replaced bool) {
 	if replaced {
 		return
 	}
-	g.Endings = slices.DeleteFunc(g.Endings, func(ending string) bool { return ending == d.ending })
+	g.Endings = slices.DeleteFunc(g.Endings, func(ending string) bool { return ending == d.ending.how })
+	g.hostEndings = slices.DeleteFunc(g.hostEndings, func(ending string) bool { return ending == d.ending.withHost() })
 	wasExample := g.Run == d.run && g.Seq == d.seq
 	for _, each := range s.deaths {
 		other := each.Counted
-		if other.group == g && other.ending != "" {
-			g.Endings = appendRecent(g.Endings, []string{other.ending}, maxEndings)
+		if other.group == g {
+			g.addEnding(other.ending)
 		}
 		if other.group == g && wasExample {
-			g.Last, g.Run, g.Seq, g.Example, g.latestLine = other.time, other.run, other.seq, other.example, nil
+			g.Last = other.time
+			g.Run, g.Seq = other.run, other.seq
+			g.Example = other.example
+			g.latestLine = nil
 		}
 	}
 }

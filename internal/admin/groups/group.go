@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -46,6 +47,9 @@ type Group struct {
 	Workers []string  `json:"workers"` // the newest, at most 50
 	Runs    []string  `json:"runs"`    // the newest, at most 8
 
+	// WorkerApps are the apps of Workers, if those have vanished: App is then the collector's. The newest, at most 8.
+	WorkerApps []string `json:"worker_apps,omitempty"`
+
 	// Example is the group's newest record as text, without its stack. Run and Seq locate it in the log.
 	Example string `json:"example"`
 	Run     string `json:"run"`
@@ -66,11 +70,14 @@ type Group struct {
 	words         []string            // Text, normalized
 	latestLine    []byte              // the newest record, until RefreshExample formats it
 	brief         bool                // see Set.BriefExamples
+	hosts         *Hosts              // of its Set; nil in a snapshot
+	hostEndings   []string            // Endings, each with its host
 	removed       bool                // evicted, or merged into another group
 }
 
 const (
 	maxWorkers    = 50
+	maxWorkerApps = 8
 	maxRuns       = 8
 	maxExampleLen = 1000 // bytes
 )
@@ -79,7 +86,12 @@ const (
 func (g *Group) Snapshot() Group {
 	c := *g
 	c.Example, c.latestLine = g.RefreshExample(), nil
-	c.Workers, c.Runs, c.Endings = slices.Clone(g.Workers), slices.Clone(g.Runs), slices.Clone(g.Endings)
+	c.Workers = slices.Clone(g.Workers)
+	c.WorkerApps = slices.Clone(g.WorkerApps)
+	c.Runs = slices.Clone(g.Runs)
+	c.Endings = slices.Clone(g.shownEndings())
+	c.hosts = nil
+	c.hostEndings = nil
 	if guard.Run(func() { c.Title, c.Messages = g.title(), g.sortedMessages() }) != nil {
 		c.Title, c.Messages = g.Text, slices.Clone(g.Messages)
 	}
@@ -157,7 +169,7 @@ func (g *Group) LacksLogger() bool { return g.Logger == "stderr" || g.Logger == 
 // WorkerSummary returns the workers' names, or their number if there are more than three.
 func (g *Group) WorkerSummary() string {
 	if g.ShowApp {
-		return text.Printable(g.App) + "/" + g.describeWorkers()
+		return text.Printable(cmp.Or(strings.Join(g.WorkerApps, ","), g.App)) + "/" + g.describeWorkers()
 	}
 	return g.describeWorkers()
 }
@@ -187,8 +199,12 @@ func (g *Group) resetIfQuiet(t time.Time) {
 	}
 	g.Onset = t
 	if g.Reported {
-		g.Reported, g.Count, g.Workers, g.Runs, g.Messages = false, 0, nil, nil, nil
-		g.Endings = nil
+		g.Reported = false
+		g.Count = 0
+		g.Workers, g.WorkerApps = nil, nil
+		g.Runs = nil
+		g.Messages = nil
+		g.Endings, g.hostEndings = nil, nil
 	}
 }
 
@@ -196,11 +212,16 @@ func (g *Group) resetIfQuiet(t time.Time) {
 func (g *Group) add(e *entry) {
 	r := &e.record
 	g.Level = max(g.Level, r.Level)
-	if ending := describeExit(r, &e.ending); ending != "" {
-		g.Endings = appendRecent(g.Endings, []string{ending}, maxEndings)
+	host := hostOf(r)
+	g.hosts.Add(host)
+	g.addEnding(endingText{describeExit(r, &e.ending), host})
+	worker := r.Worker
+	if e.ending.Worker != "" { // the collector has written the record about it
+		worker = e.ending.Worker
+		g.WorkerApps = appendRecent(g.WorkerApps, []string{e.ending.App}, maxWorkerApps)
 	}
 	g.merge(&Group{
-		Count: 1, First: r.Time, Onset: g.Onset, Last: r.Time, Workers: []string{r.Worker}, Runs: []string{r.Run},
+		Count: 1, First: r.Time, Onset: g.Onset, Last: r.Time, Workers: []string{worker}, Runs: []string{r.Run},
 		latestLine: r.Line, Run: r.Run, Seq: r.Seq, Bars: [30]uint32{29: 1}, lastBar: r.Time.Unix() / 30,
 	})
 }
@@ -250,7 +271,10 @@ func (g *Group) merge(other *Group) {
 	}
 	g.Count += other.Count
 	g.Endings = appendRecent(g.Endings, other.Endings, maxEndings)
-	g.Workers, g.Runs = appendRecent(g.Workers, other.Workers, maxWorkers), appendRecent(g.Runs, other.Runs, maxRuns)
+	g.hostEndings = appendRecent(g.hostEndings, other.hostEndings, maxEndings)
+	g.Workers = appendRecent(g.Workers, other.Workers, maxWorkers)
+	g.WorkerApps = appendRecent(g.WorkerApps, other.WorkerApps, maxWorkerApps)
+	g.Runs = appendRecent(g.Runs, other.Runs, maxRuns)
 }
 
 // appendRecent moves or appends names to the end of a list without duplicates, and returns its last limit elements.

@@ -30,6 +30,8 @@ type Set struct {
 	KeepHistograms bool
 	// BriefExamples limits the examples to MaxBriefLen, and makes each include its record's error.
 	BriefExamples bool
+	// Hosts has those that the added records name. The caller adds what else it knows.
+	Hosts Hosts
 
 	minLevel    record.Level
 	byKind      map[kind][]*Group
@@ -275,6 +277,10 @@ func (s *Set) Put(group *Group) {
 		group.Messages[i].words = splitPattern(group.Messages[i].Pattern)
 	}
 	group.brief = s.BriefExamples
+	group.hosts = &s.Hosts
+	if group.hostEndings == nil {
+		group.hostEndings = slices.Clone(group.Endings)
+	}
 	s.byKind[group.kind()] = append(s.byKind[group.kind()], group)
 	s.size++
 }

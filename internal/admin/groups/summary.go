@@ -67,6 +67,7 @@ func Summarize(ctx context.Context, dir string, req reader.Request) (list []Grou
 	if s.groups.evictedErrors {
 		notes = append(notes, "the list lacks some errors: it is limited to "+text.FormatCount(maxGroups)+" groups")
 	}
+	s.groups.Hosts.AddSeveral(s.log.HasSeveralHosts())
 	list, _ = s.groups.Snapshot()
 	return list, strings.Join(notes, "; "), err
 }

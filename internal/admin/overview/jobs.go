@@ -2,6 +2,7 @@ package overview
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -72,6 +73,12 @@ func roundDuration(d time.Duration) time.Duration {
 		return d.Round(100 * time.Millisecond)
 	}
 	return d
+}
+
+// ShowsTaskHosts reports whether a list of tasks needs their hosts: the log has several, or a task is not on this one.
+func ShowsTaskHosts(list wire.TaskList) bool {
+	local, _ := os.Hostname()
+	return list.SeveralHosts || slices.ContainsFunc(list.Tasks, func(t wire.Task) bool { return t.Host != "" && t.Host != local })
 }
 
 // FormatTaskAge formats a task's age, or returns "-" if it is unknown.

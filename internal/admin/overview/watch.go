@@ -141,12 +141,18 @@ func (w *Watcher) noticeLocked() string {
 	return strings.ToUpper(all[:min(1, len(all))]) + all[min(1, len(all)):]
 }
 
-// refreshCaveats refreshes w.caveats. That can be slow, so it runs only when a View is requested.
+// refreshCaveats refreshes w.caveats, and whether groups name hosts. That can be slow, so it runs only when
+// a View is requested.
 func (w *Watcher) refreshCaveats() {
 	if time.Since(w.caveatsCheckedAt) < caveatsInterval {
 		return
 	}
 	if log, err := reader.Open(w.Dirs...); err == nil {
-		w.caveats, w.caveatsCheckedAt = log.Caveats(), time.Now()
+		w.caveats = log.Caveats()
+		w.caveatsCheckedAt = time.Now()
+		severalHosts := log.HasSeveralHosts()
+		w.mu.Lock()
+		w.groups.Hosts.AddSeveral(severalHosts)
+		w.mu.Unlock()
 	}
 }

@@ -92,6 +92,7 @@ func readSummary(r *http.Request, log *reader.Log, req reader.Request, withField
 	var values overview.FieldCounter
 	set := groups.NewSet(record.Warn)
 	set.KeepHistograms = true
+	set.Hosts.AddSeveral(log.HasSeveralHosts())
 	var err error
 	s.Notes, err = eachRecord(r, log, req, func(line []byte) {
 		s.Total++

@@ -31,6 +31,7 @@ type tasksResult struct {
 
 type taskRow struct {
 	Worker string `json:"worker"`
+	Host   string `json:"host,omitempty"` // only if several are involved
 	PID    int    `json:"pid"`
 	Age    string `json:"age"`
 	Fields string `json:"fields"`
@@ -66,8 +67,13 @@ func (p *Page) fetchTasks() tasksResult {
 	if err != nil && !errors.Is(err, status.ErrNotRunning) {
 		open.Note = err.Error()
 	}
+	showHosts := overview.ShowsTaskHosts(list)
 	for _, t := range list.Tasks[:min(len(list.Tasks), maxTasks)] {
-		open.Tasks = append(open.Tasks, newTaskRow(t))
+		row := newTaskRow(t)
+		if showHosts {
+			row.Host = text.Printable(t.Host)
+		}
+		open.Tasks = append(open.Tasks, row)
 	}
 	c.fetchedAt, c.last = time.Now(), open
 	return open

@@ -32,8 +32,9 @@ const HeaderName = "Logbraid"
 //	            assigned in this run; absent otherwise
 //	alive=1     the publisher sends heartbeats until the run ends. Together with end=1, it marks
 //	            this message as a [Heartbeat]
+//	host=n2     the host of the run's process, escaped by [EscapeToken]; absent if unknown
 //
-// Every field except full, enc, end and alive is required, and none may be repeated. Unknown fields are ignored, so that
+// Every field except full, enc, end, alive and host is required, and none may be repeated. Unknown fields are ignored, so that
 // later publishers can add some. A change of meaning requires a new version.
 type Batch struct {
 	Run     string
@@ -47,6 +48,7 @@ type Batch struct {
 	Enc     string // how the payload is encoded: "" or [S2]
 	End     bool
 	Alive   bool
+	Host    string
 }
 
 // S2 is the encoding of a payload that is one block in the format of github.com/klauspost/compress/s2.
@@ -56,6 +58,7 @@ const (
 	wireVersion  = "1"
 	maxSeq       = 1<<63 - 1 // leaves headroom for additions
 	maxHeaderLen = 512
+	maxHostLen   = 253 // escaped; the limit of a DNS name
 )
 
 // AppendHeader appends the header's value.
@@ -73,6 +76,9 @@ func (b Batch) AppendHeader(dst []byte) []byte {
 	}
 	if b.Alive {
 		dst = append(dst, " alive=1"...)
+	}
+	if host := EscapeToken(b.Host); b.Host != "" && len(host) <= maxHostLen {
+		dst = append(append(dst, " host="...), host...)
 	}
 	return dst
 }
@@ -120,6 +126,9 @@ func parseBatch(header string) (b Batch, err error) {
 	_, ended := values["end"]
 	full, _ := strconv.ParseUint(values["full"], 10, 7) // informational, so an error is ignored
 	b.Full = int(min(full, 100))
+	if host := values["host"]; host != "" && len(host) <= maxHostLen {
+		b.Host, _ = UnescapeToken(host) // also informational
+	}
 	crc, parseErr := strconv.ParseUint(values["crc"], 16, 32)
 	b.CRC = uint32(crc)
 	switch {

@@ -21,7 +21,10 @@ const (
 // The message has no payload, no reply subject and no Nats-Msg-Id. It has the form of an end, so a receiver without
 // heartbeat support keeps correct counts, and reopens the run at the next batch.
 func Heartbeat(acked Batch) Batch {
-	return Batch{Run: acked.Run, First: acked.Last + 1, Last: acked.Last, Dropped: acked.Dropped, End: true, Alive: true}
+	return Batch{
+		Run: acked.Run, First: acked.Last + 1, Last: acked.Last, Dropped: acked.Dropped,
+		End: true, Alive: true, Host: acked.Host,
+	}
 }
 
 // IsHeartbeat reports whether b is a heartbeat, and so neither records nor the end of a run.

@@ -92,3 +92,6 @@ const (
 
 // DeadRunKey is the field that names the run of the process that ended, if the record itself belongs to another run.
 const DeadRunKey = "dead_run"
+
+// HostKey is the field that names the host of the process or task that one of logbraid's records is about.
+const HostKey = "logbraid_host"

@@ -17,7 +17,8 @@ type Task struct {
 	// Started and Age (in seconds) use the clock of the worker's machine. A Python module before 0.6.0 leaves them zero.
 	Started time.Time       `json:"started,omitzero"`
 	Age     float64         `json:"age,omitempty"`
-	Fields  json.RawMessage `json:"fields"` // an object
+	Fields  json.RawMessage `json:"fields"`         // an object
+	Host    string          `json:"host,omitempty"` // empty for a worker of version 0.8.0 or older
 }
 
 // SortTasks puts the oldest tasks first, and those without an age last.
@@ -32,6 +33,9 @@ type TaskList struct {
 	Tasks      []Task         `json:"tasks"`                // the oldest first
 	More       map[string]int `json:"more,omitempty"`       // by worker, the open tasks that it did not list
 	Unanswered []string       `json:"unanswered,omitempty"` // workers with an open run that did not answer
+
+	// SeveralHosts is set if the log's workers and collectors do not all run on one host.
+	SeveralHosts bool `json:"several_hosts,omitempty"`
 }
 
 // MergeTasks joins lists that may overlap: a Go worker and its relay both answer, and several collectors may read one
@@ -42,7 +46,8 @@ func MergeTasks(lists ...TaskList) TaskList {
 		started     time.Time
 		run, fields string
 	}
-	all, firstIn := TaskList{Tasks: []Task{}, More: map[string]int{}}, map[identity]int{}
+	all := TaskList{Tasks: []Task{}, More: map[string]int{}}
+	firstIn := map[identity]int{}
 	for i, list := range lists {
 		for _, t := range list.Tasks {
 			id := identity{pid: t.PID, started: t.Started.UTC(), fields: string(t.Fields)}
@@ -60,6 +65,7 @@ func MergeTasks(lists ...TaskList) TaskList {
 			}
 		}
 		all.Unanswered = append(all.Unanswered, list.Unanswered...)
+		all.SeveralHosts = all.SeveralHosts || list.SeveralHosts
 	}
 	SortTasks(all.Tasks)
 	slices.Sort(all.Unanswered)
@@ -115,7 +121,7 @@ type TaskAnswer struct {
 	UnlistedCount int    `json:"more,omitempty"`   // open tasks that no part lists
 	Total         int    `json:"total"`            // tasks in all parts
 	Offset        int    `json:"offset,omitempty"` // tasks in the parts before this one
-	Tasks         []Task `json:"tasks,omitempty"`  // without app, worker and run, which the message identifies
+	Tasks         []Task `json:"tasks,omitempty"`  // without app, worker, run and host, which the message identifies
 }
 
 // TaskAnswerBatch returns the Logbraid header of a message with [TasksHeader]. A run without an acknowledged batch does not

@@ -51,4 +51,5 @@
 //	job_status.go      a job's status, from those records, the lock and the buffer files
 //	job_watch.go       when a follower has read all of a job
 //	job_field.go       a record's job as a derived field
+//	hosts.go           whether the log has workers on several hosts
 package reader

@@ -130,6 +130,8 @@ type Run struct {
 	// SendsHeartbeats is set if the run has promised heartbeats. Vanished is set if they have stopped although the run has not ended.
 	SendsHeartbeats bool `json:"alive,omitempty"`
 	Vanished        bool `json:"vanished,omitempty"`
+	// Host is where the run's process is. It is kept while the run sends heartbeats, for the warning that it has vanished.
+	Host string `json:"host,omitempty"`
 	// Silent is set if nothing has arrived for as long as it takes a run to vanish, but no heartbeat could be expected.
 	Silent bool `json:"silent,omitempty"`
 	// Ended is set once the run's closing statement is committed.

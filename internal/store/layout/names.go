@@ -44,6 +44,7 @@ const (
 	StreamDir       = "stream"
 	SettlementFile  = "accept.json" // written by "verify --accept"; kept until the collector has committed it
 
+	severalHostsFile = "several-hosts"
 	gitIgnore        = ".gitignore"
 	handlersFileName = "outputs.json"
 	mainLogNameFile  = "log-name" // superseded by handlersFileName, but older readers still use it

@@ -35,8 +35,9 @@ publisher.Do (Go), on every machine that sends to the log. It neither stops nor
 signals a worker, and logs nothing. Workers that do not answer within two seconds
 are named on standard error.
 
---filter sees a task's fields, and app, worker, run, pid and age (in seconds). If
-the task has a field of that name, ours is logbraid_pid or logbraid_age.
+--filter sees a task's fields, and app, worker, run, host, pid and age (in
+seconds). If the task has a field of that name, ours is logbraid_host, logbraid_pid
+or logbraid_age. The table has the column host once several hosts are involved.
 
 With --nats-url it reaches all collectors of that server; the user must be allowed
 to publish to PREFIX-stats and PREFIX-change-levels.`,
@@ -68,11 +69,12 @@ to publish to PREFIX-stats and PREFIX-change-levels.`,
 			return err
 		}
 		open := len(list.Tasks)
+		showHosts := overview.ShowsTaskHosts(list)
 		list.Tasks = slices.DeleteFunc(list.Tasks, func(t wire.Task) bool { return !matcher.Match(taskAsRecord(t)) })
 		if q.json || q.csv {
 			err = q.write(c.OutOrStdout(), tasksExportTable(list.Tasks, q.zone))
 		} else if len(list.Tasks) > 0 {
-			err = tasksTable(list.Tasks).WriteText(c.OutOrStdout())
+			err = tasksTable(list.Tasks, showHosts).WriteText(c.OutOrStdout())
 		}
 		printTaskNotes(c.ErrOrStderr(), list, open)
 		return err
@@ -93,7 +95,7 @@ func fetchTasks(c *cobra.Command, fs *pflag.FlagSet) (wire.TaskList, error) {
 	return control.TasksIn(c.Context(), dirs, 0)
 }
 
-// taskAsRecord encodes a task as a record, for the filter. The task's own fields take precedence over pid and age.
+// taskAsRecord encodes a task as a record, for the filter. The task's own fields take precedence over host, pid and age.
 func taskAsRecord(t wire.Task) []byte {
 	line := fmt.Appendf(nil, `{"time":"%s","level":"info","logger":"","msg":""`, t.Started.UTC().Format(jsonline.TimeLayout))
 	add := func(key string, value any) {
@@ -109,6 +111,9 @@ func taskAsRecord(t wire.Task) []byte {
 	for key, value := range jsonline.Fields(t.Fields) {
 		add(string(jsonline.Unescape(key)), json.RawMessage(value))
 	}
+	if t.Host != "" {
+		addOurs("host", t.Host)
+	}
 	addOurs("pid", t.PID)
 	if !t.Started.IsZero() {
 		addOurs("age", t.Age)
@@ -120,27 +125,34 @@ func taskAsRecord(t wire.Task) []byte {
 	return append(line, '}')
 }
 
-func tasksTable(tasks []wire.Task) *table.Table {
+func tasksTable(tasks []wire.Task, showHosts bool) *table.Table {
 	t := &table.Table{Columns: []string{"worker", "pid", "age", "fields"}}
+	if showHosts {
+		t.Columns = slices.Insert(t.Columns, 1, "host")
+	}
 	severalApps := slices.ContainsFunc(tasks, func(task wire.Task) bool { return task.App != tasks[0].App })
 	for _, task := range tasks {
 		if severalApps {
 			task.Worker = task.App + "/" + task.Worker
 		}
-		t.Add(task.Worker, task.PID, overview.FormatTaskAge(task), orNil(overview.FormatTaskFields(task)))
+		row := []any{task.Worker, task.PID, overview.FormatTaskAge(task), orNil(overview.FormatTaskFields(task))}
+		if showHosts {
+			row = slices.Insert(row, 1, orNil(task.Host))
+		}
+		t.Add(row...)
 	}
 	return t
 }
 
 // tasksExportTable returns the table for JSON and CSV. Add new columns only at the end.
 func tasksExportTable(tasks []wire.Task, zone *time.Location) *table.Table {
-	t := &table.Table{Columns: []string{"app", "worker", "run", "pid", "started", "age", "fields"}}
+	t := &table.Table{Columns: []string{"app", "worker", "run", "pid", "started", "age", "fields", "host"}}
 	for _, task := range tasks {
 		var started, age any
 		if !task.Started.IsZero() {
 			started, age = timezone.Convert(task.Started, zone), task.Age
 		}
-		t.Add(task.App, task.Worker, task.Run, task.PID, started, age, task.Fields)
+		t.Add(task.App, task.Worker, task.Run, task.PID, started, age, task.Fields, orNil(task.Host))
 	}
 	return t
 }

@@ -71,6 +71,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	if err != nil {
 		return err
 	}
+	l.groups.Hosts.AddSeveral(l.log.HasSeveralHosts())
 	for _, caveat := range l.log.Caveats() {
 		err = cmp.Or(err, l.handleResult(reader.Result{Notice: caveat}))
 	}
@@ -141,7 +142,9 @@ func (l *lister) handleResult(f reader.Result) error {
 	if g.Reported && g.NewCauses() == nil { // already reported
 		return nil
 	}
-	shown, reported := g.Snapshot(), g.Reported
+	l.groups.Hosts.AddSeveral(l.log.HasSeveralHosts()) // one may have joined meanwhile
+	shown := g.Snapshot()
+	reported := g.Reported
 	shown.ShowApp = l.apps.several
 	g.MarkReported()
 	if reported { // show only the new causes, and only if the previous job lacks them too
@@ -199,24 +202,25 @@ func (l *lister) listOnce(ctx context.Context) error {
 			return err
 		}
 	}
-	list, evicted := l.groups.Snapshot()
-	for _, g := range l.groups.All() {
-		g.MarkReported()
-	}
-	all := len(list)
-	list, err := l.onlyNew(list)
-	if err != nil {
-		return err
-	}
-	if l.SortByCount {
-		slices.SortStableFunc(list, func(a, b groups.Group) int { return cmp.Compare(b.Count, a.Count) })
-	}
 	jobs, err := l.log.JobStatuses(ctx, l.Request)
 	if err != nil && !(l.Follow && errors.Is(err, reader.ErrNoLog)) {
 		return err
 	}
 	for _, j := range jobs {
 		l.apps.add(j.KnownApps()...)
+		l.groups.Hosts.Add(j.Host)
+	}
+	list, evicted := l.groups.Snapshot()
+	for _, g := range l.groups.All() {
+		g.MarkReported()
+	}
+	all := len(list)
+	list, err = l.onlyNew(list)
+	if err != nil {
+		return err
+	}
+	if l.SortByCount {
+		slices.SortStableFunc(list, func(a, b groups.Group) int { return cmp.Compare(b.Count, a.Count) })
 	}
 	if len(list) == 0 && !l.log.AllExternal() {
 		if v := l.readVerdict(ctx); !v.Complete() { // missing records may have been errors
@@ -298,7 +302,7 @@ func (l *lister) showGroup(ctx context.Context) error {
 	}
 	g := all[i]
 	if !l.JSON {
-		_ = l.writeGroup(*g, l.now()) // Flush reports the error
+		_ = l.writeGroup(g.Snapshot(), l.now()) // Flush reports the error
 		fmt.Fprintf(l.Out, "\napp: %s\nworkers: %s\nnewest runs: %s\n%s\n\n",
 			text.Printable(g.App), text.Printable(strings.Join(g.Workers, " ")), text.Printable(strings.Join(g.Runs, " ")),
 			fmt.Sprintf(program.RewriteCommands(`all its records: "logbraid logs --group %s" on the same log`), g.ID))

@@ -54,10 +54,15 @@ func (r tasksReply) render(rows int) (lines []string) {
 	if all := len(r.list.Tasks) + r.list.Unlisted(); all > 0 {
 		lines = append(lines, fmt.Sprintf(program.RewriteCommands(`%stasks: %d open, oldest first; "logbraid tasks" lists all`), dim, all))
 	}
+	showHosts := overview.ShowsTaskHosts(r.list)
 	for _, t := range r.list.Tasks[:min(len(r.list.Tasks), rows, maxTasks)] {
 		worker := text.Printable(t.App + "/" + t.Worker)
-		lines = append(lines, fmt.Sprintf("%-24.24s %10s  %spid %d%s  %s",
-			worker, overview.FormatTaskAge(t), dim, t.PID, reset, overview.FormatTaskFields(t)))
+		process := fmt.Sprint("pid ", t.PID)
+		if showHosts && t.Host != "" {
+			process += " on " + text.Printable(t.Host)
+		}
+		lines = append(lines, fmt.Sprintf("%-24.24s %10s  %s%s%s  %s",
+			worker, overview.FormatTaskAge(t), dim, process, reset, overview.FormatTaskFields(t)))
 	}
 	note := control.UnansweredNote(r.list)
 	if r.err != nil && !errors.Is(r.err, status.ErrNotRunning) {

@@ -179,13 +179,13 @@ func (s *State) HasTasks() bool { return s != nil && len(s.Tasks)+s.More > 0 }
 
 // CutShortRecords returns a record for each innermost task of a process that ended at the given time, and one for all tasks that
 // had no slot in the task table. s may be nil.
-func (s *State) CutShortRecords(pid int, at time.Time, level record.Level) (lines []*encode.Line) {
+func (s *State) CutShortRecords(host string, pid int, at time.Time, level record.Level) (lines []*encode.Line) {
 	if s == nil {
 		return nil
 	}
 	add := func(attrs ...slog.Attr) {
 		fields := append([]slog.Attr{slog.Int("pid", pid)}, attrs...)
-		lines = append(lines, Record{level, wire.MsgTaskCutShort, fields}.Line(at))
+		lines = append(lines, Record{level, wire.MsgTaskCutShort, fields}.On(host).Line(at))
 	}
 	for _, t := range s.Tasks {
 		add(t.Attrs(at)...)

@@ -156,7 +156,8 @@ func crashRecords(r *ring.Ring, tasks *ending.State) (crash string, lines []*enc
 	if err != nil || text == "" {
 		return "", nil, err
 	}
-	line, pid := encode.GetLine(), r.Info().PID
+	line := encode.GetLine()
+	host, pid := r.Info().Machine.Host, r.Info().PID
 	switch {
 	case strings.TrimSpace(text) == wire.MsgOutputMissing: // a relay's death message
 		line.Start(timeOfDeath(r), record.Fatal, wire.OwnLogger, wire.MsgOutputMissing)
@@ -167,7 +168,7 @@ func crashRecords(r *ring.Ring, tasks *ending.State) (crash string, lines []*enc
 	default:
 		startCrashRecord(line, text, at, pid)
 	}
-	line.Attrs(tasks.Attrs())
-	lines = append([]*encode.Line{line}, tasks.BystanderTasks().CutShortRecords(pid, at, record.Warn)...)
+	line.Attrs(ending.WithHost(host, tasks.Attrs()...))
+	lines = append([]*encode.Line{line}, tasks.BystanderTasks().CutShortRecords(host, pid, at, record.Warn)...)
 	return crashMessage(text), lines, nil
 }

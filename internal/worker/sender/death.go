@@ -69,7 +69,7 @@ func (s *Sender) reportDeath(ctx context.Context, run Run, tasks *ending.State) 
 		death.Level, death.Msg = record.Warn, wire.MsgWorkerUnclosed
 		death.Fields = append(death.Fields, slog.Any("error", errKilledOrUnclosed))
 	}
-	return s.sendAboutRun(ctx, DeathRunID(run.Run), death.Line(timeOfDeath(s.ring)))
+	return s.sendAboutRun(ctx, DeathRunID(run.Run), death.On(run.Host).Line(timeOfDeath(s.ring)))
 }
 
 // addConstantFields adds the constant fields of a leftover's owner to a record about it.

@@ -81,6 +81,7 @@ type Run struct {
 	// run may then have gone beyond Last.
 	PowerLoss bool `json:"power_loss,omitempty"`
 
+	Host   string    `json:"-"` // on which the process ran
 	Fields string    `json:"-"` // constant fields of the process
 	Ended  time.Time `json:"-"` // when its buffer was last written
 }
@@ -298,6 +299,7 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	info := r.Info()
 	before := r.Stats()
 	run := Run{Identity: info.Identity, PID: info.PID, Started: info.Created, Fields: info.Fields, Ended: r.ModTime()}
+	run.Host = info.Machine.Host
 	run.PowerLoss = !before.Sealed && (info.MayHaveLostTail(r.Path()) || r.HeaderIsStale())
 	var tasks *ending.State
 	if d.cfg.OnDelivered == nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/compress"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/worker/ending"
 )
 
 // A Sender delivers the records in a buffer to the collector. It sends the oldest batch, resends the same bytes until
@@ -31,6 +32,7 @@ type Sender struct {
 	ring     *ring.Ring
 	diag     *slog.Logger
 	subject  string
+	host     string // of the buffer's owner
 	stream   string // may acknowledge on the collector's behalf
 	compress bool   // compress batches
 
@@ -56,6 +58,7 @@ func (l *Link) NewSender(r *ring.Ring) *Sender {
 		MaxBatch: DefaultBatchSize,
 		link:     l,
 		ring:     r,
+		host:     cmp.Or(r.Info().Machine.Host, ending.LocalHost()), // only a file records its machine
 		diag:     l.target.Diagnostics,
 		subject:  wire.Subject(cmp.Or(l.target.Prefix, owner.SubjectPrefix), owner.Identity.App, owner.Identity.Worker),
 		stream:   cmp.Or(l.target.Stream, wire.DefaultStream),
@@ -135,6 +138,7 @@ func (s *Sender) nextBatch() (out *batchMessage, tries int) {
 // pack builds the message for a batch.
 func (s *Sender) pack(b wire.Batch, lines []byte) *batchMessage {
 	b.CRC = wire.Checksum(lines)
+	b.Host = s.announcedHost()
 	payload := lines
 	if s.compress {
 		block, smaller := compress.Encode(s.compressBuf, lines)
@@ -145,6 +149,14 @@ func (s *Sender) pack(b wire.Batch, lines []byte) *batchMessage {
 		}
 	}
 	return &batchMessage{batch: b, size: len(lines), msg: &nats.Msg{Subject: s.subject, Header: s.headers(b), Data: payload}}
+}
+
+// announcedHost returns the host for the header, or "" if the server's size limit may leave no room for it.
+func (s *Sender) announcedHost() string {
+	if limit := s.link.nc.MaxPayload(); limit > 0 && limit < MinBatchSize+headerRoom {
+		return ""
+	}
+	return s.host
 }
 
 // EndRun delivers the end-of-run message. It fails only if stop is closed first.
@@ -178,7 +190,9 @@ func (s *Sender) SendTaskAnswer(run string, a wire.TaskAnswer) {
 	if s.lastAcked.Last == 0 && len(a.Tasks)+a.UnlistedCount == 0 {
 		return // the collector has not seen this run, so it does not wait for its reply
 	}
-	carrier := string(wire.TaskAnswerBatch(run, s.lastAcked).AppendHeader(nil))
+	b := wire.TaskAnswerBatch(run, s.lastAcked)
+	b.Host = s.announcedHost()
+	carrier := string(b.AppendHeader(nil))
 	for _, part := range a.Encode(s.link.batchLimit(wire.MaxTasksHeaderLen)) {
 		header := nats.Header{wire.HeaderName: {carrier}, wire.TasksHeader: {part}}
 		if s.link.nc.PublishMsg(&nats.Msg{Subject: s.subject, Header: header}) != nil {

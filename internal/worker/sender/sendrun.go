@@ -10,6 +10,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -68,6 +69,7 @@ func (s *Sender) reportPowerLoss(ctx context.Context) error {
 	if s.ring.HeaderIsStale() {
 		line.Any("logbraid_reason", "the disk was full")
 	}
+	line.Attrs(ending.WithHost(info.Machine.Host))
 	return s.sendAboutRun(ctx, deriveRunID("power loss of "+info.Identity.Run), line)
 }
 

@@ -72,7 +72,8 @@ func (j Job) EndRecord(at time.Time, attrs ...slog.Attr) Record {
 
 // DeathRecord returns the record for a job whose process exited without closing its log.
 func (j Job) DeathRecord(attrs ...slog.Attr) Record {
-	return Record{Level: record.Error, Msg: wire.MsgJobDied, Fields: append(j.durationAttrs(time.Now()), attrs...)}
+	fields := append(j.durationAttrs(time.Now()), attrs...)
+	return Record{Level: record.Error, Msg: wire.MsgJobDied, Fields: fields}.On(ending.LocalHost())
 }
 
 func (j Job) durationAttrs(end time.Time) []slog.Attr {

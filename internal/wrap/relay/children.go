@@ -95,7 +95,7 @@ func (c *childTracker) OnExit(exit output.ExitReport) *encode.Line {
 	if !end.Success() && !exit.Expected {
 		c.recordDeathLocked(p)
 		end.AttachState(p.state)
-		return end.Record(ending.Child, slog.Int("pid", exit.PID)).Line(time.Now())
+		return end.Record(ending.Child, slog.Int("pid", exit.PID)).On(ending.LocalHost()).Line(time.Now())
 	}
 	// Version 0.5.0 leaves the tasks of daemon threads open on a clean exit.
 	leftovers := end.Success() && hasUntimedTasks(p.state)

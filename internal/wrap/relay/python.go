@@ -9,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/internal/worker/output"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -67,7 +68,7 @@ func (r *PythonRelay) QueueWarning(text string) error { return r.backend.output.
 // LogFailure logs the script's failure, after everything that its processes have logged so far.
 func (r *PythonRelay) LogFailure(ctx context.Context, level record.Level, msg string, attrs ...slog.Attr) {
 	_ = r.backend.output.Flush(ctx) // a failure affects only the order
-	r.backend.pub.Logger(wire.CommandLogger).Log(level, msg, attrs...)
+	r.backend.pub.Logger(wire.CommandLogger).Log(level, msg, ending.WithHost(ending.LocalHost(), attrs...)...)
 }
 
 // WaitPipesClosed waits up to d for the last pipe to be closed, and reports whether it was. If so, no new pipes are handed out, and

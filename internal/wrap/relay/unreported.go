@@ -157,7 +157,7 @@ func (c *childTracker) takeRecords(scope flushScope) (records []output.ExitRecor
 			waiting = append(waiting, cut)
 			continue
 		}
-		for _, line := range cut.state.CutShortRecords(cut.pid, cut.at, c.cutShortLevelLocked(cut)) {
+		for _, line := range cut.state.CutShortRecords(ending.LocalHost(), cut.pid, cut.at, c.cutShortLevelLocked(cut)) {
 			line.Attrs(cut.cause())
 			records = append(records, output.ExitRecord{PID: cut.pid, Line: line})
 		}
@@ -180,7 +180,7 @@ func (c *childTracker) handleUnreportedLocked(pid int, p *process) *encode.Line 
 		}
 	}
 	c.recordDeathLocked(p)
-	return end.Record(ending.Child, slog.Int("pid", pid)).Line(time.Now())
+	return end.Record(ending.Child, slog.Int("pid", pid)).On(ending.LocalHost()).Line(time.Now())
 }
 
 // handleInterruptLocked consumes an interrupt's marker file. If the task was still in the table when its process ended, it is

@@ -28,7 +28,7 @@ export function showGroups(groups, {range, now, live, choose}) {
     if (live && now - Date.parse(g.since) < 300000) title.prepend(make("span", "badge", Date.parse(g.since) - Date.parse(g.first) >= 3600000 ? "BACK" : "NEW"))
     const workers = g.workers.length > 3 ? g.workers.length + (g.workers.length < 50 ? " workers" : "+ workers") : g.workers.sort(natural).join(", ")
     const facts = [when(g.last, now, live), g.logger, !g.title.includes(g.type) && g.type, g.status && "status " + g.status, g.where,
-      apps.size > 1 ? g.app + "/" + workers : workers]
+      apps.size > 1 ? (g.worker_apps?.join() || g.app) + "/" + workers : workers]
     const listed = messages.length < 2 ? [] : chosen ? messages : messages.slice(0, 3), texts = differences(listed)
     const rest = listed.length && g.count - listed.reduce((sum, m) => sum + m.count, 0)
     const message = (n, text) => make("span", "message", make("i", "", brief(n) + "×"), make("bdi", "", visible(text)))

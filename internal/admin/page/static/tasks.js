@@ -9,7 +9,8 @@ let answered = 0
 
 function row(task) {
   const e = button("task", make("strong", "", task.age), task.fields + "\nClick: its records.", () => showOnly(task.filter, task.since))
-  e.append(make("bdi", "", task.fields || "no fields"), make("small", "", `${task.worker} · pid ${task.pid}`))
+  const where = task.host ? ` on ${task.host}` : ""
+  e.append(make("bdi", "", task.fields || "no fields"), make("small", "", `${task.worker} · pid ${task.pid}${where}`))
   e.dataset.key = [task.pid, task.since, task.filter].join()
   return e
 }
