@@ -61,6 +61,21 @@ func TestSilentWorkerIsReportedVanished(t *testing.T) {
 	r.expectRecords(wire.MsgReappeared, 2)
 }
 
+func TestVanishedWorkerHasItsHostAfterRestart(t *testing.T) {
+	r := jsonRig(t)
+	p := publisherWithRecords("w1", 1)
+	b, payload := p.batch(1, 1)
+	b.Alive = true
+	b.Host = "n2.example org"
+	r.queue.Push(incomingMessage(p.subject, header(b), payload))
+	r.commitNext()
+	r = r.restart()
+	r.advanceTime(20, r.commitNext)
+	if log := r.read("app.jsonl"); !strings.Contains(log, `"logbraid_host":"n2.example org"`) {
+		t.Errorf("got %s, want a warning with the host", log)
+	}
+}
+
 func TestHeartbeatRevealsLostTrailingRecords(t *testing.T) {
 	r, p := jsonRig(t), publisherWithRecords("w1", 5)
 	r.startHeartbeats(p)

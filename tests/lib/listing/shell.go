@@ -36,7 +36,7 @@ type Shell struct {
 
 // Varying matches what differs between runs: times, durations, PIDs, the IDs of runs and jobs, and the extra patterns.
 func Varying(extra ...string) *regexp.Regexp {
-	const common = `(\d{4}-\d\d-\d\d[T ])?\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)?|\b(\d+m)?[\d.]+m?s\b|pid=\d+|\b[A-Z2-7]{10}\b`
+	const common = `(\d{4}-\d\d-\d\d[T ])?\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)?|\b(\d+m)?[\d.]+m?s\b|pid=\d+|_host=\S+|\b[A-Z2-7]{10}\b`
 	return regexp.MustCompile(strings.Join(append([]string{common}, extra...), "|"))
 }
 
