@@ -80,6 +80,13 @@ func TestDeathOfWrappedGoWorkerIsTiedToItsRun(t *testing.T) {
 			}
 			shown := c.outputOf("errors", id[1])
 			c.equal("last records in "+shown, strings.Count(shown, "last words"), 1)
+			if ending == "panic" {
+				id = regexp.MustCompile(`([0-9a-f]{6}) +FATAL stderr`).FindStringSubmatch(groups)
+				c.equal("a group for the panic in "+groups, id != nil, true)
+				ofPanic := c.outputOf("errors", id[1])
+				c.equal("last records in "+ofPanic, strings.Count(ofPanic, "last words"), 1)
+				c.equal("endings in "+ofPanic, strings.Count(ofPanic, "command failed"), 1)
+			}
 			if wrapper == "exec" {
 				c.equal("printed lines in "+shown, strings.Count(shown, "printed words"), 1)
 				c.equal("lanes", len(lanes), 1)

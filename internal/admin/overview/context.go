@@ -28,7 +28,7 @@ func ReadRecordContext(ctx context.Context, log *reader.Log, ref reader.Ref, n i
 	})
 	if i := slices.IndexFunc(found, func(f reader.Result) bool { return f.Match }); err == nil && i >= 0 {
 		var last []reader.Result
-		last, err = recordsBeforeEnding(ctx, log, found[:i+1], 2*n)
+		last, err = recordsBeforeEnding(ctx, log, found[:i+1+distanceToExit(found[i:])], 2*n)
 		if last != nil {
 			found = last
 		}
@@ -37,6 +37,19 @@ func ReadRecordContext(ctx context.Context, log *reader.Log, ref reader.Ref, n i
 		err = show(found[i])
 	}
 	return err
+}
+
+// distanceToExit returns how many records after a printed crash, which is own[0], a wrapper has logged its Go worker's
+// exit. Only that record names the worker's run and task. The result is 0 for anything else.
+func distanceToExit(own []reader.Result) int {
+	crash, _ := record.Parse(own[0].Line)
+	if crash.Level < record.Fatal || crash.Logger != "stderr" {
+		return 0
+	}
+	return max(0, slices.IndexFunc(own, func(f reader.Result) bool {
+		end := endingOf(f.Line)
+		return end.Scope == outcome.Worker && end.Run != crash.Run
+	}))
 }
 
 // recordsBeforeEnding returns the last n records of the run, job or process that has ended, followed by the ending.
@@ -68,7 +81,7 @@ func recordsBeforeEnding(ctx context.Context, log *reader.Log, own []reader.Resu
 		last = append(last, own[:len(own)-1]...)
 		slices.SortStableFunc(last, compareTimes)
 	}
-	return append(last, reader.Result{Line: line, Match: true}), err
+	return append(last, reader.Result{Line: line, Match: own[len(own)-1].Match}), err
 }
 
 func compareTimes(a, b reader.Result) int {
