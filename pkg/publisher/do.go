@@ -64,6 +64,11 @@ func createTasksFromEnv() *processTasks {
 	pid := os.Getpid()
 	masterPrefix := origin.TaskPrefixFromEnv()
 	if prefix := supervisorTaskPrefixFromEnv(); prefix != "" {
+		if masterPrefix == "" {
+			if w, err := task.CreateKept(origin.RelayDirFromEnv(), pid); err == nil {
+				return &processTasks{Writer: w, pid: pid, relayed: true}
+			}
+		}
 		w, err := task.Create(task.Path(prefix, pid))
 		if err == nil {
 			return &processTasks{Writer: w, pid: pid, relayed: masterPrefix == ""}

@@ -14,7 +14,7 @@ import sys
 import threading
 from typing import Any, Callable
 
-from . import _encode, _handler, _interrupts, _listener, _masks, _notice, _pipe, _relay
+from . import _encode, _handler, _interrupts, _kept, _listener, _masks, _notice, _pipe, _relay
 from ._block import Block
 from ._descriptor import Descriptor, release
 from ._table import MOST_TEXT, Table, Task
@@ -62,6 +62,7 @@ def _keep_in(new: str) -> None:
         release(_table.slots)
     _path, _table, _tried = new, None, False
     _wrap_exit()
+    _kept.remove(new + ".context")
     for suffix in ".context", ".asked":  # of an earlier process with this pid
         _remove(new + suffix)
     try:
@@ -239,7 +240,7 @@ def _make_table() -> Table | None:
             if not _path:
                 _keep_for_ancestor()
             if _path:
-                _table = Table(_table_file())
+                _table = _kept.create(_path + ".context") or Table(_table_file())
         except PermissionError:
             _notice.once("the tasks of a process that runs under another account are not watched")
         except (OSError, ValueError):

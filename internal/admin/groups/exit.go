@@ -41,6 +41,9 @@ func describeExit(r *record.Record, e *outcome.Ending) string {
 	if _, hasTasks := r.Get("contexts"); hasTasks && e.Failure == outcome.Crashed && r.Stack != "" { // a Go panic
 		return strings.TrimSpace(withTasks("", r))
 	}
+	if r.Logger == wire.OwnLogger && r.Msg == wire.MsgOutputMissing {
+		return describeKilledRelay(r)
+	}
 	if !e.AbnormalExit && !e.IsProcess() {
 		return describeException(r)
 	}
@@ -55,6 +58,14 @@ func describeExit(r *record.Record, e *outcome.Ending) string {
 		description += " at " + line
 	}
 	return strings.TrimSpace(withTasks(description, r))
+}
+
+// describeKilledRelay returns the tasks that ended with a relay, or "".
+func describeKilledRelay(r *record.Record) string {
+	if _, sampled := r.Get(task.SampledKey); sampled {
+		return withTasks("last seen", r)
+	}
+	return strings.TrimSpace(withTasks("", r))
 }
 
 // crashLine returns the application's innermost source line in a faulthandler stack, such as "search.py:23".

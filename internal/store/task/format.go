@@ -39,6 +39,9 @@ const (
 	// OverflowKey is the key of [Table.OverflowCount] in a record.
 	OverflowKey = "logbraid_more_tasks"
 
+	// SampledKey is true in a record whose tasks were open some time before the death, and may have ended since.
+	SampledKey = "logbraid_tasks_sampled"
+
 	slotSize, numSlots = 1024, 64
 	fileSize           = numSlots * slotSize
 	overflowOffset     = fileSize - 4
@@ -67,10 +70,10 @@ func (t Task) Age(now time.Time) (time.Duration, bool) {
 
 // A Table is a snapshot of a process's tasks. Its lists are oldest first.
 type Table struct {
-	Open          []Task // including those that enclose others
-	OverflowCount int    // open tasks that have no slot
-	Unwound       []Task
-	FatalID       uint64 // ID of the unwound task that [MarkFatal] was called for, or 0
+	Open          []Task `json:"open"`           // including those that enclose others
+	OverflowCount int    `json:"more,omitempty"` // open tasks that have no slot
+	Unwound       []Task `json:"-"`
+	FatalID       uint64 `json:"-"` // ID of the unwound task that [MarkFatal] was called for, or 0
 }
 
 // Innermost returns the open tasks that have no open task inside them.

@@ -18,6 +18,7 @@ const MaxFieldsSize = slotSize - 72
 // Tasks get slots in the order in which they began, so the enclosing task of one that has a slot never waits.
 type Writer struct {
 	entryPool sync.Pool
+	locksFile bool // see kept.go
 
 	mu           sync.Mutex
 	mem          []byte           // mapped, or on the heap
@@ -54,10 +55,13 @@ func NewInMemory() *Writer {
 // Begin opens a task. parentID is the ID of the enclosing task, or 0. fields is a JSON object of at most MaxFieldsSize bytes.
 func (w *Writer) Begin(parentID uint64, fields []byte) (e *Entry) {
 	e = w.entryPool.Get().(*Entry)
-	e.parentID, e.start, e.fields = parentID, time.Now().UnixNano(), append(e.fields[:0], fields...)
+	e.parentID = parentID
+	e.start = time.Now().UnixNano()
+	e.fields = append(e.fields[:0], fields...)
 	defer w.recoverAndUnlock(w.lock())
 	w.lastID++
-	e.ID, e.prev, e.next = w.lastID, w.waitQueue.prev, &w.waitQueue
+	e.ID = w.lastID
+	e.prev, e.next = w.waitQueue.prev, &w.waitQueue
 	e.prev.next, e.next.prev = e, e
 	w.numWaiting++
 	w.assignSlotsLocked(true)
@@ -93,7 +97,8 @@ fill:
 		case len(w.freeSlots) > 0:
 			e.offset, w.freeSlots = w.freeSlots[len(w.freeSlots)-1], w.freeSlots[:len(w.freeSlots)-1]
 		case len(w.unwoundSlots) >= w.numWaiting, len(w.unwoundSlots) > 0 && begun:
-			e.offset, w.unwoundSlots, begun = w.unwoundSlots[0], w.unwoundSlots[1:], false
+			e.offset, w.unwoundSlots = w.unwoundSlots[0], w.unwoundSlots[1:]
+			begun = false
 		default:
 			break fill
 		}

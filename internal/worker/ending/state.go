@@ -19,7 +19,7 @@ import (
 // A process keeps its state in files of a StateDir:
 //
 //	PID.stack     only with the Python module: empty until faulthandler reports a crash
-//	PID.context   its tasks; see package task
+//	PID.context   its tasks, or a link to them; see package task
 //	PID.run       only with a Go publisher: the ID of its run
 const (
 	stackSuffix, tasksSuffix = ".stack", task.Suffix
@@ -65,6 +65,31 @@ func StateOf(table task.Table, stack string) *State {
 	return s
 }
 
+// maxJoinedFieldsSize limits the fields of the tasks of several processes, in bytes, to about those of one full table.
+const maxJoinedFieldsSize = 64 << 10
+
+// JoinedStateOf returns the open tasks of several processes that ended together. The newest may only be counted.
+func JoinedStateOf(tables []task.Table) *State {
+	s := &State{}
+	var tasks []task.Task
+	for _, table := range tables {
+		tasks = append(tasks, table.Innermost()...)
+		s.More += table.OverflowCount
+	}
+	slices.SortStableFunc(tasks, func(a, b task.Task) int { return a.Start.Compare(b.Start) })
+	size := 0
+	for i, t := range tasks {
+		size += len(t.Fields)
+		if size > maxJoinedFieldsSize {
+			s.More += len(tasks) - i
+			tasks = tasks[:i]
+			break
+		}
+	}
+	s.setTasks(tasks)
+	return s
+}
+
 func (s *State) setTasks(tasks []task.Task) {
 	s.Tasks, s.Contexts = tasks, nil
 	for _, t := range tasks {
@@ -78,6 +103,7 @@ func (s *State) setTasks(tasks []task.Task) {
 func (d StateDir) Take(pid int) *State {
 	s := d.Peek(pid)
 	if d != "" {
+		task.RemoveLinked(d.path(pid, tasksSuffix))
 		for _, suffix := range stateSuffixes {
 			_ = os.Remove(d.path(pid, suffix)) // on error, it is removed with the directory
 		}
@@ -96,6 +122,11 @@ func (d StateDir) ReadTasks(pid int) task.Table {
 		return task.Table{}
 	}
 	return task.Read(d.path(pid, tasksSuffix))
+}
+
+// HasTasksNextTo reports whether a process keeps its tasks next to that buffer file.
+func (d StateDir) HasTasksNextTo(buffer string, pid int) bool {
+	return task.IsLinked(d.path(pid, tasksSuffix), buffer)
 }
 
 // ReadRun returns the run of a process's own publisher, or "" if it has none.

@@ -3,11 +3,7 @@ package sender
 import (
 	"context"
 	"errors"
-	"io/fs"
 	"log/slog"
-	"os"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
@@ -18,10 +14,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-const tasksSuffix = ".tasks"
-
 // TasksPath returns the path of the task file of a process that no parent watches, which is next to its buffer file.
-func TasksPath(ringPath string) string { return ringPath + tasksSuffix }
+func TasksPath(ringPath string) string { return task.OwnerPath(ringPath) }
 
 // DeathRunID returns the ID of the run that has the record of a drained run's death. Every drainer gets the same ID,
 // so the collector writes the record once.
@@ -42,6 +36,17 @@ func readTasks(r *ring.Ring, run Run) *ending.State {
 		tasks.BlameTask(ReadCrashedTaskID(r.Path()))
 	}
 	return tasks
+}
+
+// watchedTaskAttrs returns the fields for the tasks that ended with the relay that owned a leftover.
+func watchedTaskAttrs(r *ring.Ring) []slog.Attr {
+	tables, sampled := task.ReadWatched(r.Path())
+	attrs := ending.JoinedStateOf(tables).Attrs()
+	mayBeStale := sampled || r.Info().MayHaveLostTail(r.Path())
+	if mayBeStale && len(attrs) > 0 {
+		attrs = append(attrs, slog.Bool(task.SampledKey, true))
+	}
+	return attrs
 }
 
 // timeOfDeath returns the latest time at which the owner of a leftover can have died: before its next lease renewal.
@@ -78,16 +83,5 @@ func addConstantFields(line *encode.Line, r *ring.Ring) {
 	line.MergeAttrs(fields)
 }
 
-// removeOrphanedTaskFiles removes the task files whose buffer file is gone. Versions before 0.8.0 leave them behind.
-func removeOrphanedTaskFiles(dir string) {
-	entries, _ := os.ReadDir(dir)
-	for _, e := range entries {
-		if !strings.HasSuffix(e.Name(), TasksPath(ring.Suffix)) {
-			continue
-		}
-		path := filepath.Join(dir, e.Name())
-		if _, err := os.Lstat(strings.TrimSuffix(path, tasksSuffix)); errors.Is(err, fs.ErrNotExist) {
-			_ = os.Remove(path) // or the next drain does
-		}
-	}
-}
+// removeOrphanedTaskFiles removes the task files that an older drainer has left, or a process that outlived its relay.
+func removeOrphanedTaskFiles(dir string) { task.RemoveOrphans(dir, ring.Suffix) }

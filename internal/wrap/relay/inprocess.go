@@ -53,6 +53,9 @@ type inProcessBackend struct {
 	dir           *scratchDir
 	teePipes      []*os.File // see Options.TeePipes
 
+	keepsTasks  bool   // see taskKeeper
+	stopKeeping func() // nil unless one runs
+
 	children *childTracker // nil without dir
 	stalled  bool          // see Result.Stalled
 	lost     uint64        // see Result.Lost
@@ -69,6 +72,7 @@ func openInProcess(sp spec, pub *publisher.Publisher, log *slog.Logger) (_ *inPr
 	}
 	in := bridge.IntakeOf(l.pub)
 	l.intake = in
+	l.keepsTasks = sp.keepsTasks() && in.BufferPath() != ""
 	l.output, err = output.Start(in, sp.Ends, sp.Tee, sp.Options)
 	if err != nil {
 		return nil, errors.Join(err, l.closePublisher(context.Background()))
@@ -172,6 +176,9 @@ func (b *inProcessBackend) close(ctx context.Context, failed bool) (Result, erro
 	}
 	if b.crashFilePath != "" && err == nil && b.pub.Stats().Refused == 0 {
 		_ = os.Remove(b.crashFilePath)
+	}
+	if b.stopKeeping != nil {
+		b.stopKeeping()
 	}
 	b.dir.remove()
 	if b.stalled {

@@ -29,6 +29,10 @@ func (b *inProcessBackend) servePython(dir string) error {
 		return err
 	}
 	b.children = c
+	if b.keepsTasks {
+		keeper := taskKeeper{relayDir: dir, bufferPath: b.intake.BufferPath}
+		b.stopKeeping = keeper.start()
+	}
 	checkLimit := b.startTaskReporting(c, dir)
 	go c.watch(b.output.Done(), checkLimit, func() {
 		b.output.QueueExitRecords(func() []output.ExitRecord { return c.takeRecords(flushDue) })

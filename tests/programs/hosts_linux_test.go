@@ -1,0 +1,166 @@
+package programs
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/store/task"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+// hungPython ends task 16, and then hangs in task 17. Its child hangs in task 18.
+const hungPython = `import logbraid, multiprocessing, time
+def hang(n):
+    with logbraid.context(task=n): time.sleep(600)
+logbraid.setup_logging()
+logbraid.info("began")
+with logbraid.context(task=16): pass
+multiprocessing.get_context("fork").Process(target=hang, args=[18]).start()
+hang(17)`
+
+// withHostname returns the beginning of a command that runs under another host name.
+func (c *cell) withHostname(name string) []string {
+	args := []string{"unshare", "-Uru", "sh", "-c", `hostname "$0" && exec "$@"`, name}
+	if out, err := exec.Command(args[0], append(args[1:], "true")...).CombinedOutput(); err != nil {
+		c.Skipf("another host name needs user namespaces: %v: %s", err, out)
+	}
+	return args
+}
+
+// startHung starts a program behind a wrapper command, and returns it with the PIDs that have a task open.
+func (c *cell) startHung(language string, wrapper ...string) (p *harness.Process, pids []int) {
+	start := harness.Command{Role: "go tasks", Spec: "time limit", Args: wrapper}
+	want := 1
+	if language == "python" {
+		start = harness.Command{Args: append(wrapper, c.python("sys"), "-c", hungPython)}
+		want = 2
+	}
+	start.Dir, start.Env = c.dir, c.env
+	p = harness.Start(c.T, start)
+	harness.Until(c.T, "the tasks to be open", func() bool {
+		pids = nil
+		for line := range strings.Lines(c.outputOf("tasks", "--json", "--filter", "task>16")) {
+			var open struct{ PID int }
+			testutil.Must(c.T, json.Unmarshal([]byte(line), &open))
+			pids = append(pids, open.PID)
+		}
+		return len(pids) == want
+	})
+	return p, pids
+}
+
+// killWithWrapper kills as the end of a container does: the wrapper sees nothing of it.
+func (c *cell) killWithWrapper(wrapper *harness.Process, pids []int) {
+	wrapper.Pause()
+	for _, pid := range pids {
+		c.equal("kill", syscall.Kill(pid, syscall.SIGKILL), nil)
+	}
+	wrapper.Kill()
+	harness.Until(c.T, "the processes to release their files", func() bool {
+		return !c.hasOwnedBuffer() && c.countKeptTables() == len(pids)
+	})
+}
+
+func (c *cell) countKeptTables() (n int) {
+	buffers, _ := filepath.Glob(c.path("state/*.ring"))
+	for _, buffer := range buffers {
+		tables, _ := task.ReadWatched(buffer)
+		n += len(tables)
+	}
+	return n
+}
+
+// awaitKept waits until the files next to the buffer have these tasks. A snapshot takes up to a second.
+func (c *cell) awaitKept(tasks ...int) {
+	harness.Until(c.T, "the tasks to be next to the buffer", func() bool {
+		var all []byte
+		files, _ := filepath.Glob(c.path("state/*.tasks"))
+		for _, path := range files {
+			text, _ := os.ReadFile(path)
+			all = append(all, text...)
+		}
+		return !slices.ContainsFunc(tasks, func(n int) bool { return !strings.Contains(string(all), fmt.Sprintf(`"task":%d`, n)) })
+	})
+}
+
+func (c *cell) wantOutput(pattern string, args ...string) {
+	c.Helper()
+	if out := c.outputOf(args...); !regexp.MustCompile("(?m)" + pattern).MatchString(out) {
+		c.Errorf("%s: got\n%swant a match for %s", args, out, pattern)
+	}
+}
+
+// wantOneDeath drains the buffers, and expects one error in the log and no file left.
+func (c *cell) wantOneDeath(pattern string) {
+	c.Helper()
+	c.drainBuffers()
+	c.wantOutput(`^1 .*`+pattern+`$`, "errors")
+	bad := slices.DeleteFunc(c.log(), func(r record) bool { return r.Level != "error" && r.Level != "fatal" })
+	c.equal("errors: "+bad.messages(), len(bad), 1)
+	left, _ := filepath.Glob(c.path("state/*.*"))
+	c.equal(fmt.Sprint("files left: ", left), len(left), 0)
+}
+
+const bothTasks = `with (task=17 or task=18|task=18 or task=17)`
+
+func TestKilledWrapperLeavesTasksOfGo(t *testing.T) {
+	c := newLoneCell(t)
+	wrapper, pids := c.startHung("go", c.logbraid("exec", "--")...)
+	c.wantOutput(`^worker +pid `, "tasks") // one host needs no name
+	c.awaitKept(17)
+	c.killWithWrapper(wrapper, pids)
+	c.wantOneDeath(`output may be missing.* with task=17`)
+}
+
+func TestKilledWrapperOnAnotherHostLeavesTasksOfPython(t *testing.T) {
+	c := newLoneCell(t)
+	wrapper, pids := c.startHung("python", append(c.withHostname("n2"), c.logbraid("exec", "--stuck-after", "1ms", "--")...)...)
+	c.wantOutput(`^worker +host +pid .*\n\S+ +n2 +\d+ `, "tasks", "--filter", "host=n2")
+	c.await(1, "task may be stuck")
+	c.wantOutput(`may be stuck: task=\d+ after \S+ on n2`, "errors")
+	c.awaitKept(17, 18)
+	c.killWithWrapper(wrapper, pids)
+	c.wantOneDeath(`output may be missing.* ` + bothTasks + ` on n2`)
+	c.equal("an ordinary record has a host", c.log().with("began")[0].has("host"), false)
+}
+
+func TestDeathNamesHostOfWorker(t *testing.T) {
+	long.Costly(t)
+	t.Run("drained elsewhere", func(t *testing.T) {
+		c := newLoneCell(t)
+		worker, _ := c.startHung("go", c.withHostname("n2")...)
+		worker.Kill()
+		c.wantOneDeath(`worker died: with task=17 on n2`)
+	})
+	t.Run("seen by its wrapper", func(t *testing.T) {
+		c := newLoneCell(t)
+		wrapper := append(c.withHostname("n2"), c.logbraid("exec", "--")...)
+		c.runToEnd("KILL", harness.Command{Role: "go tasks", Spec: "KILL", Args: wrapper})
+		c.wantOneDeath(`command failed: SIGKILL with task=17 on n2`)
+	})
+}
+
+func TestWrapperSavesSnapshotOfTasksAfterFullDisk(t *testing.T) {
+	long.Costly(t)
+	if err := harness.CanMount(); err != nil {
+		t.Skip(err)
+	}
+	c := newLoneCell(t)
+	c.equal("link", os.Symlink(harness.MountTmpfs(t, 4<<20).Dir, c.path("state")), nil)
+	const fillAndRun = `cat /dev/zero >state/filler 2>/dev/null; exec "$@"`
+	wrapper, pids := c.startHung("python", c.logbraid("exec", "--", "sh", "-c", fillAndRun, "sh")...)
+	c.shell("rm state/filler")
+	c.awaitKept(17, 18)
+	c.killWithWrapper(wrapper, pids)
+	c.wantOneDeath(`output may be missing.* last seen ` + bothTasks)
+}
