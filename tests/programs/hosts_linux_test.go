@@ -15,7 +15,6 @@ import (
 	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
-	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // hungPython ends task 16, and then hangs in task 17. Its child hangs in task 18.
@@ -49,9 +48,9 @@ func (c *cell) startHung(language string, wrapper ...string) (p *harness.Process
 	p = harness.Start(c.T, start)
 	harness.Until(c.T, "the tasks to be open", func() bool {
 		pids = nil
-		for line := range strings.Lines(c.outputOf("tasks", "--json", "--filter", "task>16")) {
-			var open struct{ PID int }
-			testutil.Must(c.T, json.Unmarshal([]byte(line), &open))
+		var tasks []struct{ PID int }
+		_ = json.Unmarshal([]byte(c.outputOf("tasks", "--json", "--filter", "task>16")), &tasks) // a busy collector may time out
+		for _, open := range tasks {
 			pids = append(pids, open.PID)
 		}
 		return len(pids) == want

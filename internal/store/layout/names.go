@@ -11,6 +11,7 @@
 //	find.go        which log of a directory to read
 //	decompress.go  decompression
 //	lines.go       the line reader
+//	hosts.go       whether workers have run on other hosts
 package layout
 
 import (
