@@ -90,7 +90,7 @@ func recordExit(open []*Publisher, exit plannedExit) bool {
 		policy = ring.UnclosedIsFatalExit
 	case exit.failed(), exit.status == nil:
 		p := open[max(fatal, 0)]
-		line := ending.ExitRecord(level, exit.status).Line(time.Now())
+		line := ending.ExitRecord(level, exit.status).On(ending.LocalHost()).Line(time.Now())
 		line.MergeAttrs(p.constantAttrs)
 		p.acceptWithoutFlush(line)
 	}

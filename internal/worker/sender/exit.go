@@ -31,9 +31,9 @@ func (s *Sender) reportExit(ctx context.Context, run Run) error {
 	if policy == ring.UnclosedIsFatalExit {
 		exit := ending.ExitRecord(record.Info, nil)
 		exit.Fields = append(exit.Fields, slog.String(wire.DeadRunKey, run.Run), slog.Bool(wire.FatalExitKey, true))
-		lines = append(lines, exit.Line(at))
+		lines = append(lines, exit.On(run.Host).Line(at))
 	}
-	lines = append(lines, readTasks(s.ring, run).CutShortRecords(run.PID, at, record.Warn)...)
+	lines = append(lines, readTasks(s.ring, run).CutShortRecords(run.Host, run.PID, at, record.Warn)...)
 	if len(lines) == 0 {
 		return nil
 	}
