@@ -36,13 +36,11 @@ func (c *cell) withHostname(name string) []string {
 	return args
 }
 
-// startHung starts a program behind a wrapper command, and returns it with the PIDs that have a task open.
+// startHung starts a program behind a wrapper command, and returns it with the PIDs that have the tasks 17 and 18 open.
 func (c *cell) startHung(language string, wrapper ...string) (p *harness.Process, pids []int) {
 	start := harness.Command{Role: "go tasks", Spec: "time limit", Args: wrapper}
-	want := 1
 	if language == "python" {
 		start = harness.Command{Args: append(wrapper, c.python("sys"), "-c", hungPython)}
-		want = 2
 	}
 	start.Dir, start.Env = c.dir, c.env
 	p = harness.Start(c.T, start)
@@ -53,9 +51,9 @@ func (c *cell) startHung(language string, wrapper ...string) (p *harness.Process
 		for _, open := range tasks {
 			pids = append(pids, open.PID)
 		}
-		return len(pids) == want
+		return len(pids) == 2
 	})
-	return p, pids
+	return p, slices.Compact(pids)
 }
 
 // killWithWrapper kills as the end of a container does: the wrapper sees nothing of it.
@@ -116,9 +114,9 @@ func TestKilledWrapperLeavesTasksOfGo(t *testing.T) {
 	c := newLoneCell(t)
 	wrapper, pids := c.startHung("go", c.logbraid("exec", "--")...)
 	c.wantOutput(`^worker +pid `, "tasks") // one host needs no name
-	c.awaitKept(17)
+	c.awaitKept(17, 18)
 	c.killWithWrapper(wrapper, pids)
-	c.wantOneDeath(`output may be missing.* with task=17`)
+	c.wantOneDeath(`output may be missing.* ` + bothTasks)
 }
 
 func TestKilledWrapperOnAnotherHostLeavesTasksOfPython(t *testing.T) {
@@ -139,7 +137,7 @@ func TestDeathNamesHostOfWorker(t *testing.T) {
 		c := newLoneCell(t)
 		worker, _ := c.startHung("go", c.withHostname("n2")...)
 		worker.Kill()
-		c.wantOneDeath(`worker died: with task=17 on n2`)
+		c.wantOneDeath(`worker died: ` + bothTasks + ` on n2`)
 	})
 	t.Run("seen by its wrapper", func(t *testing.T) {
 		c := newLoneCell(t)
