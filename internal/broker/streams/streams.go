@@ -45,6 +45,13 @@ const CheckpointKey = "logbraid-read"
 // durable in form, so that a collector of any release retains what follows its checkpoint, but it ends with its reader.
 const LiveKey = "logbraid-live"
 
+// ProgressKey is the metadata key for a counter that changes while a live reader takes records, even within one message.
+const ProgressKey = "logbraid-progress"
+
+// CursorKey is the metadata key that marks the ephemeral consumer through which a durable reader prefetches. Its value
+// is the name of the consumer that has the checkpoint.
+const CursorKey = "logbraid-cursor"
+
 // Checkpoint returns a durable consumer's checkpoint, if it keeps one.
 func Checkpoint(c *jetstream.ConsumerInfo) (seq uint64, ok bool) {
 	seq, err := strconv.ParseUint(c.Config.Metadata[CheckpointKey], 10, 64)
