@@ -137,6 +137,10 @@ func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
 			return err
 		}
 	}
+	if note := source.AsLog().PartNote(d.cfg.filter()); note != "" && !d.reportedNotices[note] {
+		d.reportedNotices[note] = true
+		d.cfg.Diagnostics.Warn(note) // no Gap: the directory has all of its own records
+	}
 	if d.cfg.UntilEnd && d.job == "" {
 		ids, err := source.AsLog().ResolveJobIDs(ctx, reader.Request{Job: d.cfg.Job, JobApps: d.cfg.Filter.Apps}, true)
 		if err != nil {

@@ -12,8 +12,10 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // tasksTimeout bounds a request for tasks. A collector waits two seconds for its workers.
@@ -21,20 +23,26 @@ const tasksTimeout = 10 * time.Second
 
 var errTasksUnsupported = errors.New("the collector is older than 0.6.0 and cannot list tasks")
 
+// A TaskList is the open tasks of some collectors.
+type TaskList struct {
+	wire.TaskList
+	Parts []verdict.Part `json:"parts,omitempty"` // what the collectors that answered cover, for layout.PartNote
+}
+
 // Tasks lists the open tasks of the collectors' workers, up to limit for each run; 0 means as many as possible.
-func (c *Client) Tasks(ctx context.Context, limit int) (wire.TaskList, error) {
+func (c *Client) Tasks(ctx context.Context, limit int) (TaskList, error) {
 	switch {
 	case c.NATS != nil:
 		return c.tasksOverNATS(ctx, limit)
 	case c.Dir == "":
-		return wire.TaskList{}, errors.New("--http cannot list tasks: use --dir or --nats-url")
+		return TaskList{}, errors.New("--http cannot list tasks: use --dir or --nats-url")
 	}
 	return TasksIn(ctx, []string{c.Dir}, limit)
 }
 
 // TasksIn is [Client.Tasks] for log directories on this machine. It returns [status.ErrNotRunning] only if none of them
 // has a collector. A standby is an error only if no other collector answers.
-func TasksIn(ctx context.Context, dirs []string, limit int) (wire.TaskList, error) {
+func TasksIn(ctx context.Context, dirs []string, limit int) (TaskList, error) {
 	ctx, cancel := context.WithTimeout(ctx, tasksTimeout)
 	defer cancel()
 	lists, errs := make([]wire.TaskList, len(dirs)), make([]error, len(dirs))
@@ -43,33 +51,34 @@ func TasksIn(ctx context.Context, dirs []string, limit int) (wire.TaskList, erro
 		wg.Go(func() { errs[i] = status.Target{Dir: dir}.Call(ctx, "/tasks", limit, &lists[i]) })
 	}
 	wg.Wait()
-	running := false
+	var parts []verdict.Part
 	var standby error
 	for i, err := range errs {
 		switch {
 		case err == nil:
-			running = true
+			part, _ := layout.ReadPart(dirs[i]) // the verdict reports a damaged file
+			parts = append(parts, part)
 		case status.IsStandbyError(err):
 			standby = err
 		case status.IsNotFound(err):
-			return wire.TaskList{}, fmt.Errorf("%s: %w", dirs[i], errTasksUnsupported)
+			return TaskList{}, fmt.Errorf("%s: %w", dirs[i], errTasksUnsupported)
 		case !errors.Is(err, status.ErrNotRunning):
-			return wire.TaskList{}, err
+			return TaskList{}, err
 		}
 	}
-	if !running {
-		return wire.TaskList{}, cmp.Or(standby, errors.Join(errs...))
+	if len(parts) == 0 {
+		return TaskList{}, cmp.Or(standby, errors.Join(errs...))
 	}
-	return wire.MergeTasks(lists...), nil
+	return TaskList{wire.MergeTasks(lists...), parts}, nil
 }
 
 // tasksOverNATS counts the collectors first, because their replies may be seconds apart.
-func (c *Client) tasksOverNATS(ctx context.Context, limit int) (wire.TaskList, error) {
+func (c *Client) tasksOverNATS(ctx context.Context, limit int) (TaskList, error) {
 	ctx, cancel := context.WithTimeout(ctx, tasksTimeout)
 	defer cancel()
 	collectors, err := c.statsOverNATS(ctx)
 	if err != nil {
-		return wire.TaskList{}, err
+		return TaskList{}, err
 	}
 	var lists []wire.TaskList
 	request := []byte(wire.TasksRequestPrefix + strconv.Itoa(limit))
@@ -83,9 +92,9 @@ func (c *Client) tasksOverNATS(ctx context.Context, limit int) (wire.TaskList, e
 		err = errTasksUnsupported // an old collector treats the request as a malformed level change
 	}
 	if err != nil {
-		return wire.TaskList{}, err
+		return TaskList{}, err
 	}
-	all := wire.MergeTasks(lists...)
+	all := TaskList{TaskList: wire.MergeTasks(lists...)}
 	if n := len(collectors) - len(lists); n > 0 {
 		all.Unanswered = append(all.Unanswered, fmt.Sprintf("%d of %d collectors", n, len(collectors)))
 	}
@@ -96,7 +105,7 @@ func (c *Client) tasksOverNATS(ctx context.Context, limit int) (wire.TaskList, e
 }
 
 // UnansweredNote names the workers whose tasks may be missing from a list, or returns "" if there are none.
-func UnansweredNote(list wire.TaskList) string {
+func UnansweredNote(list TaskList) string {
 	if len(list.Unanswered) == 0 {
 		return ""
 	}

@@ -148,7 +148,7 @@ func (w *Watcher) refreshCaveats() {
 		return
 	}
 	if log, err := reader.Open(w.Dirs...); err == nil {
-		w.caveats = log.Caveats()
+		w.caveats = log.Notes(filter.Filter{})
 		w.caveatsCheckedAt = time.Now()
 		severalHosts := log.HasSeveralHosts()
 		w.mu.Lock()

@@ -67,7 +67,7 @@ func (p *Page) fetchTasks() tasksResult {
 	if err != nil && !errors.Is(err, status.ErrNotRunning) {
 		open.Note = err.Error()
 	}
-	showHosts := overview.ShowsTaskHosts(list)
+	showHosts := overview.ShowsTaskHosts(list.TaskList)
 	for _, t := range list.Tasks[:min(len(list.Tasks), maxTasks)] {
 		row := newTaskRow(t)
 		if showHosts {

@@ -38,6 +38,7 @@ const (
 	RelayKilled Cause = "relay_killed" // wrapped commands whose output was not read to its end
 	PowerLoss   Cause = "power_loss"   // runs whose buffer file was open when its machine went down or its disk failed
 	Unseen      Cause = "unseen"       // records that this log never received, but another log may have
+	Replaced    Cause = "replaced"     // logs whose partitions this one took without a handover
 	Unproven    Cause = "unproven"     // anything else that prevents a proof; Detail describes it
 )
 
@@ -76,6 +77,7 @@ var causeTable = [...]causeInfo{
 	{PowerLoss, scopeRun, Unknown, false, "worker",
 		"cut off by a full disk, reboot or power loss, whose last records may be missing"},
 	{Unseen, scopeRun, Unknown, false, "record", "not seen here, possibly in another log"},
+	{Replaced, scopeDirectory, Unknown, false, "earlier log", "replaced without a partition handover"},
 	{Unproven, scopeDirectory, Unknown, false, "check", "not possible"},
 }
 

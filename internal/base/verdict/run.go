@@ -133,24 +133,30 @@ func SummarizeRuns(counts []RunCounts) map[string]RunSummary {
 type LogSummary struct {
 	Verdict Verdict
 	Runs    []RunCounts
+	Parts   []Part // of its directories
 }
 
 // Merge returns the combined verdict of several logs. It never adds a finding, and it removes the findings of one log that
 // another log explains.
 func Merge(logs ...LogSummary) Verdict {
 	var all []RunCounts
+	var parts []Part
 	var sum, rest []Finding
 	var accepted *Acceptance
 	for _, l := range logs {
-		v, ofRuns := l.Verdict.With(), verdictOfRuns(l.Runs)
+		v := l.Verdict.With()
+		explainable := verdictOfRuns(l.Runs).With(ReplacedFinding(l.Parts))
 		for _, f := range v.Findings {
 			sum = append(sum, f)
-			f.Count = SubSat(f.Count, ofRuns.Count(f.Cause))
+			f.Count = SubSat(f.Count, explainable.Count(f.Cause))
 			rest = append(rest, f)
 		}
-		all, accepted = append(all, l.Runs...), accepted.Merge(v.Accepted)
+		all = append(all, l.Runs...)
+		parts = append(parts, l.Parts...)
+		accepted = accepted.Merge(v.Accepted)
 	}
-	joined, findings := verdictOfRuns(all).With(rest...), Of(sum...).Findings
+	joined := verdictOfRuns(all).With(ReplacedFinding(parts)).With(rest...)
+	findings := Of(sum...).Findings
 	for i, f := range findings {
 		findings[i].Count = min(f.Count, joined.Count(f.Cause))
 		if j := slices.IndexFunc(joined.Findings, func(g Finding) bool { return g.Cause == f.Cause }); j >= 0 {

@@ -82,3 +82,43 @@ func Quote(text string) string {
 func isKeyword(word string) bool {
 	return strings.EqualFold(word, "and") || strings.EqualFold(word, "or") || strings.EqualFold(word, "not")
 }
+
+// RequiredApps returns names or patterns, one of which the app of each selected record matches. It returns nil if any app may.
+func (f Filter) RequiredApps() []string {
+	switch {
+	case len(f.RelatedFields) > 0:
+		return nil
+	case len(f.Apps) > 0:
+		return f.Apps
+	}
+	return f.Expr.requiredApps()
+}
+
+func (e *Expr) requiredApps() (apps []string) {
+	switch {
+	case e == nil:
+	case e.op == exprAnd:
+		for _, sub := range e.subs {
+			apps = append(apps, sub.requiredApps()...)
+		}
+	case e.op == exprOr:
+		for _, sub := range e.subs {
+			some := sub.requiredApps()
+			if some == nil {
+				return nil
+			}
+			apps = append(apps, some...)
+		}
+	case e.op == exprField && e.field.key == "app":
+		if e.field.negated || e.field.globs != nil {
+			return nil
+		}
+		for _, v := range e.field.values {
+			if v.op != "=" {
+				return nil
+			}
+			apps = append(apps, v.text)
+		}
+	}
+	return apps
+}

@@ -18,6 +18,7 @@
 //	lines.go         reading a file's records, including those that another tool has reformatted
 //	external.go      external logs, except text copies of a JSON log; external_file.go reads them from files, pipe.go from pipes
 //	caveats.go       reasons why the files may hold only part of the log, such as unrecognized names; a time range that misses it
+//	parts.go         the note that other collectors have the rest of the log
 //	truncated.go     files that are missing or shorter than the journal records
 //
 // Choosing what to read:

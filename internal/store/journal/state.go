@@ -172,6 +172,7 @@ type Settlement struct {
 	Runs           map[string]RunSettlement `json:"runs,omitempty"`
 	History        verdict.History          `json:"history"` // its AcceptedFindings replace the current ones
 	RolledBackSeqs map[string]uint64        `json:"rolled_back,omitempty"`
+	EarlierLogs    []verdict.EarlierLog     `json:"earlier_logs,omitempty"` // their replacement is accepted
 }
 
 // A RunSettlement is what is settled of a run that had reached the seq LastSeq.

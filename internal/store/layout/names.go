@@ -2,6 +2,8 @@
 //
 //	names.go       the state directory and its files; limits
 //	readers.go     state files that only readers need
+//	part.go        the log's name, and which part of a cluster's log it is
+//	part_note.go   what several parts leave out
 //	filename.go    the file name for a logger, app or worker
 //	rotated.go     names of rotated files: ours and logrotate's
 //	list.go        listing the files of one log, oldest first; listing many logs at once

@@ -44,7 +44,7 @@ type Result struct {
 
 // LogSummary returns the verdict with its runs, for [verdict.Merge].
 func (r Result) LogSummary() verdict.LogSummary {
-	return verdict.LogSummary{Verdict: r.Verdict, Runs: runCountsOf(r.dirs)}
+	return verdict.LogSummary{Verdict: r.Verdict, Runs: runCountsOf(r.dirs), Parts: r.Parts}
 }
 
 // Settlements returns, for each directory, the settlement that accepts all findings. The result is empty if nothing counts
@@ -59,6 +59,7 @@ func (r Result) Settlements(ctx context.Context, a verdict.Acceptance) (map[stri
 			Acceptance:     a,
 			Runs:           map[string]journal.RunSettlement{},
 			RolledBackSeqs: d.state.RolledBackSeqs,
+			EarlierLogs:    d.part.Earlier,
 			History:        verdict.History{Evicted: h.Evicted, Incidents: h.Incidents, Rejections: h.Rejections},
 		}
 		for id, run := range d.state.Runs {
@@ -67,7 +68,10 @@ func (r Result) Settlements(ctx context.Context, a verdict.Acceptance) (map[stri
 			}
 		}
 		damaged := slices.ContainsFunc(h.Incidents, func(f verdict.Finding) bool { return f.Cause == verdict.Damaged })
-		all[d.path], needed = s, needed || len(s.Runs) > 0 || damaged
+		replaced := verdict.ReplacedFinding([]verdict.Part{d.part}).Count > 0
+		hasFindings := len(s.Runs) > 0 || damaged || replaced
+		all[d.path] = s
+		needed = needed || hasFindings
 	}
 	if !needed {
 		return nil, nil

@@ -35,6 +35,7 @@ type directory struct {
 	startedAt        int64 // when the running collector started, in Unix seconds
 	commitUnfinished bool  // the last commit is unfinished
 
+	part            verdict.Part
 	handlers        []layout.FileHandler
 	acceptance      *acceptanceTracker
 	logs            []*log
@@ -111,6 +112,10 @@ func (d *directory) open(ctx context.Context) error {
 		d.addUnproven("", "the journal of %s cannot be used (%v); the next start rebuilds it", d.path, err)
 	case d.commitUnfinished && !d.collectorRunning || len(d.state.Staged) > 0:
 		d.addUnproven("", "the last commit in %s is unfinished; start the collector to recover", d.path)
+	}
+	d.part, err = layout.ReadPart(d.path)
+	if err != nil {
+		d.addUnproven("", "%v; the next start replaces it", err)
 	}
 	if stream := d.state.Position.Stream; stream != "" && !d.collectorRunning {
 		d.notes = append(d.notes, "no collector is running; records that may wait in the stream "+stream+" are not checked")

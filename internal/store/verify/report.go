@@ -17,6 +17,7 @@ import (
 type Report struct {
 	Verdict verdict.Verdict `json:"verdict"`
 	Notes   []string        `json:"notes,omitempty"` // what the verdict does not cover
+	Parts   []verdict.Part  `json:"-"`               // of the directories, for layout.PartNote
 
 	OK            bool         `json:"ok"`      // complete, except perhaps for drops that publishers have reported
 	Partial       bool         `json:"partial"` // seqs before a run's first line were not counted as missing

@@ -39,8 +39,13 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 			d.addUnproven("uncounted", "the journal that counted the records in %s is gone, and no file holds them all", d.path)
 		}
 		t.findings = slices.Concat(t.findings, d.findings, d.historyFindings(summaries))
-		r.Notes, accepted = append(r.Notes, d.notes...), accepted.Merge(d.state.VerdictHistory.Accepted)
+		r.Notes = append(r.Notes, d.notes...)
+		accepted = accepted.Merge(d.state.VerdictHistory.Accepted)
+		if d.part.ID != "" {
+			r.Parts = append(r.Parts, d.part)
+		}
 	}
+	t.findings = append(t.findings, verdict.ReplacedFinding(r.Parts))
 	// The catalog also counts what gaps cannot show, and explains the gaps of runs that no journal lists.
 	t.unexplained = verdict.SubSat(t.unexplained, verdict.SubSat(removed.all, t.removed))
 	r.Lost = max(r.Lost, addSat(t.lost+t.unseen+max(t.removed, removed.all), t.unexplained))

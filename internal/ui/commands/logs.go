@@ -170,7 +170,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	} else if openErr != nil {
 		return openErr
 	}
-	if err := out.PrintNotes(log.Caveats()...); err != nil {
+	if err := out.PrintNotes(log.Notes(req.Filter)...); err != nil {
 		return err
 	}
 	if l.group != "" {

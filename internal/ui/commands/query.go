@@ -195,7 +195,7 @@ func (f *tableFlags) openLog(c *cobra.Command, otherErr error) (*reader.Log, rea
 	if len(f.files) > 0 {
 		dirs = f.files
 	}
-	log, err := openLog(dirs, c.ErrOrStderr())
+	log, err := openLog(dirs, req.Filter, c.ErrOrStderr())
 	return log, req, err
 }
 

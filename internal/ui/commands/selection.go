@@ -14,10 +14,12 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
@@ -150,12 +152,19 @@ func splitFileArgs(args []string, isOther func(string) bool) (files, others []st
 }
 
 // openLog opens directories as one log, and prints notes on any records that their files lack.
-func openLog(dirs []string, stderr io.Writer) (*reader.Log, error) {
+func openLog(dirs []string, f filter.Filter, stderr io.Writer) (*reader.Log, error) {
 	log, err := reader.OpenWithPipes(dirs...)
 	if err == nil {
-		printNotes(stderr, log.Caveats()...)
+		printNotes(stderr, log.Notes(f)...)
 	}
 	return log, err
+}
+
+// printPartNote prints a note if the answer to a question needs more than these parts of the log.
+func printPartNote(stderr io.Writer, parts []verdict.Part, q layout.Question) {
+	if note := layout.PartNote(parts, q); note != "" {
+		printNotes(stderr, note)
+	}
 }
 
 // requireExistingPaths returns a usage error for an argument that is not an existing path.

@@ -22,6 +22,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/ui/table"
 )
@@ -56,7 +57,8 @@ to publish to PREFIX-stats and PREFIX-change-levels.`,
 	_ = fs.MarkHidden("http") // HTTP stats need no token, so they do not expose task fields
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		var problems problem.List
-		matcher := filter.NewMatcher(q.request(&problems).Filter)
+		selected := q.request(&problems).Filter
+		matcher := filter.NewMatcher(selected)
 		q.checkFormat(&problems)
 		if err := problems.Err(); err != nil {
 			return err
@@ -69,23 +71,24 @@ to publish to PREFIX-stats and PREFIX-change-levels.`,
 			return err
 		}
 		open := len(list.Tasks)
-		showHosts := overview.ShowsTaskHosts(list)
+		showHosts := overview.ShowsTaskHosts(list.TaskList)
 		list.Tasks = slices.DeleteFunc(list.Tasks, func(t wire.Task) bool { return !matcher.Match(taskAsRecord(t)) })
 		if q.json || q.csv {
 			err = q.write(c.OutOrStdout(), tasksExportTable(list.Tasks, q.zone))
 		} else if len(list.Tasks) > 0 {
 			err = tasksTable(list.Tasks, showHosts).WriteText(c.OutOrStdout())
 		}
+		printPartNote(c.ErrOrStderr(), list.Parts, layout.Question{Apps: selected.RequiredApps(), Live: true})
 		printTaskNotes(c.ErrOrStderr(), list, open)
 		return err
 	}
 	return c
 }
 
-func fetchTasks(c *cobra.Command, fs *pflag.FlagSet) (wire.TaskList, error) {
+func fetchTasks(c *cobra.Command, fs *pflag.FlagSet) (control.TaskList, error) {
 	client, err := controlClient(fs)
 	if err != nil {
-		return wire.TaskList{}, err
+		return control.TaskList{}, err
 	}
 	defer client.Close()
 	if client.Dir == "" {
@@ -158,7 +161,7 @@ func tasksExportTable(tasks []wire.Task, zone *time.Location) *table.Table {
 }
 
 // printTaskNotes explains a list that is empty or may be incomplete. open is its length before the filter.
-func printTaskNotes(stderr io.Writer, list wire.TaskList, open int) {
+func printTaskNotes(stderr io.Writer, list control.TaskList, open int) {
 	for _, worker := range slices.Sorted(maps.Keys(list.More)) {
 		printNotes(stderr, fmt.Sprintf("and %d more in %s, which has too many to list", list.More[worker], text.Printable(worker)))
 	}

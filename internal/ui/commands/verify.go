@@ -91,6 +91,7 @@ Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 		if accepting && !changed {
 			printNotes(c.ErrOrStderr(), "there is nothing to accept")
 		}
+		printPartNote(c.ErrOrStderr(), report.Parts, layout.Question{})
 		switch {
 		case *asJSON:
 			err = cli.WriteJSON(c.OutOrStdout(), report)

@@ -75,6 +75,9 @@ func Run(ctx context.Context, o Options) (err error) {
 	for _, caveat := range l.log.Caveats() {
 		err = cmp.Or(err, l.handleResult(reader.Result{Notice: caveat}))
 	}
+	if note := l.log.PartNote(l.Request.Filter); note != "" {
+		err = cmp.Or(err, l.handleResult(reader.Result{Notice: note, Informational: true}))
+	}
 	if err == nil && o.OnlyNew {
 		err = l.readPreviousJob(ctx)
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/text"
-	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
 const (
@@ -24,7 +23,7 @@ const (
 
 // tasksReply is the latest reply to a request for tasks.
 type tasksReply struct {
-	list wire.TaskList
+	list control.TaskList
 	err  error
 }
 
@@ -54,7 +53,7 @@ func (r tasksReply) render(rows int) (lines []string) {
 	if all := len(r.list.Tasks) + r.list.Unlisted(); all > 0 {
 		lines = append(lines, fmt.Sprintf(program.RewriteCommands(`%stasks: %d open, oldest first; "logbraid tasks" lists all`), dim, all))
 	}
-	showHosts := overview.ShowsTaskHosts(r.list)
+	showHosts := overview.ShowsTaskHosts(r.list.TaskList)
 	for _, t := range r.list.Tasks[:min(len(r.list.Tasks), rows, maxTasks)] {
 		worker := text.Printable(t.App + "/" + t.Worker)
 		process := fmt.Sprint("pid ", t.PID)

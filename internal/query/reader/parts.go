@@ -1,0 +1,36 @@
+package reader
+
+import (
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// Parts returns what each of the log's directories covers.
+func (l *Log) Parts() (parts []verdict.Part) {
+	for _, s := range l.sources {
+		if s.external {
+			continue
+		}
+		part, _ := layout.ReadPart(s.Dir) // the verdict reports a damaged file
+		if part.ID != "" {
+			parts = append(parts, part)
+		}
+	}
+	return parts
+}
+
+// PartNote returns a note if other collectors' directories may have records that match the filter, and otherwise "". Unlike a
+// caveat it does not mean that the given directories lack any of their own records.
+func (l *Log) PartNote(f filter.Filter) string {
+	return layout.PartNote(l.Parts(), layout.Question{Apps: f.RequiredApps(), Since: f.Since})
+}
+
+// Notes returns the Caveats and any PartNote, for a caller that only shows them.
+func (l *Log) Notes(f filter.Filter) []string {
+	notes := l.Caveats()
+	if note := l.PartNote(f); note != "" {
+		notes = append(notes, note)
+	}
+	return notes
+}
