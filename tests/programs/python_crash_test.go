@@ -45,7 +45,7 @@ with context(parent=True):
 	j.equal(fmt.Sprint(log), len(log), 2)
 	j.equal(log[0].String(), log[0].has(`"exit_status":1,"study":"a","fields.pid":5,`+
 		`"contexts":[{"study":"a","pid":5,"trial":2},{"study":"a","pid":5,"trial":3}]`), true)
-	j.equal(log[1].String(), log[1].has(`"exit_status":2,"app"`), true)
+	j.equal(log[1].String(), log[1].has(`"exit_status":2,"logbraid_host"`), true)
 }
 
 // Each child opens, nests, ends and fails blocks at random, and prints the innermost ones that its exit cuts short.
