@@ -3,6 +3,7 @@ package programs
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -125,6 +126,13 @@ func TestKilledWrapperOnAnotherHostLeavesTasksOfPython(t *testing.T) {
 	c.wantOutput(`^worker +host +pid .*\n\S+ +n2 +\d+ `, "tasks", "--filter", "host=n2")
 	c.await(1, "task may be stuck")
 	c.wantOutput(`may be stuck: task=\d+ after \S+ on n2`, "errors")
+	get := c.serve()
+	for path, want := range map[string]string{"tasks": `"host":"n2"`, "summary": ` on n2"`} {
+		harness.Until(t, "the host in the page's "+path, func() bool {
+			body, _ := io.ReadAll(get(path))
+			return strings.Contains(string(body), want)
+		})
+	}
 	c.awaitKept(17, 18)
 	c.killWithWrapper(wrapper, pids)
 	c.wantOneDeath(`output may be missing.* ` + bothTasks + ` on n2`)
