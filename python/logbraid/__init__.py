@@ -19,7 +19,7 @@ from . import _listener_handlers, _masks, _master, _notice, _pipe, _relay, _stat
 from ._console import is_console  # noqa: F401 (released under this name)
 from ._context import context
 from ._handler import Handler
-from ._read import MissedRecordsWarning, read
+from ._read import MissedRecordsWarning, read, read_batches
 
 if TYPE_CHECKING:
     from datetime import timedelta
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 __version__ = "0.9.0"
 
 __all__ = [
-    "setup_logging", "context", "read", "Setup", "Handler", "MissedRecordsWarning", "configure_worker",
+    "setup_logging", "context", "read", "read_batches", "Setup", "Handler", "MissedRecordsWarning", "configure_worker",
     "MPLoggingConfig",
     "getLogger", "debug", "info", "warning", "error", "critical", "exception", "log",
     "DEBUG", "INFO", "WARNING", "ERROR", "CRITICAL",

@@ -1,37 +1,23 @@
-"""Reads a log through "logbraid python read"; see internal/ui/pymodule/read.go."""
+"""The functions that read a log, and their arguments."""
 from __future__ import annotations
 
-import json
 import os
 import re
-import sys
 import warnings
+from itertools import chain
 from time import monotonic
-from typing import TYPE_CHECKING, Any, Generator, Iterable, Iterator
+from typing import TYPE_CHECKING, Any, Generator, Iterable
 
-from . import _binary
+from ._read_process import ReadProcess
 
-if sys.platform == "win32":
-    from ._windows import DETACHED as _DETACHED
-else:
-    _DETACHED = 0
 if TYPE_CHECKING:
     import datetime
-    import io
 
 # Seconds between acknowledgements. A fast loop saves a system call for each record; a slow one acknowledges each.
 _ACK_EVERY = 0.002
 
-# The words of pkg/consumer's errors, and what they are called here.
-_TERMS = {
-    "FilterExpr: ": "filter: ",
-    "Since: ": "since: ",
-    "Durable=": "durable=",
-    "Group=": "group=",
-    "with Group": "with group",
-    "Config.StateDir": "state_dir",
-    "stream delivery or Dir": "LOGBRAID_DELIVERY=stream or a log directory",
-}
+# A size or wait that is never reached, and still fits the program's flags.
+_UNLIMITED = 2**31 - 1
 
 
 class MissedRecordsWarning(RuntimeWarning):
@@ -58,71 +44,95 @@ def read(dir: str | os.PathLike[str] = "logs", *, filter: str = "", follow: bool
     Missing records give a MissedRecordsWarning, a filter or column that is probably mistyped a UserWarning. A wrong
     argument raises ValueError and any other failure OSError, both during the iteration.
     """
-    import subprocess
-
-    _check_source(os.fsdecode(dir), url, group, job=job, until_end=until_end or None, state_dir=state_dir)
-    command = [_binary.find(), "python", "read", f"--dir={os.fspath(dir)}", f"--filter={filter or ''}",
-               f"--follow={bool(follow)}", f"--durable={durable or ''}", *_selection(columns, since, job, until_end)]
-    if url:
-        command += ["--nats", f"--group={group or ''}"]
-    if state_dir is not None:
-        command.append(f"--state-dir={os.fspath(state_dir)}")
-    said = []
-    # In a session of its own it outlives Ctrl-C, and saves its checkpoint.
-    process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                               env=_environment(url) if url else None, start_new_session=True, creationflags=_DETACHED)
-    assert process.stdin and process.stdout
-    output: Any = process.stdout
-    answers, owner = process.stdin.fileno(), os.getpid()
+    flags, env = _invocation(dir, filter=filter, follow=follow, durable=durable, columns=columns, since=since, job=job,
+                             until_end=until_end, url=url, group=group, state_dir=state_dir)
     needs_acks = bool(durable or group)
-    handled, due = 0, 0.0
-
-    def acknowledge() -> None:
-        nonlocal handled, due
-        # Reset first: after a KeyboardInterrupt, acknowledging twice would skip records.
-        count, handled, due = handled, 0, monotonic() + _ACK_EVERY
-        try:
-            while needs_acks and count:
-                count -= os.write(answers, b"." * count)
-        except OSError:
-            pass  # the program has ended, and its exit code is checked below
-
-    try:
-        for items in _blocks(output):
+    due = 0.0
+    with ReadProcess(flags, env, needs_acks) as process:
+        for items in process.blocks():
             for item in items:
                 if isinstance(item, dict):
                     yield item
-                    handled += 1
+                    process.handled += 1
                     if needs_acks and monotonic() >= due:
-                        acknowledge()
+                        due = monotonic() + _ACK_EVERY
+                        process.acknowledge()
                 elif not isinstance(item, list):
-                    said.append(str(item))
+                    process.errors.append(str(item))
                 elif item[0] == "gap":
-                    handled += 1  # also if the warning is raised, or no later read would get past it
+                    process.handled += 1  # also if the warning is raised, or no later read would get past it
                     warnings.warn(item[1], MissedRecordsWarning, stacklevel=2)
                 else:
                     warnings.warn(item[1], UserWarning, stacklevel=2)
-            acknowledge()
-        process.wait()
-    finally:
-        left_early = process.returncode is None and os.getpid() == owner
-        if left_early:
-            acknowledge()
-        # Closing its input is not enough where a forked child may hold a copy. On Windows terminate kills, before the
-        # checkpoint is saved.
-        if left_early and not (needs_acks and os.name == "nt"):
-            process.terminate()
-        process.stdin.close()
-        if left_early and needs_acks:
-            output.read()  # it may be blocked in a write, and has yet to save its checkpoint
-        process.stdout.close()
-        process.wait()
-    if process.returncode:
-        message = "\n".join(said).replace("logbraid: ", "", 1)
-        for theirs, ours in _TERMS.items():
-            message = message.replace(theirs, ours, 1)
-        message = message or f"logbraid ended with {process.returncode}"
-        raise (ValueError if process.returncode == 2 else OSError)(message)
+            process.acknowledge()
+
+
+def read_batches(dir: str | os.PathLike[str] = "logs", *, size: int = 1000, wait: float | datetime.timedelta = 1.0,
+                 filter: str = "", follow: bool = False, durable: str = "", columns: Iterable[str] | None = None,
+                 since: str | datetime.date | datetime.timedelta | None = None, job: str | int | None = None,
+                 until_end: bool = False, url: str | None = None, group: str = "",
+                 state_dir: str | os.PathLike[str] | None = None) -> Generator[list[dict[str, Any]], None, None]:
+    """Yield the records of read in lists of 1 to size records. The other arguments and the errors are those of read.
+
+    A read that follows the log ends a partial list wait seconds after its first record.
+
+    With durable, or with group in stream delivery, a list is committed when the next is requested. So store it in the
+    body of the loop: after an exception, a break or a kill, its records are delivered again.
+
+    A MissedRecordsWarning comes before the list that has the gap. If warnings are errors, it is raised once that list
+    is committed, or no later read would get past the gap.
+    """
+    flags, env = _invocation(dir, filter=filter, follow=follow, durable=durable, columns=columns, since=since, job=job,
+                             until_end=until_end, url=url, group=group, state_dir=state_dir)
+    batch: list[dict[str, Any]] = []
+    fatal_gaps: list[str] = []
+    with ReadProcess(flags + _batch_flags(size, wait), env, needs_acks=True) as process:
+        for item in chain.from_iterable(process.blocks()):
+            if isinstance(item, dict):
+                batch.append(item)
+            elif not isinstance(item, list):
+                process.errors.append(str(item))
+            elif item[0] == "batch":
+                if batch:  # else it had only gaps
+                    yield batch
+                    batch = []
+                process.handled += 1
+                process.acknowledge()
+                if fatal_gaps:
+                    raise MissedRecordsWarning("\n".join(fatal_gaps))
+            elif item[0] == "gap":
+                try:
+                    warnings.warn(item[1], MissedRecordsWarning, stacklevel=2)
+                except MissedRecordsWarning:
+                    fatal_gaps.append(item[1])
+            else:
+                warnings.warn(item[1], UserWarning, stacklevel=2)
+
+
+def _invocation(dir: str | os.PathLike[str], *, filter: str, follow: bool, durable: str, columns: Iterable[str] | None,
+                since: object, job: str | int | None, until_end: bool, url: str | None, group: str,
+                state_dir: str | os.PathLike[str] | None) -> tuple[list[str], dict[str, str] | None]:
+    """Check the arguments of read, and return the program's flags and environment."""
+    _check_source(os.fsdecode(dir), url, group, job=job, until_end=until_end or None, state_dir=state_dir)
+    flags = [f"--dir={os.fspath(dir)}", f"--filter={filter or ''}", f"--follow={bool(follow)}",
+             f"--durable={durable or ''}", *_selection(columns, since, job, until_end)]
+    if url:
+        flags += ["--nats", f"--group={group or ''}"]
+    if state_dir is not None:
+        flags.append(f"--state-dir={os.fspath(state_dir)}")
+    return flags, _environment(url) if url else None
+
+
+def _batch_flags(size: Any, wait: Any) -> list[str]:
+    import datetime
+    import numbers
+
+    if not isinstance(size, numbers.Integral) or int(size) < 1:
+        raise ValueError(f"size={size!r}: must be a whole number of records, 1 or more")
+    seconds: Any = wait.total_seconds() if isinstance(wait, datetime.timedelta) else wait
+    if not isinstance(seconds, numbers.Real) or not float(seconds) >= 0:  # also refuses NaN
+        raise ValueError(f"wait={wait!r}: must be a number of seconds or a timedelta, 0 or more")
+    return [f"--batch-size={min(int(size), _UNLIMITED)}", f"--batch-wait={min(float(seconds), _UNLIMITED):f}s"]
 
 
 def _check_source(dir: str, url: str | None, group: str, **dir_options: object) -> None:
@@ -169,19 +179,3 @@ def _selection(columns: Iterable[str] | None, since: object, job: str | int | No
     if until_end:
         flags.append("--until-end")
     return flags
-
-
-def _blocks(output: io.BufferedReader) -> Iterator[Iterable[object]]:
-    """Yield the lines that have arrived, decoded in one call: that is faster, and the records share their keys."""
-    while True:
-        block = output.read1(1 << 16)
-        if not block:
-            return
-        text = (block if block.endswith(b"\n") else block + output.readline()).decode("utf-8", "replace")
-        try:
-            items = json.loads("[" + text.rstrip("\n").replace("\n", ",") + "]")
-        except ValueError:  # an error message is among them, or the program was killed within a line
-            *lines, rest = text.split("\n")
-            yield (json.loads(line) if line.startswith(("{", "[")) else line.rstrip() for line in lines)
-            items = [rest] if rest else []
-        yield items

@@ -14,10 +14,8 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/codec/units"
-	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/readahead"
-	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/pkg/consumer"
 )
@@ -26,12 +24,15 @@ import (
 // acknowledgements before it sends the signal, but a forked child may keep the pipe open.
 const lastAcksTimeout = 250 * time.Millisecond
 
-// readOptions are the arguments of logbraid.read.
+// readOptions are the arguments of logbraid.read and logbraid.read_batches.
 type readOptions struct {
 	consumer.Config
 	overNATS bool
 	since    string
 	columns  []string
+
+	batchSize int // 0: no batches
+	batchWait time.Duration
 }
 
 // newReadCommand returns the command that backs logbraid.read. Each line of its output is a record, ["gap", TEXT] or
@@ -40,6 +41,8 @@ type readOptions struct {
 // With --durable or --group, each byte of input acknowledges one record or gap. The output runs ahead, but the
 // checkpoint does not, or it would skip lines that are still in the pipe. EOF on the input ends a durable read, because
 // Windows has no signal for that. It also ends a read over NATS, even one that still waits for its server.
+//
+// With --batch-size, the line ["batch", ""] ends a batch, and one byte of input acknowledges all of it. EOF ends the read.
 func newReadCommand() *cobra.Command {
 	c := &cobra.Command{Use: "read", Short: "Write the records of a log", Args: cli.NoArgs}
 	var o readOptions
@@ -55,6 +58,8 @@ func newReadCommand() *cobra.Command {
 	fs.StringVar(&o.since, "since", "", "the time of the oldest record to write")
 	fs.StringVar(&o.Job, "job", "", "the job to read")
 	fs.BoolVar(&o.UntilEnd, "until-end", false, "follow the job, by default the last, until it has ended")
+	fs.IntVar(&o.batchSize, "batch-size", 0, "the most records in a batch")
+	fs.DurationVar(&o.batchWait, "batch-wait", time.Second, "how long a partial batch waits for more records")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		guard.Disable() // a wrong answer is worse than a crash
 		if err := o.completeFromEnv(); err != nil {
@@ -77,19 +82,26 @@ func (o *readOptions) completeFromEnv() (err error) {
 		}
 	}
 	if o.UntilEnd {
-		o.Follow, o.Job = true, cmp.Or(o.Job, "last")
+		o.Follow = true
+		o.Job = cmp.Or(o.Job, "last")
 	}
 	if o.overNATS {
 		env, err := consumer.ConfigFromEnv(nil)
 		if err != nil {
 			return err
 		}
-		o.Dir, o.NATS, o.Prefix, o.Delivery, o.Stream = "", env.NATS, env.Prefix, env.Delivery, env.Stream
+		o.Dir = ""
+		o.NATS = env.NATS
+		o.Prefix = env.Prefix
+		o.Delivery = env.Delivery
+		o.Stream = env.Stream
 		expr, _ := filter.ParseExpr(o.FilterExpr, time.Now()) // Validate reports the error
 		if (filter.Filter{Expr: expr}).WithOutputFields(o.columns...).UsesJob() {
 			return errors.New("logbraid_job needs a log directory, and cannot be combined with url")
 		}
 	}
+	hasCheckpoint := o.Durable != "" || (o.Group != "" && o.Delivery == "stream")
+	o.ManualCommit = o.batchSize > 0 && hasCheckpoint
 	return o.Validate()
 }
 
@@ -99,15 +111,18 @@ func (o *readOptions) read(ctx context.Context, stdin io.Reader, stdout io.Write
 	out := &lineWriter{out: bufio.NewWriterSize(stdout, 64<<10)}
 	o.Diagnostics = slog.New(lineHandler{slog.LevelWarn, func(text string) { out.writeNote("hint", text) }})
 	window := readahead.New(func() { _ = out.flush() }) // the last flush reports the error
-	if o.Durable != "" || o.Group != "" {
+	inBatches := o.batchSize > 0
+	switch {
+	case inBatches: // the window counts batches, which the consumer knows nothing of
+	case o.Durable != "" || o.Group != "":
 		ctx = readahead.NewContext(ctx, window)
-	} else {
+	default:
 		window.End() // no acknowledgements will come
 	}
-	if o.Durable != "" || o.overNATS {
+	if o.Durable != "" || o.overNATS || inBatches {
 		pause := flushDelay
-		if o.overNATS {
-			pause = 0 // a stream's next message waits for the acknowledgements
+		if o.overNATS || inBatches {
+			pause = 0 // the next message or batch waits for the acknowledgements
 		}
 		go func() {
 			defer cancel()
@@ -131,93 +146,19 @@ func (o *readOptions) read(ctx context.Context, stdin io.Reader, stdout io.Write
 func (o *readOptions) writeRecords(
 	ctx context.Context, log *consumer.Consumer, out *lineWriter, window *readahead.Window,
 ) error {
-	columns, withJob := newProjection(o.columns), jobFieldAdder(ctx, o.Dir, o.columns)
-	for rec, err := range log.Records(ctx) {
-		if gap, ok := errors.AsType[*consumer.Gap](err); ok {
-			window.Send()
-			out.writeNote("gap", gap.Error())
-			continue
-		} else if err != nil {
+	records := &recordWriter{out: out, columns: newProjection(o.columns), withJob: jobFieldAdder(ctx, o.Dir, o.columns)}
+	if o.batchSize > 0 {
+		batches := batchWriter{options: o, log: log, records: records, window: window}
+		if err := batches.writeAll(ctx); err != nil {
 			return err
 		}
-		line, err := withJob(rec.Line)
-		if err != nil {
-			return err
-		}
-		window.Send()
-		if err := out.writeLine(columns.project(line)); err != nil {
-			return err
+	} else {
+		for rec, err := range log.Records(ctx) {
+			if err := records.write(rec, err, window.Send); err != nil {
+				return err
+			}
 		}
 	}
-	for _, name := range columns.missingNames() {
-		out.writeNote("hint", fmt.Sprintf("none of the records has the column %q", name))
-	}
+	records.reportMissingColumns()
 	return nil
-}
-
-// jobFieldAdder returns a function that adds logbraid_job to a line, if that is one of the columns. It opens the log at the first line,
-// since a follower may start before the log exists.
-func jobFieldAdder(ctx context.Context, dir string, columns []string) func(line []byte) ([]byte, error) {
-	f := filter.Filter{}.WithOutputFields(columns...)
-	var extended []byte
-	return func(line []byte) ([]byte, error) {
-		if !f.OutputsJob() {
-			return line, nil
-		}
-		if f.JobOf == nil {
-			log, err := reader.Open(dir)
-			if err != nil {
-				return nil, err
-			}
-			f, err = log.AttachJobResolver(ctx, f)
-			if err != nil {
-				return nil, err
-			}
-		}
-		extended = f.JobOf.AppendWithJob(extended[:0], line)
-		return extended, nil
-	}
-}
-
-// A projection reduces records to some of their fields. Without names it leaves them whole.
-type projection struct {
-	names  []string
-	picker *jsonline.Picker
-	found  []bool // parallel to names: whether any record had the field
-	row    []byte // the last result of project
-}
-
-func newProjection(names []string) *projection {
-	return &projection{names: names, picker: jsonline.NewPicker(names...), found: make([]bool, len(names))}
-}
-
-// project returns a JSON object with a member for each name, null if the record lacks it. The result is valid until the next
-// call.
-func (p *projection) project(line []byte) []byte {
-	if len(p.names) == 0 {
-		return line
-	}
-	p.picker.Pick(line) // the consumer has validated it
-	p.row = append(p.row[:0], '{')
-	for i, value := range p.picker.Values {
-		p.row = append(jsonline.AppendString(p.row, p.names[i]), ':')
-		if value == nil {
-			p.row = append(p.row, "null,"...)
-			continue
-		}
-		p.found[i] = true
-		p.row = append(append(p.row, value...), ',')
-	}
-	p.row[len(p.row)-1] = '}'
-	return p.row
-}
-
-// missingNames returns the names that no record had, if there was any record.
-func (p *projection) missingNames() (names []string) {
-	for i, name := range p.names {
-		if p.row != nil && !p.found[i] {
-			names = append(names, name)
-		}
-	}
-	return names
 }
