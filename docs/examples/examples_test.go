@@ -4,6 +4,7 @@ package examples
 
 import (
 	"encoding/json"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -97,5 +98,28 @@ func TestReadmeExamplesRun(t *testing.T) {
 	lines := testutil.ReadFile(t, filepath.Join(dir, "logs", "app.log"))
 	if !strings.Contains(lines, " INFO  orders[load] order placed\n") {
 		t.Errorf("the text form is not as in the README:\n%s", lines)
+	}
+	t.Run("the consumer survives a gap, but not an error", func(t *testing.T) { testReaderFaults(t, reader.Path) })
+}
+
+func testReaderFaults(t *testing.T, program string) {
+	dir := t.TempDir()
+	read := func() (string, error) {
+		reader := exec.Command(program)
+		reader.Dir = dir
+		out, err := reader.CombinedOutput()
+		return string(out), err
+	}
+	if out, err := read(); err == nil {
+		t.Errorf("without a log it printed %q and succeeded, want a failure", out)
+	}
+
+	// Retention has deleted the beginning of this run.
+	const line = `{"time":"2026-11-21T10:00:00Z","level":"error","msg":"boom","app":"a","worker":"w","run":"AAAAAAAAAA","seq":8}`
+	testutil.Must(t, os.Mkdir(filepath.Join(dir, "logs"), 0o755))
+	testutil.WriteFile(t, filepath.Join(dir, "logs", "app.jsonl"), line+"\n")
+	out, err := read()
+	if want := "... gap: 7 records ...\nw boom\n"; err != nil || !listing.Matches(want, out) {
+		t.Errorf("it printed %q (error: %v), want %q", out, err, want)
 	}
 }

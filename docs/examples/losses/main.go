@@ -35,8 +35,7 @@ func printLosses(ctx context.Context, cfg consumer.Config) error {
 	}
 	defer c.Close()
 	for rec, err := range c.Records(ctx) {
-		var gap *consumer.Gap
-		if errors.As(err, &gap) {
+		if gap, ok := errors.AsType[*consumer.Gap](err); ok {
 			log.Println("gap:", gap)
 			continue
 		} else if err != nil {

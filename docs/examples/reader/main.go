@@ -3,6 +3,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log"
 
@@ -22,7 +23,10 @@ func run(ctx context.Context) error {
 	}
 	defer c.Close()
 	for rec, err := range c.Records(ctx) {
-		if err != nil {
+		if gap, ok := errors.AsType[*consumer.Gap](err); ok {
+			log.Println("gap:", gap)
+			continue
+		} else if err != nil {
 			return err
 		}
 		fmt.Println(rec.Worker, rec.Msg)
