@@ -5,13 +5,11 @@ form, so one that reads the text gets both. The second call counts only for what
 """
 from __future__ import annotations
 
-import copy
 import logging
 import traceback
-import types
 from typing import Any
 
-from . import _signals, _text
+from . import _filter_copy, _signals, _text
 
 Filter = Any  # an object with a filter method, or a function
 
@@ -42,19 +40,6 @@ def copy_record(record: logging.LogRecord) -> logging.LogRecord:
     return new
 
 
-def copy_filter(each: Filter) -> Filter:
-    """Return a shallow copy of a filter object, so that the program's own counters do not move."""
-    if hasattr(each, "__del__"):
-        return each  # the copy would close what the two share
-    try:
-        if isinstance(each, types.MethodType):
-            return types.MethodType(each.__func__, copy_filter(each.__self__))
-        return copy.copy(each)
-    except Exception as error:
-        _signals.reraise(error)
-        return each
-
-
 def run(each: Filter, record: logging.LogRecord) -> Any:
     return each.filter(record) if hasattr(each, "filter") else each(record)
 
@@ -74,7 +59,7 @@ def run_watched(each: Filter, record: logging.LogRecord, read: set[str], both: b
     before = copy_record(record)
     has_trace = record.exc_info or record.exc_text or record.stack_info
     is_finished = _is_formatted(record) and not has_trace
-    spare = copy_filter(each) if both and not is_finished else None
+    spare = _filter_copy.of(each) if both and not is_finished else None
     watched = _Watched(record, read)
     try:
         result = run(each, watched)
@@ -139,7 +124,8 @@ def _run_again(each: Filter, before: logging.LogRecord, after: logging.LogRecord
         _text.set_exception(after, masked.exception)
     after.stack_info = masked.stack or None
     # A filter that drops an empty text too selects records, by a format string for example, and has selected this one.
-    return passed or not _run_finished(each, before, "")[0]
+    # One that drops only its repetition removes duplicates, and may have taken this call for one.
+    return passed or not all(_run_finished(each, before, "")[0] for _ in range(2))
 
 
 def _unedited_message(before: logging.LogRecord, after: logging.LogRecord) -> str:

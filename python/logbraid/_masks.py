@@ -10,7 +10,7 @@ import logging
 import sys
 from typing import Iterable, Iterator, List, NamedTuple, Sequence, Tuple
 
-from . import _filters, _notice, _signals, _text
+from . import _filter_copy, _filters, _notice, _signals, _text
 from ._filters import Filter as Filter
 
 Packed = List[Tuple[str, str, str, List[bytes]]]  # place, logger (for LISTENER a level), description, pickles
@@ -203,7 +203,7 @@ def of_text(text: str, about: logging.LogRecord, listener: list[logging.Handler]
 
 
 def _copies(filters: list[Filter]) -> list[Filter]:
-    return [_filters.copy_filter(each) for each in {id(each): each for each in filters}.values()]
+    return [_filter_copy.of(each) for each in {id(each): each for each in filters}.values()]
 
 
 def _all(own: logging.Handler, listener: list[logging.Handler]) -> list[tuple[str, str, Filter]]:

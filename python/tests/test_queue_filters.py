@@ -123,6 +123,75 @@ def test_filters_that_drop(logged, select, want):
     assert [each["msg"] for each in logged] == list("aabc")
 
 
+class Unique:
+    def __init__(self, earlier):
+        self.seen = set(range(earlier))
+
+    def filter(self, record):
+        text = record.msg % (record.args or ())
+        new = text not in self.seen
+        self.seen.add(text)
+        return new
+
+
+class ThreeForEachLevel:
+    def __init__(self):
+        self.passed = {}
+
+    def filter(self, record):
+        passed = self.passed.setdefault(record.levelno, [])
+        passed.append(record.msg)
+        return len(passed) <= 3
+
+
+def no_repeats_in_closure():
+    last = None
+
+    def select(record):
+        nonlocal last
+        repeated = last == (record.msg, record.args)
+        last = record.msg, record.args
+        return not repeated
+
+    return select
+
+
+CALLS = []
+
+
+def no_repeats_in_global(record):
+    CALLS.append((record.msg, record.args))
+    return CALLS[-1:] != CALLS[-2:-1]
+
+
+@pytest.mark.parametrize("select, want", [
+    (Unique(0), "abc"),
+    (Unique(10000), "abc"),
+    (ThreeForEachLevel(), "aab"),
+    (no_repeats_in_closure(), "abc"),
+    (no_repeats_in_global, "abc"),
+], ids=["set", "large set", "lists in a dict", "closure", "global"])
+def test_second_call_leaves_the_state_of_a_filter(logged, select, want):
+    test_filters_that_drop(logged, select, want)
+
+
+def test_mask_hides_a_secret_that_it_learns_later(logged):
+    secrets = []
+
+    def mask_known(record):
+        text = record.msg
+        for each in secrets:
+            text = text.replace(each, "***")
+        record.msg = text
+        return True
+
+    with logbraid.setup_logging(handlers=[handler_with(mask_known)]):
+        logging.info("key %s", "none")
+        secrets.append(SECRET)
+        logging.info("key %s", SECRET)
+    assert [each["msg"] for each in logged] == ["key none", "key ***"]
+
+
 def test_filter_that_another_handler_shares_masks_in_a_child(logged):
     with logbraid.setup_logging(handlers=[handler_with(mask)]):
         logging.root.addHandler(handler_with(mask))
