@@ -80,11 +80,15 @@ func lock(f *os.File, wait bool) error {
 	}
 }
 
+// unlock precedes Close. A child that another goroutine is starting shares the open file until its exec, and would keep
+// the lock that long: a drainer would skip the file as in use.
+func unlock(f *os.File) { _ = unix.Flock(int(f.Fd()), unix.LOCK_UN) }
+
 // lockedExclusively reports whether another open file holds the exclusive lock.
 func lockedExclusively(f *os.File) bool {
 	err := unix.Flock(int(f.Fd()), unix.LOCK_SH|unix.LOCK_NB)
 	if err == nil {
-		_ = unix.Flock(int(f.Fd()), unix.LOCK_UN) // closing the file does it too
+		unlock(f)
 	}
 	return errors.Is(err, unix.EWOULDBLOCK)
 }

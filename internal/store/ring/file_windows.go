@@ -88,6 +88,9 @@ func lock(f *os.File, wait bool) error {
 	return os.NewSyscallError("LockFileEx", err)
 }
 
+// unlock precedes Close, which is enough here: no child shares the handle.
+func unlock(*os.File) {}
+
 // lockedExclusively reports whether another open file holds the exclusive lock.
 func lockedExclusively(f *os.File) bool {
 	at := windows.Overlapped{OffsetHigh: 1 << 30}

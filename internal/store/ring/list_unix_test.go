@@ -59,3 +59,20 @@ func TestRecountUnackedIgnoresLaterRecords(t *testing.T) {
 		t.Errorf("%d remain after the answer, want 0", n)
 	}
 }
+
+// Between fork and exec, a child has a duplicate of every descriptor.
+func TestCloseUnlocksDespiteAForkedChild(t *testing.T) {
+	r := createIn(t, t.TempDir())
+	path := r.Path()
+	for _, holder := range []string{"owner", "drainer"} {
+		duplicate := testutil.Value(syscall.Dup(int(r.headerSegment.openFiles[0].Fd())))
+		defer syscall.Close(duplicate)
+		testutil.Must(t, r.Close())
+		var err error
+		r, _, err = OpenLeftover(path)
+		if err != nil {
+			t.Fatalf("after the %s's Close: got %v, want the file unlocked", holder, err)
+		}
+	}
+	testutil.Must(t, r.Close())
+}

@@ -94,6 +94,7 @@ func (s *segment) free() error {
 func (s *segment) close() error {
 	errs := []error{s.free()}
 	for _, f := range s.openFiles {
+		unlock(f)
 		errs = append(errs, f.Close())
 	}
 	s.openFiles = nil
