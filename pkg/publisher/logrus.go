@@ -162,6 +162,7 @@ type logrusHook struct {
 
 	proxy      atomic.Pointer[logrus.Logger] // see publishingFormatter
 	json       atomic.Bool                   // the logger's formatter would write values as JSON
+	silenced   atomic.Bool                   // it is a silentFormatter, which must learn that the hook makes the record
 	detectOnce sync.Once
 	warned     atomic.Bool
 }
@@ -202,7 +203,7 @@ func (h *logrusHook) Fire(e *logrus.Entry) error {
 	if h.allows(e) {
 		h.detectFormatOnce(e.Logger)
 		h.log(e)
-		if e.Logger != nil && h.unloggedOutput(e.Logger) != nil {
+		if e.Logger != nil && (h.silenced.Load() || h.unloggedOutput(e.Logger) != nil) {
 			e.Logger = h.proxyFor(e.Logger)
 		}
 	}

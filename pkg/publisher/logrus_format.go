@@ -81,6 +81,7 @@ func (h *logrusHook) detectFormatOnce(l *logrus.Logger) {
 func (h *logrusHook) detectFormat(f logrus.Formatter) {
 	switch f := f.(type) {
 	case *silentFormatter:
+		h.silenced.Store(f.hook.pub == h.pub)
 		h.detectFormat(f.original)
 	case *publishingFormatter: // of another hook of ours
 		h.detectFormat(f.logger.Formatter)

@@ -2,8 +2,8 @@ package publisher
 
 import (
 	"bytes"
-	"context"
 	"slices"
+	"sync"
 
 	"github.com/sirupsen/logrus"
 
@@ -35,34 +35,46 @@ func (f *silentFormatter) Format(e *logrus.Entry) ([]byte, error) {
 	if e.Buffer == nil && f.original != nil {
 		return f.original.Format(e)
 	}
-	if e.Buffer != nil && !isHooked(e) && f.hook.allows(e) {
+	if e.Buffer != nil && !hookedEntries.has(e.Buffer) && f.hook.allows(e) {
 		f.hook.log(e)
 	}
 	return nil, nil
 }
 
-// A hookedContext marks an entry whose record our hook makes. The mark is in the context because a formatter that wraps
-// ours may copy the entry.
-type hookedContext struct{ context.Context }
+// hookedEntries are the entries that are being formatted, and whose record a hook of any publisher makes. The program's
+// formatter would see a mark on the entry itself.
+var hookedEntries entrySet
 
-// hookedBackground saves an allocation for an entry without a context.
-var hookedBackground context.Context = hookedContext{context.Background()}
+// An entrySet knows an entry by its buffer, because a formatter that wraps ours may copy the entry.
+type entrySet struct {
+	mu      sync.Mutex
+	buffers []*bytes.Buffer
+}
 
-func isHooked(e *logrus.Entry) bool {
-	_, hooked := e.Context.(hookedContext)
-	return hooked
+func (s *entrySet) add(buffer *bytes.Buffer) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.buffers = append(s.buffers, buffer)
+}
+
+func (s *entrySet) remove(buffer *bytes.Buffer) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	i := slices.Index(s.buffers, buffer)
+	s.buffers = slices.Delete(s.buffers, i, i+1)
+}
+
+func (s *entrySet) has(buffer *bytes.Buffer) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Contains(s.buffers, buffer)
 }
 
 // formatHooked calls the logger's formatter for an entry whose record the caller makes.
 func formatHooked(e *logrus.Entry) ([]byte, error) {
-	ctx := e.Context
-	e.Context = hookedBackground
-	if ctx != nil {
-		e.Context = hookedContext{ctx}
-	}
-	text, err := e.Bytes()
-	e.Context = ctx
-	return text, err
+	hookedEntries.add(e.Buffer)
+	defer hookedEntries.remove(e.Buffer)
+	return e.Bytes()
 }
 
 // A silentOutput gets text only if the program has replaced the formatter. It discards that text unless our hook is
