@@ -108,6 +108,7 @@ func (s *passwordScanner) scanPassword(start int, quote openingQuote) int {
 var hostPattern = lazyregexp.New(`^(` +
 	`(localhost|[\w.-]+\.[a-z]{2,}|\d+(\.\d+){3}|[\w.\[\]:-]+:\d{2,5})[/?#,;|')>\\]` + // no ordinary word
 	`|[\w.-]+(/$|/[\w./-]*\?[\w.-]+=|\\+[nr])` + // before /@name, a query or an escaped line break
+	`|[a-z][a-z\d-]+((/[\w.-]+)+/$|[\w./-]*[,;][a-z_]{2,}=)` + // before /path/@name or the next key=value
 	`)`)
 
 // rejectedPasswordLen returns the length of the password in a URL that url.Parse has rejected, or -1. rest is the URL

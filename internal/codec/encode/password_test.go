@@ -19,6 +19,8 @@ var passwordCases = []string{
 	"nats://u:«a/b»@h1,nats://u:«c/d»@h2", "nats://h1:4222,nats://u:«c/d»@h2",
 	"http://proxy:8080/?to=pg://app:«a/b»@db",
 	"https://u:«p»@host/@name", "pg://u:«p»@db/orders?user=ann@example.com",
+	"https://u:«p»@nexus/repo/@types/node", "db=pg://u:«p»@db/orders,owner=ann@example.com",
+	"sqlserver://u:«p»@db;user=ann@corp",
 	"git+https://u:«p»@example.com/a.git@main", "docker://u:«p»@registry/alpine:3@sha256:ab12",
 	`{"db":"dial pg://u:«p»@db","to":"ann@example.com"}`, "pg://u:«p»@db\nann@example.com",
 
