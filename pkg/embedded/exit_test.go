@@ -18,7 +18,9 @@ import (
 
 	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/store/task"
+	"github.com/logbraid/logbraid/internal/ui/errorlist"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
@@ -153,6 +155,25 @@ func TestExitThroughLogrusIsAnObservedEnding(t *testing.T) {
 	}
 }
 
+func TestErrorsAdmitsAnUnknownExitStatus(t *testing.T) {
+	t.Parallel()
+	for entry, want := range map[string]string{
+		"lone":    "no warnings or errors; the exit status of 1 worker is not in the log\n",
+		"command": "nothing went wrong\n",
+	} {
+		t.Run(entry, func(t *testing.T) {
+			t.Parallel()
+			var out strings.Builder
+			show := func(r reader.Result) error { return fmt.Errorf("unexpected note: %s", r.Notice) }
+			o := errorlist.Options{Dirs: []string{runLogrusExit(t, entry, "logrus.Exit(0)")}, Out: &out, Show: show}
+			testutil.Must(t, errorlist.Run(t.Context(), o))
+			if out.String() != want {
+				t.Errorf("got %q, want %q", &out, want)
+			}
+		})
+	}
+}
+
 // runLogrusExit checks the job and the run, and returns the log directory once every buffer is drained.
 func runLogrusExit(t *testing.T, entry, ending string) string {
 	root := t.TempDir()
@@ -208,7 +229,7 @@ func runLogrusExit(t *testing.T, entry, ending string) string {
 		}
 		run("")
 	}
-	testutil.Until(t, "the buffers to be drained", func() bool { return len(m.listBuffers("w1"))+len(m.listBuffers("master")) == 0 })
+	m.setJobExitStatus(0)
 	testutil.Must(t, m.Close(testutil.Context(t)))
 	return cfg.Dir
 }

@@ -2,11 +2,13 @@ package publisher
 
 import (
 	"context"
+	"log/slog"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -90,7 +92,11 @@ func recordExit(open []*Publisher, exit plannedExit) bool {
 		policy = ring.UnclosedIsFatalExit
 	case exit.failed(), exit.status == nil:
 		p := open[max(fatal, 0)]
-		line := ending.ExitRecord(level, exit.status).On(ending.LocalHost()).Line(time.Now())
+		exited := ending.ExitRecord(level, exit.status)
+		if exit.status == nil && stderrIsLogged(nil) { // a parent that only uses WorkerEnv may never report the exit
+			exited.Fields = append(exited.Fields, slog.Bool(wire.WatchedExitKey, true))
+		}
+		line := exited.On(ending.LocalHost()).Line(time.Now())
 		line.MergeAttrs(p.constantAttrs)
 		p.acceptWithoutFlush(line)
 	}

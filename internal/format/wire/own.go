@@ -72,6 +72,9 @@ const MsgProgramExited = "program exited"
 // FatalExitKey marks a MsgProgramExited that follows a fatal record and lacks the exit status.
 const FatalExitKey = "logbraid_fatal"
 
+// WatchedExitKey marks a MsgProgramExited that lacks the exit status, but whose parent logs a failure.
+const WatchedExitKey = "logbraid_watched"
+
 // A Go program logs its own bad ending to the root logger.
 const (
 	MsgProgramFailed = "program failed" // with the error that it has returned

@@ -251,7 +251,13 @@ func (l *lister) listOnce(ctx context.Context) error {
 	case l.log.AllExternal():
 		message = "no line was recognised as a warning or an error"
 	default:
-		message = noErrorsMessage(jobs, l.Width > 0)
+		if !slices.ContainsFunc(jobs, func(j reader.Job) bool { return j.Status.OutcomeUnknown() }) {
+			message, err = l.unknownExitsMessage(ctx)
+			if err != nil {
+				return err
+			}
+		}
+		message = cmp.Or(message, noErrorsMessage(jobs, l.Width > 0))
 	}
 	_, err = fmt.Fprintln(l.Out, message)
 	return err
