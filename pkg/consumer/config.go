@@ -18,6 +18,10 @@ import (
 )
 
 // Config selects what to read. The zero value is valid: it reads all records from now on, in direct delivery.
+//
+// Use FilterExpr to select records: it takes the expressions of the commands and of the Python module. Filter, Fields
+// and Where are other forms of such conditions, and all that are set must hold. Add Filter only to have the NATS server
+// leave out other apps or workers.
 type Config struct {
 	// Dir reads the committed records of a log directory, or of one JSON file in it, from the oldest on. That works
 	// while a master or collector runs and after it has stopped, and needs no server and no credentials: NATS, Prefix,
@@ -61,6 +65,7 @@ type Config struct {
 	// cannot know what is missing, so it gets no Gap between batches. A resent batch can go to another member, so it
 	// may be yielded twice. A run's records are spread over several members, each of which gets its share in order. In
 	// stream delivery the server keeps the group's position, and redelivers a member's unfinished messages to another.
+	// A member prefetches about what it handles in a second, and keeps that for as long as it is connected.
 	Group string
 
 	// Buffer is how many bytes may wait to be read, in direct delivery; 0 means 64 MiB. When it is full, arriving
@@ -75,18 +80,21 @@ type Config struct {
 	Stream string `envconfig:"LOGBRAID_STREAM"`
 	// Since yields only the records from that time on, by their own clocks. It needs Dir or stream delivery. In a stream it
 	// finds them as long as those clocks are no more than a minute ahead of the server's, and time.Unix(0, 0) is everything.
+	//
+	// A Durable consumer or a Group stores the value of its first start, and ignores later ones.
 	Since time.Time
 	// Durable keeps a checkpoint under this name, so that the next consumer resumes where this one stopped. It needs
 	// Dir or stream delivery. One process at a time may use a name, and Since applies only the first time.
 	//
 	// Delivery is at least once. A record counts as handled when the loop continues past it, so the record on which a
-	// loop was exited is yielded again after a restart. With Dir the checkpoint is saved every second and when a loop
+	// loop was exited is yielded again after a restart. The checkpoint is saved every second and when a loop
 	// ends. In a stream, reading resumes at the first unfinished message, and the collector retains unread messages:
 	// for up to LOGBRAID_STREAM_FORGET without progress, in at most three quarters of the stream. Records that are
 	// deleted before they are read are reported as a Gap.
 	Durable string
-	// ManualCommit advances a Durable consumer's checkpoint only in [Consumer.Commit]. Set it in a program that stores
-	// records in batches: without it a record counts as handled as soon as the loop continues.
+	// ManualCommit advances the position of a Durable consumer, or of a Group in stream delivery, only in
+	// [Consumer.Commit]. Set it in a program that stores records in batches: without it a record counts as handled as
+	// soon as the loop continues.
 	ManualCommit bool
 
 	// Diagnostics receives messages about the connection and, at the end of Dir, about a filter that is probably
@@ -161,8 +169,8 @@ func (c Config) problems() problem.List {
 			l.Add("Durable", c.Durable, "needs stream delivery or Dir: in direct delivery NATS stores nothing", "")
 		}
 	}
-	if c.ManualCommit && c.Durable == "" {
-		l.Add("Durable", "", "must be set for ManualCommit", "indexer")
+	if c.ManualCommit && !c.canCommit() {
+		l.Add("Durable", "", "must be set for ManualCommit, or else Group in stream delivery", "indexer")
 	}
 	if c.Group != "" && c.Durable != "" {
 		l.Add("Durable", c.Durable, "cannot be combined with Group, which keeps its own position", "")
@@ -170,9 +178,16 @@ func (c Config) problems() problem.List {
 	return l
 }
 
+// durableName returns the name under which a stream's server keeps the position; "" for a live reader.
+func (c Config) durableName() string { return cmp.Or(c.Durable, c.Group) }
+
+// canCommit reports whether the consumer has a position that outlasts its process.
+func (c Config) canCommit() bool { return c.Durable != "" || c.Group != "" && c.Delivery == "stream" }
+
 // subject is the narrowest that brings everything the filter lets pass.
 func (c Config) subject() string {
-	app, worker := singleName(c.Filter.Apps), singleName(c.Filter.Workers)
+	app := singleName(c.Filter.Apps)
+	worker := singleName(c.Filter.Workers)
 	switch {
 	case worker != "":
 		if app == "" {

@@ -31,12 +31,13 @@ type source interface {
 // A Consumer reads records. Its methods are safe for concurrent use, but only one loop over Records may run at a time,
 // and Commit belongs to that loop.
 type Consumer struct {
-	source source     // over NATS
-	dir    *dirReader // or from files
+	source source        // over NATS
+	stream *streamSource // source, in stream delivery
+	dir    *dirReader    // or from files
 	closed atomic.Bool
 	busy   atomic.Bool
 
-	durable, manualCommit bool
+	canCommit bool
 
 	// readMu is held by the loop, except while its body runs, and by Commit.
 	readMu  sync.Mutex
@@ -61,25 +62,25 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 		if err != nil {
 			return nil, err
 		}
-		return &Consumer{dir: d, durable: cfg.Durable != "", manualCommit: cfg.ManualCommit}, nil
+		return &Consumer{dir: d, canCommit: cfg.canCommit()}, nil
 	}
-	open := newDirectSource
-	var window *readahead.Window
+	c := &Consumer{canCommit: cfg.canCommit(), parser: newParser()}
+	var err error
 	if cfg.Delivery == "stream" {
-		open, window = newStreamSource, readahead.FromContext(ctx)
+		c.stream, err = newStreamSource(ctx, cfg)
+		c.source = c.stream
+		c.window = readahead.FromContext(ctx)
+	} else {
+		c.source, err = newDirectSource(ctx, cfg)
 	}
-	s, err := open(ctx, cfg)
 	if err != nil {
 		return nil, err
 	}
-	return &Consumer{
-		source:       s,
-		durable:      cfg.Durable != "",
-		manualCommit: cfg.ManualCommit,
-		matcher:      newMatcher(cfg),
-		parser:       newParser(),
-		window:       window,
-	}, nil
+	if c.stream != nil {
+		cfg.Since = c.stream.since
+	}
+	c.matcher = newMatcher(cfg)
+	return c, nil
 }
 
 // Records yields records as they arrive. It stops when ctx ends, at the end of a directory that is not followed, or
@@ -111,6 +112,9 @@ func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] 
 
 // sourceRecords yields what arrives over NATS, item by item.
 func (c *Consumer) sourceRecords(ctx context.Context, yield func(record.Record, error) bool) {
+	if c.stream != nil {
+		defer c.stream.saveAfterLoop()
+	}
 	yieldItem := c.yieldCurrent
 	if c.window != nil {
 		yieldItem = c.yieldAhead
@@ -161,10 +165,10 @@ func (c *Consumer) yieldCurrent(ctx context.Context, yield func(record.Record, e
 // unlockingYield returns a yield in which Commit may be called.
 func (c *Consumer) unlockingYield(yield func(record.Record, error) bool) func(record.Record, error) bool {
 	return func(rec record.Record, err error) bool {
-		if c.manualCommit && c.dir != nil {
+		if c.stream != nil {
+			c.stream.markYielded()
+		} else if c.dir != nil && c.dir.cfg.ManualCommit {
 			c.dir.checkpoint.hasUncommitted.Store(true)
-		} else if c.manualCommit {
-			c.source.(*streamSource).hasUncommitted.Store(true)
 		}
 		c.readMu.Unlock()
 		defer c.readMu.Lock()
@@ -175,9 +179,12 @@ func (c *Consumer) unlockingYield(yield func(record.Record, error) bool) func(re
 // Commit marks everything yielded so far as handled, including the current record, and saves the checkpoint of a
 // Durable consumer. Call it in the body of the loop or between two loops, once the records are stored; see
 // [Config.ManualCommit]. If it fails, the loop can continue, but the records may be yielded again after a restart.
+//
+// In a Group it acknowledges this member's messages. One that is only partly yielded may go whole to another member
+// if this one ends.
 func (c *Consumer) Commit(ctx context.Context) (err error) {
-	if !c.durable {
-		return errors.New("commit: Config.Durable is not set")
+	if !c.canCommit {
+		return errors.New("commit: Config.Durable is not set, nor Group in stream delivery")
 	}
 	if !c.readMu.TryLock() {
 		return errors.New("commit: a loop is running concurrently; commit in its body, or between two loops")
@@ -189,7 +196,7 @@ func (c *Consumer) Commit(ctx context.Context) (err error) {
 	case c.dir != nil:
 		err = c.dir.commit()
 	default:
-		err = c.source.(*streamSource).commit(ctx, c.current)
+		err = c.stream.commit(ctx, c.current)
 	}
 	if err != nil {
 		return fmt.Errorf("commit: %w", natsconn.ExplainDisconnected(err))
@@ -214,8 +221,8 @@ func (c *Consumer) nextLine() ([]byte, *Gap) {
 	return line, nil
 }
 
-// Close ends the loop and closes the connection. It is idempotent. A durable consumer returns a partly read message to
-// the server, or saves its checkpoint if it reads a directory. Close does not commit.
+// Close ends the loop and closes the connection. It is idempotent. A durable consumer saves its checkpoint, and a
+// member of a group returns its unfinished messages to the server. Close does not commit.
 func (c *Consumer) Close() error {
 	switch {
 	case !c.closed.CompareAndSwap(false, true):

@@ -18,7 +18,7 @@
 //   - [Start] opens a consumer with a [Config], which selects the source and the records.
 //   - [Consumer.Records] iterates over the records.
 //   - [Gap] is the error that reports missing records. The loop can continue after it.
-//   - [Consumer.Commit] saves the position of a durable consumer.
+//   - [Consumer.Commit] saves the position of a durable consumer or a group.
 //
 // The [consumer guide] has complete examples.
 //
@@ -49,11 +49,17 @@ package consumer
 //	track.go                   validating and deduplicating batches from NATS, and finding gaps
 //	direct.go, queue.go        direct delivery: a subscription, and the bounded queue between it and the reader
 //	stream.go                  stream delivery: finding the log's streams, including those that are created later
+//	stream_kind.go             the kinds of stream reader; begin here
 //	stream_feed.go             reading one stream
 //	stream_gaps.go             detecting purged messages, and a closed stream
 //	stream_cursor.go           finding a feed's position, again after an error, and detecting a replaced stream
-//	stream_checkpoint.go       the checkpoint, behind which the collector purges
-//	stream_role.go             a live reader whose role forbids a checkpoint
+//	stream_prefetch.go         pulling messages ahead of the reader
+//	stream_pace.go             how many to pull
+//	stream_acks.go             acknowledging messages, keeping them in progress and giving them back
+//	stream_commit.go           Commit, also within a message
+//	stream_checkpoint.go       the checkpoint, behind which the collector purges (see internal/input/source)
+//	stream_holder.go           the server's consumer that keeps the checkpoint of a Durable or a Group
+//	stream_role.go             reading with less, where a role or a limit requires that
 //	stream_merge.go            merging the streams' messages in order
 //	dir.go, dir_checkpoint.go  reading a log directory, and the checkpoint for that
 //	readahead.go               checkpoints for a loop that passes its records on to another process

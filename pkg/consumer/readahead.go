@@ -27,7 +27,8 @@ type pendingStep struct {
 
 func newAckedProgress(from progress, window *readahead.Window) *ackedProgress {
 	a := &ackedProgress{progress: from, window: window}
-	a.Runs, a.last = map[string]*runProgress{}, nil
+	a.Runs = map[string]*runProgress{}
+	a.last = nil
 	for run, r := range from.Runs {
 		a.Runs[run] = new(*r)
 	}
@@ -45,7 +46,8 @@ func (a *ackedProgress) add(step checkpointStep, lastGapLine uint64) (full bool)
 
 // catchUp takes the steps that are acknowledged.
 func (a *ackedProgress) catchUp() {
-	n, acked := 0, a.window.Acked()
+	n := 0
+	acked := a.window.Acked()
 	for ; n < len(a.pending) && a.pending[n].sent <= acked; n++ {
 		a.LastGapLine = a.pending[n].lastGapLine
 		a.apply(a.pending[n].checkpointStep)
@@ -68,7 +70,7 @@ func (c *Consumer) yieldAhead(ctx context.Context, yield func(record.Record, err
 	if more && unhandled == 0 {
 		return true
 	}
-	if s := c.source.(*streamSource); c.durable {
+	if s := c.stream; s.cfg.Durable != "" {
 		ctx, cancel := context.WithTimeout(s.ctx, requestTimeout)
 		defer cancel()
 		if err := s.commit(ctx, c.rests[len(c.rests)-1-unhandled]); err != nil {

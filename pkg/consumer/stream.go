@@ -23,7 +23,8 @@ import (
 // one reads later and loses nothing, unless the stream removes messages before they are read.
 type streamSource struct {
 	cfg        Config
-	processID  string // see processKey
+	since      time.Time // Config.Since, as it was at the first start
+	processID  string    // see processKey
 	nc         *nats.Conn
 	js         jetstream.JetStream
 	ctx        context.Context // until close
@@ -31,18 +32,23 @@ type streamSource struct {
 	goroutines sync.WaitGroup // that keep checkpoints and look for streams
 	wake       chan struct{}  // holds a token when a feed may have a message or a gap
 
-	// Denied only to a live reader.
-	checkpointing permission // to acknowledge, and to get a consumer's info
+	// What a reader can do without.
+	checkpointing permission // to acknowledge, and to get a consumer's info; denied only to a live reader
+	creating      permission // to create a consumer beside the holder
 	deleting      permission // to delete a consumer
+	resetting     permission // to reset a consumer
 
 	// Owned by the reader.
-	tracker      *tracker
-	pendingItems []item // of the current message
-	current      *feed  // that it is from
+	tracker             *tracker
+	pendingItems        []item // of the current message
+	current             *feed  // that it is from
+	currentAwaitsCommit bool   // it must not be acknowledged before the next commit
 
-	hasUncommitted atomic.Bool // with ManualCommit: something was yielded since the last commit
+	yielded        atomic.Uint64 // grows with each record and gap
+	hasUncommitted atomic.Bool   // with ManualCommit: something was yielded since the last commit
 
 	listingDenied bool // we may not list streams; owned by start, then by discoverLoop
+	hasResumed    bool // this is not the first start under its name; likewise
 
 	mu    sync.Mutex
 	feeds []*feed
@@ -55,10 +61,18 @@ const (
 	requestTimeout = 5 * time.Second
 )
 
-func newStreamSource(ctx context.Context, cfg Config) (source, error) {
-	s := &streamSource{cfg: cfg, processID: rand.Text(), wake: make(chan struct{}, 1)}
+func newStreamSource(ctx context.Context, cfg Config) (*streamSource, error) {
+	s := &streamSource{
+		cfg:           cfg,
+		since:         cfg.Since,
+		processID:     rand.Text(),
+		wake:          make(chan struct{}, 1),
+		checkpointing: newPermission(),
+		creating:      newPermission(),
+		deleting:      newPermission(),
+		resetting:     newPermission(),
+	}
 	s.tracker = newTracker(cfg.Prefix, cfg.Filter, cfg.Group != "", func(p item) { s.pendingItems = append(s.pendingItems, p) })
-	s.checkpointing, s.deleting = newPermission(), newPermission()
 	var err error
 	s.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, natsconn.Hooks{Connected: s.onReconnect, Error: s.onError})
 	if err != nil {
@@ -166,18 +180,16 @@ func (s *streamSource) openFeeds(ctx context.Context, fromStart bool) error {
 			continue
 		}
 		added = append(added, st)
-		durable := s.cfg.Durable + s.cfg.Group
-		mayResume := durable != "" && !fromStart
-		if mayResume && len(names) > 1 && len(s.allFeeds()) == 0 {
-			_, err := st.Consumer(ctx, durable)
-			fromStart = err == nil
-			if !fromStart && !errors.Is(err, jetstream.ErrConsumerNotFound) { // it resumes: a stream without it is newer
-				return err
-			}
+	}
+	mayResume := s.cfg.durableName() != "" && !fromStart
+	if mayResume && len(s.allFeeds()) == 0 {
+		s.hasResumed, err = s.findFirstStart(ctx, added)
+		if err != nil {
+			return err
 		}
 	}
 	for _, st := range added {
-		f, err := s.newFeed(ctx, st, fromStart)
+		f, err := s.newFeed(ctx, st, fromStart || s.hasResumed) // then a stream without a holder is newer
 		if err != nil {
 			return err
 		}

@@ -4,168 +4,182 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/internal/broker/streams"
-	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// A reader's checkpoint is in the metadata of its consumer on the server. With ManualCommit that consumer
-// delivers nothing and only holds the checkpoint: it would deliver no second message before the first is acknowledged.
+// A reader's checkpoint is in the metadata of a consumer on the server, the holder. The collector purges behind it: see
+// internal/input/source/holds.go.
 
 // checkpointEvery is as often as the collector purges.
 const checkpointEvery = time.Second
 
-// partialCommitKey is the metadata key for how far a commit reached into the message after the checkpoint, as "RUN:SEQ".
-const partialCommitKey = "logbraid-taken"
-
 // processKey is the metadata key for the process that last saved the checkpoint of a Durable consumer.
 const processKey = "logbraid-process"
 
-// A runSeq identifies the records of a run up to a seq.
-type runSeq struct {
-	run string
-	seq uint64
-}
+// checkpointTimeout is how long saving a checkpoint may take.
+const checkpointTimeout = 3 * time.Second
 
-func parseRunSeq(text string) runSeq {
-	run, number, _ := strings.Cut(text, ":")
-	seq, _ := strconv.ParseUint(number, 10, 64) // 0 skips nothing
-	return runSeq{run, seq}
-}
+var errStreamRecreated = errors.New("it was deleted and recreated")
 
-// trimCommitted removes those records from an item.
-func (r runSeq) trimCommitted(p item) item {
-	sameRun := r.run != "" && p.gap == nil && p.run.id.Run == r.run
-	if !sameRun || p.prevSeq >= r.seq {
-		return p
-	}
-	p.lines, p.count = wire.LinesAfter(p.lines, r.seq)
-	p.prevSeq = min(r.seq, p.lastSeq)
-	return p
-}
-
-// commit saves the checkpoints after all that the reader has taken. rest is what it has left of the last item.
-func (s *streamSource) commit(ctx context.Context, rest item) error {
-	var partial runSeq
-	switch {
-	case s.current == nil:
-	case len(rest.lines) == 0 && len(s.pendingItems) == 0:
-		if err := s.current.sendAck(func(m jetstream.Msg) error { return m.DoubleAck(ctx) }); err != nil {
-			return err
-		}
-		s.current.ackCurrent()
-		s.current = nil
-	case rest.gap == nil && rest.run != nil:
-		partial = runSeq{rest.run.id.Run, rest.prevSeq}
-	}
-	s.hasUncommitted.Store(false)
-	for _, f := range s.allFeeds() {
-		if err := f.saveCheckpoint(ctx, partial); err != nil {
-			return fmt.Errorf("stream %s: %w", f.name, err)
-		}
-	}
-	return nil
-}
-
-// checkpointLoop periodically marks the current message as in progress, and saves the checkpoint so that the collector can purge.
+// checkpointLoop periodically saves the checkpoint, so that the collector can purge and a kill repeats little.
 func (f *feed) checkpointLoop() {
+	ticker := time.NewTicker(checkpointEvery)
+	defer ticker.Stop()
 	for {
 		select {
-		case <-time.After(checkpointEvery):
+		case <-ticker.C:
 		case <-f.checkpointCtx.Done():
 			return
 		}
-		_ = f.sendAck(jetstream.Msg.InProgress)
-		if f.isLive() { // without a current message, a pull shows the server that the reader is there
-			f.mu.Lock()
-			f.startPullLocked()
-			f.mu.Unlock()
+		if f.kind() == liveReader {
+			f.keepLiveConsumer()
 		}
-		_ = f.saveCheckpoint(f.checkpointCtx, runSeq{}) // an old one only retains more
+		_ = f.saveCheckpoint(f.checkpointCtx) // an old one only retains more
 	}
 }
 
-func (f *feed) lockDurable(ctx context.Context) error {
+func (f *feed) lockCheckpoint(ctx context.Context) error {
 	select {
-	case f.durableLock <- struct{}{}:
+	case f.checkpointLock <- struct{}{}:
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
 
-func (f *feed) unlockDurable() { <-f.durableLock }
+func (f *feed) unlockCheckpoint() { <-f.checkpointLock }
 
-// saveCheckpoint advances the checkpoint past the finished messages, but never past a gap that has not been reported to the
-// reader.
-func (f *feed) saveCheckpoint(ctx context.Context, partial runSeq) error {
-	ctx, cancel := context.WithTimeout(ctx, ackWait/2)
+// saveCheckpoint compares the feed with the server, and advances the checkpoint past the handled messages.
+func (f *feed) saveCheckpoint(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, checkpointTimeout)
 	defer cancel()
-	if err := f.lockDurable(ctx); err != nil {
+	if err := f.lockCheckpoint(ctx); err != nil {
 		return err
 	}
-	defer f.unlockDurable()
-	cursorName := cmp.Or(f.currentCursor().ephemeralName, f.durableName)
+	defer f.unlockCheckpoint()
+	if err := f.refresh(ctx); err != nil {
+		return err
+	}
+	if err := f.ackCommitted(ctx); err != nil {
+		return err
+	}
+	if err := f.writeCheckpoint(ctx); err != nil {
+		return err
+	}
+	f.maintainHolder(ctx)
+	return nil
+}
+
+// refresh fetches the holder, and moves the feed over purged messages and other subjects. The caller holds checkpointLock.
+func (f *feed) refresh(ctx context.Context) error {
+	c := f.currentCursor()
+	received := c.messages.receivedCount()
+	cursorName := cmp.Or(c.ownConsumer, f.durableName)
 	cursor, cursorErr := f.stream.Consumer(ctx, cursorName)
-	stream, err := f.fetchStreamInfo(ctx)
+	stream, err := f.fetchSameStream(ctx)
 	if err != nil {
 		return err
 	}
 	// Fetched last, so that it shows the checkpoint of another process that has allowed a purge.
 	holder, err := f.stream.Consumer(ctx, cmp.Or(f.durableName, cursorName))
+	if errors.Is(err, jetstream.ErrConsumerNotFound) && f.kind().resumes() {
+		f.interrupt() // the next cursor creates it again
+	}
 	if err != nil {
 		return err
 	}
-	info := holder.CachedInfo()
-	saved, _ := streams.Checkpoint(info)
+	f.setHolder(holder)
+	saved, _ := streams.Checkpoint(f.holder)
 
 	f.mu.Lock()
-	if !stream.Created.Equal(f.lastPos.Created) {
-		f.mu.Unlock()
-		return errors.New("it was deleted and recreated")
-	}
+	defer f.mu.Unlock()
 	f.setClosedLocked(stream.Config.NoAck)
 	f.pulledSeq = max(f.pulledSeq, saved)
-	read := f.pulledSeq
+	if removed := streams.LastRemovedSeq(stream.State); removed <= f.pulledSeq {
+		c.checked = purgeCheck{received: received, removedSeq: removed}
+	}
 	if cursorErr == nil {
-		read = f.advanceLocked(cursor.CachedInfo(), stream)
+		f.advanceLocked(cursor.CachedInfo(), stream)
 	}
-	if !f.isLive() { // the next process must get what this one has not finished
-		if f.head != nil {
-			read = min(read, f.head.seq-1)
-		}
-		if f.unreportedPurgeCount > 0 || f.streamChangeReason != "" {
-			read = saved
-		}
+	f.markHandledLocked()
+	return nil
+}
+
+// fetchSameStream returns the stream's info, or an error if that is no longer the stream that was read.
+func (f *feed) fetchSameStream(ctx context.Context) (*jetstream.StreamInfo, error) {
+	stream, err := f.fetchStreamInfo(ctx)
+	if err != nil {
+		return nil, err
 	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if stream.Created.Equal(f.lastPos.Created) {
+		return stream, nil
+	}
+	if f.kind().redelivers() { // its prefetched messages must not be acknowledged in the new stream
+		f.cursor.cancel()
+	}
+	return nil, errStreamRecreated
+}
+
+// markHandledLocked advances handledSeq. The next process must get what this one has not finished or committed, and
+// any gap that it has not reported.
+func (f *feed) markHandledLocked() {
+	switch {
+	case !f.kind().resumes():
+		f.handledSeq = f.pulledSeq
+	case f.source.hasUncommitted.Load(), f.unreportedPurgeCount > 0, f.streamChangeReason != "":
+	case f.head != nil:
+		f.handledSeq = max(f.handledSeq, min(f.pulledSeq, f.head.seq-1))
+	default:
+		f.handledSeq = max(f.handledSeq, f.pulledSeq)
+	}
+}
+
+// writeCheckpoint updates the holder's metadata, if anything has changed. The caller holds checkpointLock.
+func (f *feed) writeCheckpoint(ctx context.Context) error {
+	f.mu.Lock()
+	handled := f.handledSeq
+	partial := f.unsavedPartial
 	f.mu.Unlock()
 
-	config := info.Config
+	config := f.holder.Config
 	config.Metadata = map[string]string{}
-	maps.Copy(config.Metadata, info.Config.Metadata)
-	// Asked last: a record counts as uncommitted before its message is finished.
-	if read > saved && !f.source.hasUncommitted.Load() {
-		config.Metadata[streams.CheckpointKey] = strconv.FormatUint(read, 10)
+	maps.Copy(config.Metadata, f.holder.Config.Metadata)
+	if saved, _ := streams.Checkpoint(f.holder); handled > saved {
+		config.Metadata[streams.CheckpointKey] = strconv.FormatUint(handled, 10)
 	}
 	if partial.run != "" {
-		config.Metadata[partialCommitKey] = partial.run + ":" + strconv.FormatUint(partial.seq, 10)
+		config.Metadata[f.kind().partialCommitKey()] = partial.String()
 	}
-	if f.source.cfg.Durable != "" {
+	switch f.kind() {
+	case liveReader:
+		config.Metadata[streams.ProgressKey] = f.source.progress()
+	case durableReader, serialReader:
 		f.warnIfShared(config.Metadata[processKey])
 		config.Metadata[processKey] = f.source.processID
 	}
-	if !maps.Equal(config.Metadata, info.Config.Metadata) {
-		_, err = f.stream.UpdateConsumer(ctx, config)
+	if !maps.Equal(config.Metadata, f.holder.Config.Metadata) {
+		updated, err := f.stream.UpdateConsumer(ctx, config)
+		if err != nil {
+			return err
+		}
+		f.holder = updated.CachedInfo()
 	}
-	f.hasSigned = f.hasSigned || err == nil
-	return err
+	f.hasSigned = true
+
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.unsavedPartial == partial {
+		f.unsavedPartial = runSeq{}
+	}
+	return nil
 }
 
 // warnIfShared warns, once, of a process that has saved the checkpoint after this one. A predecessor that has ended
@@ -174,21 +188,24 @@ func (f *feed) warnIfShared(process string) {
 	known := process == "" || process == f.source.processID || process == f.otherProcess
 	if f.hasSigned && !known {
 		f.otherProcess = process
-		f.source.cfg.Diagnostics.Warn("another process is reading with the same durable name, so each may miss records: "+
+		f.source.cfg.Diagnostics.Warn("another process is reading with the same durable name, so each may repeat or miss records: "+
 			"give each its own name, or share the work in a group", "stream", f.name, "consumer", f.durableName)
 	}
 }
 
-// stop deletes the cursor's own consumer. A durable feed saves its checkpoint first, and naks the current message so
-// that the next process need not wait for it.
+// stop saves the checkpoint, and deletes the cursor's own consumer. A member gives its messages back, so that the
+// others need not wait for them.
 func (f *feed) stop(ctx context.Context) {
 	c := f.currentCursor()
-	c.messages.Stop()
-	if !f.isLive() {
-		_ = f.saveCheckpoint(ctx, runSeq{})
-		_ = f.sendAck(jetstream.Msg.Nak)
+	if f.kind().resumes() {
+		_ = f.saveCheckpoint(ctx)
 	}
-	if c.ephemeralName != "" {
-		f.deleteConsumer(ctx, c.ephemeralName)
+	c.messages.awaitBriefRequest(ctx)
+	c.messages.unsubscribe()
+	if f.kind().redelivers() {
+		_ = f.sendAcksAndWait(ctx, ackRedeliver, f.unackedReplies()...)
+	}
+	if c.ownConsumer != "" {
+		f.deleteConsumer(ctx, c.ownConsumer)
 	}
 }

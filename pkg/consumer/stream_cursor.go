@@ -16,36 +16,31 @@ import (
 )
 
 const (
-	// ackWait is when the server gives a message to another member of a group, or to the next process of a
-	// durable consumer. While a reader takes its time, the message is kept in progress.
-	ackWait = 6 * time.Second
-	// prefetch is how many messages of a stream wait in this process; a message is a batch.
-	prefetch = 16
-	// heartbeatInterval is the interval of an idle stream's heartbeats. Two missed ones end a cursor.
-	heartbeatInterval = 2 * time.Second
-	// liveThreshold is how long the server keeps the consumer of a live reader that it does not hear from.
-	liveThreshold = 30 * time.Second
+	// cursorThreshold is how long the server keeps the own consumer of a reader that it does not hear from.
+	cursorThreshold = 30 * time.Second
+	// narrowThreshold is that for a narrow reader, which is silent between its pulls and has no other hold.
+	narrowThreshold = 5 * time.Minute
 )
 
 // A pullCursor reads through one consumer of the server, until anything is wrong or the connection is made again. The
 // ordered consumer of nats.go will not do: it resumes by seq in whatever stream has the name by then.
 type pullCursor struct {
-	ephemeralName string // of a consumer that ends with the cursor; "": it is the durable one
-	messages      jetstream.MessagesContext
-	ctx           context.Context
-	cancel        context.CancelFunc
-	pulledCount   uint64      // messages; only pull changes it, under feed.mu
-	checkedCount  uint64      // no purge lies before any of so many messages; owned by pull
-	waiting       waitingPull // guarded by feed.mu
+	ownConsumer string // the name of a consumer that ends with the cursor; "": it reads through the holder
+	messages    *prefetcher
+	ctx         context.Context
+	cancel      context.CancelFunc
+	pulledCount uint64      // messages; only pull changes it, under feed.mu
+	checked     purgeCheck  // guarded by feed.mu
+	waiting     waitingPull // likewise
 }
 
-func (c *pullCursor) next() (jetstream.Msg, *jetstream.MsgMetadata, error) {
-	m, err := c.messages.Next(jetstream.NextContext(c.ctx))
+func (c *pullCursor) next() (*nats.Msg, *nats.MsgMetadata, error) {
+	m, err := c.messages.next()
 	if err != nil {
 		return nil, nil, err
 	}
 	meta, err := m.Metadata()
-	if err == nil && c.ephemeralName != "" && meta.Sequence.Consumer != c.pulledCount+1 {
+	if err == nil && c.ownConsumer != "" && meta.Sequence.Consumer != c.pulledCount+1 {
 		err = errors.New("messages from the server were lost in transit")
 	}
 	return m, meta, err
@@ -74,40 +69,36 @@ func (f *feed) consumerConfig(from startPoint) jetstream.ConsumerConfig {
 	}
 }
 
-// attach gives the feed a cursor in the stream that info describes.
-func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from startPoint) (err error) {
-	c := &pullCursor{}
-	var consumer jetstream.Consumer
-	var partial runSeq
+// attach gives the feed a cursor in the stream that info describes. The caller holds checkpointLock, or the feed is new.
+func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from startPoint) error {
 	removed := streams.LastRemovedSeq(info.State)
-	if f.durableName != "" {
-		consumer, err = f.ensureDurable(ctx, from)
-		if err != nil {
+	var holderSeq uint64
+	if f.kind().resumes() {
+		if err := f.ensureHolder(ctx, from); err != nil {
 			return err
 		}
-		durable := consumer.CachedInfo()
-		saved, known := streams.Checkpoint(durable)
+		saved, known := streams.Checkpoint(f.holder)
 		if !known { // of an earlier release
-			saved = max(durable.AckFloor.Stream, removed)
+			saved = max(f.holder.AckFloor.Stream, removed)
 		}
 		if from.isFirstAttach {
-			from.afterSeq, partial = saved, parseRunSeq(durable.Config.Metadata[partialCommitKey])
+			from.afterSeq = saved
+			f.handledSeq = saved
+			f.partialCommit = parseRunSeq(f.holder.Config.Metadata[f.kind().partialCommitKey()])
 		}
-		from.afterSeq, from.time = max(from.afterSeq, saved), time.Time{}
+		from.afterSeq = max(from.afterSeq, saved)
+		from.time = time.Time{}
+		holderSeq = resumeAfterSeq(f.holder)
 	}
 	purged := removed - min(removed, from.afterSeq)
-	from.afterSeq = max(from.afterSeq, removed, resumeAfterSeq(consumer))
-	batch := 1 // what one member holds no other can have
-	if !f.usesAcks {
-		consumer, err = f.createCursorConsumer(ctx, info, from)
-		if err != nil {
-			return err
-		}
-		batch, c.ephemeralName = prefetch, consumer.CachedInfo().Name
-		if !from.time.IsZero() { // otherwise the server has skipped only what was purged meanwhile, which is a gap
-			from.afterSeq = max(from.afterSeq, resumeAfterSeq(consumer))
-			f.warnIfSincePurged()
-		}
+	from.afterSeq = max(from.afterSeq, removed, holderSeq)
+	consumer, err := f.cursorConsumer(ctx, info, from)
+	if err != nil {
+		return err
+	}
+	if !from.time.IsZero() { // otherwise the server has skipped only what was purged meanwhile, which is a gap
+		from.afterSeq = max(from.afterSeq, resumeAfterSeq(consumer))
+		f.warnIfSincePurged()
 	}
 	// The consumer goes away with its stream. But it may be of a stream that was made after info.
 	if current, err := f.fetchStreamInfo(ctx); err != nil {
@@ -115,116 +106,102 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from star
 	} else if !current.Created.Equal(info.Created) {
 		return fmt.Errorf("it was recreated concurrently: %w", jetstream.ErrStreamNotFound)
 	}
-	c.messages, err = consumer.Messages(jetstream.PullMaxMessages(streams.ClampBatchSize(consumer, batch)),
-		jetstream.PullHeartbeat(heartbeatInterval), jetstream.WithMessagesErrOnMissingHeartbeat(true))
+	c, err := f.newCursor(consumer)
 	if err != nil {
 		return err
 	}
-	lifetime := f.ctx
-	if _, holdsCheckpoint := streams.Checkpoint(consumer.CachedInfo()); holdsCheckpoint {
-		lifetime = f.checkpointCtx
-	}
-	c.ctx, c.cancel = context.WithCancel(lifetime)
-	context.AfterFunc(c.ctx, c.messages.Stop)
 
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if from.isFirstAttach {
-		f.partialCommit = partial
-	}
 	if from.streamChangeReason != "" {
 		f.streamChangeReason = from.streamChangeReason
 		f.lastStoredSeq = 0
+		f.handledSeq = 0
+		f.uncommittedAcks = nil
+		f.committedAcks = nil
 		f.lastPos = streams.Position{Stream: f.name, Created: info.Created}
 	}
-	f.cursor, f.pulledSeq, f.unreportedPurgeCount = c, from.afterSeq, f.unreportedPurgeCount+purged
+	f.cursor = c
+	f.pulledSeq = from.afterSeq
+	f.unreportedPurgeCount += purged
 	f.source.notify()
 	return nil
 }
 
-// resumeAfterSeq returns the seq after which a consumer delivers next; 0 if it has a message to deliver again, or is nil.
-func resumeAfterSeq(c jetstream.Consumer) uint64 {
-	if c == nil || c.CachedInfo().NumAckPending > 0 {
-		return 0
+func (f *feed) newCursor(consumer *jetstream.ConsumerInfo) (_ *pullCursor, err error) {
+	c := &pullCursor{}
+	if consumer.Name != f.durableName {
+		c.ownConsumer = consumer.Name
 	}
-	return c.CachedInfo().Delivered.Stream
+	lifetime := f.ctx
+	if _, holdsCheckpoint := streams.Checkpoint(consumer); holdsCheckpoint {
+		lifetime = f.checkpointCtx
+	}
+	c.ctx, c.cancel = context.WithCancel(lifetime)
+	c.messages, err = f.newPrefetcher(c.ctx, consumer)
+	if err != nil {
+		c.cancel()
+		return nil, err
+	}
+	return c, nil
 }
 
-// createCursorConsumer makes a consumer that ends with its cursor. That of a live reader also holds the checkpoint. Its
-// acknowledgements cause no redelivery: they keep the server from deleting it while the reader takes its time.
-func (f *feed) createCursorConsumer(
-	ctx context.Context, info *jetstream.StreamInfo, from startPoint,
-) (jetstream.Consumer, error) {
-	c := f.consumerConfig(from)
-	if !f.isLive() || f.source.checkpointing.isDenied() {
-		return f.createEphemeral(ctx, info, c)
+// resumeAfterSeq returns the seq up to which a consumer delivers nothing any more.
+func resumeAfterSeq(c *jetstream.ConsumerInfo) uint64 {
+	if c.NumAckPending > 0 {
+		return c.AckFloor.Stream
 	}
-	c.Durable, c.MemoryStorage, c.Replicas = "live-"+rand.Text(), true, 1
-	c.AckPolicy, c.AckWait, c.MaxDeliver = jetstream.AckExplicitPolicy, ackWait, 1
-	c.MaxAckPending = -1 // prefetch is the limit, also if a leaf node drops the acknowledgements
-	c.InactiveThreshold = streams.ClampInactiveThreshold(info.Config, liveThreshold)
-	c.Metadata = map[string]string{streams.LiveKey: "true", streams.CheckpointKey: strconv.FormatUint(from.afterSeq, 10)}
-	return f.stream.CreateConsumer(ctx, c)
+	return c.Delivered.Stream
 }
 
-// createEphemeral makes a consumer that keeps nothing on the disk and gives every message once.
-func (f *feed) createEphemeral(ctx context.Context, info *jetstream.StreamInfo, c jetstream.ConsumerConfig) (jetstream.Consumer, error) {
-	c.AckPolicy, c.MemoryStorage, c.Replicas = jetstream.AckNonePolicy, true, 1
-	c.InactiveThreshold = streams.ClampInactiveThreshold(info.Config, 5*time.Minute)
-	return f.stream.CreateConsumer(ctx, c)
+// cursorConsumer returns the consumer that a new cursor reads through: one that it creates, or the holder.
+func (f *feed) cursorConsumer(ctx context.Context, info *jetstream.StreamInfo, from startPoint) (*jetstream.ConsumerInfo, error) {
+	config := f.ephemeralConfig(info, from)
+	switch f.kind() {
+	case groupMember:
+		return f.holder, nil
+	case durableReader, serialReader:
+		config.Metadata = map[string]string{streams.CursorKey: f.durableName}
+		return f.createOrUseHolder(ctx, config)
+	case narrowReader:
+		config.InactiveThreshold = streams.ClampInactiveThreshold(info.Config, narrowThreshold)
+	case liveReader:
+		config.Durable = "live-" + rand.Text()
+		config.AckPolicy = jetstream.AckExplicitPolicy
+		config.AckWait = ackWait
+		config.MaxDeliver = 1
+		config.MaxAckPending = -1 // prefetching is the limit, also if a leaf node drops the acknowledgements
+		config.Metadata = map[string]string{
+			streams.LiveKey:       "true",
+			streams.CheckpointKey: strconv.FormatUint(from.afterSeq, 10),
+			streams.ProgressKey:   f.source.progress(),
+		}
+	}
+	return f.createConsumer(ctx, config)
 }
 
-// A mismatchError reports that a durable consumer exists with other settings. Retrying does not help.
-type mismatchError struct{ error }
-
-// ensureDurable finds the durable consumer, or creates it.
-func (f *feed) ensureDurable(ctx context.Context, from startPoint) (jetstream.Consumer, error) {
-	exclusive := f.source.cfg.Durable != ""
-	if exclusive && from.streamChangeReason != "" { // if it has outlived the change, its position means nothing
-		if err := f.stream.DeleteConsumer(ctx, f.durableName); err != nil && !errors.Is(err, jetstream.ErrConsumerNotFound) {
-			return nil, err
-		}
-	}
-	c, err := f.stream.Consumer(ctx, f.durableName)
-	if errors.Is(err, jetstream.ErrConsumerNotFound) {
-		want := f.consumerConfig(from)
-		want.Durable, want.AckPolicy, want.AckWait = f.durableName, jetstream.AckExplicitPolicy, ackWait
-		want.Metadata = map[string]string{streams.CheckpointKey: strconv.FormatUint(from.afterSeq, 10)}
-		if exclusive {
-			// One at a time: what is unread when a process ends comes again before anything newer.
-			want.MaxAckPending = 1
-		}
-		if !from.time.IsZero() {
-			f.warnIfSincePurged()
-		}
-		c, err = f.stream.CreateConsumer(ctx, want)
-		if errors.Is(err, jetstream.ErrConsumerExists) { // another member was quicker
-			c, err = f.stream.Consumer(ctx, f.durableName)
-		}
-	}
+func (f *feed) createConsumer(ctx context.Context, config jetstream.ConsumerConfig) (*jetstream.ConsumerInfo, error) {
+	c, err := f.stream.CreateConsumer(ctx, config)
 	if err != nil {
 		return nil, err
 	}
-	info := c.CachedInfo()
-	switch have := info.Config; {
-	case have.AckPolicy != jetstream.AckExplicitPolicy || exclusive && have.MaxAckPending != 1:
-		return nil, mismatchError{fmt.Errorf(
-			"consumer %s exists with incompatible acknowledgement settings: use another name, or delete it",
-			info.Name)}
-	case have.FilterSubject != f.subject:
-		return nil, mismatchError{fmt.Errorf("consumer %s reads %q, not %q: use another name, or delete it",
-			info.Name, have.FilterSubject, f.subject)}
-	case have.InactiveThreshold > 0 && from.isFirstAttach:
-		f.source.cfg.Diagnostics.Warn(
-			"the server deletes this consumer's position if it is inactive for longer than the stream's inactive_threshold",
-			"consumer", info.Name, "inactive_threshold", have.InactiveThreshold)
-	}
-	return c, nil
+	return c.CachedInfo(), nil
+}
+
+// ephemeralConfig describes a consumer that keeps nothing on the disk and gives every message once.
+func (f *feed) ephemeralConfig(info *jetstream.StreamInfo, from startPoint) jetstream.ConsumerConfig {
+	config := f.consumerConfig(from)
+	config.AckPolicy = jetstream.AckNonePolicy
+	config.MemoryStorage = true
+	config.Replicas = 1
+	config.InactiveThreshold = streams.ClampInactiveThreshold(info.Config, cursorThreshold)
+	return config
 }
 
 // reattach replaces a cursor that has failed. It waits for the server and the stream; an error is final.
 func (f *feed) reattach(old *pullCursor) (*pullCursor, error) {
 	old.cancel()
+	old.messages.unsubscribe()
 	lastLogged := ""
 	pause := backoff.Backoff{First: retryInterval / 20, Max: retryInterval}
 	for {
@@ -259,21 +236,22 @@ func (f *feed) reattach(old *pullCursor) (*pullCursor, error) {
 func (f *feed) locateAndAttach(old *pullCursor) error {
 	ctx, cancel := context.WithTimeout(f.ctx, 2*requestTimeout)
 	defer cancel()
-	if err := f.lockDurable(ctx); err != nil {
+	if err := f.lockCheckpoint(ctx); err != nil {
 		return err
 	}
-	defer f.unlockDurable()
+	defer f.unlockCheckpoint()
 	info, err := f.fetchStreamInfo(ctx)
 	if err != nil {
 		return err
 	}
-	if old.ephemeralName != "" {
-		f.deleteConsumer(ctx, old.ephemeralName)
+	if old.ownConsumer != "" {
+		f.deleteConsumer(ctx, old.ownConsumer)
 	}
 	f.mu.Lock()
 	at := f.lastPos
 	if at.Seq < f.pulledSeq {
-		at.Seq, at.Time = f.pulledSeq, time.Time{}
+		at.Seq = f.pulledSeq
+		at.Time = time.Time{}
 	}
 	from := startPoint{afterSeq: f.pulledSeq}
 	f.mu.Unlock()
@@ -283,14 +261,16 @@ func (f *feed) locateAndAttach(old *pullCursor) error {
 	}
 	if resume.MismatchReason != "" && resume.MissedMessages == 0 { // attach counts a purge
 		from = startPoint{afterSeq: resume.From - 1, streamChangeReason: resume.MismatchReason}
+	} else if f.kind().redelivers() {
+		_ = f.sendAcks(ackRedeliver, old.messages.queuedReplies()...) // so that they come before newer ones
 	}
 	return f.attach(ctx, info, from)
 }
 
 func (f *feed) fetchStoredAt(ctx context.Context, info *jetstream.StreamInfo, seq uint64) (time.Time, error) {
-	config := f.consumerConfig(startPoint{afterSeq: seq - 1})
+	config := f.ephemeralConfig(info, startPoint{afterSeq: seq - 1})
 	config.HeadersOnly = true
-	c, err := f.createEphemeral(ctx, info, config)
+	c, err := f.stream.CreateConsumer(ctx, config)
 	if err != nil {
 		return time.Time{}, err
 	}

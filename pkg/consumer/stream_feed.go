@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
@@ -18,9 +19,9 @@ type feed struct {
 	source        *streamSource
 	name          string
 	subject       string
-	durableName   string // the name under which the server keeps the position; "": none
-	usesAcks      bool   // messages come through the durable consumer, and are acknowledged
-	partialCommit runSeq // what the previous process has committed beyond its checkpoint
+	durableName   string      // the name under which the server keeps the position; "": none
+	cursorRefused atomic.Bool // see serialReader
+	partialCommit runSeq      // what the previous process has committed beyond its checkpoint
 	stream        jetstream.Stream
 	ctx           context.Context
 	cancel        context.CancelFunc
@@ -29,10 +30,13 @@ type feed struct {
 	locator  streams.ResumeLocator // owned by pull
 	hasAcked bool                  // owned by the reader
 
-	durableLock   chan struct{} // held while the durable consumer is changed
-	lastStoredSeq uint64        // the stream's last seq at the previous checkpoint; guarded by durableLock
-	hasSigned     bool          // the durable consumer has had our processKey; likewise
-	otherProcess  string        // the last one that we warned of; likewise
+	checkpointLock  chan struct{}           // held while the holder or the cursor is changed
+	lastStoredSeq   uint64                  // the stream's last seq at the previous checkpoint; guarded by checkpointLock
+	hasSigned       bool                    // the holder has had our processKey; likewise
+	otherProcess    string                  // the last one that we warned of; likewise
+	holder          *jetstream.ConsumerInfo // as last fetched or written; likewise
+	holderFetchedAt time.Time               // likewise
+	resetUnanswered bool                    // see resetHolder; likewise
 
 	mu                   sync.Mutex
 	cursor               *pullCursor
@@ -40,6 +44,10 @@ type feed struct {
 	head                 *pulledMessage   // not every item of it has been taken
 	lastPos              streams.Position // of the last message pulled, or only of its stream
 	pulledSeq            uint64           // every seq up to here was pulled, is not for us, or counts as purged
+	handledSeq           uint64           // the checkpoint may move up to here
+	unsavedPartial       runSeq           // how far the last commit reached into a message, until that is saved
+	uncommittedAcks      []string         // the reply subjects of finished messages that await a commit
+	committedAcks        []string         // and of committed ones, until the server has confirmed them
 	unreportedPurgeCount uint64           // purged messages not yet reported to the reader
 	streamChangeReason   string           // why the stream is not the one that was read, until that is reported
 	closed               bool             // the collector has switched to direct delivery
@@ -48,9 +56,10 @@ type feed struct {
 }
 
 type pulledMessage struct {
-	jetstream.Msg
 	message
-	seq uint64
+	seq          uint64
+	reply        string // for acknowledgements
+	isRedelivery bool
 }
 
 // maxClockSkew is how far a worker's clock may be ahead of the server's, where reading begins at a time.
@@ -67,20 +76,20 @@ func (c Config) partitionedSubject() string {
 func (s *streamSource) newFeed(ctx context.Context, st jetstream.Stream, fromStart bool) (*feed, error) {
 	info := st.CachedInfo()
 	f := &feed{
-		source: s, name: info.Config.Name, stream: st, subject: s.cfg.subject(), durableName: s.cfg.Durable + s.cfg.Group,
-		durableLock: make(chan struct{}, 1), lastPos: streams.Position{Stream: info.Config.Name, Created: info.Created},
+		source: s, name: info.Config.Name, stream: st, subject: s.cfg.subject(), durableName: s.cfg.durableName(),
+		checkpointLock: make(chan struct{}, 1), lastPos: streams.Position{Stream: info.Config.Name, Created: info.Created},
 	}
 	if streams.IsPartitioned(info.Config) {
 		f.subject = s.cfg.partitionedSubject()
 	}
-	f.usesAcks = f.durableName != "" && !s.cfg.ManualCommit
 	from := startPoint{isFirstAttach: true}
 	switch {
 	case fromStart:
-	case s.cfg.Since.IsZero(): // what is published from now on
+	case s.since.IsZero(): // what is published from now on
 		from.afterSeq = info.State.LastSeq
 	default:
-		from.afterSeq, from.time = streams.LastRemovedSeq(info.State), s.cfg.Since.Add(-maxClockSkew)
+		from.afterSeq = streams.LastRemovedSeq(info.State)
+		from.time = s.since.Add(-maxClockSkew)
 	}
 	f.ctx, f.cancel = context.WithCancel(s.ctx)
 	f.checkpointCtx = s.checkpointing.bind(f.ctx)
@@ -89,11 +98,9 @@ func (s *streamSource) newFeed(ctx context.Context, st jetstream.Stream, fromSta
 		return nil, err
 	}
 	s.goroutines.Go(f.checkpointLoop)
+	s.goroutines.Go(f.inProgressLoop)
 	return f, nil
 }
-
-// isLive reports whether the feed's position ends with this process.
-func (f *feed) isLive() bool { return f.durableName == "" }
 
 // isFiltered reports whether the server leaves out the messages of some apps or workers.
 func (f *feed) isFiltered() bool { return f.subject != f.source.cfg.Prefix+".>" }
@@ -104,12 +111,14 @@ func (f *feed) poll() (*pulledMessage, *Gap, error) {
 	defer f.mu.Unlock()
 	if reason := f.streamChangeReason; reason != "" {
 		f.streamChangeReason = ""
+		f.source.markYielded() // before a checkpoint can pass the gap
 		return nil, &Gap{Err: fmt.Errorf(
 			"stream %s has changed since this consumer last read it (%s): unread records are gone; continuing with its current contents",
 			f.name, reason)}, nil
 	}
 	if n := f.unreportedPurgeCount; n > 0 {
 		f.unreportedPurgeCount = 0
+		f.source.markYielded()
 		return nil, &Gap{Err: fmt.Errorf("up to %d batches were purged from stream %s before this consumer read them", n, f.name)}, nil
 	}
 	if f.closeUnreported {
@@ -140,13 +149,21 @@ func (f *feed) pull(c *pullCursor) {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.pulling, f.err = false, err
+	f.pulling = false
+	f.err = err
 	if err != nil {
 		return
 	}
-	f.head = &pulledMessage{Msg: m, message: messageOf(m.Subject(), m.Headers(), m.Data(), meta.Timestamp), seq: meta.Sequence.Stream}
-	f.lastPos.Seq, f.lastPos.Time, c.pulledCount = f.head.seq, meta.Timestamp, meta.Sequence.Consumer
-	if f.source.cfg.Group == "" { // a group advances by its checkpoint
+	f.head = &pulledMessage{
+		message:      messageOf(m.Subject, m.Header, m.Data, meta.Timestamp),
+		seq:          meta.Sequence.Stream,
+		reply:        m.Reply,
+		isRedelivery: meta.NumDelivered > 1,
+	}
+	f.lastPos.Seq = f.head.seq
+	f.lastPos.Time = meta.Timestamp
+	c.pulledCount = meta.Sequence.Consumer
+	if f.kind() != groupMember { // a group advances by its checkpoint
 		f.pulledSeq = max(f.pulledSeq, f.head.seq)
 	}
 }
@@ -168,28 +185,4 @@ func (f *feed) fetchStreamInfo(ctx context.Context) (*jetstream.StreamInfo, erro
 		return nil, err
 	}
 	return st.CachedInfo(), nil
-}
-
-// ackCurrent acknowledges the message of which everything has been taken. An acknowledgement that gets lost brings the
-// message again, which the tracker drops.
-func (f *feed) ackCurrent() {
-	ack := jetstream.Msg.Ack
-	if f.isLive() && !f.hasAcked {
-		ack, f.hasAcked = f.ackAndWait, true
-	}
-	_ = f.sendAck(ack)
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.head = nil
-}
-
-// sendAck sends the server an ack, nak or progress notice for the current message, if the consumer uses acknowledgements.
-func (f *feed) sendAck(send func(jetstream.Msg) error) error {
-	f.mu.Lock()
-	head := f.head
-	f.mu.Unlock()
-	if head == nil || f.source.cfg.ManualCommit || f.source.checkpointing.isDenied() {
-		return nil
-	}
-	return send(head.Msg)
 }

@@ -1,10 +1,10 @@
 package consumer
 
 import (
-	"context"
 	"fmt"
 	"time"
 
+	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/internal/broker/streams"
@@ -27,59 +27,64 @@ func (w waitingPull) covers(delivered uint64) bool {
 	return w.delivered == delivered && time.Since(w.seenAt) < 2*heartbeatInterval
 }
 
-// nextChecked returns the cursor's next message, and counts what was purged before it.
-func (f *feed) nextChecked(c *pullCursor) (jetstream.Msg, *jetstream.MsgMetadata, error) {
-	m, meta, err := c.next()
-	if err != nil || f.source.cfg.Group != "" { // a member skips what the others get
-		return m, meta, err
-	}
-	if f.isFiltered() && f.source.checkpointing.isDenied() { // every purge of other subjects would count
-		return m, meta, nil
-	}
-	f.mu.Lock()
-	skipped := meta.Sequence.Stream > f.pulledSeq+1 && !c.waiting.covers(meta.Sequence.Consumer-1)
-	f.mu.Unlock()
-	if skipped && meta.Sequence.Consumer > c.checkedCount {
-		err = f.countPurgedBefore(c, meta.Sequence.Stream)
-	}
-	return m, meta, err
+// A purgeCheck records how far the stream was purged after so many messages had arrived. A later purge has taken nothing
+// from between those, so one round trip serves them all.
+type purgeCheck struct {
+	received   uint64
+	removedSeq uint64
 }
 
-// countPurgedBefore counts the purged messages between the feed's position and seq. If there are none, the answer holds
-// for all prefetched messages, which saves a round trip for each.
-func (f *feed) countPurgedBefore(c *pullCursor, seq uint64) error {
-	ctx, cancel := context.WithTimeout(c.ctx, requestTimeout)
-	defer cancel()
-	var delivered uint64
-	if c.ephemeralName != "" && !f.source.checkpointing.isDenied() {
-		if consumer, err := f.stream.Consumer(ctx, c.ephemeralName); err == nil {
-			delivered = consumer.CachedInfo().Delivered.Consumer
+// nextChecked returns the cursor's next message, and counts what was purged before it.
+func (f *feed) nextChecked(c *pullCursor) (*nats.Msg, *nats.MsgMetadata, error) {
+	m, meta, err := c.next()
+	if err != nil || f.kind() == groupMember { // a member skips what the others get
+		return m, meta, err
+	}
+	if f.kind() == narrowReader && f.isFiltered() { // every purge of other subjects would count
+		return m, meta, nil
+	}
+	return m, meta, f.countPurgedBefore(c, meta.Sequence)
+}
+
+// countPurgedBefore counts the purged messages between the feed's position and a message.
+func (f *feed) countPurgedBefore(c *pullCursor, seq nats.SequencePair) error {
+	f.mu.Lock()
+	skipped := seq.Stream > f.pulledSeq+1 && !c.waiting.covers(seq.Consumer-1)
+	check := c.checked
+	f.mu.Unlock()
+	if !skipped {
+		return nil
+	}
+	if c.ownConsumer == "" || seq.Consumer > check.received { // a holder also counts its deliveries to other cursors
+		check.received = c.messages.receivedCount()
+		info, err := f.fetchStreamInfo(c.ctx)
+		if err != nil {
+			return err
 		}
+		check.removedSeq = streams.LastRemovedSeq(info.State)
 	}
-	info, err := f.fetchStreamInfo(ctx)
-	if err != nil {
-		return err
-	}
-	removed := streams.LastRemovedSeq(info.State)
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if removed <= seq {
-		c.checkedCount = delivered
+	if check.received > c.checked.received {
+		c.checked = check
 	}
-	f.addPurgedLocked(min(removed, seq-1))
+	f.addPurgedLocked(min(check.removedSeq, seq.Stream-1))
 	return nil
 }
 
 // advanceLocked moves the position as far as the cursor's consumer shows that nothing is left to read, and counts what
-// was purged beyond it. It returns the seq up to which every message is accounted for. stream must be newer than
-// consumer, so that it shows any purge that has emptied the consumer or moved its ack floor.
-func (f *feed) advanceLocked(consumer *jetstream.ConsumerInfo, stream *jetstream.StreamInfo) uint64 {
-	c, delivered := f.cursor, consumer.Delivered.Consumer
-	read, idle := f.pulledSeq, consumer.NumPending == 0
-	if f.usesAcks {
-		read, idle = consumer.AckFloor.Stream, idle && consumer.NumAckPending == 0
+// was purged beyond it. stream must be newer than consumer, so that it shows any purge that has emptied the consumer or
+// moved its ack floor.
+func (f *feed) advanceLocked(consumer *jetstream.ConsumerInfo, stream *jetstream.StreamInfo) {
+	c := f.cursor
+	delivered := consumer.Delivered.Consumer
+	read := f.pulledSeq
+	idle := consumer.NumPending == 0
+	if f.kind().redelivers() {
+		read = consumer.AckFloor.Stream
+		idle = idle && consumer.NumAckPending == 0
 	} else if delivered != c.pulledCount {
-		return read // prefetched messages are not lost in a purge; nextChecked looks between them
+		return // prefetched messages are not lost in a purge; nextChecked looks between them
 	}
 	if idle {
 		// The rest is on other subjects. Not up to the current end: the server counts a message after it stores it.
@@ -94,14 +99,15 @@ func (f *feed) advanceLocked(consumer *jetstream.ConsumerInfo, stream *jetstream
 	if f.isFiltered() && waiting {
 		c.waiting = waitingPull{seenAt: time.Now(), delivered: delivered}
 	}
-	f.lastStoredSeq, f.pulledSeq = stream.State.LastSeq, max(f.pulledSeq, read)
-	return read
+	f.lastStoredSeq = stream.State.LastSeq
+	f.pulledSeq = max(f.pulledSeq, read)
 }
 
 // addPurgedLocked counts what the stream has removed beyond pulledSeq.
 func (f *feed) addPurgedLocked(removed uint64) {
 	if removed > f.pulledSeq {
-		f.unreportedPurgeCount, f.pulledSeq = f.unreportedPurgeCount+removed-f.pulledSeq, removed
+		f.unreportedPurgeCount += removed - f.pulledSeq
+		f.pulledSeq = removed
 		f.source.notify()
 	}
 }
@@ -127,7 +133,7 @@ func (f *feed) warnIfSincePurged() {
 	if state.Msgs == 0 {
 		keptFrom = state.LastTime
 	}
-	if streams.LastRemovedSeq(state) > 0 && f.source.cfg.Since.Before(keptFrom) {
+	if streams.LastRemovedSeq(state) > 0 && f.source.since.Before(keptFrom) {
 		f.source.cfg.Diagnostics.Warn("the stream does not reach back to the start time: "+
 			"read the log directory for older records, or raise the collector's LOGBRAID_STREAM_KEEP",
 			"stream", f.name, "kept_from", keptFrom)

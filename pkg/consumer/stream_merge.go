@@ -26,7 +26,7 @@ func (s *streamSource) next(ctx context.Context) (item, error) {
 			return item{}, errClosed
 		}
 		if s.current != nil {
-			s.current.ackCurrent()
+			s.current.finishHead(s.currentAwaitsCommit)
 			s.current = nil
 		}
 		c, err := s.nextCandidate()
@@ -63,9 +63,11 @@ func (s *streamSource) next(ctx context.Context) (item, error) {
 
 func (s *streamSource) process(c mergeCandidate) {
 	s.current = c.feed
+	// A message that yields nothing needs no commit, unless it is an uncommitted one that the tracker drops as a repeat.
+	s.currentAwaitsCommit = c.head.isRedelivery && s.hasUncommitted.Load()
 	s.tracker.process(c.head.message)
 	for i, p := range s.pendingItems {
-		s.pendingItems[i] = c.feed.partialCommit.trimCommitted(p)
+		s.pendingItems[i] = c.feed.partialCommit.trimCommitted(p, c.feed.kind())
 	}
 }
 
@@ -98,7 +100,8 @@ func (s *streamSource) nextCandidate() (c mergeCandidate, _ error) {
 			continue
 		}
 		if c.head == nil || head.at.Before(c.head.at) {
-			c.feed, c.head = f, head
+			c.feed = f
+			c.head = head
 		}
 	}
 	return c, nil
@@ -110,7 +113,8 @@ func mayHavePending(ctx context.Context, feeds []*feed) bool {
 	defer cancel()
 	for _, f := range feeds {
 		f.mu.Lock()
-		pulledSeq, arrived := f.pulledSeq, f.head != nil
+		pulledSeq := f.pulledSeq
+		arrived := f.head != nil
 		f.mu.Unlock()
 		if arrived {
 			return true

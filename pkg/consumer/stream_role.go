@@ -13,7 +13,7 @@ import (
 )
 
 // A live reader needs only to get the stream's info, create a consumer and pull from it. If its role forbids what a
-// checkpoint takes, it continues without one, through an ephemeral consumer.
+// checkpoint takes, it continues without one, through an ephemeral consumer. A durable reader needs only its holder.
 
 // A permission is assumed until the server denies it. The server does that asynchronously, and leaves the request
 // unanswered.
@@ -37,22 +37,52 @@ func (p permission) bind(ctx context.Context) context.Context {
 	return ctx
 }
 
-// ackAndWait sends a live reader's first acknowledgement. It waits for the answer, so that a denial is logged once and
-// not for each prefetched message.
-func (f *feed) ackAndWait(m jetstream.Msg) error {
+// sendFirstAck sends a live reader's first acknowledgement. It waits for the answer, so that a denial is logged once
+// and not for each prefetched message.
+func (f *feed) sendFirstAck(reply string) {
 	ctx, cancel := context.WithTimeout(f.checkpointCtx, time.Second)
 	defer cancel()
-	return m.DoubleAck(ctx)
+	f.hasAcked = true
+	_ = f.sendAcksAndWait(ctx, ackDone, reply)
 }
 
-// onError records what the server has denied a live reader.
+// createOrUseHolder creates a durable reader's own consumer. If a limit or the role forbids that, the reader becomes a
+// serial one. That cannot work with ManualCommit, which needs a second message before the first is acknowledged.
+func (f *feed) createOrUseHolder(ctx context.Context, config jetstream.ConsumerConfig) (*jetstream.ConsumerInfo, error) {
+	if f.source.cfg.ManualCommit {
+		return f.createConsumer(ctx, config)
+	}
+	consumer, err := f.createConsumer(f.source.creating.bind(ctx), config)
+	if err == nil {
+		f.cursorRefused.Store(false)
+		return consumer, nil
+	}
+	if !errors.Is(err, jetstream.ErrMaximumConsumersLimit) && !f.source.creating.isDenied() {
+		return nil, err
+	}
+	if !f.cursorRefused.Swap(true) {
+		f.source.cfg.Diagnostics.Warn("reading one message per round trip, since the server refuses a second consumer: "+
+			"raise max_consumers, or allow this user to create consumers of any name", "stream", f.name, "consumer", f.durableName)
+	}
+	return f.holder, nil
+}
+
+// onError records what the server has denied.
 func (s *streamSource) onError(_ *nats.Conn, err error) {
 	denied, ok := errors.AsType[*natsconn.PermissionError](err)
-	if !ok || s.cfg.Durable != "" || s.cfg.Group != "" {
+	if !ok {
 		return
 	}
-	if strings.Contains(denied.Subject, ".API.CONSUMER.DELETE.") {
+	switch {
+	case strings.Contains(denied.Subject, ".API.CONSUMER.CREATE."):
+		s.creating.deny()
+	case strings.Contains(denied.Subject, ".API.CONSUMER.DELETE."):
 		s.deleting.deny()
+	case strings.Contains(denied.Subject, ".API.CONSUMER.RESET."):
+		s.resetting.deny()
+	}
+	if s.cfg.durableName() != "" { // it cannot do without a checkpoint
+		return
 	}
 	isAck := strings.HasPrefix(denied.Subject, "$JS.ACK.")
 	isInfo := strings.Contains(denied.Subject, ".API.CONSUMER.INFO.")

@@ -144,7 +144,7 @@ func TestDurableResumesAfterRestart(t *testing.T) {
 	}
 }
 
-func (c *Consumer) config() Config { return c.source.(*streamSource).cfg }
+func (c *Consumer) config() Config { return c.stream.cfg }
 
 func TestStreamGroupReceivesEveryRecord(t *testing.T) {
 	s := startServer(t, nil)
