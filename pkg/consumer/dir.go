@@ -72,11 +72,19 @@ func newDirReader(cfg Config, window *readahead.Window) (*dirReader, error) {
 	if err != nil && !(cfg.waitsForLog() && errors.Is(err, reader.ErrNoLog)) {
 		return nil, err
 	}
-	d := &dirReader{cfg: cfg, matcher: newMatcher(cfg), parser: newParser(), hints: filter.NewHints(cfg.filter()),
-		reportedNotices: map[string]bool{}, noticesSinceRecord: map[string]bool{}}
-	d.checkpoint, err = openCheckpoint(cfg, source.Dir)
+	checkpoint, err := openCheckpoint(cfg, source.Dir)
 	if err != nil {
 		return nil, err
+	}
+	cfg.Since = *checkpoint.Since
+	d := &dirReader{
+		cfg:                cfg,
+		checkpoint:         checkpoint,
+		matcher:            newMatcher(cfg),
+		parser:             newParser(),
+		hints:              filter.NewHints(cfg.filter()),
+		reportedNotices:    map[string]bool{},
+		noticesSinceRecord: map[string]bool{},
 	}
 	if d.checkpoint.Cursor.HeadHash != 0 {
 		d.hints = nil // finding nothing new is no reason to read the whole log again
@@ -184,7 +192,8 @@ func (d *dirReader) warnAboutFilter(ctx context.Context, source reader.Source) (
 	if d.hints != nil {
 		var hints []string
 		hints, err = source.AsLog().ResolveHints(ctx, d.hints)
-		notes, d.hints = append(notes, hints...), nil
+		notes = append(notes, hints...)
+		d.hints = nil
 	}
 	for _, note := range notes {
 		d.cfg.Diagnostics.Warn("check the filter", "hint", note)
@@ -231,7 +240,8 @@ func (d *dirReader) handleResult(f reader.Result, out deliverFunc) (err error) {
 	if !d.trailerScanner.Scan(f.Line) {
 		d.trailerScanner = jsonline.TrailerScanner{}
 	}
-	run, seq := d.current.run, d.trailerScanner.Seq
+	run := d.current.run
+	seq := d.trailerScanner.Seq
 	setString(&run, d.trailerScanner.Run)
 	last, broken := d.checkpoint.lastSeq(run, seq)
 	if seq > last+1 && d.logIsUnfiltered && d.cfg.Filter.MatchIdentity(string(d.trailerScanner.App), string(d.trailerScanner.Worker)) {
@@ -250,7 +260,8 @@ func (d *dirReader) handleResult(f reader.Result, out deliverFunc) (err error) {
 		if parseErr != nil {
 			parseErr = &Gap{Err: parseErr}
 		}
-		d.hints, err = nil, out(rec, parseErr)
+		d.hints = nil
+		err = out(rec, parseErr)
 		if errors.Is(err, errStopped) && parseErr == nil {
 			return err // the program may have failed on this record: it is handled once the next loop begins
 		}

@@ -35,6 +35,7 @@ type progress struct {
 	Lines       uint64                  `json:"lines"`   // passed so far
 	LastGapLine uint64                  `json:"break"`   // Lines when part of the log was last found missing
 	Partial     bool                    `json:"partial"` // a run that is not in Runs may have had records before
+	Since       *time.Time              `json:"since"`   // of the first start; nil in a file of an earlier release
 
 	dirty   bool // changed since it was saved
 	lastRun string
@@ -62,7 +63,10 @@ type checkpoint struct {
 
 func openCheckpoint(cfg Config, logDir string) (*checkpoint, error) {
 	c := &checkpoint{refs: 1, progress: progress{
-		Version: checkpointVersion, Runs: map[string]*runProgress{}, Partial: cfg.Job != "" || !cfg.Since.IsZero(),
+		Version: checkpointVersion,
+		Runs:    map[string]*runProgress{},
+		Partial: cfg.Job != "" || !cfg.Since.IsZero(),
+		Since:   &cfg.Since,
 	}}
 	if cfg.Durable == "" {
 		return c, nil
@@ -72,8 +76,10 @@ func openCheckpoint(cfg Config, logDir string) (*checkpoint, error) {
 		cfg.StateDir = layout.StatePath(logDir, layout.ConsumersDir)
 	}
 	name := filepath.Join(cfg.StateDir, layout.EscapeName(cfg.Durable))
-	c.path, c.lock = name+".json", flock.New(name+".lock")
-	locked, err := false, filesystem.MkdirAll(cfg.StateDir, 0o700)
+	c.path = name + ".json"
+	c.lock = flock.New(name + ".lock")
+	locked := false
+	err := filesystem.MkdirAll(cfg.StateDir, 0o700)
 	if err == nil {
 		filesystem.CreateEmpty(c.lock.Path())
 		locked, err = c.lock.TryLock()
@@ -84,25 +90,37 @@ func openCheckpoint(cfg Config, logDir string) (*checkpoint, error) {
 	} else if !locked {
 		return nil, fmt.Errorf("durable consumer %q is in use by another reader", cfg.Durable)
 	}
-	if err := c.load(); err != nil {
+	found, err := c.load()
+	if err != nil {
 		err = fmt.Errorf("read checkpoint %s: %w; delete it to read the log from its beginning", c.path, err)
 		return nil, errors.Join(err, c.lock.Close())
+	}
+	if c.Since == nil {
+		// The first value is unknown. A past one may be relative, and would skip the backlog.
+		c.Since = new(time.Time)
+		if cfg.Since.After(time.Now()) {
+			c.Since = &cfg.Since
+		}
+	}
+	if !found && !cfg.Since.IsZero() { // also for a process that ends before its first commit
+		c.dirty = true
+		_ = c.saveIfDue() // the loop tries again, and reports a failure
 	}
 	return c, nil
 }
 
-func (c *checkpoint) load() error {
+func (c *checkpoint) load() (found bool, err error) {
 	var saved progress
-	found, err := statefile.Load(c.path, checkpointVersion, &saved)
+	found, err = statefile.Load(c.path, checkpointVersion, &saved)
 	if !found || err != nil {
-		return err
+		return found, err
 	}
 	c.progress = saved
 	if c.Version != checkpointVersion || c.Runs == nil {
-		return fmt.Errorf("not a checkpoint of version %d", checkpointVersion)
+		return true, fmt.Errorf("not a checkpoint of version %d", checkpointVersion)
 	}
 	maps.DeleteFunc(c.Runs, func(_ string, r *runProgress) bool { return r == nil })
-	return nil
+	return true, nil
 }
 
 // lastSeq returns the seq up to which a run is accounted for when its record next comes, and whether part of the log may have
@@ -144,7 +162,8 @@ func (c *checkpoint) advance(step checkpointStep) error {
 // lookup returns Runs[run]. Most lines belong to the run of the previous line.
 func (p *progress) lookup(run string) *runProgress {
 	if p.last == nil || p.lastRun != run {
-		p.last, p.lastRun = p.Runs[run], run
+		p.last = p.Runs[run]
+		p.lastRun = run
 	}
 	return p.last
 }
@@ -157,7 +176,9 @@ func (p *progress) apply(step checkpointStep) {
 		p.Runs[step.run] = r
 	}
 	p.Lines++
-	p.Cursor, *r, p.dirty = step.to, runProgress{step.seq, p.Lines}, true
+	p.Cursor = step.to
+	*r = runProgress{step.seq, p.Lines}
+	p.dirty = true
 }
 
 // evict forgets the half of a full table that was silent longest.
@@ -202,7 +223,8 @@ func (c *checkpoint) saveLocked() error {
 	if err := statefile.SaveJSON(c.path, p, statefile.ModeShared); err != nil {
 		return fmt.Errorf("save checkpoint: %w", err)
 	}
-	p.dirty, c.savedAt = false, time.Now()
+	p.dirty = false
+	c.savedAt = time.Now()
 	return nil
 }
 
