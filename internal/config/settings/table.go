@@ -204,7 +204,7 @@ var natsSection = Section{"The NATS server",
 		{
 			Variable: "LOGBRAID_NATS_INBOX",
 			Kind:     "subject",
-			Example:  "_INBOX_w3",
+			Example:  "_INBOX.worker",
 			Desc:     "Prefix of this connection's reply subjects, where the NATS server gives each user its own",
 		},
 	}}
@@ -296,7 +296,7 @@ var streamSection = Section{"The stream",
 			Kind:     "duration",
 			Default:  "24h",
 			Desc: "How long the stream keeps records for another collector or a durable consumer that is gone; " +
-				"at most a minute when it is nearly full",
+				"for a collector, at most a minute when it is nearly full",
 		},
 		{
 			Variable: "LOGBRAID_STREAM_DUPLICATES",
