@@ -118,7 +118,7 @@ func (c *Collector) stats(j *Job) Stats {
 	w := c.writer
 	s := c.staticStats
 	s.Connected = c.conn.IsConnected()
-	s.Stream, s.Consumers = w.streamStats()
+	w.addStreamStats(&s)
 	s.Blocked, s.Partitions = w.sourceState()
 	s.Role = w.role()
 	s.Handlers = w.router.stats()

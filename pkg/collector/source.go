@@ -102,16 +102,19 @@ func (w *writer) sourceState() (blocked string, partitions *PartitionStats) {
 	return blocked, (*PartitionStats)(watched.PartitionStats())
 }
 
-// streamStats describes the stream and its durable consumers. They are apart so that StreamStats stays comparable.
-func (w *writer) streamStats() (_ *StreamStats, consumers []ConsumerStats) {
+// addStreamStats describes the stream and its readers. They are apart so that StreamStats stays comparable.
+func (w *writer) addStreamStats(stats *Stats) {
 	s := w.source.Stats()
 	if s == nil {
-		return nil, nil
+		return
 	}
 	for _, c := range s.Consumers {
-		consumers = append(consumers, ConsumerStats(c))
+		stats.Consumers = append(stats.Consumers, ConsumerStats(c))
 	}
-	return &StreamStats{
+	for _, r := range s.LiveReaders {
+		stats.LiveReaders = append(stats.LiveReaders, LiveReaderStats(r))
+	}
+	stats.Stream = &StreamStats{
 		Name:         s.Name,
 		Created:      s.Created,
 		Committed:    s.Committed,
@@ -123,5 +126,5 @@ func (w *writer) streamStats() (_ *StreamStats, consumers []ConsumerStats) {
 		MaxBytes:     s.MaxBytes,
 		Room:         s.Room,
 		Trouble:      s.Trouble,
-	}, consumers
+	}
 }

@@ -26,7 +26,8 @@ type Stats struct {
 	Stream   *StreamStats `json:"stream,omitempty"` // nil in direct delivery, and for a standby
 	Role     string       `json:"role,omitempty"`   // RoleActive or RoleStandby; "" without Config.Failover
 
-	Consumers []ConsumerStats `json:"consumers,omitempty"` // the stream's durable consumers and groups
+	Consumers   []ConsumerStats   `json:"consumers,omitempty"`    // the stream's durable consumers and groups
+	LiveReaders []LiveReaderStats `json:"live_readers,omitempty"` // its other readers, while they hold messages
 
 	Blocked    string          `json:"blocked,omitempty"`    // why records cannot arrive despite a connection; "" if they can
 	Rejecting  string          `json:"rejecting,omitempty"`  // why a worker's batches keep being rejected; "" if none are
@@ -170,6 +171,24 @@ type ConsumerStats struct {
 	// LagBytes estimates the size of all messages after Checkpoint. At three quarters of the stream's limit, the
 	// collector purges the oldest of them.
 	LagBytes uint64 `json:"lag_bytes"`
+}
+
+// LiveReaderStats is what one stream retains for a reader that is neither durable nor a group. It is up to three seconds old.
+type LiveReaderStats struct {
+	Name   string `json:"name"` // of its consumer on the server
+	Stream string `json:"stream"`
+	// Started is when the reader started, or last reconnected.
+	Started time.Time `json:"started"`
+	// HeldMessages counts the messages from its position on that are already in the log, whatever its filter.
+	HeldMessages uint64 `json:"held_messages"`
+	// HeldBytes estimates their size.
+	HeldBytes uint64 `json:"held_bytes"`
+	// IdleSeconds is how long the collector has seen it make no progress.
+	IdleSeconds uint64 `json:"idle_seconds"`
+	// Stalled is set after a minute of that. The reader then holds at most a quarter of the stream, instead of three.
+	Stalled bool `json:"stalled"`
+	// Gone is set if the server no longer reports its consumer. The hold lasts another minute, in case it reconnects.
+	Gone bool `json:"gone"`
 }
 
 // HandlerStats are the counters of one handler since the start.

@@ -3,6 +3,7 @@
 // are tested in tests/faults.
 //
 //	world_test.go     the simulated components and their faults
+//	holds_test.go     how much of the stream live readers may take
 //	pair_test.go      the same for a failover pair of collectors
 //	readers_test.go   consumers that fail and restart
 //	check_test.go     checks against the ledger, and that all sources of a verdict agree

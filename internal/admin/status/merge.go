@@ -138,13 +138,16 @@ func addSourceStats(all *collector.Stats, s collector.Stats) {
 	case one == nil:
 	case sum == nil:
 		first := *one
-		all.Stream, all.Consumers = &first, s.Consumers
+		all.Stream = &first
+		all.Consumers = s.Consumers
+		all.LiveReaders = s.LiveReaders
 	default:
 		sum.Trouble = cmp.Or(sum.Trouble, one.Trouble)
 		sum.Pending, sum.PendingBytes = sum.Pending+one.Pending, sum.PendingBytes+one.PendingBytes
 		if !slices.Contains(strings.Split(sum.Name, ", "), one.Name) {
 			sum.Name += ", " + one.Name
 			all.Consumers = slices.Concat(all.Consumers, s.Consumers)
+			all.LiveReaders = slices.Concat(all.LiveReaders, s.LiveReaders)
 			sum.Messages, sum.Bytes = sum.Messages+one.Messages, sum.Bytes+one.Bytes
 			sum.MaxBytes, sum.Room = sum.MaxBytes+one.MaxBytes, sum.Room+one.Room
 		}

@@ -239,6 +239,13 @@ func (r Report) writeConsumerMetrics(w io.Writer) {
 		func(c collector.ConsumerStats) uint64 { return c.Checkpoint })
 	write("consumer_lag_bytes", "Estimated size of the stream after the checkpoint of a durable consumer or group.",
 		func(c collector.ConsumerStats) uint64 { return c.LagBytes })
+
+	var held uint64 // one series, since live readers have random names
+	for _, reader := range r.LiveReaders {
+		held = max(held, reader.HeldBytes)
+	}
+	writeMetricHeader(w, "live_reader_held_bytes", "Estimated size of what the stream retains for its slowest live reader.", "gauge")
+	fmt.Fprintf(w, "logbraid_live_reader_held_bytes %d\n", held)
 }
 
 func writeMetricHeader(w io.Writer, name, help, kind string) {

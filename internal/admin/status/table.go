@@ -43,13 +43,7 @@ func (r Report) writeTable(w io.Writer, rows int) error {
 		fmt.Fprintf(w, "stream %s: %d messages (about %d bytes) are not in the log yet; it holds %d (%d bytes), %s\n\n",
 			text.Printable(s.Name), s.Pending, s.PendingBytes, s.Messages, s.Bytes, room)
 	}
-	for _, c := range r.Consumers {
-		fmt.Fprintf(w, "consumer %s: %d messages to read, about %d bytes behind in stream %s\n",
-			text.Printable(c.Name), c.Pending, c.LagBytes, text.Printable(c.Stream))
-	}
-	if len(r.Consumers) > 0 {
-		fmt.Fprintln(w)
-	}
+	r.writeReaders(w)
 	runs := r.Runs
 	if len(runs) > rows {
 		runs = r.TotalsByWorker()
@@ -166,4 +160,26 @@ func writeRuns(w io.Writer, runs []collector.RunStats, totals collector.Totals, 
 	}
 	row(totals, "total")
 	return t.Flush()
+}
+
+// writeReaders lists the stream's durable consumers, and the live readers that hold messages.
+func (r Report) writeReaders(w io.Writer) {
+	for _, c := range r.Consumers {
+		fmt.Fprintf(w, "consumer %s: %d messages to read, about %d bytes behind in stream %s\n",
+			text.Printable(c.Name), c.Pending, c.LagBytes, text.Printable(c.Stream))
+	}
+	for _, l := range r.LiveReaders {
+		fmt.Fprintf(w, "live reader %s, since %s: holds %d messages (about %d bytes) in stream %s",
+			text.Printable(l.Name), l.Started.Local().Format(time.DateTime), l.HeldMessages, l.HeldBytes, text.Printable(l.Stream))
+		switch {
+		case l.Gone:
+			fmt.Fprint(w, "; disconnected")
+		case l.Stalled:
+			fmt.Fprintf(w, "; no progress for %s", time.Duration(l.IdleSeconds)*time.Second)
+		}
+		fmt.Fprintln(w)
+	}
+	if len(r.Consumers)+len(r.LiveReaders) > 0 {
+		fmt.Fprintln(w)
+	}
 }

@@ -3,6 +3,9 @@ package source
 import (
 	"maps"
 	"slices"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/internal/broker/streams"
 )
@@ -21,7 +24,7 @@ func (s *Stream) consumerStatsLocked() (all []ConsumerStats) {
 	state := s.info.State
 	for _, name := range slices.Sorted(maps.Keys(s.lastConsumers)) {
 		c := s.lastConsumers[name]
-		if !isDurable(c) {
+		if holdKindOf(c) != durableHold {
 			continue
 		}
 		read, ok := streams.Checkpoint(c)
@@ -29,7 +32,7 @@ func (s *Stream) consumerStatsLocked() (all []ConsumerStats) {
 			read = c.AckFloor.Stream
 		}
 		behind := min(state.LastSeq-min(state.LastSeq, read), state.Msgs)
-		// With manual commits nothing is acknowledged, so the server's count includes what precedes the checkpoint.
+		// A reader with a cursor acknowledges nothing, so the server's count includes what precedes the checkpoint.
 		pending := min(c.NumPending+uint64(c.NumAckPending), behind)
 		if !ok && pending == 0 { // without a checkpoint, it holds nothing then
 			behind = 0
@@ -43,4 +46,42 @@ func (s *Stream) consumerStatsLocked() (all []ConsumerStats) {
 		})
 	}
 	return all
+}
+
+// LiveReaderStats is what one stream retains for a live reader. See collector.LiveReaderStats.
+type LiveReaderStats struct {
+	Name         string
+	Stream       string
+	Started      time.Time
+	HeldMessages uint64
+	HeldBytes    uint64
+	IdleSeconds  uint64
+	Stalled      bool
+	Gone         bool
+}
+
+// updateLiveReaderStats lists the live readers that hold messages up to at, our log's position, sorted by name.
+func (s *Stream) updateLiveReaderStats(state jetstream.StreamState, at uint64) {
+	var all []LiveReaderStats
+	for _, name := range slices.Sorted(maps.Keys(s.holds.readers)) {
+		h := s.holds.readers[name]
+		first := max(h.firstUnread, state.FirstSeq)
+		if h.kind == durableHold || h.isExpired() || first > at {
+			continue
+		}
+		held := min(at-first+1, state.Msgs)
+		all = append(all, LiveReaderStats{
+			Name:         name,
+			Stream:       s.Name,
+			Started:      h.consumer.Created,
+			HeldMessages: held,
+			HeldBytes:    state.Bytes / max(1, state.Msgs) * held,
+			IdleSeconds:  uint64(h.idle / time.Second),
+			Stalled:      h.isStalled(),
+			Gone:         h.unreported > 0,
+		})
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.liveReaders = all
 }

@@ -90,8 +90,11 @@ func (s *Stream) isOldServer() bool {
 	var major, minor int
 	_, err := fmt.Sscanf(s.nc.ConnectedServerVersion(), "%d.%d", &major, &minor)
 	old := err == nil && major == 2 && minor < 10
-	return old && (s.Domain == "" || s.Domain == s.nc.ConnectedDomain())
+	return old && !s.isRemoteDomain()
 }
+
+// isRemoteDomain reports whether a leaf node connection lies between the connected server and JetStream.
+func (s *Stream) isRemoteDomain() bool { return s.Domain != "" && s.Domain != s.nc.ConnectedDomain() }
 
 // checkServer refuses a server or an account on which a stream would acknowledge records and not deliver them.
 // It creates nothing.

@@ -3,7 +3,6 @@ package source
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -89,7 +88,8 @@ func loadPositionConsumerState(dir string) (positionConsumerState, error) {
 	if err != nil {
 		return m, fmt.Errorf("set up the log's name in the stream: %w", err)
 	}
-	m.readerName, m.undrainedMarkerPath = string(text), layout.StatePath(dir, layout.StreamUsedMarker)
+	m.readerName = string(text)
+	m.undrainedMarkerPath = layout.StatePath(dir, layout.StreamUsedMarker)
 	return m, nil
 }
 
@@ -119,7 +119,8 @@ func (s *Stream) savePositionConsumer(ctx context.Context, at uint64) error {
 	if err != nil {
 		return fmt.Errorf("save the log's position in the stream: %w", withRemedy(err, s.config))
 	}
-	s.positionConsumer.seq, s.positionConsumer.writtenAt = at, time.Now()
+	s.positionConsumer.seq = at
+	s.positionConsumer.writtenAt = time.Now()
 	return nil
 }
 
@@ -135,18 +136,11 @@ func (s *Stream) listConsumers(ctx context.Context) ([]*jetstream.ConsumerInfo, 
 	s.mu.Unlock()
 	for offset, more := 0, true; more; {
 		var page struct {
-			Error        *jetstream.APIError
 			Total, Limit int
 			Consumers    []*jetstream.ConsumerInfo
 			Missing      []string
 		}
-		answer, err := s.nc.RequestWithContext(ctx, s.apiSubject("CONSUMER.LIST."+s.Name), fmt.Appendf(nil, `{"offset":%d}`, offset))
-		if err == nil {
-			err = json.Unmarshal(answer.Data, &page)
-		}
-		if err == nil && page.Error != nil {
-			err = page.Error
-		}
+		err := s.requestAPI(ctx, s.apiSubject("CONSUMER.LIST."+s.Name), map[string]int{"offset": offset}, &page)
 		if err != nil {
 			return nil, fmt.Errorf("list the stream's consumers: %w", err)
 		}
@@ -193,7 +187,8 @@ func (s *Stream) syncPositionConsumers(
 	if limit := info.Config.MaxBytes; limit > 0 && info.State.Bytes > uint64(limit)/8*7 {
 		timeout = min(timeout, absenceTimeoutWhenFull)
 	}
-	minSeq, others := uint64(math.MaxUint64), map[string]consumerActivity{}
+	minSeq := uint64(math.MaxUint64)
+	others := map[string]consumerActivity{}
 	marked := false
 	eachPositionConsumer(consumers, func(name string, metadata map[string]string) {
 		if name == s.positionConsumer.readerName {
@@ -215,7 +210,8 @@ func (s *Stream) syncPositionConsumers(
 		// Host and directory do not identify a log: a cloned machine has the same ones. So a position left by our own deleted state
 		// expires like any other.
 		if time.Since(seen.changedAt) <= timeout {
-			others[name], minSeq = seen, min(minSeq, theirs)
+			others[name] = seen
+			minSeq = min(minSeq, theirs)
 			return
 		}
 		if err := s.js.DeleteConsumer(ctx, s.Name, name); err == nil && theirs < info.State.LastSeq {
@@ -227,7 +223,8 @@ func (s *Stream) syncPositionConsumers(
 	if info.Config.ConsumerLimits.InactiveThreshold > 0 { // the server deletes consumers by itself
 		for name, seen := range s.positionConsumer.others {
 			if _, listed := others[name]; !listed && time.Since(seen.changedAt) <= timeout {
-				others[name], minSeq = seen, min(minSeq, seen.seq)
+				others[name] = seen
+				minSeq = min(minSeq, seen.seq)
 			}
 		}
 	}
@@ -275,13 +272,16 @@ func (s *Stream) findResumeSeq(ctx context.Context, info *jetstream.StreamInfo) 
 		return 0, 0, err
 	}
 	s.mu.Lock()
-	at, generation := s.readPos, s.generation
+	at := s.readPos
+	generation = s.generation
 	s.mu.Unlock()
 	p, err := s.locator.Locate(streams.Position(at), info, func(seq uint64) (time.Time, error) { return s.fetchStoredAt(ctx, seq) })
 	if err != nil {
 		return 0, 0, err
 	}
-	from, reason, missed := p.From, p.MismatchReason, p.MissedMessages
+	from = p.From
+	reason := p.MismatchReason
+	missed := p.MissedMessages
 	s.mu.Lock()
 	if s.generation != generation {
 		s.mu.Unlock()
@@ -290,12 +290,14 @@ func (s *Stream) findResumeSeq(ctx context.Context, info *jetstream.StreamInfo) 
 	if reason != "" {
 		s.generation++
 		s.readPos = Position{Stream: info.Config.Name, Created: info.Created, Seq: from - 1}
-		s.committedPos, s.purgedTail = s.readPos, seqRange{}
+		s.committedPos = s.readPos
+		s.purgedTail = seqRange{}
 		if missed == 0 {
 			s.replacedAt = time.Now()
 		}
 	}
-	s.positionVerified, generation = true, s.generation
+	s.positionVerified = true
+	generation = s.generation
 	s.mu.Unlock()
 	if reason != "" {
 		fields := []any{"stream", info.Config.Name, "reason", reason, "first", from, "last", info.State.LastSeq, "log_at", at.Seq}
@@ -306,35 +308,4 @@ func (s *Stream) findResumeSeq(ctx context.Context, info *jetstream.StreamInfo) 
 		s.LogError(msgStreamChanged, fields...)
 	}
 	return from, generation, nil
-}
-
-// fetchStoredAt returns when the message with this seq was stored, or zero if there is none.
-func (s *Stream) fetchStoredAt(ctx context.Context, seq uint64) (time.Time, error) {
-	at, stored, err := s.fetchFirstSeqAndTime(ctx, jetstream.ConsumerConfig{
-		DeliverPolicy: jetstream.DeliverByStartSequencePolicy,
-		OptStartSeq:   seq,
-	})
-	if at != seq {
-		return time.Time{}, err
-	}
-	return stored, err
-}
-
-// fetchFirstSeqAndTime returns the seq and time of the first message that a consumer with this config would get, or
-// zero if there is none. It reads only the headers, because the message may be large.
-func (s *Stream) fetchFirstSeqAndTime(ctx context.Context, config jetstream.ConsumerConfig) (seq uint64, stored time.Time, err error) {
-	defer func() {
-		if err != nil {
-			err = fmt.Errorf("read a message header from the stream: %w", err)
-		}
-	}()
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	config.HeadersOnly = true
-	c, err := s.createConsumer(ctx, config)
-	if err != nil {
-		return 0, time.Time{}, err
-	}
-	defer s.deleteConsumer(c)
-	return streams.FetchFirstSeqAndTime(ctx, c)
 }

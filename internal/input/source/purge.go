@@ -13,6 +13,9 @@ const (
 	// purgeEvery is the longest interval between two purges of committed messages.
 	purgeEvery = time.Second
 
+	// purgeTimeout limits one round. A cluster waits 4 s for a consumer whose server is gone.
+	purgeTimeout = 2 * requestTimeout
+
 	// purgeAfterBytes is the number of committed bytes that triggers an early purge. The server caches the last seconds' messages in
 	// memory until they are purged. Under full load with purgeEvery alone, an embedded master takes 786 MB instead of 289, and
 	// writes 508,000 records a second instead of 711,000.
@@ -86,7 +89,7 @@ func (s *Stream) syncedPosition(info *jetstream.StreamInfo) Position {
 
 // purgeSynced purges the messages that are synced to the log files. It must not go further, because the files then hold the only copy.
 func (s *Stream) purgeSynced(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout) // a cluster waits 4 s for a consumer whose server is gone
+	ctx, cancel := context.WithTimeout(ctx, purgeTimeout)
 	defer cancel()
 	st, err := s.js.Stream(ctx, s.Name)
 	if err != nil {
@@ -106,7 +109,8 @@ func (s *Stream) purgeSynced(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	held := s.updateHolds(info, consumers, synced.Seq)
+	s.updateHolds(info, consumers, synced.Seq)
+	s.updateLiveReaderStats(info.State, synced.Seq)
 	if synced.Seq == 0 || info.State.Msgs == 0 {
 		return nil
 	}
@@ -114,14 +118,23 @@ func (s *Stream) purgeSynced(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.purge(ctx, st, purgeLimits{synced: synced, writtenSeq: min(synced.Seq, others), retainFrom: min(kept, held)})
+	if s.awaitsReaders(info) {
+		kept = 0
+	}
+	return s.purge(ctx, st, purgeLimits{
+		synced:      synced,
+		writtenSeq:  min(synced.Seq, others),
+		retainFrom:  min(kept, s.holds.firstHeld(func(h *hold) bool { return !h.isStalled() })),
+		stalledFrom: s.holds.firstHeld((*hold).isStalled),
+	})
 }
 
 // purgeLimits are the bounds of a purge.
 type purgeLimits struct {
-	synced     Position // of our own log
-	writtenSeq uint64   // the last seq that all logs hold
-	retainFrom uint64   // the first seq to retain for readers, while there is space for the workers
+	synced      Position // of our own log
+	writtenSeq  uint64   // the last seq that all logs hold
+	retainFrom  uint64   // the first seq to retain for readers, within three quarters of the stream
+	stalledFrom uint64   // the same for stalled live readers, within one quarter
 }
 
 // purge deletes the messages that no log or reader needs, and then as many of the readers' as it takes to free space for the
@@ -130,14 +143,21 @@ func (s *Stream) purge(ctx context.Context, st jetstream.Stream, limits purgeLim
 	info := st.CachedInfo()
 	first := info.State.FirstSeq
 	for range maxPurgeSteps {
-		fitSeq := firstSeqToFit(info.State, info.Config.MaxBytes/4*3)
+		quarter := info.Config.MaxBytes / 4
+		fitSeq := firstSeqToFit(info.State, 3*quarter)
+		stalledFitSeq := firstSeqToFit(info.State, quarter)
 		nearlyFull := fitSeq > info.State.FirstSeq
+		stalledHoldTooLarge := limits.stalledFrom < limits.retainFrom && stalledFitSeq > info.State.FirstSeq
 		// Keep the last message: at the next start it identifies the stream. Purge it only if it alone fills the stream.
 		limit := limits.writtenSeq
 		if nearlyFull && info.State.Msgs == 1 {
 			limit++
 		}
-		until := min(limit, max(limits.retainFrom, min(fitSeq, s.holds.nextHoldAfter(first))))
+		// An estimate must not overrun a reader that is within its bound, so it stops at the next hold.
+		nextHold := s.holds.firstHeld(func(h *hold) bool { return h.firstUnread > first })
+		retainFrom := max(limits.retainFrom, min(fitSeq, nextHold))
+		stalledFrom := max(limits.stalledFrom, min(stalledFitSeq, nextHold))
+		until := min(limit, retainFrom, stalledFrom)
 		if until <= first {
 			return nil
 		}
@@ -147,15 +167,11 @@ func (s *Stream) purge(ctx context.Context, st jetstream.Stream, limits purgeLim
 		if err != nil || !stored.Equal(limits.synced.Time) {
 			return err
 		}
-		options := []jetstream.StreamPurgeOpt{jetstream.WithPurgeSequence(until)}
-		if s.hasOtherSubjects() {
-			options = append(options, jetstream.WithPurgeSubject(s.config.Subjects[0]))
-		}
-		if err := st.Purge(ctx, options...); err != nil {
+		if err := st.Purge(ctx, jetstream.WithPurgeSequence(until), jetstream.WithPurgeSubject(s.subjectFilter())); err != nil {
 			return fmt.Errorf("purge stream: %w", err)
 		}
 		s.reportOverrun(until)
-		if !nearlyFull {
+		if !nearlyFull && !stalledHoldTooLarge {
 			return nil
 		}
 		info, err = st.Info(ctx)
@@ -182,10 +198,7 @@ func (s *Stream) findFirstRetainedSeq(ctx context.Context, info *jetstream.Strea
 	if s.Retention.Age > 0 && time.Since(s.ageCheckedAt) >= min(s.Retention.Age/50, 30*time.Second) {
 		s.ageCheckedAt = time.Now()
 		since := s.ageCheckedAt.Add(-s.Retention.Age)
-		firstRecent, _, err := s.fetchFirstSeqAndTime(ctx, jetstream.ConsumerConfig{
-			DeliverPolicy: jetstream.DeliverByStartTimePolicy,
-			OptStartTime:  &since,
-		})
+		firstRecent, _, err := s.findMessage(ctx, lookup{Time: &since})
 		if err != nil {
 			return 0, err
 		}
@@ -195,4 +208,13 @@ func (s *Stream) findFirstRetainedSeq(ctx context.Context, info *jetstream.Strea
 		from = max(from, firstRecent)
 	}
 	return from, nil
+}
+
+// firstSeqToFit estimates, from the mean message size, the first seq to keep so that the stream fits in bytes; 0 means no limit. It
+// rounds up, or a full stream of a few large messages would never shrink.
+func firstSeqToFit(state jetstream.StreamState, bytes int64) uint64 {
+	if excess := int64(state.Bytes) - bytes; bytes > 0 && excess > 0 {
+		return state.FirstSeq + uint64(math.Ceil(float64(excess)/float64(state.Bytes)*float64(state.Msgs)))
+	}
+	return state.FirstSeq
 }

@@ -21,11 +21,12 @@ import (
 
 const fullStreamBytes = 64 << 10
 
-// A fullStream holds messages that the log has, and durable consumers that are disconnected.
+// A fullStream holds messages that the log has, durable consumers that are disconnected, and stalled live readers.
 type fullStream struct {
-	sizes []int    // of the payloads; those that do not fit are left out
-	read  []uint64 // by each consumer
-	keep  Retention
+	sizes   []int    // of the payloads; those that do not fit are left out
+	read    []uint64 // by each consumer
+	stalled []uint64 // read by each live reader
+	keep    Retention
 }
 
 // check purges once. Then a quarter of the stream is free, and only consumers that were behind by more than the rest
@@ -70,6 +71,15 @@ func (f fullStream) check(t *testing.T, nc *nats.Conn) {
 		})
 		must(err)
 	}
+	s.holds.readers = map[string]*hold{}
+	for i, read := range f.stalled {
+		c, err := st.CreateConsumer(ctx, jetstream.ConsumerConfig{
+			Durable:  fmt.Sprint("live-", i),
+			Metadata: map[string]string{streams.LiveKey: "true", streams.CheckpointKey: fmt.Sprint(min(read, last))},
+		})
+		must(err)
+		s.holds.readers[c.CachedInfo().Name] = &hold{kind: liveHold, timeout: liveReaderTimeout, idle: time.Hour}
+	}
 
 	must(s.purgeSynced(ctx))
 	info, err := st.Info(ctx)
@@ -93,6 +103,16 @@ func (f fullStream) check(t *testing.T, nc *nats.Conn) {
 			t.Errorf("consumer %d is overrun: %t, with %d warnings", i, overrun, warnings)
 		}
 	}
+	for i, read := range f.stalled {
+		read = min(read, last)
+		if behind := upTo[last] - upTo[read]; behind <= fullStreamBytes/4 && info.State.FirstSeq > read+1 {
+			t.Errorf("live reader %d is at %d, only %d bytes behind, and the stream begins at %d", i, read, behind, info.State.FirstSeq)
+		}
+	}
+	heldByOthers := f.keep != Retention{} || slices.ContainsFunc(f.read, func(read uint64) bool { return read < info.State.FirstSeq })
+	if !heldByOthers && info.State.Msgs > 1 && info.State.Bytes > fullStreamBytes/4 {
+		t.Errorf("stalled readers hold %d of %d bytes, want at most a quarter", info.State.Bytes, fullStreamBytes)
+	}
 }
 
 func TestPurgeFreesSpaceInFullStream(t *testing.T) {
@@ -100,12 +120,14 @@ func TestPurgeFreesSpaceInFullStream(t *testing.T) {
 	_, nc := connect(t)
 	small := slices.Repeat([]int{1}, 40)
 	for name, f := range map[string]fullStream{
-		"four equal messages":      {sizes: slices.Repeat([]int{16_000}, 4), read: []uint64{0}},
-		"small ones first":         {sizes: append(slices.Clone(small), 20_000, 20_000, 20_000), read: []uint64{0}},
-		"a large one that is read": {sizes: append([]int{60_000}, small...), read: []uint64{1}},
-		"one behind, one not":      {sizes: append([]int{60_000}, small...), read: []uint64{0, 2}},
-		"the last one fills it":    {sizes: []int{1, 62_000}},
-		"kept for analysts":        {sizes: []int{50_000, 14_000}, keep: Retention{Bytes: 32 << 10}},
+		"four equal messages":       {sizes: slices.Repeat([]int{16_000}, 4), read: []uint64{0}},
+		"small ones first":          {sizes: append(slices.Clone(small), 20_000, 20_000, 20_000), read: []uint64{0}},
+		"a large one that is read":  {sizes: append([]int{60_000}, small...), read: []uint64{1}},
+		"one behind, one not":       {sizes: append([]int{60_000}, small...), read: []uint64{0, 2}},
+		"stalled, small ones first": {sizes: append(slices.Clone(small), 15_000, 15_000), stalled: []uint64{0}},
+		"one stalled far behind":    {sizes: append([]int{30_000}, small...), stalled: []uint64{0, 2}},
+		"the last one fills it":     {sizes: []int{1, 62_000}},
+		"kept for analysts":         {sizes: []int{50_000, 14_000}, keep: Retention{Bytes: 32 << 10}},
 	} {
 		t.Run(name, func(t *testing.T) { f.check(t, nc) })
 	}
@@ -117,6 +139,9 @@ func TestPurgeFreesSpaceInFullStream(t *testing.T) {
 		}
 		for range r.IntN(4) {
 			f.read = append(f.read, r.Uint64N(uint64(len(f.sizes))))
+		}
+		for range r.IntN(3) {
+			f.stalled = append(f.stalled, r.Uint64N(uint64(len(f.sizes))))
 		}
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { f.check(t, nc) })
 	}

@@ -106,7 +106,11 @@ func (s *Stream) read(ctx context.Context) error {
 		return err
 	}
 	defer s.markPositionUnverified()
-	c, err := s.createConsumer(ctx, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: from})
+	c, err := s.createConsumer(ctx, jetstream.ConsumerConfig{
+		DeliverPolicy: jetstream.DeliverByStartSequencePolicy,
+		OptStartSeq:   from,
+		FilterSubject: s.subjectFilter(),
+	})
 	if err != nil {
 		return err
 	}
@@ -140,6 +144,7 @@ func (s *Stream) read(ctx context.Context) error {
 		}
 	}
 	checkEnd(c.CachedInfo().NumPending)
+	skips := skipChecker{stream: s, consumer: c.CachedInfo()}
 	for number := uint64(1); ; number++ {
 		s.queue.awaitSpace(maxQueuedBytes, ctx.Done())
 		m, err := messages.Next(jetstream.NextContext(ctx))
@@ -154,7 +159,7 @@ func (s *Stream) read(ctx context.Context) error {
 			return errLostInTransit
 		}
 		if meta.Sequence.Stream != from {
-			if err := s.checkPartnerAhead(ctx, from, number == 1); err != nil {
+			if err := skips.check(ctx, from, number); err != nil {
 				return err
 			}
 		}
@@ -162,7 +167,8 @@ func (s *Stream) read(ctx context.Context) error {
 		if meta.Sequence.Stream != from && !filtered && !newLog {
 			s.OnGap(meta.Sequence.Stream-min(from, meta.Sequence.Stream), "messages were purged before they were read")
 		}
-		from, newLog = meta.Sequence.Stream+1, false
+		from = meta.Sequence.Stream + 1
+		newLog = false
 		checkEnd(meta.NumPending)
 		next := NewMessage(m.Subject(), m.Headers(), m.Data())
 		next.Position = Position{Stream: s.Name, Created: info.Created, Seq: meta.Sequence.Stream, Time: meta.Timestamp.UTC()}
@@ -174,6 +180,39 @@ func (s *Stream) read(ctx context.Context) error {
 			return errRewound
 		}
 	}
+}
+
+// A skipChecker finds out whether the seqs that one consumer skips were purged by a failover partner. In a stream with
+// other subjects any message may follow a skip, so one answer must serve all that are prefetched.
+type skipChecker struct {
+	stream   *Stream
+	consumer *jetstream.ConsumerInfo
+	checked  uint64 // no purge lies before any of so many deliveries
+}
+
+// check is called when the delivery with this number is not the message at seq.
+func (k *skipChecker) check(ctx context.Context, seq, number uint64) error {
+	if k.stream.Failover && k.consumer.Config.FilterSubject != "" && number > max(1, k.checked) {
+		k.checked = k.countDeliveriesWhileStored(ctx, seq-1)
+	}
+	if number <= k.checked {
+		return nil
+	}
+	return k.stream.checkPartnerAhead(ctx, seq, number == 1)
+}
+
+// countDeliveriesWhileStored returns how many messages the consumer has delivered, or 0 if a purge may have passed seq.
+func (k *skipChecker) countDeliveriesWhileStored(ctx context.Context, seq uint64) uint64 {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	c, err := k.stream.js.Consumer(ctx, k.stream.Name, k.consumer.Name)
+	if err != nil {
+		return 0
+	}
+	if stored, err := k.stream.fetchStoredAt(ctx, seq); err != nil || stored.IsZero() {
+		return 0
+	}
+	return c.CachedInfo().Delivered.Consumer
 }
 
 func (s *Stream) wrapReadError(generation int, err error) error {
@@ -192,7 +231,9 @@ func (s *Stream) enqueue(m Message) bool {
 	if s.generation != m.generation {
 		return false
 	}
-	s.readPos, m.AfterFailoverSkip, s.afterFailoverSkip = m.Position, s.afterFailoverSkip, false
+	s.readPos = m.Position
+	m.AfterFailoverSkip = s.afterFailoverSkip
+	s.afterFailoverSkip = false
 	s.queue.pushFromStream(m)
 	return true
 }
@@ -204,7 +245,7 @@ func (s *Stream) markPositionUnverified() {
 	s.mu.Unlock()
 }
 
-// createConsumer creates an in-memory consumer that delivers each message once. c sets its start position.
+// createConsumer creates an in-memory consumer that delivers each message once. c selects the messages.
 func (s *Stream) createConsumer(ctx context.Context, c jetstream.ConsumerConfig) (jetstream.Consumer, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -215,9 +256,6 @@ func (s *Stream) createConsumer(ctx context.Context, c jetstream.ConsumerConfig)
 	s.mu.Lock()
 	c.InactiveThreshold = streams.ClampInactiveThreshold(s.info.Config, inactiveThreshold)
 	s.mu.Unlock()
-	if s.hasOtherSubjects() && !c.HeadersOnly {
-		c.FilterSubject = s.config.Subjects[0]
-	}
 	consumer, err := s.js.CreateConsumer(ctx, s.Name, c)
 	if err != nil {
 		return nil, fmt.Errorf("create consumer: %w", withRemedy(err, s.config))
@@ -225,11 +263,14 @@ func (s *Stream) createConsumer(ctx context.Context, c jetstream.ConsumerConfig)
 	return consumer, nil
 }
 
-// hasOtherSubjects reports whether the stream has other subjects besides ours.
-func (s *Stream) hasOtherSubjects() bool {
+// subjectFilter returns the filter that selects our messages, or "" if the stream has no other subjects.
+func (s *Stream) subjectFilter() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return !streams.IsPartitioned(s.config) && !slices.Equal(s.info.Config.Subjects, s.config.Subjects)
+	if streams.IsPartitioned(s.config) || slices.Equal(s.info.Config.Subjects, s.config.Subjects) {
+		return ""
+	}
+	return s.config.Subjects[0]
 }
 
 // deleteConsumer deletes a consumer without waiting for the reply; it would expire anyway.

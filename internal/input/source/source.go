@@ -12,6 +12,8 @@
 //	read.go        reading it from the collector's own position
 //	purge.go       purging committed messages
 //	holds.go       retaining what readers have not read
+//	hold_rules.go  the kinds of hold, and what counts as a reader's progress
+//	lookup.go      finding one message by seq or time
 //	lag.go         how far each durable consumer is behind
 //	stall.go       detecting that the stream has stalled
 //	refusals.go    detecting that it stores nothing although workers publish

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
-	"github.com/nats-io/nats.go/jetstream"
-
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/broker/streams"
 )
 
 // stallAfter is how long reading or purging may make no progress before the collector is unhealthy. It is longer than a
@@ -39,21 +39,26 @@ func (s *stallDetector) restart() {
 // checkProgress is called after each round of purging, with its result.
 func (s *Stream) checkProgress(ctx context.Context, purgeErr error) {
 	s.mu.Lock()
-	committed, state, limit := s.committedPos, s.info.State, s.info.Config.MaxBytes
+	committed := s.committedPos
+	state := s.info.State
+	limit := s.info.Config.MaxBytes
 	s.mu.Unlock()
-	stall, now := &s.stall, time.Now()
+	stall := &s.stall
+	now := time.Now()
 	if purgeErr == nil {
 		stall.purgedAt = now
 	}
 	keepsUp := committed != stall.position || state.Msgs == 0 || state.LastSeq <= committed.Seq
 	if keepsUp || now.Sub(stall.movedAt) > stallAfter && s.nothingAfter(ctx, committed.Seq) {
-		stall.position, stall.movedAt = committed, now
+		stall.position = committed
+		stall.movedAt = now
 	}
 	full := limit > 0 && limit-int64(state.Bytes) < min(minFreeBytes, limit/16)
 	if first := max(state.FirstSeq, s.holds.purgedSeq); !full || first != stall.firstSeq {
-		stall.firstSeq, stall.freedAt = first, now
+		stall.firstSeq = first
+		stall.freedAt = now
 	}
-	refusing := !isClosed(s.config) && stall.ingest.check(s.nc, s.config.Subjects, state.LastSeq)
+	refusing := !isClosed(s.config) && stall.ingest.check(s.nc, s.workerSubjects(), state.LastSeq)
 	var stallErr error
 	switch {
 	case now.Sub(stall.movedAt) > stallAfter:
@@ -79,10 +84,12 @@ func (s *Stream) checkProgress(ctx context.Context, purgeErr error) {
 
 // nothingAfter reports whether every message after seq is deleted or on another subject.
 func (s *Stream) nothingAfter(ctx context.Context, seq uint64) bool {
-	c, err := s.createConsumer(ctx, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: seq + 1})
-	if err != nil {
-		return false
-	}
-	defer s.deleteConsumer(c)
-	return c.CachedInfo().NumPending == 0
+	next, _, err := s.findMessage(ctx, lookup{Seq: seq + 1, Subject: s.subjectFilter()})
+	return err == nil && next == 0
+}
+
+// workerSubjects returns the stream's subjects without that of handovers, to which a collector's role may not subscribe.
+func (s *Stream) workerSubjects() []string {
+	handover := streams.HandoverSubject(s.Name)
+	return slices.DeleteFunc(slices.Clone(s.config.Subjects), func(subject string) bool { return subject == handover })
 }

@@ -111,16 +111,3 @@ func TestUnreachablePositionConsumerBlocksPurge(t *testing.T) {
 		}
 	}
 }
-
-// A durable consumer of an earlier release has no checkpoint: its ack floor counts.
-func TestPurgeUsesAckFloorWithoutCheckpoint(t *testing.T) {
-	s := newUnstartedStream(t, new(nats.Conn))
-	c := &jetstream.ConsumerInfo{Name: "d", Config: jetstream.ConsumerConfig{Durable: "d"}, AckFloor: jetstream.SequenceInfo{Stream: 4}, NumPending: 1, TimeStamp: time.Now()}
-	if from := s.updateHolds(&jetstream.StreamInfo{}, []*jetstream.ConsumerInfo{c}, 50); from != 5 {
-		t.Errorf("held from %d", from)
-	}
-	c.NumPending = 0
-	if from := s.updateHolds(&jetstream.StreamInfo{}, []*jetstream.ConsumerInfo{c}, 60); from != 51 {
-		t.Errorf("with nothing to read, held from %d", from)
-	}
-}

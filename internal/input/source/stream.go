@@ -66,6 +66,7 @@ type Stream struct {
 	info              *jetstream.StreamInfo
 	readErr           error                              // why the stream cannot be read now
 	lastConsumers     map[string]*jetstream.ConsumerInfo // the last result of consumers; replaced, never modified
+	liveReaders       []LiveReaderStats                  // likewise replaced, never modified
 	stallErr          error                              // see checkProgress
 	badSettingsReason string                             // the last reason that reportBadSettings saw
 }
@@ -115,7 +116,8 @@ type StreamStats struct {
 	Room    uint64 // bytes left; 0 without a limit
 	Trouble string // why the stream cannot be read; "" if it can
 
-	Consumers []ConsumerStats
+	Consumers   []ConsumerStats
+	LiveReaders []LiveReaderStats
 }
 
 // apiRoot is the prefix of the JetStream API's subjects in every domain.
@@ -401,6 +403,7 @@ func (s *Stream) Stats() *StreamStats {
 		return t
 	}
 	t.Consumers = s.consumerStatsLocked()
+	t.LiveReaders = s.liveReaders
 	state := s.info.State
 	t.Created, t.Last, t.Messages, t.Bytes = s.info.Created, max(state.LastSeq, s.committedPos.Seq), state.Msgs, state.Bytes
 	t.MaxBytes = uint64(max(0, s.info.Config.MaxBytes))
