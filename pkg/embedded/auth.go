@@ -238,6 +238,9 @@ func readerPermissions(prefix, stream string) *server.Permissions {
 			"$JS.API.CONSUMER.MSG.NEXT." + stream + ".>",
 			"$JS.ACK." + stream + ".>",
 			"$JS.FC." + stream + ".>",
+			// From nats-server 2.16 on, a domain and an account hash precede the stream; see deploy/nats/nats.conf.
+			"$JS.ACK.*.*." + stream + ".*.*.*.*.*.>",
+			"$JS.FC.*.*." + stream + ".>",
 		}}
 	}
 	return &server.Permissions{

@@ -7,12 +7,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/consumer"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -88,6 +91,32 @@ func TestReaderCannotPublish(t *testing.T) {
 		}
 		if _, err := nats.Connect(g.url(), nats.Timeout(testutil.Timeout), nats.Token(token+"x")); err == nil {
 			t.Error("let in with another token")
+		}
+	}
+}
+
+// A master's own go.mod may select nats-server 2.16, which has other subjects for acknowledgements.
+func TestReaderMayAcknowledgeInBothForms(t *testing.T) {
+	for _, v2 := range []bool{false, true} {
+		srv := natsserver.Start(t, func(o *server.Options) {
+			o.JetStream = true
+			o.StoreDir = t.TempDir()
+			o.FeatureFlags = map[string]bool{server.FeatureFlagJsAckFormatV2: v2}
+			o.Users = []*server.User{{Username: "master"}, {Username: "reader", Permissions: readerPermissions("logs", "LOGS")}}
+		})
+		connect := func(user string) jetstream.JetStream {
+			nc := natsserver.Connect(t, srv.ClientURL(), nats.UserInfo(user, ""), nats.CustomInboxPrefix(inboxPrefix(readerUser)))
+			return testutil.Value(jetstream.New(nc))
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
+		t.Cleanup(cancel)
+		master := connect("master")
+		testutil.Value(master.CreateStream(ctx, jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}}))
+		testutil.Value(master.Publish(ctx, "logs.etl.w1", nil))
+		c := testutil.Value(connect("reader").CreateConsumer(ctx, "LOGS", jetstream.ConsumerConfig{Durable: "d"}))
+		m := testutil.Value(c.Next(jetstream.FetchContext(ctx)))
+		if err := m.DoubleAck(ctx); err != nil {
+			t.Errorf("acknowledge on %s: %v", m.Reply(), err)
 		}
 	}
 }

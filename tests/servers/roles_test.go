@@ -4,9 +4,11 @@ package servers
 
 import (
 	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -15,9 +17,35 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/pkg/consumer"
+	"github.com/logbraid/logbraid/pkg/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
+
+// The two forms of acknowledgement and flow-control subjects. The second is the default from nats-server 2.16 on.
+const (
+	ackV1 = "feature_flags { js_ack_fc_v2: false }"
+	ackV2 = "feature_flags { js_ack_fc_v2: true }"
+)
+
+// startRolesWith is startRoles with further configuration.
+func startRolesWith(t *testing.T, config, more string) *harness.Server {
+	t.Helper()
+	dir := t.TempDir()
+	testutil.Must(t, os.CopyFS(dir, os.DirFS(shippedPath("."))))
+	file := filepath.Join(dir, config)
+	testutil.WriteFile(t, file, text(file)+more+"\n")
+	spec := harness.ServerSpec{Args: []string{"-c", file, "-m", fmt.Sprint(freeport.Get(t))}}
+	return harness.StartServer(t, spec, rolesEnv("STORE_DIR="+strconv.Quote(t.TempDir())))
+}
+
+// login returns the settings of a user of nats.conf.
+func login(server *harness.Server, user, password string) natsserver.Config {
+	return natsserver.Config{URL: server.URL, User: user, Password: password, Inbox: "_INBOX." + user}
+}
 
 // connectAs connects as a user of nats.conf.
 func connectAs(t *testing.T, server *harness.Server, user, password string) *nats.Conn {
@@ -48,8 +76,13 @@ func isDenied(t *testing.T, nc *nats.Conn, do func() error) bool {
 
 // TestNATSRolePermissions checks the permissions of each user in the shipped configuration.
 func TestNATSRolePermissions(t *testing.T) {
-	t.Parallel()
-	server := startRoles(t, "nats.conf")
+	runConcurrently(t, map[string]func(*testing.T){
+		"ack v1": func(t *testing.T) { checkRolePermissions(t, startRolesWith(t, "nats.conf", ackV1)) },
+		"ack v2": func(t *testing.T) { checkRolePermissions(t, startRolesWith(t, "nats.conf", ackV2)) },
+	})
+}
+
+func checkRolePermissions(t *testing.T, server *harness.Server) {
 	collector := connectAs(t, server, "collector", collectorPassword)
 	js, err := jetstream.New(collector)
 	testutil.Must(t, err)
@@ -111,6 +144,11 @@ func TestNATSRolePermissions(t *testing.T) {
 		{"analyst", analystPassword, "publish", "$JS.API.STREAM.UPDATE.LOGS", no},
 		{"analyst", analystPassword, "publish", "$JS.API.STREAM.MSG.DELETE.LOGS", no},
 		{"analyst", analystPassword, "publish", "$JS.API.CONSUMER.PAUSE.LOGS.x", no},
+		{"analyst", analystPassword, "publish", "$JS.FC.LOGS.x.id", yes},
+		{"analyst", analystPassword, "publish", "$JS.FC._.hash.LOGS.x.id", yes},
+		{"analyst", analystPassword, "publish", "$JS.FC._.hash.OTHER.x.id", no},
+		{"analyst", analystPassword, "publish", "$JS.ACK._.hash.OTHER.x.1.1.1.1.0", no},
+		{"analyst", analystPassword, "publish", "$JS.ACK.OTHER.x.LOGS.1.1.1.0", no},
 		{"analyst", analystPassword, "subscribe", "_INBOX.collector.>", no},
 	} {
 		t.Run(tt.user+" "+tt.action+" "+tt.subject, func(t *testing.T) {
@@ -206,4 +244,104 @@ func TestNATSRolesEndToEnd(t *testing.T) {
 		return strings.Contains(string(log), "level changed back")
 	})
 	s.end([]string{collectorPassword, analystPassword, workerPassword, w1Password}, w1, replica)
+}
+
+// startRoleCollector starts a collector in stream delivery. Its log method then logs as the user w1.
+func startRoleCollector(t *testing.T, server *harness.Server, config string) *testCollector {
+	t.Helper()
+	s := newTestCollector(t, server.URL, "stream")
+	s.NATS = login(server, "collector", collectorPassword)
+	if config == "partitions.conf" {
+		s.Partitions = "0-11/12"
+	}
+	s.start()
+	s.NATS = login(server, "w1", w1Password)
+	return s
+}
+
+// Each kind of reader works, and the stream is purged after it. No role is violated, not even by an idle collector.
+func TestShippedRolesSufficeForStreamDelivery(t *testing.T) {
+	long.Costly(t)
+	tests := map[string]func(*testing.T){}
+	for _, config := range []string{"nats.conf", "partitions.conf"} {
+		tests[config+", ack v1"] = func(t *testing.T) { checkRolesSuffice(t, config, ackV1) }
+		tests[config+", ack v2"] = func(t *testing.T) { checkRolesSuffice(t, config, ackV2) }
+	}
+	runConcurrently(t, tests)
+}
+
+func checkRolesSuffice(t *testing.T, config, ackForm string) {
+	server := startRolesWith(t, config, ackForm)
+	s := startRoleCollector(t, server, config)
+	var readers []*consumer.Consumer
+	for _, cfg := range []consumer.Config{{}, {Durable: "d"}, {Group: "g"}} {
+		cfg.Delivery = "stream"
+		cfg.NATS = login(server, "analyst", analystPassword)
+		c, err := consumer.Start(timeoutContext(t), cfg)
+		testutil.Must(t, err)
+		t.Cleanup(func() { c.Close() })
+		readers = append(readers, c)
+	}
+	for range 3 {
+		s.log(10)
+	}
+	s.expectRows(30)
+	for _, c := range readers {
+		readRows(t, c, 30)
+		go func() {
+			for range c.Records(t.Context()) {
+			}
+		}()
+	}
+	harness.Until(t, "a purged stream", func() bool {
+		stream := s.running.Stats().Stream
+		return stream.Messages == 1 && stream.Last >= 3
+	})
+	system := connectAs(t, server, "system", operatorPassword)
+	harness.Until(t, "the idle collector to sample the workers' subjects", func() bool {
+		request := `{"user":"collector","auth":true,"subscriptions":true}`
+		reply, err := system.Request("$SYS.REQ.SERVER.PING.CONNZ", []byte(request), harness.HangTimeout)
+		testutil.Must(t, err)
+		return strings.Contains(string(reply.Data), `"logs.`)
+	})
+	nc := connectAs(t, server, "collector", collectorPassword)
+	lookUp := "$JS.API.STREAM.MSG.GET." + s.running.Stats().Stream.Name
+	if isDenied(t, nc, func() error { return nc.Publish(lookUp, nil) }) {
+		t.Errorf("the collector may not publish to %s, which it needs when readers have all consumers", lookUp)
+	}
+	s.stop()
+	if output := server.Output(); strings.Contains(output, "Violation") {
+		t.Errorf("want no violation in the server's log:\n%s", output)
+	}
+}
+
+// A leaf node that logs in as a worker's user forwards that user's records, and no other app's.
+func TestWorkerRolesBehindLeafNode(t *testing.T) {
+	long.Costly(t)
+	t.Parallel()
+	for _, config := range []string{"nats.conf", "partitions.conf"} {
+		address := fmt.Sprint("127.0.0.1:", freeport.Get(t))
+		hub := startRolesWith(t, config, fmt.Sprintf("leafnodes { listen: %q }", address))
+		s := startRoleCollector(t, hub, config)
+		for app, credentials := range map[string]string{"etl": "w1:" + w1Password, "trials": "worker:" + workerPassword} {
+			leaf := harness.StartServer(t, harness.ServerSpec{
+				Config: fmt.Sprintf(`leafnodes { remotes: [{url: "nats-leaf://%s@%s"}] }`, credentials, address),
+			})
+			name, _, _ := strings.Cut(credentials, ":")
+			w := harness.StartWorker(t, "w1", harness.WorkerSpec{Serve: true},
+				harness.PlainEnv(leaf.URL, "w1", "LOGBRAID_APP="+app, "LOGBRAID_NATS_INBOX=_INBOX."+name))
+			w.Log(100)
+			w.Flush()
+			if r := w.Finish(); r.Acked != 100 {
+				t.Errorf("%s, %s: %d records were acknowledged, want 100", config, name, r.Acked)
+			}
+			nc := leaf.Connect()
+			testutil.Must(t, nc.Publish("logs.billing.w1", []byte("forbidden")))
+			testutil.Must(t, nc.Publish("logs."+app+".w1", []byte("the last of "+app)))
+			harness.Until(t, "the leaf node's last record", func() bool { return s.count("the last of "+app) == 1 })
+		}
+		if n := s.count("forbidden"); n != 0 {
+			t.Errorf("%s: the log has %d records of another app, want none", config, n)
+		}
+	}
 }
