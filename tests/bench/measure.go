@@ -20,6 +20,7 @@ func measures() []Measure {
 		{"latency", "from the log call to the line in the file, at 100 records/s", latency},
 		{"readers", "what the open status page and \"logbraid logs -f\" cost the writer", readers},
 		{"consumers", "Go and Python programs that sum a field, from each source", consumers},
+		{"distance", "readers, a collector and a worker 1, 10 and 50 ms from NATS, beside Consume of nats.go", distance},
 		{"search", "\"logbraid logs\" beside grep, ripgrep, VictoriaLogs and tail, on 500 MB", search},
 		{"search-release", "searches and group-bys on 500 MB, beside -release", answersAgainstRelease},
 		{"paging", "how much of a 1 GB log the status page reads for its lines", paging},
