@@ -96,3 +96,18 @@ func TestStreamIsPurgedWhenReadersHaveAllConsumers(t *testing.T) {
 		}
 	})
 }
+
+func TestProgressWithinOneMessageKeepsTheHold(t *testing.T) {
+	long.Costly(t)
+	simulateWithoutRetention(t, func(w *world) {
+		c, _ := w.consumer(consumer.Config{})
+		w.consumer(consumer.Config{Durable: "d", Filter: onlyETL}) // its cursor is not a live reader
+		testutil.Value(w.jetStream().Publish(w.Context(), "logs.etl.a", []byte(strings.Repeat(`{"n":7}`+"\n", 9))))
+		w.logLarge(w.newWorker(), 50)
+		for range 3 {
+			w.expectRecords(c, 7, 7)
+			time.Sleep(50 * time.Second)
+			w.expectLiveReader(false, 2<<20, 3<<20)
+		}
+	})
+}
