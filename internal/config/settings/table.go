@@ -387,6 +387,18 @@ var logSection = Section{"The log",
 			Desc: "Require the status page's token on a loopback address too, " +
 				"so that other local accounts cannot read it",
 		},
+		{
+			Variable: "LOGBRAID_HTTP_TOKEN",
+			Kind:     "secret",
+			Desc: "The status page's token, at least 16 characters; by default one is generated. " +
+				"A reader sends it to each URL that has no token",
+		},
+		{
+			Variable: "LOGBRAID_HTTP_TOKEN_FILE",
+			Kind:     "file",
+			Example:  "/run/secrets/logbraid-page",
+			Desc:     "File with the status page's token",
+		},
 	}}
 
 var masterSection = Section{"Embedded master", "",

@@ -1,0 +1,113 @@
+package remote
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"sync"
+
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/format/text"
+)
+
+// ErrUnavailable is wrapped by the error for a page that is down, refuses a call, stalls or breaks off.
+var ErrUnavailable = errors.New("cannot read")
+
+// Unavailable returns the error for a page that gave no usable answer. It does not wrap cause: a command takes a broken pipe
+// for the end of its own output, and would succeed.
+func (p Page) Unavailable(cause error) error {
+	return fmt.Errorf("%w %s: %s", ErrUnavailable, p, p.printable(cause.Error()))
+}
+
+// Label names the page in front of a message from it.
+func (p Page) Label(message string) string { return p.url + ": " + p.printable(message) }
+
+func (p Page) printable(message string) string {
+	if p.token != "" {
+		message = strings.ReplaceAll(message, p.token, "***")
+	}
+	return text.Printable(message)
+}
+
+// Call makes a call whose answer is only a result. Its errors are those of [Stream.Next].
+func (p Page) Call(ctx context.Context, name string, arguments, result any) error {
+	s := p.Stream(ctx, name, arguments, result)
+	defer s.Close()
+	for {
+		if _, err := s.Next(); err == io.EOF {
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
+}
+
+// CallEach makes one call on all pages at once. Both slices are parallel to pages.
+func CallEach[T any](ctx context.Context, pages []Page, name string, arguments any) ([]T, []error) {
+	results := make([]T, len(pages))
+	errs := make([]error, len(pages))
+	var calls sync.WaitGroup
+	for i, p := range pages {
+		calls.Go(func() { errs[i] = p.Call(ctx, name, arguments, &results[i]) })
+	}
+	calls.Wait()
+	return results, errs
+}
+
+// post returns the body of a call's answer. It uses a bare transport, which follows no redirect.
+func (p Page) post(ctx context.Context, name string, arguments any) (io.ReadCloser, error) {
+	body, err := json.Marshal(arguments)
+	if err != nil {
+		return nil, err
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, p.url+Route+name, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	request.Header.Set("Content-Type", "application/json")
+	if p.token != "" {
+		request.Header.Set("Authorization", "Bearer "+p.token)
+	}
+	transport := &http.Transport{
+		Proxy:               http.ProxyFromEnvironment,
+		DisableKeepAlives:   true,
+		DisableCompression:  true,
+		TLSHandshakeTimeout: 2 * stallTimeout, // a handshake outlives its cancelled request
+	}
+	response, err := transport.RoundTrip(request)
+	if err != nil {
+		return nil, err
+	}
+	if response.StatusCode == http.StatusOK && response.Header.Get("Content-Type") == contentType {
+		return response.Body, nil
+	}
+	defer response.Body.Close()
+	return nil, p.explainRefusal(response)
+}
+
+func (p Page) explainRefusal(r *http.Response) error {
+	hasRoute := r.Header.Get(VersionHeader) != ""
+	wantsToken := r.Header.Get("WWW-Authenticate") != ""
+	switch {
+	case r.StatusCode/100 == 3:
+		return fmt.Errorf("it redirects (%s), and a reader does not follow; give the final URL", r.Status)
+	case !hasRoute && r.StatusCode/100 == 5:
+		return fmt.Errorf("it answers %s", r.Status)
+	case !hasRoute:
+		return fmt.Errorf("it is older than logbraid 0.9.0, or not a status page (%s)", r.Status)
+	case wantsToken && p.token == "":
+		return errors.New(program.RewriteCommands(
+			`it needs a token: set LOGBRAID_HTTP_TOKEN, or give the URL that "logbraid page" prints`))
+	case wantsToken:
+		return errors.New("it refuses the token")
+	case r.StatusCode == http.StatusMethodNotAllowed:
+		return errors.New("the URL's path is not the page's, or the page is too old for this question")
+	}
+	reason, _ := io.ReadAll(io.LimitReader(r.Body, 1024)) // the status is enough without it
+	return fmt.Errorf("%s (%s)", bytes.TrimSpace(reason), r.Status)
+}

@@ -1,0 +1,188 @@
+package remote
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/klauspost/compress/zstd"
+)
+
+// A stream holds at most batchesAhead batches of about batchSize bytes. Beyond that, TCP holds the page back.
+const (
+	batchSize    = 64 << 10
+	batchesAhead = 4
+)
+
+var errStalled = fmt.Errorf("no answer for %v", stallTimeout)
+
+// A Stream is an answer that is being received. It is not safe for concurrent use.
+type Stream struct {
+	page    Page
+	cancel  context.CancelCauseFunc
+	batches chan batch
+	current batch
+	err     error // io.EOF after a result; set before batches is closed
+}
+
+// A batch is whole frames that arrived together.
+type batch struct {
+	frames  []byte
+	arrived time.Time
+}
+
+// Stream starts a call. The caller must close the stream. result is filled in when Next returns io.EOF.
+func (p Page) Stream(ctx context.Context, name string, arguments, result any) *Stream {
+	callCtx, cancel := context.WithCancelCause(ctx)
+	s := &Stream{page: p, cancel: cancel, batches: make(chan batch, batchesAhead)}
+	go func() {
+		defer close(s.batches)
+		last, err := s.receive(callCtx, name, arguments)
+		if err != nil {
+			s.err = cmp.Or(ctx.Err(), p.Unavailable(cmp.Or(context.Cause(callCtx), err)))
+			return
+		}
+		s.err = p.decodeEnd(last, result)
+	}()
+	return s
+}
+
+// Close abandons the rest of the answer.
+func (s *Stream) Close() {
+	s.cancel(nil)
+	for range s.batches {
+	}
+}
+
+// Ready reports whether Next would return at once.
+func (s *Stream) Ready() bool {
+	if len(s.current.frames) > 0 {
+		return true
+	}
+	select {
+	case s.current = <-s.batches:
+		return true
+	default:
+		return false
+	}
+}
+
+// Next returns the next frame, or io.EOF at the end of a whole answer. Any other error is the context's, is an [*Error], or
+// wraps [ErrUnavailable].
+func (s *Stream) Next() (Frame, error) {
+	if len(s.current.frames) == 0 {
+		s.current = <-s.batches
+	}
+	frames := s.current.frames
+	if len(frames) == 0 {
+		return Frame{}, s.err
+	}
+	end := headerLen + binary.BigEndian.Uint32(frames[1:])
+	s.current.frames = frames[end:]
+	return Frame{Kind: frames[0], Payload: frames[headerLen:end:end], Arrived: s.current.arrived}, nil
+}
+
+// receive makes the call, passes its frames on, and returns the last one.
+func (s *Stream) receive(ctx context.Context, name string, arguments any) (last Frame, err error) {
+	watchdog := time.AfterFunc(stallTimeout, func() { s.cancel(errStalled) })
+	defer watchdog.Stop()
+	body, err := s.page.post(ctx, name, arguments)
+	if err != nil {
+		return last, err
+	}
+	defer body.Close()
+	return s.readAnswer(ctx, watchedReader{body, watchdog})
+}
+
+func (s *Stream) readAnswer(ctx context.Context, body io.Reader) (last Frame, err error) {
+	decoder, err := zstd.NewReader(body, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(32*windowSize))
+	if err != nil {
+		return last, err
+	}
+	defer decoder.Close()
+	in := bufio.NewReaderSize(decoder, batchSize)
+	for err == nil && last.Kind == 0 {
+		var frames []byte
+		frames, last, err = readBatch(in)
+		if len(frames) > 0 {
+			s.batches <- batch{frames, time.Now()}
+		}
+		err = cmp.Or(err, ctx.Err())
+	}
+	if err == nil {
+		_, err = io.Copy(io.Discard, in) // verifies the checksum
+	}
+	if err == nil {
+		_, err = io.Copy(io.Discard, body)
+	}
+	if err != nil {
+		return last, fmt.Errorf("the answer broke off: %w", err)
+	}
+	return last, nil
+}
+
+// readBatch waits for one frame, and adds those that have arrived with it. last is set if the answer has ended.
+func readBatch(in *bufio.Reader) (frames []byte, last Frame, err error) {
+	for more := true; more; more = in.Buffered() > 0 && len(frames) < batchSize {
+		header, err := in.Peek(headerLen)
+		if err != nil {
+			return frames, last, err
+		}
+		length := binary.BigEndian.Uint32(header[1:])
+		if length > maxPayloadLen {
+			return frames, last, errors.New("a frame is too long")
+		}
+		size := headerLen + int(length)
+		frames = slices.Grow(frames, max(size, in.Buffered()))
+		frame := frames[len(frames):][:size]
+		if _, err := io.ReadFull(in, frame); err != nil {
+			return frames, last, err
+		}
+		switch frame[0] {
+		case kindHeartbeat:
+		case kindResult, kindError:
+			return frames, Frame{Kind: frame[0], Payload: frame[headerLen:]}, nil
+		default:
+			frames = frames[:len(frames)+size]
+		}
+	}
+	return frames, last, nil
+}
+
+// decodeEnd decodes an answer's last frame. It returns io.EOF for a result.
+func (p Page) decodeEnd(last Frame, result any) error {
+	failure := new(Error)
+	if last.Kind == kindError {
+		result = failure
+	}
+	if err := json.Unmarshal(last.Payload, result); err != nil {
+		return p.Unavailable(err)
+	}
+	if last.Kind == kindResult {
+		return io.EOF
+	}
+	if failure.Code == codeUnavailable {
+		return p.Unavailable(failure)
+	}
+	failure.Message = p.Label(failure.Message)
+	return failure
+}
+
+// A watchedReader runs a watchdog only while it waits for the page, so that a slow caller is not taken for a stall.
+type watchedReader struct {
+	in       io.Reader
+	watchdog *time.Timer
+}
+
+func (r watchedReader) Read(p []byte) (int, error) {
+	r.watchdog.Reset(stallTimeout)
+	defer r.watchdog.Stop()
+	return r.in.Read(p)
+}

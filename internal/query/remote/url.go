@@ -1,0 +1,74 @@
+package remote
+
+import (
+	"errors"
+	"net/url"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/base/problem"
+)
+
+// urlPattern also matches a URL that has lost a slash to path cleaning, so that no error about a path shows its token.
+var urlPattern = lazyregexp.New(`^(?i:https?):[/\\]`)
+
+// IsURL reports whether a reader's argument names a page rather than a path.
+func IsURL(path string) bool {
+	return strings.Contains(path, ":") && urlPattern.MatchString(path)
+}
+
+// Name returns a valid URL of a page without its token.
+func Name(url string) string {
+	return strings.TrimRight(url[:strings.IndexAny(url+"?", "?#")], "/")
+}
+
+// A Page is the status page of a log. It is safe for concurrent use.
+type Page struct {
+	url   string // without the token and a final slash
+	token string
+}
+
+// String returns the page's URL without its token.
+func (p Page) String() string { return p.url }
+
+// PageFromEnv parses a page's URL. If that has no token, it takes the environment's.
+func PageFromEnv(text string) (Page, error) {
+	u, err := url.Parse(text)
+	switch {
+	case err != nil || u.Hostname() == "" || strings.Contains(u.Path, "token="):
+		return Page{}, urlProblem("is not valid") // err would show the token
+	case u.User != nil:
+		return Page{}, urlProblem("takes no user or password")
+	}
+	p := Page{
+		url:   Name(text),
+		token: strings.ReplaceAll(u.Query().Get("token"), " ", "+"), // as pasted from base64
+	}
+	if p.token != "" {
+		return p, checkToken("the token of "+p.url, p.token)
+	}
+	p.token, err = tokenFromEnv()
+	return p, err
+}
+
+func urlProblem(reason string) error {
+	return problem.Problem{Setting: "the page's URL", Reason: reason, Example: "http://logs.example.com:9464/?token=TOKEN"}
+}
+
+// Split separates a reader's arguments into paths and distinct pages.
+func Split(arguments []string) (paths []string, pages []Page, err error) {
+	seen := map[string]bool{}
+	for _, argument := range arguments {
+		if !IsURL(argument) {
+			paths = append(paths, argument)
+			continue
+		}
+		page, pageErr := PageFromEnv(argument)
+		err = errors.Join(err, pageErr)
+		if pageErr == nil && !seen[page.url] {
+			seen[page.url] = true
+			pages = append(pages, page)
+		}
+	}
+	return paths, pages, err
+}
