@@ -17,6 +17,7 @@ import (
 // A computation derives a field from other fields by arithmetic. Goroutines share it. A record may pass through it several
 // times, so it keeps flags rather than counts.
 type computation struct {
+	text    string // as typed
 	name    string
 	formula *arith.Expr
 	inputs  []formulaInput // by operand
@@ -49,7 +50,7 @@ func parseComputation(text string) (*computation, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &computation{name: name, formula: f.Expr, inputs: make([]formulaInput, len(f.Operands))}
+	c := &computation{text: text, name: name, formula: f.Expr, inputs: make([]formulaInput, len(f.Operands))}
 	for i, o := range f.Operands {
 		if err := c.inputs[i].parse(o); err != nil {
 			return nil, err

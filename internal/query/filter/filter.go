@@ -9,6 +9,7 @@
 //	formula.go     the parser for arithmetic
 //	job.go         the derived field logbraid_job, and the duration_ms of a job's end record
 //	related.go     the records that share a field's value with a match
+//	portable.go    a filter as JSON, for a log on another machine
 //	matcher.go     applies a filter to one line at a time
 //	predicate.go   applies an expression to the records of a result, for count_if and share
 //	prefilter.go   what a line must contain to pass
