@@ -37,11 +37,21 @@ func (s Source) caveats(read []Source, dirs dirCache) []string {
 	if s.pipe != nil {
 		return nil
 	}
-	unrecognized := s.unrecognizedNote(read, dirs)
-	if s.external {
-		return []string{unrecognized}
+	n := s.readFileNotes(read, dirs)
+	return []string{n.TextCopy, s.OmissionsNote(), n.Unrecognized, n.Truncated, n.Undelivered}
+}
+
+func (s Source) readFileNotes(read []Source, dirs dirCache) fileNotes {
+	if s.isRemote() {
+		return s.fetchFileNotes()
 	}
-	return []string{s.textCopyNote, s.OmissionsNote(), unrecognized, s.TruncatedNote(), s.UndeliveredNote()}
+	n := fileNotes{Unrecognized: s.unrecognizedNote(read, dirs)}
+	if !s.external {
+		n.TextCopy = s.textCopyNote
+		n.Truncated = s.TruncatedNote()
+		n.Undelivered = s.UndeliveredNote()
+	}
+	return n
 }
 
 // OmissionsNote returns a note on the records of the directory that the source never received. It returns "" if the source received
@@ -58,6 +68,9 @@ const stuckAfter = 400 * time.Millisecond
 
 // UndeliveredNote returns a note on how many records are stuck in the directory's buffer files, or "" if none are.
 func (s Source) UndeliveredNote() string {
+	if s.isRemote() {
+		return s.fetchFileNotes().Undelivered
+	}
 	held := undelivered.CountInDir(s.Dir, stuckAfter)
 	if held == 0 {
 		return ""
@@ -102,7 +115,12 @@ func (s Source) readFirstTime(ctx context.Context, req Request) (t time.Time, ok
 // UnrecognizedNote returns a note on the files that seem to belong to the log but are not named like its rotated files, such as
 // app.jsonl.gz, app.1.jsonl and app.jsonl.1.zip. It ignores files that are among the sources in read. It returns "" if there
 // are none.
-func (s Source) UnrecognizedNote(read ...Source) string { return s.unrecognizedNote(read, dirCache{}) }
+func (s Source) UnrecognizedNote(read ...Source) string {
+	if s.isRemote() {
+		return s.fetchFileNotes().Unrecognized
+	}
+	return s.unrecognizedNote(read, dirCache{})
+}
 
 func (s Source) unrecognizedNote(read []Source, dirs dirCache) string {
 	all := s.unrecognizedFiles(dirs)

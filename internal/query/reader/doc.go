@@ -38,9 +38,17 @@
 //	merge.go     merging sources by time, each run in order
 //	dedupe.go    deduplication by run and seq
 //	page.go      paging from a bookmark, and the state that pages share
+//	hints.go     the search that explains an empty result
 //	around.go    one record and its context
 //	cursor.go    committed records and resumable cursors, for consumers
 //	tail.go      committed records, for the collector's own exporters
+//
+// A source on another machine, behind its status page:
+//
+//	remote_calls.go  the calls, their arguments and their frames
+//	remote.go        opening such a source, and calling it
+//	remote_walk.go   receiving its records
+//	remote_serve.go  the page's side
 //
 // Jobs:
 //

@@ -14,6 +14,7 @@ type Result struct {
 	AfterGap bool   // with Request.ContextRecords: records were omitted between the previous one and this one
 	Cursor   Cursor // with Request.Committed: the cursor after this record
 	// FailsPrefilter means that the record cannot pass the request's Prefilter. One that is not ruled out may still fail it.
+	// If it is set, Line may be only the record's trailer.
 	FailsPrefilter bool
 
 	// Notice is a note for the user: that records were skipped here, or why none matched. If it is set, Line is nil.

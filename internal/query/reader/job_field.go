@@ -26,15 +26,22 @@ type jobRange struct {
 	tally       *jobTally // its Job is known once all records are counted
 }
 
+// A runRange is a jobRange whose job is known.
+type runRange struct {
+	First uint64 `json:"first"`
+	Last  uint64 `json:"last"`
+	Job   string `json:"job"`
+}
+
 // A jobTable has the ranges of each run, ordered by their first seqs.
-type jobTable map[string][]jobRange
+type jobTable map[string][]runRange
 
 func (t jobTable) find(run []byte, seq uint64) (job string, found bool) {
 	ranges := t[string(run)]
-	begun := ranges[:sort.Search(len(ranges), func(i int) bool { return ranges[i].first > seq })]
+	begun := ranges[:sort.Search(len(ranges), func(i int) bool { return ranges[i].First > seq })]
 	for _, r := range slices.Backward(begun) { // ranges overlap if a run has returned to a directory
-		if seq <= r.last || r.tally.Job == string(wire.JobOf(run)) {
-			return r.tally.Job, true
+		if seq <= r.Last || r.Job == string(wire.JobOf(run)) {
+			return r.Job, true
 		}
 	}
 	return "", false
@@ -74,12 +81,14 @@ func isExternalRun(tail jsonline.Trailer) bool {
 func (j *jobLookup) rebuildIfChanged(ctx context.Context) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	sources, files := j.log.nativeSources(), ""
+	sources := j.log.nativeSources()
+	files := ""
 	for _, s := range sources {
-		files += "\n"
-		if info, err := os.Stat(s.Path); err == nil {
-			files += fmt.Sprint(info.Size(), info.ModTime().UnixNano())
+		fingerprint, err := s.fingerprint(ctx)
+		if err != nil {
+			return err
 		}
+		files += fingerprint + "\n"
 	}
 	if files == j.fingerprint {
 		return nil
@@ -87,20 +96,50 @@ func (j *jobLookup) rebuildIfChanged(ctx context.Context) error {
 	j.fingerprint = files
 	table := jobTable{}
 	for _, s := range sources {
-		tallies, _, err := s.tallyJobs(ctx, true)
-		if err != nil && !errors.Is(err, ErrNoLog) {
+		more, err := s.readJobRanges(ctx)
+		if err != nil {
 			return err
 		}
-		tallies.finalize() // finds the job of the early records
-		for run, ranges := range tallies.ranges {
+		for run, ranges := range more {
 			table[run] = append(table[run], ranges...)
 		}
 	}
 	for _, ranges := range table {
-		slices.SortStableFunc(ranges, func(a, b jobRange) int { return cmp.Compare(a.first, b.first) })
+		slices.SortStableFunc(ranges, func(a, b runRange) int { return cmp.Compare(a.First, b.First) })
 	}
 	j.table.Store(&table)
 	return nil
+}
+
+// fingerprint returns a text that changes when the source gets records.
+func (s Source) fingerprint(ctx context.Context) (string, error) {
+	if s.isRemote() {
+		return callFor[string](ctx, s, callFingerprint, "")
+	}
+	info, err := os.Stat(s.Path)
+	if err != nil {
+		return "", nil // it is being rotated, or not written yet
+	}
+	return fmt.Sprint(info.Size(), info.ModTime().UnixNano()), nil
+}
+
+// readJobRanges returns the source's ranges, not yet ordered.
+func (s Source) readJobRanges(ctx context.Context) (jobTable, error) {
+	if s.isRemote() {
+		return callFor[jobTable](ctx, s, callJobRanges, "")
+	}
+	tallies, _, err := s.tallyJobs(ctx, true)
+	if err != nil && !errors.Is(err, ErrNoLog) {
+		return nil, err
+	}
+	tallies.finalize() // finds the job of the early records
+	table := make(jobTable, len(tallies.ranges))
+	for run, ranges := range tallies.ranges {
+		for _, r := range ranges {
+			table[run] = append(table[run], runRange{r.first, r.last, r.tally.Job})
+		}
+	}
+	return table, nil
 }
 
 // nativeSources returns the sources that logbraid wrote.

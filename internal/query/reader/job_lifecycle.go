@@ -164,6 +164,10 @@ func excludesJobStatuses(f filter.Filter) bool {
 
 // readJob returns a single job with its status. It reads backwards from the end of the log only as far as the job's start.
 func (s Source) readJob(ctx context.Context, job string) ([]Job, error) {
+	if s.isRemote() {
+		jobs, _, err := s.fetchJobs(ctx, callJob, job)
+		return jobs, err
+	}
 	e := s.readLiveness()
 	scope, err := s.scopeOf(ctx, job)
 	if err != nil {
@@ -190,9 +194,18 @@ func (l *Log) ResolveJobIDs(ctx context.Context, req Request, following bool) (i
 	sources, err := l.sourcesWithJob(ctx, &req, following)
 	for _, s := range sources {
 		if !s.external {
-			scope, scopeErr := s.scopeOf(ctx, req.Job)
-			ids, err = append(ids, scope.id), cmp.Or(err, scopeErr)
+			id, idErr := s.resolveJobID(ctx, req.Job)
+			ids = append(ids, id)
+			err = cmp.Or(err, idErr)
 		}
 	}
 	return ids, err
+}
+
+func (s Source) resolveJobID(ctx context.Context, job string) (string, error) {
+	if s.isRemote() {
+		return callFor[string](ctx, s, callJobID, job)
+	}
+	scope, err := s.scopeOf(ctx, job)
+	return scope.id, err
 }

@@ -23,7 +23,7 @@ type jobTallies struct {
 	firstLeader *jobTally // the leader before the first collector's boundary
 	zoneCount   int64     // how many were added, which serves as the position
 
-	ranges jobTable // nil unless requested
+	ranges map[string][]jobRange // by run; nil unless requested
 }
 
 // tallyJobs counts the source's jobs from the index. The notes describe what could not be read.
@@ -31,7 +31,7 @@ func (s Source) tallyJobs(ctx context.Context, withRanges bool) (t *jobTallies, 
 	early := newJobTally()
 	t = &jobTallies{finder: s.newBoundaryFinder(), byID: map[string]*jobTally{}, firstLeader: early, leader: early}
 	if withRanges {
-		t.ranges = jobTable{}
+		t.ranges = map[string][]jobRange{}
 	}
 	var damage skipCounts
 	counter := new(timeindex.Summarizer) // for an external log, which has no index

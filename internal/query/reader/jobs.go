@@ -104,6 +104,9 @@ func (j Job) isMoreComplete(other Job) bool {
 }
 
 func (s Source) readJobs(ctx context.Context) (jobs []Job, notes []string, err error) {
+	if s.isRemote() {
+		return s.fetchJobs(ctx, callJobs, "")
+	}
 	e := s.readLiveness()
 	tallies, notes, err := s.tallyJobs(ctx, false)
 	if err != nil {
@@ -136,27 +139,39 @@ func (l *Log) JobBefore(ctx context.Context, job string) (string, error) {
 		if s.external {
 			continue
 		}
-		all, done, err := s.open()
-		if err != nil {
-			return "", err
-		}
-		f := s.newBoundaryFinder()
-		boundaries, err := f.findBackward(ctx, all, func(boundaries []jobBoundary) bool {
-			jobs := jobStarts(boundaries)
-			return f.canStop(jobs, indexOfJob(jobs, req.Job)-1)
-		})
-		done()
-		boundaries = jobStarts(boundaries)
-		switch i := indexOfJob(boundaries, req.Job); {
+		switch id, err := s.jobBefore(ctx, req.Job); {
 		case err != nil:
 			return "", err
-		case i > 0 && req.Job == "last":
+		case id != "" && req.Job == "last":
 			return "previous", nil
-		case i > 0:
-			return boundaries[i-1].id, nil
+		case id != "":
+			return id, nil
 		}
 	}
 	return "", fmt.Errorf("%w: none ran before %s", ErrNoJob, req.Job)
+}
+
+// jobBefore returns the ID of the job that ran before job, or "" if there was none.
+func (s Source) jobBefore(ctx context.Context, job string) (string, error) {
+	if s.isRemote() {
+		return callFor[string](ctx, s, callJobBefore, job)
+	}
+	all, done, err := s.open()
+	if err != nil {
+		return "", err
+	}
+	defer done()
+	f := s.newBoundaryFinder()
+	boundaries, err := f.findBackward(ctx, all, func(boundaries []jobBoundary) bool {
+		jobs := jobStarts(boundaries)
+		return f.canStop(jobs, indexOfJob(jobs, job)-1)
+	})
+	jobs := jobStarts(boundaries)
+	i := indexOfJob(jobs, job)
+	if err != nil || i <= 0 {
+		return "", err
+	}
+	return jobs[i-1].id, nil
 }
 
 func noJobError(name string, apps ...string) error {
@@ -190,7 +205,7 @@ func (l *Log) sourcesWithJob(ctx context.Context, req *Request, following bool) 
 			if s.external {
 				continue
 			}
-			_, err = s.scopeOf(ctx, req.Job)
+			_, err = s.resolveJobID(ctx, req.Job)
 		}
 		if err == nil {
 			sources = append(sources, s)

@@ -1,6 +1,7 @@
 package reader
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -35,6 +37,8 @@ type Source struct {
 	external bool  // written by another program
 	pipe     *pipe // nil for a file
 
+	remote *remoteSource // nil on this machine; otherwise Dir and Path are the page's URL, for messages
+
 	cache         *indexCache
 	textCopyNote  string // the caveat about text copies; see withoutTextCopies
 	pickedJob     string // the job that a request's "last" or "previous" means, if its apps have changed that; see resolveJobByApps
@@ -42,7 +46,7 @@ type Source struct {
 }
 
 // Open finds the JSON log in each of the given directories. A path may also name a JSON file, even one that does not exist
-// yet, or the log file of another program.
+// yet, the log file of another program, or the URL of a status page.
 func Open(paths ...string) (*Log, error) { return openLog(paths, false) }
 
 // OpenWithPipes is Open for a command that opens its log once. A path may also be [Stdin] or a named pipe. The Log caches
@@ -56,8 +60,17 @@ func OpenWithPipes(paths ...string) (*Log, error) {
 }
 
 func openLog(paths []string, pipes bool) (*Log, error) {
+	pages, err := openPages(paths)
+	if err != nil {
+		return nil, err
+	}
 	l := &Log{}
 	for i, path := range paths {
+		if remote.IsURL(path) {
+			l.sources = append(l.sources, pages[remote.Name(path)]...)
+			delete(pages, remote.Name(path)) // it may be named twice
+			continue
+		}
 		if pipes && isPipe(path) {
 			if !slices.Contains(paths[:i], path) {
 				l.sources = append(l.sources, Source{Log: layout.Log{Path: path}, external: true, pipe: &pipe{path: path}})
@@ -79,6 +92,9 @@ func openLog(paths []string, pipes bool) (*Log, error) {
 
 // Locate returns the source for one path, which is interpreted as by [Open].
 func Locate(path string) (Source, error) {
+	if remote.IsURL(path) {
+		return locatePage(path)
+	}
 	path = filepath.Clean(path)
 	info, err := os.Stat(path)
 	isDir := err == nil && info.IsDir()
@@ -151,6 +167,7 @@ type Request struct {
 	ref            Ref  // the record that Log.Around searches for
 	useEstimate    bool // start near an estimate of ref's position
 	skipValidation bool // the caller parses the lines, so they need no validation
+	trailersOnly   bool // the caller needs only the trailer of each line
 }
 
 // Read calls show for each selected record, oldest first, and returns at the end of the log.
@@ -164,7 +181,8 @@ func (l *Log) Read(ctx context.Context, req Request, show func(Result) error) er
 // Follow returns when ctx ends, or with an error from the disk, show or idle. It also returns at the end of the requested
 // job if a later job had already started.
 func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, idle func() error) error {
-	needsHints, hints := !req.Throttled && req.Last >= 0, filter.NewHints(req.Filter)
+	needsHints := !req.Throttled && req.Last >= 0
+	hints := filter.NewHints(req.Filter)
 	if err := showInfo(show, req.Filter.Period().UntilNote()); err != nil {
 		return err
 	}
@@ -183,7 +201,7 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, 
 	var wait func(time.Duration) error
 	if idle != nil {
 		wait = func(d time.Duration) error {
-			if err := errors.Join(explain(), idle()); err != nil {
+			if err := errors.Join(cmp.Or(explain(), l.Err()), idle()); err != nil {
 				return err
 			}
 			backoff.Wait(ctx, d)
@@ -195,7 +213,8 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, 
 		if !matched && f.Match {
 			matched = true
 			hints.StopWatching()
-			needsHints, hints = needsHints && !req.OmitMatchHints && req.Last == 0, filter.NewHintsForMatches(req.Filter)
+			needsHints = needsHints && !req.OmitMatchHints && req.Last == 0
+			hints = filter.NewHintsForMatches(req.Filter)
 		}
 		return show(f)
 	}})
@@ -206,6 +225,7 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, 
 	if err == nil && idle == nil && emptyResult {
 		err = showInfo(show, l.OutOfRangeNote(ctx, req.Filter))
 	}
+	err = cmp.Or(err, l.Err())
 	if err == nil && idle != nil {
 		return idle()
 	}
@@ -218,15 +238,18 @@ func (l *Log) searchesEveryLine(req Request) bool {
 	allTimes := req.Filter.Since.IsZero() && req.Filter.Until.IsZero() && req.SkipTo.IsZero()
 	wholeLog := req.Job == "" && req.Filter.Expr.RequiredJob() == "" && allTimes
 	plainSearch := req.ContextRecords == 0 && req.ref.Seq == 0 && !req.Committed
-	return wholeLog && plainSearch && !slices.ContainsFunc(l.sources, func(s Source) bool { return s.external })
+	unwatched := func(s Source) bool { return s.external || s.isRemote() }
+	return wholeLog && plainSearch && !slices.ContainsFunc(l.sources, unwatched)
 }
 
 // ScanParallel adds each selected record to a batch, in no particular order. It validates only the start and end of a line;
 // the batch parses the rest. It calls newBatch only a few times, since batches are reused. The notes describe what was skipped.
 func (l *Log) ScanParallel(ctx context.Context, req Request, newBatch func() Batch) (notes []string, err error) {
 	var skipped skipCounts
-	rest, held := newBatch(), 0 // for records that arrive one at a time, such as those of several directories
-	req.Unordered, req.skipValidation = true, true
+	rest := newBatch() // for records that arrive one at a time, such as those of several directories
+	held := 0
+	req.Unordered = true
+	req.skipValidation = true
 	out := resultSink{skipped: &skipped, show: func(f Result) error {
 		if f.Notice != "" {
 			notes = append(notes, f.Notice)
@@ -249,44 +272,6 @@ func (l *Log) ScanParallel(ctx context.Context, req Request, newBatch func() Bat
 	return append(notes, skipped.notes()...), rest.Flush()
 }
 
-// ResolveHints reads the log until hints has found all its fields, and returns notes on those that it did not find.
-func (l *Log) ResolveHints(ctx context.Context, hints *filter.Hints) ([]string, error) {
-	if !l.AllExternal() {
-		hints.MarkJobFieldPresent()
-	}
-	err := l.feedHints(ctx, hints, filter.Filter{}, func() bool { return hints.Done() || hints.CanNarrow() })
-	if err == nil && hints.CanNarrow() {
-		err = l.feedHints(ctx, hints, hints.StartNarrowedPass(), hints.OnlyAbsentFieldsRemain)
-	}
-	if errors.Is(err, errReadOnce) {
-		return nil, nil
-	} else if err != nil {
-		return nil, err
-	}
-	return hints.Notes(), nil
-}
-
-func (l *Log) feedHints(ctx context.Context, hints *filter.Hints, f filter.Filter, enough func() bool) error {
-	if enough() {
-		return nil
-	}
-	req := Request{Filter: f, Unordered: true, skipValidation: true}
-	err := l.walk(ctx, req, resultSink{skipped: new(skipCounts), show: func(f Result) error {
-		if f.Notice != "" {
-			return nil
-		}
-		hints.Add(f.Line)
-		if enough() {
-			return errStop
-		}
-		return nil
-	}})
-	if errors.Is(err, errStop) || errors.Is(err, ErrNoLog) {
-		return nil
-	}
-	return err
-}
-
 // A resultSink receives the results of a walk.
 type resultSink struct {
 	show    func(Result) error
@@ -296,6 +281,7 @@ type resultSink struct {
 	newBatch  func() Batch        // if set, matches go to batches instead of show
 	visitFile func(logFile) error // if set, it is called for each file instead of searching it
 	serial    bool                // no parallel search, because many walks run at once
+	arrivals  *arrivals           // set by a merge that follows a remote source
 }
 
 func (l *Log) walk(ctx context.Context, req Request, out resultSink) (err error) {

@@ -25,6 +25,9 @@ type feed struct {
 	pending map[string]*seqQueue // by run, the seqs that the prescan found and that are not yet emitted
 	// The values of merger.logicalClock when head was read, and when a new poll of the feed last found nothing.
 	readTick, emptyTick uint64
+
+	arrivals    *arrivals // nil unless it follows a remote source
+	headKnownAt time.Time // a time by which head had reached this machine; zero until it is needed
 }
 
 // A merger emits the oldest of its feeds' heads, unless that would overtake an earlier record of the same run. Timestamps
@@ -45,6 +48,9 @@ func merge(ctx context.Context, sources []Source, req Request, out resultSink) e
 			return err
 		}
 		f := &feed{pending: pending, external: s.external}
+		if s.isRemote() && out.wait != nil {
+			f.arrivals = new(arrivals)
+		}
 		var stop func()
 		f.next, stop = iter.Pull(func(yield func(Result) bool) { f.err = s.walk(ctx, req, f.sink(yield, out)) })
 		defer stop()
@@ -67,7 +73,7 @@ func merge(ctx context.Context, sources []Source, req Request, out resultSink) e
 
 // sink returns a sink that yields a walk's records and pauses to the merger.
 func (f *feed) sink(yield func(Result) bool, merged resultSink) resultSink {
-	out := resultSink{skipped: merged.skipped, serial: true, show: func(found Result) error {
+	out := resultSink{skipped: merged.skipped, serial: true, arrivals: f.arrivals, show: func(found Result) error {
 		if !yield(found) {
 			return errStop
 		}
@@ -125,7 +131,9 @@ func (m *merger) fill(f *feed, showNote func(Result) error) error {
 				return err
 			}
 		case found.Line != nil:
-			f.head, f.readTick = found, m.logicalClock
+			f.head = found
+			f.readTick = m.logicalClock
+			f.headKnownAt = time.Time{}
 			if !f.trailer.Scan(found.Line) {
 				f.trailer = jsonline.TrailerScanner{}
 			}
@@ -138,6 +146,27 @@ func (m *merger) fill(f *feed, showNote func(Result) error) error {
 
 // isDue reports whether the feed may be polled now.
 func (f *feed) isDue() bool { return f.nextPollAt.IsZero() || !time.Now().Before(f.nextPollAt) }
+
+// mayLag reports whether the feed has not reached its end since another feed's head was read.
+func (f *feed) mayLag(other *feed) bool {
+	switch {
+	case f.arrivals == nil:
+		return f.emptyTick < other.readTick
+	case other.arrivals != nil:
+		other.headKnownAt = other.arrivals.record
+	case other.headKnownAt.IsZero():
+		other.headKnownAt = time.Now()
+	}
+	return f.arrivals.end.Before(other.headKnownAt)
+}
+
+// pollNow makes the next fill find out whether the feed has more.
+func (f *feed) pollNow() {
+	f.nextPollAt = time.Now()
+	if f.arrivals != nil {
+		f.arrivals.awaited = true
+	}
+}
 
 // choose returns the feed whose head is next, or nil if no feed has a head. again means that a feed must be polled before it
 // can choose.
@@ -155,8 +184,8 @@ func (m *merger) choose() (best *feed, again bool) {
 		}
 		if other := m.blocker(f); other == nil {
 			best = f
-		} else if other.head.Line == nil && other.emptyTick < f.readTick {
-			other.nextPollAt = time.Now()
+		} else if other.head.Line == nil && other.mayLag(f) {
+			other.pollNow()
 			return nil, true
 		}
 	}
@@ -199,7 +228,7 @@ func (m *merger) blocker(f *feed) *feed {
 			return other
 		}
 		mayHaveRun := from == nil || from == other
-		notCaughtUp := !other.ended && other.emptyTick < f.readTick // it has not reached its end since f's head was read
+		notCaughtUp := !other.ended && other.mayLag(f)
 		if mayHaveRun && !sameRun && notCaughtUp {
 			return other
 		}
@@ -271,6 +300,7 @@ func (s Source) prescan(ctx context.Context, req Request) (map[string]*seqQueue,
 	}
 	var tail jsonline.TrailerScanner
 	req.skipValidation = true
+	req.trailersOnly = true
 	err := s.walk(ctx, req, resultSink{skipped: new(skipCounts), show: func(f Result) error {
 		if !tail.Scan(f.Line) {
 			return nil

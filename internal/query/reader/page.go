@@ -44,7 +44,7 @@ type PageRecord struct {
 }
 
 // Page returns up to Limit matches next to a bookmark, and reads only that part of the log. A compressed file is read from
-// its start. So are a log with several sources and an external log, which have no positions to seek to.
+// its start. So are a log with several sources, a remote and an external log, which have no positions to seek to.
 //
 // Page uses only the selection and Progress of req. It skips damage silently; Read reports it.
 func (l *Log) Page(ctx context.Context, req Request, at PageRequest) (Page, error) {
@@ -54,7 +54,7 @@ func (l *Log) Page(ctx context.Context, req Request, at PageRequest) (Page, erro
 	if err != nil {
 		return Page{}, err
 	}
-	if len(l.sources) != 1 || l.sources[0].external {
+	if len(l.sources) != 1 || l.sources[0].external || l.sources[0].isRemote() {
 		return l.pageByMatchOrdinal(ctx, req, at)
 	}
 	all, done, err := l.sources[0].open()

@@ -17,6 +17,9 @@ import (
 // TruncatedNote returns a note that names a file that is missing or holds less than was committed to it. It returns "" if there
 // is no such file, or no readable journal.
 func (s Source) TruncatedNote() string {
+	if s.isRemote() {
+		return s.fetchFileNotes().Truncated
+	}
 	first := s.truncatedFiles()
 	if len(first) == 0 {
 		return ""

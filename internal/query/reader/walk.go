@@ -53,11 +53,14 @@ type reader struct {
 
 // walk reads one source.
 func (s Source) walk(ctx context.Context, req Request, out resultSink) error {
-	if s.external {
-		return s.walkExternal(ctx, req, out)
-	}
 	if err := showInfo(out.show, s.pickedJobNote); err != nil {
 		return err
+	}
+	if s.isRemote() {
+		return s.walkRemote(ctx, req, out)
+	}
+	if s.external {
+		return s.walkExternal(ctx, req, out)
 	}
 	r := &reader{source: s, emitter: newEmitter(req, out)}
 	if r.UntilJobEnd {
