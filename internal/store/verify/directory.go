@@ -25,6 +25,7 @@ type directory struct {
 	path         string
 	checkAllLogs bool     // the whole directory was named
 	namedLogs    []string // otherwise, the logs that were named
+	fromScan     bool     // it is on another machine, so path is only a name
 
 	// state is read before the files, so everything in it must be in them, even while a collector is writing.
 	state            *journal.State
@@ -41,8 +42,9 @@ type directory struct {
 	logs            []*log
 	redundantLogs   []*log // not in logs, because another log has all their records
 	coverage        coverage
-	lacksLineCounts bool // the catalog has no line count for some files
-	damaged         bool // files are missing, accepted or not
+	lacksLineCounts bool         // the catalog has no line count for some files
+	damaged         bool         // files are missing, accepted or not
+	removed         missingCount // what the files lack
 	findings        []verdict.Finding
 	notes           []string
 	orphanRuns      []string // the runs that are still alive after the collector, or have closed without one

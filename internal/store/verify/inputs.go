@@ -18,14 +18,28 @@ func CheckPaths(ctx context.Context, paths []string, o Options) (*Report, error)
 
 // Check is like CheckPaths, for a caller that acts on the report.
 func Check(ctx context.Context, paths []string, o Options) (Result, error) {
-	dirs, standalone, err := resolve(ctx, paths)
+	v := newVerifier(o)
+	dirs, err := v.readAll(ctx, paths)
 	if err != nil {
 		return Result{}, err
 	}
-	v := newVerifier(o)
+	if len(dirs) == 0 {
+		v.report.Notes = append(v.report.Notes,
+			"only sequence numbers were checked, so records missing at the end of a run cannot be detected")
+	}
+	v.buildReport(ctx, dirs)
+	return Result{v.report, dirs, v.acceptance.observed}, nil
+}
+
+// readAll reads the paths and then the scans, and returns their directories.
+func (v *verifier) readAll(ctx context.Context, paths []string) ([]*directory, error) {
+	dirs, standalone, err := resolve(ctx, paths)
+	if err != nil {
+		return nil, err
+	}
 	for _, path := range standalone {
 		if err := v.readPath(ctx, path); err != nil {
-			return Result{}, err
+			return nil, err
 		}
 		if r, rotated := layout.ParseRotated(filepath.Base(path)); rotated && len(dirs) == 0 {
 			log := filepath.Join(filepath.Dir(path), r.Base)
@@ -35,21 +49,23 @@ func Check(ctx context.Context, paths []string, o Options) (Result, error) {
 			}
 		}
 	}
-	if len(dirs) == 0 {
-		v.report.Notes = append(v.report.Notes,
-			"only sequence numbers were checked, so records missing at the end of a run cannot be detected")
-	}
 	for _, d := range dirs {
-		measured := len(paths) == 1 && d.tryFileStats(ctx, o) // several logs must be read, since their seqs fill each other's gaps
-		if measured {
+		alone := len(paths)+len(v.Scans) == 1 // several logs must be read, since their seqs fill each other's gaps
+		if alone && d.tryFileStats(ctx, v.Options) {
 			continue
 		}
 		if err := d.read(ctx, v); err != nil {
-			return Result{}, err
+			return nil, err
 		}
 	}
-	v.buildReport(ctx, dirs)
-	return Result{v.report, dirs, v.acceptance.observed}, nil
+	for _, s := range v.Scans {
+		scanned, err := v.addScan(s)
+		if err != nil {
+			return nil, err
+		}
+		dirs = append(dirs, scanned...)
+	}
+	return dirs, nil
 }
 
 // resolve sorts the arguments into distinct directories, and standalone files that belong to none of their logs.

@@ -15,13 +15,7 @@ import (
 func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 	summaries := verdict.SummarizeRuns(runCountsOf(dirs))
 	x := &v.acceptance
-	x.dirs = dirs
-	var removed missingCount
-	for _, d := range dirs {
-		d.acceptance = x
-		removed = removed.plus(d.checkFiles(v))
-		d.checkBuffers(ctx, dirs)
-	}
+	removed := v.checkDirs(ctx, dirs)
 	coverage := v.coverage(dirs)
 	t := v.tally(summaries, coverage, dirs)
 	r := v.report
@@ -112,6 +106,20 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 		}
 	}
 	r.OK = r.Verdict.Without(verdict.Dropped).Complete()
+}
+
+// checkDirs checks the catalogs and the buffers, and returns what the files lack. The directories of a Scan are checked already.
+func (v *verifier) checkDirs(ctx context.Context, dirs []*directory) (removed missingCount) {
+	v.acceptance.dirs = dirs
+	for _, d := range dirs {
+		d.acceptance = &v.acceptance
+		if !d.fromScan {
+			d.removed = d.checkFiles(v)
+			d.checkBuffers(ctx, dirs)
+		}
+		removed = removed.plus(d.removed)
+	}
+	return removed
 }
 
 // coverage returns what the sequence numbers of all files together can prove.

@@ -6,6 +6,7 @@
 //	run.go        checks that each seq of a run occurs once and in order, or is reported as dropped
 //	catalog.go    checks that each file in the journal's catalog exists, with all its lines
 //	counts.go     what the journals count as dropped, lost, unseen or unfinished; records that are still in buffer files
+//	scan.go       the results of those checks, for a report on another machine
 //	accept.go     findings that the operator has accepted
 //	verdict.go    combines all of these into findings and a verdict
 //	report.go     the report, as JSON and as a table
@@ -48,6 +49,10 @@ type Options struct {
 	// StatFiles, if not nil, returns the files of a log with their sizes and record counts, or nil. A directory whose files
 	// all match its catalog is then not read, and only the report's verdict is valid.
 	StatFiles func(ctx context.Context, log string) []layout.FileStats
+	// Scans are parts of the log that other machines have read. Their findings cannot be accepted here.
+	Scans []Scan
+	// Pace, if not nil, is called often while files are read. It may sleep.
+	Pace func()
 }
 
 const (
@@ -149,6 +154,9 @@ func (v *verifier) readLines(ctx context.Context, f *FileReport, s source) error
 		if f.Lines%1024 == 0 {
 			if ctx.Err() != nil {
 				return ctx.Err()
+			}
+			if v.Pace != nil {
+				v.Pace()
 			}
 			if v.Progress != nil && f.Lines > 0 {
 				v.Progress.Add(1024)
