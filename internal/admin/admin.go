@@ -21,14 +21,16 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/input/otlpin"
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // Options select what runs alongside the collector. The zero value enables only the control socket.
 type Options struct {
-	HTTP        string       `envconfig:"LOGBRAID_HTTP"`         // address of the page; "" disables it
-	HTTPAuth    bool         `envconfig:"LOGBRAID_HTTP_AUTH"`    // require the page's token on a loopback address too
+	HTTP        string `envconfig:"LOGBRAID_HTTP"`      // address of the page; "" disables it
+	HTTPAuth    bool   `envconfig:"LOGBRAID_HTTP_AUTH"` // require the page's token on a loopback address too
+	HTTPToken   remote.TokenSettings
 	Alert       string       `envconfig:"LOGBRAID_ALERT"`        // webhook or command; "" disables alerts
 	AlertLevel  record.Level `envconfig:"LOGBRAID_ALERT_LEVEL"`  // zero means warn
 	AlertCauses bool         `envconfig:"LOGBRAID_ALERT_CAUSES"` // also alert on a new cause in a known group
@@ -47,8 +49,12 @@ func (o Options) Validate(cfg collector.Config) error {
 			"a join token is for workers and cannot read records: unset it, and LOGBRAID_JOIN_FILE, for a collector", "")
 	}
 	_, addressErr := page.NormalizeAddress(o.HTTP)
+	var tokenErr error
+	if o.HTTP != "" { // otherwise the token is meant for readers
+		_, tokenErr = o.HTTPToken.Resolve()
+	}
 	alertErr := alert.CheckConfig(o.Alert, o.AlertLevel, cfg.Handlers)
-	return problem.Join(l.Err(), cfg.Validate(), addressErr, o.OTLP.Problems().Err(), alertErr).Err()
+	return problem.Join(l.Err(), cfg.Validate(), addressErr, tokenErr, o.OTLP.Problems().Err(), alertErr).Err()
 }
 
 // A Service is a running collector with its listeners and alerts. Close the collector first and then the service, so that
@@ -86,11 +92,15 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 		if err != nil {
 			return nil, err
 		}
-		s.page, err = page.Serve(page.ListenConfig{Address: address, Auth: o.HTTPAuth}, dir, s.Report, endpoints)
+		token, err := o.HTTPToken.Resolve()
 		if err != nil {
 			return nil, err
 		}
-		log.Info("serving the status page and metrics", "address", s.page.URL)
+		s.page, err = page.Serve(page.ListenConfig{Address: address, Auth: o.HTTPAuth, Token: token}, dir, s.Report, endpoints)
+		if err != nil {
+			return nil, err
+		}
+		log.Info("serving the status page and metrics", "address", s.page.URLForLog())
 		if s.page.IsUnauthenticated() {
 			warnings := slog.New(slog.NewTextHandler(cmp.Or[io.Writer](cfg.ConsoleErr, os.Stderr), nil))
 			cmp.Or(userLog, warnings).Warn(page.NoAuthWarning)

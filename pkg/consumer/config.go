@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/pkg/natsserver"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -26,6 +27,10 @@ type Config struct {
 	// Dir reads the committed records of a log directory, or of one JSON file in it, from the oldest on. That works
 	// while a master or collector runs and after it has stopped, and needs no server and no credentials: NATS, Prefix,
 	// Buffer, Delivery and Stream are not used. "" reads over NATS.
+	//
+	// It may be the URL of the log's status page, but not with Durable. The token is the URL's, or else that of
+	// LOGBRAID_HTTP_TOKEN or LOGBRAID_HTTP_TOKEN_FILE. If the page fails, the loop ends with an error, and the next
+	// loop resumes there.
 	Dir string
 	// Follow waits at the end of Dir for more records, across rotations and restarts, and for a log that does not exist
 	// yet. Without it the loop ends there. A consumer over NATS always follows.
@@ -151,6 +156,9 @@ func (c Config) problems() problem.List {
 	}
 	if scheme, _, ok := strings.Cut(c.Dir, "://"); ok && slices.Contains([]string{"nats", "tls", "ws", "wss"}, scheme) {
 		l.Add("Dir", "", "is a URL: set NATS.URL instead", "")
+	}
+	if remote.IsURL(c.Dir) && c.Durable != "" {
+		l.Add("Durable", c.Durable, "needs a log directory or a stream: a reader of a page's URL keeps no checkpoint", "")
 	}
 	if c.Dir != "" && c.Group != "" {
 		l.Add("Group", c.Group, "needs NATS: leave out Dir", "")

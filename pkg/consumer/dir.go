@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/readahead"
 	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -183,7 +184,7 @@ func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
 	if err := d.warnAboutFilter(ctx, source); err != nil {
 		return err
 	}
-	return out.reportOnce(d.reportedNotices, source.UndeliveredNote())
+	return cmp.Or(out.reportOnce(d.reportedNotices, source.UndeliveredNote()), source.AsLog().Err())
 }
 
 // warnAboutFilter warns, as the commands do, of values that a condition could not compare and of names that no record has.
@@ -211,7 +212,7 @@ func (d *dirReader) locate(ctx context.Context) (reader.Source, error) {
 		}
 		if waiting := "waiting for the log"; !d.reportedNotices[waiting] {
 			d.reportedNotices[waiting] = true
-			d.cfg.Diagnostics.Warn(waiting, "dir", d.cfg.Dir)
+			d.cfg.Diagnostics.Warn(waiting, "dir", remote.Name(d.cfg.Dir))
 		}
 		if !backoff.Wait(ctx, 100*time.Millisecond) {
 			return source, ctx.Err()

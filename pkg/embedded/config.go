@@ -20,6 +20,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/input/otlpin"
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -96,6 +97,10 @@ type Config struct {
 	// HTTPAuth makes the page ask for its token on a loopback address too. Without it every account of this machine can read
 	// the log there, and Start warns of that. Probes and /metrics never need the token.
 	HTTPAuth bool `envconfig:"LOGBRAID_HTTP_AUTH"`
+	// HTTPToken is the page's token, of 16 characters at least, and HTTPTokenFile a file that holds it. Either implies HTTPAuth.
+	// "": one is generated.
+	HTTPToken     string `envconfig:"LOGBRAID_HTTP_TOKEN"`
+	HTTPTokenFile string `envconfig:"LOGBRAID_HTTP_TOKEN_FILE"`
 
 	// OTLPListen is where OpenTelemetry SDKs and agents send logs over OTLP/HTTP, such as 127.0.0.1:4318. A port alone
 	// is on this machine only, and 0 picks a free one. Workers get the variables that an SDK reads, unless this process
@@ -174,7 +179,8 @@ func (c Config) Validate() error {
 func (c Config) adminOptions() admin.Options {
 	return admin.Options{
 		HTTP: c.HTTP, HTTPAuth: c.HTTPAuth, Alert: c.Alert, AlertLevel: c.AlertLevel, AlertCauses: c.AlertCauses,
-		OTLP: otlpin.Settings{Listen: c.OTLPListen, Token: c.OTLPToken},
+		HTTPToken: remote.TokenSettings{Token: c.HTTPToken, TokenFile: c.HTTPTokenFile},
+		OTLP:      otlpin.Settings{Listen: c.OTLPListen, Token: c.OTLPToken},
 	}
 }
 

@@ -64,6 +64,9 @@ func (m *Master) ReaderEnv() []string { return m.mode().readerEnv() }
 // withCommonEnv adds what every client must agree on, and clears the master's secrets.
 func (m *Master) withCommonEnv(env []string) []string {
 	env = append(env, "LOGBRAID_PREFIX="+m.cfg.Prefix, "LOGBRAID_DELIVERY="+m.cfg.Delivery, "LOGBRAID_STREAM="+m.cfg.Stream.Name)
+	if m.cfg.HTTP != "" && m.cfg.HTTPToken != "" { // without a page, the token is meant for a worker that reads
+		env = append(env, "LOGBRAID_HTTP_TOKEN=")
+	}
 	// The hub's password, the webhook's address, the keys of OTLP handlers: a worker that prints its environment would log them.
 	return append(env, "LOGBRAID_HUB=", "LOGBRAID_ALERT=", settings.DefaultVariable("LOGBRAID_ALERT")+"=",
 		"LOGBRAID_HANDLERS=", "LOGBRAID_OTLP_TOKEN=")

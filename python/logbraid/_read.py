@@ -19,6 +19,8 @@ _ACK_EVERY = 0.002
 # A size or wait that is never reached, and still fits the program's flags.
 _UNLIMITED = 2**31 - 1
 
+_PAGE = r"(?i)https?:[/\\]"
+
 
 class MissedRecordsWarning(RuntimeWarning):
     """Records are missing from what read yields: they were dropped, lost or deleted, or are not delivered yet."""
@@ -33,6 +35,8 @@ def read(dir: str | os.PathLike[str] = "logs", *, filter: str = "", follow: bool
     filter is an expression as for "logbraid logs --filter". With follow the iteration waits for more records and never
     ends. durable names a checkpoint, at which the next read of that name resumes. It moves past a record when the next
     is asked for, so the one at which a loop is left comes again. state_dir keeps it outside a read-only log.
+
+    dir may be the URL of the log's status page, but not with durable. Its token is the URL's, or LOGBRAID_HTTP_TOKEN.
 
     url reads from that NATS server instead, and always follows. Credentials and the delivery come from the LOGBRAID_
     variables; since and durable need stream delivery. Readers with the same group share the records.
@@ -114,13 +118,14 @@ def _invocation(dir: str | os.PathLike[str], *, filter: str, follow: bool, durab
                 state_dir: str | os.PathLike[str] | None) -> tuple[list[str], dict[str, str] | None]:
     """Check the arguments of read, and return the program's flags and environment."""
     _check_source(os.fsdecode(dir), url, group, job=job, until_end=until_end or None, state_dir=state_dir)
-    flags = [f"--dir={os.fspath(dir)}", f"--filter={filter or ''}", f"--follow={bool(follow)}",
+    source, env = _split_token(os.fspath(dir))
+    flags = [f"--dir={source}", f"--filter={filter or ''}", f"--follow={bool(follow)}",
              f"--durable={durable or ''}", *_selection(columns, since, job, until_end)]
     if url:
         flags += ["--nats", f"--group={group or ''}"]
     if state_dir is not None:
         flags.append(f"--state-dir={os.fspath(state_dir)}")
-    return flags, _environment(url) if url else None
+    return flags, _environment(url) if url else env
 
 
 def _batch_flags(size: Any, wait: Any) -> list[str]:
@@ -137,7 +142,10 @@ def _batch_flags(size: Any, wait: Any) -> list[str]:
 
 def _check_source(dir: str, url: str | None, group: str, **dir_options: object) -> None:
     """Refuse what the source cannot serve. This comes first, so that a URL's password never reaches a command line."""
-    if re.match(r"[\w+-]{2,}://|(nats|tls|wss?):[/\\]", dir):  # pathlib leaves one slash
+    if re.match(_PAGE, dir):
+        if not re.match(r"\w+://[^/?#@]+($|[/?#])", dir):
+            raise ValueError('a page takes a string without user or password, such as "http://logs.example.com:9464"')
+    elif re.match(r"[\w+-]{2,}://|(nats|tls|wss?):[/\\]", dir):  # pathlib leaves one slash
         raise ValueError('dir takes a log directory; to read from NATS, pass url="nats://..."')
     if url is None:
         if group:
@@ -150,6 +158,16 @@ def _check_source(dir: str, url: str | None, group: str, **dir_options: object) 
     for name, value in dir_options.items():
         if value is not None:
             raise ValueError(f"{name} needs a log directory, and cannot be combined with url")
+
+
+def _split_token(dir: str) -> tuple[str, dict[str, str] | None]:
+    """Move the token of a page's URL into the environment, since every user can read a command line."""
+    found = re.match(_PAGE + r"[^?#]*(?=\?(?:[^#]*&)?token=([^&#]+))", os.fsdecode(dir))
+    if not found:
+        return dir, None
+    from urllib.parse import unquote
+
+    return found[0], dict(os.environ, LOGBRAID_HTTP_TOKEN=unquote(found[1]), LOGBRAID_HTTP_TOKEN_FILE="")
 
 
 def _environment(url: str) -> dict[str, str]:

@@ -3,6 +3,7 @@ package overview
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -17,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/verify"
 )
@@ -38,6 +40,32 @@ func fetchReports(ctx context.Context, dirs []string) (reports []status.Report, 
 	return reports, finished
 }
 
+// A logState is the state of a log's directories, here and behind pages. Other versions read its JSON.
+type logState struct {
+	Reports  []status.Report      `json:"reports,omitempty"`
+	Finished bool                 `json:"finished,omitempty"` // some directory has no collector that responds
+	Stored   []verdict.LogSummary `json:"stored,omitempty"`   // the verdicts of those directories, if requested
+}
+
+// readState returns the state of directories and URLs, with the stored verdicts unless cache is nil. The error names the pages
+// that the state lacks.
+func readState(ctx context.Context, dirs []string, cache *verdictCache) (logState, error) {
+	paths, pages, err := remote.Split(dirs)
+	reports, finished := fetchReports(ctx, paths)
+	all := logState{Reports: reports, Finished: len(finished) > 0}
+	if all.Finished && cache != nil {
+		all.Stored = append(all.Stored, cache.get(ctx, finished))
+	}
+	// A caller's deadline must not hide that a page has stalled. The call has a timeout of its own.
+	states, errs := remote.CallEach[logState](context.WithoutCancel(ctx), pages, callState, stateArguments{Verdicts: cache != nil})
+	for _, s := range states {
+		all.Reports = append(all.Reports, s.Reports...)
+		all.Stored = append(all.Stored, s.Stored...)
+		all.Finished = all.Finished || s.Finished
+	}
+	return all, errors.Join(append(errs, err)...)
+}
+
 // collectorHosts returns the hosts whose collectors hold the locks of dirs, as a list for people, or "" if no lock is held.
 // On a shared file system the lock is visible from other machines, where the collector's socket does not answer.
 func collectorHosts(dirs []string) string {
@@ -53,29 +81,47 @@ func collectorHosts(dirs []string) string {
 
 // ReadVerdict returns the collectors' verdict if every directory has a running collector. Otherwise it verifies the files.
 func ReadVerdict(ctx context.Context, dirs []string) verdict.Verdict {
-	return ReadVerdictWith(ctx, dirs, verify.Options{})
+	v, _ := ReadVerdictWith(ctx, dirs, verify.Options{}) // the verdict has the error too
+	return v
 }
 
-// ReadVerdictWith is ReadVerdict with options for checking the files.
-func ReadVerdictWith(ctx context.Context, dirs []string, o verify.Options) verdict.Verdict {
-	if reports, finished := fetchReports(ctx, dirs); len(finished) == 0 {
-		return status.Merge(reports).Stats.Verdict
+// ReadVerdictWith is ReadVerdict with options for checking the files. The error names the pages that did not answer.
+func ReadVerdictWith(ctx context.Context, dirs []string, o verify.Options) (verdict.Verdict, error) {
+	state, err := readState(ctx, dirs, nil)
+	if err != nil {
+		return unprovenVerdict(err.Error()).Verdict, err
 	}
-	return verifyFiles(ctx, dirs, o).Verdict
+	if !state.Finished {
+		return status.Merge(state.Reports).Stats.Verdict, nil
+	}
+	summary, err := verifyFiles(ctx, dirs, o)
+	return summary.Verdict, err
 }
 
-func verifyFiles(ctx context.Context, dirs []string, o verify.Options) verdict.LogSummary {
-	if log, err := reader.Open(dirs...); err == nil && log.AllExternal() {
-		return unprovenVerdict("another program has written this log")
+// verifyFiles returns an error only for a page that did not answer.
+func verifyFiles(ctx context.Context, dirs []string, o verify.Options) (verdict.LogSummary, error) {
+	if isExternal(dirs) {
+		return unprovenVerdict("another program has written this log"), nil
 	}
-	r, err := verify.Check(ctx, dirs, o)
+	r, err := Verify(ctx, dirs, o)
 	switch {
 	case err == nil:
-		return r.LogSummary()
+		return r.LogSummary(), nil
+	case errors.Is(err, remote.ErrUnavailable):
+		return unprovenVerdict(err.Error()), err
 	case ctx.Err() != nil:
-		return unprovenVerdict(program.RewriteCommands(`the files were not verified; "logbraid verify" does that`))
+		return unprovenVerdict(program.RewriteCommands(`the files were not verified; "logbraid verify" does that`)), nil
 	}
-	return unprovenVerdict(err.Error())
+	return unprovenVerdict(err.Error()), nil
+}
+
+// isExternal reports whether all paths are other programs' files on this machine.
+func isExternal(paths []string) bool {
+	if slices.ContainsFunc(paths, remote.IsURL) {
+		return false
+	}
+	log, err := reader.Open(paths...)
+	return err == nil && log.AllExternal()
 }
 
 func unprovenVerdict(reason string) verdict.LogSummary {
@@ -87,14 +133,17 @@ func unprovenVerdict(reason string) verdict.LogSummary {
 func NewReportFunc(ctx context.Context, dirs []string) func() (status.Report, bool) {
 	var c verdictCache
 	return func() (r status.Report, running bool) {
-		reports, finished := fetchReports(ctx, dirs)
-		if len(reports) == 0 {
-			r.Stats.Verdict = c.get(ctx, finished).Verdict
+		state, err := readState(ctx, dirs, &c)
+		if err != nil { // first, so that it is the example of its cause
+			state.Stored = slices.Insert(state.Stored, 0, unprovenVerdict(err.Error()))
+		}
+		if len(state.Reports) == 0 {
+			r.Stats.Verdict = verdict.Merge(state.Stored...)
 			return r, false
 		}
-		r = status.Merge(reports)
-		if len(finished) > 0 {
-			r.Stats.Verdict = status.CombinedVerdict(reports, c.get(ctx, finished))
+		r = status.Merge(state.Reports)
+		if len(state.Stored) > 0 {
+			r.Stats.Verdict = status.CombinedVerdict(state.Reports, state.Stored...)
 			r.SinceStart = r.Stats.Verdict // "since this start" is undefined for a directory without a collector
 		}
 		return r, true
@@ -127,7 +176,7 @@ func (c *verdictCache) get(ctx context.Context, dirs []string) verdict.LogSummar
 	case !c.busy:
 		c.busy = true
 		go func() {
-			v := verifyFiles(ctx, dirs, verify.Options{})
+			v, _ := verifyFiles(ctx, dirs, verify.Options{}) // dirs has no URL
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			c.busy = false
@@ -150,6 +199,9 @@ type FileUsage struct {
 func listFiles(dirs []string) []FileUsage {
 	all := []FileUsage{}
 	for _, dir := range dirs {
+		if remote.IsURL(dir) {
+			continue
+		}
 		logs, _ := layout.ListLogs(dir) // the verdict reports a missing directory
 		rotated, listed := map[string][]string{}, map[string]bool{}
 		for _, log := range logs {
@@ -174,8 +226,12 @@ func listFiles(dirs []string) []FileUsage {
 			all = append(all, f)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b FileUsage) int { return cmp.Compare(b.TotalSize, a.TotalSize) })
-	return all
+	return largestFirst(all)
+}
+
+func largestFirst(files []FileUsage) []FileUsage {
+	slices.SortStableFunc(files, func(a, b FileUsage) int { return cmp.Compare(b.TotalSize, a.TotalSize) })
+	return files
 }
 
 func sizeOf(path string) int64 {

@@ -7,6 +7,7 @@
 //	timeline.go            the runs of each worker; the processes that share a run
 //	values.go              fields and their most common values
 //	directories.go         counters, verdict and files of directories, with or without a collector
+//	remote.go              the same, and the open tasks, through the status pages of other machines
 //	context.go             the records around an error or a death
 //	jobs.go                job endings, durations and open tasks as text
 package overview

@@ -85,6 +85,7 @@ func (w *Watcher) View() View {
 		v.RunningOn = collectorHosts(w.Dirs)
 	}
 	w.refreshCaveats()
+	v.Files = largestFirst(append(v.Files, w.remoteFiles...))
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	v.Errors = w.activity.errors

@@ -25,7 +25,7 @@ const caveatsInterval = 5 * time.Second
 
 // A Config describes what a Watcher reads.
 type Config struct {
-	Dirs []string // read as one log; empty if the files are on another machine
+	Dirs []string // directories and URLs, read as one log; empty if there are only stats
 	// Since is where reading starts. If it is set, the reader limits its CPU use in favour of the writer, and skips records
 	// if it cannot keep up. Zero reads the whole log.
 	Since time.Time
@@ -44,7 +44,8 @@ type Watcher struct {
 	lastView         View
 	delays           collector.Delays // as of lastView
 	caveats          []string
-	caveatsCheckedAt time.Time // when caveats was updated
+	remoteFiles      []FileUsage
+	caveatsCheckedAt time.Time // when those two were updated
 
 	mu            sync.Mutex
 	activity      *Activity
@@ -141,7 +142,7 @@ func (w *Watcher) noticeLocked() string {
 	return strings.ToUpper(all[:min(1, len(all))]) + all[min(1, len(all)):]
 }
 
-// refreshCaveats refreshes w.caveats, and whether groups name hosts. That can be slow, so it runs only when
+// refreshCaveats refreshes w.caveats, w.remoteFiles, and whether groups name hosts. That can be slow, so it runs only when
 // a View is requested.
 func (w *Watcher) refreshCaveats() {
 	if time.Since(w.caveatsCheckedAt) < caveatsInterval {
@@ -149,6 +150,7 @@ func (w *Watcher) refreshCaveats() {
 	}
 	if log, err := reader.Open(w.Dirs...); err == nil {
 		w.caveats = log.Notes(filter.Filter{})
+		w.remoteFiles = fetchFiles(context.Background(), w.Dirs)
 		w.caveatsCheckedAt = time.Now()
 		severalHosts := log.HasSeveralHosts()
 		w.mu.Lock()

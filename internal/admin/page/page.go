@@ -15,6 +15,7 @@
 //	GET tasks              the oldest open tasks, fetched from the workers (tasks.go)
 //	GET endings?FILTERS    the jobs that failed, were killed or died, as sentences
 //	GET download?FILTERS   the matches as a file (download.go)
+//	POST read/v1/CALL      the calls of a reader on another machine (remote.go)
 //
 // FILTERS have the same names as the flags of "logbraid logs" (request.go). With the parameter "progress", a JSON route
 // sends server-sent events instead.
@@ -34,6 +35,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/query/remote"
 )
 
 //go:embed static
@@ -48,6 +50,7 @@ type Page struct {
 	groupFilters groupPredicates
 	tasks        taskCache
 	readerSlots  chan struct{} // semaphore with a slot for each open stream or search
+	remoteBudget scanBudget
 
 	pagingLock scanLock
 	lastSearch searchCache // guarded by pagingLock
@@ -68,8 +71,11 @@ func (p *Page) Close() {
 	p.watcher.Close()
 }
 
+// sharesWriterProcess reports whether this is a collector's own page.
+func (p *Page) sharesWriterProcess() bool { return !p.watcher.Since.IsZero() }
+
 // Handler serves the page. If token is not empty, every request must have it: first in the URL as ?token=..., and after that
-// in a cookie.
+// in a cookie, or else as a bearer token.
 func (p *Page) Handler(token string) http.Handler {
 	mux := http.NewServeMux()
 	static, _ := fs.Sub(staticFiles, "static") // cannot fail: the directory is embedded
@@ -92,8 +98,10 @@ func (p *Page) Handler(token string) http.Handler {
 	} {
 		mux.Handle("GET "+path, p.limitReaders(serve))
 	}
+	p.addRemoteRoutes(mux)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
+		h.Set(remote.VersionHeader, "1")
 		h.Set("Content-Security-Policy",
 			"default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; "+
 				"img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'")
@@ -111,6 +119,7 @@ func (p *Page) Handler(token string) http.Handler {
 			return
 		}
 		if token != "" && !authenticate(w, r, token) {
+			h.Set("WWW-Authenticate", "Bearer")
 			http.Error(w, program.RewriteCommands(`the address needs ?token=...; "logbraid page" prints it`), http.StatusForbidden)
 			return
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -55,7 +56,7 @@ func (p *Page) openLog(r *http.Request, progress func(done, total int64)) (*read
 	if v.Get("tz") != "" {
 		req.TimeZone = zone
 	}
-	if !p.watcher.Since.IsZero() {
+	if p.sharesWriterProcess() {
 		req.Progress = throttle(progress)
 	}
 	log, err := reader.Open(p.watcher.Dirs...)
@@ -139,6 +140,8 @@ func (p *Page) scanHandler(lock scanLock, compute scanFunc) http.HandlerFunc {
 func writeError(w http.ResponseWriter, err error) {
 	if _, disk := errors.AsType[*fs.PathError](err); disk {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
+	} else if errors.Is(err, remote.ErrUnavailable) {
+		http.Error(w, err.Error(), http.StatusBadGateway)
 	} else {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 	}

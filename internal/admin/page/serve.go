@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
@@ -48,6 +49,7 @@ func NormalizeAddress(text string) (string, error) {
 type ListenConfig struct {
 	Address string // as returned by [NormalizeAddress]
 	Auth    bool   // require the token on a loopback address too; other addresses always require it
+	Token   string // replaces the generated token, and implies Auth
 }
 
 // NoAuthWarning is logged at startup if [Server.IsUnauthenticated] is true.
@@ -89,13 +91,26 @@ func serve(cfg ListenConfig, log overview.Config, mux *http.ServeMux) (*Server, 
 	// loopback address with Auth: between two starts any local user can take the port, and a tab that was left open would
 	// send them the old token.
 	reuse := len(log.Dirs) == 1 && !(cfg.Auth && s.access.isLoopback())
-	if saved, err := loadAccess(log.Dirs[0]); err == nil && saved.Token != "" && reuse {
+	if saved, err := loadAccess(log.Dirs[0]); err == nil && saved.isReusable() && reuse {
 		s.access.Token = saved.Token
+	}
+	if cfg.Token != "" {
+		s.access.Token = cfg.Token
+		s.access.Auth = true
+		s.access.Given = true
 	}
 	s.URL = s.access.url("")
 	mux.Handle("/", s.page.Handler(s.access.requiredToken()))
 	s.http = status.Serve(l, mux)
 	return s, nil
+}
+
+// URLForLog returns URL without a token that is a setting: the user knows it, and it may open a whole cluster.
+func (s *Server) URLForLog() string {
+	if s.access.Given {
+		return remote.Name(s.URL) + "/"
+	}
+	return s.URL
 }
 
 // IsUnauthenticated reports whether the page needs no token.

@@ -58,7 +58,7 @@ func (p *Page) fetchTasks() tasksResult {
 	if time.Since(c.fetchedAt) < tasksTTL {
 		return c.last
 	}
-	list, err := control.TasksIn(p.ctx, p.watcher.Dirs, maxTasks)
+	list, err := overview.Tasks(p.ctx, p.watcher.Dirs, maxTasks)
 	open := tasksResult{
 		Tasks: []taskRow{},
 		Total: len(list.Tasks) + list.Unlisted(),

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"net/url"
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/base/problem"
@@ -21,6 +22,9 @@ func authenticate(w http.ResponseWriter, r *http.Request, token string) bool {
 	cookie := fmt.Sprintf("logbraid-%.4x", sha256.Sum256([]byte(token))) // one name per token: all ports of a host share their cookies
 	same := func(given string) bool { return subtle.ConstantTimeCompare([]byte(given), []byte(token)) == 1 }
 	if c, err := r.Cookie(cookie); err == nil && same(c.Value) {
+		return true
+	}
+	if given, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer "); ok && same(given) {
 		return true
 	}
 	if !same(r.URL.Query().Get("token")) {
@@ -38,12 +42,16 @@ type accessState struct {
 	Token   string `json:"token"`
 	Address string `json:"address"`        // the most recent listen address
 	Auth    bool   `json:"auth,omitempty"` // see ListenConfig
+	// Given means that Token is a setting. It may open other pages too, so a start without the setting does not reuse it.
+	Given bool `json:"given,omitempty"`
 }
 
 func loadAccess(dir string) (a accessState, err error) {
 	_, err = statefile.Load(layout.StatePath(dir, layout.StatusPageFile), accessVersion, &a)
 	return a, err
 }
+
+func (a accessState) isReusable() bool { return a.Token != "" && !a.Given }
 
 func (a accessState) isLoopback() bool {
 	addr, err := netip.ParseAddrPort(a.Address)
@@ -70,7 +78,7 @@ func (a accessState) url(host string) string {
 	if a.requiredToken() == "" {
 		return "http://" + host + "/"
 	}
-	return "http://" + host + "/?token=" + a.Token
+	return "http://" + host + "/?token=" + url.QueryEscape(a.Token)
 }
 
 // LoadURL returns the address at which a log directory's collector last served its page, with the token if it needs one. A

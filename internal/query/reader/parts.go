@@ -9,7 +9,10 @@ import (
 // Parts returns what each of the log's directories covers.
 func (l *Log) Parts() (parts []verdict.Part) {
 	for _, s := range l.sources {
-		if s.external {
+		if s.isRemote() {
+			parts = append(parts, s.remote.info.Parts...)
+		}
+		if s.external || s.isRemote() {
 			continue
 		}
 		part, _ := layout.ReadPart(s.Dir) // the verdict reports a damaged file

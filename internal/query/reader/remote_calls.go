@@ -102,7 +102,7 @@ const (
 	frameNote     = 'n'
 	frameInfo     = 'i' // an informational note
 	frameProgress = 'p' // bytes done and total, 8 bytes each
-	framePause    = 'w' // a follower waits
+	framePause    = 'w' // a follower waits; 8 bytes of nanoseconds from the call to the start of its last poll
 )
 
 const (
@@ -113,6 +113,7 @@ const (
 
 	cursorLen   = 16
 	progressLen = 16
+	pauseLen    = 8
 )
 
 var errBadFrame = errors.New("the answer has an invalid frame")

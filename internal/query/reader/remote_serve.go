@@ -25,11 +25,11 @@ func Handlers(paths []string, newPacer func(context.Context, *remote.Writer) fun
 		callSources, callCaveats, callRecords, callHints, callJobs, callJob, callJobID, callJobBefore, callJobRanges, callFingerprint,
 	} {
 		handlers[name] = remote.Handler(func(ctx context.Context, arguments callArguments, out *remote.Writer) (any, error) {
+			a := &answerer{callArguments: arguments, began: time.Now(), out: out, pace: newPacer(ctx, out)}
 			log, err := Open(paths...)
 			if err != nil {
 				return nil, encodeError(err)
 			}
-			a := &answerer{callArguments: arguments, out: out, pace: newPacer(ctx, out)}
 			result, err := a.answer(ctx, log, name)
 			if err != nil {
 				return nil, encodeError(err)
@@ -55,6 +55,7 @@ func encodeError(err error) error {
 // An answerer answers one call.
 type answerer struct {
 	callArguments
+	began   time.Time
 	out     *remote.Writer
 	pace    func()
 	payload []byte
@@ -170,15 +171,22 @@ func (a *answerer) sendRecords(ctx context.Context, s Source) (skippedLines, err
 	var skipped skipCounts
 	out := resultSink{skipped: &skipped, show: a.newShowFunc(req.Filter.Derived)}
 	if a.Follow {
-		out.wait = func(d time.Duration) error {
-			if err := a.out.Send(framePause, nil); err != nil {
-				return err
-			}
-			return a.out.Pause(ctx, d)
-		}
+		out.wait = a.newWaitFunc(ctx)
 	}
 	err = s.walk(ctx, req, out)
 	return skippedLines{skipped.invalid, skipped.tooLong}, err
+}
+
+func (a *answerer) newWaitFunc(ctx context.Context) func(time.Duration) error {
+	var polled time.Duration
+	return func(d time.Duration) error {
+		if err := a.out.Send(framePause, binary.BigEndian.AppendUint64(nil, uint64(polled))); err != nil {
+			return err
+		}
+		err := a.out.Pause(ctx, d)
+		polled = time.Since(a.began)
+		return err
+	}
 }
 
 func (a *answerer) newProgressFunc() func(done, total int64) {

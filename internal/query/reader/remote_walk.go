@@ -18,16 +18,21 @@ import (
 
 // arrivals tell a merge how current a followed page is. A file can be polled, but a page reports its end at its own pace.
 type arrivals struct {
-	record, end time.Time // when the latest record arrived, and the latest report that the page had no more
-	awaited     bool      // the merge cannot go on before the page's next frame
+	record  time.Time // when the latest record arrived
+	end     time.Time // all records that were written before this time have arrived
+	awaited bool      // the merge cannot go on before the page's next frame
 }
+
+// maxPollAge bounds how far arrivals.end may lie back, since the clocks of two machines drift apart.
+const maxPollAge = 3 * time.Second
 
 // A remoteReader passes a page's results to a sink.
 type remoteReader struct {
 	Request
 	resultSink
 	page    remote.Page
-	refiner *refiner // nil if the page applies the whole filter
+	began   time.Time // before the call was sent
+	refiner *refiner  // nil if the page applies the whole filter
 }
 
 func (s Source) walkRemote(ctx context.Context, req Request, out resultSink) error {
@@ -38,7 +43,7 @@ func (s Source) walkRemote(ctx context.Context, req Request, out resultSink) err
 			Reason:  fmt.Sprintf("can be at most %d with a URL", maxRemoteContext),
 		}
 	}
-	r := &remoteReader{Request: req, resultSink: out, page: s.remote.page, refiner: newRefiner(req, out.show)}
+	r := &remoteReader{Request: req, resultSink: out, page: s.remote.page, began: time.Now(), refiner: newRefiner(req, out.show)}
 	r.arrivals = cmp.Or(r.arrivals, new(arrivals))
 	if r.refiner != nil {
 		r.Last = min(r.Last, 0)
@@ -78,8 +83,10 @@ func (r *remoteReader) handleFrame(frame remote.Frame, more func() bool) error {
 	switch p := frame.Payload; {
 	case frame.Kind == frameNote, frame.Kind == frameInfo:
 		return r.show(Result{Notice: r.page.Label(string(p)), Informational: frame.Kind == frameInfo})
-	case frame.Kind == framePause && r.wait != nil:
-		return r.pause(frame.Arrived, more)
+	case frame.Kind == framePause && r.wait != nil && len(p) == pauseLen:
+		polled := r.began.Add(time.Duration(binary.BigEndian.Uint64(p)))
+		age := min(max(0, frame.Arrived.Sub(polled)), maxPollAge)
+		return r.pause(frame.Arrived.Add(-age), more)
 	case frame.Kind == frameProgress && len(p) == progressLen:
 		if r.Progress != nil {
 			r.Progress(int64(binary.BigEndian.Uint64(p)), int64(binary.BigEndian.Uint64(p[8:])))
@@ -102,9 +109,9 @@ func (r *remoteReader) handleFrame(frame remote.Frame, more func() bool) error {
 
 // pause waits until the page has sent more. It does not block on the page, which would hold up the other sources of a merge.
 // The first pause always reaches the sink, because it marks the end of the existing records.
-func (r *remoteReader) pause(arrived time.Time, more func() bool) error {
+func (r *remoteReader) pause(polled time.Time, more func() bool) error {
 	first := r.arrivals.end.IsZero()
-	r.arrivals.end = arrived
+	r.arrivals.end = polled
 	r.arrivals.awaited = false
 	err := r.refiner.flush()
 	if err == nil && first {

@@ -59,6 +59,23 @@ func CallEach[T any](ctx context.Context, pages []Page, name string, arguments a
 	return results, errs
 }
 
+// CallAll is CallEach for a long call that needs every page. The first failure cancels the others.
+func CallAll[T any](ctx context.Context, pages []Page, name string, arguments any) ([]T, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	results := make([]T, len(pages))
+	var calls sync.WaitGroup
+	for i, p := range pages {
+		calls.Go(func() {
+			if err := p.Call(ctx, name, arguments, &results[i]); err != nil {
+				cancel(err)
+			}
+		})
+	}
+	calls.Wait()
+	return results, context.Cause(ctx)
+}
+
 // post returns the body of a call's answer. It uses a bare transport, which follows no redirect.
 func (p Page) post(ctx context.Context, name string, arguments any) (io.ReadCloser, error) {
 	body, err := json.Marshal(arguments)

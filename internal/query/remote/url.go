@@ -3,6 +3,7 @@ package remote
 import (
 	"errors"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
@@ -17,9 +18,12 @@ func IsURL(path string) bool {
 	return strings.Contains(path, ":") && urlPattern.MatchString(path)
 }
 
-// Name returns a valid URL of a page without its token.
-func Name(url string) string {
-	return strings.TrimRight(url[:strings.IndexAny(url+"?", "?#")], "/")
+// Name returns a reader's argument for display: a page's URL without its token, or a path as it is.
+func Name(argument string) string {
+	if !IsURL(argument) {
+		return argument
+	}
+	return strings.TrimRight(argument[:strings.IndexAny(argument+"?", "?#")], "/")
 }
 
 // A Page is the status page of a log. It is safe for concurrent use.
@@ -71,4 +75,15 @@ func Split(arguments []string) (paths []string, pages []Page, err error) {
 		}
 	}
 	return paths, pages, err
+}
+
+// WithToken adds a token to those of a reader's arguments that are URLs without one.
+func WithToken(arguments []string, token string) []string {
+	arguments = slices.Clone(arguments)
+	for i, argument := range arguments {
+		if token != "" && IsURL(argument) && !strings.Contains(argument, "token=") {
+			arguments[i] = Name(argument) + "/?token=" + url.QueryEscape(token)
+		}
+	}
+	return arguments
 }

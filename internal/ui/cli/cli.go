@@ -67,7 +67,7 @@ func Run(ctx context.Context, root *cobra.Command, args []string) int {
 	var exit *ExitError
 	hasCode := errors.As(err, &exit)
 	if !hasCode || exit.Err != nil {
-		fmt.Fprintf(ErrorWriter(root.ErrOrStderr()), "%s: %v\n", root.Name(), err)
+		fmt.Fprintf(ErrorWriter(root.ErrOrStderr()), "%s: %s\n", root.Name(), settings.MaskPageTokens(err.Error()))
 	}
 	switch {
 	case hasCode:

@@ -19,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 )
@@ -110,7 +111,7 @@ func addDirFlag(fs *pflag.FlagSet, others ...any) {
 // addDirsFlag is addDirFlag for a command that reads several logs as one.
 func addDirsFlag(fs *pflag.FlagSet, others ...any) {
 	addDirFlag(fs, others...)
-	fs.Lookup("dir").Usage = "The log directory, or a log file of any program. Several are read as one log. [$LOGBRAID_DIR]"
+	fs.Lookup("dir").Usage = "The log directory, the URL of its page, or a log file of any program. Several are read as one log. [$LOGBRAID_DIR]"
 }
 
 // loadDirsSetting returns every --dir, falling back to LOGBRAID_DIR and then to the default. It also loads the other settings. The
@@ -130,19 +131,24 @@ func loadDirsSetting(fs *pflag.FlagSet, others ...any) (dirs []string, loaded *s
 	return dirs, loaded
 }
 
-// loadDirSetting is loadDirsSetting for a command that takes one directory. It returns the last one.
+// loadDirSetting is loadDirsSetting for a command that takes one directory, and no URL. It returns the last one.
 func loadDirSetting(fs *pflag.FlagSet, others ...any) (dir string, loaded *settings.Result) {
 	dirs, loaded := loadDirsSetting(fs, others...)
+	unused := slices.ContainsFunc([]string{"nats-url", "nats-url-file", "http"}, fs.Changed)
+	if slices.ContainsFunc(dirs, remote.IsURL) && !unused {
+		loaded.Refuse("LOGBRAID_DIR", "is a URL, and "+fs.Name()+" needs a directory on this machine")
+	}
 	return dirs[len(dirs)-1], loaded
 }
 
 // splitFileArgs separates the arguments that name logs from the others. An argument names a log if it exists or contains a dot or
-// a slash, unless isOther accepts it. "-" always names a log.
+// a slash, unless isOther accepts it. "-" and a URL always name a log.
 func splitFileArgs(args []string, isOther func(string) bool) (files, others []string) {
 	for _, arg := range args {
 		_, statErr := os.Stat(arg)
 		looksLikePath := statErr == nil || strings.ContainsAny(arg, `./\`)
-		if arg == reader.Stdin || !isOther(arg) && looksLikePath {
+		namesLog := arg == reader.Stdin || remote.IsURL(arg)
+		if namesLog || !isOther(arg) && looksLikePath {
 			files = append(files, arg)
 		} else {
 			others = append(others, arg)
@@ -167,10 +173,10 @@ func printPartNote(stderr io.Writer, parts []verdict.Part, q layout.Question) {
 	}
 }
 
-// requireExistingPaths returns a usage error for an argument that is not an existing path.
+// requireExistingPaths returns a usage error for an argument that is neither an existing path nor a URL.
 func requireExistingPaths(c *cobra.Command, args []string) error {
 	for _, arg := range args {
-		if _, err := os.Stat(arg); errors.Is(err, os.ErrNotExist) {
+		if _, err := os.Stat(arg); errors.Is(err, os.ErrNotExist) && !remote.IsURL(arg) {
 			return fmt.Errorf("unexpected argument %q: no such directory; usage: %s", arg, c.UseLine())
 		}
 	}

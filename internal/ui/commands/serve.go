@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/logbraid/logbraid/internal/admin/page"
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
@@ -20,14 +21,17 @@ func newServeCommand() *cobra.Command {
 		Short: "Browse a finished or running log: search, charts, error groups",
 		Long: `Serve shows the status page for log directories, with or without a running
 collector, until it is interrupted. It writes only the log's index, a cache.
-Open the URL that it prints: it holds the token, if the page needs one.`,
+Open the URL that it prints: it holds the token, if the page needs one.
+
+Given the URLs of several collectors' pages, it is the page of their whole log.`,
 		Example: `  logbraid serve logs
   logbraid serve a b --http 8080`,
 		Args: requireExistingPaths,
 	}
 	s := struct {
-		HTTP string `envconfig:"LOGBRAID_HTTP"`
-		Auth bool   `envconfig:"LOGBRAID_HTTP_AUTH"`
+		HTTP  string `envconfig:"LOGBRAID_HTTP"`
+		Auth  bool   `envconfig:"LOGBRAID_HTTP_AUTH"`
+		Token remote.TokenSettings
 	}{HTTP: "9464"}
 	fs := c.Flags()
 	var zone *time.Location
@@ -42,12 +46,13 @@ Open the URL that it prints: it holds the token, if the page needs one.`,
 			dirs = args
 		}
 		address, addressErr := page.NormalizeAddress(s.HTTP)
-		if err := loaded.JoinProblems(addressErr); err != nil {
+		token, tokenErr := s.Token.Resolve()
+		if err := loaded.JoinProblems(addressErr, tokenErr); err != nil {
 			return err
 		}
 		ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
 		defer stop()
-		server, err := page.ServeDirs(ctx, page.ListenConfig{Address: address, Auth: s.Auth}, dirs)
+		server, err := page.ServeDirs(ctx, page.ListenConfig{Address: address, Auth: s.Auth, Token: token}, remote.WithToken(dirs, token))
 		if err != nil {
 			return err
 		}

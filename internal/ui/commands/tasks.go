@@ -22,6 +22,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/ui/table"
@@ -53,7 +54,7 @@ to publish to PREFIX-stats and PREFIX-change-levels.`,
 	addZoneFlag(fs, &q.zone)
 	q.addFormatFlags(fs)
 	addControlFlags(fs)
-	fs.Lookup("dir").Usage = "The log directory. Several are shown as one log. [$LOGBRAID_DIR]"
+	fs.Lookup("dir").Usage = "The log directory, or the URL of its page. Several are shown as one log. [$LOGBRAID_DIR]"
 	_ = fs.MarkHidden("http") // HTTP stats need no token, so they do not expose task fields
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		var problems problem.List
@@ -86,6 +87,14 @@ to publish to PREFIX-stats and PREFIX-change-levels.`,
 }
 
 func fetchTasks(c *cobra.Command, fs *pflag.FlagSet) (control.TaskList, error) {
+	dirs, loaded := loadDirsSetting(fs)
+	overNATS := fs.Changed("nats-url") || fs.Changed("nats-url-file")
+	if slices.ContainsFunc(dirs, remote.IsURL) && !overNATS {
+		if err := loaded.JoinProblems(); err != nil {
+			return control.TaskList{}, err
+		}
+		return overview.Tasks(c.Context(), dirs, 0)
+	}
 	client, err := controlClient(fs)
 	if err != nil {
 		return control.TaskList{}, err
@@ -94,7 +103,6 @@ func fetchTasks(c *cobra.Command, fs *pflag.FlagSet) (control.TaskList, error) {
 	if client.Dir == "" {
 		return client.Tasks(c.Context(), 0)
 	}
-	dirs, _ := loadDirsSetting(fs) // controlClient has checked them
 	return control.TasksIn(c.Context(), dirs, 0)
 }
 

@@ -13,7 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/verify"
 	"github.com/logbraid/logbraid/internal/ui/cli"
@@ -82,7 +84,9 @@ Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 		if accepting {
 			report, changed, err = AcceptFindings(c.Context(), paths, whoAmI(), strings.TrimSpace(*reason), o)
 		} else {
-			report, err = verify.CheckPaths(c.Context(), paths, o)
+			var result verify.Result
+			result, err = overview.Verify(c.Context(), paths, o)
+			report = result.Report
 		}
 		stop()
 		if err != nil {
@@ -121,6 +125,9 @@ func checkAcceptFlag(reason string, paths []string, o verify.Options) error {
 	}
 	if info, err := os.Stat(layout.StatePath(reason)); err == nil && info.IsDir() {
 		return fmt.Errorf(`--accept takes a reason, and %[1]s is a log directory: write --accept "host rebooted" %[1]s`, reason)
+	}
+	if slices.ContainsFunc(paths, remote.IsURL) {
+		return errors.New("--accept changes the log, which a URL cannot: run it on the collector's machine")
 	}
 	if o.Partial || o.Filtered {
 		return errors.New("--accept checks the whole log: leave out --partial and --filtered")

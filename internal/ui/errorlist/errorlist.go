@@ -226,7 +226,11 @@ func (l *lister) listOnce(ctx context.Context) error {
 		slices.SortStableFunc(list, func(a, b groups.Group) int { return cmp.Compare(b.Count, a.Count) })
 	}
 	if len(list) == 0 && !l.log.AllExternal() {
-		if v := l.readVerdict(ctx); !v.Complete() { // missing records may have been errors
+		v, err := l.readVerdict(ctx)
+		if err != nil {
+			return err
+		}
+		if !v.Complete() { // missing records may have been errors
 			if err := l.handleResult(reader.Result{Notice: "verdict: " + v.String()}); err != nil {
 				return err
 			}
@@ -265,11 +269,11 @@ func (l *lister) listOnce(ctx context.Context) error {
 
 // readVerdict returns the verdict on the whole log. A query for one job or period must not read the whole log, so it uses the
 // counts in the index.
-func (l *lister) readVerdict(ctx context.Context) verdict.Verdict {
+func (l *lister) readVerdict(ctx context.Context) (verdict.Verdict, error) {
 	ctx, cancel := context.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
 	if l.Request.Job == "" && l.Request.Filter.Period() == nil {
-		return overview.ReadVerdict(ctx, l.Dirs)
+		return overview.ReadVerdictWith(ctx, l.Dirs, verify.Options{})
 	}
 	return overview.ReadVerdictWith(ctx, l.Dirs, verify.Options{StatFiles: l.log.FileStats})
 }
