@@ -1,0 +1,101 @@
+//go:build unix
+
+package remote
+
+import (
+	"encoding/pem"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/query/remote"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+func TestToken(t *testing.T) {
+	t.Parallel()
+	dir := writeLog(t, line(1, "row"))
+	page := servePage(t, dir)
+	file := "LOGBRAID_HTTP_TOKEN_FILE=" + testutil.WriteFile(t, filepath.Join(t.TempDir(), "token"), token+"\n")
+	short := "LOGBRAID_HTTP_TOKEN=" + token[:15]
+	askWith(t, []string{file}, "logs", page).expect(t, 0, "row")
+	askWith(t, []string{tokenEnv + "x", "LOGBRAID_DIR=" + withToken(page) + "#tz=local"}, "logs").expect(t, 0, "row")
+	askWith(t, nil, "logs", page).expect(t, 1, "it needs a token")
+	askWith(t, []string{tokenEnv + "x"}, "logs", page).expect(t, 1, "it refuses the token")
+	askWith(t, []string{short}, "serve", "--http", "0", dir).expect(t, 2, "at least 16")
+	long.Costly(t)
+	askWith(t, []string{short}, "logs", page).expect(t, 2, "at least 16")
+	askWith(t, []string{short}, "logs", dir).expect(t, 0, "row")
+	askWith(t, []string{short}, "run", "--http", "0", "--dir", t.TempDir(), "--", "true").expect(t, 2, "at least 16")
+	askWith(t, []string{tokenEnv, file}, "logs", page).expect(t, 2, "cannot be combined")
+	askWith(t, []string{"LOGBRAID_HTTP_TOKEN_FILE=" + token}, "logs", page).expect(t, 2, "cannot be read")
+	for _, mistyped := range []string{withToken(page + "x"), filepath.Clean(withToken(page)), page + "/token=" + token} {
+		ask(t, "jobs", mistyped).expect(t, 2, "is not valid")
+	}
+	ask(t, "tasks", withToken(page)).expect(t, 2)
+}
+
+func TestTokenOpensOnlyTheLog(t *testing.T) {
+	t.Parallel()
+	dir := writeLog(t, line(1, "row"))
+	testutil.Must(t, os.Mkdir(layout.StatePath(dir), 0o700))
+	state := testutil.WriteFile(t, layout.StatePath(dir, "private.jsonl"), line(1, "private"))
+	address := servePage(t, dir)
+	page := testutil.Value(remote.PageFromEnv(withToken(address)))
+	for source, want := range map[string]bool{dir + "/app.jsonl": true, state: false, layout.StateDir + "/private.jsonl": false} {
+		if err := page.Call(t.Context(), "records", map[string]string{"source": source}, new(any)); (err == nil) != want {
+			t.Errorf("reading %s: %v", source, err)
+		}
+	}
+	if response := get(t, address+"/"+layout.StateDir+"/private.jsonl"); response.StatusCode != http.StatusNotFound {
+		t.Errorf("a state file: %s", response.Status)
+	}
+}
+
+func TestHTTPSBehindAProxy(t *testing.T) {
+	if runtime.GOOS == "darwin" {
+		t.Skip("macOS ignores SSL_CERT_FILE")
+	}
+	t.Parallel()
+	page := testutil.Value(url.Parse(servePage(t, writeLog(t, line(1, "row")))))
+	proxy := httptest.NewTLSServer(http.StripPrefix("/logs/a", httputil.NewSingleHostReverseProxy(page)))
+	defer proxy.Close()
+	certificate := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: proxy.Certificate().Raw})
+	trust := "SSL_CERT_FILE=" + testutil.WriteFile(t, filepath.Join(t.TempDir(), "ca.pem"), string(certificate))
+	askWith(t, []string{trust}, "logs", withToken(proxy.URL+"/logs/a")).expect(t, 0, "row")
+	ask(t, "logs", proxy.URL+"/logs/a").expect(t, 1, "certificate")
+}
+
+func TestPythonRead(t *testing.T) {
+	if _, err := exec.LookPath("python3"); err != nil {
+		t.Skip("needs python3")
+	}
+	t.Parallel()
+	const script = `
+import logbraid, subprocess, sys
+class Popen(subprocess.Popen):
+    def __init__(self, command, **options):
+        assert "token" not in str(command), command
+        super().__init__(command, **options)
+subprocess.Popen = Popen
+print(list(logbraid.read(sys.argv[1], filter="second", columns=["seq"])))`
+	page := servePage(t, writeLog(t, line(1, "first")+line(2, "second")))
+	python := harness.Start(t, harness.Command{
+		Args: []string{"python3", "-B", "-W", "error", "-c", script, page + "/?token=" + url.QueryEscape(token)},
+		Env:  []string{"PYTHONPATH=../../python", "PATH=" + filepath.Dir(harness.Program(t, "logbraid")) + ":" + os.Getenv("PATH")},
+	})
+	python.WaitOK()
+	if got := strings.TrimSpace(python.Stdout()); got != "[{'seq': 2}]" {
+		t.Errorf("got %s, want the second record", got)
+	}
+}
