@@ -174,7 +174,14 @@ func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
 			req.Job = "" // which may be another one by now
 		}
 	}
-	handle := func(f reader.Result) error { return d.handleResult(f, out) }
+	handle := func(found reader.Result) error {
+		if f.JobOf != nil && f.JobOf(found.Line) == "" { // a page may have failed, and the filter would skip the record
+			if err := source.AsLog().Err(); err != nil {
+				return err
+			}
+		}
+		return d.handleResult(found, out)
+	}
 	if d.cfg.Follow || d.cfg.UntilEnd {
 		return source.AsLog().Follow(ctx, req, handle, d.checkpoint.saveIfDue)
 	}

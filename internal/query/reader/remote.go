@@ -1,6 +1,7 @@
 package reader
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -122,7 +123,7 @@ func (s Source) call(ctx context.Context, c remoteCall) error {
 		case c.onFrame == nil:
 			err = errBadFrame
 		default:
-			err = c.onFrame(frame, more)
+			err = cmp.Or(c.onFrame(frame, more), r.err())
 		}
 		if err == errBadFrame {
 			return r.fail(r.page.Unavailable(err))
@@ -173,6 +174,9 @@ func (s Source) fetchFileNotes() fileNotes {
 
 func (s Source) fetchJobs(ctx context.Context, name, job string) (jobs []Job, notes []string, err error) {
 	list, err := callFor[jobList](ctx, s, name, job)
+	if err == nil && name == callJob && len(list.Jobs) != 1 {
+		err = s.remote.fail(s.remote.page.Unavailable(errBadFrame))
+	}
 	jobs = make([]Job, 0, len(list.Jobs))
 	for _, j := range list.Jobs {
 		j.Dir = s.Dir // the directories of a cluster often have the same path

@@ -63,13 +63,14 @@ type callArguments struct {
 const maxRemoteContext = 1000
 
 type sourceInfo struct {
-	Path        string             `json:"path"`
-	Dir         string             `json:"dir"`
-	Name        string             `json:"name"`
-	Handler     layout.FileHandler `json:"handler"`
-	NamedByUser bool               `json:"named,omitempty"`
-	External    bool               `json:"external,omitempty"`
-	Parts       []verdict.Part     `json:"parts,omitempty"`
+	Path         string             `json:"path"`
+	Dir          string             `json:"dir"`
+	Name         string             `json:"name"`
+	Handler      layout.FileHandler `json:"handler"`
+	NamedByUser  bool               `json:"named,omitempty"`
+	External     bool               `json:"external,omitempty"`
+	Parts        []verdict.Part     `json:"parts,omitempty"`
+	SeveralHosts bool               `json:"several_hosts,omitempty"`
 }
 
 // fileNotes are the caveats that need a source's files.

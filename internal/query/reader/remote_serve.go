@@ -97,13 +97,14 @@ func (a *answerer) answer(ctx context.Context, log *Log, name string) (any, erro
 func (l *Log) describeSources() (infos []sourceInfo) {
 	for _, s := range l.sources {
 		infos = append(infos, sourceInfo{
-			Path:        s.Path,
-			Dir:         s.Dir,
-			Name:        s.Name,
-			Handler:     s.Handler,
-			NamedByUser: s.namedByUser,
-			External:    s.external,
-			Parts:       s.AsLog().Parts(),
+			Path:         s.Path,
+			Dir:          s.Dir,
+			Name:         s.Name,
+			Handler:      s.Handler,
+			NamedByUser:  s.namedByUser,
+			External:     s.external,
+			Parts:        s.AsLog().Parts(),
+			SeveralHosts: s.AsLog().HasSeveralHosts(),
 		})
 	}
 	return infos

@@ -47,13 +47,14 @@ func (w *recordWriter) reportMissingColumns() {
 // since a follower may start before the log exists.
 func jobFieldAdder(ctx context.Context, dir string, columns []string) func(line []byte) ([]byte, error) {
 	f := filter.Filter{}.WithOutputFields(columns...)
+	var log *reader.Log
 	var extended []byte
-	return func(line []byte) ([]byte, error) {
+	return func(line []byte) (_ []byte, err error) {
 		if !f.OutputsJob() {
 			return line, nil
 		}
 		if f.JobOf == nil {
-			log, err := reader.Open(dir)
+			log, err = reader.Open(dir)
 			if err != nil {
 				return nil, err
 			}
@@ -63,7 +64,7 @@ func jobFieldAdder(ctx context.Context, dir string, columns []string) func(line 
 			}
 		}
 		extended = f.JobOf.AppendWithJob(extended[:0], line)
-		return extended, nil
+		return extended, log.Err()
 	}
 }
 
