@@ -57,6 +57,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Records may be missing at {{ $labels.instance }} ({{ $labels.cause }}). Run "logbraid verify".
+      - alert: LogbraidLogReplaced
+        # It fires until the finding is accepted or expires: a replacement is a new target, and may be scraped late.
+        expr: logbraid_verdict_findings{cause="replaced"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} replaced a log without a handover, and lacks its records. "logbraid verify" names it.'
       - alert: LogbraidWorkerVanished
         expr: >-
           logbraid_verdict_findings{cause=~"vanished"}

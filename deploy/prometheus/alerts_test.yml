@@ -177,3 +177,18 @@ tests:
         exp_samples:
           - {labels: '{consumer="slow"}', value: 1}
           - {labels: '{consumer="stopped"}', value: 1}
+
+  - name: a replacement fires until it is accepted, and a standby's takeover does not
+    interval: 1m
+    input_series:
+      - {series: 'logbraid_verdict_findings{instance="replacement",cause="replaced"}', values: _x10 1x30 0x20}
+      - {series: 'logbraid_verdict_findings{instance="standby",cause="replaced"}', values: 0x60}
+      - {series: 'logbraid_verdict_findings{instance="standby",cause="unseen"}', values: 0x30 7x30}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing",instance!=""})
+        eval_time: 35m
+        exp_samples:
+          - {labels: '{alertname="LogbraidLogReplaced",instance="replacement"}', value: 1}
+      - expr: ALERTS{instance!=""}
+        eval_time: 50m
+        exp_samples: []

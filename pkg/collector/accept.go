@@ -21,7 +21,8 @@ func (w *writer) acceptAndExpireFindings() {
 	if w.settlement == nil && !w.expiryDue {
 		return
 	}
-	hasSettlement := w.settlement != nil
+	settlement := w.settlement
+	hasSettlement := settlement != nil
 	w.commitNext()
 	w.settlement, w.expiryDue = nil, false // after a failure, the next periodic check finds them again
 	if w.retryTimer == nil && (hasSettlement || w.findingsExpired) {
@@ -33,6 +34,7 @@ func (w *writer) acceptAndExpireFindings() {
 		w.commitNext()
 	}
 	if w.retryTimer == nil && hasSettlement {
+		w.acceptReplacements(settlement.EarlierLogs)
 		_ = os.Remove(layout.StatePath(w.dir.Path(), layout.SettlementFile)) // if it stays, acceptFindings recognises it by its time
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/reader"
@@ -70,7 +71,11 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 		return nil, err
 	}
 	c.levels.conn, c.levels.subject = c.conn, wire.LevelsSubject(p.Prefix)
-	w.source, err = w.openSource(ctx, p, c.conn)
+	part, err := w.openPart(p)
+	if err != nil {
+		return nil, err
+	}
+	w.source, err = w.openSource(ctx, p, c.conn, part)
 	if err != nil {
 		return nil, err
 	}
@@ -98,6 +103,9 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 		<-w.done
 		return nil, err
 	}
+	if p.partitions.Total == 0 { // otherwise the source reports what it takes
+		part.recordCoverage(nil, nil)
+	}
 	if err := c.registerService(p.Prefix); err != nil {
 		w.reporter.log.Warn("cannot register this collector as a NATS service", "error", err)
 	}
@@ -123,6 +131,8 @@ func (c *Collector) stats(j *Job) Stats {
 	s.Role = w.role()
 	s.Handlers = w.router.stats()
 	w.table.fillJobStats(j, &s)
+	s.Parts = w.part.parts()
+	s.Verdict = s.Verdict.With(verdict.ReplacedFinding(s.Parts))
 	w.health.fillStats(&s)
 	q := w.queue.Stats()
 	s.Queued, s.QueuedBytes, s.Discarded, s.ForeignLost = q.Messages, q.Bytes, q.RefusedBatches, q.RefusedForeign

@@ -58,6 +58,8 @@ package collector
 //	recover.go     Recover, which repairs a log directory without receiving records
 //	source.go      opening the source, and which workers this collector takes
 //	failover.go    the roles in an active and standby pair
+//	part.go        recording which part of the log this is, and the logs that had its partitions before
+//	handover.go    closing runs that have ended in those logs
 //	gc_ballast.go  a heap ballast that makes garbage collection rarer
 //	deprecated.go  names that are kept for compatibility
 //

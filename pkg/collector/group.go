@@ -21,6 +21,7 @@ type commitGroup struct {
 
 	evicted              []*runState      // leave the table
 	incidents            []Finding        // the first of runTable.pendingIncidents
+	runEnds              []source.RunEnd  // the first of runTable.pendingRunEnds
 	history              *verdict.History // nil: unchanged
 	clearsDamage         bool             // earlier damage leaves the history
 	incidentsBeforeStart []Finding        // those of its incidents that happened before this start
@@ -52,6 +53,7 @@ func (g *commitGroup) reset() {
 	g.delaySamples = g.delaySamples[:0]
 	g.rejectedBytes, g.evicted, g.incidents, g.history = 0, nil, nil, nil
 	g.incidentsBeforeStart, g.settledRollbacks, g.expiresFindings = nil, nil, false
+	g.runEnds = nil
 	g.tally = groupTally{}
 }
 

@@ -157,8 +157,8 @@ func (w *writer) recordTimedOutRuns(g *commitGroup) error {
 	overdue := w.presence.timedOutRuns
 	w.presence.timedOutRuns = nil // after a failed commit, a later check finds them again
 	for _, r := range overdue {
-		if !w.presence.timedOut(r) {
-			continue // heard in this group
+		if !w.presence.timedOut(r) || r.pending.ended {
+			continue // heard or closed in this group
 		}
 		next := r.pending
 		next.vanished = w.expectsHeartbeats(r)

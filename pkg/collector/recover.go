@@ -25,6 +25,9 @@ func Recover(ctx context.Context, dir string) error {
 	if err != nil {
 		return err
 	}
+	if part, found, err := layout.LoadPart(p.dir); found && err == nil { // only a start has the settings to replace a damaged one
+		w.part.current.Store(&part)
+	}
 	// Damage to the active files is detected by the first write to them.
 	w.reporter.queueRecord(record.Info, "log directory recovered")
 	w.commitNext()

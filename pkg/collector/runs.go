@@ -7,6 +7,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/input/source"
 	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/internal/store/undelivered"
@@ -53,6 +54,7 @@ type runTable struct {
 	counts           Counts               // since the start, as committed
 	tally            tally                // likewise
 	pendingIncidents []Finding            // incidents that wait for a commit; any goroutine adds, so the writer locks too
+	pendingRunEnds   []source.RunEnd      // likewise
 	stuckBuffers     []undelivered.Buffer // buffer files that released nothing during the last scan of watchStuckBuffers
 
 	// For the verdicts of jobs.
@@ -136,7 +138,9 @@ func (t *runTable) onCommit(g *commitGroup, counts Counts) {
 		t.startHistory = t.startHistory.WithIncidents(g.incidentsBeforeStart...)
 	}
 	t.tally.onCommit(&g.tally)
-	t.counts, t.pendingIncidents = counts, t.pendingIncidents[len(g.incidents):]
+	t.counts = counts
+	t.pendingIncidents = t.pendingIncidents[len(g.incidents):]
+	t.pendingRunEnds = t.pendingRunEnds[len(g.runEnds):]
 }
 
 // rollBack goes back to what is committed: the table and the files roll back together.

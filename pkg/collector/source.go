@@ -43,7 +43,7 @@ func (rc *resolvedConfig) collectsFrom(app, worker string) bool {
 }
 
 // openSource checks that no other collector takes the same records, and returns their source, not yet started.
-func (w *writer) openSource(ctx context.Context, p *resolvedConfig, nc *nats.Conn) (source.Source, error) {
+func (w *writer) openSource(ctx context.Context, p *resolvedConfig, nc *nats.Conn, part *partRecorder) (source.Source, error) {
 	return source.Open(ctx, nc, source.Options{
 		StreamOptions: source.StreamOptions{
 			Name:            p.Stream.Name,
@@ -67,7 +67,14 @@ func (w *writer) openSource(ctx context.Context, p *resolvedConfig, nc *nats.Con
 				w.reporter.reportError(msg, fields...)
 			},
 		},
-		Direct: p.Delivery == DeliveryDirect, Partitions: p.partitions, CommittedRuns: w.committedRuns,
+		Direct:          p.Delivery == DeliveryDirect,
+		Partitions:      p.partitions,
+		CommittedRuns:   w.committedRuns,
+		EndOfRun:        w.table.cleanEndOf,
+		OnRunEnds:       w.queueRunEnds,
+		LogID:           part.logID,
+		OnPreviousOwner: part.recordPreviousOwner,
+		OnPartitions:    part.recordCoverage,
 		LogInfo: func(msg string, fields ...any) {
 			w.queueStartRecord()
 			w.reporter.queueRecord(record.Info, msg, fields...)

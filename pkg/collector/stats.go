@@ -32,6 +32,8 @@ type Stats struct {
 	Blocked    string          `json:"blocked,omitempty"`    // why records cannot arrive despite a connection; "" if they can
 	Rejecting  string          `json:"rejecting,omitempty"`  // why a worker's batches keep being rejected; "" if none are
 	Partitions *PartitionStats `json:"partitions,omitempty"` // nil without partitions
+	// Parts describes which part of the log this is, with an entry for each collector. It is empty if the log has always been whole.
+	Parts []Part `json:"parts,omitempty"`
 
 	Totals `json:"totals"` // over Runs and the runs that were evicted
 	Before Totals          `json:"before"` // the part of Totals from before this start

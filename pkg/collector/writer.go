@@ -45,6 +45,7 @@ type writer struct {
 
 	failover bool // Config.Failover
 
+	part        partFile
 	presence    presence
 	taskQueries sync.Map // of *taskQuery, by the ID of its question
 	health      health   // shared with Stats and Close
@@ -83,6 +84,7 @@ func newWriter(ctx context.Context, p *resolvedConfig) (*writer, error) {
 	w := &writer{
 		prefix:              p.Prefix,
 		startedAt:           time.Now(),
+		part:                partFile{dir: p.dir},
 		failover:            p.Failover,
 		queueStartRecord:    func() {},
 		queue:               source.NewQueue(p.Backlog),
@@ -207,7 +209,8 @@ func (w *writer) commitNext() {
 		g.collectorRecords = w.reporter.take(g.collectorRecords)
 	}
 	g.incidents = w.table.peekIncidents() // after the messages: a gap is reported before what follows it
-	empty := len(g.collectorRecords)+len(g.messages)+len(g.incidents)+len(w.presence.timedOutRuns) == 0
+	g.runEnds = w.table.peekRunEnds()
+	empty := len(g.collectorRecords)+len(g.runEnds)+len(g.messages)+len(g.incidents)+len(w.presence.timedOutRuns) == 0
 	updatesFindings := w.clearDamageDue || w.expiryDue || w.settlement != nil
 	if empty && !updatesFindings {
 		return
@@ -267,6 +270,9 @@ func (w *writer) fillGroup(g *commitGroup) error {
 		if err := admit(g, m); err != nil {
 			return err
 		}
+	}
+	if err := w.applyRunEnds(g); err != nil {
+		return err
 	}
 	if err := w.recordTimedOutRuns(g); err != nil {
 		return err
@@ -353,6 +359,7 @@ func (w *writer) periodicCheck() {
 	}
 	if w.retryTimer == nil {
 		w.clearDamageIfRepaired()
+		w.expireEarlierLogs()
 	}
 	if lasted, over := w.health.endStallIfRecovered(); over {
 		w.reporter.queueRecord(record.Info, "writing the log again", "after", lasted)

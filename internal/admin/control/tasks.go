@@ -100,6 +100,8 @@ func (c *Client) tasksOverNATS(ctx context.Context, limit int) (TaskList, error)
 	}
 	if partitions := missingPartitions(collectors); len(partitions) > 0 {
 		all.Unanswered = append(all.Unanswered, "partitions "+wire.FormatRanges(partitions))
+	} else { // one note is enough
+		all.Parts = status.PartsOf(collectors)
 	}
 	return all, nil
 }

@@ -30,16 +30,35 @@ func Merge(reports []Report) Report {
 		since = append(since, r.SinceStart.With().Findings...)
 	}
 	all.Dir = strings.Join(dirs, ", ")
+	all.Parts = PartsOf(reports)
 	mergeRuns(&all, disjoint(reports))
 	all.Verdict, all.SinceStart = CombinedVerdict(reports), capByTotals(since, all.Totals)
 	return NewReport(all)
+}
+
+// PartsOf returns what each of the collectors covers, or nil if none of them reports that.
+func PartsOf(reports []Report) (parts []verdict.Part) {
+	if !slices.ContainsFunc(reports, func(r Report) bool { return len(r.Parts) > 0 }) {
+		return nil
+	}
+	for _, r := range reports {
+		switch {
+		case len(r.Parts) > 0:
+			parts = append(parts, r.Parts...)
+		case r.Partitions != nil: // a release up to 0.8.0
+			parts = append(parts, verdict.Part{PartitionCount: r.Partitions.Of, Partitions: r.Partitions.Taken})
+		default:
+			parts = append(parts, verdict.Part{})
+		}
+	}
+	return parts
 }
 
 // CombinedVerdict returns the combined verdict of the running collectors' logs and of stored logs, which have no collector.
 func CombinedVerdict(reports []Report, stored ...verdict.LogSummary) verdict.Verdict {
 	logs, shared := slices.Clone(stored), len(reports) > 1 && disjoint(reports)
 	for _, r := range reports {
-		l := verdict.LogSummary{Verdict: r.Verdict, Runs: make([]verdict.RunCounts, len(r.Runs))}
+		l := verdict.LogSummary{Verdict: r.Verdict, Parts: r.Parts, Runs: make([]verdict.RunCounts, len(r.Runs))}
 		for i, run := range r.Runs {
 			l.Runs[i] = RunCounts(run)
 			l.Runs[i].SplitAcrossLogs = shared || r.Partitions != nil

@@ -54,7 +54,7 @@ func newFailover(p *partitionSource, template *claim) *failover {
 func (f *failover) Start(ctx context.Context, at Position) error {
 	err := f.activate(ctx, at)
 	if conflict, ok := errors.AsType[*ConflictError](err); ok {
-		f.logStandby(conflict)
+		f.standBy(conflict)
 	} else if err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func (f *failover) roleLoop(ctx context.Context, at Position) {
 		if f.heldClaim != nil {
 			if conflict, ok := errors.AsType[*ConflictError](f.heldClaim.contest(ctx)); ok {
 				f.stepDown(ctx)
-				f.logStandby(conflict)
+				f.standBy(conflict)
 			}
 			continue
 		}
@@ -122,7 +122,8 @@ func (f *failover) stepDown(ctx context.Context) {
 	f.setActive(false)
 }
 
-func (f *failover) logStandby(conflict *ConflictError) {
+func (f *failover) standBy(conflict *ConflictError) {
+	f.OnPartitions(f.Partitions.List, nil)
 	fields := []any{"partitions", f.Partitions.String(), "stream", f.stream.Name, "active", conflict.Holder}
 	f.LogInfo("standing by", fields...)
 	f.Diagnostics.Info("standing by", fields...)

@@ -24,6 +24,18 @@ type Options struct {
 
 	// CommittedRuns returns the publishers' runs as committed, for a handover.
 	CommittedRuns func() []RunProgress
+	// EndOfRun returns the end of a run, if it has closed and that may be handed over.
+	EndOfRun func(run string) (_ RunEnd, ok bool)
+	// OnRunEnds is called with the ends that come with a partition. It may get the same ones again.
+	OnRunEnds func([]RunEnd)
+
+	// LogID identifies the log to later owners of its partitions.
+	LogID string
+	// OnPreviousOwner is called before a partition is taken from another log. After an error it is not taken yet.
+	OnPreviousOwner func(PreviousOwner) error
+	// OnPartitions is called before partitions are received, stood by for, or handed over. It must not retain its arguments.
+	OnPartitions func(owned, leaving []int)
+
 	// LogInfo writes an info record into the log. Fields are pairs of key and value.
 	LogInfo func(msg string, fields ...any)
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/broker/streams"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // partitionSource limits either delivery to some partitions. A partition moves in two steps, and each can be repeated after a kill:
@@ -72,7 +73,7 @@ func (s *Stream) partitionedName() string {
 	if streams.BaseName(s.Name) != s.Name {
 		return s.Name
 	}
-	return s.Name + "@" + strings.TrimPrefix(s.positionConsumer.readerName, readerNamePrefix)
+	return s.Name + "@" + strings.TrimPrefix(s.positionConsumer.readerName, layout.ReaderNamePrefix)
 }
 
 func partitionSubjects(prefix string, partitions []int) (subjects []string) {
@@ -107,6 +108,7 @@ func (p *partitionSource) Start(ctx context.Context, at Position) error {
 		p.Diagnostics.Warn(
 			"without JetStream partitions move without a handover: a batch whose acknowledgement was lost may be in two logs")
 	}
+	p.OnPartitions(p.owned, unwanted)
 	p.stream.config.Subjects = p.streamSubjects()
 	if p.direct != nil {
 		p.direct.subjects = partitionSubjects(p.Prefix, p.owned)
@@ -197,6 +199,9 @@ func (p *partitionSource) prepare(ctx context.Context) (unwanted []int, err erro
 			return nil, setupErrorf("the log in %s has partition %d of %d: LOGBRAID_PARTITIONS must end in /%[3]d for every collector; "+
 				"to change that number, first start each once with none/%[3]d", e.LogLocation, n, e.PartitionCount)
 		case e.Owner == s.Name && !p.Partitions.Has(n):
+			if err := p.reportPreviousOwner(n, e); err != nil {
+				return nil, err
+			}
 			unwanted = append(unwanted, n)
 			p.inheritRuns(e) // our stream may still hold a batch that the previous owner wrote
 		}
@@ -221,8 +226,14 @@ func (p *partitionSource) acquire(ctx context.Context) error {
 				"if its directory is lost, start its replacement with LOGBRAID_STREAM=%s", n, e.LogLocation, e.PartitionCount, e.Owner)
 			continue
 		}
+		if err := p.reportPreviousOwner(n, e); err != nil {
+			return err
+		}
 		// Write even if it is already ours: a server that is cut off from its cluster may have returned a stale message.
-		e.PartitionCount, e.Owner, e.LogLocation = p.Partitions.Total, p.stream.Name, p.stream.positionConsumer.logLocation
+		e.PartitionCount = p.Partitions.Total
+		e.Owner = p.stream.Name
+		e.LogID = p.LogID
+		e.LogLocation = p.stream.positionConsumer.logLocation
 		if err := p.owners.set(ctx, n, e); err != nil {
 			return err
 		}
@@ -236,80 +247,12 @@ func (p *partitionSource) acquire(ctx context.Context) error {
 	return nil
 }
 
-func (p *partitionSource) inheritRuns(e ownership) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for run, progress := range e.Runs {
-		p.handoverProgress[run] = Progress{LastSeq: progress[0], Dropped: progress[1]}
-	}
-}
-
-// release frees partitions that we have stopped receiving.
-func (p *partitionSource) release(ctx context.Context, partitions []int) error {
-	if p.direct == nil {
-		// The stream still stores and acknowledges messages that it received before its subjects changed. This fence queues
-		// behind them.
-		fence := fmt.Appendf(nil, `{"logger":%q,"msg":"handing over partitions","partitions":%q}`,
-			wire.OwnLogger, wire.FormatRanges(partitions))
-		requestCtx, cancel := context.WithTimeout(ctx, requestTimeout)
-		defer cancel()
-		stored, err := p.stream.js.Publish(requestCtx, streams.HandoverSubject(p.stream.Name), fence)
-		if err != nil {
-			return err
-		}
-		backoff.Wait(ctx, maxClockSkew)
-		for p.stream.Stats().Committed < stored.Sequence {
-			if err := p.stream.CatchUp(ctx); err != nil || !backoff.Wait(ctx, 10*time.Millisecond) {
-				return errors.Join(err, ctx.Err())
-			}
-		}
-	}
-	runs := p.CommittedRuns()
-	for _, n := range partitions {
-		e, err := p.owners.get(ctx, n)
-		if err == nil && e.Owner == p.stream.Name {
-			err = p.owners.set(ctx, n, p.releasedOwnership(n, e, runs))
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// releasedOwnership returns e without an owner, and with its runs updated from our log.
-func (p *partitionSource) releasedOwnership(partition int, e ownership, runs []RunProgress) ownership {
-	e.Owner, e.LogLocation = "", ""
-	if e.Runs == nil {
-		e.Runs = map[string][2]uint64{}
-	}
-	for _, r := range runs {
-		switch {
-		case r.Worker != "" && wire.PartitionOf(r.App, r.Worker, e.PartitionCount) != partition:
-			// A run rebuilt from the files has no name yet.
-		case r.Ended: // its publisher had every acknowledgement before it closed the run
-			delete(e.Runs, r.Run)
-		case r.LastSeq > e.Runs[r.Run][0]:
-			e.Runs[r.Run] = [2]uint64{r.LastSeq, r.Dropped}
-		}
-	}
-	if limit := int(p.stream.nc.MaxPayload()-1024) / ownershipBytesPerRun; len(e.Runs) > limit {
-		p.LogError("too many unfinished runs to hand over; a resent batch may be in two logs",
-			"partition", partition, "runs", len(e.Runs), "limit", limit)
-		for run := range e.Runs {
-			if len(e.Runs) > limit {
-				delete(e.Runs, run)
-			}
-		}
-	}
-	return e
-}
-
 // acquireLoop takes the remaining partitions as they become free.
 func (p *partitionSource) acquireLoop(ctx context.Context) {
 	for len(p.stats().Waiting) > 0 && backoff.Wait(ctx, acquireEvery) {
 		err := p.acquire(ctx)
 		if added := without(p.owned, p.stats().Taken); len(added) > 0 {
+			p.OnPartitions(p.owned, nil)
 			err = p.listen(ctx, added)
 			if err == nil {
 				p.markReceiving()

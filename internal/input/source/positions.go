@@ -2,14 +2,9 @@ package source
 
 import (
 	"context"
-	"crypto/rand"
-	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"math"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,9 +12,6 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/logbraid/logbraid/internal/base/filesystem"
-	"github.com/logbraid/logbraid/internal/base/lazyregexp"
-	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/broker/streams"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
@@ -38,13 +30,6 @@ const (
 	// workers.
 	absenceTimeoutWhenFull = time.Minute
 )
-
-// readerNamePrefix is the prefix of every reader name.
-const readerNamePrefix = "log-"
-
-// readerNamePattern matches the content of the file with a log's reader name. Anything else is damage, such as the zeros that a power cut
-// leaves, and the log gets a new name.
-var readerNamePattern = lazyregexp.New(`^` + readerNamePrefix + `[\w-]+$`)
 
 // Keys of a position consumer's metadata.
 const (
@@ -74,23 +59,12 @@ type consumerActivity struct {
 
 // loadPositionConsumerState loads or creates the log's reader name, which is kept in the log directory.
 func loadPositionConsumerState(dir string) (positionConsumerState, error) {
-	host, _ := os.Hostname()
-	m := positionConsumerState{logLocation: host + ":" + dir}
-	path := layout.StatePath(dir, layout.ReaderNameFile)
-	if err := filesystem.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return m, fmt.Errorf("set up the log's name in the stream: %w", err)
-	}
-	text, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && !readerNamePattern.Match(text) {
-		text = []byte(readerNamePrefix + rand.Text()[:10])
-		err = statefile.Save(path, text, statefile.ModePrivate)
-	}
-	if err != nil {
-		return m, fmt.Errorf("set up the log's name in the stream: %w", err)
-	}
-	m.readerName = string(text)
-	m.undrainedMarkerPath = layout.StatePath(dir, layout.StreamUsedMarker)
-	return m, nil
+	name, err := layout.EnsureReaderName(dir)
+	return positionConsumerState{
+		readerName:          name,
+		logLocation:         layout.Location(dir),
+		undrainedMarkerPath: layout.StatePath(dir, layout.StreamUsedMarker),
+	}, err
 }
 
 // savePositionConsumer records in the stream that our log has everything up to seq at.
@@ -147,7 +121,7 @@ func (s *Stream) listConsumers(ctx context.Context) ([]*jetstream.ConsumerInfo, 
 		for _, name := range page.Missing {
 			if c := before[name]; c != nil {
 				listed[name] = c
-			} else if strings.HasPrefix(name, readerNamePrefix) {
+			} else if strings.HasPrefix(name, layout.ReaderNamePrefix) {
 				listed[name] = &jetstream.ConsumerInfo{
 					Name: name,
 					Config: jetstream.ConsumerConfig{

@@ -21,7 +21,8 @@
 //	failover.go    an active and a standby collector on one stream, and what each skips
 //	drain.go       switching from stream delivery to direct delivery
 //	limits.go      the limits of a server or an account; its size limit, capped by the free disk space
-//	partitions.go  acquiring and handing over partitions
+//	partitions.go  acquiring partitions
+//	handover.go    releasing them, and what the next owner learns from the previous one
 //	owners.go      the stream that records each partition's owner
 //	coverage.go    detecting partitions without a collector
 package source

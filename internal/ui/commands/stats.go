@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/control"
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/ui/top"
 )
@@ -54,6 +55,7 @@ When a worker's clock is ahead of the collector's, it counts as 0.`,
 			return err
 		}
 		r := status.Merge(reports)
+		printPartNote(c.ErrOrStderr(), r.Parts, layout.Question{})
 		if *asJSON {
 			return cli.WriteJSON(c.OutOrStdout(), r)
 		}
