@@ -27,7 +27,7 @@ import (
 
 const pairStream = "LOGS@pair"
 
-// A member is one collector of a failover pair.
+// A member is one collector with partitions: of a failover pair, unless the settings change that.
 type member struct {
 	*collector.Collector // nil: killed
 	w                    *world
@@ -39,15 +39,20 @@ type member struct {
 	thawed chan struct{} // nil: not frozen
 }
 
-// simulatePair runs a scenario with an active collector and a standby, on a server that partitions the subjects.
+// simulatePair runs a scenario with an active collector and a standby.
 func simulatePair(t *testing.T, settings func(*collector.Config), scenario func(w *world, a, b *member)) {
+	simulatePartitions(t, settings, func(w *world) { scenario(w, w.newMember("a"), w.newMember("b")) })
+}
+
+// simulatePartitions runs a scenario on a server that partitions the subjects, and has no collector yet.
+func simulatePartitions(t *testing.T, settings func(*collector.Config), scenario func(*world)) {
 	simulate(t, "stream", "", func(w *world) {
 		w.stopCollector()
 		w.stopServer()
 		w.stores, w.dirs, w.settings = w.stores+1, nil, settings
 		w.startServer()
 		testutil.Must(w, w.server.Load().GlobalAccount().AddMapping("logs.*.*", "logs.{{partition(2,1,2)}}.{{wildcard(1)}}.{{wildcard(2)}}"))
-		scenario(w, w.newMember("a"), w.newMember("b"))
+		scenario(w)
 	})
 }
 

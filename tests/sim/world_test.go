@@ -10,6 +10,7 @@
 //	random_test.go    random faults
 //	verdict_test.go   scripted faults that need minutes of virtual time
 //	failover_test.go  random and scripted faults of a failover pair
+//	parts_test.go     collectors that are replaced, moved or retired
 //	deadlines_test.go guarantees of the kind "within a second"
 //	outage_test.go    what an outage of the server costs a job
 //	timeouts_test.go  pings, heartbeats, leases and other timeouts

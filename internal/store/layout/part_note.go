@@ -48,7 +48,7 @@ func partitionReasons(parts []verdict.Part) (reasons []string) {
 	}
 	for _, total := range slices.Sorted(maps.Keys(current)) {
 		covered := sortedSet(current[total])
-		superseded := len(covered) == 0 && !allRetired // the number of partitions has changed
+		superseded := len(covered) == 0 && !allRetired // the other parts have another number of partitions, or none
 		if len(covered) == total || superseded {
 			continue
 		}
