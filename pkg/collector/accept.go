@@ -17,14 +17,17 @@ import (
 
 // acceptAndExpireFindings commits a pending settlement and an expiry pass, if either is due.
 func (w *writer) acceptAndExpireFindings() {
-	w.settlement, w.expiryDue = w.readSettlement(), w.needsExpiryPass()
+	w.settlement = w.readSettlement()
+	w.expiryDue = w.needsExpiryPass()
 	if w.settlement == nil && !w.expiryDue {
 		return
 	}
 	settlement := w.settlement
 	hasSettlement := settlement != nil
 	w.commitNext()
-	w.settlement, w.expiryDue = nil, false // after a failure, the next periodic check finds them again
+	// after a failure, the next periodic check finds them again
+	w.settlement = nil
+	w.expiryDue = false
 	if w.retryTimer == nil && (hasSettlement || w.findingsExpired) {
 		w.findingsExpired = false
 		w.handleDirError(w.dir.Audit())
@@ -82,7 +85,8 @@ func (w *writer) acceptFindings(g *commitGroup, s *journal.Settlement) error {
 	h.FoundAt = nil // or a later finding of the same count would take the time of an accepted one
 	accepted := s.Acceptance
 	accepted.Findings = h.Accepted.Merge(&s.Acceptance).Findings
-	h.Accepted, h.AcceptedAt = &accepted, w.dir.LogicalTime()
+	h.Accepted = &accepted
+	h.AcceptedAt = w.dir.LogicalTime()
 	h.AcceptedFindings = slices.SortedFunc(slices.Values(s.History.AcceptedFindings), verdict.AcceptedFinding.Compare)
 	notice := newCollectorRecord(record.Warn, wire.MsgFindingsAccepted,
 		"by", s.By, "reason", s.Reason, "findings", verdict.Describe(s.Findings))

@@ -70,7 +70,8 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if err != nil {
 		return nil, err
 	}
-	c.levels.conn, c.levels.subject = c.conn, wire.LevelsSubject(p.Prefix)
+	c.levels.conn = c.conn
+	c.levels.subject = wire.LevelsSubject(p.Prefix)
 	part, err := w.openPart(p)
 	if err != nil {
 		return nil, err
@@ -85,7 +86,8 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if err := reader.SaveJobBoundary(ctx, p.dir, w.collectorRun.id.Run, p.StartFields...); err != nil {
 		w.reporter.log.Warn("--job may not find this job", "error", err)
 	}
-	at, runs := w.dir.Position(), len(w.table.runs)-1 // all but the collector's own
+	at := w.dir.Position()
+	runs := len(w.table.runs) - 1 // all but the collector's own
 	found := w.reporter.take(nil)
 	w.queueStartRecord = sync.OnceFunc(func() {
 		w.reporter.prependStartRecord(found, newCollectorRecord(record.Info, wire.MsgCollectorStarted,
@@ -135,7 +137,10 @@ func (c *Collector) stats(j *Job) Stats {
 	s.Verdict = s.Verdict.With(verdict.ReplacedFinding(s.Parts))
 	w.health.fillStats(&s)
 	q := w.queue.Stats()
-	s.Queued, s.QueuedBytes, s.Discarded, s.ForeignLost = q.Messages, q.Bytes, q.RefusedBatches, q.RefusedForeign
+	s.Queued = q.Messages
+	s.QueuedBytes = q.Bytes
+	s.Discarded = q.RefusedBatches
+	s.ForeignLost = q.RefusedForeign
 	return s
 }
 

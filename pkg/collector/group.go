@@ -51,8 +51,13 @@ func (g *commitGroup) reset() {
 	g.runUpdates = g.runUpdates[:0]
 	g.replies = g.replies[:0]
 	g.delaySamples = g.delaySamples[:0]
-	g.rejectedBytes, g.evicted, g.incidents, g.history = 0, nil, nil, nil
-	g.incidentsBeforeStart, g.settledRollbacks, g.expiresFindings = nil, nil, false
+	g.rejectedBytes = 0
+	g.evicted = nil
+	g.incidents = nil
+	g.history = nil
+	g.incidentsBeforeStart = nil
+	g.settledRollbacks = nil
+	g.expiresFindings = false
 	g.runEnds = nil
 	g.tally = groupTally{}
 }

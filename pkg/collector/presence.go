@@ -57,7 +57,9 @@ type backlogSnapshot struct {
 
 // recordContact records a valid message of a run.
 func (p *presence) recordContact(r *runState, b wire.Batch) {
-	r.lastSeen, r.lastSeenUptime, r.gotHeartbeat = time.Now().UnixNano(), p.uptime, r.gotHeartbeat || b.IsHeartbeat()
+	r.lastSeen = time.Now().UnixNano()
+	r.lastSeenUptime = p.uptime
+	r.gotHeartbeat = r.gotHeartbeat || b.IsHeartbeat()
 	if b.Count > 0 {
 		r.busyUntil = p.uptime + wire.HeartbeatMinIdle
 	}
@@ -92,11 +94,13 @@ func (p *presence) updateCaughtUp(q source.QueueStats, stream *source.StreamStat
 	p.arrivedCount = current.arrivedCount
 	switch m := p.catchUpTarget; {
 	case q.Messages == 0 && (current.seq == 0 || idle):
-		p.caughtUpTo, p.catchUpTarget = p.uptime, nil
+		p.caughtUpTo = p.uptime
+		p.catchUpTarget = nil
 	case m == nil:
 		p.catchUpTarget = current
 	case p.committedCount >= m.arrivedCount && committed >= m.seq:
-		p.caughtUpTo, p.catchUpTarget = m.at, current
+		p.caughtUpTo = m.at
+		p.catchUpTarget = current
 	}
 }
 
@@ -107,10 +111,13 @@ func (w *writer) checkPresence(now time.Time) {
 	if elapsed < time.Second/2 {
 		return
 	}
-	p.checkedAt, p.uptime = now, p.uptime+min(elapsed, 2*time.Second)
-	q, stream := w.queue.Stats(), w.source.Stats()
+	p.checkedAt = now
+	p.uptime = p.uptime + min(elapsed, 2*time.Second)
+	q := w.queue.Stats()
+	stream := w.source.Stats()
 	if w.mayHaveMissedHeartbeats(q, stream) {
-		p.outageEnd, p.catchUpTarget = p.uptime, nil
+		p.outageEnd = p.uptime
+		p.catchUpTarget = nil
 	}
 	if w.role() == RoleStandby {
 		w.resetContactStates()
@@ -188,9 +195,12 @@ func (w *writer) recordTimedOutRuns(g *commitGroup) error {
 
 // markResponsive withdraws the warning: the worker is back, or another process is delivering its buffer.
 func (w *writer) markResponsive(g *commitGroup, r *runState) error {
-	warned, next := r.pending.vanished, r.pending
-	next.vanished, next.silent = false, false
-	next.verdictState.silentSince, next.verdictState.settled.End = 0, false
+	warned := r.pending.vanished
+	next := r.pending
+	next.vanished = false
+	next.silent = false
+	next.verdictState.silentSince = 0
+	next.verdictState.settled.End = false
 	g.advance(r, next)
 	if !warned {
 		return nil
@@ -217,7 +227,8 @@ func (p *presence) hooks(subject string) natsconn.Hooks {
 // heartbeatRequestLoop asks workers for heartbeats until the collector stops. A round trip each second shows that the server
 // works: a connection to one that hangs looks fine for a long time.
 func (c *Collector) heartbeatRequestLoop() {
-	w, p := c.writer, &c.writer.presence
+	w := c.writer
+	p := &c.writer.presence
 	defer p.serverReachable.Store(false)
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -228,7 +239,8 @@ func (c *Collector) heartbeatRequestLoop() {
 		due := time.Since(sentAt) > wire.HeartbeatInterval-time.Second/2 ||
 			busy > 2*call.ActiveWorkerCount+8 || call.ActiveWorkerCount > 2*busy+8
 		if due && c.conn.IsConnected() && !p.heartbeatRequestsDenied.Load() {
-			call.ActiveWorkerCount, sentAt = busy, time.Now()
+			call.ActiveWorkerCount = busy
+			sentAt = time.Now()
 			_ = c.conn.Publish(c.levels.subject, call.Encode()) // then the round trip fails too
 		}
 		p.serverReachable.Store(c.conn.IsConnected() && c.conn.FlushTimeout(3*time.Second) == nil)

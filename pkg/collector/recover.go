@@ -69,7 +69,8 @@ func (rc *resolvedConfig) useExistingJSONFiles() error {
 	spec := rc.handlers[0]
 	rc.handlers = nil
 	for _, o := range chosen {
-		spec.Destination, spec.URL = o.Path, "json://"+o.Path
+		spec.Destination = o.Path
+		spec.URL = "json://" + o.Path
 		rc.handlers = append(rc.handlers, spec)
 	}
 	return nil

@@ -70,7 +70,9 @@ type runTable struct {
 func (t *runTable) load(committed map[string]logdir.Run, packed journal.PackedRuns, h verdict.History) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.runs, t.history, t.startTotals = make(map[string]*runState, len(committed)), h, evictedTotals(h.Evicted)
+	t.runs = make(map[string]*runState, len(committed))
+	t.history = h
+	t.startTotals = evictedTotals(h.Evicted)
 	t.packed = packed
 	for id, r := range committed {
 		known := t.runFromJournal(id, r)
@@ -79,7 +81,8 @@ func (t *runTable) load(committed map[string]logdir.Run, packed journal.PackedRu
 			t.startTotals.add(known.committed)
 		}
 	}
-	t.evicted.totalsNow, t.evicted.totalsAtStart = evictedTotals(h.Evicted), evictedTotals(h.Evicted)
+	t.evicted.totalsNow = evictedTotals(h.Evicted)
+	t.evicted.totalsAtStart = evictedTotals(h.Evicted)
 	t.startHistory = h.WithIncidents(t.pendingIncidents...) // what recovery has found happened before this start
 }
 
@@ -121,7 +124,8 @@ func (t *runTable) onCommit(g *commitGroup, counts Counts) {
 	for _, r := range g.runs {
 		r.committed = r.pending
 		if r.packed {
-			t.packed, r.packed = t.packed.Without(r.id.Run), false
+			t.packed = t.packed.Without(r.id.Run)
+			r.packed = false
 		}
 	}
 	for _, r := range g.evicted {
@@ -166,7 +170,8 @@ func (t *runTable) fillStats(s *Stats) { t.fillJobStats(nil, s) }
 func (t *runTable) fillJobStats(j *Job, s *Stats) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	all, runs := evictedTotals(t.history.Evicted), make([]*runState, 0, len(t.runs))
+	all := evictedTotals(t.history.Evicted)
+	runs := make([]*runState, 0, len(t.runs))
 	for _, r := range t.runs {
 		nothingCommitted := r.committed.lastSeq == 0 && !r.committed.ended
 		if r.subject == "" || r.packed || nothingCommitted {
@@ -181,7 +186,8 @@ func (t *runTable) fillJobStats(j *Job, s *Stats) {
 		}
 	}
 	t.tally.fillStats(s)
-	s.Counts, s.Runs = t.counts, make([]RunStats, len(runs))
+	s.Counts = t.counts
+	s.Runs = make([]RunStats, len(runs))
 	for i, r := range runs {
 		s.Runs[i] = RunStats{
 			App:       r.id.App,
@@ -197,7 +203,8 @@ func (t *runTable) fillJobStats(j *Job, s *Stats) {
 		}
 		s.Runs[i].add(r.committed)
 	}
-	s.Totals, s.Before = all, t.startTotals
+	s.Totals = all
+	s.Before = t.startTotals
 	if j != nil {
 		runs = append(runs, t.evicted.forJob(j)...)
 		s.Totals, s.Before = t.evicted.totals(j, runs)

@@ -283,7 +283,8 @@ func (e *evictedRuns) forJob(j *Job) []*runState {
 // totals sums up a job's runs, and those that it has had besides.
 func (e *evictedRuns) totals(j *Job, runs []*runState) (current, before Totals) {
 	if j.ID == "" {
-		current, before = e.totalsNow, e.totalsAtStart
+		current = e.totalsNow
+		before = e.totalsAtStart
 	}
 	for _, r := range runs {
 		current.add(r.committed)

@@ -139,9 +139,12 @@ func (w *writer) run() {
 		w.periodicCheck()
 	})
 	for {
-		ready, ownReady := w.queue.Ready, w.reporter.ready
+		ready := w.queue.Ready
+		ownReady := w.reporter.ready
 		if w.retryTimer != nil {
-			ready, ownReady = nil, nil // stalled: new messages stay in the queue
+			// stalled: new messages stay in the queue
+			ready = nil
+			ownReady = nil
 		}
 		select {
 		case <-ready:
@@ -291,7 +294,8 @@ func (w *writer) onCommit(g *commitGroup) {
 		h.onCommit(g)
 	}
 	w.table.onCommit(g, w.counts)
-	w.clearDamageDue, w.findingsExpired = false, g.expiresFindings
+	w.clearDamageDue = false
+	w.findingsExpired = g.expiresFindings
 	w.presence.committedCount += uint64(len(g.messages))
 	if w.source != nil { // nil in Recover
 		w.source.OnCommit(g.messages, g.replies)

@@ -45,7 +45,8 @@ func (c *Client) Tasks(ctx context.Context, limit int) (TaskList, error) {
 func TasksIn(ctx context.Context, dirs []string, limit int) (TaskList, error) {
 	ctx, cancel := context.WithTimeout(ctx, tasksTimeout)
 	defer cancel()
-	lists, errs := make([]wire.TaskList, len(dirs)), make([]error, len(dirs))
+	lists := make([]wire.TaskList, len(dirs))
+	errs := make([]error, len(dirs))
 	var wg sync.WaitGroup
 	for i, dir := range dirs {
 		wg.Go(func() { errs[i] = status.Target{Dir: dir}.Call(ctx, "/tasks", limit, &lists[i]) })

@@ -32,7 +32,8 @@ func Merge(reports []Report) Report {
 	all.Dir = strings.Join(dirs, ", ")
 	all.Parts = PartsOf(reports)
 	mergeRuns(&all, disjoint(reports))
-	all.Verdict, all.SinceStart = CombinedVerdict(reports), capByTotals(since, all.Totals)
+	all.Verdict = CombinedVerdict(reports)
+	all.SinceStart = capByTotals(since, all.Totals)
 	return NewReport(all)
 }
 
@@ -56,7 +57,8 @@ func PartsOf(reports []Report) (parts []verdict.Part) {
 
 // CombinedVerdict returns the combined verdict of the running collectors' logs and of stored logs, which have no collector.
 func CombinedVerdict(reports []Report, stored ...verdict.LogSummary) verdict.Verdict {
-	logs, shared := slices.Clone(stored), len(reports) > 1 && disjoint(reports)
+	logs := slices.Clone(stored)
+	shared := len(reports) > 1 && disjoint(reports)
 	for _, r := range reports {
 		l := verdict.LogSummary{Verdict: r.Verdict, Parts: r.Parts, Runs: make([]verdict.RunCounts, len(r.Runs))}
 		for i, run := range r.Runs {
@@ -122,7 +124,8 @@ func mergeRuns(all *collector.Stats, disjoint bool) {
 	for _, b := range all.Runs {
 		i, known := index[b.Run]
 		if !known {
-			index[b.Run], runs = len(runs), append(runs, b)
+			index[b.Run] = len(runs)
+			runs = append(runs, b)
 			continue
 		}
 		a := runs[i]
@@ -133,7 +136,9 @@ func mergeRuns(all *collector.Stats, disjoint bool) {
 		if disjoint { // a has the higher seq, and b accounts for some of a's unseen records
 			written := min(a.Unseen, b.Written)
 			lost := min(a.Unseen-written, b.Lost)
-			a.Written, a.Lost, a.Unseen = a.Written+written, a.Lost+lost, a.Unseen-written-lost
+			a.Written += written
+			a.Lost += lost
+			a.Unseen = a.Unseen - written - lost
 		} else if b.Logged == a.Logged && b.Written > a.Written {
 			a.Totals = b.Totals
 		}
@@ -145,7 +150,8 @@ func mergeRuns(all *collector.Stats, disjoint bool) {
 }
 
 func addSourceStats(all *collector.Stats, s collector.Stats) {
-	all.Blocked, all.Rejecting = cmp.Or(all.Blocked, s.Blocked), cmp.Or(all.Rejecting, s.Rejecting)
+	all.Blocked = cmp.Or(all.Blocked, s.Blocked)
+	all.Rejecting = cmp.Or(all.Rejecting, s.Rejecting)
 	if p := s.Partitions; p != nil {
 		union := func(a, b []int) []int { return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b)))) }
 		sum := cmp.Or(all.Partitions, p)
@@ -162,13 +168,16 @@ func addSourceStats(all *collector.Stats, s collector.Stats) {
 		all.LiveReaders = s.LiveReaders
 	default:
 		sum.Trouble = cmp.Or(sum.Trouble, one.Trouble)
-		sum.Pending, sum.PendingBytes = sum.Pending+one.Pending, sum.PendingBytes+one.PendingBytes
+		sum.Pending += one.Pending
+		sum.PendingBytes += one.PendingBytes
 		if !slices.Contains(strings.Split(sum.Name, ", "), one.Name) {
 			sum.Name += ", " + one.Name
 			all.Consumers = slices.Concat(all.Consumers, s.Consumers)
 			all.LiveReaders = slices.Concat(all.LiveReaders, s.LiveReaders)
-			sum.Messages, sum.Bytes = sum.Messages+one.Messages, sum.Bytes+one.Bytes
-			sum.MaxBytes, sum.Room = sum.MaxBytes+one.MaxBytes, sum.Room+one.Room
+			sum.Messages += one.Messages
+			sum.Bytes += one.Bytes
+			sum.MaxBytes += one.MaxBytes
+			sum.Room += one.Room
 		}
 	}
 }
@@ -180,8 +189,10 @@ func addCounts(all *collector.Stats, s collector.Stats) {
 	if s.Turned.Before(all.Turned) {
 		all.Turned = s.Turned
 	}
-	all.Connected, all.Stalled = all.Connected && s.Connected, cmp.Or(all.Stalled, s.Stalled)
-	all.Runs, all.Handlers = append(all.Runs, s.Runs...), append(all.Handlers, s.Handlers...)
+	all.Connected = all.Connected && s.Connected
+	all.Stalled = cmp.Or(all.Stalled, s.Stalled)
+	all.Runs = append(all.Runs, s.Runs...)
+	all.Handlers = append(all.Handlers, s.Handlers...)
 	all.Totals = all.Totals.Add(s.Totals)
 	all.Before = all.Before.Add(s.Before)
 	all.Active += s.Active
@@ -194,7 +205,8 @@ func addCounts(all *collector.Stats, s collector.Stats) {
 	all.Rejected += s.Rejected
 	all.Vanished += s.Vanished
 	all.Own += s.Own
-	all.Levels, all.Deaths = addByKey(all.Levels, s.Levels), addByKey(all.Deaths, s.Deaths)
+	all.Levels = addByKey(all.Levels, s.Levels)
+	all.Deaths = addByKey(all.Deaths, s.Deaths)
 	all.Failures += s.Failures
 	all.Queued += s.Queued
 	all.QueuedBytes += s.QueuedBytes

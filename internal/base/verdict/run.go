@@ -71,18 +71,23 @@ func SummarizeRun(counts ...RunCounts) (a RunSummary) {
 			a.Lost += SubSat(s.Lost, min(s.LostAtStart, a.LastSeq))
 			a.LastSeq = s.LastSeq
 		}
-		all, u := s.FullSettlement(), &a.unsettled
-		a.Name, a.Dropped = cmp.Or(a.Name, s.Name), max(a.Dropped, all.Dropped)
-		seen, lost = seen+SubSat(s.LastSeq+s.DroppedButWritten, s.Dropped+s.NotSeenHere), lost+s.Lost
+		all := s.FullSettlement()
+		u := &a.unsettled
+		a.Name = cmp.Or(a.Name, s.Name)
+		a.Dropped = max(a.Dropped, all.Dropped)
+		seen = seen + SubSat(s.LastSeq+s.DroppedButWritten, s.Dropped+s.NotSeenHere)
+		lost += s.Lost
 		ended = ended || s.Ended
 		shared = shared || s.SplitAcrossLogs
 		early = early || s.LostAtStart > 0
 		a.Active = a.Active || s.Active
-		u.Lost, u.Unseen = addSat(u.Lost, SubSat(s.Lost, s.Settled.Lost)), addSat(u.Unseen, SubSat(s.NotSeenHere, s.Settled.Unseen))
+		u.Lost = addSat(u.Lost, SubSat(s.Lost, s.Settled.Lost))
+		u.Unseen = addSat(u.Unseen, SubSat(s.NotSeenHere, s.Settled.Unseen))
 		u.Dropped = max(u.Dropped, SubSat(all.Dropped, s.Settled.Dropped))
 	}
 	if shared && !early && len(counts) > 1 {
-		a.Lost, a.Unseen = lost, SubSat(a.LastSeq, a.Dropped+seen)
+		a.Lost = lost
+		a.Unseen = SubSat(a.LastSeq, a.Dropped+seen)
 	}
 	a.Unseen = max(a.Unseen, SubSat(countSkippedByAll(counts, a.LastSeq), a.Dropped))
 	// The journal of a frozen collector still lists a run as active after its partner has found the worker gone.

@@ -50,7 +50,8 @@ func Of(findings ...Finding) Verdict {
 			v.Findings = append(v.Findings, f)
 		} else {
 			old := &v.Findings[i]
-			old.Count, old.Detail = addSat(old.Count, f.Count), cmp.Or(old.Detail, f.Detail)
+			old.Count = addSat(old.Count, f.Count)
+			old.Detail = cmp.Or(old.Detail, f.Detail)
 		}
 		m, _ := f.Cause.info()
 		if v.State != Incomplete {
@@ -83,7 +84,8 @@ func (v Verdict) With(findings ...Finding) Verdict {
 
 // Without returns the verdict without some causes, for a caller that has better evidence about them.
 func (v Verdict) Without(causes ...Cause) Verdict {
-	v.State, v.Findings = Complete, slices.DeleteFunc(v.With().Findings, func(f Finding) bool { return slices.Contains(causes, f.Cause) })
+	v.Findings = slices.DeleteFunc(v.With().Findings, func(f Finding) bool { return slices.Contains(causes, f.Cause) })
+	v.State = Complete
 	return v.With()
 }
 

@@ -262,7 +262,8 @@ func (s *Stream) skipPartnerMessages(ctx context.Context, info *jetstream.Stream
 	case to > s.readPos.Seq:
 		s.generation++
 		s.readPos = Position{Stream: s.Name, Created: info.Created, Seq: to}
-		s.committedPos, s.afterFailoverSkip = s.readPos, true
+		s.committedPos = s.readPos
+		s.afterFailoverSkip = true
 	}
 	return nil
 }

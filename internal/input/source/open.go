@@ -82,11 +82,13 @@ func Open(ctx context.Context, nc *nats.Conn, o Options, q *Queue) (*MonitoredSo
 	var direct *Direct
 	if o.Direct {
 		direct = NewDirect(nc, o.Prefix, q, o.Apps...).WithBacklog(stream)
-		w.Source, c.description = direct, description
+		w.Source = direct
+		c.description = description
 	}
 	if o.Partitions.Total > 0 {
 		w.partitions = newPartitionSource(o, stream, direct)
-		w.Source, c.description = w.partitions, description+", partitions "+o.Partitions.String()
+		w.Source = w.partitions
+		c.description = description + ", partitions " + o.Partitions.String()
 		// Claim the stream's name too: two collectors with the same name would hand over each other's partitions.
 		c.subjects = append(partitionSubjects(o.Prefix, o.Partitions.List), stream.Name+".>")
 	}

@@ -60,9 +60,11 @@ const (
 func newPartitionSource(o Options, stream *Stream, direct *Direct) *partitionSource {
 	p := &partitionSource{Source: stream, Options: o, stream: stream, direct: direct, handoverProgress: map[string]Progress{}}
 	stream.Name = stream.partitionedName()
-	stream.config.Name, stream.annotate = stream.Name, p.annotate
+	stream.config.Name = stream.Name
+	stream.annotate = p.annotate
 	if direct != nil {
-		p.Source, direct.annotate = direct, p.annotate
+		p.Source = direct
+		direct.annotate = p.annotate
 	}
 	return p
 }
@@ -144,7 +146,9 @@ func (p *partitionSource) suspend(ctx context.Context) {
 	p.coverage.reset()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.owned, p.receiving, p.waitErr = nil, nil, nil
+	p.owned = nil
+	p.receiving = nil
+	p.waitErr = nil
 }
 
 // FlushReplies implements Source; it is called after the last commit. Direct delivery stores nothing for a stopped collector, so it

@@ -69,7 +69,8 @@ func (s *State) Apply(e *Entry) {
 		s.lastTime = e.Time
 	}
 	if t := e.TimeCoverage; t != nil {
-		s.TimeCoverage.Latest, s.TimeCoverage.ExpiredUpTo = t.Latest, t.ExpiredUpTo
+		s.TimeCoverage.Latest = t.Latest
+		s.TimeCoverage.ExpiredUpTo = t.ExpiredUpTo
 		maps.Copy(s.TimeCoverage.RetainedSince, t.RetainedSince)
 	}
 	s.applyFiles(e)
@@ -79,7 +80,8 @@ func (s *State) Apply(e *Entry) {
 	if e.VerdictHistory != nil {
 		s.VerdictHistory = *e.VerdictHistory
 	}
-	s.SplitAcrossLogs, s.Rebuilt = s.SplitAcrossLogs || e.SplitAcrossLogs, s.Rebuilt || e.Rebuilt
+	s.SplitAcrossLogs = s.SplitAcrossLogs || e.SplitAcrossLogs
+	s.Rebuilt = s.Rebuilt || e.Rebuilt
 }
 
 // MarkRunsUncertain marks every run as possibly further along than the table shows.

@@ -51,7 +51,8 @@ func (r Result) LogSummary() verdict.LogSummary {
 // against either verify's verdict or a collector's.
 func (r Result) Settlements(ctx context.Context, a verdict.Acceptance) (map[string]journal.Settlement, error) {
 	a.Findings = r.Verdict.Findings
-	all, needed := map[string]journal.Settlement{}, !r.Verdict.Complete()
+	all := map[string]journal.Settlement{}
+	needed := !r.Verdict.Complete()
 	for _, d := range r.dirs {
 		h := d.state.VerdictHistory
 		s := journal.Settlement{
@@ -92,8 +93,11 @@ func (r Result) Settlements(ctx context.Context, a verdict.Acceptance) (map[stri
 func (r Result) scanRedundantLogs(ctx context.Context) ([]verdict.AcceptedFinding, error) {
 	all := slices.Clone(r.observed)
 	for _, d := range r.dirs {
-		v, copies := newVerifier(Options{Filtered: true}), *d
-		copies.logs, copies.findings, copies.notes = d.redundantLogs, nil, nil
+		v := newVerifier(Options{Filtered: true})
+		copies := *d
+		copies.logs = d.redundantLogs
+		copies.findings = nil
+		copies.notes = nil
 		if err := copies.read(ctx, v); err != nil {
 			return nil, err
 		}
