@@ -91,7 +91,7 @@ func TestAnswersNameTheAppsThatTheyCover(t *testing.T) {
 	} {
 		expectPartNote(t, note, "logs", "--dir", a, question)
 	}
-	etl.Stop()
+	etl.Kill()
 	startPart(t, url, a)
 	expectPartNote(t, "", "stats", "--nats-url", url)
 	expectPartNote(t, "", "errors", "--dir", a)
