@@ -144,7 +144,7 @@ func TestJoinWithInheritedEnvironment(t *testing.T) {
 }
 
 // The listings of docs/guides/several-machines.md. ssh and srun are scripts that enter the other namespace, the first with an
-// empty environment and the second with the caller's.
+// empty environment and the second with the caller's. tests/launchers has the real ones.
 func TestJoinAsDocumented(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
@@ -154,7 +154,7 @@ func TestJoinAsDocumented(t *testing.T) {
 	dir, home := t.TempDir(), t.TempDir()
 	for name, script := range map[string]string{
 		"ssh":      `cd; exec ip netns exec ` + h[1].name + ` env -i HOME="$HOME" PATH="$PATH" PYTHONPATH="$PYTHONPATH" sh -c "$2"`,
-		"srun":     `LOGBRAID_WORKER=task0 "$@" && LOGBRAID_WORKER=task1 ip netns exec ` + h[1].name + ` "$@"`,
+		"srun":     `shift 2; LOGBRAID_WORKER=task0 "$@" && LOGBRAID_WORKER=task1 ip netns exec ` + h[1].name + ` "$@"`,
 		"pipeline": "cat",
 		"task":     "echo done",
 	} {
@@ -169,7 +169,7 @@ func TestJoinAsDocumented(t *testing.T) {
 	master, logs := run("./pipeline"), filepath.Join(dir, "logs")
 	joinToken(t, logs)
 	hostname, _ := os.Hostname() // both namespaces have this one
-	for _, with := range []string{"echo hello from node2", "python3 load.py", "--revoke"} {
+	for _, with := range []string{"python3 load.py", "--revoke"} {
 		p := run(with)
 		if p.WaitOK(); !listing.Matches(strings.ReplaceAll(page.With(with).Output(), "[node2]", "["+hostname+"]"), p.Stdout()) {
 			t.Errorf("the page shows\n%sbut the output is\n%s", page.With(with).Text, p.Stdout())
@@ -177,8 +177,9 @@ func TestJoinAsDocumented(t *testing.T) {
 	}
 	master.CloseInput()
 	master.WaitOK()
-	run("-- srun logbraid exec").WaitOK()
-	run("export LOGBRAID_JOIN=").WaitOK()
+	run("-- srun").WaitOK()
+	testutil.WriteFile(t, filepath.Join(dir, "job.sh"), page.With("# job.sh").Text)
+	run("-- bash job.sh").WaitOK()
 	if n := timesLogged(t, logs, "done"); n != 4 {
 		t.Errorf("%d of 4 tasks have logged", n)
 	}
