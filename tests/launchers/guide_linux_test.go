@@ -107,17 +107,22 @@ func TestSharedLogDirectoryNeedsNoScript(t *testing.T) {
 	})
 }
 
-// The tasks inherit the variables of a wrapper that is on another host. Under srun, their stderr comes back to it.
-func TestSlurmTasksJoinWithoutExec(t *testing.T) {
-	for _, name := range []string{"Slurm", "Slurm job array"} {
-		t.Run(name, func(t *testing.T) {
-			eachLanguage(t, func(t *testing.T, c *cluster) {
-				c.node1.run(c.recipe(replace(t, launcher(t, name), "logbraid exec -- ", "")))
-				c.checkComplete(3)
-				c.checkBlamed()
-			})
-		})
-	}
+// Two of the tasks inherit the variables of a wrapper that is on another host.
+func TestJobArrayJoinsWithoutExec(t *testing.T) {
+	eachLanguage(t, func(t *testing.T, c *cluster) {
+		c.node1.run(c.recipe(replace(t, launcher(t, "Slurm job array"), "logbraid exec -- ", "")))
+		c.checkComplete(3)
+		c.checkBlamed()
+	})
+}
+
+// srun brings the tasks' stderr back to the master. On the master's own host Python needs exec, as the guide says.
+func TestRemoteStepJoinsWithoutExec(t *testing.T) {
+	eachLanguage(t, func(t *testing.T, c *cluster) {
+		c.node1.run(c.recipe("srun -N 2 --exclude node1 ./task"))
+		c.checkComplete(2)
+		c.checkBlamed()
+	})
 }
 
 func TestJobArrayWithoutMaster(t *testing.T) {
