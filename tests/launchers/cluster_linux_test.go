@@ -56,6 +56,7 @@ func needCluster(t *testing.T) {
 	need(t, "/usr/sbin/sshd", "openssh-server")
 	need(t, "/usr/bin/bindfs", "bindfs")
 	need(t, "/usr/bin/python3", "python3")
+	need(t, "/usr/bin/pgrep", "procps")
 	need(t, "/bin/ip", "iproute2")
 	if _, err := os.Stat("/dev/fuse"); err != nil {
 		t.Skip("the shared home directory needs FUSE:", err)
