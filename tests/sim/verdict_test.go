@@ -107,29 +107,37 @@ func TestVerifyWaitsForLivenessCheck(t *testing.T) {
 	})
 }
 
-// A power cut leaves an earlier state of the buffer file, and the next boot has another id.
-func TestBufferFromBeforeRebootMakesVerdictUnknown(t *testing.T) {
+func bootID(t *testing.T) []byte {
 	boot := []byte(filesystem.ThisMachine().Boot)
 	if len(boot) == 0 {
 		t.Skip("this system has no boot id")
 	}
+	return boot
+}
+
+// copyAsOfEarlierBoot copies the buffer file in dir to a new directory, with another boot id, and returns the copy's path.
+func (w *world) copyAsOfEarlierBoot(dir string, boot []byte) string {
+	files, _ := filepath.Glob(filepath.Join(dir, "*.ring"))
+	onDisk, err := os.ReadFile(files[0])
+	testutil.Must(w, err)
+	const checksumAt = 2044 // of the header
+	copy(onDisk[bytes.Index(onDisk, boot):], bytes.Repeat([]byte("0"), len(boot)))
+	binary.LittleEndian.PutUint32(onDisk[checksumAt:], crc32.Checksum(onDisk[:checksumAt], crc32.MakeTable(crc32.Castagnoli)))
+	return testutil.WriteFile(w, filepath.Join(w.TempDir(), filepath.Base(files[0])), string(onDisk))
+}
+
+// A power cut leaves an earlier state of the buffer file, and the next boot has another id.
+func TestBufferFromBeforeRebootMakesVerdictUnknown(t *testing.T) {
+	boot := bootID(t)
 	eachDelivery(t, "", func(w *world) {
 		buffers := filepath.Join(w.root, "buffers")
 		k := w.newWorker(func(c *publisher.Config) { c.BufferDir = buffers })
 		w.flush(k.log(5))
 		k.link.cut(time.Hour)
 		k.log(5)
-		files, _ := filepath.Glob(filepath.Join(buffers, "*.ring"))
-		onDisk, err := os.ReadFile(files[0])
-		testutil.Must(w, err)
+		buffer := w.copyAsOfEarlierBoot(buffers, boot)
 		w.kill(k.log(50))
-
-		const checksumAt = 2044 // of the header
-		copy(onDisk[bytes.Index(onDisk, boot):], bytes.Repeat([]byte("0"), len(boot)))
-		binary.LittleEndian.PutUint32(onDisk[checksumAt:], crc32.Checksum(onDisk[:checksumAt], crc32.MakeTable(crc32.Castagnoli)))
-		rebooted := w.TempDir()
-		testutil.Must(w, os.WriteFile(filepath.Join(rebooted, filepath.Base(files[0])), onDisk, 0o600))
-		w.drain(rebooted)
+		w.drain(filepath.Dir(buffer))
 		w.quiesce()
 		if n := len(w.missingRecords()); n != 50 {
 			w.Errorf("%d records are missing, want the 50 that were never on the disk", n)

@@ -41,7 +41,7 @@ func describeExit(r *record.Record, e *outcome.Ending) string {
 	if _, hasTasks := r.Get("contexts"); hasTasks && e.Failure == outcome.Crashed && r.Stack != "" { // a Go panic
 		return strings.TrimSpace(withTasks("", r))
 	}
-	if r.Logger == wire.OwnLogger && r.Msg == wire.MsgOutputMissing {
+	if r.Logger == wire.OwnLogger && (r.Msg == wire.MsgOutputMissing || r.Msg == wire.MsgPowerLoss) {
 		return describeKilledRelay(r)
 	}
 	if !e.AbnormalExit && !e.IsProcess() {

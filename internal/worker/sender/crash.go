@@ -143,9 +143,6 @@ func (d *drainer) sendFinalRecords(ctx context.Context, s *Sender, tasks *ending
 			return "", err
 		}
 	}
-	if crash == wire.MsgOutputMissing {
-		task.RemoveWatched(r.Path()) // their record is acknowledged
-	}
 	return crash, d.sendAll(ctx, s)
 }
 
@@ -165,7 +162,9 @@ func crashRecords(r *ring.Ring, tasks *ending.State) (crash string, lines []*enc
 	case strings.TrimSpace(text) == wire.MsgOutputMissing: // a relay's death message
 		line.Start(timeOfDeath(r), record.Fatal, wire.OwnLogger, wire.MsgOutputMissing)
 		line.Int("relay_pid", int64(pid))
-		line.Attrs(watchedTaskAttrs(r))
+		if !lostPower(r) { // else the record of the power loss has them
+			line.Attrs(watchedTaskAttrs(r))
+		}
 	case text == DeathMessage:
 		line.Start(timeOfDeath(r), record.Error, wire.OwnLogger, wire.MsgWorkerDied)
 		line.Int("pid", int64(pid))

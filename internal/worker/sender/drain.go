@@ -21,6 +21,7 @@ import (
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -300,7 +301,7 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	before := r.Stats()
 	run := Run{Identity: info.Identity, PID: info.PID, Started: info.Created, Fields: info.Fields, Ended: r.ModTime()}
 	run.Host = info.Machine.Host
-	run.PowerLoss = !before.Sealed && (info.MayHaveLostTail(r.Path()) || r.HeaderIsStale())
+	run.PowerLoss = lostPower(r)
 	var tasks *ending.State
 	if d.cfg.OnDelivered == nil {
 		tasks = readTasks(r, run)
@@ -311,6 +312,9 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	}
 	if err == nil && run.PowerLoss {
 		err = s.reportPowerLoss(ctx)
+	}
+	if err == nil && run.Crash == wire.MsgOutputMissing {
+		task.RemoveWatched(r.Path()) // their record is acknowledged
 	}
 	if err == nil {
 		err = s.EndRun(ctx.Done())

@@ -57,9 +57,14 @@ func ReadCrashRecord(line *encode.Line, path string, pid int) (bool, error) {
 	return text != "", err
 }
 
+// lostPower reports whether a leftover may lack its last records; see [Run.PowerLoss].
+func lostPower(r *ring.Ring) bool {
+	return !r.Stats().Sealed && (r.Info().MayHaveLostTail(r.Path()) || r.HeaderIsStale())
+}
+
 // reportPowerLoss logs that a leftover may lack its last records. The record has its own run: the file may be older
-// than what the collector has, in which case the leftover's next seq is already used. Every drainer produces the same
-// record.
+// than what the collector has, in which case the leftover's next seq is already used. For that reason it also names
+// a relay's tasks. Every drainer produces the same record.
 func (s *Sender) reportPowerLoss(ctx context.Context) error {
 	info := s.ring.Info()
 	line := encode.GetLine()
@@ -69,6 +74,7 @@ func (s *Sender) reportPowerLoss(ctx context.Context) error {
 	if s.ring.HeaderIsStale() {
 		line.Any("logbraid_reason", "the disk was full")
 	}
+	line.MergeAttrs(watchedTaskAttrs(s.ring))
 	line.Attrs(ending.WithHost(info.Machine.Host))
 	return s.sendAboutRun(ctx, deriveRunID("power loss of "+info.Identity.Run), line)
 }
