@@ -90,6 +90,28 @@ func (f *feed) unackedReplies() []string {
 	return append(replies, f.cursor.messages.queuedReplies()...)
 }
 
+// giveBack has the server redeliver what this process holds, in order. The server appends that to its queue of
+// redeliveries, so what a predecessor has left in there is fetched first, and given back too.
+func (f *feed) giveBack(ctx context.Context, p *prefetcher) {
+	p.awaitBriefRequest(ctx)
+	if p.isRedelivering() {
+		if holder, err := f.stream.Consumer(ctx, f.durableName); err == nil {
+			p.fetchRedeliveries(ctx, holder.CachedInfo().NumAckPending-len(f.unackedReplies()))
+		}
+	}
+	p.unsubscribe()
+	f.redeliver(ctx, f.unackedReplies())
+}
+
+// redeliver gives messages back after their prefetcher has unsubscribed.
+func (f *feed) redeliver(ctx context.Context, replies []string) {
+	if len(replies) > 1 {
+		// This makes the server drop the void request, for which it would move the first message behind the others.
+		_, _ = f.stream.Consumer(ctx, f.durableName)
+	}
+	_ = f.sendAcks(ackRedeliver, replies...)
+}
+
 // inProgressLoop keeps the server from redelivering what this process holds, however slow the reader is.
 func (f *feed) inProgressLoop() {
 	for backoff.Wait(f.ctx, ackWait/3) {

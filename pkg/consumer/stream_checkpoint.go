@@ -200,10 +200,8 @@ func (f *feed) stop(ctx context.Context) {
 	if f.kind().resumes() {
 		_ = f.saveCheckpoint(ctx)
 	}
-	c.messages.awaitBriefRequest(ctx)
-	c.messages.unsubscribe()
 	if f.kind().redelivers() {
-		_ = f.sendAcksAndWait(ctx, ackRedeliver, f.unackedReplies()...)
+		f.giveBack(ctx, c.messages)
 	}
 	if c.ownConsumer != "" {
 		f.deleteConsumer(ctx, c.ownConsumer)

@@ -262,7 +262,7 @@ func (f *feed) locateAndAttach(old *pullCursor) error {
 	if resume.MismatchReason != "" && resume.MissedMessages == 0 { // attach counts a purge
 		from = startPoint{afterSeq: resume.From - 1, streamChangeReason: resume.MismatchReason}
 	} else if f.kind().redelivers() {
-		_ = f.sendAcks(ackRedeliver, old.messages.queuedReplies()...) // so that they come before newer ones
+		f.redeliver(ctx, old.messages.queuedReplies()) // so that they come before newer ones
 	}
 	return f.attach(ctx, info, from)
 }

@@ -52,7 +52,7 @@ func (f *feed) pullSubject(consumer string) string {
 // A prefetcher pulls a consumer's messages ahead of the reader, one request at a time. The iterator of nats.go will not
 // do: its size is fixed, and it hides the waiting messages, which a member must keep in progress and give back.
 type prefetcher struct {
-	ctx     context.Context // no request is sent after its end
+	ctx     context.Context // its end stops the prefetching
 	nc      *nats.Conn
 	sub     *nats.Subscription
 	subject string
@@ -170,6 +170,10 @@ func (p *prefetcher) requestLocked(want volume) {
 	if r.Expires >= 2*heartbeatInterval {
 		r.Heartbeat = heartbeatInterval
 	}
+	p.sendLocked(r)
+}
+
+func (p *prefetcher) sendLocked(r pullRequest) {
 	p.requests++
 	p.requestedAt = time.Now()
 	p.open = &openRequest{pullRequest: r, reply: p.inbox + strconv.Itoa(p.requests), ended: make(chan struct{})}
@@ -261,6 +265,29 @@ func (p *prefetcher) awaitBriefRequest(ctx context.Context) {
 	case <-r.ended:
 	case <-time.After(briefExpiry + time.Second/2):
 	case <-ctx.Done():
+	}
+}
+
+func (p *prefetcher) isRedelivering() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.redelivering
+}
+
+// fetchRedeliveries adds up to n messages to the queue, while the server redelivers. p.ctx must have ended.
+func (p *prefetcher) fetchRedeliveries(ctx context.Context, n int) {
+	for n > 0 && ctx.Err() == nil {
+		r := pullRequest{Batch: atMost(n, p.config.MaxRequestBatch), Expires: atMost(briefExpiry, p.config.MaxRequestExpires)}
+		p.mu.Lock()
+		if p.open != nil || !p.redelivering {
+			p.mu.Unlock()
+			return
+		}
+		p.redelivering = false
+		p.sendLocked(r)
+		p.mu.Unlock()
+		p.awaitBriefRequest(ctx)
+		n -= r.Batch
 	}
 }
 

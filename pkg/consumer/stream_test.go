@@ -299,8 +299,11 @@ func TestStreamConsumerResumesFromCommit(t *testing.T) {
 	w.store(1, 2)
 	w.store(3, 4, 5)
 	w.store(6)
-	for _, manual := range []bool{true, false} {
-		cfg := Config{Delivery: "stream", Since: time.Unix(0, 0), Durable: fmt.Sprint(manual), ManualCommit: manual}
+	for _, cfg := range []Config{
+		{Durable: "manual", ManualCommit: true}, {Durable: "auto"}, {Group: "manual-group", ManualCommit: true}, {Group: "auto-group"},
+	} {
+		cfg.Delivery = "stream"
+		cfg.Since = time.Unix(0, 0)
 		consume := func(commit bool, want ...string) {
 			t.Helper()
 			c := start(t, s, cfg)
@@ -311,12 +314,21 @@ func TestStreamConsumerResumesFromCommit(t *testing.T) {
 			}
 			testutil.Must(t, c.Commit(t.Context()))
 		}
-		if manual {
+		if cfg.ManualCommit {
 			consume(false, "w1 1", "w1 2", "w1 3", "w1 4", "w1 5", "w1 6")
 		}
 		consume(true, "w1 1", "w1 2", "w1 3")
 		consume(false, "w1 4")
 		consume(true, "w1 4", "w1 5")
 		consume(false, "w1 6")
+	}
+}
+
+func TestManualCommitNeedsAPosition(t *testing.T) {
+	for _, cfg := range []Config{{Delivery: "stream"}, {Delivery: "direct", Group: "g"}} {
+		cfg.ManualCommit = true
+		if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), "ManualCommit") {
+			t.Errorf("%s delivery: got %v, want an error about ManualCommit", cfg.Delivery, err)
+		}
 	}
 }
