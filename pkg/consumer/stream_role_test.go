@@ -75,3 +75,36 @@ func TestLiveReaderWorksWithNarrowRole(t *testing.T) {
 		})
 	}
 }
+
+// These roles were enough for a durable reader of an earlier release.
+func TestDurableReaderWorksWithNarrowRole(t *testing.T) {
+	for _, name := range []string{"*", "d"} {
+		t.Run("consumer "+name, func(t *testing.T) {
+			t.Parallel()
+			s := startServer(t, func(o *server.Options) {
+				role := &server.Permissions{Publish: &server.SubjectPermission{Allow: []string{
+					"$JS.API.STREAM.INFO.LOGS",
+					"$JS.API.CONSUMER.CREATE.LOGS." + name + ".>",
+					"$JS.API.CONSUMER.INFO.LOGS." + name,
+					"$JS.API.CONSUMER.MSG.NEXT.LOGS." + name,
+					"$JS.ACK.>",
+				}}}
+				o.Users = []*server.User{{Username: "admin"}, {Username: "reader", Password: "secret", Permissions: role}}
+				o.NoAuthUser = "admin"
+			})
+			makeStream(t, s)
+			w := newSender(t, s, "w1")
+			cfg := Config{Delivery: "stream", Durable: "d"}
+			cfg.NATS.URL = "nats://reader:secret@" + s.Addr().String()
+			for _, seq := range span(1, 3) {
+				c := testutil.Value(Start(t.Context(), cfg))
+				if seq > 1 {
+					expectNext(t, c, fmt.Sprint("w1 ", seq-1))
+				}
+				w.store(seq)
+				expectNext(t, c, fmt.Sprint("w1 ", seq))
+				testutil.Must(t, c.Close())
+			}
+		})
+	}
+}

@@ -8,7 +8,9 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
@@ -20,13 +22,14 @@ import (
 )
 
 // TestConsumersAgainstModel runs live, durable and group readers with random filters through short runs, pauses,
-// restarts and purges. After each round a reader has every matching record, or a Gap of that round. A Gap has one of
-// two causes: an operator's purge while the reader was paused or away, or, for a live reader, a restart of both the
-// server and the collector.
+// stalls, kills, restarts and purges. Some are far away, have a relative Since, or store batches, and a store may fail.
+// After each round a reader has stored every matching record, or a Gap of that round. A Gap has one of two causes: an
+// operator's purge while the reader was paused or away, or, for a live reader, a restart of both the server and the
+// collector.
 func TestConsumersAgainstModel(t *testing.T) {
-	n := 2
+	n := 1
 	if long.Thorough() {
-		n = long.Or(10, 500)
+		n = long.Or(6, 500)
 	}
 	for seed := range cmp.Or(*seeds, n) {
 		seed := uint64(*firstSeed + seed)
@@ -61,6 +64,10 @@ type analyst struct {
 	want      []id
 	mayMiss   bool
 
+	roundTrip time.Duration
+	lookBack  time.Duration // Since is so long before each start; 0: no Since
+	batchSize int
+
 	mu   sync.Mutex
 	got  map[id]bool
 	gaps []*consumer.Gap
@@ -72,6 +79,11 @@ type analystProcess struct {
 	consumer *consumer.Consumer // nil: the process has ended
 	link     *link
 	endLoop  func() // nil: it is paused
+
+	lastSeq    map[string]uint64 // of each run, since the process started
+	stallsNext atomic.Bool       // its next store takes stallTime
+	failsNext  atomic.Bool       // its next store fails
+	failed     atomic.Bool       // it ends for that
 }
 
 func (p *analystProcess) pause() {
@@ -92,15 +104,18 @@ type consumerTrial struct {
 func (t *consumerTrial) run() {
 	t.addAnalyst("live", consumer.Config{}, 1)
 	t.addAnalyst("second live", consumer.Config{}, 1)
-	t.addAnalyst("durable", consumer.Config{Durable: "d", ManualCommit: t.rand.IntN(2) == 0}, 1)
+	t.addAnalyst("durable", consumer.Config{Durable: "d"}, 1)
+	t.addAnalyst("durable with batches", consumer.Config{Durable: "db", ManualCommit: true}, 1)
 	t.addAnalyst("group", consumer.Config{Group: "g"}, 2)
+	t.addAnalyst("group with batches", consumer.Config{Group: "gb", ManualCommit: true}, 2)
 	busy := t.namedWorker("web", "a")
 	for range 3 {
 		for range 4 {
 			t.disturb(testutil.OneOf(t.rand, t.analysts...))
+			t.disturbStore(testutil.OneOf(t.rand, t.analysts...))
 			t.logBatch(busy)
 			short := t.namedWorker(testutil.OneOf(t.rand, "web", "etl"), testutil.OneOf(t.rand, "a", "b"))
-			for range testutil.OneOf(t.rand, 1, 1, 20) { // more than a reader prefetches
+			for range testutil.OneOf(t.rand, 1, 1, 20, 90) { // more than a paused reader prefetches
 				t.logBatch(short)
 			}
 			t.close(short)
@@ -116,7 +131,13 @@ func (t *consumerTrial) run() {
 func (t *consumerTrial) addAnalyst(kind string, cfg consumer.Config, processes int) {
 	a := &analyst{kind: kind, modelFilter: testutil.OneOf(t.rand, modelFilters...), got: map[id]bool{}}
 	cfg.Filter = a.filter
-	t.trace(kind, "reads", a.senders, "and commits manually:", cfg.ManualCommit)
+	a.roundTrip = testutil.OneOf(t.rand, 0, 10*time.Millisecond, farAway)
+	a.lookBack = testutil.OneOf(t.rand, 0, time.Second)
+	a.batchSize = 1
+	if cfg.ManualCommit {
+		a.batchSize = testutil.OneOf(t.rand, 5, 17, 100)
+	}
+	t.trace(kind, "reads", a.senders, "at a round trip of", a.roundTrip, "since", a.lookBack, "in batches of", a.batchSize)
 	for range processes {
 		p := &analystProcess{cfg: cfg}
 		a.processes = append(a.processes, p)
@@ -128,8 +149,16 @@ func (t *consumerTrial) addAnalyst(kind string, cfg consumer.Config, processes i
 
 // resume starts a process and its loop, where they do not run.
 func (t *consumerTrial) resume(a *analyst, p *analystProcess) {
+	if p.failed.Swap(false) {
+		p.pause()
+		p.consumer = nil
+	}
 	if p.consumer == nil {
-		p.consumer, p.link = t.consumer(p.cfg)
+		if a.lookBack > 0 {
+			p.cfg.Since = time.Now().Add(-a.lookBack)
+		}
+		p.consumer, p.link = t.distantConsumer(p.cfg, a.roundTrip)
+		p.lastSeq = map[string]uint64{}
 	}
 	if p.endLoop != nil {
 		return
@@ -138,29 +167,98 @@ func (t *consumerTrial) resume(a *analyst, p *analystProcess) {
 	var done sync.WaitGroup
 	p.endLoop = func() { cancel(); done.Wait() }
 	done.Go(func() {
-		for rec, err := range p.consumer.Records(ctx) {
-			n, _ := rec.Int("n")
-			a.mu.Lock()
-			if gap, ok := errors.AsType[*consumer.Gap](err); ok {
-				a.gaps = append(a.gaps, gap)
-			} else if err != nil || !slices.Contains(a.senders, rec.App+"/"+rec.Worker) {
-				t.Errorf("%s got %v and error %v, want a record of %v", a.kind, rec, err, a.senders)
-			}
-			a.got[id{rec.Run, int(n)}] = true
-			a.mu.Unlock()
-			for p.cfg.ManualCommit && p.consumer.Commit(t.Context()) != nil && t.Context().Err() == nil {
-				time.Sleep(time.Second)
+		for ctx.Err() == nil {
+			if !t.readBatch(ctx, a, p) {
+				_ = p.consumer.Close()
+				return
 			}
 		}
 	})
 }
 
+const (
+	batchWait = 2 * time.Second
+	stallTime = 8 * time.Second // longer than the server waits for an acknowledgement
+)
+
+// readBatch reads until a batch is full or batchWait is over, and stores it. It reports false if that fails.
+func (t *consumerTrial) readBatch(ctx context.Context, a *analyst, p *analystProcess) bool {
+	ctx, cancel := context.WithTimeout(ctx, batchWait)
+	defer cancel()
+	var batch []id
+	for rec, err := range p.consumer.Records(ctx) {
+		if gap, ok := errors.AsType[*consumer.Gap](err); ok {
+			a.mu.Lock()
+			a.gaps = append(a.gaps, gap)
+			a.mu.Unlock()
+			continue
+		} else if err != nil || !slices.Contains(a.senders, rec.App+"/"+rec.Worker) {
+			t.Errorf("%s got %v and error %v, want a record of %v", a.kind, rec, err, a.senders)
+			return false
+		}
+		if last := p.lastSeq[rec.Run]; rec.Seq <= last && p.cfg.Group == "" { // a member also gets what others leave
+			t.Errorf("%s got seq %d of run %s after %d", a.kind, rec.Seq, rec.Run, last)
+		}
+		p.lastSeq[rec.Run] = rec.Seq
+		n, _ := rec.Int("n")
+		batch = append(batch, id{rec.Run, int(n)})
+		if len(batch) == a.batchSize {
+			if !t.store(a, p, batch) {
+				return false
+			}
+			batch = nil
+		}
+	}
+	return t.store(a, p, batch)
+}
+
+func (t *consumerTrial) store(a *analyst, p *analystProcess, batch []id) bool {
+	if len(batch) > 0 && p.stallsNext.Swap(false) {
+		time.Sleep(stallTime)
+	}
+	if len(batch) > 0 && p.failsNext.Swap(false) {
+		p.failed.Store(true)
+		return false
+	}
+	a.mu.Lock()
+	for _, r := range batch {
+		a.got[r] = true
+	}
+	a.mu.Unlock()
+	if p.cfg.ManualCommit {
+		_ = p.consumer.Commit(t.Context()) // a failure may only repeat records
+	}
+	return true
+}
+
 func (t *consumerTrial) logBatch(k *worker) {
-	testutil.Must(t, k.log(1).Flush(t.Context()))
+	size := testutil.OneOf(t.rand, 1, 1, 3)
+	testutil.Must(t, k.log(size).Flush(t.Context()))
 	for _, a := range t.analysts {
 		if slices.Contains(a.senders, k.Identity().App+"/"+k.Identity().Worker) {
-			a.want = append(a.want, id{k.run(), k.logged})
+			for back := range size {
+				a.want = append(a.want, id{k.run(), k.logged - back})
+			}
 		}
+	}
+}
+
+func (t *consumerTrial) disturbStore(a *analyst) {
+	p := testutil.OneOf(t.rand, a.processes...)
+	switch fault := t.rand.IntN(3); {
+	case fault == 0 || p.cfg.Durable+p.cfg.Group == "":
+		t.trace(a.kind, "will stall")
+		p.stallsNext.Store(true)
+	case fault == 1:
+		t.trace(a.kind, "will fail to store")
+		p.failsNext.Store(true)
+	case p.consumer != nil:
+		t.trace(a.kind, "is killed")
+		p.link.cut(time.Hour)
+		p.failsNext.Store(true) // its batch is lost
+		p.pause()
+		_ = p.consumer.Close() // the server does not hear of it
+		p.consumer = nil
 	}
 }
 
@@ -191,8 +289,8 @@ func (t *consumerTrial) disturb(a *analyst) {
 	}
 }
 
-// settleTime covers a reconnect, a redelivery and two checkpoints.
-const settleTime = 15 * time.Second
+// settleTime covers a reconnect, a stall, a redelivery, a backlog of commits and two checkpoints.
+const settleTime = 25 * time.Second
 
 // purge removes all records, once the readers that run have saved a checkpoint after them.
 func (t *consumerTrial) purge() {
@@ -201,13 +299,19 @@ func (t *consumerTrial) purge() {
 	t.trace("the operator purges")
 	testutil.Must(t, t.stream().Purge(t.Context(), jetstream.WithPurgeSequence(last+1)))
 	for _, a := range t.analysts {
-		paused := slices.ContainsFunc(a.processes, func(p *analystProcess) bool { return p.endLoop == nil })
+		paused := slices.ContainsFunc(a.processes, func(p *analystProcess) bool { return p.endLoop == nil || p.failed.Load() })
 		a.mayMiss = a.mayMiss || paused
 	}
 }
 
 func (t *consumerTrial) finishRound() {
 	t.trace("all resume")
+	for _, a := range t.analysts {
+		for _, p := range a.processes {
+			p.failsNext.Store(false)
+		}
+	}
+	synctest.Wait() // for a store that is failing just now
 	for _, a := range t.analysts {
 		for _, p := range a.processes {
 			t.resume(a, p)
