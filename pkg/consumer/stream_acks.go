@@ -109,7 +109,9 @@ func (f *feed) redeliver(ctx context.Context, replies []string) {
 		// This makes the server drop the void request, for which it would move the first message behind the others.
 		_, _ = f.stream.Consumer(ctx, f.durableName)
 	}
-	_ = f.sendAcks(ackRedeliver, replies...)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second) // they are sent even if time is up
+	defer cancel()
+	_ = f.sendAcksAndWait(ctx, ackRedeliver, replies...)
 }
 
 // inProgressLoop keeps the server from redelivering what this process holds, however slow the reader is.
