@@ -37,6 +37,17 @@ func TestTutorialShowsItsProgram(t *testing.T) {
 	}
 }
 
+// The warehouse is a module of its own, whose tests run both programs.
+func TestConsumerGuideShowsTheWarehouse(t *testing.T) {
+	page := listing.Read(t, "../guides/consumers.md")
+	withoutTabs := strings.NewReplacer("\t", "").Replace
+	for file, text := range map[string]string{"warehouse/main.go": "ManualCommit", "warehouse/warehouse.py": "read_batches"} {
+		if shown := page.With(text).Text; !strings.Contains(withoutTabs(testutil.ReadFile(t, file)), withoutTabs(shown)) {
+			t.Errorf("%s lacks what the guide shows:\n%s", file, shown)
+		}
+	}
+}
+
 func source(t *testing.T, program string) string {
 	t.Helper()
 	return testutil.ReadFile(t, filepath.Join(program, "main.go"))

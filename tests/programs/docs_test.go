@@ -76,9 +76,9 @@ func TestGoSnippetsInGuidesRun(t *testing.T) {
 	needs.Program(t, "go")
 	consumers, levels := listing.Read(t, "../../docs/guides/consumers.md"), listing.Read(t, "../../docs/guides/errors.md")
 	blocks := []listing.Listing{
-		consumers.With("UntilEnd: true"), consumers.With("ManualCommit: true"), consumers.With("cfg.Filter ="), levels.With("ChangeLevels"),
+		consumers.With("UntilEnd: true"), consumers.With("cfg.Filter ="), levels.With("ChangeLevels"),
 	}
-	shown := []string{"...\n...[w1] order N\n...\n", "order N\n", "", "... workers log more\n"} // their number depends on a timeout
+	shown := []string{"...\n...[w1] order N\n...\n", "", "... workers log more\n"} // their number depends on a timeout
 	program := listing.Frame{
 		Own: `^$`,
 		Setup: `m, err := embedded.Start(ctx, embedded.Config{Dir: "logs", App: "shop"})
@@ -93,33 +93,7 @@ if err != nil {
 w.Logger("orders").Info("order " + os.Args[1])
 if err := w.Flush(ctx); err != nil {
 	return err
-}
-ctx, stop = context.WithCancel(ctx)`,
-		Decls: `var stop func()
-var collected bool
-
-// collect returns the next order, and ends the program's loop at its second call.
-func collect(ctx context.Context, c *consumer.Consumer) ([]record.Record, error) {
-	if collected {
-		stop()
-		return nil, nil
-	}
-	collected = true
-	for rec, err := range c.Records(ctx) {
-		if err != nil || rec.Logger == "orders" {
-			return []record.Record{rec}, err
-		}
-	}
-	return nil, ctx.Err()
-}
-
-func insert(batch []record.Record) error {
-	for _, rec := range batch {
-		fmt.Println(rec.Msg)
-	}
-	return nil
-}
-`,
+}`,
 	}.Build(t, blocks)
 	for i, b := range blocks {
 		dir := t.TempDir()
