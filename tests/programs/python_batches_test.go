@@ -100,6 +100,16 @@ for stop in 0, 7, 21, 28:
         if stop in got: break
     assert got == list(range(first, stop + 7)), f"got {got}, want {first} to {stop + 6}"
     first = stop`},
+		"group": {"stream", `
+def batches(): return map(ids, logbraid.read_batches(size=5, wait=math.inf, since="1h", group="g", **source))
+member = batches()
+stored = set(next(member))
+failed = set(next(member))
+del member
+for batch in batches():
+    assert not stored.intersection(batch), f"{batch} came again after its commit"
+    failed.difference_update(batch)
+    if not failed: break`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			j := newScript(t)
