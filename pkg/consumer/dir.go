@@ -29,7 +29,7 @@ type dirReader struct {
 	cancel     func()
 
 	// Owned by the loop under way.
-	job                string // with UntilEnd: its ID, which later loops keep
+	job                string // with UntilEnd or "previous": its ID, which later loops keep
 	matcher            *filter.Matcher
 	parser             *parser
 	hints              *filter.Hints // nil once a record has matched, or they were given
@@ -150,7 +150,7 @@ func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
 		d.reportedNotices[note] = true
 		d.cfg.Diagnostics.Warn(note) // no Gap: the directory has all of its own records
 	}
-	if d.cfg.UntilEnd && d.job == "" {
+	if staysWithJob := d.cfg.UntilEnd || d.cfg.Job == "previous"; staysWithJob && d.job == "" {
 		ids, err := source.AsLog().ResolveJobIDs(ctx, reader.Request{Job: d.cfg.Job, JobApps: d.cfg.Filter.Apps}, true)
 		if err != nil {
 			return err

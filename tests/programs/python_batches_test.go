@@ -136,3 +136,22 @@ for batch in batches():
 		})
 	}
 }
+
+// Each partial batch ends a loop over the consumer, and the next loop must not pick the job again.
+func TestPythonBatchesStayWithThePreviousJob(t *testing.T) {
+	long.Costly(t)
+	j := newScript(t)
+	p := j.script(`
+import logbraid, subprocess
+def job(script): subprocess.run(["logbraid", "run", "-q", "--", "sh", "-c", script], stdout=subprocess.DEVNULL, check=True)
+job("seq 5000")
+job("echo second")
+got = []
+for batch in logbraid.read_batches(job="previous", follow=True, size=5000, wait=0, filter="logger=stdout"):
+    if not got: job("echo third")
+    got += [record["msg"] for record in batch]
+    if got[-1] in ("5000", "second"): break
+print(len(got), got[-1])
+`)
+	j.equal("output", p.Stdout()+p.Stderr(), "5000 5000")
+}
