@@ -69,7 +69,9 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 	if cfg.Delivery == "stream" {
 		c.stream, err = newStreamSource(ctx, cfg)
 		c.source = c.stream
-		c.window = readahead.FromContext(ctx)
+		if c.canCommit { // a live reader has no reason to wait for the receiver
+			c.window = readahead.FromContext(ctx)
+		}
 	} else {
 		c.source, err = newDirectSource(ctx, cfg)
 	}

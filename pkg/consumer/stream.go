@@ -17,6 +17,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/broker/streams"
+	"github.com/logbraid/logbraid/internal/query/readahead"
 )
 
 // streamSource reads a log's streams: LOGS, and LOGS@x of each collector where several share the work. The reader pulls, so a slow
@@ -31,6 +32,8 @@ type streamSource struct {
 	cancel     context.CancelFunc
 	goroutines sync.WaitGroup // that keep checkpoints and look for streams
 	wake       chan struct{}  // holds a token when a feed may have a message or a gap
+
+	window *readahead.Window // nil unless another process handles the records
 
 	// What a reader can do without.
 	checkpointing permission // to acknowledge, and to get a consumer's info; denied only to a live reader
@@ -67,6 +70,7 @@ func newStreamSource(ctx context.Context, cfg Config) (*streamSource, error) {
 		since:         cfg.Since,
 		processID:     rand.Text(),
 		wake:          make(chan struct{}, 1),
+		window:        readahead.FromContext(ctx),
 		checkpointing: newPermission(),
 		creating:      newPermission(),
 		deleting:      newPermission(),

@@ -54,8 +54,15 @@ func (s *streamSource) markYielded() {
 	}
 }
 
-// progress returns the value of streams.ProgressKey.
-func (s *streamSource) progress() string { return strconv.FormatUint(s.yielded.Load(), 10) }
+// progress returns the value of streams.ProgressKey. It counts a receiver's acknowledgements too, since the loop stands
+// still while a slow receiver empties the pipe between them.
+func (s *streamSource) progress() string {
+	count := s.yielded.Load()
+	if s.window != nil {
+		count += s.window.Acked()
+	}
+	return strconv.FormatUint(count, 10)
+}
 
 // commit saves the checkpoints after all that the reader has taken. rest is what it has left of the last item.
 func (s *streamSource) commit(ctx context.Context, rest item) error {

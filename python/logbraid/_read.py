@@ -50,7 +50,7 @@ def read(dir: str | os.PathLike[str] = "logs", *, filter: str = "", follow: bool
     """
     flags, env = _invocation(dir, filter=filter, follow=follow, durable=durable, columns=columns, since=since, job=job,
                              until_end=until_end, url=url, group=group, state_dir=state_dir)
-    needs_acks = bool(durable or group)
+    needs_acks = bool(durable or url)  # a stream keeps the records of a live reader that makes progress
     due = 0.0
     with ReadProcess(flags, env, needs_acks) as process:
         for items in process.blocks():

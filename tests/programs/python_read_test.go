@@ -7,7 +7,12 @@ import (
 	"log/slog"
 	"testing"
 
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/internal/broker/streams"
 	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -79,6 +84,30 @@ first = next(logbraid.read(filter="id>=0", group="g", **source))["id"]
 assert 1000 <= first <= 1999, f"the group resumed at {first}, want the batch of 1999"
 `)
 	j.equal("output", p.Stdout()+p.Stderr(), "{'id': 7, 'worker': 'w1'}")
+}
+
+// The collector must not take a slow script for a forgotten one while it works through the pipe.
+func TestPythonLiveReadShowsProgressForEachRecord(t *testing.T) {
+	long.Costly(t)
+	j := newScript(t)
+	server := harness.External(t, harness.CollectorSpec{Delivery: "stream"}).Server
+	js := testutil.Value(jetstream.New(server.Connect(), jetstream.WithDefaultTimeout(testutil.Timeout)))
+	stream := testutil.Value(js.Stream(t.Context(), "LOGS"))
+	awaitProgress := func(what, want string) {
+		harness.Until(t, what, func() (found bool) {
+			for info := range stream.ListConsumers(t.Context()).Info() {
+				found = found || info.Config.Metadata[streams.ProgressKey] == want
+			}
+			return found
+		})
+	}
+	j.env = append(j.env, "LOGBRAID_DELIVERY=stream")
+	p := j.program(j.python("sys"), "-c", "import logbraid, sys\nfor _ in logbraid.read(url=sys.argv[1]): input()", server.URL)
+	awaitProgress("the reader to start", "0")
+	testutil.Value(js.Publish(t.Context(), "logs.etl.w", []byte(`["a", "b", "c"]`)))
+	awaitProgress("three records in the pipe", "3")
+	p.Send("")
+	awaitProgress("the script's first record to count", "4")
 }
 
 func TestPythonReadRefusesWhatItsSourceCannotServe(t *testing.T) {

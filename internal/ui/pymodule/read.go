@@ -38,7 +38,7 @@ type readOptions struct {
 // newReadCommand returns the command that backs logbraid.read. Each line of its output is a record, ["gap", TEXT] or
 // ["hint", TEXT].
 //
-// With --durable or --group, each byte of input acknowledges one record or gap. The output runs ahead, but the
+// With --durable or --nats, each byte of input acknowledges one record or gap. The output runs ahead, but the
 // checkpoint does not, or it would skip lines that are still in the pipe. EOF on the input ends a durable read, because
 // Windows has no signal for that. It also ends a read over NATS, even one that still waits for its server.
 //
@@ -112,16 +112,16 @@ func (o *readOptions) read(ctx context.Context, stdin io.Reader, stdout io.Write
 	o.Diagnostics = slog.New(lineHandler{slog.LevelWarn, func(text string) { out.writeNote("hint", text) }})
 	window := readahead.New(func() { _ = out.flush() }) // the last flush reports the error
 	inBatches := o.batchSize > 0
-	switch {
-	case inBatches: // the window counts batches, which the consumer knows nothing of
-	case o.Durable != "" || o.Group != "":
+	if !inBatches && (o.Durable != "" || o.overNATS) { // the consumer knows nothing of batches
 		ctx = readahead.NewContext(ctx, window)
-	default:
-		window.End() // no acknowledgements will come
+	}
+	waitsForAcks := inBatches || o.Durable != "" || o.Group != ""
+	if !waitsForAcks {
+		window.End()
 	}
 	if o.Durable != "" || o.overNATS || inBatches {
 		pause := flushDelay
-		if o.overNATS || inBatches {
+		if inBatches || (o.overNATS && waitsForAcks) {
 			pause = 0 // the next message or batch waits for the acknowledgements
 		}
 		go func() {
