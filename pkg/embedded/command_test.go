@@ -125,15 +125,19 @@ func TestCommandStdoutCaptureAndUsageErrors(t *testing.T) {
 func TestCommandOutlivesItsMaster(t *testing.T) {
 	needsRelay(t)
 	t.Parallel()
-	dir, fifo := t.TempDir(), filepath.Join(t.TempDir(), "fifo")
-	testutil.Must(t, syscall.Mkfifo(fifo, 0o600))
+	dir := t.TempDir()
+	// One FIFO cannot serve both ways: a fork of a parallel test may hold our writing end, and pass for the worker.
+	begin := filepath.Join(t.TempDir(), "begin")
+	printed := filepath.Join(t.TempDir(), "printed")
+	testutil.Must(t, errors.Join(syscall.Mkfifo(begin, 0o600), syscall.Mkfifo(printed, 0o600)))
 	const lines = 20000
-	master := startRole(t, "master", "LOGBRAID_DIR="+dir, "FIFO="+fifo, fmt.Sprintf(`SCRIPT=cat "$FIFO"; seq %d; : >"$FIFO"`, lines))
+	script := fmt.Sprintf(`cat "$BEGIN"; seq %d; : >"$PRINTED"`, lines)
+	master := startRole(t, "master", "LOGBRAID_DIR="+dir, "BEGIN="+begin, "PRINTED="+printed, "SCRIPT="+script)
 	master.Line()
 	master.Kill()
 	master.Wait()
-	testutil.Must(t, os.WriteFile(fifo, nil, 0))
-	readFile(t, fifo) // everything is printed
+	testutil.Must(t, os.WriteFile(begin, nil, 0))
+	readFile(t, printed)
 	m := start(t, testConfig(dir))
 	all := eventually(t, dir, func(all []entry) bool {
 		return count(all, func(e entry) bool { return e.Msg == fmt.Sprint(lines) }) > 0 && len(m.listBuffers("")) == 0
