@@ -122,8 +122,8 @@ func TestDrainSendsToAnotherLogOnlyWhenAsked(t *testing.T) {
 	code := drain.Wait()
 	u.checkResults("tuesday", 50)
 	left, _ := filepath.Glob(filepath.Join(u.dir, "state", "logbraid", "*", "*.ring"))
-	if len(left) != 1 || code != 1 || !strings.Contains(drain.Stderr(), filepath.Dir(left[0])) {
-		t.Fatalf("got exit code %d and the buffers %v, want 1 and Monday's, named in:\n%s", code, left, drain.Stderr())
+	if len(left) != 1 || code != 0 || !strings.Contains(drain.Stderr(), filepath.Dir(left[0])) {
+		t.Fatalf("got exit code %d and the buffers %v, want 0 and Monday's, named in:\n%s", code, left, drain.Stderr())
 	}
 	testutil.ReadFile(t, unrelated) // it was not set aside
 

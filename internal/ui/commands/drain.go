@@ -43,7 +43,8 @@ process on another machine counts as running for a minute after its last heartbe
 
 Buffers in DIR itself go to the log that you name, even if they were written for
 another, unless you pass --same-log. Drain also searches the directories below DIR.
-There it keeps and names the buffers of other logs and servers.
+There it keeps and names the buffers of other logs and servers. Kept buffers do
+not change the exit code.
 
 It waits for the NATS server and the collector. It is safe to interrupt or kill
 it and run it again: no record is written twice.
@@ -59,7 +60,7 @@ Exit codes: 0 everything was delivered, 1 not everything, 2 usage or settings,
 	}
 	asJSON := addJSONFlag(c.Flags())
 	atEnd := c.Flags().Bool("at-end", false, "drain on SIGTERM, not now; a second signal interrupts")
-	sameLog := c.Flags().Bool("same-log", false, "keep buffers that were written with another log's join token; they are no failure")
+	sameLog := c.Flags().Bool("same-log", false, "keep buffers that were written with another log's join token")
 	cli.AddSettingFlags(c.Flags(), new(sender.DrainConfig))
 	c.RunE = func(c *cobra.Command, args []string) error {
 		cfg, err := loadDrainConfig(settings.Source{FlagValues: cli.FlagLookup(c.Flags())}, args[0])
@@ -101,7 +102,7 @@ func loadDrainConfig(from settings.Source, dir string) (sender.DrainConfig, erro
 // findBufferDirs returns the buffer directories below parent that cfg does not name. It follows no symbolic links.
 func findBufferDirs(cfg sender.DrainConfig, parent string) (found []string) {
 	entries, err := os.ReadDir(parent)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && filepath.Base(parent) != "lost+found" { // a volume's root has one
 		cfg.Diagnostics.Warn("cannot search a directory for buffers", "error", err)
 	}
 	for _, e := range entries {
@@ -162,10 +163,6 @@ func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) er
 	report, err := sender.Drain(ctx, cfg)
 	stopProgress()
 	sender.WarnOfKept(cfg.Diagnostics, report.OtherLogs)
-	if len(report.OtherLogs) > 0 && !cfg.SameLog {
-		err = errors.Join(err, fmt.Errorf("%d buffer files were not delivered; to send them to this log, drain their own directory",
-			len(report.OtherLogs)))
-	}
 	if report.Leased > 0 {
 		cfg.Diagnostics.Warn("buffers of other machines were left alone: if their workers are dead, drain again in a minute",
 			"files", report.Leased)
