@@ -47,6 +47,9 @@ type Group struct {
 	Workers []string  `json:"workers"` // the newest, at most 50
 	Runs    []string  `json:"runs"`    // the newest, at most 8
 
+	// EndingsWithHosts is shown in place of Endings. Only a snapshot has it, and only if the log has several hosts.
+	EndingsWithHosts []string `json:"endings_with_hosts,omitempty"`
+
 	// WorkerApps are the apps of Workers, if those have vanished: App is then the collector's. The newest, at most 8.
 	WorkerApps []string `json:"worker_apps,omitempty"`
 
@@ -89,7 +92,8 @@ func (g *Group) Snapshot() Group {
 	c.Workers = slices.Clone(g.Workers)
 	c.WorkerApps = slices.Clone(g.WorkerApps)
 	c.Runs = slices.Clone(g.Runs)
-	c.Endings = slices.Clone(g.shownEndings())
+	c.Endings = slices.Clone(g.Endings)
+	c.EndingsWithHosts = slices.Clone(g.endingsWithHosts())
 	c.hosts = nil
 	c.hostEndings = nil
 	if guard.Run(func() { c.Title, c.Messages = g.title(), g.sortedMessages() }) != nil {
@@ -126,7 +130,7 @@ func (g *Group) Description() string {
 	if g.HTTPStatus != 0 && !strings.Contains(title, fmt.Sprint("status ", g.HTTPStatus)) {
 		description += fmt.Sprintf(" (status %d)", g.HTTPStatus)
 	}
-	if endings := strings.Join(g.Endings, ", "); !strings.Contains(title, endings) {
+	if endings := strings.Join(g.shownEndings(), ", "); !strings.Contains(title, endings) {
 		description += ": " + endings
 	}
 	if g.Location != "" {

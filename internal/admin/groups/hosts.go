@@ -9,7 +9,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Hosts detects whether a log involves more than one host. From then on, the endings in a snapshot name theirs.
+// Hosts detects whether a log involves more than one host. From then on, a snapshot has EndingsWithHosts.
 type Hosts struct {
 	first   string
 	several bool
@@ -51,10 +51,18 @@ func (g *Group) addEnding(e endingText) {
 	}
 }
 
-// shownEndings returns the Endings of a snapshot.
-func (g *Group) shownEndings() []string {
+// endingsWithHosts returns the EndingsWithHosts of a snapshot.
+func (g *Group) endingsWithHosts() []string {
 	if g.hosts != nil && g.hosts.several {
 		return g.hostEndings
+	}
+	return g.EndingsWithHosts
+}
+
+// shownEndings returns the endings for people.
+func (g *Group) shownEndings() []string {
+	if len(g.EndingsWithHosts) > 0 {
+		return g.EndingsWithHosts
 	}
 	return g.Endings
 }

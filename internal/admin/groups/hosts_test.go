@@ -16,8 +16,12 @@ func TestEndingsNameHostsOnceThereAreSeveral(t *testing.T) {
 		{`,"logbraid_host":"n2"`, "SIGKILL, SIGKILL on n1, SIGKILL on n2"},
 	} {
 		g := set.Add(exitLine(killed + step.field)).Snapshot()
-		if got := strings.Join(g.Snapshot().Endings, ", "); got != step.want {
-			t.Errorf("got %q, want %q", got, step.want)
+		g = g.Snapshot()
+		if got := g.Description(); !strings.HasSuffix(got, ": "+step.want) {
+			t.Errorf("got %q, want it to end in %q", got, step.want)
+		}
+		if got := strings.Join(g.Endings, ", "); got != "SIGKILL" {
+			t.Errorf("got the endings %q, want SIGKILL with any number of hosts", got)
 		}
 	}
 }

@@ -279,8 +279,9 @@ func (s *Set) Put(group *Group) {
 	group.brief = s.BriefExamples
 	group.hosts = &s.Hosts
 	if group.hostEndings == nil {
-		group.hostEndings = slices.Clone(group.Endings)
+		group.hostEndings = slices.Clone(group.shownEndings())
 	}
+	group.EndingsWithHosts = nil
 	s.byKind[group.kind()] = append(s.byKind[group.kind()], group)
 	s.size++
 }

@@ -33,8 +33,9 @@ export function showGroups(groups, {range, now, live, choose}) {
     const rest = listed.length && g.count - listed.reduce((sum, m) => sum + m.count, 0)
     const message = (n, text) => make("span", "message", make("i", "", brief(n) + "×"), make("bdi", "", visible(text)))
     const e = button(`group ${kind(g.level)}${chosen ? " chosen" : ""}`, make("strong", "", g.count < 10000 ? count(g.count) : short(g.count)), g.example, () => choose(g))
-    const endings = (g.endings || []).slice(chosen ? 0 : -3).reverse()
-    if (endings.length < g.endings?.length) endings.push("…")
+    const allEndings = g.endings_with_hosts || g.endings || []
+    const endings = allEndings.slice(chosen ? 0 : -3).reverse()
+    if (endings.length < allEndings.length) endings.push("…")
     e.append(title, ...endings.map(text => make("bdi", "ending", visible(text))),
       make("small", "", ...facts.filter(Boolean).flatMap((fact, i) => [i ? " · " : "", make("bdi", "", visible(fact))])), sparkline(g.chart, range),
       ...listed.map((m, i) => message(m.count, texts[i])), rest ? message(rest, "other messages") : "")
