@@ -6,6 +6,7 @@ import io
 import os
 import sys
 
+from ._relay import system
 from ._table import Table
 
 _SUFFIX = ".tasks"
@@ -15,8 +16,8 @@ def create(link: str) -> Table | None:
     """Return a table that link points to, or None if the relay has not asked for one, or its disk has no room."""
     try:
         with io.FileIO(os.path.join(os.path.dirname(os.path.dirname(link)), "keep-tasks")) as request:
-            path = f"{os.fsdecode(request.readall())}.{os.getpid()}{_SUFFIX}"
-        os.symlink(path, link)
+            path = f"{os.fsdecode(request.readall())}.{system.getpid()}{_SUFFIX}"
+        system.symlink(path, link)
         return Table(_create_locked(path))
     except (OSError, ValueError, ImportError):
         remove(link)
@@ -26,21 +27,21 @@ def create(link: str) -> Table | None:
 def remove(link: str) -> None:
     """Remove a link that create has made, and its file."""
     with contextlib.suppress(OSError, ValueError):
-        path = os.readlink(link)
+        path = system.readlink(link)
         if path.endswith(_SUFFIX):
-            os.unlink(link)
-            os.unlink(path)
+            system.unlink(link)
+            system.unlink(path)
 
 
 def _create_locked(path: str) -> int:
     """The lock tells a drainer that this process has outlived its relay. The mapping holds it."""
-    fd = os.open(path, os.O_RDWR | os.O_CREAT | os.O_EXCL, 0o600)
+    fd: int = system.open(path, os.O_RDWR | os.O_CREAT | os.O_EXCL, 0o600)
     try:
         if sys.platform != "win32":
             import fcntl
 
             fcntl.flock(fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BaseException:
-        os.close(fd)
+        system.close(fd)
         raise
     return fd
