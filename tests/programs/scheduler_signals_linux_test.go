@@ -94,3 +94,21 @@ func TestSignalToEveryProcessArrivesOnceBehindShell(t *testing.T) {
 		j.equal("signals", j.read("got"), "SIGTERM\n")
 	})
 }
+
+// "pkill -P PID; kill PID" reaches the probe and the shell, but not the shell's child, which keeps printing.
+func TestSignalToWrapperAndItsChildrenEndsTheGroup(t *testing.T) {
+	long.Full(t)
+	eachWrapper(t, func(j *job, wrapper []string) {
+		p, pid := j.startSignalCounter(wrapper, "sh", "-c", `"$@"; true`, "sh")
+		for _, each := range processesBelow(pid) {
+			if stat := statOfProcess(fmt.Sprintf("/proc/%d/stat", each)); len(stat) > 1 && stat[1] == strconv.Itoa(pid) {
+				testutil.Must(j, syscall.Kill(each, syscall.SIGTERM))
+			}
+		}
+		testutil.Must(j, syscall.Kill(pid, syscall.SIGTERM))
+		harness.Until(j.T, "the task's signal", func() bool { return j.read("got") != "" })
+		testutil.Must(j, syscall.Kill(pid, syscall.SIGXCPU))
+		j.equal("exit code", p.Wait(), 143)
+		j.equal("signals", j.read("got"), "SIGTERM\n")
+	})
+}

@@ -149,6 +149,17 @@ func (c *Child) signal(sig os.Signal, group bool) error {
 	return c.group.signal(sig)
 }
 
+// stopRestOfGroup sends TERM to what is left of a background command's group, once the command has exited.
+func (c *Child) stopRestOfGroup() {
+	c.mu.Lock()
+	c.stopping = true
+	exited := !c.exitedAt.IsZero()
+	c.mu.Unlock()
+	if exited {
+		_ = c.signal(terminateSignal, true)
+	}
+}
+
 // trackStopSignal records sig if it is a stop signal.
 func (c *Child) trackStopSignal(sig os.Signal) {
 	c.mu.Lock()

@@ -32,6 +32,7 @@ type signalProbe struct {
 
 	received    signalTimes             // by the shell, and not matched with one of ours yet
 	lastMatched map[os.Signal]time.Time // when each signal last reached both the shell and us
+	lastMissed  map[os.Signal]time.Time // when the last wait for each signal ended without it
 }
 
 // start starts the shell, unless it is running or the system has none.
@@ -48,6 +49,7 @@ func (p *signalProbe) waitReady() {
 	p.poll()
 	p.received.clear()
 	p.lastMatched = map[os.Signal]time.Time{}
+	p.lastMissed = map[os.Signal]time.Time{}
 }
 
 func (p *signalProbe) stop() {
@@ -81,6 +83,10 @@ func (p *signalProbe) gotToo(sig os.Signal, mayWait func() bool) bool {
 		return fromKeyboard && p.foreground // a guess
 	}
 	arrived := time.Now()
+	// A repeat that has queued up behind the first does not wait again. timeout(1) sends two, which the command should get together.
+	if arrived.Sub(p.lastMissed[sig]) < probePollInterval {
+		return false
+	}
 	for {
 		p.poll()
 		if arrived.Sub(p.received.take(SignalName(sig))) < probeMemory {
@@ -91,7 +97,11 @@ func (p *signalProbe) gotToo(sig os.Signal, mayWait func() bool) bool {
 		if arrived.Sub(p.lastMatched[sig]) < SignalDebounce {
 			return true
 		}
-		if fromKeyboard || time.Since(arrived) >= probeWait || !mayWait() {
+		if time.Since(arrived) >= probeWait {
+			p.lastMissed[sig] = time.Now()
+			return false
+		}
+		if fromKeyboard || !mayWait() {
 			return false
 		}
 		time.Sleep(probePollInterval)

@@ -38,3 +38,16 @@ func TestProbeForgetsSignalThatSparedWrapper(t *testing.T) {
 		t.Error("an old signal to the probe keeps a new one from being forwarded")
 	}
 }
+
+func TestQueuedRepeatDoesNotWaitAgain(t *testing.T) {
+	p := startedProbe(t)
+	testutil.Until(t, "a repeat without a wait", func() bool { // a busy machine may separate the two calls
+		p.gotToo(syscall.SIGTERM, func() bool { return true })
+		waited := false
+		matched := p.gotToo(syscall.SIGTERM, func() bool {
+			waited = true
+			return false
+		})
+		return !matched && !waited
+	})
+}

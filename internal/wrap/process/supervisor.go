@@ -25,6 +25,10 @@ const (
 	// quitTimeout is the time allowed for delivery when quitting immediately.
 	quitTimeout = time.Second
 
+	// groupStopDelay is how long the rest of a command's group has to end after a TERM that was not forwarded. Its sender may
+	// have reached only our children, as "pkill -P" does. Slurm, which reaches all, kills after this time by default.
+	groupStopDelay = 30 * time.Second
+
 	// maxSignalBacklog is how many signals may queue up while one waits for the probe. A full queue would drop signals.
 	maxSignalBacklog = 3
 )
@@ -226,6 +230,8 @@ func (s *Supervisor) forwardSignal(sig os.Signal, group bool) {
 	for _, c := range s.children {
 		if !sentToAll || !s.probe.standsFor(c.Cmd.Process) {
 			s.signalChild(c, sig, group)
+		} else if sig == terminateSignal {
+			time.AfterFunc(groupStopDelay, c.stopRestOfGroup)
 		}
 	}
 }
