@@ -18,6 +18,17 @@ if TYPE_CHECKING:
 system: Any = sys.modules.get("posix") or sys.modules["nt"]
 
 
+def identity(fd: int) -> str:
+    """Name the open file behind fd, the same in every process."""
+    try:
+        status = system.fstat(fd)
+    except OSError as error:
+        if error.errno is None:  # a signal handler's TimeoutError
+            raise
+        return "-"
+    return f"{status.st_dev}:{status.st_ino}"
+
+
 def _here() -> tuple[str, str]:
     """Return the kernel's boot ID or "", and the mount namespace or else the host name."""
     boot = ""
@@ -49,7 +60,9 @@ def is_remote(variable: str) -> bool:
     try:
         system.lstat(path)
     except OSError as error:
-        return bool(path) and isinstance(error, FileNotFoundError)
+        # A sandbox that has the wrapper's own stderr is local, and may have no other way to the log.
+        in_sandbox = identity(2) == os.environ.get("_LOGBRAID_STDERR")
+        return bool(path) and isinstance(error, FileNotFoundError) and not in_sandbox
     return False
 
 
@@ -72,17 +85,6 @@ def use(new_directory: str) -> None:
     """Send later requests to the relay in this directory, or with "" to a local wrapper's."""
     global directory
     directory = new_directory or ("" if REMOTE else WRAPPER)
-
-
-def identity(fd: int) -> str:
-    """Name the open file behind fd, the same in every process."""
-    try:
-        status = system.fstat(fd)
-    except OSError as error:
-        if error.errno is None:  # a signal handler's TimeoutError
-            raise
-        return "-"
-    return f"{status.st_dev}:{status.st_ino}"
 
 
 def trusted() -> bool:

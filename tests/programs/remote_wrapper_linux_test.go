@@ -261,6 +261,17 @@ func TestMainOnAnotherNodeJoinsAndPrintsOnlyToFiles(t *testing.T) {
 	c.equal("copies in "+c.read("task.out"), strings.Count(c.read("task.out"), "msg=step"), 1)
 }
 
+// A sandbox hides the relay's directory, but no launcher stands between it and the wrapper.
+func TestSandboxKeepsItsLocalWrapper(t *testing.T) {
+	long.Costly(t)
+	c := newNodeCell(t)
+	c.write("task.py", stepsScript)
+	p := c.launch("unshare", "-rm", "sh", "-ec", privateTmp+`"$0" task.py`, c.python("sys"))
+	p.WaitOK()
+	c.equal("records", len(c.log().with("step")), 100)
+	c.equal("lines shown", strings.Count(p.Stderr(), "step\n"), 100)
+}
+
 func TestPythonAndGoAgreeOnWhereWrapperIs(t *testing.T) {
 	j := newScript(t)
 	ours := strings.Split(origin.Stamp(""), ",")

@@ -29,13 +29,17 @@ const (
 	Suffix        = "_ORIGIN"
 )
 
+// StderrVariable identifies the standard error that a wrapper gave its command.
+const StderrVariable = "_LOGBRAID_STDERR"
+
 const version = "1"
 
 // A Place is where a variable was set, as seen from this process.
 type Place int
 
 const (
-	// Here is also the place of a variable that is not set, and of a local wrapper that has ended.
+	// Here is also the place of a variable that is not set, of a local wrapper that has ended, and of one that
+	// reads this process's standard error with no launcher in between.
 	Here Place = iota
 	// Hidden means that the directory is not visible, as with a private /tmp. The kernel, and so the pipes, may be the same.
 	Hidden
@@ -84,10 +88,13 @@ func locate(getenv func(string) string, variable, dir string) Place {
 			return Here
 		}
 	}
-	if _, err := os.Lstat(dir); dir != "" && errors.Is(err, fs.ErrNotExist) {
-		return Hidden
+	if _, err := os.Lstat(dir); dir == "" || !errors.Is(err, fs.ErrNotExist) {
+		return Here
 	}
-	return Here
+	if isStderr(getenv(StderrVariable)) { // a sandbox, which may have no other way to the log
+		return Here
+	}
+	return Hidden
 }
 
 func here() (boot, view string) {

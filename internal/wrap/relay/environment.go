@@ -16,7 +16,7 @@ import (
 
 // stderrVariable identifies the standard error stream that is logged. A Go worker checks it, so that a panic is not logged
 // twice.
-const stderrVariable = "_LOGBRAID_STDERR"
+const stderrVariable = origin.StderrVariable
 
 // stdoutVariable is the same for standard output. Nested wrappers check it.
 const stdoutVariable = "_LOGBRAID_STDOUT"
