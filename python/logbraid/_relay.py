@@ -17,6 +17,8 @@ if TYPE_CHECKING:
 # The module behind os. pyfakefs, eventlet and mocks replace the functions of os, for the program's own files.
 system: Any = sys.modules.get("posix") or sys.modules["nt"]
 
+_OWN_STDERR = "_LOGBRAID_OWN_STDERR"  # the relay's pipe for the nearest Python ancestor
+
 
 def identity(fd: int) -> str:
     """Name the open file behind fd, the same in every process."""
@@ -61,7 +63,7 @@ def is_remote(variable: str) -> bool:
         system.lstat(path)
     except OSError as error:
         # A sandbox that has the wrapper's own stderr is local, and may have no other way to the log.
-        in_sandbox = identity(2) == os.environ.get("_LOGBRAID_STDERR")
+        in_sandbox = identity(2) in map(os.environ.get, ("_LOGBRAID_STDERR", _OWN_STDERR))
         return bool(path) and isinstance(error, FileNotFoundError) and not in_sandbox
     return False
 
@@ -166,6 +168,8 @@ def _own_pipes() -> None:
         finally:
             for pipe in pipes:
                 system.close(pipe)
+        if owns(2):
+            os.environ[_OWN_STDERR] = identity(2)
     except Exception:
         pass  # the inherited pipes work, only shared
 

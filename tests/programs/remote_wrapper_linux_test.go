@@ -272,6 +272,19 @@ func TestSandboxKeepsItsLocalWrapper(t *testing.T) {
 	c.equal("lines shown", strings.Count(p.Stderr(), "step\n"), 100)
 }
 
+// Under a wrapper, a Python parent passes on a stderr of its own.
+func TestSandboxOfPythonParentKeepsItsLocalWrapper(t *testing.T) {
+	long.Costly(t)
+	c := newNodeCell(t)
+	c.write("task.py", stepsScript)
+	python := c.python("sys")
+	p := c.launch(python, "-c", "import subprocess, sys; subprocess.check_call(sys.argv[1:])",
+		"unshare", "-rmn", "sh", "-ec", privateTmp+`"$0" task.py`, python)
+	p.WaitOK()
+	c.equal("records", len(c.log().with("step")), 100)
+	c.equal("lines shown", strings.Count(p.Stderr(), "step\n"), 100)
+}
+
 func TestPythonAndGoAgreeOnWhereWrapperIs(t *testing.T) {
 	j := newScript(t)
 	ours := strings.Split(origin.Stamp(""), ",")

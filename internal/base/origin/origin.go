@@ -32,6 +32,9 @@ const (
 // StderrVariable identifies the standard error that a wrapper gave its command.
 const StderrVariable = "_LOGBRAID_STDERR"
 
+// ownStderrVariable identifies the pipe to the same relay by which a Python ancestor has replaced that standard error.
+const ownStderrVariable = "_LOGBRAID_OWN_STDERR"
+
 const version = "1"
 
 // A Place is where a variable was set, as seen from this process.
@@ -91,7 +94,7 @@ func locate(getenv func(string) string, variable, dir string) Place {
 	if _, err := os.Lstat(dir); dir == "" || !errors.Is(err, fs.ErrNotExist) {
 		return Here
 	}
-	if isStderr(getenv(StderrVariable)) { // a sandbox, which may have no other way to the log
+	if isStderr(getenv(StderrVariable)) || isStderr(getenv(ownStderrVariable)) { // a sandbox, which may have no other way to the log
 		return Here
 	}
 	return Hidden
