@@ -10,7 +10,7 @@
 # made at the first start, in a file on a volume that only this user's service and the server have.
 # A worker's records are acknowledged when the server has them on disk (LOGBRAID_DELIVERY=stream, the default here), or when
 # the collector has written them (direct). This file is for Compose v2, and for docker-compose 1.29.
-# See docs/guides/deploy.md#docker-compose
+# See docs/guides/compose.md
 
 x-service: &service
   restart: unless-stopped

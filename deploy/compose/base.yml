@@ -1,5 +1,5 @@
 # The bases of the services that write or read the log of docker-compose.yml: their connection, user and volumes.
-# See docs/guides/deploy.md#your-own-workers and docs/guides/consumers.md#run-an-analyst-in-compose
+# See docs/guides/compose.md#your-own-workers and docs/guides/consumers.md#run-an-analyst-in-compose
 #
 # depends_on is left to the service, because some versions of Compose refuse to extend a service that has it.
 

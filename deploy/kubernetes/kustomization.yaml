@@ -1,4 +1,4 @@
-# The collector. See docs/guides/deploy.md#run-logbraid-on-kubernetes
+# The collector. See docs/guides/kubernetes.md
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [collector.yaml]

@@ -15,10 +15,15 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func guide(t *testing.T) listing.Page { return listing.Read(t, "../../docs/guides/deploy.md") }
+func guide(t *testing.T) listing.Page { return listing.Read(t, "../../docs/guides/compose.md") }
 
 func clusterGuide(t *testing.T) listing.Page {
 	return listing.Read(t, "../../docs/guides/scaling.md")
+}
+
+// pushImages is the Kubernetes guide's script that builds and pushes the images.
+func pushImages(t *testing.T) string {
+	return listing.Read(t, "../../docs/guides/kubernetes.md").With("docker push").Text
 }
 
 // wrapper is the guide's Dockerfile for a program that only prints.
@@ -62,7 +67,7 @@ func TestGuideCodeBlocksAreFound(t *testing.T) {
 		{guide(t).With("logs --follow").Script(), `^docker compose up .*\ndocker compose logs .*\n$`},
 		{guide(t).With("logs --follow").Script(), "^" + regexp.QuoteMeta(listing.Read(t, "../../README.md").With("docker compose").Text) + "$"},
 		{guide(t).With("analyst down").Text, `^docker compose .* up .*\ndocker compose .* down .*\n$`},
-		{guide(t).With("docker push").Text, exampleRegistry},
+		{pushImages(t), exampleRegistry},
 		{clusterGuide(t).With("--profile failover").Text, `^FAILOVER=.* docker compose .* up .*\n$`},
 	} {
 		if !regexp.MustCompile(c[1]).MatchString(c[0]) {

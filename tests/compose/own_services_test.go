@@ -83,11 +83,11 @@ type cell struct {
 
 func endingsTable(t *testing.T) (cells []*cell) {
 	t.Helper()
-	page := testutil.ReadFile(t, "../../docs/guides/deploy.md")
+	page := testutil.ReadFile(t, "../../docs/reference/compose.md")
 	row := func(title string) []string {
 		m := regexp.MustCompile(`(?m)^\| ` + title + ` \| (.*) \| (.*) \| (.*) \| (.*) \|$`).FindStringSubmatch(page)
 		if m == nil {
-			t.Fatalf("the guide has no row %q with four endings", title)
+			t.Fatalf("the reference has no row %q with four endings", title)
 		}
 		return m[1:]
 	}

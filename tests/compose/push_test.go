@@ -35,7 +35,7 @@ func testPush(t *testing.T, buildContext string) {
 		return answer.StatusCode == http.StatusOK
 	}
 	harness.Until(t, "the registry", func() bool { return has("") })
-	script := strings.ReplaceAll(guide(t).With("docker push").Text, exampleRegistry, address)
+	script := strings.ReplaceAll(pushImages(t), exampleRegistry, address)
 	if _, err := execute(buildContext, []string{oldBuilder}, nil, "sh", "-ec", script); err != nil {
 		t.Fatal(err)
 	}

@@ -35,7 +35,7 @@ func bootSystemd(t *testing.T) *shell {
 		need(t, tool)
 	}
 	t.Parallel()
-	s := &shell{t: t, page: listing.Read(t, "../../docs/guides/deploy.md"), dir: t.TempDir()}
+	s := &shell{t: t, page: listing.Read(t, "../../docs/guides/systemd.md"), dir: t.TempDir()}
 	run(t, "cp", "-r", "testdata/boot.sh", "../../deploy", harness.Program(t, "logbraid"), harness.Program(t, "collector"), s.dir)
 	run(t, "chmod", "755", filepath.Dir(s.dir))
 	giveToContainer(t, s.dir)

@@ -115,7 +115,7 @@ func TestGuideWrappedSystemdService(t *testing.T) {
 	need(t, "systemd-analyze")
 	dir := t.TempDir()
 	unit := strings.NewReplacer("/usr/local/bin/logbraid", `"`+harness.Program(t, "logbraid")+`"`, "/var/log/shop", `"`+dir+`"`, "/usr/bin/gunicorn", "echo serving").
-		Replace(listing.Read(t, "../../docs/guides/deploy.md").With("LogsDirectory=shop").Text)
+		Replace(listing.Read(t, "../../docs/guides/systemd.md").With("LogsDirectory=shop").Text)
 	path := filepath.Join(t.TempDir(), "shop.service")
 	testutil.Must(t, os.WriteFile(path, []byte(unit), 0o644))
 	if out := run(t, "systemd-analyze", "verify", path); out != "" {
@@ -134,7 +134,7 @@ func TestGuideInstallsTheUnit(t *testing.T) {
 	for _, tool := range []string{"systemctl", "useradd", "setpriv"} {
 		need(t, tool)
 	}
-	s := newShell(t, "deploy.md")
+	s := newShell(t, "systemd.md")
 	root, err := filepath.Abs("../..")
 	testutil.Must(t, err)
 	goEnv, err := exec.Command("go", "env").Output()

@@ -24,7 +24,7 @@ import (
 
 func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
 
-const deploy, page = "../../deploy/", "../../docs/guides/deploy.md"
+const deploy, page = "../../deploy/", "../../docs/guides/kubernetes.md"
 
 // manifests are the objects of a kustomization.
 type manifests struct {
