@@ -24,7 +24,7 @@ func main() {
 func search(ctx context.Context, pub *publisher.Publisher) error {
 	slog.SetDefault(slog.New(pub.SlogHandler()))
 	for trial := 1; trial <= 20; trial++ {
-		run := func(ctx context.Context) error { return evaluate(ctx, 17-trial) }
+		run := func(ctx context.Context) error { return evaluate(ctx, trial) }
 		if err := publisher.Do(ctx, run, "trial", trial); err != nil {
 			return err
 		}
@@ -32,7 +32,8 @@ func search(ctx context.Context, pub *publisher.Publisher) error {
 	return nil
 }
 
-func evaluate(ctx context.Context, window int) error {
+func evaluate(ctx context.Context, trial int) error {
+	window := 17 - trial
 	slog.InfoContext(ctx, "trial done", "score", 1000/window) // the bug: window can be 0
 	return nil
 }
