@@ -14,7 +14,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// ownServices are the services' names, by their row in the guide's table.
+// ownServices are the services' names, by their row in the reference's table.
 var ownServices = map[string]string{"Go": "go", "Go under `exec`": "goexec", "Python": "script", "shell": "shell"}
 
 // These take the place of the work in the guide's programs. Each stays in its first task until a file in /fault says
@@ -42,7 +42,7 @@ const (
 		`x=x; while true; do x=$x$x; done`
 )
 
-// ownServiceFiles returns the guide's listings by their paths, with a service for each row of its table.
+// ownServiceFiles returns the guide's listings by their paths, with a service for each row of the reference's table.
 func ownServiceFiles(t *testing.T) map[string]string {
 	t.Helper()
 	page := guide(t)
@@ -73,7 +73,7 @@ func ownServiceFiles(t *testing.T) map[string]string {
 	}
 }
 
-// A cell of the guide's table is one ending of one service.
+// A cell of the reference's table is one ending of one service.
 type cell struct {
 	service   string
 	ending    string
