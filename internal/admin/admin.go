@@ -81,7 +81,8 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 	if o.Endpoints == nil {
 		o.Endpoints = status.Mux
 	}
-	dir, userLog := cmp.Or(cfg.Dir, "logs"), cfg.Diagnostics
+	dir := cmp.Or(cfg.Dir, "logs")
+	userLog := cfg.Diagnostics
 	log := cmp.Or(userLog, slog.New(slog.DiscardHandler))
 	start := newStartup()
 	cfg.Diagnostics = start.withWarningRecorder(log)

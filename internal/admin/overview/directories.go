@@ -203,7 +203,8 @@ func listFiles(dirs []string) []FileUsage {
 			continue
 		}
 		logs, _ := layout.ListLogs(dir) // the verdict reports a missing directory
-		rotated, listed := map[string][]string{}, map[string]bool{}
+		rotated := map[string][]string{}
+		listed := map[string]bool{}
 		for _, log := range logs {
 			if folder := filepath.Dir(log.Path); !listed[folder] { // list it once: it may hold a log for each of a thousand workers
 				listed[folder] = true

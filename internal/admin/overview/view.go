@@ -98,7 +98,10 @@ func (w *Watcher) View() View {
 		v.Headline = v.headlineOfFiles()
 	} else if ready {
 		v.Headline, v.OK = r.Headline()
-		v.Started, v.Written, v.Dropped, v.Lost = r.Started, r.Written+r.Foreign, r.Dropped, r.Lost
+		v.Started = r.Started
+		v.Written = r.Written + r.Foreign
+		v.Dropped = r.Dropped
+		v.Lost = r.Lost
 		if v.Written > w.lastView.Written && v.Started.Equal(w.lastView.Started) {
 			v.Rate = float64(v.Written-w.lastView.Written) / elapsed.Seconds()
 		}
@@ -114,12 +117,15 @@ func (w *Watcher) View() View {
 	if now.Sub(v.Started) > ChartBars*time.Second {
 		v.BarSeconds = int(BarWidth.Seconds())
 	}
-	v.Chart, v.Rates, v.Workers = w.activity.Chart(now, v.BarSeconds), w.activity.Rates(now), w.activity.Workers(now)
+	v.Chart = w.activity.Chart(now, v.BarSeconds)
+	v.Rates = w.activity.Rates(now)
+	v.Workers = w.activity.Workers(now)
 	v.addRunStats(r, len(w.Dirs) == 0)
 	// Sorting by the last record would reorder the active groups all the time.
 	list, evicted := w.groups.Snapshot()
 	slices.SortFunc(list, func(a, b groups.Group) int { return cmp.Or(b.Onset.Compare(a.Onset), cmp.Compare(a.ID, b.ID)) })
-	v.Groups, v.TotalGroups = list[:min(len(list), maxShownGroups)], len(list)+evicted
+	v.Groups = list[:min(len(list), maxShownGroups)]
+	v.TotalGroups = len(list) + evicted
 	w.lastView = v
 	return v
 }
@@ -154,15 +160,19 @@ func (v *View) addRunStats(r status.Report, all bool) {
 			if !all && runs.Ended && runs.Lost+runs.Dropped == 0 {
 				continue
 			}
-			i, v.Workers = len(v.Workers), append(v.Workers, Worker{App: runs.App, Name: runs.Worker})
+			i = len(v.Workers)
+			v.Workers = append(v.Workers, Worker{App: runs.App, Name: runs.Worker})
 		}
 		w := &v.Workers[i]
-		w.Dropped, w.Lost, w.BufferPercent = runs.Dropped, runs.Lost, runs.Full
+		w.Dropped = runs.Dropped
+		w.Lost = runs.Lost
+		w.BufferPercent = runs.Full
 		if runs.Vanished {
 			w.Failure = cmp.Or(w.Failure, outcome.Vanished)
 		}
 	}
-	v.Workers, v.TotalWorkers = SortWorkers(v.Workers, ""), len(v.Workers)
+	v.Workers = SortWorkers(v.Workers, "")
+	v.TotalWorkers = len(v.Workers)
 }
 
 // ProgressLines returns a job's progress line, and a second line with the newest error if there is one.

@@ -91,7 +91,8 @@ func (w *Watcher) read(ctx context.Context) {
 		w.mu.Lock()
 		w.readErr = err
 		if w.activity.records > 0 && err != nil { // reading from the start again would count records twice
-			req.Filter.Since, w.skipNote = time.Now(), err.Error()
+			req.Filter.Since = time.Now()
+			w.skipNote = err.Error()
 		}
 		w.mu.Unlock()
 		backoff.Wait(ctx, time.Second)
@@ -101,7 +102,8 @@ func (w *Watcher) read(ctx context.Context) {
 func (w *Watcher) addResult(f reader.Result) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.readErr, w.readSinceIdle = nil, true
+	w.readErr = nil
+	w.readSinceIdle = true
 	if f.Notice != "" {
 		w.skipNote = f.Notice
 		return nil
@@ -120,7 +122,8 @@ func (w *Watcher) onIdle() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.caughtUp = w.caughtUp || !w.readSinceIdle || w.activity.second >= w.began.Unix()
-	w.readErr, w.readSinceIdle = nil, false
+	w.readErr = nil
+	w.readSinceIdle = false
 	return nil
 }
 

@@ -80,7 +80,8 @@ type groupPredicates struct {
 
 func (g *groupPredicates) narrow(ctx context.Context, log *reader.Log, req reader.Request, id string) (reader.Request, error) {
 	g.mu.Lock()
-	req.Filter.CustomMatch, req.Filter.Level = g.byID[id], cmp.Or(req.Filter.Level, record.Warn)
+	req.Filter.CustomMatch = g.byID[id]
+	req.Filter.Level = cmp.Or(req.Filter.Level, record.Warn)
 	g.mu.Unlock()
 	if req.Filter.CustomMatch != nil {
 		return req, nil

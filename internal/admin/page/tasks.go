@@ -75,7 +75,8 @@ func (p *Page) fetchTasks() tasksResult {
 		}
 		open.Tasks = append(open.Tasks, row)
 	}
-	c.fetchedAt, c.last = time.Now(), open
+	c.fetchedAt = time.Now()
+	c.last = open
 	return open
 }
 

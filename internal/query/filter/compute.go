@@ -79,7 +79,8 @@ func (c *computation) eval(object []byte) arith.Number {
 		setFlag(&c.shadowed)
 		return arith.Number{}
 	}
-	operands, complete := make([]arith.Number, 0, 8), true
+	operands := make([]arith.Number, 0, 8)
+	complete := true
 	for i := range c.inputs {
 		operands = append(operands, c.inputs[i].read(object))
 		complete = complete && operands[i].Valid()

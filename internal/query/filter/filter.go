@@ -119,7 +119,9 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 	if s.Level != "" {
 		f.Level = parseOption(&problems, option{"--level", "warn"}, s.Level, record.ParseLevel)
 	}
-	f.Loggers, f.Apps, f.Workers = patterns("--logger", s.Loggers), patterns("--app", s.Apps), patterns("--worker", s.Workers)
+	f.Loggers = patterns("--logger", s.Loggers)
+	f.Apps = patterns("--app", s.Apps)
+	f.Workers = patterns("--worker", s.Workers)
 	for _, text := range s.Where {
 		f.Expr = And(f.Expr, parseOption(&problems, option{"--where", "table=orders, or 'gain<=0' in quotes"}, text, parseWhere))
 	}

@@ -106,7 +106,8 @@ func (s Source) readFirstTime(ctx context.Context, req Request) (t time.Time, ok
 		if err != nil {
 			return nil
 		}
-		t, ok = r.Time, true
+		t = r.Time
+		ok = true
 		return errStop
 	}})
 	return t, ok

@@ -131,7 +131,8 @@ func (e *emitter) processLine(line []byte) error {
 				return err
 			}
 		}
-		e.contextBefore, e.contextLeft = e.contextBefore[:0], e.ContextRecords
+		e.contextBefore = e.contextBefore[:0]
+		e.contextLeft = e.ContextRecords
 		return e.emit(line, true)
 	case e.contextLeft > 0:
 		e.contextLeft--
@@ -152,6 +153,7 @@ func (e *emitter) emit(line []byte, match bool) error {
 		return nil
 	}
 	f := Result{Line: line, Match: match, AfterGap: e.afterGap && e.shownAny}
-	e.afterGap, e.shownAny = false, true
+	e.afterGap = false
+	e.shownAny = true
 	return e.show(f)
 }

@@ -153,7 +153,8 @@ func (l *Log) AttachJobResolver(ctx context.Context, f filter.Filter) (filter.Fi
 	if f.JobOf != nil || !f.UsesJob() {
 		return f, nil
 	}
-	j, detached := newJobLookup(l), context.WithoutCancel(ctx) // a PagingCache keeps the filter for further requests
+	j := newJobLookup(l)
+	detached := context.WithoutCancel(ctx) // a PagingCache keeps the filter for further requests
 	f.JobOf = func(line []byte) string {
 		tail, _ := jsonline.ScanTrailer(line)
 		return j.jobOf(detached, tail)
@@ -179,7 +180,8 @@ func (r *reader) spanOfJobField(ctx context.Context, all []logFile) span {
 	if id := r.Filter.Expr.RequiredJob(); id != "" && r.wait == nil && r.ContextRecords == 0 {
 		if scope, err := r.source.findJob(ctx, all, id); err == nil && scope.id == id {
 			// The field assigns the runs that name no job by position, so their times rule out no zone.
-			scope.leaderPeriods, scope.skipper = [][2]string{{}}, skipper{index: scope.finder.index, job: &scope}
+			scope.leaderPeriods = [][2]string{{}}
+			scope.skipper = skipper{index: scope.finder.index, job: &scope}
 			return scope.span
 		}
 	}

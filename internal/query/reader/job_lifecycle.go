@@ -87,7 +87,8 @@ type lifecycles map[string]lifecycle
 
 // add applies a lifecycle record. The records may be added in any order.
 func (lc lifecycles) add(r record.Record) {
-	id, e := wire.JobOfLifecycleRun(r.Run), outcome.Of(&r)
+	id := wire.JobOfLifecycleRun(r.Run)
+	e := outcome.Of(&r)
 	l := lc[id]
 	switch {
 	case e.Scope == outcome.Job && (e.Failure != outcome.Died || l.end.Status == ""):
@@ -96,10 +97,12 @@ func (lc lifecycles) add(r record.Record) {
 			status = OK
 		}
 		l.end = JobEnding{cmp.Or(Status(e.Failure), status), e.ExitStatus, e.Signal, e.Error}
-		l.endedAt, l.durationMS = r.Time, outcome.IntField(&r, "duration_ms")
+		l.endedAt = r.Time
+		l.durationMS = outcome.IntField(&r, "duration_ms")
 	case l.expectsEnd():
 	case r.Msg == wire.MsgJobStarted, r.Msg == wire.MsgCollectorStarted && id == r.Run:
-		l.startInfo, l.fromEntry = startInfo{}, false
+		l.startInfo = startInfo{}
+		l.fromEntry = false
 		for key, value := range jsonline.Fields(r.Line) {
 			if field := l.field(string(key)); field != nil && value[0] == '"' {
 				*field = jsonline.Text(value)
@@ -141,7 +144,11 @@ func (l *Log) JobStatuses(ctx context.Context, req Request) ([]Job, error) {
 		jobs, _, err := s.readJobs(ctx)
 		for i, j := range jobs {
 			jobs[i].allApps = j.Apps
-			jobs[i].Records, jobs[i].Warnings, jobs[i].Errors, jobs[i].Workers, jobs[i].Apps = 0, 0, 0, 0, []string{}
+			jobs[i].Records = 0
+			jobs[i].Warnings = 0
+			jobs[i].Errors = 0
+			jobs[i].Workers = 0
+			jobs[i].Apps = []string{}
 			if j.app != "" {
 				jobs[i].Apps = []string{j.app}
 			}

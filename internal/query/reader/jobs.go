@@ -78,7 +78,8 @@ func (l *Log) Jobs(ctx context.Context, onNote func(string)) ([]Job, error) {
 
 // jobsOf merges the jobs of several sources, oldest first.
 func jobsOf(sources []Source, list func(Source) ([]Job, error)) ([]Job, error) {
-	jobs, indexByID := []Job{}, map[string]int{}
+	jobs := []Job{}
+	indexByID := map[string]int{}
 	for _, s := range sources {
 		more, err := list(s)
 		if err != nil || len(sources) == 1 {
@@ -86,7 +87,8 @@ func jobsOf(sources []Source, list func(Source) ([]Job, error)) ([]Job, error) {
 		}
 		for _, j := range more {
 			if i, known := indexByID[j.ID]; !known || j.ID == unattributedJobID {
-				indexByID[j.ID], jobs = len(jobs), append(jobs, j)
+				indexByID[j.ID] = len(jobs)
+				jobs = append(jobs, j)
 			} else if j.isMoreComplete(jobs[i]) {
 				jobs[i] = j
 			}

@@ -56,7 +56,8 @@ func merge(ctx context.Context, sources []Source, req Request, out resultSink) e
 		defer stop()
 		m.feeds = append(m.feeds, f)
 	}
-	tail, seen := &tailBuffer{limit: max(0, req.Last), show: out.show}, newSeenSet(0)
+	tail := &tailBuffer{limit: max(0, req.Last), show: out.show}
+	seen := newSeenSet(0)
 	for show := seen.withDedupe(tail.add); ; {
 		if err := m.drain(show, tail); err != nil {
 			return err
@@ -282,7 +283,8 @@ func (b *tailBuffer) flush() error {
 		}
 	}
 	held := b.held[from:]
-	b.held, b.limit = nil, 0
+	b.held = nil
+	b.limit = 0
 	for i, f := range held {
 		f.AfterGap = f.AfterGap && i > 0
 		if err := b.show(f); err != nil {
@@ -337,7 +339,8 @@ func (q *seqQueue) dropThrough(seq uint64) bool {
 			break
 		}
 		distance, m := binary.Uvarint(q.holes[n:])
-		q.first, q.holes = max(q.first, before+distance), q.holes[n+m:]
+		q.first = max(q.first, before+distance)
+		q.holes = q.holes[n+m:]
 	}
 	return q.first <= q.last
 }

@@ -66,7 +66,8 @@ func (l *Log) Page(ctx context.Context, req Request, at PageRequest) (Page, erro
 		return Page{}, err
 	}
 	req.Filter = scope.filter
-	r, s := &reader{emitter: newEmitter(req, resultSink{skipped: new(skipCounts)})}, span{all, scope.from, scope.to, scope.skipper}
+	r := &reader{emitter: newEmitter(req, resultSink{skipped: new(skipCounts)})}
+	s := span{all, scope.from, scope.to, scope.skipper}
 	r.searcher = &searcher{scanner: filter.NewScanner(r.Filter)}
 	p := &pager{reader: r, span: s, limit: at.Limit, origin: position{file: -1}}
 	if at.From != "" {
@@ -163,7 +164,8 @@ func (p *pager) backward(ctx context.Context) (Page, error) {
 			}
 			return nil
 		})
-		found, more = append(last.inOrder(), found...), last.added > last.limit
+		found = append(last.inOrder(), found...)
+		more = last.added > last.limit
 		return err
 	}, func(begin position) bool {
 		enough := p.isFull(len(found))
@@ -192,7 +194,8 @@ func (p *pager) search(ctx context.Context, file int, begin, end int64, visit fu
 			if l.compressed {
 				now, _ = l.rawFile.Seek(0, io.SeekCurrent)
 			}
-			p.doneBytes, stored = p.doneBytes+now-stored, now
+			p.doneBytes = p.doneBytes + now - stored
+			stored = now
 			p.Progress(min(p.doneBytes, p.totalBytes), p.totalBytes)
 		}
 		offset := l.in.Offset - int64(len(block))
@@ -215,7 +218,8 @@ func (p *pager) search(ctx context.Context, file int, begin, end int64, visit fu
 }
 
 func (p *pager) page(found []pageMatch, more bool) Page {
-	page, heads := Page{More: more}, map[int]uint32{}
+	page := Page{More: more}
+	heads := map[int]uint32{}
 	for _, f := range found {
 		if p.Filter.OutputsJob() {
 			f.line = p.Filter.JobOf.AppendWithJob(nil, f.line)
@@ -239,7 +243,8 @@ func (m *lastMatches) add(line []byte, at position) {
 		m.ring = append(m.ring, pageMatch{})
 	}
 	slot := &m.ring[m.added%m.limit]
-	slot.line, slot.at = append(slot.line[:0], line...), at
+	slot.line = append(slot.line[:0], line...)
+	slot.at = at
 	m.added++
 }
 
@@ -263,7 +268,8 @@ func (l *Log) pageByMatchOrdinal(ctx context.Context, req Request, at PageReques
 	if at.Forward {
 		end = first + int64(at.Limit)
 	}
-	last, n := lastMatches{limit: at.Limit}, int64(0)
+	last := lastMatches{limit: at.Limit}
+	n := int64(0)
 	err := l.walk(ctx, req, resultSink{skipped: new(skipCounts), show: func(f Result) error {
 		if f.Notice != "" {
 			return nil
@@ -340,6 +346,10 @@ func (c *PagingCache) locate(ctx context.Context, l *Log, req Request, all []log
 	if req.Job != "" && s.to == fullSpan(all).to && !compressed {
 		s.to.offset = size // records appended later may belong to another job
 	}
-	c.filesKey, c.from, c.to, c.skipper, c.filter = files, s.from, s.to, s.skipper, r.Filter
+	c.filesKey = files
+	c.from = s.from
+	c.to = s.to
+	c.skipper = s.skipper
+	c.filter = r.Filter
 	return nil
 }

@@ -168,7 +168,8 @@ func (r *reader) readFiles(ctx context.Context, all []logFile, from, to int64) e
 			}
 		}
 		if p.Generation > 0 {
-			r.rotatedGen, r.unnumberedFiles = p.Generation, 0
+			r.rotatedGen = p.Generation
+			r.unnumberedFiles = 0
 		}
 		if p.ActiveHandle == nil {
 			r.markDone(p)

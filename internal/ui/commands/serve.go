@@ -39,7 +39,8 @@ Given the URLs of several collectors' pages, it is the page of their whole log.`
 	fs.Lookup("tz").Usage = "the time `zone` that the printed URL opens the page in: local, or a name such as Europe/Berlin"
 	addDirsFlag(fs, &s)
 	flag := fs.Lookup("http")
-	flag.DefValue, flag.Usage = s.HTTP, "Where to listen; a port alone listens on loopback only, and 0 picks a free one [$LOGBRAID_HTTP]"
+	flag.DefValue = s.HTTP
+	flag.Usage = "Where to listen; a port alone listens on loopback only, and 0 picks a free one [$LOGBRAID_HTTP]"
 	c.RunE = func(c *cobra.Command, args []string) error {
 		dirs, loaded := loadDirsSetting(fs, &s)
 		if len(args) > 0 {

@@ -161,7 +161,8 @@ func tasksExportTable(tasks []wire.Task, zone *time.Location) *table.Table {
 	for _, task := range tasks {
 		var started, age any
 		if !task.Started.IsZero() {
-			started, age = timezone.Convert(task.Started, zone), task.Age
+			started = timezone.Convert(task.Started, zone)
+			age = task.Age
 		}
 		t.Add(task.App, task.Worker, task.Run, task.PID, started, age, task.Fields, orNil(task.Host))
 	}

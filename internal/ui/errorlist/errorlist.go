@@ -66,7 +66,8 @@ func Run(ctx context.Context, o Options) (err error) {
 	l := &lister{Options: o, groups: groups.NewSet(level), previousGroups: groups.NewSet(level)}
 	l.groups.TrackCauses = o.OnlyNew && o.Follow
 	o.Request.TimeZone = nil // it selects nothing
-	l.filtered, l.Request.Filter.Level = o.OnlyNew || !reflect.ValueOf(o.Request).IsZero(), level
+	l.filtered = o.OnlyNew || !reflect.ValueOf(o.Request).IsZero()
+	l.Request.Filter.Level = level
 	l.log, err = reader.OpenWithPipes(o.Dirs...)
 	if err != nil {
 		return err
@@ -177,7 +178,8 @@ func (l *lister) writeJSON(list []groups.Group) error {
 
 // onlyNew drops each group that the previous job also had, unless it has a new cause.
 func (l *lister) onlyNew(list []groups.Group) ([]groups.Group, error) {
-	fresh, inconclusiveIDs := []groups.Group{}, []string{}
+	fresh := []groups.Group{}
+	inconclusiveIDs := []string{}
 	for _, g := range list {
 		known, inconclusive := l.previousGroups.CompareAndMarkNew(&g)
 		if inconclusive {
@@ -236,7 +238,8 @@ func (l *lister) listOnce(ctx context.Context) error {
 			}
 		}
 	}
-	failedJobs, message := overview.FailedJobLines(jobs, l.now()), ""
+	failedJobs := overview.FailedJobLines(jobs, l.now())
+	message := ""
 	switch {
 	case l.JSON:
 		err := l.writeJSON(list)
