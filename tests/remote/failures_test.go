@@ -90,7 +90,7 @@ func (c *cluster) testCuts(t *testing.T) {
 		"logs --level error --related trial", "query --by logbraid_job", "verify", "python read",
 	}
 	cuts := 0
-	for _, command := range commands[:len(commands)/long.Stride(5)] {
+	for _, command := range commands[:sample(len(commands))] {
 		args := withDirs(strings.Fields(command), c.dirs[0], proxy.url)
 		ask(t, args...).expect(t, 0)
 		sizes, _ := proxy.reset(-1, math.MaxInt)

@@ -24,6 +24,7 @@ func TestURLsAnswerAsDirectories(t *testing.T) {
 	c := newCluster(t)
 	t.Run("commands", c.testCommands)
 	t.Run("notes", c.testNotes)
+	t.Run("hints", c.testHints)
 	t.Run("consumer", c.testConsumer)
 	t.Run("page", c.testPage)
 	t.Run("cuts", c.testCuts)
@@ -98,7 +99,7 @@ func (c *cluster) asLocal(text string) string {
 
 func (c *cluster) testCommands(t *testing.T) {
 	g := c.newGenerator(t)
-	total := rounds(225)
+	total := sample(long.Or(225, 2000))
 	answered := 0
 	for i := range total {
 		args := g.command(i)
@@ -144,6 +145,9 @@ func (c *cluster) testNotes(t *testing.T) {
 		t.Errorf("a note on the whole log: %s", whole.stderr)
 	}
 	ask(t, "query", c.urls[4]).expect(t, 0, c.urls[4]+": records are missing", "1 line skipped")
+}
+
+func (c *cluster) testHints(t *testing.T) {
 	long.Costly(t)
 	for _, question := range []string{
 		"logs --filter trail=3", "logs --worker w9", "query --by rout", "logs --filter route>3", "logs --until 2001-01-01",

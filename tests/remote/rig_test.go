@@ -44,8 +44,16 @@ func newRandom(t *testing.T) *rand.Rand {
 	return rand.New(rand.NewPCG(seed, 0))
 }
 
-// rounds returns a sample of n in the default run.
-func rounds(n int) int { return long.Or(n/long.Stride(12), 10*n) }
+// sample returns how many of n cases this run takes: all with TEST_FULL.
+func sample(n int) int {
+	switch {
+	case long.Wanted() || os.Getenv("TEST_FULL") != "":
+		return n
+	case long.Thorough():
+		return n / 5
+	}
+	return max(1, n/25)
+}
 
 type answer struct {
 	code           int

@@ -33,11 +33,18 @@ func TestToken(t *testing.T) {
 	askWith(t, nil, "logs", page).expect(t, 1, "it needs a token")
 	askWith(t, []string{tokenEnv + "x"}, "logs", page).expect(t, 1, "it refuses the token")
 	askWith(t, []string{short}, "serve", "--http", "0", dir).expect(t, 2, "at least 16")
+}
+
+func TestMistakesDoNotShowTheToken(t *testing.T) {
 	long.Costly(t)
+	t.Parallel()
+	dir := writeLog(t, line(1, "row"))
+	page := servePage(t, dir)
+	short := "LOGBRAID_HTTP_TOKEN=" + token[:15]
 	askWith(t, []string{short}, "logs", page).expect(t, 2, "at least 16")
 	askWith(t, []string{short}, "logs", dir).expect(t, 0, "row")
 	askWith(t, []string{short}, "run", "--http", "0", "--dir", t.TempDir(), "--", "true").expect(t, 2, "at least 16")
-	askWith(t, []string{tokenEnv, file}, "logs", page).expect(t, 2, "cannot be combined")
+	askWith(t, []string{tokenEnv, "LOGBRAID_HTTP_TOKEN_FILE=token"}, "logs", page).expect(t, 2, "cannot be combined")
 	askWith(t, []string{"LOGBRAID_HTTP_TOKEN_FILE=" + token}, "logs", page).expect(t, 2, "cannot be read")
 	for _, mistyped := range []string{withToken(page + "x"), filepath.Clean(withToken(page)), page + "/token=" + token} {
 		ask(t, "jobs", mistyped).expect(t, 2, "is not valid")
@@ -80,6 +87,7 @@ func TestPythonRead(t *testing.T) {
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skip("needs python3")
 	}
+	long.Costly(t)
 	t.Parallel()
 	const script = `
 import logbraid, subprocess, sys
