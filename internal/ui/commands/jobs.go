@@ -13,6 +13,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/query/reader"
@@ -92,16 +93,24 @@ The status is one of:
 	return c
 }
 
-// onlyFailed keeps the jobs that ended badly. It prints a note on the jobs with unknown status, which may also have failed.
+// onlyFailed keeps the jobs that ended badly. It prints notes on the others that may hide a failure: those with unknown status,
+// and those with errors. A command that sends from elsewhere is part of the receiving job, and its failure is an error there.
 func onlyFailed(jobs []reader.Job, stderr io.Writer) []reader.Job {
-	unknown := 0
+	var unknown, withErrors int
 	for _, j := range jobs {
 		if j.Status == reader.Unknown {
 			unknown++
 		}
+		if j.Errors > 0 && !j.Status.IsFailure() {
+			withErrors++
+		}
 	}
 	if unknown > 0 {
 		printNotes(stderr, fmt.Sprintf("left out: %d of %d jobs, whose status is unknown", unknown, len(jobs)))
+	}
+	if withErrors > 0 {
+		const note = `left out: %d of %d jobs, which logged errors; "logbraid errors" shows those, and the failures of remote commands`
+		printNotes(stderr, fmt.Sprintf(program.RewriteCommands(note), withErrors, len(jobs)))
 	}
 	return slices.DeleteFunc(jobs, func(j reader.Job) bool { return !j.Status.IsFailure() })
 }

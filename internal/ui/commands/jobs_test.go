@@ -167,6 +167,21 @@ func TestJobsTable(t *testing.T) {
 	}
 }
 
+func TestFailedJobsPointToRemoteFailures(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	env := []string{"LOGBRAID_NATS_URL=" + harness.StartServer(t, harness.ServerSpec{}).URL}
+	startProgram(t, dir, env, "run", "--dir", "logs")
+	for _, command := range []string{"true", "false"} {
+		runProgram(t, dir, env, "exec", "--", "sh", "-c", "echo working; "+command)
+		code, stdout, stderr := runProgram(t, dir, nil, "jobs", "--failed", "--json")
+		noted := strings.Contains(stderr, "the failures of remote commands")
+		if code != 0 || strings.TrimSpace(stdout) != "[]" || noted != (command == "false") {
+			t.Errorf("after %s: exit code %d, want no job, and a note only after a failure:\n%s\n%s", command, code, stdout, stderr)
+		}
+	}
+}
+
 // A killed master leaves no end record, but its job is still reported as died.
 func TestKilledMasterIsReportedAsDied(t *testing.T) {
 	t.Parallel()
