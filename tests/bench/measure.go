@@ -24,6 +24,7 @@ func measures() []Measure {
 		{"search", "\"logbraid logs\" beside grep, ripgrep, VictoriaLogs and tail, on 500 MB", search},
 		{"search-release", "searches and group-bys on 500 MB, beside -release", answersAgainstRelease},
 		{"paging", "how much of a 1 GB log the status page reads for its lines", paging},
+		{"remote", "questions over a page's URL beside its directory, on 500 MB, and what they cost the writer", remoteReading},
 		{"one-job", "questions about one of 20 jobs in 1 GB", oneJob(plainLog)},
 		{"one-job-rotated", "the same with 200 jobs in 10 GB of rotated files", oneJob(rotatedLog)},
 		{"one-job-zstd", "how much of a compressed log is read for one job", oneCompressedJob},
