@@ -18,7 +18,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// A shell is a reader's terminal for one guide. It has its own network, where the usual ports are free, and its own mounts.
+// A shell is a reader's terminal for one guide. It has its own network, where the usual ports are free, mounts and host name.
 type shell struct {
 	t            *testing.T
 	page         listing.Page
@@ -53,7 +53,10 @@ func newShell(t *testing.T, guide string) *shell {
 	s.write("nats-server", string(server))
 	path := s.dir + ":" + filepath.Dir(harness.Program(t, "logbraid")) + ":" + os.Getenv("PATH")
 	s.bash = harness.Start(t, harness.Command{
-		Name: "bash", Args: []string{"unshare", "--net", "--mount", "bash"}, Dir: s.dir, Env: []string{"HOME=" + s.dir, "PATH=" + path, "LC_ALL=C", "no_proxy=*"},
+		Name: "bash",
+		Args: []string{"unshare", "--net", "--mount", "--uts", "bash"},
+		Dir:  s.dir,
+		Env:  []string{"HOME=" + s.dir, "PATH=" + path, "LC_ALL=C", "no_proxy=*"},
 	})
 	t.Cleanup(func() {
 		if !t.Failed() {
@@ -112,7 +115,7 @@ func (s *shell) awaitOutput(command, shown string) {
 // a collector to start, and repeats a command that only reads.
 func (s *shell) runListings(texts ...string) {
 	s.t.Helper()
-	reads := regexp.MustCompile(`^(logbraid (logs|stats|verify|healthcheck)|cat|curl \S+ \S+/select/\S+) `)
+	reads := regexp.MustCompile(`^(logbraid (logs|errors|query|stats|verify|healthcheck)|cat|curl \S+ \S+/select/\S+) `)
 	collector := regexp.MustCompile(`logbraid (?:collect --dir (\S+)|run )`)
 	for _, text := range texts {
 		for _, step := range s.page.With(text).Steps() {

@@ -124,7 +124,7 @@ func (l Listing) Output() (text string) {
 // Matches reports whether output is what a page shows, apart from timestamps. "..." matches any text within a line, and a line
 // of only "..." any number of lines.
 func Matches(shown, output string) bool {
-	timestamp := regexp.MustCompile(`\d{4}-\d\d-\d\d[T ]\d\d:\d\d[\d:.,]*Z?`)
+	timestamp := regexp.MustCompile(`\d{4}-\d\d-\d\d[T ]\d\d:\d\d[\d:.,]*Z?|\d\d:\d\d:\d\dZ`)
 	shown, output = timestamp.ReplaceAllString(shown, "TIME"), timestamp.ReplaceAllString(output, "TIME")
 	return regexp.MustCompile(`^` + pattern(shown) + `\s*$`).MatchString(output + "\n")
 }
