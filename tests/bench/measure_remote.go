@@ -140,7 +140,8 @@ func startIdleMaster(ctx context.Context, dir string) (*idleMaster, error) {
 	}
 	m := &idleMaster{cmd: exec.CommandContext(ctx, self)}
 	m.cmd.Env = append(os.Environ(), job.RoleVariable+"=logbraid-master", "BENCH_SETTING="+string(setting))
-	m.cmd.Stderr = os.Stderr
+	var stderr bytes.Buffer
+	m.cmd.Stderr = &stderr
 	out, err := m.cmd.StdoutPipe()
 	if err != nil {
 		return nil, err
@@ -151,7 +152,7 @@ func startIdleMaster(ctx context.Context, dir string) (*idleMaster, error) {
 	line, err := bufio.NewReader(out).ReadString('\n')
 	if err != nil {
 		m.kill()
-		return nil, fmt.Errorf("start the master: %w", err)
+		return nil, fmt.Errorf("start the master: %w: %s", err, &stderr)
 	}
 	m.page = strings.TrimSpace(line)
 	return m, nil

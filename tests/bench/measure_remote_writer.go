@@ -79,11 +79,10 @@ func readBy(readers ...pageReader) Contestant {
 	}}
 }
 
-// logsCommand is niced, since it stands for a reader with processors of its own.
 func logsCommand(logbraid string, args ...string) pageReader {
 	return func(ctx context.Context, page string) error {
 		var stderr bytes.Buffer
-		cmd := exec.CommandContext(ctx, "nice", append([]string{"-n", "19", logbraid, "logs", "--json", "--dir", page}, args...)...)
+		cmd := exec.CommandContext(ctx, logbraid, append([]string{"logs", "--json", "--dir", page}, args...)...)
 		cmd.Stderr = &stderr
 		if err := cmd.Run(); err != nil {
 			return fmt.Errorf("logs %v: %w: %s", args, err, &stderr)
