@@ -60,6 +60,7 @@ func TestStatusPageOfCluster(t *testing.T) {
 		w.Logger("load").Info("retrying")
 	}
 	b.until(`document.querySelectorAll("#live .line").length === 9`)
+	b.until(`[...document.querySelectorAll("#workers tr")].filter(row => /w\d\s+3\s+1\s/.test(row.innerText)).length === 3`)
 	if notes := b.text("#missed"); strings.Contains(notes, partNote) {
 		t.Errorf("all parts together have the note: %s", notes)
 	}
