@@ -222,6 +222,8 @@ func (f *feed) reattach(old *pullCursor) (*pullCursor, error) {
 			return nil, errors.Join(nats.ErrConnectionClosed, f.source.nc.LastError())
 		case errors.As(err, new(mismatchError)), errors.Is(err, jetstream.ErrStreamNotFound) && len(f.source.allFeeds()) > 1:
 			return nil, err
+		case errors.Is(err, errPurgedMeanwhile):
+			continue
 		case !errors.Is(err, streams.ErrMaybeStale):
 			f.locator.Reset()
 		}
@@ -267,6 +269,10 @@ func (f *feed) locateAndAttach(old *pullCursor) error {
 	return f.attach(ctx, info, from)
 }
 
+// errPurgedMeanwhile means that the stream's info is out of date, not that the stream has changed.
+var errPurgedMeanwhile = errors.New("the last known message has just been purged")
+
+// fetchStoredAt returns when a message that info covers was stored; zero if it was deleted from among the others.
 func (f *feed) fetchStoredAt(ctx context.Context, info *jetstream.StreamInfo, seq uint64) (time.Time, error) {
 	config := f.ephemeralConfig(info, startPoint{afterSeq: seq - 1})
 	config.HeadersOnly = true
@@ -276,10 +282,14 @@ func (f *feed) fetchStoredAt(ctx context.Context, info *jetstream.StreamInfo, se
 	}
 	defer f.deleteConsumer(ctx, c.CachedInfo().Name)
 	first, stored, err := streams.FetchFirstSeqAndTime(ctx, c)
-	if first != seq {
-		return time.Time{}, err
+	if err != nil || first == seq {
+		return stored, err
 	}
-	return stored, err
+	current, err := f.fetchStreamInfo(ctx)
+	if err == nil && streams.LastRemovedSeq(current.State) >= seq {
+		err = errPurgedMeanwhile
+	}
+	return time.Time{}, err
 }
 
 // deleteConsumer deletes an ephemeral consumer. If that fails, the server does it in a while.

@@ -165,3 +165,30 @@ func TestDistantReadersPayNoRoundTripPerMessage(t *testing.T) {
 		}
 	})
 }
+
+// After a reconnect a reader looks for its last message, which takes several round trips.
+func TestPurgeOfReadMessagesDuringReconnectIsNoGap(t *testing.T) {
+	simulateBacklog(t, 1, func(w *world) {
+		js := w.jetStream()
+		stream := w.stream()
+		c, link := w.distantConsumer(consumer.Config{Since: everything}, farAway)
+		w.expectRecords(c, 1, 1)
+		for n := 2; n <= 12; n++ {
+			dials := link.dialCount()
+			link.cut(0)
+			var purging sync.WaitGroup
+			purging.Go(func() {
+				for link.dialCount() == dials {
+					time.Sleep(farAway / 5)
+				}
+				time.Sleep(time.Duration(n) * farAway / 2)
+				stored := testutil.Value(js.Publish(w.Context(), "logs.etl.a", fmt.Appendf(nil, `{"n":%d}`, n)))
+				if err := stream.Purge(w.Context(), jetstream.WithPurgeSequence(stored.Sequence)); err != nil {
+					w.Error(err)
+				}
+			})
+			w.expectRecords(c, n, n)
+			purging.Wait()
+		}
+	})
+}
