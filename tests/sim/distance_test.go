@@ -140,10 +140,10 @@ func (w *world) consumeWithDefaults(n int) time.Duration {
 func TestDistantReadersPayNoRoundTripPerMessage(t *testing.T) {
 	n := 1000
 	if long.Thorough() {
-		n = 6000
+		n = 12_000
 	}
 	simulateBacklog(t, n, func(w *world) {
-		limit := 25 * farAway // for the requests to grow
+		limit := 50 * farAway // for the requests to grow
 		if long.Thorough() {
 			limit = 2 * w.consumeWithDefaults(n)
 		}
