@@ -3,6 +3,7 @@ package consumer
 import (
 	"fmt"
 	"log/slog"
+	"slices"
 	"testing"
 
 	"github.com/nats-io/nats-server/v2/server"
@@ -51,6 +52,9 @@ func TestLiveReaderWorksWithNarrowRole(t *testing.T) {
 			s, st, c := startWithRole(t, tc.denied...)
 			w1, w2 := newSender(t, s, "w1"), newSender(t, s, "w2")
 			w2.store(1)
+			if slices.Contains(tc.denied, info) { // it finds that out at its first checkpoint
+				<-c.stream.allFeeds()[0].checkpointCtx.Done()
+			}
 			const batches = 1100 // by default the server waits after 1,000 without an acknowledgement
 			var want []string
 			for _, seq := range span(1, batches) {
