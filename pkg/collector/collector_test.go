@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/freeport"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -76,7 +77,7 @@ func TestCloseWritesReceivedRecords(t *testing.T) {
 	for i := range n {
 		b.publish(t, "logs.etl.x", fmt.Sprint("foreign ", i))
 	}
-	testutil.Must(t, b.nc.Flush())
+	testutil.Must(t, natsclient.Flush(b.nc))
 	closeNow(t, c)
 	text := (&rig{t: t, logDir: dir}).read("app.jsonl")
 	if got := strings.Count(text, `"foreign":true`); got != n {
@@ -109,7 +110,7 @@ func TestCollectorStartsBeforeAndOutlivesServer(t *testing.T) {
 	if got.err != nil {
 		t.Fatal(got.err)
 	}
-	nc := natsserver.Connect(t, url)
+	nc := natsclient.Connect(t, url)
 	p := (&natsServer{nc: nc}).publisher(t, "etl", "w1")
 	p.log(1, record.Info, "l", "m")
 	p.send()
@@ -158,7 +159,7 @@ func TestBatchWithoutReplySubjectIsWritten(t *testing.T) {
 	batch, payload := p.batch(1, 2)
 	b.publish(t, "a.bc.etl.w1", "not ours")
 	testutil.Must(t, b.nc.PublishMsg(&nats.Msg{Subject: "a.b.etl.w1", Data: payload, Header: nats.Header{wire.HeaderName: {header(batch)}}}))
-	testutil.Must(t, b.nc.Flush())
+	testutil.Must(t, natsclient.Flush(b.nc))
 	closeNow(t, c)
 	if got := (&rig{t: t, logDir: dir}).read("app.jsonl"); linesOfRun(got, p.id.Run) != p.text(1, 2) || strings.Contains(got, "not ours") {
 		t.Errorf("got file:\n%s\nwant records 1 and 2, without \"not ours\"", got)

@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -150,7 +151,7 @@ func TestCloseOnFullDiskReportsUnwritten(t *testing.T) {
 	for i := range 5 {
 		b.publish(t, "logs.etl.x", fmt.Sprint(i))
 	}
-	testutil.Must(t, b.nc.Flush())
+	testutil.Must(t, natsclient.Flush(b.nc))
 	// Wait until the collector has received the messages and failed to commit them. Only then start Close's deadline.
 	testutil.Until(t, "a stall", func() bool {
 		messages, _ := c.writer.unwrittenCounts()

@@ -12,6 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -25,7 +26,7 @@ type natsServer struct {
 func startServer(t testing.TB) *natsServer {
 	t.Helper()
 	s := natsserver.Start(t, nil)
-	nc := natsserver.Connect(t, s.ClientURL())
+	nc := natsclient.Connect(t, s.ClientURL())
 	return &natsServer{url: s.ClientURL(), nc: nc}
 }
 

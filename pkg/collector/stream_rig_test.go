@@ -17,6 +17,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/tests/lib/freeport"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -37,13 +38,9 @@ func newStreamRig(t *testing.T) *streamRig {
 	t.Helper()
 	r := &streamRig{t: t, store: t.TempDir(), port: freeport.Get(t), dir: t.TempDir()}
 	r.startServer()
-	nc, err := nats.Connect(r.server.ClientURL(), nats.Timeout(testutil.Timeout), nats.MaxReconnects(-1), nats.ReconnectWait(10*time.Millisecond))
-	testutil.Must(t, err)
-	t.Cleanup(nc.Close)
+	nc := natsclient.Connect(t, r.server.ClientURL(), nats.MaxReconnects(-1), nats.ReconnectWait(10*time.Millisecond))
 	r.natsServer = &natsServer{url: r.server.ClientURL(), nc: nc}
-	if r.js, err = jetstream.New(nc, jetstream.WithDefaultTimeout(testutil.Timeout)); err != nil {
-		t.Fatal(err)
-	}
+	r.js = natsclient.JetStream(nc)
 	r.cfg = Config{Dir: r.dir, Delivery: DeliveryStream, FSync: "10ms", Handlers: []string{"json://" + r.dir + "/app.jsonl"}}
 	return r
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -42,7 +43,7 @@ type sender struct {
 
 func newSender(t testing.TB, s *server.Server, worker string) *sender {
 	t.Helper()
-	nc := natsserver.Connect(t, s.ClientURL())
+	nc := natsclient.Connect(t, s.ClientURL())
 	return &sender{t: t, nc: nc, id: record.Identity{App: "etl", Worker: worker, Run: wire.NewRunID()}, at: time.Now()}
 }
 

@@ -15,16 +15,15 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/broker/streams"
 	"github.com/logbraid/logbraid/pkg/record"
-	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // makeStream creates the stream as logbraid does.
 func makeStream(t testing.TB, s *server.Server) jetstream.Stream {
 	t.Helper()
-	nc := natsserver.Connect(t, s.ClientURL())
-	js, err := jetstream.New(nc)
-	testutil.Must(t, err)
+	nc := natsclient.Connect(t, s.ClientURL())
+	js := natsclient.JetStream(nc)
 	ctx, cancel := context.WithTimeout(context.Background(), testutil.Timeout)
 	defer cancel()
 	st, err := js.CreateStream(ctx, jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}, Discard: jetstream.DiscardNew, MaxBytes: 64 << 20})
@@ -196,9 +195,8 @@ func TestStartWaitsForStream(t *testing.T) {
 func TestStartFailsOnClosedStream(t *testing.T) {
 	s := startServer(t, nil)
 	st := makeStream(t, s)
-	nc := natsserver.Connect(t, s.ClientURL())
-	js, err := jetstream.New(nc)
-	testutil.Must(t, err)
+	nc := natsclient.Connect(t, s.ClientURL())
+	js := natsclient.JetStream(nc)
 	closed := st.CachedInfo().Config
 	closed.Subjects, closed.NoAck = []string{"_closed.LOGS"}, true
 	if _, err := js.UpdateStream(t.Context(), closed); err != nil {
@@ -244,8 +242,7 @@ func TestRunSpanningStreamsIsReadInOrder(t *testing.T) {
 	t.Parallel()
 	s := startPartitionedServer(t)
 	w, other := newSender(t, s, "w1"), newSender(t, s, "w2")
-	js, err := jetstream.New(w.nc)
-	testutil.Must(t, err)
+	js := natsclient.JetStream(w.nc)
 	var seq uint64
 	fill := func(name string) (want []string) {
 		set := func(subjects ...string) {

@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/record"
-	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -56,7 +56,7 @@ func TestLevelResetReachesReconnectedWorker(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	nc := natsserver.Connect(t, "", nats.InProcessServer(m.leader().server))
+	nc := natsclient.Connect(t, "", nats.InProcessServer(m.leader().server))
 	sub, err := nc.SubscribeSync(wire.LevelsSubject("logs"))
 	testutil.Must(t, err)
 	for ctx := testutil.Context(t); ; {

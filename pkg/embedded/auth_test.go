@@ -14,7 +14,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/tests/lib/freeport"
-	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -54,7 +54,7 @@ func (g authServer) token(worker string) string {
 func (g authServer) connect(worker, token string) (*nats.Conn, <-chan error) {
 	g.t.Helper()
 	refused := make(chan error, 16)
-	nc, err := nats.Connect(g.url(), nats.Timeout(testutil.Timeout), nats.Token(token),
+	nc, err := natsclient.Dial(g.url(), nats.Token(token),
 		nats.CustomInboxPrefix(inboxPrefix(wire.EscapeToken(worker))), nats.NoReconnect(),
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { refused <- err }),
 		nats.ClosedHandler(func(*nats.Conn) { refused <- nats.ErrConnectionClosed }))
@@ -67,7 +67,7 @@ func (g authServer) connect(worker, token string) (*nats.Conn, <-chan error) {
 
 func (g authServer) master() *nats.Conn {
 	g.t.Helper()
-	nc := natsserver.Connect(g.t, "", nats.InProcessServer(g.srv))
+	nc := natsclient.Connect(g.t, "", nats.InProcessServer(g.srv))
 	return nc
 }
 
@@ -88,7 +88,7 @@ func TestWorkerMayPublishOnlyToOwnSubject(t *testing.T) {
 	master := g.master()
 	sub, err := master.SubscribeSync("logs.>")
 	testutil.Must(t, err)
-	testutil.Must(t, master.Flush())
+	testutil.Must(t, natsclient.Flush(master))
 
 	for _, name := range []string{"w1", "host.example/3 *>", "ü"} {
 		nc, refused := g.connect(name, g.token(name))
@@ -117,7 +117,7 @@ func TestLocalTokenAllowsAnyApp(t *testing.T) {
 	g := newAuthServer(t)
 	master := g.master()
 	sub, err := master.SubscribeSync("logs.>")
-	testutil.Must(t, errors.Join(err, master.Flush()))
+	testutil.Must(t, errors.Join(err, natsclient.Flush(master)))
 	nc, _ := g.connect("w1", g.token("w1"))
 	for _, app := range []string{"etl", "billing"} {
 		testutil.Must(t, nc.Publish(wire.Subject("logs", app, "w1"), nil))
@@ -146,7 +146,7 @@ func TestWorkerMaySubscribeOnlyToOwnInbox(t *testing.T) {
 	if _, err := master.Subscribe("logs.>", func(m *nats.Msg) { _ = m.Respond([]byte("ack")) }); err != nil {
 		t.Fatal(err)
 	}
-	testutil.Must(t, master.Flush())
+	testutil.Must(t, natsclient.Flush(master))
 	reply, err := nc.Request("logs.etl.w1", []byte("x"), testutil.Timeout)
 	if err != nil || string(reply.Data) != "ack" {
 		t.Fatalf(`request: got %v, want no error and the reply "ack"`, err)
@@ -174,11 +174,11 @@ func TestWrongTokenIsRefused(t *testing.T) {
 		"space":            "w1 ." + secret,
 	} {
 		t.Run(name, func(t *testing.T) {
-			opts := []nats.Option{nats.NoReconnect(), nats.Timeout(testutil.Timeout)}
+			opts := []nats.Option{nats.NoReconnect()}
 			if bad != "" {
 				opts = append(opts, nats.Token(bad))
 			}
-			nc, err := nats.Connect(g.url(), opts...)
+			nc, err := natsclient.Dial(g.url(), opts...)
 			if err == nil {
 				nc.Close()
 				t.Fatal("the connection was accepted, want it refused")
@@ -205,7 +205,7 @@ func TestChangingTokenFileRevokesOldToken(t *testing.T) {
 			g.auth.disconnectRevoked(g.srv) // nothing has changed yet
 
 			testutil.Must(t, change(filepath.Join(g.auth.dir, "w1")))
-			if nc, err := nats.Connect(g.url(), nats.Timeout(testutil.Timeout), nats.Token(old), nats.NoReconnect()); err == nil {
+			if nc, err := natsclient.Dial(g.url(), nats.Token(old), nats.NoReconnect()); err == nil {
 				nc.Close()
 				t.Fatal("the old token was let in")
 			}

@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -112,7 +113,7 @@ func TestJoinTokenOnlyPublishesForItsApp(t *testing.T) {
 		testutil.Must(t, nc.Publish(subject, nil))
 		diagnostics.await(t, `publish to \"`+subject)
 	}
-	if _, err := nats.Connect(m.URL(), nats.Token(token.Credential())); !errors.Is(err, nats.ErrAuthorization) {
+	if _, err := natsclient.Dial(m.URL(), nats.Token(token.Credential())); !errors.Is(err, nats.ErrAuthorization) {
 		t.Errorf("without TLS: got %v, want nats.ErrAuthorization", err)
 	}
 	if m.leader().auth.isLocal(&net.TCPAddr{IP: net.IPv4(192, 0, 2, 1)}) {

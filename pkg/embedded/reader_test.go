@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/consumer"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -89,7 +90,7 @@ func TestReaderCannotPublish(t *testing.T) {
 			}
 			await(t, refused, nats.ErrPermissionViolation)
 		}
-		if _, err := nats.Connect(g.url(), nats.Timeout(testutil.Timeout), nats.Token(token+"x")); err == nil {
+		if _, err := natsclient.Dial(g.url(), nats.Token(token+"x")); err == nil {
 			t.Error("let in with another token")
 		}
 	}
@@ -105,8 +106,8 @@ func TestReaderMayAcknowledgeInBothForms(t *testing.T) {
 			o.Users = []*server.User{{Username: "master"}, {Username: "reader", Permissions: readerPermissions("logs", "LOGS")}}
 		})
 		connect := func(user string) jetstream.JetStream {
-			nc := natsserver.Connect(t, srv.ClientURL(), nats.UserInfo(user, ""), nats.CustomInboxPrefix(inboxPrefix(readerUser)))
-			return testutil.Value(jetstream.New(nc))
+			nc := natsclient.Connect(t, srv.ClientURL(), nats.UserInfo(user, ""), nats.CustomInboxPrefix(inboxPrefix(readerUser)))
+			return natsclient.JetStream(nc)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 		t.Cleanup(cancel)

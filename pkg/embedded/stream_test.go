@@ -11,11 +11,11 @@ import (
 	"testing"
 
 	"github.com/nats-io/nats-server/v2/server"
-	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -99,8 +99,7 @@ func TestStreamCompressed(t *testing.T) {
 	nc, err := natsconn.Connect(m.leader().inProcessConfig("test"), slog.New(slog.DiscardHandler), natsconn.Hooks{})
 	testutil.Must(t, err)
 	defer nc.Close()
-	js, err := jetstream.New(nc)
-	testutil.Must(t, err)
+	js := natsclient.JetStream(nc)
 	st, err := js.Stream(testutil.Context(t), "LOGS")
 	testutil.Must(t, err)
 	if state := st.CachedInfo().State; state.Msgs < 4 || state.Bytes > records*size {

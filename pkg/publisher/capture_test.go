@@ -14,6 +14,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -31,13 +32,13 @@ type capture struct {
 func newCapture(t testing.TB, cfg Config) (*Publisher, *capture) {
 	t.Helper()
 	s := natsserver.Start(t, func(o *server.Options) { o.DontListen = true })
-	nc := natsserver.Connect(t, "", nats.InProcessServer(s))
+	nc := natsclient.Connect(t, "", nats.InProcessServer(s))
 
 	c := &capture{last: map[string]uint64{}}
 	if _, err := nc.Subscribe("logs.>", c.handle); err != nil {
 		t.Fatal(err)
 	}
-	testutil.Must(t, nc.Flush())
+	testutil.Must(t, natsclient.Flush(nc))
 	cfg.NATS.InProcess = s
 	cfg.CloseTimeout = cmp.Or(cfg.CloseTimeout, 2*time.Minute)
 	if cfg.App == "" {

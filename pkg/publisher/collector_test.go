@@ -19,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/freeport"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -93,14 +94,14 @@ func startCollector(t testing.TB, b *natsServer, f func(n int, b wire.Batch, pay
 	t.Helper()
 	c := &fakeCollector{t: t, decide: f, runs: map[string]*fakeRun{}}
 	c.changed = sync.NewCond(&c.mu)
-	nc, err := nats.Connect(b.url(), append(as, nats.Timeout(testutil.Timeout), nats.MaxReconnects(-1), nats.ReconnectWait(10*time.Millisecond))...)
+	nc, err := natsclient.Dial(b.url(), append(as, nats.MaxReconnects(-1), nats.ReconnectWait(10*time.Millisecond))...)
 	testutil.Must(t, err)
 	c.nc = nc
 	t.Cleanup(nc.Close)
 	if _, err := nc.Subscribe("logs.>", c.handle); err != nil {
 		t.Fatal(err)
 	}
-	testutil.Must(t, nc.Flush())
+	testutil.Must(t, natsclient.Flush(nc))
 	return c
 }
 

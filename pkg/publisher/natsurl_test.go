@@ -9,6 +9,7 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -28,8 +29,8 @@ func (d chanWriter) Write(b []byte) (int, error) {
 func TestNATSURLWithoutCollectorWarns(t *testing.T) {
 	t.Parallel()
 	s := natsserver.Start(t, func(*server.Options) {})
-	nc := natsserver.Connect(t, s.ClientURL())
-	if _, err := nc.SubscribeSync(">"); err != nil || nc.Flush() != nil {
+	nc := natsclient.Connect(t, s.ClientURL())
+	if _, err := nc.SubscribeSync(">"); err != nil || natsclient.Flush(nc) != nil {
 		t.Fatalf("subscribe returned %v (connection error: %v), want it and the flush to succeed", err, nc.LastError())
 	}
 	cfg, err := ConfigFromEnv([]string{"NATS_URL=" + s.ClientURL()})

@@ -21,7 +21,7 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/publisher"
-	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -44,7 +44,7 @@ func refusedUntilClose(t *testing.T, p *publisher.Publisher, reason string) *pub
 func TestRejectedRunKeepsItsRecords(t *testing.T) {
 	for reason, discarded := range map[string]uint64{wire.ErrSubjectMismatch.Error(): 0, "a reason of a later version": 3} {
 		b := startServer(t)
-		nc := natsserver.Connect(t, b.url())
+		nc := natsclient.Connect(t, b.url())
 		var messages atomic.Int64
 		_, _ = nc.Subscribe("logs.>", func(m *nats.Msg) {
 			messages.Add(1)

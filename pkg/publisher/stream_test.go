@@ -24,7 +24,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/freeport"
-	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -38,9 +38,8 @@ func startJetStream(t *testing.T) *jetStreamServer {
 	t.Helper()
 	b := &natsServer{t: t, port: freeport.Get(t), store: t.TempDir()}
 	b.start()
-	nc := natsserver.Connect(t, b.url(), nats.MaxReconnects(-1), nats.ReconnectWait(10*time.Millisecond))
-	js, err := jetstream.New(nc)
-	testutil.Must(t, err)
+	nc := natsclient.Connect(t, b.url(), nats.MaxReconnects(-1), nats.ReconnectWait(10*time.Millisecond))
+	js := natsclient.JetStream(nc)
 	return &jetStreamServer{b, js}
 }
 
@@ -184,7 +183,7 @@ func TestStreamKeepsRebatchedRecords(t *testing.T) {
 	p := leftover(t, dir, identity("w1"), "logs", 10)
 	// The run had sent its first three records, and died before the acknowledgement.
 	batch, payload := p.batch(1, 3)
-	nc := natsserver.Connect(t, b.url())
+	nc := natsclient.Connect(t, b.url())
 	m := &nats.Msg{Subject: wire.Subject("logs", "etl", "w1"), Data: payload, Header: nats.Header{
 		wire.HeaderName: {string(batch.AppendHeader(nil))},
 		"Nats-Msg-Id":   {sender.MessageID(p.secret, batch)},
@@ -214,7 +213,7 @@ func TestStreamKeepsRebatchedRecords(t *testing.T) {
 // A PubAck does not identify its batch. A late one must not count for the buffer that is drained next.
 func TestStreamIgnoresLateAckOfOtherBuffer(t *testing.T) {
 	b := startServer(t)
-	nc := natsserver.Connect(t, b.url())
+	nc := natsclient.Connect(t, b.url())
 	dir := t.TempDir()
 	first, second := leftover(t, dir, identity("w1"), "logs", 3), leftover(t, dir, identity("w2"), "logs", 3)
 	const stored = `{"stream":"LOGS","seq":1}`
@@ -250,7 +249,7 @@ func TestStreamIgnoresLateAckOfOtherBuffer(t *testing.T) {
 	})
 	testutil.Must(t, err)
 	defer func() { _ = sub.Unsubscribe() }()
-	testutil.Must(t, nc.Flush())
+	testutil.Must(t, natsclient.Flush(nc))
 	if _, err := sender.Drain(testutil.Context(t), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}}); err != nil {
 		t.Fatal(err)
 	}

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go"
-	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -46,11 +46,10 @@ func TestClusterServerKillsLoseNoRecord(t *testing.T) {
 	w1, w2 := r.worker("w1"), r.worker("w2")
 	r.log(w1, 100)
 
-	nc, err := nats.Connect(urls, nats.MaxReconnects(-1), nats.ReconnectWait(50*time.Millisecond))
+	nc, err := natsclient.Dial(urls, nats.MaxReconnects(-1), nats.ReconnectWait(50*time.Millisecond))
 	testutil.Must(r.t, err)
 	defer nc.Close()
-	js, err := jetstream.New(nc)
-	testutil.Must(r.t, err)
+	js := natsclient.JetStream(nc)
 	// settled waits until all the stream's replicas are current, and returns the index of its leader.
 	settled := func() (leader int) {
 		t.Helper()

@@ -8,11 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/nats-io/nats.go"
-	"github.com/nats-io/nats.go/jetstream"
-
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -64,11 +62,10 @@ func TestTwoCollectorsOfOneStream(t *testing.T) {
 // stream, if it may.
 func (r *rig) awaitPurgeCheck() {
 	r.t.Helper()
-	nc, err := nats.Connect(r.server.URL)
+	nc, err := natsclient.Dial(r.server.URL)
 	testutil.Must(r.t, err)
 	defer nc.Close()
-	js, err := jetstream.New(nc)
-	testutil.Must(r.t, err)
+	js := natsclient.JetStream(nc)
 	harness.Until(r.t, "the collector to look at the stream", func() bool {
 		st, err := js.Stream(r.t.Context(), "LOGS")
 		testutil.Must(r.t, err)

@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -71,7 +72,7 @@ func TestWorkerCannotBeImpersonated(t *testing.T) {
 			send("$JS.API.DIRECT.GET.LOGS", "", `{"seq":1}`)
 			send("logs.etl.w1", "1 run="+r.runs["w2"]+" first=101 last=101 count=1 dropped=0 oldest=101 crc=00000000", "{}\n")
 		}
-		testutil.Must(t, nc.Flush())
+		testutil.Must(t, natsclient.Flush(nc))
 		r.log(good, 100)
 		r.finish(good)
 		text := testutil.ReadFile(t, r.logs[0].Path)
@@ -106,5 +107,5 @@ func tinyRuns(t *testing.T, nc *nats.Conn, worker string, n int) {
 		m.Data, m.Reply = line, nats.NewInbox()
 		testutil.Must(t, nc.PublishMsg(m))
 	}
-	testutil.Must(t, nc.Flush())
+	testutil.Must(t, natsclient.Flush(nc))
 }

@@ -18,8 +18,6 @@ import (
 	"testing"
 
 	"github.com/nats-io/nats-server/v2/server"
-	"github.com/nats-io/nats.go"
-	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/internal/store/verify"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -27,6 +25,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -330,11 +329,10 @@ func (s *scenario) purge() {
 	s.log(w, 20)
 	testutil.Must(s, w.Close(s.Context()))
 	s.trace("purge")
-	nc, err := nats.Connect(s.url)
+	nc, err := natsclient.Dial(s.url)
 	testutil.Must(s, err)
 	defer nc.Close()
-	js, err := jetstream.New(nc)
-	testutil.Must(s, err)
+	js := natsclient.JetStream(nc)
 	ctx := testutil.Context(s) // without a deadline nats.go waits only 5 s, which a busy machine can exceed
 	stream, err := js.Stream(ctx, "LOGS")
 	testutil.Must(s, err)

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
-	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -52,7 +52,7 @@ func TestStoredStreamCheckpointsInRollingRestart(t *testing.T) {
 		pagers := buildWithEach(t, "testdata/streampager/pager.go", old, now)
 		server := harness.StartServer(t, harness.ServerSpec{Store: t.TempDir()})
 		dir, env := startStreamCollector(t, old, server.URL)
-		nc := natsserver.Connect(t, server.URL)
+		nc := natsclient.Connect(t, server.URL)
 		var logged []string
 		logOne := func() { // not a run: with its two messages, one of two members would get only the ends
 			msg := fmt.Sprint(len(logged) + 1)

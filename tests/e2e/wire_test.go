@@ -12,6 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -25,9 +26,9 @@ func plainSubscriber(t *testing.T, delivery string) {
 	if _, err := nc.ChanSubscribe("logs.>", messages); err != nil {
 		t.Fatal(err)
 	}
-	testutil.Must(t, nc.Flush())
+	testutil.Must(t, natsclient.Flush(nc))
 	r.Finish(r.Worker("w1", harness.WorkerSpec{Records: 2_000, Payload: 80}))
-	if err := nc.Flush(); err != nil { // what the worker sent stands before the answer
+	if err := natsclient.Flush(nc); err != nil { // what the worker sent stands before the answer
 		t.Fatal(err)
 	}
 	r.Check()

@@ -9,6 +9,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -27,7 +28,7 @@ func newDirectory(t *testing.T, dir string, wrapper []string, handlers ...string
 	t.Helper()
 	d := &directory{t: t, dir: dir, server: harness.StartServer(t, harness.ServerSpec{})}
 	var err error
-	if d.nc, err = nats.Connect(d.server.URL); err != nil {
+	if d.nc, err = natsclient.Dial(d.server.URL); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(d.nc.Close)

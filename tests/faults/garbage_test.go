@@ -12,6 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -24,7 +25,7 @@ func forgedMessages(t *testing.T, delivery string) {
 	nc := r.Server.Connect()
 	messages, err := nc.SubscribeSync("logs.etl.w1")
 	testutil.Must(t, err)
-	testutil.Must(t, nc.Flush())
+	testutil.Must(t, natsclient.Flush(nc))
 	w := r.Worker("w1", harness.WorkerSpec{Payload: 60})
 	w.Log(20)
 	genuine, err := messages.NextMsg(harness.HangTimeout)

@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -127,7 +128,7 @@ func countResends(t *testing.T, r *harness.Rig) func() int {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	testutil.Must(t, nc.Flush())
+	testutil.Must(t, natsclient.Flush(nc))
 	return func() int {
 		mu.Lock()
 		defer mu.Unlock()

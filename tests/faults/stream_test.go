@@ -13,6 +13,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -25,9 +26,7 @@ const storeFailed = 10049
 // jetStream returns a JetStream client with full permissions.
 func jetStream(r *harness.Rig) jetstream.JetStream {
 	r.T.Helper()
-	js, err := jetstream.New(r.Server.Connect())
-	testutil.Must(r.T, err)
-	return js
+	return natsclient.JetStream(r.Server.Connect())
 }
 
 // The stream is full. The workers report that and keep their records. When the collector resumes reading, which frees space,

@@ -7,12 +7,11 @@ import (
 	"log/slog"
 	"testing"
 
-	"github.com/nats-io/nats.go/jetstream"
-
 	"github.com/logbraid/logbraid/internal/broker/streams"
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -91,7 +90,7 @@ func TestPythonLiveReadShowsProgressForEachRecord(t *testing.T) {
 	long.Costly(t)
 	j := newScript(t)
 	server := harness.External(t, harness.CollectorSpec{Delivery: "stream"}).Server
-	js := testutil.Value(jetstream.New(server.Connect(), jetstream.WithDefaultTimeout(testutil.Timeout)))
+	js := natsclient.JetStream(server.Connect())
 	stream := testutil.Value(js.Stream(t.Context(), "LOGS"))
 	awaitProgress := func(what, want string) {
 		harness.Until(t, what, func() (found bool) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/listing"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -31,7 +32,7 @@ func TestPlainSubscriber(t *testing.T) {
 	harness.Until(t, "the subscription", func() bool { return strings.Contains(subscriber.Stderr(), "subscribed") })
 	nc := r.Server.Connect()
 	messages := make(chan *nats.Msg, 1<<16)
-	if _, err := nc.ChanSubscribe("logs.>", messages); err != nil || nc.Flush() != nil {
+	if _, err := nc.ChanSubscribe("logs.>", messages); err != nil || natsclient.Flush(nc) != nil {
 		t.Fatal("subscribe:", err)
 	}
 

@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -52,7 +53,7 @@ func TestCapacity(t *testing.T) {
 
 // sendBatches is a worker whose batches have exactly so many records, of about 240 bytes.
 func sendBatches(url, worker string, batch, messages int) error {
-	nc, err := nats.Connect(url, nats.UserInfo("worker", password), nats.CustomInboxPrefix("_INBOX.worker"), nats.Timeout(harness.HangTimeout))
+	nc, err := natsclient.Dial(url, nats.UserInfo("worker", password), nats.CustomInboxPrefix("_INBOX.worker"))
 	if err != nil {
 		return err
 	}

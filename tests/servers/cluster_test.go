@@ -21,6 +21,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -146,7 +147,7 @@ func (f *fleet) checkOverNATS(workers []*harness.Worker) {
 	}
 	f.command("operator", "level", "--nats-url", f.urls, "--wait", "1m", "x=debug").WaitOK()
 	harness.Until(f.t, "every worker's new level", func() bool { return strings.Count(logs.Stdout(), `"msg":"level changed"`) == len(workers) })
-	nc, err := nats.Connect(f.urls, nats.UserInfo("worker", password), nats.CustomInboxPrefix("_INBOX.worker"), nats.Timeout(harness.HangTimeout))
+	nc, err := natsclient.Dial(f.urls, nats.UserInfo("worker", password), nats.CustomInboxPrefix("_INBOX.worker"))
 	testutil.Must(f.t, err)
 	defer nc.Close()
 	_, err = nc.Request("logs.trials.cron", []byte("backup done"), harness.HangTimeout)

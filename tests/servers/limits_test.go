@@ -11,13 +11,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/tests/lib/authority"
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -52,7 +52,7 @@ func TestServerConnectionLimitIsReported(t *testing.T) {
 	t.Parallel()
 	server := serve(t, "max_connections: 1")
 	harness.Until(t, "the only connection", func() bool { // the harness may still have it
-		nc, err := nats.Connect(server.URL, nats.Timeout(harness.HangTimeout))
+		nc, err := natsclient.Dial(server.URL)
 		if err == nil {
 			t.Cleanup(nc.Close)
 		}
@@ -100,7 +100,7 @@ func TestSupportedServerSetups(t *testing.T) {
 func wildcardSubscriber(t *testing.T, server *harness.Server, delivery string) {
 	nc := server.Connect()
 	_, err := nc.SubscribeSync(">")
-	testutil.Must(t, errors.Join(err, nc.Flush()))
+	testutil.Must(t, errors.Join(err, natsclient.Flush(nc)))
 	newTestCollector(t, server.URL, delivery).checkEndToEnd()
 }
 

@@ -18,7 +18,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -26,6 +25,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/natsserver"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -47,12 +47,8 @@ func serve(t *testing.T, config string) *harness.Server {
 
 func jetStream(t *testing.T, url string) jetstream.JetStream {
 	t.Helper()
-	nc, err := nats.Connect(url, nats.Timeout(harness.HangTimeout))
-	testutil.Must(t, err)
-	t.Cleanup(nc.Close)
-	js, err := jetstream.New(nc)
-	testutil.Must(t, err)
-	return js
+	nc := natsclient.Connect(t, url)
+	return natsclient.JetStream(nc)
 }
 
 // A testCollector is a collector in this process, with its directory.

@@ -22,6 +22,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -84,8 +85,7 @@ func TestNATSRolePermissions(t *testing.T) {
 
 func checkRolePermissions(t *testing.T, server *harness.Server) {
 	collector := connectAs(t, server, "collector", collectorPassword)
-	js, err := jetstream.New(collector)
-	testutil.Must(t, err)
+	js := natsclient.JetStream(collector)
 	stream := jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}, Discard: jetstream.DiscardNew, MaxBytes: 64 << 20}
 	if _, err := js.CreateStream(t.Context(), stream); err != nil {
 		t.Fatalf("the collector cannot create the stream: %v", err)
@@ -177,8 +177,7 @@ func checkRolePermissions(t *testing.T, server *harness.Server) {
 
 	t.Run("who reads from the stream", func(t *testing.T) {
 		for user, password := range map[string]string{"collector": collectorPassword, "analyst": analystPassword} {
-			js, err := jetstream.New(connectAs(t, server, user, password))
-			testutil.Must(t, err)
+			js := natsclient.JetStream(connectAs(t, server, user, password))
 			ordered, err := js.OrderedConsumer(t.Context(), "LOGS", jetstream.OrderedConsumerConfig{})
 			if err != nil {
 				t.Fatalf("%s: %v", user, err)

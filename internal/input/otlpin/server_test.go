@@ -17,6 +17,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -43,7 +44,7 @@ func (w *lineCounter) Write(line []byte) (int, error) {
 
 func newRig(t *testing.T) *rig {
 	url := natsserver.Start(t, nil).ClientURL()
-	nc := natsserver.Connect(t, url)
+	nc := natsclient.Connect(t, url)
 	r := &rig{t: t, nc: nc}
 	r.config = Config{
 		Settings: Settings{Listen: "0"}, Dir: t.TempDir(), NATS: natsconn.Config{URL: url}, Prefix: "logs", Stream: "LOGS",
@@ -73,7 +74,7 @@ func (r *rig) start() {
 func (r *rig) replyWith(answer *atomic.Value) *atomic.Int64 {
 	var n atomic.Int64
 	_, err := r.nc.Subscribe("logs.>", func(m *nats.Msg) { n.Add(1); _ = m.Respond([]byte(answer.Load().(string))) })
-	if err != nil || r.nc.Flush() != nil {
+	if err != nil || natsclient.Flush(r.nc) != nil {
 		r.t.Fatal(err)
 	}
 	return &n

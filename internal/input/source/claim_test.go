@@ -8,6 +8,7 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -26,7 +27,7 @@ func TestConcurrentClaimsInClusterHaveOneWinner(t *testing.T) {
 	testutil.Until(t, "the cluster", func() bool { return both[0].NumRoutes() > 0 && both[1].NumRoutes() > 0 })
 	var conns [2]*nats.Conn
 	for i, s := range both {
-		nc := natsserver.Connect(t, s.ClientURL(), nats.NoEcho())
+		nc := natsclient.Connect(t, s.ClientURL(), nats.NoEcho())
 		conns[i] = nc
 	}
 	results := make(chan error)

@@ -37,7 +37,7 @@ func (f fullStream) check(t *testing.T, nc *nats.Conn) {
 		t.Helper()
 		testutil.Must(t, err)
 	}
-	ctx := t.Context()
+	ctx := testutil.Context(t)
 	var (
 		diagnostics bytes.Buffer
 		synced      Position

@@ -7,6 +7,7 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -28,7 +29,7 @@ func TestStreamRejectingPublishesIsUnhealthy(t *testing.T) {
 		if sends {
 			_ = nc.Publish("logs.etl.w1", nil)
 		}
-		testutil.Must(t, nc.Flush())
+		testutil.Must(t, natsclient.Flush(nc))
 		s.committedPos.Seq, s.info = last, &jetstream.StreamInfo{State: jetstream.StreamState{LastSeq: last}}
 		s.checkProgress(t.Context(), nil)
 		return s.Stats().Trouble

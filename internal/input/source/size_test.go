@@ -26,7 +26,7 @@ func sizedStream(t *testing.T, nc *nats.Conn, o StreamOptions, free uint64) *Str
 
 func mustEnsureStream(t *testing.T, s *Stream) *jetstream.StreamInfo {
 	t.Helper()
-	info, err := s.ensureStream(t.Context())
+	info, err := s.ensureStream(testutil.Context(t))
 	testutil.Must(t, err)
 	return info
 }
@@ -34,7 +34,7 @@ func mustEnsureStream(t *testing.T, s *Stream) *jetstream.StreamInfo {
 func addBacklog(t *testing.T, s *Stream, mebibytes int) {
 	t.Helper()
 	for range 2 * mebibytes {
-		if _, err := s.js.Publish(t.Context(), "logs.etl.w1", make([]byte, mib/2)); err != nil {
+		if _, err := s.js.Publish(testutil.Context(t), "logs.etl.w1", make([]byte, mib/2)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -94,9 +94,9 @@ func TestLimitBelowBacklogWarnsAndAppliesLater(t *testing.T) {
 	if _, warnings := start(); !strings.Contains(warnings, "LOGBRAID_STREAM_MAX_BYTES") || !strings.Contains(warnings, "setting=4MiB") {
 		t.Errorf("with a backlog: warnings %q", warnings)
 	}
-	st, err := first.js.Stream(t.Context(), "LOGS")
+	st, err := first.js.Stream(testutil.Context(t), "LOGS")
 	testutil.Must(t, err)
-	testutil.Must(t, st.Purge(t.Context()))
+	testutil.Must(t, st.Purge(testutil.Context(t)))
 	if limit, warnings := start(); limit != MinMaxBytes || warnings != "" {
 		t.Errorf("without a backlog: limit %d, warnings %q", limit, warnings)
 	}

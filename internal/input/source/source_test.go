@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -19,7 +20,7 @@ import (
 func connect(t *testing.T) (*server.Server, *nats.Conn) {
 	t.Helper()
 	s := natsserver.Start(t, func(o *server.Options) { o.JetStream, o.StoreDir = true, t.TempDir() })
-	nc := natsserver.Connect(t, s.ClientURL(), nats.MaxReconnects(-1))
+	nc := natsclient.Connect(t, s.ClientURL(), nats.MaxReconnects(-1))
 	return s, nc
 }
 
@@ -95,25 +96,25 @@ func TestRecreatedStreamIsReadFromStart(t *testing.T) {
 	js := s.js
 	fill := func(n int) *jetstream.StreamInfo {
 		for i := range n {
-			if _, err := js.Publish(t.Context(), "logs.etl.w1", fmt.Append(nil, i)); err != nil {
+			if _, err := js.Publish(testutil.Context(t), "logs.etl.w1", fmt.Append(nil, i)); err != nil {
 				t.Fatal(err)
 			}
 		}
-		st, err := js.Stream(t.Context(), "LOGS")
+		st, err := js.Stream(testutil.Context(t), "LOGS")
 		testutil.Must(t, err)
 		return st.CachedInfo()
 	}
-	if _, err := js.CreateStream(t.Context(), s.config); err != nil {
+	if _, err := js.CreateStream(testutil.Context(t), s.config); err != nil {
 		t.Fatal(err)
 	}
 	known := fill(3)
 	var once sync.Once
 	s.js = hookedJetStream{js, func() {
 		once.Do(func() {
-			if err := js.DeleteStream(t.Context(), "LOGS"); err != nil {
+			if err := js.DeleteStream(testutil.Context(t), "LOGS"); err != nil {
 				t.Error(err)
 			}
-			testutil.Until(t, "there is a new stream", func() bool { _, err := js.CreateStream(t.Context(), s.config); return err == nil })
+			testutil.Until(t, "there is a new stream", func() bool { _, err := js.CreateStream(testutil.Context(t), s.config); return err == nil })
 			fill(8)
 		})
 	}}
@@ -138,15 +139,15 @@ func TestPurgeOfUnreadMessagesReportsGap(t *testing.T) {
 	}, NewQueue(1<<30))
 	testutil.Must(t, err)
 	js := s.js
-	st, err := js.CreateStream(t.Context(), s.config)
+	st, err := js.CreateStream(testutil.Context(t), s.config)
 	testutil.Must(t, err)
 	s.js = hookedJetStream{js, sync.OnceFunc(func() {
 		for range 3 {
-			if _, err := js.Publish(t.Context(), "logs.etl.w1", nil); err != nil {
+			if _, err := js.Publish(testutil.Context(t), "logs.etl.w1", nil); err != nil {
 				t.Error(err)
 			}
 		}
-		if err := st.Purge(t.Context(), jetstream.WithPurgeKeep(1)); err != nil {
+		if err := st.Purge(testutil.Context(t), jetstream.WithPurgeKeep(1)); err != nil {
 			t.Error(err)
 		}
 	})}
@@ -161,7 +162,7 @@ func TestPurgeOfUnreadMessagesReportsGap(t *testing.T) {
 // Without JetStream there is no backlog of stream delivery to read.
 func TestDirectDeliveryStartsWithoutJetStream(t *testing.T) {
 	s := natsserver.Start(t, nil)
-	nc := natsserver.Connect(t, s.ClientURL())
+	nc := natsclient.Connect(t, s.ClientURL())
 	q := NewQueue(1 << 20)
 	rest, err := NewStream(nc, StreamOptions{Name: "LOGS", Prefix: "logs", Dir: t.TempDir(), Diagnostics: slog.New(slog.DiscardHandler)}, q)
 	testutil.Must(t, err)
@@ -196,18 +197,18 @@ func TestStaleServerDoesNotResetPosition(t *testing.T) {
 		Diagnostics: slog.New(slog.DiscardHandler),
 	}, NewQueue(1<<30))
 	testutil.Must(t, err)
-	if _, err := s.js.CreateStream(t.Context(), s.config); err != nil {
+	if _, err := s.js.CreateStream(testutil.Context(t), s.config); err != nil {
 		t.Fatal(err)
 	}
 	for range 5 {
-		if _, err := s.js.Publish(t.Context(), "logs.etl.w1", nil); err != nil {
+		if _, err := s.js.Publish(testutil.Context(t), "logs.etl.w1", nil); err != nil {
 			t.Fatal(err)
 		}
 	}
-	st, err := s.js.Stream(t.Context(), "LOGS")
+	st, err := s.js.Stream(testutil.Context(t), "LOGS")
 	testutil.Must(t, err)
 	known := st.CachedInfo()
-	if _, err := s.js.Publish(t.Context(), "logs.etl.w1", nil); err != nil {
+	if _, err := s.js.Publish(testutil.Context(t), "logs.etl.w1", nil); err != nil {
 		t.Fatal(err)
 	}
 	s.js = &staleJetStream{s.js, 5}

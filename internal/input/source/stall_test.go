@@ -12,6 +12,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -26,7 +27,7 @@ func newUnstartedStream(t *testing.T, nc *nats.Conn) *Stream {
 func TestStalledStreamIsUnhealthy(t *testing.T) {
 	_, nc := connect(t)
 	s := newUnstartedStream(t, nc)
-	if _, err := s.js.CreateStream(t.Context(), jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>", "other"}, Discard: jetstream.DiscardNew}); err != nil {
+	if _, err := s.js.CreateStream(testutil.Context(t), jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>", "other"}, Discard: jetstream.DiscardNew}); err != nil {
 		t.Fatal(err)
 	}
 	for _, step := range []struct {
@@ -41,8 +42,8 @@ func TestStalledStreamIsUnhealthy(t *testing.T) {
 		{publish: "other", committed: 2, purging: errors.New("denied"), want: "cannot be purged"},
 		{publish: "other", committed: 2},
 	} {
-		_, stored := s.js.Publish(t.Context(), step.publish, nil)
-		if _, err := s.ensureStream(t.Context()); errors.Join(stored, err) != nil {
+		_, stored := s.js.Publish(testutil.Context(t), step.publish, nil)
+		if _, err := s.ensureStream(testutil.Context(t)); errors.Join(stored, err) != nil {
 			t.Fatal(stored, err)
 		}
 		longAgo := time.Now().Add(-2 * stallAfter)
@@ -87,7 +88,7 @@ func TestFullStreamIsUnhealthy(t *testing.T) {
 // A cluster lists consumers as missing if their server does not respond. A missing position still holds back the purge; the
 // reading consumer of a dead server does not.
 func TestUnreachablePositionConsumerBlocksPurge(t *testing.T) {
-	nc := natsserver.Connect(t, natsserver.Start(t, nil).ClientURL())
+	nc := natsclient.Connect(t, natsserver.Start(t, nil).ClientURL())
 	lists := make(chan string, 1)
 	if _, err := nc.Subscribe("$JS.API.CONSUMER.LIST.LOGS", func(m *nats.Msg) { _ = m.Respond([]byte(<-lists)) }); err != nil {
 		t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 )
 
 func TestHealthcheckFailsDuringStartup(t *testing.T) {
@@ -41,7 +42,7 @@ func TestStatsAndHealthcheckQueryAllCollectors(t *testing.T) {
 	}
 	answer := func(written uint64, taken ...int) {
 		stats, _ := json.Marshal(collector.Stats{Connected: true, Totals: collector.Totals{Logged: written, Written: written}, Partitions: &collector.PartitionStats{Of: 4, Taken: taken}})
-		if _, err := nc.Subscribe("logs-stats", func(m *nats.Msg) { _ = m.Respond(stats) }); err != nil || nc.Flush() != nil {
+		if _, err := nc.Subscribe("logs-stats", func(m *nats.Msg) { _ = m.Respond(stats) }); err != nil || natsclient.Flush(nc) != nil {
 			t.Fatal("subscribe:", err)
 		}
 	}

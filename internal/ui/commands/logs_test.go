@@ -22,6 +22,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -199,8 +200,7 @@ func TestLogsReportsMissedRecords(t *testing.T) {
 func TestLogsSinceReplaysStream(t *testing.T) {
 	b := harness.StartServer(t, harness.ServerSpec{Args: []string{"-js", "-sd", t.TempDir()}})
 	nc := b.Connect()
-	js, err := jetstream.New(nc)
-	testutil.Must(t, err)
+	js := natsclient.JetStream(nc)
 	ctx, cancel := context.WithTimeout(t.Context(), harness.HangTimeout)
 	defer cancel()
 	if _, err := js.CreateStream(ctx, jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}}); err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/tests/lib/freeport"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 )
 
 // A ServerSpec describes an external nats-server process.
@@ -65,12 +66,7 @@ func (b *Server) Addr() string { return fmt.Sprintf("127.0.0.1:%d", b.Port) }
 // Connect returns a plain NATS connection without credentials, which the default configuration does not restrict.
 func (b *Server) Connect() *nats.Conn {
 	b.t.Helper()
-	nc, err := nats.Connect(b.URL, nats.Timeout(HangTimeout))
-	if err != nil {
-		b.t.Fatal(err)
-	}
-	b.t.Cleanup(nc.Close)
-	return nc
+	return natsclient.Connect(b.t, b.URL)
 }
 
 func serverMain(r *Role) error {

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/nats-io/nats-server/v2/server"
-	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -32,13 +31,4 @@ func Start(t testing.TB, change func(*server.Options)) *server.Server {
 		t.Fatal("the NATS server does not get ready")
 	}
 	return s
-}
-
-// Connect returns a connection that is closed when the test ends.
-func Connect(t testing.TB, url string, options ...nats.Option) *nats.Conn {
-	t.Helper()
-	nc, err := nats.Connect(url, append([]nats.Option{nats.Timeout(testutil.Timeout)}, options...)...)
-	testutil.Must(t, err)
-	t.Cleanup(nc.Close)
-	return nc
 }
