@@ -52,6 +52,24 @@ func TestMistakesDoNotShowTheToken(t *testing.T) {
 	ask(t, "tasks", withToken(page)).expect(t, 2)
 }
 
+// A service's or a job's output is kept where others read it.
+func TestStartupDoesNotShowAGivenToken(t *testing.T) {
+	long.Costly(t)
+	t.Parallel()
+	dir := t.TempDir()
+	leader := start(t, "run", "--dir", dir, "--http", "0", "--", "sh", "-c", "env; echo is running; exec sleep 1000")
+	awaitOutput(t, leader, "is running")
+	askWith(t, nil, "run", "--dir", dir, "--http", "0", "--", "true").expect(t, 0, "watch it in a browser")
+	server := start(t, "serve", "--http", "0", dir)
+	awaitOutput(t, server, "http://")
+	ask(t, "logs", strings.TrimSpace(server.Stdout())).expect(t, 0, "collector started")
+	for _, p := range []*harness.Process{leader, server} {
+		if strings.Contains(p.Stdout()+p.Stderr(), token[:12]) {
+			t.Errorf("the output shows the token: %s", p.Output())
+		}
+	}
+}
+
 func TestTokenOpensOnlyTheLog(t *testing.T) {
 	t.Parallel()
 	dir := writeLog(t, line(1, "row"))

@@ -97,3 +97,12 @@ func LoadURL(dir, host string) (string, error) {
 	}
 	return a.url(host), nil
 }
+
+// GivenTokenHint accompanies a URL that is printed without its token, because that is a setting.
+const GivenTokenHint = "append ?token= and the configured token"
+
+// HasGivenToken reports whether a log directory's collector last served its page with a token that is a setting.
+func HasGivenToken(dir string) bool {
+	a, err := loadAccess(dir)
+	return err == nil && a.Given
+}

@@ -21,7 +21,7 @@ func newServeCommand() *cobra.Command {
 		Short: "Browse a finished or running log: search, charts, error groups",
 		Long: `Serve shows the status page for log directories, with or without a running
 collector, until it is interrupted. It writes only the log's index, a cache.
-Open the URL that it prints: it holds the token, if the page needs one.
+Open the URL that it prints: it holds the token, unless you have set that.
 
 Given the URLs of several collectors' pages, it is the page of their whole log.`,
 		Example: `  logbraid serve logs
@@ -60,7 +60,10 @@ Given the URLs of several collectors' pages, it is the page of their whole log.`
 		if server.IsUnauthenticated() {
 			c.PrintErrln(c.Root().Name()+": warning:", page.NoAuthWarning)
 		}
-		fmt.Fprintln(c.OutOrStdout(), server.URL+zoneFragment(zone))
+		if token != "" {
+			printNotes(c.ErrOrStderr(), "to open this URL in a browser, "+page.GivenTokenHint)
+		}
+		fmt.Fprintln(c.OutOrStdout(), server.URLForLog()+zoneFragment(zone))
 		<-ctx.Done()
 		return server.Close()
 	}

@@ -26,6 +26,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/ui/demo"
+	"github.com/logbraid/logbraid/internal/ui/session"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/wrap/job"
 	"github.com/logbraid/logbraid/internal/wrap/process"
@@ -105,8 +106,8 @@ func (o *options) runDemo(c *cobra.Command) error {
 	}
 	began := time.Now()
 	fmt.Fprintf(display, "%d trials of a trading strategy on %d workers; the log is in %s\n", o.trials, o.Workers, cfg.Dir)
-	if url := master.PageURL(); url != "" {
-		fmt.Fprintln(display, "watch it in a browser:", url)
+	if hint := session.PageHint(master, cfg); hint != "" {
+		fmt.Fprintln(display, hint)
 	}
 	if hint := master.JoinHint(); hint != "" {
 		fmt.Fprintln(display, hint)

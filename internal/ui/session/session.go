@@ -17,9 +17,11 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/page"
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/wrap/host"
 	"github.com/logbraid/logbraid/internal/wrap/job"
@@ -174,12 +176,28 @@ func (s *session) printStartup() {
 	if !s.Command.Transparent {
 		s.printNote(fmt.Sprintf("%d x %s; the log is in %s", s.Workers, s.Command.Args[0], s.Master.Dir))
 	}
-	if url := s.master.PageURL(); url != "" {
-		s.printNote("watch it in a browser: " + url)
+	if hint := PageHint(s.master, s.Master); hint != "" {
+		s.printNote(hint)
 	}
 	if hint := s.master.JoinHint(); hint != "" {
 		s.printNote(hint)
 	}
+}
+
+// PageHint returns the line that announces a master's page, or "" if it has none. It omits a token that is a setting, of this
+// job or of the one whose directory it shares: a job's output is often kept, and the token may open a whole cluster.
+func PageHint(master *embedded.Master, cfg embedded.Config) string {
+	const prefix = "watch it in a browser: "
+	url := master.PageURL()
+	isOwnPage := master.Collector() != nil
+	hasOwnToken := cfg.HTTPToken != "" || cfg.HTTPTokenFile != ""
+	switch {
+	case url == "":
+		return ""
+	case isOwnPage && hasOwnToken, page.HasGivenToken(cfg.Dir):
+		return prefix + remote.Name(url) + "/ (" + page.GivenTokenHint + ")"
+	}
+	return prefix + url
 }
 
 // startWorkers starts the workers. A worker's output is logged under the same name as any records that it publishes itself.
