@@ -49,6 +49,9 @@ type Job struct {
 // KnownApps returns Apps, and the workers' apps that JobStatuses has seen and left out of it. Names may repeat.
 func (j Job) KnownApps() []string { return slices.Concat(j.Apps, j.allApps) }
 
+// IsCollector reports whether the job only collects other programs' records: its start record has a command, but no app.
+func (j Job) IsCollector() bool { return j.Command != "" && j.app == "" }
+
 // Title returns the command for display. That is the label, unless the command contains all of the label's words, as with
 // --log-args.
 func (j Job) Title() string {

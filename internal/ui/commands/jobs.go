@@ -74,7 +74,7 @@ The status is one of:
 		}
 		jobs = slices.DeleteFunc(jobs, func(j reader.Job) bool { return !j.Matches(req.Filter) })
 		if failed {
-			jobs = onlyFailed(jobs, c.ErrOrStderr())
+			jobs = onlyFailed(jobs, log.HasSeveralHosts(), c.ErrOrStderr())
 		}
 		if fs.Changed("tail") {
 			jobs = jobs[max(0, len(jobs)-last):]
@@ -94,14 +94,15 @@ The status is one of:
 }
 
 // onlyFailed keeps the jobs that ended badly. It prints notes on the others that may hide a failure: those with unknown status,
-// and those with errors. A command that sends from elsewhere is part of the receiving job, and its failure is an error there.
-func onlyFailed(jobs []reader.Job, stderr io.Writer) []reader.Job {
+// and those with errors that may be a remote command's. Such a command is part of the job that receives its records.
+func onlyFailed(jobs []reader.Job, severalHosts bool, stderr io.Writer) []reader.Job {
 	var unknown, withErrors int
 	for _, j := range jobs {
 		if j.Status == reader.Unknown {
 			unknown++
 		}
-		if j.Errors > 0 && !j.Status.IsFailure() {
+		mayHaveRemoteCommands := severalHosts || j.IsCollector()
+		if mayHaveRemoteCommands && j.Errors > 0 && !j.Status.IsFailure() {
 			withErrors++
 		}
 	}

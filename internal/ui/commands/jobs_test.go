@@ -17,6 +17,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/consumer"
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -179,6 +180,20 @@ func TestFailedJobsPointToRemoteFailures(t *testing.T) {
 		if code != 0 || strings.TrimSpace(stdout) != "[]" || noted != (command == "false") {
 			t.Errorf("after %s: exit code %d, want no job, and a note only after a failure:\n%s\n%s", command, code, stdout, stderr)
 		}
+	}
+}
+
+func TestFailedJobsOfALocalLogHaveNoNote(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	args := []string{harness.Program(t, "logbraid"), "run", "--dir", dir, "--", "sh", "-c", "echo ERROR retrying"}
+	harness.Start(t, harness.Command{Args: args}).WaitOK()
+	if code, _, stderr := runProgram(t, dir, nil, "jobs", "--failed", dir); code != 0 || stderr != "" {
+		t.Errorf("got exit code %d and %q, want no note", code, stderr)
+	}
+	testutil.Must(t, layout.MarkSeveralHosts(dir))
+	if _, _, stderr := runProgram(t, dir, nil, "jobs", "--failed", dir); !strings.Contains(stderr, "remote commands") {
+		t.Errorf("with a worker on another host: got %q, want a note", stderr)
 	}
 }
 
