@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/readahead"
@@ -148,7 +149,7 @@ func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
 	}
 	if note := source.AsLog().PartNote(d.cfg.filter()); note != "" && !d.reportedNotices[note] {
 		d.reportedNotices[note] = true
-		d.cfg.Diagnostics.Warn(note) // no Gap: the directory has all of its own records
+		d.cfg.Diagnostics.WarnContext(problem.AsNote(ctx), note) // no Gap: the directory has all of its own records
 	}
 	if staysWithJob := d.cfg.UntilEnd || d.cfg.Job == "previous"; staysWithJob && d.job == "" {
 		ids, err := source.AsLog().ResolveJobIDs(ctx, reader.Request{Job: d.cfg.Job, JobApps: d.cfg.Filter.Apps}, true)

@@ -9,6 +9,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 )
 
@@ -61,8 +62,9 @@ func (f *feed) createOrUseHolder(ctx context.Context, config jetstream.ConsumerC
 		return nil, err
 	}
 	if !f.cursorRefused.Swap(true) {
-		f.source.cfg.Diagnostics.Warn("reading one message per round trip, since the server refuses a second consumer: "+
-			"raise max_consumers, or allow this user to create consumers of any name", "stream", f.name, "consumer", f.durableName)
+		f.source.cfg.Diagnostics.WarnContext(problem.AsNote(ctx),
+			"reading one message per round trip, since the server refuses a second consumer: "+
+				"raise max_consumers, or allow this user to create consumers of any name", "stream", f.name, "consumer", f.durableName)
 	}
 	return f.holder, nil
 }

@@ -62,7 +62,7 @@ def read(dir: str | os.PathLike[str] = "logs", *, filter: str = "", follow: bool
                         due = monotonic() + _ACK_EVERY
                         process.acknowledge()
                 elif not isinstance(item, list):
-                    process.errors.append(str(item))
+                    process.handle_text(str(item))
                 elif item[0] == "gap":
                     process.handled += 1  # also if the warning is raised, or no later read would get past it
                     warnings.warn(item[1], MissedRecordsWarning, stacklevel=2)
@@ -95,7 +95,7 @@ def read_batches(dir: str | os.PathLike[str] = "logs", *, size: int = 1000, wait
             if isinstance(item, dict):
                 batch.append(item)
             elif not isinstance(item, list):
-                process.errors.append(str(item))
+                process.handle_text(str(item))
             elif item[0] == "batch":
                 if batch:  # else it had only gaps
                     yield batch

@@ -6,12 +6,15 @@ import os
 import sys
 from typing import Any, Iterable, Iterator
 
-from . import _binary
+from . import _binary, _notice
 
 if sys.platform == "win32":
     from ._windows import DETACHED as _DETACHED
 else:
     _DETACHED = 0
+
+_NOTE = "note: "
+_JSON_STARTS = ("{", "[", '"' + _NOTE)
 
 # The words of pkg/consumer's errors, and what they are called here.
 _TERMS = {
@@ -32,7 +35,7 @@ class ReadProcess:
         import subprocess
 
         self.handled = 0  # what the next acknowledgement covers
-        self.errors: list[str] = []  # the lines of the program's error message
+        self._errors: list[str] = []  # the lines of the program's error message
         self._needs_acks = needs_acks
         self._owner = os.getpid()
         # In a session of its own it outlives Ctrl-C, and saves its checkpoint.
@@ -67,9 +70,16 @@ class ReadProcess:
                 items = json.loads("[" + text.rstrip("\n").replace("\n", ",") + "]")
             except ValueError:  # an error message is among them, or the program was killed within a line
                 *lines, rest = text.split("\n")
-                yield (json.loads(line) if line.startswith(("{", "[")) else line.rstrip() for line in lines)
+                yield (json.loads(line) if line.startswith(_JSON_STARTS) else line.rstrip() for line in lines)
                 items = [rest] if rest else []
             yield items
+
+    def handle_text(self, text: str) -> None:
+        """Print a note, or keep a line of the error message."""
+        if text.startswith(_NOTE):
+            _notice.once(text[len(_NOTE):])
+        else:
+            self._errors.append(text)
 
     def acknowledge(self) -> None:
         # Reset first: after a KeyboardInterrupt, acknowledging twice would skip records.
@@ -97,7 +107,7 @@ class ReadProcess:
 
     def _error(self) -> Exception:
         code = self._process.returncode
-        message = "\n".join(self.errors).replace("logbraid: ", "", 1)
+        message = "\n".join(self._errors).replace("logbraid: ", "", 1)
         for theirs, ours in _TERMS.items():
             message = message.replace(theirs, ours, 1)
         return (ValueError if code == 2 else OSError)(message or f"logbraid ended with {code}")

@@ -5,6 +5,7 @@ package programs
 import (
 	"context"
 	"log/slog"
+	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/broker/streams"
@@ -137,4 +138,25 @@ durable="a": needs LOGBRAID_DELIVERY=stream or a log directory: in direct delive
 logbraid_job needs a log directory, and cannot be combined with url
 logbraid_job needs a log directory, and cannot be combined with url
 url takes the address of a NATS server, such as url="nats://127.0.0.1:4222"`)
+}
+
+func TestPythonReadsAPartWhereWarningsAreErrors(t *testing.T) {
+	j := newScript(t)
+	p := j.script(`
+import logbraid, os, warnings
+os.makedirs("logs/.logbraid")
+with open("logs/.logbraid/part.json", "w") as part:
+    part.write('{"version":1,"id":"log-a","of":2,"partitions":[0]}')
+with open("logs/app.jsonl", "w") as log:
+    print('{"time":"2026-11-21T10:00:00.000000000Z","level":"info","logger":"a","msg":"row",'
+          '"app":"etl","worker":"w","run":"r","seq":1}', file=log)
+warnings.simplefilter("error")
+assert list(logbraid.read(columns=["seq"])) == [{"seq": 1}]
+assert list(logbraid.read_batches(columns=["seq"])) == [[{"seq": 1}]]
+`)
+	p.WaitOK()
+	const want = "logbraid: this is only part of the log: it covers partitions 0 of 2"
+	if got := strings.TrimSpace(p.Stderr()); got != want {
+		t.Errorf("got %q on stderr, want %q", got, want)
+	}
 }

@@ -35,8 +35,8 @@ type readOptions struct {
 	batchWait time.Duration
 }
 
-// newReadCommand returns the command that backs logbraid.read. Each line of its output is a record, ["gap", TEXT] or
-// ["hint", TEXT].
+// newReadCommand returns the command that backs logbraid.read. Each line of its output is a record, ["gap", TEXT],
+// ["hint", TEXT] or "note: TEXT". A note is a string, because a module up to 0.8.0 makes a warning of any array.
 //
 // With --durable or --nats, each byte of input acknowledges one record or gap. The output runs ahead, but the
 // checkpoint does not, or it would skip lines that are still in the pipe. EOF on the input ends a durable read, because
@@ -109,7 +109,7 @@ func (o *readOptions) read(ctx context.Context, stdin io.Reader, stdout io.Write
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	out := &lineWriter{out: bufio.NewWriterSize(stdout, 64<<10)}
-	o.Diagnostics = slog.New(lineHandler{slog.LevelWarn, func(text string) { out.writeNote("hint", text) }})
+	o.Diagnostics = slog.New(newReadHandler(out))
 	window := readahead.New(func() { _ = out.flush() }) // the last flush reports the error
 	inBatches := o.batchSize > 0
 	if !inBatches && (o.Durable != "" || o.overNATS) { // the consumer knows nothing of batches

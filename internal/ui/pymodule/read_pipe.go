@@ -2,11 +2,14 @@ package pymodule
 
 import (
 	"bufio"
+	"context"
 	"encoding/json"
 	"io"
+	"log/slog"
 	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/query/readahead"
 )
 
@@ -41,6 +44,32 @@ func (w *lineWriter) flush() error {
 	defer w.mu.Unlock()
 	w.scheduled = false
 	return w.out.Flush()
+}
+
+// A readHandler passes a consumer's warnings to the module as hints, or as notes.
+type readHandler struct {
+	lineHandler
+	notes lineHandler
+}
+
+func newReadHandler(out *lineWriter) readHandler {
+	return readHandler{
+		lineHandler: lineHandler{slog.LevelWarn, func(text string) { out.writeNote("hint", text) }},
+		notes: lineHandler{slog.LevelWarn, func(text string) {
+			line, _ := json.Marshal("note: " + text)
+			_ = out.writeLine(line)
+		}},
+	}
+}
+
+func (h readHandler) WithAttrs([]slog.Attr) slog.Handler { return h }
+func (h readHandler) WithGroup(string) slog.Handler      { return h }
+
+func (h readHandler) Handle(ctx context.Context, r slog.Record) error {
+	if problem.IsNote(ctx) {
+		return h.notes.Handle(ctx, r)
+	}
+	return h.lineHandler.Handle(ctx, r)
 }
 
 // readAcks counts each byte of the input as one acknowledgement, until the input ends. It pauses between reads, so

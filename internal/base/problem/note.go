@@ -1,0 +1,12 @@
+package problem
+
+import "context"
+
+type noteKey struct{}
+
+// AsNote returns the context for logging a warning that describes the set-up, not a mistake of the caller. The Python module
+// prints such a warning, where it may raise any other.
+func AsNote(ctx context.Context) context.Context { return context.WithValue(ctx, noteKey{}, true) }
+
+// IsNote reports whether ctx is from [AsNote].
+func IsNote(ctx context.Context) bool { return ctx.Value(noteKey{}) != nil }
