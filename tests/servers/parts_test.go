@@ -14,7 +14,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-const partNote = "this is only part of the log: "
+const partNote = " only part of the log: "
 
 // expectPartNote runs a command that must succeed with one note on stderr, or with none if want is "". It returns stdout.
 func expectPartNote(t *testing.T, want, command string, args ...string) string {

@@ -21,12 +21,16 @@ type Question struct {
 
 // PartNote returns one note on what parts leave out of the answer to a question, or "" if they leave out nothing.
 func PartNote(parts []verdict.Part, q Question) string {
-	reasons := slices.Concat(partitionReasons(parts), appReasons(parts, q.Apps))
+	apps := appReasons(parts, q.Apps)
+	reasons := slices.Concat(partitionReasons(parts), apps)
 	if !q.Live {
 		reasons = slices.Concat(reasons, pairReasons(parts), earlierLogReasons(parts, q.Since))
 	}
 	if len(reasons) == 0 {
 		return ""
+	}
+	if len(parts) > 1 && len(reasons) == len(apps) { // they may well be all collectors
+		return text.Printable("this may be only part of the log: " + apps[0])
 	}
 	return text.Printable("this is only part of the log: " + strings.Join(reasons, "; "))
 }

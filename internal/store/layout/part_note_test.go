@@ -18,6 +18,7 @@ func TestPartNote(t *testing.T) {
 		"retired": {PartitionCount: 2, FormerPartitions: []int{0, 1}},
 		"heir":    {PartitionCount: 1, Partitions: []int{0}, Earlier: fromRetired},
 		"half":    {PartitionCount: 1, Partitions: []int{0}, Pair: "LOGS@a"},
+		"web":     {Apps: []string{"web"}},
 		"etl":     {Apps: []string{"etl"}},
 	}
 	for _, tt := range []struct {
@@ -40,6 +41,8 @@ func TestPartNote(t *testing.T) {
 		{"half", Question{Live: true}, ""},
 		{"etl", Question{Apps: []string{"etl", "web"}}, "it covers the app etl"},
 		{"etl", Question{Apps: []string{"etl"}}, ""},
+		{"etl web", Question{}, "this may be only part of the log: it covers the apps etl, web"},
+		{"etl web", Question{Apps: []string{"etl", "web"}}, ""},
 		{"etl whole", Question{}, ""},
 	} {
 		var parts []verdict.Part
