@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/query/remote"
 )
@@ -17,7 +18,20 @@ func (p *Page) addRemoteRoutes(mux *http.ServeMux) {
 	handlers := reader.Handlers(p.watcher.Dirs, p.newPacer)
 	maps.Copy(handlers, p.watcher.Handlers(p.ctx, p.newPacer))
 	for name, serve := range handlers {
-		mux.Handle("POST "+remote.Route+name, p.limitReaders(serve))
+		mux.Handle("POST "+remote.Route+name, p.limitReaders(remote.WithProbe(serve, p.probeDirs)))
+	}
+}
+
+// probeDirs blocks while a directory's file system hangs. It opens them, since a network file system answers stat from its cache.
+func (p *Page) probeDirs() {
+	for _, dir := range p.watcher.Dirs {
+		if remote.IsURL(dir) {
+			continue
+		}
+		if f, err := filesystem.Open(dir + "/."); err == nil { // the dot keeps a named pipe from blocking
+			_, _ = f.Readdirnames(1) // the call reports errors
+			f.Close()
+		}
 	}
 }
 

@@ -44,6 +44,21 @@ func TestLongSearchSendsHeartbeats(t *testing.T) {
 	})
 }
 
+func TestHeartbeatsStopWhileTheProbeHangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := make(chan struct{})
+		defer close(disk)
+		serve := Handler(func(context.Context, struct{}, *Writer) (any, error) { return <-disk, nil })
+		response := httptest.NewRecorder()
+		go WithProbe(serve, func() { <-disk })(response, httptest.NewRequest(http.MethodPost, "/", strings.NewReader("{}")))
+		time.Sleep(stallTimeout)
+		synctest.Wait()
+		if response.Body.Len() > 0 {
+			t.Errorf("got %d bytes, want none", response.Body.Len())
+		}
+	})
+}
+
 func TestOnlyWaitingForThePageIsAStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		in, out := io.Pipe()

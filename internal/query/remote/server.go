@@ -50,6 +50,15 @@ func Handler[T any](answer func(ctx context.Context, arguments T, out *Writer) (
 	}
 }
 
+type probeKey struct{}
+
+// WithProbe makes a [Handler] call probe before each heartbeat. While probe blocks, an answer that sends nothing else is a stall.
+func WithProbe(serve http.HandlerFunc, probe func()) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		serve(w, r.WithContext(context.WithValue(r.Context(), probeKey{}, probe)))
+	}
+}
+
 // A Writer sends the frames of one answer. They leave within a second.
 type Writer struct {
 	response timedResponse
@@ -107,6 +116,9 @@ func (w *Writer) startHeartbeats(ctx context.Context) (stop func()) {
 	var running sync.WaitGroup
 	running.Go(func() {
 		for backoff.Wait(ctx, heartbeatInterval) {
+			if probe, ok := ctx.Value(probeKey{}).(func()); ok {
+				probe()
+			}
 			if w.Send(kindHeartbeat, nil) != nil || w.flush() != nil {
 				return
 			}
