@@ -139,6 +139,7 @@ func firstDifference(got, want string) string {
 }
 
 func (c *cluster) testNotes(t *testing.T) {
+	long.Costly(t)
 	partNote := ask(t, "errors", c.dirs[3]).stderr
 	ask(t, "errors", c.urls[3]).expect(t, 0, partNote, "partitions")
 	if whole := ask(t, withDirs([]string{"errors"}, c.urls[:4]...)...); whole.stderr != "" {
