@@ -39,7 +39,7 @@ func TestCallerIsChosenOnceForEachHandler(t *testing.T) {
 		},
 		"needs the function, for errors only": {
 			format: func(e *logrus.Entry) ([]byte, error) {
-				if e.HasCaller() && e.Level == logrus.ErrorLevel {
+				if e.Caller != nil && e.Level == logrus.ErrorLevel {
 					return []byte(e.Caller.Function[:strings.LastIndex(e.Caller.Function, ".")]), nil
 				}
 				return []byte("-"), nil
@@ -84,6 +84,7 @@ func TestFormatterKeepsTheCallerAfterAnUnrelatedError(t *testing.T) {
 		if calls == 1 {
 			return nil, errors.New("not ready")
 		}
+		//lint:ignore SA1019 Formatters still call it.
 		return fmt.Append(nil, e.HasCaller()), nil
 	})
 	custom := customFormat{failsOnce, &failureReporter{reporter: newReporter(nil)}, new(atomic.Uint64)}

@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/klauspost/compress/s2"
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/format/compress"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/input/source"
@@ -75,7 +75,7 @@ func (r *rig) enqueueCompressed(p *publisher, first, last uint64) {
 
 func compressedMessage(subject string, b wire.Batch, payload []byte) source.Message {
 	b.Enc = wire.S2
-	return incomingMessage(subject, header(b), s2.Encode(nil, payload))
+	return incomingMessage(subject, header(b), compress.EncodeBlock(nil, payload))
 }
 
 // incomingMessage returns a message as a source queues it, with a reply subject.

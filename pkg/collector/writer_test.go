@@ -9,8 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/klauspost/compress/s2"
-
 	"github.com/logbraid/logbraid/internal/format/compress"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -160,12 +158,12 @@ func TestInvalidMessagesAreRejected(t *testing.T) {
 		"no subject of ours":     {Subject: "logs.etl", Header: header(next), Data: nextPayload},
 		"fewer drops":            {Header: edit(func(b *wire.Batch) { b.Dropped = 0 }), Data: nextPayload},
 		"lines as a block":       {Header: edit(func(b *wire.Batch) { b.Enc = wire.S2 }), Data: nextPayload},
-		"a block as lines":       {Header: header(next), Data: s2.Encode(nil, nextPayload)},
-		"a torn block":           {Header: edit(func(b *wire.Batch) { b.Enc = wire.S2 }), Data: s2.Encode(nil, nextPayload)[:50]},
-		"a block of other lines": {Header: edit(func(b *wire.Batch) { b.Enc = wire.S2 }), Data: s2.Encode(nil, foreignPayload)},
+		"a block as lines":       {Header: header(next), Data: compress.EncodeBlock(nil, nextPayload)},
+		"a torn block":           {Header: edit(func(b *wire.Batch) { b.Enc = wire.S2 }), Data: compress.EncodeBlock(nil, nextPayload)[:50]},
+		"a block of other lines": {Header: edit(func(b *wire.Batch) { b.Enc = wire.S2 }), Data: compress.EncodeBlock(nil, foreignPayload)},
 		"a block of 4 GiB":       {Header: edit(func(b *wire.Batch) { b.Enc = wire.S2 }), Data: []byte("\xff\xff\xff\xff\x0f\x00a")},
 		"a block of nothing":     {Header: edit(func(b *wire.Batch) { b.Enc = wire.S2 }), Data: []byte{0}},
-		"another's block":        {Subject: "logs.etl.w2", Header: edit(func(b *wire.Batch) { b.Enc = wire.S2 }), Data: s2.Encode(nil, nextPayload)},
+		"another's block":        {Subject: "logs.etl.w2", Header: edit(func(b *wire.Batch) { b.Enc = wire.S2 }), Data: compress.EncodeBlock(nil, nextPayload)},
 		"another encoding":       {Header: header(next) + " enc=gzip", Data: nextPayload},
 	} {
 		t.Run(name, func(t *testing.T) {

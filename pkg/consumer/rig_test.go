@@ -7,12 +7,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/klauspost/compress/s2"
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/format/compress"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/natsclient"
@@ -72,7 +72,7 @@ func (s *sender) message(seqs ...uint64) *nats.Msg {
 	m := nats.NewMsg(wire.Subject("logs", s.id.App, s.id.Worker))
 	m.Data = payload
 	if s.compressed {
-		b.Enc, m.Data = wire.S2, s2.Encode(nil, payload)
+		b.Enc, m.Data = wire.S2, compress.EncodeBlock(nil, payload)
 	}
 	m.Header.Set(wire.HeaderName, string(b.AppendHeader(nil)))
 	return m

@@ -205,7 +205,7 @@ func logRecords(t *testing.T, random *rand.Rand, workers []*publisher.Publisher)
 			}
 			switch random.IntN(25) {
 			case 0:
-				log.Error("request failed", append(fields, publisher.Err(errors.New("connection refused")))...)
+				log.Error("request failed", append(fields, slog.Any("error", errors.New("connection refused")))...)
 			case 1, 2:
 				log.Warn(fmt.Sprintf("slow: took %d ms", random.IntN(900)), fields...)
 			default:

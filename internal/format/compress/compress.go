@@ -26,8 +26,14 @@ func Encode(dst, p []byte) ([]byte, bool) {
 	if len(p) < minSize || len(p) > MaxSize {
 		return dst, false
 	}
-	dst = s2.Encode(dst[:cap(dst)], p)
+	dst = EncodeBlock(dst, p)
 	return dst, len(dst) <= len(p)-len(p)/8 && len(p)/maxRatio <= len(dst)
+}
+
+// EncodeBlock is Encode without its conditions.
+func EncodeBlock(dst, p []byte) []byte {
+	//lint:ignore SA1019 The wire format is S2, and released collectors cannot read its successor.
+	return s2.Encode(dst[:cap(dst)], p)
 }
 
 // DecodedSize returns a block's decoded size in bytes, without decoding it. It fails if the input is not a block, or exceeds the
