@@ -77,8 +77,9 @@ func newStreamSource(ctx context.Context, cfg Config) (*streamSource, error) {
 		resetting:     newPermission(),
 	}
 	s.tracker = newTracker(cfg.Prefix, cfg.Filter, cfg.Group != "", func(p item) { s.pendingItems = append(s.pendingItems, p) })
+	hooks := natsconn.Hooks{Connected: s.onReconnect, Error: s.onError, IsOptional: s.isOptional}
 	var err error
-	s.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, natsconn.Hooks{Connected: s.onReconnect, Error: s.onError})
+	s.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, hooks)
 	if err != nil {
 		return nil, err
 	}

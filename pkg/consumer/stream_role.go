@@ -69,6 +69,26 @@ func (f *feed) createOrUseHolder(ctx context.Context, config jetstream.ConsumerC
 	return f.holder, nil
 }
 
+// isOptional reports whether a durable reader can do without a subject. Roles of earlier releases lack these, and in
+// Python a warning may be fatal.
+func (s *streamSource) isOptional(subject string) bool {
+	_, request, _ := strings.Cut(subject, ".API.CONSUMER.")
+	tokens := strings.Split(request, ".") // the action, the stream and the consumer
+	if s.cfg.Durable == "" || len(tokens) < 3 {
+		return false
+	}
+	isCursor := tokens[2] != s.cfg.durableName()
+	switch tokens[0] {
+	case "RESET":
+		return true
+	case "DELETE":
+		return isCursor
+	case "CREATE": // createOrUseHolder reports it
+		return isCursor && !s.cfg.ManualCommit
+	}
+	return false
+}
+
 // onError records what the server has denied.
 func (s *streamSource) onError(_ *nats.Conn, err error) {
 	denied, ok := errors.AsType[*natsconn.PermissionError](err)

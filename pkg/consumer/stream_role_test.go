@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/nats-io/nats-server/v2/server"
@@ -80,9 +81,9 @@ func TestLiveReaderWorksWithNarrowRole(t *testing.T) {
 	}
 }
 
-// These roles were enough for a durable reader of an earlier release.
+// These roles were enough for a durable reader of an earlier release. Only a reader that gets no second consumer warns.
 func TestDurableReaderWorksWithNarrowRole(t *testing.T) {
-	for _, name := range []string{"*", "d"} {
+	for name, wantWarnings := range map[string]int{"*": 0, "d": 1} {
 		t.Run("consumer "+name, func(t *testing.T) {
 			t.Parallel()
 			s := startServer(t, func(o *server.Options) {
@@ -101,6 +102,8 @@ func TestDurableReaderWorksWithNarrowRole(t *testing.T) {
 			cfg := Config{Delivery: "stream", Durable: "d"}
 			cfg.NATS.URL = "nats://reader:secret@" + s.Addr().String()
 			for _, seq := range span(1, 3) {
+				var warnings testutil.Buffer
+				cfg.Diagnostics = slog.New(slog.NewTextHandler(&warnings, &slog.HandlerOptions{Level: slog.LevelWarn}))
 				c := testutil.Value(Start(t.Context(), cfg))
 				if seq > 1 {
 					expectNext(t, c, fmt.Sprint("w1 ", seq-1))
@@ -108,6 +111,9 @@ func TestDurableReaderWorksWithNarrowRole(t *testing.T) {
 				w.store(seq)
 				expectNext(t, c, fmt.Sprint("w1 ", seq))
 				testutil.Must(t, c.Close())
+				if got := strings.Count(warnings.String(), "\n"); got != wantWarnings {
+					t.Errorf("got %d warnings, want %d:\n%s", got, wantWarnings, warnings.String())
+				}
 			}
 		})
 	}
