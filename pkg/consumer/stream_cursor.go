@@ -222,7 +222,7 @@ func (f *feed) reattach(old *pullCursor) (*pullCursor, error) {
 			return nil, errors.Join(nats.ErrConnectionClosed, f.source.nc.LastError())
 		case errors.As(err, new(mismatchError)), errors.Is(err, jetstream.ErrStreamNotFound) && len(f.source.allFeeds()) > 1:
 			return nil, err
-		case errors.Is(err, errPurgedMeanwhile):
+		case errors.Is(err, streams.ErrPurgedMeanwhile):
 			continue
 		case !errors.Is(err, streams.ErrMaybeStale):
 			f.locator.Reset()
@@ -269,9 +269,6 @@ func (f *feed) locateAndAttach(old *pullCursor) error {
 	return f.attach(ctx, info, from)
 }
 
-// errPurgedMeanwhile means that the stream's info is out of date, not that the stream has changed.
-var errPurgedMeanwhile = errors.New("the last known message has just been purged")
-
 // fetchStoredAt returns when a message that info covers was stored; zero if it was deleted from among the others.
 func (f *feed) fetchStoredAt(ctx context.Context, info *jetstream.StreamInfo, seq uint64) (time.Time, error) {
 	config := f.ephemeralConfig(info, startPoint{afterSeq: seq - 1})
@@ -285,11 +282,7 @@ func (f *feed) fetchStoredAt(ctx context.Context, info *jetstream.StreamInfo, se
 	if err != nil || first == seq {
 		return stored, err
 	}
-	current, err := f.fetchStreamInfo(ctx)
-	if err == nil && streams.LastRemovedSeq(current.State) >= seq {
-		err = errPurgedMeanwhile
-	}
-	return time.Time{}, err
+	return time.Time{}, streams.CheckPurged(ctx, f.source.js, f.name, seq)
 }
 
 // deleteConsumer deletes an ephemeral consumer. If that fails, the server does it in a while.

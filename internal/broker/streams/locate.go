@@ -31,6 +31,18 @@ type ResumePoint struct {
 // ErrMaybeStale is returned by Locate while a server of a cluster may be out of date. The caller should retry.
 var ErrMaybeStale = errors.New("the stream does not match the saved position, but this server may be stale; retrying")
 
+// ErrPurgedMeanwhile means that the stream's info is out of date, not that the stream has changed. The caller should retry.
+var ErrPurgedMeanwhile = errors.New("the last known message has just been purged")
+
+// CheckPurged explains a message that was not found: it returns ErrPurgedMeanwhile if the stream now begins after it.
+func CheckPurged(ctx context.Context, js jetstream.JetStream, stream string, seq uint64) error {
+	st, err := js.Stream(ctx, stream)
+	if err == nil && LastRemovedSeq(st.CachedInfo().State) >= seq {
+		return ErrPurgedMeanwhile
+	}
+	return err
+}
+
 // mismatchGrace is how long a mismatch must persist on a cluster before Locate accepts it as real.
 const mismatchGrace = 15 * time.Second
 

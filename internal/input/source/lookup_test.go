@@ -74,3 +74,19 @@ func TestSkipsAreCheckedOnceForAPrefetch(t *testing.T) {
 		t.Errorf("after the purge of seq 7: got %v, want %v", err, errPartnerAhead)
 	}
 }
+
+// The last message that was read is purged after the stream's info was fetched.
+func TestPurgeOfReadMessagesWhileResumingIsNoGap(t *testing.T) {
+	t.Parallel()
+	ctx, s, st := newMixedStream(t)
+	s.OnGap = func(_ uint64, reason string) { t.Fatal("got a gap, want none:", reason) }
+	before := testutil.Value(st.Info(ctx))
+	s.readPos = Position{Stream: "LOGS", Created: before.Created, Seq: 3, Time: testutil.Value(s.fetchStoredAt(ctx, 3))}
+	testutil.Must(t, st.Purge(ctx, jetstream.WithPurgeSequence(4)))
+	if _, _, err := s.findResumeSeq(ctx, before); err == nil {
+		t.Fatal("got no error for outdated info, want one that causes a retry")
+	}
+	if from, _, err := s.findResumeSeq(ctx, testutil.Value(st.Info(ctx))); from != 4 || err != nil {
+		t.Errorf("the retry resumes at %d with error %v, want 4", from, err)
+	}
+}

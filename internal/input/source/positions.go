@@ -249,7 +249,15 @@ func (s *Stream) findResumeSeq(ctx context.Context, info *jetstream.StreamInfo) 
 	at := s.readPos
 	generation = s.generation
 	s.mu.Unlock()
-	p, err := s.locator.Locate(streams.Position(at), info, func(seq uint64) (time.Time, error) { return s.fetchStoredAt(ctx, seq) })
+	p, err := s.locator.Locate(streams.Position(at), info, func(seq uint64) (time.Time, error) {
+		stored, err := s.fetchStoredAt(ctx, seq)
+		if err != nil || !stored.IsZero() {
+			return stored, err
+		}
+		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+		defer cancel()
+		return stored, streams.CheckPurged(ctx, s.js, s.Name, seq)
+	})
 	if err != nil {
 		return 0, 0, err
 	}

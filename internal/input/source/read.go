@@ -46,7 +46,8 @@ func (s *Stream) run(ctx context.Context) {
 		if !errors.Is(err, streams.ErrMaybeStale) {
 			s.locator.Reset()
 		}
-		if !errors.Is(err, errRewound) && !errors.Is(err, errReconnected) && !errors.Is(err, errPartnerAhead) {
+		outdated := errors.Is(err, errPartnerAhead) || errors.Is(err, streams.ErrPurgedMeanwhile)
+		if !errors.Is(err, errRewound) && !errors.Is(err, errReconnected) && !outdated {
 			s.setReadErr(err)
 		}
 		if time.Since(began) > pause.Max {
