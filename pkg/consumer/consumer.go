@@ -115,7 +115,7 @@ func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] 
 // sourceRecords yields what arrives over NATS, item by item.
 func (c *Consumer) sourceRecords(ctx context.Context, yield func(record.Record, error) bool) {
 	if c.stream != nil {
-		defer c.stream.saveAfterLoop()
+		defer c.stream.saveHandled()
 	}
 	yieldItem := c.yieldCurrent
 	if c.window != nil {

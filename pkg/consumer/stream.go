@@ -46,6 +46,7 @@ type streamSource struct {
 	pendingItems        []item // of the current message
 	current             *feed  // that it is from
 	currentAwaitsCommit bool   // it must not be acknowledged before the next commit
+	autosave            autosave
 
 	yielded        atomic.Uint64 // grows with each record and gap
 	hasUncommitted atomic.Bool   // with ManualCommit: something was yielded since the last commit

@@ -129,16 +129,3 @@ func (f *feed) saveCommit(ctx context.Context) error {
 	}
 	return f.writeCheckpoint(ctx)
 }
-
-// saveAfterLoop saves what a durable reader has handled, since its program may exit without Close.
-func (s *streamSource) saveAfterLoop() {
-	if s.cfg.ManualCommit || !s.nc.IsConnected() {
-		return
-	}
-	for _, f := range s.allFeeds() {
-		if f.kind() == durableReader {
-			f.markCommitted(runSeq{})
-			_ = f.saveCommit(s.ctx) // the next checkpoint and Close try again
-		}
-	}
-}

@@ -60,6 +60,7 @@ type pulledMessage struct {
 	seq          uint64
 	reply        string // for acknowledgements
 	isRedelivery bool
+	wasHandled   bool // it precedes the checkpoint, and comes from a holder that could not be reset
 }
 
 // maxClockSkew is how far a worker's clock may be ahead of the server's, where reading begins at a time.
@@ -159,6 +160,7 @@ func (f *feed) pull(c *pullCursor) {
 		seq:          meta.Sequence.Stream,
 		reply:        m.Reply,
 		isRedelivery: meta.NumDelivered > 1,
+		wasHandled:   f.kind() == serialReader && meta.Sequence.Stream <= f.handledSeq,
 	}
 	f.lastPos.Seq = f.head.seq
 	f.lastPos.Time = meta.Timestamp

@@ -28,9 +28,11 @@ func (s *streamSource) next(ctx context.Context) (item, error) {
 		if s.current != nil {
 			s.current.finishHead(s.currentAwaitsCommit)
 			s.current = nil
+			s.saveEarly()
 		}
 		c, err := s.nextCandidate()
 		if err != nil || c.gap != nil {
+			s.autosave.isDue = true
 			return item{gap: c.gap}, err
 		}
 		var retry <-chan time.Time
@@ -65,6 +67,9 @@ func (s *streamSource) process(c mergeCandidate) {
 	s.current = c.feed
 	// A message that yields nothing needs no commit, unless it is an uncommitted one that the tracker drops as a repeat.
 	s.currentAwaitsCommit = c.head.isRedelivery && s.hasUncommitted.Load()
+	if c.head.wasHandled {
+		return
+	}
 	s.tracker.process(c.head.message)
 	for i, p := range s.pendingItems {
 		s.pendingItems[i] = c.feed.partialCommit.trimCommitted(p, c.feed.kind())

@@ -221,3 +221,50 @@ func TestLiveReaderShowsProgressWithinAMessage(t *testing.T) {
 		}
 	})
 }
+
+// As with log.Fatal in the loop, each process ends before its first periodic checkpoint.
+func TestShortLivedDurableReadersMakeProgress(t *testing.T) {
+	simulateBacklog(t, 50, func(w *world) {
+		for roundTrip, want := range map[time.Duration]int{time.Millisecond: 33, farAway: 2} {
+			cfg := consumer.Config{Since: everything, Filter: onlyETL, Durable: roundTrip.String()}
+			killed, link := w.distantConsumer(cfg, roundTrip)
+			for rec := range killed.Records(w.Context()) {
+				if n, _ := rec.Int("n"); n == 40 {
+					link.cut(time.Hour)
+					break
+				}
+			}
+			successor, _ := w.consumer(cfg)
+			w.expectRecords(successor, want, 50)
+		}
+	})
+}
+
+// A program may return from main without Close.
+func TestMemberHasAcknowledgedWhenItsLoopEnds(t *testing.T) {
+	simulateBacklog(t, 50, func(w *world) {
+		c, link := w.distantConsumer(consumer.Config{Since: everything, Filter: onlyETL, Group: "g"}, farAway)
+		w.expectRecords(c, 1, 40)
+		link.cut(time.Hour)
+		time.Sleep(time.Second)
+		if got := w.consumerInfo("g").AckFloor.Consumer; got != 39 {
+			w.Errorf("got %d acknowledged messages, want 39", got)
+		}
+	})
+}
+
+// The holder is behind its checkpoint, as when the server or the role allows no reset.
+func TestReaderWithoutASecondConsumerResumesAtTheCheckpoint(t *testing.T) {
+	simulateBacklog(t, 9, func(w *world) {
+		testutil.Value(w.stream().CreateConsumer(w.Context(), jetstream.ConsumerConfig{
+			Durable:       "d",
+			FilterSubject: "logs.>",
+			MaxAckPending: 1,
+			Metadata:      map[string]string{streams.CheckpointKey: "5"},
+		}))
+		inUse := w.stream().CachedInfo().State.Consumers
+		w.updateStream(func(c *jetstream.StreamConfig) { c.MaxConsumers = inUse })
+		c, _ := w.consumer(consumer.Config{Durable: "d"})
+		w.expectRecords(c, 6, 9)
+	})
+}
