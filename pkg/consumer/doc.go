@@ -53,6 +53,7 @@ package consumer
 //	stream_feed.go             reading one stream
 //	stream_gaps.go             detecting purged messages, and a closed stream
 //	stream_cursor.go           finding a feed's position, again after an error, and detecting a replaced stream
+//	stream_truncation.go       detecting, at a durable reader's start, that the stream has lost its end
 //	stream_prefetch.go         pulling messages ahead of the reader
 //	stream_pace.go             how many to pull
 //	stream_acks.go             acknowledging messages, keeping them in progress and giving them back

@@ -147,6 +147,7 @@ func (f *feed) writeCheckpoint(ctx context.Context) error {
 	f.mu.Lock()
 	handled := f.handledSeq
 	partial := f.unsavedPartial
+	last := f.lastPos
 	f.mu.Unlock()
 
 	config := f.holder.Config
@@ -154,6 +155,9 @@ func (f *feed) writeCheckpoint(ctx context.Context) error {
 	maps.Copy(config.Metadata, f.holder.Config.Metadata)
 	if saved, _ := streams.Checkpoint(f.holder); handled > saved {
 		config.Metadata[streams.CheckpointKey] = strconv.FormatUint(handled, 10)
+		if f.source.cfg.Durable != "" && !last.Time.IsZero() {
+			config.Metadata[lastMessageKey] = formatLastMessage(last)
+		}
 	}
 	if partial.run != "" {
 		config.Metadata[f.kind().partialCommitKey()] = partial.String()
@@ -166,11 +170,9 @@ func (f *feed) writeCheckpoint(ctx context.Context) error {
 		config.Metadata[processKey] = f.source.processID
 	}
 	if !maps.Equal(config.Metadata, f.holder.Config.Metadata) {
-		updated, err := f.stream.UpdateConsumer(ctx, config)
-		if err != nil {
+		if err := f.updateHolder(ctx, config); err != nil {
 			return err
 		}
-		f.holder = updated.CachedInfo()
 	}
 	f.hasSigned = true
 

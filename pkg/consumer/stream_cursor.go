@@ -77,6 +77,9 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from star
 		if err := f.ensureHolder(ctx, from); err != nil {
 			return err
 		}
+		if from.isFirstAttach && f.kind() == durableReader && f.wasTruncated(ctx) {
+			return f.attach(ctx, info, startPoint{afterSeq: removed, streamChangeReason: "it has lost its last messages"})
+		}
 		saved, known := streams.Checkpoint(f.holder)
 		if !known { // of an earlier release
 			saved = max(f.holder.AckFloor.Stream, removed)

@@ -96,6 +96,15 @@ func (f *feed) setHolder(c jetstream.Consumer) {
 	f.holderFetchedAt = time.Now()
 }
 
+// updateHolder ignores the info in the reply: a restarted server answers the first update with the state at its start.
+func (f *feed) updateHolder(ctx context.Context, config jetstream.ConsumerConfig) error {
+	if _, err := f.stream.UpdateConsumer(ctx, config); err != nil {
+		return err
+	}
+	f.holder.Config = config
+	return nil
+}
+
 // findFirstStart reports whether a reader of this name has read one of the streams before, and adopts its Since.
 func (s *streamSource) findFirstStart(ctx context.Context, in []jetstream.Stream) (found bool, _ error) {
 	for _, st := range in {
@@ -145,9 +154,7 @@ func (f *feed) liftAckLimit(ctx context.Context) {
 		return
 	}
 	config.MaxAckPending = -1
-	if updated, err := f.stream.UpdateConsumer(ctx, config); err == nil {
-		f.holder = updated.CachedInfo()
-	}
+	_ = f.updateHolder(ctx, config) // the next checkpoint tries again
 }
 
 // resetHolder moves the holder's own position to the checkpoint, if the server and the role allow that. A serial reader
