@@ -50,9 +50,13 @@ func forgedMessages(t *testing.T, delivery string) {
 	publish("logs.etl.w2", header, payload)
 	for _, field := range strings.Fields(header)[1:] {
 		key, _, _ := strings.Cut(field, "=")
-		wrong := []string{key + "=", field + " " + field}
-		if key != "run" {
-			wrong = append(wrong, key+"=-1", key+"=18446744073709551616", key+"=2147483648", key+"=1e3")
+		wrong := []string{field + " " + field}
+		switch key {
+		case "host": // any name is valid
+		case "run":
+			wrong = append(wrong, key+"=")
+		default:
+			wrong = append(wrong, key+"=", key+"=-1", key+"=18446744073709551616", key+"=2147483648", key+"=1e3")
 		}
 		for _, instead := range wrong {
 			publish("logs.etl.w1", strings.Replace(header, field, instead, 1), payload)
