@@ -120,7 +120,6 @@ func options(cfg config, d *dialer) ([]nats.Option, string, error) {
 		nats.ReconnectOnFlusherError(),
 		nats.Timeout(connectTimeout),
 		nats.CustomReconnectDelay(func(attempt int) time.Duration {
-			d.reportHandshakeError()
 			// After a disconnect, nats.go asks for the first delay before it has tried the last server.
 			if e := d.events; e.hooks.Unreachable != nil && (attempt > 1 || !e.wasUp.Load()) {
 				e.hooks.Unreachable()

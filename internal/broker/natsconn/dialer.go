@@ -25,20 +25,6 @@ type dialer struct {
 	onDial            func() // see Hooks.Dialing
 }
 
-// reportHandshakeError is called before each round of attempts. nats.go reports failed dials and refused credentials, but it
-// only stores a TLS handshake error during a reconnect in LastError. Without this, a program whose certificate expired, or
-// whose server's certificate changed, would retry forever without logging why.
-func (d *dialer) reportHandshakeError() {
-	nc := d.conn.Load()
-	if nc == nil {
-		return
-	}
-	if err := nc.LastError(); errors.Is(err, nats.ErrTLS) ||
-		errors.Is(err, nats.ErrSecureConnWanted) || errors.Is(err, nats.ErrSecureConnRequired) {
-		d.events.onError(nc, nil, err)
-	}
-}
-
 // attempt starts a connection attempt. It first closes the previous socket: when a handshake fails during a reconnect,
 // nats.go drops the socket without closing it, so it would stay open on both sides until it is garbage collected.
 func (d *dialer) attempt(open func() (net.Conn, error)) (conn net.Conn, err error) {
