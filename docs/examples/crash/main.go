@@ -1,6 +1,7 @@
 // Crash is a master with one worker, which panics in one of its trials. The log names that trial:
 //
-//	go build ./docs/examples/crash && ./crash; logbraid errors
+//	go run ./docs/examples/crash
+//	logbraid errors
 package main
 
 import (
@@ -17,7 +18,11 @@ func main() {
 		publisher.Main(search)
 	}
 	embedded.Main(func(ctx context.Context, m *embedded.Master) error {
-		return m.Command(ctx, "search", os.Args[0], "search").Run()
+		self, err := os.Executable()
+		if err != nil {
+			return err
+		}
+		return m.Command(ctx, "search", self, "search").Run()
 	})
 }
 

@@ -44,11 +44,15 @@ func configure(cfg *embedded.Config) {
 func run(ctx context.Context, m *embedded.Master) error {
 	publisher.Default().InstallLogrus(logrus.StandardLogger())
 	logrus.Info("starting")
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
 	regions := []string{"north", "south", "west"}
 	errs := make([]error, len(regions))
 	var workers sync.WaitGroup
 	for i, region := range regions {
-		cmd := m.Command(ctx, region, os.Args[0])
+		cmd := m.Command(ctx, region, self)
 		cmd.Env = append(cmd.Env, "REGION="+region)
 		workers.Go(func() { errs[i] = cmd.Run() })
 	}

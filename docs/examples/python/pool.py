@@ -1,4 +1,4 @@
-"""Search the best depth of a lookup table in four processes. One trial crashes in native code.
+"""Search the best depth of a lookup table in four processes. One trial crashes in native code. It needs Unix.
 
     python3 pool.py; logbraid errors
 """

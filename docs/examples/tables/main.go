@@ -28,12 +28,16 @@ func main() {
 
 func run(ctx context.Context, m *embedded.Master) error {
 	publisher.Default().InstallLogrus(logrus.StandardLogger())
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
 	tables := os.Args[1:]
 	logrus.WithField("tables", len(tables)).Info("starting")
 	errs := make([]error, len(tables))
 	var workers sync.WaitGroup
 	for i, table := range tables {
-		cmd := m.Command(ctx, filepath.Base(table), os.Args[0])
+		cmd := m.Command(ctx, filepath.Base(table), self)
 		cmd.Env = append(cmd.Env, "TABLE="+table)
 		workers.Go(func() {
 			if err := cmd.Run(); err != nil {

@@ -30,10 +30,14 @@ func work(ctx context.Context, pub *publisher.Publisher) error {
 }
 
 // master starts three workers, prints their process ids, and waits for them.
-func master(ctx context.Context, m *embedded.Master) (err error) {
+func master(ctx context.Context, m *embedded.Master) error {
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
 	var workers []*embedded.Cmd
 	for _, name := range []string{"w1", "w2", "w3"} {
-		cmd := m.Command(ctx, name, os.Args[0], "work")
+		cmd := m.Command(ctx, name, self, "work")
 		if err := cmd.Start(); err != nil {
 			return err
 		}
