@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/wrap/job"
@@ -189,8 +190,9 @@ func (l *leader) joinHint() string {
 	if err != nil || l.server.host == loopback {
 		return ""
 	}
-	return fmt.Sprintf(program.RewriteCommands("other machines join at %s (TLS) with LOGBRAID_JOIN=$(logbraid join-token --dir %s)"),
-		strings.Join(token.Addresses, " or "), l.master.cfg.Dir)
+	return fmt.Sprintf(
+		program.RewriteCommands("other machines join at %s (TLS) with LOGBRAID_JOIN set to the output of: logbraid join-token --dir %s"),
+		strings.Join(token.Addresses, " or "), shell.Quote(l.master.cfg.Dir))
 }
 
 func (l *leader) jobID() string {

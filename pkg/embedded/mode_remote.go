@@ -13,6 +13,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
@@ -174,7 +175,7 @@ func (r *remoteMode) close(ctx context.Context) error {
 	errs = append(errs, r.master.closePublishers(closeCtx))
 	err := undeliveredError(buffers, ring.FileStatus.RecountUnacked, context.Cause(ctx))
 	if _, kept := errors.AsType[*UndeliveredError](err); kept {
-		err = fmt.Errorf("%w; the next start sends them, or: logbraid drain %s", err, r.master.stateDir.bufferDir())
+		err = fmt.Errorf("%w; the next start sends them, or: logbraid drain %s", err, shell.Quote(r.master.stateDir.bufferDir()))
 	}
 	return errors.Join(append(errs, err)...)
 }

@@ -1,12 +1,6 @@
 package shell
 
-import (
-	"testing"
-
-	"github.com/logbraid/logbraid/tests/lib/hermetic"
-)
-
-func TestMain(m *testing.M) { hermetic.Run(m.Run) }
+import "testing"
 
 func TestQuote(t *testing.T) {
 	for _, c := range []struct{ word, unix, cmd string }{

@@ -22,7 +22,7 @@ func parseKey(text string) (term, error) {
 	if !ok {
 		return parseTerm(text)
 	}
-	errBucket := errors.New("needs a field and a width above 0: 'bucket(duration_ms,100)'")
+	errBucket := errors.New(`needs a field and a width above 0: "bucket(duration_ms,100)"`)
 	parts := SplitNames([]string{arguments})
 	t, err := parseTerm(parts[0])
 	if err != nil || len(parts) != 2 {

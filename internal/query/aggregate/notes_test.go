@@ -162,7 +162,7 @@ func TestSortKeyWithLeadingMinusGetsNote(t *testing.T) {
 	log := logOf(t, withX("7 7 7 9"))
 	for sort, want := range map[string]struct{ rows, note string }{
 		"-count":   {"[[9 1] [7 3]]", "--sort count puts the largest first"},
-		"-sum(x)":  {"[[9 1] [7 3]]", "--sort 'sum(x)' puts the largest first"},
+		"-sum(x)":  {"[[9 1] [7 3]]", `--sort "sum(x)" puts the largest first`},
 		"-x":       {"[[7 3] [9 1]]", "--sort x --reverse puts the largest first"},
 		"count":    {"[[7 3] [9 1]]", ""},
 		"-count+x": {"[[9 1] [7 3]]", ""},

@@ -29,6 +29,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -103,7 +104,7 @@ func (s Spec) Parse() (Query, error) {
 	}
 	for _, text := range SplitNames(s.Funcs) {
 		if f, err := q.parseColumn(text); err != nil {
-			problems.Add("function", text, err.Error(), "count 'sum(gain)' 'p99(seconds)'")
+			problems.Add("function", text, err.Error(), `count "sum(gain)" "p99(seconds)"`)
 		} else if !slices.Contains(q.columns[q.numKeys:], text) {
 			q.addFunction(text, f)
 		}
@@ -160,10 +161,7 @@ func (q *Query) negatedSortNote(f *formula) string {
 		return ""
 	}
 	column := f.Operands[0].Text
-	largestFirst := column
-	if strings.ContainsAny(column, "( ") {
-		largestFirst = "'" + column + "'"
-	}
+	largestFirst := shell.Quote(column)
 	if slices.Contains(q.columns[:q.numKeys], column) {
 		largestFirst += " --reverse"
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -28,8 +29,8 @@ func (s Source) TruncatedNote() string {
 	for _, generation := range slices.Sorted(maps.Keys(again)) {
 		if first[generation] != "" {
 			return fmt.Sprintf(program.RewriteCommands(
-				`records are missing: %s is gone or shorter than what was committed to it; run "logbraid verify %s"`),
-				again[generation], s.Dir)
+				"records are missing: %s is gone or shorter than what was committed to it; run: logbraid verify %s"),
+				again[generation], shell.Quote(s.Dir))
 		}
 	}
 	return ""

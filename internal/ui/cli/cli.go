@@ -97,7 +97,7 @@ func warnIfVersionFlagMisused(c *cobra.Command) {
 	}
 	note := "-v is --version, so the other arguments were ignored"
 	if fs.Lookup("filter") != nil {
-		note += "; to exclude records use --filter 'not WORD'"
+		note += `; to exclude records use --filter "not WORD"`
 	}
 	c.PrintErrln(c.Root().Name()+":", note)
 }

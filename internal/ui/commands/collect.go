@@ -44,7 +44,7 @@ reopened within a second; SIGHUP does nothing.
 
 The exit code is 3 if records since this start are or may be missing. Runs that
 are still open, or that began in another log, do not count against it.`,
-		Example: `  logbraid collect --nats-url nats://127.0.0.1:4222 --handler json://logs/app.jsonl --handler 'console://stderr?level=warn'
+		Example: `  logbraid collect --nats-url nats://127.0.0.1:4222 --handler json://logs/app.jsonl --handler "console://stderr?level=warn"
   LOGBRAID_NATS_URL=nats://nats:4222 LOGBRAID_NATS_CREDS=/run/secrets/collector.creds logbraid collect`,
 		Args: cli.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {

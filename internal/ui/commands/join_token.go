@@ -33,7 +33,7 @@ workers are then disconnected within seconds and keep their records buffered.
 Jobs that share the directory each have the token of their own app. Within a job,
 join-token prints that job's. Elsewhere it prints the master's, or that of --app.`,
 		Example: `  logbraid join-token --dir logs
-  logbraid join-token --dir logs | ssh node2 'umask 077; cat > join-token'
+  logbraid join-token --dir logs | ssh node2 "umask 077; cat > join-token"
   logbraid join-token --dir logs --revoke`,
 		Args: cli.NoArgs,
 	}

@@ -27,7 +27,7 @@ Each worker reverts the change when it expires; "reset" ends all changes now. Bo
 are logged. A wrapped program decides itself what it prints: level can only filter
 its output, unless it uses the Go publisher or the Python module.`,
 		Example: `  logbraid level debug --for 1m
-  logbraid level etl.load=debug,etl.sql=info --worker 'w*'
+  logbraid level etl.load=debug,etl.sql=info --worker "w*"
   logbraid level reset
   logbraid level debug --nats-url nats://logs.example.com`,
 		Args: cli.ExactArgs(1),

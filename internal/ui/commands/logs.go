@@ -57,14 +57,14 @@ records that the stream still has.`,
 		Example: `  logbraid logs -f
   logbraid logs --job last -f --until-end
   logbraid logs --level warn --since 10m
-  logbraid logs --grep 'timeout|refused' -C 3 --worker w3
-  logbraid logs --filter 'level>=error or (status=500,502 and not health)'
-  logbraid logs --filter 'level>=error' --related trial
+  logbraid logs --grep "timeout|refused" -C 3 --worker w3
+  logbraid logs --filter "level>=error or (status=500,502 and not health)"
+  logbraid logs --filter "level>=error" --related trial
   logbraid logs --sort duration_ms --limit 10
   kubectl logs web | logbraid logs --level warn -
   logbraid logs --job last --filter trial=17 --json | jq .msg
-  logbraid logs --filter 'gain<=0' --csv --columns time,trial,gain
-  logbraid logs --nats-url nats://logs.example.com --logger 'etl.*'`,
+  logbraid logs --filter "gain<=0" --csv --columns time,trial,gain
+  logbraid logs --nats-url nats://logs.example.com --logger "etl.*"`,
 		Args: cobra.ArbitraryArgs,
 	}
 	var l logsFlags

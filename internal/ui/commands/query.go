@@ -51,25 +51,25 @@ too. It takes the files and the filters of "logbraid logs". The functions are:
   span(FIELD)       max minus min; span(time) is in seconds
 
 Functions combine with + - * /, brackets, abs, round and log10, also in --having
-and --sort: 'sum(gain)/count()'. --compute does the same with a record's fields.
+and --sort: "sum(gain)/count()". --compute does the same with a record's fields.
 
 Values that are not numbers are left out and counted on standard error; number(FIELD)
 reads text such as 1.50 and 1.5s. "logbraid fields" lists
 the fields.`,
-		Example: `  logbraid query count 'sum(gain)' --by trial --sort 'sum(gain)' --limit 10
-  logbraid query 'p50(bars)' 'p99(bars)' --by worker --csv
-  logbraid query count 'share(level>=error)' --every 1m
-  logbraid query 'span(time)' --by trial --having 'count>100'
-  logbraid query 'avg(slip)' --compute 'slip=price-limit' --by side
+		Example: `  logbraid query count "sum(gain)" --by trial --sort "sum(gain)" --limit 10
+  logbraid query "p50(bars)" "p99(bars)" --by worker --csv
+  logbraid query count "share(level>=error)" --every 1m
+  logbraid query "span(time)" --by trial --having "count>100"
+  logbraid query "avg(slip)" --compute "slip=price-limit" --by side
   logbraid query count --by status access.log`,
 	}
 	var q tableFlags
 	var spec aggregate.Spec
 	fs := c.Flags()
-	fs.StringArrayVar(&spec.By, "by", nil, "a row for each value of these `fields`: worker,level, or 'bucket(duration_ms,100)'")
+	fs.StringArrayVar(&spec.By, "by", nil, "a row for each value of these `fields`: worker,level, or \"bucket(duration_ms,100)\"")
 	fs.StringVar(&spec.Every, "every", "", "a row for each `interval` of time: 1m, 1h, 1d")
 	fs.BoolVar(&spec.Fill, "fill", false, "also show intervals without records; the default on a terminal")
-	fs.StringArrayVar(&spec.Having, "having", nil, "only the rows that match an `expression`: 'count>100 and p99(took)>2'")
+	fs.StringArrayVar(&spec.Having, "having", nil, "only the rows that match an `expression`: \"count>100 and p99(took)>2\"")
 	fs.StringVar(&spec.Sort, "sort", "", "sort by a `column`: a function largest first, a --by field smallest first")
 	fs.BoolVar(&spec.Reverse, "reverse", false, "reverse the sort order")
 	fs.IntVar(&spec.Limit, "limit", 0, "show at most this `number` of rows")

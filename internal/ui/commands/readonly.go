@@ -11,12 +11,13 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
-// readOnly wraps the constructor of a command that only reads a log. It marks the command as [cli.ReadOnlyKey], and adds a
-// --filter suggestion to its errors where one applies.
+// readOnly wraps the constructor of a command that only reads a log. It marks the command as [cli.ReadOnlyKey], expands
+// file patterns, and adds a --filter suggestion to its errors where one applies.
 func readOnly(build func() *cobra.Command) func() *cobra.Command {
 	return func() *cobra.Command {
 		c := build()
@@ -24,7 +25,7 @@ func readOnly(build func() *cobra.Command) func() *cobra.Command {
 		run := c.RunE
 		c.RunE = func(c *cobra.Command, args []string) error {
 			guard.Disable() // a wrong answer is worse than a crash
-			err := run(c, args)
+			err := run(c, expandPatterns(args))
 			if err == nil || c.Flags().Lookup("filter") == nil {
 				return err
 			}
@@ -45,7 +46,7 @@ func suggestFilter(err error, args []string) error {
 		}
 		isWord := errors.Is(err, reader.ErrNoLog) && strings.Contains(err.Error(), " "+arg+";") && !strings.ContainsAny(arg, `./\`)
 		if isWord || comparisonPattern.MatchString(arg) {
-			return fmt.Errorf("%w\nTo search for it, use --filter '%s'", err, strings.ReplaceAll(arg, `'`, `'\''`))
+			return fmt.Errorf("%w\nTo search for it, use --filter %s", err, shell.Quote(arg))
 		}
 	}
 	return err

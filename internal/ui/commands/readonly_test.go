@@ -10,14 +10,14 @@ func TestBeginnerMistakesGetHints(t *testing.T) {
 	tradingJob(t, dir, 1, func() {})
 	checkScripts(t, dir, []shellCase{
 		{`cd logs; logbraid errors`, 1, `current directory has one, which "--dir \." reads$`},
-		{`logbraid logs error`, 1, `use --filter 'error'$`},
-		{`logbraid errors trial=17`, 1, `use --filter 'trial=17'$`},
-		{`logbraid query 'gain>1'`, 2, `use --filter 'gain>1'\nFor help`},
+		{`logbraid logs error`, 1, `use --filter error$`},
+		{`logbraid errors trial=17`, 1, `use --filter "trial=17"$`},
+		{`logbraid query 'gain>1'`, 2, `use --filter "gain>1"\nFor help`},
 		{`logbraid query count old/logs`, 1, `names another directory$`},
 		{`cd logs; logbraid jobs .`, 0, `^number .*\n +1 `},
 		{`logbraid jobs last`, 2, `"last": no such directory`},
 		{`mkdir empty; logbraid serve empty --http 0`, 1, `no JSON log in empty`},
-		{`logbraid logs -v --grep x`, 0, `(?s)^logbraid .*--filter 'not WORD'$`},
+		{`logbraid logs -v --grep x`, 0, `(?s)^logbraid .*--filter "not WORD"$`},
 		{`logbraid logs -v 2>&1 >/dev/null`, 0, `^$`},
 		{`logbraid logs -n -1`, 2, `^\w+: --tail="-1": .*\nFor help: .*$`},
 		{`logbraid query --filter 'gain>bars/2'`, 0, `--compute 'diff=gain-\(bars/2\)' --filter 'diff>0'`},

@@ -14,6 +14,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/timezone"
@@ -57,7 +58,7 @@ func (s *selectionFlags) addFlags(fs *pflag.FlagSet) {
 		fs.VarP(lastWinsFlag{value, name, &s.overrideNotes}, name, shorthand, usage)
 	}
 	fs.StringArrayVar(&s.spec.Filters, "filter", nil,
-		"an `expression` with and, or, not, comparisons and words to search for: 'level>=error or status=500,502 route=/api/*'")
+		"an `expression` with and, or, not, comparisons and words to search for: \"level>=error or status=500,502 route=/api/*\"")
 	single(&s.spec.Level, "level", "l", "this `level` and above")
 	single(&s.spec.Since, "since", "",
 		"from a `time` on: 15m, 2w, yesterday, 10:30, 2026-11-22T10:00; local or in --tz, unless it ends in Z or an offset")
@@ -69,12 +70,12 @@ func (s *selectionFlags) addFlags(fs *pflag.FlagSet) {
 	fs.StringArrayVarP(&s.spec.Workers, "worker", "w", nil, "workers, as `patterns`")
 	single(&s.spec.Run, "run", "", "one run of a worker, by its `id`")
 	fs.StringArrayVar(&s.spec.Where, "where", nil,
-		"a `condition` on a field, with = != < <= > >=: trial=17, 'request.status>=500'; if repeated, all must match")
+		"a `condition` on a field, with = != < <= > >=: trial=17, \"request.status>=500\"; if repeated, all must match")
 	single(&s.spec.Grep, "grep", "e", "records whose text matches this regular `expression`")
 	fs.StringArrayVar(&s.spec.Extract, "extract", nil,
-		"extract fields from the message with the named groups of a regular `expression`: 'took (?<ms>\\d+) ms'")
+		"extract fields from the message with the named groups of a regular `expression`: \"took (?<ms>\\d+) ms\"")
 	fs.StringArrayVar(&s.spec.Compute, "compute", nil,
-		"compute a field from a `formula` with + - * /, brackets, abs, round and log10: 'slip=price-limit'")
+		"compute a field from a `formula` with + - * /, brackets, abs, round and log10: \"slip=price-limit\"")
 }
 
 // addRelatedFlag defines --related, for the commands that show or aggregate whole trials and requests.
@@ -141,6 +142,18 @@ func loadDirSetting(fs *pflag.FlagSet, others ...any) (dir string, loaded *setti
 	return dirs[len(dirs)-1], loaded
 }
 
+// expandPatterns expands the file patterns among args, where the shell does not. A formula such as count*2 is not a pattern.
+func expandPatterns(args []string) (expanded []string) {
+	for _, arg := range args {
+		paths := shell.ExpandPattern(arg)
+		if paths[0] != arg && isFormula(arg) {
+			paths = []string{arg}
+		}
+		expanded = append(expanded, paths...)
+	}
+	return expanded
+}
+
 // splitFileArgs separates the arguments that name logs from the others. An argument names a log if it exists or contains a dot or
 // a slash, unless isOther accepts it. "-" and a URL always name a log.
 func splitFileArgs(args []string, isOther func(string) bool) (files, others []string) {
@@ -175,7 +188,7 @@ func printPartNote(stderr io.Writer, parts []verdict.Part, q layout.Question) {
 
 // requireExistingPaths returns a usage error for an argument that is neither an existing path nor a URL.
 func requireExistingPaths(c *cobra.Command, args []string) error {
-	for _, arg := range args {
+	for _, arg := range expandPatterns(args) {
 		if _, err := os.Stat(arg); errors.Is(err, os.ErrNotExist) && !remote.IsURL(arg) {
 			return fmt.Errorf("unexpected argument %q: no such directory; usage: %s", arg, c.UseLine())
 		}

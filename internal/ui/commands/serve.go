@@ -44,7 +44,7 @@ Given the URLs of several collectors' pages, it is the page of their whole log.`
 	c.RunE = func(c *cobra.Command, args []string) error {
 		dirs, loaded := loadDirsSetting(fs, &s)
 		if len(args) > 0 {
-			dirs = args
+			dirs = expandPatterns(args)
 		}
 		address, addressErr := page.NormalizeAddress(s.HTTP)
 		token, tokenErr := s.Token.Resolve()

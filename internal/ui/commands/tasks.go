@@ -44,13 +44,13 @@ or logbraid_age. The table has the column host once several hosts are involved.
 With --nats-url it reaches all collectors of that server; the user must be allowed
 to publish to PREFIX-stats and PREFIX-change-levels.`,
 		Example: `  logbraid tasks
-  logbraid tasks --filter 'age>10m worker=gpu*'
+  logbraid tasks --filter "age>10m worker=gpu*"
   logbraid tasks --filter trial=17 --json`,
 		Args: cli.NoArgs,
 	}
 	var q tableFlags
 	fs := c.Flags()
-	fs.StringArrayVar(&q.spec.Filters, "filter", nil, "an `expression` as for \"logbraid logs\": 'age>10m or trial=17'")
+	fs.StringArrayVar(&q.spec.Filters, "filter", nil, "an `expression` as for \"logbraid logs\": \"age>10m or trial=17\"")
 	addZoneFlag(fs, &q.zone)
 	q.addFormatFlags(fs)
 	addControlFlags(fs)

@@ -50,7 +50,7 @@ Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 		Example: `  logbraid verify logs
   logbraid verify --accept "host rebooted, job was run again" logs
   logbraid verify --dir logs-0 --dir logs-1
-  zcat -f old/*.gz | logbraid verify --json - | jq '.runs[] | select(.lost > 0)'`,
+  zcat -f old/*.gz | logbraid verify --json - | jq ".runs[] | select(.lost > 0)"`,
 	}
 	asJSON := addJSONFlag(c.Flags())
 	addDirsFlag(c.Flags())
@@ -63,6 +63,7 @@ Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 	reason := c.Flags().String("accept", "", "accept the current findings of log directories, for this `reason`")
 	c.Args = cobra.ArbitraryArgs
 	c.RunE = func(c *cobra.Command, paths []string) error {
+		paths = expandPatterns(paths)
 		if len(paths) == 0 || c.Flags().Changed("dir") {
 			dirs, loaded := loadDirsSetting(c.Flags())
 			if err := loaded.JoinProblems(); err != nil {

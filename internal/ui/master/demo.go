@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,6 +20,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -239,9 +239,9 @@ func (r *demoReport) write(out io.Writer) error {
 		row("look at it", fmt.Sprintf("%[1]s/app.log   %[1]s/orders.jsonl   %[1]s/trades.jsonl", r.Dir))
 	}
 	if r.Unread == "" {
-		dir := " --dir " + shellQuote(r.Dir)
+		dir := " --dir " + shell.Quote(r.Dir)
 		row("browse it", r.readerProgram+" serve"+dir)
-		row("query it", r.readerProgram+" query"+dir+" 'sum(gain)' --logger trades --by trial --sort 'sum(gain)' --limit 10")
+		row("query it", r.readerProgram+" query"+dir+` "sum(gain)" --logger trades --by trial --sort "sum(gain)" --limit 10`)
 	}
 	_, err := io.WriteString(out, b.String())
 	return err
@@ -271,11 +271,4 @@ func readerProgram(self string) string {
 		return "go run ./cmd/logbraid"
 	}
 	return strings.TrimSuffix(program.RewriteCommands("logbraid logs"), " logs")
-}
-
-func shellQuote(s string) string {
-	if regexp.MustCompile(`^[\w./:-]+$`).MatchString(s) {
-		return s
-	}
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }

@@ -52,7 +52,7 @@ signal N, 126 and 127 if it cannot be run). Otherwise 0 success, 1 failure,
 		Example: `  embedded
   embedded --trials 1000 --dir /tmp/logs
   embedded -n 3 -- python3 worker.py arg
-  embedded -n 8 --handler json://logs/all.jsonl --handler 'json://logs/{worker}.jsonl' -- ./etl`,
+  embedded -n 8 --handler json://logs/all.jsonl --handler "json://logs/{worker}.jsonl" -- ./etl`,
 		Args:              requireDashBeforeCommand,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
 	}
