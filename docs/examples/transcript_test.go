@@ -63,7 +63,7 @@ func TestReadmeGoCrash(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	shell(t, ".", []string{"DIR=" + dir}, `go build -o "$DIR/crash" ./crash`)
-	shell(t, dir, nil, "./crash || test $? = 1")
+	shell(t, dir, nil, "PATH=.:$PATH crash || test $? = 1") // found in the current directory, as cmd.exe finds it
 	replay(t, dir, []listing.Listing{listing.Read(t, "../../README.md").With(goCrash)})
 }
 
@@ -124,5 +124,17 @@ func TestReadmeAnalytics(t *testing.T) {
 	want := regexp.MustCompile(`^(.* gain=(-|0\b).*\n){5}trial +count +sum\(gain\)\n( +\d+ +\d+ +\S+\n){10}.*each once\ncomplete$`)
 	if got := shell(t, dir, env, script); !want.MatchString(got) {
 		t.Errorf("want five losing trades, ten trials and a complete log:\n%s", got)
+	}
+}
+
+// tests/windows expects the same answers from cmd.exe.
+func TestReadmeQueriesInUnixShell(t *testing.T) {
+	long.Costly(t)
+	t.Parallel()
+	const sample = "../../tests/windows/testdata/readme"
+	script, _, _ := strings.Cut(listing.Read(t, "../../README.md").With("logbraid serve").Text, "logbraid verify")
+	want := strings.TrimSpace(testutil.ReadFile(t, sample+"/answers.txt"))
+	if got := shell(t, sample, installedEnv(t), script); got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }

@@ -23,7 +23,7 @@ import (
 
 var roles = map[string]func(args []string){
 	"master": masterRole, "worker": workerRole, "crasher": crasherRole, "printer": printerRole, "parent": parentRole, "sleeper": sleeperRole,
-	"talker": outputRole, "interrupter": interrupterRole,
+	"talker": outputRole, "interrupter": interrupterRole, "arguments": argumentsRole,
 }
 
 func check(err error) {
@@ -32,6 +32,8 @@ func check(err error) {
 		os.Exit(99)
 	}
 }
+
+func argumentsRole(args []string) { fmt.Printf("%q", args) }
 
 // masterRole prints the environment of a worker, and runs until its input ends. A join token goes into the file "token".
 func masterRole([]string) {
