@@ -8,6 +8,7 @@ from __future__ import annotations
 import _socket
 import io
 import os
+import stat
 import sys
 
 TYPE_CHECKING = False
@@ -31,15 +32,17 @@ def identity(fd: int) -> str:
     return f"{status.st_dev}:{status.st_ino}"
 
 
-def _here() -> tuple[str, str]:
-    """Return the kernel's boot ID or "", and the mount namespace or else the host name."""
-    boot = ""
+def _here() -> tuple[str, str, str, str]:
+    """Return the kernel's boot ID, the host name, and the mount and network namespaces. What is unknown is ""."""
+    boot = mounts = network = ""
     try:
         with io.FileIO("/proc/sys/kernel/random/boot_id") as file:
             boot = file.read().decode().strip()
-        return boot, system.readlink("/proc/self/ns/mnt")
+        mounts = system.readlink("/proc/self/ns/mnt")
+        network = system.readlink("/proc/self/ns/net")
     except OSError:
-        return boot, _socket.gethostname()
+        pass
+    return boot, _socket.gethostname(), mounts, network
 
 
 def export(variable: str, path: str) -> None:
@@ -49,23 +52,44 @@ def export(variable: str, path: str) -> None:
 
 
 def is_remote(variable: str) -> bool:
-    """Report whether a variable was set on another machine, or names a directory that is hidden from this process."""
+    """Report whether a variable was set on another machine, or names a directory that a launcher has hidden."""
     path = os.environ.get(variable, "")
-    stamp = os.environ.get(variable + "_ORIGIN", "").split(",", 3)
-    if len(stamp) == 4 and stamp[0] == "1" and stamp[3] == path:
-        boot, view = _here()
-        their_boot, their_view = stamp[1:3]
+    stamp = os.environ.get(variable + "_ORIGIN", "").split(",", 5)
+    other_host = other_network = False
+    if len(stamp) == 6 and stamp[0] == "1" and stamp[5] == path:
+        boot, host, mounts, network = _here()
+        their_boot, their_host, their_mounts, their_network = stamp[1:5]
         if boot and their_boot and boot != their_boot:
             return True
-        if view == their_view:
+        if (mounts or host) == (their_mounts or their_host):
             return False
+        other_host = host != their_host
+        other_network = network != their_network
+    if not path or not _is_missing(path):
+        return False
+    # Both a sandbox and a launcher may hide the directory. A sandbox's output may be its only way to the log.
+    if identity(2) in map(os.environ.get, ("_LOGBRAID_STDERR", _OWN_STDERR)):
+        return False
+    return other_host or not (other_network or _has_reader(1) or _has_reader(2))
+
+
+def _is_missing(path: str) -> bool:
     try:
         system.lstat(path)
     except OSError as error:
-        # A sandbox that has the wrapper's own stderr is local, and may have no other way to the log.
-        in_sandbox = identity(2) in map(os.environ.get, ("_LOGBRAID_STDERR", _OWN_STDERR))
-        return bool(path) and isinstance(error, FileNotFoundError) and not in_sandbox
+        return isinstance(error, FileNotFoundError)
     return False
+
+
+def _has_reader(fd: int) -> bool:
+    """Report whether fd may lead to another process, rather than to a file or the null device."""
+    if os.name != "posix":
+        return True
+    try:
+        status = system.fstat(fd)
+        return not stat.S_ISREG(status.st_mode) and status.st_rdev != system.stat(os.devnull).st_rdev
+    except OSError as error:
+        return isinstance(error, FileNotFoundError)  # there is no null device; otherwise fd is closed
 
 
 WRAPPER = os.environ.get("_LOGBRAID_RELAY", "")  # the directory of a wrapper's relay

@@ -89,6 +89,8 @@ func TestPythonTaskOnAnotherNodeLogsEachCallOnce(t *testing.T) {
 		"ssh keeps its echo":   {script: otherBoot + ssh + `"$0" task.py 2>&1 | cat >task.out`, printed: 100, costly: true},
 		"srun, nothing shared": {script: otherBoot + privateTmp + export + `mount -t tmpfs node logs; "$0" task.py`, costly: true},
 		"srun, master's dir":   {script: otherBoot + `"$0" task.py logs`, costly: true},
+		"srun, same kernel":    {script: privateTmp + `unshare -u sh -ec 'hostname other-node; "$0" task.py' "$0"`, costly: true},
+		"sbatch, no output":    {script: privateTmp + `"$0" task.py >/dev/null 2>&1`, costly: true},
 		"exec there wins":      {script: otherBoot + `logbraid exec -- "$0" task.py other`, costly: true},
 		"local wrapper wins":   {script: export + `"$0" task.py other 2>/dev/null`, costly: true},
 	} {
@@ -199,6 +201,7 @@ with logbraid.context(trial=1): print(os.path.exists(file))
 func init() {
 	roles["launching master"] = launchingMasterRole
 	roles["echoing master"] = echoingMasterRole
+	roles["wrapper's place"] = wrapperPlaceRole
 }
 
 // launchingMasterRole runs the command in its spec with WorkerEnv, and so without a relay.
@@ -224,6 +227,11 @@ func echoingMasterRole(*harness.Role) error {
 		return nil
 	})
 	return nil
+}
+
+// wrapperPlaceRole writes to the file "local" whether its wrapper is.
+func wrapperPlaceRole(*harness.Role) error {
+	return os.WriteFile("local", fmt.Appendln(nil, origin.OfRelay(os.Getenv) == origin.Here), 0o600)
 }
 
 // roleOnNode is onNode for a script in which "$@" starts a role.
@@ -285,11 +293,43 @@ func TestSandboxOfPythonParentKeepsItsLocalWrapper(t *testing.T) {
 	c.equal("lines shown", strings.Count(p.Stderr(), "step\n"), 100)
 }
 
+func TestSandboxWithRedirectedOutputKeepsItsLocalWrapper(t *testing.T) {
+	long.Costly(t)
+	for name, test := range map[string]struct {
+		script string
+		logged int
+	}{
+		"pipe":                   {`"$0" task.py 2>&1 | cat >task.out`, 0},
+		"pipe to the wrapper":    {`"$0" task.py 2>&1 | tee task.out`, 100},
+		"pipe without a network": {`unshare -n "$0" task.py 2>&1 | tee task.out`, 100},
+		"file without a network": {`unshare -n "$0" task.py >task.out 2>&1`, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newNodeCell(t)
+			c.write("task.py", stepsScript)
+			c.launch("unshare", "-rm", "sh", "-ec", privateTmp+test.script, c.python("sys")).WaitOK()
+			out := c.read("task.out")
+			c.equal("records in "+out, strings.Count(out, "step\n"), 100)
+			c.equal("lines in "+out, strings.Count(out, "\n"), 100)
+			c.equal("records in the log", len(c.log()), test.logged)
+		})
+	}
+}
+
+func TestGoTellsSandboxFromBatchJobByItsOutput(t *testing.T) {
+	long.Costly(t)
+	c := newNodeCell(t)
+	script := privateTmp + `"$@" >out; cat local; "$@" 2>out; cat local; "$@" >/dev/null 2>out; cat local`
+	c.launch(c.roleOnNode(script, "wrapper's place", nil)...).WaitOK()
+	c.equal("local with a pipe as stderr, as stdout, and with none", c.log().messages(), "true|true|false")
+}
+
 func TestPythonAndGoAgreeOnWhereWrapperIs(t *testing.T) {
 	j := newScript(t)
 	ours := strings.Split(origin.Stamp(""), ",")
-	sameKernel := "1," + ours[1] + ",other view,"
-	otherKernel := "1,other boot," + ours[2] + ","
+	otherHost := "1," + ours[1] + ",other host,other mounts," + ours[4] + ","
+	otherNetwork := "1," + ours[1] + "," + ours[2] + ",other mounts,other network,"
+	otherKernel := "1,other boot," + strings.Join(ours[2:], ",")
 	missing := j.path("not,here")
 	tests := []struct {
 		name, dir, stamp string
@@ -298,14 +338,14 @@ func TestPythonAndGoAgreeOnWhereWrapperIs(t *testing.T) {
 		{"no wrapper", "", "", origin.Here},
 		{"local", j.dir, origin.Stamp(j.dir), origin.Here},
 		{"ended", missing, origin.Stamp(missing), origin.Here},
-		{"container that sees it", j.dir, sameKernel + j.dir, origin.Here},
-		{"private /tmp", missing, sameKernel + missing, origin.Hidden},
+		{"container that sees it", j.dir, otherHost + j.dir, origin.Here},
+		{"node on the same kernel", missing, otherHost + missing, origin.Hidden},
+		{"sandbox without the network", missing, otherNetwork + missing, origin.Here},
 		{"shared TMPDIR", j.dir, otherKernel + j.dir, origin.OtherMachine},
 		{"remote without a directory", "", otherKernel, origin.OtherMachine},
 		{"older, local", j.dir, "", origin.Here},
-		{"older, remote", missing, "", origin.Hidden},
 		{"older and local, under a remote one", j.dir, otherKernel + missing, origin.Here},
-		{"unknown version", j.dir, "2,a,b," + j.dir, origin.Here},
+		{"unknown version", j.dir, "2,a,b,c,d," + j.dir, origin.Here},
 	}
 	var names []string
 	for i, test := range tests {

@@ -3,9 +3,9 @@
 //
 // A variable NAME that holds a path has a stamp in NAME_ORIGIN:
 //
-//	1,BOOT,VIEW,PATH
+//	1,BOOT,HOST,MOUNTS,NETWORK,PATH
 //
-// 1 is the version and BOOT the kernel's boot ID, if known. VIEW is the mount namespace, or the host name where there are none.
+// 1 is the version. BOOT is the kernel's boot ID, and MOUNTS and NETWORK are namespaces; each is empty if unknown.
 // PATH repeats the value, because an older wrapper replaces the variable and leaves the stamp.
 //
 // python/logbraid/_relay.py has the same rule; a test holds them equal.
@@ -41,10 +41,10 @@ const version = "1"
 type Place int
 
 const (
-	// Here is also the place of a variable that is not set, of a local wrapper that has ended, and of one that
-	// reads this process's standard error with no launcher in between.
+	// Here is also the place of a variable that is not set, of a local wrapper that has ended, and of one
+	// outside this process's sandbox.
 	Here Place = iota
-	// Hidden means that the directory is not visible, as with a private /tmp. The kernel, and so the pipes, may be the same.
+	// Hidden means that the directory is not visible to a launcher's task. The kernel, and so the pipes, may be the same.
 	Hidden
 	// OtherMachine means another kernel. The directory may be visible on a shared file system.
 	OtherMachine
@@ -52,8 +52,8 @@ const (
 
 // Stamp returns the stamp for a variable that this process sets to path.
 func Stamp(path string) string {
-	boot, view := here()
-	return strings.Join([]string{version, boot, view, path}, ",")
+	s := thisSite()
+	return strings.Join([]string{version, s.boot, s.host, s.mounts, s.network, path}, ",")
 }
 
 // OfRelay returns the place of the wrapper whose variables getenv returns.
@@ -80,28 +80,39 @@ func TaskPrefixFromEnv() string {
 
 // locate returns the place of a variable whose files are in dir.
 func locate(getenv func(string) string, variable, dir string) Place {
-	stamp := strings.SplitN(getenv(variable+Suffix), ",", 4)
-	if len(stamp) == 4 && stamp[0] == version && stamp[3] == getenv(variable) {
-		boot, view := here()
-		theirBoot, theirView := stamp[1], stamp[2]
-		if boot != "" && theirBoot != "" && boot != theirBoot {
+	stamp := strings.SplitN(getenv(variable+Suffix), ",", 6)
+	var ours, theirs site // without a stamp, no difference is known
+	if len(stamp) == 6 && stamp[0] == version && stamp[5] == getenv(variable) {
+		ours = thisSite()
+		theirs = site{boot: stamp[1], host: stamp[2], mounts: stamp[3], network: stamp[4]}
+		if ours.boot != "" && theirs.boot != "" && ours.boot != theirs.boot {
 			return OtherMachine
 		}
-		if view == theirView {
+		if cmp.Or(ours.mounts, ours.host) == cmp.Or(theirs.mounts, theirs.host) {
 			return Here
 		}
 	}
 	if _, err := os.Lstat(dir); dir == "" || !errors.Is(err, fs.ErrNotExist) {
 		return Here
 	}
-	if isStderr(getenv(StderrVariable)) || isStderr(getenv(ownStderrVariable)) { // a sandbox, which may have no other way to the log
+	// Both a sandbox and a launcher may hide the directory. A sandbox's output may be its only way to the log.
+	switch {
+	case isStderr(getenv(StderrVariable)), isStderr(getenv(ownStderrVariable)):
+		return Here
+	case ours.host != theirs.host:
+		return Hidden
+	case ours.network != theirs.network, outputHasReader():
 		return Here
 	}
-	return Hidden
+	return Hidden // as a batch job on the wrapper's node
 }
 
-func here() (boot, view string) {
+// A site is where a process runs.
+type site struct{ boot, host, mounts, network string }
+
+func thisSite() site {
 	machine := filesystem.ThisMachine()
-	namespace, _ := os.Readlink("/proc/self/ns/mnt")
-	return machine.Boot, cmp.Or(namespace, machine.Host)
+	mounts, _ := os.Readlink("/proc/self/ns/mnt")
+	network, _ := os.Readlink("/proc/self/ns/net")
+	return site{boot: machine.Boot, host: machine.Host, mounts: mounts, network: network}
 }

@@ -15,7 +15,8 @@ func TestHiddenWrapperIsLocalIfItReadsStderr(t *testing.T) {
 		t.Fatal(err)
 	}
 	for stderr, want := range map[string]Place{fmt.Sprintf("%d:%d", st.Dev, st.Ino): Here, "another pipe": Hidden, "": Hidden} {
-		env := map[string]string{RelayVariable: filepath.Join(t.TempDir(), "missing"), StderrVariable: stderr}
+		dir := filepath.Join(t.TempDir(), "missing")
+		env := map[string]string{RelayVariable: dir, RelayVariable + Suffix: "1,,other host,,," + dir, StderrVariable: stderr}
 		if got := OfRelay(func(name string) string { return env[name] }); got != want {
 			t.Errorf("stderr %q: got place %d, want %d", stderr, got, want)
 		}
