@@ -47,7 +47,7 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target) {
 		}
 		drain := sender.DrainConfig{Dir: cfg.BufferDir, SameLog: true, Target: to, AckCount: &l.progress}
 		if token, ok := natsconn.JoinToken(cfg.NATS); ok {
-			drain.FoundDirs = token.SiblingBufferDirs(cfg.BufferDir)
+			drain.ExtraDirs = token.SiblingBufferDirs(cfg.BufferDir)
 		}
 		for {
 			inUse := l.deliver(ctx, drain)

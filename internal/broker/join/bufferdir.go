@@ -5,12 +5,10 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
-	"github.com/logbraid/logbraid/internal/base/statefile"
 )
 
 // The default buffer directory of a joined worker is join-log-KEY-HOST-APP. It includes the host name, because home
@@ -41,13 +39,6 @@ func LogKeyOfDir(dir string) uint64 {
 	return key
 }
 
-// IsAddressBufferDir reports whether an earlier release has named dir after an address of the token.
-func (t Token) IsAddressBufferDir(dir string) bool {
-	return slices.ContainsFunc(t.Addresses, func(address string) bool {
-		return strings.HasPrefix(filepath.Base(dir), DirName(joinDirPrefix+address+"-"))
-	})
-}
-
 // SiblingBufferDirs returns the other directories in which this machine's workers of the app may have left buffers, if own is a
 // default directory: the one that earlier releases use for the token, which need not exist, and those of other logs that are not empty.
 func (t Token) SiblingBufferDirs(own string) []string {
@@ -67,14 +58,6 @@ func (t Token) SiblingBufferDirs(own string) []string {
 		}
 	}
 	return dirs
-}
-
-// IsDefaultBufferDir reports whether the absolute path dir has the form of one that logbraid makes for a single log or server.
-func IsDefaultBufferDir(dir string) bool {
-	name := filepath.Base(dir)
-	parent := filepath.Base(filepath.Dir(dir))
-	ofMaster := parent == statefile.DirName || strings.HasPrefix(name, BufferDirPrefix)
-	return ofMaster || parent == userDirName || strings.HasPrefix(name, joinDirPrefix)
 }
 
 // MakeBufferDir creates the directory in which this machine's workers buffer records for the token's log and app. Its name

@@ -23,7 +23,6 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/text"
-	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/store/undelivered"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
@@ -43,8 +42,8 @@ process on another machine counts as running for a minute after its last heartbe
 
 Buffers in DIR itself go to the log that you name, even if they were written for
 another, unless you pass --same-log. Drain also searches the directories below DIR.
-There it keeps and names the buffers of other logs and servers. Kept buffers do
-not change the exit code.
+There it delivers only buffers that are known to belong to that log, and keeps and
+names the others. Kept buffers do not change the exit code.
 
 It waits for the NATS server and the collector. It is safe to interrupt or kill
 it and run it again: no record is written twice.
@@ -99,23 +98,22 @@ func loadDrainConfig(from settings.Source, dir string) (sender.DrainConfig, erro
 	return cfg, loaded.JoinProblems(loaded.Unknown.Err(), dirErr, cfg.Validate())
 }
 
-// findBufferDirs returns the buffer directories below parent that cfg does not name. It follows no symbolic links.
-func findBufferDirs(cfg sender.DrainConfig, parent string) (found []string) {
-	entries, err := os.ReadDir(parent)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) && filepath.Base(parent) != "lost+found" { // a volume's root has one
-		cfg.Diagnostics.Warn("cannot search a directory for buffers", "error", err)
+// findSubdirs returns the readable directories at or below dir that cfg does not name. It follows no symbolic links.
+func findSubdirs(cfg sender.DrainConfig, dir string) (found []string) {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		if !errors.Is(err, fs.ErrNotExist) && filepath.Base(dir) != "lost+found" { // a volume's root has one
+			cfg.Diagnostics.Warn("cannot search a directory for buffers", "error", err)
+		}
+		return nil
+	}
+	if absolute, err := filepath.Abs(dir); err == nil && dir != cfg.Dir {
+		found = append(found, absolute)
 	}
 	for _, e := range entries {
-		dir := filepath.Join(parent, e.Name())
-		absolute, err := filepath.Abs(dir)
-		if err != nil || !e.IsDir() || slices.Contains(cfg.ExtraDirs, dir) {
-			continue
+		if below := filepath.Join(dir, e.Name()); e.IsDir() && !slices.Contains(cfg.ExtraDirs, below) {
+			found = append(found, findSubdirs(cfg, below)...)
 		}
-		// A file's suffix is not enough: another program's file would be set aside as a damaged buffer.
-		if join.IsDefaultBufferDir(absolute) || len(ring.ListReadable([]string{dir}, "")) > 0 {
-			found = append(found, absolute)
-		}
-		found = append(found, findBufferDirs(cfg, dir)...)
 	}
 	return found
 }
@@ -153,7 +151,7 @@ func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) er
 		ctx, stop = untilSecondSignal(parent)
 		defer stop()
 	}
-	cfg.FoundDirs = findBufferDirs(cfg, cfg.Dir)
+	cfg.FoundDirs = findSubdirs(cfg, cfg.Dir)
 	stopProgress := stderr.ShowProgress(func() string {
 		if n := cfg.AckCount.Load(); n > 0 {
 			return "drain: " + text.FormatCount(n) + " messages acknowledged"
@@ -201,11 +199,10 @@ func printDrainReport(w io.Writer, r sender.Report, asJSON bool) error {
 		return cli.WriteJSON(w, r)
 	}
 	if len(r.Runs) == 0 && len(r.Unreadable) == 0 {
-		summary := "nothing to drain"
-		if len(r.OtherLogs) > 0 {
-			summary = "no buffers of this log"
+		_, err := fmt.Fprintf(w, "nothing to drain; %d files are in use\n", r.InUse)
+		if err == nil && len(r.OtherLogs) > 0 {
+			_, err = fmt.Fprintf(w, "%d files are kept: they may be for another log\n", len(r.OtherLogs))
 		}
-		_, err := fmt.Fprintf(w, "%s; %d files are in use\n", summary, r.InUse)
 		return err
 	}
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)

@@ -133,6 +133,30 @@ func TestDrainFindsTheBuffersOfAMaster(t *testing.T) {
 	}
 }
 
+func TestDrainKeepsUnidentifiedBuffersBelowDir(t *testing.T) {
+	_, server, _ := startCollector(t, nil)
+	parent := t.TempDir()
+	below := filepath.Join(parent, "other-server")
+	testutil.Must(t, os.Mkdir(below, 0o700))
+	testutil.Must(t, os.Mkdir(filepath.Join(parent, "join-unreadable"), 0))
+	owner := ring.Owner{Identity: record.Identity{App: "etl", Worker: "w1", Run: wire.NewRunID()}}
+	r, err := ring.Create(filepath.Join(below, "w1.ring"), 64<<10, owner)
+	testutil.Must(t, err)
+	testutil.Must(t, r.Close())
+	unrelated := testutil.WriteFile(t, filepath.Join(below, "keys.ring"), "another program's")
+
+	code, _, stderr := runProgram(t, parent, nil, "drain", "--nats-url", server.URL, parent)
+	if left := bufferFiles(t, below); code != 0 || len(left) != 2 || !strings.Contains(stderr, "drain --same-log "+below) {
+		t.Fatalf("got exit code %d and the files %v, want 0, both files and a command in:\n%s", code, left, stderr)
+	}
+
+	testutil.Must(t, os.Remove(unrelated))
+	code, _, stderr = runProgram(t, parent, nil, "drain", "--nats-url", server.URL, "--same-log", below)
+	if left := bufferFiles(t, below); code != 0 || len(left) != 0 {
+		t.Errorf("the advised command: got exit code %d and the files %v, want 0 and none:\n%s", code, left, stderr)
+	}
+}
+
 // An unreadable buffer file is set aside, and the exit code reports that records may be missing.
 func TestDrainQuarantinesDamagedBuffer(t *testing.T) {
 	_, server, _ := startCollector(t, nil)

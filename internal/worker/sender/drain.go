@@ -30,12 +30,12 @@ import (
 type DrainConfig struct {
 	// Dir is the buffer directory.
 	Dir string
-	// ExtraDirs lists additional buffer directories.
+	// ExtraDirs lists additional buffer directories, which need not exist.
 	ExtraDirs []string
 	// SameLog keeps the buffers in Dir and ExtraDirs that are known to belong to another log than the target.
 	SameLog bool
-	// FoundDirs lists, by absolute path, directories that the user has not named. Buffers in them that were written for another
-	// log or address are always kept.
+	// FoundDirs lists, by absolute path, directories that the user has not named. Buffers in them are kept unless they are
+	// known to belong to the target.
 	FoundDirs []string
 	// Target's server defaults to nats://127.0.0.1:4222. Drain connects only when there is something to deliver.
 	Target
@@ -63,7 +63,7 @@ type Report struct {
 	InUse      int          `json:"in_use"`               // files whose owner is alive, or that another drainer holds
 	Leased     int          `json:"leased,omitempty"`     // of those, files whose owner on another machine was alive within ring.LeaseDuration
 	Unreadable []string     `json:"unreadable,omitempty"` // unreadable files, by the name under which they were set aside
-	OtherLogs  []KeptBuffer `json:"other_logs,omitempty"` // files of dead processes that were written for another log or address
+	OtherLogs  []KeptBuffer `json:"other_logs,omitempty"` // files of dead processes that are not known to belong to the target
 }
 
 // A Run is the result of draining a dead process's buffer.
@@ -125,7 +125,8 @@ func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 	defer d.close()
 	removeOrphanedTaskFiles(cfg.Dir)
 	for {
-		report.InUse, report.Leased = 0, 0
+		report.InUse = 0
+		report.Leased = 0
 		report.OtherLogs = nil
 		d.reloadToken()
 		paths, err := d.selectFiles()

@@ -49,27 +49,22 @@ func (d *drainer) mayDeliver(path string, info ring.Info) bool {
 	switch {
 	case IsOfOtherLog(path, info, d.token):
 		return named && !d.cfg.SameLog
-	case named, logKeyOf(path, info) != 0, !join.IsDefaultBufferDir(dir):
+	case named, logKeyOf(path, info) != 0:
 		return true
-	case natsconn.UsesJoinToken(d.cfg.NATS):
-		return d.token.IsAddressBufferDir(dir)
 	}
-	return filepath.Base(dir) == defaultDirName(d.cfg.NATS, d.cfg.Prefix)
+	// Only an external server is identified by its address. A master's may have been another log's before.
+	return !natsconn.UsesJoinToken(d.cfg.NATS) && filepath.Base(dir) == defaultDirName(d.cfg.NATS, d.cfg.Prefix)
 }
 
 // selectFiles lists the files to deliver, oldest first, so that a worker's runs reach the log in order. Some of them may
 // be in use. It adds those of other logs to the report.
 func (d *drainer) selectFiles() ([]string, error) {
-	var files []ring.FileStatus
-	for _, dir := range append([]string{d.cfg.Dir}, d.cfg.ExtraDirs...) {
-		listed, err := ring.List(dir, "")
-		if err != nil {
-			return nil, fmt.Errorf("drain buffers: %w", err)
-		}
-		files = append(files, listed...)
+	files, err := ring.List(d.cfg.Dir, "")
+	if err != nil {
+		return nil, fmt.Errorf("drain buffers: %w", err)
 	}
 	var errs []error
-	for _, dir := range d.cfg.FoundDirs {
+	for _, dir := range slices.Concat(d.cfg.ExtraDirs, d.cfg.FoundDirs) {
 		listed, err := ring.List(dir, "")
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			errs = append(errs, fmt.Errorf("drain buffers: %w", err))
@@ -121,7 +116,7 @@ func onlyLog(want uint64) func(uint64) error {
 	}
 }
 
-// A KeptBuffer is a dead process's buffer that was written for another log or address.
+// A KeptBuffer is a dead process's buffer that is not known to belong to the target.
 type KeptBuffer struct {
 	Path    string `json:"file"`
 	Records uint64 `json:"records"` // not acknowledged
@@ -147,7 +142,7 @@ func WarnOfKept(log *slog.Logger, buffers []KeptBuffer) {
 		records[filepath.Dir(b.Path)] += b.Records
 	}
 	for _, dir := range slices.Sorted(maps.Keys(records)) {
-		log.Warn("dead workers have left buffers for another log or address: keeping them", "records", records[dir],
+		log.Warn("dead workers have left buffers that may be for another log: keeping them", "records", records[dir],
 			"do", program.RewriteCommands("with the join token or server of their log, run: logbraid drain --same-log ")+dir,
 			"or", "omit --same-log to send them to a different log")
 	}

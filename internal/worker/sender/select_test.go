@@ -18,16 +18,15 @@ func TestWhichFoundBuffersAreDelivered(t *testing.T) {
 		key                uint64
 		withToken, withURL bool
 	}{
-		{"buffers/w1", 0, true, true},
+		{"buffers/w1", 0, false, false},
 		{"buffers/w1", own, true, false},
 		{"buffers/w1", other, false, false},
 		{"logbraid/join-log-aaaaaaaaaaaa-n2-etl", 0, true, false},
 		{"logbraid/join-log-aaaaaaaaaaaa-n2-etl", other, false, false},
 		{"logbraid/join-log-bbbbbbbbbbbb-n2-etl", 0, false, false},
 		{"logbraid/join-log-bbbbbbbbbbbb-n2-etl", own, true, false},
-		{"logbraid/join-n1-4222-n2-etl", 0, true, false},
+		{"logbraid/join-n1-4222-n2-etl", 0, false, false},
 		{"logbraid/join-n1-4222-n2-etl", other, false, false},
-		{"logbraid/join-n1-42220-n2-etl", 0, false, false},
 		{"logbraid/logs-nats-n1-4222", 0, false, true},
 		{"logbraid/logs-nats-n3-4222", 0, false, false},
 		{"logs/.logbraid/buffer", 0, false, false},
