@@ -65,6 +65,7 @@ const (
 type comparisonState struct {
 	*comparison
 	observations
+	trailingWords
 	dfa       *dfa
 	unit      time.Duration
 	numberBuf []byte
@@ -111,7 +112,8 @@ func (s *comparisonState) testElements(value []byte) truth {
 }
 
 func (s *comparisonState) testValue(value []byte) truth {
-	text, duration := value, false
+	text := value
+	duration := false
 	if value[0] == '"' {
 		text = jsonline.Unescape(value[1 : len(value)-1])
 	}
@@ -138,6 +140,9 @@ func (s *comparisonState) testValue(value []byte) truth {
 	}
 	if string(value) == "null" {
 		return result
+	}
+	if s.alternatives != nil || s.phrases != nil {
+		s.observeTrailingWords(text)
 	}
 	// The brackets and quotes of a list's JSON are not its text; only a lone * matches it as a whole.
 	isList := value[0] == '['

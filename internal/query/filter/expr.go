@@ -14,7 +14,7 @@ type Expr struct {
 	subs  []*Expr        // two or more for exprAnd and exprOr, one for exprNot
 	field *comparison    // for exprField
 	text  *regexp.Regexp // for exprText; matched against the record as displayed, like Filter.Grep
-	word  string         // for exprText, if it was typed without quotes
+	word  string         // for exprText, as typed: a word without quotes, or a whole filter in single quotes
 }
 
 type exprOp uint8

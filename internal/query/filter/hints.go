@@ -67,7 +67,8 @@ func (f *fieldCheck) wantsScalar() bool {
 
 // tryResolve reports whether a record that has the field resolves the check. value is the field's JSON.
 func (f *fieldCheck) tryResolve(line, value []byte) bool {
-	f.present, f.types = true, f.types|typeOf(value)
+	f.present = true
+	f.types |= typeOf(value)
 	if f.existenceOnly || value[0] == '[' {
 		return true
 	}
@@ -94,6 +95,16 @@ const (
 
 var colonComparisonPattern = lazyregexp.New(`^[\pL_][\pL\d_.]*:[^:/][^:]*$`)
 
+// runKeys are the keys that tie a record to a run. A log has the last two only after an incident.
+var runKeys = []string{"run", wire.DeadRunKey, "of_run"}
+
+// selectsRunBy reports whether key is one of runKeys and e compares all of them, as the status page's timeline does.
+// The key is then neither misspelt nor meant as a logged field.
+func (e *Expr) selectsRunBy(key string) bool {
+	isUnused := func(key string) bool { return !slices.Contains(e.Fields(), key) }
+	return slices.Contains(runKeys, key) && !slices.ContainsFunc(runKeys, isUnused)
+}
+
 // NewHints returns hints that check the fields and names of a filter, and the given extra fields.
 func NewHints(f Filter, fields ...string) *Hints {
 	h := &Hints{fieldNames: map[string]string{}, nameBuf: make([]byte, 0, 256), derived: f.Derived}
@@ -107,7 +118,7 @@ func NewHints(f Filter, fields ...string) *Hints {
 				e.word, strings.Replace(e.word, ":", "=", 1)))
 		case e.word != "" && nonFiniteWordNote(e.word) != "":
 			h.wordNotes = append(h.wordNotes, nonFiniteWordNote(e.word))
-		case c != nil:
+		case c != nil && !f.Expr.selectsRunBy(c.key):
 			h.fieldChecks = append(h.fieldChecks, fieldCheckOf(c))
 		}
 	})
@@ -129,7 +140,7 @@ func NewHintsForMatches(f Filter, fields ...string) *Hints {
 	f.Expr.walk(func(e *Expr) {
 		if e.op == exprOr || e.op == exprNot {
 			e.walk(func(e *Expr) {
-				if e.field != nil && !slices.Contains(unproven, e.field) {
+				if e.field != nil && !slices.Contains(unproven, e.field) && !f.Expr.selectsRunBy(e.field.key) {
 					unproven = append(unproven, e.field)
 				}
 			})

@@ -16,6 +16,7 @@ type Matcher struct {
 	filtersIdentity bool
 	expr            *node
 	comparisons     []*comparisonState // the comparisons in expr
+	wordChecks      []*wordCheck       // for the unquoted words in expr
 	keyClashCheck   keyClashCheck
 	seesAllLines    bool // no search drops lines before they reach this matcher
 
@@ -32,7 +33,8 @@ type Matcher struct {
 // NewMatcher returns a matcher for f.
 func NewMatcher(f Filter) *Matcher {
 	m := &Matcher{filter: f, filtersIdentity: f.Run != "" || len(f.Apps)+len(f.Workers) > 0}
-	m.keyClashCheck.keys, m.comparesJobDuration = f.ambiguousKeys(), f.comparesJobDuration()
+	m.keyClashCheck.keys = f.ambiguousKeys()
+	m.comparesJobDuration = f.comparesJobDuration()
 	if f.Grep != nil {
 		m.grep = m.compile(&Expr{op: exprText, text: f.Grep})
 	}
@@ -45,7 +47,8 @@ func NewMatcher(f Filter) *Matcher {
 	if !f.Until.IsZero() {
 		m.until = f.Until.UTC().AppendFormat(nil, jsonline.TimeLayout)
 	}
-	m.loggerPasses, m.identityPasses = f.MatchLogger(""), f.MatchIdentity("", "")
+	m.loggerPasses = f.MatchLogger("")
+	m.identityPasses = f.MatchIdentity("", "")
 	return m
 }
 
@@ -141,6 +144,9 @@ func (m *Matcher) matchText(n *node, line []byte) bool {
 	if !n.prefilter.passes(line) {
 		return false
 	}
+	if n.wordCheck != nil {
+		n.wordCheck.observe(line)
+	}
 	search := n.text
 	m.text = record.AppendText(m.text[:0], line, record.TextOptions{Stack: true})
 	lines := 0
@@ -153,7 +159,8 @@ func (m *Matcher) matchText(n *node, line []byte) bool {
 	if lines > 1 {
 		m.text = record.AppendText(m.text[:0], line, record.TextOptions{})
 	}
-	flat, quote := m.text[:len(m.text)-1], []byte(`\"`)
+	flat := m.text[:len(m.text)-1]
+	quote := []byte(`\"`)
 	if lines > 1 && search.match(flat) {
 		return true
 	}
@@ -179,7 +186,8 @@ func matchEscaped(search *dfa, json []byte) bool {
 		if json[at] != '"' {
 			continue
 		}
-		start, escaped := at+1, false
+		start := at + 1
+		escaped := false
 		for at = start; at < len(json) && json[at] != '"'; at++ {
 			escaped = escaped || json[at] == '\\' || json[at] > '~'
 			if json[at] == '\\' {
@@ -200,23 +208,34 @@ type node struct {
 	prefilter prefilter // for a leaf
 	field     *comparisonState
 	text      *dfa
+	wordCheck *wordCheck // for an unquoted word
 }
 
 func (m *Matcher) compile(e *Expr) *node {
 	n := &node{op: e.op}
 	switch e.op {
 	case exprField:
-		n.field, n.prefilter = newComparisonState(e.field), keyPrefilter(e.field.key)
+		n.field = newComparisonState(e.field)
+		n.prefilter = keyPrefilter(e.field.key)
 		if e.field.wholeList { // never inside an "or" or a "not", whose notes need the other values too
 			n.prefilter = comparisonPrefilter(e.field)
 		}
 		m.comparisons = append(m.comparisons, n.field)
 	case exprText:
-		n.text, n.prefilter = newDFA(e.text), grepPrefilter(e.text)
+		n.text = newDFA(e.text)
+		n.prefilter = grepPrefilter(e.text)
+		if word := e.bareWord(); word != "" {
+			n.wordCheck = newWordCheck(word)
+			m.wordChecks = append(m.wordChecks, n.wordCheck)
+		}
 	}
 	for _, sub := range e.subs {
 		n.subs = append(n.subs, m.compile(sub))
 	}
+	if n.op == exprNot && n.subs[0].wordCheck != nil {
+		n.subs[0].wordCheck.negated = true
+	}
+	n.attachTrailingWords()
 	return n
 }
 
@@ -250,6 +269,7 @@ func (m *Matcher) evaluate(n *node, line []byte) (result truth, cause *compariso
 			if !t.sawEqual && t.shouldSample() {
 				t.detectFieldNames(line, t.values...)
 				t.observeText(value, t.values)
+				t.observeSuffix(value)
 			}
 		}
 		return t.test(value), t

@@ -23,7 +23,13 @@ type observations struct {
 	valueNamingField string  // a value that is also the name of a field of the same record
 	zeroPaddedValue  string  // a value with leading zeros that a number has equaled
 	exampleText      string  // a value of a field that is compared with a time
-	sampler                  // picks the records for detectFieldNames and observeText
+	exampleQuantity  string  // a number with a suffix, in a field that is ordered
+	sampler                  // picks the records for detectFieldNames, observeText and observeSuffix
+
+	// See [trailingWords].
+	seenAlternatives uint32 // a bit for each alternative that the field has held
+	phraseAsValue    string // the longest phrase that the field has held, in the field's case
+	phraseAsPrefix   string // the longest phrase that a longer value began with
 }
 
 // A sampler picks the first records and a few of the rest, for checks that would slow the search.
@@ -40,7 +46,8 @@ func (o *observations) observeEqual(c *Condition, value []byte) {
 	if c.isOrdering() {
 		return
 	}
-	o.sawEqual, o.sawEqualNonFiniteText = true, o.sawEqualNonFiniteText || c.misspellsNonFinite()
+	o.sawEqual = true
+	o.sawEqualNonFiniteText = o.sawEqualNonFiniteText || c.misspellsNonFinite()
 	if c.hasLeadingZeros() && arith.IsNumber(value) {
 		o.zeroPaddedValue = c.text
 	}
@@ -63,6 +70,10 @@ func (o *observations) add(other observations) {
 	o.types |= other.types
 	o.valueNamingField = cmp.Or(o.valueNamingField, other.valueNamingField)
 	o.zeroPaddedValue = cmp.Or(o.zeroPaddedValue, other.zeroPaddedValue)
+	o.exampleQuantity = cmp.Or(o.exampleQuantity, other.exampleQuantity)
+	o.seenAlternatives |= other.seenAlternatives
+	o.phraseAsValue = longer(o.phraseAsValue, other.phraseAsValue)
+	o.phraseAsPrefix = longer(o.phraseAsPrefix, other.phraseAsPrefix)
 }
 
 // Warnings returns notes on why the result of one filter's matchers may not be what the user meant:
@@ -71,6 +82,8 @@ func (o *observations) add(other observations) {
 //   - a value of --where was taken literally
 //   - no field could equal a value
 //   - a time was compared as text, or as one instant
+//   - a number with a suffix was ordered as text
+//   - a field's name, a value or a whole comparison was searched for as text
 //   - a reserved key hides a logged field
 //   - a job's duration was compared
 func Warnings(matchers ...*Matcher) (notes []string) {
@@ -90,11 +103,18 @@ func Warnings(matchers ...*Matcher) (notes []string) {
 	if slices.ContainsFunc(matchers, func(m *Matcher) bool { return m.matchedJobEnd }) {
 		add(jobEndNote)
 	}
+	add(matchers[0].filter.Expr.singleQuoteNotes()...)
+	for i := range matchers[0].wordChecks {
+		for _, m := range matchers {
+			add(m.wordChecks[i].notes()...)
+		}
+	}
 	for i, t := range matchers[0].comparisons {
 		var sum observations
 		for _, m := range matchers {
 			sum.add(m.comparisons[i].observations)
 		}
+		add(t.trailingWordNotes(sum)...)
 		add(t.notes(sum, matchers[0].seesAllLines)...)
 	}
 	return notes
@@ -108,7 +128,8 @@ func (c *comparison) notes(t observations, seesAllLines bool) (notes []string) {
 		if c.negated {
 			v.op = "!=" // as it was typed
 		}
-		notes = append(notes, v.notes(t, c.asNumber)...)
+		notes = append(notes, v.notes(t, c.numberAdvice(v, t.exampleQuantity))...)
+		notes = append(notes, c.suffixNotes(v, t.exampleQuantity)...)
 		if meant := v.meaningInExpr(); meant != "" && !t.sawEqual {
 			notes = append(notes, fmt.Sprintf("--where takes all of %q as one literal value; for %s use --filter", v.text, meant))
 		} else if sawWholeList && !strings.HasPrefix(v.text, "[") && v.text != "null" {
@@ -124,11 +145,11 @@ func (c *comparison) notes(t observations, seesAllLines bool) (notes []string) {
 
 var versionPattern = lazyregexp.New(`^v?\d+(\.\d+)+$`)
 
-func (c *Condition) notes(t observations, asNumber bool) (notes []string) {
+func (c *Condition) notes(t observations, mismatchAdvice string) (notes []string) {
 	if t.typeMismatches > 0 {
 		note := fmt.Sprintf("records left out because %s: %d", c.describeMismatch(), t.typeMismatches)
-		if c.number != nil && !asNumber {
-			note += fmt.Sprintf("; number(%s) in --filter reads text such as 1.50 and 1.5s", Quote(c.key))
+		if mismatchAdvice != "" {
+			note += "; " + mismatchAdvice
 		}
 		notes = append(notes, note)
 	}
@@ -143,7 +164,7 @@ func (c *Condition) notes(t observations, asNumber bool) (notes []string) {
 	return notes
 }
 
-// valueNotes explains why the value may not mean what it seems to. A search skips the records that cannot meet "=", so a
+// valueNotes explains why the value may not mean what it seems to. A search skips the records that cannot meet "=", so the
 // observations may not be representative. In that case [Hints] checks the types and names instead.
 func (c *Condition) valueNotes(t observations, representative bool) (notes []string) {
 	if t.zeroPaddedValue != "" && t.zeroPaddedValue == c.text {
@@ -211,7 +232,8 @@ func (f Filter) WithOutputFields(fields ...string) Filter {
 // ambiguousKeys returns the common keys that a query uses. A comparison of time or level does not count, because its value
 // shows which key is meant.
 func (f Filter) ambiguousKeys() []string {
-	used := append(slices.DeleteFunc(f.Expr.Fields(), func(key string) bool { return key == "time" || key == "level" }), f.outputFields...)
+	isClear := func(key string) bool { return key == "time" || key == "level" || f.Expr.selectsRunBy(key) }
+	used := append(slices.DeleteFunc(f.Expr.Fields(), isClear), f.outputFields...)
 	return slices.DeleteFunc(slices.Clone(commonKeys), func(key string) bool {
 		return !slices.Contains(used, key) || slices.Contains(used, "fields."+key)
 	})

@@ -1,0 +1,145 @@
+//go:build unix
+
+package remote
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+func writeShipments(t *testing.T) (dir string) {
+	var text strings.Builder
+	for i, fields := range []string{
+		`"cached":true,"status":200,"size":14290,"cpu":"9%","city":"Le Havre","req":{"tls":true},"took":"900ms"`,
+		`"cached":false,"status":404,"cpu":"100%","city":"Bonn","req":{"tls":false},"took":"10s","error":"file not found"`,
+		`"cached":false,"status":429,"cpu":"80.5%","city":"Le Havre","due":"2026-03-10","tags":["next day"],"fields.run":1`,
+		`"cached":false,"status":500,"cpu":"85%","city":"Oslo","error":"read timeout after 5 s","port":"L'Isle Adam"`,
+	} {
+		text.WriteString(strings.Replace(line(i+1, "sent"), `"app"`, fields+`,"app"`, 1))
+	}
+	return writeLog(t, text.String())
+}
+
+// A counter returns the number of records that match a filter, and the notes.
+type counter func(filter string) (count, notes string)
+
+// forEachEntryPoint runs check with each way to apply a filter to the shipments.
+func forEachEntryPoint(t *testing.T, check func(*testing.T, counter)) {
+	dir := writeShipments(t)
+	for name, address := range map[string]string{"page": servePage(t, dir), "page over a URL": servePage(t, withToken(servePage(t, dir)))} {
+		t.Run(name, func(t *testing.T) {
+			check(t, func(filter string) (count, notes string) {
+				var result struct {
+					Total int
+					Notes []string
+				}
+				testutil.Must(t, json.NewDecoder(get(t, address+"/search?filter="+url.QueryEscape(filter)).Body).Decode(&result))
+				return fmt.Sprint(result.Total), strings.Join(result.Notes, "\n")
+			})
+		})
+	}
+	for name, source := range map[string]string{"directory": dir, "URL": servePage(t, dir)} {
+		t.Run("logs of a "+name, func(t *testing.T) {
+			long.Costly(t)
+			check(t, func(filter string) (count, notes string) {
+				a := ask(t, "logs", "--json", "--tail", "9", "--dir", source, "--filter", filter)
+				a.expect(t, 0)
+				return fmt.Sprint(strings.Count(a.stdout, "\n")), strings.TrimSpace(a.stderr)
+			})
+		})
+		t.Run("count_if of a "+name, func(t *testing.T) {
+			long.Costly(t)
+			check(t, func(filter string) (count, notes string) {
+				a := ask(t, "query", "--csv", "--dir", source, "count_if("+filter+")")
+				a.expect(t, 0)
+				_, count, _ = strings.Cut(strings.TrimSpace(a.stdout), "\n")
+				return count, strings.TrimSpace(a.stderr)
+			})
+		})
+	}
+}
+
+func TestSuggestedFiltersGiveTheMeantAnswer(t *testing.T) {
+	t.Parallel()
+	forEachEntryPoint(t, func(t *testing.T, count counter) {
+		for _, c := range []struct{ filter, literal, meant string }{
+			{"cached", "4", "1"},
+			{"not cached", "0", "3"},
+			{"TLS", "2", "1"},
+			{"req.tls", "0", "1"},
+			{"status=404 or 429", "3", "2"},
+			{"status=404 or 429 or 14290", "3", "2"},
+			{"status=404 or 429,500", "1", "3"},
+			{"status!=404 or 429", "3", "2"},
+			{"status>=500 or 429", "3", "2"},
+			{"status=5* or 429", "3", "2"},
+			{"city='Le Havre' or Oslo", "3", "3"},
+			{"cpu>80%", "3", "3"},
+			{"cpu<=85%", "3", "3"},
+			{"cpu>95%", "0", "1"},
+			{"cpu>80", "0", "3"},
+			{"number(cpu)<10", "0", "1"},
+			{"took>'0.95s'", "2", "1"},
+			{"city=Le Havre", "0", "2"},
+			{"city=Bonn,le havre", "0", "3"},
+			{"port=L'Isle Adam", "0", "1"},
+			{"tags!=next day", "1", "0"},
+			{"error=file not found", "0", "1"},
+			{"error=read timeout", "0", "1"},
+			{"time>2026-02-01 11:30", "0", "4"},
+			{"'status>=429'", "0", "2"},
+			{"'status=4'", "2", "0"},
+		} {
+			got, note := count(c.filter)
+			_, advice, found := strings.Cut(note, " write ")
+			if got != c.literal || !found || strings.Contains(note, "\n") {
+				t.Errorf("%s: got %s and %q, want %s and one suggestion", c.filter, got, note, c.literal)
+				continue
+			}
+			suggested, _, _ := strings.Cut(advice, " (in a shell")
+			if got, note := count(suggested); got != c.meant || note != "" {
+				t.Errorf("%s, suggested for %s: got %s and %q, want %s and no note", suggested, c.filter, got, note, c.meant)
+			}
+			if strings.Contains(suggested, `"`) && !strings.Contains(suggested, "L'Isle") {
+				t.Errorf("%s cannot be put in double quotes for cmd.exe", suggested)
+			}
+		}
+	})
+}
+
+func TestPlainFiltersGetNoNote(t *testing.T) {
+	t.Parallel()
+	forEachEntryPoint(t, func(t *testing.T, count counter) {
+		for _, filter := range []string{
+			"status=500 timeout", "status=404 timeout", "status=200 14290", "status=404 or timeout", "city=Oslo or Oslo", "city=Oslo sent",
+			`"cached"`, "'cached'", "city", `status=404 or "429"`, `city=Le "Havre"`, `"status=404"`, "sent 'status=404'", "'/pay?id=3'",
+			"due>2026-03-01", "due>=2026-03-10 sent", "cpu=85%", "city>9a",
+		} {
+			if _, note := count(filter); note != "" {
+				t.Errorf("%s: %s", filter, note)
+			}
+		}
+	})
+}
+
+// The timeline's filter names fields that a log has only after an incident.
+func TestTimelineFilterGetsNoNote(t *testing.T) {
+	t.Parallel()
+	address := servePage(t, writeShipments(t))
+	const click = `(run="r" or dead_run="r" or of_run="r")`
+	for filter, want := range map[string]int{click: 0, click + " status=1": 0, click + " statu=1": 1, "of_run=r": 1} {
+		for _, route := range []string{"/search", "/counts", "/summary", "/query"} {
+			var result struct{ Notes []string }
+			testutil.Must(t, json.NewDecoder(get(t, address+route+"?filter="+url.QueryEscape(filter)).Body).Decode(&result))
+			if len(result.Notes) != want {
+				t.Errorf("%s with %s: got %q, want %d notes", route, filter, result.Notes, want)
+			}
+		}
+	}
+}
