@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/base/guard"
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -42,8 +43,11 @@ func (g *Group) abridge(full string, line []byte) string {
 	room := MaxBriefLen - len(head) - len("...")
 	errorField := ""
 	if cause != "" {
-		errorField = text.ClipMiddle(" error="+strconv.QuoteToGraphic(cause), max(room-len(parts.Msg), room*2/3))
+		errorField = " error=" + strconv.QuoteToGraphic(cause)
+	} else {
+		parts.Msg, errorField = cutErrorPair(parts.Msg)
 	}
+	errorField = text.ClipMiddle(errorField, max(room-len(parts.Msg), room*2/3))
 	words := []string{head + text.ClipMiddle(parts.Msg, room-len(errorField)) + errorField}
 	for _, f := range parts.Fields {
 		if cause == "" || jsonline.Text(f.Value) != cause {
@@ -51,4 +55,18 @@ func (g *Group) abridge(full string, line []byte) string {
 		}
 	}
 	return text.Clip(strings.Join(words, " "), MaxBriefLen)
+}
+
+var pairPattern = lazyregexp.New(` [\w.-]+=(?:"(?:[^"\\]|\\.)*"|\S+)`)
+
+// cutErrorPair removes the pair error= or err= from a message, with the space before it. The pairs of terminal formats such as
+// logrus's are only text in the message.
+func cutErrorPair(msg string) (rest, pair string) {
+	for _, at := range pairPattern.FindAllStringIndex(msg, -1) {
+		pair = msg[at[0]:at[1]]
+		if strings.HasPrefix(pair, " error=") || strings.HasPrefix(pair, " err=") {
+			return msg[:at[0]] + msg[at[1]:], pair
+		}
+	}
+	return msg, ""
 }

@@ -2,6 +2,7 @@ package groups
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/format/text"
@@ -54,9 +55,17 @@ func (g *Group) addEnding(e endingText) {
 // endingsWithHosts returns the EndingsWithHosts of a snapshot.
 func (g *Group) endingsWithHosts() []string {
 	if g.hosts != nil && g.hosts.several {
-		return g.hostEndings
+		return withoutRepeatedHosts(g.hostEndings)
 	}
 	return g.EndingsWithHosts
+}
+
+// withoutRepeatedHosts omits each ending that is only a host, such as "on n2", if another ending names that host.
+func withoutRepeatedHosts(endings []string) []string {
+	return slices.DeleteFunc(slices.Clone(endings), func(ending string) bool {
+		namesHost := func(other string) bool { return strings.HasSuffix(other, " "+ending) }
+		return strings.HasPrefix(ending, "on ") && slices.ContainsFunc(endings, namesHost)
+	})
 }
 
 // shownEndings returns the endings for people.

@@ -37,3 +37,14 @@ func TestVanishedWorkerIsListedUnderItsOwnName(t *testing.T) {
 		t.Errorf("got %s: %s, want etl/w1 on n2", g.WorkerSummary(), g.Description())
 	}
 }
+
+func TestHostAloneIsOmittedIfAnEndingNamesIt(t *testing.T) {
+	const killed = `"fatal","logger":"logbraid","msg":"worker killed"`
+	set := NewSet(record.Warn)
+	set.Add(exitLine(killed + `,"logbraid_host":"n2"`))
+	set.Add(exitLine(killed + `,"signal":"SIGKILL","logbraid_host":"n22"`))
+	g := set.Add(exitLine(killed + `,"logbraid_host":"n22"`)).Snapshot()
+	if got, want := g.Description(), ": on n2, SIGKILL on n22"; !strings.HasSuffix(got, want) {
+		t.Errorf("got %q, want it to end in %q", got, want)
+	}
+}
