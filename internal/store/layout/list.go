@@ -120,6 +120,7 @@ func (f File) isCopyOf(other File) bool {
 func SelectRotated(path string, names []string) [4][]File {
 	dir, base := filepath.Split(path)
 	var lists [4][]File
+	dates := map[string][]uint64{} // sort keys, by suffix
 	for _, name := range names {
 		if !strings.HasPrefix(name, base) {
 			continue
@@ -128,11 +129,14 @@ func SelectRotated(path string, names []string) [4][]File {
 		if !ok || r.Temporary || r.Base != base {
 			continue
 		}
-		f, list := File{Path: dir + name, RotatedInfo: r}, int(r.Scheme-SchemeNative)
+		f := File{Path: dir + name, RotatedInfo: r}
+		list := int(r.Scheme - SchemeNative)
 		if r.Scheme == SchemeNative {
 			f.Generation = r.Number
 		} else if r.MayBeNative() {
 			list++ // Unix times do not sort among dates
+		} else if r.Scheme == SchemeDated {
+			dates[r.suffix] = dateSortKey(r.suffix)
 		}
 		lists[list] = append(lists[list], f)
 	}
@@ -140,7 +144,7 @@ func SelectRotated(path string, names []string) [4][]File {
 		slices.SortFunc(files, func(a, b File) int {
 			age := cmp.Compare(a.Number, b.Number)
 			if age == 0 {
-				age = cmp.Or(cmp.Compare(keepDigits(a.suffix), keepDigits(b.suffix)), cmp.Compare(a.suffix, b.suffix))
+				age = cmp.Or(slices.Compare(dates[a.suffix], dates[b.suffix]), cmp.Compare(a.suffix, b.suffix))
 			}
 			if a.Scheme == SchemeNumbered {
 				age = -age
@@ -151,16 +155,6 @@ func SelectRotated(path string, names []string) [4][]File {
 	return lists
 }
 
-// keepDigits strips a date's separators, so that dates sort the same in any dateformat.
-func keepDigits(suffix string) string {
-	return strings.Map(func(r rune) rune {
-		if r < '0' || r > '9' {
-			return -1
-		}
-		return r
-	}, suffix)
-}
-
 // mergeByTime merges the files of two schemes by time, since their names cannot be compared. Each list keeps its order.
 func mergeByTime(a, b []File) []File {
 	var all []File
@@ -168,7 +162,8 @@ func mergeByTime(a, b []File) []File {
 		if b[0].readStartTime().Before(a[0].readStartTime()) {
 			a, b = b, a
 		}
-		all, a = append(all, a[0]), a[1:]
+		all = append(all, a[0])
+		a = a[1:]
 	}
 	return slices.Concat(all, a, b)
 }
