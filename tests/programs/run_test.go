@@ -35,6 +35,14 @@ func TestRunPrintsOneSummaryLine(t *testing.T) {
 	j.equal("stderr", stderr, "ERROR bad\nlogbraid: 3 records in logs, 2 of them errors: see logbraid errors")
 }
 
+func TestSummaryLineCountsErrorsOfAnyTime(t *testing.T) {
+	j := newJob(t)
+	for range 2 { // the second job must not count the first one's errors
+		_, stderr := j.shell(`logbraid run -- printf '%s-01-01T00:00:00Z ERROR bad\n' 2020 2090`)
+		j.equal("stderr", stderr, "logbraid: 2 records in logs, 2 of them errors: see logbraid errors")
+	}
+}
+
 func TestStartupWarningsBelongToNewJob(t *testing.T) {
 	j := newJob(t)
 	j.shell("logbraid run -q -- true")

@@ -65,7 +65,7 @@ func TestJobsShareADirectory(t *testing.T) {
 	second.Send("4")
 	j.await(7, "row")
 
-	_, stderr := j.shell(`logbraid run -- sh -c 'echo ERROR of c; exit 9' >/dev/null; echo $? >&2`)
+	_, stderr := j.shell(`logbraid run -- sh -c 'echo 2020-01-01T00:00:00Z ERROR of c; exit 9' >/dev/null; echo $? >&2`)
 	j.equal("third job", stderr, "logbraid: 2 records in logs, 2 of them errors: see logbraid errors\n9")
 	j.finish(first, "a")
 	j.equal("stderr of the first", first.Stderr(), "logbraid: 3 records in logs\n")

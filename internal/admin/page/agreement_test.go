@@ -238,7 +238,7 @@ func checkScenario(t *testing.T, s *scenario) {
 				equal("status of "+j.ID, j.Brief(), status)
 			}
 
-			closing, _, err := groups.Summarize(t.Context(), s.dir, reader.Request{Filter: filter.Filter{CustomMatch: reader.JobPredicate(j.ID, true)}})
+			closing, _, err := groups.Summarize(t.Context(), s.dir, reader.JobMark{}.Request(j.ID, true))
 			testutil.Must(t, err)
 			equal("closing line "+j.ID, levelCountsOf(closing), want)
 			var panel struct{ Groups []groups.Group } // as in errors

@@ -237,5 +237,5 @@ func TestIndexSkipsZonesBelowLevel(t *testing.T) {
 	}
 	index.Flush()
 	l.write(100)
-	wantRead(t, open(t, l.dir()), Request{Filter: filter.Filter{Since: noon}, SkipZonesBelowLevel: record.Warn}, 3, 4, 7, 8, 100)
+	wantRead(t, open(t, l.dir()), Request{SkipZonesBelowLevel: record.Warn}, 3, 4, 7, 8, 100)
 }

@@ -55,21 +55,14 @@ func (j *jobScope) mayBeIn(z *timeindex.Summary) bool {
 	})
 }
 
-// JobPredicate returns a Filter predicate that selects a job's records among those written since the job began. joined means that
-// the job has used another job's collector.
-func JobPredicate(id string, joined bool) func(line []byte) bool {
-	if joined {
-		return jobScope{id: id}.ownsLine
-	}
-	return jobScope{id: id, leaderPeriods: [][2]string{{}}}.ownsLine
-}
-
 // jobStarts returns the boundaries at which jobs begin: the first of each job, ignoring takeovers.
 func jobStarts(boundaries []jobBoundary) []jobBoundary {
-	jobs, seen := make([]jobBoundary, 0, len(boundaries)), make(map[string]bool, len(boundaries))
+	jobs := make([]jobBoundary, 0, len(boundaries))
+	seen := make(map[string]bool, len(boundaries))
 	for _, b := range boundaries {
 		if b.kind != kindTookOver && !seen[b.id] {
-			jobs, seen[b.id] = append(jobs, b), true
+			jobs = append(jobs, b)
+			seen[b.id] = true
 		}
 	}
 	return jobs
@@ -137,7 +130,9 @@ func (s Source) findJob(ctx context.Context, all []logFile, job string) (jobScop
 		}
 		return found, cmp.Or(err, noJobError(job))
 	}
-	found.id, found.from, found.start = jobs[i].id, jobs[i].at, jobs[i]
+	found.id = jobs[i].id
+	found.from = jobs[i].at
+	found.start = jobs[i]
 	if jobs[i].mayBeLate {
 		found.from = position{}
 	} else {
@@ -156,7 +151,8 @@ func (s Source) findJob(ctx context.Context, all []logFile, job string) (jobScop
 func (j *jobScope) setBounds(jobStart jobBoundary, boundaries []jobBoundary, last position) {
 	collectors := slices.DeleteFunc(slices.Clone(boundaries), func(b jobBoundary) bool { return !isCollectorStart(b) })
 	if jobStart.kind == kindStarted && len(collectors) > 1 && !collectors[1].at.before(last) {
-		j.to, j.leaderPeriods = collectors[1].at, [][2]string{{}}
+		j.to = collectors[1].at
+		j.leaderPeriods = [][2]string{{}}
 		return
 	}
 	for i, b := range collectors {

@@ -142,7 +142,7 @@ type Request struct {
 	Throttled bool
 	// Unordered makes Read read several directories one after another, which is faster than merging them.
 	Unordered bool
-	// SkipZonesBelowLevel, together with Filter.Since, skips the zones in which the index shows no record of this level or higher.
+	// SkipZonesBelowLevel skips the zones in which the index shows no record of this level or higher.
 	// Damage in those zones is not reported.
 	SkipZonesBelowLevel record.Level
 	// OmitMatchHints means that the caller produces the hints for a non-empty result itself, with [filter.NewHintsForMatches].
@@ -163,6 +163,8 @@ type Request struct {
 	// Checker, with Committed, validates each record just before it is shown, so the caller finds the record's fields
 	// in it without a second scan. It may be nil.
 	Checker *jsonline.Picker
+
+	marked *markedJob // see JobMark.Request
 
 	ref            Ref  // the record that Log.Around searches for
 	useEstimate    bool // start near an estimate of ref's position
@@ -236,8 +238,8 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, 
 // [filter.Hints.Watch] requires.
 func (l *Log) searchesEveryLine(req Request) bool {
 	allTimes := req.Filter.Since.IsZero() && req.Filter.Until.IsZero() && req.SkipTo.IsZero()
-	wholeLog := req.Job == "" && req.Filter.Expr.RequiredJob() == "" && allTimes
-	plainSearch := req.ContextRecords == 0 && req.ref.Seq == 0 && !req.Committed
+	wholeLog := req.Job == "" && req.marked == nil && req.Filter.Expr.RequiredJob() == "" && allTimes
+	plainSearch := req.ContextRecords == 0 && req.ref.Seq == 0 && !req.Committed && req.SkipZonesBelowLevel == 0
 	unwatched := func(s Source) bool { return s.external || s.isRemote() }
 	return wholeLog && plainSearch && !slices.ContainsFunc(l.sources, unwatched)
 }

@@ -51,6 +51,11 @@ func (s *span) advance(to position) {
 
 // locate returns the span that holds the requested records, without reading much of what precedes them.
 func (r *reader) locate(ctx context.Context, all []logFile) (s span, err error) {
+	if r.marked != nil {
+		scope := r.marked.scope(r.source, all)
+		r.restrictToJob(scope.ownsLine)
+		return r.narrow(ctx, scope.span)
+	}
 	if r.Job == "" {
 		return r.narrow(ctx, r.spanOfJobField(ctx, all))
 	}
@@ -62,12 +67,8 @@ func (r *reader) locate(ctx context.Context, all []logFile) (s span, err error) 
 		since := scope.boundaries[len(scope.boundaries)-1].started.UTC().Format(jsonline.TimeLayout)
 		scope.to, scope.leaderPeriods = fullSpan(all).to, append(scope.leaderPeriods, [2]string{since})
 	}
-	restrictTo := func(has func([]byte) bool) {
-		r.Filter.InJob = has
-		r.matcher = filter.NewMatcher(r.Filter)
-	}
 	if scope.hasOtherJobs || r.wait != nil && scope.id != unattributedJobID {
-		restrictTo(scope.ownsLine)
+		r.restrictToJob(scope.ownsLine)
 	}
 	if scope.hasOtherJobs && r.ContextRecords == 0 { // context records may belong to another job
 		scope.skipper.job = &scope
@@ -79,8 +80,13 @@ func (r *reader) locate(ctx context.Context, all []logFile) (s span, err error) 
 	scope.to = fullSpan(all).to // a later collector may deliver the job's remaining records
 	s, err = r.narrow(ctx, scope.span)
 	r.jobWatch.beginAt(scope, s.from)
-	restrictTo(r.jobWatch.ownsLine)
+	r.restrictToJob(r.jobWatch.ownsLine)
 	return s, err
+}
+
+func (r *reader) restrictToJob(owns func(line []byte) bool) {
+	r.Filter.InJob = owns
+	r.matcher = filter.NewMatcher(r.Filter)
 }
 
 // narrow advances the start of a span according to the request's times, cursor and Last.
@@ -117,14 +123,14 @@ func (r *reader) narrow(ctx context.Context, s span) (_ span, err error) {
 	return s, err
 }
 
-// skipOutsidePeriod configures k to skip the zones outside the request's time range.
+// skipOutsidePeriod configures k to skip the zones outside the request's time range, and those below SkipZonesBelowLevel.
 //
 // Two kinds of request use only the writer's zones, without summaries. One is a follower, whose files change after they are
 // summarized. The other is a job's final report, which sets SkipZonesBelowLevel and must not pay for loading the summaries of earlier
 // jobs.
 func (r *reader) skipOutsidePeriod(k *skipper) {
 	k.period = timeindex.PeriodOf(r.Filter.Since, r.Filter.Until)
-	if k.period == (timeindex.Period{}) {
+	if k.period == (timeindex.Period{}) && r.SkipZonesBelowLevel == 0 {
 		return
 	}
 	k.writerIndex = timeindex.LoadSkippable(r.source.Dir, r.source.Name, k.period, r.SkipZonesBelowLevel)
@@ -136,17 +142,22 @@ func (r *reader) skipOutsidePeriod(k *skipper) {
 // findTailStart searches backwards for a position before the newest r.Last matches. It sets r.matchesToSkip to the
 // number of extra matches after that position.
 func (r *reader) findTailStart(ctx context.Context, s span) (position, error) {
-	found, matches, read, gaveUp := s.from, 0, int64(0), false
+	found := s.from
+	matches := 0
+	read := int64(0)
+	gaveUp := false
 	want := max(0, r.Last)
 	if r.wait == nil {
 		r.remaining = want // the log may grow between counting and showing
 	}
 	err := s.eachChunkBackward(func(i int, begin, end int64) error {
 		n, size, err := r.countMatches(ctx, s.files[i], begin, end)
-		matches, read = matches+n, read+size
+		matches += n
+		read += size
 		return err
 	}, func(begin position) bool {
-		found, r.matchesToSkip = begin, max(0, matches-want)
+		found = begin
+		r.matchesToSkip = max(0, matches-want)
 		if matches >= want {
 			return matches >= want+r.ContextRecords || read > contextScanBytes // also cover the context before the first match
 		}
@@ -180,7 +191,8 @@ func (s span) eachChunkBackward(read func(file int, begin, end int64) error, eno
 				if err := read(i, begin, w.to); err != nil || enough(position{i, begin}) {
 					return err
 				}
-				w.to, size = begin, min(2*size, maxBacklog/8)
+				w.to = begin
+				size = min(2*size, maxBacklog/8)
 			}
 		}
 	}

@@ -9,8 +9,6 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/base/verdict"
-	"github.com/logbraid/logbraid/internal/query/filter"
-	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/store/undelivered"
@@ -71,8 +69,7 @@ func (s *session) buildReport(closeErr error) *report {
 // addErrorGroups adds the job's error groups to the report.
 func (s *session) addErrorGroups(ctx context.Context, r *report) {
 	var err error
-	own := reader.JobPredicate(s.master.Job(), host.Of(s.master).Joined())
-	req := reader.Request{Filter: filter.Filter{Since: s.began, CustomMatch: own}}
+	req := s.mark.Request(s.master.Job(), host.Of(s.master).Joined())
 	r.ErrorGroups, r.ErrorsNote, err = groups.Summarize(ctx, r.Directory, req)
 	switch {
 	case ctx.Err() != nil:
@@ -135,12 +132,14 @@ func (r *report) fillRows(workers []*worker, stats embedded.Stats, buffered, los
 	for _, run := range stats.Collector.Runs {
 		t := run.Totals.Sub(stats.Earlier[run.Run])
 		rowOf(run.Worker, run.Run).add(t)
-		counted[run.Run], evicted = t.Logged, evicted.Sub(t)
+		counted[run.Run] = t.Logged
+		evicted = evicted.Sub(t)
 	}
 	r.OtherWorkers.add(evicted)
 	for id, n := range buffered {
 		w := rowOf(id.Worker, id.Run)
-		w.Accepted, w.Undelivered = w.Accepted+n, w.Undelivered+n
+		w.Accepted += n
+		w.Undelivered += n
 		counted[id.Run] += n
 	}
 	for id, n := range lost {

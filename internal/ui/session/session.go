@@ -21,6 +21,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/wrap/host"
@@ -45,6 +46,7 @@ type session struct {
 	stderr      *cli.StatusWriter
 	workers     []*worker
 	began       time.Time
+	mark        reader.JobMark
 	earlierRuns map[string]bool // runs that had a buffer file before the start
 	firstFailed *worker         // the first whose exit code is not 0
 	programName string          // of this program
@@ -66,7 +68,9 @@ func Run(ctx context.Context, cfg Config, stdout, stderr io.Writer) error {
 	}
 	log := slog.New(slog.NewTextHandler(s.stderr, &slog.HandlerOptions{Level: cfg.Diagnostics}))
 	supervisor := process.New(cfg.Command, log, s.printNote)
-	s.Master.ConsoleOut, s.Master.ConsoleErr, s.Master.Diagnostics = stdout, s.stderr, log
+	s.Master.ConsoleOut = stdout
+	s.Master.ConsoleErr = s.stderr
+	s.Master.Diagnostics = log
 	if err := s.startMaster(ctx, supervisor); err != nil {
 		if _, findErr := cfg.Command.LookPath(); findErr != nil { // a missing command's exit code takes precedence over the log's
 			return cli.WrapStartError(cfg.Command, findErr)
@@ -101,6 +105,7 @@ func (s *session) startMaster(ctx context.Context, supervisor *process.Superviso
 	var err error
 	sig, finished := supervisor.RunInterruptible(ctx, func(ctx context.Context) {
 		s.earlierRuns = bufferedRuns(s.Master.Dir)
+		s.mark = reader.MarkJob(s.Master.Dir)
 		this := job.Current()
 		this.Args = s.Command.Args
 		s.master, err = embedded.Start(job.NewContext(ctx, this), s.Master)
@@ -129,7 +134,8 @@ func (s *session) finish(ctx context.Context, supervisor *process.Supervisor, cl
 	}
 	for _, m := range s.workers {
 		if m.Output.TeeError != "" {
-			r.Problems, r.ExitCode = append(r.Problems, m.Output.TeeError), cmp.Or(r.ExitCode, cli.ExitFailure)
+			r.Problems = append(r.Problems, m.Output.TeeError)
+			r.ExitCode = cmp.Or(r.ExitCode, cli.ExitFailure)
 		}
 	}
 	if r.Interrupted && supervisor.ForcedQuit && !s.wrapsSingleCommand() {
