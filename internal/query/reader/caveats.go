@@ -87,8 +87,8 @@ func (l *Log) OutOfRangeNote(ctx context.Context, f filter.Filter) string {
 	var times []time.Time
 	for _, s := range l.sources {
 		for _, req := range []Request{{}, {Last: 1}} {
-			if t, ok := s.readFirstTime(ctx, req); ok {
-				times = append(times, t)
+			if first, ok := s.readFirst(ctx, req); ok {
+				times = append(times, first.Time)
 			}
 		}
 	}
@@ -98,19 +98,19 @@ func (l *Log) OutOfRangeNote(ctx context.Context, f filter.Filter) string {
 	return f.Period().OutOfRangeNote(slices.MinFunc(times, time.Time.Compare), slices.MaxFunc(times, time.Time.Compare))
 }
 
-// readFirstTime returns the time of the first record that a request finds. ok is false if there is none, or if the source cannot
+// readFirst returns the first record that a request finds. ok is false if there is none, or if the source cannot
 // be read again.
-func (s Source) readFirstTime(ctx context.Context, req Request) (t time.Time, ok bool) {
+func (s Source) readFirst(ctx context.Context, req Request) (first record.Record, ok bool) {
 	_ = s.walk(ctx, req, resultSink{skipped: new(skipCounts), serial: true, show: func(f Result) error {
-		r, err := record.Parse(f.Line)
+		r, err := record.Parse(slices.Clone(f.Line))
 		if err != nil {
 			return nil
 		}
-		t = r.Time
+		first = r
 		ok = true
 		return errStop
 	}})
-	return t, ok
+	return first, ok
 }
 
 // UnrecognizedNote returns a note on the files that seem to belong to the log but are not named like its rotated files, such as
@@ -188,7 +188,7 @@ func (c dirCache) list(dir string) []os.DirEntry {
 }
 
 func (s Source) unrecognizedFiles(dirs dirCache) (paths []string) {
-	const stamp = `(?:[-_.]\d[-_.:T\d]*)?`
+	const stamp = `(?:[-_.]+\d[-_.:T\d]*(?:-size|-time)?)?` // some rotators add their reason
 	dir, base := filepath.Split(s.Path)
 	ext := filepath.Ext(base)
 	stem := strings.TrimSuffix(base, ext)

@@ -17,6 +17,7 @@
 //	file.go          one file of a log
 //	lines.go         reading a file's records, including those that another tool has reformatted
 //	external.go      external logs, except text copies of a JSON log; external_file.go reads them from files, pipe.go from pipes
+//	external_zip.go  the note on zip archives; external_names.go has the note on files of the same name
 //	caveats.go       reasons why the files may hold only part of the log, such as unrecognized names; a time range that misses it
 //	parts.go         the note that other collectors have the rest of the log
 //	truncated.go     files that are missing or shorter than the journal records
@@ -55,6 +56,7 @@
 //	jobs.go            listing and selecting jobs; job_tally.go counts their records
 //	job_boundaries.go  where each job begins
 //	job_scope.go       which records belong to a job
+//	job_mark.go        how a job finds its own records for its final report
 //	job_entries.go     entries for start records that are filtered out or late; job_boundaries.go covers deleted ones
 //	job_lifecycle.go   parsing a job's start and end records; the status of the jobs that a request covers
 //	job_status.go      a job's status, from those records, the lock and the buffer files

@@ -106,12 +106,16 @@ func (r *externalReader) reportNULs(parser *parse.FileParser, source string) {
 	}
 }
 
-// newExternalParser returns a parser that adds an identity and a seq to each record. A record that already has an app, worker, run
-// or seq is left unchanged.
-func newExternalParser(worker, source string, modTime func() time.Time, emit func(line []byte)) *parse.FileParser {
+func externalRunID(source string) string {
 	hash := fnv.New64a()
 	hash.Write([]byte(source))
-	tail := wire.AppendTrailer(nil, record.Identity{App: ExternalApp, Worker: worker, Run: fmt.Sprintf("%010x", hash.Sum64()>>24)})
+	return fmt.Sprintf("%010x", hash.Sum64()>>24)
+}
+
+// newExternalParser returns a parser that adds an identity and a seq to each record. A record that already has an app, worker, run
+// or seq is left unchanged.
+func newExternalParser(worker, run string, modTime func() time.Time, emit func(line []byte)) *parse.FileParser {
+	tail := wire.AppendTrailer(nil, record.Identity{App: ExternalApp, Worker: worker, Run: run})
 	var seq uint64
 	var buf []byte
 	return parse.NewFileParser(modTime, func(line []byte) {

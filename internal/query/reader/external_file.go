@@ -108,13 +108,15 @@ func (r *externalReader) readFile(ctx context.Context, p logFile, rotations int)
 	if info, err := os.Stat(p.Path); err == nil {
 		f.modTime = info.ModTime()
 	}
-	absolute, _ := filepath.Abs(p.Path)
-	f.parser = newExternalParser(filepath.Base(p.Path), fmt.Sprint(absolute, rotations), func() time.Time { return f.modTime },
+	f.parser = newExternalParser(filepath.Base(p.Path), fileRunID(p.Path, rotations), func() time.Time { return f.modTime },
 		func(line []byte) { r.emitRecord(f.parser, p.Path, line) })
 	if _, compressed := p.stat(); compressed && p.ActiveHandle != nil {
 		r.wait = nil // the user named a compressed file, which cannot grow
 	}
 	err = r.feed(ctx, f)
+	if err == nil && f.zip.isZip {
+		err = r.showNote(f.zip.note(p.Path))
+	}
 	if err == nil && p.ActiveHandle != nil && r.wait != nil {
 		err = r.follow(ctx, f)
 	}
@@ -128,10 +130,16 @@ func (r *externalReader) readFile(ctx context.Context, p logFile, rotations int)
 		return r.err
 	case err != nil:
 		return r.showNote("records are missing here: " + err.Error())
-	case f.bytesRead > 0 && !f.parser.HasTimestamp():
+	case f.bytesRead > 0 && !f.zip.isZip && !f.parser.HasTimestamp():
 		return r.showNote("no time was recognised in " + p.Path + "; its records get the file's modification time")
 	}
 	return nil
+}
+
+// fileRunID returns the run of an external file, after a follower has seen it rotate so many times.
+func fileRunID(path string, rotations int) string {
+	absolute, _ := filepath.Abs(path)
+	return externalRunID(fmt.Sprint(absolute, rotations))
 }
 
 // An externalFile is the state of an external file that is being read.
@@ -139,6 +147,7 @@ type externalFile struct {
 	logFile
 	text      io.Reader
 	parser    *parse.FileParser
+	zip       zipCheck
 	modTime   time.Time
 	bytesRead int64 // bytes of text
 	buf       []byte
@@ -149,7 +158,7 @@ func (r *externalReader) feed(ctx context.Context, f *externalFile) error {
 	size := f.logFile.estimateTextSize()
 	for r.err == nil && ctx.Err() == nil {
 		n, err := f.text.Read(f.buf)
-		f.parser.Feed(f.buf[:n])
+		f.parser.Feed(f.zip.filter(f.buf[:n]))
 		f.bytesRead += int64(n)
 		if r.Progress != nil {
 			r.Progress(min(f.bytesRead, size), size)
@@ -180,7 +189,8 @@ func (r *externalReader) follow(ctx context.Context, f *externalFile) error {
 		_, statErr := os.Stat(f.Path)
 		// Check before reading, so that the read below includes the last writes.
 		replaced = statErr == nil && !layout.SameFile(f.Path, f.ActiveHandle) || f.size() < f.bytesRead
-		before, f.modTime = f.bytesRead, time.Now()
+		before = f.bytesRead
+		f.modTime = time.Now()
 		if err := r.feed(ctx, f); err != nil {
 			return err
 		}

@@ -1,6 +1,7 @@
 package reader
 
 import (
+	"archive/zip"
 	"context"
 	"fmt"
 	"os"
@@ -92,4 +93,65 @@ func TestFollowExternalFile(t *testing.T) {
 		testutil.WriteFile(l.t, l.path, externalLines(8))
 		want("2 3 4 5 6 7 8")
 	})
+}
+
+func TestDatedBackupsAreReadInOrder(t *testing.T) {
+	for _, suffixes := range []string{
+		".2026-12-30 .2026-12-30.1 .2026-12-30.2 .2026-12-30.10 .2026-12-30.999 .2026-12-30.1000 .2026-12-31.1",
+		".2026-12-30_10-00 .2026-12-30_10-00.9 .2026-12-30_10-00.10 .2026-12-30_10-05",
+		"-20261230-9 -20261230-10 -20261230-100",
+		"-20261229 -2026-12-30 -202612300930 -2026-12-30_10-00 -2026123011 -2026.12.31",
+		"-20261230-1798191350 -20261230-1798191401",
+	} {
+		path := filepath.Join(t.TempDir(), "web.log")
+		all := strings.Fields(suffixes)
+		for i, suffix := range all {
+			testutil.WriteFile(t, path+suffix, externalLines(i+1))
+		}
+		wantRead(t, open(t, path), Request{}, upTo(1, len(all))...)
+	}
+}
+
+func TestZipArchiveGetsANote(t *testing.T) {
+	for method, want := range map[uint16]string{zip.Deflate: "is not read: it is a zip", zip.Store: "as plain text, but it is a zip"} {
+		var archive strings.Builder
+		w := zip.NewWriter(&archive)
+		fmt.Fprint(testutil.Value(w.CreateHeader(&zip.FileHeader{Name: "web.log", Method: method})), externalLines(1, 2))
+		testutil.Must(t, w.Close())
+		path := filepath.Join(t.TempDir(), "web.log.1.zip")
+		testutil.WriteFile(t, path, archive.String())
+		got := contents(t, open(t, path))
+		if hasRecords := len(got) > 1; !strings.Contains(fmt.Sprint(got), want) || hasRecords != (method == zip.Store) {
+			t.Errorf("got %q, want the note %q, and records only from stored text", got, want)
+		}
+	}
+}
+
+func TestNoteGivesTheRunsOfFilesOfTheSameName(t *testing.T) {
+	write := func(name, text string) string {
+		path := filepath.Join(t.TempDir(), name)
+		testutil.WriteFile(t, path, text)
+		return path
+	}
+	first := write("0.log", externalLines(1))
+	second := write("0.log", externalLines(3))
+	testutil.WriteFile(t, second+".1", externalLines(2))
+	log := open(t, first, second)
+	_, list, _ := strings.Cut(strings.Join(log.InfoNotes(filter.Filter{}), ""), ": ")
+	runs := map[string]string{}
+	for entry := range strings.SplitSeq(list, ", ") {
+		run, path, _ := strings.Cut(entry, " is ")
+		runs[path] = run
+	}
+	for i, path := range []string{first, second + ".1", second} {
+		wantRead(t, log, Request{Filter: filter.Filter{Expr: filter.Equal("run", runs[path])}}, i+1)
+	}
+
+	const ownWorker = `{"time":"2026-12-22T22:00:00Z","level":"info","msg":"up","worker":"web1"}` + "\n"
+	t.Chdir(filepath.Dir(first))
+	for _, other := range []string{"0.log", write("1.log", externalLines(2)), write("0.log", ownWorker)} {
+		if notes := open(t, first, other).Notes(filter.Filter{}); notes != nil {
+			t.Errorf("with %s: got the notes %q, want none", other, notes)
+		}
+	}
 }

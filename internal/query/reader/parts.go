@@ -29,11 +29,15 @@ func (l *Log) PartNote(f filter.Filter) string {
 	return layout.PartNote(l.Parts(), layout.Question{Apps: f.RequiredApps(), Since: f.Since})
 }
 
-// Notes returns the Caveats and any PartNote, for a caller that only shows them.
-func (l *Log) Notes(f filter.Filter) []string {
-	notes := l.Caveats()
-	if note := l.PartNote(f); note != "" {
-		notes = append(notes, note)
+// InfoNotes returns the notes that, unlike Caveats, do not mean that the given files lack records.
+func (l *Log) InfoNotes(f filter.Filter) (notes []string) {
+	for _, note := range []string{l.PartNote(f), l.sameNameNote()} {
+		if note != "" {
+			notes = append(notes, note)
+		}
 	}
 	return notes
 }
+
+// Notes returns the Caveats and InfoNotes, for a caller that only shows them.
+func (l *Log) Notes(f filter.Filter) []string { return append(l.Caveats(), l.InfoNotes(f)...) }

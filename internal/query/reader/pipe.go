@@ -50,6 +50,7 @@ type pipe struct {
 	mu              sync.Mutex // held during a pass
 	reads           chan pipeRead
 	parser          *parse.FileParser
+	zip             zipCheck
 	records         [][]byte // all that were parsed, unless dropped is set
 	parsedBytes     int
 	replayDiscarded bool
@@ -83,10 +84,15 @@ func (r *externalReader) readPipe(ctx context.Context, p *pipe) error {
 			r.emitRecord(p.parser, p.name(), p.records[shown])
 		}
 		if p.parsedBytes > maxReplayBytes {
-			p.records, p.replayDiscarded, shown = nil, true, 0
+			p.records = nil
+			p.replayDiscarded = true
+			shown = 0
 		}
 		if due && r.wait != nil && r.err == nil {
 			r.err = r.pause(0)
+		}
+		if r.err == nil && p.endErr == io.EOF && p.zip.isZip {
+			return r.showNote(p.zip.note(p.name()))
 		}
 		if r.err != nil || p.endErr == io.EOF {
 			r.reportNULs(p.parser, p.name())
@@ -127,8 +133,9 @@ func (p *pipe) name() string {
 }
 
 func (p *pipe) start() {
-	p.parser = newExternalParser(p.name(), p.path, time.Now, func(line []byte) {
-		p.records, p.parsedBytes = append(p.records, bytes.Clone(line)), p.parsedBytes+len(line)
+	p.parser = newExternalParser(p.name(), externalRunID(p.path), time.Now, func(line []byte) {
+		p.records = append(p.records, bytes.Clone(line))
+		p.parsedBytes += len(line)
 	})
 	p.reads = make(chan pipeRead, 1)
 	go p.read()
@@ -151,7 +158,7 @@ func (p *pipe) tick(quiet, following bool) {
 
 func (p *pipe) feed(c pipeRead) {
 	p.begun = true
-	p.parser.Feed(c.text)
+	p.parser.Feed(p.zip.filter(c.text))
 	if c.err != nil {
 		p.endErr = c.err
 		p.parser.End()
@@ -160,7 +167,8 @@ func (p *pipe) feed(c pipeRead) {
 
 // read runs in its own goroutine, since a read cannot be interrupted. It ends when the pipe or the program does.
 func (p *pipe) read() {
-	f, buf := os.Stdin, make([]byte, readSize)
+	f := os.Stdin
+	buf := make([]byte, readSize)
 	var err error
 	if p.path != Stdin {
 		f, err = os.Open(p.path)

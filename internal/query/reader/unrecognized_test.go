@@ -61,6 +61,8 @@ func TestBackupsOfOtherProgramsGetAPatternThatReadsThem(t *testing.T) {
 		{"shop-2026-03-10T08-58-00.000.log.gz", "shop-2026-03-10T08-59-00.000.log"},    // lumberjack
 		{"shop.2026-03-10_08-58-00_000123.log", "shop.2026-03-10_08-59-00_000123.log"}, // loguru
 		{"shop.2026-03-10_08-59-00_000123.log.zip"},
+		{"shop__2026-03-10_00-00-00.log"},
+		{"shop-2026-03-10T08-58-00.000-size.log", "shop-2026-03-10T08-59-00.000-time.log.gz"},
 		{"shop.1.log", "shop.log.old"},
 	} {
 		dir := filepath.Join(t.TempDir(), "Ann's logs")

@@ -76,7 +76,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	for _, caveat := range l.log.Caveats() {
 		err = cmp.Or(err, l.handleResult(reader.Result{Notice: caveat}))
 	}
-	if note := l.log.PartNote(l.Request.Filter); note != "" {
+	for _, note := range l.log.InfoNotes(l.Request.Filter) {
 		err = cmp.Or(err, l.handleResult(reader.Result{Notice: note, Informational: true}))
 	}
 	if err == nil && o.OnlyNew {

@@ -1,0 +1,63 @@
+package reader
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/base/program"
+)
+
+// maxListedRuns limits the note on files of the same name.
+const maxListedRuns = 10
+
+// sameNameNote returns a note on the external files that share a worker name, or "". It gives their runs, which differ.
+func (l *Log) sameNameNote() string {
+	var runs []string
+	for _, s := range l.sameNameSources() {
+		if len(runs) > maxListedRuns {
+			break
+		}
+		if first, ok := s.readFirst(context.Background(), Request{}); !ok || first.App != ExternalApp { // it names its own workers
+			continue
+		}
+		all, done, _ := openFiles(s.Path) // reading the files reports the error
+		done()
+		for _, p := range all {
+			runs = append(runs, fileRunID(p.Path, 0)+" is "+p.Path)
+		}
+	}
+	if len(runs) < 2 {
+		return ""
+	}
+	note := fmt.Sprintf("files of the same name count as one worker; tell them apart with --run ID, or --by run in a query: %s",
+		strings.Join(runs[:min(len(runs), maxListedRuns)], ", "))
+	if len(runs) > maxListedRuns {
+		note += program.RewriteCommands(`; for the others, see "logbraid query count --by worker,run FILE"`)
+	}
+	return note
+}
+
+// sameNameSources returns the external files that have a namesake in another directory.
+func (l *Log) sameNameSources() (sources []Source) {
+	var files []Source
+	seenRuns := map[string]bool{} // a file may be named both by a relative and an absolute path
+	countByName := map[string]int{}
+	for _, s := range l.sources {
+		if !s.external || s.pipe != nil {
+			continue
+		}
+		if run := fileRunID(s.Path, 0); !seenRuns[run] {
+			seenRuns[run] = true
+			countByName[filepath.Base(s.Path)]++
+			files = append(files, s)
+		}
+	}
+	for _, s := range files {
+		if countByName[filepath.Base(s.Path)] > 1 {
+			sources = append(sources, s)
+		}
+	}
+	return sources
+}
