@@ -67,8 +67,10 @@ func (m JobMark) find(s Source, all []logFile) (at position, exact bool) {
 		if p.readHeadHash() != m.end.HeadHash {
 			continue
 		}
-		switch _, compressed := p.stat(); {
-		case i+1 < len(all) && (m.rotated || compressed && m.endsFile(s)):
+		_, compressed := p.stat()
+		atEnd := m.rotated || compressed && m.endsFile(s)
+		switch {
+		case atEnd && i+1 < len(all):
 			return position{file: i + 1}, true
 		case compressed: // checking the offset would decompress the file twice
 			return position{file: i}, false
