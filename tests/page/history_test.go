@@ -97,7 +97,7 @@ func TestStatusPageOfFinishedLog(t *testing.T) {
 
 	// From the 31st bar to the 60th, of 120 with 30 seconds each.
 	b.awaitLoaded()
-	at := b.numbers(`(box => [box.x + box.width * 30.5 / 120, box.x + box.width * 59.5 / 120, box.y + 3])(document.querySelector("#chart .info").getBoundingClientRect())`)
+	at := b.locate(`(box => [box.x + box.width * 30.5 / 120, box.x + box.width * 59.5 / 120, box.y + 3])(document.querySelector("#chart .info").getBoundingClientRect())`)
 	b.drag(at[0], at[2], at[1], at[2])
 	b.awaitText("#live-note", "900 records")
 	b.awaitText("#workers tr", "225")

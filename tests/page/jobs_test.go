@@ -94,7 +94,7 @@ func TestLocalTime(t *testing.T) {
 	b.awaitText("#result", "2025-10-27 00:00:00 count: 4")
 	b.pictures(*screenshotDir, "local")
 	b.awaitLoaded()
-	at := b.numbers(`(box => [box.x, box.y])(document.querySelectorAll("#result circle")[1].getBoundingClientRect())`)
+	at := b.locate(`(box => [box.x, box.y])(document.querySelectorAll("#result circle")[1].getBoundingClientRect())`)
 	b.drag(at[0], at[1], at[0], at[1])
 	b.awaitText("#chips", "2025-10-26 00:00:00 to 2025-10-27 00:00:00")
 	b.checkNoInjection()

@@ -114,7 +114,7 @@ func TestClickShowsRelatedRecords(t *testing.T) {
 		b.awaitText("#live-note", "2 records")
 		b.awaitLoaded()
 		const button = `document.querySelector('#live [aria-label="Related by trial"]')`
-		at := b.numbers(`(box => [box.x + box.width / 2, box.y + box.height / 2])(` + button + `.getBoundingClientRect())`)
+		at := b.locate(`(box => [box.x + box.width / 2, box.y + box.height / 2])(` + button + `.getBoundingClientRect())`)
 		b.do(chromedp.MouseEvent("mouseMoved", at[0], at[1]))
 		b.until(`getComputedStyle(` + button + `).visibility === "visible"`)
 		b.do(chromedp.MouseClickXY(at[0], at[1]))

@@ -178,9 +178,17 @@ func (b tab) checkNoInjection() {
 	b.until(`!document.querySelector("body img, body script") && document.title === "logbraid" && document.documentElement.scrollWidth <= innerWidth`)
 }
 
-// numbers evaluates an expression that gives some.
-func (b tab) numbers(expression string) []float64 {
+// locate evaluates an expression that gives coordinates for the mouse. It first fixes the header's height: the verdict and its
+// counts arrive each second, and a line more or less would move the target. It also waits for a frame, before which a new lane
+// cannot be hit.
+func (b tab) locate(expression string) []float64 {
 	b.t.Helper()
+	b.until(`(header => {
+		Object.assign(header.style, {height: header.offsetHeight + "px", overflow: "hidden"})
+		window.painted = false
+		return requestAnimationFrame(() => requestAnimationFrame(() => { window.painted = true }))
+	})(document.querySelector("header"))`)
+	b.until(`window.painted`)
 	all, err := chromedp.Run(b.ctx, chromedp.Evaluate[[]float64](expression))
 	testutil.Must(b.t, err)
 	return all

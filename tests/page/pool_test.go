@@ -53,7 +53,7 @@ func TestTimelineShowsProcessPool(t *testing.T) {
 	has("#workers tr", 1)
 
 	// A click on the death shows that process alone, and the other lanes stay.
-	at := b.numbers(`(box => [box.x + box.width / 2, box.y + box.height / 2])(document.querySelector(".process .cross").getBoundingClientRect())`)
+	at := b.locate(`(box => [box.x + box.width / 2, box.y + box.height / 2])(document.querySelector(".process .cross").getBoundingClientRect())`)
 	b.drag(at[0], at[1], at[0], at[1])
 	has("#live .line", 3)
 	b.awaitText("#live .line:last-child", "SIGKILL")

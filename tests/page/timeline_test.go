@@ -69,7 +69,7 @@ func TestTimelineWithManyRuns(t *testing.T) {
 	b.pictures(*screenshotDir, "many")
 
 	// The lanes with a death come first, and a click on one shows that run with its end.
-	at := b.numbers(`(box => [box.x + box.width / 2, box.y + box.height / 2])(document.querySelector(".lane:nth-child(2) .cross").getBoundingClientRect())`)
+	at := b.locate(`(box => [box.x + box.width / 2, box.y + box.height / 2])(document.querySelector(".lane:nth-child(2) .cross").getBoundingClientRect())`)
 	b.drag(at[0], at[1], at[0], at[1])
 	b.until(`/^.*task begins.*worker killed.*$/.test(document.querySelector("#lines").textContent) && document.querySelectorAll("#live .line").length === 2`)
 	b.until(`document.querySelectorAll(".lane").length === 500 && document.querySelector(".lane:nth-child(2) .chosen")`)
