@@ -30,6 +30,7 @@ type tasksResult struct {
 }
 
 type taskRow struct {
+	App    string `json:"app,omitempty"`
 	Worker string `json:"worker"`
 	Host   string `json:"host,omitempty"` // only if several are involved
 	PID    int    `json:"pid"`
@@ -82,6 +83,7 @@ func (p *Page) fetchTasks() tasksResult {
 
 func newTaskRow(t wire.Task) taskRow {
 	row := taskRow{
+		App:    text.Printable(t.App),
 		Worker: text.Printable(t.Worker),
 		PID:    t.PID,
 		Age:    overview.FormatTaskAge(t),

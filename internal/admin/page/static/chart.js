@@ -1,16 +1,25 @@
 // Charts over time: their axes, zooming, and the records by level.
 
+import {longestName, severalApps} from "./apps.js"
 import {$, draw, make, tip} from "./dom.js"
 import {clock, count, day, iso, short, wall} from "./format.js"
 import {go, state} from "./state.js"
 import {stepEnd, stepStart} from "./zone.js"
 
 const levelNames = ["debug", "info", "warn", "error"]
+export const letterWidth = 7 // in a lane's label
+
+// labelWidth returns the room for the workers' names in a chart of some width.
+function labelWidth(width) {
+  const usual = width < 600 ? 58 : 84
+  if (!severalApps()) return usual
+  return Math.max(usual, Math.min(Math.floor(width / 4), longestName() * letterWidth + 14))
+}
 
 // scale maps a range of time to the pixels of an element. The margins hold the workers' names and a scrollbar.
 // With zoned, its steps follow the clock of the page's zone.
 export function scale(element, {from, to, step, zoned}) {
-  const width = element.clientWidth, left = width < 600 ? 58 : 84, right = width - 18
+  const width = element.clientWidth, left = labelWidth(width), right = width - 18
   return {
     from, to, step, zoned, width, left, right,
     x: time => left + (time - from) / (to - from) * (right - left),

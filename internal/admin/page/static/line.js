@@ -1,5 +1,6 @@
 // One record as a line of the log, and the dialog with its context.
 
+import {prefixApp, withApp} from "./apps.js"
 import {$, ask, button, make, visible} from "./dom.js"
 import {counted, cut, day, kind, wall} from "./format.js"
 import {go, hasMatches, jobField, parameters, pick, recordKeys, showOne, state, writeAddress} from "./state.js"
@@ -42,7 +43,7 @@ export function line(r, {whole, words, columns = []}) {
   const text = make("span", "text", marked(message.text, words),
     ...fields.filter(f => !columns.includes(f.key)).flatMap(f => [" ", pick(shown(f), ["error", "err"].includes(f.key) ? "field cause" : "field"), relate(f)]))
   const e = make("div", `line ${kind(r.level)}${r.match ? " here" : ""}`, time, make("b", "", r.level.toUpperCase()),
-    pick(worker, "worker " + hue(worker.text)), pick(logger, "logger"), ...(r.cells || []).flatMap((cell, i) => {
+    prefixApp(r.app, pick(worker, "worker " + hue(worker.text))), pick(logger, "logger"), ...(r.cells || []).flatMap((cell, i) => {
       const e = pick(shown(cell), /^-?\d/.test(cell.text) && isFinite(cell.text) ? "cell number" : "cell")
       e.style.width = `var(--column${i})`
       return [e, relate(cell)]
@@ -77,6 +78,7 @@ export function align(log, records, {heads = [], anew}) {
     log.style.setProperty(name, Math.min(most, Math.max(before, ...texts.map(text => text.length))) + "ch")
   }
   fit("--worker", [heads.length ? "worker" : "", ...records.map(r => r.parts[1].text)], 14)
+  fit("--app-worker", [heads.length ? "worker" : "", ...records.map(r => withApp(r.app, r.parts[1].text))], 26)
   fit("--logger", [heads.length ? "logger" : "", ...records.map(r => r.parts[0].text)], 16)
   heads.forEach((head, i) => fit("--column" + i, [head + " ×", ...records.map(r => cut(r.cells?.[i]?.text || ""))], 28))
 }

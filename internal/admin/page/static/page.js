@@ -6,8 +6,9 @@
 //   panels.js    the data for chart.js, timeline.js and side.js
 //   query.js     aggregates
 //   tasks.js     the open tasks
-//   dom.js, format.js, zone.js
+//   apps.js, dom.js, format.js, zone.js
 
+import {addWorkers} from "./apps.js"
 import {$, ask, button, visible} from "./dom.js"
 import {clock, counted, day, iso} from "./format.js"
 import {around, move} from "./line.js"
@@ -160,6 +161,7 @@ follow(refresh)
 watch(view => {
   if (!known) setDefaultMode(view.finished ? "history" : "live")
   known = true
+  addWorkers(view.workers || [])
   onView()
   refreshTasks(view)
 })

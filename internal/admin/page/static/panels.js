@@ -3,6 +3,7 @@
 // The history is read once. A live page reads the newest records every 2 to 10 seconds, by how long that takes. Without
 // a filter its chart, groups and workers come from the view, which misses nothing and costs nothing more.
 
+import {addWorkers} from "./apps.js"
 import {chartLevels, scale, zoomable} from "./chart.js"
 import {$, ask, cancel, make, note, reading, tip} from "./dom.js"
 import {clock, count, counted, interval, iso} from "./format.js"
@@ -38,6 +39,7 @@ function read(source, quiet) {
   if (live() && source === counts) return
   const began = Date.now(), done = (answer, problem) => {
     Object.assign(source, {answer, problem, percent: undefined})
+    addWorkers(answer?.lanes || [])
     if (!quiet || !isPressed()) source.shown()
     if (live()) source.timer = setTimeout(read, Math.min(10000, Math.max(2000, 20 * (Date.now() - began))), source, true)
   }
@@ -203,3 +205,5 @@ $("tall").onclick = () => go(() => state.has("tall") ? state.delete("tall") : st
 $("plot").onpointerleave = () => tip()
 zoomable($("plot"), () => present, clickTimeline)
 addEventListener("resize", showPlot)
+addEventListener("apps", showPlot)
+addEventListener("apps", showWrong)

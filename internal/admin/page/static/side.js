@@ -1,5 +1,6 @@
 // Beside the log: error groups, workers and fields.
 
+import {prefixApp, workerName} from "./apps.js"
 import {sparkline} from "./chart.js"
 import {$, button, make, refill, visible} from "./dom.js"
 import {ago, brief, clock, count, cut, kind, natural, rate, short} from "./format.js"
@@ -21,14 +22,13 @@ const when = (time, now, live) => live || time.startsWith("0001") ? ago(time, no
 
 // showGroups lists groups, each with its records over the range of the chart. A click on one calls choose.
 export function showGroups(groups, {range, now, live, choose}) {
-  const apps = new Set(groups.map(g => g.app).filter(app => app !== "logbraid"))
   refill($("groups"), groups.map(g => {
     const chosen = g.id === state.get("group"), messages = g.messages || []
     const title = make("p", "", visible(messages.length > 1 ? g.title.replace(/ \(and (\d+ )?other messages?\)$/, "") : g.title))
     if (live && now - Date.parse(g.since) < 300000) title.prepend(make("span", "badge", Date.parse(g.since) - Date.parse(g.first) >= 3600000 ? "BACK" : "NEW"))
     const workers = g.workers.length > 3 ? g.workers.length + (g.workers.length < 50 ? " workers" : "+ workers") : g.workers.sort(natural).join(", ")
     const facts = [when(g.last, now, live), g.logger, !g.title.includes(g.type) && g.type, g.status && "status " + g.status, g.where,
-      apps.size > 1 ? (g.worker_apps?.join() || g.app) + "/" + workers : workers]
+      workerName(g.worker_apps?.join() || g.app, workers)]
     const listed = messages.length < 2 ? [] : chosen ? messages : messages.slice(0, 3), texts = differences(listed)
     const rest = listed.length && g.count - listed.reduce((sum, m) => sum + m.count, 0)
     const message = (n, text) => make("span", "message", make("i", "", brief(n) + "×"), make("bdi", "", visible(text)))
@@ -62,14 +62,14 @@ function sorted(workers) {
 }
 
 export function showWorkers(workers, {all, now, live}) {
-  const shown = sorted(workers).slice(0, maxWorkers), apps = new Set(workers.map(w => w.app)).size
+  const shown = sorted(workers).slice(0, maxWorkers)
   $("workers-note").textContent = [all > shown.length ? `${shown.length} of ${count(all)}` : all && count(all), !order && shown[0]?.failure && "failed ones first"].filter(Boolean).join(", ")
   $("table").classList.toggle("losses", workers.some(w => w.dropped || w.lost) || /dropped|lost/.test(order))
   $("table").classList.toggle("finished", !live)
   const bad = (n, className = "") => make("td", className + (n ? " bad" : ""), brief(n))
   refill($("workers"), shown.map(w => {
-    const name = keyed(pick(ofWorker(w.name)), w.app + "/" + w.name)
-    return make("tr", "", make("td", "", w.failure ? make("span", "badge", w.failure) : "", name, apps > 1 ? make("small", "", " " + visible(w.app)) : ""),
+    const name = keyed(prefixApp(w.app, pick(ofWorker(w.name))), w.app + "/" + w.name)
+    return make("tr", "", make("td", "", w.failure ? make("span", "badge", w.failure) : "", name),
       make("td", "running", rate(w.rate)), make("td", "stored", brief(w.records)), bad(w.errors), bad(w.dropped, "loss"), bad(w.lost, "loss"),
       make("td", "running", w.buffer + " %"), Object.assign(make("td", "", when(w.seen, now, live)), {title: w.seen}))
   }))

@@ -1,5 +1,6 @@
 // The oldest open tasks. Each request makes every worker answer, so only a visible, unfolded panel of a running log asks.
 
+import {addWorkers, prefixApp} from "./apps.js"
 import {$, ask, button, make, note, refill} from "./dom.js"
 import {count} from "./format.js"
 import {showOnly} from "./state.js"
@@ -10,13 +11,14 @@ let answered = 0
 function row(task) {
   const e = button("task", make("strong", "", task.age), task.fields + "\nClick: its records.", () => showOnly(task.filter, task.since))
   const where = task.host ? ` on ${task.host}` : ""
-  e.append(make("bdi", "", task.fields || "no fields"), make("small", "", `${task.worker} · pid ${task.pid}${where}`))
+  e.append(make("bdi", "", task.fields || "no fields"), prefixApp(task.app, make("small", "", `${task.worker} · pid ${task.pid}${where}`)))
   e.dataset.key = [task.pid, task.since, task.filter].join()
   return e
 }
 
 function show({tasks, all, note: missing}) {
   answered = Date.now()
+  addWorkers(tasks.map(task => ({app: task.app, name: task.worker})))
   if ($("tasks").matches(":active")) return // an element that is replaced loses its click
   refill($("tasks"), tasks.map(row))
   note("tasks-missing", missing, true)

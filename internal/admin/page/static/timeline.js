@@ -1,11 +1,13 @@
 // The timeline of runs: a lane for each worker, a bar for each run, with its errors and its death.
 // The processes of a pool have lanes of their own, below their worker's.
 
+import {prefixApp, workerName} from "./apps.js"
+import {letterWidth} from "./chart.js"
 import {$, draw, make, tip, visible} from "./dom.js"
 import {clock, counted, duration} from "./format.js"
 import {go, ofWorker, pick, set, state} from "./state.js"
 
-const laneHeight = 15, letterWidth = 7, fitting = 8, maxRows = 3, maxLanes = 4000
+const laneHeight = 15, fitting = 8, maxRows = 3, maxLanes = 4000
 const drawn = new WeakMap() // by a lane's svg: its worker, and the box of each run
 
 export const trouble = w => w.failure ? 3 : w.lost || w.dropped ? 2 : w.errors ? 1 : 0
@@ -26,7 +28,7 @@ function withProcesses(worker) {
   const lanes = []
   for (const {processes = []} of worker.runs) {
     const ordered = processes.length < fitting ? processes : [...processes].sort((a, b) => trouble(b) - trouble(a))
-    while (lanes.length < ordered.length) lanes.push({name: worker.name, number: lanes.length + 1, runs: []})
+    while (lanes.length < ordered.length) lanes.push({app: worker.app, name: worker.name, number: lanes.length + 1, runs: []})
     ordered.forEach((process, i) => lanes[i].runs.push(process))
   }
   return [worker, ...lanes.map(lane => ({...lane, failure: lane.runs.find(process => process.failure)?.failure}))]
@@ -67,7 +69,7 @@ function boxes(runs, s) {
   })
 }
 
-function lane(worker, s, named) {
+function lane(worker, s) {
   const svg = draw("svg", {width: s.width, height: laneHeight}), placed = boxes(worker.runs, s)
   const paths = {"run": "", "run other": "", "run failed": "", "run chosen": "", "error": "", "cross-edge": "", "cross": ""}
   placed.forEach(({run, x, y, width, height}, i) => {
@@ -78,18 +80,18 @@ function lane(worker, s, named) {
   })
   for (const [name, d] of Object.entries(paths)) if (d) svg.append(draw("path", {class: name.startsWith("cross") ? name : "filled " + name, d}))
   drawn.set(svg, {worker, placed})
-  const label = worker.number ? processLabel(worker, s) : pick({...ofWorker(worker.name), text: visible(named(worker))}, worker.failure ? "name failed" : "name")
+  const label = worker.number ? processLabel(worker, s)
+    : prefixApp(worker.app, pick(ofWorker(worker.name), worker.failure ? "name failed" : "name"))
   label.style.width = s.left - 8 + "px"
   return make("div", worker.number ? "lane process" : "lane", svg, label)
 }
 
 // showTimeline draws the lanes by name; if they do not all fit, the troubled ones first.
 export function showTimeline(s, lanes) {
-  const twice = new Set(lanes.map(w => w.name)).size < lanes.length, named = w => twice ? w.app + "/" + w.name : w.name
   const groups = lanes.map(withProcesses), worst = group => Math.max(...group.map(trouble))
   if (groups.flat().length > fitting) groups.sort((a, b) => worst(b) - worst(a))
   lanes = groups.flat().slice(0, maxLanes)
-  $("timeline").replaceChildren(...lanes.map(worker => lane(worker, s, named)))
+  $("timeline").replaceChildren(...lanes.map(worker => lane(worker, s)))
   $("tall").hidden = lanes.length <= fitting
   $("tall").textContent = state.has("tall") ? "fewer lanes" : "more lanes"
 }
@@ -115,7 +117,8 @@ export function clickTimeline(event) {
 $("timeline").onpointermove = event => {
   const {worker, run} = runAt(event) || {}
   $("timeline").classList.toggle("over-run", Boolean(run))
-  tip(event, run && [`${visible(worker.name)}, run ${visible(run.id)}${run.pid ? ", pid " + run.pid : ""}${run.failure ? ": " + run.failure : ""}`,
+  tip(event, run && [workerName(worker.app, visible(worker.name)) +
+    `, run ${visible(run.id)}${run.pid ? ", pid " + run.pid : ""}${run.failure ? ": " + run.failure : ""}`,
     `${clock(run.first)} for ${duration(run.last - run.first)}`,
     counted(run.records, "record") + (run.errors ? ", " + counted(run.errors, "error") : "")].join("\n"))
 }
