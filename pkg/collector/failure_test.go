@@ -36,7 +36,8 @@ func TestFailedCommitRollsBack(t *testing.T) {
 			r.commitNext()
 			r.acks()
 			good := r.stats()
-			log, text := r.read("app.jsonl"), r.read("app.log")
+			log := r.read("app.jsonl")
+			text := r.read("app.log")
 
 			fs.failWith(syscall.ENOSPC)
 			r.enqueue(p, 3, 4)

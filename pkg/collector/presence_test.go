@@ -32,7 +32,10 @@ func (r *rig) advanceTime(seconds int, each func()) {
 }
 
 func TestSilentWorkerIsReportedVanished(t *testing.T) {
-	r, idle, killed, old := jsonRig(t), publisherWithRecords("idle", 1), publisherWithRecords("killed", 5), publisherWithRecords("old", 1)
+	r := jsonRig(t)
+	idle := publisherWithRecords("idle", 1)
+	killed := publisherWithRecords("killed", 5)
+	old := publisherWithRecords("old", 1)
 	r.enqueue(old, 1, 1) // sends no heartbeats
 	r.startHeartbeats(idle)
 	r.startHeartbeats(killed)
@@ -77,7 +80,8 @@ func TestVanishedWorkerHasItsHostAfterRestart(t *testing.T) {
 }
 
 func TestHeartbeatRevealsLostTrailingRecords(t *testing.T) {
-	r, p := jsonRig(t), publisherWithRecords("w1", 5)
+	r := jsonRig(t)
+	p := publisherWithRecords("w1", 5)
 	r.startHeartbeats(p)
 	r.heartbeat(p, 5)
 	r.heartbeat(p, 5)
@@ -106,7 +110,8 @@ func TestOutageDoesNotMarkWorkerVanished(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r, p := jsonRig(t), publisherWithRecords("w1", 1)
+			r := jsonRig(t)
+			p := publisherWithRecords("w1", 1)
 			r.startHeartbeats(p)
 			r.advanceTime(60, func() { disrupt(r); r.commitNext() })
 			r.expectRecords(wire.MsgVanished, 0)
@@ -144,7 +149,9 @@ func TestHandedOverRunWithBacklogIsNotReportedVanished(t *testing.T) {
 
 // verify has only the journal to distinguish a live run from one that has stopped without a warning.
 func TestVerifyReportsSilentRunAsUnfinished(t *testing.T) {
-	r, old, refused := jsonRig(t), publisherWithRecords("old", 2), publisherWithRecords("refused", 1)
+	r := jsonRig(t)
+	old := publisherWithRecords("old", 2)
+	refused := publisherWithRecords("refused", 1)
 	agree := func(unfinished uint64) {
 		t.Helper()
 		r.commitNext()
@@ -173,7 +180,8 @@ func TestVerifyReportsSilentRunAsUnfinished(t *testing.T) {
 
 // After a rebuild the stream is read from its start, also for runs that ended long ago.
 func TestReplayedBatchDoesNotMarkRunActive(t *testing.T) {
-	r, p := jsonRig(t), publisherWithRecords("w1", 6)
+	r := jsonRig(t)
+	p := publisherWithRecords("w1", 6)
 	stored := func(seq, first, last uint64) {
 		b, payload := p.batch(first, last)
 		m := source.Message{Subject: p.subject, Header: header(b), IsBatch: true, Data: payload}

@@ -128,7 +128,10 @@ func (r *rig) stats() Stats {
 	r.table.fillStats(&s)
 	r.health.fillStats(&s)
 	q := r.queue.Stats()
-	s.Queued, s.QueuedBytes, s.Discarded, s.ForeignLost = q.Messages, q.Bytes, q.RefusedBatches, q.RefusedForeign
+	s.Queued = q.Messages
+	s.QueuedBytes = q.Bytes
+	s.Discarded = q.RefusedBatches
+	s.ForeignLost = q.RefusedForeign
 	return s
 }
 

@@ -33,7 +33,8 @@ func startServer(t testing.TB) *natsServer {
 // start starts a collector, which is closed with the test if the test does not close it.
 func (b *natsServer) start(t testing.TB, cfg Config) *Collector {
 	t.Helper()
-	cfg.NATS, cfg.stableAfter = natsconn.Config{URL: b.url}, time.Nanosecond
+	cfg.NATS = natsconn.Config{URL: b.url}
+	cfg.stableAfter = time.Nanosecond
 	ctx, cancel := context.WithTimeout(context.Background(), testutil.Timeout)
 	defer cancel()
 	c, err := Start(ctx, cfg)
@@ -123,7 +124,8 @@ func (p *publisher) batch(first, last uint64) (wire.Batch, []byte) {
 			if b.Count++; b.First == 0 {
 				b.First, b.Oldest = seq, seq
 			}
-			b.Last, b.Dropped = seq, dropped
+			b.Last = seq
+			b.Dropped = dropped
 			payload = append(payload, line...)
 		}
 	}

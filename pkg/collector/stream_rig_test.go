@@ -48,7 +48,10 @@ func newStreamRig(t *testing.T) *streamRig {
 func (r *streamRig) startServer() {
 	r.t.Helper()
 	r.server = natsserver.Start(r.t, func(o *server.Options) {
-		o.Port, o.JetStream, o.StoreDir, o.JetStreamMaxStore = r.port, true, r.store, 1<<40
+		o.Port = r.port
+		o.JetStream = true
+		o.StoreDir = r.store
+		o.JetStreamMaxStore = 1 << 40
 	})
 }
 

@@ -121,7 +121,9 @@ func (q *taskQuery) add(from record.Identity, part wire.TaskAnswer) {
 	}
 	for i := range part.Tasks {
 		t := &part.Tasks[i]
-		t.App, t.Worker, t.Run = from.App, from.Worker, from.Run
+		t.App = from.App
+		t.Worker = from.Worker
+		t.Run = from.Run
 	}
 	part.Tasks = append(earlier, part.Tasks...)
 	q.answers[from] = part
@@ -140,7 +142,8 @@ func (q *taskQuery) unansweredWorkers(asked, open map[record.Identity]bool) (wor
 		a, begun := q.answers[id]
 		answered := begun && len(a.Tasks) == a.Total
 		if responds, isOpen := open[id]; isOpen && !answered {
-			workers, keepWaiting = append(workers, id.App+"/"+id.Worker), keepWaiting || responds
+			workers = append(workers, id.App+"/"+id.Worker)
+			keepWaiting = keepWaiting || responds
 		}
 	}
 	return workers, keepWaiting
@@ -150,7 +153,8 @@ func (q *taskQuery) unansweredWorkers(asked, open map[record.Identity]bool) (wor
 func (q *taskQuery) list(unanswered []string) TaskList {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	own, relayed := []TaskList{{Unanswered: unanswered, SeveralHosts: q.severalHosts}}, []TaskList{}
+	own := []TaskList{{Unanswered: unanswered, SeveralHosts: q.severalHosts}}
+	relayed := []TaskList{}
 	for id, a := range q.answers {
 		list := TaskList{Tasks: a.Tasks, More: map[string]int{id.App + "/" + id.Worker: a.UnlistedCount + a.Total - len(a.Tasks)}}
 		if a.FromRelay {

@@ -22,7 +22,8 @@ func TestUserHandlers(t *testing.T) {
 	handle := func(i int, end func() error) func(Lines) error {
 		return func(records Lines) error { got[i].Write(records); return end() }
 	}
-	good, no := func() error { return nil }, errors.New("no")
+	good := func() error { return nil }
+	no := errors.New("no")
 	r := newRigWith(t, Config{
 		Dir: t.TempDir(), Handlers: []string{"json://DIR/app.jsonl"}, Diagnostics: slog.New(slog.NewTextHandler(diagnostics, nil)),
 		Extra: []UserHandler{
@@ -113,7 +114,9 @@ func TestCustomFormattersLoseNoRecord(t *testing.T) {
 }
 
 func TestHandlerThatFallsBehindIsReported(t *testing.T) {
-	dir, diagnostics, release := t.TempDir(), &testutil.Buffer{}, make(chan struct{})
+	dir := t.TempDir()
+	diagnostics := &testutil.Buffer{}
+	release := make(chan struct{})
 	server := startServer(t)
 	handled := 0
 	c := server.start(t, Config{

@@ -60,9 +60,12 @@ func (w *writer) reserveDecodeBuffer(b wire.Batch, m *source.Message) []byte {
 	if b.Enc == "" {
 		return nil
 	}
-	used, n := len(w.decoded), m.DecodedSize
+	used := len(w.decoded)
+	n := m.DecodedSize
 	if n >= cap(w.decoded)-used {
-		w.decoded, used = make([]byte, 0, max(n, 2*cap(w.decoded), 1<<20)), 0 // earlier lines of this group keep the old buffer
+		// Earlier lines of this group keep the old buffer.
+		w.decoded = make([]byte, 0, max(n, 2*cap(w.decoded), 1<<20))
+		used = 0
 	}
 	w.decoded = w.decoded[:used+n]
 	return w.decoded[used : used : used+n]
@@ -95,7 +98,8 @@ func (w *writer) processBatch(g *commitGroup, m *source.Message) error {
 				return nil // an empty batch cannot prove that the run owns this subject, and its other batches were rejected
 			}
 			// The start of the run did arrive here, and was rejected.
-			r.pending.mayHaveRecordsElsewhere, r.committed.mayHaveRecordsElsewhere = false, false
+			r.pending.mayHaveRecordsElsewhere = false
+			r.committed.mayHaveRecordsElsewhere = false
 		}
 	}
 	// A stream that is read again, as after a rebuild, repeats batches of runs that may have ended long ago.

@@ -171,12 +171,14 @@ func TestInvalidMessagesAreRejected(t *testing.T) {
 			r.enqueue(p, 1, 4)
 			r.commitNext()
 			r.acks()
-			before, log := r.table.runs[p.id.Run].pending, r.read("app.jsonl")
+			before := r.table.runs[p.id.Run].pending
+			log := r.read("app.jsonl")
 
 			if m.Subject == "" {
 				m.Subject = p.subject
 			}
-			m.IsBatch, m.Reply = true, "r"
+			m.IsBatch = true
+			m.Reply = "r"
 			r.queue.Push(m)
 			r.commitNext()
 			if got := r.acks(); len(got) != 1 || got[0].Kind != wire.AckReject || got[0].Reason == "" {

@@ -24,7 +24,8 @@ import (
 func startServer(t testing.TB, change func(*server.Options)) *server.Server {
 	t.Helper()
 	return natsserver.Start(t, func(o *server.Options) {
-		o.JetStream, o.StoreDir = true, t.TempDir()
+		o.JetStream = true
+		o.StoreDir = t.TempDir()
 		if change != nil {
 			change(o)
 		}
@@ -72,7 +73,8 @@ func (s *sender) message(seqs ...uint64) *nats.Msg {
 	m := nats.NewMsg(wire.Subject("logs", s.id.App, s.id.Worker))
 	m.Data = payload
 	if s.compressed {
-		b.Enc, m.Data = wire.S2, compress.EncodeBlock(nil, payload)
+		b.Enc = wire.S2
+		m.Data = compress.EncodeBlock(nil, payload)
 	}
 	m.Header.Set(wire.HeaderName, string(b.AppendHeader(nil)))
 	return m

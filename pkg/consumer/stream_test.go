@@ -79,7 +79,8 @@ func TestPurgeWhileReadingYieldsGap(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 	defer cancel()
 	testutil.Must(t, st.Purge(ctx, jetstream.WithPurgeSequence(400)))
-	received, missed := uint64(1), uint64(0)
+	received := uint64(1)
+	missed := uint64(0)
 	for rec, err := range c.Records(ctx) {
 		if gap, ok := err.(*Gap); ok {
 			missed += gap.Missed
@@ -198,7 +199,8 @@ func TestStartFailsOnClosedStream(t *testing.T) {
 	nc := natsclient.Connect(t, s.ClientURL())
 	js := natsclient.JetStream(nc)
 	closed := st.CachedInfo().Config
-	closed.Subjects, closed.NoAck = []string{"_closed.LOGS"}, true
+	closed.Subjects = []string{"_closed.LOGS"}
+	closed.NoAck = true
 	if _, err := js.UpdateStream(t.Context(), closed); err != nil {
 		t.Fatal(err)
 	}

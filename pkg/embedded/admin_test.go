@@ -70,8 +70,10 @@ func TestLevelResetReachesReconnectedWorker(t *testing.T) {
 
 // A job that ends right after an error sends the alert, and the next job does not repeat it.
 func TestShortJobAlertsOnce(t *testing.T) {
-	cfg, alerts := testConfig(t.TempDir()), filepath.Join(t.TempDir(), "told")
-	cfg.Alert, cfg.AlertLevel = "cat >> '"+alerts+"'", record.Error
+	cfg := testConfig(t.TempDir())
+	alerts := filepath.Join(t.TempDir(), "told")
+	cfg.Alert = "cat >> '" + alerts + "'"
+	cfg.AlertLevel = record.Error
 	cfg.Handlers = []string{"json://" + cfg.Dir + "/{worker}.jsonl", "json://" + cfg.Dir + "/all/log.jsonl?rotate=64KiB"}
 	for _, msg := range []string{"row 1 is bad", "row 2 is bad", "disk full"} {
 		m := start(t, cfg)

@@ -50,7 +50,8 @@ func TestCommandLogsCrashesOfCProgram(t *testing.T) {
 	if _, err := exec.LookPath("cc"); err != nil {
 		t.Skip("needs a C compiler")
 	}
-	dir, program := t.TempDir(), filepath.Join(t.TempDir(), "crash")
+	dir := t.TempDir()
+	program := filepath.Join(t.TempDir(), "crash")
 	cc := exec.Command("cc", "-x", "c", "-o", program, "-")
 	cc.Stdin = strings.NewReader("#include <assert.h>\nint main(int n, char **v) { assert(n == 2); return *(volatile int *)0; }")
 	if out, err := cc.CombinedOutput(); err != nil {
@@ -152,7 +153,8 @@ func TestCommandGetsNoSecondSignalAfterCtrlC(t *testing.T) {
 	ctx, stop := ossignal.NotifyContext(t.Context(), os.Interrupt)
 	defer stop()
 	cmd := start(t, testConfig(t.TempDir())).Command(ctx, "w1", "cat")
-	cancel, cancelled := cmd.Cancel, make(chan error, 1)
+	cancel := cmd.Cancel
+	cancelled := make(chan error, 1)
 	cmd.Cancel = func() error { cancelled <- cancel(); return nil }
 	input, err := cmd.StdinPipe()
 	testutil.Must(t, errors.Join(err, cmd.Start(), syscall.Kill(os.Getpid(), syscall.SIGINT)))
@@ -299,9 +301,12 @@ func TestSIGPIPEFromClosedReaderIsWarning(t *testing.T) {
 		{"echo y; exit 141", false, "error worker failed"},
 	} {
 		for i := range 2 * len(streams) {
-			name, stream, tee := fmt.Sprint("w", len(want)), i/2, i%2 == 1
+			name := fmt.Sprint("w", len(want))
+			stream := i / 2
+			tee := i%2 == 1
 			cmd := m.Command(t.Context(), name, "sh", "-c", fmt.Sprintf("exec >&%d; %s", 1+stream%2, tc.script))
-			cmd.Tee, want[name] = tee, tc.want
+			cmd.Tee = tee
+			want[name] = tc.want
 			out, err := streams[stream](cmd)
 			testutil.Must(t, errors.Join(err, cmd.Start()))
 			_, err = out.Read(make([]byte, 1))
@@ -332,7 +337,9 @@ func TestLateCancelDoesNotMaskWorkerFailure(t *testing.T) {
 	testutil.Must(t, err)
 	defer closeAll(stdin, hold)
 	cmd := m.Command(ctx, "w1", "sh", "-c", "exec 3<&0; cat <&3 & exit 7")
-	cmd.Stdin, cmd.Stdout, cmd.WaitDelay = stdin, io.Discard, time.Hour
+	cmd.Stdin = stdin
+	cmd.Stdout = io.Discard
+	cmd.WaitDelay = time.Hour
 	testutil.Must(t, cmd.Start())
 	for tick := time.Tick(time.Millisecond); cmd.Process.Signal(syscall.Signal(0)) == nil; {
 		<-tick
@@ -357,7 +364,8 @@ func closeAll(files ...*os.File) {
 func TestErrorFlushIsRateLimitedPerCallSite(t *testing.T) {
 	t.Parallel()
 	var flusher errorFlusher
-	now, waits := time.Now(), 0
+	now := time.Now()
+	waits := 0
 	for i := range 3000 { // in three seconds
 		if flusher.allow(callSite{1}, now.Add(time.Duration(i)*time.Millisecond)) {
 			waits++
@@ -437,7 +445,8 @@ func TestPrintedCopiesAreNotLoggedTwice(t *testing.T) {
 		testutil.Must(t, cmd.Run())
 	}
 	testutil.Must(t, m.Close(testutil.Context(t)))
-	sums, warnings := map[string]int{}, map[string]int{}
+	sums := map[string]int{}
+	warnings := map[string]int{}
 	for _, e := range readLog(t, dir) {
 		if e.I != nil {
 			sums[e.Worker] += *e.I

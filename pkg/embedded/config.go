@@ -207,9 +207,16 @@ func (c Config) collectorConfig(nats natsconn.Config) collector.Config {
 
 // publisherConfig completes the configuration of a publisher of this process.
 func (c Config) publisherConfig(name string, p publisher.Config) publisher.Config {
-	p.App, p.Worker, p.Prefix, p.Stream = c.App, name, c.Prefix, c.Stream.Name
-	p.Levels, p.Buffer, p.BatchCompression, p.Diagnostics = c.Levels, c.Buffer, c.BatchCompression, c.Diagnostics
-	p.ReplaceAttr, p.ContextAttrs = c.ReplaceAttr, c.ContextAttrs
+	p.App = c.App
+	p.Worker = name
+	p.Prefix = c.Prefix
+	p.Stream = c.Stream.Name
+	p.Levels = c.Levels
+	p.Buffer = c.Buffer
+	p.BatchCompression = c.BatchCompression
+	p.Diagnostics = c.Diagnostics
+	p.ReplaceAttr = c.ReplaceAttr
+	p.ContextAttrs = c.ContextAttrs
 	p.NoCrashOutput = true // the process is the master's, not this worker's
 	return p
 }

@@ -55,7 +55,9 @@ func (f *deathForwarder) add(exit exitState) {
 		case run == exit.Run:
 			d.buffers = append(d.buffers, b)
 		case b.Info.PID == exit.PID && !b.Info.Created.Before(f.master.startedAt):
-			d.buffers, d.run, d.fields = append(d.buffers, b), run, b.Info.Fields
+			d.buffers = append(d.buffers, b)
+			d.run = run
+			d.fields = b.Info.Fields
 			d.drainState = &exitState{
 				ID:        exit.ID,
 				App:       exit.App,
@@ -132,7 +134,8 @@ func (f *deathForwarder) deliver(ctx context.Context) (pending int) {
 	case <-ctx.Done():
 		return len(f.list())
 	}
-	deaths, l := f.list(), f.master.reaper
+	deaths := f.list()
+	l := f.master.reaper
 	// What cannot be delivered stays in its file, and Close reports it.
 	cfg := sender.DrainConfig{Dir: f.master.stateDir.bufferDir(), SameLog: true, Target: l.target, AckCount: &l.leftoverAcks}
 	report, _ := sender.Drain(ctx, cfg)

@@ -52,7 +52,8 @@ func (m *Master) Exited(name string, st *os.ProcessState) {
 // record of the command's death waits for that report and has the LOGBRAID_FIELDS of its environment, and exit status 0
 // does not count as a death. Call exited after cmd.Wait, with the run in which the command's output was logged, or "".
 func (m *Master) Supervise(name string, cmd *exec.Cmd) (exited func(outputRun string)) {
-	report, watch := m.supervise(name, cmd), ending.WatchProcessOOM(cmd.Process.Pid)
+	report := m.supervise(name, cmd)
+	watch := ending.WatchProcessOOM(cmd.Process.Pid)
 	return func(outputRun string) {
 		report(host.CommandEnd{OutputRun: outputRun, Exit: watch.EndingOf(cmd.ProcessState)})
 	}
@@ -72,7 +73,9 @@ func (m *Master) supervise(name string, cmd *exec.Cmd) (exited func(host.Command
 			if cmd.ProcessState != nil && end.Exit != nil {
 				exit := *end.Exit
 				exit.Expected = exit.Success()
-				n.Run, n.Exit, n.Shown = end.OutputRun, &exit, end.AlreadyShown
+				n.Run = end.OutputRun
+				n.Exit = &exit
+				n.Shown = end.AlreadyShown
 			}
 			m.handleExit(n)
 			reported()
@@ -151,7 +154,9 @@ func (r *reaper) logDeaths(ctx context.Context, last bool) {
 		// Remove the exit first: by itself it would become a second record, whereas the drain state is deduplicated.
 		r.store.remove(w.exit)
 		r.store.remove(w.drainState)
-		w.deathLogged, w.tasksLogged = true, true // if Exited is still called, another record reports the exit status
+		// If Exited is still called, another record reports the exit status.
+		w.deathLogged = true
+		w.tasksLogged = true
 		return w.exit != nil
 	})
 	if failed != nil && last {
@@ -280,8 +285,10 @@ func (m *Master) loadTasks(n *exitState) {
 
 // classifyTasks returns how the worker ended, the tasks that the record of that names, and those that need records of their own.
 func (w *workerRun) classifyTasks() (how *ending.ProcessEnd, named, cut *ending.State) {
-	exit, drain := cmp.Or(w.exit, &exitState{}), cmp.Or(w.drainState, &exitState{})
-	tasks, panicked := cmp.Or(exit.Tasks, drain.Tasks), cmp.Or(exit.PanickedTask, drain.PanickedTask)
+	exit := cmp.Or(w.exit, &exitState{})
+	drain := cmp.Or(w.drainState, &exitState{})
+	tasks := cmp.Or(exit.Tasks, drain.Tasks)
+	panicked := cmp.Or(exit.PanickedTask, drain.PanickedTask)
 	if exit.Exit == nil {
 		tasks.BlameTask(panicked)
 		return nil, tasks, tasks.BystanderTasks()
@@ -293,7 +300,8 @@ func (w *workerRun) classifyTasks() (how *ending.ProcessEnd, named, cut *ending.
 	} else {
 		cut = end.State.BystanderTasks() // the relay has logged the rest, but may not have seen the panic
 	}
-	named, end.State = end.State, nil
+	named = end.State
+	end.State = nil
 	return &end, named, cut
 }
 

@@ -118,7 +118,9 @@ func (s *natsServer) enableJoinTLS(o *server.Options) error {
 	cert, err := s.auth.keys.EnsureCertificate()
 	o.TLSConfig = &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{cert}}
 	o.AllowNonTLS = true
-	o.TLSTimeout, o.AuthTimeout = 10, 12 // seconds: a whole cluster job may connect at once
+	// In seconds. A whole cluster job may connect at once.
+	o.TLSTimeout = 10
+	o.AuthTimeout = 12
 	return err
 }
 

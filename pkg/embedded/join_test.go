@@ -65,7 +65,8 @@ func TestJoinResumesAfterTokenIsCorrected(t *testing.T) {
 	if again.Encode() != token.Encode() {
 		t.Fatal("a restart changes the token")
 	}
-	file, diagnostics := filepath.Join(t.TempDir(), "token"), make(messages, 100)
+	file := filepath.Join(t.TempDir(), "token")
+	diagnostics := make(messages, 100)
 	again.Fingerprint = strings.Repeat("0", 64)
 	testutil.Must(t, statefile.SaveText(file, again.Encode()))
 	pub, err := publisher.New(publisher.Config{
@@ -132,9 +133,11 @@ func TestJoinTokenOnlyPublishesForItsApp(t *testing.T) {
 func TestDamagedJoinTokens(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t.TempDir())
-	cfg.App, cfg.Prefix = "my app/2.0", "team.logs"
+	cfg.App = "my app/2.0"
+	cfg.Prefix = "team.logs"
 	_, token := startListening(t, cfg)
-	text, buffers := token.Encode(), "LOGBRAID_BUFFER_DIR="+t.TempDir()
+	text := token.Encode()
+	buffers := "LOGBRAID_BUFFER_DIR=" + t.TempDir()
 	if got, err := publisher.ConfigFromEnv([]string{"LOGBRAID_JOIN='" + text + "'\r\n", buffers}); err != nil || got.App != cfg.App || got.Prefix != cfg.Prefix {
 		t.Errorf("app %q, prefix %q, %v; want %q, %q and no error", got.App, got.Prefix, err, cfg.App, cfg.Prefix)
 	}

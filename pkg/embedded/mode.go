@@ -97,9 +97,11 @@ func startForMain(ctx context.Context, configure func(*Config)) (*Master, error)
 		nested := outer.running() && !env.Master.Share
 		if nested || !outer.hasDir(dir) { // the paths of the program's handlers are for its own directory
 			change.warnOfUnused("the records go to the log in "+outer.dir, "Handlers", "Extra", "Formats")
-			env.Master.Handlers, env.Master.Extra = change.before.Handlers, nil
+			env.Master.Handlers = change.before.Handlers
+			env.Master.Extra = nil
 		}
-		env.Master.Dir, env.Worker.Worker = outer.dir, outer.nestedWorkerName()
+		env.Master.Dir = outer.dir
+		env.Worker.Worker = outer.nestedWorkerName()
 	case destination.IsRemoteMasterDirFromEnv(dir),
 		destination.UsesRemoteLogFromEnv(dir) && len(change.changed("Dir", "Listen", "Port")) == 0:
 		return startRemoteFromEnv(env, change)

@@ -182,11 +182,15 @@ func (r *reaper) watch(ctx context.Context, l *leader) {
 // scan lists the buffers, delivers those of dead workers, and then processes the calls of Exited. This order ensures
 // that an exited process can be matched to its run.
 func (r *reaper) scan(ctx context.Context) {
-	now, present := time.Now(), r.master.listBuffers("")
+	now := time.Now()
+	present := r.master.listBuffers("")
 	r.mu.Lock()
-	connected, exits := r.newBuffers, r.exits
-	r.newBuffers, r.exits = nil, nil
-	r.scannedAt, r.awaitedExits = now, maps.Clone(r.supervised)
+	connected := r.newBuffers
+	exits := r.exits
+	r.newBuffers = nil
+	r.exits = nil
+	r.scannedAt = now
+	r.awaitedExits = maps.Clone(r.supervised)
 	r.mu.Unlock()
 	for _, pid := range r.store.listPendingExits() { // before their exit states, so that no exit is missed between the two
 		if _, own := r.awaitedExits[pid]; !own {
@@ -196,7 +200,9 @@ func (r *reaper) scan(ctx context.Context) {
 	exits = append(exits, r.loadNewExits()...)
 	for _, b := range slices.Concat(present, connected) {
 		w := r.ensureWorker(b.Info.Identity, b.Info.PID)
-		w.lastSeen, w.fields, w.bufferPath = now, b.Info.Fields, b.Path
+		w.lastSeen = now
+		w.fields = b.Info.Fields
+		w.bufferPath = b.Path
 	}
 	err := r.drain(ctx)
 	failure := fmt.Sprint(err)
@@ -248,7 +254,9 @@ func (r *reaper) drain(ctx context.Context) (errs error) {
 
 func (r *reaper) markDrained(n exitState) *workerRun {
 	w := r.ensureWorker(record.Identity{Worker: n.Worker, Run: n.Run}, n.PID)
-	w.lastSeen, w.fields, w.drainState = time.Now(), n.Fields, &n
+	w.lastSeen = time.Now()
+	w.fields = n.Fields
+	w.drainState = &n
 	return w
 }
 

@@ -128,7 +128,8 @@ func endWorkersWithSecrets(ctx context.Context, m *Master) {
 
 func roleSecretWorker() {
 	cfg := testutil.Value(publisher.ConfigFromEnv(nil))
-	cfg.ReplaceAttr, cfg.Fields = hideTestSecrets, "password="+secret("worker-constant")
+	cfg.ReplaceAttr = hideTestSecrets
+	cfg.Fields = "password=" + secret("worker-constant")
 	publisher.SetDefault(testutil.Value(publisher.New(cfg)))
 	_ = publisher.Do(context.Background(), func(context.Context) error {
 		fmt.Fprintln(os.Stderr, "a printed line")

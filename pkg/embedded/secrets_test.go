@@ -100,7 +100,8 @@ func (j secretJob) run(t *testing.T, root string) {
 		cmd.Dir = root
 		if j.mode == relayedMode {
 			relayed := other.Command(testutil.Context(t), "inner", cmd.Path)
-			relayed.Dir, relayed.Env = root, cmd.Env
+			relayed.Dir = root
+			relayed.Env = cmd.Env
 			t.Log("the master has ended:", relayed.Run())
 			return
 		}

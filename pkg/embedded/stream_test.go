@@ -31,7 +31,9 @@ func streamWorker(t *testing.T, m *Master, name string) *publisher.Publisher {
 	env := os.Environ()
 	cfg, err := publisher.ConfigFromEnv(append(env, m.WorkerEnv(name)...))
 	testutil.Must(t, err)
-	cfg.Buffer, cfg.MaxRecord, cfg.NoCrashOutput = 1<<20, 0, true
+	cfg.Buffer = 1 << 20
+	cfg.MaxRecord = 0
+	cfg.NoCrashOutput = true
 	cfg.BlockTimeout = testutil.Timeout
 	p, err := publisher.New(cfg)
 	testutil.Must(t, err)

@@ -65,7 +65,8 @@ func (c *capture) handle(m *nats.Msg) {
 	for line := range bytes.Lines(m.Data) {
 		// On a slow machine a batch is resent before its acknowledgement arrives.
 		if tail, ok := jsonline.ScanTrailer(line); !ok || tail.Seq > c.last[b.Run] {
-			c.lines, c.last[b.Run] = append(c.lines, bytes.Clone(line)), tail.Seq
+			c.lines = append(c.lines, bytes.Clone(line))
+			c.last[b.Run] = tail.Seq
 		}
 	}
 	c.mu.Unlock()

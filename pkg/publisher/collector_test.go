@@ -45,7 +45,10 @@ func startServer(t testing.TB) *natsServer {
 func (b *natsServer) start() {
 	b.t.Helper()
 	b.srv = natsserver.Start(b.t, func(o *server.Options) {
-		o.Port, o.MaxPayload, o.JetStream, o.StoreDir = b.port, b.maxPayload, b.store != "", b.store
+		o.Port = b.port
+		o.MaxPayload = b.maxPayload
+		o.JetStream = b.store != ""
+		o.StoreDir = b.store
 	})
 }
 
@@ -180,7 +183,8 @@ func (c *fakeCollector) handle(m *nats.Msg) {
 				r.seqs = append(r.seqs, t.Seq)
 			}
 		}
-		r.last, r.dropped = b.Last, b.Dropped
+		r.last = b.Last
+		r.dropped = b.Dropped
 		r.ended = r.ended || b.End
 	}
 	if act != loseAck {

@@ -168,7 +168,8 @@ func ConfigFromEnv(environ []string) (Config, error) {
 	cfg.Job = wire.JobFromEnv(environ)
 	cfg.supervisorLockSpec = wire.Getenv(environ, bridge.SupervisorVariable)
 	cfg.StuckAfter = cmp.Or(bridge.StuckAfterFlagFromEnv(environ), cfg.StuckAfter)
-	cfg.unknownVars, cfg.stderrLogged = loaded.Unknown, stderrIsLogged(environ)
+	cfg.unknownVars = loaded.Unknown
+	cfg.stderrLogged = stderrIsLogged(environ)
 	cfg.underRelay = cfg.stderrLogged || os.Getenv(relayVariable) != ""
 	cfg.usesGenericNATSURL = slices.ContainsFunc(loaded.Values, func(v settings.Value) bool { return v.Origin == "NATS_URL" })
 	cfg = cfg.withJoinToken()

@@ -68,7 +68,8 @@ func (p *Publisher) logPanic(v any) {
 
 // logMasterPanicWithTasks is bridge.LogPanicWithTasks.
 func logMasterPanicWithTasks(publisher any, message string, attrs []slog.Attr) bool {
-	p, line := publisher.(*Publisher), encode.GetLine()
+	p := publisher.(*Publisher)
+	line := encode.GetLine()
 	line.Start(time.Now(), record.Fatal, wire.OwnLogger, message)
 	line.AddPrefix(p.encodedFields)
 	line.Attrs(ending.WithHost(ending.LocalHost(), attrs...))

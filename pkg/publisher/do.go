@@ -36,7 +36,8 @@ func Do(ctx context.Context, f func(ctx context.Context) error, args ...any) err
 	ctx = WithFields(ctx, args...)
 	tasks := ensureTasks()
 	outer, _ := ctx.Value(taskKey{}).(uint64)
-	entry, returned := tasks.begin(outer, fieldsOf(ctx)), false
+	entry := tasks.begin(outer, fieldsOf(ctx))
+	returned := false
 	defer func() { tasks.End(entry, returned) }()
 	ctx = context.WithValue(ctx, taskKey{}, entry.ID)
 	err := task.Call(task.Ref{uint64(tasks.pid), entry.ID}, ctx, f)

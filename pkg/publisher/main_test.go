@@ -105,7 +105,8 @@ type childProcess struct {
 
 func startChild(t *testing.T, as string) childProcess {
 	t.Helper()
-	cmd, stderr := testutil.Self(childEnv+"="+as), new(strings.Builder)
+	cmd := testutil.Self(childEnv + "=" + as)
+	stderr := new(strings.Builder)
 	cmd.Stderr = stderr
 	return childProcess{testutil.Start(t, cmd), stderr}
 }

@@ -36,7 +36,8 @@ func TestNATSURLWithoutCollectorWarns(t *testing.T) {
 	cfg, err := ConfigFromEnv([]string{"NATS_URL=" + s.ClientURL()})
 	testutil.Must(t, err)
 	diagnostic := make(chanWriter, 10)
-	cfg.Diagnostics, cfg.Console = newWarnLogger(diagnostic), discardConsole{}
+	cfg.Diagnostics = newWarnLogger(diagnostic)
+	cfg.Console = discardConsole{}
 	p, err := New(cfg)
 	testutil.Must(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

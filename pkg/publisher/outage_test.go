@@ -51,8 +51,11 @@ func TestRejectedRunKeepsItsRecords(t *testing.T) {
 			batch, _ := wire.ParseBatch(m.Header.Get(wire.HeaderName))
 			_ = m.Respond(wire.AppendAck(nil, wire.Ack{Kind: wire.AckReject, Run: batch.Run, Reason: reason}))
 		})
-		cfg, console := config(b), new(testutil.Buffer)
-		cfg.BufferDir, cfg.Console, cfg.CloseTimeout = t.TempDir(), console, 20*time.Millisecond
+		cfg := config(b)
+		console := new(testutil.Buffer)
+		cfg.BufferDir = t.TempDir()
+		cfg.Console = console
+		cfg.CloseTimeout = 20 * time.Millisecond
 		p := open(t, cfg)
 		for range 10 {
 			p.Logger("").Info("precious")
@@ -144,8 +147,10 @@ func TestBufferFileIsRemoved(t *testing.T) {
 			needs.Unix(t, "rename a directory that has an open file")
 		}
 		b := startServer(t)
-		cfg, console := config(b), new(testutil.Buffer)
-		cfg.BufferDir, cfg.Console = filepath.Join(t.TempDir(), "buffers"), console
+		cfg := config(b)
+		console := new(testutil.Buffer)
+		cfg.BufferDir = filepath.Join(t.TempDir(), "buffers")
+		cfg.Console = console
 		p := open(t, cfg)
 		p.Logger("").Info("precious")
 		gone := filepath.Join(cfg.BufferDir, ring.FileName(p.Identity()))
@@ -175,7 +180,8 @@ func TestOutageWaitIsSkippedOnlyWithLiveMaster(t *testing.T) {
 			t.Parallel()
 			b := startServer(t)
 			cfg := config(b)
-			cfg.BufferDir, cfg.CloseTimeout = t.TempDir(), 50*time.Millisecond
+			cfg.BufferDir = t.TempDir()
+			cfg.CloseTimeout = 50 * time.Millisecond
 			if name != "later outage" {
 				b.stop()
 			}
@@ -205,8 +211,12 @@ func TestOutageWaitIsSkippedOnlyWithLiveMaster(t *testing.T) {
 			}
 			worker, err := publisher.ConfigFromEnv([]string{bridge.SupervisorVariable + "=" + value})
 			testutil.Must(t, err)
-			worker.App, worker.NATS, worker.BufferDir, worker.CloseTimeout = cfg.App, cfg.NATS, cfg.BufferDir, time.Hour
-			ctx, skips := t.Context(), slices.Contains(skipping, name)
+			worker.App = cfg.App
+			worker.NATS = cfg.NATS
+			worker.BufferDir = cfg.BufferDir
+			worker.CloseTimeout = time.Hour
+			ctx := t.Context()
+			skips := slices.Contains(skipping, name)
 			if !skips && name != "server is back" {
 				worker.CloseTimeout = 100 * time.Millisecond
 			}
@@ -234,7 +244,8 @@ func TestOutageWaitIsSkippedOnlyWithLiveMaster(t *testing.T) {
 
 func TestErrorsAreNotDroppedAfterBlockTimeout(t *testing.T) {
 	cfg := config(startServer(t))
-	cfg.Buffer, cfg.BlockTimeout = 64<<10, time.Millisecond
+	cfg.Buffer = 64 << 10
+	cfg.BlockTimeout = time.Millisecond
 	p := open(t, cfg)
 	for range 1000 {
 		p.Logger("").Info("m")

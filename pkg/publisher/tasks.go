@@ -46,10 +46,12 @@ func (p *Publisher) ownsTasks() bool {
 // A process answers for itself even under a relay, and the collector drops the duplicates. A relay that has logged nothing
 // is unknown to the collector, which would not miss its answer.
 func (p *Publisher) queueTaskAnswer(q wire.TaskQuery) {
-	a, now := &wire.TaskAnswer{ID: q.ID}, time.Now()
+	a := &wire.TaskAnswer{ID: q.ID}
+	now := time.Now()
 	tables := map[int]task.Table{}
 	if watched := p.taskAnswers.source.Load(); watched != nil {
-		a.FromRelay, tables = true, (*watched)()
+		a.FromRelay = true
+		tables = (*watched)()
 	} else if p.ownsTasks() {
 		tables[os.Getpid()], _ = currentTasks()
 	}

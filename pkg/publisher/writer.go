@@ -177,7 +177,8 @@ func (w *Writer) logLines(b []byte, stdlog bool) {
 		mayBeJSON := b[0] == '{' && !w.opts.Plain
 		if mayBeJSON && (end < len(b)-1 || end > w.pub.cfg.MaxRecord) {
 			if n := objectEnd(b); n > 0 {
-				end, unsplit = n, true
+				end = n
+				unsplit = true
 			}
 		}
 		if unsplit {

@@ -283,7 +283,8 @@ func (r *Round) TimeWorkers(workers []*process) error {
 			return err
 		}
 	}
-	r.workerCPU, r.memory = r.cpu-cpu, memory
+	r.workerCPU = r.cpu - cpu
+	r.memory = memory
 	return nil
 }
 

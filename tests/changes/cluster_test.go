@@ -28,7 +28,8 @@ func cluster(t *testing.T) (nodes []*harness.Server, urls string) {
 	for i, route := range routes {
 		n := harness.StartServer(t, harness.ServerSpec{Store: t.TempDir(), Args: []string{
 			"--server_name", fmt.Sprint("n", i), "--cluster_name", "c", "--cluster", route, "--routes", strings.Join(routes, ",")}})
-		nodes, all = append(nodes, n), append(all, n.URL)
+		nodes = append(nodes, n)
+		all = append(all, n.URL)
 	}
 	return nodes, strings.Join(all, ",")
 }

@@ -69,7 +69,8 @@ func (r *rig) awaitPurgeCheck() {
 	harness.Until(r.t, "the collector to look at the stream", func() bool {
 		st, err := js.Stream(r.t.Context(), "LOGS")
 		testutil.Must(r.t, err)
-		state, marked := st.CachedInfo().State, false
+		state := st.CachedInfo().State
+		marked := false
 		for c := range st.ListConsumers(r.t.Context()).Info() {
 			marked = marked || c.Config.Metadata["logbraid-at"] == fmt.Sprint(state.LastSeq)
 		}

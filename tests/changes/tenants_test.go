@@ -33,7 +33,8 @@ func TestOpenRunsUseBoundedMemory(t *testing.T) {
 			testutil.Must(t, err)
 			return n
 		}
-		before, most := memory(), int64(0)
+		before := memory()
+		most := int64(0)
 		nc := r.server.Connect()
 		for range 30 {
 			tinyRuns(t, nc, "w1", 10_000)
@@ -58,7 +59,8 @@ func TestWorkerCannotBeImpersonated(t *testing.T) {
 		nc := r.server.Connect()
 		send := func(subject, header, payload string) {
 			m := nats.NewMsg(subject)
-			m.Data, m.Reply = []byte(payload), "logs.etl.w2"
+			m.Data = []byte(payload)
+			m.Reply = "logs.etl.w2"
 			if header != "" {
 				m.Header[wire.HeaderName] = []string{header}
 			}
@@ -104,7 +106,8 @@ func tinyRuns(t *testing.T, nc *nats.Conn, worker string, n int) {
 		b := wire.Batch{Run: id.Run, First: 1, Last: 1, Count: 1, Oldest: 1, CRC: wire.Checksum(line)}
 		m := nats.NewMsg(wire.Subject("logs", id.App, id.Worker))
 		m.Header[wire.HeaderName] = []string{string(b.AppendHeader(nil))}
-		m.Data, m.Reply = line, nats.NewInbox()
+		m.Data = line
+		m.Reply = nats.NewInbox()
 		testutil.Must(t, nc.PublishMsg(m))
 	}
 	testutil.Must(t, natsclient.Flush(nc))

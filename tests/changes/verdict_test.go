@@ -139,7 +139,8 @@ func newScenario(t *testing.T, seed int) *scenario {
 		s.delivery = "stream"
 	}
 	s.url = natsserver.Start(t, func(o *server.Options) {
-		o.JetStream, o.StoreDir = s.delivery == "stream", t.TempDir()
+		o.JetStream = s.delivery == "stream"
+		o.StoreDir = t.TempDir()
 	}).ClientURL()
 	s.rotation = logrotation{dated: s.oneIn(2), compress: s.oneIn(2), create: s.oneIn(2), keep: []int{1, 2, 100}[s.rand.IntN(3)]}
 	t.Cleanup(func() {
@@ -162,7 +163,8 @@ func (s *scenario) run(harm bool) {
 	harmAt := s.rand.IntN(starts)
 	expires := harm && s.oneIn(3) // retention will delete all files, and the handlers do not change
 	if expires {
-		s.setup, s.rotation.keep = scenarioSetups[[]int{1, 5, 7}[s.rand.IntN(3)]], min(s.rotation.keep, 2)
+		s.setup = scenarioSetups[[]int{1, 5, 7}[s.rand.IntN(3)]]
+		s.rotation.keep = min(s.rotation.keep, 2)
 	}
 	for n := 0; n < starts || s.purged; n++ {
 		if !expires && (n == 0 || s.oneIn(4)) {
@@ -221,7 +223,9 @@ func (s *scenario) start() {
 	s.collector, err = collector.Start(s.Context(), cfg)
 	testutil.Must(s, err)
 	s.expiring = s.expiring || s.setup.expiring
-	s.lost, s.purged, s.unread = s.lost || s.purged, false, false
+	s.lost = s.lost || s.purged
+	s.purged = false
+	s.unread = false
 	for i := range s.damages {
 		s.damages[i].fresh = false
 	}
@@ -276,7 +280,9 @@ func (s *scenario) log(w *publisher.Publisher, n int) {
 	s.trace("log", n, w.Identity())
 	for range n {
 		s.logged++
-		msg, logger, warn := fmt.Sprint("record ", s.logged), w.Logger([]string{"a", "b"}[s.rand.IntN(2)]), s.oneIn(3)
+		msg := fmt.Sprint("record ", s.logged)
+		logger := w.Logger([]string{"a", "b"}[s.rand.IntN(2)])
+		warn := s.oneIn(3)
 		if warn {
 			logger.Warn(msg)
 		} else {
@@ -319,8 +325,11 @@ func (s *scenario) killWorker() {
 	s.stop()
 	w.Log(100)
 	w.Kill()
-	s.lost, s.lostAt = s.delivery == "direct", s.logged // a stream may have stored them all
-	s.killed, s.unread = true, s.delivery == "stream"
+	// A stream may have stored them all.
+	s.lost = s.delivery == "direct"
+	s.lostAt = s.logged
+	s.killed = true
+	s.unread = s.delivery == "stream"
 }
 
 // purge logs a whole run that the collector has not seen, and purges it from the stream.
@@ -337,7 +346,9 @@ func (s *scenario) purge() {
 	stream, err := js.Stream(ctx, "LOGS")
 	testutil.Must(s, err)
 	testutil.Must(s, stream.Purge(ctx))
-	s.damaged, s.purged, s.lostAt = true, true, s.logged
+	s.damaged = true
+	s.purged = true
+	s.lostAt = s.logged
 }
 
 func (s *scenario) checkVerdict() {

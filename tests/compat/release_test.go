@@ -61,7 +61,8 @@ func releases(t *testing.T) (numbers []string, commits map[string]string) {
 	commits = map[string]string{}
 	for _, line := range readList("releases.txt") {
 		number, commit, _ := strings.Cut(line, " ")
-		numbers, commits[number] = append(numbers, number), commit
+		numbers = append(numbers, number)
+		commits[number] = commit
 	}
 	if len(numbers) == 0 {
 		t.Fatal("releases.txt lists no release")
@@ -175,7 +176,8 @@ func shell(t *testing.T, dir, script string, args ...string) string {
 	t.Helper()
 	cmd := exec.Command("sh", append([]string{"-ec", script, "sh"}, args...)...)
 	var stderr strings.Builder
-	cmd.Dir, cmd.Stderr = dir, &stderr
+	cmd.Dir = dir
+	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatalf("%s: %v\n%s", script, err, &stderr)
@@ -198,7 +200,10 @@ func (v tree) run(t *testing.T, dir, line string, env ...string) result {
 	args := strings.Fields(line)
 	var stdout, stderr strings.Builder
 	cmd := exec.CommandContext(ctx, v.command(args[0]), args[1:]...)
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, hermetic.Env(t)}, env...), &stdout, &stderr
+	cmd.Dir = dir
+	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, hermetic.Env(t)}, env...)
+	cmd.Stdout = &stdout
+	cmd.Stderr = &stderr
 	if err := cmd.Run(); cmd.ProcessState == nil || ctx.Err() != nil {
 		t.Fatalf("%s %s: %v\n%s", v.name, line, err, &stderr)
 	}
@@ -213,11 +218,14 @@ func (v tree) sh(t *testing.T, dir, path, line string) result {
 	defer cancel()
 	home := t.TempDir()
 	// Files, since a process that outlives the line would hold a pipe open.
-	stdout, stderr := testutil.Value(os.Create(filepath.Join(home, "stdout"))), testutil.Value(os.Create(filepath.Join(home, "stderr")))
+	stdout := testutil.Value(os.Create(filepath.Join(home, "stdout")))
+	stderr := testutil.Value(os.Create(filepath.Join(home, "stderr")))
 	defer stdout.Close()
 	defer stderr.Close()
 	cmd := exec.CommandContext(ctx, "sh", "-c", line)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, stdout, stderr
+	cmd.Dir = dir
+	cmd.Stdout = stdout
+	cmd.Stderr = stderr
 	cmd.Env = []string{
 		"PATH=" + strings.TrimPrefix(path+":"+v.bin+":"+os.Getenv("PATH"), ":"), "HOME=" + home, "LOGBRAID_CLOSE_TIMEOUT=1m",
 		"SITE=" + v.site(t), "TESTDATA=" + testutil.Value(filepath.Abs("testdata")), "PYTHONDONTWRITEBYTECODE=1", hermetic.Env(t),
@@ -294,7 +302,8 @@ func exception(fact string) string {
 // break too; it is listed by its beginning. A line of corrected.txt is a regular expression.
 func report(t *testing.T, old tree, breaksBy func(tree) []string) {
 	t.Helper()
-	conflicts, corrected := readList(filepath.Join("testdata", old.name+".conflicts")), readList("testdata/corrected.txt")
+	conflicts := readList(filepath.Join("testdata", old.name+".conflicts"))
+	corrected := readList("testdata/corrected.txt")
 	inNewest := sync.OnceValue(func() (names []string) {
 		for _, b := range breaksBy(newest(t)) {
 			names = append(names, exception(b))

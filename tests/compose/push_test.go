@@ -22,7 +22,8 @@ const exampleRegistry = "registry.example.com"
 // testPush runs the guide's build and push against a registry on loopback, which must then have each image of the Kubernetes manifests.
 func testPush(t *testing.T, buildContext string) {
 	needs.Program(t, "docker-registry")
-	address, dir := fmt.Sprint("127.0.0.1:", freeport.Get(t)), t.TempDir()
+	address := fmt.Sprint("127.0.0.1:", freeport.Get(t))
+	dir := t.TempDir()
 	config := fmt.Sprintf("{version: 0.1, storage: {filesystem: {rootdirectory: %q}}, http: {addr: %q}}", dir, address)
 	testutil.Must(t, os.WriteFile(filepath.Join(dir, "config.yml"), []byte(config), 0o644))
 	harness.Start(t, harness.Command{Args: []string{"docker-registry", "serve", "config.yml"}, Dir: dir})

@@ -44,7 +44,9 @@ func bootSystemd(t *testing.T) *shell {
 	ids := []syscall.SysProcIDMap{{HostID: containerRoot, Size: 1 << 16}}
 	var output strings.Builder
 	boot := exec.Command("unshare", "--cgroup", "sh", "boot.sh")
-	boot.Dir, boot.Env, boot.Stderr = s.dir, []string{path}, &output
+	boot.Dir = s.dir
+	boot.Env = []string{path}
+	boot.Stderr = &output
 	boot.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWNET | syscall.CLONE_NEWIPC | syscall.CLONE_NEWUTS,
 		UidMappings: ids, GidMappings: ids, GidMappingsEnableSetgroups: true, Credential: &syscall.Credential{},

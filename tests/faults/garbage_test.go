@@ -32,7 +32,8 @@ func forgedMessages(t *testing.T, delivery string) {
 	testutil.Must(t, err)
 	w.Log(2) // advance the run past the seqs in the forgeries
 	r.WaitWritten(w)
-	before, already := runs(r), r.Collector.Stats()
+	before := runs(r)
+	already := r.Collector.Stats()
 
 	header, payload := genuine.Header.Get("Logbraid"), string(genuine.Data)
 	sent := 0

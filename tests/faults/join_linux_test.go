@@ -44,7 +44,9 @@ func TestJoinThreeHosts(t *testing.T) {
 	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		h := newHosts(t, "m", "a", "b")
 		cables := []*cable{plug(h[1], h[0], 1), plug(h[2], h[0], 2)}
-		dir, ledgers, disks := t.TempDir(), t.TempDir(), t.TempDir()
+		dir := t.TempDir()
+		ledgers := t.TempDir()
+		disks := t.TempDir()
 		startMaster := func() *harness.Process { // its command exits when stdin closes
 			return h[0].start(nil, harness.Program(t, "embedded"), "--dir", dir, "--app", "etl", "--delivery", delivery, "--listen", "0.0.0.0:4222", "--", "cat")
 		}
@@ -97,9 +99,11 @@ func TestRecordsOfRefusedJoinAreDeliveredLater(t *testing.T) {
 	t.Parallel()
 	h := newHosts(t, "m", "a")
 	plug(h[1], h[0], 1)
-	dir, state := t.TempDir(), "XDG_STATE_HOME="+t.TempDir()
+	dir := t.TempDir()
+	state := "XDG_STATE_HOME=" + t.TempDir()
 	master := h[0].start(nil, harness.Program(t, "embedded"), "--dir", dir, "--listen", "10.0.1.2:4222", "--", "cat")
-	revoked, token := joinToken(t, dir), joinToken(t, dir, "--revoke")
+	revoked := joinToken(t, dir)
+	token := joinToken(t, dir, "--revoke")
 	parts := strings.Split(token, "/")
 	parts[5] = strings.Repeat("0", 64)
 	refused := map[string]string{"revoked": revoked, "fingerprint": strings.Join(parts, "/")}
@@ -151,7 +155,8 @@ func TestJoinAsDocumented(t *testing.T) {
 	h := newHosts(t, "m", "a")
 	plug(h[1], h[0], 0)
 	h[0].ip("address", "add", "10.0.0.5/24", "dev", "from0")
-	dir, home := t.TempDir(), t.TempDir()
+	dir := t.TempDir()
+	home := t.TempDir()
 	for name, script := range map[string]string{
 		"ssh":      `cd; exec ip netns exec ` + h[1].name + ` env -i HOME="$HOME" PATH="$PATH" PYTHONPATH="$PYTHONPATH" sh -c "$2"`,
 		"srun":     `shift 2; LOGBRAID_WORKER=task0 "$@" && LOGBRAID_WORKER=task1 ip netns exec ` + h[1].name + ` "$@"`,
@@ -166,7 +171,8 @@ func TestJoinAsDocumented(t *testing.T) {
 	run := func(with string) *harness.Process {
 		return h[0].start(env, "sh", "-ec", "exec 2>&1; cd \"$0\"\n"+page.With(with).Script(), dir)
 	}
-	master, logs := run("./pipeline"), filepath.Join(dir, "logs")
+	master := run("./pipeline")
+	logs := filepath.Join(dir, "logs")
 	joinToken(t, logs)
 	hostname, _ := os.Hostname() // both namespaces have this one
 	for _, with := range []string{"python3 load.py", "--revoke"} {
@@ -188,7 +194,8 @@ func TestJoinAsDocumented(t *testing.T) {
 func TestJoinTokenUpdatesWhenHostIPChanges(t *testing.T) {
 	long.Costly(t)
 	h := newHosts(t, "m", "a")
-	c, dir := plug(h[0], h[1], 1), t.TempDir()
+	c := plug(h[0], h[1], 1)
+	dir := t.TempDir()
 	h[0].start(nil, harness.Program(t, "embedded"), "--dir", dir, "--listen", "0.0.0.0:4222", "--", "cat")
 	names := func(address string) func() bool {
 		return func() bool {

@@ -115,7 +115,8 @@ func awaitDedupExpiry(t *testing.T, js jetstream.JetStream) {
 func countResends(t *testing.T, r *harness.Rig) func() int {
 	t.Helper()
 	var mu sync.Mutex
-	seen, n := map[string]bool{}, 0
+	seen := map[string]bool{}
+	n := 0
 	nc := r.Server.Connect()
 	if _, err := nc.Subscribe("logs.>", func(m *nats.Msg) {
 		mu.Lock()

@@ -170,7 +170,8 @@ func TestStreamStoreDeleted(t *testing.T) {
 	store := filepath.Join(r.Dir, ".logbraid", "stream")
 	restartCount := func() int { return strings.Count(r.Master.Stderr(), "the NATS server was restarted") }
 	for _, path := range []string{store, filepath.Join(store, "jetstream", "$G", "streams", "LOGS")} {
-		before, seen := r.LedgerBytes(), restartCount()
+		before := r.LedgerBytes()
+		seen := restartCount()
 		w1.BeginLog(3000)
 		w2.BeginLog(3000)
 		harness.Until(t, "a part of the load", func() bool { return r.LedgerBytes()-before > 10_000 })

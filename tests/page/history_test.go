@@ -24,10 +24,12 @@ var screenshotDir = flag.String("look", "", "directory for screenshots of the te
 
 // finishedLog writes an hour of trades, a day ago, by four workers and a hostile one that crashes.
 func finishedLog(t *testing.T) string {
-	dir, ctx := t.TempDir(), t.Context()
+	dir := t.TempDir()
+	ctx := t.Context()
 	m, err := embedded.Start(ctx, embedded.Config{Dir: dir, App: "search", Handlers: []string{"json://" + dir + "/app.jsonl?rotate=200KiB"}})
 	testutil.Must(t, err)
-	random, began := rand.New(rand.NewPCG(1, 2)), time.Now().Add(-24*time.Hour).Truncate(time.Hour)
+	random := rand.New(rand.NewPCG(1, 2))
+	began := time.Now().Add(-24 * time.Hour).Truncate(time.Hour)
 	long := hostile + "\u202e" + strings.Repeat("W", 100)
 	for w, name := range []string{"w1", "w2", "w3", "w4", "z" + hostile} {
 		p, err := m.Publisher(name)
@@ -133,7 +135,8 @@ func TestStatusPageOfFinishedLog(t *testing.T) {
 
 // A master that is killed leaves no error record.
 func TestStatusPageShowsKilledJob(t *testing.T) {
-	b, dir := open(t), t.TempDir()
+	b := open(t)
+	dir := t.TempDir()
 	const start = `{"time":"2020-03-10T03:0%d:00.000000000Z","level":"info","logger":"logbraid","msg":"logbraid collector started","command":%q,` +
 		`"app":"logbraid","worker":"collector","run":%q,"seq":1}` + "\n"
 	log := fmt.Appendf(nil, start+start, 0, "./etl "+hostile, "AAAAAAAAAA", 5, "./report", "BBBBBBBBBB")
@@ -149,7 +152,8 @@ func TestStatusPageShowsKilledJob(t *testing.T) {
 
 // A month of nights, with more error groups and workers than the side panel has room for.
 func TestOldTimestampsIncludeDate(t *testing.T) {
-	b, dir := open(t), t.TempDir()
+	b := open(t)
+	dir := t.TempDir()
 	const line = `{"time":"2020-03-%02dT02:00:00.000000000Z","level":"error","logger":"etl.step%d","msg":"disk full","app":"etl","worker":"w%[2]d","run":"R%09[2]d","seq":1}` + "\n"
 	var log []byte
 	for day := 1; day <= 30; day++ {

@@ -17,7 +17,9 @@ import (
 func nightlyJobsLog(t *testing.T) string {
 	var log []byte
 	for night := range 3 {
-		job, second, seqs := strings.Repeat(string(rune('A'+night)), 10), 0, map[string]int{}
+		job := strings.Repeat(string(rune('A'+night)), 10)
+		second := 0
+		seqs := map[string]int{}
 		own := fmt.Sprintf(`"app":"logbraid","worker":"collector","run":%q`, job)
 		worker := fmt.Sprintf(`"app":"search","worker":"w1","run":"%s-%[1]s"`, job)
 		add := func(who, level, logger, rest string) {

@@ -22,7 +22,8 @@ import (
 func trialLog(t *testing.T) string {
 	var log []byte
 	for i := range 3000 {
-		level, trial := "info", i%120
+		level := "info"
+		trial := i % 120
 		if i == 1207 || i == 2490 {
 			level = "error"
 		}

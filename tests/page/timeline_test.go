@@ -27,13 +27,15 @@ func manyRuns(t *testing.T) string {
 	random := rand.New(rand.NewPCG(1, 2))
 	causes := []string{"[Errno 111] Connection refused", "[Errno 111] Connection refused", "[Errno 28] No space left on device", hostile + "\u202e"}
 	for w := range 500 {
-		worker, at := fmt.Sprint("w", w+1), time.Date(2026, 3, 10, 23, 30, random.IntN(60), 0, time.UTC)
+		worker := fmt.Sprint("w", w+1)
+		at := time.Date(2026, 3, 10, 23, 30, random.IntN(60), 0, time.UTC)
 		if w == 24 {
 			worker = hostile + "\u202e" + strings.Repeat("W", 100)
 		}
 		for i := range 40 {
 			task := w*40 + i
-			run, took := fmt.Sprintf("RUN%07d", task), time.Duration(20+random.IntN(120))*time.Second
+			run := fmt.Sprintf("RUN%07d", task)
+			took := time.Duration(20+random.IntN(120)) * time.Second
 			add(at, fmt.Sprintf(`"info","logger":"pool","msg":"task begins","task":%d,"input":{"kind":%q}`, task, []string{"csv", "parquet", "json"}[task%3]), worker, run, 1)
 			seq := 2
 			if task%100 == 7 {

@@ -74,7 +74,8 @@ slog.SetDefault(slog.New(publisher.Default().SlogHandler()))`,
 func TestGoSnippetsInGuidesRun(t *testing.T) {
 	long.Costly(t)
 	needs.Program(t, "go")
-	consumers, levels := listing.Read(t, "../../docs/guides/consumers.md"), listing.Read(t, "../../docs/guides/errors.md")
+	consumers := listing.Read(t, "../../docs/guides/consumers.md")
+	levels := listing.Read(t, "../../docs/guides/errors.md")
 	blocks := []listing.Listing{
 		consumers.With("UntilEnd: true"), consumers.With("cfg.Filter ="), levels.With("ChangeLevels"),
 	}

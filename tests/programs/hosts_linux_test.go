@@ -43,7 +43,8 @@ func (c *cell) startHung(language string, wrapper ...string) (p *harness.Process
 	if language == "python" {
 		start = harness.Command{Args: append(wrapper, c.python("sys"), "-c", hungPython)}
 	}
-	start.Dir, start.Env = c.dir, c.env
+	start.Dir = c.dir
+	start.Env = c.env
 	p = harness.Start(c.T, start)
 	harness.Until(c.T, "the tasks to be open", func() bool {
 		pids = nil

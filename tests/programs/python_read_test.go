@@ -63,7 +63,8 @@ print([record["id"] for record in read()], list(read()), os.path.exists("logs/.l
 func TestPythonReadsAStream(t *testing.T) {
 	j := newScript(t)
 	cfg := embedded.Config{Dir: j.path("central"), Delivery: "stream", FSync: "never"}
-	cfg.Handlers, cfg.Stream.Keep = []string{"json://" + j.path("central/app.jsonl")}, "1h"
+	cfg.Handlers = []string{"json://" + j.path("central/app.jsonl")}
+	cfg.Stream.Keep = "1h"
 	m := testutil.Value(embedded.Start(t.Context(), cfg))
 	defer m.Close(context.Background())
 	pub := testutil.Value(m.Publisher("w1"))

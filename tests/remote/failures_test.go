@@ -77,7 +77,8 @@ func (c *cutter) reset(victim, cutAt int) (sizes []int, hasCut bool) {
 	hasCut = c.hasCut
 	c.sizes = nil
 	c.hasCut = false
-	c.victim, c.cutAt = victim, cutAt
+	c.victim = victim
+	c.cutAt = cutAt
 	return sizes, hasCut
 }
 

@@ -30,7 +30,8 @@ func TestCapacity(t *testing.T) {
 			total := 0
 			for _, load := range []struct{ batch, messages int }{{5, 1000}, {100, 250}, {1000, 25}} {
 				const workers = 30
-				serversBefore, collectorBefore := cpuSeconds(t, servers...), cpuSeconds(t, c)
+				serversBefore := cpuSeconds(t, servers...)
+				collectorBefore := cpuSeconds(t, c)
 				var sending sync.WaitGroup
 				for w := range workers {
 					sending.Go(func() {
@@ -60,7 +61,8 @@ func sendBatches(url, worker string, batch, messages int) error {
 	defer nc.Close()
 	id := record.Identity{App: "trials", Worker: worker, Run: wire.NewRunID()}
 	line := wire.AppendTrailer([]byte(`{"time":"2026-11-21T10:00:00.123456789Z","level":"info","logger":"etl.load","msg":"`+strings.Repeat("x", 92)+`"`), id)
-	m, seq := nats.NewMsg(wire.Subject("logs", id.App, worker)), uint64(0)
+	m := nats.NewMsg(wire.Subject("logs", id.App, worker))
+	seq := uint64(0)
 	for range messages {
 		b := wire.Batch{Run: id.Run, First: seq + 1, Oldest: seq + 1, Last: seq + uint64(batch), Count: batch}
 		for m.Data = m.Data[:0]; seq < b.Last; seq++ {

@@ -56,7 +56,8 @@ func newFleet(t *testing.T, delivery string) *fleet {
 	for i, address := range addresses {
 		n := harness.StartServer(t, harness.ServerSpec{Args: []string{"-c", "../../deploy/nats/cluster.conf", "-m", fmt.Sprint(freeport.Get(t))}},
 			harness.Env(append(serverEnv(t), fmt.Sprint("SERVER_NAME=n", i), fmt.Sprintf("ROUTE_LISTEN=%q", address), "ROUTES=["+strings.Join(routes, ",")+"]")...))
-		f.nodes, urls = append(f.nodes, n), append(urls, n.URL)
+		f.nodes = append(f.nodes, n)
+		urls = append(urls, n.URL)
 	}
 	f.urls = strings.Join(urls, ",")
 	return f
@@ -160,7 +161,9 @@ func (f *fleet) checkOverNATS(workers []*harness.Worker) {
 func TestScalingCollectorsUpAndDown(t *testing.T) {
 	long.Costly(t)
 	bothDeliveries(t, func(t *testing.T, delivery string) {
-		f, ledgers, random := newFleet(t, delivery), t.TempDir(), rand.New(rand.NewPCG(33, 2))
+		f := newFleet(t, delivery)
+		ledgers := t.TempDir()
+		random := rand.New(rand.NewPCG(33, 2))
 		workers := f.workers(ledgers)
 		f.assign(random, "0-3", "4-7", "8-11")
 		f.checkOverNATS(workers[:])

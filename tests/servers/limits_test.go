@@ -105,7 +105,8 @@ func wildcardSubscriber(t *testing.T, server *harness.Server, delivery string) {
 }
 
 func tlsFirst(t *testing.T) {
-	ca, dir := authority.New(t, "ca"), t.TempDir()
+	ca := authority.New(t, "ca")
+	dir := t.TempDir()
 	cert, key := ca.Issue(t, "127.0.0.1")
 	for name, pem := range map[string]string{"ca": ca.PEM, "cert": cert, "key": key} {
 		testutil.WriteFile(t, filepath.Join(dir, name), pem)
@@ -136,7 +137,8 @@ func noQuorum(t *testing.T) {
 	s.stop()
 	s = newTestCollector(t, serve(t, "").URL, "stream").start()
 	s.stop()
-	s.NATS.URL, s.Delivery = alone.URL, "direct"
+	s.NATS.URL = alone.URL
+	s.Delivery = "direct"
 	s.expectStartRetries("must be read first")
 }
 

@@ -327,7 +327,9 @@ func (t *consumerTrial) finishRound() {
 		if len(a.gaps) > 0 && !a.mayMiss {
 			t.Errorf("%s got gaps %v, want none", a.kind, a.gaps)
 		}
-		a.want, a.gaps, a.mayMiss = nil, nil, false
+		a.want = nil
+		a.gaps = nil
+		a.mayMiss = false
 		a.mu.Unlock()
 	}
 	t.serverRestarted = false

@@ -49,7 +49,9 @@ func simulatePartitions(t *testing.T, settings func(*collector.Config), scenario
 	simulate(t, "stream", "", func(w *world) {
 		w.stopCollector()
 		w.stopServer()
-		w.stores, w.dirs, w.settings = w.stores+1, nil, settings
+		w.stores = w.stores + 1
+		w.dirs = nil
+		w.settings = settings
 		w.startServer()
 		testutil.Must(w, w.server.Load().GlobalAccount().AddMapping("logs.*.*", "logs.{{partition(2,1,2)}}.{{wildcard(1)}}.{{wildcard(2)}}"))
 		scenario(w)
@@ -58,14 +60,16 @@ func simulatePartitions(t *testing.T, settings func(*collector.Config), scenario
 
 func (w *world) newMember(name string) *member {
 	m := &member{w: w, dir: filepath.Join(w.root, name)}
-	w.dirs, w.closers = append(w.dirs, m.dir), append(w.closers, m.stop)
+	w.dirs = append(w.dirs, m.dir)
+	w.closers = append(w.closers, m.stop)
 	m.start()
 	return m
 }
 
 func (m *member) start() {
 	m.w.trace(filepath.Base(m.dir), "starts")
-	m.link, m.disk = m.w.newLink(), &disk{FS: filesystem.OS{}}
+	m.link = m.w.newLink()
+	m.disk = &disk{FS: filesystem.OS{}}
 	cfg := collector.Config{
 		Dir: m.dir, Delivery: "stream", Partitions: "0-1/2", Failover: true, Stream: collector.StreamConfig{Name: pairStream, MaxBytes: 64 << 20},
 		FSync: "never", NATS: natsserver.Config{InProcess: m}, Handlers: []string{"json://" + filepath.ToSlash(filepath.Join(m.dir, layout.DefaultLog))},
@@ -210,7 +214,8 @@ func (w *world) verdictOf(members ...*member) verdict.Verdict {
 // count as lost, but they keep this directory from being complete.
 func (w *world) checkMemberVerdict(m *member) {
 	w.Helper()
-	v, written := w.verdictOf(m), w.writtenRecords(m.dir)
+	v := w.verdictOf(m)
+	written := w.writtenRecords(m.dir)
 	if !v.Without(verdict.Unseen, verdict.Unfinished).Complete() && len(written) > 0 {
 		w.Fatal(m.dir, "raises a false alarm:", v)
 	}

@@ -116,7 +116,8 @@ func simulate(t *testing.T, delivery, options string, scenario func(*world)) {
 	now := time.Now()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(now)) // recovery compares the journal's time with that of the files
-		w.T, w.began = t, time.Now()
+		w.T = t
+		w.began = time.Now()
 		defer w.end()
 		w.startServer()
 		w.newLink() // the collector's
@@ -185,7 +186,9 @@ func (w *world) restartServer(after time.Duration, empty bool) {
 	w.trace("server away for", after, "and comes back empty:", empty)
 	w.stopServer()
 	if empty && w.delivery == "stream" {
-		w.stores, w.replaced, w.damaged = w.stores+1, true, true
+		w.stores = w.stores + 1
+		w.replaced = true
+		w.damaged = true
 	}
 	time.Sleep(after)
 	w.startServer()
@@ -296,7 +299,8 @@ func (w *world) close(k *worker) {
 func (w *world) kill(k *worker) {
 	w.trace(k.Identity().Worker, "is killed after", k.logged)
 	k.link.cut(time.Hour)
-	k.killed, w.damaged = true, true
+	k.killed = true
+	w.damaged = true
 	gone, cancel := context.WithTimeout(context.Background(), time.Millisecond)
 	defer cancel()
 	_ = k.Close(gone)

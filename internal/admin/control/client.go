@@ -54,7 +54,8 @@ func (c *Client) Stats(ctx context.Context) (status.Report, error) {
 	all := status.Merge(reports)
 	if err := checkPartitionCoverage(reports); err != nil {
 		finding := verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: err.Error()}
-		all.Stats.Verdict, all.SinceStart = all.Stats.Verdict.With(finding), all.SinceStart.With(finding)
+		all.Stats.Verdict = all.Stats.Verdict.With(finding)
+		all.SinceStart = all.SinceStart.With(finding)
 	}
 	return all, nil
 }

@@ -88,7 +88,8 @@ const (
 // Snapshot returns a group that shares nothing with g.
 func (g *Group) Snapshot() Group {
 	c := *g
-	c.Example, c.latestLine = g.RefreshExample(), nil
+	c.Example = g.RefreshExample()
+	c.latestLine = nil
 	c.Workers = slices.Clone(g.Workers)
 	c.WorkerApps = slices.Clone(g.WorkerApps)
 	c.Runs = slices.Clone(g.Runs)
@@ -97,7 +98,8 @@ func (g *Group) Snapshot() Group {
 	c.hosts = nil
 	c.hostEndings = nil
 	if guard.Run(func() { c.Title, c.Messages = g.title(), g.sortedMessages() }) != nil {
-		c.Title, c.Messages = g.Text, slices.Clone(g.Messages)
+		c.Title = g.Text
+		c.Messages = slices.Clone(g.Messages)
 	}
 	return c
 }
@@ -233,7 +235,8 @@ func (g *Group) add(e *entry) {
 // RefreshExample updates Example and returns it. Of the groups that a [Set] returns, only the result of Add needs this call.
 func (g *Group) RefreshExample() string {
 	if len(g.latestLine) > 0 {
-		g.Example, g.latestLine = g.FormatExample(g.latestLine), g.latestLine[:0]
+		g.Example = g.FormatExample(g.latestLine)
+		g.latestLine = g.latestLine[:0]
 	}
 	return g.Example
 }
@@ -245,7 +248,8 @@ func (g *Group) shiftBars(lastBar int64) {
 		if by < int64(len(g.Bars)) {
 			copy(moved[:], g.Bars[by:])
 		}
-		g.Bars, g.lastBar = moved, lastBar
+		g.Bars = moved
+		g.lastBar = lastBar
 	}
 }
 
@@ -262,7 +266,10 @@ func (g *Group) merge(other *Group) {
 		g.First, g.Onset = other.First, other.Onset
 	}
 	if !other.Last.Before(g.Last) {
-		g.Last, g.Example, g.Run, g.Seq = other.Last, other.Example, other.Run, other.Seq
+		g.Last = other.Last
+		g.Example = other.Example
+		g.Run = other.Run
+		g.Seq = other.Seq
 		g.latestLine = g.latestLine[:0]
 		if len(other.latestLine) > 2*maxExampleLen { // too long to keep
 			g.Example = g.FormatExample(other.latestLine)

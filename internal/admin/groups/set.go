@@ -112,7 +112,8 @@ func (s *Set) parse(line []byte) (e entry, ok bool) {
 	if ending.Scope == outcome.Task { // one group, even if a task has a field such as status or err
 		return entry{record: r, ending: ending, signature: signature{kind{app: r.App, logger: r.Logger, level: r.Level}, r.Msg}}, true
 	}
-	r.Error, r.Stack = r.Cause(), stackOf(&r)
+	r.Error = r.Cause()
+	r.Stack = stackOf(&r)
 	status := httpStatusOf(&r)
 	reduceToMessage(&r)
 	var o stackSummary
@@ -160,7 +161,9 @@ func (s *Set) Add(line []byte) (g *Group) {
 // parseFallback replaces parse for a record that grouping has panicked on. Such records share a group, so they still count and alert.
 func parseFallback(line []byte) (entry, bool) {
 	r, err := record.Parse(line)
-	r.Msg, r.Error, r.Stack = "records that logbraid failed to group", "", ""
+	r.Msg = "records that logbraid failed to group"
+	r.Error = ""
+	r.Stack = ""
 	return entry{record: r, signature: signature{kind{app: r.App, level: r.Level}, r.Msg}}, err == nil
 }
 
@@ -224,7 +227,8 @@ func (s *Set) summarizeStack(stack string) stackSummary {
 // findOrAdd returns the group for a candidate's records. That is an existing group, or else the candidate, which it adds to the
 // set.
 func (s *Set) findOrAdd(group *Group) *Group {
-	k, words := group.kind(), group.words
+	k := group.kind()
+	words := group.words
 	for _, other := range s.byKind[k] {
 		if group.keyedByStack() {
 			other.Text = strings.Join(generalize(strings.Split(other.Text, " "), strings.Split(group.Text, " ")), " ")
@@ -247,7 +251,8 @@ func (s *Set) findOrAdd(group *Group) *Group {
 			if matchesPattern(words, other.words) {
 				allReported = allReported && other.Reported
 				group.merge(other)
-				group.Reported, group.Text = allReported, strings.Join(words, " ")
+				group.Reported = allReported
+				group.Text = strings.Join(words, " ")
 				s.remove(other)
 			}
 		}

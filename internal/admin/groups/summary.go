@@ -56,10 +56,12 @@ func Summarize(ctx context.Context, dir string, req reader.Request) (list []Grou
 		err = s.scan(ctx, record.Error)
 	}
 	if errors.Is(err, errBudgetExceeded) || err != nil && ctx.Err() != nil {
-		counted, err = "only the first "+text.FormatCount(s.warnings)+" warnings and "+text.FormatCount(s.errors)+" errors", nil
+		counted = "only the first " + text.FormatCount(s.warnings) + " warnings and " + text.FormatCount(s.errors) + " errors"
+		err = nil
 	}
 	if errors.Is(err, guard.ErrPanic) { // not the job's failure
-		counted, err = "only the records before "+err.Error(), nil
+		counted = "only the records before " + err.Error()
+		err = nil
 	}
 	if counted != "" {
 		notes = append(notes, "the list is truncated: it counts "+counted+program.RewriteCommands(`; "logbraid errors" counts all`))
@@ -86,8 +88,12 @@ func (s *summarizer) scan(ctx context.Context, level record.Level) (err error) {
 }
 
 func (s *summarizer) read(ctx context.Context, level record.Level) error {
-	req, skip, bytes, began := s.req, s.errors, 0, time.Now()
-	req.Filter.Level, req.SkipZonesBelowLevel = level, level
+	req := s.req
+	skip := s.errors
+	bytes := 0
+	began := time.Now()
+	req.Filter.Level = level
+	req.SkipZonesBelowLevel = level
 	return s.log.Read(ctx, req, func(f reader.Result) error {
 		severity, _ := jsonline.ScanLevel(f.Line)
 		switch {

@@ -73,7 +73,8 @@ func recordsBeforeEnding(ctx context.Context, log *reader.Log, own []reader.Resu
 	}
 	var last []reader.Result
 	err := log.Read(ctx, reader.Request{Filter: dead, Last: n}, func(f reader.Result) error {
-		f.Line, f.Match = slices.Clone(f.Line), false
+		f.Line = slices.Clone(f.Line)
+		f.Match = false
 		last = append(last, f)
 		return nil
 	})

@@ -31,9 +31,11 @@ const (
 // parameter "live" it reads only the newest, so that its cost does not grow with the log.
 func eachRecord(r *http.Request, log *reader.Log, req reader.Request, add func(line []byte)) (notes []string, err error) {
 	if r.URL.Query().Has("live") {
-		req.Last, req.Throttled = maxLiveRecords, true
+		req.Last = maxLiveRecords
+		req.Throttled = true
 	}
-	n, notes := 0, []string{}
+	n := 0
+	notes = []string{}
 	err = log.Read(r.Context(), req, func(f reader.Result) error {
 		if f.Notice != "" {
 			notes = append(notes[:min(len(notes), maxNotes-1)], f.Notice)
@@ -102,7 +104,8 @@ func readSummary(r *http.Request, log *reader.Log, req reader.Request, withField
 			values.Add(line)
 		}
 	})
-	s.Chart, s.FieldsTruncated = chart(&histogram, req), values.Truncated
+	s.Chart = chart(&histogram, req)
+	s.FieldsTruncated = values.Truncated
 	list, evicted := set.Snapshot()
 	slices.SortFunc(list, func(a, b groups.Group) int {
 		return cmp.Or(cmp.Compare(b.Level, a.Level), cmp.Compare(b.Count, a.Count), cmp.Compare(a.ID, b.ID))

@@ -88,7 +88,8 @@ func ParseFields(text string) ([]slog.Attr, error) {
 		}
 		if !strings.HasPrefix(rest, `"`) {
 			end := strings.IndexAny(rest+" ", " \t\n")
-			attrs, text = append(attrs, unquotedField(key, rest[:end])), rest[end:]
+			attrs = append(attrs, unquotedField(key, rest[:end]))
+			text = rest[end:]
 			continue
 		}
 		quoted, err := strconv.QuotedPrefix(rest)
@@ -96,7 +97,8 @@ func ParseFields(text string) ([]slog.Attr, error) {
 			return nil, errors.New("unterminated quote")
 		}
 		value, _ := strconv.Unquote(quoted) // QuotedPrefix has checked it
-		attrs, text = append(attrs, slog.String(key, value)), rest[len(quoted):]
+		attrs = append(attrs, slog.String(key, value))
+		text = rest[len(quoted):]
 	}
 	return attrs, nil
 }
@@ -166,7 +168,9 @@ func (l *Line) AddPrefix(p *FieldPrefix) {
 		l.groups[i].start += at
 	}
 	l.excessGroups = p.excessGroups
-	l.err, l.stack, l.caller = append(l.err, p.err...), append(l.stack, p.stack...), append(l.caller, p.caller...)
+	l.err = append(l.err, p.err...)
+	l.stack = append(l.stack, p.stack...)
+	l.caller = append(l.caller, p.caller...)
 	l.fieldStack = append(l.fieldStack, p.fieldStack...)
 	if len(l.names) > indexThreshold {
 		l.buildIndex()

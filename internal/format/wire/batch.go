@@ -218,7 +218,8 @@ func (b Batch) check(payload, trailer []byte, s *Summary) error {
 		}
 		return nil
 	}
-	n, last := 0, uint64(0)
+	n := 0
+	last := uint64(0)
 	for len(payload) > 0 {
 		n++
 		end := bytes.IndexByte(payload, '\n')

@@ -128,7 +128,8 @@ type TaskAnswer struct {
 // announce heartbeats, because an older collector would report it as vanished.
 func TaskAnswerBatch(run string, acked Batch) Batch {
 	b := Heartbeat(acked)
-	b.Run, b.Alive = run, acked.Last > 0
+	b.Run = run
+	b.Alive = acked.Last > 0
 	return b
 }
 
@@ -136,7 +137,8 @@ func TaskAnswerBatch(run string, acked Batch) Batch {
 func (a TaskAnswer) Encode(size int) (headers []string) {
 	const envelope = 192 // upper bound on the JSON around the tasks
 	capacity := base64.StdEncoding.DecodedLen(size) - envelope
-	parts, used := [][]Task{nil}, 0
+	parts := [][]Task{nil}
+	used := 0
 	for _, t := range a.Tasks {
 		encoded, err := json.Marshal(t)
 		n := len(encoded) + len(",")
@@ -145,7 +147,8 @@ func (a TaskAnswer) Encode(size int) (headers []string) {
 			continue
 		}
 		if used+n > capacity {
-			parts, used = append(parts, nil), 0
+			parts = append(parts, nil)
+			used = 0
 		}
 		parts[len(parts)-1] = append(parts[len(parts)-1], t)
 		used += n
@@ -153,7 +156,8 @@ func (a TaskAnswer) Encode(size int) (headers []string) {
 	}
 	offset := 0
 	for _, part := range parts {
-		a.Offset, a.Tasks = offset, part
+		a.Offset = offset
+		a.Tasks = part
 		encoded, _ := json.Marshal(a) // each task was encoded above
 		headers = append(headers, base64.StdEncoding.EncodeToString(encoded))
 		offset += len(part)

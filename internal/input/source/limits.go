@@ -140,7 +140,8 @@ func checkMessageLimits(nc *nats.Conn) error {
 // checkSubscriptionLimit tests whether the connection is allowed the needed number of subscriptions. The server refuses one
 // asynchronously, and after a reconnect it may be any of them.
 func checkSubscriptionLimit(ctx context.Context, nc *nats.Conn, needed int) error {
-	inbox, unused := nc.NewInbox(), make(chan *nats.Msg, 1)
+	inbox := nc.NewInbox()
+	unused := make(chan *nats.Msg, 1)
 	for range needed {
 		sub, err := nc.ChanSubscribe(inbox, unused)
 		if err != nil {

@@ -95,7 +95,8 @@ func (f fullStream) check(t *testing.T, nc *nats.Conn) {
 	must(err)
 	for i, read := range f.read {
 		read = min(read, last)
-		behind, overrun := upTo[last]-upTo[read], info.State.FirstSeq > read+1
+		behind := upTo[last] - upTo[read]
+		overrun := info.State.FirstSeq > read+1
 		if overrun != (behind > fullStreamBytes/4*3) {
 			t.Errorf("consumer %d is at %d, %d bytes behind, and the stream begins at %d", i, read, behind, info.State.FirstSeq)
 		}

@@ -17,7 +17,10 @@ const mib = 1 << 20
 // sizedStream simulates one start of a collector whose disk has free bytes available.
 func sizedStream(t *testing.T, nc *nats.Conn, o StreamOptions, free uint64) *Stream {
 	t.Helper()
-	o.Name, o.Prefix, o.Dir, o.Diagnostics = "LOGS", "logs", t.TempDir(), slog.New(slog.DiscardHandler)
+	o.Name = "LOGS"
+	o.Prefix = "logs"
+	o.Dir = t.TempDir()
+	o.Diagnostics = slog.New(slog.DiscardHandler)
 	s, err := NewStream(nc, o, NewQueue(mib))
 	testutil.Must(t, err)
 	s.freeSpace = func(string) (uint64, error) { return free, nil }

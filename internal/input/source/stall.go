@@ -32,7 +32,9 @@ type stallDetector struct {
 // restart resets all timers.
 func (s *stallDetector) restart() {
 	now := time.Now()
-	s.movedAt, s.purgedAt, s.freedAt = now, now, now
+	s.movedAt = now
+	s.purgedAt = now
+	s.freedAt = now
 	s.ingest.stop()
 }
 

@@ -47,7 +47,9 @@ func TestStalledStreamIsUnhealthy(t *testing.T) {
 			t.Fatal(stored, err)
 		}
 		longAgo := time.Now().Add(-2 * stallAfter)
-		s.committedPos.Seq, s.stall.movedAt, s.stall.purgedAt = step.committed, longAgo, longAgo
+		s.committedPos.Seq = step.committed
+		s.stall.movedAt = longAgo
+		s.stall.purgedAt = longAgo
 		s.checkProgress(t.Context(), step.purging)
 		if got := s.Stats().Trouble; !strings.Contains(got, step.want) || step.want == "" && got != "" {
 			t.Errorf("%+v: %q", step, got)

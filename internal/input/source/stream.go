@@ -191,7 +191,9 @@ func (s *Stream) Start(ctx context.Context, at Position) error {
 func (s *Stream) resetPositions(at Position) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.startPos, s.readPos, s.committedPos = at, at, at
+	s.startPos = at
+	s.readPos = at
+	s.committedPos = at
 }
 
 // open waits until the stream exists with the right settings, and writes our position.
@@ -313,7 +315,9 @@ func (s *Stream) Rewind(_ []Message, at Position) {
 	defer s.mu.Unlock()
 	s.generation++
 	at = cmp.Or(at, s.startPos) // a new log has no position before its first commit
-	s.readPos, s.committedPos, s.positionVerified = at, at, false
+	s.readPos = at
+	s.committedPos = at
+	s.positionVerified = false
 	s.queue.clear()
 	if s.cancelRead != nil {
 		s.cancelRead()
@@ -334,13 +338,16 @@ func (s *Stream) CatchUp(ctx context.Context) error {
 	var end *jetstream.StreamInfo // the stream's state when the current read began
 	for generation := -1; ; {
 		s.mu.Lock()
-		committed, located, current := s.committedPos, s.positionVerified, s.generation
+		committed := s.committedPos
+		located := s.positionVerified
+		current := s.generation
 		if committed.Seq == s.purgedTail.after {
 			committed.Seq = s.purgedTail.last
 		}
 		s.mu.Unlock()
 		if end == nil || generation != current {
-			generation, end = current, nil
+			generation = current
+			end = nil
 			if st, err := s.js.Stream(ctx, s.Name); err == nil {
 				end = st.CachedInfo()
 			}
@@ -405,11 +412,15 @@ func (s *Stream) Stats() *StreamStats {
 	t.Consumers = s.consumerStatsLocked()
 	t.LiveReaders = s.liveReaders
 	state := s.info.State
-	t.Created, t.Last, t.Messages, t.Bytes = s.info.Created, max(state.LastSeq, s.committedPos.Seq), state.Msgs, state.Bytes
+	t.Created = s.info.Created
+	t.Last = max(state.LastSeq, s.committedPos.Seq)
+	t.Messages = state.Msgs
+	t.Bytes = state.Bytes
 	t.MaxBytes = uint64(max(0, s.info.Config.MaxBytes))
 	t.Room = t.MaxBytes - min(t.MaxBytes, t.Bytes)
 	if !s.info.Created.Equal(s.committedPos.Created) {
-		t.Committed, t.Last = 0, state.LastSeq
+		t.Committed = 0
+		t.Last = state.LastSeq
 	}
 	t.Pending = min(t.Last-min(t.Last, t.Committed), state.Msgs)
 	if state.Msgs > 0 {

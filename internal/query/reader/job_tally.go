@@ -86,7 +86,8 @@ func (t *jobTallies) add(z *timeindex.Summary) {
 		}
 		// A job's counts include its start record, once, but not its end record. They are thus the same whichever version
 		// wrote the log.
-		starts, ends := isLifecycle && r.Msg == wire.MsgJobStarted, isLifecycle && r.Msg == wire.MsgJobEnded
+		starts := isLifecycle && r.Msg == wire.MsgJobStarted
+		ends := isLifecycle && r.Msg == wire.MsgJobEnded
 		if repeated := starts && tally.hasStart; !repeated && !ends {
 			tally.add(counts)
 		}

@@ -145,7 +145,8 @@ func TestFindAfterHandlersChanged(t *testing.T) {
 
 	testutil.Must(t, WriteHandlers(dir, []FileHandler{main}))
 	find(DefaultLog, "earlier starts")
-	main.Path, main.Filter = "sub/warn.jsonl", "level=warn"
+	main.Path = "sub/warn.jsonl"
+	main.Filter = "level=warn"
 	testutil.Must(t, WriteHandlers(dir, []FileHandler{main}))
 	find(main.Path, "level=warn")
 }

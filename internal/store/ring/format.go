@@ -199,7 +199,8 @@ func decodeInfo(page []byte) (Info, error) {
 		return Info{}, ErrBadHeader
 	}
 	i := Info{layout: layoutFor(le.Uint64(page[8:]))}
-	rest, names := page[16:staticHeaderSize-4], i.stringFields()
+	rest := page[16 : staticHeaderSize-4]
+	names := i.stringFields()
 	switch v := le.Uint16(page[6:]); v {
 	case version:
 	case versionUnlimited:
@@ -207,24 +208,29 @@ func decodeInfo(page []byte) (Info, error) {
 	case 2, 3:
 		i.legacyChecksums = true
 		if v == 2 {
-			rest, names = rest[8:], names[:4]
+			rest = rest[8:]
+			names = names[:4]
 		} else if le.Uint16(page[namesOffset-2:]) > maxNamesSize { // not a length, but the app's first letters
 			names = names[:5]
 		}
 	default:
 		return Info{}, ErrVersion
 	}
-	i.Created, i.PID = time.Unix(0, int64(le.Uint64(rest))), int(int32(le.Uint32(rest[8:])))
+	i.Created = time.Unix(0, int64(le.Uint64(rest)))
+	i.PID = int(int32(le.Uint32(rest[8:])))
 	lengths, text := rest[12:], rest[12+2*len(names):]
 	for _, s := range names {
 		n := int(le.Uint16(lengths))
 		if n > len(text) {
 			return Info{}, ErrBadHeader
 		}
-		*s, text, lengths = string(text[:n]), text[n:], lengths[2:]
+		*s = string(text[:n])
+		text = text[n:]
+		lengths = lengths[2:]
 	}
 	if location := strings.SplitN(string(text), "\x00", 4); len(location) == 4 && !i.legacyChecksums {
-		i.Machine, i.mount = filesystem.Machine{Boot: location[0], Host: location[1]}, location[2]
+		i.Machine = filesystem.Machine{Boot: location[0], Host: location[1]}
+		i.mount = location[2]
 		i.mountSession, _, _ = strings.Cut(location[3], "\x00")
 	}
 	i.Secret = cmp.Or(i.Secret, i.Identity.Run) // version 2 used the run in its message IDs

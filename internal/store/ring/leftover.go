@@ -124,7 +124,9 @@ func openLeftover(f *os.File, path string) (*Ring, int, error) {
 		return nil, 0, fmt.Errorf("read buffer file %s: %w", path, err)
 	}
 	r.path.Store(&path)
-	r.filePath, r.leftoverFile, r.modTime = path, f, st.ModTime()
+	r.filePath = path
+	r.leftoverFile = f
+	r.modTime = st.ModTime()
 	r.openFiles = append(r.openFiles, f)
 	return r, damaged, nil
 }
@@ -148,14 +150,16 @@ func load(f io.ReaderAt, extra ...*segment) (r *Ring, damaged int, err error) {
 			r.extraSegments = append(r.extraSegments, s)
 		}
 	}
-	oldest, end := r.counter(counterHead), r.oldestSegmentEnd()
+	oldest := r.counter(counterHead)
+	end := r.oldestSegmentEnd()
 	if !info.UnlimitedBuffer && end-oldest > info.layout.slots {
 		return nil, 0, errors.Join(ErrBadHeader, r.Close())
 	}
 	r.markDamaged(r.segment, oldest, end)
 	r.setCounter(counterHead, r.skipDamaged(oldest, end))
 	s := statsOf(info, r.counters)
-	r.dropped, r.damagedCount = s.LastSeq-s.Admitted, len(r.damagedOrdinals)
+	r.dropped = s.LastSeq - s.Admitted
+	r.damagedCount = len(r.damagedOrdinals)
 	return r, r.damagedCount, nil
 }
 

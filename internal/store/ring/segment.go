@@ -56,7 +56,9 @@ func (s *segment) allocate() ([]byte, error) {
 
 // setMemory makes mem the segment's memory. The previous memory stays valid until close: the sender may be reading it.
 func (s *segment) setMemory(mem []byte) {
-	s.mem, s.index, s.data = mem, mem[pageSize:s.layout.dataOffset()], mem[s.layout.dataOffset():s.layout.size()]
+	s.mem = mem
+	s.index = mem[pageSize:s.layout.dataOffset()]
+	s.data = mem[s.layout.dataOffset():s.layout.size()]
 }
 
 // read makes the segment a copy of f in memory.
@@ -86,7 +88,12 @@ func (s *segment) free() error {
 	for _, free := range s.freeFuncs {
 		errs = append(errs, free())
 	}
-	s.mem, s.index, s.data, s.mappedMem, s.file, s.freeFuncs = nil, nil, nil, nil, nil, nil
+	s.mem = nil
+	s.index = nil
+	s.data = nil
+	s.mappedMem = nil
+	s.file = nil
+	s.freeFuncs = nil
 	return errors.Join(errs...)
 }
 

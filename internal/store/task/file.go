@@ -75,7 +75,8 @@ func (w *Writer) moveTo(mem []byte, path string) {
 	defer w.recoverAndUnlock(w.lock())
 	previous := w.mem
 	defer removeFile(previous, w.path)
-	w.mem, w.path = mem, path
+	w.mem = mem
+	w.path = path
 	copy(w.mem, previous)
 }
 

@@ -112,7 +112,8 @@ func parse(file []byte) Table {
 		case slot[0] == stateOpen:
 			table.Open = append(table.Open, t)
 		case slot[0] == stateFatal:
-			table.Unwound, table.FatalID = append(table.Unwound, t), max(table.FatalID, t.ID)
+			table.Unwound = append(table.Unwound, t)
+			table.FatalID = max(table.FatalID, t.ID)
 		default:
 			table.Unwound = append(table.Unwound, t)
 		}

@@ -9,7 +9,8 @@ import (
 )
 
 func TestDrainSkipsProcessThatOutlivesItsRelay(t *testing.T) {
-	relay, dir := t.TempDir(), t.TempDir()
+	relay := t.TempDir()
+	dir := t.TempDir()
 	buffer := filepath.Join(dir, "w-RUN.ring")
 	testutil.Must(t, os.Mkdir(DirIn(relay), 0o700))
 	testutil.Must(t, AskToKeep(relay, buffer))

@@ -149,7 +149,8 @@ func (w *Writer) lock() (panicOnFault bool) {
 func (w *Writer) recoverAndUnlock(panicOnFault bool) {
 	if recover() != nil {
 		removeFile(w.mem, w.path)
-		w.mem, w.path = make([]byte, fileSize), ""
+		w.mem = make([]byte, fileSize)
+		w.path = ""
 		for _, e := range w.open {
 			if e != nil {
 				w.writeLocked(e)

@@ -87,7 +87,8 @@ func (d *directory) rulesOutFilter() bool {
 
 func (d *directory) open(ctx context.Context) error {
 	holder, running := filesystem.ReadLockHolder(layout.StatePath(d.path, layout.LockFile))
-	d.collectorRunning, d.startedAt = running, holder.Since
+	d.collectorRunning = running
+	d.startedAt = holder.Since
 	err := d.readJournal()
 	for err == nil && d.awaitsHeartbeats() {
 		if !backoff.Wait(ctx, 100*time.Millisecond) {
@@ -146,7 +147,9 @@ func (d *directory) awaitsHeartbeats() bool {
 }
 
 func (d *directory) readJournal() error {
-	d.state, d.hasJournal, d.journalStarted = journal.NewState(), false, false
+	d.state = journal.NewState()
+	d.hasJournal = false
+	d.journalStarted = false
 	h, err := layout.ReadJournal(d.path)
 	if err != nil {
 		return err
@@ -160,7 +163,8 @@ func (d *directory) readJournal() error {
 	if d.commitUnfinished {
 		h.Entries = h.Entries[:last]
 	}
-	d.state, d.hasJournal = h.ApplyAll(), true
+	d.state = h.ApplyAll()
+	d.hasJournal = true
 	d.state.UnpackRuns() // every run is compared with the files
 	if h.HasBadLine {
 		return errors.New("some of its lines are damaged")
@@ -299,7 +303,8 @@ func (d *directory) readLog(ctx context.Context, v *verifier, l *log, files []la
 		if err != nil {
 			return err
 		}
-		l.files, l.results = append(l.files, f), append(l.results, read)
+		l.files = append(l.files, f)
+		l.results = append(l.results, read)
 	}
 	return nil
 }

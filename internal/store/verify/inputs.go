@@ -73,7 +73,8 @@ func resolve(ctx context.Context, paths []string) (dirs []*directory, standalone
 	open := func(path string) *directory {
 		i := slices.IndexFunc(dirs, func(d *directory) bool { return canonicalPath(d.path) == canonicalPath(path) })
 		if i < 0 {
-			i, dirs = len(dirs), append(dirs, &directory{path: path})
+			i = len(dirs)
+			dirs = append(dirs, &directory{path: path})
 		}
 		return dirs[i]
 	}

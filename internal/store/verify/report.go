@@ -105,7 +105,9 @@ func (r *Report) sum() {
 		r.Lines += f.Lines
 		r.Bytes += f.Bytes
 		r.Torn += f.Torn
-		r.Files[i].headHash, r.Files[i].catalogLines = 0, 0 // clear the fields that the JSON encoding lacks
+		// Clear the fields that the JSON encoding lacks.
+		r.Files[i].headHash = 0
+		r.Files[i].catalogLines = 0
 	}
 	for _, s := range r.Runs {
 		r.Records += s.Count

@@ -57,7 +57,8 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 	if t.removed > 0 && !slices.ContainsFunc(dirs, (*directory).rulesOutFilter) {
 		t.findings = append(t.findings, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: fmt.Sprintf(
 			"%d records are not in the files, and the handlers are not recorded; if a filter left them out, use --filtered", t.removed)})
-		r.LooksFiltered, t.removed = true, 0
+		r.LooksFiltered = true
+		t.removed = 0
 	}
 	if t.unprovenRuns > 0 {
 		text := fmt.Sprintf("the journal was rebuilt, so records missing at the end of %s from before cannot be detected",
@@ -127,9 +128,12 @@ func (v *verifier) coverage(dirs []*directory) coverage {
 	if v.Filtered {
 		return coverOrderOnly
 	}
-	coverage, logs, running := coverAll, 0, false
+	coverage := coverAll
+	logs := 0
+	running := false
 	for _, d := range dirs {
-		coverage, running = max(coverage, d.coverage), running || d.collectorRunning
+		coverage = max(coverage, d.coverage)
+		running = running || d.collectorRunning
 		for _, l := range d.logs {
 			if l.Handler.JSON {
 				logs++
@@ -182,7 +186,9 @@ func (v *verifier) tally(summaries map[string]verdict.RunSummary, coverage cover
 		if listed {
 			var removed uint64
 			a, removed = attributeMissing(a, &row, coverage, v.Partial)
-			t.lost, t.unseen, t.removed = addSat(t.lost, a.Lost), addSat(t.unseen, a.Unseen), addSat(t.removed, removed)
+			t.lost = addSat(t.lost, a.Lost)
+			t.unseen = addSat(t.unseen, a.Unseen)
+			t.removed = addSat(t.removed, removed)
 			t.droppedReported = addSat(t.droppedReported, row.Dropped-a.Dropped)
 			holes = verdict.Finding{Cause: verdict.Removed, Count: removed}
 			if a.UnclosedCause != "" {
@@ -193,7 +199,8 @@ func (v *verifier) tally(summaries map[string]verdict.RunSummary, coverage cover
 			}
 			row.Findings = a.Findings()
 		} else {
-			t.unexplained, t.droppedUnlisted = addSat(t.unexplained, row.Lost), addSat(t.droppedUnlisted, row.Dropped)
+			t.unexplained = addSat(t.unexplained, row.Lost)
+			t.droppedUnlisted = addSat(t.droppedUnlisted, row.Dropped)
 		}
 		if n := v.acceptance.observe(verdict.Corrupt, id, row.Duplicates+row.OutOfOrder); n > 0 {
 			row.Findings = append(row.Findings, verdict.Finding{Cause: verdict.Corrupt, Count: n})

@@ -142,7 +142,8 @@ func (v *verifier) read(ctx context.Context, name string, in io.Reader, s source
 	if err != io.EOF { // the readable text ends here
 		v.addTorn(&f, err.Error())
 	}
-	v.report.Files, v.sources = append(v.report.Files, f), append(v.sources, s)
+	v.report.Files = append(v.report.Files, f)
+	v.sources = append(v.sources, s)
 	return f, nil
 }
 
@@ -220,7 +221,8 @@ func (v *verifier) checkLine(f *FileReport, line []byte) bool {
 		v.readLossRecord(r, line, trailer.Seq)
 	}
 	if v.spanCount > v.spanLimit {
-		v.spanCount, v.shrunk = 0, true
+		v.spanCount = 0
+		v.shrunk = true
 		for _, r := range v.runs {
 			v.spanCount += r.shrink()
 		}

@@ -80,7 +80,8 @@ The status is one of:
 			jobs = jobs[max(0, len(jobs)-last):]
 		}
 		for i, j := range jobs {
-			jobs[i].Started, jobs[i].Ended = timezone.Convert(j.Started, q.zone), timezone.Convert(j.Ended, q.zone)
+			jobs[i].Started = timezone.Convert(j.Started, q.zone)
+			jobs[i].Ended = timezone.Convert(j.Ended, q.zone)
 		}
 		switch {
 		case q.json:

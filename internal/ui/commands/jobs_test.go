@@ -112,7 +112,8 @@ func TestJobFlagSelectsWithinApp(t *testing.T) {
 	follow := func(flag string) *harness.Process {
 		return startProgram(t, dir, nil, "logs", "--job", "last", "--app", "backup", flag)
 	}
-	early, late := follow("-f"), (*harness.Process)(nil)
+	early := follow("-f")
+	late := (*harness.Process)(nil)
 	harness.Until(t, "the last backup", func() bool { return strings.Contains(early.Stdout(), "at=logs3") })
 	job("logs", 5, "pool,backup", func() {
 		late = follow("--until-end")
@@ -127,11 +128,13 @@ func TestJobFlagSelectsWithinApp(t *testing.T) {
 
 func TestJobsTable(t *testing.T) {
 	t.Parallel()
-	dir, log := t.TempDir(), ""
+	dir := t.TempDir()
+	log := ""
 	for i, job := range []struct{ app, end string }{
 		{"backup", `"exit_status":0`}, {"sync", `"exit_status":4`}, {"backup", ""}, {"sync", `"signal":"SIGKILL"`}, {"etl", `"error":"not found"`},
 	} {
-		id, at := strings.Repeat(string(rune('A'+i)), wire.RunIDLen), time.Date(2020, 3, 10+i, 3, 0, 0, 0, time.UTC)
+		id := strings.Repeat(string(rune('A'+i)), wire.RunIDLen)
+		at := time.Date(2020, 3, 10+i, 3, 0, 0, 0, time.UTC)
 		const own = `{"time":%q,"level":"info","logger":"logbraid","msg":%q,%s,"app":"logbraid","worker":"collector","run":%q,"seq":%d}` + "\n"
 		log += fmt.Sprintf(own, at.Format(jsonline.TimeLayout), wire.MsgCollectorStarted, fmt.Sprintf(`"command":"./%s.sh","of_app":%[1]q`, job.app), id, 1)
 		if job.end != "" {

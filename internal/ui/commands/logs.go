@@ -101,7 +101,8 @@ const defaultColumns = csvline.RecordColumns
 // buildRequest builds the read request from the flags, and adds any invalid ones to problems.
 func (l *logsFlags) buildRequest(fs *pflag.FlagSet, problems *problem.List) reader.Request {
 	req := l.request(problems)
-	req.Last, req.ContextRecords = l.tail, l.contextRecords
+	req.Last = l.tail
+	req.ContextRecords = l.contextRecords
 	if l.tail < 0 {
 		problems.Add("--tail", strconv.Itoa(l.tail), "must not be negative", "100")
 	}
@@ -143,7 +144,8 @@ func (l *logsFlags) buildRequest(fs *pflag.FlagSet, problems *problem.List) read
 func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string, out *records.Printer) error {
 	dirs, loaded := loadDirsSetting(fs, &l.logsSettings)
 	var problems problem.List
-	req, explicitPaths := l.buildRequest(fs, &problems), len(files) > 0 || fs.Changed("dir")
+	req := l.buildRequest(fs, &problems)
+	explicitPaths := len(files) > 0 || fs.Changed("dir")
 	if len(files) == 0 {
 		files = dirs
 	}

@@ -171,7 +171,9 @@ func (l *lister) now() time.Time { return timezone.Convert(time.Now(), l.Zone) }
 func (l *lister) writeJSON(list []groups.Group) error {
 	for i := range list {
 		g := &list[i]
-		g.First, g.Onset, g.Last = timezone.Convert(g.First, l.Zone), timezone.Convert(g.Onset, l.Zone), timezone.Convert(g.Last, l.Zone)
+		g.First = timezone.Convert(g.First, l.Zone)
+		g.Onset = timezone.Convert(g.Onset, l.Zone)
+		g.Last = timezone.Convert(g.Last, l.Zone)
 	}
 	return cli.WriteJSON(l.Out, list)
 }

@@ -81,7 +81,9 @@ func addDemo(c *cobra.Command) {
 
 // runDemo runs the demo. After the first signal the running trials finish; a second signal ends the program at once.
 func (o *options) runDemo(c *cobra.Command) error {
-	ctx, stdout, stderr := c.Context(), c.OutOrStdout(), c.ErrOrStderr()
+	ctx := c.Context()
+	stdout := c.OutOrStdout()
+	stderr := c.ErrOrStderr()
 	self, err := os.Executable()
 	if err != nil {
 		return fmt.Errorf("find this program: %w", err)
@@ -126,7 +128,8 @@ func (o *options) runDemo(c *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	s.usesDefaultHandlers, s.readerProgram = len(o.Config.Handlers) == 0, readerProgram(self)
+	s.usesDefaultHandlers = len(o.Config.Handlers) == 0
+	s.readerProgram = readerProgram(self)
 	write := s.write
 	if o.json {
 		write = func(w io.Writer) error { return cli.WriteJSON(w, s) }

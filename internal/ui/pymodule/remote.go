@@ -41,7 +41,8 @@ func serveRemote(ctx context.Context, app string, requests <-chan byte, out *rep
 			_ = module.QueueWarning(truncateMessage(text)) // the text is also in the replies
 		}
 	}
-	cfg.App, cfg.Diagnostics = cmp.Or(cfg.App, app), slog.New(lineHandler{slog.LevelWarn, warn})
+	cfg.App = cmp.Or(cfg.App, app)
+	cfg.Diagnostics = slog.New(lineHandler{slog.LevelWarn, warn})
 	_, env := relay.RemoteConfig(cfg)
 	module, err := relay.StartPythonRelay(append(os.Environ(), env...), cfg.Diagnostics)
 	if err != nil {

@@ -72,9 +72,13 @@ type scriptProcess struct {
 func scriptFromEnv() (s scriptProcess, j job.Job) {
 	s.announcesExit = json.Unmarshal([]byte(os.Getenv(scriptEnvVar)), &s) == nil
 	if !s.announcesExit {
-		j.Name, s.PID = "python", os.Getpid()
+		j.Name = "python"
+		s.PID = os.Getpid()
 	}
-	j.StartedAt, j.Args, j.Dir, j.PID = time.Now(), s.Args, s.Dir, s.PID
+	j.StartedAt = time.Now()
+	j.Args = s.Args
+	j.Dir = s.Dir
+	j.PID = s.PID
 	return s, j
 }
 
@@ -117,11 +121,16 @@ func newServeCommand() *cobra.Command {
 			return serveRemote(c.Context(), *script, byteChannel(c.InOrStdin()), out)
 		}
 		_ = os.Unsetenv("LOGBRAID_HANDLERS") // the script's handlers= are not for an alert command
-		cfg.Share, cfg.HTTPAuth, cfg.NoEnvWarning, cfg.NoColor = true, true, true, os.Getenv("NO_COLOR") != ""
-		cfg.Version, cfg.Diagnostics = program.ReadBuildInfo().Version, slog.New(lineHandler{slog.LevelWarn, out.writeMessage})
+		cfg.Share = true
+		cfg.HTTPAuth = true
+		cfg.NoEnvWarning = true
+		cfg.NoColor = os.Getenv("NO_COLOR") != ""
+		cfg.Version = program.ReadBuildInfo().Version
+		cfg.Diagnostics = slog.New(lineHandler{slog.LevelWarn, out.writeMessage})
 		cfg.ConsoleOut, cfg.ConsoleErr = io.Discard, io.Discard // the program has its own console handlers
 		if fds := *console; len(fds) == 2 {
-			cfg.ConsoleOut, cfg.ConsoleErr = os.NewFile(uintptr(fds[0]), "stdout"), os.NewFile(uintptr(fds[1]), "stderr")
+			cfg.ConsoleOut = os.NewFile(uintptr(fds[0]), "stdout")
+			cfg.ConsoleErr = os.NewFile(uintptr(fds[1]), "stderr")
 		}
 		return serve(c.Context(), cfg, byteChannel(c.InOrStdin()), out)
 	}
@@ -189,7 +198,8 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 		}
 		out.writeReply("done " + string(request))
 	}
-	finished, status := false, int64(0)
+	finished := false
+	status := int64(0)
 	for request := range requests {
 		if '0' <= request && request <= '9' {
 			status = 10*status + int64(request-'0')

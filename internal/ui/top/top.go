@@ -125,7 +125,8 @@ func (s *topScreen) handleKey(key, text string) tea.Cmd {
 		case "enter":
 			s.editingFilter = false
 		case "esc":
-			s.editingFilter, s.filter = false, ""
+			s.editingFilter = false
+			s.filter = ""
 		case "backspace":
 			_, n := utf8.DecodeLastRuneInString(s.filter)
 			s.filter = s.filter[:len(s.filter)-n]
@@ -135,7 +136,8 @@ func (s *topScreen) handleKey(key, text string) tea.Cmd {
 	case sortOrders[key] != "":
 		s.sortKey = key
 	case key == "/", key == "esc":
-		s.editingFilter, s.filter = key == "/", ""
+		s.editingFilter = key == "/"
+		s.filter = ""
 	case key == "up", key == "k":
 		s.moveSelection(-1)
 	case key == "down", key == "j":

@@ -91,7 +91,8 @@ func JoinedStateOf(tables []task.Table) *State {
 }
 
 func (s *State) setTasks(tasks []task.Task) {
-	s.Tasks, s.Contexts = tasks, nil
+	s.Tasks = tasks
+	s.Contexts = nil
 	for _, t := range tasks {
 		if !slices.ContainsFunc(s.Contexts, func(c json.RawMessage) bool { return bytes.Equal(c, t.Fields) }) {
 			s.Contexts = append(s.Contexts, t.Fields)

@@ -90,7 +90,8 @@ func crashMessage(text string) string {
 		// No goroutine was running: the scheduler has detected a deadlock.
 		return "fatal error: all goroutines are asleep - deadlock!"
 	}
-	message, thrown := "fatal error", false
+	message := "fatal error"
+	thrown := false
 	for l := range strings.Lines(rest) {
 		end := strings.LastIndexByte(l, '(')
 		if end < 0 || l[0] == '\t' {
@@ -157,7 +158,8 @@ func crashRecords(r *ring.Ring, tasks *ending.State) (crash string, lines []*enc
 		return "", nil, err
 	}
 	line := encode.GetLine()
-	host, pid := r.Info().Machine.Host, r.Info().PID
+	host := r.Info().Machine.Host
+	pid := r.Info().PID
 	switch {
 	case strings.TrimSpace(text) == wire.MsgOutputMissing: // a relay's death message
 		line.Start(timeOfDeath(r), record.Fatal, wire.OwnLogger, wire.MsgOutputMissing)

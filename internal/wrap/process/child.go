@@ -96,7 +96,8 @@ func (c *Child) wait(ctx context.Context) ChildEnd {
 		if stopped { // a shell script dies of the signal without forwarding it
 			_ = c.signal(terminateSignal, true)
 		}
-		e.HadOrphans, finish = c.stopOrphans(ctx), c.relay.Close
+		e.HadOrphans = c.stopOrphans(ctx)
+		finish = c.relay.Close
 	}
 	c.mu.Lock()
 	c.finished = true
@@ -123,7 +124,8 @@ func (c *Child) stopOrphans(ctx context.Context) (signalled bool) {
 	for _, sig := range []os.Signal{terminateSignal, os.Kill} {
 		if state != output.Ended && ctx.Err() == nil {
 			_ = c.signal(sig, true)
-			state, signalled = c.relay.Await(ctx, c.linger), true
+			state = c.relay.Await(ctx, c.linger)
+			signalled = true
 		}
 	}
 	return signalled

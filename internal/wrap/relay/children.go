@@ -68,7 +68,8 @@ func newChildTracker(states ending.StateDir, hasEnded func(pid int) bool) *child
 }
 
 func (c *childTracker) OnConnect(pid int) {
-	watch, otherNamespace := ending.WatchProcessOOM(pid), runtime.GOOS == "linux" && c.hasEnded(pid)
+	watch := ending.WatchProcessOOM(pid)
+	otherNamespace := runtime.GOOS == "linux" && c.hasEnded(pid)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	*c.ensureProcessLocked(pid) = process{oomWatch: watch, otherNamespace: otherNamespace}
@@ -88,9 +89,11 @@ func (c *childTracker) OnExit(exit output.ExitReport) *encode.Line {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p := c.ensureProcessLocked(exit.PID)
-	end, accounted := p.oomWatch.EndingOfCode(exit.Code), p.stateTaken
+	end := p.oomWatch.EndingOfCode(exit.Code)
+	accounted := p.stateTaken
 	c.takeStateLocked(exit.PID, p)
-	p.parentPID, p.daemon = exit.Parent, exit.Daemon
+	p.parentPID = exit.Parent
+	p.daemon = exit.Daemon
 	p.stopRequested = p.stopRequested || exit.Expected && exit.Code < 0 // version 0.5.0 leaves no marker file
 	if !end.Success() && !exit.Expected {
 		c.recordDeathLocked(p)
@@ -123,7 +126,9 @@ func (c *childTracker) takeStateLocked(pid int, p *process) {
 		p.endedAt = time.Now()
 	}
 	if !p.stateTaken {
-		p.stateTaken, p.state, p.stopRequested = true, c.stateDir.Take(pid), c.stateDir.TakeStopRequest(pid)
+		p.stateTaken = true
+		p.state = c.stateDir.Take(pid)
+		p.stopRequested = c.stateDir.TakeStopRequest(pid)
 		c.closeTaskFileLocked(pid)
 	}
 }

@@ -121,7 +121,8 @@ func newPublisher(env environment, log *slog.Logger) (*publisher.Publisher, erro
 	if cfg.Buffer == 0 && cfg.Overflow == "" && cfg.BufferDir != "" {
 		cfg.Buffer = publisher.Unlimited
 	}
-	cfg.Diagnostics, cfg.NoCrashOutput = log, true
+	cfg.Diagnostics = log
+	cfg.NoCrashOutput = true
 	bridge.MarkWrapperConfig(&cfg)
 	return publisher.New(cfg)
 }
@@ -157,7 +158,9 @@ func (b *inProcessBackend) flush(ctx context.Context, failed bool) (Result, erro
 // acknowledgement.
 func (b *inProcessBackend) awaitAcks(ctx context.Context) (stalled bool) {
 	acked := func() uint64 { return b.pub.Stats().Acked }
-	began, before, idleTimeout := time.Now(), acked(), b.intake.CloseTimeout()
+	began := time.Now()
+	before := acked()
+	idleTimeout := b.intake.CloseTimeout()
 	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()
 	ctx, stop := backoff.WithStallTimeout(ctx, idleTimeout, acked)
@@ -217,7 +220,8 @@ func (b *inProcessBackend) result() Result {
 		Buffered: stats.Buffered,
 		HungUp:   b.output.TeeHungUp(),
 	}
-	r.Stalled, r.Lost = b.stalled, b.lost
+	r.Stalled = b.stalled
+	r.Lost = b.lost
 	if err := b.output.TeeError(); err != nil {
 		r.TeeError = err.Error()
 	}

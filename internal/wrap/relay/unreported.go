@@ -82,7 +82,9 @@ func (c *childTracker) setStatus(status commandStatus) {
 	}
 	if status.Cut != nil {
 		p := c.ensureProcessLocked(status.PID)
-		p.endedAt, p.stateTaken, p.state = time.Now(), true, status.Cut
+		p.endedAt = time.Now()
+		p.stateTaken = true
+		p.state = status.Cut
 		c.addCutShortLocked(cutShortTasks{pid: status.PID, process: p, at: p.endedAt, state: p.state})
 	}
 	c.command = status
@@ -121,9 +123,11 @@ func (c *childTracker) scanLocked() (waiting bool) {
 // setEndTime sets the end time and due time of a process that ended between two scans. If it had a pipe, the end time is when
 // that was closed.
 func (p *process) setEndTime(previous, now time.Time) {
-	p.endedAt, p.reportDeadline = now, previous.Add(reportWait)
+	p.endedAt = now
+	p.reportDeadline = previous.Add(reportWait)
 	if p.pipeClosedAt.After(previous) {
-		p.endedAt, p.reportDeadline = p.pipeClosedAt, p.pipeClosedAt.Add(reportWait)
+		p.endedAt = p.pipeClosedAt
+		p.reportDeadline = p.pipeClosedAt.Add(reportWait)
 	}
 	if p.reportDeadline.Before(now.Add(busyScanEvery)) {
 		p.reportDeadline = now.Add(busyScanEvery)
@@ -186,7 +190,8 @@ func (c *childTracker) handleUnreportedLocked(pid int, p *process) *encode.Line 
 // handleInterruptLocked consumes an interrupt's marker file. If the task was still in the table when its process ended, it is
 // reported with that ending instead.
 func (c *childTracker) handleInterruptLocked(marker ending.InterruptMarker) {
-	p, state := c.ensureProcessLocked(marker.PID), marker.Take()
+	p := c.ensureProcessLocked(marker.PID)
+	state := marker.Take()
 	inTable := p.state
 	if !p.stateTaken {
 		inTable = c.stateDir.Peek(marker.PID)

@@ -43,7 +43,8 @@ func (b *inProcessBackend) servePython(dir string) error {
 // watch calls log periodically while a record is pending, until done is closed. It polls, because a process may have no
 // pipe, or its descendants may keep the pipe open. onCheck is called on every poll.
 func (c *childTracker) watch(done <-chan struct{}, onCheck, log func()) {
-	timer, wake := time.NewTimer(idleScanEvery), c.wake
+	timer := time.NewTimer(idleScanEvery)
+	wake := c.wake
 	defer timer.Stop()
 	for {
 		select {
@@ -92,7 +93,8 @@ func (r *Relay) AttachState(end *ending.ProcessEnd) {
 	if r == nil || end == nil {
 		return
 	}
-	pid, states := r.cmd.Process.Pid, ending.StateDirIn(environment(r.cmd.Env).get(output.RelayVariable))
+	pid := r.cmd.Process.Pid
+	states := ending.StateDirIn(environment(r.cmd.Env).get(output.RelayVariable))
 	if end.MayBePanic() && states.Peek(pid).HasUnwoundTasks() {
 		r.awaitStackTrace()
 	}
@@ -100,7 +102,9 @@ func (r *Relay) AttachState(end *ending.ProcessEnd) {
 	state := states.Take(pid)
 	cut := end.AttachAndSplitTasks(state)
 	if cut != nil && cut != state {
-		state.Bystanders, state.More = nil, 0 // otherwise a master would log them too
+		// Cleared, or a master would log them too.
+		state.Bystanders = nil
+		state.More = 0
 	}
 	const firstSignalStatus = 129 // as shells report a signal
 	stopped := end.Signal != "" || end.Status >= firstSignalStatus || end.StopCause != ""

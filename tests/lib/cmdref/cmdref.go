@@ -49,7 +49,8 @@ func render(root *cobra.Command) string {
 	for _, c := range commands {
 		c.Flags().VisitAll(func(f *pflag.Flag) { uses[words(f)]++ })
 	}
-	shared, sections := pflag.NewFlagSet("shared", pflag.ContinueOnError), ""
+	shared := pflag.NewFlagSet("shared", pflag.ContinueOnError)
+	sections := ""
 	top := section("## ", root)
 	for _, c := range commands {
 		var settings, others []string

@@ -125,7 +125,8 @@ func (l Listing) Output() (text string) {
 // of only "..." any number of lines.
 func Matches(shown, output string) bool {
 	timestamp := regexp.MustCompile(`\d{4}-\d\d-\d\d[T ]\d\d:\d\d[\d:.,]*Z?|\d\d:\d\d:\d\dZ`)
-	shown, output = timestamp.ReplaceAllString(shown, "TIME"), timestamp.ReplaceAllString(output, "TIME")
+	shown = timestamp.ReplaceAllString(shown, "TIME")
+	output = timestamp.ReplaceAllString(output, "TIME")
 	return regexp.MustCompile(`^` + pattern(shown) + `\s*$`).MatchString(output + "\n")
 }
 

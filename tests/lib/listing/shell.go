@@ -125,7 +125,8 @@ func (s *Shell) run(command, want string, equal func(want, output string) bool) 
 	if strings.Contains(want, "^\n") { // the caret below a syntax error
 		wantCode = 2
 	}
-	code, mayFail := p.Wait(), !s.Strict && want != ""
+	code := p.Wait()
+	mayFail := !s.Strict && want != ""
 	if code != wantCode && !mayFail || !matches() {
 		s.T.Errorf("$ %s\n%s\n(%v), but want:\n%s", strings.TrimSpace(command), p.Stdout(), p.State(), want)
 	}
@@ -152,7 +153,8 @@ func (s *Shell) RunGo(blocks []Listing, f Frame, start string) {
 			continue
 		}
 		one := *s
-		one.Dir, one.Env = s.T.TempDir(), append([]string{fmt.Sprint("LISTING=", i)}, s.Env...)
+		one.Dir = s.T.TempDir()
+		one.Env = append([]string{fmt.Sprint("LISTING=", i)}, s.Env...)
 		one.Setup += "\ngo() { [ $1 = build ]; }"
 		testutil.Must(s.T, os.Symlink(program, filepath.Join(one.Dir, "etl")))
 		switch {
