@@ -36,9 +36,9 @@ func TestQueryAndReadGiveSameComparisonNote(t *testing.T) {
 		count int
 		note  string
 	}{
-		{expr("expected!=actual"), 2, "--compute 'diff=expected-actual'"},
-		{where("expected!=actual"), 2, "--compute 'diff=expected-actual'"},
-		{expr("expected=actual"), 0, "--compute 'diff=expected-actual'"},
+		{expr("expected!=actual"), 2, `--compute "diff=expected-actual"`},
+		{where("expected!=actual"), 2, `--compute "diff=expected-actual"`},
+		{expr("expected=actual"), 0, `--compute "diff=expected-actual"`},
 		{expr("old!=new"), 2, "--by old,new"},
 		{expr("old<new"), 2, "--by old,new"},
 		{expr("old=new"), 0, "--by old,new"},
@@ -68,7 +68,7 @@ func TestQueryAndReadGiveSameComparisonNote(t *testing.T) {
 		{expr("grad=+Inf,nan"), 1, "write grad=NaN"},
 		{where("grad=float('-inf')"), 0, "write grad=-Inf"},
 		{expr("infinity"), 0, "write FIELD=+Inf"},
-		{expr("expected=actual/2"), 0, "--compute 'diff=expected-(actual/2)' --filter 'diff=0'"},
+		{expr("expected=actual/2"), 0, `--compute "diff=expected-(actual/2)" --filter "diff=0"`},
 		{expr("shop=007"), 2, "also equals the number 7"},
 		{where("shop!=007"), 0, "also equals the number 7"},
 		{expr(`shop="007"`), 1, ""},
@@ -126,7 +126,7 @@ func TestMisleadingAggregatesGetANote(t *testing.T) {
 		{Spec{By: []string{"app,fields.app"}}, `[["a" "store" 1] ["a" null 3]]`, ""},
 		{Spec{By: []string{"worker"}}, `[["w" 4]]`, ""},
 		{Spec{Having: []string{"count!=many"}}, "[[4]]", `"count" is not text`},
-		{Spec{Having: []string{"sum(expected)!=sum(actual)"}}, "[[4]]", "write 'sum(expected)-sum(actual)!=0'"},
+		{Spec{Having: []string{"sum(expected)!=sum(actual)"}}, "[[4]]", `write "sum(expected)-sum(actual)!=0"`},
 		{Spec{Having: []string{"count=many"}}, "[]", `"count" is not text`},
 	} {
 		r := runQuery(t, log, filter.Spec{}, tt.spec)

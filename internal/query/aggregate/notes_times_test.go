@@ -28,10 +28,11 @@ func orders(t *testing.T) (log *reader.Log, now time.Time) {
 
 func suggestedExpr(t *testing.T, notes []string) string {
 	t.Helper()
-	if !oneNote(notes, "write the expression '") {
+	if !oneNote(notes, "write the expression ") {
 		t.Fatalf("got the notes %q, want one with an expression", notes)
 	}
-	return strings.Split(notes[0], "'")[1]
+	_, quoted, _ := strings.Cut(notes[0], "write the expression ")
+	return quoted[1 : len(quoted)-1]
 }
 
 func TestMisreadTimeGetsASpellingThatWorks(t *testing.T) {

@@ -130,7 +130,7 @@ func TestFormulas(t *testing.T) {
 		{"1 3 3", Spec{By: []string{"x"}, Having: []string{"(sum(x)/count!=min(x)-2) count/6=1/3 count*2=4,5"}}, "[[3 2]]", ""},
 		{`"2026-03-01" "x-1" "f(x)+1" "y"`, Spec{By: []string{"x"}, Having: []string{"x=2026-03-01 or x=x-1 or x=f(x)+1"}},
 			`[["2026-03-01" 1] ["f(x)+1" 1] ["x-1" 1]]`, ""},
-		{"1", of("sum(x*seq)"), "[[null]]", "--compute 'NAME=x*seq'"},
+		{"1", of("sum(x*seq)"), "[[null]]", `--compute "NAME=x*seq"`},
 		{"1 5", Spec{By: []string{"bucket(x,2)"}, Funcs: []string{"count+1"}, Fill: true}, "[[0 2] [2 1] [4 2]]", ""},
 		{"1", of("sum(x-y)"), "[[null]]", `no record has the field "x-y"`},
 		{"1", of("sum(x)/sum(y)"), "[[null]]", `no record has the field "y"`},

@@ -28,6 +28,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -105,11 +106,11 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 	parseWhere := func(text string) (*Expr, error) { return parseCondition(text, now) }
 	patterns := func(flag string, given []string) (all []string) {
 		for _, text := range given {
-			all = append(all, parseOption(&problems, option{flag, "'etl*,!etl2'"}, text, record.ParsePatterns)...)
+			all = append(all, parseOption(&problems, option{flag, shell.Quote("etl*,!etl2")}, text, record.ParsePatterns)...)
 		}
 		return all
 	}
-	const times = "15m, 2w, yesterday, 10:30, or '2026-11-22 10:00'"
+	const times = `15m, 2w, yesterday, 10:30, or "2026-11-22 10:00"`
 	f := Filter{Run: s.Run}
 	for _, field := range s.Related {
 		if field != "" && !slices.Contains(f.RelatedFields, field) {
@@ -123,7 +124,7 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 	f.Apps = patterns("--app", s.Apps)
 	f.Workers = patterns("--worker", s.Workers)
 	for _, text := range s.Where {
-		f.Expr = And(f.Expr, parseOption(&problems, option{"--where", "table=orders, or 'gain<=0' in quotes"}, text, parseWhere))
+		f.Expr = And(f.Expr, parseOption(&problems, option{"--where", `table=orders, or "gain<=0" in quotes`}, text, parseWhere))
 	}
 	for _, text := range s.Filters {
 		e, err := ParseExpr(text, now)
@@ -137,7 +138,7 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 	}
 	for _, text := range s.Extract {
 		f.Derived.patterns = append(f.Derived.patterns,
-			parseOption(&problems, option{"--extract", `'took (?<ms>\d+) ms'`}, text, parseExtraction))
+			parseOption(&problems, option{"--extract", `"took (?<ms>\d+) ms"`}, text, parseExtraction))
 	}
 	for _, text := range s.Compute {
 		c, err := parseComputation(text)
@@ -153,7 +154,7 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 		s.Grep = "(?i)" + regexp.QuoteMeta(strings.ToValidUTF8(s.Text, ""))
 	}
 	if s.Grep != "" {
-		f.Grep = parseOption(&problems, option{"--grep", "'timeout|refused'"}, s.Grep, regexp.Compile)
+		f.Grep = parseOption(&problems, option{"--grep", `"timeout|refused"`}, s.Grep, regexp.Compile)
 	}
 	if s.Since != "" {
 		f.Since = parseOption(&problems, option{"--since", times}, s.Since, parseTime)

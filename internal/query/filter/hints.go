@@ -9,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -256,7 +257,8 @@ func (h *Hints) Notes() (notes []string) {
 		} else if strings.ContainsAny(d.key, "=<>") {
 			note = fmt.Sprintf("no record has the field %q; count_if(%[1]s) counts the records that meet a condition", d.key)
 		} else if h.isFormula(d.key) {
-			note = fmt.Sprintf("no record has the field %q; add --compute 'NAME=%[1]s' and write NAME in its place", d.key)
+			note = fmt.Sprintf("no record has the field %q; add --compute %s and write NAME in its place",
+				d.key, shell.Quote("NAME="+d.key))
 		} else if d.key == wire.JobField {
 			note = fmt.Sprintf("no record has the field %q; it is derived only for logbraid's own files", d.key)
 		} else if slices.Contains(jobFieldGuesses, strings.ToLower(d.key)) {

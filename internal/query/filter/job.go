@@ -86,7 +86,7 @@ func (h *Hints) MarkJobFieldPresent() {
 // JobDurationKey is the key of the job's duration in its end record. Programs also use this key for their own durations.
 const JobDurationKey = "duration_ms"
 
-const jobEndNote = `a job's end record matches: its "` + JobDurationKey + `" is the job's length; --filter 'logger!=logbraid' leaves it out`
+const jobEndNote = `a job's end record matches: its "` + JobDurationKey + `" is the job's length; --filter "logger!=logbraid" leaves it out`
 
 // IsJobEnd reports whether a line is the record with which logbraid ends a job.
 func IsJobEnd(line []byte) bool { return outcome.OfLine(line).Scope == outcome.Job }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
@@ -123,8 +124,8 @@ func (c *comparison) timeNote(v Condition, seen observations, representative boo
 		return ""
 	}
 	start, end := v.span.start.Format(time.RFC3339Nano), v.span.end.Format(time.RFC3339Nano)
-	return fmt.Sprintf("%q is compared with one instant, to the nanosecond; for a range write the expression '%s'",
-		c.key, v.rangeExpr(name, start, end))
+	return fmt.Sprintf("%q is compared with one instant, to the nanosecond; for a range write the expression %s",
+		c.key, shell.Quote(v.rangeExpr(name, start, end)))
 }
 
 // rangeExpr returns the expression that does for a range what the condition's = or != does for a value.
@@ -156,7 +157,7 @@ func (c *Condition) timeAsTextNote(name, example string) string {
 	} else if !c.isOrdering() && start != end {
 		expr = c.rangeExpr(name, start, end)
 	}
-	return note + "write the expression '" + expr + "'"
+	return note + "write the expression " + shell.Quote(expr)
 }
 
 // hasFormOf reports whether the value is written like a stored time, so that comparing the texts compares the times.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/arith"
 )
@@ -105,8 +106,8 @@ func (c *Condition) fieldNote(types typeSet) string {
 var functionPattern = lazyregexp.New(`^(count$|[\w.]+\()`)
 
 func (c *Condition) functionNote() string {
-	return fmt.Sprintf("%q is compared with the text %q; to compare two functions in --having write '%[1]s-%[2]s%[3]s0'",
-		c.key, c.text, c.op)
+	return fmt.Sprintf("%q is compared with the text %q; to compare two functions in --having write %s",
+		c.key, c.text, shell.Quote(c.key+"-"+c.text+c.op+"0"))
 }
 
 // isArithmetic reports whether the value parses as a formula with a field, such as b/2.
@@ -123,7 +124,8 @@ func (c *Condition) arithmeticNote() string {
 }
 
 func (c *Condition) subtractionAdvice(operand string) string {
-	return fmt.Sprintf("to compare two numbers use --compute 'diff=%s-%s' --filter 'diff%s0'", c.key, operand, c.op)
+	return fmt.Sprintf("to compare two numbers use --compute %s --filter %s",
+		shell.Quote("diff="+c.key+"-"+operand), shell.Quote("diff"+c.op+"0"))
 }
 
 // hasLeadingZeros reports whether the value is a number with leading zeros, like the code 007.

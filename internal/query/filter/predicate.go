@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
 )
@@ -68,8 +69,8 @@ func PredicateWarnings(predicates ...*Predicate) []string {
 			missing -= m.comparisons[i].presentCount
 		}
 		if missing > 0 && !slices.Contains(done, f.key) {
-			notes = append(notes, fmt.Sprintf("%s of %s records have no %q and count in the share's total; --filter '%s=*' leaves them out",
-				text.FormatCount(missing), text.FormatCount(records), f.key, Quote(f.key)))
+			notes = append(notes, fmt.Sprintf("%s of %s records have no %q and count in the share's total; --filter %s leaves them out",
+				text.FormatCount(missing), text.FormatCount(records), f.key, shell.Quote(Quote(f.key)+"=*")))
 		}
 		done = append(done, f.key)
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/undelivered"
@@ -148,7 +149,6 @@ func (s Source) unrecognizedNote(read []Source, dirs dirCache) string {
 var (
 	stampPattern              = lazyregexp.New(`\d(?:[-_.:T\d]*\d)?`)
 	unsupportedArchivePattern = lazyregexp.New(`\.(?:xz|zip|7z|lz4|lzo|lz|br|Z)$`)
-	shellSpecialPattern       = lazyregexp.New(`[^\pL\pN_./:@+-]`)
 )
 
 // backupAdvice returns the shell patterns that name another program's file together with its backups. They are narrow,
@@ -162,19 +162,12 @@ func (s Source) backupAdvice(backups []string) string {
 		if unpacked != path {
 			advice = "to read all, unpack the " + filepath.Ext(path) + " files and pass the arguments "
 		}
-		pattern := shellWord(stem) + stampPattern.ReplaceAllString(strings.TrimPrefix(unpacked, stem), "[0-9]*")
+		pattern := shell.Quote(stem) + stampPattern.ReplaceAllString(strings.TrimPrefix(unpacked, stem), "[0-9]*")
 		if !slices.Contains(patterns, pattern) {
 			patterns = append(patterns, pattern)
 		}
 	}
-	return advice + strings.Join(append(patterns, shellWord(s.Path)), " ")
-}
-
-func shellWord(text string) string {
-	if !shellSpecialPattern.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+	return advice + strings.Join(append(patterns, shell.Quote(s.Path)), " ")
 }
 
 // A dirCache lists each directory once, since a shell pattern may name thousands of its files.

@@ -20,8 +20,8 @@ func TestBeginnerMistakesGetHints(t *testing.T) {
 		{`logbraid logs -v --grep x`, 0, `(?s)^logbraid .*--filter "not WORD"$`},
 		{`logbraid logs -v 2>&1 >/dev/null`, 0, `^$`},
 		{`logbraid logs -n -1`, 2, `^\w+: --tail="-1": .*\nFor help: .*$`},
-		{`logbraid query --filter 'gain>bars/2'`, 0, `--compute 'diff=gain-\(bars/2\)' --filter 'diff>0'`},
-		{`logbraid query --having 'sum(gain)!=sum(bars)'`, 0, `write 'sum\(gain\)-sum\(bars\)!=0'`},
+		{`logbraid query --filter 'gain>bars/2'`, 0, `--compute "diff=gain-\(bars/2\)" --filter "diff>0"`},
+		{`logbraid query --having 'sum(gain)!=sum(bars)'`, 0, `write "sum\(gain\)-sum\(bars\)!=0"`},
 		{`logbraid query --filter 'gain<inf'`, 0, `write gain!=\+Inf`},
 		{`logbraid query --filter 'number(gain)=nan'`, 2, `write gain=NaN`},
 		{`printf '{"level":"error","msg":"a\302\233b","k\302\233":1}\n' > c.log; logbraid errors c.log --json; logbraid fields c.log --json

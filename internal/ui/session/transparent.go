@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -59,7 +60,7 @@ func (r *report) describeErrorCounts(written uint64) string {
 	}
 	command := "logbraid errors"
 	if shortPath(r.Directory) != "logs" {
-		command += " --dir " + shortPath(r.Directory)
+		command += " --dir " + shell.Quote(shortPath(r.Directory))
 	}
 	count := text.FormatCount(n)
 	if r.ErrorsNote != "" {
