@@ -68,7 +68,7 @@ func TestErrorsCommandAcrossJobsAndDirectories(t *testing.T) {
 			"--logger trade": `no record has the logger "trade"; did you mean "trades"?`,
 			"--worker w9":    `no record has the worker "w9"; did you mean "w1"?`,
 			"--app elephant": `no record has the app "elephant"; "collector query count --by app"`,
-			"--dir emptied":  `"collector verify emptied"`,
+			"--dir emptied":  "run: collector verify emptied",
 		} {
 			if _, stdout, stderr := runProgram(t, dir, nil, strings.Fields(command+" "+args)...); !strings.Contains(stderr, want) || strings.Contains(stdout, "nothing went wrong") {
 				t.Errorf("%s %s: want %s in\n%s%s", command, args, want, stdout, stderr)
