@@ -10,6 +10,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/base/memory"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
@@ -45,11 +46,11 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if err != nil {
 		return nil, err
 	}
-	acquireBallast() // before recovery makes garbage, whose pages would stay resident as a part of the block
+	memory.AcquireBallast() // before recovery makes garbage, whose pages would stay resident as a part of the block
 	begin := time.Now()
 	w, err := newWriter(ctx, p)
 	if err != nil {
-		releaseBallast()
+		memory.ReleaseBallast()
 		return nil, err
 	}
 	recoveryTime := time.Since(begin)
@@ -214,7 +215,7 @@ const abortWait = 100 * time.Millisecond
 
 // release closes the connection, the handlers and the directory. The writer must have stopped.
 func (c *Collector) release(ctx context.Context) error {
-	defer releaseBallast()
+	defer memory.ReleaseBallast()
 	c.abort()
 	if c.conn != nil {
 		natsconn.Close(c.conn)

@@ -60,7 +60,6 @@ package collector
 //	failover.go    the roles in an active and standby pair
 //	part.go        recording which part of the log this is, and the logs that had its partitions before
 //	handover.go    closing runs that have ended in those logs
-//	gc_ballast.go  a heap ballast that makes garbage collection rarer
 //	deprecated.go  names that are kept for compatibility
 //
 // Handlers:

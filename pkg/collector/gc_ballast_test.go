@@ -5,15 +5,15 @@ import (
 	"math"
 	"runtime/debug"
 	"testing"
+
+	"github.com/logbraid/logbraid/internal/base/memory"
 )
 
 func TestBallastEndsWithTheLastCollector(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(math.MaxInt64))
 	expect := func(when string, want int) {
 		t.Helper()
-		ballast.Lock()
-		defer ballast.Unlock()
-		if got := ballast.block.Cap(); got != want {
+		if got := memory.BallastBytes(); got != want {
 			t.Errorf("%s: got a ballast of %d bytes, want %d", when, got, want)
 		}
 	}
@@ -27,7 +27,7 @@ func TestBallastEndsWithTheLastCollector(t *testing.T) {
 	}
 	closeNow(t, first)
 	closeNow(t, first)
-	expect("with one collector left", ballastSize)
+	expect("with one collector left", 32<<20)
 	closeNow(t, second)
 	expect("after the last Close", 0)
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin"
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/memory"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/config/settings"
@@ -51,6 +52,10 @@ are still open, or that began in another log, do not count against it.`,
 			p, _, err := loadCollectOptions(c.Flags())
 			if err != nil {
 				return err
+			}
+			if os.Getenv("GOMEMLIMIT") == "" {
+				restore := memory.FitInto(memory.CgroupOf("self"))
+				defer restore()
 			}
 			p.logAsJob(c.CommandPath())
 			return p.run(c.Context(), c.Root().Name(), c.OutOrStdout(), c.ErrOrStderr())

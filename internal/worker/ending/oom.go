@@ -2,11 +2,11 @@ package ending
 
 import (
 	"os"
-	"path"
-	"runtime"
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/logbraid/logbraid/internal/base/memory"
 )
 
 // An OOMWatch holds the count of out-of-memory kills in a process's cgroup at its start, to explain its ending later. The zero
@@ -18,18 +18,10 @@ type OOMWatch struct {
 
 // WatchChildOOM returns an OOMWatch for a process that is about to start in this process's cgroup. It reads two small files on
 // Linux.
-func WatchChildOOM() OOMWatch { return watchOOM("self") }
+func WatchChildOOM() OOMWatch { return watchCgroup(memory.CgroupOf("self")) }
 
 // WatchProcessOOM is like [WatchChildOOM], for a process that is already running.
-func WatchProcessOOM(pid int) OOMWatch { return watchOOM(strconv.Itoa(pid)) }
-
-func watchOOM(process string) OOMWatch {
-	if runtime.GOOS != "linux" {
-		return OOMWatch{}
-	}
-	groups, _ := os.ReadFile("/proc/" + process + "/cgroup") // on error, the OOMWatch has no count
-	return watchCgroup("/sys/fs/cgroup", string(groups))
-}
+func WatchProcessOOM(pid int) OOMWatch { return watchCgroup(memory.CgroupOf(strconv.Itoa(pid))) }
 
 // EndingOf is like the package-level [Of], and adds the out-of-memory kills since the start. Call it as soon as the process has
 // ended. It returns nil for a process that was not waited for.
@@ -73,34 +65,14 @@ func (w OOMWatch) claimKills() uint64 {
 	return 0
 }
 
-// watchCgroup finds the counter file, given the contents of /proc/PID/cgroup; see cgroups(7).
-func watchCgroup(mount, groups string) OOMWatch {
-	var group, file string
-	for line := range strings.Lines(groups) {
-		_, line, _ = strings.Cut(strings.TrimSuffix(line, "\n"), ":")
-		controllers, name, _ := strings.Cut(line, ":")
-		if strings.Contains(","+controllers+",", ",memory,") { // if cgroup v1 has the controller, v2 does not
-			mount, group, file = path.Join(mount, controllers), name, "memory.oom_control"
-			break
-		}
-		if controllers == "" {
-			group, file = name, "memory.events"
-		}
-	}
-	if file == "" {
-		return OOMWatch{}
-	}
-	// A v2 group without the memory controller is counted in an ancestor. A container may see the host's name for its group,
-	// which is mounted as the root.
-	for group = path.Join("/", group); ; group = path.Dir(group) {
-		counter := path.Join(mount, group, file)
+// watchCgroup finds the nearest counter file.
+func watchCgroup(c memory.Cgroup) OOMWatch {
+	for _, counter := range c.Files("memory.oom_control", "memory.events") {
 		if n, ok := readOOMKills(counter); ok {
 			return OOMWatch{counter, n}
 		}
-		if group == "/" {
-			return OOMWatch{}
-		}
 	}
+	return OOMWatch{}
 }
 
 func readOOMKills(counter string) (n uint64, ok bool) {

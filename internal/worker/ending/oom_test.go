@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/logbraid/logbraid/internal/base/memory"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -34,7 +35,7 @@ func TestNewOOMKillsAreCountedFromCgroup(t *testing.T) {
 			testutil.Must(t, os.WriteFile(file, fmt.Appendf(nil, c.text, n), 0o644))
 		}
 		count(3)
-		w := watchCgroup(mount, c.groups)
+		w := watchCgroup(memory.ParseCgroup(mount, c.groups))
 		if got := w.claimKills(); got != 0 {
 			t.Errorf("%s: %d kills at the start", name, got)
 		}

@@ -1,4 +1,4 @@
-package collector
+package memory
 
 import (
 	"math"
@@ -14,12 +14,12 @@ func TestBallastIsNotResidentWhenMemoryIsReused(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(math.MaxInt64))
 	for cycle := range 4 {
 		debug.FreeOSMemory()
-		acquireBallast()
+		AcquireBallast()
 		block := unsafe.StringData(ballast.block.String())
 		pages := make([]byte, ballastSize/os.Getpagesize())
 		_, _, errno := unix.Syscall(unix.SYS_MINCORE,
 			uintptr(unsafe.Pointer(block)), ballastSize, uintptr(unsafe.Pointer(&pages[0])))
-		releaseBallast()
+		ReleaseBallast()
 		if errno != 0 {
 			t.Skip("mincore:", errno)
 		}

@@ -1,4 +1,4 @@
-package collector
+package memory
 
 import (
 	"math"
@@ -24,8 +24,8 @@ var ballast struct {
 	users int
 }
 
-// acquireBallast keeps the ballast until the matching releaseBallast.
-func acquireBallast() {
+// AcquireBallast keeps the ballast until the matching ReleaseBallast.
+func AcquireBallast() {
 	ballast.Lock()
 	defer ballast.Unlock()
 	ballast.users++
@@ -34,11 +34,19 @@ func acquireBallast() {
 	}
 }
 
-func releaseBallast() {
+// ReleaseBallast frees the ballast if this was its last user.
+func ReleaseBallast() {
 	ballast.Lock()
 	defer ballast.Unlock()
 	ballast.users--
 	if ballast.users == 0 {
 		ballast.block.Reset()
 	}
+}
+
+// BallastBytes returns the size of the ballast that the process holds now.
+func BallastBytes() int {
+	ballast.Lock()
+	defer ballast.Unlock()
+	return ballast.block.Cap()
 }
