@@ -151,6 +151,19 @@ tests:
       - expr: ALERTS
         eval_time: 30m
 
+  - name: a crash with two causes counts once
+    interval: 1m
+    input_series:
+      - {series: 'logbraid_worker_deaths_total{instance="c",cause="killed"}', values: 0x4 1x4 2x4 3x20}
+      - {series: 'logbraid_worker_deaths_total{instance="c",cause="failed"}', values: 0x4 1x4 2x4 3x20}
+    promql_expr_test:
+      - expr: ALERTS{alertname="LogbraidCrashLoop"}
+        eval_time: 14m
+      - expr: count by (instance) (ALERTS{alertname="LogbraidCrashLoop",alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{instance="c"}', value: 1}
+
   - name: a consumer lags if it has stopped with messages to read, or is behind by half of the stream
     interval: 1m
     input_series:
