@@ -5,7 +5,7 @@
 # Settings, in deploy/cluster/.env: WORKERS, APPS, LOGBRAID_DELIVERY, PARTITIONS_1 to PARTITIONS_4, NATS_PORT,
 # ALERT, ALERT_LEVEL, STUCK_AFTER, STREAM_KEEP.
 # For a failover pair, set FAILOVER=true and STREAM_1=LOGS@1, and add --profile failover.
-# The collectors write to 1/, 2/ and 3/ in the volume "logs". Confinement and passwords are those of ../../docker-compose.yml.
+# The collectors write to 1/, 2/ and 3/ in the volume "logs". Confinement and passwords are those of ../compose/services.yml.
 
 x-service: &service
   restart: unless-stopped

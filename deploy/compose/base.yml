@@ -1,7 +1,8 @@
-# The bases of the services that write or read the log of docker-compose.yml: their connection, user and volumes.
+# The bases of the services that write or read the log of pipeline.yml or docker-compose.yml: their connection, user and volumes.
 # See docs/guides/compose.md#your-own-workers and docs/guides/consumers.md#run-an-analyst-in-compose
 #
 # depends_on is left to the service, because some versions of Compose refuse to extend a service that has it.
+# So is logging, which here would replace the default driver of your Docker daemon.
 
 services:
   # What your workers share with the example worker.

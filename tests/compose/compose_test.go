@@ -35,14 +35,7 @@ var cluster = flag.Bool("cluster", false, "also start deploy/cluster, as the lon
 
 // The file is accepted by each Compose that is here, and keeps its promises: not root, read-only, loopback only.
 func TestCompose(t *testing.T) {
-	long.Full(t) // it builds images
-	if err := exec.Command("docker", "version").Run(); err != nil {
-		t.Skipf("no Docker Engine answers here (docker version: %v)", err)
-	}
-	commands := composeCommands(t)
-	if len(commands) == 0 {
-		t.Skip("neither docker-compose nor the compose plugin of docker is installed")
-	}
+	commands := needCompose(t)
 	family := fmt.Sprintf("lbtest%08x", rand.Uint32())
 	buildStubImages(t)
 	dir := buildContext(t)
@@ -87,7 +80,7 @@ func (p *project) test(port int) {
 	p.awaitHealthy("nats", 1)
 	p.awaitHealthy("collector", 1)
 	p.awaitHealthy("worker", 3)
-	p.checkHardening()
+	p.checkHardening("passwords", "nats", "collector", "worker")
 	p.checkReleaseImage()
 	p.awaitProgress(3)
 	p.logFromHost(port)
@@ -219,9 +212,9 @@ func (p *project) image(service string) string {
 }
 
 // checkHardening holds every container against what the file promises.
-func (p *project) checkHardening() {
+func (p *project) checkHardening(services ...string) {
 	p.t.Helper()
-	for _, service := range []string{"passwords", "nats", "collector", "worker"} {
+	for _, service := range services {
 		for _, id := range p.containers(service) {
 			var c []struct {
 				Config     struct{ User string }

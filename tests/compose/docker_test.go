@@ -6,13 +6,20 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"maps"
+	"math/rand/v2"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A project is one run of the shipped docker-compose.yml, under a name of its own, in a copy of what the images are built from.
@@ -36,6 +43,52 @@ func composeCommands(t *testing.T) map[string][]string {
 		}
 	}
 	return all
+}
+
+// needCompose returns composeCommands. It skips the test outside the full run, and without Docker or Compose.
+func needCompose(t *testing.T) map[string][]string {
+	t.Helper()
+	long.Full(t)
+	if err := exec.Command("docker", "version").Run(); err != nil {
+		t.Skipf("no Docker Engine answers here (docker version: %v)", err)
+	}
+	commands := composeCommands(t)
+	if len(commands) == 0 {
+		t.Skip("neither docker-compose nor the compose plugin of docker is installed")
+	}
+	return commands
+}
+
+func newest(commands map[string][]string) []string {
+	return commands[slices.Max(slices.Collect(maps.Keys(commands)))]
+}
+
+// newProject prepares a project with free ports, and removes it at the end of the test.
+func newProject(t *testing.T, compose []string) *project {
+	t.Helper()
+	p := &project{
+		t:       t,
+		name:    fmt.Sprintf("lbtest%08x", rand.Uint32()),
+		dir:     buildContext(t),
+		compose: compose,
+		ledgers: t.TempDir(),
+		env: []string{
+			fmt.Sprintf("NATS_PORT=%d", freeport.Get(t)), fmt.Sprintf("METRICS_PORT=%d", freeport.Get(t)),
+			oldBuilder, "COMPOSE_DOCKER_CLI_BUILD=0", "COMPOSE_HTTP_TIMEOUT=600",
+		},
+	}
+	t.Cleanup(p.remove)
+	return p
+}
+
+// write writes files, by their paths in the project's directory.
+func (p *project) write(files map[string]string) {
+	p.t.Helper()
+	for name, text := range files {
+		path := filepath.Join(p.dir, name)
+		testutil.Must(p.t, os.MkdirAll(filepath.Dir(path), 0o755))
+		testutil.WriteFile(p.t, path, text)
+	}
 }
 
 // do runs a command of Compose and returns its standard output.

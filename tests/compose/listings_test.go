@@ -29,10 +29,18 @@ func pushImages(t *testing.T) string {
 // wrapper is the guide's Dockerfile for a program that only prints.
 func wrapper(t *testing.T) string { return guide(t).With("FROM alpine:").Text }
 
-// tagCollector is the guide's command that builds the image from which workers copy logbraid.
-func tagCollector(t *testing.T) string { return strings.SplitAfter(startOwnServices(t), "\n")[0] }
+// includeLine is the first line of the guide's Compose file.
+func includeLine(t *testing.T) string {
+	return strings.SplitAfter(guide(t).With("include:").Text, "\n")[0]
+}
 
-// startOwnServices is the guide's commands that build and start the services of an override file.
+// tagCollector is the guide's command that builds the image from which workers copy logbraid, for use inside the clone.
+func tagCollector(t *testing.T) string {
+	command, _, _ := strings.Cut(startOwnServices(t), " logbraid\n")
+	return command + " .\n"
+}
+
+// startOwnServices is the guide's commands that build and start the services of the user's repository.
 func startOwnServices(t *testing.T) string { return guide(t).With("--tag logbraid/collector").Text }
 
 // readLog and readCluster are the arguments of each "docker compose exec" in the listings that read a log.
@@ -58,7 +66,11 @@ func TestGuideCodeBlocksAreFound(t *testing.T) {
 	ownServiceFiles(t)
 	endingsTable(t)
 	for _, c := range [][2]string{
-		{startOwnServices(t), `^docker build .*\ndocker compose up .*\n$`},
+		{startOwnServices(t), `^docker build .* logbraid\ndocker compose up .*\n$`},
+		{includeLine(t), `^include: `},
+		{guide(t).With("APPS=").Text + guide(t).With("COMPOSE_FILE=").Text, `^(\w+=.*\n)+$`},
+		{guide(t).With("mem_limit: 1g").Text, `^services:\n  collector:\n`},
+		{guide(t).With("mod init").Text, `\nCGO_ENABLED.* -o worker\n$`},
 		{subcommands(readLog(t)), `^logs errors query top page $`},
 		{subcommands(readCluster(t)), `^logs query stats $`},
 		{guide(t).With("passwords rotate").Text, `^docker compose run .*\ndocker compose restart nats\n$`},

@@ -4,37 +4,26 @@ package compose
 
 import (
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/listing"
-	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // The example master on the host, with the guide's commands. tests/programs runs it the other ways.
 func TestExampleMasterOnHost(t *testing.T) {
 	script := listing.Read(t, "../../docs/guides/go-master.md").With("docker compose up").Text
-	long.Full(t) // it builds images
-	if err := exec.Command("docker", "version").Run(); err != nil {
-		t.Skipf("no Docker Engine answers here (docker version: %v)", err)
-	}
-	commands := composeCommands(t)
-	if len(commands) == 0 {
-		t.Skip("neither docker-compose nor the compose plugin of docker is installed")
-	}
+	commands := needCompose(t)
 	buildStubImages(t)
 	port, work := fmt.Sprint(freeport.Get(t)), t.TempDir()
 	p := &project{
-		t: t, name: fmt.Sprintf("lbtest%08x", rand.Uint32()), dir: buildContext(t), compose: commands[slices.Max(slices.Collect(maps.Keys(commands)))],
+		t: t, name: fmt.Sprintf("lbtest%08x", rand.Uint32()), dir: buildContext(t), compose: newest(commands),
 		env: []string{"NATS_PORT=" + port, fmt.Sprintf("METRICS_PORT=%d", freeport.Get(t)), oldBuilder, "COMPOSE_DOCKER_CLI_BUILD=0",
 			"WORK=" + work, "XDG_STATE_HOME=" + t.TempDir(), "LOGBRAID_CLOSE_TIMEOUT=2m"},
 	}

@@ -5,7 +5,6 @@ package compose
 import (
 	"fmt"
 	"math/rand/v2"
-	"os/exec"
 	"strings"
 	"testing"
 
@@ -18,13 +17,7 @@ import (
 // With OTLP_LISTEN another service of the project logs through the collector, for an app that APPS does not name.
 func TestOTLPInput(t *testing.T) {
 	long.Only(t) // it builds images
-	if err := exec.Command("docker", "version").Run(); err != nil {
-		t.Skipf("no Docker Engine answers here (docker version: %v)", err)
-	}
-	commands := composeCommands(t)
-	if len(commands) == 0 {
-		t.Skip("neither docker-compose nor the compose plugin of docker is installed")
-	}
+	commands := needCompose(t)
 	buildStubImages(t)
 	dir := buildContext(t)
 	for version, command := range commands {

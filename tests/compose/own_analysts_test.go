@@ -3,8 +3,6 @@
 package compose
 
 import (
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -25,35 +23,33 @@ func TestOwnAnalysts(t *testing.T) {
 		}
 		return m[1] + "\n"
 	}
-	rename := strings.NewReplacer("report", "script", "services:\n", "").Replace
+	rename := strings.NewReplacer("report", "analyst", "services:\n", "").Replace
 	service := page.With("build: report").Text
 	const warner = `  warner:
-    extends: {file: deploy/compose/base.yml, service: worker}
+    extends: {file: logbraid/deploy/compose/base.yml, service: worker}
     build: warner
     depends_on: [collector]
 `
 	files := map[string]string{
-		".env":                        "WORKERS=0\n",
-		"docker-compose.override.yml": service + rename(service) + warner,
-		"report/main.go":              page.With("package main").Text,
-		"report/Dockerfile":           page.With(`CMD ["/analyst"]`).Text,
-		"script/main.py":              rename(page.With("import signal").Text),
-		"script/Dockerfile":           page.With("FROM python:").Text,
-		"warner/Dockerfile":           wrapper(t),
+		"report/main.go":     page.With("package main").Text,
+		"report/Dockerfile":  page.With(`CMD ["/analyst"]`).Text,
+		"analyst/main.py":    rename(page.With("import signal").Text),
+		"analyst/Dockerfile": page.With("FROM python:").Text,
+		"warner/Dockerfile":  wrapper(t),
 	}
-	start := command("CGO_ENABLED") + rename(command("cp -r")) + command("docker build") + command("docker compose up")
+	module, _, _ := strings.Cut(guide(t).With("mod init").Text, "CGO_ENABLED")
+	start := strings.ReplaceAll(module, "pricer", "report") + command("CGO_ENABLED") +
+		rename(command("cp -r")) + command("docker build") + command("docker compose up")
 
 	p := newPythonProject(t)
-	for name, text := range files {
-		testutil.Must(t, os.MkdirAll(filepath.Join(p.dir, filepath.Dir(name)), 0o755))
-		testutil.WriteFile(t, filepath.Join(p.dir, name), text)
-	}
+	p.makeOwnRepository(includeLine(t) + service + rename(service) + warner)
+	p.write(files)
 	p.shell(start)
 	warn := func(msg string) {
 		line := `{"level":"warn","msg":"` + msg + `"}`
 		docker(t, "exec", p.containers("warner")[0], "logbraid", "exec", "--", "echo", line)
 	}
-	for _, name := range []string{"report", "script"} {
+	for _, name := range []string{"report", "analyst"} {
 		harness.Until(t, name+" to print a warning", func() bool {
 			warn("first")
 			return strings.Contains(p.containerLogs(name), "trials first")

@@ -42,8 +42,9 @@ const (
 		`x=x; while true; do x=$x$x; done`
 )
 
-// ownServiceFiles returns the guide's listings by their paths, with a service for each row of the reference's table.
-func ownServiceFiles(t *testing.T) map[string]string {
+// ownServiceFiles returns the guide's Compose file with a service for each row of the reference's table, and the other
+// listings by their paths.
+func ownServiceFiles(t *testing.T) (composeFile string, files map[string]string) {
 	t.Helper()
 	page := guide(t)
 	replace := func(text, old, with string) string {
@@ -52,24 +53,22 @@ func ownServiceFiles(t *testing.T) map[string]string {
 		}
 		return strings.ReplaceAll(text, old, with)
 	}
-	override := "services:\n"
+	composeFile, service, _ := strings.Cut(page.With("build: pricer").Text, "  worker:\n")
 	for _, name := range ownServices {
-		override += replace(replace(page.With("build: pricer").Text, "services:\n", ""), "pricer", name)
-		override += "    scale: 4\n    mem_limit: 128m\n    memswap_limit: 128m\n"
+		composeFile += "  " + name + ":\n" + replace(service, "pricer", name)
+		composeFile += "    scale: 4\n    mem_limit: 128m\n    memswap_limit: 128m\n"
 	}
 	goMain := replace(page.With("package main").Text, "time.Sleep(time.Second)", goWork)
 	goImage := page.With(`CMD ["/worker"]`).Text
 	recipe := strings.Join(strings.SplitAfter(wrapper(t), "\n")[1:3], "")
 	pythonMain := replace(page.With("import logbraid").Text, "time.sleep(1)", pythonWork)
-	return map[string]string{
-		".env":                        page.With("WORKERS=0").Text,
-		"docker-compose.override.yml": override,
-		"pricer/main.go":              replace(goMain, `"time"`, `"time"; "os"`),
-		"go/Dockerfile":               goImage,
-		"goexec/Dockerfile":           goImage + recipe,
-		"script/Dockerfile":           page.With("FROM python:").Text,
-		"script/main.py":              replace(pythonMain, "import time", "import glob, os, time"),
-		"shell/Dockerfile":            replace(wrapper(t), "sleep 1", shellWork),
+	return composeFile, map[string]string{
+		"pricer/main.go":    replace(goMain, `"time"`, `"time"; "os"`),
+		"go/Dockerfile":     goImage,
+		"goexec/Dockerfile": goImage + recipe,
+		"script/Dockerfile": page.With("FROM python:").Text,
+		"script/main.py":    replace(pythonMain, "import time", "import glob, os, time"),
+		"shell/Dockerfile":  replace(wrapper(t), "sleep 1", shellWork),
 	}
 }
 
@@ -106,12 +105,10 @@ func endingsTable(t *testing.T) (cells []*cell) {
 // The guide's services start on new volumes without the example workers. Each replica then ends in another way.
 func TestEndingsOfOwnServices(t *testing.T) {
 	p := newPythonProject(t)
-	for name, text := range ownServiceFiles(t) {
-		path := filepath.Join(p.dir, name)
-		testutil.Must(t, os.MkdirAll(filepath.Dir(path), 0o755))
-		testutil.Must(t, os.WriteFile(path, []byte(text), 0o644))
-	}
-	p.shell(guide(t).With("-o pricer/worker").Text + "cp pricer/worker go; cp pricer/worker goexec")
+	composeFile, files := ownServiceFiles(t)
+	p.makeOwnRepository(composeFile)
+	p.write(files)
+	p.shell(guide(t).With("mod init").Text + "cp pricer/worker go; cp pricer/worker goexec")
 	p.shell(startOwnServices(t))
 	if examples := p.containers("worker"); len(examples) > 0 {
 		t.Errorf("got the example workers %v, want none", examples)

@@ -3,10 +3,7 @@
 package compose
 
 import (
-	"fmt"
 	"io/fs"
-	"maps"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,9 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
-	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -74,28 +69,10 @@ func TestPythonService(t *testing.T) {
 // newPythonProject prepares a project for the newest Compose on this machine, with Python among the base images.
 func newPythonProject(t *testing.T) *project {
 	t.Helper()
-	long.Full(t) // it builds images
-	if err := exec.Command("docker", "version").Run(); err != nil {
-		t.Skipf("no Docker Engine answers here (docker version: %v)", err)
-	}
-	commands := composeCommands(t)
-	if len(commands) == 0 {
-		t.Skip("neither docker-compose nor the compose plugin of docker is installed")
-	}
+	commands := needCompose(t)
 	buildStubImages(t)
 	buildPythonStub(t, strings.Fields(guide(t).With("FROM python:").Text)[1])
-	p := &project{
-		t:       t,
-		name:    fmt.Sprintf("lbtest%08x", rand.Uint32()),
-		dir:     buildContext(t),
-		compose: commands[slices.Max(slices.Collect(maps.Keys(commands)))],
-		env: []string{
-			fmt.Sprintf("NATS_PORT=%d", freeport.Get(t)), fmt.Sprintf("METRICS_PORT=%d", freeport.Get(t)),
-			oldBuilder, "COMPOSE_DOCKER_CLI_BUILD=0", "COMPOSE_HTTP_TIMEOUT=600",
-		},
-	}
-	t.Cleanup(p.remove)
-	return p
+	return newProject(t, newest(commands))
 }
 
 // buildPythonStub makes an image of the system's Python under a name, unless that is on this machine. buildStubImages removes it.

@@ -146,6 +146,12 @@ func (r *rootFS) load(name string) {
 	r.check(os.Remove(r.file.Name()))
 }
 
+// imagePrograms are the programs that the Dockerfile builds.
+var imagePrograms = []string{"./cmd/logbraid", "./cmd/collector", "./docs/examples/trials", "./docs/examples/analyst"}
+
+// prebuiltDir is where the source of another version has its programs, which goImage then takes in place of its own.
+const prebuiltDir = "cmd/prebuilt"
+
 // goImage has the programs that are built in it ready: compiling them without a cache takes minutes.
 func goImage(t *testing.T, box string) *rootFS {
 	t.Helper()
@@ -155,9 +161,9 @@ func goImage(t *testing.T, box string) *rootFS {
 	r := newRootFS(t)
 	r.shell(box, "sh", "mkdir", "cp", "basename")
 	dir := t.TempDir()
-	for _, pkg := range []string{"cmd/logbraid", "cmd/collector", "docs/examples/trials", "docs/examples/analyst"} {
+	for _, pkg := range imagePrograms {
 		program := filepath.Join(dir, filepath.Base(pkg))
-		r.check(harness.Build(program, "../../"+pkg))
+		r.check(harness.Build(program, filepath.Join("../..", pkg)))
 		r.copy(program, "built/"+filepath.Base(pkg), 0o755)
 	}
 	licenses := filepath.Join(dir, "licenses")
@@ -166,11 +172,13 @@ func goImage(t *testing.T, box string) *rootFS {
 	r.copy(licenses, "built/licenses", 0o644)
 	script := filepath.Join(dir, "go")
 	r.check(os.WriteFile(script, []byte(`#!/bin/sh
+built=`+prebuiltDir+`
+[ -d $built ] || built=/built
 while [ $# -gt 0 ]; do
 	case $1 in
 	*/licenses) exec cp /built/licenses "$3" ;;
 	-o) out=$2; mkdir -p "$out"; shift ;;
-	./*) cp "/built/$(basename "$1")" "$out" || exit 1 ;;
+	./*) cp "$built/$(basename "$1")" "$out" || exit 1 ;;
 	esac
 	shift
 done
@@ -243,8 +251,7 @@ func busybox(t *testing.T) string {
 	return path
 }
 
-// buildContext copies what the images are built from, in the long run with the modules beside it: the container that builds reaches no
-// module proxy.
+// buildContext copies what the images are built from.
 func buildContext(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -265,15 +272,21 @@ func buildContext(t *testing.T) string {
 		})
 		testutil.Must(t, err)
 	}
+	vendorModules(t, dir)
+	return dir
+}
+
+// vendorModules puts the modules beside the source in the long run: the container that builds reaches no module proxy.
+func vendorModules(t *testing.T, dir string) {
+	t.Helper()
 	if !long.Wanted() {
-		return dir
+		return
 	}
 	vendor := exec.Command("go", "mod", "vendor")
 	vendor.Dir = dir
 	if out, err := vendor.CombinedOutput(); err != nil {
 		t.Fatalf("go mod vendor: %v\n%s", err, out)
 	}
-	return dir
 }
 
 // volumes copies volumes of the project to this side, where their owner does not matter.

@@ -1,0 +1,1 @@
+include: [../docker-compose.yml]
