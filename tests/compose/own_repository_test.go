@@ -67,7 +67,7 @@ func (p *project) checkMemoryLimit() {
 		override string
 		wantMiB  int
 	}{
-		{"services: {}\n", 512*4/5 + ballast},
+		{"services: {collector: {}}\n", 512*4/5 + ballast},
 		{more, 1024*4/5 + ballast},
 		{more + "    environment: {GOMEMLIMIT: 900MiB}\n", 900},
 	} {
