@@ -19,6 +19,19 @@ func Quote(word string) string {
 	return quoteForUnix(word)
 }
 
+// QuoteInField is Quote for advice in a field of a log record, whose text form would escape double quotes. It uses single
+// quotes where the shell has them.
+func QuoteInField(word string) string {
+	if runtime.GOOS == "windows" || isPlain(word) {
+		return Quote(word)
+	}
+	return singleQuote(word)
+}
+
+func singleQuote(word string) string {
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}
+
 func isPlain(word string) bool {
 	special := func(r rune) bool {
 		return !unicode.IsLetter(r) && !unicode.IsNumber(r) && !strings.ContainsRune("_./:@+-", r)
@@ -31,7 +44,7 @@ func quoteForUnix(word string) string {
 	case isPlain(word):
 		return word
 	case strings.ContainsAny(strings.ReplaceAll(word, "!=", ""), "$`!\"\\"): // "!=" starts no history expansion
-		return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+		return singleQuote(word)
 	}
 	return `"` + word + `"`
 }

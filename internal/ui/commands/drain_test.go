@@ -136,7 +136,7 @@ func TestDrainFindsTheBuffersOfAMaster(t *testing.T) {
 func TestDrainKeepsUnidentifiedBuffersBelowDir(t *testing.T) {
 	_, server, _ := startCollector(t, nil)
 	parent := t.TempDir()
-	below := filepath.Join(parent, "other-server")
+	below := filepath.Join(parent, "other server")
 	testutil.Must(t, os.Mkdir(below, 0o700))
 	testutil.Must(t, os.Mkdir(filepath.Join(parent, "join-unreadable"), 0))
 	owner := ring.Owner{Identity: record.Identity{App: "etl", Worker: "w1", Run: wire.NewRunID()}}
@@ -146,7 +146,7 @@ func TestDrainKeepsUnidentifiedBuffersBelowDir(t *testing.T) {
 	unrelated := testutil.WriteFile(t, filepath.Join(below, "keys.ring"), "another program's")
 
 	code, _, stderr := runProgram(t, parent, nil, "drain", "--nats-url", server.URL, parent)
-	if left := bufferFiles(t, below); code != 0 || len(left) != 2 || !strings.Contains(stderr, "drain --same-log "+below) {
+	if left := bufferFiles(t, below); code != 0 || len(left) != 2 || !strings.Contains(stderr, "drain --same-log '"+below+"'") {
 		t.Fatalf("got exit code %d and the files %v, want 0, both files and a command in:\n%s", code, left, stderr)
 	}
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/config/settings"
@@ -264,7 +265,7 @@ func (d *drainer) handleUndelivered(err error) {
 	switch {
 	case errors.As(err, &refusal):
 		d.refused[kept.Path] = err
-		dir := filepath.Dir(kept.Path)
+		dir := shell.QuoteInField(filepath.Dir(kept.Path))
 		text = "the NATS server does not permit this user to deliver a dead worker's buffer: keeping it"
 		advice = "start a worker that may publish to " + refusal.Subject + program.RewriteCommands(", or run: logbraid drain ") + dir
 	case errors.As(err, new(*RefusedError)): // the sender has logged it

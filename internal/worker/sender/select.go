@@ -13,6 +13,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -143,7 +144,8 @@ func WarnOfKept(log *slog.Logger, buffers []KeptBuffer) {
 	}
 	for _, dir := range slices.Sorted(maps.Keys(records)) {
 		log.Warn("dead workers have left buffers that may be for another log: keeping them", "records", records[dir],
-			"do", program.RewriteCommands("with the join token or server of their log, run: logbraid drain --same-log ")+dir,
+			"do", program.RewriteCommands("with the join token or server of their log, run: logbraid drain --same-log ")+
+				shell.QuoteInField(dir),
 			"or", "omit --same-log to send them to a different log")
 	}
 }
