@@ -3,7 +3,6 @@ package page
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"sync"
 	"testing"
 
@@ -11,6 +10,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/natsserver"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	testserver "github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -31,14 +31,11 @@ func TestWorkersShowTheirAppOnceThereAreSeveral(t *testing.T) {
 	page, _ := startPart(t, nats, "")
 	var tasks sync.WaitGroup
 	t.Cleanup(tasks.Wait)
-	startContainer := func(app, id string, level slog.Level) {
-		w := testutil.Value(publisher.New(publisher.Config{NATS: nats, App: app, Worker: id}))
-		t.Cleanup(func() { w.Close(context.Background()) })
-		slog.New(w.SlogHandler()).Log(t.Context(), level, "no quote")
-	}
 	places := []string{"#live .line .worker", ".lane .name", "#workers .pick", ".task small", ".group small bdi"}
 
-	startContainer("pricer", "3f9a1c", slog.LevelError)
+	pricer := testutil.Value(publisher.New(publisher.Config{NATS: nats, App: "pricer", Worker: "3f9a1c"}))
+	t.Cleanup(func() { pricer.Close(context.Background()) })
+	pricer.Logger("quotes").Error("no quote")
 	tasks.Go(func() {
 		_ = publisher.Do(t.Context(), func(ctx context.Context) error { <-ctx.Done(); return nil }, "order", 7)
 	})
@@ -47,7 +44,8 @@ func TestWorkersShowTheirAppOnceThereAreSeveral(t *testing.T) {
 		b.awaitLabel(selector, "3f9a1c")
 	}
 
-	startContainer("gateway", "b27e90d4a6c1", slog.LevelInfo)
+	// Not a second publisher, which would share this process's task.
+	testutil.Must(t, natsclient.Connect(t, nats.URL).Publish("logs.gateway.b27e90d4a6c1", []byte("listening")))
 	for _, selector := range places {
 		b.awaitLabel(selector, "pricer/3f9a1c")
 	}
