@@ -25,4 +25,4 @@ db.execute("CREATE TABLE IF NOT EXISTS records (run TEXT, seq INTEGER, json TEXT
 for batch in logbraid.read_batches(size=2000, wait=1, **source):
     rows = [(record.get("run"), record.get("seq"), json.dumps(record)) for record in batch]
     with db:  # one transaction; if it fails, the batch is delivered again
-        db.executemany("INSERT OR IGNORE INTO records VALUES (?, ?, ?)", rows)
+        db.executemany("INSERT INTO records VALUES (?, ?, ?) ON CONFLICT (run, seq) DO NOTHING", rows)
