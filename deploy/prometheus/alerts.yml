@@ -77,8 +77,8 @@ groups:
         # is a change too. The window holds three restarts at Kubernetes' longest back-off, which is five minutes.
         # The causes are summed first, because one crash can have two: a pool's process is killed, and its parent fails.
         expr: >-
-          changes(sum without (cause) (logbraid_worker_deaths_total{cause!="unclosed"})[20m:15s])
-          - resets(sum without (cause) (logbraid_worker_deaths_total{cause!="unclosed"})[20m:15s]) >= 3
+          changes(sum without (cause) (logbraid_worker_deaths_total{cause!="unclosed"})[20m:5s])
+          - resets(sum without (cause) (logbraid_worker_deaths_total{cause!="unclosed"})[20m:5s]) >= 3
         labels: {severity: warning}
         annotations:
           summary: Workers of {{ $labels.instance }} keep dying. "logbraid errors" says which, and why.

@@ -164,6 +164,16 @@ tests:
         exp_samples:
           - {labels: '{instance="c"}', value: 1}
 
+  - name: three crashes in consecutive scrapes of 5 s are a loop
+    interval: 5s
+    input_series:
+      - {series: 'logbraid_worker_deaths_total{instance="c",cause="killed"}', values: 0x12 1 2 3x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="LogbraidCrashLoop",alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{instance="c"}', value: 1}
+
   - name: a consumer lags if it has stopped with messages to read, or is behind by half of the stream
     interval: 1m
     input_series:
