@@ -58,6 +58,7 @@ func (f *deathForwarder) add(exit exitState) {
 			d.buffers = append(d.buffers, b)
 			d.run = run
 			d.fields = b.Info.Fields
+			d.bufferPath = b.Path
 			d.drainState = &exitState{
 				ID:        exit.ID,
 				App:       exit.App,
@@ -141,7 +142,8 @@ func (f *deathForwarder) deliver(ctx context.Context) (pending int) {
 	report, _ := sender.Drain(ctx, cfg)
 	l.orphanStats.add(report)
 	for _, d := range deaths {
-		if slices.ContainsFunc(d.buffers, func(b ring.FileStatus) bool { return b.RecountUnacked() > 0 }) {
+		unacked := slices.ContainsFunc(d.buffers, func(b ring.FileStatus) bool { return b.RecountUnacked() > 0 })
+		if unacked || l.awaitsDrain(&d.workerRun) {
 			continue
 		}
 		if ctx.Err() != nil || l.logEnding(ctx, &d.workerRun) != nil {

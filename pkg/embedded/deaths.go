@@ -32,6 +32,10 @@ const (
 	// supervisor that calls it.
 	exitReportTimeout = time.Second
 
+	// lockReleaseTimeout is how long after a worker's exit its buffer may still be locked. The lock lasts as long as the
+	// mapping, which the kernel keeps while ps or a monitor reads the process's files in /proc.
+	lockReleaseTimeout = time.Second
+
 	// closedRunTTL is how long a run is tracked after its publisher was closed, for a late call of Exited.
 	closedRunTTL = 10 * time.Second
 
@@ -162,6 +166,15 @@ func (r *reaper) logDeaths(ctx context.Context, last bool) {
 	if failed != nil && last {
 		r.master.cfg.Diagnostics.Warn("the death of a worker is not logged yet; the next start logs it", "error", failed)
 	}
+}
+
+// awaitsDrain reports whether the worker has just exited, and a drain has yet to take its buffer.
+func (r *reaper) awaitsDrain(w *workerRun) bool {
+	if w.exit == nil || time.Since(w.exit.Time).Abs() > r.lockTimeout {
+		return false
+	}
+	_, err := os.Stat(w.bufferPath)
+	return err == nil
 }
 
 // needsEndingRecord reports whether the worker's end gets a record.

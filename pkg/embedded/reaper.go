@@ -44,6 +44,7 @@ type reaper struct {
 	done   chan struct{}
 	wake   chan struct{} // holds a token when a scan is to begin at once
 
+	lockTimeout  time.Duration // lockReleaseTimeout, except in tests
 	leftoverAcks atomic.Uint64 // acknowledgements for leftovers
 	orphanStats  orphanCounters
 
@@ -86,7 +87,7 @@ func (w *workerRun) hasUnloggedDeath() bool {
 
 func newReaper(m *Master) *reaper {
 	return &reaper{
-		master: m, store: exitStore{m.stateDir.deathsDir(), m.cfg.Diagnostics},
+		master: m, store: exitStore{m.stateDir.deathsDir(), m.cfg.Diagnostics}, lockTimeout: lockReleaseTimeout,
 		done: make(chan struct{}), wake: make(chan struct{}, 1), supervised: map[int]string{},
 	}
 }
@@ -140,6 +141,10 @@ func (r *reaper) finish(ctx context.Context) {
 	r.stop()
 	<-r.done
 	r.scan(ctx)
+	for ctx.Err() == nil && slices.ContainsFunc(r.workers, r.awaitsDrain) {
+		time.Sleep(pollEvery)
+		r.scan(ctx)
+	}
 	r.reportCrashes(ctx)
 	r.logDeaths(ctx, true)
 	r.sweepTaskFiles()
