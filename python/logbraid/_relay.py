@@ -70,7 +70,26 @@ def is_remote(variable: str) -> bool:
     # Both a sandbox and a launcher may hide the directory. A sandbox's output may be its only way to the log.
     if identity(2) in map(os.environ.get, ("_LOGBRAID_STDERR", _OWN_STDERR)):
         return False
+    if other_network and _is_offline():
+        return False
     return other_host or not (other_network or _has_reader(1) or _has_reader(2))
+
+
+def _is_offline() -> bool:
+    """Report whether this network namespace is known to have no route beyond loopback."""
+    ipv4 = _read_lines("/proc/self/net/route")
+    if ipv4 is None or not all(line.startswith((b"Iface\t", b"lo\t")) for line in ipv4):
+        return False
+    ipv6 = _read_lines("/proc/self/net/ipv6_route") or []  # missing without IPv6
+    return all(line.endswith(b" lo") for line in ipv6)
+
+
+def _read_lines(path: str) -> list[bytes] | None:
+    try:
+        with io.FileIO(path) as file:
+            return file.read().splitlines()
+    except OSError:
+        return None
 
 
 def _is_missing(path: str) -> bool:

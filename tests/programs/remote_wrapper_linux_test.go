@@ -303,6 +303,7 @@ func TestSandboxWithRedirectedOutputKeepsItsLocalWrapper(t *testing.T) {
 		"pipe to the wrapper":    {`"$0" task.py 2>&1 | tee task.out`, 100},
 		"pipe without a network": {`unshare -n "$0" task.py 2>&1 | tee task.out`, 100},
 		"file without a network": {`unshare -n "$0" task.py >task.out 2>&1`, 0},
+		"host without a network": {`unshare -un sh -ec 'hostname sandbox; "$0" task.py' "$0" 2>&1 | tee task.out`, 100},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newNodeCell(t)
@@ -322,6 +323,32 @@ func TestGoTellsSandboxFromBatchJobByItsOutput(t *testing.T) {
 	script := privateTmp + `"$@" >out; cat local; "$@" 2>out; cat local; "$@" >/dev/null 2>out; cat local`
 	c.launch(c.roleOnNode(script, "wrapper's place", nil)...).WaitOK()
 	c.equal("local with a pipe as stderr, as stdout, and with none", c.log().messages(), "true|true|false")
+}
+
+func TestSandboxWithOwnHostNameIsLocalUnlessItHasRoute(t *testing.T) {
+	long.Costly(t)
+	const link = `ip link add veth0 type veth peer name veth1; `
+	const linkUp = link + `ip link set veth0 up; `
+	for name, test := range map[string]struct{ network, local string }{
+		"no network":       {``, "true"},
+		"loopback":         {`ip link set lo up; `, "true"},
+		"unused interface": {link, "true"},
+		"IPv4":             {linkUp + `ip route add 192.0.2.0/24 dev veth0; `, "false"},
+		"IPv6":             {linkUp + `ip route add 2001:db8::/64 dev veth0; `, "false"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newNodeCell(t)
+			if out, err := exec.Command("unshare", "-rn", "sh", "-ec", test.network).CombinedOutput(); err != nil {
+				t.Skipf("needs ip and this kind of network: %v %s", err, out)
+			}
+			c.write("task.py", "from logbraid import _relay\nprint(str(not _relay.REMOTE).lower())")
+			c.write("sandbox.sh", `hostname sandbox; `+test.network+`"$@"; cat local; "$PYTHON" task.py`)
+			python := c.python("sys")
+			c.env = append(c.env, "PYTHON="+python)
+			c.launch(c.roleOnNode(privateTmp+`unshare -un sh -e sandbox.sh "$@"`, "wrapper's place", nil)...).WaitOK()
+			c.equal("local in Go and in Python", c.log().messages(), test.local+"|"+test.local)
+		})
+	}
 }
 
 func TestPythonAndGoAgreeOnWhereWrapperIs(t *testing.T) {

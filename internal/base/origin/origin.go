@@ -99,6 +99,8 @@ func locate(getenv func(string) string, variable, dir string) Place {
 	switch {
 	case isStderr(getenv(StderrVariable)), isStderr(getenv(ownStderrVariable)):
 		return Here
+	case ours.network != theirs.network && isOffline():
+		return Here
 	case ours.host != theirs.host:
 		return Hidden
 	case ours.network != theirs.network, outputHasReader():
