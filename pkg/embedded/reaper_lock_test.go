@@ -1,10 +1,15 @@
 package embedded
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/worker/ending"
+	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -62,5 +67,43 @@ func TestCloseLeavesBufferThatStaysLocked(t *testing.T) {
 	testutil.Must(t, held.Close())
 
 	testutil.Must(t, start(t, testConfig(dir)).Close(testutil.Context(t)))
+	checkDeathIsLogged(t, dir)
+}
+
+// joinWithLockedBuffer starts a master that joins a new log in dir, and reports the death of a worker whose buffer the test holds.
+func joinWithLockedBuffer(t *testing.T, dir string, lockTimeout time.Duration) (joined *Master, held *ring.Ring) {
+	cfg := testConfig(dir)
+	cfg.Listen = "127.0.0.1:0"
+	t.Setenv("LOGBRAID_JOIN", testutil.Value(start(t, cfg).JoinToken()))
+	t.Setenv("LOGBRAID_BUFFER_DIR", t.TempDir())
+	joined, err := startForMain(t.Context(), nil)
+	testutil.Must(t, err)
+	t.Cleanup(func() { publisher.SetDefault(nil) })
+	joined.reaper.lockTimeout = lockTimeout
+
+	id := record.Identity{App: "etl", Worker: "w1", Run: joined.newRunID()}
+	path := filepath.Join(joined.stateDir.bufferDir(), ring.FileName(id))
+	held, err = ring.Create(path, 1<<20, ring.Owner{Identity: id, SubjectPrefix: joined.cfg.Prefix})
+	testutil.Must(t, err)
+	joined.handleExit(exitState{Worker: "w1", PID: os.Getpid(), Exit: &ending.ProcessEnd{Status: 3}})
+	return joined, held
+}
+
+func TestJoinedMasterWaitsForLockOfExitedWorker(t *testing.T) {
+	dir := t.TempDir()
+	m, held := joinWithLockedBuffer(t, dir, time.Hour)
+	if pending := m.mode().(*remoteMode).deaths.deliver(testutil.Context(t)); pending != 1 {
+		t.Errorf("got %d pending deaths while the buffer is locked, want 1", pending)
+	}
+	testutil.Must(t, held.Close())
+	testutil.Must(t, m.Close(testutil.Context(t)))
+	checkDeathIsLogged(t, dir)
+}
+
+func TestJoinedMasterLogsDeathIfBufferStaysLocked(t *testing.T) {
+	dir := t.TempDir()
+	m, held := joinWithLockedBuffer(t, dir, pollEvery)
+	testutil.Must(t, m.Close(testutil.Context(t)))
+	testutil.Must(t, held.Close())
 	checkDeathIsLogged(t, dir)
 }
