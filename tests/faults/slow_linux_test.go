@@ -1,15 +1,13 @@
 package faults
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
-	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// Each fsync takes 100 ms, with FSYNC=always. Backpressure blocks the workers, so the resident memory of collector, server
+// Each fsync takes 100 ms, with FSYNC=always. Backpressure blocks the workers, so the live heap of collector, server
 // and worker stays bounded however much is logged. In stream delivery only the collector waits, and its read-ahead is
 // bounded too.
 func TestSlowDisk(t *testing.T) {
@@ -21,13 +19,18 @@ func TestSlowDisk(t *testing.T) {
 }
 
 func slowDisk(t *testing.T, delivery string) {
-	each := 200                                          // records per worker, of 15 KiB each: 12 MB in total
+	// The workers' buffers allow 4 MiB in flight, which a process may hold in several copies.
+	const maxGrowth = 20 << 20
+
+	each := 500                                          // records per worker, of 15 KiB each: 30 MB in total
 	queue := 4 << 20                                     // limit on the bytes in the collector's queue
 	bounded := []string{"collector", "server", "worker"} // processes whose memory must not grow
 	if delivery == "stream" {
-		// The server caches recently stored messages for a while. The collector's memory is its queue plus incoming data,
-		// doubled by the garbage collector; showing that bound would take hundreds of megabytes.
-		each, queue, bounded = 300, 25<<20, []string{"worker"}
+		// The server caches recently stored messages for a while. The collector's memory is its queue plus incoming data;
+		// showing that bound would take far more records.
+		each = 300
+		queue = 25 << 20
+		bounded = []string{"worker"}
 	}
 	dir := t.TempDir()
 	handlers, logs := harness.Logs(dir)
@@ -49,31 +52,31 @@ func slowDisk(t *testing.T, delivery string) {
 		w.WaitLogged()
 		r.WaitWritten(w)
 	}
-	parts := map[string]int{"collector": r.Collector.PID, "server": r.Server.Pid(), "worker": workers[0].Pid()}
+	parts := map[string]*harness.Process{"collector": r.Collector.Process, "server": r.Server.Process, "worker": workers[0].Process}
 	before, most := map[string]int64{}, map[string]int64{}
-	resident := func(into map[string]int64) {
-		for name, pid := range parts {
-			n, err := harness.ResidentBytes(pid)
-			testutil.Must(t, err)
-			into[name] = max(into[name], n)
+	measure := func(into map[string]int64) {
+		for _, name := range bounded {
+			into[name] = max(into[name], parts[name].LiveHeap())
 		}
 	}
-	resident(before)
+	measure(before)
 	log(each)
 	queued := 0
-	harness.Until(t, "the records to be written", func() bool {
-		now := r.Collector.Stats()
-		queued = max(queued, now.QueuedBytes)
-		resident(most)
-		return now.Written >= uint64(len(workers)*(50+each))
-	})
+	for _, part := range []int{each / 4, each / 2, each * 3 / 4, each} { // all at once would come close to the hang timeout
+		harness.Until(t, "the records to be written", func() bool {
+			now := r.Collector.Stats()
+			queued = max(queued, now.QueuedBytes)
+			measure(most)
+			return now.Written >= uint64(len(workers)*(50+part))
+		})
+	}
 	for _, w := range workers {
 		w.WaitLogged()
 	}
-	for name := range parts {
+	for _, name := range bounded {
 		grown := most[name] - before[name]
-		t.Logf("%s: %d MiB, %d more", name, before[name]>>20, grown>>20)
-		if bound := map[bool]int64{false: 10 << 20, true: 40 << 20}[harness.Race]; grown > bound && slices.Contains(bounded, name) {
+		t.Logf("%s: %d KiB, %d more", name, before[name]>>10, grown>>10)
+		if grown > maxGrowth {
 			t.Errorf("the %s grew by %d bytes", name, grown)
 		}
 	}

@@ -110,7 +110,8 @@ func (r *Role) Send(word string, v any) {
 // Stopped returns a channel that is closed when the parent sends "stop".
 func (r *Role) Stopped() <-chan struct{} { return r.stop }
 
-// Commands returns the parent's commands other than "stop". A role must read it only if the parent sends any.
+// Commands returns the parent's commands, other than those that every role answers. A role must read it only if the parent
+// sends any.
 func (r *Role) Commands() <-chan string { return r.commands }
 
 // Stop closes the Stopped channel, for roles that are stopped by something other than the parent, such as a signal.
@@ -123,9 +124,12 @@ func (r *Role) listen() {
 		if err == io.EOF || err != nil {
 			os.Exit(97) // the parent is gone
 		}
-		if word := line[:len(line)-1]; word == "stop" {
+		switch word := line[:len(line)-1]; word {
+		case "stop":
 			r.Stop()
-		} else {
+		case liveHeapCommand:
+			r.Send(word, liveHeap())
+		default:
 			r.commands <- word
 		}
 	}
