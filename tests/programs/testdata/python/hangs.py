@@ -156,11 +156,21 @@ def by_celery(setup, ending):
     app.worker_main(["--quiet", "worker", "-c1", "--without-gossip", "--without-mingle", "--without-heartbeat"])
 
 
+def start_tracker_ignoring_sigint():
+    """Python 3.7's semaphore tracker prints a traceback if Ctrl-C arrives while it starts."""
+    from multiprocessing import semaphore_tracker
+
+    signal.signal(signal.SIGINT, signal.SIG_IGN)
+    semaphore_tracker.ensure_running()
+
+
 def main(setup, start, ending):
     if setup != "alone" and start != "child":
         import logbraid
 
         logbraid.setup_logging(dir="logs" if setup == "dir" else None, level="WARNING")
+    if sys.version_info < (3, 8) and start in ("spawn", "forkserver"):
+        start_tracker_ignoring_sigint()
     signal.signal(signal.SIGINT, lambda *_: None)  # two tracebacks would mix
     if start in ("script", "child"):
         work(setup, ending)
