@@ -178,7 +178,9 @@ func TestTLS(t *testing.T) {
 		nc, err := Connect(Config{URL: strings.Replace(s.ClientURL(), "nats:", "tls:", 1)}, discardLogger, ev.hooks())
 		testutil.Must(t, err)
 		defer nc.Close()
-		if err := wait(t, "refusal", ev.errors); !errors.Is(err, nats.ErrSecureConnWanted) {
+		err = wait(t, "refusal", ev.errors)
+		namesOurSettings := strings.Contains(err.Error(), "LOGBRAID_NATS_URL") && !strings.Contains(err.Error(), "RootCAs")
+		if !errors.Is(err, nats.ErrSecureConnWanted) || !namesOurSettings {
 			t.Errorf("error %q", err)
 		}
 	})
