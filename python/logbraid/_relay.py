@@ -36,10 +36,11 @@ def _here() -> tuple[str, str, str, str]:
     """Return the kernel's boot ID, the host name, and the mount and network namespaces. What is unknown is ""."""
     boot = mounts = network = ""
     try:
-        with io.FileIO("/proc/sys/kernel/random/boot_id") as file:
-            boot = file.read().decode().strip()
-        mounts = system.readlink("/proc/self/ns/mnt")
-        network = system.readlink("/proc/self/ns/net")
+        if sys.platform == "linux":  # Wine shows its host's /proc, but a wrapper's stamp has the boot ID of Windows
+            with io.FileIO("/proc/sys/kernel/random/boot_id") as file:
+                boot = file.read().decode().strip()
+            mounts = system.readlink("/proc/self/ns/mnt")
+            network = system.readlink("/proc/self/ns/net")
     except OSError:
         pass
     return boot, _socket.gethostname(), mounts, network
