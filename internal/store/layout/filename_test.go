@@ -29,6 +29,7 @@ func TestEscapeName(t *testing.T) {
 		"%root":           "%25root",
 		"app.000001":      "app%2e000001",
 		"app.000001.gz":   "app.000001%2egz",
+		"app.000001.xz":   "app.000001.xz",
 		"com.example.app": "com.example.app",
 	} {
 		if got := EscapeName(logger); got != want {
@@ -76,7 +77,10 @@ func FuzzFileName(f *testing.F) {
 			filepath.Base(name) != name || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-_.%") != "" {
 			t.Fatalf("FileName(%q) = %q", a, name)
 		}
-		if IsReservedName(name) || name == StateDir {
+		// A log file always has a suffix. The bare name may be a directory's, which must not block a file that the store writes.
+		rotated, _ := ParseRotated(name)
+		onlyLogrotateWrites := rotated.Compression == bzip || rotated.Compression == xz
+		if IsReservedName(name+".jsonl") || IsReservedName(name) && !onlyLogrotateWrites || name == StateDir {
 			t.Fatalf("FileName(%q) = %q is taken", a, name)
 		}
 		if a != b && name == EscapeName(b) {
