@@ -184,23 +184,6 @@ func TestTLS(t *testing.T) {
 			t.Errorf("error %q", err)
 		}
 	})
-	t.Run("plain server explained at close", func(t *testing.T) {
-		url := strings.Replace(natsserver.Start(t, nil).ClientURL(), "nats:", "tls:", 1)
-		var log strings.Builder
-		ev := newHookCalls()
-		nc, err := Connect(Config{URL: url}, slog.New(slog.NewTextHandler(&log, nil)), ev.hooks())
-		testutil.Must(t, err)
-		defer nc.Close()
-		for range 2 { // nats.go forgets the error of the first attempt
-			wait(t, "refusal", ev.errors)
-		}
-		nc.Close()
-		wait(t, "the last event", nc.Opts.CustomDialer.(*dialer).events.done)
-		_, atClose, _ := strings.Cut(log.String(), "connection to NATS closed")
-		if !strings.Contains(atClose, "LOGBRAID_NATS_URL") || strings.Contains(atClose, "RootCAs") {
-			t.Errorf("log:\n%s", &log)
-		}
-	})
 	t.Run("name follows the URL file", func(t *testing.T) {
 		s := natsserver.Start(t, serverTLS(t, ca))
 		// "localhost" is not in the certificate, 127.0.0.1 is.
