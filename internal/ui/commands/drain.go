@@ -60,6 +60,7 @@ Exit codes: 0 everything was delivered, 1 not everything, 2 usage or settings,
 	asJSON := addJSONFlag(c.Flags())
 	atEnd := c.Flags().Bool("at-end", false, "drain on SIGTERM, not now; a second signal interrupts")
 	sameLog := c.Flags().Bool("same-log", false, "keep buffers that were written with another log's join token")
+	noSearch := c.Flags().Bool("no-search", false, "do not search below DIR, except for a master's buffers")
 	cli.AddSettingFlags(c.Flags(), new(sender.DrainConfig))
 	c.RunE = func(c *cobra.Command, args []string) error {
 		cfg, err := loadDrainConfig(settings.Source{FlagValues: cli.FlagLookup(c.Flags())}, args[0])
@@ -69,6 +70,7 @@ Exit codes: 0 everything was delivered, 1 not everything, 2 usage or settings,
 		cfg.SameLog = *sameLog
 		return runDrain(c.Context(), cfg, drainOptions{
 			WaitForSignal: *atEnd,
+			NoSearch:      *noSearch,
 			JSON:          *asJSON,
 			Stdout:        c.OutOrStdout(),
 			Stderr:        c.ErrOrStderr(),
@@ -118,9 +120,10 @@ func findSubdirs(cfg sender.DrainConfig, dir string) (found []string) {
 	return found
 }
 
-// drainOptions control when to drain and how to report.
+// drainOptions control when and what to drain, and how to report.
 type drainOptions struct {
 	WaitForSignal  bool // wait for a signal first
+	NoSearch       bool // drain only the directories that the config names
 	JSON           bool
 	Stdout, Stderr io.Writer
 }
@@ -151,7 +154,9 @@ func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) er
 		ctx, stop = untilSecondSignal(parent)
 		defer stop()
 	}
-	cfg.FoundDirs = findSubdirs(cfg, cfg.Dir)
+	if !o.NoSearch {
+		cfg.FoundDirs = findSubdirs(cfg, cfg.Dir)
+	}
 	stopProgress := stderr.ShowProgress(func() string {
 		if n := cfg.AckCount.Load(); n > 0 {
 			return "drain: " + text.FormatCount(n) + " messages acknowledged"

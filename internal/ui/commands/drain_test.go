@@ -157,6 +157,34 @@ func TestDrainKeepsUnidentifiedBuffersBelowDir(t *testing.T) {
 	}
 }
 
+func TestDrainNoSearchIgnoresBuffersBelowDir(t *testing.T) {
+	_, server, _ := startCollector(t, nil)
+	parent := t.TempDir()
+	ofMaster := filepath.Join(parent, join.BufferDirPrefix+"1")
+	below := filepath.Join(parent, join.DirName(wire.DefaultPrefix+"-"+server.URL))
+	for _, dir := range []string{parent, ofMaster, below} {
+		testutil.Must(t, os.MkdirAll(dir, 0o700))
+		owner := ring.Owner{Identity: record.Identity{App: "etl", Worker: "w1", Run: wire.NewRunID()}}
+		r, err := ring.Create(filepath.Join(dir, "w1.ring"), 64<<10, owner)
+		testutil.Must(t, err)
+		testutil.Must(t, r.Close())
+	}
+	testutil.WriteFile(t, filepath.Join(below, "w2.ring"), "this is no buffer")
+
+	code, _, stderr := runProgram(t, parent, nil, "drain", "--nats-url", server.URL, "--no-search", parent)
+	if left := bufferFiles(t, below); code != 0 || len(left) != 2 {
+		t.Fatalf("got exit code %d and the files %v below DIR, want 0 and both files:\n%s", code, left, stderr)
+	}
+	if left := append(bufferFiles(t, parent), bufferFiles(t, ofMaster)...); len(left) != 0 {
+		t.Errorf("got the files %v in DIR and the master's directory, want none", left)
+	}
+
+	code, _, stderr = runProgram(t, parent, nil, "drain", "--nats-url", server.URL, parent)
+	if left := bufferFiles(t, below); code != 3 || len(left) != 0 {
+		t.Errorf("without --no-search: got exit code %d and the files %v, want 3 and none:\n%s", code, left, stderr)
+	}
+}
+
 // An unreadable buffer file is set aside, and the exit code reports that records may be missing.
 func TestDrainQuarantinesDamagedBuffer(t *testing.T) {
 	_, server, _ := startCollector(t, nil)
