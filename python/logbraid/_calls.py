@@ -69,7 +69,9 @@ def forget_last_error() -> None:
 
 
 def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any], None]:
-    root, alone, unwrapped = logging.root, [handler], plain.__globals__ is vars(logging)
+    root = logging.root
+    alone = [handler]
+    unwrapped = plain.__globals__ is vars(logging)
     handle = logging.Handler.handle if vars(logging.Handler.handle)["unwrapped"] else None
 
     def callHandlers(self: logging.Logger, record: logging.LogRecord) -> None:
@@ -92,7 +94,8 @@ def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any
             _call_standard(record, root.handlers)
         else:
             loggers, handlers = chain(self)
-            new, captures = id(record) not in _calls, _thread.captures
+            new = id(record) not in _calls
+            captures = _thread.captures
             call = _begin(record, handlers) if new and _reaches_log(loggers, handlers) else None
             try:
                 if not (unwrapped and handlers):
@@ -123,7 +126,8 @@ def _all_standard(handlers: list[logging.Handler], handle: object) -> bool:
 
 def _call_standard(record: logging.LogRecord, handlers: list[logging.Handler]) -> None:
     """Run handlers that _all_standard has accepted, without the cost of _begin and _end."""
-    call, taken = None, False
+    call = None
+    taken = False
     try:
         for each in handlers:
             if record.levelno < each.level:
@@ -177,7 +181,8 @@ def _leads_to_log(each: logging.Handler) -> bool:
 def _begin(record: logging.LogRecord, handlers: list[logging.Handler]) -> _Call:
     """Note a record that the program's handlers are about to get. _end must follow."""
     call = _Call(record)
-    call.requeued, call.captured = SENT in record.__dict__, _is_captured(record)
+    call.requeued = SENT in record.__dict__
+    call.captured = _is_captured(record)
     for each in handlers + _listener.handlers():
         if _pipe.wants_relay():
             _masks.check(each)
@@ -278,8 +283,10 @@ def _finish(call: _Call, loggers: list[logging.Logger], handlers: list[logging.H
 def run_listener(record: logging.LogRecord, run_handlers: Callable[[logging.LogRecord], None],
                  applied: list[_masks.Filter]) -> None:
     """Run handlers on a record that gets into the log elsewhere, and add the filters that ran to applied."""
-    key, call = id(record), _Call(record)
-    call.in_listener, call.applied = True, applied
+    key = id(record)
+    call = _Call(record)
+    call.in_listener = True
+    call.applied = applied
     outer, _calls[key] = _calls.get(key), call
     try:
         run_handlers(record)

@@ -77,7 +77,9 @@ def allow_muting() -> None:
 
 class _MutableWrite:
     def __init__(self, stream: io.TextIOWrapper) -> None:
-        self._stream, self._plain, self._tapped = stream, stream.write, "write" in vars(stream)
+        self._stream = stream
+        self._plain = stream.write
+        self._tapped = "write" in vars(stream)
 
     @property
     def transparent(self) -> bool:

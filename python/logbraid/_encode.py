@@ -216,7 +216,8 @@ def error_text(name: str, error: object, exc_text: str) -> str:
 
 
 def _exception(record: logging.LogRecord) -> str:
-    members, stack = "", record.exc_text or ""
+    members = ""
+    stack = record.exc_text or ""
     if record.exc_info and record.exc_info[0] is not None:
         kind, error, trace = record.exc_info
         name = type_name(kind)

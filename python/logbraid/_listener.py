@@ -49,7 +49,8 @@ def start(new: list[logging.Handler], receive: Callable[[logging.LogRecord], obj
     global active, address, _handlers, _server
     if active and not _handlers:
         return  # a child that runs its parent's set-up again
-    active, _handlers = True, new
+    active = True
+    _handlers = new
     if not _server:
         from multiprocessing import util
 
@@ -65,7 +66,9 @@ def join(parents: str) -> None:
     """Make this a child of the process that listens at an address."""
     global active, address, _handlers
     _close_server()
-    active, address, _handlers = True, parents, []
+    active = True
+    address = parents
+    _handlers = []
 
 
 def stop() -> None:
@@ -75,7 +78,9 @@ def stop() -> None:
         _close_server()
         for handler in _handlers:
             handler.flush()
-        active, address, _handlers = False, "", []
+        active = False
+        address = ""
+        _handlers = []
 
 
 def _close_server() -> None:
@@ -142,7 +147,9 @@ class _Client:
     def __init__(self) -> None:
         self.connection = Descriptor()
         self._socket: _BorrowedSocket | None = None
-        self._lock, self._busy, self._gone = threading.RLock(), False, False
+        self._lock = threading.RLock()
+        self._busy = False
+        self._gone = False
         self._waiting: collections.deque[bytes] = collections.deque()
 
     def send(self, line: bytes) -> None:
@@ -296,7 +303,9 @@ def _after_fork() -> None:
     if _client:
         _client.connection.close()
     _masks.keep_of_listener(_handlers)
-    _client, _handlers, _server = None, [], None
+    _client = None
+    _handlers = []
+    _server = None
 
 
 if hasattr(os, "register_at_fork"):

@@ -96,7 +96,9 @@ class Master:
 
     def __init__(self, job: Job, pipe: Descriptor) -> None:
         """Return when it is ready, or raise OSError. pipe is this process's pipe for records, which leave closes."""
-        self._pid, self._pipe, self._unread = os.getpid(), pipe, b""
+        self._pid = os.getpid()
+        self._pipe = pipe
+        self._unread = b""
         # With the lifeline's reading end open here too, a request to a dead process raises no SIGPIPE.
         self._requests, self._lifeline, self._replies, theirs = Descriptor(), Descriptor(), Descriptor(), Descriptor()
         try:

@@ -64,7 +64,8 @@ def use(new: Job, directory: str = "") -> None:
         _leave()
         disconnect()
         _relay.use(directory)
-        job, failed = new, False
+        job = new
+        failed = False
 
 
 def mark_failed() -> None:
@@ -133,7 +134,8 @@ def _request() -> bool:
         words, pipes = _relay.request("records")
     except PermissionError:  # a server's worker has changed its user, and may have its own pipe from before
         hook = sys.modules.get("_logbraid_relay")
-        words, pipes = ["stdout"] if hook and hook.owns(1) else [], []
+        words = ["stdout"] if hook and hook.owns(1) else []
+        pipes = []
     if pipes or words == ["stdout"]:
         _pipe.adopt(pipes[0] if pipes else _relay.system.dup(1))
     return _pipe.fd >= 0

@@ -44,7 +44,8 @@ def path(pid: int) -> str:
 def keep() -> None:
     """Begin to keep the state of this process. Descendants do so when they open a block."""
     global _set_up
-    _set_up, new = True, path(os.getpid())
+    new = path(os.getpid())
+    _set_up = True
     if new and new != _path and _relay.trusted():
         _relay.export(WATCHER, os.path.dirname(new))
         _keep_in(new)
@@ -60,7 +61,9 @@ def _keep_in(new: str) -> None:
         end(task, None)
     if _table:
         release(_table.slots)
-    _path, _table, _tried = new, None, False
+    _path = new
+    _table = None
+    _tried = False
     _wrap_exit()
     _kept.remove(new + ".context")
     for suffix in ".context", ".asked":  # of an earlier process with this pid
@@ -398,7 +401,12 @@ def _is_main_process() -> bool:
 def _forget() -> None:
     """A forked child shares its parent's mapping, and must not write to it."""
     global _path, _table, _tried, _lock, _exiting_thread, _unwound
-    _path, _table, _tried, _lock, _exiting_thread, _unwound = "", None, False, threading.RLock(), 0, None
+    _lock = threading.RLock()
+    _path = ""
+    _table = None
+    _tried = False
+    _exiting_thread = 0
+    _unwound = None
     _interrupts.take_cancelled()
     if _ours and _stack.intact():
         try:

@@ -100,7 +100,8 @@ def _wrap_bootstrap() -> None:
 
 
 def _watch_run(process: Any) -> None:
-    own, of_instance = process.run, "run" in vars(process)
+    own = process.run
+    of_instance = "run" in vars(process)
 
     def run() -> None:
         del process.run  # the program may pickle its Process
@@ -122,7 +123,8 @@ def _watch_exit(process: Any) -> None:
     from multiprocessing import util
 
     plain = getattr(util, "_exit_function")
-    plain, parents = getattr(plain, "_logbraid", plain), sys.exc_info()[1]
+    plain = getattr(plain, "_logbraid", plain)
+    parents = sys.exc_info()[1]
 
     def exit_function() -> None:
         error, trace = sys.exc_info()[1:]
