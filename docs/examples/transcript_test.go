@@ -119,7 +119,8 @@ func TestReadmeAnalytics(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
 	script, _, _ := strings.Cut(listing.Read(t, "../../README.md").With("logbraid serve").Text, "logbraid serve")
-	dir, env := t.TempDir(), append(installedEnv(t), "LOGBRAID_CLOSE_TIMEOUT=5m")
+	dir := t.TempDir()
+	env := append(installedEnv(t), "LOGBRAID_CLOSE_TIMEOUT=5m")
 	shell(t, dir, env, "logbraid demo --trials 12")
 	want := regexp.MustCompile(`^(.* gain=(-|0\b).*\n){5}trial +count +sum\(gain\)\n( +\d+ +\d+ +\S+\n){10}.*each once\ncomplete$`)
 	if got := shell(t, dir, env, script); !want.MatchString(got) {

@@ -49,7 +49,8 @@ func ExampleConfig_untilEnd() {
 			continue
 		}
 		cents, _ := rec.Int("cents")
-		orders, total = orders+1, total+cents
+		orders++
+		total += cents
 	}
 	fmt.Println(orders, "orders,", total, "cents, error:", <-closed)
 	// Output: 1000 orders, 499500 cents, error: <nil>

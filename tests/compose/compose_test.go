@@ -75,7 +75,8 @@ func TestCompose(t *testing.T) {
 }
 
 func (p *project) test(port int) {
-	start, analyst := guide(p.t).With("logs --follow").Steps(), strings.SplitAfter(guide(p.t).With("analyst down").Text, "\n")
+	start := guide(p.t).With("logs --follow").Steps()
+	analyst := strings.SplitAfter(guide(p.t).With("analyst down").Text, "\n")
 	p.shell(start[0].Command)
 	p.awaitHealthy("nats", 1)
 	p.awaitHealthy("collector", 1)
@@ -165,7 +166,9 @@ func (p *project) exec() {
 // checkReleaseImage builds the image of a release from a program that is there, as goreleaser does: it is like the one that compiles it.
 func (p *project) checkReleaseImage() {
 	p.t.Helper()
-	dir, platform, image := p.t.TempDir(), "linux/"+runtime.GOARCH, p.name+"_released"
+	dir := p.t.TempDir()
+	platform := "linux/" + runtime.GOARCH
+	image := p.name + "_released"
 	for name, pkg := range map[string]string{"logbraid-collector": "../../cmd/collector", "logbraid": "../../cmd/logbraid"} {
 		testutil.Must(p.t, harness.Build(filepath.Join(dir, platform, name), pkg))
 	}

@@ -120,7 +120,8 @@ func docker(t *testing.T, args ...string) string {
 
 func execute(dir string, env []string, stdin io.Reader, command ...string) (string, error) {
 	cmd := exec.Command(command[0], command[1:]...)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), env...)
+	cmd.Dir = dir
+	cmd.Env = append(os.Environ(), env...)
 	if stdin != nil {
 		cmd.Stdin = stdin
 	}

@@ -21,7 +21,8 @@ func TestExampleMasterOnHost(t *testing.T) {
 	script := listing.Read(t, "../../docs/guides/go-master.md").With("docker compose up").Text
 	commands := needCompose(t)
 	buildStubImages(t)
-	port, work := fmt.Sprint(freeport.Get(t)), t.TempDir()
+	port := fmt.Sprint(freeport.Get(t))
+	work := t.TempDir()
 	p := &project{
 		t: t, name: fmt.Sprintf("lbtest%08x", rand.Uint32()), dir: buildContext(t), compose: newest(commands),
 		env: []string{"NATS_PORT=" + port, fmt.Sprintf("METRICS_PORT=%d", freeport.Get(t)), oldBuilder, "COMPOSE_DOCKER_CLI_BUILD=0",

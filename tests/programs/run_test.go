@@ -147,7 +147,8 @@ func TestGracefulStopIsNotAnError(t *testing.T) {
 
 func (j *job) onTerminal(args ...string) (*exec.Cmd, *harness.Terminal) {
 	cmd := exec.CommandContext(j.Context(), args[0], args[1:]...)
-	cmd.Dir, cmd.Env = j.dir, slices.Concat(os.Environ(), j.env, []string{"HISTFILE=/dev/null"})
+	cmd.Dir = j.dir
+	cmd.Env = slices.Concat(os.Environ(), j.env, []string{"HISTFILE=/dev/null"})
 	return cmd, harness.OnTerminal(j.T, cmd)
 }
 
@@ -189,7 +190,8 @@ func TestSignalEndsAStuckSummary(t *testing.T) {
 	go w.Write(make([]byte, 4<<20))
 	args := j.embedded("--", "sh", "-c", "trap '' TERM; echo ready; "+awaitGoFile+"exit 4")
 	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
-	cmd.Dir, cmd.Stdout = j.dir, w
+	cmd.Dir = j.dir
+	cmd.Stdout = w
 	j.equal("start", cmd.Start(), nil)
 	j.await(1, "ready")
 	j.write("go", "")

@@ -153,7 +153,8 @@ func overlap(j *job, rounds int) {
 			all[n].Send(strconv.Itoa(2 + chance.IntN(200)))
 		}
 		slot := chance.IntN(len(running))
-		p, name := all[running[slot]], strconv.Itoa(running[slot])
+		p := all[running[slot]]
+		name := strconv.Itoa(running[slot])
 		if chance.IntN(4) > 0 {
 			j.jobID(name)
 		}
@@ -191,7 +192,8 @@ func overlap(j *job, rounds int) {
 		rows[n]++
 		j.equal(r.Msg, row, rows[n])
 	}
-	listed, total := j.jobs(), 0
+	listed := j.jobs()
+	total := 0
 	for n, logged := range rows {
 		name := strconv.Itoa(n)
 		if printed := j.printedRows(name); logged != printed && logged != printed+1 { // a kill between row and ledger

@@ -27,7 +27,8 @@ func run() error {
 	}
 	defer nc.Close()
 
-	last, total := map[string]uint64{}, 0 // the highest seq of each run
+	last := map[string]uint64{} // the highest seq of each run
+	total := 0
 	_, err = nc.Subscribe("logs.>", func(m *nats.Msg) {
 		header := strings.Fields(m.Header.Get("Logbraid"))
 		lines := m.Data // a batch; empty in a heartbeat and at the end of a run

@@ -71,7 +71,8 @@ func (s *scenario) log(subject int, run, worker, level, msg, fields string) {
 
 // logDeath logs the death of a process of a run, as found without a report, as reported, or both.
 func (s *scenario) logDeath(run string) {
-	pid, child := s.seq+1, s.IntN(3) > 0
+	pid := s.seq + 1
+	child := s.IntN(3) > 0
 	log := func(level, how, fields string) {
 		if child {
 			s.log(pid, run, "w1", level, "child process "+how, fmt.Sprint(`,"pid":`, pid, fields))
@@ -102,7 +103,9 @@ func newScenario(t *testing.T, seed uint64) *scenario {
 	testutil.Must(t, os.Mkdir(layout.StatePath(s.dir), 0o700))
 	testutil.Must(t, layout.WriteHandlers(s.dir, []layout.FileHandler{{Path: "app.jsonl", JSON: true, Main: true}}))
 	const start = `,"command":"etl"`
-	fields, noted, endedIn := []slog.Attr{slog.String("command", "etl")}, s.IntN(3) > 0, map[string]int{}
+	fields := []slog.Attr{slog.String("command", "etl")}
+	noted := s.IntN(3) > 0
+	endedIn := map[string]int{}
 	for range 1 + s.IntN(4) {
 		leader := wire.NewRunID()
 		s.log(0, leader, layout.CollectorWorker, "info", wire.MsgCollectorStarted, start)
@@ -140,7 +143,8 @@ func newScenario(t *testing.T, seed uint64) *scenario {
 			end := [][2]string{{`"exit_status":0`, "ok"}, {`"exit_status":4`, "failed (4)"}, {`"signal":"SIGINT"`, "killed (SIGINT)"}}[s.IntN(3)]
 			testutil.Must(t, reader.SaveJobEnd(s.dir, leader))
 			s.log(0, leader, layout.CollectorWorker, "info", wire.MsgJobEnded, `,"duration_ms":1,`+end[0])
-			s.status[leader], endedIn[leader] = end[1], len(s.files)-1
+			s.status[leader] = end[1]
+			endedIn[leader] = len(s.files) - 1
 		}
 	}
 	deleted := s.IntN(len(s.files))
@@ -175,7 +179,8 @@ func (s *scenario) want(job string) (lines []string, c levelCounts) {
 	levels := map[int]string{}
 	for _, e := range slices.Concat(s.files...) {
 		if job == "" || e.job == job {
-			lines, levels[e.subject] = append(lines, e.line), e.level
+			lines = append(lines, e.line)
+			levels[e.subject] = e.level
 		}
 	}
 	for _, name := range levels {

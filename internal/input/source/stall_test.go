@@ -75,7 +75,8 @@ func TestFullStreamIsUnhealthy(t *testing.T) {
 			{after: time.Second, first: 2, room: 1 << 20}, // messages on other subjects were deleted from its middle
 		} {
 			time.Sleep(step.after)
-			s.committedPos.Seq, s.info = 9, &jetstream.StreamInfo{
+			s.committedPos.Seq = 9
+			s.info = &jetstream.StreamInfo{
 				Config: jetstream.StreamConfig{MaxBytes: 4 << 20},
 				State:  jetstream.StreamState{FirstSeq: step.first, LastSeq: 9, Msgs: 5, Bytes: 4<<20 - step.room},
 			}

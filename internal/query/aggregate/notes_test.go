@@ -168,7 +168,8 @@ func TestSortKeyWithLeadingMinusGetsNote(t *testing.T) {
 		"-count+x": {"[[9 1] [7 3]]", ""},
 	} {
 		r := runQuery(t, log, filter.Spec{}, Spec{By: []string{"x"}, Sort: sort})
-		rows, notes := fmt.Sprintf("%s", r.Rows), strings.Join(r.Notes, "\n")
+		rows := fmt.Sprintf("%s", r.Rows)
+		notes := strings.Join(r.Notes, "\n")
 		if rows != want.rows || !strings.Contains(notes, want.note) || (notes == "") != (want.note == "") {
 			t.Errorf("--sort %s: %s, %q", sort, rows, notes)
 		}

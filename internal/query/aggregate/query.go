@@ -146,7 +146,8 @@ func (q *Query) setSortColumn(name string) error {
 	}
 	f, err := q.parseColumn(name)
 	if f.formula != nil {
-		q.sortColumn, q.sortNote = len(q.columns), q.negatedSortNote(f.formula)
+		q.sortColumn = len(q.columns)
+		q.sortNote = q.negatedSortNote(f.formula)
 		q.addFunction(name, f)
 		return nil
 	} else if err != nil && strings.Contains(name, "(") {
@@ -170,7 +171,8 @@ func (q *Query) negatedSortNote(f *formula) string {
 
 func (q *Query) addKey(column string, t term) {
 	q.addTerm(t)
-	q.columns, q.numKeys = append(q.columns, column), q.numKeys+1
+	q.columns = append(q.columns, column)
+	q.numKeys++
 }
 
 func (q *Query) addTerm(t term) {
@@ -188,7 +190,8 @@ func (q *Query) addFunction(column string, f function) {
 	if f.term.text != "" {
 		f.argIndex = q.ensureArgument(f.term, f.numeric)
 	}
-	q.funcs, q.columns = append(q.funcs, f), append(q.columns, column)
+	q.funcs = append(q.funcs, f)
+	q.columns = append(q.columns, column)
 }
 
 // ensureArgument returns the index of a term among the arguments, adding the term if it is new.

@@ -46,7 +46,8 @@ func randomFormula(r *rand.Rand, depth int, operands ...[2]string) (formula, sql
 		right = testutil.OneOf(r, "0", "2", "7", "0.5", "1e3")
 		rightSQL = right
 	}
-	symbol, space := "+-*/"[op:op+1], testutil.OneOf(r, "", " ")
+	symbol := "+-*/"[op : op+1]
+	space := testutil.OneOf(r, "", " ")
 	sql = leftSQL + " " + symbol + " " + rightSQL
 	if symbol == "/" { // SQLite truncates integer division
 		sql = fmt.Sprintf("iif(%s %% %s = 0, %[1]s, 1.0 * %[1]s) / %[2]s", leftSQL, rightSQL)
@@ -69,7 +70,8 @@ func randomComputation(r *rand.Rand) (f filter.Spec, s Spec, sql string) {
 		vSQL, sqlNumber("id"), sqlNumber("bars"), sqlNumber("took_ms"), uSQL)
 	if r.IntN(2) == 0 {
 		condition := testutil.OneOf(r, "u>0.123", "v<=1.234", "big>1790000000000000501")
-		f.Filters, where = append(f.Filters, condition), where+" AND "+condition
+		f.Filters = append(f.Filters, condition)
+		where += " AND " + condition
 	}
 	if r.IntN(2) == 0 {
 		f.Related = []string{testutil.OneOf(r, "trial", "id", "side", "bars", "request.status", "big")}
@@ -87,7 +89,8 @@ func randomComputation(r *rand.Rand) (f filter.Spec, s Spec, sql string) {
 	column, columnSQL, _ := randomFormula(r, 3, functions...)
 	key := testutil.OneOf(r, "k", "trial", "worker")
 	s = Spec{By: []string{key}, Funcs: []string{"count", "count(v)", "min(u)", "max(v)", "avg(big)", "max(big)+1", column, "p100(bars)"}}
-	having, order := "true", key+" NULLS LAST"
+	having := "true"
+	order := key + " NULLS LAST"
 	if r.IntN(2) == 0 {
 		left, leftSQL, _ := randomFormula(r, 2, functions...)
 		test := testutil.OneOf(r, ">0.123", " <= 12.345")
@@ -96,10 +99,12 @@ func randomComputation(r *rand.Rand) (f filter.Spec, s Spec, sql string) {
 			right, rightSQL, _ := randomFormula(r, 1, functions...)
 			test, testSQL = test+"*("+right+")", test+" * ("+rightSQL+")"
 		}
-		s.Having, having = []string{"(" + left + test + " or count<3)"}, leftSQL+testSQL+" OR count(*) < 3"
+		s.Having = []string{"(" + left + test + " or count<3)"}
+		having = leftSQL + testSQL + " OR count(*) < 3"
 	}
 	if r.IntN(2) == 0 {
-		s.Sort, order = "sum(bars) / count_if(bars>900)", "1.0 * "+functions[3][1]+" / "+functions[8][1]+" DESC NULLS LAST, "+order
+		s.Sort = "sum(bars) / count_if(bars>900)"
+		order = "1.0 * " + functions[3][1] + " / " + functions[8][1] + " DESC NULLS LAST, " + order
 	}
 	return f, s, fmt.Sprintf(`WITH computed AS MATERIALIZED (%s)
 		SELECT json_array(%s, count(*), count(v), min(u), max(v), avg(big), max(big) + 1, %s, max(%s))

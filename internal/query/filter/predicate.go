@@ -51,7 +51,8 @@ func PredicateWarnings(predicates ...*Predicate) []string {
 	var matchers []*Matcher
 	var records uint64
 	for _, p := range predicates {
-		matchers, records = append(matchers, p.matcher), records+p.recordCount
+		matchers = append(matchers, p.matcher)
+		records += p.recordCount
 	}
 	notes := Warnings(matchers...)
 	if !predicates[0].countMissing {

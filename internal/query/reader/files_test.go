@@ -176,8 +176,10 @@ func TestSinceFindsRecordsAmongBackdatedOnes(t *testing.T) {
 // Whatever happens to the writer, the time index hides no requested record.
 func TestTimeIndexChangesNoAnswer(t *testing.T) {
 	for seed := range uint64(25) {
-		r, l := rand.New(rand.NewPCG(seed, 1)), newLog(t)
-		index, at := timeindex.NewWriter(l.dir(), "app.jsonl"), layout.Cursor{Generation: 1}
+		r := rand.New(rand.NewPCG(seed, 1))
+		l := newLog(t)
+		index := timeindex.NewWriter(l.dir(), "app.jsonl")
+		at := layout.Cursor{Generation: 1}
 		var all []int
 		for n := 100; n < 140; n++ {
 			number := n + 800*(r.IntN(10)/9)
@@ -194,7 +196,9 @@ func TestTimeIndexChangesNoAnswer(t *testing.T) {
 				testutil.Must(l.t, os.Truncate(l.path, at.Offset))
 				continue
 			}
-			if all, at.Offset = append(all, number), at.Offset+int64(len(text)); r.IntN(6) == 0 {
+			all = append(all, number)
+			at.Offset += int64(len(text))
+			if r.IntN(6) == 0 {
 				if l.rotate(int(at.Generation)); r.IntN(2) == 0 {
 					l.compress(int(at.Generation))
 				}

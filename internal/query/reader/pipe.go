@@ -109,7 +109,8 @@ func (r *externalReader) readPipe(ctx context.Context, p *pipe) error {
 			quiet, due = false, false
 		case <-tick.C:
 			p.tick(quiet, r.wait != nil)
-			quiet, due = true, quiet || r.Last == 0
+			due = quiet || r.Last == 0
+			quiet = true
 		case <-ctx.Done():
 			return ctx.Err()
 		}

@@ -65,7 +65,8 @@ func (r *reader) locate(ctx context.Context, all []logFile) (s span, err error) 
 	}
 	if r.wait != nil && r.Job == "last" && r.source.pickedJob != "" { // go on into later jobs, as from the newest
 		since := scope.boundaries[len(scope.boundaries)-1].started.UTC().Format(jsonline.TimeLayout)
-		scope.to, scope.leaderPeriods = fullSpan(all).to, append(scope.leaderPeriods, [2]string{since})
+		scope.to = fullSpan(all).to
+		scope.leaderPeriods = append(scope.leaderPeriods, [2]string{since})
 	}
 	if scope.hasOtherJobs || r.wait != nil && scope.id != unattributedJobID {
 		r.restrictToJob(scope.ownsLine)

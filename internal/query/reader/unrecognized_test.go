@@ -82,7 +82,8 @@ func TestBackupsOfOtherProgramsGetAPatternThatReadsThem(t *testing.T) {
 			t.Errorf("got the notes %q without unread backups, want none", notes)
 		}
 		write(backups...)
-		note, first := strings.Join(log.Caveats(), "\n"), filepath.Join(dir, backups[0])
+		note := strings.Join(log.Caveats(), "\n")
+		first := filepath.Join(dir, backups[0])
 		_, patterns, ok := strings.Cut(note, "pass the arguments ")
 		if !ok || !strings.HasPrefix(note, first) {
 			t.Fatalf("got the note %q, want %s and patterns", note, first)

@@ -148,7 +148,8 @@ func (o *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 // reportVerdict prints the verdict and returns its exit code as an error. Partly seen runs are not a failure, because
 // workers outlive a collector and partitions move between collectors.
 func reportVerdict(w io.Writer, name string, s collector.Stats) error {
-	v, open := s.SinceStart, ""
+	v := s.SinceStart
+	open := ""
 	if v.Complete() && s.Active > 0 {
 		open = fmt.Sprintf(" so far; runs still open: %d", s.Active)
 	}
@@ -205,7 +206,8 @@ func loadCollectOptions(fs *pflag.FlagSet) (*collectOptions, []settings.Value, e
 
 // newEndpoints returns the endpoints of package status, with the standard go_ and process_ metrics appended to /metrics.
 func newEndpoints(report func() (status.Report, bool)) *http.ServeMux {
-	ours, mux := status.Mux(report), http.NewServeMux()
+	ours := status.Mux(report)
+	mux := http.NewServeMux()
 	mux.Handle("/", ours)
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
 		ours.ServeHTTP(w, r)

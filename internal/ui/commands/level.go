@@ -34,7 +34,8 @@ its output, unless it uses the Go publisher or the Python module.`,
 	}
 	var change control.LevelRequest
 	fs := c.Flags()
-	change.For, change.AckTimeout = 10*time.Minute, 10*time.Second
+	change.For = 10 * time.Minute
+	change.AckTimeout = 10 * time.Second
 	fs.Var((*cli.Duration)(&change.For), "for", "how long the change lasts")
 	fs.StringSliceVar(&change.Apps, "app", nil, "applications, as `patterns`")
 	fs.StringSliceVarP(&change.Workers, "worker", "w", nil, "workers, as `patterns`")

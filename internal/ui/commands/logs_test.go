@@ -171,7 +171,9 @@ func TestLogsReportsMissedRecords(t *testing.T) {
 			}
 			testutil.Must(t, json.Unmarshal([]byte(line), &v))
 			if v.Worker == "w1" && v.Seq < 1000 {
-				if run, n = v.Run, n+1; v.Seq != n {
+				run = v.Run
+				n++
+				if v.Seq != n {
 					t.Errorf("seq %d as the %d. record", v.Seq, n)
 				}
 			}

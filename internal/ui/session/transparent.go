@@ -101,7 +101,8 @@ func RunWithRemoteLog(ctx context.Context, command process.Command, cfg publishe
 	if end.Err != nil {
 		findings = append(findings, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: end.Err.Error()})
 	}
-	v, code := verdict.Of(findings...), process.ExitCode(end.State)
+	v := verdict.Of(findings...)
+	code := process.ExitCode(end.State)
 	if !policy.Quiet {
 		fmt.Fprintln(stderr, "logbraid:", formatRecordCount(out.Logged-min(out.Logged, out.Dropped+out.Buffered)), "sent")
 	}
