@@ -15,6 +15,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/pkg/consumer"
+	"github.com/logbraid/logbraid/tests/bench/job"
 )
 
 // A tally is what an analyst computes. Each prints it as its last line, as "logbraid query --csv" does.
@@ -82,7 +83,8 @@ func natsAnalyst() error {
 	if err != nil {
 		return err
 	}
-	nc, err := nats.Connect(os.Getenv("LOGBRAID_NATS_URL"), nats.Token(strings.TrimSpace(string(token))))
+	auth := nats.Token(strings.TrimSpace(string(token)))
+	nc, err := nats.Connect(os.Getenv("LOGBRAID_NATS_URL"), auth, nats.Timeout(job.NATSTimeout))
 	if err != nil {
 		return err
 	}
@@ -102,7 +104,7 @@ func natsAnalyst() error {
 			}
 		}
 	})
-	if err := errors.Join(err, sub.SetPendingLimits(-1, -1), nc.Flush()); err != nil {
+	if err := errors.Join(err, sub.SetPendingLimits(-1, -1), nc.FlushTimeout(job.NATSTimeout)); err != nil {
 		return err
 	}
 	<-t.untilQuiet().Done()

@@ -110,11 +110,11 @@ func distanceRound(ctx context.Context, b *Bench, roundTrip time.Duration) (samp
 }
 
 func connectJetStream(url string) (jetstream.JetStream, error) {
-	nc, err := nats.Connect(url)
+	nc, err := nats.Connect(url, nats.Timeout(job.NATSTimeout))
 	if err != nil {
 		return nil, err
 	}
-	return jetstream.New(nc)
+	return jetstream.New(nc, jetstream.WithDefaultTimeout(job.NATSTimeout))
 }
 
 // storeBacklog creates the stream, with the messages of a worker that logs too slowly to form batches.

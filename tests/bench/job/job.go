@@ -19,6 +19,10 @@ const (
 	paceVariable    = "BENCH_PACE"
 )
 
+// NATSTimeout replaces nats.go's defaults of a few seconds, which a busy machine can exceed. The bench does not use
+// tests/lib/natsclient, which would link the test libraries into the processes that it measures.
+const NATSTimeout = 5 * time.Minute
+
 // A Job is the part of the load that one worker does.
 type Job struct {
 	Worker  int

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"strconv"
-	"time"
 
 	"github.com/nats-io/nats.go"
 
@@ -28,7 +27,7 @@ func (p *publishWriter) Write(b []byte) (int, error) {
 }
 
 func (w worker) perRecord() error {
-	nc, err := nats.Connect(os.Getenv("BENCH_NATS"))
+	nc, err := nats.Connect(os.Getenv("BENCH_NATS"), nats.Timeout(job.NATSTimeout))
 	if err != nil {
 		return err
 	}
@@ -41,7 +40,7 @@ func (w worker) perRecord() error {
 	if to.err != nil {
 		return to.err
 	}
-	return nc.FlushTimeout(5 * time.Minute)
+	return nc.FlushTimeout(job.NATSTimeout)
 }
 
 func (w worker) produce(to *publishWriter) {
@@ -57,7 +56,7 @@ func (w worker) perRecordWriter() error {
 		return err
 	}
 	out := bufio.NewWriterSize(f, 256<<10)
-	nc, err := nats.Connect(os.Getenv("BENCH_NATS"))
+	nc, err := nats.Connect(os.Getenv("BENCH_NATS"), nats.Timeout(job.NATSTimeout))
 	if err != nil {
 		return err
 	}
@@ -86,7 +85,7 @@ func (w worker) perRecordWriter() error {
 	if err := sub.SetPendingLimits(-1, -1); err != nil {
 		return err
 	}
-	if err := nc.Flush(); err != nil {
+	if err := nc.FlushTimeout(job.NATSTimeout); err != nil {
 		return err
 	}
 	fmt.Println("ready")
