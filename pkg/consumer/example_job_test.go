@@ -27,7 +27,7 @@ func ExampleConfig_untilEnd() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	c, err := consumer.Start(ctx, consumer.Config{Dir: dir, Job: m.Job(), UntilEnd: true, Where: []string{"logger=orders"}})
+	c, err := consumer.Start(ctx, consumer.Config{Dir: dir, Job: m.Job(), UntilEnd: true, FilterExpr: "logger=orders"})
 	if err != nil {
 		log.Fatal(err)
 	}

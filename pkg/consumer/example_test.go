@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/consumer"
-	"github.com/logbraid/logbraid/pkg/record"
 )
 
 func ExampleStart() {
@@ -18,7 +17,7 @@ func ExampleStart() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	cfg.Filter = record.Filter{Level: record.Warn, Loggers: []string{"etl.*"}}
+	cfg.FilterExpr = "level>=warn and logger=etl.*"
 	c, err := consumer.Start(ctx, cfg)
 	if err != nil {
 		log.Fatal(err)
@@ -54,7 +53,7 @@ func ExampleConsumer_Records() {
 
 // What was logged in the last hour, from the stream.
 func ExampleConfig_since() {
-	cfg := consumer.Config{Delivery: "stream", Since: time.Now().Add(-time.Hour), Fields: map[string]string{"request.status": "500"}}
+	cfg := consumer.Config{Delivery: "stream", Since: time.Now().Add(-time.Hour), FilterExpr: "request.status=500"}
 	cfg.NATS.URL = "nats://127.0.0.1:4222"
 	_ = cfg
 }
