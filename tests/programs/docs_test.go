@@ -77,7 +77,7 @@ func TestGoSnippetsInGuidesRun(t *testing.T) {
 	consumers := listing.Read(t, "../../docs/guides/consumers.md")
 	levels := listing.Read(t, "../../docs/guides/errors.md")
 	blocks := []listing.Listing{
-		consumers.With("UntilEnd: true"), consumers.With("cfg.Filter ="), levels.With("ChangeLevels"),
+		consumers.With("UntilEnd: true"), consumers.With("logger=etl.*"), levels.With("ChangeLevels"),
 	}
 	shown := []string{"...\n...[w1] order N\n...\n", "", "... workers log more\n"} // their number depends on a timeout
 	program := listing.Frame{
