@@ -95,6 +95,7 @@ func TestRedact(t *testing.T) {
 		"u:p@h":                         "xxxxx@h",
 		"nats://u:p@h1,nats://u:p@h2":   "nats://xxxxx@h1,nats://xxxxx@h2",
 		"nats://u:p,q/r@s@h1,tls://h2":  "nats://xxxxx@h1,tls://h2",
+		"nats://u:p@h1,u:p@h2":          "nats://xxxxx@h1,xxxxx@h2",
 		"nats://u:p%zz@h":               "nats://xxxxx@h",
 		"":                              "",
 		"nats://u:s3cr3t@a,u:s3cr3t2@b": "nats://xxxxx@b",
@@ -105,17 +106,27 @@ func TestRedact(t *testing.T) {
 	}
 }
 
+// The whole credential becomes the mask, and all other text that is shown comes from after it.
 func FuzzRedact(f *testing.F) {
 	f.Add("nats://user:", "@host,nats://host2", "p,a://s@s")
+	f.Add("user:", "host", "p@ss,word")
+	f.Add("user:", "host", "nats") // also occurs in the scheme
+	f.Add("@", "host2", "host1,")
 	f.Fuzz(func(t *testing.T, before, after, password string) {
-		// A password that contains "://" is indistinguishable from two URLs.
-		if len(password) < 4 || strings.Contains(password, "://") || strings.Contains(before+after, password) ||
-			strings.Contains(secretMask, password) {
-			t.Skip()
+		credential := before + password
+		urls := "nats://" + credential + "@" + after
+		if _, err := parseServers(urls); err == nil && strings.Contains(credential, ",") {
+			return // a valid list such as u:p@a,u:p@b, in which the text before the comma is a host
 		}
-		got := Redact("nats://" + strings.ReplaceAll(before, "://", "") + password + "@" + after)
-		if strings.Contains(got, password) {
-			t.Errorf("%q is still there: %q", password, got)
+		got := Redact(urls)
+		rest, ok := strings.CutPrefix(got, "nats://"+secretMask+"@")
+		if !ok {
+			t.Fatalf("Redact(%q) = %q, want the mask in place of the credential", urls, got)
+		}
+		for shown := range strings.SplitSeq(rest, secretMask) {
+			if !strings.Contains(after, shown) {
+				t.Errorf("Redact(%q) = %q, want only text of %q after the mask", urls, got, after)
+			}
 		}
 	})
 }
