@@ -102,7 +102,11 @@ func (d *Dir) commit(c Commit) error {
 	}
 	var size int64
 	for i, f := range d.pendingFiles {
-		if err := f.write(e.Files[i]); err != nil {
+		err := f.write(e.Files[i])
+		if errors.Is(err, errMoved) {
+			return cmp.Or(d.undoCommit(e, d.pendingFiles[:i+1]), err)
+		}
+		if err != nil {
 			return err
 		}
 		size += int64(len(f.pendingLines))
@@ -117,6 +121,23 @@ func (d *Dir) commit(c Commit) error {
 	if len(e.Staged) > 0 {
 		_ = d.setErr(d.finishStaged()) // the commit counts; the next call gets the error, and recovery finishes this
 	}
+	return nil
+}
+
+// undoCommit takes the commit e out of the files that it has written, and syncs all earlier commits. Recovery never rolls back
+// a synced commit. Without the sync it would mistake a file that another process has emptied or replaced for lost writes, and
+// truncate acknowledged records from the other files.
+func (d *Dir) undoCommit(e *journal.Entry, written []*File) error {
+	for i, f := range written {
+		f.undoWrite(e.Files[i]) // before the sync, during which the file could be compressed
+	}
+	if err := d.syncAndCloseFiles(); err != nil {
+		return err
+	}
+	if err := d.journal.sync(); err != nil {
+		return err
+	}
+	d.history.MarkSynced(e.Number - 1)
 	return nil
 }
 

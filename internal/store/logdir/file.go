@@ -128,6 +128,25 @@ func (f *File) open(create int) error {
 	return nil
 }
 
+// reopen opens the active generation if its handle was closed. It returns errMoved if the path no longer refers to that file.
+func (f *File) reopen() error {
+	if f.file != nil {
+		return nil
+	}
+	err := f.open(0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return errMoved
+	}
+	if err != nil {
+		return err
+	}
+	if err := f.checkNotMoved(); err != nil {
+		f.close()
+		return err
+	}
+	return nil
+}
+
 // syncAndCloseFiles syncs all files and then closes them. Syncing later through another descriptor could miss write errors.
 func (d *Dir) syncAndCloseFiles() error {
 	if err := d.awaitSync(); err != nil {
@@ -187,7 +206,7 @@ func (f *File) afterCommit(ranges []journal.FileRange) {
 
 // write appends the buffered lines that next describes, and advances the file's state to next.
 func (f *File) write(next journal.FileRange) error {
-	if err := f.open(0); err != nil {
+	if err := f.reopen(); err != nil {
 		return fmt.Errorf("open log file: %w", err)
 	}
 	if !f.dirty {
@@ -197,7 +216,7 @@ func (f *File) write(next journal.FileRange) error {
 	if err := writeAll(f.file, f.pendingLines[:next.To-next.From]); err != nil {
 		return fmt.Errorf("write log file: %w", err)
 	}
-	if err := f.undoIfMoved(next); err != nil {
+	if err := f.checkNotMoved(); err != nil {
 		return err
 	}
 	f.committedState = f.committedState.Advance(next)
@@ -230,18 +249,25 @@ func (f *File) handleExternalChanges() error {
 	return nil
 }
 
-// undoIfMoved truncates the bytes just written, and returns errMoved, if another process has renamed or deleted the file
-// meanwhile. A program that goes on to compress and delete the file might miss those bytes, so they go to the next file
-// instead.
-func (f *File) undoIfMoved(next journal.FileRange) error {
-	info, ours, err := f.stat()
-	if ours && next.From > 0 && info.Size == next.To-next.From {
-		return errors.Join(errMoved, f.file.Truncate(0)) // emptied just before the write, so the bytes are at the wrong offset
-	}
-	if err != nil || ours {
+// checkNotMoved returns errMoved if another process has renamed or deleted the file. A program that goes on to compress and
+// delete the file might miss the bytes just written, so they must go to the next file instead.
+//
+// A file that was truncated has not moved. It keeps those bytes, and the next handleExternalChanges finds it.
+func (f *File) checkNotMoved() error {
+	if _, ours, err := f.stat(); err != nil || ours {
 		return err
 	}
-	return errors.Join(errMoved, f.file.Truncate(next.From))
+	return errMoved
+}
+
+// undoWrite truncates the range just written, unless another process has already. On failure it leaves that to recovery.
+func (f *File) undoWrite(written journal.FileRange) {
+	if f.file == nil {
+		return
+	}
+	if info, err := f.file.Stat(); err == nil && info.Size == written.To {
+		_ = f.file.Truncate(written.From)
+	}
 }
 
 // stat describes the file that is now at f.path, and reports whether it has our inode.
