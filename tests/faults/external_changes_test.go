@@ -97,11 +97,17 @@ func filesDeleted(t *testing.T, delivery string) {
 
 // The files are copied and truncated, as by logrotate's copytruncate, which loses whatever is written between the two steps.
 // There must be no hole of zero bytes and no torn line, and the log must report the truncation.
-func TestLogFilesCopiedAndTruncated(t *testing.T) { harness.EachDelivery(t, copyTruncate) }
+// A file that is left alone must have every record.
+func TestLogFilesCopiedAndTruncated(t *testing.T) {
+	harness.EachDelivery(t, func(t *testing.T, delivery string) {
+		t.Run("one", func(t *testing.T) { copyTruncate(t, delivery, 1) })
+		t.Run("both", func(t *testing.T) { copyTruncate(t, delivery, 2) })
+	})
+}
 
-func copyTruncate(t *testing.T, delivery string) {
+func copyTruncate(t *testing.T, delivery string, files int) {
 	r := interfereWithFiles(t, delivery, 3, func(r *harness.Rig, round int) {
-		for _, d := range r.Logs {
+		for _, d := range r.Logs[:files] {
 			if out, err := exec.Command("cp", d.Path, movedPath(d.Path, round)).CombinedOutput(); err != nil {
 				t.Fatalf("%v: %s", err, out)
 			}
@@ -112,11 +118,21 @@ func copyTruncate(t *testing.T, delivery string) {
 	// If nothing was written after the last truncation, only the once-a-second file check notices it.
 	harness.Until(t, "the collector to tell of the last truncation", func() bool { return collectorLogged(r, "shorter", "truncate", "emptied") })
 	r.Collector.Stop()
-	for _, d := range withMovedFiles(r, 3) {
+	if strings.Contains(r.Collector.Stderr(), "went back to an older commit") {
+		t.Error("acknowledged records were rolled back")
+	}
+	for _, d := range r.Logs[files:] {
+		harness.CheckExcept(t, r.Ledgers, d)
+	}
+	for i, d := range withMovedFiles(r, 3)[:files] {
 		for _, file := range d.Files[:3] {
 			trimPartialLine(t, file) // cp may have stopped in the middle of a line
 		}
-		harness.CheckExcept(t, r.Ledgers, d, checker.Lost, checker.Accounting)
+		allowed := []checker.Kind{checker.Lost, checker.Accounting}
+		if i < files-1 { // its copy can hold a commit that is repeated because the next file was emptied
+			allowed = append(allowed, checker.Duplicate)
+		}
+		harness.CheckExcept(t, r.Ledgers, d, allowed...)
 	}
 }
 

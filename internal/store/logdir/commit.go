@@ -42,7 +42,7 @@ func (d *Dir) Commit(c Commit) error {
 	return err
 }
 
-// errMoved means that another process renamed or deleted a file while we wrote to it.
+// errMoved means that another process renamed, deleted or emptied a file while we wrote to it.
 var errMoved = errors.New("a log file was renamed while it was written")
 
 func (d *Dir) commit(c Commit) error {

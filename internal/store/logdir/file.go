@@ -140,9 +140,9 @@ func (f *File) reopen() error {
 	if err != nil {
 		return err
 	}
-	if err := f.checkNotMoved(); err != nil {
+	if _, ours, err := f.stat(); !ours {
 		f.close()
-		return err
+		return cmp.Or(err, errMoved)
 	}
 	return nil
 }
@@ -216,7 +216,7 @@ func (f *File) write(next journal.FileRange) error {
 	if err := writeAll(f.file, f.pendingLines[:next.To-next.From]); err != nil {
 		return fmt.Errorf("write log file: %w", err)
 	}
-	if err := f.checkNotMoved(); err != nil {
+	if err := f.checkWrite(next); err != nil {
 		return err
 	}
 	f.committedState = f.committedState.Advance(next)
@@ -249,12 +249,15 @@ func (f *File) handleExternalChanges() error {
 	return nil
 }
 
-// checkNotMoved returns errMoved if another process has renamed or deleted the file. A program that goes on to compress and
-// delete the file might miss the bytes just written, so they must go to the next file instead.
-//
-// A file that was truncated has not moved. It keeps those bytes, and the next handleExternalChanges finds it.
-func (f *File) checkNotMoved() error {
-	if _, ours, err := f.stat(); err != nil || ours {
+// checkWrite returns errMoved if the bytes just written must go to the next generation instead. A program that has renamed or
+// deleted the file might compress it without them. If the file was emptied just before the write, they are at the wrong offset,
+// and checkWrite removes them. That is common, because a write waits for a truncation in progress.
+func (f *File) checkWrite(written journal.FileRange) error {
+	info, ours, err := f.stat()
+	if ours && written.From > 0 && info.Size == written.To-written.From {
+		return errors.Join(errMoved, f.file.Truncate(0))
+	}
+	if err != nil || ours {
 		return err
 	}
 	return errMoved

@@ -40,7 +40,8 @@ func (s *fixture) commitToThreeLogs(seq uint64) error {
 	return s.Commit(Commit{Runs: []RunWithID{{ID: "a", Run: Run{Subject: "logs.x.a", LastSeq: seq}}}})
 }
 
-// Another program rotates two of three logs, each at any call of a commit. Every log must keep every record, once.
+// Another program rotates two of three logs, each at any call of a commit. Every log must keep every record, once. The exception is
+// a copy of the first log: it keeps a commit that is undone and repeated because of the second.
 func TestExternalRotationAtEveryCall(t *testing.T) {
 	for name, rotate := range map[string]interference{"copytruncate": copyAndTruncate, "nocreate": renameAway, "create": renameAndCreate} {
 		for _, suffix := range []string{".1", ".saved"} { // only the first is a name of logrotate's
@@ -75,10 +76,13 @@ func (r externalRotation) run(t *testing.T, at map[string]int) (calls int) {
 	if r.synced {
 		s.must(s.syncAll())
 	}
+	mayRepeat := map[string]bool{}
 	m.setPlan(func(int, string, string) outcome {
 		for _, name := range threeLogs {
 			if call, ok := at[name]; ok && call == calls {
+				original := dir.entries[name]
 				r.rotate(m.disk, dir, name, name+r.suffix)
+				mayRepeat[name] = name == "a.jsonl" && dir.entries[name] == original
 			}
 		}
 		calls++
@@ -89,10 +93,16 @@ func (r externalRotation) run(t *testing.T, at map[string]int) (calls int) {
 	if err != nil {
 		s.must(errors.Join(s.Recover(), s.commitToThreeLogs(3)))
 	}
-	s.must(errors.Join(s.commitToThreeLogs(4), s.Close()))
+	s.must(errors.Join(s.commitToThreeLogs(4), s.Audit(), s.Close()))
+	if r.suffix == ".1" && !s.Intact() {
+		t.Fatalf("rotated at %v: records count as missing: %v", at, s.events)
+	}
 	for _, name := range threeLogs {
 		got := string(dir.entries[name].data)
 		if saved := dir.entries[name+r.suffix]; saved != nil {
+			if mayRepeat[name] && strings.HasSuffix(string(saved.data), line("a", 3)) {
+				got = strings.TrimPrefix(got, line("a", 3))
+			}
 			got = string(saved.data) + got
 		}
 		if last, err := lastSeqs(got); err != nil || last["a"] != 4 {
