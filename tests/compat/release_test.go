@@ -210,6 +210,16 @@ func (v tree) run(t *testing.T, dir, line string, env ...string) result {
 	return result{cmd.ProcessState.ExitCode(), stdout.String(), stderr.String()}
 }
 
+// mustRun is run for a command that must succeed.
+func (v tree) mustRun(t *testing.T, dir, line string, env ...string) result {
+	t.Helper()
+	r := v.run(t, dir, line, env...)
+	if r.code != 0 {
+		t.Fatalf("%s %s: got %+v, want exit code 0", v.name, line, r)
+	}
+	return r
+}
+
 // sh runs a line as a user's shell does, with the tree's commands and those in path, which may be empty. "$SITE" is a
 // directory for PYTHONPATH with the tree's module, and "$TESTDATA" is ./testdata.
 func (v tree) sh(t *testing.T, dir, path, line string) result {

@@ -3,11 +3,14 @@
 package compat
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 
+	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -50,6 +53,42 @@ func TestStoredBufferAndTaskFile(t *testing.T) {
 			collector.Wait()
 			if r := now.run(t, dir, "logbraid verify logs"); r.code != 0 {
 				t.Errorf("verify: got %+v, want exit code 0", r)
+			}
+		})
+	})
+}
+
+// withJoinedJob calls f while a master has the log, at a new address. It passes and returns the variable that joins the master.
+func (v tree) withJoinedJob(t *testing.T, dir, log string, f func(join string)) (join string) {
+	t.Helper()
+	master := v.start(t, dir, fmt.Sprintf("logbraid run --app job --dir %s --listen 127.0.0.1:%d -- cat", log, freeport.Get(t)))
+	master.Send("up")
+	harness.Until(t, "the job to start", func() bool { return strings.Contains(master.Stdout(), "up") })
+	join = "LOGBRAID_JOIN=" + strings.TrimSpace(v.mustRun(t, dir, "logbraid join-token --dir "+log).stdout)
+	f(join)
+	master.CloseInput()
+	master.WaitOK()
+	return join
+}
+
+// A joined worker of one version leaves a buffer. By its key the other version keeps it out of another log, and delivers it to its own.
+func TestStoredKeyedBuffer(t *testing.T) {
+	eachRelease(t, "0.9.0", func(t *testing.T, old tree) {
+		bothWays(t, old, func(t *testing.T, writer, reader tree) {
+			dir := t.TempDir()
+			ended := writer.withJoinedJob(t, dir, "own", func(string) {})
+			writer.mustRun(t, dir, "logbraid exec --close-timeout 10ms -- echo left in default", ended)
+			writer.mustRun(t, dir, "logbraid exec --close-timeout 10ms -- echo left in chosen", ended, "LOGBRAID_BUFFER_DIR=chosen")
+			for _, c := range []struct{ log, want string }{{"other", ""}, {"own", "left in default\nleft in chosen\n"}} {
+				reader.withJoinedJob(t, dir, c.log, func(join string) {
+					reader.mustRun(t, dir, "logbraid drain .local/state/logbraid", join, "LOGBRAID_CLOSE_TIMEOUT=1m")
+					reader.mustRun(t, dir, "logbraid drain --same-log chosen", join, "LOGBRAID_CLOSE_TIMEOUT=1m")
+				})
+				r := reader.mustRun(t, dir, "logbraid logs --logger stdout --grep left --columns msg --dir "+c.log)
+				if got := strings.TrimPrefix(r.stdout, "msg\n"); got != c.want {
+					t.Errorf("the log %q has %q, want %q", c.log, got, c.want)
+				}
+				reader.mustRun(t, dir, "logbraid verify "+c.log)
 			}
 		})
 	})

@@ -1,0 +1,46 @@
+//go:build unix
+
+package compat
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/freeport"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+)
+
+// One version writes and serves a log. The other gives the same answers from the page's URL as from the directory.
+func TestReleaseReadsByURL(t *testing.T) {
+	const token = "LOGBRAID_HTTP_TOKEN=0123456789abcdef"
+	questions := []struct{ line, want string }{
+		{"logs --json", `"msg":"300"`},
+		{"logs --logger stdout --tail 3", "299"},
+		{"logs --job last --filter trial=17", "declined"},
+		{"logs --logger stdout --grep ^150$ -C 2", "152"},
+		{"errors", "declined"},
+		{"query --by level", "error"},
+		{"fields", "trial"},
+		{"jobs", "shop"},
+		{"verify", "complete"},
+	}
+	eachRelease(t, "0.9.0", func(t *testing.T, old tree) {
+		bothWays(t, old, func(t *testing.T, writer, reader tree) {
+			dir := t.TempDir()
+			writer.mustRun(t, dir, "logbraid run --dir served --app rows -- seq 300")
+			writer.mustRun(t, dir, `logbraid run --dir served --app shop -- echo {"level":"error","msg":"declined","trial":17}`)
+			address := fmt.Sprint("127.0.0.1:", freeport.Get(t))
+			url := "http://" + address
+			writer.start(t, dir, "logbraid serve --dir served --http "+address, token)
+			harness.Until(t, "the page", func() bool { return writer.run(t, dir, "logbraid jobs --dir "+url, token).code == 0 })
+			for _, q := range questions {
+				local := reader.mustRun(t, dir, "logbraid "+q.line+" --dir served")
+				remote := reader.mustRun(t, dir, "logbraid "+q.line+" --dir "+url, token)
+				if strings.ReplaceAll(remote.stdout, url, "served") != local.stdout || !strings.Contains(remote.stdout, q.want) {
+					t.Errorf("%s: got by URL\n%swant %q, and as from the directory\n%s", q.line, remote.stdout, q.want, local.stdout)
+				}
+			}
+		})
+	})
+}
