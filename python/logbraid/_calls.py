@@ -82,14 +82,18 @@ def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any
         while top.propagate and top.parent and not top.handlers:
             top = top.parent
         fast_path = top is root and unwrapped and not (
-            _masks.detached or _calls or SENT in record.__dict__
-            or _listener.active and (_listener.handlers() or _masks.of_listener)
+            _masks.detached or _calls or SENT in record.__dict__ or "filter" in handler.__dict__
+            or _listener.active and _masks.of_listener
             or _console.muting and _console.thread.muted is not None)
-        if fast_path and root.handlers == alone and not handler.filters:  # no filter has to be tracked
+        only_ours = fast_path and root.handlers == alone and not handler.filters  # no filter has to be tracked
+        of_listener = _listener.active and _listener.handlers()
+        if only_ours and not of_listener:
             if _listener.active:
                 _listener.forward(record)
             if record.levelno >= handler.level:
                 handler.emit(record)
+        elif only_ours and of_listener and _as_on_root(record, of_listener, handle):
+            _call_standard(record, alone + of_listener)
         elif fast_path and not _listener.active and _all_standard(root.handlers, handle):
             _call_standard(record, root.handlers)
         else:
@@ -118,10 +122,20 @@ def _all_standard(handlers: list[logging.Handler], handle: object) -> bool:
     for each in handlers:
         kind = type(each)
         if each is not handler and not (
-                (kind is logging.StreamHandler or kind is logging.FileHandler) and kind.handle is handle
-                and "handle" not in each.__dict__ and type(each.formatter) in _masks.layouts):
+                kind.__module__ in ("logging", "logging.handlers") and issubclass(kind, logging.StreamHandler)
+                and kind.handle is handle and "handle" not in each.__dict__
+                and kind.filter is logging.Filterer.filter and "filter" not in each.__dict__
+                and type(each.formatter) in _masks.layouts):
             return False
     return handler in handlers
+
+
+def _as_on_root(record: logging.LogRecord, handlers: list[logging.Handler], handle: object) -> bool:
+    """Report whether the handlers of handlers= can take a record as standard handlers of the root logger do."""
+    for each in handlers:
+        if getattr(each, "filters", None):  # which also get the finished text
+            return False
+    return record.name != _listener.UNCAUGHT and _all_standard([*handlers, handler], handle)
 
 
 def _call_standard(record: logging.LogRecord, handlers: list[logging.Handler]) -> None:

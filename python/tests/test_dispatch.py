@@ -1,6 +1,7 @@
 """The three paths of callHandlers: logbraid's handler alone, beside standard handlers, and beside any others."""
 import io
 import logging
+import logging.handlers
 from unittest import mock
 
 import pytest
@@ -78,3 +79,42 @@ def test_logger_that_does_not_propagate_is_logged_only_with_a_console(logged, co
     log.addHandler(logging.StreamHandler() if console else logging.FileHandler("audit.log"))
     log.info("row")
     assert [each["msg"] for each in logged] == want
+
+
+@pytest.mark.parametrize("listener", [False, True], ids=["root", "handlers="])
+@pytest.mark.parametrize("kind", [
+    logging.FileHandler, logging.handlers.RotatingFileHandler, logging.handlers.WatchedFileHandler])
+def test_file_handlers_take_the_short_path(logged, monkeypatch, tmp_path, kind, listener):
+    file = kind("own.log")
+    file.setLevel(logging.ERROR)
+    monkeypatch.setattr(_calls, "_begin", mock.Mock(side_effect=AssertionError("took the general path")))
+    with logbraid.setup_logging(handlers=[file] if listener else []):
+        if not listener:
+            logging.root.addHandler(file)
+        logging.info("low")
+        logging.error("high")
+    assert (tmp_path / "own.log").read_text() == "high\n"
+    assert [each["msg"] for each in logged] == ["low", "high"]
+
+
+@pytest.mark.parametrize("listener", [False, True], ids=["root", "handlers="])
+@pytest.mark.parametrize("on_class", [False, True])
+def test_assigned_filter_method_is_called(logged, on_class, listener):
+    other = logging.StreamHandler(io.StringIO())
+    (type(other) if on_class else other).filter = lambda *args: args[-1].msg != "unwanted"
+    with logbraid.setup_logging(handlers=[other] if listener else []):
+        if not listener:
+            logging.root.addHandler(other)
+        logging.info("unwanted")
+        logging.info("row")
+    assert other.stream.getvalue() == "row\n"
+    assert [each["msg"] for each in logged] == ["unwanted", "row"]
+
+
+@pytest.mark.parametrize("kind", [None, logging.StreamHandler, Custom])
+def test_assigned_filter_method_of_our_handler_limits_the_log(logged, kind):
+    set_up_beside(kind)
+    _handler.handler.filter = lambda record: record.msg != "unwanted"
+    logging.info("unwanted")
+    logging.info("row")
+    assert [each["msg"] for each in logged] == ["row"]
