@@ -23,8 +23,8 @@ of_listener: list[Filter] = []  # in a child
 _levels: dict[int, int] = {}  # by the id of each of those: the lowest level of its handlers
 
 # Packages whose formatters only lay a record out.
-_LAYOUTS = frozenset("""logging absl celery colorlog coloredlogs django gunicorn kombu optuna _pytest pythonjsonlogger
-    rich structlog tornado traitlets uvicorn""".split())
+_LAYOUTS = frozenset("""logging absl celery colorlog coloredlogs dill django gunicorn kombu optuna _pytest
+    pythonjsonlogger rich structlog tornado traitlets uvicorn""".split())
 layouts: set[type] = {type(None), logging.Formatter}  # formatters that are known not to mask
 
 

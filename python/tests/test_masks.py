@@ -85,3 +85,17 @@ def test_formatter_that_may_mask_is_reported_once(logged, capfd, masks, warnings
     with logbraid.setup_logging(handlers=[handler]):
         logging.info("secret")
     assert capfd.readouterr().err.count("does not pass through the formatter") == warnings
+
+
+@pytest.mark.parametrize("module, warnings", [("dill.logger", 0), ("dillon", 1)])
+def test_formatter_of_a_known_library_is_not_reported(logged, capfd, module, warnings):
+    class TraceFormatter(logging.Formatter):
+        def format(self, record):
+            return super().format(record)
+
+    TraceFormatter.format.__module__ = module
+    handler = handler_with()
+    handler.setFormatter(TraceFormatter())
+    logging.getLogger("dill").addHandler(handler)
+    logbraid.setup_logging()
+    assert capfd.readouterr().err.count("does not pass through the formatter") == warnings
