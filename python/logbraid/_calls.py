@@ -15,7 +15,7 @@ import threading
 from typing import Any, Callable
 
 from . import _console, _failures, _filters, _frames, _listener, _listener_handlers, _masks, _pipe, _relay, _signals
-from . import _unlogged
+from . import _mark, _unlogged
 from ._encode import SENT, encode
 from ._handler import Handler, chain, handler, wraps_ours
 
@@ -178,8 +178,8 @@ def _cut_off(call: _Call) -> bool:
 
 
 def _for_log(record: logging.LogRecord, applied: list[_masks.Filter]) -> logging.LogRecord:
-    failure = _masks.failure(applied)
-    return _failures.withhold(record, failure) if failure and _pipe.wants_relay() else record
+    failures = _masks.failures(applied)
+    return _failures.withhold(record, failures) if failures and _pipe.wants_relay() else record
 
 
 def _reaches_log(loggers: list[logging.Logger], handlers: list[logging.Handler]) -> bool:
@@ -242,7 +242,7 @@ def log_only(record: logging.LogRecord, logger: logging.Logger) -> None:
     applied: list[_masks.Filter] = []
     record = _masks.apply(record, logger.filters, applied)
     call = _calls[id(record)] = _Call(record)
-    call.applied += filter(None, [_masks.failure(applied)])
+    call.applied += _masks.failures(applied)
     try:
         if record.levelno >= handler.level:
             handler.handle(record)
@@ -377,13 +377,16 @@ def _filter_patched(self: logging.Handler, record: logging.LogRecord) -> Any:
     """Handler.filter for a patched Handler.handle, which does not call _filter."""
     plain = super(logging.Handler, self).filter
     if self.filters and _listener_handlers.has(self):
-        return _filters.run_watched(plain, record, set())
+        return _filter(self, record, _Call(record), plain)
     return plain(record)
 
 
-def _filter(of: logging.Handler, record: logging.LogRecord, call: _Call) -> Any:
-    """Do what Handler.filter does, and note each filter. Those of handlers= also get the finished text."""
-    each: _masks.Filter = of.filter
+def _filter(of: logging.Handler, record: logging.LogRecord, call: _Call, method: _masks.Filter = None) -> Any:
+    """Do what Handler.filter does, and note each filter. Those of handlers= also get the finished text.
+
+    method is what _filter_patched has replaced, for a handler of handlers=.
+    """
+    each: _masks.Filter = method or of.filter
     current = record
     try:
         if getattr(each, "__func__", None) is not logging.Filterer.filter:
@@ -391,7 +394,7 @@ def _filter(of: logging.Handler, record: logging.LogRecord, call: _Call) -> Any:
             call.applied += of.filters if passed is True or passed is record else []
             return passed
         for each in of.filters:
-            if _listener.active and _masks.among(each, _listener_handlers.filters([])):
+            if method or _listener.active and _masks.among(each, _listener_handlers.filters([])):
                 result = _filters.run_watched(each, current, set())
             else:  # _filters.run would add a frame
                 result = each.filter(current) if hasattr(each, "filter") else each(current)
@@ -403,7 +406,9 @@ def _filter(of: logging.Handler, record: logging.LogRecord, call: _Call) -> Any:
                 return False
     except Exception as error:
         if not _signals.from_handler(error):
-            call.applied += [each, _masks.Failure(each, type(error))]
+            call.applied.append(each)
+            if _mark.may_mask(each):
+                call.applied.append(_masks.Failure(each, type(error)))
             call.raised = True
         raise
     return current if _FILTERS_REPLACE else True

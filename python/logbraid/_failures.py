@@ -6,8 +6,8 @@ import os
 import threading
 from time import monotonic
 
-from . import _filters, _masks, _notice, _signals
-from ._encode import BUILT_IN, safe_str
+from . import _filters, _mark, _masks, _notice, _pipe, _relay, _signals
+from ._encode import BUILT_IN, encode, safe_str
 
 _INTERVAL = 60.0  # seconds between two reports of a kind
 
@@ -35,17 +35,36 @@ class _Kind:
 
 _thread = _Thread()
 _kinds: dict[str, _Kind] = {}
+_warned: dict[tuple[int, str, str], object] = {}  # by process, relay and filter
 
 
-def withhold(record: logging.LogRecord, failure: _masks.Failure) -> logging.LogRecord:
-    """Return what the log gets in place of a record that a filter has failed to mask."""
-    if _notice.first(str(failure)):
-        _report(f"{failure} for the call at {record.pathname}:{record.lineno}."
-                " Such records are logged without their text and fields")
+def withhold(record: logging.LogRecord, failures: list[_masks.Failure]) -> logging.LogRecord:
+    """Return what the log gets in place of a record that filters have failed to mask."""
+    for failure in failures:
+        _warn(record, failure)
     bare = object.__new__(logging.LogRecord)
     vars(bare).update({name: getattr(record, name, None) for name in BUILT_IN})
-    vars(bare).update(msg=f"record withheld: {failure}", args=(), exc_info=None, exc_text=None, stack_info=None)
+    vars(bare).update(msg=f"record withheld: {failures[0]}", args=(), exc_info=None, exc_text=None, stack_info=None)
     return bare
+
+
+def _warn(record: logging.LogRecord, failure: _masks.Failure) -> None:
+    """Warn of a filter in the log once for each process, and on stderr once for the job."""
+    key = _mark.key(failure.filter)
+    mine = object()
+    if _warned.setdefault((os.getpid(), _relay.directory, key), mine) is not mine:
+        return
+    cause = f"the filter {_mark.describe(failure.filter)} has raised {failure.error.__name__}"
+    call = f"{record.pathname}:{record.lineno}"
+    advice = f"the filter never hides secrets, {_mark.advice(failure.filter)}"
+    warning = logging.LogRecord("logbraid", logging.WARNING, "", 0, f"records are withheld: {cause}", (), None)
+    vars(warning).update(logbraid_call=call, hint=f"if {advice}")
+    try:
+        _pipe.send(encode(warning))
+    except OSError as error:  # the handler reports it when it sends the record
+        _signals.reraise(error)
+    if _notice.first(f"{key} has raised"):
+        _report(f"{cause} for the call at {call}. Such records are logged without their text and fields. If {advice}")
 
 
 def note(source: str, error: Exception, record: logging.LogRecord, handlers: list[logging.Handler]) -> None:

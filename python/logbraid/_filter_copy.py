@@ -6,10 +6,11 @@ from __future__ import annotations
 
 import collections
 import copy
+import logging
 import types
 from typing import Any
 
-from . import _signals
+from . import _mark, _signals
 
 _MAX_ITEMS = 256  # a larger container is shared with the copy
 _CONTAINERS = frozenset([
@@ -28,6 +29,8 @@ def of(each: Any) -> Any:
         new = copy.copy(each)
         if new is not each and hasattr(new, "__dict__"):
             new.__dict__ = {name: _of_value(value) for name, value in vars(new).items()}
+            if isinstance(new, logging.Handler):  # whose filter method calls them
+                new.filters = list(filter(_mark.may_mask, new.filters))
         return new
     except Exception as error:
         _signals.reraise(error)

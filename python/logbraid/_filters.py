@@ -1,7 +1,7 @@
 """Runs one filter of the program, as logging does or also as a QueueListener does.
 
 Behind a queue, msg is the finished text, with arguments and traceback. A filter of handlers= may be written for either
-form, so one that reads the text gets both. The second call counts only for what it hides.
+form, so one that reads the text gets both, unless it has the mark. The second call counts only for what it hides.
 """
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import logging
 import traceback
 from typing import Any
 
-from . import _filter_copy, _signals, _text
+from . import _filter_copy, _mark, _notice, _signals, _text
 
 Filter = Any  # an object with a filter method, or a function
 
@@ -17,6 +17,8 @@ _RAW_TEXT = frozenset(["msg", "message", "__dict__", "__reduce_ex__"])  # the la
 TEXT = _RAW_TEXT | {"getMessage"}  # the attributes through which a filter reads the message
 _PARTS = "msg", "args", "exc_info", "exc_text", "stack_info"
 _TRACEBACK = "Traceback (most recent call last):"
+
+_shifted: set[int] = set()  # the ids of the filters to which _shift_turn added a call last time
 
 
 class _Watched(logging.LogRecord):
@@ -59,7 +61,7 @@ def run_watched(each: Filter, record: logging.LogRecord, read: set[str], both: b
     before = copy_record(record)
     has_trace = record.exc_info or record.exc_text or record.stack_info
     is_finished = _is_formatted(record) and not has_trace
-    spare = _filter_copy.of(each) if both and not is_finished else None
+    spare = _filter_copy.of(each) if both and not is_finished and _mark.may_mask(each) else None
     watched = _Watched(record, read)
     try:
         result = run(each, watched)
@@ -81,7 +83,12 @@ def run_watched(each: Filter, record: logging.LogRecord, read: set[str], both: b
         return result
     after = result if isinstance(result, logging.LogRecord) else record
     try:
-        return _run_again(spare, before, after, read) and result
+        passed = _run_again(spare, before, after, read)
+        if result and not passed and _drops_for_content(each, spare, before):
+            return False
+        if passed and not result:
+            _shift_turn(each, spare, before)
+        return result
     except Exception as error:
         _signals.reraise(error)
         return result  # it is not written for a queue: it may count on args, or on a dict
@@ -112,7 +119,7 @@ def _run_instead(each: Filter, record: logging.LogRecord) -> bool:
 
 
 def _run_again(each: Filter, before: logging.LogRecord, after: logging.LogRecord, read: set[str]) -> bool:
-    """Hide in after what a filter hides in the finished text. Return False if it drops that for what it contains."""
+    """Hide in after what a filter hides in the finished text. Return whether it passes that text."""
     text = _text.of(after)._replace(message=_unedited_message(before, after))
     passed, finished = _run_finished(each, before, text.joined())
     masked = text.split(_text.message(finished))
@@ -123,9 +130,34 @@ def _run_again(each: Filter, before: logging.LogRecord, after: logging.LogRecord
     if masked.exception != (_text.exception(before) if after.exc_text else text.exception):
         _text.set_exception(after, masked.exception)
     after.stack_info = masked.stack or None
+    return passed
+
+
+def _repeat(spare: Filter, record: logging.LogRecord) -> bool:
+    return bool(run(_filter_copy.of(spare), copy_record(record)))
+
+
+def _shift_turn(each: Filter, spare: Filter, record: logging.LogRecord) -> None:
+    """Add a call every other time. With any fixed number, some sampler's turn would always fall on the second call."""
+    if id(each) in _shifted:
+        _shifted.discard(id(each))
+    else:
+        _shifted.add(id(each))
+        _repeat(spare, record)
+
+
+def _drops_for_content(each: Filter, spare: Filter, record: logging.LogRecord) -> bool:
+    """Report whether a filter that has passed a record has dropped the finished text for what that contains."""
+    # An even number of calls keeps a sampler's turn on the call that counts.
+    repeats = _repeat(spare, record), _repeat(spare, record)
+    if not all(repeats):
+        if _notice.first(f"{_mark.key(each)} keeps state"):
+            _notice.write(f"the filter {_mark.describe(each)} keeps state, and is called more than once for a record."
+                          f" If it never hides secrets, {_mark.advice(each)}")
+        return False
     # A filter that drops an empty text too selects records, by a format string for example, and has selected this one.
-    # One that drops only its repetition removes duplicates, and may have taken this call for one.
-    return passed or not all(_run_finished(each, before, "")[0] for _ in range(2))
+    # One that drops only its repetition removes duplicates, and may have taken the finished text for one.
+    return _run_finished(spare, record, "")[0] and _run_finished(spare, record, "")[0]
 
 
 def _unedited_message(before: logging.LogRecord, after: logging.LogRecord) -> str:
@@ -151,4 +183,5 @@ def _has_formatted(before: logging.LogRecord, after: logging.LogRecord, read: se
     return "args" in read if before.args else not isinstance(before.msg, str)
 
 
-CALLERS = run, run_watched, _run_finished, _run_instead, _run_again  # their frames lie above a filter
+# Their frames lie above a filter.
+CALLERS = run, run_watched, _run_finished, _run_instead, _run_again, _repeat, _shift_turn, _drops_for_content

@@ -2,15 +2,16 @@
 
 A mask cannot be told from any other filter, so the log gets each record as all filters on its way would leave it. That
 includes filters that logging itself does not run: behind a level, behind a filter that has dropped the record, on a
-handler that setup_logging has removed, or in the parent of a spawned child.
+handler that setup_logging has removed, or in the parent of a spawned child. _mark.py has the exception.
 """
 from __future__ import annotations
 
+import itertools
 import logging
 import sys
 from typing import Iterable, Iterator, List, NamedTuple, Sequence, Tuple
 
-from . import _filter_copy, _filters, _notice, _signals, _text
+from . import _filter_copy, _filters, _mark, _notice, _signals, _text
 from ._filters import Filter as Filter
 
 Packed = List[Tuple[str, str, str, List[bytes]]]  # place, logger (for LISTENER a level), description, pickles
@@ -38,11 +39,12 @@ class Failure(NamedTuple):
         return f"the filter {_name(self.filter)} has raised {self.error.__name__}"
 
 
-def failure(applied: list[Filter]) -> Failure | None:
+def failures(applied: list[Filter]) -> list[Failure]:
+    found = []
     for each in applied:
         if type(each) is Failure:
-            return each
-    return None
+            found.append(each)
+    return found
 
 
 def keep_detached(logger: logging.Logger, handler: logging.Handler) -> None:
@@ -83,6 +85,9 @@ def apply(record: logging.LogRecord, filters: Iterable[Filter], applied: list[Fi
             continue
         if among(each, applied):
             continue
+        may_mask = _mark.may_mask(each)
+        if not (may_mask or _lacks_handler(each, queued)):
+            continue  # a throttle would count a record that its handler does not get
         applied.append(each)
         if record is original:
             record = _filters.copy_record(original)
@@ -92,13 +97,18 @@ def apply(record: logging.LogRecord, filters: Iterable[Filter], applied: list[Fi
         except Exception as error:
             _signals.reraise(error)
             # Any other filter counts on what its handler's level or an earlier filter would have kept from it.
-            if read & _filters.TEXT or not dropped and _runs_in_listener(each, record):
+            if may_mask and (read & _filters.TEXT or not dropped and _runs_in_listener(each, record)):
                 applied.append(Failure(each, type(error)))
             continue
         dropped = dropped or not result
         if isinstance(result, logging.LogRecord):
             record = result
     return record
+
+
+def _lacks_handler(each: Filter, queued: Sequence[Filter]) -> bool:
+    """Report whether a filter's handler is in the parent process, or was removed."""
+    return bool(of_listener) and among(each, queued) or any(among(each, kept) for kept in list(detached.values()))
 
 
 def _runs_in_listener(each: Filter, record: logging.LogRecord) -> bool:
@@ -131,8 +141,9 @@ def check(handler: logging.Handler) -> None:
         modules = {getattr(part, "__module__", None) or "logging" for part in
                    parts + list(getattr(formatter, "processors", None) or ())}
         if any(module.partition(".")[0] not in _LAYOUTS for module in modules):
-            _notice.once(f"the log does not pass through the formatter {_name(formatter)}. If it masks secrets, do that"
-                         f" in a filter; if not, set {_name(formatter)}.logbraid_masks = False")
+            text = f"the log does not pass through the formatter {_name(formatter)}"
+            if _notice.first(text):
+                _notice.write(f"{text}. If it masks secrets, do that in a filter; if not, {_mark.advice(formatter)}")
         elif not hasattr(formatter, "processors"):
             layouts.add(type(formatter))
     if is_queue(handler) and not getattr(getattr(handler, "queue"), "logbraid_queue", False):
@@ -199,11 +210,11 @@ def of_text(text: str, about: logging.LogRecord, listener: list[logging.Handler]
     except Exception as error:
         _signals.reraise(error)
         return None
-    return None if failure(applied) else _text.message(record)
+    return None if failures(applied) else _text.message(record)
 
 
 def _copies(filters: list[Filter]) -> list[Filter]:
-    return [_filter_copy.of(each) for each in {id(each): each for each in filters}.values()]
+    return [_filter_copy.of(each) for each in {id(each): each for each in filters}.values() if _mark.may_mask(each)]
 
 
 def _all(own: logging.Handler, listener: list[logging.Handler]) -> list[tuple[str, str, Filter]]:
@@ -225,13 +236,16 @@ def pack(own: logging.Handler, listener: list[logging.Handler]) -> Packed:
     picklers = [pickle, *filter(None, map(sys.modules.get, ("cloudpickle", "joblib.externals.cloudpickle")))]
     packed: Packed = []
     for place, logger, each in _all(own, listener):
+        may_mask = _mark.may_mask(each)
+        forms = [each] if may_mask else [_mark.Pickled(each), each]  # a child before 0.10.0 can load only the second
         pickles = []
-        for pickler in picklers:
+        for form, pickler in itertools.product(forms, picklers):
             try:
-                pickles.append(pickler.dumps(each))
+                pickles.append(pickler.dumps(form))
             except Exception as error:
                 _signals.reraise(error)
-        packed.append((place, logger, _name(each), pickles))
+        if pickles or may_mask:
+            packed.append((place, logger, _name(each), pickles))
     return packed
 
 
@@ -239,7 +253,7 @@ def unpack(packed: Packed, own: logging.Handler) -> None:
     """Install the parent's filters, and warn of each that neither came along nor was made here again."""
     import pickle
 
-    made_here = {_name(each) for _, _, each in _all(own, [])}
+    made_here = [each for _, _, each in _all(own, [])]
     for place, name, description, pickles in packed:
         logger = logging.root if place == LISTENER or name in ("", "root") else logging.getLogger(name)
         for data in pickles:
@@ -247,6 +261,8 @@ def unpack(packed: Packed, own: logging.Handler) -> None:
                 each = pickle.loads(data)
             except Exception:
                 continue
+            for other in made_here:
+                _mark.copy_to_equal(each, other)
             filters = {OWN: own.filters, LISTENER: of_listener, LOGGER: logger.filters}.get(place)
             filters = detached.setdefault(name, []) if filters is None else filters
             filters += missing([each], filters)
@@ -254,6 +270,6 @@ def unpack(packed: Packed, own: logging.Handler) -> None:
                 _note_level(each, int(name) if name else sys.maxsize)  # 0.8.0 sends no level
             break
         else:
-            if description not in made_here:
+            if description not in map(_name, made_here):
                 _notice.once(f"the filter {description} cannot be pickled, so it masks nothing in spawned children."
                              " Define it at the top level of a module")

@@ -198,6 +198,7 @@ def test_filter_that_another_handler_shares_masks_in_a_child(logged):
         assert in_child(lambda: logging.info("key %s", SECRET), logged) == ["key ***"]
 
 
+WARNING = "records are withheld: the filter needs_user has raised AttributeError"
 WITHHELD = "record withheld: the filter needs_user has raised AttributeError"
 
 
@@ -210,13 +211,14 @@ def test_record_whose_filter_raises_is_withheld(logged, capfd, logger):
         for _ in range(2):
             with pytest.raises(AttributeError):
                 logging.getLogger("shop").error(SECRET, exc_info=raised(SECRET), extra={"key": SECRET})
-    assert [(each["logger"], each["level"], each["msg"]) for each in logged] == [("shop", 40, WITHHELD)] * 2
+    assert [(each["logger"], each["level"], each["msg"]) for each in logged] == [
+        ("logbraid", 30, WARNING), ("shop", 40, WITHHELD), ("shop", 40, WITHHELD)]
     assert SECRET not in str(logged)
     assert capfd.readouterr().err.count("logbraid: the filter needs_user has raised") == 1
 
 
 @pytest.mark.parametrize("level, earlier, want", [
-    (0, [], WITHHELD), (logging.ERROR, [], "row"), (0, [logging.Filter("web")], "row")])
+    (0, [], [WARNING, WITHHELD]), (logging.ERROR, [], ["row"]), (0, [logging.Filter("web")], ["row"])])
 def test_child_withholds_only_what_would_reach_the_filter(logged, level, earlier, want):
     handler = handler_with(*earlier, needs_user, level=level)
 
@@ -227,8 +229,8 @@ def test_child_withholds_only_what_would_reach_the_filter(logged, level, earlier
         logging.info("row")
 
     with logbraid.setup_logging(handlers=[handler]):
-        assert in_child(lambda: logging.info("row"), logged) == [want]
-        assert in_child(as_if_spawned, logged) == [want]
+        assert in_child(lambda: logging.info("row"), logged) == want
+        assert in_child(as_if_spawned, logged) == want
 
 
 def test_mask_behind_a_level_takes_any_message(logged):
