@@ -10,6 +10,7 @@ from __future__ import annotations
 import copy
 import functools
 import logging
+import operator
 import sys
 import threading
 from typing import Any, Callable
@@ -122,7 +123,8 @@ def _all_standard(handlers: list[logging.Handler], handle: object) -> bool:
     for each in handlers:
         kind = type(each)
         if each is not handler and not (
-                kind.__module__ in ("logging", "logging.handlers") and issubclass(kind, logging.StreamHandler)
+                (kind is logging.StreamHandler or kind is logging.FileHandler
+                 or kind.__module__ == "logging.handlers" and issubclass(kind, logging.FileHandler))
                 and kind.handle is handle and "handle" not in each.__dict__
                 and kind.filter is logging.Filterer.filter and "filter" not in each.__dict__
                 and type(each.formatter) in _masks.layouts):
@@ -166,8 +168,10 @@ def _call_standard(record: logging.LogRecord, handlers: list[logging.Handler]) -
         if taken or call and _cut_off(call):
             for each in handlers:
                 if each.filters:
+                    filters = [one for other in handlers for one in other.filters]
                     applied = call.applied if call else []
-                    record = _for_log(_masks.apply(record, _masks.of_handlers(handlers), applied), applied)
+                    if len(filters) != len(applied) or not all(map(operator.is_, filters, applied)):
+                        record = _for_log(_masks.apply(record, filters, applied), applied)
                     break
             handler.emit(record)
 
@@ -198,6 +202,8 @@ def _begin(record: logging.LogRecord, handlers: list[logging.Handler]) -> _Call:
     call.requeued = SENT in record.__dict__
     call.captured = _is_captured(record)
     for each in handlers + _listener.handlers():
+        if each is handler and type(each.formatter) in _masks.layouts:
+            continue
         if _pipe.wants_relay():
             _masks.check(each)
         if _masks.is_queue(each) or wraps_ours(each):
