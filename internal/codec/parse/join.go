@@ -66,7 +66,8 @@ type block struct {
 	at      time.Time
 	head    head // the message's
 
-	envelope envelope // the message's
+	envelope   envelope // the message's
+	isGinPanic bool     // the message is gin's header
 }
 
 // isOpen reports whether a record is waiting for more lines.
@@ -115,7 +116,7 @@ func (j *joiner) join(line []byte, at time.Time) {
 	}
 	k := j.kindOf(line)
 	j.updateTextState(line, k)
-	tooManyTentative := k == tentative && j.tentativeCount == maxTentative
+	tooManyTentative := k == tentative && j.tentativeCount == j.tentativeLimit()
 	indentedAfterTentative := k == continuation && j.tentativeCount > 0 && isSpace(line[0])
 	if tooManyTentative || indentedAfterTentative {
 		k = unrelated
@@ -151,6 +152,14 @@ func (j *joiner) join(line []byte, at time.Time) {
 	}
 }
 
+// tentativeLimit returns how many lines may wait for a confirmed one.
+func (j *joiner) tentativeLimit() int {
+	if j.isGinPanic { // a request's headers precede the frames
+		return maxTextLines
+	}
+	return maxTentative
+}
+
 // begin opens a block with its first line.
 func (j *joiner) begin(line []byte, at time.Time) {
 	j.message = append(j.message, line...)
@@ -172,6 +181,7 @@ func (j *joiner) begin(line []byte, at time.Time) {
 		j.head.logger = j.head.loggerCandidate
 	}
 	j.prev = j.message
+	j.isGinPanic = isGinHeader(line)
 	j.updateState(line, unrelated)
 	j.expectsTrace = j.inException || j.head.level >= record.Error || j.leadsToTrace()
 	j.inMultilineText = j.head.level != 0 && hasSuffix(line, ":")

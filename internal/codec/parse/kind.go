@@ -59,6 +59,8 @@ func (j *joiner) kindOf(line []byte) lineKind {
 	switch {
 	case j.head.isTAPFailure:
 		return j.kindAfterTAP(line)
+	case j.isGinPanic:
+		return j.kindAfterGinHeader(line)
 	case isBlank(line):
 		if expected {
 			return tentative

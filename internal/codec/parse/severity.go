@@ -36,6 +36,9 @@ func detectSeverity(text string, stdlog bool) Severity {
 		s.Level = 0
 	}
 	if multiline {
+		if recovered, ok := detectGinPanic(jsonline.UnsafeBytes(text)); ok {
+			return recovered
+		}
 		if at := goroutineHeaderPattern.FindStringSubmatchIndex(text); at != nil && at[0] > 0 {
 			// The program has recovered, or it could not log this.
 			s = Severity{min(cmp.Or(s.Level, record.Error), record.Error), text[:at[0]], text[at[2]:], true}

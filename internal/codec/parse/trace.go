@@ -38,7 +38,8 @@ func (d Defaults) startBlock(l *encode.Line, b *block) {
 	if bytes.HasPrefix(message, exception) {
 		exception = message
 	}
-	if h.level == 0 && !h.hasTime && !bytes.Equal(exception, message) {
+	isUninformative := h.level == 0 && !h.hasTime || b.isGinPanic
+	if isUninformative && !bytes.Equal(exception, message) {
 		if b.part <= 1 {
 			stack = append(append(bytes.Clone(message), '\n'), stack...)
 		}
@@ -72,6 +73,9 @@ func (b *block) withoutPasswords() block {
 // exception returns the text of a trace that describes the failure. In a Python chain that is the last exception, the one
 // that propagated. In other languages it is the first, because they print the causes after it.
 func (b *block) exception() []byte {
+	if b.isGinPanic {
+		return ginMessage(b.rest)
+	}
 	text, _, _ := bytes.Cut(append(bytes.Clone(b.message), b.rest...), []byte("\n"+stackInfoHeader))
 	text, _, _ = bytes.Cut(text, []byte("\nCall stack:\n")) // of a logging call that failed
 	if i := bytes.Index(text, []byte("+ Exception Group Traceback")); i >= 0 {
