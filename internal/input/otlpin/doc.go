@@ -9,6 +9,7 @@
 //	proto.go    the fields and values of a protobuf message
 //	request.go  converting resources and scopes to NATS messages, by app and worker
 //	record.go   converting a LogRecord to a logbraid line; records that are too long or malformed
+//	password.go redacting the URL passwords of a record with an exception
 //	send.go     NATS requests, one in flight for each app and worker of an HTTP request
 //	response.go HTTP responses
 package otlpin

@@ -93,6 +93,7 @@ func (c *converter) startLine(r *logRecord, originals map[string]originalField) 
 	} else {
 		text = unquote(c.appendJSON(nil, msg, 0))
 	}
+	text = redactMessage(text, c.attributes[:recordAttrs])
 	logger := clip(&c.protoReader, c.loggerName)
 	if r.body.tag != tagValueString || level != 0 || !c.startLineFromBody(text, logger, at) {
 		c.line.Start(at, level, logger, string(text))
@@ -145,7 +146,7 @@ func (c *converter) addFields(recordAttrs int, originals map[string]originalFiel
 	renamed := map[string]bool{}
 	for i, p := range all {
 		if e, ok := originals[p.key]; ok && i < recordAttrs && p.key != "" {
-			c.line.Raw(clip(&c.protoReader, e.key), clip(&c.protoReader, e.value))
+			c.line.Raw(clip(&c.protoReader, e.key), redactField(e.key, clip(&c.protoReader, e.value)))
 			continue
 		}
 		if key := logbraidKey(p.key); key != "" && !renamed[key] {
@@ -199,7 +200,7 @@ func (c *converter) addField(p pair) {
 	case v.tag == tagValueString && p.key == "caller":
 		c.line.Caller(string(clip(&c.protoReader, v.bytes)), 0)
 	case v.tag == tagValueString:
-		c.line.Str(p.key, string(clip(&c.protoReader, v.bytes)))
+		c.line.Str(p.key, string(redactField(p.key, clip(&c.protoReader, v.bytes))))
 	case v.tag == tagValueInt:
 		c.line.Int(p.key, int64(v.scalar))
 	case v.tag == tagValueDouble:
@@ -207,7 +208,7 @@ func (c *converter) addField(p pair) {
 	case v.tag == tagValueBool && p.key == "foreign": // the collector adds this field itself
 	default:
 		c.scratch = c.appendJSON(c.scratch[:0], v, 0)
-		c.line.Raw(p.key, c.scratch)
+		c.line.Raw(p.key, redactField(p.key, c.scratch))
 	}
 }
 
