@@ -3,6 +3,7 @@
 //
 //	otlp.go        sends a request and parses the response
 //	request.go     encodes records as protobuf
+//	trace.go       trace and span IDs
 //	attributes.go  keys and sizes that receivers accept; preserves values that the protocol cannot carry
 package otlp
 

@@ -1,7 +1,6 @@
 package otlp
 
 import (
-	"encoding/hex"
 	"math"
 	"strconv"
 	"time"
@@ -94,10 +93,11 @@ func (r *request) add(line []byte) {
 	r.exact = r.exact[:0]
 	if year := t.Year(); t.Unix() > 0 && year < 2262 {
 		r.putFixed64(tagRecordTime, uint64(t.UnixNano()))
+		r.putFixed64(tagRecordObserved, uint64(t.UnixNano())) // Loki drops a resent record only if this is equal too
 	} else { // out of range; receivers fall back to the observed time
 		r.exact.add(nil, []byte("time"), jsonline.AppendQuoted(nil, head.Time))
+		r.putFixed64(tagRecordObserved, r.startedAt)
 	}
-	r.putFixed64(tagRecordObserved, r.startedAt)
 	r.putVarint(tagRecordSeverity, severities[head.Level])
 	r.putBytes(tagRecordSeverityText, jsonline.UnsafeBytes(jsonline.LevelNames[head.Level]))
 	fields := len(r.buf)
@@ -129,15 +129,16 @@ func (r *request) addFields(line []byte) {
 		}
 		switch {
 		case string(key) == "trace_id":
-			r.putID(tagRecordTraceID, 16, key, f.value)
+			r.putID(tagRecordTraceID, traceIDLen, key, f.value)
 		case string(key) == "span_id":
-			r.putID(tagRecordSpanID, 8, key, f.value)
+			r.putID(tagRecordSpanID, spanIDLen, key, f.value)
 		case string(f.key) == "stack" && len(f.value) > maxStackLen:
 			r.putStringAttr(tagRecordAttribute, string(key), truncateStack([]byte(jsonline.Text(f.value))))
 		default:
 			r.putKeyValue(tagRecordAttribute, key, f.value)
 		}
 	}
+	r.putPythonIDs()
 	if cause := errFieldOf(r.fields); cause != nil {
 		r.putKeyValue(tagRecordAttribute, []byte(conventionalNames["error"]), cause)
 	}
@@ -216,18 +217,6 @@ func (r *request) putVarint(field protowire.Number, n uint64) {
 
 func (r *request) putFixed64(field protowire.Number, n uint64) {
 	r.buf = protowire.AppendFixed64(protowire.AppendTag(r.buf, field, protowire.Fixed64Type), n)
-}
-
-// putID appends a trace or span id. A value that is not a valid id is sent as an ordinary attribute.
-func (r *request) putID(field protowire.Number, size int, key, value []byte) {
-	var id [16]byte
-	if len(value) == 2*size+2 && value[0] == '"' {
-		if _, err := hex.Decode(id[:], value[1:len(value)-1]); err == nil {
-			r.putBytes(field, id[:size])
-			return
-		}
-	}
-	r.putKeyValue(tagRecordAttribute, key, value)
 }
 
 func (r *request) putStringAttr(field protowire.Number, key string, text []byte) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -63,7 +64,7 @@ func TestRequestEncoding(t *testing.T) {
 		end   = `,"app":"etl","worker":"w3","run":"4FK7XQ2LMP","seq":4211}`
 
 		resource = ` 1:{1:{1:{1:"service.name" 2:{1:"etl"}} 1:{1:"service.instance.id" 2:{1:"w3"}}}`
-		times    = `1:2026-11-21T10:00:00.123456789Z 11:1970-01-01T00:00:01Z`
+		times    = `1:2026-11-21T10:00:00.123456789Z 11:2026-11-21T10:00:00.123456789Z`
 		uid      = ` 6:{1:"log.record.uid" 2:{1:"4FK7XQ2LMP-4211"}}`
 	)
 	for _, tt := range []struct {
@@ -94,7 +95,6 @@ func TestRequestEncoding(t *testing.T) {
 	} {
 		var r request
 		r.reset()
-		r.startedAt = uint64(time.Second)
 		for _, line := range tt.lines {
 			r.add([]byte(line))
 		}
@@ -131,6 +131,54 @@ func TestErrFieldMapsToExceptionMessage(t *testing.T) {
 		if bytes.Count(r.buf, []byte("exception.message")) != min(len(want), 1) || bytes.Contains(r.buf, message.buf) != (want != "") ||
 			!bytes.Contains(r.buf, protowire.AppendString(nil, "err")) {
 			t.Errorf("%s: %s", fields, dump(r.buf))
+		}
+	}
+}
+
+// dumpRequestAt returns the dump of a request with one record, begun at a time since 1970.
+func dumpRequestAt(begun time.Duration, recordTime, fields string) string {
+	r := request{startedAt: uint64(begun)}
+	r.add([]byte(`{"time":"` + recordTime + `T10:00:00.123456789Z","level":"info","logger":"","msg":"m",` + fields +
+		`,"app":"etl","worker":"w3","run":"4FK7XQ2LMP","seq":1}`))
+	r.finish()
+	return dump(r.buf)
+}
+
+func TestResentRecordIsIdentical(t *testing.T) {
+	first := dumpRequestAt(time.Second, "2026-11-21", `"n":1`)
+	if again := dumpRequestAt(time.Hour, "2026-11-21", `"n":1`); first == "" || again != first {
+		t.Errorf("sent%s\nthen%s", first, again)
+	}
+}
+
+func TestTimeOutOfRangeGetsTheExportsClock(t *testing.T) {
+	for _, day := range []string{"1969-07-20", "2300-01-01"} {
+		if got := dumpRequestAt(time.Hour, day, `"n":1`); !strings.Contains(got, "{11:1970-01-01T01:00:00Z ") {
+			t.Errorf("%s: want only the observed time, got%s", day, got)
+		}
+	}
+}
+
+func TestPythonTraceAttributesBecomeIDs(t *testing.T) {
+	const (
+		trace, span       = "ffffffffffffffffffffffffffffff01", "ffffffffffffff01"
+		ownTrace, ownSpan = "ffffffffffffffffffffffffffffff02", "ffffffffffffff02"
+		traced            = `"otelSpanID":"` + span + `","otelTraceID":"` + trace + `"`
+	)
+	for fields, want := range map[string]string{
+		traced:                                 " 9:" + trace + " 10:" + span,
+		traced + `,"trace_id":"` + trace + `"`: " 9:" + trace + " 10:" + span,
+		traced + `,"trace_id":"` + ownTrace + `"`: " 9:" + ownTrace,
+		traced + `,"span_id":"` + ownSpan + `"`:   " 10:" + ownSpan + " 9:" + trace,
+		traced + `,"trace_id":"request 7"`:        "",
+		`"otelSpanID":"0","otelTraceID":"0"`:      "",
+	} {
+		sent := dumpRequestAt(0, "2026-11-21", fields)
+		if got := strings.Join(regexp.MustCompile(` (9|10):\S+`).FindAllString(sent, -1), ""); got != want {
+			t.Errorf("%s: got the IDs %q, want %q", fields, got, want)
+		}
+		if !strings.Contains(sent, `"otelTraceID"`) || !strings.Contains(sent, `"otelSpanID"`) {
+			t.Errorf("%s: want the attributes too, got%s", fields, sent)
 		}
 	}
 }
