@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/url"
 	"os"
+	"strings"
 
 	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -89,8 +90,31 @@ func ExporterEnv(endpoint, token string) []string {
 // has set an endpoint, or if [Endpoint] fails.
 func ExporterEnvForChild(dir, given string) []string {
 	endpoint, token, err := Endpoint(dir, given)
-	if err != nil || os.Getenv("OTEL_EXPORTER_OTLP_LOGS_ENDPOINT")+os.Getenv("OTEL_EXPORTER_OTLP_ENDPOINT") != "" {
+	if variable, _ := userEndpointFromEnv(); err != nil || variable != "" {
 		return nil
 	}
 	return ExporterEnv(endpoint, token)
+}
+
+// EndpointNoteFromEnv returns a note if [ExporterEnvForChild] leaves the user's endpoint alone, and that is not the
+// directory's input. The note omits the user's URL, which may hold a key.
+func EndpointNoteFromEnv(dir string) string {
+	variable, theirs := userEndpointFromEnv()
+	ours, _, err := Endpoint(dir, "")
+	if variable == "" || err != nil || strings.Replace(theirs, "//localhost:", "//127.0.0.1:", 1) == ours {
+		return ""
+	}
+	return fmt.Sprintf("%s is set, so the command's OTLP logs are not redirected to %s", variable, ours)
+}
+
+// userEndpointFromEnv returns the URL to which an SDK would send logs, and the variable that sets it, if any.
+func userEndpointFromEnv() (variable, endpoint string) {
+	const forLogs, forAllSignals = "OTEL_EXPORTER_OTLP_LOGS_ENDPOINT", "OTEL_EXPORTER_OTLP_ENDPOINT"
+	if endpoint := os.Getenv(forLogs); endpoint != "" {
+		return forLogs, endpoint
+	}
+	if base := os.Getenv(forAllSignals); base != "" {
+		return forAllSignals, strings.TrimSuffix(base, "/") + logsPath
+	}
+	return "", ""
 }

@@ -23,6 +23,9 @@ import (
 func (s *session) buildReport(closeErr error) *report {
 	stats := s.master.Stats()
 	r := &report{Job: s.master.Job(), Directory: s.Master.Dir, DirectoryVerdict: stats.Collector.Verdict, Unconfirmed: stats.Unconfirmed}
+	if !host.Of(s.master).Joined() { // they belong to the job that found the directory free
+		r.Foreign = stats.Collector.Foreign
+	}
 	var buffered map[record.Identity]uint64
 	// Output that a daemon prints after the command has ended does not count as undelivered.
 	ofDaemon := func(id record.Identity, _ uint64) bool {

@@ -36,6 +36,9 @@ type report struct {
 	ExitCode        int            `json:"exit"`
 	Undelivered     uint64         `json:"undelivered"` // Total.Undelivered, under its original JSON key
 
+	// Foreign counts the records that came without a publisher, as over OTLP. They are in no row.
+	Foreign uint64 `json:"foreign,omitempty"`
+
 	ErrorsNote string `json:"errors_partial,omitempty"` // why ErrorGroups may be incomplete
 
 	Verdict          verdict.Verdict `json:"verdict"`           // for this session

@@ -21,6 +21,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/input/otlpin"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/internal/ui/cli"
@@ -187,6 +188,12 @@ func (s *session) printStartup() {
 	}
 	if hint := s.master.JoinHint(); hint != "" {
 		s.printNote(hint)
+	}
+	if s.Master.OTLPListen == "" {
+		return
+	}
+	if note := otlpin.EndpointNoteFromEnv(s.Master.Dir); note != "" {
+		s.printNote(note)
 	}
 }
 

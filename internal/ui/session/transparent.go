@@ -32,7 +32,7 @@ type ExitPolicy struct {
 func (r *report) writeSummary(out io.Writer, quiet bool) error {
 	var lines []string
 	if !quiet && !r.Unconfirmed {
-		written := r.Total.Written - r.EarlierRuns.Written
+		written := r.Total.Written - r.EarlierRuns.Written + r.Foreign
 		lines = append(lines, formatRecordCount(written)+" in "+shortPath(r.Directory)+r.describeErrorCounts(written))
 	}
 	lines = append(lines, r.Problems...)
