@@ -12,13 +12,19 @@ import (
 	"testing"
 )
 
-func TestWrappedProgramWithTheSDK(t *testing.T) {
-	bin := t.TempDir()
-	for _, args := range [][]string{{"build", "-o", bin, "./sdk"}, {"-C", "../..", "build", "-o", bin, "./cmd/logbraid"}} {
+// build puts a program and the logbraid command into bin.
+func build(t *testing.T, bin, program string) {
+	t.Helper()
+	for _, args := range [][]string{{"build", "-o", bin, program}, {"-C", "../..", "build", "-o", bin, "./cmd/logbraid"}} {
 		if out, err := exec.Command("go", args...).CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}
 	}
+}
+
+func TestWrappedProgramWithTheSDK(t *testing.T) {
+	bin := t.TempDir()
+	build(t, bin, "./sdk")
 	for _, c := range []struct {
 		delivery, compression string
 		orders, size          int
@@ -54,7 +60,7 @@ func TestWrappedProgramWithTheSDK(t *testing.T) {
 			t.Errorf("%s: %d of %d orders", delivery, orders, c.orders)
 		}
 		for _, part := range []string{
-			`"level":"error"`, `"id":9007199254740993`, `"card":{"valid":false}`, `"error_type":"Declined"`, `"error":"no funds"`, `"stack":"at pay\nat main"`,
+			`"level":"error"`, `"id":9007199254740993`, `"card":{"valid":false}`, `"error_type":"Declined"`, `"error":"no funds at pg://u:xxxxx@db"`, `"stack":"at pay\nat main"`,
 			`"trace_id":"00000000000000000000000000000001"`, `"span_id":"0000000000000002"`, `"region":"eu"`,
 		} {
 			if !strings.Contains(last, part) {

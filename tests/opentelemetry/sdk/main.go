@@ -29,7 +29,7 @@ func main() {
 	}
 	traced := trace.ContextWithSpanContext(ctx, trace.NewSpanContext(trace.SpanContextConfig{TraceID: trace.TraceID{15: 1}, SpanID: trace.SpanID{7: 2}}))
 	logger.ErrorContext(traced, "payment failed", "id", int64(1<<53+1), slog.Group("card", "valid", false),
-		"exception.type", "Declined", "exception.message", "no funds", "exception.stacktrace", "at pay\nat main")
+		"exception.type", "Declined", "exception.message", "no funds at pg://u:s3cret@db", "exception.stacktrace", "at pay\nat main")
 	if err := provider.Shutdown(ctx); err != nil {
 		log.Fatal(err)
 	}
