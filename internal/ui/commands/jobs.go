@@ -95,16 +95,21 @@ The status is one of:
 }
 
 // onlyFailed keeps the jobs that ended badly. It prints notes on the others that may hide a failure: those with unknown status,
-// and those with errors that may be a remote command's. Such a command is part of the job that receives its records.
+// and those with errors, if no exit status was seen or the errors may be a remote command's. Such a command is part of the job
+// that receives its records.
 func onlyFailed(jobs []reader.Job, severalHosts bool, stderr io.Writer) []reader.Job {
-	var unknown, withErrors int
+	var unknown, withErrors, endedWithErrors int
 	for _, j := range jobs {
 		if j.Status == reader.Unknown {
 			unknown++
 		}
 		mayHaveRemoteCommands := severalHosts || j.IsCollector()
-		if mayHaveRemoteCommands && j.Errors > 0 && !j.Status.IsFailure() {
+		switch {
+		case j.Errors == 0 || j.Status.IsFailure():
+		case mayHaveRemoteCommands:
 			withErrors++
+		case j.Status == reader.Ended:
+			endedWithErrors++
 		}
 	}
 	if unknown > 0 {
@@ -113,6 +118,10 @@ func onlyFailed(jobs []reader.Job, severalHosts bool, stderr io.Writer) []reader
 	if withErrors > 0 {
 		const note = `left out: %d of %d jobs, which logged errors; "logbraid errors" shows those, and the failures of remote commands`
 		printNotes(stderr, fmt.Sprintf(program.RewriteCommands(note), withErrors, len(jobs)))
+	}
+	if endedWithErrors > 0 {
+		const note = `left out: %d of %d jobs, which logged errors and ended with an unknown exit status; "logbraid errors" shows those`
+		printNotes(stderr, fmt.Sprintf(program.RewriteCommands(note), endedWithErrors, len(jobs)))
 	}
 	return slices.DeleteFunc(jobs, func(j reader.Job) bool { return !j.Status.IsFailure() })
 }

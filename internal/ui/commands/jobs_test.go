@@ -200,6 +200,29 @@ func TestFailedJobsOfALocalLogHaveNoNote(t *testing.T) {
 	}
 }
 
+func TestFailedJobsNoteEndedJobsWithErrors(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	for _, c := range []struct {
+		level slog.Level
+		note  string
+	}{
+		{slog.LevelWarn, `^$`},
+		{slog.LevelError, `left out: 1 of 2 jobs, which logged errors and ended with an unknown exit status`},
+	} {
+		m, err := embedded.Start(t.Context(), embedded.Config{Dir: dir, ConsoleErr: io.Discard})
+		testutil.Must(t, err)
+		pub, err := m.Publisher("main")
+		testutil.Must(t, err)
+		slog.New(pub.SlogHandler()).Log(t.Context(), c.level, "backup is late")
+		testutil.Must(t, m.Close(t.Context()))
+		code, stdout, stderr := runProgram(t, dir, nil, "jobs", "--failed", "--json", dir)
+		if code != 0 || strings.TrimSpace(stdout) != "[]" || !regexp.MustCompile(c.note).MatchString(stderr) {
+			t.Errorf("after %v: got exit code %d, %s and %q, want no job and %q", c.level, code, stdout, stderr, c.note)
+		}
+	}
+}
+
 // A killed master leaves no end record, but its job is still reported as died.
 func TestKilledMasterIsReportedAsDied(t *testing.T) {
 	t.Parallel()
