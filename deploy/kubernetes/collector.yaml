@@ -21,7 +21,6 @@ spec:
       - name: collector
         image: logbraid/collector
         env:
-        - {name: GOMEMLIMIT, value: 400MiB} # Go does not see the limit
         - {name: LOGBRAID_DIR, value: /var/log/logbraid}
         - {name: LOGBRAID_HANDLERS, value: "json:///var/log/logbraid/app.jsonl?rotate=100MiB&keep=50&compress=zstd console://stdout"}
         - {name: LOGBRAID_HTTP, value: "0.0.0.0:9464"}

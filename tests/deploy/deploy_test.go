@@ -91,9 +91,13 @@ func TestKubernetesCollectorHasMemoryForABacklog(t *testing.T) {
 		return n
 	}
 	const queue, margin = 256, 64
-	heap, limit := mebibytes(`GOMEMLIMIT, value: `), mebibytes(`limits: \{memory: `)
+	if strings.Contains(string(text), "GOMEMLIMIT") {
+		t.Error("GOMEMLIMIT is set, so the collector would not follow a changed memory limit")
+	}
+	limit := mebibytes(`limits: \{memory: `)
+	heap := limit * 4 / 5 // the collector's own target
 	if heap < queue+margin || limit < heap+margin {
-		t.Errorf("a queue of %d MiB, GOMEMLIMIT %d MiB, a memory limit of %d MiB: want %d MiB from each to the next", queue, heap, limit, margin)
+		t.Errorf("a queue of %d MiB, a heap of %d MiB, a memory limit of %d MiB: want %d MiB from each to the next", queue, heap, limit, margin)
 	}
 }
 

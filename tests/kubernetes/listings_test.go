@@ -21,7 +21,7 @@ helm() { echo helm "$@"; }
 // The guide's kubectl and helm commands run in the repository's root, and name the files and objects that the manifests use.
 func TestGuideCommands(t *testing.T) {
 	needs.Program(t, "openssl")
-	cmd := exec.Command("sh", "-ec", commandStubs+listing.Read(t, page).With("helm install").Text+listing.Read(t, page).With("kubectl apply").Text)
+	cmd := exec.Command("sh", "-ec", commandStubs+listing.Read(t, page).With("helm install").Text+listing.Read(t, page).With("kubectl apply -k deploy").Text)
 	cmd.Dir = "../.."
 	out, err := cmd.CombinedOutput()
 	if err != nil {

@@ -23,17 +23,8 @@ const bin = "/usr/local/bin/"
 // The pods as the files have them, but Docker runs them: a worker logs while the NATS server hangs, and is killed. Kubernetes then
 // tells the sidecar to end. What the worker had logged is in the log.
 func TestSidecarDrainsKilledWorker(t *testing.T) {
-	if err := exec.Command("docker", "version").Run(); err != nil {
-		t.Skipf("no Docker Engine answers here (docker version: %v)", err)
-	}
 	c := newCluster(t)
-	c.docker("run", "--detach", "--name", c.name+"-nats", "--network", c.name, "--network-alias", "nats", "--tmpfs", "/data",
-		"--env", "STORE_DIR=/data", "--env", "COLLECTOR_PASSWORD=secret", "--env", "ANALYST_PASSWORD=secret", "--env", "OPERATOR_PASSWORD=secret",
-		"--env", "WORKER_PASSWORD=secret", "--env", "W1_PASSWORD=secret", c.name, bin+"nats-server", "--config", bin+"nats.conf")
-
-	collector := c.pod(load(t, deploy+"kubernetes"))
-	collector.env = []string{"LOGBRAID_STREAM_REPLICAS=1"}
-	collector.start(collector.spec.Containers[0])
+	collector := c.startPipeline()
 	worker := c.pod(load(t, deploy+"kubernetes/worker"))
 	worker.env = []string{"TRIALS_PAUSE=5ms", "TRIALS_RESULTS=/var/lib/logbraid"}
 	worker.start(worker.spec.InitContainers[0])
@@ -41,7 +32,6 @@ func TestSidecarDrainsKilledWorker(t *testing.T) {
 	results := func() int { return count(t, worker.volume("buffer")+"/*.txt", "\n") }
 	written := func() int { return count(t, collector.volume("log")+"/app.jsonl", `"logger":"trials.price"`) }
 	harness.Until(t, "records in the log", func() bool { return written() > 50 })
-	c.docker(append([]string{"exec", c.name + "-worker"}, worker.spec.Containers[0].LivenessProbe.Exec.Command...)...)
 
 	c.docker("pause", c.name+"-nats")
 	before := results()
@@ -80,9 +70,13 @@ type cluster struct {
 
 func newCluster(t *testing.T) *cluster {
 	t.Helper()
+	if err := exec.Command("docker", "version").Run(); err != nil {
+		t.Skipf("no Docker Engine answers here (docker version: %v)", err)
+	}
 	c := &cluster{t, fmt.Sprintf("lbkube%08x", rand.Uint32())}
 	dir := t.TempDir()
-	build := exec.Command("go", "build", "-o", dir+"/", "./cmd/collector", "./docs/examples/trials", "github.com/nats-io/nats-server/v2")
+	build := exec.Command("go", "build", "-o", dir+"/", "./cmd/logbraid", "./cmd/collector",
+		"./docs/examples/trials", "github.com/nats-io/nats-server/v2")
 	build.Dir, build.Env = "../..", append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
@@ -103,6 +97,19 @@ func newCluster(t *testing.T) *cluster {
 		}
 	})
 	return c
+}
+
+// startPipeline starts one NATS server with the shipped roles, and the collector, whose pod it returns.
+func (c *cluster) startPipeline() *pod {
+	c.t.Helper()
+	c.docker("run", "--detach", "--name", c.name+"-nats", "--network", c.name, "--network-alias", "nats", "--tmpfs", "/data",
+		"--env", "STORE_DIR=/data", "--env", "COLLECTOR_PASSWORD=secret", "--env", "ANALYST_PASSWORD=secret", "--env", "OPERATOR_PASSWORD=secret",
+		"--env", "WORKER_PASSWORD=secret", "--env", "W1_PASSWORD=secret", c.name, bin+"nats-server", "--config", bin+"nats.conf")
+
+	collector := c.pod(load(c.t, deploy+"kubernetes"))
+	collector.env = []string{"LOGBRAID_STREAM_REPLICAS=1"}
+	collector.start(collector.spec.Containers[0])
+	return collector
 }
 
 func (c *cluster) docker(args ...string) string {
@@ -164,7 +171,10 @@ func (p *pod) volume(name string) string {
 // start runs a container with all that its file says.
 func (p *pod) start(c corev1.Container) {
 	p.t.Helper()
-	program := map[string]string{"collector:1": "collector", "worker:1": "trials"}[path.Base(c.Image)]
+	image := []string{c.Image}
+	if program, shipped := map[string]string{"collector:1": "collector", "worker:1": "trials"}[path.Base(c.Image)]; shipped {
+		image = []string{p.name, bin + program}
+	}
 	args := []string{"run", "--detach", "--name", p.name + "-" + c.Name, "--network", p.name, "--read-only", "--cap-drop", "ALL",
 		"--security-opt", "no-new-privileges", "--user", fmt.Sprintf("%d:%d", *p.spec.SecurityContext.RunAsUser, *p.spec.SecurityContext.RunAsGroup),
 		"--memory", fmt.Sprint(c.Resources.Limits.Memory().Value())}
@@ -182,5 +192,5 @@ func (p *pod) start(c corev1.Container) {
 	for _, v := range p.env {
 		args = append(args, "--env", v)
 	}
-	p.docker(append(append(args, p.name, bin+program), c.Args...)...)
+	p.docker(append(append(args, image...), c.Args...)...)
 }

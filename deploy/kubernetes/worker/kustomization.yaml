@@ -1,4 +1,4 @@
-# Example workers: copy this folder and put your own program in their place.
+# Workers. To copy this folder for a program of your own, see docs/guides/kubernetes.md#your-own-pods
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [worker.yaml]

@@ -38,7 +38,6 @@ spec:
       - name: worker
         image: logbraid/worker
         envFrom: *settings
-        livenessProbe: {exec: {command: [/usr/local/bin/trials, -healthcheck]}, initialDelaySeconds: 30, timeoutSeconds: 10}
         resources: {requests: {cpu: 100m, memory: 128Mi}, limits: {memory: 128Mi}}
         securityContext: *confined
         volumeMounts: *volumes
