@@ -2,6 +2,8 @@ package publisher
 
 import (
 	"bytes"
+	"cmp"
+	"io"
 	"slices"
 	"sync"
 
@@ -20,7 +22,11 @@ func (h *logrusHook) silenceLogger() {
 		original = earlier.original
 	}
 	h.logger.SetFormatter(&silentFormatter{h, original})
-	h.logger.SetOutput(&silentOutput{h, h.pub.Writer(LineOptions{})})
+	out := h.logger.Out
+	if earlier, ok := out.(*silentOutput); ok {
+		out = earlier.original
+	}
+	h.logger.SetOutput(&silentOutput{h, h.pub.Writer(LineOptions{}), out})
 }
 
 // A silentFormatter formats nothing for the logger's output. But a hook may ask for an entry's
@@ -35,10 +41,31 @@ func (f *silentFormatter) Format(e *logrus.Entry) ([]byte, error) {
 	if e.Buffer == nil && f.original != nil {
 		return f.original.Format(e)
 	}
-	if e.Buffer != nil && !hookedEntries.has(e.Buffer) && f.hook.allows(e) {
-		f.hook.log(e)
+	if e.Buffer == nil || hookedEntries.has(e.Buffer) {
+		return nil, nil
+	}
+	h := f.hook.pub.logrus.installedOn(cmp.Or(e.Logger, f.hook.logger))
+	if h == nil {
+		return f.formatForBorrower(e)
+	}
+	if h.allows(e) {
+		h.log(e)
 	}
 	return nil, nil
+}
+
+// formatForBorrower serves a logger that has only copied the installed one's formatter, and perhaps its output. Its
+// entries have not passed the hooks that may redact, so they go where they would without us.
+func (f *silentFormatter) formatForBorrower(e *logrus.Entry) ([]byte, error) {
+	if f.original == nil {
+		return nil, nil
+	}
+	text, err := f.original.Format(e)
+	if out, borrowed := e.Logger.Out.(*silentOutput); borrowed && err == nil {
+		_, err = out.original.Write(text)
+		return nil, err
+	}
+	return text, err
 }
 
 // hookedEntries are the entries that are being formatted, and whose record a hook of any publisher makes. The program's
@@ -80,8 +107,9 @@ func formatHooked(e *logrus.Entry) ([]byte, error) {
 // A silentOutput gets text only if the program has replaced the formatter. It discards that text unless our hook is
 // gone too.
 type silentOutput struct {
-	hook   *logrusHook
-	writer *Writer
+	hook     *logrusHook
+	writer   *Writer
+	original io.Writer
 }
 
 // Write gets one entry. logrus calls it with the lock that guards the logger's hooks.

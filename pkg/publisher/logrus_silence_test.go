@@ -2,6 +2,7 @@ package publisher
 
 import (
 	"context"
+	"strings"
 	"testing"
 
 	"github.com/sirupsen/logrus"
@@ -41,9 +42,37 @@ func TestLogrusLoggerThatSharesOurFormatterLogsOnce(t *testing.T) {
 	p.InstallLogrus(installed)
 	l, _ := newLogrus()
 	l.SetFormatter(installed.Formatter)
-	l.Info("without the hook")
-	testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "without the hook"})
 	l.AddHook(p.LogrusHook())
 	l.Info("with the hook")
 	testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "with the hook"})
+}
+
+func TestLogrusLoggerThatBorrowsOurFormatterPrintsAsAlone(t *testing.T) {
+	for _, borrowsOutput := range []bool{false, true} {
+		run := func(install func(*logrus.Logger)) (first *logrus.Logger, printed [2]string) {
+			var firstOut, secondOut strings.Builder
+			first = logrus.New()
+			first.SetOutput(&firstOut)
+			first.SetFormatter(&logrus.JSONFormatter{DisableTimestamp: true})
+			install(first)
+			install(first)
+			second := logrus.New()
+			second.SetFormatter(first.Formatter)
+			second.SetOutput(&secondOut)
+			if borrowsOutput {
+				second.SetOutput(first.Out)
+			}
+			second.WithField("password", "s3cret").Info("not masked")
+			return first, [2]string{firstOut.String(), secondOut.String()}
+		}
+		p, c := newCapture(t, Config{})
+		_, want := run(func(*logrus.Logger) {})
+		installed, got := run(p.InstallLogrus)
+		if got != want {
+			t.Errorf("got the outputs %q, want %q", got, want)
+		}
+		installed.ReplaceHooks(logrus.LevelHooks{})
+		installed.Info("the only record")
+		testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "the only record"})
+	}
 }
