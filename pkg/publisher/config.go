@@ -151,9 +151,11 @@ type Config struct {
 	accessErr          error           // why the server of the environment cannot be used
 	usesGenericNATSURL bool            // the server is that of NATS_URL, which may be meant for the program itself
 	fromEnv            bool            // FromEnv starts the publisher
+	firstRunAt         time.Time       // when FromEnv started the process's first run
 	predecessorDone    <-chan struct{} // closed when the process's previous run has ended; nil: there was none
 
 	ackTimeout        time.Duration // for tests; 0: the sender's default
+	startWait         time.Duration // for tests; 0: maxStartWait
 	drainTimeout      time.Duration // for tests; 0: leftoversTimeout
 	leftoverScanEvery time.Duration // for tests: the interval between scans for leftovers
 }

@@ -48,11 +48,12 @@
 //
 // With a buffer directory (Config.BufferDir; the embedded master provides one), a record is safe once its log call has
 // returned. Even after kill -9 the master or the next worker delivers it, and a panic anywhere in the program becomes a
-// record with its stack.
+// record with its stack. Without a master or wrapper, a start waits up to a second for the buffers of dead workers.
 //
 // Without one, a process that is killed loses its unacknowledged records. Records that cannot be delivered by
 // [Publisher.Close], or after a fatal record, go to standard error. In the publisher of [FromEnv] an error also waits
-// up to 20 ms for its acknowledgement, in case os.Exit follows; at most ten in a burst, then one a second.
+// up to 20 ms for its acknowledgement, in case os.Exit follows; at most ten in a burst, then one a second. With a
+// buffer directory it does so only in the first ten seconds, and not under a master or wrapper.
 //
 // # Tests
 //
@@ -84,6 +85,7 @@ package publisher
 //
 //	config.go, join.go  Config and its validation; completing it from a join token
 //	env.go, main.go     the process's shared publisher; Main
+//	early_exit.go       the waits that get the cause of a crash loop into the log
 //	close.go            Close
 //	logrus_exit.go      observing an exit through logrus
 //	exit.go             delivering the last records and ending the run at such an exit

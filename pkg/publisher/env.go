@@ -1,11 +1,13 @@
 package publisher
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"log/slog"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
@@ -20,7 +22,8 @@ var processDefault struct {
 	pub  *Publisher
 	root atomic.Pointer[Logger] // of the package-level functions
 
-	config *Config // from MainWith, for every later run; nil: that of the environment
+	config     *Config // from MainWith, for every later run; nil: that of the environment
+	firstRunAt time.Time
 
 	implicit atomic.Bool // they have started the publisher, so a Close comes from another caller
 }
@@ -62,6 +65,8 @@ func fromEnvLocked() (*Publisher, error) {
 		return nil, err
 	}
 	cfg.fromEnv = true
+	processDefault.firstRunAt = cmp.Or(processDefault.firstRunAt, time.Now())
+	cfg.firstRunAt = processDefault.firstRunAt
 	if last != nil && last.console == nil {
 		cfg.predecessorDone = last.cleanupDone
 	}

@@ -26,3 +26,15 @@ func (p *Publisher) Finished() <-chan struct{} { return p.cleanupDone }
 
 // SetLeftoverPause sets the interval between two scans for dead workers' buffers.
 func SetLeftoverPause(cfg *Config, d time.Duration) { cfg.leftoverScanEvery = d }
+
+// SetStartWait sets how long New waits for dead workers' buffers.
+func SetStartWait(cfg *Config, d time.Duration) { cfg.startWait = d }
+
+// SetFromEnv gives cfg the behaviour of the process's publisher.
+func SetFromEnv(cfg *Config, firstRunAt time.Time) {
+	cfg.fromEnv = true
+	cfg.firstRunAt = firstRunAt
+}
+
+// ErrorHasWaited reports whether an error has used the allowance of waits.
+func (p *Publisher) ErrorHasWaited() bool { return !p.fallback.bucketFullAt.IsZero() }

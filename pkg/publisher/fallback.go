@@ -55,12 +55,18 @@ func (p *Publisher) awaitAckBestEffort(level record.Level, body []byte) {
 	case p.ownership.refs.Load() == 0: // started by a package-level function: Close will not be called
 		p.flushBeforeExit()
 	case level >= record.Error && p.fallback.allowAckWait(time.Now()):
-		ctx, cancel := context.WithTimeout(context.Background(), errorAckWait)
-		defer cancel()
-		if left, _ := p.flushWaiters.wait(ctx, p.senderDone, p.wakeSender, p.ring.Progress); left > 0 {
+		if !p.awaitErrorAck() {
 			p.fallback.writeUnnumbered(body)
 		}
 	}
+}
+
+// awaitErrorAck reports whether the buffered records are acknowledged within errorAckWait.
+func (p *Publisher) awaitErrorAck() bool {
+	ctx, cancel := context.WithTimeout(context.Background(), errorAckWait)
+	defer cancel()
+	left, _ := p.flushWaiters.wait(ctx, p.senderDone, p.wakeSender, p.ring.Progress)
+	return left == 0
 }
 
 func (f *consoleFallback) allowAckWait(now time.Time) bool {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -26,22 +27,28 @@ type leftoverDrainer struct {
 	done      chan struct{}
 	lastError string          // the last error logged
 	seenKept  map[string]bool // files of other logs, by path
+
+	firstPassDone chan struct{} // closed when the start need wait no longer
 }
 
 // leftoversTimeout is how long Close waits for leftovers without an acknowledgement. It allows for one lost reply and
 // the retry. An undeliverable file must not delay the end of every run for longer.
 const leftoversTimeout = 2 * time.Second
 
-func (l *leftoverDrainer) start(p *Publisher, to sender.Target) {
+// start starts the goroutine. With startWaits, that begins with a pass in which no buffer holds up the others.
+func (l *leftoverDrainer) start(p *Publisher, to sender.Target, startWaits bool) {
 	cfg := p.cfg
 	l.timeout = cmp.Or(cfg.drainTimeout, leftoversTimeout)
 	l.diag = cfg.Diagnostics
 	l.done = make(chan struct{})
+	l.firstPassDone = make(chan struct{})
+	endFirstPass := sync.OnceFunc(func() { close(l.firstPassDone) })
 	l.seenKept = map[string]bool{}
 	ctx, cancel := context.WithCancel(context.Background())
 	l.stop = cancel
 	go func() {
 		defer close(l.done)
+		defer endFirstPass()
 		if cfg.BufferDir == "" || natsconn.HasMaster(cfg.NATS) || p.supervisorDelivers() {
 			return
 		}
@@ -49,8 +56,17 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target) {
 		if token, ok := natsconn.JoinToken(cfg.NATS); ok {
 			drain.ExtraDirs = token.SiblingBufferDirs(cfg.BufferDir)
 		}
+		deferred := false
+		drain.OneAttempt = startWaits
+		drain.OnDeferred = func() { deferred = true }
 		for {
 			inUse := l.deliver(ctx, drain)
+			endFirstPass()
+			drain.OneAttempt = false
+			if deferred && ctx.Err() == nil {
+				deferred = false
+				continue
+			}
 			drain.Diagnostics = slog.New(slog.DiscardHandler) // from here on, deliver logs only new errors
 			// All workers of a directory together scan it at most once a second.
 			pause := cmp.Or(cfg.leftoverScanEvery, max(ring.LeaseDuration/2, time.Duration(inUse)*time.Second))

@@ -58,6 +58,7 @@ type Publisher struct {
 	connected         atomic.Bool
 	noCollectorWarned atomic.Bool // that no collector answers at NATS_URL
 	longOutage        atomic.Bool // the outage already exceeds the exit flush timeout, so skip that wait
+	earlyErrorsWait   atomic.Bool // see awaitEarlyError
 	outage            outageLock
 
 	// State of the sending goroutine (sender.go).
@@ -82,7 +83,8 @@ type Publisher struct {
 }
 
 // New starts a publisher. It connects in the background, so an unreachable server is not an error. An invalid
-// configuration is, and the error lists every problem.
+// configuration is, and the error lists every problem. If dead workers have left buffers in Config.BufferDir, New may wait
+// up to a second for their delivery.
 func New(cfg Config) (*Publisher, error) {
 	cfg = cfg.withDefaults()
 	if err := cfg.problems().Err(); err != nil {
@@ -145,15 +147,19 @@ func (p *Publisher) start() (err error) {
 	}
 	p.remoteLevels.pub = p
 	p.taskAnswers.queue = make(chan *wire.TaskAnswer, maxQueuedAnswers)
+	var firstStatus sync.Once // the hooks are asynchronous, and the program's first record must find the status set
 	link, ready, err := sender.ConnectWithin(p.connectWait(), to, natsconn.Hooks{
 		Connected:    func(nc *nats.Conn) { p.connected.Store(true); p.outage.endOutage(); p.remoteLevels.subscribe(nc) },
-		Disconnected: func(*nats.Conn, error) { p.connected.Store(false) },
+		Disconnected: func(*nats.Conn, error) { firstStatus.Do(func() {}); p.connected.Store(false) },
 		Joining:      p.onJoining,
 		Unreachable:  p.onUnreachable,
 		Error:        p.onConnectionError,
 	})
 	if err != nil {
 		return errors.Join(err, p.ring.Remove())
+	}
+	if link.UpAtStart() {
+		firstStatus.Do(func() { p.connected.Store(true) })
 	}
 	p.sender = link.NewSender(p.ring)
 	p.sender.MaxBatch = p.cfg.Batch
@@ -165,10 +171,16 @@ func (p *Publisher) start() (err error) {
 	p.ownsCrashOutput = p.setCrashOutput()
 	processEvidence.add(p)
 	go p.sendLoop(link, ready)
-	p.leftovers.start(p, to)
+	guarded := p.guardsEarlyExit()
+	p.earlyErrorsWait.Store(guarded && p.cfg.fromEnv)
+	drainsFirst := guarded && p.connected.Load() && p.cfg.predecessorDone == nil // a successor starts in a log call
+	p.leftovers.start(p, to, drainsFirst)
 	go p.watchAndCleanUp()
 	p.watchStuck()
 	p.announceRunFromEnv()
+	if drainsFirst {
+		p.awaitLeftovers()
+	}
 	return nil
 }
 
@@ -260,6 +272,8 @@ func (p *Publisher) bufferRecord(level record.Level, body []byte, from recordOri
 			p.exit.notifyOfLateRecord()
 		} else if from == originLogCall && p.cfg.fromEnv && p.ring.Path() == "" {
 			p.awaitAckBestEffort(level, body)
+		} else if from == originLogCall && level >= record.Error && p.earlyErrorsWait.Load() {
+			p.awaitEarlyError()
 		}
 	}
 	if level >= record.Error && from != originOther && p.cfg.AfterError != nil {

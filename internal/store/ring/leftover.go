@@ -75,9 +75,9 @@ func readHeader(f io.ReaderAt) (Info, *[numCounters]uint64, error) {
 // missing records: those are lost, and the others are intact. For an unlimited ring it covers only the first segment;
 // see DamagedCount.
 //
-// The returned ring is a copy in memory. The records in the file are never modified; the file is only locked and
-// finally removed. So if a drainer dies, the next one sends the same bytes under the same seqs, including the records
-// that it appends, and the collector discards the duplicates.
+// The returned ring is a copy in memory. The records in the file are never modified. So if a drainer dies, the next one
+// sends the same bytes under the same seqs, including the records that it appends, and the collector discards the
+// duplicates.
 func OpenLeftover(path string) (r *Ring, damaged int, err error) {
 	f, err := filesystem.OpenFile(path, os.O_RDWR|filesystem.NoFollow, 0)
 	if err != nil {
@@ -129,6 +129,14 @@ func openLeftover(f *os.File, path string) (*Ring, int, error) {
 	r.modTime = st.ModTime()
 	r.openFiles = append(r.openFiles, f)
 	return r, damaged, nil
+}
+
+// Checkpoint stores in a leftover's file which records are released, so that the next drainer resumes there. Call it
+// before any Append. It leaves the file as it is if that would hide damage, or if the owner may only be suspended.
+func (r *Ring) Checkpoint() {
+	if r.DamagedCount() == 0 && !r.info.isLeased(r.Path(), time.Now()) {
+		r.saveProgress() // after a failure the next drainer sends duplicates
+	}
 }
 
 // ModTime returns when the leftover was last written, which is about when its owner died.

@@ -42,6 +42,11 @@ type DrainConfig struct {
 	Target
 	// AckTimeout is how long a buffer is retried without an acknowledgement before Drain moves on to the next. Zero: 5 s.
 	AckTimeout time.Duration
+	// OneAttempt is for a caller that cannot wait, and may die at any moment. Nothing is resent: a buffer that would need
+	// that is left for a later drain, as are the newer ones of its worker. Progress within a buffer is stored in its file.
+	OneAttempt bool
+	// OnDeferred is called when OneAttempt leaves a buffer, in place of an error and a warning. It may be nil.
+	OnDeferred func()
 	// AckCount is incremented for each acknowledgement. It may be nil.
 	AckCount *atomic.Uint64
 	// OnDelivered is called when a run has been delivered, before its files are removed. If it fails, the files are kept
@@ -123,6 +128,7 @@ func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 		cfg.NATS.URL = natsconn.DefaultURL
 	}
 	d := drainer{cfg: cfg, report: &report, warned: map[string]bool{}, refused: map[string]error{}}
+	d.deferred = map[workerName]bool{}
 	defer d.close()
 	removeOrphanedTaskFiles(cfg.Dir)
 	for {
@@ -158,10 +164,13 @@ type drainer struct {
 	token       join.Token // the target's in this round, or zero
 	link        *Link      // opened for the first leftover: most files are in use
 	warnLimiter rateLimiter
-	warned      map[string]bool  // files that were already logged as kept
-	refused     map[string]error // files that this user may not deliver
+	warned      map[string]bool     // files that were already logged as kept
+	refused     map[string]error    // files that this user may not deliver
+	deferred    map[workerName]bool // see DrainConfig.OneAttempt
 	current     atomic.Pointer[activeDrain]
 }
+
+type workerName struct{ app, worker string }
 
 // An activeDrain is a buffer that is being delivered.
 type activeDrain struct {
@@ -213,11 +222,22 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 	if !d.mayDeliver(path, r.Info()) { // its owner has changed logs since the listing
 		return nil
 	}
+	worker := workerName{r.Info().Identity.App, r.Info().Identity.Worker}
+	if d.deferred[worker] {
+		return nil
+	}
 	if err := d.connect(); err != nil {
 		return err
 	}
 
 	run, err := d.deliver(ctx, r)
+	if d.cfg.OneAttempt && ctx.Err() == nil && errors.As(err, new(*UndeliveredError)) {
+		d.deferred[worker] = true
+		if d.cfg.OnDeferred != nil {
+			d.cfg.OnDeferred()
+		}
+		return nil
+	}
 	if err != nil {
 		d.handleUndelivered(err)
 		return err
@@ -289,7 +309,7 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	s.OnNoAck = func(since time.Duration) {
 		if err := s.Refusal(); err != nil {
 			cancel(err)
-		} else if since >= cmp.Or(d.cfg.AckTimeout, 5*time.Second) {
+		} else if d.cfg.OneAttempt || since >= cmp.Or(d.cfg.AckTimeout, 5*time.Second) {
 			cancel(errNoAck)
 		}
 	}
@@ -308,7 +328,7 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	if d.cfg.OnDelivered == nil {
 		tasks = readTasks(r, run)
 	}
-	err := d.sendAll(ctx, s)
+	err := d.sendOwnersRecords(ctx, s)
 	if err == nil {
 		run.Crash, err = d.sendFinalRecords(ctx, s, tasks)
 	}
@@ -338,15 +358,31 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	return run, err
 }
 
-func (d *drainer) sendAll(ctx context.Context, s *Sender) error {
+// sendOwnersRecords is sendAll for a leftover to which the drainer has appended nothing yet.
+func (d *drainer) sendOwnersRecords(ctx context.Context, s *Sender) error {
 	for {
-		_, before := s.ring.Progress()
-		sent, err := s.Send(ctx.Done())
-		if err != nil || !sent {
+		if sent, err := d.sendBatch(ctx, s); err != nil || !sent {
 			return err
 		}
-		if _, after := s.ring.Progress(); after > before && d.cfg.AckCount != nil {
-			d.cfg.AckCount.Add(1)
+		if d.cfg.OneAttempt && s.ring.Stats().Pending > 0 {
+			s.ring.Checkpoint()
 		}
 	}
+}
+
+func (d *drainer) sendAll(ctx context.Context, s *Sender) error {
+	for {
+		if sent, err := d.sendBatch(ctx, s); err != nil || !sent {
+			return err
+		}
+	}
+}
+
+func (d *drainer) sendBatch(ctx context.Context, s *Sender) (sent bool, err error) {
+	_, before := s.ring.Progress()
+	sent, err = s.Send(ctx.Done())
+	if _, after := s.ring.Progress(); after > before && d.cfg.AckCount != nil {
+		d.cfg.AckCount.Add(1)
+	}
+	return sent, err
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -41,6 +42,7 @@ type Link struct {
 	hooks       natsconn.Hooks
 	warnLimiter rateLimiter
 	maxPayload  int // message size limit in bytes, inferred from a payload violation; 0: none so far
+	upAtStart   atomic.Bool
 
 	nc            *nats.Conn
 	inbox         string
@@ -66,6 +68,7 @@ func ConnectWithin(d time.Duration, to Target, hooks natsconn.Hooks) (_ *Link, r
 	go func() {
 		defer close(done)
 		err = l.connect()
+		l.upAtStart.Store(err == nil && l.nc.IsConnected())
 	}()
 	ready = func() error { <-done; return err }
 	select {
@@ -79,6 +82,9 @@ func ConnectWithin(d time.Duration, to Target, hooks natsconn.Hooks) (_ *Link, r
 	}
 	return l, ready, err
 }
+
+// UpAtStart reports whether the first attempt of [ConnectWithin] has succeeded by now. Any goroutine may call it.
+func (l *Link) UpAtStart() bool { return l.upAtStart.Load() }
 
 func (l *Link) connect() error {
 	nc, err := natsconn.Connect(l.target.NATS, l.target.Diagnostics, l.hooks)
