@@ -19,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/natsserver"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/bench/job"
+	"github.com/logbraid/logbraid/tests/lib/delay"
 )
 
 // A distantStream is a stream with a backlog of one record in each message, behind a delaying proxy.
@@ -91,7 +92,7 @@ func distanceRound(ctx context.Context, b *Bench, roundTrip time.Duration) (samp
 	if err := storeBacklog(ctx, s.ClientURL(), d.records); err != nil {
 		return nil, fmt.Errorf("store the backlog: %w", err)
 	}
-	proxy, err := listenDelayed(s.Addr().String(), roundTrip)
+	proxy, err := delay.Listen(s.Addr().String(), roundTrip)
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,5 @@
-package main
+// Package delay puts a server at a distance.
+package delay
 
 import (
 	"bytes"
@@ -6,8 +7,8 @@ import (
 	"time"
 )
 
-// listenDelayed starts a proxy on loopback that adds a round trip time, and does not limit the bandwidth.
-func listenDelayed(target string, roundTrip time.Duration) (net.Listener, error) {
+// Listen starts a proxy on loopback that adds a round trip time, and does not limit the bandwidth.
+func Listen(target string, roundTrip time.Duration) (net.Listener, error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
