@@ -89,6 +89,7 @@ package publisher
 //	close.go            Close
 //	logrus_exit.go      observing an exit through logrus
 //	exit.go             delivering the last records and ending the run at such an exit
+//	exit_supervised.go  leaving those records to a supervisor instead
 //	crash.go            capturing panics and the runtime's crash output
 //	death.go            what a drainer needs to log the death of a process without a supervisor
 //	deprecated.go       names that are kept for compatibility

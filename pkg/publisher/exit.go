@@ -18,9 +18,10 @@ import (
 // exit handlers may still log; see docs/adr/0003-a-publisher-assumes-that-the-process-may-exit.md.
 type exitState struct {
 	fatalLogged atomic.Bool   // a fatal record gives the reason for an exit
-	expected    atomic.Bool   // any log call may be the last, so each waits for delivery
+	expected    atomic.Bool   // any log call may be the last; see mustFlushEachCall
 	endsRun     atomic.Bool   // the sender ends the run whenever it has caught up
 	endedAfter  atomic.Uint64 // the number of admitted records that the latest such end follows
+	supervisor  supervisorCheck
 
 	watch   atomic.Pointer[func(status *int)] // see Intake.WatchExit; may be nil
 	watched atomic.Bool                       // its first call has returned
@@ -34,7 +35,8 @@ type plannedExit struct {
 
 func (e plannedExit) failed() bool { return e.status != nil && *e.status != 0 }
 
-// expectExit delivers what the publishers hold, and makes their later log calls wait for delivery too.
+// expectExit delivers what the publishers hold, and makes their later log calls wait for delivery too, unless a
+// supervisor will deliver them.
 func expectExit(open []*Publisher) {
 	var flushes sync.WaitGroup // together, so that an outage costs one timeout
 	for _, p := range open {

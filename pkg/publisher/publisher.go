@@ -267,7 +267,7 @@ func (p *Publisher) bufferRecord(level record.Level, body []byte, from recordOri
 		if level == record.Fatal && from != originOther {
 			p.exit.fatalLogged.Store(true)
 		}
-		if from == originFatalCall || from == originLogCall && p.exit.expected.Load() {
+		if from == originFatalCall || from == originLogCall && p.mustFlushEachCall() {
 			p.flushBeforeExit()
 			p.exit.notifyOfLateRecord()
 		} else if from == originLogCall && p.cfg.fromEnv && p.ring.Path() == "" {

@@ -41,6 +41,7 @@ import (
 //	         12 spilled: 1 if records may be in memory only (spill.go); readers need not know it,
 //	         13 the UnclosedPolicy (unclosed.go); readers need not know it,
 //	         14 the log key (logkey.go); readers need not know it,
+//	         15 1 if the owner will drain its workers' files (supervisor.go); readers need not know it,
 //	         16.. dropped by level and reason
 //
 // The slot of the record with ordinal o is at index (o - first) % slots. Ordinals count admitted records from 0. first
@@ -76,6 +77,7 @@ const (
 	counterSpilled       = 12
 	counterUnclosed      = 13
 	counterLogKey        = 14
+	counterDrainsWorkers = 15
 	counterDrops         = 16
 	numCounters          = counterDrops + numLevels*numReasons
 

@@ -10,6 +10,8 @@ type Stats struct {
 	Capacity  int  // bytes; of one segment, if the ring is unlimited
 	Sealed    bool // the owner has ended the run
 	Spilled   bool // records may be in memory only; see CountSaved
+
+	drainsWorkers bool
 }
 
 // TotalDropped returns the number of dropped records, including those that were admitted and then rejected.
@@ -41,6 +43,7 @@ func statsOf(info Info, counters *[numCounters]uint64) Stats {
 	s := Stats{
 		Admitted: get(counterTail), Pending: get(counterTail) - get(counterHead), LastSeq: get(counterTail),
 		Sealed: get(counterState) == stateSealed, Spilled: get(counterSpilled) == 1, Capacity: int(info.layout.capacity),
+		drainsWorkers: counters[counterDrainsWorkers] == packCounter(1),
 	}
 	for level := range s.Dropped {
 		for reason := range s.Dropped[level] {

@@ -33,6 +33,9 @@ type Intake interface {
 	CloseTimedOut() bool
 	// DrainAtClose makes Close deliver the buffer files of workers that have died since the last scan.
 	DrainAtClose()
+	// PromiseDrain is DrainAtClose without retries. The workers of EnableOutageLock can see the promise, and rely on it as
+	// they exit.
+	PromiseDrain()
 	// BufferPath returns the path of the buffer file, or "" if there is none.
 	BufferPath() string
 	// EnableOutageLock makes the publisher deliver the buffer files that its workers leave while the server is unreachable. It

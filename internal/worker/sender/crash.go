@@ -24,7 +24,16 @@ func CrashPath(ringPath string) string {
 }
 
 // OutageLockPath returns the path of the file that a supervisor's run locks during an outage.
-func OutageLockPath(buffer string) string { return strings.TrimSuffix(buffer, ring.Suffix) + ".outage" }
+func OutageLockPath(buffer string) string {
+	return strings.TrimSuffix(buffer, ring.Suffix) + outageSuffix
+}
+
+// BufferOfOutageLock is the inverse of [OutageLockPath].
+func BufferOfOutageLock(lock string) string {
+	return strings.TrimSuffix(lock, outageSuffix) + ring.Suffix
+}
+
+const outageSuffix = ".outage"
 
 // DeathMessage is written in advance to the crash output of a master that sends to another server. If it ends without
 // closing its publisher, and the runtime has added nothing, the drainer logs that it died.

@@ -91,6 +91,7 @@ func startInProcess(sp spec, pub *publisher.Publisher, log *slog.Logger) (*inPro
 	}
 	env := environment(sp.Env).withoutOuterRelay().withCapturedOutput(sp.Ends).withTee(sp.Options.Tee)
 	env = env.with(bridge.SupervisorVariable, l.intake.EnableOutageLock())
+	l.intake.PromiseDrain()
 	if runtime.GOOS == "windows" {
 		env = env.withUnbufferedPython()
 	}
