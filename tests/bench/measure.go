@@ -33,6 +33,7 @@ func measures() []Measure {
 		{"warnings", "the end of a job with a million warnings; \"logbraid errors\" beside -release", warnings},
 		{"outage", "what it costs the writer that an otlp handler catches up", outage},
 		{"server-away", "jobs of 4 and of 40 short workers whose server is unreachable", serverAway},
+		{"lone", "the start and the early errors of a worker without a master, beside -release", loneWorker},
 		{"files", "300 active files and 3", manyFiles},
 		{"retention", "a job with 300 loggers and with 30, each with 30 rotated files", retentionCost},
 		{"fleet", "200 workers at 500 records/s each, beside -release", fleetLoad},

@@ -30,6 +30,7 @@ var roles = map[string]func(worker) error{
 	"per-record":        worker.perRecord,
 	"per-record-writer": worker.perRecordWriter,
 	"logbraid-worker":   worker.logbraid,
+	"lone-worker":       worker.lone,
 }
 
 // A worker plays a role.
