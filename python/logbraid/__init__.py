@@ -14,7 +14,7 @@ from logging import CRITICAL, DEBUG, ERROR, INFO, WARNING, critical, debug, erro
 from logging import warning
 from typing import TYPE_CHECKING, Any, Callable, Iterable
 
-from . import _calls, _capture, _children, _context, _encode, _forkserver, _handler, _inheritance, _listener
+from . import _calls, _capture, _children, _context, _encode, _fork, _forkserver, _handler, _inheritance, _listener
 from . import _listener_handlers, _masks, _master, _notice, _pipe, _relay, _state, _stuck, _uncaught, _unlogged
 from ._console import is_console  # noqa: F401 (released under this name)
 from ._context import context
@@ -77,6 +77,7 @@ def setup_logging(level: int | str | Iterable[tuple[str, int | str]] = _Default(
     Calling it again applies its arguments and adds no second handler. The result may be used in a with statement.
     """
     global _root_handler
+    _fork.check()
     if isinstance(handlers, (str, logging.Handler)):
         handlers = [handlers]
     given = list(handlers or ())
@@ -224,6 +225,7 @@ class _ChildSetup:
         self.keep_handlers = keep_handlers
 
     def __reduce__(self) -> tuple[Callable[..., _ChildSetup], tuple[Any, ...]]:
+        _listener.serve()
         inheritance = _inheritance.Inheritance(
             root_level=logging.root.level,
             logger_levels={each.name: each.level for each in _masks.loggers()[1:] if each.level},

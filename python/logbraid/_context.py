@@ -11,7 +11,7 @@ import os
 import sys
 from typing import Any, Callable, TypeVar, cast
 
-from . import _encode, _exception_fields, _frames, _handler, _relay, _state, _unlogged
+from . import _encode, _exception_fields, _fork, _frames, _handler, _relay, _state, _unlogged
 from ._block import Block, fields_of, pruned
 from ._exception_fields import of_exception as of_exception
 
@@ -45,6 +45,7 @@ class context:
         self._open: dict[Block, contextvars.Token[tuple[Block, ...]]] = {}
 
     def __enter__(self) -> None:
+        _fork.check()
         if not _installed:
             _install_without_setup()
         outer = _current.get()
@@ -61,6 +62,7 @@ class context:
     def __exit__(self, kind: object, error: BaseException | None, trace: object) -> None:
         block = None
         try:
+            _fork.check()
             blocks = _current.get()
             in_order = blocks and blocks[-1] in self._open
             block = blocks[-1] if in_order else self._ending()
@@ -147,6 +149,8 @@ def install() -> None:
                    func: Any = None, extra: Any = None, sinfo: Any = None) -> logging.LogRecord:
         record = plain(self, name, level, fn, lno, msg, args, exc_info, func, extra, sinfo)  # faster than *args
         if exc_info or _current.get():
+            if record.process != _fork.pid:  # saves a system call
+                _fork.check()
             _apply(record, extra)
         return record
 
@@ -167,5 +171,4 @@ def _after_fork() -> None:
     _current = contextvars.ContextVar("logbraid", default=())
 
 
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_after_fork)
+_fork.on_fork(_after_fork)

@@ -6,12 +6,11 @@ from __future__ import annotations
 
 import contextvars
 import json
-import os
 import weakref
 from threading import RLock, get_ident
 from typing import Any, Callable, NamedTuple
 
-from . import _encode, _signals
+from . import _encode, _fork, _signals
 from ._block import Block
 
 _ATTRIBUTE = "_logbraid_context"
@@ -115,5 +114,4 @@ def _after_fork() -> None:
     _lock = RLock()
 
 
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_after_fork)
+_fork.on_fork(_after_fork)

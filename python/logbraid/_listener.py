@@ -2,18 +2,21 @@
 
 Children send a line for each record over a Unix socket, or on Windows a named pipe. The log cannot serve here:
 it lacks attributes that formatters use, such as processName and lineno.
+
+A process that was forked in C runs the handlers that it has inherited: its parent may never run Python again.
 """
 from __future__ import annotations
 
 import _socket
 import collections
+import functools
 import logging
 import os
 import sys
 import threading
 from typing import TYPE_CHECKING, Callable
 
-from . import _failures, _forwarded, _masks, _signals
+from . import _failures, _fork, _forwarded, _masks, _signals
 from ._console import is_console
 from ._descriptor import Descriptor
 
@@ -32,12 +35,14 @@ active = False  # this process, or its main process, has handlers
 address = ""  # of the main process's socket
 
 _handlers: list[logging.Handler] = []  # in the main process
+_receive: Callable[[logging.LogRecord], object] | None = None  # gets the records of children, until _close_server
 _server: _Server | None = None
 _client: _Client | None = None
 
 # A fork waits while our thread is in a handler: the child would inherit the locks that it holds, such as stdout's.
 _handling = threading.RLock()
 _FORK_TIMEOUT = 5.0  # seconds; the handler may be waiting for the thread that forks
+_served_forks: set[int] = set()  # the threads that are forking in Python, while _server runs
 
 
 def handlers() -> list[logging.Handler]:
@@ -46,26 +51,40 @@ def handlers() -> list[logging.Handler]:
 
 def start(new: list[logging.Handler], receive: Callable[[logging.LogRecord], object]) -> None:
     """Make this the main process. receive gets the records of children, in a thread."""
-    global active, address, _handlers, _server
+    global active, _handlers, _receive
     if active and not _handlers:
         return  # a child that runs its parent's set-up again
     active = True
     _handlers = new
-    if not _server:
-        from multiprocessing import util
+    _receive = receive
+    serve()
 
-        if sys.platform == "win32":
-            _server = _windows.Server(lambda data: _take(data, receive))
-        else:
-            _server = _Server(receive)
-        address = _server.address
-        getattr(util, "Finalize")(None, _close_server, exitpriority=-100)  # after the children are joined
+
+def serve() -> None:
+    """Listen for children, if this process runs the handlers. One that was forked in C needs that only to spawn any."""
+    global address, _server
+    _fork.check()
+    if _server or not (_handlers and _receive):
+        return
+    from multiprocessing import util
+
+    with _handling:
+        if _server is None:  # else another thread was faster
+            if sys.platform == "win32":
+                server = _windows.Server(functools.partial(_take, receive=_receive))
+            else:
+                server = _Server(_receive)
+            address = server.address
+            _server = server
+    getattr(util, "Finalize")(None, _close_server, exitpriority=-100)  # after the children are joined
 
 
 def join(parents: str) -> None:
     """Make this a child of the process that listens at an address."""
     global active, address, _handlers
     _close_server()
+    if parents != address:
+        _close_client()
     active = True
     address = parents
     _handlers = []
@@ -84,11 +103,20 @@ def stop() -> None:
 
 
 def _close_server() -> None:
-    global _server
+    global _receive, _server
+    _fork.check()
+    _receive = None
     server, _server = _server, None
     if server:
         server.close()
         _failures.flush()
+
+
+def _close_client() -> None:
+    global _client
+    client, _client = _client, None
+    if client:
+        client.connection.close()
 
 
 def _takes(handler: logging.Handler, record: logging.LogRecord) -> bool:
@@ -116,6 +144,8 @@ def forward(record: logging.LogRecord) -> None:
     """In a child, send a record to the main process."""
     global _client
     if address and not _handlers:
+        if record.process != _fork.pid:  # saves a system call
+            _fork.check()
         client = _client = _client or _Client()
         client.send(_forwarded.encode(record, address))
 
@@ -285,28 +315,38 @@ class _Server:
 
 
 def _before_fork() -> None:
+    _fork.check()
+    if _server:
+        _served_forks.add(threading.get_ident())
     _handling.acquire(timeout=_FORK_TIMEOUT)
 
 
 def _after_fork_in_parent() -> None:
+    _served_forks.discard(threading.get_ident())
     try:
         _handling.release()
     except RuntimeError:
         pass  # the wait has timed out
 
 
-def _after_fork() -> None:
-    global _client, _handlers, _handling, _server
+def _after_fork_in_child() -> None:
+    """Leave the handlers to the parent, if that runs them for its children."""
+    global _handlers
+    if threading.get_ident() in _served_forks:
+        _masks.keep_of_listener(_handlers)
+        _handlers = []
+    _served_forks.clear()
+
+
+def _close_inherited() -> None:
+    global _handling, _server
     _handling = threading.RLock()
     if _server:
         _server.close_sockets()  # or children would wait for ever for a parent that was killed
-    if _client:
-        _client.connection.close()
-    _masks.keep_of_listener(_handlers)
-    _client = None
-    _handlers = []
     _server = None
+    _close_client()
 
 
+_fork.on_fork(_close_inherited)
 if hasattr(os, "register_at_fork"):
-    os.register_at_fork(before=_before_fork, after_in_parent=_after_fork_in_parent, after_in_child=_after_fork)
+    os.register_at_fork(before=_before_fork, after_in_parent=_after_fork_in_parent, after_in_child=_after_fork_in_child)

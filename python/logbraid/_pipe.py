@@ -9,7 +9,7 @@ import signal
 import sys
 import threading
 
-from . import _levels, _notice, _relay, _signals
+from . import _fork, _levels, _notice, _relay, _signals
 from ._descriptor import Descriptor
 from ._master import Job, Master, is_wrappers_log
 
@@ -77,6 +77,7 @@ def mark_failed() -> None:
 def connect() -> bool:
     """Make sure that this process has its pipe, and report whether there is a relay."""
     global _pid
+    _fork.check()
     with _lock:
         if _pid == os.getpid() and (_pipe.fd < 0 or _pipe.intact()):
             return _pipe.fd >= 0
@@ -176,6 +177,7 @@ def _leave() -> None:
 
 def flush(request: bytes = b"f") -> None:
     """Wait until the files have the job's records, if this process has started it. request may say that it exits."""
+    _fork.check()
     with _lock:
         master = getattr(sys, "_logbraid_master", None)
         if master and not master.flush(request):
@@ -185,6 +187,8 @@ def flush(request: bytes = b"f") -> None:
 
 def send(data: bytes, kind: int = 0, pid: int | None = None) -> bool:
     """Write frames, and report whether a relay has them. pid, that of a LogRecord, saves a system call."""
+    if pid != _fork.pid:
+        _fork.check()
     with _lock:
         if not (pid == _pid and _pipe.intact() or connect()):
             return False
@@ -227,5 +231,4 @@ def _after_fork() -> None:
     disconnect()
 
 
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_after_fork)
+_fork.on_fork(_after_fork)

@@ -14,7 +14,7 @@ import sys
 import threading
 from typing import Any, Callable
 
-from . import _encode, _handler, _interrupts, _kept, _listener, _masks, _notice, _pipe, _relay
+from . import _encode, _fork, _handler, _interrupts, _kept, _listener, _masks, _notice, _pipe, _relay
 from ._block import Block
 from ._descriptor import Descriptor, release
 from ._table import MOST_TEXT, Table, Task
@@ -226,6 +226,7 @@ def _table_file() -> str | int:
     """On a full copy-on-write disk a store to a mapping ends in SIGBUS. There the relay has a file in memory."""
     directory = os.path.dirname(os.path.dirname(_path))
     if not os.path.exists(os.path.join(directory, "copy-on-write")):
+        _remove(_path + ".context")
         return _path + ".context"
     files = _relay.request("tasks", directory)[1]
     if not files:
@@ -290,6 +291,7 @@ def blame(error: BaseException, fields: dict[str, object]) -> None:
 def exiting(uncaught: BaseException | None) -> None:
     """Empty the table: daemon threads are not to blame for an exit. After an uncaught exception they are cut short."""
     global _exiting_thread
+    _fork.check()
     _exiting_thread = threading.get_ident()
     if _table is None:
         return
@@ -315,6 +317,7 @@ class _Exit:
 
     def __call__(self, status: int) -> None:
         try:
+            _fork.check()
             _discard_survived_report()
             if status == 0:
                 _end_as_at_exit()
@@ -381,6 +384,7 @@ def _remove(name: str) -> bool:
 
 def _at_exit() -> None:
     global _tried
+    _fork.check()
     _discard_survived_report()
     # A child of multiprocessing may run exit handlers before it has joined its threads.
     if not threading.main_thread().is_alive() or _is_main_process():
@@ -417,5 +421,4 @@ def _forget() -> None:
 
 
 atexit.register(_at_exit)
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_forget)
+_fork.on_fork(_forget)

@@ -23,8 +23,11 @@ class Table:
     """
 
     def __init__(self, name: str | int) -> None:
-        """Raise OSError or ValueError if the file cannot be made. A descriptor is closed."""
-        with io.FileIO(name, "w+") as file:  # a test may have replaced open
+        """Raise OSError or ValueError if the file cannot be made. A descriptor is closed.
+
+        The file must be new: truncating one that another process has mapped would kill that process with SIGBUS.
+        """
+        with io.FileIO(name, "x+") as file:  # a test may have replaced open
             file.write(bytes(_SLOT * _SLOTS))  # not sparse: on a full disk that would end in SIGBUS
             self.slots = map_file(file.fileno(), _SLOT * _SLOTS, mmap.ACCESS_WRITE)
         self.open: dict[Task, int] = {}  # the offsets of their slots

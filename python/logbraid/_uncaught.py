@@ -13,7 +13,8 @@ import threading
 from types import TracebackType
 from typing import Any, Callable
 
-from . import _calls, _console, _context, _encode, _handler, _interrupts, _listener, _masks, _pipe, _relay, _state
+from . import _calls, _console, _context, _encode, _fork, _handler, _interrupts, _listener, _masks, _pipe, _relay
+from . import _state
 
 _child_error: BaseException | None = None  # ends this child of multiprocessing, and is logged
 
@@ -143,6 +144,7 @@ def _child_raised(error: BaseException, trace: TracebackType | None) -> bool:
     Report whether the child must exit without printing the exception.
     """
     global _child_error
+    _fork.check()
     fields = _context.of_exception(error)
     succeeds = isinstance(error, SystemExit) and error.code in (None, 0)
     print_is_record = not isinstance(error, SystemExit) and _add_to_prints(fields)

@@ -90,3 +90,13 @@ def test_time_limit_leaves_no_block_open(others: int) -> None:
             finally:
                 sys.setprofile(None)
     assert left > 0, f"limit {nth} vanished"
+
+
+def test_a_mapped_file_is_replaced_and_not_truncated() -> None:
+    other = _table.Table("1.context")  # of a process with the same pid in another namespace
+    other.add(_table.Task(b'{"n":1}', None))
+    before = other.slots[:]
+    _state._path = "1"
+    with logbraid.context(n=2):
+        assert b'{"n":2}' in Path("1.context").read_bytes()
+        assert other.slots[:] == before
