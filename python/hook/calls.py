@@ -22,6 +22,7 @@ _relay: Any = None  # the hook's copy of logbraid/_relay.py
 _frames = __import__("_logbraid_frames")  # and of logbraid/_frames.py
 _RLock = getattr(_thread, "RLock")
 _lock = _RLock()  # each handler has only its own
+_LOCK_TIMEOUT = 1.0  # seconds; its holder may be in a signal handler that waits for ours, see logbraid/_locks.py
 
 
 def install(relay: ModuleType) -> None:
@@ -53,9 +54,17 @@ def _send(stream: Any, text: str) -> bool:
         return False
     data = text.encode(stream.encoding, stream.errors or "strict")
     stream.flush()
-    with _lock:
+    lock = _lock
+    try:
+        if not lock.acquire(timeout=_LOCK_TIMEOUT):
+            return False
         _relay.send(fd, data, _relay.TEXT)
-    return True
+        return True
+    finally:
+        try:
+            lock.release()  # a signal handler's exception may have hidden the result of acquire
+        except RuntimeError:
+            pass
 
 
 def _patch_logging(logging: ModuleType) -> None:

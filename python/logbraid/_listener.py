@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING, Callable
 from . import _failures, _fork, _forwarded, _masks, _signals
 from ._console import is_console
 from ._descriptor import Descriptor
+from ._locks import WriteLock
 
 if sys.platform == "win32":
     from . import _windows
@@ -177,18 +178,19 @@ class _Client:
     def __init__(self) -> None:
         self.connection = Descriptor()
         self._socket: _BorrowedSocket | None = None
-        self._lock = threading.RLock()
+        self._lock = WriteLock()
         self._busy = False
         self._gone = False
         self._waiting: collections.deque[bytes] = collections.deque()
 
     def send(self, line: bytes) -> None:
-        with self._lock:
-            self._waiting.append(line)
-            if self._busy:
-                return  # a signal handler, in the middle of another line
-            self._busy = True
+        self._lock.call(self._send_locked, line)
+
+    def _send_locked(self, line: bytes) -> bool:
+        self._waiting.append(line)
+        while self._waiting and not self._busy:  # else this is a signal handler, in the middle of another line
             try:
+                self._busy = True
                 while self._waiting:
                     line = self._waiting.popleft()
                     if not self._gone:
@@ -198,6 +200,7 @@ class _Client:
                 self._gone = True  # the block has ended, or the main process
             finally:
                 self._busy = False
+        return not self._gone
 
     def _write(self, line: bytes) -> None:
         fresh = not self.connection.intact()

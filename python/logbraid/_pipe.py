@@ -7,10 +7,10 @@ import errno
 import os
 import signal
 import sys
-import threading
 
 from . import _fork, _levels, _notice, _relay, _signals
 from ._descriptor import Descriptor
+from ._locks import WriteLock
 from ._master import Job, Master, is_wrappers_log
 
 if sys.platform == "darwin":
@@ -21,9 +21,9 @@ if sys.platform == "win32":
 job: Job | None = None  # with dir=, or a server in the environment
 failed = False  # job cannot be started, or was killed; records go to stderr
 
-_lock = threading.RLock()
+_lock = WriteLock()
 _pipe = Descriptor()
-_pid = 0  # of the process that last tried to open it
+_tried = False  # to open it
 _SIGPIPE = getattr(_signal, "SIGPIPE", 0)
 _IGNORED = _signal.SIG_IGN
 _F_SETNOSIGPIPE = 73  # of <sys/fcntl.h> on macOS
@@ -55,17 +55,21 @@ def joined() -> bool:
 
 def use(new: Job, directory: str = "") -> None:
     """Make new the job of this process. directory is its relay's, if a parent has started one."""
+    if not _lock.call(_use_locked, new, directory) and job and new.urls not in ((), job.urls):
+        _notice.once(f"the log in {job.dir} is open already: its handler URLs stay as they are")
+
+
+def _use_locked(new: Job, directory: str) -> bool:
+    """Report whether the job has changed."""
     global job, failed
-    with _lock:
-        if job and job.dir == new.dir and directory in ("", _relay.directory) and not failed:
-            if new.urls and new.urls != job.urls:
-                _notice.once(f"the log in {job.dir} is open already: its handler URLs stay as they are")
-            return
-        _leave()
-        disconnect()
-        _relay.use(directory)
-        job = new
-        failed = False
+    if job and job.dir == new.dir and directory in ("", _relay.directory) and not failed:
+        return False
+    _leave()
+    disconnect()
+    _relay.use(directory)
+    job = new
+    failed = False
+    return True
 
 
 def mark_failed() -> None:
@@ -76,31 +80,34 @@ def mark_failed() -> None:
 
 def connect() -> bool:
     """Make sure that this process has its pipe, and report whether there is a relay."""
-    global _pid
     _fork.check()
-    with _lock:
-        if _pid == os.getpid() and (_pipe.fd < 0 or _pipe.intact()):
-            return _pipe.fd >= 0
-        _pipe.close()
-        _pid = os.getpid()
-        try:
-            if wants_relay() and not failed:
-                _open()
-        except BaseException as error:
-            if not isinstance(error, OSError) or _signals.from_handler(error):
-                _pid = 0  # Ctrl-C or a time limit during the start; the next record tries again
-                raise
-            _give_up(str(error))
-        if _relay.directory and _relay.trusted():
-            _levels.follow(_relay.directory)
+    return _pipe.intact() or _lock.call(_connect_locked)
+
+
+def _connect_locked() -> bool:
+    global _tried
+    if _tried and (_pipe.fd < 0 or _pipe.intact()):
         return _pipe.fd >= 0
+    _pipe.close()
+    _tried = True
+    try:
+        if wants_relay() and not failed:
+            _open()
+    except BaseException as error:
+        if not isinstance(error, OSError) or _signals.from_handler(error):
+            disconnect()  # Ctrl-C or a time limit during the start; the next record tries again
+            raise
+        _give_up(str(error))
+    if _relay.directory and _relay.trusted():
+        _levels.follow(_relay.directory)
+    return _pipe.fd >= 0
 
 
 def disconnect() -> None:
     """Give up the pipe; the next record opens another."""
-    global _pid
+    global _tried
     _pipe.close()
-    _pid = 0
+    _tried = False
 
 
 def _open() -> None:
@@ -178,32 +185,39 @@ def _leave() -> None:
 def flush(request: bytes = b"f") -> None:
     """Wait until the files have the job's records, if this process has started it. request may say that it exits."""
     _fork.check()
-    with _lock:
-        master = getattr(sys, "_logbraid_master", None)
-        if master and not master.flush(request):
-            _give_up(_KILLED)
-            disconnect()
+    _lock.call(_flush_locked, request)
+
+
+def _flush_locked(request: bytes) -> bool:
+    master = getattr(sys, "_logbraid_master", None)
+    if master and not master.flush(request):
+        _give_up(_KILLED)
+        disconnect()
+    return not failed
 
 
 def send(data: bytes, kind: int = 0, pid: int | None = None) -> bool:
     """Write frames, and report whether a relay has them. pid, that of a LogRecord, saves a system call."""
     if pid != _fork.pid:
         _fork.check()
-    with _lock:
-        if not (pid == _pid and _pipe.intact() or connect()):
-            return False
-        try:
-            if not _SIGPIPE or _signal.getsignal(_SIGPIPE) == _IGNORED:
-                _relay.send(_pipe.fd, data, kind)
-            else:
-                _send_without_sigpipe(data, kind)
-            return True
-        except OSError as error:
-            if error.errno not in _BROKEN:
-                raise
-            _give_up(_KILLED)
-            disconnect()
-            return False
+    return _lock.call(_send_locked, data, kind)
+
+
+def _send_locked(data: bytes, kind: int) -> bool:
+    if not (_pipe.intact() or _connect_locked()):
+        return False
+    try:
+        if not _SIGPIPE or _signal.getsignal(_SIGPIPE) == _IGNORED:
+            _relay.send(_pipe.fd, data, kind)
+        else:
+            _send_without_sigpipe(data, kind)
+        return True
+    except OSError as error:
+        if error.errno not in _BROKEN:
+            raise
+        _give_up(_KILLED)
+        disconnect()
+        return False
 
 
 def _send_without_sigpipe(data: bytes, kind: int) -> None:
@@ -227,7 +241,7 @@ def _send_without_sigpipe(data: bytes, kind: int) -> None:
 
 def _after_fork() -> None:
     global _lock
-    _lock = threading.RLock()
+    _lock = WriteLock()
     disconnect()
 
 

@@ -74,17 +74,17 @@ def _keep_in(new: str) -> None:
         pass  # a death is logged without a stack
 
 
-def _keep_for_ancestor() -> None:
-    """Begin to keep the state of a process that multiprocessing has not started, if an ancestor keeps its own."""
+def _path_from_ancestor() -> str:
+    """Return the path for a process that multiprocessing has not started, or "" if no ancestor keeps its state."""
     directory = os.environ.get(WATCHER, "")
     if not directory:
-        return
+        return ""
     # After the job the directory is gone, or another account may have made one of that name.
     if sys.platform != "win32" and os.lstat(os.path.dirname(directory)).st_uid != os.geteuid():
         raise PermissionError
     if _set_up:
         _pipe.connect()  # so that the relay stays for this process, and sees its end at once
-    _keep_in(path(os.getpid()) or os.path.join(directory, str(os.getpid())))
+    return path(os.getpid()) or os.path.join(directory, str(os.getpid()))
 
 
 def _catch_crashes(faulthandler: Any, fd: int) -> None:
@@ -222,6 +222,10 @@ def take_report(pid: int) -> str:
     return report
 
 
+class _NoFile(Exception):
+    """The relay has no descriptor left for a file in memory."""
+
+
 def _table_file() -> str | int:
     """On a full copy-on-write disk a store to a mapping ends in SIGBUS. There the relay has a file in memory."""
     directory = os.path.dirname(os.path.dirname(_path))
@@ -230,27 +234,28 @@ def _table_file() -> str | int:
         return _path + ".context"
     files = _relay.request("tasks", directory)[1]
     if not files:
-        _notice.once("the tasks of some processes are not watched: cannot open a file for them")
-        raise OSError("the relay has no file for tasks")
+        raise _NoFile
     return files[0]
 
 
 def _make_table() -> Table | None:
     global _table, _tried
-    with _lock:
-        if _tried:
-            return _table
-        try:
-            if not _path:
-                _keep_for_ancestor()
-            if _path:
+    try:
+        own = _path or _path_from_ancestor()
+        with _lock:
+            if own and not _tried:
+                if not _path:
+                    _keep_in(own)
                 _table = _kept.create(_path + ".context") or Table(_table_file())
-        except PermissionError:
-            _notice.once("the tasks of a process that runs under another account are not watched")
-        except (OSError, ValueError):
-            pass  # the relay is gone, or its disk is full
-        _tried = True
-        return _table
+            _tried = True
+    except PermissionError:
+        _notice.once("the tasks of a process that runs under another account are not watched")
+    except _NoFile:
+        _notice.once("the tasks of some processes are not watched: cannot open a file for them")
+    except (OSError, ValueError):
+        pass  # the relay is gone, or its disk is full
+    _tried = True
+    return _table
 
 
 def begin(block: Block, outer: Task | None) -> None:
