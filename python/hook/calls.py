@@ -13,13 +13,13 @@ import sys
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from importlib.machinery import ModuleSpec
     from logging import LogRecord
     from types import ModuleType, TracebackType
-    from typing import Any, Callable
+    from typing import Any
 
 _relay: Any = None  # the hook's copy of logbraid/_relay.py
 _frames = __import__("_logbraid_frames")  # and of logbraid/_frames.py
+_imports = __import__("_logbraid_imports")  # and of logbraid/_imports.py
 _RLock = getattr(_thread, "RLock")
 _lock = _RLock()  # each handler has only its own
 _LOCK_TIMEOUT = 1.0  # seconds; its holder may be in a signal handler that waits for ours, see logbraid/_locks.py
@@ -32,10 +32,7 @@ def install(relay: ModuleType) -> None:
     os.register_at_fork(after_in_child=_renew_lock)
     if _relay.owns(2):
         _wrap_excepthook()
-    if "logging" in sys.modules:  # a .pth file was first
-        _patch_logging(sys.modules["logging"])
-    else:
-        _after_import("logging", _patch_logging)
+    _imports.when_imported("logging", _patch_logging)
 
 
 def _renew_lock() -> None:
@@ -111,29 +108,3 @@ def _wrap_excepthook() -> None:
     if builtin:  # libraries compare the two before they install their own
         setattr(sys, "__excepthook__", excepthook)
     sys.excepthook = excepthook
-
-
-def _after_import(name: str, then: Callable[[ModuleType], None]) -> None:
-    """Call then with the standard library's module of that name, once it has run."""
-    machinery = sys.modules["_frozen_importlib_external"]  # importlib.machinery, without importing importlib
-
-    class Finder:
-        @staticmethod
-        def find_spec(wanted: str, path: Any = None, target: Any = None) -> ModuleSpec | None:
-            if wanted != name:
-                return None
-            spec: ModuleSpec | None = machinery.PathFinder.find_spec(wanted, path, target)
-            loader: Any = spec and spec.loader
-            if type(loader) is machinery.SourceFileLoader:  # which is made for this one module
-                def exec_module(module: ModuleType) -> None:
-                    del loader.exec_module
-                    loader.exec_module(module)
-                    try:
-                        then(module)
-                    except Exception:
-                        pass  # the program has a module of its own by that name
-
-                loader.exec_module = exec_module
-            return spec
-
-    sys.meta_path.insert(sys.meta_path.index(machinery.PathFinder), Finder)

@@ -8,14 +8,14 @@ from __future__ import annotations
 import atexit
 import json
 import logging
-import multiprocessing
 import os
 from logging import CRITICAL, DEBUG, ERROR, INFO, WARNING, critical, debug, error, exception, getLogger, info, log
 from logging import warning
 from typing import TYPE_CHECKING, Any, Callable, Iterable
 
-from . import _calls, _capture, _children, _context, _encode, _fork, _forkserver, _handler, _inheritance, _listener
-from . import _listener_handlers, _masks, _master, _notice, _pipe, _relay, _state, _stuck, _uncaught, _unlogged
+from . import _calls, _capture, _children, _context, _encode, _fork, _forkserver, _handler, _inheritance, _left_behind
+from . import _listener, _listener_handlers, _masks, _master, _notice, _pipe, _processes, _relay, _state, _stuck
+from . import _uncaught, _unlogged
 from ._console import is_console  # noqa: F401 (released under this name)
 from ._context import context
 from ._handler import Handler
@@ -37,6 +37,7 @@ __all__ = [
 # keeps it from starting a job of its own.
 _PARENT = "_LOGBRAID_PARENT"  # passes the job to spawned children, with dir, a server or handler objects
 _set_up = False
+_keep_handlers = False
 _level_given = False
 _root_handler = True
 
@@ -102,7 +103,9 @@ def setup_logging(level: int | str | Iterable[tuple[str, int | str]] = _Default(
         _encode.set_names(names)
     _encode.reload_size_limit()
     in_fork_server = _forkserver.is_caller()
-    if (in_fork_server or getattr(multiprocessing.current_process(), "_inheriting", False)) and _PARENT in os.environ:
+    repeats_parent = in_fork_server or _processes.is_starting()
+    addresses_before = _addresses()
+    if repeats_parent and _PARENT in os.environ:
         _join(_inheritance.Destination.unpack(json.loads(os.environ[_PARENT])))
     else:
         if dir is not None:
@@ -113,6 +116,8 @@ def setup_logging(level: int | str | Iterable[tuple[str, int | str]] = _Default(
             _listener.start(own, lambda record: _calls.run_listener(record, _listener.handle_forwarded, []))
             _listener_handlers.remember()
     _install(keep_handlers)
+    if _addresses() - addresses_before:
+        _left_behind.children()
     if "" not in levels:
         _unlogged.level_changed(level_before)
     if stuck_seconds is not None:
@@ -167,8 +172,9 @@ def _default_level(dir: str | os.PathLike[str] | None) -> None:
 
 
 def _install(keep_handlers: bool) -> None:
-    global _set_up
+    global _set_up, _keep_handlers
     _set_up = True
+    _keep_handlers = keep_handlers
     _calls.install()
     _context.install()
     _pipe.connect()
@@ -185,9 +191,18 @@ def _install(keep_handlers: bool) -> None:
         for other in [each for each in root.handlers if each is not _handler.handler]:
             root.removeHandler(other)
             _masks.keep_detached(root, other)
+    _processes.for_each_package(_pass_to_children)
+
+
+def _pass_to_children(process_module: Any) -> None:
     # multiprocessing copies this dictionary into each Process and pickles it for spawn, forkserver and joblib. An
     # environment variable would miss a fork server that runs already.
-    getattr(multiprocessing.current_process(), "_config", {})["logbraid"] = _ChildSetup(keep_handlers)
+    getattr(process_module.current_process(), "_config", {})["logbraid"] = _ChildSetup(_keep_handlers)
+
+
+def _addresses() -> set[str]:
+    """Return where the records of a child would go if it started now, besides stderr."""
+    return {_relay.directory, _listener.address} - {""} if _set_up else set()
 
 
 def _destination() -> _inheritance.Destination:

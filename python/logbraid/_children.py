@@ -10,10 +10,9 @@ import json
 import signal
 import sys
 import time
-from multiprocessing.process import BaseProcess
 from typing import Any, Callable
 
-from . import _console, _pipe, _signals, _state
+from . import _console, _pipe, _processes, _signals, _state
 
 _ASKED, _DAEMON, _REPORTED = "_logbraid_asked", "_logbraid_daemon", "_logbraid_reported"  # of a Popen
 _JOINED = "_logbraid_joined"  # a join is over, so if the child still runs, its parent has waited in vain
@@ -24,9 +23,13 @@ _LOKY = "loky.process_executor", "joblib.externals.loky.process_executor"
 _LOKY_KILLS = "kill_process_tree", "recursive_terminate"
 
 
-@functools.lru_cache(None)
 def install() -> None:
-    plain = BaseProcess.start
+    _processes.for_each_package(_wrap_start)
+
+
+@functools.lru_cache(None)
+def _wrap_start(process_module: Any) -> None:
+    plain = process_module.BaseProcess.start
 
     @functools.wraps(plain)
     def start(self: Any) -> None:
@@ -41,7 +44,7 @@ def install() -> None:
                 _wrap(module, name, _asking)
         _report(popen)  # another thread may have reaped it already
 
-    setattr(BaseProcess, "start", start)
+    process_module.BaseProcess.start = start
 
 
 def _wrap(owner: object, name: str, wrapper: Callable[[Any], Any]) -> None:

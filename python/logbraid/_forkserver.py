@@ -8,15 +8,15 @@ import os
 import sys
 import traceback
 
-from . import _pipe
+from . import _pipe, _processes
 
-_MODULE = "multiprocessing.forkserver"
+_MODULES = [f"{package}.forkserver" for package in _processes.PACKAGES]
 
 
 def is_caller() -> bool:
     """Report whether the caller runs in a fork server itself, and not in one of its children."""
     frames = traceback.walk_stack(sys._getframe())
-    functions = {frame.f_code.co_name for frame, _ in frames if frame.f_globals.get("__name__") == _MODULE}
+    functions = {frame.f_code.co_name for frame, _ in frames if frame.f_globals.get("__name__") in _MODULES}
     return "main" in functions and "_serve_one" not in functions
 
 

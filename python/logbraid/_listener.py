@@ -16,7 +16,7 @@ import sys
 import threading
 from typing import TYPE_CHECKING, Callable
 
-from . import _failures, _fork, _forwarded, _masks, _signals
+from . import _failures, _fork, _forwarded, _masks, _processes, _signals
 from ._console import is_console
 from ._descriptor import Descriptor
 from ._locks import WriteLock
@@ -67,8 +67,6 @@ def serve() -> None:
     _fork.check()
     if _server or not (_handlers and _receive):
         return
-    from multiprocessing import util
-
     with _handling:
         if _server is None:  # else another thread was faster
             if sys.platform == "win32":
@@ -77,7 +75,7 @@ def serve() -> None:
                 server = _Server(_receive)
             address = server.address
             _server = server
-    getattr(util, "Finalize")(None, _close_server, exitpriority=-100)  # after the children are joined
+    _processes.after_children(_close_server, -100)
 
 
 def join(parents: str) -> None:

@@ -9,13 +9,12 @@ from __future__ import annotations
 import functools
 import itertools
 import json
-import multiprocessing
 import os
 import re
 import sys
 from typing import Any, NamedTuple
 
-from . import _binary, _notice, _relay
+from . import _binary, _notice, _processes, _relay
 from ._descriptor import Descriptor
 from ._relay import system
 
@@ -78,7 +77,7 @@ def _script() -> str:
     # The log keeps 4,096 bytes of the command, and the system limits the size of a variable.
     ends = itertools.accumulate(len(arg) + 1 for arg in args)
     args = [arg[:4097] for arg, end in zip(args, ends) if end - len(arg) <= 4097]
-    child = multiprocessing.current_process().name != "MainProcess"
+    child = _processes.is_child()
     return json.dumps({"args": args, "dir": _working_directory(), "pid": os.getpid(), "child": child})
 
 

@@ -8,7 +8,7 @@ import os
 import signal
 import sys
 
-from . import _fork, _levels, _notice, _relay, _signals
+from . import _fork, _levels, _notice, _processes, _relay, _signals
 from ._descriptor import Descriptor
 from ._locks import WriteLock
 from ._master import Job, Master, is_wrappers_log
@@ -150,15 +150,12 @@ def _request() -> bool:
 
 
 def _start(new: Job) -> None:
-    from multiprocessing import util
-
     _leave()
     master = Master(new, _pipe)
     _relay.use(master.directory)
     # Exit handlers and destructors still log. The attributes of sys go last, and with them the master's only reference.
     setattr(sys, "_logbraid_master", master)
-    # This runs after multiprocessing has joined the children, also in a child, which ends without a shutdown.
-    getattr(util, "Finalize")(None, _exit, exitpriority=-200)
+    _processes.after_children(_exit, -200)
     if sys.implementation.name != "cpython":
         atexit.register(_leave)
 

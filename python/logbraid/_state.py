@@ -14,7 +14,7 @@ import sys
 import threading
 from typing import Any, Callable
 
-from . import _encode, _fork, _handler, _interrupts, _kept, _listener, _masks, _notice, _pipe, _relay
+from . import _encode, _fork, _handler, _interrupts, _kept, _listener, _masks, _notice, _pipe, _processes, _relay
 from ._block import Block
 from ._descriptor import Descriptor, release
 from ._table import MOST_TEXT, Table, Task
@@ -344,7 +344,7 @@ def _end_as_at_exit() -> None:
     _exiting_thread = threading.get_ident()
     threads = {thread.ident for thread in threading.enumerate() if thread.daemon} - {_exiting_thread}
     for task in _table.tasks() if _table else ():
-        if task.thread in threads or task.thread == _exiting_thread and _is_main_process():
+        if task.thread in threads or task.thread == _exiting_thread and not _processes.is_child():
             end(task, None)
 
 
@@ -392,7 +392,7 @@ def _at_exit() -> None:
     _fork.check()
     _discard_survived_report()
     # A child of multiprocessing may run exit handlers before it has joined its threads.
-    if not threading.main_thread().is_alive() or _is_main_process():
+    if not threading.main_thread().is_alive() or not _processes.is_child():
         exiting(getattr(sys, "last_value", None) if _pipe.ends_by_exception() else None)
     if sys.platform == "win32" and hasattr(sys, "_logbraid_master"):
         # This process waits for the relay's end, and Windows removes no file that is open or mapped.
@@ -401,10 +401,6 @@ def _at_exit() -> None:
         _tried = True
         if table:
             table.slots.close()
-
-
-def _is_main_process() -> bool:
-    return multiprocessing.current_process().name == "MainProcess"
 
 
 def _forget() -> None:

@@ -7,20 +7,19 @@ from __future__ import annotations
 import _thread
 import functools
 import logging
-import multiprocessing.process
 import sys
 import threading
 from types import TracebackType
 from typing import Any, Callable
 
-from . import _calls, _console, _context, _encode, _fork, _handler, _interrupts, _listener, _masks, _pipe, _relay
-from . import _state
+from . import _calls, _console, _context, _encode, _fork, _handler, _interrupts, _listener, _masks, _pipe, _processes
+from . import _relay, _state
 
 _child_error: BaseException | None = None  # ends this child of multiprocessing, and is logged
 
 
 def install() -> None:
-    _wrap_bootstrap()
+    _processes.for_each_package(_wrap_bootstrap)
     if _pipe.job:
         _wrap_hooks()
     else:  # the hooks would have nothing to add yet, and libraries look whether there are any
@@ -80,9 +79,9 @@ def _add_to_prints(fields: dict[str, object]) -> bool:
 
 
 @functools.lru_cache(None)
-def _wrap_bootstrap() -> None:
+def _wrap_bootstrap(process_module: Any) -> None:
     """A child of multiprocessing prints its exception without calling a hook."""
-    base = multiprocessing.process.BaseProcess
+    base = process_module.BaseProcess
     plain: Callable[..., int] = getattr(base, "_bootstrap")
 
     def bootstrap(self: Any, *args: Any, **kwargs: Any) -> int:
@@ -90,7 +89,10 @@ def _wrap_bootstrap() -> None:
         if _state.path(0):
             _pipe.connect()  # from then on the relay counts out-of-memory kills for this process
             _state.keep()
-        (_watch_run if sys.version_info >= (3, 11) else _watch_exit)(self)
+        if sys.version_info >= (3, 11):
+            _watch_run(self)
+        else:
+            _watch_exit(_processes.util_of(process_module))
         code = plain(self, *args, **kwargs)
         _interrupts.logged(_child_error)  # only now is it printed, and the parent may have ended us before
         _state.exiting(_child_error)
@@ -119,10 +121,8 @@ def _watch_run(process: Any) -> None:
     process.run = run
 
 
-def _watch_exit(process: Any) -> None:
+def _watch_exit(util: Any) -> None:
     """Before Python 3.11 a traceback cannot leave out a frame. But the finally clause behind run calls a function."""
-    from multiprocessing import util
-
     plain = getattr(util, "_exit_function")
     plain = getattr(plain, "_logbraid", plain)
     parents = sys.exc_info()[1]

@@ -70,6 +70,7 @@ func pythonSources(hook bool) (map[string][]byte, error) {
 		sources["usercustomize.py"] = "hook/sitecustomize.py"
 		sources["_logbraid_relay.py"] = "logbraid/_relay.py"
 		sources["_logbraid_frames.py"] = "logbraid/_frames.py"
+		sources["_logbraid_imports.py"] = "logbraid/_imports.py"
 		sources["_logbraid_calls.py"] = "hook/calls.py"
 	}
 	module, _ := fs.Glob(python.Files, "logbraid/*")
