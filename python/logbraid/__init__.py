@@ -115,7 +115,10 @@ def setup_logging(level: int | str | Iterable[tuple[str, int | str]] = _Default(
         if own:
             _listener.start(own, lambda record: _calls.run_listener(record, _listener.handle_forwarded, []))
             _listener_handlers.remember()
+    handlers_before = logging.root.handlers[:]
     _install(keep_handlers)
+    if not repeats_parent:
+        _left_behind.handlers([each for each in handlers_before if each not in logging.root.handlers])
     if _addresses() - addresses_before:
         _left_behind.children()
     if "" not in levels:

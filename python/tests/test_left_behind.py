@@ -31,3 +31,30 @@ def test_no_other_pool_is_imported(script):
         logbraid.setup_logging()
         assert not {"multiprocess", "joblib"} & set(sys.modules)
     """)
+
+
+@pytest.mark.parametrize("handler, arguments, notices", [
+    ("FileHandler('audit.log')", "", 1),
+    ("handlers.RotatingFileHandler('audit.log', delay=True)", "", 1),
+    ("StreamHandler(open('audit.log', 'w'))", "", 1),
+    ("handlers.MemoryHandler(9, target=logging.FileHandler('audit.log'))", "", 1),
+    ("FileHandler('audit.log')", "keep_handlers=True", 0),
+    ("FileHandler('audit.log')", "handlers=[handler]", 0),
+    ("FileHandler(os.devnull)", "", 0),
+    ("FileHandler('/dev/stderr')", "", 0),
+    ("StreamHandler()", "", 0),
+    ("StreamHandler(io.StringIO())", "", 0),
+    ("NullHandler()", "", 0),
+])
+def test_removed_handlers(script, handler, arguments, notices):
+    done = script(f"""
+        import io, logging.handlers, multiprocessing, os, logbraid
+        handler = logging.{handler}
+        logging.root.addHandler(handler)
+        logbraid.setup_logging({arguments})
+        if __name__ == "__main__":
+            multiprocessing.get_context("spawn").Process().start()
+    """)
+    lines = done.stderr.splitlines()
+    assert len(lines) == notices, done.stderr
+    assert all("keep_handlers=True" in line and "audit.log" in line for line in lines)
