@@ -5,6 +5,7 @@ The relay reads them when the process has died. The files are described in inter
 from __future__ import annotations
 
 import atexit
+import contextlib
 import functools
 import io
 import multiprocessing
@@ -12,9 +13,10 @@ import os
 import signal
 import sys
 import threading
-from typing import Any, Callable
+from typing import Any, Callable, Iterator
 
-from . import _encode, _fork, _handler, _interrupts, _kept, _listener, _masks, _notice, _pipe, _processes, _relay
+from . import _encode, _exits, _fork, _handler, _interrupts, _kept, _listener, _masks, _notice, _pipe, _processes
+from . import _relay
 from ._block import Block
 from ._descriptor import Descriptor, release
 from ._table import MOST_TEXT, Table, Task
@@ -64,9 +66,9 @@ def _keep_in(new: str) -> None:
     _path = new
     _table = None
     _tried = False
-    _wrap_exit()
+    _exits.wrap(_before_os_exit, _raising)
     _kept.remove(new + ".context")
-    for suffix in ".context", ".asked":  # of an earlier process with this pid
+    for suffix in ".context", ".asked", ".signal":  # of an earlier process with this pid
         _remove(new + suffix)
     try:
         _catch_crashes(faulthandler, os.open(new + ".stack", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600))
@@ -309,33 +311,29 @@ def exiting(uncaught: BaseException | None) -> None:
         _table.remove(task)
 
 
-class _Exit:
-    """Wraps os._exit. Like that built-in, and unlike a function, it does not become a method in a class."""
-
-    def __init__(self) -> None:
-        self._plain = os._exit
-        functools.update_wrapper(self, self._plain)
-        self.__module__ = "os"  # where pickle finds it
-
-    def __reduce__(self) -> str:
-        return "_exit"
-
-    def __call__(self, status: int) -> None:
-        try:
-            _fork.check()
-            _discard_survived_report()
-            if status == 0:
-                _end_as_at_exit()
-            if isinstance(status, int) and hasattr(sys, "_logbraid_master"):
-                getattr(sys, "_logbraid_master").announce_exit(status)
-        finally:
-            self._plain(status)
+def _before_os_exit(status: int) -> None:
+    _fork.check()
+    _discard_survived_report()
+    if status == 0:
+        _end_as_at_exit()
+    if isinstance(status, int) and hasattr(sys, "_logbraid_master"):
+        getattr(sys, "_logbraid_master").announce_exit(status)
 
 
-@functools.lru_cache(None)
-def _wrap_exit() -> None:
-    """For a forked worker or a daemon's parent, os._exit is the orderly way out, and it runs no exit handlers."""
-    setattr(os, "_exit", _Exit())
+@contextlib.contextmanager
+def _raising(number: int) -> Iterator[None]:
+    """Tell the relay that this process ends itself with a signal.
+
+    It survives if the signal is blocked or handled by native code, or if it is PID 1. The mark is then removed.
+    """
+    _fork.check()
+    mark = _path and _path + ".signal"
+    try:
+        with contextlib.suppress(OSError), io.FileIO(mark, "w") as file:
+            file.write(b"%d" % number)
+        yield
+    finally:
+        _remove(mark)
 
 
 def _end_as_at_exit() -> None:

@@ -22,6 +22,7 @@ import (
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/internal/wrap/host"
 	"github.com/logbraid/logbraid/internal/wrap/job"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
@@ -42,7 +43,7 @@ import (
 //	l    done l      the same, when the script has closed its pipes. Without other processes the command ends instead
 //
 // Any other line is a message for the user. A script that closes the lifeline without one of the last five has died,
-// unless it has detached; see [awaitDetachOrExit].
+// unless it has detached (see [awaitDetachOrExit]) or raised a signal to end itself.
 const (
 	exitRequests         = "exisl"
 	exceptionExitRequest = 'x'
@@ -247,7 +248,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 		if awaitDetachOrExit(r.script.PID, module.Dir()) {
 			r.endReporter.SetJobEnded(closed)
 		} else {
-			r.endReporter.SetJobDied(module.TakeDeathFields(r.script.PID)...)
+			r.logUnannouncedEnd(ctx, closed)
 		}
 	}
 	for !finished {
@@ -269,10 +270,25 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 // logFailure logs that the script has exited with a status other than 0, and with which tasks.
 func (r scriptRelay) logFailure(ctx context.Context, at time.Time, status int64) {
 	statusAttr := slog.Int64("exit_status", status)
-	fields := append([]slog.Attr{slog.Int("pid", r.script.PID), statusAttr}, r.pythonRelay.TakeDeathFields(r.script.PID)...)
+	fields := r.pythonRelay.TakeEnding(r.script.PID).Record(ending.Worker, slog.Int("pid", r.script.PID), statusAttr).Fields
 	r.pythonRelay.LogFailure(ctx, record.Error, wire.MsgWorkerFailed, fields...)
 	if !r.remote {
 		r.endReporter.SetJobEnded(at, statusAttr)
+	}
+}
+
+// logUnannouncedEnd logs the ending of a script that sent no exit request. A signal that it raised itself is logged as a wrapper
+// would log it. Anything else is a death.
+func (r scriptRelay) logUnannouncedEnd(ctx context.Context, at time.Time) {
+	end := r.pythonRelay.TakeEnding(r.script.PID)
+	if !end.StopRequested {
+		r.endReporter.SetJobDied(end.Record(ending.Worker).Fields...)
+		return
+	}
+	stop := end.Record(ending.Worker, slog.Int("pid", r.script.PID))
+	r.pythonRelay.LogFailure(ctx, stop.Level, stop.Msg, stop.Fields...)
+	if !r.remote {
+		r.endReporter.SetJobEnded(at, end.StatusAttrs()...)
 	}
 }
 

@@ -45,6 +45,11 @@ func Of(st *os.ProcessState) *ProcessEnd {
 	return &ProcessEnd{Status: st.ExitCode(), Signal: sig.name, StopRequested: sig.requestsExit}
 }
 
+func ofSignal(number int) *ProcessEnd {
+	sig := signalByNumber(number)
+	return &ProcessEnd{Status: -1, Signal: sig.name, StopRequested: sig.requestsExit}
+}
+
 // NotStarted returns the ending of a process that could not be started.
 func NotStarted(err error) *ProcessEnd { return &ProcessEnd{Status: -1, Error: err.Error()} }
 

@@ -4,21 +4,24 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/store/task"
 )
 
-// The Python module leaves two kinds of marker files in a StateDir. They are files rather than messages because an older
+// The Python module leaves three kinds of marker files in a StateDir. They are files rather than messages because an older
 // relay ignores unknown files, and because a watched process may have no pipe.
 //
 //	PID.asked    empty; its parent terminated it on purpose, and may never reap it
+//	PID.signal   the number of the INT, TERM or HUP that it is raising to end itself; removed if it survives
 //	PID.ID.cut   the slot of a task that an interrupt unwound; removed if an exception's record names the task
 //
-// The latter ends in cancelledSuffix if asyncio cancelled the task.
+// The last ends in cancelledSuffix if asyncio cancelled the task.
 const (
 	stopRequestSuffix   = ".asked"
+	raisedSignalSuffix  = ".signal"
 	cancelledSuffix     = "-cancelled"
 	interruptFileFormat = "%d.%d.cut"
 )
@@ -26,6 +29,16 @@ const (
 // TakeStopRequest reports whether a process's parent asked it to exit, and removes the marker file.
 func (d StateDir) TakeStopRequest(pid int) bool {
 	return os.Remove(d.path(pid, stopRequestSuffix)) == nil
+}
+
+// TakeRaisedSignal returns the ending of a process that has ended itself with a signal, or nil. It removes the marker file.
+func (d StateDir) TakeRaisedSignal(pid int) *ProcessEnd {
+	number, err := strconv.Atoi(string(d.readTail(pid, raisedSignalSuffix)))
+	if err != nil {
+		return nil
+	}
+	_ = os.Remove(d.path(pid, raisedSignalSuffix)) // on error, it is removed with the directory
+	return ofSignal(number)
 }
 
 // An InterruptMarker is the marker file of a task that was cut short while its process was still running.

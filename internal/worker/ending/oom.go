@@ -37,8 +37,7 @@ func (w OOMWatch) EndingOfCode(code int64) *ProcessEnd {
 	if code >= 0 {
 		return &ProcessEnd{Status: int(code)}
 	}
-	sig := signalByNumber(int(-code))
-	return w.withOOMKills(&ProcessEnd{Status: -1, Signal: sig.name, StopRequested: sig.requestsExit})
+	return w.withOOMKills(ofSignal(int(-code)))
 }
 
 func (w OOMWatch) withOOMKills(e *ProcessEnd) *ProcessEnd {

@@ -46,6 +46,7 @@ type process struct {
 	endedBeforeJob bool      // it did not end together with the whole job
 	stateTaken     bool      // its files were read into state and removed, and its tasks are accounted for
 	state          *ending.State
+	raisedSignal   *ending.ProcessEnd // if it ended itself with one
 }
 
 // commandStatus is a status update about the job's main process.
@@ -112,13 +113,17 @@ func hasUntimedTasks(s *ending.State) bool {
 	return s != nil && slices.ContainsFunc(s.Tasks, func(t task.Task) bool { return t.Start.IsZero() })
 }
 
-// takeState returns the state of a process whose ending the caller logs.
-func (c *childTracker) takeState(pid int) *ending.State {
+// takeEnding returns what is known of the ending of a process that has no parent to report it. The caller logs it.
+func (c *childTracker) takeEnding(pid int) *ending.ProcessEnd {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p := c.ensureProcessLocked(pid)
 	c.takeStateLocked(pid, p)
-	return p.state
+	if p.raisedSignal == nil {
+		return ending.Unobserved(p.state)
+	}
+	p.raisedSignal.AttachState(p.state)
+	return p.raisedSignal
 }
 
 func (c *childTracker) takeStateLocked(pid int, p *process) {
@@ -129,6 +134,7 @@ func (c *childTracker) takeStateLocked(pid int, p *process) {
 		p.stateTaken = true
 		p.state = c.stateDir.Take(pid)
 		p.stopRequested = c.stateDir.TakeStopRequest(pid)
+		p.raisedSignal = c.stateDir.TakeRaisedSignal(pid)
 		c.closeTaskFileLocked(pid)
 	}
 }

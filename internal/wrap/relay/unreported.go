@@ -178,7 +178,8 @@ func (c *childTracker) handleUnreportedLocked(pid int, p *process) *encode.Line 
 	end := ending.Unobserved(p.state)
 	if end.Signal == "" {
 		withJob := !p.endedBeforeJob && (c.command.Ended || c.hasEnded(c.command.PID))
-		if p.stopRequested || withJob || !p.state.HasTasks() {
+		onPurpose := p.stopRequested || p.raisedSignal != nil
+		if onPurpose || withJob || !p.state.HasTasks() {
 			c.addCutShortLocked(cutShortTasks{pid: pid, process: p, at: p.endedAt, state: p.state})
 			return nil
 		}

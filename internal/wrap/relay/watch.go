@@ -2,7 +2,6 @@ package relay
 
 import (
 	"context"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"time"
@@ -122,9 +121,9 @@ func (r *Relay) awaitStackTrace() {
 // SetScriptPID sets the script's PID. Processes that vanish together with the script are logged as cut short, not as deaths.
 func (r *PythonRelay) SetScriptPID(pid int) { r.backend.setStatus(commandStatus{PID: pid}) }
 
-// TakeDeathFields returns the fields that describe the ending of a script that did not exit cleanly.
-func (r *PythonRelay) TakeDeathFields(pid int) []slog.Attr {
-	end := ending.Unobserved(r.backend.children.takeState(pid))
+// TakeEnding returns what is known of the ending of a script that did not exit cleanly.
+func (r *PythonRelay) TakeEnding(pid int) *ending.ProcessEnd {
+	end := r.backend.children.takeEnding(pid)
 	r.backend.setStatus(commandStatus{PID: pid, Ended: true, Stopped: true})
-	return end.Record(ending.Worker).Fields
+	return end
 }

@@ -1,0 +1,65 @@
+"""Wraps the two orderly ways out of a process that run no exit handlers."""
+from __future__ import annotations
+
+import functools
+import os
+import signal
+import sys
+from typing import Any, Callable, ContextManager
+
+_STOP_SIGNALS = () if sys.platform == "win32" else (signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
+
+
+@functools.lru_cache(None)
+def wrap(before_exit: Callable[[int], None], around_stop_signal: Callable[[int], ContextManager[None]]) -> None:
+    """Call the first function with the status of os._exit, and the second with a signal that should end the process."""
+    setattr(os, "_exit", _Exit(before_exit))
+    if _STOP_SIGNALS and hasattr(signal, "raise_signal"):  # since Python 3.8
+        setattr(signal, "raise_signal", _RaiseSignal(around_stop_signal))
+
+
+class _BuiltIn:
+    """Wraps a built-in. Like that, and unlike a function, it does not become a method in a class."""
+
+    def __init__(self, module: Any, name: str) -> None:
+        plain = getattr(module, name)
+        functools.update_wrapper(self, plain)
+        self._plain = plain
+        self._name = name
+        self.__module__ = module.__name__  # where pickle finds it
+
+    def __reduce__(self) -> str:
+        return self._name
+
+
+class _Exit(_BuiltIn):
+    """A forked worker ends this way, and a daemon's parent."""
+
+    def __init__(self, before: Callable[[int], None]) -> None:
+        super().__init__(os, "_exit")
+        self._before = before
+
+    def __call__(self, status: int) -> None:
+        try:
+            self._before(status)
+        finally:
+            self._plain(status)
+
+
+class _RaiseSignal(_BuiltIn):
+    """After its shutdown, a server such as Uvicorn restores a signal's default action and raises it again."""
+
+    def __init__(self, around: Callable[[int], ContextManager[None]]) -> None:
+        super().__init__(signal, "raise_signal")
+        self._around = around
+
+    def __call__(self, number: int) -> None:
+        try:
+            if number in _STOP_SIGNALS and signal.getsignal(number) == signal.SIG_DFL:
+                with self._around(number):
+                    self._plain(number)
+            else:
+                self._plain(number)
+        except KeyboardInterrupt as error:
+            error.__traceback__ = error.__traceback__ and error.__traceback__.tb_next  # without this frame
+            raise
