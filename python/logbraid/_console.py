@@ -137,7 +137,7 @@ def returns_to_log(stream: Any) -> bool:
     """Report whether a launcher such as srun may bring a stream back to the log that this process has joined."""
     fd = _fd(stream) if _relay.REMOTE else 0
     try:
-        return bool(fd) and _is_pipe(fd) and _pipe.joined()
+        return bool(fd) and _is_pipe(fd) and _pipe.joined() and _pipe.has_reached_server()
     except OSError as error:
         _signals.reraise(error)
         return False  # the program has closed it

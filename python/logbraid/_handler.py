@@ -51,6 +51,8 @@ class Handler(logging.Handler):
                 elif not _is_uncaught(record):  # the program's console handlers have left it out too
                     _console.write(self.format(record) + "\n")
                 return
+            if _relay.REMOTE and _pipe.joined() and not _pipe.has_reached_server():
+                sent = False  # the buffer of a sandbox vanishes with it
             # With dir= the console gets nothing new; without, what it gets when the program runs alone.
             if not sent or (record.levelno >= logging.WARNING if has_dir else job or _console.PASSED_ON):
                 self._show(record, lost=not sent and _pipe.wants_relay())

@@ -24,6 +24,7 @@ failed = False  # job cannot be started, or was killed; records go to stderr
 _lock = WriteLock()
 _pipe = Descriptor()
 _tried = False  # to open it
+_connected_relay = ""  # the directory of the last relay that was seen to have reached its server
 _SIGPIPE = getattr(_signal, "SIGPIPE", 0)
 _IGNORED = _signal.SIG_IGN
 _F_SETNOSIGPIPE = 73  # of <sys/fcntl.h> on macOS
@@ -51,6 +52,15 @@ def wrapped() -> bool:
 def joined() -> bool:
     """Report whether records go to the log of a remote wrapper, through a relay that the module has started."""
     return _relay.REMOTE and job is not None and is_wrappers_log(job.dir) and connect()
+
+
+def has_reached_server() -> bool:
+    """Report whether the relay of joined has ever been connected; see internal/wrap/relay/unconnected.go."""
+    global _connected_relay
+    directory = _relay.directory
+    if directory != _connected_relay and not _relay.system.access(os.path.join(directory, "unconnected"), os.F_OK):
+        _connected_relay = directory
+    return directory == _connected_relay
 
 
 def use(new: Job, directory: str = "") -> None:

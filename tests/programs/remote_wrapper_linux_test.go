@@ -107,6 +107,51 @@ func TestPythonTaskOnAnotherNodeLogsEachCallOnce(t *testing.T) {
 	}
 }
 
+func TestPythonTaskPrintsUntilItsFirstConnection(t *testing.T) {
+	t.Parallel()
+	for name, setup := range map[string]string{
+		"default":      `logbraid.setup_logging()`,
+		"master's dir": `logbraid.setup_logging(dir="logs")`,
+		"own console":  `logging.basicConfig(); logbraid.setup_logging(keep_handlers=True)`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			long.Costly(t)
+			c := newNodeCell(t)
+			c.write("task.py", `
+import logging, os, time, logbraid
+def until(condition):
+    while not condition(): time.sleep(.01)
+def step(name):
+    open(name, "w").close()
+    until(lambda: not os.path.exists(name))
+step("pause")
+`+setup+`
+logging.info("before the connection")
+step("continue")
+until(logbraid._pipe.has_reached_server)
+step("pause")
+logging.error("in an outage")
+step("continue")
+`)
+			master := c.launch(onNode(otherBoot+`"$0" task.py 2>&1 | cat >task.out`, c.python("sys"))...)
+			step := func(name string, act func()) {
+				harness.Until(t, name, func() bool { return c.exists(name) })
+				act()
+				testutil.Must(t, os.Remove(c.path(name)))
+			}
+			for range 2 {
+				step("pause", master.Pause)
+				step("continue", master.Continue)
+			}
+			master.WaitOK()
+			out := c.read("task.out")
+			c.equal("early records in "+out, strings.Count(out, "before the connection"), 1)
+			c.equal("later records in "+out, strings.Count(out, "in an outage"), 0)
+			c.equal("log", c.log().messages(), "before the connection|in an outage")
+		})
+	}
+}
+
 func TestPythonTaskThatDoesNotJoinSaysSoOnce(t *testing.T) {
 	t.Parallel()
 	for notice, task := range map[string]string{

@@ -18,6 +18,9 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
+// firstConnectionWait is how long the set-up of a script under a remote wrapper waits for the master.
+const firstConnectionWait = time.Second
+
 // serveRemote implements setup_logging() without dir. It runs the relay of one job, which publishes to a remote log as it does
 // under "logbraid run".
 func serveRemote(ctx context.Context, app string, requests <-chan byte, out *replyWriter) error {
@@ -29,7 +32,8 @@ func serveRemote(ctx context.Context, app string, requests <-chan byte, out *rep
 		return err
 	}
 	hasOnlyLocalAddress := !natsconn.UsesJoinToken(cfg.NATS) && destination.OuterMasterIsRemoteFromEnv()
-	if hasOnlyLocalAddress && origin.OfRelay(os.Getenv) != origin.Here {
+	wrapperIsRemote := origin.OfRelay(os.Getenv) != origin.Here
+	if hasOnlyLocalAddress && wrapperIsRemote {
 		return errors.New("the master is on another machine and has no join token: start it with --listen")
 	}
 	// The script reads replies only when it exits, which a service may never do, so warnings also go through the relay. The
@@ -44,11 +48,15 @@ func serveRemote(ctx context.Context, app string, requests <-chan byte, out *rep
 	cfg.App = cmp.Or(cfg.App, app)
 	cfg.Diagnostics = slog.New(lineHandler{slog.LevelWarn, warn})
 	_, env := relay.RemoteConfig(cfg)
+	deadline := time.Now().Add(firstConnectionWait)
 	module, err := relay.StartPythonRelay(append(os.Environ(), env...), cfg.Diagnostics)
 	if err != nil {
 		return err
 	}
 	running.Store(module)
+	if wrapperIsRemote {
+		module.AwaitFirstConnection(deadline)
+	}
 	script, _ := scriptFromEnv()
 	ending := &remoteEndReporter{log: func(level record.Level, msg string, attrs ...slog.Attr) {
 		module.LogFailure(ctx, level, msg, append([]slog.Attr{slog.String("command", app), slog.Int("pid", script.PID)}, attrs...)...)
