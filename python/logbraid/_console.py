@@ -9,7 +9,7 @@ import sys
 import threading
 from typing import Any, Callable, TypeVar
 
-from . import _locks, _pipe, _relay, _signals
+from . import _pipe, _relay, _signals
 
 if sys.platform == "win32":
     from . import _windows
@@ -35,13 +35,10 @@ def call_muted(message: str, output: Callable[..., _T], *args: Any) -> _T:
     handler can raise on entry to __exit__, which would leave the thread muted.
     """
     outer = thread.muted
-    in_handler = _locks.thread.in_handler
     try:
         thread.muted = message
-        _locks.thread.in_handler = True
         return output(*args)
     finally:
-        _locks.thread.in_handler = in_handler
         thread.muted = outer
 
 

@@ -15,17 +15,13 @@ from __future__ import annotations
 
 import collections
 import functools
+import logging
+import sys
 import threading
+import traceback
 from typing import Any, Callable
 
 _TIMEOUT = 0.05  # seconds; without any wait, one thread could leave calls faster than another runs them
-
-
-class _Thread(threading.local):
-    in_handler = False  # it holds the lock of a handler, or of a captured library's sink
-
-
-thread = _Thread()
 
 
 class WriteLock:
@@ -33,38 +29,35 @@ class WriteLock:
 
     def __init__(self) -> None:
         self._lock = threading.RLock()
+        self._main_thread = threading.main_thread().ident
         self._left: collections.deque[Callable[[], bool]] = collections.deque()  # for the thread that holds _lock
 
     def call(self, function: Callable[..., bool], *args: object) -> bool:
         """Return the result of function, or True if the thread that holds the lock will call it."""
-        if thread.in_handler and threading.get_ident() != threading.main_thread().ident:
-            return self._call_or_leave(function, args)
         try:
+            if threading.get_ident() != self._main_thread:
+                result = self._call_within(_TIMEOUT, function, args)
+                if result is not None:
+                    return result
+                if _is_in_handler():
+                    self._left.append(functools.partial(function, *args))
+                    return True
             with self._lock:
                 if self._left:
                     self._run_left()
                 return function(*args)
         finally:
-            while self._left:
-                with self._lock:
-                    self._run_left()
+            while self._left and self._call_within(0, lambda: True, ()):  # else the next holder runs them
+                pass
 
-    def _call_or_leave(self, function: Callable[..., bool], args: tuple[Any, ...]) -> bool:
-        call = functools.partial(function, *args)
-        result = self._call_within(_TIMEOUT, call)
-        if result is None:
-            self._left.append(call)
-        while self._left and self._call_within(0, lambda: True):  # the holder may have looked already
-            pass
-        return result is not False
-
-    def _call_within(self, timeout: float, call: Callable[[], bool]) -> bool | None:
+    def _call_within(self, timeout: float, function: Callable[..., bool], args: tuple[Any, ...]) -> bool | None:
         """Return None if the lock stays taken."""
         try:
-            if not self._lock.acquire(timeout=timeout):
+            if not self._lock.acquire(True, timeout):
                 return None
-            self._run_left()
-            return call()
+            if self._left:
+                self._run_left()
+            return function(*args)
         finally:
             try:
                 self._lock.release()  # an asynchronous exception may have hidden the result of acquire
@@ -78,3 +71,13 @@ class WriteLock:
             except IndexError:
                 return
             call()
+
+
+def _is_in_handler() -> bool:
+    """Report whether this thread is inside a handler of the program, or a captured library's output."""
+    from . import _console, _handler  # they import this module
+
+    kinds = [type(frame.f_locals.get("self")) for frame, _ in traceback.walk_stack(sys._getframe())
+             if frame.f_code.co_varnames[:1] == ("self",)]
+    in_handler = any(issubclass(kind, logging.Handler) and not issubclass(kind, _handler.Handler) for kind in kinds)
+    return in_handler or _console.thread.muted is not None

@@ -1,4 +1,5 @@
 """Only a thread that holds a handler's lock may return before its write is done."""
+import logging
 import threading
 
 import pytest
@@ -11,13 +12,13 @@ def test_holder_runs_the_calls_of_a_thread_in_a_handler_in_order(raises):
     lock = _locks.WriteLock()
     written = []
 
-    def in_handler():
-        _locks.thread.in_handler = True
-        lock.call(written.append, 1)
-        lock.call(written.append, 2)
+    class Writing(logging.Handler):
+        def emit(self, record):
+            lock.call(written.append, 1)
+            lock.call(written.append, 2)
 
     def interrupted():
-        thread = threading.Thread(target=in_handler)
+        thread = threading.Thread(target=Writing().emit, args=(None,))
         thread.start()
         thread.join()
         written.append(0)
@@ -35,7 +36,7 @@ def test_other_threads_write_for_themselves():
     _locks._TIMEOUT = 0
     lock = _locks.WriteLock()
     writers = []
-    thread = threading.Thread(target=lock.call, args=(lambda: writers.append(threading.current_thread()),))
+    thread = threading.Thread(target=lock.call, args=(lambda: writers.append(threading.current_thread()) or True,))
     lock.call(lambda: thread.start() or thread.join(0.01))
     thread.join()
     assert writers == [thread]
