@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from logbraid import _context, _state, context
+from logbraid import _context, _state, _table, context
 
 
 def listed() -> tuple[dict[int, int], int]:
@@ -97,6 +97,6 @@ def test_a_mapped_file_is_replaced_and_not_truncated() -> None:
     other.add(_table.Task(b'{"n":1}', None))
     before = other.slots[:]
     _state._path = "1"
-    with logbraid.context(n=2):
+    with context(n=2):
         assert b'{"n":2}' in Path("1.context").read_bytes()
         assert other.slots[:] == before

@@ -23,8 +23,8 @@ def in_worker(work, *args):
     return pid, status.value
 `
 
-// aloneAndWrapped runs a test with the command that starts main.py, without a wrapper and under one.
-func aloneAndWrapped(t *testing.T, test func(j *job, command []string)) {
+// withAndWithoutWrapper runs a test with the command that starts main.py, without a wrapper and under one.
+func withAndWithoutWrapper(t *testing.T, test func(j *job, command []string)) {
 	t.Parallel()
 	t.Run("alone", func(t *testing.T) {
 		j := newScript(t)
@@ -37,7 +37,7 @@ func aloneAndWrapped(t *testing.T, test func(j *job, command []string)) {
 }
 
 func TestForkInCHasItsOwnRecordsAndTasks(t *testing.T) {
-	aloneAndWrapped(t, func(j *job, command []string) {
+	withAndWithoutWrapper(t, func(j *job, command []string) {
 		j.write("main.py", forkInC+`
 def crash(request):
     with logbraid.context(request=request):
