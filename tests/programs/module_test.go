@@ -96,7 +96,9 @@ func TestPythonLoggingWithOtherHandlers(t *testing.T) {
 	for _, flag := range []string{"--tty=false", "--tty", "--no-python-hook", "--no-parse"} {
 		t.Run(flag, func(t *testing.T) {
 			j := newJob(t)
-			j.equal("log", j.run(flag, "--", j.python("sys"), "-c", withHandlers).messages(), "kept|setup_logging changed the root logger's level to INFO|replaced")
+			log := j.run(flag, "--", j.python("sys"), "-c", withHandlers)
+			j.equal("notices in "+log.messages(), len(log.with("keep_handlers=True")), 1)
+			j.equal("log", log.without("keep_handlers=True").messages(), "kept|setup_logging changed the root logger's level to INFO|replaced")
 			j.equal("own file", j.read("own.log"), "kept\n")
 		})
 	}
@@ -104,7 +106,7 @@ func TestPythonLoggingWithOtherHandlers(t *testing.T) {
 
 func checkConsole(j *job, python string) {
 	p := j.program(python, "-B", "-c", withHandlers)
-	if p.WaitOK(); !regexp.MustCompile(`^kept\n[-\d]+ [\d:,]+ INFO root: replaced\n$`).MatchString(p.Stderr()) {
+	if p.WaitOK(); !regexp.MustCompile(`^kept\nlogbraid: .*keep_handlers=True\n[-\d]+ [\d:,]+ INFO root: replaced\n$`).MatchString(p.Stderr()) {
 		j.Errorf("console: %q", p.Stderr())
 	}
 }

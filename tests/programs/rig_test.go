@@ -132,6 +132,10 @@ func (all records) with(text string) records {
 	return slices.DeleteFunc(slices.Clone(all), func(r record) bool { return !strings.Contains(r.Msg, text) })
 }
 
+func (all records) without(text string) records {
+	return slices.DeleteFunc(slices.Clone(all), func(r record) bool { return strings.Contains(r.Msg, text) })
+}
+
 func (all records) messages() string {
 	var messages []string
 	for _, r := range all {
