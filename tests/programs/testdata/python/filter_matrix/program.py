@@ -103,7 +103,8 @@ def main(mode: str, *names: str) -> None:
     filters.options = types.SimpleNamespace(name="first", level=logging.INFO, secret=filters.SECRET)
     if mode in ("logbraid", "marked"):
         __import__("logbraid")
-    multiprocessing.get_context("spawn").Lock()  # starts one resource tracker for all the forks
+    if sys.version_info >= (3, 8):  # before, a fork cannot use its parent's tracker
+        multiprocessing.get_context("spawn").Lock()  # starts one resource tracker for all the forks
     for name, place in itertools.product(names, PLACES):
         pid = os.fork()  # for a fresh state of logging and of the filter
         if not pid:
