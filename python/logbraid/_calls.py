@@ -220,7 +220,8 @@ def _end(call: _Call, loggers: list[logging.Logger], handlers: list[logging.Hand
             if call.log_handler and record.levelno >= logging.WARNING and _pipe.has_dir():
                 call.log_handler._show(record, lost=False)
         elif not call.requeued:
-            if not any(isinstance(each, Handler) for each in handlers) and record.levelno >= handler.level:
+            has_ours = handler in handlers or any(isinstance(each, Handler) for each in handlers)
+            if not has_ours and record.levelno >= handler.level:
                 handler.handle(record)
             _finish(call, loggers, handlers, _emit)
     finally:
@@ -282,12 +283,13 @@ def _is_captured(record: logging.LogRecord) -> bool:
 def _finish(call: _Call, loggers: list[logging.Logger], handlers: list[logging.Handler],
             log: Callable[[Handler, logging.LogRecord], None]) -> None:
     """Run the filters that logging has not, and handlers=. Then log the record, even if one of those raises."""
-    filters = list(_masks.of_handlers([each for each in (*handlers, handler) if not _listener_handlers.has(each)]))
+    others = handlers if handler in handlers else [*handlers, handler]
+    filters = list(_masks.of_handlers([each for each in others if not _listener_handlers.has(each)]))
     if _masks.detached:
         detached = [each for one in loggers for each in _masks.detached.get(one.name, ())]
         filters += _masks.missing(detached, list(_masks.of_handlers([*handlers, handler])))
     queued = _listener_handlers.filters(handlers)
-    masked = _masks.apply(call.record, filters, call.applied, queued)
+    masked = _masks.apply(call.record, filters, call.applied, queued) if filters else call.record
     try:
         if _listener.active:
             _listener.forward(masked)
