@@ -1,32 +1,61 @@
 """Makes logging calls, and writes the CPU seconds that one takes in the calling thread to a file.
 
-usage: calls.py CASE CALLS FILE
+usage: calls.py CASE CALLS FILE [CALLS_PER_SECOND]
 
 logbraid  a call after setup_logging(dir=...)
+handlers  a call after setup_logging(dir=..., handlers=[FileHandler])
 file      a call to a plain FileHandler, without logbraid
+queue     a call to a FileHandler behind a QueueListener, without logbraid
 context   entering and leaving logbraid.context; nothing is logged
 """
+import atexit
 import logging
 import sys
 import time
 
-case, calls, result = sys.argv[1], int(sys.argv[2]), sys.argv[3]
-if case == "file":
-    logging.basicConfig(level="INFO", filename="logs/app.jsonl", format=(
+
+def file_handler():
+    handler = logging.FileHandler("logs/app.jsonl")
+    handler.setFormatter(logging.Formatter(
         '{"time":"%(asctime)s","level":"%(levelname)s","logger":"%(name)s","msg":"%(message)s",'
         '"rows":%(rows)d,"table":"%(table)s","took":%(took)s}'))
+    return handler
+
+
+def paced(count, per_second):
+    start = time.monotonic()
+    for i in range(count):
+        time.sleep(max(0, start + i / per_second - time.monotonic()))
+        yield i
+
+
+case, calls, result = sys.argv[1], int(sys.argv[2]), sys.argv[3]
+if case == "file":
+    logging.basicConfig(level="INFO", handlers=[file_handler()])
+elif case == "queue":
+    import multiprocessing
+    from logging.handlers import QueueHandler, QueueListener
+
+    listener = QueueListener(multiprocessing.Queue(), file_handler())
+    logging.basicConfig(level="INFO", format="%(message)s", handlers=[QueueHandler(listener.queue)])
+    listener.start()
+    atexit.register(listener.stop)
 else:
     import logbraid
 
-    logbraid.setup_logging(dir="logs")
+    if case == "handlers":
+        logbraid.setup_logging(dir="logs/braid", handlers=[file_handler()])
+    else:
+        logbraid.setup_logging(dir="logs")
 
+numbers = paced(calls, int(sys.argv[4])) if sys.argv[4:] else range(calls)
 log, began = logging.getLogger("etl.load"), time.thread_time()
 if case == "context":
-    for i in range(calls):
+    for i in numbers:
         with logbraid.context(trial=i, study="depth"):
             pass
 else:
-    for i in range(calls):
+    for i in numbers:
         log.info("rec w1#%d; loaded a batch of the orders table", i, extra={"rows": i, "table": "orders", "took": 0.25})
 seconds = time.thread_time() - began
 with open(result, "w") as out:
