@@ -1,6 +1,7 @@
 """A WSGI and ASGI application. Its own handler writes the path of each request to handler.txt.
 
-SETUP is "alone" for no logbraid at all, "handlers" to pass that handler to setup_logging, or else it stays on the root logger.
+SETUP is "alone" for no logbraid at all, "handlers" to pass that handler to setup_logging,
+or else it stays on the root logger.
 """
 import contextlib
 import logging
