@@ -2,11 +2,10 @@
 from __future__ import annotations
 
 import logging
-import os
 import threading
 from time import monotonic
 
-from . import _filters, _mark, _masks, _notice, _pipe, _relay, _signals
+from . import _filters, _fork, _mark, _masks, _notice, _pipe, _relay, _signals
 from ._encode import BUILT_IN, encode, safe_str
 
 _INTERVAL = 60.0  # seconds between two reports of a kind
@@ -35,7 +34,7 @@ class _Kind:
 
 _thread = _Thread()
 _kinds: dict[str, _Kind] = {}
-_warned: dict[tuple[int, str, str], object] = {}  # by process, relay and filter
+_warned: dict[tuple[str, str], object] = {}  # by relay and filter
 
 
 def withhold(record: logging.LogRecord, failures: list[_masks.Failure]) -> logging.LogRecord:
@@ -52,7 +51,8 @@ def _warn(record: logging.LogRecord, failure: _masks.Failure) -> None:
     """Warn of a filter in the log once for each process, and on stderr once for the job."""
     key = _mark.key(failure.filter)
     mine = object()
-    if _warned.setdefault((os.getpid(), _relay.directory, key), mine) is not mine:
+    _fork.check()
+    if _warned.setdefault((_relay.directory, key), mine) is not mine:
         return
     cause = f"the filter {_mark.describe(failure.filter)} has raised {failure.error.__name__}"
     call = f"{record.pathname}:{record.lineno}"
@@ -99,5 +99,5 @@ def _report(text: str) -> None:
         _thread.reporting = False
 
 
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_kinds.clear)
+_fork.on_fork(_kinds.clear)
+_fork.on_fork(_warned.clear)

@@ -14,6 +14,8 @@ def remember() -> None:
     """Note the handlers that the listener has started with. In a child it has none, and the parent's stay."""
     global _handlers
     _handlers = _listener.handlers() or _handlers
+    # They must live as long as logging: freeing one earlier in the shutdown takes its lock, which fails under gevent.
+    setattr(logging.root, "_logbraid_handlers", _handlers)
 
 
 def inherit(parent_keys: list[str]) -> None:
