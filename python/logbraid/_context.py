@@ -45,7 +45,8 @@ class context:
         self._open: dict[Block, contextvars.Token[tuple[Block, ...]]] = {}
 
     def __enter__(self) -> None:
-        _fork.check()
+        if not _fork.current[0]:
+            _fork.check()
         if not _installed:
             _install_without_setup()
         outer = _current.get()
@@ -62,7 +63,8 @@ class context:
     def __exit__(self, kind: object, error: BaseException | None, trace: object) -> None:
         block = None
         try:
-            _fork.check()
+            if not _fork.current[0]:
+                _fork.check()
             blocks = _current.get()
             in_order = blocks and blocks[-1] in self._open
             block = blocks[-1] if in_order else self._ending()

@@ -4,13 +4,39 @@ Python's hook does not run after a fork in C, such as uWSGI's. So each way into 
 """
 from __future__ import annotations
 
+import mmap
 import os
+import sys
 import threading
 from typing import Callable
 
 from ._relay import system
 
+_MADV_WIPEONFORK = 18  # of <sys/mman.h>, since Linux 4.14
+
+
+def _advise(page: mmap.mmap, advice: int) -> bool:
+    try:
+        page.madvise(advice)
+        return True
+    except OSError:
+        return False
+
+
+def _byte_that_forks_clear() -> mmap.mmap | None:
+    if sys.platform != "linux" or not hasattr(mmap.mmap, "madvise"):
+        return None
+    page = mmap.mmap(-1, 1, flags=mmap.MAP_PRIVATE)
+    ignores_advice = _advise(page, -1)  # an emulator may accept anything
+    if ignores_advice or not _advise(page, _MADV_WIPEONFORK):
+        return None
+    page[0] = 1
+    return page
+
+
 pid: int = system.getpid()  # of the process that the module's state belongs to
+# While this byte is set, pid is current. Asking for the pid can double the cost of a block.
+current: mmap.mmap | bytes = _byte_that_forks_clear() or b"\0"
 
 _resets: list[Callable[[], None]] = []
 
@@ -33,7 +59,7 @@ def on_fork(reset: Callable[[], None]) -> None:
 
 def check() -> None:
     """Run the resets if the pid has changed."""
-    if system.getpid() != pid:
+    if not current[0] and system.getpid() != pid:
         _reset()
 
 
@@ -48,6 +74,8 @@ def _reset() -> None:
                 reset()  # if a signal handler raises or logs meanwhile, the next check repeats it
                 progress.done.append(reset)
         pid = own
+        if not isinstance(current, bytes):
+            current[0] = 1
 
 
 def _after_fork() -> None:

@@ -1,0 +1,25 @@
+"""The resets run once in a forked process, however it was forked, and never in its parent."""
+import ctypes
+import os
+
+import pytest
+
+from logbraid import _fork
+
+
+@pytest.mark.parametrize("in_c", [False, True])
+@pytest.mark.parametrize("only_pid", [False, True])
+def test_resets_run_once_in_each_generation(in_c, only_pid):
+    fork = ctypes.PyDLL(None).fork if in_c else os.fork
+    if only_pid:
+        _fork.current = b"\0"
+    resets = []
+    _fork.on_fork(lambda: resets.append(os.getpid()))
+
+    def is_right(generation):
+        _fork.check()
+        status = generation < 2 and os.waitpid(fork() or os._exit(not is_right(generation + 1)), 0)[1]
+        _fork.check()
+        return not status and len(set(resets)) == len(resets) == generation
+
+    assert is_right(0)
