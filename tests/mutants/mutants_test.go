@@ -41,7 +41,7 @@ var mutants = []mutant{
 	{"records are released when sent, not when acknowledged", "internal/worker/sender", "delivery.publish", prepend("d.ring.Release(d.out.batch.Last)"), "pkg/publisher TestCloseWithDeadline|TestDrainWithDeadline"},
 	{"a full stream's refusal counts as an acknowledgement", "internal/worker/sender", "Sender.parsePubAck", forceFalse("Error"), "pkg/publisher TestStreamAppliesBackpressureWhenFull"},
 	{"the end of a run is not sent", "internal/worker/sender", "Sender.EndRun", prepend("if true { return nil }"), "pkg/publisher TestEveryRecordOnceInOrder|TestOverflowSheds"},
-	{"a dead worker's records are thrown away", "internal/worker/sender", "drainer.sendAll", prepend("if true { return nil }"), "pkg/publisher TestKilledUnderLoad|TestDrainWithDeadline"},
+	{"a dead worker's records are thrown away", "internal/worker/sender", "drainer.sendBatch", prepend("if true { return false, nil }"), "pkg/publisher TestKilledUnderLoad|TestDrainWithDeadline"},
 	{"a dropped record has no number", "internal/store/ring", "Ring.CountDrop", add("dropped", -1), "TestBatchCountsDrops"},
 	{"a consumer goes on by seq in a replaced stream", "pkg/consumer", "feed.locateAndAttach", forceFalse("MismatchReason"), "tests/sim TestSimulation"},
 	{"the verdicts of several logs are added up", "internal/admin/status", "CombinedVerdict", prepend("for i := range stored { stored[i].Runs = nil }"), "tests/sim TestSimulation"},
