@@ -18,7 +18,9 @@ func (w worker) lone() error {
 	}
 	log := slog.New(pub.SlogHandler())
 	began := time.Now()
-	w.Each(func(msg string, i int) { log.Error(msg, "rows", i) })
+	for i := range w.Records {
+		log.Error("cannot load the row", "row", i, "table", "orders")
+	}
 	fmt.Println(began.UnixNano(), time.Since(began).Nanoseconds())
 	return pub.Close(context.Background())
 }
