@@ -2,9 +2,11 @@ package publisher
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/store/ring"
 )
 
 // A buffer file is delivered only if some process lives long enough to drain it, and in a crash loop none does. So a start
@@ -21,6 +23,14 @@ func (p *Publisher) guardsEarlyExit() bool {
 		return false
 	}
 	return p.cfg.supervisorLockSpec == "" && !natsconn.HasMaster(p.cfg.NATS) && !isSupervisedFromEnv()
+}
+
+// canDrainFirst reports whether the start has leftovers to wait for, and a server to send them to.
+func (p *Publisher) canDrainFirst() bool {
+	if !p.connected.Load() || p.cfg.predecessorDone != nil { // a successor starts within a log call
+		return false
+	}
+	return ring.MayHaveLeftovers(p.cfg.BufferDir) || slices.ContainsFunc(p.cfg.siblingBufferDirs(), ring.MayHaveLeftovers)
 }
 
 // awaitLeftovers waits for the first pass over the buffer directory. After a timeout that continues in the background.

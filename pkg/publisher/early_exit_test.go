@@ -67,6 +67,9 @@ func TestStartDeliversLeftoversPastAnUndeliverableOne(t *testing.T) {
 	dead := record.Identity{App: "etl", Worker: "w2", Run: "2222222222"}
 	inUse := testutil.Value(ring.Create(filepath.Join(cfg.BufferDir, ring.FileName(live)), 64<<10, ring.Owner{Identity: live}))
 	defer inUse.Close()
+	if ring.MayHaveLeftovers(cfg.BufferDir) {
+		t.Error("a live buffer counts as a leftover")
+	}
 	leftover(t, cfg.BufferDir, stuck, "logs", 1)
 	leftover(t, cfg.BufferDir, dead, "logs", 3)
 	seenDead := false

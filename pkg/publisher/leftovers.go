@@ -54,9 +54,7 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target, startWaits bool)
 			return
 		}
 		drain := sender.DrainConfig{Dir: cfg.BufferDir, SameLog: true, Target: to, AckCount: &l.progress}
-		if token, ok := natsconn.JoinToken(cfg.NATS); ok {
-			drain.ExtraDirs = token.SiblingBufferDirs(cfg.BufferDir)
-		}
+		drain.ExtraDirs = cfg.siblingBufferDirs()
 		deferred := false
 		drain.OneAttempt = startWaits
 		drain.OnDeferred = func() { deferred = true }
@@ -86,6 +84,14 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target, startWaits bool)
 			}
 		}
 	}()
+}
+
+// siblingBufferDirs returns the other directories in which a joined worker looks for leftovers.
+func (c *Config) siblingBufferDirs() []string {
+	if token, ok := natsconn.JoinToken(c.NATS); ok {
+		return token.SiblingBufferDirs(c.BufferDir)
+	}
+	return nil
 }
 
 // deliver returns the number of files whose owner is alive, or may yet turn out to be dead.

@@ -173,7 +173,7 @@ func (p *Publisher) start() (err error) {
 	go p.sendLoop(link, ready)
 	guarded := p.guardsEarlyExit()
 	p.earlyErrorsWait.Store(guarded && p.cfg.fromEnv)
-	drainsFirst := guarded && p.connected.Load() && p.cfg.predecessorDone == nil // a successor starts in a log call
+	drainsFirst := guarded && p.canDrainFirst()
 	p.leftovers.start(p, to, drainsFirst)
 	go p.watchAndCleanUp()
 	p.watchStuck()

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -92,6 +93,22 @@ func (f FileStatus) InUse() bool {
 	}
 	st, err := file.Stat()
 	return err == nil && !f.Stats.Sealed && f.Info.isLeased(f.Path, st.ModTime())
+}
+
+// MayHaveLeftovers reports whether dir has a buffer file that is not locked. It reads no file, and so costs a fraction of List.
+func MayHaveLeftovers(dir string) bool {
+	entries, _ := os.ReadDir(dir) // a drain reports the error
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+		if !strings.HasSuffix(e.Name(), Suffix) || !e.Type().IsRegular() {
+			return false
+		}
+		file, err := filesystem.OpenFile(filepath.Join(dir, e.Name()), os.O_RDONLY|filesystem.NoFollow, 0)
+		if err != nil {
+			return false
+		}
+		defer file.Close()
+		return !lockedExclusively(file)
+	})
 }
 
 // lockLeftover returns ErrInUse at once for a file that has an owner, and retries while InUse holds a shared lock.
