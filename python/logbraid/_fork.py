@@ -24,7 +24,8 @@ def _advise(page: mmap.mmap, advice: int) -> bool:
 
 
 def _byte_that_forks_clear() -> mmap.mmap | None:
-    if sys.platform != "linux" or not hasattr(mmap.mmap, "madvise"):
+    has_madvise = sys.implementation.name == "cpython" and sys.version_info >= (3, 8)  # PyPy's cannot report an error
+    if sys.platform != "linux" or not has_madvise:
         return None
     page = mmap.mmap(-1, 1, flags=mmap.MAP_PRIVATE)
     ignores_advice = _advise(page, -1)  # an emulator may accept anything
