@@ -13,7 +13,7 @@ _RESTART = f"from {_LOKY} import get_reusable_executor; get_reusable_executor().
 def children() -> None:
     """Call this when the destination has changed. A child gets the set-up only when it starts."""
     # A plain Manager runs no code of the program, and a queue-based program starts one first.
-    living = [each for each in _processes.living_children() if not each.name.startswith("SyncManager-")]
+    living = [each for each in _processes.living_children() if not str(each.name).startswith("SyncManager-")]
     if not living:
         return
     text = "child processes that are already running do not follow this call of setup_logging. Start them after it"

@@ -9,14 +9,15 @@ ONE = "setup_logging(handlers=[logging.NullHandler()])"
     (f"first = {ONE}; pool = Pool(1); first.stop(); {ONE}.stop(); {ONE}", 1),
     (f"{ONE}; pool = Pool(1); {ONE}", 0),
     (f"pool = Pool(1); pool.close(); pool.join(); {ONE}", 0),
+    (f"Process(target=signal.pause, name=1, daemon=True).start(); {ONE}", 1),
     (f"manager = Manager(); {ONE}", 0),
     ("pool = Pool(1); setup_logging()", 0),
     (f"pool = Pool(1); os.waitpid(os.fork() or {ONE}.stop() or os._exit(0), 0)", 0),
 ])
 def test_running_children(script, steps, notices):
     done = script(f"""
-        import logging, os
-        from multiprocessing import Manager, Pool
+        import logging, os, signal
+        from multiprocessing import Manager, Pool, Process
         from logbraid import setup_logging
         if __name__ == "__main__":
             {steps}
