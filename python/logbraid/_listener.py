@@ -38,6 +38,7 @@ address = ""  # of the main process's socket
 _handlers: list[logging.Handler] = []  # in the main process
 _receive: Callable[[logging.LogRecord], object] | None = None  # gets the records of children, until _close_server
 _server: _Server | None = None
+_inherited_servers: list[_Server] = []  # open after a fork in C: under gevent their threads survive, and poll them
 _client: _Client | None = None
 
 # A fork waits while our thread is in a handler: the child would inherit the locks that it holds, such as stdout's.
@@ -264,7 +265,7 @@ class _Server:
     def _run(self) -> None:
         import selectors
 
-        with selectors.PollSelector() as selector:
+        with getattr(selectors, "PollSelector", selectors.SelectSelector)() as selector:  # eventlet removes the first
             selector.register(self._listener, selectors.EVENT_READ)
             selector.register(self._woken, selectors.EVENT_READ)
             while True:
@@ -333,21 +334,23 @@ def _after_fork_in_parent() -> None:
 def _after_fork_in_child() -> None:
     """Leave the handlers to the parent, if that runs them for its children."""
     global _handlers
+    while _inherited_servers:
+        _inherited_servers.pop().close_sockets()  # or children would wait for ever for a parent that was killed
     if threading.get_ident() in _served_forks:
         _masks.keep_of_listener(_handlers)
         _handlers = []
     _served_forks.clear()
 
 
-def _close_inherited() -> None:
+def _disown_connections() -> None:
     global _handling, _server
     _handling = threading.RLock()
     if _server:
-        _server.close_sockets()  # or children would wait for ever for a parent that was killed
+        _inherited_servers.append(_server)
     _server = None
     _close_client()
 
 
-_fork.on_fork(_close_inherited)
+_fork.on_fork(_disown_connections)
 if hasattr(os, "register_at_fork"):
     os.register_at_fork(before=_before_fork, after_in_parent=_after_fork_in_parent, after_in_child=_after_fork_in_child)

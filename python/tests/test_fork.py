@@ -23,3 +23,19 @@ def test_resets_run_once_in_each_generation(in_c, only_pid):
         return not status and len(set(resets)) == len(resets) == generation
 
     assert is_right(0)
+
+
+def test_child_of_a_fork_in_c_survives_under_gevent(script):
+    pytest.importorskip("gevent")
+    script("""
+        from gevent import monkey; monkey.patch_all()
+        import ctypes, gevent, logging, os, posix, logbraid
+        logbraid.setup_logging(handlers=[logging.NullHandler()])
+        child = ctypes.PyDLL(None).fork()
+        if not child:
+            gevent.reinit()
+            with logbraid.context(request=1):
+                gevent.idle()
+            os._exit(0)
+        assert posix.waitpid(child, 0)[1] == 0
+    """)
