@@ -70,8 +70,22 @@ def copy_to_equal(each: Any, other: Any) -> None:
         _signals.reraise(error)
 
 
+def _delegates(each: Any) -> list[Any]:
+    """Return the functions that an adapter was given, such as Django's CallbackFilter."""
+    if type(each) is functools.partial:
+        values = [*each.args, *each.keywords.values()]
+    else:
+        values = list(getattr(each, "__dict__", {}).values()) if len(_places(each)) > 1 else []
+    return [value for value in values if type(value) in (types.FunctionType, types.MethodType, functools.partial)]
+
+
 def describe(each: Any) -> str:
     """Name a filter so that its author can find it."""
+    delegates = ", ".join(map(_describe_definition, _delegates(each)))
+    return _describe_definition(each) + (f"({delegates})" if delegates else "")
+
+
+def _describe_definition(each: Any) -> str:
     definition = _places(each)[-1]
     if definition.__name__ == "<lambda>":
         return f"<lambda> at {definition.__code__.co_filename}:{definition.__code__.co_firstlineno}"
@@ -87,18 +101,28 @@ def key(each: Any) -> str:
 def advice(each: Any) -> str:
     """Return the end of a sentence that gives the line which marks a filter or a formatter."""
     definition = _places(each)[-1]
+    if _delegates(each):  # a mark on the definition would also cover an adapter that was given a mask
+        return _line_through_globals(definition, [each]) or f"set {_MARK} = False on that object, not on its definition"
     name = definition.__qualname__
     is_built_in = isinstance(definition, type) and definition.__flags__ & (_HEAP_TYPE | _IMMUTABLE_TYPE) != _HEAP_TYPE
     if not is_built_in:
         if "<" not in name:
             return _line(definition.__module__, name)
-        for module in definition.__module__, _MAIN[0]:
-            for expression, value in _globals(module):
-                if any(value is place for place in _places(each)):
-                    return _line(module, expression)
+        line = _line_through_globals(definition, _places(each))
+        if line:
+            return line
         if definition.__name__ != "<lambda>":
             return f"then below its definition set {name.rpartition('<locals>.')[2]}.{_MARK} = False"
     return f"make it a function named keep, and set keep.{_MARK} = False"
+
+
+def _line_through_globals(definition: Any, places: list[Any]) -> str:
+    """Return the line that marks one of places, or "" if no variable leads to any."""
+    for module in definition.__module__, _MAIN[0]:
+        for expression, value in _globals(module):
+            if any(value is place for place in places):
+                return _line(module, expression)
+    return ""
 
 
 def _globals(module: str) -> Iterator[tuple[str, object]]:

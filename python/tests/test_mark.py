@@ -176,3 +176,22 @@ def test_advice_for_filters_that_no_global_leads_to(logged: list[Any]) -> None:
     assert [each["fields"]["hint"].partition(", ")[2] for each in logged[:2]] == [
         "then below its definition set local.logbraid_masks = False",
         "make it a function named keep, and set keep.logbraid_masks = False"]
+
+
+@pytest.mark.parametrize("adapter", ["Callback({})", "functools.partial(call, {})"])
+def test_advice_for_an_adapter_spares_one_with_a_mask(script: Any, adapter: str) -> None:
+    done = script(f"""
+        import functools, logging
+        from logbraid import _mark
+        def call(function, record): return function(record)
+        class Callback:
+            def __init__(self, function): self.function = function
+            def filter(self, record): return self.function(record)
+        def throttle(record): pass
+        def mask(record): pass
+        mail = logging.Handler()
+        mail.filters = [{adapter.format("throttle")}, {adapter.format("mask")}]
+        exec(_mark.advice(mail.filters[0]).partition("set ")[2])
+        print(*map(_mark.may_mask, mail.filters), len(set(map(_mark.key, mail.filters))))
+    """)
+    assert done.stdout == "False True 2\n"
