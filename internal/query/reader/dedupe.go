@@ -1,34 +1,36 @@
 package reader
 
-import "github.com/logbraid/logbraid/internal/format/jsonline"
+import (
+	"hash/maphash"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
 
 // seenSet is a set of records, with one bit per run and seq. It does not rely on their order, since a run can be spread over
 // several logs.
+//
+// A bitmap's key is a 64-bit hash of its run, plus its index in the run. Two runs are more likely to draw the same ID than
+// the same hash.
 type seenSet struct {
-	bitmaps, older map[bitmapKey]*seqBitmap
+	bitmaps, older map[uint64]seqBitmap
 	limit          int // at this many bitmaps, older is discarded and bitmaps replaces it; 0 for no limit
+	seed           maphash.Seed
 
 	trailer jsonline.TrailerScanner
-	key     bitmapKey
-	last    *seqBitmap // the bitmap of key, cached
+	key     uint64
+	current seqBitmap // the bitmap of key; it is stored when the key changes
 }
 
-type (
-	seqBitmap [bitmapSeqs / 64]uint64
-	bitmapKey struct {
-		run   string
-		index uint64
-	}
-)
+type seqBitmap [bitmapSeqs / 64]uint64
 
 const (
-	bitmapSeqs = 1024
-	// maxTrackedRuns bounds a follower's memory. It exceeds the number of runs that write at the same time.
+	bitmapSeqs = 128
+	// maxTrackedRuns bounds a follower's set at 7 MB. It exceeds the number of runs that write at the same time.
 	maxTrackedRuns = 100_000
 )
 
 func newSeenSet(limit int) *seenSet {
-	return &seenSet{bitmaps: map[bitmapKey]*seqBitmap{}, limit: limit}
+	return &seenSet{bitmaps: map[uint64]seqBitmap{}, limit: limit, seed: maphash.MakeSeed()}
 }
 
 // add adds a line to the set and reports whether it is new. A nil set treats every line as new.
@@ -36,30 +38,25 @@ func (s *seenSet) add(line []byte) bool {
 	if s == nil || !s.trailer.Scan(line) {
 		return true
 	}
-	if index := s.trailer.Seq / bitmapSeqs; s.last == nil || index != s.key.index || string(s.trailer.Run) != s.key.run {
-		s.key = bitmapKey{string(s.trailer.Run), index}
-		s.last = s.bitmap(s.key)
+	if key := maphash.Bytes(s.seed, s.trailer.Run) + s.trailer.Seq/bitmapSeqs; key != s.key {
+		s.switchTo(key)
 	}
-	word, bit := &s.last[s.trailer.Seq%bitmapSeqs/64], uint64(1)<<(s.trailer.Seq%64)
+	word, bit := &s.current[s.trailer.Seq%bitmapSeqs/64], uint64(1)<<(s.trailer.Seq%64)
 	isNew := *word&bit == 0
 	*word |= bit
 	return isNew
 }
 
-func (s *seenSet) bitmap(key bitmapKey) *seqBitmap {
-	b := s.bitmaps[key]
-	if b != nil {
-		return b
+func (s *seenSet) switchTo(key uint64) {
+	s.bitmaps[s.key] = s.current
+	b, recent := s.bitmaps[key]
+	if !recent {
+		b = s.older[key]
 	}
-	b = s.older[key]
-	if b == nil {
-		b = new(seqBitmap)
-	}
+	s.key, s.current = key, b
 	if s.limit > 0 && len(s.bitmaps) >= s.limit {
-		s.bitmaps, s.older = map[bitmapKey]*seqBitmap{}, s.bitmaps
+		s.bitmaps, s.older = map[uint64]seqBitmap{}, s.bitmaps
 	}
-	s.bitmaps[key] = b
-	return b
 }
 
 // withDedupe wraps show so that it skips duplicate records.
