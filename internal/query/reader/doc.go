@@ -24,10 +24,11 @@
 //
 // Choosing what to read:
 //
-//	span.go     the span of the files that a request covers, from the time index or estimated
-//	index.go    zone summaries, loaded or computed, and the counts that they give
-//	skip.go     the zones that a request can skip
-//	related.go  resolving Filter.Related
+//	span.go           the span of the files that a request covers, from the time index or estimated
+//	index.go          zone summaries, loaded or computed; index_cache.go keeps them between queries
+//	index_forward.go  visiting all zones of a file, and the totals that they give
+//	skip.go           the zones that a request can skip
+//	related.go        resolving Filter.Related
 //
 // Reading:
 //
@@ -53,7 +54,8 @@
 //
 // Jobs:
 //
-//	jobs.go            listing and selecting jobs; job_tally.go counts their records
+//	jobs.go            listing and selecting jobs; job_tally.go counts their records, job_workers.go their workers
+//	job_window.go      forgetting the jobs that a question does not need
 //	job_boundaries.go  where each job begins
 //	job_scope.go       which records belong to a job
 //	job_mark.go        how a job finds its own records for its final report

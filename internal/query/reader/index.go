@@ -5,7 +5,6 @@ import (
 	"context"
 	"io"
 	"math"
-	"os"
 	"runtime"
 	"slices"
 	"sort"
@@ -14,7 +13,6 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/codec/outcome"
-	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/timeindex"
 )
 
@@ -36,6 +34,9 @@ type index struct {
 	anchors        map[string][]uint64     // the sorted seqs that entries name, by run
 	files          map[string]*indexedFile // by path
 	ensureWritable func() bool             // prunes the cache on the first call
+
+	newest *indexedFile // the file that was loaded last
+	memory int          // of the files before it
 }
 
 type indexedFile struct {
@@ -72,6 +73,7 @@ func (idx *index) load(p logFile) (*indexedFile, error) {
 	if f := idx.files[p.Path]; f != nil {
 		return f, nil
 	}
+	idx.limitMemory()
 	saved, cached := idx.source.cache.get(p)
 	if !cached {
 		var err error
@@ -91,14 +93,30 @@ func (idx *index) load(p logFile) (*indexedFile, error) {
 		f.Zones = nil
 	}
 	idx.files[p.Path] = f
+	idx.newest = f
 	return f, nil
+}
+
+// limitMemory drops the loaded files once they exceed maxKeptSummaries. Callers save one file before they turn to the next.
+func (idx *index) limitMemory() {
+	if idx.newest != nil {
+		idx.memory += memoryOf(idx.newest.Zones)
+		idx.newest = nil
+	}
+	if idx.memory > maxKeptSummaries {
+		clear(idx.files)
+		idx.memory = 0
+	}
 }
 
 // mayContainAnchor reports whether a job may begin inside a zone. That happens if the job's entry was written after the zone was
 // counted.
 func (idx *index) mayContainAnchor(z *timeindex.Summary) bool {
+	if len(idx.anchors) == 0 {
+		return false
+	}
 	for _, counts := range z.Jobs {
-		for _, run := range counts.Runs {
+		for run := range counts.Runs.All() {
 			seqs := idx.anchors[run.ID]
 			for i, _ := slices.BinarySearch(seqs, run.MinSeq); i < len(seqs) && seqs[i] <= run.MaxSeq; i++ {
 				if run.ID != z.LastRun || seqs[i] != z.LastSeq {
@@ -288,80 +306,4 @@ func (f *indexedFile) chunkStart(p logFile, end, size int64) int64 {
 		return p.chunkStart(f.Zones[i].To, end, size)
 	}
 	return p.chunkStart(0, end, size)
-}
-
-// An indexCache caches summaries across the queries of one command, such as those for a job's number, location and ending.
-// Summaries are thus loaded once, and counted once even where they cannot be saved. A nil indexCache caches nothing.
-type indexCache struct {
-	byPath sync.Map
-	jobIDs sync.Map // by number
-}
-
-func (c *indexCache) put(p logFile, f timeindex.FileSummaries) {
-	if c != nil {
-		f.Zones = slices.Clone(f.Zones)
-		c.byPath.Store(p.Path, f)
-	}
-}
-
-// get returns a file's cached summaries, and whether they exist and the file is unchanged.
-func (c *indexCache) get(p logFile) (f timeindex.FileSummaries, ok bool) {
-	if c == nil {
-		return f, false
-	}
-	cached, ok := c.byPath.Load(p.Path)
-	if !ok {
-		return f, false
-	}
-	var info os.FileInfo // nil after an error
-	if p.ActiveHandle != nil {
-		info, _ = p.ActiveHandle.Stat()
-	} else if p.Scheme != layout.SchemeNumbered { // logrotate may have given a numbered name to another file
-		info, _ = os.Stat(p.Path)
-	}
-	f = cached.(timeindex.FileSummaries)
-	f.Zones = slices.Clone(f.Zones)
-	return f, f.IsCurrentFor(info)
-}
-
-// FileStats returns the bytes and records of each file of one source, from the index. It returns nil if the log has no source
-// with that path, or if a file is unreadable or has a line that is not a record.
-func (l *Log) FileStats(ctx context.Context, path string) []layout.FileStats {
-	for _, s := range l.sources {
-		if s.Path == path && !s.external {
-			return s.fileStats(ctx)
-		}
-	}
-	return nil
-}
-
-func (s Source) fileStats(ctx context.Context) (files []layout.FileStats) {
-	all, done, err := s.open()
-	if err != nil {
-		return nil
-	}
-	defer done()
-	x := s.newBoundaryFinder().index
-	for _, p := range all {
-		zones, err := x.loadSummaries(ctx, p, byteRange{0, math.MaxInt64})
-		x.save(p)
-		if err != nil {
-			return nil
-		}
-		m := layout.FileStats{File: p.File}
-		if p.Scheme != layout.SchemeNative { // the writer's names identify a file without decompression
-			m.HeadHash = p.readHeadHash()
-		}
-		for _, z := range zones {
-			if z.InvalidLines+z.TooLongLines > 0 {
-				return nil
-			}
-			m.Bytes = z.To
-			for _, counts := range z.Jobs {
-				m.Lines += int64(counts.Records)
-			}
-		}
-		files = append(files, m)
-	}
-	return files
 }

@@ -144,7 +144,7 @@ func (f *boundaryFinder) addSummary(z *timeindex.Summary, begin, end position, e
 	mayBegin := early && !isEndRecord(z)
 	for _, counts := range z.Jobs {
 		if counts.Job != "" && !end.before(f.lastZoneEnds[counts.Job]) {
-			f.lastZoneEnds[counts.Job] = end
+			f.lastZoneEnds[strings.Clone(counts.Job)] = end
 		}
 		if known, ok := f.firstZoneStarts[counts.Job]; mayBegin && (!ok || begin.before(known.at)) {
 			f.firstZoneStarts[counts.Job] = jobBoundary{id: counts.Job, at: begin, started: timeOf(counts.FirstTime)}

@@ -128,7 +128,9 @@ func (s Source) readJobRanges(ctx context.Context) (jobTable, error) {
 	if s.isRemote() {
 		return callFor[jobTable](ctx, s, callJobRanges, "")
 	}
-	tallies, _, err := s.tallyJobs(ctx, true)
+	tallies := s.newJobTallies()
+	tallies.ranges = map[string][]jobRange{}
+	_, err := tallies.count(ctx)
 	if err != nil && !errors.Is(err, ErrNoLog) {
 		return nil, err
 	}

@@ -141,7 +141,7 @@ func (l *Log) JobStatuses(ctx context.Context, req Request) ([]Job, error) {
 		if req.Job != "" {
 			return s.readJob(ctx, req.Job)
 		}
-		jobs, _, err := s.readJobs(ctx)
+		jobs, _, err := s.readJobs(ctx, windowPerSource(JobWindow{Since: req.Filter.Since}, sources))
 		for i, j := range jobs {
 			jobs[i].allApps = j.Apps
 			jobs[i].Records = 0
@@ -155,6 +155,9 @@ func (l *Log) JobStatuses(ctx context.Context, req Request) ([]Job, error) {
 		}
 		return jobs, err
 	})
+	for i := range jobs {
+		jobs[i].Number = 0
+	}
 	return slices.DeleteFunc(jobs, func(j Job) bool { return !j.Matches(req.Filter) }), err
 }
 
@@ -172,7 +175,7 @@ func excludesJobStatuses(f filter.Filter) bool {
 // readJob returns a single job with its status. It reads backwards from the end of the log only as far as the job's start.
 func (s Source) readJob(ctx context.Context, job string) ([]Job, error) {
 	if s.isRemote() {
-		jobs, _, err := s.fetchJobs(ctx, callJob, job)
+		jobs, _, err := s.fetchJobs(ctx, callJob, callArguments{Job: job})
 		return jobs, err
 	}
 	e := s.readLiveness()

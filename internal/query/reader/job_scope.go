@@ -48,7 +48,7 @@ func (j *jobScope) mayBeIn(z *timeindex.Summary) bool {
 		if s.Job != "" {
 			return s.Job == j.id
 		}
-		return slices.ContainsFunc(s.Runs, func(r timeindex.RunRange) bool { return r.ID == j.id }) ||
+		return s.Runs.Has(j.id) ||
 			slices.ContainsFunc(j.leaderPeriods, func(in [2]string) bool {
 				return !timeindex.Period{Since: in[0], Until: in[1]}.Excludes(z.Bounds)
 			})
@@ -82,7 +82,7 @@ func (s Source) resolveJobByApps(ctx context.Context, req Request, following boo
 	} else if req.Job != "previous" && len(named[0].Apps) > 0 && tookPart(named[0]) {
 		return s, nil // the start record spares counting the whole log
 	}
-	jobs, _, err := s.readJobs(ctx)
+	jobs, _, err := s.readJobs(ctx, JobWindow{})
 	jobs = slices.DeleteFunc(jobs, func(j Job) bool { return !tookPart(j) })
 	i := len(jobs) - 1
 	if req.Job == "previous" {

@@ -3,13 +3,11 @@ package reader
 import (
 	"cmp"
 	"context"
-	"maps"
-	"math"
-	"slices"
+	"hash/maphash"
+	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/outcome"
-	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/timeindex"
 )
@@ -22,28 +20,38 @@ type jobTallies struct {
 	leader      *jobTally // the job whose collector is writing
 	firstLeader *jobTally // the leader before the first collector's boundary
 	zoneCount   int64     // how many were added, which serves as the position
+	seed        maphash.Seed
 
 	ranges map[string][]jobRange // by run; nil unless requested
+
+	pruner         jobPruner
+	forgotten      *jobTally // stands in byID for each forgotten job
+	forgottenCount int
 }
 
-// tallyJobs counts the source's jobs from the index. The notes describe what could not be read.
-func (s Source) tallyJobs(ctx context.Context, withRanges bool) (t *jobTallies, notes []string, err error) {
-	early := newJobTally()
-	t = &jobTallies{finder: s.newBoundaryFinder(), byID: map[string]*jobTally{}, firstLeader: early, leader: early}
-	if withRanges {
-		t.ranges = map[string][]jobRange{}
+func (s Source) newJobTallies() *jobTallies {
+	early := new(jobTally)
+	return &jobTallies{
+		finder:      s.newBoundaryFinder(),
+		byID:        map[string]*jobTally{},
+		leader:      early,
+		firstLeader: early,
+		seed:        maphash.MakeSeed(),
+		forgotten:   new(jobTally),
 	}
+}
+
+// count counts the source's jobs from the index. The notes describe what could not be read.
+//
+// The strings of a summary share the memory of its whole cache file, so those that are kept are cloned.
+func (t *jobTallies) count(ctx context.Context) (notes []string, err error) {
 	var damage skipCounts
 	counter := new(timeindex.Summarizer) // for an external log, which has no index
-	err = s.walk(ctx, Request{skipValidation: true}, resultSink{skipped: &damage, visitFile: func(p logFile) error {
-		x := t.finder.index
-		zones, err := x.loadSummaries(ctx, p, byteRange{0, math.MaxInt64})
-		x.save(p)
-		delete(x.files, p.Path)
-		for _, z := range zones {
+	err = t.finder.source.walk(ctx, Request{skipValidation: true}, resultSink{skipped: &damage, visitFile: func(p logFile) error {
+		_, err := t.finder.index.walkForward(ctx, p, func(z *timeindex.Summary) {
 			t.add(z)
 			damage.moveFrom(&skipCounts{z.InvalidLines, z.TooLongLines})
-		}
+		})
 		return err
 	}, show: func(f Result) error {
 		if f.Notice != "" {
@@ -54,7 +62,7 @@ func (s Source) tallyJobs(ctx context.Context, withRanges bool) (t *jobTallies, 
 		return nil
 	}})
 	t.add(counter.Take(0, 0, nil))
-	return t, append(notes, damage.notes()...), err
+	return append(notes, damage.notes()...), err
 }
 
 // addLine counts a record without the index. A pipe may carry lifecycle records, each of which forms its own zone.
@@ -74,13 +82,17 @@ func (t *jobTallies) add(z *timeindex.Summary) {
 	begin, end := position{offset: t.zoneCount}, position{offset: t.zoneCount + 1}
 	t.zoneCount++
 	t.finder.addSummary(z, begin, end, t.leader == t.firstLeader)
-	r, isLifecycle := outcome.ParseJobLifecycle(jsonline.UnsafeBytes(z.BoundaryLine))
+	r, isLifecycle := outcome.ParseJobLifecycle([]byte(z.BoundaryLine))
 	if isLifecycle {
+		r.Run = strings.Clone(r.Run)
 		t.finder.lifecycles.add(r)
 		t.addBoundaries(t.finder.addLifecycle(r, begin))
 	}
 	for _, counts := range z.Jobs {
 		tally := t.tallyFor(counts.Job)
+		if tally == t.forgotten {
+			continue
+		}
 		if t.ranges != nil {
 			t.addRanges(counts.Runs, tally)
 		}
@@ -89,15 +101,30 @@ func (t *jobTallies) add(z *timeindex.Summary) {
 		starts := isLifecycle && r.Msg == wire.MsgJobStarted
 		ends := isLifecycle && r.Msg == wire.MsgJobEnded
 		if repeated := starts && tally.hasStart; !repeated && !ends {
-			tally.add(counts)
+			tally.add(counts, t.seed)
 		}
 		tally.hasStart = tally.hasStart || starts
 	}
 	t.addBoundaries(t.finder.resolveAnchors(z, end))
+	if isLifecycle && r.Msg != wire.MsgJobStarted && r.Msg != wire.MsgCollectorStarted {
+		t.pruner.jobEnded(t, wire.JobOfLifecycleRun(r.Run))
+	}
 }
 
-func (t *jobTallies) addRanges(runs []timeindex.RunRange, tally *jobTally) {
-	for _, run := range runs {
+// forget frees all that is known of a job, except its boundaries.
+func (t *jobTallies) forget(id string) {
+	t.byID[id] = t.forgotten
+	t.forgottenCount++
+	delete(t.finder.lifecycles, id)
+	if !t.finder.hasEntry(id) {
+		delete(t.finder.lastZoneEnds, id)
+	}
+}
+
+func (t *jobTallies) isForgotten(id string) bool { return t.byID[id] == t.forgotten }
+
+func (t *jobTallies) addRanges(runs timeindex.RunList, tally *jobTally) {
+	for run := range runs.All() {
 		ranges := t.ranges[run.ID]
 		if n := len(ranges) - 1; n >= 0 && ranges[n].tally == tally {
 			ranges[n].first, ranges[n].last = min(ranges[n].first, run.MinSeq), max(ranges[n].last, run.MaxSeq)
@@ -118,7 +145,7 @@ func (t *jobTallies) addBoundaries(boundaries []jobBoundary) {
 
 func (t *jobTallies) ensureTally(id string) *jobTally {
 	if t.byID[id] == nil {
-		t.byID[id] = newJobTally()
+		t.byID[id] = new(jobTally)
 		t.byID[id].Job = id
 	}
 	return t.byID[id]
@@ -129,7 +156,11 @@ func (t *jobTallies) tallyFor(job string) *jobTally {
 	if job == "" {
 		return t.leader
 	}
-	if t.byID[job] == nil && !t.finder.hasEntry(job) && t.leader != t.firstLeader {
+	if tally := t.byID[job]; tally != nil {
+		return tally
+	}
+	job = strings.Clone(job)
+	if !t.finder.hasEntry(job) && t.leader != t.firstLeader {
 		// A placeholder for a job whose start is not in the files.
 		t.boundaries = append(t.boundaries, jobBoundary{id: job, kind: kindJoined})
 	}
@@ -149,7 +180,7 @@ func (t *jobTallies) finalize() (boundaries, jobs []jobBoundary) {
 		}
 	}
 	t.ensureTally(t.firstLeader.Job).Add(t.firstLeader.JobCounts)
-	maps.Copy(t.ensureTally(t.firstLeader.Job).workers, t.firstLeader.workers)
+	t.ensureTally(t.firstLeader.Job).workers.merge(t.firstLeader.workers)
 	// A job is listed at its first real start or, if it has none, at its first boundary.
 	isStart := func(b jobBoundary) bool { return b.kind != kindTookOver && !b.started.IsZero() }
 	begins := make(map[string]bool, len(boundaries)) // has the jobs that are not listed yet
@@ -166,26 +197,47 @@ func (t *jobTallies) finalize() (boundaries, jobs []jobBoundary) {
 	return boundaries, jobs
 }
 
+// jobs returns the listed jobs that are not forgotten. It consumes the tallies.
+func (t *jobTallies) jobs(listed, collectors []jobBoundary, live liveness) []Job {
+	jobs := make([]Job, 0, max(0, len(listed)-t.forgottenCount))
+	for i, b := range listed {
+		if t.isForgotten(b.id) {
+			continue
+		}
+		tally := t.ensureTally(b.id)
+		l := t.finder.lifecycles[b.id]
+		j := tally.job(t.finder.source.Dir, b)
+		live.fillJob(&j, b, collectors, l, timeOf(tally.LastOutputTime))
+		j.Number = i + 1
+		j.app = l.App
+		jobs = append(jobs, j)
+		t.forget(b.id)
+	}
+	return jobs
+}
+
 // A jobTally counts the records of one job.
 type jobTally struct {
 	timeindex.JobCounts
 	hasStart bool
 	deaths   outcome.UnreportedDeaths[struct{}]
-	workers  map[[2]string]bool // app and name
+	workers  workerSet
 }
 
-func newJobTally() *jobTally { return &jobTally{workers: map[[2]string]bool{}} }
-
-func (t *jobTally) add(counts timeindex.JobCounts) {
+func (t *jobTally) add(counts timeindex.JobCounts, seed maphash.Seed) {
+	counts.FirstTime = strings.Clone(counts.FirstTime)
+	counts.NewestTime = strings.Clone(counts.NewestTime)
+	counts.LastOutputTime = strings.Clone(counts.LastOutputTime)
 	t.Add(counts)
 	for _, p := range counts.ProcessExits {
+		p.Run = strings.Clone(p.Run)
 		if _, replaces := t.deaths.Add(p, struct{}{}); replaces {
 			t.Errors--
 		}
 	}
-	for _, run := range counts.Runs {
+	for run := range counts.Runs.All() {
 		if run.App != wire.OwnLogger {
-			t.workers[[2]string{run.App, run.Worker}] = true
+			t.workers.add(seed, run.App, run.Worker)
 		}
 	}
 }
@@ -193,13 +245,9 @@ func (t *jobTally) add(counts timeindex.JobCounts) {
 func (t *jobTally) job(dir string, b jobBoundary) Job {
 	j := Job{
 		ID: b.id, Dir: dir, Started: cmp.Or(b.started, timeOf(t.FirstTime)), Ended: timeOf(t.NewestTime),
-		Records: t.Records, Warnings: t.Warnings, Errors: t.Errors, Workers: len(t.workers), Apps: []string{},
+		Records: t.Records, Warnings: t.Warnings, Errors: t.Errors, Workers: len(t.workers.hashes.sorted()), Apps: []string{},
 	}
-	for worker := range t.workers {
-		j.Apps = append(j.Apps, worker[0])
-	}
-	slices.Sort(j.Apps)
-	j.Apps = slices.Compact(j.Apps)
+	j.Apps = append(j.Apps, t.workers.apps.sorted()...)
 	return j
 }
 

@@ -66,17 +66,18 @@ func (j Job) Title() string {
 
 // Jobs lists the log's jobs, oldest first. Unless onNote is nil, it is called with a message for whatever could not be read.
 func (l *Log) Jobs(ctx context.Context, onNote func(string)) ([]Job, error) {
-	jobs, err := jobsOf(l.sources, func(s Source) ([]Job, error) {
-		jobs, notes, err := s.readJobs(ctx)
+	return l.JobsIn(ctx, JobWindow{}, onNote)
+}
+
+// JobsIn is Jobs for a caller that needs only some. They have the same numbers.
+func (l *Log) JobsIn(ctx context.Context, w JobWindow, onNote func(string)) ([]Job, error) {
+	return jobsOf(l.sources, func(s Source) ([]Job, error) {
+		jobs, notes, err := s.readJobs(ctx, windowPerSource(w, l.sources))
 		for i := 0; onNote != nil && i < len(notes); i++ {
 			onNote(notes[i])
 		}
 		return jobs, err
 	})
-	for i := range jobs {
-		jobs[i].Number = i + 1
-	}
-	return jobs, err
 }
 
 // jobsOf merges the jobs of several sources, oldest first.
@@ -98,6 +99,9 @@ func jobsOf(sources []Source, list func(Source) ([]Job, error)) ([]Job, error) {
 		}
 	}
 	slices.SortStableFunc(jobs, func(a, b Job) int { return a.Started.Compare(b.Started) })
+	for i := range jobs {
+		jobs[i].Number = i + 1
+	}
 	return jobs, nil
 }
 
@@ -106,30 +110,6 @@ func jobsOf(sources []Source, list func(Source) ([]Job, error)) ([]Job, error) {
 func (j Job) isMoreComplete(other Job) bool {
 	rank := func(s Status) int { return -slices.Index([]Status{Running, Died, Unknown}, s) }
 	return cmp.Or(cmp.Compare(rank(j.Status), rank(other.Status)), cmp.Compare(j.Records, other.Records)) > 0
-}
-
-func (s Source) readJobs(ctx context.Context) (jobs []Job, notes []string, err error) {
-	if s.isRemote() {
-		return s.fetchJobs(ctx, callJobs, "")
-	}
-	e := s.readLiveness()
-	tallies, notes, err := s.tallyJobs(ctx, false)
-	if err != nil {
-		return nil, nil, err
-	}
-	finder := tallies.finder
-	e.addBufferedTo(finder.lifecycles)
-	boundaries, listed := tallies.finalize()
-	collectors := collectorStarts(boundaries)
-	jobs = make([]Job, 0, len(listed))
-	for _, b := range listed {
-		tally := tallies.ensureTally(b.id)
-		j := tally.job(s.Dir, b)
-		e.fillJob(&j, b, collectors, finder.lifecycles[b.id], timeOf(tally.LastOutputTime))
-		j.app = finder.lifecycles[b.id].App
-		jobs = append(jobs, j)
-	}
-	return jobs, notes, err
 }
 
 // JobBefore returns the name of the job that ran before job in the same directory. An empty job means the last one. The

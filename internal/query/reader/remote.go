@@ -172,14 +172,16 @@ func (s Source) fetchFileNotes() fileNotes {
 	return n
 }
 
-func (s Source) fetchJobs(ctx context.Context, name, job string) (jobs []Job, notes []string, err error) {
-	list, err := callFor[jobList](ctx, s, name, job)
+func (s Source) fetchJobs(ctx context.Context, name string, a callArguments) (jobs []Job, notes []string, err error) {
+	var list jobList
+	err = s.call(ctx, remoteCall{name: name, arguments: a, result: &list})
 	if err == nil && name == callJob && len(list.Jobs) != 1 {
 		err = s.remote.fail(s.remote.page.Unavailable(errBadFrame))
 	}
 	jobs = make([]Job, 0, len(list.Jobs))
-	for _, j := range list.Jobs {
-		j.Dir = s.Dir // the directories of a cluster often have the same path
+	for i, j := range list.Jobs {
+		j.Number = cmp.Or(j.Number, i+1) // an older page sends all jobs, without numbers
+		j.Dir = s.Dir                    // the directories of a cluster often have the same path
 		j.latestEnd = j.LatestEnd
 		j.app = j.StartApp
 		jobs = append(jobs, j.Job)

@@ -41,7 +41,7 @@ type callArguments struct {
 	PickedJob string               `json:"picked_job,omitempty"`
 	Hints     filter.PortableHints `json:"hints,omitzero"`
 
-	// The rest is a Request, for callRecords.
+	// The rest is a Request, for callRecords. callJobs takes SkipTo and Last as its JobWindow, which older pages ignore.
 	Filter         filter.Portable `json:"filter,omitzero"`
 	Prefilter      filter.Portable `json:"prefilter,omitzero"`
 	Last           int             `json:"last,omitempty"`

@@ -77,7 +77,7 @@ func (a *answerer) answer(ctx context.Context, log *Log, name string) (any, erro
 	case callHints:
 		return nil, a.sendHints(ctx, s)
 	case callJobs:
-		jobs, notes, err := s.readJobs(ctx)
+		jobs, notes, err := s.readJobs(ctx, JobWindow{Since: a.SkipTo, Last: a.Last})
 		return newJobList(jobs, notes), err
 	case callJob:
 		jobs, err := s.readJob(ctx, a.Job)

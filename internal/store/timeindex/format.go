@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"hash/crc32"
+	"unsafe"
 
 	"github.com/logbraid/logbraid/internal/codec/outcome"
 )
@@ -42,28 +43,37 @@ func (f *cacheFile) encodeOrDecode(c *coder) {
 				codeNumbers(c, &p.PID)
 				c.flag(&p.Unreported)
 			})
-			codeList(c, &s.Runs, func(r *RunRange) {
-				codeNumbers(c, &r.MinSeq, &r.MaxSeq)
-				c.text(&r.ID, &r.App, &r.Worker)
-			})
+			s.Runs.encodeOrDecode(c)
 		})
 	})
 }
 
+// estimateSize returns a little more than the usual size of the encoded file.
+func (f cacheFile) estimateSize() (size int) {
+	const perZone, perJob, perExit = 128, 128, 32
+	for _, z := range f.Zones {
+		size += perZone + len(z.BoundaryLine)
+		for _, counts := range z.Jobs {
+			size += perJob + perExit*len(counts.ProcessExits) + counts.Runs.Size()
+		}
+	}
+	return size
+}
+
 func (f cacheFile) encode() []byte {
-	c := coder{data: []byte(magic)}
+	c := coder{data: append(make([]byte, 0, f.estimateSize()), magic...)}
 	f.encodeOrDecode(&c)
 	return binary.LittleEndian.AppendUint32(c.data, crc32.ChecksumIEEE(c.data))
 }
 
-// decode returns the zero value for a file that is damaged or of another version.
+// decode returns the zero value for a file that is damaged or of another version. The result shares the memory of data.
 func decode(data []byte) (s cacheFile) {
 	end := max(0, len(data)-crc32.Size)
 	body, ours := bytes.CutPrefix(data[:end], []byte(magic))
 	if !ours || crc32.ChecksumIEEE(data[:end]) != binary.LittleEndian.Uint32(data[end:]) {
 		return s
 	}
-	c := coder{decoding: true, data: body, input: string(body)}
+	c := newDecoder(body)
 	s.encodeOrDecode(&c)
 	if c.failed {
 		return cacheFile{}
@@ -76,6 +86,11 @@ type coder struct {
 	decoding, failed bool
 	data             []byte // written so far, or left to read
 	input            string // the input, whose memory the decoded strings share
+}
+
+// newDecoder returns a coder that reads data, which must not change afterwards.
+func newDecoder(data []byte) coder {
+	return coder{decoding: true, data: data, input: unsafe.String(unsafe.SliceData(data), len(data))}
 }
 
 func codeNumbers[T int | int64 | uint32 | uint64](c *coder, fields ...*T) {

@@ -6,7 +6,7 @@
 //
 //	index.go    zones, and the lookup of those that a reader can skip
 //	writer.go   the log's writer records the times of large zones, and merges small ones
-//	summary.go  a reader summarizes the zones that it needs, with counts by job
+//	summary.go  a reader summarizes the zones that it needs, with counts by job; runlist.go lists their runs
 //	cache.go    it saves the summaries for later readers; format.go encodes them
 package timeindex
 

@@ -31,15 +31,9 @@ type JobCounts struct {
 	Records, Warnings, Errors uint64
 	FirstTime, NewestTime     string // the time of the first record, and the newest time
 	LastOutputTime            string // the newest time, excluding logbraid's own records
-	Runs                      []RunRange
+	Runs                      RunList
 	// The exits of the endings among Warnings and Errors, in order; the two records of one death may be in different zones.
 	ProcessExits []outcome.Process
-}
-
-// A RunRange is the range of one run's seqs in a zone.
-type RunRange struct {
-	ID, App, Worker string
-	MinSeq, MaxSeq  uint64
 }
 
 // A Summarizer builds a Summary. The zero value is ready to use.
@@ -173,7 +167,7 @@ func (sum *Summarizer) Take(from, to int64, end []byte) *Summary {
 		s.Add(r.counts)
 		s.ProcessExits = append(s.ProcessExits, r.counts.ProcessExits...)
 		if r.identity != "" {
-			s.Runs = append(s.Runs, r.RunRange)
+			s.Runs.add(r.RunRange)
 		}
 		z.OldestTime, z.NewestTime = min(cmp.Or(z.OldestTime, r.counts.FirstTime), string(r.oldest[:])), max(z.NewestTime, s.NewestTime)
 		delete(sum.byIdentity, r.identity)

@@ -68,7 +68,11 @@ The status is one of:
 		if err != nil {
 			return err
 		}
-		jobs, err := log.Jobs(c.Context(), func(note string) { printNotes(c.ErrOrStderr(), note) })
+		window := reader.JobWindow{Since: req.Filter.Since}
+		if !failed && len(req.Filter.Apps) == 0 { // --tail applies after these
+			window.Last = last
+		}
+		jobs, err := log.JobsIn(c.Context(), window, func(note string) { printNotes(c.ErrOrStderr(), note) })
 		if err != nil {
 			return err
 		}
