@@ -90,6 +90,7 @@ func start(cfg Config, send func(ctx context.Context, text string) error) *Alert
 	}
 	a.groups.TrackCauses = cfg.AlertOnNewCauses
 	a.groups.BriefExamples = true
+	a.groups.Clock = time.Now
 	var urls []string
 	for _, h := range stats.Handlers {
 		urls = append(urls, h.Name)

@@ -63,7 +63,7 @@ func (byGroup commandsByGroup) add(g *groups.Group, c jobCommand, line []byte) {
 	// A group that an older release has alerted on, or that was merged from others, has no commands yet.
 	inherited := g.Reported && len(byGroup[g.ID]) == 0
 	list := slices.DeleteFunc(byGroup[g.ID], func(old jobCommand) bool {
-		return !old.Pending && g.Last.Sub(old.LastSeen) >= groups.QuietPeriod
+		return !old.Pending && g.Last.Sub(old.LastSeen).Abs() >= groups.QuietPeriod // a corrected clock moves Last back
 	})
 	if i := slices.IndexFunc(list, func(old jobCommand) bool { return old.Hash == c.Hash }); i >= 0 {
 		list[i].LastSeen = g.Last

@@ -172,7 +172,9 @@ type unreportedDeath struct {
 func (s *Set) mergeDeath(e *entry, group *Group) {
 	var this unreportedDeath
 	if r := &e.record; e.ending.Unreported {
-		group.Reported = group.Reported || r.Time.Sub(s.removedLastSeen[group.ID]) < QuietPeriod // otherwise each such death would alert
+		last := s.removedLastSeen[group.ID]
+		continues := r.Time.Sub(last) < QuietPeriod && !s.isFuture(last)
+		group.Reported = group.Reported || continues // otherwise each such death would alert
 		ending := endingText{describeExit(r, &e.ending), hostOf(r)}
 		this = unreportedDeath{group, r.Time, ending, r.Run, group.FormatExample(r.Line), r.Seq}
 	}

@@ -47,6 +47,9 @@ type Group struct {
 	Workers []string  `json:"workers"` // the newest, at most 50
 	Runs    []string  `json:"runs"`    // the newest, at most 8
 
+	// LastTrusted is set while Last comes from Set.Clock. It is the newest time that came from a record, or the zero time.
+	LastTrusted *time.Time `json:"last_trusted,omitempty"`
+
 	// EndingsWithHosts is shown in place of Endings. Only a snapshot has it, and only if the log has several hosts.
 	EndingsWithHosts []string `json:"endings_with_hosts,omitempty"`
 
@@ -198,11 +201,9 @@ func (g *Group) CountsPerBar(chart histogram.Bars) []uint64 {
 // ExampleRef returns the location of the example in the log.
 func (g *Group) ExampleRef() reader.Ref { return reader.Ref{Time: g.Last, Run: g.Run, Seq: g.Seq} }
 
-// resetIfQuiet starts a new period of activity if a record at time t ends a QuietPeriod.
-func (g *Group) resetIfQuiet(t time.Time) {
-	if t.Sub(g.Last) < QuietPeriod {
-		return
-	}
+// reappear starts a new period of activity, because a record at time t ends a QuietPeriod.
+func (g *Group) reappear(t time.Time) {
+	g.Last = t
 	g.Onset = t
 	if g.Reported {
 		g.Reported = false

@@ -30,6 +30,8 @@ type Set struct {
 	KeepHistograms bool
 	// BriefExamples limits the examples to MaxBriefLen, and makes each include its record's error.
 	BriefExamples bool
+	// Clock, if not nil, dates the records that claim to be from the future. [Group.ExampleRef] does not find those.
+	Clock func() time.Time
 	// Hosts has those that the added records name. The caller adds what else it knows.
 	Hosts Hosts
 
@@ -182,7 +184,7 @@ func (s *Set) add(e entry, ok bool) *Group {
 	if found.Fingerprint == "" && found.Location != e.stack.location { // the location must be true of all its records
 		found.Location = ""
 	}
-	found.resetIfQuiet(e.record.Time)
+	e.record.Time = s.advance(found, e.record.Time)
 	found.addMessage(s.messageOf(&e, found), s.TrackCauses && found.Reported)
 	found.add(&e)
 	if e.ending.IsProcess() && e.record.Level >= record.Warn {
