@@ -14,7 +14,7 @@ import (
 
 // A worker's clock stalls and jumps by decades; its records stay in call order. The collector rotates hourly, and its clock
 // stalls, goes back, jumps ahead, and crosses the start of daylight saving time in its time zone. It must rotate once when
-// an hour begins that the file does not belong to, and at no other time.
+// an hour begins that the file does not belong to, or the file starts more than an hour ahead, and at no other time.
 func TestClocksJump(t *testing.T) { harness.EachDelivery(t, clockJumps) }
 
 func clockJumps(t *testing.T, delivery string) {
@@ -40,12 +40,12 @@ func clockJumps(t *testing.T, delivery string) {
 		{"goes on in summer time", begin.Add(109 * time.Minute), false},
 		{"is set back by two hours", begin.Add(-10 * time.Minute), false},
 		{"stands still there", begin.Add(-10 * time.Minute), false},
-		{"comes back to where it was", begin.Add(109 * time.Minute), true},
+		{"comes back to where it was", begin.Add(109 * time.Minute), false},
 		{"jumps ahead by ten years", begin.AddDate(10, 0, 0), true},
 		{"stands still in the future", begin.AddDate(10, 0, 0), false},
-		{"is set right", begin.Add(110 * time.Minute), false},
+		{"is set right", begin.Add(110 * time.Minute), true},
 		{"goes on", begin.Add(110*time.Minute + time.Hour), true},
-		{"is at the beginning of time", time.Unix(0, 0), false},
+		{"is at the beginning of time", time.Unix(0, 0), true},
 	} {
 		r.Collector.SetClock(step.to)
 		for range 5 { // commits, each of which could rotate

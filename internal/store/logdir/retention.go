@@ -102,6 +102,7 @@ func (d *Dir) expiredUpTo(st journal.FileRange, o FileOptions, l listCache) (upT
 			return max(upTo, f.Number), nil
 		case o.MaxAge > 0 && now.Sub(info.ModTime) > o.MaxAge:
 			upTo = max(upTo, f.Number)
+		case info.ModTime.After(now): // its age is unknown, so it expires with the next generation
 		default:
 			upTo = 0 // an unexpired file protects all later generations, even if a clock change makes them look older
 		}

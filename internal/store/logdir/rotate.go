@@ -26,14 +26,15 @@ func (f *File) rotationDue(now time.Time) bool {
 }
 
 // rotationDueByAge reports whether the file must be rotated because of its age: a multiple of RotateEvery lies between its start and
-// now. If the clock was set back, the file counts as started now. Otherwise it would not be rotated until the clock caught up.
+// now. A file that starts more than one period in the future is due too, or it would wait until the clock caught up. A smaller
+// step back is waited out, so that it costs no retained file.
 func (f *File) rotationDueByAge(now time.Time) bool {
 	every := int64(f.opts.RotateEvery / time.Second)
 	if every <= 0 || f.committedState.To == 0 {
 		return false
 	}
-	f.committedState.StartedAt = min(f.committedState.StartedAt, now.Unix())
-	return now.Unix()/every > f.committedState.StartedAt/every
+	started := f.committedState.StartedAt
+	return now.Unix()/every > started/every || started-now.Unix() > every
 }
 
 // renameBlocked reports whether another program prevents a file from being renamed or replaced.
