@@ -95,7 +95,7 @@ func startInProcess(sp spec, pub *publisher.Publisher, log *slog.Logger) (*inPro
 	if runtime.GOOS == "windows" {
 		env = env.withUnbufferedPython()
 	}
-	l.dir, err = newScratchDir(env.get("LOGBRAID_BUFFER_DIR"), l.servePython)
+	l.dir, err = newRelayDir(env.get("LOGBRAID_BUFFER_DIR"), l.servePython)
 	if err != nil {
 		log.Warn("no Python hook and no Python module: set TMPDIR to a writable directory with a short path", "error", err)
 	} else {

@@ -27,7 +27,7 @@ func StartPythonRelay(env []string, log *slog.Logger) (*PythonRelay, error) {
 	if err != nil {
 		return nil, err
 	}
-	l.dir, err = newScratchDir(environment(env).get("LOGBRAID_BUFFER_DIR"), l.servePython)
+	l.dir, err = newRelayDir(environment(env).get("LOGBRAID_BUFFER_DIR"), l.servePython)
 	if err != nil {
 		_, closeErr := l.close(context.Background(), false)
 		return nil, errors.Join(err, closeErr)

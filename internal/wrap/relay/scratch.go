@@ -9,10 +9,12 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
+const scratchPrefix = "logbraid-relay-"
+
 // A scratchDir directory holds the files that a command needs from its relay, for as long as the relay runs.
 type scratchDir struct {
 	path string
-	lock *os.File
+	lock *os.File // nil if it could not be locked
 }
 
 // newScratchDir creates the directory in the first location where fill succeeds. A container's /tmp may be read-only, and
@@ -23,7 +25,7 @@ func newScratchDir(bufferDir string, fill func(dir string) error) (*scratchDir, 
 		if !filepath.IsAbs(base) {
 			continue
 		}
-		path, err := os.MkdirTemp(base, "logbraid-relay-")
+		path, err := os.MkdirTemp(base, scratchPrefix)
 		if err == nil {
 			s := &scratchDir{filepath.Clean(path), lockAgainstCleanup(path)}
 			// The mode lets a server that drops its privileges still read the levels.
@@ -36,6 +38,15 @@ func newScratchDir(bufferDir string, fill func(dir string) error) (*scratchDir, 
 		errs = append(errs, err)
 	}
 	return nil, errors.Join(append(errs, errNoScratch)...)
+}
+
+// newRelayDir is newScratchDir for a directory that a later relay removes if this process is killed.
+func newRelayDir(bufferDir string, fill func(dir string) error) (*scratchDir, error) {
+	s, err := newScratchDir(bufferDir, fill)
+	if err == nil {
+		s.stampAndSweep()
+	}
+	return s, err
 }
 
 var errNoScratch = errors.New("no temporary directory")

@@ -41,10 +41,12 @@ func ignoreStopSignals() {
 }
 
 // lockAgainstCleanup locks a directory, so that systemd-tmpfiles does not remove it however old it gets; see tmpfiles.d(5).
+// It returns nil if that fails.
 func lockAgainstCleanup(dir string) *os.File {
 	f, err := os.Open(dir)
-	if err == nil {
-		_ = syscall.Flock(int(f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB)
+	if err == nil && syscall.Flock(int(f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB) != nil {
+		_ = f.Close()
+		return nil
 	}
 	return f
 }
