@@ -76,7 +76,9 @@ func (b *Bench) command(ctx context.Context, name string) (path string, err erro
 		program, err := filepath.Abs(filepath.Join(built, name))
 		return path, errors.Join(err, os.Symlink(program, path))
 	}
-	if out, err := exec.CommandContext(ctx, "go", "-C", "../..", "build", "-o", path, "./cmd/"+name).CombinedOutput(); err != nil {
+	build := exec.CommandContext(ctx, "go", "-C", "../..", "build", "-o", path, "./cmd/"+name)
+	build.Env = append(os.Environ(), "CGO_ENABLED=0") // as released; it also runs in an empty container
+	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build %s: %w: %s", name, err, out)
 	}
 	return path, nil

@@ -47,6 +47,7 @@ var roles = map[string]func() error{
 	"readers":         runReaders,
 	"logbraid-master": master,
 	"demo-log":        writeDemoLog,
+	"year-log":        writeYearLog,
 	"dir-analyst":     dirAnalyst,
 	"live-analyst":    liveAnalyst,
 	"nats-analyst":    natsAnalyst,

@@ -39,6 +39,8 @@ func measures() []Measure {
 		{"fleet", "200 workers at 500 records/s each, beside -release", fleetLoad},
 		{"start", "\"logbraid logs --tail 1\" and \"logbraid run -- true\", beside -release", startupCost},
 		{"aged", "a job in a directory of 20,000 jobs and in a new one, beside -release", agedDirectory},
+		{"year", "memory and idle CPU with a million runs of one year, beside a tenth of them", yearOfRuns},
+		{"year-container", "that log, and then a burst of 300,000 runs, in a Docker container of 512 MiB", yearInContainer},
 		{"standby", "wake-ups of an idle job that shares a directory, beside -release", idleStandby},
 		{"python", "a script with dir=, beside three other ways to log from several processes, and a call beside a FileHandler", pythonScript},
 		{"python-handlers", "a FileHandler in handlers=, and behind a QueueListener", pythonHandlers},

@@ -86,7 +86,5 @@ func idleCost(ctx context.Context, b *Bench, program, delivery string) (float64,
 		}
 	}
 	time.Sleep(idleSettle)
-	began, spent := time.Now(), r.cpuTime()
-	time.Sleep(idleWindow)
-	return 100 * (r.cpuTime() - spent).Seconds() / time.Since(began).Seconds(), ctx.Err()
+	return r.percentOfCore(), ctx.Err()
 }

@@ -14,7 +14,7 @@ const gnuTime = "/usr/bin/time"
 
 // withPeakFile returns a command line that runs args and then writes their peak to a file, for readPeakFile.
 func withPeakFile(path string, args []string) []string {
-	return append([]string{gnuTime, "--format=%M", "--output=" + path}, args...)
+	return append([]string{gnuTime, "--quiet", "--format=%M", "--output=" + path}, args...)
 }
 
 // readPeakFile returns the largest resident size of the command, in bytes.
