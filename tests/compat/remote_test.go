@@ -13,7 +13,6 @@ import (
 
 // One version writes and serves a log. The other gives the same answers from the page's URL as from the directory.
 func TestReleaseReadsByURL(t *testing.T) {
-	const token = "LOGBRAID_HTTP_TOKEN=0123456789abcdef"
 	questions := []struct{ line, want string }{
 		{"logs --json", `"msg":"300"`},
 		{"logs --logger stdout --tail 3", "299"},
@@ -32,11 +31,11 @@ func TestReleaseReadsByURL(t *testing.T) {
 			writer.mustRun(t, dir, `logbraid run --dir served --app shop -- echo {"level":"error","msg":"declined","trial":17}`)
 			address := fmt.Sprint("127.0.0.1:", freeport.Get(t))
 			url := "http://" + address
-			writer.start(t, dir, "logbraid serve --dir served --http "+address, token)
-			harness.Until(t, "the page", func() bool { return writer.run(t, dir, "logbraid jobs --dir "+url, token).code == 0 })
+			writer.start(t, dir, "logbraid serve --dir served --http "+address, pageToken)
+			harness.Until(t, "the page", func() bool { return writer.run(t, dir, "logbraid jobs --dir "+url, pageToken).code == 0 })
 			for _, q := range questions {
 				local := reader.mustRun(t, dir, "logbraid "+q.line+" --dir served")
-				remote := reader.mustRun(t, dir, "logbraid "+q.line+" --dir "+url, token)
+				remote := reader.mustRun(t, dir, "logbraid "+q.line+" --dir "+url, pageToken)
 				if strings.ReplaceAll(remote.stdout, url, "served") != local.stdout || !strings.Contains(remote.stdout, q.want) {
 					t.Errorf("%s: got by URL\n%swant %q, and as from the directory\n%s", q.line, remote.stdout, q.want, local.stdout)
 				}
