@@ -20,6 +20,8 @@ type History struct {
 
 	Settled []Finding            `json:"settled,omitempty"` // the part of Totals that no longer counts
 	FoundAt map[Cause]DatedCount `json:"found,omitempty"`   // when each finding that still counts reached its count
+	// FoundEarlier holds the parts of those counts that have an earlier time, oldest first.
+	FoundEarlier map[Cause][]DatedCount `json:"found_earlier,omitempty"`
 
 	Accepted         *Acceptance       `json:"accepted,omitempty"`
 	AcceptedAt       int64             `json:"accepted_at,omitempty"` // same clock and unit as DatedCount.Time
@@ -32,7 +34,7 @@ type DatedCount struct {
 	Time  int64  `json:"time"`
 }
 
-// EvictedTotals holds the totals of the runs that were evicted from the run table.
+// EvictedTotals holds the totals of the runs that are packed or forgotten.
 type EvictedTotals struct {
 	Runs       uint64 `json:"runs"`
 	Unfinished uint64 `json:"unfinished,omitempty"` // how many of Runs had not closed
@@ -51,6 +53,7 @@ type Rejection struct {
 	Records      uint64 `json:"records"` // each counted once, however often it was sent
 	Reason       string `json:"reason"`
 	SettledCount uint64 `json:"settled,omitempty"` // how many of Records no longer count
+	FoundAt      int64  `json:"found,omitempty"`   // when Records last grew, as in DatedCount; 0 if that is not dated yet
 }
 
 // Totals returns the monotonic counts, including their settled part: those of evicted runs and of incidents. It omits
@@ -71,12 +74,16 @@ func (h History) Findings() []Finding {
 	for _, r := range h.Rejections {
 		findings = append(findings, Finding{Rejected, SubSat(r.Records, r.SettledCount), r.Reason})
 	}
-	settled := Verdict{Findings: h.Settled}
-	for _, f := range h.Totals() {
-		f.Count = SubSat(f.Count, settled.Count(f.Cause))
-		findings = append(findings, f)
+	return Of(append(findings, h.UnsettledTotals().Findings...)...).Findings
+}
+
+// UnsettledTotals returns the part of Totals that still counts.
+func (h History) UnsettledTotals() Verdict {
+	findings, settled := h.Totals(), Verdict{Findings: h.Settled}
+	for i, f := range findings {
+		findings[i].Count = SubSat(f.Count, settled.Count(f.Cause))
 	}
-	return Of(findings...).Findings
+	return Of(findings...)
 }
 
 // WithSettled returns a copy of h in which the findings of a cause no longer count, up to the counts in an earlier snapshot

@@ -6,6 +6,7 @@
 //	finding.go  findings and their causes
 //	run.go      the findings of a run, and the combined verdict of several logs; ranges of skipped seqs, for logs that overlap
 //	history.go  findings that are not in the run table; findings that a person has accepted
+//	dates.go    when the parts of a recurring finding were found
 //	part.go     which part of a cluster's log a directory holds, and the logs that it has replaced
 //
 // The verdict covers only the retained log. A finding is settled, and no longer counts, once retention has removed the
