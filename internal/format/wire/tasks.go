@@ -64,13 +64,33 @@ func MergeTasks(lists ...TaskList) TaskList {
 				all.More[worker] = n
 			}
 		}
-		all.Unanswered = append(all.Unanswered, list.Unanswered...)
 		all.SeveralHosts = all.SeveralHosts || list.SeveralHosts
 	}
 	SortTasks(all.Tasks)
-	slices.Sort(all.Unanswered)
-	all.Unanswered = slices.Compact(all.Unanswered)
+	all.Unanswered = mergeUnanswered(lists)
 	return all
+}
+
+// maxSortedUnanswered is the most names that are sorted. A longer list may be shown in part, so it keeps the newest first.
+const maxSortedUnanswered = 10
+
+// mergeUnanswered takes names from the lists in turn, so that the newest of each come first.
+func mergeUnanswered(lists []TaskList) (names []string) {
+	seen := map[string]bool{}
+	lists = slices.Clone(lists)
+	for i := 0; len(lists) > 0; i++ {
+		lists = slices.DeleteFunc(lists, func(l TaskList) bool { return i >= len(l.Unanswered) })
+		for _, list := range lists {
+			if name := list.Unanswered[i]; !seen[name] {
+				seen[name] = true
+				names = append(names, name)
+			}
+		}
+	}
+	if len(names) <= maxSortedUnanswered {
+		slices.Sort(names)
+	}
+	return names
 }
 
 // Truncate keeps the n oldest tasks of a merged list, and counts the others in More.
