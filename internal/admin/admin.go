@@ -86,7 +86,7 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 	log := cmp.Or(userLog, slog.New(slog.DiscardHandler))
 	start := newStartup()
 	cfg.Diagnostics = start.withWarningRecorder(log)
-	endpoints := start.gate(o.Endpoints(s.Report), func() bool { return s.routes.Load() != nil })
+	endpoints := start.gate(s.endpoints(o), func() bool { return s.routes.Load() != nil })
 
 	if o.HTTP != "" {
 		address, err := page.NormalizeAddress(o.HTTP)
@@ -137,14 +137,14 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 			Prefix:      cmp.Or(cfg.Prefix, wire.DefaultPrefix),
 			Stream:      cmp.Or(cfg.Stream.Name, wire.DefaultStream),
 			Diagnostics: log,
-			Stalled:     func() bool { return cfg.Delivery != collector.DeliveryStream && s.Collector.Stats().Stalled != "" },
+			Stalled:     func() bool { return cfg.Delivery != collector.DeliveryStream && s.Collector.Summary().Stalled != "" },
 			OnRefused:   s.Collector.ReportRefused,
 		})
 		if err != nil {
 			return nil, errors.Join(err, s.Collector.Close(ctx))
 		}
 	}
-	control := o.Endpoints(s.Report)
+	control := s.endpoints(o)
 	status.AddControlRoutes(control, s.Collector)
 	if o.Control != nil {
 		o.Control(control)
@@ -155,7 +155,7 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 			Target:           o.Alert,
 			Level:            o.AlertLevel,
 			AlertOnNewCauses: o.AlertCauses,
-			Stats:            s.Collector.Stats,
+			Stats:            s.Collector.Summary,
 			Diagnostics:      userLog,
 		})
 	}
@@ -170,10 +170,23 @@ func (s *Service) Report() (r status.Report, ready bool) {
 	return status.NewReportFunc(s.Collector)()
 }
 
+// endpoints returns the routes that the socket and the page share. Only /stats lists runs, so probes and metrics stay cheap.
+func (s *Service) endpoints(o Options) *http.ServeMux {
+	mux := http.NewServeMux()
+	mux.Handle("/stats", status.Mux(s.Report))
+	mux.Handle("/", o.Endpoints(func() (status.Report, bool) {
+		if s.routes.Load() == nil {
+			return status.Report{}, false
+		}
+		return status.NewReport(s.Collector.Summary()), true
+	}))
+	return mux
+}
+
 // Progress returns a counter that grows while the collector commits or a handler takes records. A shutdown keeps waiting as
 // long as it grows.
 func (s *Service) Progress() uint64 {
-	stats := s.Collector.Stats()
+	stats := s.Collector.Summary()
 	n := stats.Batches + stats.Foreign
 	for _, h := range stats.Handlers {
 		n += h.Records + h.Skipped

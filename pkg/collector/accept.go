@@ -82,7 +82,7 @@ func (w *writer) acceptFindings(g *commitGroup, s *journal.Settlement) error {
 	for _, f := range s.History.Findings() {
 		*h = h.WithSettled(f.Cause, s.History)
 	}
-	h.FoundAt = nil // or a later finding of the same count would take the time of an accepted one
+	h.FoundAt, h.FoundEarlier = nil, nil // or a later finding would take the time of an accepted one
 	accepted := s.Acceptance
 	accepted.Findings = h.Accepted.Merge(&s.Acceptance).Findings
 	h.Accepted = &accepted

@@ -88,7 +88,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 		w.reporter.log.Warn("--job may not find this job", "error", err)
 	}
 	at := w.dir.Position()
-	runs := len(w.table.runs) - 1 // all but the collector's own
+	runs := len(w.table.runs) + w.table.packedCount - 1 // all but the collector's own
 	found := w.reporter.take(nil)
 	w.queueStartRecord = sync.OnceFunc(func() {
 		w.reporter.prependStartRecord(found, newCollectorRecord(record.Info, wire.MsgCollectorStarted,
@@ -123,9 +123,12 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 }
 
 // Stats returns the counters and the verdict as of the last commit. It does not wait for the writer.
-func (c *Collector) Stats() Stats { return c.stats(nil) }
+func (c *Collector) Stats() Stats { return c.stats(c.writer.table.fillStats) }
 
-func (c *Collector) stats(j *Job) Stats {
+// Summary is Stats without Runs. Its cost does not grow with the runs that have ended, so use it for polling.
+func (c *Collector) Summary() Stats { return c.stats(c.writer.table.fillSummary) }
+
+func (c *Collector) stats(fillFromTable func(*Stats)) Stats {
 	w := c.writer
 	s := c.staticStats
 	s.Connected = c.conn.IsConnected()
@@ -133,7 +136,7 @@ func (c *Collector) stats(j *Job) Stats {
 	s.Blocked, s.Partitions = w.sourceState()
 	s.Role = w.role()
 	s.Handlers = w.router.stats()
-	w.table.fillJobStats(j, &s)
+	fillFromTable(&s)
 	s.Parts = w.part.parts()
 	s.Verdict = s.Verdict.With(verdict.ReplacedFinding(s.Parts))
 	w.health.fillStats(&s)

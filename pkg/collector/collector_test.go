@@ -35,6 +35,12 @@ func TestFromPublisherToFile(t *testing.T) {
 		t.Fatalf("got answer to the end: %+v, want seq 5 committed", a)
 	}
 	s := c.Stats()
+	for i, run := range s.Runs {
+		if run.LastSeen.Unix() < s.Started.Unix() {
+			t.Errorf("last seen at %v, want after the start at %v", run.LastSeen, s.Started)
+		}
+		s.Runs[i].LastSeen = time.Time{}
+	}
 	if want := (RunStats{App: "etl", Worker: "w1", Run: p.id.Run, Totals: Totals{Logged: 5, Written: 3, Dropped: 2}, Ended: true}); len(s.Runs) != 1 || s.Runs[0] != want || s.Totals != want.Totals {
 		t.Errorf("got runs %+v and totals %+v, want only %+v and its totals", s.Runs, s.Totals, want)
 	}

@@ -78,11 +78,14 @@ package collector
 // The writer's state:
 //
 //	runs.go                            the run table
-//	evict.go                           evicting runs from a full table; old closed runs in compact form
+//	compact.go                         when its closed runs are packed, and its oldest forgotten
 //	health.go                          stalls after failed commits, and their backoff; detecting a full disk
 //	reporter.go                        queueing the collector's own records and diagnostics; writing those records
 //	reject.go                          keeping invalid messages; requests that an input has refused
-//	stats.go, delays.go                the counters, those of one job, and the latency histogram
+//	stats.go, delays.go                the counters and the latency histogram
+//	stats_sums.go                      adding up the runs without visiting each
+//	stats_rows.go                      which runs Stats lists
+//	stats_job.go                       the counters of one job
 //	tally.go                           counting records by level, and deaths by cause
 //
 // The verdict:

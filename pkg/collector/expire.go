@@ -2,6 +2,7 @@ package collector
 
 import (
 	"maps"
+	"reflect"
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
@@ -16,6 +17,7 @@ import (
 type verdictState struct {
 	settled                  verdict.Settled
 	lossFoundAt, silentSince int64
+	earlierLosses            verdict.DatedLosses
 	lostAtStart              uint64
 	failoverSkippedSeqs      verdict.SeqRanges
 	tailLossCause            verdict.Cause
@@ -25,7 +27,13 @@ type verdictState struct {
 func (p progress) updatedVerdictState(before progress) verdictState {
 	s, current, old := p.verdictState, p.runCounts().FullSettlement(), before.runCounts().FullSettlement()
 	if current.Lost > old.Lost || current.Dropped > old.Dropped || current.Unseen > old.Unseen {
+		if s.lossFoundAt != 0 {
+			s.earlierLosses = s.earlierLosses.With(s.lossFoundAt, old)
+		}
 		s.lossFoundAt = 0
+	}
+	if current.Lost < old.Lost || current.Dropped < old.Dropped || current.Unseen < old.Unseen {
+		s.earlierLosses = "" // their higher counts would settle a later loss
 	}
 	if before.lastSeq == 0 && p.dropped == 0 { // with drops among them, their seqs are not known
 		s.lostAtStart = p.lost
@@ -71,6 +79,7 @@ func (w *writer) newExpiryPass() *expiryPass {
 func (p *expiryPass) applyToRun(r *runState) verdictState {
 	s, all := r.pending.verdictState, r.pending.runCounts().FullSettlement()
 	all.End = s.settled.End
+	s.earlierLosses, s.settled = s.earlierLosses.Expire(s.settled, p.retentionCutoff)
 	switch {
 	case all == s.settled:
 	case s.lossFoundAt == 0:
@@ -91,26 +100,45 @@ func (p *expiryPass) applyToRun(r *runState) verdictState {
 // applyToHistory returns the history after the pass, and whether it has changed. notResent counts the records that were rolled
 // back and not resent.
 func (p *expiryPass) applyToHistory(h verdict.History, notResent uint64) (_ verdict.History, changed bool) {
-	found := map[verdict.Cause]verdict.DatedCount{}
-	for _, f := range verdict.Of(h.Findings()...).With(Finding{Cause: verdict.Removed, Count: notResent}).Findings {
-		switch d := h.FoundAt[f.Cause]; {
-		case d.Count != f.Count:
-			found[f.Cause] = verdict.DatedCount{Count: f.Count, Time: p.now}
-		case d.Time > p.retentionCutoff:
-			found[f.Cause] = d
-		default:
-			h, p.expired = h.WithSettled(f.Cause, h), append(p.expired, f)
+	before := h
+	unsettled := h.UnsettledTotals().With(Finding{Cause: verdict.Removed, Count: notResent})
+	for cause, dated := range before.FoundAt {
+		// If a count has shrunk, it is unknown which part is left. Rolled back records can only be settled together.
+		if n := unsettled.Count(cause); n < dated.Count || n > dated.Count && cause == verdict.Removed {
+			h = h.WithoutDates(cause)
 		}
 	}
-	changed, h.FoundAt = !maps.Equal(found, h.FoundAt), found
+	for _, f := range unsettled.Findings {
+		undated := verdict.DatedCount{Count: f.Count - h.FoundAt[f.Cause].Count, Time: p.now}
+		h, f.Count = h.WithExpired(f.Cause, p.retentionCutoff)
+		h = h.WithDate(f.Cause, undated)
+		p.expired = append(p.expired, f)
+	}
+	h.Rejections = p.applyToRejections(h.Rejections)
 	if h.Accepted != nil && h.AcceptedAt <= p.retentionCutoff {
 		// An excuse without a key is a sum over files that are gone now. The others end with what they name.
 		h.AcceptedFindings = slices.DeleteFunc(slices.Clone(h.AcceptedFindings), func(e verdict.AcceptedFinding) bool {
 			return e.Key == ""
 		})
-		h.Accepted, h.AcceptedAt, changed = nil, 0, true
+		h.Accepted, h.AcceptedAt = nil, 0
 	}
-	return h, changed
+	return h, !reflect.DeepEqual(h, before)
+}
+
+// applyToRejections returns a copy of the rejections after the pass.
+func (p *expiryPass) applyToRejections(rejections []verdict.Rejection) []verdict.Rejection {
+	rejections = slices.Clone(rejections)
+	for i, r := range rejections {
+		switch {
+		case r.SettledCount >= r.Records:
+		case r.FoundAt == 0:
+			rejections[i].FoundAt = p.now
+		case r.FoundAt <= p.retentionCutoff:
+			rejections[i].SettledCount = r.Records
+			p.expired = append(p.expired, Finding{Cause: verdict.Rejected, Count: r.Records - r.SettledCount, Detail: r.Reason})
+		}
+	}
+	return rejections
 }
 
 // countNotResent counts the records that recovery has rolled back and that have not been resent.
@@ -124,13 +152,23 @@ func (w *writer) countNotResent() (n uint64) {
 	return n
 }
 
+// An expiryCheck holds all that can make a run need an expiry pass.
+type expiryCheck struct {
+	commits         uint64
+	retentionCutoff int64
+}
+
 // needsExpiryPass reports whether an expiry pass would change anything.
 func (w *writer) needsExpiryPass() bool {
 	v := w.newExpiryPass()
-	for _, r := range w.table.runs {
-		if v.applyToRun(r) != r.pending.verdictState {
-			return true
+	check := expiryCheck{w.counts.Commits, v.retentionCutoff}
+	if w.runsCheckedAt == nil || *w.runsCheckedAt != check {
+		for _, r := range w.table.runs {
+			if v.applyToRun(r) != r.pending.verdictState {
+				return true
+			}
 		}
+		w.runsCheckedAt = &check
 	}
 	_, changed := v.applyToHistory(w.table.history, w.countNotResent())
 	return changed
@@ -146,7 +184,6 @@ func (w *writer) expireFindings(g *commitGroup) error {
 		g.advance(r, next)
 	}
 	if h, changed := v.applyToHistory(*w.history(g), w.countNotResent()); changed {
-		h.Rejections = slices.Clone(h.Rejections)
 		g.history = &h
 	}
 	expired := verdict.Of(v.expired...)

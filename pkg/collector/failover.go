@@ -56,7 +56,12 @@ func (w *writer) markRunsPossiblyElsewhere(g *commitGroup) {
 
 // resetContactStates keeps the silence of a run from counting as its worker's death.
 func (w *writer) resetContactStates() {
-	for _, r := range w.table.runs {
-		r.contactState.Store(contactNone)
+	t := w.table
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, r := range t.runs {
+		if r.contactState.Swap(contactNone) != contactNone {
+			t.restSums = nil
+		}
 	}
 }

@@ -19,7 +19,6 @@ type commitGroup struct {
 	tally            groupTally     // of its records
 	rejectedBytes    int            // bytes of rejected messages that are kept
 
-	evicted              []*runState      // leave the table
 	incidents            []Finding        // the first of runTable.pendingIncidents
 	runEnds              []source.RunEnd  // the first of runTable.pendingRunEnds
 	history              *verdict.History // nil: unchanged
@@ -52,7 +51,6 @@ func (g *commitGroup) reset() {
 	g.replies = g.replies[:0]
 	g.delaySamples = g.delaySamples[:0]
 	g.rejectedBytes = 0
-	g.evicted = nil
 	g.incidents = nil
 	g.history = nil
 	g.incidentsBeforeStart = nil
@@ -83,9 +81,6 @@ func (g *commitGroup) toCommit() logdir.Commit {
 		if !r.isLocal {
 			g.runUpdates = append(g.runUpdates, r.journalState())
 		}
-	}
-	for _, r := range g.evicted {
-		g.runUpdates = append(g.runUpdates, logdir.RunWithID{ID: r.id.Run, Run: logdir.Run{Evicted: true}})
 	}
 	c := logdir.Commit{Runs: g.runUpdates, VerdictHistory: g.history, SettledRollbacks: g.settledRollbacks}
 	if last := len(g.messages) - 1; last >= 0 && g.messages[last].FromStream() {

@@ -103,17 +103,20 @@ const (
 	reasonEarlierLog unseenReason = "the log is newer than the run"
 	reasonSharded    unseenReason = "collectors share the workers"
 	reasonRebuilt    unseenReason = "the journal was rebuilt"
-	reasonEvicted    unseenReason = "unfinished runs were evicted"
+	reasonForgotten  unseenReason = "the run was forgotten"
+	reasonEvicted    unseenReason = "unfinished runs were evicted" // without a hash, so it may be one of them
 )
 
 // unseenReason is the one place that decides between lost and unseen for a new run.
-func (w *writer) unseenReason(g *commitGroup) unseenReason {
+func (w *writer) unseenReason(g *commitGroup, run string) unseenReason {
 	h := w.history(g)
 	gaps := func(h *verdict.History) uint64 { return Verdict{Findings: h.Incidents}.Count(verdict.StreamGap) }
 	switch o := w.dir.RunsOrigin(); {
 	case o == logdir.OriginSplit:
 		return reasonSharded
-	case h.Evicted.Unfinished > 0:
+	case w.dir.ForgottenRuns().Contains(run):
+		return reasonForgotten
+	case h.Evicted.Unfinished > uint64(w.dir.ForgottenRuns().Len()):
 		return reasonEvicted
 	case o == logdir.OriginRebuilt:
 		return reasonRebuilt

@@ -3,7 +3,6 @@ package collector
 import (
 	"bytes"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -14,7 +13,6 @@ import (
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
-	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -53,10 +51,10 @@ func TestResentRecordsOfPackedRunAreDeduplicated(t *testing.T) {
 	p := publisherWithRecords("w1", 3)
 	r := agedRig(t, Config{Dir: t.TempDir()}, p)
 	for range 2 {
-		if s := r.expect(nil); hasRun(s, p) || len(s.Runs) > otherJobs/2 || s.Written != otherJobs+3 || s.Before != s.Totals {
+		if s := r.expect(nil); !r.table.find(p.id.Run).packed || len(s.Runs) != otherJobs+1 || s.Written != otherJobs+3 || s.Before != s.Totals {
 			t.Fatalf("got %+v, before %+v, in %d runs; want equal totals with %v written, "+
-				"in at most %v runs without %v",
-				s.Totals, s.Before, len(s.Runs), otherJobs+3, otherJobs/2, p.id.Run)
+				"in %v runs, and %v packed",
+				s.Totals, s.Before, len(s.Runs), otherJobs+3, otherJobs+1, p.id.Run)
 		}
 		r.enqueue(p, 1, 3)
 		r.enqueueEnd(p)
@@ -129,28 +127,5 @@ func TestPackedRunsSurviveJournalRebuild(t *testing.T) {
 	r.enqueue(p, 1, 3)
 	if s := r.expect(counts{verdict.Unproven: 1}); s.Written != otherJobs+3 || s.Duplicates != 3 {
 		t.Errorf("got %+v, %d duplicates; want %v written and 3 duplicates", s.Totals, s.Duplicates, otherJobs+3)
-	}
-}
-
-func TestRunsOfActiveJobsAreNotPacked(t *testing.T) {
-	dir, leader, standby, gone := t.TempDir(), wire.NewRunID(), wire.NewRunID(), wire.NewRunID()
-	of := func(job string) string { return job + "-" + wire.NewRunID() }
-	buffers := layout.StatePath(dir, layout.BufferDir)
-	testutil.Must(t, os.MkdirAll(buffers, 0o700))
-	buffer, err := ring.Create(filepath.Join(buffers, "w"+ring.Suffix), 1<<16, ring.Owner{Identity: record.Identity{App: "etl", Worker: "w", Run: of(standby)}})
-	testutil.Must(t, err)
-	defer buffer.Close()
-	var runs []*publisher
-	for _, job := range []string{leader, standby, gone} {
-		p := newPublisher("etl", "w")
-		p.id.Run = of(job)
-		p.log(1, record.Info, "l", "m")
-		runs = append(runs, p)
-	}
-	s := agedRig(t, Config{Dir: dir, Run: of(leader)}, runs...).stats()
-	for i, want := range []bool{true, true, false} {
-		if hasRun(s, runs[i]) != want {
-			t.Errorf("run %d is listed: %v, want %v", i, !want, want)
-		}
 	}
 }

@@ -125,8 +125,8 @@ func (w *writer) checkPresence(now time.Time) {
 	p.updateCaughtUp(q, stream)
 	p.timedOutRuns = nil
 	var busy int64
-	for _, r := range w.table.runs {
-		if r.subject == "" || r.pending.ended || r.pending.vanished {
+	for _, r := range w.table.open {
+		if r.pending.ended || r.pending.vanished {
 			continue
 		}
 		if r.busyUntil >= p.uptime {

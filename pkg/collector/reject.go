@@ -69,7 +69,7 @@ const maxRejectedRuns = 100
 
 // recordRejection counts a batch's records against the verdict, once however often they are resent.
 func (w *writer) recordRejection(g *commitGroup, m *source.Message, b wire.Batch, ack wire.Ack) {
-	if r := w.table.runs[b.Run]; b.Count == 0 || r != nil && !r.awaitsSeq(b.Last) {
+	if r := w.table.find(b.Run); b.Count == 0 || r != nil && !r.awaitsSeq(b.Last) {
 		return
 	}
 	reason := jsonline.Clip(m.Subject, 128) + ": " + jsonline.Clip(ack.Reason, 256)
@@ -82,6 +82,7 @@ func (w *writer) recordRejection(g *commitGroup, m *source.Message, b wire.Batch
 		if b.Last > h.Rejections[i].LastSeq {
 			r := &w.mutableHistory(g).Rejections[i]
 			r.Records, r.LastSeq = r.Records+min(uint64(b.Count), b.Last-r.LastSeq), b.Last
+			r.FoundAt = 0
 		}
 	case len(h.Rejections) < maxRejectedRuns:
 		h = w.mutableHistory(g)

@@ -219,8 +219,12 @@ func (r *runState) newCollectorRecord(level record.Level, msg string, fields ...
 func (w *writer) writeGapRecord(g *commitGroup, r *runState, last uint64, v decision) error {
 	switch {
 	case v.unseen > 0:
+		reason := cmp.Or(w.unseenReason(g, r.id.Run), reasonRebuilt)
+		if reason == reasonEvicted && r.pending.lastSeq == 0 {
+			w.counts.MaybeLost += v.unseen
+		}
 		return w.writeCollectorRecord(g, r.newCollectorRecord(record.Info, wire.MsgRecordsNotSeen,
-			"first", r.pending.lastSeq+1, "last", last, "count", v.unseen, "reason", string(cmp.Or(w.unseenReason(g), reasonRebuilt))))
+			"first", r.pending.lastSeq+1, "last", last, "count", v.unseen, "reason", string(reason)))
 	case v.lost > 0:
 		return w.writeCollectorRecord(g, newCollectorRecord(record.Error, wire.MsgLost,
 			"lost_app", r.id.App, "lost_worker", r.id.Worker, "lost_run", r.id.Run, "count", v.lost,

@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,7 +21,7 @@ type runState struct {
 	subject string // the only one that may use this run; "" with isLocal, or if it was found in the log files
 	isLocal bool   // the collector gives its seqs. It ends with the collector, so no journal needs it
 
-	packed bool // its committed counts are among the evicted ones; the writer changes it, under runTable.mu
+	packed bool // its committed counts are in the history; the writer changes it, under runTable.mu
 
 	// Owned by the writer.
 	pending        progress      // with everything that was appended, committed or not
@@ -33,6 +34,7 @@ type runState struct {
 	trailer        []byte        // what every line of the run ends in, up to the seq
 
 	committed progress // as committed; the writer changes it, under runTable.mu
+	changedAt int64    // likewise: journal.Run.LastSeen
 
 	startTotals Totals // at the collector's start
 
@@ -40,16 +42,23 @@ type runState struct {
 	contactState  atomic.Int32 // contactNone, contactActive or contactSilent
 }
 
-// runTable holds every run: the progress that decide needs, and what Stats shows.
+// runTable holds every run: the progress that decide needs, and what Stats shows. A run is either in runs or packed.
 //
 // The writer alone changes it, so it reads without the lock; everyone else takes it.
 type runTable struct {
 	prefix       string                        // of subjects
 	collectsFrom func(app, worker string) bool // whether a worker's records come to this collector
+	runningJobs  func() func(run string) bool  // see findRunningJobs
+	clock        func() time.Time              // the journal's
+	maxRuns      int                           // journal.MaxRuns
+	split        bool                          // other logs receive some of the records
 
 	mu               sync.Mutex
 	runs             map[string]*runState // by id
 	packed           journal.PackedRuns   // as committed
+	packedCount      int                  // its length
+	open             map[string]*runState // those of runs that are open or new: periodic work visits no others
+	restSums         *runSums             // a cache of the other publishers' runs in runs; nil: outdated. The writer locks too
 	history          verdict.History      // as committed
 	counts           Counts               // since the start, as committed
 	tally            tally                // likewise
@@ -59,31 +68,71 @@ type runTable struct {
 
 	// For the verdicts of jobs.
 	lastIncidentAt map[verdict.Cause]time.Time // of the incidents since the start
-	evicted        evictedRuns
+	forgotten      forgottenRuns
 
 	// As they were at the start.
 	startTotals  Totals
 	startHistory verdict.History
+	startPacked  journal.PackedRuns
+}
+
+func newRunTable(p *resolvedConfig) *runTable {
+	t := &runTable{prefix: p.Prefix, collectsFrom: p.collectsFrom, clock: p.Clock, maxRuns: journal.MaxRuns}
+	t.runningJobs = func() func(string) bool { return findRunningJobs(p.dir, p.Run) }
+	if t.clock == nil {
+		t.clock = time.Now
+	}
+	return t
 }
 
 // load takes over the last commit, before the writer begins.
-func (t *runTable) load(committed map[string]logdir.Run, packed journal.PackedRuns, h verdict.History) {
+func (t *runTable) load(dir *logdir.Dir) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.runs = make(map[string]*runState, len(committed))
-	t.history = h
-	t.startTotals = evictedTotals(h.Evicted)
-	t.packed = packed
-	for id, r := range committed {
-		known := t.runFromJournal(id, r)
-		t.runs[id] = known
-		if known.subject != "" {
-			t.startTotals.add(known.committed)
+	t.split = dir.RunsOrigin() == logdir.OriginSplit
+	t.runs = make(map[string]*runState, len(dir.Runs()))
+	for id, stored := range dir.Runs() {
+		r := t.runFromJournal(id, stored)
+		r.startTotals.add(r.committed)
+		t.runs[id] = r
+	}
+	t.reloadLocked(dir)
+	t.startTotals = t.sumsLocked().totals
+	t.startPacked = t.packed
+	t.startHistory = t.history.WithIncidents(t.pendingIncidents...) // what recovery has found happened before this start
+}
+
+// reloadLocked takes the rest of the table from the journal, once runs agrees with it.
+func (t *runTable) reloadLocked(dir *logdir.Dir) {
+	t.history = dir.VerdictHistory()
+	t.packed = dir.PackedRuns()
+	t.packedCount = t.packed.Len()
+	t.restSums = nil
+	t.open = map[string]*runState{}
+	for id, r := range t.runs {
+		if r.isOpen() {
+			t.open[id] = r
 		}
 	}
-	t.evicted.totalsNow = evictedTotals(h.Evicted)
-	t.evicted.totalsAtStart = evictedTotals(h.Evicted)
-	t.startHistory = h.WithIncidents(t.pendingIncidents...) // what recovery has found happened before this start
+}
+
+// find returns a run of the table, or a copy of a packed one; nil if it is not known. Only the writer may call it
+// without the lock.
+func (t *runTable) find(id string) *runState {
+	if r := t.runs[id]; r != nil {
+		return r
+	}
+	stored, ok := t.packed.Run(id)
+	if !ok {
+		return nil
+	}
+	stored.Subject = strings.Clone(stored.Subject)
+	stored.Uncertain = t.split
+	r := t.runFromJournal(strings.Clone(id), stored)
+	r.packed = true
+	atStart, _ := t.startPacked.Run(id)
+	r.startTotals.add(progressOf(atStart))
+	return r
 }
 
 // runFromJournal makes a run from what the journal keeps of it.
@@ -95,17 +144,23 @@ func (t *runTable) runFromJournal(id string, stored logdir.Run) *runState {
 		host:      stored.Host,
 		pending:   p,
 		committed: p,
+		changedAt: stored.LastSeen,
 		lastSeen:  stored.LastSeen * int64(time.Second),
 	}
 	r.id.App, r.id.Worker, _ = wire.ParseSubject(t.prefix, r.subject)
-	r.startTotals.add(p)
 	return r
 }
 
 func (t *runTable) add(r *runState) {
 	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.runs[r.id.Run] != nil {
+		t.restSums = nil
+	}
 	t.runs[r.id.Run] = r
-	t.mu.Unlock()
+	if !r.isLocal {
+		t.open[r.id.Run] = r
+	}
 }
 
 // remove takes out runs of the collector's own that will not be used again.
@@ -121,16 +176,20 @@ func (t *runTable) remove(runs map[string]*runState) {
 func (t *runTable) onCommit(g *commitGroup, counts Counts) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	now := t.clock().Unix()
 	for _, r := range g.runs {
+		if !r.keepsItsAge() {
+			r.changedAt = now
+		}
 		r.committed = r.pending
 		if r.packed {
 			t.packed = t.packed.Without(r.id.Run)
+			t.packedCount--
 			r.packed = false
 		}
-	}
-	for _, r := range g.evicted {
-		delete(t.runs, r.id.Run)
-		t.evicted.add(r)
+		if !r.isLocal {
+			t.updateSumsLocked(r)
+		}
 	}
 	if g.history != nil {
 		t.history = *g.history
@@ -148,10 +207,10 @@ func (t *runTable) onCommit(g *commitGroup, counts Counts) {
 }
 
 // rollBack goes back to what is committed: the table and the files roll back together.
-func (t *runTable) rollBack(committed map[string]logdir.Run, h verdict.History) {
+func (t *runTable) rollBack(dir *logdir.Dir) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.history = h
+	committed := dir.Runs()
 	for id, r := range t.runs {
 		if r.isLocal {
 			r.pending = r.committed
@@ -162,56 +221,20 @@ func (t *runTable) rollBack(committed map[string]logdir.Run, h verdict.History) 
 			delete(t.runs, id)
 		}
 	}
+	t.reloadLocked(dir)
 }
 
-func (t *runTable) fillStats(s *Stats) { t.fillJobStats(nil, s) }
+// isOpen reports whether the run is a publisher's, and has neither ended nor vanished.
+func (r *runState) isOpen() bool {
+	return r.subject != "" && !r.committed.ended && !r.committed.vanished
+}
 
-// fillJobStats limits the runs, the totals and SinceStart to a job. A nil job means the collector itself, which owns all runs.
-func (t *runTable) fillJobStats(j *Job, s *Stats) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	all := evictedTotals(t.history.Evicted)
-	runs := make([]*runState, 0, len(t.runs))
-	for _, r := range t.runs {
-		nothingCommitted := r.committed.lastSeq == 0 && !r.committed.ended
-		if r.subject == "" || r.packed || nothingCommitted {
-			continue
-		}
-		all.add(r.committed)
-		if r.active() {
-			s.Active++
-		}
-		if j.covers(r.id) {
-			runs = append(runs, r)
-		}
-	}
-	t.tally.fillStats(s)
-	s.Counts = t.counts
-	s.Runs = make([]RunStats, len(runs))
-	for i, r := range runs {
-		s.Runs[i] = RunStats{
-			App:       r.id.App,
-			Worker:    r.id.Worker,
-			Run:       r.id.Run,
-			Ended:     r.committed.ended,
-			Vanished:  r.committed.vanished,
-			Full:      int(r.bufferPercent.Load()),
-			Active:    r.active(),
-			Settled:   r.committed.verdictState.settled,
-			LostEarly: r.committed.verdictState.lostAtStart,
-			Skipped:   string(r.committed.verdictState.failoverSkippedSeqs),
-		}
-		s.Runs[i].add(r.committed)
-	}
-	s.Totals = all
-	s.Before = t.startTotals
-	if j != nil {
-		runs = append(runs, t.evicted.forJob(j)...)
-		s.Totals, s.Before = t.evicted.totals(j, runs)
-	}
-	h := t.history.WithIncidents(t.pendingIncidents...)
-	s.Verdict = t.verdictLocked(h, all)
-	s.SinceStart = t.verdictSinceStartLocked(j, runs, s, h)
+// keepsItsAge reports whether the pending change only dates or settles the findings of a run that is gone.
+func (r *runState) keepsItsAge() bool {
+	before := r.committed
+	before.verdictState = r.pending.verdictState
+	before.mayHaveRecordsElsewhere = r.pending.mayHaveRecordsElsewhere
+	return (!r.isOpen() || before.silent) && before == r.pending
 }
 
 // active reports whether the run is open and its worker responds. Any goroutine may call it under runTable.mu.
@@ -231,6 +254,7 @@ func progressOf(r logdir.Run) progress {
 		verdictState: verdictState{
 			settled:             r.Settled,
 			lossFoundAt:         r.LossFoundAt,
+			earlierLosses:       r.EarlierLosses,
 			silentSince:         r.UnresponsiveSince,
 			lostAtStart:         r.LostAtStart,
 			failoverSkippedSeqs: r.SkippedRanges,
@@ -245,6 +269,10 @@ func (r *runState) journalState() logdir.RunWithID {
 	host := ""
 	if p.sendsHeartbeats {
 		host = r.host
+	}
+	var lastSeen int64 // zero means the time of the commit
+	if r.keepsItsAge() {
+		lastSeen = r.changedAt
 	}
 	return logdir.RunWithID{ID: r.id.Run, Run: logdir.Run{
 		Subject:           r.subject,
@@ -261,6 +289,8 @@ func (r *runState) journalState() logdir.RunWithID {
 		Uncertain:         p.mayHaveRecordsElsewhere,
 		Settled:           p.verdictState.settled,
 		LossFoundAt:       p.verdictState.lossFoundAt,
+		EarlierLosses:     p.verdictState.earlierLosses,
+		LastSeen:          lastSeen,
 		UnresponsiveSince: p.verdictState.silentSince,
 		LostAtStart:       p.verdictState.lostAtStart,
 		Incident:          p.verdictState.tailLossCause,

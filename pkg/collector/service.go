@@ -67,9 +67,13 @@ func (c *Collector) replyTasks(to, limit string) {
 	for {
 		reply, _ := json.Marshal(list) // it came as JSON
 		err := c.conn.Publish(to, reply)
-		if !errors.Is(err, nats.ErrMaxPayload) || len(list.Tasks) == 0 {
+		if !errors.Is(err, nats.ErrMaxPayload) || len(list.Tasks)+len(list.Unanswered) == 0 {
 			return
 		}
-		list.Truncate(len(list.Tasks) / 2)
+		if len(list.Unanswered) > len(list.Tasks) { // the names of the dead must not push out the tasks of the living
+			list.Unanswered = list.Unanswered[:len(list.Unanswered)/2]
+		} else {
+			list.Truncate(len(list.Tasks) / 2)
+		}
 	}
 }

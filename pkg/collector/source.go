@@ -82,16 +82,17 @@ func (w *writer) openSource(ctx context.Context, p *resolvedConfig, nc *nats.Con
 	}, w.queue)
 }
 
-// committedRuns returns how far the log has each publisher's run.
-func (w *writer) committedRuns() []source.RunProgress {
-	var s Stats
-	w.table.fillStats(&s)
-	runs := make([]source.RunProgress, len(s.Runs))
-	for i, r := range s.Runs {
-		runs[i] = source.RunProgress{
-			Identity: record.Identity{App: r.App, Worker: r.Worker, Run: r.Run},
-			Progress: source.Progress{LastSeq: r.Logged, Dropped: r.Dropped},
-			Ended:    r.Ended,
+// committedRuns returns how far the log has each publisher's run. It omits packed runs, which cleanEndOf finds.
+func (w *writer) committedRuns() (runs []source.RunProgress) {
+	w.table.mu.Lock()
+	defer w.table.mu.Unlock()
+	for _, r := range w.table.runs {
+		if r.isListed() {
+			runs = append(runs, source.RunProgress{
+				Identity: r.id,
+				Progress: source.Progress{LastSeq: r.committed.lastSeq, Dropped: r.committed.dropped},
+				Ended:    r.committed.ended,
+			})
 		}
 	}
 	return runs

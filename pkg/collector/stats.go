@@ -1,12 +1,9 @@
 package collector
 
 import (
-	"slices"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
-	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // Stats is a consistent snapshot of the collector as of its last commit. "logbraid stats --json" prints it. Its JSON form only
@@ -35,9 +32,12 @@ type Stats struct {
 	// Parts describes which part of the log this is, with an entry for each collector. It is empty if the log has always been whole.
 	Parts []Part `json:"parts,omitempty"`
 
-	Totals `json:"totals"` // over Runs and the runs that were evicted
+	Totals `json:"totals"` // over all runs, including those that Runs omits
 	Before Totals          `json:"before"` // the part of Totals from before this start
-	Runs   []RunStats      `json:"runs"`   // the publishers' runs, unordered
+	// Runs lists publishers' runs, unordered: the active ones, those of running jobs, and the newest 25,000 others.
+	Runs     []RunStats `json:"runs"`
+	RunCount int        `json:"run_count,omitempty"` // the runs in the run table, listed or not
+	Fullest  int        `json:"fullest,omitempty"`   // the highest RunStats.Full of an open run
 
 	// Verdict reports whether the retained log is complete. Records that live workers or the stream still hold are in flight,
 	// and do not count against it.
@@ -74,6 +74,10 @@ type Counts struct {
 	Own        uint64 `json:"own"`        // the collector's own records
 	Vanished   uint64 `json:"vanished"`   // runs that went silent without closing, including those that came back
 	Delays     Delays `json:"delays"`     // of publishers' records
+
+	// MaybeLost counts the unseen records that cannot be told from lost ones, because the run table has forgotten unfinished runs
+	// without a trace.
+	MaybeLost uint64 `json:"maybe_lost,omitempty"`
 }
 
 // Totals count records, of one run or several. They always add up:
@@ -125,24 +129,36 @@ type RunStats struct {
 	Vanished bool `json:"vanished,omitempty"` // it went silent without closing: its last records may be missing
 	Active   bool `json:"active,omitempty"`   // it counts in Stats.Active
 
+	// LastSeen is when the run last logged, closed or fell silent, to the second and by the collector's clock.
+	LastSeen time.Time `json:"last_seen,omitzero"`
+
 	LostEarly uint64  `json:"lost_early,omitempty"` // the part of Lost at the start of the run; an earlier log may have them
 	Skipped   string  `json:"skipped,omitempty"`    // with failover, the latest ranges of seqs that are unseen: "1-94 201-350"
 	Settled   Settled `json:"settled,omitzero"`     // the part of its counts that is accepted, or older than the retained log
 }
 
-// Compare orders runs for a list that may be truncated: first those that miss records or have vanished, then open ones, then
-// the rest.
+// recentFailure is how long a run that has vanished or misses records comes before the active ones.
+const recentFailure = time.Hour
+
+// Compare orders runs for a list that may be truncated. First come those of the last hour that miss records or have vanished,
+// then active ones, then other failed or open ones, then the rest. Except for the active ones, each group has its newest first.
 func (r RunStats) Compare(other RunStats) int {
+	const justFailed, active, failedOrOpen, closed = 0, 1, 2, 3
 	rank := func(r RunStats) int {
-		switch {
-		case r.Vanished || r.Written != r.Logged:
-			return 0
-		case !r.Ended:
-			return 1
+		switch failed := r.Vanished || r.Written != r.Logged; {
+		case failed && (r.LastSeen.IsZero() || time.Since(r.LastSeen).Abs() < recentFailure):
+			return justFailed
+		case r.Active:
+			return active
+		case failed || !r.Ended:
+			return failedOrOpen
 		}
-		return 2
+		return closed
 	}
-	return rank(r) - rank(other)
+	if a, b := rank(r), rank(other); a != b || a == active {
+		return a - b
+	}
+	return other.LastSeen.Compare(r.LastSeen)
 }
 
 // StreamStats describes the stream. Values from the server are about a second old.
@@ -219,78 +235,4 @@ type HandlerStats struct {
 type Place struct {
 	Generation uint64 `json:"generation"` // the number that the file has or gets when it is rotated
 	Offset     int64  `json:"offset"`
-}
-
-// A Job identifies one of the jobs that use a collector. The zero value is a master that does not share its directory.
-type Job struct {
-	ID      string            // the prefix of its run IDs; "" if they name no job
-	Joined  time.Time         // when it joined a directory that another job held; zero if it started the collector
-	Earlier map[string]Totals // its keys are the runs that began before the job
-}
-
-// JobStats is Stats with Runs, Totals, Before and SinceStart limited to one job.
-func (c *Collector) JobStats(j Job) Stats { return c.stats(&j) }
-
-// Owns reports whether a run belongs to the job. A run that names no job, such as that of a worker on another machine, belongs
-// to the job that found the directory free. A job's own start and end records belong to no job.
-func (j *Job) Owns(id record.Identity) bool {
-	job := wire.JobOf(id.Run)
-	if job == "" {
-		return j.Joined.IsZero()
-	}
-	return job == j.ID && (id.App != ownApp || id.Worker != wire.JobWorkerName)
-}
-
-// covers reports whether a run counts in the job's numbers. A job that shares its directory leaves out earlier runs.
-func (j *Job) covers(id record.Identity) bool {
-	if j == nil {
-		return true
-	}
-	return j.Owns(id) && (j.ID == "" || !j.isEarlierRun(id))
-}
-
-func (j *Job) isEarlierRun(id record.Identity) bool {
-	_, earlier := j.Earlier[id.Run]
-	return earlier
-}
-
-// isJobOfRun reports whether a run names the job. All of such a run counts, also what an earlier collector has taken.
-func (j *Job) isJobOfRun(id record.Identity) bool {
-	return j != nil && j.ID != "" && wire.JobOf(id.Run) == j.ID
-}
-
-// evictedRuns holds what the jobs' totals need of the runs that were evicted since the start.
-type evictedRuns struct {
-	withIncident             []*runState // with an incident
-	totalsNow, totalsAtStart Totals      // of the others, if they name no job
-}
-
-func (e *evictedRuns) add(r *runState) {
-	switch {
-	case r.subject == "":
-	case r.committed.verdictState.tailLossCause != "" && r.committed.ended:
-		e.withIncident = append(e.withIncident, r)
-	case wire.JobOf(r.id.Run) == "":
-		e.totalsNow.add(r.committed)
-		e.totalsAtStart = e.totalsAtStart.Add(r.startTotals)
-	}
-}
-
-func (e *evictedRuns) forJob(j *Job) []*runState {
-	return slices.DeleteFunc(slices.Clone(e.withIncident), func(r *runState) bool { return !j.covers(r.id) })
-}
-
-// totals sums up a job's runs, and those that it has had besides.
-func (e *evictedRuns) totals(j *Job, runs []*runState) (current, before Totals) {
-	if j.ID == "" {
-		current = e.totalsNow
-		before = e.totalsAtStart
-	}
-	for _, r := range runs {
-		current.add(r.committed)
-		if !j.isJobOfRun(r.id) {
-			before = before.Add(r.startTotals)
-		}
-	}
-	return current, before
 }

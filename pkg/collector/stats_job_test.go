@@ -61,14 +61,14 @@ func TestVerdictsOfJobsThatShareACollector(t *testing.T) {
 	r.expectJob(Job{ID: wire.NewRunID(), Joined: time.Now().Add(time.Hour)}, 0, nil)
 }
 
-func TestRelayKilledFindingSurvivesEviction(t *testing.T) {
-	r, old := jsonRig(t), newPublisher("etl", "cron")
-	r.maxRuns = 128
+func TestRelayKilledFindingOutlivesItsRun(t *testing.T) {
+	r, old := newTableRig(t, 128), newPublisher("etl", "cron")
 	job, neighbour := Job{Earlier: map[string]Totals{old.id.Run: {}}}, Job{ID: wire.NewRunID()}
 	r.enqueueKilledRelay(old)
 	r.expectJob(job, 1, nil)
 	r.enqueueKilledRelay(newPublisher("etl", "cron"))
 	for i := range 300 {
+		r.wait(time.Second)
 		p := workerOf([]Job{job, neighbour}[i%2], "etl", "cron")
 		p.log(1, record.Info, "l", "m")
 		r.enqueue(p, 1, 1)
@@ -76,7 +76,7 @@ func TestRelayKilledFindingSurvivesEviction(t *testing.T) {
 		r.commitNext()
 	}
 	if r.table.runs[old.id.Run] != nil {
-		t.Fatal("the oldest run is not evicted")
+		t.Fatal("the oldest run is not forgotten")
 	}
 	r.expectJob(job, 152, counts{verdict.RelayKilled: 1})
 }

@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,8 +20,8 @@ import (
 type Task = wire.Task
 
 // A TaskList has the open Tasks, oldest first. More counts, by APP/WORKER, those that were left out. Unanswered names the
-// workers that did not answer: they are stopped, disconnected, backlogged or older than 0.6.0. SeveralHosts is set if a
-// worker of the log has run on another host than its collector.
+// workers that did not answer: they are stopped, disconnected, backlogged or older than 0.6.0. Its first ten are those
+// that were heard last. SeveralHosts is set if a worker of the log has run on another host than its collector.
 type TaskList = wire.TaskList
 
 const (
@@ -74,19 +75,30 @@ func (c *Collector) Tasks(ctx context.Context, limit int) (TaskList, error) {
 
 var errStandby = errors.New("ask for tasks: this collector is the standby; ask the active one")
 
-// runsToQuery returns the runs that may have tasks, and for each whether an answer is worth waiting for.
-func (t *runTable) runsToQuery() map[record.Identity]bool {
+// A queriedRun is a run that may have tasks.
+type queriedRun struct {
+	worker    string // APP/WORKER
+	responds  bool   // an answer is worth waiting for
+	silentFor int64  // seconds; 0 if it responds
+}
+
+// runsToQuery returns the runs that may have tasks.
+func (t *runTable) runsToQuery() map[record.Identity]queriedRun {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	open := map[record.Identity]bool{}
+	open := map[record.Identity]queriedRun{}
+	now := t.clock().Unix()
 	for _, r := range t.runs {
 		if r.subject == "" || r.committed.ended || !t.collectsFrom(r.id.App, r.id.Worker) {
 			continue
 		}
 		responds := r.committed.sendsHeartbeats && !r.committed.vanished
 		mayBeFrozen := r.contactState.Load() != contactNone && !r.committed.verdictState.settled.End
-		if responds || mayBeFrozen {
-			open[r.id] = responds
+		worker := r.id.App + "/" + r.id.Worker
+		if responds {
+			open[r.id] = queriedRun{worker: worker, responds: true}
+		} else if mayBeFrozen {
+			open[r.id] = queriedRun{worker: worker, silentFor: 1 + max(now-r.changedAt, r.changedAt-now)}
 		}
 	}
 	return open
@@ -133,18 +145,25 @@ func (q *taskQuery) add(from record.Identity, part wire.TaskAnswer) {
 	}
 }
 
-// unansweredWorkers names the workers whose runs were asked, are still open and have not answered in full. keepWaiting
-// reports whether one of them is worth waiting for.
-func (q *taskQuery) unansweredWorkers(asked, open map[record.Identity]bool) (workers []string, keepWaiting bool) {
+// unansweredWorkers names the workers whose runs were asked, are still open and have not answered in full, the longest
+// silent last. keepWaiting reports whether one of them is worth waiting for.
+func (q *taskQuery) unansweredWorkers(asked, open map[record.Identity]queriedRun) (workers []string, keepWaiting bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	var silent []queriedRun
 	for id := range asked {
 		a, begun := q.answers[id]
 		answered := begun && len(a.Tasks) == a.Total
-		if responds, isOpen := open[id]; isOpen && !answered {
-			workers = append(workers, id.App+"/"+id.Worker)
-			keepWaiting = keepWaiting || responds
+		if r, isOpen := open[id]; isOpen && !answered {
+			silent = append(silent, r)
+			keepWaiting = keepWaiting || r.responds
 		}
+	}
+	slices.SortFunc(silent, func(a, b queriedRun) int {
+		return cmp.Or(cmp.Compare(a.silentFor, b.silentFor), cmp.Compare(a.worker, b.worker))
+	})
+	for _, r := range silent {
+		workers = append(workers, r.worker)
 	}
 	return workers, keepWaiting
 }

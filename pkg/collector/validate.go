@@ -3,6 +3,7 @@ package collector
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/logbraid/logbraid/internal/codec/decode"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -29,11 +30,13 @@ func (w *writer) decodeBatch(g *commitGroup, m *source.Message) (b wire.Batch, r
 		if err != nil {
 			return b, nil, nil, err
 		}
+		id.Run = strings.Clone(id.Run) // it is a part of the message's header
 		found := &runState{id: id, subject: m.Subject}
 		if unbound {
 			found.pending, found.committed = r.pending, r.committed
+			found.changedAt = r.changedAt
 		} else {
-			found.pending.mayHaveRecordsElsewhere = w.unseenReason(g) != reasonNone
+			found.pending.mayHaveRecordsElsewhere = w.unseenReason(g, b.Run) != reasonNone
 			found.committed = found.pending // so that its first batch is a change, which goes into the journal
 		}
 		r = found
@@ -93,7 +96,7 @@ func (w *writer) processBatch(g *commitGroup, m *source.Message) error {
 	}
 	if m.FromStream() {
 		b.Oldest = 0 // the publisher's older records were stored before this batch, so there is nothing to request
-		if w.table.runs[b.Run] == nil && rejectionIndex(w.history(g), b.Run) >= 0 {
+		if w.table.runs[b.Run] == nil && !r.packed && rejectionIndex(w.history(g), b.Run) >= 0 {
 			if b.Count == 0 {
 				return nil // an empty batch cannot prove that the run owns this subject, and its other batches were rejected
 			}

@@ -52,33 +52,33 @@ var rebuiltFinding = Finding{
 	Detail: program.RewriteCommands("the journal was rebuilt, so only logbraid verify can check the records from before"),
 }
 
-// verdictLocked judges the retained log. h is the history with the pending incidents.
-func (t *runTable) verdictLocked(h verdict.History, totals Totals) Verdict {
-	var findings []Finding
-	rebuilt := false
-	for _, r := range t.runs {
-		p := r.committed
-		switch {
-		case r.isLocal:
-		case r.subject == "":
-			rebuilt = rebuilt || !p.verdictState.settled.End
-		case p.lastSeq > 0 && (p.lost+p.dropped+p.unseen > 0 || !p.ended):
-			s := p.runCounts()
-			s.Name, s.Active = r.id.App+"/"+r.id.Worker, r.active() || !p.vanished && !t.expectsMore(r)
-			findings = append(findings, verdict.SummarizeRun(s).Findings()...)
-		}
+// findingsOf returns what a run counts against the retained log.
+func (t *runTable) findingsOf(r *runState) []Finding {
+	p := &r.committed
+	inOrder := p.lost+p.dropped+p.unseen == 0 && (p.ended || r.active())
+	if p.lastSeq == 0 || inOrder {
+		return nil
 	}
-	findings = slices.Concat(verdict.OfUnordered(findings).Findings, h.Findings(), t.undeliveredFindingsLocked())
+	s := p.runCounts()
+	s.Name = r.id.App + "/" + r.id.Worker
+	s.Active = r.active() || !p.vanished && !t.expectsMore(r)
+	return verdict.SummarizeRun(s).Findings()
+}
+
+// verdictLocked judges the retained log.
+func (t *runTable) verdictLocked(sums runSums) Verdict {
+	h := t.history.WithIncidents(t.pendingIncidents...)
+	findings := slices.Concat(sums.findings, h.Findings(), t.undeliveredFindingsLocked())
 	for _, f := range h.Incidents {
 		if f.Cause == verdict.Damaged {
 			findings = append(findings, f)
 		}
 	}
-	if rebuilt {
+	if sums.rebuilt {
 		findings = append(findings, rebuiltFinding)
 	}
 	v := verdict.Of(findings...)
-	unseen := Finding{Cause: verdict.Unseen, Count: min(v.Count(verdict.Unseen), verdict.SubSat(totals.Unseen, h.HandedOverCount))}
+	unseen := Finding{Cause: verdict.Unseen, Count: min(v.Count(verdict.Unseen), verdict.SubSat(sums.totals.Unseen, h.HandedOverCount))}
 	v.Accepted = h.Accepted
 	return v.Without(verdict.Unseen).With(unseen)
 }
@@ -91,9 +91,29 @@ func (p progress) runCounts() verdict.RunCounts {
 	}
 }
 
-// verdictSinceStartLocked is the verdict of a job, or with nil that of the collector since its start. runs are those that j covers,
-// s has their totals, and h is the history with the pending incidents.
-func (t *runTable) verdictSinceStartLocked(j *Job, runs []*runState, s *Stats, h verdict.History) Verdict {
+// findingsSinceStart returns what a run counts against a job, or with nil against the collector, apart from its totals.
+func (r *runState) findingsSinceStart(j *Job) (findings []Finding) {
+	add := func(cause verdict.Cause) {
+		findings = append(findings, Finding{Cause: cause, Count: 1, Detail: r.id.App + "/" + r.id.Worker})
+	}
+	switch {
+	case r.committed.ended || r.active():
+	case r.contactState.Load() == contactNone && !j.isJobOfRun(r.id): // not heard from, and not named after this job
+	case r.committed.vanished:
+		add(verdict.Vanished)
+	default:
+		add(verdict.Unfinished)
+	}
+	if cause := r.committed.verdictState.tailLossCause; cause != "" && j != nil && !j.isEarlierRun(r.id) {
+		add(cause)
+	}
+	return findings
+}
+
+// verdictSinceStartLocked is the verdict of a job, or with nil that of the collector since its start. s has the totals of the
+// runs that j covers, and ofRuns their other findings.
+func (t *runTable) verdictSinceStartLocked(j *Job, s *Stats, ofRuns []Finding) Verdict {
+	h := t.history.WithIncidents(t.pendingIncidents...)
 	current, before, old := s.Totals, s.Before, &t.startHistory
 	findings := []Finding{
 		{Cause: verdict.Lost, Count: verdict.SubSat(current.Lost, before.Lost)},
@@ -107,23 +127,7 @@ func (t *runTable) verdictSinceStartLocked(j *Job, runs []*runState, s *Stats, h
 				verdict.SubSat(current.Unseen, before.Unseen), verdict.SubSat(h.HandedOverCount, old.HandedOverCount)),
 		},
 	}
-	for _, r := range runs {
-		var open verdict.Cause
-		switch {
-		case r.committed.ended || r.active():
-		case r.contactState.Load() == contactNone && !j.isJobOfRun(r.id): // not heard from, and not named after this job
-		case r.committed.vanished:
-			open = verdict.Vanished
-		default:
-			open = verdict.Unfinished
-		}
-		if open != "" {
-			findings = append(findings, Finding{Cause: open, Count: 1, Detail: r.id.App + "/" + r.id.Worker})
-		}
-		if cause := r.committed.verdictState.tailLossCause; cause != "" && j != nil && !j.isEarlierRun(r.id) {
-			findings = append(findings, Finding{Cause: cause, Count: 1, Detail: r.id.App + "/" + r.id.Worker})
-		}
-	}
+	findings = append(findings, ofRuns...)
 	for _, r := range h.Rejections {
 		if i := rejectionIndex(old, r.Run); i >= 0 {
 			r.Records = verdict.SubSat(r.Records, old.Rejections[i].Records)
@@ -134,9 +138,6 @@ func (t *runTable) verdictSinceStartLocked(j *Job, runs []*runState, s *Stats, h
 	}
 	// Findings whose run is no longer known count only where the directory is not shared.
 	unshared := j == nil || j.ID == ""
-	if unshared {
-		findings = append(findings, Finding{Cause: verdict.Unfinished, Count: verdict.SubSat(h.Evicted.Unfinished, old.Evicted.Unfinished)})
-	}
 	for _, f := range h.Incidents {
 		f.Count = verdict.SubSat(f.Count, Verdict{Findings: old.Incidents}.Count(f.Cause))
 		duringJob := j != nil && f.Cause.IsDirectoryWide() && !t.lastIncidentAt[f.Cause].Before(j.Joined)

@@ -99,32 +99,6 @@ func TestLostJournalMakesVerdictUnproven(t *testing.T) {
 	r.restart().restart().expect(counts{verdict.Unproven: 1})
 }
 
-func TestRunEvictionPreservesTotals(t *testing.T) {
-	for _, closed := range []bool{true, false} {
-		r, idle := jsonRig(t).restart(), publisherWithRecords("idle", 1)
-		r.maxRuns = 128
-		r.enqueue(idle, 1, 1)
-		for range 500 {
-			p := publisherWithRecords("cron", 3)
-			if r.enqueue(p, 1, 3); closed {
-				r.enqueueEnd(p)
-			}
-			r.commitNext()
-		}
-		r = r.restart()
-		late := publisherWithRecords("cron", 10)
-		r.enqueue(late, 8, 10)
-		r.enqueue(idle, 1, 1) // resent: the oldest run is still known
-		want := counts{verdict.Lost: 7}
-		if !closed {
-			want = counts{verdict.Unseen: 7, verdict.Unfinished: 500}
-		}
-		if s := r.expect(want); s.Written != 1504 || len(s.Runs) > 129 {
-			t.Errorf("closed %v: %+v in %d runs, want 1504 written in at most 129 runs", closed, s.Totals, len(s.Runs))
-		}
-	}
-}
-
 func TestHandoverDoesNotCountAsLoss(t *testing.T) {
 	r, p := jsonRig(t).restart(), publisherWithRecords("w1", 10)
 	for _, last := range []uint64{6, 10} {

@@ -57,8 +57,6 @@ type writer struct {
 	collectorRun        *runState            // the run of the collector's own records
 	runByForeignSubject map[string]*runState // the runs of foreign messages, by subject
 	rejectedFile        *logdir.File         // nil until something is rejected
-	maxRuns             int                  // the table size that triggers eviction
-	evictThreshold      int                  // a higher threshold, if the last eviction found too few candidates
 	joinedMidStream     bool                 // the log started reading its stream after the stream's first message
 	clearDamageDue      bool                 // the next commit withdraws the finding of damage
 	loggedRejections    verdict.History      // the rejections that are already logged
@@ -69,6 +67,10 @@ type writer struct {
 	loggedStallStart    time.Time            // the start of the last stall that was logged
 	loggedForeignLost   uint64               // lost foreign messages that are already logged
 
+	// Also owned by the goroutine; see compactIfDue.
+	unpackedAtCompaction int
+	compactedAt          time.Time
+
 	// Set before run.
 	queueStartRecord func() // called from any goroutine before the source's own records are written
 	startRecordFirst bool   // it is also called before the source's messages are
@@ -77,6 +79,7 @@ type writer struct {
 	settlement      *journal.Settlement // for the next group to commit
 	expiryDue       bool                // the next group includes an expiry pass
 	findingsExpired bool                // findings expired with the last group
+	runsCheckedAt   *expiryCheck        // when no run last needed an expiry pass
 }
 
 // newWriter opens the log directory and the handlers. The caller sets the source.
@@ -89,8 +92,7 @@ func newWriter(ctx context.Context, p *resolvedConfig) (*writer, error) {
 		queueStartRecord:    func() {},
 		queue:               source.NewQueue(p.Backlog),
 		reporter:            newReporter(p.Diagnostics),
-		table:               &runTable{prefix: p.Prefix, collectsFrom: p.collectsFrom},
-		maxRuns:             maxRuns,
+		table:               newRunTable(p),
 		finalRecordFunc:     p.LastRecord,
 		commitNow:           make(chan chan struct{}),
 		stopping:            make(chan struct{}),
@@ -107,7 +109,7 @@ func newWriter(ctx context.Context, p *resolvedConfig) (*writer, error) {
 		OnEvent:         w.onDirEvent,
 		SplitAcrossLogs: p.isSharded(),
 		Retention:       p.fileOptions(),
-		RunInUse:        runInUseFunc(p.dir, p.Run),
+		RunInUse:        w.table.runningJobs(),
 	})
 	if errors.Is(err, filesystem.ErrLocked) {
 		return nil, fmt.Errorf("%w; stop that process, or name another directory (--dir, LOGBRAID_DIR)", err)
@@ -121,7 +123,8 @@ func newWriter(ctx context.Context, p *resolvedConfig) (*writer, error) {
 		return nil, errors.Join(err, dir.Close())
 	}
 	w.group = &commitGroup{handlerBatches: make([]handlerBatch, len(w.router.handlers))}
-	w.table.load(dir.Runs(), dir.PackedRuns(), dir.VerdictHistory())
+	w.table.load(dir)
+	w.markCompacted()
 	w.loggedRejections = dir.VerdictHistory()
 	w.collectorRun = w.addLocalRun(record.Identity{App: ownApp, Worker: ownWorker, Run: cmp.Or(p.Run, wire.NewRunID())})
 	return w, nil
@@ -233,6 +236,7 @@ func (w *writer) commitNext() {
 		return
 	}
 	w.onCommit(g)
+	w.compactIfDue()
 }
 
 // fillGroup appends the group's records to the files' buffers.
@@ -277,10 +281,7 @@ func (w *writer) fillGroup(g *commitGroup) error {
 	if err := w.applyRunEnds(g); err != nil {
 		return err
 	}
-	if err := w.recordTimedOutRuns(g); err != nil {
-		return err
-	}
-	return w.evict(g)
+	return w.recordTimedOutRuns(g)
 }
 
 // onCommit runs after a successful commit. It updates the counters before it sends the acknowledgements, so that Stats already
@@ -328,7 +329,8 @@ func (w *writer) retryCommit() {
 		w.stall(err)
 		return
 	}
-	w.table.rollBack(w.dir.Runs(), w.dir.VerdictHistory())
+	w.table.rollBack(w.dir)
+	w.runsCheckedAt = nil
 	w.counts = w.table.counts
 	g := w.group
 	w.source.Rewind(g.messages, w.dir.Position())
@@ -364,6 +366,7 @@ func (w *writer) periodicCheck() {
 	if w.retryTimer == nil {
 		w.clearDamageIfRepaired()
 		w.expireEarlierLogs()
+		w.compactIfDue()
 	}
 	if lasted, over := w.health.endStallIfRecovered(); over {
 		w.reporter.queueRecord(record.Info, "writing the log again", "after", lasted)

@@ -139,11 +139,15 @@ func (l *leader) masterJob() collector.Job {
 	if l.master.startedAsFollower {
 		return collector.Job{ID: l.master.jobID, Joined: l.master.startedAt}
 	}
-	earlier := map[string]collector.Totals{}
+	runs := l.admin.Collector.Stats().Runs
+	earlier := make(map[string]collector.Totals, len(runs))
 	for _, b := range l.master.listBuffers("") {
 		earlier[b.Info.Identity.Run] = collector.Totals{}
 	}
-	for _, run := range l.admin.Collector.Stats().Runs {
+	for _, run := range runs {
+		earlier[run.Run] = run.Totals
+	}
+	for _, run := range l.admin.Collector.JobStats(collector.Job{ID: l.master.jobID}).Runs { // Stats omits the oldest
 		earlier[run.Run] = run.Totals
 	}
 	return collector.Job{ID: l.master.jobID, Earlier: earlier}
@@ -199,7 +203,7 @@ func (l *leader) jobID() string {
 	if l.master.jobID != "" {
 		return l.master.jobID
 	}
-	return l.admin.Collector.Stats().Run
+	return l.admin.Collector.Summary().Run
 }
 
 func (l *leader) stats() Stats {
@@ -251,7 +255,9 @@ func (l *leader) close(ctx context.Context) error {
 	if cause == nil {
 		cause = context.Cause(writeCtx)
 	}
-	errs = append(errs, uncommittedError(l.listJobBuffers(), l.admin.Collector.Stats(), cause))
+	if buffers := l.listJobBuffers(); len(buffers) > 0 {
+		errs = append(errs, uncommittedError(buffers, l.admin.Collector.Stats(), cause))
+	}
 	l.server.stop()
 	l.admin.Close()
 	return errors.Join(errs...)

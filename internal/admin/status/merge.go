@@ -196,6 +196,9 @@ func addCounts(all *collector.Stats, s collector.Stats) {
 	all.Totals = all.Totals.Add(s.Totals)
 	all.Before = all.Before.Add(s.Before)
 	all.Active += s.Active
+	all.RunCount += s.RunCount
+	all.Fullest = max(all.Fullest, s.Fullest)
+	all.MaybeLost += s.MaybeLost
 	all.Batches += s.Batches
 	all.Bytes += s.Bytes
 	all.Commits += s.Commits

@@ -56,16 +56,6 @@ func diskFree(r Report) float64 {
 	return float64(n)
 }
 
-func maxBufferRatio(r Report) float64 {
-	most := 0
-	for _, run := range r.Runs {
-		if !run.Vanished {
-			most = max(most, run.Full)
-		}
-	}
-	return float64(most) / 100
-}
-
 func unclaimedPartitions(r Report) float64 {
 	if r.Partitions == nil {
 		return 0
@@ -84,6 +74,8 @@ var metrics = []metric{
 		func(r Report) uint64 { return countSinceStart(r.Totals.Lost, r.Before.Lost) }),
 	counter("records_unseen", "Records that this log never saw; another log may have them.",
 		func(r Report) uint64 { return countSinceStart(r.Totals.Unseen, r.Before.Unseen) }),
+	counter("records_maybe_lost", "Unseen records that may be lost: the run table has forgotten too much to tell.",
+		func(r Report) uint64 { return r.MaybeLost }),
 	counter("records_excess", "Records that workers reported as dropped although they were written.",
 		func(r Report) uint64 { return countSinceStart(r.Totals.Excess, r.Before.Excess) }),
 	counter("records_duplicate", "Resent records that were deduplicated.", func(r Report) uint64 { return r.Duplicates }),
@@ -100,7 +92,7 @@ var metrics = []metric{
 	counter("messages_foreign_lost", "Foreign messages lost because the queue was full.", func(r Report) uint64 { return r.ForeignLost }),
 	gauge("queue_messages", "Messages waiting to be committed.", func(r Report) float64 { return float64(r.Queued) }),
 	gauge("queue_bytes", "Bytes waiting to be committed.", func(r Report) float64 { return float64(r.QueuedBytes) }),
-	gauge("runs", "Runs in the run table.", func(r Report) float64 { return float64(len(r.Runs)) }),
+	gauge("runs", "Runs in the run table.", func(r Report) float64 { return float64(r.RunCount) }),
 	gauge("workers_active", "Open runs that sent a message in the last 17 seconds.", func(r Report) float64 { return float64(r.Active) }),
 	counter("workers_vanished", "Runs that went silent without closing, including those that came back.",
 		func(r Report) uint64 { return r.Vanished }),
@@ -115,7 +107,7 @@ var metrics = []metric{
 	gauge("disk_free_bytes", "Free space on the disk of the log directory.", diskFree),
 	gauge("buffer_full_ratio",
 		"Highest buffer usage that a worker reported last, 0 to 1. At 1 its log calls block or drop records.",
-		maxBufferRatio),
+		func(r Report) float64 { return float64(r.Fullest) / 100 }),
 	streamGauge("unreadable", "1 while the stream cannot be read, or its backlog makes no progress.",
 		func(s *collector.StreamStats) uint64 { return uint64(boolValue(s.Trouble != "")) }),
 	streamGauge("pending_messages", "Messages in the stream that are not in the log yet.",

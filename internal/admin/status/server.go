@@ -66,7 +66,7 @@ func AddControlRoutes(mux *http.ServeMux, c *collector.Collector) {
 			return
 		}
 		list, err := c.Tasks(r.Context(), limit)
-		if err != nil && c.Stats().Role == collector.RoleStandby {
+		if err != nil && c.Summary().Role == collector.RoleStandby {
 			http.Error(w, err.Error(), http.StatusMisdirectedRequest)
 			return
 		}

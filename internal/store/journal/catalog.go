@@ -237,8 +237,9 @@ func ParseCatalog(text []byte, path string) *State {
 	for _, line := range needed {
 		var e struct {
 			Entry
-			Runs   skippedJSON `json:"runs"` // there may be thousands, and decoding them would be most of the work
-			Packed skippedJSON `json:"packed"`
+			Runs      skippedJSON `json:"runs"` // there may be thousands, and decoding them would be most of the work
+			Packed    skippedJSON `json:"packed"`
+			Forgotten skippedJSON `json:"forgotten_runs"`
 		}
 		if parseLine(line, &e) != nil || e.Number == 0 {
 			return NewState()

@@ -49,8 +49,10 @@ type Entry struct {
 	Runs       []RunWithID     `json:"runs,omitempty"`
 	Files      []FileRange     `json:"files,omitempty"`
 	Position   *StreamPosition `json:"source,omitempty"`
-	// PackedRuns holds old runs that closed with nothing missing. Only the first entry has it.
+	// PackedRuns holds runs that closed with nothing missing. Only the first entry has it.
 	PackedRuns PackedRuns `json:"packed,omitempty"`
+	// ForgottenRuns identifies the unfinished runs that the table has forgotten. Only the first entry has it.
+	ForgottenRuns RunHashes `json:"forgotten_runs,omitempty"`
 	// Staged lists whole generations that the commit wrote to hidden files, which are not yet renamed into place.
 	Staged []FileRange `json:"staged,omitempty"`
 	// Changes to the catalog. An element of Files that begins a new generation also closes the previous one.

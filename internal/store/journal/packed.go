@@ -7,25 +7,17 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 )
 
-// Each start reads and rewrites the run table, and a directory used by cron jobs accumulates thousands of runs. They cannot
-// be forgotten early: the buffer file of a closed run can reappear with all its records, after a power cut or when a drain
-// is killed before it removes the file. So old runs that closed with nothing missing are packed into one string, which a
-// start only has to copy.
-
-const (
-	// packThreshold is how many packable runs the table may hold. Packing leaves the newest packThreshold/2 of them.
-	packThreshold = 400
-	// maxPacked is how many packed runs are kept. Runs seen within resendWindow are kept even beyond that.
-	maxPacked    = 25_000
-	resendWindow = 10 * time.Minute
-)
+// A closed run cannot be forgotten early: its buffer file can reappear with all its records, after a power cut or when a drain
+// is killed before it removes the file. Most runs close with nothing missing, and those are packed into one string. A start only
+// has to copy it, the garbage collector does not scan it, and goroutines share it without a lock.
 
 // PackedRuns holds runs as "id,last,seen,subject", sorted by id and separated by spaces. Their counts are in
-// verdict.History.Evicted, so a version that ignores PackedRuns still has the right totals. A run is either here or in the
-// table. An entry that names a packed run unpacks it, and the entry's VerdictHistory must subtract it from Evicted.
+// verdict.History.Evicted, so a version that ignores PackedRuns still has the right totals. A run is either here or in
+// State.Runs. An entry that names a packed run unpacks it, and the entry's VerdictHistory must subtract it from Evicted.
+//
+// In a log that is split, every packed run counts as Uncertain.
 type PackedRuns string
 
 // Run returns a run, if it is packed.
@@ -67,7 +59,16 @@ func (p PackedRuns) find(id string) (from, to int) {
 	return 0, 0
 }
 
-func (p PackedRuns) all() iter.Seq[RunWithID] {
+// Len counts the runs.
+func (p PackedRuns) Len() int {
+	if p == "" {
+		return 0
+	}
+	return strings.Count(string(p), " ") + 1
+}
+
+// All returns the runs in the order of their IDs.
+func (p PackedRuns) All() iter.Seq[RunWithID] {
 	return func(yield func(RunWithID) bool) {
 		for item := range strings.SplitSeq(string(p), " ") {
 			if item != "" && !yield(parsePacked(item)) {
@@ -87,8 +88,36 @@ func parsePacked(item string) RunWithID {
 	return r
 }
 
-// packable reports whether a run can be packed without losing information.
-func (r Run) packable() bool {
+func formatPacked(id string, r Run) string {
+	return fmt.Sprintf("%s,%d,%d,%s", id, r.LastSeq, r.LastSeen, r.Subject)
+}
+
+func packedID(item string) string {
+	id, _, _ := strings.Cut(item, ",")
+	return id
+}
+
+// merge returns p with more items, and without the runs that have the removed IDs. It sorts both slices.
+func (p PackedRuns) merge(added, removed []string) PackedRuns {
+	slices.SortFunc(added, func(a, b string) int { return cmp.Compare(packedID(a), packedID(b)) })
+	slices.Sort(removed)
+	items := make([]string, 0, p.Len()+len(added))
+	for item := range strings.SplitSeq(string(p), " ") {
+		id := packedID(item)
+		for len(added) > 0 && packedID(added[0]) < id {
+			items = append(items, added[0])
+			added = added[1:]
+		}
+		if _, isRemoved := slices.BinarySearch(removed, id); !isRemoved && item != "" {
+			items = append(items, item)
+		}
+	}
+	return PackedRuns(strings.Join(append(items, added...), " "))
+}
+
+// isPackable reports whether a run can be packed without losing information.
+func (s *State) isPackable(r Run) bool {
+	r.Uncertain = r.Uncertain && !s.SplitAcrossLogs
 	return r == Run{Subject: r.Subject, LastSeq: r.LastSeq, LastSeen: r.LastSeen, Ended: true} &&
 		r.Subject != "" && !strings.Contains(r.Subject, " ")
 }
@@ -102,45 +131,9 @@ func (s *State) Run(id string) Run {
 	return r
 }
 
-// PackRuns moves old runs from a large table into PackedRuns, except those for which keep returns true.
-func (s *State) PackRuns(now time.Time, keep func(run string) bool) {
-	if len(s.Runs) <= packThreshold {
-		return
-	}
-	var runs []RunWithID
-	for id, r := range s.Runs {
-		if r.packable() && s.RolledBackSeqs[id] == 0 && !keep(id) {
-			runs = append(runs, RunWithID{id, r})
-		}
-	}
-	if len(runs) <= packThreshold {
-		return
-	}
-	oldestFirst := func(a, b RunWithID) int { return cmp.Compare(a.LastSeen, b.LastSeen) }
-	slices.SortFunc(runs, oldestFirst)
-	runs = runs[:len(runs)-packThreshold/2]
-	for _, r := range runs {
-		delete(s.Runs, r.ID)
-		s.VerdictHistory.Evicted.Runs++
-		s.VerdictHistory.Evicted.Logged += r.LastSeq
-	}
-
-	runs = slices.AppendSeq(runs, s.PackedRuns.all())
-	slices.SortFunc(runs, oldestFirst)
-	for len(runs) > maxPacked && runs[0].LastSeen < now.Add(-resendWindow).Unix() {
-		runs = runs[1:]
-	}
-	slices.SortFunc(runs, func(a, b RunWithID) int { return cmp.Compare(a.ID, b.ID) })
-	var text []byte
-	for _, r := range runs {
-		text = fmt.Appendf(text, " %s,%d,%d,%s", r.ID, r.LastSeq, r.LastSeen, r.Subject)
-	}
-	s.PackedRuns = PackedRuns(text[1:])
-}
-
 // UnpackRuns returns all packed runs to the table.
 func (s *State) UnpackRuns() {
-	for r := range s.PackedRuns.all() {
+	for r := range s.PackedRuns.All() {
 		s.Runs[r.ID] = r.Run
 		s.VerdictHistory.Evicted.Runs--
 		s.VerdictHistory.Evicted.Logged -= r.LastSeq

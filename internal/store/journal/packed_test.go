@@ -15,7 +15,9 @@ func closedRuns(n int) *State {
 	return s
 }
 
-func keepNone(string) bool { return false }
+func compaction(maxRuns int) Compaction {
+	return Compaction{MaxRuns: maxRuns, InRunningJob: func(run string) bool { return run == "job" }}
+}
 
 func TestPackingLosesNothing(t *testing.T) {
 	s := closedRuns(packThreshold + 2)
@@ -27,8 +29,10 @@ func TestPackingLosesNothing(t *testing.T) {
 	}
 	maps.Copy(s.Runs, stay)
 	all := maps.Clone(s.Runs)
-	s.PackRuns(time.Now(), func(run string) bool { return run == "kept" })
-	if len(s.Runs) != packThreshold/2+len(stay) || s.VerdictHistory.Evicted.Runs != packThreshold/2+2 {
+	c := compaction(MaxRuns)
+	c.StaysUnpacked = func(run string) bool { return run == "kept" }
+	s.CompactRuns(time.Now(), c)
+	if len(s.Runs) != len(stay) || s.VerdictHistory.Evicted.Runs != packThreshold+2 {
 		t.Fatalf("%d runs in the table, %+v", len(s.Runs), s.VerdictHistory.Evicted)
 	}
 	read := NewState()
@@ -56,17 +60,5 @@ func TestRemovingPackedRunKeepsOthers(t *testing.T) {
 	}
 	if got := all.Without("C").Without("A").Without("AB").Without("A"); got != "" {
 		t.Errorf("%q is left", got)
-	}
-}
-
-func TestOldestPackedRunsAreEvicted(t *testing.T) {
-	const over = 3
-	for now, forgotten := range map[time.Time]int{time.Now(): over, time.Unix(over, 0): 0} {
-		s := closedRuns(maxPacked + packThreshold/2 + over)
-		s.PackRuns(now, keepNone)
-		s.UnpackRuns()
-		if _, ok := s.Runs[fmt.Sprint("R", forgotten)]; !ok || s.VerdictHistory.Evicted.Runs != uint64(forgotten) {
-			t.Errorf("at %v: %+v, want %d forgotten", now, s.VerdictHistory.Evicted, forgotten)
-		}
 	}
 }

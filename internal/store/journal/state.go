@@ -14,6 +14,7 @@ import (
 type State struct {
 	Runs            map[string]Run
 	PackedRuns      PackedRuns
+	ForgottenRuns   RunHashes
 	Files           map[string]FileRange   // by path
 	Staged          map[string][]FileRange // likewise
 	RolledBackSeqs  map[string]uint64
@@ -59,6 +60,9 @@ func (s *State) Apply(e *Entry) {
 		}
 	}
 	s.PackedRuns = cmp.Or(e.PackedRuns, s.PackedRuns)
+	if e.ForgottenRuns != nil {
+		s.ForgottenRuns = e.ForgottenRuns
+	}
 	for id, last := range e.RolledBackSeqs {
 		s.RolledBackSeqs[id] = last
 		if last == 0 {
@@ -84,9 +88,8 @@ func (s *State) Apply(e *Entry) {
 	s.Rebuilt = s.Rebuilt || e.Rebuilt
 }
 
-// MarkRunsUncertain marks every run as possibly further along than the table shows.
+// MarkRunsUncertain marks every run in Runs as possibly further along than the table shows.
 func (s *State) MarkRunsUncertain() {
-	s.UnpackRuns()
 	for id, r := range s.Runs {
 		r.Uncertain = true
 		s.Runs[id] = r
@@ -96,6 +99,8 @@ func (s *State) MarkRunsUncertain() {
 // Snapshot returns the whole state as a single entry.
 func (s *State) Snapshot() *Entry {
 	e := &Entry{PackedRuns: s.PackedRuns, SplitAcrossLogs: s.SplitAcrossLogs, Rebuilt: s.Rebuilt, RolledBackSeqs: s.RolledBackSeqs}
+	e.ForgottenRuns = s.ForgottenRuns
+	e.Runs = slices.Grow(e.Runs, len(s.Runs))
 	if !reflect.ValueOf(s.VerdictHistory).IsZero() {
 		e.VerdictHistory = &s.VerdictHistory
 	}
@@ -144,7 +149,7 @@ type Run struct {
 	// Uncertain is set if LastSeq was taken from the log files, or if another log may have received records since. What was
 	// dropped or lost before the next record is then unknown.
 	Uncertain bool `json:"rebuilt,omitempty"`
-	// Evicted is set in the commit that removes the run from the table.
+	// Evicted removes the run from the table. Only releases up to 0.9.0 write it.
 	Evicted bool `json:"gone,omitempty"`
 	// LastSeen is when the run was last active, in Unix seconds. If it is 0, State.Apply sets it to the time of the entry.
 	LastSeen int64 `json:"seen,omitempty"`
@@ -153,6 +158,8 @@ type Run struct {
 	// LossFoundAt is the time of the last unsettled loss; see [State.LogicalTime]. It is 0 if there is none, or if the loss is
 	// not dated yet.
 	LossFoundAt int64 `json:"found,omitempty"`
+	// EarlierLosses holds the counts and times before that loss.
+	EarlierLosses verdict.DatedLosses `json:"found_earlier,omitempty"`
 	// UnresponsiveSince is the time, on the same clock, since which an open run has not responded. It is 0 while the run responds.
 	UnresponsiveSince int64 `json:"quiet,omitempty"`
 }

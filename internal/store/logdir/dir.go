@@ -92,8 +92,8 @@ func (d *Dir) start(ctx context.Context) (err error) {
 		s.MarkRunsUncertain()
 	}
 	s.MarkRunsUnresponsive(d.opts.Clock())
-	if d.opts.RunInUse != nil {
-		s.PackRuns(d.opts.Clock(), d.opts.RunInUse)
+	if d.opts.RunInUse != nil && s.NeedsCompaction() {
+		s.CompactRuns(d.opts.Clock(), journal.Compaction{MaxRuns: journal.MaxRuns, InRunningJob: d.opts.RunInUse})
 	}
 	migrated := d.history.Binary
 	err = d.finishRecovery()
@@ -365,6 +365,28 @@ func (d *Dir) Runs() map[string]Run { return d.history.Base.Runs }
 
 // PackedRuns returns the known runs that are not in Runs, as of the same commit.
 func (d *Dir) PackedRuns() journal.PackedRuns { return d.history.Base.PackedRuns }
+
+// ForgottenRuns identifies the unfinished runs that the table has forgotten.
+func (d *Dir) ForgottenRuns() journal.RunHashes { return d.history.Base.ForgottenRuns }
+
+// CompactRuns syncs all commits, compacts the run table and replaces the journal. A crash leaves the old journal or the new one, and
+// both describe the last commit. If changed is set, the caller must reload Runs, PackedRuns and VerdictHistory, even after
+// an error. After an error it must also call Recover.
+func (d *Dir) CompactRuns(c journal.Compaction) (changed bool, err error) {
+	if d.err != nil || d.renameBlocked(journalName) {
+		return false, d.err
+	}
+	if err := d.syncAll(); err != nil {
+		return false, d.setErr(err)
+	}
+	if err := d.checkLock(); err != nil {
+		return false, d.setErr(err)
+	}
+	if !d.history.Base.CompactRuns(d.opts.Clock(), c) {
+		return false, nil
+	}
+	return true, d.setErr(d.renewJournal())
+}
 
 // Position returns the stream position of the last commit.
 func (d *Dir) Position() Position { return d.position }

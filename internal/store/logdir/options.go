@@ -27,8 +27,7 @@ type Options struct {
 	// Retention holds the options of the files that will be written, by handler path. Open applies them if it cannot write
 	// the journal without first freeing space.
 	Retention map[string]FileOptions
-	// RunInUse reports whether a run is in use, so that Open must not pack it; see [journal.PackedRuns]. If it is nil, nothing is
-	// packed.
+	// RunInUse is [journal.Compaction.InRunningJob] for Open. If it is nil, Open does not compact the run table.
 	RunInUse func(run string) bool
 	// For tests:
 	synchronous      bool  // do all work synchronously, in a deterministic order

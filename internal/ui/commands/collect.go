@@ -101,7 +101,7 @@ func (o *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 	if o.Config.Partitions != "" {
 		log = log.With("partitions", o.Config.Partitions)
 	}
-	if role := c.Stats().Role; role != "" {
+	if role := c.Summary().Role; role != "" {
 		log = log.With("role", role)
 	}
 	log.Info("collecting",
@@ -140,7 +140,7 @@ func (o *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 				return fmt.Errorf("stop: %w", err)
 			}
 			fmt.Fprintln(stderr, name+": all received records are written")
-			return reportVerdict(stderr, name, c.Stats())
+			return reportVerdict(stderr, name, c.Summary())
 		}
 	}
 }

@@ -23,7 +23,7 @@ func scrape(t *testing.T) string {
 	t.Helper()
 	stats := collector.Stats{
 		Dir: t.TempDir(), Stream: &collector.StreamStats{Trouble: "gone"}, Handlers: []collector.HandlerStats{{Name: "json://app.jsonl"}},
-		Totals: collector.Totals{Lost: 5}, Before: collector.Totals{Lost: 3}, Runs: []collector.RunStats{{Full: 50}, {Full: 20}},
+		Totals: collector.Totals{Lost: 5}, Before: collector.Totals{Lost: 3}, Fullest: 50,
 		Levels: map[string]uint64{"error": 4}, Deaths: map[string]uint64{"oom": 3},
 		Consumers: []collector.ConsumerStats{{Name: "etl", Checkpoint: 9, Pending: 7, LagBytes: 800}},
 	}
