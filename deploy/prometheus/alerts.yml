@@ -51,7 +51,7 @@ groups:
           summary: The collector {{ $labels.instance }} rejects every batch of a worker. "logbraid healthcheck" says why.
       - alert: LogbraidVerdict
         expr: >-
-          logbraid_verdict_findings{cause=~"damaged|stream_gap|rejected|relay_killed"}
+          logbraid_verdict_findings{cause=~"damaged|stream_gap|rejected"}
           > (last_over_time(logbraid_verdict_findings[1d] offset 10m) or 0 * logbraid_verdict_findings)
         for: 1m
         labels: {severity: critical}
@@ -66,12 +66,12 @@ groups:
           summary: '{{ $labels.instance }} replaced a log without a handover, and lacks its records. "logbraid verify" names it.'
       - alert: LogbraidWorkerVanished
         expr: >-
-          logbraid_verdict_findings{cause=~"vanished"}
+          logbraid_verdict_findings{cause=~"vanished|relay_killed"}
           > (last_over_time(logbraid_verdict_findings[1d] offset 10m) or 0 * logbraid_verdict_findings)
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: A worker vanished, and its last records may be missing. "logbraid stats" says which.
+          summary: The last records of a worker may be missing ({{ $labels.cause }}). "logbraid stats" says which.
       - alert: LogbraidCrashLoop
         # changes() counts the scrapes with new deaths, so workers that die together are no loop. A collector's restart
         # is a change too. The window holds three restarts at Kubernetes' longest back-off, which is five minutes.
@@ -92,6 +92,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Records were lost on the way to {{ $labels.instance }}. "logbraid verify" says which.
+      - alert: LogbraidMaybeLost
+        # Other unseen records are routine: a new log, a moved partition, a failover.
+        expr: >-
+          increase(logbraid_records_maybe_lost_total[10m]) > 0
+          or (logbraid_records_maybe_lost_total > 0 unless logbraid_records_maybe_lost_total offset 10m)
+        labels: {severity: warning}
+        annotations:
+          summary: The start of a run is missing at {{ $labels.instance }}, or the run was forgotten. Run "logbraid verify".
       - alert: LogbraidDropped
         expr: >-
           increase(logbraid_records_dropped_total[10m]) > 0

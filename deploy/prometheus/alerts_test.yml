@@ -102,6 +102,23 @@ tests:
           - {labels: '{alertname="LogbraidVerdict"}', value: 1}
           - {labels: '{alertname="LogbraidWorkerVanished"}', value: 1}
 
+  - name: a killed relay and a possible loss are warnings, and other unseen records are nothing
+    interval: 1m
+    input_series:
+      - {series: 'up{job="logbraid",instance="c"}', values: 1x60}
+      - {series: 'logbraid_verdict_findings{instance="c",cause="relay_killed"}', values: 2x55 3x5}
+      - {series: 'logbraid_records_maybe_lost_total{instance="c"}', values: 0x55 500x5}
+      - {series: 'logbraid_records_maybe_lost_total{instance="restarted"}', values: _x55 500x5}
+      - {series: 'logbraid_records_maybe_lost_total{instance="d"}', values: 7x60}
+      - {series: 'logbraid_records_unseen_total{instance="d"}', values: 7x55 500x5}
+      - {series: 'logbraid_verdict_findings{instance="d",cause="unseen"}', values: 7x55 500x5}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 1h
+        exp_samples:
+          - {labels: '{alertname="LogbraidMaybeLost",severity="warning"}', value: 2}
+          - {labels: '{alertname="LogbraidWorkerVanished",severity="warning"}', value: 1}
+
   - name: a backlog that moves, an old finding, a worker that came back
     interval: 1m
     input_series:
