@@ -11,7 +11,7 @@ import (
 
 // maxKeptSummaries bounds the memory, in bytes, of the summaries that are kept for reuse. They list every run, so those of an
 // old log do not fit.
-const maxKeptSummaries = 12 << 20
+const maxKeptSummaries = 8 << 20
 
 // memoryOf estimates the bytes that summaries take.
 func memoryOf(zones []*timeindex.Summary) (size int) {
