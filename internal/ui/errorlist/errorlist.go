@@ -14,6 +14,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/base/memory"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/text"
@@ -277,6 +278,8 @@ func (l *lister) listOnce(ctx context.Context) error {
 func (l *lister) readVerdict(ctx context.Context) (verdict.Verdict, error) {
 	ctx, cancel := context.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
+	restore := memory.ReduceHeadroom()
+	defer restore()
 	if l.Request.Job == "" && l.Request.Filter.Period() == nil {
 		return overview.ReadVerdictWith(ctx, l.Dirs, verify.Options{})
 	}
