@@ -10,16 +10,15 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/control"
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/query/remote"
-	"github.com/logbraid/logbraid/internal/store/verify"
 )
 
 // The calls that a page answers besides those of package reader, with their arguments and results.
 const (
 	callState  = "state"  // stateArguments; logState
 	callFiles  = "files"  // none; []FileUsage
-	callVerify = "verify" // verifyArguments; verify.Scan
+	callScan   = "scan"   // verifyArguments; frames of runs, then the rest of a verify.Scan
+	callVerify = "verify" // verifyArguments; a whole verify.Scan, for version 0.9.0
 	callTasks  = "tasks"  // tasksArguments; control.TaskList
 )
 
@@ -28,12 +27,6 @@ const codeNoCollector = "no-collector"
 
 type stateArguments struct {
 	Verdicts bool `json:"verdicts,omitempty"` // verify finished directories in the background
-}
-
-type verifyArguments struct {
-	Partial  bool `json:"partial,omitempty"`
-	ParseAll bool `json:"full,omitempty"`
-	UseIndex bool `json:"use_index,omitempty"` // see verify.Options.StatFiles
 }
 
 type tasksArguments struct {
@@ -46,6 +39,7 @@ func (c Config) Handlers(
 	pageCtx context.Context, newPacer func(context.Context, *remote.Writer) func(),
 ) map[string]http.HandlerFunc {
 	var cache verdictCache
+	scans := scanServer{dirs: c.Dirs, newPacer: newPacer, turn: make(chan struct{}, 1)}
 	return map[string]http.HandlerFunc{
 		callState: remote.Handler(func(ctx context.Context, a stateArguments, _ *remote.Writer) (any, error) {
 			if a.Verdicts {
@@ -56,9 +50,8 @@ func (c Config) Handlers(
 		callFiles: remote.Handler(func(ctx context.Context, _ struct{}, _ *remote.Writer) (any, error) {
 			return append(listFiles(c.Dirs), fetchFiles(ctx, c.Dirs)...), nil
 		}),
-		callVerify: remote.Handler(func(ctx context.Context, a verifyArguments, out *remote.Writer) (any, error) {
-			return scan(ctx, c.Dirs, a, newPacer(ctx, out))
-		}),
+		callScan:   scans.handler(sendInBatches),
+		callVerify: scans.handler(sendWhole),
 		callTasks: remote.Handler(func(ctx context.Context, a tasksArguments, _ *remote.Writer) (any, error) {
 			list, err := Tasks(ctx, c.Dirs, a.Limit)
 			if hasNoCollector(err) {
@@ -67,43 +60,6 @@ func (c Config) Handlers(
 			return list, err
 		}),
 	}
-}
-
-func scan(ctx context.Context, dirs []string, a verifyArguments, pace func()) (verify.Scan, error) {
-	o := verify.Options{Partial: a.Partial, ParseAll: a.ParseAll, Pace: pace}
-	if a.UseIndex {
-		if log, err := reader.Open(dirs...); err == nil { // the scan reports the error
-			o.StatFiles = log.FileStats
-		}
-	}
-	paths, err := fetchScans(ctx, dirs, &o)
-	if err != nil {
-		return verify.Scan{}, err
-	}
-	return verify.ScanPaths(ctx, paths, o)
-}
-
-// Verify is [verify.Check] for paths and URLs.
-func Verify(ctx context.Context, dirs []string, o verify.Options) (verify.Result, error) {
-	paths, err := fetchScans(ctx, dirs, &o)
-	if err != nil {
-		return verify.Result{}, err
-	}
-	return verify.Check(ctx, paths, o)
-}
-
-// fetchScans sets o.Scans for the URLs among dirs, and returns the other paths.
-func fetchScans(ctx context.Context, dirs []string, o *verify.Options) (paths []string, err error) {
-	paths, pages, err := remote.Split(dirs)
-	if err != nil {
-		return nil, err
-	}
-	arguments := verifyArguments{Partial: o.Partial, ParseAll: o.ParseAll, UseIndex: o.StatFiles != nil && len(dirs) == 1}
-	o.Scans, err = remote.CallAll[verify.Scan](ctx, pages, callVerify, arguments)
-	for i := range o.Scans {
-		o.Scans[i].Label = pages[i].Label
-	}
-	return paths, err
 }
 
 // Tasks is [control.TasksIn] for directories and URLs.

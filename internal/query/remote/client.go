@@ -18,9 +18,15 @@ import (
 // ErrUnavailable is wrapped by the error for a page that is down, refuses a call, stalls or breaks off.
 var ErrUnavailable = errors.New("cannot read")
 
-// Unavailable returns the error for a page that gave no usable answer. It does not wrap cause: a command takes a broken pipe
-// for the end of its own output, and would succeed.
+// ErrUnknownCall is wrapped, besides ErrUnavailable, by the error for a call that a page does not have.
+var ErrUnknownCall = errors.New("the URL's path is not the page's, or the page is too old for this question")
+
+// Unavailable returns the error for a page that gave no usable answer. It wraps no cause but ErrUnknownCall: a command
+// takes a broken pipe for the end of its own output, and would succeed.
 func (p Page) Unavailable(cause error) error {
+	if cause == ErrUnknownCall {
+		return fmt.Errorf("%w %s: %w", ErrUnavailable, p, cause)
+	}
 	return fmt.Errorf("%w %s: %s", ErrUnavailable, p, p.printable(cause.Error()))
 }
 
@@ -60,14 +66,16 @@ func CallEach[T any](ctx context.Context, pages []Page, name string, arguments a
 }
 
 // CallAll is CallEach for a long call that needs every page. The first failure cancels the others.
-func CallAll[T any](ctx context.Context, pages []Page, name string, arguments any) ([]T, error) {
+func CallAll[T any](ctx context.Context, pages []Page, call func(context.Context, Page) (T, error)) ([]T, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	results := make([]T, len(pages))
 	var calls sync.WaitGroup
 	for i, p := range pages {
 		calls.Go(func() {
-			if err := p.Call(ctx, name, arguments, &results[i]); err != nil {
+			var err error
+			results[i], err = call(ctx, p)
+			if err != nil {
 				cancel(err)
 			}
 		})
@@ -123,7 +131,7 @@ func (p Page) explainRefusal(r *http.Response) error {
 	case wantsToken:
 		return errors.New("it refuses the token")
 	case r.StatusCode == http.StatusMethodNotAllowed:
-		return errors.New("the URL's path is not the page's, or the page is too old for this question")
+		return ErrUnknownCall
 	}
 	reason, _ := io.ReadAll(io.LimitReader(r.Body, 1024)) // the status is enough without it
 	return fmt.Errorf("%s (%s)", bytes.TrimSpace(reason), r.Status)

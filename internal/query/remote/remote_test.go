@@ -81,3 +81,22 @@ func TestUnknownArgumentIsRefused(t *testing.T) {
 		t.Errorf("got %d %s, want a refusal that names the argument", r.Code, r.Body)
 	}
 }
+
+// A slowResult takes that long to encode.
+type slowResult time.Duration
+
+func (r slowResult) MarshalJSON() ([]byte, error) {
+	time.Sleep(time.Duration(r))
+	return []byte("1"), nil
+}
+
+func TestHeartbeatsContinueWhileTheResultIsEncoded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		serve := Handler(func(context.Context, struct{}, *Writer) (any, error) { return slowResult(time.Minute), nil })
+		response := httptest.NewRecorder()
+		serve(response, httptest.NewRequest(http.MethodPost, "/", strings.NewReader("{}")))
+		if response.Body.Len() < 59*headerLen {
+			t.Errorf("got %d bytes in a minute, want a frame each second", response.Body.Len())
+		}
+	})
+}

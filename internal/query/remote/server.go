@@ -21,6 +21,11 @@ import (
 // codeUnavailable is the Error.Code of a page that is stopping, or that cannot reach a page which it reads itself.
 const codeUnavailable = "unavailable"
 
+var (
+	errResultTooLarge = fmt.Errorf("the result is larger than %d MiB; ask on the log's machine", maxPayloadLen>>20)
+	errEnded          = errors.New("the answer has ended")
+)
+
 // Handler serves a call. answer may send frames, and returns the result. It returns an [*Error] to set a code.
 //
 // Unknown arguments are refused: a page that ignored a newer reader's condition would give a wrong answer.
@@ -42,11 +47,18 @@ func Handler[T any](answer func(ctx context.Context, arguments T, out *Writer) (
 		stop := out.startHeartbeats(r.Context())
 		defer stop()
 		result, err := answer(r.Context(), arguments, out)
+		var payload []byte
+		if err == nil {
+			payload, err = json.Marshal(result) // may take long, so the heartbeats go on
+		}
+		if len(payload) > maxPayloadLen {
+			err = errResultTooLarge
+		}
 		stop()
 		if r.Context().Err() != nil { // a cancelled search may have returned what it had
 			err = &Error{Message: "the page is shutting down", Code: codeUnavailable}
 		}
-		out.end(result, err)
+		out.end(payload, err)
 	}
 }
 
@@ -66,12 +78,14 @@ type Writer struct {
 	mu      sync.Mutex // orders the frames and the heartbeats
 	encoder *zstd.Encoder
 	header  [headerLen]byte
+	ended   bool // the result has begun, so no frame may follow
 }
 
 func newWriter(response http.ResponseWriter) *Writer {
 	response.Header().Set("Content-Type", contentType)
 	response.Header().Set("X-Accel-Buffering", "no") // otherwise nginx holds the heartbeats back
 	w := &Writer{response: timedResponse{w: response}}
+	w.SetTimeout(writeTimeout)
 	w.encoder, _ = zstd.NewWriter(&w.response, // cannot fail: the options are constant
 		zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1),
 		zstd.WithWindowSize(windowSize), zstd.WithLowerEncoderMem(true))
@@ -82,14 +96,52 @@ func newWriter(response http.ResponseWriter) *Writer {
 func (w *Writer) Send(kind byte, payload []byte) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.header[0] = kind
-	binary.BigEndian.PutUint32(w.header[1:], uint32(len(payload)))
-	if _, err := w.encoder.Write(w.header[:]); err != nil {
+	if err := w.beginFrameLocked(kind, len(payload)); err != nil {
 		return err
 	}
 	_, err := w.encoder.Write(payload)
 	return err
 }
+
+// SendResult sends a result that is too large to hold in memory, in place of the one that the answer returns. It calls write
+// twice, first to measure the JSON.
+func (w *Writer) SendResult(write func(io.Writer) error) error {
+	var length payloadLength
+	if err := write(&length); err != nil {
+		return err
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if err := w.beginFrameLocked(kindResult, int(length)); err != nil {
+		return err
+	}
+	return write(w.encoder)
+}
+
+// A payloadLength counts the bytes that are written to it.
+type payloadLength int
+
+func (n *payloadLength) Write(p []byte) (int, error) {
+	*n += payloadLength(len(p))
+	if *n > maxPayloadLen {
+		return 0, errResultTooLarge
+	}
+	return len(p), nil
+}
+
+func (w *Writer) beginFrameLocked(kind byte, length int) error {
+	if w.ended {
+		return errEnded
+	}
+	w.ended = kind == kindResult
+	w.header[0] = kind
+	binary.BigEndian.PutUint32(w.header[1:], uint32(length))
+	_, err := w.encoder.Write(w.header[:])
+	return err
+}
+
+// SetTimeout sets how long a write waits for a reader that takes nothing. The default is an hour.
+func (w *Writer) SetTimeout(d time.Duration) { w.response.timeout.Store(int64(d)) }
 
 // Pause flushes the frames, and waits.
 func (w *Writer) Pause(ctx context.Context, d time.Duration) error {
@@ -130,16 +182,9 @@ func (w *Writer) startHeartbeats(ctx context.Context) (stop func()) {
 	}
 }
 
-// end sends the last frame. If that fails, the reader notices its absence.
-func (w *Writer) end(result any, err error) {
+// end sends the last frame, unless SendResult has. If that fails, the reader notices its absence.
+func (w *Writer) end(payload []byte, err error) {
 	defer w.encoder.Close()
-	var payload []byte
-	if err == nil {
-		payload, err = json.Marshal(result)
-	}
-	if len(payload) > maxPayloadLen {
-		err = fmt.Errorf("the result is larger than %d MiB; ask on the log's machine", maxPayloadLen>>20)
-	}
 	if err == nil {
 		_ = w.Send(kindResult, payload)
 		return
@@ -156,8 +201,9 @@ func (w *Writer) end(result any, err error) {
 
 // A timedResponse sends each write at once, limits how long it may block, and adds that time up.
 type timedResponse struct {
-	w      http.ResponseWriter
-	waited atomic.Int64
+	w       http.ResponseWriter
+	waited  atomic.Int64
+	timeout atomic.Int64
 }
 
 func (r *timedResponse) addWait(since time.Time) { r.waited.Add(int64(time.Since(since))) }
@@ -165,7 +211,7 @@ func (r *timedResponse) addWait(since time.Time) { r.waited.Add(int64(time.Since
 func (r *timedResponse) Write(p []byte) (int, error) {
 	defer r.addWait(time.Now())
 	control := http.NewResponseController(r.w)
-	_ = control.SetWriteDeadline(time.Now().Add(writeTimeout)) // the write reports a closed connection
+	_ = control.SetWriteDeadline(time.Now().Add(time.Duration(r.timeout.Load()))) // the write reports a closed connection
 	n, err := r.w.Write(p)
 	if err != nil {
 		return n, err

@@ -16,10 +16,16 @@ type acceptanceTracker struct {
 
 // observe records a finding, and returns how much of its count is not accepted.
 func (t *acceptanceTracker) observe(cause verdict.Cause, key string, count uint64) uint64 {
+	if count > 0 {
+		t.observed = append(t.observed, verdict.AcceptedFinding{Cause: cause, Key: key, Count: count})
+	}
+	return t.unaccepted(cause, key, count)
+}
+
+func (t *acceptanceTracker) unaccepted(cause verdict.Cause, key string, count uint64) uint64 {
 	if count == 0 {
 		return 0
 	}
-	t.observed = append(t.observed, verdict.AcceptedFinding{Cause: cause, Key: key, Count: count})
 	return verdict.SubSat(count, t.acceptedCount(cause, key))
 }
 
@@ -54,6 +60,7 @@ func (r Result) Settlements(ctx context.Context, a verdict.Acceptance) (map[stri
 	all := map[string]journal.Settlement{}
 	needed := !r.Verdict.Complete()
 	for _, d := range r.dirs {
+		d.state.UnpackRuns()
 		h := d.state.VerdictHistory
 		s := journal.Settlement{
 			Version:        journal.SettlementVersion,

@@ -16,8 +16,10 @@ import (
 // entirely in a deleted file.
 func (d *directory) checkFiles(v *verifier) (removed missingCount) {
 	current := d.state
-	if h, err := layout.ReadJournal(d.path); d.collectorRunning && err == nil {
-		current = h.ApplyAll() // retention may have deleted more files meanwhile
+	if d.collectorRunning {
+		if h, err := layout.ReadJournal(d.path); err == nil {
+			current = h.ApplyAll() // retention may have deleted more files meanwhile
+		}
 	}
 	var standalone []layout.FileStats // files that were moved to an archive, and named in addition to the directory
 	for i, f := range v.report.Files {
@@ -180,7 +182,7 @@ func (c *catalogCheck) checkUncatalogued() {
 // tryFileStats replaces read if each file has exactly the bytes and records that were committed to it. The verdict then
 // rests on the journal and the catalog, as a running collector's does. If it returns false, it has changed nothing.
 func (d *directory) tryFileStats(ctx context.Context, o Options) bool {
-	accountsForAll := d.hasJournal && !d.state.Rebuilt && len(d.state.Runs) > 0
+	accountsForAll := d.hasJournal && !d.state.Rebuilt && d.runCount() > 0
 	if o.StatFiles == nil || !accountsForAll || len(d.logs) != 1 {
 		return false
 	}

@@ -3,6 +3,7 @@ package verify
 import (
 	"context"
 	"errors"
+	"iter"
 	"os"
 	"path/filepath"
 	"slices"
@@ -49,9 +50,48 @@ func (d *directory) isReceiving(r journal.Run) bool {
 	return !unresponsive && (r.SendsHeartbeats || r.LastSeen >= d.startedAt)
 }
 
+// allRuns returns the runs of the journal, packed or not.
+func (d *directory) allRuns() iter.Seq2[string, journal.Run] {
+	return func(yield func(string, journal.Run) bool) {
+		for id, run := range d.state.Runs {
+			if !yield(id, run) {
+				return
+			}
+		}
+		for r := range d.state.PackedRuns.All() {
+			if !yield(r.ID, r.Run) {
+				return
+			}
+		}
+	}
+}
+
+func (d *directory) runCount() (n int) {
+	for range d.allRuns() {
+		n++
+	}
+	return n
+}
+
+// summarizeRun combines what the journals know of a run.
+func summarizeRun(dirs []*directory, id string) verdict.RunSummary {
+	var counts []verdict.RunCounts
+	for _, d := range dirs {
+		r, found := d.state.Runs[id]
+		if !found {
+			r, found = d.state.PackedRuns.Run(id)
+		}
+		if found {
+			counts = append(counts, d.runCounts(id, r))
+		}
+	}
+	return verdict.SummarizeRun(counts...)
+}
+
 func runCountsOf(dirs []*directory) (counts []verdict.RunCounts) {
 	for _, d := range dirs {
-		for id, r := range d.state.Runs {
+		counts = slices.Grow(counts, d.runCount())
+		for id, r := range d.allRuns() {
 			counts = append(counts, d.runCounts(id, r))
 		}
 	}
@@ -77,15 +117,16 @@ func attributeMissing(a verdict.RunSummary, r *RunReport, coverage coverage, par
 }
 
 // historyFindings returns the findings in the directory's journal, apart from those of its run table and its catalog.
-func (d *directory) historyFindings(summaries map[string]verdict.RunSummary) []verdict.Finding {
+func (d *directory) historyFindings(dirs []*directory) []verdict.Finding {
 	h := d.state.VerdictHistory
 	h.Evicted = verdict.EvictedTotals{Unfinished: h.Evicted.Unfinished} // addEvicted reconciles the other counts with the files
 	h.Rejections = slices.DeleteFunc(slices.Clone(h.Rejections), func(r verdict.Rejection) bool {
-		return summaries[r.Run].LastSeq >= r.LastSeq && d.state.Runs[r.Run].LastSeq < r.LastSeq // another directory accepted these records
+		// Another directory may have accepted these records.
+		return summarizeRun(dirs, r.Run).LastSeq >= r.LastSeq && d.state.Run(r.Run).LastSeq < r.LastSeq
 	})
 	var notResent uint64
 	for id, last := range d.state.RolledBackSeqs {
-		notResent += verdict.SubSat(last, summaries[id].LastSeq)
+		notResent += verdict.SubSat(last, summarizeRun(dirs, id).LastSeq)
 	}
 	return append(h.Findings(), verdict.Finding{
 		Cause:  verdict.Removed,
@@ -102,7 +143,7 @@ func (d *directory) checkBuffers(ctx context.Context, all []*directory) {
 	}
 	stuck, unreadable := undelivered.Find(ctx, d.path, func(id string) (furthest journal.Run) {
 		for _, d := range all {
-			if r := d.state.Runs[id]; r.LastSeq > furthest.LastSeq {
+			if r := d.state.Run(id); r.LastSeq > furthest.LastSeq {
 				furthest = r
 			}
 		}

@@ -165,7 +165,6 @@ func (d *directory) readJournal() error {
 	}
 	d.state = h.ApplyAll()
 	d.hasJournal = true
-	d.state.UnpackRuns() // every run is compared with the files
 	if h.HasBadLine {
 		return errors.New("some of its lines are damaged")
 	}

@@ -192,7 +192,7 @@ func TestRebuiltJournalGivesUnknownVerdict(t *testing.T) {
 	testutil.Must(s, s.dir.SaveHandlers([]layout.FileHandler{{Path: layout.DefaultLog, JSON: true, Main: true}}))
 	s.file, err = s.dir.OpenFile(layout.DefaultLog, logdir.FileOptions{})
 	testutil.Must(s, err)
-	last := expectVerdict(t, "unknown: the journal was rebuilt", Options{}, s.path).Runs[0].Last
+	last := rowsOf(expectVerdict(t, "unknown: the journal was rebuilt", Options{}, s.path))[0].Last
 	if r := expectVerdict(t, "complete", Options{}, s.generation(0)); len(r.Notes) != 1 {
 		t.Error(r.Notes)
 	}

@@ -50,7 +50,7 @@ func FuzzFiles(f *testing.F) {
 			t.Fatalf("%d torn, %d other, %d records, want %d, %d, %d", r.Torn, r.OtherLines, r.Records, torn, other, records)
 		}
 		var unique uint64
-		for _, run := range r.Runs {
+		for run := range r.Runs.All() {
 			unique += run.Last - (run.Missing - run.LostAtEnd)
 			if run.Dropped > run.Missing || run.Count < run.Duplicates {
 				t.Fatalf("%+v", run)

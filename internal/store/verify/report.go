@@ -1,14 +1,15 @@
 package verify
 
 import (
+	"bufio"
 	"cmp"
 	"fmt"
 	"io"
+	"iter"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
-	"text/tabwriter"
+	"unicode/utf8"
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
 )
@@ -34,7 +35,7 @@ type Report struct {
 	Copies        uint64       `json:"copies,omitempty"`
 	Torn          uint64       `json:"torn"`
 	Files         []FileReport `json:"files"`
-	Runs          []RunReport  `json:"runs"`
+	Runs          Rows         `json:"runs"`
 	LooksFiltered bool         `json:"part,omitempty"`       // records are missing in many places, which suggests a filter
 	TornLines     []TornLine   `json:"torn_lines,omitempty"` // the first 20
 }
@@ -99,8 +100,8 @@ func (r *Report) OnlyText() bool {
 	return onlyText && r.Lost == 0 && r.Verdict.State != verdict.Incomplete
 }
 
-// sum adds up the files and the runs.
-func (r *Report) sum() {
+// sumFiles adds up the files.
+func (r *Report) sumFiles() {
 	for i, f := range r.Files {
 		r.Lines += f.Lines
 		r.Bytes += f.Bytes
@@ -109,42 +110,70 @@ func (r *Report) sum() {
 		r.Files[i].headHash = 0
 		r.Files[i].catalogLines = 0
 	}
-	for _, s := range r.Runs {
-		r.Records += s.Count
-		r.Missing = addSat(r.Missing, s.Missing)
-		r.Dropped = addSat(r.Dropped, s.Dropped)
-		r.Lost = addSat(r.Lost, s.Lost)
-		r.Duplicates += s.Duplicates
-		r.OutOfOrder += s.OutOfOrder
-		r.Copies += s.Copies
-	}
-	slices.SortFunc(r.Runs, func(a, b RunReport) int {
-		return cmp.Or(cmp.Compare(a.App, b.App), cmp.Compare(a.Worker, b.Worker), cmp.Compare(a.Run, b.Run))
-	})
+}
+
+// addRun adds a run to the totals.
+func (r *Report) addRun(s *RunReport) {
+	r.Records += s.Count
+	r.Missing = addSat(r.Missing, s.Missing)
+	r.Dropped = addSat(r.Dropped, s.Dropped)
+	r.Lost = addSat(r.Lost, s.Lost)
+	r.Duplicates += s.Duplicates
+	r.OutOfOrder += s.OutOfOrder
+	r.Copies += s.Copies
 }
 
 // addSat returns a + b, saturating at math.MaxUint64.
 func addSat(a, b uint64) uint64 { return a + min(b, math.MaxUint64-a) }
 
 // WriteTable writes the report as text: a row for each run with a finding, the torn lines, and the verdict.
-func (r *Report) WriteTable(w io.Writer) error {
-	return r.writeTable(w, slices.DeleteFunc(slices.Clone(r.Runs), func(s RunReport) bool { return len(s.Findings) == 0 }))
-}
+func (r *Report) WriteTable(w io.Writer) error { return r.writeTable(w, r.Runs.withFindings()) }
 
 // WriteFullTable is WriteTable with a line for every run.
-func (r *Report) WriteFullTable(w io.Writer) error { return r.writeTable(w, r.Runs) }
+func (r *Report) WriteFullTable(w io.Writer) error { return r.writeTable(w, r.Runs.All()) }
 
-func (r *Report) writeTable(w io.Writer, runs []RunReport) error {
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	if len(runs) > 0 {
-		fmt.Fprintln(t, "APP\tWORKER\tRUN\tFIRST\tLAST\tLINES\tDROPPED\tLOST\tTWICE\tDISORDER\tGAPS\tFINDINGS")
+// writeRuns writes aligned rows under a header, or nothing if there are none. It passes over the rows twice, because a
+// tabwriter would hold them all.
+func writeRuns(w io.Writer, runs iter.Seq[RunReport]) error {
+	const padding = 2
+	header := strings.Fields("APP WORKER RUN FIRST LAST LINES DROPPED LOST TWICE DISORDER GAPS FINDINGS")
+	widths := make([]int, len(header))
+	var cells []string
+	for run := range runs {
+		cells = run.appendCells(cells[:0])
+		for i, cell := range cells {
+			widths[i] = max(widths[i], len(header[i]), utf8.RuneCountInString(cell))
+		}
 	}
-	for _, s := range runs {
-		fmt.Fprintf(t, "%s\t%s\t%s\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%s\t%s\n",
-			quoteName(s.App), quoteName(s.Worker), quoteName(s.Run),
-			s.First, s.Last, s.Count, s.Dropped, s.Lost, s.Duplicates, s.OutOfOrder, s.formatGaps(), s.formatCauses())
+	if cells == nil {
+		return nil
 	}
-	if err := t.Flush(); err != nil {
+	out := bufio.NewWriter(w)
+	writeRow := func(cells []string) {
+		last := len(cells) - 1
+		for i, cell := range cells[:last] {
+			out.WriteString(cell)
+			out.WriteString(strings.Repeat(" ", widths[i]+padding-utf8.RuneCountInString(cell)))
+		}
+		out.WriteString(cells[last] + "\n")
+	}
+	writeRow(header)
+	for run := range runs {
+		writeRow(run.appendCells(cells[:0]))
+	}
+	return out.Flush()
+}
+
+func (r RunReport) appendCells(cells []string) []string {
+	cells = append(cells, quoteName(r.App), quoteName(r.Worker), quoteName(r.Run))
+	for _, n := range [...]uint64{r.First, r.Last, r.Count, r.Dropped, r.Lost, r.Duplicates, r.OutOfOrder} {
+		cells = append(cells, strconv.FormatUint(n, 10))
+	}
+	return append(cells, r.formatGaps(), r.formatCauses())
+}
+
+func (r *Report) writeTable(w io.Writer, runs iter.Seq[RunReport]) error {
+	if err := writeRuns(w, runs); err != nil {
 		return err
 	}
 	for _, l := range r.TornLines {
@@ -199,7 +228,7 @@ func (r RunReport) formatGaps() string {
 
 func (r *Report) summary() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s, %s, %s: ", pluralize(r.Records, "record"), pluralize(uint64(len(r.Runs)), "run"), pluralize(r.Lines, "line"))
+	fmt.Fprintf(&b, "%s, %s, %s: ", pluralize(r.Records, "record"), pluralize(uint64(r.Runs.Len()), "run"), pluralize(r.Lines, "line"))
 	switch {
 	case r.Records == 0 && r.Torn+r.Lost == 0 && !r.OK:
 		b.WriteString("nothing to verify")

@@ -96,6 +96,21 @@ func mergePairs(list []span) []span {
 
 // report computes the run's totals.
 func (r *runState) report(o Options, sources []source) RunReport {
+	all := r.countRepeats(sources)
+	if len(all) > 0 {
+		r.First, r.Last = all[0].first, all[len(all)-1].last
+	}
+	if !o.Filtered {
+		r.findMissing(all, o.Partial)
+	}
+	return r.RunReport
+}
+
+// countRepeats counts the duplicates, copies and lines out of order. It returns the seqs that are present.
+func (r *runState) countRepeats(sources []source) []span {
+	if len(r.segments) == 1 && r.segments[0].count == r.Count && !r.segments[0].outOfOrder {
+		return []span{r.segments[0].span}
+	}
 	sets, inOrder := map[string][]span{}, map[string][]span{}
 	logs := map[string][]span{} // a span for each file, by log, since a run may alternate between collectors
 	for i, p := range r.segments {
@@ -131,13 +146,7 @@ func (r *runState) report(o Options, sources []source) RunReport {
 	all, present := union(all)
 	r.Copies = r.Count - r.outOfOrder - r.Duplicates - present
 	r.Count -= r.Copies
-	if len(all) > 0 {
-		r.First, r.Last = all[0].first, all[len(all)-1].last
-	}
-	if !o.Filtered {
-		r.findMissing(all, o.Partial)
-	}
-	return r.RunReport
+	return all
 }
 
 // findMissing counts the run's missing seqs, given the spans that are present. A partial log need not begin with seq 1.

@@ -3,8 +3,6 @@ package verify
 import (
 	"context"
 	"errors"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
@@ -15,14 +13,14 @@ import (
 // A Scan is what the files on one machine contribute to a report: ranges of seqs, counts and findings, but no record. Verdicts
 // cannot simply be added, because one log's seqs fill another's gaps. Other versions read its JSON.
 type Scan struct {
-	Dirs          []scannedDir          `json:"dirs"`
-	Files         []scannedFile         `json:"files"`
-	Runs          map[string]scannedRun `json:"runs"`
-	TornLines     []TornLine            `json:"torn_lines,omitempty"`
-	OtherLines    uint64                `json:"other_lines,omitempty"`
-	TextLines     uint64                `json:"text_lines,omitempty"`
-	Shrunk        bool                  `json:"shrunk,omitempty"`
-	SomeFilesOnly bool                  `json:"some_files_only,omitempty"`
+	Dirs          []scannedDir  `json:"dirs"`
+	Files         []scannedFile `json:"files"`
+	Runs          ScannedRuns   `json:"runs,omitzero"` // send and clear them before encoding the rest
+	TornLines     []TornLine    `json:"torn_lines,omitempty"`
+	OtherLines    uint64        `json:"other_lines,omitempty"`
+	TextLines     uint64        `json:"text_lines,omitempty"`
+	Shrunk        bool          `json:"shrunk,omitempty"`
+	SomeFilesOnly bool          `json:"some_files_only,omitempty"`
 
 	// Label marks a text with the machine that it comes from. The receiver must set it.
 	Label func(text string) string `json:"-"`
@@ -49,6 +47,7 @@ type scannedDir struct {
 	Unaccepted       uint64            `json:"unaccepted,omitempty"` // of Removed
 
 	Runs            map[string]journal.Run `json:"runs"`
+	PackedRuns      journal.PackedRuns     `json:"packed,omitempty"`
 	History         verdict.History        `json:"history"`
 	RolledBackSeqs  map[string]uint64      `json:"rolled_back,omitempty"`
 	SplitAcrossLogs bool                   `json:"split,omitempty"`
@@ -61,27 +60,6 @@ type scannedFile struct {
 	Log      string `json:"log"`
 }
 
-type scannedRun struct {
-	App        string        `json:"app"`
-	Worker     string        `json:"worker"`
-	Count      uint64        `json:"count"`
-	OutOfOrder uint64        `json:"disorder,omitempty"`
-	Segments   []scannedSpan `json:"segments,omitempty"`
-	Dropped    []scannedSpan `json:"dropped,omitempty"`
-	Lost       []scannedSpan `json:"lost,omitempty"`
-}
-
-type scannedSpan struct {
-	First      uint64 `json:"first"`
-	Last       uint64 `json:"last"`
-	Count      uint64 `json:"count"`
-	File       uint   `json:"file,omitempty"` // of a segment
-	OutOfOrder bool   `json:"disorder,omitempty"`
-}
-
-func (s span) scanned() scannedSpan { return scannedSpan{First: s.first, Last: s.last, Count: s.count} }
-func (s scannedSpan) span() span    { return span{s.First, s.Last, s.Count} }
-
 // ScanPaths reads what Check would, for a caller on another machine, which passes the result in Options.Scans.
 func ScanPaths(ctx context.Context, paths []string, o Options) (Scan, error) {
 	v := newVerifier(o)
@@ -91,7 +69,7 @@ func ScanPaths(ctx context.Context, paths []string, o Options) (Scan, error) {
 	}
 	v.checkDirs(ctx, dirs)
 	s := Scan{
-		Runs:          make(map[string]scannedRun, len(v.runs)),
+		Runs:          ScannedRuns{table: v.runs},
 		TornLines:     v.report.TornLines,
 		OtherLines:    v.report.OtherLines,
 		TextLines:     v.report.TextLines,
@@ -103,9 +81,6 @@ func ScanPaths(ctx context.Context, paths []string, o Options) (Scan, error) {
 	}
 	for i, f := range v.report.Files {
 		s.Files = append(s.Files, scannedFile{FileReport: f, HeadHash: f.headHash, Log: v.sources[i].logPath})
-	}
-	for id, r := range v.runs {
-		s.Runs[id] = r.scanned()
 	}
 	return s, ctx.Err()
 }
@@ -129,6 +104,7 @@ func (d *directory) scanned() scannedDir {
 		Removed:          d.removed.all,
 		Unaccepted:       d.removed.unaccepted,
 		Runs:             d.state.Runs,
+		PackedRuns:       d.state.PackedRuns,
 		History:          d.state.VerdictHistory,
 		RolledBackSeqs:   d.state.RolledBackSeqs,
 		SplitAcrossLogs:  d.state.SplitAcrossLogs,
@@ -140,28 +116,18 @@ func (d *directory) scanned() scannedDir {
 	return s
 }
 
-func (r *runState) scanned() scannedRun {
-	s := scannedRun{App: r.App, Worker: r.Worker, Count: r.Count, OutOfOrder: r.outOfOrder}
-	for _, p := range r.segments {
-		s.Segments = append(s.Segments, scannedSpan{p.first, p.last, p.count, uint(p.file), p.outOfOrder})
-	}
-	for _, p := range r.dropped {
-		s.Dropped = append(s.Dropped, p.scanned())
-	}
-	for _, p := range r.lost {
-		s.Lost = append(s.Lost, p.scanned())
-	}
-	return s
-}
-
-// addScan adds a scan as if its files had been read here, and returns its directories.
+// addScan adds a scan as if its files had been read here, and returns its directories. It consumes the scan.
 func (v *verifier) addScan(s Scan) (dirs []*directory, err error) {
-	for _, id := range slices.Sorted(maps.Keys(s.Runs)) {
-		r := s.Runs[id]
-		if slices.ContainsFunc(r.Segments, func(p scannedSpan) bool { return p.File >= uint(len(s.Files)) }) {
-			return nil, errors.New(s.Label("the scan refers to a file that it does not list"))
+	switch runs := s.Runs.table; {
+	case s.Runs.lastFile != nil && *s.Runs.lastFile >= uint(len(s.Files)):
+		return nil, errors.New(s.Label("the scan refers to a file that it does not list"))
+	case runs == nil:
+	case len(v.sources) == 0 && v.runs.names.len() == 0:
+		v.runs = runs
+	default:
+		for n := range runs.names.len() {
+			v.runs.merge(runs.state(n), len(v.sources))
 		}
-		v.runFor(r.App, r.Worker, id).addScanned(r, len(v.sources))
 	}
 	for _, f := range s.Files {
 		f.Name = s.Label(f.Name)
@@ -183,20 +149,6 @@ func (v *verifier) addScan(s Scan) (dirs []*directory, err error) {
 	return dirs, nil
 }
 
-func (r *runState) addScanned(s scannedRun, firstFile int) {
-	r.Count += s.Count
-	r.outOfOrder += s.OutOfOrder
-	for _, p := range s.Segments {
-		r.segments = append(r.segments, segment{p.span(), firstFile + int(p.File), p.OutOfOrder})
-	}
-	for _, p := range s.Dropped {
-		r.dropped = append(r.dropped, p.span())
-	}
-	for _, p := range s.Lost {
-		r.lost = append(r.lost, p.span())
-	}
-}
-
 func (s scannedDir) directory(label func(string) string) *directory {
 	d := &directory{
 		path:             label(s.Path),
@@ -215,6 +167,7 @@ func (s scannedDir) directory(label func(string) string) *directory {
 		fromScan:         true,
 		state: &journal.State{
 			Runs:            s.Runs,
+			PackedRuns:      s.PackedRuns,
 			VerdictHistory:  s.History,
 			RolledBackSeqs:  s.RolledBackSeqs,
 			SplitAcrossLogs: s.SplitAcrossLogs,

@@ -3,7 +3,6 @@ package verify
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -13,16 +12,15 @@ import (
 
 // buildReport builds the report and its verdict from the lines that were read and the state of the directories.
 func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
-	summaries := verdict.SummarizeRuns(runCountsOf(dirs))
 	x := &v.acceptance
 	removed := v.checkDirs(ctx, dirs)
 	coverage := v.coverage(dirs)
-	t := v.tally(summaries, coverage, dirs)
+	t := v.tally(coverage, dirs)
 	r := v.report
 	for _, f := range r.Files {
 		t.corrupt += x.observe(verdict.Corrupt, fmt.Sprintf("%08x", f.headHash), f.Torn)
 	}
-	r.sum()
+	r.sumFiles()
 	manyGaps := t.gapCount >= 10 && t.gapCount >= r.Records/100
 	r.LooksFiltered = v.Filtered || manyGaps && !slices.ContainsFunc(dirs, func(d *directory) bool { return d.handlersKnown })
 	var accepted *verdict.Acceptance
@@ -32,7 +30,7 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 		if countsLost && coverage == coverOrderOnly && !v.Filtered {
 			d.addUnproven("uncounted", "the journal that counted the records in %s is gone, and no file holds them all", d.path)
 		}
-		t.findings = slices.Concat(t.findings, d.findings, d.historyFindings(summaries))
+		t.findings = slices.Concat(t.findings, d.findings, d.historyFindings(dirs))
 		r.Notes = append(r.Notes, d.notes...)
 		accepted = accepted.Merge(d.state.VerdictHistory.Accepted)
 		if d.part.ID != "" {
@@ -94,18 +92,11 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 			"after a failover or handover, another collector has the rest of a run; verify their directories together")
 	}
 	// An empty file proves something only if a journal shows that all records were filtered out or have expired.
-	provesNothing := r.Records == 0 && (len(summaries) == 0 || r.TextLines > 0)
+	provesNothing := r.Records == 0 && (t.listedRuns == 0 || r.TextLines > 0)
 	if provesNothing && r.Verdict.Complete() && accepted == nil {
 		r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: "the files hold no record"})
 	}
-	listAll := accepted == nil && !r.Verdict.Complete()
-	for i, row := range r.Runs { // gaps are accepted as a total, so list each run's as long as the total counts
-		for _, f := range t.gapFindings[row.Run] {
-			if f.Count > 0 && (listAll || r.Verdict.Count(f.Cause) > 0) {
-				r.Runs[i].Findings = append(r.Runs[i].Findings, f)
-			}
-		}
-	}
+	r.Runs.verdict = r.Verdict
 	r.OK = r.Verdict.Without(verdict.Dropped).Complete()
 }
 
@@ -163,70 +154,60 @@ type tally struct {
 	gapCount                     uint64 // number of gaps in the runs that have lost records
 	unprovenRuns                 uint64 // runs that a rebuilt journal took from their lines alone
 	activeRuns                   int
-
-	gapFindings map[string][]verdict.Finding // by run: what the files lack beyond what the journals explain
+	listedRuns                   int // those that a journal has
 }
 
-// tally adds a row for each run to the report, and returns the totals.
-func (v *verifier) tally(summaries map[string]verdict.RunSummary, coverage coverage, dirs []*directory) (t tally) {
-	for id, a := range summaries {
-		if v.runs[id] == nil {
-			app, worker, _ := strings.Cut(a.Name, "/")
-			v.runFor(app, worker, id)
-		}
-	}
-	t.gapFindings = map[string][]verdict.Finding{}
-	o := Options{Partial: coverage == coverSuffix, Filtered: coverage == coverOrderOnly}
-	for _, id := range slices.Sorted(maps.Keys(v.runs)) {
-		run := v.runs[id]
-		a, listed := summaries[id]
-		run.committedSeq = a.LastSeq
-		row := run.report(o, v.sources)
-		holes := verdict.Finding{Cause: verdict.Lost, Count: row.Lost}
-		if listed {
-			var removed uint64
-			a, removed = attributeMissing(a, &row, coverage, v.Partial)
-			t.lost = addSat(t.lost, a.Lost)
-			t.unseen = addSat(t.unseen, a.Unseen)
-			t.removed = addSat(t.removed, removed)
-			t.droppedReported = addSat(t.droppedReported, row.Dropped-a.Dropped)
-			holes = verdict.Finding{Cause: verdict.Removed, Count: removed}
-			if a.UnclosedCause != "" {
-				a.Name = row.App + "/" + row.Worker // the subject may spell them differently
-			}
-			if a.UnclosedCause != "" && slices.ContainsFunc(dirs, func(d *directory) bool { return slices.Contains(d.orphanRuns, id) }) {
-				a.Name += ": a process outlived its job; the next start after its exit settles this"
-			}
-			row.Findings = a.Findings()
+// tally adds the runs to the report, and returns the totals.
+func (v *verifier) tally(coverage coverage, dirs []*directory) (t tally) {
+	c := v.newRunChecker(dirs, coverage)
+	rows := Rows{checker: c, all: make([]runNumber, 0, v.runs.names.len())}
+	for n := range v.runs.names.len() {
+		run := c.check(n)
+		if c.listed[n] {
+			t.addListed(&run, dirs)
 		} else {
-			t.unexplained = addSat(t.unexplained, row.Lost)
-			t.droppedUnlisted = addSat(t.droppedUnlisted, row.Dropped)
+			t.unexplained = addSat(t.unexplained, run.Lost)
+			t.droppedUnlisted = addSat(t.droppedUnlisted, run.Dropped)
 		}
-		if n := v.acceptance.observe(verdict.Corrupt, id, row.Duplicates+row.OutOfOrder); n > 0 {
-			row.Findings = append(row.Findings, verdict.Finding{Cause: verdict.Corrupt, Count: n})
-		}
-		t.findings = append(t.findings, row.Findings...)
-		if dropped := verdict.SubSat(row.Dropped, a.Dropped); holes.Count+dropped > 0 {
-			t.gapFindings[id] = []verdict.Finding{holes, {Cause: verdict.Dropped, Count: dropped}}
-		}
-		if row.Lost > 0 {
+		if run.Lost > 0 {
 			t.gapCount += run.gapCount
 		}
-		settled := func(d *directory) bool { return d.state.Runs[id].Settled.End }
-		fromLinesOnly := listed && a.Name == "" && row.Count > 0
-		own := row.App == layout.OwnApp && row.Worker == layout.CollectorWorker
-		if fromLinesOnly && !own && !slices.ContainsFunc(dirs, settled) {
-			t.unprovenRuns++
+		if run.isSuspect() {
+			rows.suspects = append(rows.suspects, n)
 		}
-		if a.Active {
-			t.activeRuns++
-		}
-		empty := row.Count == 0 && row.Missing == 0 && len(row.Findings) == 0
-		if !listed || !empty {
-			v.report.Runs = append(v.report.Runs, row)
+		empty := run.Count == 0 && run.Missing == 0 && len(run.Findings) == 0
+		if !c.listed[n] || !empty {
+			rows.all = append(rows.all, n)
+			v.report.addRun(&run.RunReport)
 		}
 	}
+	// The verdict shows the first finding of each cause, which must not depend on the order of reading.
+	slices.SortFunc(rows.suspects, func(m, n runNumber) int { return strings.Compare(v.runs.names.id(m), v.runs.names.id(n)) })
+	for _, n := range rows.suspects {
+		run := c.check(n)
+		v.acceptance.observe(verdict.Corrupt, run.Run, run.Duplicates+run.OutOfOrder)
+		t.findings = append(t.findings, run.Findings...)
+	}
+	v.report.Runs = rows
 	return t
+}
+
+// addListed adds a run that a journal has.
+func (t *tally) addListed(run *checkedRun, dirs []*directory) {
+	t.listedRuns++
+	t.lost = addSat(t.lost, run.summary.Lost)
+	t.unseen = addSat(t.unseen, run.summary.Unseen)
+	t.removed = addSat(t.removed, run.holes.Count)
+	t.droppedReported = addSat(t.droppedReported, run.extraDrops.Count)
+	settled := func(d *directory) bool { return d.state.Run(run.Run).Settled.End }
+	fromLinesOnly := run.summary.Name == "" && run.Count > 0
+	own := run.App == layout.OwnApp && run.Worker == layout.CollectorWorker
+	if fromLinesOnly && !own && !slices.ContainsFunc(dirs, settled) {
+		t.unprovenRuns++
+	}
+	if run.summary.Active {
+		t.activeRuns++
+	}
 }
 
 // addEvicted adds the counts of the runs that have left a journal's table, without counting their gaps twice.

@@ -4,15 +4,18 @@
 //	directory.go  a directory's journal and handlers, and whether a collector is running
 //	verify.go     checks that no line is torn
 //	run.go        checks that each seq of a run occurs once and in order, or is reported as dropped
+//	runtable.go   stores the seqs of all runs compactly; names.go stores their names
 //	catalog.go    checks that each file in the journal's catalog exists, with all its lines
 //	counts.go     what the journals count as dropped, lost, unseen or unfinished; records that are still in buffer files
-//	scan.go       the results of those checks, for a report on another machine
+//	scan.go       the results of those checks, for a report on another machine; scan_runs.go encodes its runs
 //	accept.go     findings that the operator has accepted
+//	rows.go       compares each run with the journals, which gives its row
 //	verdict.go    combines all of these into findings and a verdict
 //	report.go     the report, as JSON and as a table
 //
-// Lines are read once, sequentially. Memory grows with the number of runs, and with the number of discontinuities in their
-// seqs, up to 40 MiB. Beyond that, the smallest gaps are still counted, but their positions are no longer reported.
+// Lines are read once, sequentially. A gapless run takes about 45 bytes besides its names. Memory also grows with the number of
+// discontinuities in the seqs, up to 40 MiB. Beyond that, the smallest gaps are still counted, but their positions are no longer
+// reported.
 package verify
 
 import (
@@ -77,7 +80,7 @@ type verifier struct {
 	Options
 	report          *Report
 	sources         []source // parallel to report.Files
-	runs            map[string]*runState
+	runs            *runTable
 	lines           *layout.LineReader
 	canonicalBuf    []byte // scratch buffer for a line converted to our layout
 	spanCount       int    // total of all runs
@@ -89,8 +92,8 @@ type verifier struct {
 }
 
 func newVerifier(o Options) *verifier {
-	report := &Report{Partial: o.Partial, Files: []FileReport{}, Runs: []RunReport{}}
-	return &verifier{Options: o, report: report, runs: map[string]*runState{}, lines: layout.NewLineReader(nil), spanLimit: maxSpans}
+	report := &Report{Partial: o.Partial, Files: []FileReport{}}
+	return &verifier{Options: o, report: report, runs: newRunTable(), lines: layout.NewLineReader(nil), spanLimit: maxSpans}
 }
 
 // A source describes where a file belongs and how to read it.
@@ -215,17 +218,14 @@ func (v *verifier) checkLine(f *FileReport, line []byte) bool {
 		v.report.OtherLines++
 		return false
 	}
-	r := v.runFor(string(trailer.App), string(trailer.Worker), string(trailer.Run))
-	v.spanCount += r.add(len(v.sources), trailer.Seq)
+	run := v.runs.numberOf(record.Identity{App: string(trailer.App), Worker: string(trailer.Worker), Run: string(trailer.Run)})
+	v.spanCount += v.runs.addLine(run, len(v.sources), trailer.Seq)
 	if hasHead && string(head.Logger) == wire.OwnLogger {
-		v.readLossRecord(r, line, trailer.Seq)
+		v.readLossRecord(run, line, trailer.Seq)
 	}
 	if v.spanCount > v.spanLimit {
-		v.spanCount = 0
+		v.spanCount = v.runs.shrink()
 		v.shrunk = true
-		for _, r := range v.runs {
-			v.spanCount += r.shrink()
-		}
 		v.spanLimit = max(maxSpans, 2*v.spanCount)
 	}
 	return true
@@ -259,22 +259,10 @@ func (v *verifier) addTorn(f *FileReport, reason string) {
 	}
 }
 
-// runFor returns the run with the given id, creating it if necessary.
-func (v *verifier) runFor(app, worker, id string) *runState {
-	r := v.runs[id]
-	if r == nil {
-		r = &runState{RunReport: RunReport{App: app, Worker: worker, Run: id}}
-		v.runs[id] = r
-	} else if r.App != app || r.Worker != worker {
-		r.Worker = "(several)" // the collector's run for foreign records
-	}
-	return r
-}
-
 // readLossRecord collects logbraid's own reports of missing records. A publisher reports drops in its own run, and the
 // collector reports records of any run that will never arrive. The latter may be the end of a run or all of it, and then
 // nothing else in the files shows the loss.
-func (v *verifier) readLossRecord(r *runState, line []byte, seq uint64) {
+func (v *verifier) readLossRecord(run runNumber, line []byte, seq uint64) {
 	var t struct {
 		Msg                string
 		Count, First, Last uint64
@@ -285,14 +273,16 @@ func (v *verifier) readLossRecord(r *runState, line []byte, seq uint64) {
 	_ = json.Unmarshal(line, &t) // a field of another type stays empty
 	t.Last = min(t.Last, maxSeq)
 	validRange := t.First > 0 && t.First <= t.Last
+	name := v.runs.names.name(run)
 	switch {
 	case t.Msg == wire.MsgDropped:
 		// A report without a range covers every seq up to its own.
+		r := v.runs.detail(run)
 		r.dropped = append(r.dropped, span{cmp.Or(t.First, 1), cmp.Or(t.Last, seq), t.Count})
-	case r.App != layout.OwnApp || r.Worker != layout.CollectorWorker: // a wrapped command may print another log
+	case name.App != layout.OwnApp || name.Worker != layout.CollectorWorker: // a wrapped command may print another log
 		return
 	case t.Msg == wire.MsgLost && t.Run != "" && validRange:
-		r = v.runFor(t.App, t.Worker, t.Run)
+		r := v.runs.detail(v.runs.numberOf(record.Identity{App: t.App, Worker: t.Worker, Run: t.Run}))
 		r.lost = append(r.lost, span{t.First, t.Last, t.Count})
 	default:
 		return

@@ -160,8 +160,13 @@ incomplete: 6 records lost; 6 records dropped by workers; 3 lines torn, duplicat
 	}
 	b, err := json.Marshal(r)
 	testutil.Must(t, err)
-	var back Report
-	if err := json.Unmarshal(b, &back); err != nil || fmt.Sprint(back) != fmt.Sprint(*r) {
+	var back struct {
+		Report
+		Runs []RunReport `json:"runs"`
+	}
+	rest := *r
+	rest.Runs = Rows{}
+	if err := json.Unmarshal(b, &back); err != nil || fmt.Sprint(back.Report, back.Runs) != fmt.Sprint(rest, rowsOf(r)) {
 		t.Errorf("%v: %s", err, b)
 	}
 	for _, want := range []string{`"ok":false`, `"lost":6`, `"gaps":[{"first":4,"last":9},{"first":11,"last":11}]`, `"line":6,"what":"not a JSON object"`} {
@@ -315,10 +320,10 @@ func TestSumsDoNotOverflow(t *testing.T) {
 // A reported loss after a run's last line is listed, and so is a run that has no lines at all.
 func TestLossAfterLastLineIsReported(t *testing.T) {
 	r := verify(t, Options{}, lines(w1, 1, 5)+lostText(1, w1, 2, 6, 8)+lostText(2, w2, 4, 1, 4))
-	if r.OK || r.Lost != 6 || r.Missing != 6 || len(r.Runs) != 3 {
+	if r.OK || r.Lost != 6 || r.Missing != 6 || r.Runs.Len() != 3 {
 		t.Fatalf("%+v", r)
 	}
-	some, all := r.Runs[0], r.Runs[1]
+	some, all := rowsOf(r)[0], rowsOf(r)[1]
 	if some.Run != w1.Run || some.Last != 5 || some.Count != 5 || some.LostAtEnd != 2 || !slices.Equal(some.Gaps, []Range{{6, 8}}) {
 		t.Errorf("%+v", some)
 	}

@@ -17,7 +17,6 @@ import (
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/query/reader"
-	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/ui/table"
 )
 
@@ -89,7 +88,7 @@ The status is one of:
 		}
 		switch {
 		case q.json:
-			return cli.WriteJSON(c.OutOrStdout(), jobs)
+			return writeJSONRows(c.OutOrStdout(), slices.Values(jobs))
 		case q.csv:
 			return jobsCSVTable(jobs).WriteCSV(c.OutOrStdout())
 		}

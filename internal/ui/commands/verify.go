@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/base/memory"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -75,6 +76,8 @@ Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 		if err := checkAcceptFlag(*reason, paths, o); accepting && err != nil {
 			return &cli.ExitError{Code: cli.ExitUsage, Err: err}
 		}
+		restore := memory.ReduceHeadroom()
+		defer restore()
 		o.Stdin = c.InOrStdin()
 		stop := cli.NewStatusWriter(c.ErrOrStderr()).ShowProgress(func() string {
 			return "verify: " + text.FormatCount(lines.Load()) + " lines read"
@@ -99,7 +102,9 @@ Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 		printPartNote(c.ErrOrStderr(), report.Parts, layout.Question{})
 		switch {
 		case *asJSON:
-			err = cli.WriteJSON(c.OutOrStdout(), report)
+			rest := *report
+			rest.Runs = verify.Rows{}
+			err = writeJSONWithRows(c.OutOrStdout(), rest, "runs", report.Runs.All())
 		case *all:
 			err = report.WriteFullTable(c.OutOrStdout())
 		default:

@@ -84,7 +84,10 @@ func TestVerify(t *testing.T) {
 	if execute([]string{"verify", one}, nil, &table, &errs); strings.Contains(table.String(), "AAAAAAAAAA") {
 		t.Errorf("a run without a finding is listed:\n%s", &table)
 	}
-	var r verify.Report
+	var r struct {
+		verify.Report
+		Runs []verify.RunReport `json:"runs"`
+	}
 	if err := json.Unmarshal(out.Bytes(), &r); err != nil || r.OK || r.Lost != 1 || len(r.Runs) != 1 || r.Runs[0].Gaps[0] != (verify.Range{First: 2, Last: 2}) {
 		t.Errorf("%v: %s", err, out.String())
 	}

@@ -62,8 +62,8 @@ func DiffReports(v *verify.Report, report *checker.Report, full bool) string {
 		return strings.Join(diffs, "; ")
 	}
 	s := report.Seqs
-	if len(v.Runs) != report.Runs {
-		differ("runs", len(v.Runs), report.Runs)
+	if v.Runs.Len() != report.Runs {
+		differ("runs", v.Runs.Len(), report.Runs)
 	}
 	if v.Missing != s.Missing {
 		differ("missing", v.Missing, s.Missing)

@@ -1,0 +1,152 @@
+package verify
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/store/journal"
+)
+
+// ScannedRuns are the runs of a Scan. They travel in batches, each a JSON object with the runs by ID.
+type ScannedRuns struct {
+	table    *runTable // nil if there are none
+	lastFile *uint     // the highest file that a received run refers to, if any
+}
+
+const runsPerBatch = 1000
+
+// EachBatch encodes the runs, and calls send with each batch.
+func (s ScannedRuns) EachBatch(send func([]byte) error) error {
+	batch := map[string]scannedRun{}
+	count := s.table.names.len()
+	for n := range count {
+		r := s.table.state(n)
+		batch[r.Run] = r.scanned()
+		if len(batch) < runsPerBatch && n+1 < count {
+			continue
+		}
+		encoded, _ := json.Marshal(batch) // cannot fail: it has only strings and numbers
+		if err := send(encoded); err != nil {
+			return err
+		}
+		clear(batch)
+	}
+	return nil
+}
+
+// UnmarshalJSON adds a batch.
+func (s *ScannedRuns) UnmarshalJSON(encoded []byte) error {
+	var batch map[string]scannedRun
+	if err := json.Unmarshal(encoded, &batch); err != nil {
+		return err
+	}
+	if s.table == nil {
+		s.table = newRunTable()
+	}
+	for id, r := range batch {
+		for _, p := range r.Segments {
+			if s.lastFile == nil || p.File > *s.lastFile {
+				s.lastFile = new(p.File)
+			}
+		}
+		s.table.merge(r.state(id), 0)
+	}
+	return nil
+}
+
+// WholeEncoder returns a function that writes the scan as the one JSON object that version 0.9.0 reads: with its runs, and
+// with none of them packed.
+func (s Scan) WholeEncoder() (func(io.Writer) error, error) {
+	runs := s.Runs
+	s.Runs = ScannedRuns{}
+	s.Dirs = slices.Clone(s.Dirs)
+	for i := range s.Dirs {
+		s.Dirs[i].unpackRuns()
+	}
+	rest, err := json.Marshal(s)
+	return func(w io.Writer) error { return runs.writeInto(w, rest) }, err
+}
+
+// writeInto writes a JSON object with the runs as its last member.
+func (s ScannedRuns) writeInto(w io.Writer, object []byte) error {
+	if _, err := w.Write(object[:len(object)-1]); err != nil {
+		return err
+	}
+	if _, err := io.WriteString(w, `,"runs":{`); err != nil {
+		return err
+	}
+	separator := ""
+	err := s.EachBatch(func(batch []byte) error {
+		_, err := fmt.Fprintf(w, "%s%s", separator, batch[1:len(batch)-1])
+		separator = ","
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	_, err = io.WriteString(w, "}}")
+	return err
+}
+
+func (s *scannedDir) unpackRuns() {
+	state := journal.NewState()
+	maps.Copy(state.Runs, s.Runs)
+	state.PackedRuns = s.PackedRuns
+	state.VerdictHistory = s.History
+	state.UnpackRuns()
+	s.Runs = state.Runs
+	s.PackedRuns = state.PackedRuns
+	s.History = state.VerdictHistory
+}
+
+type scannedRun struct {
+	App        string        `json:"app"`
+	Worker     string        `json:"worker"`
+	Count      uint64        `json:"count"`
+	OutOfOrder uint64        `json:"disorder,omitempty"`
+	Segments   []scannedSpan `json:"segments,omitempty"`
+	Dropped    []scannedSpan `json:"dropped,omitempty"`
+	Lost       []scannedSpan `json:"lost,omitempty"`
+}
+
+type scannedSpan struct {
+	First      uint64 `json:"first"`
+	Last       uint64 `json:"last"`
+	Count      uint64 `json:"count"`
+	File       uint   `json:"file,omitempty"` // of a segment
+	OutOfOrder bool   `json:"disorder,omitempty"`
+}
+
+func (s span) scanned() scannedSpan { return scannedSpan{First: s.first, Last: s.last, Count: s.count} }
+func (s scannedSpan) span() span    { return span{s.First, s.Last, s.Count} }
+
+func (r *runState) scanned() scannedRun {
+	s := scannedRun{App: r.App, Worker: r.Worker, Count: r.Count, OutOfOrder: r.outOfOrder}
+	for _, p := range r.segments {
+		s.Segments = append(s.Segments, scannedSpan{p.first, p.last, p.count, uint(p.file), p.outOfOrder})
+	}
+	for _, p := range r.dropped {
+		s.Dropped = append(s.Dropped, p.scanned())
+	}
+	for _, p := range r.lost {
+		s.Lost = append(s.Lost, p.scanned())
+	}
+	return s
+}
+
+func (s scannedRun) state(id string) runState {
+	r := runState{RunReport: RunReport{App: s.App, Worker: s.Worker, Run: id, Count: s.Count}, outOfOrder: s.OutOfOrder}
+	for _, p := range s.Segments {
+		r.segments = append(r.segments, segment{p.span(), int(p.File), p.OutOfOrder})
+	}
+	for _, p := range s.Dropped {
+		r.dropped = append(r.dropped, p.span())
+	}
+	for _, p := range s.Lost {
+		r.lost = append(r.lost, p.span())
+	}
+	return r
+}
