@@ -66,12 +66,7 @@ func (d *directory) allRuns() iter.Seq2[string, journal.Run] {
 	}
 }
 
-func (d *directory) runCount() (n int) {
-	for range d.allRuns() {
-		n++
-	}
-	return n
-}
+func (d *directory) runCount() int { return len(d.state.Runs) + d.state.PackedRuns.Len() }
 
 // summarizeRun combines what the journals know of a run.
 func summarizeRun(dirs []*directory, id string) verdict.RunSummary {
