@@ -210,6 +210,8 @@ func (l *lister) listOnce(ctx context.Context) error {
 			return err
 		}
 	}
+	restore := memory.ReduceHeadroom() // the index and the verdict list every run
+	defer restore()
 	jobs, err := l.log.JobStatuses(ctx, l.Request)
 	if err != nil && !(l.Follow && errors.Is(err, reader.ErrNoLog)) {
 		return err
@@ -278,8 +280,6 @@ func (l *lister) listOnce(ctx context.Context) error {
 func (l *lister) readVerdict(ctx context.Context) (verdict.Verdict, error) {
 	ctx, cancel := context.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
-	restore := memory.ReduceHeadroom()
-	defer restore()
 	if l.Request.Job == "" && l.Request.Filter.Period() == nil {
 		return overview.ReadVerdictWith(ctx, l.Dirs, verify.Options{})
 	}
