@@ -2,6 +2,7 @@ package publisher_test
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -160,5 +161,30 @@ func TestLargeLeftoverShrinksWithEachStart(t *testing.T) {
 	}
 	if r := c.run(dead); len(r.lines) != records || r.lost != 0 || !r.ended {
 		t.Errorf("got %d records, %d lost, ended: %v; want %d, 0 and true", len(r.lines), r.lost, r.ended, records)
+	}
+}
+
+// Each recreated container leaves a buffer under a new name.
+func TestAbsentCollectorCostsAStartOneAttempt(t *testing.T) {
+	const names = 5
+	for name, wantAttempts := range map[string]int{"absent": 1, "refused": names} {
+		t.Run(name, func(t *testing.T) {
+			b := startServer(t)
+			if name == "refused" {
+				b.stop()
+				b.maxPayload = 512
+				b.start()
+			}
+			attempts := 0
+			cfg := sender.DrainConfig{Dir: t.TempDir(), OneAttempt: true, OnDeferred: func() { attempts++ }}
+			cfg.NATS = config(b).NATS
+			for i := range 2 * names {
+				id := record.Identity{App: "etl", Worker: fmt.Sprint("w", i%names), Run: wire.NewRunID()}
+				leftover(t, cfg.Dir, id, "logs", 1)
+			}
+			if _, err := sender.Drain(t.Context(), cfg); err != nil || attempts != wantAttempts {
+				t.Errorf("got %d attempts and the error %v, want %d and none", attempts, err, wantAttempts)
+			}
+		})
 	}
 }

@@ -43,7 +43,8 @@ type DrainConfig struct {
 	// AckTimeout is how long a buffer is retried without an acknowledgement before Drain moves on to the next. Zero: 5 s.
 	AckTimeout time.Duration
 	// OneAttempt is for a caller that cannot wait, and may die at any moment. Nothing is resent: a buffer that would need
-	// that is left for a later drain, as are the newer ones of its worker. Progress within a buffer is stored in its file.
+	// that is left for a later drain, as are the newer ones of its app, or only of its worker if it was refused.
+	// Progress within a buffer is stored in its file.
 	OneAttempt bool
 	// OnDeferred is called when OneAttempt leaves a buffer, in place of an error and a warning. It may be nil.
 	OnDeferred func()
@@ -136,13 +137,13 @@ func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 		report.Leased = 0
 		report.OtherLogs = nil
 		d.reloadToken()
-		paths, err := d.selectFiles()
+		files, err := d.selectFiles()
 		errs := []error{err}
 		retry := false
-		for _, path := range paths {
-			err := d.refused[path]
-			if err == nil {
-				err = d.drain(ctx, path)
+		for _, f := range files {
+			err := d.refused[f.Path]
+			if err == nil && !d.isDeferred(f.Info.Identity) {
+				err = d.drain(ctx, f.Path)
 			}
 			errs = append(errs, err)
 			retry = retry || errors.Is(err, errNoAck)
@@ -170,7 +171,25 @@ type drainer struct {
 	current     atomic.Pointer[activeDrain]
 }
 
+// A workerName without a worker stands for the whole app.
 type workerName struct{ app, worker string }
+
+// deferNewer leaves the buffers that would fail like this one to a later drain. Permissions may differ between workers, but
+// an absent collector would cost an attempt for each name that the app has had.
+func (d *drainer) deferNewer(id record.Identity, cause error) {
+	name := workerName{app: id.App}
+	if !errors.Is(cause, errNoAck) {
+		name.worker = id.Worker
+	}
+	d.deferred[name] = true
+	if d.cfg.OnDeferred != nil {
+		d.cfg.OnDeferred()
+	}
+}
+
+func (d *drainer) isDeferred(id record.Identity) bool {
+	return d.deferred[workerName{app: id.App}] || d.deferred[workerName{id.App, id.Worker}]
+}
 
 // An activeDrain is a buffer that is being delivered.
 type activeDrain struct {
@@ -222,20 +241,13 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 	if !d.mayDeliver(path, r.Info()) { // its owner has changed logs since the listing
 		return nil
 	}
-	worker := workerName{r.Info().Identity.App, r.Info().Identity.Worker}
-	if d.deferred[worker] {
-		return nil
-	}
 	if err := d.connect(); err != nil {
 		return err
 	}
 
 	run, err := d.deliver(ctx, r)
 	if d.cfg.OneAttempt && ctx.Err() == nil && errors.As(err, new(*UndeliveredError)) {
-		d.deferred[worker] = true
-		if d.cfg.OnDeferred != nil {
-			d.cfg.OnDeferred()
-		}
+		d.deferNewer(run.Identity, err)
 		return nil
 	}
 	if err != nil {

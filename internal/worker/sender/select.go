@@ -59,7 +59,7 @@ func (d *drainer) mayDeliver(path string, info ring.Info) bool {
 
 // selectFiles lists the files to deliver, oldest first, so that a worker's runs reach the log in order. Some of them may
 // be in use. It adds those of other logs to the report.
-func (d *drainer) selectFiles() ([]string, error) {
+func (d *drainer) selectFiles() ([]ring.FileStatus, error) {
 	files, err := ring.List(d.cfg.Dir, "")
 	if err != nil {
 		return nil, fmt.Errorf("drain buffers: %w", err)
@@ -73,19 +73,19 @@ func (d *drainer) selectFiles() ([]string, error) {
 		files = append(files, listed...)
 	}
 	slices.SortStableFunc(files, func(a, b ring.FileStatus) int { return a.Info.Created.Compare(b.Info.Created) })
-	var paths []string
+	var selected []ring.FileStatus
 	for _, f := range files {
 		switch {
 		case errors.Is(f.Err, ring.ErrNotRegular), errors.Is(f.Err, ring.ErrQuarantined):
 		case d.mayDeliver(f.Path, f.Info):
-			paths = append(paths, f.Path)
+			selected = append(selected, f)
 		case f.InUse():
 			d.report.InUse++
 		default:
 			d.reportKept(f.Path)
 		}
 	}
-	return paths, errors.Join(errs...)
+	return selected, errors.Join(errs...)
 }
 
 // reportKept reads the file again, because its owner may have delivered and removed it since the listing.
