@@ -47,6 +47,7 @@ func (p *Publisher) withCloseTimeout(ctx context.Context) (context.Context, cont
 func (p *Publisher) close(ctx context.Context) error {
 	p.closeOnce.Do(func() {
 		p.closed.Store(true)
+		p.withdrawPromise()
 		p.outage.setPath("")
 		close(p.closing)
 		if p.overflow != nil {
@@ -84,7 +85,7 @@ func (p *Publisher) watchAndCleanUp() {
 	if !p.endDelivered {
 		p.maintainBuffer()
 	}
-	if p.outage.sawOutage.Load() {
+	if p.outage.reliedOn.Load() {
 		p.leftovers.timeout = math.MaxInt64 // its workers rely on this wait, so only the timeout of Close ends it
 	}
 	p.leftovers.await(p.abort)

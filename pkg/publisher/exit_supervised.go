@@ -1,11 +1,14 @@
 package publisher
 
 import (
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/store/ring"
@@ -36,7 +39,7 @@ func (p *Publisher) supervisorWillDrain() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if time.Since(c.at) >= supervisorCheckEvery {
-		c.drains = p.cfg.masterDrainsFromEnv() || p.cfg.wrapperDrains()
+		c.drains = p.cfg.masterDrainsFromEnv() || p.cfg.relyOnWrapper()
 		c.at = time.Now()
 	}
 	return c.drains
@@ -51,10 +54,24 @@ func (c *Config) masterDrainsFromEnv() bool {
 	return join.IsMasterBufferDir(filepath.Dir(address), c.BufferDir) && natsconn.IsAddressLocked(address)
 }
 
-// wrapperDrains reports whether a running wrapper with the same destination and directory has called PromiseDrain.
-func (c *Config) wrapperDrains() bool {
+// relyOnWrapper reports whether a running wrapper with the same destination and directory has called PromiseDrain. If so, it
+// creates the file of the wrapper's outageLock, unlocked, which asks the wrapper to wait for the collector in our place.
+func (c *Config) relyOnWrapper() bool {
 	lock := c.supervisorLockPath()
-	return lock != "" && ring.OwnerDrainsWorkers(sender.BufferOfOutageLock(lock))
+	buffer := sender.BufferOfOutageLock(lock)
+	if lock == "" || !ring.OwnerDrainsWorkers(buffer) {
+		return false
+	}
+	f, err := filesystem.OpenFile(lock, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return errors.Is(err, fs.ErrExist)
+	}
+	_ = f.Close()
+	if !ring.OwnerDrainsWorkers(buffer) { // it began to close meanwhile, and may have missed the file
+		_ = os.Remove(lock)
+		return false
+	}
+	return true
 }
 
 // PromiseDrain does nothing below a master or another supervisor, since workers look at that one.
@@ -65,4 +82,17 @@ func (in *intakeAdapter) PromiseDrain() {
 	}
 	p.leftovers.promised.Store(true)
 	p.ring.SetDrainsWorkers(true)
+}
+
+// withdrawPromise precedes the last scan. It notes whether a worker has called relyOnWrapper.
+func (p *Publisher) withdrawPromise() {
+	if !p.leftovers.promised.Load() {
+		return
+	}
+	p.ring.SetDrainsWorkers(false)
+	p.outage.update(func() {
+		if _, err := os.Lstat(p.outage.path); err == nil {
+			p.outage.reliedOn.Store(true)
+		}
+	})
 }

@@ -38,3 +38,12 @@ func SetFromEnv(cfg *Config, firstRunAt time.Time) {
 
 // ErrorHasWaited reports whether an error has used the allowance of waits.
 func (p *Publisher) ErrorHasWaited() bool { return !p.fallback.bucketFullAt.IsZero() }
+
+// RelyOnSupervisor does what a log call in an exit handler does before it decides not to wait.
+func (p *Publisher) RelyOnSupervisor() bool { return p.supervisorWillDrain() }
+
+// SetSupervisor sets what a worker inherits from its wrapper.
+func SetSupervisor(cfg *Config, spec string) { cfg.supervisorLockSpec = spec }
+
+// FirstScanDone returns a channel that is closed after the first scan for dead workers' buffers.
+func (p *Publisher) FirstScanDone() <-chan struct{} { return p.leftovers.firstPassDone }

@@ -21,7 +21,7 @@ import (
 type leftoverDrainer struct {
 	progress  atomic.Uint64 // incremented for each acknowledgement
 	atClose   atomic.Bool   // Close scans once more
-	promised  atomic.Bool   // likewise, but without retries
+	promised  atomic.Bool   // likewise, with retries only if workers rely on it
 	timeout   time.Duration
 	diag      *slog.Logger
 	stop      context.CancelFunc
@@ -72,10 +72,7 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target, startWaits bool)
 			select {
 			case <-time.After(pause):
 			case <-p.closing:
-				if l.promised.Load() {
-					p.ring.SetDrainsWorkers(false) // this scan is the last
-				}
-				retries := p.outage.sawOutage.Load() || l.atClose.Load()
+				retries := p.outage.reliedOn.Load() || l.atClose.Load()
 				drain.OneAttempt = !retries
 				if ctx.Err() == nil && (retries || l.promised.Load()) {
 					l.deliver(ctx, drain)

@@ -22,7 +22,7 @@ import (
 // two timeouts and not one for each worker. A new worker cannot know by itself how long the outage has lasted.
 // The lock ends with the supervisor, however that ends.
 type outageLock struct {
-	sawOutage atomic.Bool // the server was unreachable, however briefly, so workers may have left buffer files
+	reliedOn atomic.Bool // workers may have left their records to us: in an outage, however brief, or by relyOnWrapper
 
 	mu         sync.Mutex
 	path       string    // empty without workers, and after Close
@@ -41,7 +41,7 @@ func (o *outageLock) update(change func()) {
 	path := o.path
 	change()
 	if o.path != "" && !o.since.IsZero() {
-		o.sawOutage.Store(true)
+		o.reliedOn.Store(true)
 	}
 	switch wanted := o.serverDown && o.path != ""; {
 	case wanted && o.fileLock == nil:
@@ -50,7 +50,7 @@ func (o *outageLock) update(change func()) {
 		_ = o.fileLock.Close()
 		o.fileLock = nil
 	}
-	if o.path == "" && o.sawOutage.Load() {
+	if o.path == "" && o.reliedOn.Load() {
 		_ = os.Remove(path)
 	}
 }

@@ -33,8 +33,8 @@ type Intake interface {
 	CloseTimedOut() bool
 	// DrainAtClose makes Close deliver the buffer files of workers that have died since the last scan.
 	DrainAtClose()
-	// PromiseDrain is DrainAtClose without retries. The workers of EnableOutageLock can see the promise, and rely on it as
-	// they exit.
+	// PromiseDrain is DrainAtClose without retries. The workers of EnableOutageLock can see the promise. If one relies on
+	// it as it exits, Close retries until it times out.
 	PromiseDrain()
 	// BufferPath returns the path of the buffer file, or "" if there is none.
 	BufferPath() string
