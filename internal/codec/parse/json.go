@@ -144,6 +144,12 @@ func keyIndex(key []byte) int {
 	return -1
 }
 
+// IsErrorOrStackKey reports whether a field of a JSON line can become the record's error or stack.
+func IsErrorOrStackKey(key string) bool {
+	i := keyIndex(jsonline.UnsafeBytes(key))
+	return i >= 0 && (jsonKeys[i].slot == slotError || jsonKeys[i].slot == slotStack)
+}
+
 // An object is one JSON line.
 type object struct {
 	keys            *Keys

@@ -11,13 +11,13 @@ import (
 // redacted in the message, error and stack of a record with an exception, as for the Python module.
 
 // isExceptionKey reports whether an attribute describes an exception. Some bridges send an error under the key that
-// the logging call gave it.
+// the logging call gave it, which the collector reads as in any JSON line.
 func isExceptionKey(key string) bool {
 	switch key {
-	case "exception.message", "exception.type", "exception.stacktrace", "error", "err", "stack":
+	case "exception.message", "exception.type", "exception.stacktrace":
 		return true
 	}
-	return false
+	return parse.IsErrorOrStackKey(key)
 }
 
 // redactField returns an attribute's value, as text or JSON, without URL passwords if it describes an exception.
