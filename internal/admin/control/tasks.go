@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -96,22 +97,29 @@ func (c *Client) tasksOverNATS(ctx context.Context, limit int) (TaskList, error)
 		return TaskList{}, err
 	}
 	all := TaskList{TaskList: wire.MergeTasks(lists...)}
+	// Missing parts come first, since the note may name only some.
 	if n := len(collectors) - len(lists); n > 0 {
-		all.Unanswered = append(all.Unanswered, fmt.Sprintf("%d of %d collectors", n, len(collectors)))
+		all.Unanswered = slices.Insert(all.Unanswered, 0, fmt.Sprintf("%d of %d collectors", n, len(collectors)))
 	}
 	if partitions := missingPartitions(collectors); len(partitions) > 0 {
-		all.Unanswered = append(all.Unanswered, "partitions "+wire.FormatRanges(partitions))
+		all.Unanswered = slices.Insert(all.Unanswered, 0, "partitions "+wire.FormatRanges(partitions))
 	} else { // one note is enough
 		all.Parts = status.PartsOf(collectors)
 	}
 	return all, nil
 }
 
+// maxNamedWorkers is how many workers a note names. Collectors list those first that they heard last.
+const maxNamedWorkers = 10
+
 // UnansweredNote names the workers whose tasks may be missing from a list, or returns "" if there are none.
 func UnansweredNote(list TaskList) string {
 	if len(list.Unanswered) == 0 {
 		return ""
 	}
-	return "no answer from " + text.Printable(strings.Join(list.Unanswered, ", ")) +
-		": stopped, disconnected, backlogged, or older than 0.6.0"
+	names := strings.Join(list.Unanswered[:min(len(list.Unanswered), maxNamedWorkers)], ", ")
+	if rest := len(list.Unanswered) - maxNamedWorkers; rest > 0 {
+		names += fmt.Sprintf(" and %d more", rest)
+	}
+	return "no answer from " + text.Printable(names) + ": stopped, disconnected, backlogged, or older than 0.6.0"
 }

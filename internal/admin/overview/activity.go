@@ -86,6 +86,11 @@ type Worker struct {
 	Dropped       uint64 `json:"dropped"`
 	Lost          uint64 `json:"lost"`
 	BufferPercent int    `json:"buffer"` // percent in use
+
+	// Set only in a View.
+	live     bool
+	heardAt  time.Time // LastSeen, by the collector's clock if that knows the worker
+	position int       // in the default order
 }
 
 type worker struct {

@@ -56,3 +56,14 @@ func TestActivityTracksRatesAndWorkers(t *testing.T) {
 		t.Errorf("%d workers, %d slots", len(a.workers), len(a.bySecond))
 	}
 }
+
+func TestDeadWorkersDoNotEvictLiveOne(t *testing.T) {
+	a := NewActivity()
+	for i := range maxWorkers {
+		a.Add(line(0, uint64(i), record.Info, "etl", "tick"))
+		a.Add(line(1+i, uint64(i), record.Error, "logbraid", "worker died"))
+	}
+	if w := a.Workers(noon)[0]; w.Name != "w0" || w.Records != maxWorkers {
+		t.Errorf("got %s with %d records, want w0 with %d", w.Name, w.Records, maxWorkers)
+	}
+}

@@ -46,7 +46,7 @@ type View struct {
 	BarSeconds  int                                   `json:"slot"` // seconds per bar of Chart
 	Chart       [ChartBars]histogram.LevelCounts      `json:"chart"`
 	Rates       [len(histogram.LevelCounts{})]float64 `json:"rates"`      // records per second, by level
-	Workers     []Worker                              `json:"workers"`    // the failed ones first
+	Workers     []Worker                              `json:"workers"`    // recent failures, then the live ones
 	Groups      []groups.Group                        `json:"groups"`     // the most recently appeared first
 	TotalGroups int                                   `json:"all_groups"` // including those omitted from Groups
 	Files       []FileUsage                           `json:"files"`
@@ -147,8 +147,10 @@ func (v *View) addRunStats(r status.Report, all bool) {
 	index := map[[2]string]int{}
 	for i, w := range v.Workers {
 		index[[2]string{w.App, w.Name}] = i
+		v.Workers[i].heardAt = w.LastSeen
 		if v.Now.Sub(w.LastSeen) < time.Minute {
 			v.ActiveWorkers++
+			v.Workers[i].live = w.Failure == "" && !v.NoCollector // unless the collector knows better
 		}
 	}
 	for _, runs := range r.TotalsByWorker() {
@@ -167,11 +169,13 @@ func (v *View) addRunStats(r status.Report, all bool) {
 		w.Dropped = runs.Dropped
 		w.Lost = runs.Lost
 		w.BufferPercent = runs.Full
+		w.live = runs.Active
+		w.heardAt = cmp.Or(runs.LastSeen, w.heardAt)
 		if runs.Vanished {
 			w.Failure = cmp.Or(w.Failure, outcome.Vanished)
 		}
 	}
-	v.Workers = SortWorkers(v.Workers, "")
+	v.Workers = livingFirst(v.Workers)
 	v.TotalWorkers = len(v.Workers)
 }
 

@@ -1,7 +1,10 @@
 package overview
 
 import (
+	"fmt"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -18,5 +21,30 @@ func TestWorkerAndItsWrapperCountAsOneWorker(t *testing.T) {
 	defer w.Close()
 	if got := w.View().Connected; got != 2 {
 		t.Errorf("got %d connected workers, want 2", got)
+	}
+}
+
+func TestViewListsRecentFailuresThenLiveWorkers(t *testing.T) {
+	for age, position := range map[time.Duration]int{time.Minute: 10, 48 * time.Hour: 1} {
+		now := time.Now()
+		runs := []collector.RunStats{
+			{App: "ci", Worker: "live", Active: true, LastSeen: now.AddDate(0, -1, 0)},
+			{App: "ci", Worker: "frozen", Vanished: true, LastSeen: now},
+			{App: "ci", Worker: "closed", Ended: true, LastSeen: now},
+		}
+		for i := range 600 {
+			runs = append(runs, collector.RunStats{App: "ci", Worker: fmt.Sprint("dead", i), Vanished: true, LastSeen: now.Add(-age)})
+		}
+		w := Config{Report: func() (status.Report, bool) { return status.NewReport(collector.Stats{Runs: runs}), true }}.Start()
+		defer w.Close()
+		workers := w.View().Workers
+		for name, want := range map[string]int{"frozen": 0, "live": position, "closed": 602} {
+			if got := slices.IndexFunc(workers, func(w Worker) bool { return w.Name == name }); got != want {
+				t.Errorf("600 workers died %v ago: %s is in row %d, want %d", age, name, got, want)
+			}
+		}
+		if !slices.Equal(SortWorkers(SortWorkers(workers, "name"), ""), workers) {
+			t.Error("the default sort does not restore the view's order")
+		}
 	}
 }

@@ -118,6 +118,9 @@ func (r Report) TotalsByWorker() []collector.RunStats {
 		w.Vanished = w.Vanished || run.Vanished
 		w.Active = w.Active || run.Active
 		w.Ended = w.Ended && run.Ended
+		if run.LastSeen.After(w.LastSeen) {
+			w.LastSeen = run.LastSeen
+		}
 		if !run.Ended {
 			w.Full = max(w.Full, run.Full)
 		}

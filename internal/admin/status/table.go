@@ -3,7 +3,6 @@ package status
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -114,8 +113,8 @@ func (r Report) FormatNotes() string {
 // maxRows keeps a table of runs on one screen.
 const maxRows = 40
 
-// WriteRuns writes a table of runs or workers, and their totals. A long table shows the rows with missing records first,
-// then the open ones, and sums up the rest.
+// WriteRuns writes a table of runs or workers, and their totals. A long table is ordered by [LivingFirst],
+// and sums up the rest.
 func WriteRuns(w io.Writer, runs []collector.RunStats, totals collector.Totals) error {
 	return writeRuns(w, runs, totals, maxRows)
 }
@@ -136,8 +135,11 @@ func writeRuns(w io.Writer, runs []collector.RunStats, totals collector.Totals, 
 	line([5]any{"logged", "written", "dropped", "lost", "unseen"}, "who")
 	var rest []collector.RunStats
 	if len(runs) > rows {
-		runs = slices.SortedStableFunc(slices.Values(runs), collector.RunStats.Compare)
-		runs, rest = runs[:rows], runs[rows:]
+		ordered := make([]collector.RunStats, len(runs))
+		for position, i := range LivingFirst(runs) {
+			ordered[position] = runs[i]
+		}
+		runs, rest = ordered[:rows], ordered[rows:]
 	}
 	for _, run := range runs {
 		who := text.Printable(run.App) + "/" + text.Printable(run.Worker)

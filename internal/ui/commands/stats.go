@@ -32,7 +32,7 @@ log directory, a remote one by its status page (--http), and all collectors of
 a NATS server with --nats-url. Repeat --dir to total several local ones.
 
 At every moment logged + excess = written + dropped + lost + unseen. More than
-40 runs are totalled by worker, those with missing records first. In stream
+40 runs are totalled by worker: recent failures, then live workers. In stream
 delivery it also shows the stream's backlog and free space.
 
 The time from the log call to the file is that of the oldest record of each batch.

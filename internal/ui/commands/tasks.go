@@ -35,7 +35,7 @@ func newTasksCommand() *cobra.Command {
 		Long: `Tasks lists the open blocks of logbraid.context (Python) and the running calls of
 publisher.Do (Go), on every machine that sends to the log. It neither stops nor
 signals a worker, and logs nothing. Workers that do not answer within two seconds
-are named on standard error.
+are named on standard error: the ten heard last, and a count of the rest.
 
 --filter sees a task's fields, and app, worker, run, host, pid and age (in
 seconds). If the task has a field of that name, ours is logbraid_host, logbraid_pid

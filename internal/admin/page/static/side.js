@@ -47,7 +47,7 @@ export function showGroups(groups, {range, now, live, choose}) {
 const maxWorkers = 500
 export let order = "" // of the workers: a column, with "-" for the reverse
 
-// sortBy lets a column's head sort, reverse, and return to the failed ones first.
+// sortBy lets a column's head sort, reverse, and return to the default order.
 export function sortBy(head) {
   const key = head.dataset.sort
   order = order === key ? "-" + key : order === "-" + key ? "" : key
@@ -61,9 +61,11 @@ function sorted(workers) {
   return order.startsWith("-") ? all.reverse() : all
 }
 
+// showWorkers keeps the server's default order on a live page, since only the server knows which workers are alive.
 export function showWorkers(workers, {all, now, live}) {
-  const shown = sorted(workers).slice(0, maxWorkers)
-  $("workers-note").textContent = [all > shown.length ? `${shown.length} of ${count(all)}` : all && count(all), !order && shown[0]?.failure && "failed ones first"].filter(Boolean).join(", ")
+  const shown = (live && !order ? workers : sorted(workers)).slice(0, maxWorkers)
+  const orderNote = live ? "recent failures first" : "failed ones first"
+  $("workers-note").textContent = [all > shown.length ? `${shown.length} of ${count(all)}` : all && count(all), !order && shown[0]?.failure && orderNote].filter(Boolean).join(", ")
   $("table").classList.toggle("losses", workers.some(w => w.dropped || w.lost) || /dropped|lost/.test(order))
   $("table").classList.toggle("finished", !live)
   const bad = (n, className = "") => make("td", className + (n ? " bad" : ""), brief(n))
