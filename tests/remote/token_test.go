@@ -35,6 +35,48 @@ func TestToken(t *testing.T) {
 	askWith(t, []string{short}, "serve", "--http", "0", dir).expect(t, 2, "at least 16")
 }
 
+func TestTokenFileOfAWindowsEditor(t *testing.T) {
+	t.Parallel()
+	wide := strings.Join(strings.Split(token+"\r\n", ""), "\x00")
+	for content, want := range map[string]string{
+		"\ufeff" + token + "\r\n":  token,
+		"\xff\xfe" + wide + "\x00": token,
+		"\xfe\xff\x00" + wide:      token,
+		"\ufeff":                   "",
+		"\xff\xfe":                 "",
+	} {
+		file := testutil.WriteFile(t, filepath.Join(t.TempDir(), "token"), content)
+		if got, err := (remote.TokenSettings{TokenFile: file}).Resolve(); got != want || (err != nil) != (want == "") {
+			t.Errorf("%q: got %q, %v; want %q, and an error if that is empty", content, got, err, want)
+		}
+	}
+}
+
+func TestTokenPastedIntoABrowser(t *testing.T) {
+	t.Parallel()
+	page := servePage(t, writeLog(t, line(1, "row")))
+	for pasted, want := range map[string]int{token: 200, url.QueryEscape(token): 200, token + "+": 403, "": 403} {
+		response := testutil.Value(http.Get(page + "/?token=" + pasted))
+		response.Body.Close()
+		if response.StatusCode != want {
+			t.Errorf("%q: got %s, want %d", pasted, response.Status, want)
+		}
+	}
+}
+
+func TestURLWithoutSchemeDoesNotShowTheToken(t *testing.T) {
+	t.Parallel()
+	dir := writeLog(t, line(1, "GET /?token=0000000000"))
+	address := strings.TrimPrefix(withToken(servePage(t, dir)), "http://")
+	for _, command := range []string{"logs", "logs -f --dir", "verify", "tasks --dir", "serve --http 0", "python read --follow --dir"} {
+		ask(t, append(strings.Fields(command), address)...).expect(t, 2, "must begin with http://")
+	}
+	for _, command := range []string{"stats", "stats --dir", "stats --http", "page --host"} {
+		ask(t, append(strings.Fields(command), address)...).expect(t, 2)
+	}
+	ask(t, "logs", dir, "--grep", "token=0000000000").expect(t, 0, "GET /?token=0000000000")
+}
+
 func TestMistakesDoNotShowTheToken(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()

@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/base/statefile"
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
@@ -27,7 +28,7 @@ func authenticate(w http.ResponseWriter, r *http.Request, token string) bool {
 	if given, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer "); ok && same(given) {
 		return true
 	}
-	if !same(r.URL.Query().Get("token")) {
+	if !same(remote.TokenOf(r.URL)) {
 		return false
 	}
 	http.SetCookie(w, &http.Cookie{Name: cookie, Value: token, HttpOnly: true, SameSite: http.SameSiteStrictMode})

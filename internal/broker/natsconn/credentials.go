@@ -1,16 +1,13 @@
 package natsconn
 
 import (
-	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"strings"
-	"unicode/utf16"
 
 	"github.com/nats-io/nkeys"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/textfile"
 )
 
 // Credentials are read on each connection attempt and never cached, so one that is rotated on disk takes effect at the next
@@ -56,7 +53,7 @@ func (c config) token() string {
 // readSecret reads a file that holds one secret. It trims surrounding white space, such as the final newline that an editor
 // or echo adds.
 func readSecret(path string) (string, error) {
-	secret, err := readText(path)
+	secret, err := textfile.Read(path)
 	if err != nil {
 		return "", err
 	}
@@ -64,20 +61,6 @@ func readSecret(path string) (string, error) {
 		return "", errors.New("the file is empty")
 	}
 	return secret, nil
-}
-
-// readText reads a text file, stripping surrounding white space and a byte order mark, which Notepad writes. It also decodes
-// UTF-16, which Windows PowerShell writes.
-func readText(path string) (string, error) {
-	data, err := filesystem.ReadFile(path)
-	if rest, isUTF16 := bytes.CutPrefix(data, []byte{0xff, 0xfe}); isUTF16 {
-		units := make([]uint16, len(rest)/2)
-		for i := range units {
-			units[i] = binary.LittleEndian.Uint16(rest[2*i:])
-		}
-		data = []byte(string(utf16.Decode(units)))
-	}
-	return strings.TrimSpace(strings.TrimPrefix(string(data), "\ufeff")), err
 }
 
 // readPublicKey derives the user's public key from a seed file.

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/base/textfile"
 	"github.com/logbraid/logbraid/internal/config/settings"
 )
 
@@ -30,14 +30,13 @@ func (s TokenSettings) Resolve() (string, error) {
 	case s.TokenFile == "":
 		return "", nil
 	}
-	content, err := os.ReadFile(s.TokenFile)
+	token, err := textfile.Read(s.TokenFile)
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
 		err = pathErr.Err // the path may be the token, set in the wrong variable
 	}
 	if err != nil {
 		return "", problem.Problem{Setting: fileVariable, Reason: "cannot be read: " + err.Error()}
 	}
-	token := strings.TrimSpace(string(content))
 	return token, checkToken(fileVariable, token)
 }
 

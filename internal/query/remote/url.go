@@ -10,13 +10,17 @@ import (
 	"github.com/logbraid/logbraid/internal/base/problem"
 )
 
-// urlPattern also matches a URL that has lost a slash to path cleaning, so that no error about a path shows its token.
-var urlPattern = lazyregexp.New(`^(?i:https?):[/\\]`)
+// urlPattern also matches a URL that has lost a slash to path cleaning, or has a token but no scheme, so that no error about
+// a path shows its token.
+var urlPattern = lazyregexp.New(`^(?i:https?):[/\\]|^[\w\[][\w\[\].:/@-]*\?(\S*&)?token=\S{8}`)
 
 // IsURL reports whether a reader's argument names a page rather than a path.
 func IsURL(path string) bool {
-	return strings.Contains(path, ":") && urlPattern.MatchString(path)
+	return strings.ContainsAny(path, ":?") && urlPattern.MatchString(path)
 }
+
+// TokenOf returns the token in a URL's query. A token has no spaces, so a + in it, as pasted from base64, stands for itself.
+func TokenOf(u *url.URL) string { return strings.ReplaceAll(u.Query().Get("token"), " ", "+") }
 
 // Name returns a reader's argument for display: a page's URL without its token, or a path as it is.
 func Name(argument string) string {
@@ -38,16 +42,16 @@ func (p Page) String() string { return p.url }
 // PageFromEnv parses a page's URL. If that has no token, it takes the environment's.
 func PageFromEnv(text string) (Page, error) {
 	u, err := url.Parse(text)
+	scheme, _, _ := strings.Cut(strings.ToLower(text), ":")
 	switch {
+	case scheme != "http" && scheme != "https":
+		return Page{}, urlProblem("must begin with http:// or https://")
 	case err != nil || u.Hostname() == "" || strings.Contains(u.Path, "token="):
 		return Page{}, urlProblem("is not valid") // err would show the token
 	case u.User != nil:
 		return Page{}, urlProblem("takes no user or password")
 	}
-	p := Page{
-		url:   Name(text),
-		token: strings.ReplaceAll(u.Query().Get("token"), " ", "+"), // as pasted from base64
-	}
+	p := Page{url: Name(text), token: TokenOf(u)}
 	if p.token != "" {
 		return p, checkToken("the token of "+p.url, p.token)
 	}
