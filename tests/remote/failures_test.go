@@ -191,6 +191,8 @@ func TestUnservedOptionsAreRefusedByName(t *testing.T) {
 	url := withToken(servePage(t, writeLog(t, line(1, "row"))))
 	ask(t, "verify", "--accept", "reboot", url).expect(t, 2, "--accept")
 	ask(t, "logs", "-C", "1001", url).expect(t, 2, "--context")
-	ask(t, "stats", "--dir", url).expect(t, 2, "--dir: is a URL")
+	ask(t, "stats", "--dir", url).expect(t, 2, "--dir: is a URL", "--http HOST:PORT")
+	ask(t, "level", "debug", "--dir", url).expect(t, 2, "machine, or --nats-url")
+	ask(t, "stats", "--http", url).expect(t, 2, "takes HOST:PORT")
 	ask(t, "python", "read", "--durable", "d", "--dir", url).expect(t, 2, "Durable")
 }

@@ -30,6 +30,9 @@ func NormalizeAddress(text string) (string, error) {
 		address = ":" + address
 	}
 	host, port, err := net.SplitHostPort(address)
+	if strings.Contains(text, "/") {
+		err = errors.New("takes HOST:PORT or a port, not a URL")
+	}
 	if err == nil && port == "" {
 		err = errors.New("missing port")
 	}

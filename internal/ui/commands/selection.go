@@ -137,7 +137,13 @@ func loadDirSetting(fs *pflag.FlagSet, others ...any) (dir string, loaded *setti
 	dirs, loaded := loadDirsSetting(fs, others...)
 	unused := slices.ContainsFunc([]string{"nats-url", "nats-url-file", "http"}, fs.Changed)
 	if slices.ContainsFunc(dirs, remote.IsURL) && !unused {
-		loaded.Refuse("LOGBRAID_DIR", "is a URL, and "+fs.Name()+" needs a directory on this machine")
+		reason := "is a URL, and " + fs.Name() + " needs a directory on this machine"
+		if http := fs.Lookup("http"); http != nil && !http.Hidden {
+			reason += ", or --http HOST:PORT"
+		} else if fs.Lookup("nats-url") != nil {
+			reason += ", or --nats-url"
+		}
+		loaded.Refuse("LOGBRAID_DIR", reason)
 	}
 	return dirs[len(dirs)-1], loaded
 }
