@@ -56,6 +56,7 @@ package consumer
 //	stream_truncation.go       detecting, at a durable reader's start, that the stream has lost its end
 //	stream_prefetch.go         pulling messages ahead of the reader
 //	stream_pace.go             how many to pull
+//	stream_timeout.go          timeouts that allow for a slow link
 //	stream_acks.go             acknowledging messages, keeping them in progress and giving them back
 //	stream_commit.go           Commit, also within a message
 //	stream_autosave.go         saving the position for a program that exits without Close

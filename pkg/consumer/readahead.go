@@ -71,7 +71,7 @@ func (c *Consumer) yieldAhead(ctx context.Context, yield func(record.Record, err
 		return true
 	}
 	if s := c.stream; s.cfg.Durable != "" {
-		ctx, cancel := context.WithTimeout(s.ctx, requestTimeout)
+		ctx, cancel := s.withTimeout(s.ctx, requestTimeout)
 		defer cancel()
 		if err := s.commit(ctx, c.rests[len(c.rests)-1-unhandled]); err != nil {
 			s.cfg.Diagnostics.Warn("checkpoint not saved; records will be repeated", "error", err)

@@ -33,6 +33,8 @@ type streamSource struct {
 	goroutines sync.WaitGroup // that keep checkpoints and look for streams
 	wake       chan struct{}  // holds a token when a feed may have a message or a gap
 
+	receivedBytes atomic.Int64 // also those of a message that has not arrived whole
+
 	window *readahead.Window // nil unless another process handles the records
 
 	// What a reader can do without.
@@ -78,7 +80,12 @@ func newStreamSource(ctx context.Context, cfg Config) (*streamSource, error) {
 		resetting:     newPermission(),
 	}
 	s.tracker = newTracker(cfg.Prefix, cfg.Filter, cfg.Group != "", func(p item) { s.pendingItems = append(s.pendingItems, p) })
-	hooks := natsconn.Hooks{Connected: s.onReconnect, Error: s.onError, IsOptional: s.isOptional}
+	hooks := natsconn.Hooks{
+		Connected:  s.onReconnect,
+		Received:   func(n int) { s.receivedBytes.Add(int64(n)) },
+		Error:      s.onError,
+		IsOptional: s.isOptional,
+	}
 	var err error
 	s.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, hooks)
 	if err != nil {
@@ -164,7 +171,7 @@ func (s *streamSource) discoverLoop() {
 
 // openFeeds adds a feed for each stream that has none. With fromStart, as for a stream created later, it reads from the beginning.
 func (s *streamSource) openFeeds(ctx context.Context, fromStart bool) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout)
+	ctx, cancel := s.withTimeout(ctx, 2*requestTimeout)
 	defer cancel()
 	names, err := s.streamNames(ctx)
 	if err != nil {
@@ -222,7 +229,7 @@ func (s *streamSource) streamNames(ctx context.Context) (names []string, _ error
 	case err != nil && !errors.Is(err, jetstream.ErrStreamNotFound):
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout/2)
+	ctx, cancel := s.withTimeout(ctx, requestTimeout/2)
 	defer cancel()
 	list := s.js.StreamNames(ctx)
 	for name := range list.Name() {
@@ -264,7 +271,11 @@ func (s *streamSource) notify() {
 func (s *streamSource) close() {
 	s.cancel()
 	s.goroutines.Wait()
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+	withTimeout := context.WithTimeout
+	if s.cfg.durableName() != "" { // only a checkpoint is worth waiting for a slow link
+		withTimeout = s.withTimeout
+	}
+	ctx, cancel := withTimeout(context.Background(), 2*time.Second)
 	defer cancel()
 	if s.nc.IsConnected() {
 		for _, f := range s.allFeeds() {

@@ -57,7 +57,7 @@ func (f *feed) unlockCheckpoint() { <-f.checkpointLock }
 
 // saveCheckpoint compares the feed with the server, and advances the checkpoint past the handled messages.
 func (f *feed) saveCheckpoint(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, checkpointTimeout)
+	ctx, cancel := f.source.withTimeout(ctx, checkpointTimeout)
 	defer cancel()
 	if err := f.lockCheckpoint(ctx); err != nil {
 		return err

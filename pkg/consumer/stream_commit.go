@@ -104,7 +104,7 @@ func (f *feed) markCommitted(partial runSeq) {
 // saveCommit is the part of saveCheckpoint for which the reader waits. It usually takes a durable reader one round
 // trip, and a member two.
 func (f *feed) saveCommit(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, checkpointTimeout)
+	ctx, cancel := f.source.withTimeout(ctx, checkpointTimeout)
 	defer cancel()
 	if err := f.lockCheckpoint(ctx); err != nil {
 		return err

@@ -239,7 +239,7 @@ func (f *feed) reattach(old *pullCursor) (*pullCursor, error) {
 
 // locateAndAttach finds the feed's position in the stream as it is now, and attaches there.
 func (f *feed) locateAndAttach(old *pullCursor) error {
-	ctx, cancel := context.WithTimeout(f.ctx, 2*requestTimeout)
+	ctx, cancel := f.source.withTimeout(f.ctx, 2*requestTimeout)
 	defer cancel()
 	if err := f.lockCheckpoint(ctx); err != nil {
 		return err

@@ -180,7 +180,7 @@ func (f *feed) fetchStreamInfo(ctx context.Context) (*jetstream.StreamInfo, erro
 	if !f.source.nc.IsConnected() {
 		return nil, errors.New("not connected to NATS")
 	}
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	ctx, cancel := f.source.withTimeout(ctx, requestTimeout)
 	defer cancel()
 	st, err := f.source.js.Stream(ctx, f.name)
 	if err != nil {

@@ -20,7 +20,8 @@ const mergeTimeout = 30 * time.Second
 
 // next returns the next item, of the next message where the last has been taken. Only the reader calls it.
 func (s *streamSource) next(ctx context.Context) (item, error) {
-	var waitingSince time.Time // since when a batch waits for another stream
+	var waited time.Duration // by a batch, for another stream
+	var checkedAt time.Time  // when waited was last updated; zero if no batch waits
 	for len(s.pendingItems) == 0 {
 		if s.ctx.Err() != nil {
 			return item{}, errClosed
@@ -37,14 +38,17 @@ func (s *streamSource) next(ctx context.Context) (item, error) {
 		}
 		var retry <-chan time.Time
 		if c.head != nil {
-			if len(c.idleFeeds) == 0 || s.tracker.isContiguous(c.head.message) || !mayHavePending(ctx, c.idleFeeds) {
-				waitingSince = time.Time{}
+			if len(c.idleFeeds) == 0 || s.tracker.isContiguous(c.head.message) || !s.mayHavePending(ctx, c.idleFeeds) {
+				waited = 0
+				checkedAt = time.Time{}
 				s.process(c)
 				continue
 			}
-			if waitingSince.IsZero() {
-				waitingSince = time.Now()
-			} else if time.Since(waitingSince) > mergeTimeout {
+			if !checkedAt.IsZero() {
+				waited += min(time.Since(checkedAt), requestTimeout) // the rest is a slow link, not a stalled stream
+			}
+			checkedAt = time.Now()
+			if waited > mergeTimeout {
 				s.process(c)
 				return item{gap: &Gap{Err: fmt.Errorf("a stream is stalled: earlier records on %s may be missed", c.head.subject)}}, nil
 			}
@@ -113,8 +117,8 @@ func (s *streamSource) nextCandidate() (c mergeCandidate, _ error) {
 }
 
 // mayHavePending reports whether one of the feeds may have a message on its way.
-func mayHavePending(ctx context.Context, feeds []*feed) bool {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+func (s *streamSource) mayHavePending(ctx context.Context, feeds []*feed) bool {
+	ctx, cancel := s.withTimeout(ctx, requestTimeout)
 	defer cancel()
 	for _, f := range feeds {
 		f.mu.Lock()

@@ -108,10 +108,26 @@ func (p *prefetcher) next() (*nats.Msg, error) {
 		case <-p.wake:
 		case <-p.ctx.Done():
 		case <-time.After(2 * heartbeatInterval):
-			return nil, jetstream.ErrNoHeartbeat
+			if !p.awaitInTransit() {
+				return nil, jetstream.ErrNoHeartbeat
+			}
 		}
 	}
 	return nil, p.ctx.Err()
+}
+
+// awaitInTransit waits for what the server has sent so far, and reports whether any of it is for this prefetcher. Arriving
+// bytes alone would not show that: a server that has lost the pull request still answers other requests.
+func (p *prefetcher) awaitInTransit() bool {
+	ctx, cancel := context.WithCancel(p.ctx)
+	defer cancel()
+	select {
+	case <-p.wake:
+		return true
+	case <-ping(ctx, p.nc):
+	}
+	pending, _, _ := p.sub.Pending() // a message counts until receive has returned
+	return pending > 0 || len(p.wake) > 0
 }
 
 // take returns the first message of the queue, if there is one, and requests more as needed.

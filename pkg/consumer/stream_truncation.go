@@ -20,7 +20,7 @@ func formatLastMessage(p streams.Position) string {
 // wasTruncated reports whether the stream is known to have lost messages that the holder's previous reader had. Where
 // the role or a limit prevents the check, the checkpoint is trusted.
 func (f *feed) wasTruncated(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, checkpointTimeout)
+	ctx, cancel := f.source.withTimeout(ctx, checkpointTimeout)
 	defer cancel()
 	info, err := f.fetchStreamInfo(ctx)         // after the holder, which another process may be advancing
 	if err != nil || info.Config.Replicas > 1 { // a replica may only be out of date

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"math/rand/v2"
 	"net"
 	"slices"
@@ -50,7 +51,7 @@ func Connect(cfg Config, log *slog.Logger, hooks Hooks) (*nats.Conn, error) {
 	}
 	cfg = WithAbsolutePaths(cfg)
 	e := &eventHandler{log: log, hooks: hooks, usesJoinToken: UsesJoinToken(cfg), done: make(chan struct{})}
-	d := &dialer{events: e, onDial: hooks.Dialing}
+	d := &dialer{events: e, onDial: hooks.Dialing, onReceive: hooks.Received}
 	var pin []nats.Option
 	if e.usesJoinToken {
 		var err error
@@ -126,6 +127,9 @@ func options(cfg config, d *dialer) ([]nats.Option, string, error) {
 			}
 			return reconnectDelay(attempt, ceiling)
 		}),
+	}
+	if d.onReceive != nil {
+		opts = append(opts, nats.MaxPingsOutstanding(math.MaxInt)) // see watchedConn
 	}
 	if cfg.Inbox != "" {
 		opts = append(opts, nats.CustomInboxPrefix(cfg.Inbox))

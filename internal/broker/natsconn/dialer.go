@@ -22,7 +22,8 @@ type dialer struct {
 	conn              atomic.Pointer[nats.Conn] // set once Connect has returned
 	lastConn          net.Conn                  // from the previous attempt
 	events            *eventHandler
-	onDial            func() // see Hooks.Dialing
+	onDial            func()          // see Hooks.Dialing
+	onReceive         func(bytes int) // see Hooks.Received
 }
 
 // attempt starts a connection attempt. It first closes the previous socket: when a handshake fails during a reconnect,
@@ -37,10 +38,14 @@ func (d *dialer) attempt(open func() (net.Conn, error)) (conn net.Conn, err erro
 	d.refreshNKey()
 	d.lastConn = nil
 	conn, err = open()
-	if err == nil {
-		d.lastConn = conn
+	if err != nil {
+		return nil, err
 	}
-	return conn, err
+	if d.onReceive != nil {
+		conn = watchSilence(conn, d.onReceive)
+	}
+	d.lastConn = conn
+	return conn, nil
 }
 
 // Dial implements nats.CustomDialer.

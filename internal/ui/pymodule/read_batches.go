@@ -9,9 +9,6 @@ import (
 	"github.com/logbraid/logbraid/pkg/consumer"
 )
 
-// commitTimeout bounds a commit while the server is unreachable. The next commit covers that batch too.
-const commitTimeout = 30 * time.Second
-
 // errModuleLeft ends a read whose last batch will not be acknowledged. That is no failure.
 var errModuleLeft = errors.New("the module has left its loop")
 
@@ -92,10 +89,8 @@ func (b *batchWriter) finishBatch(ctx context.Context) error {
 	if !b.options.ManualCommit {
 		return nil
 	}
-	// The batch is stored, so commit it even if the read has been interrupted since.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commitTimeout)
-	defer cancel()
-	if err := b.log.Commit(ctx); err != nil {
+	// The batch is stored, so commit it even if the read has been interrupted since. Commit has its own timeout.
+	if err := b.log.Commit(context.WithoutCancel(ctx)); err != nil {
 		b.options.Diagnostics.Warn("batch not committed; its records may be repeated", "error", err)
 	}
 	return nil

@@ -1,0 +1,89 @@
+package consumer
+
+import (
+	"context"
+	"time"
+
+	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/internal/base/backoff"
+)
+
+// Replies and heartbeats share the connection with the messages, and one message of 1 MiB takes 21 seconds at 50 kB/s. A
+// ping distinguishes a late reply from a missing one: its pong arrives after everything that the server had sent before.
+
+const (
+	// A link is congested if a pong takes longer than congestionInterval, while at least congestionBytes arrive. That is
+	// more than the replies alone amount to.
+	congestionInterval = 500 * time.Millisecond
+	congestionBytes    = 8 << 10
+	// maxCongestedWait bounds a wait on a link that stays congested.
+	maxCongestedWait = 5 * time.Minute
+)
+
+// ping returns a channel that is closed when the pong arrives, the connection is lost or ctx ends.
+func ping(ctx context.Context, nc *nats.Conn) <-chan struct{} {
+	ctx, cancel := context.WithTimeout(ctx, maxCongestedWait)
+	go func() {
+		defer cancel()
+		if nc.IsConnected() {
+			_ = nc.FlushWithContext(ctx) // after a failure, too, nothing more is on its way
+		}
+	}()
+	return ctx.Done()
+}
+
+// withTimeout is context.WithTimeout for requests to the server. The timeout restarts while the link is congested.
+func (s *streamSource) withTimeout(parent context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
+	bounded, cancel := context.WithTimeout(parent, maxCongestedWait) // without a deadline, nats.go would add its own
+	ctx := &requestContext{Context: bounded, done: make(chan struct{})}
+	go func() {
+		ctx.err = s.awaitTimeout(bounded, timeout)
+		close(ctx.done)
+	}()
+	return ctx, cancel
+}
+
+// awaitTimeout returns context.DeadlineExceeded after timeout without congestion, or else the error of ctx.
+func (s *streamSource) awaitTimeout(ctx context.Context, timeout time.Duration) error {
+	var pong <-chan struct{} // nil in the first interval, in which most requests end
+	for left := timeout; left > 0; {
+		before := s.receivedBytes.Load()
+		if !backoff.Wait(ctx, congestionInterval) {
+			return ctx.Err()
+		}
+		left -= congestionInterval
+		if pong == nil || isClosed(pong) {
+			pong = ping(ctx, s.nc)
+		} else if s.receivedBytes.Load()-before >= congestionBytes {
+			left = timeout
+		}
+	}
+	return context.DeadlineExceeded
+}
+
+// A requestContext can end with context.DeadlineExceeded before its deadline, which those of package context cannot.
+type requestContext struct {
+	context.Context
+	done chan struct{}
+	err  error // set before done is closed
+}
+
+func (c *requestContext) Done() <-chan struct{} { return c.done }
+
+func (c *requestContext) Err() error {
+	if c.Context.Err() == nil && !isClosed(c.done) {
+		return nil
+	}
+	<-c.done // it follows the parent at once
+	return c.err
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
