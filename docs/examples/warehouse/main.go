@@ -15,7 +15,6 @@ import (
 	"os"
 	"os/signal"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
@@ -63,16 +62,22 @@ func run(ctx context.Context, source string) error {
 		return err
 	}
 	defer c.Close()
-	for {
-		batch, err := collect(ctx, c)
-		if err != nil || ctx.Err() != nil {
-			return err
-		}
+	store := func(batch []record.Record) error {
 		if err := insert(db, batch); err != nil {
 			return err // the batch is delivered again
 		}
 		if err := c.Commit(ctx); err != nil {
 			log.Println(err) // the batch may be delivered again
+		}
+		return nil
+	}
+	for {
+		rest, err := storeFullBatches(ctx, c, store)
+		if err != nil || ctx.Err() != nil {
+			return err
+		}
+		if err := store(rest); err != nil {
+			return err
 		}
 	}
 }
@@ -94,13 +99,17 @@ func config(source string) (consumer.Config, error) {
 	return cfg, err
 }
 
-// collect returns batchSize records, or those that arrive within batchWait of the first.
-func collect(ctx context.Context, c *consumer.Consumer) (batch []record.Record, _ error) {
+// storeFullBatches stores batches of batchSize records, and returns the first that is not full after batchWait. It stays in
+// the loop until then, because the next loop reopens the file, and decompresses it from its start.
+func storeFullBatches(ctx context.Context, c *consumer.Consumer, store func([]record.Record) error) ([]record.Record, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	startTimer := sync.OnceFunc(func() { time.AfterFunc(batchWait, cancel) })
+	var batch []record.Record
+	var timer *time.Timer
 	for rec, err := range c.Records(ctx) {
-		startTimer()
+		if timer == nil {
+			timer = time.AfterFunc(batchWait, cancel)
+		}
 		if gap, ok := errors.AsType[*consumer.Gap](err); ok {
 			log.Println("gap:", gap)
 			continue
@@ -108,9 +117,15 @@ func collect(ctx context.Context, c *consumer.Consumer) (batch []record.Record, 
 			return nil, err
 		}
 		batch = append(batch, rec)
-		if len(batch) == batchSize {
-			break
+		if len(batch) < batchSize {
+			continue
 		}
+		timer.Stop()
+		timer = nil
+		if err := store(batch); err != nil {
+			return nil, err
+		}
+		batch = batch[:0]
 	}
 	return batch, nil
 }
