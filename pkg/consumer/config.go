@@ -32,6 +32,10 @@ type Config struct {
 	// LOGBRAID_HTTP_TOKEN or LOGBRAID_HTTP_TOKEN_FILE. If the page fails, the loop ends with an error, and the next
 	// loop resumes there.
 	Dir string
+	// Dirs are several directories or URLs, which are merged with each other and with Dir as the commands do it. So are the
+	// logs of a page that serves several. A merge cannot be combined with Durable or UntilEnd, and is read once: the next
+	// loop continues after a break, but not after the end or an error.
+	Dirs []string
 	// Follow waits at the end of Dir for more records, across rotations and restarts, and for a log that does not exist
 	// yet. Without it the loop ends there. A consumer over NATS always follows.
 	Follow bool
@@ -112,6 +116,11 @@ const (
 )
 
 func (c Config) withDefaults() Config {
+	c.Dirs = slices.Clone(c.Dirs)
+	if c.Dir == "" && len(c.Dirs) > 0 && c.Dirs[0] != "" {
+		c.Dir = c.Dirs[0]
+		c.Dirs = c.Dirs[1:]
+	}
 	c.Prefix = cmp.Or(c.Prefix, wire.DefaultPrefix)
 	c.Delivery = cmp.Or(c.Delivery, "direct")
 	c.Stream = cmp.Or(c.Stream, wire.DefaultStream)
@@ -154,8 +163,17 @@ func (c Config) problems() problem.List {
 	if _, err := filter.ParseExpr(c.FilterExpr, time.Now()); err != nil {
 		l.Add("FilterExpr", "", err.Error(), "")
 	}
-	if scheme, _, ok := strings.Cut(c.Dir, "://"); ok && slices.Contains([]string{"nats", "tls", "ws", "wss"}, scheme) {
+	if slices.ContainsFunc(c.paths(), isNATSURL) {
 		l.Add("Dir", "", "is a URL: set NATS.URL instead", "")
+	}
+	if slices.Contains(c.Dirs, "") {
+		l.Add("Dirs", "", "has an empty path", "logs")
+	}
+	if len(c.Dirs) > 0 && c.Durable != "" {
+		l.Add("Durable", c.Durable, "needs one log directory: a reader of several keeps no checkpoint", "")
+	}
+	if len(c.Dirs) > 0 && c.UntilEnd {
+		l.Add("UntilEnd", "", "needs one log, not several", "")
 	}
 	if remote.IsURL(c.Dir) && c.Durable != "" {
 		l.Add("Durable", c.Durable, "needs a log directory or a stream: a reader of a page's URL keeps no checkpoint", "")
@@ -185,6 +203,14 @@ func (c Config) problems() problem.List {
 	}
 	return l
 }
+
+func isNATSURL(path string) bool {
+	scheme, _, ok := strings.Cut(path, "://")
+	return ok && slices.Contains([]string{"nats", "tls", "ws", "wss"}, scheme)
+}
+
+// paths returns Dir and Dirs.
+func (c Config) paths() []string { return append([]string{c.Dir}, c.Dirs...) }
 
 // durableName returns the name under which a stream's server keeps the position; "" for a live reader.
 func (c Config) durableName() string { return cmp.Or(c.Durable, c.Group) }

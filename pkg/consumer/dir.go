@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,12 +30,15 @@ type dirReader struct {
 	closeCtx   context.Context
 	cancel     func()
 
-	// Owned by the loop under way.
+	merged *mergedRead // nil for one log; owned by the loop under way
+
+	// Owned by merged, or else by the loop under way.
 	job                string // with UntilEnd or "previous": its ID, which later loops keep
 	matcher            *filter.Matcher
 	parser             *parser
 	hints              *filter.Hints // nil once a record has matched, or they were given
 	trailerScanner     jsonline.TrailerScanner
+	isMerge            bool            // of several logs
 	logIsUnfiltered    bool            // the file gets every record of a run, so a seq that it lacks is a gap
 	reportedNotices    map[string]bool // caveats, which come once
 	noticesSinceRecord map[string]bool // notes since the last record, which the next loop finds again
@@ -70,11 +74,11 @@ func (d *dirReader) commit() error {
 }
 
 func newDirReader(cfg Config, window *readahead.Window) (*dirReader, error) {
-	source, err := reader.Locate(cfg.Dir)
+	log, err := cfg.openLog()
 	if err != nil && !(cfg.waitsForLog() && errors.Is(err, reader.ErrNoLog)) {
 		return nil, err
 	}
-	checkpoint, err := openCheckpoint(cfg, source.Dir)
+	checkpoint, err := openCheckpoint(cfg, log)
 	if err != nil {
 		return nil, err
 	}
@@ -132,33 +136,57 @@ func (d *dirReader) records(ctx context.Context, yield func(record.Record, error
 type deliverFunc func(record.Record, error) error
 
 func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
+	if d.merged != nil {
+		return d.merged.deliver(ctx, out)
+	}
 	if err := d.markLineHandled(); err != nil {
 		return err
 	}
-	source, err := d.locate(ctx)
+	log, err := d.awaitLog(ctx)
 	if err != nil {
 		return err
 	}
-	o := source.Handler
-	unfiltered := o.DescribeOmissions() == "" && !strings.Contains(o.Path, "{logger}")
-	d.logIsUnfiltered = unfiltered && (o.Main || source.Name == layout.DefaultLog)
-	for _, caveat := range []string{source.OmissionsNote(), source.UnrecognizedNote(), source.TruncatedNote()} {
-		if err := out.reportOnce(d.reportedNotices, caveat); err != nil {
-			return err
+	if len(log.Sources()) == 1 {
+		return d.readLog(ctx, log, out)
+	}
+	d.merged, err = d.startMerge(log)
+	if err != nil {
+		return err
+	}
+	return d.merged.deliver(ctx, out)
+}
+
+// isFiltered reports whether a source's file may get only some records of a run.
+func isFiltered(source reader.Source) bool {
+	h := source.Handler
+	isMain := h.Main || source.Name == layout.DefaultLog
+	return !isMain || h.DescribeOmissions() != "" || strings.Contains(h.Path, "{logger}")
+}
+
+func (d *dirReader) readLog(ctx context.Context, log *reader.Log, out deliverFunc) error {
+	sources := log.Sources()
+	d.isMerge = len(sources) > 1
+	d.logIsUnfiltered = !slices.ContainsFunc(sources, isFiltered)
+	for _, source := range sources {
+		for _, caveat := range []string{source.OmissionsNote(), source.UnrecognizedNote(sources...), source.TruncatedNote()} {
+			if err := out.reportOnce(d.reportedNotices, caveat); err != nil {
+				return err
+			}
 		}
 	}
-	if note := source.AsLog().PartNote(d.cfg.filter()); note != "" && !d.reportedNotices[note] {
+	if note := log.PartNote(d.cfg.filter()); note != "" && !d.reportedNotices[note] {
 		d.reportedNotices[note] = true
 		d.cfg.Diagnostics.WarnContext(problem.AsNote(ctx), note) // no Gap: the directory has all of its own records
 	}
-	if staysWithJob := d.cfg.UntilEnd || d.cfg.Job == "previous"; staysWithJob && d.job == "" {
-		ids, err := source.AsLog().ResolveJobIDs(ctx, reader.Request{Job: d.cfg.Job, JobApps: d.cfg.Filter.Apps}, true)
+	staysWithJob := d.cfg.UntilEnd || d.cfg.Job == "previous"
+	if staysWithJob && d.job == "" && !d.isMerge {
+		ids, err := log.ResolveJobIDs(ctx, reader.Request{Job: d.cfg.Job, JobApps: d.cfg.Filter.Apps}, true)
 		if err != nil {
 			return err
 		}
 		d.job = cmp.Or(ids...)
 	}
-	f, err := source.AsLog().AttachJobResolver(ctx, d.cfg.filter())
+	f, err := log.AttachJobResolver(ctx, d.cfg.filter())
 	if err != nil {
 		return err
 	} else if f.UsesJob() {
@@ -167,7 +195,10 @@ func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
 	// The filter is applied here, since gaps show only among all records.
 	req := reader.Request{
 		Job: cmp.Or(d.job, d.cfg.Job), JobApps: d.cfg.Filter.Apps, UntilJobEnd: d.cfg.UntilEnd,
-		Committed: true, From: d.checkpoint.Cursor, SkipTo: d.cfg.Since, Prefilter: f, Checker: d.parser.picker,
+		Committed: true, From: d.checkpoint.Cursor, SkipTo: d.cfg.Since, Prefilter: f,
+	}
+	if !d.isMerge { // a merge reads other lines before it shows one
+		req.Checker = d.parser.picker
 	}
 	if req.From.HeadHash != 0 {
 		req.SkipTo = time.Time{}
@@ -177,30 +208,38 @@ func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
 	}
 	handle := func(found reader.Result) error {
 		if f.JobOf != nil && f.JobOf(found.Line) == "" { // a page may have failed, and the filter would skip the record
-			if err := source.AsLog().Err(); err != nil {
+			if err := log.Err(); err != nil {
 				return err
 			}
+		}
+		if d.isMerge && found.Line != nil && !found.FailsPrefilter {
+			d.parser.picker.Pick(found.Line)
 		}
 		return d.handleResult(found, out)
 	}
 	if d.cfg.Follow || d.cfg.UntilEnd {
-		return source.AsLog().Follow(ctx, req, handle, d.checkpoint.saveIfDue)
+		return log.Follow(ctx, req, handle, d.checkpoint.saveIfDue)
 	}
-	if err := source.AsLog().Read(ctx, req, handle); err != nil {
+	if err := log.Read(ctx, req, handle); err != nil {
 		return err
 	}
-	if err := d.warnAboutFilter(ctx, source); err != nil {
+	if err := d.warnAboutFilter(ctx, log); err != nil {
 		return err
 	}
-	return cmp.Or(out.reportOnce(d.reportedNotices, source.UndeliveredNote()), source.AsLog().Err())
+	for _, source := range sources {
+		if err := out.reportOnce(d.reportedNotices, source.UndeliveredNote()); err != nil {
+			return err
+		}
+	}
+	return log.Err()
 }
 
 // warnAboutFilter warns, as the commands do, of values that a condition could not compare and of names that no record has.
-func (d *dirReader) warnAboutFilter(ctx context.Context, source reader.Source) (err error) {
+func (d *dirReader) warnAboutFilter(ctx context.Context, log *reader.Log) (err error) {
 	notes := filter.Warnings(d.matcher)
 	if d.hints != nil {
 		var hints []string
-		hints, err = source.AsLog().ResolveHints(ctx, d.hints)
+		hints, err = log.ResolveHints(ctx, d.hints)
 		notes = append(notes, hints...)
 		d.hints = nil
 	}
@@ -211,19 +250,31 @@ func (d *dirReader) warnAboutFilter(ctx context.Context, source reader.Source) (
 	return err
 }
 
-// locate finds the log. A consumer that follows may have started before the master.
-func (d *dirReader) locate(ctx context.Context) (reader.Source, error) {
+func (c Config) openLog() (*reader.Log, error) {
+	if len(c.Dirs) > 0 || remote.IsURL(c.Dir) {
+		return reader.Open(c.paths()...)
+	}
+	source, err := reader.Locate(c.Dir) // also without a log, it names the checkpoint's directory
+	return source.AsLog(), err
+}
+
+// awaitLog opens the log. A consumer that follows may have started before the master.
+func (d *dirReader) awaitLog(ctx context.Context) (*reader.Log, error) {
 	for {
-		source, err := reader.Locate(d.cfg.Dir)
+		log, err := d.cfg.openLog()
 		if !d.cfg.waitsForLog() || !errors.Is(err, reader.ErrNoLog) {
-			return source, err
+			return log, err
 		}
 		if waiting := "waiting for the log"; !d.reportedNotices[waiting] {
 			d.reportedNotices[waiting] = true
-			d.cfg.Diagnostics.Warn(waiting, "dir", remote.Name(d.cfg.Dir))
+			var names []string
+			for _, path := range d.cfg.paths() {
+				names = append(names, remote.Name(path))
+			}
+			d.cfg.Diagnostics.Warn(waiting, "dir", strings.Join(names, ", "))
 		}
 		if !backoff.Wait(ctx, 100*time.Millisecond) {
-			return source, ctx.Err()
+			return nil, ctx.Err()
 		}
 	}
 }
@@ -261,7 +312,7 @@ func (d *dirReader) handleResult(f reader.Result, out deliverFunc) (err error) {
 		}
 	}
 	d.current = checkpointStep{f.Cursor, run, max(last, seq), true}
-	isNew := seq > last || seq == 0
+	isNew := seq > last || seq == 0 || d.isMerge // a merge has removed the duplicates
 	if isNew && !f.FailsPrefilter && d.matcher.Match(f.Line) {
 		line := make([]byte, len(f.Line)) // the loop may keep it; bytes.Clone is slower
 		copy(line, f.Line)

@@ -61,7 +61,7 @@ type checkpoint struct {
 	savedAt time.Time
 }
 
-func openCheckpoint(cfg Config, logDir string) (*checkpoint, error) {
+func openCheckpoint(cfg Config, log *reader.Log) (*checkpoint, error) {
 	c := &checkpoint{refs: 1, progress: progress{
 		Version: checkpointVersion,
 		Runs:    map[string]*runProgress{},
@@ -72,6 +72,7 @@ func openCheckpoint(cfg Config, logDir string) (*checkpoint, error) {
 		return c, nil
 	}
 	if cfg.StateDir == "" {
+		logDir := log.Sources()[0].Dir
 		_ = os.MkdirAll(logDir, 0o750) // as the master would make it; the next call reports a failure
 		cfg.StateDir = layout.StatePath(logDir, layout.ConsumersDir)
 	}

@@ -6,12 +6,14 @@ import re
 import warnings
 from itertools import chain
 from time import monotonic
-from typing import TYPE_CHECKING, Any, Generator, Iterable
+from typing import TYPE_CHECKING, Any, Generator, Iterable, Union
 
 from ._read_process import ReadProcess
 
 if TYPE_CHECKING:
     import datetime
+
+    _Path = Union[str, os.PathLike[str]]
 
 # Seconds between acknowledgements. A fast loop saves a system call for each record; a slow one acknowledges each.
 _ACK_EVERY = 0.002
@@ -26,7 +28,7 @@ class MissedRecordsWarning(RuntimeWarning):
     """Records are missing from what read yields: they were dropped, lost or deleted, or are not delivered yet."""
 
 
-def read(dir: str | os.PathLike[str] = "logs", *, filter: str = "", follow: bool = False, durable: str = "",
+def read(dir: _Path | Iterable[_Path] = "logs", *, filter: str = "", follow: bool = False, durable: str = "",
          columns: Iterable[str] | None = None, since: str | datetime.date | datetime.timedelta | None = None,
          job: str | int | None = None, until_end: bool = False, url: str | None = None, group: str = "",
          state_dir: str | os.PathLike[str] | None = None) -> Generator[dict[str, Any], None, None]:
@@ -37,6 +39,7 @@ def read(dir: str | os.PathLike[str] = "logs", *, filter: str = "", follow: bool
     is asked for, so the one at which a loop is left comes again. state_dir keeps it outside a read-only log.
 
     dir may be the URL of the log's status page, but not with durable. Its token is the URL's, or LOGBRAID_HTTP_TOKEN.
+    A list of directories and URLs is merged into one log, but not with durable or until_end.
 
     url reads from that NATS server instead, and always follows. Credentials and the delivery come from the LOGBRAID_
     variables; since and durable need stream delivery. Readers with the same group share the records.
@@ -71,7 +74,7 @@ def read(dir: str | os.PathLike[str] = "logs", *, filter: str = "", follow: bool
             process.acknowledge()
 
 
-def read_batches(dir: str | os.PathLike[str] = "logs", *, size: int = 1000, wait: float | datetime.timedelta = 1.0,
+def read_batches(dir: _Path | Iterable[_Path] = "logs", *, size: int = 1000, wait: float | datetime.timedelta = 1.0,
                  filter: str = "", follow: bool = False, durable: str = "", columns: Iterable[str] | None = None,
                  since: str | datetime.date | datetime.timedelta | None = None, job: str | int | None = None,
                  until_end: bool = False, url: str | None = None, group: str = "",
@@ -113,13 +116,17 @@ def read_batches(dir: str | os.PathLike[str] = "logs", *, size: int = 1000, wait
                 warnings.warn(item[1], UserWarning, stacklevel=2)
 
 
-def _invocation(dir: str | os.PathLike[str], *, filter: str, follow: bool, durable: str, columns: Iterable[str] | None,
+def _invocation(dir: _Path | Iterable[_Path], *, filter: str, follow: bool, durable: str, columns: Iterable[str] | None,
                 since: object, job: str | int | None, until_end: bool, url: str | None, group: str,
                 state_dir: str | os.PathLike[str] | None) -> tuple[list[str], dict[str, str] | None]:
     """Check the arguments of read, and return the program's flags and environment."""
-    _check_source(os.fsdecode(dir), url, group, job=job, until_end=until_end or None, state_dir=state_dir)
-    source, env = _split_token(os.fspath(dir))
-    flags = [f"--dir={source}", f"--filter={filter or ''}", f"--follow={bool(follow)}",
+    dirs = [os.fsdecode(path) for path in ([dir] if isinstance(dir, (str, bytes, os.PathLike)) else dir)]
+    if not dirs:
+        raise ValueError("dir is empty")
+    for path in dirs:
+        _check_source(path, url, group, job=job, until_end=until_end or None, state_dir=state_dir)
+    sources, env = _source_flags(dirs)
+    flags = [*sources, f"--filter={filter or ''}", f"--follow={bool(follow)}",
              f"--durable={durable or ''}", *_selection(columns, since, job, until_end)]
     if url:
         flags += ["--nats", f"--group={group or ''}"]
@@ -147,6 +154,8 @@ def _check_source(dir: str, url: str | None, group: str, **dir_options: object) 
             raise ValueError('a page takes a string without user or password, such as "http://logs.example.com:9464"')
     elif re.match(r"[\w+-]{2,}://|(nats|tls|wss?):[/\\]", dir):  # pathlib leaves one slash
         raise ValueError('dir takes a log directory; to read from NATS, pass url="nats://..."')
+    elif re.search(r"\?(.*&)?token=", dir):
+        raise ValueError("a page's URL must begin with http:// or https://")
     if url is None:
         if group:
             raise ValueError("group needs url: only readers over NATS can share the records")
@@ -160,9 +169,18 @@ def _check_source(dir: str, url: str | None, group: str, **dir_options: object) 
             raise ValueError(f"{name} needs a log directory, and cannot be combined with url")
 
 
+def _source_flags(dirs: list[str]) -> tuple[list[str], dict[str, str] | None]:
+    """Return the flags and the environment that name the logs. Each of several URLs may have a token of its own."""
+    if len(dirs) == 1:  # this also works with an older logbraid program
+        source, env = _split_token(dirs[0])
+        return [f"--dir={source}"], env
+    variables = {f"_LOGBRAID_READ_{i}": path for i, path in enumerate(dirs)}
+    return [f"--dir-variable={name}" for name in variables], {**os.environ, **variables}
+
+
 def _split_token(dir: str) -> tuple[str, dict[str, str] | None]:
     """Move the token of a page's URL into the environment, since every user can read a command line."""
-    found = re.match(_PAGE + r"[^?#]*(?=\?(?:[^#]*&)?token=([^&#]+))", os.fsdecode(dir))
+    found = re.match(_PAGE + r"[^?#]*(?=\?(?:[^#]*&)?token=([^&#]+))", dir)
     if not found:
         return dir, None
     from urllib.parse import unquote

@@ -20,6 +20,8 @@ _JSON_STARTS = ("{", "[", '"' + _NOTE)
 _TERMS = {
     "FilterExpr: ": "filter: ",
     "Since: ": "since: ",
+    "Dirs: ": "dir: ",
+    "UntilEnd: ": "until_end: ",
     "Durable=": "durable=",
     "Group=": "group=",
     "with Group": "with group",

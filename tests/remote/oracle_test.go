@@ -26,6 +26,7 @@ func TestURLsAnswerAsDirectories(t *testing.T) {
 	t.Run("notes", c.testNotes)
 	t.Run("hints", c.testHints)
 	t.Run("consumer", c.testConsumer)
+	t.Run("merging consumer", c.testMergingConsumer)
 	t.Run("page", c.testPage)
 	t.Run("cuts", c.testCuts)
 }

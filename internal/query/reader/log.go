@@ -122,6 +122,9 @@ func looksLikeFile(path string) bool {
 	return hasLogExt || ext != "" && len(rotated) > 0
 }
 
+// Sources returns the log's sources. The caller must not change them.
+func (l *Log) Sources() []Source { return l.sources }
+
 // AsLog returns a Log with only this source.
 func (s Source) AsLog() *Log { return &Log{[]Source{s}} }
 
@@ -150,7 +153,7 @@ type Request struct {
 	// Progress is called periodically with the bytes read and the total, both in stored bytes of the current source.
 	Progress func(done, total int64)
 
-	// Committed stops at the journal's last commit, and gives each record its Cursor. Committed, From, SkipTo and UntilJobEnd
+	// Committed stops at the journal's last commit, and gives each record its Cursor. From, Checker and UntilJobEnd
 	// require a log with one source.
 	Committed bool
 	From      Cursor    // resume after this record

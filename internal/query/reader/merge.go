@@ -197,6 +197,9 @@ func (m *merger) choose() (best *feed, again bool) {
 }
 
 func (f *feed) olderThan(g *feed) bool {
+	if f.head.FailsPrefilter || g.head.FailsPrefilter { // it may have no time, and must not hold back a match
+		return !g.head.FailsPrefilter
+	}
 	const end = len(jsonline.HeadOpen) + jsonline.TimeLen
 	return bytes.Compare(f.head.Line[:end], g.head.Line[:end]) < 0
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -31,6 +32,8 @@ type readOptions struct {
 	since    string
 	columns  []string
 
+	dirVariables []string // a URL may have a token, and every user can read a command line
+
 	batchSize int // 0: no batches
 	batchWait time.Duration
 }
@@ -48,6 +51,7 @@ func newReadCommand() *cobra.Command {
 	var o readOptions
 	fs := c.Flags()
 	fs.StringVar(&o.Dir, "dir", "logs", "the log directory")
+	fs.StringArrayVar(&o.dirVariables, "dir-variable", nil, "a variable that holds a directory or URL, instead of --dir")
 	fs.BoolVar(&o.overNATS, "nats", false, "read from the server that the environment names, instead of a directory")
 	fs.StringVar(&o.FilterExpr, "filter", "", "the records to write")
 	fs.BoolVar(&o.Follow, "follow", false, "wait for more records")
@@ -70,8 +74,15 @@ func newReadCommand() *cobra.Command {
 	return c
 }
 
-// completeFromEnv fills in the rest of the Config and validates it. Only a read over NATS uses the environment.
+// completeFromEnv fills in the rest of the Config and validates it. Only a read over NATS uses the settings.
 func (o *readOptions) completeFromEnv() (err error) {
+	for i, name := range o.dirVariables {
+		if i == 0 {
+			o.Dir = os.Getenv(name)
+		} else {
+			o.Dirs = append(o.Dirs, os.Getenv(name))
+		}
+	}
 	if o.Dir == "" {
 		return errors.New("dir is empty")
 	}
@@ -146,7 +157,8 @@ func (o *readOptions) read(ctx context.Context, stdin io.Reader, stdout io.Write
 func (o *readOptions) writeRecords(
 	ctx context.Context, log *consumer.Consumer, out *lineWriter, window *readahead.Window,
 ) error {
-	records := &recordWriter{out: out, columns: newProjection(o.columns), withJob: jobFieldAdder(ctx, o.Dir, o.columns)}
+	dirs := append([]string{o.Dir}, o.Dirs...)
+	records := &recordWriter{out: out, columns: newProjection(o.columns), withJob: jobFieldAdder(ctx, dirs, o.columns)}
 	if o.batchSize > 0 {
 		batches := batchWriter{options: o, log: log, records: records, window: window}
 		if err := batches.writeAll(ctx); err != nil {

@@ -45,7 +45,7 @@ func (w *recordWriter) reportMissingColumns() {
 
 // jobFieldAdder returns a function that adds logbraid_job to a line, if that is one of the columns. It opens the log at the first line,
 // since a follower may start before the log exists.
-func jobFieldAdder(ctx context.Context, dir string, columns []string) func(line []byte) ([]byte, error) {
+func jobFieldAdder(ctx context.Context, dirs []string, columns []string) func(line []byte) ([]byte, error) {
 	f := filter.Filter{}.WithOutputFields(columns...)
 	var log *reader.Log
 	var extended []byte
@@ -54,7 +54,7 @@ func jobFieldAdder(ctx context.Context, dir string, columns []string) func(line 
 			return line, nil
 		}
 		if f.JobOf == nil {
-			log, err = reader.Open(dir)
+			log, err = reader.Open(dirs...)
 			if err != nil {
 				return nil, err
 			}
