@@ -50,7 +50,7 @@ func withSlowLink(t *testing.T, test func(*slowLink)) {
 			DontListen: true, NoSigs: true, JetStream: true, StoreDir: t.TempDir(), WriteDeadline: 2 * time.Minute,
 		}))
 		s.Start()
-		nc := testutil.Value(nats.Connect("", nats.InProcessServer(s)))
+		nc := natsclient.Connect(t, "", nats.InProcessServer(s))
 		t.Cleanup(func() {
 			nc.Close()
 			s.Shutdown()
