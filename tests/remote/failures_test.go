@@ -146,7 +146,9 @@ func TestFailingPartsAreNamed(t *testing.T) {
 	var followed atomic.Bool
 	elsewhere := serveFunc(t, func(http.ResponseWriter, *http.Request) { followed.Store(true) })
 	redirect := serveFunc(t, http.RedirectHandler(withToken(elsewhere), http.StatusTemporaryRedirect).ServeHTTP)
-	old := serveFunc(t, func(w http.ResponseWriter, _ *http.Request) { http.Error(w, token, http.StatusForbidden) })
+	old := serveFunc(t, func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "the address needs ?token="+token, http.StatusForbidden)
+	})
 	down := serveFunc(t, func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 	good := servePage(t, writeLog(t, line(1, "row")))
 	for _, command := range []string{"errors", "tasks"} {
@@ -155,6 +157,22 @@ func TestFailingPartsAreNamed(t *testing.T) {
 		if got.stdout != "" || followed.Load() {
 			t.Errorf("%s: stdout %q; followed the redirect: %v", command, got.stdout, followed.Load())
 		}
+	}
+}
+
+func TestProxysRefusalIsNotBlamedOnThePage(t *testing.T) {
+	t.Parallel()
+	const refuses = "a proxy or another server refuses the request "
+	for code, want := range map[int]string{
+		400: refuses + "(400 Bad Request); if the port expects TLS",
+		401: refuses + "(401 Unauthorized); a reader sends only",
+		403: refuses + "(403",
+		429: refuses + "(429",
+		405: "it is older than",
+		502: "it answers 502",
+	} {
+		proxy := serveFunc(t, func(w http.ResponseWriter, _ *http.Request) { http.Error(w, token, code) })
+		ask(t, "logs", proxy).expect(t, 1, want)
 	}
 }
 

@@ -121,10 +121,8 @@ func (p Page) explainRefusal(r *http.Response) error {
 	switch {
 	case r.StatusCode/100 == 3:
 		return fmt.Errorf("it redirects (%s), and a reader does not follow; give the final URL", r.Status)
-	case !hasRoute && r.StatusCode/100 == 5:
-		return fmt.Errorf("it answers %s", r.Status)
 	case !hasRoute:
-		return fmt.Errorf("it is older than logbraid 0.9.0, or not a status page (%s)", r.Status)
+		return explainOtherServer(r)
 	case wantsToken && p.token == "":
 		return errors.New(program.RewriteCommands(
 			`it needs a token: set LOGBRAID_HTTP_TOKEN, or give the URL that "logbraid page" prints`))
@@ -135,4 +133,25 @@ func (p Page) explainRefusal(r *http.Response) error {
 	}
 	reason, _ := io.ReadAll(io.LimitReader(r.Body, 1024)) // the status is enough without it
 	return fmt.Errorf("%s (%s)", bytes.TrimSpace(reason), r.Status)
+}
+
+// explainOtherServer explains a response that is not from a page with the readers' routes.
+func explainOtherServer(r *http.Response) error {
+	body, _ := io.ReadAll(io.LimitReader(r.Body, 1024)) // the status is enough without it
+	code := r.StatusCode
+	lacksRoute := code == http.StatusNotFound || code == http.StatusMethodNotAllowed || code/100 == 2
+	isOldPage := bytes.HasPrefix(body, []byte("the address needs ?token=")) || bytes.HasPrefix(body, []byte("open this page as"))
+	switch {
+	case code/100 == 5:
+		return fmt.Errorf("it answers %s", r.Status)
+	case lacksRoute || isOldPage:
+		return fmt.Errorf("it is older than logbraid 0.9.0, or not a status page (%s)", r.Status)
+	}
+	hint := ""
+	if code == http.StatusUnauthorized {
+		hint = "; a reader sends only the page's token"
+	} else if code == http.StatusBadRequest && r.TLS == nil {
+		hint = "; if the port expects TLS, use https://"
+	}
+	return fmt.Errorf("a proxy or another server refuses the request (%s)%s", r.Status, hint)
 }

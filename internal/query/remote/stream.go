@@ -21,7 +21,7 @@ const (
 	batchesAhead = 4
 )
 
-var errStalled = fmt.Errorf("no answer for %v", stallTimeout)
+var errStalled = fmt.Errorf("no answer for %v: the page or the network has stalled, or a proxy buffers responses", stallTimeout)
 
 // A Stream is an answer that is being received. It is not safe for concurrent use.
 type Stream struct {
