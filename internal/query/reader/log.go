@@ -90,11 +90,8 @@ func openLog(paths []string, pipes bool) (*Log, error) {
 	return l, nil
 }
 
-// Locate returns the source for one path, which is interpreted as by [Open].
+// Locate returns the source for one local path, which is interpreted as by [Open].
 func Locate(path string) (Source, error) {
-	if remote.IsURL(path) {
-		return locatePage(path)
-	}
 	path = filepath.Clean(path)
 	info, err := os.Stat(path)
 	isDir := err == nil && info.IsDir()

@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"sync/atomic"
 
-	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/remote"
@@ -52,20 +50,6 @@ func openPages(paths []string) (map[string][]Source, error) {
 		}
 	}
 	return sources, errors.Join(errs...)
-}
-
-// locatePage is Locate for a URL.
-func locatePage(url string) (Source, error) {
-	l, err := Open(url)
-	if err != nil {
-		return Source{}, err
-	}
-	if len(l.sources) > 1 {
-		return Source{}, problem.Problem{
-			Reason: fmt.Sprintf("%s serves several logs, and a consumer reads one: give a collector's URL", remote.Name(url)),
-		}
-	}
-	return l.sources[0], nil
 }
 
 func (s Source) isRemote() bool { return s.remote != nil }
