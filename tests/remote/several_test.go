@@ -49,7 +49,9 @@ func (c *cluster) testMergingConsumer(t *testing.T) {
 
 // byRun sorts JSON lines by their run, and keeps the order within each. There is none between runs.
 func byRun(text string) string {
-	run := func(line string) string { return line[strings.LastIndex(line, `"run":`):strings.LastIndex(line, `"seq":`)] }
+	run := func(line string) string {
+		return line[strings.LastIndex(line, `"run":`):strings.LastIndex(line, `"seq":`)]
+	}
 	return strings.Join(slices.SortedStableFunc(strings.Lines(text), func(a, b string) int {
 		return strings.Compare(run(a), run(b))
 	}), "")
