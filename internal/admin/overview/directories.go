@@ -131,9 +131,16 @@ func unprovenVerdict(reason string) verdict.LogSummary {
 // NewReportFunc returns a Config.Report for directories whose collectors are other processes, which may start and stop.
 // Directories without a collector are verified in the background until ctx ends, and again whenever their files change.
 func NewReportFunc(ctx context.Context, dirs []string) func() (status.Report, bool) {
+	return allAvailable(dirs).NewReportFunc(ctx)
+}
+
+// NewReportFunc is like the function [NewReportFunc], but does not wait for a missing part. The verdict names that.
+func (a *Availability) NewReportFunc(ctx context.Context) func() (status.Report, bool) {
 	var c verdictCache
 	return func() (r status.Report, running bool) {
-		state, err := readState(ctx, dirs, &c)
+		parts := a.Parts()
+		state, err := readState(ctx, parts.Available, &c)
+		err = errors.Join(parts.Err, err)
 		if err != nil { // first, so that it is the example of its cause
 			state.Stored = slices.Insert(state.Stored, 0, unprovenVerdict(err.Error()))
 		}

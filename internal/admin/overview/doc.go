@@ -8,6 +8,7 @@
 //	values.go              fields and their most common values
 //	directories.go         counters, verdict and files of directories, with or without a collector
 //	remote.go              the same, and the open tasks, through the status pages of other machines
+//	availability.go        which of those pages answer
 //	remote_verify.go       verifying a log through its page, on both sides
 //	context.go             the records around an error or a death
 //	jobs.go                job endings, durations and open tasks as text

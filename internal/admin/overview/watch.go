@@ -3,6 +3,8 @@ package overview
 import (
 	"cmp"
 	"context"
+	"errors"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -14,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -31,12 +34,13 @@ type Config struct {
 	Since time.Time
 	// Report returns the collectors' stats, or false if none responds. The report may then hold the verdict of the files.
 	Report func() (status.Report, bool)
+	// Availability tracks which of Dirs answer. If it is nil, every read needs all of them.
+	Availability *Availability
 }
 
 // A Watcher follows a log's files until Close.
 type Watcher struct {
 	Config
-	began  time.Time
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 
@@ -47,7 +51,14 @@ type Watcher struct {
 	remoteFiles      []FileUsage
 	caveatsCheckedAt time.Time // when those two were updated
 
-	mu            sync.Mutex
+	mu sync.Mutex
+	counts
+}
+
+// counts is the state of one read of the log.
+type counts struct {
+	began         time.Time
+	parts         Parts
 	activity      *Activity
 	groups        *groups.Set
 	latestError   string
@@ -55,6 +66,10 @@ type Watcher struct {
 	readErr       error
 	readSinceIdle bool // a record was read since the reader's last pause
 	caughtUp      bool
+}
+
+func newCounts(parts Parts) counts {
+	return counts{began: time.Now(), parts: parts, activity: NewActivity(), groups: groups.NewSet(record.Warn)}
 }
 
 // Start watches one directory from the time since on.
@@ -65,7 +80,10 @@ func Start(dir string, since time.Time, report func() (status.Report, bool)) *Wa
 // Start starts reading in the background.
 func (c Config) Start() *Watcher {
 	ctx, cancel := context.WithCancel(context.Background())
-	w := &Watcher{Config: c, began: time.Now(), cancel: cancel, activity: NewActivity(), groups: groups.NewSet(record.Warn)}
+	if c.Availability == nil {
+		c.Availability = allAvailable(c.Dirs)
+	}
+	w := &Watcher{Config: c, cancel: cancel, counts: newCounts(c.Availability.Parts())}
 	if len(c.Dirs) > 0 {
 		w.done.Go(func() { w.read(ctx) })
 	}
@@ -78,28 +96,64 @@ func (w *Watcher) Close() {
 	w.done.Wait()
 }
 
-// read counts the log's records and follows it until ctx ends. It retries every second after an error, such as a missing
-// log.
+// read counts the log's records until ctx ends, and starts over whenever a part fails or returns. It cannot just add a part
+// that returns, because parts may hold the same records.
 func (w *Watcher) read(ctx context.Context) {
-	req := reader.Request{Filter: filter.Filter{Since: w.Since}, Throttled: !w.Since.IsZero()}
 	for ctx.Err() == nil {
-		log, err := reader.Open(w.Dirs...)
+		parts := w.Availability.Parts()
+		unchanged, cancel := parts.UntilChange(ctx)
+		w.readParts(unchanged, parts)
+		cancel()
+	}
+}
+
+// readParts counts the records of the available parts, and follows them until ctx ends. It retries after an error, such as
+// a missing log.
+func (w *Watcher) readParts(ctx context.Context, parts Parts) {
+	req := reader.Request{Throttled: !w.Since.IsZero()}
+	rereads := backoff.Backoff{First: time.Second, Max: 30 * time.Second}
+	for fromStart := true; ctx.Err() == nil; {
+		log, err := parts.Open()
+		if err == nil && fromStart {
+			fromStart = false
+			req.Filter.Since = w.Since
+			w.resetCounts(parts)
+		}
 		if err == nil {
 			panicErr := guard.Run(func() { err = log.Follow(ctx, req, w.addResult, w.onIdle) })
 			err = cmp.Or(panicErr, err)
 		}
+		if ctx.Err() != nil {
+			return
+		}
+		pause := time.Second
 		w.mu.Lock()
 		w.readErr = err
-		if w.activity.records > 0 && err != nil { // reading from the start again would count records twice
+		switch {
+		case errors.Is(err, remote.ErrUnavailable):
+			fromStart = true
+			pause = rereads.Next()
+		case err != nil && w.activity.records > 0: // a read from the start would stop at the same file or record
 			req.Filter.Since = time.Now()
 			w.skipNote = err.Error()
 		}
 		w.mu.Unlock()
-		backoff.Wait(ctx, time.Second)
+		backoff.Wait(ctx, pause)
 	}
 }
 
+func (w *Watcher) resetCounts(parts Parts) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	hosts := w.groups.Hosts
+	w.counts = newCounts(parts)
+	w.groups.Hosts = hosts
+}
+
 func (w *Watcher) addResult(f reader.Result) error {
+	if f.Informational {
+		return nil
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.readErr = nil
@@ -129,7 +183,7 @@ func (w *Watcher) onIdle() error {
 
 // noticeLocked explains why the counts may lack records, or returns "".
 func (w *Watcher) noticeLocked() string {
-	notes := w.caveats[:len(w.caveats):len(w.caveats)]
+	notes := slices.Concat(w.parts.Notes(), w.caveats)
 	switch {
 	case len(w.Dirs) == 0:
 		notes = append(notes, "errors and rates by worker need the log files: use --dir on the collector's machine")
@@ -151,9 +205,10 @@ func (w *Watcher) refreshCaveats() {
 	if time.Since(w.caveatsCheckedAt) < caveatsInterval {
 		return
 	}
-	if log, err := reader.Open(w.Dirs...); err == nil {
+	parts := w.Availability.Parts()
+	if log, err := parts.Open(); err == nil {
 		w.caveats = log.Notes(filter.Filter{})
-		w.remoteFiles = fetchFiles(context.Background(), w.Dirs)
+		w.remoteFiles = fetchFiles(context.Background(), parts.Available)
 		w.caveatsCheckedAt = time.Now()
 		severalHosts := log.HasSeveralHosts()
 		w.mu.Lock()

@@ -22,7 +22,12 @@ func (p *Page) serveDownload(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "format: must be json or csv", http.StatusBadRequest)
 		return
 	}
-	log, req, err := p.openLog(r, nil)
+	parts := p.watcher.Availability.Parts()
+	if parts.Err != nil { // a file cannot name what it lacks
+		writeError(w, parts.Err)
+		return
+	}
+	log, req, err := p.openLog(r, parts, nil)
 	if err != nil {
 		writeError(w, err)
 		return

@@ -40,6 +40,12 @@ func (e *eventStream) send(v any) error {
 // maxWorkers is how many workers a view includes: the first ones in the requested order.
 const maxWorkers = 500
 
+// A viewEvent is an event of the view. The browser repeats its searches when MissingParts changes.
+type viewEvent struct {
+	overview.View
+	MissingParts []string `json:"missing_parts,omitempty"`
+}
+
 func (p *Page) serveView(w http.ResponseWriter, r *http.Request) {
 	for s := newEventStream(w); ; {
 		v := p.watcher.View()
@@ -47,7 +53,7 @@ func (p *Page) serveView(w http.ResponseWriter, r *http.Request) {
 			v.Workers = overview.SortWorkers(v.Workers, order)
 		}
 		v.Workers = v.Workers[:min(len(v.Workers), maxWorkers)]
-		if s.send(v) != nil {
+		if s.send(viewEvent{v, p.watcher.Availability.Parts().Missing}) != nil {
 			return
 		}
 		select {
@@ -97,7 +103,10 @@ type liveEvent struct {
 }
 
 func (p *Page) serveLive(w http.ResponseWriter, r *http.Request) {
-	log, req, err := p.openLog(r, nil)
+	parts := p.watcher.Availability.Parts()
+	ctx, cancel := parts.UntilChange(r.Context()) // the browser then reconnects
+	defer cancel()
+	log, req, err := p.openLog(r, parts, nil)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
@@ -106,7 +115,7 @@ func (p *Page) serveLive(w http.ResponseWriter, r *http.Request) {
 	s := newEventStream(w)
 	last := newLineRing(maxRecordsPerEvent, columnsOf(r))
 	notice, sent := "", time.Time{}
-	err = log.Follow(r.Context(), req, func(f reader.Result) error { // ends with the browser's connection
+	err = log.Follow(ctx, req, func(f reader.Result) error { // ends with the browser's connection
 		if f.Notice != "" {
 			notice = f.Notice
 		} else {
@@ -126,7 +135,7 @@ func (p *Page) serveLive(w http.ResponseWriter, r *http.Request) {
 		notice, sent = "", time.Now()
 		return s.send(event)
 	})
-	if err != nil && sent.IsZero() {
+	if err != nil && ctx.Err() == nil && sent.IsZero() {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
+	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -38,8 +39,11 @@ func zoneOf(r *http.Request) (*time.Location, error) {
 	return zone, nil
 }
 
-// openLog parses a request's filters and opens the log. Times without an offset are in the request's zone. progress may be nil.
-func (p *Page) openLog(r *http.Request, progress func(done, total int64)) (*reader.Log, reader.Request, error) {
+// openLog parses a request's filters and opens the available parts. Times without an offset are in the request's zone.
+// progress may be nil.
+func (p *Page) openLog(
+	r *http.Request, parts overview.Parts, progress func(done, total int64),
+) (*reader.Log, reader.Request, error) {
 	v := r.URL.Query()
 	zone, err := zoneOf(r)
 	if err != nil {
@@ -59,7 +63,7 @@ func (p *Page) openLog(r *http.Request, progress func(done, total int64)) (*read
 	if p.sharesWriterProcess() {
 		req.Progress = throttle(progress)
 	}
-	log, err := reader.Open(p.watcher.Dirs...)
+	log, err := parts.Open()
 	if id := v.Get("group"); id != "" && err == nil {
 		req, err = p.groupFilters.narrow(r.Context(), log, req, id)
 	}
@@ -117,11 +121,13 @@ func (p *Page) scanHandler(lock scanLock, compute scanFunc) http.HandlerFunc {
 				return nil, r.Context().Err()
 			}
 			defer func() { <-lock }() // release before responding, so that a slow browser blocks no other request
-			log, req, err := p.openLog(r, progress)
+			parts := p.watcher.Availability.Parts()
+			log, req, err := p.openLog(r, parts, progress)
 			if err != nil {
 				return nil, err
 			}
-			return compute(r, log, req)
+			result, err := compute(r, log, req)
+			return withNotes(result, parts.Notes()), err
 		}
 		if r.URL.Query().Has("progress") {
 			withProgress(w, read)
@@ -136,6 +142,25 @@ func (p *Page) scanHandler(lock scanLock, compute scanFunc) http.HandlerFunc {
 		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(time.Minute))
 		_ = json.NewEncoder(w).Encode(result) // fails only if the browser has disconnected
 	}
+}
+
+// withNotes adds notes to a result that has a place for them. For the others the page has the view's notice.
+func withNotes(result any, notes []string) any {
+	switch r := result.(type) {
+	case searchResult:
+		r.Notes = append(r.Notes, notes...)
+		return r
+	case queryResult:
+		r.Notes = append(r.Notes, notes...)
+		return r
+	case summary:
+		r.Notes = append(r.Notes, notes...)
+		return r
+	case timelineResult:
+		r.Notes = append(r.Notes, notes...)
+		return r
+	}
+	return result
 }
 
 func writeError(w http.ResponseWriter, err error) {

@@ -75,12 +75,15 @@ func Serve(cfg ListenConfig, dir string, report func() (status.Report, bool), en
 	return serve(cfg, overview.Config{Dirs: []string{dir}, Since: time.Now().Add(-overview.Lookback), Report: report}, mux)
 }
 
-// ServeDirs serves the page for the whole log in dirs, and writes only the index there. ctx cancels their verification.
+// ServeDirs serves the page for the whole log in dirs, and writes only the index there. ctx cancels their verification,
+// and the probing of URLs.
 func ServeDirs(ctx context.Context, cfg ListenConfig, dirs []string) (*Server, error) {
 	if _, err := reader.Open(dirs...); err != nil {
 		return nil, err
 	}
-	return serve(cfg, overview.Config{Dirs: dirs, Report: overview.NewReportFunc(ctx, dirs)}, http.NewServeMux())
+	availability := overview.ProbePages(ctx, dirs)
+	log := overview.Config{Dirs: dirs, Report: availability.NewReportFunc(ctx), Availability: availability}
+	return serve(cfg, log, http.NewServeMux())
 }
 
 func serve(cfg ListenConfig, log overview.Config, mux *http.ServeMux) (*Server, error) {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"strings"
 	"sync"
 	"time"
 
@@ -59,7 +60,8 @@ func (p *Page) fetchTasks() tasksResult {
 	if time.Since(c.fetchedAt) < tasksTTL {
 		return c.last
 	}
-	list, err := overview.Tasks(p.ctx, p.watcher.Dirs, maxTasks)
+	parts := p.watcher.Availability.Parts()
+	list, err := overview.Tasks(p.ctx, parts.Available, maxTasks)
 	open := tasksResult{
 		Tasks: []taskRow{},
 		Total: len(list.Tasks) + list.Unlisted(),
@@ -68,6 +70,7 @@ func (p *Page) fetchTasks() tasksResult {
 	if err != nil && !errors.Is(err, status.ErrNotRunning) {
 		open.Note = err.Error()
 	}
+	open.Note = strings.TrimSuffix(strings.Join(append(parts.Notes(), open.Note), "; "), "; ")
 	showHosts := overview.ShowsTaskHosts(list.TaskList)
 	for _, t := range list.Tasks[:min(len(list.Tasks), maxTasks)] {
 		row := newTaskRow(t)

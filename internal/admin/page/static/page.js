@@ -156,10 +156,21 @@ document.addEventListener("keydown", event => {
 setInterval(tend, 2000)
 document.addEventListener("visibilitychange", tend)
 
-let known = false
+// onPartsChanged repeats the searches after a part of the log has failed or returned. The server restarts the live tail.
+function onPartsChanged() {
+  $("job").listed = 0
+  if (mode() !== "live") search()
+  refreshPanels(true)
+  refreshQuery(true)
+}
+
+let known = false, missingParts = ""
 follow(refresh)
 watch(view => {
   if (!known) setDefaultMode(view.finished ? "history" : "live")
+  const missing = String(view.missing_parts || "")
+  if (missing !== missingParts) onPartsChanged()
+  missingParts = missing
   known = true
   addWorkers(view.workers || [])
   onView()

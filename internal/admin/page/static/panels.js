@@ -147,7 +147,7 @@ function jobLink(line) {
 // readEndings reads the whole log, so a live page asks again only when a collector has come or gone, and only if it would
 // otherwise show no problem.
 function readEndings(since, needed) {
-  const key = needed && [mode(), selection(), latest?.finished, latest?.started].join()
+  const key = needed && [mode(), selection(), latest?.finished, latest?.started, latest?.missing_parts].join()
   if (key === endings.key) return
   const done = (lines, problem) => {
     Object.assign(endings, {lines, problem})
