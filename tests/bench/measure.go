@@ -25,6 +25,8 @@ func measures() []Measure {
 		{"search-release", "searches and group-bys on 500 MB, beside -release", answersAgainstRelease},
 		{"paging", "how much of a 1 GB log the status page reads for its lines", paging},
 		{"remote", "questions over a page's URL beside its directory, on 500 MB, and what they cost the writer", remoteReading},
+		{"remote-release", "the reader's CPU time for questions by URL and by directory, on 500 MB, beside -release", remoteAgainstRelease},
+		{"remote-parts", "questions to three pages that are 50 ms away, beside one", distantParts},
 		{"one-job", "questions about one of 20 jobs in 1 GB", oneJob(plainLog)},
 		{"one-job-rotated", "the same with 200 jobs in 10 GB of rotated files", oneJob(rotatedLog)},
 		{"one-job-zstd", "how much of a compressed log is read for one job", oneCompressedJob},
