@@ -104,6 +104,9 @@ func (s *State) runsByAge(now time.Time) []runAge {
 
 // runsToForget applies the table's one bound. A spared run is kept in addition to the newest, never instead of one.
 func (s *State) runsToForget(now time.Time, c Compaction) (ids []string) {
+	if len(s.Runs)+s.PackedRuns.Len() <= c.MaxRuns {
+		return nil
+	}
 	runs := s.runsByAge(now)
 	// These count the runs that are newer than r. Within one second the order is unknown, so none counts as newer.
 	newer := 0

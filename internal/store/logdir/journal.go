@@ -55,17 +55,14 @@ func replaceJournal(root filesystem.Root, boot string, s *journal.State, now tim
 			err = fmt.Errorf("%w: %w", errCreateJournal, err)
 		}
 	}()
-	j.lineBuf, err = journal.AppendLine(nil, journal.Header{Format: journal.Format, Version: journal.Version, BootID: boot})
-	if err != nil {
-		return nil, err
-	}
 	e := s.Snapshot()
 	e.Number, e.Time, e.SyncedUpTo, j.lastEntry = 1, now, 1, 1
-	j.lineBuf, err = journal.AppendLine(j.lineBuf, e)
+	header := journal.Header{Format: journal.Format, Version: journal.Version, BootID: boot}
+	err = journal.WriteSnapshot(header, *e, func(chunk []byte) error {
+		j.size += int64(len(chunk))
+		return writeAll(h, chunk)
+	})
 	if err != nil {
-		return nil, err
-	}
-	if err := writeAll(h, j.lineBuf); err != nil {
 		return nil, err
 	}
 	if err := h.Sync(); err != nil {
@@ -81,8 +78,8 @@ func replaceJournal(root filesystem.Root, boot string, s *journal.State, now tim
 	if err := root.Sync(stateDir); err != nil {
 		return nil, err
 	}
-	j.id, j.syncedEntry, j.lastTime, j.syncedTime, j.size = info.ID, j.lastEntry, now, now, int64(len(j.lineBuf))
-	j.initialSize, j.lineBuf = j.size, nil
+	j.id, j.syncedEntry, j.lastTime, j.syncedTime = info.ID, j.lastEntry, now, now
+	j.initialSize = j.size
 	return j, nil
 }
 
