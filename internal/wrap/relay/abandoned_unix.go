@@ -17,11 +17,8 @@ import (
 // owner may be about to lock it, or hold a lock that is invisible here, on another machine or mount. So once a relay has
 // the lock, it writes a stamp that says where that lock is visible.
 
-const (
-	stampFile = "owner"
-	// maxSweptEntries bounds the delay that a crowded temporary directory adds to a command's start.
-	maxSweptEntries = 10_000
-)
+// maxSweptEntries bounds the delay that a crowded temporary directory adds to a command's start.
+const maxSweptEntries = 10_000
 
 // stampAndSweep stamps the directory, and removes the abandoned ones next to it. After a failure a directory merely stays.
 func (s *scratchDir) stampAndSweep() {

@@ -23,12 +23,15 @@ const ownerVariable = "TEST_SCRATCH_OWNER"
 // ownDirectory is the child process: it prints the path of a new directory, and keeps it until its input ends.
 func ownDirectory(t *testing.T, role, base string) {
 	t.Setenv("TMPDIR", base)
-	if role == "relay" {
+	if role != "master" {
 		server := testutil.Value(net.Listen("tcp", "127.0.0.1:0")) // never answers
 		defer server.Close()
 		env := []string{"LOGBRAID_NATS_URL=nats://" + server.Addr().String()}
 		r := testutil.Value(StartPythonRelay(env, slog.New(slog.DiscardHandler)))
 		defer r.Close(t.Context())
+		if role == "relay-with-token" {
+			testutil.Value(environment{"LOGBRAID_NATS_TOKEN=secret"}.withoutSecrets(r.backend.dir.writeSecret))
+		}
 		fmt.Println(r.Dir())
 	} else {
 		var secrets SecretFiles
@@ -67,9 +70,10 @@ func TestRelayRemovesOnlyDirectoriesOfDeadRelays(t *testing.T) {
 	killed := start("relay")
 	kept := map[string]owner{
 		"running": start("relay"), "frozen": start("relay"), "unstamped": start("relay"), "remote": start("relay"),
-		"master": start("master"), // its workers outlive it, and may read their credentials again
+		// Their workers outlive them, and may read their credentials again.
+		"master": start("master"), "token": start("relay-with-token"),
 	}
-	for _, o := range []owner{killed, kept["unstamped"], kept["remote"], kept["master"]} {
+	for _, o := range []owner{killed, kept["unstamped"], kept["remote"], kept["master"], kept["token"]} {
 		kill(o)
 	}
 	testutil.Must(t, kept["frozen"].Process.Signal(syscall.SIGSTOP))

@@ -9,7 +9,10 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
-const scratchPrefix = "logbraid-relay-"
+const (
+	scratchPrefix = "logbraid-relay-"
+	stampFile     = "owner" // see stampAndSweep
+)
 
 // A scratchDir directory holds the files that a command needs from its relay, for as long as the relay runs.
 type scratchDir struct {
@@ -51,11 +54,13 @@ func newRelayDir(bufferDir string, fill func(dir string) error) (*scratchDir, er
 
 var errNoScratch = errors.New("no temporary directory")
 
-// writeSecret creates a file that only this user can read.
+// writeSecret creates a file that only this user can read. No other relay removes the directory from then on: a command may
+// outlive a killed relay, and reads the file each time it connects.
 func (s *scratchDir) writeSecret(name, text string) (path string, err error) {
 	if s == nil {
 		return "", errNoScratch
 	}
+	_ = os.Remove(filepath.Join(s.path, stampFile)) // there may be none
 	path = filepath.Join(s.path, name)
 	f, err := filesystem.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
