@@ -3,6 +3,7 @@ package collector
 import (
 	"cmp"
 	"maps"
+	"os"
 	"sync"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -68,6 +69,15 @@ func (w *writer) compact() {
 func (w *writer) markCompacted() {
 	w.unpackedAtCompaction = len(w.table.runs)
 	w.compactedAt = w.table.clock()
+}
+
+// runsInUseAtStart returns logdir.Options.RunInUse. A start does not compact while a settlement waits, because the findings of a
+// forgotten run cannot be accepted by its ID.
+func (t *runTable) runsInUseAtStart(dir string) func(run string) bool {
+	if _, err := os.Stat(layout.StatePath(dir, layout.SettlementFile)); err == nil {
+		return nil
+	}
+	return t.runningJobs()
 }
 
 // findRunningJobs returns the test for the runs of the job that starts the collector, and of each job that has a buffer file in the

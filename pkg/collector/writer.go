@@ -109,7 +109,7 @@ func newWriter(ctx context.Context, p *resolvedConfig) (*writer, error) {
 		OnEvent:         w.onDirEvent,
 		SplitAcrossLogs: p.isSharded(),
 		Retention:       p.fileOptions(),
-		RunInUse:        w.table.runningJobs(),
+		RunInUse:        w.table.runsInUseAtStart(p.dir),
 	})
 	if errors.Is(err, filesystem.ErrLocked) {
 		return nil, fmt.Errorf("%w; stop that process, or name another directory (--dir, LOGBRAID_DIR)", err)
