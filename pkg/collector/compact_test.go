@@ -10,11 +10,14 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/store/verify"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -219,5 +222,57 @@ func TestRunStatsOrder(t *testing.T) {
 		if want[i].Compare(r) >= 0 || r.Compare(want[i]) <= 0 {
 			t.Errorf("want %+v before %+v", want[i], r)
 		}
+	}
+}
+
+func TestRunThatMovedToAnotherLogIsKeptWhileItsEndCounts(t *testing.T) {
+	r, moved := newTableRig(t, 16), newPublisher("web", "w1")
+	moved.log(1, record.Info, "l", "m")
+	r.startHeartbeats(moved)
+	r.config.Apps = []string{"etl"}
+	r.reopen()
+	r.vanish()
+	r.wait(31 * day)
+	r.closeRuns(Job{}, 100)
+	if s := r.expect(nil); !hasRun(s, moved) {
+		t.Error("Stats omits the moved run, want its row for merging with the other log's")
+	}
+	r.acceptWhileStopped()
+	r.vanish()
+	r.wait(31 * day)
+	r.closeRuns(Job{}, 100)
+	r.expect(nil)
+	if r.table.find(moved.id.Run) != nil {
+		t.Error("the run is kept after its missing end was accepted, want it forgotten")
+	}
+}
+
+// acceptWhileStopped does what "verify --accept" does without a collector, and starts the collector again.
+func (r *tableRig) acceptWhileStopped() {
+	r.close()
+	ctx := r.t.Context()
+	result := testutil.Value(verify.Check(ctx, []string{r.logDir}, verify.Options{}))
+	for dir, s := range testutil.Value(result.Settlements(ctx, verdict.Acceptance{Time: time.Now()})) {
+		testutil.Must(r.t, statefile.SaveJSON(layout.StatePath(dir, layout.SettlementFile), s, statefile.ModePrivate))
+	}
+	r.reopen()
+	r.acceptAndExpireFindings()
+}
+
+func TestStartDoesNotForgetRunsThatAreBeingAccepted(t *testing.T) {
+	r, dead := newTableRig(t, journal.MaxRuns), publisherWithRecords("dead", 1)
+	r.vanish(dead)
+	r.wait(31 * day)
+	var newer logdir.Commit
+	for range journal.MaxRuns {
+		newer.Runs = append(newer.Runs, logdir.RunWithID{ID: wire.NewRunID(), Run: logdir.Run{Subject: "logs.etl.w", Ended: true}})
+	}
+	testutil.Must(t, r.dir.Commit(newer))
+	r.acceptWhileStopped()
+	r.expect(nil)
+	r.reopen()
+	r.expect(nil)
+	if r.table.find(dead.id.Run) != nil {
+		t.Error("the next start keeps the run, want it forgotten")
 	}
 }

@@ -34,7 +34,7 @@ type Stats struct {
 
 	Totals `json:"totals"` // over all runs, including those that Runs omits
 	Before Totals          `json:"before"` // the part of Totals from before this start
-	// Runs lists publishers' runs, unordered: the active ones, those of running jobs, and the newest 25,000 others.
+	// Runs lists publishers' runs, unordered: the active or moved ones, those of running jobs, and the newest 25,000 others.
 	Runs     []RunStats `json:"runs"`
 	RunCount int        `json:"run_count,omitempty"` // the runs in the run table, listed or not
 	Fullest  int        `json:"fullest,omitempty"`   // the highest RunStats.Full of an open run

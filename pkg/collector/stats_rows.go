@@ -40,7 +40,12 @@ func (t *runTable) packedRow(r journal.RunWithID) RunStats {
 	return row
 }
 
-// fillStats is fillSummary with rows: of the active runs, of the runs of running jobs, and of the newest maxRuns others.
+// mayBeRunning reports whether a run is active, or may be so in another log. Merging the two logs' stats needs both rows.
+func (t *runTable) mayBeRunning(row RunStats) bool {
+	return row.Active || t.split && !row.Ended && !row.Vanished && !row.Settled.End
+}
+
+// fillStats is fillSummary with rows: of the runs that may be running, of those of running jobs, and of the newest maxRuns others.
 func (t *runTable) fillStats(s *Stats) {
 	t.mu.Lock()
 	t.fillSummaryLocked(s)
@@ -58,7 +63,7 @@ func (t *runTable) fillStats(s *Stats) {
 	if s.RunCount > t.maxRuns {
 		exempt = t.runningJobs()
 		for _, row := range rows {
-			if !row.Active && !exempt(row.Run) {
+			if !t.mayBeRunning(row) && !exempt(row.Run) {
 				newest.add(row.LastSeen.Unix())
 			}
 		}
@@ -71,7 +76,7 @@ func (t *runTable) fillStats(s *Stats) {
 	omitted := newest.limit(t.maxRuns)
 	s.Runs = make([]RunStats, 0, s.RunCount-omitted)
 	for _, row := range rows {
-		if row.Active || exempt(row.Run) || newest.take(row.LastSeen.Unix()) {
+		if t.mayBeRunning(row) || exempt(row.Run) || newest.take(row.LastSeen.Unix()) {
 			s.Runs = append(s.Runs, row)
 		}
 	}

@@ -109,13 +109,16 @@ func (s *State) runsToForget(now time.Time, c Compaction) (ids []string) {
 	}
 	runs := s.runsByAge(now)
 	// These count the runs that are newer than r. Within one second the order is unknown, so none counts as newer.
-	newer := 0
+	newer, newerMoved := 0, 0
 	newerOfWorker, newerOpenOfWorker := map[string]int{}, map[string]int{}
 	for _, r := range runs {
 		for ; runs[newer].lastSeen > r.lastSeen; newer++ {
 			newerOfWorker[runs[newer].subject]++
 			if !runs[newer].ended {
 				newerOpenOfWorker[runs[newer].subject]++
+			}
+			if s.mayHaveMoved(runs[newer]) {
+				newerMoved++
 			}
 		}
 		age := now.Sub(time.Unix(r.lastSeen+1, 0))
@@ -127,6 +130,8 @@ func (s *State) runsToForget(now time.Time, c Compaction) (ids []string) {
 			spared = age <= silentRunTTL || !s.Runs[r.id].Settled.End && newerOfWorker[""] < c.MaxRuns
 		case r.ended:
 			spared = age <= ResendWindow && newerOfWorker[r.subject] < maxSparedPerWorker
+		case s.mayHaveMoved(r) && newerMoved < c.MaxRuns:
+			spared = true
 		default:
 			spared = age <= silentRunTTL && newerOpenOfWorker[r.subject] < maxSparedPerWorker || s.mayBeActive(r.id, c)
 		}
@@ -136,6 +141,12 @@ func (s *State) runsToForget(now time.Time, c Compaction) (ids []string) {
 		ids = append(ids, r.id)
 	}
 	return ids
+}
+
+// mayHaveMoved reports whether an open run may have continued in another log, and its missing end still counts. Once it is
+// forgotten, that log can no longer explain the missing end.
+func (s *State) mayHaveMoved(r runAge) bool {
+	return s.SplitAcrossLogs && !r.ended && !s.Runs[r.id].Vanished && !s.Runs[r.id].Settled.End
 }
 
 // mayBeActive reports whether the worker of an open run may be alive. An idle one commits nothing, so its age does not show that.

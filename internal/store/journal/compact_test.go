@@ -10,6 +10,7 @@ func TestWhichRunsAreSpared(t *testing.T) {
 	const day = 24 * time.Hour
 	closed, vanished, open := Run{Subject: "w", Ended: true}, Run{Subject: "w", Vanished: true}, Run{Subject: "w"}
 	other := Run{Subject: "other", Vanished: true}
+	silent := Run{Subject: "w", Silent: true}
 	now := time.Now()
 	for _, c := range []struct {
 		id         string
@@ -35,9 +36,14 @@ func TestWhichRunsAreSpared(t *testing.T) {
 		{"job", closed, 400 * day, closed, 40, false},
 		{"rebuilt", Run{}, 400 * day, closed, 200, true},
 		{"rebuilt among many", Run{}, 400 * day, Run{}, 10, false},
+		{"split", silent, 400 * day, other, 200, true},
+		{"split", silent, 400 * day, silent, 10, false},
+		{"split", vanished, 400 * day, other, 10, false},
+		{"not split", silent, 400 * day, other, 10, false},
 		{"next year", closed, -400 * day, closed, 200, true},
 	} {
 		s := NewState()
+		s.SplitAcrossLogs = c.id == "split"
 		s.RolledBackSeqs["rolled back"] = 9
 		c.run.LastSeen, c.newer.LastSeen = now.Add(-c.age).Unix(), now.Unix()
 		s.Runs[c.id] = c.run
