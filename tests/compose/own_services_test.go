@@ -82,7 +82,7 @@ type cell struct {
 
 func endingsTable(t *testing.T) (cells []*cell) {
 	t.Helper()
-	page := testutil.ReadFile(t, "../../docs/reference/compose.md")
+	page := testutil.ReadFile(t, "../../docs/reference/endings.md")
 	row := func(title string) []string {
 		m := regexp.MustCompile(`(?m)^\| ` + title + ` \| (.*) \| (.*) \| (.*) \| (.*) \|$`).FindStringSubmatch(page)
 		if m == nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// The contract is a table: each promise must hold at each entry point. docs/concepts/guarantees.md shows the cells that cannot.
+// The contract is a table: each promise must hold at each entry point. docs/reference/endings.md shows the cells that cannot.
 
 // A promise is a row of the table.
 type promise struct {
@@ -160,7 +160,7 @@ func TestContractLimitsAreDocumented(t *testing.T) {
 			t.Errorf("%s-%s: an ending without its signal or status: %v; a reason: %v", e.launcher, e.location, unseen, limited)
 		}
 	}
-	page, err := os.ReadFile("../../docs/concepts/guarantees.md")
+	page, err := os.ReadFile("../../docs/reference/endings.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -170,7 +170,7 @@ func TestContractLimitsAreDocumented(t *testing.T) {
 	slices.Sort(got)
 	slices.Sort(want)
 	if want = slices.Compact(want); !slices.Equal(got, want) {
-		t.Errorf("guarantees.md has\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+		t.Errorf("endings.md has\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 }
 
