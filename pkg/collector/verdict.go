@@ -39,7 +39,7 @@ type Verdict = verdict.Verdict
 //	Detail string // an example: a worker, a file, a reason; may be empty
 //
 // Cause has a string type of its own. The causes are listed at
-// https://github.com/logbraid/logbraid/blob/main/docs/concepts/guarantees.md#the-verdict.
+// https://github.com/logbraid/logbraid/blob/main/docs/reference/verify.md.
 type Finding = verdict.Finding
 
 // Settled counts the Lost, Dropped and Unseen records of a run that were accepted or have expired, and so do not count against

@@ -33,12 +33,12 @@ func TestVerdictFromFindings(t *testing.T) {
 }
 
 func TestEveryCauseExitsNonzeroAndIsDocumented(t *testing.T) {
-	page := testutil.ReadFile(t, "../../../docs/concepts/guarantees.md")
+	page := testutil.ReadFile(t, "../../../docs/reference/verify.md")
 	for _, cause := range Causes() {
 		v := Of(Finding{Cause: cause, Count: 1})
 		scope := map[bool]string{false: "run", true: "directory"}[cause.IsDirectoryWide()]
 		if row := fmt.Sprintf("| `%s` | %s | %s |", cause, v.State, scope); v.ExitCode() != 3 || !strings.Contains(page, row) {
-			t.Errorf("exit %d; verdict.md needs the row %s", v.ExitCode(), row)
+			t.Errorf("exit %d; verify.md needs the row %s", v.ExitCode(), row)
 		}
 	}
 }
