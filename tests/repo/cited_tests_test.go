@@ -30,7 +30,7 @@ func TestDocsCiteOnlyExistingTests(t *testing.T) {
 	})
 	testutil.Must(t, err)
 	named := regexp.MustCompile("`((?:Test|Fuzz)[A-Z0-9]\\w*)`")
-	for _, page := range []string{"README.md", "docs/internals/evidence.md"} {
+	for _, page := range []string{"README.md", "docs/adr/evidence.md"} {
 		text, err := os.ReadFile(filepath.Join(root, page))
 		testutil.Must(t, err)
 		all := named.FindAllSubmatch(text, -1)
