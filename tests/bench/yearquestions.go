@@ -57,7 +57,8 @@ type yearQuestion struct {
 
 func (c *yearCollector) questions() []yearQuestion {
 	killed := c.runs / 100 * killedPercent
-	verdict := fmt.Sprintf(`in order, each once\nunknown: .*\b%d relays killed`, killed)
+	withSeparators := strings.Join(strings.Split(fmt.Sprint(killed), ""), ",?")
+	verdict := fmt.Sprintf(`in order, each once\nunknown: .*\b%s relays killed`, withSeparators)
 	return []yearQuestion{
 		{"verify", []string{"verify", c.dir}, 3, verdict},
 		{"errors", []string{"errors", "--dir", c.dir}, 0, fmt.Sprintf(`\n%d .*output may be missing`, killed)},
