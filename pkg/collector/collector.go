@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/query/source/directory"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -84,7 +84,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if err := w.dir.SaveHandlers(p.fileHandlers()); err != nil {
 		w.reporter.log.Warn(program.RewriteCommands("logbraid logs and the status page may not find the log"), "error", err)
 	}
-	if err := reader.SaveJobBoundary(ctx, p.dir, w.collectorRun.id.Run, p.StartFields...); err != nil {
+	if err := directory.SaveJobBoundary(ctx, p.dir, w.collectorRun.id.Run, p.StartFields...); err != nil {
 		w.reporter.log.Warn("--job may not find this job", "error", err)
 	}
 	at := w.dir.Position()
@@ -114,7 +114,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	}
 	w.queueStartRecord()
 	w.flushCollectorRecords(ctx) // readers find the job by this record
-	if err := reader.SaveJobStart(p.dir, w.collectorRun.id.Run, p.StartFields); err != nil {
+	if err := directory.SaveJobStart(p.dir, w.collectorRun.id.Run, p.StartFields); err != nil {
 		w.reporter.log.Info("this job will lose its ID when retention deletes its start record", "error", err)
 	}
 	go c.heartbeatRequestLoop()

@@ -13,7 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/input/source"
-	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/query/source/directory"
 	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -181,7 +181,7 @@ func (w *writer) run() {
 // writeFinalRecord writes Config.LastRecord without retrying: a full disk must not delay the exit of a program whose records are all
 // written.
 func (w *writer) writeFinalRecord() {
-	_ = reader.SaveJobEnd(w.dir.Path(), w.collectorRun.id.Run) // the disk then refuses the record too
+	_ = directory.SaveJobEnd(w.dir.Path(), w.collectorRun.id.Run) // the disk then refuses the record too
 	if w.finalRecordFunc == nil {
 		return
 	}

@@ -157,7 +157,7 @@ func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
 }
 
 // isFiltered reports whether a source's file may get only some records of a run.
-func isFiltered(source reader.Source) bool {
+func isFiltered(source reader.SourceInfo) bool {
 	h := source.Handler
 	isMain := h.Main || source.Name == layout.DefaultLog
 	return !isMain || h.DescribeOmissions() != "" || strings.Contains(h.Path, "{logger}")
@@ -167,11 +167,9 @@ func (d *dirReader) readLog(ctx context.Context, log *reader.Log, out deliverFun
 	sources := log.Sources()
 	d.isMerge = len(sources) > 1
 	d.logIsUnfiltered = !slices.ContainsFunc(sources, isFiltered)
-	for _, source := range sources {
-		for _, caveat := range []string{source.OmissionsNote(), source.UnrecognizedNote(sources...), source.TruncatedNote()} {
-			if err := out.reportOnce(d.reportedNotices, caveat); err != nil {
-				return err
-			}
+	for _, caveat := range log.FileCaveats() {
+		if err := out.reportOnce(d.reportedNotices, caveat); err != nil {
+			return err
 		}
 	}
 	if note := log.PartNote(d.cfg.filter()); note != "" && !d.reportedNotices[note] {
@@ -226,8 +224,8 @@ func (d *dirReader) readLog(ctx context.Context, log *reader.Log, out deliverFun
 	if err := d.warnAboutFilter(ctx, log); err != nil {
 		return err
 	}
-	for _, source := range sources {
-		if err := out.reportOnce(d.reportedNotices, source.UndeliveredNote()); err != nil {
+	for _, caveat := range log.BufferCaveats() {
+		if err := out.reportOnce(d.reportedNotices, caveat); err != nil {
 			return err
 		}
 	}

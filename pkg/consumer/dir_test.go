@@ -325,7 +325,7 @@ func TestDirReportsNoTruncationDuringWrites(t *testing.T) {
 	}
 	go func() { done <- l.commit(logdir.FileOptions{RotateSize: 600, KeepFiles: 1}, "B", seqs...) }()
 	for len(done) == 0 && !t.Failed() {
-		if note := source.TruncatedNote(); note != "" {
+		if note := strings.Join(source.AsLog().FileCaveats(), ""); note != "" {
 			t.Errorf("got truncation note %q, want none", note)
 		}
 	}

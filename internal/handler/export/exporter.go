@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
-	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/query/source/directory"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -78,7 +78,7 @@ type Exporter struct {
 	cancel  context.CancelFunc
 
 	// Owned by the run goroutine, and by Close once that has exited.
-	tail               *reader.Tail
+	tail               *directory.Tail
 	linesRead          uint64 // lines that tail has returned
 	batch              batch
 	batchLimit         int // maximum bytes per batch

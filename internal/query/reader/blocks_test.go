@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net/url"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -17,7 +18,10 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/emit"
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/logfile"
+	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/long"
@@ -72,13 +76,13 @@ var searches = []filter.Spec{
 
 // readLineByLine is the reference implementation: it evaluates a request one line at a time.
 func readLineByLine(text []byte, req Request) (shown, warnings []string) {
-	s := newEmitter(req, resultSink{skipped: new(skipCounts), show: func(f Result) error { shown = append(shown, describe(f)); return nil }})
+	s := emit.New(req, source.Sink{Skipped: new(source.SkipCounts), Show: func(f Result) error { shown = append(shown, describe(f)); return nil }})
 	for stored := range bytes.Lines(text) {
-		if line, _ := new(canonicalizer).canonicalize(layout.TrimLine(stored[:len(stored)-1])); line != nil {
-			_ = s.processLine(line) // show does not fail
+		if line, _ := new(logfile.Canonicalizer).Canonicalize(layout.TrimLine(stored[:len(stored)-1])); line != nil {
+			_ = s.ProcessLine(line) // show does not fail
 		}
 	}
-	return shown, filter.Warnings(s.matcher)
+	return shown, filter.Warnings(s.Matcher)
 }
 
 func describe(f Result) string { return fmt.Sprint(f.Match, f.AfterGap, string(f.Line)) }
@@ -86,7 +90,7 @@ func describe(f Result) string { return fmt.Sprint(f.Match, f.AfterGap, string(f
 func sameAsLineByLine(t *testing.T, path string, text []byte, req Request) (notes, wantNotes []string) {
 	t.Helper()
 	var got []string
-	err := open(t, path).walk(t.Context(), req, resultSink{skipped: new(skipCounts), show: func(f Result) error {
+	err := open(t, path).walk(t.Context(), req, source.Sink{Skipped: new(source.SkipCounts), Show: func(f Result) error {
 		if f.Notice != "" {
 			notes = append(notes, f.Notice)
 		} else {
@@ -181,7 +185,9 @@ func FuzzBlockScan(f *testing.F) {
 	for _, spec := range searches {
 		f.Add(rareLine(r, 1)+rareLine(r, 2), spec.Grep, strings.Join(spec.Where, ""), strings.Join(spec.Filters, ""))
 	}
-	common := strings.Repeat(line("w0", 1, record.Info, "-"), 20)
+	path := filepath.Join(f.TempDir(), "app.jsonl")
+	filler := line("w0", 1, record.Info, strings.Repeat("-", 1000))
+	common := strings.Repeat(filler, chunkSize/len(filler)+1) // the scanner plans its search from the first block
 	f.Fuzz(func(t *testing.T, lines, grep, where, expression string) {
 		filled, err := filter.SpecFromURL(url.Values{"grep": {grep}, "where": {where}, "filter": {expression}}).Parse(noon)
 		for line := range strings.SplitSeq(lines, "\n") {
@@ -189,15 +195,8 @@ func FuzzBlockScan(f *testing.F) {
 				return
 			}
 		}
-		text, req := []byte(common+lines+"\n"), Request{Filter: filled}
-		want, _ := readLineByLine(text, req)
-		var got []string
-		s := newEmitter(req, resultSink{show: func(f Result) error { got = append(got, describe(f)); return nil }})
-		search, found := &searcher{scanner: filter.NewScanner(filled), matcher: s.matcher}, s.makeBatch()
-		search.search(text[:len(common)], found, new(skipCounts)) // the scanner plans its search from this block
-		search.search(text[len(common):], found, new(skipCounts))
-		if err := found.Flush(); err != nil || !slices.Equal(got, want) {
-			t.Errorf("found %q, want %q", got, want)
-		}
+		text := common + lines + "\n"
+		testutil.WriteFile(t, path, text)
+		sameAsLineByLine(t, path, []byte(text), Request{Filter: filled})
 	})
 }

@@ -2,11 +2,13 @@ package reader
 
 import (
 	"bytes"
+	"hash/crc32"
 	"math/rand/v2"
 	"slices"
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/logfile"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -16,11 +18,11 @@ func TestPrefilterKeepsEveryMatch(t *testing.T) {
 	text, l := randomLog(rand.New(rand.NewPCG(1, 44)), taskSize/2, 3), newLog(t)
 	testutil.AppendFile(l.t, l.path, string(text))
 	var want []Cursor
-	head, offset := logFile{layout.File{Path: l.path}}.readHeadHash(), int64(0)
+	head, offset := logfile.File{File: layout.File{Path: l.path}}.Head(), int64(0)
 	for raw := range bytes.Lines(text) {
 		offset += int64(len(raw))
 		if line, _ := readLineByLine(raw, Request{}); line != nil {
-			want = append(want, cursorAfter(head, offset, raw))
+			want = append(want, Cursor{HeadHash: head, Offset: offset, EndChecksum: crc32.ChecksumIEEE(raw[max(0, len(raw)-64):])})
 		}
 	}
 	var filters []filter.Filter

@@ -13,6 +13,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -76,7 +77,7 @@ func TestFollowExternalFile(t *testing.T) {
 		go func() { _ = log.Follow(ctx, Request{Last: 2}, numbersInto(&got), func() error { return nil }) }()
 		want := func(numbers string) {
 			t.Helper()
-			time.Sleep(time.Second + pollEvery/3)
+			time.Sleep(time.Second + source.PollEvery/3)
 			synctest.Wait()
 			if strings.Join(got, " ") != numbers {
 				t.Fatalf("%q, want %s", got, numbers)

@@ -162,8 +162,7 @@ func TestJobEntrySplitsSavedZone(t *testing.T) {
 	l.logLarge(run)
 	log := open(t, l.dir())
 	wantJobs(t, log, jobA+":3")
-	entry := newJobEntry(jobB, nil)
-	entry.Log, entry.AfterRun, entry.AfterSeq = "app.jsonl", run, 2
+	entry := storedJobEntry(jobB, run, 2, false)
 	testutil.Must(l.t, layout.AppendStateEntry(l.dir(), layout.JobsFile, entry))
 	wantJobs(t, log, jobA+":3 "+jobB+":0")
 }

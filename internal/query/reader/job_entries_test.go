@@ -9,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/source/directory"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -56,7 +57,9 @@ func (l *jobLog) begin(job string) {
 	l.log(inJob(job), wire.JobWorkerName, wire.MsgJobStarted, startFields)
 }
 func (l *jobLog) work(job string) { l.log(inJob(job), "w1", "working", "") }
-func (l *jobLog) join(job string) { testutil.Must(l.t, SaveJoinedJob(l.t.Context(), l.dir(), job)) }
+func (l *jobLog) join(job string) {
+	testutil.Must(l.t, directory.SaveJoinedJob(l.t.Context(), l.dir(), job))
+}
 
 func TestJoinedJobHasOneBoundary(t *testing.T) {
 	l := newJobLog(t)
@@ -117,7 +120,7 @@ func BenchmarkManyJoinedJobs(b *testing.B) {
 	text.WriteString(l.line(jobA, layout.CollectorWorker, wire.MsgCollectorStarted, startFields))
 	for i, last := 0, jobA; i < 20_000; i++ {
 		job := wire.NewRunID()
-		_ = layout.AppendStateEntry(dir, layout.JobsFile, jobEntry{Version: jobEntryVersion, ID: job, Started: time.Now().UTC(), Log: "app.jsonl", AfterRun: last, AfterSeq: 1, Joined: true})
+		_ = layout.AppendStateEntry(dir, layout.JobsFile, storedJobEntry(job, last, 1, true))
 		last, l.n = inJob(job), 0
 		text.WriteString(l.line(last, wire.JobWorkerName, wire.MsgJobStarted, startFields))
 	}
@@ -133,4 +136,11 @@ func BenchmarkManyJoinedJobs(b *testing.B) {
 			_, _ = log.Jobs(b.Context(), nil)
 		}
 	})
+}
+
+// storedJobEntry returns a line of layout.JobsFile.
+func storedJobEntry(id, afterRun string, afterSeq int, joined bool) map[string]any {
+	return map[string]any{
+		"version": 1, "id": id, "started": time.Now().UTC(), "log": "app.jsonl", "after_run": afterRun, "after_seq": afterSeq, "joined": joined,
+	}
 }

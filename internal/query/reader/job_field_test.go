@@ -9,6 +9,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -71,14 +72,14 @@ func TestJobFieldOfAppendedAndExternalRecords(t *testing.T) {
 	}
 	err := open(t, l.dir()).Follow(t.Context(), req, show, func() error {
 		if len(got) > 2 {
-			return errStop
+			return source.ErrStop
 		}
 		l.log(remote, "far", "working", "")
 		l.lead(jobB)
 		l.log(remote, "far", "working", "")
 		return nil
 	})
-	if got != "AAABB" || !errors.Is(err, errStop) {
+	if got != "AAABB" || !errors.Is(err, source.ErrStop) {
 		t.Errorf("followed %s, %v", got, err)
 	}
 

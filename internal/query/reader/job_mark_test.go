@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/source/directory"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/timeindex"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -46,8 +47,8 @@ func TestMarkSelectsAJobWhateverItsTimes(t *testing.T) {
 			l := newLog(t)
 			testutil.WriteFile(t, l.path, earlier)
 			tt.beforeMark(l)
-			mark := MarkJob(l.dir())
-			mark.time = noon.AddDate(0, 0, 1)
+			mark := directory.MarkJob(l.dir())
+			mark.Time = noon.AddDate(0, 0, 1)
 			tt.afterMark(l)
 			testutil.AppendFile(t, l.path, lineOf(jobA, 3)+lineOf(jobB, 4)+lineOf("", 5))
 			wantRead(t, open(t, l.dir()), mark.Request(jobA, false), tt.want...)

@@ -13,7 +13,6 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/layout"
-	"github.com/logbraid/logbraid/internal/store/timeindex"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -58,7 +57,7 @@ func TestJobWindowAgreesWithFullList(t *testing.T) {
 			testutil.Must(t, err)
 			jobs = slices.DeleteFunc(jobs, func(j Job) bool { return !j.Matches(filter.Filter{Since: shown.Since}) })
 			for i := range jobs {
-				jobs[i].latestEnd = time.Time{} // may be the time of the question
+				jobs[i].LatestEnd = time.Time{} // may be the time of the question
 			}
 			return jobs[max(0, len(jobs)-shown.Last):]
 		}
@@ -92,17 +91,5 @@ func TestOldJobsAreNotKept(t *testing.T) {
 	}
 	if jobs[0].Brief() != "failed (4)" || jobs[1].Number != count+1 {
 		t.Errorf("got %+v, want the first job, which failed within the period, and the last", jobs)
-	}
-
-	files, done, err := log.sources[0].open()
-	testutil.Must(t, err)
-	defer done()
-	idx := log.sources[0].newIndex(nil)
-	totals, err := idx.walkForward(t.Context(), files[0], func(*timeindex.Summary) {})
-	if err != nil || totals.records != 2*count+2 || totals.bytes != int64(text.Len()) {
-		t.Errorf("got %d records in %d bytes, %v; want %d in %d", totals.records, totals.bytes, err, 2*count+2, text.Len())
-	}
-	if kept := len(idx.newest.Zones); kept >= 2*count {
-		t.Errorf("all %d summaries are kept", kept)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -162,7 +163,7 @@ func TestFollow(t *testing.T) {
 			func(n int) { // half a line, then the rest
 				text := line("w1", n, record.Info, "")
 				testutil.AppendFile(t, path, text[:50])
-				time.Sleep(2 * pollEvery)
+				time.Sleep(2 * source.PollEvery)
 				testutil.AppendFile(t, path, text[50:])
 			},
 			func(n int) { testutil.AppendFile(t, path, line("w1", n, record.Info, "")); rotate(1) },
@@ -176,7 +177,7 @@ func TestFollow(t *testing.T) {
 			func(n int) { // an uncommitted record is truncated, and written again after another worker's record
 				cut := line("w1", n, record.Info, "")
 				testutil.AppendFile(t, path, cut)
-				time.Sleep(2 * pollEvery)
+				time.Sleep(2 * source.PollEvery)
 				text, _ := os.ReadFile(path)
 				if err := os.Truncate(path, int64(len(text)-len(cut))); err != nil {
 					t.Error(err)
@@ -187,13 +188,13 @@ func TestFollow(t *testing.T) {
 				if err := os.Remove(path); err != nil {
 					t.Error(err)
 				}
-				time.Sleep(2 * pollEvery)
+				time.Sleep(2 * source.PollEvery)
 				testutil.AppendFile(t, path, line("w1", n, record.Info, ""))
 			},
 		} {
 			step(next)
 			next++
-			time.Sleep(3 * pollEvery)
+			time.Sleep(3 * source.PollEvery)
 		}
 		cancel()
 		if err := <-ended; !errors.Is(err, context.Canceled) {

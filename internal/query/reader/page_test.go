@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -111,7 +112,7 @@ func TestBookmarkSurvivesRotation(t *testing.T) {
 		t.Errorf("before: %v, after: %v", before, after)
 	}
 	testutil.Must(l.t, os.Remove(l.name(2)+".gz"))
-	for from, want := range map[string]error{four: errBookmarkGone, "17": errBadBookmark, "0-0--1": errBadBookmark} {
+	for from, want := range map[string]error{four: source.ErrBookmarkGone, "17": source.ErrBadBookmark, "0-0--1": source.ErrBadBookmark} {
 		if _, err := log.Page(t.Context(), Request{}, PageRequest{From: from}); err != want {
 			t.Errorf("%s: %v", from, err)
 		}

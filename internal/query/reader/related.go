@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/jobs"
+	"github.com/logbraid/logbraid/internal/query/source"
 )
 
 // collectRelatedValues resolves Filter.Related with one search for the matches. The notes describe what it skipped. The error
@@ -16,12 +18,12 @@ func (l *Log) collectRelatedValues(ctx context.Context, req Request) (related *f
 		return nil, nil, err
 	}
 	if req.Filter.JobOf == nil {
-		req.Filter.JobOf = l.fastJobResolver(ctx)
+		req.Filter.JobOf = jobs.FastResolver(ctx, l.sources)
 	}
 	related = filter.NewRelatedValues(req.Filter, req.Filter.JobOf)
 	matches := Request{Filter: req.Filter, Job: req.Job, JobApps: req.JobApps, Progress: req.Progress, Unordered: true}
 	matches.Filter.RelatedFields = nil
-	err = l.walk(ctx, matches, resultSink{skipped: new(skipCounts), show: func(f Result) error {
+	err = l.walk(ctx, matches, source.Sink{Skipped: new(source.SkipCounts), Show: func(f Result) error {
 		if f.Notice == "" {
 			return related.Add(f.Line)
 		}
@@ -32,19 +34,19 @@ func (l *Log) collectRelatedValues(ctx context.Context, req Request) (related *f
 }
 
 // walkRelated is run for a request with Filter.Related.
-func (l *Log) walkRelated(ctx context.Context, req Request, out resultSink) error {
+func (l *Log) walkRelated(ctx context.Context, req Request, out source.Sink) error {
 	related, notes, err := l.collectRelatedValues(ctx, req)
 	if err != nil {
 		return err
 	}
-	if out.wait != nil {
+	if out.Wait != nil {
 		notes = append(notes, fmt.Sprintf("following only the values of %s that have matched so far", related.DescribeFields()))
 	}
-	show := out.show
-	if err := showNotes(show, notes); err != nil {
+	show := out.Show
+	if err := source.ShowNotes(show, notes); err != nil {
 		return err
 	}
-	out.show = func(f Result) error {
+	out.Show = func(f Result) error {
 		if slices.Contains(notes, f.Notice) { // both searches report the same damage
 			return nil
 		}
@@ -54,5 +56,5 @@ func (l *Log) walkRelated(ctx context.Context, req Request, out resultSink) erro
 	if err := l.walk(ctx, req, out); err != nil {
 		return err
 	}
-	return showNotes(show, related.JobNotes())
+	return source.ShowNotes(show, related.JobNotes())
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/logbraid/logbraid/internal/input/otlpin"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/query/remote"
+	"github.com/logbraid/logbraid/internal/query/source/directory"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/wrap/host"
 	"github.com/logbraid/logbraid/internal/wrap/job"
@@ -106,7 +107,7 @@ func (s *session) startMaster(ctx context.Context, supervisor *process.Superviso
 	var err error
 	sig, finished := supervisor.RunInterruptible(ctx, func(ctx context.Context) {
 		s.earlierRuns = bufferedRuns(s.Master.Dir)
-		s.mark = reader.MarkJob(s.Master.Dir)
+		s.mark = directory.MarkJob(s.Master.Dir)
 		this := job.Current()
 		this.Args = s.Command.Args
 		s.master, err = embedded.Start(job.NewContext(ctx, this), s.Master)

@@ -1,0 +1,132 @@
+// Package emit turns lines into results: it applies a filter, adds context, keeps the last matches and drops duplicates.
+package emit
+
+import (
+	"bytes"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/source"
+)
+
+// An Emitter filters lines, and passes the matches and their context to a sink.
+type Emitter struct {
+	source.Request
+	source.Sink
+	Matcher       *filter.Matcher
+	Seen          *SeenSet      // nil if no line can be read twice
+	Cursor        source.Cursor // after the current line
+	MatchesToSkip int           // matches to skip first
+	Remaining     int           // matches to show after those; negative for all
+
+	FailsPrefilter bool // Result.FailsPrefilter of the current line
+
+	contextBefore [][]byte // the last lines that were not shown, at most ContextRecords
+	ContextLeft   int      // context lines still to show after a match
+	AfterGap      bool     // lines were omitted since the last one shown
+	ShownAny      bool     // emit has shown a line
+}
+
+// New returns the emitter for one read.
+func New(req source.Request, out source.Sink) *Emitter {
+	s := &Emitter{Request: req, Sink: out, Matcher: filter.NewMatcher(req.Filter), Remaining: -1}
+	if s.Checker == nil {
+		s.Checker = new(jsonline.Picker)
+	}
+	if out.Wait != nil && !req.Committed {
+		s.Seen = NewSeenSet(MaxTrackedRuns)
+	}
+	return s
+}
+
+func (e *Emitter) matches(line []byte) bool {
+	if e.Ref.Seq > 0 {
+		if seq, _, _ := jsonline.ScanSeq(line); seq != e.Ref.Seq {
+			return false
+		}
+	}
+	return e.Matcher.Match(line)
+}
+
+// Validate validates the whole of a line that is about to be shown, and counts an invalid one. Checking the ends is not enough:
+// a torn line joined to the next one starts and ends like a record.
+func (e *Emitter) Validate(line []byte) bool {
+	if e.SkipValidation || e.Throttled || e.Checker.Pick(line) {
+		return true
+	}
+	e.Skipped.Invalid++
+	return false
+}
+
+// ShowNote shows a note.
+func (e *Emitter) ShowNote(note string) error { return e.Show(source.Result{Notice: note}) }
+
+// admitMatch counts a match, and reports whether it is among those that Request.Last selects.
+func (e *Emitter) admitMatch() bool {
+	switch {
+	case e.MatchesToSkip > 0:
+		e.MatchesToSkip--
+		return false
+	case e.Remaining > 0:
+		e.Remaining--
+		return true
+	}
+	return e.Remaining < 0
+}
+
+// emitMatch emits a valid line that passes the filter, for a request without context.
+func (e *Emitter) emitMatch(line []byte) error {
+	if !e.Seen.Add(line) || !e.admitMatch() {
+		return nil
+	}
+	return e.Show(source.Result{Line: line, Match: true, Cursor: e.Cursor, FailsPrefilter: e.FailsPrefilter})
+}
+
+// ProcessLine takes the next record of the log.
+func (e *Emitter) ProcessLine(line []byte) error {
+	if e.ContextRecords == 0 {
+		if !e.matches(line) || !e.Validate(line) {
+			return nil
+		}
+		return e.emitMatch(line)
+	}
+	if !e.Matcher.InScope(line) || !e.Seen.Add(line) {
+		return nil
+	}
+	match := e.matches(line)
+	if match && !e.Validate(line) {
+		return nil
+	}
+	switch {
+	case match && e.admitMatch():
+		for _, b := range e.contextBefore {
+			if err := e.emit(b, false); err != nil {
+				return err
+			}
+		}
+		e.contextBefore = e.contextBefore[:0]
+		e.ContextLeft = e.ContextRecords
+		return e.emit(line, true)
+	case e.ContextLeft > 0:
+		e.ContextLeft--
+		return e.emit(line, false)
+	case len(e.contextBefore) < e.ContextRecords:
+		e.contextBefore = append(e.contextBefore, bytes.Clone(line))
+	default:
+		oldest := e.contextBefore[0]
+		copy(e.contextBefore, e.contextBefore[1:])
+		e.contextBefore[len(e.contextBefore)-1] = append(oldest[:0], line...)
+		e.AfterGap = true
+	}
+	return nil
+}
+
+func (e *Emitter) emit(line []byte, match bool) error {
+	if !match && !e.Validate(line) {
+		return nil
+	}
+	f := source.Result{Line: line, Match: match, AfterGap: e.AfterGap && e.ShownAny}
+	e.AfterGap = false
+	e.ShownAny = true
+	return e.Show(f)
+}

@@ -1,0 +1,152 @@
+package jobs
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"slices"
+	"sort"
+	"sync"
+	"sync/atomic"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/source"
+)
+
+// The derived field wire.JobField is the job under which List counts a record. A run and a seq identify a record, and the
+// index has each run's seqs by zone, so deriving the field needs only the line and not its position.
+
+// find returns a record's job. Each run's ranges must be ordered by their first seqs.
+func find(t source.JobTable, run []byte, seq uint64) (job string, found bool) {
+	ranges := t[string(run)]
+	begun := ranges[:sort.Search(len(ranges), func(i int) bool { return ranges[i].First > seq })]
+	for _, r := range slices.Backward(begun) { // ranges overlap if a run has returned to a directory
+		if seq <= r.Last || r.Job == string(wire.JobOf(run)) {
+			return r.Job, true
+		}
+	}
+	return "", false
+}
+
+// A jobLookup maps records to jobs. It rebuilds its table when it meets a record that the table lacks.
+type jobLookup struct {
+	indexes []source.JobIndex
+	table   atomic.Pointer[source.JobTable]
+
+	mu          sync.Mutex
+	fingerprint string // the sizes and modification times of the active files before table was built
+}
+
+func newJobLookup(sources []source.Source) *jobLookup {
+	j := &jobLookup{}
+	for _, t := range indexed(source.Targets(sources)) {
+		j.indexes = append(j.indexes, t.Source.JobIndex())
+	}
+	j.table.Store(&source.JobTable{})
+	return j
+}
+
+func (j *jobLookup) jobOf(ctx context.Context, tail jsonline.Trailer) string {
+	job, found := find(*j.table.Load(), tail.Run, tail.Seq)
+	if !found && tail.Seq > 0 && !isExternalRun(tail) {
+		_ = j.rebuildIfChanged(ctx) // the search reports the same error
+		job, _ = find(*j.table.Load(), tail.Run, tail.Seq)
+	}
+	return job
+}
+
+// isExternalRun reports whether package external generated a record's identity. Such a run ID is hexadecimal, which a real one is
+// only by rare chance.
+func isExternalRun(tail jsonline.Trailer) bool {
+	return string(tail.App) == source.ExternalApp && len(bytes.Trim(tail.Run, "0123456789abcdef")) == 0
+}
+
+// rebuildIfChanged rebuilds the table if the log has changed.
+func (j *jobLookup) rebuildIfChanged(ctx context.Context) error {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	files := ""
+	for _, s := range j.indexes {
+		fingerprint, err := s.Fingerprint(ctx)
+		if err != nil {
+			return err
+		}
+		files += fingerprint + "\n"
+	}
+	if files == j.fingerprint {
+		return nil
+	}
+	j.fingerprint = files
+	table := source.JobTable{}
+	for _, s := range j.indexes {
+		more, err := s.JobRanges(ctx)
+		if err != nil {
+			return err
+		}
+		for run, ranges := range more {
+			table[run] = append(table[run], ranges...)
+		}
+	}
+	for _, ranges := range table {
+		slices.SortStableFunc(ranges, func(a, b source.RunRange) int { return cmp.Compare(a.First, b.First) })
+	}
+	j.table.Store(&table)
+	return nil
+}
+
+// AttachResolver sets JobOf in a filter that uses the job field.
+func AttachResolver(ctx context.Context, sources []source.Source, f filter.Filter) (filter.Filter, error) {
+	if f.JobOf != nil || !f.UsesJob() {
+		return f, nil
+	}
+	j := newJobLookup(sources)
+	detached := context.WithoutCancel(ctx) // a PagingCache keeps the filter for further requests
+	f.JobOf = func(line []byte) string {
+		tail, _ := jsonline.ScanTrailer(line)
+		return j.jobOf(detached, tail)
+	}
+	return f, j.rebuildIfChanged(ctx)
+}
+
+// FastResolver returns a cheaper JobOf that distinguishes jobs for a note. It uses the index only for a run ID that names no
+// job.
+func FastResolver(ctx context.Context, sources []source.Source) filter.JobResolver {
+	j := newJobLookup(sources)
+	return func(line []byte) string {
+		tail, _ := jsonline.ScanTrailer(line)
+		if job := wire.JobOf(tail.Run); len(job) > 0 {
+			return string(job)
+		}
+		return j.jobOf(ctx, tail)
+	}
+}
+
+// WithField returns a sink that adds the field to each record before s gets it.
+func WithField(s source.Sink, jobOf filter.JobResolver) source.Sink {
+	var line []byte
+	with := s
+	with.Show = func(f source.Result) error {
+		if f.Line != nil {
+			line = jobOf.AppendWithJob(line[:0], f.Line)
+			f.Line = line
+		}
+		return s.Show(f)
+	}
+	if s.NewBatch != nil {
+		with.NewBatch = func() source.Batch { return &jobFieldBatch{Batch: s.NewBatch(), jobOf: jobOf} }
+	}
+	return with
+}
+
+type jobFieldBatch struct {
+	source.Batch
+	jobOf filter.JobResolver
+	line  []byte
+}
+
+func (b *jobFieldBatch) Add(line []byte) bool {
+	b.line = b.jobOf.AppendWithJob(b.line[:0], line)
+	return b.Batch.Add(b.line)
+}

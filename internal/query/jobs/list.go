@@ -1,0 +1,132 @@
+// Package jobs answers questions about the jobs of several sources: it lists them, selects one by name, and derives the job field.
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/source"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A Catalog lists and selects the jobs of a log's sources. It is safe for concurrent use.
+type Catalog struct {
+	Sources []source.Source
+	IDs     *sync.Map // if set, it caches the IDs of jobs by number
+}
+
+// List returns at least the jobs in a window, oldest first. Unless onNote is nil, it is called for whatever could not be read.
+func (c Catalog) List(ctx context.Context, w source.JobWindow, onNote func(string)) ([]source.Job, error) {
+	targets := source.Targets(c.Sources)
+	return collect(targets, func(t source.Target) ([]source.Job, error) {
+		jobs, notes, err := t.Source.Jobs(ctx, windowPerSource(w, targets))
+		for i := 0; onNote != nil && i < len(notes); i++ {
+			onNote(notes[i])
+		}
+		return jobs, err
+	})
+}
+
+// windowPerSource returns the window to apply to each source. Merging several needs all of their jobs, to recognize copies.
+func windowPerSource(w source.JobWindow, targets []source.Target) source.JobWindow {
+	if len(targets) > 1 {
+		return source.JobWindow{}
+	}
+	return w
+}
+
+// collect lists and merges the jobs of several sources.
+func collect(targets []source.Target, list func(source.Target) ([]source.Job, error)) (_ []source.Job, err error) {
+	lists := make([][]source.Job, len(targets))
+	for i, t := range targets {
+		lists[i], err = list(t)
+		if err != nil {
+			return nil, err
+		}
+	}
+	return mergeLists(lists), nil
+}
+
+// mergeLists merges the jobs of several sources, oldest first.
+func mergeLists(lists [][]source.Job) []source.Job {
+	if len(lists) == 1 {
+		return lists[0]
+	}
+	jobs := []source.Job{}
+	indexByID := map[string]int{}
+	for _, list := range lists {
+		for _, j := range list {
+			if i, known := indexByID[j.ID]; !known || j.ID == source.UnattributedJobID {
+				indexByID[j.ID] = len(jobs)
+				jobs = append(jobs, j)
+			} else if isMoreComplete(j, jobs[i]) {
+				jobs[i] = j
+			}
+		}
+	}
+	slices.SortStableFunc(jobs, func(a, b source.Job) int { return a.Started.Compare(b.Started) })
+	for i := range jobs {
+		jobs[i].Number = i + 1
+	}
+	return jobs
+}
+
+// isMoreComplete reports whether j is a better description than other of the same job, found in a directory and in its copy.
+// A copy made during the job has only part of its records, and neither its end record nor its lock.
+func isMoreComplete(j, other source.Job) bool {
+	rank := func(s source.Status) int {
+		return -slices.Index([]source.Status{source.Running, source.Died, source.Unknown}, s)
+	}
+	return cmp.Or(cmp.Compare(rank(j.Status), rank(other.Status)), cmp.Compare(j.Records, other.Records)) > 0
+}
+
+// Statuses returns the jobs that match a request's job, apps and time range, with their status, oldest first. The jobs have
+// no numbers or counts, and only the app of their start record. The result is empty if the request selects records by
+// anything else, or selects only fatal ones.
+func (c Catalog) Statuses(ctx context.Context, req source.Request) ([]source.Job, error) {
+	if excludesJobStatuses(req.Filter) {
+		return nil, nil
+	}
+	targets, err := c.Select(ctx, &req, false)
+	if err != nil {
+		return nil, err
+	}
+	targets = indexed(targets)
+	jobs, err := collect(targets, func(t source.Target) ([]source.Job, error) {
+		if req.Job != "" {
+			j, err := t.Source.JobIndex().Job(ctx, t.Job(req))
+			return []source.Job{j}, err
+		}
+		jobs, _, err := t.Source.Jobs(ctx, windowPerSource(source.JobWindow{Since: req.Filter.Since}, targets))
+		for i, j := range jobs {
+			jobs[i].AllApps = j.Apps
+			jobs[i].Records = 0
+			jobs[i].Warnings = 0
+			jobs[i].Errors = 0
+			jobs[i].Workers = 0
+			jobs[i].Apps = []string{}
+			if j.StartApp != "" {
+				jobs[i].Apps = []string{j.StartApp}
+			}
+		}
+		return jobs, err
+	})
+	for i := range jobs {
+		jobs[i].Number = 0
+	}
+	return slices.DeleteFunc(jobs, func(j source.Job) bool { return !j.Matches(req.Filter) }), err
+}
+
+// excludesJobStatuses reports whether a filter selects only fatal records, or selects by something that a job as a whole lacks.
+func excludesJobStatuses(f filter.Filter) bool {
+	if f.Level > record.Error {
+		return true
+	}
+	byOrigin := len(f.Loggers)+len(f.Workers) > 0 || f.Run != ""
+	byContent := f.Grep != nil || f.Expr != nil
+	custom := f.Derived != nil || f.CustomMatch != nil
+	return byOrigin || byContent || custom
+}

@@ -1,0 +1,27 @@
+// Package merge reads and follows several sources as one log: by time with each run in order, or one source after another.
+package merge
+
+import (
+	"context"
+
+	"github.com/logbraid/logbraid/internal/query/emit"
+	"github.com/logbraid/logbraid/internal/query/source"
+)
+
+// Read is [source.Source.Read] for any number of sources. It shows each record once.
+func Read(ctx context.Context, targets []source.Target, req source.Request, out source.Sink) error {
+	if len(targets) == 1 {
+		return targets[0].Read(ctx, req, out)
+	}
+	out.NewBatch = nil
+	if !req.Unordered || req.Last != 0 || out.Wait != nil {
+		return byTime(ctx, targets, req, out)
+	}
+	out.Show = emit.NewSeenSet(0).WithDedupe(out.Show)
+	for _, t := range targets {
+		if err := t.Read(ctx, req, out); err != nil {
+			return err
+		}
+	}
+	return nil
+}

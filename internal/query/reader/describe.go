@@ -1,0 +1,61 @@
+package reader
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/query/source"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// Sources describes the log's sources.
+func (l *Log) Sources() (infos []SourceInfo) {
+	for _, s := range l.sources {
+		infos = append(infos, s.Describe())
+	}
+	return infos
+}
+
+// Err returns the failures of the log's sources, so that one in a method that returns only a note still fails the answer.
+func (l *Log) Err() (err error) {
+	for _, s := range l.sources {
+		err = errors.Join(err, s.Err())
+	}
+	return err
+}
+
+// AllExternal reports whether the log consists only of other programs' files. Those have no verdict.
+func (l *Log) AllExternal() bool {
+	return !slices.ContainsFunc(l.sources, func(s source.Source) bool { return !s.Describe().External })
+}
+
+// HasPipe reports whether a source of the log is a pipe.
+func (l *Log) HasPipe() bool {
+	return slices.ContainsFunc(l.sources, func(s source.Source) bool { return s.Describe().ReadOnce })
+}
+
+// HasSeveralHosts reports whether a collector of the log has had a worker on another host.
+func (l *Log) HasSeveralHosts() bool {
+	return slices.ContainsFunc(l.sources, func(s source.Source) bool { return s.Coverage().SeveralHosts })
+}
+
+// Parts returns what each of the log's directories covers.
+func (l *Log) Parts() (parts []verdict.Part) {
+	for _, s := range l.sources {
+		parts = append(parts, s.Coverage().Parts...)
+	}
+	return parts
+}
+
+// FileStats returns the bytes and records of each file of one source, from the index. It returns nil if the log has no source
+// with that path, or if a file is unreadable or has a line that is not a record.
+func (l *Log) FileStats(ctx context.Context, path string) []layout.FileStats {
+	for _, s := range l.sources {
+		if counter, ok := s.(source.FileCounter); ok && s.Describe().Path == path {
+			return counter.FileStats(ctx)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,98 @@
+package reader
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"sync"
+
+	"github.com/logbraid/logbraid/internal/query/remote"
+	"github.com/logbraid/logbraid/internal/query/source"
+	"github.com/logbraid/logbraid/internal/query/source/directory"
+	"github.com/logbraid/logbraid/internal/query/source/external"
+	"github.com/logbraid/logbraid/internal/query/source/remotelog"
+)
+
+// Open finds the JSON log in each of the given directories. A path may also name a JSON file, even one that does not exist
+// yet, the log file of another program, or the URL of a status page.
+func Open(paths ...string) (*Log, error) { return openLog(paths, false) }
+
+// OpenWithPipes is Open for a command that opens its log once. A path may also be [Stdin] or a named pipe. The Log caches
+// index summaries between requests.
+func OpenWithPipes(paths ...string) (*Log, error) { return openLog(paths, true) }
+
+// openLog decides the kind of each source.
+func openLog(paths []string, once bool) (*Log, error) {
+	pages, err := remotelog.Open(paths)
+	if err != nil {
+		return nil, err
+	}
+	opened := make([][]source.Source, len(paths))
+	files := make([]source.Info, len(paths)) // zero for the other paths
+	for i, path := range paths {
+		switch {
+		case remote.IsURL(path):
+			opened[i] = pages[remote.Name(path)]
+			delete(pages, remote.Name(path)) // it may be named twice
+		case once && external.IsPipe(path):
+			if !slices.Contains(paths[:i], path) {
+				opened[i] = []source.Source{external.NewPipe(path)}
+			}
+		default:
+			info, err := directory.Locate(path)
+			if err != nil {
+				return nil, err
+			}
+			info.External = info.NamedByUser && !info.Handler.JSON && external.IsLog(info.Path)
+			if !slices.Contains(files[:i], info) {
+				files[i] = info
+			}
+		}
+	}
+	l := new(Log)
+	copies, notes := findTextCopies(files)
+	for i, info := range files {
+		switch {
+		case info == source.Info{}:
+			l.sources = append(l.sources, opened[i]...)
+		case copies[info]:
+		case info.External:
+			file := external.NewFile(info)
+			l.sources = append(l.sources, file)
+			l.externalFiles = append(l.externalFiles, file)
+		default:
+			l.sources = append(l.sources, directory.New(info, directory.Options{KeepIndex: once, TextCopyNote: notes[info]}))
+		}
+	}
+	if once && len(l.sources) == 1 {
+		l.jobIDs = new(sync.Map)
+	}
+	return l, nil
+}
+
+// A Located is a collector's log on this machine.
+type Located struct{ source.Info }
+
+// Locate finds the JSON log of a directory, or takes the path for one of its JSON files. Dir is set even with [ErrNoLog].
+func Locate(path string) (Located, error) {
+	info, err := directory.Locate(path)
+	return Located{info}, err
+}
+
+// AsLog returns a Log with only this source.
+func (l Located) AsLog() *Log {
+	return &Log{sources: []source.Source{directory.New(l.Info, directory.Options{})}}
+}
+
+// Handlers returns the handlers, by call, with which a page serves the log in paths to readers on other machines. For each
+// answer, newPacer returns a function that a scan calls often, and that may sleep.
+func Handlers(paths []string, newPacer func(context.Context, *remote.Writer) func()) map[string]http.HandlerFunc {
+	open := func() ([]source.Source, error) {
+		l, err := Open(paths...)
+		if err != nil {
+			return nil, err
+		}
+		return l.sources, nil
+	}
+	return remotelog.Server{Open: open, NewPacer: newPacer}.Handlers()
+}

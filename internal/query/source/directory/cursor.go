@@ -1,0 +1,84 @@
+package directory
+
+import (
+	"bytes"
+	"context"
+	"hash/crc32"
+	"math"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/logfile"
+	"github.com/logbraid/logbraid/internal/query/source"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// cursorAfter returns the cursor after a line. raw is the unmodified line with its newline, and offset is its end.
+func cursorAfter(head uint32, offset int64, raw []byte) source.Cursor {
+	return source.Cursor{HeadHash: head, Offset: offset, EndChecksum: crc32.ChecksumIEEE(raw[max(0, len(raw)-logfile.LineSuffixLen):])}
+}
+
+// emitWithCursors emits the lines that start before end one at a time, each with its cursor.
+func (r *reader) emitWithCursors(ctx context.Context, l *logfile.LineReader, end int64) error {
+	if r.searcher == nil {
+		r.searcher = &searcher{scanner: filter.NewScanner(r.Prefilter)}
+	}
+	return l.EachBlock(ctx, end, func(block []byte) error {
+		r.bytesRead += int64(len(block))
+		offset, at := l.In.Offset-int64(len(block)), 0
+		showUpTo := func(to int, ruledOut bool) error {
+			for raw := range bytes.Lines(block[at:to]) {
+				at += len(raw)
+				r.Cursor, r.FailsPrefilter = cursorAfter(r.Cursor.HeadHash, offset+int64(at), raw), ruledOut
+				if err := r.processRawLine(raw[:len(raw)-1]); err != nil {
+					return err
+				}
+			}
+			return nil
+		}
+		for begin, newline := range r.searcher.scanner.Candidates(block) {
+			if err := showUpTo(begin, true); err != nil {
+				return err
+			}
+			if err := showUpTo(newline+1, false); err != nil {
+				return err
+			}
+		}
+		return showUpTo(len(block), true)
+	})
+}
+
+// findCursor returns the cursor's position, or false if its file is gone. If the record is no longer at its offset, as after a
+// power cut, the position is the start of the file.
+func findCursor(c source.Cursor, all []logfile.File) (position, bool) {
+	for i, p := range slices.Backward(all) {
+		if p.Head() != c.HeadHash {
+			continue
+		}
+		l, err := p.OpenLines(max(0, c.Offset-logfile.LineSuffixLen))
+		if err != nil {
+			return position{file: i}, true // reading the file reports the error
+		}
+		defer l.Close()
+		if _, err := l.In.Next(); err != nil || cursorAfter(c.HeadHash, l.In.Offset, l.In.Raw()) != c {
+			return position{file: i}, true
+		}
+		return position{i, c.Offset}, true
+	}
+	return position{}, false
+}
+
+// committedOffset returns the offset up to which a file holds committed records. It returns math.MaxInt64, meaning the whole
+// file, for a rotated file or one that no journal describes.
+func (s Source) committedOffset(p logfile.File) int64 {
+	size := p.Size() // before the journal: a new generation is in the journal before its file gets any bytes
+	place, err := layout.ReadCommittedCursor(s.Dir, s.Name)
+	inJournal := err == nil && place.Generation != 0
+	if p.ActiveHandle == nil || !inJournal || !layout.SameFile(s.Path, p.ActiveHandle) {
+		return math.MaxInt64
+	}
+	if 0 < place.Offset && place.Offset < size && !bytes.HasSuffix(logfile.ReadBytesBefore(p.ActiveHandle, place.Offset), []byte("}\n")) {
+		return math.MaxInt64 // no record ends at the offset, so another tool has rewritten the file
+	}
+	return min(size, place.Offset)
+}

@@ -1,0 +1,39 @@
+// Package directory implements [source.Source] for a collector's JSON files: first the rotated and compressed ones, then the
+// active file, which it can follow as it grows. It modifies no log file, holds no lock, and needs no running collector.
+//
+// Package logfile defines the terms for files. A zone is a range of whole lines that the time index describes.
+//
+//	source.go     finding and describing a log
+//	caveats.go    reasons why the files may hold only part of it
+//	truncated.go  files that are missing or shorter than the journal records
+//
+// Choosing what to read:
+//
+//	span.go           the span of the files that a request covers, from the time index or estimated
+//	index.go          zone summaries, loaded or computed; index_cache.go keeps them between queries
+//	index_forward.go  visiting all zones of a file, and the totals that they give
+//	skip.go           the zones that a request can skip
+//
+// Reading:
+//
+//	walk.go      reading the files of one source in order
+//	blocks.go    searching many lines at a time; parallel.go does so on all processors
+//	follow.go    following across rotation, truncation and crash recovery
+//	throttle.go  throttling a follower so that the writer gets the CPU
+//	page.go      paging from a bookmark, and the state that pages share
+//	cursor.go    committed records and resumable cursors, for consumers
+//	tail.go      committed records, for the collector's own exporters
+//
+// Jobs:
+//
+//	jobs.go            finding jobs; job_tally.go counts their records, job_workers.go their workers
+//	job_window.go      listing jobs, and forgetting those that a question does not need
+//	job_boundaries.go  where each job begins
+//	job_scope.go       which records belong to a job
+//	job_mark.go        how a job finds its own records for its final report
+//	job_entries.go     entries for start records that are filtered out or late; job_boundaries.go covers deleted ones
+//	job_lifecycle.go   parsing a job's start and end records
+//	job_status.go      a job's status, from those records, the lock and the buffer files
+//	job_watch.go       when a follower has read all of a job
+//	job_field.go       a record's job as a derived field
+package directory

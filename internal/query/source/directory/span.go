@@ -1,0 +1,250 @@
+package directory
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/logfile"
+	"github.com/logbraid/logbraid/internal/query/source"
+	"github.com/logbraid/logbraid/internal/store/timeindex"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A position is the start of a line in a list of files.
+type position struct {
+	file   int
+	offset int64 // in the file's text; -1 for its end, wherever that is
+}
+
+func (p position) before(q position) bool {
+	switch {
+	case p.file != q.file:
+		return p.file < q.file
+	case p.offset < 0 || q.offset < 0: // the end of the file is after every offset
+		return p.offset >= 0
+	}
+	return p.offset < q.offset
+}
+
+// A span is a range of a log, possibly across several files.
+type span struct {
+	files    []logfile.File
+	from, to position
+	skipper  skipper
+}
+
+func fullSpan(all []logfile.File) span { return span{files: all, to: position{len(all) - 1, -1}} }
+
+// advance moves the start of the span forward to a position, but not past the span's end.
+func (s *span) advance(to position) {
+	if s.to.before(to) {
+		to = s.to
+	}
+	if s.from.before(to) {
+		s.from = to
+	}
+}
+
+// locate returns the span that holds the requested records, without reading much of what precedes them.
+func (r *reader) locate(ctx context.Context, all []logfile.File) (s span, err error) {
+	if r.Marked != nil {
+		scope := r.source.markedScope(*r.Marked, all)
+		r.restrictToJob(scope.ownsLine)
+		return r.narrow(ctx, scope.span)
+	}
+	if r.Job == "" {
+		return r.narrow(ctx, r.spanOfJobField(ctx, all))
+	}
+	scope, err := r.source.findJob(ctx, all, cmp.Or(r.PickedJob, r.Job))
+	if err != nil {
+		return s, err
+	}
+	if r.Wait != nil && r.Job == "last" && r.PickedJob != "" { // go on into later jobs, as from the newest
+		since := scope.boundaries[len(scope.boundaries)-1].started.UTC().Format(jsonline.TimeLayout)
+		scope.to = fullSpan(all).to
+		scope.leaderPeriods = append(scope.leaderPeriods, [2]string{since})
+	}
+	if scope.hasOtherJobs || r.Wait != nil && scope.id != source.UnattributedJobID {
+		r.restrictToJob(scope.ownsLine)
+	}
+	if scope.hasOtherJobs && r.ContextRecords == 0 { // context records may belong to another job
+		scope.skipper.job = &scope
+	}
+	if r.jobWatch == nil || r.jobWatch.finished {
+		scope.skipper.index = scope.finder.index
+		return r.narrow(ctx, scope.span)
+	}
+	scope.to = fullSpan(all).to // a later collector may deliver the job's remaining records
+	s, err = r.narrow(ctx, scope.span)
+	r.jobWatch.beginAt(scope, s.from)
+	r.restrictToJob(r.jobWatch.ownsLine)
+	return s, err
+}
+
+func (r *reader) restrictToJob(owns func(line []byte) bool) {
+	r.Filter.InJob = owns
+	r.Matcher = filter.NewMatcher(r.Filter)
+}
+
+// narrow advances the start of a span according to the request's times, cursor and Last.
+func (r *reader) narrow(ctx context.Context, s span) (_ span, err error) {
+	all := s.files
+	r.skipOutsidePeriod(&s.skipper)
+	if since := r.Filter.Since; !since.IsZero() {
+		s.advance(s.firstToRead())
+		if r.Throttled && exceedsBacklog(all[s.from.file:], s.from.offset) {
+			s.advance(estimateByTime(ctx, all, since))
+			s.advance(firstModifiedSince(all, since))
+		}
+	}
+	if !r.SkipTo.IsZero() {
+		since := s
+		period := timeindex.PeriodOf(r.SkipTo, time.Time{})
+		since.skipper = skipper{writerIndex: timeindex.LoadSkippable(r.source.Dir, r.source.Name, period, 0)}
+		s.advance(since.firstToRead())
+	}
+	if r.From.HeadHash != 0 {
+		at, found := findCursor(r.From, all)
+		s.advance(at)
+		if !found {
+			return s, r.reportDeletedFile()
+		}
+	}
+	if r.UseEstimate {
+		s.advance(estimateByTime(ctx, all, r.Ref.Time))
+		s.from.offset = all[s.from.file].LineStartAfter(s.from.offset - contextScanBytes)
+	}
+	if r.Last != 0 {
+		s.from, err = r.findTailStart(ctx, s)
+	}
+	return s, err
+}
+
+// skipOutsidePeriod configures k to skip the zones outside the request's time range, and those below SkipZonesBelowLevel.
+//
+// Two kinds of request use only the writer's zones, without summaries. One is a follower, whose files change after they are
+// summarized. The other is a job's final report, which sets SkipZonesBelowLevel and must not pay for loading the summaries of earlier
+// jobs.
+func (r *reader) skipOutsidePeriod(k *skipper) {
+	k.period = timeindex.PeriodOf(r.Filter.Since, r.Filter.Until)
+	if k.period == (timeindex.Period{}) && r.SkipZonesBelowLevel == 0 {
+		return
+	}
+	k.writerIndex = timeindex.LoadSkippable(r.source.Dir, r.source.Name, k.period, r.SkipZonesBelowLevel)
+	if k.index == nil && r.Wait == nil && r.SkipZonesBelowLevel == 0 {
+		k.index = r.source.newIndex(nil)
+	}
+}
+
+// findTailStart searches backwards for a position before the newest r.Last matches. It sets r.MatchesToSkip to the
+// number of extra matches after that position.
+func (r *reader) findTailStart(ctx context.Context, s span) (position, error) {
+	found := s.from
+	matches := 0
+	read := int64(0)
+	gaveUp := false
+	want := max(0, r.Last)
+	if r.Wait == nil {
+		r.Remaining = want // the log may grow between counting and showing
+	}
+	err := s.eachChunkBackward(func(i int, begin, end int64) error {
+		n, size, err := r.countMatches(ctx, s.files[i], begin, end)
+		matches += n
+		read += size
+		return err
+	}, func(begin position) bool {
+		found = begin
+		r.MatchesToSkip = max(0, matches-want)
+		if matches >= want {
+			return matches >= want+r.ContextRecords || read > contextScanBytes // also cover the context before the first match
+		}
+		next := int64(0)
+		if begin.offset == 0 && begin.file > s.from.file {
+			if _, compressed := s.files[begin.file-1].Stat(); compressed {
+				next = s.files[begin.file-1].EstimateTextSize()
+			}
+		}
+		gaveUp = r.Throttled && read+next > maxBacklog/2 && begin != s.from
+		return gaveUp
+	})
+	if err == nil && gaveUp {
+		err = r.ShowNote(program.RewriteCommands(`older records were not searched; "logbraid logs" searches all`))
+	}
+	return found, err
+}
+
+// eachChunkBackward divides the span into chunks, newest first, starting with small ones. It calls read for each, and then
+// enough with the start of the chunk. It stops when enough returns true.
+func (s span) eachChunkBackward(read func(file int, begin, end int64) error, enough func(begin position) bool) error {
+	size := int64(64 << 10)
+	for i := s.to.file; i >= s.from.file; i-- {
+		for _, w := range slices.Backward(s.rangesToRead(i)) {
+			stored, compressed := s.files[i].Stat()
+			if w.to == math.MaxInt64 && !compressed {
+				w.to = max(w.from, stored) // fix the end now: the file may grow faster than it is read
+			}
+			for more := true; more; more = w.to != w.from {
+				begin := s.files[i].ChunkStart(w.from, w.to, size)
+				if err := read(i, begin, w.to); err != nil || enough(position{i, begin}) {
+					return err
+				}
+				w.to = begin
+				size = min(2*size, maxBacklog/8)
+			}
+		}
+	}
+	return nil
+}
+
+// estimateByTime returns a position that is probably before the first record at or after since. It samples the log, oldest
+// first, and backs up two samples from the first one that is late enough. If records carry historic times, the result can be
+// too late.
+func estimateByTime(ctx context.Context, all []logfile.File, since time.Time) position {
+	lateEnough := func(p logfile.File, offset int64) (late bool) {
+		_ = p.EachRecord(ctx, offset, offset+1, func(line []byte) { // reading the file reports the error
+			r, _ := record.Parse(line)
+			late = !r.Time.Before(since)
+		})
+		return late
+	}
+	late := 0 // the first file that begins late enough
+	for late < len(all) && !lateEnough(all[late], 0) {
+		late++
+	}
+	at := position{file: max(0, late-2)}
+	before := at
+	for i := at.file; i < late; i++ {
+		at, before = before, position{file: i}
+		size, compressed := all[i].Stat()
+		step := max(4<<20, size/200)
+		for offset := step; offset < size && !compressed; offset += step {
+			begin := all[i].LineStartAfter(offset)
+			if lateEnough(all[i], begin) {
+				return at
+			}
+			at, before = before, position{i, begin}
+		}
+	}
+	return at
+}
+
+// firstModifiedSince returns the start of the first file that was modified at or after since, or else of the last file.
+// Without it, a throttled reader would skip a large older file and falsely report missed records.
+func firstModifiedSince(all []logfile.File, since time.Time) (at position) {
+	for ; at.file < len(all)-1; at.file++ {
+		if info, err := os.Stat(all[at.file].Path); err != nil || !info.ModTime().Before(since) {
+			break
+		}
+	}
+	return at
+}
+
+// contextScanBytes is how many bytes of the log are searched for context on each side of a record.
+const contextScanBytes = 64 << 20

@@ -1,0 +1,158 @@
+package directory
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"math"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/logfile"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A Tail reads the committed records of a log, and can resume at the same place after a restart. The collector passes it the
+// committed position. Committed data never changes, so unlike Follow, a Tail needs no deduplication.
+type Tail struct {
+	Cursor      layout.Cursor // after the last record that Next returned or filtered out
+	MissedFiles int           // files that were deleted or damaged before they were read
+
+	matcher    *filter.Matcher
+	path       string
+	lines      *logfile.LineReader // nil if no file is open
+	headHash   uint32              // of the open file, if it was opened as the active file
+	readLimit  int64               // read limit in the open file; math.MaxInt64 once the file is complete
+	countedGen uint64              // MissedFiles covers the generations below this one, so that none counts twice if Cursor is rewound
+}
+
+// NewTail returns a Tail for the log at path. It starts at from, or at the oldest file if from is zero.
+func NewTail(path string, f record.Filter, from layout.Cursor) *Tail {
+	return &Tail{path: path, matcher: filter.NewMatcher(filter.Filter{Filter: f}), Cursor: from}
+}
+
+// Close closes the file that is being read.
+func (t *Tail) Close() {
+	if t.lines != nil {
+		t.lines.Close()
+		t.lines = nil
+	}
+}
+
+// Next returns the next record that passes the filter, without its newline. The result is valid until the next call. Next
+// returns io.EOF when all committed records have been read.
+func (t *Tail) Next(ctx context.Context, committed layout.Cursor) ([]byte, error) {
+	for {
+		line, err := t.step(ctx, committed)
+		if errors.Is(err, logfile.ErrDamaged) {
+			t.countMissed(t.Cursor.Generation + 1)
+			t.nextFile()
+		} else if line != nil || err != nil {
+			return line, err
+		}
+	}
+}
+
+// step opens a file, reads a line, or handles the end of a file. It returns nil, nil if it has no match yet.
+func (t *Tail) step(ctx context.Context, committed layout.Cursor) ([]byte, error) {
+	if t.lines == nil {
+		return nil, t.open(committed)
+	}
+	line, err := t.lines.Next(ctx)
+	switch {
+	case err == nil:
+		t.Cursor.Offset = t.lines.In.Offset
+		if t.matcher.Match(line) {
+			return line, nil
+		}
+	case err != io.EOF:
+		return nil, err
+	case t.readLimit == math.MaxInt64:
+		t.nextFile()
+	case t.readLimit == committed.Offset && t.Cursor.Generation == committed.Generation:
+		return nil, io.EOF
+	default:
+		t.extendReadLimit(committed)
+	}
+	return nil, nil
+}
+
+func (t *Tail) nextFile() {
+	t.Close()
+	t.Cursor = layout.Cursor{Generation: t.Cursor.Generation + 1}
+}
+
+// maxGenerationGap is more files than a log ever loses. A larger jump in generations means that a collector took a Unix time in a
+// file name for a generation.
+const maxGenerationGap = 10_000_000
+
+// countMissed adds the generations from t.Cursor's up to, but not including, upTo to t.MissedFiles.
+func (t *Tail) countMissed(upTo uint64) {
+	if from := max(t.Cursor.Generation, t.countedGen); t.Cursor.Generation > 0 && from < upTo && upTo-from < maxGenerationGap {
+		t.MissedFiles, t.countedGen = t.MissedFiles+int(upTo-from), upTo
+	}
+}
+
+// open opens the file of t.Cursor or, if that was deleted, the next one.
+func (t *Tail) open(committed layout.Cursor) error {
+	switch {
+	case committed.Generation == 0 || t.Cursor == layout.Cursor{Generation: committed.Generation + 1}:
+		return io.EOF // the file is not written yet
+	case t.Cursor.Generation > committed.Generation:
+		t.Cursor, t.countedGen = layout.Cursor{}, 0 // the log was replaced; start over
+	}
+	files, err := layout.List(t.path)
+	if err != nil || len(files) == 0 {
+		return cmp.Or(err, io.EOF)
+	}
+	layout.AssignGenerations(t.path, files)
+	if last := &files[len(files)-1]; last.ActiveHandle != nil {
+		last.Generation = committed.Generation
+	}
+	i := slices.IndexFunc(files, func(f layout.File) bool { return f.Generation >= max(1, t.Cursor.Generation) })
+	if i != len(files)-1 {
+		layout.CloseFiles(files)
+	}
+	if i < 0 {
+		return io.EOF
+	}
+	p := logfile.File{File: files[i]}
+	if p.Generation > t.Cursor.Generation {
+		if layout.AtGenerationEnd(t.path, t.Cursor) { // the deleted file had been read to its end
+			t.Cursor = layout.Cursor{Generation: t.Cursor.Generation + 1}
+		}
+		t.countMissed(p.Generation)
+		t.Cursor = layout.Cursor{Generation: p.Generation}
+	}
+	t.lines, err = p.OpenLines(t.Cursor.Offset)
+	if errors.Is(err, fs.ErrNotExist) {
+		t.countMissed(p.Generation + 1) // deleted since the listing
+		t.nextFile()
+		return nil
+	} else if err != nil {
+		return err
+	}
+	t.readLimit, t.headHash = math.MaxInt64, 0
+	if p.ActiveHandle != nil {
+		t.lines.Close = func() { p.ActiveHandle.Close() }
+		t.extendReadLimit(committed)
+	}
+	return nil
+}
+
+// extendReadLimit moves the read limit of the open file to the committed position.
+func (t *Tail) extendReadLimit(committed layout.Cursor) {
+	head := logfile.File{File: layout.File{ActiveHandle: t.lines.File}}.Head()
+	if t.headHash != 0 && head != t.headHash || t.Cursor.Generation > committed.Generation {
+		t.Close() // the file was emptied; the rest may be in a copy
+		return
+	}
+	t.headHash, t.readLimit = head, committed.Offset
+	if t.Cursor.Generation != committed.Generation {
+		t.readLimit = math.MaxInt64 // it has been rotated
+	}
+	t.lines.SetRange(min(t.lines.In.Offset, t.readLimit), t.readLimit)
+}

@@ -1,0 +1,315 @@
+package directory
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"math"
+	"path/filepath"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/query/emit"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/logfile"
+	"github.com/logbraid/logbraid/internal/query/source"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+const fellBehindNote = "records skipped: live tail cannot keep up"
+
+// A reader walks the files of one source.
+type reader struct {
+	*emit.Emitter
+	source    Source
+	skipper   skipper
+	bytesRead int64 // bytes of text read so far
+	byteLimit int64 // the walk ends once bytesRead exceeds it; 0 for no limit
+
+	visitFile func(logfile.File) error // if set, it is called for each file instead of searching it
+
+	// Created on first use.
+	searcher     *searcher
+	results      source.Batch // collects the matches of searcher
+	pool         *pool
+	matchCounter *reader // counts matches from the end of the log
+
+	// The offset at which to stop in the current file, and the ranges of it that remain.
+	end    int64
+	ranges []byteRange // the current one first
+
+	doneBytes, totalBytes int64 // stored bytes of the finished files, and of all; for Progress
+
+	rotatedGen       uint64 // generation of the newest rotated file that was read or skipped
+	unnumberedFiles  uint64 // active files followed since then, whose generations are unknown
+	activeGen        uint64 // lower bound of the active file's generation at the start; 0 if unknown or already checked
+	externalRotation bool   // another program also rotates the files, so a gap in the generations proves nothing
+
+	// State of a follower.
+	doneHeadHashes []uint32 // heads of the newest files that were read or skipped, oldest first
+	resumeOffset   int64    // the offset reached in the last of them when it was emptied, as by copytruncate
+	slice          timeSlice
+	jobWatch       *jobEndWatch // nil unless the Request has UntilJobEnd
+
+	warningsReported bool
+}
+
+// Read implements [source.Source].
+func (s Source) Read(ctx context.Context, req source.Request, out source.Sink) error {
+	r := &reader{source: s, Emitter: emit.New(req, out)}
+	if r.UntilJobEnd {
+		if err := r.watchJob(ctx); err != nil {
+			return err
+		}
+	}
+	err := r.readExisting(ctx)
+	for err == nil && r.Wait != nil {
+		err = r.readNewFiles(ctx)
+	}
+	if err != nil && err != errJobOver {
+		return err
+	}
+	if r.jobWatch != nil && r.jobWatch.stranded {
+		if note := s.undeliveredNote(); note != "" {
+			if err := r.ShowNote(note); err != nil {
+				return err
+			}
+		}
+	}
+	matchers := []*filter.Matcher{r.Matcher}
+	if r.pool != nil {
+		for _, w := range r.pool.workers {
+			matchers = append(matchers, w.matcher)
+		}
+	}
+	return source.ShowNotes(r.Show, filter.Warnings(matchers...))
+}
+
+// readExisting reads the files that exist now, from the start of the request's span.
+func (r *reader) readExisting(ctx context.Context) error {
+	// Read before the listing, so that it is not newer than the files; zero without a journal.
+	written, _ := layout.ReadCommittedCursor(r.source.Dir, r.source.Name)
+	all, done, err := r.source.open()
+	if len(all) == 0 && errors.Is(err, source.ErrNoLog) && r.Wait != nil {
+		if r.From.HeadHash != 0 {
+			return r.reportDeletedFile()
+		}
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer done()
+	requested, err := r.locate(ctx, all)
+	if err != nil {
+		return err
+	}
+	r.skipper = requested.skipper
+	if r.Wait != nil {
+		r.skipper.index = nil // the index is keyed by path, and rotation reuses paths
+	}
+	readsPeriod := !r.Filter.Until.IsZero() && r.Last == 0 && !r.Throttled
+	if readsPeriod && r.skipper.index != nil {
+		if err := requested.summarize(ctx); err != nil {
+			return err
+		}
+	}
+	if requested.to.offset >= 0 {
+		r.Wait = nil // the job has ended, so there is nothing to follow
+	}
+	for _, p := range all {
+		r.externalRotation = r.externalRotation || p.Scheme > layout.SchemeNative
+	}
+	before, toRead := all[:requested.from.file], all[requested.from.file:requested.to.file+1]
+	r.rotatedGen = logfile.MaxGeneration(before)
+	if first := toRead[0].Generation; first > 0 {
+		r.rotatedGen = max(r.rotatedGen, first-1) // files deleted before the start of the span are not a gap
+	}
+	for _, p := range before[max(0, len(before)-maxDoneHeads):] {
+		r.markDone(p)
+	}
+	for i := 0; r.Progress != nil && i < len(toRead); i++ {
+		r.totalBytes += toRead[i].Size()
+	}
+	r.activeGen = written.Generation
+	r.beginTimeSlice()
+	return r.readFiles(ctx, toRead, requested.from.offset, requested.to.offset)
+}
+
+// open returns the source's files. There is at least one, unless it returns an error.
+func (s Source) open() (all []logfile.File, done func(), err error) {
+	all, done, err = logfile.List(s.Path)
+	if err != nil {
+		return nil, nil, err
+	} else if len(all) == 0 {
+		return nil, nil, fmt.Errorf("%w: %s", source.ErrNoLog, s.Path)
+	}
+	if !strings.Contains(filepath.Base(s.Path), "json") {
+		if line, _ := all[len(all)-1].FirstLine(); len(line) > 0 && line[0] != '{' {
+			done()
+			return all, nil, fmt.Errorf("%w: %s is text", source.ErrNoLog, s.Path)
+		}
+	}
+	return all, done, nil
+}
+
+// readFiles reads files in order, and reports missing and damaged ones. from is an offset in the first file. to is an offset
+// in the last, or -1 for its end.
+func (r *reader) readFiles(ctx context.Context, all []logfile.File, from, to int64) error {
+	for i, p := range all {
+		if r.detectGapBefore(all, i) {
+			if err := r.reportDeletedFile(); err != nil {
+				return err
+			}
+		}
+		if p.Generation > 0 {
+			r.rotatedGen = p.Generation
+			r.unnumberedFiles = 0
+		}
+		if p.ActiveHandle == nil {
+			r.markDone(p)
+		}
+		r.end = math.MaxInt64
+		if i == len(all)-1 && to >= 0 {
+			r.end = to
+		}
+		var err error
+		if r.Throttled && p.ActiveHandle == nil && exceedsBacklog(all[i:], from) {
+			err = r.ShowNote(fellBehindNote)
+		} else {
+			err = r.readFile(ctx, p, from)
+			if errors.Is(err, logfile.ErrDamaged) {
+				err = r.ShowNote("records are missing here: " + err.Error())
+			}
+		}
+		if err != nil {
+			return err
+		}
+		from = 0
+		if r.Progress != nil {
+			r.doneBytes += p.Size()
+		}
+	}
+	return nil
+}
+
+// detectGapBefore reports whether a gap in the generations or file names shows that a file is missing before all[i]. It also
+// updates r.activeGen and r.externalRotation.
+func (r *reader) detectGapBefore(all []logfile.File, i int) bool {
+	p := all[i]
+	generation := p.Generation
+	if p.ActiveHandle != nil && i > 0 && r.activeGen < maxGenerationGap {
+		generation = r.activeGen
+	}
+	if i == len(all)-1 {
+		r.activeGen = 0
+	}
+	r.externalRotation = r.externalRotation || p.Scheme > layout.SchemeNative
+	generationSkipped := !r.externalRotation && generation > r.rotatedGen+r.unnumberedFiles+1
+	return generationSkipped || i > 0 && layout.CountMissingBetween(all[i-1].File, p.File) > 0
+}
+
+func (r *reader) reportDeletedFile() error {
+	return r.ShowNote("records may be missing here: a log file was deleted from " + r.source.Dir)
+}
+
+func (r *reader) readFile(ctx context.Context, p logfile.File, offset int64) error {
+	if r.visitFile != nil {
+		err := r.visitFile(p)
+		if errors.Is(err, fs.ErrNotExist) {
+			return r.reportDeletedFile()
+		}
+		return err
+	}
+	r.ranges = r.skipper.rangesToRead(p, byteRange{offset, r.end})
+	if len(r.ranges) == 0 {
+		if p.ActiveHandle != nil { // an active file is skipped to its end only if it cannot grow
+			r.Wait = nil
+		}
+		return nil
+	}
+	r.end = r.ranges[len(r.ranges)-1].to
+	l, err := p.OpenLines(r.ranges[0].from)
+	if errors.Is(err, fs.ErrNotExist) {
+		return r.reportDeletedFile()
+	} else if err != nil {
+		return err
+	}
+	defer l.Close()
+	if p.ActiveHandle != nil && l.Compressed {
+		r.Wait = nil // the user named a compressed file, which cannot grow
+	}
+	if p.ActiveHandle != nil && r.Wait != nil {
+		return r.followActive(ctx, p, l)
+	}
+	if r.Committed {
+		r.Cursor.HeadHash = p.Head()
+		if p.ActiveHandle != nil {
+			r.end = min(r.end, r.source.committedOffset(p))
+		}
+	}
+	l.AssumeComplete = true
+	for {
+		if atEnd, err := r.readTimeSlice(ctx, l); err != nil || atEnd {
+			return err
+		}
+		if err := r.nextTimeSlice(); err != nil {
+			return err
+		}
+	}
+}
+
+// readTimeSlice emits lines until it reaches r.end or the end of the file, which it reports as atEnd, or until its time slice
+// is over.
+func (r *reader) readTimeSlice(ctx context.Context, l *logfile.LineReader) (atEnd bool, err error) {
+	defer r.Skipped.MoveFrom(&l.Skipped)
+	defer func() { r.pool.stop() }() // also if show panics
+	for err == nil && l.In.Offset < r.end {
+		err = r.readChunk(ctx, l)
+		if err == nil && r.Wait != nil && r.slice.expired() {
+			return false, nil
+		}
+	}
+	if err == logfile.ErrEndOfText {
+		err = nil
+	}
+	err = cmp.Or(r.pool.flush(), err)
+	return err == nil, err
+}
+
+// chunkSize is how many bytes are read between checks of the clock, the time index and the limits.
+const chunkSize = 64 << 10
+
+func (r *reader) readChunk(ctx context.Context, l *logfile.LineReader) error {
+	if err := r.prepareChunk(l); err != nil {
+		return err
+	}
+	end := min(r.end, l.In.Offset+chunkSize)
+	switch {
+	case r.Committed:
+		return r.emitWithCursors(ctx, l, end)
+	case !r.preparePool():
+		return r.searchChunk(ctx, l, end)
+	case len(r.ranges) > 1 && !l.Compressed:
+		return r.searchParallel(ctx, l, min(r.end, r.ranges[0].to))
+	}
+	return r.searchParallel(ctx, l, r.end)
+}
+
+func (r *reader) prepareChunk(l *logfile.LineReader) error {
+	for ; len(r.ranges) > 1 && r.ranges[0].to <= l.In.Offset && !l.Compressed; r.ranges = r.ranges[1:] {
+		l.SetRange(max(l.In.Offset, r.ranges[1].from), math.MaxInt64)
+	}
+	if r.Progress != nil {
+		at, _ := l.RawFile.Seek(0, io.SeekCurrent)
+		r.Progress(min(r.doneBytes+at, r.totalBytes), r.totalBytes)
+	}
+	if r.Ref.Seq > 0 && r.ShownAny && r.byteLimit == 0 {
+		r.byteLimit = r.bytesRead + contextScanBytes // the run may have ended, so bound the search for context
+	}
+	if r.byteLimit > 0 && r.bytesRead > r.byteLimit {
+		return source.ErrStop
+	}
+	return nil
+}

@@ -1,0 +1,129 @@
+package external
+
+import (
+	"context"
+	"fmt"
+	"hash/fnv"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/parse"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/emit"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/source"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+const readSize = 64 << 10
+
+// An externalReader shows the records of one external source.
+type externalReader struct {
+	*emit.Emitter
+	tail *emit.TailBuffer
+	err  error // the first error from showing a record
+}
+
+// Read implements [source.Source].
+func (s Source) Read(ctx context.Context, req source.Request, out source.Sink) error {
+	tail := &emit.TailBuffer{Limit: max(0, req.Last), Show: out.Show}
+	r := &externalReader{tail: tail}
+	if req.Last != 0 {
+		out.Show = r.hold
+	}
+	r.Emitter = emit.New(req, out)
+	var err error
+	if s.pipe != nil {
+		err = r.readPipe(ctx, s.pipe)
+	} else {
+		err = r.readFiles(ctx, s.Path)
+	}
+	if err == nil {
+		err = r.flushHeld()
+	}
+	if err != nil {
+		return err
+	}
+	return source.ShowNotes(r.Show, filter.Warnings(r.Matcher))
+}
+
+// hold buffers records until it is known which are the last ones.
+func (r *externalReader) hold(f source.Result) error {
+	if f.Notice != "" {
+		return r.tail.Show(f)
+	} else if r.Last < 0 {
+		return nil
+	}
+	if keep := (r.Last + 1) * (2*r.ContextRecords + 1); r.Last > 0 && len(r.tail.Held)/2 > keep {
+		r.tail.Held = append(r.tail.Held[:0], r.tail.Held[len(r.tail.Held)-keep:]...)
+	}
+	return r.tail.Add(f)
+}
+
+// flushHeld flushes the held records. It is called on reaching the current end of the input.
+func (r *externalReader) flushHeld() error {
+	r.Last = 0
+	if r.err != nil {
+		return r.err
+	}
+	return r.tail.Flush()
+}
+
+// pause calls flushHeld and then waits. It is for a follower.
+func (r *externalReader) pause(d time.Duration) error {
+	if err := r.flushHeld(); err != nil {
+		return err
+	}
+	return r.Wait(d)
+}
+
+// emitRecord shows a record, after a note if it is the first whose time is not in the zone that the user named.
+func (r *externalReader) emitRecord(parser *parse.FileParser, name string, line []byte) {
+	if r.err == nil && r.TimeZone != nil && parser.AssumedZoneDiffers(r.TimeZone) {
+		r.err = source.ShowInfo(r.Show, fmt.Sprintf("times without a zone in %s are read as local; if they are in %s, set TZ=%[2]s",
+			name, r.TimeZone))
+		r.TimeZone = nil
+	}
+	if r.err == nil {
+		r.err = r.ProcessLine(line)
+	}
+}
+
+// reportNULs reports the NUL bytes that a parser has skipped in a source.
+func (r *externalReader) reportNULs(parser *parse.FileParser, name string) {
+	if n := parser.SkippedNULs(); n > 0 && r.err == nil {
+		r.err = source.ShowInfo(r.Show, fmt.Sprintf("skipped %d NUL bytes in %s; rotation with copytruncate can leave them", n, name))
+	}
+}
+
+func externalRunID(name string) string {
+	hash := fnv.New64a()
+	hash.Write([]byte(name))
+	return fmt.Sprintf("%010x", hash.Sum64()>>24)
+}
+
+// newExternalParser returns a parser that adds an identity and a seq to each record. A record that already has an app, worker, run
+// or seq is left unchanged.
+func newExternalParser(worker, run string, modTime func() time.Time, emit func(line []byte)) *parse.FileParser {
+	tail := wire.AppendTrailer(nil, record.Identity{App: source.ExternalApp, Worker: worker, Run: run})
+	var seq uint64
+	var buf []byte
+	return parse.NewFileParser(modTime, func(line []byte) {
+		if !hasIdentity(line) {
+			seq++
+			buf = wire.AppendSeqEnd(append(append(buf[:0], line[:len(line)-1]...), tail...), seq)
+			line = buf[:len(buf)-1]
+		}
+		emit(line)
+	})
+}
+
+func hasIdentity(line []byte) bool {
+	for key := range jsonline.Fields(line) {
+		switch string(key) {
+		case "app", "worker", "run", "seq":
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,22 @@
+// Package remotelog implements [source.Source] for a log on another machine, behind its status page. Each method that needs the
+// files calls the same method there. Package remote carries the calls.
+//
+// The format that versions share:
+//
+//	calls.go    the calls, with their arguments and results
+//	request.go  how a Request travels
+//	frames.go   records and notes
+//	errors.go   the errors that keep their identity
+//
+// The reader's side:
+//
+//	source.go  opening a page; jobs.go asks it about jobs
+//	client.go  making a call
+//	read.go    receiving records
+//	refine.go  the conditions that a page cannot apply
+//
+// The page's side:
+//
+//	serve.go          routing calls to sources
+//	serve_records.go  sending records
+package remotelog

@@ -1,0 +1,95 @@
+package remotelog
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/query/remote"
+	"github.com/logbraid/logbraid/internal/query/source"
+)
+
+// maxPollAge bounds how far Arrivals.End may lie back, since the clocks of two machines drift apart.
+const maxPollAge = 3 * time.Second
+
+// A remoteReader passes a page's results to a sink.
+type remoteReader struct {
+	source.Request
+	source.Sink
+	page    remote.Page
+	began   time.Time // before the call was sent
+	refiner *refiner  // nil if the page applies the whole filter
+}
+
+// Read implements [source.Source].
+func (s *Source) Read(ctx context.Context, req source.Request, out source.Sink) error {
+	if req.ContextRecords > maxRemoteContext {
+		return problem.Problem{
+			Setting: "--context",
+			Value:   strconv.Itoa(req.ContextRecords),
+			Reason:  fmt.Sprintf("can be at most %d with a URL", maxRemoteContext),
+		}
+	}
+	r := &remoteReader{Request: req, Sink: out, page: s.page, began: time.Now(), refiner: newRefiner(req, out.Show)}
+	r.Arrivals = cmp.Or(r.Arrivals, new(source.Arrivals))
+	r.Arrivals.Reported = true
+	if r.refiner != nil {
+		r.Last = min(r.Last, 0)
+		r.TrailersOnly = false
+	}
+	a := newRecordsArguments(s.arguments(), r.Request, r.Wait != nil)
+	skipped, err := start(ctx, s, callRecords, a).receive(r.handleFrame)
+	if err != nil {
+		return err
+	}
+	out.Skipped.MoveFrom(&skipped)
+	return r.refiner.flush()
+}
+
+func (r *remoteReader) handleFrame(frame remote.Frame, more func() bool) error {
+	switch p := frame.Payload; {
+	case frame.Kind == frameNote, frame.Kind == frameInfo:
+		return r.Show(source.Result{Notice: r.page.Label(string(p)), Informational: frame.Kind == frameInfo})
+	case frame.Kind == framePause && r.Wait != nil && len(p) == pauseLen:
+		polled := r.began.Add(time.Duration(binary.BigEndian.Uint64(p)))
+		age := min(max(0, frame.Arrived.Sub(polled)), maxPollAge)
+		return r.pause(frame.Arrived.Add(-age), more)
+	case frame.Kind == frameProgress && len(p) == progressLen:
+		if r.Progress != nil {
+			r.Progress(int64(binary.BigEndian.Uint64(p)), int64(binary.BigEndian.Uint64(p[8:])))
+		}
+		return nil
+	}
+	f, err := parseRecordFrame(frame, r.TrailersOnly)
+	if err != nil {
+		return err
+	}
+	if r.Checker != nil && !f.FailsPrefilter && !r.Checker.Pick(f.Line) {
+		return errBadFrame
+	}
+	r.Arrivals.Record = frame.Arrived
+	if r.refiner != nil {
+		return r.refiner.add(f)
+	}
+	return r.Show(f)
+}
+
+// pause waits until the page has sent more. It does not block on the page, which would hold up the other sources of a merge.
+// The first pause always reaches the sink, because it marks the end of the existing records.
+func (r *remoteReader) pause(polled time.Time, more func() bool) error {
+	first := r.Arrivals.End.IsZero()
+	r.Arrivals.End = polled
+	r.Arrivals.Awaited = false
+	err := r.refiner.flush()
+	if err == nil && first {
+		err = r.Wait(source.PollEvery)
+	}
+	for err == nil && !r.Arrivals.Awaited && !more() {
+		err = r.Wait(source.PollEvery)
+	}
+	return err
+}

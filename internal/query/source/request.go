@@ -1,0 +1,96 @@
+package source
+
+import (
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A Request selects records and controls how they are read. The zero value selects all.
+type Request struct {
+	Filter filter.Filter
+	Job    string // "last", "previous", or a job's ID or number; "" for all jobs
+	// JobApps makes "last" and "previous" count only the jobs of these apps. Unlike Filter.Apps it selects no records.
+	JobApps []string
+	Last    int // how many of the newest matches to show; 0 for all, -1 for none
+	// ContextRecords is how many records of context to show before and after each match. Context records pass the filter's time
+	// range, run, apps and workers; its other conditions do not apply to them.
+	ContextRecords int
+	TimeZone       *time.Location // the zone that the user named, or nil; only for a note on another program's times
+
+	// Throttled limits Follow to about 5% of a processor. Follow then skips records if the log grows faster than it can read,
+	// and reports the gap. For Last it searches only the newest part of a large log.
+	Throttled bool
+	// Unordered makes Read read several directories one after another, which is faster than merging them.
+	Unordered bool
+	// SkipZonesBelowLevel skips the zones in which the index shows no record of this level or higher.
+	// Damage in those zones is not reported.
+	SkipZonesBelowLevel record.Level
+	// OmitMatchHints means that the caller produces the hints for a non-empty result itself, with [filter.NewHintsForMatches].
+	OmitMatchHints bool
+	// Progress is called periodically with the bytes read and the total, both in stored bytes of the current source.
+	Progress func(done, total int64)
+
+	// Committed stops at the journal's last commit, and gives each record its Cursor. From, Checker and UntilJobEnd
+	// require a log with one source.
+	Committed bool
+	From      Cursor    // resume after this record
+	SkipTo    time.Time // start anywhere before the first record at or after this time
+	// UntilJobEnd makes Follow return once Job has ended or died and all its records are read. It implies Committed.
+	UntilJobEnd bool
+	// Prefilter is a prefilter for a caller that needs every record and does its own matching. It omits nothing and only sets
+	// Result.FailsPrefilter.
+	Prefilter filter.Filter
+	// Checker, with Committed, validates each record just before it is shown, so the caller finds the record's fields
+	// in it without a second scan. It may be nil.
+	Checker *jsonline.Picker
+
+	// The rest is set within internal/query.
+
+	Marked         *MarkedJob // see JobMark.Request
+	PickedJob      string     // see Target
+	Ref            Ref        // the record that Log.Around searches for
+	UseEstimate    bool       // start near an estimate of Ref's position
+	SkipValidation bool       // the caller parses the lines, so they need no validation
+	TrailersOnly   bool       // the caller needs only the trailer of each line
+}
+
+// A Ref identifies one record.
+type Ref struct {
+	Time time.Time // a hint for where to search first
+	Run  string
+	Seq  uint64
+}
+
+// A Cursor is the position after a record of one source. Unlike a [layout.Cursor] it needs no journal, because it identifies
+// the file and the record by their content.
+type Cursor struct {
+	HeadHash    uint32 `json:"head"` // identifies the file; 0 means before all records
+	Offset      int64  `json:"offset"`
+	EndChecksum uint32 `json:"end"` // checksum of the end of the line
+}
+
+// A JobMark is the end of a log just before a job starts. It lets the job find its own records, whatever times they carry.
+// Request.Job would have to count everything written since, which delays the exit of a large job.
+type JobMark struct {
+	Time    time.Time
+	NoLog   bool   // the directory had no log
+	LogName string // "" if the log was unreadable
+	End     Cursor // zero if the log was empty
+	Rotated bool   // the cursor's file was complete, and only its HeadHash is set
+}
+
+// Request selects the records of the job that started after the mark, for Read on its directory. joined means that the job has
+// used another job's collector.
+func (m JobMark) Request(id string, joined bool) Request {
+	return Request{Marked: &MarkedJob{Mark: m, ID: id, Joined: joined}}
+}
+
+// A MarkedJob holds the arguments of [JobMark.Request].
+type MarkedJob struct {
+	Mark   JobMark
+	ID     string
+	Joined bool
+}
