@@ -32,18 +32,15 @@ func find(t source.JobTable, run []byte, seq uint64) (job string, found bool) {
 
 // A jobLookup maps records to jobs. It rebuilds its table when it meets a record that the table lacks.
 type jobLookup struct {
-	indexes []source.JobIndex
+	targets []source.Target
 	table   atomic.Pointer[source.JobTable]
 
-	mu          sync.Mutex
-	fingerprint string // the sizes and modification times of the active files before table was built
+	mu           sync.Mutex
+	fingerprints []string // the sizes and modification times of the active files before table was built
 }
 
 func newJobLookup(sources []source.Source) *jobLookup {
-	j := &jobLookup{}
-	for _, t := range indexed(source.Targets(sources)) {
-		j.indexes = append(j.indexes, t.Source.JobIndex())
-	}
+	j := &jobLookup{targets: indexed(source.Targets(sources))}
 	j.table.Store(&source.JobTable{})
 	return j
 }
@@ -67,24 +64,21 @@ func isExternalRun(tail jsonline.Trailer) bool {
 func (j *jobLookup) rebuildIfChanged(ctx context.Context) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	files := ""
-	for _, s := range j.indexes {
-		fingerprint, err := s.Fingerprint(ctx)
-		if err != nil {
-			return err
-		}
-		files += fingerprint + "\n"
+	fingerprints, err := source.AskAll(ctx, j.targets, func(ctx context.Context, t source.Target) (string, error) {
+		return t.Source.JobIndex().Fingerprint(ctx)
+	})
+	if err != nil || slices.Equal(fingerprints, j.fingerprints) {
+		return err
 	}
-	if files == j.fingerprint {
-		return nil
+	j.fingerprints = fingerprints
+	tables, err := source.AskAll(ctx, j.targets, func(ctx context.Context, t source.Target) (source.JobTable, error) {
+		return t.Source.JobIndex().JobRanges(ctx)
+	})
+	if err != nil {
+		return err
 	}
-	j.fingerprint = files
 	table := source.JobTable{}
-	for _, s := range j.indexes {
-		more, err := s.JobRanges(ctx)
-		if err != nil {
-			return err
-		}
+	for _, more := range tables {
 		for run, ranges := range more {
 			table[run] = append(table[run], ranges...)
 		}

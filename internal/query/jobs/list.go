@@ -21,13 +21,25 @@ type Catalog struct {
 // List returns at least the jobs in a window, oldest first. Unless onNote is nil, it is called for whatever could not be read.
 func (c Catalog) List(ctx context.Context, w source.JobWindow, onNote func(string)) ([]source.Job, error) {
 	targets := source.Targets(c.Sources)
-	return collect(targets, func(t source.Target) ([]source.Job, error) {
-		jobs, notes, err := t.Source.Jobs(ctx, windowPerSource(w, targets))
-		for i := 0; onNote != nil && i < len(notes); i++ {
-			onNote(notes[i])
-		}
-		return jobs, err
+	type listing struct {
+		jobs  []source.Job
+		notes []string
+	}
+	listings, err := source.AskAll(ctx, targets, func(ctx context.Context, t source.Target) (l listing, err error) {
+		l.jobs, l.notes, err = t.Source.Jobs(ctx, windowPerSource(w, targets))
+		return l, err
 	})
+	if err != nil {
+		return nil, err
+	}
+	var lists [][]source.Job
+	for _, l := range listings {
+		lists = append(lists, l.jobs)
+		for i := 0; onNote != nil && i < len(l.notes); i++ {
+			onNote(l.notes[i])
+		}
+	}
+	return mergeLists(lists), nil
 }
 
 // windowPerSource returns the window to apply to each source. Merging several needs all of their jobs, to recognize copies.
@@ -36,18 +48,6 @@ func windowPerSource(w source.JobWindow, targets []source.Target) source.JobWind
 		return source.JobWindow{}
 	}
 	return w
-}
-
-// collect lists and merges the jobs of several sources.
-func collect(targets []source.Target, list func(source.Target) ([]source.Job, error)) (_ []source.Job, err error) {
-	lists := make([][]source.Job, len(targets))
-	for i, t := range targets {
-		lists[i], err = list(t)
-		if err != nil {
-			return nil, err
-		}
-	}
-	return mergeLists(lists), nil
 }
 
 // mergeLists merges the jobs of several sources, oldest first.
@@ -95,7 +95,7 @@ func (c Catalog) Statuses(ctx context.Context, req source.Request) ([]source.Job
 		return nil, err
 	}
 	targets = indexed(targets)
-	jobs, err := collect(targets, func(t source.Target) ([]source.Job, error) {
+	lists, err := source.AskAll(ctx, targets, func(ctx context.Context, t source.Target) ([]source.Job, error) {
 		if req.Job != "" {
 			j, err := t.Source.JobIndex().Job(ctx, t.Job(req))
 			return []source.Job{j}, err
@@ -114,10 +114,14 @@ func (c Catalog) Statuses(ctx context.Context, req source.Request) ([]source.Job
 		}
 		return jobs, err
 	})
+	if err != nil {
+		return nil, err
+	}
+	jobs := mergeLists(lists)
 	for i := range jobs {
 		jobs[i].Number = 0
 	}
-	return slices.DeleteFunc(jobs, func(j source.Job) bool { return !j.Matches(req.Filter) }), err
+	return slices.DeleteFunc(jobs, func(j source.Job) bool { return !j.Matches(req.Filter) }), nil
 }
 
 // excludesJobStatuses reports whether a filter selects only fatal records, or selects by something that a job as a whole lacks.

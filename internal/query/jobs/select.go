@@ -33,15 +33,18 @@ func (c Catalog) Select(ctx context.Context, req *source.Request, following bool
 	if req.Job == "" {
 		return source.Targets(c.Sources), nil
 	}
-	for _, s := range c.Sources {
-		t, err := c.selectIn(ctx, s, *req, following)
-		if err == nil {
-			targets = append(targets, t)
-		} else if !errors.Is(err, source.ErrNoJob) {
-			return nil, err
+	targets, err = source.AskAll(ctx, source.Targets(c.Sources), func(ctx context.Context, t source.Target) (source.Target, error) {
+		t, err := c.selectIn(ctx, t.Source, *req, following)
+		if errors.Is(err, source.ErrNoJob) {
+			return source.Target{}, nil
 		}
+		return t, err
+	})
+	if err != nil {
+		return nil, err
 	}
-	if targets == nil {
+	targets = slices.DeleteFunc(targets, func(t source.Target) bool { return t.Source == nil })
+	if len(targets) == 0 {
 		return nil, source.NoJobError(req.Job, req.JobApps...)
 	}
 	return targets, nil
@@ -118,12 +121,12 @@ func (c Catalog) idByNumber(ctx context.Context, n int) (string, error) {
 // ResolveIDs resolves a request's job to its ID in each source. A caller can thus keep referring to the job that is "last" now.
 func (c Catalog) ResolveIDs(ctx context.Context, req source.Request, following bool) (ids []string, err error) {
 	targets, err := c.Select(ctx, &req, following)
-	for _, t := range indexed(targets) {
-		id, idErr := t.Source.JobIndex().JobID(ctx, t.Job(req))
-		ids = append(ids, id)
-		err = cmp.Or(err, idErr)
+	if err != nil {
+		return nil, err
 	}
-	return ids, err
+	return source.AskAll(ctx, indexed(targets), func(ctx context.Context, t source.Target) (string, error) {
+		return t.Source.JobIndex().JobID(ctx, t.Job(req))
+	})
 }
 
 // Before returns the name of the job that ran before job in the same directory. An empty job means the last one. The

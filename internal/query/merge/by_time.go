@@ -16,6 +16,7 @@ import (
 // A feed is one source of a merge, suspended at a record.
 type feed struct {
 	next       func() (source.Result, bool) // returns an empty Result if no record is available now
+	yield      func(source.Result) bool     // the other end of next
 	err        error                        // why it ended
 	ended      bool
 	external   bool      // its runs cannot continue in another feed
@@ -42,18 +43,27 @@ type merger struct {
 
 // byTime reads several sources as one log. It reads each twice; the first pass, the prescan, finds which records it holds.
 func byTime(ctx context.Context, targets []source.Target, req source.Request, out source.Sink) error {
-	m := &merger{lastFeedByRun: map[string]*feed{}}
-	for _, s := range targets {
-		pending, err := prescan(ctx, s, req)
-		if err != nil && (out.Wait == nil || !errors.Is(err, source.ErrNoLog)) {
-			return err
+	req.Progress = oneAtATime(req.Progress)
+	feeds, err := source.AskAll(ctx, targets, func(ctx context.Context, t source.Target) (*feed, error) {
+		pending, err := prescan(ctx, t, req)
+		if out.Wait != nil && errors.Is(err, source.ErrNoLog) {
+			err = nil
 		}
-		f := &feed{pending: pending, external: s.Source.Describe().External}
-		var stop func()
-		f.next, stop = iter.Pull(func(yield func(source.Result) bool) { f.err = s.Read(ctx, req, f.sink(yield, out)) })
-		defer stop()
-		m.feeds = append(m.feeds, f)
+		return &feed{pending: pending, external: t.Source.Describe().External}, err
+	})
+	if err != nil {
+		return err
 	}
+	for i, read := range source.StartAll(ctx, targets, req, func(i int) source.Sink { return feeds[i].sink(out) }) {
+		f := feeds[i]
+		var stop func()
+		f.next, stop = iter.Pull(func(yield func(source.Result) bool) {
+			f.yield = yield
+			f.err = read()
+		})
+		defer stop()
+	}
+	m := &merger{feeds: feeds, lastFeedByRun: map[string]*feed{}}
 	tail := &emit.TailBuffer{Limit: max(0, req.Last), Show: out.Show}
 	seen := emit.NewSeenSet(0)
 	for show := seen.WithDedupe(tail.Add); ; {
@@ -71,9 +81,9 @@ func byTime(ctx context.Context, targets []source.Target, req source.Request, ou
 }
 
 // sink returns a sink that yields a walk's records and pauses to the merger.
-func (f *feed) sink(yield func(source.Result) bool, merged source.Sink) source.Sink {
+func (f *feed) sink(merged source.Sink) source.Sink {
 	out := source.Sink{Skipped: merged.Skipped, Serial: true, Show: func(found source.Result) error {
-		if !yield(found) {
+		if !f.yield(found) {
 			return source.ErrStop
 		}
 		return nil

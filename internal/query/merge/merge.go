@@ -13,13 +13,15 @@ func Read(ctx context.Context, targets []source.Target, req source.Request, out 
 	if len(targets) == 1 {
 		return targets[0].Read(ctx, req, out)
 	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	out.NewBatch = nil
 	if !req.Unordered || req.Last != 0 || out.Wait != nil {
 		return byTime(ctx, targets, req, out)
 	}
 	out.Show = emit.NewSeenSet(0).WithDedupe(out.Show)
-	for _, t := range targets {
-		if err := t.Read(ctx, req, out); err != nil {
+	for _, read := range source.StartAll(ctx, targets, req, func(int) source.Sink { return out }) {
+		if err := read(); err != nil {
 			return err
 		}
 	}

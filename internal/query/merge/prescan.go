@@ -3,6 +3,7 @@ package merge
 import (
 	"context"
 	"encoding/binary"
+	"sync"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/source"
@@ -57,4 +58,17 @@ func (q *seqQueue) dropThrough(seq uint64) bool {
 		q.holes = q.holes[n+m:]
 	}
 	return q.first <= q.last
+}
+
+// oneAtATime makes a progress function safe for prescans that run at the same time.
+func oneAtATime(progress func(done, total int64)) func(done, total int64) {
+	if progress == nil {
+		return nil
+	}
+	var mu sync.Mutex
+	return func(done, total int64) {
+		mu.Lock()
+		defer mu.Unlock()
+		progress(done, total)
+	}
 }

@@ -37,9 +37,10 @@ func (l *Log) BufferCaveats() []string {
 }
 
 func (l *Log) caveats(req source.CaveatRequest, pick func(source.Info, source.Caveats) []string) (notes []string) {
-	for _, s := range l.sources {
-		c := s.Caveats(req)
-		for _, note := range pick(s.Describe(), c) {
+	ask := func(_ context.Context, t source.Target) (source.Caveats, error) { return t.Source.Caveats(req), nil }
+	all, _ := source.AskAll(context.Background(), source.Targets(l.sources), ask)
+	for i, s := range l.sources {
+		for _, note := range pick(s.Describe(), all[i]) {
 			if note != "" && !slices.Contains(notes, note) {
 				notes = append(notes, note)
 			}
@@ -73,15 +74,16 @@ func (l *Log) OutOfRangeNote(ctx context.Context, f filter.Filter) string {
 	if f.Period() == nil {
 		return ""
 	}
-	var times []time.Time
-	for _, s := range l.sources {
+	ends, _ := source.AskAll(ctx, source.Targets(l.sources), func(ctx context.Context, t source.Target) (times []time.Time, _ error) {
 		for _, req := range []Request{{}, {Last: 1}} {
-			if first, ok := source.ReadFirst(ctx, s, req); ok {
+			if first, ok := source.ReadFirst(ctx, t.Source, req); ok {
 				times = append(times, first.Time)
 			}
 		}
-	}
-	if times == nil {
+		return times, nil
+	})
+	times := slices.Concat(ends...)
+	if len(times) == 0 {
 		return ""
 	}
 	return f.Period().OutOfRangeNote(slices.MinFunc(times, time.Time.Compare), slices.MaxFunc(times, time.Time.Compare))

@@ -2,6 +2,7 @@ package remote
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/binary"
@@ -9,7 +10,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/klauspost/compress/zstd"
@@ -19,7 +22,11 @@ import (
 const (
 	batchSize    = 64 << 10
 	batchesAhead = 4
+	bufferSize   = batchSize + 8<<10 // with room for the frame that fills the batch
 )
+
+// maxEarlyBytes is how much of the compressed answer a stream takes before its first frame is wanted.
+const maxEarlyBytes = 16 << 20
 
 var errStalled = fmt.Errorf("no answer for %v: the page or the network has stalled, or a proxy buffers responses", stallTimeout)
 
@@ -28,8 +35,11 @@ type Stream struct {
 	page    Page
 	cancel  context.CancelCauseFunc
 	batches chan batch
+	free    chan []byte // the buffers of batches that were read
+	wanted  atomic.Bool // the caller has asked for a frame
 	current batch
-	err     error // io.EOF after a result; set before batches is closed
+	unread  []byte // of current
+	err     error  // io.EOF after a result; set before batches is closed
 }
 
 // A batch is whole frames that arrived together.
@@ -38,10 +48,10 @@ type batch struct {
 	arrived time.Time
 }
 
-// Stream starts a call. The caller must close the stream. result is filled in when Next returns io.EOF.
+// Stream starts a call. The caller must close the stream, or cancel ctx. result is filled in when Next returns io.EOF.
 func (p Page) Stream(ctx context.Context, name string, arguments, result any) *Stream {
 	callCtx, cancel := context.WithCancelCause(ctx)
-	s := &Stream{page: p, cancel: cancel, batches: make(chan batch, batchesAhead)}
+	s := &Stream{page: p, cancel: cancel, batches: make(chan batch, batchesAhead), free: make(chan []byte, batchesAhead+2)}
 	go func() {
 		defer close(s.batches)
 		last, err := s.receive(callCtx, name, arguments)
@@ -63,11 +73,13 @@ func (s *Stream) Close() {
 
 // Ready reports whether Next would return at once.
 func (s *Stream) Ready() bool {
-	if len(s.current.frames) > 0 {
+	if len(s.unread) > 0 {
 		return true
 	}
+	s.release()
 	select {
 	case s.current = <-s.batches:
+		s.unread = s.current.frames
 		return true
 	default:
 		return false
@@ -75,18 +87,41 @@ func (s *Stream) Ready() bool {
 }
 
 // Next returns the next frame, or io.EOF at the end of a whole answer. Any other error is the context's, is an [*Error], or
-// wraps [ErrUnavailable].
+// wraps [ErrUnavailable]. The payload is valid until the next call of Next or Ready.
 func (s *Stream) Next() (Frame, error) {
-	if len(s.current.frames) == 0 {
+	if len(s.unread) == 0 {
+		s.release()
 		s.current = <-s.batches
+		s.unread = s.current.frames
 	}
-	frames := s.current.frames
+	frames := s.unread
 	if len(frames) == 0 {
 		return Frame{}, s.err
 	}
 	end := headerLen + binary.BigEndian.Uint32(frames[1:])
-	s.current.frames = frames[end:]
+	s.unread = frames[end:]
 	return Frame{Kind: frames[0], Payload: frames[headerLen:end:end], Arrived: s.current.arrived}, nil
+}
+
+// release offers the current batch's buffer for reuse, unless a long frame has enlarged it.
+func (s *Stream) release() {
+	s.wanted.Store(true)
+	if cap(s.current.frames) == bufferSize {
+		select {
+		case s.free <- s.current.frames[:0]:
+		default:
+		}
+	}
+	s.current = batch{}
+}
+
+func (s *Stream) newBuffer() []byte {
+	select {
+	case buffer := <-s.free:
+		return buffer
+	default:
+		return make([]byte, 0, bufferSize)
+	}
 }
 
 // receive makes the call, passes its frames on, and returns the last one.
@@ -98,8 +133,27 @@ func (s *Stream) receive(ctx context.Context, name string, arguments any) (last 
 		return last, err
 	}
 	defer body.Close()
-	return s.readAnswer(ctx, watchedReader{body, watchdog})
+	return s.readAnswer(ctx, s.readEarly(watchedReader{body, watchdog}))
 }
+
+// readEarly buffers a body until its frames are wanted, so that the page can work meanwhile. It returns the whole body.
+func (s *Stream) readEarly(body io.Reader) io.Reader {
+	var early net.Buffers
+	buffer := s.newBuffer()[:batchSize]
+	for size := 0; size < maxEarlyBytes && !s.wanted.Load(); {
+		n, err := body.Read(buffer)
+		early = append(early, bytes.Clone(buffer[:n]))
+		size += n
+		if err != nil {
+			return io.MultiReader(&early, failedReader{err})
+		}
+	}
+	return io.MultiReader(&early, body)
+}
+
+type failedReader struct{ err error }
+
+func (r failedReader) Read([]byte) (int, error) { return 0, r.err }
 
 func (s *Stream) readAnswer(ctx context.Context, body io.Reader) (last Frame, err error) {
 	decoder, err := zstd.NewReader(body, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(32*windowSize))
@@ -108,11 +162,18 @@ func (s *Stream) readAnswer(ctx context.Context, body io.Reader) (last Frame, er
 	}
 	defer decoder.Close()
 	in := bufio.NewReaderSize(decoder, batchSize)
+	var frames []byte
 	for err == nil && last.Kind == 0 {
-		var frames []byte
-		frames, last, err = readBatch(in)
+		if frames == nil {
+			frames = s.newBuffer()
+		}
+		frames, last, err = readBatch(in, frames)
 		if len(frames) > 0 {
-			s.batches <- batch{frames, time.Now()}
+			select {
+			case s.batches <- batch{frames, time.Now()}:
+			case <-ctx.Done():
+			}
+			frames = nil
 		}
 		err = cmp.Or(err, ctx.Err())
 	}
@@ -128,8 +189,8 @@ func (s *Stream) readAnswer(ctx context.Context, body io.Reader) (last Frame, er
 	return last, nil
 }
 
-// readBatch waits for one frame, and adds those that have arrived with it. last is set if the answer has ended.
-func readBatch(in *bufio.Reader) (frames []byte, last Frame, err error) {
+// readBatch waits for one frame, and appends it and those that have arrived with it. last is set if the answer has ended.
+func readBatch(in *bufio.Reader, frames []byte) (_ []byte, last Frame, err error) {
 	for more := true; more; more = in.Buffered() > 0 && len(frames) < batchSize {
 		header, err := in.Peek(headerLen)
 		if err != nil {
@@ -140,7 +201,7 @@ func readBatch(in *bufio.Reader) (frames []byte, last Frame, err error) {
 			return frames, last, errors.New("a frame is too long")
 		}
 		size := headerLen + int(length)
-		frames = slices.Grow(frames, max(size, in.Buffered()))
+		frames = slices.Grow(frames, size)
 		frame := frames[len(frames):][:size]
 		if _, err := io.ReadFull(in, frame); err != nil {
 			return frames, last, err

@@ -27,12 +27,21 @@ type remoteReader struct {
 
 // Read implements [source.Source].
 func (s *Source) Read(ctx context.Context, req source.Request, out source.Sink) error {
+	return s.Start(ctx, req, out)()
+}
+
+// Server implements [source.Served].
+func (s *Source) Server() string { return s.page.String() }
+
+// Start implements [source.Served].
+func (s *Source) Start(ctx context.Context, req source.Request, out source.Sink) (finish func() error) {
 	if req.ContextRecords > maxRemoteContext {
-		return problem.Problem{
+		err := problem.Problem{
 			Setting: "--context",
 			Value:   strconv.Itoa(req.ContextRecords),
 			Reason:  fmt.Sprintf("can be at most %d with a URL", maxRemoteContext),
 		}
+		return func() error { return err }
 	}
 	r := &remoteReader{Request: req, Sink: out, page: s.page, began: time.Now(), refiner: newRefiner(req, out.Show)}
 	r.Arrivals = cmp.Or(r.Arrivals, new(source.Arrivals))
@@ -42,12 +51,15 @@ func (s *Source) Read(ctx context.Context, req source.Request, out source.Sink) 
 		r.TrailersOnly = false
 	}
 	a := newRecordsArguments(s.arguments(), r.Request, r.Wait != nil)
-	skipped, err := start(ctx, s, callRecords, a).receive(r.handleFrame)
-	if err != nil {
-		return err
+	answer := start(ctx, s, callRecords, a)
+	return func() error {
+		skipped, err := answer.receive(r.handleFrame)
+		if err != nil {
+			return err
+		}
+		out.Skipped.MoveFrom(&skipped)
+		return r.refiner.flush()
 	}
-	out.Skipped.MoveFrom(&skipped)
-	return r.refiner.flush()
 }
 
 func (r *remoteReader) handleFrame(frame remote.Frame, more func() bool) error {
