@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"io"
 	"log/slog"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -29,8 +30,8 @@ type Config struct {
 	// Buffer, Delivery and Stream are not used. "" reads over NATS.
 	//
 	// It may be the URL of the log's status page, but not with Durable. The token is the URL's, or else that of
-	// LOGBRAID_HTTP_TOKEN or LOGBRAID_HTTP_TOKEN_FILE. If the page fails, the loop ends with an error, and the next
-	// loop resumes there.
+	// LOGBRAID_HTTP_TOKEN or LOGBRAID_HTTP_TOKEN_FILE. An interrupted read resumes by itself. If the page stays
+	// unavailable, the loop ends with an error, and the next loop resumes there.
 	Dir string
 	// Dirs are several directories or URLs, which are merged with each other and with Dir as the commands do it. So are the
 	// logs of a page that serves several. A merge cannot be combined with Durable or UntilEnd, and is read once: the next
@@ -39,6 +40,9 @@ type Config struct {
 	// Follow waits at the end of Dir for more records, across rotations and restarts, and for a log that does not exist
 	// yet. Without it the loop ends there. A consumer over NATS always follows.
 	Follow bool
+	// RetryFor is how long a consumer that follows a URL retries once the page has become unavailable. 0 means a minute,
+	// a negative value not at all, and [Forever] sets no limit. Diagnostics gets a message; a retry is no Gap.
+	RetryFor time.Duration
 	// Job limits Dir to one job: "last", "previous", or a number or ID from "logbraid jobs"; "" means all. The first
 	// two count only the jobs of Filter.Apps. A consumer that follows or resumes continues from "last" into later jobs,
 	// unless UntilEnd is set.
@@ -111,6 +115,9 @@ type Config struct {
 	Diagnostics *slog.Logger
 }
 
+// Forever is the Config.RetryFor of a consumer that never gives up.
+const Forever time.Duration = math.MaxInt64
+
 const (
 	defaultBuffer = 64 << 20
 )
@@ -122,6 +129,7 @@ func (c Config) withDefaults() Config {
 		c.Dirs = c.Dirs[1:]
 	}
 	c.Prefix = cmp.Or(c.Prefix, wire.DefaultPrefix)
+	c.RetryFor = cmp.Or(c.RetryFor, remote.FollowerRetry)
 	c.Delivery = cmp.Or(c.Delivery, "direct")
 	c.Stream = cmp.Or(c.Stream, wire.DefaultStream)
 	if !c.NATS.Configured() {

@@ -33,7 +33,8 @@ type dirReader struct {
 	merged *mergedRead // nil for one log; owned by the loop under way
 
 	// Owned by merged, or else by the loop under way.
-	job                string // with UntilEnd or "previous": its ID, which later loops keep
+	job                string       // with UntilEnd or "previous": its ID, which later loops keep
+	retry              remote.Retry // of opening a page; it spans loops, which may be shorter than an outage
 	matcher            *filter.Matcher
 	parser             *parser
 	hints              *filter.Hints // nil once a record has matched, or they were given
@@ -91,6 +92,9 @@ func newDirReader(cfg Config, window *readahead.Window) (*dirReader, error) {
 		hints:              filter.NewHints(cfg.filter()),
 		reportedNotices:    map[string]bool{},
 		noticesSinceRecord: map[string]bool{},
+	}
+	if cfg.Follow || cfg.UntilEnd {
+		d.retry.For = cfg.RetryFor
 	}
 	if d.checkpoint.Cursor.HeadHash != 0 {
 		d.hints = nil // finding nothing new is no reason to read the whole log again
@@ -192,7 +196,7 @@ func (d *dirReader) readLog(ctx context.Context, log *reader.Log, out deliverFun
 	}
 	// The filter is applied here, since gaps show only among all records.
 	req := reader.Request{
-		Job: cmp.Or(d.job, d.cfg.Job), JobApps: d.cfg.Filter.Apps, UntilJobEnd: d.cfg.UntilEnd,
+		Job: cmp.Or(d.job, d.cfg.Job), JobApps: d.cfg.Filter.Apps, UntilJobEnd: d.cfg.UntilEnd, RetryFor: d.cfg.RetryFor,
 		Committed: true, From: d.checkpoint.Cursor, SkipTo: d.cfg.Since, Prefilter: f,
 	}
 	if !d.isMerge { // a merge reads other lines before it shows one
@@ -205,6 +209,10 @@ func (d *dirReader) readLog(ctx context.Context, log *reader.Log, out deliverFun
 		}
 	}
 	handle := func(found reader.Result) error {
+		if found.OnConnection {
+			d.cfg.Diagnostics.WarnContext(problem.AsNote(ctx), found.Notice)
+			return nil
+		}
 		if f.JobOf != nil && f.JobOf(found.Line) == "" { // a page may have failed, and the filter would skip the record
 			if err := log.Err(); err != nil {
 				return err
@@ -259,7 +267,7 @@ func (c Config) openLog() (*reader.Log, error) {
 // awaitLog opens the log. A consumer that follows may have started before the master.
 func (d *dirReader) awaitLog(ctx context.Context) (*reader.Log, error) {
 	for {
-		log, err := d.cfg.openLog()
+		log, err := d.openWithRetry(ctx)
 		if !d.cfg.waitsForLog() || !errors.Is(err, reader.ErrNoLog) {
 			return log, err
 		}
@@ -272,6 +280,24 @@ func (d *dirReader) awaitLog(ctx context.Context) (*reader.Log, error) {
 			d.cfg.Diagnostics.Warn(waiting, "dir", strings.Join(names, ", "))
 		}
 		if !backoff.Wait(ctx, 100*time.Millisecond) {
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// openWithRetry lets a follower's loop begin while its page is unavailable.
+func (d *dirReader) openWithRetry(ctx context.Context) (*reader.Log, error) {
+	for {
+		log, err := d.cfg.openLog()
+		delay, ok := d.retry.Next()
+		if !remote.IsInterruption(err) || !ok {
+			d.retry.Reset()
+			return log, err
+		}
+		if d.retry.Failures == 1 {
+			d.cfg.Diagnostics.WarnContext(problem.AsNote(ctx), d.retry.Note(err))
+		}
+		if !backoff.Wait(ctx, delay) {
 			return nil, ctx.Err()
 		}
 	}

@@ -13,23 +13,31 @@ import (
 type Emitter struct {
 	source.Request
 	source.Sink
-	Matcher       *filter.Matcher
-	Seen          *SeenSet      // nil if no line can be read twice
-	Cursor        source.Cursor // after the current line
-	MatchesToSkip int           // matches to skip first
-	Remaining     int           // matches to show after those; negative for all
+	State
+	Matcher *filter.Matcher
+	Seen    *SeenSet      // nil if no line can be read twice
+	Cursor  source.Cursor // after the current line
 
 	FailsPrefilter bool // Result.FailsPrefilter of the current line
 
 	contextBefore [][]byte // the last lines that were not shown, at most ContextRecords
-	ContextLeft   int      // context lines still to show after a match
-	AfterGap      bool     // lines were omitted since the last one shown
-	ShownAny      bool     // emit has shown a line
 }
+
+// State is what an Emitter needs to continue a read, unless it HoldsContext.
+type State struct {
+	MatchesToSkip int  `json:"skip,omitempty"`         // matches to skip first
+	Remaining     int  `json:"remaining"`              // matches to show after those; negative for all
+	ContextLeft   int  `json:"context_left,omitempty"` // context lines still to show after a match
+	AfterGap      bool `json:"after_gap,omitempty"`    // lines were omitted since the last one shown
+	ShownAny      bool `json:"shown_any,omitempty"`    // a line of a request with context was shown
+}
+
+// HoldsContext reports whether a later match may yet show lines that were already processed.
+func (e *Emitter) HoldsContext() bool { return len(e.contextBefore) > 0 }
 
 // New returns the emitter for one read.
 func New(req source.Request, out source.Sink) *Emitter {
-	s := &Emitter{Request: req, Sink: out, Matcher: filter.NewMatcher(req.Filter), Remaining: -1}
+	s := &Emitter{Request: req, Sink: out, Matcher: filter.NewMatcher(req.Filter), State: State{Remaining: -1}}
 	if s.Checker == nil {
 		s.Checker = new(jsonline.Picker)
 	}

@@ -160,6 +160,8 @@ func (f *feed) isDue() bool { return f.nextPollAt.IsZero() || !time.Now().Before
 // mayLag reports whether the feed has not reached its end since another feed's head was read.
 func (f *feed) mayLag(other *feed) bool {
 	switch {
+	case f.arrivals.Down:
+		return false
 	case !f.arrivals.Reported:
 		return f.emptyTick < other.readTick
 	case other.arrivals.Reported:

@@ -27,7 +27,11 @@ func (p Page) Unavailable(cause error) error {
 	if cause == ErrUnknownCall {
 		return fmt.Errorf("%w %s: %w", ErrUnavailable, p, cause)
 	}
-	return fmt.Errorf("%w %s: %s", ErrUnavailable, p, p.printable(cause.Error()))
+	err := fmt.Errorf("%w %s: %s", ErrUnavailable, p, p.printable(cause.Error()))
+	if IsInterruption(cause) {
+		return interruption{err}
+	}
+	return err
 }
 
 // Label names the page in front of a message from it.
@@ -106,12 +110,15 @@ func (p Page) post(ctx context.Context, name string, arguments any) (io.ReadClos
 	}
 	response, err := transport.RoundTrip(request)
 	if err != nil {
-		return nil, err
+		return nil, interruption{err}
 	}
 	if response.StatusCode == http.StatusOK && response.Header.Get("Content-Type") == contentType {
 		return response.Body, nil
 	}
 	defer response.Body.Close()
+	if response.StatusCode/100 == 5 { // a proxy cannot reach the page, or the page is busy
+		return nil, interruption{p.explainRefusal(response)}
+	}
 	return nil, p.explainRefusal(response)
 }
 

@@ -5,7 +5,8 @@
 //	url.go     a page's URL
 //	token.go   the token, and where it comes from
 //	client.go  making a call
-//	stream.go  receiving an answer
+//	stream.go  receiving an answer; watchdog.go detects a stall
+//	retry.go   which failures are retried, and for how long
 //	server.go  sending an answer
 //
 // A call is a POST to read/v1/NAME below the page's URL, with JSON arguments. The answer is a zstd stream of frames:

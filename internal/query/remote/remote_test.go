@@ -62,7 +62,7 @@ func TestHeartbeatsStopWhileTheProbeHangs(t *testing.T) {
 func TestOnlyWaitingForThePageIsAStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		in, out := io.Pipe()
-		r := watchedReader{in, time.AfterFunc(stallTimeout, func() { out.CloseWithError(errStalled) })}
+		r := watchedReader{in, newWatchdog(func() { out.CloseWithError(errStalled) })}
 		go out.Write([]byte("ab"))
 		for range 2 {
 			_, err := r.Read(make([]byte, 1))

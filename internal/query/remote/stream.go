@@ -28,7 +28,9 @@ const (
 // maxEarlyBytes is how much of the compressed answer a stream takes before its first frame is wanted.
 const maxEarlyBytes = 16 << 20
 
-var errStalled = fmt.Errorf("no answer for %v: the page or the network has stalled, or a proxy buffers responses", stallTimeout)
+var errStalled error = interruption{
+	fmt.Errorf("no answer for %v: the page or the network has stalled, or a proxy buffers responses", stallTimeout),
+}
 
 // A Stream is an answer that is being received. It is not safe for concurrent use.
 type Stream struct {
@@ -126,8 +128,8 @@ func (s *Stream) newBuffer() []byte {
 
 // receive makes the call, passes its frames on, and returns the last one.
 func (s *Stream) receive(ctx context.Context, name string, arguments any) (last Frame, err error) {
-	watchdog := time.AfterFunc(stallTimeout, func() { s.cancel(errStalled) })
-	defer watchdog.Stop()
+	watchdog := newWatchdog(func() { s.cancel(errStalled) })
+	defer watchdog.stop()
 	body, err := s.page.post(ctx, name, arguments)
 	if err != nil {
 		return last, err
@@ -184,7 +186,7 @@ func (s *Stream) readAnswer(ctx context.Context, body io.Reader) (last Frame, er
 		_, err = io.Copy(io.Discard, body)
 	}
 	if err != nil {
-		return last, fmt.Errorf("the answer broke off: %w", err)
+		return last, interruption{fmt.Errorf("the answer broke off: %w", err)}
 	}
 	return last, nil
 }
@@ -230,20 +232,8 @@ func (p Page) decodeEnd(last Frame, result any) error {
 		return io.EOF
 	}
 	if failure.Code == codeUnavailable {
-		return p.Unavailable(failure)
+		return p.Unavailable(interruption{failure})
 	}
 	failure.Message = p.Label(failure.Message)
 	return failure
-}
-
-// A watchedReader runs a watchdog only while it waits for the page, so that a slow caller is not taken for a stall.
-type watchedReader struct {
-	in       io.Reader
-	watchdog *time.Timer
-}
-
-func (r watchedReader) Read(p []byte) (int, error) {
-	r.watchdog.Reset(stallTimeout)
-	defer r.watchdog.Stop()
-	return r.in.Read(p)
 }

@@ -39,3 +39,6 @@ var ErrBadBookmark = errors.New("not a bookmark of this log")
 
 // ErrBookmarkGone is returned for a bookmark whose file was deleted.
 var ErrBookmarkGone = errors.New("this part of the log has been deleted; search again")
+
+// ErrCannotResume is returned if a read from a [Position] might repeat or silently omit records.
+var ErrCannotResume = errors.New("the read was interrupted, and cannot resume because the log has changed")

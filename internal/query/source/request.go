@@ -47,10 +47,14 @@ type Request struct {
 	// in it without a second scan. It may be nil.
 	Checker *jsonline.Picker
 
+	// RetryFor is how long a follower keeps trying to reach a page that has become unavailable; 0 fails at once.
+	RetryFor time.Duration
+
 	// The rest is set within internal/query.
 
 	Marked         *MarkedJob // see JobMark.Request
 	PickedJob      string     // see Target
+	Resume         Position   // continue the same request from here
 	Ref            Ref        // the record that Log.Around searches for
 	UseEstimate    bool       // start near an estimate of Ref's position
 	SkipValidation bool       // the caller parses the lines, so they need no validation
@@ -94,3 +98,7 @@ type MarkedJob struct {
 	ID     string
 	Joined bool
 }
+
+// A Position is the state of a read between two results. Only the source that made it can interpret it. A read that resumes there
+// gives the results that followed it, or a note for those that were deleted, or fails with [ErrCannotResume].
+type Position []byte

@@ -19,6 +19,9 @@ type Sink struct {
 	NewBatch func() Batch // if set, the source may add matches to batches instead of showing them
 	Serial   bool         // no parallel search, because many reads run at once
 	Arrivals *Arrivals    // set by a merge that follows
+
+	// Mark, if set, gets a position before the first record, and then every megabyte or so. A source without positions ignores it.
+	Mark func(Position) error
 }
 
 // A Result is a matching record, a context record, or a note.
@@ -33,8 +36,12 @@ type Result struct {
 
 	// Notice is a note for the user: that records were skipped here, or why none matched. If it is set, Line is nil.
 	Notice string
-	// Informational means that Notice only explains how the time range was interpreted. No requested record was skipped.
+	// Informational means that Notice only explains something, such as how the time range was interpreted. No requested record was skipped.
 	Informational bool
+	// OnConnection means that an informational Notice is about a retry.
+	OnConnection bool
+	// OnFilter means that Notice sums up what the filter has met, such as values that it could not compare.
+	OnFilter bool
 }
 
 // A Batch collects the matches in one range of the log. Several batches are filled concurrently, each by one goroutine.
@@ -53,6 +60,7 @@ type Arrivals struct {
 	Record   time.Time // when the latest record arrived
 	End      time.Time // all records that were written before this time have arrived
 	Awaited  bool      // set by the merge: it cannot go on before the source's next report
+	Down     bool      // the source is unreachable, so the merge does not wait for it
 }
 
 // SkipCounts counts the lines that are not records.

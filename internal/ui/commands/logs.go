@@ -3,6 +3,7 @@ package commands
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"slices"
 	"strconv"
 	"time"
@@ -29,6 +30,7 @@ type logsFlags struct {
 	columns              []string
 	tail, contextRecords int
 	group                string
+	retry                retryFlag
 	sorting              sortFlags
 	logsSettings
 }
@@ -71,6 +73,7 @@ records that the stream still has.`,
 	fs := c.Flags()
 	fs.BoolVarP(&l.follow, "follow", "f", false, "keep running, and show new records as they are logged")
 	fs.BoolVar(&l.untilEnd, "until-end", false, "follow --job until it has ended and all its records are shown")
+	l.retry.add(fs)
 	fs.IntVarP(&l.tail, "tail", "n", 0, "show only the newest `number` records; 10 by default with --follow")
 	l.selectionFlags.addFlags(fs)
 	l.addRelatedFlag(fs)
@@ -102,6 +105,7 @@ const defaultColumns = csvline.RecordColumns
 func (l *logsFlags) buildRequest(fs *pflag.FlagSet, problems *problem.List) reader.Request {
 	req := l.request(problems)
 	req.Last = l.tail
+	req.RetryFor = l.retry.parse(problems)
 	req.ContextRecords = l.contextRecords
 	if l.tail < 0 {
 		problems.Add("--tail", strconv.Itoa(l.tail), "must not be negative", "100")

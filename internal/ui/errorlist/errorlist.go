@@ -66,7 +66,8 @@ func Run(ctx context.Context, o Options) (err error) {
 	level := cmp.Or(o.Request.Filter.Level, record.Warn)
 	l := &lister{Options: o, groups: groups.NewSet(level), previousGroups: groups.NewSet(level)}
 	l.groups.TrackCauses = o.OnlyNew && o.Follow
-	o.Request.TimeZone = nil // it selects nothing
+	o.Request.TimeZone = nil // these two select nothing
+	o.Request.RetryFor = 0
 	l.filtered = o.OnlyNew || !reflect.ValueOf(o.Request).IsZero()
 	l.Request.Filter.Level = level
 	l.log, err = reader.OpenWithPipes(o.Dirs...)

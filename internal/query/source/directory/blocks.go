@@ -38,18 +38,31 @@ func (r *reader) searchChunk(ctx context.Context, l *logfile.LineReader, end int
 	if r.searcher == nil {
 		r.searcher, r.results = &searcher{scanner: filter.NewScanner(r.Filter), matcher: r.Matcher}, r.MakeBatch()
 	}
-	return l.EachBlock(ctx, end, func(block []byte) error {
-		r.bytesRead += int64(len(block))
+	return r.eachBlock(ctx, l, end, func(block []byte) error {
 		if r.ContextRecords > 0 || r.Ref.Seq > 0 {
-			return r.searchWithContext(block)
+			return r.searchWithContext(block, l.In.Offset-int64(len(block)))
 		}
 		r.searcher.search(block, r.results, r.Skipped)
 		return r.results.Flush()
 	})
 }
 
+// eachBlock calls search with the lines that start before end, many at a time, and marks the position after each call.
+func (r *reader) eachBlock(ctx context.Context, l *logfile.LineReader, end int64, search func(block []byte) error) error {
+	return l.EachBlock(ctx, end, func(block []byte) error {
+		r.bytesRead += int64(len(block))
+		r.Skipped.MoveFrom(&l.Skipped)
+		if err := search(block); err != nil {
+			return err
+		}
+		return r.markAfter(block, l.In.Offset)
+	})
+}
+
 // searchWithContext passes the emitter a block's candidates, and the lines between them that may be their context.
-func (r *reader) searchWithContext(block []byte) error {
+// The block starts at offset. Its end rarely has a position, so one is marked after its first match.
+func (r *reader) searchWithContext(block []byte, offset int64) error {
+	marked := false
 	at := 0
 	for begin, end := range r.searcher.scanner.Candidates(block) {
 		if err := r.emitContext(block[at:begin]); err != nil {
@@ -59,6 +72,13 @@ func (r *reader) searchWithContext(block []byte) error {
 			return err
 		}
 		at = end + 1
+		if marked || r.HoldsContext() {
+			continue
+		}
+		marked = true
+		if err := r.markAfter(block[:at], offset+int64(at)); err != nil {
+			return err
+		}
 	}
 	return r.emitContext(block[at:])
 }

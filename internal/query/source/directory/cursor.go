@@ -23,8 +23,7 @@ func (r *reader) emitWithCursors(ctx context.Context, l *logfile.LineReader, end
 	if r.searcher == nil {
 		r.searcher = &searcher{scanner: filter.NewScanner(r.Prefilter)}
 	}
-	return l.EachBlock(ctx, end, func(block []byte) error {
-		r.bytesRead += int64(len(block))
+	return r.eachBlock(ctx, l, end, func(block []byte) error {
 		offset, at := l.In.Offset-int64(len(block)), 0
 		showUpTo := func(to int, ruledOut bool) error {
 			for raw := range bytes.Lines(block[at:to]) {

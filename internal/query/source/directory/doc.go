@@ -21,6 +21,7 @@
 //	follow.go    following across rotation, truncation and crash recovery
 //	throttle.go  throttling a follower so that the writer gets the CPU
 //	page.go      paging from a bookmark, and the state that pages share
+//	resume.go    positions from which an interrupted read continues
 //	cursor.go    committed records and resumable cursors, for consumers
 //	tail.go      committed records, for the collector's own exporters
 //

@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	"github.com/logbraid/logbraid/internal/base/guard"
-	"github.com/logbraid/logbraid/internal/query/emit"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/logfile"
 	"github.com/logbraid/logbraid/internal/query/source"
@@ -26,7 +25,7 @@ const (
 // A pool searches ranges of a file on all processors, and flushes their batches in file order. Each worker reads its own
 // range, since that copy is most of the work of a search. Only a compressed file is read by the reader's goroutine.
 type pool struct {
-	out     *emit.Emitter
+	out     *reader
 	workers []*searchWorker
 	todo    chan *searchTask // nil if the workers are not running
 	running sync.WaitGroup
@@ -51,6 +50,14 @@ type searchTask struct {
 	err     error
 }
 
+// lastBytes returns text with which the task's range ends.
+func (t *searchTask) lastBytes() []byte {
+	if t.file == nil {
+		return t.text
+	}
+	return logfile.ReadBytesBefore(t.file, t.to)
+}
+
 // preparePool reports whether to search the next chunk in parallel, and creates the pool if needed. A small log is not worth it,
 // and a follower leaves the processors to the writer.
 func (r *reader) preparePool() bool {
@@ -60,12 +67,12 @@ func (r *reader) preparePool() bool {
 		return false
 	}
 	if r.pool == nil {
-		r.pool = newPool(r.Emitter)
+		r.pool = newPool(r)
 	}
 	return true
 }
 
-func newPool(s *emit.Emitter) *pool {
+func newPool(s *reader) *pool {
 	p := &pool{out: s}
 	for range min(runtime.GOMAXPROCS(0), maxSearchWorkers) {
 		w := &searchWorker{searcher: searcher{scanner: filter.NewScanner(s.Filter), matcher: filter.NewMatcher(s.Filter)}}
@@ -85,12 +92,15 @@ func (r *reader) searchParallel(ctx context.Context, l *logfile.LineReader, end 
 	if l.Compressed {
 		err = l.EachBlock(ctx, end, func(block []byte) error {
 			t.text = append(t.text, block...)
+			t.to = l.In.Offset
+			t.skipped.MoveFrom(&l.Skipped)
 			return nil
 		})
 		return cmp.Or(r.pool.submit(ctx, t), err)
 	}
 	if to, ok := l.NextLineStart(end); ok {
 		t.file, t.from, t.to = l.File, l.In.Offset, to
+		t.skipped.MoveFrom(&l.Skipped)
 		l.SetRange(to, math.MaxInt64)
 		return r.pool.submit(ctx, t)
 	}
@@ -166,6 +176,9 @@ func (p *pool) flushOldest() error {
 	p.queue, p.free = p.queue[1:], append(p.free, t)
 	p.out.Skipped.MoveFrom(&t.skipped)
 	err := cmp.Or(t.results.Flush(), t.err)
+	if err == nil && p.out.Mark != nil {
+		err = p.out.markAfter(t.lastBytes(), t.to)
+	}
 	if err != nil {
 		p.stop()
 	}

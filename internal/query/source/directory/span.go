@@ -62,6 +62,12 @@ func (r *reader) locate(ctx context.Context, all []logfile.File) (s span, err er
 	if r.Job == "" {
 		return r.narrow(ctx, r.spanOfJobField(ctx, all))
 	}
+	if open := r.point.OpenScope; open != nil {
+		if open.Restricted {
+			r.restrictToJob(jobScope{id: r.Job, leaderPeriods: open.LeaderPeriods}.ownsLine)
+		}
+		return r.narrow(ctx, fullSpan(all))
+	}
 	scope, err := r.source.findJob(ctx, all, cmp.Or(r.PickedJob, r.Job))
 	if err != nil {
 		return s, err
@@ -73,6 +79,10 @@ func (r *reader) locate(ctx context.Context, all []logfile.File) (s span, err er
 	}
 	if scope.hasOtherJobs || r.Wait != nil && scope.id != source.UnattributedJobID {
 		r.restrictToJob(scope.ownsLine)
+	}
+	r.point.Job = scope.id
+	if r.Wait != nil && r.jobWatch == nil && scope.to.offset < 0 {
+		r.point.OpenScope = &openScope{Restricted: r.Filter.InJob != nil, LeaderPeriods: scope.leaderPeriods}
 	}
 	if scope.hasOtherJobs && r.ContextRecords == 0 { // context records may belong to another job
 		scope.skipper.job = &scope
@@ -97,6 +107,9 @@ func (r *reader) restrictToJob(owns func(line []byte) bool) {
 func (r *reader) narrow(ctx context.Context, s span) (_ span, err error) {
 	all := s.files
 	r.skipOutsidePeriod(&s.skipper)
+	if r.Resume != nil {
+		return r.resumeIn(s)
+	}
 	if since := r.Filter.Since; !since.IsZero() {
 		s.advance(s.firstToRead())
 		if r.Throttled && exceedsBacklog(all[s.from.file:], s.from.offset) {

@@ -54,11 +54,28 @@ type reader struct {
 	jobWatch       *jobEndWatch // nil unless the Request has UntilJobEnd
 
 	warningsReported bool
+
+	point      resumePoint // the latest position
+	markedFile markedFile
 }
 
 // Read implements [source.Source].
 func (s Source) Read(ctx context.Context, req source.Request, out source.Sink) error {
 	r := &reader{source: s, Emitter: emit.New(req, out)}
+	if r.Resume == nil {
+		return r.read(ctx)
+	}
+	if err := r.restore(); err != nil {
+		return err
+	}
+	err := r.read(ctx)
+	if errors.Is(err, source.ErrNoJob) { // retention has taken the rest of it
+		return r.resumeAfterDeletion(nil)
+	}
+	return err
+}
+
+func (r *reader) read(ctx context.Context) error {
 	if r.UntilJobEnd {
 		if err := r.watchJob(ctx); err != nil {
 			return err
@@ -72,7 +89,7 @@ func (s Source) Read(ctx context.Context, req source.Request, out source.Sink) e
 		return err
 	}
 	if r.jobWatch != nil && r.jobWatch.stranded {
-		if note := s.undeliveredNote(); note != "" {
+		if note := r.source.undeliveredNote(); note != "" {
 			if err := r.ShowNote(note); err != nil {
 				return err
 			}
@@ -84,7 +101,12 @@ func (s Source) Read(ctx context.Context, req source.Request, out source.Sink) e
 			matchers = append(matchers, w.matcher)
 		}
 	}
-	return source.ShowNotes(r.Show, filter.Warnings(matchers...))
+	for _, note := range filter.Warnings(matchers...) {
+		if err := r.Show(source.Result{Notice: note, OnFilter: true}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // readExisting reads the files that exist now, from the start of the request's span.
@@ -93,10 +115,13 @@ func (r *reader) readExisting(ctx context.Context) error {
 	written, _ := layout.ReadCommittedCursor(r.source.Dir, r.source.Name)
 	all, done, err := r.source.open()
 	if len(all) == 0 && errors.Is(err, source.ErrNoLog) && r.Wait != nil {
+		if r.point.Head != 0 {
+			return r.resumeAfterDeletion(nil)
+		}
 		if r.From.HeadHash != 0 {
 			return r.reportDeletedFile()
 		}
-		return nil
+		return r.markStart(span{})
 	} else if err != nil {
 		return err
 	}
@@ -133,6 +158,9 @@ func (r *reader) readExisting(ctx context.Context) error {
 		r.totalBytes += toRead[i].Size()
 	}
 	r.activeGen = written.Generation
+	if err := r.markStart(requested); err != nil {
+		return err
+	}
 	r.beginTimeSlice()
 	return r.readFiles(ctx, toRead, requested.from.offset, requested.to.offset)
 }
@@ -222,6 +250,7 @@ func (r *reader) readFile(ctx context.Context, p logfile.File, offset int64) err
 		}
 		return err
 	}
+	r.markedFile = markedFile{File: p, reached: offset}
 	r.ranges = r.skipper.rangesToRead(p, byteRange{offset, r.end})
 	if len(r.ranges) == 0 {
 		if p.ActiveHandle != nil { // an active file is skipped to its end only if it cannot grow

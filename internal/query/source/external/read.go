@@ -26,6 +26,9 @@ type externalReader struct {
 
 // Read implements [source.Source].
 func (s Source) Read(ctx context.Context, req source.Request, out source.Sink) error {
+	if req.Resume != nil { // a parser has no positions
+		return source.ErrCannotResume
+	}
 	tail := &emit.TailBuffer{Limit: max(0, req.Last), Show: out.Show}
 	r := &externalReader{tail: tail}
 	if req.Last != 0 {

@@ -67,6 +67,7 @@ type sourceInfo struct {
 	Handler     layout.FileHandler `json:"handler"`
 	NamedByUser bool               `json:"named,omitempty"`
 	External    bool               `json:"external,omitempty"`
+	Resumes     bool               `json:"resumes,omitempty"` // the page takes resumeArguments
 	source.Coverage
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/query/remote"
 )
 
@@ -17,6 +18,8 @@ type answer[R any] struct {
 	job    string
 	stream *remote.Stream
 	result R
+
+	interrupted bool // receive has failed, and the caller must call again or fail the source
 }
 
 // start makes a call. The caller must receive the answer, or cancel ctx.
@@ -35,6 +38,9 @@ func (a *answer[R]) receive(handle frameHandler) (none R, err error) {
 		switch {
 		case err == io.EOF:
 			return a.result, nil
+		case remote.IsInterruption(err):
+			a.interrupted = true
+			return none, err
 		case errors.Is(err, remote.ErrUnavailable):
 			return none, s.fail(err)
 		case err != nil:
@@ -52,5 +58,31 @@ func (a *answer[R]) receive(handle frameHandler) (none R, err error) {
 
 // ask makes a call that has no frames.
 func ask[A arguments, R any](ctx context.Context, s *Source, c call[A, R], args A) (R, error) {
-	return start(ctx, s, c, args).receive(func(remote.Frame, func() bool) error { return errBadFrame })
+	begin := func() *answer[R] { return start(ctx, s, c, args) }
+	return repeat(ctx, begin, func(remote.Frame, func() bool) error { return errBadFrame })
+}
+
+// repeat begins a call anew until its answer is whole, for a few seconds. It passes each frame to handle once.
+func repeat[R any](ctx context.Context, begin func() *answer[R], handle frameHandler) (R, error) {
+	retry := remote.Retry{For: remote.QuestionRetry}
+	replays := newReplayFilter()
+	for {
+		a := begin()
+		result, err := a.receive(func(frame remote.Frame, more func() bool) error {
+			if !replays.isNew(frame.Payload) {
+				return nil
+			}
+			return handle(frame, more)
+		})
+		if !a.interrupted {
+			return result, err
+		}
+		delay, ok := retry.Next()
+		if !ok || !a.source.info.Resumes || !replays.rewind() {
+			return result, a.source.fail(err)
+		}
+		if !backoff.Wait(ctx, delay) {
+			return result, ctx.Err()
+		}
+	}
 }

@@ -13,6 +13,7 @@
 //	source.go  opening a page; jobs.go asks it about jobs
 //	client.go  making a call
 //	read.go    receiving records
+//	resume.go  calling again after an interruption; replay.go drops what then comes twice
 //	refine.go  the conditions that a page cannot apply
 //
 // The page's side:

@@ -9,16 +9,20 @@ import (
 
 // The codes of the errors that callers distinguish.
 const (
-	codeNoLog = "no-log"
-	codeNoJob = "no-job"
-	codeStop  = "stop"
+	codeNoLog        = "no-log"
+	codeNoJob        = "no-job"
+	codeStop         = "stop"
+	codeCannotResume = "cannot-resume"
 )
 
 func encodeError(err error) error {
 	if errors.Is(err, remote.ErrUnavailable) {
 		return err
 	}
-	for code, sentinel := range map[string]error{codeNoLog: source.ErrNoLog, codeNoJob: source.ErrNoJob, codeStop: source.ErrStop} {
+	sentinels := map[string]error{
+		codeNoLog: source.ErrNoLog, codeNoJob: source.ErrNoJob, codeStop: source.ErrStop, codeCannotResume: source.ErrCannotResume,
+	}
+	for code, sentinel := range sentinels {
 		if errors.Is(err, sentinel) {
 			return &remote.Error{Message: err.Error(), Code: code}
 		}
@@ -34,6 +38,8 @@ func decodeError(err error, job string) error {
 			return noLogError{err}
 		case codeNoJob:
 			return source.NoJobError(job)
+		case codeCannotResume:
+			return source.ErrCannotResume
 		case codeStop:
 			return source.ErrStop
 		}

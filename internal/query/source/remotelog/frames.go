@@ -16,6 +16,9 @@ const (
 	frameInfo     = 'i' // an informational note
 	frameProgress = 'p' // bytes done and total, 8 bytes each
 	framePause    = 'w' // a follower waits; 8 bytes of nanoseconds from the call to the start of its last poll
+
+	framePosition   = 'm' // a source.Position
+	frameFilterNote = 'f' // a note with Result.OnFilter
 )
 
 const (

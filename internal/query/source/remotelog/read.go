@@ -20,7 +20,9 @@ const maxPollAge = 3 * time.Second
 type remoteReader struct {
 	source.Request
 	source.Sink
-	page    remote.Page
+	resumption
+	source  *Source
+	args    recordsArguments
 	began   time.Time // before the call was sent
 	refiner *refiner  // nil if the page applies the whole filter
 }
@@ -43,17 +45,18 @@ func (s *Source) Start(ctx context.Context, req source.Request, out source.Sink)
 		}
 		return func() error { return err }
 	}
-	r := &remoteReader{Request: req, Sink: out, page: s.page, began: time.Now(), refiner: newRefiner(req, out.Show)}
+	r := &remoteReader{Request: req, Sink: out, source: s, resumption: newResumption(req, out), refiner: newRefiner(req, out.Show)}
 	r.Arrivals = cmp.Or(r.Arrivals, new(source.Arrivals))
 	r.Arrivals.Reported = true
 	if r.refiner != nil {
 		r.Last = min(r.Last, 0)
 		r.TrailersOnly = false
 	}
-	a := newRecordsArguments(s.arguments(), r.Request, r.Wait != nil)
-	answer := start(ctx, s, callRecords, a)
+	r.args = newRecordsArguments(s.arguments(), r.Request, r.Wait != nil)
+	r.args.Positions = s.info.Resumes
+	answer := r.call(ctx)
 	return func() error {
-		skipped, err := answer.receive(r.handleFrame)
+		skipped, err := r.receiveAll(ctx, answer)
 		if err != nil {
 			return err
 		}
@@ -62,20 +65,42 @@ func (s *Source) Start(ctx context.Context, req source.Request, out source.Sink)
 	}
 }
 
+func (r *remoteReader) call(ctx context.Context) *answer[source.SkipCounts] {
+	r.began = time.Now()
+	return start(ctx, r.source, callRecords, r.args)
+}
+
 func (r *remoteReader) handleFrame(frame remote.Frame, more func() bool) error {
-	switch p := frame.Payload; {
-	case frame.Kind == frameNote, frame.Kind == frameInfo:
-		return r.Show(source.Result{Notice: r.page.Label(string(p)), Informational: frame.Kind == frameInfo})
-	case frame.Kind == framePause && r.Wait != nil && len(p) == pauseLen:
-		polled := r.began.Add(time.Duration(binary.BigEndian.Uint64(p)))
-		age := min(max(0, frame.Arrived.Sub(polled)), maxPollAge)
-		return r.pause(frame.Arrived.Add(-age), more)
-	case frame.Kind == frameProgress && len(p) == progressLen:
+	p := frame.Payload
+	if frame.Kind == frameProgress && len(p) == progressLen {
 		if r.Progress != nil {
 			r.Progress(int64(binary.BigEndian.Uint64(p)), int64(binary.BigEndian.Uint64(p[8:])))
 		}
 		return nil
 	}
+	isResult := frame.Kind != framePosition && frame.Kind != framePause
+	if isResult && !r.replays.isNew(p) {
+		return nil
+	}
+	if err := r.endOutage(); err != nil {
+		return err
+	}
+	switch {
+	case frame.Kind == framePosition:
+		return r.handlePosition(p)
+	case frame.Kind == frameNote, frame.Kind == frameInfo, frame.Kind == frameFilterNote:
+		note := r.source.page.Label(string(p))
+		return r.Show(source.Result{Notice: note, Informational: frame.Kind == frameInfo, OnFilter: frame.Kind == frameFilterNote})
+	case frame.Kind == framePause && r.Wait != nil && len(p) == pauseLen:
+		r.begun = true
+		polled := r.began.Add(time.Duration(binary.BigEndian.Uint64(p)))
+		age := min(max(0, frame.Arrived.Sub(polled)), maxPollAge)
+		return r.pause(frame.Arrived.Add(-age), more)
+	}
+	return r.handleRecord(frame)
+}
+
+func (r *remoteReader) handleRecord(frame remote.Frame) error {
 	f, err := parseRecordFrame(frame, r.TrailersOnly)
 	if err != nil {
 		return err
@@ -83,8 +108,13 @@ func (r *remoteReader) handleFrame(frame remote.Frame, more func() bool) error {
 	if r.Checker != nil && !f.FailsPrefilter && !r.Checker.Pick(f.Line) {
 		return errBadFrame
 	}
+	r.begun = true
+	r.cursor = f.Cursor
 	r.Arrivals.Record = frame.Arrived
-	if r.refiner != nil {
+	switch {
+	case !r.seen.Add(f.Line):
+		return nil
+	case r.refiner != nil:
 		return r.refiner.add(f)
 	}
 	return r.Show(f)

@@ -11,6 +11,7 @@ import (
 // recordsArguments are the part of a [source.Request] that a page applies.
 type recordsArguments struct {
 	jobArguments
+	resumeArguments
 	Filter         filter.Portable `json:"filter,omitzero"`
 	Prefilter      filter.Portable `json:"prefilter,omitzero"`
 	Last           int             `json:"last,omitempty"`
@@ -28,27 +29,35 @@ type recordsArguments struct {
 	TrailersOnly   bool            `json:"trailers_only,omitempty"`
 }
 
+// resumeArguments are for a page that has announced them.
+type resumeArguments struct {
+	Positions bool            `json:"positions,omitempty"` // send framePosition and frameFilterNote
+	Resume    source.Position `json:"resume,omitempty"`
+	Origin    source.Position `json:"origin,omitempty"` // the first position, from which the notes on the filter are to count
+}
+
 // maxRemoteContext bounds the records that a page holds for one reader.
 const maxRemoteContext = 1000
 
 func newRecordsArguments(s sourceArguments, r source.Request, follow bool) recordsArguments {
 	return recordsArguments{
-		jobArguments:   jobArguments{s, r.Job, r.PickedJob},
-		Filter:         r.Filter.Portable(),
-		Prefilter:      r.Prefilter.Portable(),
-		Last:           r.Last,
-		ContextRecords: r.ContextRecords,
-		Follow:         follow,
-		Throttled:      r.Throttled,
-		Committed:      r.Committed,
-		From:           r.From,
-		SkipTo:         r.SkipTo.UTC(),
-		UntilJobEnd:    r.UntilJobEnd,
-		AroundTime:     r.Ref.Time,
-		AroundSeq:      r.Ref.Seq,
-		UseEstimate:    r.UseEstimate,
-		SkipValidation: r.SkipValidation,
-		TrailersOnly:   r.TrailersOnly,
+		jobArguments:    jobArguments{s, r.Job, r.PickedJob},
+		resumeArguments: resumeArguments{Resume: r.Resume},
+		Filter:          r.Filter.Portable(),
+		Prefilter:       r.Prefilter.Portable(),
+		Last:            r.Last,
+		ContextRecords:  r.ContextRecords,
+		Follow:          follow,
+		Throttled:       r.Throttled,
+		Committed:       r.Committed,
+		From:            r.From,
+		SkipTo:          r.SkipTo.UTC(),
+		UntilJobEnd:     r.UntilJobEnd,
+		AroundTime:      r.Ref.Time,
+		AroundSeq:       r.Ref.Seq,
+		UseEstimate:     r.UseEstimate,
+		SkipValidation:  r.SkipValidation,
+		TrailersOnly:    r.TrailersOnly,
 	}
 }
 
@@ -57,6 +66,7 @@ func (a recordsArguments) request() (req source.Request, err error) {
 	req = source.Request{
 		Job:            a.Job,
 		PickedJob:      a.PickedJob,
+		Resume:         a.Resume,
 		Last:           a.Last,
 		ContextRecords: a.ContextRecords,
 		Throttled:      a.Throttled,

@@ -20,6 +20,7 @@ var staysWithReader = map[string]string{
 	"OmitMatchHints":      "hints are a call of their own",
 	"Progress":            "it is called for the page's progress frames",
 	"Checker":             "it checks the records as they arrive",
+	"RetryFor":            "the reader retries",
 	"Marked":              "only a job's final report sets it, for its own directory",
 	"SkipZonesBelowLevel": "as Marked",
 }
@@ -27,7 +28,7 @@ var staysWithReader = map[string]string{
 func TestEveryRequestFieldTravels(t *testing.T) {
 	noon := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	examples := []any{ // package filter tests the fields of a Filter
-		true, 7, "text", noon, filter.Filter{Run: "R"},
+		source.Position("p"), true, 7, "text", noon, filter.Filter{Run: "R"},
 		source.Cursor{HeadHash: 1, Offset: 2, EndChecksum: 3}, source.Ref{Time: noon, Seq: 4},
 	}
 	for field := range reflect.TypeFor[source.Request]().Fields() {

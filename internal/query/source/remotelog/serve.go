@@ -96,6 +96,7 @@ func (s Server) describeSources(context.Context, struct{}, *remote.Writer) (any,
 			Handler:     info.Handler,
 			NamedByUser: info.NamedByUser,
 			External:    info.External,
+			Resumes:     true,
 			Coverage:    opened.Coverage(),
 		})
 	}

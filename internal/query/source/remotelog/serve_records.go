@@ -29,18 +29,51 @@ func (a *answerer) sendHints(ctx context.Context, args hintsArguments) (any, err
 }
 
 func (a *answerer) sendRecords(ctx context.Context, args recordsArguments) (source.SkipCounts, error) {
-	req, err := args.request()
-	if err == nil {
-		req.Filter, err = jobs.AttachResolver(ctx, []source.Source{a.source}, req.Filter)
+	send := func(f source.Result) error {
+		f.OnFilter = f.OnFilter && args.Positions
+		return a.send(f)
 	}
+	if args.Origin == nil {
+		return a.search(ctx, args, send)
+	}
+	// The notes on the filter count what the whole search has met, which no position holds. A second search recovers them.
+	skipped, err := a.search(ctx, args, onlyIfOnFilter(false, send))
 	if err != nil {
-		return source.SkipCounts{}, err
+		return skipped, err
+	}
+	again := args
+	again.resumeArguments = resumeArguments{Resume: args.Origin}
+	_, err = a.search(ctx, again, onlyIfOnFilter(true, send))
+	return skipped, err
+}
+
+func onlyIfOnFilter(want bool, send func(source.Result) error) func(source.Result) error {
+	return func(f source.Result) error {
+		if f.OnFilter != want {
+			return nil
+		}
+		return send(f)
+	}
+}
+
+func (a *answerer) search(
+	ctx context.Context, args recordsArguments, send func(source.Result) error,
+) (skipped source.SkipCounts, err error) {
+	req, err := args.request()
+	if err != nil {
+		return skipped, err
+	}
+	req.Filter, err = jobs.AttachResolver(ctx, []source.Source{a.source}, req.Filter)
+	if err != nil {
+		return skipped, err
 	}
 	req.Progress = a.newProgressFunc(args.Follow)
-	var skipped source.SkipCounts
-	out := source.Sink{Skipped: &skipped, Show: a.newShowFunc(req)}
+	out := source.Sink{Skipped: &skipped, Show: newShowFunc(req, send)}
 	if args.Follow {
 		out.Wait = a.newWaitFunc(ctx)
+	}
+	if args.Positions {
+		out.Mark = func(p source.Position) error { return a.out.Send(framePosition, p) }
 	}
 	err = a.source.Read(ctx, req, out)
 	return skipped, err
@@ -72,7 +105,7 @@ func (a *answerer) newProgressFunc(follow bool) func(done, total int64) {
 }
 
 // newShowFunc returns a function that sends results. If the reader needs only a record's run and seq, it sends the trailer.
-func (a *answerer) newShowFunc(req source.Request) func(source.Result) error {
+func newShowFunc(req source.Request, send func(source.Result) error) func(source.Result) error {
 	derived := req.Filter.Derived
 	var trailer jsonline.TrailerScanner
 	var extended []byte
@@ -86,12 +119,14 @@ func (a *answerer) newShowFunc(req source.Request) func(source.Result) error {
 		case derived != nil: // the reader derives the fields again, but the notes on them come from here
 			extended = derived.Append(extended[:0], f.Line)
 		}
-		return a.send(f)
+		return send(f)
 	}
 }
 
 func (a *answerer) send(f source.Result) error {
 	switch {
+	case f.OnFilter:
+		return a.out.Send(frameFilterNote, []byte(f.Notice))
 	case f.Informational:
 		return a.out.Send(frameInfo, []byte(f.Notice))
 	case f.Notice != "":

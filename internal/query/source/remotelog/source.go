@@ -89,7 +89,8 @@ func (s *Source) Caveats(source.CaveatRequest) source.Caveats {
 // SearchHints implements [source.HintSearcher].
 func (s *Source) SearchHints(ctx context.Context, hints *filter.Hints, add func(line []byte) error) error {
 	args := hintsArguments{s.arguments(), hints.Portable()}
-	_, err := start(ctx, s, callHints, args).receive(func(frame remote.Frame, _ func() bool) error {
+	begin := func() *answer[any] { return start(ctx, s, callHints, args) }
+	_, err := repeat(ctx, begin, func(frame remote.Frame, _ func() bool) error {
 		f, err := parseRecordFrame(frame, false)
 		if err != nil {
 			return err
