@@ -82,7 +82,7 @@ func (c *cutter) reset(victim, cutAt int) (sizes []int, hasCut bool) {
 	return sizes, hasCut
 }
 
-// Each call of each command is cut at a random byte. These commands read every answer to its end.
+// Each call of each command is cut at a random byte. It gives the whole answer, or fails.
 func (c *cluster) testCuts(t *testing.T) {
 	random := newRandom(t)
 	proxy := startCutter(t, c.urls[1])
@@ -93,7 +93,8 @@ func (c *cluster) testCuts(t *testing.T) {
 	cuts := 0
 	for _, command := range commands[:sample(len(commands))] {
 		args := withDirs(strings.Fields(command), c.dirs[0], proxy.url)
-		ask(t, args...).expect(t, 0)
+		want := ask(t, args...)
+		want.expect(t, 0)
 		sizes, _ := proxy.reset(-1, math.MaxInt)
 		for i := range long.Or(1, 20) * len(sizes) {
 			call := i % len(sizes)
@@ -104,7 +105,8 @@ func (c *cluster) testCuts(t *testing.T) {
 				continue
 			}
 			cuts++
-			if got.code != 1 || !strings.Contains(got.stderr, "cannot read "+proxy.url) {
+			failed := got.code == 1 && strings.Contains(got.stderr, "cannot read "+proxy.url)
+			if !failed && got != want {
 				t.Errorf("%s, with call %d cut at byte %d of %d: exit code %d, %s", command, call, at, sizes[call], got.code, got.stderr)
 			}
 		}
@@ -185,7 +187,7 @@ func TestStalledPartIsNamed(t *testing.T) {
 	proxy := harness.StartProxy(t, strings.TrimPrefix(url, "http://"))
 	idle := start(t, "logs", "-f", url)
 	awaitOutput(t, idle, "first")
-	stalled := start(t, "logs", "-f", "http://"+proxy.Addr())
+	stalled := start(t, "logs", "-f", "--retry-for", "0", "http://"+proxy.Addr())
 	awaitOutput(t, stalled, "first")
 	proxy.Set(harness.Pass, harness.Drop)
 	silent := testutil.Value(net.Listen("tcp", "127.0.0.1:0"))

@@ -68,7 +68,7 @@ func TestRunningCollector(t *testing.T) {
 	url, _, _ := strings.Cut(printed, "/?")
 	askWith(t, nil, "errors", printed).expect(t, 0, "nothing went wrong")
 
-	follower := start(t, "errors", "-f", url)
+	follower := start(t, "errors", "-f", "--retry-for", "0", url)
 	clusterPage := servePage(t, printed)
 	worker := testutil.Value(publisher.New(publisher.Config{NATS: natsserver.Config{URL: nats}, App: "etl", Worker: "w1"}))
 	worker.Logger("load").Error("disk full")

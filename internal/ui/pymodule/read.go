@@ -55,6 +55,7 @@ func newReadCommand() *cobra.Command {
 	fs.BoolVar(&o.overNATS, "nats", false, "read from the server that the environment names, instead of a directory")
 	fs.StringVar(&o.FilterExpr, "filter", "", "the records to write")
 	fs.BoolVar(&o.Follow, "follow", false, "wait for more records")
+	fs.DurationVar(&o.RetryFor, "retry-for", 0, "how long a follower retries a page, as consumer.Config.RetryFor")
 	fs.StringVar(&o.Durable, "durable", "", "the name of a checkpoint")
 	fs.StringVar(&o.StateDir, "state-dir", "", "the directory of the checkpoint")
 	fs.StringVar(&o.Group, "group", "", "the name of the readers that share the records")

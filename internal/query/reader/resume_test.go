@@ -1,0 +1,114 @@
+package reader
+
+import (
+	"math/rand/v2"
+	"os"
+	"regexp"
+	"slices"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/source"
+	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+// A markedRead is the results of a read, and its positions.
+type markedRead struct {
+	results   []string
+	positions []source.Position
+	before    []int // the number of results before each position
+	skipped   source.SkipCounts
+	err       error
+}
+
+func readMarked(t *testing.T, path string, req Request) (r markedRead) {
+	out := source.Sink{Skipped: &r.skipped}
+	out.Show = func(f Result) error {
+		if !f.OnFilter {
+			r.results = append(r.results, f.Notice+describe(f))
+		}
+		return nil
+	}
+	out.Mark = func(p source.Position) error {
+		r.positions = append(r.positions, p)
+		r.before = append(r.before, len(r.results))
+		return nil
+	}
+	r.err = open(t, path).sources[0].Read(t.Context(), req, out)
+	return r
+}
+
+// The log is large enough for a parallel search. Positions from the active file are used after its compression.
+func TestPositionsContinueARead(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 0))
+	l := newLog(t)
+	testutil.AppendFile(t, l.path, string(randomLog(random, 5*taskSize/2, 12)))
+	refused := filter.Filter{Grep: regexp.MustCompile("refused")}
+	requests := []Request{
+		{Filter: refused}, {Last: 900}, {Filter: refused, Committed: true},
+		{Filter: refused, ContextRecords: 3}, {Filter: refused, ContextRecords: 20, Last: 30},
+	}
+	var whole []markedRead
+	for _, req := range requests {
+		whole = append(whole, readMarked(t, l.path, req))
+	}
+	l.rotate(1)
+	l.compress(1)
+	requests = append(requests, requests[0])
+	whole = append(whole, readMarked(t, l.path, requests[0]))
+	testutil.AppendFile(t, l.path, line("w9", 1, record.Info, "refused after the question"))
+	for i, req := range requests {
+		w := whole[i]
+		n := len(w.positions)
+		if w.err != nil || n < 3 {
+			t.Fatalf("request %d: %d positions, %v", i, n, w.err)
+		}
+		for _, at := range []int{0, 1 + random.IntN(n-2), n - 2} {
+			req.Resume = w.positions[at]
+			got, want := readMarked(t, l.path, req), w.results[w.before[at]:]
+			if got.err != nil || !slices.Equal(got.results, want) {
+				t.Errorf("request %d from %s: got %d results, %v; want %d", i, req.Resume, len(got.results), got.err, len(want))
+			}
+			if req.ContextRecords == 0 && got.skipped != w.skipped {
+				t.Errorf("request %d from %s: skipped %+v, want %+v", i, req.Resume, got.skipped, w.skipped)
+			}
+		}
+	}
+}
+
+func TestResumingAfterTheFilesHaveChanged(t *testing.T) {
+	remove := func(generations ...int) func(*liveLog) {
+		return func(l *liveLog) {
+			for _, g := range generations {
+				testutil.Must(l.t, os.Remove(l.name(g)))
+			}
+		}
+	}
+	for name, c := range map[string]struct {
+		change func(*liveLog)
+		want   []int // nil if it cannot resume
+	}{
+		"retention took what was read": {remove(1), []int{5, 6, 7, 8}},
+		"retention took more":          {remove(1, 2, 3), []int{notice, 7, 8}},
+		"only older files remain":      {remove(2), nil},
+		"the file has other records":   {func(l *liveLog) { testutil.WriteFile(l.t, l.name(2), numberedLines(1000, 3, 9)) }, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newLog(t)
+			for g := 1; g <= 3; g++ {
+				l.write(2*g-1, 2*g)
+				l.rotate(g)
+			}
+			l.write(7, 8)
+			whole := readMarked(t, l.path, Request{})
+			req := Request{Resume: whole.positions[slices.Index(whole.before, 4)]}
+			c.change(l)
+			if c.want != nil {
+				wantRead(t, open(t, l.path), req, c.want...)
+			} else if got := readMarked(t, l.path, req); got.err != source.ErrCannotResume || got.results != nil {
+				t.Errorf("got %d results, %v; want a refusal", len(got.results), got.err)
+			}
+		})
+	}
+}
