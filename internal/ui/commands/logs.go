@@ -3,7 +3,6 @@ package commands
 import (
 	"context"
 	"errors"
-	"io/fs"
 	"slices"
 	"strconv"
 	"time"

@@ -1,7 +1,6 @@
 package commands
 
 import (
-	"io/fs"
 	"time"
 
 	"github.com/spf13/pflag"
