@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"sync"
 
@@ -27,25 +28,31 @@ func AskAll[T any](ctx context.Context, targets []Target, ask func(context.Conte
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	answers := make([]func() (T, error), len(targets))
+	results := make([]T, len(targets))
+	errs := make([]chan error, len(targets)) // nil for a local source
 	byServer := map[string][]int{}
 	for i, t := range targets {
-		answers[i] = sync.OnceValues(func() (T, error) { return ask(ctx, t) })
 		if s, ok := t.Source.(Served); ok {
+			errs[i] = make(chan error, 1)
 			byServer[s.Server()] = append(byServer[s.Server()], i)
 		}
 	}
 	for _, queue := range byServer {
 		running.Go(func() {
 			for _, i := range queue {
-				_ = guard.Run(func() { _, _ = answers[i]() }) // the call below gets the same result, error or panic
+				var err error
+				panicErr := guard.Run(func() { results[i], err = ask(ctx, targets[i]) })
+				errs[i] <- cmp.Or(panicErr, err)
 			}
 		})
 	}
-	results := make([]T, len(targets))
-	for i, answer := range answers {
+	for i, t := range targets {
 		var err error
-		results[i], err = answer()
+		if errs[i] == nil {
+			results[i], err = ask(ctx, t)
+		} else {
+			err = <-errs[i]
+		}
 		if err != nil {
 			return nil, err
 		}
