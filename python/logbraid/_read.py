@@ -31,7 +31,8 @@ class MissedRecordsWarning(RuntimeWarning):
 def read(dir: _Path | Iterable[_Path] = "logs", *, filter: str = "", follow: bool = False, durable: str = "",
          columns: Iterable[str] | None = None, since: str | datetime.date | datetime.timedelta | None = None,
          job: str | int | None = None, until_end: bool = False, url: str | None = None, group: str = "",
-         state_dir: str | os.PathLike[str] | None = None) -> Generator[dict[str, Any], None, None]:
+         state_dir: str | os.PathLike[str] | None = None,
+         retry_for: float | datetime.timedelta | None = None) -> Generator[dict[str, Any], None, None]:
     """Yield the records of a log directory as dicts, from the oldest on, or those that arrive over NATS.
 
     filter is an expression as for "logbraid logs --filter". With follow the iteration waits for more records and never
@@ -39,7 +40,8 @@ def read(dir: _Path | Iterable[_Path] = "logs", *, filter: str = "", follow: boo
     is asked for, so the one at which a loop is left comes again. state_dir keeps it outside a read-only log.
 
     dir may be the URL of the log's status page, but not with durable. Its token is the URL's, or LOGBRAID_HTTP_TOKEN.
-    A list of directories and URLs is merged into one log, but not with durable or until_end.
+    A list of directories and URLs is merged into one log, but not with durable or until_end. A follower retries
+    a page that has become unavailable for retry_for seconds: by default 60, and with math.inf for ever.
 
     url reads from that NATS server instead, and always follows. Credentials and the delivery come from the LOGBRAID_
     variables; since and durable need stream delivery. Readers with the same group share the records.
@@ -53,6 +55,7 @@ def read(dir: _Path | Iterable[_Path] = "logs", *, filter: str = "", follow: boo
     """
     flags, env = _invocation(dir, filter=filter, follow=follow, durable=durable, columns=columns, since=since, job=job,
                              until_end=until_end, url=url, group=group, state_dir=state_dir)
+    flags += _retry_flags(retry_for)
     needs_acks = bool(durable or url)  # a stream keeps the records of a live reader that makes progress
     due = 0.0
     with ReadProcess(flags, env, needs_acks) as process:
@@ -78,7 +81,8 @@ def read_batches(dir: _Path | Iterable[_Path] = "logs", *, size: int = 1000, wai
                  filter: str = "", follow: bool = False, durable: str = "", columns: Iterable[str] | None = None,
                  since: str | datetime.date | datetime.timedelta | None = None, job: str | int | None = None,
                  until_end: bool = False, url: str | None = None, group: str = "",
-                 state_dir: str | os.PathLike[str] | None = None) -> Generator[list[dict[str, Any]], None, None]:
+                 state_dir: str | os.PathLike[str] | None = None,
+                 retry_for: float | datetime.timedelta | None = None) -> Generator[list[dict[str, Any]], None, None]:
     """Yield the records of read in lists of 1 to size records. The other arguments and the errors are those of read.
 
     A read that follows the log ends a partial list wait seconds after its first record.
@@ -91,6 +95,7 @@ def read_batches(dir: _Path | Iterable[_Path] = "logs", *, size: int = 1000, wai
     """
     flags, env = _invocation(dir, filter=filter, follow=follow, durable=durable, columns=columns, since=since, job=job,
                              until_end=until_end, url=url, group=group, state_dir=state_dir)
+    flags += _retry_flags(retry_for)
     batch: list[dict[str, Any]] = []
     fatal_gaps: list[str] = []
     with ReadProcess(flags + _batch_flags(size, wait), env, needs_acks=True) as process:
@@ -135,16 +140,29 @@ def _invocation(dir: _Path | Iterable[_Path], *, filter: str, follow: bool, dura
     return flags, _environment(url) if url else env
 
 
+def _retry_flags(retry_for: Any) -> list[str]:
+    if retry_for is None:
+        return []
+    seconds = _seconds("retry_for", retry_for)
+    return [f"--retry-for={round(seconds, 6) or -1:f}s"]  # for the program, 0 is the default
+
+
 def _batch_flags(size: Any, wait: Any) -> list[str]:
-    import datetime
     import numbers
 
     if not isinstance(size, numbers.Integral) or int(size) < 1:
         raise ValueError(f"size={size!r}: must be a whole number of records, 1 or more")
-    seconds: Any = wait.total_seconds() if isinstance(wait, datetime.timedelta) else wait
+    return [f"--batch-size={min(int(size), _UNLIMITED)}", f"--batch-wait={_seconds('wait', wait):f}s"]
+
+
+def _seconds(name: str, value: Any) -> float:
+    import datetime
+    import numbers
+
+    seconds: Any = value.total_seconds() if isinstance(value, datetime.timedelta) else value
     if not isinstance(seconds, numbers.Real) or not float(seconds) >= 0:  # also refuses NaN
-        raise ValueError(f"wait={wait!r}: must be a number of seconds or a timedelta, 0 or more")
-    return [f"--batch-size={min(int(size), _UNLIMITED)}", f"--batch-wait={min(float(seconds), _UNLIMITED):f}s"]
+        raise ValueError(f"{name}={value!r}: must be a number of seconds or a timedelta, 0 or more")
+    return min(float(seconds), _UNLIMITED)
 
 
 def _check_source(dir: str, url: str | None, group: str, **dir_options: object) -> None:

@@ -5,6 +5,7 @@ import inspect
 import pytest
 
 import logbraid
+from logbraid._read import _retry_flags
 
 
 def test_read_batches_takes_every_argument_of_read():
@@ -16,7 +17,16 @@ def test_read_batches_takes_every_argument_of_read():
 @pytest.mark.parametrize("name, value", [
     ("size", 0), ("size", 1.5), ("size", "10"), ("size", None),
     ("wait", -1), ("wait", float("nan")), ("wait", "1s"), ("wait", None), ("wait", datetime.timedelta(seconds=-1)),
+    ("retry_for", -1), ("retry_for", "1m"),
 ])
 def test_read_batches_refuses(name, value):
     with pytest.raises(ValueError, match=f"^{name}=.*must be"):
         next(logbraid.read_batches(**{name: value}))
+
+
+@pytest.mark.parametrize("value, flags", [
+    (None, []), (0, ["--retry-for=-1.000000s"]), (datetime.timedelta(minutes=2), ["--retry-for=120.000000s"]),
+    (float("inf"), ["--retry-for=2147483647.000000s"]),
+])
+def test_retry_for(value, flags):
+    assert _retry_flags(value) == flags
