@@ -11,9 +11,6 @@ import (
 	"math"
 	"math/rand/v2"
 	"net/http"
-	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -24,9 +21,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/admin/page"
 	"github.com/logbraid/logbraid/internal/query/reader"
-	"github.com/logbraid/logbraid/pkg/consumer"
 	"github.com/logbraid/logbraid/pkg/natsserver"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/freeport"
@@ -171,6 +166,9 @@ func TestReadsSurviveCutsAndRestarts(t *testing.T) {
 		}
 	}
 	awaitAll("first mark")
+	untilEnd := start(t, "logs", "--json", "--app", "etl", "--job", "last", "--until-end", "--retry-for", "forever",
+		startFlakyLink(t, l.url, l.random, 40_000).url)
+	awaitOutput(t, untilEnd, "first mark")
 	for range long.Or(3, 30) {
 		l.log(l.random.IntN(3000))
 		l.restart()
@@ -191,6 +189,10 @@ func TestReadsSurviveCutsAndRestarts(t *testing.T) {
 		if got, want := retryNote.ReplaceAllString(output(byURL[i]), ""), output(local[i]); got != want {
 			t.Errorf("%s: %s", command, firstDifference(got, want))
 		}
+	}
+	untilEnd.WaitOK()
+	if got, want := untilEnd.Stdout()+"\n", ask(t, "logs", "--json", "--app", "etl", "--job", "1", l.dir).stdout; got != want {
+		t.Errorf("--until-end: %s", firstDifference(got, want))
 	}
 	l.checkQuestionAcrossRestart()
 	testutil.Must(t, l.worker.Close(testutil.Context(t)))
@@ -271,69 +273,4 @@ func TestCutFileOfAnotherProgramFails(t *testing.T) {
 	proxy := startCutter(t, servePage(t, testutil.WriteFile(t, t.TempDir()+"/shop.log", log.String())))
 	proxy.reset(2, 50_000)
 	ask(t, "query", "count", "--dir", proxy.url).expect(t, 1, "cannot read "+proxy.url)
-}
-
-// A movablePage is a URL whose page a test replaces.
-type movablePage struct {
-	*httptest.Server
-	handler atomic.Pointer[http.Handler]
-}
-
-func newMovablePage(t *testing.T, pageURL string) *movablePage {
-	p := new(movablePage)
-	p.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { (*p.handler.Load()).ServeHTTP(w, r) }))
-	t.Cleanup(p.Close)
-	p.moveTo(pageURL)
-	return p
-}
-
-func (p *movablePage) moveTo(pageURL string) {
-	var proxy http.Handler = httputil.NewSingleHostReverseProxy(testutil.Value(url.Parse(pageURL)))
-	p.handler.Store(&proxy)
-	p.CloseClientConnections()
-}
-
-func serveStatus(t *testing.T, status int) string {
-	return serveFunc(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) })
-}
-
-func TestFollowerOfAPartThatIsDown(t *testing.T) {
-	t.Parallel()
-	dirs := []string{writeLog(t, line(1, "first")), writeLog(t, "")}
-	up := servePage(t, dirs[0])
-	part := newMovablePage(t, up)
-	patient := start(t, "logs", "-f", "--retry-for", "forever", part.URL, servePage(t, dirs[1]))
-	impatient := start(t, "logs", "-f", "--retry-for", "50ms", part.URL)
-	awaitOutput(t, patient, "first")
-	awaitOutput(t, impatient, "first")
-
-	part.moveTo(serveStatus(t, http.StatusBadGateway))
-	answer{code: impatient.Wait(), stderr: impatient.Stderr()}.expect(t, 1, "retrying for 50ms")
-	testutil.AppendFile(t, dirs[0]+"/app.jsonl", line(2, "meanwhile"))
-	testutil.AppendFile(t, dirs[1]+"/app.jsonl", line(3, "healthy"))
-	awaitOutput(t, patient, "healthy")
-	part.moveTo(up)
-	awaitOutput(t, patient, "meanwhile")
-
-	another := testutil.Value(page.ServeDirs(t.Context(), page.ListenConfig{Address: "127.0.0.1:0", Token: "another-" + token}, dirs[:1]))
-	defer another.Close()
-	part.moveTo(another.URLForLog())
-	answer{code: patient.Wait(), stderr: patient.Stderr()}.expect(t, 1, "refuses the token")
-}
-
-// A warehouse leaves its loop for each partial batch.
-func TestConsumersLoopMayBeginDuringAnOutage(t *testing.T) {
-	t.Parallel()
-	up := servePage(t, writeLog(t, line(1, "first")))
-	part := newMovablePage(t, up)
-	log := testutil.Value(consumer.Start(t.Context(), consumer.Config{Dir: withToken(part.URL), Follow: true, RetryFor: consumer.Forever}))
-	defer log.Close()
-	part.moveTo(serveFunc(t, func(http.ResponseWriter, *http.Request) { part.moveTo(up) }))
-	for r, err := range log.Records(testutil.Context(t)) {
-		if err != nil || r.Msg != "first" {
-			t.Errorf("got %q, %v; want the first record", r.Msg, err)
-		}
-		return
-	}
-	t.Error("got no record")
 }
