@@ -12,7 +12,6 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"path"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -177,6 +176,7 @@ func TestReadsSurviveCutsAndRestarts(t *testing.T) {
 	}
 	l.log(4000)
 	l.commit("last mark")
+	awaitCompressedFile(t, l.dir)
 	awaitAll("last mark")
 	retryNote := regexp.MustCompile(`(?m)^.*(; retrying|: reconnected).*\n`)
 	for i, command := range commands {
@@ -196,9 +196,6 @@ func TestReadsSurviveCutsAndRestarts(t *testing.T) {
 	}
 	l.checkQuestionAcrossRestart()
 	testutil.Must(t, l.worker.Close(testutil.Context(t)))
-	if compressed, _ := filepath.Glob(l.dir + "/*.zst"); len(compressed) == 0 {
-		t.Error("no file was compressed")
-	}
 }
 
 // The restart begins another job, which must not become the question's "last".

@@ -138,6 +138,7 @@ func newCluster(t *testing.T) *cluster {
 	for range 6 {
 		c.dirs = append(c.dirs, t.TempDir())
 	}
+	dirOf := map[*collector.Collector]string{}
 	collect := func(i int, partitions string) *collector.Collector {
 		handler := "json://" + c.dirs[i] + "/app.jsonl?rotate=16KiB&compress=" + []string{"zstd", "gzip"}[i%2]
 		cfg := collector.Config{Dir: c.dirs[i], Handlers: []string{handler}, Delivery: "stream", NATS: nats, Partitions: partitions}
@@ -148,11 +149,13 @@ func newCluster(t *testing.T) *cluster {
 		}
 		running, err := collector.Start(testutil.Context(t), cfg)
 		testutil.Must(t, err)
+		dirOf[running] = c.dirs[i]
 		return running
 	}
 	stop := func(all ...*collector.Collector) {
 		for _, running := range all {
 			testutil.Must(t, running.CatchUp(testutil.Context(t)))
+			awaitCompressedFile(t, dirOf[running])
 			testutil.Must(t, running.Close(testutil.Context(t)))
 		}
 		c.times = append(c.times, time.Now())
@@ -216,4 +219,13 @@ func logRecords(t *testing.T, random *rand.Rand, workers []*publisher.Publisher)
 			testutil.Must(t, w.Flush(testutil.Context(t)))
 		}
 	}
+}
+
+// awaitCompressedFile waits for a running collector's compression, which works in the background.
+func awaitCompressedFile(t *testing.T, dir string) {
+	t.Helper()
+	harness.Until(t, "a compressed file", func() bool {
+		paths, _ := filepath.Glob(filepath.Join(dir, "app*"))
+		return slices.ContainsFunc(paths, func(path string) bool { return filepath.Ext(path) == ".gz" || filepath.Ext(path) == ".zst" })
+	})
 }
