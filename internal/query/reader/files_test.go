@@ -167,7 +167,7 @@ func TestSinceFindsRecordsAmongBackdatedOnes(t *testing.T) {
 	log := open(t, l.path)
 	wantRead(t, log, Request{Filter: filter.Filter{Since: noon.Add(time.Minute)}}, upTo(1001, 1006)...)
 	var got []int
-	testutil.Must(l.t, log.Around(t.Context(), Ref{noon.Add(1001 * time.Second), "RUN0000w1001", 1001}, 1, collectNumbers(&got)))
+	testutil.Must(l.t, log.Around(t.Context(), Ref{Time: noon.Add(1001 * time.Second), Run: "RUN0000w1001", Seq: 1001}, 1, collectNumbers(&got)))
 	if !slices.Equal(got, []int{1001}) {
 		t.Errorf("around: %v", got)
 	}
