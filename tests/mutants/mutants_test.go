@@ -9,9 +9,9 @@
 package mutants
 
 import (
-	"bytes"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -50,40 +50,86 @@ var mutants = []mutant{
 
 // Each mutant's place is still there. This is what tells after a refactoring that a mutant needs another function.
 func TestMutantsApply(t *testing.T) {
-	for _, m := range mutants {
+	for _, m := range append(mutants, control) {
 		if _, _, err := mutate(filepath.Join("..", "..", m.pkg), m.function, m.do); err != nil {
 			t.Errorf("%s: %v: name another place that breaks this rule", m.name, err)
 		}
 	}
 }
 
-// Each mutant compiles, and then the tests for its rule fail.
+// control changes nothing. If the slowest of the tests above catches it, their failures prove nothing.
+var control = mutant{"control", "pkg/consumer", "dirReader.handleResult", prepend("_ = 0"), "tests/sim TestSimulation"}
+
+// Each mutant compiles, and then an assertion of the tests for its rule fails.
 func TestMutants(t *testing.T) {
 	long.Only(t)
-	root, err := filepath.Abs(filepath.Join("..", ".."))
-	testutil.Must(t, err)
-	for _, m := range mutants {
+	expect := func(m mutant, want result) {
 		t.Run(m.name, func(t *testing.T) {
 			t.Parallel()
-			path, text, err := mutate(filepath.Join(root, m.pkg), m.function, m.do)
-			testutil.Must(t, err)
-			list, err := overlay(t.TempDir(), map[string][]byte{path: text})
-			testutil.Must(t, err)
-			in, run, elsewhere := strings.Cut(m.caughtBy, " ")
-			if !elsewhere {
-				in, run = m.pkg, m.caughtBy
-			}
-			cmd := exec.Command("go", "test", "-count=1", "-vet=off", "-failfast", "-timeout=5m", "-overlay="+list, "-run="+run, "./"+in)
-			cmd.Dir = root
-			out, err := cmd.CombinedOutput()
-			switch {
-			case bytes.Contains(out, []byte("no tests to run")):
-				t.Errorf("%s has no test %s any more", in, run)
-			case err == nil:
-				t.Errorf("no test notices it: %s in %s pass", run, in)
-			case !bytes.Contains(out, []byte("--- FAIL")) && !bytes.Contains(out, []byte("panic:")):
-				t.Errorf("not caught by a test, but: %v\n%s", err, out)
+			out, err := m.runTests(t)
+			if got := resultOf(out, err == nil); got != want {
+				t.Errorf("%s: got %s, want %s:\n%s", m.caughtBy, got, want, out)
 			}
 		})
+	}
+	expect(control, survived)
+	for _, m := range mutants {
+		expect(m, caught)
+	}
+}
+
+// runTests runs the mutant's tests with the seeds of the gate. Those of TEST_LONG would outlast the timeout.
+func (m mutant) runTests(t *testing.T) (string, error) {
+	root, err := filepath.Abs(filepath.Join("..", ".."))
+	testutil.Must(t, err)
+	path, text, err := mutate(filepath.Join(root, m.pkg), m.function, m.do)
+	testutil.Must(t, err)
+	list, err := overlay(t.TempDir(), map[string][]byte{path: text})
+	testutil.Must(t, err)
+	in, run, elsewhere := strings.Cut(m.caughtBy, " ")
+	if !elsewhere {
+		in, run = m.pkg, m.caughtBy
+	}
+	cmd := exec.Command("go", "test", "-count=1", "-vet=off", "-failfast", "-timeout=5m", "-overlay="+list, "-run="+run, "./"+in)
+	cmd.Dir = root
+	cmd.Env = append(cmd.Environ(), "TEST_LONG=", "TEST_FULL=", "CI=true")
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
+type result string
+
+const (
+	caught       result = "caught"
+	survived     result = "survived"
+	inconclusive result = "no result" // a timeout, a crash, a build error, or no such test
+)
+
+var crashPattern = regexp.MustCompile(`(?m)^(panic|fatal error): `)
+
+func resultOf(out string, passed bool) result {
+	switch {
+	case strings.Contains(out, "no tests to run"), crashPattern.MatchString(out):
+		return inconclusive
+	case passed:
+		return survived
+	case strings.Contains(out, "--- FAIL"):
+		return caught
+	}
+	return inconclusive
+}
+
+func TestOnlyFailedAssertionCatches(t *testing.T) {
+	for out, want := range map[string]result{
+		"--- FAIL: TestA (0.00s)\n    a_test.go:9: got 1, want 2\n": caught,
+		"--- FAIL: TestA (0.00s)\npanic: runtime error\n":           inconclusive,
+		"panic: test timed out after 5m0s\n":                        inconclusive,
+		"FAIL\ta [build failed]\n":                                  inconclusive,
+		"ok  \ta\t0.1s [no tests to run]\n":                         inconclusive,
+		"ok  \ta\t0.1s\n":                                           survived,
+	} {
+		if got := resultOf(out, strings.HasPrefix(out, "ok")); got != want {
+			t.Errorf("%q: got %s, want %s", out, got, want)
+		}
 	}
 }
