@@ -329,7 +329,7 @@ var logSection = Section{"The log",
 			Default:  "json://DIR/app.jsonl file://DIR/app.log console://stderr?level=warn",
 			Example:  "json://logs/app.jsonl console://stderr?level=warn",
 			Flag:     "handler",
-			Desc:     "Where records go, as URLs separated by spaces or newlines; repeat the flag for several",
+			Desc:     "Where records go, as a URL. For several, repeat the flag; only the variable takes a list, separated by spaces or newlines",
 		},
 		{
 			Variable: "LOGBRAID_APPS",

@@ -111,7 +111,7 @@ func Parse(text string) (Spec, error) {
 		l.Add(EnvVar, s.URL, reason, "json://logs/app.jsonl")
 		return s, l
 	case handler.SecondURLIndex(text) > 0:
-		l.Add(EnvVar, s.URL, "holds two URLs; separate handlers with a space, or repeat the flag", kind.Example)
+		l.Add(EnvVar, s.URL, "holds two URLs; repeat the flag for each, or separate them with a space in the variable", kind.Example)
 		return s, l
 	}
 	// Split by hand rather than with url.Parse: in file://logs/{logger}.log the first directory is in the host position, and
