@@ -57,6 +57,8 @@ are still open, or that began in another log, do not count against it.`,
 				restore := memory.FitInto(memory.CgroupOf("self"))
 				defer restore()
 			}
+			restoreHeadroom := memory.TaperHeadroom()
+			defer restoreHeadroom()
 			p.logAsJob(c.CommandPath())
 			return p.run(c.Context(), c.Root().Name(), c.OutOrStdout(), c.ErrOrStderr())
 		},
