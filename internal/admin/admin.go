@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 
 	"github.com/logbraid/logbraid/internal/admin/alert"
+	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/admin/page"
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/base/problem"
@@ -97,7 +98,8 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 		if err != nil {
 			return nil, err
 		}
-		s.page, err = page.Serve(page.ListenConfig{Address: address, Auth: o.HTTPAuth, Token: token}, dir, s.Report, endpoints)
+		watched := overview.Config{Dirs: []string{dir}, Report: s.Report, Summary: s.summary}
+		s.page, err = page.Serve(page.ListenConfig{Address: address, Auth: o.HTTPAuth, Token: token}, watched, endpoints)
 		if err != nil {
 			return nil, err
 		}
@@ -170,16 +172,19 @@ func (s *Service) Report() (r status.Report, ready bool) {
 	return status.NewReportFunc(s.Collector)()
 }
 
+// summary is Report without runs.
+func (s *Service) summary() (r status.Report, ready bool) {
+	if s.routes.Load() == nil {
+		return status.Report{}, false
+	}
+	return status.NewReport(s.Collector.Summary()), true
+}
+
 // endpoints returns the routes that the socket and the page share. Only /stats lists runs, so probes and metrics stay cheap.
 func (s *Service) endpoints(o Options) *http.ServeMux {
 	mux := http.NewServeMux()
 	mux.Handle("/stats", status.Mux(s.Report))
-	mux.Handle("/", o.Endpoints(func() (status.Report, bool) {
-		if s.routes.Load() == nil {
-			return status.Report{}, false
-		}
-		return status.NewReport(s.Collector.Summary()), true
-	}))
+	mux.Handle("/", o.Endpoints(s.summary))
 	return mux
 }
 

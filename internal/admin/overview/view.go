@@ -68,7 +68,11 @@ func (w *Watcher) View() View {
 	if elapsed < viewTTL {
 		return w.lastView
 	}
-	r, ready := w.Report()
+	r, idle := w.idleSummary(now)
+	ready := idle
+	if !idle {
+		r, ready = w.Report()
+	}
 	v := View{
 		Now:          now,
 		Since:        w.Since,
@@ -119,8 +123,14 @@ func (w *Watcher) View() View {
 	}
 	v.Chart = w.activity.Chart(now, v.BarSeconds)
 	v.Rates = w.activity.Rates(now)
-	v.Workers = w.activity.Workers(now)
-	v.addRunStats(r, len(w.Dirs) == 0)
+	if idle {
+		v.copyWorkers(&w.lastView)
+	} else {
+		v.Workers = w.activity.Workers(now)
+		v.addRunStats(r, len(w.Dirs) == 0)
+		w.workersVersion = w.workersVersionLocked(r)
+		w.workersBuiltAt = now
+	}
 	// Sorting by the last record would reorder the active groups all the time.
 	list, evicted := w.groups.Snapshot()
 	slices.SortFunc(list, func(a, b groups.Group) int { return cmp.Or(b.Onset.Compare(a.Onset), cmp.Compare(a.ID, b.ID)) })

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/status"
@@ -47,4 +48,39 @@ func TestViewListsRecentFailuresThenLiveWorkers(t *testing.T) {
 			t.Error("the default sort does not restore the view's order")
 		}
 	}
+}
+
+func TestViewListsRunsOnlyAfterAChange(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var stats collector.Stats
+		var listings uint64
+		w := Config{
+			Summary: func() (status.Report, bool) { return status.NewReport(stats), true },
+			Report: func() (status.Report, bool) {
+				listings++
+				r := status.NewReport(stats)
+				r.Runs = []collector.RunStats{{Worker: "w1", Active: true, Totals: collector.Totals{Lost: listings}}}
+				return r, true
+			},
+		}.Start()
+		defer w.Close()
+		expect := func(after string, want uint64) {
+			t.Helper()
+			time.Sleep(time.Second)
+			v := w.View()
+			if listings != want || v.Connected != 1 || v.TotalWorkers != 1 || v.Workers[0].Lost != want {
+				t.Fatalf("after %s: got %d listings and %+v, want the worker of listing %d", after, listings, v.Workers, want)
+			}
+		}
+		expect("the start", 1)
+		expect("no change", 1)
+		stats.Commits++
+		expect("a commit", 2)
+		stats.Active++
+		expect("a heartbeat", 3)
+		stats.Fullest++
+		expect("a fuller buffer", 4)
+		time.Sleep(idleWorkersTTL)
+		expect("a long pause", 5)
+	})
 }

@@ -34,6 +34,8 @@ type Config struct {
 	Since time.Time
 	// Report returns the collectors' stats, or false if none responds. The report may then hold the verdict of the files.
 	Report func() (status.Report, bool)
+	// Summary, if not nil, is a cheaper Report without runs.
+	Summary func() (status.Report, bool)
 	// Availability tracks which of Dirs answer. If it is nil, every read needs all of them.
 	Availability *Availability
 }
@@ -46,6 +48,8 @@ type Watcher struct {
 
 	viewMu           sync.Mutex // acquire before mu
 	lastView         View
+	workersVersion   workersVersion // of lastView
+	workersBuiltAt   time.Time
 	delays           collector.Delays // as of lastView
 	caveats          []string
 	remoteFiles      []FileUsage

@@ -119,7 +119,8 @@ func TestTokenSurvivesRestarts(t *testing.T) {
 	}
 	token := ""
 	for range 2 {
-		s, err := Serve(ListenConfig{Address: "127.0.0.1:0"}, dir, func() (status.Report, bool) { return status.Report{}, false }, http.NotFoundHandler())
+		log := overview.Config{Dirs: []string{dir}, Report: func() (status.Report, bool) { return status.Report{}, false }}
+		s, err := Serve(ListenConfig{Address: "127.0.0.1:0"}, log, http.NotFoundHandler())
 		testutil.Must(t, err)
 		token, s.access.Address = cmp.Or(token, s.access.Token), "[::]:9464" // as in a container
 		testutil.Must(t, errors.Join(s.SaveAccess(), s.Close()))

@@ -66,13 +66,14 @@ type Server struct {
 	http   *status.Server
 }
 
-// Serve serves a collector's own page. endpoints handles the metrics, probes and stats, which need no token.
-func Serve(cfg ListenConfig, dir string, report func() (status.Report, bool), endpoints http.Handler) (*Server, error) {
+// Serve serves a collector's own page, and sets log.Since. endpoints handles the metrics, probes and stats, which need no token.
+func Serve(cfg ListenConfig, log overview.Config, endpoints http.Handler) (*Server, error) {
 	mux := http.NewServeMux()
 	for _, path := range []string{"/metrics", "/livez", "/readyz", "/healthz", "/stats"} {
 		mux.Handle(path, endpoints)
 	}
-	return serve(cfg, overview.Config{Dirs: []string{dir}, Since: time.Now().Add(-overview.Lookback), Report: report}, mux)
+	log.Since = time.Now().Add(-overview.Lookback)
+	return serve(cfg, log, mux)
 }
 
 // ServeDirs serves the page for the whole log in dirs, and writes only the index there. ctx cancels their verification,

@@ -106,7 +106,7 @@ func (r Report) Headline() (text string, ok bool) {
 
 // TotalsByWorker sums the runs of each worker, in the order of Runs.
 func (r Report) TotalsByWorker() []collector.RunStats {
-	var workers []collector.RunStats
+	workers := make([]collector.RunStats, 0, len(r.Runs))
 	for _, run := range r.Runs {
 		n := len(workers) - 1
 		if n < 0 || workers[n].App != run.App || workers[n].Worker != run.Worker {
