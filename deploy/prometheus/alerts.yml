@@ -65,9 +65,16 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} replaced a log without a handover, and lacks its records. "logbraid verify" names it.'
       - alert: LogbraidWorkerVanished
+        # A vanished run counts as unfinished once the run table forgets it. The second half finds a death that this hides.
         expr: >-
           logbraid_verdict_findings{cause=~"vanished|relay_killed"}
           > (last_over_time(logbraid_verdict_findings[1d] offset 10m) or 0 * logbraid_verdict_findings)
+          or (
+            (logbraid_verdict_findings{cause="vanished"} - last_over_time(logbraid_verdict_findings[1d] offset 10m))
+            + ignoring (cause) group_left ()
+            (logbraid_verdict_findings{cause="unfinished"} - last_over_time(logbraid_verdict_findings[1d] offset 10m)) > 0
+            and ignoring (cause) increase(logbraid_workers_vanished_total[10m]) > 0
+          )
         for: 1m
         labels: {severity: warning}
         annotations:

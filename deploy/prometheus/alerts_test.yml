@@ -119,6 +119,27 @@ tests:
           - {labels: '{alertname="LogbraidMaybeLost",severity="warning"}', value: 2}
           - {labels: '{alertname="LogbraidWorkerVanished",severity="warning"}', value: 1}
 
+  - name: forgotten runs neither hide a death nor count as one
+    interval: 1m
+    input_series:
+      - {series: 'logbraid_verdict_findings{instance="died",cause="vanished"}', values: 90x55 41x5}
+      - {series: 'logbraid_verdict_findings{instance="died",cause="unfinished"}', values: 0x55 50x5}
+      - {series: 'logbraid_workers_vanished_total{instance="died"}', values: 7x55 8x5}
+      - {series: 'logbraid_verdict_findings{instance="forgot",cause="vanished"}', values: 90x55 40x5}
+      - {series: 'logbraid_verdict_findings{instance="forgot",cause="unfinished"}', values: 0x55 50x5}
+      - {series: 'logbraid_workers_vanished_total{instance="forgot"}', values: 7x60}
+      - {series: 'logbraid_verdict_findings{instance="returned",cause="vanished"}', values: 90x55 41 40x4}
+      - {series: 'logbraid_verdict_findings{instance="returned",cause="unfinished"}', values: 0x55 50x5}
+      - {series: 'logbraid_workers_vanished_total{instance="returned"}', values: 7x55 8x5}
+      - {series: 'logbraid_verdict_findings{instance="silent",cause="vanished"}', values: 90x60}
+      - {series: 'logbraid_verdict_findings{instance="silent",cause="unfinished"}', values: 0x55 1x5}
+      - {series: 'logbraid_workers_vanished_total{instance="silent"}', values: 7x60}
+    promql_expr_test:
+      - expr: count by (instance, cause) (ALERTS{alertname="LogbraidWorkerVanished",alertstate="firing"})
+        eval_time: 1h
+        exp_samples:
+          - {labels: '{instance="died",cause="vanished"}', value: 1}
+
   - name: a backlog that moves, an old finding, a worker that came back
     interval: 1m
     input_series:
