@@ -37,6 +37,7 @@ type Stats struct {
 	// Runs lists publishers' runs, unordered: the active or moved ones, those of running jobs, and the newest 25,000 others.
 	Runs     []RunStats `json:"runs"`
 	RunCount int        `json:"run_count,omitempty"` // the runs in the run table, listed or not
+	Packed   int        `json:"packed,omitempty"`    // those of them that are packed: closed, with nothing missing
 	Fullest  int        `json:"fullest,omitempty"`   // the highest RunStats.Full of an open run
 
 	// Verdict reports whether the retained log is complete. Records that live workers or the stream still hold are in flight,

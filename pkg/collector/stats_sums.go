@@ -97,6 +97,7 @@ func (t *runTable) fillSummaryLocked(s *Stats) {
 	s.Before = t.startTotals
 	s.Active = sums.active
 	s.RunCount = sums.count
+	s.Packed = t.packedCount
 	s.Fullest = sums.fullest
 	s.Verdict = t.verdictLocked(sums)
 	forgotten := Finding{Cause: verdict.Unfinished, Count: t.forgotten.unfinished}

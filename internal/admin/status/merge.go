@@ -197,6 +197,7 @@ func addCounts(all *collector.Stats, s collector.Stats) {
 	all.Before = all.Before.Add(s.Before)
 	all.Active += s.Active
 	all.RunCount += s.RunCount
+	all.Packed += s.Packed
 	all.Fullest = max(all.Fullest, s.Fullest)
 	all.MaybeLost += s.MaybeLost
 	all.Batches += s.Batches

@@ -23,7 +23,7 @@ func scrape(t *testing.T) string {
 	t.Helper()
 	stats := collector.Stats{
 		Dir: t.TempDir(), Stream: &collector.StreamStats{Trouble: "gone"}, Handlers: []collector.HandlerStats{{Name: "json://app.jsonl"}},
-		Totals: collector.Totals{Lost: 5}, Before: collector.Totals{Lost: 3}, Fullest: 50,
+		Totals: collector.Totals{Lost: 5}, Before: collector.Totals{Lost: 3}, Fullest: 50, RunCount: 900, Packed: 870,
 		Levels: map[string]uint64{"error": 4}, Deaths: map[string]uint64{"oom": 3},
 		Consumers: []collector.ConsumerStats{{Name: "etl", Checkpoint: 9, Pending: 7, LagBytes: 800}},
 	}
@@ -49,6 +49,15 @@ func TestMetricsExposeLossAndCapacity(t *testing.T) {
 	for _, want := range []string{"records_lost_total 2", "buffer_full_ratio 0.5", "stream_unreadable 1", "disk_free_bytes [1-9]"} {
 		if !regexp.MustCompile("(?m)^logbraid_" + want).MatchString(metrics) {
 			t.Errorf("%s is missing in\n%s", want, metrics)
+		}
+	}
+}
+
+func TestMetricsCountPackedRunsSeparately(t *testing.T) {
+	metrics := scrape(t)
+	for _, want := range []string{"\nlogbraid_runs 30\n", "\nlogbraid_runs_packed 870\n"} {
+		if !strings.Contains(metrics, want) {
+			t.Errorf("%q is missing in\n%s", want, metrics)
 		}
 	}
 }
