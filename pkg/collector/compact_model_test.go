@@ -191,6 +191,15 @@ func (m *tableModel) compare() {
 	if want := min(known, m.maxRuns+s.Active); len(s.Runs) != want {
 		m.t.Fatalf("got %d rows, want %d", len(s.Runs), want)
 	}
+	byRun := m.table.totalsByRun()
+	if len(byRun) != known || s.Packed != m.table.packed.Len() {
+		m.t.Fatalf("got the totals of %d runs, and %d packed; want %d and %d", len(byRun), s.Packed, known, m.table.packed.Len())
+	}
+	for _, row := range s.Runs {
+		if byRun[row.Run] != row.Totals {
+			m.t.Fatalf("got %+v, want the totals of %+v", byRun[row.Run], row)
+		}
+	}
 	var job Stats
 	m.table.fillJobStats(&Job{}, &job)
 	if got, want := job.Totals.Sub(job.Before), m.totals.Sub(m.atStart); got != want || job.SinceStart.State != s.SinceStart.State {

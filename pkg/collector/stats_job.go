@@ -22,6 +22,26 @@ func (c *Collector) JobStats(j Job) Stats {
 	return c.stats(func(s *Stats) { c.writer.table.fillJobStats(&j, s) })
 }
 
+// TotalsByRun returns the committed totals of each publisher's run in the run table, by run ID, as for Job.Earlier. It is
+// cheaper than Stats. The caller owns the map.
+func (c *Collector) TotalsByRun() map[string]Totals { return c.writer.table.totalsByRun() }
+
+func (t *runTable) totalsByRun() map[string]Totals {
+	t.mu.Lock()
+	totals := make(map[string]Totals, len(t.runs)+t.packedCount)
+	for id, r := range t.runs {
+		if r.isListed() {
+			totals[id] = r.row().Totals
+		}
+	}
+	packed := t.packed
+	t.mu.Unlock()
+	for r := range packed.All() {
+		totals[r.ID] = packedTotals(r.Run)
+	}
+	return totals
+}
+
 // Owns reports whether a run belongs to the job. A run that names no job, such as that of a worker on another machine, belongs
 // to the job that found the directory free. A job's own start and end records belong to no job.
 func (j *Job) Owns(id record.Identity) bool {

@@ -33,8 +33,10 @@ func (r *runState) row() RunStats {
 	return row
 }
 
+func packedTotals(r journal.Run) Totals { return Totals{Logged: r.LastSeq, Written: r.LastSeq} }
+
 func (t *runTable) packedRow(r journal.RunWithID) RunStats {
-	row := RunStats{Run: r.ID, Ended: true, Totals: Totals{Logged: r.LastSeq, Written: r.LastSeq}}
+	row := RunStats{Run: r.ID, Ended: true, Totals: packedTotals(r.Run)}
 	row.LastSeen = time.Unix(r.LastSeen, 0).UTC()
 	row.App, row.Worker, _ = wire.ParseSubject(t.prefix, wire.ReplacePrefix(t.prefix, r.Subject))
 	return row

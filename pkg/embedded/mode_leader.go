@@ -139,16 +139,11 @@ func (l *leader) masterJob() collector.Job {
 	if l.master.startedAsFollower {
 		return collector.Job{ID: l.master.jobID, Joined: l.master.startedAt}
 	}
-	runs := l.admin.Collector.Stats().Runs
-	earlier := make(map[string]collector.Totals, len(runs))
+	earlier := l.admin.Collector.TotalsByRun()
 	for _, b := range l.master.listBuffers("") {
-		earlier[b.Info.Identity.Run] = collector.Totals{}
-	}
-	for _, run := range runs {
-		earlier[run.Run] = run.Totals
-	}
-	for _, run := range l.admin.Collector.JobStats(collector.Job{ID: l.master.jobID}).Runs { // Stats omits the oldest
-		earlier[run.Run] = run.Totals
+		if _, known := earlier[b.Info.Identity.Run]; !known {
+			earlier[b.Info.Identity.Run] = collector.Totals{}
+		}
 	}
 	return collector.Job{ID: l.master.jobID, Earlier: earlier}
 }
