@@ -173,7 +173,7 @@ def _check_source(dir: str, url: str | None, group: str, **dir_options: object) 
     elif re.match(r"[\w+-]{2,}://|(nats|tls|wss?):[/\\]", dir):  # pathlib leaves one slash
         raise ValueError('dir takes a log directory; to read from NATS, pass url="nats://..."')
     elif re.search(r"\?(.*&)?token=", dir):
-        raise ValueError("a page's URL must begin with http:// or https://")
+        raise OSError("a page's URL must begin with http:// or https://")  # as for any directory without a log
     if url is None:
         if group:
             raise ValueError("group needs url: only readers over NATS can share the records")

@@ -112,13 +112,20 @@ for batch in logbraid.read_batches(urls, follow=True, wait=0):
             log.write(appended)
 assert seqs == [1, 2, 3, 4, 6, 7], seqs
 
-for dirs, options in (urls, {"durable": "d"}), (urls, {"until_end": True}), ([], {}), ([path, ""], {}), (urls[0][7:], {}):
+for dirs, options in (urls, {"durable": "d"}), (urls, {"until_end": True}), ([], {}), ([path, ""], {}):
     try:
         next(logbraid.read(dirs, **options))
     except ValueError as error:
         assert "token=" not in str(error), error
     else:
-        sys.exit(f"{dirs} with {options} was accepted")`
+        sys.exit(f"{dirs} with {options} was accepted")
+
+try:
+    next(logbraid.read(urls[0][len("http://"):]))
+except OSError as error:
+    assert "token=" not in str(error), error
+else:
+    sys.exit("a URL without a scheme was accepted")`
 	first := writeLog(t, line(1, "wanted")+line(2, "other")+line(4, "wanted"))
 	second := writeLog(t, line(3, "wanted")+line(4, "wanted")+line(6, "wanted"))
 	listen := page.ListenConfig{Address: "127.0.0.1:0", Token: "another-" + token}

@@ -68,10 +68,13 @@ func TestURLWithoutSchemeDoesNotShowTheToken(t *testing.T) {
 	t.Parallel()
 	dir := writeLog(t, line(1, "GET /?token=0000000000"))
 	address := strings.TrimPrefix(withToken(servePage(t, dir)), "http://")
-	for _, command := range []string{"logs", "logs -f --dir", "verify", "tasks --dir", "serve --http 0", "python read --follow --dir"} {
-		ask(t, append(strings.Fields(command), address)...).expect(t, 2, "must begin with http://")
+	for _, command := range []string{"logs", "logs -f --dir", "serve --http 0 --dir", "python read --follow --dir"} {
+		ask(t, append(strings.Fields(command), address)...).expect(t, 1, "must begin with http://")
 	}
-	for _, command := range []string{"stats", "stats --dir", "stats --http", "page --host"} {
+	for _, command := range []string{"verify", "tasks --dir", "stats --dir"} {
+		ask(t, append(strings.Fields(command), address)...).expect(t, 1)
+	}
+	for _, command := range []string{"jobs", "stats", "stats --http", "page --host"} {
 		ask(t, append(strings.Fields(command), address)...).expect(t, 2)
 	}
 	ask(t, "logs", dir, "--grep", "token=0000000000").expect(t, 0, "GET /?token=0000000000")

@@ -39,10 +39,11 @@ func openLog(paths []string, once bool) (*Log, error) {
 				opened[i] = []source.Source{external.NewPipe(path)}
 			}
 		default:
-			info, err := directory.Locate(path)
+			located, err := Locate(path)
 			if err != nil {
 				return nil, err
 			}
+			info := located.Info
 			info.External = info.NamedByUser && !info.Handler.JSON && external.IsLog(info.Path)
 			if !slices.Contains(files[:i], info) {
 				files[i] = info
@@ -75,6 +76,9 @@ type Located struct{ source.Info }
 
 // Locate finds the JSON log of a directory, or takes the path for one of its JSON files. Dir is set even with [ErrNoLog].
 func Locate(path string) (Located, error) {
+	if err := remote.CheckPath(path); err != nil {
+		return Located{}, err
+	}
 	info, err := directory.Locate(path)
 	return Located{info}, err
 }

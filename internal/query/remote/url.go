@@ -10,13 +10,23 @@ import (
 	"github.com/logbraid/logbraid/internal/base/problem"
 )
 
-// urlPattern also matches a URL that has lost a slash to path cleaning, or has a token but no scheme, so that no error about
-// a path shows its token.
-var urlPattern = lazyregexp.New(`^(?i:https?):[/\\]|^[\w\[][\w\[\].:/@-]*\?(\S*&)?token=\S{8}`)
+// urlPattern also matches a URL that has lost a slash to path cleaning, so that no error about a path shows its token.
+var urlPattern = lazyregexp.New(`^(?i:https?):[/\\]`)
+
+var noSchemePattern = lazyregexp.New(`^[\w\[][\w\[\].:/@-]*\?(\S*&)?token=\S{8}`)
 
 // IsURL reports whether a reader's argument names a page rather than a path.
 func IsURL(path string) bool {
-	return strings.ContainsAny(path, ":?") && urlPattern.MatchString(path)
+	return strings.Contains(path, ":") && urlPattern.MatchString(path)
+}
+
+// CheckPath refuses a path that is a page's URL without its scheme, since an error about the path would show the token. Like
+// a missing directory, it is no usage error.
+func CheckPath(path string) error {
+	if strings.Contains(path, "token=") && noSchemePattern.MatchString(path) {
+		return errors.New("a page's URL must begin with http:// or https://")
+	}
+	return nil
 }
 
 // TokenOf returns the token in a URL's query. A token has no spaces, so a + in it, as pasted from base64, stands for itself.
@@ -42,10 +52,7 @@ func (p Page) String() string { return p.url }
 // PageFromEnv parses a page's URL. If that has no token, it takes the environment's.
 func PageFromEnv(text string) (Page, error) {
 	u, err := url.Parse(text)
-	scheme, _, _ := strings.Cut(strings.ToLower(text), ":")
 	switch {
-	case scheme != "http" && scheme != "https":
-		return Page{}, urlProblem("must begin with http:// or https://")
 	case err != nil || u.Hostname() == "" || strings.Contains(u.Path, "token="):
 		return Page{}, urlProblem("is not valid") // err would show the token
 	case u.User != nil:
