@@ -44,6 +44,9 @@ func ProbePages(ctx context.Context, dirs []string) *Availability {
 func (a *Availability) probe(ctx context.Context, part int) {
 	for backoff.Wait(ctx, probeInterval) {
 		_, err := reader.Open(a.dirs[part])
+		if remote.IsBusy(err) { // the view may hold one of the part's streams, and would give it up
+			continue
+		}
 		a.mu.Lock()
 		if (err == nil) != (a.errs[part] == nil) {
 			close(a.changed)

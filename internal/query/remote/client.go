@@ -28,6 +28,9 @@ func (p Page) Unavailable(cause error) error {
 		return fmt.Errorf("%w %s: %w", ErrUnavailable, p, cause)
 	}
 	err := fmt.Errorf("%w %s: %s", ErrUnavailable, p, p.printable(cause.Error()))
+	if IsBusy(cause) {
+		err = busy{err}
+	}
 	if IsInterruption(cause) {
 		return interruption{err}
 	}
@@ -139,7 +142,11 @@ func (p Page) explainRefusal(r *http.Response) error {
 		return ErrUnknownCall
 	}
 	reason, _ := io.ReadAll(io.LimitReader(r.Body, 1024)) // the status is enough without it
-	return fmt.Errorf("%s (%s)", bytes.TrimSpace(reason), r.Status)
+	err := fmt.Errorf("%s (%s)", bytes.TrimSpace(reason), r.Status)
+	if r.StatusCode == http.StatusServiceUnavailable {
+		return busy{err}
+	}
+	return err
 }
 
 // explainOtherServer explains a response that is not from a page with the readers' routes.
@@ -160,5 +167,9 @@ func explainOtherServer(r *http.Response) error {
 	} else if code == http.StatusBadRequest && r.TLS == nil {
 		hint = "; if the port expects TLS, use https://"
 	}
-	return fmt.Errorf("a proxy or another server refuses the request (%s)%s", r.Status, hint)
+	err := fmt.Errorf("a proxy or another server refuses the request (%s)%s", r.Status, hint)
+	if code == http.StatusTooManyRequests {
+		return busy{err}
+	}
+	return err
 }

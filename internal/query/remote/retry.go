@@ -27,6 +27,16 @@ func IsInterruption(err error) bool {
 	return ok
 }
 
+type busy struct{ error }
+
+func (b busy) Unwrap() error { return b.error }
+
+// IsBusy reports whether a call exceeded the page's limit on readers, or a proxy's rate limit. The calls under way go on.
+func IsBusy(err error) bool {
+	_, ok := errors.AsType[busy](err)
+	return ok
+}
+
 // A Retry paces the attempts to reach a page. It is not safe for concurrent use.
 type Retry struct {
 	For      time.Duration // from the first failure in a row
