@@ -112,3 +112,23 @@ func TestResumingAfterTheFilesHaveChanged(t *testing.T) {
 		})
 	}
 }
+
+// The job's other records remain, but nothing shows any more that they are its own.
+func TestResumingAJobWhoseStartWasDeleted(t *testing.T) {
+	l := newLog(t)
+	l.startJob("A", 1)
+	for g := 1; g <= 2; g++ {
+		l.write(2*g, 2*g+1)
+		l.rotate(g)
+	}
+	l.write(6, 7)
+	whole := readMarked(t, l.path, Request{Job: "last"})
+	req := Request{Job: "last", Resume: whole.positions[slices.Index(whole.before, 5)]}
+	if got := readMarked(t, l.path, req); got.err != nil || !slices.Equal(got.results, whole.results[5:]) {
+		t.Fatalf("before the deletion: got %d results, %v; want 2", len(got.results), got.err)
+	}
+	testutil.Must(t, os.Remove(l.name(1)))
+	if got := readMarked(t, l.path, req); got.err != source.ErrCannotResume {
+		t.Errorf("got %.80q, %v; want a refusal", got.results, got.err)
+	}
+}

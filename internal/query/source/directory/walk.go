@@ -69,8 +69,8 @@ func (s Source) Read(ctx context.Context, req source.Request, out source.Sink) e
 		return err
 	}
 	err := r.read(ctx)
-	if errors.Is(err, source.ErrNoJob) { // retention has taken the rest of it
-		return r.resumeAfterDeletion(nil)
+	if errors.Is(err, source.ErrNoJob) { // retention has taken its start, but perhaps not its remaining records
+		return source.ErrCannotResume
 	}
 	return err
 }
