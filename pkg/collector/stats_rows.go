@@ -64,6 +64,7 @@ func (t *runTable) fillStats(s *Stats) {
 	newest := newestRuns{now: t.clock().Unix()}
 	if s.RunCount > t.maxRuns {
 		exempt = t.runningJobs()
+		newest.ages = make([]int64, 0, s.RunCount)
 		for _, row := range rows {
 			if !t.mayBeRunning(row) && !exempt(row.Run) {
 				newest.add(row.LastSeen.Unix())

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"runtime/debug"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/query/reader"
@@ -17,6 +18,9 @@ const frameRuns = 'b'
 
 // scanWriteTimeout is how long a reader that takes nothing may keep the others waiting.
 const scanWriteTimeout = time.Minute
+
+// largeScanRuns is the size from which a scan is worth forced garbage collections. So many runs take about 30 MB.
+const largeScanRuns = 500_000
 
 type verifyArguments struct {
 	Partial  bool `json:"partial,omitempty"`
@@ -53,12 +57,21 @@ func (s scanServer) handler(send scanSender) http.HandlerFunc {
 	})
 }
 
+// sendInBatches returns a large scan's memory to the system as soon as it can, because the reader, which now needs as much, may
+// run in the same container.
 func sendInBatches(s verify.Scan, out *remote.Writer, pace func()) (any, error) {
+	large := s.Runs.Len() >= largeScanRuns
+	if large {
+		debug.FreeOSMemory() // the garbage of reading
+	}
 	err := s.Runs.EachBatch(func(batch []byte) error {
 		pace()
 		return out.Send(frameRuns, batch)
 	})
 	s.Runs = verify.ScannedRuns{}
+	if large {
+		debug.FreeOSMemory() // the runs
+	}
 	return s, err
 }
 

@@ -18,6 +18,9 @@ type ScannedRuns struct {
 
 const runsPerBatch = 1000
 
+// Len returns the number of runs that EachBatch sends.
+func (s ScannedRuns) Len() int { return int(s.table.names.len()) }
+
 // EachBatch encodes the runs, and calls send with each batch.
 func (s ScannedRuns) EachBatch(send func([]byte) error) error {
 	batch := map[string]scannedRun{}
