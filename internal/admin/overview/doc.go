@@ -1,7 +1,7 @@
 // Package overview summarizes a log: its verdict, and its records by level, worker and field. The status page, top and a job's
 // progress line show these summaries. Error groups are in package groups.
 //
-//	watch.go, view.go      follows a growing log, and takes snapshots of it
+//	watch.go, view.go      follows a growing log, and takes snapshots of it; view_idle.go reuses its workers
 //	activity.go            records by level and by worker, over time
 //	workers.go             which workers failed, and their order; the jobs that a worker took part in
 //	timeline.go            the runs of each worker; the processes that share a run
