@@ -17,6 +17,9 @@ const (
 	silentRunTTL = 30 * 24 * time.Hour
 	// maxSparedPerWorker is how many runs of one worker these two periods spare. More indicate a crash loop.
 	maxSparedPerWorker = 100
+	// maxActivePerWorker is how many runs of one worker are spared as active. A new run counts as active until it times out, so
+	// without a bound one worker's credentials could exhaust the collector's memory.
+	maxActivePerWorker = MaxRuns
 	// runningJobFactor multiplies MaxRuns for the runs of a running job, which may run for years.
 	runningJobFactor = 4
 	// packThreshold is how many packable runs make a compaction at the start worth its time.
@@ -111,6 +114,7 @@ func (s *State) runsToForget(now time.Time, c Compaction) (ids []string) {
 	// These count the runs that are newer than r. Within one second the order is unknown, so none counts as newer.
 	newer, newerMoved := 0, 0
 	newerOfWorker, newerOpenOfWorker := map[string]int{}, map[string]int{}
+	activeOfWorker := map[string]int{}
 	for _, r := range runs {
 		for ; runs[newer].lastSeen > r.lastSeen; newer++ {
 			newerOfWorker[runs[newer].subject]++
@@ -120,6 +124,10 @@ func (s *State) runsToForget(now time.Time, c Compaction) (ids []string) {
 			if s.mayHaveMoved(runs[newer]) {
 				newerMoved++
 			}
+		}
+		active := !r.ended && activeOfWorker[r.subject] < maxActivePerWorker && s.mayBeActive(r.id, c)
+		if active {
+			activeOfWorker[r.subject]++
 		}
 		age := now.Sub(time.Unix(r.lastSeen+1, 0))
 		var spared bool
@@ -133,7 +141,7 @@ func (s *State) runsToForget(now time.Time, c Compaction) (ids []string) {
 		case s.mayHaveMoved(r) && newerMoved < c.MaxRuns:
 			spared = true
 		default:
-			spared = age <= silentRunTTL && newerOpenOfWorker[r.subject] < maxSparedPerWorker || s.mayBeActive(r.id, c)
+			spared = age <= silentRunTTL && newerOpenOfWorker[r.subject] < maxSparedPerWorker || active
 		}
 		if spared || newer < runningJobFactor*c.MaxRuns && c.InRunningJob(r.id) {
 			continue

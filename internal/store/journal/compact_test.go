@@ -30,6 +30,8 @@ func TestWhichRunsAreSpared(t *testing.T) {
 		{"silent for too long", vanished, 31 * day, other, 10, false},
 		{"crash loop", vanished, time.Minute, vanished, 100, false},
 		{"idle", open, 400 * day, open, 200, true},
+		{"idle beside a crash loop", open, 400 * day, vanished, maxActivePerWorker, true},
+		{"flood", open, time.Second, open, maxActivePerWorker, false},
 		{"timed out", open, 400 * day, other, 10, false},
 		{"rolled back", closed, 400 * day, closed, 200, true},
 		{"job", closed, 400 * day, closed, 39, true},
