@@ -23,7 +23,7 @@ func clusterGuide(t *testing.T) listing.Page {
 
 // pushImages is the Kubernetes guide's script that builds and pushes the images.
 func pushImages(t *testing.T) string {
-	return listing.Read(t, "../../docs/guides/kubernetes.md").With("docker push").Text
+	return listing.Read(t, "../../docs/guides/kubernetes.md").With("for image in").Text
 }
 
 // wrapper is the guide's Dockerfile for a program that only prints.
