@@ -251,3 +251,26 @@ func TestTruncatedCompressedFileIsReported(t *testing.T) {
 		l.want(notice, 2)
 	})
 }
+
+// A collector is killed during a file's first commit. The next one empties the file and logs its start. The resent records
+// begin another file, with the same first line, which is rotated between two polls of the reader.
+func TestFollowSurvivesRollbackOfWholeFile(t *testing.T) {
+	withLog(t, func(l *liveLog) {
+		l.write(1)
+		l.rotate(1)
+		l.write(2, 3)
+		l.follow(Request{})
+		l.want(1, 2, 3)
+		testutil.Must(l.t, os.Truncate(l.path, 0))
+		l.write(100)
+		l.want(100)
+		l.rotate(2)
+		l.write(2, 3, 4)
+		l.rotate(3)
+		l.write(5)
+		l.want(4, 5)
+		l.rotate(4)
+		l.write(6)
+		l.want(6)
+	})
+}

@@ -18,14 +18,33 @@ const maxDoneHeads = 8
 // compression.
 func (r *reader) markDone(p logfile.File) {
 	if r.Wait != nil {
-		r.markHeadDone(p.Head())
+		r.markHeadDone(doneHead{hash: p.Head()})
 	}
 }
 
-func (r *reader) markHeadDone(head uint32) {
-	if head != 0 && !slices.Contains(r.doneHeadHashes, head) {
-		r.doneHeadHashes = append(r.doneHeadHashes[max(0, len(r.doneHeadHashes)-maxDoneHeads):], head)
+// A doneHead identifies a finished file.
+type doneHead struct {
+	hash uint32
+	// emptied is set if the file was truncated to nothing. Only another program's copy is then the same file. After a rollback,
+	// the writer may begin a longer file with the same line.
+	emptied bool
+}
+
+func (r *reader) markHeadDone(head doneHead) {
+	if head.hash != 0 && !slices.Contains(r.doneHeads, head) {
+		r.doneHeads = append(r.doneHeads[max(0, len(r.doneHeads)-maxDoneHeads):], head)
 	}
+}
+
+// doneIndex returns the last position of a file in r.doneHeads, or -1.
+func (r *reader) doneIndex(p logfile.File) int {
+	hash := p.Head()
+	for i, head := range slices.Backward(r.doneHeads) {
+		if head.hash == hash && (!head.emptied || p.Scheme > layout.SchemeNative) {
+			return i
+		}
+	}
+	return -1
 }
 
 // readNewFiles reads the files that have appeared since the last listing, or pauses if there are none.
@@ -43,7 +62,7 @@ func (r *reader) readNewFiles(ctx context.Context) error {
 	if !slices.ContainsFunc(unread, func(p logfile.File) bool { return p.ActiveHandle != nil || p.Head() != 0 }) {
 		return r.idle()
 	}
-	lostTrack := len(r.doneHeadHashes) > 0 && len(unread) == len(all) && offset == 0 // every finished file is gone
+	lostTrack := len(r.doneHeads) > 0 && len(unread) == len(all) && offset == 0 // every finished file is gone
 	if lostTrack && all[0].Scheme > layout.SchemeNative && all[0].Head() != 0 {
 		if err := r.reportDeletedFile(); err != nil { // logrotate's names do not show whether a file is missing in between
 			return err
@@ -55,11 +74,11 @@ func (r *reader) readNewFiles(ctx context.Context) error {
 // unreadFiles returns the files after the newest finished one, and the offset at which to start in the first of them.
 func (r *reader) unreadFiles(all []logfile.File) ([]logfile.File, int64) {
 	for i, p := range slices.Backward(all) {
-		at := slices.Index(r.doneHeadHashes, p.Head())
+		at := r.doneIndex(p)
 		if p.ActiveHandle != nil || at < 0 {
 			continue
 		}
-		if at == len(r.doneHeadHashes)-1 {
+		if at == len(r.doneHeads)-1 {
 			r.rotatedGen, r.unnumberedFiles = max(r.rotatedGen, p.Generation), 0
 			if r.resumeOffset > 0 {
 				return all[i:], r.resumeOffset // resume in the copy that logrotate's copytruncate made
@@ -81,7 +100,8 @@ const maxRollback = 16 << 20
 func (r *reader) followActive(ctx context.Context, p logfile.File, l *logfile.LineReader) error {
 	r.unnumberedFiles++
 	var head uint32
-	defer func() { r.markHeadDone(head) }()
+	emptied := false
+	defer func() { r.markHeadDone(doneHead{head, emptied}) }()
 	begin, end := p.LineStartAfter(l.In.Offset-maxRollback), logfile.ReadBytesBefore(l.File, l.In.Offset)
 	var err error
 	if r.Seen != nil {
@@ -93,6 +113,7 @@ func (r *reader) followActive(ctx context.Context, p logfile.File, l *logfile.Li
 		if truncated := !bytes.Equal(end, logfile.ReadBytesBefore(l.File, at)); truncated {
 			if head != 0 && head != p.Head() { // the first line changed too, so the file was emptied
 				r.resumeOffset = at
+				emptied = true
 				return nil
 			}
 			// Crash recovery rolled back a commit. Reread everything that it may have rewritten.
@@ -156,7 +177,7 @@ func (r *reader) writerSwitched(f *os.File) bool {
 	for _, p := range slices.Backward(all) {
 		if head := p.Head(); head != 0 {
 			return p.ActiveHandle != nil ||
-				head != logfile.File{File: layout.File{ActiveHandle: f}}.Head() && !slices.Contains(r.doneHeadHashes, head)
+				head != logfile.File{File: layout.File{ActiveHandle: f}}.Head() && r.doneIndex(p) < 0
 		}
 	}
 	return false

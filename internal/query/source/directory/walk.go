@@ -48,10 +48,10 @@ type reader struct {
 	externalRotation bool   // another program also rotates the files, so a gap in the generations proves nothing
 
 	// State of a follower.
-	doneHeadHashes []uint32 // heads of the newest files that were read or skipped, oldest first
-	resumeOffset   int64    // the offset reached in the last of them when it was emptied, as by copytruncate
-	slice          timeSlice
-	jobWatch       *jobEndWatch // nil unless the Request has UntilJobEnd
+	doneHeads    []doneHead // heads of the newest files that were read or skipped, oldest first
+	resumeOffset int64      // the offset reached in the last of them when it was emptied, as by copytruncate
+	slice        timeSlice
+	jobWatch     *jobEndWatch // nil unless the Request has UntilJobEnd
 
 	warningsReported bool
 
