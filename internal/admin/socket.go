@@ -9,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
@@ -76,7 +77,7 @@ func (s *socketServer) watch(ctx context.Context) {
 // that collector.
 func (s *socketServer) holdsDirLock() bool {
 	h, held := filesystem.ReadLockHolder(layout.StatePath(s.dir, layout.LockFile))
-	return held && h.PID == os.Getpid() && h.Machine == filesystem.ThisMachine()
+	return held && h.PID == os.Getpid() && h.Machine == machine.This()
 }
 
 func (s *socketServer) close() {

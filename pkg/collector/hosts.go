@@ -1,9 +1,9 @@
 package collector
 
 import (
-	"os"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
@@ -14,7 +14,7 @@ func (w *writer) recordHost(r *runState, host string) {
 		return
 	}
 	r.host = strings.Clone(host) // it is a part of the message's header
-	if local, _ := os.Hostname(); host != local {
+	if host != machine.HostName() {
 		_ = layout.MarkSeveralHosts(w.dir.Path()) // the next run retries
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/codec/encode"
@@ -187,7 +188,7 @@ func (c Config) withDefaults() Config {
 	}
 	c = c.withJoinToken()
 	c.App = cmp.Or(c.App, programName())
-	c.Worker = cmp.Or(c.Worker, hostName())
+	c.Worker = cmp.Or(c.Worker, machine.HostName(), "localhost")
 	c.Prefix = cmp.Or(c.Prefix, wire.DefaultPrefix)
 	c.Stream = cmp.Or(c.Stream, wire.DefaultStream)
 	c.Buffer = cmp.Or(c.Buffer, defaultBufferSize)
@@ -271,11 +272,4 @@ const maxNameLen = 255
 func programName() string {
 	name := filepath.Base(os.Args[0])
 	return strings.TrimSuffix(name, ".exe")
-}
-
-func hostName() string {
-	if name, err := os.Hostname(); err == nil && name != "" {
-		return name
-	}
-	return "localhost"
 }

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/internal/store/verify"
 	"github.com/logbraid/logbraid/internal/ui/commands"
 	"github.com/logbraid/logbraid/internal/worker/sender"
@@ -50,7 +50,7 @@ func (s *scenario) cutPower() {
 	defer cancel()
 	_ = w.Close(ctx)
 
-	boot := []byte(filesystem.ThisMachine().Boot)
+	boot := []byte(machine.BootID())
 	copy(onDisk[bytes.Index(onDisk, boot):], bytes.Repeat([]byte("0"), len(boot)))
 	binary.LittleEndian.PutUint32(onDisk[2044:], crc32.Checksum(onDisk[:2044], crc32.MakeTable(crc32.Castagnoli)))
 	cfg := sender.DrainConfig{Dir: s.TempDir()}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/status"
-	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -108,7 +108,7 @@ func TestVerifyWaitsForLivenessCheck(t *testing.T) {
 }
 
 func bootID(t *testing.T) []byte {
-	boot := []byte(filesystem.ThisMachine().Boot)
+	boot := []byte(machine.BootID())
 	if len(boot) == 0 {
 		t.Skip("this system has no boot id")
 	}

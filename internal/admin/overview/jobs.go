@@ -2,11 +2,11 @@ package overview
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -77,7 +77,7 @@ func roundDuration(d time.Duration) time.Duration {
 
 // ShowsTaskHosts reports whether a list of tasks needs their hosts: the log has several, or a task is not on this one.
 func ShowsTaskHosts(list wire.TaskList) bool {
-	local, _ := os.Hostname()
+	local := machine.HostName()
 	return list.SeveralHosts || slices.ContainsFunc(list.Tasks, func(t wire.Task) bool { return t.Host != "" && t.Host != local })
 }
 

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/internal/base/machine"
 )
 
 // Without a boot id, recovery would treat every kill as a power loss. A nonexistent path has no mount id, like any path on
@@ -13,7 +15,7 @@ import (
 func TestBootIDIsKnownWithoutMountID(t *testing.T) {
 	dir := t.TempDir()
 	alone, mounted := OS{}.BootID(filepath.Join(dir, "none")), OS{}.BootID(dir)
-	if alone == "" || alone != ThisMachine().Boot || !strings.HasPrefix(mounted, alone) {
-		t.Errorf("boot %q, with the mount %q; the machine has %q", alone, mounted, ThisMachine().Boot)
+	if alone == "" || alone != machine.BootID() || !strings.HasPrefix(mounted, alone) {
+		t.Errorf("boot %q, with the mount %q; the machine has %q", alone, mounted, machine.BootID())
 	}
 }

@@ -10,19 +10,21 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/base/machine"
 )
 
 // A LockHolder identifies the process that holds a lock file. The file contains a human-readable line, which is all that older
 // versions write and read, followed by the LockHolder as JSON.
 type LockHolder struct {
-	ID             string  `json:"id"` // unique to each acquisition of the lock
-	PID            int     `json:"process"`
-	Since          int64   `json:"since"` // in Unix seconds
-	Machine        Machine `json:"machine"`
-	Device         uint64  `json:"device"` // of the mount: two mounts of one share may not see each other's locks
-	OnNetworkFS    bool    `json:"shared"` // see MayBeNetworkFS
-	HeartbeatCount uint64  `json:"beat"`
-	Released       bool    `json:"released,omitempty"`
+	ID             string          `json:"id"` // unique to each acquisition of the lock
+	PID            int             `json:"process"`
+	Since          int64           `json:"since"` // in Unix seconds
+	Machine        machine.Machine `json:"machine"`
+	Device         uint64          `json:"device"` // of the mount: two mounts of one share may not see each other's locks
+	OnNetworkFS    bool            `json:"shared"` // see MayBeNetworkFS
+	HeartbeatCount uint64          `json:"beat"`
+	Released       bool            `json:"released,omitempty"`
 
 	description string // the human-readable line, if an older version wrote the file
 }
@@ -38,7 +40,7 @@ func newHolder(path string) LockHolder {
 	info, _ := infoOf(os.Stat(dir)) // opening the lock reports it
 	return LockHolder{
 		ID: rand.Text(), PID: os.Getpid(), Since: time.Now().Unix(),
-		Machine: ThisMachine(), Device: info.ID.Device, OnNetworkFS: MayBeNetworkFS(dir),
+		Machine: machine.This(), Device: info.ID.Device, OnNetworkFS: MayBeNetworkFS(dir),
 	}
 }
 
@@ -91,24 +93,11 @@ func ReadLockHolder(path string) (h LockHolder, held bool) {
 }
 
 // OnOtherMachine reports whether the holder is known to run on another machine.
-func (h LockHolder) OnOtherMachine() bool { return h.ID != "" && !h.Machine.Same(ThisMachine()) }
-
-// A Machine is a running kernel: the scope in which a file lock is certain to work. Containers on one host are the same
-// machine. After a reboot, a host is a different machine.
-type Machine struct {
-	Boot string // the kernel's boot id; empty where the system has none
-	Host string // for display; differs between containers
-}
-
-// ThisMachine describes the machine that the process runs on.
-func ThisMachine() Machine {
-	host, _ := os.Hostname()
-	return Machine{Boot: bootID(), Host: host}
-}
+func (h LockHolder) OnOtherMachine() bool { return h.ID != "" && !h.Machine.IsThis() }
 
 // BootID returns the system's boot id, followed by the file system's [MountSessionID] or, failing that, the mount id if there is one.
 func (OS) BootID(path string) string {
-	boot := bootID()
+	boot := machine.BootID()
 	if boot == "" {
 		return ""
 	}
@@ -121,21 +110,13 @@ func (OS) BootID(path string) string {
 // SameBoot implements [FS]. It accepts the mount id even where there is a session, because journals written by versions up
 // to 0.3.0 store the mount id on every file system.
 func (o OS) SameBoot(path, boot string) bool {
-	return bootID() != "" && (boot == o.BootID(path) || boot == bootID()+mountID(path))
-}
-
-// Same reports whether m and o are the same machine.
-func (m Machine) Same(o Machine) bool {
-	if m.Boot != "" || o.Boot != "" {
-		return m.Boot == o.Boot
-	}
-	return m.Host == o.Host
+	return machine.BootID() != "" && (boot == o.BootID(path) || boot == machine.BootID()+mountID(path))
 }
 
 // IsLockReliable reports whether acquiring the lock on the file at path proves that its last owner, which ran on m, is
 // gone. That is true on the same machine. It is also true on a file system that only one machine mounts at a time, even
 // after a reboot or after the volume has moved to another node. Elsewhere locks may be local to each machine, and only a
 // stopped heartbeat is proof. The zero Machine, from an owner that recorded none, counts as this machine.
-func (m Machine) IsLockReliable(path string) bool {
-	return m == Machine{} || m.Same(ThisMachine()) || !MayBeNetworkFS(path)
+func IsLockReliable(path string, m machine.Machine) bool {
+	return m == machine.Machine{} || m.IsThis() || !MayBeNetworkFS(path)
 }

@@ -12,13 +12,14 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // lockFrom takes a lock as if from a machine whose file locks are not visible to other machines.
 func lockFrom(host, path string, shared bool) (*fileLock, error) {
 	me := newHolder(path)
-	me.Machine, me.OnNetworkFS = Machine{Boot: "boot of " + host, Host: host}, shared
+	me.Machine, me.OnNetworkFS = machine.Machine{Boot: "boot of " + host, Host: host}, shared
 	l, err := acquireLock(path, me, func(*os.File, bool) (bool, error) { return true, nil })
 	taken, _ := l.(*fileLock)
 	return taken, err

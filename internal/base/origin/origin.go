@@ -12,14 +12,13 @@
 package origin
 
 import (
-	"cmp"
 	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 
-	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/machine"
 )
 
 // The variables that have a stamp, and the suffix of the stamp's name.
@@ -52,8 +51,8 @@ const (
 
 // Stamp returns the stamp for a variable that this process sets to path.
 func Stamp(path string) string {
-	s := thisSite()
-	return strings.Join([]string{version, s.boot, s.host, s.mounts, s.network, path}, ",")
+	s := machine.ThisSite()
+	return strings.Join([]string{version, s.Boot, s.Host, s.Mounts, s.Network, path}, ",")
 }
 
 // OfRelay returns the place of the wrapper whose variables getenv returns.
@@ -81,14 +80,14 @@ func TaskPrefixFromEnv() string {
 // locate returns the place of a variable whose files are in dir.
 func locate(getenv func(string) string, variable, dir string) Place {
 	stamp := strings.SplitN(getenv(variable+Suffix), ",", 6)
-	var ours, theirs site // without a stamp, no difference is known
+	var ours, theirs machine.Site // without a stamp, no difference is known
 	if len(stamp) == 6 && stamp[0] == version && stamp[5] == getenv(variable) {
-		ours = thisSite()
-		theirs = site{boot: stamp[1], host: stamp[2], mounts: stamp[3], network: stamp[4]}
-		if ours.boot != "" && theirs.boot != "" && ours.boot != theirs.boot {
+		ours = machine.ThisSite()
+		theirs = machine.Site{Machine: machine.Machine{Boot: stamp[1], Host: stamp[2]}, Mounts: stamp[3], Network: stamp[4]}
+		if ours.KnownToDiffer(theirs.Machine) {
 			return OtherMachine
 		}
-		if cmp.Or(ours.mounts, ours.host) == cmp.Or(theirs.mounts, theirs.host) {
+		if ours.SameMounts(theirs) {
 			return Here
 		}
 	}
@@ -99,22 +98,12 @@ func locate(getenv func(string) string, variable, dir string) Place {
 	switch {
 	case isStderr(getenv(StderrVariable)), isStderr(getenv(ownStderrVariable)):
 		return Here
-	case ours.network != theirs.network && isOffline():
+	case !ours.SameNetwork(theirs) && isOffline():
 		return Here
-	case ours.host != theirs.host:
+	case ours.Host != theirs.Host:
 		return Hidden
-	case ours.network != theirs.network, outputHasReader():
+	case !ours.SameNetwork(theirs), outputHasReader():
 		return Here
 	}
 	return Hidden // as a batch job on the wrapper's node
-}
-
-// A site is where a process runs.
-type site struct{ boot, host, mounts, network string }
-
-func thisSite() site {
-	machine := filesystem.ThisMachine()
-	mounts, _ := os.Readlink("/proc/self/ns/mnt")
-	network, _ := os.Readlink("/proc/self/ns/net")
-	return site{boot: machine.Boot, host: machine.Host, mounts: mounts, network: network}
 }

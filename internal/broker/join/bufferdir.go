@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/base/machine"
 )
 
 // The default buffer directory of a joined worker is join-log-KEY-HOST-APP. It includes the host name, because home
@@ -21,8 +22,7 @@ var (
 )
 
 func joinDirName(log, app string) string {
-	host, _ := os.Hostname()
-	return DirName(joinDirPrefix + log + "-" + host + "-" + app)
+	return DirName(joinDirPrefix + log + "-" + machine.HostName() + "-" + app)
 }
 
 func keyedDirName(key uint64, app string) string {

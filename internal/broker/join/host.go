@@ -4,25 +4,16 @@ import (
 	"net"
 	"os"
 	"strconv"
-	"strings"
+
+	"github.com/logbraid/logbraid/internal/base/machine"
 )
 
-// hostID returns an id that is the same for processes that share a loopback interface. Outside Linux it falls back to the
-// host name.
-func hostID() string {
-	boot, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	network, _ := os.Readlink("/proc/self/ns/net")
-	if len(boot) > 0 && network != "" {
-		return strings.TrimSpace(string(boot)) + " " + network + "\n"
-	}
-	name, _ := os.Hostname()
-	return name + "\n"
-}
+func hostFileText() string { return machine.LoopbackID() + "\n" }
 
 // MasterIsLocal reports whether the master that issued the current token is on this machine.
 func (k KeyStore) MasterIsLocal() bool {
 	text, err := os.ReadFile(k.path("host"))
-	return err == nil && string(text) == hostID()
+	return err == nil && string(text) == hostFileText()
 }
 
 // AdvertisedAddresses returns the addresses at which other machines may reach a server that listens on host. For 0.0.0.0 and :: they

@@ -40,7 +40,7 @@ var ErrRefused = errors.New("the join token is not valid")
 //	server.pem  the certificate and its private key
 //	key         signs secrets; replacing it revokes every token
 //	token       the current token; missing if the last master did not listen
-//	host        the machine of that master, see hostID
+//	host        the machine of that master, see machine.LoopbackID
 //	apps/       the current token of each app that has had a job here
 //	standbys/   the app and addresses of each job that may take over
 //
@@ -130,7 +130,7 @@ func (k KeyStore) Issue(t Token) error {
 	t.Fingerprint = fingerprint(cert.Leaf)
 	_, err = k.readOrCreate("key", newKey)
 	if err == nil {
-		err = errors.Join(statefile.SaveText(k.path("host"), hostID()), k.saveToken(t))
+		err = errors.Join(statefile.SaveText(k.path("host"), hostFileText()), k.saveToken(t))
 	}
 	if err != nil {
 		return fmt.Errorf("issue join token: %w", err)

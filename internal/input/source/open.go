@@ -12,6 +12,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -77,8 +78,7 @@ func Open(ctx context.Context, nc *nats.Conn, o Options, q *Queue) (*MonitoredSo
 	}
 	c := &claim{nc: nc, prefix: o.Prefix, subjects: Subjects(o.Prefix, o.Apps), log: o.Diagnostics}
 	w := &MonitoredSource{Source: stream, nc: nc, claim: c, stream: stream}
-	host, _ := os.Hostname()
-	description := fmt.Sprintf("process %d on %s, log directory %s", os.Getpid(), host, o.Dir)
+	description := fmt.Sprintf("process %d on %s, log directory %s", os.Getpid(), machine.HostName(), o.Dir)
 	var direct *Direct
 	if o.Direct {
 		direct = NewDirect(nc, o.Prefix, q, o.Apps...).WithBacklog(stream)

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 )
@@ -55,11 +55,10 @@ func SavePart(dir string, part verdict.Part) error {
 
 // Location returns host:directory, which tells a person where to find a log.
 func Location(dir string) string {
-	host, _ := os.Hostname()
 	if absolute, err := filepath.Abs(dir); err == nil {
 		dir = absolute
 	}
-	return host + ":" + dir
+	return machine.HostName() + ":" + dir
 }
 
 // ReaderNamePrefix is the prefix of every reader name.

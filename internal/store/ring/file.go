@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -73,7 +74,7 @@ func newUnmapped(path string, size int, owner Owner) (r *Ring, header []byte, er
 	if err != nil {
 		return nil, nil, err
 	}
-	info.Machine, info.mount = filesystem.ThisMachine(), mountOf(filepath.Dir(path))
+	info.Machine, info.mount = machine.This(), mountOf(filepath.Dir(path))
 	info.mountSession = filesystem.MountSessionID(filepath.Dir(path))
 	r = newRing(info, path)
 	r.hasChecksums, r.growable = true, owner.UnlimitedBuffer

@@ -14,6 +14,7 @@ import (
 	"unsafe"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -128,8 +129,8 @@ type Info struct {
 	Owner
 	Secret  string // known only to the run; part of its message IDs
 	Created time.Time
-	PID     int                // of the owner
-	Machine filesystem.Machine // of the owner; zero: not known
+	PID     int             // of the owner
+	Machine machine.Machine // of the owner; zero: not known
 
 	mount           string // see mountOf
 	mountSession    string // filesystem.MountSessionID of the file
@@ -152,7 +153,7 @@ func newInfo(size int, owner Owner) (Info, error) {
 // was written. Unless the ring was sealed, records that had not reached the disk are then missing without a trace.
 func (i Info) MayHaveLostTail(path string) bool {
 	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
-	return differ(i.Machine.Boot, filesystem.ThisMachine().Boot) || differ(i.mountSession, filesystem.MountSessionID(path))
+	return i.Machine.KnownToDiffer(machine.This()) || differ(i.mountSession, filesystem.MountSessionID(path))
 }
 
 // stringFields returns the strings of a header, in their order.
@@ -231,7 +232,7 @@ func decodeInfo(page []byte) (Info, error) {
 		lengths = lengths[2:]
 	}
 	if location := strings.SplitN(string(text), "\x00", 4); len(location) == 4 && !i.legacyChecksums {
-		i.Machine = filesystem.Machine{Boot: location[0], Host: location[1]}
+		i.Machine = machine.Machine{Boot: location[0], Host: location[1]}
 		i.mount = location[2]
 		i.mountSession, _, _ = strings.Cut(location[3], "\x00")
 	}

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -104,9 +104,9 @@ func TestMissingSegmentLosesOnlyItsRecords(t *testing.T) {
 
 // Closing the ring frees the lock, which simulates a live owner where locks are local to each machine.
 func TestOpenLeftoverRespectsLease(t *testing.T) {
-	here, there := filesystem.ThisMachine(), filesystem.Machine{Boot: "another", Host: "node7"}
+	here, there := machine.This(), machine.Machine{Boot: "another", Host: "node7"}
 	for name, c := range map[string]struct {
-		machine                filesystem.Machine
+		machine                machine.Machine
 		mount                  string
 		silent, sealed, leased bool
 	}{

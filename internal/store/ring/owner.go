@@ -40,9 +40,9 @@ func (i Info) isLeased(path string, modified time.Time) bool {
 		return false
 	}
 	if i.mount == "" {
-		return !i.Machine.IsLockReliable(path)
+		return !filesystem.IsLockReliable(path, i.Machine)
 	}
-	return !i.Machine.Same(filesystem.ThisMachine()) || i.mount != deviceOf(filepath.Dir(path))
+	return !i.Machine.IsThis() || i.mount != deviceOf(filepath.Dir(path))
 }
 
 // Maintain writes spilled records to disk if there is room, renews the owner's lease, and verifies that the ring's file

@@ -4,8 +4,6 @@ import (
 	"errors"
 	"os"
 	"syscall"
-
-	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
 // SetDrainsWorkers records in the header whether the owner will drain the ring's directory once more before it ends.
@@ -22,7 +20,7 @@ func (r *Ring) SetDrainsWorkers(drains bool) {
 // OwnerDrainsWorkers reports whether the owner of a file has promised that, and is running on this machine.
 func OwnerDrainsWorkers(path string) bool {
 	info, stats, err := Stat(path)
-	if err != nil || !stats.drainsWorkers || !info.Machine.Same(filesystem.ThisMachine()) {
+	if err != nil || !stats.drainsWorkers || !info.Machine.IsThis() {
 		return false
 	}
 	// The lock alone may be a drainer's, and the process ID alone a later process's.

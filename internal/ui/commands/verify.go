@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/internal/base/memory"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/query/remote"
@@ -152,6 +153,5 @@ func whoAmI() string {
 	if u, err := user.Current(); err == nil {
 		name = u.Username
 	}
-	host, _ := os.Hostname()
-	return cmp.Or(os.Getenv("SUDO_USER"), name) + "@" + host
+	return cmp.Or(os.Getenv("SUDO_USER"), name) + "@" + machine.HostName()
 }

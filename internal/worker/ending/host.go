@@ -2,19 +2,16 @@ package ending
 
 import (
 	"log/slog"
-	"os"
 	"slices"
 	"sync"
 
+	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
 // LocalHost returns the name of this host, or "" if it is unknown. The owner of a leftover file may have run elsewhere,
 // so a record about it takes the host from that file.
-var LocalHost = sync.OnceValue(func() string {
-	host, _ := os.Hostname()
-	return host
-})
+var LocalHost = sync.OnceValue(machine.HostName)
 
 // WithHost returns attrs followed by the field that names a process's host, unless host is "".
 func WithHost(host string, attrs ...slog.Attr) []slog.Attr {

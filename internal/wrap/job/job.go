@@ -7,6 +7,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/ending"
@@ -49,7 +50,7 @@ func InContext(ctx context.Context) bool { return ctx.Value(contextKey{}) != nil
 // StartFields returns the fields that describe what runs and where. Without allArgs the command is only the program and its
 // script.
 func (j Job) StartFields(app string, allArgs bool) []slog.Attr {
-	host, _ := os.Hostname()
+	host := machine.HostName()
 	command := j.command(allArgs)
 	fields := []slog.Attr{slog.String("command", command), slog.String("host", host), slog.String("cwd", j.Dir), slog.Int("pid", j.PID)}
 	if app != "" {

@@ -3,14 +3,13 @@
 package relay
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
 
-	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/machine"
 )
 
 // A killed relay leaves its directory behind, and a later relay removes it. A free lock alone is no proof of death: the
@@ -26,8 +25,7 @@ func (s *scratchDir) stampAndSweep() {
 	if s.lock == nil || syscall.Stat(s.path, &st) != nil {
 		return
 	}
-	machine := filesystem.ThisMachine()
-	stamp := fmt.Sprintf("1 machine=%s device=%d\n", cmp.Or(machine.Boot, machine.Host), st.Dev)
+	stamp := fmt.Sprintf("1 machine=%s device=%d\n", machine.This().ID(), st.Dev)
 	_ = os.WriteFile(filepath.Join(s.path, stampFile), []byte(stamp), 0o600)
 
 	parent, err := os.Open(filepath.Dir(s.path))

@@ -47,7 +47,7 @@ func (s Source) readLiveness() liveness {
 	holder, held := filesystem.ReadLockHolder(path)
 	e.lockHeld, e.heldSince = held, holder.Since
 	e.lockKnown = held || holder.ID != ""
-	elsewhere := held && missing && !holder.Machine.Same(filesystem.ThisMachine())
+	elsewhere := held && missing && !holder.Machine.IsThis()
 	e.buffersKnown = e.lockKnown && err == nil && !elsewhere
 	if info, err := os.Stat(path); err == nil {
 		e.heartbeat = info.ModTime()

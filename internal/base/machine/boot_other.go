@@ -1,5 +1,5 @@
 //go:build !linux && !darwin && !windows
 
-package filesystem
+package machine
 
 func bootID() string { return "" }

@@ -1,4 +1,4 @@
-package filesystem
+package machine
 
 import (
 	"os"
