@@ -169,13 +169,13 @@ func (v *recordView) setReserved(key, value []byte) bool {
 			v.level = l
 		}
 	case "logger":
-		v.logger = unquote(value)
+		v.logger = jsonline.Unquote(value)
 	case "app":
-		v.app = unquote(value)
+		v.app = jsonline.Unquote(value)
 	case "worker":
-		v.worker = unquote(value)
+		v.worker = jsonline.Unquote(value)
 	case "msg":
-		v.msg = unquote(value)
+		v.msg = jsonline.Unquote(value)
 	case "error":
 		v.err = value
 	case "stack":
@@ -191,14 +191,6 @@ func (v *recordView) setReserved(key, value []byte) bool {
 		return false
 	}
 	return true
-}
-
-// unquote returns a string's text, and any other value's JSON.
-func unquote(value []byte) []byte {
-	if value[0] == '"' {
-		return jsonline.Unescape(value[1 : len(value)-1])
-	}
-	return value
 }
 
 func (v *recordView) appendTime(dst []byte, zone *time.Location) []byte {
@@ -242,7 +234,7 @@ func appendField(dst, key, value []byte, style *palette) []byte {
 	dst = appendKey(dst, key, style)
 	switch value[0] {
 	case '"':
-		return appendMaybeQuoted(dst, unquote(value))
+		return appendMaybeQuoted(dst, jsonline.Unquote(value))
 	case '{', '[':
 		return appendEscaped(dst, jsonline.AppendCompact(nil, value), false)
 	}

@@ -18,8 +18,8 @@ import (
 func (v *recordView) appendMessage(dst []byte, fields []field) []byte {
 	msg := v.msg
 	for _, f := range fields {
-		if string(f.key) == "prefix" && bytes.HasPrefix(msg, unquote(f.value)) { // a launcher's
-			if out, ok := v.appendWithoutHead(dst, bytes.TrimLeft(msg[len(unquote(f.value)):], " |"), fields); ok {
+		if string(f.key) == "prefix" && bytes.HasPrefix(msg, jsonline.Unquote(f.value)) { // a launcher's
+			if out, ok := v.appendWithoutHead(dst, bytes.TrimLeft(msg[len(jsonline.Unquote(f.value)):], " |"), fields); ok {
 				return out
 			}
 		}
@@ -98,7 +98,7 @@ func (v *recordView) appendLogfmt(dst, msg []byte, fields []field) (_ []byte, re
 
 func (v *recordView) isRedundantPair(p textline.Pair, fields []field) bool {
 	value := p.Value()
-	same := func(json []byte) bool { return json != nil && bytes.Equal(unquote(json), value) }
+	same := func(json []byte) bool { return json != nil && bytes.Equal(jsonline.Unquote(json), value) }
 	if v.matchesHeadValue(p.StandardKey(), value) || same(v.reservedValue(p.Key)) {
 		return true
 	}

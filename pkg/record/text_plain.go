@@ -49,7 +49,7 @@ func appendTextFast(dst, line []byte) ([]byte, bool) {
 		case i > start+2 && bareWordEnd(line, start+1) == i-1:
 			dst = append(dst, line[start+1:i-1]...)
 		default:
-			dst = appendMaybeQuoted(dst, unquote(line[start:i]))
+			dst = appendMaybeQuoted(dst, jsonline.Unquote(line[start:i]))
 		}
 	}
 	return append(dst, '\n'), i == tail

@@ -62,10 +62,10 @@ func (o *object) fillFromOTel(raw []byte) {
 	jsonline.ScanObject(raw, func(key, value []byte) {
 		switch string(key) {
 		case "severityText", "severity_text", "SeverityText":
-			byName, isOTel = levelByWord(unquote(value)), true
+			byName, isOTel = levelByWord(jsonline.Unquote(value)), true
 		case "severityNumber", "severity_number", "SeverityNumber":
 			isOTel = true
-			if n, _ := parseUint(unquote(value)); 1 <= n && n <= 24 { // four numbers for each level
+			if n, _ := parseUint(jsonline.Unquote(value)); 1 <= n && n <= 24 { // four numbers for each level
 				byNumber = record.Trace + record.Level((n-1)/4)
 			}
 		case "timeUnixNano", "time_unix_nano":
@@ -76,7 +76,7 @@ func (o *object) fillFromOTel(raw []byte) {
 		case "body", "Body":
 			body = member(value, "stringValue")
 			if value[0] == '"' {
-				body = unquote(value)
+				body = jsonline.Unquote(value)
 			}
 		}
 	})

@@ -135,7 +135,7 @@ func journalText(value []byte) ([]byte, bool) {
 	if string(value) == "null" { // more than 4096 bytes
 		return []byte("journalctl left out this long message; use its option --all"), true
 	} else if value[0] != '[' {
-		return unquote(value), value[0] == '"'
+		return jsonline.Unquote(value), value[0] == '"'
 	}
 	var text []byte
 	err := json.Unmarshal(value, &text)

@@ -262,7 +262,7 @@ func (o *object) fillFromECS(log []byte) {
 // fillSlot fills k's slot with v. It returns false if v must stay a field, because it is unusable or contains more than the slot
 // can hold.
 func (o *object) fillSlot(k jsonKey, v []byte) bool {
-	text := unquote(v)
+	text := jsonline.Unquote(v)
 	switch k.slot {
 	case slotTime:
 		o.time, o.hasTime = timeOf(v)
@@ -348,7 +348,7 @@ func (o *object) takeError(v []byte) bool {
 
 // takeCaller takes "load/load.go:88", slog's object, or Python's path with its lineno.
 func (o *object) takeCaller(key string, v []byte) bool {
-	file, line := unquote(v), []byte(nil)
+	file, line := jsonline.Unquote(v), []byte(nil)
 	switch {
 	case key == "source":
 		file, line = member(v, "file"), member(v, "line")
@@ -402,24 +402,16 @@ func member(object []byte, names ...string) (found []byte) {
 	}
 	jsonline.ScanObject(object, func(key, value []byte) {
 		if found == nil && slices.Contains(names, string(key)) {
-			found = unquote(value)
+			found = jsonline.Unquote(value)
 		}
 	})
 	return found
 }
 
-// unquote returns a string's text, or any other value's JSON. It avoids a copy where possible.
-func unquote(v []byte) []byte {
-	if v[0] == '"' {
-		return jsonline.Unescape(v[1 : len(v)-1])
-	}
-	return v
-}
-
 // timeOf parses a string, a number, MongoDB's {"$date":...} or Log4j's {"epochSecond":...}.
 func timeOf(v []byte) (time.Time, bool) {
 	if v[0] != '{' {
-		return parseTime(unsafeString(unquote(v)))
+		return parseTime(unsafeString(jsonline.Unquote(v)))
 	}
 	if date := member(v, "$date"); date != nil {
 		return parseTime(unsafeString(date))

@@ -27,9 +27,9 @@ func parsePythonRecord(dst *encode.Line, raw []byte) bool {
 		case "level":
 			level, _ = parseUint(value)
 		case "logger":
-			logger = unquote(value)
+			logger = jsonline.Unquote(value)
 		case "msg":
-			msg = unquote(value)
+			msg = jsonline.Unquote(value)
 		case "fields":
 			fields = value
 		case "error":
@@ -37,9 +37,9 @@ func parsePythonRecord(dst *encode.Line, raw []byte) bool {
 		case "error_type":
 			failureType = value
 		case "stack":
-			stack = unquote(value)
+			stack = jsonline.Unquote(value)
 		case "caller":
-			caller = unquote(value)
+			caller = jsonline.Unquote(value)
 		}
 	}) {
 		return false

@@ -117,13 +117,16 @@ func Unescape(s []byte) []byte {
 	return AppendUnescaped(nil, s)
 }
 
-// Text returns a string's text, and any other value's JSON.
-func Text(v []byte) string {
+// Unquote returns a string's text, and any other value's JSON. It may alias v.
+func Unquote(v []byte) []byte {
 	if len(v) >= 2 && v[0] == '"' {
-		return string(Unescape(v[1 : len(v)-1]))
+		return Unescape(v[1 : len(v)-1])
 	}
-	return string(v)
+	return v
 }
+
+// Text is [Unquote] as a string.
+func Text(v []byte) string { return string(Unquote(v)) }
 
 // ScanObject calls visit with the raw key, without quotes, and the raw value of each top-level field of raw. It reports
 // whether raw is one JSON object with only whitespace around it; visit may have been called even if not. Unlike [Validate] it

@@ -150,7 +150,7 @@ func (t *transcoder) transcodeScalar(m fieldSpec, key []byte) {
 		t.writeFault(key, "not a string, a number or a boolean", value)
 		return
 	}
-	out, err := m.appendScalar(protowire.AppendVarint(t.out, uint64(m.tag)), unquote(value))
+	out, err := m.appendScalar(protowire.AppendVarint(t.out, uint64(m.tag)), jsonline.Unquote(value))
 	if err != nil {
 		t.writeFault(key, err.Error(), value)
 		return

@@ -66,7 +66,7 @@ func (s *scanner) scanObject(member func(key []byte)) {
 			s.failExpected("a colon")
 		}
 		if s.err == nil {
-			member(unquote(key))
+			member(jsonline.Unquote(key))
 		}
 	})
 }
@@ -114,12 +114,4 @@ func (s *scanner) skipString() {
 	}
 	s.pos = len(s.text)
 	s.failExpected("a closing quote")
-}
-
-// unquote returns a string's text, and any other value as it is. The result may alias value.
-func unquote(value []byte) []byte {
-	if len(value) >= 2 && value[0] == '"' {
-		return jsonline.Unescape(value[1 : len(value)-1])
-	}
-	return value
 }

@@ -91,7 +91,7 @@ func (c *converter) startLine(r *logRecord, originals map[string]originalField) 
 	if msg.tag == tagValueString {
 		text = clip(&c.protoReader, msg.bytes)
 	} else {
-		text = unquote(c.appendJSON(nil, msg, 0))
+		text = jsonline.Unquote(c.appendJSON(nil, msg, 0))
 	}
 	text = redactMessage(text, c.attributes[:recordAttrs])
 	logger := clip(&c.protoReader, c.loggerName)
