@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/ratelimit"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -34,9 +35,9 @@ type collectorRecord []byte
 
 const maxPendingReports = 1000
 
-// A throttle holds when a diagnostic was last logged, and how often it was suppressed since.
+// A throttle limits one diagnostic, and counts how often it was suppressed since it was last logged.
 type throttle struct {
-	at         time.Time
+	limiter    ratelimit.Limiter
 	suppressed int
 }
 
@@ -67,14 +68,14 @@ func (r *reporter) queueRecord(level record.Level, msg string, fields ...any) {
 func (r *reporter) logThrottled(level slog.Level, msg, scope string, fields ...any) {
 	r.mu.Lock()
 	key := msg + "\x00" + scope
-	last, now := r.throttles[key], time.Now()
-	if !last.at.IsZero() && now.Sub(last.at) < logThrottleInterval {
+	last := r.throttles[key]
+	if !last.limiter.Allow(logThrottleInterval) {
 		last.suppressed++
 		r.throttles[key] = last
 		r.mu.Unlock()
 		return
 	}
-	r.throttles[key] = throttle{at: now}
+	r.throttles[key] = throttle{limiter: last.limiter}
 	r.mu.Unlock()
 	if scope != "" {
 		fields = append(fields, "about", scope)

@@ -404,11 +404,11 @@ func TestLoggingAnErrorBlocksOncePerOutage(t *testing.T) {
 	testutil.Must(t, err)
 	flusher := &errorFlusher{master: m, pub: pub}
 	pub.Logger("").Error("no input")
-	if flusher.flushIfAllowed(); len(flusher.bucketFullAt) > 0 {
+	if flusher.flushIfAllowed(); len(flusher.limiters) > 0 {
 		t.Error("a second error has waited")
 	}
 	go io.Copy(io.Discard, console)
-	eventually(t, m.cfg.Dir, func([]entry) bool { flusher.flushIfAllowed(); return len(flusher.bucketFullAt) > 0 })
+	eventually(t, m.cfg.Dir, func([]entry) bool { flusher.flushIfAllowed(); return len(flusher.limiters) > 0 })
 }
 
 func init() { otherRoles["copies"] = roleCopies }

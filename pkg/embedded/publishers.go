@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/ratelimit"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -102,8 +103,8 @@ type errorFlusher struct {
 	master *Master
 	pub    *publisher.Publisher
 
-	mu           sync.Mutex
-	bucketFullAt map[callSite]time.Time // when its allowance is fully restored
+	mu       sync.Mutex
+	limiters map[callSite]ratelimit.Limiter
 }
 
 // A callSite is the call stack of a log call, deep enough to reach through a logging library into the program.
@@ -139,13 +140,13 @@ func (f *errorFlusher) tryFlush() bool {
 func (f *errorFlusher) allow(from callSite, now time.Time) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	debt := max(f.bucketFullAt[from].Sub(now), 0) + errorFlushEvery
-	if debt > errorFlushBurst*errorFlushEvery {
+	limiter := f.limiters[from]
+	if !limiter.AllowBurst(now, errorFlushEvery, errorFlushBurst) {
 		return false
 	}
-	if f.bucketFullAt == nil || len(f.bucketFullAt) > maxCallSites {
-		f.bucketFullAt = map[callSite]time.Time{}
+	if f.limiters == nil || len(f.limiters) > maxCallSites {
+		f.limiters = map[callSite]ratelimit.Limiter{}
 	}
-	f.bucketFullAt[from] = now.Add(debt)
+	f.limiters[from] = limiter
 	return true
 }

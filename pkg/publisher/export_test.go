@@ -3,6 +3,8 @@ package publisher
 import (
 	"context"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/base/ratelimit"
 )
 
 // SetAckTimeout sets how soon a lost acknowledgement is retried.
@@ -37,7 +39,7 @@ func SetFromEnv(cfg *Config, firstRunAt time.Time) {
 }
 
 // ErrorHasWaited reports whether an error has used the allowance of waits.
-func (p *Publisher) ErrorHasWaited() bool { return !p.fallback.bucketFullAt.IsZero() }
+func (p *Publisher) ErrorHasWaited() bool { return p.fallback.ackWaits != ratelimit.Limiter{} }
 
 // RelyOnSupervisor does what a log call in an exit handler does before it decides not to wait.
 func (p *Publisher) RelyOnSupervisor() bool { return p.supervisorWillDrain() }

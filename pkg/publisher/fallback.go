@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/ratelimit"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -16,8 +17,8 @@ type consoleFallback struct {
 	dumpMu    sync.Mutex
 	dumpedSeq uint64 // the last seq of the buffer that was written
 
-	ackWaitMu    sync.Mutex
-	bucketFullAt time.Time // the allowance of waits is fully restored at this time
+	ackWaitMu sync.Mutex
+	ackWaits  ratelimit.Limiter
 }
 
 // dumpUnacked writes the unacknowledged records that no file holds to the console, each once. They stay in the
@@ -72,10 +73,5 @@ func (p *Publisher) awaitErrorAck() bool {
 func (f *consoleFallback) allowAckWait(now time.Time) bool {
 	f.ackWaitMu.Lock()
 	defer f.ackWaitMu.Unlock()
-	debt := max(f.bucketFullAt.Sub(now), 0) + errorAckEvery
-	if debt > errorAckBurst*errorAckEvery {
-		return false
-	}
-	f.bucketFullAt = now.Add(debt)
-	return true
+	return f.ackWaits.AllowBurst(now, errorAckEvery, errorAckBurst)
 }

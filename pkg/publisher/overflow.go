@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/ratelimit"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -40,7 +41,7 @@ type overflowGate struct {
 	closed        bool           // calls must not block
 	reportedStats ring.Stats     // at the last report of drops
 	reportedAt    time.Time
-	warnedAt      time.Time // of the last diagnostic about drops
+	warnLimiter   ratelimit.Limiter // for the diagnostics about drops
 }
 
 // blockedCall is a log call that waits for room.
@@ -87,7 +88,7 @@ func (o *overflowGate) put(level record.Level, body []byte) error {
 	first := !o.dropping.Load()
 	if len(o.queue) == 0 {
 		if done, err := o.tryPutLocked(level, body, ring.DropFull); done {
-			warn := first && o.dropping.Load() && o.allowWarningLocked()
+			warn := first && o.dropping.Load() && o.warnLimiter.Allow(warnEvery)
 			o.mu.Unlock()
 			if warn {
 				o.diag.Warn("dropping records", "fill", o.ring.FillPercent())
@@ -167,20 +168,11 @@ func (o *overflowGate) onTimeout() {
 	} else if len(o.queue) > 0 {
 		o.timer.Reset(left)
 	}
-	warn := stuck && o.allowWarningLocked()
+	warn := stuck && o.warnLimiter.Allow(warnEvery)
 	o.mu.Unlock()
 	if warn {
 		o.diag.Warn("the buffer is full and nothing is acknowledged: shedding records", "waited", o.timeout)
 	}
-}
-
-// allowWarningLocked rate-limits the diagnostics about drops. If it returns true, the caller must log one.
-func (o *overflowGate) allowWarningLocked() bool {
-	if time.Since(o.warnedAt) < warnEvery {
-		return false
-	}
-	o.warnedAt = time.Now()
-	return true
 }
 
 // close unblocks all calls, and drops the records that do not fit.

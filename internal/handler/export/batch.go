@@ -139,8 +139,7 @@ func (e *Exporter) send(ctx context.Context, lines [][]byte) error {
 	}
 	e.settle(e.batch.suspectCount, e.batch.suspectCount, e.batch.refusalReason)
 	e.settle(len(lines), max(0, min(r.Rejected, len(lines))), r.Message)
-	if r.Rejected == 0 && r.Message != "" && time.Since(e.warnedAt) >= reportEvery {
-		e.warnedAt = time.Now()
+	if r.Rejected == 0 && r.Message != "" && e.warnLimiter.Allow(reportEvery) {
 		e.Diagnostics.Warn(e.Protocol+" receiver accepted the records with a warning", "to", e.Address, "warning", r.Message)
 	}
 	return nil

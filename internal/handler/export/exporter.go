@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/ratelimit"
 	"github.com/logbraid/logbraid/internal/query/source/directory"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -92,8 +93,10 @@ type Exporter struct {
 	savedAt      time.Time
 	saveFailed   bool // the last save failed
 
-	reportedMissedFiles                   int // deleted files that have been reported
-	reportedAt, warnedAt, failureLoggedAt time.Time
+	reportedMissedFiles int // deleted files that have been reported
+	reportedAt          time.Time
+	warnLimiter         ratelimit.Limiter
+	failureLimiter      ratelimit.Limiter
 
 	mu          sync.Mutex
 	committed   layout.Cursor
@@ -264,8 +267,7 @@ func (e *Exporter) logFailure(err error) {
 	e.updateStats(func(s *Stats) { s.Failure = current })
 	if err == nil {
 		e.Diagnostics.Info(e.Protocol+" export recovered", "to", e.Address)
-	} else if time.Since(e.failureLoggedAt) >= 10*time.Second { // a receiver's rate limit can fail every other request
-		e.failureLoggedAt = time.Now()
+	} else if e.failureLimiter.Allow(10 * time.Second) { // a receiver's rate limit can fail every other request
 		e.Diagnostics.Warn(e.Protocol+" export failed; retrying", "to", e.Address, "error", err)
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/klauspost/compress/gzip"
 
 	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/base/ratelimit"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
@@ -44,7 +45,7 @@ type Server struct {
 	reservedBytes atomic.Int64 // bytes reserved by requests in progress
 
 	mu       sync.Mutex
-	warnedAt map[int]time.Time // by status
+	warnings map[int]ratelimit.Limiter // by status
 }
 
 // Start starts listening. Until NATS is connected, requests get a 503, so that senders retry.
@@ -58,7 +59,11 @@ func Start(c Config) (*Server, error) {
 		natsconn.Close(nc)
 		return nil, fmt.Errorf("start the OTLP input: %w", err)
 	}
-	s := &Server{tokenHash: sha256.Sum256([]byte(token)), sender: &sender{Config: c, nc: nc}, warnedAt: map[int]time.Time{}}
+	s := &Server{
+		tokenHash: sha256.Sum256([]byte(token)),
+		sender:    &sender{Config: c, nc: nc},
+		warnings:  map[int]ratelimit.Limiter{},
+	}
 	s.http = &http.Server{
 		Handler: s, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute, IdleTimeout: 5 * time.Minute, MaxHeaderBytes: 64 << 10,
 		ErrorLog:  slog.NewLogLogger(c.Diagnostics.Handler(), slog.LevelDebug),
@@ -131,10 +136,9 @@ func refuseMethod(w http.ResponseWriter) *refusal {
 // warnRefused logs a request that was not admitted, at most once per status in warnEvery.
 func (s *Server) warnRefused(r *http.Request, refused *refusal) {
 	s.mu.Lock()
-	due := time.Since(s.warnedAt[refused.status]) >= warnEvery
-	if due {
-		s.warnedAt[refused.status] = time.Now()
-	}
+	limiter := s.warnings[refused.status]
+	due := limiter.Allow(warnEvery)
+	s.warnings[refused.status] = limiter
 	s.mu.Unlock()
 	if due {
 		s.sender.Diagnostics.Warn("OTLP sender refused",

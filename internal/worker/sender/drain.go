@@ -16,6 +16,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/base/ratelimit"
 	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
@@ -164,7 +165,7 @@ type drainer struct {
 	report      *Report
 	token       join.Token // the target's in this round, or zero
 	link        *Link      // opened for the first leftover: most files are in use
-	warnLimiter rateLimiter
+	warnLimiter ratelimit.Limiter
 	warned      map[string]bool     // files that were already logged as kept
 	refused     map[string]error    // files that this user may not deliver
 	deferred    map[workerName]bool // see DrainConfig.OneAttempt

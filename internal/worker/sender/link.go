@@ -11,6 +11,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/base/ratelimit"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/pkg/natsserver"
 )
@@ -40,7 +41,7 @@ const MinBatchSize = 1 << 10
 type Link struct {
 	target      Target
 	hooks       natsconn.Hooks
-	warnLimiter rateLimiter
+	warnLimiter ratelimit.Limiter
 	maxPayload  int // message size limit in bytes, inferred from a payload violation; 0: none so far
 	upAtStart   atomic.Bool
 
@@ -111,7 +112,7 @@ func (l *Link) reconnectIfClosed(out *batchMessage) error {
 	}
 	cause := l.nc.LastError()
 	if err := l.connect(); err != nil {
-		if l.warnLimiter.allow() {
+		if l.warnLimiter.Allow(warnEvery) {
 			// A credentials file may be missing, for example. The connection is retried with the message.
 			l.target.Diagnostics.Warn("reconnect to NATS", "error", err)
 		}

@@ -89,7 +89,7 @@ func (d *delivery) publish() error {
 		d.sentFirstSeq = d.out.batch.First
 	case errors.Is(err, nats.ErrMaxPayload) && !d.out.batch.End && d.exceedsLimit():
 		return errShrinkBatch // the limit has changed
-	case d.link.nc.Status() == nats.CONNECTED && d.warnLimiter.allow(): // otherwise the link reports the reconnect
+	case d.link.nc.Status() == nats.CONNECTED && d.warnLimiter.Allow(warnEvery): // otherwise the link reports the reconnect
 		d.diag.Warn("publish records", "error", err)
 	}
 	return nil
@@ -152,7 +152,7 @@ func (d *delivery) handleReply(m *nats.Msg) (a wire.Ack, done bool) {
 	d.timeouts, d.mayHaveArrived = 0, false
 	d.probing = d.probing || a.Kind == 0 || a.Kind == ackRefused
 	d.scheduleRetry(d.refusalBackoff.NextJittered())
-	if a.Kind == 0 && time.Since(d.waitingSince) >= d.refusalBackoff.Max && d.warnLimiter.allow() {
+	if a.Kind == 0 && time.Since(d.waitingSince) >= d.refusalBackoff.Max && d.warnLimiter.Allow(warnEvery) {
 		d.diag.Warn("no collector is listening: keeping the records and retrying", "subject", d.subject)
 	}
 	return a, false
@@ -175,14 +175,5 @@ func (s *Sender) parseReply(m *nats.Msg, reply string, b wire.Batch) (a wire.Ack
 	return s.parsePubAck(m.Data, b)
 }
 
-// A rateLimiter limits a recurring warning to one every 30 seconds.
-type rateLimiter struct{ last time.Time }
-
-func (l *rateLimiter) allow() bool {
-	now := time.Now()
-	if !l.last.IsZero() && now.Sub(l.last) < 30*time.Second {
-		return false
-	}
-	l.last = now
-	return true
-}
+// warnEvery is the minimum interval between recurring warnings.
+const warnEvery = 30 * time.Second

@@ -10,6 +10,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/base/ratelimit"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/compress"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -48,7 +49,7 @@ type Sender struct {
 	truncateBuf    []byte // a record truncated to the server's limit
 	compressBuf    []byte // the batch, compressed
 	timer          *time.Timer
-	warnLimiter    rateLimiter
+	warnLimiter    ratelimit.Limiter
 }
 
 // NewSender returns a Sender for the records of r. The caller must set OnDrop and OnNoAck.

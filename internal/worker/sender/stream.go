@@ -56,13 +56,13 @@ func (s *Sender) parsePubAck(data []byte, b wire.Batch) (a wire.Ack, ours bool) 
 	case !isPubAck || s.isOtherStream(ack.Stream):
 		// Another subscriber or stream must not acknowledge records that our collector will never see. Collectors that
 		// share the work each have a stream such as LOGS@etl.
-		if s.warnLimiter.allow() {
+		if s.warnLimiter.Allow(warnEvery) {
 			s.diag.Warn("ignoring a reply that is neither from the collector nor from the stream that it reads (LOGBRAID_STREAM)",
 				"stream", s.stream, "answer", string(data[:min(len(data), 128)]))
 		}
 		return wire.Ack{}, false
 	case ack.Error != nil:
-		if s.warnLimiter.allow() {
+		if s.warnLimiter.Allow(warnEvery) {
 			s.diag.Warn("the stream refuses records: keeping them and retrying", "stream", s.stream, "reason", ack.Error.Description)
 		}
 		return wire.Ack{Kind: ackRefused}, true
