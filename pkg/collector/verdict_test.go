@@ -58,7 +58,7 @@ func (r *rig) expect(want counts) Stats {
 // verifyLog returns the verdict of "logbraid verify".
 func (r *rig) verifyLog() Verdict {
 	r.t.Helper()
-	report, err := verify.CheckPaths(r.t.Context(), []string{r.logDir}, verify.Options{})
+	report, err := verify.Check(r.t.Context(), []string{r.logDir}, verify.Options{})
 	testutil.Must(r.t, err)
 	return report.Verdict
 }

@@ -24,7 +24,7 @@ import (
 
 func verdictOfDir(t *testing.T, dir string) string {
 	t.Helper()
-	r, err := verify.CheckPaths(t.Context(), []string{dir}, verify.Options{})
+	r, err := verify.Check(t.Context(), []string{dir}, verify.Options{})
 	testutil.Must(t, err)
 	return r.Verdict.String()
 }

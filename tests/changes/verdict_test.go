@@ -352,7 +352,7 @@ func (s *scenario) purge() {
 }
 
 func (s *scenario) checkVerdict() {
-	report, err := verify.CheckPaths(s.Context(), []string{s.dir}, verify.Options{})
+	report, err := verify.Check(s.Context(), []string{s.dir}, verify.Options{})
 	testutil.Must(s, err)
 	s.trace("verify:", report.Verdict)
 	missing := s.lossIsRetained()

@@ -150,7 +150,7 @@ func (f *fleet) checkPair(ledgers string, rows int) {
 			}
 		}
 	}
-	report, err := verify.CheckPaths(t.Context(), dirs, verify.Options{})
+	report, err := verify.Check(t.Context(), dirs, verify.Options{})
 	if testutil.Must(t, err); !report.Verdict.Complete() {
 		t.Errorf("verify: %s", report.Verdict)
 	}

@@ -85,8 +85,8 @@ func checkCombinedLogs(t *testing.T, ledgers string, dirs ...string) {
 			t.Errorf("%s: %s", file, alarm)
 		}
 	}
-	if report, err := verify.CheckPaths(t.Context(), dirs, verify.Options{}); err != nil || report.Copies > 0 {
-		t.Errorf("verify: %v, %+v", err, report)
+	if report, err := verify.Check(t.Context(), dirs, verify.Options{}); err != nil || report.Copies > 0 {
+		t.Errorf("verify: %v, %+v", err, report.Report)
 	}
 	harness.Start(t, harness.Command{Args: append([]string{harness.Program(t, "collector"), "verify"}, dirs...)}).WaitOK()
 }

@@ -71,7 +71,7 @@ func (w *world) quiesce() {
 // agree on it.
 func (w *world) agreedVerdict(dirs ...string) verdict.Verdict {
 	w.Helper()
-	report, err := verify.CheckPaths(w.Context(), dirs, verify.Options{ParseAll: true})
+	report, err := verify.Check(w.Context(), dirs, verify.Options{ParseAll: true})
 	testutil.Must(w, err)
 	same := func(who string, v verdict.Verdict) {
 		w.Helper()
@@ -88,7 +88,8 @@ func (w *world) agreedVerdict(dirs ...string) verdict.Verdict {
 			same("stats", stats.Verdict)
 		}
 	}
-	same("errors", overview.ReadVerdict(w.Context(), dirs))
+	ofErrors, _ := overview.ReadVerdict(w.Context(), dirs, verify.Options{}) // the verdict has the error too
+	same("errors", ofErrors)
 	for page := overview.NewReportFunc(w.Context(), dirs); ; synctest.Wait() {
 		if r, _ := page(); !strings.Contains(r.Verdict.String(), "are being verified") {
 			same("page", r.Verdict)

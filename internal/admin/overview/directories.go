@@ -80,13 +80,8 @@ func collectorHosts(dirs []string) string {
 }
 
 // ReadVerdict returns the collectors' verdict if every directory has a running collector. Otherwise it verifies the files.
-func ReadVerdict(ctx context.Context, dirs []string) verdict.Verdict {
-	v, _ := ReadVerdictWith(ctx, dirs, verify.Options{}) // the verdict has the error too
-	return v
-}
-
-// ReadVerdictWith is ReadVerdict with options for checking the files. The error names the pages that did not answer.
-func ReadVerdictWith(ctx context.Context, dirs []string, o verify.Options) (verdict.Verdict, error) {
+// The error names the pages that did not answer.
+func ReadVerdict(ctx context.Context, dirs []string, o verify.Options) (verdict.Verdict, error) {
 	state, err := readState(ctx, dirs, nil)
 	if err != nil {
 		return unprovenVerdict(err.Error()).Verdict, err

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/store/verify"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -97,7 +98,7 @@ func TestExternalLogIsNotReportedAsDamaged(t *testing.T) {
 	s, err := ServeDirs(t.Context(), ListenConfig{Address: "127.0.0.1:0"}, []string{path})
 	testutil.Must(t, err)
 	defer s.Close()
-	v := overview.ReadVerdict(t.Context(), []string{path}).String()
+	v := testutil.Value(overview.ReadVerdict(t.Context(), []string{path}, verify.Options{})).String()
 	if groups := getJSON[summary](t, s.URL+"summary").Groups; len(groups) != 1 || !strings.HasPrefix(v, "unknown") {
 		t.Errorf("%d groups; %s", len(groups), v)
 	}

@@ -63,12 +63,12 @@ func (s *fixture) generation(n uint64) string {
 
 func expectVerdict(t *testing.T, want string, o Options, paths ...string) *Report {
 	t.Helper()
-	r, err := CheckPaths(t.Context(), paths, o)
+	r, err := Check(t.Context(), paths, o)
 	testutil.Must(t, err)
 	if got := r.Verdict.String(); !strings.HasPrefix(got, want) {
 		t.Errorf("%v\n got %s\nwant %s", paths, got, want)
 	}
-	return r
+	return r.Report
 }
 
 func TestVerdictOfDamagedDirectory(t *testing.T) {

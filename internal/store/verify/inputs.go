@@ -9,14 +9,8 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// CheckPaths verifies log directories and files as one log. Naming a file that a handler writes includes its rotated files, and
+// Check verifies log directories and files as one log. Naming a file that a handler writes includes its rotated files, and
 // checks them against the directory's journal. Errors are the same as for CheckFiles.
-func CheckPaths(ctx context.Context, paths []string, o Options) (*Report, error) {
-	r, err := Check(ctx, paths, o)
-	return r.Report, err
-}
-
-// Check is like CheckPaths, for a caller that acts on the report.
 func Check(ctx context.Context, paths []string, o Options) (Result, error) {
 	v := newVerifier(o)
 	dirs, err := v.readAll(ctx, paths)

@@ -282,9 +282,9 @@ func (l *lister) readVerdict(ctx context.Context) (verdict.Verdict, error) {
 	ctx, cancel := context.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
 	if l.Request.Job == "" && l.Request.Filter.Period() == nil {
-		return overview.ReadVerdictWith(ctx, l.Dirs, verify.Options{})
+		return overview.ReadVerdict(ctx, l.Dirs, verify.Options{})
 	}
-	return overview.ReadVerdictWith(ctx, l.Dirs, verify.Options{StatFiles: l.log.FileStats})
+	return overview.ReadVerdict(ctx, l.Dirs, verify.Options{StatFiles: l.log.FileStats})
 }
 
 // noErrorsMessage returns the message for a complete log without errors. A job whose exit status was not logged may still have
