@@ -61,7 +61,7 @@ func (p *Page) openLog(
 		req.TimeZone = zone
 	}
 	if p.sharesWriterProcess() {
-		req.Progress = throttle(progress)
+		req.Progress = withPacing(r.Context(), progress)
 	}
 	log, err := parts.Open()
 	if id := v.Get("group"); id != "" && err == nil {
@@ -173,18 +173,16 @@ func writeError(w http.ResponseWriter, err error) {
 	}
 }
 
-// throttle returns a progress callback that makes a long scan inside a collector sleep as long as it works. It also calls
-// progress, unless that is nil.
-func throttle(progress func(done, total int64)) func(done, total int64) {
-	began := time.Now()
+// withPacing returns a progress callback that paces a scan by a [scanBudget] of its own. It also calls progress, unless that
+// is nil.
+func withPacing(ctx context.Context, progress func(done, total int64)) func(done, total int64) {
+	neverIdle := func() time.Duration { return 0 }
+	pace := new(scanBudget).newPacer(ctx, neverIdle)
 	return func(done, total int64) {
 		if progress != nil {
 			progress(done, total)
 		}
-		if worked := time.Since(began); worked >= scanTimeSlice {
-			time.Sleep(min(worked, time.Second))
-			began = time.Now()
-		}
+		pace()
 	}
 }
 
