@@ -56,4 +56,6 @@ func fileID(f *os.File) string {
 	return fmt.Sprintf("%d:%d", st.Dev, st.Ino)
 }
 
+// processGone reports whether a process has been reaped. The reader polls it for every writer between reads, which is too often
+// for platform.ProcessExited: that also reads /proc.
 func processGone(pid int) bool { return pid > 0 && errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) }
