@@ -65,49 +65,52 @@ func forEachEntryPoint(t *testing.T, check func(*testing.T, counter)) {
 	}
 }
 
-func TestSuggestedFiltersGiveTheMeantAnswer(t *testing.T) {
+func TestMisreadFiltersStayLiteralAndGetOneNote(t *testing.T) {
 	t.Parallel()
+	const (
+		boolean  = "cached=true"
+		list     = "status=404,429"
+		duration = "number(took)>1.5s"
+		phrase   = "city='Le Havre'"
+		quantity = "log a plain number"
+	)
 	forEachEntryPoint(t, func(t *testing.T, count counter) {
-		for _, c := range []struct{ filter, literal, meant string }{
-			{"cached", "4", "1"},
-			{"not cached", "0", "3"},
-			{"TLS", "2", "1"},
-			{"req.tls", "0", "1"},
-			{"status=404 or 429", "3", "2"},
-			{"status=404 or 429 or 14290", "3", "2"},
-			{"status=404 or 429,500", "1", "3"},
-			{"status!=404 or 429", "3", "2"},
-			{"status>=500 or 429", "3", "2"},
-			{"status=5* or 429", "3", "2"},
-			{"city='Le Havre' or Oslo", "3", "3"},
-			{"cpu>80%", "3", "3"},
-			{"cpu<=85%", "3", "3"},
-			{"cpu>95%", "0", "1"},
-			{"cpu>80", "0", "3"},
-			{"number(cpu)<10", "0", "1"},
-			{"took>'0.95s'", "2", "1"},
-			{"city=Le Havre", "0", "2"},
-			{"city=Bonn,le havre", "0", "3"},
-			{"port=L'Isle Adam", "0", "1"},
-			{"tags!=next day", "1", "0"},
-			{"error=file not found", "0", "1"},
-			{"error=read timeout", "0", "1"},
-			{"time>2026-02-01 11:30", "0", "4"},
-			{"'status>=429'", "0", "2"},
-			{"'status=4'", "2", "0"},
+		for _, c := range []struct{ filter, literal, advice string }{
+			{"cached", "4", boolean},
+			{"not cached", "0", boolean},
+			{"TLS", "2", boolean},
+			{"req.tls", "0", boolean},
+			{"status=404 or 429", "3", list},
+			{"status=404 or 429 or 14290", "3", list},
+			{"status=404 or 429,500", "1", list},
+			{"status!=404 or 429", "3", list},
+			{"status>=500 or 429", "3", list},
+			{"status=5* or 429", "3", list},
+			{"city='Le Havre' or Oslo", "3", list},
+			{"cpu>80%", "3", quantity},
+			{"cpu<=85%", "3", quantity},
+			{"cpu>95%", "0", quantity},
+			{"cpu>80", "0", quantity},
+			{"number(cpu)<10", "0", quantity},
+			{"took>'0.95s'", "2", duration},
+			{"city=Le Havre", "0", phrase},
+			{"city=Bonn,le havre", "0", phrase},
+			{"port=L'Isle Adam", "0", phrase},
+			{"tags!=next day", "1", phrase},
+			{"error=file not found", "0", phrase},
+			{"error=read timeout", "0", phrase},
+			{"time>2026-02-01 11:30", "0", phrase},
+			{"'status>=429'", "0", "write status>=429"},
+			{"'status=4'", "2", "write status=4"},
 		} {
 			got, note := count(c.filter)
-			_, advice, found := strings.Cut(note, " write ")
-			if got != c.literal || !found || strings.Contains(note, "\n") {
-				t.Errorf("%s: got %s and %q, want %s and one suggestion", c.filter, got, note, c.literal)
-				continue
+			if got != c.literal || !strings.Contains(note, c.advice) || strings.Contains(note, "\n") {
+				t.Errorf("%s: got %s and %q, want %s and one note with %q", c.filter, got, note, c.literal, c.advice)
 			}
-			suggested, _, _ := strings.Cut(advice, " (in a shell")
-			if got, note := count(suggested); got != c.meant || note != "" {
-				t.Errorf("%s, suggested for %s: got %s and %q, want %s and no note", suggested, c.filter, got, note, c.meant)
-			}
-			if strings.Contains(suggested, `"`) && !strings.Contains(suggested, "L'Isle") {
-				t.Errorf("%s cannot be put in double quotes for cmd.exe", suggested)
+		}
+		for example, want := range map[string]string{boolean: "1", list: "2", duration: "1", phrase: "2"} {
+			if got, note := count(example); got != want || note != "" {
+				t.Errorf("the example %s: got %s and %q, want %s and no note", example, got, note, want)
 			}
 		}
 	})

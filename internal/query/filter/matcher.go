@@ -232,9 +232,6 @@ func (m *Matcher) compile(e *Expr) *node {
 	for _, sub := range e.subs {
 		n.subs = append(n.subs, m.compile(sub))
 	}
-	if n.op == exprNot && n.subs[0].wordCheck != nil {
-		n.subs[0].wordCheck.negated = true
-	}
 	n.attachTrailingWords()
 	return n
 }

@@ -12,6 +12,10 @@ import (
 	"github.com/logbraid/logbraid/internal/query/arith"
 )
 
+// shellQuotesAdvice follows an example that a shell would change. The example has no quotes around it: typed into the status
+// page, they would make it a search for text.
+const shellQuotesAdvice = " (in a shell, put the filter in double quotes)"
+
 // observations holds what a matcher has observed about one comparison.
 type observations struct {
 	typeMismatches        int  // records excluded only by the field's type
@@ -28,8 +32,8 @@ type observations struct {
 
 	// See [trailingWords].
 	seenAlternatives uint32 // a bit for each alternative that the field has held
-	phraseAsValue    string // the longest phrase that the field has held, in the field's case
-	phraseAsPrefix   string // the longest phrase that a longer value began with
+	sawPhrase        bool   // the field has held one of the phrases
+	sawPhrasePrefix  bool   // a longer value began with one
 }
 
 // A sampler picks the first records and a few of the rest, for checks that would slow the search.
@@ -72,8 +76,8 @@ func (o *observations) add(other observations) {
 	o.zeroPaddedValue = cmp.Or(o.zeroPaddedValue, other.zeroPaddedValue)
 	o.exampleQuantity = cmp.Or(o.exampleQuantity, other.exampleQuantity)
 	o.seenAlternatives |= other.seenAlternatives
-	o.phraseAsValue = longer(o.phraseAsValue, other.phraseAsValue)
-	o.phraseAsPrefix = longer(o.phraseAsPrefix, other.phraseAsPrefix)
+	o.sawPhrase = o.sawPhrase || other.sawPhrase
+	o.sawPhrasePrefix = o.sawPhrasePrefix || other.sawPhrasePrefix
 }
 
 // Warnings returns notes on why the result of one filter's matchers may not be what the user meant:

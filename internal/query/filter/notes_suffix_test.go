@@ -1,30 +1,28 @@
 package filter
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 )
 
-// The suggested regular expression selects the same records as the comparison of plain numbers.
-func TestQuantityAdviceOrdersAsNumbers(t *testing.T) {
-	numbers := strings.Fields("0 0.05 0.5 1 8 9 9.99 10 79.9 80 80.0 80.01 80.5 80.55 81 89 99 100 109 800 1000 -0.5 -5 -5.5 -10 -80")
-	for _, op := range []string{"<", "<=", ">", ">="} {
-		for _, limit := range numbers {
-			q, _ := parseQuantity(limit + "%")
-			_, advice, _ := strings.Cut((&comparison{key: "text"}).quantityAdvice(op, q), "write ")
-			expr, _, _ := strings.Cut(advice, " (in a shell")
-			got := NewMatcher(parseSpec(t, Spec{Filters: []string{expr}}))
-			want := NewMatcher(parseSpec(t, Spec{Filters: []string{"n" + op + limit}}))
-			for _, n := range numbers {
-				row := fmt.Appendf(nil, `{"n":%s,"text":"%[1]s%%"}`, n)
-				if got.MatchRow(row) != want.MatchRow(row) {
-					t.Errorf("%s is wrong about %s%s%s", expr, n, op, limit)
-				}
-			}
-			if got.MatchRow([]byte(`{"text":"unknown"}`)) {
-				t.Errorf("%s matches text that is no number", expr)
-			}
+// A seat, a version or a hash can look like a quantity, so the note must not derive a filter from its suffix.
+func TestSuffixNoteDoesNotDependOnTheSuffix(t *testing.T) {
+	const note = `"x" is ordered as text, in which 9 comes after 10; if it is a quantity, log a plain number, such as 80 for 80%`
+	for _, c := range []struct{ filter, value, want string }{
+		{"x>=14A", "15C", note},
+		{"x>1.2a", "1.3b", note},
+		{"x>50aa", "71fe", note},
+		{"x>80%", "9%", note},
+		{"x=14A", "14A", ""},
+		{"x>14A", "aisle", ""},
+		{"x>'14'", "15C", ""},
+	} {
+		m := NewMatcher(parseSpec(t, Spec{Filters: []string{c.filter}}))
+		if !m.Match(line("booked", `"x":"`+c.value+`"`)) {
+			t.Errorf("%s does not match %s", c.filter, c.value)
+		}
+		if got := strings.Join(Warnings(m), "\n"); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.filter, got, c.want)
 		}
 	}
 }

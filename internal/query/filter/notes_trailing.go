@@ -2,9 +2,7 @@ package filter
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -81,36 +79,23 @@ func (s *comparisonState) observeTrailingWords(text []byte) {
 		if len(text) < len(phrase) || !bytes.EqualFold(text[:len(phrase)], jsonline.UnsafeBytes(phrase)) {
 			return
 		}
-		seen := &s.phraseAsPrefix
 		if len(text) == len(phrase) {
-			seen = &s.phraseAsValue
-		}
-		if len(*seen) < len(phrase) {
-			*seen = string(text[:len(phrase)])
+			s.sawPhrase = true
+		} else {
+			s.sawPhrasePrefix = true
 		}
 	}
-}
-
-func longer(a, b string) string {
-	if len(b) > len(a) {
-		return b
-	}
-	return a
 }
 
 // trailingWordNotes returns a note if words after the comparison seem to belong to it.
 func (s *comparisonState) trailingWordNotes(seen observations) []string {
-	if words := s.meantAlternatives(seen); words != nil {
-		expr := s.spell("=", append(s.spellValues(), words...)...)
-		if s.isOrdering() {
-			expr = s.spell(s.values[0].op, s.spellValues()...) + " or " + s.spell("=", words...)
-		}
-		return []string{fmt.Sprintf(`%q after "or" was searched for as text in the whole record; to compare %q with it %s`,
-			words[0], s.key, advise(expr))}
+	if word := s.strayAlternative(seen); word != "" {
+		return []string{fmt.Sprintf(`%q after "or" was searched for as text in the whole record, not compared with %q; `+
+			"= and != take a list, as in status=404,429", word, s.key)}
 	}
-	if expr := s.spellWithPhrase(seen); expr != "" {
-		return []string{fmt.Sprintf("%q was compared with %q alone, because a space ends a value without quotes; %s",
-			s.key, s.values[len(s.values)-1].raw, advise(expr))}
+	if s.splitsPhrase(seen) {
+		return []string{fmt.Sprintf("%q was compared with %q alone, because a space ends a value without quotes; "+
+			"quote the whole value, as in city='Le Havre'"+shellQuotesAdvice, s.key, s.values[len(s.values)-1].raw)}
 	}
 	return nil
 }
@@ -119,38 +104,30 @@ func (c *comparison) isOrdering() bool { return len(c.values) > 0 && c.values[0]
 
 var numberListPattern = lazyregexp.New(`^\d+(\.\d+)?(,\d+(\.\d+)?)*$`)
 
-// meantAlternatives returns the alternatives that the field has held, and the numbers that follow "=" and a number.
-func (s *comparisonState) meantAlternatives(seen observations) (words []string) {
+// strayAlternative returns the first alternative that the field has held, or that is a number after "=" and a number.
+// It returns "" if there is none.
+func (s *comparisonState) strayAlternative(seen observations) string {
 	listsNumbers := !s.isOrdering() && slices.ContainsFunc(s.values, func(v Condition) bool { return v.number != nil })
 	for i, word := range s.alternatives {
 		if listsNumbers && numberListPattern.MatchString(word) || seen.seenAlternatives>>i&1 != 0 {
-			words = append(words, word)
+			return word
 		}
 	}
-	return words
+	return ""
 }
 
 var trailingClockPattern = lazyregexp.New(`^\S+ \d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)?$`)
 
-// spellWithPhrase returns the comparison with the phrase that was probably meant as its last value, or "" if there is none.
-func (s *comparisonState) spellWithPhrase(seen observations) string {
+// splitsPhrase reports whether the comparison's last value seems to be only the first word of a phrase.
+func (s *comparisonState) splitsPhrase(seen observations) bool {
 	if s.phrases == nil {
-		return ""
+		return false
 	}
-	last := s.values[len(s.values)-1]
-	values := s.spellValues()
-	phrase := seen.phraseAsValue
-	ordersByDay := last.isOrdering() && last.span != nil && last.span.isDay
-	if ordersByDay && trailingClockPattern.MatchString(s.phrases[0]) {
-		phrase = cmp.Or(phrase, s.phrases[0])
+	if seen.sawPhrase {
+		return true
 	}
-	neverEqual := !last.isOrdering() && !seen.sawEqual
-	switch {
-	case phrase != "":
-		values[len(values)-1] = quoteForAdvice(phrase)
-		return s.spell(last.op, values...)
-	case seen.phraseAsPrefix != "" && neverEqual && len(values) == 1:
-		return s.spell("~", quoteRegexp("^"+regexp.QuoteMeta(seen.phraseAsPrefix)))
+	if last := s.values[len(s.values)-1]; last.isOrdering() {
+		return last.span != nil && last.span.isDay && trailingClockPattern.MatchString(s.phrases[0])
 	}
-	return ""
+	return seen.sawPhrasePrefix && !seen.sawEqual && len(s.values)+len(s.globs) == 1
 }

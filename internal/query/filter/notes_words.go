@@ -14,7 +14,6 @@ import (
 // A wordCheck looks for a boolean field that a search word names. The word finds the field's name, whatever its value.
 type wordCheck struct {
 	word    string
-	negated bool   // "not" precedes the word
 	field   string // the full name of such a field, once one is found
 	nameBuf []byte
 	sampler
@@ -48,12 +47,8 @@ func (c *wordCheck) notes() []string {
 	if c.field == "" {
 		return nil
 	}
-	expr := quoteForAdvice(c.field) + "=true"
-	if c.negated {
-		expr = "not " + expr
-	}
-	return []string{fmt.Sprintf("%q was searched for as text, whether the field is true or false; to test the field %s",
-		c.word, advise(expr))}
+	return []string{fmt.Sprintf("%q was searched for as text, whether the field %q is true or false; "+
+		"compare the field, as in cached=true", c.word, c.field)}
 }
 
 // isSingleQuoted reports whether text is one token in single quotes.
