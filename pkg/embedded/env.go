@@ -148,7 +148,7 @@ func (c Config) inheritedByWorkers(variable string) bool {
 }
 
 // ignoredVarsFromEnv lists the variables that are set and have no effect on a master with this configuration.
-func (c Config) ignoredVarsFromEnv() (names []string) {
+func (c Config) ignoredVarsFromEnv(where destination.Decision) (names []string) {
 	c.Extra, c.Formats, c.ConsoleOut, c.ConsoleErr = nil, nil, nil, nil // may hold functions, which never compare equal
 	c.ReplaceAttr, c.ContextAttrs = nil, nil
 	normalize := func(c Config) Config {
@@ -179,7 +179,7 @@ func (c Config) ignoredVarsFromEnv() (names []string) {
 			names = append(names, s.Variable)
 		}
 	}
-	if server := destination.IgnoredVarFromEnv(c.withDefaults().Dir); server != "" && !slices.Contains(names, server) {
+	if server := where.UnusedVarFromEnv(c.withDefaults().Dir); server != "" && !slices.Contains(names, server) {
 		names = append(names, server)
 	}
 	for _, misspelt := range settings.Load(settings.Source{}).Unknown {

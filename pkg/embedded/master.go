@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/control"
+	"github.com/logbraid/logbraid/internal/broker/destination"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/wrap/job"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
@@ -60,17 +61,13 @@ type Master struct {
 //
 // Start takes its settings from cfg alone, and warns of LOGBRAID_ variables that differ from it; [FromEnv] reads them.
 func Start(ctx context.Context, cfg Config) (*Master, error) {
-	if ignored := cfg.ignoredVarsFromEnv(); len(ignored) > 0 && !cfg.NoEnvWarning {
+	where := destination.FromEnv(destination.Request{Entry: destination.Start, Dir: cfg.withDefaults().Dir, OwnJob: job.InContext(ctx)})
+	if ignored := cfg.ignoredVarsFromEnv(where); len(ignored) > 0 && !cfg.NoEnvWarning {
 		cfg.warningLogger().Warn("the embedded master ignores these variables; embedded.FromEnv reads a master's settings from the environment, embedded.Start does not, "+
 			"and only embedded.Main sends to another server",
 			"variables", strings.Join(ignored, ","))
 	}
-	outer := outerFromEnv()
-	wrapped := outer.hasDir(cfg.withDefaults().Dir) && outer.isWrapper
-	if !wrapped || job.InContext(ctx) {
-		outer = nil
-	}
-	return startLocal(ctx, cfg, outer)
+	return startLocal(ctx, cfg, where.Outer)
 }
 
 func newMaster(ctx context.Context, given Config, state stateDir) *Master {

@@ -86,24 +86,25 @@ func startForMain(ctx context.Context, configure func(*Config)) (*Master, error)
 	}
 	env.Master = change.after
 	dir := env.Master.withDefaults().Dir
-	outer := outerFromEnv()
-	unused := destination.IgnoredVarFromEnv(dir)
-	switch {
-	case outer != nil:
-		unused = ""
-		if env.Master.Dir != "" && !outer.hasDir(dir) {
-			unused = "LOGBRAID_DIR"
-		}
-		nested := outer.running() && !env.Master.Share
-		if nested || !outer.hasDir(dir) { // the paths of the program's handlers are for its own directory
-			change.warnOfUnused("the records go to the log in "+outer.dir, "Handlers", "Extra", "Formats")
+	where := destination.FromEnv(destination.Request{
+		Entry:        destination.Main,
+		Dir:          dir,
+		DirIsDefault: env.Master.Dir == "",
+		OwnLog:       len(change.changed("Dir", "Listen", "Port")) > 0,
+	})
+	unused := where.UnusedVarFromEnv(dir)
+	switch where.Target {
+	case destination.Wrapper:
+		outer := where.Outer
+		nested := outerIsRunning(outer) && !env.Master.Share
+		if nested || !outer.HasDir(dir) { // the paths of the program's handlers are for its own directory
+			change.warnOfUnused("the records go to the log in "+outer.Dir, "Handlers", "Extra", "Formats")
 			env.Master.Handlers = change.before.Handlers
 			env.Master.Extra = nil
 		}
-		env.Master.Dir = outer.dir
-		env.Worker.Worker = outer.nestedWorkerName()
-	case destination.IsRemoteMasterDirFromEnv(dir),
-		destination.UsesRemoteLogFromEnv(dir) && len(change.changed("Dir", "Listen", "Port")) == 0:
+		env.Master.Dir = outer.Dir
+		env.Worker.Worker = nestedWorkerName(outer)
+	case destination.Server:
 		return startRemoteFromEnv(env, change)
 	}
 	if err := check(); err != nil {
@@ -113,7 +114,7 @@ func startForMain(ctx context.Context, configure func(*Config)) (*Master, error)
 	if unused != "" {
 		cfg.warningLogger().Warn(unused+" is not used", "log", cfg.withDefaults().Dir)
 	}
-	m, err := startLocal(ctx, cfg, outer)
+	m, err := startLocal(ctx, cfg, where.Outer)
 	if errors.Is(err, ErrRunning) && destination.HasMasterTokenFromEnv(dir) {
 		err = fmt.Errorf("%w; the join token is not used, because it was issued for this directory", err)
 	}
@@ -124,8 +125,8 @@ func startForMain(ctx context.Context, configure func(*Config)) (*Master, error)
 }
 
 // startLocal starts a master with a log directory. outer has that directory, or is nil.
-func startLocal(ctx context.Context, cfg Config, outer *outerMaster) (*Master, error) {
-	if outer != nil && cfg.BufferDir == outer.bufferDir { // the outer master has set that, not the user
+func startLocal(ctx context.Context, cfg Config, outer *destination.Outer) (*Master, error) {
+	if outer != nil && cfg.BufferDir == outer.BufferDir { // the outer master has set that, not the user
 		cfg.BufferDir = ""
 	}
 	if err := cfg.Validate(); err != nil {
@@ -136,14 +137,14 @@ func startLocal(ctx context.Context, cfg Config, outer *outerMaster) (*Master, e
 		return nil, fmt.Errorf("start master: %w", err)
 	}
 	m := newMaster(ctx, cfg, state)
-	if o := outerFromEnv(); o.hasDir(state.logDir) {
-		m.supervisorSharesLog = o.running()
+	if o := destination.OuterFromEnv(); o.HasDir(state.logDir) {
+		m.supervisorSharesLog = outerIsRunning(o)
 	}
 	dir := newLocalMode(m)
 	switch {
 	case cfg.Share:
 		err = dir.leadOrJoin(ctx)
-	case outer != nil && outer.running():
+	case outer != nil && outerIsRunning(outer):
 		dir.joinOuter(outer)
 	default:
 		err = dir.lead(ctx, "")

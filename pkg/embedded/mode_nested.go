@@ -4,14 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/broker/destination"
-	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -21,66 +17,28 @@ import (
 // logs no start or end. It never takes over, because it does not know the outer master's handlers.
 type nestedMode struct {
 	*follower
-	outer *outerMaster
+	outer *destination.Outer
 }
 
-// masterPIDVariable has the process ID of a Go program that has started this one as its worker. A wrapper clears it.
-const masterPIDVariable = "_LOGBRAID_MASTER"
-
-// An outerMaster is the master on this machine whose WorkerEnv this process has.
-type outerMaster struct {
-	dir       string
-	jobID     string // "" if it does not share its directory
-	worker    string // this process's name there
-	bufferDir string
-	isWrapper bool // it is a command of logbraid
-}
-
-// outerFromEnv returns nil if there is none.
-func outerFromEnv() *outerMaster {
-	address := os.Getenv("LOGBRAID_NATS_URL_FILE")
-	o := &outerMaster{
-		dir: filepath.Dir(filepath.Dir(address)), jobID: wire.JobFromEnv(nil), worker: os.Getenv("LOGBRAID_WORKER"),
-		bufferDir: os.Getenv("LOGBRAID_BUFFER_DIR"), isWrapper: os.Getenv(masterPIDVariable) == "",
-	}
-	if o.worker == "" || !natsconn.HasMaster(natsconn.Config{URLFile: address}) {
-		return nil
-	}
-	if destination.OuterMasterIsRemoteFromEnv() { // a launcher has carried the variables here
-		return nil
-	}
-	return o
-}
-
-// hasDir reports whether dir is the outer master's log directory. o may be nil.
-func (o *outerMaster) hasDir(dir string) bool {
-	if o == nil {
-		return false
-	}
-	ours, _ := os.Stat(dir)
-	theirs, _ := os.Stat(o.dir)
-	return os.SameFile(ours, theirs)
-}
-
-// running is false for a daemon that has outlived its wrapper. Between two leaders the lock is free, but the wrapper still
+// outerIsRunning is false for a daemon that has outlived its wrapper. Between two leaders the lock is free, but the wrapper still
 // holds the buffer file for its job's end.
-func (o *outerMaster) running() bool {
-	_, held := filesystem.ReadLockHolder(layout.StatePath(o.dir, layout.LockFile))
-	return held || slices.ContainsFunc(listJobRecordBuffers([]string{o.bufferDir}, o.jobID), ring.FileStatus.InUse)
+func outerIsRunning(o *destination.Outer) bool {
+	_, held := filesystem.ReadLockHolder(layout.StatePath(o.Dir, layout.LockFile))
+	return held || slices.ContainsFunc(listJobRecordBuffers([]string{o.BufferDir}, o.JobID), ring.FileStatus.InUse)
 }
 
 // nestedWorkerName is the worker name for the nested master's own records. A wrapper's "w1" would mix them with a worker's.
-func (o *outerMaster) nestedWorkerName() string {
-	if o.isWrapper {
+func nestedWorkerName(o *destination.Outer) string {
+	if o.IsWrapper {
 		return masterWorkerName
 	}
-	return o.worker
+	return o.Worker
 }
 
 // joinOuter joins the outer master's job. Without the leader's settings, the environment has what workers must agree on.
-func (lm *localMode) joinOuter(o *outerMaster) {
+func (lm *localMode) joinOuter(o *destination.Outer) {
 	m := lm.master
-	m.jobID = o.jobID
+	m.jobID = o.JobID
 	holder, _ := filesystem.ReadLockHolder(layout.StatePath(m.stateDir.logDir, layout.LockFile))
 	settings, published := m.stateDir.loadSettings(holder)
 	if published {
@@ -108,7 +66,7 @@ func (n *nestedMode) hasConsole() bool {
 
 func (n *nestedMode) startOwnPublisher(publisher.Config) error {
 	cfg, _ := publisher.ConfigFromEnv(nil) // already validated; this one knows that the outer master logs standard error
-	cfg.Worker = n.outer.nestedWorkerName()
+	cfg.Worker = nestedWorkerName(n.outer)
 	return n.master.openPublisherAsWorker(cfg, "")
 }
 

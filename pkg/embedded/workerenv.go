@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/logbraid/logbraid/internal/base/origin"
+	"github.com/logbraid/logbraid/internal/broker/destination"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/task"
@@ -30,7 +31,7 @@ func (m *Master) workerEnv(name string) []string {
 	}
 	taskPrefix := m.stateDir.taskFilePrefix(name)
 	env := append(m.mode().workerEnv(name),
-		masterPIDVariable+"="+pid,
+		destination.MasterPIDVariable+"="+pid,
 		"LOGBRAID_APP="+m.cfg.App,
 		"LOGBRAID_WORKER="+name,
 		"LOGBRAID_BUFFER_DIR="+m.stateDir.bufferDir(),

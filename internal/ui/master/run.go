@@ -88,7 +88,9 @@ func runTransparent(c *cobra.Command, args []string) error {
 	if policy.BestEffort && !fs.Changed("close-timeout") && strings.TrimSpace(os.Getenv("LOGBRAID_CLOSE_TIMEOUT")) == "" {
 		_ = fs.Set("close-timeout", "2s") // a valid value
 	}
-	if usesRemoteLog(fs) {
+	ownLog := fs.Changed("dir") || fs.Changed("listen")
+	where := destination.FromEnv(destination.Request{Entry: destination.Run, OwnLog: ownLog, ServerFlag: hasServerFlag(fs)})
+	if where.Target == destination.Server {
 		return runWithRemoteLog(c, args, policy)
 	}
 	flagErr := rejectFlags(fs, flagsUniqueTo(new(publisher.Config), new(options), new(workerSettings)),
@@ -98,7 +100,7 @@ func runTransparent(c *cobra.Command, args []string) error {
 	if err := problem.Join(flagErr, err).Err(); err != nil { // this includes an unwritable directory
 		return policy.HandleOpenError(o.command, o.Workers, err, c.ErrOrStderr())
 	}
-	if notice := destination.IgnoredVarNoticeFromEnv(o.Config.Dir); notice != "" && !policy.Quiet && !o.json {
+	if notice := where.NoticeFromEnv(o.Config.Dir); notice != "" && !policy.Quiet && !o.json {
 		fmt.Fprintln(c.ErrOrStderr(), "logbraid:", notice)
 	}
 	cfg := session.Config{
@@ -110,14 +112,6 @@ func runTransparent(c *cobra.Command, args []string) error {
 		ExitPolicy:  policy,
 	}
 	return session.Run(c.Context(), cfg, c.OutOrStdout(), c.ErrOrStderr())
-}
-
-// usesRemoteLog reports whether the records go to a remote log. It applies the rule of package destination to the flags.
-func usesRemoteLog(fs *pflag.FlagSet) bool {
-	if fs.Changed("dir") || fs.Changed("listen") {
-		return false
-	}
-	return hasServerFlag(fs) || destination.ServerVarFromEnv() != ""
 }
 
 func hasServerFlag(fs *pflag.FlagSet) bool {

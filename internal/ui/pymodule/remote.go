@@ -24,9 +24,6 @@ const firstConnectionWait = time.Second
 // serveRemote implements setup_logging() without dir. It runs the relay of one job, which publishes to a remote log as it does
 // under "logbraid run".
 func serveRemote(ctx context.Context, app string, requests <-chan byte, out *replyWriter) error {
-	if destination.ServerVarFromEnv() == "" {
-		return errors.New("neither a join token nor LOGBRAID_NATS_URL is set")
-	}
 	cfg, err := publisher.ConfigFromEnv(nil)
 	if err != nil {
 		return err

@@ -111,6 +111,9 @@ func newServeCommand() *cobra.Command {
 		relay.IgnoreStopSignals()
 		out := &replyWriter{out: c.ErrOrStderr()}
 		if *remote {
+			if destination.FromEnv(destination.Request{Entry: destination.Script}).Target == destination.None {
+				return errors.New("neither a join token nor LOGBRAID_NATS_URL is set")
+			}
 			return serveRemote(c.Context(), *script, byteChannel(c.InOrStdin()), out)
 		}
 		cfg := embedded.Config{App: *script}
@@ -118,7 +121,8 @@ func newServeCommand() *cobra.Command {
 		if err := loaded.JoinProblems(cfg.Validate()); err != nil {
 			return &cli.ExitError{Code: cli.ExitUsage, Err: err}
 		}
-		if destination.IsRemoteMasterDirFromEnv(cfg.Dir) {
+		where := destination.FromEnv(destination.Request{Entry: destination.Script, Dir: cfg.Dir, OwnLog: true})
+		if where.Target == destination.Server {
 			return serveRemote(c.Context(), *script, byteChannel(c.InOrStdin()), out)
 		}
 		_ = os.Unsetenv("LOGBRAID_HANDLERS") // the script's handlers= are not for an alert command
@@ -133,12 +137,19 @@ func newServeCommand() *cobra.Command {
 			cfg.ConsoleOut = os.NewFile(uintptr(fds[0]), "stdout")
 			cfg.ConsoleErr = os.NewFile(uintptr(fds[1]), "stderr")
 		}
-		return serve(c.Context(), cfg, byteChannel(c.InOrStdin()), out)
+		return serve(c.Context(), localLog{cfg, where}, byteChannel(c.InOrStdin()), out)
 	}
 	return c
 }
 
-func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *replyWriter) (err error) {
+// A localLog is the master for a script's directory, with the decision that chose it.
+type localLog struct {
+	cfg   embedded.Config
+	where destination.Decision
+}
+
+func serve(ctx context.Context, log localLog, requests <-chan byte, out *replyWriter) (err error) {
+	cfg := log.cfg
 	startCtx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	script, scriptJob := scriptFromEnv()
@@ -154,7 +165,7 @@ func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *
 	if err != nil {
 		return err
 	}
-	if notice := destination.IgnoredVarNoticeFromEnv(cfg.Dir); notice != "" {
+	if notice := log.where.NoticeFromEnv(cfg.Dir); notice != "" {
 		out.writeMessage(notice)
 	}
 	flushTimeout := cmp.Or(max(cfg.CloseTimeout, 0), embedded.DefaultCloseTimeout)
