@@ -22,7 +22,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/guard"
 	typed "github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/handler/export"
-	"github.com/logbraid/logbraid/internal/query/source/directory"
+	"github.com/logbraid/logbraid/internal/query/follow"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -59,9 +59,9 @@ type Alerter struct {
 	stop chan struct{}
 	done chan struct{}
 
-	tail           *directory.Tail // nil until the log exists
-	file           string          // the file that tail reads, relative to dir
-	handlerIndex   int             // index of the handler that writes file; -1 if there is none
+	tail           *follow.Tail // nil until the log exists
+	file           string       // the file that tail reads, relative to dir
+	handlerIndex   int          // index of the handler that writes file; -1 if there is none
 	groups         *groups.Set
 	commands       commandsByGroup
 	commandCache   map[string]jobCommand // by job and app; a cache

@@ -12,7 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/ratelimit"
-	"github.com/logbraid/logbraid/internal/query/source/directory"
+	"github.com/logbraid/logbraid/internal/query/follow"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -79,7 +79,7 @@ type Exporter struct {
 	cancel  context.CancelFunc
 
 	// Owned by the run goroutine, and by Close once that has exited.
-	tail               *directory.Tail
+	tail               *follow.Tail
 	linesRead          uint64 // lines that tail has returned
 	batch              batch
 	batchLimit         int // maximum bytes per batch

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/statefile"
-	"github.com/logbraid/logbraid/internal/query/source/directory"
+	"github.com/logbraid/logbraid/internal/query/follow"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -181,9 +181,9 @@ func (e *Exporter) save() {
 
 // ResumeTail returns a Tail that reads the JSON file at path from a saved cursor. writerStart is the position at which the current
 // collector started writing.
-func ResumeTail(path string, f record.Filter, saved layout.Cursor, writerStart layout.Cursor) *directory.Tail {
+func ResumeTail(path string, f record.Filter, saved layout.Cursor, writerStart layout.Cursor) *follow.Tail {
 	if saved.Generation == writerStart.Generation && saved.Offset > writerStart.Offset {
 		saved = writerStart // a power loss truncated the file, so everything after writerStart is new
 	}
-	return directory.NewTail(path, f, saved)
+	return follow.NewTail(path, f, saved)
 }

@@ -3,6 +3,7 @@
 //
 //	source      the interface, with a package for each kind of source
 //	merge       several sources as one log
+//	follow      a reader's place in files that grow and rotate
 //	jobs        listing and selecting jobs
 //	hintsearch  the search that explains an empty result
 //

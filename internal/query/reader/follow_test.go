@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/follow"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -222,7 +223,7 @@ func TestThrottledReaderSkipsLargeFiles(t *testing.T) {
 	withLog(t, func(l *liveLog) {
 		large := func(n int) { // mostly holes
 			l.write(n)
-			for size := int64(1 << 20); size < maxBacklog+2<<20; size += 1 << 20 {
+			for size := int64(1 << 20); size < follow.MaxBacklog+2<<20; size += 1 << 20 {
 				testutil.Must(l.t, os.Truncate(l.path, size))
 				testutil.AppendFile(l.t, l.path, "\n")
 			}

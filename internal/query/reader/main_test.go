@@ -13,5 +13,4 @@ const (
 	chunkSize     = 64 << 10
 	taskSize      = 1 << 20
 	pageScanLimit = 32 << 20
-	maxBacklog    = 128 << 20
 )

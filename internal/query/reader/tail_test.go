@@ -6,14 +6,14 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/query/source/directory"
+	"github.com/logbraid/logbraid/internal/query/follow"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // drain reads all committed records.
-func drain(t *testing.T, tail *directory.Tail, committed layout.Cursor) (got []int) {
+func drain(t *testing.T, tail *follow.Tail, committed layout.Cursor) (got []int) {
 	t.Helper()
 	for {
 		text, err := tail.Next(t.Context(), committed)
@@ -44,7 +44,7 @@ func TestTailResumesFromCursor(t *testing.T) {
 		if after > 0 {
 			from = end(after)
 		}
-		tail := directory.NewTail(writeLog(t), record.Filter{}, from)
+		tail := follow.NewTail(writeLog(t), record.Filter{}, from)
 		if got := drain(t, tail, end(count)); !slices.Equal(got, upTo(after+1, count)) || tail.MissedFiles != 0 || tail.Cursor != end(count) {
 			t.Errorf("behind %d: %v, %d files missed, now at %v", after, got, tail.MissedFiles, tail.Cursor)
 		}
@@ -55,7 +55,7 @@ func TestTailResumesFromCursor(t *testing.T) {
 	for _, name := range []string{".000001.gz", ".000002"} {
 		testutil.Must(t, os.Remove(path+name))
 	}
-	tail := directory.NewTail(path, record.Filter{Level: record.Warn}, end(5))
+	tail := follow.NewTail(path, record.Filter{Level: record.Warn}, end(5))
 	defer tail.Close()
 	if got := drain(t, tail, end(count)); !slices.Equal(got, []int{30}) || tail.MissedFiles != 2 {
 		t.Errorf("%v, %d files missed", got, tail.MissedFiles)
@@ -72,7 +72,7 @@ func TestTailReadsOnlyCommittedRecords(t *testing.T) {
 		testutil.WriteFile(t, path, text)
 		return layout.Cursor{Generation: 1, Offset: int64(len(text))}
 	}
-	tail := directory.NewTail(path, record.Filter{}, layout.Cursor{})
+	tail := follow.NewTail(path, record.Filter{}, layout.Cursor{})
 	defer tail.Close()
 	first := write(1)
 	before := text

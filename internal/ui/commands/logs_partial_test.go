@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/query/source/directory"
+	"github.com/logbraid/logbraid/internal/query/follow"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -100,9 +100,9 @@ func TestRecordsAreReadOnceUnderLogrotate(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			path, etl := filepath.Join(dir, "logs", "app.jsonl"), record.Filter{Loggers: []string{"etl"}}
-			live, late := directory.NewTail(path, etl, layout.Cursor{}), directory.NewTail(path, etl, layout.Cursor{})
-			got := map[*directory.Tail]string{}
-			drain := func(tail *directory.Tail) {
+			live, late := follow.NewTail(path, etl, layout.Cursor{}), follow.NewTail(path, etl, layout.Cursor{})
+			got := map[*follow.Tail]string{}
+			drain := func(tail *follow.Tail) {
 				committed, err := layout.ReadCommittedCursor(filepath.Dir(path), "app.jsonl")
 				for err == nil {
 					var line []byte
@@ -128,7 +128,7 @@ func TestRecordsAreReadOnceUnderLogrotate(t *testing.T) {
 					}
 				}
 			})
-			for _, tail := range []*directory.Tail{live, late} {
+			for _, tail := range []*follow.Tail{live, late} {
 				if drain(tail); got[tail] != "1234" || tail.MissedFiles != 0 {
 					t.Errorf("cursor (late: %v): %q, %d files missed", tail == late, got[tail], tail.MissedFiles)
 				}

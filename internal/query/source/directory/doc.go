@@ -18,12 +18,10 @@
 //
 //	walk.go      reading the files of one source in order
 //	blocks.go    searching many lines at a time; parallel.go does so on all processors
-//	follow.go    following across rotation, truncation and crash recovery
-//	throttle.go  throttling a follower so that the writer gets the CPU
+//	follow.go    reading the new text that package follow finds
 //	page.go      paging from a bookmark, and the state that pages share
 //	resume.go    positions from which an interrupted read continues
 //	cursor.go    committed records and resumable cursors, for consumers
-//	tail.go      committed records, for the collector's own exporters
 //
 // Jobs:
 //

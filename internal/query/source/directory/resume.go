@@ -95,7 +95,7 @@ func (r *reader) markAfter(text []byte, offset int64) error {
 }
 
 func (r *reader) sendPoint() error {
-	r.point.Generation = r.rotatedGen
+	r.point.Generation = r.sequence.Generation()
 	r.point.Emitter = r.State
 	r.point.Skipped = *r.Skipped
 	r.point.Warned = r.warningsReported

@@ -11,6 +11,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/follow"
 	"github.com/logbraid/logbraid/internal/query/logfile"
 	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/internal/store/timeindex"
@@ -112,7 +113,7 @@ func (r *reader) narrow(ctx context.Context, s span) (_ span, err error) {
 	}
 	if since := r.Filter.Since; !since.IsZero() {
 		s.advance(s.firstToRead())
-		if r.Throttled && exceedsBacklog(all[s.from.file:], s.from.offset) {
+		if r.Throttled && follow.ExceedsBacklog(all[s.from.file:], s.from.offset) {
 			s.advance(estimateByTime(ctx, all, since))
 			s.advance(firstModifiedSince(all, since))
 		}
@@ -184,7 +185,7 @@ func (r *reader) findTailStart(ctx context.Context, s span) (position, error) {
 				next = s.files[begin.file-1].EstimateTextSize()
 			}
 		}
-		gaveUp = r.Throttled && read+next > maxBacklog/2 && begin != s.from
+		gaveUp = r.Throttled && read+next > follow.MaxBacklog/2 && begin != s.from
 		return gaveUp
 	})
 	if err == nil && gaveUp {
@@ -209,7 +210,7 @@ func (s span) eachChunkBackward(read func(file int, begin, end int64) error, eno
 					return err
 				}
 				w.to = begin
-				size = min(2*size, maxBacklog/8)
+				size = min(2*size, follow.MaxBacklog/8)
 			}
 		}
 	}

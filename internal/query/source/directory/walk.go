@@ -13,6 +13,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/query/emit"
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/follow"
 	"github.com/logbraid/logbraid/internal/query/logfile"
 	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -42,16 +43,11 @@ type reader struct {
 
 	doneBytes, totalBytes int64 // stored bytes of the finished files, and of all; for Progress
 
-	rotatedGen       uint64 // generation of the newest rotated file that was read or skipped
-	unnumberedFiles  uint64 // active files followed since then, whose generations are unknown
-	activeGen        uint64 // lower bound of the active file's generation at the start; 0 if unknown or already checked
-	externalRotation bool   // another program also rotates the files, so a gap in the generations proves nothing
+	sequence follow.Sequence
 
 	// State of a follower.
-	doneHeads    []doneHead // heads of the newest files that were read or skipped, oldest first
-	resumeOffset int64      // the offset reached in the last of them when it was emptied, as by copytruncate
-	slice        timeSlice
-	jobWatch     *jobEndWatch // nil unless the Request has UntilJobEnd
+	throttle follow.Throttle
+	jobWatch *jobEndWatch // nil unless the Request has UntilJobEnd
 
 	warningsReported bool
 
@@ -111,6 +107,8 @@ func (r *reader) read(ctx context.Context) error {
 
 // readExisting reads the files that exist now, from the start of the request's span.
 func (r *reader) readExisting(ctx context.Context) error {
+	r.sequence = follow.NewSequence(r.source.Path, r.Wait != nil)
+	r.throttle = follow.Throttle{Path: r.source.Path, Throttled: r.Throttled}
 	// Read before the listing, so that it is not newer than the files; zero without a journal.
 	written, _ := layout.ReadCommittedCursor(r.source.Dir, r.source.Name)
 	all, done, err := r.source.open()
@@ -143,25 +141,15 @@ func (r *reader) readExisting(ctx context.Context) error {
 	if requested.to.offset >= 0 {
 		r.Wait = nil // the job has ended, so there is nothing to follow
 	}
-	for _, p := range all {
-		r.externalRotation = r.externalRotation || p.Scheme > layout.SchemeNative
-	}
-	before, toRead := all[:requested.from.file], all[requested.from.file:requested.to.file+1]
-	r.rotatedGen = logfile.MaxGeneration(before)
-	if first := toRead[0].Generation; first > 0 {
-		r.rotatedGen = max(r.rotatedGen, first-1) // files deleted before the start of the span are not a gap
-	}
-	for _, p := range before[max(0, len(before)-maxDoneHeads):] {
-		r.markDone(p)
-	}
+	r.sequence.Start(all, requested.from.file, written.Generation)
+	toRead := all[requested.from.file : requested.to.file+1]
 	for i := 0; r.Progress != nil && i < len(toRead); i++ {
 		r.totalBytes += toRead[i].Size()
 	}
-	r.activeGen = written.Generation
 	if err := r.markStart(requested); err != nil {
 		return err
 	}
-	r.beginTimeSlice()
+	r.throttle.Begin(r.bytesRead)
 	return r.readFiles(ctx, toRead, requested.from.offset, requested.to.offset)
 }
 
@@ -186,24 +174,17 @@ func (s Source) open() (all []logfile.File, done func(), err error) {
 // in the last, or -1 for its end.
 func (r *reader) readFiles(ctx context.Context, all []logfile.File, from, to int64) error {
 	for i, p := range all {
-		if r.detectGapBefore(all, i) {
+		if r.sequence.Enter(all, i) {
 			if err := r.reportDeletedFile(); err != nil {
 				return err
 			}
-		}
-		if p.Generation > 0 {
-			r.rotatedGen = p.Generation
-			r.unnumberedFiles = 0
-		}
-		if p.ActiveHandle == nil {
-			r.markDone(p)
 		}
 		r.end = math.MaxInt64
 		if i == len(all)-1 && to >= 0 {
 			r.end = to
 		}
 		var err error
-		if r.Throttled && p.ActiveHandle == nil && exceedsBacklog(all[i:], from) {
+		if r.Throttled && p.ActiveHandle == nil && follow.ExceedsBacklog(all[i:], from) {
 			err = r.ShowNote(fellBehindNote)
 		} else {
 			err = r.readFile(ctx, p, from)
@@ -220,22 +201,6 @@ func (r *reader) readFiles(ctx context.Context, all []logfile.File, from, to int
 		}
 	}
 	return nil
-}
-
-// detectGapBefore reports whether a gap in the generations or file names shows that a file is missing before all[i]. It also
-// updates r.activeGen and r.externalRotation.
-func (r *reader) detectGapBefore(all []logfile.File, i int) bool {
-	p := all[i]
-	generation := p.Generation
-	if p.ActiveHandle != nil && i > 0 && r.activeGen < maxGenerationGap {
-		generation = r.activeGen
-	}
-	if i == len(all)-1 {
-		r.activeGen = 0
-	}
-	r.externalRotation = r.externalRotation || p.Scheme > layout.SchemeNative
-	generationSkipped := !r.externalRotation && generation > r.rotatedGen+r.unnumberedFiles+1
-	return generationSkipped || i > 0 && layout.CountMissingBetween(all[i-1].File, p.File) > 0
 }
 
 func (r *reader) reportDeletedFile() error {
@@ -296,7 +261,7 @@ func (r *reader) readTimeSlice(ctx context.Context, l *logfile.LineReader) (atEn
 	defer func() { r.pool.stop() }() // also if show panics
 	for err == nil && l.In.Offset < r.end {
 		err = r.readChunk(ctx, l)
-		if err == nil && r.Wait != nil && r.slice.expired() {
+		if err == nil && r.Wait != nil && r.throttle.Expired() {
 			return false, nil
 		}
 	}

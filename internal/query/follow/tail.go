@@ -1,4 +1,4 @@
-package directory
+package follow
 
 import (
 	"cmp"
@@ -16,7 +16,7 @@ import (
 )
 
 // A Tail reads the committed records of a log, and can resume at the same place after a restart. The collector passes it the
-// committed position. Committed data never changes, so unlike Follow, a Tail needs no deduplication.
+// committed position. Committed data never changes, so unlike an [ActiveFile], a Tail needs no deduplication.
 type Tail struct {
 	Cursor      layout.Cursor // after the last record that Next returned or filtered out
 	MissedFiles int           // files that were deleted or damaged before they were read
@@ -84,10 +84,6 @@ func (t *Tail) nextFile() {
 	t.Close()
 	t.Cursor = layout.Cursor{Generation: t.Cursor.Generation + 1}
 }
-
-// maxGenerationGap is more files than a log ever loses. A larger jump in generations means that a collector took a Unix time in a
-// file name for a generation.
-const maxGenerationGap = 10_000_000
 
 // countMissed adds the generations from t.Cursor's up to, but not including, upTo to t.MissedFiles.
 func (t *Tail) countMissed(upTo uint64) {
