@@ -23,7 +23,12 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-const slowLinkRate = 50_000 // bytes per second
+const (
+	slowLinkRate = 50_000 // bytes per second
+
+	shippedWriteDeadline = 2 * time.Second // of nats.conf and the embedded master
+	raisedWriteDeadline  = 2 * time.Minute
+)
 
 // A slowLink connects consumers to a server in virtual time.
 type slowLink struct {
@@ -36,7 +41,7 @@ type slowLink struct {
 }
 
 // withSlowLink runs a test in a process of its own: nats.go pools its timers, which must not enter or leave a synctest bubble.
-func withSlowLink(t *testing.T, test func(*slowLink)) {
+func withSlowLink(t *testing.T, writeDeadline time.Duration, test func(*slowLink)) {
 	if os.Getenv("TEST_SLOW_LINK") == "" {
 		child := testutil.Self("TEST_SLOW_LINK=1")
 		child.Args = append(child.Args, "-test.run="+t.Name()+"$", "-test.timeout="+testutil.Timeout.String())
@@ -47,7 +52,7 @@ func withSlowLink(t *testing.T, test func(*slowLink)) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		s := testutil.Value(server.NewServer(&server.Options{
-			DontListen: true, NoSigs: true, JetStream: true, StoreDir: t.TempDir(), WriteDeadline: 2 * time.Minute,
+			DontListen: true, NoSigs: true, JetStream: true, StoreDir: t.TempDir(), WriteDeadline: writeDeadline,
 		}))
 		s.Start()
 		nc := natsclient.Connect(t, "", nats.InProcessServer(s))
@@ -140,7 +145,7 @@ func TestSlowLinkAdvancesEachKindOfReader(t *testing.T) {
 		"group committing":   {Group: "g", ManualCommit: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withSlowLink(t, func(l *slowLink) {
+			withSlowLink(t, raisedWriteDeadline, func(l *slowLink) {
 				for i := range uint64(4) {
 					l.worker.store(span(i*perMessage+1, (i+1)*perMessage)...)
 				}
@@ -160,8 +165,35 @@ func TestSlowLinkAdvancesEachKindOfReader(t *testing.T) {
 	}
 }
 
+// The link has no socket buffer, so each pull request must fit into the deadline.
+func TestSlowLinkCarriesSmallMessagesWithTheShippedDeadline(t *testing.T) {
+	const records = 8400
+	for name, c := range map[string]struct {
+		cfg        Config
+		perMessage uint64
+	}{
+		"live 4 KiB":     {Config{}, 25},
+		"live 64 KiB":    {Config{}, 420},
+		"durable 64 KiB": {Config{Durable: "d"}, 420},
+		"group 4 KiB":    {Config{Group: "g"}, 25},
+		"group 64 KiB":   {Config{Group: "g"}, 420},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withSlowLink(t, shippedWriteDeadline, func(l *slowLink) {
+				for first := uint64(1); first <= records; first += c.perMessage {
+					l.worker.store(span(first, first+c.perMessage-1)...)
+				}
+				l.expect(l.start(c.cfg), 1, records, 40*time.Second)
+				if got := l.server.NumSlowConsumers(); got != 0 {
+					l.Errorf("the server disconnected the reader %d times, want 0", got)
+				}
+			})
+		})
+	}
+}
+
 func TestSlowLinkThatFallsSilentIsNoticed(t *testing.T) {
-	withSlowLink(t, func(l *slowLink) {
+	withSlowLink(t, raisedWriteDeadline, func(l *slowLink) {
 		l.worker.store(1)
 		l.worker.store(span(2, 6000)...)
 		c := l.start(Config{Durable: "d", ManualCommit: true})
@@ -182,7 +214,7 @@ func TestSlowLinkThatFallsSilentIsNoticed(t *testing.T) {
 
 // The replies to other requests keep arriving, and must not count as heartbeats.
 func TestSlowLinkThatLosesAPullIsNoticed(t *testing.T) {
-	withSlowLink(t, func(l *slowLink) {
+	withSlowLink(t, raisedWriteDeadline, func(l *slowLink) {
 		l.worker.store(1)
 		l.losesPulls.Store(true)
 		c := l.start(Config{})

@@ -39,8 +39,8 @@ const (
 	readyTimeout = 10 * time.Second
 
 	// writeDeadline is how long the server waits for a reader that reads nothing, such as
-	// an analyst's program that was stopped, before it disconnects it. The worker whose
-	// message it is waits as well; nats-server's own 10 s are for readers far away.
+	// an analyst's program that was stopped, before it disconnects it. Until then its
+	// messages queue in the master's memory; nats-server's own 10 s are for readers far away.
 	writeDeadline = 2 * time.Second
 
 	// syncInterval is how much of the stream a power cut may lose. NATS's default is two minutes.
