@@ -21,6 +21,7 @@ type Emitter struct {
 	FailsPrefilter bool // Result.FailsPrefilter of the current line
 
 	contextBefore [][]byte // the last lines that were not shown, at most ContextRecords
+	evicted       int      // how many lines have left contextBefore unshown
 }
 
 // State is what an Emitter needs to continue a read, unless it HoldsContext.
@@ -34,6 +35,12 @@ type State struct {
 
 // HoldsContext reports whether a later match may yet show lines that were already processed.
 func (e *Emitter) HoldsContext() bool { return len(e.contextBefore) > 0 }
+
+// ContextWindow returns the range of the held lines, counted among the processed lines that were not shown. No match can show
+// those before begin any more.
+func (e *Emitter) ContextWindow() (begin, end int) {
+	return e.evicted, e.evicted + len(e.contextBefore)
+}
 
 // New returns the emitter for one read.
 func New(req source.Request, out source.Sink) *Emitter {
@@ -125,6 +132,7 @@ func (e *Emitter) ProcessLine(line []byte) error {
 		copy(e.contextBefore, e.contextBefore[1:])
 		e.contextBefore[len(e.contextBefore)-1] = append(oldest[:0], line...)
 		e.AfterGap = true
+		e.evicted++
 	}
 	return nil
 }

@@ -132,3 +132,64 @@ func TestResumingAJobWhoseStartWasDeleted(t *testing.T) {
 		t.Errorf("got %.80q, %v; want a refusal", got.results, got.err)
 	}
 }
+
+// Record 1 is the only match before the interruption, and record 9 the next.
+func TestResumingWithContextLongAfterAMatch(t *testing.T) {
+	for name, c := range map[string]struct {
+		deleted int // files, oldest first
+		want    []int
+	}{
+		"retention took what was searched": {5, []int{-7, -8, 9}},
+		"retention took context":           {7, []int{notice, -8, 9}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newLog(t)
+			testutil.AppendFile(t, l.path, line("w1", 1, record.Info, "refused"))
+			for g := 1; g <= 7; g++ {
+				l.rotate(g)
+				l.write(g + 1)
+			}
+			req := Request{Filter: filter.Filter{Grep: regexp.MustCompile("refused")}, ContextRecords: 2}
+			positions := readMarked(t, l.path, req).positions
+			req.Resume = positions[len(positions)-1]
+			for g := 1; g <= c.deleted; g++ {
+				testutil.Must(t, os.Remove(l.name(g)))
+			}
+			testutil.AppendFile(t, l.path, line("w9", 9, record.Info, "refused"))
+			wantRead(t, open(t, l.path), req, c.want...)
+		})
+	}
+}
+
+// Small files give a position after every few records. A missing file puts a note between two of them.
+func TestEveryPositionKeepsContextAndNotes(t *testing.T) {
+	random := rand.New(rand.NewPCG(2, 0))
+	l := newLog(t)
+	generation := 0
+	for n := 1; n <= 80; n++ {
+		message := "fine"
+		if random.IntN(12) == 0 {
+			message = "refused"
+		}
+		testutil.AppendFile(t, l.path, line("w1", n, record.Info, message))
+		if random.IntN(2) == 0 {
+			generation++
+			if generation%9 == 0 {
+				generation++
+			}
+			l.rotate(generation)
+		}
+	}
+	for _, req := range []Request{{ContextRecords: 1}, {ContextRecords: 3}, {ContextRecords: 2, Last: 3}} {
+		req.Filter.Grep = regexp.MustCompile("refused")
+		whole := readMarked(t, l.path, req)
+		testutil.Must(t, whole.err)
+		for i, position := range whole.positions {
+			req.Resume = position
+			got, want := readMarked(t, l.path, req), whole.results[whole.before[i]:]
+			if got.err != nil || !slices.Equal(got.results, want) {
+				t.Fatalf("context %d from %s: got %q, %v; want %q", req.ContextRecords, position, got.results, got.err, want)
+			}
+		}
+	}
+}

@@ -60,7 +60,7 @@ func (r *reader) eachBlock(ctx context.Context, l *logfile.LineReader, end int64
 }
 
 // searchWithContext passes the emitter a block's candidates, and the lines between them that may be their context.
-// The block starts at offset. Its end rarely has a position, so one is marked after its first match.
+// The block starts at offset. The next match discards a deferred position at its end, so one is marked after its first match.
 func (r *reader) searchWithContext(block []byte, offset int64) error {
 	marked := false
 	at := 0

@@ -66,7 +66,7 @@ func (r *reader) markStart(s span) error {
 	for i := len(s.files) - 1; i >= 0 && r.Wait == nil && r.point.LastHead == 0; i-- {
 		r.point.LastHead = s.files[i].Head()
 	}
-	return r.sendPoint()
+	return r.Mark(r.encodePoint(r.State))
 }
 
 // markAfter marks the position after text, which is whole lines and ends at offset. Everything before it must be emitted.
@@ -76,9 +76,6 @@ func (r *reader) markAfter(text []byte, offset int64) error {
 		return nil
 	}
 	f.reached = offset
-	if r.HoldsContext() {
-		return nil
-	}
 	if offset > f.committed {
 		f.committed = r.source.committedOffset(f.File)
 	}
@@ -91,16 +88,51 @@ func (r *reader) markAfter(text []byte, offset int64) error {
 	suffix := text[max(0, len(text)-logfile.LineSuffixLen) : len(text)-1] // a file's last line may lack the newline
 	r.point.Head, r.point.Offset = f.head, offset
 	r.point.SuffixLen, r.point.Checksum = int64(len(suffix)), crc32.ChecksumIEEE(suffix)
-	return r.sendPoint()
+	if r.HoldsContext() {
+		return r.deferPoint()
+	}
+	return r.Mark(r.encodePoint(r.State))
 }
 
-func (r *reader) sendPoint() error {
+// A deferredPoint is a position after lines that a later match may show as context. It becomes valid once newer lines have
+// displaced them all, provided that nothing was shown meanwhile.
+type deferredPoint struct {
+	position  source.Position
+	windowEnd int // of the emitter's ContextWindow at the position
+}
+
+// deferPoint marks the deferred point if it has become valid, and then defers the current one.
+func (r *reader) deferPoint() error {
+	begin, end := r.ContextWindow()
+	if d := r.deferred; d != nil {
+		if begin < d.windowEnd {
+			return nil
+		}
+		if err := r.Mark(d.position); err != nil {
+			return err
+		}
+	}
+	state := r.State
+	state.AfterGap = true // the held lines will have been omitted
+	r.deferred = &deferredPoint{position: r.encodePoint(state), windowEnd: end}
+	return nil
+}
+
+// discardingDeferred wraps show, since a position must reach the sink before the results that follow it.
+func (r *reader) discardingDeferred(show func(source.Result) error) func(source.Result) error {
+	return func(f source.Result) error {
+		r.deferred = nil
+		return show(f)
+	}
+}
+
+func (r *reader) encodePoint(state emit.State) source.Position {
 	r.point.Generation = r.sequence.Generation()
-	r.point.Emitter = r.State
+	r.point.Emitter = state
 	r.point.Skipped = *r.Skipped
 	r.point.Warned = r.warningsReported
 	encoded, _ := json.Marshal(r.point) // cannot fail: it has only numbers and strings
-	return r.Mark(encoded)
+	return encoded
 }
 
 func (s Source) logID() string {

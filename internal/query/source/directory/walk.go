@@ -52,12 +52,16 @@ type reader struct {
 	warningsReported bool
 
 	point      resumePoint // the latest position
+	deferred   *deferredPoint
 	markedFile markedFile
 }
 
 // Read implements [source.Source].
 func (s Source) Read(ctx context.Context, req source.Request, out source.Sink) error {
 	r := &reader{source: s, Emitter: emit.New(req, out)}
+	if r.Mark != nil && r.ContextRecords > 0 {
+		r.Show = r.discardingDeferred(r.Show)
+	}
 	if r.Resume == nil {
 		return r.read(ctx)
 	}
