@@ -4,10 +4,11 @@ package programs
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
-// TestPythonUnitTests runs python/tests.
+// TestPythonUnitTests runs python/tests, and reports their skips as its own.
 func TestPythonUnitTests(t *testing.T) {
 	j := newScript(t)
 	files, _ := filepath.Glob("../../python/*/*.py")
@@ -15,7 +16,12 @@ func TestPythonUnitTests(t *testing.T) {
 		j.source(file) // so that a change invalidates go test's cached result
 	}
 	j.env = append(j.env, "PYTEST_DISABLE_PLUGIN_AUTOLOAD=1", "PYTEST_ADDOPTS=")
-	p := j.program(j.python("pytest"), "-m", "pytest", "-q", "-p", "no:cacheprovider", j.source("../../python/tests"))
+	p := j.program(j.python("pytest"), "-m", "pytest", "-qrs", "-p", "no:cacheprovider", j.source("../../python/tests"))
 	<-p.Done() // on a busy machine a whole suite outlasts the timeout of WaitOK
 	p.WaitOK()
+	for line := range strings.Lines(p.Stdout()) {
+		if reason, ok := strings.CutPrefix(line, "SKIPPED "); ok {
+			t.Run("skipped", func(t *testing.T) { t.Skip(reason) })
+		}
+	}
 }
