@@ -13,10 +13,6 @@ jobs:
   full:
     runs-on: ubuntu-latest
     timeout-minutes: 180
-    strategy:
-      fail-fast: false
-      matrix:
-        script: [.ci/run, .ci/full]
     container:
       image: golang:1.26-bookworm
       options: --privileged --init
@@ -26,7 +22,7 @@ jobs:
           fetch-depth: 0 # tests/compat reads the releases
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: ${{ matrix.script }}
+      - run: .ci/full -docker # the container has no Docker
 
   vulnerabilities:
     runs-on: ubuntu-latest
