@@ -1,7 +1,7 @@
 // Package mutants breaks the product on purpose, one rule at a time, and sees that a test fails each time. It answers the question that
 // tests which pass leave open: would they fail if the product were wrong?
 //
-//	TEST_LONG=1 go test ./tests/mutants                       all of them
+//	TEST_LONG=1 go test -v ./tests/mutants                    all of them, with a table of the results
 //	TEST_LONG=1 go test ./tests/mutants -run TestMutants/ack  those whose name has "ack"
 //
 // A mutant names a function and what is left out or changed in it, not its text, so that it outlives most refactorings. The compiler is
@@ -9,11 +9,13 @@
 package mutants
 
 import (
+	"fmt"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+	"text/tabwriter"
 
 	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -39,13 +41,13 @@ var mutants = []mutant{
 	{"what a failed sync was for is not written again", "internal/store/logdir", "rewrite", prepend("if true { return nil }"), "TestPowerCutAfterFailedSync"},
 	{"two collectors on one directory", "internal/base/filesystem", "acquireLock", prepend("try = func(*os.File, bool) (bool, error) { return true, nil }"), "TestSecondLockFailsAndNamesHolder"},
 	{"records are released when sent, not when acknowledged", "internal/worker/sender", "delivery.publish", prepend("d.ring.Release(d.out.batch.Last)"), "pkg/publisher TestCloseWithDeadline|TestDrainWithDeadline"},
-	{"a full stream's refusal counts as an acknowledgement", "internal/worker/sender", "Sender.parsePubAck", forceFalse("Error"), "pkg/publisher TestStreamAppliesBackpressureWhenFull"},
+	{"a full stream's refusal counts as an acknowledgement", "internal/worker/sender", "Sender.parsePubAck", forceFalse("Error"), "TestOnlyAStoredBatchIsAcknowledged"},
 	{"the end of a run is not sent", "internal/worker/sender", "Sender.EndRun", prepend("if true { return nil }"), "pkg/publisher TestEveryRecordOnceInOrder|TestOverflowSheds"},
 	{"a dead worker's records are thrown away", "internal/worker/sender", "drainer.sendBatch", prepend("if true { return false, nil }"), "pkg/publisher TestKilledUnderLoad|TestDrainWithDeadline"},
 	{"a dropped record has no number", "internal/store/ring", "Ring.CountDrop", add("dropped", -1), "TestBatchCountsDrops"},
-	{"a consumer goes on by seq in a replaced stream", "pkg/consumer", "feed.locateAndAttach", forceFalse("MismatchReason"), "tests/sim TestSimulation"},
-	{"the verdicts of several logs are added up", "internal/admin/status", "CombinedVerdict", prepend("for i := range stored { stored[i].Runs = nil }"), "tests/sim TestSimulation"},
-	{"a consumer skips the record that it failed on", "pkg/consumer", "dirReader.handleResult", forceFalse("errStopped"), "tests/sim TestSimulation"},
+	{"a consumer goes on by seq in a replaced stream", "pkg/consumer", "feed.locateAndAttach", forceFalse("MismatchReason"), "tests/sim TestConsumersDetectRecreatedStream"},
+	{"the verdicts of several logs are added up", "internal/admin/status", "CombinedVerdict", prepend("for i := range stored { stored[i].Runs = nil }"), "TestStoredLogExplainsUnseenRecords"},
+	{"a consumer skips the record that it failed on", "pkg/consumer", "dirReader.handleResult", forceFalse("errStopped"), "TestDirRedeliversLastRecordAfterEarlyLoopExit"},
 }
 
 // Each mutant's place is still there. This is what tells after a refactoring that a mutant needs another function.
@@ -57,28 +59,49 @@ func TestMutantsApply(t *testing.T) {
 	}
 }
 
-// control changes nothing. If the slowest of the tests above catches it, their failures prove nothing.
-var control = mutant{"control", "pkg/consumer", "dirReader.handleResult", prepend("_ = 0"), "tests/sim TestSimulation"}
+// control changes nothing. If it counts as caught, the other results prove nothing.
+var control = mutant{"control", "pkg/consumer", "dirReader.handleResult", prepend("_ = 0"), "TestDirRedeliversLastRecordAfterEarlyLoopExit"}
 
 // Each mutant compiles, and then an assertion of the tests for its rule fails.
 func TestMutants(t *testing.T) {
 	long.Only(t)
-	expect := func(m mutant, want result) {
+	all := append([]mutant{control}, mutants...)
+	rows := make([]string, len(all))
+	t.Cleanup(func() { logTable(t, rows) }) // after the parallel subtests
+	for i, m := range all {
 		t.Run(m.name, func(t *testing.T) {
 			t.Parallel()
+			want := caught
+			if m.name == control.name {
+				want = survived
+			}
 			out, err := m.runTests(t)
-			if got := resultOf(out, err == nil); got != want {
+			got := resultOf(out, err == nil)
+			rows[i] = fmt.Sprintf("%s\t%s\t%s\n", m.name, got, firstFailure(out))
+			if got != want {
 				t.Errorf("%s: got %s, want %s:\n%s", m.caughtBy, got, want, out)
 			}
 		})
 	}
-	expect(control, survived)
-	for _, m := range mutants {
-		expect(m, caught)
-	}
 }
 
-// runTests runs the mutant's tests with the seeds of the gate. Those of TEST_LONG would outlast the timeout.
+func logTable(t *testing.T, rows []string) {
+	table := tabwriter.NewWriter(t.Output(), 0, 0, 2, ' ', 0)
+	fmt.Fprint(table, "mutant\tresult\tfailing test\n", strings.Join(rows, ""))
+	testutil.Must(t, table.Flush())
+}
+
+// firstFailure returns the name and duration of the first test that failed, or "".
+func firstFailure(out string) string {
+	_, rest, _ := strings.Cut(out, "--- FAIL: ")
+	line, _, _ := strings.Cut(rest, "\n")
+	return line
+}
+
+// timeout is less than the minute or more that tests wait for a condition, so a wait that expires catches no mutant.
+const timeout = "55s"
+
+// runTests runs the mutant's tests with the rounds of the gate. Those of TEST_LONG would outlast the timeout.
 func (m mutant) runTests(t *testing.T) (string, error) {
 	root, err := filepath.Abs(filepath.Join("..", ".."))
 	testutil.Must(t, err)
@@ -90,7 +113,7 @@ func (m mutant) runTests(t *testing.T) (string, error) {
 	if !elsewhere {
 		in, run = m.pkg, m.caughtBy
 	}
-	cmd := exec.Command("go", "test", "-count=1", "-vet=off", "-failfast", "-timeout=5m", "-overlay="+list, "-run="+run, "./"+in)
+	cmd := exec.Command("go", "test", "-count=1", "-vet=off", "-failfast", "-timeout="+timeout, "-overlay="+list, "-run="+run, "./"+in)
 	cmd.Dir = root
 	cmd.Env = append(cmd.Environ(), "TEST_LONG=", "TEST_FULL=", "CI=true")
 	out, err := cmd.CombinedOutput()

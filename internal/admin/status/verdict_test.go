@@ -83,6 +83,17 @@ func TestMergeCountsARunOnce(t *testing.T) {
 	}
 }
 
+// A run's first ten records went to an earlier log, which has all or some of them.
+func TestStoredLogExplainsUnseenRecords(t *testing.T) {
+	running := healthyReport(collector.RunStats{Run: "r", Totals: collector.Totals{Logged: 30, Written: 20, Unseen: 10}})
+	for stored, want := range map[uint64]uint64{10: 0, 6: 4} {
+		earlier := verdict.LogSummary{Verdict: verdict.Of(), Runs: []verdict.RunCounts{{Run: "r", LastSeq: stored}}}
+		if got := CombinedVerdict([]Report{running}, earlier); got.Count(verdict.Unseen) != want {
+			t.Errorf("with %d records stored: got %q, want %d unseen", stored, got, want)
+		}
+	}
+}
+
 func TestMetricsDuringStartup(t *testing.T) {
 	for ready, want := range map[bool]string{false: "\nlogbraid_starting 1\n", true: "\nlogbraid_ready 1\n"} {
 		w := httptest.NewRecorder()
