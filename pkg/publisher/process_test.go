@@ -38,7 +38,7 @@ var roles = map[string]func(cfg publisher.Config) error{
 func TestHelperProcess(t *testing.T) {
 	role, ok := roles[os.Getenv(roleEnv)]
 	if !ok {
-		t.Skip("not a child")
+		return
 	}
 	go func() {
 		err := role(publisher.Config{

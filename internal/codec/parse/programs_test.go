@@ -178,7 +178,7 @@ func TestGoPanicWithManyGoroutines(t *testing.T) {
 // TestPanicHelperProcess is the child process of the previous test.
 func TestPanicHelperProcess(t *testing.T) {
 	if os.Getenv("LINES_TEST_PANIC") == "" {
-		t.Skip("only as a program")
+		return
 	}
 	for range 3000 {
 		go func() { select {} }()

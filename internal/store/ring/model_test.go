@@ -70,12 +70,14 @@ func TestRingMatchesModel(t *testing.T) {
 				}
 			},
 			"discard": func(t *rapid.T) {
-				if len(model) == 0 {
-					t.Skip("empty")
+				ok := r.RejectOldest()
+				if ok != (len(model) > 0) {
+					t.Fatalf("rejected: %v, with %d records held", ok, len(model))
 				}
-				r.RejectOldest()
-				model = model[1:]
-				rejected++
+				if ok {
+					model = model[1:]
+					rejected++
+				}
 			},
 			"next": func(t *rapid.T) {
 				maxBytes := rapid.IntRange(1, 20_000).Draw(t, "bytes")
