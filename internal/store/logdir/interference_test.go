@@ -48,10 +48,14 @@ func TestExternalRotationAtEveryCall(t *testing.T) {
 			for _, synced := range []bool{false, true} {
 				t.Run(fmt.Sprintf("%s/%s/synced=%v", name, suffix, synced), func(t *testing.T) {
 					r := externalRotation{rotate: rotate, suffix: suffix, synced: synced}
-					for first := range r.run(t, nil) {
+					undisturbedCalls := r.run(t, nil)
+					for first := range undisturbedCalls {
 						for _, order := range [][]string{{"a.jsonl", "b.jsonl"}, {"b.jsonl", "a.jsonl"}} {
-							for second := first; second < r.run(t, map[string]int{order[0]: first, order[1]: second}); {
-								second += step
+							for second := first; ; second += step {
+								calls := r.run(t, map[string]int{order[0]: first, order[1]: second})
+								if second >= calls { // a rotation changes the number of calls
+									break
+								}
 							}
 						}
 					}
