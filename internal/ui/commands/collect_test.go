@@ -98,15 +98,16 @@ func TestSecondSignalQuits(t *testing.T) {
 	t.Parallel()
 	p, server, _ := startCollector(t, []string{"LOGBRAID_CLOSE_TIMEOUT=10m"})
 	server.Pause() // so that the end of the subscription is never confirmed
+	began := time.Now()
 	p.Signal(syscall.SIGINT)
 	untilStderr(t, p, "stopping")
-	began := time.Now()
 	harness.Until(t, "the program to quit", func() bool {
-		if time.Since(began) > 2*signalDebounce {
-			p.Signal(syscall.SIGTERM)
-		}
+		p.Signal(syscall.SIGTERM)
 		return p.Exited()
 	})
+	if lived := time.Since(began); lived < signalDebounce { // a slow machine only makes it longer
+		t.Errorf("quit after %v, want it to ignore the signals of the first %v", lived, signalDebounce)
+	}
 	if code := p.Wait(); code != 1 || !strings.Contains(p.Stderr(), "quit without waiting") {
 		t.Errorf("exit code %d:\n%s", code, p.Stderr())
 	}
@@ -128,34 +129,26 @@ func TestCollectNotifiesSystemd(t *testing.T) {
 // A storm of signals has the same effect as a single signal.
 //
 // Signals within signalDebounce count as one, by the program's clock. On a busy machine the program may receive the last signal
-// later than that, and then it must quit. The test therefore retries.
+// later than that, and then it must quit.
 func TestSignalStormCountsAsOneSignal(t *testing.T) {
-	for range 20 {
-		if p := sendSignalStorm(t); p.ProcessState().Success() {
-			return
-		} else if !strings.Contains(p.Stderr(), "quit without waiting") {
-			t.Fatalf("%v:\n%s", p.State(), p.Stderr())
-		}
-	}
-	t.Error("a storm of signals makes the program quit")
-}
-
-func sendSignalStorm(t *testing.T) *harness.Process {
-	t.Helper()
 	p, server, dir := startCollector(t, nil)
 	publish(t, server.Connect(), "logs.etl.w1", `{"msg":"before the storm"}`)
 	for range 20 {
 		p.Signal(syscall.SIGHUP)
 	}
+	began := time.Now()
 	for range 5 {
 		p.Signal(syscall.SIGTERM)
 		p.Signal(syscall.SIGHUP)
 		p.Signal(syscall.SIGINT)
 	}
-	if p.Wait() == 0 {
+	code := p.Wait()
+	lived := time.Since(began)
+	if code == 0 {
 		untilFile(t, filepath.Join(dir, "logs", "app.jsonl"), "before the storm")
+	} else if lived < signalDebounce || !strings.Contains(p.Stderr(), "quit without waiting") {
+		t.Errorf("%v after %v:\n%s", p.State(), lived, p.Stderr())
 	}
-	return p
 }
 
 func TestHealthcheck(t *testing.T) {

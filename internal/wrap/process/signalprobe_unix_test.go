@@ -5,11 +5,13 @@ package process
 import (
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
+// startedProbe must be called outside a synctest bubble. Virtual time then stands still while the probe waits for its shell.
 func startedProbe(t *testing.T) *signalProbe {
 	p := new(signalProbe)
 	p.start(false)
@@ -21,12 +23,18 @@ func startedProbe(t *testing.T) *signalProbe {
 func TestProbeWaitsForSenderThatSignalsWrapperFirst(t *testing.T) {
 	for _, sig := range []syscall.Signal{syscall.SIGTERM, syscall.SIGALRM} { // the second kills the shell
 		p := startedProbe(t)
-		// On a busy machine the first poll may use up the wait.
-		testutil.Until(t, "a signal during the wait", func() bool {
-			return p.gotToo(sig, func() bool {
-				_ = p.shell.cmd.Process.Signal(sig)
+		synctest.Test(t, func(t *testing.T) {
+			defer p.stop() // a replacement of the shell belongs to the bubble
+			began := time.Now()
+			matched := p.gotToo(sig, func() bool {
+				if time.Since(began) == probeWait/2 {
+					testutil.Must(t, p.shell.cmd.Process.Signal(sig))
+				}
 				return true
 			})
+			if !matched {
+				t.Errorf("the probe has missed a %s in the middle of its wait", SignalName(sig))
+			}
 		})
 	}
 }
@@ -41,13 +49,17 @@ func TestProbeForgetsSignalThatSparedWrapper(t *testing.T) {
 
 func TestQueuedRepeatDoesNotWaitAgain(t *testing.T) {
 	p := startedProbe(t)
-	testutil.Until(t, "a repeat without a wait", func() bool { // a busy machine may separate the two calls
-		p.gotToo(syscall.SIGTERM, func() bool { return true })
-		waited := false
-		matched := p.gotToo(syscall.SIGTERM, func() bool {
-			waited = true
-			return false
-		})
-		return !matched && !waited
+	synctest.Test(t, func(t *testing.T) {
+		expectWait := func(what string, want time.Duration) {
+			began := time.Now()
+			matched := p.gotToo(syscall.SIGTERM, func() bool { return true })
+			if got := time.Since(began); matched || got != want {
+				t.Errorf("%s: got %v after %v, want false after %v", what, matched, got, want)
+			}
+		}
+		expectWait("the first signal", probeWait)
+		expectWait("a queued repeat", 0)
+		time.Sleep(probePollInterval)
+		expectWait("a later signal", probeWait)
 	})
 }
