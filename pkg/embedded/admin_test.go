@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -30,13 +31,13 @@ func TestChangeLevels(t *testing.T) {
 			m := start(t, cfg)
 			w1, other := workerPublisher(t, m, "w1"), workerPublisher(t, m, "other")
 			ctx := testutil.Context(t)
-			var workers []record.Identity
-			for len(workers) == 0 { // on a busy machine the confirmation may arrive too late
-				var err error
-				if workers, err = m.ChangeLevels(ctx, collector.LevelChange{Levels: "error", Workers: []string{"w*"}, For: time.Hour}); err != nil {
-					t.Fatal(err)
-				}
-			}
+			m.levelAckTimeout = testutil.Timeout // applies to the workers that the collector knows
+			w1.Logger("a").Info("up")
+			testutil.Until(t, "the run of w1", func() bool {
+				return slices.ContainsFunc(m.Collector().Stats().Runs, func(r collector.RunStats) bool { return r.Worker == "w1" })
+			})
+			workers, err := m.ChangeLevels(ctx, collector.LevelChange{Levels: "error", Workers: []string{"w*"}, For: time.Hour})
+			testutil.Must(t, err)
 			if len(workers) != 1 || workers[0] != w1.Identity() || w1.Logger("a").Enabled(record.Warn) || !other.Logger("a").Enabled(record.Warn) {
 				t.Errorf("got answers of %v, want only w1 to answer and to stop logging warnings", workers)
 			}

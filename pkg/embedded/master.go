@@ -35,6 +35,7 @@ type Master struct {
 
 	closeTimeout              time.Duration // that of cfg, unless a wrapper has already waited that long
 	errorFlushTimeout, linger time.Duration // the constant errorFlushTimeout and relay.Linger; tests raise them
+	levelAckTimeout           time.Duration // 0: control.MinAckWait; tests raise it
 
 	modeMu      sync.Mutex
 	currentMode mode
@@ -107,7 +108,8 @@ func (m *Master) ChangeLevels(ctx context.Context, change collector.LevelChange)
 		return nil, fmt.Errorf("change levels: %w", err)
 	}
 	client := control.Client{Dir: dir}
-	answers, err := client.ChangeLevels(ctx, control.LevelRequest{LevelChange: change, LocalCollector: m.Collector()})
+	req := control.LevelRequest{LevelChange: change, AckTimeout: m.levelAckTimeout, LocalCollector: m.Collector()}
+	answers, err := client.ChangeLevels(ctx, req)
 	for _, r := range answers.Records {
 		workers = append(workers, r.Identity)
 	}
