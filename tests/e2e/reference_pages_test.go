@@ -88,33 +88,41 @@ func TestTroubleshootingMessages(t *testing.T) {
 		return startScript(t, dir, script, "LOGBRAID_NATS_URL="+server.URL, "LOGBRAID_NATS_USER=all", "LOGBRAID_NATS_PASSWORD=p")
 	}
 	var printed string
-	// see repeats a script until it prints a text, since a worker's warning races with its close timeout.
-	see := func(text, script string) {
-		harness.Until(t, text, func() bool {
-			p := start(script)
-			p.Wait()
-			printed += p.Stdout() + "\n"
-			return strings.Contains(p.Stdout(), text)
-		})
+	run := func(script string) string {
+		p := start(script)
+		p.Wait()
+		printed += p.Stdout() + "\n"
+		return p.Stdout()
+	}
+	awaitHealth := func(text string) {
+		harness.Until(t, text, func() bool { return strings.Contains(run("logbraid healthcheck && echo passed"), text) })
+	}
+	// awaitWarning keeps a worker alive until it has printed a text, which would otherwise race with its close timeout.
+	awaitWarning := func(text, worker string) {
+		p := start(worker + ` -- sh -c 'echo hi; until rm seen 2>/dev/null; do sleep 0.05; done'`)
+		harness.Until(t, text, func() bool { return strings.Contains(p.Stdout(), text) })
+		testutil.Must(t, os.WriteFile(filepath.Join(dir, "seen"), nil, 0o600))
+		p.Wait()
+		printed += p.Stdout() + "\n"
 	}
 	const worker = ` logbraid exec --close-timeout 1s --buffer-dir "$(mktemp -d buffer.XXXXXX)" --app `
 	const alone = `unset LOGBRAID_NATS_URL LOGBRAID_NATS_USER LOGBRAID_NATS_PASSWORD; `
 
-	see("no collector", worker+"etl -- echo hi")
-	see("Authorization", "LOGBRAID_NATS_PASSWORD=wrong"+worker+"etl -- echo hi")
-	see("Permissions", "LOGBRAID_NATS_USER=w1"+worker+"etl --worker w2 -- echo hi")
+	awaitWarning("no collector", worker+"etl")
+	awaitWarning("Authorization", "LOGBRAID_NATS_PASSWORD=wrong"+worker+"etl")
+	awaitWarning("does not permit", "LOGBRAID_NATS_USER=w1"+worker+"etl --worker w2")
 	collector := start("exec logbraid collect")
-	see("ok", "logbraid healthcheck | grep -x ok")
-	see("locked", "logbraid collect")
-	see("mappings", worker+"mapped --worker w1 -- echo hi")
-	see("rejecting", "logbraid healthcheck")
+	awaitHealth("passed")
+	run("logbraid collect")
+	awaitWarning("mappings", worker+"mapped --worker w1")
+	awaitHealth("rejecting")
 	collector.Signal(syscall.SIGTERM)
 	collector.Wait()
 	server.Kill()
-	see("connection refused", worker+"etl -- echo hi")
+	awaitWarning("connection refused", worker+"etl")
 	start("exec logbraid collect")
-	see("connection refused", "logbraid healthcheck")
-	see("dropped", alone+"logbraid run --dir full --buffer 64KiB --overflow shed -- seq 100000 >/dev/null")
+	awaitHealth("connection refused")
+	run(alone + "logbraid run --dir full --buffer 64KiB --overflow shed -- seq 100000 >/dev/null")
 
 	for _, l := range reference(t, "troubleshooting.md").In("text") {
 		for line := range strings.Lines(l.Text) {

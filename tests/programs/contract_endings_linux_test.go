@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
@@ -204,6 +205,20 @@ func TestErrorsCommandNeedsExitStatusToReportSuccess(t *testing.T) {
 	}
 }
 
+// deliverByNextStart starts the entry point once more, which delivers the buffers of its killed predecessor.
+func (c *cell) deliverByNextStart(app string) {
+	c.awaitBuffersReleased("state")
+	began := time.Now()
+	if c.launcher == "exec" {
+		harness.Start(c.T, c.command(app, source{shell: "true"})).WaitOK()
+	} else {
+		c.startScenario("nothing").WaitOK()
+	}
+	if time.Since(began) >= startWait { // it may have given up, and must then have kept them
+		c.drainBuffers()
+	}
+}
+
 // checkEnding runs one case under an app of its own, and compares the exit code, "jobs", "errors" and the page.
 func (c *cell) checkEnding(e programEnding, want expectedEnding) {
 	known := len(c.jobsSoFar())
@@ -240,16 +255,12 @@ func (c *cell) checkEnding(e programEnding, want expectedEnding) {
 		c.equal("errors: "+text, json.Unmarshal([]byte(text), &groups), nil)
 		return slices.IndexFunc(groups, func(g listedGroup) bool { return strings.HasPrefix(g.Level+" "+g.Title, want.group) })
 	}
+	keepsOwnBuffer := c.launcher == "exec" || c.launcher == "main" && c.location == remoteLog
+	if keepsOwnBuffer && e.name == "killed" {
+		c.deliverByNextStart(e.name)
+	}
 	if want.group != "" { // another process may log it
-		harness.Until(c.T, want.group, func() bool {
-			if c.launcher == "exec" && e.name == "killed" { // it was its own relay, whose buffer the next start delivers
-				harness.Start(c.T, c.command(e.name, source{shell: "true"})).WaitOK()
-			}
-			if c.launcher == "main" && c.location == remoteLog && e.name == "killed" { // likewise
-				c.startScenario("nothing").WaitOK()
-			}
-			return find() >= 0
-		})
+		harness.Until(c.T, want.group, func() bool { return find() >= 0 })
 	}
 	group := find()
 	c.equal(fmt.Sprint("has ", want.group, " in ", groups), group >= 0, want.group != "")

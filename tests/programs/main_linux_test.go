@@ -6,7 +6,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
@@ -65,7 +68,9 @@ func (c *cell) checkMasterEnding(name string) {
 	p := c.startScenario(name)
 	code := p.Wait()
 	if name == "abort" && code < 0 && strings.Contains(p.Stderr(), "\ngoroutine ") {
-		c.Skip("the Go runtime has faulted while it dumped a goroutine that was still running")
+		// The Go runtime can fault while it dumps a goroutine that is still running. The job then ends with that signal.
+		want.code = -1
+		want.status = "killed " + unix.SignalName(p.ProcessState().Sys().(syscall.WaitStatus).Signal())
 	}
 	c.equal("exit code; "+p.Stderr(), code, want.code)
 	printed := slices.DeleteFunc(strings.Split(p.Stderr(), "\n"), func(line string) bool {

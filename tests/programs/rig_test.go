@@ -6,6 +6,7 @@ package programs
 import (
 	"bytes"
 	"encoding/json"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -51,6 +53,19 @@ func (j *job) read(name string) string {
 func (j *job) exists(name string) bool {
 	_, err := os.Stat(j.path(name))
 	return err == nil
+}
+
+// awaitBuffersReleased waits until no process holds a buffer file below dir. Only then can the next start deliver them.
+func (j *job) awaitBuffersReleased(dir string) {
+	harness.Until(j.T, "the buffers' owners to end", func() (released bool) {
+		released = true
+		_ = filepath.WalkDir(j.path(dir), func(path string, _ fs.DirEntry, _ error) error {
+			buffers, _ := ring.List(path, "") // none, unless it is a directory
+			released = released && !slices.ContainsFunc(buffers, ring.FileStatus.InUse)
+			return nil
+		})
+		return released
+	})
 }
 
 func (j *job) program(args ...string) *harness.Process {

@@ -93,10 +93,9 @@ func TestDaemonOutlivesRun(t *testing.T) {
 	j.equal(verdict, strings.HasSuffix(verdict, "w1: a process outlived its job; the next start after its exit settles this)"), true)
 	j.write("go", "")
 	harness.Until(t, "the daemon's line", func() bool { return j.read("out") == "early\nlate\n" })
-	harness.Until(t, "the next start to deliver it", func() bool {
-		j.shell("logbraid run -- true")
-		return j.log().messages() == "early|late"
-	})
+	j.awaitBuffersReleased("logs")
+	j.shell("logbraid run -- true")
+	j.equal("after the next start", j.log().messages(), "early|late")
 }
 
 // The master goes while the relay of a daemon that has ended waits for it.

@@ -77,7 +77,10 @@ func (j *job) sendToCollector(roundTrip time.Duration) {
 	j.env = append(j.env, "LOGBRAID_NATS_URL=nats://"+proxy.Addr().String(), "LOGBRAID_BUFFER_DIR="+j.path("buffer"))
 }
 
-// A program fails as it starts, again and again. No other process drains its buffers.
+// startWait is how long a start waits for the buffers of dead workers. One that takes less has delivered them.
+const startWait = time.Second
+
+// A program fails as it starts, again and again. No other process drains its buffers meanwhile.
 func TestShortLivesLeaveTheirCause(t *testing.T) {
 	t.Parallel()
 	sample := []string{"slog/error/0s", "logrus/panic/0s"}
@@ -104,25 +107,33 @@ func (j *job) checkShortLives(program, ending string) {
 	if ending == "kill" {
 		cause = map[string]string{"slog": "worker died", "logrus": "worker died", "Python": "died", "exec": "SIGKILL"}[program]
 	}
-	var got [lives - 1]int
-	complete := func() bool {
-		log := j.log()
-		for life := range got {
-			got[life] = len(slices.DeleteFunc(slices.Clone(log), func(r record) bool {
-				return r.Level == "info" || !r.has(cause) || !r.has(fmt.Sprintf(`"life":%d,`, life))
-			}))
+	causesOf := func(life int) int {
+		return len(slices.DeleteFunc(j.log(), func(r record) bool {
+			return r.Level == "info" || !r.has(cause) || !r.has(fmt.Sprintf(`"life":%d,`, life))
+		}))
+	}
+	expectCausesBefore := func(end int, when string) {
+		for life := range end {
+			if got := causesOf(life); got != 1 {
+				j.Fatalf("%s: got %d records with %q for life %d, want 1:\n%v", when, got, cause, life, j.log())
+			}
 		}
-		return !slices.Contains(got[:], 0)
 	}
-	// On a busy machine a start's one second may not be enough, and a later start catches up.
-	starts := 0
-	for ; starts < lives || starts < 2*lives && !complete(); starts++ {
-		j.withEnv(fmt.Sprint("LOGBRAID_FIELDS=life=", starts)).liveOnce(program)
+	for life := range lives {
+		began := time.Now()
+		j.withEnv(fmt.Sprint("LOGBRAID_FIELDS=life=", life)).liveOnce(program)
+		switch took := time.Since(began); {
+		case program == "Python" || program == "exec": // a relay or wrapper outlives the program
+			harness.Until(j.T, fmt.Sprint("the cause of life ", life), func() bool { return causesOf(life) > 0 })
+		case took < startWait:
+			expectCausesBefore(life, fmt.Sprint("after life ", life))
+		default:
+			j.Logf("life %d took %v, so it may have left buffers to a later one", life, took)
+		}
 	}
-	j.Logf("%d starts", starts)
-	if !complete() || slices.Max(got[:]) > 1 {
-		j.Errorf("got %v records with %q for the lives, want one each:\n%v", got, cause, j.log())
-	}
+	j.awaitBuffersReleased("buffer")
+	j.shell("logbraid drain buffer")
+	expectCausesBefore(lives, "after a drain")
 }
 
 func (j *job) liveOnce(program string) {
