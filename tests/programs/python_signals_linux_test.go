@@ -33,7 +33,7 @@ func TestSignalHandlersThreadsAndForksLogWithoutDeadlock(t *testing.T) {
 	}
 }
 
-// The start-up hook has one lock for all handlers. The profile function stands in for a signal that arrives while it is held.
+// The start-up hook has one lock for all handlers. The profile function simulates a signal that arrives while it is held.
 func TestSignalHandlerLogsWhileHookSendsLines(t *testing.T) {
 	j := newJob(t)
 	j.write("main.py", `

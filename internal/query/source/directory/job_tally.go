@@ -28,7 +28,7 @@ type jobTallies struct {
 	ranges map[string][]jobRange // by run; nil unless requested
 
 	pruner         jobPruner
-	forgotten      *jobTally // stands in byID for each forgotten job
+	forgotten      *jobTally // the entry in byID of each forgotten job
 	forgottenCount int
 }
 
