@@ -106,8 +106,11 @@ func TestGuideExport(t *testing.T) {
 }
 
 func TestGuideExportWithoutReceiver(t *testing.T) {
-	newShell(t, "opentelemetry.md").awaitOutput("logbraid run --handler otlp://127.0.0.1:4319 -- true",
-		"...\n...OTLP export is incomplete; the next start on this log directory sends the rest...\n...\n")
+	const want = "OTLP export is incomplete; the next start on this log directory sends the rest"
+	out, _ := newShell(t, "opentelemetry.md").run("logbraid run --handler otlp://127.0.0.1:4319 -- true")
+	if !strings.Contains(out, want) {
+		t.Errorf("got %q, want it to contain %q", out, want)
+	}
 }
 
 // systemd accepts the guide's service, and its command line logs and prints. echo takes the place of gunicorn.
@@ -164,7 +167,9 @@ func TestGuideHub(t *testing.T) {
 	s.must("logbraid logs --nats-url nats://127.0.0.1:4222 >seen &")
 	s.must(strings.Replace(s.page.With("LOGBRAID_HUB").Text, "logs.example.com", "127.0.0.1", 1))
 	for _, app := range []string{"etl", "search"} {
-		s.until(fmt.Sprintf("logbraid run --dir %[1]s --app %[1]s -- echo from %[1]s && grep 'from %[1]s' seen", app))
+		// A live reader gets only what is logged after its subscription has reached the master.
+		const job = `until grep -q "from $0" seen; do echo "from $0"; sleep 0.1; done`
+		s.must(fmt.Sprintf("logbraid run --dir %[1]s --app %[1]s -- sh -c '%[2]s' %[1]s", app, job))
 	}
 }
 
