@@ -109,6 +109,7 @@ func (p Page) post(ctx context.Context, name string, arguments any) (io.ReadClos
 		Proxy:               http.ProxyFromEnvironment,
 		DisableKeepAlives:   true,
 		DisableCompression:  true,
+		ReadBufferSize:      2 * writeSize,
 		TLSHandshakeTimeout: 2 * stallTimeout, // a handshake outlives its cancelled request
 	}
 	response, err := transport.RoundTrip(request)

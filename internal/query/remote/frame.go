@@ -41,6 +41,7 @@ const (
 	maxPayloadLen   = 256 << 20
 	maxArgumentsLen = 1 << 20
 	windowSize      = 256 << 10 // of the compression
+	writeSize       = 32 << 10  // of compressed bytes; each write costs both sides system calls, and wakes the reader
 
 	heartbeatInterval = time.Second
 	stallTimeout      = 8 * time.Second // how long a reader waits for the next byte

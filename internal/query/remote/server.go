@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"encoding/binary"
@@ -77,6 +78,7 @@ type Writer struct {
 
 	mu      sync.Mutex // orders the frames and the heartbeats
 	encoder *zstd.Encoder
+	buffer  *bufio.Writer // between encoder and response
 	header  [headerLen]byte
 	ended   bool // the result has begun, so no frame may follow
 }
@@ -86,7 +88,8 @@ func newWriter(response http.ResponseWriter) *Writer {
 	response.Header().Set("X-Accel-Buffering", "no") // otherwise nginx holds the heartbeats back
 	w := &Writer{response: timedResponse{w: response}}
 	w.SetTimeout(writeTimeout)
-	w.encoder, _ = zstd.NewWriter(&w.response, // cannot fail: the options are constant
+	w.buffer = bufio.NewWriterSize(&w.response, writeSize)
+	w.encoder, _ = zstd.NewWriter(w.buffer, // cannot fail: the options are constant
 		zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1),
 		zstd.WithWindowSize(windowSize), zstd.WithLowerEncoderMem(true))
 	return w
@@ -159,7 +162,10 @@ func (w *Writer) Waited() time.Duration { return time.Duration(w.response.waited
 func (w *Writer) flush() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.encoder.Flush()
+	if err := w.encoder.Flush(); err != nil {
+		return err
+	}
+	return w.buffer.Flush()
 }
 
 // startHeartbeats keeps a long search without matches from looking like a stall. stop is idempotent.
@@ -184,6 +190,7 @@ func (w *Writer) startHeartbeats(ctx context.Context) (stop func()) {
 
 // end sends the last frame, unless SendResult has. If that fails, the reader notices its absence.
 func (w *Writer) end(payload []byte, err error) {
+	defer w.buffer.Flush()
 	defer w.encoder.Close()
 	if err == nil {
 		_ = w.Send(kindResult, payload)
