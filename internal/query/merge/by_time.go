@@ -3,7 +3,6 @@ package merge
 import (
 	"bytes"
 	"context"
-	"errors"
 	"iter"
 	"slices"
 	"time"
@@ -15,6 +14,8 @@ import (
 
 // A feed is one source of a merge, suspended at a record.
 type feed struct {
+	target     source.Target
+	ahead      []source.Result              // from next, and not yet taken
 	next       func() (source.Result, bool) // returns an empty Result if no record is available now
 	yield      func(source.Result) bool     // the other end of next
 	err        error                        // why it ended
@@ -41,18 +42,19 @@ type merger struct {
 	lastFeedByRun map[string]*feed
 }
 
-// byTime reads several sources as one log. It reads each twice; the first pass, the prescan, finds which records it holds.
+// byTime reads several sources as one log. It first needs to know which records each holds. Unless readAhead finds that out, it
+// takes a pass of its own, the prescan.
 func byTime(ctx context.Context, targets []source.Target, req source.Request, out source.Sink) error {
 	req.Progress = oneAtATime(req.Progress)
-	feeds, err := source.AskAll(ctx, targets, func(ctx context.Context, t source.Target) (*feed, error) {
-		pending, err := prescan(ctx, t, req)
-		if out.Wait != nil && errors.Is(err, source.ErrNoLog) {
-			err = nil
+	var feeds []*feed
+	for _, t := range targets {
+		feeds = append(feeds, &feed{target: t, external: t.Source.Describe().External})
+	}
+	following := out.Wait != nil
+	if following { // its reads do not end, so they cannot replace the prescan
+		if err := prescanAll(ctx, feeds, req, following); err != nil {
+			return err
 		}
-		return &feed{pending: pending, external: t.Source.Describe().External}, err
-	})
-	if err != nil {
-		return err
 	}
 	for i, read := range source.StartAll(ctx, targets, req, func(i int) source.Sink { return feeds[i].sink(out) }) {
 		f := feeds[i]
@@ -62,6 +64,14 @@ func byTime(ctx context.Context, targets []source.Target, req source.Request, ou
 			f.err = read()
 		})
 		defer stop()
+	}
+	for _, f := range feeds {
+		if err := f.readAhead(out.Skipped); err != nil {
+			return err
+		}
+	}
+	if err := prescanAll(ctx, feeds, req, following); err != nil {
+		return err
 	}
 	m := &merger{feeds: feeds, lastFeedByRun: map[string]*feed{}}
 	tail := &emit.TailBuffer{Limit: max(0, req.Last), Show: out.Show}
@@ -130,7 +140,7 @@ func (m *merger) fill(f *feed, showNote func(source.Result) error) error {
 	for f.head.Line == nil && !f.ended && f.isDue() {
 		fresh := !f.nextPollAt.IsZero()
 		f.nextPollAt = time.Time{}
-		found, more := f.next()
+		found, more := f.take()
 		m.logicalClock++
 		switch {
 		case !more:

@@ -3,33 +3,65 @@ package merge
 import (
 	"context"
 	"encoding/binary"
+	"errors"
+	"slices"
 	"sync"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/source"
 )
 
+// prescanAll sets pending in the feeds that lack it.
+func prescanAll(ctx context.Context, feeds []*feed, req source.Request, following bool) error {
+	feeds = slices.DeleteFunc(slices.Clone(feeds), func(f *feed) bool { return !f.needsPrescan() })
+	var targets []source.Target
+	for _, f := range feeds {
+		targets = append(targets, f.target)
+	}
+	found, err := source.AskAll(ctx, targets, func(ctx context.Context, t source.Target) (map[string]*seqQueue, error) {
+		pending, err := prescan(ctx, t, req)
+		if following && errors.Is(err, source.ErrNoLog) {
+			err = nil
+		}
+		return pending, err
+	})
+	for i, pending := range found {
+		feeds[i].pending = pending
+	}
+	return err
+}
+
+func (f *feed) needsPrescan() bool { return f.pending == nil && !f.external }
+
 // prescan returns the seqs of the records that a request finds in the source now, by run.
 func prescan(ctx context.Context, s source.Target, req source.Request) (map[string]*seqQueue, error) {
-	runs := map[string]*seqQueue{}
-	if s.Source.Describe().External { // no other source has its runs
-		return runs, nil
-	}
-	var tail jsonline.TrailerScanner
+	runs := newRunCollector()
 	req.SkipValidation = true
 	req.TrailersOnly = true
 	err := s.Read(ctx, req, source.Sink{Skipped: new(source.SkipCounts), Show: func(f source.Result) error {
-		if !tail.Scan(f.Line) {
-			return nil
-		}
-		if q := runs[string(tail.Run)]; q != nil {
-			q.push(tail.Seq)
-		} else {
-			runs[string(tail.Run)] = &seqQueue{first: tail.Seq, last: tail.Seq}
-		}
+		runs.add(f.Line)
 		return nil
 	}})
-	return runs, err
+	return runs.seqs, err
+}
+
+// A runCollector collects the seqs of lines, by run.
+type runCollector struct {
+	seqs map[string]*seqQueue
+	tail jsonline.TrailerScanner
+}
+
+func newRunCollector() *runCollector { return &runCollector{seqs: map[string]*seqQueue{}} }
+
+func (c *runCollector) add(line []byte) {
+	if !c.tail.Scan(line) {
+		return
+	}
+	if q := c.seqs[string(c.tail.Run)]; q != nil {
+		q.push(c.tail.Seq)
+	} else {
+		c.seqs[string(c.tail.Run)] = &seqQueue{first: c.tail.Seq, last: c.tail.Seq}
+	}
 }
 
 // A seqQueue holds increasing seqs. Consecutive ones take no memory.

@@ -1,0 +1,45 @@
+package merge
+
+import (
+	"bytes"
+
+	"github.com/logbraid/logbraid/internal/query/source"
+)
+
+// maxBytesAhead bounds the results that a feed holds in order to spare its prescan.
+const maxBytesAhead = 1 << 20
+
+// readAhead buffers the first results of a served feed that needs a prescan. If they are all, it sets pending from them, which
+// spares the server a search and the reader a round trip. skipped is where the feed counts damaged lines.
+func (f *feed) readAhead(skipped *source.SkipCounts) error {
+	if _, served := f.target.Source.(source.Served); !served || !f.needsPrescan() {
+		return nil
+	}
+	skippedBefore := *skipped
+	runs := newRunCollector()
+	for size := 0; size < maxBytesAhead; {
+		found, more := f.next()
+		if !more {
+			if *skipped == skippedBefore { // a prescan also finds the seqs of damaged lines, which affect the order
+				f.pending = runs.seqs
+			}
+			return f.err
+		}
+		runs.add(found.Line)
+		found.Line = bytes.Clone(found.Line)
+		f.ahead = append(f.ahead, found)
+		size += len(found.Line) + len(found.Notice)
+	}
+	return nil
+}
+
+// take returns the feed's next result, beginning with those that were read ahead.
+func (f *feed) take() (found source.Result, more bool) {
+	if len(f.ahead) == 0 {
+		f.ahead = nil
+		return f.next()
+	}
+	found = f.ahead[0]
+	f.ahead = f.ahead[1:]
+	return found, true
+}
