@@ -168,6 +168,7 @@ func isFiltered(source reader.SourceInfo) bool {
 }
 
 func (d *dirReader) readLog(ctx context.Context, log *reader.Log, out deliverFunc) error {
+	ctx = reader.AsFollower(ctx, d.retry.For)
 	sources := log.Sources()
 	d.isMerge = len(sources) > 1
 	d.logIsUnfiltered = !slices.ContainsFunc(sources, isFiltered)

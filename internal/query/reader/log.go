@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/merge"
 	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/internal/query/source/external"
+	"github.com/logbraid/logbraid/internal/query/source/remotelog"
 )
 
 // A Log is the records of one or several directories. It holds no file open, and is safe for concurrent use.
@@ -53,6 +54,7 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, 
 	}
 	var wait func(time.Duration) error
 	if idle != nil {
+		ctx = AsFollower(ctx, req.RetryFor)
 		wait = func(d time.Duration) error {
 			if err := errors.Join(cmp.Or(explain(), l.Err()), idle()); err != nil {
 				return err
@@ -83,6 +85,12 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, 
 		return idle()
 	}
 	return err
+}
+
+// AsFollower returns a context whose calls to a page retry as Request.RetryFor says. Follow does this itself; it is exported
+// for a follower that attaches its own job resolver.
+func AsFollower(ctx context.Context, retryFor time.Duration) context.Context {
+	return remotelog.AsFollower(ctx, retryFor)
 }
 
 // searchesEveryLine reports whether a request without matches passes every line of the log through a Scanner and a Matcher, as

@@ -17,6 +17,8 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/readahead"
+	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/pkg/consumer"
 )
@@ -158,6 +160,9 @@ func (o *readOptions) read(ctx context.Context, stdin io.Reader, stdout io.Write
 func (o *readOptions) writeRecords(
 	ctx context.Context, log *consumer.Consumer, out *lineWriter, window *readahead.Window,
 ) error {
+	if o.Follow || o.UntilEnd {
+		ctx = reader.AsFollower(ctx, cmp.Or(o.RetryFor, remote.FollowerRetry))
+	}
 	dirs := append([]string{o.Dir}, o.Dirs...)
 	records := &recordWriter{out: out, columns: newProjection(o.columns), withJob: jobFieldAdder(ctx, dirs, o.columns)}
 	if o.batchSize > 0 {

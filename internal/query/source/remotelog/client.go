@@ -62,9 +62,10 @@ func ask[A arguments, R any](ctx context.Context, s *Source, c call[A, R], args 
 	return repeat(ctx, begin, func(remote.Frame, func() bool) error { return errBadFrame })
 }
 
-// repeat begins a call anew until its answer is whole, for a few seconds. It passes each frame to handle once.
+// repeat begins a call anew until its answer is whole, for as long as its caller retries. It passes each frame to handle once.
 func repeat[R any](ctx context.Context, begin func() *answer[R], handle frameHandler) (R, error) {
-	retry := remote.Retry{For: remote.QuestionRetry}
+	caller := callerOf(ctx)
+	retry := remote.Retry{For: caller.retryFor}
 	replays := newReplayFilter()
 	for {
 		a := begin()
@@ -83,6 +84,9 @@ func repeat[R any](ctx context.Context, begin func() *answer[R], handle frameHan
 		}
 		if !backoff.Wait(ctx, delay) {
 			return result, ctx.Err()
+		}
+		if err := caller.ended(); err != nil {
+			return result, a.source.fail(err) // so that a record without its job field is not taken for whole
 		}
 	}
 }

@@ -11,7 +11,7 @@
 // The reader's side:
 //
 //	source.go  opening a page; jobs.go asks it about jobs
-//	client.go  making a call
+//	client.go  making a call; follower.go lets it retry as long as a follower
 //	read.go    receiving records
 //	resume.go  calling again after an interruption; replay.go drops what then comes twice
 //	refine.go  the conditions that a page cannot apply
