@@ -269,5 +269,5 @@ func TestCutFileOfAnotherProgramFails(t *testing.T) {
 	}
 	proxy := startCutter(t, servePage(t, testutil.WriteFile(t, t.TempDir()+"/shop.log", log.String())))
 	proxy.reset(2, 50_000)
-	ask(t, "query", "count", "--dir", proxy.url).expect(t, 1, "cannot read "+proxy.url)
+	ask(t, "query", "distinct(msg)", "--dir", proxy.url).expect(t, 1, "cannot read "+proxy.url)
 }

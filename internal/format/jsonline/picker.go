@@ -13,6 +13,9 @@ type Picker struct {
 	keys                    [32]cachedKey // indexed by position in the line
 	head                    Head          // of the last line
 	reachedTrailer          bool          // the fast path read the last line up to its trailer
+
+	copiesMembers bool   // for a Projector
+	members       []byte // the fast path appends each ,"key":value that a name may need
 }
 
 // NewPicker returns a Picker for the named fields.
@@ -84,6 +87,9 @@ func (p *Picker) Pick(line []byte) bool {
 			values[k.valueIndex] = line[begin:end]
 		case k.valueIndex == matchesSeveral:
 			storeIfWanted(line[at+2:begin-2], line[begin:end], names, values)
+		}
+		if p.copiesMembers && k.valueIndex != matchesNone {
+			p.members = append(p.members, line[at:end]...)
 		}
 		at = end
 	}

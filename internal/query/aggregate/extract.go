@@ -2,6 +2,7 @@ package aggregate
 
 import (
 	"bytes"
+	"slices"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
@@ -39,6 +40,15 @@ func newExtractor(g *groups, derived *filter.DerivedFields) *extractor {
 		}
 	}
 	return e
+}
+
+// neededFields returns the fields that an extractor reads, or nil if it needs whole records. Conditions and derived fields do:
+// they may search the text, and their notes depend on other fields.
+func (q *Query) neededFields(derived *filter.DerivedFields) []string {
+	if derived != nil || slices.ContainsFunc(q.terms, func(t term) bool { return t.condition != nil }) {
+		return nil
+	}
+	return append([]string{"time"}, q.fields...)
 }
 
 // Flush adds the batch to the groups.

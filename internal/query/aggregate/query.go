@@ -267,6 +267,7 @@ func Run(ctx context.Context, log *reader.Log, req reader.Request, q Query) (*Re
 			req.Filter = req.Filter.WithOutputFields(wire.JobField)
 		}
 	}
+	req.OnlyFields = q.neededFields(req.Filter.Derived)
 	var extractors []*extractor
 	notes, err := log.ScanParallel(ctx, req, func() reader.Batch {
 		e := newExtractor(g, req.Filter.Derived)

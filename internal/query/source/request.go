@@ -59,6 +59,9 @@ type Request struct {
 	UseEstimate    bool       // start near an estimate of Ref's position
 	SkipValidation bool       // the caller parses the lines, so they need no validation
 	TrailersOnly   bool       // the caller needs only the trailer of each line
+	// OnlyFields, unless empty, lets a source omit other fields from a line. Its head and trailer stay, and so does all of a
+	// damaged line or of a record that may be an ending.
+	OnlyFields []string
 }
 
 // A Ref identifies one record.

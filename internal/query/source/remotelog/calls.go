@@ -67,7 +67,8 @@ type sourceInfo struct {
 	Handler     layout.FileHandler `json:"handler"`
 	NamedByUser bool               `json:"named,omitempty"`
 	External    bool               `json:"external,omitempty"`
-	Resumes     bool               `json:"resumes,omitempty"` // the page takes resumeArguments
+	Resumes     bool               `json:"resumes,omitempty"`  // the page takes resumeArguments
+	Projects    bool               `json:"projects,omitempty"` // the page takes recordsArguments.OnlyFields
 	source.Coverage
 }
 

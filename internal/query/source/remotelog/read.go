@@ -52,6 +52,9 @@ func (s *Source) Start(ctx context.Context, req source.Request, out source.Sink)
 		r.Last = min(r.Last, 0)
 		r.TrailersOnly = false
 	}
+	if r.refiner != nil || !s.info.Projects {
+		r.OnlyFields = nil
+	}
 	r.args = newRecordsArguments(s.arguments(), r.Request, r.Wait != nil)
 	r.args.Positions = s.info.Resumes
 	answer := r.call(ctx)

@@ -27,6 +27,7 @@ type recordsArguments struct {
 	UseEstimate    bool            `json:"use_estimate,omitempty"`
 	SkipValidation bool            `json:"skip_validation,omitempty"`
 	TrailersOnly   bool            `json:"trailers_only,omitempty"`
+	OnlyFields     []string        `json:"only_fields,omitempty"` // for a page that has announced it
 }
 
 // resumeArguments are for a page that has announced them.
@@ -58,6 +59,7 @@ func newRecordsArguments(s sourceArguments, r source.Request, follow bool) recor
 		UseEstimate:     r.UseEstimate,
 		SkipValidation:  r.SkipValidation,
 		TrailersOnly:    r.TrailersOnly,
+		OnlyFields:      r.OnlyFields,
 	}
 }
 
@@ -78,6 +80,7 @@ func (a recordsArguments) request() (req source.Request, err error) {
 		UseEstimate:    a.UseEstimate,
 		SkipValidation: a.SkipValidation,
 		TrailersOnly:   a.TrailersOnly,
+		OnlyFields:     a.OnlyFields,
 	}
 	if a.ContextRecords < 0 || a.ContextRecords > maxRemoteContext {
 		return req, fmt.Errorf("the context must be from 0 to %d records", maxRemoteContext)

@@ -28,7 +28,7 @@ var staysWithReader = map[string]string{
 func TestEveryRequestFieldTravels(t *testing.T) {
 	noon := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	examples := []any{ // package filter tests the fields of a Filter
-		source.Position("p"), true, 7, "text", noon, filter.Filter{Run: "R"},
+		source.Position("p"), true, 7, "text", []string{"a"}, noon, filter.Filter{Run: "R"},
 		source.Cursor{HeadHash: 1, Offset: 2, EndChecksum: 3}, source.Ref{Time: noon, Seq: 4},
 	}
 	for field := range reflect.TypeFor[source.Request]().Fields() {

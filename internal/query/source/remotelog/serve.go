@@ -97,6 +97,7 @@ func (s Server) describeSources(context.Context, struct{}, *remote.Writer) (any,
 			NamedByUser: info.NamedByUser,
 			External:    info.External,
 			Resumes:     true,
+			Projects:    true,
 			Coverage:    opened.Coverage(),
 		})
 	}

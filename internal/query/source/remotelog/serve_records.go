@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/hintsearch"
 	"github.com/logbraid/logbraid/internal/query/jobs"
 	"github.com/logbraid/logbraid/internal/query/source"
@@ -104,10 +105,11 @@ func (a *answerer) newProgressFunc(follow bool) func(done, total int64) {
 	}
 }
 
-// newShowFunc returns a function that sends results. If the reader needs only a record's run and seq, it sends the trailer.
+// newShowFunc returns a function that sends results. Of a record it sends what the reader needs: the trailer, some fields or all.
 func newShowFunc(req source.Request, send func(source.Result) error) func(source.Result) error {
 	derived := req.Filter.Derived
 	var trailer jsonline.TrailerScanner
+	projector := jsonline.NewProjector(req.OnlyFields...)
 	var extended []byte
 	return func(f source.Result) error {
 		switch {
@@ -118,10 +120,14 @@ func newShowFunc(req source.Request, send func(source.Result) error) func(source
 			}
 		case derived != nil: // the reader derives the fields again, but the notes on them come from here
 			extended = derived.Append(extended[:0], f.Line)
+		case len(req.OnlyFields) > 0:
+			f.Line = projector.Project(f.Line, logsEndings)
 		}
 		return send(f)
 	}
 }
+
+func logsEndings(logger []byte) bool { return wire.IsOutcomeLogger(string(logger)) }
 
 func (a *answerer) send(f source.Result) error {
 	switch {

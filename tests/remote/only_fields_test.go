@@ -1,0 +1,51 @@
+//go:build unix
+
+package remote
+
+import (
+	"crypto/rand"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+func TestQueryTransfersOnlyItsFields(t *testing.T) {
+	t.Parallel()
+	const records = 2000
+	dir := t.TempDir()
+	ask(t, "run", "--dir", dir, "--", "true").expect(t, 0) // its end record has a duration_ms too
+	var log strings.Builder
+	for i := range records {
+		fields := fmt.Sprintf(`"duration_ms":%d,"http":{"status":%d},"app"`, i%7, 200+i%2)
+		if i == 5 {
+			fields = `"damaged":01,` + fields
+		}
+		log.WriteString(strings.Replace(line(i+1, rand.Text()+rand.Text()), `"app"`, fields, 1))
+	}
+	testutil.AppendFile(t, dir+"/app.jsonl", log.String())
+	proxy := startCutter(t, servePage(t, dir))
+	for command, wantsMessages := range map[string]bool{
+		"query count": false,
+		"query sum(duration_ms)/count() last(seq) --by http.status,logbraid_job": false,
+		"query count --by htp.status":                                            false,
+		"query count_if(AB)":                                                     true,
+		"query sum(x) --compute x=duration_ms*2":                                 true,
+		"query count --filter seq=9 --related http.status":                       true,
+	} {
+		want := ask(t, withDirs(strings.Fields(command), dir)...)
+		got := ask(t, withDirs(strings.Fields(command), proxy.url)...)
+		got.stderr = strings.ReplaceAll(got.stderr, proxy.url+": ", "")
+		if got != want || got.code != 0 {
+			t.Errorf("%s: got %+v, want %+v", command, got, want)
+		}
+		const compressedMessage = 32 // bytes, at least
+		sizes, _ := proxy.reset(-1, math.MaxInt)
+		if hasMessages := slices.Max(sizes) > records*compressedMessage; hasMessages != wantsMessages {
+			t.Errorf("%s: the answers have %v bytes; want the messages among them: %v", command, sizes, wantsMessages)
+		}
+	}
+}
