@@ -72,6 +72,7 @@ func TestMisreadFiltersStayLiteralAndGetOneNote(t *testing.T) {
 		list     = "status=404,429"
 		duration = "number(took)>1.5s"
 		phrase   = "city='Le Havre'"
+		part     = "error~'read timeout'"
 		quantity = "log a plain number"
 	)
 	forEachEntryPoint(t, func(t *testing.T, count counter) {
@@ -98,7 +99,7 @@ func TestMisreadFiltersStayLiteralAndGetOneNote(t *testing.T) {
 			{"port=L'Isle Adam", "0", phrase},
 			{"tags!=next day", "1", phrase},
 			{"error=file not found", "0", phrase},
-			{"error=read timeout", "0", phrase},
+			{"error=read timeout", "0", part},
 			{"time>2026-02-01 11:30", "0", phrase},
 			{"'status>=429'", "0", "write status>=429"},
 			{"'status=4'", "2", "write status=4"},
@@ -108,7 +109,7 @@ func TestMisreadFiltersStayLiteralAndGetOneNote(t *testing.T) {
 				t.Errorf("%s: got %s and %q, want %s and one note with %q", c.filter, got, note, c.literal, c.advice)
 			}
 		}
-		for example, want := range map[string]string{boolean: "1", list: "2", duration: "1", phrase: "2"} {
+		for example, want := range map[string]string{boolean: "1", list: "2", duration: "1", phrase: "2", part: "1"} {
 			if got, note := count(example); got != want || note != "" {
 				t.Errorf("the example %s: got %s and %q, want %s and no note", example, got, note, want)
 			}

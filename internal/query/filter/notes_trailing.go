@@ -94,8 +94,12 @@ func (s *comparisonState) trailingWordNotes(seen observations) []string {
 			"= and != take a list, as in status=404,429", word, s.key)}
 	}
 	if s.splitsPhrase(seen) {
-		return []string{fmt.Sprintf("%q was compared with %q alone, because a space ends a value without quotes; "+
-			"quote the whole value, as in city='Le Havre'"+shellQuotesAdvice, s.key, s.values[len(s.values)-1].raw)}
+		advice := "quote the whole value, as in city='Le Havre'"
+		if !seen.sawPhrase && !s.isOrdering() { // the phrase only begins a value, so quotes alone would not match it
+			advice = "~ matches a part of a value, as in error~'read timeout'"
+		}
+		return []string{fmt.Sprintf("%q was compared with %q alone, because a space ends a value without quotes; %s",
+			s.key, s.values[len(s.values)-1].raw, advice+shellQuotesAdvice)}
 	}
 	return nil
 }
