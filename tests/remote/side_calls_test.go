@@ -52,3 +52,30 @@ func TestFollowersRetryTheCallsForTheJobField(t *testing.T) {
 		awaitOutput(t, p, "first")
 	}
 }
+
+func TestInterruptedFollowerShowsNoRecordWithoutItsJob(t *testing.T) {
+	t.Parallel()
+	for _, flag := range []string{"--columns=msg,logbraid_job", "--filter=not logbraid_job=x"} {
+		dir := writeLog(t, line(1, "first"))
+		page := httputil.NewSingleHostReverseProxy(testutil.Value(url.Parse(servePage(t, dir))))
+		var refusing, refused atomic.Bool
+		proxy := serveFunc(t, func(w http.ResponseWriter, r *http.Request) {
+			if path.Base(r.URL.Path) == "fingerprint" && refusing.Load() {
+				refused.Store(true)
+				w.WriteHeader(http.StatusBadGateway)
+				return
+			}
+			page.ServeHTTP(w, r)
+		})
+		follower := start(t, "logs", "-f", flag, proxy)
+		awaitOutput(t, follower, "first")
+		refusing.Store(true)
+		testutil.AppendFile(t, dir+"/app.jsonl", line(2, "second"))
+		harness.Until(t, "a call for the job field", refused.Load)
+		follower.Signal(syscall.SIGINT)
+		follower.WaitOK()
+		if got := follower.Stdout(); strings.Contains(got, "second") {
+			t.Errorf("%s: got %q, want no record whose job is unknown", flag, got)
+		}
+	}
+}

@@ -64,7 +64,13 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, 
 		}
 	}
 	var skipped source.SkipCounts
+	usesJob := req.Filter.UsesJob()
 	err := l.walk(ctx, req, source.Sink{Skipped: &skipped, Wait: wait, Show: func(f Result) error {
+		if usesJob && f.Line != nil {
+			if err := l.Err(); err != nil { // the record's job may be unknown
+				return err
+			}
+		}
 		if !matched && f.Match {
 			matched = true
 			hints.StopWatching()
