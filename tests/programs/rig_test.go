@@ -172,18 +172,22 @@ func (j *job) tool(name string) string {
 
 var pythons sync.Map // by module
 
-// python returns an interpreter that has a module: TEST_PYTHON, the system's, or the first in PATH.
+// python returns an interpreter that has a module: TEST_PYTHON if that is set, else the system's or the first in PATH.
 func (j *job) python(module string) string {
 	if known, ok := pythons.Load(module); ok {
 		return known.(string)
 	}
-	for _, path := range []string{os.Getenv("TEST_PYTHON"), "/usr/bin/python3", "python3"} {
+	candidates := []string{"/usr/bin/python3", "python3"}
+	if chosen := os.Getenv("TEST_PYTHON"); chosen != "" {
+		candidates = []string{chosen}
+	}
+	for _, path := range candidates {
 		if exec.Command(path, "-c", "import importlib.util as u; assert u.find_spec('"+module+"')").Run() == nil {
 			pythons.Store(module, path)
 			return path
 		}
 	}
-	j.Skip("no python3 with " + module + " on this machine")
+	j.Skipf("needs %s in one of %q", module, candidates)
 	return ""
 }
 
