@@ -48,7 +48,10 @@ func TestGuidesCompile(t *testing.T) {
 func collect(context.Context, *consumer.Consumer) ([]record.Record, error) { return nil, nil }
 func insert([]record.Record) error { return nil }
 `
-	frame.Build(t, slices.DeleteFunc(all, func(b listing.Listing) bool { return b.Language != "go" || isExcerpt(t, b.Text) }))
+	frame.Build(t, slices.DeleteFunc(all, func(b listing.Listing) bool {
+		needsSDK := strings.Contains(b.Text, "SpanContextFromContext") // tests/opentelemetry builds and runs it
+		return b.Language != "go" || needsSDK || isExcerpt(t, b.Text)
+	}))
 }
 
 // isExcerpt reports whether code is part of a program in docs/examples, and so is compiled there.
