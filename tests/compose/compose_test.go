@@ -27,7 +27,13 @@ import (
 )
 
 // TestMain is for the harness's conditions only; no process here is a role of this binary.
-func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
+func TestMain(m *testing.M) {
+	harness.Main(func() int {
+		builtDir = testutil.Value(os.MkdirTemp("", "compose"))
+		defer os.RemoveAll(builtDir)
+		return m.Run()
+	}, nil)
+}
 
 var delivery = flag.String("delivery", "", "stream or direct, instead of the file's own default")
 

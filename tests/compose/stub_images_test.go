@@ -146,6 +146,19 @@ func (r *rootFS) load(name string) {
 	r.check(os.Remove(r.file.Name()))
 }
 
+// builtDir keeps the programs of the stub images from test to test.
+var builtDir string
+
+// buildOnce returns the path of a program in builtDir. The caller holds the lock of the stub images.
+func buildOnce(t *testing.T, name, pkg string) string {
+	t.Helper()
+	program := filepath.Join(builtDir, name)
+	if _, err := os.Stat(program); err != nil {
+		testutil.Must(t, harness.Build(program, pkg))
+	}
+	return program
+}
+
 // imagePrograms are the programs that the Dockerfile builds.
 var imagePrograms = []string{"./cmd/logbraid", "./cmd/collector", "./docs/examples/trials", "./docs/examples/analyst"}
 
@@ -162,8 +175,7 @@ func goImage(t *testing.T, box string) *rootFS {
 	r.shell(box, "sh", "mkdir", "cp", "basename")
 	dir := t.TempDir()
 	for _, pkg := range imagePrograms {
-		program := filepath.Join(dir, filepath.Base(pkg))
-		r.check(harness.Build(program, filepath.Join("../..", pkg)))
+		program := buildOnce(t, filepath.Base(pkg), filepath.Join("../..", pkg))
 		r.copy(program, "built/"+filepath.Base(pkg), 0o755)
 	}
 	licenses := filepath.Join(dir, "licenses")
@@ -225,8 +237,7 @@ func natsImage(t *testing.T, box, name string) *rootFS {
 	if want := strings.TrimPrefix(strings.TrimSpace(string(version)), "v"); name != "nats:"+want+"-alpine" {
 		t.Fatalf("the Dockerfile takes %s, go.mod the server's version %s", name, want)
 	}
-	program := filepath.Join(t.TempDir(), "nats-server")
-	testutil.Must(t, harness.Build(program, "github.com/nats-io/nats-server/v2"))
+	program := buildOnce(t, "nats-server", "github.com/nats-io/nats-server/v2")
 	r := newRootFS(t)
 	r.shell(box, "sh", "cat", "echo", "head", "mv", "od", "sed", "tr", "wget", "df", "nc", "sleep")
 	r.copy(program, "usr/local/bin/nats-server", 0o755)
