@@ -18,7 +18,7 @@ func ThisSite() Site {
 	return Site{Machine: This(), Mounts: namespace("mnt"), Network: namespace("net")}
 }
 
-// SameMounts reports whether a path names the same file at s and o. The host name stands in for an unknown namespace.
+// SameMounts reports whether a path names the same file at s and o. If a namespace is unknown, it compares host names.
 func (s Site) SameMounts(o Site) bool { return cmp.Or(s.Mounts, s.Host) == cmp.Or(o.Mounts, o.Host) }
 
 // SameNetwork reports whether s and o have the same network namespace, or neither has one.

@@ -62,7 +62,7 @@ func ask[A arguments, R any](ctx context.Context, s *Source, c call[A, R], args 
 	return repeat(ctx, begin, func(remote.Frame, func() bool) error { return errBadFrame })
 }
 
-// repeat begins a call anew until its answer is whole, for as long as its caller retries. It passes each frame to handle once.
+// repeat restarts a call until its answer is whole, for as long as its caller retries. It passes each frame to handle once.
 func repeat[R any](ctx context.Context, begin func() *answer[R], handle frameHandler) (R, error) {
 	caller := callerOf(ctx)
 	retry := remote.Retry{For: caller.retryFor}
