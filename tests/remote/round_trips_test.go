@@ -4,29 +4,71 @@ package remote
 
 import (
 	"math"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"strings"
+	"sync/atomic"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
+
+func atHour(hour, record string) string { return strings.Replace(record, "T10", "T"+hour, 1) }
+
+// longRecords returns the first n records of a run, of 10 kB each.
+func longRecords(run string, n int) string {
+	var records strings.Builder
+	for i := range n {
+		records.WriteString(strings.Replace(line(i+1, strings.Repeat("x", 10_000)), `"r"`, `"`+run+`"`, 1))
+	}
+	return records.String()
+}
 
 // The run's second record is in the other part, and is the oldest. Only the knowledge of all seqs keeps the run in order.
 func TestMergeAsksAgainOnlyForALargeAnswer(t *testing.T) {
 	t.Parallel()
-	at := func(hour, record string) string { return strings.Replace(record, "T10", "T"+hour, 1) }
 	for padding, extraCalls := range map[int]int{1: 0, 150: 1} {
-		var others strings.Builder
-		for i := range padding {
-			others.WriteString(strings.Replace(line(i+1, strings.Repeat("x", 10_000)), `"r"`, `"other"`, 1))
-		}
-		first, second := at("11", line(1, "first")), at("09", line(2, "second"))
-		proxy := startCutter(t, servePage(t, writeLog(t, others.String()+first)))
+		others := longRecords("other", padding)
+		first, second := atHour("11", line(1, "first")), atHour("09", line(2, "second"))
+		proxy := startCutter(t, servePage(t, writeLog(t, others+first)))
 		ask(t, "logs", "--json", proxy.url).expect(t, 0)
 		alone, _ := proxy.reset(-1, math.MaxInt)
 		got := ask(t, "logs", "--json", proxy.url, servePage(t, writeLog(t, second)))
-		if difference := firstDifference(got.stdout, others.String()+first+second); difference != "" {
+		if difference := firstDifference(got.stdout, others+first+second); difference != "" {
 			t.Errorf("after %d other records: %.300s", padding, difference)
 		}
 		if merged, _ := proxy.reset(-1, math.MaxInt); len(merged) != len(alone)+extraCalls {
 			t.Errorf("after %d other records: got %d calls, want %d", padding, len(merged), len(alone)+extraCalls)
 		}
+	}
+}
+
+// One part grows by a whole tail between the merge's two calls. The run's first record may drop out, but must not follow the second.
+func TestMergedTailOfGrowingLogKeepsRunInOrder(t *testing.T) {
+	t.Parallel()
+	first, second := atHour("11", line(1, "first")), atHour("09", line(2, "second"))
+	dir := writeLog(t, longRecords("early", 150)+first)
+	wholeAnswers := startCutter(t, servePage(t, dir))
+	forward := httputil.NewSingleHostReverseProxy(testutil.Value(url.Parse(wholeAnswers.url)))
+	forward.Transport = &http.Transport{DisableKeepAlives: true}
+	var calls atomic.Int32
+	growing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/records") && calls.Add(1) == 2 {
+			testutil.AppendFile(t, dir+"/app.jsonl", longRecords("late", 200))
+		}
+		forward.ServeHTTP(w, r)
+	}))
+	defer growing.Close()
+
+	got := ask(t, "logs", "--json", "--tail", "200", growing.URL, servePage(t, writeLog(t, second)))
+	got.expect(t, 0)
+	if calls.Load() != 2 {
+		t.Errorf("got %d calls for records, want 2", calls.Load())
+	}
+	if !strings.HasSuffix(got.stdout, second) {
+		t.Errorf("got the second record at byte %d and the first at %d, want the second at the end",
+			strings.Index(got.stdout, second), strings.Index(got.stdout, first))
 	}
 }

@@ -51,7 +51,9 @@ func byTime(ctx context.Context, targets []source.Target, req source.Request, ou
 		feeds = append(feeds, &feed{target: t, external: t.Source.Describe().External})
 	}
 	following := out.Wait != nil
-	if following { // its reads do not end, so they cannot replace the prescan
+	// A follower's reads do not end, so they cannot replace the prescan. A tail moves as the log grows, so a prescan after the
+	// read would miss its oldest records.
+	if following || req.Last > 0 {
 		if err := prescanAll(ctx, feeds, req, following); err != nil {
 			return err
 		}
