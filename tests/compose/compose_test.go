@@ -29,9 +29,12 @@ import (
 // TestMain is for the harness's conditions only; no process here is a role of this binary.
 func TestMain(m *testing.M) {
 	harness.Main(func() int {
-		builtDir = testutil.Value(os.MkdirTemp("", "compose"))
-		defer os.RemoveAll(builtDir)
-		return m.Run()
+		code := m.Run()
+		if err := releaseImages(); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			return 1
+		}
+		return code
 	}, nil)
 }
 

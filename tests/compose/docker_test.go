@@ -165,14 +165,14 @@ func (p *project) awaitHealthy(service string, n int) {
 	})
 }
 
-// remove takes away whatever the run has made: containers, volumes, networks, images.
+// remove removes the project's containers, volumes and networks. Its images stay as a build cache; see claimImages.
 func (p *project) remove() {
 	if p.t.Failed() {
 		if logs, err := p.try("logs", "--no-color", "--tail", "40"); err == nil {
 			p.t.Logf("%s", logs)
 		}
 	}
-	if _, err := p.try("--profile", "analyst", "--profile", "fourth", "--profile", "failover", "down", "--volumes", "--rmi", "local", "--remove-orphans", "--timeout", "10"); err != nil {
+	if _, err := p.try("--profile", "analyst", "--profile", "fourth", "--profile", "failover", "down", "--volumes", "--remove-orphans", "--timeout", "10"); err != nil {
 		p.t.Errorf("%v", err)
 	}
 }

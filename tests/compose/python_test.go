@@ -75,7 +75,7 @@ func newPythonProject(t *testing.T) *project {
 	return newProject(t, newest(commands))
 }
 
-// buildPythonStub makes an image of the system's Python under a name, unless that is on this machine. buildStubImages removes it.
+// buildPythonStub makes an image of the system's Python under a name, unless that is on this machine. releaseImages removes it.
 func buildPythonStub(t *testing.T, name string) {
 	t.Helper()
 	if exec.Command("docker", "image", "inspect", name).Run() == nil {

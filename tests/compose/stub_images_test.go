@@ -15,7 +15,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
@@ -23,11 +22,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// label marks the stub images, and by inheritance all that is built from them.
-const label = "logbraid.test"
-
 // buildStubImages makes an image under each name that the Dockerfile or the guide's builds from and that is not on this machine: no registry
-// is asked. It takes them away at the end of the test.
+// is asked. They stay until the last test has ended.
 //
 //	the Go image   programs that are built already, and a "go build" that copies them; in the long run the toolchain that runs this test
 //	the NATS image a static nats-server of go.mod's version, with busybox as shell and wget
@@ -37,9 +33,7 @@ func buildStubImages(t *testing.T) {
 	t.Helper()
 	text := testutil.ReadFile(t, "../../Dockerfile")
 	box := busybox(t)
-	lockStubImages(t)
-	removeStubImages(t) // what a killed test has left
-	t.Cleanup(func() { removeStubImages(t) })
+	claimImages(t)
 	made := map[string]bool{}
 	for _, m := range regexp.MustCompile(`(?m)^FROM (\S+)`).FindAllStringSubmatch(text+wrapper(t), -1) {
 		name := m[1]
@@ -64,22 +58,6 @@ func buildStubImages(t *testing.T) {
 		}
 		root.load(name)
 	}
-}
-
-// removeStubImages removes the stub images, and what was built from them and so has their label.
-func removeStubImages(t *testing.T) {
-	t.Helper()
-	docker(t, "container", "prune", "--force", "--filter", "label="+label)
-	docker(t, "image", "prune", "--all", "--force", "--filter", "label="+label)
-}
-
-// lockStubImages waits until no other test on this machine uses the stub images: they have the same names for all.
-func lockStubImages(t *testing.T) {
-	t.Helper()
-	f, err := os.OpenFile(filepath.Join(os.TempDir(), "logbraid-compose-test.lock"), os.O_CREATE|os.O_RDWR, 0o600)
-	testutil.Must(t, err)
-	testutil.Must(t, syscall.Flock(int(f.Fd()), syscall.LOCK_EX))
-	t.Cleanup(func() { f.Close() })
 }
 
 // A rootFS is the content of an image in the making: a tar file.
@@ -146,16 +124,10 @@ func (r *rootFS) load(name string) {
 	r.check(os.Remove(r.file.Name()))
 }
 
-// builtDir keeps the programs of the stub images from test to test.
-var builtDir string
-
-// buildOnce returns the path of a program in builtDir. The caller holds the lock of the stub images.
-func buildOnce(t *testing.T, name, pkg string) string {
+func buildProgram(t *testing.T, pkg string) string {
 	t.Helper()
-	program := filepath.Join(builtDir, name)
-	if _, err := os.Stat(program); err != nil {
-		testutil.Must(t, harness.Build(program, pkg))
-	}
+	program := filepath.Join(t.TempDir(), "program")
+	testutil.Must(t, harness.Build(program, pkg))
 	return program
 }
 
@@ -175,7 +147,7 @@ func goImage(t *testing.T, box string) *rootFS {
 	r.shell(box, "sh", "mkdir", "cp", "basename")
 	dir := t.TempDir()
 	for _, pkg := range imagePrograms {
-		program := buildOnce(t, filepath.Base(pkg), filepath.Join("../..", pkg))
+		program := buildProgram(t, filepath.Join("../..", pkg))
 		r.copy(program, "built/"+filepath.Base(pkg), 0o755)
 	}
 	licenses := filepath.Join(dir, "licenses")
@@ -237,7 +209,7 @@ func natsImage(t *testing.T, box, name string) *rootFS {
 	if want := strings.TrimPrefix(strings.TrimSpace(string(version)), "v"); name != "nats:"+want+"-alpine" {
 		t.Fatalf("the Dockerfile takes %s, go.mod the server's version %s", name, want)
 	}
-	program := buildOnce(t, "nats-server", "github.com/nats-io/nats-server/v2")
+	program := buildProgram(t, "github.com/nats-io/nats-server/v2")
 	r := newRootFS(t)
 	r.shell(box, "sh", "cat", "echo", "head", "mv", "od", "sed", "tr", "wget", "df", "nc", "sleep")
 	r.copy(program, "usr/local/bin/nats-server", 0o755)
