@@ -45,12 +45,17 @@ func readmeLine(t *testing.T, prefix string) string {
 	return line
 }
 
+// sharedCacheFlags returns a GOFLAGS with -trimpath, so that copies of the source share the build cache. For the same reason
+// the tests that use it do not run in parallel.
+func sharedCacheFlags(t *testing.T) string {
+	return "GOFLAGS=-trimpath " + shell(t, ".", nil, "go env GOFLAGS")
+}
+
 // With nothing published, the README's lines install the command, and let a module beside the clone build the README's programs.
 func TestInstallFromClone(t *testing.T) {
 	command, replace, tidy := readmeLine(t, "go install"), readmeLine(t, "go mod edit"), readmeLine(t, "go mod tidy")
 	long.Full(t) // it compiles this module again
 	needs.Program(t, "git")
-	t.Parallel()
 	home := t.TempDir()
 	clone, own := filepath.Join(home, "logbraid"), filepath.Join(home, "jobs")
 	publish(t, clone, t.TempDir())
@@ -58,7 +63,7 @@ func TestInstallFromClone(t *testing.T) {
 		writeFile(t, filepath.Join(own, program, "main.go"), []byte(source(t, program)))
 	}
 	// Tidying needs the dependencies of the dependencies' tests too, so the configured proxy stays. Any lookup of this module fails.
-	env := []string{"GOPRIVATE=" + module, "GOVCS=private:off", "GOWORK=off", "GOBIN=" + own}
+	env := []string{"GOPRIVATE=" + module, "GOVCS=private:off", "GOWORK=off", "GOBIN=" + own, sharedCacheFlags(t)}
 	shell(t, clone, env, command)
 	shell(t, own, env, strings.Join([]string{"go mod init jobs", replace, tidy, "go build ./..."}, "\n"))
 	if out := shell(t, own, nil, "./logbraid --version"); !strings.HasPrefix(out, "logbraid ") {
@@ -71,7 +76,6 @@ func TestInstallFromClone(t *testing.T) {
 func TestInstallWithoutClone(t *testing.T) {
 	line, command := installLine(t, installPage, "go get"), installLine(t, installPage, "go install "+module)
 	long.Full(t) // it compiles every dependency again
-	t.Parallel()
 	needs.Program(t, "git")
 	repo, proxy := t.TempDir(), t.TempDir()
 	publish(t, repo, filepath.Join(proxy, module, "@v"))
@@ -85,7 +89,7 @@ func TestInstallWithoutClone(t *testing.T) {
 		for _, program := range programs {
 			writeFile(t, filepath.Join(dir, program, "main.go"), []byte(source(t, program)))
 		}
-		env = append(env, "GOMODCACHE="+modules, "GOFLAGS=-modcacherw -trimpath -buildvcs=false", "GOSUMDB=off", "GOWORK=off", "GIT_ALLOW_PROTOCOL=file")
+		env = append(env, "GOMODCACHE="+modules, sharedCacheFlags(t)+" -modcacherw -buildvcs=false", "GOSUMDB=off", "GOWORK=off", "GIT_ALLOW_PROTOCOL=file")
 		out := shell(t, dir, env, "go mod init jobs && "+line+" && go build ./... && go list -m "+module)
 		if !strings.HasSuffix(out, name) {
 			t.Errorf("want version %s:\n%s", name, out)
@@ -109,16 +113,15 @@ func TestPipInstallInstructions(t *testing.T) {
 		}
 	}
 	readmeLine(t, "pip install")
-	long.Full(t) // it compiles the command three times
+	long.Full(t) // it links the command three times
 	needs.Program(t, "git")
 	if exec.Command("python3", "-c", "import ensurepip").Run() != nil {
 		t.Skip("needs python3 with venv")
 	}
-	t.Parallel()
 	clone := t.TempDir()
 	publish(t, clone, t.TempDir())
 	out := shell(t, clone, []string{"PIP_NO_INDEX=1", "PIP_NO_CACHE_DIR=1", "GIT_ALLOW_PROTOCOL=file", "GIT_CONFIG_COUNT=1",
-		"GIT_CONFIG_KEY_0=url.file://" + clone + ".insteadOf", "GIT_CONFIG_VALUE_0=https://" + module},
+		"GIT_CONFIG_KEY_0=url.file://" + clone + ".insteadOf", "GIT_CONFIG_VALUE_0=https://" + module, sharedCacheFlags(t)},
 		"python3 -m venv venv; . venv/bin/activate\n"+script)
 	if n := strings.Count(out, "Successfully installed logbraid"); n != 3 {
 		t.Errorf("%d installations, want one each from the clone, the wheel and git:\n%s", n, out)

@@ -5,6 +5,7 @@ package programs
 import (
 	"archive/zip"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -21,8 +22,8 @@ func (j *job) pack(args ...string) string {
 }
 
 func TestSourceDistribution(t *testing.T) {
-	long.Full(t) // Go compiles the project again in the new directory
-	j := newJob(t)
+	long.Full(t) // it compiles the project, unless the install tests of docs/examples have, also with -trimpath
+	j := newJob(t, "GOFLAGS=-trimpath "+os.Getenv("GOFLAGS"))
 	j.env = append(j.env, "TMPDIR="+j.dir)
 	python := j.newVenv()
 	j.pip(python, "install", j.pack("--sdist"))
