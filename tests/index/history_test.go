@@ -45,7 +45,7 @@ func newHistory(t *testing.T, seed uint64) *history {
 	h := &history{t: t, random: rand.New(rand.NewPCG(seed, 0)), root: t.TempDir(), program: harness.Program(t, "logbraid")}
 	h.writer, h.logrotates = h.program, seed%2 == 0
 	h.padding = 2 << 10
-	if seed%5 == 0 {
+	if seed%5 == 3 {
 		h.padding = 32 << 10
 	}
 	if !h.logrotates {
