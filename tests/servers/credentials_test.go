@@ -13,6 +13,7 @@ import (
 	"github.com/nats-io/jwt/v2"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -66,8 +67,9 @@ func TestCredentialsAreCorrectedAndRotated(t *testing.T) {
 // from the same file.
 //
 // A JWT that has already expired at connect time gets only the generic refusal. So the test issues it once both programs are
-// running and retrying at least once a second, and issues another if one of them was still too slow.
+// running and retrying at least once a second.
 func TestExpiredCreds(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	o := newOperator(t, 1)
 	server := harness.StartServer(t, harness.ServerSpec{Config: o.config()})
@@ -80,18 +82,11 @@ func TestExpiredCreds(t *testing.T) {
 	worker := s.worker("w1", harness.WorkerSpec{}, env...)
 	awaitStderr(t, s.collector, "the NATS server refuses the credentials")
 	awaitStderr(t, worker.Process, "the NATS server refuses the credentials")
-	const life = 5 * time.Second
-	var expires time.Time
-	harness.Until(t, "both to say that the credentials have expired", func() bool {
-		if time.Since(expires) > life {
-			expires = time.Now().Add(life)
-			short := o.user(t, func(c *jwt.UserClaims) { c.Expires = expires.Unix() })
-			write(t, file, short)
-			secrets = append(secrets, secretsOf(short)...)
-		}
-		const expired = "the credentials have expired"
-		return strings.Contains(s.collector.Stderr(), expired) && strings.Contains(worker.Stderr(), expired)
-	})
+	short := o.user(t, func(c *jwt.UserClaims) { c.Expires = time.Now().Add(20 * time.Second).Unix() })
+	write(t, file, short)
+	secrets = append(secrets, secretsOf(short)...)
+	awaitStderr(t, s.collector, "the credentials have expired")
+	awaitStderr(t, worker.Process, "the credentials have expired")
 	worker.Log(500)
 	second := o.user(t, nil)
 	write(t, file, second)
