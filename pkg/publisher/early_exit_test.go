@@ -84,6 +84,11 @@ func TestStartDeliversLeftoversPastAnUndeliverableOne(t *testing.T) {
 	printed := new(testutil.Buffer)
 	cfg.Diagnostics = slog.New(slog.NewTextHandler(printed, nil))
 	p := open(t, cfg)
+	select {
+	case <-p.FirstScanDone():
+	default:
+		t.Error("New has returned before the end of the first pass")
+	}
 	c.barrier()
 	c.mu.Lock()
 	if !seenDead {
