@@ -45,30 +45,46 @@ func TestMergeAsksAgainOnlyForALargeAnswer(t *testing.T) {
 	}
 }
 
-// One part grows by a whole tail between the merge's two calls. The run's first record may drop out, but must not follow the second.
-func TestMergedTailOfGrowingLogKeepsRunInOrder(t *testing.T) {
-	t.Parallel()
-	first, second := atHour("11", line(1, "first")), atHour("09", line(2, "second"))
-	dir := writeLog(t, longRecords("early", 150)+first)
+// serveGrowing returns the URL of a log that grows before the second call for its records.
+func serveGrowing(t *testing.T, log, added string) string {
+	dir := writeLog(t, log)
 	wholeAnswers := startCutter(t, servePage(t, dir))
 	forward := httputil.NewSingleHostReverseProxy(testutil.Value(url.Parse(wholeAnswers.url)))
 	forward.Transport = &http.Transport{DisableKeepAlives: true}
 	var calls atomic.Int32
-	growing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "/records") && calls.Add(1) == 2 {
-			testutil.AppendFile(t, dir+"/app.jsonl", longRecords("late", 200))
+			testutil.AppendFile(t, dir+"/app.jsonl", added)
 		}
 		forward.ServeHTTP(w, r)
 	}))
-	defer growing.Close()
+	t.Cleanup(proxy.Close)
+	return proxy.URL
+}
 
-	got := ask(t, "logs", "--json", "--tail", "200", growing.URL, servePage(t, writeLog(t, second)))
+// One part grows by a whole tail between the merge's two calls. The run's first record may drop out, but must not follow the second.
+func TestMergedTailOrdersRunThatLeavesIt(t *testing.T) {
+	t.Parallel()
+	first, second := atHour("11", line(1, "first")), atHour("09", line(2, "second"))
+	growing := serveGrowing(t, longRecords("early", 150)+first, longRecords("late", 200))
+	got := ask(t, "logs", "--json", "--tail", "200", growing, servePage(t, writeLog(t, second)))
 	got.expect(t, 0)
-	if calls.Load() != 2 {
-		t.Errorf("got %d calls for records, want 2", calls.Load())
-	}
 	if !strings.HasSuffix(got.stdout, second) {
 		t.Errorf("got the second record at byte %d and the first at %d, want the second at the end",
 			strings.Index(got.stdout, second), strings.Index(got.stdout, first))
+	}
+}
+
+// A run moves between the merge's two calls, and its earlier record is behind a newer one of another run.
+func TestMergedTailOrdersRunThatEntersIt(t *testing.T) {
+	t.Parallel()
+	other := strings.Replace(atHour("13", line(2, "newer")), `"r"`, `"other"`, 1)
+	second, third := atHour("11", line(2, "second")), atHour("12", line(3, "third"))
+	from := serveGrowing(t, longRecords("a", 1), other+second)
+	to := serveGrowing(t, longRecords("b", 1), third)
+	got := ask(t, "logs", "--json", "--tail", "3", from, to)
+	got.expect(t, 0)
+	if want := other + second + third; got.stdout != want {
+		t.Errorf("got\n%.600s\nwant\n%s", got.stdout, want)
 	}
 }

@@ -67,9 +67,11 @@ func byTime(ctx context.Context, targets []source.Target, req source.Request, ou
 		})
 		defer stop()
 	}
-	for _, f := range feeds {
-		if err := f.readAhead(out.Skipped); err != nil {
-			return err
+	if !following {
+		for _, f := range feeds {
+			if err := f.readAhead(out.Skipped); err != nil {
+				return err
+			}
 		}
 	}
 	if err := prescanAll(ctx, feeds, req, following); err != nil {

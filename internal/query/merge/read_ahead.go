@@ -9,10 +9,10 @@ import (
 // maxBytesAhead bounds the results that a feed holds in order to spare its prescan.
 const maxBytesAhead = 1 << 20
 
-// readAhead buffers the first results of a served feed that needs a prescan. If they are all, it sets pending from them, which
-// spares the server a search and the reader a round trip. skipped is where the feed counts damaged lines.
+// readAhead buffers the first results of a served feed. If they are all, it sets pending from them. That spares a prescan,
+// or corrects one that the log has outgrown. skipped is where the feed counts damaged lines.
 func (f *feed) readAhead(skipped *source.SkipCounts) error {
-	if _, served := f.target.Source.(source.Served); !served || !f.needsPrescan() {
+	if _, served := f.target.Source.(source.Served); !served || f.external {
 		return nil
 	}
 	skippedBefore := *skipped
