@@ -7,7 +7,7 @@ import (
 	"strconv"
 )
 
-var doLine = regexp.MustCompile(`(?m)^BenchmarkDo/(\w+)\S*\s+\d+\s+([\d.]+) ns/op`)
+var doLine = regexp.MustCompile(`(?m)^BenchmarkDo/(Do|WithFields)(?:-\d+)?\s+\d+\s+([\d.]+) ns/op`)
 
 // taskCost takes the figures of pkg/publisher's BenchmarkDo.
 func taskCost(ctx context.Context, b *Bench) ([]Result, error) {
