@@ -130,16 +130,19 @@ type hookChain struct {
 
 func (c *hookChain) Levels() []logrus.Level { return []logrus.Level{c.level} }
 
+// Fire runs the hooks even for an entry that our levels filter out. They may redact, and the entry still reaches later
+// hooks, and the output of a logger that has one.
 func (c *hookChain) Fire(e *logrus.Entry) error {
-	if !c.hook.allows(e) {
-		return nil
-	}
+	allowed := c.hook.allows(e)
 	var err error
 	for _, h := range c.before {
 		err = h.Fire(e)
 		if err != nil {
 			break
 		}
+	}
+	if !allowed {
+		return err
 	}
 	if e.Logger == nil {
 		c.hook.log(e)
