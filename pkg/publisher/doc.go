@@ -97,6 +97,7 @@ package publisher
 // Delivery:
 //
 //	buffer.go                   creating the buffer, and watching its file
+//	connection_error.go         why the connection fails, for the errors of Flush and Close
 //	fleet.go                    the batching interval, which grows with the number of busy workers
 //	leftovers.go                delivering the buffers of dead workers
 //	outage.go                   leaving an outage to the supervisor

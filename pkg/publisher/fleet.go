@@ -65,8 +65,9 @@ func (f *fleet) batchInterval(now time.Time) time.Duration {
 	return min(minBatchInterval+time.Duration(max(busy-smallFleetSize, 0))*intervalPerWorker, maxBatchInterval)
 }
 
-// onConnectionError notices that the server does not let roll calls through.
+// onConnectionError records the error, and notices that the server does not let roll calls through.
 func (p *Publisher) onConnectionError(_ *nats.Conn, err error) {
+	p.recordConnectionError(err)
 	var refusal *natsconn.PermissionError
 	if errors.As(err, &refusal) && refusal.Subject == wire.LevelsSubject(p.cfg.Prefix) || errors.Is(err, nats.ErrMaxSubscriptionsExceeded) {
 		p.fleet.rollCallsDenied.Store(true)

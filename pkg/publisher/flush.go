@@ -54,6 +54,7 @@ func (p *Publisher) unackedError(left uint64, cause error) error {
 	switch {
 	case left > 0:
 		err.cause = cause
+		err.connectionErr = p.connectionError()
 		if p.ring.Durable() {
 			err.Kept = p.ring.Path()
 		}
@@ -159,7 +160,7 @@ func (f *flushWaiters) wait(
 var ErrClosed = errors.New("publisher is closed")
 
 // UnackedError is returned by Flush and Close when not every record was acknowledged. It wraps the context's error if
-// that ended the wait.
+// that ended the wait. Its text also says why the connection fails, such as a refused password.
 type UnackedError struct {
 	// Records is how many of the records that the call waited for were not acknowledged. They may still have arrived.
 	Records uint64
@@ -170,7 +171,8 @@ type UnackedError struct {
 	// its directory. Empty: they are in memory, and Close has written them to Config.Console.
 	Kept string
 
-	cause error
+	cause         error
+	connectionErr error // not wrapped: a dial that timed out would match context.DeadlineExceeded
 }
 
 func (e *UnackedError) Error() string {
@@ -180,6 +182,9 @@ func (e *UnackedError) Error() string {
 	}
 	if e.cause != nil {
 		s += ": " + e.cause.Error()
+	}
+	if e.connectionErr != nil {
+		s += "; " + e.connectionErr.Error()
 	}
 	return s
 }

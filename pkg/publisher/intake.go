@@ -94,6 +94,8 @@ func (in *intakeAdapter) CloseTimedOut() bool {
 	}
 }
 
+func (in *intakeAdapter) ConnectionError() error { return in.pub.connectionError() }
+
 func (in *intakeAdapter) BufferPath() string {
 	if in.pub.ring == nil {
 		return ""

@@ -56,6 +56,7 @@ type Publisher struct {
 	closed            atomic.Bool
 	loggedAfterClose  atomic.Uint64
 	connected         atomic.Bool
+	connectionFailure atomic.Pointer[connectionFailure]
 	noCollectorWarned atomic.Bool // that no collector answers at NATS_URL
 	longOutage        atomic.Bool // the outage already exceeds the exit flush timeout, so skip that wait
 	earlyErrorsWait   atomic.Bool // see awaitEarlyError
@@ -149,7 +150,7 @@ func (p *Publisher) start() (err error) {
 	p.taskAnswers.queue = make(chan *wire.TaskAnswer, maxQueuedAnswers)
 	var firstStatus sync.Once // the hooks are asynchronous, and the program's first record must find the status set
 	link, ready, err := sender.ConnectWithin(p.connectWait(), to, natsconn.Hooks{
-		Connected:    func(nc *nats.Conn) { p.connected.Store(true); p.outage.endOutage(); p.remoteLevels.subscribe(nc) },
+		Connected:    p.onConnected,
 		Disconnected: func(*nats.Conn, error) { firstStatus.Do(func() {}); p.connected.Store(false) },
 		Joining:      p.onJoining,
 		Unreachable:  p.onUnreachable,
@@ -182,6 +183,13 @@ func (p *Publisher) start() (err error) {
 		p.awaitLeftovers()
 	}
 	return nil
+}
+
+func (p *Publisher) onConnected(nc *nats.Conn) {
+	p.connectionFailure.Store(nil)
+	p.connected.Store(true)
+	p.outage.endOutage()
+	p.remoteLevels.subscribe(nc)
 }
 
 // connectWait is how long New waits for the first attempt to connect. A suspended master accepts the connection and does

@@ -31,6 +31,8 @@ type Intake interface {
 	CloseTimeout() time.Duration
 	// CloseTimedOut reports whether Close has stopped waiting for the collector, even if no record was left.
 	CloseTimedOut() bool
+	// ConnectionError returns why the connection cannot deliver records, such as a refused password, or nil.
+	ConnectionError() error
 	// DrainAtClose makes Close deliver the buffer files of workers that have died since the last scan.
 	DrainAtClose()
 	// PromiseDrain is DrainAtClose without retries. The workers of EnableOutageLock can see the promise. If one relies on
