@@ -1,6 +1,7 @@
 package otlpin
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -65,6 +66,8 @@ func (s *sender) request(ctx context.Context, m natsMessage) error {
 	defer cancel()
 	reply, err := s.nc.RequestWithContext(ctx, wire.Subject(s.Prefix, m.app, m.worker), m.lines)
 	switch {
+	case err == nil && bytes.Equal(reply.Data, m.lines): // a record's attributes may look like an acknowledgement
+		return errors.New("the reply is another subscriber's echo")
 	case err == nil:
 		return s.checkAck(reply.Data)
 	case !s.nc.IsConnected():

@@ -49,9 +49,13 @@ func (s *Sender) parsePubAck(data []byte, b wire.Batch) (a wire.Ack, ours bool) 
 		Error  *struct {
 			Description string `json:"description"`
 		} `json:"error"`
+		Run json.RawMessage `json:"run"` // every record has it, and no PubAck
 	}
 	err := json.Unmarshal(data, &ack)
-	isPubAck := err == nil && (ack.Error != nil || ack.Seq != 0)
+	// A subscriber may echo the batch. A record has a seq too, and may have fields named stream and error.
+	isEcho := ack.Run != nil
+	storedOrRefused := ack.Error != nil || ack.Seq != 0 && ack.Stream != ""
+	isPubAck := err == nil && !isEcho && storedOrRefused
 	switch {
 	case !isPubAck || s.isOtherStream(ack.Stream):
 		// Another subscriber or stream must not acknowledge records that our collector will never see. Collectors that

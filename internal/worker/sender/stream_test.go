@@ -20,6 +20,12 @@ func TestOnlyAStoredBatchIsAcknowledged(t *testing.T) {
 		{`{"stream":"LOGS@etl","seq":1,"duplicate":true}`, committed, true},
 		{`{"stream":"LOGS","seq":0,"error":{"description":"maximum bytes exceeded"}}`, wire.Ack{Kind: ackRefused}, true},
 		{`{"stream":"LOGS2","seq":1}`, wire.Ack{}, false},
+		{`{"error":{"description":"insufficient resources"}}`, wire.Ack{Kind: ackRefused}, true},
+		{`{"stream":"LOGS","domain":"hub","seq":1,"future":1}`, committed, true},
+		{`{"seq":7}`, wire.Ack{}, false},
+		{`{"msg":"echo","run":"0000000000","seq":7}`, wire.Ack{}, false},
+		{`{"msg":"echo","stream":"LOGS","run":"0000000000","seq":7}`, wire.Ack{}, false},
+		{`{"msg":"echo","error":{},"run":"0000000000","seq":7}`, wire.Ack{}, false},
 		{`{}`, wire.Ack{}, false},
 	} {
 		if got, ours := s.parsePubAck([]byte(c.reply), batch); got != c.want || ours != c.ours {
