@@ -55,18 +55,6 @@ func Subjects(prefix string, apps []string) []string {
 	return slices.Compact(subjects)
 }
 
-// A RefusedError reports an existing stream whose settings could lose records.
-type RefusedError struct {
-	Stream string
-	Reason string
-	Do     string // the remedy; "" selects the usual one
-}
-
-func (e *RefusedError) Error() string {
-	remedy := cmp.Or(e.Do, "change it (nats stream edit "+e.Stream+"), or let the collector create one under another LOGBRAID_STREAM")
-	return fmt.Sprintf("stream %s could lose records: %s; %s", e.Stream, e.Reason, remedy)
-}
-
 // creatorKey is the metadata key that marks a stream as created by a collector. A collector may update such a stream when its
 // settings change.
 const creatorKey = "made-by"
@@ -161,14 +149,28 @@ func (o StreamOptions) checkLosslessSettings(c, want jetstream.StreamConfig) err
 	if len(reasons) == 0 {
 		return nil
 	}
-	return &RefusedError{Stream: c.Name, Reason: strings.Join(reasons, "; ")}
+	return settingsError(c, want, reasons)
 }
 
 // overlap reports whether a message could match both lists of subjects.
 func overlap(some, others []string) bool {
 	return slices.ContainsFunc(some, func(a string) bool {
-		return slices.ContainsFunc(others, func(b string) bool { return covers(a, b) || covers(b, a) })
+		return slices.ContainsFunc(others, func(b string) bool { return intersect(a, b) })
 	})
+}
+
+// intersect reports whether a message could match both subjects. Neither need cover the other: logs.*.* and logs.etl.> intersect.
+func intersect(subject, other string) bool {
+	a, b := strings.Split(subject, "."), strings.Split(other, ".")
+	for i := range min(len(a), len(b)) {
+		switch {
+		case a[i] == ">" || b[i] == ">":
+			return true
+		case a[i] != b[i] && a[i] != "*" && b[i] != "*":
+			return false
+		}
+	}
+	return len(a) == len(b)
 }
 
 // covers reports whether the subject wide, with wildcards, matches everything that narrow does.

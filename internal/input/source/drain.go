@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -20,7 +19,7 @@ import (
 // and while it has our subjects it keeps storing and acknowledging more.
 
 // DrainAndClose drains the stream, if there is one, and closes it: the stream remains, but accepts no more messages. It returns
-// when all its messages are committed. Stream delivery reopens it.
+// when all its messages are committed. Stream delivery reopens it. A user's stream is refused, and left as it is.
 func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 	var found *jetstream.StreamInfo
 	var usage streamUsage
@@ -36,14 +35,12 @@ func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 		}
 		st, err := s.lookUp(ctx, s.Name)
 		unresponsive := apiCode(err) == codeUnavailable || errors.Is(err, context.DeadlineExceeded)
-		s.needsOverlapCheck = !used && unresponsive && ctx.Err() == nil
-		if s.needsOverlapCheck {
+		if !used && unresponsive && ctx.Err() == nil {
 			s.Diagnostics.Warn("JetStream is not responding; starting anyway, since this log never had a stream",
 				"error", withRemedy(err, s.config))
 			return nil
 		}
 		if s.timedOutWithoutJetStream(err) && ctx.Err() == nil {
-			s.needsOverlapCheck = true
 			return nil
 		}
 		if err != nil {
@@ -63,6 +60,7 @@ func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 	})
 	switch {
 	case errors.Is(err, nats.ErrPermissionViolation) && found == nil:
+		s.lookupForbidden = true
 		return nil // a user that may not query the stream has never read it
 	case err != nil:
 		return fmt.Errorf("look up stream %s: %w", s.Name, err)
@@ -77,12 +75,10 @@ func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 		if !usage.readByAnyLog && !s.isOldServer() {
 			return s.markDrained() // all its messages are in a log
 		}
+	case !used && s.isUserStream(found.Config, usage):
+		return userStreamError(s.Name)
 	case !slices.Equal(found.Config.Subjects, s.config.Subjects) && !(usage.readByThisLog && createdByCollector(found.Config)):
-		return &RefusedError{
-			Stream: s.Name,
-			Reason: "LOGBRAID_DELIVERY=direct does not read it, and cannot close it, because it takes other subjects: " +
-				strings.Join(found.Config.Subjects, " "),
-		}
+		return otherSubjectsError(found.Config)
 	}
 	s.resetPositions(at)
 	if !isClosed(found.Config) {
@@ -147,20 +143,6 @@ func (s *Stream) timedOutWithoutJetStream(err error) bool {
 	enabled, _ := s.nc.ConnectedServerJetStream()
 	withoutJetStream := !enabled && s.Domain == ""
 	return errors.Is(err, context.DeadlineExceeded) && s.nc.IsConnected() && withoutJetStream
-}
-
-// recheckOverlap returns an error if direct delivery started without a reply from JetStream, and a stream with our subjects turns out
-// to exist.
-func (s *Stream) recheckOverlap(ctx context.Context) error {
-	if !s.needsOverlapCheck {
-		return nil
-	}
-	st, err := s.lookUp(ctx, s.Name)
-	if st != nil && overlap(st.CachedInfo().Config.Subjects, s.config.Subjects) {
-		return fmt.Errorf("stream %s acknowledges these records too: restart the collector, which then reads and closes it", s.Name)
-	}
-	s.needsOverlapCheck = err != nil
-	return nil
 }
 
 // checkPreviousStream handles a log whose stream changes because it starts or stops using partitions. It returns an error while the

@@ -79,11 +79,6 @@ func withRemedy(err error, c jetstream.StreamConfig) error {
 	return err
 }
 
-func overlapError(c jetstream.StreamConfig) error {
-	return &RefusedError{Stream: c.Name, Reason: "another stream's subjects overlap " + strings.Join(c.Subjects, " "),
-		Do: "assign each app to one collector (LOGBRAID_APPS); or start the other stream's collector once with LOGBRAID_DELIVERY=direct, which reads and closes it"}
-}
-
 // isOldServer reports whether JetStream is older than 2.10, which added the metadata that positions need. The version of a remote
 // domain is not known.
 func (s *Stream) isOldServer() bool {

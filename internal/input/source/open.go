@@ -54,6 +54,7 @@ type MonitoredSource struct {
 	nc         *nats.Conn
 	claim      *claim
 	stream     *Stream
+	isDirect   bool
 	partitions *partitionSource // nil without partitions
 	failover   *failover        // nil without failover
 	goroutines goroutineGroup
@@ -77,7 +78,7 @@ func Open(ctx context.Context, nc *nats.Conn, o Options, q *Queue) (*MonitoredSo
 		return nil, err
 	}
 	c := &claim{nc: nc, prefix: o.Prefix, subjects: Subjects(o.Prefix, o.Apps), log: o.Diagnostics}
-	w := &MonitoredSource{Source: stream, nc: nc, claim: c, stream: stream}
+	w := &MonitoredSource{Source: stream, nc: nc, claim: c, stream: stream, isDirect: o.Direct}
 	description := fmt.Sprintf("process %d on %s, log directory %s", os.Getpid(), machine.HostName(), o.Dir)
 	var direct *Direct
 	if o.Direct {
@@ -129,28 +130,37 @@ func (s *MonitoredSource) Stop(ctx context.Context) error {
 }
 
 func (s *MonitoredSource) watch(ctx context.Context) {
+	bypass := newBypassDetector(s.stream, s.claim.subjects)
 	for backoff.Wait(ctx, watchEvery) {
 		if !s.nc.IsConnected() {
 			continue
 		}
-		err := errors.Join(s.claim.recheck(ctx), s.stream.recheckOverlap(ctx))
+		err := s.claim.recheck(ctx)
+		if s.isDirect && s.subscriptionErr() == nil { // a forbidden lookup would replace the connection's last error
+			err = errors.Join(err, bypass.check(ctx))
+		}
 		s.mu.Lock()
 		before := s.blockedErr
 		s.blockedErr = err
 		s.mu.Unlock()
 		if err != nil && before == nil {
-			s.stream.LogError("records may bypass this log", "error", err)
+			s.stream.LogError(msgBypass, "error", err)
 		}
 	}
 }
 
-// BlockedErr returns why records cannot arrive although there is a connection; nil if they can. Any goroutine may call it.
-func (s *MonitoredSource) BlockedErr() error {
+// subscriptionErr returns why the server has refused a subscription, if that is the connection's last error.
+func (s *MonitoredSource) subscriptionErr() error {
 	if last := s.nc.LastError(); errors.Is(last, nats.ErrMaxSubscriptionsExceeded) {
 		return fmt.Errorf("raise max_subscriptions of the NATS server or account, and restart the collector: %w", last)
 	}
-	if last := permissionError(s.nc, `Subscription to "`+s.claim.prefix+"."); last != nil {
-		return last
+	return permissionError(s.nc, `Subscription to "`+s.claim.prefix+".")
+}
+
+// BlockedErr returns why records cannot arrive although there is a connection; nil if they can. Any goroutine may call it.
+func (s *MonitoredSource) BlockedErr() error {
+	if err := s.subscriptionErr(); err != nil {
+		return err
 	}
 	if s.IsStandby() {
 		_, problem := s.failover.state()

@@ -63,7 +63,7 @@ func openOwnerStore(ctx context.Context, s *Stream, required bool) (*ownerStore,
 		if errors.Is(err, jetstream.ErrStreamNameAlreadyInUse) { // another collector was quicker
 			o.stream, err = s.js.Stream(ctx, config.Name)
 		}
-	} else if err == nil && o.stream.CachedInfo().Config.Replicas < s.Replicas {
+	} else if err == nil && isOwnerStore(o.stream) && o.stream.CachedInfo().Config.Replicas < s.Replicas {
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
 		config = o.stream.CachedInfo().Config
@@ -76,12 +76,16 @@ func openOwnerStore(ctx context.Context, s *Stream, required bool) (*ownerStore,
 	case err != nil:
 		return nil, fmt.Errorf("use stream %s: %w", config.Name, withRemedy(err, config))
 	}
-	subjects = o.stream.CachedInfo().Config.Subjects
-	if len(subjects) != 1 || !strings.HasPrefix(subjects[0], "_partitions.") {
-		return nil, setupErrorf("stream %s was not created by a collector: choose another LOGBRAID_STREAM", config.Name)
+	if !isOwnerStore(o.stream) {
+		return nil, setupErrorf("stream %s was not created by a collector: %s", config.Name, adviceRename)
 	}
-	o.subjectPrefix = strings.TrimSuffix(subjects[0], "*")
+	o.subjectPrefix = strings.TrimSuffix(o.stream.CachedInfo().Config.Subjects[0], "*")
 	return o, nil
+}
+
+func isOwnerStore(st jetstream.Stream) bool {
+	subjects := st.CachedInfo().Config.Subjects
+	return len(subjects) == 1 && strings.HasPrefix(subjects[0], "_partitions.")
 }
 
 func (o *ownerStore) get(ctx context.Context, partition int) (ownership, error) {

@@ -192,8 +192,7 @@ func (p *partitionSource) prepare(ctx context.Context) (unwanted []int, err erro
 	if base, err := s.lookUp(ctx, streams.BaseName(s.Name)); err != nil {
 		return nil, err
 	} else if base != nil && overlap(base.CachedInfo().Config.Subjects, partitionSubjects(p.Prefix, p.Partitions.List)) {
-		return nil, setupErrorf("stream %s receives these records: start its collector once with LOGBRAID_DELIVERY=direct and without partitions, which reads and closes it",
-			streams.BaseName(s.Name))
+		return nil, unpartitionedStreamError(base.CachedInfo().Config)
 	}
 	for n := range p.Partitions.Total {
 		switch e, err := p.owners.get(ctx, n); {

@@ -34,14 +34,14 @@ type Stream struct {
 	queue    *Queue
 	annotate func(*Message) // nil without partitions
 
-	purgeAfterBytes   int           // committed bytes that trigger an early purge
-	purgeNow          chan struct{} // wakes purgeLoop when purgeAfterBytes is reached
-	goroutines        goroutineGroup
-	ageCheckedAt      time.Time // when purgeLoop last checked the age of retained messages
-	positionConsumer  positionConsumerState
-	holds             purgeHolds
-	stall             stallDetector
-	needsOverlapCheck bool // direct delivery started without a reply from JetStream
+	purgeAfterBytes  int           // committed bytes that trigger an early purge
+	purgeNow         chan struct{} // wakes purgeLoop when purgeAfterBytes is reached
+	goroutines       goroutineGroup
+	ageCheckedAt     time.Time // when purgeLoop last checked the age of retained messages
+	positionConsumer positionConsumerState
+	holds            purgeHolds
+	stall            stallDetector
+	lookupForbidden  bool // DrainAndClose found that our role may not query the stream
 
 	freeSpace func(dir string) (uint64, error)
 	started   bool // Start has succeeded; a failover collector calls it again with each takeover
@@ -58,6 +58,7 @@ type Stream struct {
 	readPos           Position           // of the last message in the queue, or before it
 	committedPos      Position           // of the last message committed
 	purgedTail        seqRange           // the newest messages, if they were purged unread; committedPos never gets past them
+	lastOpened        time.Time          // the creation time of the stream that reportAdoption last saw
 	replacedAt        time.Time          // when the stream was last found to have been replaced
 	positionVerified  bool               // readPos and committedPos are known to refer to the current stream
 	afterFailoverSkip bool               // the next message follows those of a partner
@@ -201,6 +202,7 @@ func (s *Stream) open(ctx context.Context) error {
 	err := retryUntilReady(ctx, s.nc, apiRoot, func(ctx context.Context) error {
 		info, err := s.ensureStream(ctx)
 		if err == nil {
+			s.reportAdoption(ctx, info)
 			err = s.savePositionConsumer(ctx, s.syncedPosition(info).Seq)
 		}
 		s.setReadErr(err)
