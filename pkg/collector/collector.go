@@ -1,9 +1,11 @@
 package collector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"sync"
 	"time"
@@ -34,7 +36,11 @@ type Collector struct {
 
 // Start validates the configuration, locks the log directory, recovers from any crash, connects and subscribes. When it returns
 // nil the collector is ready: it receives everything published from then on, and its start record is in the log unless that
-// write failed. If the server is not up yet, Start waits for it until ctx ends. ctx has no effect after Start returns.
+// write failed. ctx has no effect after Start returns.
+//
+// While the server is down, refuses the credentials or lacks the JetStream that is needed, Start retries until ctx ends. The
+// cause goes to Config.Diagnostics, and into the error. With neither Diagnostics nor a deadline, Start prints it once after
+// five seconds, on Config.ConsoleErr or standard error.
 //
 // The error lists every invalid setting, or names the process that has locked the log directory. After an error nothing is left
 // running, and the lock is released.
@@ -45,6 +51,9 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	p, err := cfg.resolve()
 	if err != nil {
 		return nil, err
+	}
+	if cfg.Diagnostics == nil {
+		ctx = natsconn.WithWaitNotice(ctx, "collector.Start", cmp.Or[io.Writer](cfg.ConsoleErr, os.Stderr))
 	}
 	memory.AcquireBallast() // before recovery makes garbage, whose pages would stay resident as a part of the block
 	begin := time.Now()

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"os"
 	"sync"
 	"sync/atomic"
 
@@ -52,7 +53,13 @@ type Consumer struct {
 // Start connects, and returns once the consumer is certain to receive everything that is published from then on, or
 // that the stream holds. It waits for the server and the stream until ctx ends; ctx bounds only that wait. If the
 // configuration is invalid, the error lists every problem. With Config.Dir it does not wait.
+//
+// The cause of a wait, such as a refused password, goes to Config.Diagnostics, and into the error. With neither
+// Diagnostics nor a deadline, Start prints it once after five seconds, on standard error.
 func Start(ctx context.Context, cfg Config) (*Consumer, error) {
+	if cfg.Diagnostics == nil {
+		ctx = natsconn.WithWaitNotice(ctx, "consumer.Start", os.Stderr)
+	}
 	cfg = cfg.withDefaults()
 	if err := cfg.problems().Err(); err != nil {
 		return nil, err

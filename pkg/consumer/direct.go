@@ -81,10 +81,12 @@ func (d *directSource) subscribe(subject string, mapped bool) error {
 func awaitSubscription(ctx context.Context, nc *nats.Conn, refused <-chan error) error {
 	changed := nc.StatusChanged(nats.CONNECTED, nats.CLOSED)
 	defer nc.RemoveStatusListener(changed)
+	wait := natsconn.NewWait(nc)
 	for {
+		err := nats.ErrDisconnected
 		if nc.IsConnected() {
-			wait, cancel := context.WithTimeout(ctx, time.Minute) // nats.go insists on a deadline
-			err := nc.FlushWithContext(wait)
+			bounded, cancel := context.WithTimeout(ctx, time.Minute) // nats.go insists on a deadline
+			err = nc.FlushWithContext(bounded)
 			cancel()
 			if err == nil {
 				// A refusal was sent before the answer to the flush, but its hook is called by another goroutine.
@@ -95,18 +97,16 @@ func awaitSubscription(ctx context.Context, nc *nats.Conn, refused <-chan error)
 				}
 				return nil
 			}
-			if ctx.Err() != nil {
-				return errors.Join(ctx.Err(), nc.LastError())
-			}
 		}
 		if nc.IsClosed() {
 			return errors.Join(nats.ErrConnectionClosed, nc.LastError())
 		}
+		wait.Failed(ctx, err)
 		select {
 		case <-changed:
 		case <-time.After(time.Second): // a round trip can fail without a change of status
 		case <-ctx.Done():
-			return errors.Join(ctx.Err(), nc.LastError())
+			return wait.Err(ctx)
 		}
 	}
 }

@@ -116,6 +116,7 @@ func (s *streamSource) onReconnect(nc *nats.Conn) {
 // start waits for server and stream and begins reading.
 func (s *streamSource) start(ctx context.Context) error {
 	var lastLogged string
+	wait := natsconn.NewWait(s.nc)
 	for {
 		err := natsconn.ExplainDisconnected(s.openFeeds(ctx, false))
 		if err == nil {
@@ -124,16 +125,21 @@ func (s *streamSource) start(ctx context.Context) error {
 		if last := s.nc.LastError(); errors.Is(last, nats.ErrMaxSubscriptionsExceeded) {
 			return fmt.Errorf("raise max_subscriptions of the NATS server or account: %w", last)
 		}
-		wait := isNotReady(err) || !s.nc.IsConnected()
-		if !wait || ctx.Err() != nil || s.nc.IsClosed() {
+		temporary := isNotReady(err) || !s.nc.IsConnected() || ctx.Err() != nil
+		if !temporary || s.nc.IsClosed() {
 			return errors.Join(err, ctx.Err())
+		}
+		err = streams.ExplainNoJetStream(err)
+		wait.Failed(ctx, err)
+		if ctx.Err() != nil {
+			return wait.Err(ctx)
 		}
 		if text := err.Error(); text != lastLogged {
 			s.cfg.Diagnostics.Warn("the stream cannot be read yet; retrying", "stream", s.cfg.Stream, "error", err)
 			lastLogged = text
 		}
 		if !backoff.Wait(ctx, retryInterval) {
-			return errors.Join(err, ctx.Err())
+			return wait.Err(ctx)
 		}
 	}
 }

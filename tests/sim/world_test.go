@@ -13,6 +13,7 @@
 //	parts_test.go     collectors that are replaced, moved or retired
 //	deadlines_test.go guarantees of the kind "within a second"
 //	outage_test.go    what an outage of the server costs a job
+//	waits_test.go     a start that waits says why
 //	timeouts_test.go  pings, heartbeats, leases and other timeouts
 //	consumers_test.go what the stream retains for consumers, and what they report
 //	consumers_model_test.go  the same under random faults, against a model
@@ -71,6 +72,8 @@ type world struct {
 	root     string
 	began    time.Time
 	steps    []string
+
+	serverSettings func(*server.Options) // modifies the server's options; may be nil
 
 	server    atomic.Pointer[server.Server]
 	stores    int // number of the server's current store directory
@@ -159,10 +162,14 @@ func (w *world) until(what string, done func() bool) {
 }
 
 func (w *world) startServer() {
-	s, err := server.NewServer(&server.Options{
+	options := &server.Options{
 		DontListen: true, NoSigs: true, NoLog: true, NoSystemAccount: w.delivery != "stream",
 		JetStream: w.delivery == "stream", StoreDir: filepath.Join(w.root, fmt.Sprint("store", w.stores)), JetStreamMaxStore: 2 << 30,
-	})
+	}
+	if w.serverSettings != nil {
+		w.serverSettings(options)
+	}
+	s, err := server.NewServer(options)
 	testutil.Must(w, err)
 	s.Start()
 	if !s.ReadyForConnections(time.Minute) {
@@ -192,6 +199,12 @@ func (w *world) restartServer(after time.Duration, empty bool) {
 	}
 	time.Sleep(after)
 	w.startServer()
+}
+
+// reconfigureServer restarts the server with other settings.
+func (w *world) reconfigureServer(change func(*server.Options)) {
+	w.serverSettings = change
+	w.restartServer(0, false)
 }
 
 func (w *world) startCollector() {

@@ -50,7 +50,7 @@ func Connect(cfg Config, log *slog.Logger, hooks Hooks) (*nats.Conn, error) {
 		return nil, err
 	}
 	cfg = WithAbsolutePaths(cfg)
-	e := &eventHandler{log: log, hooks: hooks, usesJoinToken: UsesJoinToken(cfg), done: make(chan struct{})}
+	e := &eventHandler{cfg: config{cfg}, log: log, hooks: hooks, usesJoinToken: UsesJoinToken(cfg), done: make(chan struct{})}
 	d := &dialer{events: e, onDial: hooks.Dialing, onReceive: hooks.Received}
 	var pin []nats.Option
 	if e.usesJoinToken {

@@ -1,6 +1,7 @@
 package natsconn
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -12,6 +13,11 @@ import (
 
 // Credentials are read on each connection attempt and never cached, so one that is rotated on disk takes effect at the next
 // reconnect. An unreadable file yields an empty credential. The server refuses that, which triggers another attempt.
+
+// hasCredentials reports whether anything is set by which a server could identify the user.
+func (c config) hasCredentials() bool {
+	return cmp.Or(c.Creds, c.NKey, c.Token, c.TokenFile, c.User, c.Cert) != "" || c.urlCarriesCredentials()
+}
 
 // userInfo is nats.go's callback for user name and password.
 func (c config) userInfo() (user, password string) {

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 )
 
 // retryUntilReady retries try until it succeeds: once a second, and whenever the connection's status changes. It gives up when ctx
@@ -15,6 +17,7 @@ import (
 func retryUntilReady(ctx context.Context, nc *nats.Conn, subject string, try func(context.Context) error) error {
 	changed := nc.StatusChanged(nats.CONNECTED, nats.CLOSED)
 	defer nc.RemoveStatusListener(changed)
+	wait := natsconn.NewWait(nc)
 	for {
 		err := nats.ErrDisconnected
 		if nc.IsConnected() {
@@ -30,8 +33,10 @@ func retryUntilReady(ctx context.Context, nc *nats.Conn, subject string, try fun
 			return last
 		case nc.IsClosed():
 			return errors.Join(nats.ErrConnectionClosed, last)
-		case ctx.Err() != nil:
-			return errors.Join(ctx.Err(), err, last)
+		}
+		wait.Failed(ctx, err)
+		if ctx.Err() != nil {
+			return wait.Err(ctx)
 		}
 		select {
 		case <-changed:

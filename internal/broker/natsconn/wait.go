@@ -1,0 +1,90 @@
+package natsconn
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/nats-io/nats.go"
+)
+
+// A Wait tracks why a retry loop still waits for the server. It is not safe for concurrent use.
+type Wait struct {
+	nc    *nats.Conn
+	began time.Time
+
+	attemptErr   error
+	wasConnected bool // at the time of attemptErr
+}
+
+// NewWait begins a wait. Call [Wait.Failed] after each failed attempt, and return [Wait.Err] once the context has ended.
+func NewWait(nc *nats.Conn) *Wait { return &Wait{nc: nc, began: time.Now()} }
+
+// Failed records the error of an attempt, and prints the notice of [WithWaitNotice] if that is due. An attempt that ctx has cut
+// short does not replace the server's last answer.
+func (w *Wait) Failed(ctx context.Context, err error) {
+	if w.wasConnected && errors.Is(err, ctx.Err()) {
+		return
+	}
+	w.attemptErr = err
+	w.wasConnected = w.nc.IsConnected()
+	notice, wanted := ctx.Value(waitNoticeKey{}).(*waitNotice)
+	if wanted && ctx.Err() == nil && time.Since(w.began) >= waitNoticeAfter {
+		notice.print(w.cause())
+	}
+}
+
+// Err returns the error of ctx, joined with the cause of the wait.
+func (w *Wait) Err(ctx context.Context) error { return errors.Join(ctx.Err(), w.cause()) }
+
+func (w *Wait) cause() error {
+	switch last := lastError(w.nc); {
+	case last == nil:
+		return w.attemptErr
+	case w.wasConnected:
+		return errors.Join(w.attemptErr, last)
+	default: // the attempt's error would only add that there is no connection
+		return fmt.Errorf("%w%.0w", last, w.attemptErr)
+	}
+}
+
+// lastError is nc.LastError with advice. It also returns a failed dial, which nats.go forgets.
+func lastError(nc *nats.Conn) error {
+	if d, ok := nc.Opts.CustomDialer.(*dialer); ok && !nc.IsConnected() {
+		if last := d.events.lastErr.Load(); last != nil {
+			return *last
+		}
+	}
+	return explainError(nil, nc.LastError())
+}
+
+// waitNoticeAfter is long enough for a server that starts together with its clients.
+const waitNoticeAfter = 5 * time.Second
+
+type waitNoticeKey struct{}
+
+type waitNotice struct {
+	call string
+	out  io.Writer
+	once sync.Once
+}
+
+// WithWaitNotice is for a call that has no logger, and so might wait forever in silence. The first [Wait] under the returned
+// context that lasts five seconds prints its cause to out, as one line. If ctx has a deadline nothing is printed, since the
+// call's error will have the cause.
+func WithWaitNotice(ctx context.Context, call string, out io.Writer) context.Context {
+	if _, bounded := ctx.Deadline(); bounded {
+		return ctx
+	}
+	return context.WithValue(ctx, waitNoticeKey{}, &waitNotice{call: call, out: out})
+}
+
+func (n *waitNotice) print(cause error) {
+	n.once.Do(func() {
+		fmt.Fprintf(n.out, "logbraid: %s is waiting, and keeps retrying: %s\n", n.call, strings.ReplaceAll(cause.Error(), "\n", "; "))
+	})
+}
