@@ -19,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -137,7 +138,19 @@ func (r *remoteMode) flush(ctx context.Context) error {
 	ctx, stop := r.master.deliveryContext(ctx, buffers)
 	defer stop()
 	r.awaitDelivery(ctx, buffers)
-	return context.Cause(ctx)
+	return r.waitError(ctx)
+}
+
+// waitError returns why ctx has ended, or nil. Its text includes the failure of the master's connection, if there is one.
+func (r *remoteMode) waitError(ctx context.Context) error {
+	cause := context.Cause(ctx)
+	if cause == nil || r.master.ownPublisher == nil {
+		return cause
+	}
+	if err := bridge.IntakeOf(r.master.ownPublisher).ConnectionError(); err != nil {
+		return fmt.Errorf("%w; %v", cause, err)
+	}
+	return cause
 }
 
 func (r *remoteMode) hideSecrets(env []string) []string {
@@ -173,7 +186,7 @@ func (r *remoteMode) close(ctx context.Context) error {
 	closeCtx, cancel := relay.GraceContext(ctx)
 	defer cancel()
 	errs = append(errs, r.master.closePublishers(closeCtx))
-	err := undeliveredError(buffers, ring.FileStatus.RecountUnacked, context.Cause(ctx))
+	err := undeliveredError(buffers, ring.FileStatus.RecountUnacked, r.waitError(ctx))
 	if _, kept := errors.AsType[*UndeliveredError](err); kept {
 		err = fmt.Errorf("%w; the next start sends them, or: logbraid drain %s", err, shell.Quote(r.master.stateDir.bufferDir()))
 	}

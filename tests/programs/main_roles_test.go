@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
+	"strings"
 	"syscall"
 	"time"
 
@@ -45,6 +46,7 @@ var mainScenarios = map[string]func(context.Context, *embedded.Master) error{
 		}, "table", "orders")
 	},
 	"elsewhere":     remoteScenario,
+	"refused":       awaitRefusal,
 	"stopped twice": stopTwice,
 	"patient workers": func(ctx context.Context, m *embedded.Master) error {
 		for _, script := range []string{"echo row", "logbraid exec -- echo row", "echo row; exit 7"} {
@@ -56,6 +58,18 @@ var mainScenarios = map[string]func(context.Context, *embedded.Master) error{
 		}
 		return nil
 	},
+}
+
+const refusedCredentials = "the NATS server refuses the credentials"
+
+// awaitRefusal logs a record, and returns once Close, which under Main only waits for delivery, names the refusal.
+func awaitRefusal(ctx context.Context, m *embedded.Master) error {
+	publisher.Info("row")
+	for {
+		if err := m.Close(ctx); err == nil || strings.Contains(err.Error(), refusedCredentials) {
+			return nil
+		}
+	}
 }
 
 // signalSelf sends the master a signal, and returns the result once that has ended its context.
