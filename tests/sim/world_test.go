@@ -17,6 +17,7 @@
 //	timeouts_test.go  pings, heartbeats, leases and other timeouts
 //	consumers_test.go what the stream retains for consumers, and what they report
 //	consumers_model_test.go  the same under random faults, against a model
+//	plain_clients_test.go    what readers with nats.go alone can miss
 //	distance_test.go  readers behind a delayed link
 //	prefetch_test.go  what prefetching must not change: resuming, sharing and limits
 package sim
