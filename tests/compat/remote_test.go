@@ -5,6 +5,7 @@ package compat
 import (
 	"fmt"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/freeport"
@@ -42,6 +43,46 @@ func TestReleaseReadsByURL(t *testing.T) {
 			}
 		})
 	})
+}
+
+// One version follows the other's page through a cut, and then through the page's change to its own version. So each
+// page also resumes at a position that the other has issued.
+func TestReleaseResumesReadByURL(t *testing.T) {
+	eachRelease(t, "0.10.0", func(t *testing.T, old tree) { bothWays(t, old, checkResumedRead) })
+}
+
+func checkResumedRead(t *testing.T, writer, reader tree) {
+	dir := t.TempDir()
+	address := fmt.Sprint("127.0.0.1:", freeport.Get(t))
+	serve := func(v tree) *harness.Process {
+		page := v.start(t, dir, "logbraid serve --dir served --http "+address, pageToken)
+		harness.Until(t, "the page", func() bool { return strings.Contains(page.Stdout(), address) })
+		return page
+	}
+	writer.mustRun(t, dir, "logbraid run --dir served -- seq -f row%g 1 100")
+	page := serve(writer)
+	proxy := harness.StartProxy(t, address)
+	const follow = "logbraid logs -f --tail 10 --logger stdout --retry-for forever --dir http://"
+	follower := reader.start(t, dir, follow+proxy.Addr(), pageToken)
+	await := func(row string) {
+		harness.Until(t, row, func() bool { return strings.Contains(follower.Stdout(), row) })
+	}
+	await("row100")
+
+	proxy.Cut()
+	writer.mustRun(t, dir, "logbraid run --dir served -- seq -f row%g 101 200")
+	await("row200")
+
+	page.Signal(syscall.SIGKILL)
+	page.Wait()
+	writer.mustRun(t, dir, "logbraid run --dir served -- seq -f row%g 201 300")
+	serve(reader)
+	await("row300")
+
+	want := reader.mustRun(t, dir, "logbraid logs --tail 210 --logger stdout --dir served").stdout
+	if got := follower.Stdout() + "\n"; got != want {
+		t.Errorf("the follower differs from the directory in %s", firstDifference(got, want))
+	}
 }
 
 // The page of 0.9.0 has no positions. A consumer has its cursor.
