@@ -131,7 +131,7 @@ func (s *Stream) lookUp(ctx context.Context, name string) (jetstream.Stream, err
 	switch {
 	case err == nil:
 		return st, nil
-	case errors.Is(err, jetstream.ErrStreamNotFound), noJetStream(err):
+	case errors.Is(err, jetstream.ErrStreamNotFound), streams.IsNoJetStream(err):
 		return nil, nil
 	}
 	return nil, err

@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/logbraid/logbraid/internal/broker/streams"
 	"github.com/logbraid/logbraid/internal/config/settings"
 )
 
@@ -42,21 +43,14 @@ func apiCode(err error) jetstream.ErrorCode {
 	return 0
 }
 
-func noJetStream(err error) bool {
-	return errors.Is(err, nats.ErrNoResponders) ||
-		errors.Is(err, jetstream.ErrJetStreamNotEnabled) ||
-		errors.Is(err, jetstream.ErrJetStreamNotEnabledForAccount)
-}
-
 // consumersNeeded is how many consumers a collector uses: one for its position, the reader, and one that checks a message before a purge.
 const consumersNeeded = 3
 
 // withRemedy adds the remedy to a JetStream error about a stream.
 func withRemedy(err error, c jetstream.StreamConfig) error {
 	switch code := apiCode(err); {
-	case noJetStream(err): // not permanent: a leaf node may not have reached its hub yet
-		return fmt.Errorf("%w: stream delivery needs a NATS server with JetStream (nats-server -js), or behind a leaf node its domain "+
-			"(LOGBRAID_NATS_DOMAIN); or set LOGBRAID_DELIVERY=direct", err)
+	case streams.IsNoJetStream(err): // not permanent: a leaf node may not have reached its hub yet
+		return streams.ExplainNoJetStream(err)
 	case code == codeSubjectOverlap:
 		return overlapError(c)
 	case code == codeNoStorage, code == codeAccountExhausted, code == codeStreamTooLarge,

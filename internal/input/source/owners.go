@@ -71,7 +71,7 @@ func openOwnerStore(ctx context.Context, s *Stream, required bool) (*ownerStore,
 		o.stream, err = s.js.UpdateStream(ctx, config)
 	}
 	switch {
-	case !required && (noJetStream(err) || s.timedOutWithoutJetStream(err)):
+	case !required && (streams.IsNoJetStream(err) || s.timedOutWithoutJetStream(err)):
 		return nil, nil
 	case err != nil:
 		return nil, fmt.Errorf("use stream %s: %w", config.Name, withRemedy(err, config))
