@@ -108,7 +108,7 @@ type Config struct {
 	// ended; see https://github.com/logbraid/logbraid/blob/main/docs/reference/records.md#own-records.
 	LastRecord func() (level record.Level, msg string, fields []slog.Attr)
 	// Diagnostics receives the collector's messages about itself; nil discards them. Those that concern the log (damage, lost
-	// records) are also written to the log.
+	// records) are also written to the log. For a start that waits, see [Start].
 	Diagnostics *slog.Logger
 
 	// ConsoleOut and ConsoleErr are where console://stdout and console://stderr write; nil means os.Stdout and os.Stderr.

@@ -111,7 +111,7 @@ type Config struct {
 	ManualCommit bool
 
 	// Diagnostics receives messages about the connection and, at the end of Dir, about a filter that is probably
-	// mistyped. Nil discards them.
+	// mistyped. Nil discards them; for a start that waits, see [Start].
 	Diagnostics *slog.Logger
 }
 
