@@ -20,6 +20,9 @@
 //	plain_clients_test.go    what readers with nats.go alone can miss
 //	distance_test.go  readers behind a delayed link
 //	prefetch_test.go  what prefetching must not change: resuming, sharing and limits
+//	user_stream_test.go         a user's streams and subscribers on the same server
+//	user_stream_advice_test.go  following the advice of each refusal of a stream
+//	user_stream_rig_test.go     the helpers of those two
 package sim
 
 import (
