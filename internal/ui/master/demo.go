@@ -66,6 +66,7 @@ be missing, 130 interrupted.`,
 		if err != nil {
 			return err
 		}
+		o.noteUnusedServer(c)
 		return o.runDemo(c)
 	}
 	return c

@@ -75,6 +75,7 @@ signal N, 126 and 127 if it cannot be run). Otherwise 0 success, 1 failure,
 		if err != nil {
 			return err
 		}
+		o.noteUnusedServer(c)
 		if len(args) == 0 {
 			return o.runDemo(c)
 		}

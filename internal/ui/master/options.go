@@ -11,6 +11,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/broker/destination"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/ui/cli"
@@ -97,6 +98,14 @@ func loadOptions(fs *pflag.FlagSet, command []string) (*options, error) {
 		}
 	}
 	return o, loaded.JoinProblems(loaded.Unknown.Err(), l.Err(), flagErr, o.Config.Validate(), worker.Validate())
+}
+
+// noteUnusedServer prints a notice if the environment names a server, although this command writes a log directory.
+func (o *options) noteUnusedServer(c *cobra.Command) {
+	where := destination.Decision{Target: destination.Directory}
+	if notice := where.NoticeFromEnv(o.Config.Dir); notice != "" && !o.json {
+		c.PrintErrln(c.Root().Name()+":", notice)
+	}
 }
 
 // addDeprecated keeps the flags and variables of earlier releases working. Help shows none of them; docs/reference/upgrading.md

@@ -2,7 +2,6 @@ package master
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -100,8 +99,8 @@ func runTransparent(c *cobra.Command, args []string) error {
 	if err := problem.Join(flagErr, err).Err(); err != nil { // this includes an unwritable directory
 		return policy.HandleOpenError(o.command, o.Workers, err, c.ErrOrStderr())
 	}
-	if notice := where.NoticeFromEnv(o.Config.Dir); notice != "" && !policy.Quiet && !o.json {
-		fmt.Fprintln(c.ErrOrStderr(), "logbraid:", notice)
+	if !policy.Quiet {
+		o.noteUnusedServer(c)
 	}
 	cfg := session.Config{
 		Master:      o.Config,
