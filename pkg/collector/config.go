@@ -42,7 +42,7 @@ type Config struct {
 	// only otlp handlers are given.
 	Handlers []string `envconfig:"LOGBRAID_HANDLERS"`
 	// Extra are handlers that the caller implements.
-	Extra []UserHandler
+	Extra []UserHandler `ignored:"true"`
 	// Formats are custom formatters, selected by name with a handler URL's format option. A formatter is called by one
 	// goroutine at a time. Its output is written unchanged, with a newline added if it has none.
 	// If it fails or panics, the record is written as text, and the failure is reported as for a [UserHandler],
@@ -57,7 +57,7 @@ type Config struct {
 	//   - Data has JSON values: an error is a string, a struct a map, and a number an int64, uint64 or float64. It also
 	//     has app, worker, run and seq, and the record's logger, caller and stack.
 	//   - Time is in UTC. Context and Buffer are nil, and Logger is not the program's.
-	Formats map[string]logrus.Formatter
+	Formats map[string]logrus.Formatter `ignored:"true"`
 	// ReplaceAttr, if not nil, redacts the errors and panics of Extra and Formats before they are reported. It gets
 	// them under the key "error", and must be safe for concurrent use. It does not see the records that arrive.
 	ReplaceAttr func(groups []string, a slog.Attr) slog.Attr
@@ -109,7 +109,7 @@ type Config struct {
 	LastRecord func() (level record.Level, msg string, fields []slog.Attr)
 	// Diagnostics receives the collector's messages about itself; nil discards them. Those that concern the log (damage, lost
 	// records) are also written to the log. For a start that waits, see [Start].
-	Diagnostics *slog.Logger
+	Diagnostics *slog.Logger `ignored:"true"`
 
 	// ConsoleOut and ConsoleErr are where console://stdout and console://stderr write; nil means os.Stdout and os.Stderr.
 	ConsoleOut, ConsoleErr io.Writer
@@ -123,6 +123,19 @@ type Config struct {
 	// For tests.
 	fs          filesystem.FS // nil: the operating system's
 	stableAfter time.Duration // 0: see health
+}
+
+// ConfigFromEnv returns the configuration from the environment: the LOGBRAID_ variables that the tags of [Config] name,
+// falling back to the NATS_ ones. environ has the form of os.Environ; nil means the process's environment.
+//
+// The error lists every value that cannot be parsed, and every LOGBRAID_ variable that logbraid does not know. The other
+// checks are those of [Config.Validate] and [Start], since they depend on fields that the caller may still set, such as
+// Dir and Formats.
+func ConfigFromEnv(environ []string) (Config, error) {
+	var cfg Config
+	loaded := settings.Load(settings.Source{Environ: environ}, &cfg)
+	cfg.NoColor = wire.Getenv(environ, "NO_COLOR") != ""
+	return cfg, loaded.JoinProblems(loaded.Unknown.Err())
 }
 
 // The setting names under which problems are reported: the variables that a program's user sets.

@@ -112,7 +112,7 @@ type Config struct {
 
 	// Diagnostics receives messages about the connection and, at the end of Dir, about a filter that is probably
 	// mistyped. Nil discards them; for a start that waits, see [Start].
-	Diagnostics *slog.Logger
+	Diagnostics *slog.Logger `ignored:"true"`
 }
 
 // Forever is the Config.RetryFor of a consumer that never gives up.

@@ -47,9 +47,9 @@ type Config struct {
 	// json://DIR/app.jsonl, file://DIR/app.log and console://stderr?level=warn.
 	Handlers []string `envconfig:"LOGBRAID_HANDLERS"`
 	// Extra are handlers of the caller's own types.
-	Extra []collector.UserHandler
+	Extra []collector.UserHandler `ignored:"true"`
 	// Formats can be named by a handler URL's format option. [collector.Config] describes the entry that they get.
-	Formats map[string]logrus.Formatter
+	Formats map[string]logrus.Formatter `ignored:"true"`
 	// FSync is "never", "always" or a duration; "" means "1s".
 	FSync string `envconfig:"LOGBRAID_FSYNC"`
 	// Prefix is the first token of the subjects; "" means "logs".
@@ -126,7 +126,7 @@ type Config struct {
 	Version string
 	// Diagnostics receives the master's own messages. With nil, only ignored settings, a page without a token and
 	// failing alerts are reported, on ConsoleErr or standard error.
-	Diagnostics *slog.Logger
+	Diagnostics *slog.Logger `ignored:"true"`
 	// ConsoleOut and ConsoleErr are where console://stdout and console://stderr
 	// write; nil: os.Stdout, os.Stderr.
 	ConsoleOut, ConsoleErr io.Writer

@@ -19,7 +19,9 @@ type configChange struct {
 func (c configChange) changed(fields ...string) []string {
 	before, after := reflect.ValueOf(c.before), reflect.ValueOf(c.after)
 	return slices.DeleteFunc(slices.Clone(fields), func(name string) bool {
-		return reflect.DeepEqual(before.FieldByName(name).Interface(), after.FieldByName(name).Interface())
+		a, b := before.FieldByName(name), after.FieldByName(name)
+		bothEmpty := a.Kind() == reflect.Slice && a.Len()+b.Len() == 0 // envconfig.Process turns nil into an empty list
+		return bothEmpty || reflect.DeepEqual(a.Interface(), b.Interface())
 	})
 }
 

@@ -58,10 +58,11 @@ func (lm *localMode) clientEnv(tokenFile, user string) []string {
 		"LOGBRAID_NATS_URL_FILE=" + lm.master.stateDir.addressFile(),
 		"LOGBRAID_NATS_TOKEN_FILE=" + tokenFile,
 		"LOGBRAID_NATS_INBOX=" + inboxPrefix(user),
+		"LOGBRAID_NATS_TLS_FIRST=false", // envconfig.Process rejects an empty boolean
 	}
 	// What the master's own environment, or the worker's, has for another server must not compete with the token.
 	otherSettings := []string{
-		"CREDS", "NKEY", "TOKEN", "USER", "PASSWORD", "PASSWORD_FILE", "CERT", "KEY", "CA", "TLS_FIRST", "DOMAIN",
+		"CREDS", "NKEY", "TOKEN", "USER", "PASSWORD", "PASSWORD_FILE", "CERT", "KEY", "CA", "DOMAIN",
 	}
 	for _, other := range otherSettings {
 		env = append(env, "LOGBRAID_NATS_"+other+"=")

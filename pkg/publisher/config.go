@@ -132,7 +132,7 @@ type Config struct {
 	ConsoleJSON bool
 	// Diagnostics receives the publisher's own messages: connection lost, records dropped, buffer left behind. It must
 	// not log to this publisher. Nil: they are discarded.
-	Diagnostics *slog.Logger
+	Diagnostics *slog.Logger `ignored:"true"`
 
 	// Conn overrides NATS if it is set.
 	//

@@ -15,8 +15,11 @@
 //
 //	go generate ./internal/config/settings ./internal/ui/commands ./internal/ui/logbraid
 //
-// That is enough only if the struct that is loaded is also the one that uses the value. Between structs, values are copied
-// by hand:
+// Programs also pass the public Configs to envconfig.Process, which allocates every nil pointer to a struct. Such a field
+// needs the tag ignored:"true", as does a list or map that text cannot fill.
+//
+// The row and the field are enough only if the struct that is loaded is also the one that uses the value. Between structs,
+// values are copied by hand:
 //
 //   - An admin setting, such as AlertCauses, is declared in three structs. The two that are loaded need the tag:
 //     admin.Options, and embedded.Config (pkg/embedded/config.go), which is copied to it. Package admin copies it again,
