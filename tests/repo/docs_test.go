@@ -70,6 +70,21 @@ func TestLinksAndAnchors(t *testing.T) {
 	}
 }
 
+func TestIndexListsEachDesignRecord(t *testing.T) {
+	all := pages(t)
+	records, err := filepath.Glob("../../docs/adr/[0-9]*.md")
+	if err != nil || len(records) == 0 {
+		t.Fatal("found no design records:", err)
+	}
+	for _, path := range records {
+		title, _, _ := strings.Cut(strings.TrimPrefix(all[path], "# "), "\n")
+		link := "[" + title + "](" + filepath.Base(path) + ")"
+		if !strings.Contains(all["../../docs/adr/README.md"], link) {
+			t.Errorf("docs/adr/README.md lacks the link %s", link)
+		}
+	}
+}
+
 // sections are the folders of the manual.
 var sections = []string{"start", "guides", "concepts", "reference", "internals"}
 

@@ -11,7 +11,7 @@ import (
 )
 
 // layers lists the project's components, top first. A component is a folder of internal/ or a package of pkg/, and imports only itself
-// and components in lower layers. docs/adr/README.md says what each holds.
+// and components in lower layers. docs/internals/architecture.md says what each holds.
 var layers = [][]string{
 	{"cmd"},
 	{"internal/ui"},
