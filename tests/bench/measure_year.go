@@ -33,7 +33,10 @@ func yearOfRuns(ctx context.Context, b *Bench) ([]Result, error) {
 		return nil, err
 	}
 	for i := range results {
-		results[i].Detail = fmt.Sprintf("%d runs; %s with a tenth", *yearRuns, formatNumber(tenth[i].Got))
+		small := SizedFigure{formatCount(*yearRuns/10) + " runs", tenth[i].Got}
+		large := SizedFigure{formatCount(*yearRuns) + " runs", results[i].Got}
+		results[i].BySize = []SizedFigure{small, large}
+		results[i].Detail = fmt.Sprintf("%s; %s with %s", large.Size, formatNumber(small.Value), small.Size)
 	}
 	return results, nil
 }

@@ -39,6 +39,9 @@ func writeMeasure(path, name string, rounds int, results []Result) error {
 
 // pageTable shows each figure of logbraid once: a further peer of the same figure gets a row without it.
 func pageTable(heading string, results []Result) string {
+	if len(results) > 0 && results[0].BySize != nil {
+		return sizeTable(heading, results)
+	}
 	text := "| " + heading + " | logbraid | peer | better |\n|---|---:|---|---|\n"
 	var last Result
 	for _, b := range results {
@@ -51,6 +54,23 @@ func pageTable(heading string, results []Result) string {
 		}
 		text += fmt.Sprintf("| %s | %s |\n", what, cells)
 		last = b
+	}
+	return text
+}
+
+// sizeTable has a column for each size of the input. All results must have the same sizes.
+func sizeTable(heading string, results []Result) string {
+	text := "| " + heading + " |"
+	for _, figure := range results[0].BySize {
+		text += " " + figure.Size + " |"
+	}
+	text += "\n|---|" + strings.Repeat("---:|", len(results[0].BySize)) + "\n"
+	for _, b := range results {
+		text += "| " + b.What + " |"
+		for _, figure := range b.BySize {
+			text += " " + formatNumber(figure.Value) + " |"
+		}
+		text += "\n"
 	}
 	return text
 }

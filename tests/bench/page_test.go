@@ -18,3 +18,19 @@ func TestMarkdownTableShowsEachResultOnce(t *testing.T) {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
 }
+
+func TestMarkdownTableHasAColumnForEachSize(t *testing.T) {
+	small, large := formatCount(500), formatCount(1_005_000)
+	got := pageTable("year", []Result{
+		{What: "MiB", BySize: []SizedFigure{{small, 41.92}, {large, 130}}},
+		{What: "CPU s", BySize: []SizedFigure{{small, 0.25}, {large, 2}}},
+	})
+	const want = `| year | 500 | 1,005,000 |
+|---|---:|---:|
+| MiB | 41.9 | 130 |
+| CPU s | 0.25 | 2 |
+`
+	if got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
+	}
+}

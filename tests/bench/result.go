@@ -16,6 +16,8 @@ type Result struct {
 	Detail string  // the figures behind Got, unless Pair has them
 	Pair
 
+	BySize []SizedFigure // if set, the page shows these instead of Got, a column for each
+
 	TerminalOnly bool // the page has the figure in another row, or does not need it
 }
 
@@ -23,6 +25,12 @@ type Result struct {
 func (b Result) terminalOnly() Result {
 	b.TerminalOnly = true
 	return b
+}
+
+// A SizedFigure is a figure for one size of the input.
+type SizedFigure struct {
+	Size  string // the heading of its column
+	Value float64
 }
 
 // A Pair is logbraid's figure beside a peer's.
@@ -85,6 +93,14 @@ func formatFactor(v float64) string {
 func formatNumber(v float64) string {
 	rounded, _ := strconv.ParseFloat(fmt.Sprintf("%.3g", v), 64) // it is a number
 	return strconv.FormatFloat(rounded, 'f', -1, 64)
+}
+
+// formatCount separates thousands with commas. n must not be negative.
+func formatCount(n int) string {
+	if n < 1000 {
+		return strconv.Itoa(n)
+	}
+	return fmt.Sprintf("%s,%03d", formatCount(n/1000), n%1000)
 }
 
 // writeResults writes the results as a table, with their targets.
