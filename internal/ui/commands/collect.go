@@ -37,14 +37,14 @@ import (
 func NewCollectCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "collect",
-		Short: "Collect until interrupted",
+		Short: "Receive records from NATS and write the log",
 		Long: `Collects records until SIGINT or SIGTERM. It then commits and acknowledges what
 has arrived and prints its verdict. A second signal quits at once; workers keep
 and resend unacknowledged records. A file that another program has renamed is
 reopened within a second; SIGHUP does nothing.
 
 The exit code is 3 if records since this start are or may be missing. Runs that
-are still open, or that began in another log, do not count against it.`,
+are still open, or that began in another log, do not change the exit code.`,
 		Example: `  logbraid collect --nats-url nats://127.0.0.1:4222 --handler json://logs/app.jsonl --handler "console://stderr?level=warn"
   LOGBRAID_NATS_URL=nats://nats:4222 LOGBRAID_NATS_CREDS=/run/secrets/collector.creds logbraid collect`,
 		Args: cli.NoArgs,

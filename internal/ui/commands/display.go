@@ -18,8 +18,8 @@ type zoneFlag struct{ zone **time.Location }
 
 func addZoneFlag(fs *pflag.FlagSet, zone **time.Location) {
 	fs.Var(zoneFlag{zone}, "tz",
-		"show times, and read those of flags, in this `zone`: local, or a name such as Europe/Berlin; "+
-			"without it they are shown in UTC and read as local. A file's times without a zone follow TZ instead")
+		"time `zone` for output and for times in flags: local, or a name such as Europe/Berlin. "+
+			"By default output is in UTC, and flags are in local time. Times without a zone in a log file always use $TZ")
 }
 
 func (f zoneFlag) Type() string { return "zone" }

@@ -14,12 +14,15 @@ import (
 func newExecCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "exec [flags] -- COMMAND [ARGUMENT...]",
-		Short: "Run a command and publish what it prints",
+		Short: "Run a command, and send its output to an existing NATS server",
 		Long: `Exec runs a command, in any language, and publishes what it prints: each line
 at its detected level, JSON with its fields, a stack trace as one record. A line
 without a level is logged at info, or at warn if it comes from standard error and
 does not look like a log line. A command that is itself a logbraid worker gets
 the same settings in its environment, and publishes its own records as well.
+
+Unlike "logbraid run", it never starts a server or writes a log directory, and
+it shows the command's output only with --tee.
 
 The output of each Python process is captured separately with its pid, and
 "import logbraid" works without installation. Signals go to the command, Ctrl-C

@@ -53,7 +53,7 @@ The status is one of:
 	fs := c.Flags()
 	fs.BoolVar(&failed, "failed", false, "only the jobs that failed, were killed or died")
 	fs.StringVar(&q.spec.Since, "since", "", "the jobs that ran at or after a `time`: 15m, 2w, yesterday, 10:30, 2026-11-22T10:00")
-	fs.StringArrayVar(&q.spec.Apps, "app", nil, "the jobs of applications, as `patterns`")
+	fs.StringArrayVar(&q.spec.Apps, "app", nil, "only the jobs of applications that match these `patterns`")
 	fs.IntVarP(&last, "tail", "n", 0, "show only the newest `number` jobs")
 	addZoneFlag(fs, &q.zone)
 	q.addTableFlags(fs)

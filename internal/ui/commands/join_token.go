@@ -30,8 +30,8 @@ The token's holder can publish records for one app, but not read. It stays
 valid across restarts. --revoke invalidates all tokens and prints a new one. Joined
 workers are then disconnected within seconds and keep their records buffered.
 
-Jobs that share the directory each have the token of their own app. Within a job,
-join-token prints that job's. Elsewhere it prints the master's, or that of --app.`,
+If jobs share the directory, each app has its own token; choose one with --app.
+The default is the token of the job that runs this command, or else the master's.`,
 		Example: `  logbraid join-token --dir logs
   logbraid join-token --dir logs | ssh node2 "umask 077; cat > join-token"
   logbraid join-token --dir logs --revoke`,
@@ -87,7 +87,7 @@ func exportTokenFromEnv(keys join.KeyStore, app string) (join.Token, error) {
 func newOTLPEnvCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "otlp-env",
-		Short: "Print the variables that make an OpenTelemetry SDK log here",
+		Short: "Print the variables that point an OpenTelemetry SDK at this log",
 		Long: `Otlp-env prints the endpoint, the bearer token and the protocol of the OTLP input
 that --otlp-listen has last started on this log directory. The token is kept in
 the directory and survives restarts.`,

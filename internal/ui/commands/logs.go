@@ -41,7 +41,7 @@ type logsSettings struct {
 func newLogsCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "logs [FILE...]",
-		Short: "Show the log: what was written, and what is being written",
+		Short: "Show, search or follow the records of a log",
 		Long: `Logs reads the JSON files of a log directory, rotated and compressed ones too. It
 needs no running collector, and does not slow one down. FILE is one of several
 JSON logs, such as logs/orders.jsonl, the log file of any other program, or - for

@@ -81,7 +81,7 @@ func (s *selectionFlags) addFlags(fs *pflag.FlagSet) {
 // addRelatedFlag defines --related, for the commands that show or aggregate whole trials and requests.
 func (s *selectionFlags) addRelatedFlag(fs *pflag.FlagSet) {
 	fs.StringArrayVar(&s.spec.Related, "related", nil,
-		"every record that has the same value in this `field` as a match of the other filters; if repeated, in all of them")
+		"select all records that share this `field` and its value with a match of the other filters; if repeated, all fields must agree")
 }
 
 func (s *selectionFlags) hasRelated() bool { return strings.Join(s.spec.Related, "") != "" }
