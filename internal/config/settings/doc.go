@@ -15,7 +15,7 @@
 //
 //	go generate ./internal/config/settings ./internal/ui/commands ./internal/ui/logbraid
 //
-// Programs also pass the public Configs to envconfig.Process, which allocates every nil pointer to a struct. Such a field
+// Programs also pass the public Configs to envconfig's Process, which allocates every nil pointer to a struct. Such a field
 // needs the tag ignored:"true", as does a list or map that text cannot fill.
 //
 // The row and the field are enough only if the struct that is loaded is also the one that uses the value. Between structs,
