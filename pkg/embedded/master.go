@@ -42,7 +42,7 @@ type Master struct {
 
 	mu         sync.Mutex
 	closing    bool
-	publishers map[string]*publisher.Publisher
+	publishers map[string]localPublisher
 
 	runsHiddenFromConsole sync.Map     // runs that are not for the console
 	runningCmds           sync.Map     // each *Cmd that has started, until it is done
@@ -77,7 +77,7 @@ func newMaster(ctx context.Context, given Config, state stateDir) *Master {
 		rawConfig:  given,
 		stateDir:   state,
 		startedAt:  time.Now(),
-		publishers: map[string]*publisher.Publisher{},
+		publishers: map[string]localPublisher{},
 	}
 	m.closeTimeout = m.cfg.CloseTimeout
 	m.errorFlushTimeout = errorFlushTimeout

@@ -19,7 +19,8 @@ import (
 )
 
 // Publisher returns a publisher in this process: for the master's own records, or for output that it reads from a
-// worker that does not publish itself. The same name returns the same publisher. [Master.Close] closes it.
+// worker that does not publish itself. The same name returns the same publisher until that is closed, and then a new
+// one with a new run. [Master.Close] closes it, so callers that share a name should not.
 //
 // A log call at level error or above returns when the log and the console have the record, or after a second: the
 // process may exit next. In a burst of errors from one call site the first ten wait, then one a second. After a timeout
@@ -29,17 +30,26 @@ func (m *Master) Publisher(name string) (*publisher.Publisher, error) {
 	return m.openPublisher(name, publisher.Config{})
 }
 
+// A localPublisher is the latest publisher of a name in this process.
+type localPublisher struct {
+	*publisher.Publisher
+	base publisher.Config // also that of its replacement
+}
+
 // openPublisher is Publisher with a base configuration, which the master's settings override.
-func (m *Master) openPublisher(name string, cfg publisher.Config) (*publisher.Publisher, error) {
+func (m *Master) openPublisher(name string, base publisher.Config) (*publisher.Publisher, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.closing {
 		return nil, fmt.Errorf("create publisher: %w", ErrClosed)
 	}
-	if p := m.publishers[name]; p != nil {
-		return p, nil
+	if last, ok := m.publishers[name]; ok {
+		if !bridge.IsClosed(last.Publisher) {
+			return last.Publisher, nil
+		}
+		base = last.base
 	}
-	cfg = m.cfg.publisherConfig(name, cfg)
+	cfg := m.cfg.publisherConfig(name, base)
 	cfg.Job = m.jobID
 	var err error
 	cfg.NATS, err = m.mode().natsConfig(name)
@@ -54,7 +64,7 @@ func (m *Master) openPublisher(name string, cfg publisher.Config) (*publisher.Pu
 		return nil, fmt.Errorf("create publisher %q: %w", name, err)
 	}
 	flusher.pub = p
-	m.publishers[name] = p
+	m.publishers[name] = localPublisher{p, base}
 	bridge.IntakeOf(p).WatchExit(m.endJobAtExit)
 	if minLevel, ok := m.cfg.consoleLevel(); ok {
 		bridge.IntakeOf(p).WatchWarnings(func(level record.Level, body []byte) {
@@ -78,11 +88,11 @@ func (m *Master) printToConsole(id record.Identity, body []byte) {
 	_, _ = cmp.Or(m.cfg.ConsoleErr, out).Write(record.AppendText(nil, line, record.TextOptions{Stack: true}))
 }
 
-// findPublisher returns the result of Publisher for the name, or nil.
+// findPublisher returns the latest result of Publisher for the name, or nil.
 func (m *Master) findPublisher(name string) *publisher.Publisher {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.publishers[name]
+	return m.publishers[name].Publisher
 }
 
 const (
