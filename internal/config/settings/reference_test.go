@@ -52,6 +52,8 @@ Write sizes as ^4096^, ^256KiB^, ^100MiB^ or ^1GiB^, and durations as ^500ms^, ^
 
 If settings are invalid, a command reports all the problems at once, starts nothing, and exits with 2. An unknown ^LOGBRAID_^ variable is such a problem for
 ^logbraid collect^, ^run^ and ^demo^. A worker only warns about it, since a newer master may have set it. Commands that read the log ignore it.
+
+A Go program can [combine these settings with its own](../guides/go-master.md#combine-with-your-own-settings).
 `
 
 // reference renders docs/reference/settings.md.
