@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"weak"
 
 	"github.com/sirupsen/logrus"
 )
@@ -24,7 +25,9 @@ type exitWatcher struct {
 
 	mu         sync.Mutex
 	registered bool
-	connected  []*Publisher // to a logrus logger
+	// connected are the publishers of logrus loggers. A closed one may pass records on to a successor, so it stays for
+	// as long as a logger refers to it.
+	connected []weak.Pointer[Publisher]
 }
 
 // logrusExit belongs to the process, as logrus's exit handlers do.
@@ -37,9 +40,19 @@ func (w *exitWatcher) add(p *Publisher) {
 		w.registered = true
 		logrus.RegisterExitHandler(w.handleExit)
 	}
-	if !slices.Contains(w.connected, p) {
-		w.connected = append(w.connected, p)
+	w.connected = slices.DeleteFunc(w.connected, func(ref weak.Pointer[Publisher]) bool { return ref.Value() == nil })
+	if ref := weak.Make(p); !slices.Contains(w.connected, ref) {
+		w.connected = append(w.connected, ref)
 	}
+}
+
+func (w *exitWatcher) connectedLocked() (publishers []*Publisher) {
+	for _, ref := range w.connected {
+		if p := ref.Value(); p != nil {
+			publishers = append(publishers, p)
+		}
+	}
+	return publishers
 }
 
 // handleExit is the exit handler.
@@ -57,7 +70,7 @@ func (w *exitWatcher) handleExit() {
 	// Not before now, because the program may set an ExitFunc at any time.
 	w.wrapExitFuncLocked(logrus.StandardLogger())
 	w.wrapExitFuncLocked(w.fatalLogger.Load())
-	for _, p := range w.connected {
+	for _, p := range w.connectedLocked() {
 		for _, h := range p.logrus.hooks() {
 			w.wrapExitFuncLocked(h.logger)
 		}
@@ -67,7 +80,7 @@ func (w *exitWatcher) handleExit() {
 
 // openPublishersLocked returns the runs that an exit would leave open: those of logrus, and any with a buffer file.
 func (w *exitWatcher) openPublishersLocked() (open []*Publisher) {
-	for _, p := range slices.Concat(w.connected, processEvidence.publishers()) {
+	for _, p := range slices.Concat(w.connectedLocked(), processEvidence.publishers()) {
 		p = p.recipient()
 		if p.console == nil && !p.closed.Load() && !slices.Contains(open, p) {
 			open = append(open, p)

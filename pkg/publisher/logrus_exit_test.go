@@ -1,9 +1,12 @@
 package publisher_test
 
 import (
+	"io"
 	"os"
+	"runtime"
 	"strings"
 	"testing"
+	"weak"
 
 	"github.com/sirupsen/logrus"
 
@@ -32,4 +35,22 @@ func TestLogrusExitDuringOutageTimesOutOnce(t *testing.T) {
 	if status := w.Wait().ExitCode(); printed != exitHandlerRecords || status != 1 {
 		t.Errorf("got %d records on the console and status %d, want %d and 1", printed, status, exitHandlerRecords)
 	}
+}
+
+func TestInstallLogrusDoesNotRetainClosedPublishers(t *testing.T) {
+	l := logrus.New()
+	installAndClose := func() weak.Pointer[publisher.Publisher] {
+		p := testutil.Value(publisher.New(publisher.Config{Console: io.Discard}))
+		p.InstallLogrus(l)
+		l.Info("m")
+		testutil.Must(t, p.Close(t.Context()))
+		return weak.Make(p)
+	}
+	replaced := installAndClose()
+	installAndClose()
+	testutil.Until(t, "the replaced publisher is garbage-collected", func() bool {
+		runtime.GC()
+		return replaced.Value() == nil
+	})
+	runtime.KeepAlive(l)
 }
