@@ -17,6 +17,9 @@ import (
 // effect, and a later publisher replaces an earlier one. Other goroutines may log during the call, but must not
 // configure l.
 //
+// Add a hook that finds the call site after this call. Add one that assigns the entry's Logger, or both the formatter and
+// the output of that logger, before it: otherwise its entries are not logged.
+//
 // The program may replace l's hooks, formatter or output afterwards. Only replacing all three disconnects l.
 //
 // A string field "logger" names the record's logger:
@@ -80,10 +83,10 @@ func (s *logrusState) hooks() []*logrusHook {
 	return nil
 }
 
-// installedOn returns the hook that InstallLogrus made for l, or nil. l may be that hook's proxy.
+// installedOn returns the hook that InstallLogrus made for l, or nil.
 func (s *logrusState) installedOn(l *logrus.Logger) *logrusHook {
 	for _, h := range s.hooks() {
-		if l != nil && (l == h.logger || l == h.proxy.Load()) {
+		if l == h.logger {
 			return h
 		}
 	}
@@ -147,7 +150,7 @@ func (c *hookChain) Fire(e *logrus.Entry) error {
 	if e.Logger == nil {
 		c.hook.log(e)
 	} else {
-		e.Logger = c.hook.proxyFor(e.Logger)
+		c.hook.attachProxy(e)
 	}
 	return err
 }
@@ -163,11 +166,11 @@ type logrusHook struct {
 	// most verbose that any logger name needs. If the logger's level differs from that, the program has changed it since.
 	programLevel, appliedLevel atomic.Uint32
 
-	proxy      atomic.Pointer[logrus.Logger] // see publishingFormatter
-	json       atomic.Bool                   // the logger's formatter would write values as JSON
-	silenced   atomic.Bool                   // it is a silentFormatter, which must learn that the hook makes the record
-	detectOnce sync.Once
-	warned     atomic.Bool
+	idleProxies proxyPool
+	json        atomic.Bool // the logger's formatter would write values as JSON
+	silenced    atomic.Bool // it is a silentFormatter, which must learn that the hook makes the record
+	detectOnce  sync.Once
+	warned      atomic.Bool
 }
 
 // syncLevel sets the logger's level after a change of the publisher's levels.
@@ -203,11 +206,14 @@ func (h *logrusHook) Fire(e *logrus.Entry) error {
 	if installed := h.pub.logrus.installedOn(e.Logger); installed != nil { // one record, not one from each
 		return (&hookChain{hook: installed}).Fire(e)
 	}
+	if p := proxyOf(e.Logger); p != nil && p.hook.pub == h.pub { // an earlier hook of ours makes the record
+		return nil
+	}
 	if h.allows(e) {
 		h.detectFormatOnce(e.Logger)
 		h.log(e)
 		if e.Logger != nil && (h.silenced.Load() || h.unloggedOutput(e.Logger) != nil) {
-			e.Logger = h.proxyFor(e.Logger)
+			h.attachProxy(e)
 		}
 	}
 	return nil

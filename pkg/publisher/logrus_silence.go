@@ -26,7 +26,7 @@ func (h *logrusHook) silenceLogger() {
 	if earlier, ok := out.(*silentOutput); ok {
 		out = earlier.original
 	}
-	h.logger.SetOutput(&silentOutput{h, h.pub.Writer(LineOptions{}), out})
+	h.logger.SetOutput(&silentOutput{hook: h, writer: h.pub.Writer(LineOptions{}), original: out})
 }
 
 // A silentFormatter formats nothing for the logger's output. But a hook may ask for an entry's
@@ -44,6 +44,9 @@ func (f *silentFormatter) Format(e *logrus.Entry) ([]byte, error) {
 	if e.Buffer == nil || hookedEntries.has(e.Buffer) {
 		return nil, nil
 	}
+	if proxy := proxyOf(e.Logger); proxy != nil { // a hook has set the installed logger's formatter on the substitute
+		return proxy.Format(e)
+	}
 	h := f.hook.pub.logrus.installedOn(cmp.Or(e.Logger, f.hook.logger))
 	if h == nil {
 		return f.formatForBorrower(e)
@@ -54,14 +57,16 @@ func (f *silentFormatter) Format(e *logrus.Entry) ([]byte, error) {
 	return nil, nil
 }
 
-// formatForBorrower serves a logger that has only copied the installed one's formatter, and perhaps its output. Its
-// entries have not passed the hooks that may redact, so they go where they would without us.
+// formatForBorrower serves a logger that has copied the installed one's formatter, and perhaps its output. The entry
+// has not passed the hooks that may redact, or our levels filter it out, so it goes where it would without us.
 func (f *silentFormatter) formatForBorrower(e *logrus.Entry) ([]byte, error) {
 	if f.original == nil {
 		return nil, nil
 	}
 	text, err := f.original.Format(e)
 	if out, borrowed := e.Logger.Out.(*silentOutput); borrowed && err == nil {
+		out.originalMu.Lock()
+		defer out.originalMu.Unlock()
 		_, err = out.original.Write(text)
 		return nil, err
 	}
@@ -107,9 +112,11 @@ func formatHooked(e *logrus.Entry) ([]byte, error) {
 // A silentOutput gets text only if the program has replaced the formatter. It discards that text unless our hook is
 // gone too.
 type silentOutput struct {
-	hook     *logrusHook
-	writer   *Writer
-	original io.Writer
+	hook   *logrusHook
+	writer *Writer
+
+	originalMu sync.Mutex // logrus holds no lock while a formatter runs
+	original   io.Writer
 }
 
 // Write gets one entry. logrus calls it with the lock that guards the logger's hooks.
