@@ -22,7 +22,8 @@ import (
 )
 
 // A random program runs with logrus alone, and then with a publisher. The log must have the entries that logrus alone
-// wrote, once and in order, and the exit status must be the same.
+// wrote, once and in order, and the exit status must be the same. A secret that logrus alone masked must be neither printed
+// nor stored.
 func TestLogrusAloneIsTheOracle(t *testing.T) {
 	first := long.Or(0, rand.IntN(1<<30))
 	count := 2 * len(logrusEndings)
@@ -41,24 +42,61 @@ func TestLogrusAloneIsTheOracle(t *testing.T) {
 				if dir == "" && strings.Contains(transcript, "# os.Exit") { // only a buffer file survives it
 					continue
 				}
-				got, status := runWithPublisher(t, dir, scenario)
-				if !slices.Equal(got, want) || status != wantStatus {
+				result := runWithPublisher(t, dir, scenario)
+				result.checkSecrets(t, transcript)
+				result.checkClones(t, transcript)
+				got := entryPattern.FindAllString(result.messages, -1)
+				if !slices.Equal(got, want) || result.status != wantStatus {
 					t.Errorf("buffer directory %q:\ngot  %v, status %d\nwant %v, status %d\nlogrus alone:\n%s",
-						dir, got, status, want, wantStatus, transcript)
+						dir, got, result.status, want, wantStatus, transcript)
 				}
 			}
 		})
 	}
 }
 
-var entryPattern = regexp.MustCompile(`entry-\d+`)
+var (
+	entryPattern  = regexp.MustCompile(`entry-\d+`)
+	clonePattern  = regexp.MustCompile(`clone-\d+;`)
+	secretPattern = regexp.MustCompile(`secret-\d+;`)
+)
 
-func runWithPublisher(t *testing.T, dir, scenario string) (entries []string, status int) {
+// A logrusResult is the result of a program with a publisher.
+type logrusResult struct {
+	printed  string
+	stored   string
+	messages string // of the stored records
+	status   int
+}
+
+func (r logrusResult) checkSecrets(t *testing.T, alone string) {
+	t.Helper()
+	for where, text := range map[string]string{"printed": r.printed, "stored": r.stored} {
+		for _, secret := range secretPattern.FindAllString(text, -1) {
+			if !strings.Contains(alone, secret) {
+				t.Fatalf("%q is %s, want it masked as by logrus alone:\n%s", secret, where, alone)
+			}
+		}
+	}
+}
+
+// checkClones checks that each entry of a clone is stored once, or else printed: a clone without our hook is not connected.
+func (r logrusResult) checkClones(t *testing.T, alone string) {
+	t.Helper()
+	for _, msg := range clonePattern.FindAllString(alone, -1) {
+		count := strings.Count(r.messages, msg)
+		if count > 1 || count == 0 && !strings.Contains(r.printed, msg) {
+			t.Fatalf("%q is stored %d times, want it stored once or printed; logrus alone:\n%s", msg, count, alone)
+		}
+	}
+}
+
+func runWithPublisher(t *testing.T, dir, scenario string) (result logrusResult) {
 	b := startServer(t)
 	c := startCollector(t, b, nil)
 	w := start(t, "random logrus", dir, b.url(), scenario)
-	w.Rest()
-	status = w.Wait().ExitCode()
+	result.printed = strings.Join(w.Rest(), "\n")
+	result.status = w.Wait().ExitCode()
 	if dir != "" {
 		drain(t, dir, b)
 	}
@@ -66,12 +104,13 @@ func runWithPublisher(t *testing.T, dir, scenario string) (entries []string, sta
 	defer c.mu.Unlock()
 	for _, run := range c.runs {
 		for _, line := range run.lines {
+			result.stored += string(line)
 			if msg := parse(t, line).Msg; !strings.HasPrefix(msg, "panic: ") { // Close logs the panic that follows an entry
-				entries = append(entries, entryPattern.FindAllString(msg, -1)...)
+				result.messages += msg + "\n"
 			}
 		}
 	}
-	return entries, status
+	return result
 }
 
 // A logrusProgram makes the same calls for the same seed. It prints their names, and its logger prints to stdout.
@@ -80,7 +119,11 @@ type logrusProgram struct {
 	logger  *logrus.Logger
 	pub     *publisher.Publisher // nil for logrus alone, and before the install
 	entries int
+	secrets int
 	removed logrus.LevelHooks
+
+	kept         string // the part of the logger that stays ours, since replacing all three disconnects it
+	addedOurHook bool
 }
 
 func runRandomLogrus(cfg publisher.Config) error {
@@ -88,6 +131,10 @@ func runRandomLogrus(cfg publisher.Config) error {
 	p := &logrusProgram{random: rand.New(rand.NewPCG(uint64(seed), 0))}
 	p.logger = testutil.OneOf(p.random, logrus.StandardLogger(), logrus.New())
 	p.logger.SetOutput(os.Stdout)
+	p.kept = testutil.OneOf(p.random, "hooks:", "formatter:", "output:")
+	if p.random.IntN(2) == 0 {
+		p.logger.AddHook(entryHook(maskToken))
+	}
 	for range p.random.IntN(6) {
 		p.change("nothing")
 	}
@@ -98,9 +145,8 @@ func runRandomLogrus(cfg publisher.Config) error {
 		defer p.pub.Close(context.Background())
 		p.pub.InstallLogrus(p.logger)
 	}
-	kept := testutil.OneOf(p.random, "hooks:", "formatter:", "output:") // replacing all three disconnects the logger
 	for range 25 {
-		p.change(kept)
+		p.change(p.kept)
 		p.log()
 	}
 	ending := slices.Sorted(maps.Keys(logrusEndings))[seed%len(logrusEndings)]
@@ -118,8 +164,46 @@ func (p *logrusProgram) nextMessage() string {
 func (p *logrusProgram) log() {
 	for range 3 {
 		entry := p.logger.WithField("rows", 120).WithContext(testutil.OneOf(p.random, nil, context.Background()))
-		entry.Log(p.level(), p.nextMessage())
+		entry.WithField("token", p.nextSecret()).Log(p.level(), p.nextMessage())
 	}
+	p.logThroughClone()
+}
+
+func (p *logrusProgram) nextSecret() string {
+	p.secrets++
+	return fmt.Sprintf("secret-%d;", p.secrets)
+}
+
+func (p *logrusProgram) logThroughClone() {
+	l := p.logger
+	clone := &logrus.Logger{Out: l.Out, Formatter: l.Formatter, Hooks: l.Hooks, Level: p.level()}
+	if p.random.IntN(2) == 0 {
+		clone.SetOutput(os.Stdout)
+	}
+	level := p.level()
+	msg := fmt.Sprintf("clone-%d;", p.secrets)
+	// On its own, LogrusHook is an ordinary hook: it runs as often as it was added, and not after one that fails.
+	mayHaveOnlyLogrusHook := p.addedOurHook && p.kept != "hooks:"
+	if !l.IsLevelEnabled(level) || mayHaveOnlyLogrusHook {
+		msg = "checked only for its secret"
+	}
+	clone.WithField("token", p.nextSecret()).Log(level, msg)
+}
+
+// addFormatterHook adds a hook that sets the formatter for entries of one level.
+func (p *logrusProgram) addFormatterHook() {
+	level := p.level()
+	set := testutil.OneOf(p.random,
+		func(l *logrus.Logger) { l.SetFormatter(&logrus.JSONFormatter{}) },
+		func(l *logrus.Logger) { l.Formatter = &logrus.TextFormatter{} },
+		func(l *logrus.Logger) { l.SetFormatter(copyingFormatter{l.Formatter}) },
+		func(l *logrus.Logger) { l.SetFormatter(p.logger.Formatter) },
+	)
+	p.logger.AddHook(entryHook(func(e *logrus.Entry) {
+		if e.Level == level {
+			set(e.Logger)
+		}
+	}))
 }
 
 func (p *logrusProgram) level() logrus.Level {
@@ -139,7 +223,7 @@ func (p *logrusProgram) change(kept string) {
 	changes := map[string]func(){
 		"hooks: remove all":       func() { p.removed = l.ReplaceHooks(logrus.LevelHooks{}) },
 		"hooks: remove a level's": func() { delete(l.Hooks, p.level()) },
-		"hooks: restore":          func() { maps.Copy(l.Hooks, p.removed) },
+		"hooks: restore":          p.restoreHooks,
 		"formatter: JSON":         func() { l.SetFormatter(&logrus.JSONFormatter{PrettyPrint: p.random.IntN(2) == 0}) },
 		"formatter: text":         func() { l.Formatter = &logrus.TextFormatter{} },
 		"output: stdout":          func() { l.SetOutput(os.Stdout) },
@@ -147,6 +231,8 @@ func (p *logrusProgram) change(kept string) {
 		"wrap the output":         func() { l.SetOutput(io.MultiWriter(l.Out, io.Discard)) },
 		"add a hook":              func() { l.AddHook(formattingHook{}) },
 		"add a failing hook":      func() { l.AddHook(formattingHook{errors.New("server is away")}) },
+		"add a masking hook":      func() { l.AddHook(entryHook(maskToken)) },
+		"add a formatter hook":    p.addFormatterHook,
 		"set the level":           func() { l.SetLevel(p.level()) },
 		"report the caller":       func() { l.SetReportCaller(true) },
 		"register a handler":      func() { logrus.RegisterExitHandler(p.log) },
@@ -158,9 +244,26 @@ func (p *logrusProgram) change(kept string) {
 	if kept == "output:" { // the output cannot tell that a failing hook has kept ours from running
 		delete(changes, "add our hook")
 	}
+	if p.kept == "formatter:" { // even a hook from before the install would replace ours
+		delete(changes, "add a formatter hook")
+	}
+	if p.addedOurHook { // LogrusHook belongs after the hooks that redact
+		delete(changes, "add a masking hook")
+	}
 	if name := testutil.OneOf(p.random, slices.Sorted(maps.Keys(changes))...); !strings.HasPrefix(name, kept) {
 		fmt.Println("#", name)
 		changes[name]()
+		p.addedOurHook = p.addedOurHook || name == "add our hook"
+	}
+}
+
+// restoreHooks assigns every level, because only with a publisher does the map have them all.
+func (p *logrusProgram) restoreHooks() {
+	if p.removed == nil {
+		return
+	}
+	for _, level := range logrus.AllLevels {
+		p.logger.Hooks[level] = p.removed[level]
 	}
 }
 
@@ -179,6 +282,21 @@ var logrusEndings = map[string]func(*logrusProgram){
 	"logrus.Exit":            func(p *logrusProgram) { logrus.Exit(p.random.IntN(2)) },
 	"another logger's Fatal": func(*logrusProgram) { logrus.New().Fatal("a library gives up") },
 	"os.Exit":                func(*logrusProgram) { os.Exit(3) },
+}
+
+type entryHook func(*logrus.Entry)
+
+func (entryHook) Levels() []logrus.Level { return logrus.AllLevels }
+
+func (h entryHook) Fire(e *logrus.Entry) error {
+	h(e)
+	return nil
+}
+
+func maskToken(e *logrus.Entry) {
+	if _, ok := e.Data["token"]; ok {
+		e.Data["token"] = "masked"
+	}
 }
 
 type copyingFormatter struct{ logrus.Formatter }
