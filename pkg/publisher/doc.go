@@ -74,8 +74,7 @@ package publisher
 // More of the front ends:
 //
 //	root.go                      the package-level log functions
-//	logrus_proxy.go              making a logrus record after all hooks
-//	logrus_format.go             inspecting a logrus logger's formatter and output
+//	logrus_format.go             making a logrus record after all hooks
 //	logrus_silence.go            silencing logrus's own output; making the record if our hook was removed
 //	stdlog.go                    recognising calls from package log, such as log.Fatal
 //	intake.go                    the entry point for logbraid's own internal packages

@@ -1,12 +1,185 @@
 package publisher
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
 
 	"github.com/sirupsen/logrus"
 )
+
+// A loggerProxy makes the record after all hooks have run, including those that are added later: they may redact. All that
+// logrus calls then is the formatter and the output of the entry's logger, and the program may replace those at any time.
+// So our hook gives the entry a substitute logger, whose formatter makes the record and restores the entry's logger.
+//
+// A later hook may replace that formatter too. The substitute's output then makes the record, for which it needs the entry.
+// So a proxy serves one entry at a time. It always stands for the same logger, because a hook may keep the substitute.
+type loggerProxy struct {
+	hook       *logrusHook
+	logger     *logrus.Logger
+	substitute logrus.Logger
+	entry      atomic.Pointer[logrus.Entry] // nil once its record is made
+}
+
+func newLoggerProxy(h *logrusHook, l *logrus.Logger) *loggerProxy {
+	p := &loggerProxy{hook: h, logger: l}
+	p.substitute = logrus.Logger{
+		Out:        p,
+		Formatter:  p,
+		Hooks:      logrus.LevelHooks{},
+		BufferPool: proxyMark{p},
+		ExitFunc:   l.Exit,
+	}
+	forward := []logrus.Hook{entryForwarder{p}}
+	for _, level := range logrus.AllLevels {
+		p.substitute.Hooks[level] = forward
+	}
+	return p
+}
+
+// attachProxy replaces the entry's logger with a substitute.
+func (h *logrusHook) attachProxy(e *logrus.Entry) {
+	if p := proxyOf(e.Logger); p != nil && p.hook == h { // the logger has our hook twice
+		return
+	}
+	p := h.idleProxies.take(e.Logger)
+	if p == nil {
+		p = newLoggerProxy(h, e.Logger)
+	}
+	if level := e.Logger.GetLevel(); p.substitute.GetLevel() != level {
+		p.substitute.SetLevel(level)
+	}
+	if hasCaller := e.Caller != nil; p.substitute.ReportCaller != hasCaller {
+		p.substitute.SetReportCaller(hasCaller)
+	}
+	p.entry.Store(e)
+	e.Logger = &p.substitute
+}
+
+// release ends the proxy's work for e. It is used again unless a hook has changed it.
+func (p *loggerProxy) release(e *logrus.Entry) {
+	if p.entry.Swap(nil) == e && p.substitute.Formatter == p && p.substitute.Out == p {
+		p.hook.idleProxies.put(p)
+	}
+}
+
+// Format makes the record, and returns the text for the logger's own output.
+func (p *loggerProxy) Format(e *logrus.Entry) ([]byte, error) {
+	if e.Buffer == nil { // a hook asks for the entry's text
+		entry := *e
+		entry.Logger = p.logger
+		return entry.Bytes()
+	}
+	if attached := proxyOf(e.Logger); attached != nil { // not p if a hook has kept an earlier entry's formatter
+		attached.release(e)
+	}
+	e.Logger = p.logger
+	text, err := formatHooked(e)
+	if len(text) > 0 { // the program has set a formatter since
+		p.hook.detectFormatOnce(p.logger)
+	}
+	if p.hook.logger != nil { // otherwise Fire has made the record
+		p.hook.log(e)
+	}
+	if len(text) == 0 || err != nil {
+		return text, err
+	}
+	if out := p.hook.unloggedOutput(p.logger); out != nil {
+		_, err = out.Write(text)
+		return nil, err
+	}
+	return text, nil
+}
+
+// Write makes the record if a hook has replaced the substitute's formatter. It uses the entry, since the text may have no
+// level, and no keys for ReplaceAttr.
+func (p *loggerProxy) Write(text []byte) (int, error) {
+	formatter := p.substitute.Formatter
+	e := p.entry.Load()
+	if formatter == p || e == nil || e.Buffer == nil { // the record is made, or a hook is writing
+		return len(text), nil
+	}
+	for attached := p; attached != nil; attached = proxyOf(e.Logger) { // one for each publisher
+		attached.entry.Store(nil)
+		e.Logger = attached.logger
+		attached.hook.warnIfCustom(formatter)
+		if attached.hook.logger != nil {
+			attached.hook.log(e)
+		}
+	}
+	if out := p.hook.unloggedOutput(e.Logger); out != nil {
+		return out.Write(text)
+	}
+	return len(text), nil
+}
+
+// A proxyMark identifies a substitute. It is a BufferPool, because hooks leave that field alone.
+type proxyMark struct{ proxy *loggerProxy }
+
+func (proxyMark) Get() *bytes.Buffer { return new(bytes.Buffer) }
+func (proxyMark) Put(*bytes.Buffer)  {}
+
+// proxyOf returns the proxy whose substitute l is, or nil.
+func proxyOf(l *logrus.Logger) *loggerProxy {
+	if l == nil {
+		return nil
+	}
+	mark, _ := l.BufferPool.(proxyMark)
+	return mark.proxy
+}
+
+// An entryForwarder passes what a hook logs through the substitute to the real logger, whose hooks may redact.
+type entryForwarder struct{ proxy *loggerProxy }
+
+func (entryForwarder) Levels() []logrus.Level { return logrus.AllLevels }
+
+func (f entryForwarder) Fire(e *logrus.Entry) error {
+	e.Logger = f.proxy.logger
+	e.Log(e.Level, e.Message)
+	e.Logger = &logrus.Logger{Formatter: f}
+	return nil
+}
+
+// Format keeps a forwarded entry from being written again.
+func (f entryForwarder) Format(e *logrus.Entry) ([]byte, error) {
+	e.Logger = f.proxy.logger
+	return nil, nil
+}
+
+// maxIdleProxies bounds the memory of a proxyPool, and the number of cloned loggers that it retains.
+const maxIdleProxies = 64
+
+// A proxyPool holds the most recently used proxies, for a logger and its clones.
+type proxyPool struct {
+	mu   sync.Mutex
+	idle []*loggerProxy
+}
+
+// take removes and returns a proxy for l, or returns nil.
+func (pool *proxyPool) take(l *logrus.Logger) *loggerProxy {
+	pool.mu.Lock()
+	defer pool.mu.Unlock()
+	for i, p := range slices.Backward(pool.idle) {
+		if p.logger == l {
+			pool.idle = slices.Delete(pool.idle, i, i+1)
+			return p
+		}
+	}
+	return nil
+}
+
+func (pool *proxyPool) put(p *loggerProxy) {
+	pool.mu.Lock()
+	defer pool.mu.Unlock()
+	if len(pool.idle) == maxIdleProxies {
+		pool.idle = slices.Delete(pool.idle, 0, 1)
+	}
+	pool.idle = append(pool.idle, p)
+}
 
 // unloggedOutput returns where a logger's own output goes instead of a stream that is logged, or nil.
 func (h *logrusHook) unloggedOutput(l *logrus.Logger) io.Writer {
