@@ -55,6 +55,7 @@ package consumer
 //	stream_cursor.go           finding a feed's position, again after an error, and detecting a replaced stream
 //	stream_truncation.go       detecting, at a durable reader's start, that the stream has lost its end
 //	stream_prefetch.go         pulling messages ahead of the reader
+//	stream_request.go          one pull request, and the statuses that answer it
 //	stream_pace.go             how many to pull
 //	stream_timeout.go          timeouts that allow for a slow link
 //	stream_acks.go             acknowledging messages, keeping them in progress and giving them back

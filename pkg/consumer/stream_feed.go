@@ -11,6 +11,7 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/broker/streams"
 )
 
@@ -27,8 +28,9 @@ type feed struct {
 	cancel        context.CancelFunc
 	checkpointCtx context.Context // ends early if the role forbids a checkpoint
 
-	locator  streams.ResumeLocator // owned by pull
-	hasAcked bool                  // owned by the reader
+	locator     streams.ResumeLocator // owned by pull
+	lastRefusal string                // likewise
+	hasAcked    bool                  // owned by the reader
 
 	checkpointLock  chan struct{}           // held while the holder or the cursor is changed
 	lastStoredSeq   uint64                  // the stream's last seq at the previous checkpoint; guarded by checkpointLock
@@ -142,6 +144,9 @@ func (f *feed) pull(c *pullCursor) {
 	defer f.source.notify()
 	m, meta, err := f.nextChecked(c)
 	for err != nil {
+		if errors.As(err, new(refusedError)) {
+			f.pauseAfterRefusal(err)
+		}
 		c, err = f.reattach(c)
 		if err != nil {
 			break
@@ -168,6 +173,16 @@ func (f *feed) pull(c *pullCursor) {
 	if f.kind() != groupMember { // a group advances by its checkpoint
 		f.pulledSeq = max(f.pulledSeq, f.head.seq)
 	}
+}
+
+// pauseAfterRefusal warns of a new reason, and keeps the retries from flooding the server.
+func (f *feed) pauseAfterRefusal(err error) {
+	if err.Error() != f.lastRefusal {
+		f.lastRefusal = err.Error()
+		f.source.cfg.Diagnostics.Warn("the server refuses to deliver messages: check the NATS consumer's settings; retrying",
+			"stream", f.name, "consumer", f.durableName, "error", err)
+	}
+	backoff.Wait(f.ctx, retryInterval)
 }
 
 func (f *feed) currentCursor() *pullCursor {

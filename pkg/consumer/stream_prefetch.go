@@ -3,10 +3,7 @@ package consumer
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"fmt"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -24,30 +21,6 @@ const (
 	// pullAtLeastEvery shows the server and the collector a reader that is slowly working through its queue.
 	pullAtLeastEvery = 10 * time.Second
 )
-
-// A pullRequest is the body of $JS.API.CONSUMER.MSG.NEXT.
-type pullRequest struct {
-	Batch     int           `json:"batch"`
-	MaxBytes  int           `json:"max_bytes,omitempty"`
-	Expires   time.Duration `json:"expires"`
-	Heartbeat time.Duration `json:"idle_heartbeat,omitempty"`
-}
-
-func (r pullRequest) send(nc *nats.Conn, subject, reply string) error {
-	body, err := json.Marshal(r)
-	if err != nil {
-		return err
-	}
-	return nc.PublishRequest(subject, reply, body)
-}
-
-func (f *feed) pullSubject(consumer string) string {
-	api := "$JS.API"
-	if domain := f.source.cfg.NATS.Domain; domain != "" {
-		api = "$JS." + domain + ".API"
-	}
-	return api + ".CONSUMER.MSG.NEXT." + f.name + "." + consumer
-}
 
 // A prefetcher pulls a consumer's messages ahead of the reader, one request at a time. The iterator of nats.go will not
 // do: its size is fixed, and it hides the waiting messages, which a member must keep in progress and give back.
@@ -73,13 +46,6 @@ type prefetcher struct {
 	nextIsLarge  bool // the next message did not fit into the last request
 	redelivering bool // the last message had been delivered before
 	err          error
-}
-
-type openRequest struct {
-	pullRequest
-	reply string
-	got   volume
-	ended chan struct{}
 }
 
 func (f *feed) newPrefetcher(ctx context.Context, consumer *jetstream.ConsumerInfo) (*prefetcher, error) {
@@ -207,7 +173,7 @@ func (p *prefetcher) receive(m *nats.Msg) {
 	case m.Reply != "": // only a stored message can be acknowledged
 		p.enqueueLocked(m)
 	case p.open != nil && m.Subject == p.open.reply:
-		p.handleStatusLocked(m.Header.Get("Status"), m.Header.Get("Description"))
+		p.handleStatusLocked(m.Header)
 	}
 	select {
 	case p.wake <- struct{}{}:
@@ -228,23 +194,22 @@ func (p *prefetcher) enqueueLocked(m *nats.Msg) {
 	if r := p.open; r != nil {
 		r.got.messages++
 		r.got.bytes += m.Size()
-		if r.got.messages == r.Batch || r.got.bytes == r.MaxBytes { // no status need follow
+		if r.isComplete() {
 			p.endRequestLocked()
 		}
 	}
 }
 
-func (p *prefetcher) handleStatusLocked(status, description string) {
-	switch {
-	case status == "100": // a heartbeat
-		return
-	case status == "408": // expired
-	case status == "409" && strings.Contains(description, "Exceeds MaxBytes"):
-		p.nextIsLarge = p.open.got.messages == 0
-	default:
-		p.err = fmt.Errorf("pull messages: status %s %s", status, description)
+func (p *prefetcher) handleStatusLocked(h nats.Header) {
+	if err := p.open.applyStatus(h); err != nil {
+		p.err = err
 	}
-	p.endRequestLocked()
+	if p.open.nothingFit {
+		p.nextIsLarge = true
+	}
+	if p.err != nil || p.open.isComplete() {
+		p.endRequestLocked()
+	}
 }
 
 func (p *prefetcher) endRequestLocked() {
