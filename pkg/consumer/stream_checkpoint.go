@@ -99,6 +99,10 @@ func (f *feed) refresh(ctx context.Context) error {
 
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	// In a cluster, a follower may confirm an update that the leader does not show yet. The next update must repeat it then.
+	if f.savedPartialCommit() == f.unsavedPartial {
+		f.unsavedPartial = runSeq{}
+	}
 	f.setClosedLocked(stream.Config.NoAck)
 	f.pulledSeq = max(f.pulledSeq, saved)
 	if removed := streams.LastRemovedSeq(stream.State); removed <= f.pulledSeq {
@@ -175,12 +179,6 @@ func (f *feed) writeCheckpoint(ctx context.Context) error {
 		}
 	}
 	f.hasSigned = true
-
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.unsavedPartial == partial {
-		f.unsavedPartial = runSeq{}
-	}
 	return nil
 }
 

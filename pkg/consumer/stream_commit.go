@@ -19,6 +19,11 @@ func (k readerKind) partialCommitKey() string {
 	return "logbraid-taken"
 }
 
+// savedPartialCommit returns what the holder has under that key.
+func (f *feed) savedPartialCommit() runSeq {
+	return parseRunSeq(f.holder.Config.Metadata[f.kind().partialCommitKey()])
+}
+
 // A runSeq identifies the records of a run up to a seq.
 type runSeq struct {
 	run string

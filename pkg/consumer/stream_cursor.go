@@ -87,7 +87,7 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from star
 		if from.isFirstAttach {
 			from.afterSeq = saved
 			f.handledSeq = saved
-			f.partialCommit = parseRunSeq(f.holder.Config.Metadata[f.kind().partialCommitKey()])
+			f.partialCommit = f.savedPartialCommit()
 		}
 		from.afterSeq = max(from.afterSeq, saved)
 		from.time = time.Time{}
