@@ -8,37 +8,48 @@ import "time"
 // The bounds of one request.
 const (
 	minPrefetchBytes    = 64 << 10
-	maxPrefetchBytes    = 4 << 20
-	minPrefetchMessages = 64 // but none for a member
+	maxPrefetchBytes    = 6 << 20 // the server queues a request at once, so this stays below a max_pending of 8 MB
+	minPrefetchMessages = 64      // but none for a member
 	maxPrefetchMessages = 4000
 	maxMemberMessages   = 1000 // lower, since what one member holds no other can have
 )
 
 const (
-	// refillDivisor: the next request leaves when the queue is down to this fraction of it.
+	// refillDivisor: the next request leaves when the queue is down to this fraction of a second's volume.
 	refillDivisor = 4
 	// ackPendingDivisor: a member requests at most this fraction of a max_ack_pending, which its whole group shares.
 	ackPendingDivisor = 8
 )
 
+// maxQueuedBytes is a full request on top of the largest queue at which one leaves.
+const maxQueuedBytes = 2 * maxPrefetchBytes
+
 type volume struct{ messages, bytes int }
 
-// prefetchVolume returns how much a reader requests ahead of its need.
-func prefetchVolume(kind readerKind, handled volume, maxAckPending int) volume {
-	want := volume{messages: handled.messages, bytes: min(max(handled.bytes, minPrefetchBytes), maxPrefetchBytes)}
-	if !kind.redelivers() {
-		want.messages = min(max(want.messages, minPrefetchMessages), maxPrefetchMessages)
-		return want
-	}
-	want.messages = min(want.messages, maxMemberMessages)
-	if handled.bytes > want.bytes { // a request for redeliveries is limited by its count alone
+// prefetchVolume returns how much a reader requests ahead of its need, and at what size of its queue.
+//
+// The queue must last for a round trip. So for a fast reader, low grows to a whole request: a fraction of
+// maxPrefetchBytes would be gone in milliseconds.
+func prefetchVolume(kind readerKind, handled volume, maxAckPending int) (want, low volume) {
+	messages := prefetchMessages(kind, handled.messages, maxAckPending)
+	bytes := max(handled.bytes, minPrefetchBytes)
+	want = volume{messages: messages, bytes: min(bytes, maxPrefetchBytes)}
+	low = volume{messages: messages / refillDivisor, bytes: min(bytes/refillDivisor, maxPrefetchBytes)}
+	if kind.redelivers() && handled.bytes > want.bytes { // a request for redeliveries is limited by its count alone
 		meanSize := handled.bytes / handled.messages
 		want.messages = min(want.messages, want.bytes/meanSize)
 	}
-	if maxAckPending > 0 {
-		want.messages = min(want.messages, maxAckPending/ackPendingDivisor)
+	return want, low
+}
+
+func prefetchMessages(kind readerKind, handled, maxAckPending int) int {
+	switch {
+	case !kind.redelivers():
+		return min(max(handled, minPrefetchMessages), maxPrefetchMessages)
+	case maxAckPending > 0:
+		return min(handled, maxMemberMessages, maxAckPending/ackPendingDivisor)
 	}
-	return want
+	return min(handled, maxMemberMessages)
 }
 
 // A pace remembers the messages that a reader has taken in the last second, as far as they can enlarge a request.

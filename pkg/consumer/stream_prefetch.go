@@ -112,7 +112,7 @@ func (p *prefetcher) take() (*nats.Msg, error) {
 	p.pace.add(m.Size())
 	p.refillLocked()
 	looksIdle := !p.kind.redelivers() && time.Since(p.requestedAt) > pullAtLeastEvery
-	if looksIdle && p.queuedBytes < maxPrefetchBytes+maxPrefetchBytes/refillDivisor {
+	if looksIdle && p.queuedBytes < maxQueuedBytes {
 		p.requestLocked(volume{messages: 1})
 	}
 	return m, nil
@@ -120,11 +120,11 @@ func (p *prefetcher) take() (*nats.Msg, error) {
 
 // refillLocked requests messages if the queue is running low.
 func (p *prefetcher) refillLocked() {
-	want := prefetchVolume(p.kind, p.pace.lastSecond(), p.config.MaxAckPending)
+	want, low := prefetchVolume(p.kind, p.pace.lastSecond(), p.config.MaxAckPending)
 	if p.readerWaits {
 		want.messages = max(want.messages, 1)
 	}
-	isLow := len(p.queue) <= want.messages/refillDivisor && p.queuedBytes <= want.bytes/refillDivisor
+	isLow := len(p.queue) <= low.messages && p.queuedBytes <= low.bytes
 	if isLow && want.messages > 0 {
 		p.requestLocked(want)
 	}

@@ -148,14 +148,14 @@ func TestStalledMemberKeepsItsMessagesAndBlocksNoOther(t *testing.T) {
 func TestPrefetchIsBoundedByBytes(t *testing.T) {
 	simulateBacklog(t, 100, func(w *world) {
 		js := w.jetStream()
-		for range 30 {
+		for range 36 {
 			testutil.Value(js.Publish(w.Context(), "logs.etl.a", []byte(strings.Repeat("x", 512<<10))))
 		}
 		c, _ := w.consumer(consumer.Config{Since: everything, Filter: onlyETL, Durable: "d"})
 		w.take(c, 115)
 		time.Sleep(time.Second)
-		if ahead := w.consumerWithKey(streams.CursorKey).Delivered.Consumer - 115; ahead < 1 || ahead > 10 {
-			w.Errorf("%d messages of 512 KiB are prefetched, want 1 to 10", ahead)
+		if ahead := w.consumerWithKey(streams.CursorKey).Delivered.Consumer - 115; ahead < 1 || ahead > 16 {
+			w.Errorf("%d messages of 512 KiB are prefetched, want 1 to 16", ahead)
 		}
 	})
 }
