@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/streams"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/natsclient"
+	"github.com/logbraid/logbraid/tests/lib/natscluster"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -26,7 +27,11 @@ func makeStream(t testing.TB, s *server.Server) jetstream.Stream {
 	js := natsclient.JetStream(nc)
 	ctx, cancel := context.WithTimeout(context.Background(), testutil.Timeout)
 	defer cancel()
-	st, err := js.CreateStream(ctx, jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}, Discard: jetstream.DiscardNew, MaxBytes: 64 << 20})
+	config := jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}, Discard: jetstream.DiscardNew, MaxBytes: 64 << 20}
+	if s.JetStreamIsClustered() {
+		config.Replicas = 3
+	}
+	st, err := natscluster.CreateStream(ctx, js, config)
 	testutil.Must(t, err)
 	return st
 }
@@ -40,9 +45,12 @@ func (s *sender) store(seqs ...uint64) {
 }
 
 func TestStreamYieldsStoredAndLiveRecords(t *testing.T) {
-	s := startServer(t, nil)
-	st := makeStream(t, s)
-	w1, w2 := newSender(t, s, "w1"), newSender(t, s, "w2")
+	onServerAndCluster(t, testStreamYieldsStoredAndLiveRecords)
+}
+
+func testStreamYieldsStoredAndLiveRecords(t *testing.T, s replicas) {
+	st := makeStream(t, s[0])
+	w1, w2 := newSender(t, s[0], "w1"), newSender(t, s[0], "w2")
 	w2.compressed = true
 	w1.store(1, 2)
 	w1.store(1, 2) // its acknowledgement was lost
@@ -50,8 +58,8 @@ func TestStreamYieldsStoredAndLiveRecords(t *testing.T) {
 	w1.store(span(2, 4)...) // rebatched by the process that drains a dead worker's buffer
 	w2.store(4)             // 2 and 3 are lost
 
-	live := start(t, s, Config{Delivery: "stream"})
-	all := start(t, s, Config{Delivery: "stream", Since: time.Unix(0, 0)})
+	live := s.start(t, Config{Delivery: "stream"})
+	all := s.start(t, Config{Delivery: "stream", Since: time.Unix(0, 0)})
 	w1.store(5)
 	history := []string{"w1 1", "w1 2", "w2 1", "w1 3", "w1 4", "w2 gap 2-3 missed 2 dropped 0", "w2 4", "w1 5"}
 	expectNext(t, all, history...)
@@ -60,17 +68,20 @@ func TestStreamYieldsStoredAndLiveRecords(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 	defer cancel()
 	testutil.Must(t, st.Purge(ctx, jetstream.WithPurgeSequence(4)))
-	expectNext(t, start(t, s, Config{Delivery: "stream", Since: time.Unix(0, 0)}), "w1 2", "w1 3", "w1 4", "w2 4", "w1 5")
+	expectNext(t, s.start(t, Config{Delivery: "stream", Since: time.Unix(0, 0)}), "w1 2", "w1 3", "w1 4", "w2 4", "w1 5")
 	w1.store(6)
 	expectNext(t, live, "w1 6")
 }
 
 // A slow reader loses nothing. Messages that the stream removes before they are read are reported as a gap.
 func TestPurgeWhileReadingYieldsGap(t *testing.T) {
-	s := startServer(t, nil)
-	st := makeStream(t, s)
-	c := start(t, s, Config{Delivery: "stream", Since: time.Unix(0, 0)})
-	w := newSender(t, s, "w1")
+	onServerAndCluster(t, testPurgeWhileReadingYieldsGap)
+}
+
+func testPurgeWhileReadingYieldsGap(t *testing.T, s replicas) {
+	st := makeStream(t, s[0])
+	c := s.start(t, Config{Delivery: "stream", Since: time.Unix(0, 0)})
+	w := newSender(t, s[0], "w1")
 	w.store(1)
 	expectNext(t, c, "w1 1")
 	for n := uint64(2); n <= 500; n++ {
@@ -79,6 +90,7 @@ func TestPurgeWhileReadingYieldsGap(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 	defer cancel()
 	testutil.Must(t, st.Purge(ctx, jetstream.WithPurgeSequence(400)))
+	s.awaitAgreement(t)
 	received := uint64(1)
 	missed := uint64(0)
 	for rec, err := range c.Records(ctx) {
@@ -101,31 +113,37 @@ func TestPurgeWhileReadingYieldsGap(t *testing.T) {
 // Since yields exactly the records from that time on, even if a batch also holds older ones and a worker's clock is ahead of
 // the server's.
 func TestSinceFiltersByRecordTime(t *testing.T) {
-	s := startServer(t, nil)
-	makeStream(t, s)
+	onServerAndCluster(t, testSinceFiltersByRecordTime)
+}
+
+func testSinceFiltersByRecordTime(t *testing.T, s replicas) {
+	makeStream(t, s[0])
 	now := time.Now()
-	w1, w2 := newSender(t, s, "w1"), newSender(t, s, "w2")
+	w1, w2 := newSender(t, s[0], "w1"), newSender(t, s[0], "w2")
 	w1.at, w2.at = now, now.Add(30*time.Second)
 	w1.store(span(1, 10)...) // record n is n ms later
 	w2.store(1, 2)
 	w1.store(11)
-	expectNext(t, start(t, s, Config{Delivery: "stream", Since: now.Add(7 * time.Millisecond)}), "w1 7", "w1 8", "w1 9", "w1 10", "w2 1", "w2 2", "w1 11")
-	expectNext(t, start(t, s, Config{Delivery: "stream", Since: now.Add(30*time.Second + 2*time.Millisecond)}), "w2 2")
+	expectNext(t, s.start(t, Config{Delivery: "stream", Since: now.Add(7 * time.Millisecond)}), "w1 7", "w1 8", "w1 9", "w1 10", "w2 1", "w2 2", "w1 11")
+	expectNext(t, s.start(t, Config{Delivery: "stream", Since: now.Add(30*time.Second + 2*time.Millisecond)}), "w2 2")
 }
 
 func TestDurableResumesAfterRestart(t *testing.T) {
-	s := startServer(t, nil)
-	st := makeStream(t, s)
-	w := newSender(t, s, "w1")
+	onServerAndCluster(t, testDurableResumesAfterRestart)
+}
+
+func testDurableResumesAfterRestart(t *testing.T, s replicas) {
+	st := makeStream(t, s[0])
+	w := newSender(t, s[0], "w1")
 	w.store(1, 2)
 	cfg := Config{Delivery: "stream", Since: time.Unix(0, 0), Durable: "errors"}
-	first := start(t, s, cfg)
+	first := s.start(t, cfg)
 	w.store(3, 4)
 	w.store(5, 6)
 	expectNext(t, first, "w1 1", "w1 2", "w1 3", "w1 4", "w1 5") // it stops in the middle of the batch of 5 and 6
 	first.Close()
 	w.store(7, 8)
-	second := start(t, s, cfg)
+	second := s.start(t, cfg)
 	expectNext(t, second, "w1 5", "w1 6", "w1 7", "w1 8")
 
 	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
@@ -134,7 +152,7 @@ func TestDurableResumesAfterRestart(t *testing.T) {
 	w.store(10)
 	testutil.Must(t, st.Purge(ctx, jetstream.WithPurgeSequence(6)))
 	second.Close()
-	if got := take(t, start(t, s, cfg), 2); !strings.Contains(got[0], "batches were purged from stream LOGS") || got[1] != "w1 10" {
+	if got := take(t, s.start(t, cfg), 2); !strings.Contains(got[0], "batches were purged from stream LOGS") || got[1] != "w1 10" {
 		t.Errorf(`after a purge: got %q, want a notice of batches purged from LOGS, then "w1 10"`, got)
 	}
 
@@ -147,11 +165,14 @@ func TestDurableResumesAfterRestart(t *testing.T) {
 func (c *Consumer) config() Config { return c.stream.cfg }
 
 func TestStreamGroupReceivesEveryRecord(t *testing.T) {
-	s := startServer(t, nil)
-	makeStream(t, s)
+	onServerAndCluster(t, testStreamGroupReceivesEveryRecord)
+}
+
+func testStreamGroupReceivesEveryRecord(t *testing.T, s replicas) {
+	makeStream(t, s[0])
 	cfg := Config{Delivery: "stream", Since: time.Unix(0, 0), Group: "g"}
-	a, b := start(t, s, cfg), start(t, s, cfg)
-	w := newSender(t, s, "w1")
+	a, b := s.start(t, cfg), s.start(t, cfg)
+	w := newSender(t, s[0], "w1")
 	for n := uint64(1); n <= 40; n++ {
 		w.store(n)
 	}
@@ -216,20 +237,23 @@ func TestStartFailsOnClosedStream(t *testing.T) {
 // A purge that leaves nothing to read is reported too, and only once.
 func TestDurableReportsPurgedTailOnce(t *testing.T) {
 	t.Parallel()
-	s := startServer(t, nil)
-	st := makeStream(t, s)
+	onServerAndCluster(t, testDurableReportsPurgedTailOnce)
+}
+
+func testDurableReportsPurgedTailOnce(t *testing.T, s replicas) {
+	st := makeStream(t, s[0])
 	cfg := Config{Delivery: "stream", Durable: "errors"}
-	start(t, s, cfg).Close()
-	w := newSender(t, s, "w1")
+	s.start(t, cfg).Close()
+	w := newSender(t, s[0], "w1")
 	w.store(1)
 	w.store(2)
 	testutil.Must(t, st.Purge(t.Context()))
-	start(t, s, cfg).Close() // without reading the gap
-	c := start(t, s, cfg)
+	s.start(t, cfg).Close() // without reading the gap
+	c := s.start(t, cfg)
 	expectNext(t, c, "up to 2 batches were purged from stream LOGS before this consumer read them")
 	c.Close()
 	w.store(3)
-	expectNext(t, start(t, s, cfg), "w1 3")
+	expectNext(t, s.start(t, cfg), "w1 3")
 }
 
 func startPartitionedServer(t *testing.T) *server.Server {
@@ -292,9 +316,12 @@ func TestDirectFilterOnPartitioningServer(t *testing.T) {
 
 func TestStreamConsumerResumesFromCommit(t *testing.T) {
 	t.Parallel()
-	s := startServer(t, nil)
-	makeStream(t, s)
-	w := newSender(t, s, "w1")
+	onServerAndCluster(t, testStreamConsumerResumesFromCommit)
+}
+
+func testStreamConsumerResumesFromCommit(t *testing.T, s replicas) {
+	makeStream(t, s[0])
+	w := newSender(t, s[0], "w1")
 	w.store(1, 2)
 	w.store(3, 4, 5)
 	w.store(6)
@@ -305,7 +332,7 @@ func TestStreamConsumerResumesFromCommit(t *testing.T) {
 		cfg.Since = time.Unix(0, 0)
 		consume := func(commit bool, want ...string) {
 			t.Helper()
-			c := start(t, s, cfg)
+			c := s.start(t, cfg)
 			defer c.Close()
 			expectNext(t, c, want...)
 			if !commit {

@@ -2,6 +2,7 @@
 package freeport
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -18,6 +19,16 @@ import (
 // get that same port as its local port, and the server could not restart.
 func Get(t testing.TB) int {
 	t.Helper()
+	port, reservation, err := Reserve()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { reservation.Close() })
+	return port
+}
+
+// Reserve is Get for a caller that closes the reservation itself.
+func Reserve() (int, io.Closer, error) {
 	for range 1000 {
 		port := 12_000 + rand.IntN(20_000)
 		claim, err := claimPort(port)
@@ -28,11 +39,9 @@ func Get(t testing.TB) int {
 			claim.Close()
 			continue
 		}
-		t.Cleanup(func() { claim.Close() })
-		return port
+		return port, claim, nil
 	}
-	t.Fatalf("find a free port: none among a thousand")
-	return 0
+	return 0, nil, errors.New("find a free port: none among a thousand")
 }
 
 // canListen tries the port. No process is forked meanwhile: until its exec it would hold the listener, and the port with it.
