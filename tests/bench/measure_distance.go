@@ -7,9 +7,9 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
-	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
@@ -20,10 +20,12 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/bench/job"
 	"github.com/logbraid/logbraid/tests/lib/delay"
+	"github.com/logbraid/logbraid/tests/lib/natscluster"
 )
 
 // A distantStream is a stream with a backlog of one record in each message, behind a delaying proxy.
 type distantStream struct {
+	distantSetup
 	nats    natsserver.Config
 	dir     string
 	records int
@@ -33,78 +35,95 @@ type distantStream struct {
 type distantClient struct {
 	name  string
 	run   func(context.Context, distantStream) error
-	limit float64 // the least share of the peer's rate at the longest round trip; 0: none
+	limit float64 // the least share of the peer's rate; 0: none
 }
 
-// distantClients run in this order: the peer is first, the collector purges the backlog, and the worker adds to it.
-var distantClients = []distantClient{
-	{name: "`Consume` of nats.go", run: consumeBacklog},
-	{name: "durable consumer", run: readBacklog(consumer.Config{Durable: "durable"}), limit: 0.5},
-	{name: "group of one", run: readBacklog(consumer.Config{Group: "group"}), limit: 0.5},
-	{name: "live reader", run: readBacklog(consumer.Config{})},
-	{name: "collector with a backlog", run: collectBacklog},
-	{name: "worker", run: logBurst},
+// A distantSetup is a kind of backlog, and the clients that are compared with the peer on it.
+type distantSetup struct {
+	label     string // follows the round trip in a row's name
+	roundTrip time.Duration
+	replicas  int
+	padding   int             // bytes that are added to each record
+	clients   []distantClient // in this order: the collector purges the backlog, and the worker adds to it
+}
+
+var distantPeer = distantClient{name: "`Consume` of nats.go", run: consumeBacklog}
+
+func distantSetups() []distantSetup {
+	const far = 50 * time.Millisecond
+	readers := func(durableLimit, groupLimit float64) []distantClient {
+		return []distantClient{
+			{name: "durable consumer", run: readBacklog(consumer.Config{Durable: "durable"}), limit: durableLimit},
+			{name: "group of one", run: readBacklog(consumer.Config{Group: "group"}), limit: groupLimit},
+		}
+	}
+	live := distantClient{name: "live reader", run: readBacklog(consumer.Config{})}
+	collect := distantClient{name: "collector with a backlog", run: collectBacklog}
+	worker := distantClient{name: "worker", run: logBurst}
+	return []distantSetup{
+		{roundTrip: time.Millisecond, replicas: 1, clients: append(readers(0, 0), live, collect, worker)},
+		{roundTrip: 10 * time.Millisecond, replicas: 1, clients: append(readers(0, 0), live, collect, worker)},
+		{roundTrip: far, replicas: 1, clients: append(readers(2, 1), live, collect, worker)},
+		{label: ", three replicas", roundTrip: far, replicas: 3, clients: append(readers(2, 1), live, collect)},
+		{label: ", 20 kB", roundTrip: far, replicas: 1, padding: 20_000, clients: readers(0.5, 0.5)},
+	}
+}
+
+func (s distantSetup) String() string {
+	return fmt.Sprintf("%d ms%s", s.roundTrip.Milliseconds(), s.label)
 }
 
 // distance measures each client with a hundredth of the load: by default 40,000 records.
 func distance(ctx context.Context, b *Bench) (results []Result, _ error) {
-	const longest = 50 * time.Millisecond
-	for _, roundTrip := range []time.Duration{time.Millisecond, 10 * time.Millisecond, longest} {
-		samples := make([][]Sample, len(distantClients))
+	for _, setup := range distantSetups() {
+		samples := make([][]Sample, 1+len(setup.clients))
 		for range b.Rounds {
-			round, err := distanceRound(ctx, b, roundTrip)
+			round, err := distanceRound(ctx, b, setup)
 			if err != nil {
-				return nil, fmt.Errorf("round trip of %s: %w", roundTrip, err)
+				return nil, fmt.Errorf("%s: %w", setup, err)
 			}
 			for i, sample := range round {
 				samples[i] = append(samples[i], sample)
 			}
 		}
 		peer := newRow(Contestant{}, samples[0])
-		for i, client := range distantClients[1:] {
+		for i, client := range setup.clients {
 			ours := newRow(Contestant{}, samples[i+1])
-			what := fmt.Sprintf("%d ms: %s", roundTrip.Milliseconds(), client.name)
-			result := compareRates(what, &ours, &peer, distantClients[0].name, 0)
-			if roundTrip == longest {
-				result.Limit = client.limit
-			}
-			results = append(results, result)
+			what := fmt.Sprintf("%s: %s", setup, client.name)
+			results = append(results, compareRates(what, &ours, &peer, distantPeer.name, client.limit))
 		}
 	}
 	return results, nil
 }
 
-// distanceRound runs each client once, against a new server.
-func distanceRound(ctx context.Context, b *Bench, roundTrip time.Duration) (samples []Sample, _ error) {
+// distanceRound runs the peer and then each client once, against new servers.
+func distanceRound(ctx context.Context, b *Bench, setup distantSetup) (samples []Sample, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
 	defer cancel()
-	d := distantStream{dir: filepath.Join(b.Dir, "distance"), records: max(1, b.Load.Total()/100)}
+	d := distantStream{distantSetup: setup, dir: filepath.Join(b.Dir, "distance"), records: max(1, b.Load.Total()/100)}
 	defer os.RemoveAll(d.dir)
-	s, err := server.NewServer(&server.Options{Host: "127.0.0.1", Port: -1, NoSigs: true, NoLog: true, JetStream: true, StoreDir: d.dir})
+	servers, err := natscluster.Start(ctx, d.dir, setup.replicas)
 	if err != nil {
 		return nil, err
 	}
-	s.Start()
-	defer s.Shutdown()
-	if !s.ReadyForConnections(time.Minute) {
-		return nil, errors.New("nats-server is not ready")
-	}
-	if err := storeBacklog(ctx, s.ClientURL(), d.records); err != nil {
+	defer servers.Shutdown()
+	s := servers.Servers[0]
+	if err := storeBacklog(ctx, s.ClientURL(), d); err != nil {
 		return nil, fmt.Errorf("store the backlog: %w", err)
 	}
-	proxy, err := delay.Listen(s.Addr().String(), roundTrip)
+	proxy, err := delay.Listen(s.Addr().String(), setup.roundTrip)
 	if err != nil {
 		return nil, err
 	}
 	defer proxy.Close()
 	d.nats.URL = "nats://" + proxy.Addr().String()
-	for _, client := range distantClients {
+	for _, client := range append([]distantClient{distantPeer}, setup.clients...) {
 		began := time.Now()
 		if err := client.run(ctx, d); err != nil {
 			return nil, fmt.Errorf("%s: %w", client.name, err)
 		}
 		took := time.Since(began)
-		fmt.Fprintf(b.Progress, "%5s %-26s %.2f s\n", roundTrip, client.name, took.Seconds())
+		fmt.Fprintf(b.Progress, "%-22s %-26s %.2f s\n", setup, client.name, took.Seconds())
 		samples = append(samples, Sample{Records: d.records, Wall: took})
 	}
 	return samples, nil
@@ -119,26 +138,27 @@ func connectJetStream(url string) (jetstream.JetStream, error) {
 }
 
 // storeBacklog creates the stream, with the messages of a worker that logs too slowly to form batches.
-func storeBacklog(ctx context.Context, url string, records int) error {
+func storeBacklog(ctx context.Context, url string, d distantStream) error {
 	js, err := connectJetStream(url)
 	if err != nil {
 		return err
 	}
 	defer js.Conn().Close()
-	_, err = js.CreateStream(ctx, jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}, Discard: jetstream.DiscardNew})
-	if err != nil {
+	config := jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}, Discard: jetstream.DiscardNew, Replicas: d.replicas}
+	if _, err := natscluster.CreateStream(ctx, js, config); err != nil {
 		return err
 	}
 	const run = "4FK7XQ2LMP"
 	now := time.Now().UTC().Format("2006-01-02T15:04:05.000000000Z")
-	for i := range records {
+	padding := strings.Repeat("x", d.padding)
+	for i := range d.records {
 		seq := uint64(i + 1)
 		m := nats.NewMsg(wire.Subject("logs", "etl", "w1"))
 		m.Data = fmt.Appendf(nil, `{"time":%q,"level":"info","logger":"load","msg":%q,"app":"etl","worker":"w1","run":%q,"seq":%d}`+"\n",
-			now, job.Message(nil, 1, i), run, seq)
+			now, append(job.Message(nil, 1, i), padding...), run, seq)
 		batch := wire.Batch{Run: run, First: seq, Last: seq, Count: 1, Oldest: seq, CRC: wire.Checksum(m.Data)}
 		m.Header.Set(wire.HeaderName, string(batch.AppendHeader(nil)))
-		if seq%1000 == 0 || i == records-1 { // wait for the server, whose queue is bounded
+		if seq%1000 == 0 || i == d.records-1 { // wait for the server, whose queue is bounded
 			_, err = js.PublishMsg(ctx, m)
 		} else {
 			err = js.Conn().PublishMsg(m)
