@@ -231,6 +231,9 @@ func (p *Publisher) recipient() *Publisher {
 	return p
 }
 
+// redactor returns the ReplaceAttr that applies to p's next record, or nil.
+func (p *Publisher) redactor() redact.Func { return p.recipient().cfg.ReplaceAttr }
+
 // accept is the single entry point for the records of all front ends. It frees line. If the buffer is full,
 // Config.Overflow decides whether it blocks.
 func (p *Publisher) accept(line *encode.Line, from recordOrigin) {

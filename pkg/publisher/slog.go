@@ -26,6 +26,9 @@ const loggerKey = "logger"
 // Other output of package log is logged at info, unless it begins with a level of warn or above, as "[ERROR] no cache"
 // does. A call that returns is logged at error at most, and "err: <nil>" or "error: 0.01" does not count as an error. A
 // panic with its stack trace, as net/http logs it, becomes one record at level error.
+//
+// A logger that [slog.With] or [slog.Default] has returned before slog.SetDefault writes through package log. Its records
+// have their level, but their fields stay in the message. Config.ReplaceAttr sees the key=value pairs of such text.
 func (p *Publisher) SlogHandler() slog.Handler { return &slogHandler{pub: p, prefix: p.encodedFields} }
 
 type slogHandler struct {
@@ -107,17 +110,20 @@ func (h *slogHandler) Handle(ctx context.Context, r slog.Record) error {
 	}
 	var leveled parse.Severity
 	if stdLevel != 0 {
-		r.Message = encode.RedactURLs(r.Message)
-		leveled = parse.DetectSeverity(r.Message, true)
-		if leveled.Level != 0 {
-			level, r.Message = max(level, min(leveled.Level, record.Error)), leveled.Message // the call returns
-		}
+		leveled = stdlogSeverity(encode.RedactURLs(r.Message), level, stdLevel)
+		level = leveled.Level
 	}
 	switch {
 	case stdLevel >= record.Fatal:
 		level, from = stdLevel, originFatalCall
 	case !h.allows(level) && (stdLevel != 0 || h.enabledOnlyForOtherLogger(&r, level)):
 		return nil
+	}
+	if stdLevel != 0 {
+		redactor := h.pub.redactor()
+		leveled.Message = redactor.StdlogText(leveled.Message)
+		leveled.Stack = redactor.StdlogText(leveled.Stack)
+		r.Message = leveled.Message
 	}
 	line := encode.GetLine()
 	name, named := h.encode(line, &r, level, h.name)

@@ -1,7 +1,10 @@
 package publisher
 
 import (
+	"cmp"
 	"errors"
+	"log"
+	"log/slog"
 	"runtime"
 	"strings"
 	"sync"
@@ -16,7 +19,8 @@ import (
 // does. Only the call stack shows that the process is about to end.
 
 // stdlogLevelFromStack returns Fatal within log.Fatal and its variants, Panic within log.Panic, Info within another
-// function of package log, and 0 otherwise. The caller is a method of a handler or writer.
+// function of package log, builtinSlogLevel within slog's built-in handler, and 0 otherwise. The caller is a method of a
+// handler or writer.
 //
 // Each frame costs time, so it looks at as many as the first of depths, and at more only if those do not decide.
 func stdlogLevelFromStack(depths ...int) record.Level {
@@ -34,7 +38,11 @@ func stdlogLevelFromStack(depths ...int) record.Level {
 // maxStackDepth leaves room for handlers that wrap ours.
 const maxStackDepth = 24
 
-const undecidedLevel record.Level = -1
+const (
+	undecidedLevel record.Level = -1
+	// builtinSlogLevel marks the handler that slog has before SetDefault. It prints the level and the fields through package log.
+	builtinSlogLevel record.Level = -2
+)
 
 // frameLevels caches frameLevel. The program's size bounds it.
 var frameLevels sync.Map
@@ -48,6 +56,8 @@ func frameLevel(pc uintptr) record.Level {
 	switch name := strings.Replace(frame.Function, "log.(*Logger).", "log.", 1); {
 	case strings.HasPrefix(frame.Function, "log/slog.(*Logger)."):
 		level = 0
+	case frame.Function == "log/slog.(*defaultHandler).Handle":
+		level = builtinSlogLevel
 	case strings.HasPrefix(name, "log.Fatal"):
 		level = record.Fatal
 	case strings.HasPrefix(name, "log.Panic"):
@@ -57,6 +67,35 @@ func frameLevel(pc uintptr) record.Level {
 	}
 	frameLevels.Store(pc, level)
 	return level
+}
+
+// stdlogSeverity returns the level, message and stack for text that package log has passed to a slog handler at the
+// given level. stdLevel is the result of stdlogLevelFromStack.
+func stdlogSeverity(text string, given, stdLevel record.Level) parse.Severity {
+	if stdLevel == builtinSlogLevel {
+		return parse.Severity{Level: cmp.Or(printedSlogLevel(text), given), Message: text}
+	}
+	s := parse.DetectSeverity(text, true)
+	if s.Level == 0 {
+		return parse.Severity{Level: given, Message: text}
+	}
+	s.Level = max(given, min(s.Level, record.Error)) // the call returns
+	return s
+}
+
+// printedSlogLevel returns the level that slog's built-in handler has printed, or 0. The prefix, time and call site of
+// package log may precede it.
+func printedSlogLevel(text string) record.Level {
+	if _, rest, found := strings.Cut(text, log.Prefix()); found {
+		text = rest
+	}
+	for word := range strings.SplitSeq(text, " ") {
+		var level slog.Level
+		if level.UnmarshalText([]byte(word)) == nil {
+			return fromSlog(level)
+		}
+	}
+	return 0
 }
 
 // addStack gives a record the stack that its text had. As in printed output, a panic's message is also the error.

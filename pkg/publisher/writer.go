@@ -115,6 +115,9 @@ func (w *Writer) Write(b []byte) (n int, err error) {
 	if b[0] != '{' {
 		stdLevel = stdlogLevelFromStack(4)
 	}
+	if stdLevel == builtinSlogLevel { // its text is parsed like that of any library with levels
+		stdLevel = 0
+	}
 	w.writeFullLines(encode.RedactURLBytes(b), stdLevel)
 	return len(b), err
 }

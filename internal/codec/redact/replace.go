@@ -11,7 +11,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -33,7 +32,7 @@ func (f Func) ApplyToRecord(l *encode.Line) *encode.Line {
 	}
 	replace := func(key string, v slog.Value) (slog.Attr, bool) { return f.applyToAttr(nil, key, v) }
 	if l.FromText {
-		r.Msg = f.applyToText(r.Msg)
+		r.Msg = Func(f.hideOnPanic).applyToText(r.Msg)
 		replace = f.applyToDottedAttr
 	}
 	out.Start(r.Time, r.Level, r.Logger, f(nil, slog.String("msg", r.Msg)).Value.Resolve().String())
@@ -153,92 +152,6 @@ func (f Func) applyToMembers(groups []string, key string, text []byte) (c rawJSO
 		out = append(out, ',')
 	}
 	return rawJSON(append(bytes.TrimSuffix(out, []byte{','}), text[0])), text[1:]
-}
-
-var (
-	keyValuePattern = lazyregexp.New(`[\pL_][\pL\pN_.-]*=("(\\.|[^"\\])*"|\S*)`)
-	jsonKeyPattern  = lazyregexp.New(`"([^"\\\n]+)"\s*:\s*`)
-)
-
-// applyToText applies f to the fields of a line of text, which stays the record's message: key=value pairs, the
-// JSON object with which zap's console encoder ends a line, and members of JSON objects elsewhere.
-func (f Func) applyToText(line string) string {
-	at := len(line)
-	object := ""
-	for _, i := range []int{strings.Index(line, `{"`), strings.LastIndex(line, "\t{") + 1} {
-		if i < 0 || !strings.HasPrefix(line[i:], "{") || !json.Valid([]byte(line[i:])) {
-			continue
-		}
-		at = i
-		object = line[i:]
-		compact := jsonline.AppendCompact(nil, []byte(object))
-		if replaced, _ := f.applyToMembers(nil, "", compact); string(replaced) != string(compact) {
-			object = string(replaced)
-		}
-		break
-	}
-	return keyValuePattern.ReplaceAllStringFunc(f.applyToJSONInText(line[:at]), f.applyToPair) + object
-}
-
-// applyToJSONInText applies f to each "key":VALUE in a text. The object around it need not be whole.
-func (f Func) applyToJSONInText(text string) string {
-	if !strings.Contains(text, `"`) {
-		return text
-	}
-	var out []byte
-	rest := []byte(text)
-	for m := jsonKeyPattern.FindSubmatchIndex(rest); m != nil && m[1] < len(rest); m = jsonKeyPattern.FindSubmatchIndex(rest) {
-		end, bad := jsonline.ScanValue(rest, m[1], jsonline.MaxValueDepth)
-		if bad != "" { // members inside it are still found
-			out = append(out, rest[:m[1]]...)
-			rest = rest[m[1]:]
-			continue
-		}
-		member := slices.Concat(
-			jsonline.AppendString([]byte{'{'}, string(rest[m[2]:m[3]])),
-			[]byte{':'},
-			jsonline.AppendCompact(nil, rest[m[1]:end]),
-			[]byte{'}'},
-		)
-		if replaced, _ := f.applyToMembers(nil, "", member); string(replaced) == string(member) {
-			out = append(out, rest[:end]...)
-		} else {
-			out = append(append(out, rest[:m[0]]...), replaced[1:len(replaced)-1]...)
-		}
-		rest = rest[end:]
-	}
-	return string(append(out, rest...))
-}
-
-// applyToDottedAttr is applyToAttr for a key of a text format, where db.password means password in the group db. f sees it in that form
-// if it has left the whole key alone.
-func (f Func) applyToDottedAttr(key string, v slog.Value) (slog.Attr, bool) {
-	a, ok := f.applyToAttr(nil, key, v)
-	dot := strings.LastIndexByte(key, '.')
-	if !ok || dot < 0 || !a.Equal(slog.Attr{Key: key, Value: v}) {
-		return a, ok
-	}
-	a, ok = f.applyToAttr(strings.Split(key[:dot], "."), key[dot+1:], v)
-	a.Key = key[:dot+1] + a.Key
-	return a, ok
-}
-
-func (f Func) applyToPair(pair string) string {
-	key, value, _ := strings.Cut(pair, "=")
-	if plain, err := strconv.Unquote(value); err == nil {
-		value = plain
-	}
-	a, ok := f.applyToDottedAttr(key, slog.StringValue(value))
-	switch replaced := a.Value.String(); {
-	case !ok:
-		return ""
-	case replaced == value:
-		return pair
-	case strings.ContainsAny(replaced, " \t\n\""):
-		return key + "=" + strconv.Quote(replaced)
-	default:
-		return key + "=" + replaced
-	}
 }
 
 // ApplyToFields applies f to the constant fields, and returns those that fit into maxLen bytes, in the form of
