@@ -58,15 +58,18 @@ func startFromEnv(ctx context.Context) (*Master, error) {
 	if err != nil {
 		return nil, err
 	}
-	return m, m.startDefaultPublisher(ctx, env.Worker)
+	if err := m.startOwnPublisher(ctx, env.Worker); err != nil {
+		return nil, err
+	}
+	publisher.SetDefault(m.ownPublisher)
+	return m, nil
 }
 
-// startDefaultPublisher starts the process's publisher. If that fails, it closes the master.
-func (m *Master) startDefaultPublisher(ctx context.Context, cfg publisher.Config) error {
+// startOwnPublisher starts the process's publisher. If that fails, it closes the master.
+func (m *Master) startOwnPublisher(ctx context.Context, cfg publisher.Config) error {
 	if err := m.mode().startOwnPublisher(cfg); err != nil {
 		return errors.Join(err, m.shutDown(ctx, false))
 	}
-	publisher.SetDefault(m.ownPublisher)
 	return nil
 }
 

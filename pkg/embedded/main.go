@@ -32,6 +32,9 @@ import (
 // ended, so has ctx: Main waits for the workers that this stops. Within run, [Master.Close] only waits for delivery.
 // If the master cannot start, the exit code is 2 for an invalid setting, and otherwise 1.
 //
+// Loggers that were made from publisher.Default or publisher.FromEnv before Main, as in package variables, continue in
+// the master's log, with its ReplaceAttr and Levels.
+//
 // The settings are those of [FromEnv]. The first of these that applies decides where the records go:
 //
 //  1. Under "logbraid run" or another master on this machine: to its log, as part of its job.
@@ -50,9 +53,14 @@ func Main(run func(ctx context.Context, m *Master) error) { MainWith(nil, run) }
 // effect, and the exit code is 2.
 func MainWith(configure func(cfg *Config), run func(ctx context.Context, m *Master) error) {
 	configured := configure == nil
+	awaitEarlyRuns := func() {}
 	m, err := acquireDefaultMaster(context.Background(), func(ctx context.Context) (*Master, error) {
 		configured = true
-		return startForMain(ctx, configure)
+		m, err := startForMain(ctx, configure)
+		if err == nil {
+			awaitEarlyRuns = bridge.HandOver(m.ownPublisher)
+		}
+		return m, err
 	})
 	if !configured { // going on could log what configure would redact
 		err = problem.Problem{Setting: "embedded.MainWith", Reason: "FromEnv has already started the master"}
@@ -66,10 +74,10 @@ func MainWith(configure func(cfg *Config), run func(ctx context.Context, m *Mast
 		}
 		os.Exit(1)
 	}
-	os.Exit(m.main(run))
+	os.Exit(m.main(run, awaitEarlyRuns))
 }
 
-func (m *Master) main(run func(context.Context, *Master) error) (code int) {
+func (m *Master) main(run func(context.Context, *Master) error, awaitEarlyRuns func()) (code int) {
 	m.inMain.Store(true)
 	redactor := m.cfg.redactor()
 	ctx, cancel := bridge.SignalContext()
@@ -88,6 +96,7 @@ func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 		if err := m.shutDown(context.Background(), unlogged); err != nil {
 			fmt.Fprintln(os.Stderr, "logbraid:", err)
 		}
+		awaitEarlyRuns()
 	}()
 	err := run(ctx, m)
 	if err == nil {

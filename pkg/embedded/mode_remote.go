@@ -77,7 +77,7 @@ func startRemoteFromEnv(env *envSettings, change configChange) (*Master, error) 
 		Diagnostics: slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: max(env.Diagnostics, slog.LevelError)})),
 	}
 	m.setMode(r)
-	return m, m.startDefaultPublisher(ctx, own)
+	return m, m.startOwnPublisher(ctx, own)
 }
 
 // collectorOnlyVars lists the variables that are set, and that only a server or collector would use.

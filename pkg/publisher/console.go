@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 
 	"github.com/logbraid/logbraid/internal/base/statefile"
+	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -109,5 +110,21 @@ func (p *Publisher) logStderrFallback() {
 		p.Logger(wire.OwnLogger).Info("no access to the supervisor's files: records reach the log through standard error", reason)
 	case p.cfg.accessErr != nil:
 		p.Logger(wire.OwnLogger).Warn("no access to the supervisor's files: records go to this console only", reason)
+	}
+}
+
+// logConsoleNoticeIfDue precedes the first record of a process that has no server. At the start the notice could be
+// false, since Main may still give the process a log.
+func (p *Publisher) logConsoleNoticeIfDue() {
+	due := &processDefault.consoleNoticeDue
+	if !p.cfg.fromEnv || !due.Load() || !due.Swap(false) {
+		return
+	}
+	if p.levels.allows(wire.OwnLogger, record.Info) {
+		line := encode.GetLine()
+		line.Start(p.cfg.firstRunAt, record.Info, wire.OwnLogger,
+			"no NATS server is configured (LOGBRAID_NATS_URL): records go to this console only")
+		line.AddPrefix(p.encodedFields)
+		p.acceptWithoutFlush(line)
 	}
 }

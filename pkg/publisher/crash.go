@@ -43,7 +43,9 @@ func (p *Publisher) setCrashOutput() bool {
 
 // unsetCrashOutput releases the crash output. The file is empty, since the process has not crashed.
 func (p *Publisher) unsetCrashOutput(buffer string) {
-	p.logIfError("unset crash output", debug.SetCrashOutput(nil, debug.CrashOptions{}))
+	if !p.ownership.handedOver.Load() { // otherwise the master has replaced it
+		p.logIfError("unset crash output", debug.SetCrashOutput(nil, debug.CrashOptions{}))
+	}
 	path := sender.CrashPath(buffer)
 	if st, err := os.Stat(path); err == nil && st.Size() == 0 {
 		p.logIfError("remove crash output", os.Remove(path))

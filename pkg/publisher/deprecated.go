@@ -146,11 +146,7 @@ func (p *Publisher) SetLevels(list string) error {
 	if err != nil {
 		return err
 	}
-	p.levels.mu.Lock()
-	p.levels.configured = levels
-	p.levels.rebuildLocked()
-	p.levels.mu.Unlock()
-	p.logrus.syncLevels()
+	p.changeLevels(func(s *levelSet) { s.replace(levels) })
 	return nil
 }
 

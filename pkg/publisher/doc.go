@@ -85,6 +85,7 @@ package publisher
 //
 //	config.go, join.go  Config and its validation; completing it from a join token
 //	env.go, main.go     the process's shared publisher; Main
+//	handover.go         moving the loggers that were made before Main to its publisher
 //	early_exit.go       the waits that get the cause of a crash loop into the log
 //	close.go            Close
 //	logrus_exit.go      observing an exit through logrus

@@ -39,7 +39,7 @@ func (f *flushWaiters) nextAck() <-chan struct{} {
 // before that, or the collector has rejected any record of this run, it returns an [*UnackedError]. Without a server
 // there is nothing to wait for.
 func (p *Publisher) Flush(ctx context.Context) error {
-	if p.closed.Load() && p.ownership.refs.Load() == 0 {
+	if current := p.current(); current.closed.Load() && !p.needsRestart(current) {
 		return ErrClosed
 	}
 	p = p.current()

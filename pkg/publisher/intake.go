@@ -17,6 +17,7 @@ func init() {
 	bridge.TaskReporterOf = func(p any) bridge.TaskReporter { return &intakeAdapter{pub: p.(*Publisher)} }
 	bridge.LogPanicWithTasks = logMasterPanicWithTasks
 	bridge.SwapDefault = func(p any) func() { return swapDefault(p.(*Publisher)) }
+	bridge.HandOver = func(p any) func() { return handOver(earlyPublishers(), p.(*Publisher)) }
 	bridge.MarkWrapperConfig = func(cfg any) { cfg.(*Config).isWrapper = true }
 }
 

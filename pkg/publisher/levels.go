@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -23,7 +24,8 @@ type levelSet struct {
 	current atomic.Pointer[levelTable] // nil: none was set
 
 	mu         sync.Mutex              // of the rest, and serialises writers
-	configured map[string]record.Level // of this program
+	configured map[string]record.Level // Config.Levels of the publisher that takes the records
+	changed    map[string]record.Level // by SetLevel
 	// overrides temporarily replace the program's own levels; see remoteLevels.
 	overrides []map[string]record.Level
 }
@@ -67,14 +69,33 @@ func (s *levelSet) allows(name string, level record.Level) bool {
 	return !explicit || level >= threshold
 }
 
+// setConfigured replaces the configured levels with those of a valid Config.Levels.
+func (s *levelSet) setConfigured(list string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.configured, _ = units.ParseLevels(list)
+	s.rebuildLocked()
+}
+
 // set changes the levels of some loggers; 0 takes a logger's level away.
 func (s *levelSet) set(levels map[string]record.Level) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.configured == nil {
-		s.configured = map[string]record.Level{}
+	if s.changed == nil {
+		s.changed = map[string]record.Level{}
 	}
-	maps.Copy(s.configured, levels)
+	maps.Copy(s.changed, levels)
+	s.rebuildLocked()
+}
+
+// replace is set that also takes away the levels of all other loggers.
+func (s *levelSet) replace(levels map[string]record.Level) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.changed = maps.Clone(levels)
+	for name := range s.configured {
+		s.changed[name] = levels[name]
+	}
 	s.rebuildLocked()
 }
 
@@ -89,6 +110,7 @@ func (s *levelSet) setOverrides(overrides []map[string]record.Level) {
 func (s *levelSet) rebuildLocked() {
 	names := map[string]record.Level{}
 	maps.Copy(names, s.configured)
+	maps.Copy(names, s.changed)
 	for _, levels := range s.overrides {
 		maps.Copy(names, levels)
 	}
@@ -107,8 +129,15 @@ func (s *levelSet) rebuildLocked() {
 // A level that you set applies to every front end. If you set none, [Publisher.Logger] and slog use info; logrus, zap
 // and other libraries use their own levels.
 func (p *Publisher) SetLevel(logger string, level record.Level) {
-	p.levels.set(map[string]record.Level{logger: level})
-	p.logrus.syncLevels()
+	p.changeLevels(func(s *levelSet) { s.set(map[string]record.Level{logger: level}) })
+}
+
+// changeLevels changes the levels of p, and of the earlier publishers whose loggers continue in p.
+func (p *Publisher) changeLevels(change func(*levelSet)) {
+	for _, q := range append(p.remoteLevels.attachedPublishers(), p) {
+		change(&q.levels)
+		q.logrus.syncLevels()
+	}
 }
 
 // Level returns a logger's effective level.

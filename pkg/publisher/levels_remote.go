@@ -149,8 +149,16 @@ func (r *remoteLevels) logChange(msg string, c remoteChange, more ...slog.Attr) 
 func (r *remoteLevels) attach(p *Publisher) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.attached = append(r.attached, p)
+	if !slices.Contains(r.attached, p) {
+		r.attached = append(r.attached, p)
+	}
 	r.pushOverridesLocked(p)
+}
+
+func (r *remoteLevels) attachedPublishers() []*Publisher {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Clone(r.attached)
 }
 
 func (r *remoteLevels) pushOverridesLocked(p *Publisher) {

@@ -31,8 +31,8 @@ func Main(run func(ctx context.Context, pub *Publisher) error) { MainWith(nil, r
 // functions.
 //
 // If one of those has started a publisher before, as in a package initializer, that run ends. Its loggers continue in
-// the new run, with the new ReplaceAttr and ContextAttrs. After [SetDefault], configure cannot take effect,
-// and the exit code is 2.
+// the new run, with the new ReplaceAttr, ContextAttrs, Levels and added Fields. They keep their own SetLevel, Caller and
+// the environment's fields. After [SetDefault], configure cannot take effect, and the exit code is 2.
 func MainWith(configure func(cfg *Config), run func(ctx context.Context, pub *Publisher) error) {
 	pub, err := startForMain(configure)
 	if err != nil {
@@ -54,20 +54,26 @@ func startForMain(configure func(*Config)) (*Publisher, error) {
 
 	processDefault.Lock()
 	processDefault.config = &cfg
-	early := processDefault.pub
+	last := processDefault.pub
 	processDefault.Unlock()
-	if early != nil && !early.closed.Load() {
-		if early.ownership.callerOwned.Load() {
-			return nil, errors.New("publisher.MainWith: cannot configure the publisher that was given to SetDefault")
-		}
-		early.ownership.refs.Add(2) // one for this Close, and one that sends its later records to a successor
-		early.logIfError("cannot close the earlier publisher", early.Close(context.Background()))
+	open := last != nil && !last.closed.Load()
+	if open && last.ownership.callerOwned.Load() {
+		return nil, errors.New("publisher.MainWith: cannot configure the publisher that was given to SetDefault")
+	}
+	early := earlyPublishers()
+	for _, p := range early {
+		p.ownership.refs.Add(1) // its loggers outlive any Close
+	}
+	if open { // first, since the new run needs the crash output
+		last.endEarlyRun(context.Background())
 	}
 	pub, err := FromEnv()
-	if err == nil {
-		processDefault.root.Store(pub.Logger(""))
+	if err != nil {
+		return nil, err
 	}
-	return pub, err
+	wait := handOver(early, pub)
+	wait()
+	return pub, nil
 }
 
 func (p *Publisher) main(run func(context.Context, *Publisher) error) (code int) {

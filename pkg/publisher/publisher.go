@@ -15,7 +15,6 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/codec/redact"
-	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/sender"
@@ -94,10 +93,6 @@ func New(cfg Config) (*Publisher, error) {
 	for _, p := range cfg.unknownVars {
 		cfg.Diagnostics.Warn("ignored: " + p.Error())
 	}
-	levels, err := units.ParseLevels(cfg.Levels)
-	if err != nil {
-		return nil, err
-	}
 	p := &Publisher{
 		cfg:         cfg,
 		id:          record.Identity{App: cfg.App, Worker: cfg.Worker, Run: wire.JobRunID(cfg.Job, wire.NewRunID())},
@@ -108,7 +103,7 @@ func New(cfg Config) (*Publisher, error) {
 		senderDone:  make(chan struct{}),
 		cleanupDone: make(chan struct{}),
 	}
-	p.levels.set(levels)
+	p.levels.setConfigured(cfg.Levels)
 	if fields, _ := encode.ParseFields(cfg.Fields); len(fields) > 0 { // validated above
 		p.constantAttrs = fields
 		p.encodedFields = encode.NewFieldPrefix(nil, func(l *encode.Line) { l.Attrs(fields) })
@@ -178,7 +173,7 @@ func (p *Publisher) start() (err error) {
 	p.leftovers.start(p, to, drainsFirst)
 	go p.watchAndCleanUp()
 	p.watchStuck()
-	p.announceRunFromEnv()
+	p.announceRunFromEnv(p.cfg.fromEnv)
 	if drainsFirst {
 		p.awaitLeftovers()
 	}
@@ -223,9 +218,9 @@ const (
 	originFatalCall                     // the process is about to exit
 )
 
-// recipient is currentOrRestart with a shortcut for a publisher that is sending.
+// recipient is currentOrRestart with a shortcut for a publisher that takes its own records.
 func (p *Publisher) recipient() *Publisher {
-	if p.closed.Load() || p.console != nil {
+	if p.closed.Load() || p.current() != p {
 		return p.currentOrRestart()
 	}
 	return p
@@ -238,6 +233,9 @@ func (p *Publisher) redactor() redact.Func { return p.recipient().cfg.ReplaceAtt
 // Config.Overflow decides whether it blocks.
 func (p *Publisher) accept(line *encode.Line, from recordOrigin) {
 	to := p.recipient()
+	if to != p {
+		to.addFieldsMissingFrom(p, line)
+	}
 	if to.cfg.ReplaceAttr != nil {
 		line = redact.Func(to.cfg.ReplaceAttr).ApplyToRecord(line)
 	}
@@ -261,6 +259,7 @@ func (p *Publisher) bufferRecord(level record.Level, body []byte, from recordOri
 	case p.closed.Load():
 		return false
 	case p.console != nil:
+		p.logConsoleNoticeIfDue()
 		p.console.write(body)
 	case p.overflow.put(level, body) != nil:
 		return false

@@ -41,11 +41,11 @@ func wrapperIsOnOtherMachine(environ []string) bool {
 	return origin.OfRelay(func(name string) string { return wire.Getenv(environ, name) }) == origin.OtherMachine
 }
 
-// announceRunFromEnv lets a wrapper name this run in the record of the process's death. Of several publishers, that of
-// FromEnv counts, or else the first that was configured from the environment.
-func (p *Publisher) announceRunFromEnv() {
+// announceRunFromEnv lets a wrapper name this run in the record of the process's death. Of several publishers, the
+// process's counts, or else the first that was configured from the environment.
+func (p *Publisher) announceRunFromEnv(isDefault bool) {
 	if p.cfg.underRelay && !p.cfg.isWrapper {
-		_ = task.WriteRun(origin.RelayDirFromEnv(), p.id.Run, p.cfg.fromEnv) // the death is logged without it too
+		_ = task.WriteRun(origin.RelayDirFromEnv(), p.id.Run, isDefault) // the death is logged without it too
 	}
 }
 

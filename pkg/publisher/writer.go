@@ -73,12 +73,12 @@ type Writer struct {
 
 // Writer returns a writer whose lines become records.
 func (p *Publisher) Writer(o LineOptions) *Writer {
-	return &Writer{pub: p, opts: o, keys: o.keys(), splitter: parse.Splitter{MaxRecord: p.cfg.MaxRecord, MaxObject: p.maxObjectLen()}}
+	return &Writer{pub: p, opts: o, keys: o.keys(), splitter: parse.Splitter{MaxRecord: p.cfg.MaxRecord}}
 }
 
 // maxObjectLen is how much of a JSON line is gathered. ReplaceAttr finds no keys in the parts of one.
 func (p *Publisher) maxObjectLen() int {
-	if p.cfg.ReplaceAttr != nil {
+	if p.redactor() != nil {
 		return maxBatchSize
 	}
 	return p.cfg.MaxRecord
@@ -103,6 +103,7 @@ func (w *Writer) Write(b []byte) (n int, err error) {
 			w.onLine(b, 0)
 			return len(b), err
 		}
+		w.splitter.MaxObject = w.pub.maxObjectLen()
 		w.splitter.Feed(b, w.onLine)
 		if err != nil {
 			w.splitter.Flush(w.onLine)
@@ -146,7 +147,7 @@ func (w *Writer) writeFullLines(b []byte, stdLevel record.Level) {
 		w.submit(l)
 	case hasLevel && (stdlog || isLineWithStack(leveled)):
 		w.submitParsed(w.parseLeveled(leveled, stdlog), stdlog)
-	case stdlog && w.pub.cfg.ReplaceAttr != nil: // a secret may span lines
+	case stdlog && w.pub.redactor() != nil: // a secret may span lines
 		w.logLine(text, 0, stdlog)
 	default:
 		w.logLines(b, stdlog)
@@ -176,7 +177,7 @@ func (w *Writer) parseLeveled(s parse.Severity, stdlog bool) *encode.Line {
 func (w *Writer) logLines(b []byte, stdlog bool) {
 	for len(b) > 0 {
 		end := bytes.IndexByte(b, '\n')
-		unsplit := w.pub.cfg.ReplaceAttr != nil
+		unsplit := w.pub.redactor() != nil
 		mayBeJSON := b[0] == '{' && !w.opts.Plain
 		if mayBeJSON && (end < len(b)-1 || end > w.pub.cfg.MaxRecord) {
 			if n := objectEnd(b); n > 0 {
@@ -293,7 +294,7 @@ func (w *Writer) Sync() error {
 	w.mu.Lock()
 	w.splitter.Flush(w.onLine)
 	w.mu.Unlock()
-	ctx, cancel := w.pub.exitFlushContext()
+	ctx, cancel := w.pub.current().exitFlushContext()
 	defer cancel()
 	return w.pub.Flush(ctx)
 }

@@ -77,3 +77,7 @@ var MarkWrapperConfig func(config any)
 // SwapDefault makes a *publisher.Publisher the process's default publisher until restore is called. Package publisher sets
 // it.
 var SwapDefault func(publisher any) (restore func())
+
+// HandOver is publisher.SetDefault for a master's Main. It also takes over the loggers that initializers have made, and
+// ends their run. Call wait before the process exits. Package publisher sets it.
+var HandOver func(publisher any) (wait func())

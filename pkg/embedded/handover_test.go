@@ -1,0 +1,120 @@
+//go:build unix
+
+package embedded
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+func init() {
+	otherRoles["early publisher"] = roleEarlyPublisher
+	otherRoles["early publisher, crash"] = roleEarlyPublisherAndCrash
+	otherRoles["early publisher, SetDefault"] = roleEarlyPublisherAndSetDefault
+}
+
+func roleEarlyPublisher() {
+	early := testutil.Value(publisher.FromEnv())
+	early.SetLevel("own", record.Debug)
+	early.Logger("").Info("from init")
+	writer := early.Writer(publisher.LineOptions{Logger: "chatty"})
+	mainWithSettings(func(ctx context.Context) error {
+		early.Logger("chatty").Debug("configured level")
+		early.Logger("own").Debug("own level")
+		publisher.Default().SetLevel("later", record.Debug)
+		early.Logger("later").Debug("later level")
+		fmt.Fprintf(writer, "long line card=%s%s\n", strings.Repeat("0", 200_000), cardNumber)
+		err := errors.Join(writer.Sync(), early.Flush(ctx), early.Close(ctx))
+		early.Logger("").Warn("early after Close", slog.String("card", cardNumber))
+		publisher.Warn("default after Close")
+		return err
+	})
+}
+
+func TestEarlyPublisherContinuesInMain(t *testing.T) {
+	eachHabitColumn(t, func(t *testing.T, c habitColumn) {
+		cmd, logPath := c.command(t, "early publisher")
+		stderr := runForStderr(t, cmd, 0)
+		stored := testutil.ReadFile(t, logPath)
+		for _, msg := range []string{"configured level", "own level", "later level", "long line", "early after Close", "default after Close"} {
+			if err := checkOneLine(stored, msg, nil); err != nil {
+				t.Errorf("%s: %v", msg, err)
+			}
+		}
+		if strings.Contains(stored+stderr, cardNumber) {
+			t.Error("the card number is stored or printed")
+		}
+		hasInitRecord := stored
+		if c.entry == "master" && c.server != "external" { // its log did not exist yet
+			hasInitRecord = stderr
+		}
+		testutil.Must(t, checkOneLine(hasInitRecord, "from init", nil))
+		if left, _ := filepath.Glob(filepath.Join(cmd.Dir, "buffers", "*.ring")); len(left) > 0 {
+			t.Errorf("got the buffer files %q, want every run to have ended", left)
+		}
+	})
+}
+
+func roleEarlyPublisherAndCrash() {
+	earlyRun := publisher.Default().Identity().Run
+	mainWithSettings(func(context.Context) error {
+		for range time.Tick(time.Millisecond) {
+			if files, _ := filepath.Glob("buffers/*" + earlyRun + "*"); len(files) == 0 {
+				break
+			}
+		}
+		go panic("out of range")
+		select {}
+	})
+}
+
+func TestEarlyPublisherLeavesCrashOutputToMain(t *testing.T) {
+	t.Parallel()
+	for _, entry := range []string{"master", "worker"} {
+		cmd, _ := habitColumn{entry, "external"}.command(t, "early publisher, crash")
+		runForStderr(t, cmd, 2)
+		files, _ := filepath.Glob(filepath.Join(cmd.Dir, "buffers", "*.crash"))
+		if len(files) != 1 || !strings.Contains(testutil.ReadFile(t, files[0]), "panic: out of range") {
+			t.Errorf("%s: got the crash files %q, want one with the panic", entry, files)
+		}
+	}
+}
+
+func roleEarlyPublisherAndSetDefault() {
+	cfg := testutil.Value(publisher.ConfigFromEnv(nil))
+	cfg.Worker = "configured"
+	cfg.ReplaceAttr = hideCard
+	card := slog.String("card", cardNumber)
+	configured := testutil.Value(publisher.New(cfg))
+	defer configured.Close(context.Background())
+
+	early := publisher.Default()
+	publisher.SetDefault(configured)
+	early.Logger("").Info("of Default", card)
+	publisher.SetDefault(early)
+	early.Logger("").Info("restored", card)
+
+	held := testutil.Value(publisher.FromEnv())
+	defer held.Close(context.Background())
+	publisher.SetDefault(configured)
+	held.Logger("").Info("of FromEnv", card)
+}
+
+func TestSetDefaultTakesOverLoggersOfDefault(t *testing.T) {
+	t.Parallel()
+	cmd, logPath := habitColumn{"worker", "external"}.command(t, "early publisher, SetDefault")
+	runForStderr(t, cmd, 0)
+	for msg, want := range map[string]string{"of Default": "***", "restored": cardNumber, "of FromEnv": cardNumber} {
+		testutil.Must(t, checkOneLine(testutil.ReadFile(t, logPath), msg, []string{want}))
+	}
+}
