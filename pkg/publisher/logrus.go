@@ -133,10 +133,13 @@ type hookChain struct {
 
 func (c *hookChain) Levels() []logrus.Level { return []logrus.Level{c.level} }
 
-// Fire runs the hooks even for an entry that our levels filter out. They may redact, and the entry still reaches later
-// hooks, and the output of a logger that has one.
+// Fire skips the hooks for an entry that our levels filter out, unless a later hook or an output still gets it. The hooks
+// may redact it.
 func (c *hookChain) Fire(e *logrus.Entry) error {
 	allowed := c.hook.allows(e)
+	if !allowed && (len(c.before) == 0 || c.isLastReceiver(e)) {
+		return nil
+	}
 	var err error
 	for _, h := range c.before {
 		err = h.Fire(e)
@@ -153,6 +156,31 @@ func (c *hookChain) Fire(e *logrus.Entry) error {
 		c.hook.attachProxy(e)
 	}
 	return err
+}
+
+// isLastReceiver reports whether e ends with c: its logger has no further hook, and is still silenced.
+func (c *hookChain) isLastReceiver(e *logrus.Entry) (last bool) {
+	l := c.hook.logger
+	if e.Logger != l {
+		return false
+	}
+	l.AddHook(underLoggerLock(func() {
+		_, formatsNothing := l.Formatter.(*silentFormatter)
+		_, writesNothing := l.Out.(*silentOutput)
+		last = slices.Equal(l.Hooks[c.level], []logrus.Hook{c}) && (formatsNothing || writesNothing)
+	}))
+	return last
+}
+
+// underLoggerLock is a hook for no level, so AddHook only calls the function. logrus has no other way to read a logger's
+// fields while another goroutine may set them.
+type underLoggerLock func()
+
+func (f underLoggerLock) Fire(*logrus.Entry) error { return nil }
+
+func (f underLoggerLock) Levels() []logrus.Level {
+	f()
+	return nil
 }
 
 // A logrusHook makes a record of each entry.

@@ -35,6 +35,19 @@ func cloneLogrus(l *logrus.Logger) *logrus.Logger {
 	return &logrus.Logger{Out: l.Out, Formatter: l.Formatter, Hooks: l.Hooks, Level: logrus.DebugLevel}
 }
 
+func TestLogrusHooksSkipEntriesThatGoNowhere(t *testing.T) {
+	p, _ := newCapture(t, Config{Levels: "info,etl=debug"})
+	l, _ := newLogrus()
+	var fired []string
+	l.AddHook(hookFunc(func(e *logrus.Entry) { fired = append(fired, e.Message) }))
+	p.InstallLogrus(l)
+	l.Debug("filtered")
+	l.WithField("logger", "etl").Debug("logged")
+	if len(fired) != 1 || fired[0] != "logged" {
+		t.Errorf("the hook got %q, want only the entry that is logged", fired)
+	}
+}
+
 func TestLogrusHooksMaskFilteredEntries(t *testing.T) {
 	printers := map[string]func(*logrus.Logger, io.Writer) *logrus.Logger{
 		"a clone": func(l *logrus.Logger, _ io.Writer) *logrus.Logger { return cloneLogrus(l) },
