@@ -208,8 +208,11 @@ func TestHabits(t *testing.T) {
 					}
 				}
 			}
-			if strings.Contains(stderr, cardNumber) {
-				t.Errorf("connected in %s: the card number is printed:\n%s", connectIn, stderr)
+			for line := range strings.Lines(stderr) {
+				printedByClone := strings.Contains(line, `level=info msg="logrus clone`) // see docs/reference/go.md
+				if strings.Contains(line, cardNumber) && !printedByClone {
+					t.Errorf("connected in %s: the card number is printed: %s", connectIn, line)
+				}
 			}
 		}
 	})

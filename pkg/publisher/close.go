@@ -6,12 +6,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
-	"github.com/logbraid/logbraid/internal/worker/bridge"
 )
-
-func init() {
-	bridge.IsClosed = func(p any) bool { return p.(*Publisher).closed.Load() }
-}
 
 // Close delivers the buffered records, ends the run at the collector, and stops the publisher. It also delivers the
 // buffers of dead workers in BufferDir, as long as that makes progress. Records logged after the call go to
