@@ -32,6 +32,7 @@ func TestMistypedURLsShowNoSecret(t *testing.T) {
 		"otlp://h?header=Authorization:ApiKey ZZ", "otlp://h?headers=key:ZZ", "otlp://h?Header=key:ZZ", "otlp://h?header=ZZ", "otlp://h?ZZ",
 		"otlp://h?header=key:ZZ&ZZ=", "otlp://h?header=key:a%ZZ", "otlp://h?header=key:a;ZZ", "otlp://h?header=Bearer%20ZZ:ZZ", "otlp://h?header:key=ZZ",
 		"otlp://h/v1&header=key:ZZ", "otlp://h/v1&header=key:a@ZZ", "otlp://h?level=warn?header=key:ZZ", "otlp://h?api-key=ZZ",
+		"otlp://h?filter=a=b?header=key:ZZ", "otpl://h?filter=a=b?header=key:ZZ", "json://a.jsonl?filter=a=b,otlp://me:ZZ@h",
 		"json://a.jsonl,otlp://me:ZZ@h", "json://a.jsonl?level=warn,otlp://h?header=key:ZZ", "json://a.jsonl?header=key:ZZ",
 	} {
 		if text, refused := printedText(value); !refused || strings.Contains(text, "ZZ") {
