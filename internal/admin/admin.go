@@ -54,7 +54,7 @@ func (o Options) Validate(cfg collector.Config) error {
 	if o.HTTP != "" { // otherwise the token is meant for readers
 		_, tokenErr = o.HTTPToken.Resolve()
 	}
-	alertErr := alert.CheckConfig(o.Alert, o.AlertLevel, cfg.Handlers)
+	alertErr := alert.CheckConfig(o.Alert, o.AlertLevel, cmp.Or(cfg.Dir, "logs"), cfg.Handlers)
 	return problem.Join(l.Err(), cfg.Validate(), addressErr, tokenErr, o.OTLP.Problems().Err(), alertErr).Err()
 }
 

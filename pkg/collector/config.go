@@ -39,7 +39,7 @@ type Config struct {
 	//
 	// A relative path is relative to the working directory, wherever Dir is. Files must be in Dir or below it.
 	// Empty means json://DIR/app.jsonl, file://DIR/app.log and console://stderr?level=warn. These defaults also apply if
-	// only otlp handlers are given.
+	// only otlp handlers are given. To add to them or set their options, list default://, as in default://?every=24h&keep=30.
 	Handlers []string `envconfig:"LOGBRAID_HANDLERS"`
 	// Extra are handlers that the caller implements.
 	Extra []UserHandler `ignored:"true"`

@@ -39,6 +39,10 @@ type UserHandler struct {
 	//
 	// Deprecated: Set Handle.
 	Handler Handler
+
+	// FilterExpr is an expression as for "logbraid logs --filter", such as "tenant=acme and level>=warn". A record must pass
+	// it as well as Filter; "" passes all. It cannot use ~ or !~, or compare time or logbraid_job.
+	FilterExpr string
 }
 
 // Lines are records, each a JSON line that ends in a newline.

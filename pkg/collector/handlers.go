@@ -58,6 +58,9 @@ func (rc *resolvedConfig) resolveHandlers(l *problem.List) {
 		case slices.ContainsFunc(rc.Extra[:i], func(o UserHandler) bool { return o.Name == u.Name }):
 			l.Add("Config.Extra", u.Name, "is the name of two handlers", "")
 		}
+		if _, err := handlerurl.ParseFilter(u.FilterExpr); err != nil {
+			l.Add("Config.Extra", u.Name, "FilterExpr: "+err.Error(), "tenant=acme and level>=warn")
+		}
 	}
 }
 
@@ -69,6 +72,8 @@ func (rc *resolvedConfig) resolveHandler(h *handlerurl.Spec, owner map[string]st
 		return fmt.Sprintf("unknown format %q", h.Format), "format=text"
 	}
 	switch kind.Target {
+	case kinds.TargetDefaults: // WithDefaults has expanded the first
+		return "repeats default://; give all its options in one URL", example
 	case kinds.TargetStdio:
 		return "", ""
 	case kinds.TargetServer:
@@ -121,7 +126,7 @@ func (rc *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*ro
 		case kinds.TargetStdio:
 			c := newConsole(i, h, rc, failuresOf(h.URL))
 			c.accepts = rc.ConsoleFilter
-			r.add(h.URL, h.Filter, c)
+			r.add(h.URL, h.Filter, h.Expr, c)
 		case kinds.TargetServer:
 			if len(l) > 0 {
 				continue // the file that it would read may be the one that failed
@@ -131,7 +136,7 @@ func (rc *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*ro
 				name = fmt.Sprintf("%s#%d", h.URL, n)
 			}
 			jsonFile := r.handlers[handlerurl.BestJSONHandler(rc.handlers, h.Filter.Level)].(*fileHandler)
-			r.add(name, record.Filter{}, newExportHandler(h, jsonFile, rc, reporter))
+			r.add(name, record.Filter{}, nil, newExportHandler(h, jsonFile, rc, reporter))
 		case kinds.TargetFile:
 			f, err := newFileHandler(i, h, dir, owner, failuresOf(h.URL), rc.Formats)
 			if isDiskFull(err) { // not a bad setting: a service manager must retry
@@ -141,11 +146,12 @@ func (rc *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*ro
 				l.Add(settingHandlers, h.URL, err.Error(), kind.Example)
 				continue
 			}
-			r.add(h.URL, h.Filter, f)
+			r.add(h.URL, h.Filter, h.Expr, f)
 		}
 	}
 	for i, u := range rc.Extra {
-		r.add(u.Name, u.Filter, newUserHandler(len(rc.handlers)+i, u, failuresOf(u.Name)))
+		expr, _ := handlerurl.ParseFilter(u.FilterExpr) // already validated
+		r.add(u.Name, u.Filter, expr, newUserHandler(len(rc.handlers)+i, u, failuresOf(u.Name)))
 	}
 	if err := l.Err(); err != nil {
 		return nil, errors.Join(err, r.close(context.Background()))
@@ -169,7 +175,7 @@ func (rc *resolvedConfig) fileHandlers() []layout.FileHandler {
 			outputs = append(outputs, layout.FileHandler{
 				Path:         h.Destination,
 				JSON:         h.Format == "json",
-				Filter:       describeFilter(h.Filter),
+				Filter:       describeFilter(h.Filter, h.ExprTexts...),
 				Main:         i == log && h.IsFullJSONLogAt(record.Panic),
 				HasRetention: h.FileOptions.HasRetention(),
 			})
@@ -178,8 +184,8 @@ func (rc *resolvedConfig) fileHandlers() []layout.FileHandler {
 	return outputs
 }
 
-// describeFilter writes a filter as a handler URL has it.
-func describeFilter(f record.Filter) string {
+// describeFilter writes a filter and its expressions as the options of a handler URL, unescaped.
+func describeFilter(f record.Filter, exprs ...string) string {
 	var options []string
 	if f.Level > record.Trace {
 		options = append(options, "level="+f.Level.String())
@@ -192,6 +198,9 @@ func describeFilter(f record.Filter) string {
 	add("logger", f.Loggers)
 	add("app", f.Apps)
 	add("worker", f.Workers)
+	for _, expr := range exprs {
+		options = append(options, "filter="+expr)
+	}
 	return strings.Join(options, "&")
 }
 

@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"math/bits"
 
+	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -40,16 +42,18 @@ type handler interface {
 }
 
 // A router decides which lines go to which handlers. It parses a record only as far as a filter requires: not at all for a
-// handler without level and logger filters, and otherwise only the head, at fixed offsets.
+// handler that takes every record of a run, and for level and logger filters only the head, at fixed offsets.
 type router struct {
 	names    []string // as shown in Stats
 	filters  []record.Filter
+	matchers []*filter.Matcher // nil for a handler without a filter expression
 	failures []*failureReporter
 	handlers []handler
 
-	unfiltered      handlerSet                   // handlers that filter by neither level nor logger
+	unfiltered      handlerSet                   // handlers that filter at most by app and worker
 	handlersByLevel [record.Panic + 1]handlerSet // by level, the handlers that accept it
 	loggerFiltered  handlerSet                   // handlers that filter by logger
+	exprFiltered    handlerSet                   // handlers with a filter expression
 
 	// loggerCache caches the results of match. Workers choose the names, so its size is bounded.
 	loggerCache map[string]handlerSet
@@ -64,12 +68,19 @@ const (
 	maxCachedLoggerLen = 256
 )
 
-func (r *router) add(name string, f record.Filter, h handler) {
+// add adds a handler for the records that pass both f and expr, which may be nil.
+func (r *router) add(name string, f record.Filter, expr *filter.Expr, h handler) {
 	bit := handlerSet(1) << len(r.handlers)
 	r.names = append(r.names, name)
 	r.filters = append(r.filters, f)
 	r.handlers = append(r.handlers, h)
-	if f.Level <= record.Trace && len(f.Loggers) == 0 {
+	var matcher *filter.Matcher
+	if expr != nil {
+		matcher = filter.NewMatcher(filter.Filter{Expr: expr})
+		r.exprFiltered |= bit
+	}
+	r.matchers = append(r.matchers, matcher)
+	if f.Level <= record.Trace && len(f.Loggers) == 0 && expr == nil {
 		r.unfiltered |= bit
 	}
 	for l := range r.handlersByLevel {
@@ -138,6 +149,9 @@ func (r *router) route(g *commitGroup, lines []byte, n int, from *runState) erro
 		if matched&r.loggerFiltered != 0 {
 			matched &= r.handlersForLogger(head.Logger)
 		}
+		if matched&r.exprFiltered != 0 {
+			matched = r.applyExprs(matched, lines[at.offset:end-1])
+		}
 		if matched != open {
 			if err := (open &^ matched).each(flush); err != nil {
 				return err
@@ -150,6 +164,19 @@ func (r *router) route(g *commitGroup, lines []byte, n int, from *runState) erro
 		at = linePosition{end, at.line + 1}
 	}
 	return open.each(flush)
+}
+
+// applyExprs returns the handlers without those whose filter expression rejects the line.
+func (r *router) applyExprs(handlers handlerSet, line []byte) handlerSet {
+	for s := handlers & r.exprFiltered; s != 0; s &= s - 1 {
+		i := bits.TrailingZeros64(uint64(s))
+		passes := true // a bug in the matcher must not lose the record
+		_ = guard.Run(func() { passes = r.matchers[i].Match(line) })
+		if !passes {
+			handlers &^= 1 << i
+		}
+	}
+	return handlers
 }
 
 // handlersForLogger returns the handlers that accept the logger, including those without a logger filter.

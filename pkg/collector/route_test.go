@@ -56,7 +56,7 @@ func TestRoutingMatchesNaiveImplementation(t *testing.T) {
 		handlers := make([]*recordingHandler, len(filters))
 		for i, f := range filters {
 			handlers[i] = &recordingHandler{}
-			router.add("", f, handlers[i])
+			router.add("", f, nil, handlers[i])
 		}
 		from := &runState{id: id, handlers: router.handlersFor(id.App, id.Worker)}
 		want := make([]bytes.Buffer, len(filters))
@@ -97,7 +97,7 @@ func TestRoutingMatchesNaiveImplementation(t *testing.T) {
 // Workers choose the logger names, so the router's cache of them is bounded.
 func TestRouterLoggerCacheIsBounded(t *testing.T) {
 	r := &router{loggerCache: map[string]handlerSet{}}
-	r.add("", record.Filter{Loggers: []string{"a.*"}}, &recordingHandler{})
+	r.add("", record.Filter{Loggers: []string{"a.*"}}, nil, &recordingHandler{})
 	for i := range 3 * maxCachedLoggers {
 		r.handlersForLogger([]byte(fmt.Sprint("b.", i)))
 	}

@@ -44,7 +44,7 @@ type Config struct {
 	// App is the name under which the workers log; "" means the program's name.
 	App string `envconfig:"LOGBRAID_APP"`
 	// Handlers are handler URLs; see [collector.Config]. Empty means
-	// json://DIR/app.jsonl, file://DIR/app.log and console://stderr?level=warn.
+	// json://DIR/app.jsonl, file://DIR/app.log and console://stderr?level=warn. In a list, default:// stands for these.
 	Handlers []string `envconfig:"LOGBRAID_HANDLERS"`
 	// Extra are handlers of the caller's own types.
 	Extra []collector.UserHandler `ignored:"true"`

@@ -66,8 +66,9 @@ def setup_logging(level: int | str | Iterable[tuple[str, int | str]] = _Default(
 
     level is the root logger's, as a number or a name. With dir, the default leaves a root logger with handlers alone.
     A list of pairs sets those of several loggers, where "" is the root: [("", "INFO"), ("urllib3", "ERROR")].
-    handlers are handler URLs, which replace the default files of dir, and logging.Handlers, which run in this process
-    for the records of all. names adds the fields "thread" and "process". queue is accepted and not needed.
+    handlers are handler URLs, which replace the default files of dir unless one is "default://", and logging.Handlers,
+    which run in this process for the records of all.
+    names adds the fields "thread" and "process". queue is accepted and not needed.
 
     capture names libraries whose calls are logged too: "loguru", "structlog", "warnings". root_handler=False keeps
     logbraid's handler off the root logger, for libraries such as Flask that print only if they find no handler there.

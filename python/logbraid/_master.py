@@ -123,9 +123,11 @@ class Master:
         command = [_binary.find(), "python", "serve", f"--dir={job.dir}" if job.dir else "--send"]
         command += [f"--script={job.app}"]
         env = {**os.environ, "_LOGBRAID_SCRIPT": _script()}
+        urls = " ".join(map(_escape_spaces, job.urls))
         if job.urls:  # not as flags: a URL may hold a key, and every account can read a command line
-            env["LOGBRAID_HANDLERS"] = " ".join(map(_escape_spaces, job.urls))
-        shows = any(url.lower().startswith("console:") for url in job.urls)
+            env["LOGBRAID_HANDLERS"] = urls
+        # The default console stays silent: a console URL replaces it, and without one the output is discarded.
+        shows = any(url.lower().startswith("console:") for url in urls.split())
         cwd = job.cwd if os.access(job.cwd, os.X_OK) else "/"  # it may be deleted, or closed to the account since
         how: dict[str, Any] = dict(stdin=self._requests.fd, stdout=subprocess.DEVNULL, stderr=replies, cwd=cwd, env=env)
         if sys.platform == "win32":

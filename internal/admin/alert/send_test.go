@@ -79,20 +79,26 @@ func TestCheckRejectsInvalidDestinations(t *testing.T) {
 		"https:/a.test/secret", "htps://a.test/secret", "https://a.test/secret%", "https://me:secret/x@a.test", "https:///secret", "URL=https://a.test/secret",
 		`"cat > secret"`, "no-such-program secret", `echo "secret`,
 	} {
-		if err := CheckConfig(to, 0, nil); err == nil || strings.Contains(err.Error(), "secret") {
+		if err := CheckConfig(to, 0, "logs", nil); err == nil || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%s: %v", to, err)
 		}
 	}
 	for _, to := range []string{"", "HTTPS://a.test/x?k=v", "cat>>x", `"cat" | tee x`, "URL=https://a.test cat", "$HOME/notify", "(cat; echo) >x", "while read -r x; do :; done"} {
-		if err := CheckConfig(to, 0, []string{"otlp://a.test"}); err != nil {
+		if err := CheckConfig(to, 0, "logs", []string{"otlp://a.test"}); err != nil {
 			t.Errorf("%s: %v", to, err)
 		}
 	}
-	if err := CheckConfig("cat", 0, []string{"file://logs/app.log", "json://logs/{worker}.jsonl"}); err == nil || !strings.Contains(err.Error(), "JSON file") {
+	if err := CheckConfig("cat", 0, "d", []string{"default://", "file://d/app.log"}); err != nil {
+		t.Error(err)
+	}
+	if err := CheckConfig("cat", 0, "d", []string{"default://", "file://d/app.jsonl"}); err == nil {
+		t.Error("got no error for a text file in place of the default JSON file")
+	}
+	if err := CheckConfig("cat", 0, "logs", []string{"file://logs/app.log", "json://logs/{worker}.jsonl"}); err == nil || !strings.Contains(err.Error(), "JSON file") {
 		t.Errorf("with nothing to read: %v", err)
 	}
 	t.Setenv("PATH", t.TempDir())
-	if err := CheckConfig("cat", 0, nil); err == nil || !strings.Contains(err.Error(), "needs sh") {
+	if err := CheckConfig("cat", 0, "logs", nil); err == nil || !strings.Contains(err.Error(), "needs sh") {
 		t.Errorf("without a shell: %v", err)
 	}
 }

@@ -48,7 +48,8 @@ func (s *Spec) setOptions(kind handler.Kind, query string, l *problem.List) {
 			l.Add(EnvVar, s.URL, fmt.Sprintf("option %q is not one of %s", key, names), kind.Example)
 			continue
 		case !slices.Contains(kind.Options, key):
-			l.Add(EnvVar, s.URL, fmt.Sprintf("option %q has no meaning for %s", key, s.Kind), kind.Example)
+			reason, example := describeMisplacedOption(kind, key)
+			l.Add(EnvVar, s.URL, reason, example)
 			continue
 		}
 		for _, value := range values[key] {
@@ -63,6 +64,19 @@ func (s *Spec) setOptions(kind handler.Kind, query string, l *problem.List) {
 			}
 		}
 	}
+}
+
+// describeMisplacedOption explains that a kind lacks an option that another kind has.
+func describeMisplacedOption(kind handler.Kind, key string) (reason, example string) {
+	reason = fmt.Sprintf("option %q has no meaning for %s", key, kind.Name)
+	console, _ := handler.KindOf(handler.Console)
+	switch {
+	case kind.Target == handler.TargetDefaults && slices.Contains(console.Options, key):
+		return reason + "; add a handler that has it", "default:// console://stderr?" + key + "=" + exampleOptionValues[key]
+	case key == "filter":
+		return reason + "; use level, logger, app or worker", kind.Example + "?level=warn"
+	}
+	return reason, kind.Example
 }
 
 // setOption parses and stores the value of one option.

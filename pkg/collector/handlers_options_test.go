@@ -1,0 +1,46 @@
+package collector
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/base/problem"
+)
+
+func TestWrongHandlerOptionIsOneProblemWithAnExample(t *testing.T) {
+	check := func(cfg Config, want string) {
+		t.Helper()
+		_, err := cfg.resolve()
+		problems := problem.FromError(err)
+		if len(problems) != 1 || problems[0].Example == "" {
+			t.Errorf("%q: got %v, want one problem with an example", cfg.Handlers, err)
+		} else if text := err.Error(); !strings.Contains(text, want) || strings.Contains(text, "\n") {
+			t.Errorf("got %q, want one line with %q", text, want)
+		}
+	}
+	for urls, want := range map[string]string{
+		"default://logs":               "takes no path",
+		"default://every=24h":          "options begin with ?",
+		"default:// default://?keep=1": "repeats default://",
+		"default://?level=warn":        "default:// console://stderr?level=warn",
+		"default://?filter=a=1":        `"default://?filter=a=1": option "filter" has no meaning`,
+		"default://?tz=Mars otlp://h":  `"default://?tz=Mars": tz: must be local, UTC, or an IANA time zone`,
+		"default://?dated=daily":       `"daily" is not one of true, false`,
+		"console://?dated=true":        "no meaning for console",
+
+		"console://?filter=msg~^[a-z]+$":          "cannot use ~",
+		"console://?filter=a=1+or+not+(msg!~x)":   "cannot use ~",
+		"console://?filter=~x":                    "cannot use ~",
+		"console://?filter=a=1+or+time>1h":        "cannot compare time",
+		"console://?filter=logbraid_job=last":     "cannot compare logbraid_job",
+		"console://?filter=a=1+and":               "filter: at its end:",
+		"console://?filter=level=loud":            `filter: at "loud":`,
+		"console://?filter=url=https://x":         "%3A//",
+		"otlp://h?filter=a=1":                     "use level, logger, app or worker",
+		"json://logs/a.jsonl?filter=a=1 otlp://h": "needs a JSON file",
+	} {
+		check(Config{Handlers: strings.Fields(urls)}, want)
+	}
+	own := UserHandler{Name: "own", FilterExpr: "msg~x", Handle: func(Lines) error { return nil }}
+	check(Config{Extra: []UserHandler{own}}, "FilterExpr: a handler cannot use ~")
+}
