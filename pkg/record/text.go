@@ -3,6 +3,7 @@ package record
 import (
 	"bytes"
 	"encoding/json"
+	"slices"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/guard"
@@ -31,38 +32,73 @@ type TextOptions struct {
 // separators, bidi and zero-width characters are not. A stack trace on its own lines is indented. A line that is not a
 // record is marked as such.
 func AppendText(dst, line []byte, o TextOptions) []byte {
+	f := textFormat{options: o, times: zoneCache{zone: o.Zone}}
+	return f.append(dst, line)
+}
+
+// A textFormat turns lines into text. It is not safe for concurrent use.
+type textFormat struct {
+	options TextOptions
+	layout  *textLayout // nil means the standard line
+	times   zoneCache
+}
+
+func (f *textFormat) append(dst, line []byte) []byte {
 	if n := len(line); n > 0 && line[n-1] == '\n' {
 		line = line[:n-1]
 	}
 	var out []byte
-	if guard.Run(func() { out = appendText(dst, line, o) }) != nil {
+	if guard.Run(func() { out = f.appendUnguarded(dst, line) }) != nil {
 		return append(appendEscaped(dst, line, false), '\n')
 	}
 	return out
 }
 
-func appendText(dst, line []byte, o TextOptions) []byte {
-	if !o.Color && !o.App && o.Zone == nil {
-		if out, ok := appendTextFast(dst, line); ok {
+func (f *textFormat) appendUnguarded(dst, line []byte) []byte {
+	if !f.options.Color && !f.options.App && f.layout == nil {
+		if out, ok := f.appendFast(dst, line); ok {
 			return out
 		}
 	}
-	return appendTextSlow(dst, line, o)
+	return f.appendSlow(dst, line)
 }
 
-func appendTextSlow(dst, line []byte, o TextOptions) []byte {
+func (f *textFormat) appendSlow(dst, line []byte) []byte {
 	var buf [8]field // most records need no memory for their fields
 	v := recordView{level: Info}
 	fields, ok := v.parse(buf[:0], line)
 	if !ok {
 		return appendInvalidLine(dst, line)
 	}
-	style := &noColors
-	if o.Color {
-		style = &colors
+	if f.layout != nil {
+		dst = f.appendLayout(dst, line, &v, fields)
+	} else {
+		dst = f.appendStandard(dst, &v, fields)
 	}
+	dst = append(dst, '\n')
+	if v.stack != nil && f.options.Stack {
+		dst = appendStack(dst, v.stack)
+	}
+	return dst
+}
+
+func (f *textFormat) style() *palette {
+	if f.options.Color {
+		return &colors
+	}
+	return &noColors
+}
+
+// appendStandard appends a record's first line, without its newline.
+func (f *textFormat) appendStandard(dst []byte, v *recordView, fields []field) []byte {
+	o := &f.options
+	style := f.style()
 	dst = append(dst, style.faint...)
-	dst = v.appendTime(dst, o.Zone)
+	if v.time == nil {
+		dst = append(dst, "-                          "...)
+	} else {
+		dst = f.times.appendTime(dst, v.time)
+	}
 	dst = append(dst, style.reset...)
 	dst = append(dst, ' ')
 	dst = append(dst, style.levels[v.level]...)
@@ -87,30 +123,39 @@ func appendTextSlow(dst, line []byte, o TextOptions) []byte {
 	}
 	dst = append(dst, ']', ' ')
 	dst = v.appendMessage(dst, fields)
+	return f.appendFields(dst, v, fields)
+}
 
-	for _, f := range fields {
-		dst = appendField(dst, f.key, f.value, style)
+// appendFields appends the user's fields and ours, each after a space.
+func (f *textFormat) appendFields(dst []byte, v *recordView, fields []field) []byte {
+	style := f.style()
+	hasPlaced := f.layout != nil && len(f.layout.placed) > 0 // saves copying each key
+	for _, each := range fields {
+		if !hasPlaced || !f.isPlaced(string(each.key)) {
+			dst = appendField(dst, each.key, each.value, style)
+		}
 	}
-	if v.err != nil {
+	if v.err != nil && !f.isPlaced("error") {
 		dst = appendField(dst, []byte("error"), v.err, style)
 	}
-	if v.stack != nil && !o.Stack {
+	if v.stack != nil && !f.options.Stack && !f.isPlaced("stack") {
 		dst = appendField(dst, []byte("stack"), v.stack, style)
 	}
-	if v.caller != nil {
+	if v.caller != nil && !f.isPlaced("caller") {
 		dst = appendField(dst, []byte("caller"), v.caller, style)
 	}
-	if v.foreign {
+	if v.foreign && !f.isPlaced("foreign") {
 		dst = append(dst, " foreign=true"...)
 	}
-	if v.originalLength != nil {
+	if v.originalLength != nil && !f.isPlaced("original_length") {
 		dst = appendField(dst, []byte("original_length"), v.originalLength, style)
 	}
-	dst = append(dst, '\n')
-	if v.stack != nil && o.Stack {
-		dst = appendStack(dst, v.stack)
-	}
 	return dst
+}
+
+// isPlaced reports whether a key has its own placeholder.
+func (f *textFormat) isPlaced(key string) bool {
+	return f.layout != nil && slices.Contains(f.layout.placed, key)
 }
 
 func appendInvalidLine(dst, line []byte) []byte {
@@ -191,19 +236,6 @@ func (v *recordView) setReserved(key, value []byte) bool {
 		return false
 	}
 	return true
-}
-
-func (v *recordView) appendTime(dst []byte, zone *time.Location) []byte {
-	if v.time == nil {
-		return append(dst, "-                          "...)
-	}
-	if zone != nil {
-		if t, err := time.Parse(time.RFC3339Nano, string(v.time)); err == nil {
-			return t.In(zone).AppendFormat(dst, "2006-01-02T15:04:05.000000Z07:00")
-		}
-	}
-	dst = append(dst, v.time[:len("2006-01-02T15:04:05.000000")]...)
-	return append(dst, 'Z')
 }
 
 var levelLabels = [...]string{"INFO ", "TRACE", "DEBUG", "INFO ", "WARN ", "ERROR", "FATAL", "PANIC"}

@@ -7,9 +7,9 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// appendTextFast is AppendText without colours for the usual record, which it copies in one pass: it has no error, stack
+// appendFast is AppendText without colours for the usual record, which it copies in one pass: it has no error, stack
 // or nested value, and its message is a sentence without escapes. It returns false for any other.
-func appendTextFast(dst, line []byte) ([]byte, bool) {
+func (f *textFormat) appendFast(dst, line []byte) ([]byte, bool) {
 	const msgOpen = jsonline.HeadMsg + `"`
 	h, ok := jsonline.ScanHead(line)
 	worker, tail := scanBareTrailer(line)
@@ -21,7 +21,7 @@ func appendTextFast(dst, line []byte) ([]byte, bool) {
 	if i >= tail || line[i] != '"' || !startsWithProse(msg, h.Logger) {
 		return nil, false
 	}
-	dst = append(append(dst, h.Time[:len("2006-01-02T15:04:05.000000")]...), 'Z', ' ')
+	dst = append(f.times.appendTime(dst, h.Time), ' ')
 	dst = append(append(dst, levelLabels[h.Level]...), ' ')
 	if len(h.Logger) > 0 {
 		dst = appendMaybeQuoted(dst, h.Logger)
