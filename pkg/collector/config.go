@@ -56,7 +56,8 @@ type Config struct {
 	//     repeats the call site, it gets the record again with the opposite choice; its handler keeps the one that works.
 	//   - Data has JSON values: an error is a string, a struct a map, and a number an int64, uint64 or float64. It also
 	//     has app, worker, run and seq, and the record's logger, caller and stack.
-	//   - Time is in UTC. Context and Buffer are nil, and Logger is not the program's.
+	//   - Time is in UTC, or in the zone of the handler's tz option.
+	//   - Context and Buffer are nil, and Logger is not the program's.
 	Formats map[string]logrus.Formatter `ignored:"true"`
 	// ReplaceAttr, if not nil, redacts the errors and panics of Extra and Formats before they are reported. It gets
 	// them under the key "error", and must be safe for concurrent use. It does not see the records that arrive.

@@ -13,6 +13,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -27,11 +28,11 @@ type customFormat struct {
 	errorCount *atomic.Uint64
 }
 
-// newRenderer returns the renderer of a format that Config.resolve has found to exist. Records that a formatter
+// newRenderer returns the renderer of a handler whose format Config.resolve has found to exist. Records that a formatter
 // cannot format are written as text instead, since no handler leaves a record out.
-func newRenderer(format string, text record.TextOptions, custom customFormat) renderer {
-	plain := func(dst, line []byte) []byte { return record.AppendText(dst, line, text) }
-	switch format {
+func newRenderer(h handlerurl.Spec, color bool, custom customFormat) renderer {
+	plain := h.NewTextAppender(color)
+	switch h.Format {
 	case "json":
 		return nil
 	case "text":
@@ -43,6 +44,9 @@ func newRenderer(format string, text record.TextOptions, custom customFormat) re
 		if err != nil {
 			custom.reportFailure(line, fmt.Errorf("format record: %w", err))
 			return plain(dst, line)
+		}
+		if zone := h.FileOptions.Zone; zone != nil {
+			r.Time = r.Time.In(zone)
 		}
 		out, err := choice.format(r)
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -64,7 +65,7 @@ func TestCallerIsChosenOnceForEachHandler(t *testing.T) {
 		if tt.embeds {
 			custom.formatter = &embeddingFormatter{format: counted}
 		}
-		render := newRenderer("own", record.TextOptions{}, custom)
+		render := newRenderer(handlerurl.Spec{Format: "own"}, false, custom)
 		levels := []string{"info", "error", "error", "error"}
 		var got []byte
 		for _, level := range levels {
@@ -88,7 +89,7 @@ func TestFormatterKeepsTheCallerAfterAnUnrelatedError(t *testing.T) {
 		return fmt.Append(nil, e.HasCaller()), nil
 	})
 	custom := customFormat{failsOnce, &failureReporter{reporter: newReporter(nil)}, new(atomic.Uint64)}
-	render := newRenderer("own", record.TextOptions{}, custom)
+	render := newRenderer(handlerurl.Spec{Format: "own"}, false, custom)
 	line := fmt.Appendf(nil, lineWithCaller, "info", "", "a.go:7")
 	render(nil, line)
 	if got := string(render(nil, line)); got != "true\n" {
@@ -101,7 +102,7 @@ func TestFormatterFailureOnOwnRecordIsNotReported(t *testing.T) {
 		reporter := newReporter(nil)
 		custom := customFormat{formatFunc(formatCallerLine), &failureReporter{reporter: reporter}, new(atomic.Uint64)}
 		line := fmt.Appendf(nil, lineWithCaller, "info", logger, "")
-		got := newRenderer("own", record.TextOptions{}, custom)(nil, line)
+		got := newRenderer(handlerurl.Spec{Format: "own"}, false, custom)(nil, line)
 		if text := record.AppendText(nil, line, record.TextOptions{}); string(got) != string(text) {
 			t.Errorf("logger %s: got %q, want %q", logger, got, text)
 		}

@@ -11,7 +11,6 @@ import (
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/platform"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
-	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // consoleQueueLimit is enough for the largest group, so that a console that keeps up never loses a line.
@@ -29,8 +28,8 @@ type console struct {
 func newConsole(index int, h handlerurl.Spec, p *resolvedConfig, failures *failureReporter) *console {
 	out := p.consoleWriter(h.Destination)
 	c := &console{asyncHandler: &asyncHandler{index: index, maxQueuedBytes: consoleQueueLimit}, out: out, json: h.Format == "json"}
-	text := record.TextOptions{Color: useColor(h.Color, out, p.NoColor), Stack: true}
-	c.render = newRenderer(h.Format, text, customFormat{p.Formats[h.Format], failures, &c.errorCount})
+	color := useColor(h.Color, out, p.NoColor)
+	c.render = newRenderer(h, color, customFormat{p.Formats[h.Format], failures, &c.errorCount})
 	c.asyncHandler.deliver = c.deliver
 	if !h.ShowRepeats && isTerminal(out) {
 		c.enableFolding()

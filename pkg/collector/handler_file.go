@@ -17,7 +17,6 @@ import (
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/internal/store/timeindex"
-	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // fileHandler writes records, unchanged or rendered, to one file, or to one file for each value of the placeholders in its
@@ -85,7 +84,7 @@ func newFileHandler(
 		createdBy:      make(map[string]string),
 	}
 	custom := customFormat{formats[h.Format], failures, &f.errorCount}
-	f.render = newRenderer(h.Format, record.TextOptions{Stack: true}, custom)
+	f.render = newRenderer(h, false, custom)
 	var err error
 	if !handlerurl.HasPlaceholders(h.Destination) {
 		f.fixedFile, err = f.open(h.Destination)

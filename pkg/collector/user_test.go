@@ -12,6 +12,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -189,7 +190,7 @@ func TestFormattersGetTheCaller(t *testing.T) {
 	} {
 		const line = `{"time":"2026-11-21T10:00:00.000000000Z","level":"info","logger":"","msg":"m","caller":%q}`
 		custom := customFormat{tt.formatter, &failureReporter{reporter: newReporter(nil)}, new(atomic.Uint64)}
-		got := newRenderer("own", record.TextOptions{}, custom)(nil, fmt.Appendf(nil, line, tt.caller))
+		got := newRenderer(handlerurl.Spec{Format: "own"}, false, custom)(nil, fmt.Appendf(nil, line, tt.caller))
 		if strings.TrimSpace(string(got)) != tt.want {
 			t.Errorf("%T with %q: got %q, want %q", tt.formatter, tt.caller, got, tt.want)
 		}

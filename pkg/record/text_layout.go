@@ -1,6 +1,7 @@
 package record
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -124,17 +125,25 @@ func (v *recordView) appendPart(dst []byte, kind placeholder, fields []field) []
 			return appendUnquoted(dst, v.err)
 		}
 	case placeMsg:
-		// Only a printed line has a head of its own. A log call's "ERROR: no disk" is the message that its author wants.
-		if slices.ContainsFunc(fields, marksPrintedLine) {
-			return v.appendMessage(dst, fields)
-		}
-		return appendEscaped(dst, v.msg, false)
+		return v.appendLayoutMessage(dst, fields)
 	}
 	return dst
 }
 
-func marksPrintedLine(f field) bool {
-	return string(f.key) == "stream" && (string(f.value) == `"stdout"` || string(f.value) == `"stderr"`)
+// appendLayoutMessage leaves out the head of a printed line, but keeps a log call's "ERROR: no disk" whole, as Python does.
+// A printed line has its stream as the logger, unless its head names one.
+func (v *recordView) appendLayoutMessage(dst []byte, fields []field) []byte {
+	if string(v.logger) == "stdout" || string(v.logger) == "stderr" {
+		return v.appendMessage(dst, fields)
+	}
+	if len(v.logger) > 0 && bytes.Contains(v.msg, v.logger) {
+		out := v.appendMessage(dst, fields)
+		headHadLogger := bytes.Count(out[len(dst):], v.logger) < bytes.Count(v.msg, v.logger)
+		if headHadLogger {
+			return out
+		}
+	}
+	return appendEscaped(dst, v.msg, false)
 }
 
 // appendUnquoted appends a JSON value, which may be nil. The layout's own text delimits it, so it gets no quotes.

@@ -111,7 +111,11 @@ func TestExamplesAreValid(t *testing.T) {
 			t.Errorf("%s: %+v, %v", kind.Example, s, err)
 		}
 		for _, name := range kind.Options {
-			if _, err := Parse(strings.Split(kind.Example, "?")[0] + "?" + name + "=" + exampleOptionValues[name]); err != nil || exampleOptionValues[name] == "" {
+			url := strings.Split(kind.Example, "?")[0] + "?" + name + "=" + exampleOptionValues[name]
+			if name == "layout" && kind.DefaultFormat == "json" {
+				url += "&format=text"
+			}
+			if _, err := Parse(url); err != nil || exampleOptionValues[name] == "" {
 				t.Errorf("%s: %v", name, err)
 			}
 		}

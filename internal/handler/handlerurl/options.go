@@ -64,6 +64,7 @@ func (s *Spec) setOptions(kind handler.Kind, query string, l *problem.List) {
 			}
 		}
 	}
+	s.checkLayoutFormat(l)
 }
 
 // describeMisplacedOption explains that a kind lacks an option that another kind has.
@@ -95,7 +96,7 @@ func (s *Spec) setOption(key, value string) (err error) {
 	case "tz":
 		s.FileOptions.Zone, err = timezone.Load(value)
 	case "layout":
-		s.Layout = value
+		err = s.setLayout(value)
 	case "dated":
 		s.FileOptions.Dated, err = strconv.ParseBool(value)
 		if err != nil {
