@@ -111,7 +111,13 @@ func rotatedAmong(path string, names []string) []File {
 }
 
 // isCopyOf reports whether f is another form of the same rotated file: it has the same suffix, and no different head.
+// A backup may also hold one generation both with and without a date.
 func (f File) isCopyOf(other File) bool {
+	if f.Scheme == SchemeNative && f.Number == other.Number && f.suffix != other.suffix {
+		head, _ := f.ReadHeadHash() // reading the files reports the errors
+		otherHead, _ := other.ReadHeadHash()
+		return head != 0 && head == otherHead
+	}
 	return f.suffix == other.suffix && (f.headHash == 0 || f.headHash == other.headHash)
 }
 

@@ -23,14 +23,15 @@
 //
 // A file's generation is the number that it gets when it is rotated.
 //
-//	rotate.go       when a file is rotated, and its new name
-//	check.go        once a second: rotation by time, and detection of external changes
-//	change.go       rotating and creating files, between two commits
-//	stage.go        commits that are larger than the rotation size
-//	listing.go      finding a log's rotated files
-//	retention.go    deciding which rotated files to delete, also on a full disk
-//	housekeeper.go  compressing, verifying and deleting rotated files in the background
-//	audit.go        comparing the journal's catalog with the directory; dating and expiring findings
+//	rotate.go        when a file is rotated
+//	rotated_name.go  its new name, with or without a date
+//	check.go         once a second: rotation by time, and detection of external changes
+//	change.go        rotating and creating files, between two commits
+//	stage.go         commits that are larger than the rotation size
+//	listing.go       finding a log's rotated files
+//	retention.go     deciding which rotated files to delete, also on a full disk
+//	housekeeper.go   compressing, verifying and deleting rotated files in the background
+//	audit.go         comparing the journal's catalog with the directory; dating and expiring findings
 //
 // # The journal
 //

@@ -199,7 +199,7 @@ func (d *Dir) templatesByLog() map[string]LogTemplate {
 		slices.SortFunc(matching, func(a, b LogTemplate) int { return layout.LiteralLen(b.Path) - layout.LiteralLen(a.Path) })
 		ambiguous := len(matching) > 1 &&
 			layout.LiteralLen(matching[0].Path) <= layout.LiteralLen(matching[1].Path) &&
-			matching[0].Options != matching[1].Options
+			!matching[0].Options.sameHousekeeping(matching[1].Options)
 		if !ambiguous {
 			members[name] = matching[0]
 		}
@@ -233,7 +233,8 @@ func (d *Dir) rotateIfIdle(e *journal.Entry, name string, family LogTemplate, l 
 	}
 	number, err := l.nextFreeGen(name, d.history.Base.NextGen(name), 1)
 	if err == nil {
-		err = d.root.Rename(name, layout.RotatedName(name, number))
+		rotated := journal.FileRange{Path: name, Gen: number, StartedAt: d.history.Base.Files[name].StartedAt}
+		err = d.renameToRotated(name, rotated, family.Options)
 	}
 	if err != nil {
 		d.housekeeper.enqueue(&housekeepingPlan{path: name, err: err})

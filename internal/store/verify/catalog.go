@@ -74,9 +74,15 @@ type catalogCheck struct {
 	lacksLineCounts bool // the catalog has no line count for some files
 }
 
-func (c *catalogCheck) addMissingFiles(files uint64, example string) {
+func (c *catalogCheck) addMissingFiles(files uint64, key, example string) {
 	c.damaged = c.damaged || files > 0
-	c.addFinding(filepath.Base(example), verdict.Finding{Cause: verdict.FilesMissing, Count: files, Detail: example})
+	c.addFinding(filepath.Base(key), verdict.Finding{Cause: verdict.FilesMissing, Count: files, Detail: example})
+}
+
+// addMissingGenerations adds a finding for count generations from first on. Its key does not depend on the neighbour, so
+// that it stays accepted.
+func (c *catalogCheck) addMissingGenerations(first, count uint64, neighbour layout.RotatedInfo) {
+	c.addMissingFiles(count, layout.RotatedName(c.Path, first), layout.DescribeMissing(c.Path, first, neighbour))
 }
 
 // checkCatalogued checks the generations in the catalog, and returns how many lines they lack.
@@ -147,7 +153,7 @@ func (c *catalogCheck) checkUncatalogued() {
 		switch {
 		case f.Scheme == layout.SchemeNative && f.Number <= c.retiredUpTo:
 		case f.Scheme == layout.SchemeNative && head == 0:
-			c.addMissingFiles(1, f.Path) // an empty file is never rotated
+			c.addMissingFiles(1, f.Path, f.Path) // an empty file is never rotated
 			files = append(files, f)
 		case head != 0 && !slices.ContainsFunc(all, func(g journal.CatalogEntry) bool { return g.HeadHash == head }):
 			files, c.lacksLineCounts = append(files, f), true
@@ -161,7 +167,7 @@ func (c *catalogCheck) checkUncatalogued() {
 		files = append(files, layout.File{RotatedInfo: r})
 	}
 	for i := 1; i < len(files); i++ {
-		c.addMissingFiles(layout.CountMissingBetween(files[i-1], files[i]), layout.RotatedName(c.Path, files[i-1].Number+1))
+		c.addMissingGenerations(files[i-1].Number+1, layout.CountMissingBetween(files[i-1], files[i]), files[i-1].RotatedInfo)
 	}
 	if len(files) == 0 || files[0].Number <= c.retiredUpTo+1 || c.partial {
 		return
@@ -175,7 +181,11 @@ func (c *catalogCheck) checkUncatalogued() {
 			"the oldest %d files of %s are gone, and nothing records why; if retention deleted them, use --partial",
 			gone, c.Path)
 	default:
-		c.addMissingFiles(gone, layout.RotatedName(c.Path, c.retiredUpTo+1))
+		var oldest layout.RotatedInfo
+		if len(c.files) > 0 {
+			oldest = c.files[0].RotatedInfo
+		}
+		c.addMissingGenerations(c.retiredUpTo+1, gone, oldest)
 	}
 }
 

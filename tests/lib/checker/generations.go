@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"sort"
 	"strconv"
 	"strings"
@@ -16,8 +17,10 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
+var datePrefix = regexp.MustCompile(`^\d{4}-\d\d-\d\d_`)
+
 // Generations lists the files of a log in the order in which they were written: path.000001, path.000002.gz, ..., path.
-// Files set aside as damaged are not among them.
+// A date before the number is ignored. Files set aside as damaged are not among them.
 func Generations(path string) ([]string, error) {
 	all, err := filepath.Glob(escapeGlob(path) + ".*")
 	if err != nil {
@@ -30,6 +33,7 @@ func Generations(path string) ([]string, error) {
 	var found []generation
 	for _, name := range all {
 		digits := strings.TrimPrefix(name, path+".")
+		digits = datePrefix.ReplaceAllString(digits, "")
 		digits = strings.TrimSuffix(strings.TrimSuffix(digits, ".gz"), ".zst")
 		number, err := strconv.Atoi(digits)
 		if err != nil || len(digits) < 6 {

@@ -34,7 +34,7 @@ func (s Source) truncatedNote() string {
 	return ""
 }
 
-// truncatedFiles returns the paths of the missing and shortened files, by generation.
+// truncatedFiles names the missing and shortened files, by generation.
 func (s Source) truncatedFiles() map[uint64]string {
 	// Read before the listing, so that it is not newer than the files.
 	text, err := filesystem.ReadFile(layout.StatePath(s.Dir, layout.JournalFile))
@@ -76,7 +76,7 @@ func (s Source) truncatedFiles() map[uint64]string {
 		case active || all[0].Scheme != layout.SchemeNative:
 			short[m.Gen] = s.Path
 		case m.Gen < all[0].Number: // the walk reports a gap after the oldest file
-			short[m.Gen] = layout.RotatedName(s.Path, m.Gen)
+			short[m.Gen] = layout.DescribeMissing(s.Path, m.Gen, all[0].RotatedInfo)
 		}
 	}
 	return short
