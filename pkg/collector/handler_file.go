@@ -38,6 +38,7 @@ type fileHandler struct {
 	fileLimit      int               // the limit on files; maxFiles
 	filesPerWorker map[string]int    // by worker, how many files it was the first to use
 	createdBy      map[string]string // by file, the worker that used it first
+	overflowed     bool              // a name was over the limit, and that has been reported
 	lastKey        fileKey
 	lastFile       *logdir.File // the file of lastKey; consecutive records often share a logger
 
@@ -226,6 +227,10 @@ func (h *fileHandler) openFor(key fileKey) (*logdir.File, error) {
 		h.errorCount.Add(1)
 		h.reporter.logThrottled(slog.LevelError, "cannot use log file; writing its records to the fallback file",
 			overflow, "path", name, "error", err)
+	} else if !h.overflowed {
+		h.overflowed = true
+		h.reporter.logThrottled(slog.LevelWarn, "too many log files; further names share the fallback file",
+			overflow, "path", name, "worker", id.Worker, "files", h.fileCount.Load())
 	}
 	return h.open(overflow)
 }
