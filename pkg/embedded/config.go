@@ -16,9 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/codec/redact"
-	kinds "github.com/logbraid/logbraid/internal/config/handler"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/input/otlpin"
 	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -223,16 +221,6 @@ func (c Config) publisherConfig(name string, p publisher.Config) publisher.Confi
 
 // redactor redacts what the master stores or prints without a publisher.
 func (c Config) redactor() redact.Func { return c.ReplaceAttr }
-
-// consoleLevel returns the level of the first console handler, if there is one.
-func (c Config) consoleLevel() (level record.Level, ok bool) {
-	for _, url := range handlerurl.WithDefaults(c.Dir, c.Handlers) {
-		if h, _ := handlerurl.Parse(url); h.TargetKind() == kinds.TargetStdio { // already validated
-			return h.Filter.Level, true
-		}
-	}
-	return 0, false
-}
 
 // warningLogger returns the logger for warnings that a user must see even without Diagnostics.
 func (c Config) warningLogger() *slog.Logger {

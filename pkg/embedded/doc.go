@@ -102,6 +102,7 @@ package embedded
 // The master's own records:
 //
 //	publishers.go               publishers in this process
+//	console.go                  printing their warnings while the collector is elsewhere
 //	job_records.go              the start and end of the job
 //	exit.go                     the end of the job at an exit through logrus
 //	crash.go                    the master's own crash

@@ -1,18 +1,13 @@
 package embedded
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"io"
-	"os"
 	"runtime"
-	"slices"
 	"sync"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/ratelimit"
-	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -25,7 +20,7 @@ import (
 // A log call at level error or above returns when the log and the console have the record, or after a second: the
 // process may exit next. In a burst of errors from one call site the first ten wait, then one a second. After a timeout
 // none waits until delivery has caught up. If the collector is another job's, the call itself writes a warning or error
-// to standard error, provided that Config.Handlers has a console.
+// to standard error, provided that Config.Handlers has a console whose filters it passes.
 func (m *Master) Publisher(name string) (*publisher.Publisher, error) {
 	return m.openPublisher(name, publisher.Config{})
 }
@@ -66,26 +61,14 @@ func (m *Master) openPublisher(name string, base publisher.Config) (*publisher.P
 	flusher.pub = p
 	m.publishers[name] = localPublisher{p, base}
 	bridge.IntakeOf(p).WatchExit(m.endJobAtExit)
-	if minLevel, ok := m.cfg.consoleLevel(); ok {
-		bridge.IntakeOf(p).WatchWarnings(func(level record.Level, body []byte) {
-			if level >= minLevel && !m.mode().hasConsole() {
-				m.printToConsole(p.Identity(), body)
+	if consoles := m.cfg.localConsoles(); len(consoles) > 0 {
+		bridge.IntakeOf(p).WatchWarnings(func(_ record.Level, body []byte) {
+			if !m.mode().hasConsole() {
+				m.printToConsole(consoles, p.Identity(), body)
 			}
 		})
 	}
 	return p, nil
-}
-
-// printToConsole prints a record as a collector's console handler would.
-func (m *Master) printToConsole(id record.Identity, body []byte) {
-	var out io.Writer = os.Stderr
-	if m.stderrGoesToOwnLog() {
-		out = publisher.Unlogged(os.Stderr)
-	}
-	line := wire.AppendSeqEnd(wire.AppendTrailer(slices.Clone(body), id), 0)
-	m.consoleMu.Lock()
-	defer m.consoleMu.Unlock()
-	_, _ = cmp.Or(m.cfg.ConsoleErr, out).Write(record.AppendText(nil, line, record.TextOptions{Stack: true}))
 }
 
 // findPublisher returns the latest result of Publisher for the name, or nil.
