@@ -18,7 +18,7 @@
 // A record is acknowledged to its publisher once it is in all its files. The main names are:
 //
 //   - [Start] starts a collector with a [Config], and [Collector.Close] stops it.
-//   - [UserHandler] passes written records to your own function.
+//   - [UserHandler] passes written records to your own function, [ToSlog] to an slog handler, and [ToLogrus] to a hook.
 //   - [Collector.Stats] returns the counters and the [Verdict], which reports whether the log holds every record.
 //
 // The manual describes the [handler URLs] and how to use an [external server].
@@ -70,6 +70,7 @@ package collector
 //	handler_console.go                 consoles
 //	console_fold.go                    folding repeats on a terminal
 //	handler_user.go                    the caller's functions
+//	handler_adapters.go                slog handlers and logrus hooks as such functions
 //	handler_failure.go                 reporting the failures of those functions, and of custom formatters
 //	handler_export.go                  OTLP export
 //	format.go                          rendering a record as text or with a logrus formatter

@@ -74,6 +74,10 @@ var entryLogger = &logrus.Logger{Out: io.Discard, Formatter: &logrus.TextFormatt
 // formatLogrus shows a record to a logrus formatter as the entry that it may once have been. What
 // logbraid adds is among the data: logger, app, worker, run and seq.
 func formatLogrus(f logrus.Formatter, r record.Record, withCaller bool) ([]byte, error) {
+	return f.Format(logrusEntry(r, withCaller))
+}
+
+func logrusEntry(r record.Record, withCaller bool) *logrus.Entry {
 	data := make(logrus.Fields, 8)
 	for key, raw := range r.Fields() {
 		var v any
@@ -98,7 +102,7 @@ func formatLogrus(f logrus.Formatter, r record.Record, withCaller bool) ([]byte,
 	if withCaller {
 		entry.Caller = callerFrame(r.Caller)
 	}
-	return f.Format(entry)
+	return entry
 }
 
 // format calls the formatter, and turns its panic into an error. Unlike catchPanic it takes no stack trace, since the

@@ -1,7 +1,9 @@
 package collector
 
 import (
+	"bytes"
 	"context"
+	"fmt"
 	"io"
 	"sync"
 	"sync/atomic"
@@ -15,6 +17,7 @@ import (
 type asyncHandler struct {
 	index          int                        // of the handler, in commitGroup.handlerBatches
 	maxQueuedBytes int                        // bytes that may wait
+	maxRecords     int                        // in one call of deliver; 0: no limit
 	isUserHandler  bool                       // is a UserHandler
 	closer         io.Closer                  // of the destination; nil: none
 	render         renderer                   // nil: lines are passed unchanged
@@ -29,12 +32,14 @@ type asyncHandler struct {
 
 	done chan struct{} // closed when the goroutine has ended
 
-	mu          sync.Mutex
-	changed     sync.Cond // waiting or bytes has changed, or closed is set
-	queue       []handlerBatch
-	queuedBytes int // of what waits or is being delivered
-	closed      bool
-	counts      HandlerStats
+	mu            sync.Mutex
+	changed       sync.Cond // waiting or bytes has changed, or closed is set
+	queue         []handlerBatch
+	queuedBytes   int // of what waits or is being delivered
+	queuedRecords int // likewise
+	closed        bool
+	isCutOff      bool // close has stopped waiting; the counts are final
+	counts        HandlerStats
 }
 
 func (h *asyncHandler) start() *asyncHandler {
@@ -97,38 +102,79 @@ func (h *asyncHandler) onCommit(g *commitGroup) {
 	}
 	h.queue = append(h.queue, p)
 	h.queuedBytes += len(p.data)
+	h.queuedRecords += p.recordCount
 	h.changed.Broadcast()
 }
 
+// run is the handler's goroutine. The caller's code may end it with runtime.Goexit, as t.Fatal does; a new one then
+// continues with the next batch.
 func (h *asyncHandler) run() {
-	defer close(h.done)
-	if h.finish != nil {
-		defer h.finish()
-	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for {
-		for len(h.queue) == 0 {
-			if h.closed {
-				return
-			}
-			h.changed.Wait()
+	drained := false
+	defer func() {
+		if drained {
+			close(h.done)
+		} else {
+			go h.run()
 		}
-		p := h.queue[0]
-		h.queue[0] = handlerBatch{}
-		h.queue = h.queue[1:]
-		h.mu.Unlock()
-		h.deliver(p.data, p.recordCount, p.skipped)
-		h.mu.Lock()
-		h.queuedBytes -= len(p.data)
-		h.counts.Records += uint64(p.recordCount)
-		h.counts.Bytes += uint64(len(p.data))
-		h.changed.Broadcast()
+	}()
+	for h.deliverNext() {
+	}
+	drained = true
+	if h.finish != nil {
+		h.finish()
 	}
 }
 
-// awaitIdle returns when nothing waits, or ctx ends.
-func (h *asyncHandler) awaitIdle(ctx context.Context) {
+// deliverNext waits for a batch and delivers it. It returns false once the handler is closed and its queue is empty.
+func (h *asyncHandler) deliverNext() bool {
+	p, ok := h.take()
+	if ok {
+		defer h.countDelivered(p)
+		h.deliver(p.data, p.recordCount, p.skipped)
+	}
+	return ok
+}
+
+// take waits for the first batch of the queue, and removes it, or its first maxRecords records.
+func (h *asyncHandler) take() (p handlerBatch, ok bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for len(h.queue) == 0 {
+		if h.closed {
+			return p, false
+		}
+		h.changed.Wait()
+	}
+	p = h.queue[0]
+	if h.maxRecords == 0 || p.recordCount <= h.maxRecords {
+		h.queue[0] = handlerBatch{}
+		h.queue = h.queue[1:]
+		return p, true
+	}
+	end := 0
+	for range h.maxRecords {
+		end += bytes.IndexByte(p.data[end:], '\n') + 1
+	}
+	h.queue[0].data = p.data[end:]
+	h.queue[0].recordCount -= h.maxRecords
+	return handlerBatch{data: p.data[:end:end], recordCount: h.maxRecords}, true
+}
+
+func (h *asyncHandler) countDelivered(p handlerBatch) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.isCutOff {
+		return
+	}
+	h.queuedBytes -= len(p.data)
+	h.queuedRecords -= p.recordCount
+	h.counts.Records += uint64(p.recordCount)
+	h.counts.Bytes += uint64(len(p.data))
+	h.changed.Broadcast()
+}
+
+// awaitIdle returns when nothing waits, or ctx ends. It returns the number of records that are not delivered yet.
+func (h *asyncHandler) awaitIdle(ctx context.Context) (pending int) {
 	defer context.AfterFunc(ctx, func() {
 		h.mu.Lock()
 		defer h.mu.Unlock()
@@ -139,6 +185,7 @@ func (h *asyncHandler) awaitIdle(ctx context.Context) {
 	for h.queuedBytes > 0 && ctx.Err() == nil {
 		h.changed.Wait()
 	}
+	return h.queuedRecords
 }
 
 func (h *asyncHandler) stats() HandlerStats {
@@ -161,11 +208,34 @@ func (h *asyncHandler) close(ctx context.Context) error {
 	h.mu.Unlock()
 	select {
 	case <-h.done:
-		if h.closer != nil {
-			return catchPanic(nil, h.closer.Close)
-		}
-		return nil
 	case <-ctx.Done():
-		return ctx.Err()
+		if !h.isUserHandler { // a console goes on printing while the process lives
+			return ctx.Err()
+		}
+		switch left := h.cutOff(); {
+		case left > 1 && h.maxRecords == 0:
+			return fmt.Errorf("up to %d of its records are not handled (see UserHandler.MaxRecords): %w", left, ctx.Err())
+		case left > 0:
+			return fmt.Errorf("up to %d of its records are not handled: %w", left, ctx.Err())
+		case h.closer != nil: // it might block
+			return ctx.Err()
+		}
 	}
+	if h.closer != nil {
+		return catchPanic(nil, h.closer.Close)
+	}
+	return nil
+}
+
+// cutOff empties the queue. It counts those records as skipped, with the ones of a call that has not returned, and
+// returns their number.
+func (h *asyncHandler) cutOff() int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	left := h.queuedRecords
+	h.counts.Skipped += uint64(left)
+	h.isCutOff = true
+	h.queue = nil
+	h.queuedBytes, h.queuedRecords = 0, 0
+	return left
 }

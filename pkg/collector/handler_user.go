@@ -14,6 +14,7 @@ import (
 )
 
 // A UserHandler passes records to the caller's function, for example to feed a database, a test or an alert.
+// [ToSlog] and [ToLogrus] make one from an slog handler or a logrus hook.
 //
 // Handle receives the records that pass the filter in commit order, and therefore in order within each run. It receives each at
 // most once per run of the collector, and only after the record is in the files. A single goroutine calls it. The records are
@@ -27,7 +28,11 @@ import (
 // first, at most every 10 s. Those records are not retried. Records still queued when the process is killed are not
 // handled either, so a program that needs every record should read the files.
 //
-// [Collector.Close] waits until Handle has received all queued records, or until its context ends.
+// Handle also receives what it logs itself, so one that logs for each record never runs dry. Return an error instead,
+// or exclude its logger with Filter.
+//
+// [Collector.Close] waits until Handle has received all queued records, or until its context ends. Then Handle gets no
+// more calls. Close's error and Skipped count the rest, including the records of a call that has not returned.
 type UserHandler struct {
 	Name   string // in Stats and diagnostics; must be unique
 	Filter record.Filter
@@ -35,6 +40,9 @@ type UserHandler struct {
 
 	// Queue is how many bytes of records may wait for the handler; 0 means 32 MiB.
 	Queue int
+	// MaxRecords limits the records of one call; 0 means no limit. A master's Close waits only as long as calls return
+	// within its CloseTimeout, so set it to 1 if Handle spends its time per record, and not per call.
+	MaxRecords int
 	// Handler is used if Handle is nil. If it is an io.Closer, it is closed after its last records.
 	//
 	// Deprecated: Set Handle.
@@ -43,6 +51,8 @@ type UserHandler struct {
 	// FilterExpr is an expression as for "logbraid logs --filter", such as "tenant=acme and level>=warn". A record must pass
 	// it as well as Filter; "" passes all. It cannot use ~ or !~, or compare time or logbraid_job.
 	FilterExpr string
+
+	refusal string // why ToSlog or ToLogrus cannot use its argument; fails the start
 }
 
 // Lines are records, each a JSON line that ends in a newline.
@@ -67,13 +77,17 @@ var newline = []byte{'\n'}
 const userQueueLimit = 4 * maxGroupBytes
 
 const (
-	msgHandlerBehind  = "log handler is too slow; skipping records"
-	msgHandlerSkipped = "log handler skipped records"
+	msgHandlerBehind     = "log handler is too slow; skipping records"
+	msgHandlerSkipped    = "log handler skipped records"
+	msgHandlerUnfinished = "log handler has not finished; closing"
 )
+
+var errGoexit = errors.New("the handler called runtime.Goexit")
 
 func newUserHandler(index int, u UserHandler, failures *failureReporter) *asyncHandler {
 	reporter := failures.reporter
 	o := &asyncHandler{index: index, maxQueuedBytes: cmp.Or(max(u.Queue, 0), userQueueLimit), isUserHandler: true}
+	o.maxRecords = max(u.MaxRecords, 0)
 	if u.Handle == nil {
 		u.Handle = u.Handler.Handle
 		o.closer, _ = u.Handler.(io.Closer)
@@ -88,11 +102,7 @@ func newUserHandler(index int, u UserHandler, failures *failureReporter) *asyncH
 			reporter.logThrottled(slog.LevelWarn, msgHandlerSkipped, u.Name, "skipped", skipped)
 		}
 	})
-	o.deliver = func(data []byte, records, _ int) {
-		if records == 0 {
-			return
-		}
-		err := catchPanic(failures.redactor, func() error { return u.Handle(data) })
+	report := func(data []byte, err error) {
 		if err == nil {
 			failures.succeeded()
 			return
@@ -104,15 +114,26 @@ func newUserHandler(index int, u UserHandler, failures *failureReporter) *asyncH
 		}
 		failures.add(msg, data, err)
 	}
+	o.deliver = func(data []byte, records, _ int) {
+		if records == 0 {
+			return
+		}
+		err := errGoexit // unless the call returns
+		defer func() { report(data, err) }()
+		err = catchPanic(failures.redactor, func() error { return u.Handle(data) })
+	}
 	return o.start()
 }
 
-// awaitUserHandlers waits until the user handlers have emptied their queues, or ctx ends. Then it reports what they have skipped,
-// and the remaining failures of all handlers, while the log still takes records.
-func (r *router) awaitUserHandlers(ctx context.Context) {
-	for _, h := range r.handlers {
+// awaitUserHandlers waits until the user handlers have emptied their queues, or ctx ends. Then it reports what they have skipped
+// or not finished, and the remaining failures of all handlers, while the log still takes records.
+func (r *router) awaitUserHandlers(ctx context.Context, reporter *reporter) {
+	for i, h := range r.handlers {
 		if o, ok := h.(*asyncHandler); ok && o.isUserHandler {
-			o.awaitIdle(ctx)
+			if pending := o.awaitIdle(ctx); pending > 0 {
+				reporter.queueRecord(record.Warn, msgHandlerUnfinished,
+					"logbraid_handler", r.names[i], "logbraid_records", pending)
+			}
 			o.reportSkipped()
 		}
 	}

@@ -53,6 +53,8 @@ func (rc *resolvedConfig) resolveHandlers(l *problem.List) {
 	}
 	for i, u := range rc.Extra {
 		switch {
+		case u.refusal != "":
+			l.Add("Config.Extra", u.Name, u.refusal, "")
 		case u.Name == "" || u.Handle == nil && u.Handler == nil:
 			l.Add("Config.Extra", u.Name, fmt.Sprintf("handler %d lacks a name or a function", i), "")
 		case slices.ContainsFunc(rc.Extra[:i], func(o UserHandler) bool { return o.Name == u.Name }):

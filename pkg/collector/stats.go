@@ -215,7 +215,8 @@ type HandlerStats struct {
 	Name    string `json:"name"`    // its URL, or the name of a user handler
 	Records uint64 `json:"records"` // written, handled or sent
 	Bytes   uint64 `json:"bytes"`
-	// Console and user handlers: records skipped because the queue was full; otlp: records that were refused.
+	// Console and user handlers: records skipped because the queue was full; user handlers: also those that Close
+	// did not wait for; otlp: records that were refused.
 	Skipped uint64 `json:"skipped"`
 	Errors  uint64 `json:"errors"` // failed console writes, user handler calls and requests; format errors; unusable files
 	Files   int    `json:"files"`  // files that it has written to

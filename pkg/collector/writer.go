@@ -137,9 +137,12 @@ func (w *writer) run() {
 	defer check.Stop()
 	stopping := w.stopping
 	finalCheck := sync.OnceFunc(func() { // so that the log and the verdict include the last second
-		w.router.awaitUserHandlers(w.abortCtx)
+		w.router.awaitUserHandlers(w.abortCtx, w.reporter)
 		w.handleDirError(w.dir.MaintainAll())
 		w.periodicCheck()
+		if w.retryTimer == nil {
+			w.commitNext() // after an abort, the loop may not get to these reports, nor to the final record
+		}
 	})
 	for {
 		ready := w.queue.Ready
