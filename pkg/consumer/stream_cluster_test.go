@@ -119,8 +119,8 @@ func TestBacklogOnThreeReplicasTakesFewRequests(t *testing.T) {
 					if got := pulls(); got < 1 || got > 60 {
 						t.Errorf("got %d pull requests for %d messages, want 1 to 60", got, c.messages)
 					}
-					if got := deletions(); got > 2 {
-						t.Errorf("got %d deleted consumers, want at most 2", got)
+					if got := deletions(); got > 6 { // a first request may precede the route to a new consumer
+						t.Errorf("got %d deleted consumers, want at most 6", got)
 					}
 				})
 			}

@@ -31,7 +31,7 @@ func makeStream(t testing.TB, s *server.Server) jetstream.Stream {
 	if s.JetStreamIsClustered() {
 		config.Replicas = 3
 	}
-	st, err := natscluster.CreateStream(ctx, js, config)
+	st, err := natscluster.CreateStream(ctx, s, js, config)
 	testutil.Must(t, err)
 	return st
 }

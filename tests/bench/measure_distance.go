@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
@@ -108,7 +109,7 @@ func distanceRound(ctx context.Context, b *Bench, setup distantSetup) (samples [
 	}
 	defer servers.Shutdown()
 	s := servers.Servers[0]
-	if err := storeBacklog(ctx, s.ClientURL(), d); err != nil {
+	if err := storeBacklog(ctx, s, d); err != nil {
 		return nil, fmt.Errorf("store the backlog: %w", err)
 	}
 	proxy, err := delay.Listen(s.Addr().String(), setup.roundTrip)
@@ -138,14 +139,14 @@ func connectJetStream(url string) (jetstream.JetStream, error) {
 }
 
 // storeBacklog creates the stream, with the messages of a worker that logs too slowly to form batches.
-func storeBacklog(ctx context.Context, url string, d distantStream) error {
-	js, err := connectJetStream(url)
+func storeBacklog(ctx context.Context, s *server.Server, d distantStream) error {
+	js, err := connectJetStream(s.ClientURL())
 	if err != nil {
 		return err
 	}
 	defer js.Conn().Close()
 	config := jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}, Discard: jetstream.DiscardNew, Replicas: d.replicas}
-	if _, err := natscluster.CreateStream(ctx, js, config); err != nil {
+	if _, err := natscluster.CreateStream(ctx, s, js, config); err != nil {
 		return err
 	}
 	const run = "4FK7XQ2LMP"

@@ -130,15 +130,27 @@ func (c *Cluster) Shutdown() {
 	}
 }
 
-// CreateStream retries until a new cluster's leader knows enough servers for the replicas.
-func CreateStream(ctx context.Context, js jetstream.JetStream, config jetstream.StreamConfig) (stream jetstream.Stream, _ error) {
+// CreateStream retries until a new cluster's leader knows enough servers for the replicas. It then waits until s, the
+// server of js, routes the stream's subjects: the reply can arrive before that.
+func CreateStream(ctx context.Context, s *server.Server, js jetstream.JetStream, config jetstream.StreamConfig) (jetstream.Stream, error) {
+	var stream jetstream.Stream
 	err := retry(ctx, func() (err error) {
 		ctx, cancel := context.WithTimeout(ctx, 5*time.Second) // without a leader, there is no reply
 		defer cancel()
 		stream, err = js.CreateStream(ctx, config)
 		return err
 	})
-	return stream, err
+	if err != nil {
+		return nil, err
+	}
+	return stream, retry(ctx, func() error {
+		for _, subject := range config.Subjects {
+			if !s.GlobalAccount().SubscriptionInterest(subject) {
+				return fmt.Errorf("server %s does not route %s", s.Name(), subject)
+			}
+		}
+		return nil
+	})
 }
 
 func retry(ctx context.Context, try func() error) error {
