@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -21,6 +22,7 @@ func init() {
 	otherRoles["early publisher"] = roleEarlyPublisher
 	otherRoles["early publisher, crash"] = roleEarlyPublisherAndCrash
 	otherRoles["early publisher, SetDefault"] = roleEarlyPublisherAndSetDefault
+	otherRoles["early publisher, no Close"] = roleSetDefaultWithoutClose
 }
 
 func roleEarlyPublisher() {
@@ -110,11 +112,27 @@ func roleEarlyPublisherAndSetDefault() {
 	held.Logger("").Info("of FromEnv", card)
 }
 
-func TestSetDefaultTakesOverLoggersOfDefault(t *testing.T) {
+func TestSetDefaultRedactsLoggersOfDefault(t *testing.T) {
 	t.Parallel()
 	cmd, logPath := habitColumn{"worker", "external"}.command(t, "early publisher, SetDefault")
 	runForStderr(t, cmd, 0)
 	for msg, want := range map[string]string{"of Default": "***", "restored": cardNumber, "of FromEnv": cardNumber} {
 		testutil.Must(t, checkOneLine(testutil.ReadFile(t, logPath), msg, []string{want}))
 	}
+}
+
+// roleSetDefaultWithoutClose relies on the loggers of Default, which need no Close.
+func roleSetDefaultWithoutClose() {
+	early := publisher.Default().Logger("")
+	publisher.SetDefault(testutil.Value(publisher.New(publisher.Config{ReplaceAttr: hideCard})))
+	early.Error("last words", slog.String("card", cardNumber))
+	os.Exit(1)
+}
+
+func TestSetDefaultLeavesEarlyLoggersTheirServer(t *testing.T) {
+	t.Parallel()
+	cmd, logPath := habitColumn{"worker", "external"}.command(t, "early publisher, no Close")
+	cmd.Env = append(cmd.Env, "LOGBRAID_BUFFER_DIR=")
+	runForStderr(t, cmd, 1)
+	testutil.Must(t, checkOneLine(testutil.ReadFile(t, logPath), "last words", []string{"***"}))
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
-	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/internal/worker/ending"
@@ -59,7 +58,7 @@ func (p *Publisher) logPanic(v any) {
 		return
 	}
 	line := encode.GetLine()
-	line.Start(time.Now(), record.Fatal, "", redact.Func(p.current().cfg.ReplaceAttr).PanicText(v))
+	line.Start(time.Now(), record.Fatal, "", p.current().replaceAttr().PanicText(v))
 	line.AddPrefix(p.encodedFields)
 	line.Attrs(ending.WithHost(ending.LocalHost()))
 	line.Stack(string(debug.Stack()))

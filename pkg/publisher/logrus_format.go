@@ -218,7 +218,7 @@ func (h *logrusHook) warnIfCustom(f logrus.Formatter) {
 	case *logrus.JSONFormatter, *logrus.TextFormatter, nil:
 		return
 	}
-	if h.pub.current().cfg.ReplaceAttr != nil || h.warned.Swap(true) {
+	if h.pub.current().replaceAttr() != nil || h.warned.Swap(true) {
 		return
 	}
 	diag := h.pub.cfg.Diagnostics

@@ -227,7 +227,15 @@ func (p *Publisher) recipient() *Publisher {
 }
 
 // redactor returns the ReplaceAttr that applies to p's next record, or nil.
-func (p *Publisher) redactor() redact.Func { return p.recipient().cfg.ReplaceAttr }
+func (p *Publisher) redactor() redact.Func { return p.recipient().replaceAttr() }
+
+// replaceAttr returns the ReplaceAttr for the records in p's own run, or nil.
+func (p *Publisher) replaceAttr() redact.Func {
+	if next := p.ownership.redactedBy.Load(); next != nil && p.cfg.ReplaceAttr == nil {
+		return next.cfg.ReplaceAttr
+	}
+	return p.cfg.ReplaceAttr
+}
 
 // accept is the single entry point for the records of all front ends. It frees line. If the buffer is full,
 // Config.Overflow decides whether it blocks.
@@ -236,8 +244,8 @@ func (p *Publisher) accept(line *encode.Line, from recordOrigin) {
 	if to != p {
 		to.addFieldsMissingFrom(p, line)
 	}
-	if to.cfg.ReplaceAttr != nil {
-		line = redact.Func(to.cfg.ReplaceAttr).ApplyToRecord(line)
+	if replace := to.replaceAttr(); replace != nil {
+		line = replace.ApplyToRecord(line)
 	}
 	level := line.Level()
 	body := line.Finish(to.maxLineLen)
