@@ -53,6 +53,7 @@ func (w *writer) compact() {
 			return !ok && !r.isLocal
 		})
 		t.forgotten = forgotten
+		t.noFile.compact(t.runs, inRunningJob)
 		t.reloadLocked(w.dir)
 		t.mu.Unlock()
 		w.presence.timedOutRuns = nil // the next check finds those that are left

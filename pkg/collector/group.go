@@ -19,6 +19,8 @@ type commitGroup struct {
 	tally            groupTally     // of its records
 	rejectedBytes    int            // bytes of rejected messages that are kept
 
+	noFile map[*runState]uint64 // how many of its records go to no file
+
 	incidents            []Finding        // the first of runTable.pendingIncidents
 	runEnds              []source.RunEnd  // the first of runTable.pendingRunEnds
 	history              *verdict.History // nil: unchanged
@@ -43,6 +45,7 @@ func (g *commitGroup) reset() {
 	clear(g.collectorRecords)
 	clear(g.runs)
 	clear(g.replies)
+	clear(g.noFile)
 	clear(g.handlerBatches)
 	g.messages = g.messages[:0]
 	g.collectorRecords = g.collectorRecords[:0]

@@ -53,6 +53,7 @@ type router struct {
 	unfiltered      handlerSet                   // handlers that filter at most by app and worker
 	handlersByLevel [record.Panic + 1]handlerSet // by level, the handlers that accept it
 	loggerFiltered  handlerSet                   // handlers that filter by logger
+	files           handlerSet                   // handlers that write files
 	exprFiltered    handlerSet                   // handlers with a filter expression
 
 	// loggerCache caches the results of match. Workers choose the names, so its size is bounded.
@@ -74,6 +75,9 @@ func (r *router) add(name string, f record.Filter, expr *filter.Expr, h handler)
 	r.names = append(r.names, name)
 	r.filters = append(r.filters, f)
 	r.handlers = append(r.handlers, h)
+	if _, ok := h.(*fileHandler); ok {
+		r.files |= bit
+	}
 	var matcher *filter.Matcher
 	if expr != nil {
 		matcher = filter.NewMatcher(filter.Filter{Expr: expr})
@@ -124,13 +128,19 @@ func (r *router) handlersFor(app, worker string) handlerSet {
 	return s
 }
 
-// route passes the n lines to the handlers whose filters match, in as few calls as possible.
+// route passes the n lines to the handlers whose filters match, in as few calls as possible. It counts those that no
+// file gets.
 func (r *router) route(g *commitGroup, lines []byte, n int, from *runState) error {
 	if err := (from.handlers & r.unfiltered).each(func(i int) error { return r.handlers[i].add(g, lines, n, from) }); err != nil {
 		return err
 	}
 	filtered := from.handlers &^ r.unfiltered
+	noFile := n
+	if from.handlers&r.unfiltered&r.files != 0 {
+		noFile = 0
+	}
 	if filtered == 0 {
+		g.countNoFile(from, noFile)
 		return nil
 	}
 	var open handlerSet // handlers that matched the previous line
@@ -152,6 +162,9 @@ func (r *router) route(g *commitGroup, lines []byte, n int, from *runState) erro
 		if matched&r.exprFiltered != 0 {
 			matched = r.applyExprs(matched, lines[at.offset:end-1])
 		}
+		if noFile > 0 && matched&r.files != 0 {
+			noFile--
+		}
 		if matched != open {
 			if err := (open &^ matched).each(flush); err != nil {
 				return err
@@ -163,6 +176,7 @@ func (r *router) route(g *commitGroup, lines []byte, n int, from *runState) erro
 		}
 		at = linePosition{end, at.line + 1}
 	}
+	g.countNoFile(from, noFile)
 	return open.each(flush)
 }
 

@@ -62,6 +62,7 @@ type runTable struct {
 	history          verdict.History      // as committed
 	counts           Counts               // since the start, as committed
 	tally            tally                // likewise
+	noFile           noFileCounts         // as committed
 	pendingIncidents []Finding            // incidents that wait for a commit; any goroutine adds, so the writer locks too
 	pendingRunEnds   []source.RunEnd      // likewise
 	stuckBuffers     []undelivered.Buffer // buffer files that released nothing during the last scan of watchStuckBuffers
@@ -89,6 +90,7 @@ func newRunTable(p *resolvedConfig) *runTable {
 func (t *runTable) load(dir *logdir.Dir) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.noFile = loadNoFileCounts(dir.Path())
 	t.split = dir.RunsOrigin() == logdir.OriginSplit
 	t.runs = make(map[string]*runState, len(dir.Runs()))
 	for id, stored := range dir.Runs() {
@@ -201,6 +203,7 @@ func (t *runTable) onCommit(g *commitGroup, counts Counts) {
 		t.startHistory = t.startHistory.WithIncidents(g.incidentsBeforeStart...)
 	}
 	t.tally.onCommit(&g.tally)
+	t.noFile.onCommit(g)
 	t.counts = counts
 	t.pendingIncidents = t.pendingIncidents[len(g.incidents):]
 	t.pendingRunEnds = t.pendingRunEnds[len(g.runEnds):]

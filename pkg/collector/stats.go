@@ -50,6 +50,10 @@ type Stats struct {
 	Counts
 	Failures uint64 `json:"failures"` // commits that failed and were rolled back, and file checks that failed
 
+	// NoFile counts the records since the start that are in no file, because they passed no file handler's filters. They
+	// still count as written or foreign, and do not change the verdict. The collector's own records are left out.
+	NoFile uint64 `json:"no_file,omitempty"`
+
 	// Levels counts the records that were committed since the start by level, including foreign and own ones.
 	Levels map[string]uint64 `json:"levels,omitempty"`
 	// Deaths counts the deaths that those records report, by cause: oom, killed, crashed, failed, died or unclosed.

@@ -17,7 +17,7 @@ type Job struct {
 	Earlier map[string]Totals // its keys are the runs that began before the job
 }
 
-// JobStats is Stats with Runs, Totals, Before and SinceStart limited to one job.
+// JobStats is Stats with Runs, Totals, Before, NoFile and SinceStart limited to one job.
 func (c *Collector) JobStats(j Job) Stats {
 	return c.stats(func(s *Stats) { c.writer.table.fillJobStats(&j, s) })
 }
@@ -75,6 +75,7 @@ func (t *runTable) fillJobStats(j *Job, s *Stats) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.fillSummaryLocked(s)
+	s.NoFile = t.noFile.ofJob(j)
 	forgotten := t.forgotten.ofJob(j)
 	s.Before = Totals{}
 	if j.ID == "" {

@@ -92,6 +92,7 @@ func (t *runTable) fillSummary(s *Stats) {
 func (t *runTable) fillSummaryLocked(s *Stats) {
 	sums := t.sumsLocked()
 	t.tally.fillStats(s)
+	s.NoFile = t.noFile.total
 	s.Counts = t.counts
 	s.Totals = sums.totals
 	s.Before = t.startTotals

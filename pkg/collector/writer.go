@@ -175,6 +175,7 @@ func (w *writer) run() {
 			finalCheck()
 			if w.idle() {
 				w.writeFinalRecord()
+				w.table.noFile.save(w.dir.Path(), w.table.runningJobs())
 				return
 			}
 		}

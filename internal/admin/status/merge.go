@@ -206,6 +206,7 @@ func addCounts(all *collector.Stats, s collector.Stats) {
 	all.Duplicates += s.Duplicates
 	all.Wanted += s.Wanted
 	all.Foreign += s.Foreign
+	all.NoFile += s.NoFile
 	all.Rejected += s.Rejected
 	all.Vanished += s.Vanished
 	all.Own += s.Own

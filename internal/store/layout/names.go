@@ -48,6 +48,8 @@ const (
 	StreamDir       = "stream"
 	SettlementFile  = "accept.json" // written by "verify --accept"; kept until the collector has committed it
 
+	NoFileCountsFile = "no-file.json" // how many records of running jobs have reached no file
+
 	severalHostsFile = "several-hosts"
 	gitIgnore        = ".gitignore"
 	handlersFileName = "outputs.json"

@@ -141,8 +141,11 @@ func (o *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 			if err != nil {
 				return fmt.Errorf("stop: %w", err)
 			}
-			fmt.Fprintln(stderr, name+": all received records are written")
-			return reportVerdict(stderr, name, c.Summary())
+			stats := c.Summary()
+			if stats.NoFile == 0 {
+				fmt.Fprintln(stderr, name+": all received records are written")
+			}
+			return reportVerdict(stderr, name, stats)
 		}
 	}
 }
@@ -178,6 +181,9 @@ func (o *collectOptions) writeSummary(w io.Writer, name string, c *collector.Col
 	}
 	_ = status.WriteRuns(w, workers, r.Totals)
 	_, _ = io.WriteString(w, r.FormatNotes())
+	if r.NoFile > 0 {
+		fmt.Fprintf(w, "%s: %s\n", name, cli.DescribeNoFile(r.NoFile, r.Dir))
+	}
 	fmt.Fprintf(w, "%s: stopped after %s\n", name, time.Since(r.Started).Round(time.Millisecond))
 }
 

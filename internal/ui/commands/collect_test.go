@@ -339,3 +339,15 @@ func TestNoCredentialInOutput(t *testing.T) {
 	})
 	testutil.Must(t, err)
 }
+
+func TestCollectCountsRecordsThatReachNoFile(t *testing.T) {
+	p, server, dir := startCollector(t, []string{"LOGBRAID_HANDLERS=file://logs/errors.log?level=error"})
+	publish(t, server.Connect(), "logs.etl.w1", `{"msg":"row loaded"}`, `{"msg":"disk full","level":"error"}`)
+	untilFile(t, filepath.Join(dir, "logs", "errors.log"), "disk full")
+	p.Signal(syscall.SIGTERM)
+	p.WaitOK()
+	const want = "1 record reached no file: no file handler matches it; add the handler default://"
+	if got := p.Stderr(); !strings.Contains(got, want) || strings.Contains(got, "all received records are written") {
+		t.Errorf("got:\n%s\nwant %q, and no claim that all are written", got, want)
+	}
+}

@@ -189,6 +189,7 @@ type demoReport struct {
 	Verdict     verdict.Verdict `json:"verdict"`
 
 	file                string // the file that was read back
+	noFile              uint64 // records that no file handler took
 	errorsNote          string // why ErrorGroups may be incomplete
 	usesDefaultHandlers bool   // records went to the files of demo.HandlerURLs
 	readerProgram       string // the program to name in suggested commands; see readerProgram
@@ -201,6 +202,7 @@ func newDemoReport(s *demo.Summary, stats collector.Stats, began time.Time) (*de
 		verdict.Finding{Cause: verdict.Corrupt, Count: s.Disorder},
 		verdict.Finding{Cause: verdict.Unfinished, Count: uint64(stats.Active)},
 	)}
+	r.noFile = stats.NoFile
 	if s.Unread != "" {
 		return r, nil
 	}
@@ -238,6 +240,9 @@ func (r *demoReport) write(out io.Writer) error {
 		row("went wrong", errorLines...)
 	}
 	row("the log", r.describeCounts()...)
+	if r.noFile > 0 {
+		row("", cli.DescribeNoFile(r.noFile, r.Dir))
+	}
 	row("verdict", r.Verdict.String())
 	if r.usesDefaultHandlers {
 		row("look at it", fmt.Sprintf("%[1]s/app.log   %[1]s/orders.jsonl   %[1]s/trades.jsonl", r.Dir))

@@ -26,6 +26,7 @@ func (s *session) buildReport(closeErr error) *report {
 	if !host.Of(s.master).Joined() { // they belong to the job that found the directory free
 		r.Foreign = stats.Collector.Foreign
 	}
+	r.NoFile = stats.Collector.NoFile
 	var buffered map[record.Identity]uint64
 	// Output that a daemon prints after the command has ended does not count as undelivered.
 	ofDaemon := func(id record.Identity, _ uint64) bool {

@@ -38,6 +38,8 @@ type report struct {
 
 	// Foreign counts the records that came without a publisher, as over OTLP. They are in no row.
 	Foreign uint64 `json:"foreign,omitempty"`
+	// NoFile counts the written and foreign records that passed no file handler's filters.
+	NoFile uint64 `json:"no_file,omitempty"`
 
 	ErrorsNote string `json:"errors_partial,omitempty"` // why ErrorGroups may be incomplete
 
@@ -149,6 +151,9 @@ func (r *report) write(out io.Writer) error {
 	if r.Total.Accepted == 0 {
 		fmt.Fprintln(&b, "the command printed nothing; what it writes to files of its own does not reach this log")
 	}
+	if r.NoFile > 0 {
+		fmt.Fprintln(&b, cli.DescribeNoFile(r.NoFile, r.Directory))
+	}
 	if r.ErrorsNote != "" {
 		fmt.Fprintln(&b, r.ErrorsNote)
 	}
@@ -189,6 +194,8 @@ func (r *report) verdictText() string {
 		return r.Verdict.String()
 	case len(r.DirectoryVerdict.Findings) > 0:
 		return "this start is complete; the directory as a whole is " + r.DirectoryVerdict.String()
+	case r.NoFile > 0:
+		return "complete: every accepted record reached the collector"
 	}
 	return "complete: every accepted record is in the log"
 }

@@ -256,8 +256,9 @@ func (s *session) showProgress() (hide func()) {
 	watch := overview.Start(s.Master.Dir, s.began, status.NewReportFunc(s.master.Collector()))
 	stop := s.stderr.ShowProgress(func() string {
 		stats := s.master.Stats()
+		written := stats.Collector.Written - stats.Collector.Before.Written
 		return fmt.Sprintf("embedded: %.0f s, %s in the log, %s in flight\n  %s", time.Since(s.began).Seconds(),
-			formatRecordCount(stats.Collector.Written-stats.Collector.Before.Written), text.FormatCount(stats.Buffered),
+			formatRecordCount(written-min(written, stats.Collector.NoFile)), text.FormatCount(stats.Buffered),
 			strings.Join(watch.View().ProgressLines(), "\n  "))
 	})
 	return func() {

@@ -32,8 +32,11 @@ type ExitPolicy struct {
 func (r *report) writeSummary(out io.Writer, quiet bool) error {
 	var lines []string
 	if !quiet && !r.Unconfirmed {
-		written := r.Total.Written - r.EarlierRuns.Written + r.Foreign
+		written := verdict.SubSat(r.Total.Written-r.EarlierRuns.Written+r.Foreign, r.NoFile)
 		lines = append(lines, formatRecordCount(written)+" in "+shortPath(r.Directory)+r.describeErrorCounts(written))
+		if r.NoFile > 0 {
+			lines = append(lines, cli.DescribeNoFile(r.NoFile, r.Directory))
+		}
 	}
 	lines = append(lines, r.Problems...)
 	if !r.Verdict.Complete() {
