@@ -246,6 +246,9 @@ func (s *seqScanner) readRuns(ctx context.Context, name string, size int64) (fou
 		case err != nil:
 			return found, err
 		case trailer.Scan(line):
+			if !found && line[0] != '{' {
+				continue // text whose message quotes a record, or a record without its beginning: the next line decides
+			}
 			found = true
 			if trailer.Seq > s.maxSeq[string(trailer.Run)] {
 				s.maxSeq[string(trailer.Run)] = trailer.Seq
