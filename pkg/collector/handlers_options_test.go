@@ -5,7 +5,31 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/pkg/record"
 )
+
+func TestUserHandlerGetsWhatPassesBothFilters(t *testing.T) {
+	var got string
+	r := newRigWith(t, Config{Dir: t.TempDir(), Handlers: []string{"json://DIR/app.jsonl"}, Extra: []UserHandler{{
+		Name:       "own",
+		Filter:     record.Filter{Level: record.Warn},
+		FilterExpr: "logger=orders or seq=4",
+		Handle: func(lines Lines) error {
+			got += string(lines)
+			return nil
+		},
+	}}})
+	p := newPublisher("shop", "w1")
+	p.log(1, record.Info, "orders", "a")
+	p.log(1, record.Warn, "orders", "b")
+	p.log(3, record.Warn, "trades", "c")
+	r.enqueue(p, 1, 5)
+	r.commitNext()
+	r.close()
+	if want := p.text(2, 4); got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
 
 func TestWrongHandlerOptionIsOneProblemWithAnExample(t *testing.T) {
 	check := func(cfg Config, want string) {

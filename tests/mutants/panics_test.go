@@ -34,7 +34,8 @@ var panics = []plantedPanic{
 	{"internal/codec/parse", "pipeline.routeToSubpipeline", "line", false},
 	{"internal/codec/parse", "Defaults.startJSON", "raw", false},
 	{"pkg/record", "appendText", "line", true},
-	{"pkg/collector", "groupTally.addDeath", `"poison"`, false}, // strikes at the exit status of the job
+	{"pkg/collector", "groupTally.addDeath", `"poison"`, false},       // strikes at the exit status of the job
+	{"internal/query/filter", "comparisonState.test", "value", false}, // in the filter of app.log
 	{"internal/admin/groups", "reduceToMessage", "r.Msg", true},
 	{"internal/admin/groups", "normalize", "folded", true},
 	{"internal/admin/groups", "Group.title", "g.Text", true},
@@ -102,7 +103,7 @@ func (p plantedPanic) check(t *testing.T, logbraid string) {
 		env := []string{"PLANTED=" + p.function}
 		if args[0] == "run" {
 			env = append(env, "LOGBRAID_ALERT=cat >>alerts.txt", "LOGBRAID_HTTP=127.0.0.1:0",
-				"LOGBRAID_HANDLERS=json://logs/app.jsonl file://logs/app.log otlp://"+receiver.Listener.Addr().String()+"/v1/logs")
+				"LOGBRAID_HANDLERS=json://logs/app.jsonl file://logs/app.log?filter=msg=* otlp://"+receiver.Listener.Addr().String()+"/v1/logs")
 		}
 		return harness.Start(t, harness.Command{Args: append([]string{logbraid}, args...), Dir: dir, Env: env})
 	}
