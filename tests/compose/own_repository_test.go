@@ -37,6 +37,7 @@ func TestOwnRepository(t *testing.T) {
 				t.Errorf("got the container's output %q, want the program's", out)
 			}
 			p.checkMemoryLimit()
+			p.checkHandlerOptions()
 		})
 	}
 }
