@@ -131,7 +131,8 @@ func TestEveryHandlerOptionIsDocumented(t *testing.T) {
 		}
 	}
 	ours, _, _ := strings.Cut(text, "\n### With logrotate") // that table has logrotate's directives
-	if n := strings.Count(ours, "\n| `"); n != len(exampleOptionValues)+len(handler.Kinds) {
+	placeholders := strings.Count(ours, "\n| `{")
+	if n := strings.Count(ours, "\n| `") - placeholders; n != len(exampleOptionValues)+len(handler.Kinds) {
 		t.Errorf("docs/reference/handlers.md has %d rows for %d options and %d kinds", n, len(exampleOptionValues), len(handler.Kinds))
 	}
 	for url := range strings.Lines(strings.Split(text, "```")[1]) {
