@@ -53,7 +53,8 @@ func (w *world) masterRound() {
 	testutil.Must(w.t, err)
 	before := w.glob(w.ledgers, "*.ledger")
 	m := w.master("-n", "3", "--", self)
-	if w.random.IntN(3) > 0 {
+	w.killed = w.random.IntN(3) > 0
+	if w.killed {
 		harness.Until(w.t, "the workers to begin", func() bool { return w.glob(w.ledgers, "*.ledger") == before+3 || m.Exited() })
 		time.Sleep(time.Duration(w.random.IntN(50)) * time.Millisecond) // randomizes the moment of the kill
 		m.Kill()
@@ -79,5 +80,6 @@ func (w *world) lastMaster() {
 	})
 	testutil.Must(w.t, os.WriteFile(filepath.Join(signs, "enough"), nil, 0o600))
 	m.WaitOK()
+	w.checkOutputs()
 	harness.Check(w.t, w.ledgers, checker.Destination{Path: filepath.Join(w.dir, "app.jsonl")})
 }

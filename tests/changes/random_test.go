@@ -29,9 +29,9 @@ var (
 	rounds = flag.Int("rounds", long.Or(16, 5000), "how many times TestRandomChanges changes something")
 )
 
-// Random settings and files change between kills. At the end every accepted record is in the log once and in order, and no
-// loss was reported. Each log gets eight rounds, which its seed reproduces. If TEST_OLD_COMMANDS is set, those older
-// commands start each log.
+// Random settings and files change between kills. At the end every accepted record is in the log once and in order, no
+// loss was reported, and the other files equal a model's. Each log gets eight rounds, which its seed reproduces. If
+// TEST_OLD_COMMANDS is set, those older commands start each log.
 func TestRandomChanges(t *testing.T) {
 	t.Parallel()
 	const each = 8
@@ -71,7 +71,10 @@ type world struct {
 	restored   bool             // that backup was restored
 	delivery   string
 	fsync      string
-	handlers   []string // DIR is the log directory
+	handlers   []string         // DIR is the log directory
+	outputs    []checker.Output // their models
+	history    *handlerHistory
+	killed     bool // the first collector or the master was last ended by a kill
 
 	workers []*harness.Worker
 	prefix  string
@@ -90,22 +93,20 @@ var changes = []change{
 		return nil
 	}},
 	{"sync", func(w *world) error { w.fsync = pick(w, "never", "1s", "always"); return nil }},
-	{"handlers", func(w *world) error {
-		w.handlers = []string{"json://DIR/app.jsonl?keep=100000&rotate=" + pick(w, "100KiB", "1MiB") + "&compress=" + pick(w, "none", "gzip", "zstd")}
-		for _, more := range []string{"file://DIR/app.log", "json://DIR/{worker}/{logger}.jsonl", "json://DIR/problems.jsonl?level=warn"} {
-			if w.random.IntN(2) == 0 {
-				w.handlers = append(w.handlers, more)
-			}
-		}
-		return nil
+	{"handlers", func(w *world) error { w.drawHandlers(); return nil }},
+	{"journal deleted", func(w *world) error {
+		w.loseJournal()
+		return os.RemoveAll(filepath.Join(w.dir, ".logbraid", "journal"))
 	}},
-	{"journal deleted", func(w *world) error { return os.RemoveAll(filepath.Join(w.dir, ".logbraid", "journal")) }},
 	{"directory moved", func(w *world) error {
 		from := w.dir
 		w.dir = filepath.Join(w.t.TempDir(), "logs")
 		return os.Rename(from, w.dir)
 	}},
-	{"state deleted", func(w *world) error { return os.RemoveAll(filepath.Join(w.dir, ".logbraid")) }},
+	{"state deleted", func(w *world) error {
+		w.loseJournal()
+		return os.RemoveAll(filepath.Join(w.dir, ".logbraid"))
+	}},
 	{backUp, func(w *world) error {
 		w.backupPath = filepath.Join(w.t.TempDir(), "state")
 		return copyFiles(filepath.Join(w.dir, ".logbraid"), w.backupPath)
@@ -119,6 +120,7 @@ var changes = []change{
 			return err
 		}
 		w.restored = true
+		w.loseJournal()
 		return copyFiles(w.backupPath, state)
 	}},
 	{"prefix", func(w *world) error { // running workers would publish under a prefix that has no collector
@@ -155,9 +157,14 @@ func pick[V any](w *world, values ...V) V { return values[w.random.IntN(len(valu
 var apps = []string{"etl", "trials", "sweep"}
 
 func newWorld(t *testing.T, seed uint64) *world {
-	return &world{t: t, random: rand.New(rand.NewPCG(seed, 18)), buffers: t.TempDir(), ledgers: t.TempDir(), prefix: "logs",
+	w := &world{t: t, random: rand.New(rand.NewPCG(seed, 18)), buffers: t.TempDir(), ledgers: t.TempDir(), prefix: "logs",
 		commands: cmp.Or(os.Getenv("TEST_OLD_COMMANDS"), filepath.Dir(harness.Program(t, "collector"))), dir: filepath.Join(t.TempDir(), "logs"),
 		secondDir: filepath.Join(t.TempDir(), "logs"), delivery: []string{"direct", "stream"}[seed%2], fsync: "1s", handlers: []string{"json://DIR/app.jsonl"}}
+	w.history = new(handlerHistory)
+	if os.Getenv("TEST_OLD_COMMANDS") == "" { // those may not know the options
+		w.drawHandlers()
+	}
+	return w
 }
 
 // startCollectors starts the collectors with the current settings, and waits until they are collecting.
@@ -256,11 +263,11 @@ func (w *world) log() checker.Destination {
 	return d
 }
 
-// settings returns a command line with the current settings.
+// settings returns the command line for one start with the current settings.
 func (w *world) settings(command ...string) []string {
 	command[0] = filepath.Join(w.commands, command[0])
 	args := append(command, "--dir", w.dir, "--delivery", w.delivery, "--fsync", w.fsync, "--close-timeout", "5m")
-	for _, h := range w.handlers {
+	for _, h := range w.beginPeriod() {
 		args = append(args, "--handler", strings.ReplaceAll(h, "DIR", w.dir))
 	}
 	return args
@@ -270,7 +277,9 @@ func (w *world) settings(command ...string) []string {
 func (w *world) worker() *harness.Worker {
 	w.t.Helper()
 	name := fmt.Sprintf("w%d", w.random.IntN(8))
-	return harness.StartWorker(w.t, name, harness.WorkerSpec{Ledger: w.ledgers, Serve: true, Burst: 20, Every: time.Millisecond, Payload: 60},
+	spec := harness.WorkerSpec{Ledger: w.ledgers, Serve: true, Burst: 20, Every: time.Millisecond, Payload: 60,
+		Levels: []string{"info", "info", "warn"}, Loggers: []string{"etl.load", "etl.sql"}}
+	return harness.StartWorker(w.t, name, spec,
 		harness.PlainEnv(w.server.URL, name, "LOGBRAID_APP="+pick(w, apps...), "LOGBRAID_PREFIX="+w.prefix, "LOGBRAID_OVERFLOW=block", "LOGBRAID_BLOCK_TIMEOUT=10m", "LOGBRAID_BUFFER_DIR="+w.buffers))
 }
 
@@ -306,10 +315,11 @@ func (w *world) round() {
 	}
 	c := pick(w, changes...)
 	w.t.Logf("change: %s", c.what)
-	if c.what == backUp || w.random.IntN(3) == 0 {
-		w.stopOne(w.collector)
-	} else {
+	w.killed = c.what != backUp && w.random.IntN(3) > 0
+	if w.killed {
 		w.collector.Kill()
+	} else {
+		w.stopOne(w.collector)
 	}
 	if w.second != nil {
 		w.second.Kill()
@@ -348,6 +358,7 @@ func (w *world) finish() {
 		time.Sleep(20 * time.Millisecond)
 	}
 	w.stop()
+	w.checkOutputs()
 	harness.CheckExcept(w.t, w.ledgers, w.log(), checker.OutOfOrder) // the collectors may have taken turns, so the order is checked per log, below
 	for _, dir := range []string{w.dir, w.secondDir} {
 		one := checker.Destination{Path: filepath.Join(dir, "app.jsonl")}

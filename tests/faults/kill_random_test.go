@@ -14,6 +14,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/worker/sender"
+	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
@@ -21,7 +22,7 @@ import (
 var seed = flag.Uint64("seed", 1, "decides which process is killed and when, and when the power is cut")
 
 // Workers, collector, server and master are killed under load, one at a time or all at once. Nothing may be lost, written twice, out of
-// order or torn.
+// order or torn, in any file of the handlers that the seed draws.
 func TestKilledUnderLoad(t *testing.T) {
 	t.Parallel()
 	for i := range long.Or(uint64(4), 40) {
@@ -58,6 +59,7 @@ type killRig struct {
 	components map[string]component
 	victims    []string // killed in turn, in an order that the seed chooses
 	cycles     int
+	outputs    []checker.Output
 }
 
 const records = 2000 // per goroutine and cycle
@@ -65,12 +67,12 @@ const records = 2000 // per goroutine and cycle
 func newKillRig(t *testing.T, delivery, layout string, seed uint64) *killRig {
 	r := &killRig{random: rand.New(rand.NewPCG(seed, 3)), group: harness.NewGroup(t)}
 	dir := t.TempDir()
-	handlers, _ := harness.Logs(dir)
 	// Small files and compression, so that kills hit rotations too.
-	handlers[0] += "?rotate=1MiB&keep=100000&compress=" + pick(r, "none", "gzip", "zstd")
-	handlers[1] += "?rotate=700KiB&keep=100000"
+	rotation := "rotate=1MiB&keep=100000&compress=" + pick(r, "none", "gzip", "zstd")
+	handlers, outputs := checker.DrawOutputs(r.random, dir, rotation)
+	r.outputs = outputs
 	fsync, maxBytes := pick(r, "never", "1s", "always"), int64(pick(r, 0, 4<<20)) // a 4 MiB stream fills up repeatedly
-	t.Logf("%s, FSYNC=%s, stream of %d bytes", handlers[0], fsync, maxBytes)
+	t.Logf("%s, FSYNC=%s, stream of %d bytes", handlers, fsync, maxBytes)
 	if layout == "embedded" {
 		r.Rig = harness.Embedded(t, harness.MasterSpec{Dir: dir, Handlers: handlers, FSync: fsync, Delivery: delivery, MaxBytes: maxBytes}, harness.InGroup(r.group))
 		r.names, r.components = []string{"master"}, map[string]component{"master": r.Master}
@@ -82,6 +84,7 @@ func newKillRig(t *testing.T, delivery, layout string, seed uint64) *killRig {
 	for i := range 3 {
 		name := fmt.Sprintf("w%d", i+1)
 		spec := harness.WorkerSpec{Ledger: r.Ledgers, Serve: true, Goroutines: 1 + i%2, Burst: 40, Every: time.Millisecond, Payload: 80,
+			Levels: []string{"info", "info", "info", "info", "warn"}, Loggers: []string{"etl.load", "etl.sql"},
 			FrontEnd: []string{"native", "slog", "logrus"}[i]}
 		r.workers = append(r.workers, harness.StartWorker(t, name, spec, harness.InGroup(r.group),
 			r.Env(name, "LOGBRAID_BUFFER_DIR="+r.Buffers, "LOGBRAID_BATCH_COMPRESSION="+[]string{"none", "s2"}[i%2])))
@@ -155,6 +158,12 @@ func (r *killRig) finish() {
 	}
 	r.WaitDrained()
 	harness.WaitRunsEnded(r.T, r.Collector.Stats)
+	r.Logs = r.Logs[:1] // the ledgers check app.jsonl, and the model derives the other files from it
 	r.Check()
+	lines, err := checker.CheckOutputs(r.Dir, checker.Period{Witness: r.outputs[0].Name, Outputs: r.outputs[1:]})
+	if err != nil {
+		r.T.Errorf("the files differ from the model: %v", err)
+	}
+	r.T.Logf("compared %d lines with the model", lines)
 	r.T.Logf("%d kills of %s", r.cycles, strings.Join(r.victims, ", "))
 }

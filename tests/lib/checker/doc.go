@@ -17,4 +17,6 @@
 //
 // A worker's record has an id, source.goroutine.count, and a payload derived from the id, so that the checker can detect
 // altered records.
+//
+// [CheckOutputs] compares the files of further handlers with a model of their filters, layouts and zones.
 package checker

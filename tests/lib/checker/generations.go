@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"sort"
 	"strconv"
 	"strings"
@@ -21,7 +22,11 @@ var datePrefix = regexp.MustCompile(`^\d{4}-\d\d-\d\d_`)
 
 // Generations lists the files of a log in the order in which they were written: path.000001, path.000002.gz, ..., path.
 // A date before the number is ignored. Files set aside as damaged are not among them.
-func Generations(path string) ([]string, error) {
+func Generations(path string) ([]string, error) { return listGenerations(path, false) }
+
+// listGenerations with skipCopies ignores a compressed file beside its plain one. A kill can leave both, and they stay if the
+// next start no longer has that handler.
+func listGenerations(path string, skipCopies bool) ([]string, error) {
 	all, err := filepath.Glob(escapeGlob(path) + ".*")
 	if err != nil {
 		return nil, fmt.Errorf("list generations of %s: %w", path, err)
@@ -32,9 +37,11 @@ func Generations(path string) ([]string, error) {
 	}
 	var found []generation
 	for _, name := range all {
-		digits := strings.TrimPrefix(name, path+".")
-		digits = datePrefix.ReplaceAllString(digits, "")
-		digits = strings.TrimSuffix(strings.TrimSuffix(digits, ".gz"), ".zst")
+		plain := strings.TrimSuffix(strings.TrimSuffix(name, ".gz"), ".zst")
+		if skipCopies && plain != name && slices.Contains(all, plain) {
+			continue
+		}
+		digits := datePrefix.ReplaceAllString(strings.TrimPrefix(plain, path+"."), "")
 		number, err := strconv.Atoi(digits)
 		if err != nil || len(digits) < 6 {
 			continue
