@@ -37,6 +37,7 @@ func measures() []Measure {
 		{"server-away", "jobs of 4 and of 40 short workers whose server is unreachable", serverAway},
 		{"lone", "the start and the early errors of a worker without a master, beside -release", loneWorker},
 		{"files", "300 active files and 3", manyFiles},
+		{"handler-options", "the writer's CPU time with tz=, layout= and filter=, beside plain text", handlerOptionCosts},
 		{"retention", "a job with 300 loggers and with 30, each with 30 rotated files", retentionCost},
 		{"fleet", "200 workers at 500 records/s each, beside -release", fleetLoad},
 		{"start", "\"logbraid logs --tail 1\" and \"logbraid run -- true\", beside -release", startupCost},
