@@ -56,6 +56,9 @@ func TestEarlyPublisherContinuesInMain(t *testing.T) {
 		if strings.Contains(stored+stderr, cardNumber) {
 			t.Error("the card number is stored or printed")
 		}
+		if strings.Contains(stderr, "cannot close") {
+			t.Errorf("want no error about the early publisher, got:\n%s", stderr)
+		}
 		hasInitRecord := stored
 		if c.entry == "master" && c.server != "external" { // its log did not exist yet
 			hasInitRecord = stderr
