@@ -6,7 +6,7 @@
 //	GET live?FILTERS       server-sent events: new records that pass the filters
 //	GET records?FILTERS    the history: a page of matches, by position (search.go)
 //	GET search?FILTERS     a page of matches by number, with their count and chart (search.go)
-//	GET query?FILTERS      an aggregate of the matches
+//	GET query?FILTERS      an aggregate of the matches (query.go)
 //	GET around?...         the context of a record
 //	GET summary?FILTERS    error groups and fields of the matches (summary.go)
 //	GET counts?FILTERS     the same without the fields, which take most of the time
@@ -87,7 +87,7 @@ func (p *Page) Handler(token string) http.Handler {
 		"/download": p.serveDownload,
 		"/tasks":    p.serveTasks,
 		"/search":   p.scanHandler(newScanLock(), search),
-		"/query":    p.scanHandler(newScanLock(), query),
+		"/query":    p.queryHandler(),
 		"/around":   p.scanHandler(newScanLock(), recordsAround),
 		"/summary":  p.scanHandler(panels, summarize),
 		"/runs":     p.scanHandler(panels, timeline),

@@ -123,7 +123,7 @@ $("times").onsubmit = event => {
 $("toggles").onclick = ({target: {dataset: {panel}}}) => {
   if (panel !== "query") return panel && toggle("hide", panel)
   go(() => {
-    if (hasQuery()) return [...queryKeys, ...sortKeys].forEach(key => state.delete(key))
+    if (hasQuery()) return [...queryKeys, ...sortKeys, "curve"].forEach(key => state.delete(key))
     state.set("func", "count")
     state.set("by", "level")
   })
