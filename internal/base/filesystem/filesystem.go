@@ -22,6 +22,8 @@ type FS interface {
 	BootID(path string) string
 	// SameBoot reports whether boot, an earlier result of BootID for path, is still current.
 	SameBoot(path, boot string) bool
+	// IsNFS reports whether a failed write below path may be reported only by a sync, when its bytes are gone. See [IsNFS].
+	IsNFS(path string) bool
 	// Lock takes an exclusive lock on the lock file at path. It returns ErrLocked if the lock is already held.
 	Lock(path string) (Lock, error)
 }

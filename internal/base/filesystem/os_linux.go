@@ -71,3 +71,9 @@ func CreateInMemory(path string) (*os.File, error) {
 	}
 	return f, nil
 }
+
+func statfsIsNFS(path string) (bool, error) {
+	var st unix.Statfs_t
+	err := unix.Statfs(path, &st)
+	return uint32(st.Type) == unix.NFS_SUPER_MAGIC, err
+}

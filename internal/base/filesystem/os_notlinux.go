@@ -21,3 +21,6 @@ func MayCopyOnWrite(string) bool { return false }
 
 // CreateInMemory is available only on Linux.
 func CreateInMemory(string) (*os.File, error) { return nil, errors.ErrUnsupported }
+
+// statfsIsNFS is implemented only on Linux.
+func statfsIsNFS(string) (bool, error) { return false, nil }

@@ -30,6 +30,7 @@ type disk struct {
 	now           time.Time
 	powerCuts     int    // number of power cuts
 	device        uint64 // device number; a power cut may change it
+	nfs           bool   // a failed sync drops the unsynced bytes, also for readers
 }
 
 // node is a file or directory.
@@ -343,6 +344,8 @@ func (m *mount) Stat(name string) (info filesystem.Info, err error) {
 	})
 	return info, err
 }
+
+func (m *mount) IsNFS(string) bool { return m.disk.nfs }
 
 func (m *mount) BootID(string) string { return fmt.Sprint("boot ", m.disk.powerCuts) }
 

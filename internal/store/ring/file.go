@@ -77,6 +77,7 @@ func newUnmapped(path string, size int, owner Owner) (r *Ring, header []byte, er
 	info.Machine, info.mount = machine.This(), mountOf(filepath.Dir(path))
 	info.mountSession = filesystem.MountSessionID(filepath.Dir(path))
 	r = newRing(info, path)
+	r.reserver = filesystem.ReserverFor(filepath.Dir(path))
 	r.hasChecksums, r.growable = true, owner.UnlimitedBuffer
 	header, err = info.encodeHeader()
 	return r, header, err
@@ -191,7 +192,7 @@ func (s *segment) createFile(start []byte) (err error) {
 		return err
 	}
 	index, lines := s.regionsIn(f)
-	if err := cmp.Or(index.growTo(1), lines.growTo(1)); err != nil {
+	if err := cmp.Or(index.growTo(1, smallSteps), lines.growTo(1, smallSteps), s.reserver.Reserve(f)); err != nil {
 		return err
 	}
 	mem, unmap, err := mapFile(f, int(l.size()))

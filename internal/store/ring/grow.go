@@ -68,7 +68,7 @@ func (r *Ring) segmentsLocked(yield func(*segment, span) bool) {
 
 // growLocked adds a segment whose first record has this ordinal: in a file, or else spilled.
 func (r *Ring) growLocked(ordinal uint64) (*segment, error) {
-	s := &segment{layout: r.info.layout, first: ordinal, filePath: segmentPath(r.Path(), ordinal)}
+	s := &segment{layout: r.info.layout, first: ordinal, filePath: segmentPath(r.Path(), ordinal), reserver: r.headerSegment.reserver}
 	header, fault := r.headerSegment.mem[:staticHeaderSize], r.spillErr
 	if !r.headerSpilled { // a drainer ignores files beyond the header's tail
 		fault = s.createFile(header)
@@ -192,47 +192,4 @@ func findExtraSegments(path string, l layout) ([]*segment, error) {
 	}
 	slices.SortFunc(extra, func(a, b *segment) int { return cmp.Compare(a.first, b.first) })
 	return extra, err
-}
-
-// A region is a range of the file that grows on demand. It is extended by writing zeros, which reserves the disk space
-// and brings in several pages at once, at a third of the cost of page faults. The zero value has no limit.
-type region struct {
-	file      *os.File
-	base      uint64 // offset of the region in the file
-	allocated uint64 // bytes allocated so far
-	size      uint64 // maximum size of the region
-}
-
-// A region starts with one page and doubles, in steps of at most maxGrowStep. Such a step adds about 15 µs to a log call.
-const maxGrowStep = 64 << 10
-
-var zeros [maxGrowStep]byte
-
-// growTo extends the region up to the offset end. Call it before writing there.
-func (r *region) growTo(end uint64) error {
-	for r.allocated < min(end, r.size) {
-		at := r.base + r.allocated
-		step := min(max(r.allocated, pageSize), maxGrowStep)
-		step = min(step-at%pageSize, r.size-r.allocated)
-		if _, err := r.file.WriteAt(zeros[:step], int64(at)); err != nil {
-			return err
-		}
-		r.allocated += step
-	}
-	return nil
-}
-
-// growTo extends the index and the data region to the given sizes.
-func (s *segment) growTo(index, lines uint64) error {
-	if err := s.indexRegion.growTo(index); err != nil {
-		return err
-	}
-	return s.lineRegion.growTo(lines)
-}
-
-// regionsIn returns the segment's regions in f, allocated as far as they are now.
-func (s *segment) regionsIn(f *os.File) (index, lines region) {
-	l := s.layout
-	return region{file: f, base: pageSize, allocated: s.indexRegion.allocated, size: l.dataOffset() - pageSize},
-		region{file: f, base: l.dataOffset(), allocated: s.lineRegion.allocated, size: l.capacity}
 }

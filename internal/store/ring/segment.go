@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
 // A segment is a circular buffer of lines with their index. A bounded ring is one segment. An unlimited one adds
@@ -13,8 +15,9 @@ type segment struct {
 	layout layout
 	first  uint64 // ordinal of the first record appended to it
 
-	filePath string   // of its file; empty: memory only
-	file     *os.File // while it is mapped
+	filePath string              // of its file; empty: memory only
+	file     *os.File            // while it is mapped
+	reserver filesystem.Reserver // follows the writes to file
 
 	mem, index, data        []byte          // nil while it is on disk only
 	end                     uint64          // offset in data after the newest line

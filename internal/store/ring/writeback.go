@@ -1,6 +1,7 @@
 package ring
 
 import (
+	"cmp"
 	"encoding/binary"
 	"os"
 	"path/filepath"
@@ -67,7 +68,7 @@ func (r *Ring) writeBackHeaderLocked() error {
 func (r *Ring) writeCounters(f *os.File) error {
 	counters, _ := binary.Append(nil, binary.NativeEndian, r.counters[:])
 	_, err := f.WriteAt(counters, staticHeaderSize)
-	return err
+	return cmp.Or(err, r.headerSegment.reserver.Reserve(f))
 }
 
 // writeBack writes a spilled segment to its file, and continues there. After an error it is still spilled.
@@ -109,7 +110,7 @@ func (s *segment) overwrite() error {
 	if err == nil {
 		_, err = s.file.WriteAt(s.index[:index.allocated], int64(index.base))
 	}
-	if err != nil {
+	if err := cmp.Or(err, s.reserver.Reserve(s.file)); err != nil {
 		_ = s.file.Truncate(before.Size()) // the collector may need that space
 		return err
 	}

@@ -51,6 +51,9 @@ func (w *Writer) MoveToFile(path string) error {
 	defer f.Close()
 	var mem []byte
 	_, err = f.Write(make([]byte, fileSize)) // not sparse, so that a full disk fails now and not as a fault later
+	if err == nil {
+		err = filesystem.ReserverFor(path).Reserve(f)
+	}
 	if err == nil && w.locksFile {
 		err = lockFile(f)
 	}
