@@ -18,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/wrap/job"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -59,7 +60,9 @@ func (lm *localMode) lead(ctx context.Context, run string) (err error) {
 
 	startCtx, cancelStart := context.WithCancelCause(ctx)
 	defer cancelStart(nil)
-	l.server = &natsServer{publishAddress: l.publishAddress, auth: l.auth, syncAlways: cfg.FSync == "always", onStartError: cancelStart}
+	policy, _ := logdir.ParseSyncPolicy(cfg.FSync) // already validated
+	syncAlways := policy.For(filesystem.OS{}, m.stateDir.streamStoreDir()) == logdir.SyncAlways
+	l.server = &natsServer{publishAddress: l.publishAddress, auth: l.auth, syncAlways: syncAlways, onStartError: cancelStart}
 	l.server.hubURLs, _ = hubServers(cfg.Hub) // already validated
 	l.server.host, l.server.port, _ = cfg.listenAddress()
 	if l.server.port == 0 {

@@ -69,6 +69,7 @@ func Open(ctx context.Context, path string, o Options) (*Dir, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open log directory: %w", err)
 	}
+	o.Sync = o.Sync.For(o.FS, absolute)
 	d := &Dir{opts: o, path: absolute, files: map[string]*File{}, sweepInterval: sweepInterval}
 	d.unswept = map[string]FileOptions{}
 	if err := d.start(ctx); err != nil {

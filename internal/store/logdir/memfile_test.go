@@ -238,6 +238,12 @@ func (h *memHandle) Sync() error {
 		// them. Truncations are file system metadata, and stay pending.
 		h.mount.disk.mu.Lock()
 		h.node.changes = slices.DeleteFunc(h.node.changes, func(c change) bool { return !c.truncate })
+		if h.mount.disk.nfs {
+			h.node.data = slices.Clone(h.node.stable)
+			for _, c := range h.node.changes {
+				h.node.apply(c)
+			}
+		}
 		h.mount.disk.mu.Unlock()
 	}
 	return err
