@@ -1,6 +1,7 @@
 package embedded
 
 import (
+	"bytes"
 	"cmp"
 	"io"
 	"os"
@@ -39,14 +40,32 @@ func (c localConsole) accepts(line []byte) bool {
 	return passes
 }
 
+// completeLine returns the line of a record's body, without its newline.
+func completeLine(id record.Identity, body []byte) []byte {
+	line := wire.AppendSeqEnd(wire.AppendTrailer(slices.Clone(body), id), 0)
+	return line[:len(line)-len("\n")]
+}
+
+// noteFilteredFailure sets failureFiltered if body is the record with Main's error, and no console accepts it. Main then
+// prints the error itself, so that the program does not fail silently.
+func (m *Master) noteFilteredFailure(consoles []localConsole, id record.Identity, body []byte) {
+	if !bytes.Contains(body, []byte(`"logger":"","msg":"`+wire.MsgProgramFailed+`"`)) {
+		return
+	}
+	line := completeLine(id, body)
+	m.consoleMu.Lock()
+	defer m.consoleMu.Unlock()
+	accepted := slices.ContainsFunc(consoles, func(c localConsole) bool { return c.accepts(line) })
+	m.failureFiltered.Store(!accepted)
+}
+
 // printToConsole prints a record on standard error, as the text of the first console that accepts it.
 func (m *Master) printToConsole(consoles []localConsole, id record.Identity, body []byte) {
 	var out io.Writer = os.Stderr
 	if m.stderrGoesToOwnLog() {
 		out = publisher.Unlogged(os.Stderr)
 	}
-	line := wire.AppendSeqEnd(wire.AppendTrailer(slices.Clone(body), id), 0)
-	line = line[:len(line)-len("\n")]
+	line := completeLine(id, body)
 	m.consoleMu.Lock()
 	defer m.consoleMu.Unlock()
 	for _, c := range consoles {

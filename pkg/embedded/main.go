@@ -116,7 +116,8 @@ func (m *Master) main(run func(context.Context, *Master) error, awaitEarlyRuns f
 	}
 	m.ownPublisher.Logger("").Error(bridge.MsgProgramFailed, ending.WithHost(ending.LocalHost(), slog.Any("error", err))...)
 	reason := redactor.ErrorText(err)
-	if len(m.cfg.localConsoles()) == 0 && !stderrIsLogged() {
+	onConsole := len(m.cfg.localConsoles()) > 0 && !m.failureFiltered.Load()
+	if !onConsole && !stderrIsLogged() {
 		fmt.Fprintln(os.Stderr, bridge.MsgProgramFailed+":", reason)
 	}
 	m.setJobExitStatus(1, slog.String("error", reason)) // the stack, if it has one, is in the record above

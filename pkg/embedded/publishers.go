@@ -63,6 +63,7 @@ func (m *Master) openPublisher(name string, base publisher.Config) (*publisher.P
 	bridge.IntakeOf(p).WatchExit(m.endJobAtExit)
 	if consoles := m.cfg.localConsoles(); len(consoles) > 0 {
 		bridge.IntakeOf(p).WatchWarnings(func(_ record.Level, body []byte) {
+			m.noteFilteredFailure(consoles, p.Identity(), body)
 			if !m.mode().hasConsole() {
 				m.printToConsole(consoles, p.Identity(), body)
 			}

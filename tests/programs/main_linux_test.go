@@ -168,6 +168,23 @@ func TestMainLogsLocallyWithListenOrOwnToken(t *testing.T) {
 	c.equal("exit code with a bad setting", c.startScenario("ok").Wait(), 2)
 }
 
+func TestMainPrintsItsErrorOnceBehindFilteredConsole(t *testing.T) {
+	t.Parallel()
+	for _, location := range []logLocation{ownLog, sharedLog} {
+		t.Run(string(location), func(t *testing.T) {
+			c := newCell(t, entry{launcher: "main", location: location})
+			c.prepare()
+			env := slices.Clip(c.env)
+			for _, options := range []string{"logger=orders", "filter=tenant=acme", "level=error&filter=error=*table"} {
+				c.env = append(env, "LOGBRAID_HANDLERS=default:// console://stderr?"+options)
+				p := c.startScenario("error")
+				c.equal("exit code with "+options, p.Wait(), 1)
+				c.equal("reasons with "+options+" in "+p.Stderr(), strings.Count(p.Stderr(), "no table"), 1)
+			}
+		})
+	}
+}
+
 func TestTasksOfRemoteMasterAreListed(t *testing.T) {
 	c := newCell(t, entry{launcher: "main", location: remoteLog})
 	c.prepare()
