@@ -72,6 +72,43 @@ func TestUserStreamWithOtherNameOrSubjectsIsLeftAlone(t *testing.T) {
 	})
 }
 
+func TestUserStreamWithPartOfTheSubjects(t *testing.T) {
+	for name, start := range map[string]func(*sharedServer){
+		"no_ack": func(s *sharedServer) { s.start("direct") },
+		"no_ack, partitions": func(s *sharedServer) {
+			s.mapPartitions()
+			s.start("direct", takeBothPartitions)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulateSharedServer(t, func(s *sharedServer) {
+				s.create(jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"*.*.audit"}, NoAck: true})
+				testutil.Must(s, s.js.Conn().Publish("shop.eu.audit", []byte(`{"msg":"order"}`)))
+				start(s)
+				s.runJob()
+				s.expectBypassErrors(30*time.Second, 0)
+				s.expectCompleteLog(20)
+				s.expectStored("LOGS", "order", 1)
+			})
+		})
+	}
+	t.Run("acknowledging", func(t *testing.T) {
+		simulateSharedServer(t, func(s *sharedServer) {
+			s.create(jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.*.*"}})
+			s.expectRefusal(collector.Config{Apps: []string{"etl"}}, ownStreamSteps)
+		})
+	})
+}
+
+func TestUserStreamWithAllSubjectsIsRefusedDespiteNoAck(t *testing.T) {
+	simulateSharedServer(t, func(s *sharedServer) {
+		s.create(obviousStream())
+		s.runJob()
+		s.edit("LOGS", func(c *jetstream.StreamConfig) { c.NoAck = true })
+		s.expectRefusal(collector.Config{}, ownStreamSteps)
+	})
+}
+
 func TestAdviceToRestartForCollectorStream(t *testing.T) {
 	simulateSharedServer(t, func(s *sharedServer) {
 		s.start("direct")

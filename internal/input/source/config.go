@@ -152,6 +152,19 @@ func (o StreamOptions) checkLosslessSettings(c, want jetstream.StreamConfig) err
 	return settingsError(c, want, reasons)
 }
 
+// conflicts reports whether a stream, under a name that workers trust, may have taken records of these subjects from the log.
+//
+// One with no_ack cannot take any now. If its subjects cover ours, or ours cover one of them, it is meant for the records, and
+// may have acknowledged them earlier. A subject such as *.audit.> only happens to intersect ours.
+func conflicts(c jetstream.StreamConfig, subjects []string) bool {
+	if !c.NoAck {
+		return overlap(c.Subjects, subjects)
+	}
+	return slices.ContainsFunc(c.Subjects, func(a string) bool {
+		return slices.ContainsFunc(subjects, func(b string) bool { return covers(a, b) || covers(b, a) })
+	})
+}
+
 // overlap reports whether a message could match both lists of subjects.
 func overlap(some, others []string) bool {
 	return slices.ContainsFunc(some, func(a string) bool {

@@ -50,7 +50,7 @@ func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 			found = st.CachedInfo()
 			usage, err = s.fetchUsage(ctx)
 			usage.readByThisLog = usage.readByThisLog || s.annotate != nil
-			relevant = usage.readByThisLog || isClosed(found.Config) || overlap(found.Config.Subjects, s.config.Subjects)
+			relevant = usage.readByThisLog || isClosed(found.Config) || conflicts(found.Config, s.config.Subjects)
 			if relevant {
 				err = errors.Join(err, usage.busyErr)
 			}
