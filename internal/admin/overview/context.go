@@ -16,27 +16,40 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// ReadRecordContext calls show for a record and for n records of its run on each side. The record of a worker's death is not part of
+// A RecordContext is a record, marked by Match, and the records around it.
+type RecordContext struct {
+	Records []reader.Result
+	Process *Process // the record's process, if Records has those of other processes too; otherwise nil
+}
+
+// ReadRecordContext calls show for each record that ReadContext finds.
+func ReadRecordContext(ctx context.Context, log *reader.Log, ref reader.Ref, n int, show func(reader.Result) error) error {
+	c, err := ReadContext(ctx, log, ref, n)
+	for i := 0; err == nil && i < len(c.Records); i++ {
+		err = show(c.Records[i])
+	}
+	return err
+}
+
+// ReadContext returns a record and n records of its run on each side. The record of a worker's death is not part of
 // the dead run, so its context is the last 2n records of the dead run instead. The same applies to the death of a job, and
 // to the death or task of one of the processes that share a run.
-func ReadRecordContext(ctx context.Context, log *reader.Log, ref reader.Ref, n int, show func(reader.Result) error) error {
+func ReadContext(ctx context.Context, log *reader.Log, ref reader.Ref, n int) (RecordContext, error) {
 	var found []reader.Result
 	err := log.Around(ctx, ref, n, func(f reader.Result) error {
 		f.Line = slices.Clone(f.Line)
 		found = append(found, f)
 		return nil
 	})
-	if i := slices.IndexFunc(found, func(f reader.Result) bool { return f.Match }); err == nil && i >= 0 {
-		var last []reader.Result
-		last, err = recordsBeforeEnding(ctx, log, found[:i+1+distanceToExit(found[i:])], 2*n)
-		if last != nil {
-			found = last
-		}
+	i := slices.IndexFunc(found, func(f reader.Result) bool { return f.Match })
+	if err != nil || i < 0 {
+		return RecordContext{Records: found}, err
 	}
-	for i := 0; err == nil && i < len(found); i++ {
-		err = show(found[i])
+	last, err := recordsBeforeEnding(ctx, log, found[:i+1+distanceToExit(found[i:])], 2*n)
+	if err != nil || last != nil {
+		return RecordContext{Records: last}, err
 	}
-	return err
+	return RecordContext{Records: found, Process: processAmongOthers(found[i], found)}, nil
 }
 
 // distanceToExit returns how many records after a printed crash, which is own[0], a wrapper has logged its Go worker's

@@ -11,5 +11,6 @@
 //	availability.go        which of those pages answer
 //	remote_verify.go       verifying a log through its page, on both sides
 //	context.go             the records around an error or a death
+//	context_process.go     the earlier records of its process, where several share a run
 //	jobs.go                job endings, durations and open tasks as text
 package overview

@@ -27,10 +27,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-const (
-	contextRecords = 5
-	verifyTimeout  = 3 * time.Second // limits the verification that precedes "nothing went wrong"
-)
+const verifyTimeout = 3 * time.Second // limits the verification that precedes "nothing went wrong"
 
 // Options control which groups are shown, and how.
 type Options struct {
@@ -329,7 +326,7 @@ func (l *lister) showGroup(ctx context.Context) error {
 			text.Printable(g.App), text.Printable(strings.Join(g.Workers, " ")), text.Printable(strings.Join(g.Runs, " ")),
 			fmt.Sprintf(program.RewriteCommands(`all its records: "logbraid logs --group %s" on the same log`), g.ID))
 	}
-	return overview.ReadRecordContext(ctx, l.log, g.ExampleRef(), contextRecords, l.Show)
+	return l.showContext(ctx, g.ExampleRef())
 }
 
 // An appTracker detects whether a log has several apps besides logbraid's own.
