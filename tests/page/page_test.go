@@ -130,6 +130,7 @@ func TestStatusPageOfRunningMaster(t *testing.T) {
 	b.until(`document.querySelector("#around .here")?.textContent.includes("the newest")`)
 	b.until(`document.querySelector("#around").textContent.includes("order placed")`)
 	b.click("#close")
+	b.until(`!location.hash.includes("seq=")`)
 	b.click(".group.warn")
 	b.awaitText("#live-note", "3 records")
 	b.until(`!document.querySelector("body img, body script")`)

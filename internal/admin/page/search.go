@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/histogram"
-	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
@@ -66,26 +65,6 @@ func intParam(r *http.Request, name string, fallback int) (int, error) {
 		return 0, errors.New(name + ": not a number of records")
 	}
 	return n, nil
-}
-
-// recordsAround returns the context of the record that the parameters run, seq and time identify.
-func recordsAround(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
-	seq, seqErr := strconv.ParseUint(r.URL.Query().Get("seq"), 10, 64)
-	at, timeErr := time.Parse(time.RFC3339Nano, r.URL.Query().Get("time"))
-	if seqErr != nil || timeErr != nil || req.Filter.Run == "" {
-		return nil, errors.New("run, seq and time must identify a record")
-	}
-	lines := []displayRecord{}
-	ref := reader.Ref{Time: at, Run: req.Filter.Run, Seq: seq}
-	err := overview.ReadRecordContext(r.Context(), log, ref, 10, func(f reader.Result) error {
-		if f.Notice == "" {
-			l := newDisplayRecord(f.Line, math.MaxInt, nil)
-			l.IsTarget = f.Match
-			lines = append(lines, l)
-		}
-		return nil
-	})
-	return lines, err
 }
 
 // recordPage is a page of the history.

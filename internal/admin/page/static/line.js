@@ -1,9 +1,9 @@
-// One record as a line of the log, and the dialog with its context.
+// One record as a line of the log.
 
 import {prefixApp, withApp} from "./apps.js"
-import {$, ask, button, make, visible} from "./dom.js"
+import {button, make, visible} from "./dom.js"
 import {counted, cut, day, kind, wall} from "./format.js"
-import {go, hasMatches, jobField, parameters, pick, recordKeys, showOne, state, writeAddress} from "./state.js"
+import {go, hasMatches, jobField, openContext, pick, state} from "./state.js"
 
 // searched returns an expression for the words and quoted texts of the search, or nothing.
 export function searched() {
@@ -57,7 +57,7 @@ export function line(r, {whole, words, columns = []}) {
   }
   e.day = day(r.time)
   e.tabIndex = -1
-  e.onclick = () => { if (!String(getSelection())) around(r) }
+  e.onclick = () => { if (!String(getSelection())) openContext(r) }
   return e
 }
 
@@ -91,28 +91,3 @@ export function move(log, step) {
   next?.focus({preventScroll: true})
   next?.scrollIntoView({block: "nearest"})
 }
-
-export function around(record) {
-  const log = $("around-log"), say = text => log.replaceChildren(make("p", "note", text))
-  for (const key of recordKeys) state.set(key, record[key])
-  writeAddress()
-  say("Searching ...")
-  if (!$("around").open) $("around").showModal()
-  log.focus() // not a button: the key that has opened the dialog would press it
-  ask(log, "around?" + parameters(recordKeys), {fail: say, show: records => {
-    if (!records.length) return say("This record is no longer in the log files.")
-    align(log, records, {anew: true})
-    log.replaceChildren(...records.map(r => line(r, {whole: true})))
-    dates(log)
-    log.querySelector(".here")?.focus()
-    $("whole-run").value = records[0].run // of a death, that is the dead run
-  }})
-}
-
-$("around").onclose = () => {
-  if ($("around").open) return
-  for (const key of recordKeys) state.delete(key)
-  writeAddress()
-}
-
-$("whole-run").onclick = ({target}) => showOne("inrun", target.value)

@@ -2,16 +2,18 @@
 //
 //   state.js     filters and columns, in the address
 //   verdict.js   the headline
-//   records.js   the log; line.js has one record, and its context
+//   records.js   the log; line.js has one record
+//   context.js   the records around one
 //   panels.js    the data for chart.js, timeline.js and side.js
 //   query.js     aggregates
 //   tasks.js     the open tasks
 //   apps.js, dom.js, format.js, zone.js
 
 import {addWorkers} from "./apps.js"
+import {refreshContext} from "./context.js"
 import {$, ask, button, visible} from "./dom.js"
 import {clock, counted, day, iso} from "./format.js"
-import {around, move} from "./line.js"
+import {move} from "./line.js"
 import {onView, refreshPanels} from "./panels.js"
 import {hasQuery, refreshQuery} from "./query.js"
 import {jump, listen, pause, search, tend} from "./records.js"
@@ -24,8 +26,7 @@ let shownRecords, shownFilter
 
 function refresh(again) {
   showToolbar()
-  if (state.has("seq")) around(Object.fromEntries(state))
-  else $("around").close()
+  refreshContext()
   if (!mode()) return
   const records = mode() + withColumns()
   if (records !== shownRecords || again) {

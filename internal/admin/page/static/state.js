@@ -7,6 +7,8 @@ export const timeKeys = ["since", "until"], queryKeys = ["func", "by", "every"],
 export const chipKeys = ["group", "text", "worker", "logger", "where", "app", "grep", "related"]
 const filterKeys = ["filter", "level", "job", ...timeKeys, ...chipKeys]
 
+export const contextKeys = [...recordKeys, "process"]
+
 export const jobField = "logbraid_job"
 export const localZone = Intl.DateTimeFormat().resolvedOptions().timeZone
 
@@ -41,7 +43,7 @@ export function selection() {
 
 export const withColumns = () => new URLSearchParams([...selection(), ...parameters("column")])
 
-export const writeAddress = (how = "replaceState") => history[how](null, "", location.pathname + location.search + (state.size ? "#" + state : ""))
+const writeAddress = (how, entry = null) => history[how](entry, "", location.pathname + location.search + (state.size ? "#" + state : ""))
 
 // follow calls back now, and whenever the state has changed.
 export function follow(callback) {
@@ -59,9 +61,26 @@ export function go(change, again) {
   const before = String(state)
   change()
   if (!state.has("inrun")) state.delete("inpid") // a pid means nothing outside its run
-  for (const key of recordKeys) state.delete(key)
+  for (const key of contextKeys) state.delete(key)
   if (String(state) !== before) writeAddress("pushState")
   changed(again)
+}
+
+// openContext shows a record's context. The dialog is one step in the browser's history, however many records it then shows.
+export function openContext(record, ofProcess = state.has("process")) {
+  const wasOpen = state.has("seq")
+  for (const key of recordKeys) state.set(key, record[key])
+  set("process", ofProcess ? "1" : "")
+  if (wasOpen) writeAddress("replaceState", history.state)
+  else writeAddress("pushState", {openedContext: true})
+  changed()
+}
+
+// closeContext takes that step back. A context that a link has opened has no such step.
+export function closeContext() {
+  for (const key of contextKeys) state.delete(key)
+  if (history.state?.openedContext) history.back()
+  else writeAddress("replaceState")
 }
 
 export const toggle = (key, value) => go(() => state.has(key, value) ? state.delete(key, value) : state.append(key, value))
@@ -74,7 +93,7 @@ export const showOnly = (filter, since = "") => go(() => {
   state.set("mode", "history")
 }, true)
 
-// showOne replaces all but the layout with one job or run.
+// showOne replaces all but the layout with one filter, such as a job or a run.
 export const showOne = (key, id) => go(() => {
   for (const key of new Set(state.keys())) if (!["column", "hide", "tall", "tz"].includes(key)) state.delete(key)
   state.set(key, id)
