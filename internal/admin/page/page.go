@@ -4,6 +4,7 @@
 //	GET /                  the page: the files of static/, where page.js lists the scripts
 //	GET view               server-sent events, one per second: the verdict and recent activity, unfiltered (live.go)
 //	GET live?FILTERS       server-sent events: new records that pass the filters
+//	GET hints?FILTERS      notes on names in the filters that the newest records lack (hints.go)
 //	GET records?FILTERS    the history: a page of matches, by position (search.go)
 //	GET search?FILTERS     a page of matches by number, with their count and chart (search.go)
 //	GET query?FILTERS      an aggregate of the matches (query.go)
@@ -89,6 +90,7 @@ func (p *Page) Handler(token string) http.Handler {
 		"/search":   p.scanHandler(newScanLock(), search),
 		"/query":    p.queryHandler(),
 		"/around":   p.scanHandler(newScanLock(), recordsAround),
+		"/hints":    p.scanHandler(newScanLock(), liveHints),
 		"/summary":  p.scanHandler(panels, summarize),
 		"/runs":     p.scanHandler(panels, timeline),
 		"/jobs":     p.scanHandler(newScanLock(), jobs),

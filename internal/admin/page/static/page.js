@@ -4,6 +4,7 @@
 //   verdict.js   the headline
 //   records.js   the log; line.js has one record
 //   context.js   the records around one
+//   hints.js     notes on the filters of a live page
 //   panels.js    the data for chart.js, timeline.js and side.js
 //   query.js     aggregates
 //   tasks.js     the open tasks
@@ -13,6 +14,7 @@ import {addWorkers} from "./apps.js"
 import {refreshContext} from "./context.js"
 import {$, ask, button, visible} from "./dom.js"
 import {clock, counted, day, iso} from "./format.js"
+import {refreshHints} from "./hints.js"
 import {move} from "./line.js"
 import {onView, refreshPanels} from "./panels.js"
 import {hasQuery, refreshQuery} from "./query.js"
@@ -34,6 +36,7 @@ function refresh(again) {
     else search()
   }
   shownRecords = records
+  refreshHints()
   refreshPanels(again)
   refreshQuery(again)
 }
@@ -175,5 +178,6 @@ watch(view => {
   known = true
   addWorkers(view.workers || [])
   onView()
+  refreshHints()
   refreshTasks(view)
 })

@@ -9,12 +9,13 @@ const log = $("live"), lines = $("lines")
 const page = 200 // records of one request
 const keep = 2000, keepLive = 500 // lines in the document
 
-let source, paused = false // of the live tail
+let source, paused = false, matched = false // of the live tail
 const more = {earlier: false, later: false} // of a search: the log goes on before the lines, after them
 let stuck = true // to the end
 let scrolled = 0, height = 0 // of the log, when last seen
 
 export const isFollowing = () => Boolean(source) && !paused
+export const hasMatched = () => matched
 
 const shownLines = () => lines.querySelectorAll(".line")
 const scrollToEnd = () => { log.scrollTop = log.scrollHeight }
@@ -103,7 +104,7 @@ function fill() {
 export function listen() {
   cancel(log)
   source?.close()
-  paused = false
+  paused = matched = false
   const stream = source = new EventSource("live?" + withColumns())
   let anew
   showMode()
@@ -120,6 +121,7 @@ export function listen() {
     if (skipped) lines.append(make("div", "note", `-- ${count(skipped)} records skipped: too many for the live tail --`))
     if (missed || skipped) note("live-note", "live · lines with -- mark skipped records; narrow the search, or show the history")
     lines.append(...render(records, anew))
+    if (records.length) matched = true
     anew = false
     while (lines.childElementCount > keepLive) lines.firstElementChild.remove()
     dates(lines)
