@@ -169,8 +169,8 @@ function onPartsChanged() {
 }
 
 let known = false, missingParts = ""
-follow(refresh)
-watch(view => {
+
+function showView(view) {
   if (!known) setDefaultMode(view.finished ? "history" : "live")
   const missing = String(view.missing_parts || "")
   if (missing !== missingParts) onPartsChanged()
@@ -180,4 +180,13 @@ watch(view => {
   onView()
   refreshHints()
   refreshTasks(view)
-})
+}
+
+function start() {
+  follow(refresh)
+  watch(showView)
+}
+
+// All tabs share the browser's six connections to a server, so one that opens in the background waits until it is seen.
+if (document.hidden) document.addEventListener("visibilitychange", start, {once: true})
+else start()
