@@ -55,6 +55,7 @@ export function line(r, {whole, words, columns = []}) {
       e.classList.toggle("flipped")
     }), make("pre", "stack", marked(stack, words)))
   }
+  e.record = r
   e.day = day(r.time)
   e.tabIndex = -1
   e.onclick = () => { if (!String(getSelection())) openContext(r) }

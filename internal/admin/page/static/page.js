@@ -2,7 +2,7 @@
 //
 //   state.js     filters and columns, in the address
 //   verdict.js   the headline
-//   records.js   the log; line.js has one record
+//   records.js   the log; line.js has one record, and copy.js its text for the clipboard
 //   context.js   the records around one
 //   hints.js     notes on the filters of a live page
 //   panels.js    the data for chart.js, timeline.js and side.js
@@ -12,6 +12,7 @@
 
 import {addWorkers} from "./apps.js"
 import {refreshContext} from "./context.js"
+import {copyRecords} from "./copy.js"
 import {$, ask, button, visible} from "./dom.js"
 import {clock, counted, day, iso} from "./format.js"
 import {refreshHints} from "./hints.js"
@@ -132,6 +133,7 @@ $("toggles").onclick = ({target: {dataset: {panel}}}) => {
     state.set("by", "level")
   })
 }
+document.addEventListener("copy", copyRecords)
 document.addEventListener("click", ({target}) => closeMenus(target.download === "" ? null : target))
 
 // The keys are those of less.
