@@ -12,6 +12,7 @@
 //	GET summary?FILTERS    error groups and fields of the matches (summary.go)
 //	GET counts?FILTERS     the same without the fields, which take most of the time
 //	GET runs?FILTERS       workers and runs of the matches
+//	GET period?FILTERS     since and until as absolute times (period.go)
 //	GET jobs               the jobs of the log
 //	GET tasks              the oldest open tasks, fetched from the workers (tasks.go)
 //	GET endings?FILTERS    the jobs that failed, were killed or died, as sentences
@@ -91,6 +92,7 @@ func (p *Page) Handler(token string) http.Handler {
 		"/query":    p.queryHandler(),
 		"/around":   p.scanHandler(newScanLock(), recordsAround),
 		"/hints":    p.scanHandler(newScanLock(), liveHints),
+		"/period":   p.scanHandler(newScanLock(), resolvePeriod),
 		"/summary":  p.scanHandler(panels, summarize),
 		"/runs":     p.scanHandler(panels, timeline),
 		"/jobs":     p.scanHandler(newScanLock(), jobs),

@@ -97,7 +97,8 @@ function listJobs() {
   ask(select, "jobs", {quiet: true, fail: problem => { select.title = problem }, show: jobs => {
     select.listed = Date.now()
     select.length = 2
-    select.append(...jobs.map(job => new Option([`Job ${job.number}`, clock(job.started, 16), visible(brief(job.command || job.apps.slice(0, 3).join(", "))),
+    select.append(...jobs.map(job => new Option([`Job ${job.number}`, visible(job.id), clock(job.started, 16),
+      visible(brief(job.command || job.apps.slice(0, 3).join(", "))),
       visible(job.status), job.duration, job.errors && counted(job.errors, "error")].filter(Boolean).join(" · "), job.id)))
     choose(select, state.get("job") || "")
   }})
@@ -123,7 +124,10 @@ $("times").onclick = ({target}) => {
 $("times").onsubmit = event => {
   event.preventDefault()
   closeMenus(null)
-  go(() => setTimes(...timeKeys.map(key => event.target.elements[key].value)))
+  const typed = Object.fromEntries(timeKeys.map(key => [key, event.target.elements[key].value.trim()]))
+  const apply = ({since = "", until = ""}) => go(() => setTimes(since, until))
+  const url = `period?${new URLSearchParams(typed)}&${parameters("tz")}`
+  ask($("times"), url, {show: apply, fail: () => apply(typed)}) // the search then shows what is wrong with them
 }
 $("toggles").onclick = ({target: {dataset: {panel}}}) => {
   if (panel !== "query") return panel && toggle("hide", panel)
