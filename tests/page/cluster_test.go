@@ -70,7 +70,7 @@ func TestStatusPageOfCluster(t *testing.T) {
 	b.until(`document.querySelectorAll("#live .line").length === 1`)
 	b.click("#live .line time")
 	b.awaitText("#around", "opening the table of w5")
-	b.click("#close")
+	b.closeContext()
 
 	testutil.Must(t, workers[2].Close(testutil.Context(t)))
 	stopThird()

@@ -129,8 +129,7 @@ func TestStatusPageOfRunningMaster(t *testing.T) {
 	b.click("#live .line:last-child time")
 	b.until(`document.querySelector("#around .here")?.textContent.includes("the newest")`)
 	b.until(`document.querySelector("#around").textContent.includes("order placed")`)
-	b.click("#close")
-	b.until(`!location.hash.includes("seq=")`)
+	b.closeContext()
 	b.click(".group.warn")
 	b.awaitText("#live-note", "3 records")
 	b.until(`!document.querySelector("body img, body script")`)
@@ -159,6 +158,13 @@ func (b tab) awaitText(selector, text string) {
 func (b tab) click(selector string) {
 	b.t.Helper()
 	b.until(fmt.Sprintf(`(e => e && !e.click())(document.querySelector(%q))`, selector))
+}
+
+// closeContext closes the dialog, and waits for the step back in the browser's history.
+func (b tab) closeContext() {
+	b.t.Helper()
+	b.click("#close")
+	b.until(`!location.hash.includes("seq=")`)
 }
 
 // search types into the search box. The driver sends the slash as text even though the page has taken its key.

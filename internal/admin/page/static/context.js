@@ -21,7 +21,7 @@ function enableButtons(enabled) {
 }
 
 function show(records) {
-  const target = records.find(r => r.match)
+  const target = records.find(r => r.match) || records.at(-1) // a printed crash may be represented by its ending
   if (!target) return say("This record is no longer in the log files.")
   align(log, records, {anew: true})
   log.replaceChildren(...records.map(r => line(r, {whole: true})))
@@ -36,7 +36,7 @@ function show(records) {
   $("whole-run").onclick = () => showOne("inrun", records[0].run) // of a death, that is the dead run
   $("moment").onclick = () => showOne("until", justAfter(target.time))
   enableButtons(true)
-  log.querySelector(".here").focus()
+  log.querySelectorAll(".line")[records.indexOf(target)].focus()
 }
 
 // refreshContext shows the context that the state names, or closes the dialog.
