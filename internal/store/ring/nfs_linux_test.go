@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -22,7 +23,6 @@ type nfsRig struct {
 	*spillRig
 	quotaFull bool
 	files     map[string]*serverFile
-	syncs     int
 }
 
 type serverFile struct {
@@ -39,7 +39,6 @@ func newNFSRig(t *testing.T, size int, unlimited bool) *nfsRig {
 }
 
 func (g *nfsRig) sync(f *os.File) error {
-	g.syncs++
 	stored := g.flush(f.Name())
 	err := stored.err
 	stored.err = nil
@@ -89,7 +88,7 @@ func (g *nfsRig) readPages(f *os.File) map[int64][]byte {
 
 // The quota fills and empties at random, while the owner appends and delivers.
 func TestFullQuotaOnNFSLosesNoRecord(t *testing.T) {
-	for seed := range uint64(8) {
+	for seed := range long.Or[uint64](4, 32) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 7))
 			size, unlimited := 2<<20, seed%2 == 0
@@ -126,9 +125,14 @@ func TestFullQuotaOnNFSLosesNoRecord(t *testing.T) {
 
 func TestBurstOnNFSSyncsRarely(t *testing.T) {
 	g := newNFSRig(t, 16<<20, false)
+	syncs := 0
+	g.ring.reserver = func(*os.File) error {
+		syncs++
+		return nil
+	}
 	g.add(20_000, 100, 100)
-	if g.syncs == 0 || g.syncs > 24 {
-		t.Errorf("got %d syncs for %d bytes, want two for each doubling of a region", g.syncs, len(g.held))
+	if syncs == 0 || syncs > 24 {
+		t.Errorf("got %d syncs for %d bytes, want two for each doubling of a region", syncs, len(g.held))
 	}
 }
 
