@@ -61,9 +61,6 @@ func (lm *localMode) join(ctx context.Context, holder filesystem.LockHolder, hel
 	refused := func(reason string) error {
 		return runningError(m.cfg.Dir, fmt.Errorf("%s has %s, and %s", holder, m.stateDir.logDir, reason))
 	}
-	if held && holder.OnOtherMachine() {
-		return false, refused("only jobs on its machine can share it: send this job's records there with LOGBRAID_JOIN")
-	}
 	m.jobID = wire.NewRunID()
 	settings, published := m.stateDir.loadSettings(holder)
 	if !published || !held {

@@ -75,6 +75,11 @@ func (h LockHolder) mayNotSeeLockOf(other LockHolder) bool {
 	return claimed && shared && !sameLocks
 }
 
+// isRemoteClaim reports whether other may still hold the lock, from another machine than h's.
+func (h LockHolder) isRemoteClaim(other LockHolder) bool {
+	return h.mayNotSeeLockOf(other) && !h.Machine.Same(other.Machine)
+}
+
 // ReadLockHolder returns the current holder of the lock file at path. It changes nothing and needs only read access.
 func ReadLockHolder(path string) (h LockHolder, held bool) {
 	f, err := os.OpenFile(path, os.O_RDONLY|openFlags, 0)

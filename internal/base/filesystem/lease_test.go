@@ -18,15 +18,20 @@ import (
 
 // lockFrom takes a lock as if from a machine whose file locks are not visible to other machines.
 func lockFrom(host, path string, shared bool) (*fileLock, error) {
+	return lockWith(host, path, shared, func(*os.File, bool) (bool, error) { return true, nil })
+}
+
+func lockWith(host, path string, shared bool, try tryLockFunc) (*fileLock, error) {
 	me := newHolder(path)
 	me.Machine, me.OnNetworkFS = machine.Machine{Boot: "boot of " + host, Host: host}, shared
-	l, err := acquireLock(path, me, func(*os.File, bool) (bool, error) { return true, nil })
+	l, err := acquireLock(path, me, try)
 	taken, _ := l.(*fileLock)
 	return taken, err
 }
 
 func TestLockRespectsLeaseOfAnotherMachine(t *testing.T) {
 	lives, stops, closes := func(*fileLock) {}, func(l *fileLock) { l.timer.Stop() }, func(l *fileLock) { l.Close() }
+	closesSoon := func(l *fileLock) { time.AfterFunc(heartbeatInterval/4, func() { l.Close() }) }
 	for _, c := range []struct {
 		name, second   string
 		shared         [2]bool
@@ -38,6 +43,7 @@ func TestLockRespectsLeaseOfAnotherMachine(t *testing.T) {
 		{"it lives, seen from the file server", "b", [2]bool{true, false}, lives, true, false},
 		{"it died", "b", [2]bool{true, true}, stops, false, true},
 		{"it closed", "b", [2]bool{true, true}, closes, false, false},
+		{"it closes meanwhile", "b", [2]bool{true, true}, closesSoon, false, false},
 		{"it died on this machine", "a", [2]bool{true, true}, stops, false, false},
 		{"a reboot, or a volume that moved", "b", [2]bool{}, stops, false, false},
 	} {
@@ -54,7 +60,7 @@ func TestLockRespectsLeaseOfAnotherMachine(t *testing.T) {
 					t.Fatalf("%v after %v", err, waited)
 				}
 				if c.refused {
-					if !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), "on host a") || first.Check() != nil {
+					if !errors.Is(err, ErrLockedElsewhere) || !strings.Contains(err.Error(), "on host a") || first.Check() != nil {
 						t.Error(err, first.Check())
 					}
 					return
@@ -67,6 +73,48 @@ func TestLockRespectsLeaseOfAnotherMachine(t *testing.T) {
 				first.Close()
 				if time.Sleep(leaseTime); second.Check() != nil {
 					t.Error(second.Check())
+				}
+			})
+		})
+	}
+}
+
+// With locks that all machines see, as on NFS, a process on host b finds the lock taken and host a in the file.
+func TestRefusalNamesTheProcessThatHasTheLock(t *testing.T) {
+	for _, c := range []struct {
+		name         string
+		frozen, dead bool // the holder on host a; another process on host b is taking over from a dead one
+		wantHost     string
+	}{
+		{name: "alive", wantHost: "a"},
+		{name: "frozen", frozen: true, wantHost: "a"},
+		{name: "dead", frozen: true, dead: true, wantHost: "b"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				path := filepath.Join(t.TempDir(), "lock")
+				first := testutil.Value(lockWith("a", path, true, tryLock))
+				defer first.Close()
+				if c.frozen {
+					first.timer.Stop()
+				}
+				if c.dead {
+					testutil.Must(t, unlock(first.file))
+					successor := make(chan *fileLock, 1)
+					go func() { successor <- testutil.Value(lockWith("b", path, true, tryLock)) }()
+					defer func() { (<-successor).Close() }()
+					synctest.Wait()
+				}
+				began := time.Now()
+				_, err := lockWith("b", path, true, tryLock)
+				if !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), "on host "+c.wantHost) {
+					t.Errorf("got %v, want ErrLocked by host %s", err, c.wantHost)
+				}
+				if got, want := errors.Is(err, ErrLockedElsewhere), c.wantHost == "a"; got != want {
+					t.Errorf("ErrLockedElsewhere: got %v, want %v", got, want)
+				}
+				if waited := time.Since(began); !c.frozen && waited > 2*heartbeatInterval {
+					t.Errorf("refused after %v, want that at the next heartbeat", waited)
 				}
 			})
 		})

@@ -13,6 +13,8 @@ var (
 	// ErrLocked is returned when another process, or another part of this one, holds the lock. The error text names the
 	// holder.
 	ErrLocked = errors.New("the log directory is locked")
+	// ErrLockedElsewhere is ErrLocked, which it wraps, for a holder on another machine. Jobs cannot share its directory.
+	ErrLockedElsewhere = fmt.Errorf("%w", ErrLocked)
 	// ErrTakenOver is returned by Lock.Check when another machine has taken over the lock.
 	ErrTakenOver = errors.New("the log directory was taken over")
 )
@@ -53,17 +55,15 @@ type fileLock struct {
 	timer       *time.Timer
 }
 
-func acquireLock(path string, self LockHolder, try func(f *os.File, exclusive bool) (bool, error)) (Lock, error) {
+type tryLockFunc func(f *os.File, exclusive bool) (bool, error)
+
+func acquireLock(path string, self LockHolder, try tryLockFunc) (Lock, error) {
 	f, err := OpenFile(path, os.O_CREATE|os.O_RDWR|openFlags, 0o640)
 	if err != nil {
 		return nil, fmt.Errorf("lock %s: %w", path, err)
 	}
 	l := &fileLock{path: path, file: f, self: self}
-	ok, err := try(f, true)
-	for tries := 0; !ok && err == nil && tries < 5; tries++ {
-		time.Sleep(10 * time.Millisecond) // ReadLockHolder takes the lock briefly
-		ok, err = try(f, true)
-	}
+	ok, err := l.lockFile(try)
 	switch {
 	case isLockUnsupported(err):
 		err = fmt.Errorf("lock %s: %w; its file system has no working file locks: put the log directory (LOGBRAID_DIR) "+
@@ -72,7 +72,7 @@ func acquireLock(path string, self LockHolder, try func(f *os.File, exclusive bo
 	case err != nil:
 		err = fmt.Errorf("lock %s: %w", path, err)
 	case !ok:
-		err = l.holderError(ErrLocked, l.read())
+		err = l.lockedError(l.read())
 	default:
 		err = l.claim()
 	}
@@ -85,6 +85,36 @@ func acquireLock(path string, self LockHolder, try func(f *os.File, exclusive bo
 	return l, nil
 }
 
+// lockFile takes the system's lock on the file, and reports false if another process has it.
+func (l *fileLock) lockFile(try tryLockFunc) (ok bool, err error) {
+	ok, err = try(l.file, true)
+	for tries := 0; !ok && err == nil && tries < 5; tries++ {
+		time.Sleep(10 * time.Millisecond) // ReadLockHolder takes the lock briefly
+		ok, err = try(l.file, true)
+	}
+	if ok || err != nil {
+		return ok, err
+	}
+	// While a successor waits in claim, it has the lock and the file still names the dead holder. The next write shows
+	// which process is alive.
+	named := l.read()
+	end := time.Now().Add(leaseTime + 2*heartbeatInterval)
+	for l.self.isRemoteClaim(named) && l.read() == named && time.Now().Before(end) {
+		time.Sleep(heartbeatInterval / 10)
+		if ok, err := try(l.file, true); ok || err != nil {
+			return ok, err
+		}
+	}
+	return false, nil
+}
+
+func (l *fileLock) lockedError(h LockHolder) error {
+	if l.self.isRemoteClaim(h) {
+		return l.holderError(ErrLockedElsewhere, h)
+	}
+	return l.holderError(ErrLocked, h)
+}
+
 func (l *fileLock) holderError(err error, h LockHolder) error {
 	return fmt.Errorf("%w by %s: %s", err, h, filepath.Dir(filepath.Dir(l.path)))
 }
@@ -95,8 +125,8 @@ func (l *fileLock) claim() error {
 	for end := time.Now().Add(leaseTime); l.self.mayNotSeeLockOf(last) && time.Now().Before(end); {
 		time.Sleep(heartbeatInterval / 10)
 		current := l.read()
-		if current.ID != "" && current != last {
-			return l.holderError(ErrLocked, current)
+		if current.ID != "" && current != last && !current.Released {
+			return l.lockedError(current)
 		}
 		last = current
 	}
@@ -106,7 +136,7 @@ func (l *fileLock) claim() error {
 	if l.self.OnNetworkFS {
 		time.Sleep(claimConfirmDelay)
 		if current := l.read(); current.ID != "" && current.ID != l.self.ID {
-			return l.holderError(ErrLocked, current)
+			return l.lockedError(current)
 		}
 	}
 	l.confirmedAt = time.Now().Round(0)
