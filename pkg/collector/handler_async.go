@@ -38,7 +38,7 @@ type asyncHandler struct {
 	queuedBytes   int // of what waits or is being delivered
 	queuedRecords int // likewise
 	closed        bool
-	isCutOff      bool // close has stopped waiting; the counts are final
+	isCutOff      bool // close has stopped waiting; queuedRecords count as skipped
 	counts        HandlerStats
 }
 
@@ -164,7 +164,7 @@ func (h *asyncHandler) countDelivered(p handlerBatch) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.isCutOff {
-		return
+		h.counts.Skipped -= uint64(p.recordCount)
 	}
 	h.queuedBytes -= len(p.data)
 	h.queuedRecords -= p.recordCount
@@ -209,7 +209,7 @@ func (h *asyncHandler) close(ctx context.Context) error {
 	select {
 	case <-h.done:
 	case <-ctx.Done():
-		if !h.isUserHandler { // a console goes on printing while the process lives
+		if !h.isUserHandler {
 			return ctx.Err()
 		}
 		switch left := h.cutOff(); {
@@ -227,15 +227,12 @@ func (h *asyncHandler) close(ctx context.Context) error {
 	return nil
 }
 
-// cutOff empties the queue. It counts those records as skipped, with the ones of a call that has not returned, and
-// returns their number.
+// cutOff counts the queued records as skipped, with the ones of a call that has not returned, and returns their number.
+// The handler continues for as long as the process lives.
 func (h *asyncHandler) cutOff() int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	left := h.queuedRecords
-	h.counts.Skipped += uint64(left)
+	h.counts.Skipped += uint64(h.queuedRecords)
 	h.isCutOff = true
-	h.queue = nil
-	h.queuedBytes, h.queuedRecords = 0, 0
-	return left
+	return h.queuedRecords
 }

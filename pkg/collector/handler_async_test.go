@@ -72,12 +72,16 @@ func TestHandlerThatIsCutOffHasItsRecordsCounted(t *testing.T) {
 		if !errors.Is(err, context.DeadlineExceeded) || err.Error() != want {
 			t.Errorf("got %v, want %s", err, want)
 		}
-		close(release)
 		synctest.Wait()
 		s := r.stats().Handlers
 		got := []uint64{s[1].Records, s[1].Skipped, s[2].Records, s[2].Skipped}
 		if want := []uint64{3, 7, 10, 0}; calls != 4 || !slices.Equal(got, want) {
 			t.Errorf("got %d calls and the counts %v, want 4 and %v", calls, got, want)
+		}
+		close(release)
+		synctest.Wait()
+		if late := r.stats().Handlers[1]; calls != 10 || late.Records != 10 || late.Skipped != 0 {
+			t.Errorf("got %d calls and %+v in a process that lives on, want 10 and none skipped", calls, late)
 		}
 	})
 }

@@ -31,8 +31,9 @@ import (
 // Handle also receives what it logs itself, so one that logs for each record never runs dry. Return an error instead,
 // or exclude its logger with Filter.
 //
-// [Collector.Close] waits until Handle has received all queued records, or until its context ends. Then Handle gets no
-// more calls. Close's error and Skipped count the rest, including the records of a call that has not returned.
+// [Collector.Close] waits until Handle has received all queued records, or until its context ends. Close's error and
+// Skipped then count the rest, including the records of a call that has not returned. Handle still gets them if the
+// process lives long enough.
 type UserHandler struct {
 	Name   string // in Stats and diagnostics; must be unique
 	Filter record.Filter
