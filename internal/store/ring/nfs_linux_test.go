@@ -11,7 +11,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -31,7 +30,8 @@ type serverFile struct {
 }
 
 func newNFSRig(t *testing.T, size int, unlimited bool) *nfsRig {
-	g := &nfsRig{spillRig: &spillRig{T: t, disk: t.TempDir(), copies: t.TempDir()}, files: map[string]*serverFile{}}
+	disk := mountTmpfs(t, 64<<10) // other file systems may allocate more pages than were written
+	g := &nfsRig{spillRig: &spillRig{T: t, disk: disk, copies: mountTmpfs(t, 64<<10)}, files: map[string]*serverFile{}}
 	g.create(size, unlimited)
 	g.ring.reserver = g.sync
 	g.flushAll()
@@ -137,10 +137,7 @@ func TestBurstOnNFSSyncsRarely(t *testing.T) {
 }
 
 func TestLocalRingNeverSyncs(t *testing.T) {
-	g := &spillRig{T: t, disk: t.TempDir()}
-	if filesystem.MayBeNetworkFS(g.disk) {
-		t.Skip("the temporary directory may not be local")
-	}
+	g := newSpillRig(t)
 	g.create(1<<20, false)
 	if g.ring.reserver != nil {
 		t.Error("the ring syncs its file")
