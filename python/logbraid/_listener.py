@@ -8,12 +8,14 @@ A process that was forked in C runs the handlers that it has inherited: its pare
 from __future__ import annotations
 
 import _socket
+import _thread
 import collections
 import functools
 import logging
 import os
 import sys
 import threading
+import types
 from typing import TYPE_CHECKING, Callable
 
 from . import _failures, _fork, _forwarded, _masks, _processes, _signals
@@ -243,26 +245,54 @@ class _Server:
         self._intact = Descriptor().own(self._listener.fileno()).intact  # until a daemon closes all descriptors
         self._woken, self._wake = socket.socketpair()
         self._unread: dict[socket.socket, list[bytes]] = {}  # by connection
+        self._is_green = not isinstance(_thread.get_ident, types.BuiltinFunctionType)  # under gevent or eventlet
+        self._abandoned = False
         self._thread = threading.Thread(target=self._run, name="logbraid-handlers", daemon=True)
         self._thread.start()
+        if self._is_green:
+            # gevent has resumed us from a callback, which fails an assertion if a fork comes before its end.
+            threading.Event().wait(0)
 
     def close(self) -> None:
         if self._intact():
             self._wake.send(b".")
             self._thread.join()
-        self.close_sockets()
+        self._close_sockets()
         try:
             os.remove(self.address)
             os.rmdir(os.path.dirname(self.address))
         except OSError:
             pass
 
-    def close_sockets(self) -> None:
+    def abandon(self) -> None:
+        """In a forked child, let go of the parent's sockets.
+
+        A green thread survives the fork, and its event loop aborts if a descriptor that it polls is closed. So the
+        numbers stay open, for a socket whose peer is gone. That wakes the thread, which then stops serving.
+        """
+        self._abandoned = True
+        if not (self._is_green and self._intact()):
+            return self._close_sockets()
+        ended, peer = _socket.socketpair()
+        peer.close()
+        for each in self._sockets():
+            os.dup2(ended.fileno(), each.fileno(), inheritable=False)
+        ended.close()
+
+    def _sockets(self) -> list[socket.socket]:
+        return [self._listener, self._wake, self._woken, *self._unread]
+
+    def _close_sockets(self) -> None:
         intact = self._intact()
-        for each in (self._listener, self._wake, self._woken, *self._unread):
+        for each in self._sockets():
             (each.close if intact else each.detach)()
 
     def _run(self) -> None:
+        self._serve()
+        if self._abandoned:
+            threading.Event().wait()  # threading forgot this thread at the fork, and would raise KeyError at its end
+
+    def _serve(self) -> None:
         import selectors
 
         with getattr(selectors, "PollSelector", selectors.SelectSelector)() as selector:  # eventlet removes the first
@@ -277,7 +307,7 @@ class _Server:
                 for connection in self._accept() if self._listener in ready else ():
                     selector.register(connection, selectors.EVENT_READ)
                 for connection in [each for each in self._unread if each in ready]:
-                    if not self._read(connection):
+                    if self._read(connection) == 0:
                         selector.unregister(connection)
                         del self._unread[connection]
                         connection.close()
@@ -300,13 +330,16 @@ class _Server:
             while True:
                 new.append(self._listener.accept()[0])
                 self._unread[new[-1]] = []
+                new[-1].setblocking(False)
         except OSError:
             return new
 
-    def _read(self, connection: socket.socket) -> int:
-        """Handle the whole lines of one read. Return its size, which is 0 at the end."""
+    def _read(self, connection: socket.socket) -> int | None:
+        """Handle the whole lines of one read. Return its size, which is 0 at the end, or None if nothing has come."""
         try:
             data = connection.recv(1 << 16)  # malloc would map new pages for each larger buffer
+        except BlockingIOError:
+            return None  # eventlet also reports the events of forked children, which share its epoll instance
         except OSError:
             return 0
         pieces = self._unread[connection]
@@ -335,7 +368,7 @@ def _after_fork_in_child() -> None:
     """Leave the handlers to the parent, if that runs them for its children."""
     global _handlers
     while _inherited_servers:
-        _inherited_servers.pop().close_sockets()  # or children would wait for ever for a parent that was killed
+        _inherited_servers.pop().abandon()  # or children would wait for ever for a parent that was killed
     if threading.get_ident() in _served_forks:
         _masks.keep_of_listener(_handlers)
         _handlers = []

@@ -208,14 +208,18 @@ func TestGunicornWithModule(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name, module, flags string
+		patch               string // the application's first line
 		jobs                int
 	}{
-		{"default", "gunicorn", "", 2},
-		{"preload", "gunicorn", "--preload", 1},
-		{"gevent", "gevent", "--preload --worker-class gevent", 1},
+		{"default", "gunicorn", "", "", 2},
+		{"preload", "gunicorn", "--preload", "", 1},
+		{"gevent", "gevent", "--preload --worker-class gevent", "", 1},
+		{"patched gevent", "gevent", "--preload --worker-class gevent", "from gevent import monkey; monkey.patch_all()", 1},
+		{"patched eventlet", "eventlet", "--preload --worker-class eventlet", "import eventlet; eventlet.monkey_patch()", 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			eachShop(t, "dir handlers", func(s *shop) {
+				s.write("shop.py", c.patch+"\n"+s.read("shop.py"))
 				s.write("gunicorn.conf.py", "def post_worker_init(worker): worker.log.info('worker ready')")
 				s.serve(s.python(c.module), "-m gunicorn shop:wsgi --workers 2 --timeout 0 --bind "+s.address()+" "+c.flags)
 				s.awaitConsole(2, "worker ready")
