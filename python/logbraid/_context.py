@@ -4,11 +4,13 @@ They become attributes of each LogRecord as it is made, like those of extra, so 
 """
 from __future__ import annotations
 
+import builtins
 import contextvars
 import functools
 import logging
 import os
 import sys
+import types
 from typing import Any, Callable, TypeVar, cast
 
 from . import _encode, _exception_fields, _fork, _frames, _handler, _relay, _state, _unlogged
@@ -117,7 +119,14 @@ class context:
             with context(**fields):
                 return await function(*args, **kwargs)
 
-        return cast(_Function, functools.wraps(function)(call_async if inspect.iscoroutinefunction(function) else call))
+        wrapper = _without_module_state(call_async if inspect.iscoroutinefunction(function) else call)
+        return cast(_Function, functools.wraps(function)(wrapper))
+
+
+def _without_module_state(wrapper: Callable[..., Any]) -> Callable[..., Any]:
+    """Return a copy whose only global is context. dill pickles a script's function with all globals of its wrapper."""
+    scope = {"context": context, "__name__": __name__, "__builtins__": vars(builtins)}
+    return types.FunctionType(wrapper.__code__, scope, closure=wrapper.__closure__)
 
 
 def on_exception(callback: Callable[[], None]) -> None:

@@ -216,3 +216,28 @@ def test_decorator_refuses_what_would_run_outside_its_block():
     for each in rows, lambda: (yield), dict, None:
         with pytest.raises(TypeError, match="use a with statement"):
             context(step="read")(each)
+
+
+@pytest.mark.parametrize("pickler", ["dill", "joblib.externals.cloudpickle"])
+def test_decorated_functions_of_a_script_are_pickled_by_value(script, pickler):
+    pytest.importorskip(pickler)
+    done = script(f"""
+        import asyncio, logging, sys, logbraid, {pickler} as pickler
+        logging.basicConfig(stream=sys.stdout, format="%(stage)s %(message)s")
+
+        @logbraid.context(stage="plain")
+        def plain(n):
+            logging.warning(n)
+
+        @logbraid.context(stage="async")
+        async def waiting(n):
+            logging.warning(n)
+
+        with logbraid.context(stage="pickling"):
+            data = pickler.dumps((plain, waiting))
+        del plain, waiting
+        plain, waiting = pickler.loads(data)
+        plain(1)
+        asyncio.run(waiting(n=2))
+    """)
+    assert done.stdout == "plain 1\nasync 2\n"

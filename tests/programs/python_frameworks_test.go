@@ -73,6 +73,7 @@ func TestMultiprocessPoolIsLogged(t *testing.T) {
 				p := j.runWithModule("multiprocess", "shards.py", imported, method)
 				j.equal("the children's records", len(j.log().with("shard")), 6)
 				j.equal("records in "+j.log().messages(), len(j.log()), 6)
+				j.equal("records with the decorator's field", strings.Count(j.read("logs/app.jsonl"), `"stage":"convert"`), 6)
 				j.equal("output", p.Output(), alone.Output())
 			})
 		}

@@ -19,19 +19,21 @@ def spawn(path, *rest):
 
 
 def main(when, method):
+    task = convert
     if when == "before":
         __import__("multiprocess")
     if when != "alone":
         import logbraid
 
         logbraid.setup_logging(dir="logs")
+        task = logbraid.context(stage="convert")(convert)
     assert ("multiprocess" in sys.modules) == (when == "before")
     assert "joblib" not in sys.modules
     import multiprocess.util
 
     multiprocess.util.spawnv_passfds = spawn  # that of Debian 12 fails under Python 3.11, also without logbraid
     with multiprocess.get_context(method).Pool(2) as pool:
-        print(pool.map(convert, range(6)))
+        print(pool.map(task, range(6)))
 
 
 if __name__ == "__main__":
