@@ -11,19 +11,33 @@ ONE = "setup_logging(handlers=[logging.NullHandler()])"
     (f"pool = Pool(1); pool.close(); pool.join(); {ONE}", 0),
     (f"Process(target=signal.pause, name=1, daemon=True).start(); {ONE}", 1),
     (f"manager = Manager(); {ONE}", 0),
+    (f"manager = managers.BaseManager(); manager.start(); {ONE}", 1),
     ("pool = Pool(1); setup_logging()", 0),
     (f"pool = Pool(1); os.waitpid(os.fork() or {ONE}.stop() or os._exit(0), 0)", 0),
 ])
 def test_running_children(script, steps, notices):
     done = script(f"""
         import logging, os, signal
-        from multiprocessing import Manager, Pool, Process
+        from multiprocessing import Manager, Pool, Process, managers
         from logbraid import setup_logging
         if __name__ == "__main__":
             {steps}
     """)
-    assert done.stderr.count("do not follow") == notices
+    assert done.stderr.count("do not follow this call of setup_logging, unless they call it themselves") == notices
     assert "joblib" not in done.stderr
+
+
+def test_shared_memory_manager_runs_no_code_of_the_program(script):
+    pytest.importorskip("multiprocessing.shared_memory")
+    done = script(f"""
+        import logging
+        from multiprocessing.managers import SharedMemoryManager
+        from logbraid import setup_logging
+        if __name__ == "__main__":
+            with SharedMemoryManager():
+                {ONE}
+    """)
+    assert done.stderr == ""
 
 
 def test_no_other_pool_is_imported(script):
