@@ -41,6 +41,21 @@ func TestPythonGuide(t *testing.T) {
 	j.equal("a secret in the log", strings.Contains(j.read("logs/app.jsonl"), "s3cret"), false)
 }
 
+// A pool keeps a task's exception in its result, so the guide's script must read that.
+func TestPythonGuidePoolLogsException(t *testing.T) {
+	j := newScript(t)
+	search := listing.Read(t, "../../docs/guides/python.md").With("# search.py").Text
+	j.write("search.py", strings.Replace(search, "ctypes.memset(0, 0, 1)", `raise ValueError("diverged")`, 1))
+	j.equal("exit code", j.program(j.python("ctypes"), "search.py").Wait(), 1)
+	named := 0
+	for _, r := range j.log() {
+		if r.has("ValueError: diverged") && r.has(`"trial":17`) {
+			named++
+		}
+	}
+	j.equal("exceptions with their trial in "+j.log().messages(), named, 1)
+}
+
 // The Python listings of the module's README run as plain scripts. The first logs an order with its fields.
 func TestPythonReadmeExamples(t *testing.T) {
 	j := newScript(t)
