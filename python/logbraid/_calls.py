@@ -15,8 +15,8 @@ import sys
 import threading
 from typing import Any, Callable
 
-from . import _console, _failures, _filters, _frames, _listener, _listener_handlers, _masks, _pipe, _relay, _signals
-from . import _mark, _unlogged
+from . import _console, _filter_failures, _filters, _frames, _listener, _listener_handlers, _masks, _pipe, _relay
+from . import _mark, _signals, _unlogged
 from ._encode import SENT, encode
 from ._handler import Handler, chain, handler, wraps_ours
 
@@ -183,7 +183,7 @@ def _cut_off(call: _Call) -> bool:
 
 def _for_log(record: logging.LogRecord, applied: list[_masks.Filter]) -> logging.LogRecord:
     failures = _masks.failures(applied)
-    return _failures.withhold(record, failures) if failures and _pipe.wants_relay() else record
+    return _filter_failures.withhold(record, failures) if failures and _pipe.wants_relay() else record
 
 
 def _reaches_log(loggers: list[logging.Logger], handlers: list[logging.Handler]) -> bool:

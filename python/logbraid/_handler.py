@@ -21,6 +21,8 @@ thread = _Thread()
 class Handler(logging.Handler):
     """Writes each record before the logging call returns: no queue, no thread, nothing to flush."""
 
+    _logbraid_own = True  # for _locks, which cannot import this module
+
     def __init__(self) -> None:
         super().__init__()
         self.setFormatter(logging.Formatter("%(asctime)s %(levelname)s %(name)s: %(message)s"))

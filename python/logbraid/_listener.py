@@ -18,7 +18,7 @@ import threading
 import types
 from typing import TYPE_CHECKING, Callable
 
-from . import _failures, _fork, _forwarded, _masks, _processes, _signals
+from . import _fork, _forwarded, _handler_failures, _masks, _processes, _signals
 from ._console import is_console
 from ._descriptor import Descriptor
 from ._locks import WriteLock
@@ -111,7 +111,7 @@ def _close_server() -> None:
     server, _server = _server, None
     if server:
         server.close()
-        _failures.flush()
+        _handler_failures.flush()
 
 
 def _close_client() -> None:
@@ -139,7 +139,7 @@ def handle_forwarded(record: logging.LogRecord) -> None:
             try:
                 handler.handle(record)
             except Exception as error:
-                _failures.note(f"the {type(handler).__name__}", error, record, _handlers)
+                _handler_failures.note(f"the {type(handler).__name__}", error, record, _handlers)
 
 
 def forward(record: logging.LogRecord) -> None:
@@ -164,7 +164,7 @@ def _take(data: bytes, receive: Callable[[logging.LogRecord], object]) -> bytes:
             try:
                 receive(record)
             except Exception as error:
-                _failures.note("a handler", error, record, _handlers)
+                _handler_failures.note("a handler", error, record, _handlers)
     return rest
 
 

@@ -5,7 +5,7 @@ A thread takes locks in this order:
 1. _listener._handling.
 2. The locks of the program's handlers.
 3. A WriteLock: that of _pipe, or that of a child's connection to the listener.
-4. Those of _fork, _state, _exception_fields and _failures. Their holders take no other.
+4. Those of _fork, _state, _exception_fields and _handler_failures. Their holders take no other.
 
 A signal handler breaks any order. It may interrupt the main thread at 3 and log, and then waits at 2 for another
 thread. So every lock is reentrant, and no other thread that holds 2 waits for 3 without a time limit. The lock of
@@ -20,6 +20,8 @@ import sys
 import threading
 import traceback
 from typing import Any, Callable
+
+from . import _output
 
 _TIMEOUT = 0.05  # seconds; without any wait, one thread could leave calls faster than another runs them
 
@@ -75,9 +77,7 @@ class WriteLock:
 
 def _is_in_handler() -> bool:
     """Report whether this thread is inside a handler of the program, or a captured library's output."""
-    from . import _console, _handler  # they import this module
-
     kinds = [type(frame.f_locals.get("self")) for frame, _ in traceback.walk_stack(sys._getframe())
              if frame.f_code.co_varnames[:1] == ("self",)]
-    in_handler = any(issubclass(kind, logging.Handler) and not issubclass(kind, _handler.Handler) for kind in kinds)
-    return in_handler or _console.thread.muted is not None
+    in_handler = any(issubclass(kind, logging.Handler) and not hasattr(kind, "_logbraid_own") for kind in kinds)
+    return in_handler or _output.thread.muted is not None

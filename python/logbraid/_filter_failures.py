@@ -1,0 +1,43 @@
+"""Withholds a record for which a filter of the program has raised an exception, and warns of that filter."""
+from __future__ import annotations
+
+import logging
+
+from . import _fork, _mark, _masks, _notice, _pipe, _relay, _signals
+from ._encode import BUILT_IN, encode
+from ._handler_failures import report
+
+_warned: dict[tuple[str, str], object] = {}  # by relay and filter
+
+
+def withhold(record: logging.LogRecord, failures: list[_masks.Failure]) -> logging.LogRecord:
+    """Return what the log gets in place of a record that filters have failed to mask."""
+    for failure in failures:
+        _warn(record, failure)
+    bare = object.__new__(logging.LogRecord)
+    vars(bare).update({name: getattr(record, name, None) for name in BUILT_IN})
+    vars(bare).update(msg=f"record withheld: {failures[0]}", args=(), exc_info=None, exc_text=None, stack_info=None)
+    return bare
+
+
+def _warn(record: logging.LogRecord, failure: _masks.Failure) -> None:
+    """Warn of a filter in the log once for each process, and on stderr once for the job."""
+    key = _mark.key(failure.filter)
+    mine = object()
+    _fork.check()
+    if _warned.setdefault((_relay.directory, key), mine) is not mine:
+        return
+    cause = f"the filter {_mark.describe(failure.filter)} has raised {failure.error.__name__}"
+    call = f"{record.pathname}:{record.lineno}"
+    advice = f"the filter never hides secrets, {_mark.advice(failure.filter)}"
+    warning = logging.LogRecord("logbraid", logging.WARNING, "", 0, f"records are withheld: {cause}", (), None)
+    vars(warning).update(logbraid_call=call, hint=f"if {advice}")
+    try:
+        _pipe.send(encode(warning))
+    except OSError as error:  # the handler reports it when it sends the record
+        _signals.reraise(error)
+    if _notice.first(f"{key} has raised"):
+        report(f"{cause} for the call at {call}. Such records are logged without their text and fields. If {advice}")
+
+
+_fork.on_fork(_warned.clear)
