@@ -215,7 +215,8 @@ func TestGunicornWithModule(t *testing.T) {
 		{"preload", "gunicorn", "--preload", "", 1},
 		{"gevent", "gevent", "--preload --worker-class gevent", "", 1},
 		{"patched gevent", "gevent", "--preload --worker-class gevent", "from gevent import monkey; monkey.patch_all()", 1},
-		{"patched eventlet", "eventlet", "--preload --worker-class eventlet", "import eventlet; eventlet.monkey_patch()", 1},
+		// With eventlet's os module the master ignores TERM, also without logbraid.
+		{"patched eventlet", "eventlet", "--preload --worker-class eventlet", "import eventlet; eventlet.monkey_patch(os=False)", 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			eachShop(t, "dir handlers", func(s *shop) {
