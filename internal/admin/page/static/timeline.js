@@ -70,7 +70,7 @@ function boxes(runs, s) {
 }
 
 function lane(worker, s) {
-  const svg = draw("svg", {width: s.width, height: laneHeight}), placed = boxes(worker.runs, s)
+  const svg = draw("svg", {width: s.width, height: laneHeight, "aria-hidden": "true"}), placed = boxes(worker.runs, s)
   const paths = {"run": "", "run other": "", "run failed": "", "run chosen": "", "error": "", "cross-edge": "", "cross": ""}
   placed.forEach(({run, x, y, width, height}, i) => {
     const name = isChosen(run) ? "run chosen" : run.failure ? "run failed" : i % 2 ? "run other" : "run"
