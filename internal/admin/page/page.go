@@ -7,7 +7,7 @@
 //	GET hints?FILTERS      notes on names in the filters that the newest records lack (hints.go)
 //	GET records?FILTERS    the history: a page of matches, by position (search.go)
 //	GET search?FILTERS     a page of matches by number, with their count and chart (search.go)
-//	GET query?FILTERS      an aggregate of the matches (query.go)
+//	GET query?FILTERS      an aggregate of the matches (query.go), or its whole table as a file (query_csv.go)
 //	GET around?...         the context of a record (context.go)
 //	GET summary?FILTERS    error groups and fields of the matches (summary.go)
 //	GET counts?FILTERS     the same without the fields, which take most of the time

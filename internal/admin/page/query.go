@@ -2,12 +2,16 @@ package page
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/codec/units"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/query/aggregate"
 	"github.com/logbraid/logbraid/internal/query/filter"
@@ -16,12 +20,21 @@ import (
 
 const (
 	maxQueryGroups    = 20_000 // per query: the page may share its process with the writer
-	maxUnbucketedRows = 50     // rows of a query without time buckets
+	maxUnbucketedRows = 50     // rows of a table; lines get all rows
 )
 
-// queryHandler serves the route "query".
+// queryHandler serves the route "query": as JSON for the panel, or with format=csv as a file. Queries of both kinds run one
+// at a time.
 func (p *Page) queryHandler() http.HandlerFunc {
-	return p.scanHandler(newScanLock(), query)
+	lock := newScanLock()
+	serveJSON := p.scanHandler(lock, query)
+	return func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Query().Get("format") == "csv" {
+			p.serveQueryCSV(w, r, lock)
+		} else {
+			serveJSON(w, r)
+		}
+	}
 }
 
 // queryResult is the response to a query. Its cells are text, because JavaScript would round long numbers.
@@ -34,6 +47,10 @@ type queryResult struct {
 
 	SortColumn int  `json:"sort"` // the column that orders the rows
 	Descending bool `json:"descending"`
+
+	AsOf       time.Time `json:"as_of"`   // when the scan began; later records may be missing
+	NumericKey bool      `json:"numeric"` // the first key has numbers, so the query can be drawn as a curve
+	Curve      bool      `json:"curve"`   // Rows are the points of a curve
 }
 
 // splitAggregates splits at the spaces and commas that are outside of brackets, but not around an operator.
@@ -70,22 +87,34 @@ func operandEnd(text string) int {
 	return len(text)
 }
 
-// query computes an aggregate, as "logbraid query" does. Without "every" it returns only the first rows, ordered by "sort"
-// and "reverse". By default those are the largest.
-func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
+// querySpec returns the query that a request names. Its parameters mean what the flags of "logbraid query" mean, except that
+// rows by time are always in the order of time.
+func querySpec(r *http.Request) aggregate.Spec {
 	v := r.URL.Query()
 	spec := aggregate.Spec{
-		Funcs:     splitAggregates(strings.Join(v["func"], " ")),
-		By:        v["by"],
-		Every:     v.Get("every"),
-		MaxGroups: maxQueryGroups,
+		Funcs:       splitAggregates(strings.Join(v["func"], " ")),
+		By:          v["by"],
+		Every:       v.Get("every"),
+		MaxGroups:   maxQueryGroups,
+		LimitAdvice: program.RewriteCommands(`run "logbraid query", which allows more`),
 	}
 	spec.Zone, _ = zoneOf(r) // openLog has checked it
 	if len(spec.Funcs) == 0 {
 		spec.Funcs = []string{"count"}
 	}
 	if spec.Every == "" {
-		spec.Sort, spec.Reverse = cmp.Or(v.Get("sort"), spec.Funcs[0]), v.Has("reverse")
+		spec.Sort, spec.Reverse = v.Get("sort"), v.Has("reverse")
+	}
+	return spec
+}
+
+// query computes an aggregate, as "logbraid query" does. Without "every" it returns only the first rows, ordered by "sort"
+// and "reverse". By default those are the largest. With "curve" and a numeric first key it returns all rows that can be drawn.
+func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
+	began := time.Now()
+	spec := querySpec(r)
+	if spec.Every == "" {
+		spec.Sort = cmp.Or(spec.Sort, spec.Funcs[0])
 	}
 	q, err := spec.Parse()
 	if err != nil {
@@ -102,32 +131,69 @@ func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 		Interval:      every.Milliseconds(),
 		Rows:          [][]textSpan{},
 		Notes:         result.Notes,
+		AsOf:          began.UTC(),
+		NumericKey:    result.NumKeyColumns > 0 && slices.ContainsFunc(result.Rows, startsWithNumber),
 	}
+	t.Curve = t.NumericKey && r.URL.Query().Has("curve")
 	t.SortColumn = max(0, slices.Index(t.Columns, spec.Sort))
 	if every == 0 && !slices.Contains(t.Columns, spec.Sort) {
 		t.SortColumn = q.ChartColumn()
 	}
 	t.Descending = (t.SortColumn >= t.NumKeyColumns) != spec.Reverse
-	if n := len(result.Rows); every == 0 && n > maxUnbucketedRows {
+	if t.Curve {
+		var notes []string
+		result.Rows, notes = curveRows(result)
+		t.Notes = append(t.Notes, notes...)
+	} else if n := len(result.Rows); every == 0 && n > maxUnbucketedRows {
 		result.Rows = result.Rows[:maxUnbucketedRows]
 		t.Notes = append(t.Notes,
 			fmt.Sprintf("the %s %d of %s groups", t.describeOrder(), maxUnbucketedRows, text.FormatCount(uint64(n))))
 	}
+	isLines := every != 0 || t.Curve
 	for _, cells := range result.Rows {
 		row := make([]textSpan, len(cells))
 		for i, cell := range cells {
 			row[i] = newCell(t.Columns[i], cell)
-			if i >= t.NumKeyColumns || every != 0 || strings.HasSuffix(t.Columns[i], ")") {
+			if i >= t.NumKeyColumns || isLines || strings.HasSuffix(t.Columns[i], ")") {
 				// A computed value, which no field has, gets no filter.
 				row[i] = textSpan{Text: row[i].Text}
 			}
-			if string(cell) == "null" {
+			if isNull(cell) {
 				row[i] = textSpan{}
 			}
 		}
 		t.Rows = append(t.Rows, row)
 	}
 	return t, nil
+}
+
+// curveRows returns the rows that have a place on a curve: a number as the first key, all other keys, and a value. The note
+// counts the rows whose values are left out.
+func curveRows(result *aggregate.Result) (rows [][]json.RawMessage, notes []string) {
+	var unplaced uint64
+	for _, row := range result.Rows {
+		keys, values := row[:result.NumKeyColumns], row[result.NumKeyColumns:]
+		if !slices.ContainsFunc(values, func(cell json.RawMessage) bool { return !isNull(cell) }) {
+			continue
+		}
+		if startsWithNumber(keys) && !slices.ContainsFunc(keys, isNull) {
+			rows = append(rows, row)
+		} else {
+			unplaced++
+		}
+	}
+	if unplaced > 0 {
+		notes = append(notes, fmt.Sprintf("not drawn: %s of %s groups, where a key is missing or %s is not a number",
+			text.FormatCount(unplaced), text.FormatCount(uint64(len(result.Rows))), result.Columns[0]))
+	}
+	return rows, notes
+}
+
+func isNull(cell json.RawMessage) bool { return string(cell) == "null" }
+
+func startsWithNumber(row []json.RawMessage) bool {
+	_, isNumber := jsonline.ParseDecimal(row[0])
+	return isNumber
 }
 
 // describeOrder names the rows that the table's order puts first.

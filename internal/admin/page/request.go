@@ -111,16 +111,25 @@ type scanLock chan struct{}
 
 func newScanLock() scanLock { return make(scanLock, 1) }
 
+func (l scanLock) acquire(ctx context.Context) error {
+	select {
+	case l <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (l scanLock) release() { <-l }
+
 // scanHandler returns a handler that runs compute while it holds lock, and sends the result as JSON.
 func (p *Page) scanHandler(lock scanLock, compute scanFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		read := func(progress func(done, total int64)) (any, error) {
-			select {
-			case lock <- struct{}{}:
-			case <-r.Context().Done():
-				return nil, r.Context().Err()
+			if err := lock.acquire(r.Context()); err != nil {
+				return nil, err
 			}
-			defer func() { <-lock }() // release before responding, so that a slow browser blocks no other request
+			defer lock.release() // before responding, so that a slow browser blocks no other request
 			parts := p.watcher.Availability.Parts()
 			log, req, err := p.openLog(r, parts, progress)
 			if err != nil {

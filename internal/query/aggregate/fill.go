@@ -60,8 +60,8 @@ func (g *groups) fillGaps(f filter.Filter) (notes []string, err error) {
 			}
 		}
 		if len(missing) > remaining && g.fill {
-			return nil, fmt.Errorf("%w: --fill makes more than %s groups; choose wider intervals, or raise --max-groups",
-				ErrTooLarge, text.FormatCount(uint64(g.maxGroups)))
+			return nil, fmt.Errorf("%w: --fill makes more than %s groups; choose wider intervals, or %s",
+				ErrTooLarge, text.FormatCount(uint64(g.maxGroups)), g.limitAdvice)
 		} else if len(missing) > remaining {
 			return []string{"intervals without records are not shown, as there are many; --fill shows them"}, nil
 		}

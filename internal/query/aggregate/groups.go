@@ -121,7 +121,7 @@ func (g *groups) checkLimits() error {
 	default:
 		return nil
 	}
-	return fmt.Errorf("%w: more than %s; filter the records, choose fields with fewer values, or raise --max-groups", ErrTooLarge, what)
+	return fmt.Errorf("%w: more than %s; filter the records, choose fields with fewer values, or %s", ErrTooLarge, what, g.limitAdvice)
 }
 
 // valueNotes returns notes on the values that numeric functions and keys left out, and on guessed units.

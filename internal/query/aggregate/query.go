@@ -51,6 +51,9 @@ type Spec struct {
 	Limit     int      // rows; 0 means all
 	MaxGroups int      // 0 means DefaultMaxGroups
 
+	// LimitAdvice ends the message of [ErrTooLarge]: how the user gets a higher limit. "" means "raise --max-groups".
+	LimitAdvice string
+
 	Zone *time.Location // aligns Every, and applies to typed and displayed times; for nil see package timezone
 }
 
@@ -72,12 +75,14 @@ type Query struct {
 	descending       bool
 	sortNote         string // "" unless the sort may be misread
 	limit, maxGroups int
+	limitAdvice      string
 }
 
 // Parse validates a query. The error is a [problem.List] of all invalid parts, labelled by flag name.
 func (s Spec) Parse() (Query, error) {
 	var problems problem.List
 	q := Query{zone: s.Zone, limit: s.Limit, maxGroups: cmp.Or(s.MaxGroups, DefaultMaxGroups)}
+	q.limitAdvice = cmp.Or(s.LimitAdvice, "raise --max-groups")
 	if s.Every != "" {
 		var err error
 		q.interval, err = units.ParseDuration(s.Every)
