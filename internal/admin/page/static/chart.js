@@ -1,4 +1,4 @@
-// Charts over time: their axes, zooming, and the records by level.
+// Charts: their axes, zooming, and the records by level.
 
 import {longestName, severalApps} from "./apps.js"
 import {$, draw, make, tip} from "./dom.js"
@@ -16,10 +16,10 @@ function labelWidth(width) {
   return Math.max(usual, Math.min(Math.floor(width / 4), longestName() * letterWidth + 14))
 }
 
-// scale maps a range of time to the pixels of an element. The margins hold the workers' names and a scrollbar.
-// With zoned, its steps follow the clock of the page's zone.
-export function scale(element, {from, to, step, zoned}) {
-  const width = element.clientWidth, left = labelWidth(width), right = width - 18
+// scale maps a range of time, or of numbers, to the pixels of an element. The margins hold the workers' names and a scrollbar.
+// With zoned, its steps follow the clock of the page's zone. The left margin is at least minLeft.
+export function scale(element, {from, to, step, zoned, minLeft = 0}) {
+  const width = element.clientWidth, left = Math.max(minLeft, labelWidth(width)), right = width - 18
   return {
     from, to, step, zoned, width, left, right,
     x: time => left + (time - from) / (to - from) * (right - left),
@@ -36,30 +36,46 @@ function nice(n) {
 const tickSteps = [[1, 2, 5, 10, 20, 50, 100, 200, 500], [1, 2, 5, 10, 15, 30].map(n => n * 1e3), [1, 2, 5, 10, 15, 30].map(n => n * 6e4),
   [1, 2, 3, 6, 12].map(n => n * 36e5), [1, 2, 7, 14, 28].map(n => n * 864e5)].flat()
 
-// ticks returns round times with their labels. A label has the date where the day is another than before.
-function ticks({from, to, left, right}) {
+// timeTicks returns round times with their labels. A label has the date where the day is another than before.
+function timeTicks({from, to, left, right}) {
   const least = (to - from) / Math.max(4, (right - left) / 105)
   const step = tickSteps.find(step => step >= least) || nice(least / 864e5) * 864e5
   const end = step < 100 ? 23 : step < 1e3 ? 21 : step < 6e4 ? 19 : 16, all = []
   for (let time = stepEnd(stepStart(from - 1, step), step), last = day(Date.now()); time <= to; last = day(time), time = stepEnd(time, step)) {
     const date = day(time) === last ? "" : day(time).slice(5) + " "
-    all.push({time, label: step >= 864e5 ? day(time) : date + wall(time).slice(11, end)})
+    all.push({at: time, label: step >= 864e5 ? day(time) : date + wall(time).slice(11, end)})
   }
   return all
 }
 
-// axes returns an empty chart for values from low to high, and its vertical scale.
-export function axes(s, {height, low, high}) {
-  const bottom = height - 19, top = 8
-  low = -nice(-low) || 0
-  high = nice(high) || (low ? 0 : 1)
+const finite = n => Math.max(-Number.MAX_VALUE, Math.min(n, Number.MAX_VALUE))
+
+// fitAxis returns about `wanted` round steps that cover the numbers from low to high, as ticks with labels. With whole, no step
+// is a fraction.
+export function fitAxis(low, high, {wanted, whole}) {
+  const size = Math.max(Math.abs(low), Math.abs(high))
+  if (high - low <= size * 1e-12) { // one value, but for rounding errors
+    const margin = size / 10 || 1
+    return fitAxis(low && finite(low - margin), finite(high + margin), {wanted, whole})
+  }
+  const least = Math.max(high / wanted - low / wanted, whole ? 1 : 1e-300), power = 10 ** Math.floor(Math.log10(least))
+  const step = [1, 2, 5, 10].find(f => f * power >= least) * power
+  const notation = size < 1e-3 || size >= 1e15 ? "scientific" : step >= 1000 ? "compact" : "standard"
+  const {format} = new Intl.NumberFormat("en", {notation, maximumSignificantDigits: 15, useGrouping: false})
+  const first = Math.floor(low / step + 1e-9), last = Math.max(first + 1, Math.ceil(high / step - 1e-9))
+  return Array.from({length: last - first + 1}, (_, i) => finite((first + i) * step)).map(at => ({at, label: at ? format(at) : "0"}))
+}
+
+// axes returns an empty chart with a line at each tick, and its vertical scale, which runs from the first of yTicks to the last.
+export function axes(s, {height, yTicks, xTicks = timeTicks(s)}) {
+  const bottom = height - 19, top = 8, low = yTicks[0].at, high = yTicks.at(-1).at
   const y = n => bottom - (n - low) / (high - low) * (bottom - top)
   const svg = draw("svg", {width: s.width, height})
-  for (const n of height < 40 ? [] : new Set([low, 0, high])) {
-    svg.append(draw("line", {x1: s.left, x2: s.right, y1: y(n), y2: y(n)}), draw("text", {x: s.left - 8, y: y(n) + 4, "text-anchor": "end"}, short(n)))
+  for (const {at, label} of height < 40 ? [] : yTicks) {
+    svg.append(draw("line", {x1: s.left, x2: s.right, y1: y(at), y2: y(at)}), draw("text", {x: s.left - 8, y: y(at) + 4, "text-anchor": "end"}, label))
   }
-  for (const {time, label} of ticks(s)) {
-    const x = s.x(time), room = 3.2 * label.length
+  for (const {at, label} of xTicks) {
+    const x = s.x(at), room = 3.2 * label.length
     svg.append(draw("line", {x1: x, x2: x, y1: top, y2: bottom + 4}), draw("text", {x: Math.min(x, s.width - room), y: height - 4, "text-anchor": "middle"}, label))
   }
   return {svg, y}
@@ -97,7 +113,7 @@ export function zoomable(element, present, clicked) {
 export function chartLevels(s, bars, per = 1) {
   const {from, width: step, levels} = bars || {levels: []}
   const high = Math.max(2, ...levels.map(bar => bar.reduce((a, b) => a + b) / per))
-  const {svg, y} = axes(s, {height: bars ? 76 : 22, low: 0, high})
+  const {svg, y} = axes(s, {height: bars ? 76 : 22, yTicks: [0, nice(high)].map(at => ({at, label: short(at)}))})
   const room = s.x(from + step) - s.x(from), width = Math.max(1, room * .8, room - 1.5), paths = levelNames.map(() => "")
   levels.forEach((bar, i) => {
     const x = s.x(from + i * step)

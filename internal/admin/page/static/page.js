@@ -6,7 +6,7 @@
 //   context.js   the records around one
 //   hints.js     notes on the filters of a live page
 //   panels.js    the data for chart.js, timeline.js and side.js
-//   query.js     aggregates
+//   query.js     aggregates; query-table.js and query-lines.js draw them, series.js chooses the lines
 //   tasks.js     the open tasks
 //   apps.js, dom.js, format.js, zone.js
 

@@ -1,100 +1,141 @@
-// The query: an aggregate of the matches, as bars or as lines over time.
+// The query panel: it asks for an aggregate of the matches, and repeats that while the page is live.
 
-import {axes, scale, zoomable} from "./chart.js"
-import {$, ask, button, cancel, draw, make, note, reading, refill} from "./dom.js"
-import {clock, count, natural} from "./format.js"
-import {go, parameters, pick, queryKeys, selection, set, sortKeys, state} from "./state.js"
+import {$, ask, cancel, make, note, reading, refill} from "./dom.js"
+import {clock} from "./format.js"
+import {chartLines, forgetCursor} from "./query-lines.js"
+import {chartRows} from "./query-table.js"
+import {go, mode, parameters, queryKeys, selection, set, sortKeys, state} from "./state.js"
 
-let asked
+// A query reads all its matches each time, so the pause grows with its duration, and has no upper limit.
+const pauseFactor = 20, minPause = 2000 // ms
+const pollInterval = 250 // ms, while waiting for the user
+
+const result = $("result")
+let asked // the mode and the URL of the present query
+let shown // its last answer
+let timer
 
 export const hasQuery = () => parameters(queryKeys).size > 0
 
+const queryURL = () => `query?${selection()}&${parameters(queryKeys, sortKeys, "curve")}`
+
 // refreshQuery runs the query if the state has changed it, or again.
 export function refreshQuery(again) {
-  const result = $("result"), url = hasQuery() && `query?${selection()}&${parameters(queryKeys, sortKeys)}`
-  if (url === asked && !again) return
-  asked = url
-  for (const key of queryKeys) $("query").elements[key].value = state.get(key) || ""
-  $("query-panel").hidden = !url
+  const key = hasQuery() && mode() + queryURL()
+  if (key === asked && !again) return
+  if (key !== asked) {
+    for (const name of queryKeys) $("query").elements[name].value = state.get(name) || ""
+    shown = undefined
+    forgetCursor()
+  }
+  asked = key
+  $("query-panel").hidden = !key
+  clearTimeout(timer)
   cancel(result)
-  if (!url) return result.replaceChildren()
+  if (!key) return clear()
+  $("query-csv").href = queryURL() + "&format=csv"
   note("query-note", "Reading ...")
-  ask(result, url, {progress: percent => note("query-note", reading(percent, "Reading")), show: table => {
-    table.notes = table.notes || []
-    refill(result, !table.rows.length ? [make("p", "note", "No record matches.")] : table.every ? chartSeries(table) : chartRows(table))
-    note("query-note", table.notes.join("; "))
-  }, fail: problem => {
-    result.replaceChildren()
-    note("query-note", problem, true)
-  }})
+  run(false)
+}
+
+// when calls action as soon as ready returns true.
+function when(ready, action) {
+  if (ready()) action()
+  else timer = setTimeout(when, pollInterval, ready, action)
+}
+
+// isInUse reports whether replacing the answer would undo a selection of its text, a click or a drag.
+function isInUse() {
+  const selected = getSelection()
+  const isSelected = !selected.isCollapsed && selected.containsNode(result, true)
+  if (shown) showTime(isSelected ? ", held while text is selected" : "")
+  return isSelected || result.matches(":active")
+}
+
+// run asks for the answer once the tab is visible. A repeat shows no progress, and waits until the old answer is not in use.
+function run(isRepeat) {
+  const mayReplace = () => !isRepeat || !isInUse()
+  when(() => !document.hidden && mayReplace(), () => {
+    const began = performance.now()
+    const finishWith = display => outcome => {
+      const pause = Math.max(minPause, pauseFactor * (performance.now() - began))
+      when(mayReplace, () => {
+        display(outcome)
+        if (mode() === "live") timer = setTimeout(run, pause, true)
+      })
+    }
+    ask(result, queryURL(), {
+      quiet: isRepeat,
+      progress: percent => isRepeat || note("query-note", reading(percent, "Reading")),
+      show: finishWith(show),
+      fail: finishWith(fail),
+    })
+  })
+}
+
+function showTime(remark = "") {
+  $("query-time").textContent = `as of ${clock(shown.as_of)}${remark}`
+}
+
+// showNote leaves an unchanged note alone, so that a screen reader does not announce it at each repeat.
+function showNote(text, isProblem) {
+  if (text !== $("query-note").textContent) note("query-note", text, isProblem)
+}
+
+const isLines = table => table.every || table.curve
+
+function render(table) {
+  if (!table.rows.length && !table.curve) return {elements: [make("p", "note", "No record matches.")], notes: []}
+  return isLines(table) ? chartLines(table) : {elements: chartRows(table), notes: []}
+}
+
+// redraw replaces the table or chart, and returns its notes. Another answer to the same query keeps the scroll position.
+function redraw(table) {
+  const {scrollLeft = 0, scrollTop = 0} = shown ? result.firstElementChild : {}
+  const {elements, notes} = render(table)
+  refill(result, elements)
+  result.firstElementChild.scrollTo(scrollLeft, scrollTop)
+  return notes
+}
+
+function show(table) {
+  const notes = [...table.notes, ...redraw(table)]
+  const lacksNumber = state.has("curve") && table.rows.length && !isLines(table)
+  if (lacksNumber) notes.push('a curve needs numbers in the first field of "by"')
+  shown = table
+  showTime()
+  showNote(notes.join("; "))
+  $("query-csv").hidden = false
+  $("query-views").hidden = !table.numeric && !lacksNumber
+  $("as-table").ariaPressed = !state.has("curve")
+  $("as-curve").ariaPressed = state.has("curve")
+}
+
+// fail shows a problem. An earlier answer to the same query stays, with its time: the program may just have ended.
+function fail(problem) {
+  if (!shown) clear()
+  showNote(problem, true)
+}
+
+function clear() {
+  result.replaceChildren()
+  $("query-time").textContent = ""
+  $("query-views").hidden = $("query-csv").hidden = true
 }
 
 $("query").onsubmit = event => {
   event.preventDefault()
+  const askedBefore = asked
   go(() => {
     const before = String(parameters(queryKeys))
     for (const key of queryKeys) set(key, event.target.elements[key].value)
     if (String(parameters(queryKeys)) !== before) sortKeys.forEach(key => state.delete(key)) // the column may be gone
     if (!state.has("func")) state.set("func", "count")
   })
+  if (asked === askedBefore) refreshQuery(true)
 }
-
-const value = cell => cell.text ? Number(cell.text) : NaN
-const rounded = cell => cell.text.includes(".") && isFinite(cell.text) ? value(cell).toLocaleString("en",
-  {maximumSignificantDigits: 4, maximumFractionDigits: 2, roundingPriority: "morePrecision", useGrouping: false}) : cell.text || "-"
-
-// columnHead returns a head that sorts by its column, or reverses the order. The server sorts: it has more rows than it sends.
-function columnHead({columns, keys, sort, descending}, c) {
-  const sorter = button("", columns[c], "Sort by this column", () => go(() => {
-    set("reverse", c === sort && !state.has("reverse") ? "1" : "")
-    state.set("sort", columns[c])
-  }))
-  sorter.dataset.key = c
-  const head = make("th", c < keys ? "left" : "", keys ? sorter : columns[c])
-  if (keys && c === sort) head.ariaSort = descending ? "descending" : "ascending"
-  return head
-}
-
-// chartRows draws a table with a bar beside the first function.
-function chartRows(table) {
-  const {columns, keys, rows} = table
-  const values = rows.map(row => value(row[keys]) || 0), low = Math.min(0, ...values), range = Math.max(0, ...values) - low || 1
-  const withBar = (cells, bar) => make("tr", "", ...cells.slice(0, keys + 1), bar, ...cells.slice(keys + 1))
-  const body = rows.map((row, i) => {
-    const bar = draw("svg", {height: 12, "aria-hidden": "true"}), n = values[i]
-    bar.append(draw("rect", {class: n < 0 ? "s1" : "s0", x: (Math.min(0, n) - low) / range * 100 + "%", width: Math.abs(n) / range * 100 + "%", height: 12}))
-    return withBar(row.map((cell, c) => c < keys ? make("td", "left", cell.text ? pick(cell) : "-") : make("td", "", rounded(cell))), make("td", "bar", keys ? bar : ""))
-  })
-  const head = withBar(columns.map((_, c) => columnHead(table, c)), make("th"))
-  return [make("div", "scroll", make("table", "", make("thead", "", head), make("tbody", "", ...body)))]
-}
-
-// chartSeries draws a line for each group and function. An interval without records is a gap.
-function chartSeries({columns, keys, every, rows, notes}) {
-  const all = new Map(), most = 8
-  for (const row of rows) {
-    for (let c = keys; c < columns.length; c++) {
-      const name = [...row.slice(1, keys).map(cell => cell.text || "-"), ...keys === 1 || columns.length > keys + 1 ? [columns[c]] : []].join(" ")
-      const time = Date.parse(row[0].text), n = value(row[c])
-      if (!isFinite(time + n)) continue
-      if (!all.has(name)) all.set(name, {name, points: [], weight: 0})
-      all.get(name).points.push({time, n, text: rounded(row[c])})
-      all.get(name).weight += Math.abs(n)
-    }
-  }
-  if (!all.size) return [make("p", "note", "No numbers to chart.")]
-  if (all.size > most) notes.push(`the largest ${most} of ${count(all.size)} series`)
-  const series = [...all.values()].sort((a, b) => b.weight - a.weight).slice(0, most).sort((a, b) => natural(a.name, b.name))
-  const extreme = (f, key) => f(...series.map(s => f(...s.points.map(p => p[key]))))
-  const times = scale($("query-panel"), {from: extreme(Math.min, "time"), to: extreme(Math.max, "time") + every, step: every, zoned: true}), {x} = times
-  const {svg, y} = axes(times, {height: 130, low: extreme(Math.min, "n"), high: extreme(Math.max, "n")}), chart = make("div", "zoomable", svg)
-  zoomable(chart, () => times)
-  series.forEach(({name, points}, s) => {
-    const joined = i => points[i]?.time - points[i - 1]?.time <= 1.5 * every // a day may have 25 hours
-    svg.append(draw("path", {class: "s" + s, d: points.map((p, i) => `${joined(i) ? "L" : "M"}${x(p.time + every / 2)} ${y(p.n)}`).join("")}))
-    for (const p of points.filter((_, i) => points.length <= 100 || !joined(i) && !joined(i + 1))) {
-      svg.appendChild(draw("circle", {class: "s" + s, cx: x(p.time + every / 2), cy: y(p.n), r: 2})).append(draw("title", {}, `${clock(p.time)} ${name}: ${p.text}`))
-    }
-  })
-  return [chart, make("p", "legend", ...series.map(({name}, s) => make("span", "key s" + s, name)))]
-}
+$("as-table").onclick = () => go(() => state.delete("curve"))
+$("as-curve").onclick = () => go(() => state.set("curve", "1"))
+addEventListener("resize", () => {
+  if (shown && isLines(shown)) redraw(shown)
+})
