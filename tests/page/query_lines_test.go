@@ -39,12 +39,12 @@ func spikesLog(t *testing.T) string {
 
 func TestQueryLines(t *testing.T) {
 	browser := open(t)
-	address := serve(t, spikesLog(t))
+	browser.openQuery(serve(t, spikesLog(t)) + "#func=count")
 
 	t.Run("spikes are drawn", func(t *testing.T) {
 		b := tab{t, browser.ctx}
 		for _, link := range []string{"by=node&every=1m", "by=step,node&curve=1"} {
-			b.openQuery(address + "#func=max(ms)&" + link)
+			b.changeQuery("func=max(ms)&" + link)
 			b.awaitText("#query-note", "8 of 12 series")
 			b.awaitText("#query-note", "of 8,801 points are drawn")
 			b.until(`[...document.querySelectorAll("#result path")].every(
@@ -58,10 +58,21 @@ func TestQueryLines(t *testing.T) {
 		b.pictures(*screenshotDir, "query-spikes")
 	})
 
+	t.Run("a click on the chosen point zooms", func(t *testing.T) {
+		b := tab{t, browser.ctx}
+		b.changeQuery("func=max(ms)&every=1h")
+		b.awaitLoaded()
+		at := b.locate(`(box => [box.x + 2, box.y + 2])(document.querySelectorAll("#result circle")[5].getBoundingClientRect())`)
+		b.do(chromedp.MouseEvent("mouseMoved", at[0], at[1]))
+		b.awaitText("#result .readout", "05:00:00 max(ms): 400")
+		b.drag(at[0], at[1], at[0], at[1])
+		b.awaitText("#chips", "05:00:00 to 06:00:00")
+	})
+
 	t.Run("axes fit", func(t *testing.T) {
 		b := tab{t, browser.ctx}
 		b.do(chromedp.EmulateViewport(360, 700))
-		b.openQuery(address + "#func=count&curve=1&filter=step<=4")
+		b.changeQuery("func=count&curve=1&filter=step<=4")
 		for function, want := range map[string]string{
 			"0.97+max(step)/10000":    "0.97 0.9701 0.9702 0.9703 0.9704",
 			"max(step)-2":             "-2 -1 0 1 2",
@@ -84,7 +95,7 @@ func TestQueryLines(t *testing.T) {
 
 	t.Run("a text key gives the table", func(t *testing.T) {
 		b := tab{t, browser.ctx}
-		b.openQuery(address + "#func=count&by=node&curve=1")
+		b.changeQuery("func=count&by=node&curve=1")
 		b.awaitText("#result table", "n12")
 		b.awaitText("#query-note", "a curve needs numbers")
 	})

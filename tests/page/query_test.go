@@ -90,6 +90,13 @@ func (b tab) openQuery(link string) {
 	b.awaitQuery()
 }
 
+// changeQuery replaces the fragment of the page's URL, and waits for its query. That is faster than loading the page.
+func (b tab) changeQuery(fragment string) {
+	b.t.Helper()
+	b.until(fmt.Sprintf(`!history.pushState(null, "", %q) && dispatchEvent(new Event("hashchange"))`, "#"+fragment))
+	b.awaitQuery()
+}
+
 // chartQuery fills in the form and presses Chart.
 func (b tab) chartQuery(functions, by, every string) {
 	b.t.Helper()
@@ -139,7 +146,7 @@ func TestQueryInvestigations(t *testing.T) {
 	if out, err := exec.Command("go", "-C", "../..", "build", "-o", command.program, "./cmd/logbraid").CombinedOutput(); err != nil {
 		t.Fatalf("build the command: %v: %s", err, out)
 	}
-	address := serve(t, command.dir)
+	browser.openQuery(serve(t, command.dir) + "#func=count")
 	for name, investigate := range map[string]func(tab, queryCommand){
 		"best trial":  findBestTrial,
 		"latency":     followLatency,
@@ -149,7 +156,7 @@ func TestQueryInvestigations(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := tab{t, browser.ctx}
-			b.openQuery(address + "#func=count")
+			b.changeQuery("func=count")
 			investigate(b, command)
 			b.checkNoInjection()
 		})
@@ -182,7 +189,6 @@ func compareTwoJobs(b tab, command queryCommand) {
 }
 
 func exportQuery(b tab, command queryCommand) {
-	address := pageValue[string](b, `location.href.split("#")[0]`)
 	for link, args := range map[string]string{
 		"func=min(loss)+count&by=trial,optimizer":                 "min(loss) count --by trial,optimizer",
 		"func=max(score)&by=trial&sort=max(score)&reverse=1":      "max(score) --by trial --sort max(score) --reverse",
@@ -190,7 +196,8 @@ func exportQuery(b tab, command queryCommand) {
 		"func=p95(ms)+first(time)&every=10m":                      "p95(ms) first(time) --every 10m",
 		"func=count&every=1d&tz=Europe/Berlin":                    "count --every 1d --tz Europe/Berlin",
 	} {
-		b.openQuery(address + "#" + link)
+		b.changeQuery(link)
+		b.until(`delete window.file`)
 		b.until(`fetch(document.querySelector("#query-csv:not([hidden])").href).then(r => r.text()).then(text => { window.file = text })`)
 		b.until(`window.file`)
 		if got, want := pageValue[string](b, "window.file"), command.output(b.t, strings.Fields(args)...); got != want {

@@ -55,7 +55,7 @@ function emptyPlot({columns, every}, points) {
   const {svg, y} = axes(s, {height, yTicks, xTicks: s.ticks}), chart = make("div", "lines", svg)
   if (every) {
     chart.classList.add("zoomable")
-    zoomable(chart, () => s)
+    zoomable(chart, () => s, down => down.pointerType === "touch") // a finger cannot hover, so a tap only reads a point
   }
   const keyOf = point => every ? clock(point.x, every % 1000 ? 23 : 19) : `${columns[0]} ${point.key} ·`
   return {
@@ -89,7 +89,7 @@ const nearest = (items, distance) => items.reduce((best, item) => distance(item)
 // readout returns the line below the chart. It names the horizontal axis until the pointer, a tap or an arrow key chooses
 // a point. Points that are not drawn can be chosen too.
 function readout({chart, svg, title, place, describe}, series) {
-  const text = make("p", "readout", title), marker = draw("g", {})
+  const text = make("p", "readout", title), marker = draw("g", {"pointer-events": "none"})
   let line = series.find(s => s.id === cursor.id) || series[0]
   const choose = point => {
     cursor = {id: line.id, x: point.x}
