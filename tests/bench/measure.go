@@ -19,6 +19,7 @@ func measures() []Measure {
 		{"do", "the cost of a task in Go", taskCost},
 		{"latency", "from the log call to the line in the file, at 100 records/s", latency},
 		{"readers", "what the open status page and \"logbraid logs -f\" cost the writer", readers},
+		{"live-query", "what a query that repeats on the open status page costs the writer", liveQuery},
 		{"consumers", "Go and Python programs that sum a field, from each source", consumers},
 		{"distance", "readers, a collector and a worker 1, 10 and 50 ms from NATS, beside Consume of nats.go", distance},
 		{"search", "\"logbraid logs\" beside grep, ripgrep, VictoriaLogs and tail, on 500 MB", search},
