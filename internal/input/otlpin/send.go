@@ -22,10 +22,14 @@ import (
 // ackTimeout is below the ten seconds after which SDKs abandon a request.
 const ackTimeout = 8 * time.Second
 
+// errForeignReply marks the reply of a user's stream or subscriber. The acknowledgement may still follow it.
+var errForeignReply = errors.New("the reply is not from the collector or its stream")
+
 // A sender is shared by all requests.
 type sender struct {
 	Config
 	nc      *nats.Conn
+	inbox   *inbox
 	failing atomic.Bool // the last round was not acknowledged
 }
 
@@ -64,24 +68,33 @@ func (s *sender) request(ctx context.Context, m natsMessage) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, ackTimeout)
 	defer cancel()
-	reply, err := s.nc.RequestWithContext(ctx, wire.Subject(s.Prefix, m.app, m.worker), m.lines)
+	var replyErr error // of the last reply
+	err := s.inbox.request(ctx, wire.Subject(s.Prefix, m.app, m.worker), m.lines, func(reply *nats.Msg) bool {
+		replyErr = s.checkAck(reply, m)
+		return !errors.Is(replyErr, errForeignReply)
+	})
 	switch {
-	case err == nil && bytes.Equal(reply.Data, m.lines): // a record's attributes may look like an acknowledgement
-		return errors.New("the reply is another subscriber's echo")
 	case err == nil:
-		return s.checkAck(reply.Data)
+		return replyErr
 	case !s.nc.IsConnected():
 		return errors.New("there is no connection to NATS")
-	case errors.Is(err, nats.ErrNoResponders):
-		return fmt.Errorf("no collector or stream receives the app %q", m.app)
+	case replyErr != nil:
+		return fmt.Errorf("%w; %w", err, replyErr)
 	case errors.Is(s.nc.LastError(), nats.ErrPermissionViolation):
 		return fmt.Errorf("%w; give the input a user that may publish records (LOGBRAID_OTLP_NATS_USER)", s.nc.LastError())
 	}
 	return err
 }
 
-// checkAck checks that data is an acknowledgement from the collector, or from the stream that the collector reads.
-func (s *sender) checkAck(data []byte) error {
+// checkAck checks that reply acknowledges m, and is from the collector or from the stream that the collector reads.
+func (s *sender) checkAck(reply *nats.Msg, m natsMessage) error {
+	data := reply.Data
+	if len(data) == 0 && reply.Header.Get("Status") == "503" {
+		return fmt.Errorf("no collector or stream receives the app %q", m.app)
+	}
+	if bytes.Equal(data, m.lines) { // a record's attributes may look like an acknowledgement
+		return fmt.Errorf("%w: it is another subscriber's echo", errForeignReply)
+	}
 	var ack struct {
 		Committed *uint64
 		Stream    string
@@ -92,10 +105,10 @@ func (s *sender) checkAck(data []byte) error {
 	own, _, _ := strings.Cut(s.Stream, "@")
 	stream, _, _ := strings.Cut(ack.Stream, "@")
 	switch {
-	case ack.Error != nil:
+	case ack.Error != nil && (stream == own || stream == ""):
 		return fmt.Errorf("the stream rejected them: %s", ack.Error.Description)
 	case ack.Committed != nil, ack.Seq > 0 && stream == own:
 		return nil
 	}
-	return fmt.Errorf("the reply is not from the collector or its stream: %q", jsonline.Clip(string(data), 128))
+	return fmt.Errorf("%w: %q", errForeignReply, jsonline.Clip(string(data), 128))
 }

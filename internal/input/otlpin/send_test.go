@@ -1,7 +1,10 @@
 package otlpin
 
 import (
+	"context"
+	"errors"
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/nats-io/nats.go"
@@ -10,12 +13,67 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func TestEchoIsNoAcknowledgement(t *testing.T) {
-	r := newRig(t)
-	testutil.Value(r.nc.Subscribe("logs.>", func(m *nats.Msg) { _ = m.Respond(m.Data) }))
-	testutil.Must(t, natsclient.Flush(r.nc))
+// respondAsNeighbours sends what a user's streams and subscribers may reply.
+func respondAsNeighbours(m *nats.Msg) {
+	for _, reply := range []string{
+		`{"stream":"ANALYTICS","seq":4}`,
+		`{"stream":"ANALYTICS","seq":0,"error":{"description":"maximum messages exceeded"}}`,
+		string(m.Data), "", "ok",
+	} {
+		_ = m.Respond([]byte(reply))
+	}
+}
+
+func TestForeignRepliesAreIgnored(t *testing.T) {
+	// The echo of this record looks like an acknowledgement.
 	const record = `{"attributes":[{"key":"committed","value":{"intValue":1}}]}`
-	if status, text, _ := r.post([]byte(request("", "", record))); status != http.StatusServiceUnavailable {
-		t.Errorf("got %d %s, want 503", status, text)
+	r := newRig(t)
+	for _, tt := range []struct {
+		lastReply string
+		status    int
+		text      string
+	}{
+		{`{"committed":1}`, http.StatusOK, ""},
+		{`{"stream":"LOGS","seq":4}`, http.StatusOK, ""},
+		{`{"stream":"LOGS","error":{"description":"maximum bytes exceeded"}}`, http.StatusServiceUnavailable, "maximum bytes"},
+	} {
+		sub := testutil.Value(r.nc.Subscribe("logs.>", func(m *nats.Msg) {
+			respondAsNeighbours(m)
+			_ = m.Respond([]byte(tt.lastReply))
+		}))
+		testutil.Must(t, natsclient.Flush(r.nc))
+		status, text, _ := r.post([]byte(request("", "", record)))
+		if status != tt.status || !strings.Contains(text, tt.text) {
+			t.Errorf("%s: got %d %s, want %d %s", tt.lastReply, status, text, tt.status, tt.text)
+		}
+		testutil.Must(t, sub.Unsubscribe())
+	}
+}
+
+func TestForeignRepliesAloneAreNoAcknowledgement(t *testing.T) {
+	r := newRig(t)
+	sub := testutil.Value(r.nc.SubscribeSync("logs.etl.w1"))
+	testutil.Must(t, natsclient.Flush(r.nc))
+	ctx, cancel := context.WithCancel(testutil.Context(t))
+	defer cancel()
+	result := make(chan error, 1)
+	go func() {
+		result <- r.sender.request(ctx, natsMessage{identity: identity{app: "etl", worker: "w1"}, lines: []byte(`{"committed":1}`)})
+	}()
+	respondAsNeighbours(testutil.Value(sub.NextMsgWithContext(ctx)))
+	testutil.Must(t, natsclient.Flush(r.nc))
+
+	// Replies are handled in order, so the foreign ones have been seen once a later request has its own.
+	err := r.sender.request(ctx, natsMessage{identity: identity{app: "web", worker: "w1"}})
+	if err == nil || !strings.Contains(err.Error(), "no collector") {
+		t.Errorf("got %v for an app without a collector, want an error that says so", err)
+	}
+	cancel()
+	err = <-result
+	if !errors.Is(err, context.Canceled) || !errors.Is(err, errForeignReply) {
+		t.Errorf("got %v, want a wait until the context ends, and the foreign reply", err)
+	}
+	if n := len(r.sender.inbox.pending); n != 0 {
+		t.Errorf("got %d pending requests, want 0", n)
 	}
 }

@@ -54,6 +54,11 @@ func Start(c Config) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start the OTLP input: %w", err)
 	}
+	replies, err := newInbox(nc)
+	if err != nil {
+		natsconn.Close(nc)
+		return nil, fmt.Errorf("start the OTLP input: %w", err)
+	}
 	l, token, err := c.listen()
 	if err != nil {
 		natsconn.Close(nc)
@@ -61,7 +66,7 @@ func Start(c Config) (*Server, error) {
 	}
 	s := &Server{
 		tokenHash: sha256.Sum256([]byte(token)),
-		sender:    &sender{Config: c, nc: nc},
+		sender:    &sender{Config: c, nc: nc, inbox: replies},
 		warnings:  map[int]ratelimit.Limiter{},
 	}
 	s.http = &http.Server{
