@@ -73,31 +73,43 @@ func TestUserStreamWithOtherNameOrSubjectsIsLeftAlone(t *testing.T) {
 }
 
 func TestUserStreamWithPartOfTheSubjects(t *testing.T) {
-	for name, start := range map[string]func(*sharedServer){
-		"no_ack": func(s *sharedServer) { s.start("direct") },
-		"no_ack, partitions": func(s *sharedServer) {
-			s.mapPartitions()
-			s.start("direct", takeBothPartitions)
-		},
+	allApps := func(s *sharedServer) { s.start("direct") }
+	oneApp := func(s *sharedServer) {
+		s.start("direct", func(c *collector.Config) { c.Apps = []string{"sim"} })
+	}
+	partitions := func(s *sharedServer) {
+		s.mapPartitions()
+		s.start("direct", takeBothPartitions)
+	}
+	for name, tt := range map[string]struct {
+		start        func(*sharedServer)
+		subject      string
+		noAck        bool
+		errors, rows int // errors in the log, and rows in the stream
+	}{
+		"no_ack":                   {start: allApps, subject: "*.*.audit", noAck: true},
+		"every worker":             {start: oneApp, subject: "logs.*.*", errors: 1, rows: 20},
+		"a possible worker":        {start: oneApp, subject: "logs.*.errors", errors: 1},
+		"no worker":                {start: oneApp, subject: "logs.*.*.*"},
+		"another app":              {start: oneApp, subject: "logs.shop.*"},
+		"partitions, no_ack":       {start: partitions, subject: "logs.*.*.*", noAck: true, rows: 20},
+		"partitions, every worker": {start: partitions, subject: "logs.*.*.*", errors: 1, rows: 20},
+		"partitions, no worker":    {start: partitions, subject: "logs.*.errors"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulateSharedServer(t, func(s *sharedServer) {
-				s.create(jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"*.*.audit"}, NoAck: true})
-				testutil.Must(s, s.js.Conn().Publish("shop.eu.audit", []byte(`{"msg":"order"}`)))
-				start(s)
+				s.create(jetstream.StreamConfig{Name: "LOGS", Subjects: []string{tt.subject}, NoAck: tt.noAck})
+				testutil.Must(s, s.js.Conn().Publish(strings.ReplaceAll(tt.subject, "*", "shop"), []byte(`{"msg":"order"}`)))
+				s.until("the order", func() bool { return s.countStored("LOGS", "order") == 1 })
+				tt.start(s)
 				s.runJob()
-				s.expectBypassErrors(30*time.Second, 0)
+				s.expectBypassErrors(30*time.Second, tt.errors)
 				s.expectCompleteLog(20)
 				s.expectStored("LOGS", "order", 1)
+				s.expectStored("LOGS", "row", tt.rows)
 			})
 		})
 	}
-	t.Run("acknowledging", func(t *testing.T) {
-		simulateSharedServer(t, func(s *sharedServer) {
-			s.create(jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.*.*"}})
-			s.expectRefusal(collector.Config{Apps: []string{"etl"}}, ownStreamSteps)
-		})
-	})
 }
 
 func TestUserStreamWithAllSubjectsIsRefusedDespiteNoAck(t *testing.T) {

@@ -25,7 +25,7 @@ func TestLookupsStopAfterPermissionError(t *testing.T) {
 		if deniedAtStart {
 			testutil.Must(t, s.DrainAndClose(testutil.Context(t), Position{}))
 		}
-		d := newBypassDetector(s, s.config.Subjects)
+		d := newBypassDetector(s, s.config.Subjects, false)
 		for range 3 {
 			d.checkedAt = time.Time{}
 			testutil.Must(t, d.check(testutil.Context(t)))

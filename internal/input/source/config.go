@@ -152,16 +152,11 @@ func (o StreamOptions) checkLosslessSettings(c, want jetstream.StreamConfig) err
 	return settingsError(c, want, reasons)
 }
 
-// conflicts reports whether a stream, under a name that workers trust, may have taken records of these subjects from the log.
-//
-// One with no_ack cannot take any now. If its subjects cover ours, or ours cover one of them, it is meant for the records, and
-// may have acknowledged them earlier. A subject such as *.audit.> only happens to intersect ours.
-func conflicts(c jetstream.StreamConfig, subjects []string) bool {
-	if !c.NoAck {
-		return overlap(c.Subjects, subjects)
-	}
-	return slices.ContainsFunc(c.Subjects, func(a string) bool {
-		return slices.ContainsFunc(subjects, func(b string) bool { return covers(a, b) || covers(b, a) })
+// nested reports whether a subject of one list covers a subject of the other. A stream whose subjects are nested with ours is
+// meant for the records. One on logs.*.errors only happens to overlap logs.etl.>, which is no reason to refuse a start.
+func nested(some, others []string) bool {
+	return slices.ContainsFunc(some, func(a string) bool {
+		return slices.ContainsFunc(others, func(b string) bool { return covers(a, b) || covers(b, a) })
 	})
 }
 

@@ -50,7 +50,7 @@ func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 			found = st.CachedInfo()
 			usage, err = s.fetchUsage(ctx)
 			usage.readByThisLog = usage.readByThisLog || s.annotate != nil
-			relevant = usage.readByThisLog || isClosed(found.Config) || conflicts(found.Config, s.config.Subjects)
+			relevant = usage.readByThisLog || isClosed(found.Config) || nested(found.Config.Subjects, s.config.Subjects)
 			if relevant {
 				err = errors.Join(err, usage.busyErr)
 			}
@@ -158,7 +158,7 @@ func (s *Stream) checkPreviousStream(ctx context.Context, at Position) (Position
 	if st == nil {
 		return at, err
 	}
-	if former := st.CachedInfo(); former.State.LastSeq > at.Seq || overlap(former.Config.Subjects, Subjects(s.Prefix, nil)) {
+	if former := st.CachedInfo(); former.State.LastSeq > at.Seq || nested(former.Config.Subjects, Subjects(s.Prefix, nil)) {
 		setting := "LOGBRAID_DELIVERY=direct"
 		if streams.IsPartitioned(former.Config) {
 			setting = "LOGBRAID_PARTITIONS=none/N"

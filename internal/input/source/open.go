@@ -130,7 +130,7 @@ func (s *MonitoredSource) Stop(ctx context.Context) error {
 }
 
 func (s *MonitoredSource) watch(ctx context.Context) {
-	bypass := newBypassDetector(s.stream, s.claim.subjects)
+	bypass := newBypassDetector(s.stream, s.claim.subjects, s.partitions != nil)
 	for backoff.Wait(ctx, watchEvery) {
 		if !s.nc.IsConnected() {
 			continue

@@ -191,7 +191,7 @@ func (p *partitionSource) prepare(ctx context.Context) (unwanted []int, err erro
 	}
 	if base, err := s.lookUp(ctx, streams.BaseName(s.Name)); err != nil {
 		return nil, err
-	} else if base != nil && conflicts(base.CachedInfo().Config, partitionSubjects(p.Prefix, p.Partitions.List)) {
+	} else if base != nil && nested(base.CachedInfo().Config.Subjects, partitionSubjects(p.Prefix, p.Partitions.List)) {
 		return nil, unpartitionedStreamError(base.CachedInfo().Config)
 	}
 	for n := range p.Partitions.Total {
