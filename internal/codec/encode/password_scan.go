@@ -51,7 +51,7 @@ func (s *passwordScanner) next() (start, end int, found bool) {
 		}
 		start = slashes + len("//") + len(user) + len(":")
 		rest := s.text[start:]
-		if strings.HasSuffix(s.text[:slashes], "file:") && startsWithAny(rest, `/\`) { // file://C:/Users
+		if isDrivePath(s.text[:slashes], user, rest) {
 			continue
 		}
 		length := -1
@@ -65,6 +65,12 @@ func (s *passwordScanner) next() (start, end int, found bool) {
 			return start, s.pos, true
 		}
 	}
+}
+
+// isDrivePath reports whether before//user:rest is a Windows path in a URL, such as file://C:/Users or webpack:///C:/app.
+func isDrivePath(before, user, rest string) bool {
+	afterEmptyHost := strings.HasSuffix(before, "/") && len(user) == 1 && isLetter(user[0])
+	return startsWithAny(rest, `/\`) && (afterEmptyHost || strings.HasSuffix(before, "file:"))
 }
 
 // scanPassword returns the length of the password at start, or -1. It reaches to the last @ of its word. In a quoted

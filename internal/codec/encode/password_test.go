@@ -40,6 +40,9 @@ var passwordCases = []string{
 	"http://host:8080: refused, mail ann@example.com", "http://host: refused, mail ann@example.com",
 	"['docker://alpine:latest', 'ann@example.com']", `["docker://alpine:latest","ann@example.com"]`,
 	"<http://host:8080|ann@example.com>", "http://host:8080\nann@example.com",
+
+	"at run (file:///C:/app/node_modules/@nestjs/core/a.js:3:9)", `file:///c:\app\@types`, "sqlite:///D:/ann@corp/a.db",
+	"file:///C:/app/@a.js?db=pg://u:«p»@db", "file:///u:«p»@host", "pg://u:«/p»@db", "pg:///app:«/p»@db",
 }
 
 func expandPasswordCase(marked string) (text, want string) {
