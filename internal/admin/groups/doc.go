@@ -9,6 +9,7 @@
 //	fold.go        replaces the values in a message with placeholders; normalizes dates, units and lists
 //	variants.go    detects words that vary, such as names
 //	stack.go       the fingerprint of a stack trace
+//	gin.go         the frames of a panic that the web framework gin has recovered
 //	cause.go       the distinct messages of a group, how they are compared, and which is a new cause
 //	exit.go        records of failed processes and their tasks; counts a death and its late report once
 //	hosts.go       names the host of each ending, once the log has several

@@ -20,7 +20,7 @@ type stackTrace struct {
 
 type frame struct {
 	function, file string
-	statement      string // Python: the statement
+	statement      string // Python and gin: the statement
 }
 
 const maxFrames = 200
@@ -74,6 +74,9 @@ func parseTrace(stack string) (t stackTrace) {
 			}
 		}
 		previous = line
+	}
+	if len(t.frames) == 0 {
+		return stackTrace{frames: parseGinFrames(stack)}
 	}
 	if python {
 		slices.Reverse(t.errorTypes)
