@@ -54,6 +54,9 @@ func (e *ExitError) Unwrap() error { return e.Err }
 // Run executes a program and returns its exit code. It prints errors to the command's standard error.
 func Run(ctx context.Context, root *cobra.Command, args []string) int {
 	configureRoot(root)
+	if isCompletionRequest(args) {
+		addCompletions(root)
+	}
 	root.SetArgs(args)
 	root.SetErr(withJournaldPriorities(root.ErrOrStderr()))
 	// Any error that cobra returns before the command runs is a usage error.
