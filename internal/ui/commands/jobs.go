@@ -144,6 +144,9 @@ func jobsTable(jobs []reader.Job, now time.Time) *table.Table {
 		OptionalColumns: []string{"app", "errors", "duration"}, // never the ID: "errors" refers to jobs by it
 		MinLastWidth:    20,
 	}
+	if slices.ContainsFunc(jobs, func(j reader.Job) bool { return j.Errors > 0 }) {
+		t.OptionalColumns = []string{"app", "duration"} // "ok" alone would hide the errors
+	}
 	severalDirs := slices.ContainsFunc(jobs, func(j reader.Job) bool { return j.Dir != jobs[0].Dir })
 	if severalDirs {
 		t.Columns = slices.Insert(t.Columns, len(t.Columns)-1, "dir")
