@@ -53,12 +53,13 @@ func TestAnswersEqualNewestRelease(t *testing.T) {
 	}
 }
 
+// compareAnswers fails for a difference, unless corrected.txt lists it as "stdout of COMMAND".
 func compareAnswers(t *testing.T, what string, got, want result) {
 	t.Helper()
 	switch {
 	case got.code != want.code:
 		t.Errorf("%s\n got exit code %d: %s\nwant exit code %d: %s", what, got.code, got.stderr, want.code, want.stderr)
-	case got.stdout != want.stdout:
+	case got.stdout != want.stdout && !isCorrected("stdout of "+what):
 		t.Errorf("%s\nstdout, %s", what, firstDifference(got.stdout, want.stdout))
 	case got.stderr != want.stderr:
 		t.Errorf("%s\nstderr, %s", what, firstDifference(got.stderr, want.stderr))

@@ -308,12 +308,17 @@ func exception(fact string) string {
 	return regexp.MustCompile(`\[\d+\]`).ReplaceAllString(name, "[]")
 }
 
+// isCorrected reports whether corrected.txt excuses a break.
+func isCorrected(name string) bool {
+	matches := func(pattern string) bool { return regexp.MustCompile(pattern).MatchString(name) }
+	return slices.ContainsFunc(readList("testdata/corrected.txt"), matches)
+}
+
 // report fails for each break of a release by today's code. A listed conflict is excused only if the newest release has that
 // break too; it is listed by its beginning. A line of corrected.txt is a regular expression.
 func report(t *testing.T, old tree, breaksBy func(tree) []string) {
 	t.Helper()
 	conflicts := readList(filepath.Join("testdata", old.name+".conflicts"))
-	corrected := readList("testdata/corrected.txt")
 	inNewest := sync.OnceValue(func() (names []string) {
 		for _, b := range breaksBy(newest(t)) {
 			names = append(names, exception(b))
@@ -325,7 +330,7 @@ func report(t *testing.T, old tree, breaksBy func(tree) []string) {
 		name := exception(b)
 		switch {
 		case told[name]:
-		case slices.ContainsFunc(corrected, func(pattern string) bool { return regexp.MustCompile(pattern).MatchString(name) }):
+		case isCorrected(name):
 		case !slices.ContainsFunc(conflicts, func(start string) bool { return strings.HasPrefix(name, start) }):
 			t.Errorf("broken: %s", b)
 		case !slices.Contains(inNewest(), name):

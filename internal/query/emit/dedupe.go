@@ -40,13 +40,26 @@ func (s *SeenSet) Add(line []byte) bool {
 	if s == nil || !s.trailer.Scan(line) {
 		return true
 	}
-	if key := maphash.Bytes(s.seed, s.trailer.Run) + s.trailer.Seq/bitmapSeqs; key != s.key {
-		s.switchTo(key)
-	}
-	word, bit := &s.current[s.trailer.Seq%bitmapSeqs/64], uint64(1)<<(s.trailer.Seq%64)
+	word, bit := s.locate()
 	isNew := *word&bit == 0
 	*word |= bit
 	return isNew
+}
+
+func (s *SeenSet) contains(line []byte) bool {
+	if !s.trailer.Scan(line) {
+		return false
+	}
+	word, bit := s.locate()
+	return *word&bit != 0
+}
+
+// locate returns the bit of the record in s.trailer.
+func (s *SeenSet) locate() (word *uint64, bit uint64) {
+	if key := maphash.Bytes(s.seed, s.trailer.Run) + s.trailer.Seq/bitmapSeqs; key != s.key {
+		s.switchTo(key)
+	}
+	return &s.current[s.trailer.Seq%bitmapSeqs/64], 1 << (s.trailer.Seq % 64)
 }
 
 func (s *SeenSet) switchTo(key uint64) {

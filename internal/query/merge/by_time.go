@@ -15,6 +15,7 @@ import (
 // A feed is one source of a merge, suspended at a record.
 type feed struct {
 	target     source.Target
+	index      int                          // in merger.feeds
 	ahead      []source.Result              // from next, and not yet taken
 	next       func() (source.Result, bool) // returns an empty Result if no record is available now
 	yield      func(source.Result) bool     // the other end of next
@@ -47,8 +48,8 @@ type merger struct {
 func byTime(ctx context.Context, targets []source.Target, req source.Request, out source.Sink) error {
 	req.Progress = oneAtATime(req.Progress)
 	var feeds []*feed
-	for _, t := range targets {
-		feeds = append(feeds, &feed{target: t, external: t.Source.Describe().External})
+	for i, t := range targets {
+		feeds = append(feeds, &feed{target: t, index: i, external: t.Source.Describe().External})
 	}
 	following := out.Wait != nil
 	// A follower's reads do not end, so they cannot replace the prescan. A tail moves as the log grows, so a prescan after the
@@ -78,16 +79,19 @@ func byTime(ctx context.Context, targets []source.Target, req source.Request, ou
 		return err
 	}
 	m := &merger{feeds: feeds, lastFeedByRun: map[string]*feed{}}
-	tail := &emit.TailBuffer{Limit: max(0, req.Last), Show: out.Show}
-	seen := emit.NewSeenSet(0)
-	for show := seen.WithDedupe(tail.Add); ; {
-		if err := m.drain(show, tail); err != nil {
+	req.Last = max(0, req.Last) // for a negative one, the sources omit their existing records
+	tail := emit.NewTailBuffer(req, len(feeds), out.Show)
+	show := tail.AddFrom
+	if following && req.Last > 0 {
+		show = withEarlyFlush(tail, req.Last, len(feeds))
+	}
+	for {
+		if err := m.drain(show, out.Show); err != nil {
 			return err
 		}
 		if err := tail.Flush(); err != nil || !slices.ContainsFunc(m.feeds, func(f *feed) bool { return !f.ended }) {
 			return err
 		}
-		seen.Limit = emit.MaxTrackedRuns
 		if err := out.Wait(source.PollEvery); err != nil {
 			return err
 		}
@@ -113,10 +117,10 @@ func (f *feed) sink(merged source.Sink) source.Sink {
 }
 
 // drain shows records until no feed has one.
-func (m *merger) drain(show func(source.Result) error, tail *emit.TailBuffer) error {
+func (m *merger) drain(show func(feed int, f source.Result) error, showNote func(source.Result) error) error {
 	for {
 		for _, f := range m.feeds {
-			if err := m.fill(f, tail.Show); err != nil {
+			if err := m.fill(f, showNote); err != nil {
 				return err
 			}
 		}
@@ -127,12 +131,7 @@ func (m *merger) drain(show func(source.Result) error, tail *emit.TailBuffer) er
 			return nil
 		}
 		m.markEmitted(f)
-		if len(tail.Held)/len(m.feeds) > tail.Limit+maxHeld {
-			if err := tail.Flush(); err != nil { // the logs grow too fast ever to pause
-				return err
-			}
-		}
-		if err := show(f.head); err != nil {
+		if err := show(f.index, f.head); err != nil {
 			return err
 		}
 		f.head = source.Result{}
@@ -277,5 +276,19 @@ func (m *merger) markEmitted(f *feed) {
 	}
 }
 
-// maxHeld bounds, per feed, the context and live records that a TailBuffer holds.
+// maxHeld bounds, per feed, the context and live records that a follower reads before it shows its tail.
 const maxHeld = 100_000
+
+// withEarlyFlush returns tail.AddFrom for a follower, whose logs may grow too fast ever to pause.
+func withEarlyFlush(tail *emit.TailBuffer, last, feeds int) func(feed int, f source.Result) error {
+	added := 0
+	return func(feed int, f source.Result) error {
+		added++
+		if added/feeds-maxHeld == last {
+			if err := tail.Flush(); err != nil {
+				return err
+			}
+		}
+		return tail.AddFrom(feed, f)
+	}
+}

@@ -163,6 +163,7 @@ func (r *reader) findTailStart(ctx context.Context, s span) (position, error) {
 	found := s.from
 	matches := 0
 	read := int64(0)
+	readForContext := int64(0) // the part of read that precedes the oldest wanted match
 	gaveUp := false
 	want := max(0, r.Last)
 	if r.Wait == nil {
@@ -170,6 +171,9 @@ func (r *reader) findTailStart(ctx context.Context, s span) (position, error) {
 	}
 	err := s.eachChunkBackward(func(i int, begin, end int64) error {
 		n, size, err := r.countMatches(ctx, s.files[i], begin, end)
+		if matches >= want {
+			readForContext += size
+		}
 		matches += n
 		read += size
 		return err
@@ -177,7 +181,7 @@ func (r *reader) findTailStart(ctx context.Context, s span) (position, error) {
 		found = begin
 		r.MatchesToSkip = max(0, matches-want)
 		if matches >= want {
-			return matches >= want+r.ContextRecords || read > contextScanBytes // also cover the context before the first match
+			return matches >= want+r.ContextRecords || readForContext > contextScanBytes
 		}
 		next := int64(0)
 		if begin.offset == 0 && begin.file > s.from.file {

@@ -29,11 +29,8 @@ func (s Source) Read(ctx context.Context, req source.Request, out source.Sink) e
 	if req.Resume != nil { // a parser has no positions
 		return source.ErrCannotResume
 	}
-	tail := &emit.TailBuffer{Limit: max(0, req.Last), Show: out.Show}
-	r := &externalReader{tail: tail}
-	if req.Last != 0 {
-		out.Show = r.hold
-	}
+	r := &externalReader{tail: emit.NewTailBuffer(req, 1, out.Show)}
+	out.Show = r.tail.Add
 	r.Emitter = emit.New(req, out)
 	var err error
 	if s.pipe != nil {
@@ -48,19 +45,6 @@ func (s Source) Read(ctx context.Context, req source.Request, out source.Sink) e
 		return err
 	}
 	return source.ShowNotes(r.Show, filter.Warnings(r.Matcher))
-}
-
-// hold buffers records until it is known which are the last ones.
-func (r *externalReader) hold(f source.Result) error {
-	if f.Notice != "" {
-		return r.tail.Show(f)
-	} else if r.Last < 0 {
-		return nil
-	}
-	if keep := (r.Last + 1) * (2*r.ContextRecords + 1); r.Last > 0 && len(r.tail.Held)/2 > keep {
-		r.tail.Held = append(r.tail.Held[:0], r.tail.Held[len(r.tail.Held)-keep:]...)
-	}
-	return r.tail.Add(f)
 }
 
 // flushHeld flushes the held records. It is called on reaching the current end of the input.

@@ -1,7 +1,6 @@
 package remotelog
 
 import (
-	"bytes"
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -15,11 +14,7 @@ import (
 type refiner struct {
 	narrower *emit.Emitter
 	current  source.Result
-	output   func(source.Result) error
-
-	last        int // how many matches to hold until flush; 0 passes everything through
-	held        []source.Result
-	heldMatches int
+	tail     *emit.TailBuffer
 }
 
 // newRefiner returns nil if a page can apply the whole filter.
@@ -30,11 +25,12 @@ func newRefiner(req source.Request, show func(source.Result) error) *refiner {
 	} else if f.CustomMatch == nil {
 		return nil
 	}
-	r := &refiner{output: show, last: max(0, req.Last)}
+	req.Last = max(0, req.Last) // for a negative one, the page omits the existing records
+	r := &refiner{tail: emit.NewTailBuffer(req, 1, show)}
 	matcher := filter.NewMatcher(f)
 	narrowed := source.Request{ContextRecords: req.ContextRecords, SkipValidation: true}
 	narrowed.Filter.CustomMatch = func(line []byte) bool { return r.current.Match && matcher.Match(line) }
-	r.narrower = emit.New(narrowed, source.Sink{Show: r.hold})
+	r.narrower = emit.New(narrowed, source.Sink{Show: r.tail.Add})
 	return r
 }
 
@@ -45,34 +41,10 @@ func (r *refiner) add(f source.Result) error {
 	return r.narrower.ProcessLine(f.Line)
 }
 
-func (r *refiner) hold(f source.Result) error {
-	if r.last == 0 {
-		return r.output(f)
-	}
-	f.Line = bytes.Clone(f.Line)
-	r.held = append(r.held, f)
-	if f.Match {
-		r.heldMatches++
-	}
-	if r.heldMatches > r.last { // the oldest match is now at most context of the next
-		isMatch := func(f source.Result) bool { return f.Match }
-		r.held[slices.IndexFunc(r.held, isMatch)].Match = false
-		r.heldMatches--
-		r.held = r.held[max(0, slices.IndexFunc(r.held, isMatch)-r.narrower.ContextRecords):]
-		r.held[0].AfterGap = false
-	}
-	return nil
-}
-
 // flush shows the held records, and passes later ones through. It does nothing on a nil refiner.
-func (r *refiner) flush() (err error) {
+func (r *refiner) flush() error {
 	if r == nil {
 		return nil
 	}
-	for i := 0; err == nil && i < len(r.held); i++ {
-		err = r.output(r.held[i])
-	}
-	r.held = nil
-	r.last = 0
-	return err
+	return r.tail.Flush()
 }
