@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -51,20 +50,17 @@ func tuningLog(t *testing.T) string {
 	return dir
 }
 
-// A queryCommand runs "logbraid query --csv" on a log.
-type queryCommand struct{ program, dir string }
+// A queryCommand runs "logbraid query --csv" through a function of [commandOn], which trims the last newline.
+type queryCommand func(args ...string) string
 
-func (c queryCommand) output(t *testing.T, args ...string) string {
-	t.Helper()
-	out, err := exec.Command(c.program, append([]string{"query", "--csv", "--dir", c.dir}, args...)...).Output()
-	testutil.Must(t, err)
-	return string(out)
+func (run queryCommand) output(args ...string) string {
+	return run(append([]string{"query", "--csv"}, args...)...) + "\n"
 }
 
 // rows returns the table without its header.
-func (c queryCommand) rows(t *testing.T, args ...string) [][]string {
+func (run queryCommand) rows(t *testing.T, args ...string) [][]string {
 	t.Helper()
-	rows, err := csv.NewReader(strings.NewReader(c.output(t, args...))).ReadAll()
+	rows, err := csv.NewReader(strings.NewReader(run.output(args...))).ReadAll()
 	if err != nil || len(rows) < 2 {
 		t.Fatalf("query %q: got %d lines and error %v, want a header and rows", args, len(rows), err)
 	}
@@ -142,11 +138,9 @@ func (b tab) checkReadouts(want []string) {
 // Questions that people ask of a parameter search get the same numbers on the page as from the command.
 func TestQueryInvestigations(t *testing.T) {
 	browser := open(t)
-	command := queryCommand{program: filepath.Join(t.TempDir(), "logbraid"), dir: tuningLog(t)}
-	if out, err := exec.Command("go", "-C", "../..", "build", "-o", command.program, "./cmd/logbraid").CombinedOutput(); err != nil {
-		t.Fatalf("build the command: %v: %s", err, out)
-	}
-	browser.openQuery(serve(t, command.dir) + "#func=count")
+	dir := tuningLog(t)
+	command := commandOn(t, dir)
+	browser.openQuery(serve(t, dir) + "#func=count")
 	for name, investigate := range map[string]func(tab, queryCommand){
 		"best trial":  findBestTrial,
 		"latency":     followLatency,
@@ -200,7 +194,7 @@ func exportQuery(b tab, command queryCommand) {
 		b.until(`delete window.file`)
 		b.until(`fetch(document.querySelector("#query-csv:not([hidden])").href).then(r => r.text()).then(text => { window.file = text })`)
 		b.until(`window.file`)
-		if got, want := pageValue[string](b, "window.file"), command.output(b.t, strings.Fields(args)...); got != want {
+		if got, want := pageValue[string](b, "window.file"), command.output(strings.Fields(args)...); got != want {
 			b.t.Errorf("%s: the download is\n%s\nthe command writes\n%s", link, got, want)
 		}
 	}
