@@ -124,8 +124,9 @@ class context:
 
 
 def _without_module_state(wrapper: Callable[..., Any]) -> Callable[..., Any]:
-    """Return a copy whose only global is context. dill pickles a script's function with all globals of its wrapper."""
+    """Return a copy with few globals. dill pickles a script's function with all globals of its wrapper."""
     scope = {"context": context, "__name__": __name__, "__builtins__": vars(builtins)}
+    scope.update(Any=Any, Callable=Callable)  # FastAPI evaluates a route's postponed annotations here
     return types.FunctionType(wrapper.__code__, scope, closure=wrapper.__closure__)
 
 

@@ -7,6 +7,7 @@ import pickle
 import threading
 import weakref
 from concurrent.futures import Future, ThreadPoolExecutor
+from typing import Any, Callable
 
 import pytest
 
@@ -241,3 +242,9 @@ def test_decorated_functions_of_a_script_are_pickled_by_value(script, pickler):
         asyncio.run(waiting(n=2))
     """)
     assert done.stdout == "plain 1\nasync 2\n"
+
+
+def test_postponed_annotations_find_any_and_callable_in_the_wrapper():
+    """FastAPI evaluates them in the globals of the wrapper, not of the wrapped function."""
+    wrapper = context(route="orders")(lambda: None)
+    assert eval("Callable[..., Any]", wrapper.__globals__) == Callable[..., Any]
