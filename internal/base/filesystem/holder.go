@@ -66,18 +66,21 @@ func readHolder(f io.ReaderAt) (h LockHolder) {
 	return h
 }
 
+// isClaim reports whether h has taken the lock and not released it.
+func (h LockHolder) isClaim() bool { return h.ID != "" && !h.Released }
+
 // mayNotSeeLockOf reports whether other may still hold the lock even though h can acquire it, because their file locks are not
 // visible to each other.
 func (h LockHolder) mayNotSeeLockOf(other LockHolder) bool {
 	sameLocks := h.Machine.Same(other.Machine) && h.Device == other.Device
-	claimed := other.ID != "" && !other.Released
 	shared := h.OnNetworkFS || other.OnNetworkFS
-	return claimed && shared && !sameLocks
+	return other.isClaim() && shared && !sameLocks
 }
 
-// isRemoteClaim reports whether other may still hold the lock, from another machine than h's.
+// isRemoteClaim reports whether other may still hold the lock, from another machine than h's. On a local disk,
+// that is a sandbox which hides the boot id or has its own.
 func (h LockHolder) isRemoteClaim(other LockHolder) bool {
-	return h.mayNotSeeLockOf(other) && !h.Machine.Same(other.Machine)
+	return other.isClaim() && !h.Machine.Same(other.Machine)
 }
 
 // ReadLockHolder returns the current holder of the lock file at path. It changes nothing and needs only read access.

@@ -84,16 +84,18 @@ func TestRefusalNamesTheProcessThatHasTheLock(t *testing.T) {
 	for _, c := range []struct {
 		name         string
 		frozen, dead bool // the holder on host a; another process on host b is taking over from a dead one
+		localDisk    bool // a sandbox may hide the boot id, or have its own
 		wantHost     string
 	}{
 		{name: "alive", wantHost: "a"},
+		{name: "alive on a local disk", localDisk: true, wantHost: "a"},
 		{name: "frozen", frozen: true, wantHost: "a"},
 		{name: "dead", frozen: true, dead: true, wantHost: "b"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				path := filepath.Join(t.TempDir(), "lock")
-				first := testutil.Value(lockWith("a", path, true, tryLock))
+				first := testutil.Value(lockWith("a", path, !c.localDisk, tryLock))
 				defer first.Close()
 				if c.frozen {
 					first.timer.Stop()
@@ -106,7 +108,7 @@ func TestRefusalNamesTheProcessThatHasTheLock(t *testing.T) {
 					synctest.Wait()
 				}
 				began := time.Now()
-				_, err := lockWith("b", path, true, tryLock)
+				_, err := lockWith("b", path, !c.localDisk, tryLock)
 				if !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), "on host "+c.wantHost) {
 					t.Errorf("got %v, want ErrLocked by host %s", err, c.wantHost)
 				}
