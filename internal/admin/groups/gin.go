@@ -13,7 +13,7 @@ import (
 //		addItem: cart[id] = 1           only where the source file is readable
 
 var (
-	ginLocation = lazyregexp.New(`^(.+):\d+ \(0x[0-9a-f]+\)$`)
+	ginLocation = lazyregexp.New(`^(.+\.(?:go|s)):\d+ \(0x[0-9a-f]+\)$`)
 	// goRuntimeFile matches a file that shows where the standard library is. After a build with -trimpath, that prefix is empty.
 	goRuntimeFile = lazyregexp.New(`^(.*/)?runtime/(?:panic\.go|asm_\w+\.s)$`)
 )

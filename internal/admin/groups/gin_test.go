@@ -48,3 +48,9 @@ func TestGinPanicsAreGroupedByApplicationFrame(t *testing.T) {
 		t.Errorf("got groups in %q, want %q", got, want)
 	}
 }
+
+func TestAddressWithErrorCodeIsNoGinFrame(t *testing.T) {
+	if frames := parseTrace("connect to db:5432 (0x274d)").frames; len(frames) != 0 {
+		t.Errorf("got the frames %v, want none", frames)
+	}
+}
