@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -63,5 +64,25 @@ func TestContextAddsRecordsOfOwnProcess(t *testing.T) {
 				t.Errorf("got\n%s\nwant\n%s", &got, c.want)
 			}
 		})
+	}
+}
+
+// Another program's records get no seq if they have a field such as "app".
+func TestContextWithoutSeqHasNoProcessList(t *testing.T) {
+	const file = `{"time":"2026-03-10T10:00:00Z","level":"info","msg":"step","app":"shop","pid":2}
+{"time":"2026-03-10T10:00:01Z","level":"error","msg":"failed","app":"shop","pid":1}
+{"time":"2026-03-10T10:00:02Z","level":"info","msg":"step","app":"shop","pid":1}
+`
+	log, err := reader.Open(testutil.WriteFile(t, filepath.Join(t.TempDir(), "shop.log"), file))
+	testutil.Must(t, err)
+	var got strings.Builder
+	l := lister{log: log, Options: Options{Out: &got, Show: func(f reader.Result) error {
+		r, _ := record.Parse(f.Line)
+		fmt.Fprintln(&got, r.Msg+f.Notice)
+		return nil
+	}}}
+	testutil.Must(t, l.showContext(t.Context(), reader.Ref{Time: time.Date(2026, 3, 10, 10, 0, 1, 0, time.UTC)}))
+	if want := "step\nfailed\nstep\n"; got.String() != want {
+		t.Errorf("got\n%s\nwant\n%s", &got, want)
 	}
 }
