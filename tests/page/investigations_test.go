@@ -14,17 +14,14 @@ import (
 	"github.com/chromedp/chromedp/kb"
 
 	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // commandOn returns a function that runs a reading command on a log, and returns its output.
 func commandOn(t *testing.T, dir string) func(args ...string) string {
-	program := filepath.Join(t.TempDir(), "logbraid")
-	out, err := exec.Command("go", "-C", "../..", "run", "-exec=cp", "./cmd/logbraid", program).CombinedOutput()
-	if err != nil {
-		t.Fatalf("build the command: %v\n%s", err, out)
-	}
+	program := harness.Program(t, "logbraid")
 	return func(args ...string) string {
 		t.Helper()
 		out, err := exec.Command(program, append(args, "--dir", dir)...).Output()

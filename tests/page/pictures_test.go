@@ -11,6 +11,7 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 
+	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -27,7 +28,7 @@ func TestWritePicturesForDocs(t *testing.T) {
 	dir := *demo
 	if dir == "" {
 		dir = filepath.Join(t.TempDir(), "logs")
-		if out, err := exec.Command("go", "-C", "../..", "run", "./cmd/logbraid", "demo", "--dir", dir, "--trials", "100").CombinedOutput(); err != nil {
+		if out, err := exec.Command(harness.Program(t, "logbraid"), "demo", "--dir", dir, "--trials", "100").CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
 	}
