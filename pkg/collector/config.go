@@ -40,11 +40,14 @@ type Config struct {
 	// A relative path is relative to the working directory, wherever Dir is. Files must be in Dir or below it.
 	// Empty means json://DIR/app.jsonl, file://DIR/app.log and console://stderr?level=warn. These defaults also apply if
 	// only otlp handlers are given. To add to them or set their options, list default://, as in default://?every=24h&keep=30.
+	//
+	// Handlers, Extra and Formats cannot change while the collector runs: close it, and start another.
 	Handlers []string `envconfig:"LOGBRAID_HANDLERS"`
 	// Extra are handlers that the caller implements.
 	Extra []UserHandler `ignored:"true"`
 	// Formats are custom formatters, selected by name with a handler URL's format option. A formatter is called by one
 	// goroutine at a time. Its output is written unchanged, with a newline added if it has none.
+	// If it returns nothing, its handler skips the record.
 	// If it fails or panics, the record is written as text, and the failure is reported as for a [UserHandler],
 	// unless the record is one of logbraid's own.
 	//
@@ -94,10 +97,14 @@ type Config struct {
 	Clock func() time.Time
 
 	// Locked, if not nil, is called once by Start when it holds the directory's lock, before it waits for NATS.
+	//
+	// Plumbing: for a caller that keeps its own state under that lock.
 	Locked func()
 
 	// Run is the run ID of the collector's own records, by which readers identify the job. It must be new to the log. "" means
 	// a random ID.
+	//
+	// Plumbing: for a caller that needs the ID before the start.
 	Run string
 
 	// Version appears in the record that the collector writes when it starts.
@@ -107,6 +114,8 @@ type Config struct {
 	// LastRecord, if not nil, is called once by Close when everything else is committed. Unless msg is empty, the collector
 	// writes the result as its own record, without retrying. With StartFields and LastRecord a program logs what ran and how it
 	// ended; see https://github.com/logbraid/logbraid/blob/main/docs/reference/records.md#own-records.
+	//
+	// Plumbing: a master logs the start and end of its job itself.
 	LastRecord func() (level record.Level, msg string, fields []slog.Attr)
 	// Diagnostics receives the collector's messages about itself; nil discards them. Those that concern the log (damage, lost
 	// records) are also written to the log. For a start that waits, see [Start].
@@ -116,6 +125,8 @@ type Config struct {
 	ConsoleOut, ConsoleErr io.Writer
 	// ConsoleFilter, if not nil, reports whether the console handlers get the records of a run. The writer calls it for each
 	// batch, so it must not block.
+	//
+	// Plumbing: a master hides other jobs with it. To select records, use the options of the console's URL.
 	ConsoleFilter func(record.Identity) bool
 	// NoColor makes color=auto mean never. Programs set it when the environment variable NO_COLOR is not
 	// empty (https://no-color.org).
@@ -160,6 +171,8 @@ type resolvedConfig struct {
 }
 
 // Retires reports whether the collector takes no partition, so that its work is done when [Start] returns.
+//
+// Plumbing: it lets "logbraid collect" exit after a handover.
 func (c Config) Retires() bool {
 	p, err := wire.ParsePartitions(c.Partitions)
 	return err == nil && p.Total > 0 && len(p.List) == 0

@@ -1,6 +1,15 @@
 // Package collector writes the log. It takes the records that publishers send to a NATS server, and writes each once and
 // in its process's order to files, consoles and handlers of your own.
 //
+// Most programs do not start a collector: the master of package [github.com/logbraid/logbraid/pkg/embedded] has one. They
+// need this package only to give it a handler:
+//
+//	embedded.MainWith(func(cfg *embedded.Config) {
+//		cfg.Extra = []collector.UserHandler{collector.ToSlog("audit", handler)}
+//	}, run)
+//
+// If you run the NATS server yourself, [Start] is the command "logbraid collect" inside your program:
+//
 //	c, err := collector.Start(ctx, collector.Config{
 //		Dir:      "logs",
 //		NATS:     natsserver.Config{URL: "nats://127.0.0.1:4222"},
@@ -12,14 +21,16 @@
 //	<-ctx.Done()
 //	return c.Close(context.Background())
 //
-// This is the command "logbraid collect" inside your program, for a NATS server that you run. Package embedded starts a
-// collector together with a server, and most programs want that.
-//
 // A record is acknowledged to its publisher once it is in all its files. The main names are:
 //
-//   - [Start] starts a collector with a [Config], and [Collector.Close] stops it.
 //   - [UserHandler] passes written records to your own function, [ToSlog] to an slog handler, and [ToLogrus] to a hook.
+//   - [Config.Formats] has your own logrus formatters, for files and consoles.
+//   - [Start] starts a collector with a [Config] or that of [ConfigFromEnv], and [Collector.Close] stops it.
 //   - [Collector.Stats] returns the counters and the [Verdict], which reports whether the log holds every record.
+//
+// A handler may miss records, for example at a kill. If you need every one, read the log with package
+// [github.com/logbraid/logbraid/pkg/consumer]. Names that are marked as plumbing serve package embedded and logbraid's
+// own commands.
 //
 // The manual describes the [handler URLs] and how to use an [external server].
 //

@@ -35,8 +35,8 @@ import (
 // Skipped then count the rest, including the records of a call that has not returned. Handle still gets them if the
 // process lives long enough.
 type UserHandler struct {
-	Name   string // in Stats and diagnostics; must be unique
-	Filter record.Filter
+	Name   string        // in Stats and diagnostics; must be unique
+	Filter record.Filter // cannot select by field: do that in Handle, with [record.Parse]
 	Handle func(records Lines) error
 
 	// Queue is how many bytes of records may wait for the handler; 0 means 32 MiB.

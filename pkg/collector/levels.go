@@ -71,6 +71,8 @@ type levelChange struct {
 
 // ChangeLevels applies a change to the matching workers within a second. They return to their previous levels when it expires.
 // Each worker logs a record "level changed", with the returned id in its field "change".
+//
+// A nil error does not mean that a worker has received the change. After Close none does, and only "reset" fails for that.
 func (c *Collector) ChangeLevels(change LevelChange) (id string, err error) {
 	if err := change.Validate(); err != nil {
 		return "", err

@@ -162,6 +162,8 @@ func (m rejectedMessage) appendJSON(dst []byte, now time.Time) []byte {
 //
 // It returns when the finding is committed, or when ctx ends. While the log cannot be written it returns at once, and the
 // finding waits in memory.
+//
+// Plumbing: for the OTLP input.
 func (c *Collector) ReportRefused(ctx context.Context, sender, reason string) {
 	c.writer.refusals.add(sender, reason)
 	c.writer.flushCollectorRecords(ctx)

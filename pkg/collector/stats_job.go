@@ -11,6 +11,8 @@ import (
 )
 
 // A Job identifies one of the jobs that use a collector. The zero value is a master that does not share its directory.
+//
+// Plumbing: for masters that share a directory.
 type Job struct {
 	ID      string            // the prefix of its run IDs; "" if they name no job
 	Joined  time.Time         // when it joined a directory that another job held; zero if it started the collector
@@ -18,12 +20,16 @@ type Job struct {
 }
 
 // JobStats is Stats with Runs, Totals, Before, NoFile and SinceStart limited to one job.
+//
+// Plumbing: a master's Stats has these counters for its own job.
 func (c *Collector) JobStats(j Job) Stats {
 	return c.stats(func(s *Stats) { c.writer.table.fillJobStats(&j, s) })
 }
 
 // TotalsByRun returns the committed totals of each publisher's run in the run table, by run ID, as for Job.Earlier. It is
 // cheaper than Stats. The caller owns the map.
+//
+// Plumbing: most programs want [Collector.Stats].
 func (c *Collector) TotalsByRun() map[string]Totals { return c.writer.table.totalsByRun() }
 
 func (t *runTable) totalsByRun() map[string]Totals {

@@ -97,6 +97,9 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 // and the loop continues; any other error is the last value yielded. So "continue" is correct after every error. After
 // a break, another call resumes at the next record. After a restart, a durable consumer begins with the record on which
 // its loop was exited.
+//
+// When ctx ends or the consumer is closed, the loop stops without an error, even if records are left. Check ctx.Err()
+// after the loop before you treat its result as complete.
 func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] {
 	return func(yield func(record.Record, error) bool) {
 		if !c.busy.CompareAndSwap(false, true) {

@@ -13,6 +13,14 @@
 //		...
 //	}
 //
+// Most programs need only that: a directory needs no server and no credentials. For other cases, set in [Config]:
+//
+//   - Durable, to resume after a restart; with ManualCommit if you store records in batches.
+//   - Job and UntilEnd, to follow one job until it ends.
+//   - The URL of the status page as Dir, to read from another machine.
+//   - NATS instead of Dir, to receive records as they are published, or to share them within a Group. For an embedded
+//     master, pass its ReaderEnv to [ConfigFromEnv]: its URL alone lacks the token.
+//
 // The main names are:
 //
 //   - [Start] opens a consumer with a [Config], which selects the source and the records.

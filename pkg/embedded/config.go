@@ -43,8 +43,11 @@ type Config struct {
 	App string `envconfig:"LOGBRAID_APP"`
 	// Handlers are handler URLs; see [collector.Config]. Empty means
 	// json://DIR/app.jsonl, file://DIR/app.log and console://stderr?level=warn. In a list, default:// stands for these.
+	//
+	// Handlers, Extra and Formats cannot change while the master runs. Workers keep their records across a Close and a
+	// new Start, but the master's own records and a worker's exit status in between miss the log.
 	Handlers []string `envconfig:"LOGBRAID_HANDLERS"`
-	// Extra are handlers of the caller's own types.
+	// Extra are the program's own handlers, in addition to Handlers; see [collector.UserHandler].
 	Extra []collector.UserHandler `ignored:"true"`
 	// Formats can be named by a handler URL's format option. [collector.Config] describes the entry that they get.
 	Formats map[string]logrus.Formatter `ignored:"true"`

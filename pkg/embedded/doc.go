@@ -8,13 +8,17 @@
 //		return m.Command(ctx, "load", "./worker").Run()              // logs its output and exit, too
 //	}
 //
-// The main names are:
+// Most programs need only that: [Main], and [Master.Command] for each worker. A worker in Go calls [publisher.Main].
+// The other ways to start a master are:
 //
-//   - [Main] runs a program as the master, or sends its records to another server.
-//   - [FromEnv] only starts the master, with the settings of the LOGBRAID_ variables, and [Start] with a [Config].
-//   - [Master.Command] prepares a worker.
-//   - [Master.Publisher] logs the master's own records.
-//   - [Master.Close] waits for delivery and stops the master.
+//   - [MainWith], for settings in code, such as your own handlers (Config.Extra), formats or redaction.
+//   - [FromEnv], if the program handles signals and its exit itself. Call [Master.Close] at the end.
+//   - [Start], for the same with a [Config], or for several masters, as in tests. Log with [Master.Publisher]:
+//     Start does not set [publisher.Default].
+//
+// Only Main and MainWith can send to an external NATS server instead of running one. If you need such a server and your own
+// signal handling, use [publisher.New] without a master. To read the log, use package
+// [github.com/logbraid/logbraid/pkg/consumer]. Names that are marked as plumbing serve logbraid's own commands.
 //
 // The [embedding guide] has more examples. Before you import this package, read the next two sections.
 //

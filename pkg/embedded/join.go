@@ -60,6 +60,8 @@ func (m *Master) JoinToken() (string, error) {
 }
 
 // JoinHint returns a human-readable line on how other machines join, without the secret, or "" if none can.
+//
+// Plumbing: the commands print it. Workers need [Master.JoinToken].
 func (m *Master) JoinHint() string { return m.mode().joinHint() }
 
 // issueJoinToken issues the join token for a server that listens at this address.

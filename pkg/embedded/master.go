@@ -62,6 +62,9 @@ type Master struct {
 // Under a wrapper such as "logbraid run" that has the same directory, the master becomes part of the wrapper's job.
 //
 // Start takes its settings from cfg alone, and warns of LOGBRAID_ variables that differ from it; [FromEnv] reads them.
+//
+// It does not set the process's publisher either: [publisher.Default] and the package-level log functions still write to
+// standard error, or to the environment's server. Use [Master.Publisher], and pass that to [publisher.SetDefault] if needed.
 func Start(ctx context.Context, cfg Config) (*Master, error) {
 	where := destination.FromEnv(destination.Request{Entry: destination.Start, Dir: cfg.withDefaults().Dir, OwnJob: job.InContext(ctx)})
 	if ignored := cfg.ignoredVarsFromEnv(where); len(ignored) > 0 && !cfg.NoEnvWarning {

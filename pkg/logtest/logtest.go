@@ -92,8 +92,9 @@ func (l *Logs) Records() []record.Record {
 }
 
 // SetDefaults redirects the package-level functions of slog, logrus, log and publisher here until the test ends, and
-// makes [publisher.FromEnv] return this publisher. Use it for code that is not passed a logger. Tests that use it
-// cannot run in parallel.
+// makes [publisher.FromEnv] return this publisher. Use it for code that is not passed a logger.
+//
+// Do not use it with t.Parallel: such tests get each other's records. Unlike t.Setenv, it does not detect that.
 func (l *Logs) SetDefaults() {
 	// slog.SetDefault redirects package log as well, and does not restore it.
 	previous, out, flags := slog.Default(), log.Writer(), log.Flags()

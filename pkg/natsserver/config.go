@@ -3,7 +3,8 @@
 //
 //	publisher.Config{NATS: natsserver.Config{URL: "nats://10.0.0.5:4222", Creds: "/run/secrets/worker.creds"}}
 //
-// Most programs do not need this package: they read the settings from the environment.
+// Most programs do not need this package: they read the settings from the environment. Set URL to name a server in
+// code, Join for a master on another machine, or InProcess for a server that your program runs. This package starts none.
 package natsserver
 
 import "github.com/nats-io/nats.go"

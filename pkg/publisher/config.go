@@ -61,6 +61,8 @@ type Config struct {
 	// double quotes.
 	Fields string `envconfig:"LOGBRAID_FIELDS"`
 	// Job is the prefix of the run's ID, for jobs that share a log directory. A master sets it for its workers.
+	//
+	// Plumbing: leave it as [ConfigFromEnv] returns it.
 	Job string
 
 	// NATS is the server. Its zero value means none: each record becomes a line on Console.

@@ -1,19 +1,23 @@
 // Package publisher delivers a program's records to one log shared by many processes, in order and each exactly once. A
 // worker process uses it instead of a log file of its own.
 //
-//	pub, err := publisher.FromEnv() // configured by the environment
-//	if err != nil {
-//		fmt.Fprintln(os.Stderr, err)
-//		os.Exit(2)
+//	func main() { publisher.Main(run) } // configured by the environment; waits for delivery at the end
+//
+//	func run(ctx context.Context, pub *publisher.Publisher) error {
+//		slog.SetDefault(slog.New(pub.SlogHandler())) // slog, and package log
+//		pub.InstallLogrus(logrus.StandardLogger())   // logrus
+//		return work(ctx)                             // an error is logged, and the exit code is 1
 //	}
-//	defer pub.Close(context.Background()) // waits until everything is delivered
 //
-//	slog.SetDefault(slog.New(pub.SlogHandler())) // slog, and package log
-//	pub.InstallLogrus(logrus.StandardLogger())   // logrus
+// Most workers need only that: existing log calls stay as they are. The other ways to get a publisher are:
 //
-// Existing log calls stay as they are. The main names are:
+//   - [MainWith], for settings in code, such as redaction.
+//   - [FromEnv], in a library, or if the program handles signals and its exit itself. Call [Publisher.Close] at the end.
+//   - [New], for the same with a [Config], or for several publishers. [SetDefault] makes one the process's.
+//   - [Default], for a package variable, or wherever the process's publisher is not at hand.
 //
-//   - [FromEnv] returns the process's publisher, and [New] creates one from a [Config].
+// To log through it:
+//
 //   - [Publisher.SlogHandler] connects slog, and [Publisher.InstallLogrus] connects logrus.
 //   - [Publisher.Writer] connects zap, zerolog and other loggers that write lines.
 //   - [Publisher.Logger] is the fastest way to log, and needs no logging library.

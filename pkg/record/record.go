@@ -13,6 +13,9 @@ import (
 )
 
 // A Record is one record of the log. Fields that it lacks are zero.
+//
+// Its JSON form is Line. Do not pass a Record to json.Marshal, which hides the program's fields in the base64 of Line;
+// pass json.RawMessage(r.Line).
 type Record struct {
 	Time   time.Time // by the clock of the worker's machine
 	Level  Level
@@ -99,6 +102,9 @@ func (r Record) Cause() string {
 }
 
 // Fields yields the fields that the program gave the record, in their order, each with its JSON.
+//
+// It omits the keys that Record has a field for, including the error and its stack. Decoding a number into an any rounds
+// integers beyond 2^53: use [Record.Int], or [json.Decoder.UseNumber].
 func (r Record) Fields() iter.Seq2[string, json.RawMessage] {
 	return func(yield func(string, json.RawMessage) bool) {
 		for k, v := range jsonline.Fields(r.Line) {

@@ -300,6 +300,8 @@ type TextField struct {
 }
 
 // SplitText returns the parts of a line's text. For a line that is not a record only Msg is set, and marks it as such.
+//
+// Plumbing: for the status page. Most programs want [AppendText] or [NewTextAppender].
 func SplitText(line []byte) (p TextParts) {
 	line = bytes.TrimSuffix(line, []byte("\n"))
 	v := recordView{level: Info}
