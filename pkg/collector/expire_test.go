@@ -34,3 +34,35 @@ func TestDailyFindingsEndWithTheirRecords(t *testing.T) {
 		}
 	}
 }
+
+// A run's count of missing records can fall. The higher count from before must not settle a later loss when it expires.
+func TestCorrectedCountDoesNotSettleALaterLoss(t *testing.T) {
+	for cause, setCount := range map[verdict.Cause]func(*progress, uint64){
+		verdict.Lost:    func(p *progress, n uint64) { p.lost = n },
+		verdict.Dropped: func(p *progress, n uint64) { p.dropped = n },
+		verdict.Unseen:  func(p *progress, n uint64) { p.unseen = n },
+	} {
+		for _, c := range []struct {
+			counts      []uint64 // at the times 1, 2, ...
+			wantSettled uint64   // once the records of time 1 are deleted
+		}{
+			{[]uint64{10, 12, 12, 17}, 10},
+			{[]uint64{10, 12, 0, 5}, 0},
+		} {
+			run := &runState{pending: progress{lastSeq: 100}}
+			var pass expiryPass
+			for _, n := range c.counts {
+				before := run.pending
+				setCount(&run.pending, n)
+				run.pending.verdictState = run.pending.updatedVerdictState(before)
+				pass.now++
+				run.pending.verdictState = pass.applyToRun(run)
+			}
+			pass.retentionCutoff = 1
+			settled := Verdict{Findings: pass.applyToRun(run).settledFindings()}
+			if got := settled.Count(cause); got != c.wantSettled {
+				t.Errorf("%s %v: got %d settled, want %d", cause, c.counts, got, c.wantSettled)
+			}
+		}
+	}
+}

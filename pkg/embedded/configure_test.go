@@ -9,11 +9,13 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -25,8 +27,13 @@ func roleConfiguredMaster() {
 		testutil.Value(FromEnv(context.Background()))
 	}
 	MainWith(func(cfg *Config) {
-		if os.Getenv("CASE") == "directory in code" {
+		switch os.Getenv("CASE") {
+		case "directory in code":
 			cfg.Dir = "logs"
+		case "address in code":
+			cfg.Listen = "127.0.0.1:0"
+		case "port in code":
+			cfg.Port = testutil.Value(strconv.Atoi(os.Getenv("FREE_PORT")))
 		}
 		cfg.Diagnostics, cfg.Levels, cfg.ReplaceAttr = nil, "debug", hideTestSecrets
 		cfg.ContextAttrs = func(context.Context) []slog.Attr { return []slog.Attr{slog.Int("trial", 17)} }
@@ -47,11 +54,16 @@ func TestMainWithInEachMode(t *testing.T) {
 		"nested":            "fields=Handlers,Extra",
 		"remote":            "fields=Handlers,Extra",
 		"directory in code": "LOGBRAID_JOIN is not used",
+		"address in code":   "LOGBRAID_JOIN is not used",
+		"port in code":      "LOGBRAID_JOIN is not used",
 		"too late":          "embedded.MainWith",
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			cmd := testutil.Self(hermetic.Env(t), "EMBEDDED_TEST_ROLE=configured master", "CASE="+name)
+			if name == "port in code" {
+				cmd.Env = append(cmd.Env, "FREE_PORT="+strconv.Itoa(freeport.Get(t)))
+			}
 			cmd.Dir = t.TempDir()
 			logDir := filepath.Join(cmd.Dir, "logs")
 			other := Config{Dir: t.TempDir(), FSync: "never", ConsoleErr: io.Discard}
@@ -67,7 +79,7 @@ func TestMainWithInEachMode(t *testing.T) {
 			case "remote":
 				logDir = other.Dir
 				fallthrough
-			case "directory in code":
+			case "directory in code", "address in code", "port in code":
 				other.Listen = "127.0.0.1:0"
 				token := testutil.Value(start(t, other).JoinToken())
 				cmd.Env = append(cmd.Env, "LOGBRAID_JOIN="+token, "LOGBRAID_BUFFER_DIR=buffers")

@@ -3,9 +3,11 @@ package publisher_test
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -44,6 +46,30 @@ func TestWrapperRetriesOnlyIfAWorkerReliedOnIt(t *testing.T) {
 			mustClose(t, wrapper)
 			if files := testutil.Value(os.ReadDir(cfg.BufferDir)); len(files) != wantFiles {
 				t.Errorf("got the files %v, want %d", files, wantFiles)
+			}
+		})
+	}
+}
+
+// A killed master leaves its files and its workers' variables behind. Only its lock ends with it.
+func TestWorkerReliesOnlyOnARunningMaster(t *testing.T) {
+	for _, running := range []bool{true, false} {
+		t.Run(fmt.Sprint("running=", running), func(t *testing.T) {
+			state := t.TempDir()
+			cfg := config(startServer(t))
+			cfg.BufferDir = filepath.Join(state, "buffer")
+			cfg.NATS.URLFile = filepath.Join(state, "url")
+			t.Setenv("LOGBRAID_NATS_URL_FILE", cfg.NATS.URLFile)
+			testutil.Must(t, os.WriteFile(cfg.NATS.URLFile, []byte(cfg.NATS.URL+"\n"), 0o600))
+			lock := testutil.Value(natsconn.LockAddress(cfg.NATS.URLFile))
+			defer lock.Close()
+			worker := open(t, cfg)
+
+			if !running {
+				testutil.Must(t, lock.Close())
+			}
+			if got := worker.RelyOnSupervisor(); got != running {
+				t.Errorf("the worker leaves its last records to the master: got %v, want %v", got, running)
 			}
 		})
 	}
