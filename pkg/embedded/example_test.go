@@ -2,14 +2,58 @@ package embedded_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
 	"os/exec"
+	"sync"
 
+	"github.com/sirupsen/logrus"
+
+	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
+
+// A master that runs itself as three workers, which log with logrus. All records go to ./logs.
+func ExampleMain() {
+	if len(os.Args) > 1 && os.Args[1] == "worker" {
+		publisher.Main(func(_ context.Context, pub *publisher.Publisher) error { // does not return
+			pub.InstallLogrus(logrus.StandardLogger())
+			logrus.WithField("rows", 120).Info("table loaded")
+			return nil
+		})
+	}
+
+	embedded.Main(func(ctx context.Context, m *embedded.Master) error { // does not return
+		self, err := os.Executable()
+		if err != nil {
+			return err
+		}
+		publisher.Info("starting workers")
+
+		var workers sync.WaitGroup
+		errs := make([]error, 3)
+		for i := range errs {
+			cmd := m.Command(ctx, fmt.Sprint("w", i), self, "worker")
+			workers.Go(func() { errs[i] = cmd.Run() })
+		}
+		workers.Wait()
+		return errors.Join(errs...) // an error is logged, and fails the job
+	})
+}
+
+// A master with a handler of its own, which gets the errors of all workers.
+func ExampleMainWith() {
+	configure := func(cfg *embedded.Config) {
+		alerts := slog.NewJSONHandler(os.Stdout, &slog.HandlerOptions{Level: slog.LevelError})
+		cfg.Extra = []collector.UserHandler{collector.ToSlog("alerts", alerts)}
+	}
+	embedded.MainWith(configure, func(ctx context.Context, m *embedded.Master) error {
+		return m.Command(ctx, "load", "./worker").Run()
+	})
+}
 
 // A master that starts a worker process and logs its own records.
 func ExampleStart() {

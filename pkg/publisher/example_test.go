@@ -260,6 +260,26 @@ func ExampleWithFields() {
 	// Output: INFO  [w1] epoch done loss=0.25 trial=17
 }
 
+// Each trial is a task. If the process dies in one, the record of its death names that trial.
+func ExampleDo() {
+	pub := console(publisher.Config{})
+	defer pub.Close(context.Background())
+	logger := slog.New(pub.SlogHandler())
+
+	train := func(ctx context.Context) error {
+		logger.InfoContext(ctx, "trained") // only a call with ctx gets the task's fields
+		return nil
+	}
+	for trial := range 2 {
+		if err := publisher.Do(context.Background(), train, "trial", trial); err != nil {
+			logger.Error("trial failed", "trial", trial, "error", err) // Do does not log it
+		}
+	}
+	// Output:
+	// INFO  [w1] trained trial=0
+	// INFO  [w1] trained trial=1
+}
+
 // The program keeps printing its records, and a master that logs its output does not get them twice.
 func ExampleUnlogged() {
 	pub, err := publisher.FromEnv()
