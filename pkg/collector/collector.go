@@ -42,8 +42,8 @@ type Collector struct {
 // cause goes to Config.Diagnostics, and into the error. With neither Diagnostics nor a deadline, Start prints it once after
 // five seconds, on Config.ConsoleErr or standard error.
 //
-// The error lists every invalid setting, or names the process that has locked the log directory. After an error nothing is left
-// running, and the lock is released.
+// The error lists every invalid setting ([ErrInvalidConfig]), or names the process that has locked the log directory
+// ([ErrLocked]). After an error nothing is left running, and the lock is released.
 //
 // Until its last collector is closed, the process holds a heap ballast of 32 MiB, which makes garbage collection rarer.
 // With a memory limit (GOMEMLIMIT) there is none.

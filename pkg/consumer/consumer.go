@@ -52,7 +52,8 @@ type Consumer struct {
 
 // Start connects, and returns once the consumer is certain to receive everything that is published from then on, or
 // that the stream holds. It waits for the server and the stream until ctx ends; ctx bounds only that wait. If the
-// configuration is invalid, the error lists every problem. With Config.Dir it does not wait.
+// configuration is invalid, the error lists every problem ([ErrInvalidConfig]). With Config.Dir it does not wait;
+// see [ErrNoLog].
 //
 // The cause of a wait, such as a refused password, goes to Config.Diagnostics, and into the error. With neither
 // Diagnostics nor a deadline, Start prints it once after five seconds, on standard error.

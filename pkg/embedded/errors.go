@@ -7,14 +7,19 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/pkg/record"
 )
+
+// ErrInvalidConfig matches, with errors.Is, the error for invalid settings from [Start], [FromEnv],
+// [ConfigFromEnv] and [Config.Validate]. That error's text lists them. All of logbraid's packages share this value.
+var ErrInvalidConfig = problem.ErrInvalid
 
 // ErrClosed is returned by calls after Close.
 var ErrClosed = errors.New("the master is closed")
 
 // ErrRunning is returned by Start when another master or a collector has the directory. The error's text names its
-// process.
+// process. It also matches collector.ErrLocked.
 var ErrRunning = errors.New("the log directory is in use")
 
 // ErrNoCollector is returned by the methods that need a collector on this machine, when [Main] sends to another server.

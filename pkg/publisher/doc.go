@@ -97,6 +97,7 @@ package publisher
 //	exit_supervised.go  leaving those records to a supervisor instead
 //	crash.go            capturing panics and the runtime's crash output
 //	death.go            what a drainer needs to log the death of a process without a supervisor
+//	errors.go           the errors of a start, for errors.Is
 //	deprecated.go       names that are kept for compatibility
 //
 // Delivery:

@@ -11,6 +11,9 @@ import (
 	"strings"
 )
 
+// ErrInvalid matches every [Problem], and so every [List], in errors.Is. It is never returned itself.
+var ErrInvalid = errors.New("invalid configuration")
+
 // Problem is one error in one setting.
 type Problem struct {
 	// Setting is where the value came from, as its user wrote it: an
@@ -47,6 +50,9 @@ func (p Problem) Error() string {
 	}
 	return text
 }
+
+// Is reports whether target is [ErrInvalid].
+func (Problem) Is(target error) bool { return target == ErrInvalid }
 
 // List collects problems. The zero value is empty. Use [List.Err] to turn it into an error.
 type List []Problem
