@@ -188,7 +188,7 @@ func (s *segment) createFile(start []byte) (err error) {
 	if _, err := f.WriteAt(start, 0); err != nil { // a single write, so that a reader never sees a partial header
 		return err
 	}
-	if _, err := f.WriteAt(s.data[:s.lineRegion.allocated], int64(l.dataOffset())); err != nil {
+	if err := s.writeLines(f); err != nil {
 		return err
 	}
 	index, lines := s.regionsIn(f)

@@ -22,6 +22,7 @@ type nfsRig struct {
 	*spillRig
 	quotaFull bool
 	files     map[string]*serverFile
+	refused   int // pages
 }
 
 type serverFile struct {
@@ -65,6 +66,7 @@ func (g *nfsRig) flush(path string) *serverFile {
 		return stored
 	}
 	stored.err = unix.EDQUOT
+	g.refused += len(cached) - len(stored.pages)
 	testutil.Must(g, f.Truncate(0))
 	for at, page := range stored.pages {
 		testutil.Value(f.WriteAt(page, at))
@@ -142,4 +144,19 @@ func TestLocalRingNeverSyncs(t *testing.T) {
 	if g.ring.reserver != nil {
 		t.Error("the ring syncs its file")
 	}
+}
+
+// Log calls wait for each attempt, once a second.
+func TestWriteBackToFullNFSSendsOnePage(t *testing.T) {
+	g := newNFSRig(t, 2<<20, false)
+	g.quotaFull = true
+	g.add(500, 1000, 100)
+	g.refused = 0
+	g.check()
+	if g.refused != 1 {
+		t.Errorf("the server refused %d pages, want 1", g.refused)
+	}
+	g.quotaFull = false
+	g.expectRecovery()
+	g.expectDrained()
 }

@@ -101,12 +101,16 @@ func (s *segment) extent(held span) (index, lines uint64) {
 // overwrite updates the segment's file. The records that it still holds are rewritten with the same bytes, so a kill
 // cannot damage them.
 func (s *segment) overwrite() error {
+	// Save the header's counters first, or NFS may drop them together with a refused write.
+	if err := s.reserver.Reserve(s.file); err != nil {
+		return err
+	}
 	before, err := s.file.Stat()
 	if err != nil {
 		return err
 	}
 	index, lines := s.regionsIn(s.file)
-	_, err = s.file.WriteAt(s.data[:lines.allocated], int64(lines.base))
+	err = s.writeLines(s.file)
 	if err == nil {
 		_, err = s.file.WriteAt(s.index[:index.allocated], int64(index.base))
 	}
@@ -117,4 +121,21 @@ func (s *segment) overwrite() error {
 	s.setMemory(s.mappedMem)
 	s.indexRegion, s.lineRegion = index, lines
 	return nil
+}
+
+// writeLines writes the allocated part of the data region to f.
+//
+// On a full disk a local write stops at its first new page, but an NFS client would send all the megabytes, at every
+// attempt. So there the last byte goes ahead, to find out whether the server has room.
+func (s *segment) writeLines(f *os.File) error {
+	lines, base := s.data[:s.lineRegion.allocated], int64(s.layout.dataOffset())
+	if s.reserver != nil && len(lines) > 0 {
+		last := len(lines) - 1
+		_, err := f.WriteAt(lines[last:], base+int64(last))
+		if err := cmp.Or(err, s.reserver.Reserve(f)); err != nil {
+			return err
+		}
+	}
+	_, err := f.WriteAt(lines, base)
+	return err
 }
