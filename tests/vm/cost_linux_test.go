@@ -12,7 +12,7 @@ import (
 // BenchmarkNFS compares a burst on NFS with that of a release. Times in an emulator mean little, so the two take turns, and
 // each figure is the median of the rounds' ratios: this tree's value to the release's.
 //
-//	TEST_VM_RELEASE=87eb851 .ci/vm -v -run '^$' -bench NFS -benchtime 7x
+//	TEST_VM_RELEASE=87eb851 .ci/vm -v -run '^$' -bench NFS -benchtime 5x
 func BenchmarkNFS(b *testing.B) {
 	if _, err := exec.LookPath("burst-release"); err != nil {
 		b.Skip("needs .ci/vm with TEST_VM_RELEASE")
