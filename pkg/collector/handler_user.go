@@ -36,7 +36,7 @@ import (
 // process lives long enough.
 type UserHandler struct {
 	Name   string        // in Stats and diagnostics; must be unique
-	Filter record.Filter // cannot select by field: do that in Handle, with [record.Parse]
+	Filter record.Filter // to select by field, use FilterExpr
 	Handle func(records Lines) error
 
 	// Queue is how many bytes of records may wait for the handler; 0 means 32 MiB.
