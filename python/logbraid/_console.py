@@ -6,10 +6,10 @@ import logging
 import os
 import stat
 import sys
+import threading
 from typing import Any, Callable, TypeVar
 
-from . import _pipe, _relay, _signals
-from ._output import thread as thread
+from . import _locks, _pipe, _relay, _signals
 
 if sys.platform == "win32":
     from . import _windows
@@ -18,6 +18,14 @@ _T = TypeVar("_T")
 
 PASSED_ON = os.environ.get("_LOGBRAID_TEE") == "1" and not _relay.REMOTE  # the wrapper shows the program's output
 
+
+class _Thread(threading.local):
+    muted: str | None = None  # the message of the call
+    writing = ""  # the text that write is giving to a replacement of sys.stderr
+
+
+thread = _Thread()
+_locks.count_as_handler(lambda: thread.muted is not None)
 muting = False  # whether any thread may be muted
 
 

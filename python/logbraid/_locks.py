@@ -21,9 +21,8 @@ import threading
 import traceback
 from typing import Any, Callable
 
-from . import _output
-
 _TIMEOUT = 0.05  # seconds; without any wait, one thread could leave calls faster than another runs them
+_handler_checks: list[Callable[[], bool]] = []
 
 
 class WriteLock:
@@ -75,9 +74,14 @@ class WriteLock:
             call()
 
 
+def count_as_handler(check: Callable[[], bool]) -> None:
+    """Treat a thread as inside a handler while check is true for it, since it may hold a lock of the program."""
+    _handler_checks.append(check)
+
+
 def _is_in_handler() -> bool:
     """Report whether this thread is inside a handler of the program, or a captured library's output."""
     kinds = [type(frame.f_locals.get("self")) for frame, _ in traceback.walk_stack(sys._getframe())
              if frame.f_code.co_varnames[:1] == ("self",)]
     in_handler = any(issubclass(kind, logging.Handler) and not hasattr(kind, "_logbraid_own") for kind in kinds)
-    return in_handler or _output.thread.muted is not None
+    return in_handler or any(check() for check in _handler_checks)
