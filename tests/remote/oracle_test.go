@@ -212,10 +212,11 @@ func (c *cluster) testPage(t *testing.T) {
 		urls[i] = withToken(urls[i])
 	}
 	overDirs, overURLs := servePage(t, c.dirs[:4]...), servePage(t, urls...)
+	answerTime := regexp.MustCompile(`"as_of":"[^"]+"`)
 	for _, route := range []string{"/records?level=warn", "/summary", "/query?by=worker", "/runs", "/jobs", "/tasks", "/download"} {
 		response := get(t, overURLs+route)
-		got := testutil.Value(io.ReadAll(response.Body))
-		want := testutil.Value(io.ReadAll(get(t, overDirs+route).Body))
+		got := answerTime.ReplaceAll(testutil.Value(io.ReadAll(response.Body)), nil)
+		want := answerTime.ReplaceAll(testutil.Value(io.ReadAll(get(t, overDirs+route).Body)), nil)
 		if response.StatusCode != http.StatusOK || string(got) != string(want) {
 			t.Errorf("%s: %s: %.2000s", route, response.Status, firstDifference(string(got), string(want)))
 		}
