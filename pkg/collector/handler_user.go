@@ -14,7 +14,19 @@ import (
 )
 
 // A UserHandler passes records to the caller's function, for example to feed a database, a test or an alert.
-// [ToSlog] and [ToLogrus] make one from an slog handler or a logrus hook.
+// [ToSlog] and [ToLogrus] make one from an slog handler or a logrus hook. Put it in Config.Extra:
+//
+//	counter := collector.UserHandler{
+//		Name:   "counter",
+//		Filter: record.Filter{Loggers: []string{"!logbraid"}}, // without logbraid's own records
+//		Handle: func(lines collector.Lines) error {
+//			for line := range lines.All() {
+//				rec, err := record.Parse(line)
+//				...
+//			}
+//			return nil
+//		},
+//	}
 //
 // Handle receives the records that pass the filter in commit order, and therefore in order within each run. It receives each at
 // most once per run of the collector, and only after the record is in the files. A single goroutine calls it. The records are

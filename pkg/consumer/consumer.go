@@ -53,7 +53,7 @@ type Consumer struct {
 // Start connects, and returns once the consumer is certain to receive everything that is published from then on, or
 // that the stream holds. It waits for the server and the stream until ctx ends; ctx bounds only that wait. If the
 // configuration is invalid, the error lists every problem ([ErrInvalidConfig]). With Config.Dir it does not wait;
-// see [ErrNoLog].
+// see [ErrNoLog]. An error may name a field by its flag in "logbraid logs", such as --dir for Dir.
 //
 // The cause of a wait, such as a refused password, goes to Config.Diagnostics, and into the error. With neither
 // Diagnostics nor a deadline, Start prints it once after five seconds, on standard error.
@@ -101,6 +101,8 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 //
 // When ctx ends or the consumer is closed, the loop stops without an error, even if records are left. Check ctx.Err()
 // after the loop before you treat its result as complete.
+//
+// Over NATS the loop keeps waiting after the master has closed. To read all of a running job, set Dir, Job and UntilEnd.
 func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] {
 	return func(yield func(record.Record, error) bool) {
 		if !c.busy.CompareAndSwap(false, true) {

@@ -46,6 +46,9 @@
 // through a stream, set Config.Delivery: then it can begin in the past, or where another process of
 // its name stopped.
 //
+// The collector's own records, such as the start and end of a job and "worker vanished", are not published. They arrive
+// only with Config.Dir, and no Gap reports them.
+//
 // [consumer guide]: https://github.com/logbraid/logbraid/blob/main/docs/guides/consumers.md
 package consumer
 

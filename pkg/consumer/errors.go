@@ -7,6 +7,8 @@ import (
 
 // ErrInvalidConfig matches, with errors.Is, the error for invalid settings from [Start],
 // [ConfigFromEnv] and [Config.Validate]. That error's text lists them. All of logbraid's packages share this value.
+//
+// [Consumer.Records] yields it if Config.Job names no job of the log.
 var ErrInvalidConfig = problem.ErrInvalid
 
 // ErrNoLog matches the error of [Start] or [Consumer.Records] when Config.Dir does not exist or has no JSON log. With

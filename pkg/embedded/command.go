@@ -58,7 +58,8 @@ type Cmd struct {
 //   - Env is this process's environment with [Master.WorkerEnv] of name. Append to it, such as LOGBRAID_FIELDS=trial=17.
 //   - Standard output and error are logged under name, unless you set Stdout or Stderr without Tee. A stack trace is
 //     one record.
-//   - A signal or an exit status other than 0 is logged as soon as the process has ended.
+//   - A signal or an exit status other than 0 is logged as soon as the process has ended. That is in addition to
+//     the worker's own record, such as "program failed" from [publisher.Main].
 //   - When ctx ends the worker gets SIGTERM, and SIGKILL after WaitDelay, which is 10 s. The log has the context's cause.
 //     If it then exits, it is logged as stopped, not as failed, whatever its status.
 //

@@ -16,7 +16,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A localConsole stands in for a console handler while the collector is in another process. Master.consoleMu guards its use.
+// A localConsole replaces a console handler while the collector is in another process. Master.consoleMu guards its use.
 type localConsole struct {
 	matcher    *filter.Matcher
 	appendText func(dst, line []byte) []byte

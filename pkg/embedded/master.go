@@ -62,6 +62,7 @@ type Master struct {
 // Under a wrapper such as "logbraid run" that has the same directory, the master becomes part of the wrapper's job.
 //
 // Start takes its settings from cfg alone, and warns of LOGBRAID_ variables that differ from it; [FromEnv] reads them.
+// An error may still name a field by its variable, such as LOGBRAID_LEVELS for Levels.
 //
 // It does not set the process's publisher either: [publisher.Default] and the package-level log functions still write to
 // standard error, or to the environment's server. Use [Master.Publisher], and pass that to [publisher.SetDefault] if needed.
@@ -128,7 +129,8 @@ func (m *Master) Collector() *collector.Collector { return m.mode().collector() 
 type Stats struct {
 	URL string
 	// Collector has the collector's counters as of its last commit. Runs, totals and SinceStart exclude other jobs that
-	// share the directory.
+	// share the directory. Totals can include earlier jobs: Totals.Sub(Before) is the part since this master's start.
+	// The totals omit the collector's own records.
 	Collector collector.Stats
 	// Unconfirmed reports that another master has the directory and does not answer. Collector is then its last answer,
 	// if any, and SinceStart is not complete. It is always set if Main sends to another server.
@@ -143,6 +145,7 @@ type Stats struct {
 
 // Stats returns the current counters, which are not one atomic snapshot. With Config.Share they come from the master
 // that has the directory. If that stops responding, one call waits a second for it, and later calls do not wait.
+// Stats may be called after Close.
 func (m *Master) Stats() Stats {
 	current := m.mode()
 	s := current.stats()

@@ -28,6 +28,8 @@ import (
 // the task's fields, which include those of ctx. That needs a buffer directory, a master, or a wrapper such as
 // "logbraid run".
 //
+// Do neither logs f's error nor adds the fields to it. For a record that has both, log the error inside f, with its ctx.
+//
 // Calls may nest and run concurrently. Do does not recover a panic, and a task whose panic the caller recovers is not
 // blamed for a later death. The fields are encoded when the task begins, with the ReplaceAttr of the process's publisher
 // (see [SetDefault]), or else of the oldest open one with a buffer file. Beyond about 950 bytes, the longest are only on

@@ -17,11 +17,7 @@ import (
 // effect, and a later publisher replaces an earlier one. Other goroutines may log during the call, but must not
 // configure l.
 //
-// Add a hook that finds the call site after this call. Add one that assigns the entry's Logger, or both the formatter and
-// the output of that logger, before it: otherwise its entries are not logged.
-//
-// The program may replace l's hooks, formatter or output afterwards. Only replacing all three disconnects l.
-//
+// WithError sets the record's error, and WithContext adds the fields of [Do] and [WithFields].
 // A string field "logger" names the record's logger:
 //
 //	log := logrus.WithField("logger", "etl.load")
@@ -33,6 +29,13 @@ import (
 //
 // logrus's Fatal and Panic wait until the record is delivered, up to CloseTimeout. Fatal and [logrus.Exit] also deliver
 // what exit handlers log, and end the run. To keep l's own output as well, add [Publisher.LogrusHook] instead.
+//
+// The program may replace l's hooks, formatter or output afterwards. Only replacing all three disconnects l.
+// For two kinds of hook, the order matters:
+//
+//   - If a hook finds the call site, add it after InstallLogrus.
+//   - If a hook assigns the entry's Logger, or both that logger's formatter and output, add it before InstallLogrus.
+//     Otherwise its entries are not logged.
 func (p *Publisher) InstallLogrus(l *logrus.Logger) {
 	if l == nil {
 		l = logrus.StandardLogger()

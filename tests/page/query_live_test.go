@@ -58,7 +58,7 @@ func TestLiveQueryRepeats(t *testing.T) {
 	awaitCount(1)
 	b.until(`/^as of .*\d\d:\d\d:\d\d$/.test(document.querySelector("#query-time").textContent)`)
 
-	// Chart asks at once, and starts the pause anew.
+	// Chart asks at once, and restarts the pause.
 	logEpoch()
 	b.click("#query button")
 	awaitCount(2)
