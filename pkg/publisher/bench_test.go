@@ -24,6 +24,7 @@ func newDiscardPublisher(tb testing.TB, dir string) *Publisher {
 		cfg: cfg, id: record.Identity{App: "etl", Worker: "w3", Run: wire.NewRunID()}, maxLineLen: cfg.MaxRecord,
 		wake: make(chan struct{}, 1), closing: make(chan struct{}), senderDone: make(chan struct{}),
 	}
+	p.supervision.pub = p
 	levels, err := units.ParseLevels("info")
 	testutil.Must(tb, err)
 	p.levels.set(levels)

@@ -40,7 +40,7 @@ func (p *Publisher) withCloseTimeout(ctx context.Context) (context.Context, cont
 	if _, bounded := ctx.Deadline(); bounded {
 		return ctx, func() {}
 	}
-	return p.cancelIfSupervisorDelivers(backoff.WithStallTimeout(ctx, p.cfg.CloseTimeout, p.deliveredCount))
+	return p.supervision.cancelInOutage(backoff.WithStallTimeout(ctx, p.cfg.CloseTimeout, p.deliveredCount))
 }
 
 // close ends the run.

@@ -1,12 +1,10 @@
 package publisher
 
 import (
-	"cmp"
 	"slices"
 	"sync"
 	"sync/atomic"
 
-	"github.com/logbraid/logbraid/internal/base/origin"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/internal/worker/sender"
@@ -28,14 +26,6 @@ type deathEvidence struct {
 
 // processEvidence belongs to the process, as its death does.
 var processEvidence deathEvidence
-
-// supervisorTaskPrefixFromEnv returns the path prefix of the task files that a master or relay reads, or "".
-func supervisorTaskPrefixFromEnv() string {
-	return cmp.Or(origin.TaskPrefixFromEnv(), task.RelayPrefix(origin.RelayDirFromEnv()))
-}
-
-// isSupervisedFromEnv reports whether a master or wrapper logs how this process ends.
-func isSupervisedFromEnv() bool { return supervisorTaskPrefixFromEnv() != "" || stderrIsLogged(nil) }
 
 func (e *deathEvidence) add(p *Publisher) {
 	if p.ring.Path() != "" && !p.cfg.isWrapper { // a relay leaves a message of its own

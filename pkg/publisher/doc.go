@@ -94,7 +94,6 @@ package publisher
 //	close.go            Close
 //	logrus_exit.go      observing an exit through logrus
 //	exit.go             delivering the last records and ending the run at such an exit
-//	exit_supervised.go  leaving those records to a supervisor instead
 //	crash.go            capturing panics and the runtime's crash output
 //	death.go            what a drainer needs to log the death of a process without a supervisor
 //	errors.go           the errors of a start, for errors.Is
@@ -106,11 +105,15 @@ package publisher
 //	connection_error.go         why the connection fails, for the errors of Flush and Close
 //	fleet.go                    the batching interval, which grows with the number of busy workers
 //	leftovers.go                delivering the buffers of dead workers
-//	outage.go                   leaving an outage to the supervisor
 //	stats.go                    the counters
 //	console.go                  single-process mode, without a server or without access to the master's files
 //	stderr_*.go                 standard error, and whether a supervisor logs it
 //	unlogged.go, unlogged_*.go  output that the supervisor does not log
+//
+// Masters and wrappers:
+//
+//	supervision.go  the worker's side: who supervises it, and what it can leave to that process
+//	workers.go      the supervisor's side: its outage lock, and its promise to drain its workers' buffers
 //
 // Tasks:
 //

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/store/ring"
 )
 
@@ -22,7 +21,7 @@ func (p *Publisher) guardsEarlyExit() bool {
 	if p.ring.Path() == "" || p.cfg.Overflow == overflowShed {
 		return false
 	}
-	return p.cfg.supervisorLockSpec == "" && !natsconn.HasMaster(p.cfg.NATS) && !isSupervisedFromEnv()
+	return p.supervision.isAbsent()
 }
 
 // canDrainFirst reports whether the start has leftovers to wait for, and a server to send them to.

@@ -18,10 +18,9 @@ import (
 // exit handlers may still log; see docs/adr/0003-a-publisher-assumes-that-the-process-may-exit.md.
 type exitState struct {
 	fatalLogged atomic.Bool   // a fatal record gives the reason for an exit
-	expected    atomic.Bool   // any log call may be the last; see mustFlushEachCall
+	expected    atomic.Bool   // any log call may be the last; see bufferRecord
 	endsRun     atomic.Bool   // the sender ends the run whenever it has caught up
 	endedAfter  atomic.Uint64 // the number of admitted records that the latest such end follows
-	supervisor  supervisorCheck
 
 	watch   atomic.Pointer[func(status *int)] // see Intake.WatchExit; may be nil
 	watched atomic.Bool                       // its first call has returned

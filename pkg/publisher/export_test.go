@@ -42,7 +42,7 @@ func SetFromEnv(cfg *Config, firstRunAt time.Time) {
 func (p *Publisher) ErrorHasWaited() bool { return p.fallback.ackWaits != ratelimit.Limiter{} }
 
 // RelyOnSupervisor does what a log call in an exit handler does before it decides not to wait.
-func (p *Publisher) RelyOnSupervisor() bool { return p.supervisorWillDrain() }
+func (p *Publisher) RelyOnSupervisor() bool { return p.supervision.willDrain() }
 
 // SetSupervisor sets what a worker inherits from its wrapper.
 func SetSupervisor(cfg *Config, spec string) { cfg.supervisorLockSpec = spec }

@@ -95,7 +95,7 @@ func (p *Publisher) exitFlushContext() (context.Context, context.CancelFunc) {
 	if p.longOutage.Load() {
 		exitFlushTimeout = 0
 	}
-	return p.cancelIfSupervisorDelivers(context.WithTimeout(context.Background(), exitFlushTimeout))
+	return p.supervision.cancelInOutage(context.WithTimeout(context.Background(), exitFlushTimeout))
 }
 
 func (p *Publisher) exitFlushTimeout() time.Duration {

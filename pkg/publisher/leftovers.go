@@ -50,7 +50,7 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target, startWaits bool)
 	go func() {
 		defer close(l.done)
 		defer endFirstPass()
-		if cfg.BufferDir == "" || natsconn.HasMaster(cfg.NATS) || p.supervisorDelivers() {
+		if cfg.BufferDir == "" || p.supervision.hasMaster() || p.supervision.deliversAfterOutage() {
 			return
 		}
 		drain := sender.DrainConfig{Dir: cfg.BufferDir, SameLog: true, Target: to, AckCount: &l.progress}

@@ -59,7 +59,9 @@ type Publisher struct {
 	noCollectorWarned atomic.Bool // that no collector answers at NATS_URL
 	longOutage        atomic.Bool // the outage already exceeds the exit flush timeout, so skip that wait
 	earlyErrorsWait   atomic.Bool // see awaitEarlyError
-	outage            outageLock
+
+	supervision supervision // this process as a worker
+	outage      outageLock  // this process as a supervisor
 
 	// State of the sending goroutine (sender.go).
 	sender        *sender.Sender
@@ -103,6 +105,7 @@ func New(cfg Config) (*Publisher, error) {
 		senderDone:  make(chan struct{}),
 		cleanupDone: make(chan struct{}),
 	}
+	p.supervision.pub = p
 	p.levels.setConfigured(cfg.Levels)
 	if fields, _ := encode.ParseFields(cfg.Fields); len(fields) > 0 { // validated above
 		p.constantAttrs = fields
@@ -190,7 +193,7 @@ func (p *Publisher) onConnected(nc *nats.Conn) {
 // connectWait is how long New waits for the first attempt to connect. A suspended master accepts the connection and does
 // not answer, which must not delay a wrapped command or a job that shares its directory.
 func (p *Publisher) connectWait() time.Duration {
-	if p.supervisorDelivers() {
+	if p.supervision.deliversAfterOutage() {
 		return 0
 	}
 	if p.cfg.isWrapper || p.cfg.Job != "" {
@@ -285,7 +288,7 @@ func (p *Publisher) bufferRecord(level record.Level, body []byte, from recordOri
 		if level == record.Fatal && from != originOther {
 			p.exit.fatalLogged.Store(true)
 		}
-		if from == originFatalCall || from == originLogCall && p.mustFlushEachCall() {
+		if from == originFatalCall || from == originLogCall && p.exit.expected.Load() && !p.supervision.willDrain() {
 			p.flushBeforeExit()
 			p.exit.notifyOfLateRecord()
 		} else if from == originLogCall && p.cfg.fromEnv && p.ring.Path() == "" {

@@ -2,16 +2,11 @@ package publisher
 
 import (
 	"cmp"
-	"context"
-	"fmt"
 	"os"
-	"path/filepath"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/worker/sender"
@@ -59,7 +54,7 @@ func (o *outageLock) update(change func()) {
 // after a close timeout. The time between two masters of a directory does not count: the next one is about to take over.
 func (p *Publisher) onUnreachable() {
 	now := time.Now()
-	if natsconn.HasMaster(p.cfg.NATS) && !natsconn.IsAddressLocked(p.cfg.NATS.URLFile) {
+	if p.supervision.isBetweenMasters() {
 		p.outage.endOutage()
 		return
 	}
@@ -72,7 +67,7 @@ func (p *Publisher) onUnreachable() {
 // EnableOutageLock passes on an outer supervisor's lock if there is one, since that already knows of an outage.
 func (in *intakeAdapter) EnableOutageLock() string {
 	p := in.pub
-	if p.cfg.supervisorLockPath() != "" {
+	if p.supervision.outageLockPath() != "" {
 		return p.cfg.supervisorLockSpec
 	}
 	if in.BufferPath() == "" || p.closed.Load() {
@@ -88,42 +83,25 @@ func (c *Config) destinationKey() string {
 	return c.Prefix + "," + c.App + "," + natsconn.RedactedAddress(c.NATS) + ","
 }
 
-// supervisorLockPath returns the path of the outageLock of a supervisor with the same destination and buffer directory, or "".
-func (c *Config) supervisorLockPath() string {
-	if c.supervisorLockSpec == "" {
-		return ""
+// PromiseDrain does nothing below a master or another supervisor, since workers look at that one.
+func (in *intakeAdapter) PromiseDrain() {
+	p := in.pub
+	if in.BufferPath() == "" || p.supervision.outageLockPath() != "" || p.supervision.hasMaster() {
+		return
 	}
-	if path, ok := strings.CutPrefix(c.supervisorLockSpec, c.destinationKey()); ok && filepath.Dir(path) == c.BufferDir {
-		return path
-	}
-	return ""
+	p.leftovers.promised.Store(true)
+	p.ring.SetDrainsWorkers(true)
 }
 
-// supervisorDelivers reports whether the server is unreachable, and all records are in a file that a running supervisor
-// will deliver.
-func (p *Publisher) supervisorDelivers() bool {
-	if p.cfg.supervisorLockSpec == "" || p.connected.Load() || !p.ring.Durable() {
-		return false
+// withdrawPromise precedes the last scan. It notes whether a worker has called relyOnWrapper.
+func (p *Publisher) withdrawPromise() {
+	if !p.leftovers.promised.Load() {
+		return
 	}
-	_, held := filesystem.ReadLockHolder(p.cfg.supervisorLockPath())
-	return held
-}
-
-var errSupervisorDelivers = fmt.Errorf("the server is unreachable, so the master will deliver them: %w", context.DeadlineExceeded)
-
-// cancelIfSupervisorDelivers ends a wait early, with errSupervisorDelivers.
-func (p *Publisher) cancelIfSupervisorDelivers(ctx context.Context, stop context.CancelFunc) (context.Context, context.CancelFunc) {
-	if p.cfg.supervisorLockSpec == "" || p.console != nil {
-		return ctx, stop
-	}
-	ctx, cancel := context.WithCancelCause(ctx)
-	go func() {
-		for !p.supervisorDelivers() {
-			if !backoff.Wait(ctx, 20*time.Millisecond) {
-				return
-			}
+	p.ring.SetDrainsWorkers(false)
+	p.outage.update(func() {
+		if _, err := os.Lstat(p.outage.path); err == nil {
+			p.outage.reliedOn.Store(true)
 		}
-		cancel(errSupervisorDelivers)
-	}()
-	return ctx, func() { cancel(nil); stop() }
+	})
 }
