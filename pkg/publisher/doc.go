@@ -71,6 +71,7 @@ package publisher
 //	slog.go, logrus.go, logger.go, writer.go  a log call becomes an encode.Line
 //	publisher.go                              accept receives it
 //	overflow.go                               it goes into the buffer, waits for room, or is dropped
+//	wait.go                                   whether the log call waits for its delivery, in case the process exits
 //	sender.go                                 one goroutine sends the buffered records
 //	flush.go                                  calls that wait until it is acknowledged
 //	fallback.go                               the console gets records that can be neither delivered nor stored
@@ -90,7 +91,6 @@ package publisher
 //	config.go, join.go  Config and its validation; completing it from a join token
 //	env.go, main.go     the process's shared publisher; Main
 //	handover.go         moving the loggers that were made before Main to its publisher
-//	early_exit.go       the waits that get the cause of a crash loop into the log
 //	close.go            Close
 //	logrus_exit.go      observing an exit through logrus
 //	exit.go             delivering the last records and ending the run at such an exit

@@ -18,7 +18,7 @@ import (
 // exit handlers may still log; see docs/adr/0003-a-publisher-assumes-that-the-process-may-exit.md.
 type exitState struct {
 	fatalLogged atomic.Bool   // a fatal record gives the reason for an exit
-	expected    atomic.Bool   // any log call may be the last; see bufferRecord
+	expected    atomic.Bool   // any log call may be the last; see chooseWait
 	endsRun     atomic.Bool   // the sender ends the run whenever it has caught up
 	endedAfter  atomic.Uint64 // the number of admitted records that the latest such end follows
 

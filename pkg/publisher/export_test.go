@@ -39,7 +39,7 @@ func SetFromEnv(cfg *Config, firstRunAt time.Time) {
 }
 
 // ErrorHasWaited reports whether an error has used the allowance of waits.
-func (p *Publisher) ErrorHasWaited() bool { return p.fallback.ackWaits != ratelimit.Limiter{} }
+func (p *Publisher) ErrorHasWaited() bool { return p.ackWaits.limiter != ratelimit.Limiter{} }
 
 // RelyOnSupervisor does what a log call in an exit handler does before it decides not to wait.
 func (p *Publisher) RelyOnSupervisor() bool { return p.supervision.willDrain() }

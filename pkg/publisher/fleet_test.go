@@ -28,10 +28,10 @@ func TestBatchIntervalGrowsWithBusyWorkers(t *testing.T) {
 }
 
 func TestErrorAckWaitsAreRateLimited(t *testing.T) {
-	var f consoleFallback
+	var limiter ackWaitLimiter
 	now, confirmed := time.Now(), 0
 	for i := range 5001 {
-		if f.allowAckWait(now.Add(time.Duration(i) * time.Millisecond)) {
+		if limiter.allow(now.Add(time.Duration(i) * time.Millisecond)) {
 			confirmed++
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -81,6 +82,25 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target, startWaits bool)
 			}
 		}
 	}()
+}
+
+// maxStartWait is how long a start waits for leftovers; see guardsEarlyExit.
+const maxStartWait = time.Second
+
+// canDrainFirst reports whether the start has leftovers to wait for, and a server to send them to.
+func (p *Publisher) canDrainFirst() bool {
+	if !p.connected.Load() || p.cfg.predecessorDone != nil { // a successor starts within a log call
+		return false
+	}
+	return ring.MayHaveLeftovers(p.cfg.BufferDir) || slices.ContainsFunc(p.cfg.siblingBufferDirs(), ring.MayHaveLeftovers)
+}
+
+// awaitLeftovers waits for the first pass over the buffer directory. After a timeout that continues in the background.
+func (p *Publisher) awaitLeftovers() {
+	select {
+	case <-p.leftovers.firstPassDone:
+	case <-time.After(cmp.Or(p.cfg.startWait, maxStartWait)):
+	}
 }
 
 // siblingBufferDirs returns the other directories in which a joined worker looks for leftovers.

@@ -41,6 +41,7 @@ type Publisher struct {
 	ownership refState
 	exit      exitState
 	fallback  consoleFallback
+	ackWaits  ackWaitLimiter
 	onWarning func(record.Level, []byte) // see Intake.WatchWarnings; may be nil
 
 	console *console // set in single-process mode; there is then no buffer and no sender
@@ -212,15 +213,6 @@ func (p *Publisher) target() sender.Target {
 // Identity returns the app, worker and run of the publisher's records.
 func (p *Publisher) Identity() record.Identity { return p.current().id }
 
-// A recordOrigin indicates whether the process may exit right after a record.
-type recordOrigin int
-
-const (
-	originOther     recordOrigin = iota // no: it is another program's output, or logbraid's own record
-	originLogCall                       // os.Exit may follow an error
-	originFatalCall                     // the process is about to exit
-)
-
 // recipient is currentOrRestart with a shortcut for a publisher that takes its own records.
 func (p *Publisher) recipient() *Publisher {
 	if p.closed.Load() || p.current() != p {
@@ -288,13 +280,8 @@ func (p *Publisher) bufferRecord(level record.Level, body []byte, from recordOri
 		if level == record.Fatal && from != originOther {
 			p.exit.fatalLogged.Store(true)
 		}
-		if from == originFatalCall || from == originLogCall && p.exit.expected.Load() && !p.supervision.willDrain() {
-			p.flushBeforeExit()
-			p.exit.notifyOfLateRecord()
-		} else if from == originLogCall && p.cfg.fromEnv && p.ring.Path() == "" {
-			p.awaitAckBestEffort(level, body)
-		} else if from == originLogCall && level >= record.Error && p.earlyErrorsWait.Load() {
-			p.awaitEarlyError()
+		if wait := p.chooseWait(level, from); wait != waitNone {
+			p.awaitRecord(wait, body)
 		}
 	}
 	if level >= record.Error && from != originOther && p.cfg.AfterError != nil {

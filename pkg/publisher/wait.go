@@ -1,0 +1,132 @@
+package publisher
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/ratelimit"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A recordOrigin indicates whether the process may exit right after a record.
+type recordOrigin int
+
+const (
+	originOther     recordOrigin = iota // no: it is another program's output, or logbraid's own record
+	originLogCall                       // os.Exit may follow an error
+	originFatalCall                     // the process is about to exit
+)
+
+// A callWait is how a log call waits for the delivery of the record that it has buffered.
+type callWait int
+
+const (
+	waitNone       callWait = iota
+	waitExit                // flush, and notify the exit watcher
+	waitFlush               // flush
+	waitAckOrPrint          // wait briefly, then write an unacknowledged record to the console; rate-limited
+	waitEarlyError          // wait briefly, if connected and within earlyPeriod; rate-limited
+)
+
+// chooseWait decides whether a log call waits, and how; see docs/adr/0003-a-publisher-assumes-that-the-process-may-exit.md.
+// It runs for every record. Until an exit is expected, it must not allocate, lock, read the clock or make a system call.
+func (p *Publisher) chooseWait(level record.Level, from recordOrigin) callWait {
+	switch {
+	case from == originOther:
+		return waitNone
+	case from == originFatalCall:
+		return waitExit
+	case p.exit.expected.Load() && !p.supervision.willDrain(): // any call may be the last
+		return waitExit
+	case p.cfg.fromEnv && p.ring.Path() == "": // the buffer would not survive os.Exit
+		switch {
+		case p.cfg.Overflow == overflowShed:
+			return waitNone
+		case p.ownership.refs.Load() == 0: // started by a package-level function: Close will not be called
+			return waitFlush
+		case level >= record.Error:
+			return waitAckOrPrint
+		}
+	case level >= record.Error && p.earlyErrorsWait.Load(): // see guardsEarlyExit
+		return waitEarlyError
+	}
+	return waitNone
+}
+
+// awaitRecord performs the wait for the record just buffered.
+func (p *Publisher) awaitRecord(wait callWait, body []byte) {
+	switch wait {
+	case waitNone:
+	case waitExit:
+		p.flushBeforeExit()
+		p.exit.notifyOfLateRecord()
+	case waitFlush:
+		p.flushBeforeExit()
+	case waitAckOrPrint:
+		if p.ackWaits.allow(time.Now()) && !p.awaitErrorAck() {
+			p.fallback.writeUnnumbered(body)
+		}
+	case waitEarlyError:
+		p.awaitEarlyError()
+	}
+}
+
+// An error is often the last record before os.Exit, which a buffer in memory does not survive. So the
+// process's publisher waits briefly for its acknowledgement. A program that logs errors all the time is
+// held up for at most errorAckWait in each errorAckEvery.
+const (
+	errorAckWait  = 20 * time.Millisecond
+	errorAckEvery = time.Second
+	errorAckBurst = 10
+)
+
+// awaitErrorAck reports whether the buffered records are acknowledged within errorAckWait.
+func (p *Publisher) awaitErrorAck() bool {
+	ctx, cancel := context.WithTimeout(context.Background(), errorAckWait)
+	defer cancel()
+	left, _ := p.flushWaiters.wait(ctx, p.senderDone, p.wakeSender, p.ring.Progress)
+	return left == 0
+}
+
+// An ackWaitLimiter limits how often log calls use awaitErrorAck.
+type ackWaitLimiter struct {
+	mu      sync.Mutex
+	limiter ratelimit.Limiter
+}
+
+func (l *ackWaitLimiter) allow(now time.Time) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.limiter.AllowBurst(now, errorAckEvery, errorAckBurst)
+}
+
+// guardsEarlyExit reports whether the buffer is a file that no master or wrapper looks after, and the program accepts waits.
+//
+// A buffer file is delivered only if some process lives long enough to drain it, and in a crash loop none does. So a start
+// waits for the files of its predecessors, and an early error for its acknowledgement.
+func (p *Publisher) guardsEarlyExit() bool {
+	if p.ring.Path() == "" || p.cfg.Overflow == overflowShed {
+		return false
+	}
+	return p.supervision.isAbsent()
+}
+
+// earlyPeriod is how long errors count as early, from the start of the process's first run.
+const earlyPeriod = 10 * time.Second
+
+// awaitEarlyError waits briefly for the error just buffered. After a timeout the file has it, so nothing is printed.
+func (p *Publisher) awaitEarlyError() {
+	if !p.connected.Load() || p.longOutage.Load() {
+		return
+	}
+	now := time.Now()
+	switch {
+	case now.Sub(p.cfg.firstRunAt) >= earlyPeriod:
+		p.earlyErrorsWait.Store(false)
+	case p.ackWaits.allow(now):
+		p.awaitErrorAck()
+	case p.earlyErrorsWait.Swap(false): // spares a flood the clock and the lock
+		time.AfterFunc(errorAckEvery, func() { p.earlyErrorsWait.Store(true) })
+	}
+}

@@ -1,0 +1,127 @@
+package publisher
+
+import (
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+// waitState is the state of a publisher that chooseWait depends on.
+type waitState struct {
+	fromEnv bool
+	unowned bool // no caller will close it
+	shed    bool
+	file    bool // the buffer is a file
+	early   bool
+	exiting bool
+	master  bool // a master is running
+}
+
+// newPublisher returns a publisher in that state, without a connection.
+func (s waitState) newPublisher(t *testing.T) *Publisher {
+	t.Helper()
+	dir := t.TempDir()
+	p := &Publisher{cfg: Config{fromEnv: s.fromEnv, Overflow: overflowBlock}}
+	p.supervision.pub = p
+	p.earlyErrorsWait.Store(s.early)
+	p.exit.expected.Store(s.exiting)
+	if !s.unowned {
+		p.ownership.refs.Store(1)
+	}
+	if s.shed {
+		p.cfg.Overflow = overflowShed
+	}
+	if s.file {
+		p.cfg.BufferDir = filepath.Join(dir, "buffer")
+	}
+	if s.master {
+		p.cfg.NATS.URLFile = filepath.Join(dir, "url")
+		t.Setenv("LOGBRAID_NATS_URL_FILE", p.cfg.NATS.URLFile)
+		lock := testutil.Value(natsconn.LockAddress(p.cfg.NATS.URLFile))
+		t.Cleanup(func() { _ = lock.Close() })
+	}
+	p.id = record.Identity{App: "etl", Worker: "w1", Run: "0000000000"}
+	p.cfg.Buffer = minBuffer
+	p.ring = testutil.Value(p.newBuffer())
+	t.Cleanup(func() { _ = p.ring.Close() })
+	return p
+}
+
+func TestChooseWait(t *testing.T) {
+	tests := []struct {
+		name       string
+		state      waitState
+		belowError callWait
+		fromError  callWait
+	}{
+		{"New, memory", waitState{unowned: true}, waitNone, waitNone},
+		{"memory", waitState{fromEnv: true}, waitNone, waitAckOrPrint},
+		{"memory, shed", waitState{fromEnv: true, shed: true}, waitNone, waitNone},
+		{"memory, unowned", waitState{fromEnv: true, unowned: true}, waitFlush, waitFlush},
+		{"memory, unowned, shed", waitState{fromEnv: true, unowned: true, shed: true}, waitNone, waitNone},
+		{"file", waitState{fromEnv: true, file: true}, waitNone, waitNone},
+		{"file, unowned", waitState{fromEnv: true, file: true, unowned: true}, waitNone, waitNone},
+		{"file, early", waitState{fromEnv: true, file: true, early: true}, waitNone, waitEarlyError},
+		{"file, master", waitState{fromEnv: true, file: true, master: true}, waitNone, waitNone},
+		{"exiting, memory", waitState{exiting: true, fromEnv: true}, waitExit, waitExit},
+		{"exiting, memory, shed", waitState{exiting: true, fromEnv: true, shed: true}, waitExit, waitExit},
+		{"exiting, memory, master", waitState{exiting: true, master: true}, waitExit, waitExit},
+		{"exiting, file, early", waitState{exiting: true, fromEnv: true, file: true, early: true}, waitExit, waitExit},
+		{"exiting, file, master", waitState{exiting: true, file: true, master: true}, waitNone, waitNone},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			p := tt.state.newPublisher(t)
+			check := func(level record.Level, from recordOrigin, want callWait) {
+				t.Helper()
+				if got := p.chooseWait(level, from); got != want {
+					t.Errorf("chooseWait(%v, origin %d) = %d, want %d", level, from, got, want)
+				}
+			}
+
+			check(record.Fatal, originOther, waitNone)
+			check(record.Fatal, originFatalCall, waitExit)
+			if !p.supervision.drainCheckedAt.IsZero() {
+				t.Error("the supervisor's locks were checked, although the origin alone decides")
+			}
+
+			check(record.Warn, originLogCall, tt.belowError)
+			check(record.Error, originLogCall, tt.fromError)
+			check(record.Fatal, originLogCall, tt.fromError)
+			if !tt.state.exiting && !p.supervision.drainCheckedAt.IsZero() {
+				t.Error("the supervisor's locks were checked, although no exit is expected")
+			}
+		})
+	}
+}
+
+func TestEarlyErrorsKeepToTheAllowance(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &Publisher{cfg: Config{firstRunAt: time.Now()}} // without a sender, so each wait times out
+		p.ring = testutil.Value(ring.New(minBuffer, record.Identity{App: "etl", Worker: "w1", Run: "0000000000"}))
+		defer p.ring.Close()
+		testutil.Value(p.ring.Append([]byte(`{"msg":"failed"`), 100))
+		p.connected.Store(true)
+		p.earlyErrorsWait.Store(true)
+		waitsWithin := func(d time.Duration) (waits int) {
+			for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(time.Millisecond) {
+				began := time.Now()
+				if p.earlyErrorsWait.Load() {
+					p.awaitEarlyError()
+				}
+				waits += int(time.Since(began) / errorAckWait)
+			}
+			return waits
+		}
+		got := [3]int{waitsWithin(time.Second), waitsWithin(9 * time.Second), waitsWithin(10 * time.Second)}
+		if want := [3]int{10, 9, 0}; got != want {
+			t.Errorf("got %v waits in the first second, in the next nine and later, want %v", got, want)
+		}
+	})
+}
