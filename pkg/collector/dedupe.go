@@ -15,17 +15,12 @@ import (
 // The number of written records is derived, not stored, so it cannot disagree with the other counts.
 type progress struct {
 	lastSeq uint64 // every seq up to here is accounted for
-	dropped uint64 // of these, those that the publisher reported as dropped
-	lost    uint64 // of these, those that are permanently missing and were not reported as dropped
-	unseen  uint64 // of these, those that this log never saw, and another may have
-	// overreportedDrops counts records that the publisher reported as dropped although they were written: their acknowledgement was lost,
-	// and then the publisher's own copy became unreadable. Without it that publisher's counts would never add up again, and
-	// every later batch would be rejected.
-	overreportedDrops uint64
-	ended             bool // the publisher has closed the run
-	sendsHeartbeats   bool // the publisher has promised heartbeats
-	vanished          bool // the promised heartbeats have stopped
-	silent            bool // nothing arrives, and no heartbeat is expected
+	verdict.Losses
+
+	ended           bool // the publisher has closed the run
+	sendsHeartbeats bool // the publisher has promised heartbeats
+	vanished        bool // the promised heartbeats have stopped
+	silent          bool // nothing arrives, and no heartbeat is expected
 	// mayHaveRecordsElsewhere is set if the run may have advanced beyond lastSeq without this log's knowledge (see
 	// writer.unseenReason). Records missing before its next batch then count as unseen, not lost.
 	mayHaveRecordsElsewhere bool
@@ -33,18 +28,14 @@ type progress struct {
 	verdictState verdictState // decide passes it through unchanged
 }
 
-func (p progress) writtenCount() uint64 {
-	return p.lastSeq + p.overreportedDrops - p.dropped - p.lost - p.unseen
-}
-
 // skipTo returns the progress of a run that other logs hold up to seq last. dropped is the run's total at that seq.
 func (p progress) skipTo(last, dropped uint64) progress {
 	if last <= p.lastSeq {
 		return p
 	}
-	drops := min(verdict.SubSat(dropped, p.dropped), last-p.lastSeq)
-	p.unseen += last - p.lastSeq - drops
-	p.lastSeq, p.dropped = last, p.dropped+drops
+	drops := min(verdict.SubSat(dropped, p.Dropped), last-p.lastSeq)
+	p.Unseen += last - p.lastSeq - drops
+	p.lastSeq, p.Dropped = last, p.Dropped+drops
 	return p
 }
 
@@ -94,10 +85,10 @@ func decide(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision 
 	missing := b.Last - p.lastSeq - newLines
 	reported := b.Dropped
 	if !p.mayHaveRecordsElsewhere {
-		if b.Dropped < p.dropped {
+		if b.Dropped < p.Dropped {
 			return decision{action: actionReject, next: p, err: errDropCountDecreased}
 		}
-		reported -= p.dropped
+		reported -= p.Dropped
 		// Within one batch, only dropped records can be missing.
 		switch holes := b.Last - b.First + 1 - newLines; {
 		case overlaps && reported < missing:
@@ -113,27 +104,21 @@ func decide(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision 
 		return decision{action: actionRequestOlder, next: p}
 	}
 
-	next := progress{
-		lastSeq:           b.Last,
-		dropped:           b.Dropped,
-		lost:              p.lost,
-		unseen:            p.unseen,
-		overreportedDrops: p.overreportedDrops,
-		verdictState:      p.verdictState,
-	}
+	next := progress{lastSeq: b.Last, Losses: p.Losses, verdictState: p.verdictState}
+	next.Dropped = b.Dropped
 	next.ended = b.End && !b.IsHeartbeat()
 	next.sendsHeartbeats = (p.sendsHeartbeats || b.Alive) && !next.ended
 	v := decision{action: actionWrite, writtenUpTo: p.lastSeq}
 	switch {
 	case p.mayHaveRecordsElsewhere:
 		sent := b.Last - b.Dropped
-		next.overreportedDrops, next.lost = min(p.overreportedDrops, b.Dropped), min(p.lost, sent)
-		v.unseen = verdict.SubSat(missing, verdict.SubSat(b.Dropped, p.dropped))
-		next.unseen = min(p.unseen+v.unseen, sent-next.lost)
+		next.Excess, next.Lost = min(p.Excess, b.Dropped), min(p.Lost, sent)
+		v.unseen = verdict.SubSat(missing, verdict.SubSat(b.Dropped, p.Dropped))
+		next.Unseen = min(p.Unseen+v.unseen, sent-next.Lost)
 	case reported >= missing:
-		next.overreportedDrops += reported - missing
+		next.Excess += reported - missing
 	default:
-		next.lost += missing - reported
+		next.Lost += missing - reported
 		if !overlaps {
 			v.lost = missing - reported
 		}

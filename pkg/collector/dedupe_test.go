@@ -3,13 +3,14 @@ package collector
 import (
 	"testing"
 
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
 func TestDecideClassifiesBatches(t *testing.T) {
 	type batch = wire.Batch
 	at := func(last, dropped, lost, excess uint64) progress {
-		return progress{lastSeq: last, dropped: dropped, lost: lost, overreportedDrops: excess}
+		return progress{lastSeq: last, Losses: verdict.Losses{Dropped: dropped, Lost: lost, Excess: excess}}
 	}
 	for _, c := range []struct {
 		name  string
@@ -55,13 +56,13 @@ func TestDecideClassifiesBatches(t *testing.T) {
 		{"holes, but fewer drops than before", at(5, 3, 0, 0), batch{First: 6, Last: 8, Count: 2, Dropped: 3, Oldest: 6}, 0,
 			decision{action: actionReject, next: at(5, 3, 0, 0), err: errDropCountDecreased}},
 		{"the end", at(5, 1, 0, 0), batch{First: 6, Last: 5, Dropped: 1, Oldest: 6, End: true}, 0,
-			decision{action: actionWrite, writtenUpTo: 5, next: progress{lastSeq: 5, dropped: 1, ended: true}}},
+			decision{action: actionWrite, writtenUpTo: 5, next: progress{lastSeq: 5, Losses: verdict.Losses{Dropped: 1}, ended: true}}},
 		{"the end again", progress{lastSeq: 5, ended: true}, batch{First: 6, Last: 5, End: true}, 0,
 			decision{action: actionDuplicate, next: progress{lastSeq: 5, ended: true}}},
 		{"the end behind drops", at(5, 1, 0, 0), batch{First: 10, Last: 9, Dropped: 5, Oldest: 10, End: true}, 0,
-			decision{action: actionWrite, writtenUpTo: 5, next: progress{lastSeq: 9, dropped: 5, ended: true}}},
+			decision{action: actionWrite, writtenUpTo: 5, next: progress{lastSeq: 9, Losses: verdict.Losses{Dropped: 5}, ended: true}}},
 		{"the end behind lost records", at(5, 0, 0, 0), batch{First: 10, Last: 9, Dropped: 1, End: true}, 0,
-			decision{action: actionWrite, writtenUpTo: 5, lost: 3, next: progress{lastSeq: 9, dropped: 1, lost: 3, ended: true}}},
+			decision{action: actionWrite, writtenUpTo: 5, lost: 3, next: progress{lastSeq: 9, Losses: verdict.Losses{Dropped: 1, Lost: 3}, ended: true}}},
 		{"the end, while records are held", at(5, 0, 0, 0), batch{First: 10, Last: 9, Dropped: 1, Oldest: 7, End: true}, 0,
 			decision{action: actionRequestOlder, next: at(5, 0, 0, 0)}},
 		{"an end of nothing", at(0, 0, 0, 0), batch{First: 1, Last: 0, Oldest: 1, End: true}, 0,
@@ -71,7 +72,7 @@ func TestDecideClassifiesBatches(t *testing.T) {
 		{"rebuilt: the publisher knows what was dropped", progress{lastSeq: 10, mayHaveRecordsElsewhere: true}, batch{First: 11, Last: 12, Count: 2, Dropped: 4, Oldest: 11}, 0,
 			decision{action: actionWrite, writtenUpTo: 10, next: at(12, 4, 0, 0)}},
 		{"rebuilt: what the files do not show is not lost", progress{lastSeq: 10, mayHaveRecordsElsewhere: true}, batch{First: 15, Last: 15, Count: 1, Dropped: 1, Oldest: 15}, 0,
-			decision{action: actionWrite, writtenUpTo: 10, unseen: 3, next: progress{lastSeq: 15, dropped: 1, unseen: 3}}},
+			decision{action: actionWrite, writtenUpTo: 10, unseen: 3, next: progress{lastSeq: 15, Losses: verdict.Losses{Dropped: 1, Unseen: 3}}}},
 		{"rebuilt: all that is missing was dropped", progress{lastSeq: 10, mayHaveRecordsElsewhere: true}, batch{First: 15, Last: 15, Count: 1, Dropped: 4, Oldest: 15}, 0,
 			decision{action: actionWrite, writtenUpTo: 10, next: at(15, 4, 0, 0)}},
 	} {

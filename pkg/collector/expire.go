@@ -18,7 +18,6 @@ type verdictState struct {
 	settled                  verdict.Settled
 	lossFoundAt, silentSince int64
 	earlierLosses            verdict.DatedLosses
-	lostAtStart              uint64
 	failoverSkippedSeqs      verdict.SeqRanges
 	tailLossCause            verdict.Cause
 }
@@ -34,9 +33,6 @@ func (p progress) updatedVerdictState(before progress) verdictState {
 	}
 	if current.Lost < old.Lost || current.Dropped < old.Dropped || current.Unseen < old.Unseen {
 		s.earlierLosses = "" // their higher counts would settle a later loss
-	}
-	if before.lastSeq == 0 && p.dropped == 0 { // with drops among them, their seqs are not known
-		s.lostAtStart = p.lost
 	}
 	s.settled = capSettled(s.settled, current)
 	return s

@@ -38,9 +38,9 @@ func TestDailyFindingsEndWithTheirRecords(t *testing.T) {
 // A run's count of missing records can fall. The higher count from before must not settle a later loss when it expires.
 func TestCorrectedCountDoesNotSettleALaterLoss(t *testing.T) {
 	for cause, setCount := range map[verdict.Cause]func(*progress, uint64){
-		verdict.Lost:    func(p *progress, n uint64) { p.lost = n },
-		verdict.Dropped: func(p *progress, n uint64) { p.dropped = n },
-		verdict.Unseen:  func(p *progress, n uint64) { p.unseen = n },
+		verdict.Lost:    func(p *progress, n uint64) { p.Lost = n },
+		verdict.Dropped: func(p *progress, n uint64) { p.Dropped = n },
+		verdict.Unseen:  func(p *progress, n uint64) { p.Unseen = n },
 	} {
 		for _, c := range []struct {
 			counts      []uint64 // at the times 1, 2, ...

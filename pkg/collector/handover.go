@@ -15,10 +15,10 @@ func (t *runTable) cleanEndOf(run string) (_ source.RunEnd, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	r := t.find(run)
-	if r == nil || !r.committed.ended || r.committed.lost > r.committed.verdictState.settled.Lost {
+	if r == nil || !r.committed.ended || r.committed.Lost > r.committed.verdictState.settled.Lost {
 		return source.RunEnd{}, false
 	}
-	return source.RunEnd{Run: run, LastSeq: r.committed.lastSeq, Dropped: r.committed.dropped}, true
+	return source.RunEnd{Run: run, LastSeq: r.committed.lastSeq, Dropped: r.committed.Dropped}, true
 }
 
 // queueRunEnds has the next commit close runs that have ended in other logs. Any goroutine may call it.

@@ -335,19 +335,19 @@ func (m *model) check() error {
 	}
 	p := m.pending
 	if m.faults.rebuilds > 0 { // the drops and losses from before a rebuild are unknown
-		if p.writtenCount() > p.lastSeq {
-			return fmt.Errorf("%+v means %d written", p, p.writtenCount())
+		if p.WrittenOf(p.lastSeq) > p.lastSeq {
+			return fmt.Errorf("%+v means %d written", p, p.WrittenOf(p.lastSeq))
 		}
-	} else if p.writtenCount() != uint64(len(m.log)) {
-		return fmt.Errorf("%+v means %d written, the log has %d", p, p.writtenCount(), len(m.log))
+	} else if p.WrittenOf(p.lastSeq) != uint64(len(m.log)) {
+		return fmt.Errorf("%+v means %d written, the log has %d", p, p.WrittenOf(p.lastSeq), len(m.log))
 	}
 	if len(m.log) > 0 && m.log[len(m.log)-1] > p.lastSeq {
 		return fmt.Errorf("last is %d, the log has %v", p.lastSeq, m.log)
 	}
-	if m.faults.powerCuts+m.faults.rebuilds == 0 && p.lost > 0 {
+	if m.faults.powerCuts+m.faults.rebuilds == 0 && p.Lost > 0 {
 		return fmt.Errorf("lost without a cause: %+v", p)
 	}
-	if m.faults.damages+m.faults.rebuilds == 0 && p.overreportedDrops > 0 {
+	if m.faults.damages+m.faults.rebuilds == 0 && p.Excess > 0 {
 		return fmt.Errorf("excess without a cause: %+v", p)
 	}
 	if m.faults.powerCuts == 0 {
@@ -428,7 +428,7 @@ func (m *model) finish() error {
 	case !p.ended:
 		// An older acknowledgement was mistaken for that of the end, and the end was lost. The log's records are not
 		// affected.
-	case p.dropped != drops || p.lost+both != lost+p.overreportedDrops:
+	case p.Dropped != drops || p.Lost+both != lost+p.Excess:
 		return fmt.Errorf("accounts: %+v, but %d dropped, %d lost, %d of the dropped written: log %v of %s", p, drops, lost, both, m.log, m.states)
 	}
 	return nil

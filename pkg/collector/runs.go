@@ -252,14 +252,13 @@ func (t *runTable) expectsMore(r *runState) bool {
 
 func progressOf(r logdir.Run) progress {
 	return progress{
-		lastSeq: r.LastSeq, dropped: r.Dropped, lost: r.Lost, unseen: r.NotSeenHere, overreportedDrops: r.DroppedButWritten,
+		lastSeq: r.LastSeq, Losses: r.Losses,
 		ended: r.Ended, sendsHeartbeats: r.SendsHeartbeats, vanished: r.Vanished, silent: r.Silent, mayHaveRecordsElsewhere: r.Uncertain,
 		verdictState: verdictState{
 			settled:             r.Settled,
 			lossFoundAt:         r.LossFoundAt,
 			earlierLosses:       r.EarlierLosses,
 			silentSince:         r.UnresponsiveSince,
-			lostAtStart:         r.LostAtStart,
 			failoverSkippedSeqs: r.SkippedRanges,
 			tailLossCause:       r.Incident,
 		},
@@ -280,10 +279,7 @@ func (r *runState) journalState() logdir.RunWithID {
 	return logdir.RunWithID{ID: r.id.Run, Run: logdir.Run{
 		Subject:           r.subject,
 		LastSeq:           p.lastSeq,
-		Dropped:           p.dropped,
-		Lost:              p.lost,
-		NotSeenHere:       p.unseen,
-		DroppedButWritten: p.overreportedDrops,
+		Losses:            p.Losses,
 		Ended:             p.ended,
 		SendsHeartbeats:   p.sendsHeartbeats,
 		Vanished:          p.vanished,
@@ -295,7 +291,6 @@ func (r *runState) journalState() logdir.RunWithID {
 		EarlierLosses:     p.verdictState.earlierLosses,
 		LastSeen:          lastSeen,
 		UnresponsiveSince: p.verdictState.silentSince,
-		LostAtStart:       p.verdictState.lostAtStart,
 		Incident:          p.verdictState.tailLossCause,
 		SkippedRanges:     p.verdictState.failoverSkippedSeqs,
 	}}

@@ -90,7 +90,7 @@ func (w *writer) committedRuns() (runs []source.RunProgress) {
 		if r.isListed() {
 			runs = append(runs, source.RunProgress{
 				Identity: r.id,
-				Progress: source.Progress{LastSeq: r.committed.lastSeq, Dropped: r.committed.dropped},
+				Progress: source.Progress{LastSeq: r.committed.lastSeq, Dropped: r.committed.Dropped},
 				Ended:    r.committed.ended,
 			})
 		}

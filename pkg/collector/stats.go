@@ -112,16 +112,18 @@ func (t Totals) combine(u Totals, op func(a, b uint64) uint64) Totals {
 	}
 }
 
-func (t *Totals) add(p progress) {
-	*t = t.Add(Totals{
-		Logged:  p.lastSeq,
-		Written: p.writtenCount(),
-		Dropped: p.dropped,
-		Lost:    p.lost,
-		Unseen:  p.unseen,
-		Excess:  p.overreportedDrops,
-	})
+func totalsOf(logged uint64, l verdict.Losses) Totals {
+	return Totals{
+		Logged:  logged,
+		Written: l.WrittenOf(logged),
+		Dropped: l.Dropped,
+		Lost:    l.Lost,
+		Unseen:  l.Unseen,
+		Excess:  l.Excess,
+	}
 }
+
+func (t *Totals) add(p progress) { *t = t.Add(totalsOf(p.lastSeq, p.Losses)) }
 
 // RunStats are the counters and the state of one run.
 type RunStats struct {

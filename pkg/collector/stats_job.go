@@ -183,7 +183,7 @@ func (f *forgottenRuns) add(r *runState, running func(job string) bool) {
 	if !p.ended && (heard || job.ID != "") {
 		runs.unfinished++
 	}
-	if p.ended && (p.verdictState.tailLossCause != "" || p.writtenCount() != p.lastSeq) {
+	if p.ended && (p.verdictState.tailLossCause != "" || p.WrittenOf(p.lastSeq) != p.lastSeq) {
 		runs.failed = append(runs.failed, r)
 	} else {
 		runs.addTotals(r, &job)

@@ -26,7 +26,7 @@ func (r *runState) row() RunStats {
 		Active:    r.active(),
 		LastSeen:  time.Unix(r.changedAt, 0).UTC(),
 		Settled:   r.committed.verdictState.settled,
-		LostEarly: r.committed.verdictState.lostAtStart,
+		LostEarly: r.committed.LostEarly,
 		Skipped:   string(r.committed.verdictState.failoverSkippedSeqs),
 	}
 	row.add(r.committed)

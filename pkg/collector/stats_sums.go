@@ -77,10 +77,7 @@ func (t *runTable) updateSumsLocked(r *runState) {
 	}
 }
 
-func evictedTotals(e verdict.EvictedTotals) (t Totals) {
-	t.add(progress{lastSeq: e.Logged, dropped: e.Dropped, lost: e.Lost, unseen: e.NotSeenHere, overreportedDrops: e.DroppedButWritten})
-	return t
-}
+func evictedTotals(e verdict.EvictedTotals) Totals { return totalsOf(e.Logged, e.Losses) }
 
 // fillSummary fills in all that the table knows, except Runs.
 func (t *runTable) fillSummary(s *Stats) {

@@ -164,7 +164,7 @@ func (w *writer) applyHandover(g *commitGroup, r *runState, handedOver source.Pr
 		return nil
 	}
 	next.sendsHeartbeats = next.sendsHeartbeats || b.Alive
-	unseen := next.unseen - r.pending.unseen
+	unseen := next.Unseen - r.pending.Unseen
 	w.mutableHistory(g).HandedOverCount += unseen
 	err := w.writeGapRecord(g, r, next.lastSeq, decision{unseen: unseen})
 	w.advance(g, r, next)
@@ -178,6 +178,9 @@ func (w *writer) advance(g *commitGroup, r *runState, next progress) {
 		if r.packed {
 			w.unpackRun(g, r)
 		}
+	}
+	if r.pending.lastSeq == 0 && next.Dropped == 0 { // with drops among the lost records, their seqs are not known
+		next.LostEarly = next.Lost
 	}
 	next.verdictState = next.updatedVerdictState(r.pending)
 	g.advance(r, next)

@@ -55,7 +55,7 @@ var rebuiltFinding = Finding{
 // findingsOf returns what a run counts against the retained log.
 func (t *runTable) findingsOf(r *runState) []Finding {
 	p := &r.committed
-	inOrder := p.lost+p.dropped+p.unseen == 0 && (p.ended || r.active())
+	inOrder := p.Lost+p.Dropped+p.Unseen == 0 && (p.ended || r.active())
 	if p.lastSeq == 0 || inOrder {
 		return nil
 	}
@@ -86,7 +86,7 @@ func (t *runTable) verdictLocked(sums runSums) Verdict {
 // runCounts is the run's progress as the verdict takes it.
 func (p progress) runCounts() verdict.RunCounts {
 	return verdict.RunCounts{
-		LastSeq: p.lastSeq, Dropped: p.dropped, Lost: p.lost, NotSeenHere: p.unseen, DroppedButWritten: p.overreportedDrops,
+		LastSeq: p.lastSeq, Losses: p.Losses,
 		Ended: p.ended, Vanished: p.vanished, Settled: p.verdictState.settled,
 	}
 }
@@ -184,7 +184,7 @@ func (t *runTable) deliveredProgressLocked(id string) logdir.Run {
 	case r.active():
 		return logdir.Run{LastSeq: math.MaxInt64}
 	default:
-		return logdir.Run{LastSeq: r.committed.lastSeq, Dropped: r.committed.dropped, DroppedButWritten: r.committed.overreportedDrops}
+		return logdir.Run{LastSeq: r.committed.lastSeq, Losses: r.committed.Losses}
 	}
 }
 

@@ -72,20 +72,17 @@ func CombinedVerdict(reports []Report, stored ...verdict.LogSummary) verdict.Ver
 
 // RunCounts converts a run's stats to the form that package verdict uses.
 func RunCounts(run collector.RunStats) verdict.RunCounts {
+	losses := verdict.Losses{Dropped: run.Dropped, Lost: run.Lost, Excess: run.Excess, LostEarly: run.LostEarly, Unseen: run.Unseen}
 	return verdict.RunCounts{
-		Run:               run.Run,
-		Name:              run.App + "/" + run.Worker,
-		LastSeq:           run.Logged,
-		Dropped:           run.Dropped,
-		Lost:              run.Lost,
-		NotSeenHere:       run.Unseen,
-		DroppedButWritten: run.Excess,
-		Ended:             run.Ended,
-		Vanished:          run.Vanished,
-		Active:            run.Active,
-		Settled:           run.Settled,
-		LostAtStart:       run.LostEarly,
-		SkippedRanges:     verdict.SeqRanges(run.Skipped),
+		Run:           run.Run,
+		Name:          run.App + "/" + run.Worker,
+		LastSeq:       run.Logged,
+		Losses:        losses,
+		Ended:         run.Ended,
+		Vanished:      run.Vanished,
+		Active:        run.Active,
+		Settled:       run.Settled,
+		SkippedRanges: verdict.SeqRanges(run.Skipped),
 	}
 }
 

@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -39,11 +40,17 @@ type EvictedTotals struct {
 	Runs       uint64 `json:"runs"`
 	Unfinished uint64 `json:"unfinished,omitempty"` // how many of Runs had not closed
 
-	Logged            uint64 `json:"logged"`
-	Dropped           uint64 `json:"dropped,omitempty"`
-	Lost              uint64 `json:"lost,omitempty"`
-	NotSeenHere       uint64 `json:"unseen,omitempty"`
-	DroppedButWritten uint64 `json:"excess,omitempty"`
+	Logged uint64 `json:"logged"`
+	Losses
+}
+
+// MarshalJSON writes the keys in the journal's order, which has "unseen" before "excess" here, unlike in a run.
+func (e EvictedTotals) MarshalJSON() ([]byte, error) {
+	type fields EvictedTotals // without this method
+	return json.Marshal(struct {
+		fields
+		Excess uint64 `json:"excess,omitempty"` // hides the embedded one
+	}{fields(e), e.Excess})
 }
 
 // A Rejection summarizes the rejected batches of a run. It is removed when a later batch of the run is accepted.
@@ -62,8 +69,8 @@ func (h History) Totals() []Finding {
 	e := h.Evicted
 	return Of(h.Incidents...).Without(Damaged).With(
 		Finding{Cause: Lost, Count: e.Lost},
-		Finding{Cause: Dropped, Count: SubSat(e.Dropped, e.DroppedButWritten)},
-		Finding{Cause: Unseen, Count: e.NotSeenHere},
+		Finding{Cause: Dropped, Count: e.NetDropped()},
+		Finding{Cause: Unseen, Count: e.Unseen},
 		Finding{Cause: Unfinished, Count: e.Unfinished},
 	).Findings
 }

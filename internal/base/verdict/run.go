@@ -12,11 +12,8 @@ import (
 type RunCounts struct {
 	Run, Name string // Name is for display; "" if the run is known only from lines in the log files
 
-	// Dropped, Lost and NotSeenHere count the seqs up to LastSeq that were dropped, lost, or never received by this
-	// log. DroppedButWritten counts records that were written although the publisher reported them as dropped.
-	LastSeq, Dropped, Lost, NotSeenHere, DroppedButWritten uint64
-	// LostAtStart counts the lost records that are at the very start of the run. An earlier log may still have them.
-	LostAtStart uint64
+	LastSeq uint64
+	Losses
 	// SkippedRanges holds the seq ranges of the latest unseen records, in a log of a failover pair.
 	SkippedRanges SeqRanges
 
@@ -30,14 +27,14 @@ type RunCounts struct {
 // the retained log.
 type Settled struct {
 	Lost    uint64 `json:"lost,omitempty"`
-	Dropped uint64 `json:"dropped,omitempty"` // net of RunCounts.DroppedButWritten
+	Dropped uint64 `json:"dropped,omitempty"` // net of Losses.Excess
 	Unseen  uint64 `json:"unseen,omitempty"`
 	End     bool   `json:"end,omitempty"` // the run's missing close is settled; reset when the run sends again
 }
 
 // FullSettlement returns the Settled value that would settle all of the current findings.
 func (c RunCounts) FullSettlement() Settled {
-	return Settled{Lost: c.Lost, Dropped: SubSat(c.Dropped, c.DroppedButWritten), Unseen: c.NotSeenHere, End: !c.Ended && !c.Active}
+	return Settled{Lost: c.Lost, Dropped: c.NetDropped(), Unseen: c.Unseen, End: !c.Ended && !c.Active}
 }
 
 // A RunSummary is the combined state of a run across all logs.
@@ -56,8 +53,8 @@ type RunSummary struct {
 func SummarizeRun(counts ...RunCounts) (a RunSummary) {
 	slices.SortFunc(counts, func(a, b RunCounts) int {
 		return cmp.Or(
-			cmp.Compare(a.NotSeenHere+a.LostAtStart, b.NotSeenHere+b.LostAtStart),
-			cmp.Compare(a.NotSeenHere, b.NotSeenHere),
+			cmp.Compare(a.Unseen+a.LostEarly, b.Unseen+b.LostEarly),
+			cmp.Compare(a.Unseen, b.Unseen),
 			cmp.Compare(b.LastSeq, a.LastSeq),
 			cmp.Compare(a.Lost, b.Lost),
 		)
@@ -67,22 +64,22 @@ func SummarizeRun(counts ...RunCounts) (a RunSummary) {
 	for _, s := range counts {
 		// Copies of a log, and consecutive logs, each cover the run from some seq onward.
 		if s.LastSeq > a.LastSeq {
-			a.Unseen += SubSat(s.NotSeenHere, a.LastSeq)
-			a.Lost += SubSat(s.Lost, min(s.LostAtStart, a.LastSeq))
+			a.Unseen += SubSat(s.Unseen, a.LastSeq)
+			a.Lost += SubSat(s.Lost, min(s.LostEarly, a.LastSeq))
 			a.LastSeq = s.LastSeq
 		}
 		all := s.FullSettlement()
 		u := &a.unsettled
 		a.Name = cmp.Or(a.Name, s.Name)
 		a.Dropped = max(a.Dropped, all.Dropped)
-		seen = seen + SubSat(s.LastSeq+s.DroppedButWritten, s.Dropped+s.NotSeenHere)
+		seen = seen + SubSat(s.LastSeq+s.Excess, s.Dropped+s.Unseen)
 		lost += s.Lost
 		ended = ended || s.Ended
 		shared = shared || s.SplitAcrossLogs
-		early = early || s.LostAtStart > 0
+		early = early || s.LostEarly > 0
 		a.Active = a.Active || s.Active
 		u.Lost = addSat(u.Lost, SubSat(s.Lost, s.Settled.Lost))
-		u.Unseen = addSat(u.Unseen, SubSat(s.NotSeenHere, s.Settled.Unseen))
+		u.Unseen = addSat(u.Unseen, SubSat(s.Unseen, s.Settled.Unseen))
 		u.Dropped = max(u.Dropped, SubSat(all.Dropped, s.Settled.Dropped))
 	}
 	if shared && !early && len(counts) > 1 {

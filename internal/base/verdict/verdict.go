@@ -4,6 +4,7 @@
 //
 //	verdict.go  the Verdict type and Of
 //	finding.go  findings and their causes
+//	losses.go   the loss counters of a run
 //	run.go      the findings of a run, and the combined verdict of several logs; ranges of skipped seqs, for logs that overlap
 //	history.go  findings that are not in the run table; findings that a person has accepted
 //	dates.go    when the parts of a recurring finding were found

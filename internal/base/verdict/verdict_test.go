@@ -54,7 +54,7 @@ func TestSummarizeRunAcrossOverlappingLogs(t *testing.T) {
 			s := RunCounts{SplitAcrossLogs: true}
 			for range random.IntN(5) {
 				if skip := random.Uint64N(6); skip > 0 {
-					s.SkippedRanges, s.NotSeenHere, s.LastSeq = s.SkippedRanges.With(s.LastSeq+1, s.LastSeq+skip), s.NotSeenHere+skip, s.LastSeq+skip
+					s.SkippedRanges, s.Unseen, s.LastSeq = s.SkippedRanges.With(s.LastSeq+1, s.LastSeq+skip), s.Unseen+skip, s.LastSeq+skip
 				}
 				for range random.IntN(8) {
 					s.LastSeq++

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/base/verdict"
 )
 
 // The binary journal preceded the JSON one, and is only read. It was stored in two copies. Each has this header followed by
@@ -136,11 +138,9 @@ func (d *decoder) decodePayload(e *binaryEntry) {
 		r := RunWithID{
 			ID: d.text(),
 			Run: Run{
-				Subject:           d.text(),
-				LastSeq:           d.uint(),
-				Dropped:           d.uint(),
-				Lost:              d.uint(),
-				DroppedButWritten: d.uint(),
+				Subject: d.text(),
+				LastSeq: d.uint(),
+				Losses:  verdict.Losses{Dropped: d.uint(), Lost: d.uint(), Excess: d.uint()},
 			},
 		}
 		flags := d.uint()

@@ -24,9 +24,9 @@ func TestRunCountersEncoding(t *testing.T) {
 	checkEncoding(t, r, `{"id":"r","last":20,"ended":true}`)
 	r.Dropped = 5
 	r.Lost = 4
-	r.DroppedButWritten = 3
-	r.LostAtStart = 2
-	r.NotSeenHere = 1
+	r.Excess = 3
+	r.LostEarly = 2
+	r.Unseen = 1
 	checkEncoding(t, r, `{"id":"r","last":20,"dropped":5,"lost":4,"excess":3,"early":2,"unseen":1,"ended":true}`)
 }
 
@@ -35,8 +35,8 @@ func TestEvictedTotalsEncoding(t *testing.T) {
 	e := verdict.EvictedTotals{Runs: 7, Unfinished: 6, Logged: 20}
 	e.Dropped = 5
 	e.Lost = 4
-	e.NotSeenHere = 3
-	e.DroppedButWritten = 2
+	e.Unseen = 3
+	e.Excess = 2
 	checkEncoding(t, e, `{"runs":7,"unfinished":6,"logged":20,"dropped":5,"lost":4,"unseen":3,"excess":2}`)
 }
 
@@ -51,7 +51,7 @@ func TestBinaryRunCounters(t *testing.T) {
 	want := RunWithID{ID: "r", Run: Run{Subject: "s", LastSeq: 20, Ended: true}}
 	want.Dropped = 5
 	want.Lost = 4
-	want.DroppedButWritten = 3
+	want.Excess = 3
 	var e binaryEntry
 	d.decodePayload(&e)
 	if d.failed || !slices.Equal(e.Runs, []RunWithID{want}) {

@@ -63,10 +63,7 @@ func (s *State) moveToHistory(id string) {
 	h := &s.VerdictHistory
 	h.Evicted.Runs++
 	h.Evicted.Logged += r.LastSeq
-	h.Evicted.Dropped += r.Dropped
-	h.Evicted.Lost += r.Lost
-	h.Evicted.NotSeenHere += r.NotSeenHere
-	h.Evicted.DroppedButWritten += r.DroppedButWritten
+	h.Evicted.Losses = h.Evicted.Plus(r.Losses)
 	move := func(cause verdict.Cause, count, settled uint64, foundAt int64) {
 		if settled > 0 {
 			h.Settled = verdict.Of(h.Settled...).With(verdict.Finding{Cause: cause, Count: settled}).Findings
@@ -74,8 +71,8 @@ func (s *State) moveToHistory(id string) {
 		*h = h.WithDate(cause, verdict.DatedCount{Count: verdict.SubSat(count, settled), Time: foundAt})
 	}
 	move(verdict.Lost, r.Lost, r.Settled.Lost, r.LossFoundAt)
-	move(verdict.Dropped, verdict.SubSat(r.Dropped, r.DroppedButWritten), r.Settled.Dropped, r.LossFoundAt)
-	move(verdict.Unseen, r.NotSeenHere, r.Settled.Unseen, r.LossFoundAt)
+	move(verdict.Dropped, r.NetDropped(), r.Settled.Dropped, r.LossFoundAt)
+	move(verdict.Unseen, r.Unseen, r.Settled.Unseen, r.LossFoundAt)
 	if r.Ended {
 		return
 	}

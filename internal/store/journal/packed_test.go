@@ -5,6 +5,8 @@ import (
 	"maps"
 	"testing"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/base/verdict"
 )
 
 func closedRuns(n int) *State {
@@ -23,7 +25,7 @@ func TestPackingLosesNothing(t *testing.T) {
 	s := closedRuns(packThreshold + 2)
 	stay := map[string]Run{
 		"open":    {Subject: "logs.a.w", LastSeq: 1},
-		"dropped": {Subject: "logs.a.w", LastSeq: 2, Dropped: 1, Ended: true},
+		"dropped": {Subject: "logs.a.w", LastSeq: 2, Losses: verdict.Losses{Dropped: 1}, Ended: true},
 		"doubted": {Subject: "logs.a.w", LastSeq: 1, Ended: true, Uncertain: true},
 		"kept":    {Subject: "logs.a.w", LastSeq: 1, Ended: true},
 	}

@@ -121,17 +121,9 @@ func (s *State) Snapshot() *Entry {
 type Run struct {
 	// Subject is the subject that the run is bound to.
 	Subject string `json:"subject,omitempty"`
-	// LastSeq is the last committed seq. Of the seqs up to it, Dropped were dropped by the publisher and Lost never
-	// arrived. DroppedButWritten were reported as dropped, but are in the files. So
-	// LastSeq-Dropped-Lost+DroppedButWritten records were written, less NotSeenHere.
-	LastSeq           uint64 `json:"last"`
-	Dropped           uint64 `json:"dropped,omitempty"`
-	Lost              uint64 `json:"lost,omitempty"`
-	DroppedButWritten uint64 `json:"excess,omitempty"`
-	// LostAtStart is how many of the lost records are at the start of the run.
-	LostAtStart uint64 `json:"early,omitempty"`
-	// NotSeenHere counts the seqs that were assigned before this log saw the run. They are not written here either.
-	NotSeenHere uint64 `json:"unseen,omitempty"`
+	// LastSeq is the last committed seq.
+	LastSeq uint64 `json:"last"`
+	verdict.Losses
 	// SkippedRanges holds the most recent ranges of unseen seqs, in a log of a failover pair.
 	SkippedRanges verdict.SeqRanges `json:"skipped,omitempty"`
 	// SendsHeartbeats is set if the run has promised heartbeats. Vanished is set if they have stopped although the run has not ended.

@@ -49,7 +49,7 @@ func Count(f ring.FileStatus, committed journal.Run) uint64 {
 	for _, reasons := range f.Stats.Dropped {
 		rejected += reasons[ring.DropRejected]
 	}
-	accounted := verdict.SubSat(committed.LastSeq+committed.DroppedButWritten, committed.Dropped) // written, lost or unseen
+	accounted := verdict.SubSat(committed.LastSeq+committed.Excess, committed.Dropped) // written, lost or unseen
 	return min(f.Stats.Pending, verdict.SubSat(f.Stats.LastSeq, committed.LastSeq), verdict.SubSat(f.Stats.Admitted, rejected+accounted))
 }
 

@@ -20,19 +20,15 @@ import (
 // runCounts returns the directory's counts of a run.
 func (d *directory) runCounts(id string, r journal.Run) verdict.RunCounts {
 	s := verdict.RunCounts{
-		Run:               id,
-		LastSeq:           r.LastSeq,
-		Dropped:           r.Dropped,
-		Lost:              r.Lost,
-		NotSeenHere:       r.NotSeenHere,
-		DroppedButWritten: r.DroppedButWritten,
-		LostAtStart:       r.LostAtStart,
-		SkippedRanges:     r.SkippedRanges,
-		Ended:             r.Ended,
-		Vanished:          r.Vanished,
-		Active:            d.isReceiving(r),
-		SplitAcrossLogs:   d.state.SplitAcrossLogs,
-		Settled:           r.Settled,
+		Run:             id,
+		LastSeq:         r.LastSeq,
+		Losses:          r.Losses,
+		SkippedRanges:   r.SkippedRanges,
+		Ended:           r.Ended,
+		Vanished:        r.Vanished,
+		Active:          d.isReceiving(r),
+		SplitAcrossLogs: d.state.SplitAcrossLogs,
+		Settled:         r.Settled,
 	}
 	if r.Subject != "" {
 		tokens := strings.Split("."+r.Subject, ".")

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -204,9 +205,9 @@ func TestRebuiltJournalGivesUnknownVerdict(t *testing.T) {
 func TestJournalLossesAreCountedOnce(t *testing.T) {
 	for want, r := range map[string]logdir.Run{
 		"complete":                      {LastSeq: 5, Ended: true},
-		"incomplete: 3 records lost":    {LastSeq: 8, Lost: 3, Ended: true},
-		"incomplete: 3 records dropped": {LastSeq: 8, Dropped: 3, Ended: true},
-		"unknown: 3 records not seen":   {LastSeq: 8, NotSeenHere: 3, Ended: true},
+		"incomplete: 3 records lost":    {LastSeq: 8, Losses: verdict.Losses{Lost: 3}, Ended: true},
+		"incomplete: 3 records dropped": {LastSeq: 8, Losses: verdict.Losses{Dropped: 3}, Ended: true},
+		"unknown: 3 records not seen":   {LastSeq: 8, Losses: verdict.Losses{Unseen: 3}, Ended: true},
 		"unknown: 1 worker vanished":    {LastSeq: 5, Vanished: true},
 		"unknown: 1 run not closed":     {LastSeq: 5},
 	} {
@@ -229,9 +230,9 @@ func TestVerdictOfRunSplitAcrossDirectories(t *testing.T) {
 	for _, keep := range []int{0, 1} {
 		a, b, c := newFixture(t, "", keep, true), newFixture(t, "", keep, true), newFixture(t, "", keep, true)
 		a.commit(w1, lines(w1, 1, 40), logdir.Run{LastSeq: 40})
-		b.commit(w1, lines(w1, 41, 50), logdir.Run{LastSeq: 50, NotSeenHere: 40, Vanished: true})
-		c.commit(w1, lines(w1, 51, 55), logdir.Run{LastSeq: 55, NotSeenHere: 50})
-		a.commit(w1, lines(w1, 56, 60), logdir.Run{LastSeq: 60, NotSeenHere: 15, Ended: true})
+		b.commit(w1, lines(w1, 41, 50), logdir.Run{LastSeq: 50, Losses: verdict.Losses{Unseen: 40}, Vanished: true})
+		c.commit(w1, lines(w1, 51, 55), logdir.Run{LastSeq: 55, Losses: verdict.Losses{Unseen: 50}})
+		a.commit(w1, lines(w1, 56, 60), logdir.Run{LastSeq: 60, Losses: verdict.Losses{Unseen: 15}, Ended: true})
 		testutil.Must(a, errors.Join(a.dir.Close(), b.dir.Close(), c.dir.Close()))
 		expectVerdict(t, "complete", Options{}, c.path, a.path, b.path)
 		expectVerdict(t, "unknown: 5 records not seen", Options{}, a.path, b.path)
@@ -243,8 +244,8 @@ func TestOverlappingLogsCountRecordsOnce(t *testing.T) {
 	for _, filter := range []string{"", "level=info"} {
 		first, late, later := newFixture(t, filter, 0, false), newFixture(t, filter, 0, false), newFixture(t, filter, 0, false)
 		first.commit(w1, lines(w1, 1, 20), logdir.Run{LastSeq: 20})
-		late.commit(w1, lines(w1, 6, 30), logdir.Run{LastSeq: 30, NotSeenHere: 5, Ended: true})
-		later.commit(w1, lines(w1, 11, 30), logdir.Run{LastSeq: 30, NotSeenHere: 10, Ended: true})
+		late.commit(w1, lines(w1, 6, 30), logdir.Run{LastSeq: 30, Losses: verdict.Losses{Unseen: 5}, Ended: true})
+		later.commit(w1, lines(w1, 11, 30), logdir.Run{LastSeq: 30, Losses: verdict.Losses{Unseen: 10}, Ended: true})
 		testutil.Must(first, errors.Join(first.dir.Close(), late.dir.Close(), later.dir.Close()))
 		if r := expectVerdict(t, "complete", Options{}, first.path, late.path); r.Records != 30 || r.Copies != 15 {
 			t.Error(r.Records, r.Copies)

@@ -214,17 +214,17 @@ func (t *tally) addListed(run *checkedRun, dirs []*directory) {
 func (t *tally) addEvicted(h verdict.History, coverage coverage, multipleDirs bool) {
 	e := h.Evicted
 	if multipleDirs && coverage == coverAll {
-		e.NotSeenHere = min(e.NotSeenHere, t.unexplained)
+		e.Unseen = min(e.Unseen, t.unexplained)
 	} else if multipleDirs {
-		e.NotSeenHere = verdict.SubSat(e.NotSeenHere, h.HandedOverCount)
+		e.Unseen = verdict.SubSat(e.Unseen, h.HandedOverCount)
 	}
 	t.lost = addSat(t.lost, e.Lost)
-	t.unseen = addSat(t.unseen, e.NotSeenHere)
-	t.unexplained = verdict.SubSat(t.unexplained, e.Lost+e.NotSeenHere)
-	t.droppedEvicted = addSat(t.droppedEvicted, verdict.SubSat(e.Dropped, e.DroppedButWritten))
+	t.unseen = addSat(t.unseen, e.Unseen)
+	t.unexplained = verdict.SubSat(t.unexplained, e.Lost+e.Unseen)
+	t.droppedEvicted = addSat(t.droppedEvicted, e.NetDropped())
 	counts := verdict.Of(h.Findings()...)
 	t.findings = append(t.findings,
 		verdict.Finding{Cause: verdict.Lost, Count: counts.Count(verdict.Lost)},
 		verdict.Finding{Cause: verdict.Dropped, Count: counts.Count(verdict.Dropped)},
-		verdict.Finding{Cause: verdict.Unseen, Count: min(e.NotSeenHere, counts.Count(verdict.Unseen))})
+		verdict.Finding{Cause: verdict.Unseen, Count: min(e.Unseen, counts.Count(verdict.Unseen))})
 }
