@@ -2,14 +2,10 @@ package collector
 
 import (
 	"cmp"
-	"errors"
 	"log/slog"
 	"sync/atomic"
 	"time"
 
-	"github.com/nats-io/nats.go"
-
-	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/input/source"
 	"github.com/logbraid/logbraid/internal/store/logdir"
@@ -18,8 +14,18 @@ import (
 
 // This file notices workers that are gone without having closed their run. See wire.Heartbeat for their side.
 
-// heartbeatTimeout is how long a run may be silent. It outlasts one lost heartbeat, and leaves time to warn within 20 s.
-const heartbeatTimeout = 17 * time.Second
+const (
+	// heartbeatTimeout is how long a run may be silent. It outlasts one lost heartbeat, and leaves time to warn within 20 s.
+	heartbeatTimeout = 17 * time.Second
+	// minPresenceInterval limits the scans of the open runs. The writer's periodic check runs every second, but more often with a
+	// short fsync interval.
+	minPresenceInterval = time.Second / 2
+	// maxUptimeStep is the most that one check adds to presence.uptime. A longer pause means that the collector was frozen or
+	// blocked, which must not count as the workers' silence.
+	maxUptimeStep = 2 * time.Second
+	// minStreamRoom is the free space, in bytes, below which a stream counts as full.
+	minStreamRoom = 1 << 20
+)
 
 // The values of runState.contactState.
 const (
@@ -76,8 +82,14 @@ func (w *writer) mayHaveMissedHeartbeats(q source.QueueStats, stream *source.Str
 	_, stalled := w.health.currentStall()
 	disconnected := p.connectionLost.Swap(false) || !p.serverReachable.Load()
 	notReceiving := refused || blocked != "" || stalled != nil
-	streamFailing := stream != nil && (stream.Trouble != "" || stream.Room < min(stream.MaxBytes/4, 1<<20))
+	streamFailing := stream != nil && (stream.Trouble != "" || isNearlyFull(stream))
 	return disconnected || notReceiving || streamFailing
+}
+
+// isNearlyFull reports whether the stream may be refusing batches. A worker sends no heartbeat while its batch is in flight.
+// The threshold is at most a quarter of the limit, so that a small stream does not always count as full, and an unlimited one never does.
+func isNearlyFull(stream *source.StreamStats) bool {
+	return stream.Room < min(stream.MaxBytes/4, minStreamRoom)
 }
 
 // updateCaughtUp advances caughtUpTo when the target backlog is committed, and makes the current one the target.
@@ -108,11 +120,11 @@ func (p *presence) updateCaughtUp(q source.QueueStats, stream *source.StreamStat
 func (w *writer) checkPresence(now time.Time) {
 	p := &w.presence
 	elapsed := now.Sub(p.checkedAt)
-	if elapsed < time.Second/2 {
+	if elapsed < minPresenceInterval {
 		return
 	}
 	p.checkedAt = now
-	p.uptime = p.uptime + min(elapsed, 2*time.Second)
+	p.uptime += min(elapsed, maxUptimeStep)
 	q := w.queue.Stats()
 	stream := w.source.Stats()
 	if w.mayHaveMissedHeartbeats(q, stream) {
@@ -206,48 +218,4 @@ func (w *writer) markResponsive(g *commitGroup, r *runState) error {
 		return nil
 	}
 	return w.writeCollectorRecord(g, r.newCollectorRecord(record.Info, wire.MsgReappeared))
-}
-
-// hooks report connection events to presence. subject is that of roll calls.
-func (p *presence) hooks(subject string) natsconn.Hooks {
-	return natsconn.Hooks{
-		Disconnected: func(*nats.Conn, error) {
-			p.connectionLost.Store(true)
-			p.heartbeatRequestsDenied.Store(false) // the next server may permit it
-		},
-		Error: func(_ *nats.Conn, err error) {
-			var denied *natsconn.PermissionError
-			if errors.As(err, &denied) && denied.Subject == subject {
-				p.heartbeatRequestsDenied.Store(true)
-			}
-		},
-	}
-}
-
-// heartbeatRequestLoop asks workers for heartbeats until the collector stops. A round trip each second shows that the server
-// works: a connection to one that hangs looks fine for a long time.
-func (c *Collector) heartbeatRequestLoop() {
-	w := c.writer
-	p := &c.writer.presence
-	defer p.serverReachable.Store(false)
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	call := wire.RollCall{Collector: w.collectorRun.id.Run}
-	var sentAt time.Time
-	for {
-		busy := int(p.busyRunCount.Load())
-		due := time.Since(sentAt) > wire.HeartbeatInterval-time.Second/2 ||
-			busy > 2*call.ActiveWorkerCount+8 || call.ActiveWorkerCount > 2*busy+8
-		if due && c.conn.IsConnected() && !p.heartbeatRequestsDenied.Load() {
-			call.ActiveWorkerCount = busy
-			sentAt = time.Now()
-			_ = c.conn.Publish(c.levels.subject, call.Encode()) // then the round trip fails too
-		}
-		p.serverReachable.Store(c.conn.IsConnected() && c.conn.FlushTimeout(3*time.Second) == nil)
-		select {
-		case <-tick.C:
-		case <-w.stopping:
-			return
-		}
-	}
 }
