@@ -17,10 +17,8 @@ type progress struct {
 	lastSeq uint64 // every seq up to here is accounted for
 	verdict.Losses
 
-	ended           bool // the publisher has closed the run
-	sendsHeartbeats bool // the publisher has promised heartbeats
-	vanished        bool // the promised heartbeats have stopped
-	silent          bool // nothing arrives, and no heartbeat is expected
+	ended bool // the publisher has closed the run
+	liveness
 	// mayHaveRecordsElsewhere is set if the run may have advanced beyond lastSeq without this log's knowledge (see
 	// writer.unseenReason). Records missing before its next batch then count as unseen, not lost.
 	mayHaveRecordsElsewhere bool

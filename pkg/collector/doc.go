@@ -107,6 +107,7 @@ package collector
 //	verdict.go                computing it from the run table and the findings below; buffer files that no process is delivering
 //	history.go                incidents that must outlive a restart
 //	hosts.go                  the host of each run
+//	liveness.go               whether a run's worker is active, silent or vanished
 //	presence.go               measuring how long each run has been silent
 //	roll_call.go              requesting heartbeats
 //	expire.go                 a finding ends when retention deletes the records of its time

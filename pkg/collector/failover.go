@@ -53,15 +53,3 @@ func (w *writer) markRunsPossiblyElsewhere(g *commitGroup) {
 	}
 	w.resetContactStates()
 }
-
-// resetContactStates keeps the silence of a run from counting as its worker's death.
-func (w *writer) resetContactStates() {
-	t := w.table
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, r := range t.runs {
-		if r.contactState.Swap(contactNone) != contactNone {
-			t.restSums = nil
-		}
-	}
-}

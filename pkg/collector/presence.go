@@ -1,18 +1,13 @@
 package collector
 
 import (
-	"cmp"
-	"log/slog"
 	"sync/atomic"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/input/source"
-	"github.com/logbraid/logbraid/internal/store/logdir"
-	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// This file notices workers that are gone without having closed their run. See wire.Heartbeat for their side.
+// This file measures how long each run has been silent. liveness.go has what follows from that, and wire.Heartbeat the worker's side.
 
 const (
 	// heartbeatTimeout is how long a run may be silent. It outlasts one lost heartbeat, and leaves time to warn within 20 s.
@@ -25,13 +20,6 @@ const (
 	maxUptimeStep = 2 * time.Second
 	// minStreamRoom is the free space, in bytes, below which a stream counts as full.
 	minStreamRoom = 1 << 20
-)
-
-// The values of runState.contactState.
-const (
-	contactNone int32 = iota // since the start
-	contactActive
-	contactSilent
 )
 
 // presence measures silence. Only time counts in which the collector would have heard a worker, and only once all that
@@ -59,18 +47,6 @@ type backlogSnapshot struct {
 	at           time.Duration
 	arrivedCount uint64 // presence.committedCount once the queued messages are committed
 	seq          uint64 // the stream's last message
-}
-
-// recordContact records a valid message of a run.
-func (p *presence) recordContact(r *runState, b wire.Batch) {
-	r.lastSeen = time.Now().UnixNano()
-	r.lastSeenUptime = p.uptime
-	r.gotHeartbeat = r.gotHeartbeat || b.IsHeartbeat()
-	if b.Count > 0 {
-		r.busyUntil = p.uptime + wire.HeartbeatMinIdle
-	}
-	r.contactState.Store(contactActive)
-	r.bufferPercent.Store(int32(b.Full))
 }
 
 // mayHaveMissedHeartbeats reports whether heartbeats may have failed to arrive since the last check.
@@ -141,14 +117,14 @@ func (w *writer) checkPresence(now time.Time) {
 		if r.pending.ended || r.pending.vanished {
 			continue
 		}
-		if r.busyUntil >= p.uptime {
+		if r.contact.busyUntil >= p.uptime {
 			busy++
 		}
 		if !p.timedOut(r) {
 			continue
 		}
-		r.contactState.CompareAndSwap(contactActive, contactSilent)
-		if w.expectsHeartbeats(r) || !r.pending.silent && w.table.expectsMore(r) {
+		r.contact.expire()
+		if w.timeoutChangesLiveness(r) {
 			p.timedOutRuns = append(p.timedOutRuns, r)
 			w.reporter.notify()
 		}
@@ -156,66 +132,6 @@ func (w *writer) checkPresence(now time.Time) {
 	p.busyRunCount.Store(busy)
 }
 
-// expectsHeartbeats reports whether the run's silence shows that its worker is gone.
-func (w *writer) expectsHeartbeats(r *runState) bool {
-	// It may close in another log. A run that was handed over is still heard while the stream has a backlog of it.
-	elsewhere := r.contactState.Load() == contactNone && w.dir.RunsOrigin() == logdir.OriginSplit ||
-		!w.table.collectsFrom(r.id.App, r.id.Worker)
-	if !r.pending.sendsHeartbeats || elsewhere {
-		return false
-	}
-	return r.gotHeartbeat || !w.presence.heartbeatRequestsDenied.Load()
-}
-
 func (p *presence) timedOut(r *runState) bool {
-	return p.caughtUpTo-max(r.lastSeenUptime, p.outageEnd) >= heartbeatTimeout
-}
-
-// recordTimedOutRuns commits each warning together with the run's state, so a kill neither loses nor repeats it.
-func (w *writer) recordTimedOutRuns(g *commitGroup) error {
-	overdue := w.presence.timedOutRuns
-	w.presence.timedOutRuns = nil // after a failed commit, a later check finds them again
-	for _, r := range overdue {
-		if !w.presence.timedOut(r) || r.pending.ended {
-			continue // heard or closed in this group
-		}
-		next := r.pending
-		next.vanished = w.expectsHeartbeats(r)
-		// A second more, since the log's time is cut to seconds.
-		next.verdictState.silentSince = cmp.Or(
-			next.verdictState.silentSince,
-			w.dir.LogicalTime()-(heartbeatTimeout-time.Second).Milliseconds(),
-		)
-		next.silent = !next.vanished // no warning, but verify must learn it from the journal
-		g.advance(r, next)
-		if next.silent {
-			continue
-		}
-		w.counts.Vanished++
-		w.reporter.logThrottled(slog.LevelWarn, wire.MsgVanished, "", "app", r.id.App, "worker", r.id.Worker)
-		fields := []any{"last", r.pending.lastSeq, "last_heard", time.Unix(0, r.lastSeen).UTC()}
-		if r.host != "" {
-			fields = append(fields, wire.HostKey, r.host)
-		}
-		vanished := r.newCollectorRecord(record.Warn, wire.MsgVanished, fields...)
-		if err := w.writeCollectorRecord(g, vanished); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// markResponsive withdraws the warning: the worker is back, or another process is delivering its buffer.
-func (w *writer) markResponsive(g *commitGroup, r *runState) error {
-	warned := r.pending.vanished
-	next := r.pending
-	next.vanished = false
-	next.silent = false
-	next.verdictState.silentSince = 0
-	next.verdictState.settled.End = false
-	g.advance(r, next)
-	if !warned {
-		return nil
-	}
-	return w.writeCollectorRecord(g, r.newCollectorRecord(record.Info, wire.MsgReappeared))
+	return p.caughtUpTo-max(r.contact.lastSeenUptime, p.outageEnd) >= heartbeatTimeout
 }

@@ -24,14 +24,10 @@ type runState struct {
 	packed bool // its committed counts are in the history; the writer changes it, under runTable.mu
 
 	// Owned by the writer.
-	pending        progress      // with everything that was appended, committed or not
-	lastSeen       int64         // when its last message arrived, in Unix nanoseconds
-	lastSeenUptime time.Duration // the same by presence.uptime
-	busyUntil      time.Duration // by that clock: it counts as sending records
-	gotHeartbeat   bool          // a heartbeat has arrived
-	handlers       handlerSet    // that want this worker's records at all
-	host           string        // of its process; "" if it has named none
-	trailer        []byte        // what every line of the run ends in, up to the seq
+	pending  progress   // with everything that was appended, committed or not
+	handlers handlerSet // that want this worker's records at all
+	host     string     // of its process; "" if it has named none
+	trailer  []byte     // what every line of the run ends in, up to the seq
 
 	committed progress // as committed; the writer changes it, under runTable.mu
 	changedAt int64    // likewise: journal.Run.LastSeen
@@ -39,7 +35,7 @@ type runState struct {
 	startTotals Totals // at the collector's start
 
 	bufferPercent atomic.Int32 // percent of its publisher's buffer, when it sent last
-	contactState  atomic.Int32 // contactNone, contactActive or contactSilent
+	contact       contact
 }
 
 // runTable holds every run: the progress that decide needs, and what Stats shows. A run is either in runs or packed.
@@ -147,7 +143,7 @@ func (t *runTable) runFromJournal(id string, stored logdir.Run) *runState {
 		pending:   p,
 		committed: p,
 		changedAt: stored.LastSeen,
-		lastSeen:  stored.LastSeen * int64(time.Second),
+		contact:   contact{lastSeen: stored.LastSeen * int64(time.Second)},
 	}
 	r.id.App, r.id.Worker, _ = wire.ParseSubject(t.prefix, r.subject)
 	return r
@@ -227,11 +223,6 @@ func (t *runTable) rollBack(dir *logdir.Dir) {
 	t.reloadLocked(dir)
 }
 
-// isOpen reports whether the run is a publisher's, and has neither ended nor vanished.
-func (r *runState) isOpen() bool {
-	return r.subject != "" && !r.committed.ended && !r.committed.vanished
-}
-
 // keepsItsAge reports whether the pending change only dates or settles the findings of a run that is gone.
 func (r *runState) keepsItsAge() bool {
 	before := r.committed
@@ -240,20 +231,13 @@ func (r *runState) keepsItsAge() bool {
 	return (!r.isOpen() || before.silent) && before == r.pending
 }
 
-// active reports whether the run is open and its worker responds. Any goroutine may call it under runTable.mu.
-func (r *runState) active() bool {
-	return !r.committed.ended && !r.committed.vanished && r.contactState.Load() == contactActive
-}
-
-// expectsMore reports whether the rest of a run is to come here, and not to another collector.
-func (t *runTable) expectsMore(r *runState) bool {
-	return r.contactState.Load() != contactNone || t.collectsFrom(r.id.App, r.id.Worker)
-}
-
 func progressOf(r logdir.Run) progress {
 	return progress{
-		lastSeq: r.LastSeq, Losses: r.Losses,
-		ended: r.Ended, sendsHeartbeats: r.SendsHeartbeats, vanished: r.Vanished, silent: r.Silent, mayHaveRecordsElsewhere: r.Uncertain,
+		lastSeq:                 r.LastSeq,
+		Losses:                  r.Losses,
+		ended:                   r.Ended,
+		liveness:                liveness{sendsHeartbeats: r.SendsHeartbeats, vanished: r.Vanished, silent: r.Silent},
+		mayHaveRecordsElsewhere: r.Uncertain,
 		verdictState: verdictState{
 			settled:             r.Settled,
 			lossFoundAt:         r.LossFoundAt,

@@ -172,7 +172,7 @@ func (f *forgottenRuns) add(r *runState, running func(job string) bool) {
 		return
 	}
 	p, job := r.committed, Job{ID: strings.Clone(wire.JobOf(r.id.Run))}
-	heard := r.contactState.Load() != contactNone
+	heard := r.contact.wasHeard()
 	if !p.ended && heard {
 		f.unfinished++
 	}

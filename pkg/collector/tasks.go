@@ -93,7 +93,7 @@ func (t *runTable) runsToQuery() map[record.Identity]queriedRun {
 			continue
 		}
 		responds := r.committed.sendsHeartbeats && !r.committed.vanished
-		mayBeFrozen := r.contactState.Load() != contactNone && !r.committed.verdictState.settled.End
+		mayBeFrozen := r.contact.wasHeard() && !r.committed.verdictState.settled.End
 		worker := r.id.App + "/" + r.id.Worker
 		if responds {
 			open[r.id] = queriedRun{worker: worker, responds: true}

@@ -98,7 +98,7 @@ func (r *runState) findingsSinceStart(j *Job) (findings []Finding) {
 	}
 	switch {
 	case r.committed.ended || r.active():
-	case r.contactState.Load() == contactNone && !j.isJobOfRun(r.id): // not heard from, and not named after this job
+	case !r.contact.wasHeard() && !j.isJobOfRun(r.id): // not heard from, and not named after this job
 	case r.committed.vanished:
 		add(verdict.Vanished)
 	default:
