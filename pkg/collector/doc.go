@@ -93,7 +93,9 @@ package collector
 //	runs.go                            the run table
 //	compact.go                         when its closed runs are packed, and its oldest forgotten
 //	health.go                          stalls after failed commits, and their backoff; detecting a full disk
-//	reporter.go                        queueing the collector's own records and diagnostics; writing those records
+//	reporter.go                        queueing the collector's own records and diagnostics
+//	own_record.go                      encoding those records
+//	local_runs.go                      assigning seqs to them and to foreign records, and writing both
 //	reject.go                          keeping invalid messages; requests that an input has refused
 //	stats.go, delays.go                the counters and the latency histogram
 //	stats_sums.go                      adding up the runs without visiting each

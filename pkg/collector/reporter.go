@@ -1,7 +1,6 @@
 package collector
 
 import (
-	"cmp"
 	"context"
 	"log/slog"
 	"slices"
@@ -9,10 +8,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/ratelimit"
-	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
-	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -29,9 +25,6 @@ type reporter struct {
 	dropped   int // not kept because too many were waiting
 	throttles map[string]throttle
 }
-
-// A collectorRecord is one of the collector's own records, up to its identity. It has no seq yet: a failed group releases its seqs.
-type collectorRecord []byte
 
 const maxPendingReports = 1000
 
@@ -109,23 +102,6 @@ func (r *reporter) reportDirEvent(e logdir.Event) {
 	r.logThrottled(severity, string(e.Kind), e.Path, e.Fields()...)
 }
 
-// newCollectorRecord encodes a collectorRecord. Its fields are pairs of key and value, which a []slog.Attr may follow.
-func newCollectorRecord(level record.Level, msg string, fields ...any) collectorRecord {
-	l := encode.GetLine()
-	defer l.Free()
-	l.Start(time.Now(), level, wire.OwnLogger, msg)
-	for i := 0; i < len(fields); i += 2 {
-		if attrs, ok := fields[i].([]slog.Attr); ok {
-			l.Attrs(attrs)
-		} else if err, ok := fields[i+1].(error); ok {
-			l.Err(err)
-		} else {
-			l.Any(fields[i].(string), fields[i+1])
-		}
-	}
-	return slices.Clone(l.Finish(maxLocalRecordLen))
-}
-
 // take appends all records to dst.
 func (r *reporter) take(dst []collectorRecord) []collectorRecord {
 	r.mu.Lock()
@@ -168,69 +144,4 @@ func (r *reporter) notify() {
 	case r.ready <- struct{}{}:
 	default:
 	}
-}
-
-// This file writes the records whose seqs the collector assigns: its own, and those of foreign messages (foreign.go). So every
-// line of the log has all keys, and the seqs of each run have no gaps.
-
-// The identity of the collector's own records. Its run is new at every start, like a publisher's.
-const (
-	ownApp    = layout.OwnApp
-	ownWorker = layout.CollectorWorker
-)
-
-// maxLocalRecordLen is the longest line that the collector itself makes.
-const maxLocalRecordLen = 256 << 10
-
-func (w *writer) newLocalRun(app, worker string) *runState {
-	return w.addLocalRun(record.Identity{App: app, Worker: worker, Run: wire.NewRunID()})
-}
-
-func (w *writer) addLocalRun(id record.Identity) *runState {
-	r := &runState{id: id, isLocal: true}
-	w.cacheTrailerAndHandlers(r)
-	w.table.add(r)
-	return r
-}
-
-// writeLocalRecord writes one record of such a run.
-func (w *writer) writeLocalRecord(g *commitGroup, body []byte, r *runState) error {
-	next := r.pending
-	next.lastSeq++
-	g.advance(r, next)
-	w.line = append(w.line[:0], body...)
-	w.line = append(w.line, r.trailer...)
-	w.line = wire.AppendSeqEnd(w.line, next.lastSeq)
-	g.tally.add(w.line, wire.SummaryOf(w.line))
-	return w.router.route(g, w.line, 1, r)
-}
-
-// writeCollectorRecord writes one of the collector's own records. It is committed or discarded with the group.
-func (w *writer) writeCollectorRecord(g *commitGroup, body collectorRecord) error {
-	w.counts.Own++
-	return w.writeLocalRecord(g, body, w.collectorRun)
-}
-
-// newCollectorRecord makes a record about the run.
-func (r *runState) newCollectorRecord(level record.Level, msg string, fields ...any) collectorRecord {
-	return newCollectorRecord(level, msg, append([]any{"of_app", r.id.App, "of_worker", r.id.Worker, "of_run", r.id.Run}, fields...)...)
-}
-
-// writeGapRecord logs a gap record if records of a run are missing, up to the seq last.
-func (w *writer) writeGapRecord(g *commitGroup, r *runState, last uint64, v decision) error {
-	switch {
-	case v.unseen > 0:
-		reason := cmp.Or(w.unseenReason(g, r.id.Run), reasonRebuilt)
-		if reason == reasonEvicted && r.pending.lastSeq == 0 {
-			w.counts.MaybeLost += v.unseen
-		}
-		return w.writeCollectorRecord(g, r.newCollectorRecord(record.Info, wire.MsgRecordsNotSeen,
-			"first", r.pending.lastSeq+1, "last", last, "count", v.unseen, "reason", string(reason)))
-	case v.lost > 0:
-		return w.writeCollectorRecord(g, newCollectorRecord(record.Error, wire.MsgLost,
-			"lost_app", r.id.App, "lost_worker", r.id.Worker, "lost_run", r.id.Run, "count", v.lost,
-			"first", r.pending.lastSeq+1, "last", last, // somewhere in first to last; drops may lie between
-		))
-	}
-	return nil
 }
