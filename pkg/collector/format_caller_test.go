@@ -106,7 +106,7 @@ func TestFormatterFailureOnOwnRecordIsNotReported(t *testing.T) {
 		if text := record.AppendText(nil, line, record.TextOptions{}); string(got) != string(text) {
 			t.Errorf("logger %s: got %q, want %q", logger, got, text)
 		}
-		if reports := reporter.take(nil); len(reports) != want || custom.errorCount.Load() != uint64(want) {
+		if reports := takeBodies(reporter); len(reports) != want || custom.errorCount.Load() != uint64(want) {
 			t.Errorf("logger %s: got %d errors and the reports %s, want %d", logger, custom.errorCount.Load(), reports, want)
 		}
 	}

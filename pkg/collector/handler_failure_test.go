@@ -60,7 +60,7 @@ func TestFailureReportsAreLimitedAndDoNotFeedThemselves(t *testing.T) {
 			t.Helper()
 			line := makeLine(record.Identity{App: app, Worker: "w", Run: "r"}, 1, record.Warn, "logbraid", msg)
 			f.add(msgHandlerFailed, line, errors.New("down"))
-			if got := f.reporter.take(nil); len(got) != wantReports {
+			if got := takeBodies(f.reporter); len(got) != wantReports {
 				t.Errorf("after %q: got the reports %s, want %d", msg, got, wantReports)
 			}
 		}
@@ -96,7 +96,7 @@ func TestPanicAfterRecoveryIsAnErrorAgain(t *testing.T) {
 		} {
 			time.Sleep(step.wait)
 			h.deliver(makeLine(record.Identity{App: "etl", Worker: "w", Run: "r"}, 1, record.Info, "", step.msg), 1, 0)
-			got := strings.Count(fmt.Sprintf("%s", f.reporter.take(nil)), msgHandlerPanicked)
+			got := strings.Count(strings.Join(takeBodies(f.reporter), "\n"), msgHandlerPanicked)
 			if got != step.want {
 				t.Errorf("step %d: got %d panic records, want %d", i, got, step.want)
 			}

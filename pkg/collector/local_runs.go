@@ -44,9 +44,9 @@ func (w *writer) writeLocalRecord(g *commitGroup, body []byte, r *runState) erro
 }
 
 // writeCollectorRecord writes one of the collector's own records. It is committed or discarded with the group.
-func (w *writer) writeCollectorRecord(g *commitGroup, body collectorRecord) error {
+func (w *writer) writeCollectorRecord(g *commitGroup, rec collectorRecord) error {
 	w.counts.Own++
-	return w.writeLocalRecord(g, body, w.collectorRun)
+	return w.writeLocalRecord(g, rec.body, w.collectorRun)
 }
 
 // writeGapRecord logs a gap record if records of a run are missing, up to the seq last.

@@ -10,24 +10,39 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A collectorRecord is one of the collector's own records, up to its identity. It has no seq yet: a failed group releases its seqs.
-type collectorRecord []byte
+// A collectorRecord is one of the collector's own records. It has no seq yet: a failed group releases its seqs.
+type collectorRecord struct {
+	time   time.Time
+	level  record.Level
+	msg    string
+	fields []any // pairs of key and value, which a []slog.Attr may follow
 
-// newCollectorRecord encodes a collectorRecord. Its fields are pairs of key and value, which a []slog.Attr may follow.
+	// body is their encoding, up to the identity. It is made at once, so that a handler's error is formatted on its own goroutine.
+	body []byte
+}
+
+// newCollectorRecord makes a record with the current time.
 func newCollectorRecord(level record.Level, msg string, fields ...any) collectorRecord {
+	return collectorRecord{level: level, msg: msg, fields: fields}.encodedAt(time.Now())
+}
+
+// encodedAt returns the record, encoded with the time t.
+func (c collectorRecord) encodedAt(t time.Time) collectorRecord {
 	l := encode.GetLine()
 	defer l.Free()
-	l.Start(time.Now(), level, wire.OwnLogger, msg)
-	for i := 0; i < len(fields); i += 2 {
-		if attrs, ok := fields[i].([]slog.Attr); ok {
+	l.Start(t, c.level, wire.OwnLogger, c.msg)
+	for i := 0; i < len(c.fields); i += 2 {
+		if attrs, ok := c.fields[i].([]slog.Attr); ok {
 			l.Attrs(attrs)
-		} else if err, ok := fields[i+1].(error); ok {
+		} else if err, ok := c.fields[i+1].(error); ok {
 			l.Err(err)
 		} else {
-			l.Any(fields[i].(string), fields[i+1])
+			l.Any(c.fields[i].(string), c.fields[i+1])
 		}
 	}
-	return slices.Clone(l.Finish(maxLocalRecordLen))
+	c.time = t
+	c.body = slices.Clone(l.Finish(maxLocalRecordLen))
+	return c
 }
 
 // newCollectorRecord makes a record about the run.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/ratelimit"
-	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -46,12 +45,12 @@ func newReporter(log *slog.Logger) *reporter {
 
 // queueRecord puts a record into the log. Fields are pairs of key and value.
 func (r *reporter) queueRecord(level record.Level, msg string, fields ...any) {
-	body := newCollectorRecord(level, msg, fields...)
+	rec := newCollectorRecord(level, msg, fields...)
 	r.mu.Lock()
 	if len(r.waiting) >= maxPendingReports {
 		r.dropped++
 	} else {
-		r.waiting = append(r.waiting, body)
+		r.waiting = append(r.waiting, rec)
 	}
 	r.mu.Unlock()
 	r.notify()
@@ -119,10 +118,11 @@ func (r *reporter) take(dst []collectorRecord) []collectorRecord {
 // prependStartRecord puts the start record in front, followed by the records of what the start has found. These get
 // its time, since readers also bound a job by time.
 func (r *reporter) prependStartRecord(found []collectorRecord, start collectorRecord) {
+	records := []collectorRecord{start}
 	for _, each := range found {
-		copy(each, start[:len(jsonline.HeadOpen)+jsonline.TimeLen])
+		records = append(records, each.encodedAt(start.time))
 	}
-	r.pushFront(append([]collectorRecord{start}, found...))
+	r.pushFront(records)
 }
 
 // pushFront puts the records of a failed group back in front.
