@@ -4,10 +4,12 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestPublisherReplacesAClosedOne(t *testing.T) {
+	needs.Sockets(t)
 	t.Parallel()
 	ctx := testutil.Context(t)
 	cfg := testConfig(t.TempDir())
