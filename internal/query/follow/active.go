@@ -42,21 +42,21 @@ func (s *Sequence) Follow(file logfile.File, lines *logfile.LineReader) *ActiveF
 		sequence:  s,
 		file:      file,
 		lines:     lines,
-		earliest:  file.LineStartAfter(lines.In.Offset - maxRollback),
-		lastBytes: logfile.ReadBytesBefore(lines.File, lines.In.Offset),
+		earliest:  file.LineStartAfter(lines.Offset() - maxRollback),
+		lastBytes: logfile.ReadBytesBefore(lines.File(), lines.Offset()),
 	}
 }
 
 // EachRepeatable calls visit for the records before the current offset that may be read after a rollback.
 func (a *ActiveFile) EachRepeatable(ctx context.Context, visit func(line []byte)) error {
-	return a.file.EachRecord(ctx, a.earliest, a.lines.In.Offset, visit)
+	return a.file.EachRecord(ctx, a.earliest, a.lines.Offset(), visit)
 }
 
 // Poll checks what has happened to the file since the last read.
 func (a *ActiveFile) Poll() Poll {
 	switched := a.sequence.writerSwitched(a.file.ActiveHandle) // check first, so that the next read includes the last writes
-	at, size := a.lines.In.Offset, a.file.Size()
-	if truncated := !bytes.Equal(a.lastBytes, logfile.ReadBytesBefore(a.lines.File, at)); truncated {
+	at, size := a.lines.Offset(), a.file.Size()
+	if truncated := !bytes.Equal(a.lastBytes, logfile.ReadBytesBefore(a.lines.File(), at)); truncated {
 		if a.head.hash != 0 && a.head.hash != a.file.Head() { // the first line changed too, so the file was emptied
 			a.sequence.resumeOffset = at
 			a.head.emptied = true
@@ -73,12 +73,12 @@ func (a *ActiveFile) Poll() Poll {
 
 // Advance moves the line reader to an offset, and returns the result of read, which advances it.
 func (a *ActiveFile) Advance(offset int64, read func() (atEnd bool, err error)) (atEnd bool, err error) {
-	if offset != a.lines.In.Offset {
-		a.lastBytes = logfile.ReadBytesBefore(a.lines.File, offset)
+	if offset != a.lines.Offset() {
+		a.lastBytes = logfile.ReadBytesBefore(a.lines.File(), offset)
 	}
 	a.lines.SetRange(offset, math.MaxInt64)
 	atEnd, err = read()
-	if a.lines.In.Offset != offset {
+	if a.lines.Offset() != offset {
 		a.lastBytes = append(a.lastBytes[:0], a.lines.LastBytes()...)
 	}
 	return atEnd, err

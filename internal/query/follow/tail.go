@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"math"
+	"os"
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/query/filter"
@@ -24,6 +25,7 @@ type Tail struct {
 	matcher    *filter.Matcher
 	path       string
 	lines      *logfile.LineReader // nil if no file is open
+	active     *os.File            // the open file, if it was opened as the active file; lines does not close it
 	headHash   uint32              // of the open file, if it was opened as the active file
 	readLimit  int64               // read limit in the open file; math.MaxInt64 once the file is complete
 	countedGen uint64              // MissedFiles covers the generations below this one, so that none counts twice if Cursor is rewound
@@ -39,6 +41,10 @@ func (t *Tail) Close() {
 	if t.lines != nil {
 		t.lines.Close()
 		t.lines = nil
+	}
+	if t.active != nil {
+		t.active.Close()
+		t.active = nil
 	}
 }
 
@@ -64,7 +70,7 @@ func (t *Tail) step(ctx context.Context, committed layout.Cursor) ([]byte, error
 	line, err := t.lines.Next(ctx)
 	switch {
 	case err == nil:
-		t.Cursor.Offset = t.lines.In.Offset
+		t.Cursor.Offset = t.lines.Offset()
 		if t.matcher.Match(line) {
 			return line, nil
 		}
@@ -133,7 +139,7 @@ func (t *Tail) open(committed layout.Cursor) error {
 	}
 	t.readLimit, t.headHash = math.MaxInt64, 0
 	if p.ActiveHandle != nil {
-		t.lines.Close = func() { p.ActiveHandle.Close() }
+		t.active = p.ActiveHandle
 		t.extendReadLimit(committed)
 	}
 	return nil
@@ -141,7 +147,7 @@ func (t *Tail) open(committed layout.Cursor) error {
 
 // extendReadLimit moves the read limit of the open file to the committed position.
 func (t *Tail) extendReadLimit(committed layout.Cursor) {
-	head := logfile.File{File: layout.File{ActiveHandle: t.lines.File}}.Head()
+	head := logfile.File{File: layout.File{ActiveHandle: t.lines.File()}}.Head()
 	if t.headHash != 0 && head != t.headHash || t.Cursor.Generation > committed.Generation {
 		t.Close() // the file was emptied; the rest may be in a copy
 		return
@@ -150,5 +156,5 @@ func (t *Tail) extendReadLimit(committed layout.Cursor) {
 	if t.Cursor.Generation != committed.Generation {
 		t.readLimit = math.MaxInt64 // it has been rotated
 	}
-	t.lines.SetRange(min(t.lines.In.Offset, t.readLimit), t.readLimit)
+	t.lines.SetRange(min(t.lines.Offset(), t.readLimit), t.readLimit)
 }

@@ -96,8 +96,8 @@ func (lf File) EachRecord(ctx context.Context, begin, end int64, visit func(line
 		return IgnoreEOFOrDamage(filesystem.IgnoreMissing(err))
 	}
 	defer l.Close()
-	l.AssumeComplete = true
-	for l.In.Offset < end {
+	l.AssumeComplete()
+	for l.Offset() < end {
 		line, err := l.Next(ctx)
 		if err != nil {
 			return IgnoreEOFOrDamage(err)
@@ -145,9 +145,9 @@ func (lf File) CountLines() (n int64) {
 		return math.MaxInt64 // reading the file reports the error
 	}
 	defer l.Close()
-	l.AssumeComplete = true
+	l.AssumeComplete()
 	for ; ; n++ {
-		if _, err := l.In.Next(); err != nil && err != layout.ErrTooLong {
+		if err := l.SkipLine(); err != nil && err != layout.ErrTooLong {
 			return n
 		}
 	}

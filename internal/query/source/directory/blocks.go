@@ -40,7 +40,7 @@ func (r *reader) searchChunk(ctx context.Context, l *logfile.LineReader, end int
 	}
 	return r.eachBlock(ctx, l, end, func(block []byte) error {
 		if r.ContextRecords > 0 || r.Ref.Seq > 0 {
-			return r.searchWithContext(block, l.In.Offset-int64(len(block)))
+			return r.searchWithContext(block, l.Offset()-int64(len(block)))
 		}
 		r.searcher.search(block, r.results, r.Skipped)
 		return r.results.Flush()
@@ -51,11 +51,11 @@ func (r *reader) searchChunk(ctx context.Context, l *logfile.LineReader, end int
 func (r *reader) eachBlock(ctx context.Context, l *logfile.LineReader, end int64, search func(block []byte) error) error {
 	return l.EachBlock(ctx, end, func(block []byte) error {
 		r.bytesRead += int64(len(block))
-		r.Skipped.MoveFrom(&l.Skipped)
+		l.MoveSkippedTo(r.Skipped)
 		if err := search(block); err != nil {
 			return err
 		}
-		return r.markAfter(block, l.In.Offset)
+		return r.markAfter(block, l.Offset())
 	})
 }
 
@@ -148,7 +148,8 @@ func (r *reader) countMatches(ctx context.Context, p logfile.File, begin, end in
 	}
 	defer l.Close()
 	r.matchCounter.Show = func(source.Result) error { matches++; return nil }
-	l.AssumeComplete, r.matchCounter.end = true, end
+	l.AssumeComplete()
+	r.matchCounter.end = end
 	_, err = r.matchCounter.readTimeSlice(ctx, l)
-	return matches, l.In.Offset - begin, logfile.IgnoreEOFOrDamage(err)
+	return matches, l.Offset() - begin, logfile.IgnoreEOFOrDamage(err)
 }

@@ -24,7 +24,7 @@ func (r *reader) emitWithCursors(ctx context.Context, l *logfile.LineReader, end
 		r.searcher = &searcher{scanner: filter.NewScanner(r.Prefilter)}
 	}
 	return r.eachBlock(ctx, l, end, func(block []byte) error {
-		offset, at := l.In.Offset-int64(len(block)), 0
+		offset, at := l.Offset()-int64(len(block)), 0
 		showUpTo := func(to int, ruledOut bool) error {
 			for raw := range bytes.Lines(block[at:to]) {
 				at += len(raw)
@@ -59,7 +59,7 @@ func findCursor(c source.Cursor, all []logfile.File) (position, bool) {
 			return position{file: i}, true // reading the file reports the error
 		}
 		defer l.Close()
-		if _, err := l.In.Next(); err != nil || cursorAfter(c.HeadHash, l.In.Offset, l.In.Raw()) != c {
+		if err := l.SkipLine(); err != nil || cursorAfter(c.HeadHash, l.Offset(), l.RawLine()) != c {
 			return position{file: i}, true
 		}
 		return position{i, c.Offset}, true

@@ -199,10 +199,10 @@ func (idx *index) summarize(ctx context.Context, p logfile.File, s byteRange, st
 		return nil, err
 	}
 	defer l.Close()
-	l.AssumeComplete = true
+	l.AssumeComplete()
 	counter := timeindex.Summarizer{BoundarySeqs: idx.anchors}
 	var damage source.SkipCounts
-	from, to, end := s.from, s.from, logfile.ReadBytesBefore(l.File, s.from)
+	from, to, end := s.from, s.from, logfile.ReadBytesBefore(l.File(), s.from)
 	cut := func(line []byte) {
 		if to > from {
 			z := counter.Take(from, to, end)
@@ -217,12 +217,12 @@ func (idx *index) summarize(ctx context.Context, p logfile.File, s byteRange, st
 			break
 		}
 		isLifecycle := outcome.MayBeJobLifecycle(line)
-		leavesStable := to <= stable && stable < l.In.Offset
+		leavesStable := to <= stable && stable < l.Offset()
 		if isLifecycle || leavesStable || to-from >= maxZoneSize {
 			cut(nil)
 		}
-		to, end = l.In.Offset, updateLineSuffix(end, l.In.Raw())
-		damage.MoveFrom(&l.Skipped)
+		to, end = l.Offset(), updateLineSuffix(end, l.RawLine())
+		l.MoveSkippedTo(&damage)
 		if line == nil {
 			continue
 		}
@@ -235,10 +235,8 @@ func (idx *index) summarize(ctx context.Context, p logfile.File, s byteRange, st
 		if to <= stable {
 			limit = min(limit, stable)
 		}
-		block := l.In.NextBufferedLines(limit)
-		n := counter.AddBlock(block)
-		l.In.Unread(len(block) - n)
-		to, end = l.In.Offset, updateLineSuffix(end, block[:n])
+		block := l.ConsumeBuffered(limit, counter.AddBlock)
+		to, end = l.Offset(), updateLineSuffix(end, block)
 	}
 	cut(nil)
 	if err == io.EOF {

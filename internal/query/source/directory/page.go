@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
@@ -183,22 +182,22 @@ func (p *pager) search(ctx context.Context, file int, begin, end int64, visit fu
 		return logfile.IgnoreEOFOrDamage(filesystem.IgnoreMissing(err))
 	}
 	defer l.Close()
-	l.AssumeComplete = true
+	l.AssumeComplete()
 	stored := int64(0)
-	if !l.Compressed {
+	if !l.Compressed() {
 		stored = begin
 	}
 	err = l.EachBlock(ctx, end, func(block []byte) error {
 		if p.Progress != nil {
-			now := l.In.Offset
-			if l.Compressed {
-				now, _ = l.RawFile.Seek(0, io.SeekCurrent)
+			now := l.Offset()
+			if l.Compressed() {
+				now = l.StoredOffset()
 			}
 			p.doneBytes = p.doneBytes + now - stored
 			stored = now
 			p.Progress(min(p.doneBytes, p.totalBytes), p.totalBytes)
 		}
-		offset := l.In.Offset - int64(len(block))
+		offset := l.Offset() - int64(len(block))
 		for from, to := range p.searcher.scanner.Candidates(block) {
 			line, _ := p.searcher.Canonicalize(layout.TrimLine(block[from:to]))
 			if line == nil || !p.Matcher.Match(line) || !p.Validate(line) {

@@ -12,7 +12,6 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/logfile"
 	"github.com/logbraid/logbraid/internal/query/source"
-	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 const (
@@ -35,7 +34,7 @@ type pool struct {
 
 type searchWorker struct {
 	searcher
-	lines logfile.LineReader
+	lines *logfile.LineReader
 }
 
 // A searchTask is a range of whole lines to search: a range of file or, if file is nil, text.
@@ -76,7 +75,7 @@ func newPool(s *reader) *pool {
 	p := &pool{out: s}
 	for range min(runtime.GOMAXPROCS(0), maxSearchWorkers) {
 		w := &searchWorker{searcher: searcher{scanner: filter.NewScanner(s.Filter), matcher: filter.NewMatcher(s.Filter)}}
-		w.lines.In = layout.NewLineReader(nil)
+		w.lines = logfile.NewLineReader()
 		p.workers = append(p.workers, w)
 	}
 	return p
@@ -84,23 +83,23 @@ func newPool(s *reader) *pool {
 
 // searchParallel submits the next lines of a file that start before end to the pool.
 func (r *reader) searchParallel(ctx context.Context, l *logfile.LineReader, end int64) (err error) {
-	end = min(end, l.In.Offset+taskSize)
-	if end <= l.In.Offset {
+	end = min(end, l.Offset()+taskSize)
+	if end <= l.Offset() {
 		return nil
 	}
 	t := r.pool.newTask()
-	if l.Compressed {
+	if l.Compressed() {
 		err = l.EachBlock(ctx, end, func(block []byte) error {
 			t.text = append(t.text, block...)
-			t.to = l.In.Offset
-			t.skipped.MoveFrom(&l.Skipped)
+			t.to = l.Offset()
+			l.MoveSkippedTo(&t.skipped)
 			return nil
 		})
 		return cmp.Or(r.pool.submit(ctx, t), err)
 	}
 	if to, ok := l.NextLineStart(end); ok {
-		t.file, t.from, t.to = l.File, l.In.Offset, to
-		t.skipped.MoveFrom(&l.Skipped)
+		t.file, t.from, t.to = l.File(), l.Offset(), to
+		l.MoveSkippedTo(&t.skipped)
 		l.SetRange(to, math.MaxInt64)
 		return r.pool.submit(ctx, t)
 	}
@@ -160,9 +159,8 @@ func (w *searchWorker) do(ctx context.Context, t *searchTask) error {
 	if t.file == nil {
 		return search(t.text)
 	}
-	defer t.skipped.MoveFrom(&w.lines.Skipped)
-	w.lines.File = t.file
-	w.lines.SetRange(t.from, t.to)
+	defer w.lines.MoveSkippedTo(&t.skipped)
+	w.lines.Reset(t.file, t.from, t.to)
 	if err := w.lines.EachBlock(ctx, t.to, search); err != logfile.ErrEndOfText { // ErrEndOfText means that the file was truncated
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"math"
 	"path/filepath"
@@ -235,7 +234,7 @@ func (r *reader) readFile(ctx context.Context, p logfile.File, offset int64) err
 		return err
 	}
 	defer l.Close()
-	if p.ActiveHandle != nil && l.Compressed {
+	if p.ActiveHandle != nil && l.Compressed() {
 		r.Wait = nil // the user named a compressed file, which cannot grow
 	}
 	if p.ActiveHandle != nil && r.Wait != nil {
@@ -247,7 +246,7 @@ func (r *reader) readFile(ctx context.Context, p logfile.File, offset int64) err
 			r.end = min(r.end, r.source.committedOffset(p))
 		}
 	}
-	l.AssumeComplete = true
+	l.AssumeComplete()
 	for {
 		if atEnd, err := r.readTimeSlice(ctx, l); err != nil || atEnd {
 			return err
@@ -261,9 +260,9 @@ func (r *reader) readFile(ctx context.Context, p logfile.File, offset int64) err
 // readTimeSlice emits lines until it reaches r.end or the end of the file, which it reports as atEnd, or until its time slice
 // is over.
 func (r *reader) readTimeSlice(ctx context.Context, l *logfile.LineReader) (atEnd bool, err error) {
-	defer r.Skipped.MoveFrom(&l.Skipped)
+	defer l.MoveSkippedTo(r.Skipped)
 	defer func() { r.pool.stop() }() // also if show panics
-	for err == nil && l.In.Offset < r.end {
+	for err == nil && l.Offset() < r.end {
 		err = r.readChunk(ctx, l)
 		if err == nil && r.Wait != nil && r.throttle.Expired() {
 			return false, nil
@@ -283,25 +282,24 @@ func (r *reader) readChunk(ctx context.Context, l *logfile.LineReader) error {
 	if err := r.prepareChunk(l); err != nil {
 		return err
 	}
-	end := min(r.end, l.In.Offset+chunkSize)
+	end := min(r.end, l.Offset()+chunkSize)
 	switch {
 	case r.Committed:
 		return r.emitWithCursors(ctx, l, end)
 	case !r.preparePool():
 		return r.searchChunk(ctx, l, end)
-	case len(r.ranges) > 1 && !l.Compressed:
+	case len(r.ranges) > 1 && !l.Compressed():
 		return r.searchParallel(ctx, l, min(r.end, r.ranges[0].to))
 	}
 	return r.searchParallel(ctx, l, r.end)
 }
 
 func (r *reader) prepareChunk(l *logfile.LineReader) error {
-	for ; len(r.ranges) > 1 && r.ranges[0].to <= l.In.Offset && !l.Compressed; r.ranges = r.ranges[1:] {
-		l.SetRange(max(l.In.Offset, r.ranges[1].from), math.MaxInt64)
+	for ; len(r.ranges) > 1 && r.ranges[0].to <= l.Offset() && !l.Compressed(); r.ranges = r.ranges[1:] {
+		l.SetRange(max(l.Offset(), r.ranges[1].from), math.MaxInt64)
 	}
 	if r.Progress != nil {
-		at, _ := l.RawFile.Seek(0, io.SeekCurrent)
-		r.Progress(min(r.doneBytes+at, r.totalBytes), r.totalBytes)
+		r.Progress(min(r.doneBytes+l.StoredOffset(), r.totalBytes), r.totalBytes)
 	}
 	if r.Ref.Seq > 0 && r.ShownAny && r.byteLimit == 0 {
 		r.byteLimit = r.bytesRead + contextScanBytes // the run may have ended, so bound the search for context
