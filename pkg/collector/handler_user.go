@@ -18,7 +18,7 @@ import (
 //
 //	counter := collector.UserHandler{
 //		Name:   "counter",
-//		Filter: record.Filter{Loggers: []string{"!logbraid"}}, // without logbraid's own records
+//		Filter: record.Filter{Loggers: []string{"!logbraid"}}, // omits logbraid's own records, even "worker failed"
 //		Handle: func(lines collector.Lines) error {
 //			for line := range lines.All() {
 //				rec, err := record.Parse(line)
