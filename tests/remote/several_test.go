@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/page"
 	"github.com/logbraid/logbraid/pkg/consumer"
@@ -62,7 +63,8 @@ func TestMergingConsumerContinuesAfterABreakAndReportsAFailedPart(t *testing.T) 
 	first := writeLog(t, line(1, "one")+line(3, "three"))
 	listen := page.ListenConfig{Address: "127.0.0.1:0", Token: token}
 	second := testutil.Value(page.ServeDirs(t.Context(), listen, []string{writeLog(t, line(2, "two"))}))
-	c := testutil.Value(consumer.Start(t.Context(), consumer.Config{Dirs: []string{first, second.URL}, Follow: true}))
+	cfg := consumer.Config{Dirs: []string{first, second.URL}, Follow: true, RetryFor: time.Second}
+	c := testutil.Value(consumer.Start(t.Context(), cfg))
 	defer c.Close()
 	next := func() string {
 		for rec, err := range c.Records(testutil.Context(t)) {
