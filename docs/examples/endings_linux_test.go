@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -55,6 +56,7 @@ func (e programEnding) records() int {
 
 // However the README's master or a worker with slog ends, the reason is kept.
 func TestEveryExitReasonIsLogged(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	master, worker := buildWithEndings(t, "master"), buildWithEndings(t, "testdata/slogworker")
 	fromEnv := buildWithEndings(t, "testdata/fromenv")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // switchTo sets the delivery mode for the collector's next start.
@@ -52,6 +53,7 @@ func deliveryChanged(t *testing.T, delivery string) {
 
 // TestMasterSwitchesDeliveryMode is the same for the embedded master: its stream holds records that no collector has read.
 func TestMasterSwitchesDeliveryMode(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	dir, ledgers := t.TempDir(), t.TempDir()
 	log := filepath.Join(dir, "app.jsonl")

@@ -11,12 +11,14 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // This is TestRandomChanges for masters. The embedded command is started repeatedly, and usually killed while its workers
 // log. They outlive it, and the next master writes their records.
 func TestRandomChangesBetweenMasterStarts(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	const each = 8
 	for i := range uint64(max(*rounds/each/2, 1)) {

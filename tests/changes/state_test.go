@@ -11,6 +11,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -147,7 +148,10 @@ func stateOfOlderVersion(t *testing.T, delivery string) {
 
 // As with logrotate, a log file is renamed, compressed at once and deleted, without a signal to the collector. Nothing is
 // lost, although the collector may be writing to the file at that moment.
-func TestRotatedByAnotherProgram(t *testing.T) { harness.EachDelivery(t, rotatedByAnother) }
+func TestRotatedByAnotherProgram(t *testing.T) {
+	long.Costly(t)
+	harness.EachDelivery(t, rotatedByAnother)
+}
 
 func rotatedByAnother(t *testing.T, delivery string) {
 	r := newRig(t, delivery, "app", "")
@@ -180,7 +184,10 @@ func rotatedByAnother(t *testing.T, delivery string) {
 
 // Between starts of an embedded master, its .logbraid is replaced by a backup, and later deleted. That directory also holds
 // the server's stream and the workers' buffers.
-func TestMasterStateRestoredOrDeleted(t *testing.T) { harness.EachDelivery(t, masterStateChanged) }
+func TestMasterStateRestoredOrDeleted(t *testing.T) {
+	long.Costly(t)
+	harness.EachDelivery(t, masterStateChanged)
+}
 
 func masterStateChanged(t *testing.T, delivery string) {
 	r := &rig{t: t, dir: t.TempDir(), ledgers: t.TempDir()}

@@ -111,7 +111,10 @@ func endsWithNewline(t *testing.T, path string) bool {
 }
 
 // The collector is killed while the disk is full and starts again while it still is.
-func TestCollectorKilledWhileDiskFull(t *testing.T) { harness.EachDelivery(t, killedWhileFull) }
+func TestCollectorKilledWhileDiskFull(t *testing.T) {
+	long.Costly(t)
+	harness.EachDelivery(t, killedWhileFull)
+}
 
 func killedWhileFull(t *testing.T, delivery string) {
 	disk := tmpfs(t, 2<<20)

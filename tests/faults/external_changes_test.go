@@ -14,6 +14,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -99,6 +100,7 @@ func filesDeleted(t *testing.T, delivery string) {
 // There must be no hole of zero bytes and no torn line, and the log must report the truncation.
 // A file that is left alone must have every record.
 func TestLogFilesCopiedAndTruncated(t *testing.T) {
+	long.Costly(t)
 	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		t.Run("one", func(t *testing.T) { copyTruncate(t, delivery, 1) })
 		t.Run("both", func(t *testing.T) { copyTruncate(t, delivery, 2) })

@@ -19,6 +19,7 @@ import (
 //
 // A log call is the same in both delivery modes.
 func TestLatencyOfLogCalls(t *testing.T) {
+	long.Costly(t)
 	if !long.Wanted() { // only the long run's table is a measurement
 		t.Parallel()
 	}

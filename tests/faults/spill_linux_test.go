@@ -8,6 +8,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -79,6 +80,7 @@ func TestKilledWhileBufferIsInMemory(t *testing.T) {
 // Once the disk has space, the buffer moves back to it and is unlimited again. An outage with twice as much data as fits in
 // memory, followed by a kill, loses nothing.
 func TestLongOutageAfterFullDisk(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for _, when := range []string{"before the start", "later"} {
 		t.Run(when, func(t *testing.T) {

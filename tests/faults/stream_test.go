@@ -13,6 +13,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -99,6 +100,7 @@ var streamDisruptions = []struct {
 // The stream is deleted, recreated or purged while the collector is down. The log reports exactly the acknowledged records
 // that were destroyed as lost, and nothing else is missing.
 func TestStreamChangedWhileCollectorDown(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for _, tt := range streamDisruptions {
 		t.Run(tt.name, func(t *testing.T) {
@@ -131,6 +133,7 @@ func TestStreamChangedWhileCollectorDown(t *testing.T) {
 
 // The same, repeatedly and under load. Records that were destroyed before the collector read them are reported as lost.
 func TestStreamChangedUnderLoad(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for _, tt := range streamDisruptions {
 		t.Run(tt.name, func(t *testing.T) {

@@ -176,6 +176,7 @@ func injectAtEachCall(t *testing.T, faults func(i int, c harness.TracedCall) []h
 // The collector is killed before and after each system call that modifies the disk, in a run with commits, rotation and
 // compression.
 func TestKilledAtEverySystemCall(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	injectAtEachCall(t, func(int, harness.TracedCall) []harness.TraceSpec {
 		return long.Or([]harness.TraceSpec{{Fault: harness.KillBefore}}, []harness.TraceSpec{{Fault: harness.KillBefore}, {Fault: harness.KillAfter}})

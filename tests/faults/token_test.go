@@ -10,13 +10,17 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A worker with a wrong token is refused and keeps retrying. Once the token file is correct, it connects and delivers
 // everything that it logged in the meantime. The same holds when a connected worker's token is replaced, and when the master
 // restarts with new tokens for all workers.
-func TestTokenRefusedAndReplaced(t *testing.T) { harness.EachDelivery(t, token) }
+func TestTokenRefusedAndReplaced(t *testing.T) {
+	long.Costly(t)
+	harness.EachDelivery(t, token)
+}
 
 func token(t *testing.T, delivery string) {
 	// The proxy's target port is fixed, so reserve it while the master is down.

@@ -21,6 +21,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -133,6 +134,7 @@ func TestVerdictStreamPurged(t *testing.T) {
 
 // No message follows the destroyed ones, and the first message of the stream may stay.
 func TestVerdictLastStreamMessagesDestroyed(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	const ofOneWorker = `{"filter":"logs.etl.w2"}`
 	for name, c := range map[string]struct{ api, request, delivery string }{
@@ -228,6 +230,7 @@ func TestVerdictWhenServerRemapsSubject(t *testing.T) {
 }
 
 func TestVerdictManyRunsOfOneWorker(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	r := newVerdictRig(t, "direct", "")
 	nc := r.server.Connect()

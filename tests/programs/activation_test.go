@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // activator is systemd's side of sd_listen_fds(3): two sockets, each with a connection that waits.
@@ -36,6 +37,7 @@ func (j *job) activate(args ...string) *harness.Process {
 }
 
 func TestSocketActivation(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	logbraid := harness.Program(t, "logbraid")
 	for name, wrapper := range map[string][]string{

@@ -34,6 +34,7 @@ var goTaskEndings = map[string]string{
 }
 
 func TestEveryKindOfExitLogsOpenGoTasks(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for _, way := range []string{"run", "Command", "NoRelay", "own stderr", "own streams", "WorkerEnv"} {
 		for _, where := range []logLocation{ownLog, remoteLog} {

@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -41,6 +42,7 @@ func goLastWordsRole(r *harness.Role) error {
 }
 
 func TestDeathOfWrappedGoWorkerIsTiedToItsRun(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for _, name := range []string{"exec/KILL", "exec/panic", "exec/error", "run/KILL"} {
 		t.Run(name, func(t *testing.T) {

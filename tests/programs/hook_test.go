@@ -53,6 +53,7 @@ func TestPoolStartedByScriptInVenv(t *testing.T) {
 }
 
 func TestSimultaneousCrashes(t *testing.T) {
+	long.Costly(t)
 	j := newJob(t)
 	log := j.run("--", j.python("sys"), "-c", `
 import io, multiprocessing, os, sys
@@ -111,6 +112,7 @@ print("restored")
 }
 
 func TestPythonRunsWithDisabledOrBrokenHook(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for name, args := range map[string][]string{
 		"turned off":  {"--no-python-hook", "--"},

@@ -121,6 +121,7 @@ func (c *cell) checkMasterEnding(name string) {
 }
 
 func TestMasterUnderLogbraidRun(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for name, want := range map[string]struct {
 		way, setting string
@@ -217,6 +218,7 @@ func TestWorkerExitDoesNotBlockDuringOutage(t *testing.T) {
 
 // The server is back before the job ends, so the wrapper must deliver what the worker has left to it.
 func TestWrapperDrainsGoWorkerAfterOutage(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for _, name := range []string{"run refused", "run silent", "exec refused", "exec silent"} {
 		t.Run(name, func(t *testing.T) {

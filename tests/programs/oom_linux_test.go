@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // memoryCgroup makes a cgroup with a memory limit below the test's own, and returns its cgroup.procs.
@@ -37,6 +38,7 @@ func memoryCgroup(t *testing.T, limit string) string {
 }
 
 func TestOutOfMemoryKill(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for _, wrapper := range []string{"run", "exec"} {
 		t.Run(wrapper, func(t *testing.T) {

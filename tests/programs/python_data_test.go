@@ -6,6 +6,8 @@ import (
 	"os"
 	"regexp"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // pandasScript runs a program that imports NumPy or pandas, and returns its output.
@@ -105,6 +107,7 @@ print("end")
 
 // The listing of the guide, over records of which one has no ID.
 func TestPandasKeepsIDsExact(t *testing.T) {
+	long.Costly(t)
 	j := newScript(t)
 	page, err := os.ReadFile("../../docs/guides/python.md")
 	j.equal("read", err, nil)

@@ -36,6 +36,7 @@ func allHangs() (all []hang) {
 }
 
 func TestPythonHangsAreLogged(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	hangs := []hang{{"run", "fork", "limit"}, {"dir", "osfork", "SIGKILL"}, {"dir", "script", "caught"}, {"dir", "fork", "daemon"}}
 	if os.Getenv("CI") != "" {

@@ -61,6 +61,7 @@ print([record["id"] for record in read()], list(read()), os.path.exists("logs/.l
 }
 
 func TestPythonReadsAStream(t *testing.T) {
+	long.Costly(t)
 	j := newScript(t)
 	cfg := embedded.Config{Dir: j.path("central"), Delivery: "stream", FSync: "never"}
 	cfg.Handlers = []string{"json://" + j.path("central/app.jsonl")}

@@ -10,6 +10,7 @@ import (
 )
 
 func TestSignalHandlersThreadsAndForksLogWithoutDeadlock(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for name, wrapper := range map[string][]string{
 		"alone":   nil,
@@ -61,6 +62,7 @@ first.warning("from\nmain")
 }
 
 func TestRaisedSignalIsAnOrderlyEnd(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	const raise, kill = "signal.raise_signal(TERM); ", "os.kill(os.getpid(), signal.SIGKILL)"
 	for name, test := range map[string]struct{ steps, exit, ending string }{

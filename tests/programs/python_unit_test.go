@@ -6,10 +6,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // TestPythonUnitTests runs python/tests, and reports their skips as its own.
 func TestPythonUnitTests(t *testing.T) {
+	long.Costly(t)
 	j := newScript(t)
 	files, _ := filepath.Glob("../../python/*/*.py")
 	for _, file := range files {

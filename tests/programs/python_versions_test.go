@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
@@ -23,6 +24,7 @@ func asPID1(t *testing.T) []string {
 
 // The kernel does not let a signal that is sent to PID 1 kill it. Its child dies of the same signal.
 func TestPID1SurvivesABRT(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for name, ending := range map[string]string{
 		"dir/return": "abort()", "dir/at the exit": "late.append(abort)",
@@ -56,6 +58,7 @@ child.start(); child.join()
 // A fork server outlives the script, and the end of a container's first process kills all others. Python 3.14 has the
 // server import the script; every version has it import the modules that the script names.
 func TestForkServerUnderPID1(t *testing.T) {
+	long.Costly(t)
 	unshare := asPID1(t)
 	t.Parallel()
 	for _, preload := range []string{"__main__", "setup", "nested"} {

@@ -82,6 +82,7 @@ for i in range(%d):
 }
 
 func TestPerProcessFlagSeparatesInterleavedLines(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for tool, command := range map[string]string{
 		"xargs": "echo a b c | xargs -n 1 -P 3 sh half.sh",

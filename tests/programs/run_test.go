@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
@@ -44,6 +45,7 @@ func TestSummaryLineCountsErrorsOfAnyTime(t *testing.T) {
 }
 
 func TestStartupWarningsBelongToNewJob(t *testing.T) {
+	long.Costly(t)
 	j := newJob(t)
 	j.shell("logbraid run -q -- true")
 	for _, change := range []string{"mv logs/app.log logs/app.log.1", "echo >logs/app.log", "rm logs/app.log"} {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 func (j *job) executable(name, text string) {
@@ -70,6 +71,7 @@ func lastLine(text string) string {
 }
 
 func TestExitRecordHasSameLevelAtEveryDestination(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		elsewhere bool
@@ -100,6 +102,7 @@ func TestExitRecordHasSameLevelAtEveryDestination(t *testing.T) {
 }
 
 func TestDaemonDoesNotBlockCommandSubstitution(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for name, c := range map[string]struct{ flags, daemon, streams string }{
 		"stderr kept":     {"", `exec >&-; ` + awaitGoFile + `echo late >&2`, `2>other`},

@@ -11,6 +11,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/listing"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -18,6 +19,7 @@ import (
 
 // The consumer guide's plain subscriber counts each record once. The collector is suspended until a batch has been resent.
 func TestPlainSubscriber(t *testing.T) {
+	long.Costly(t)
 	needs.Program(t, "go")
 	t.Parallel()
 	const example = "../../docs/examples/subscriber"
