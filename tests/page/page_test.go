@@ -155,9 +155,10 @@ func (b tab) awaitText(selector, text string) {
 }
 
 // click clicks by script: the rows of a live page are replaced each second.
+// It waits while the element is disabled, since that would ignore the click.
 func (b tab) click(selector string) {
 	b.t.Helper()
-	b.until(fmt.Sprintf(`(e => e && !e.click())(document.querySelector(%q))`, selector))
+	b.until(fmt.Sprintf(`(e => e && !e.disabled && !e.click())(document.querySelector(%q))`, selector))
 }
 
 // closeContext closes the dialog, and waits for the step back in the browser's history.
