@@ -90,7 +90,7 @@ func slogValue(v any) (slog.Value, bool) {
 func (w *valueWriter) appendSlogValue(dst []byte, v slog.Value, depth int) []byte {
 	depth++
 	if depth > maxValueDepth {
-		return append(dst, `"!DEPTH: nested deeper than 100"`...)
+		return jsonline.AppendString(dst, TooDeep)
 	}
 	v = v.Resolve()
 	if v.Kind() != slog.KindGroup {
