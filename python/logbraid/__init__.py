@@ -24,7 +24,7 @@ from ._read import MissedRecordsWarning, read, read_batches
 if TYPE_CHECKING:
     from datetime import timedelta
 
-__version__ = "0.11.0"
+__version__ = "0.12.0"
 
 __all__ = [
     "setup_logging", "context", "read", "read_batches", "Setup", "Handler", "MissedRecordsWarning", "configure_worker",
