@@ -1,0 +1,154 @@
+package encode
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+func (w *valueWriter) appendStruct(dst []byte, v reflect.Value, depth int) []byte {
+	dst = append(dst, '{')
+	n := len(dst)
+	for _, f := range w.fieldsOf(v.Type()) {
+		fv, err := v.FieldByIndexErr(f.index)
+		if err != nil || f.omits(fv) {
+			continue // err means that the field is in a nil embedded struct
+		}
+		if len(dst) > n {
+			dst = append(dst, ',')
+		}
+		dst = append(jsonline.AppendString(dst, f.name), ':')
+		at := len(dst)
+		dst = w.appendValue(dst, fv, depth)
+		if f.quoted && string(dst[at:]) != "null" {
+			dst = jsonline.AppendQuoted(dst[:at], slices.Clone(dst[at:]))
+		}
+	}
+	return append(dst, '}')
+}
+
+// isEmpty reports whether omitempty omits v.
+func isEmpty(v reflect.Value) bool {
+	switch v.Kind() {
+	case reflect.Array, reflect.Map, reflect.Slice, reflect.String:
+		return v.Len() == 0
+	case reflect.Struct:
+		return false
+	}
+	return v.IsZero()
+}
+
+// isZero reports whether omitzero omits v. It uses the value's IsZero method, if there is one.
+func isZero(v reflect.Value) bool {
+	if z, ok := v.Interface().(interface{ IsZero() bool }); ok && (v.Kind() != reflect.Pointer || !v.IsNil()) {
+		return z.IsZero()
+	}
+	return v.IsZero()
+}
+
+// A structField is a struct field with the name and options of its json tag.
+type structField struct {
+	name                        string
+	index                       []int
+	omitEmpty, omitZero, quoted bool
+}
+
+// omits reports whether the field's options omit the value v.
+func (f *structField) omits(v reflect.Value) bool {
+	if f.omitEmpty && isEmpty(v) {
+		return true
+	}
+	return f.omitZero && isZero(v)
+}
+
+var fieldCache, textFieldCache sync.Map // reflect.Type -> []structField
+
+func (w *valueWriter) fieldsOf(t reflect.Type) []structField {
+	cache := &fieldCache
+	if w.asText {
+		cache = &textFieldCache
+	}
+	if f, ok := cache.Load(t); ok {
+		return f.([]structField)
+	}
+	all := w.declaredFields([]reflect.Type{t}, nil, true)
+	var fields []structField
+	for _, f := range all {
+		if f.exported && f.name != "" && !slices.ContainsFunc(all, f.isHiddenBy) {
+			fields = append(fields, f.structField)
+		}
+	}
+	cache.Store(t, fields)
+	return fields
+}
+
+// A declaredField is any field of a struct or of a struct that it embeds. Its name is empty if it can have no key in
+// that struct's object; it still hides others by its Go name.
+type declaredField struct {
+	structField
+	goName   string
+	exported bool
+	tagged   bool // its tag has a name
+}
+
+// isHiddenBy applies the rule of encoding/json to fields with one JSON name: the shallower wins, then the tagged one, and
+// a tie hides both. Unlike there, a shallower field also hides by its Go name, because programs hide secrets that way.
+func (f declaredField) isHiddenBy(other declaredField) bool {
+	switch {
+	case len(other.index) < len(f.index):
+		return other.name == f.name || other.goName == f.goName
+	case len(other.index) > len(f.index), slices.Equal(other.index, f.index):
+		return false
+	}
+	return other.name == f.name && (other.tagged || !f.tagged)
+}
+
+// declaredFields returns the fields of the last struct in path, with those of its embedded structs. That struct is at
+// index in the first one, and promoted is whether its fields go into the first one's object.
+func (w *valueWriter) declaredFields(path []reflect.Type, index []int, promoted bool) []declaredField {
+	var fields []declaredField
+	t := path[len(path)-1]
+	for i := range t.NumField() { // with t.Fields, w would escape to the heap
+		sf := t.Field(i)
+		inner := sf.Type
+		if inner.Kind() == reflect.Pointer {
+			inner = inner.Elem()
+		}
+		tag := sf.Tag.Get("json")
+		f := declaredField{structField: parseTag(tag, inner.Kind()), goName: sf.Name, exported: sf.IsExported()}
+		f.index = slices.Concat(index, sf.Index)
+		f.tagged = f.name != ""
+
+		embedded := sf.Anonymous && inner.Kind() == reflect.Struct
+		// If two embedded structs have the same method, t has neither. Each method still replaces its struct's fields.
+		formatted := f.exported && w.hasFormattingMethod(sf.Type)
+		inlined := embedded && !f.tagged && !formatted
+		ignored := tag == "-" || !f.exported && !embedded
+		if !promoted || inlined || ignored {
+			f.name = ""
+		} else if !f.tagged {
+			f.name = sf.Name
+		}
+		fields = append(fields, f)
+		if embedded && !slices.Contains(path, inner) {
+			fields = append(fields, w.declaredFields(append(path, inner), f.index, promoted && inlined)...)
+		}
+	}
+	return fields
+}
+
+// parseTag returns the name and options in a json tag. kind is that of the field, or of what it points to.
+func parseTag(tag string, kind reflect.Kind) structField {
+	name, options, _ := strings.Cut(tag, ",")
+	f := structField{name: name}
+	quotable := kind <= reflect.Float64 || kind == reflect.String // a bool, real number or string
+	for option := range strings.SplitSeq(options, ",") {
+		f.omitEmpty = f.omitEmpty || option == "omitempty"
+		f.omitZero = f.omitZero || option == "omitzero"
+		f.quoted = f.quoted || option == "string" && quotable
+	}
+	return f
+}
