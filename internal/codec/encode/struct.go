@@ -41,10 +41,21 @@ func isEmpty(v reflect.Value) bool {
 	return v.IsZero()
 }
 
-// isZero reports whether omitzero omits v. It uses the value's IsZero method, if there is one.
+type zeroer interface{ IsZero() bool }
+
+// isZero reports whether omitzero omits v. It uses the IsZero method of the value or of its pointer, if there is one.
 func isZero(v reflect.Value) bool {
-	if z, ok := v.Interface().(interface{ IsZero() bool }); ok && (v.Kind() != reflect.Pointer || !v.IsNil()) {
-		return z.IsZero()
+	if z, ok := v.Interface().(zeroer); ok {
+		isNil := !reflect.Indirect(reflect.ValueOf(z)).IsValid()
+		return isNil || z.IsZero()
+	}
+	if t := v.Type(); reflect.PointerTo(t).Implements(reflect.TypeFor[zeroer]()) {
+		if !v.CanAddr() {
+			addressable := reflect.New(t).Elem()
+			addressable.Set(v)
+			v = addressable
+		}
+		return v.Addr().Interface().(zeroer).IsZero()
 	}
 	return v.IsZero()
 }

@@ -2,6 +2,7 @@ package encode
 
 import (
 	"testing"
+	"time"
 )
 
 type (
@@ -17,7 +18,13 @@ type (
 		*Linked
 		N int
 	}
+	optional struct {
+		Value string
+		Valid bool
+	}
 )
+
+func (o *optional) IsZero() bool { return !o.Valid }
 
 func TestStructFields(t *testing.T) {
 	user := User{7, "SECRET"}
@@ -55,6 +62,9 @@ func TestStructFields(t *testing.T) {
 			User
 			inner `json:"password"`
 		}{User: user}, `{"user_id":7}`},
+		{"zero within any", struct {
+			When any `json:",omitzero"`
+		}{time.Time{}}, `{}`},
 		{"name that encoding/json ignores", struct {
 			Price int `json:"€"`
 		}{1}, `{"€":1}`},
@@ -62,6 +72,23 @@ func TestStructFields(t *testing.T) {
 		for _, got := range [][]byte{AppendValue(nil, c.v), AppendValueAsText(nil, c.v)} {
 			if string(got) != c.want {
 				t.Errorf("%s\n got %s\nwant %s", c.name, got, c.want)
+			}
+		}
+	}
+}
+
+func TestOmitZeroMatchesEncodingJSON(t *testing.T) {
+	type fields struct {
+		Value     optional                   `json:",omitzero"`
+		Pointer   *optional                  `json:",omitzero"`
+		Interface interface{ IsZero() bool } `json:",omitzero"`
+		Any       any                        `json:",omitzero"`
+	}
+	unset, set := optional{"stale", false}, optional{"fresh", true}
+	for _, f := range []fields{{}, {unset, &unset, &unset, nil}, {set, &set, &set, 0}, {Interface: (*optional)(nil)}} {
+		for _, v := range []any{f, &f} {
+			if got, want := string(AppendValue(nil, v)), plainJSON(t, v); got != want {
+				t.Errorf("%T\n got %s\nwant %s", v, got, want)
 			}
 		}
 	}
