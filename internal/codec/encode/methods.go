@@ -99,14 +99,16 @@ func (w *valueWriter) appendSlogValue(dst []byte, v slog.Value, depth int) []byt
 	at := len(dst)
 	dst = append(dst, '{')
 	for _, a := range v.Group() {
-		if w.exceedsSizeLimit(dst) {
-			break
-		}
 		if a.Equal(slog.Attr{}) {
 			continue
 		}
 		start := len(dst)
-		dst = w.appendSlogValue(append(jsonline.AppendString(dst, a.Key), ':'), a.Value, depth)
+		dst = append(jsonline.AppendString(dst, a.Key), ':')
+		if w.exceedsSizeLimit(dst) {
+			dst = jsonline.AppendString(dst, tooLarge)
+			break
+		}
+		dst = w.appendSlogValue(dst, a.Value, depth)
 		if members, inline := bytes.CutPrefix(dst[start:], []byte(`"":{`)); inline {
 			dst = append(dst[:start], members[:len(members)-1]...)
 		}
