@@ -1,6 +1,7 @@
 """A LogRecord as the JSON object that internal/codec/parse/module_record.go reads."""
 from __future__ import annotations
 
+import contextvars
 import json
 import logging
 import math
@@ -24,7 +25,11 @@ _MAX_DEPTH = 32
 _MAX_SIZE = 4 << 20  # characters of one value; a small one whose parts are shared can expand exponentially
 _NUMBERS = int, float, bool
 _CONTAINERS = dict, list, tuple, set, frozenset
+# Classes whose repr hides a secret, by module and name. Any other repr may show more than str does, or run a query.
+_MASKED_IN_REPR = ("sqlalchemy.engine.url", "URL"), ("starlette.datastructures", "Secret")
 
+# The ids of the strings whose __str__ is running.
+_printing: contextvars.ContextVar[tuple[int, ...]] = contextvars.ContextVar("logbraid values", default=())
 names = False  # whether records carry the names of their thread and process
 
 
@@ -51,12 +56,39 @@ def set_names(enabled: bool) -> None:
     names = enabled
 
 
-def safe_str(value: object) -> str:
+def safe_str(value: object, convert: Callable[[Any], str] = str) -> str:
     try:
-        return str(value)
+        return convert(value)
     except Exception as error:
         _signals.reraise(error)
         return f"<unprintable {type(value).__name__}>"
+
+
+def _masked_repr(value: object) -> str | None:
+    """Return the repr of a value whose class is known to hide a secret there, and None for any other."""
+    for module, name in _MASKED_IN_REPR:
+        if module in sys.modules:
+            known: Any = getattr(sys.modules[module], name, None)
+            if known in type(value).__mro__:
+                return safe_str(value, known.__repr__)
+    return None
+
+
+def _mask_or_content(value: str) -> str:
+    """Return what a subclass of str prints if that is a mask, else its content: an enum prints its name."""
+    outer = _printing.get()
+    if id(value) in outer:  # its __str__ has logged, and that record has it as a field too
+        return "..."
+    try:
+        _printing.set((*outer, id(value)))
+        text = safe_str(value)
+    finally:
+        _printing.set(outer)
+    return text if "***" in text else value
+
+
+def _key(key: object) -> str:
+    return key if type(key) is str else _masked_repr(key) or safe_str(key)
 
 
 def _value(value: object, parents: tuple[int, ...] = (), room: int | None = None) -> str:
@@ -65,7 +97,7 @@ def _value(value: object, parents: tuple[int, ...] = (), room: int | None = None
         room = size_limit
     try:
         if isinstance(value, str):
-            return _string(value, room)
+            return _string(value if type(value) is str else _mask_or_content(value), room)
         if isinstance(value, bool):
             return "true" if value else "false"
         if isinstance(value, int):
@@ -76,6 +108,9 @@ def _value(value: object, parents: tuple[int, ...] = (), room: int | None = None
             return '"NaN"' if math.isnan(value) else '"+Inf"' if value > 0 else '"-Inf"'
         if value is None:
             return "null"
+        masked = None if type(value) in _CONTAINERS else _masked_repr(value)  # a URL is also a tuple
+        if masked is not None:
+            return _string(masked, room)
         if isinstance(value, _CONTAINERS):
             if id(value) in parents or len(parents) == _MAX_DEPTH:
                 return '"..."'
@@ -111,7 +146,7 @@ def _array(values: Iterable[object], parents: tuple[int, ...], room: int) -> str
 def _object(values: dict[Any, object], parents: tuple[int, ...], room: int) -> str:
     members = {}  # two keys may have the same text
     for key, value in values.items():
-        name = _string(safe_str(key), size_limit)
+        name = _string(_key(key), size_limit)
         if room <= 0:
             members[name] = name + ':"!SIZE"'
             break
@@ -139,13 +174,13 @@ def _distinct_size(value: object, seen: set[int]) -> int:
     if id(value) in seen:
         return 0
     seen.add(id(value))
-    parts = [*map(safe_str, value), *value.values()] if isinstance(value, dict) else value
+    parts = [*map(_key, value), *value.values()] if isinstance(value, dict) else value
     return 2 + sum(_distinct_size(part, seen) + 1 for part in parts)
 
 
 def fields_object(fields: dict[str, Any]) -> str:
     """Encode fields. The size limit applies to each, so that a large one does not displace those after it."""
-    return "{" + ",".join([f"{_quote(safe_str(key))}:{_value(value)}" for key, value in fields.items()]) + "}"
+    return "{" + ",".join([f"{_quote(_key(key))}:{_value(value)}" for key, value in fields.items()]) + "}"
 
 
 def utf8(text: str) -> bytes:
@@ -238,7 +273,7 @@ def _structured(record: logging.LogRecord, message: str) -> dict[str, object]:
             members = json.loads(message) if message.startswith('{"') else None
         except (ValueError, RecursionError):
             members = None
-    return {safe_str(key): value for key, value in members.items()} if isinstance(members, dict) else {}
+    return {_key(key): value for key, value in members.items()} if isinstance(members, dict) else {}
 
 
 def encode(record: logging.LogRecord) -> bytes:
