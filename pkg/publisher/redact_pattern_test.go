@@ -1,0 +1,80 @@
+package publisher
+
+import (
+	"log/slog"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/codec/redact"
+)
+
+var secretPatterns = regexp.MustCompile(`Bearer \S+|(\d{4} ){3}\d{4}|(?s)-----BEGIN.*-----END[A-Z ]*-----|pin=\S+`)
+
+func maskByKeyAndPattern(_ []string, a slog.Attr) slog.Attr {
+	switch a.Key {
+	case "authorization", "card", "private_key", "password", "pin":
+		return slog.String(a.Key, "***")
+	case "cookie":
+		return slog.Attr{}
+	}
+	if a.Value.Kind() == slog.KindString {
+		return slog.String(a.Key, secretPatterns.ReplaceAllString(a.Value.String(), "***"))
+	}
+	return a
+}
+
+// checkRedactedText checks the message that each text becomes, through package log and as a panic's value.
+func checkRedactedText(t *testing.T, rule redact.Func, messages map[string]string) {
+	t.Helper()
+	p, c := newCapture(t, Config{ReplaceAttr: rule})
+	for text, want := range messages {
+		for _, name := range []string{"slog", "Writer"} {
+			stdLoggers(p)[name].Print(text)
+			if got := c.one(t, p)["msg"]; got != want {
+				t.Errorf("%q through %s: got %q, want %q", text, name, got, want)
+			}
+		}
+		got := strings.Replace(rule.MessageText(rule.PanicText(text)), "panic: ", "", 1)
+		if got != want {
+			t.Errorf("%q as a panic: got %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestMaskedPairDoesNotSpoilPattern(t *testing.T) {
+	const key = "-----BEGIN PRIVATE KEY-----\nSECRET\n-----END PRIVATE KEY-----"
+	checkRedactedText(t, maskByKeyAndPattern, map[string]string{
+		"calling authorization=Bearer SECRET":                   "calling authorization=***",
+		"calling authorization=Bearer SECRET== ok":              "calling authorization=*** ok",
+		`cut off authorization="Bearer SECRET`:                  "cut off authorization=***",
+		"calling cookie=Bearer SECRET ok":                       "calling  ok",
+		"charge card=4111 2222 3333 4444 ok":                    "charge card=*** ok",
+		"charge card=4111 1111 1111 1111 for order 1111":        "charge card=*** for order 1111",
+		"loaded private_key=" + key:                             "loaded private_key=***",
+		"both authorization=Bearer SECRET password=SECRET ok":   "both authorization=*** password=*** ok",
+		`both authorization=Bearer SECRET password="my SECRET"`: `both authorization=*** password="***"`,
+		`both authorization=Bearer SECRET pin="my SECRET"`:      "both authorization=*** ***",
+		`both authorization=Bearer SECRET {"password":"a b"}`:   `both authorization=*** {"password":"***"}`,
+	})
+}
+
+func TestPatternDoesNotSpoilPair(t *testing.T) {
+	checkRedactedText(t, maskByKeyAndPattern, map[string]string{
+		`unlock pin="my SECRET"`:                 "unlock ***",
+		`login password="my SECRET" user=ada`:    "login password=*** user=ada",
+		"login password=SECRET and Bearer TOKEN": "login password=*** and ***",
+		`body {"password":"my SECRET","n":1}`:    `body {"password":"***","n":1}`,
+	})
+}
+
+// A rule may change every message without matching anything. It is then applied once, after the pairs.
+func TestMessageIsRewrittenOnceAfterItsPairs(t *testing.T) {
+	rule := func(groups []string, a slog.Attr) slog.Attr {
+		if a.Key == slog.MessageKey {
+			return slog.String(a.Key, "[etl] "+strings.ReplaceAll(a.Value.String(), "\n", "|"))
+		}
+		return maskByKeyAndPattern(groups, a)
+	}
+	checkRedactedText(t, rule, map[string]string{"sent a=b\npassword=SECRET ok": "[etl] sent a=b|password=*** ok"})
+}
