@@ -46,7 +46,8 @@
 // buffer. When the buffer is full, Config.Overflow decides whether log calls block or the least severe records are
 // dropped. Drops are counted, and reported in the log. An [Unlimited] buffer grows on disk instead.
 //
-// Config.ReplaceAttr redacts values before they are buffered, for every front end.
+// Config.ReplaceAttr redacts values by key or pattern before they are buffered, for every front end. Config.ReplaceOriginal
+// redacts them by Go type or struct tag.
 //
 // # When the process dies
 //

@@ -31,7 +31,7 @@ func Main(run func(ctx context.Context, pub *Publisher) error) { MainWith(nil, r
 // functions.
 //
 // If one of those has started a publisher before, as in a package initializer, that run ends. Its loggers continue in
-// the new run, with the new ReplaceAttr, ContextAttrs, Levels and added Fields. They keep their own SetLevel, Caller and
+// the new run, with the new redaction rules, ContextAttrs, Levels and added Fields. They keep their own SetLevel, Caller and
 // the environment's fields. After [SetDefault], configure cannot take effect, and the exit code is 2.
 func MainWith(configure func(cfg *Config), run func(ctx context.Context, pub *Publisher) error) {
 	pub, err := startForMain(configure)
