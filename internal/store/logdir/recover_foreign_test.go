@@ -50,3 +50,68 @@ func TestInterruptedFirstWriteIsCutFromRenamedFile(t *testing.T) {
 	s.open()
 	m.disk.expectText(t, "saved", "")
 }
+
+func TestStartKeepsLinesAppendedToFormerFile(t *testing.T) {
+	const mine = "my own line\nand half of one"
+	for _, c := range []struct {
+		name, handler, file, kept string
+	}{
+		{"handler removed", "other.log", "app.log", mine},
+		{"file renamed", "{app}.log", "saved.log", mine},
+		{"current handler", "app.log", "app.log", ""},
+		{"current handler with a placeholder", "{app}.log", "app.log", ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			m := newDisk().mount()
+			s := newFixture(t, Options{FS: m})
+			s.write("a", 1, "app.log")
+			if c.file != "app.log" {
+				renameAway(m.disk, m.disk.file(logDir), "app.log", c.file)
+			}
+			s.opts.Retention = map[string]FileOptions{c.handler: {}}
+			file := m.disk.file(logDir + "/" + c.file)
+			want := line("a", 1)
+			for range 2 {
+				s.must(s.Close())
+				file.data = append(file.data, mine...)
+				s.open()
+				want += c.kept
+				m.disk.expectText(t, c.file, want)
+			}
+			if c.kept == "" {
+				m.disk.expectText(t, "app.log.damaged-2", mine)
+			} else if c.file == "app.log" {
+				s.expectEvents()
+			}
+		})
+	}
+}
+
+func TestInterruptedWriteIsCutFromFormerFile(t *testing.T) {
+	m := newDisk().mount()
+	s := newFixture(t, Options{FS: m})
+	s.now = m.disk.now
+	s.write("a", 1, "app.log")
+	s.write("a", 2, "app.log")
+	s.closeWithoutSync()
+	m.disk.file(logDir + "/app.log").data = []byte(line("a", 1) + "{")
+	s.opts.Retention = map[string]FileOptions{"other.log": {}}
+	s.open()
+	m.disk.expectText(t, "app.log", line("a", 1))
+}
+
+func TestOnlyRecordsInFormerFileMakeJournalStale(t *testing.T) {
+	for text, want := range map[string]RunsOrigin{"mine\n": OriginComplete, line("a", 2): OriginRebuilt} {
+		m := newDisk().mount()
+		s := newFixture(t, Options{FS: m})
+		s.write("a", 1, "app.log")
+		s.must(s.Close())
+		m.disk.file(logDir + "/app.log").data = []byte(text)
+		s.opts.Retention = map[string]FileOptions{"other.log": {}}
+		s.open()
+		m.disk.expectText(t, "app.log", text)
+		if got := s.RunsOrigin(); got != want {
+			t.Errorf("overwritten with %q: got origin %d, want %d", text, got, want)
+		}
+	}
+}
