@@ -2,7 +2,11 @@ package logdir
 
 import (
 	"errors"
+	"path/filepath"
+	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // expectText checks the content of a file in the log directory.
@@ -112,6 +116,24 @@ func TestOnlyRecordsInFormerFileMakeJournalStale(t *testing.T) {
 		m.disk.expectText(t, "app.log", text)
 		if got := s.RunsOrigin(); got != want {
 			t.Errorf("overwritten with %q: got origin %d, want %d", text, got, want)
+		}
+	}
+}
+
+func TestFileWithReservedNameIsNamed(t *testing.T) {
+	for _, name := range []string{"app.log.260101", "app.log.2026-01-01_1200001"} {
+		s := newFixture(t, Options{Sync: SyncNever})
+		s.write("a", 1, "app.log")
+		s.must(s.Close())
+		testutil.WriteFile(t, filepath.Join(s.dirPath, name), "my copy\n")
+		s.opts.Retention = map[string]FileOptions{"other.log": {}}
+		s.open()
+		s.expectEvents() // only a current handler reserves names
+		s.must(s.Close())
+		s.opts.Retention = map[string]FileOptions{"app.log": {}}
+		s.open()
+		if len(s.events) == 0 || s.events[0].Kind != JournalDamaged || !strings.Contains(s.events[0].Err.Error(), name) {
+			t.Errorf("got %v, want a damaged journal because of %s", s.events, name)
 		}
 	}
 }
