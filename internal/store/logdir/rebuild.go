@@ -21,7 +21,7 @@ import (
 
 // rebuild reconstructs the run table from the log files when the journal is missing, damaged or stale. Every line of a JSON
 // file has its run and seq, so the highest seq found is the run's progress. Rotated and compressed files are read too, and so
-// are subdirectories.
+// are subdirectories, except those of other logs.
 //
 // The journal's state of a run is kept where it is ahead of the files, because retention may have deleted the run's last lines.
 // Each file is adopted as it is by the next write to it.
@@ -100,6 +100,17 @@ func (d *Dir) markActiveClosed() error {
 // isInaccessible reports whether an error shows that we cannot have written to a path, such as a volume's lost+found.
 func isInaccessible(err error) bool {
 	return errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist)
+}
+
+// isOtherLog reports whether a subdirectory is a log directory itself, and no handler's path names it.
+func (d *Dir) isOtherLog(dir string) bool {
+	for handlerPath := range d.opts.Retention {
+		if strings.HasPrefix(handlerPath, dir+"/") {
+			return false
+		}
+	}
+	_, err := d.root.Lstat(path.Join(dir, stateDir))
+	return err == nil
 }
 
 // seqScanner reads log files for the highest seq of each run.
@@ -189,6 +200,7 @@ func (s *seqScanner) readAll(ctx context.Context, dir string) (files int, err er
 			return files, err
 		}
 		switch {
+		case info.Mode.IsDir() && d.isOtherLog(name):
 		case info.Mode.IsDir():
 			below, err := s.readAll(ctx, name)
 			files += below

@@ -2,6 +2,7 @@ package logdir
 
 import (
 	"errors"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -134,6 +135,27 @@ func TestFileWithReservedNameIsNamed(t *testing.T) {
 		s.open()
 		if len(s.events) == 0 || s.events[0].Kind != JournalDamaged || !strings.Contains(s.events[0].Err.Error(), name) {
 			t.Errorf("got %v, want a damaged journal because of %s", s.events, name)
+		}
+	}
+}
+
+func TestRebuildSkipsNestedLog(t *testing.T) {
+	for _, c := range []struct {
+		dir, handler string
+		runs         int
+	}{
+		{"first/" + stateDir, "app.jsonl", 0},
+		{"first/" + stateDir, "first/app.jsonl", 1},
+		{"first", "app.jsonl", 1},
+	} {
+		s := newFixture(t, Options{Sync: SyncNever, Retention: map[string]FileOptions{c.handler: {}}})
+		s.must(s.Close())
+		s.must(os.RemoveAll(filepath.Join(s.dirPath, stateDir)))
+		s.must(os.MkdirAll(filepath.Join(s.dirPath, c.dir), 0o700))
+		testutil.WriteFile(t, filepath.Join(s.dirPath, "first", "app.jsonl"), line("a", 1))
+		s.open()
+		if got := len(s.Runs()); got != c.runs {
+			t.Errorf("with %s and the handler %s: got %d runs, want %d", c.dir, c.handler, got, c.runs)
 		}
 	}
 }
