@@ -26,7 +26,8 @@ type File struct {
 	// ActiveHandle is set for the file that is being written. It is held open, so it keeps its place in the list if it is rotated.
 	ActiveHandle *os.File
 
-	headHash uint32 // set for a SchemeNumbered file, whose name does not identify it
+	headHash  uint32 // set for a SchemeNumbered file, whose name does not identify it
+	wholeSize int64  // its stored size, if the listing chose it among several forms
 }
 
 // List returns the files of the log at path, oldest first: the rotated ones, then the active one, if any. A log that does
@@ -98,10 +99,11 @@ func rotatedAmong(path string, names []string) []File {
 				files[i].headHash, _ = f.ReadHeadHash() // reading the file reports the error
 			}
 		}
-		// While a file is being compressed, only the plain one is complete. It sorts first.
 		var unique []File
 		for _, f := range files {
-			if len(unique) == 0 || !f.isCopyOf(unique[len(unique)-1]) {
+			if last := len(unique) - 1; last >= 0 && f.isCopyOf(unique[last]) {
+				unique[last] = wholeOf(unique[last], f)
+			} else {
 				unique = append(unique, f)
 			}
 		}
@@ -118,7 +120,8 @@ func (f File) isCopyOf(other File) bool {
 		otherHead, _ := other.ReadHeadHash()
 		return head != 0 && head == otherHead
 	}
-	return f.suffix == other.suffix && (f.headHash == 0 || f.headHash == other.headHash)
+	headsAgree := f.headHash == 0 || other.headHash == 0 || f.headHash == other.headHash
+	return f.suffix == other.suffix && headsAgree
 }
 
 // SelectRotated picks the rotated files of the log at path from the names in its directory. It returns one list for each naming
@@ -202,16 +205,14 @@ func (f File) Open() (h *os.File, done func(), err error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("open the log: %w", err)
 	}
+	h = f.switchToWhole(h)
 	return h, func() { h.Close() }, nil
 }
 
 func (f File) openAnyForm() (*os.File, error) {
 	paths := []string{f.Path}
-	if plain := strings.TrimSuffix(f.Path, string(f.Compression)); f.Scheme != 0 {
-		paths = append(paths, plain)
-		for _, c := range compressions {
-			paths = append(paths, plain+string(c))
-		}
+	if f.Scheme != 0 {
+		paths = append(paths, f.Forms()...)
 	}
 	for _, path := range paths {
 		h, err := filesystem.Open(path)

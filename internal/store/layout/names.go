@@ -7,6 +7,7 @@
 //	filename.go    the file name for a logger, app or worker
 //	rotated.go     names of rotated files: ours and logrotate's
 //	list.go        listing the files of one log, oldest first; listing many logs at once
+//	forms.go       choosing between a plain file and its archive
 //	dated.go       the order of dated names
 //	match.go       matching a log's files to the journal's catalog
 //	cursor.go      cursors, and the generation of a file that logrotate has renamed; how far a log is committed
