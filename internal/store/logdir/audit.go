@@ -127,6 +127,8 @@ func (d *Dir) statFiles(l listCache, name string) (all []layout.FileStats, err e
 				if info.Size == 0 {
 					continue // an empty archive counts as gone; any other compressed size proves nothing
 				}
+			case hasArchiveAfter(files, i) && !slices.ContainsFunc(missed, matchesFile):
+				// gunzip may be writing it, so its size proves no loss
 			case f.Scheme != layout.SchemeNumbered || d.fileHasHeadHash(f.Path, m.HeadHash):
 				m.Bytes = info.Size
 			}

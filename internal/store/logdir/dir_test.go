@@ -361,7 +361,7 @@ func TestOnlyHousekeeperRemovesRotatedFiles(t *testing.T) {
 	f, err := s.OpenFile("app.log", FileOptions{})
 	s.must(err)
 	s.must(s.startGenerations([]*File{f}, nil))
-	if names, err := filepath.Glob(filepath.Join(s.dirPath, "app.log.*")); len(names) != 2 {
+	if names, err := filepath.Glob(filepath.Join(s.dirPath, "app.log.*")); len(names) != 3 {
 		t.Error("after its own rotation: ", names, err)
 	}
 }

@@ -30,7 +30,9 @@
 //	stage.go         commits that are larger than the rotation size
 //	listing.go       finding a log's rotated files
 //	retention.go     deciding which rotated files to delete, also on a full disk
-//	housekeeper.go   compressing, verifying and deleting rotated files in the background
+//	housekeeper.go   compressing and deleting rotated files in the background
+//	compress.go      the steps of one compression
+//	forms.go         a rotated file that exists both plain and as an archive
 //	audit.go         comparing the journal's catalog with the directory; dating and expiring findings
 //
 // # The journal

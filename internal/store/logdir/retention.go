@@ -81,14 +81,11 @@ func (d *Dir) expiredUpTo(st journal.FileRange, o FileOptions, l listCache) (upT
 		tooNew := f.Number >= next && (st.Gen > 0 || f.Scheme != layout.SchemeNative)
 		return !f.MayBeNative() || tooNew
 	})
-	files = slices.CompactFunc(files, func(a, b layout.File) bool { return a.Number == b.Number })
 	kept, total, now := 0, st.To, d.opts.Clock()
-	for _, f := range slices.Backward(files) {
-		info, err := d.root.Lstat(f.Path)
+	for _, forms := range slices.Backward(groupByNumber(files)) {
+		f := forms[0]
+		info, err := d.statGeneration(forms, o.Compression)
 		if errors.Is(err, fs.ErrNotExist) {
-			info, err = d.root.Lstat(f.Path + string(o.Compression)) // the housekeeper has just compressed it
-		}
-		if errors.Is(err, fs.ErrNotExist) || err == nil && !info.Mode.IsRegular() {
 			continue
 		}
 		if err != nil {

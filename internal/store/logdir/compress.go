@@ -1,0 +1,213 @@
+package logdir
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+
+	"github.com/klauspost/compress/gzip"
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// A compression replaces a plain rotated file with an archive. It may be interrupted at any step:
+//
+//  1. compress app.log.000007 into app.log.000007.gz.tmp
+//  2. fsync it and read it back
+//  3. rename it to app.log.000007.gz, and fsync the directory
+//  4. remove app.log.000007
+//
+// The next plan removes the temporary file, or does step 4. A tool such as gzip or gunzip may work on the same file at any
+// moment, and deletes its input when it is done. So a compression never removes an archive, and gives way to the tool.
+type compression struct {
+	ctx    context.Context
+	root   filesystem.Root
+	format layout.Compression
+	name   string // of the plain file
+	plain  filesystem.Handle
+	info   filesystem.Info // of plain, when it was opened
+}
+
+// compress replaces a plain file with a compressed one, unless another program is working on it or has made an archive.
+func (h *housekeeper) compress(p *housekeepingPlan, g rotatedFile) error {
+	plain, err := p.root.Open(g.name, os.O_RDONLY)
+	if err != nil {
+		return filesystem.IgnoreMissing(err)
+	}
+	defer plain.Close()
+	info, err := plain.Stat()
+	if err != nil {
+		return err
+	}
+	c := compression{ctx: h.ctx, root: p.root, format: p.compression, name: g.name, plain: plain, info: info}
+	if c.hasArchive() {
+		return c.finishPair()
+	}
+	return c.run()
+}
+
+func (c *compression) archiveName() string { return c.name + string(c.format) }
+
+// hasArchive reports whether an archive of any format may exist.
+func (c *compression) hasArchive() bool {
+	return slices.ContainsFunc(layout.File{Path: c.name}.Forms()[1:], func(name string) bool {
+		_, err := c.root.Lstat(name)
+		return !errors.Is(err, fs.ErrNotExist)
+	})
+}
+
+// isUnchanged reports whether a name still refers to the same file, at the same size.
+func (c *compression) isUnchanged(name string, before filesystem.Info) bool {
+	now, err := c.root.Lstat(name)
+	return err == nil && now.ID == before.ID && now.Size == before.Size
+}
+
+func (c *compression) run() error {
+	tmp := c.archiveName() + ".tmp"
+	err := c.writeTemporary(tmp)
+	if err != nil || c.hasArchive() || !c.isUnchanged(c.name, c.info) {
+		_ = c.root.Remove(tmp) // the next plan retries
+		return err
+	}
+	if err := c.root.Rename(tmp, c.archiveName()); err != nil {
+		_ = c.root.Remove(tmp)
+		return err
+	}
+	archive, err := c.root.Lstat(c.archiveName())
+	if err != nil {
+		return filesystem.IgnoreMissing(err)
+	}
+	return c.removePlain(archive)
+}
+
+// writeTemporary does steps 1 and 2.
+func (c *compression) writeTemporary(tmp string) error {
+	out, err := createLike(c.root, tmp, c.info)
+	if err != nil {
+		return err
+	}
+	err = compressAndVerify(c.ctx, out, io.NewSectionReader(c.plain, 0, c.info.Size), c.format)
+	err = errors.Join(err, out.Close())
+	if err != nil {
+		return err
+	}
+	if err := c.root.SetAccess(tmp, c.info.Mode, c.info.Owner); err != nil {
+		return err
+	}
+	return c.root.SetModTime(tmp, c.info.ModTime)
+}
+
+// removePlain syncs the directory and does step 4, unless a tool has meanwhile replaced or removed one of the two files.
+func (c *compression) removePlain(archive filesystem.Info) error {
+	if err := c.root.Sync(path.Dir(c.name)); err != nil {
+		return err
+	}
+	if !c.isUnchanged(c.archiveName(), archive) || !c.isUnchanged(c.name, c.info) {
+		return nil
+	}
+	return filesystem.IgnoreMissing(c.root.Remove(c.name))
+}
+
+// looksFinished reports whether a pair is as step 3 leaves it. The tools, too, give their output the time of their input only
+// when it is complete.
+func looksFinished(plain, archive filesystem.Info) bool {
+	return archive.Mode.IsRegular() && archive.ModTime.Equal(plain.ModTime)
+}
+
+// finishPair removes the plain file if a finished archive in our format has the same text. Any other pair stays.
+func (c *compression) finishPair() error {
+	info, err := c.root.Lstat(c.archiveName())
+	if err != nil || !looksFinished(c.info, info) {
+		return filesystem.IgnoreMissing(err)
+	}
+	archive, err := c.root.Open(c.archiveName(), os.O_RDWR) // Windows cannot sync a read-only handle
+	if errors.Is(err, fs.ErrPermission) {
+		archive, err = c.root.Open(c.archiveName(), os.O_RDONLY)
+	}
+	if err != nil {
+		return filesystem.IgnoreMissing(err)
+	}
+	defer archive.Close()
+	unpacked := c.hashText(archive, info.Size)
+	if unpacked == nil || !bytes.Equal(unpacked, c.hashText(c.plain, c.info.Size)) {
+		return nil
+	}
+	if err := archive.Sync(); err != nil { // gzip does not
+		return err
+	}
+	return c.removePlain(info)
+}
+
+// hashText returns the hash of a file's uncompressed text, or nil if it cannot be read to its end.
+func (c *compression) hashText(f io.ReaderAt, size int64) []byte {
+	text, err := layout.Decompress(io.NewSectionReader(f, 0, size))
+	if err != nil {
+		return nil
+	}
+	defer text.Close()
+	hash := sha256.New()
+	if _, err := io.Copy(hash, contextReader{c.ctx, text}); err != nil {
+		return nil
+	}
+	return hash.Sum(nil)
+}
+
+// compressAndVerify compresses in to out, syncs out, and reads it back. Both formats have a checksum, so reading back
+// verifies the content.
+func compressAndVerify(ctx context.Context, out filesystem.Handle, in io.Reader, c layout.Compression) (err error) {
+	var z io.WriteCloser = gzip.NewWriter(out)
+	if c == layout.Zstd {
+		// Log lines mostly repeat nearby lines, so a higher level or a larger window gains almost nothing.
+		z, err = zstd.NewWriter(out, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(1<<20))
+		if err != nil {
+			return err
+		}
+	}
+	length, err := io.Copy(z, contextReader{ctx, in})
+	err = errors.Join(err, z.Close())
+	if err != nil {
+		return err
+	}
+	if err := out.Sync(); err != nil {
+		return err
+	}
+	info, err := out.Stat()
+	if err != nil {
+		return err
+	}
+	r, err := layout.Decompress(io.NewSectionReader(out, 0, info.Size))
+	if err != nil {
+		return fmt.Errorf("read back: %w", err)
+	}
+	defer r.Close()
+	readBack, err := io.Copy(io.Discard, contextReader{ctx, r})
+	if err == nil && readBack != length {
+		err = fmt.Errorf("%d bytes, should be %d", readBack, length)
+	}
+	if err != nil {
+		return fmt.Errorf("read back: %w", err)
+	}
+	return nil
+}
+
+// contextReader is a reader that fails once its context is done.
+type contextReader struct {
+	ctx context.Context
+	io.Reader
+}
+
+func (r contextReader) Read(p []byte) (int, error) {
+	if err := r.ctx.Err(); err != nil {
+		return 0, err
+	}
+	return r.Reader.Read(p)
+}

@@ -1,0 +1,143 @@
+//go:build unix
+
+package logdir
+
+import (
+	"errors"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+const firstRotated = "a.log.000001"
+
+// newRotatedFixture returns a log with one rotated file, which is an hour old, and that file's text.
+func newRotatedFixture(t *testing.T) (*fixture, string) {
+	s := newFixture(t, Options{Sync: SyncNever})
+	s.now = time.Now()
+	text := line("a", 1) + line("a", 2)
+	o := FileOptions{RotateSize: int64(len(text))}
+	s.add("a.log", o, text)
+	s.add("a.log", o, line("b", 1))
+	s.putFile(firstRotated, text, time.Hour)
+	return s, text
+}
+
+// putFile writes a file as another program would.
+func (s *fixture) putFile(name, text string, age time.Duration) {
+	s.t.Helper()
+	at := s.now.Add(-age)
+	s.must(errors.Join(os.WriteFile(s.absPath(name), []byte(text), 0o600), os.Chtimes(s.absPath(name), at, at)))
+}
+
+func (s *fixture) expectBytes(name, want string) {
+	s.t.Helper()
+	if got, err := os.ReadFile(s.absPath(name)); err != nil || string(got) != want {
+		s.t.Errorf("%s: got %q, %v; want %q", name, got, err, want)
+	}
+}
+
+// restartWith reopens the directory, and sweeps a.log with other options.
+func (s *fixture) restartWith(o FileOptions) {
+	s.t.Helper()
+	s.must(s.Close())
+	s.open()
+	_, err := s.OpenFile("a.log", o)
+	s.must(errors.Join(err, s.MaintainAll()))
+}
+
+func TestPairOfAToolStaysUntilItExpires(t *testing.T) {
+	text := line("a", 1) + line("a", 2)
+	packed := string(testutil.Gzip(text))
+	for name, c := range map[string]struct {
+		plain, suffix, archive string
+		plainAge, archiveAge   time.Duration
+	}{
+		"gzip has begun":            {text, ".gz", "", time.Hour, 0},
+		"gzip is writing":           {text, ".gz", packed[:30], time.Hour, 0},
+		"gunzip is writing":         {line("a", 1), ".gz", packed, 0, time.Hour},
+		"gunzip has written all":    {text, ".gz", packed, 0, time.Hour},
+		"killed gunzip, same times": {line("a", 1), ".gz", packed, time.Hour, time.Hour},
+		"killed gzip, same times":   {text, ".gz", packed[:30], time.Hour, time.Hour},
+		"xz has kept its input":     {text, ".xz", "\xfd7zXZ", time.Hour, time.Hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, _ := newRotatedFixture(t)
+			s.putFile(firstRotated, c.plain, c.plainAge)
+			s.putFile(firstRotated+c.suffix, c.archive, c.archiveAge)
+			for _, format := range []layout.Compression{layout.NoCompression, layout.Gzip, layout.Zstd} {
+				s.restartWith(FileOptions{Compression: format, KeepFiles: 1})
+				s.expectNames("a.log", firstRotated, firstRotated+c.suffix)
+				s.expectBytes(firstRotated, c.plain)
+				s.expectBytes(firstRotated+c.suffix, c.archive)
+			}
+			s.restartWith(FileOptions{MaxAge: time.Minute})
+			s.expectNames("a.log")
+			s.expectEvents()
+		})
+	}
+}
+
+func TestMaxTotalCountsBothFilesOfAPair(t *testing.T) {
+	s, text := newRotatedFixture(t)
+	packed := string(testutil.Gzip(text))
+	s.putFile(firstRotated+".gz", packed, time.Hour)
+	total := int64(len(text + packed + line("b", 1)))
+	s.restartWith(FileOptions{MaxTotalSize: total})
+	s.expectNames("a.log", firstRotated, firstRotated+".gz")
+	s.restartWith(FileOptions{MaxTotalSize: total - 1})
+	s.expectNames("a.log")
+}
+
+func TestOwnPairIsFinishedAndCountsOnce(t *testing.T) {
+	s, text := newRotatedFixture(t)
+	s.putFile(firstRotated+".gz", string(testutil.Gzip(text)), time.Hour)
+	s.restartWith(FileOptions{Compression: layout.Gzip, MaxTotalSize: int64(len(text+line("b", 1))) + 50})
+	s.expectNames("a.log", firstRotated+".gz")
+}
+
+// compressionSpy calls a function when a compression has created its temporary file. The function's error aborts it.
+type compressionSpy struct {
+	filesystem.Root
+	onStart func(name string) error
+}
+
+func (r compressionSpy) Open(name string, flag int) (filesystem.Handle, error) {
+	if strings.HasSuffix(name, ".gz.tmp") {
+		if err := r.onStart(name); err != nil {
+			return nil, err
+		}
+	}
+	return r.Root.Open(name, flag)
+}
+
+func TestCompressionGivesWayToAToolThatStartsLater(t *testing.T) {
+	for _, suffix := range []string{".gz", ".zst", ".xz"} {
+		for _, abort := range []error{nil, syscall.ENOSPC} {
+			s, text := newRotatedFixture(t)
+			s.root = compressionSpy{s.root, func(string) error {
+				s.putFile(firstRotated+suffix, "growing", 0)
+				return abort
+			}}
+			s.must(s.applyRetention(map[string]FileOptions{"a.log": {Compression: layout.Gzip}}))
+			s.expectNames("a.log", firstRotated, firstRotated+suffix)
+			s.expectBytes(firstRotated, text)
+			s.expectBytes(firstRotated+suffix, "growing")
+		}
+	}
+}
+
+// As with "zcat backup.gz >a.log.000001".
+func TestCompressionKeepsAFileThatGrows(t *testing.T) {
+	s, text := newRotatedFixture(t)
+	s.putFile(firstRotated, line("a", 1), 0)
+	s.root = compressionSpy{s.root, func(string) error { return os.WriteFile(s.absPath(firstRotated), []byte(text), 0o600) }}
+	s.must(s.applyRetention(map[string]FileOptions{"a.log": {Compression: layout.Gzip}}))
+	s.expectNames("a.log", firstRotated)
+}
