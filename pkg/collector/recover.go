@@ -12,7 +12,8 @@ import (
 
 // Recover repairs a log directory as [Start] does, without connecting or receiving records. It rolls back an interrupted
 // commit, rebuilds a lost journal, and commits the findings accepted with "logbraid verify --accept". Its own records go to the
-// directory's JSON files. Like Start, it fails if a collector is using the directory.
+// directory's JSON files. Like Start, it fails if a collector is using the directory. It returns [ErrNoLog] if logbraid has not
+// written those files.
 func Recover(ctx context.Context, dir string) error {
 	p, err := Config{Dir: dir}.resolve()
 	if err != nil {
@@ -52,7 +53,7 @@ func Recover(ctx context.Context, dir string) error {
 func (rc *resolvedConfig) useExistingJSONFiles() error {
 	outputs, found := layout.ReadHandlers(rc.dir)
 	if !found {
-		main, err := layout.FindMainLog(rc.dir)
+		main, err := layout.FindOwnLog(rc.dir)
 		if err != nil {
 			return err
 		}

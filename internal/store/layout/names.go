@@ -13,6 +13,7 @@
 //	cursor.go      cursors, and the generation of a file that logrotate has renamed; how far a log is committed
 //	outputs.go     which handlers write to the directory
 //	find.go        which log of a directory to read
+//	find_own.go    whether logbraid has written that log
 //	decompress.go  decompression
 //	lines.go       the line reader
 //	hosts.go       whether workers have run on other hosts

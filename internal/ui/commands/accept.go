@@ -38,6 +38,9 @@ func AcceptFindings(ctx context.Context, dirs []string, by, reason string, o ver
 		if err != nil || len(settlements) == 0 {
 			return r.Report, changed, err
 		}
+		if err := checkAreLogs(dirs); err != nil {
+			return nil, changed, err
+		}
 		anyRunning := false
 		for _, dir := range slices.Sorted(maps.Keys(settlements)) {
 			running, err := commitSettlement(ctx, dir, settlements[dir])
@@ -53,6 +56,19 @@ func AcceptFindings(ctx context.Context, dirs []string, by, reason string, o ver
 	}
 	r, err := verify.Check(ctx, dirs, o)
 	return r.Report, changed, err
+}
+
+// checkAreLogs refuses a directory of other JSON files, before any state is created in it.
+func checkAreLogs(dirs []string) error {
+	for _, dir := range dirs {
+		if _, err := os.Stat(layout.StatePath(dir)); err == nil {
+			continue
+		}
+		if _, err := layout.FindOwnLog(dir); err != nil {
+			return fmt.Errorf("accept the findings of %s: %w", dir, err)
+		}
+	}
+	return nil
 }
 
 // commitSettlement submits a settlement and waits until it is in the directory's journal and log.

@@ -3,13 +3,16 @@ package commands
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"io"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/store/verify"
 	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -90,5 +93,25 @@ func TestVerify(t *testing.T) {
 	}
 	if err := json.Unmarshal(out.Bytes(), &r); err != nil || r.OK || r.Lost != 1 || len(r.Runs) != 1 || r.Runs[0].Gaps[0] != (verify.Range{First: 2, Last: 2}) {
 		t.Errorf("%v: %s", err, out.String())
+	}
+}
+
+func TestAcceptLeavesDirectoryThatIsNoLog(t *testing.T) {
+	const data = `{"a":1}` + "\n" + `{"a":2}`
+	for _, name := range []string{"train.jsonl", "app.jsonl"} {
+		dir := t.TempDir()
+		path := testutil.WriteFile(t, filepath.Join(dir, name), data)
+		if _, _, err := AcceptFindings(t.Context(), []string{dir}, "me", "why", verify.Options{}); !errors.Is(err, collector.ErrNoLog) {
+			t.Errorf("accept %s: got %v, want ErrNoLog", name, err)
+		}
+		if err := collector.Recover(t.Context(), dir); !errors.Is(err, collector.ErrNoLog) {
+			t.Errorf("recover %s: got %v, want ErrNoLog", name, err)
+		}
+		if got := testutil.ReadFile(t, path); got != data {
+			t.Errorf("%s has %q, want %q", name, got, data)
+		}
+		if entries := testutil.Value(os.ReadDir(dir)); len(entries) != 1 {
+			t.Errorf("the directory has %v, want only %s", entries, name)
+		}
 	}
 }
