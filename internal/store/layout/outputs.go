@@ -106,13 +106,23 @@ func ReadHandlers(dir string) (handlers []FileHandler, ok bool) {
 // WriteHandlers saves the list of file handlers at a start, before they write anything. Only the holder of the directory's
 // lock may call it.
 func WriteHandlers(dir string, handlers []FileHandler) error {
-	statefile.RemoveStaleTemps(StatePath(dir))
-	handlers = slices.Clone(handlers)
 	before, hasList := ReadHandlers(dir)
 	if !hasList {
 		before = inferHandlers(dir, handlers)
 	}
-	startedBefore := hasList || len(before) > 0
+	return saveHandlers(dir, handlers, before, hasList || len(before) > 0)
+}
+
+// WriteFirstHandlers is WriteHandlers for a log that has no record yet. Files at the handlers' paths are then another
+// logger's, and no sign of an earlier start.
+func WriteFirstHandlers(dir string, handlers []FileHandler) error {
+	before, hasList := ReadHandlers(dir)
+	return saveHandlers(dir, handlers, before, hasList)
+}
+
+func saveHandlers(dir string, handlers, before []FileHandler, startedBefore bool) error {
+	statefile.RemoveStaleTemps(StatePath(dir))
+	handlers = slices.Clone(handlers)
 	main := ""
 	for i := range handlers {
 		h := &handlers[i]

@@ -127,7 +127,11 @@ func (d *Dir) finishRecovery() error {
 // recreated.
 func (d *Dir) SaveHandlers(handlers []layout.FileHandler) error {
 	d.handlers = handlers
-	err := layout.WriteHandlers(d.path, handlers)
+	write := layout.WriteHandlers
+	if s := d.history.Base; !s.Rebuilt && len(s.Files)+len(s.Runs)+s.PackedRuns.Len() == 0 {
+		write = layout.WriteFirstHandlers
+	}
+	err := write(d.path, handlers)
 	if all, ok := layout.ReadHandlers(d.path); ok && err == nil {
 		d.handlers = all // includes former handlers, whose files the catalog still lists
 	}
