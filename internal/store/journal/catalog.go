@@ -130,10 +130,12 @@ func (s *State) applyFiles(e *Entry) {
 	for _, f := range e.Staged {
 		s.Staged[f.Path] = append(s.Staged[f.Path], f)
 	}
+	maps.Copy(s.FirstGens, e.FirstGens)
 	for _, r := range e.Retired {
 		if r.Gen == 0 {
 			delete(s.ClosedGenerations, r.Path)
 			delete(s.RetiredUpTo, r.Path)
+			delete(s.FirstGens, r.Path)
 			delete(s.TimeCoverage.RetainedSince, r.Path)
 			s.AnyPathExpired = true
 			continue
@@ -160,6 +162,9 @@ func (s *State) snapshotFiles(e *Entry) {
 			e.Retired = append(e.Retired, Retirement{path, gen})
 		}
 		e.ClosedGenerations, e.Staged = append(e.ClosedGenerations, s.ClosedGenerations[path]...), append(e.Staged, s.Staged[path]...)
+	}
+	if len(s.FirstGens) > 0 {
+		e.FirstGens = s.FirstGens
 	}
 	e.AnyPathExpired = s.AnyPathExpired
 }

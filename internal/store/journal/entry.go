@@ -60,6 +60,8 @@ type Entry struct {
 	Retired           []Retirement   `json:"retired,omitempty"`
 	AnyPathExpired    bool           `json:"forgotten,omitempty"` // retention has deleted all files of some path
 	TimeCoverage      *TimeCoverage  `json:"times,omitempty"`     // only in the first entry; later entries advance it by their Time
+	// FirstGens holds, by path, a log's first generation if that is not 1, because other programs' files had taken the lower numbers.
+	FirstGens map[string]uint64 `json:"first_gens,omitempty"`
 	// RolledBackSeqs holds, for each run, the highest seq of the commits that recovery rolled back. A run is removed once it
 	// reaches that seq again, or by a value of 0 when the loss is settled.
 	RolledBackSeqs map[string]uint64 `json:"rolled_back,omitempty"`

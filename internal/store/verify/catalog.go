@@ -142,6 +142,7 @@ func (c *catalogCheck) checkUncatalogued() {
 	}
 	_, active := c.state.Files[c.Name]
 	known := len(all) > 0 || active || c.retiredUpTo > 0
+	unneededUpTo := max(c.retiredUpTo, verdict.SubSat(c.state.FirstGens[c.Name], 1)) // expired, or never written
 	var files []layout.File
 	for i, f := range c.files {
 		head := c.log.results[i].headHash
@@ -151,7 +152,7 @@ func (c *catalogCheck) checkUncatalogued() {
 			break
 		}
 		switch {
-		case f.Scheme == layout.SchemeNative && f.Number <= c.retiredUpTo:
+		case f.Scheme == layout.SchemeNative && f.Number <= unneededUpTo:
 		case f.Scheme == layout.SchemeNative && head == 0:
 			c.addMissingFiles(1, f.Path, f.Path) // an empty file is never rotated
 			files = append(files, f)
@@ -169,10 +170,10 @@ func (c *catalogCheck) checkUncatalogued() {
 	for i := 1; i < len(files); i++ {
 		c.addMissingGenerations(files[i-1].Number+1, layout.CountMissingBetween(files[i-1], files[i]), files[i-1].RotatedInfo)
 	}
-	if len(files) == 0 || files[0].Number <= c.retiredUpTo+1 || c.partial {
+	if len(files) == 0 || files[0].Number <= unneededUpTo+1 || c.partial {
 		return
 	}
-	switch gone := files[0].Number - 1 - c.retiredUpTo; {
+	switch gone := files[0].Number - 1 - unneededUpTo; {
 	case c.Handler.HasRetention && (c.retiredUpTo == 0 || c.state.Rebuilt):
 		c.expired = true
 	case !c.handlersKnown:
@@ -185,7 +186,7 @@ func (c *catalogCheck) checkUncatalogued() {
 		if len(c.files) > 0 {
 			oldest = c.files[0].RotatedInfo
 		}
-		c.addMissingGenerations(c.retiredUpTo+1, gone, oldest)
+		c.addMissingGenerations(unneededUpTo+1, gone, oldest)
 	}
 }
 

@@ -258,19 +258,19 @@ func (d *directory) read(ctx context.Context, v *verifier) error {
 	}
 	listed := d.state.Paths()
 	for _, l := range d.logs {
-		files, err := list(l.Path)
+		all, err := list(l.Path)
 		if err != nil {
 			return err
 		}
+		files := d.withoutForeignFiles(l, all)
 		// A user's file, such as an export, can match a path with a placeholder.
 		_, inCatalog := slices.BinarySearch(listed, l.Name)
 		hasRotated := len(files) > 0 && files[0].ActiveHandle == nil
 		ours := inCatalog || hasRotated || l.Name == l.Handler.Path
-		catalogIncomplete := !d.hasJournal || d.state.Rebuilt
-		if ours || catalogIncomplete || slices.Contains(d.namedLogs, l.Name) {
+		if ours || !d.catalogIsComplete() || slices.Contains(d.namedLogs, l.Name) {
 			err = d.readLog(ctx, v, l, files)
 		}
-		layout.CloseFiles(files)
+		layout.CloseFiles(all)
 		if err != nil {
 			return err
 		}
@@ -295,6 +295,7 @@ func (d *directory) readLog(ctx context.Context, v *verifier, l *log, files []la
 		read, err := v.read(ctx, h.Name(), io.NewSectionReader(h, 0, math.MaxInt64), source{
 			logPath:      l.Path,
 			adoptedSizes: bases,
+			ownRange:     func(firstLine []byte) ownRange { return d.ownRangeOf(l, firstLine) },
 			growing:      f.ActiveHandle != nil && (d.collectorRunning || d.commitUnfinished),
 			countOnly:    !l.Handler.JSON && !slices.Contains(d.namedLogs, l.Name),
 		})

@@ -48,6 +48,7 @@ type FileReport struct {
 	Torn  uint64 `json:"torn"`
 
 	headHash     uint32 // see layout.HeadHash
+	own          ownRange
 	catalogLines uint64 // lines to compare with the catalog
 }
 

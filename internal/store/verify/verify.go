@@ -2,6 +2,7 @@
 //
 //	inputs.go     resolves arguments to directories, logs and standalone files
 //	directory.go  a directory's journal and handlers, and whether a collector is running
+//	foreign.go    files and lines that other programs wrote under a log's names
 //	verify.go     checks that no line is torn
 //	run.go        checks that each seq of a run occurs once and in order, or is reported as dropped
 //	runtable.go   stores the seqs of all runs compactly; names.go stores their names
@@ -103,6 +104,8 @@ type source struct {
 	adoptedSizes map[uint32]int64 // journal.ContentSummary.AdoptedSize, by head
 	growing      bool             // its last line may be unfinished
 	countOnly    bool             // it is not JSON, so its lines are only counted
+
+	ownRange func(firstLine []byte) ownRange // nil for a standalone file
 }
 
 // readPath reads a standalone file.
@@ -129,7 +132,7 @@ func (v *verifier) read(ctx context.Context, name string, in io.Reader, s source
 		v.lines.Reset(text, 0)
 		err = v.readLines(ctx, &f, s)
 		f.Bytes = v.lines.Offset + v.lines.TrailingLen()
-		if v.lines.TrailingLen() > 0 && !s.growing {
+		if v.lines.TrailingLen() > 0 && !s.growing && !f.own.excludes(f.Bytes) {
 			f.Lines++
 			if err == io.EOF {
 				err = errors.New("no newline at the end")
@@ -174,6 +177,13 @@ func (v *verifier) readLines(ctx context.Context, f *FileReport, s source) error
 		if f.Lines == 1 {
 			f.headHash = layout.HeadHash(line)
 			base = s.adoptedSizes[f.headHash]
+			if s.ownRange != nil {
+				f.own = s.ownRange(line)
+			}
+		}
+		if f.own.excludes(v.lines.Offset) && !layout.IsRecord(line) {
+			v.report.OtherLines++
+			continue
 		}
 		if err != nil && !s.countOnly {
 			v.addTorn(f, err.Error())
