@@ -266,3 +266,15 @@ func TestUnprovenGapsAreNotReportedAsLost(t *testing.T) {
 	expectVerdict(t, "unknown: 5 records are not in the files", Options{}, s.path)
 	expectVerdict(t, "complete", Options{Filtered: true}, s.path)
 }
+
+func TestNamedFileThatNeverExistedIsAnError(t *testing.T) {
+	s := startIn(t, t.TempDir(), mainHandler, layout.FileHandler{Path: "{logger}.jsonl", JSON: true})
+	s.file = testutil.Value(s.dir.OpenFile("%4frders.jsonl", logdir.FileOptions{}))
+	s.writeShortRuns()
+	deleted := filepath.Join(s.path, "%4frders.jsonl")
+	testutil.Must(t, os.Remove(deleted))
+	expectVerdict(t, "incomplete: 80 records missing", Options{}, deleted)
+	if _, err := Check(t.Context(), []string{filepath.Join(s.path, "orders.jsonl")}, Options{}); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("got %v, want a missing file", err)
+	}
+}

@@ -127,9 +127,16 @@ func namesWholeLog(log string, named map[string]bool) (dir, name string, ok bool
 			main, _ := layout.FindMainLog(dir)
 			written = main.Name == name
 		}
-		return dir, name, written
+		hasFile := err == nil || len(rotated) > 0
+		return dir, name, written && (hasFile || mayBeInCatalog(dir, name))
 	}
 	return filepath.Dir(log), filepath.Base(log), len(rotated) > 0
+}
+
+// mayBeInCatalog reports whether a directory's journal lists a log, or cannot be used.
+func mayBeInCatalog(dir, name string) bool {
+	h, err := layout.ReadJournal(dir)
+	return err != nil || h.DamageErr != nil || slices.Contains(h.ApplyAll().Paths(), name)
 }
 
 func canonicalPath(path string) string {
