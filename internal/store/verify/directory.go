@@ -297,6 +297,7 @@ func (d *directory) readLog(ctx context.Context, v *verifier, l *log, files []la
 			adoptedSizes: bases,
 			ownRange:     func(firstLine []byte) ownRange { return d.ownRangeOf(l, firstLine) },
 			growing:      f.ActiveHandle != nil && (d.collectorRunning || d.commitUnfinished),
+			text:         !l.Handler.JSON,
 			countOnly:    !l.Handler.JSON && !slices.Contains(d.namedLogs, l.Name),
 		})
 		done()

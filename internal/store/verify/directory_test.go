@@ -278,3 +278,20 @@ func TestNamedFileThatNeverExistedIsAnError(t *testing.T) {
 		t.Errorf("got %v, want a missing file", err)
 	}
 }
+
+func TestNamedTextLogMayHaveAnyLayout(t *testing.T) {
+	const local = "2026-11-21T11:00:00.123456+01:00 INFO  x[w1] y\n"
+	for _, text := range []string{local, "11:00 | info | y\n", `{"message":"y"}` + "\n"} {
+		s := startIn(t, t.TempDir(), mainHandler, textHandler)
+		file := testutil.Value(s.dir.OpenFile(textHandler.Path, logdir.FileOptions{RotateSize: int64(2 * len(text))}))
+		file.Append([]byte(strings.Repeat(text, 4)))
+		s.commit(w1, lines(w1, 1, 4), logdir.Run{LastSeq: 4, Ended: true})
+		testutil.Must(t, s.dir.Close())
+		log := filepath.Join(s.path, textHandler.Path)
+		expectVerdict(t, "complete", Options{}, s.generation(0), log)
+		expectVerdict(t, "complete", Options{}, s.generation(0), layout.RotatedName(log, 1))
+		expectVerdict(t, "complete", Options{Stdin: strings.NewReader(local)}, s.generation(0), "-")
+		testutil.Must(t, os.Truncate(log, int64(len(text))))
+		expectVerdict(t, "incomplete: 1 log file", Options{}, s.generation(0), log)
+	}
+}

@@ -139,6 +139,20 @@ func mayBeInCatalog(dir, name string) bool {
 	return err != nil || h.DamageErr != nil || slices.Contains(h.ApplyAll().Paths(), name)
 }
 
+// hasTextHandler reports whether a path is one that a text handler writes or rotates to.
+func hasTextHandler(path string) bool {
+	if r, rotated := layout.ParseRotated(filepath.Base(path)); rotated {
+		path = filepath.Join(filepath.Dir(path), r.Base)
+	}
+	dir, name, ok := layout.LogDirOf(path)
+	if !ok {
+		return false
+	}
+	handlers, _ := layout.ReadHandlers(dir)
+	h, ok := layout.HandlerOf(handlers, name)
+	return ok && !h.JSON
+}
+
 func canonicalPath(path string) string {
 	if absolute, err := filepath.Abs(path); err == nil {
 		path = absolute

@@ -103,6 +103,7 @@ type source struct {
 	standalone   bool             // it belongs to no directory; no record may repeat across all such files
 	adoptedSizes map[uint32]int64 // journal.ContentSummary.AdoptedSize, by head
 	growing      bool             // its last line may be unfinished
+	text         bool             // a text handler wrote it, in any layout
 	countOnly    bool             // it is not JSON, so its lines are only counted
 
 	ownRange func(firstLine []byte) ownRange // nil for a standalone file
@@ -119,7 +120,7 @@ func (v *verifier) readPath(ctx context.Context, path string) error {
 		defer h.Close()
 		in = h
 	}
-	_, err := v.read(ctx, path, in, source{logPath: filepath.Dir(path), standalone: true})
+	_, err := v.read(ctx, path, in, source{logPath: filepath.Dir(path), standalone: true, text: hasTextHandler(path)})
 	return err
 }
 
@@ -187,7 +188,7 @@ func (v *verifier) readLines(ctx context.Context, f *FileReport, s source) error
 		}
 		if err != nil && !s.countOnly {
 			v.addTorn(f, err.Error())
-		} else if (s.countOnly || v.checkLine(f, line)) && v.lines.Offset > base {
+		} else if (s.countOnly || v.checkLine(f, line, s.text)) && v.lines.Offset > base {
 			f.catalogLines++
 		}
 	}
@@ -197,7 +198,7 @@ func (v *verifier) readLines(ctx context.Context, f *FileReport, s source) error
 //
 // Most lines are accepted without parsing. They begin and end like ours and contain no second beginning, which would show
 // that one writer was interrupted and another continued. All other lines are parsed.
-func (v *verifier) checkLine(f *FileReport, line []byte) bool {
+func (v *verifier) checkLine(f *FileReport, line []byte, inTextLog bool) bool {
 	head, hasHead := jsonline.ScanHead(line)
 	trailer, hasTrailer := jsonline.ScanTrailer(line)
 	if !hasHead || !hasTrailer {
@@ -210,8 +211,8 @@ func (v *verifier) checkLine(f *FileReport, line []byte) bool {
 		}
 	}
 	hasTrailer = hasTrailer && trailer.Seq <= maxSeq
-	if !hasHead {
-		v.prevLineWasText = isText(line, v.prevLineWasText)
+	if !hasHead || inTextLog && !hasTrailer {
+		v.prevLineWasText = inTextLog || isText(line, v.prevLineWasText)
 		if v.prevLineWasText {
 			v.report.TextLines++
 			return true
@@ -244,17 +245,22 @@ func (v *verifier) checkLine(f *FileReport, line []byte) bool {
 // isText reports whether a line belongs to a text log. It must be a record or, if afterText is set, a stack trace line under
 // one. Neither contains control characters.
 func isText(line []byte, afterText bool) bool {
-	const labelAt = len("2026-11-21T10:00:00.123456Z ")
+	const zoneAt = len("2026-11-21T10:00:00.123456")
 	if bytes.ContainsFunc(line, unicode.IsControl) {
 		return false
 	}
 	if afterText && bytes.HasPrefix(line, []byte("    ")) || bytes.HasPrefix(line, []byte("(not a record) ")) {
 		return true
 	}
+	labelAt := zoneAt + len("Z ")
+	hasOffset := len(line) > zoneAt && (line[zoneAt] == '+' || line[zoneAt] == '-')
+	if hasOffset {
+		labelAt = zoneAt + len("+01:00 ")
+	}
 	if len(line) <= labelAt+len("INFO  ") || line[labelAt-1] != ' ' {
 		return false
 	}
-	hasTime := line[10] == 'T' && line[labelAt-2] == 'Z'
+	hasTime := line[10] == 'T' && (hasOffset || line[zoneAt] == 'Z')
 	if !hasTime && line[0] != '-' {
 		return false
 	}
