@@ -73,14 +73,25 @@ func (e LostError) Error() string {
 	return fmt.Sprintf("%d records are in no buffer file, so no start can deliver them: they are only on the console, if their worker has ended normally", total)
 }
 
-// Find returns the buffers of a log directory that hold records beyond their run's last commit, and the buffer files that
-// cannot be read. It waits up to timeout, and omits a buffer that releases a record meanwhile: its records are merely in
-// flight.
+// ErrUnlisted marks a buffer directory, or the list of them, that Find cannot read.
+var ErrUnlisted = errors.New("records may wait in buffers that cannot be listed")
+
+// Find returns the buffers of a log directory that hold records beyond their run's last commit, and the buffer files and
+// directories that cannot be read. It waits up to timeout, and omits a buffer that releases a record meanwhile: its records are
+// merely in flight.
 func Find(
 	ctx context.Context, dir string, committed func(run string) journal.Run, timeout time.Duration,
 ) (stuck []Buffer, unreadable []ring.FileStatus) {
+	list := layout.StatePath(dir, layout.BufferDirsFile)
+	if _, err := filesystem.ReadFile(list); filesystem.IgnoreMissing(err) != nil {
+		unreadable = append(unreadable, ring.FileStatus{Path: list, Err: fmt.Errorf("%w (%w)", ErrUnlisted, err)})
+	}
 	for _, dir := range layout.BufferDirs(dir) {
-		files, _ := ring.List(dir, "") // only an embedded master has them
+		files, err := ring.List(dir, "")
+		if filesystem.IgnoreMissing(err) != nil { // only an embedded master has them
+			err = fmt.Errorf("%w (%w); get access, or remove a directory that is no longer used from %s", ErrUnlisted, err, list)
+			unreadable = append(unreadable, ring.FileStatus{Path: dir, Err: err})
+		}
 		for _, f := range files {
 			if f.Err != nil {
 				unreadable = append(unreadable, f)

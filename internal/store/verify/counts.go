@@ -152,9 +152,12 @@ func (d *directory) checkBuffers(ctx context.Context, all []*directory) {
 	}
 	for _, f := range unreadable {
 		var isFinding bool
-		if errors.Is(f.Err, ring.ErrQuarantined) {
+		switch {
+		case errors.Is(f.Err, undelivered.ErrUnlisted):
+			isFinding = d.hasJournal // otherwise the verdict is unknown already, and usually for the same reason
+		case errors.Is(f.Err, ring.ErrQuarantined):
 			isFinding = !d.isFileExpired(f.Path)
-		} else {
+		default:
 			isFinding = !d.collectorRunning && !errors.Is(f.Err, ring.ErrEmptyFile)
 		}
 		if isFinding {

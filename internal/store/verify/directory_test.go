@@ -295,3 +295,20 @@ func TestNamedTextLogMayHaveAnyLayout(t *testing.T) {
 		expectVerdict(t, "incomplete: 1 log file", Options{}, s.generation(0), log)
 	}
 }
+
+func TestUnreadableBufferDirectoryGivesUnknownVerdict(t *testing.T) {
+	s := newFixture(t, "", 0, false)
+	s.writeShortRuns()
+	external := filepath.Join(t.TempDir(), "buffers")
+	list := testutil.WriteFile(t, layout.StatePath(s.path, layout.BufferDirsFile), external+"\n")
+	expectVerdict(t, "complete", Options{}, s.path) // a directory that is gone holds nothing
+	for _, path := range []string{external, layout.StatePath(s.path, layout.BufferDir), list} {
+		testutil.Must(t, os.RemoveAll(path))
+		testutil.Must(t, os.Symlink(path, path)) // unlike a mode, a loop stops root too
+		r := expectVerdict(t, "unknown: records may wait", Options{}, s.path)
+		if !strings.Contains(r.Verdict.String(), list) {
+			t.Errorf("%s does not name %s", r.Verdict, list)
+		}
+		testutil.Must(t, os.Remove(path))
+	}
+}
