@@ -2,7 +2,6 @@ package logdir
 
 import (
 	"bytes"
-	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -29,7 +28,7 @@ import (
 // The next plan removes the temporary file, or does step 4. A tool such as gzip or gunzip may work on the same file at any
 // moment, and deletes its input when it is done. So a compression never removes an archive, and gives way to the tool.
 type compression struct {
-	ctx    context.Context
+	yield  func() error // called before each read; its error aborts the compression
 	root   filesystem.Root
 	format layout.Compression
 	name   string // of the plain file
@@ -48,7 +47,13 @@ func (h *housekeeper) compress(p *housekeepingPlan, g rotatedFile) error {
 	if err != nil {
 		return err
 	}
-	c := compression{ctx: h.ctx, root: p.root, format: p.compression, name: g.name, plain: plain, info: info}
+	c := compression{root: p.root, format: p.compression, name: g.name, plain: plain, info: info}
+	c.yield = func() error { return h.yield(info.Size) }
+	if h.compressing[c.temporaryName()] {
+		return nil // it has shrunk, and would overtake itself
+	}
+	h.compressing[c.temporaryName()] = true
+	defer delete(h.compressing, c.temporaryName())
 	if c.hasArchive() {
 		return c.finishPair()
 	}
@@ -56,6 +61,8 @@ func (h *housekeeper) compress(p *housekeepingPlan, g rotatedFile) error {
 }
 
 func (c *compression) archiveName() string { return c.name + string(c.format) }
+
+func (c *compression) temporaryName() string { return c.archiveName() + ".tmp" }
 
 // hasArchive reports whether an archive of any format may exist.
 func (c *compression) hasArchive() bool {
@@ -72,7 +79,7 @@ func (c *compression) isUnchanged(name string, before filesystem.Info) bool {
 }
 
 func (c *compression) run() error {
-	tmp := c.archiveName() + ".tmp"
+	tmp := c.temporaryName()
 	err := c.writeTemporary(tmp)
 	if err != nil || c.hasArchive() || !c.isUnchanged(c.name, c.info) {
 		_ = c.root.Remove(tmp) // the next plan retries
@@ -95,7 +102,7 @@ func (c *compression) writeTemporary(tmp string) error {
 	if err != nil {
 		return err
 	}
-	err = compressAndVerify(c.ctx, out, io.NewSectionReader(c.plain, 0, c.info.Size), c.format)
+	err = compressAndVerify(c.yield, out, io.NewSectionReader(c.plain, 0, c.info.Size), c.format)
 	err = errors.Join(err, out.Close())
 	if err != nil {
 		return err
@@ -155,7 +162,7 @@ func (c *compression) hashText(f io.ReaderAt, size int64) []byte {
 	}
 	defer text.Close()
 	hash := sha256.New()
-	if _, err := io.Copy(hash, contextReader{c.ctx, text}); err != nil {
+	if _, err := io.Copy(hash, yieldingReader{c.yield, text}); err != nil {
 		return nil
 	}
 	return hash.Sum(nil)
@@ -163,7 +170,7 @@ func (c *compression) hashText(f io.ReaderAt, size int64) []byte {
 
 // compressAndVerify compresses in to out, syncs out, and reads it back. Both formats have a checksum, so reading back
 // verifies the content.
-func compressAndVerify(ctx context.Context, out filesystem.Handle, in io.Reader, c layout.Compression) (err error) {
+func compressAndVerify(yield func() error, out filesystem.Handle, in io.Reader, c layout.Compression) (err error) {
 	var z io.WriteCloser = gzip.NewWriter(out)
 	if c == layout.Zstd {
 		// Log lines mostly repeat nearby lines, so a higher level or a larger window gains almost nothing.
@@ -172,7 +179,7 @@ func compressAndVerify(ctx context.Context, out filesystem.Handle, in io.Reader,
 			return err
 		}
 	}
-	length, err := io.Copy(z, contextReader{ctx, in})
+	length, err := io.Copy(z, yieldingReader{yield, in})
 	err = errors.Join(err, z.Close())
 	if err != nil {
 		return err
@@ -189,7 +196,7 @@ func compressAndVerify(ctx context.Context, out filesystem.Handle, in io.Reader,
 		return fmt.Errorf("read back: %w", err)
 	}
 	defer r.Close()
-	readBack, err := io.Copy(io.Discard, contextReader{ctx, r})
+	readBack, err := io.Copy(io.Discard, yieldingReader{yield, r})
 	if err == nil && readBack != length {
 		err = fmt.Errorf("%d bytes, should be %d", readBack, length)
 	}
@@ -199,14 +206,14 @@ func compressAndVerify(ctx context.Context, out filesystem.Handle, in io.Reader,
 	return nil
 }
 
-// contextReader is a reader that fails once its context is done.
-type contextReader struct {
-	ctx context.Context
+// yieldingReader is a reader that calls yield before each read, and fails if that does.
+type yieldingReader struct {
+	yield func() error
 	io.Reader
 }
 
-func (r contextReader) Read(p []byte) (int, error) {
-	if err := r.ctx.Err(); err != nil {
+func (r yieldingReader) Read(p []byte) (int, error) {
+	if err := r.yield(); err != nil {
 		return 0, err
 	}
 	return r.Reader.Read(p)

@@ -5,6 +5,7 @@ package logdir
 import (
 	"errors"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -140,4 +141,33 @@ func TestCompressionKeepsAFileThatGrows(t *testing.T) {
 	s.root = compressionSpy{s.root, func(string) error { return os.WriteFile(s.absPath(firstRotated), []byte(text), 0o600) }}
 	s.must(s.applyRetention(map[string]FileOptions{"a.log": {Compression: layout.Gzip}}))
 	s.expectNames("a.log", firstRotated)
+}
+
+// The plan for late.log arrives when the large file is begun.
+func TestLargeFileDoesNotHoldUpSmallOnes(t *testing.T) {
+	s := newFixture(t, Options{Sync: SyncNever})
+	for name, lines := range map[string]int{firstRotated: 1000, "a.log.000002": 2, "b.log.000001": 1, "late.log.000001": 3} {
+		s.putFile(name, strings.Repeat("text\n", lines), 0)
+	}
+	o := FileOptions{Compression: layout.Gzip}
+	renames := &renameSpy{Root: s.root}
+	s.root = compressionSpy{renames, func(name string) error {
+		if name == firstRotated+".gz.tmp" {
+			for _, log := range []string{"a.log", "late.log"} {
+				s.housekeeper.queue <- &housekeepingPlan{
+					root: renames, path: log, listing: s.newListCache(), compression: layout.Gzip, activeGen: 3,
+				}
+			}
+		}
+		return nil
+	}}
+	s.must(s.applyRetention(map[string]FileOptions{"a.log": o, "b.log": o}))
+	want := []string{"b.log.000001.gz", "a.log.000002.gz", "late.log.000001.gz", firstRotated + ".gz"}
+	if !slices.Equal(renames.targets, want) {
+		t.Errorf("compressed %q, want %q", renames.targets, want)
+	}
+	if got := testutil.Value(s.readLineAt(firstRotated+".gz", 0)); string(got) != "text" {
+		t.Errorf("the paused archive begins with %q, want text", got)
+	}
+	s.expectEvents()
 }

@@ -290,7 +290,7 @@ func (d *Dir) reclaimSpace() (deleted bool) {
 		st.Path = name
 		p := d.planHousekeeping(e, st, logs[name], l)
 		p.listing = l
-		old, err := p.cleanAndList()
+		old, err := p.cleanAndList(nil)
 		if p.err != nil || p.deleteUpTo == 0 || err != nil {
 			continue
 		}
