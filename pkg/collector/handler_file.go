@@ -15,6 +15,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/internal/store/timeindex"
 )
@@ -92,11 +93,10 @@ func newFileHandler(
 		f.counts.File = h.Destination
 	} else {
 		dir.AddTemplate(logdir.LogTemplate{
-			Path:        h.Destination,
-			Options:     h.FileOptions,
-			MayOwn:      f.mayWrite,
-			OnExpired:   f.onFileExpired,
-			FileNameFor: f.fileNameFor,
+			Path:      h.Destination,
+			Options:   h.FileOptions,
+			MayOwn:    f.mayWrite,
+			OnExpired: f.onFileExpired,
 		})
 	}
 	if f.fixedFile != nil && f.render == nil {
@@ -110,16 +110,6 @@ func newFileHandler(
 func (h *fileHandler) mayWrite(name string) bool {
 	owner, known := h.handlerByPath[name]
 	return !known || owner == h.index
-}
-
-// fileNameFor returns the file that a JSON line goes to.
-func (h *fileHandler) fileNameFor(line []byte) string {
-	head, hasHead := jsonline.ScanHead(line)
-	tail, hasTail := jsonline.ScanTrailer(line)
-	if !hasHead || !hasTail {
-		return ""
-	}
-	return handlerurl.Expand(h.path, string(head.Logger), string(tail.App), string(tail.Worker), "")
 }
 
 // onFileExpired forgets a file that retention has closed, so that it does not count against the limit on files.
@@ -211,7 +201,7 @@ func (h *fileHandler) openFor(key fileKey) (*logdir.File, error) {
 	owner, known := h.handlerByPath[name]
 	if known && owner != h.index {
 		// The suffix cannot collide: no name from a record contains such an escape.
-		name = handlerurl.Expand(h.path, key.logger, id.App, id.Worker, fmt.Sprintf("%%also%d", h.index))
+		name = handlerurl.Expand(h.path, key.logger, id.App, id.Worker, fmt.Sprint(layout.CollisionMarker, h.index))
 		_, known = h.handlerByPath[name]
 	}
 	overflow := handlerurl.OverflowPath(h.path)

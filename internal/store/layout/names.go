@@ -12,6 +12,7 @@
 //	match.go       matching a log's files to the journal's catalog
 //	cursor.go      cursors, and the generation of a file that logrotate has renamed; how far a log is committed
 //	outputs.go     which handlers write to the directory
+//	fit.go         whether a handler would have written a line to a file
 //	find.go        which log of a directory to read
 //	find_own.go    whether logbraid has written that log
 //	decompress.go  decompression
@@ -51,6 +52,7 @@ const (
 	SettlementFile  = "accept.json" // written by "verify --accept"; kept until the collector has committed it
 
 	NoFileCountsFile = "no-file.json" // how many records of running jobs have reached no file
+	SparedFile       = "spared.json"  // the logs that retention has skipped with a warning
 
 	severalHostsFile = "several-hosts"
 	gitIgnore        = ".gitignore"

@@ -42,6 +42,7 @@ type Dir struct {
 	unswept        map[string]FileOptions // see applyStartRetention
 	housekeeper    *housekeeper
 	templates      []LogTemplate
+	spared         sparedLogs
 	handlers       []layout.FileHandler
 	needsAudit     bool // another process has removed or replaced a file since the last audit
 	intact         bool // see Intact

@@ -102,7 +102,7 @@ func TestRetentionDeletesLogsOfFormerWorkers(t *testing.T) {
 		s.add("busy/app.jsonl", o, line("b", 1))
 		s.add("other/app.jsonl", FileOptions{}, line("c", 1))
 		s.must(errors.Join(os.Mkdir(s.absPath("user"), 0o700), os.WriteFile(s.absPath("user/app.jsonl"), []byte("not ours\n"), 0o600)))
-		s.must(errors.Join(os.Mkdir(s.absPath("unlisted"), 0o700), os.WriteFile(s.absPath("unlisted/app.jsonl"), []byte(line("e", 1)), 0o600)))
+		s.must(errors.Join(os.Mkdir(s.absPath("w"), 0o700), os.WriteFile(s.absPath("w/app.jsonl"), []byte(line("e", 1)), 0o600)))
 		if restart {
 			s.must(s.Close())
 			s.open()
@@ -110,9 +110,8 @@ func TestRetentionDeletesLogsOfFormerWorkers(t *testing.T) {
 		var expired []string
 		s.AddTemplate(LogTemplate{
 			Path: "{worker}/app.jsonl", Options: o,
-			MayOwn:      func(name string) bool { return name != "other/app.jsonl" },
-			FileNameFor: func([]byte) string { return "unlisted/app.jsonl" },
-			OnExpired:   func(name string) { expired = append(expired, name) },
+			MayOwn:    func(name string) bool { return name != "other/app.jsonl" },
+			OnExpired: func(name string) { expired = append(expired, name) },
 		})
 		before := s.names()
 		if s.must(s.MaintainAll()); !slices.Equal(s.names(), before) {
@@ -130,7 +129,7 @@ func TestRetentionDeletesLogsOfFormerWorkers(t *testing.T) {
 		s.add("gone/app.jsonl", o, line("d", 1))
 		s.must(s.MaintainAll())
 		s.expectRecords("gone/app.jsonl", "d", 1)
-		s.expectEvents()
+		s.expectEvents(Spared)
 	}
 }
 

@@ -26,25 +26,15 @@ type LogTemplate struct {
 	MayOwn func(name string) bool
 	// OnExpired is called from within Maintain when a File is closed permanently because nothing was written to it for MaxAge.
 	OnExpired func(name string)
-	// FileNameFor returns the file that a line belongs in, or "" if the line does not determine one.
-	FileNameFor func(line []byte) string
 
-	unjournaledLogs []string // the family's logs that are not in the journal, as after a rebuild
+	foundLogs []string // the logs whose names matched at the start; the journal may lack some, as after a rebuild
 }
 
 // AddTemplate extends retention to all logs of a family, including those that are no longer opened. With MaxAge, a log's last
 // file is deleted too.
 func (d *Dir) AddTemplate(f LogTemplate) {
 	if f.Options.HasRetention() {
-		l := d.newListCache()
-		f.unjournaledLogs = slices.DeleteFunc(layout.FileHandler{Path: f.Path}.FindLogNames(d.path), func(name string) bool {
-			if _, known := d.history.Base.Files[name]; known {
-				return true
-			}
-			rotated, _ := l.highestGen(name)
-			first, _ := d.readLineAt(name, 0)
-			return rotated == 0 && f.FileNameFor(first) != name
-		})
+		f.foundLogs = layout.FileHandler{Path: f.Path}.FindLogNames(d.path)
 	}
 	d.templates = append(d.templates, f)
 	d.limitSweepInterval(f.Options.MaxAge)
@@ -153,7 +143,8 @@ func (d *Dir) sweepRetention() error {
 		logs[name] = f.opts
 	}
 	e := &journal.Entry{}
-	members := d.templatesByLog()
+	members, spared := d.templatesByLog(l)
+	d.reportSpared(spared, l)
 	for _, name := range slices.Sorted(maps.Keys(members)) {
 		closed, err := d.rotateIfIdle(e, name, members[name], l)
 		if err != nil {
@@ -170,53 +161,83 @@ func (d *Dir) sweepRetention() error {
 	return d.applyRetention(logs)
 }
 
-// templatesByLog maps each log that belongs to a family to that family. A matching name is not enough to justify deletion. The log
-// must be known to be ours, and must not belong to another handler, now or at an earlier start.
-func (d *Dir) templatesByLog() map[string]LogTemplate {
+// templatesByLog maps logs to the templates whose retention applies to them. It also returns the logs that have expired files, but
+// stay because their owner is in doubt.
+func (d *Dir) templatesByLog(l listCache) (members map[string]LogTemplate, spared []string) {
 	if len(d.templates) == 0 {
-		return nil
+		return nil, nil
 	}
-	members := map[string]LogTemplate{}
-	handlers, _ := layout.ReadHandlers(d.path)
+	members = map[string]LogTemplate{}
 	names := d.history.Base.Paths()
 	for _, f := range d.templates {
-		names = append(names, f.unjournaledLogs...)
+		names = append(names, f.foundLogs...)
 	}
-	for _, name := range names {
-		if slices.ContainsFunc(handlers, func(o layout.FileHandler) bool { return o.Path == name }) {
+	slices.Sort(names)
+	ownership := d.newOwnership(l)
+	for _, name := range slices.Compact(names) {
+		candidates := ownership.candidates(name)
+		if len(candidates) > 0 && d.isGone(name, l) {
+			members[name] = LogTemplate{} // only the catalog is left to clean
 			continue
 		}
-		matching := slices.DeleteFunc(slices.Clone(d.templates), func(f LogTemplate) bool {
-			return !layout.FileHandler{Path: f.Path}.Matches(name) || !f.MayOwn(name)
-		})
-		if len(matching) == 0 {
-			continue
+		if !slices.ContainsFunc(candidates, func(t LogTemplate) bool { return d.mayNeedHousekeeping(name, t.Options, l) }) {
+			continue // spares reading its first line
 		}
-		// The most specific pattern wins: w1.errors.jsonl belongs to {worker}.errors.jsonl, not to {worker}.jsonl.
-		slices.SortFunc(matching, func(a, b LogTemplate) int { return layout.LiteralLen(b.Path) - layout.LiteralLen(a.Path) })
-		ambiguous := len(matching) > 1 &&
-			layout.LiteralLen(matching[0].Path) <= layout.LiteralLen(matching[1].Path) &&
-			!matching[0].Options.sameHousekeeping(matching[1].Options)
-		if !ambiguous {
-			members[name] = matching[0]
+		owners := ownership.ownersOf(name)
+		if len(owners) > 0 {
+			members[name] = mostLenient(owners)
+			candidates = owners
+		}
+		expires := func(t LogTemplate) bool { return d.hasExpiredFiles(name, t.Options, l) }
+		if len(owners) != 1 && slices.ContainsFunc(candidates, expires) && !expires(members[name]) {
+			spared = append(spared, name)
 		}
 	}
-	return members
+	return members, spared
+}
+
+// isGone reports whether a log has no file left.
+func (d *Dir) isGone(name string, l listCache) bool {
+	if rotated, err := l.rotatedNames(name); err != nil || len(rotated) > 0 {
+		return false
+	}
+	_, err := d.root.Lstat(name)
+	return errors.Is(err, fs.ErrNotExist)
+}
+
+// mayNeedHousekeeping reports whether a log has a file that the options could delete or compress.
+func (d *Dir) mayNeedHousekeeping(name string, o FileOptions, l listCache) bool {
+	if !o.HasRetention() && o.Compression == layout.NoCompression {
+		return false
+	}
+	rotated, _ := l.rotatedNames(name)
+	return len(rotated) > 0 || d.isIdle(name, o.MaxAge)
+}
+
+// hasExpiredFiles reports whether the options would delete a file of a log.
+func (d *Dir) hasExpiredFiles(name string, o FileOptions, l listCache) bool {
+	st := d.history.Base.Files[name]
+	st.Path = name
+	upTo, _ := d.expiredUpTo(st, o, l)
+	return upTo > 0 || d.isIdle(name, o.MaxAge)
+}
+
+// isIdle reports whether a log's active file was last written longer ago than maxAge, if that is set.
+func (d *Dir) isIdle(name string, maxAge time.Duration) bool {
+	if maxAge == 0 {
+		return false
+	}
+	info, err := d.root.Lstat(name)
+	return err == nil && info.Mode.IsRegular() && d.opts.Clock().Sub(info.ModTime) > maxAge
 }
 
 // rotateIfIdle rotates a file that has not been written for MaxAge, without creating a successor, so that retention deletes it
 // like any rotated file. Once all files of the log are gone, it is removed from the catalog.
 func (d *Dir) rotateIfIdle(e *journal.Entry, name string, family LogTemplate, l listCache) (closed bool, err error) {
-	info, err := d.root.Lstat(name)
-	if errors.Is(err, fs.ErrNotExist) {
+	if _, err := d.root.Lstat(name); errors.Is(err, fs.ErrNotExist) {
 		d.removeFromCatalog(e, name, l)
 	}
-	if err != nil || !info.Mode.IsRegular() {
-		return false, nil
-	}
-	age := family.Options.MaxAge
-	idle := age != 0 && d.opts.Clock().Sub(info.ModTime) > age
-	if !idle || d.renameBlocked(name) {
+	if !d.isIdle(name, family.Options.MaxAge) || d.renameBlocked(name) {
 		return false, nil
 	}
 	if err := d.syncAll(); err != nil {
@@ -275,7 +296,8 @@ func (d *Dir) reclaimSpace() (deleted bool) {
 			d.templates = append(d.templates, LogTemplate{Path: path, Options: o, MayOwn: func(string) bool { return true }})
 		}
 	}
-	for name, family := range d.templatesByLog() {
+	members, _ := d.templatesByLog(d.newListCache())
+	for name, family := range members {
 		logs[name] = family.Options
 	}
 	d.templates = nil // the handlers register them again with AddTemplate
