@@ -78,6 +78,12 @@ func TestPairOfAToolStaysUntilItExpires(t *testing.T) {
 				s.expectBytes(firstRotated, c.plain)
 				s.expectBytes(firstRotated+c.suffix, c.archive)
 			}
+			s.must(errors.Join(s.Close(), os.Remove(s.absPath(journalName))))
+			s.open()
+			s.expectEvents(Rebuilt)
+			if last := s.Runs()["a"].LastSeq; last != 2 {
+				t.Errorf("the rebuilt run is at %d, want 2", last)
+			}
 			s.restartWith(FileOptions{MaxAge: time.Minute})
 			s.expectNames("a.log")
 			s.expectEvents()
@@ -170,4 +176,23 @@ func TestLargeFileDoesNotHoldUpSmallOnes(t *testing.T) {
 		t.Errorf("the paused archive begins with %q, want text", got)
 	}
 	s.expectEvents()
+}
+
+// staleListing lists the names that a directory had earlier.
+type staleListing struct {
+	filesystem.Root
+	names []string
+}
+
+func (r staleListing) List(string) ([]string, error) { return r.names, nil }
+
+func TestRebuildFindsAFileCompressedSinceTheListing(t *testing.T) {
+	s, text := newRotatedFixture(t)
+	s.root = staleListing{s.root, s.names()}
+	s.putFile(firstRotated+".gz", string(testutil.Gzip(text)), time.Hour)
+	s.must(os.Remove(s.absPath(firstRotated)))
+	scanner := &seqScanner{dir: s.Dir, maxSeq: map[string]uint64{}, lines: layout.NewLineReader(nil)}
+	if _, err := scanner.readAll(t.Context(), "."); err != nil || scanner.maxSeq["a"] != 2 {
+		t.Errorf("got the runs %v, %v; want a at 2", scanner.maxSeq, err)
+	}
 }

@@ -1,7 +1,11 @@
 package logdir
 
 import (
+	"cmp"
+	"context"
+	"io"
 	"io/fs"
+	"os"
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
@@ -58,4 +62,46 @@ func (d *Dir) statGeneration(forms []layout.File, format layout.Compression) (fi
 		return total, fs.ErrNotExist
 	}
 	return total, nil
+}
+
+// formsOf returns the names under which a listed file may exist by now, the plain one first. A rebuild can take minutes, and a tool
+// may compress or unpack a rotated file meanwhile.
+func formsOf(name string) []string {
+	r, rotated := layout.ParseRotated(name)
+	if !rotated || r.Scheme == layout.SchemeNumbered { // app.log.1 and app.log.1.gz may be different files
+		return []string{name}
+	}
+	return layout.File{Path: name, RotatedInfo: r}.Forms()
+}
+
+// readWhole adds the runs of the form that holds the most. It skips forms that are gone or are no regular files.
+func (s *seqScanner) readWhole(ctx context.Context, forms []string) (found bool, err error) {
+	var handles []filesystem.Handle
+	var openErr error
+	for _, name := range forms {
+		if info, err := s.dir.root.Lstat(name); isInaccessible(err) || err == nil && !info.Mode.IsRegular() {
+			continue
+		}
+		h, err := s.dir.root.Open(name, os.O_RDONLY)
+		if err == nil {
+			defer h.Close()
+			handles = append(handles, h)
+		} else if filesystem.IgnoreMissing(err) != nil {
+			openErr = err
+		}
+	}
+	var whole *io.SectionReader
+	for _, h := range handles {
+		info, err := h.Stat() // only now: if a tool's input was gone, its output is complete
+		if err != nil {
+			return false, err
+		}
+		if content := io.NewSectionReader(h, 0, info.Size); whole == nil || layout.HoldsMore(content, whole) {
+			whole = content
+		}
+	}
+	if whole != nil {
+		found, err = s.scanRuns(ctx, whole)
+	}
+	return found, cmp.Or(err, openErr)
 }

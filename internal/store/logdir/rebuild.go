@@ -187,16 +187,14 @@ func (s *seqScanner) readAll(ctx context.Context, dir string) (files int, err er
 	if err != nil {
 		return 0, err
 	}
+	seen := map[string]bool{} // by plain name
 	for _, name := range names {
 		name = path.Join(dir, name)
 		if name == stateDir || strings.HasSuffix(name, ".tmp") {
 			continue
 		}
 		info, err := d.root.Lstat(name)
-		if isInaccessible(err) {
-			continue
-		}
-		if err != nil {
+		if err != nil && !isInaccessible(err) {
 			return files, err
 		}
 		switch {
@@ -208,12 +206,17 @@ func (s *seqScanner) readAll(ctx context.Context, dir string) (files int, err er
 				return files, err
 			}
 		case strings.HasSuffix(name, stagedSuffix):
-			if st, ok := parseStaged(name); ok && info.Mode.IsRegular() {
+			if st, ok := parseStaged(name); ok && err == nil && info.Mode.IsRegular() {
 				st.To = info.Size
 				s.staged = append(s.staged, st)
 			}
-		case info.Mode.IsRegular():
-			found, err := s.readRuns(ctx, name, info.Size)
+		default:
+			forms := formsOf(name)
+			if seen[forms[0]] {
+				continue
+			}
+			seen[forms[0]] = true
+			found, err := s.readWhole(ctx, forms)
 			if ctx.Err() != nil {
 				return files, ctx.Err()
 			}
@@ -235,7 +238,12 @@ func (s *seqScanner) readRuns(ctx context.Context, name string, size int64) (fou
 		return false, err
 	}
 	defer h.Close()
-	in, err := layout.Decompress(io.NewSectionReader(h, 0, size))
+	return s.scanRuns(ctx, io.NewSectionReader(h, 0, size))
+}
+
+// scanRuns is readRuns for an open file.
+func (s *seqScanner) scanRuns(ctx context.Context, stored io.Reader) (found bool, err error) {
+	in, err := layout.Decompress(stored)
 	if err != nil {
 		return false, err
 	}
