@@ -44,7 +44,11 @@ func (w *world) beginPeriod() (handlers []string) {
 	}
 	witness := fmt.Sprintf("start%d.jsonl", len(*periods)+1)
 	*periods = append(*periods, checker.Period{Witness: witness, Outputs: w.outputs})
-	return append(slices.Clone(w.handlers), "json://DIR/"+witness)
+	handlers = append(slices.Clone(w.handlers), "json://DIR/"+witness)
+	if w.dir != w.secondDir {
+		handlers = append(handlers, neighbourHandlers(len(*periods))...)
+	}
+	return handlers
 }
 
 // loseJournal notes that the first log's journal is lost. If its writer was killed, the last commit may be in only some files.

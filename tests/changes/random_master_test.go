@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -68,6 +67,7 @@ func (w *world) masterRound() {
 	if err := c.do(w); err != nil {
 		w.t.Fatalf("change %s: %v", c.what, err)
 	}
+	w.neighbour.actBetweenStarts()
 	w.commands = filepath.Dir(harness.Program(w.t, "embedded"))
 }
 
@@ -82,6 +82,8 @@ func (w *world) lastMaster() {
 	})
 	testutil.Must(w.t, os.WriteFile(filepath.Join(signs, "enough"), nil, 0o600))
 	m.WaitOK()
+	w.neighbour.finishTools()
 	w.checkOutputs()
-	harness.Check(w.t, w.ledgers, checker.Destination{Path: filepath.Join(w.dir, "app.jsonl")})
+	harness.Check(w.t, w.ledgers, w.log())
+	w.neighbour.checkExpiry(func() { w.master("--", "true").WaitOK() })
 }

@@ -30,8 +30,8 @@ var (
 )
 
 // Random settings and files change between kills. At the end every accepted record is in the log once and in order, no
-// loss was reported, and the other files equal a model's. Each log gets eight rounds, which its seed reproduces. If
-// TEST_OLD_COMMANDS is set, those older commands start each log.
+// loss was reported, and the other files equal a model's. A [neighbour] uses the directory too. Each log gets eight rounds,
+// which its seed reproduces. If TEST_OLD_COMMANDS is set, those older commands start each log.
 func TestRandomChanges(t *testing.T) {
 	t.Parallel()
 	const each = 8
@@ -75,6 +75,8 @@ type world struct {
 	outputs    []checker.Output // their models
 	history    *handlerHistory
 	killed     bool // the first collector or the master was last ended by a kill
+
+	neighbour *neighbour
 
 	workers []*harness.Worker
 	prefix  string
@@ -161,6 +163,7 @@ func newWorld(t *testing.T, seed uint64) *world {
 		commands: cmp.Or(os.Getenv("TEST_OLD_COMMANDS"), filepath.Dir(harness.Program(t, "collector"))), dir: filepath.Join(t.TempDir(), "logs"),
 		secondDir: filepath.Join(t.TempDir(), "logs"), delivery: []string{"direct", "stream"}[seed%2], fsync: "1s", handlers: []string{"json://DIR/app.jsonl"}}
 	w.history = new(handlerHistory)
+	w.neighbour = newNeighbour(w, seed)
 	if os.Getenv("TEST_OLD_COMMANDS") == "" { // those may not know the options
 		w.drawHandlers()
 	}
@@ -257,8 +260,8 @@ func (w *world) start(flags ...string) *harness.Process {
 // log returns the files of all collectors as one destination.
 func (w *world) log() checker.Destination {
 	d := checker.Destination{Path: filepath.Join(w.dir, "app.jsonl")}
-	d.Files, _ = checker.Generations(d.Path) // there may briefly be none
-	second, _ := checker.Generations(filepath.Join(w.secondDir, "app.jsonl"))
+	d.Files, _ = checker.DistinctGenerations(d.Path) // there may briefly be none
+	second, _ := checker.DistinctGenerations(filepath.Join(w.secondDir, "app.jsonl"))
 	d.Files = append(d.Files, second...)
 	return d
 }
@@ -306,6 +309,7 @@ func (w *world) round() {
 		one.BeginLog(500)
 	}
 	time.Sleep(time.Duration(w.random.IntN(60)) * time.Millisecond) // randomizes the moment of the kill
+	w.neighbour.runTools()
 	victim := w.random.IntN(len(w.workers) + 1)
 	if victim < len(w.workers) {
 		w.workers[victim].Kill()
@@ -327,6 +331,7 @@ func (w *world) round() {
 	if err := c.do(w); err != nil {
 		w.t.Fatalf("change %s: %v", c.what, err)
 	}
+	w.neighbour.actBetweenStarts()
 	w.commands = filepath.Dir(harness.Program(w.t, "collector"))
 	w.startCollectors()
 	for i, one := range w.workers {
@@ -347,6 +352,7 @@ func (w *world) finish() {
 			w.t.Errorf("%s: Close %q, dropped %d", one.Name, report.Close, report.Dropped)
 		}
 	}
+	w.neighbour.finishTools()
 	accepted, err := checker.ReadLedgers(w.ledgers)
 	testutil.Must(w.t, err)
 	// Retry: the collector may still be reading the stream, and a file may be compressed while it is read here.
@@ -362,8 +368,12 @@ func (w *world) finish() {
 	harness.CheckExcept(w.t, w.ledgers, w.log(), checker.OutOfOrder) // the collectors may have taken turns, so the order is checked per log, below
 	for _, dir := range []string{w.dir, w.secondDir} {
 		one := checker.Destination{Path: filepath.Join(dir, "app.jsonl")}
-		if one.Files, _ = checker.Generations(one.Path); len(one.Files) > 0 {
+		if one.Files, _ = checker.DistinctGenerations(one.Path); len(one.Files) > 0 {
 			harness.CheckExcept(w.t, w.ledgers, one, checker.Lost, checker.Accounting)
 		}
 	}
+	w.neighbour.checkExpiry(func() {
+		w.startFirstCollector()
+		w.stopOne(w.collector)
+	})
 }

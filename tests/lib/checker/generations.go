@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"sort"
 	"strconv"
 	"strings"
@@ -24,8 +23,10 @@ var datePrefix = regexp.MustCompile(`^\d{4}-\d\d-\d\d_`)
 // A date before the number is ignored. Files set aside as damaged are not among them.
 func Generations(path string) ([]string, error) { return listGenerations(path, false) }
 
-// listGenerations with skipCopies ignores a compressed file beside its plain one. A kill can leave both, and they stay if the
-// next start no longer has that handler.
+// DistinctGenerations is like Generations, but allows a generation to be in several files, and lists one of them. A kill or
+// "gzip -k" can leave an archive beside its plain file. They must have the same content.
+func DistinctGenerations(path string) ([]string, error) { return listGenerations(path, true) }
+
 func listGenerations(path string, skipCopies bool) ([]string, error) {
 	all, err := filepath.Glob(escapeGlob(path) + ".*")
 	if err != nil {
@@ -38,9 +39,6 @@ func listGenerations(path string, skipCopies bool) ([]string, error) {
 	var found []generation
 	for _, name := range all {
 		plain := strings.TrimSuffix(strings.TrimSuffix(name, ".gz"), ".zst")
-		if skipCopies && plain != name && slices.Contains(all, plain) {
-			continue
-		}
 		digits := datePrefix.ReplaceAllString(strings.TrimPrefix(plain, path+"."), "")
 		number, err := strconv.Atoi(digits)
 		if err != nil || len(digits) < 6 {
@@ -52,6 +50,9 @@ func listGenerations(path string, skipCopies bool) ([]string, error) {
 	var names []string
 	for i, g := range found {
 		if i > 0 && g.number == found[i-1].number {
+			if skipCopies && haveSameContent(found[i-1].name, g.name) {
+				continue
+			}
 			return nil, fmt.Errorf("generation %d twice: %s and %s", g.number, found[i-1].name, g.name)
 		}
 		names = append(names, g.name)
@@ -65,6 +66,22 @@ func listGenerations(path string, skipCopies bool) ([]string, error) {
 		return nil, fmt.Errorf("no file %s and no generation of it", path)
 	}
 	return names, nil
+}
+
+func haveSameContent(a, b string) bool {
+	textA, errA := ReadFile(a)
+	textB, errB := ReadFile(b)
+	return errA == nil && errB == nil && bytes.Equal(textA, textB)
+}
+
+// ReadFile returns the text of a plain, gzip or zstd file.
+func ReadFile(name string) ([]byte, error) {
+	in, err := open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+	return io.ReadAll(in)
 }
 
 func escapeGlob(path string) string {
