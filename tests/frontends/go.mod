@@ -8,6 +8,7 @@ require (
 	github.com/go-logr/logr v1.4.4
 	github.com/hashicorp/go-hclog v1.6.3
 	github.com/logbraid/logbraid v0.0.0-00010101000000-000000000000
+	github.com/m-mizutani/masq v0.2.1
 	github.com/phuslu/log v1.0.121
 	github.com/rs/zerolog v1.35.1
 	github.com/sirupsen/logrus v1.10.2
