@@ -124,7 +124,13 @@ func TestMastersOwnRecordsAreRedacted(t *testing.T) {
 		}
 		return a
 	}
-	cfg.ContextAttrs = func(context.Context) []slog.Attr { return []slog.Attr{slog.Int("trial", 17)} }
+	cfg.ReplaceOriginal = func(_ []string, a slog.Attr) slog.Attr {
+		if trial, ok := a.Value.Any().([]int); ok {
+			a.Value = slog.IntValue(trial[0])
+		}
+		return a
+	}
+	cfg.ContextAttrs = func(context.Context) []slog.Attr { return []slog.Attr{slog.Any("trial", []int{17})} }
 	m := start(t, cfg)
 	pub, err := m.Publisher("master")
 	testutil.Must(t, err)

@@ -98,7 +98,11 @@ func TestEarlyPublisherLeavesCrashOutputToMain(t *testing.T) {
 func roleEarlyPublisherAndSetDefault() {
 	cfg := testutil.Value(publisher.ConfigFromEnv(nil))
 	cfg.Worker = "configured"
-	cfg.ReplaceAttr = hideCard
+	if os.Getenv("RULE") == "ReplaceOriginal" {
+		cfg.ReplaceOriginal = hideCard
+	} else {
+		cfg.ReplaceAttr = hideCard
+	}
 	card := slog.String("card", cardNumber)
 	configured := testutil.Value(publisher.New(cfg))
 	defer configured.Close(context.Background())
@@ -117,10 +121,15 @@ func roleEarlyPublisherAndSetDefault() {
 
 func TestSetDefaultRedactsLoggersOfDefault(t *testing.T) {
 	t.Parallel()
-	cmd, logPath := habitColumn{"worker", "external"}.command(t, "early publisher, SetDefault")
-	runForStderr(t, cmd, 0)
-	for msg, want := range map[string]string{"of Default": "***", "restored": cardNumber, "of FromEnv": cardNumber} {
-		testutil.Must(t, checkOneLine(testutil.ReadFile(t, logPath), msg, []string{want}))
+	for _, rule := range []string{"ReplaceAttr", "ReplaceOriginal"} {
+		t.Run(rule, func(t *testing.T) {
+			cmd, logPath := habitColumn{"worker", "external"}.command(t, "early publisher, SetDefault")
+			cmd.Env = append(cmd.Env, "RULE="+rule)
+			runForStderr(t, cmd, 0)
+			for msg, want := range map[string]string{"of Default": "***", "restored": cardNumber, "of FromEnv": cardNumber} {
+				testutil.Must(t, checkOneLine(testutil.ReadFile(t, logPath), msg, []string{want}))
+			}
+		})
 	}
 }
 

@@ -178,3 +178,30 @@ func TestReplaceOriginalThatFindsNothingChangesNothing(t *testing.T) {
 		}
 	}
 }
+
+// A liveAccount stands for a value whose String method takes a lock, or reads a map that is in use.
+type liveAccount struct {
+	Name     string
+	Password string `json:"-"`
+	printed  *bool
+}
+
+func (a liveAccount) String() string {
+	*a.printed = true
+	return a.Password
+}
+
+// Released programs have rules that print every value. On Go values those would crash, hang or reveal hidden members.
+func TestReplaceAttrNeverGetsGoValues(t *testing.T) {
+	printAll := func(_ []string, a slog.Attr) slog.Attr { return slog.String(a.Key, a.Value.String()) }
+	cycle := map[string]any{}
+	cycle["self"] = cycle
+	for _, cfg := range []Config{{ReplaceAttr: printAll}, {ReplaceAttr: printAll, ReplaceOriginal: hideTypedToken}} {
+		p, c := newCapture(t, cfg)
+		printed := false
+		slog.New(p.SlogHandler()).Info("m", "account", liveAccount{"ada", "s3cret", &printed}, "cycle", cycle)
+		if r := c.one(t, p); printed || !reflect.DeepEqual(r["account"], map[string]any{"Name": "ada"}) {
+			t.Errorf("got %v (String called: %t), want only the account's name", r, printed)
+		}
+	}
+}
