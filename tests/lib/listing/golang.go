@@ -19,7 +19,7 @@ const ours = "github.com/logbraid/logbraid/pkg/"
 var packages = []string{
 	"context", "errors", "fmt", "io", "log", "log/slog", "os", "os/exec", "runtime/debug", "time",
 	"github.com/sirupsen/logrus", "go.uber.org/zap", "go.uber.org/zap/zapcore", "github.com/rs/zerolog",
-	"github.com/kelseyhightower/envconfig",
+	"github.com/kelseyhightower/envconfig", "github.com/m-mizutani/masq",
 	ours + "collector", ours + "consumer", ours + "embedded", ours + "publisher", ours + "record",
 }
 
