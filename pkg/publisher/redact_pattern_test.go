@@ -59,6 +59,19 @@ func TestMaskedPairDoesNotSpoilPattern(t *testing.T) {
 	})
 }
 
+// A rule that changes every string also changes SECRET==, which reads as a pair.
+func TestPaddedTokenIsHiddenByRuleThatChangesEveryString(t *testing.T) {
+	p, c := newCapture(t, Config{ReplaceAttr: func(groups []string, a slog.Attr) slog.Attr {
+		return slog.String(a.Key, "[etl] "+maskByKeyAndPattern(groups, a).Value.String())
+	}})
+	for _, token := range []string{"SECRET=", "SECRET=="} {
+		stdLoggers(p)["slog"].Printf("calling authorization=Bearer %s ok", token)
+		if got := c.one(t, p)["msg"].(string); strings.Contains(got, "SECRET") || !strings.HasSuffix(got, " ok") {
+			t.Errorf("got %q, want the line without its token", got)
+		}
+	}
+}
+
 func TestPatternDoesNotSpoilPair(t *testing.T) {
 	checkRedactedText(t, maskByKeyAndPattern, map[string]string{
 		`unlock pin="my SECRET"`:                 "unlock ***",

@@ -58,11 +58,12 @@ func (f Func) matchesBeyondPair(line string, fieldRule Func) bool {
 	}
 	var removals []string // for strings.NewReplacer
 	masked := f.applyToMessage(keyValuePattern.ReplaceAllStringFunc(line, func(pair string) string {
-		if fieldRule.applyToUnquotedPair(pair) == pair {
+		key, value, _ := strings.Cut(pair, "=")
+		onlyPadding := strings.Trim(value, "=") == "" // the key may be a token in base64
+		if onlyPadding || fieldRule.applyToUnquotedPair(pair) == pair {
 			return pair
 		}
 		removals = append(removals, pair, " ")
-		key, value, _ := strings.Cut(pair, "=")
 		return key + "=" + strings.Repeat("*", len(value)) // so that a length limit cuts at the same place
 	}))
 	// Only the words outside those pairs are compared: another pair may repeat the secret.
