@@ -21,6 +21,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/canary"
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -31,6 +32,7 @@ const childEnv = "FRONTENDS_TEST_CHILD"
 var otherMain func() int
 
 func TestMain(m *testing.M) {
+	canary.RunIfAsked(masqRules)
 	if otherMain != nil {
 		os.Exit(otherMain())
 	}
