@@ -48,10 +48,12 @@ func sniff(magic []byte) Compression {
 }
 
 // IsCompressed reports whether a file is compressed, so that it can only be read from its beginning.
-func IsCompressed(f io.ReaderAt) bool {
+func IsCompressed(f io.ReaderAt) bool { return compressionOf(f) != NoCompression }
+
+func compressionOf(f io.ReaderAt) Compression {
 	var magic [magicSize]byte
 	n, _ := f.ReadAt(magic[:], 0) // reading the file reports the error
-	return sniff(magic[:n]) != NoCompression
+	return sniff(magic[:n])
 }
 
 // Decompress returns a reader that decompresses in if necessary. It detects the format from the first bytes, because a file name

@@ -1,7 +1,9 @@
 package layout
 
 import (
+	"bufio"
 	"encoding/binary"
+	"errors"
 	"io"
 	"os"
 	"strings"
@@ -24,11 +26,14 @@ func (f File) Forms() []string {
 	return paths
 }
 
-// HoldsMore reports whether a has more text than b, another form of the same file. An archive that cannot be read to its end
-// holds less than any other form. HoldsMore may decompress both.
+// HoldsMore reports whether a has more text than b, another form of the same file. An unfinished archive holds less than
+// any other form. An xz archive, which we cannot read, loses a tie. HoldsMore may decompress both.
 func HoldsMore(a, b *io.SectionReader) bool {
 	if !IsCompressed(b) && declaresSize(a, b.Size()) {
 		return false
+	}
+	if compressionOf(b) == xz {
+		return textSize(a) >= textSize(b)
 	}
 	return textSize(a) > textSize(b)
 }
@@ -50,10 +55,13 @@ func declaresSize(archive *io.SectionReader, size int64) bool {
 	return false
 }
 
-// textSize returns a file's uncompressed size, or -1 if it cannot be read to its end.
+// textSize returns a file's uncompressed size, or -1 if it is an unfinished or damaged archive.
 func textSize(f *io.SectionReader) int64 {
-	if !IsCompressed(f) {
+	switch compressionOf(f) {
+	case NoCompression:
 		return f.Size()
+	case xz:
+		return xzTextSize(f)
 	}
 	text, err := Decompress(io.NewSectionReader(f, 0, f.Size()))
 	if err != nil {
@@ -61,6 +69,31 @@ func textSize(f *io.SectionReader) int64 {
 	}
 	defer text.Close()
 	size, err := io.Copy(io.Discard, text)
+	if err != nil {
+		return -1
+	}
+	return size
+}
+
+// xzTextSize is textSize for xz. It adds up the index at the archive's end: see "The .xz File Format", sections 2.1.2 and 4.
+func xzTextSize(archive *io.SectionReader) (size int64) {
+	var footer [12]byte
+	footerAt := archive.Size() - int64(len(footer))
+	if _, err := archive.ReadAt(footer[:], footerAt); err != nil || string(footer[10:]) != "YZ" {
+		return -1
+	}
+	indexSize := 4 * (int64(binary.LittleEndian.Uint32(footer[4:])) + 1)
+	if indexSize > footerAt {
+		return -1
+	}
+	index := bufio.NewReader(io.NewSectionReader(archive, footerAt-indexSize+1, indexSize-1)) // after its indicator byte
+	blocks, err := binary.ReadUvarint(index)
+	for ; err == nil && blocks > 0; blocks-- {
+		_, storedErr := binary.ReadUvarint(index)
+		text, textErr := binary.ReadUvarint(index)
+		size += int64(text)
+		err = errors.Join(storedErr, textErr)
+	}
 	if err != nil {
 		return -1
 	}

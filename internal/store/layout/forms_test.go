@@ -1,6 +1,9 @@
 package layout
 
 import (
+	"bytes"
+	"encoding/hex"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -35,6 +38,28 @@ func TestReadersTakeTheWholeForm(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestReadersRefuseWhatUnxzHasNotFinished(t *testing.T) {
+	text := bytes.Repeat([]byte("line\n"), 60)
+	// The output of xz --block-size=150 --check=none.
+	archive := testutil.Value(hex.DecodeString("fd377a585a000000ff12d9410200210116000000742fe5a3e00095000b5d00361a4a1f07b4bc07ec00000000" +
+		"0200210116000000742fe5a3e00095000b5d00361a4a1f07b4bc07ec0000000000021f96011f96019c32a1a1a8000afc020000000000595a"))
+	log := filepath.Join(t.TempDir(), "a")
+	testutil.Must(t, os.WriteFile(log+".000001.xz", archive, 0o600))
+	earlier := testutil.Value(ListRotated(log))
+	for _, length := range []int{0, 200, len(text) - 1} {
+		testutil.Must(t, os.WriteFile(log+".000001", text[:length], 0o600))
+		if _, err := testutil.Value(ListRotated(log))[0].FirstLine(); !errors.Is(err, errors.ErrUnsupported) {
+			t.Errorf("with %d bytes unpacked: got %v, want the error for xz", length, err)
+		}
+	}
+	testutil.Must(t, os.WriteFile(log+".000001", text, 0o600))
+	for length := range len(archive) + 1 { // xz is under way, or has kept its input
+		testutil.Must(t, os.WriteFile(log+".000001.xz", archive[:length], 0o600))
+		expectOneFile(t, testutil.Value(ListRotated(log)), text)
+		expectOneFile(t, earlier, text)
 	}
 }
 
