@@ -77,7 +77,8 @@ func (s *Sequence) detectGapBefore(all []logfile.File, i int) bool {
 	}
 	s.externalRotation = s.externalRotation || p.Scheme > layout.SchemeNative
 	generationSkipped := !s.externalRotation && generation > s.rotatedGen+s.unnumberedFiles+1
-	return generationSkipped || i > 0 && layout.CountMissingBetween(all[i-1].File, p.File) > 0
+	gap := generationSkipped || i > 0 && layout.CountMissingBetween(all[i-1].File, p.File) > 0
+	return gap && (generation == 0 || generation > layout.FirstGeneration(s.path))
 }
 
 // Unread returns the files of a listing that remain to be read, if any, and the offset at which to start in the first.

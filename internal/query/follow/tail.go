@@ -93,7 +93,8 @@ func (t *Tail) nextFile() {
 
 // countMissed adds the generations from t.Cursor's up to, but not including, upTo to t.MissedFiles.
 func (t *Tail) countMissed(upTo uint64) {
-	if from := max(t.Cursor.Generation, t.countedGen); t.Cursor.Generation > 0 && from < upTo && upTo-from < maxGenerationGap {
+	from := max(t.Cursor.Generation, t.countedGen, layout.FirstGeneration(t.path))
+	if t.Cursor.Generation > 0 && from < upTo && upTo-from < maxGenerationGap {
 		t.MissedFiles, t.countedGen = t.MissedFiles+int(upTo-from), upTo
 	}
 }

@@ -115,6 +115,19 @@ func readGenerationsByHead(path string) (known map[uint32]uint64, oldest uint64)
 	return known, oldest
 }
 
+// FirstGeneration returns the generation with which the log at path began. Files with lower numbers are another program's.
+func FirstGeneration(path string) uint64 {
+	dir, name, ok := LogDirOf(path)
+	if !ok {
+		return 1
+	}
+	h, err := ReadJournal(dir)
+	if err != nil {
+		return 1
+	}
+	return max(1, h.ApplyAll().FirstGens[name])
+}
+
 // AtGenerationEnd reports whether the journal shows that a cursor in the log at path is at the end of a closed generation.
 func AtGenerationEnd(path string, at Cursor) bool {
 	dir, name, ok := LogDirOf(path)

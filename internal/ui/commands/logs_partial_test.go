@@ -74,6 +74,37 @@ func TestReadCommandsReportDeletedRotatedFile(t *testing.T) {
 	}
 }
 
+func TestGapsBeforeFirstStartAreNoDeletedFiles(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	testutil.Must(t, os.Mkdir(dir+"/logs", 0o700))
+	for _, month := range []string{"202512", "202601", "202602"} {
+		testutil.WriteFile(t, dir+"/logs/app.jsonl."+month, `{"msg":"older"}`+"\n")
+	}
+	jobWithHandler(t, dir, "app.jsonl?rotate=64KiB", func(p *publisher.Publisher) {
+		for range 3 {
+			p.Logger("etl").Info(strings.Repeat("x", 40_000))
+		}
+	})
+	testutil.Must(t, os.Remove(dir+"/logs/app.jsonl.202602"))
+	if _, _, stderr := runProgram(t, dir, nil, "query"); strings.Contains(stderr, "deleted") {
+		t.Errorf("with all of our files: %s", stderr)
+	}
+	tail := follow.NewTail(dir+"/logs/app.jsonl", record.Filter{}, layout.Cursor{})
+	committed, err := layout.ReadCommittedCursor(dir+"/logs", "app.jsonl")
+	for err == nil {
+		_, err = tail.Next(t.Context(), committed)
+	}
+	tail.Close()
+	if err != io.EOF || tail.MissedFiles != 0 {
+		t.Errorf("an export ended with %v, and missed %d files", err, tail.MissedFiles)
+	}
+	testutil.Must(t, os.Remove(dir+"/logs/app.jsonl.202603"))
+	if _, _, stderr := runProgram(t, dir, nil, "query"); !strings.Contains(stderr, "a log file was deleted") {
+		t.Errorf("without our first file: got %q, want a note", stderr)
+	}
+}
+
 func TestReadCommandsReportUndeliveredBuffers(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
