@@ -101,7 +101,7 @@ func (s *seqScanner) readWhole(ctx context.Context, forms []string) (found bool,
 		}
 	}
 	if whole != nil {
-		found, err = s.scanRuns(ctx, whole)
+		found, err = s.scanRuns(ctx, forms[0], whole)
 	}
 	return found, cmp.Or(err, openErr)
 }

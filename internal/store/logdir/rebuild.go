@@ -37,6 +37,7 @@ func (d *Dir) rebuild(ctx context.Context) error {
 	}
 	last := map[string]uint64{}
 	r := &seqScanner{dir: d, maxSeq: last, lines: layout.NewLineReader(nil)}
+	r.handlers, _ = layout.ReadHandlers(d.path)
 	files, err := r.readAll(ctx, ".")
 	if err != nil {
 		return fmt.Errorf("rebuild the journal from the log files: %w", err)
@@ -115,9 +116,10 @@ func (d *Dir) isOtherLog(dir string) bool {
 
 // seqScanner reads log files for the highest seq of each run.
 type seqScanner struct {
-	dir    *Dir
-	maxSeq map[string]uint64
-	lines  *layout.LineReader
+	dir      *Dir
+	maxSeq   map[string]uint64
+	lines    *layout.LineReader
+	handlers []layout.FileHandler // of earlier starts
 
 	staged []journal.FileRange // hidden files that readAll has skipped: Path, Gen, and the size in To
 	minSeq map[string]uint64   // if not nil, gets the lowest seq of each run
@@ -231,24 +233,26 @@ func (s *seqScanner) readAll(ctx context.Context, dir string) (files int, err er
 	return files, nil
 }
 
-// readRuns adds the runs of one file. It skips a file that does not begin with one of our lines.
+// readRuns adds the runs of one file. It skips a file that does not begin with one of our lines, unless it is a JSON
+// handler's, which may have appended to another logger's file.
 func (s *seqScanner) readRuns(ctx context.Context, name string, size int64) (found bool, err error) {
 	h, err := s.dir.root.Open(name, os.O_RDONLY)
 	if err != nil {
 		return false, err
 	}
 	defer h.Close()
-	return s.scanRuns(ctx, io.NewSectionReader(h, 0, size))
+	return s.scanRuns(ctx, name, io.NewSectionReader(h, 0, size))
 }
 
 // scanRuns is readRuns for an open file.
-func (s *seqScanner) scanRuns(ctx context.Context, stored io.Reader) (found bool, err error) {
+func (s *seqScanner) scanRuns(ctx context.Context, name string, stored io.Reader) (found bool, err error) {
 	in, err := layout.Decompress(stored)
 	if err != nil {
 		return false, err
 	}
 	defer in.Close()
 	s.lines.Reset(in, 0)
+	isJSONLog := s.hasJSONHandler(name)
 	var trailer jsonline.TrailerScanner
 	for n := 0; ; n++ {
 		line, err := s.lines.Next()
@@ -258,7 +262,7 @@ func (s *seqScanner) scanRuns(ctx context.Context, stored io.Reader) (found bool
 			}
 		}
 		switch {
-		case err == layout.ErrTooLong && found:
+		case err == layout.ErrTooLong && (found || isJSONLog):
 		case err == io.EOF || err == layout.ErrTooLong:
 			return found, nil
 		case n%1000 == 0 && ctx.Err() != nil:
@@ -276,10 +280,19 @@ func (s *seqScanner) scanRuns(ctx context.Context, stored io.Reader) (found bool
 			if s.minSeq != nil && s.minSeq[string(trailer.Run)] == 0 {
 				s.minSeq[string(trailer.Run)] = trailer.Seq
 			}
-		case !found:
+		case !found && !isJSONLog:
 			return false, nil
 		}
 	}
+}
+
+// hasJSONHandler reports whether a name is one that a JSON handler has written or rotated to.
+func (s *seqScanner) hasJSONHandler(name string) bool {
+	if r, rotated := layout.ParseRotated(path.Base(name)); rotated {
+		name = path.Join(path.Dir(name), r.Base)
+	}
+	h, ok := layout.HandlerOf(s.handlers, name)
+	return ok && h.JSON
 }
 
 // fileHasRecordAt reports whether one of our lines begins at an offset.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -156,6 +157,20 @@ func TestRebuildSkipsNestedLog(t *testing.T) {
 		s.open()
 		if got := len(s.Runs()); got != c.runs {
 			t.Errorf("with %s and the handler %s: got %d runs, want %d", c.dir, c.handler, got, c.runs)
+		}
+	}
+}
+
+func TestRebuildFindsRecordsAfterAnotherLoggersLines(t *testing.T) {
+	for name, want := range map[string]uint64{"app.jsonl": 2, "app.jsonl.000001": 2, "app.log": 0, "notes": 0} {
+		s := newFixture(t, Options{Sync: SyncNever})
+		s.must(s.SaveHandlers([]layout.FileHandler{{Path: "app.jsonl", JSON: true}, {Path: "app.log"}}))
+		s.must(s.Close())
+		s.must(os.Remove(filepath.Join(s.dirPath, journalName)))
+		testutil.WriteFile(t, filepath.Join(s.dirPath, name), `{"msg":"older"}`+"\n"+line("a", 1)+line("a", 2))
+		s.open()
+		if got := s.Runs()["a"].LastSeq; got != want {
+			t.Errorf("%s: got seq %d, want %d", name, got, want)
 		}
 	}
 }
