@@ -170,14 +170,16 @@ func (c *compression) hashText(f io.ReaderAt, size int64) []byte {
 
 // compressAndVerify compresses in to out, syncs out, and reads it back. Both formats have a checksum, so reading back
 // verifies the content.
-func compressAndVerify(yield func() error, out filesystem.Handle, in io.Reader, c layout.Compression) (err error) {
+func compressAndVerify(yield func() error, out filesystem.Handle, in *io.SectionReader, c layout.Compression) error {
 	var z io.WriteCloser = gzip.NewWriter(out)
 	if c == layout.Zstd {
 		// Log lines mostly repeat nearby lines, so a higher level or a larger window gains almost nothing.
-		z, err = zstd.NewWriter(out, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(1<<20))
+		encoder, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(1<<20))
 		if err != nil {
 			return err
 		}
+		encoder.ResetContentSize(out, in.Size()) // spares readers the decompression once unzstd has put the plain file beside it
+		z = encoder
 	}
 	length, err := io.Copy(z, yieldingReader{yield, in})
 	err = errors.Join(err, z.Close())

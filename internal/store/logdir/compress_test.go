@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/klauspost/compress/zstd"
+
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -194,5 +196,19 @@ func TestRebuildFindsAFileCompressedSinceTheListing(t *testing.T) {
 	scanner := &seqScanner{dir: s.Dir, maxSeq: map[string]uint64{}, lines: layout.NewLineReader(nil)}
 	if _, err := scanner.readAll(t.Context(), "."); err != nil || scanner.maxSeq["a"] != 2 {
 		t.Errorf("got the runs %v, %v; want a at 2", scanner.maxSeq, err)
+	}
+}
+
+func TestZstdArchiveDeclaresItsSize(t *testing.T) {
+	s := newFixture(t, Options{Sync: SyncNever})
+	text := strings.Repeat(line("a", 1), 10_000) // several blocks
+	o := FileOptions{RotateSize: int64(len(text)), Compression: layout.Zstd}
+	s.add("a.log", o, text)
+	s.add("a.log", o, line("b", 1))
+	s.restartWith(o)
+	var h zstd.Header
+	s.must(h.Decode(testutil.Value(os.ReadFile(s.absPath(firstRotated + ".zst")))))
+	if h.FrameContentSize != uint64(len(text)) {
+		t.Errorf("got the size %d, want %d", h.FrameContentSize, len(text))
 	}
 }
