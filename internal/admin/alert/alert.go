@@ -281,7 +281,8 @@ func (a *Alerter) sendPending(limit time.Duration, lastLine string) error {
 	}
 	before, commandsBefore := make([]groups.Group, len(included)), maps.Clone(a.commands)
 	for i, g := range included {
-		before[i] = g.Snapshot()
+		before[i] = *g // not a Snapshot, which cannot count further records
+		before[i].Messages = slices.Clone(g.Messages)
 		g.MarkReported()
 		a.commands.markSent(g)
 	}

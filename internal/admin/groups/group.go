@@ -88,7 +88,7 @@ const (
 	maxExampleLen = 1000 // bytes
 )
 
-// Snapshot returns a group that shares nothing with g.
+// Snapshot returns a group that shares nothing with g. It cannot count records until it is Put into a Set.
 func (g *Group) Snapshot() Group {
 	c := *g
 	c.Example = g.RefreshExample()
