@@ -21,23 +21,43 @@ if [ -n "${PEERS:-}" ]; then
 	export ROUTES="[$routes]" ROUTE_LISTEN=6222
 fi
 
+# Puts @APP@ where APPS applies in the role WORKER: for trials in a list, or for the app of a single subject.
+mark_apps='/^WORKER = /,/^}/{
+	/^[^#]*publish: \[/{
+		:read_list
+		/publish: \[[^]]*]/!{
+			N
+			b read_list
+		}
+		:mark
+		s/\(publish: \[[^]]*"logs\.[*.]*\)trials\.\*"/\1@APP@.*"/
+		t mark
+	}
+	s/^\([^#]*publish: \)"\(logs\.[*.]*\)[^.]*\.\*"/\1["\2@APP@.*"]/
+}'
+
+subjects=
+for app in $(echo "${APPS:-}" | tr , ' '); do
+	case $app in
+	'*') ;;
+	*[!A-Za-z0-9_%-]*)
+		echo "APPS: in $app, write each byte other than letters, digits, - and _ as %XX" >&2
+		exit 2
+		;;
+	esac
+	subjects="$subjects${subjects:+, }\"\\1$app.*\""
+done
+set +f
+
 edits=${OTLP_LISTEN:+'s/# { user: otlp,/{ user: otlp,/'}
-if [ -n "${APPS:-}" ]; then
-	subjects=
-	for app in $(echo "$APPS" | tr , ' '); do
-		case $app in
-		'*') ;;
-		*[!A-Za-z0-9_%-]*)
-			echo "APPS: in $app, write each byte other than letters, digits, - and _ as %XX" >&2
-			exit 2
-			;;
-		esac
-		subjects="$subjects${subjects:+, }\"\\1$app.*\""
-	done
-	edits="${edits:+$edits;}/^WORKER = /,/^}/s/publish: \"\(logs\.[*.]*\)[^.]*\.\*\"/publish: [$subjects]/"
+if [ -n "$subjects" ]; then
+	edits="${edits:+$edits;}$mark_apps;s/\"\(logs\.[*.]*\)@APP@\.\*\"/$subjects/g"
+	case $(sed "$mark_apps" ./*.conf) in
+	*@APP@*) ;;
+	*) echo 'logbraid: APPS has no effect: no role WORKER has "logs.trials.*" in its publish list' >&2 ;;
+	esac
 fi
 if [ -n "$edits" ]; then
-	set +f
 	for file in *.conf; do
 		sed "$edits" "$file" >"/tmp/$file"
 	done
