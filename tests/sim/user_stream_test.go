@@ -134,6 +134,18 @@ func TestAdviceToRestartForCollectorStream(t *testing.T) {
 	})
 }
 
+func TestCollectorIsHealthyOnceCollectorStreamIsGone(t *testing.T) {
+	simulateSharedServer(t, func(s *sharedServer) {
+		s.start("direct")
+		s.create(collectorStream())
+		s.until("an unhealthy collector", func() bool { return s.collector.Stats().Blocked != "" })
+		testutil.Must(s, s.js.DeleteStream(s.Context(), "LOGS"))
+		s.expectBypassErrors(30*time.Second, 1)
+		s.runJob()
+		s.expectCompleteLog(20)
+	})
+}
+
 func TestUserStreamIsDrainedOnceACollectorHasReadIt(t *testing.T) {
 	for _, log := range []string{"same log", "new log"} {
 		t.Run(log, func(t *testing.T) {
