@@ -91,3 +91,30 @@ func TestMessageIsRewrittenOnceAfterItsPairs(t *testing.T) {
 	}
 	checkRedactedText(t, rule, map[string]string{"sent a=b\npassword=SECRET ok": "[etl] sent a=b|password=*** ok"})
 }
+
+// The message goes first in these lines, and the rule removes a closing quote or the white space before a pair.
+func TestRewrittenMessageDoesNotExposePair(t *testing.T) {
+	signature := regexp.MustCompile(`sig=\S+`)
+	p, c := newCapture(t, Config{ReplaceAttr: func(groups []string, a slog.Attr) slog.Attr {
+		if a.Key == slog.MessageKey {
+			text := signature.ReplaceAllString(a.Value.String(), "sig=***")
+			a.Value = slog.StringValue(strings.ReplaceAll(text, "\n", `\n`))
+		}
+		return maskByKeyAndPattern(groups, a)
+	}})
+	for text, want := range map[string]string{
+		`url="/a?sig=X" password=SECRET agent="curl"`: `url="/a?sig=*** password=*** agent="curl"`,
+		"sent\npassword=SECRET ok":                    `sent\npassword=*** ok`,
+		"n=1\ncookie=SECRET ok":                       `n=1\n ok`,
+		"password=my n=1\npassword=mySECRET":          `password=*** n=1\npassword=***`,
+		"password=* cookie= has_cookie=no":            "password=***  has_cookie=no",
+	} {
+		want = "calling authorization=*** " + want
+		for _, name := range []string{"slog", "Writer"} {
+			stdLoggers(p)[name].Print("calling authorization=Bearer TOKEN " + text)
+			if got := c.one(t, p)["msg"]; got != want {
+				t.Errorf("%q through %s: got %q, want %q", text, name, got, want)
+			}
+		}
+	}
+}

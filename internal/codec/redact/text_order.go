@@ -1,6 +1,7 @@
 package redact
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -19,8 +20,23 @@ func (f Func) applyToText(line string, fieldRule Func) string {
 		return edited
 	}
 	line = fieldRule.applyToFieldsIn(line, fieldRule.applyToQuotedPair)
-	line = f.applyToMessage(line)
-	return keyValuePattern.ReplaceAllStringFunc(line, fieldRule.applyToUnquotedPair)
+	edited = keyValuePattern.ReplaceAllStringFunc(f.applyToMessage(line), fieldRule.applyToUnquotedPair)
+	return fieldRule.pairReplacer(line).Replace(edited)
+}
+
+// pairReplacer replaces the unquoted pairs of line by their text. It finds those that no longer parse as pairs, because
+// a rule has removed a line break or a closing quote before them.
+func (f Func) pairReplacer(line string) *strings.Replacer {
+	pairs := keyValuePattern.FindAllString(line, -1)
+	slices.SortFunc(pairs, func(a, b string) int { return len(b) - len(a) }) // one may begin with another
+	var replacements []string
+	for _, pair := range pairs {
+		_, value, _ := strings.Cut(pair, "=")
+		if replaced := f.applyToUnquotedPair(pair); value != "" && !strings.HasPrefix(replaced, pair) {
+			replacements = append(replacements, pair, replaced)
+		}
+	}
+	return strings.NewReplacer(replacements...)
 }
 
 // applyToQuotedPair keeps the quotes, so that applyToUnquotedPair does not replace the value again.
