@@ -238,7 +238,7 @@ func checkDir(dir string) string {
 			return dir + " is not a directory"
 		case err == nil:
 			f, err := os.CreateTemp(dir, ".logbraid-*")
-			if isDiskFull(err) { // not a bad setting; the start reports it
+			if filesystem.IsDiskFull(err) { // not a bad setting; the start reports it
 				return ""
 			}
 			if err != nil {

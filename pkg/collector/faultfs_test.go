@@ -12,6 +12,8 @@ type faultFS struct {
 	fail     atomic.Pointer[error]
 	gate     atomic.Pointer[chan struct{}] // when set, syncs wait until it is closed
 	skipSync bool                          // skip fsync, which would only slow most tests down
+
+	checkAppend func(size int) error // if set, it may refuse a Write
 }
 
 func newFaultFS() *faultFS { return &faultFS{FS: filesystem.OS{}} }
@@ -63,6 +65,11 @@ func (h *faultHandle) Write(p []byte) (int, error) {
 	if err := h.fs.err(); err != nil {
 		n, _ := h.Handle.Write(p[:len(p)/2]) // a partial write, as on a full disk
 		return n, err
+	}
+	if h.fs.checkAppend != nil {
+		if err := h.fs.checkAppend(len(p)); err != nil {
+			return 0, err
+		}
 	}
 	return h.Handle.Write(p)
 }

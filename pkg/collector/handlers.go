@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	kinds "github.com/logbraid/logbraid/internal/config/handler"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
@@ -141,7 +142,7 @@ func (rc *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*ro
 			r.add(name, record.Filter{}, nil, newExportHandler(h, jsonFile, rc, reporter))
 		case kinds.TargetFile:
 			f, err := newFileHandler(i, h, dir, owner, failuresOf(h.URL), rc.Formats)
-			if isDiskFull(err) { // not a bad setting: a service manager must retry
+			if filesystem.IsDiskFull(err) { // not a bad setting: a service manager must retry
 				return nil, errors.Join(fmt.Errorf("open handler %s: %w", h.URL, err), r.close(context.Background()))
 			}
 			if err != nil {

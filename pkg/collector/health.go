@@ -3,9 +3,7 @@ package collector
 import (
 	"errors"
 	"math/rand/v2"
-	"runtime"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
@@ -17,6 +15,9 @@ import (
 // A stall begins with a failed commit. One successful commit does not end it: on a full disk a small group often fits where a
 // large one does not. It ends when messages were written and nothing has failed for a while. So a stall is reported once, and
 // the backoff keeps growing.
+//
+// If the workers have given up, no message follows. Their silence proves nothing, so after a full disk a trial write takes the
+// place of the messages.
 type health struct {
 	stableAfter time.Duration // how long without a failure ends a stall
 
@@ -29,7 +30,9 @@ type health struct {
 	lastFailure             time.Time // when a commit failed last
 	attempts                int       // that failed since
 	hasUnwritten            bool      // messages are to be written before the stall is over
-	failures                uint64    // since the start
+	neededRoom              int64     // bytes that a trial write needs to stand in for them; 0: room was not the cause
+	lastTrial               time.Time
+	failures                uint64 // since the start
 
 	lastRejection struct { // the last run of which no batch can be accepted
 		run, reason string
@@ -100,6 +103,45 @@ func (h *health) recordFailure(err error) (delay time.Duration, first bool) {
 	return delay/2 + rand.N(delay/2), first
 }
 
+// roomMargin is what a commit may need beyond its lines, for the journal and for partly used blocks.
+const roomMargin = 256 << 10
+
+// recordUnwritten records why the messages of a group were not committed, and how much room they need.
+func (h *health) recordUnwritten(g *commitGroup, err error) {
+	if len(g.messages) == 0 {
+		return
+	}
+	size := int64(roomMargin)
+	for i := range g.handlerBatches {
+		size += int64(g.handlerBatches[i].fileBytes)
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if filesystem.IsDiskFull(err) {
+		h.neededRoom = max(h.neededRoom, size)
+	} else {
+		h.neededRoom = 0
+	}
+}
+
+// beginTrial returns the size of a trial write, or 0 if none is due.
+func (h *health) beginTrial() int64 {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if !h.hasUnwritten || min(time.Since(h.lastFailure), time.Since(h.lastTrial)) < h.stableAfter {
+		return 0
+	}
+	h.lastTrial = time.Now()
+	return h.neededRoom
+}
+
+// onTrialWritten records that the trial write has succeeded.
+func (h *health) onTrialWritten() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.hasUnwritten = false
+}
+
 // endStallIfRecovered ends a stall that is over, and returns how long it lasted.
 func (h *health) endStallIfRecovered() (lasted time.Duration, over bool) {
 	h.mu.Lock()
@@ -108,6 +150,7 @@ func (h *health) endStallIfRecovered() (lasted time.Duration, over bool) {
 		return 0, false
 	}
 	h.stallErr = nil
+	h.neededRoom = 0
 	return h.lastFailure.Sub(h.stalledSince), true
 }
 
@@ -134,13 +177,4 @@ func (h *health) fillStats(s *Stats) {
 	if h.stallErr != nil {
 		s.Stalled = h.stallErr.Error()
 	}
-}
-
-// isDiskFull reports whether err is a lack of space, inodes or quota.
-func isDiskFull(err error) bool {
-	if runtime.GOOS == "windows" {
-		const handleDiskFull, diskFull = syscall.Errno(39), syscall.Errno(112)
-		return errors.Is(err, handleDiskFull) || errors.Is(err, diskFull)
-	}
-	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }

@@ -239,6 +239,7 @@ func (w *writer) commitNext() {
 	}
 	if err != nil {
 		w.dir.DiscardPending()
+		w.health.recordUnwritten(g, err)
 		w.onFailure(err)
 		return
 	}
@@ -375,10 +376,7 @@ func (w *writer) periodicCheck() {
 		w.expireEarlierLogs()
 		w.compactIfDue()
 	}
-	if lasted, over := w.health.endStallIfRecovered(); over {
-		w.reporter.queueRecord(record.Info, "writing the log again", "after", lasted)
-		w.reporter.log.Info("writing the log again", "after", lasted)
-	}
+	w.checkStall()
 	w.checkPresence(time.Now())
 	w.reportRejections()
 	w.reportRefusals()
@@ -387,6 +385,20 @@ func (w *writer) periodicCheck() {
 		w.loggedForeignLost = refused
 		w.reportIncident(verdict.ForeignLost, lost, "")
 		w.reporter.queueRecord(record.Error, "foreign messages lost: more arrived than could be written", "count", lost)
+	}
+}
+
+// checkStall ends a stall once there is evidence that its cause is gone.
+func (w *writer) checkStall() {
+	if w.retryTimer != nil {
+		return
+	}
+	if size := w.health.beginTrial(); size > 0 && w.dir.HasRoom(size) {
+		w.health.onTrialWritten()
+	}
+	if lasted, over := w.health.endStallIfRecovered(); over {
+		w.reporter.queueRecord(record.Info, "writing the log again", "after", lasted)
+		w.reporter.log.Info("writing the log again", "after", lasted)
 	}
 }
 

@@ -54,6 +54,7 @@
 // everything first.
 //
 //	recover.go     find the last valid commit, and truncate the files to it
+//	room.go        find out whether a full disk has room again
 //	locate.go      find a file that was rotated or renamed
 //	quarantine.go  save truncated bytes as NAME.damaged-N
 //	rebuild.go     rebuild a journal that is missing, damaged, stale or of another version from the log files

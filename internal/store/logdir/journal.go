@@ -18,6 +18,7 @@ const (
 	stateDir        = layout.StateDir
 	lockName        = stateDir + "/" + layout.LockFile
 	journalName     = stateDir + "/" + layout.JournalFile
+	journalTempName = journalName + ".tmp"
 	journalCopyName = stateDir + "/" + layout.JournalCopyFile
 )
 
@@ -43,8 +44,7 @@ var errCreateJournal = errors.New("make journal")
 // replaceJournal atomically replaces the journal with one whose first entry is s. Everything that s describes must already be on
 // disk. The new journal is synced before it is renamed into place.
 func replaceJournal(root filesystem.Root, boot string, s *journal.State, now time.Time) (_ *journalFile, err error) {
-	const temporary = journalName + ".tmp"
-	h, err := root.Open(temporary, os.O_RDWR|os.O_CREATE|os.O_TRUNC|os.O_APPEND)
+	h, err := root.Open(journalTempName, os.O_RDWR|os.O_CREATE|os.O_TRUNC|os.O_APPEND)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errCreateJournal, err)
 	}
@@ -72,7 +72,7 @@ func replaceJournal(root filesystem.Root, boot string, s *journal.State, now tim
 	if err != nil {
 		return nil, err
 	}
-	if err := root.Rename(temporary, journalName); err != nil {
+	if err := root.Rename(journalTempName, journalName); err != nil {
 		return nil, err
 	}
 	if err := root.Sync(stateDir); err != nil {

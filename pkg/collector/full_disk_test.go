@@ -1,0 +1,101 @@
+package collector
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/needs"
+)
+
+// A smallDisk refuses appends that would take the files below dir past a limit. As with a quota, the free space does not show that.
+type smallDisk struct {
+	*faultFS
+	dir   string
+	limit int64
+}
+
+func newSmallDisk(t *testing.T, refusal error) *smallDisk {
+	needs.Unix(t, "use its error numbers for a full disk")
+	d := &smallDisk{faultFS: &faultFS{FS: filesystem.OS{}, skipSync: true}, dir: t.TempDir(), limit: 1 << 40}
+	d.checkAppend = func(size int) error {
+		if d.used()+int64(size) > d.limit {
+			return refusal
+		}
+		return nil
+	}
+	return d
+}
+
+func (d *smallDisk) used() (bytes int64) {
+	_ = filepath.Walk(d.dir, func(_ string, info os.FileInfo, err error) error {
+		if err == nil && !info.IsDir() {
+			bytes += info.Size()
+		}
+		return nil
+	})
+	return bytes
+}
+
+func (d *smallDisk) leave(room int64) { d.limit = d.used() + room }
+
+// tick takes the writer's steps for one second of virtual time.
+func (r *rig) tick() {
+	time.Sleep(time.Second)
+	r.periodicCheck()
+	synctest.Wait()
+	if r.retryTimer != nil {
+		r.retryCommit()
+	} else {
+		r.commitNext()
+	}
+}
+
+// The only worker gives up, so no message follows the one that did not fit.
+func TestStallWithoutWorkersEndsOnlyWithRoom(t *testing.T) {
+	for name, c := range map[string]struct {
+		refusal     error
+		room        int64 // afterwards
+		wantStalled bool
+	}{
+		"disk freed":       {syscall.ENOSPC, 4 << 20, false},
+		"quota raised":     {syscall.EDQUOT, 4 << 20, false},
+		"still full":       {syscall.ENOSPC, 100 << 10, true},
+		"too little freed": {syscall.ENOSPC, 500 << 10, true},
+		"another cause":    {syscall.EFBIG, 4 << 20, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			disk := newSmallDisk(t, c.refusal)
+			synctest.Test(t, func(t *testing.T) {
+				r := newRigWith(t, Config{Dir: disk.dir, Handlers: []string{"json://DIR/app.jsonl"}, fs: disk})
+				r.health.stableAfter = stableAfter
+				p := newPublisher("etl", "w1")
+				p.log(600, record.Info, "l", strings.Repeat("x", 1000))
+				disk.leave(100 << 10)
+				r.enqueue(p, 1, 600)
+				for second := range 60 {
+					r.tick()
+					if r.stats().Stalled == "" {
+						t.Fatalf("healthy after %d s on a full disk", second)
+					}
+				}
+				disk.leave(c.room)
+				for range 12 {
+					r.tick()
+				}
+				if got := r.stats().Stalled; (got != "") != c.wantStalled {
+					t.Errorf("got stall %q, want stalled: %v", got, c.wantStalled)
+				}
+				if used := disk.used(); used > 10<<10 {
+					t.Errorf("the directory takes %d bytes, want no trial write left in it", used)
+				}
+			})
+		})
+	}
+}
