@@ -12,6 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A smallDisk refuses appends that would take the files below dir past a limit. As with a quota, the free space does not show that.
@@ -94,6 +95,51 @@ func TestStallWithoutWorkersEndsOnlyWithRoom(t *testing.T) {
 				}
 				if used := disk.used(); used > 10<<10 {
 					t.Errorf("the directory takes %d bytes, want no trial write left in it", used)
+				}
+			})
+		})
+	}
+}
+
+func TestMaxAgeFreesAFullDisk(t *testing.T) {
+	for name, c := range map[string]struct {
+		handler string
+		room    int64
+	}{
+		"no room for the journal": {"json://DIR/app.jsonl?rotate=50KiB&max_age=1h", 0},
+		"no room for the batch":   {"json://DIR/app.jsonl?rotate=50KiB&max_age=1h", 10 << 10},
+		"a name's last file":      {"json://DIR/{logger}.jsonl?max_age=1h", 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			disk := newSmallDisk(t, syscall.ENOSPC)
+			now := time.Now() // the files have real times
+			synctest.Test(t, func(t *testing.T) {
+				r := newRigWith(t, Config{Dir: disk.dir, Handlers: []string{c.handler}, fs: disk, Clock: func() time.Time { return now }})
+				p := newPublisher("etl", "w1")
+				p.log(200, record.Info, "old", strings.Repeat("x", 1000))
+				p.log(20, record.Info, "new", strings.Repeat("x", 1000))
+				r.enqueue(p, 1, 200)
+				r.tick()
+				disk.leave(c.room)
+				writtenAfter := func(wait time.Duration) uint64 {
+					now = now.Add(wait)
+					for range 5 {
+						r.enqueue(p, 201, 220)
+						r.tick()
+					}
+					return r.stats().Written
+				}
+				for _, wait := range []time.Duration{0, 30 * time.Minute} {
+					if got := writtenAfter(wait); got != 200 {
+						t.Fatalf("got %d records before any file has expired, want 200", got)
+					}
+				}
+				if got := writtenAfter(time.Hour); got != 220 {
+					t.Fatalf("got %d records after the files have expired, want 220", got)
+				}
+				testutil.Must(t, r.dir.Audit())
+				if !r.dir.Intact() {
+					t.Error("the deleted files count as missing")
 				}
 			})
 		})

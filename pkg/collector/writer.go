@@ -365,9 +365,7 @@ func (w *writer) handleDirError(err error) {
 // periodicCheck checks the files, the findings and the workers' heartbeats. It runs at least once a second.
 func (w *writer) periodicCheck() {
 	w.health.markChecked()
-	if w.retryTimer == nil {
-		w.handleDirError(w.dir.Maintain())
-	}
+	w.handleDirError(w.dir.Maintain()) // also between retries: retention may free the room that they need
 	if w.retryTimer == nil {
 		w.acceptAndExpireFindings()
 	}

@@ -37,7 +37,7 @@ func (d *Dir) maintain() error {
 		return fmt.Errorf("%w: its journal was removed", ErrDirectoryLost)
 	}
 	now := d.opts.Clock()
-	sweep := now.Sub(d.lastSweep).Abs() >= d.sweepInterval
+	sweep := d.sweepDue(now)
 	var rotate, changed []*File
 	for _, f := range d.sortedFiles() {
 		if f.file == nil && !sweep && !f.rotationDueByAge(now) {
@@ -73,6 +73,8 @@ func (d *Dir) maintain() error {
 	d.lastSweep = now
 	return d.sweepRetention()
 }
+
+func (d *Dir) sweepDue(now time.Time) bool { return now.Sub(d.lastSweep).Abs() >= d.sweepInterval }
 
 // syncDue reports whether a sync can start, and the oldest unsynced commit cannot wait for the next Maintain.
 func (d *Dir) syncDue() bool {

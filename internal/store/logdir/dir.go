@@ -266,6 +266,11 @@ func (d *Dir) Recover() error {
 		return d.setErr(d.syncAll()) // so that Runs is up to date
 	}
 	if err := d.recover(); err != nil {
+		if errors.Is(err, errCreateJournal) && filesystem.IsDiskFull(err) && d.sweepDue(d.opts.Clock()) {
+			// Only the journal is left to recover, and retention may make room for it.
+			d.lastSweep = d.opts.Clock()
+			err = errors.Join(err, d.sweepRetention())
+		}
 		return fmt.Errorf("recover log directory: %w", err)
 	}
 	return nil

@@ -24,7 +24,7 @@ type LogTemplate struct {
 	Options FileOptions
 	// MayOwn reports whether no other handler has opened a file that matches Path.
 	MayOwn func(name string) bool
-	// OnExpired is called from within Maintain when a File is closed permanently because nothing was written to it for MaxAge.
+	// OnExpired is called from Maintain or Recover when a File is closed permanently because nothing was written to it for MaxAge.
 	OnExpired func(name string)
 
 	foundLogs []string // the logs whose names matched at the start; the journal may lack some, as after a rebuild
@@ -109,12 +109,23 @@ func (d *Dir) applyRetention(logs map[string]FileOptions) error {
 			plans = append(plans, p)
 		}
 	}
-	err := d.recordChange(e)
+	err := d.recordRetention(e)
 	if err != nil {
 		d.history.Base.Apply(e) // delete anyway, since the disk may be full until then; recovery journals it
 	}
 	d.housekeeper.enqueue(plans...)
 	return err
+}
+
+// recordRetention journals a decision of retention. While recovery has no room for a journal, the decision waits in memory for
+// the next one. If the process ends before that, the deleted files are reported as missing.
+func (d *Dir) recordRetention(e *journal.Entry) error {
+	if d.err == nil {
+		return d.recordChange(e)
+	}
+	e.Time = d.opts.Clock().UTC().Truncate(time.Second)
+	d.history.Base.Apply(e)
+	return nil
 }
 
 // applyStartRetention applies retention, in one pass, to the templates' logs that were opened before the first sweep.
@@ -154,7 +165,7 @@ func (d *Dir) sweepRetention() error {
 			logs[name] = members[name].Options
 		}
 	}
-	if err := d.recordChange(e); err != nil {
+	if err := d.recordRetention(e); err != nil {
 		return err
 	}
 	maps.DeleteFunc(logs, func(_ string, o FileOptions) bool { return !o.HasRetention() && o.Compression == layout.NoCompression })
