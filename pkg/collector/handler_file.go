@@ -13,6 +13,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -123,6 +124,11 @@ func (h *fileHandler) onFileExpired(name string) {
 	delete(h.createdBy, name)
 	delete(h.handlerByPath, name)
 	h.fileCount.Store(h.fileCount.Load() - 1)
+	h.clearCache()
+}
+
+// clearCache makes the next records choose their files again.
+func (h *fileHandler) clearCache() {
 	clear(h.fileCache)
 	h.lastKey, h.lastFile = fileKey{}, nil
 }
@@ -239,7 +245,7 @@ func (h *fileHandler) open(name string) (*logdir.File, error) {
 func isBadPath(err error) bool {
 	for _, bad := range []error{
 		fs.ErrPermission, syscall.EISDIR, syscall.ENOTDIR, syscall.ELOOP, syscall.ENAMETOOLONG, syscall.EINVAL,
-		logdir.ErrReservedName, logdir.ErrOutsideDir,
+		logdir.ErrReservedName, logdir.ErrOutsideDir, filesystem.ErrLinkNotFollowed,
 	} {
 		if errors.Is(err, bad) {
 			return true

@@ -337,6 +337,11 @@ func (w *writer) retryCommit() {
 		w.stall(err)
 		return
 	}
+	for _, h := range w.router.handlers {
+		if files, ok := h.(*fileHandler); ok {
+			files.clearCache() // the commit may have failed because a path has become unusable
+		}
+	}
 	w.table.rollBack(w.dir)
 	w.runsCheckedAt = nil
 	w.counts = w.table.counts

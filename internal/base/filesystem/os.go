@@ -107,6 +107,12 @@ func (r osRoot) openRegular(name string, flag int, mode fs.FileMode) (*os.File, 
 		}
 		f, err = openInheritingOwner(r.Root, name, flag|openFlags, mode)
 	}
+	if escapesRoot(err) {
+		if _, err := r.Lstat(name); err != nil {
+			return nil, err
+		}
+		return nil, &fs.PathError{Op: "open", Path: name, Err: ErrNotRegular} // the last element is the link
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -140,12 +146,15 @@ func (r osRoot) Mkdir(name string) error {
 	return err
 }
 
-func (r osRoot) Lstat(name string) (Info, error) { return infoOf(r.Root.Lstat(name)) }
+func (r osRoot) Lstat(name string) (Info, error) {
+	info, err := r.Root.Lstat(name)
+	return infoOf(info, explainEscape(name, err))
+}
 
 func (r osRoot) List(dir string) ([]string, error) {
 	f, err := r.Root.Open(dir)
 	if err != nil {
-		return nil, err
+		return nil, explainEscape(dir, err)
 	}
 	defer f.Close()
 	return f.Readdirnames(-1)

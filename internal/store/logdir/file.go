@@ -51,6 +51,11 @@ func (d *Dir) OpenFile(name string, o FileOptions) (*File, error) {
 		return nil, ErrClosed
 	}
 	if f := d.files[name]; f != nil {
+		if !f.inJournal && d.err == nil { // its file may be gone, and something else in its place
+			if err := f.open(os.O_CREATE); err != nil {
+				return nil, fmt.Errorf("open log file: %w", err)
+			}
+		}
 		return f, nil
 	}
 	switch {
