@@ -60,6 +60,7 @@ func (w *writer) openSource(ctx context.Context, p *resolvedConfig, nc *nats.Con
 			Dir:             p.dir,
 			Failover:        p.Failover,
 			SyncedPosition:  w.dir.SyncedPosition,
+			RequestSync:     w.dir.RequestSync,
 			OnGap:           w.onStreamGap,
 			Diagnostics:     w.reporter.log,
 			LogError: func(msg string, fields ...any) {

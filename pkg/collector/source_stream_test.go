@@ -375,3 +375,18 @@ func TestStreamPrefetchIsBounded(t *testing.T) {
 	closeNow(t, c)
 	r.checkComplete(p, n)
 }
+
+// Only synced messages are purged, so a stream that fills cannot wait for a long sync interval.
+func TestFillingStreamIsSyncedEarly(t *testing.T) {
+	t.Parallel()
+	r := newStreamRig(t)
+	r.cfg.FSync = "24h"
+	r.cfg.Stream.MaxBytes = 16 << 20
+	r.collector()
+	p := r.publisher(t, "etl", "w1")
+	p.log(100, record.Info, "l", strings.Repeat("x", 100<<10))
+	for seq := range seqs(1, 100) {
+		r.batch(p, seq, seq)
+	}
+	testutil.Until(t, "a purge", func() bool { return r.info().State.Bytes <= 8<<20 })
+}

@@ -100,6 +100,9 @@ func (s *Stream) purgeSynced(ctx context.Context) error {
 	s.info = info
 	s.mu.Unlock()
 	s.reportBadSettings(s.checkLosslessSettings(info.Config, s.config))
+	if limit := info.Config.MaxBytes; limit > 0 && info.State.Bytes > uint64(limit/2) {
+		s.RequestSync() // the rest of the stream may not last for a long sync interval
+	}
 	synced := s.syncedPosition(info)
 	consumers, err := s.listConsumers(ctx)
 	if err != nil {

@@ -92,6 +92,8 @@ type StreamOptions struct {
 
 	// SyncedPosition returns the position up to which the log files survive a power cut.
 	SyncedPosition func() Position
+	// RequestSync asks for SyncedPosition to advance soon. It must not block. It may be nil.
+	RequestSync func()
 	// LogError writes an error record into the log, to warn that records may be missing. Fields are pairs of key and value.
 	LogError func(msg string, fields ...any)
 	// OnGap is called when messages may have been removed from the stream unread, before later ones are delivered. missed is 0 if
@@ -136,6 +138,9 @@ func NewStream(nc *nats.Conn, o StreamOptions, q *Queue) (*Stream, error) {
 	positionState, err := loadPositionConsumerState(o.Dir)
 	if err != nil {
 		return nil, err
+	}
+	if o.RequestSync == nil {
+		o.RequestSync = func() {}
 	}
 	if o.OnGap == nil {
 		o.OnGap = func(uint64, string) {}

@@ -81,7 +81,7 @@ func (d *Dir) syncDue() bool {
 	if d.unsyncedSince.IsZero() || d.activeSync != nil {
 		return false
 	}
-	return d.opts.synchronous || time.Since(d.unsyncedSince) >= d.opts.Sync.Interval()-maintainInterval
+	return d.opts.synchronous || d.syncRequested.Load() || time.Since(d.unsyncedSince) >= d.opts.Sync.Interval()-maintainInterval
 }
 
 func (d *Dir) runAudit() error {

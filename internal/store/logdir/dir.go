@@ -16,7 +16,7 @@ import (
 )
 
 // Dir owns a log directory and all log files below it. Only one goroutine, the writer, may call its methods, except for
-// SyncedPosition.
+// SyncedPosition and RequestSync.
 //
 // After an error from Commit, Maintain or Audit, nothing is committed until Recover succeeds.
 type Dir struct {
@@ -56,7 +56,8 @@ type Dir struct {
 	unsyncedSince  time.Time       // time of the first commit since the last sync began; zero if there is none
 	activeSync     *backgroundSync // the sync in progress, or nil
 	syncedPosition atomic.Pointer[Position]
-	isNew          bool // there was no log before Open
+	syncRequested  atomic.Bool // see RequestSync
+	isNew          bool        // there was no log before Open
 }
 
 // Open locks the directory at path, creating it if necessary, and recovers its content. Damage does not make Open fail: it

@@ -23,11 +23,15 @@ type backgroundSync struct {
 	err  error
 }
 
+// RequestSync makes Maintain start the next sync without waiting for the policy's interval. Any goroutine may call it.
+func (d *Dir) RequestSync() { d.syncRequested.Store(true) }
+
 // startSync starts a sync. No other may be in progress.
 func (d *Dir) startSync() {
 	s := &backgroundSync{upTo: d.journal.lastEntry, at: d.journal.lastTime, done: make(chan struct{})}
 	files, position := append(d.takeDirty(), d.journal.file), d.position
 	d.unsyncedBytes, d.unsyncedSince = 0, time.Time{}
+	d.syncRequested.Store(false)
 	d.activeSync = s
 	work := func() {
 		defer close(s.done)
