@@ -158,8 +158,18 @@ func (c *Collector) stats(fillFromTable func(*Stats)) Stats {
 }
 
 // CatchUp waits until every message that was in the stream at the time of the call is committed. With direct delivery it
-// returns at once, because publishers keep what is not committed.
-func (c *Collector) CatchUp(ctx context.Context) error { return c.writer.source.CatchUp(ctx) }
+// returns at once, because publishers keep what is not committed. With stream delivery it fails once the collector is closed.
+func (c *Collector) CatchUp(ctx context.Context) error {
+	untilClosed, cancel := context.WithCancel(ctx)
+	defer cancel()
+	stop := context.AfterFunc(c.writer.abortCtx, cancel)
+	defer stop()
+	err := c.writer.source.CatchUp(untilClosed)
+	if err != nil && ctx.Err() == nil && untilClosed.Err() != nil {
+		return errors.New("read the stream to its end: the collector is closed")
+	}
+	return err
+}
 
 // Close commits and acknowledges the messages that have arrived, waits for the handlers, and releases the lock. Messages still
 // in a stream stay there for the next start; see [Collector.CatchUp]. If ctx ends before all that has arrived is committed, the

@@ -343,6 +343,7 @@ func (s *Stream) FlushReplies(context.Context) error { return nil }
 // CatchUp implements Source.
 func (s *Stream) CatchUp(ctx context.Context) error {
 	var end *jetstream.StreamInfo // the stream's state when the current read began
+	lookedUpAt := time.Now()
 	for generation := -1; ; {
 		s.mu.Lock()
 		committed := s.committedPos
@@ -362,10 +363,34 @@ func (s *Stream) CatchUp(ctx context.Context) error {
 		if end != nil && located && isAtEnd(committed, end) {
 			return nil
 		}
+		if end != nil && time.Since(lookedUpAt) >= tailLookupEvery {
+			if s.onlyOtherSubjectsRemain(ctx) {
+				return nil
+			}
+			lookedUpAt = time.Now()
+		}
 		if !backoff.Wait(ctx, 5*time.Millisecond) {
 			return fmt.Errorf("read stream %s to its end: %w", s.Name, ctx.Err())
 		}
 	}
+}
+
+// tailLookupEvery limits CatchUp's lookups, each of which creates a consumer.
+const tailLookupEvery = 100 * time.Millisecond
+
+// onlyOtherSubjectsRemain reports whether all our messages are committed, in a stream that has other subjects too.
+func (s *Stream) onlyOtherSubjectsRemain(ctx context.Context) bool {
+	s.mu.Lock()
+	seq := s.committedPos.Seq
+	generation := s.generation
+	idle := s.positionVerified && s.readPos.Seq == seq
+	s.mu.Unlock()
+	if !idle || s.subjectFilter() == "" || !s.nothingAfter(ctx, seq) {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.positionVerified && s.generation == generation // otherwise seq may belong to an earlier stream
 }
 
 // isAtEnd reports whether the stream that info describes has no message after the position.
