@@ -17,6 +17,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/input/source"
 	"github.com/logbraid/logbraid/internal/query/source/directory"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -76,7 +77,9 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 			_ = c.release(ctx)
 		}
 	}()
-	c.conn, err = natsconn.Connect(p.NATS, w.reporter.log, w.presence.hooks(wire.LevelsSubject(p.Prefix)))
+	hooks := w.presence.hooks(wire.LevelsSubject(p.Prefix))
+	hooks.IsOptional = func(subject string) bool { return source.IsOptionalLookup(p.Stream.Name, subject) }
+	c.conn, err = natsconn.Connect(p.NATS, w.reporter.log, hooks)
 	if err != nil {
 		return nil, err
 	}
