@@ -118,6 +118,7 @@ var jsonKeys = [...]jsonKey{
 
 	{noSlot, "lineno", python, 0},
 	{noSlot, "hostname", bunyan, 0},
+	{noSlot, "pid", 0, 0},
 	{noSlot, "func", logrus, 0},
 	{noSlot, "stream", docker, 0},
 	{noSlot, "syslog_identifier", syslog, 0},
@@ -268,7 +269,7 @@ func (o *object) fillSlot(k jsonKey, v []byte) bool {
 		o.time, o.hasTime = timeOf(v)
 		return o.hasTime
 	case slotLevel:
-		o.level = o.levelOf(text)
+		o.level = o.levelOf(k, text)
 		return o.level != 0
 	case slotError:
 		return o.takeError(v)
@@ -301,11 +302,13 @@ func (o *object) fillSlot(k jsonKey, v []byte) bool {
 
 // levelOf parses a level by name or number. A number depends on the dialect: 50 is error in pino and fatal in Python, 3 is
 // error in syslog.
-func (o *object) levelOf(v []byte) record.Level {
+func (o *object) levelOf(k jsonKey, v []byte) record.Level {
 	n, number := parseUint(v)
 	switch {
-	case o.dialect&mongodb != 0 && len(v) > 0:
+	case k.needs == mongodb && len(v) > 0:
 		return levelByLetter(v[0]) // also D1 to D5
+	case k.key == "level" && n >= 10 && o.isPino():
+		return levelByPinoNumber(n)
 	case !number || o.dialect&python != 0:
 		l, _ := record.ParseLevel(unsafeString(v))
 		return l
@@ -313,8 +316,8 @@ func (o *object) levelOf(v []byte) record.Level {
 		if n <= 7 {
 			return levelBySyslogSeverity(n)
 		}
-	case n >= 10 && n < 70:
-		return record.Trace + record.Level(n/10-1)
+	default:
+		return levelByPinoNumber(n)
 	}
 	return 0
 }

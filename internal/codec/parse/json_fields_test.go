@@ -1,0 +1,100 @@
+package parse
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+// parseEachWay returns the record of a line for each way into the parser.
+func parseEachWay(t *testing.T, line string) map[string]record.Record {
+	l := encode.GetLine()
+	defer l.Free()
+	StartRecord(l, []byte(line), Defaults{Time: noon})
+	alone, err := record.Parse([]byte(string(l.Finish(1<<20)) + "}"))
+	testutil.Must(t, err)
+	return map[string]record.Record{
+		"a single line": alone,
+		"output":        parseReads(t, false, line)[0],
+		"a file":        parseFile(t, line, noon, 1000)[0],
+	}
+}
+
+// knownFieldNames returns the keys that the parser knows, except those for a level, message or time.
+func knownFieldNames() []string {
+	names := strings.Fields("app worker run seq foreign truncated text record attrs resource attributes _PID _HOSTNAME N")
+	for _, k := range jsonKeys {
+		if k.slot != slotLevel && k.slot != slotMsg && k.slot != slotTime {
+			names = append(names, k.key, strings.ToUpper(k.key))
+		}
+	}
+	return names
+}
+
+func TestAddedFieldsKeepLevelMessageAndTime(t *testing.T) {
+	const seed = 1
+	random := rand.New(rand.NewPCG(seed, 0))
+	at := time.Date(2026, 12, 22, 22, 31, 1, 0, time.UTC)
+	values := []string{`"checkout"`, `"F"`, `""`, `3`, `null`, `[1]`, `{"level":"fatal","message":"x","file":"a","line":1}`}
+	names := knownFieldNames()
+	field := func(name string) string {
+		if name == "seq" { // a file keeps it as the record's seq, which record.Parse requires to be a number
+			return `"seq":3,`
+		}
+		return strconv.Quote(name) + ":" + testutil.OneOf(random, values...) + ","
+	}
+	for _, library := range []struct{ name, levels, format string }{
+		{"slog", "DEBUG INFO WARN ERROR", `{"time":"2026-12-22T22:31:01Z","level":"%s","msg":"paid",%s"n":1}`},
+		{"logrus", "debug info warning error", `{%[2]s"level":"%[1]s","msg":"paid","time":"2026-12-22T22:31:01Z"}`},
+		{"zap", "debug info warn error", `{"level":"%s","ts":1797978661,"msg":"paid",%s"n":1}`},
+		{"zap, development", "DEBUG INFO WARN ERROR", `{"L":"%s","T":"2026-12-22T22:31:01.000Z","M":"paid",%s"n":1}`},
+		{"zerolog", "debug info warn error", `{"level":"%s",%s"time":"2026-12-22T22:31:01Z","message":"paid"}`},
+		{"pino", "20 30 40 50", `{"level":%s,"time":1797978661000,"pid":7,"hostname":"h",%s"msg":"paid"}`},
+	} {
+		t.Run(library.name, func(t *testing.T) {
+			for i, level := range strings.Fields(library.levels) {
+				want := record.Debug + record.Level(i)
+				for _, name := range names {
+					fields := field(name)
+					for range 3 { // alone, then with others
+						line := fmt.Sprintf(library.format, level, fields)
+						for way, r := range parseEachWay(t, line) {
+							if r.Level != want || r.Msg != "paid" || !r.Time.Equal(at) {
+								t.Fatalf("%s as %s:\n got %v %q at %v\nwant %v \"paid\" at %v", line, way, r.Level, r.Msg, r.Time, want, at)
+							}
+						}
+						fields += field(testutil.OneOf(random, names...))
+					}
+				}
+			}
+		})
+	}
+}
+
+func TestLevelsOfOtherLibraries(t *testing.T) {
+	const process = `"time":1700000000000,"pid":1,"hostname":"h"`
+	for fields, want := range map[string]record.Level{
+		`"s":"D2","ctx":"a"`:                              record.Debug,
+		`"level":"E","ctx":"a"`:                           record.Error,
+		`"severity":"W","ctx":"a"`:                        record.Warn,
+		`"level":40,"lineno":3`:                           record.Error,
+		`"level":40,"lineno":3,"pid":1,"hostname":"h"`:    record.Error,
+		`"level":40,"lineno":3,"time":1700000000,"pid":1`: record.Error,
+		`"level":40,"levelname":"ERROR",` + process:       record.Error,
+		`"levelno":40,` + process:                         record.Error,
+		`"level":3,"short_message":"a",` + process:        record.Error,
+	} {
+		for way, r := range parseEachWay(t, `{`+fields+`,"msg":"x"}`) {
+			if r.Level != want {
+				t.Errorf("%s as %s: got %v, want %v", fields, way, r.Level, want)
+			}
+		}
+	}
+}
