@@ -339,34 +339,51 @@ func (o *object) takeError(v []byte) bool {
 		message = slices.Concat(kind, []byte(": "), message)
 	}
 	o.err = jsonline.AppendQuoted(nil, message)
-	if stack != nil {
+	if stack != nil && o.stack == nil && !o.hasStackOtherThan(stack) {
 		taken++
-		if o.stack == nil {
-			o.stack = stack
-		}
+		o.stack = stack
 	}
 	jsonline.ScanObject(v, func(_, _ []byte) { taken-- })
 	return taken == 0
 }
 
+// hasStackOtherThan reports whether a key of the line will fill the stack with another text.
+func (o *object) hasStackOtherThan(stack []byte) bool {
+	for i, v := range &o.values {
+		if jsonKeys[i].slot == slotStack && hasPrefix(v, `"`) {
+			return !bytes.Equal(jsonline.Unquote(v), stack)
+		}
+	}
+	return false
+}
+
 // takeCaller takes "load/load.go:88", slog's object, or Python's path with its lineno.
 func (o *object) takeCaller(key string, v []byte) bool {
-	file, line := jsonline.Unquote(v), []byte(nil)
 	switch {
 	case key == "source":
-		file, line = member(v, "file"), member(v, "line")
-		if file == nil || line == nil {
-			return false
-		}
-	case v[0] != '"':
+		return o.takeSource(v)
+	case v[0] != '"', o.file != nil: // a source that stays a field is still the caller
 		return false
 	case key == "pathname" || key == "filename":
 		i := keyIndex([]byte("lineno"))
-		line, o.used[i] = o.values[i], o.values[i] != nil
+		o.line, o.used[i] = parseUint(o.values[i])
+	}
+	o.file = jsonline.Unquote(v)
+	return true
+}
+
+// takeSource takes an object with file and line. It reports whether the object has only slog's members.
+func (o *object) takeSource(v []byte) (isSlog bool) {
+	file, line := member(v, "file"), member(v, "line")
+	if file == nil || line == nil {
+		return false
 	}
 	o.file = file
-	o.line, _ = parseUint(line)
-	return true
+	o.line, isSlog = parseUint(line)
+	jsonline.ScanObject(v, func(key, _ []byte) {
+		isSlog = isSlog && slices.Contains([]string{"function", "file", "line"}, string(key))
+	})
+	return isSlog
 }
 
 // wrappedLine returns the line that a container printed, if this object only wraps it, or else nil.

@@ -98,3 +98,19 @@ func TestLevelsOfOtherLibraries(t *testing.T) {
 		}
 	}
 }
+
+func TestFieldsLoseNoMember(t *testing.T) {
+	for _, c := range []struct{ fields, want string }{
+		{`"source":{"bucket":"eu","file":"a.csv","line":17}`, `"source":{"bucket":"eu","file":"a.csv","line":17},"caller":"a.csv:17"`},
+		{`"source":{"file":"a.csv","line":"7,,x"}`, `"source":{"file":"a.csv","line":"7,,x"},"caller":"a.csv"`},
+		{`"source":{"function":"main.f","file":"a.go","line":17}`, `"caller":"a.go:17"`},
+		{`"filename":"a.csv","lineno":[3,4]`, `"lineno":[3,4],"caller":"a.csv"`},
+		{`"err":{"message":"m","stack":"a"},"stack":"b"`, `"err":{"message":"m","stack":"a"},"error":"m","stack":"b"`},
+		{`"err":{"message":"m","stack":"a"},"stack":"a"`, `"error":"m","stack":"a"`},
+	} {
+		_, got, _ := strings.Cut(parseToString(`{"msg":"x",`+c.fields+`}`), `"msg":"x",`)
+		if got != c.want+"}" {
+			t.Errorf("%s:\n got %s\nwant %s}", c.fields, got, c.want)
+		}
+	}
+}
