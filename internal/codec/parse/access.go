@@ -38,6 +38,15 @@ func readAccessLogEntry(line []byte) (r accessLogEntry, ok bool) {
 	return r, hasStatus && hasSize && r.client != nil
 }
 
+// bracketsBeforeRequest returns the last brackets before a line's request, where an access log has its time, or nil.
+func bracketsBeforeRequest(line []byte) []byte {
+	before, _, _ := bytes.Cut(line, []byte(` "`))
+	if i := bytes.LastIndexByte(before, '['); i >= 0 {
+		return before[i:]
+	}
+	return nil
+}
+
 // clientOf returns the client in what precedes the request, or nil:
 //
 //	10.0.0.7 - bob [22/Dec/2026:22:34:05 +0100]

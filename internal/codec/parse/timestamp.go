@@ -54,7 +54,7 @@ var datePatterns = func() (forms []lazyregexp.Regexp) {
 
 // timeOfDayPattern matches a time of day, and what may follow it: a fraction, AM or PM, a zone. yearPattern matches the year after
 // that, optionally preceded by a zone that timeOfDayPattern does not match, or followed by an offset.
-var timeOfDayPattern = lazyregexp.New(`^(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d{1,9})\d*)?)?(?: ?([AP]M))?(?: ?(Z\b|UTC|GMT|[+-]\d\d:?\d\d\b))?`)
+var timeOfDayPattern = lazyregexp.New(`^(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d{1,9})\d*)?)?(?: ?([AP]M)\b)?(?: ?(Z|UTC|GMT|[+-]\d\d:?\d\d)\b)?`)
 
 var yearPattern = lazyregexp.New(`^(?: [A-Z]{3,5}| ([+-]\d\d))? ((?:19|20)\d\d)\b(\]?)(?: ([+-]\d{4})\b)?`)
 

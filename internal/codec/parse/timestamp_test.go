@@ -1,0 +1,23 @@
+package parse
+
+import (
+	"testing"
+	"time"
+)
+
+func TestTextAroundATimeDoesNotChangeIt(t *testing.T) {
+	const request = ` - - [22/Dec/2026:11:00:00 +0000] "GET / HTTP/1.1" 500 1`
+	at := func(hour int, zone *time.Location) time.Time { return time.Date(2026, 12, 22, hour, 0, 0, 0, zone) }
+	for line, want := range map[string]time.Time{
+		"2001:db8:85a3::1" + request:                          at(11, time.UTC),
+		"web1:80 192.0.2.1" + request:                         at(11, time.UTC),
+		`INFO 2026-12-22 14:00:00 [web] "GET / HTTP/2" 200 1`: at(14, time.Local),
+		"2026/12/22 14:00:00 AMQP connection lost":            at(14, time.Local),
+		"2026-12-22 09:00:00,000 PMS ERROR sync failed":       at(9, time.Local),
+		"2026/12/22 09:00:00 PM sync failed":                  at(21, time.Local),
+	} {
+		if got := parseFile(t, line, noon, 1000)[0].Time; !got.Equal(want) {
+			t.Errorf("%s: got %v, want %v", line, got, want)
+		}
+	}
+}
