@@ -213,6 +213,9 @@ func parseTime(s string) (time.Time, bool) {
 	}
 	for _, layout := range localLayouts {
 		if t, err := time.ParseInLocation(layout, s, time.Local); err == nil {
+			if name, offset := t.Zone(); offset == 0 { // package time gives that offset to a name that is not local
+				t = t.Add(-time.Duration(zoneOffsetHours[name]) * time.Hour)
+			}
 			return t, true
 		}
 	}

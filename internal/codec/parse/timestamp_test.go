@@ -21,3 +21,20 @@ func TestTextAroundATimeDoesNotChangeIt(t *testing.T) {
 		}
 	}
 }
+
+func TestZoneNameInJSONTime(t *testing.T) {
+	want := time.Date(2023, 5, 13, 15, 50, 0, 0, time.UTC)
+	for _, text := range []string{
+		"Sat May 13 17:50:00 CEST 2023",
+		"Sat May 13 15:50:00 UTC 2023",
+		"Sun, 14 May 2023 00:50:00 JST",
+		"Sat, 13 May 2023 15:50:00 GMT",
+		"Sat, 13 May 2023 17:50:00 +0200",
+	} {
+		for way, r := range parseEachWay(t, `{"time":"`+text+`","msg":"x"}`) {
+			if !r.Time.Equal(want) {
+				t.Errorf("%s as %s: got %v, want %v", text, way, r.Time, want)
+			}
+		}
+	}
+}
