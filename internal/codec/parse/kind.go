@@ -156,13 +156,12 @@ func (j *joiner) mayBeException(line []byte) bool {
 
 func (j *joiner) kindOfIndented(line []byte) lineKind {
 	text := trimIndent(line)
-	mayBeTestOutput := !j.isTrace && j.head.level == 0
 	switch {
 	case j.mayBeCrash(text), levelOfTAP(line) != 0:
 		return unrelated
 	case j.isStderr && isShellTrace(j.message): // the command's output must not become info
 		return unrelated
-	case isFrame(text) && (!mayBeTestOutput || !isTestLog(text)):
+	case isFrame(text) && (j.isTrace || j.mayBeFirstFrame(text)):
 		return frameLine
 	case !j.isTrace && indentLen(line) <= indentLen(j.message):
 		return unrelated

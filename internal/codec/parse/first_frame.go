@@ -1,0 +1,48 @@
+package parse
+
+import (
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// Printed data can look like a stack frame: "404: 3", "ToTensor()", "at 10:30". Such a line continues a trace. It begins
+// one, and so makes an error, only after a line that announces a trace.
+
+var (
+	// dataItem matches the start of an item of JSON, YAML or a list, omitted rows, or a regular expression.
+	dataItem = lazyregexp.New(`^(["'{]|- |[A-Za-z_][\w./-]*: |\.\.\. |\^[^ ^~-])`)
+	// numberOrPhrase matches the start of "404: 3", "at 10:30" and "at least: 3", but also of frames of Rust and Node.
+	numberOrPhrase = lazyregexp.New(`^(\d|at \d|at [a-z]+[ :])`)
+	// codeReference matches a qualified name, an address with its symbol, or a position in a source file.
+	codeReference = lazyregexp.New(`::[A-Za-z_<{]|\+0x|\b0x[[:xdigit:]]+:? +\S|\.[A-Za-z]\w*:\d|\D:\d+:\d|:in |\(<anonymous>`)
+	// traceHeading matches a line that runtimes print before their frames.
+	traceHeading = lazyregexp.New(`(?i:traceback|(back|stack) ?trace|call ?stack|\bgoroutine\b|\bpanic(ked)?\b)|^(Error|Caused by|Stack): *$`)
+)
+
+// mayBeFirstFrame reports whether text, which isFrame accepts, makes the open block a trace.
+func (j *joiner) mayBeFirstFrame(text []byte) bool {
+	if j.head.level == 0 && isTestLog(text) {
+		return false
+	}
+	return j.announcesTrace() || !mayBeData(text)
+}
+
+// announcesTrace reports whether the open block has an error, an exception or the heading of a trace.
+func (j *joiner) announcesTrace() bool {
+	if j.head.level >= record.Error || j.inException || j.isPythonTrace {
+		return true
+	}
+	return isTraceHeading(j.message) || isTraceHeading(j.prev)
+}
+
+func isTraceHeading(line []byte) bool {
+	return traceHeading.Match(line[:min(len(line), maxHeadBytes)])
+}
+
+// mayBeData reports whether a frame could as well be printed data.
+func mayBeData(frame []byte) bool {
+	if dataItem.Match(frame) {
+		return true
+	}
+	return (isGoCallFrame(frame) || numberOrPhrase.Match(frame)) && !codeReference.Match(frame)
+}
