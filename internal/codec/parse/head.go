@@ -228,19 +228,6 @@ func levelBySuffix(word, after []byte) record.Level {
 	return 0
 }
 
-// isCountOrNegation reports whether a label's value makes it a count or a negation, rather than a level: "errors: 0", "error: none".
-func isCountOrNegation(value []byte) bool {
-	if i := bytes.IndexAny(value, ",;\t"); i >= 0 {
-		value = value[:i]
-	}
-	value = bytes.TrimSpace(value)
-	switch string(bytes.ToLower(value)) {
-	case "none", "null", "nil", "false", "no", "off", "low":
-		return true
-	}
-	return countLeadingDigits(value) == len(value)
-}
-
 // scanLogger finds a logger's name in b, the text after the level: "WARNING:etl.load:...", "INFO [main] app.Store - ...",
 // and "INFO etl.load: ..." if the line has a time.
 func (h *head) scanLogger(b []byte) {
