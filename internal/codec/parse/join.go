@@ -2,6 +2,7 @@ package parse
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"time"
 	"unicode"
@@ -39,6 +40,7 @@ type joiner struct {
 	hasLoggers           bool // the stream has logger names, so a single word in that position is one too
 	sawLineWithoutLogger bool // it had a line with time and level, but nothing in the logger's position
 	loggerCandidateCount int  // lines that had such a word
+	paddedLevelWidth     int  // of its last right-aligned level, with the padding
 	hasRawOutput         bool // it had a record without a head, so the program also prints to it directly
 }
 
@@ -169,6 +171,9 @@ func (j *joiner) begin(line []byte, at time.Time) {
 		return
 	}
 	j.head = j.readHead(j.message)
+	if line[0] == ' ' && j.head.level != 0 {
+		j.paddedLevelWidth = cmp.Or(levelWidth(line), j.paddedLevelWidth)
+	}
 	if len(j.head.loggerCandidate) > 0 {
 		j.loggerCandidateCount++
 	} else if j.head.hasTime && j.head.level != 0 && len(j.head.logger) == 0 {

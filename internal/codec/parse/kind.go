@@ -68,6 +68,8 @@ func (j *joiner) kindOf(line []byte) lineKind {
 		return unrelated
 	case !j.isTrace && j.hasTimestampGap() && !j.traceIncomplete():
 		return unrelated
+	case line[0] == ' ' && j.hasPaddedLevel(line):
+		return unrelated
 	case j.inMultilineText && j.continuesText(line):
 		return j.kindOfText()
 	case isSpace(line[0]):
