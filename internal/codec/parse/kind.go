@@ -165,7 +165,7 @@ func (j *joiner) kindOfIndented(line []byte) lineKind {
 		return unrelated
 	case isFrame(text) && (j.isTrace || j.mayBeFirstFrame(text)):
 		return frameLine
-	case !j.isTrace && indentLen(line) <= indentLen(j.message):
+	case !j.isTrace && (indentLen(line) <= indentLen(j.message) || labelsAlign(line, j.message)):
 		return unrelated
 	}
 	return continuation

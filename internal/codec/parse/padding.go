@@ -42,3 +42,45 @@ func levelWidth(line []byte) int {
 	}
 	return len(line) - len(text) + len(word)
 }
+
+// trackTaskLabel reports whether a line begins with a task's number, which srun --label right-aligns: " 3: ". A numbered list
+// and Rust's frames look the same, so a width counts only once a task has printed a level or a traceback behind it.
+func (p *pipeline) trackTaskLabel(line []byte) bool {
+	width := labelWidth(line)
+	if width == 0 {
+		return false
+	}
+	if width != p.taskLabelWidth && !p.joiner.mayBeListItem(line) {
+		text := trimIndent(line[width:])
+		if string(text) == tracebackHeader || levelOfPartialLine(text) != 0 {
+			p.taskLabelWidth = width
+		}
+	}
+	return width == p.taskLabelWidth
+}
+
+// mayBeListItem reports whether a numbered line may belong to the open block. Without a heading, one space is taken for padding.
+func (j *joiner) mayBeListItem(line []byte) bool {
+	if !j.isOpen() || labelsAlign(line, j.message) {
+		return false
+	}
+	return j.isTrace || j.expectsTrace || indentLen(line) > 1
+}
+
+// labelWidth returns the length of the number and colon that begin a line, with their padding, or 0.
+func labelWidth(line []byte) int {
+	text := bytes.TrimLeft(line, " ")
+	n := countLeadingDigits(text)
+	hasColon := hasPrefix(text[n:], ": ") || string(text[n:]) == ":"
+	width := len(line) - len(text) + n + 1
+	if n == 0 || !hasColon || width > len("9999:") {
+		return 0
+	}
+	return width
+}
+
+// labelsAlign reports whether both lines begin with labels of one width.
+func labelsAlign(a, b []byte) bool {
+	width := labelWidth(a)
+	return width > 0 && width == labelWidth(b)
+}

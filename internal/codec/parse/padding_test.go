@@ -3,6 +3,7 @@ package parse
 import (
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -56,5 +57,32 @@ func TestIndentedLevelsContinueRecords(t *testing.T) {
 		{"settings", "error+2", "2026-01-01 10:00:00 ERROR bad settings:\n" +
 			"  DEBUG must be a boolean\n  PORT is missing\n"},
 		{"aligned by chance", "warn+1", "WARNING bad settings:\n  DEBUG must be a boolean\n"},
+	})
+}
+
+func TestPaddedTaskLabels(t *testing.T) {
+	for width, tasks := range map[int]int{2: 12, 3: 101} {
+		output := func(width int) string {
+			var text strings.Builder
+			for line := range strings.Lines("hello\nINFO:train:step\n" + `{"level":"error","msg":"x"}` + "\nprinted\n" + shortTraceback) {
+				for _, task := range []int{0, 4, 10, 3, tasks - 1} {
+					fmt.Fprintf(&text, "%*d: %s", width, task, line)
+				}
+			}
+			return text.String()
+		}
+		got, want := formatRecords(parseReads(t, false, output(width))), formatRecords(parseReads(t, false, output(0)))
+		if got != want {
+			t.Errorf("%d tasks: got\n%s\nwant, as without padding,\n%s", tasks, got, want)
+		}
+	}
+	checkOutlines(t, []outlineCase{
+		{"after the script's output", "info error info", "starting\n 4: ERROR:train:x\n 5: INFO:train:x\n"},
+		{"plain text only", "info info info", " 0: hello\n 1: hello\n10: hello\n"},
+		{"a list without a colon", "info+2", "last events\n  1: ERROR old failure\n  2: INFO ok\n"},
+		{"a list, then frames", "info+2 error+3", "2026-01-01 10:00:00 INFO last events:\n" +
+			"  1: 2026-01-01 09:00:00 ERROR old failure\n  2: 2026-01-01 09:01:00 INFO ok\n" +
+			"thread 'main' panicked at src/main.rs:2:5:\nboom\nstack backtrace:\n   0: rust_begin_unwind\n" +
+			"   1: core::panicking::panic_fmt\n   2: app::main\n"},
 	})
 }

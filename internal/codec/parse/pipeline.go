@@ -25,6 +25,7 @@ type pipeline struct {
 	linePreview              previewState
 	nestedBars               nestedBars
 	subpipelines             []*pipeline // one for each source whose lines come in envelopes
+	taskLabelWidth           int         // of srun's labels; 0 until a task has logged a line
 	source                   string      // of a subpipeline
 	depth                    int         // of a subpipeline
 }

@@ -26,6 +26,9 @@ func (p *pipeline) routeToSubpipeline(line []byte) bool {
 	if p.depth == maxSubpipelineDepth {
 		return false
 	}
+	if p.trackTaskLabel(line) {
+		line = trimIndent(line)
+	}
 	e, inner, ok := unwrapEnvelope(line)
 	if !ok {
 		return len(p.subpipelines) > 0 && p.continueSyslog(line)
