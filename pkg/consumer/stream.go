@@ -91,6 +91,7 @@ func newStreamSource(ctx context.Context, cfg Config) (*streamSource, error) {
 	if err != nil {
 		return nil, err
 	}
+	natsconn.Require(s.nc, natsconn.Inboxes)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.js, err = streams.Client(s.nc, cfg.NATS.Domain)
 	if err == nil {

@@ -54,8 +54,8 @@ func (w *Wait) cause() error {
 
 // lastError is nc.LastError with advice. It also returns a failed dial, which nats.go forgets.
 func lastError(nc *nats.Conn) error {
-	if d, ok := nc.Opts.CustomDialer.(*dialer); ok && !nc.IsConnected() {
-		if last := d.events.lastErr.Load(); last != nil {
+	if e := eventsOf(nc); e != nil && !nc.IsConnected() {
+		if last := e.lastErr.Load(); last != nil {
 			return *last
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"sync"
 
 	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 )
 
 // An inbox makes NATS requests that may get several replies; nats.Conn.Request sees only the first. All requests share one
@@ -26,6 +28,7 @@ type pendingRequest struct {
 // newInbox subscribes until nc is closed.
 func newInbox(nc *nats.Conn) (*inbox, error) {
 	in := &inbox{nc: nc, prefix: nc.NewInbox() + ".", pending: map[string]pendingRequest{}}
+	natsconn.Require(nc, natsconn.Inboxes)
 	_, err := nc.Subscribe(in.prefix+"*", in.dispatch)
 	return in, err
 }
@@ -35,6 +38,9 @@ func newInbox(nc *nats.Conn) (*inbox, error) {
 func (in *inbox) request(ctx context.Context, subject string, data []byte, accept func(*nats.Msg) bool) error {
 	if err := ctx.Err(); err != nil {
 		return err
+	}
+	if err := natsconn.SubscriptionErr(in.nc); err != nil {
+		return err // each retry would be written, and none acknowledged
 	}
 	replyTo := in.prefix + rand.Text()
 	accepted := make(chan struct{})

@@ -15,6 +15,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
@@ -80,7 +81,7 @@ func (s *sender) request(ctx context.Context, m natsMessage) error {
 		return errors.New("there is no connection to NATS")
 	case replyErr != nil:
 		return fmt.Errorf("%w; %w", err, replyErr)
-	case errors.Is(s.nc.LastError(), nats.ErrPermissionViolation):
+	case natsconn.SubscriptionErr(s.nc) == nil && errors.Is(s.nc.LastError(), nats.ErrPermissionViolation):
 		return fmt.Errorf("%w; give the input a user that may publish records (LOGBRAID_OTLP_NATS_USER)", s.nc.LastError())
 	}
 	return err

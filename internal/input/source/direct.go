@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 
 	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 )
 
 // Direct is the Source of direct delivery, which stores nothing. It uses one subscription, or one per app, because core NATS
@@ -72,6 +74,7 @@ func (d *Direct) subscribeAll(ctx context.Context, subjects []string) error {
 }
 
 func (d *Direct) subscribe(ctx context.Context, subject string) error {
+	natsconn.Require(d.nc, subject)
 	sub, err := d.nc.Subscribe(subject, func(m *nats.Msg) {
 		next := NewMessage(m.Subject, m.Header, m.Data)
 		next.Reply = d.replySubject(m)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/machine"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -85,6 +86,8 @@ func Open(ctx context.Context, nc *nats.Conn, o Options, q *Queue) (*MonitoredSo
 		direct = NewDirect(nc, o.Prefix, q, o.Apps...).WithBacklog(stream)
 		w.Source = direct
 		c.description = description
+	} else {
+		natsconn.Require(nc, natsconn.Inboxes)
 	}
 	if o.Partitions.Total > 0 {
 		w.partitions = newPartitionSource(o, stream, direct)
@@ -136,7 +139,7 @@ func (s *MonitoredSource) watch(ctx context.Context) {
 			continue
 		}
 		err := s.claim.recheck(ctx)
-		if s.isDirect && s.subscriptionErr() == nil { // a forbidden lookup would replace the connection's last error
+		if s.isDirect && natsconn.SubscriptionErr(s.nc) == nil { // under a wrong role, one forbidden lookup would end all lookups
 			err = errors.Join(err, bypass.check(ctx))
 		}
 		s.mu.Lock()
@@ -149,17 +152,9 @@ func (s *MonitoredSource) watch(ctx context.Context) {
 	}
 }
 
-// subscriptionErr returns why the server has refused a subscription, if that is the connection's last error.
-func (s *MonitoredSource) subscriptionErr() error {
-	if last := s.nc.LastError(); errors.Is(last, nats.ErrMaxSubscriptionsExceeded) {
-		return fmt.Errorf("raise max_subscriptions of the NATS server or account, and restart the collector: %w", last)
-	}
-	return permissionError(s.nc, `Subscription to "`+s.claim.prefix+".")
-}
-
 // BlockedErr returns why records cannot arrive although there is a connection; nil if they can. Any goroutine may call it.
 func (s *MonitoredSource) BlockedErr() error {
-	if err := s.subscriptionErr(); err != nil {
+	if err := natsconn.SubscriptionErr(s.nc); err != nil {
 		return err
 	}
 	if s.IsStandby() {

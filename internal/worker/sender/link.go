@@ -92,6 +92,7 @@ func (l *Link) connect() error {
 	if err != nil {
 		return err
 	}
+	natsconn.Require(nc, natsconn.Inboxes)
 	// Each message has its own reply subject, INBOX.N, so that a reply to an older message can be recognized. One reply
 	// is expected at a time; the channel also has room for replies to resent copies.
 	inbox, replies := nc.NewInbox(), make(chan *nats.Msg, 64)
