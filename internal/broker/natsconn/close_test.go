@@ -2,9 +2,11 @@ package natsconn
 
 import (
 	"io"
+	"log/slog"
 	"net"
 	"os"
 	"runtime/debug"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -36,6 +38,17 @@ func TestCloseWaitsForClosedHookUntilTimeout(t *testing.T) {
 				time.Sleep(c.hook) // no goroutine may outlive the bubble
 			})
 		})
+	}
+}
+
+func TestCloseDoesNotWarnOfEarlierError(t *testing.T) {
+	var log testutil.Buffer
+	nc := testutil.Value(Connect(withoutSubscriptions(t), slog.New(slog.NewTextHandler(&log, nil)), Hooks{}))
+	testutil.Value(nc.SubscribeSync("logs-levels"))
+	testutil.Until(t, "the refusal", func() bool { return strings.Contains(log.String(), "does not permit") })
+	Close(nc)
+	if strings.Contains(log.String(), "connection to NATS closed") {
+		t.Errorf("got a warning for a clean stop:\n%s", &log)
 	}
 }
 

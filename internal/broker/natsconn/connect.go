@@ -1,6 +1,7 @@
 package natsconn
 
 import (
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -78,14 +79,27 @@ func Connect(cfg Config, log *slog.Logger, hooks Hooks) (*nats.Conn, error) {
 // Close closes a connection from [Connect] and waits for its last event, so that neither log nor hooks are called
 // afterwards. nats.go queues its callbacks, and nc.Close does not wait for them. A hook must not call Close.
 func Close(nc *nats.Conn) {
+	e := eventsOf(nc)
+	if !nc.IsClosed() {
+		e.closedByCaller.Store(true)
+	}
 	nc.Close()
 	select {
-	case <-nc.Opts.CustomDialer.(*dialer).events.done:
+	case <-e.done:
 	case <-time.After(closeEventTimeout):
 	}
 }
 
-// closeEventTimeout limits that wait, so that a blocked logger, such as one writing to a full pipe, cannot delay the program's
+// ClosedErr returns why nats.go has closed a connection from [Connect] for good. It is nil if the connection is open, or [Close] has
+// closed it.
+func ClosedErr(nc *nats.Conn) error {
+	if !nc.IsClosed() || eventsOf(nc).closedByCaller.Load() {
+		return nil
+	}
+	return cmp.Or(nc.LastError(), nats.ErrConnectionClosed)
+}
+
+// closeEventTimeout limits the wait of Close, so that a blocked logger, such as one writing to a full pipe, cannot delay the program's
 // exit.
 const closeEventTimeout = time.Second
 
