@@ -144,6 +144,9 @@ func (c *Collector) stats(fillFromTable func(*Stats)) Stats {
 	w := c.writer
 	s := c.staticStats
 	s.Connected = c.conn.IsConnected()
+	if err := natsconn.ClosedErr(c.conn); err != nil {
+		s.ConnectionClosed = err.Error()
+	}
 	w.addStreamStats(&s)
 	s.Blocked, s.Partitions = w.sourceState()
 	s.Role = w.role()

@@ -19,6 +19,10 @@ type Stats struct {
 	Stalled   string    `json:"stalled,omitempty"` // why commits are failing; "" if they are not
 	Turned    time.Time `json:"turned"`            // the writer's last periodic check: at least once a second, unless it hangs
 
+	// ConnectionClosed is why the connection to NATS has ended for good, as after a message above a lowered max_payload. The
+	// collector must then be restarted. It is "" during an outage, and after Close.
+	ConnectionClosed string `json:"connection_closed,omitempty"`
+
 	Delivery string       `json:"delivery"`         // "direct" or "stream"
 	Stream   *StreamStats `json:"stream,omitempty"` // nil in direct delivery, and for a standby
 	Role     string       `json:"role,omitempty"`   // RoleActive or RoleStandby; "" without Config.Failover

@@ -42,7 +42,7 @@ func (c *lazyConn) connectLocked(ctx context.Context, cfg natsconn.Config) (err 
 	for len(c.events) > 0 {
 		<-c.events
 	}
-	if c.conn == nil {
+	if c.conn == nil || c.conn.IsClosed() {
 		events := make(chan error, 16)
 		notify := func(_ *nats.Conn, err error) {
 			select {

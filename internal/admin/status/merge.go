@@ -147,6 +147,7 @@ func mergeRuns(all *collector.Stats, disjoint bool) {
 }
 
 func addSourceStats(all *collector.Stats, s collector.Stats) {
+	all.ConnectionClosed = cmp.Or(all.ConnectionClosed, s.ConnectionClosed)
 	all.Blocked = cmp.Or(all.Blocked, s.Blocked)
 	all.Rejecting = cmp.Or(all.Rejecting, s.Rejecting)
 	if p := s.Partitions; p != nil {

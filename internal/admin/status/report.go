@@ -39,6 +39,8 @@ func (r Report) Health() error {
 	switch {
 	case r.Stalled != "":
 		return errors.New("cannot commit: " + r.Stalled)
+	case r.ConnectionClosed != "":
+		return r.Liveness()
 	case !r.Connected:
 		return errors.New("not connected to NATS")
 	case r.Stream != nil && r.Stream.Trouble != "":
@@ -58,6 +60,9 @@ const hangTimeout = time.Minute
 // Liveness returns an error if the process should be restarted. External problems, such as an unreachable server or a full disk,
 // do not count.
 func (r Report) Liveness() error {
+	if r.ConnectionClosed != "" {
+		return errors.New("not connected to NATS until the collector is restarted: " + r.ConnectionClosed)
+	}
 	if took := time.Since(r.Turned); took > hangTimeout {
 		return fmt.Errorf("the writer has been stalled for %s", took.Round(time.Second))
 	}
