@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"log/slog"
 	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -37,12 +36,12 @@ const MinBatchSize = 1 << 10
 // A Link is a connection to the server with an inbox for replies. It is not safe for concurrent use.
 //
 // nats.go closes a connection permanently when the server reports an error that reconnecting cannot fix, such as
-// "Maximum Payload Violation". The link then opens a new connection, and sends smaller messages.
+// "Maximum Payload Violation". The link then opens a new connection, which learns the new limit.
 type Link struct {
 	target      Target
 	hooks       natsconn.Hooks
 	warnLimiter ratelimit.Limiter
-	maxPayload  int // message size limit in bytes, inferred from a payload violation; 0: none so far
+	payload     natsconn.PayloadWatch
 	upAtStart   atomic.Bool
 
 	nc            *nats.Conn
@@ -88,6 +87,7 @@ func ConnectWithin(d time.Duration, to Target, hooks natsconn.Hooks) (_ *Link, r
 func (l *Link) UpAtStart() bool { return l.upAtStart.Load() }
 
 func (l *Link) connect() error {
+	l.hooks.Payload = &l.payload
 	nc, err := natsconn.Connect(l.target.NATS, l.target.Diagnostics, l.hooks)
 	if err != nil {
 		return err
@@ -106,25 +106,20 @@ func (l *Link) connect() error {
 }
 
 // reconnectIfClosed opens a new connection if nats.go has closed this one permanently. out is the message that was in
-// flight. It returns errShrinkBatch if that was too large for the server.
-func (l *Link) reconnectIfClosed(out *batchMessage) error {
+// flight.
+func (l *Link) reconnectIfClosed(out *batchMessage) {
 	if !l.nc.IsClosed() {
-		return nil
+		return
 	}
-	cause := l.nc.LastError()
 	if err := l.connect(); err != nil {
 		if l.warnLimiter.Allow(warnEvery) {
 			// A credentials file may be missing, for example. The connection is retried with the message.
 			l.target.Diagnostics.Warn("reconnect to NATS", "error", err)
 		}
-		return nil
+		return
 	}
 	out.msg.Reply = l.nextReplySubject()
-	if cause != nil && strings.Contains(strings.ToLower(cause.Error()), "maximum payload") && out.size > MinBatchSize {
-		l.maxPayload = max(out.size/2, MinBatchSize)
-		return errShrinkBatch
-	}
-	return nil
+	natsconn.AwaitLimits(l.nc)
 }
 
 // nextReplySubject returns an unused reply subject. Several buffers may be drained over one link, and a PubAck does not
@@ -150,9 +145,6 @@ const headerRoom = 1024
 
 // batchLimit returns how many bytes of lines fit into a message: want, or less if the server's limit is lower.
 func (l *Link) batchLimit(want int) int {
-	if l.maxPayload > 0 {
-		want = min(want, l.maxPayload)
-	}
 	if maxPayload := int(l.nc.MaxPayload()); maxPayload > 0 {
 		want = min(want, max(maxPayload-headerRoom, MinBatchSize))
 	}

@@ -75,9 +75,7 @@ func (d *delivery) scheduleRetry(pause time.Duration) {
 // publish hands the message to the connection. Being disconnected is not an error: the message is sent after the
 // reconnect.
 func (d *delivery) publish() error {
-	if err := d.link.reconnectIfClosed(d.out); err != nil {
-		return err
-	}
+	d.link.reconnectIfClosed(d.out)
 	d.link.dropStatusChanges()
 	err := d.link.nc.PublishMsg(d.out.msg)
 	switch {
