@@ -169,7 +169,7 @@ func (s *Service) Report() (r status.Report, ready bool) {
 	if s.routes.Load() == nil {
 		return status.Report{}, false
 	}
-	return status.NewReportFunc(s.Collector)()
+	return NewReport(s.Collector.Stats(), s.otlpInput), true
 }
 
 // summary is Report without runs.
@@ -177,7 +177,17 @@ func (s *Service) summary() (r status.Report, ready bool) {
 	if s.routes.Load() == nil {
 		return status.Report{}, false
 	}
-	return status.NewReport(s.Collector.Summary()), true
+	return NewReport(s.Collector.Summary(), s.otlpInput), true
+}
+
+// NewReport combines a collector's stats with the health of its OTLP input, which may be nil.
+func NewReport(stats collector.Stats, input *otlpin.Server) status.Report {
+	if input != nil && stats.Connected && stats.Blocked == "" {
+		if err := input.Health(); err != nil {
+			stats.Blocked = err.Error()
+		}
+	}
+	return status.NewReport(stats)
 }
 
 // endpoints returns the routes that the socket and the page share. Only /stats lists runs, so probes and metrics stay cheap.

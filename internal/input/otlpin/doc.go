@@ -11,6 +11,7 @@
 //	record.go   converting a LogRecord to a logbraid line; records that are too long or malformed
 //	password.go redacting the URL passwords of a record with an exception
 //	send.go     NATS requests, one in flight for each app and worker of an HTTP request
+//	link.go     the connection to NATS, its replacement and its health
 //	inbox.go    matching replies to NATS requests
 //	response.go HTTP responses
 package otlpin

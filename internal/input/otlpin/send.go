@@ -29,15 +29,14 @@ var errForeignReply = errors.New("the reply is not from the collector or its str
 // A sender is shared by all requests.
 type sender struct {
 	Config
-	nc      *nats.Conn
-	inbox   *inbox
+	link    *link
 	failing atomic.Bool // the last round was not acknowledged
 }
 
 // maxPayload returns the largest message that the server accepts, leaving room for a stream's headers. Before the first
 // connection the limit is unknown, but nothing can be sent then anyway.
 func (s *sender) maxPayload() int {
-	if limit := int(s.nc.MaxPayload()); limit > 0 {
+	if limit := int(s.link.conn().MaxPayload()); limit > 0 {
 		return min(limit, 1<<20) - 256
 	}
 	return 1 << 20
@@ -70,19 +69,20 @@ func (s *sender) request(ctx context.Context, m natsMessage) error {
 	ctx, cancel := context.WithTimeout(ctx, ackTimeout)
 	defer cancel()
 	var replyErr error // of the last reply
-	err := s.inbox.request(ctx, wire.Subject(s.Prefix, m.app, m.worker), m.lines, func(reply *nats.Msg) bool {
+	in := s.link.inbox.Load()
+	err := in.request(ctx, wire.Subject(s.Prefix, m.app, m.worker), m.lines, func(reply *nats.Msg) bool {
 		replyErr = s.checkAck(reply, m)
 		return !errors.Is(replyErr, errForeignReply)
 	})
 	switch {
 	case err == nil:
 		return replyErr
-	case !s.nc.IsConnected():
-		return errors.New("there is no connection to NATS")
+	case !in.nc.IsConnected():
+		return errNotConnected
 	case replyErr != nil:
 		return fmt.Errorf("%w; %w", err, replyErr)
-	case natsconn.SubscriptionErr(s.nc) == nil && errors.Is(s.nc.LastError(), nats.ErrPermissionViolation):
-		return fmt.Errorf("%w; give the input a user that may publish records (LOGBRAID_OTLP_NATS_USER)", s.nc.LastError())
+	case natsconn.SubscriptionErr(in.nc) == nil && errors.Is(in.nc.LastError(), nats.ErrPermissionViolation):
+		return fmt.Errorf("%w; give the input a user that may publish records (LOGBRAID_OTLP_NATS_USER)", in.nc.LastError())
 	}
 	return err
 }

@@ -73,7 +73,7 @@ func TestForeignRepliesAloneAreNoAcknowledgement(t *testing.T) {
 	if !errors.Is(err, context.Canceled) || !errors.Is(err, errForeignReply) {
 		t.Errorf("got %v, want a wait until the context ends, and the foreign reply", err)
 	}
-	if n := len(r.sender.inbox.pending); n != 0 {
+	if n := len(r.sender.link.inbox.Load().pending); n != 0 {
 		t.Errorf("got %d pending requests, want 0", n)
 	}
 }

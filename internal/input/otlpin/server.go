@@ -20,7 +20,6 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/base/ratelimit"
-	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
@@ -50,23 +49,29 @@ type Server struct {
 
 // Start starts listening. Until NATS is connected, requests get a 503, so that senders retry.
 func Start(c Config) (*Server, error) {
-	nc, err := natsconn.Connect(c.natsConfig(), c.Diagnostics, natsconn.Hooks{})
-	if err != nil {
-		return nil, fmt.Errorf("start the OTLP input: %w", err)
-	}
-	replies, err := newInbox(nc)
-	if err != nil {
-		natsconn.Close(nc)
-		return nil, fmt.Errorf("start the OTLP input: %w", err)
-	}
 	l, token, err := c.listen()
 	if err != nil {
-		natsconn.Close(nc)
 		return nil, fmt.Errorf("start the OTLP input: %w", err)
+	}
+	s, err := New(c, token)
+	if err != nil {
+		_ = l.Close()
+		return nil, fmt.Errorf("start the OTLP input: %w", err)
+	}
+	go func() { _ = s.http.Serve(l) }()
+	c.Diagnostics.Info("receiving OTLP logs", "address", "http://"+l.Addr().String()+logsPath)
+	return s, nil
+}
+
+// New returns an input that connects to NATS, but does not listen. It takes requests through [Server.ServeHTTP].
+func New(c Config, token string) (*Server, error) {
+	link, err := newLink(c)
+	if err != nil {
+		return nil, err
 	}
 	s := &Server{
 		tokenHash: sha256.Sum256([]byte(token)),
-		sender:    &sender{Config: c, nc: nc, inbox: replies},
+		sender:    &sender{Config: c, link: link},
 		warnings:  map[int]ratelimit.Limiter{},
 	}
 	s.http = &http.Server{
@@ -77,16 +82,23 @@ func Start(c Config) (*Server, error) {
 	}
 	s.http.Protocols.SetHTTP1(true)
 	s.http.Protocols.SetUnencryptedHTTP2(true) // a gRPC client cannot read an HTTP/1 response
-	go func() { _ = s.http.Serve(l) }()
-	c.Diagnostics.Info("receiving OTLP logs", "address", "http://"+l.Addr().String()+logsPath)
 	return s, nil
+}
+
+// Health returns an error while the input is disconnected, or the server refuses its inbox. Failed requests do not count: they
+// may concern one sender's app, and only another request could show that the cause is gone.
+func (s *Server) Health() error {
+	if err := s.sender.link.err(); err != nil {
+		return fmt.Errorf("the OTLP input cannot deliver records: %w", err)
+	}
+	return nil
 }
 
 // Close stops listening, and waits for requests in progress until ctx is done. It may be called more than once.
 func (s *Server) Close(ctx context.Context) {
 	_ = s.http.Shutdown(ctx)
 	_ = s.http.Close()
-	natsconn.Close(s.sender.nc)
+	s.sender.link.close()
 }
 
 // ServeHTTP responds with success only when all records of the request are acknowledged.

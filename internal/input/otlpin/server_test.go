@@ -62,8 +62,8 @@ func (r *rig) start() {
 		r.t.Fatal(err)
 	}
 	r.t.Cleanup(func() { r.Close(r.t.Context()) })
-	if !r.sender.nc.IsConnected() { // a busy machine
-		_ = r.sender.nc.FlushTimeout(time.Minute)
+	if !r.sender.link.conn().IsConnected() { // a busy machine
+		_ = r.sender.link.conn().FlushTimeout(time.Minute)
 	}
 	if r.endpoint, r.token, err = Endpoint(r.config.Dir, r.config.Token); err != nil {
 		r.t.Fatal(err)
