@@ -44,6 +44,7 @@ func (s *Stream) checkProgress(ctx context.Context, purgeErr error) {
 	committed := s.committedPos
 	state := s.info.State
 	limit := s.info.Config.MaxBytes
+	badSettings := s.badSettingsReason
 	s.mu.Unlock()
 	stall := &s.stall
 	now := time.Now()
@@ -71,6 +72,8 @@ func (s *Stream) checkProgress(ctx context.Context, purgeErr error) {
 	case now.Sub(stall.freedAt) > stallAfter:
 		stallErr = errors.New("it is full of messages that another collector has not written, or that are on other subjects; " +
 			"workers keep their records: start that collector, or raise the stream's size")
+	case refusing && badSettings != "":
+		stallErr = errors.New("it stores no new messages; workers keep their records: " + badSettings)
 	case refusing:
 		stallErr = errors.New("it stores no new messages; workers keep their records: " +
 			"free disk space on the NATS server, raise its max_file_store, or restart it")
