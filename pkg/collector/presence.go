@@ -25,10 +25,12 @@ const (
 // presence measures silence. Only time counts in which the collector would have heard a worker, and only once all that
 // arrived in that time is read: neither an outage nor a backlog makes workers vanish.
 type presence struct {
-	serverReachable         atomic.Bool  // roll calls have begun, and the last round trip to the server succeeded
-	connectionLost          atomic.Bool  // the connection was lost since the last check
-	heartbeatRequestsDenied atomic.Bool  // the server does not permit roll calls
-	busyRunCount            atomic.Int64 // see wire.RollCall
+	serverReachable         atomic.Bool   // roll calls have begun, and the last round trip to the server succeeded
+	connectionLost          atomic.Bool   // the connection was lost since the last check
+	heartbeatRequestsDenied atomic.Bool   // the server does not permit roll calls
+	rollCallDenials         atomic.Uint64 // how many it has denied
+	rollCallWanted          atomic.Bool   // a request for tasks has failed for that reason
+	busyRunCount            atomic.Int64  // see wire.RollCall
 
 	// Owned by the writer.
 	checkedAt      time.Time

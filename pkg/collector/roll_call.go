@@ -43,9 +43,38 @@ func (p *presence) hooks(subject string) natsconn.Hooks {
 		Error: func(_ *nats.Conn, err error) {
 			var denied *natsconn.PermissionError
 			if errors.As(err, &denied) && denied.Subject == subject {
+				p.rollCallDenials.Add(1)
 				p.heartbeatRequestsDenied.Store(true)
 			}
 		},
+	}
+}
+
+// A rollCallPermit finds out that denied roll calls are permitted again. A role that never permitted them may be narrow on purpose,
+// so it is tried only after a request for tasks. Owned by heartbeatRequestLoop.
+type rollCallPermit struct {
+	presence    *presence
+	permittedAt time.Time // when a roll call last passed
+}
+
+// allows reports whether to send a roll call, given the time of the last one.
+func (r *rollCallPermit) allows(sentAt time.Time) bool {
+	if !r.presence.heartbeatRequestsDenied.Load() || r.presence.rollCallWanted.Swap(false) {
+		return true
+	}
+	return !r.permittedAt.IsZero() && time.Since(sentAt) >= natsconn.RetryDelay(r.permittedAt)
+}
+
+// confirm is called a tick after a roll call has reached the server, with the number of denials before it.
+func (r *rollCallPermit) confirm(denials uint64) {
+	p := r.presence
+	if p.rollCallDenials.Load() != denials {
+		return
+	}
+	r.permittedAt = time.Now()
+	if p.heartbeatRequestsDenied.Load() {
+		p.connectionLost.Store(true) // as after an outage, workers get time to answer
+		p.heartbeatRequestsDenied.Store(false)
 	}
 }
 
@@ -59,10 +88,13 @@ func (c *Collector) heartbeatRequestLoop() {
 	defer tick.Stop()
 	call := wire.RollCall{Collector: w.collectorRun.id.Run}
 	var sentAt time.Time
+	permit := rollCallPermit{presence: p}
 	for {
 		busy := int(p.busyRunCount.Load())
 		due := time.Since(sentAt) > rollCallDueAfter || loadHasChanged(call.ActiveWorkerCount, busy)
-		if due && c.conn.IsConnected() && !p.heartbeatRequestsDenied.Load() {
+		denials := p.rollCallDenials.Load()
+		sending := due && c.conn.IsConnected() && permit.allows(sentAt)
+		if sending {
 			call.ActiveWorkerCount = busy
 			sentAt = time.Now()
 			_ = c.conn.Publish(c.levels.subject, call.Encode()) // then the round trip fails too
@@ -72,6 +104,9 @@ func (c *Collector) heartbeatRequestLoop() {
 		case <-tick.C:
 		case <-w.stopping:
 			return
+		}
+		if sending && p.serverReachable.Load() {
+			permit.confirm(denials)
 		}
 	}
 }

@@ -39,6 +39,7 @@ func (c *Collector) Tasks(ctx context.Context, limit int) (TaskList, error) {
 	case !c.conn.IsConnected():
 		return TaskList{}, errors.New("ask for tasks: the collector is not connected to NATS")
 	case w.presence.heartbeatRequestsDenied.Load():
+		w.presence.rollCallWanted.Store(true)
 		return TaskList{}, fmt.Errorf("ask for tasks: the collector's NATS user may not publish to %q", c.levels.subject)
 	case w.role() == RoleStandby:
 		return TaskList{}, errStandby
