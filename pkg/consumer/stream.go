@@ -38,10 +38,10 @@ type streamSource struct {
 	window *readahead.Window // nil unless another process handles the records
 
 	// What a reader can do without.
-	checkpointing permission // to acknowledge, and to get a consumer's info; denied only to a live reader
-	creating      permission // to create a consumer beside the holder
-	deleting      permission // to delete a consumer
-	resetting     permission // to reset a consumer
+	checkpointing permission          // to acknowledge, and to get a consumer's info; denied only to a live reader
+	creating      renewablePermission // to create a consumer beside the holder
+	deleting      renewablePermission // to delete a consumer
+	resetting     renewablePermission // to reset a consumer
 
 	// Owned by the reader.
 	tracker             *tracker
@@ -75,9 +75,6 @@ func newStreamSource(ctx context.Context, cfg Config) (*streamSource, error) {
 		wake:          make(chan struct{}, 1),
 		window:        readahead.FromContext(ctx),
 		checkpointing: newPermission(),
-		creating:      newPermission(),
-		deleting:      newPermission(),
-		resetting:     newPermission(),
 	}
 	s.tracker = newTracker(cfg.Prefix, cfg.Filter, cfg.Group != "", func(p item) { s.pendingItems = append(s.pendingItems, p) })
 	hooks := natsconn.Hooks{
@@ -105,9 +102,13 @@ func newStreamSource(ctx context.Context, cfg Config) (*streamSource, error) {
 	return s, nil
 }
 
-// onReconnect makes the feeds recheck their streams: a restarted server has forgotten their consumers, or more.
+// onReconnect makes the feeds recheck their streams: a restarted server has forgotten their consumers, or more. The role
+// may have changed too.
 func (s *streamSource) onReconnect(nc *nats.Conn) {
 	if nc.Stats().Reconnects > 0 {
+		s.creating.renew()
+		s.deleting.renew()
+		s.resetting.renew()
 		for _, f := range s.allFeeds() {
 			f.interrupt()
 		}

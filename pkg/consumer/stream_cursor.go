@@ -292,7 +292,7 @@ func (f *feed) fetchStoredAt(ctx context.Context, info *jetstream.StreamInfo, se
 func (f *feed) deleteConsumer(ctx context.Context, name string) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	_ = f.stream.DeleteConsumer(f.source.deleting.bind(ctx), name)
+	_ = f.stream.DeleteConsumer(f.source.deleting.current().bind(ctx), name)
 }
 
 // interrupt ends the feed's cursor, so that it rechecks the stream.

@@ -161,13 +161,13 @@ func (f *feed) liftAckLimit(ctx context.Context) {
 // and a reader of an earlier release resume from there, and the server's tools count the backlog from there.
 func (f *feed) resetHolder(ctx context.Context) {
 	level, _ := strconv.Atoi(f.holder.Config.Metadata[apiLevelKey])
-	if level < resetAPILevel || f.resetUnanswered || f.source.resetting.isDenied() {
+	if level < resetAPILevel || f.resetUnanswered || f.source.resetting.current().isDenied() {
 		return
 	}
 	saved, _ := streams.Checkpoint(f.holder)
 	hasBacklog := f.holder.NumPending > 0 || f.holder.NumAckPending > 0
 	if hasBacklog && resumeAfterSeq(f.holder) < saved {
-		_, err := f.stream.ResetConsumerToSequence(f.source.resetting.bind(ctx), f.durableName, saved+1)
+		_, err := f.stream.ResetConsumerToSequence(f.source.resetting.current().bind(ctx), f.durableName, saved+1)
 		f.resetUnanswered = errors.Is(err, context.DeadlineExceeded) // a leaf node may drop it, and commits would wait
 	}
 }

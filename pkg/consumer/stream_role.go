@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -38,6 +39,48 @@ func (p permission) bind(ctx context.Context) context.Context {
 	return ctx
 }
 
+// The first denial of a request lasts a minute, and each further one twice as long, since the server logs every violation.
+const (
+	shortestDenial = time.Minute
+	longestDenial  = time.Hour
+)
+
+// A renewablePermission is for requests that can be tried again: the role may have been corrected. The zero value is ready.
+type renewablePermission struct {
+	mu        sync.Mutex
+	state     permission
+	deniedAt  time.Time
+	deniedFor time.Duration
+}
+
+// current returns the permission for one request.
+func (r *renewablePermission) current() permission {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.state.ctx == nil || r.state.isDenied() && time.Since(r.deniedAt) >= r.deniedFor {
+		r.state = newPermission()
+	}
+	return r.state
+}
+
+func (r *renewablePermission) deny() {
+	p := r.current()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !p.isDenied() {
+		r.deniedAt = time.Now()
+		r.deniedFor = min(max(2*r.deniedFor, shortestDenial), longestDenial)
+		p.deny()
+	}
+}
+
+// renew ends a denial early.
+func (r *renewablePermission) renew() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.deniedFor = 0
+}
+
 // sendFirstAck sends a live reader's first acknowledgement. It waits for the answer, so that a denial is logged once
 // and not for each prefetched message.
 func (f *feed) sendFirstAck(reply string) {
@@ -53,12 +96,13 @@ func (f *feed) createOrUseHolder(ctx context.Context, config jetstream.ConsumerC
 	if f.source.cfg.ManualCommit {
 		return f.createConsumer(ctx, config)
 	}
-	consumer, err := f.createConsumer(f.source.creating.bind(ctx), config)
+	creating := f.source.creating.current()
+	consumer, err := f.createConsumer(creating.bind(ctx), config)
 	if err == nil {
 		f.cursorRefused.Store(false)
 		return consumer, nil
 	}
-	if !errors.Is(err, jetstream.ErrMaximumConsumersLimit) && !f.source.creating.isDenied() {
+	if !errors.Is(err, jetstream.ErrMaximumConsumersLimit) && !creating.isDenied() {
 		return nil, err
 	}
 	if !f.cursorRefused.Swap(true) {

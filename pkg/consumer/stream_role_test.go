@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go/jetstream"
@@ -79,6 +81,29 @@ func TestLiveReaderWorksWithNarrowRole(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestDenialExpires(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var r renewablePermission
+		for _, minutes := range []time.Duration{1, 2, 4, 8, 16, 32, 60, 60} {
+			request := r.current()
+			r.deny()
+			time.Sleep(minutes*time.Minute - time.Second)
+			if !request.isDenied() || !r.current().isDenied() {
+				t.Fatalf("the denial lasted less than %d minutes", minutes)
+			}
+			time.Sleep(time.Second)
+			if r.current().isDenied() {
+				t.Fatalf("the denial lasted more than %d minutes", minutes)
+			}
+		}
+		r.deny()
+		r.renew()
+		if r.current().isDenied() {
+			t.Error("the denial outlasted a reconnect")
+		}
+	})
 }
 
 // These roles were enough for a durable reader of an earlier release. Only a reader that gets no second consumer warns.

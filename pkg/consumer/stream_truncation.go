@@ -35,6 +35,6 @@ func (f *feed) wasTruncated(ctx context.Context) bool {
 	if err != nil || seq <= streams.LastRemovedSeq(info.State) {
 		return false
 	}
-	stored, err := f.fetchStoredAt(f.source.creating.bind(ctx), info, seq)
+	stored, err := f.fetchStoredAt(f.source.creating.current().bind(ctx), info, seq)
 	return err == nil && !stored.IsZero() && stored.UnixNano() != unixNano
 }
