@@ -44,6 +44,9 @@ func (r Report) Health() error {
 	case !r.Connected:
 		return errors.New("not connected to NATS")
 	case r.Stream != nil && r.Stream.Trouble != "":
+		if r.Blocked != "" { // it may be the cause
+			return errors.New("cannot read the stream: " + r.Stream.Trouble + "; " + r.Blocked)
+		}
 		return errors.New("cannot read the stream: " + r.Stream.Trouble)
 	case r.Blocked != "":
 		return errors.New(r.Blocked)

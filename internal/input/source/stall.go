@@ -74,6 +74,8 @@ func (s *Stream) checkProgress(ctx context.Context, purgeErr error) {
 			"workers keep their records: start that collector, or raise the stream's size")
 	case refusing && badSettings != "":
 		stallErr = errors.New("it stores no new messages; workers keep their records: " + badSettings)
+	case refusing && 0 < limit && limit < MinMaxBytes:
+		stallErr = fmt.Errorf("it stores no new messages; workers keep their records: raise its max_bytes, which is only %d", limit)
 	case refusing:
 		stallErr = errors.New("it stores no new messages; workers keep their records: " +
 			"free disk space on the NATS server, raise its max_file_store, or restart it")
