@@ -18,6 +18,7 @@ import (
 	"regexp"
 	"runtime"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -89,6 +90,7 @@ type node struct {
 
 	server     atomic.Pointer[server.Server]
 	dials      atomic.Int64 // in process
+	conns      sync.Map     // the set of those connections
 	violations atomic.Int64
 }
 
@@ -102,6 +104,7 @@ func (n *node) InProcessConn() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+	n.conns.Store(conn, true)
 	return newBufferedConn(conn), nil
 }
 
@@ -119,9 +122,22 @@ func (*node) Tracef(string, ...any)  {}
 
 func (n *node) stop() {
 	if s := n.server.Swap(nil); s != nil {
+		if n.port == 0 {
+			n.cutConnections()
+		}
 		s.Shutdown()
 		s.WaitForShutdown()
 	}
+}
+
+// cutConnections leaves a server in virtual time without requests. Its shutdown sleeps under a mutex, and a request that waited for
+// that would stop the clock.
+func (n *node) cutConnections() {
+	synctest.Wait()
+	for conn := range n.conns.Range {
+		_ = conn.(net.Conn).Close()
+	}
+	synctest.Wait()
 }
 
 // A site is the servers and clients of one test.
@@ -205,6 +221,9 @@ func (s *site) restart(c setup) {
 }
 
 func (s *site) reload(c setup) {
+	if s.isVirtual() {
+		synctest.Wait() // as in cutConnections
+	}
 	for _, n := range s.nodes {
 		testutil.Must(s, n.server.Load().ReloadOptions(s.serverOptions(n, c)))
 	}
