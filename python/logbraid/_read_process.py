@@ -14,7 +14,8 @@ else:
     _DETACHED = 0
 
 _NOTE = "note: "
-_JSON_STARTS = ("{", "[", '"' + _NOTE)
+_STATUS = "status: "
+_JSON_STARTS = ("{", "[", '"' + _NOTE, '"' + _STATUS)
 
 # The words of pkg/consumer's errors, and what they are called here.
 _TERMS = {
@@ -38,13 +39,14 @@ class ReadProcess:
 
         self.handled = 0  # what the next acknowledgement covers
         self._errors: list[str] = []  # the lines of the program's error message
+        self._status = 0  # stands in for the exit code, which reads as 0 if SIGCHLD is ignored
         self._needs_acks = needs_acks
         self._owner = os.getpid()
         # In a session of its own it outlives Ctrl-C, and saves its checkpoint.
         self._process = subprocess.Popen(
             [_binary.find(), "python", "read", *flags],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-            env=env, start_new_session=True, creationflags=_DETACHED)
+            env=dict(env or os.environ, _LOGBRAID_READ_STATUS="1"), start_new_session=True, creationflags=_DETACHED)
         assert self._process.stdin
         self._input = self._process.stdin
         self._output: Any = self._process.stdout
@@ -58,8 +60,9 @@ class ReadProcess:
                 self._process.wait()
         finally:
             self._stop()
-        if exc_type is None and self._process.returncode:
-            raise self._error()
+        code = self._process.returncode or self._status
+        if exc_type is None and code:
+            raise self._error(code)
 
     def blocks(self) -> Iterator[Iterable[object]]:
         """Yield the lines that have arrived, decoded in one call: that is faster, and records share their keys."""
@@ -73,13 +76,15 @@ class ReadProcess:
             except ValueError:  # an error message is among them, or the program was killed within a line
                 *lines, rest = text.split("\n")
                 yield (json.loads(line) if line.startswith(_JSON_STARTS) else line.rstrip() for line in lines)
-                items = [rest] if rest else []
+                items = [rest] if rest and not rest.startswith(_JSON_STARTS) else []
             yield items
 
     def handle_text(self, text: str) -> None:
-        """Print a note, or keep a line of the error message."""
+        """Print a note, or keep a status or a line of the error message."""
         if text.startswith(_NOTE):
             _notice.once(text[len(_NOTE):])
+        elif text.startswith(_STATUS):
+            self._status = int(text[len(_STATUS):])
         else:
             self._errors.append(text)
 
@@ -107,9 +112,9 @@ class ReadProcess:
         self._output.close()
         self._process.wait()
 
-    def _error(self) -> Exception:
-        code = self._process.returncode
+    def _error(self, code: int) -> Exception:
         message = "\n".join(self._errors).replace("logbraid: ", "", 1)
         for theirs, ours in _TERMS.items():
             message = message.replace(theirs, ours, 1)
-        return (ValueError if code == 2 else OSError)(message or f"logbraid ended with {code}")
+        message = message or f"logbraid ended with {code} before the end of the log"
+        return (ValueError if code == 2 else OSError)(message)

@@ -3,6 +3,7 @@ package reader
 import (
 	"context"
 	"net/http"
+	"os"
 	"slices"
 	"sync"
 
@@ -20,6 +21,15 @@ func Open(paths ...string) (*Log, error) { return openLog(paths, false) }
 // OpenWithPipes is Open for a command that opens its log once. A path may also be [Stdin] or a named pipe. The Log caches
 // index summaries between requests.
 func OpenWithPipes(paths ...string) (*Log, error) { return openLog(paths, true) }
+
+// MayNeverEnd reports whether a path of [OpenWithPipes] is a pipe or a terminal. Standard input may also be a plain file.
+func MayNeverEnd(path string) bool {
+	if path != Stdin {
+		return external.IsPipe(path)
+	}
+	info, err := os.Stdin.Stat()
+	return err != nil || !info.Mode().IsRegular()
+}
 
 // openLog decides the kind of each source.
 func openLog(paths []string, once bool) (*Log, error) {

@@ -17,7 +17,7 @@ func TestSignalAfterClosedOutputIsCaught(t *testing.T) {
 		r, w, err := os.Pipe()
 		testutil.Must(t, err)
 		r.Close()
-		err = UntilInterrupted(t.Context(), w, func(ctx context.Context) error {
+		err = untilInterrupted(t.Context(), w, func(ctx context.Context) error {
 			<-ctx.Done()
 			runtime.LockOSThread() // a signal to its own thread is handled before the call returns
 			defer runtime.UnlockOSThread()

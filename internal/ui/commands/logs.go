@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -32,6 +33,8 @@ type logsFlags struct {
 	retry                retryFlag
 	sorting              sortFlags
 	logsSettings
+
+	endless atomic.Bool // a signal is the normal end of this read
 }
 
 type logsSettings struct {
@@ -91,7 +94,8 @@ records that the stream still has.`,
 			Color: color.enableIfWanted(c.OutOrStdout()),
 			Zone:  l.zone,
 		})
-		return cli.UntilInterrupted(c.Context(), c.OutOrStdout(), func(ctx context.Context) error {
+		read := cli.Read{Stdout: c.OutOrStdout(), Stderr: c.ErrOrStderr(), Endless: l.endless.Load}
+		return read.Run(c.Context(), func(ctx context.Context) error {
 			return errors.Join(l.show(ctx, fs, args, out), out.Flush())
 		})
 	}
@@ -152,6 +156,8 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	if len(files) == 0 {
 		files = dirs
 	}
+	relaysPipe := slices.ContainsFunc(files, reader.MayNeverEnd) && !fs.Changed("tail") && !fs.Changed("sort")
+	l.endless.Store((l.follow || relaysPipe) && !l.untilEnd)
 	log, openErr := reader.OpenWithPipes(files...)
 	out.UseDerivedFields(req.Filter.Derived)
 	if err := out.PrintNotes(l.overrideNotes...); err != nil {
@@ -159,6 +165,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	}
 	fallBackToNATS := errors.Is(openErr, reader.ErrNoLog) && l.Consumer.NATS.URL != "" && !explicitPaths
 	if fs.Changed("nats-url") || fallBackToNATS {
+		l.endless.Store(true)
 		l.prepareNATS(&problems, req.Filter)
 		if l.group != "" {
 			problems.Add("--group", l.group, "needs the log's files, and cannot be combined with --nats-url", "")

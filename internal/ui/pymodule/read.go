@@ -27,6 +27,9 @@ import (
 // acknowledgements before it sends the signal, but a forked child may keep the pipe open.
 const lastAcksTimeout = 250 * time.Millisecond
 
+// statusVariable asks for status lines. It is no flag, because an older program would refuse that.
+const statusVariable = "_LOGBRAID_READ_STATUS"
+
 // readOptions are the arguments of logbraid.read and logbraid.read_batches.
 type readOptions struct {
 	consumer.Config
@@ -48,6 +51,9 @@ type readOptions struct {
 // Windows has no signal for that. It also ends a read over NATS, even one that still waits for its server.
 //
 // With --batch-size, the line ["batch", ""] ends a batch, and one byte of input acknowledges all of it. EOF ends the read.
+//
+// If the module sets statusVariable, the line "status: CODE" gives the exit code to assume if no such line follows. A process
+// that ignores SIGCHLD, or reaps all its children, cannot get the real one.
 func newReadCommand() *cobra.Command {
 	c := &cobra.Command{Use: "read", Short: "Write the records of a log", Args: cli.NoArgs}
 	var o readOptions
@@ -69,13 +75,37 @@ func newReadCommand() *cobra.Command {
 	fs.DurationVar(&o.batchWait, "batch-wait", time.Second, "how long a partial batch waits for more records")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		guard.Disable() // a wrong answer is worse than a crash
+		reportStatus := statusReporterFromEnv(c.OutOrStdout())
 		if err := o.completeFromEnv(); err != nil {
+			reportStatus(cli.ExitUsage)
 			return &cli.ExitError{Code: cli.ExitUsage, Err: err}
 		}
-		return o.read(c.Context(), c.InOrStdin(), c.OutOrStdout())
+		if !o.isEndless() {
+			reportStatus(cli.ExitFailure)
+		}
+		err := o.read(c.Context(), c.InOrStdin(), c.OutOrStdout())
+		// Neither case applies after a signal, when the pipe may be full.
+		switch {
+		case err == nil && !o.isEndless():
+			reportStatus(0)
+		case err != nil && o.isEndless():
+			reportStatus(cli.ExitFailure)
+		}
+		return err
 	}
 	return c
 }
+
+// statusReporterFromEnv returns a function that writes a status line, if the module has asked for those.
+func statusReporterFromEnv(stdout io.Writer) func(code int) {
+	if os.Getenv(statusVariable) == "" {
+		stdout = io.Discard
+	}
+	return func(code int) { fmt.Fprintf(stdout, "\"status: %d\"\n", code) }
+}
+
+// isEndless reports whether a signal is the normal end of the read.
+func (o *readOptions) isEndless() bool { return o.overNATS || o.Follow && !o.UntilEnd }
 
 // completeFromEnv fills in the rest of the Config and validates it. Only a read over NATS uses the settings.
 func (o *readOptions) completeFromEnv() (err error) {
@@ -147,7 +177,9 @@ func (o *readOptions) read(ctx context.Context, stdin io.Reader, stdout io.Write
 	if err != nil {
 		return errors.Join(err, out.flush())
 	}
-	err = cli.UntilInterrupted(ctx, stdout, func(ctx context.Context) error {
+	// The module words the message. Ours would share the pipe with the records, and might land within one.
+	read := cli.Read{Stdout: stdout, Stderr: io.Discard, Endless: o.isEndless}
+	err = read.Run(ctx, func(ctx context.Context) error {
 		context.AfterFunc(ctx, func() { time.AfterFunc(lastAcksTimeout, window.End) })
 		err := o.writeRecords(ctx, log, out, window)
 		window.Wait()
