@@ -92,7 +92,7 @@ func TestFollowExternalFile(t *testing.T) {
 		testutil.AppendFile(l.t, l.path, externalLines(6, 7))
 		want("2 3 4 5 6 7")
 		testutil.WriteFile(l.t, l.path, externalLines(8))
-		want("2 3 4 5 6 7 8")
+		want("2 3 4 5 6 7 " + l.path + " was truncated, and no copy was found; any lines that were not yet read are missing 8")
 	})
 }
 

@@ -15,7 +15,6 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/parse"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/logfile"
-	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
@@ -60,61 +59,61 @@ func startsWithNativeRecord(in *layout.LineReader) (ours, empty bool) {
 
 // readFiles reads a log's rotated files and then its active file. A follower continues across rotations.
 func (r *externalReader) readFiles(ctx context.Context, path string) error {
+	if _, compressed := (logfile.File{File: layout.File{Path: path}}).Stat(); compressed {
+		r.Wait = nil // it cannot grow
+	}
+	if r.Wait != nil {
+		return (&follower{externalReader: r, path: path}).run(ctx)
+	}
 	all, done, err := logfile.List(path)
-	if err != nil {
-		return err
-	}
+	defer done()
 	for i := 0; err == nil && i < len(all); i++ {
-		err = r.readFile(ctx, all[i], 0)
-	}
-	done()
-	for rotations := 1; err == nil && r.Wait != nil; rotations++ {
-		if f, openErr := os.Open(path); openErr == nil {
-			err = r.readFile(ctx, logfile.File{File: layout.File{Path: path, ActiveHandle: f}}, rotations)
-			f.Close()
-		} else {
-			err = r.pause(source.PollEvery)
-		}
+		err = r.readFile(ctx, r.newFile(all[i], all[i].Path, 0))
 	}
 	return err
 }
 
-func (r *externalReader) readFile(ctx context.Context, p logfile.File, rotations int) error {
-	text, done, err := p.OpenText()
-	if errors.Is(err, logfile.ErrDamaged) || errors.Is(err, os.ErrNotExist) {
-		return r.ShowNote("records are missing here: " + err.Error())
-	} else if err != nil {
-		return err
-	}
-	defer done()
-	f := &externalFile{File: p, text: text, modTime: time.Now(), buf: make([]byte, readSize)}
+// newFile returns the state for reading p. The other arguments give its records their worker and run.
+func (r *externalReader) newFile(p logfile.File, path string, rotations int) *externalFile {
+	f := &externalFile{File: p, modTime: time.Now(), buf: make([]byte, readSize)}
 	if info, err := os.Stat(p.Path); err == nil {
 		f.modTime = info.ModTime()
 	}
-	f.parser = newExternalParser(filepath.Base(p.Path), fileRunID(p.Path, rotations), func() time.Time { return f.modTime },
-		func(line []byte) { r.emitRecord(f.parser, p.Path, line) })
-	if _, compressed := p.Stat(); compressed && p.ActiveHandle != nil {
-		r.Wait = nil // the user named a compressed file, which cannot grow
+	run := fileRunID(path, rotations)
+	f.parser = newExternalParser(filepath.Base(path), run, func() time.Time { return f.modTime }, func(line []byte) {
+		r.emitRecord(f.parser, p.Path, line)
+	})
+	return f
+}
+
+// readFile opens f, and parses what follows the text that was already read.
+func (r *externalReader) readFile(ctx context.Context, f *externalFile) error {
+	text, done, err := f.OpenText()
+	if err != nil {
+		return r.finishFile(f, err)
 	}
-	err = r.feed(ctx, f)
-	if err == nil && f.zip.isZip {
-		err = r.ShowNote(f.zip.note(p.Path))
+	defer done()
+	if _, err := io.CopyN(io.Discard, text, f.bytesRead); err != nil {
+		return r.finishFile(f, f.wrapReadError(err))
 	}
-	if err == nil && p.ActiveHandle != nil && r.Wait != nil {
-		err = r.follow(ctx, f)
-	}
-	if err != nil && !errors.Is(err, logfile.ErrDamaged) {
+	f.text = text
+	return r.finishFile(f, r.feedFirst(ctx, f))
+}
+
+// finishFile shows the last record of f and the notes on it. err is the error that ended the reading, if any.
+func (r *externalReader) finishFile(f *externalFile, err error) error {
+	if err != nil && !errors.Is(err, logfile.ErrDamaged) && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	f.parser.End()
-	r.reportNULs(f.parser, p.Path)
+	r.reportNULs(f.parser, f.Path)
 	switch {
 	case r.err != nil:
 		return r.err
 	case err != nil:
 		return r.ShowNote("records are missing here: " + err.Error())
 	case f.bytesRead > 0 && !f.zip.isZip && !f.parser.HasTimestamp():
-		return r.ShowNote("no time was recognised in " + p.Path + "; its records get the file's modification time")
+		return r.ShowNote("no time was recognised in " + f.Path + "; its records get the file's modification time")
 	}
 	return nil
 }
@@ -136,6 +135,14 @@ type externalFile struct {
 	buf       []byte
 }
 
+// feedFirst is feed for a file that was just opened, and may turn out to be a zip archive.
+func (r *externalReader) feedFirst(ctx context.Context, f *externalFile) error {
+	if err := r.feed(ctx, f); err != nil || !f.zip.isZip {
+		return err
+	}
+	return r.ShowNote(f.zip.note(f.Path))
+}
+
 // feed parses the file up to its current end.
 func (r *externalReader) feed(ctx context.Context, f *externalFile) error {
 	size := f.EstimateTextSize()
@@ -146,37 +153,21 @@ func (r *externalReader) feed(ctx context.Context, f *externalFile) error {
 		if r.Progress != nil {
 			r.Progress(min(f.bytesRead, size), size)
 		}
-		var pathErr *os.PathError
-		switch {
-		case err == io.EOF:
-			return r.err
-		case errors.As(err, &pathErr):
-			return fmt.Errorf("read the log: %w", err)
-		case err != nil:
-			return fmt.Errorf("%s %w (%v)", f.Path, logfile.ErrDamaged, err)
+		if err != nil {
+			return cmp.Or(r.err, f.wrapReadError(err))
 		}
 	}
 	return cmp.Or(r.err, ctx.Err())
 }
 
-// follow polls the file until it is truncated or another file takes its name.
-func (r *externalReader) follow(ctx context.Context, f *externalFile) error {
-	for before, replaced := f.bytesRead, false; !replaced; {
-		f.parser.StopBuffering()
-		if f.bytesRead == before { // flush only when idle, since a stack trace may be half written
-			f.parser.Flush()
-		}
-		if err := r.pause(source.PollEvery); err != nil {
-			return err
-		}
-		_, statErr := os.Stat(f.Path)
-		// Check before reading, so that the read below includes the last writes.
-		replaced = statErr == nil && !layout.SameFile(f.Path, f.ActiveHandle) || f.Size() < f.bytesRead
-		before = f.bytesRead
-		f.modTime = time.Now()
-		if err := r.feed(ctx, f); err != nil {
-			return err
-		}
+// wrapReadError marks the errors of a decompressor as damage. It returns nil for io.EOF.
+func (f *externalFile) wrapReadError(err error) error {
+	var pathErr *os.PathError
+	switch {
+	case err == io.EOF:
+		return nil
+	case errors.As(err, &pathErr):
+		return fmt.Errorf("read the log: %w", err)
 	}
-	return nil
+	return fmt.Errorf("%s %w (%v)", f.Path, logfile.ErrDamaged, err)
 }

@@ -1,0 +1,189 @@
+//go:build unix
+
+package reader
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/query/source"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+// A rotatingLog is another program's log with a follower, in virtual time. The follower runs only during expect.
+type rotatingLog struct {
+	t         *testing.T
+	path      string
+	rotations int
+	lines     int
+	got, want []string
+}
+
+func runWithRotatingLog(t *testing.T, name string, test func(*rotatingLog)) {
+	t.Run(name, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) { test(&rotatingLog{t: t, path: filepath.Join(t.TempDir(), "web.log")}) })
+	})
+}
+
+// follow starts a follower at the end of the log.
+func (l *rotatingLog) follow() {
+	ctx, stop := context.WithCancel(l.t.Context())
+	l.t.Cleanup(stop)
+	log := open(l.t, l.path)
+	go func() { _ = log.Follow(ctx, Request{Last: -1}, numbersInto(&l.got), func() error { return nil }) }()
+	time.Sleep(source.PollEvery / 3)
+	l.want = nil
+	l.expect()
+}
+
+// write appends the next line to the file with this suffix.
+func (l *rotatingLog) write(suffix string) {
+	l.lines++
+	l.want = append(l.want, fmt.Sprint(l.lines))
+	testutil.AppendFile(l.t, l.path+suffix, externalLines(l.lines))
+	l.touch(suffix)
+}
+
+// touch sets a modification time that rises with each line, which the file system's clock is too coarse for.
+func (l *rotatingLog) touch(suffix string) {
+	at := time.Unix(int64(1e9+l.lines), 0)
+	testutil.Must(l.t, os.Chtimes(l.path+suffix, at, at))
+}
+
+func (l *rotatingLog) rename(suffix string) { testutil.Must(l.t, os.Rename(l.path, l.path+suffix)) }
+
+func (l *rotatingLog) truncate() {
+	testutil.WriteFile(l.t, l.path, "")
+	l.touch("")
+}
+
+func (l *rotatingLog) copyTo(suffix string) {
+	text := testutil.ReadFile(l.t, l.path)
+	if strings.HasSuffix(suffix, ".gz") {
+		text = testutil.Gzip(text)
+	}
+	testutil.WriteFile(l.t, l.path+suffix, text)
+	l.touch(suffix)
+}
+
+// nextSuffix formats the number of the next rotation.
+func (l *rotatingLog) nextSuffix(format string) string {
+	l.rotations++
+	return fmt.Sprintf(format, l.rotations)
+}
+
+// shift renumbers the backups as logrotate does, and returns the suffix that is then free.
+func (l *rotatingLog) shift(ext string) string {
+	for n := l.rotations; n > 0; n-- {
+		testutil.Must(l.t, os.Rename(fmt.Sprint(l.path, ".", n, ext), fmt.Sprint(l.path, ".", n+1, ext)))
+	}
+	l.rotations++
+	return ".1" + ext
+}
+
+func (l *rotatingLog) expect() {
+	l.t.Helper()
+	time.Sleep(4 * source.PollEvery)
+	synctest.Wait()
+	if got := strings.ReplaceAll(fmt.Sprint(l.got), l.path, "FILE"); got != fmt.Sprint(l.want) {
+		l.t.Fatalf("got %s, want %s", got, l.want)
+	}
+}
+
+func TestExternalFollowerReadsEachLineOnce(t *testing.T) {
+	for name, rotate := range map[string]func(*rotatingLog){
+		"descending":        func(l *rotatingLog) { l.rename(l.shift("")) },
+		"ascending":         func(l *rotatingLog) { l.rename(l.nextSuffix(".%d")) },
+		"epoch":             func(l *rotatingLog) { l.rename(l.nextSuffix(".18000000%02d")) },
+		"date and index":    func(l *rotatingLog) { l.rename(l.nextSuffix(".2026-01-01.%d")) },
+		"copytruncate":      func(l *rotatingLog) { l.copyTo(l.shift("")) },
+		"copytruncate gzip": func(l *rotatingLog) { l.copyTo(l.shift(".gz")) },
+		"ring": func(l *rotatingLog) {
+			l.rotations %= 4
+			l.rename(l.nextSuffix(".%d"))
+		},
+		"gzip": func(l *rotatingLog) {
+			l.copyTo(l.nextSuffix("-202601%02d.gz"))
+			testutil.Must(l.t, os.Remove(l.path))
+		},
+	} {
+		runWithRotatingLog(t, name, func(l *rotatingLog) {
+			// w writes, r rotates, f starts the follower, and a space lets it run.
+			for _, step := range "wrwrwf rw wrwww wrwrwrw r w wrwr wrwrw w " {
+				switch step {
+				case 'w':
+					l.write("")
+				case 'r':
+					rotate(l)
+					l.truncate()
+				case 'f':
+					l.follow()
+				default:
+					l.expect()
+				}
+			}
+		})
+	}
+	runWithRotatingLog(t, "same first line", func(l *rotatingLog) {
+		l.write("")
+		l.follow()
+		for range 2 {
+			for range 3 {
+				l.rename(l.shift(""))
+				testutil.WriteFile(l.t, l.path, externalLines(0))
+				l.want = append(l.want, "0")
+				l.write("")
+			}
+			l.expect()
+		}
+	})
+	runWithRotatingLog(t, "writers reopen late", func(l *rotatingLog) {
+		l.write("")
+		l.follow()
+		l.rename(l.shift(""))
+		l.truncate()
+		time.Sleep(2 * time.Minute)
+		for _, suffix := range []string{".1", "", ".1", ""} {
+			l.write(suffix)
+			l.expect()
+		}
+		l.rename(l.shift(""))
+		l.write("")
+		l.expect()
+	})
+}
+
+func TestExternalFollowerReportsWhatItMayHaveMissed(t *testing.T) {
+	runWithRotatingLog(t, "deleted backups", func(l *rotatingLog) {
+		l.write("")
+		l.follow()
+		for range 3 {
+			l.rename(".1")
+			l.write("")
+		}
+		l.want[0] = "records may be missing here: backups of FILE were deleted while the reader was behind"
+		l.expect()
+	})
+	runWithRotatingLog(t, "unrecognized names", func(l *rotatingLog) {
+		l.write("")
+		l.follow()
+		rotate := func() {
+			l.rename(l.nextSuffix(".%02d-01-2027"))
+			l.write("")
+		}
+		for range 2 {
+			rotate()
+			l.expect()
+		}
+		rotate()
+		rotate()
+		l.want[2] = "FILE was replaced, and no backup was recognised; if that happened more than once, records are missing"
+		l.expect()
+	})
+}
