@@ -47,7 +47,8 @@ type Activity struct {
 
 // A scanner reads the level, time and identity of log lines. Consecutive records mostly have the same second and run.
 type scanner struct {
-	trailer   jsonline.TrailerScanner
+	trailer   jsonline.Trailer // of the last line
+	trailers  jsonline.TrailerScanner
 	timestamp [jsonline.TimeLen]byte
 	second    int64 // of at
 }
@@ -55,7 +56,14 @@ type scanner struct {
 // scan returns a line's level, or 0 if it is not a record.
 func (s *scanner) scan(line []byte) record.Level {
 	level, _ := jsonline.ScanLevel(line)
-	if level == 0 || !s.trailer.Scan(line) {
+	if level == 0 {
+		return 0
+	}
+	if s.trailers.Scan(line) {
+		s.trailer = s.trailers.Trailer
+	} else if r, err := record.Parse(line); err == nil { // another program's record that names its own app or worker
+		s.trailer = jsonline.Trailer{App: []byte(r.App), Worker: []byte(r.Worker)}
+	} else {
 		return 0
 	}
 	at := [jsonline.TimeLen]byte(line[len(jsonline.HeadOpen):])
@@ -125,7 +133,7 @@ func (a *Activity) Add(line []byte) record.Level {
 	a.records++
 
 	w := a.lastWorker
-	if w == nil || w.Run != string(tail.Run) {
+	if w == nil || w.Run == "" || w.Run != string(tail.Run) {
 		w = a.findOrAddWorker(string(tail.App), string(tail.Worker))
 		w.Run, a.lastWorker = string(tail.Run), w
 		newJob := w.jobs.add(a.jobs.jobOf(w.Run))

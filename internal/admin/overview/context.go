@@ -35,6 +35,21 @@ func ReadRecordContext(ctx context.Context, log *reader.Log, ref reader.Ref, n i
 // the dead run, so its context is the last 2n records of the dead run instead. The same applies to the death of a job, and
 // to the death or task of one of the processes that share a run.
 func ReadContext(ctx context.Context, log *reader.Log, ref reader.Ref, n int) (RecordContext, error) {
+	return readContext(ctx, log, ref, n, nil)
+}
+
+// ReadExampleContext is ReadContext for a group's example, whose text tells it from other records of the same time.
+func ReadExampleContext(ctx context.Context, log *reader.Log, g *groups.Group, n int) (RecordContext, error) {
+	example := g.RefreshExample()
+	return readContext(ctx, log, g.ExampleRef(), n, func(line []byte) bool { return g.FormatExample(line) == example })
+}
+
+// readContext uses accept, which may be nil, to find a record that lacks a run or seq.
+func readContext(ctx context.Context, log *reader.Log, ref reader.Ref, n int, accept func([]byte) bool) (RecordContext, error) {
+	if ref.Run == "" || ref.Seq == 0 {
+		found, err := log.AroundUnnumbered(ctx, ref, n, accept)
+		return RecordContext{Records: found}, err
+	}
 	var found []reader.Result
 	err := log.Around(ctx, ref, n, func(f reader.Result) error {
 		f.Line = slices.Clone(f.Line)

@@ -33,9 +33,6 @@ func processAmongOthers(target reader.Result, neighbours []reader.Result) *Proce
 	if pid == nil || endsWholeRun || !slices.ContainsFunc(neighbours, hasOtherPID) {
 		return nil
 	}
-	if r, _ := record.Parse(target.Line); r.Seq == 0 {
-		return nil // another program's record; ReadHistory needs its place in a run
-	}
 	return &Process{target}
 }
 

@@ -53,6 +53,7 @@ type RunSpan struct {
 	Processes      []*RunSpan `json:"processes,omitempty"`     // of a pool, in the order of their first records
 	TotalProcesses int        `json:"all_processes,omitempty"` // including those omitted from Processes
 
+	key            string // in Timeline.runs
 	app, worker    string
 	job            string
 	minErrorGap    int64  // minimum distance between ErrorTimes
@@ -92,7 +93,8 @@ func (t *Timeline) Add(line []byte) {
 		return
 	}
 	run := t.lastRun
-	if end.Run != "" || run == nil || run.ID != string(t.trailer.Run) { // a death may have a run ID of its own, which must not get a bar
+	sameRun := run != nil && run.ID != "" && run.ID == string(t.trailer.Run)
+	if end.Run != "" || !sameRun { // a death may have a run ID of its own, which must not get a bar
 		run = t.findOrAddRun(cmp.Or(end.Run, string(t.trailer.Run)), string(t.trailer.App), string(t.trailer.Worker), at)
 	}
 	t.lastRun = run
@@ -127,7 +129,11 @@ func (t *Timeline) count(run *RunSpan, level record.Level, at int64) {
 }
 
 func (t *Timeline) findOrAddRun(id, app, worker string, at int64) *RunSpan {
-	if run := t.runs[id]; run != nil {
+	key := id
+	if id == "" { // another program's worker, which gets one bar
+		key = app + "\x00" + worker
+	}
+	if run := t.runs[key]; run != nil {
 		return run
 	}
 	if t.runs == nil {
@@ -135,14 +141,14 @@ func (t *Timeline) findOrAddRun(id, app, worker string, at int64) *RunSpan {
 	} else if len(t.runs) >= maxRunsKept {
 		t.evict()
 	}
-	t.runs[id] = &RunSpan{ID: id, First: at, Last: at, app: app, worker: worker, job: t.jobs.jobOf(id), minErrorGap: 1}
+	t.runs[key] = &RunSpan{ID: id, key: key, First: at, Last: at, app: app, worker: worker, job: t.jobs.jobOf(id), minErrorGap: 1}
 	job := wire.JobOf(id)
 	if _, several := t.onlyRunByJob[job]; several {
 		t.onlyRunByJob[job] = nil
 	} else if job != "" {
-		t.onlyRunByJob[job] = t.runs[id]
+		t.onlyRunByJob[job] = t.runs[key]
 	}
-	return t.runs[id]
+	return t.runs[key]
 }
 
 // byImportance sorts the least important runs first: those that did not fail, and among those the oldest.
@@ -157,7 +163,7 @@ func evictionCandidates[K comparable](runs map[K]*RunSpan) []*RunSpan {
 
 func (t *Timeline) evict() {
 	for _, run := range evictionCandidates(t.runs) {
-		delete(t.runs, run.ID)
+		delete(t.runs, run.key)
 		delete(t.onlyRunByJob, wire.JobOf(run.ID))
 		t.errorTimeCount -= len(run.ErrorTimes)
 		t.evictedRuns++
@@ -254,7 +260,7 @@ func (t *Timeline) pidOf(line []byte) int {
 }
 
 func (t *Timeline) findOrAddProcess(run *RunSpan, pid int, at int64) *RunSpan {
-	key := processKey{run.ID, pid}
+	key := processKey{run.key, pid}
 	if process := t.processes[key]; process != nil {
 		return process
 	}
@@ -262,12 +268,12 @@ func (t *Timeline) findOrAddProcess(run *RunSpan, pid int, at int64) *RunSpan {
 		t.processes = map[processKey]*RunSpan{}
 	} else if len(t.processes) >= maxRunsKept {
 		for _, old := range evictionCandidates(t.processes) {
-			delete(t.processes, processKey{old.ID, old.PID})
+			delete(t.processes, processKey{old.key, old.PID})
 			t.errorTimeCount -= len(old.ErrorTimes)
 		}
 	}
 	run.TotalProcesses++
-	t.processes[key] = &RunSpan{ID: run.ID, PID: pid, First: at, Last: at, minErrorGap: 1}
+	t.processes[key] = &RunSpan{ID: run.ID, key: run.key, PID: pid, First: at, Last: at, minErrorGap: 1}
 	return t.processes[key]
 }
 
@@ -275,14 +281,14 @@ func (t *Timeline) findOrAddProcess(run *RunSpan, pid int, at int64) *RunSpan {
 func (t *Timeline) attachProcesses() {
 	byRun := map[string][]*RunSpan{}
 	for _, process := range t.processes {
-		byRun[process.ID] = append(byRun[process.ID], process)
+		byRun[process.key] = append(byRun[process.key], process)
 	}
-	for id, run := range t.runs {
+	for key, run := range t.runs {
 		if !run.isPool() {
 			run.TotalProcesses = 0
 			continue
 		}
-		processes := byRun[id]
+		processes := byRun[key]
 		slices.SortFunc(processes, byImportance)
 		run.Processes = processes[max(0, len(processes)-maxProcessesShown):]
 		slices.SortFunc(run.Processes, func(a, b *RunSpan) int { return cmp.Or(cmp.Compare(a.First, b.First), cmp.Compare(a.PID, b.PID)) })

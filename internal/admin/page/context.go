@@ -25,7 +25,8 @@ func recordsAround(r *http.Request, log *reader.Log, req reader.Request) (any, e
 	v := r.URL.Query()
 	seq, seqErr := strconv.ParseUint(v.Get("seq"), 10, 64)
 	at, timeErr := time.Parse(time.RFC3339Nano, v.Get("time"))
-	if seqErr != nil || timeErr != nil || req.Filter.Run == "" {
+	lacksRun := req.Filter.Run == "" && seq > 0 // another program's record may have neither
+	if seqErr != nil || timeErr != nil || lacksRun {
 		return nil, errors.New("run, seq and time must identify a record")
 	}
 	around, err := overview.ReadContext(r.Context(), log, reader.Ref{Time: at, Run: req.Filter.Run, Seq: seq}, contextRecords)

@@ -19,6 +19,7 @@ type Emitter struct {
 	Cursor  source.Cursor // after the current line
 
 	FailsPrefilter bool // Result.FailsPrefilter of the current line
+	InRunOfRef     bool // the current line is context for Ref, although it may not name that run
 
 	contextBefore [][]byte // the last lines that were not shown, at most ContextRecords
 	evicted       int      // how many lines have left contextBefore unshown
@@ -105,7 +106,8 @@ func (e *Emitter) ProcessLine(line []byte) error {
 		}
 		return e.emitMatch(line)
 	}
-	if !e.Matcher.InScope(line) || !e.Seen.Add(line) {
+	inScope := e.InRunOfRef || e.Matcher.InScope(line)
+	if !inScope || !e.Seen.Add(line) {
 		return nil
 	}
 	match := e.matches(line)

@@ -1,9 +1,12 @@
 package reader
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"slices"
 
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/source"
 )
@@ -34,4 +37,39 @@ func (l *Log) Around(ctx context.Context, ref Ref, n int, show func(Result) erro
 		}
 	}
 	return nil
+}
+
+// AroundUnnumbered returns what [Log.Around] shows, for another program's record that lacks a run or seq. The candidates are the
+// records of ref.Time, as far as accept allows; it may be nil. Among them it takes the last of the most severe.
+func (l *Log) AroundUnnumbered(ctx context.Context, ref Ref, n int, accept func(line []byte) bool) ([]Result, error) {
+	at := ref.Time.UTC().Format(jsonline.TimeLayout)
+	var found []Result
+	var foundLevel int8
+	for _, s := range l.sources {
+		var recent []Result // the current record, and up to n before it
+		missingAfter := 0
+		out := source.Sink{Skipped: new(source.SkipCounts), Show: func(f Result) error {
+			if f.Line == nil {
+				return nil
+			}
+			current := Result{Line: bytes.Clone(f.Line)}
+			recent = append(recent[max(0, len(recent)-n):], current)
+			head, _ := jsonline.ScanHead(f.Line)
+			isCandidate := string(head.Time) == at && (accept == nil || accept(f.Line))
+			if isCandidate && head.Level >= foundLevel {
+				found = slices.Clone(recent)
+				found[len(found)-1].Match = true
+				foundLevel = head.Level
+				missingAfter = n
+			} else if missingAfter > 0 {
+				found = append(found, current)
+				missingAfter--
+			}
+			return nil
+		}}
+		if err := s.Read(ctx, Request{Filter: filter.Filter{Run: ref.Run}}, out); err != nil {
+			return nil, err
+		}
+	}
+	return found, nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/source/directory"
 	"github.com/logbraid/logbraid/internal/query/source/external"
 	"github.com/logbraid/logbraid/internal/query/source/remotelog"
+	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // Open finds the JSON log in each of the given directories. A path may also name a JSON file, even one that does not exist
@@ -62,11 +64,12 @@ func openLog(paths []string, once bool) (*Log, error) {
 	}
 	l := new(Log)
 	copies, notes := findTextCopies(files)
+	repeated := findRepeatedFiles(files)
 	for i, info := range files {
 		switch {
 		case info == source.Info{}:
 			l.sources = append(l.sources, opened[i]...)
-		case copies[info]:
+		case copies[info], repeated[info]:
 		case info.External:
 			file := external.NewFile(info)
 			l.sources = append(l.sources, file)
@@ -79,6 +82,36 @@ func openLog(paths []string, once bool) (*Log, error) {
 		l.jobIDs = new(sync.Map)
 	}
 	return l, nil
+}
+
+// findRepeatedFiles returns the files of other programs that are read through another path: by a second name, or as a backup
+// of a named file. A merge cannot drop all their records as duplicates, since those with an app or worker of their own get no seq.
+func findRepeatedFiles(files []source.Info) map[source.Info]bool {
+	repeated := map[source.Info]bool{}
+	byPath := map[string]source.Info{}
+	for _, info := range files {
+		path, err := filepath.Abs(info.Path)
+		if err != nil || !info.External {
+			continue
+		}
+		if _, named := byPath[path]; named {
+			repeated[info] = true
+		} else {
+			byPath[path] = info
+		}
+	}
+	for path, info := range byPath {
+		dir, name := filepath.Split(path)
+		backup, ok := layout.ParseRotated(name)
+		if !ok || backup.Temporary {
+			continue
+		}
+		// If the base is itself a backup, it may not be read as a log with backups of its own.
+		_, nested := layout.ParseRotated(backup.Base)
+		_, baseIsNamed := byPath[dir+backup.Base]
+		repeated[info] = baseIsNamed && !nested
+	}
+	return repeated
 }
 
 // A Located is a collector's log on this machine.

@@ -4,16 +4,17 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
 const contextRecords = 5 // on each side
 
-// showContext prints a record among its neighbours. If other processes logged some of those, the last records of its own
+// showContext prints a group's example among its neighbours. If other processes logged some of those, the last records of its own
 // follow, except in JSON, which has no headings to separate the two lists.
-func (l *lister) showContext(ctx context.Context, ref reader.Ref) error {
-	around, err := overview.ReadContext(ctx, l.log, ref, contextRecords)
+func (l *lister) showContext(ctx context.Context, g *groups.Group) error {
+	around, err := overview.ReadExampleContext(ctx, l.log, g, contextRecords)
 	if err != nil {
 		return err
 	}

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -59,7 +59,7 @@ func TestContextAddsRecordsOfOwnProcess(t *testing.T) {
 				}
 				return err
 			}}}
-			testutil.Must(t, l.showContext(t.Context(), reader.Ref{Run: "R", Seq: 48}))
+			testutil.Must(t, l.showContext(t.Context(), &groups.Group{Run: "R", Seq: 48}))
 			if got.String() != c.want {
 				t.Errorf("got\n%s\nwant\n%s", &got, c.want)
 			}
@@ -81,7 +81,12 @@ func TestContextWithoutSeqHasNoProcessList(t *testing.T) {
 		fmt.Fprintln(&got, r.Msg+f.Notice)
 		return nil
 	}}}
-	testutil.Must(t, l.showContext(t.Context(), reader.Ref{Time: time.Date(2026, 3, 10, 10, 0, 1, 0, time.UTC)}))
+	set := groups.NewSet(record.Warn)
+	testutil.Must(t, log.Read(t.Context(), reader.Request{}, func(f reader.Result) error {
+		set.Add(f.Line)
+		return nil
+	}))
+	testutil.Must(t, l.showContext(t.Context(), set.All()[0]))
 	if want := "step\nfailed\nstep\n"; got.String() != want {
 		t.Errorf("got\n%s\nwant\n%s", &got, want)
 	}

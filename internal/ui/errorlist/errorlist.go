@@ -326,7 +326,7 @@ func (l *lister) showGroup(ctx context.Context) error {
 			text.Printable(g.App), text.Printable(strings.Join(g.Workers, " ")), text.Printable(strings.Join(g.Runs, " ")),
 			fmt.Sprintf(program.RewriteCommands(`all its records: "logbraid logs --group %s" on the same log`), g.ID))
 	}
-	return l.showContext(ctx, g.ExampleRef())
+	return l.showContext(ctx, g)
 }
 
 // An appTracker detects whether a log has several apps besides logbraid's own.

@@ -81,6 +81,7 @@ func (r *externalReader) newFile(p logfile.File, path string, rotations int) *ex
 	}
 	run := fileRunID(path, rotations)
 	f.parser = newExternalParser(filepath.Base(path), run, func() time.Time { return f.modTime }, func(line []byte) {
+		r.InRunOfRef = r.isRunOfRef(run)
 		r.emitRecord(f.parser, p.Path, line)
 	})
 	return f

@@ -70,6 +70,7 @@ func (r *externalReader) readPipe(ctx context.Context, p *pipe) error {
 	} else if p.parser == nil {
 		p.start()
 	}
+	r.InRunOfRef = r.isRunOfRef(externalRunID(p.path))
 	tick := time.NewTicker(continuationWait)
 	defer tick.Stop()
 	for shown, quiet, due := 0, false, false; ; {

@@ -76,6 +76,10 @@ func (r *externalReader) emitRecord(parser *parse.FileParser, name string, line 
 	}
 }
 
+// isRunOfRef reports whether the request is for the context of a record of the file or pipe with this run. That context includes
+// the lines that have an app or worker of their own, and so got no run.
+func (r *externalReader) isRunOfRef(run string) bool { return r.Ref.Seq > 0 && r.Ref.Run == run }
+
 // reportNULs reports the NUL bytes that a parser has skipped in a source.
 func (r *externalReader) reportNULs(parser *parse.FileParser, name string) {
 	if n := parser.SkippedNULs(); n > 0 && r.err == nil {
