@@ -47,6 +47,7 @@ The default is the token of the job that runs this command, or else the master's
 			problems.Add("--address", *address, err.Error(), "node1:4222")
 		}
 		dir, loaded := loadDirSetting(c.Flags())
+		noteEarlierDirs(c)
 		if err := loaded.JoinProblems(problems.Err()); err != nil {
 			return err
 		}
@@ -55,7 +56,7 @@ The default is the token of the job that runs this command, or else the master's
 			if err := keys.RevokeAll(); err != nil {
 				return fmt.Errorf("%s: %w", dir, err)
 			}
-			fmt.Fprintln(c.ErrOrStderr(), program.Name()+": all earlier join tokens are revoked")
+			fmt.Fprintln(c.ErrOrStderr(), program.Name()+": all earlier join tokens are revoked in", dir)
 		}
 		token, err := exportTokenFromEnv(keys, *app)
 		switch {
@@ -104,8 +105,12 @@ the directory and survives restarts.`,
 	onlyToken := c.Flags().Bool("token", false, "print only the token")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		dir, loaded := loadDirSetting(c.Flags(), &s)
+		noteEarlierDirs(c)
 		if err := loaded.JoinProblems(); err != nil {
 			return err
+		}
+		if *onlyToken {
+			noteIgnoredFlags(c, "--token prints only the token", "endpoint")
 		}
 		endpoint, token, err := otlpin.Endpoint(dir, s.Token)
 		if err != nil {

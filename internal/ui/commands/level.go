@@ -43,11 +43,14 @@ its output, unless it uses the Go publisher or the Python module.`,
 	addControlFlags(fs)
 	_ = fs.MarkHidden("http") // the HTTP address is read-only
 	c.RunE = func(c *cobra.Command, args []string) error {
-		client, err := controlClient(fs)
+		client, err := controlClient(c)
 		if err != nil {
 			return err
 		}
 		defer client.Close()
+		if client.Dir != "" {
+			noteEarlierDirs(c)
+		}
 		change.Levels = args[0]
 		if err := change.Validate(); err != nil {
 			return &cli.ExitError{Code: cli.ExitUsage, Err: err}
@@ -74,7 +77,8 @@ func addControlFlags(fs *pflag.FlagSet) { addDirFlag(fs, new(controlSettings)) }
 
 // controlClient returns a client for the transport that a flag selects. The default is the log directory's socket, with the
 // HTTP address from the environment as a fallback.
-func controlClient(fs *pflag.FlagSet) (*control.Client, error) {
+func controlClient(c *cobra.Command) (*control.Client, error) {
+	fs := c.Flags()
 	var s controlSettings
 	dir, loaded := loadDirSetting(fs, &s)
 	address, addressErr := page.NormalizeAddress(s.HTTP)
@@ -88,10 +92,13 @@ func controlClient(fs *pflag.FlagSet) (*control.Client, error) {
 	}
 	switch {
 	case fs.Changed("nats-url") || fs.Changed("nats-url-file"):
+		noteIgnoredFlags(c, "the request goes over NATS", "dir", "http")
 		s.Consumer.NATS.Join, s.Consumer.NATS.JoinFile = "", "" // an exported token is for workers
 		return &control.Client{NATS: &s.Consumer}, nil
 	case fs.Changed("http") && address != "":
+		noteIgnoredFlags(c, "the request goes to --http", append(natsFlags(), "dir")...)
 		return &control.Client{HTTPAddress: address}, nil
 	}
+	noteIgnoredFlags(c, "it needs --nats-url", natsFlags()...)
 	return &control.Client{Dir: dir, HTTPAddress: address}, nil
 }

@@ -96,7 +96,7 @@ records that the stream still has.`,
 		})
 		read := cli.Read{Stdout: c.OutOrStdout(), Stderr: c.ErrOrStderr(), Endless: l.endless.Load}
 		return read.Run(c.Context(), func(ctx context.Context) error {
-			return errors.Join(l.show(ctx, fs, args, out), out.Flush())
+			return errors.Join(l.show(ctx, c, args, out), out.Flush())
 		})
 	}
 	return c
@@ -148,14 +148,13 @@ func (l *logsFlags) buildRequest(fs *pflag.FlagSet, problems *problem.List) read
 	return req
 }
 
-func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string, out *records.Printer) error {
+func (l *logsFlags) show(ctx context.Context, c *cobra.Command, args []string, out *records.Printer) error {
+	fs := c.Flags()
 	dirs, loaded := loadDirsSetting(fs, &l.logsSettings)
 	var problems problem.List
 	req := l.buildRequest(fs, &problems)
-	explicitPaths := len(files) > 0 || fs.Changed("dir")
-	if len(files) == 0 {
-		files = dirs
-	}
+	explicitPaths := len(args) > 0 || fs.Changed("dir")
+	files := argsOrDirs(c, args, dirs)
 	relaysPipe := slices.ContainsFunc(files, reader.MayNeverEnd) && !fs.Changed("tail") && !fs.Changed("sort")
 	l.endless.Store((l.follow || relaysPipe) && !l.untilEnd)
 	log, openErr := reader.OpenWithPipes(files...)
@@ -163,9 +162,13 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	if err := out.PrintNotes(l.overrideNotes...); err != nil {
 		return err
 	}
-	fallBackToNATS := errors.Is(openErr, reader.ErrNoLog) && l.Consumer.NATS.URL != "" && !explicitPaths
+	hasServer := l.Consumer.NATS.URL != "" || fs.Changed("nats-url-file")
+	fallBackToNATS := errors.Is(openErr, reader.ErrNoLog) && hasServer && !explicitPaths
 	if fs.Changed("nats-url") || fallBackToNATS {
 		l.endless.Store(true)
+		if explicitPaths {
+			noteIgnoredLogs(c, files, nil, "--nats-url reads from the server")
+		}
 		l.prepareNATS(&problems, req.Filter)
 		if l.group != "" {
 			problems.Add("--group", l.group, "needs the log's files, and cannot be combined with --nats-url", "")
@@ -182,6 +185,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	} else if openErr != nil {
 		return openErr
 	}
+	noteIgnoredFlags(c, "the log's files are read; to read from a server, use --nats-url", natsFlags()...)
 	if err := out.PrintNotes(log.Notes(req.Filter)...); err != nil {
 		return err
 	}

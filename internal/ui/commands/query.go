@@ -192,10 +192,7 @@ func (f *tableFlags) openLog(c *cobra.Command, otherErr error) (*reader.Log, rea
 		return nil, req, err
 	}
 	printNotes(c.ErrOrStderr(), f.overrideNotes...)
-	if len(f.files) > 0 {
-		dirs = f.files
-	}
-	log, err := openLog(dirs, req.Filter, c.ErrOrStderr())
+	log, err := openLog(argsOrDirs(c, f.files, dirs), req.Filter, c.ErrOrStderr())
 	return log, req, err
 }
 

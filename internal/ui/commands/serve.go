@@ -43,9 +43,7 @@ Given the URLs of several collectors' pages, it is the page of their whole log.`
 	flag.Usage = "Where to listen; a port alone listens on loopback only, and 0 picks a free one [$LOGBRAID_HTTP]"
 	c.RunE = func(c *cobra.Command, args []string) error {
 		dirs, loaded := loadDirsSetting(fs, &s)
-		if len(args) > 0 {
-			dirs = expandPatterns(args)
-		}
+		dirs = argsOrDirs(c, expandPatterns(args), dirs)
 		address, addressErr := page.NormalizeAddress(s.HTTP)
 		token, tokenErr := s.Token.Resolve()
 		if err := loaded.JoinProblems(addressErr, tokenErr); err != nil {
@@ -96,6 +94,7 @@ it survives restarts.`,
 	addDirFlag(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		dir, loaded := loadDirSetting(c.Flags())
+		noteEarlierDirs(c)
 		if err := loaded.JoinProblems(); err != nil {
 			return err
 		}

@@ -92,7 +92,7 @@ needs no settings of its own.`,
 
 // forEachClient calls request with a client for each collector, or set of collectors, that the flags select.
 func forEachClient(c *cobra.Command, request func(context.Context, *control.Client) error) error {
-	client, err := controlClient(c.Flags())
+	client, err := controlClient(c)
 	if err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ error, n to the next, f to the live log, and escape back. q quits.`,
 	addControlFlags(c.Flags())
 	c.Flags().Lookup("dir").Usage = "The log directory. Several are shown as one log. [$LOGBRAID_DIR]"
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		client, err := controlClient(c.Flags())
+		client, err := controlClient(c)
 		if err != nil {
 			return err
 		}

@@ -95,7 +95,7 @@ func fetchTasks(c *cobra.Command, fs *pflag.FlagSet) (control.TaskList, error) {
 		}
 		return overview.Tasks(c.Context(), dirs, 0)
 	}
-	client, err := controlClient(fs)
+	client, err := controlClient(c)
 	if err != nil {
 		return control.TaskList{}, err
 	}
