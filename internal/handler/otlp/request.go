@@ -151,13 +151,13 @@ func (r *request) addFields(line []byte) {
 }
 
 // errFieldOf returns the string field "err", which logr and many slog users use for the error. It returns nil if the record
-// also has an "error" or "exception.message" field.
+// also has an "error" or "exception.message" field, or if the string is "<nil>".
 func errFieldOf(fields []pair) (cause []byte) {
 	for _, f := range fields {
 		switch key := string(f.key); {
 		case key == "error", key == conventionalNames["error"]:
 			return nil
-		case key == "err" && f.value[0] == '"':
+		case key == "err" && f.value[0] == '"' && jsonline.Text(f.value) != "<nil>":
 			cause = f.value
 		}
 	}

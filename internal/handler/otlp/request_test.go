@@ -121,7 +121,12 @@ func TestAttributeKeysAndSizesAreSanitized(t *testing.T) {
 }
 
 func TestErrFieldMapsToExceptionMessage(t *testing.T) {
-	for fields, want := range map[string]string{`"err":"cause"`: "cause", `"err":"other","error":"cause"`: "cause", `"err":null`: ""} {
+	for fields, want := range map[string]string{
+		`"err":"cause"`:                 "cause",
+		`"err":"other","error":"cause"`: "cause",
+		`"err":null`:                    "",
+		`"err":"<nil>"`:                 "",
+	} {
 		var r request
 		r.add([]byte(`{"time":"2026-11-21T10:00:00.123456789Z","level":"error","logger":"","msg":"m",` + fields +
 			`,"app":"etl","worker":"w3","run":"4FK7XQ2LMP","seq":1}`))
