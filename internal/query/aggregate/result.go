@@ -113,7 +113,7 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 		hints,
 		havingNotes,
 		unfilled,
-		[]string{g.sortNote},
+		[]string{g.sortNote, g.sameNameNote()},
 	)
 	for _, note := range allNotes {
 		if note != "" && !slices.Contains(r.Notes, note) {
@@ -159,4 +159,12 @@ func (q *Query) rowObject(row []json.RawMessage) (object []byte) {
 	}
 	object[0] = '{'
 	return append(object, '}')
+}
+
+// sameNameNote returns a warning if both a key and a function are named count, or "". A JSON parser keeps only one of them.
+func (q *Query) sameNameNote() string {
+	if !slices.Contains(q.columns[:q.numKeys], "count") || !slices.Contains(q.columns[q.numKeys:q.numVisible], "count") {
+		return ""
+	}
+	return `two columns are named count; write the function as "count()" to tell them apart`
 }
