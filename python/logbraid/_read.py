@@ -130,6 +130,7 @@ def _invocation(dir: _Path | Iterable[_Path], *, filter: str, follow: bool, dura
         raise ValueError("dir is empty")
     for path in dirs:
         _check_source(path, url, group, job=job, until_end=until_end or None, state_dir=state_dir)
+    _warn_of_types(filter, since)
     sources, env = _source_flags(dirs)
     flags = [*sources, f"--filter={filter or ''}", f"--follow={bool(follow)}",
              f"--durable={durable or ''}", *_selection(columns, since, job, until_end)]
@@ -138,6 +139,14 @@ def _invocation(dir: _Path | Iterable[_Path], *, filter: str, follow: bool, dura
     if state_dir is not None:
         flags.append(f"--state-dir={os.fspath(state_dir)}")
     return flags, _environment(url) if url else env
+
+
+def _warn_of_types(filter: object, since: object) -> None:
+    """Warn of arguments whose text is accepted, but selects other records than were meant."""
+    if filter and isinstance(filter, (dict, list, tuple, set, bytes)):
+        warnings.warn(f'filter takes an expression such as "count=7", not {type(filter).__name__}', stacklevel=4)
+    if since == 0:
+        warnings.warn("since=0 means from now on; use since=None for the whole log", stacklevel=4)
 
 
 def _retry_flags(retry_for: Any) -> list[str]:

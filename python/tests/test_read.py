@@ -1,6 +1,7 @@
 """The arguments of read_batches. The tests that read a log are in tests/programs."""
 import datetime
 import inspect
+import warnings
 
 import pytest
 
@@ -30,3 +31,14 @@ def test_read_batches_refuses(name, value):
 ])
 def test_retry_for(value, flags):
     assert _retry_flags(value) == flags
+
+
+@pytest.mark.parametrize("name, value, warns", [
+    ("filter", {"count": 7}, True), ("filter", ["a=1"], True), ("since", 0, True),
+    ("filter", "count=7", False), ("filter", None, False), ("since", datetime.timedelta(0), False),
+])
+def test_misleading_type_gives_a_warning(name, value, warns):
+    with warnings.catch_warnings(record=True) as caught, pytest.raises(ValueError, match="^size"):
+        warnings.simplefilter("always")
+        next(logbraid.read_batches(size=0, **{name: value}))  # the size ends it before it starts a program
+    assert [warning.filename for warning in caught] == [__file__] * warns
