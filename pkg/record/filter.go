@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 )
 
 // A Filter selects the records for a handler or a consumer: those that pass all four parts. The zero value passes
@@ -99,11 +100,16 @@ func matchGlob(pattern, name string) bool {
 		case p < len(pattern) && pattern[p] == '*':
 			star, starEnd = p, n
 			p++
-		case p < len(pattern) && (pattern[p] == '?' || pattern[p] == name[n]):
+		case p < len(pattern) && pattern[p] == '?':
+			_, size := utf8.DecodeRuneInString(name[n:])
+			p++
+			n += size
+		case p < len(pattern) && pattern[p] == name[n]:
 			p++
 			n++
 		case star >= 0:
-			starEnd++
+			_, size := utf8.DecodeRuneInString(name[starEnd:])
+			starEnd += size
 			p, n = star+1, starEnd
 		default:
 			return false

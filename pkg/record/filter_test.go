@@ -19,6 +19,8 @@ func TestMatchLogger(t *testing.T) {
 		{[]string{"**.sql"}, []string{"sql", "etl.sql", "etl.load.sql.slow"}, []string{"mysql", "etl.nosql"}},
 		{[]string{"etl.**"}, []string{"etl", "etl.x.y"}, []string{"etlx"}},
 		{[]string{"etl.lo*"}, []string{"etl.load", "etl.lo", "etl.loss.x"}, []string{"etl.l"}},
+		{[]string{"gr??e"}, []string{"größe", "grace"}, []string{"gröe"}},
+		{[]string{"*??x*"}, []string{"日本x"}, []string{"日xy"}},
 		{[]string{"w?rk"}, []string{"work", "wark.x"}, []string{"wrk", "w.rk"}},
 		{[]string{"orders", "trades"}, []string{"orders", "trades.x"}, []string{"other"}},
 		{[]string{"!noise"}, []string{"", "etl"}, []string{"noise", "noise.x"}},
