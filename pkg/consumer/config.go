@@ -101,7 +101,7 @@ type Config struct {
 	//
 	// Delivery is at least once. A record counts as handled when the loop continues past it, so the record on which a
 	// loop was exited is yielded again after a restart. The checkpoint is saved every second and when a loop
-	// ends. In a stream, reading resumes at the first unfinished message, and the collector retains unread messages:
+	// ends. In a stream, short loops save at most once a second, and the collector retains unread messages:
 	// for up to LOGBRAID_STREAM_FORGET without progress, in at most three quarters of the stream. Records that are
 	// deleted before they are read are reported as a Gap.
 	Durable string

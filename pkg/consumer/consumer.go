@@ -38,7 +38,8 @@ type Consumer struct {
 	closed atomic.Bool
 	busy   atomic.Bool
 
-	canCommit bool
+	canCommit       bool
+	savesWithinItem bool // see itemProgress
 
 	// readMu is held by the loop, except while its body runs, and by Commit.
 	readMu  sync.Mutex
@@ -77,6 +78,7 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 	if cfg.Delivery == "stream" {
 		c.stream, err = newStreamSource(ctx, cfg)
 		c.source = c.stream
+		c.savesWithinItem = cfg.Durable != "" && !cfg.ManualCommit
 		if c.canCommit { // a live reader has no reason to wait for the receiver
 			c.window = readahead.FromContext(ctx)
 		}
@@ -128,7 +130,7 @@ func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] 
 // sourceRecords yields what arrives over NATS, item by item.
 func (c *Consumer) sourceRecords(ctx context.Context, yield func(record.Record, error) bool) {
 	if c.stream != nil {
-		defer c.stream.saveHandled()
+		defer c.stream.saveAtLoopEnd()
 	}
 	yieldItem := c.yieldCurrent
 	if c.window != nil {
@@ -153,6 +155,7 @@ func (c *Consumer) sourceRecords(ctx context.Context, yield func(record.Record, 
 // whether the loop continues.
 func (c *Consumer) yieldCurrent(ctx context.Context, yield func(record.Record, error) bool) bool {
 	for c.current.gap == nil && len(c.current.lines) > 0 {
+		c.markHandled()
 		if ctx.Err() != nil || c.closed.Load() {
 			return false
 		}
@@ -174,7 +177,15 @@ func (c *Consumer) yieldCurrent(ctx context.Context, yield func(record.Record, e
 			return false
 		}
 	}
+	c.markHandled()
 	return true
+}
+
+// markHandled counts what the loop has passed as handled. With a window, the receiver decides that.
+func (c *Consumer) markHandled() {
+	if c.savesWithinItem && c.window == nil {
+		c.stream.itemProgress.setHandled(&c.current)
+	}
 }
 
 // unlockingYield returns a yield in which Commit may be called.

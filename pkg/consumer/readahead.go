@@ -62,8 +62,14 @@ func (c *Consumer) yieldAhead(ctx context.Context, yield func(record.Record, err
 		return false
 	}
 	c.rests = append(c.rests[:0], c.current)
+	if c.savesWithinItem {
+		c.stream.itemProgress.setHandled(&c.current)
+	}
 	more := c.yieldCurrent(ctx, func(rec record.Record, err error) bool {
 		c.rests = append(c.rests, c.current)
+		if c.savesWithinItem {
+			c.stream.itemProgress.addSent(c.current.prevSeq)
+		}
 		return yield(rec, err)
 	})
 	unhandled := c.window.Wait()

@@ -50,6 +50,7 @@ type streamSource struct {
 	currentAwaitsCommit bool   // it must not be acknowledged before the next commit
 	autosave            autosave
 
+	itemProgress   itemProgress
 	yielded        atomic.Uint64 // grows with each record and gap
 	hasUncommitted atomic.Bool   // with ManualCommit: something was yielded since the last commit
 
@@ -76,6 +77,7 @@ func newStreamSource(ctx context.Context, cfg Config) (*streamSource, error) {
 		window:        readahead.FromContext(ctx),
 		checkpointing: newPermission(),
 	}
+	s.itemProgress.window = s.window
 	s.tracker = newTracker(cfg.Prefix, cfg.Filter, cfg.Group != "", func(p item) { s.pendingItems = append(s.pendingItems, p) })
 	hooks := natsconn.Hooks{
 		Connected:  s.onReconnect,

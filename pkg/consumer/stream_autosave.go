@@ -14,7 +14,8 @@ const earlySaveBudget = 50 * time.Millisecond
 type autosave struct {
 	finishedMessages uint64
 	earlySaveTime    time.Duration
-	isDue            bool // a message was finished, or a gap yielded, since the last save
+	isDue            bool      // a message was finished, or a gap yielded, since the last save
+	partialSavedAt   time.Time // when the end of a loop last saved a position within a message
 }
 
 // saveEarly counts a finished message, and saves after message 1, 2, 4 and so on. Without that, a program that always
@@ -28,6 +29,17 @@ func (s *streamSource) saveEarly() {
 		s.saveHandled()
 		a.earlySaveTime += time.Since(began)
 	}
+}
+
+// saveAtLoopEnd is saveHandled, also for a loop that has not finished a message. It waits for such a save only once in
+// checkpointEvery, so that short loops do not cost a round trip each.
+func (s *streamSource) saveAtLoopEnd() {
+	a := &s.autosave
+	if s.current != nil && s.itemProgress.handled().seq > 0 && time.Since(a.partialSavedAt) >= checkpointEvery {
+		a.isDue = true
+		defer func() { a.partialSavedAt = time.Now() }()
+	}
+	s.saveHandled()
 }
 
 // saveHandled waits until the server knows what the reader has handled. After a failure, the next checkpoint and Close

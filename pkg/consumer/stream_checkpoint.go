@@ -132,9 +132,12 @@ func (f *feed) fetchSameStream(ctx context.Context) (*jetstream.StreamInfo, erro
 	return nil, errStreamRecreated
 }
 
-// markHandledLocked advances handledSeq. The next process must get what this one has not finished or committed, and
-// any gap that it has not reported.
+// markHandledLocked advances handledSeq and unsavedPartial. The next process must get what this one has not finished or
+// committed, and any gap that it has not reported.
 func (f *feed) markHandledLocked() {
+	if partial := f.source.itemProgress.handled(); partial.run != "" {
+		f.unsavedPartial = partial
+	}
 	switch {
 	case !f.kind().resumes():
 		f.handledSeq = f.pulledSeq

@@ -80,6 +80,7 @@ func (s *streamSource) commit(ctx context.Context, rest item) error {
 	case rest.gap == nil && rest.run != nil:
 		partial = runSeq{rest.run.id.Run, rest.prevSeq}
 	}
+	s.itemProgress.reset()
 	s.hasUncommitted.Store(false)
 	s.currentAwaitsCommit = false
 	feeds := s.allFeeds()

@@ -47,7 +47,7 @@ type feed struct {
 	lastPos              streams.Position // of the last message pulled, or only of its stream
 	pulledSeq            uint64           // every seq up to here was pulled, is not for us, or counts as purged
 	handledSeq           uint64           // the checkpoint may move up to here
-	unsavedPartial       runSeq           // how far the last commit reached into a message, until a fetched holder shows it
+	unsavedPartial       runSeq           // how far a message is committed or handled, until a fetched holder shows it
 	uncommittedAcks      []string         // the reply subjects of finished messages that await a commit
 	committedAcks        []string         // and of committed ones, until the server has confirmed them
 	unreportedPurgeCount uint64           // purged messages not yet reported to the reader
