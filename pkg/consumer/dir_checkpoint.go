@@ -29,8 +29,8 @@ const (
 
 // progress is how far a directory was read, and the content of a durable consumer's file.
 type progress struct {
-	Version     int                     `json:"version"`
-	Cursor      reader.Cursor           `json:"cursor"`
+	Version int `json:"version"`
+	filePosition
 	Runs        map[string]*runProgress `json:"runs"`
 	Lines       uint64                  `json:"lines"`   // passed so far
 	LastGapLine uint64                  `json:"break"`   // Lines when part of the log was last found missing
@@ -71,13 +71,12 @@ func openCheckpoint(cfg Config, log *reader.Log) (*checkpoint, error) {
 	if cfg.Durable == "" {
 		return c, nil
 	}
+	source := log.Sources()[0]
 	if cfg.StateDir == "" {
-		logDir := log.Sources()[0].Dir
-		_ = os.MkdirAll(logDir, 0o750) // as the master would make it; the next call reports a failure
-		cfg.StateDir = layout.StatePath(logDir, layout.ConsumersDir)
+		_ = os.MkdirAll(source.Dir, 0o750) // as the master would make it; the next call reports a failure
+		cfg.StateDir = layout.StatePath(source.Dir, layout.ConsumersDir)
 	}
 	name := filepath.Join(cfg.StateDir, layout.EscapeName(cfg.Durable))
-	c.path = name + ".json"
 	c.lock = flock.New(name + ".lock")
 	locked := false
 	err := filesystem.MkdirAll(cfg.StateDir, 0o700)
@@ -91,11 +90,14 @@ func openCheckpoint(cfg Config, log *reader.Log) (*checkpoint, error) {
 	} else if !locked {
 		return nil, fmt.Errorf("durable consumer %q is in use by another reader", cfg.Durable)
 	}
+	c.path = checkpointPath(name, source)
 	found, err := c.load()
 	if err != nil {
 		err = fmt.Errorf("read checkpoint %s: %w; delete it to read the log from its beginning", c.path, err)
 		return nil, errors.Join(err, c.lock.Close())
 	}
+	c.File = source.Name
+	c.IsMain = c.IsMain || !source.NamedByUser
 	if c.Since == nil {
 		// The first value is unknown. A past one may be relative, and would skip the backlog.
 		c.Since = new(time.Time)

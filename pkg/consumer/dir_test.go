@@ -39,7 +39,7 @@ func storedLines(run string, seqs ...int) (text []byte) {
 }
 
 func (l fileLog) write(run string, seqs ...int) {
-	testutil.Must(l.t, os.MkdirAll(l.dir, 0o700))
+	testutil.Must(l.t, os.MkdirAll(filepath.Dir(l.path), 0o700))
 	testutil.AppendFile(l.t, l.path, string(storedLines(run, seqs...)))
 }
 

@@ -78,6 +78,7 @@ package consumer
 //	stream_role.go             reading with less, where a role or a limit requires that
 //	stream_merge.go            merging the streams' messages in order
 //	dir.go, dir_checkpoint.go  reading a log directory, and the checkpoint for that
+//	dir_checkpoint_path.go     which checkpoint belongs to which file of the directory
 //	dir_merge.go               reading several directories or pages as one log
 //	readahead.go               checkpoints for a loop that passes its records on to another process
 //	errors.go                  the errors of a start, for errors.Is
