@@ -45,7 +45,8 @@ type Config struct {
 	RetryFor time.Duration
 	// Job limits Dir to one job: "last", "previous", or a number or ID from "logbraid jobs"; "" means all. The first
 	// two count only the jobs of Filter.Apps. A consumer that follows or resumes continues from "last" into later jobs,
-	// unless UntilEnd is set.
+	// unless UntilEnd is set, and leaves out older ones. A Durable consumer that changes its Job gets a Gap for the
+	// records that it has already passed.
 	Job string
 	// UntilEnd follows Job until it has ended or died, and ends the loop when all its records are read. It implies Follow,
 	// but the job must exist, as that of an embedded master does once it has started.

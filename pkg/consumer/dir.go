@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/jobs"
 	"github.com/logbraid/logbraid/internal/query/readahead"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/query/remote"
@@ -33,7 +34,8 @@ type dirReader struct {
 	merged *mergedRead // nil for one log; owned by the loop under way
 
 	// Owned by merged, or else by the loop under way.
-	job                string       // with UntilEnd or "previous": its ID, which later loops keep
+	job                jobSelection
+	onward             *jobs.Onward // nil unless the loop itself leaves out the jobs before "last"
 	retry              remote.Retry // of opening a page; it spans loops, which may be shorter than an outage
 	matcher            *filter.Matcher
 	parser             *parser
@@ -54,6 +56,7 @@ type checkpointStep struct {
 	run     string
 	seq     uint64
 	pending bool
+	job     *jobSelection // if not nil, the step only changes the selection
 }
 
 // markLineHandled counts the current line as handled.
@@ -181,23 +184,22 @@ func (d *dirReader) readLog(ctx context.Context, log *reader.Log, out deliverFun
 		d.reportedNotices[note] = true
 		d.cfg.Diagnostics.WarnContext(problem.AsNote(ctx), note) // no Gap: the directory has all of its own records
 	}
-	staysWithJob := d.cfg.UntilEnd || d.cfg.Job == "previous"
-	if staysWithJob && d.job == "" && !d.isMerge {
-		ids, err := log.ResolveJobIDs(ctx, reader.Request{Job: d.cfg.Job, JobApps: d.cfg.Filter.Apps}, true)
-		if err != nil {
-			return err
-		}
-		d.job = cmp.Or(ids...)
-	}
 	f, err := log.AttachJobResolver(ctx, d.cfg.filter())
 	if err != nil {
 		return err
 	} else if f.UsesJob() {
 		d.matcher = filter.NewMatcher(f)
 	}
+	job := d.cfg.Job
+	if !d.isMerge {
+		job, err = d.selectJob(ctx, log, out)
+		if err != nil {
+			return err
+		}
+	}
 	// The filter is applied here, since gaps show only among all records.
 	req := reader.Request{
-		Job: cmp.Or(d.job, d.cfg.Job), JobApps: d.cfg.Filter.Apps, UntilJobEnd: d.cfg.UntilEnd, RetryFor: d.cfg.RetryFor,
+		Job: job, JobApps: d.cfg.Filter.Apps, UntilJobEnd: d.cfg.UntilEnd, RetryFor: d.cfg.RetryFor,
 		Committed: true, From: d.checkpoint.Cursor, SkipTo: d.cfg.Since, Prefilter: f,
 	}
 	if !d.isMerge { // a merge reads other lines before it shows one
@@ -205,9 +207,6 @@ func (d *dirReader) readLog(ctx context.Context, log *reader.Log, out deliverFun
 	}
 	if req.From.HeadHash != 0 {
 		req.SkipTo = time.Time{}
-		if req.Job == "last" {
-			req.Job = "" // which may be another one by now
-		}
 	}
 	handle := func(found reader.Result) error {
 		if found.OnConnection {
@@ -222,7 +221,7 @@ func (d *dirReader) readLog(ctx context.Context, log *reader.Log, out deliverFun
 		if d.isMerge && found.Line != nil && !found.FailsPrefilter {
 			d.parser.picker.Pick(found.Line)
 		}
-		return d.handleResult(found, out)
+		return d.handleResult(ctx, found, out)
 	}
 	if d.cfg.Follow || d.cfg.UntilEnd {
 		return log.Follow(ctx, req, handle, d.checkpoint.saveIfDue)
@@ -313,17 +312,25 @@ func (f deliverFunc) reportOnce(reported map[string]bool, note string) error {
 	return f(record.Record{}, &Gap{Err: errors.New(note)})
 }
 
-func (d *dirReader) handleResult(f reader.Result, out deliverFunc) (err error) {
+func (d *dirReader) handleResult(ctx context.Context, f reader.Result, out deliverFunc) (err error) {
 	if f.Informational { // nothing is missing
 		d.cfg.Diagnostics.Warn("check the filter", "hint", f.Notice)
 		return nil
 	} else if f.Notice != "" {
 		d.checkpoint.markGap()
+		d.onward.MarkGap()
 		return out.reportOnce(d.noticesSinceRecord, f.Notice)
 	}
 	clear(d.noticesSinceRecord)
 	if !d.trailerScanner.Scan(f.Line) {
 		d.trailerScanner = jsonline.TrailerScanner{}
+	}
+	if d.onward != nil {
+		if included, err := d.onward.Includes(ctx, &d.trailerScanner.Trailer); err != nil {
+			return err
+		} else if !included {
+			return d.checkpoint.advance(checkpointStep{to: f.Cursor}) // its run stays unread
+		}
 	}
 	run := d.current.run
 	seq := d.trailerScanner.Seq
@@ -336,7 +343,7 @@ func (d *dirReader) handleResult(f reader.Result, out deliverFunc) (err error) {
 			return err
 		}
 	}
-	d.current = checkpointStep{f.Cursor, run, max(last, seq), true}
+	d.current = checkpointStep{to: f.Cursor, run: run, seq: max(last, seq), pending: true}
 	isNew := seq > last || seq == 0 || d.isMerge // a merge has removed the duplicates
 	if isNew && !f.FailsPrefilter && d.matcher.Match(f.Line) {
 		line := make([]byte, len(f.Line)) // the loop may keep it; bytes.Clone is slower

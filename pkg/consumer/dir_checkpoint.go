@@ -36,6 +36,7 @@ type progress struct {
 	LastGapLine uint64                  `json:"break"`   // Lines when part of the log was last found missing
 	Partial     bool                    `json:"partial"` // a run that is not in Runs may have had records before
 	Since       *time.Time              `json:"since"`   // of the first start; nil in a file of an earlier release
+	Job         jobSelection            `json:"job,omitzero"`
 
 	dirty   bool // changed since it was saved
 	lastRun string
@@ -172,6 +173,10 @@ func (p *progress) lookup(run string) *runProgress {
 }
 
 func (p *progress) apply(step checkpointStep) {
+	if step.job != nil { // it is saved with the next line
+		p.Job = *step.job
+		return
+	}
 	r := p.lookup(step.run)
 	if r == nil {
 		p.evict()

@@ -34,6 +34,14 @@ func (l *Log) ResolveJobIDs(ctx context.Context, req Request, following bool) ([
 	return l.catalog().ResolveIDs(ctx, req, following)
 }
 
+// JobStart resolves a request's job in a log with one source; see [jobs.Catalog.StartOf].
+func (l *Log) JobStart(ctx context.Context, req Request, following bool) (jobs.Start, error) {
+	return l.catalog().StartOf(ctx, req, following)
+}
+
+// JobsOnward selects a job and all later ones, in a log with one source.
+func (l *Log) JobsOnward(first jobs.Start) *jobs.Onward { return jobs.NewOnward(l.sources[0], first) }
+
 // AttachJobResolver sets JobOf in a filter that uses the job field. Every search does this itself; it is exported for a caller that
 // does its own matching.
 func (l *Log) AttachJobResolver(ctx context.Context, f filter.Filter) (filter.Filter, error) {

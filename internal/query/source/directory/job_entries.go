@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math"
 	"path/filepath"
 	"time"
 
@@ -108,9 +107,7 @@ func (e jobEntry) anchorAndAppend(ctx context.Context, dir string) error {
 	defer done()
 	committed := fullSpan(all)
 	if len(all) > 0 {
-		if end := s.committedOffset(all[len(all)-1]); end != math.MaxInt64 {
-			committed.to.offset = end
-		}
+		committed.to = s.committedEnd(all)
 	}
 	err = committed.eachChunkBackward(func(i int, begin, end int64) error {
 		return all[i].EachRecord(ctx, begin, end, func(line []byte) {

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/query/emit"
+	"github.com/logbraid/logbraid/internal/query/jobs"
 	"github.com/logbraid/logbraid/internal/query/logfile"
 	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -40,6 +41,7 @@ type resumePoint struct {
 type openScope struct {
 	Restricted    bool        `json:"restricted,omitempty"` // to the lines that the scope owns
 	LeaderPeriods [][2]string `json:"leader_periods,omitempty"`
+	Onward        *jobs.Start `json:"onward,omitempty"` // or else to this job and later ones
 }
 
 // A markedFile is the file in which positions are being marked.

@@ -12,6 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/follow"
+	"github.com/logbraid/logbraid/internal/query/jobs"
 	"github.com/logbraid/logbraid/internal/query/logfile"
 	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/internal/store/timeindex"
@@ -64,14 +65,26 @@ func (r *reader) locate(ctx context.Context, all []logfile.File) (s span, err er
 		return r.narrow(ctx, r.spanOfJobField(ctx, all))
 	}
 	if open := r.point.OpenScope; open != nil {
-		if open.Restricted {
+		if open.Onward != nil {
+			r.restrictToOnward(ctx, jobs.NewOnward(r.source, *open.Onward))
+		} else if open.Restricted {
 			r.restrictToJob(jobScope{id: r.Job, leaderPeriods: open.LeaderPeriods}.ownsLine)
 		}
 		return r.narrow(ctx, fullSpan(all))
 	}
+	end := fullSpan(all).to
+	if r.continuesIntoLaterJobs() && r.Wait == nil {
+		end = r.source.committedEnd(all) // before any job that starts during the read
+	}
 	scope, err := r.source.findJob(ctx, all, cmp.Or(r.PickedJob, r.Job))
 	if err != nil {
 		return s, err
+	}
+	if r.continuesIntoLaterJobs() && r.Wait != nil {
+		return r.locateOnward(ctx, scope)
+	}
+	if scope.from.before(end) && end.before(scope.to) {
+		scope.to = end
 	}
 	if r.Wait != nil && r.Job == "last" && r.PickedJob != "" { // go on into later jobs, as from the newest
 		since := scope.boundaries[len(scope.boundaries)-1].started.UTC().Format(jsonline.TimeLayout)
