@@ -117,7 +117,7 @@ func BenchmarkRecords(b *testing.B) {
 		tr := newTracker("logs", record.Filter{}, false, q.push)
 		tr.process(messageOf(m.Subject, m.Header, m.Data, s.at))
 		q.closeWithError(errClosed)
-		c := &Consumer{source: queueSource{q}, matcher: newMatcher(Config{})}
+		c := &Consumer{source: queueSource{q}, matcher: newMatcher(Config{}), parser: newParser()}
 		seen := 0
 		for _, err := range c.Records(context.Background()) {
 			if err == nil {
