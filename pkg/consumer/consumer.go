@@ -47,6 +47,8 @@ type Consumer struct {
 	parser  *parser
 	current item // what is left of the current item
 
+	rejectedLines, matchedLines uint64 // by matcher
+
 	window *readahead.Window // nil unless the loop reads a stream ahead of another process
 	rests  []item            // with window: current at first, and after each value that was yielded from it
 }
@@ -105,6 +107,9 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 // after the loop before you treat its result as complete.
 //
 // Over NATS the loop keeps waiting after the master has closed. To read all of a running job, set Dir, Job and UntilEnd.
+//
+// The program may keep records. Over NATS, Line can be part of a large message, unless the filter passes at most one
+// record in five. To keep a few of many, select them with the filter, or clone their Line.
 func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] {
 	return func(yield func(record.Record, error) bool) {
 		if !c.busy.CompareAndSwap(false, true) {
@@ -167,9 +172,10 @@ func (c *Consumer) yieldCurrent(ctx context.Context, yield func(record.Record, e
 			continue
 		}
 		if !c.matcher.Match(line) {
+			c.rejectedLines++
 			continue
 		}
-		rec, err := c.parser.parse(line)
+		rec, err := c.parser.parse(c.detach(line))
 		if err != nil {
 			err = &Gap{Identity: c.current.run.id, Err: err}
 		}
@@ -179,6 +185,16 @@ func (c *Consumer) yieldCurrent(ctx context.Context, yield func(record.Record, e
 	}
 	c.markHandled()
 	return true
+}
+
+// detach counts a matching line, and copies it if the filter passes at most one line in five. A kept record would
+// otherwise hold its whole message. Copying every line would slow a reader by more than a tenth.
+func (c *Consumer) detach(line []byte) []byte {
+	c.matchedLines++
+	if c.rejectedLines < 4*c.matchedLines {
+		return line
+	}
+	return bytes.Clone(line)
 }
 
 // markHandled counts what the loop has passed as handled. With a window, the receiver decides that.

@@ -5,10 +5,13 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"reflect"
+	"runtime"
 	"slices"
 	"testing"
+	"weak"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -62,5 +65,30 @@ func TestParserDoesNotAllocateForRepeatedStrings(t *testing.T) {
 	p, line := newParser(), []byte(usualLine)
 	if n := testing.AllocsPerRun(100, func() { _, _ = p.parse(line) }); n != 0 {
 		t.Errorf("got %v allocations for a line, want 0", n)
+	}
+}
+
+func TestKeptRecordDoesNotHoldItsMessage(t *testing.T) {
+	s := &sender{t: t, id: record.Identity{App: "etl", Worker: "w", Run: wire.NewRunID()}}
+	m := s.message(span(1, 1000)...)
+	payload := weak.Make(&m.Data[0])
+	q := newQueue(defaultBuffer)
+	newTracker("logs", record.Filter{}, false, q.push).process(messageOf(m.Subject, m.Header, m.Data, s.at))
+	q.closeWithError(errClosed)
+	c := &Consumer{source: queueSource{q}, matcher: newMatcher(Config{FilterExpr: "level>=error"}), parser: newParser()}
+	var kept []record.Record
+	for rec, err := range c.Records(t.Context()) {
+		if err == nil {
+			kept = append(kept, rec)
+		}
+	}
+	runtime.GC()
+	if payload.Value() != nil {
+		t.Error("the message is still in memory, want only copies of its lines")
+	}
+	for i := range 200 {
+		if got, want := append(kept[i].Line, '\n'), s.line(uint64(5*(i+1))); string(got) != string(want) {
+			t.Fatalf("got line %s, want %s", got, want)
+		}
 	}
 }
