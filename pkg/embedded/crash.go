@@ -2,7 +2,6 @@ package embedded
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -11,9 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
-	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
@@ -29,13 +26,6 @@ const masterWorkerName = "master"
 // crashSuffix ends the name of a master's crash output, RUN-PID.crash, beside the exit states. RUN is that of its record.
 const crashSuffix = ".crash"
 
-// The runtime has one crash output per process: the first master's.
-var crashOutput struct {
-	sync.Mutex
-	master *Master
-	path   string
-}
-
 func (m *Master) newCrashPath() string {
 	return filepath.Join(m.stateDir.deathsDir(), fmt.Sprintf("%s-%d%s", wire.NewRunID(), os.Getpid(), crashSuffix))
 }
@@ -43,25 +33,12 @@ func (m *Master) newCrashPath() string {
 // setCrashOutput makes the Go runtime copy a panic or fatal error of this process into a file, for another process to log. The
 // file begins with deathMessage, and replaces this master's previous one.
 func (m *Master) setCrashOutput(path, deathMessage string) {
-	crashOutput.Lock()
-	defer crashOutput.Unlock()
-	taken := crashOutput.master != nil && crashOutput.master != m
-	if m.cfg.NoCrashOutput || taken || m.stderrGoesToOwnLog() {
+	if m.cfg.NoCrashOutput || m.stderrGoesToOwnLog() {
 		return
 	}
-	f, err := filesystem.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err == nil {
-		_, err = f.WriteString(deathMessage)
-		err = errors.Join(err, debug.SetCrashOutput(f, debug.CrashOptions{}), f.Close()) // it keeps a duplicate
-	}
-	if err != nil {
+	if err := m.crashClaim.Set(bridge.CrashFile{Path: path, Preamble: deathMessage, OfMaster: true}); err != nil {
 		m.cfg.Diagnostics.Warn("a panic of the master will not be in the log", "error", err)
-		return
 	}
-	if crashOutput.master == m {
-		_ = os.Remove(crashOutput.path)
-	}
-	crashOutput.master, crashOutput.path = m, path
 }
 
 // openPublisherAsWorker is openOwnPublisher for a master without a collector. Its crash output is delivered with its buffer file.
@@ -84,15 +61,10 @@ func (m *Master) stderrGoesToOwnLog() bool { return m.supervisorSharesLog && std
 // unsetCrashOutput releases the crash output. With keep, the runtime continues to use the file until another one replaces
 // it.
 func (m *Master) unsetCrashOutput(keep bool) {
-	crashOutput.Lock()
-	defer crashOutput.Unlock()
-	if crashOutput.master != m {
-		return
-	}
-	crashOutput.master = nil
-	if !keep {
-		_ = debug.SetCrashOutput(nil, debug.CrashOptions{})
-		_ = os.Remove(crashOutput.path)
+	if keep {
+		m.crashClaim.Abandon()
+	} else {
+		_ = m.crashClaim.Release()
 	}
 }
 

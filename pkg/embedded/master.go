@@ -11,6 +11,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/control"
 	"github.com/logbraid/logbraid/internal/broker/destination"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/wrap/job"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -37,6 +38,8 @@ type Master struct {
 	closeTimeout              time.Duration // that of cfg, unless a wrapper has already waited that long
 	errorFlushTimeout, linger time.Duration // the constant errorFlushTimeout and relay.Linger; tests raise them
 	levelAckTimeout           time.Duration // 0: control.MinAckWait; tests raise it
+
+	crashClaim bridge.CrashClaim
 
 	modeMu      sync.Mutex
 	currentMode mode

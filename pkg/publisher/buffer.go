@@ -60,16 +60,12 @@ func (p *Publisher) watchBuffer() {
 	tick := time.NewTicker(ring.MaintainInterval)
 	defer tick.Stop()
 	defer processEvidence.remove(p)
-	predecessor := p.cfg.predecessorDone
 	closing := p.closing
 	for {
 		select {
 		case <-closing: // a kill while Close waits for the server is no death
 			closing = nil
 			processEvidence.remove(p)
-		case <-predecessor: // it has released the crash output
-			predecessor = nil
-			p.ownsCrashOutput = p.ownsCrashOutput || p.setCrashOutput()
 		case <-tick.C:
 			p.maintainBuffer()
 			processEvidence.maintain()
@@ -80,7 +76,6 @@ func (p *Publisher) watchBuffer() {
 }
 
 func (p *Publisher) maintainBuffer() {
-	oldPath := p.ring.Path()
 	durable := p.ring.Durable()
 	spilled := p.checkAndLogSpill()
 	restored, err := p.ring.Maintain()
@@ -92,10 +87,7 @@ func (p *Publisher) maintainBuffer() {
 	case restored:
 		p.cfg.Diagnostics.Warn("the buffer file was removed and has been rewritten; if machines share its directory, set LOGBRAID_BUFFER_DIR to a local disk",
 			"file", p.ring.Path())
-		if p.ownsCrashOutput {
-			p.unsetCrashOutput(oldPath)
-			p.ownsCrashOutput = p.setCrashOutput()
-		}
+		p.setCrashOutput()
 	case err != nil && durable:
 		p.cfg.Diagnostics.Error("the buffer file was removed: unacknowledged records are lost if the process is killed",
 			"file", p.ring.Path(), "error", err)

@@ -89,9 +89,7 @@ func (p *Publisher) watchAndCleanUp() {
 		p.leftovers.timeout = math.MaxInt64 // its workers rely on this wait, so only the timeout of Close ends it
 	}
 	p.leftovers.await(p.abort)
-	if p.ownsCrashOutput {
-		p.unsetCrashOutput(p.ring.Path())
-	}
+	p.unsetCrashOutput()
 	if p.endDelivered {
 		p.logIfError("remove buffer", p.ring.Remove())
 	} else {

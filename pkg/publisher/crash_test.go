@@ -95,3 +95,17 @@ func TestCrashRecordIsResentWithSameSeq(t *testing.T) {
 		t.Errorf("got %d lines, last %d, ended %v; want 2, 2 and true", len(r.lines), r.last, r.ended)
 	}
 }
+
+func TestNextPublisherInheritsCrashOutput(t *testing.T) {
+	const msg = "panic: after the reload"
+	b := startServer(t)
+	startCollector(t, b, nil)
+	dir := t.TempDir()
+	w := start(t, "reload", dir, b.url())
+	w.Line()
+	w.Wait()
+	if report := drain(t, dir, b); len(report.Runs) != 1 || report.Runs[0].Crash != msg {
+		t.Errorf("drain: got %+v, want 1 run with the crash %q", report, msg)
+	}
+	checkNoFiles(t, dir)
+}

@@ -26,6 +26,7 @@ var roles = map[string]func(cfg publisher.Config) error{
 	"log for ever":  logForEver,
 	"shed":          shedForEver,
 	"panic":         crashWith(func() { panic("the worker's last words") }),
+	"reload":        panicAfterReload,
 	"drain":         drainOnce,
 	"log and exit":  logAndExit,
 	"hang":          hangInTask,
@@ -102,6 +103,16 @@ func crashWith(f func()) func(cfg publisher.Config) error {
 		f()
 		return nil
 	}
+}
+
+// panicAfterReload opens a new publisher before it closes the old one.
+func panicAfterReload(cfg publisher.Config) error {
+	cfg.CloseTimeout = testutil.Timeout
+	old := testutil.Value(publisher.New(cfg))
+	return crashWith(func() {
+		_ = old.Close(context.Background())
+		panic("after the reload")
+	})(cfg)
 }
 
 func drainOnce(cfg publisher.Config) error {

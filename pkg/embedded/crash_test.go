@@ -1,0 +1,70 @@
+//go:build unix
+
+package embedded
+
+import (
+	"context"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+func init() {
+	otherRoles["panicking master"] = func() { masterPanics[os.Getenv("CASE")](context.Background()) }
+}
+
+func startMasterIn(ctx context.Context, dir string) *Master {
+	return testutil.Value(Start(ctx, Config{Dir: dir, FSync: "never", CloseTimeout: testutil.Timeout}))
+}
+
+// newBufferedPublisher returns a publisher of the program's own, which wants the crash output.
+func newBufferedPublisher(m *Master) *publisher.Publisher {
+	nats := testutil.Value(m.mode().natsConfig("own"))
+	return testutil.Value(publisher.New(publisher.Config{NATS: nats, BufferDir: "buffers"}))
+}
+
+// Each of these programs panics, with a master in ./logs.
+var masterPanics = map[string]func(ctx context.Context){
+	"after a publisher has closed": func(ctx context.Context) {
+		_ = newBufferedPublisher(startMasterIn(ctx, "logs")).Close(ctx)
+		panic("boom")
+	},
+	"beside an open publisher": func(ctx context.Context) {
+		newBufferedPublisher(startMasterIn(ctx, "logs"))
+		panic("boom")
+	},
+	"after an older master has closed": func(ctx context.Context) {
+		older := startMasterIn(ctx, "other")
+		startMasterIn(ctx, "logs")
+		_ = older.Close(ctx)
+		panic("boom")
+	},
+}
+
+func TestMasterLogsItsPanicOnce(t *testing.T) {
+	t.Parallel()
+	for name := range masterPanics {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			cmd := testutil.Self(hermetic.Env(t), "EMBEDDED_TEST_ROLE=panicking master", "CASE="+name)
+			cmd.Dir = t.TempDir()
+			output, _ := cmd.CombinedOutput()
+			if code := cmd.ProcessState.ExitCode(); code != 2 {
+				t.Fatalf("got exit code %d, want 2:\n%s", code, output)
+			}
+			dir := filepath.Join(cmd.Dir, "logs")
+			next := start(t, Config{Dir: dir, FSync: "never", ConsoleErr: io.Discard})
+			testutil.Must(t, next.Close(testutil.Context(t)))
+			log := testutil.ReadFile(t, filepath.Join(dir, "app.jsonl"))
+			if strings.Count(log, `"msg":"panic: boom`) != 1 || !strings.Contains(log, "crash_test.go") {
+				t.Errorf("want the panic once, with its stack; got:\n%s", log)
+			}
+		})
+	}
+}
