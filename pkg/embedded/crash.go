@@ -72,12 +72,13 @@ func (m *Master) unsetCrashOutput(keep bool) {
 // a panic that Close could not recover, as in "defer func() { m.Close(ctx) }()", and that only the crash output will have.
 func (m *Master) logPanic(recovered any) (unlogged bool) {
 	stack := string(debug.Stack())
-	if strings.Contains(stack, "/pkg/publisher.(*Publisher).Close") || strings.Count(stack, "/pkg/embedded.(*Master).Close") > 1 {
-		return false // another deferred Close has logged it, and passed it on
+	if m.isPanicInLog(stack) {
+		return false
 	}
 	if recovered == nil {
 		return strings.Contains(stack, "\npanic(")
 	}
+	m.panicRecovered.Store(true)
 	if m.stderrGoesToOwnLog() {
 		return false // the supervisor logs what the runtime prints
 	}
@@ -94,6 +95,24 @@ func (m *Master) logPanic(recovered any) (unlogged bool) {
 		return true
 	}
 	m.reaper.addCrashes(path)
+	return false
+}
+
+// isPanicInLog reports whether an earlier deferred Close has put the panic with this stack into m's log, and passed it on.
+func (m *Master) isPanicInLog(stack string) bool {
+	if m.panicRecovered.Load() && strings.Count(stack, "/pkg/embedded.(*Master).Close") > 1 {
+		return true
+	}
+	if !strings.Contains(stack, "/pkg/publisher.(*Publisher).Close") {
+		return false
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, p := range m.publishers {
+		if bridge.HasLoggedPanic(p.Publisher) {
+			return true
+		}
+	}
 	return false
 }
 

@@ -45,6 +45,27 @@ var masterPanics = map[string]func(ctx context.Context){
 		_ = older.Close(ctx)
 		panic("boom")
 	},
+	"through the Close of an unrelated publisher": func(ctx context.Context) {
+		defer startMasterIn(ctx, "logs").Close(ctx)
+		defer testutil.Value(publisher.New(publisher.Config{})).Close(ctx)
+		panic("boom")
+	},
+	"through the Close of another master": func(ctx context.Context) {
+		defer startMasterIn(ctx, "logs").Close(ctx)
+		defer startMasterIn(ctx, "other").Close(ctx)
+		panic("boom")
+	},
+	"through the Close of its own publisher": func(ctx context.Context) {
+		m := startMasterIn(ctx, "logs")
+		defer m.Close(ctx)
+		defer testutil.Value(m.Publisher("w1")).Close(ctx)
+		panic("boom")
+	},
+	"through two calls of its Close": func(ctx context.Context) {
+		defer testutil.Value(FromEnv(ctx)).Close(ctx)
+		defer testutil.Value(FromEnv(ctx)).Close(ctx)
+		panic("boom")
+	},
 }
 
 func TestMasterLogsItsPanicOnce(t *testing.T) {

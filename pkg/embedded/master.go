@@ -39,7 +39,8 @@ type Master struct {
 	errorFlushTimeout, linger time.Duration // the constant errorFlushTimeout and relay.Linger; tests raise them
 	levelAckTimeout           time.Duration // 0: control.MinAckWait; tests raise it
 
-	crashClaim bridge.CrashClaim
+	crashClaim     bridge.CrashClaim
+	panicRecovered atomic.Bool // by Close or Main
 
 	modeMu      sync.Mutex
 	currentMode mode

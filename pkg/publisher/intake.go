@@ -19,6 +19,7 @@ func init() {
 	bridge.SwapDefault = func(p any) func() { return swapDefault(p.(*Publisher)) }
 	bridge.HandOver = func(p any) func() { return handOver(earlyPublishers(), p.(*Publisher)) }
 	bridge.IsClosed = func(p any) bool { return p.(*Publisher).closed.Load() }
+	bridge.HasLoggedPanic = func(p any) bool { return p.(*Publisher).panicLogged.Load() }
 	bridge.MarkWrapperConfig = func(cfg any) { cfg.(*Config).isWrapper = true }
 }
 

@@ -73,3 +73,7 @@ func isCanceledIgnoringCause(err, cause error) bool {
 // LogPanicWithTasks logs the calling goroutine's panic through a master's own *publisher.Publisher, with the task to
 // blame. It logs nothing and reports false if there are no tasks, or a wrapper logs them. Package publisher sets it.
 var LogPanicWithTasks func(publisher any, message string, attrs []slog.Attr) bool
+
+// HasLoggedPanic reports whether a deferred Close has logged a panic through a *publisher.Publisher. Package publisher
+// sets it.
+var HasLoggedPanic func(publisher any) bool
