@@ -85,8 +85,9 @@ func (m *Master) logPanic(recovered any) (unlogged bool) {
 	message := m.cfg.redactor().PanicText(recovered)
 	if m.ownPublisher != nil && !m.isClosing() {
 		attrs := []slog.Attr{slog.Int("pid", os.Getpid()), slog.String("stack", stack)}
-		if !bridge.LogPanicWithTasks(m.ownPublisher, message, attrs) {
-			m.ownPublisher.Logger(wire.OwnLogger).Log(record.Fatal, message, attrs...)
+		pub := m.reopenOwnPublisher()
+		if !bridge.LogPanicWithTasks(pub, message, attrs) {
+			pub.Logger(wire.OwnLogger).Log(record.Fatal, message, attrs...)
 		}
 		return false
 	}

@@ -23,7 +23,7 @@ import (
 //
 // An error from run is logged at level error and sets the exit code to 1. A panic is logged with its stack, and
 // re-raised; see [Publisher.Close]. With a buffer directory, a kill or os.Exit is logged as an error when the buffer is
-// drained, so parse flags before Main.
+// drained, so parse flags before Main. If run has closed pub, its error or panic is logged in a new run.
 func Main(run func(ctx context.Context, pub *Publisher) error) { MainWith(nil, run) }
 
 // MainWith is [Main] for a program with settings in code. Before the publisher starts, it calls configure, if that is
@@ -82,13 +82,30 @@ func (p *Publisher) main(run func(context.Context, *Publisher) error) (code int)
 	defer p.Close(context.Background()) // for a panic; after the Close below it does nothing
 	ctx, cancel := bridge.SignalContext()
 	defer cancel(nil)
+	returned := false
+	defer func() {
+		if !returned && !p.panicLogged.Load() {
+			p.allowRestart()
+		}
+	}()
 	err := run(ctx, p)
+	returned = true
 	if bridge.MainFailed(ctx, err) {
 		code = 1
+		p.allowRestart()
 		p.Logger("").Error(bridge.MsgProgramFailed, ending.WithHost(ending.LocalHost(), slog.Any("error", err))...)
 	}
 	if err := p.Close(context.Background()); err != nil {
 		fmt.Fprintln(os.Stderr, "logbraid:", err)
 	}
 	return code
+}
+
+// allowRestart takes back Main's reference if run has closed p, so that the next record starts a new run.
+func (p *Publisher) allowRestart() {
+	processDefault.Lock()
+	defer processDefault.Unlock()
+	if p.cfg.fromEnv && p.closed.Load() {
+		p.ownership.refs.CompareAndSwap(0, 1)
+	}
 }

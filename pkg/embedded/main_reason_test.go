@@ -1,0 +1,132 @@
+//go:build unix
+
+package embedded
+
+import (
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+func init() {
+	hide := func(_ []string, a slog.Attr) slog.Attr {
+		if text := a.Value.String(); strings.Contains(text, "s3cret") {
+			return slog.String(a.Key, strings.ReplaceAll(text, "s3cret", "***"))
+		}
+		return a
+	}
+	run := func(ctx context.Context, pub *publisher.Publisher) error {
+		return mainFailures[os.Getenv("CASE")].run(ctx, pub)
+	}
+	otherRoles["failing worker"] = func() {
+		publisher.MainWith(func(cfg *publisher.Config) { cfg.ReplaceAttr = hide }, run)
+	}
+	otherRoles["failing master"] = func() {
+		MainWith(func(cfg *Config) { cfg.ReplaceAttr = hide }, func(ctx context.Context, _ *Master) error {
+			return run(ctx, publisher.Default())
+		})
+	}
+}
+
+var errWithSecret = errors.New("bad s3cret")
+
+const redactedReason = "bad ***"
+
+var mainFailures = map[string]struct {
+	run      func(context.Context, *publisher.Publisher) error
+	code     int
+	problems string // the records at warn and above, without a master's "program stopped"
+	job      string // its status, for a master
+}{
+	"error": {
+		run:  func(context.Context, *publisher.Publisher) error { return errWithSecret },
+		code: 1, problems: "error program failed", job: "failed",
+	},
+	"Close": {
+		run: func(ctx context.Context, pub *publisher.Publisher) error { return pub.Close(ctx) },
+		job: "ok",
+	},
+	"error after Close": {
+		run: func(ctx context.Context, pub *publisher.Publisher) error {
+			defer pub.Close(ctx)
+			return errWithSecret
+		},
+		code: 1, problems: "error program failed", job: "failed",
+	},
+	"panic through Close": {
+		run: func(ctx context.Context, pub *publisher.Publisher) error {
+			defer pub.Close(ctx)
+			panic(errWithSecret)
+		},
+		code: 2, problems: "fatal panic: " + redactedReason, job: "failed",
+	},
+	"panic that Close cannot recover": {
+		run: func(ctx context.Context, pub *publisher.Publisher) error {
+			defer func() { _ = pub.Close(ctx) }()
+			panic(errWithSecret)
+		},
+		code: 2, problems: "fatal panic: " + redactedReason, job: "failed",
+	},
+}
+
+// runMainFailure runs one of mainFailures as a "worker" or as a kind of "master", and checks how it ends.
+func runMainFailure(t *testing.T, entry, name string, env ...string) (log, output string) {
+	t.Helper()
+	role := "EMBEDDED_TEST_ROLE=failing master"
+	if entry == "worker" {
+		role = "EMBEDDED_TEST_ROLE=failing worker"
+	}
+	cmd := testutil.Self(append(env, hermetic.Env(t), role, "CASE="+name, "LOGBRAID_CLOSE_TIMEOUT=1m")...)
+	cmd.Dir = t.TempDir()
+	dir := filepath.Join(cmd.Dir, "logs")
+	var other *Master
+	switch entry {
+	case "sharing master":
+		other = start(t, Config{Dir: dir, Share: true, FSync: "never", ConsoleErr: io.Discard})
+		cmd.Env = append(cmd.Env, "LOGBRAID_SHARE=true")
+	case "remote master", "worker":
+		dir = t.TempDir()
+		other = start(t, Config{Dir: dir, Listen: "127.0.0.1:0", FSync: "never", ConsoleErr: io.Discard})
+		cmd.Env = append(cmd.Env, "LOGBRAID_JOIN="+testutil.Value(other.JoinToken()), "LOGBRAID_BUFFER_DIR=buffers")
+	}
+	printed, _ := cmd.CombinedOutput()
+	want := mainFailures[name]
+	if code := cmd.ProcessState.ExitCode(); code != want.code {
+		t.Errorf("got exit code %d, want %d:\n%s", code, want.code, printed)
+	}
+	if other == nil {
+		checkOnlyJob(t, dir, "", want.job)
+	} else {
+		testutil.Must(t, other.Close(testutil.Context(t)))
+	}
+	return testutil.ReadFile(t, filepath.Join(dir, "app.jsonl")), string(printed)
+}
+
+func TestMainLogsTheReason(t *testing.T) {
+	t.Parallel()
+	for name, want := range mainFailures {
+		for _, entry := range []string{"master", "remote master", "worker"} {
+			t.Run(entry+"/"+name, func(t *testing.T) {
+				t.Parallel()
+				log, _ := runMainFailure(t, entry, name)
+				problems, _ := problemsAndDeaths(log)
+				problems = strings.TrimLeft(strings.TrimPrefix(problems, "warn program stopped"), ", ")
+				if problems != want.problems {
+					t.Errorf("got %q, want %q:\n%s", problems, want.problems, log)
+				}
+				if want.problems != "" && !strings.Contains(log, redactedReason) || strings.Contains(log, "s3cret") {
+					t.Errorf("want the reason as %q, got:\n%s", redactedReason, log)
+				}
+			})
+		}
+	}
+}
