@@ -40,23 +40,33 @@ func (c localConsole) accepts(line []byte) bool {
 	return passes
 }
 
+// showsErrors reports whether the console's layout has a place for a record's error.
+func (c localConsole) showsErrors() bool {
+	const probe = `{"time":"2000-01-01T00:00:00Z","level":"error","logger":"","msg":"m","error":"logbraid_probe"}`
+	return bytes.Contains(c.appendText(nil, []byte(probe)), []byte("logbraid_probe"))
+}
+
 // completeLine returns the line of a record's body, without its newline.
 func completeLine(id record.Identity, body []byte) []byte {
 	line := wire.AppendSeqEnd(wire.AppendTrailer(slices.Clone(body), id), 0)
 	return line[:len(line)-len("\n")]
 }
 
-// noteFilteredFailure sets failureFiltered if body is the record with Main's error, and no console accepts it. Main then
-// prints the error itself, so that the program does not fail silently.
+// noteFilteredFailure sets failureFiltered if body is the record with Main's error, and no console shows that error.
+// Main then prints the error itself, so that the program does not fail silently.
 func (m *Master) noteFilteredFailure(consoles []localConsole, id record.Identity, body []byte) {
 	if !bytes.Contains(body, []byte(`"logger":"","msg":"`+wire.MsgProgramFailed+`"`)) {
 		return
 	}
 	line := completeLine(id, body)
+	firstOnly := !m.mode().hasConsole() // see printToConsole
 	m.consoleMu.Lock()
 	defer m.consoleMu.Unlock()
-	accepted := slices.ContainsFunc(consoles, func(c localConsole) bool { return c.accepts(line) })
-	m.failureFiltered.Store(!accepted)
+	printing := slices.DeleteFunc(slices.Clone(consoles), func(c localConsole) bool { return !c.accepts(line) })
+	if firstOnly && len(printing) > 1 {
+		printing = printing[:1]
+	}
+	m.failureFiltered.Store(!slices.ContainsFunc(printing, localConsole.showsErrors))
 }
 
 // printToConsole prints a record on standard error, as the text of the first console that accepts it.

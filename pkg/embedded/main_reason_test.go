@@ -5,6 +5,7 @@ package embedded
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"os"
@@ -128,5 +129,33 @@ func TestMainLogsTheReason(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+func TestMainPrintsTheReasonOnce(t *testing.T) {
+	t.Parallel()
+	const (
+		layout      = "LOGBRAID_HANDLERS=default://?layout={level}+{msg}"
+		twoConsoles = "LOGBRAID_HANDLERS=default:// console://stdout?layout={msg} console://stderr?level=warn"
+	)
+	for i, c := range []struct{ entry, name, setting string }{
+		{"master", "error", layout},
+		{"master", "error", layout + "{fields}"},
+		{"master", "error", layout + "+{error:20}"},
+		{"master", "error", layout + "+{{error}}"},
+		{"master", "error", twoConsoles},
+		{"master", "error", "LOGBRAID_LEVELS=fatal"},
+		{"master", "error", "LOGBRAID_LEVELS=error"},
+		{"sharing master", "error", layout},
+		{"sharing master", "error", twoConsoles},
+		{"remote master", "error", "LOGBRAID_LEVELS=fatal"},
+		{"worker", "error", "LOGBRAID_LEVELS=fatal"},
+	} {
+		t.Run(fmt.Sprint(i), func(t *testing.T) {
+			t.Parallel()
+			if _, output := runMainFailure(t, c.entry, c.name, c.setting); strings.Count(output, redactedReason) != 1 {
+				t.Errorf("%+v: want %q once, got:\n%s", c, redactedReason, output)
+			}
+		})
 	}
 }

@@ -33,7 +33,7 @@ type Master struct {
 	isWrapper           bool                 // it serves a command of logbraid, not a Go program
 	ownPublisher        *publisher.Publisher // the process's; nil after Start
 	inMain              atomic.Bool          // Main closes it
-	failureFiltered     atomic.Bool          // no console accepts the record with Main's error
+	failureFiltered     atomic.Bool          // no console shows Main's error
 
 	closeTimeout              time.Duration // that of cfg, unless a wrapper has already waited that long
 	errorFlushTimeout, linger time.Duration // the constant errorFlushTimeout and relay.Linger; tests raise them

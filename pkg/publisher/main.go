@@ -7,8 +7,10 @@ import (
 	"log/slog"
 	"os"
 
+	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/worker/ending"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // Main is the body of a worker's main function. It starts the publisher of the environment, as
@@ -92,13 +94,24 @@ func (p *Publisher) main(run func(context.Context, *Publisher) error) (code int)
 	returned = true
 	if bridge.MainFailed(ctx, err) {
 		code = 1
-		p.allowRestart()
-		p.Logger("").Error(bridge.MsgProgramFailed, ending.WithHost(ending.LocalHost(), slog.Any("error", err))...)
+		p.reportMainError(record.Error, bridge.MsgProgramFailed, err)
 	}
 	if err := p.Close(context.Background()); err != nil {
 		fmt.Fprintln(os.Stderr, "logbraid:", err)
 	}
 	return code
+}
+
+// reportMainError logs the error that run has returned, or prints it if its level is disabled.
+func (p *Publisher) reportMainError(level record.Level, msg string, err error) {
+	log := p.Logger("")
+	if !log.Enabled(level) {
+		rules := redact.Rules{Original: p.current().replaceOriginal(), Func: p.current().replaceAttr()}
+		fmt.Fprintln(os.Stderr, msg+":", rules.ErrorText(err))
+		return
+	}
+	p.allowRestart()
+	log.Log(level, msg, ending.WithHost(ending.LocalHost(), slog.Any("error", err))...)
 }
 
 // allowRestart takes back Main's reference if run has closed p, so that the next record starts a new run.
