@@ -12,6 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -55,7 +56,9 @@ func completeLine(id record.Identity, body []byte) []byte {
 // noteFilteredFailure sets failureFiltered if body is the record with Main's error, and no console shows that error.
 // Main then prints the error itself, so that the program does not fail silently.
 func (m *Master) noteFilteredFailure(consoles []localConsole, id record.Identity, body []byte) {
-	if !bytes.Contains(body, []byte(`"logger":"","msg":"`+wire.MsgProgramFailed+`"`)) {
+	const before = `"logger":"","msg":"`
+	if !bytes.Contains(body, []byte(before+bridge.MsgProgramFailed+`"`)) &&
+		!bytes.Contains(body, []byte(before+bridge.MsgErrorWhileStopping+`"`)) {
 		return
 	}
 	line := completeLine(id, body)

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -77,6 +78,24 @@ var mainFailures = map[string]struct {
 		},
 		code: 2, problems: "fatal panic: " + redactedReason, job: "failed",
 	},
+	"error joined with a cancellation": {
+		run: func(ctx context.Context, _ *publisher.Publisher) error {
+			return fmt.Errorf("save: %w", errors.Join(terminateSelf(ctx), errWithSecret))
+		},
+		problems: "warn error while stopping", job: "killed",
+	},
+	"joined cancellations": {
+		run: func(ctx context.Context, _ *publisher.Publisher) error {
+			return errors.Join(fmt.Errorf("load: %w", terminateSelf(ctx)), context.Cause(ctx))
+		},
+		job: "killed",
+	},
+}
+
+func terminateSelf(ctx context.Context) error {
+	_ = syscall.Kill(os.Getpid(), syscall.SIGTERM)
+	<-ctx.Done()
+	return ctx.Err()
 }
 
 // runMainFailure runs one of mainFailures as a "worker" or as a kind of "master", and checks how it ends.
@@ -146,10 +165,12 @@ func TestMainPrintsTheReasonOnce(t *testing.T) {
 		{"master", "error", twoConsoles},
 		{"master", "error", "LOGBRAID_LEVELS=fatal"},
 		{"master", "error", "LOGBRAID_LEVELS=error"},
+		{"master", "error joined with a cancellation", layout},
 		{"sharing master", "error", layout},
 		{"sharing master", "error", twoConsoles},
 		{"remote master", "error", "LOGBRAID_LEVELS=fatal"},
 		{"worker", "error", "LOGBRAID_LEVELS=fatal"},
+		{"worker", "error joined with a cancellation", "LOGBRAID_LEVELS=error"},
 	} {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			t.Parallel()

@@ -26,6 +26,8 @@ import (
 // An error from run is logged at level error and sets the exit code to 1. A panic is logged with its stack, and
 // re-raised; see [Publisher.Close]. With a buffer directory, a kill or os.Exit is logged as an error when the buffer is
 // drained, so parse flags before Main. If run has closed pub, its error or panic is logged in a new run.
+//
+// After a signal, ctx.Err() gives the exit code 0. An error that is joined with it is logged as a warning.
 func Main(run func(ctx context.Context, pub *Publisher) error) { MainWith(nil, run) }
 
 // MainWith is [Main] for a program with settings in code. Before the publisher starts, it calls configure, if that is
@@ -95,6 +97,8 @@ func (p *Publisher) main(run func(context.Context, *Publisher) error) (code int)
 	if bridge.MainFailed(ctx, err) {
 		code = 1
 		p.reportMainError(record.Error, bridge.MsgProgramFailed, err)
+	} else if bridge.HasMoreThanCancellation(err) {
+		p.reportMainError(record.Warn, bridge.MsgErrorWhileStopping, err)
 	}
 	if err := p.Close(context.Background()); err != nil {
 		fmt.Fprintln(os.Stderr, "logbraid:", err)

@@ -17,6 +17,9 @@ import (
 // MsgProgramFailed is the message of the record with the error that a program has returned.
 const MsgProgramFailed = wire.MsgProgramFailed
 
+// MsgErrorWhileStopping replaces MsgProgramFailed for an error that the program has joined with its context's.
+const MsgErrorWhileStopping = "error while stopping"
+
 // SignalContext returns a context that is cancelled by the first SIGINT or SIGTERM, with a cause like that of
 // [signal.NotifyContext]: it names the signal, and matches [context.Canceled]. The next signal has its default effect,
 // except for a SIGTERM within [RepeatedTermWindow].
@@ -68,6 +71,16 @@ func isCanceledIgnoringCause(err, cause error) bool {
 		return slices.ContainsFunc(joined.Unwrap(), func(e error) bool { return isCanceledIgnoringCause(e, cause) })
 	}
 	return err != cause && isCanceledIgnoringCause(errors.Unwrap(err), cause)
+}
+
+// HasMoreThanCancellation reports whether err, or any error that is joined into it, does not match [context.Canceled].
+func HasMoreThanCancellation(err error) bool {
+	for inner := err; inner != nil; inner = errors.Unwrap(inner) {
+		if joined, ok := inner.(interface{ Unwrap() []error }); ok {
+			return slices.ContainsFunc(joined.Unwrap(), HasMoreThanCancellation)
+		}
+	}
+	return err != nil && !errors.Is(err, context.Canceled)
 }
 
 // LogPanicWithTasks logs the calling goroutine's panic through a master's own *publisher.Publisher, with the task to
