@@ -19,8 +19,9 @@ import (
 //
 // The entry is rebuilt from the stored record. Its Data has JSON values, except that the record's error is an error
 // with the same text. Data also has app, worker, run and seq, and the record's logger, caller and stack. Time is in
-// UTC, and Caller is nil. A fatal or panic record does not end the process. The collector neither flushes nor closes
-// the hook.
+// UTC, and Caller is nil. If the hook buffers, flush it in the result's Close.
+//
+// The hook gets the fatal and panic records of all workers. If it exits on those, it ends the collector's process.
 //
 // The hook must not write to this log. [Start] refuses a publisher's hook, but cannot detect one that is wrapped.
 func ToLogrus(name string, hook logrus.Hook) UserHandler {
@@ -44,7 +45,7 @@ func ToLogrus(name string, hook logrus.Hook) UserHandler {
 // ToSlog returns a handler for Config.Extra that passes each record to h, if h is enabled for its level. The attributes
 // are the fields that [ToLogrus] describes, sorted by key; objects become groups. Trace is [slog.LevelDebug]-4, fatal is
 // [slog.LevelError]+4, and panic is [slog.LevelError]+8. Records that h is not enabled for still wait in the queue, so
-// set the result's Filter if h is slow.
+// set the result's Filter if h is slow, and its Close if h buffers. Like a hook, h must not exit on a fatal record.
 //
 // h must not write to this log, as the handler of [slog.Default] usually does. [Start] refuses slog's built-in handler
 // and a publisher's, but cannot detect one that is wrapped.

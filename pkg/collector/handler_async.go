@@ -3,6 +3,7 @@ package collector
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"sync"
@@ -30,7 +31,8 @@ type asyncHandler struct {
 	// Of a user handler. They do not wait for deliver, which may be blocked, and only their first call has an effect.
 	onSkip, reportSkipped func()
 
-	done chan struct{} // closed when the goroutine has ended
+	done      chan struct{} // closed when the goroutine has ended
+	finishErr error         // finish may set it; read it after done
 
 	mu            sync.Mutex
 	changed       sync.Cond // waiting or bytes has changed, or closed is set
@@ -202,13 +204,8 @@ func (h *asyncHandler) close(ctx context.Context) error {
 	if h.isUserHandler {
 		h.reportSkipped() // an aborted writer has not called it
 	}
-	h.mu.Lock()
-	h.closed = true
-	h.changed.Broadcast()
-	h.mu.Unlock()
-	select {
-	case <-h.done:
-	case <-ctx.Done():
+	h.endInput()
+	if !h.awaitDone(ctx) {
 		if !h.isUserHandler {
 			return ctx.Err()
 		}
@@ -217,14 +214,37 @@ func (h *asyncHandler) close(ctx context.Context) error {
 			return fmt.Errorf("up to %d of its records are not handled (see UserHandler.MaxRecords): %w", left, ctx.Err())
 		case left > 0:
 			return fmt.Errorf("up to %d of its records are not handled: %w", left, ctx.Err())
-		case h.closer != nil: // it might block
+		case h.closer != nil, h.finish != nil: // it might block
 			return ctx.Err()
 		}
+		return nil
 	}
 	if h.closer != nil {
-		return catchPanic(nil, h.closer.Close)
+		return errors.Join(h.finishErr, catchPanic(nil, h.closer.Close))
 	}
-	return nil
+	return h.finishErr
+}
+
+// endInput makes the goroutine finish once the queue is empty.
+func (h *asyncHandler) endInput() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.closed = true
+	h.changed.Broadcast()
+}
+
+// awaitDone waits until the goroutine or ctx ends, and reports whether the goroutine has.
+func (h *asyncHandler) awaitDone(ctx context.Context) bool {
+	select {
+	case <-h.done:
+	case <-ctx.Done():
+	}
+	select {
+	case <-h.done:
+		return true
+	default:
+		return false
+	}
 }
 
 // cutOff counts the queued records as skipped, with the ones of a call that has not returned, and returns their number.

@@ -65,6 +65,13 @@ type UserHandler struct {
 	// it as well as Filter; "" passes all. It cannot use ~ or !~, or compare time or logbraid_job.
 	FilterExpr string
 
+	// Close, if not nil, is called after the last call of Handle, from the same goroutine. Use it to flush a handler that
+	// buffers. [Collector.Close] waits for it until its context ends, and returns its error or panic.
+	//
+	// Each collector calls it once; one that fails to start may do so too. It is not called if the process exits without
+	// closing the collector, or if a master has none.
+	Close func() error
+
 	refusal string // why ToSlog or ToLogrus cannot use its argument; fails the start
 }
 
@@ -104,6 +111,15 @@ func newUserHandler(index int, u UserHandler, failures *failureReporter) *asyncH
 	if u.Handle == nil {
 		u.Handle = u.Handler.Handle
 		o.closer, _ = u.Handler.(io.Closer)
+	}
+	if u.Close != nil {
+		o.finish = func() {
+			o.finishErr = errGoexit // unless the call returns
+			o.finishErr = catchPanic(failures.redactor, u.Close)
+			if o.finishErr != nil && failures.redactor != nil {
+				o.finishErr = failures.redact(o.finishErr)
+			}
+		}
 	}
 	o.onSkip = sync.OnceFunc(func() {
 		reporter.queueRecord(record.Warn, msgHandlerBehind, "logbraid_handler", u.Name)

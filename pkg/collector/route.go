@@ -108,6 +108,11 @@ func (r *router) stats() []HandlerStats {
 
 // close closes every handler, which lets it finish its queued records.
 func (r *router) close(ctx context.Context) error {
+	for _, h := range r.handlers {
+		if o, ok := h.(*asyncHandler); ok { // first, so that one that blocks keeps no other from flushing
+			o.endInput()
+		}
+	}
 	var errs []error
 	for i, h := range r.handlers {
 		if err := h.close(ctx); err != nil {
