@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sirupsen/logrus"
+
 	"github.com/logbraid/logbraid/internal/store/logdir"
 )
 
@@ -34,6 +36,21 @@ func TestRebuildWarnsOnlyInItsRecordUnlessItFails(t *testing.T) {
 		records, warnings := len(r.take(nil)), strings.Count(out.String(), "level=WARN")
 		if records != 1 || warnings != want {
 			t.Errorf("error %v: got %d records and %d warnings, want 1 and %d", err, records, warnings, want)
+		}
+	}
+}
+
+func TestFormatterWithReservedNameGetsWarning(t *testing.T) {
+	for name, want := range map[string]int{"json": 1, "text": 1, "own": 0} {
+		var out bytes.Buffer
+		newRigWith(t, Config{
+			Dir:         t.TempDir(),
+			Handlers:    []string{"file://DIR/app.log?format=" + name},
+			Formats:     map[string]logrus.Formatter{name: &logrus.JSONFormatter{}},
+			Diagnostics: slog.New(slog.NewTextHandler(&out, nil)),
+		})
+		if got := strings.Count(out.String(), "formatter is not used"); got != want {
+			t.Errorf("format=%s: got %d warnings, want %d: %s", name, got, want, &out)
 		}
 	}
 }

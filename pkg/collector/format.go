@@ -21,6 +21,9 @@ import (
 // handler has its own, and only the writer calls it.
 type renderer func(dst, line []byte) []byte
 
+// builtInFormats are the names that Config.Formats cannot replace.
+var builtInFormats = []string{"json", "text"}
+
 // A customFormat is a handler's formatter from Config.Formats, and where its failures go.
 type customFormat struct {
 	formatter  logrus.Formatter

@@ -71,7 +71,7 @@ func (rc *resolvedConfig) resolveHandlers(l *problem.List) {
 func (rc *resolvedConfig) resolveHandler(h *handlerurl.Spec, owner map[string]string) (reason, example string) {
 	kind, _ := kinds.KindOf(h.Kind)
 	example = kind.Example
-	if h.Format != "text" && h.Format != "json" && rc.Formats[h.Format] == nil {
+	if !slices.Contains(builtInFormats, h.Format) && rc.Formats[h.Format] == nil {
 		return fmt.Sprintf("unknown format %q", h.Format), "format=text"
 	}
 	switch kind.Target {
@@ -111,6 +111,11 @@ func (rc *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*ro
 		f := &failureReporter{handler: handler, reporter: reporter, redactor: rc.ReplaceAttr}
 		r.failures = append(r.failures, f)
 		return f
+	}
+	for _, name := range builtInFormats {
+		if rc.Formats[name] != nil {
+			reporter.log.Warn("formatter is not used: a built-in format has its name; rename it in Config.Formats", "format", name)
+		}
 	}
 	for i, h := range rc.handlers {
 		for _, option := range h.IgnoredOptions {
