@@ -31,6 +31,7 @@ func (w *writer) writeForeignMessage(g *commitGroup, m *source.Message) error {
 	before := w.counts.Foreign
 	for body := range decode.ForeignRecords(m.Data, time.Now()) {
 		w.counts.Foreign++
+		g.hasReceivedRecords = true
 		if err := w.writeLocalRecord(g, body, r); err != nil {
 			return err
 		}

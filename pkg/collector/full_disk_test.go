@@ -101,6 +101,41 @@ func TestStallWithoutWorkersEndsOnlyWithRoom(t *testing.T) {
 	}
 }
 
+// A heartbeat needs no room. Records do, and they end the stall even if a trial write would not fit.
+func TestHeartbeatsDoNotEndAStallOnAFullDisk(t *testing.T) {
+	for name, write := range map[string]func(*rig, *publisher){
+		"batch":           func(r *rig, p *publisher) { r.enqueue(p, 2, 2) },
+		"foreign message": func(r *rig, _ *publisher) { r.enqueueForeign("logs.etl.w3", "a") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			disk := newSmallDisk(t, syscall.ENOSPC)
+			synctest.Test(t, func(t *testing.T) {
+				r := newRigWith(t, Config{Dir: disk.dir, Handlers: []string{"json://DIR/app.jsonl"}, fs: disk})
+				r.health.stableAfter = stableAfter
+				idle, gaveUp := newPublisher("etl", "w1"), newPublisher("etl", "w2")
+				idle.log(2, record.Info, "l", "a")
+				gaveUp.log(200, record.Info, "l", strings.Repeat("x", 1000))
+				r.startHeartbeats(idle)
+				disk.leave(100 << 10)
+				r.enqueue(gaveUp, 1, 200)
+				for second := range 30 {
+					r.heartbeat(idle, 1)
+					r.tick()
+					if r.stats().Stalled == "" {
+						t.Fatalf("healthy after %d s on a full disk", second)
+					}
+				}
+				write(r, idle)
+				r.tick()
+				r.tick()
+				if got := r.stats().Stalled; got != "" {
+					t.Errorf("got stall %q after a record was written, want none", got)
+				}
+			})
+		})
+	}
+}
+
 func TestMaxAgeFreesAFullDisk(t *testing.T) {
 	for name, c := range map[string]struct {
 		handler string

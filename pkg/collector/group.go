@@ -21,6 +21,8 @@ type commitGroup struct {
 
 	noFile map[*runState]uint64 // how many of its records go to no file
 
+	hasReceivedRecords bool // its messages hold new records, not only heartbeats and duplicates
+
 	incidents            []Finding        // the first of runTable.pendingIncidents
 	runEnds              []source.RunEnd  // the first of runTable.pendingRunEnds
 	history              *verdict.History // nil: unchanged
@@ -54,6 +56,7 @@ func (g *commitGroup) reset() {
 	g.replies = g.replies[:0]
 	g.delaySamples = g.delaySamples[:0]
 	g.rejectedBytes = 0
+	g.hasReceivedRecords = false
 	g.incidents = nil
 	g.history = nil
 	g.incidentsBeforeStart = nil

@@ -77,10 +77,12 @@ func (h *health) beginCommit(messages []source.Message) {
 }
 
 // onCommit records that the commit has succeeded.
-func (h *health) onCommit() {
+func (h *health) onCommit(g *commitGroup) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.hasUnwritten = h.hasUnwritten && h.pendingMessages == 0
+	if g.hasReceivedRecords || h.pendingMessages > 0 && h.neededRoom == 0 { // a heartbeat also fits on a full disk
+		h.hasUnwritten = false
+	}
 	h.pendingMessages, h.pendingNonRedeliverable = 0, 0
 }
 

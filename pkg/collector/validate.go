@@ -154,6 +154,7 @@ func (w *writer) processBatch(g *commitGroup, m *source.Message) error {
 	}
 	g.delaySamples = append(g.delaySamples, newDelaySample(lines, n))
 	g.tally.add(lines, w.summary)
+	g.hasReceivedRecords = true
 	return w.router.route(g, lines, n, r)
 }
 

@@ -309,7 +309,7 @@ func (w *writer) onCommit(g *commitGroup) {
 	if w.source != nil { // nil in Recover
 		w.source.OnCommit(g.messages, g.replies)
 	}
-	w.health.onCommit()
+	w.health.onCommit(g)
 	g.reset()
 }
 
