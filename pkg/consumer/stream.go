@@ -38,10 +38,11 @@ type streamSource struct {
 	window *readahead.Window // nil unless another process handles the records
 
 	// What a reader can do without.
-	checkpointing permission          // to acknowledge, and to get a consumer's info; denied only to a live reader
+	checkpointing renewablePermission // to acknowledge, and to get a consumer's info; denied only to a live reader
 	creating      renewablePermission // to create a consumer beside the holder
 	deleting      renewablePermission // to delete a consumer
 	resetting     renewablePermission // to reset a consumer
+	listing       renewablePermission // to list streams
 
 	// Owned by the reader.
 	tracker             *tracker
@@ -54,8 +55,7 @@ type streamSource struct {
 	yielded        atomic.Uint64 // grows with each record and gap
 	hasUncommitted atomic.Bool   // with ManualCommit: something was yielded since the last commit
 
-	listingDenied bool // we may not list streams; owned by start, then by discoverLoop
-	hasResumed    bool // this is not the first start under its name; likewise
+	hasResumed bool // this is not the first start under its name; owned by start, then by discoverLoop
 
 	mu    sync.Mutex
 	feeds []*feed
@@ -70,12 +70,11 @@ const (
 
 func newStreamSource(ctx context.Context, cfg Config) (*streamSource, error) {
 	s := &streamSource{
-		cfg:           cfg,
-		since:         cfg.Since,
-		processID:     rand.Text(),
-		wake:          make(chan struct{}, 1),
-		window:        readahead.FromContext(ctx),
-		checkpointing: newPermission(),
+		cfg:       cfg,
+		since:     cfg.Since,
+		processID: rand.Text(),
+		wake:      make(chan struct{}, 1),
+		window:    readahead.FromContext(ctx),
 	}
 	s.itemProgress.window = s.window
 	s.tracker = newTracker(cfg.Prefix, cfg.Filter, cfg.Group != "", func(p item) { s.pendingItems = append(s.pendingItems, p) })
@@ -108,9 +107,11 @@ func newStreamSource(ctx context.Context, cfg Config) (*streamSource, error) {
 // may have changed too.
 func (s *streamSource) onReconnect(nc *nats.Conn) {
 	if nc.Stats().Reconnects > 0 {
+		s.checkpointing.renew()
 		s.creating.renew()
 		s.deleting.renew()
 		s.resetting.renew()
+		s.listing.renew()
 		for _, f := range s.allFeeds() {
 			f.interrupt()
 		}
@@ -230,7 +231,7 @@ func (s *streamSource) openFeeds(ctx context.Context, fromStart bool) error {
 // streamNames returns those of the log's streams. It lists streams only if there can be several, since not every role may.
 func (s *streamSource) streamNames(ctx context.Context) (names []string, _ error) {
 	base := s.cfg.Stream
-	if streams.BaseName(base) != base || s.listingDenied {
+	if streams.BaseName(base) != base || s.listing.current().isDenied() {
 		return []string{base}, nil
 	}
 	switch st, err := s.js.Stream(ctx, base); {
@@ -249,9 +250,10 @@ func (s *streamSource) streamNames(ctx context.Context) (names []string, _ error
 	}
 	last := s.nc.LastError()
 	if list.Err() != nil && errors.Is(last, nats.ErrPermissionViolation) && strings.Contains(last.Error(), "STREAM.NAMES") {
-		s.listingDenied = true
-		s.cfg.Diagnostics.Warn("streams of other collectors are not read: this user may not publish to $JS.API.STREAM.NAMES",
-			"stream", base)
+		if first := s.listing.deny(); first {
+			s.cfg.Diagnostics.Warn("streams of other collectors are not read: this user may not publish to $JS.API.STREAM.NAMES",
+				"stream", base)
+		}
 		return []string{base}, nil
 	}
 	return names, list.Err()

@@ -57,7 +57,7 @@ func (f *feed) finishHead(awaitsCommit bool) {
 	f.mu.Unlock()
 	switch {
 	case deferAck:
-	case kind == liveReader && !f.hasAcked:
+	case kind == liveReader && !f.hasAcked.Load():
 		f.sendFirstAck(reply)
 	case kind == liveReader || kind.redelivers():
 		_ = f.sendAcks(ackDone, reply)

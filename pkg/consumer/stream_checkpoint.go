@@ -34,13 +34,18 @@ func (f *feed) checkpointLoop() {
 	for {
 		select {
 		case <-ticker.C:
-		case <-f.checkpointCtx.Done():
+		case <-f.ctx.Done():
 			return
+		}
+		if f.kind() == narrowReader {
+			continue
 		}
 		if f.kind() == liveReader {
 			f.keepLiveConsumer()
 		}
-		_ = f.saveCheckpoint(f.checkpointCtx) // an old one only retains more
+		ctx, cancel := context.WithCancel(f.ctx)
+		_ = f.saveCheckpoint(f.checkpointing.Load().bind(ctx)) // an old one only retains more
+		cancel()
 	}
 }
 

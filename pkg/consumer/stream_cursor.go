@@ -71,6 +71,7 @@ func (f *feed) consumerConfig(from startPoint) jetstream.ConsumerConfig {
 
 // attach gives the feed a cursor in the stream that info describes. The caller holds checkpointLock, or the feed is new.
 func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from startPoint) error {
+	f.renewCheckpointing()
 	removed := streams.LastRemovedSeq(info.State)
 	var holderSeq uint64
 	if f.kind().resumes() {
@@ -136,11 +137,10 @@ func (f *feed) newCursor(consumer *jetstream.ConsumerInfo) (_ *pullCursor, err e
 	if consumer.Name != f.durableName {
 		c.ownConsumer = consumer.Name
 	}
-	lifetime := f.ctx
+	c.ctx, c.cancel = context.WithCancel(f.ctx)
 	if _, holdsCheckpoint := streams.Checkpoint(consumer); holdsCheckpoint {
-		lifetime = f.checkpointCtx
+		c.ctx = f.checkpointing.Load().bind(c.ctx)
 	}
-	c.ctx, c.cancel = context.WithCancel(lifetime)
 	c.messages, err = f.newPrefetcher(c.ctx, consumer)
 	if err != nil {
 		c.cancel()

@@ -26,11 +26,12 @@ type feed struct {
 	stream        jetstream.Stream
 	ctx           context.Context
 	cancel        context.CancelFunc
-	checkpointCtx context.Context // ends early if the role forbids a checkpoint
+
+	checkpointing atomic.Pointer[permission] // under which the cursor was made
+	hasAcked      atomic.Bool                // under that permission
 
 	locator     streams.ResumeLocator // owned by pull
 	lastRefusal string                // likewise
-	hasAcked    bool                  // owned by the reader
 
 	checkpointLock  chan struct{}           // held while the holder or the cursor is changed
 	lastStoredSeq   uint64                  // the stream's last seq at the previous checkpoint; guarded by checkpointLock
@@ -95,7 +96,6 @@ func (s *streamSource) newFeed(ctx context.Context, st jetstream.Stream, fromSta
 		from.time = s.since.Add(-maxClockSkew)
 	}
 	f.ctx, f.cancel = context.WithCancel(s.ctx)
-	f.checkpointCtx = s.checkpointing.bind(f.ctx)
 	if err := f.attach(ctx, info, from); err != nil {
 		f.cancel()
 		return nil, err

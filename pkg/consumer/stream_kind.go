@@ -29,7 +29,7 @@ func (f *feed) kind() readerKind {
 		return serialReader
 	case cfg.Durable != "":
 		return durableReader
-	case f.source.checkpointing.isDenied():
+	case f.checkpointing.Load().isDenied():
 		return narrowReader
 	}
 	return liveReader

@@ -63,15 +63,18 @@ func (r *renewablePermission) current() permission {
 	return r.state
 }
 
-func (r *renewablePermission) deny() {
+// deny reports whether this is the first denial, so that a role that stays narrow causes one warning.
+func (r *renewablePermission) deny() (first bool) {
 	p := r.current()
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	first = r.deniedAt.IsZero()
 	if !p.isDenied() {
 		r.deniedAt = time.Now()
 		r.deniedFor = min(max(2*r.deniedFor, shortestDenial), longestDenial)
 		p.deny()
 	}
+	return first
 }
 
 // renew ends a denial early.
@@ -81,13 +84,23 @@ func (r *renewablePermission) renew() {
 	r.deniedFor = 0
 }
 
+// renewCheckpointing lets a narrow reader try a checkpoint again if the denial has ended. That waits until it needs a new cursor
+// anyway: giving up one that works would discard prefetched messages, which the stream may no longer have.
+func (f *feed) renewCheckpointing() {
+	if old := f.checkpointing.Load(); old == nil || old.isDenied() {
+		p := f.source.checkpointing.current()
+		f.hasAcked.Store(false)
+		f.checkpointing.Store(&p)
+	}
+}
+
 // sendFirstAck sends a live reader's first acknowledgement. It waits for the answer, so that a denial is logged once
 // and not for each prefetched message.
 func (f *feed) sendFirstAck(reply string) {
-	ctx, cancel := context.WithTimeout(f.checkpointCtx, time.Second)
+	ctx, cancel := context.WithTimeout(f.ctx, time.Second)
 	defer cancel()
-	f.hasAcked = true
-	_ = f.sendAcksAndWait(ctx, ackDone, reply)
+	f.hasAcked.Store(true)
+	_ = f.sendAcksAndWait(f.checkpointing.Load().bind(ctx), ackDone, reply)
 }
 
 // createOrUseHolder creates a durable reader's own consumer. If a limit or the role forbids that, the reader becomes a
@@ -152,8 +165,10 @@ func (s *streamSource) onError(_ *nats.Conn, err error) {
 	}
 	isAck := strings.HasPrefix(denied.Subject, "$JS.ACK.")
 	isInfo := strings.Contains(denied.Subject, ".API.CONSUMER.INFO.")
-	if (isAck || isInfo) && !s.checkpointing.isDenied() {
-		s.checkpointing.deny()
+	if !isAck && !isInfo {
+		return
+	}
+	if first := s.checkpointing.deny(); first {
 		s.cfg.Diagnostics.Warn("reading continues, but may miss records after a pause: "+
 			"allow this user to publish to $JS.ACK and $JS.API.CONSUMER.INFO for the stream", "stream", s.cfg.Stream)
 	}

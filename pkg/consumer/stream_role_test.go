@@ -56,7 +56,7 @@ func TestLiveReaderWorksWithNarrowRole(t *testing.T) {
 			w1, w2 := newSender(t, s, "w1"), newSender(t, s, "w2")
 			w2.store(1)
 			if slices.Contains(tc.denied, info) { // it finds that out at its first checkpoint
-				<-c.stream.allFeeds()[0].checkpointCtx.Done()
+				<-c.stream.allFeeds()[0].checkpointing.Load().ctx.Done()
 			}
 			const batches = 1100 // by default the server waits after 1,000 without an acknowledgement
 			var want []string

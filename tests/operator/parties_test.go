@@ -42,8 +42,8 @@ func (s *site) logger(party string) *slog.Logger {
 	return slog.New(slog.NewTextHandler(&s.diagnostics, nil)).With("party", party)
 }
 
-// start starts servers and clients, and waits until records flow.
-func (s *site) start() {
+// startReceivers starts the servers, the collector and its OTLP input.
+func (s *site) startReceivers() {
 	s.Cleanup(func() {
 		s.stopServers()
 		if s.Failed() {
@@ -54,6 +54,11 @@ func (s *site) start() {
 	s.startCollector()
 	s.startInput()
 	s.readers = map[string]*reader{}
+}
+
+// start starts servers and clients, and waits until records flow.
+func (s *site) start() {
+	s.startReceivers()
 	s.startReader("live", consumer.Config{})
 	s.startReader("group", consumer.Config{Group: "g"})
 	if s.delivery == "stream" {

@@ -6,6 +6,7 @@
 //	parties_test.go  the clients, and what each has received
 //	changes_test.go  the table of changes
 //	limits_test.go   roles that stay narrow, and message sizes
+//	readers_test.go  what a stream reader regains with its role
 //	sockets_test.go  three servers, a leaf node, TLS and the probes
 package operator
 
