@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -107,6 +108,34 @@ func TestLoweredPayloadIsForgotten(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The check for a raised max_payload takes a second connection. If none is free, it must not cost the first one.
+func TestPayloadCheckWaitsForAFreeConnection(t *testing.T) {
+	simulate(t, "direct", func(s *site) {
+		lastPadding := func() int {
+			s.awaitFlow()
+			s.checkCounts()
+			records := s.stored("worker")
+			return len(records[len(records)-1].Padding)
+		}
+		s.start()
+		noneFree := fmt.Sprint("max_connections: ", s.nodes[0].server.Load().NumClients())
+		s.padding = strings.Repeat("x", 20_000)
+		s.restart(s.right.with(func(c *setup) { c.serverOptions = noneFree + ", max_payload: 16KB" }))
+		s.awaitFlow()
+		before := s.diagnostics.String()
+		s.reload(s.right.with(func(c *setup) { c.serverOptions = noneFree }))
+		time.Sleep(30 * time.Second)
+		if got := strings.TrimPrefix(s.diagnostics.String(), before); strings.Contains(got, "NATS") {
+			s.Errorf("got diagnostics %q, want undisturbed connections", got)
+		}
+		if got := lastPadding(); got > 16<<10 {
+			s.Fatalf("got a field of %d bytes, want the old limit while no connection is free", got)
+		}
+		s.reload(s.right)
+		s.until("whole records", func() bool { return lastPadding() == len(s.padding) })
+	})
 }
 
 func TestClosedConnectionFailsLiveness(t *testing.T) {
