@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, Callable, Iterable
 
 from . import _calls, _capture, _children, _context, _encode, _fork, _forkserver, _handler, _inheritance, _left_behind
 from . import _listener, _listener_handlers, _masks, _master, _notice, _pipe, _processes, _relay, _state, _stuck
-from . import _uncaught, _unlogged
+from . import _early_loggers, _uncaught, _unlogged
 from ._console import is_console  # noqa: F401 (released under this name)
 from ._context import context
 from ._handler import Handler
@@ -154,7 +154,7 @@ def _checked_levels(level: Any) -> dict[str, int]:
 def _set_levels(levels: dict[str, int]) -> None:
     global _level_given
     for name, level in levels.items():
-        logging.getLogger(name).setLevel(level)
+        _early_loggers.get(name).setLevel(level)
     if "" in levels:
         _level_given = True
         _unlogged.watch_level(0)
@@ -270,7 +270,7 @@ def _inherit(*packed: Any) -> _ChildSetup:
     _join(parent.destination)
     logging.root.setLevel(parent.root_level)
     for name, level in parent.logger_levels.items():
-        logging.getLogger(name).setLevel(level)
+        _early_loggers.get(name).setLevel(level)
     # If importing the main module has set up logging already, the handlers that it added afterwards stay.
     _install(parent.keep_handlers or _set_up)
     _masks.unpack(parent.filters, _handler.handler)

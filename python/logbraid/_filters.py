@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import logging
 import traceback
-from typing import Any
+from typing import Any, Iterable
 
 from . import _filter_copy, _mark, _notice, _signals, _text
 
@@ -44,6 +44,19 @@ def copy_record(record: logging.LogRecord) -> logging.LogRecord:
 
 def run(each: Filter, record: logging.LogRecord) -> Any:
     return each.filter(record) if hasattr(each, "filter") else each(record)
+
+
+def missing(filters: Iterable[Filter], present: list[Filter]) -> list[Filter]:
+    """Return those filters that have no equal in present. A child that imports the program makes some again."""
+    return [each for each in filters if not any(equal(each, other) for other in present)]
+
+
+def equal(a: Filter, b: Filter) -> bool:
+    try:
+        return a is b or type(a) is type(b) and hasattr(a, "filter") and bool(vars(a) == vars(b))
+    except Exception as error:
+        _signals.reraise(error)
+        return False
 
 
 def has_raised(error: Exception) -> bool:

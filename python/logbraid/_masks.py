@@ -11,8 +11,8 @@ import logging
 import sys
 from typing import Iterable, Iterator, List, NamedTuple, Sequence, Tuple
 
-from . import _filter_copy, _filters, _mark, _notice, _signals, _text
-from ._filters import Filter as Filter
+from . import _early_loggers, _filter_copy, _filters, _mark, _notice, _signals, _text
+from ._filters import Filter as Filter, missing as missing
 
 Packed = List[Tuple[str, str, str, List[bytes]]]  # place, logger (for LISTENER a level), description, pickles
 
@@ -63,7 +63,7 @@ def keep_of_listener(handlers: list[logging.Handler]) -> None:
 
 def _note_level(each: Filter, level: int) -> None:
     for kept in of_listener:
-        if _equal(each, kept):
+        if _filters.equal(each, kept):
             _levels[id(kept)] = min(level, _levels.get(id(kept), level))
 
 
@@ -113,20 +113,7 @@ def _lacks_handler(each: Filter, queued: Sequence[Filter]) -> bool:
 
 def _runs_in_listener(each: Filter, record: logging.LogRecord) -> bool:
     """In a child, report whether a record has the level for a handler of handlers= that has this filter."""
-    return any(_equal(each, kept) and record.levelno >= _levels[id(kept)] for kept in of_listener)
-
-
-def missing(filters: Iterable[Filter], present: list[Filter]) -> list[Filter]:
-    """Return those filters that have no equal in present. A child that imports the program makes some again."""
-    return [each for each in filters if not any(_equal(each, other) for other in present)]
-
-
-def _equal(a: Filter, b: Filter) -> bool:
-    try:
-        return a is b or type(a) is type(b) and hasattr(a, "filter") and bool(vars(a) == vars(b))
-    except Exception as error:
-        _signals.reraise(error)
-        return False
+    return any(_filters.equal(each, kept) and record.levelno >= _levels[id(kept)] for kept in of_listener)
 
 
 def _name(thing: object) -> str:
@@ -251,14 +238,12 @@ def pack(own: logging.Handler, listener: list[logging.Handler]) -> Packed:
 
 def unpack(packed: Packed, own: logging.Handler) -> None:
     """Install the parent's filters, and warn of each that neither came along nor was made here again."""
-    import pickle
-
     made_here = [each for _, _, each in _all(own, [])]
     for place, name, description, pickles in packed:
-        logger = logging.root if place == LISTENER or name in ("", "root") else logging.getLogger(name)
+        logger = logging.root if place == LISTENER or name in ("", "root") else _early_loggers.get(name)
         for data in pickles:
             try:
-                each = pickle.loads(data)
+                each = _early_loggers.unpickle(data)
             except Exception:
                 continue
             for other in made_here:

@@ -1,0 +1,82 @@
+"""Loggers that logbraid creates for a level or a filter, before the program has asked for them.
+
+A library such as astropy calls setLoggerClass and then getLogger, and counts on getting its class. So the program's
+first getLogger of such a name claims the logger, which gets the class that a new one would have.
+"""
+from __future__ import annotations
+
+import io
+import logging
+from typing import Any, NamedTuple
+
+from . import _filters
+
+
+class _Defaults(NamedTuple):
+    """What a logger has from its provisional class, and loses with it."""
+
+    handlers: list[logging.Handler]
+    propagate: bool
+
+
+_unclaimed: dict[str, _Defaults] = {}
+
+
+def get(name: str = "") -> logging.Logger:
+    """Like getLogger, but the program's first getLogger of that name still decides the class."""
+    manager = logging.root.manager
+    with _registry_lock():
+        known = manager.loggerDict.get(name) if name else logging.root
+        if isinstance(known, logging.Logger):
+            return known
+        logger = logging.getLogger(name)
+        _unclaimed[name] = _Defaults(logger.handlers[:], logger.propagate)
+        vars(manager).setdefault("getLogger", _claim)
+        return logger
+
+
+def unpickle(data: bytes) -> Any:
+    """Like pickle.loads, but without claiming the loggers that the object refers to."""
+    import pickle
+
+    class Unpickler(pickle.Unpickler):
+        def find_class(self, module: str, name: str) -> Any:
+            return get if (module, name) == ("logging", "getLogger") else super().find_class(module, name)
+
+    return Unpickler(io.BytesIO(data)).load()
+
+
+def _registry_lock() -> Any:
+    """Return logging's lock. One of ours could deadlock with it: dictConfig holds it around getLogger."""
+    return getattr(logging, "_lock")
+
+
+def _claim(name: str) -> logging.Logger:
+    manager = logging.root.manager
+    with _registry_lock():
+        logger = type(manager).getLogger(manager, name)
+        defaults = _unclaimed.pop(name, None)
+        if defaults:
+            _change_class(logger, manager.loggerClass or logging.getLoggerClass(), defaults)
+        return logger
+
+
+def _change_class(logger: logging.Logger, kind: type[logging.Logger], defaults: _Defaults) -> None:
+    """Initialize a logger again, and keep its configuration. It stays the same object, since others refer to it."""
+    if type(logger) is kind:
+        return
+    early = vars(logger).copy()
+    try:
+        logger.__class__ = kind
+    except TypeError:  # the class has slots
+        return
+    try:
+        kind.__init__(logger, logger.name)
+    finally:
+        logger.parent = early["parent"]
+        logger.disabled = logger.disabled or early["disabled"]
+        if early["propagate"] != defaults.propagate:
+            logger.propagate = early["propagate"]
+        logger.handlers += [each for each in early["handlers"] if each not in defaults.handlers + logger.handlers]
+        logger.filters += _filters.missing(early["filters"], logger.filters)
+        logger.setLevel(early["level"] or logger.level)

@@ -1,0 +1,89 @@
+"""A logger that logbraid has created gets its class from the program's first getLogger."""
+from __future__ import annotations
+
+import logging
+from typing import Any
+
+import logbraid
+from logbraid import _handler, _masks
+
+
+class Suffix:
+    def __init__(self, logger: logging.Logger, text: str) -> None:
+        self.logger = logger
+        self.text = text
+
+    def filter(self, record: logging.LogRecord) -> bool:
+        record.msg += self.text
+        return True
+
+
+class Library(logging.Logger):
+    def __init__(self, name: str) -> None:
+        super().__init__(name, logging.ERROR)
+        self.addFilter(Suffix(self, " class"))
+
+
+def get_as(kind: type[logging.Logger]) -> logging.Logger:
+    logging.setLoggerClass(kind)
+    logger = logging.getLogger("lib")
+    logging.setLoggerClass(logging.Logger)
+    return logger
+
+
+def test_level_argument_leaves_the_class_open(logged: list[Any]) -> None:
+    logbraid.setup_logging([("lib", "INFO")])
+    logbraid.setup_logging([("lib", "DEBUG")])
+    below = logging.getLogger("lib.io")
+    get_as(Library).debug("own")
+    below.debug("below")
+    assert [each["msg"] for each in logged] == ["own class", "below"]
+
+
+def test_only_the_first_call_decides() -> None:
+    logbraid.setup_logging([("lib", "DEBUG")])
+    logging.getLogger("lib")
+    logbraid.setup_logging([("lib", "INFO")])
+    assert type(get_as(Library)) is logging.Logger
+
+
+def test_inherited_filters_run_once(records: list[Any]) -> None:
+    of_parent = get_as(Library)
+    of_parent.addFilter(Suffix(of_parent, " parent"))
+    packed = _masks.pack(_handler.handler, [])
+    del logging.root.manager.loggerDict["lib"]
+
+    _masks.unpack(packed, _handler.handler)
+    logger = get_as(Library)
+    logger.error("row")
+    assert (type(logger), [each.msg for each in records]) == (Library, ["row class parent"])
+
+
+def test_configuration_is_kept() -> None:
+    logbraid.setup_logging([("lib", "DEBUG")])
+    own = logging.NullHandler()
+    early: Any = logging.root.manager.loggerDict["lib"]
+    early.addHandler(own)
+    early.propagate = False
+    early.disabled = True
+    assert get_as(Library) is early
+    assert (early.handlers, early.propagate, early.disabled, early.parent) == ([own], False, True, logging.root)
+
+
+def test_provisional_class_leaves_no_handler() -> None:
+    class Colored(logging.Logger):
+        def __init__(self, name: str) -> None:
+            super().__init__(name)
+            self.addHandler(logging.StreamHandler())
+            self.propagate = False
+
+    logging.setLoggerClass(Colored)
+    logbraid.setup_logging([("lib", "DEBUG")])
+    logger = get_as(Library)
+    assert (logger.handlers, logger.propagate) == ([], True)
+
+
+def test_class_with_slots_still_gives_a_logger(logged: list[Any]) -> None:
+    logbraid.setup_logging([("lib", "DEBUG")])
+    get_as(type("Slotted", (logging.Logger,), {"__slots__": ("x",)})).debug("row")
+    assert [each["msg"] for each in logged] == ["row"]
