@@ -4,17 +4,19 @@ from __future__ import annotations
 import logging
 from typing import Any, Mapping
 
-from . import _calls
+from . import _calls, _factory
 
-_ATTRIBUTES = frozenset([*dir(logging.makeLogRecord({})), "message", "asctime"])
+_SAMPLE = _factory.make(logging.getLogRecordFactory(), "logbraid", logging.NOTSET, "")
+_ATTRIBUTES = frozenset([*dir(_SAMPLE), "message", "asctime"])
 
 
 def log(name: str, level: int, message: object, fields: Mapping[str, object], exc_info: Any = None,
-        **attributes: object) -> None:
+        **attributes: Any) -> None:
     """Log a library's call with the level and the filters of logging's logger of that name, but not to its handlers."""
     logger = logger_for(name)
     if logger.isEnabledFor(level):
-        record = logger.makeRecord(name, level, "", 0, message, (), exc_info)
+        record = _factory.make(logger.makeRecord, name, level, message, exc_info=exc_info,
+                               pathname=attributes.get("pathname", ""), lineno=attributes.get("lineno", 0))
         vars(record).update(attributes)
         for key, value in fields.items():
             vars(record)[f"fields.{key}" if key in _ATTRIBUTES else key] = value

@@ -136,7 +136,7 @@ def on_exception(callback: Callable[[], None]) -> None:
     _on_exception = callback
 
 
-def _apply(record: logging.LogRecord, extra: Any) -> None:
+def add_fields(record: logging.LogRecord, extra: Any) -> None:
     """Add the fields that extra lacks. They replace what a record factory has set."""
     blocks = _current.get()
     fields = fields_of(blocks)
@@ -163,7 +163,7 @@ def install() -> None:
         if exc_info or _current.get():
             if record.process != _fork.pid:  # saves a system call
                 _fork.check()
-            _apply(record, extra)
+            add_fields(record, extra)
         return record
 
     _frames.hide(makeRecord)  # from a record factory

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import contextvars
+import copy
 import json
 import logging
 import math
@@ -290,7 +291,8 @@ def encode(record: logging.LogRecord) -> bytes:
         members = _structured(record, message)
         if members:
             if _STRUCTLOG[0] in attributes and not record.exc_info and members.get("exc_info") is not None:
-                record = logging.makeLogRecord(dict(attributes, exc_info=exc_info(members["exc_info"])))
+                record = copy.copy(record)
+                record.exc_info = exc_info(members["exc_info"])
             attributes = {key: value for key, value in attributes.items() if key not in _STRUCTLOG}
             fields += [f"{_quote(key)}:{_value(value)}" for key, value in members.items()
                        if key in NOT_EXTRA or key not in attributes]

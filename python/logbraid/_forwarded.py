@@ -10,11 +10,13 @@ import json
 import logging
 import marshal
 import math
+from typing import Any
 
 from . import _signals, _text
 from ._encode import BUILT_IN, fields_object, safe_str, whole_value
 
 VERSION_2 = "lines2"  # ends the address of a main process that reads both versions
+NO_PATH = "(unknown file)"  # for a record factory, as in logging; os.path.relpath refuses an empty path
 _MARSHAL_VERSION = 4  # a child may run another Python
 _PLAIN = frozenset([str, int, bool, type(None)])
 
@@ -44,7 +46,19 @@ def decode(line: bytes) -> logging.LogRecord:
     """Raise ValueError or EOFError for a line that was cut."""
     attributes = json.loads(line) if line[:1] == b"{" else marshal.loads(binascii.a2b_base64(line))
     if logging.getLogRecordFactory() is not logging.LogRecord or not attributes.keys() >= BUILT_IN:
-        return logging.makeLogRecord(attributes)
+        return _from_factory(attributes)
     record = object.__new__(logging.LogRecord)  # all that __init__ computes would be overwritten
     record.__dict__ = attributes
+    return record
+
+
+def _from_factory(attributes: dict[str, Any]) -> logging.LogRecord:
+    """Like makeLogRecord, which would give the program's record factory None for a name and "" for a path."""
+    get = attributes.get
+    try:
+        record = logging.getLogRecordFactory()(get("name"), get("levelno"), get("pathname") or NO_PATH, get("lineno"),
+                                               get("msg"), (), None, get("funcName"), get("stack_info"))
+    except BaseException:  # it may need the state of the logging call, and must not end the listener's thread
+        record = logging.LogRecord("", logging.NOTSET, "", 0, "", (), None)
+    vars(record).update(attributes)
     return record

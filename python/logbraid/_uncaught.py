@@ -12,8 +12,8 @@ import threading
 from types import TracebackType
 from typing import Any, Callable
 
-from . import _calls, _console, _context, _encode, _fork, _handler, _interrupts, _listener, _masks, _pipe, _processes
-from . import _relay, _state
+from . import _calls, _console, _context, _encode, _factory, _fork, _handler, _interrupts, _listener, _masks, _pipe
+from . import _processes, _relay, _state
 
 _child_error: BaseException | None = None  # ends this child of multiprocessing, and is logged
 
@@ -165,8 +165,8 @@ def _can_log(error: BaseException) -> bool:
 def _log(error: BaseException, message: str, trace: TracebackType | None = None) -> bool:
     """Log an exception, and report whether printing it would log it again."""
     level = logging.WARNING if isinstance(error, KeyboardInterrupt) else logging.ERROR
-    record = logging.root.makeRecord(
-        _listener.UNCAUGHT, level, "", 0, message, (), (type(error), error, trace or error.__traceback__))
+    record = _factory.make(logging.root.makeRecord, _listener.UNCAUGHT, level, message,
+                           exc_info=(type(error), error, trace or error.__traceback__))
     fields = _context.of_exception(error)
     for key in fields:
         vars(record).pop(key, None)

@@ -1,0 +1,23 @@
+"""Records that no call of logging has made. They too pass the program's record factory, which may mask."""
+from __future__ import annotations
+
+import logging
+from typing import Any, Callable
+
+from . import _context, _signals
+from ._forwarded import NO_PATH
+
+
+def make(factory: Callable[..., logging.LogRecord], name: str, level: int, message: object, *, exc_info: Any = None,
+         pathname: str = "", lineno: int = 0) -> logging.LogRecord:
+    """Call a record factory or a logger's makeRecord. If that fails, return a plain record."""
+    arguments = name, level, pathname or NO_PATH, lineno, message, (), exc_info, None, None
+    try:
+        record = factory(*arguments)
+    except Exception as error:  # it may need the state of a logging call, such as a request
+        _signals.reraise(error)
+        record = logging.LogRecord(*arguments)
+        _context.add_fields(record, None)
+    if not pathname:
+        record.pathname = record.filename = record.module = ""
+    return record
