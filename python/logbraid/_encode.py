@@ -23,13 +23,14 @@ NOT_EXTRA = BUILT_IN | {"message", "asctime", SENT}  # the formatters of other h
 _STRUCTLOG = ("_logger", "_name")  # what it attaches for its own Formatter
 _CALLER = os.environ.get("LOGBRAID_CALLER", "").lower() in ("1", "t", "true")
 _MAX_DEPTH = 32
+_MAX_REENTRY = 3  # logging calls within one another; each may have a new object, such as a bound method
 _MAX_SIZE = 4 << 20  # characters of one value; a small one whose parts are shared can expand exponentially
 _NUMBERS = int, float, bool
 _CONTAINERS = dict, list, tuple, set, frozenset
 # Classes whose repr hides a secret, by module and name. Any other repr may show more than str does, or run a query.
 _MASKED_IN_REPR = ("sqlalchemy.engine.url", "URL"), ("starlette.datastructures", "Secret")
 
-# The ids of the strings whose __str__ is running.
+# The ids of the values whose methods are running. Not by thread: its number is reused after a fork.
 _printing: contextvars.ContextVar[tuple[int, ...]] = contextvars.ContextVar("logbraid values", default=())
 names = False  # whether records carry the names of their thread and process
 
@@ -77,55 +78,92 @@ def _masked_repr(value: object) -> str | None:
 
 def _mask_or_content(value: str) -> str:
     """Return what a subclass of str prints if that is a mask, else its content: an enum prints its name."""
-    outer = _printing.get()
-    if id(value) in outer:  # its __str__ has logged, and that record has it as a field too
-        return "..."
-    try:
-        _printing.set((*outer, id(value)))
-        text = safe_str(value)
-    finally:
-        _printing.set(outer)
+    text = safe_str(value)
     return text if "***" in text else value
 
 
-def _key(key: object) -> str:
-    return key if type(key) is str else _masked_repr(key) or safe_str(key)
+def _guarded(convert: Callable[..., str], value: object, parents: tuple[int, ...], room: int) -> str | None:
+    """Convert a value whose methods may log a record that has it as a field. For that record, return None."""
+    outer = _printing.get()
+    if outer and (id(value) in outer or len(outer) - len(parents) >= _MAX_REENTRY):
+        return None
+    try:
+        _printing.set(outer + (id(value),))
+        return convert(value, parents, room)
+    finally:
+        _printing.set(outer)
 
 
-def _value(value: object, parents: tuple[int, ...] = (), room: int | None = None) -> str:
+def _key(key: object, parents: tuple[int, ...] = ()) -> str:
+    if type(key) is str:
+        return key
+    if type(key) in _NUMBERS:
+        return safe_str(key)
+    text = _guarded(lambda each, *_: _masked_repr(each) or safe_str(each), key, parents, size_limit)
+    return "..." if text is None else text
+
+
+def _value(value: Any, parents: tuple[int, ...] = (), room: int | None = None) -> str:
     """Return valid JSON for anything: NaN, cycles and objects whose __str__ raises. Stop after room characters."""
     if room is None:
         room = size_limit
+    kind = type(value)
     try:
-        if isinstance(value, str):
-            return _string(value if type(value) is str else _mask_or_content(value), room)
-        if isinstance(value, bool):
+        if kind is str:
+            return _string(value, room)
+        if kind is int:
+            return repr(value)
+        if kind is float:
+            return _float(value)
+        if kind is bool:
             return "true" if value else "false"
-        if isinstance(value, int):
-            return int.__repr__(value)
-        if isinstance(value, float):
-            if math.isfinite(value):
-                return float.__repr__(value)
-            return '"NaN"' if math.isnan(value) else '"+Inf"' if value > 0 else '"-Inf"'
         if value is None:
             return "null"
-        masked = None if type(value) in _CONTAINERS else _masked_repr(value)  # a URL is also a tuple
-        if masked is not None:
-            return _string(masked, room)
-        if isinstance(value, _CONTAINERS):
-            if id(value) in parents or len(parents) == _MAX_DEPTH:
-                return '"..."'
-            parents += (id(value),)
-            return _object(value, parents, room) if isinstance(value, dict) else _array(value, parents, room)
-        if isinstance(value, numbers.Real):  # NumPy's scalars
-            return _value(int(value) if isinstance(value, numbers.Integral) else float(value))
-        if type(value).__module__ == "numpy":  # its boolean is no number, nor is an array without dimensions
-            scalar: Any = value
-            if scalar.shape == () and scalar.dtype.kind in "biuf":
-                return _value(scalar.item())
+        if kind in _CONTAINERS:
+            return _container(value, parents, room)
+        return _guarded(_instance, value, parents, room) or '"..."'
     except Exception as error:
         _signals.reraise(error)
+    return _guarded(_as_text, value, parents, room) or '"..."'
+
+
+def _instance(value: object, parents: tuple[int, ...], room: int) -> str:
+    """Encode a value of any other class. That runs the program's code: even isinstance loads a lazy object."""
+    if isinstance(value, str):
+        return _string(_mask_or_content(value), room)
+    if isinstance(value, int):
+        return _value(bool(value)) if isinstance(value, bool) else int.__repr__(value)  # a proxy can pass for a bool
+    if isinstance(value, float):
+        return _float(value)
+    masked = _masked_repr(value)  # a URL is also a tuple
+    if masked is not None:
+        return _string(masked, room)
+    if isinstance(value, _CONTAINERS):
+        return _container(value, parents, room)
+    if isinstance(value, numbers.Real):  # NumPy's scalars
+        return _value(int(value) if isinstance(value, numbers.Integral) else float(value))
+    if type(value).__module__ == "numpy":  # its boolean is no number, nor is an array without dimensions
+        scalar: Any = value
+        if scalar.shape == () and scalar.dtype.kind in "biuf":
+            return _value(scalar.item(), parents)
     return _string(safe_str(value), room)
+
+
+def _as_text(value: object, parents: tuple[int, ...], room: int) -> str:
+    return _string(safe_str(value), room)
+
+
+def _float(value: float) -> str:
+    if math.isfinite(value):
+        return float.__repr__(value)
+    return '"NaN"' if math.isnan(value) else '"+Inf"' if value > 0 else '"-Inf"'
+
+
+def _container(value: Iterable[object], parents: tuple[int, ...], room: int) -> str:
+    if id(value) in parents or len(parents) == _MAX_DEPTH:
+        return '"..."'
+    parents += (id(value),)
+    return _object(value, parents, room) if isinstance(value, dict) else _array(value, parents, room)
 
 
 def _string(text: str, room: int) -> str:
@@ -147,7 +185,7 @@ def _array(values: Iterable[object], parents: tuple[int, ...], room: int) -> str
 def _object(values: dict[Any, object], parents: tuple[int, ...], room: int) -> str:
     members = {}  # two keys may have the same text
     for key, value in values.items():
-        name = _string(_key(key), size_limit)
+        name = _string(_key(key, parents), size_limit)
         if room <= 0:
             members[name] = name + ':"!SIZE"'
             break
