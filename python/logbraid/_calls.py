@@ -33,6 +33,8 @@ class _Call:
     in_listener = False  # it is with the handlers of handlers=
     captured = False  # a library passes on a call that capture= logs
     raised = False  # a filter has ended the logging call
+    aborted = False  # any exception has, such as a handler's sys.exit
+    refused: tuple[Handler, ...] = ()  # logbraid's handlers whose filters have dropped it
 
     def __init__(self, record: logging.LogRecord) -> None:
         self.record = record  # so that its id stays taken, even in a child that another thread has forked
@@ -109,6 +111,10 @@ def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any
                     for each in logger.handlers:
                         if record.levelno >= each.level:
                             each.handle(record)
+            except BaseException:
+                if call:
+                    call.aborted = True
+                raise
             finally:  # the record is logged even if a handler raises
                 if call:
                     _end(call, loggers, handlers)
@@ -144,8 +150,9 @@ def _call_standard(record: logging.LogRecord, handlers: list[logging.Handler]) -
     """Run handlers that _all_standard has accepted, without the cost of _begin and _end."""
     call = None
     taken = False
+    waiting = iter(handlers)
     try:
-        for each in handlers:
+        for each in waiting:
             if record.levelno < each.level:
                 continue
             shown = record
@@ -164,6 +171,11 @@ def _call_standard(record: logging.LogRecord, handlers: list[logging.Handler]) -
                     _console.emit(each, shown)
                 else:
                     each.emit(shown)
+    except BaseException:
+        call = call or _Call(record)
+        if handler in waiting and _is_owed(call, handler):
+            taken = bool(_filter(handler, record, call))
+        raise
     finally:
         if taken or call and _cut_off(call):
             for each in handlers:
@@ -174,6 +186,12 @@ def _call_standard(record: logging.LogRecord, handlers: list[logging.Handler]) -
                         record = _for_log(_masks.apply(record, filters, applied), applied)
                     break
             handler.emit(record)
+
+
+def _is_owed(call: _Call, ours: Handler) -> bool:
+    """Report whether one of logbraid's handlers still gets its turn after another handler has raised."""
+    is_decided = call.log_handler or call.raised or ours in call.refused
+    return not is_decided and call.record.levelno >= ours.level and _pipe.wants_relay()
 
 
 def _cut_off(call: _Call) -> bool:
@@ -223,6 +241,10 @@ def _end(call: _Call, loggers: list[logging.Logger], handlers: list[logging.Hand
             has_ours = handler in handlers or any(isinstance(each, Handler) for each in handlers)
             if not has_ours and record.levelno >= handler.level:
                 handler.handle(record)
+            elif call.aborted:
+                for each in handlers:
+                    if isinstance(each, Handler) and _is_owed(call, each):
+                        each.handle(record)
             _finish(call, loggers, handlers, _emit)
     finally:
         del _calls[id(record)]
@@ -344,8 +366,11 @@ def _wrap_handle(plain: Callable[[Any, Any], Any]) -> Callable[[Any, Any], Any]:
             passed = _filter(self, record, call or _Call(record))
         else:
             passed = self.filter(record)
-        if passed and call and isinstance(self, Handler):
-            call.log_handler = call.log_handler or self
+        if call and isinstance(self, Handler):
+            if passed:
+                call.log_handler = call.log_handler or self
+            else:
+                call.refused += (self,)
         elif passed:
             record = passed if isinstance(passed, logging.LogRecord) and _FILTERS_REPLACE else record
             outer = _thread.emitting
@@ -412,7 +437,7 @@ def _filter(of: logging.Handler, record: logging.LogRecord, call: _Call, method:
                 call.applied.append(each)
             if not result:
                 return False
-    except Exception as error:
+    except (Exception, SystemExit) as error:
         if not _signals.from_handler(error):
             call.applied.append(each)
             if _mark.may_mask(each):

@@ -64,6 +64,44 @@ def test_record_is_logged_if_another_handler_raises(logged, kind):
     assert [each["msg"] for each in logged] == ["row"]
 
 
+@pytest.mark.parametrize("kind", [logging.StreamHandler, Custom])
+@pytest.mark.parametrize("place", ["before", "after", "logger", "apart"])
+def test_handler_that_exits_changes_nothing_in_the_log(logged, kind, place):
+    masking = set_up_beside(kind)
+    masking.addFilter(lambda record: vars(record).update(card="***") or True)
+    exiting = kind()
+    exiting.emit = mock.Mock(side_effect=SystemExit)
+    log = logging.getLogger("shop")
+    ours = _handler.handler
+    if place == "apart":
+        ours = logbraid.Handler()
+        log.handlers = [exiting, ours, masking]
+        log.propagate = False
+    elif place == "logger":
+        log.addHandler(exiting)
+    else:
+        logging.root.handlers.insert(place == "after", exiting)
+    filtered = []
+    ours.setLevel(logging.ERROR)
+    ours.addFilter(lambda record: filtered.append(record.msg) or record.msg != "unwanted")
+
+    for call, message in (log.info, "low"), (log.error, "unwanted"), (log.critical, "fatal"):
+        with pytest.raises(SystemExit):
+            call(message, extra={"card": "4111"})
+    assert [(each["msg"], each["fields"]) for each in logged] == [("fatal", {"card": "***"})]
+    assert (filtered.count("unwanted"), filtered.count("fatal"), masking.stream.getvalue()) == (1, 1, "")
+
+
+@pytest.mark.parametrize("kind", [logging.StreamHandler, Custom])
+def test_filter_that_exits_runs_once(logged, kind):
+    exiting = mock.Mock(spec=[], side_effect=SystemExit, logbraid_masks=False)
+    set_up_beside(kind).addFilter(exiting)
+    logging.root.handlers.reverse()
+    with pytest.raises(SystemExit):
+        logging.critical("fatal")
+    assert (exiting.call_count, [each["msg"] for each in logged]) == (1, ["fatal"])
+
+
 def test_record_is_logged_after_our_handler_is_removed(logged):
     set_up_beside(logging.StreamHandler)
     logging.root.removeHandler(_handler.handler)
