@@ -59,7 +59,7 @@ def equal(a: Filter, b: Filter) -> bool:
         return False
 
 
-def has_raised(error: Exception) -> bool:
+def has_raised(error: BaseException) -> bool:
     """Report whether an exception comes from a filter that this module has run."""
     return any(frame.f_code is run.__code__ for frame, _ in traceback.walk_tb(error.__traceback__))
 

@@ -36,7 +36,7 @@ _thread = _Thread()
 _kinds: dict[str, _Kind] = {}
 
 
-def note(source: str, error: Exception, record: logging.LogRecord, handlers: list[logging.Handler]) -> None:
+def note(source: str, error: BaseException, record: logging.LogRecord, handlers: list[logging.Handler]) -> None:
     """Report that one of handlers has failed: the first time with the masked text, later as a count."""
     if _thread.reporting:
         return

@@ -10,6 +10,7 @@ from __future__ import annotations
 import _socket
 import _thread
 import collections
+import contextlib
 import functools
 import logging
 import os
@@ -138,8 +139,14 @@ def handle_forwarded(record: logging.LogRecord) -> None:
         if _takes(handler, record):
             try:
                 handler.handle(record)
-            except Exception as error:
-                _handler_failures.note(f"the {type(handler).__name__}", error, record, _handlers)
+            except BaseException as error:
+                _note_failure(f"the {type(handler).__name__}", error, record)
+
+
+def _note_failure(source: str, error: BaseException, record: logging.LogRecord) -> None:
+    """Not even sys.exit may end this thread: children would wait for it for ever."""
+    with contextlib.suppress(BaseException):  # from the handler again, if sys.stderr logs
+        _handler_failures.note(source, error, record, _handlers)
 
 
 def forward(record: logging.LogRecord) -> None:
@@ -163,8 +170,8 @@ def _take(data: bytes, receive: Callable[[logging.LogRecord], object]) -> bytes:
         with _handling:
             try:
                 receive(record)
-            except Exception as error:
-                _handler_failures.note("a handler", error, record, _handlers)
+            except BaseException as error:
+                _note_failure("a handler", error, record)
     return rest
 
 
