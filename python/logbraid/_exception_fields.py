@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import contextvars
 import json
+import sys
 import weakref
 from threading import RLock, get_ident
 from typing import Any, Callable, NamedTuple
@@ -46,7 +47,7 @@ class _Fields(dict):  # type: ignore[type-arg]
 def add(error: BaseException, block: Block, blocks: tuple[Block, ...]) -> bool:
     """Note that error leaves block, one of blocks. Report whether that is the first which this raise leaves."""
     marked = _ATTRIBUTE in vars(error)
-    inner = _find(error, block) if marked or error.__cause__ is not None else None
+    inner = _find(error, block) if marked or _origin(error) is not None else None
     fields, own, source = block.fields, block.fields, inner
     if inner:
         fields = {**fields, **inner.fields}
@@ -73,12 +74,20 @@ def of_exception(error: BaseException | None, raised_in: Block | None = None) ->
     return found.fields if found else {}
 
 
+def _origin(error: BaseException) -> BaseException | None:
+    """Return the cause. The only member of a group counts as one."""
+    if sys.version_info >= (3, 11) and isinstance(error, BaseExceptionGroup):
+        if error.__cause__ is None and len(error.exceptions) == 1:
+            return error.exceptions[0]
+    return error.__cause__
+
+
 def _find(error: BaseException | None, block: Block | None) -> _Raise | None:
     """Return the last raise of error or of its nearest cause. With a block, skip those that have not led to it."""
     effects = set()
     while isinstance(error, BaseException) and id(error) not in effects and not vars(error).get(_ATTRIBUTE):
         effects.add(id(error))
-        error = error.__cause__
+        error = _origin(error)
     attached = vars(error).get(_ATTRIBUTE) if isinstance(error, BaseException) else None
     if not isinstance(attached, _Fields):
         return _Raise(attached) if attached else None  # unpickled
