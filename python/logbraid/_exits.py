@@ -61,5 +61,5 @@ class _RaiseSignal(_BuiltIn):
             else:
                 self._plain(number)
         except KeyboardInterrupt as error:
-            error.__traceback__ = error.__traceback__ and error.__traceback__.tb_next  # without this frame
+            error.with_traceback(error.__traceback__ and error.__traceback__.tb_next)  # without this frame
             raise

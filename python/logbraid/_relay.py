@@ -238,7 +238,7 @@ def _allow_reentry(buffer: Any, fd: int) -> None:
             except BaseException as error:
                 trace = error.__traceback__ and error.__traceback__.tb_next
                 if trace or type(error) is not RuntimeError:  # it has no text if a second signal comes meanwhile
-                    error.__traceback__ = trace  # without this frame
+                    error.with_traceback(trace)  # without this frame
                     raise
             return around(*data)
 

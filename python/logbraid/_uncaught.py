@@ -113,7 +113,8 @@ def _watch_run(process: Any) -> None:
         try:
             own()
         except BaseException as error:
-            error.__traceback__ = error.__traceback__ and error.__traceback__.tb_next  # without this frame
+            # Leave out this frame. A frozen dataclass would refuse an assignment.
+            error.with_traceback(error.__traceback__ and error.__traceback__.tb_next)
             if _child_raised(error, error.__traceback__):
                 sys.exit(1)
             raise
