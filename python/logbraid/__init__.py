@@ -9,9 +9,10 @@ import atexit
 import json
 import logging
 import os
+from datetime import timedelta
 from logging import CRITICAL, DEBUG, ERROR, INFO, WARNING, critical, debug, error, exception, getLogger, info, log
 from logging import warning
-from typing import TYPE_CHECKING, Any, Callable, Iterable
+from typing import Any, Callable, Iterable
 
 from . import _calls, _capture, _children, _context, _encode, _fork, _forkserver, _handler, _inheritance, _left_behind
 from . import _listener, _listener_handlers, _masks, _master, _notice, _pipe, _processes, _relay, _state, _stuck
@@ -20,9 +21,6 @@ from ._console import is_console  # noqa: F401 (released under this name)
 from ._context import context
 from ._handler import Handler
 from ._read import MissedRecordsWarning, read, read_batches
-
-if TYPE_CHECKING:
-    from datetime import timedelta
 
 __version__ = "0.12.0"
 
@@ -87,7 +85,8 @@ def setup_logging(level: int | str | Iterable[tuple[str, int | str]] = _Default(
     own = [each for each in given if isinstance(each, logging.Handler)]
     if len(urls) + len(own) < len(given):
         raise TypeError("handlers takes handler URLs and instances of logging.Handler")
-    if dir is not None and not os.fspath(dir):
+    dir = None if dir is None else os.fsdecode(dir)
+    if dir == "":
         raise ValueError('dir is empty; give a directory, such as dir="logs"')
     if urls and dir is None:
         raise ValueError('handler URLs need a log directory, such as dir="logs"')
@@ -110,7 +109,7 @@ def setup_logging(level: int | str | Iterable[tuple[str, int | str]] = _Default(
         _join(_inheritance.Destination.unpack(json.loads(os.environ[_PARENT])))
     else:
         if dir is not None:
-            _pipe.use(_master.new_job(os.fspath(dir), urls))
+            _pipe.use(_master.new_job(dir, urls))
         elif not _pipe.job and _master.sends_to_server():
             _pipe.use(_master.new_job())
         if own:
@@ -147,8 +146,19 @@ def _checked_levels(level: Any) -> dict[str, int]:
         if not (is_pair and isinstance(pair[0], str)):
             raise TypeError(f'level takes a number, a name, or pairs such as [("urllib3", "ERROR")]; got {level!r}')
         name, own = pair
-        levels["" if name == "root" else name] = logging.Logger("", own.upper() if isinstance(own, str) else own).level
+        levels["" if name == "root" else name] = _level_number(own)
     return levels
+
+
+def _level_number(level: int | str) -> int:
+    """A name counts in upper case, or else as the program has registered it."""
+    if isinstance(level, str):
+        for name in level.upper(), level:
+            number = logging.getLevelName(name)
+            if isinstance(number, int):
+                return number
+        level = level.upper()
+    return logging.Logger("", level).level  # raises logging's own errors
 
 
 def _set_levels(levels: dict[str, int]) -> None:

@@ -23,8 +23,8 @@ class Handler(logging.Handler):
 
     _logbraid_own = True  # for _locks, which cannot import this module
 
-    def __init__(self) -> None:
-        super().__init__()
+    def __init__(self, level: int | str = logging.NOTSET) -> None:
+        super().__init__(level)
         self.setFormatter(logging.Formatter("%(asctime)s %(levelname)s %(name)s: %(message)s"))
 
     def connect(self) -> bool:

@@ -1,19 +1,17 @@
 """The functions that read a log, and their arguments."""
 from __future__ import annotations
 
+import datetime
 import os
 import re
 import warnings
 from itertools import chain
 from time import monotonic
-from typing import TYPE_CHECKING, Any, Generator, Iterable, Union
+from typing import Any, Generator, Iterable, Union
 
 from ._read_process import ReadProcess
 
-if TYPE_CHECKING:
-    import datetime
-
-    _Path = Union[str, os.PathLike[str]]
+_Path = Union[str, "os.PathLike[str]"]
 
 # Seconds between acknowledgements. A fast loop saves a system call for each record; a slow one acknowledges each.
 _ACK_EVERY = 0.002
@@ -137,7 +135,7 @@ def _invocation(dir: _Path | Iterable[_Path], *, filter: str, follow: bool, dura
     if url:
         flags += ["--nats", f"--group={group or ''}"]
     if state_dir is not None:
-        flags.append(f"--state-dir={os.fspath(state_dir)}")
+        flags.append(f"--state-dir={os.fsdecode(state_dir)}")
     return flags, _environment(url) if url else env
 
 
@@ -165,7 +163,6 @@ def _batch_flags(size: Any, wait: Any) -> list[str]:
 
 
 def _seconds(name: str, value: Any) -> float:
-    import datetime
     import numbers
 
     seconds: Any = value.total_seconds() if isinstance(value, datetime.timedelta) else value
@@ -225,8 +222,6 @@ def _environment(url: str) -> dict[str, str]:
 
 def _selection(columns: Iterable[str] | None, since: object, job: str | int | None, until_end: bool) -> list[str]:
     """Return flags only for what was given, so that a plain read works with an older logbraid program."""
-    import datetime
-
     flags = []
     if columns is not None:
         names = [name.strip() for name in columns.split(",")] if isinstance(columns, str) else list(columns)

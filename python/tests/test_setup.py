@@ -2,10 +2,12 @@ import logging
 import os
 import sys
 import types
+import typing
 
 import pytest
 
 import logbraid
+from logbraid import _pipe
 
 
 def test_capture_refuses_an_unknown_name():
@@ -49,3 +51,26 @@ def test_capture_leaves_structlog_its_processors(processors):
     alone = repr(bound.bind(a=1))
     logbraid.setup_logging(capture=["structlog"])
     assert repr(bound.bind(a=1)) == alone
+
+
+def test_handler_takes_a_level():
+    assert [each.level for each in (logbraid.Handler(), logbraid.Handler(20), logbraid.Handler("ERROR"))] == [0, 20, 40]
+
+
+@pytest.mark.parametrize("name, want", [("trace", 5), ("info", 20)])
+def test_registered_level_name(name, want):
+    logging.addLevelName(5, name)
+    logbraid.setup_logging(name)
+    assert logging.root.level == want
+
+
+def test_dir_may_be_bytes(monkeypatch):
+    monkeypatch.setattr(_pipe, "connect", lambda: False)
+    logbraid.setup_logging(dir=b"logs")
+    assert _pipe.job.dir == os.path.abspath("logs")
+
+
+@pytest.mark.skipif(sys.version_info < (3, 10), reason="needs Python 3.10")
+@pytest.mark.parametrize("name", ["setup_logging", "configure_worker", "read", "read_batches"])
+def test_annotations_can_be_evaluated(name):
+    assert "return" in typing.get_type_hints(getattr(logbraid, name))
