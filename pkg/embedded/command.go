@@ -43,19 +43,21 @@ type Cmd struct {
 	// Start.
 	Tee bool
 
-	master *Master
-	ctx    context.Context
-	name   string
-	env    []string      // of WorkerEnv
-	pipes  [][2]*os.File // of StdoutPipe and StderrPipe: our end, the worker's
-	tee    tee
-	done   chan struct{} // nil: not started; closed when err is set
-	err    error
+	master    *Master
+	ctx       context.Context
+	name      string
+	inherited []string      // os.Environ at the call of Command
+	env       []string      // of WorkerEnv
+	pipes     [][2]*os.File // of StdoutPipe and StderrPipe: our end, the worker's
+	tee       tee
+	done      chan struct{} // nil: not started; closed when err is set
+	err       error
 }
 
 // Command prepares a worker process, in any language, as [exec.CommandContext] does:
 //
 //   - Env is this process's environment with [Master.WorkerEnv] of name. Append to it, such as LOGBRAID_FIELDS=trial=17.
+//     Appending all of os.Environ again leaves the worker's variables in effect.
 //   - Standard output and error are logged under name, unless you set Stdout or Stderr without Tee. A stack trace is
 //     one record.
 //   - A signal or an exit status other than 0 is logged as soon as the process has ended. That is in addition to
@@ -71,7 +73,8 @@ type Cmd struct {
 // Stderr.
 func (m *Master) Command(ctx context.Context, name, path string, args ...string) *Cmd {
 	c := &Cmd{Cmd: exec.CommandContext(ctx, path, args...), master: m, ctx: ctx, name: name, env: m.workerEnv(name)}
-	c.Env = append(os.Environ(), c.env...)
+	c.inherited = os.Environ()
+	c.Env = slices.Concat(c.inherited, c.env)
 	c.WaitDelay = stopTimeout
 	c.Cancel = func() error {
 		if causedBySignal(context.Cause(ctx), os.Interrupt) {
@@ -171,9 +174,7 @@ func (c *Cmd) start() (*relay.Relay, error) {
 	case strings.TrimSpace(c.name) != c.name || c.name == "":
 		return nil, errors.New("the name is empty, or begins or ends with white space")
 	}
-	if c.envReplaced() {
-		c.Env = append(c.Environ(), c.env...)
-	}
+	c.completeEnv()
 	o := relay.Options{InProcess: c.master.cfg.NoRelay, Diagnostics: c.master.cfg.Diagnostics}
 	shown := c.Tee && c.Stderr != nil
 	if c.Tee {
@@ -200,14 +201,6 @@ func (c *Cmd) start() (*relay.Relay, error) {
 		c.awaitOutput(output, c.master.linger)
 	}
 	return output, err
-}
-
-// envReplaced reports whether the caller has set Env without the worker's variables. Some of those may be in this process's
-// environment too, so it looks for one that is not.
-func (c *Cmd) envReplaced() bool {
-	inherited := os.Environ()
-	i := slices.IndexFunc(c.env, func(entry string) bool { return !slices.Contains(inherited, entry) })
-	return !slices.Contains(c.Env, c.env[max(i, 0)])
 }
 
 // awaitOutput waits for the end of the output.

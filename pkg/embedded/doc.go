@@ -98,6 +98,7 @@ package embedded
 //
 //	workerenv.go                a worker's environment
 //	command.go, command_tee.go  starting and stopping it; passing its output on
+//	command_env.go              combining its environment with the caller's changes
 //	command_fields.go           redacting the fields of its printed lines
 //	reaper.go                   delivering the buffer of a dead worker
 //	deaths.go, exit_states.go   logging how it ended; the files that make this exactly-once

@@ -1,0 +1,55 @@
+package embedded
+
+import (
+	"os"
+	"slices"
+	"strings"
+)
+
+// completeEnv makes the worker's variables take effect, whether the caller has replaced Env or appended to it.
+func (c *Cmd) completeEnv() {
+	if c.envReplaced() {
+		c.Env = append(c.Environ(), c.env...)
+		return
+	}
+	protected := map[string]bool{}
+	for _, entry := range c.env {
+		protected[variableOf(entry)] = true
+	}
+	c.Env = withoutOverridesBy(c.Env, protected, c.inherited, os.Environ())
+}
+
+// envReplaced reports whether the caller has set Env without the worker's variables. Some of those may be in this process's
+// environment too, so it looks for one that is not.
+func (c *Cmd) envReplaced() bool {
+	inherited := os.Environ()
+	i := slices.IndexFunc(c.env, func(entry string) bool { return !slices.Contains(inherited, entry) })
+	return !slices.Contains(c.Env, c.env[max(i, 0)])
+}
+
+// withoutOverridesBy removes the entries of env that override a protected variable, and are part of a whole copy of one of the
+// environments. A variable that the caller has passed on by itself stays, even with the same value.
+func withoutOverridesBy(env []string, protected map[string]bool, environments ...[]string) (kept []string) {
+	seen := map[string]bool{}
+	endOfCopy := 0
+	for i, entry := range env {
+		for _, whole := range environments {
+			if end := i + len(whole); end <= len(env) && slices.Equal(env[i:end], whole) {
+				endOfCopy = max(endOfCopy, end)
+			}
+		}
+		name := variableOf(entry)
+		overrides := protected[name] && seen[name]
+		if !overrides || i >= endOfCopy {
+			kept = append(kept, entry)
+		}
+		seen[name] = true
+	}
+	return kept
+}
+
+// variableOf returns the name in an entry of os.Environ.
+func variableOf(entry string) string {
+	name, _, _ := strings.Cut(entry, "=")
+	return name
+}
