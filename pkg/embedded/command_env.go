@@ -2,6 +2,8 @@ package embedded
 
 import (
 	"os"
+	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 )
@@ -12,11 +14,30 @@ func (c *Cmd) completeEnv() {
 		c.Env = append(c.Environ(), c.env...)
 		return
 	}
-	protected := map[string]bool{}
+	protected := map[string]bool{"PWD": c.Dir != ""}
 	for _, entry := range c.env {
 		protected[variableOf(entry)] = true
 	}
 	c.Env = withoutOverridesBy(c.Env, protected, c.inherited, os.Environ())
+	c.setPWD()
+}
+
+// setPWD replaces the inherited PWD with Dir. Package exec does that only if Env is nil. A PWD that the caller has appended wins.
+func (c *Cmd) setPWD() {
+	if c.Dir == "" || runtime.GOOS == "windows" {
+		return
+	}
+	dir, err := filepath.Abs(c.Dir)
+	if err != nil {
+		return
+	}
+	i := slices.IndexFunc(c.Env, func(entry string) bool { return variableOf(entry) == "PWD" })
+	switch {
+	case i < 0:
+		c.Env = append(c.Env, "PWD="+dir)
+	case slices.Contains(c.inherited, c.Env[i]):
+		c.Env[i] = "PWD=" + dir
+	}
 }
 
 // envReplaced reports whether the caller has set Env without the worker's variables. Some of those may be in this process's
