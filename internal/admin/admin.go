@@ -36,6 +36,8 @@ type Options struct {
 	AlertLevel  record.Level `envconfig:"LOGBRAID_ALERT_LEVEL"`  // zero means warn
 	AlertCauses bool         `envconfig:"LOGBRAID_ALERT_CAUSES"` // also alert on a new cause in a known group
 	OTLP        otlpin.Settings
+	// AlertWorkDir is where the command of Alert runs. "" means the working directory.
+	AlertWorkDir string
 	// Endpoints builds the routes that the socket and the page share. Nil means [status.Mux].
 	Endpoints func(report func() (status.Report, bool)) *http.ServeMux
 	// Control, if not nil, adds routes that only the socket serves.
@@ -155,6 +157,7 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 	if o.Alert != "" {
 		s.alerter = alert.Start(alert.Config{
 			Target:           o.Alert,
+			WorkDir:          o.AlertWorkDir,
 			Level:            o.AlertLevel,
 			AlertOnNewCauses: o.AlertCauses,
 			Stats:            s.Collector.Summary,

@@ -3,6 +3,7 @@ package embedded
 import (
 	"context"
 	"fmt"
+	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -28,6 +29,7 @@ type Master struct {
 	jobBoundaries       *jobBoundaryWriter
 	jobID               string // in the IDs of its runs; "" without Config.Share
 	startedAt           time.Time
+	workDir             string               // the working directory at the start, or "" if it was deleted
 	startedAsFollower   bool                 // another master had the directory at the start
 	supervisorSharesLog bool                 // a supervisor of this process, if there is one, writes to the same log
 	isWrapper           bool                 // it serves a command of logbraid, not a Go program
@@ -88,6 +90,7 @@ func newMaster(ctx context.Context, given Config, state stateDir) *Master {
 		startedAt:  time.Now(),
 		publishers: map[string]localPublisher{},
 	}
+	m.workDir, _ = os.Getwd()
 	m.closeTimeout = m.cfg.CloseTimeout
 	m.errorFlushTimeout = errorFlushTimeout
 	m.linger = relay.Linger

@@ -94,6 +94,7 @@ func (lm *localMode) lead(ctx context.Context, run string) (err error) {
 		collectorCfg.StartFields = m.jobBoundaries.StartFields(cfg.App, cfg.LogArgs)
 	}
 	options := cfg.adminOptions()
+	options.AlertWorkDir = m.workDir
 	options.Control = l.registerShareRoutes
 	collectorCfg.Diagnostics = m.rawConfig.Diagnostics // without any, alerts report their failures on standard error
 	l.admin, err = admin.Start(startCtx, collectorCfg, options)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/status"
@@ -13,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
@@ -80,6 +82,7 @@ func (lm *localMode) join(ctx context.Context, holder filesystem.LockHolder, hel
 	default:
 		return true, refused("cannot be joined: " + err.Error())
 	}
+	m.resolvePaths()
 	waitCtx, cancel := context.WithCancel(context.Background())
 	s := &standby{follower: lm.newFollower(settings), cancel: cancel, done: make(chan struct{}), closing: make(chan struct{})}
 	m.setMode(s)
@@ -89,6 +92,15 @@ func (lm *localMode) join(ctx context.Context, holder filesystem.LockHolder, hel
 	}
 	go s.awaitTakeover(waitCtx)
 	return false, nil
+}
+
+// resolvePaths makes the paths absolute that a takeover will open. The program may change its working directory before that.
+func (m *Master) resolvePaths() {
+	m.cfg.Dir = m.stateDir.logDir
+	m.cfg.Handlers = handlerurl.WithAbsolutePaths(m.workDir, m.cfg.Handlers)
+	if path, err := filepath.Abs(m.cfg.HTTPTokenFile); m.cfg.HTTPTokenFile != "" && err == nil {
+		m.cfg.HTTPTokenFile = path
+	}
 }
 
 func (s *standby) jobID() string    { return s.master.jobID }

@@ -45,6 +45,7 @@ const (
 // Config describes where alerts go and what triggers them.
 type Config struct {
 	Target           string       // a URL or a shell command
+	WorkDir          string       // where the command runs; "" means the working directory
 	Level            record.Level // minimum level; zero means warn
 	AlertOnNewCauses bool         // also alert on a new cause in a group that has already alerted
 	Stats            func() collector.Stats
@@ -75,7 +76,7 @@ type Alerter struct {
 }
 
 // Start follows the log of a running collector.
-func Start(cfg Config) *Alerter { return start(cfg, newSender(cfg.Target)) }
+func Start(cfg Config) *Alerter { return start(cfg, newSender(cfg.Target, cfg.WorkDir)) }
 
 func start(cfg Config, send func(ctx context.Context, text string) error) *Alerter {
 	cfg.Level = cmp.Or(cfg.Level, record.Warn)

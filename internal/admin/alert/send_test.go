@@ -31,13 +31,13 @@ func TestWebhookErrorsGiveCauseWithoutURL(t *testing.T) {
 	}))
 	defer s.Close()
 	for status, want := range map[int]string{200: "<nil>", 301: "redirect", 302: "redirect", 307: "web page", 404: "404 Not Found: no_service", 429: "429"} {
-		err := newSender(fmt.Sprint(s.URL, "/hooks/secret?", status))(t.Context(), "x")
+		err := newSender(fmt.Sprint(s.URL, "/hooks/secret?", status), "")(t.Context(), "x")
 		if got := fmt.Sprint(err); !strings.Contains(got, want) || strings.Contains(got, "secret") || status == 429 && export.RetryAfter(err) != time.Minute {
 			t.Errorf("%d: %v", status, err)
 		}
 	}
 	s.Close()
-	if err := newSender(s.URL+"/secret")(t.Context(), ""); err == nil || strings.Contains(err.Error(), "secret") || strings.Contains(err.Error(), "127.") {
+	if err := newSender(s.URL+"/secret", "")(t.Context(), ""); err == nil || strings.Contains(err.Error(), "secret") || strings.Contains(err.Error(), "127.") {
 		t.Errorf("a webhook that is away: %v", err)
 	}
 }
@@ -62,11 +62,11 @@ func TestPayloadEscapesChatMarkup(t *testing.T) {
 func TestCommandSenderPipesAlertAndRedactsErrors(t *testing.T) {
 	needs.Program(t, "sh")
 	path := filepath.Join(t.TempDir(), "got")
-	testutil.Must(t, newSender("cat > '"+path+"'")(t.Context(), "a\nb"))
+	testutil.Must(t, newSender("cat > '"+path+"'", "")(t.Context(), "a\nb"))
 	if text, _ := os.ReadFile(path); string(text) != "a\nb\n" {
 		t.Errorf("%q", text)
 	}
-	err := newSender("echo no https://a.test/secret key=secret0123456789; exit 3")(t.Context(), "")
+	err := newSender("echo no https://a.test/secret key=secret0123456789; exit 3", "")(t.Context(), "")
 	if err == nil || !strings.HasSuffix(err.Error(), "no xxxxx key=xxxxx") {
 		t.Error(err)
 	}

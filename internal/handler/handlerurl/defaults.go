@@ -79,3 +79,17 @@ func withOptions(handlerURL, options string) string {
 	}
 	return handlerURL
 }
+
+// WithAbsolutePaths returns the URLs, which must be valid, with workDir before each relative path of a file.
+func WithAbsolutePaths(workDir string, urls []string) []string {
+	urls = slices.Clone(urls)
+	for i, text := range urls {
+		s, _ := Parse(text)
+		if !s.WritesFiles() || filepath.IsAbs(s.Destination) || strings.HasPrefix(s.Destination, "/") {
+			continue
+		}
+		scheme, rest, _ := strings.Cut(text, ":")
+		urls[i] = scheme + "://" + strings.TrimSuffix(escapeDir(workDir), "/") + "/" + strings.TrimPrefix(rest, "//")
+	}
+	return urls
+}
