@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"net/http"
 	"os"
+	"path/filepath"
 	"sync/atomic"
 
 	"github.com/logbraid/logbraid/internal/admin/alert"
@@ -85,6 +86,9 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 		o.Endpoints = status.Mux
 	}
 	dir := cmp.Or(cfg.Dir, "logs")
+	if absolute, err := filepath.Abs(dir); err == nil { // the program may change its working directory
+		dir = absolute
+	}
 	userLog := cfg.Diagnostics
 	log := cmp.Or(userLog, slog.New(slog.DiscardHandler))
 	start := newStartup()

@@ -3,10 +3,15 @@
 package embedded
 
 import (
+	"io"
+	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -18,6 +23,9 @@ func TestTakeoverAfterChdirUsesThePathsOfTheStart(t *testing.T) {
 		"alert":      {Alert: "./notify"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if cfg.Alert != "" {
+				long.Full(t) // an alert is sent after ten seconds
+			}
 			home, elsewhere := filepath.Join(t.TempDir(), "50% of {a}?"), t.TempDir()
 			testutil.Must(t, os.Mkdir(home, 0o700))
 			t.Chdir(home)
@@ -44,5 +52,19 @@ func TestTakeoverAfterChdirUsesThePathsOfTheStart(t *testing.T) {
 				t.Errorf("got %v in the new working directory, want nothing", files)
 			}
 		})
+	}
+}
+
+func TestPageReadsItsLogAfterChdir(t *testing.T) {
+	t.Chdir(t.TempDir())
+	m := start(t, Config{HTTP: "127.0.0.1:0", ConsoleErr: io.Discard})
+	t.Chdir(t.TempDir())
+	pub := testutil.Value(m.Publisher("load"))
+	pub.Logger("").Info("after the move")
+	testutil.Must(t, pub.Flush(testutil.Context(t)))
+	response := testutil.Value(http.Get(testutil.Value(url.JoinPath(m.PageURL(), "download"))))
+	defer response.Body.Close()
+	if body := string(testutil.Value(io.ReadAll(response.Body))); !strings.Contains(body, "after the move") {
+		t.Errorf("got %s, want the record", body)
 	}
 }
