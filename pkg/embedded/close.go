@@ -30,6 +30,9 @@ const pollEvery = 10 * time.Millisecond
 //  4. The server stops.
 //  5. Pending alerts are sent to Config.Alert. That gets a few seconds, regardless of ctx.
 //
+// Before all that, it waits for the workers of [Master.Command] whose context has ended, so that the log has their last lines
+// and their endings. That takes at most 11 s, and at most half of the time until ctx's deadline.
+//
 // With Config.Share, while another master has the directory, Close waits until that has committed this job's records.
 //
 // ctx limits the waiting. If it ends while the collector has a backlog, the job's end may not be written, and the job
@@ -61,7 +64,30 @@ func (m *Master) Close(ctx context.Context) error {
 	if m.unref() {
 		return m.flush(ctx)
 	}
+	m.awaitCancelledCmdsWithin(ctx)
 	return m.shutDown(ctx, unlogged)
+}
+
+// awaitCancelledCmdsWithin is awaitCancelledCmds for Close. A worker's WaitDelay does not extend it, and it leaves half of ctx's
+// time for delivery.
+func (m *Master) awaitCancelledCmdsWithin(ctx context.Context) {
+	if m.isClosing() {
+		return
+	}
+	limit := stopTimeout + time.Second
+	if deadline, ok := ctx.Deadline(); ok {
+		limit = min(limit, time.Until(deadline)/2)
+	}
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		m.awaitCancelledCmds()
+	}()
+	select {
+	case <-ended:
+	case <-ctx.Done():
+	case <-time.After(limit):
+	}
 }
 
 // shutDown closes the master once. unlogged is the result of logPanic.
