@@ -114,9 +114,7 @@ func (m *Master) handleExit(n exitState) {
 		fields, _ := encode.ParseFields(n.Fields) // the worker reports invalid ones
 		n.Fields = m.cfg.redactor().ApplyToFields(fields, math.MaxInt)
 	}
-	if p := m.findPublisher(n.Worker); p != nil { // what it printed is in the run of this publisher
-		n.Run = cmp.Or(n.Run, p.Identity().Run)
-	}
+	n.Run = cmp.Or(n.Run, m.publisherRun(n.Worker)) // what it printed is in that run
 	if n.Shown {
 		m.runsHiddenFromConsole.Store(n.ID, true)
 	}

@@ -50,6 +50,7 @@ type Master struct {
 	mu         sync.Mutex
 	closing    bool
 	publishers map[string]localPublisher
+	closedRuns []record.Identity // of the publishers that were released last, oldest first
 
 	runsHiddenFromConsole sync.Map     // runs that are not for the console
 	runningCmds           sync.Map     // each *Cmd that has started, until it is done

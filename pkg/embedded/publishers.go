@@ -3,11 +3,15 @@ package embedded
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/ratelimit"
+	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -44,6 +48,7 @@ func (m *Master) openPublisher(name string, base publisher.Config) (*publisher.P
 		}
 		base = last.base
 	}
+	m.releaseClosedLocked()
 	cfg := m.cfg.publisherConfig(name, base)
 	cfg.Job = m.jobID
 	var err error
@@ -72,7 +77,43 @@ func (m *Master) openPublisher(name string, base publisher.Config) (*publisher.P
 	return p, nil
 }
 
-// findPublisher returns the latest result of Publisher for the name, or nil.
+// maxClosedRuns is how many publishers may be released between the Close of a worker's publisher and its [Master.Exited]. After
+// more, the worker's ending does not name that run.
+const maxClosedRuns = 1024
+
+// releaseClosedLocked forgets the closed publishers whose buffer files are gone. The process's own stays for its settings.
+func (m *Master) releaseClosedLocked() {
+	for name, p := range m.publishers {
+		id := p.Identity()
+		isOwn := m.ownPublisher != nil && m.ownPublisher.Identity().Worker == id.Worker
+		if isOwn || !bridge.IsClosed(p.Publisher) {
+			continue
+		}
+		if _, err := os.Stat(filepath.Join(m.stateDir.bufferDir(), ring.FileName(id))); err == nil {
+			continue // it may still be delivering
+		}
+		delete(m.publishers, name)
+		m.closedRuns = append(m.closedRuns, id)
+	}
+	m.closedRuns = m.closedRuns[max(0, len(m.closedRuns)-maxClosedRuns):]
+}
+
+// publisherRun returns the run of the latest result of Publisher for the name, or "".
+func (m *Master) publisherRun(name string) string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if p, ok := m.publishers[name]; ok {
+		return p.Identity().Run
+	}
+	for _, id := range slices.Backward(m.closedRuns) {
+		if id.Worker == name {
+			return id.Run
+		}
+	}
+	return ""
+}
+
+// findPublisher returns the latest result of Publisher for the name, or nil if there is none or it was released.
 func (m *Master) findPublisher(name string) *publisher.Publisher {
 	m.mu.Lock()
 	defer m.mu.Unlock()

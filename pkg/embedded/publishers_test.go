@@ -2,7 +2,9 @@ package embedded
 
 import (
 	"errors"
+	"runtime"
 	"testing"
+	"weak"
 
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -44,9 +46,35 @@ func TestReplacedPublisherKeepsItsSettings(t *testing.T) {
 	t.Setenv("LOGBRAID_FIELDS", "trial=17")
 	m := testutil.Value(FromEnv(ctx))
 	testutil.Must(t, testutil.Value(m.Publisher("master")).Close(ctx))
+	testutil.Value(m.Publisher("other"))
 	testutil.Value(m.Publisher("master")).Logger("work").Info("step")
 	testutil.Must(t, m.Close(ctx))
 	if e, _ := find(readLog(t, dir), func(e entry) bool { return e.Msg == "step" }); e.Trial != 17 {
 		t.Errorf("got %+v, want the record with trial=17", e)
+	}
+}
+
+func TestClosedPublisherIsReleased(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	m := start(t, testConfig(dir))
+	pub := testutil.Value(m.Publisher("trial-1"))
+	pub.Logger("work").Info("step")
+	testutil.Must(t, pub.Close(testutil.Context(t)))
+	run, closed := pub.Identity().Run, weak.Make(pub)
+	testutil.Value(m.Publisher("trial-2"))
+	if m.findPublisher("trial-1") != nil {
+		t.Fatal("the master still has the closed publisher")
+	}
+	testutil.Until(t, "the publisher to be garbage collected", func() bool {
+		runtime.GC()
+		return closed.Value() == nil
+	})
+
+	failed := startRole(t, "worker", "LOGBRAID_BUFFER=invalid")
+	m.Exited("trial-1", failed.Wait())
+	testutil.Must(t, m.Close(testutil.Context(t)))
+	if e, _ := find(readLog(t, dir), func(e entry) bool { return e.ExitStatus != nil }); e.DeadRun != run {
+		t.Errorf("got %+v, want an ending that names the run %s", e, run)
 	}
 }
