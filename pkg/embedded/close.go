@@ -120,6 +120,7 @@ func (m *Master) close(ctx context.Context) error {
 	m.mu.Lock()
 	m.closing = true
 	m.mu.Unlock()
+	m.restoreEnv()
 	m.jobBoundaries.setEnd(m.jobBoundaries.EndRecord(time.Now()))
 	m.awaitPendingExits(ctx)
 	return m.mode().close(ctx)

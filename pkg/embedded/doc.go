@@ -48,7 +48,7 @@
 //
 // [Master.Command] is [os/exec.CommandContext] for a worker in any language: it logs what the worker prints, and how it
 // ends. A worker in Go can also log records with package publisher. To start processes in another way, give them
-// [Master.WorkerEnv] and report their end with [Master.Exited].
+// [Master.WorkerEnv] and report their end with [Master.Exited]. If a library starts them, call [Master.Setenv].
 //
 // The server listens on 127.0.0.1, and each worker's token lets it publish its own records and nothing else. With
 // Config.Listen, workers on other machines join over TLS.
@@ -96,7 +96,7 @@ package embedded
 //
 // Workers, from start to end:
 //
-//	workerenv.go                a worker's environment
+//	workerenv.go, setenv.go     a worker's environment; making it that of this process
 //	command.go, command_tee.go  starting and stopping it; passing its output on
 //	command_env.go              combining its environment with the caller's changes
 //	command_fields.go           redacting the fields of its printed lines
