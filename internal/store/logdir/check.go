@@ -1,7 +1,6 @@
 package logdir
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -34,7 +33,7 @@ func (d *Dir) maintain() error {
 		return err
 	}
 	if info, err := d.root.Lstat(journalName); err != nil || info.ID != d.journal.id {
-		return fmt.Errorf("%w: its journal was removed", ErrDirectoryLost)
+		return d.lostOrDenied(err, "its journal was removed")
 	}
 	now := d.opts.Clock()
 	sweep := d.sweepDue(now)

@@ -213,12 +213,21 @@ func (d *Dir) checkDirectory() error {
 		return err
 	}
 	if info, err := d.opts.FS.Stat(d.path); err != nil || info.ID != d.id {
-		return fmt.Errorf("%w: %s was removed or replaced", ErrDirectoryLost, d.path)
+		return d.lostOrDenied(err, d.path+" was removed or replaced")
 	}
 	if info, err := d.root.Lstat(lockName); err != nil || info.ID != d.lockID {
-		return fmt.Errorf("%w: its lock file was removed", ErrDirectoryLost)
+		return d.lostOrDenied(err, "its lock file was removed")
 	}
 	return nil
+}
+
+// lostOrDenied returns the error for a file that is not found as it was. statErr may be nil. A lack of permission, as after
+// setuid, is no evidence of a loss.
+func (d *Dir) lostOrDenied(statErr error, loss string) error {
+	if errors.Is(statErr, fs.ErrPermission) {
+		return fmt.Errorf("this process's user has lost access to %s: %w", d.path, statErr)
+	}
+	return fmt.Errorf("%w: %s", ErrDirectoryLost, loss)
 }
 
 // release closes the journal, the lock and the directory.
@@ -282,10 +291,15 @@ func (d *Dir) recover() error {
 	if err := d.checkLock(); err != nil {
 		return err
 	}
-	if d.root == nil || d.checkDirectory() != nil {
-		if err := d.reopenAndLock(); err != nil {
-			return err
-		}
+	err := ErrDirectoryLost
+	if d.root != nil {
+		err = d.checkDirectory()
+	}
+	if errors.Is(err, ErrDirectoryLost) {
+		err = d.reopenAndLock()
+	}
+	if err != nil {
+		return err
 	}
 	r, err := d.planRecovery(d.history)
 	if err != nil {
