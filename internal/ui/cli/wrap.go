@@ -5,11 +5,14 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"strings"
 
 	"github.com/spf13/pflag"
 
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/config/settings"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/wrap/process"
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -66,7 +69,27 @@ func WrappedCommandForRemoteLog(fs *pflag.FlagSet, args []string, otherErr error
 	cfg, err := publisher.ConfigFromEnv(command.Env)
 	// Attribute each invalid value that came from a flag to the flag, not to its variable.
 	err = settings.Load(settings.Source{FlagValues: FlagLookup(fs)}, new(publisher.Config)).JoinProblems(err, flagErr, otherErr)
+	command.Env = append(command.Env, absoluteFileVars(command.Env)...)
 	return command, cfg, err
+}
+
+// absoluteFileVars returns those LOGBRAID_ variables of a worker that name a file by a relative path, with an absolute one. The
+// command may change its working directory before it starts a worker.
+func absoluteFileVars(env []string) (vars []string) {
+	for _, s := range settings.Settings(new(publisher.Config)) {
+		given := strings.TrimSpace(wire.Getenv(env, s.Variable))
+		if s.Kind != "file" || given == "" {
+			continue
+		}
+		path, err := settings.ExpandPath(given)
+		if err != nil || filepath.IsAbs(path) {
+			continue
+		}
+		if absolute, err := filepath.Abs(path); err == nil {
+			vars = append(vars, s.Variable+"="+absolute)
+		}
+	}
+	return vars
 }
 
 // WrapStartError adds the exit code that a shell would return to the error of a command that could not be started. If the

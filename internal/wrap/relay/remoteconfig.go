@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -27,7 +28,11 @@ func RemoteConfig(cfg publisher.Config) (_ publisher.Config, env []string) {
 			cfg.Diagnostics.Warn("the buffer is in memory: records not delivered when the command ends will be lost", "error", err)
 		}
 	}
-	return cfg, append(env, "LOGBRAID_APP="+cfg.App, "LOGBRAID_BUFFER_DIR="+cfg.BufferDir)
+	dir := cfg.BufferDir
+	if absolute, err := filepath.Abs(dir); dir != "" && err == nil { // the command may change its working directory
+		dir = absolute
+	}
+	return cfg, append(env, "LOGBRAID_APP="+cfg.App, "LOGBRAID_BUFFER_DIR="+dir)
 }
 
 // SecretFiles stores credentials in files, for commands that have no relay to do that. The zero value is ready to use, and safe
