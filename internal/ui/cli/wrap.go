@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
@@ -90,6 +91,27 @@ func absoluteFileVars(env []string) (vars []string) {
 		}
 	}
 	return vars
+}
+
+// UnusedURLNotice returns a notice if --nats-url loses to another setting, such as those of an outer wrapper, and otherwise "".
+// cfg is from [WrappedCommandForRemoteLog].
+func UnusedURLNotice(fs *pflag.FlagSet, cfg publisher.Config) string {
+	given := FlagLookup(fs)("nats-url")
+	if given == nil {
+		return ""
+	}
+	url := strings.TrimSpace(given[len(given)-1])
+	used := natsconn.RedactedAddress(cfg.NATS)
+	if url == "" || used == natsconn.Redact(url) {
+		return ""
+	}
+	winner := "LOGBRAID_NATS_URL_FILE (set by an outer wrapper, for example)"
+	if natsconn.UsesJoinToken(cfg.NATS) {
+		winner = "a join token"
+	} else if fs.Changed("nats-url-file") {
+		winner = "--nats-url-file"
+	}
+	return "--nats-url is not used: " + winner + " sends the records to " + used
 }
 
 // WrapStartError adds the exit code that a shell would return to the error of a command that could not be started. If the

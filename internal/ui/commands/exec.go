@@ -51,6 +51,9 @@ func runExec(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
+	if notice := cli.UnusedURLNotice(c.Flags(), cfg); notice != "" {
+		c.PrintErrln(c.Root().Name()+":", notice)
+	}
 	end, err := process.Exec(c.Context(), command, cfg, c.ErrOrStderr())
 	if err != nil {
 		return cli.WrapStartError(command, err)

@@ -131,6 +131,9 @@ func runWithRemoteLog(c *cobra.Command, args []string, policy session.ExitPolicy
 	if err != nil {
 		return policy.HandleOpenError(command, 1, err, c.ErrOrStderr())
 	}
+	if notice := cli.UnusedURLNotice(fs, cfg); notice != "" && !policy.Quiet {
+		c.PrintErrln(c.Root().Name()+":", notice)
+	}
 	return session.RunWithRemoteLog(c.Context(), command, cfg, policy, c.ErrOrStderr())
 }
 
