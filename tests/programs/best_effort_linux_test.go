@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/natsserver"
 )
 
 func TestBestEffortRunsWithoutALog(t *testing.T) {
@@ -26,6 +27,32 @@ func TestBestEffortRunsWithoutALog(t *testing.T) {
 	stdout, _ := j.shell(`logbraid run --dir file/logs --best-effort -n 2 -- sh -c 'echo copy; exit 5'; echo $?
 		logbraid run --dir file/logs --best-effort -- no-such-program; echo $?`)
 	j.equal("copies, and no command", stdout, "copy\ncopy\n5\n127")
+}
+
+func TestBestEffortNamesEachCopy(t *testing.T) {
+	j := newJob(t, "LOGBRAID_WORKER=given", "URL="+natsserver.Start(t, nil).ClientURL())
+	for flags, want := range map[string]string{
+		"--dir /dev/null":                                        "w1",
+		"--dir /dev/null -n 3":                                   "w1\nw2\nw3",
+		"--nats-url $URL -n 3":                                   "w1\nw2\nw3",
+		"--nats-url $URL --buffer-dir /dev/null/x":               "given",
+		"--nats-url $URL --buffer-dir /dev/null/x --worker load": "load",
+	} {
+		stdout, stderr := j.shell(`logbraid run --best-effort ` + flags + ` -- printenv LOGBRAID_WORKER | sort`)
+		j.equal(flags+": "+stderr, stdout, want)
+	}
+}
+
+func TestBestEffortForwardsSignals(t *testing.T) {
+	j := newJob(t)
+	for _, sig := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGUSR1} {
+		p := j.program(harness.Program(t, "logbraid"), "run", "--best-effort", "--dir", "/dev/null", "-n", "2", "--",
+			"sh", "-c", `trap 'echo stopped; exit 9' INT TERM USR1; echo up; while sleep 0.02; do :; done`)
+		harness.Until(t, "both copies", func() bool { return p.Stdout() == "up\nup" })
+		p.Signal(sig)
+		j.equal("exit code after "+sig.String(), p.Wait(), 9)
+		j.equal("output", p.Stdout(), "up\nup\nstopped\nstopped")
+	}
 }
 
 func TestFullDiskStopsNoCommand(t *testing.T) {

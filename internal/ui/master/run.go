@@ -129,7 +129,9 @@ func runWithRemoteLog(c *cobra.Command, args []string, policy session.ExitPolicy
 	command, cfg, err := cli.WrappedCommandForRemoteLog(fs, args, flagErr)
 	command.Transparent, command.Tee, command.Nested = true, true, !hasServerFlag(fs)
 	if err != nil {
-		return policy.HandleOpenError(command, 1, err, c.ErrOrStderr())
+		var flags options // LOGBRAID_WORKERS does not apply to a remote log
+		settings.Load(settings.Source{Environ: []string{}, FlagValues: cli.FlagLookup(fs)}, &flags)
+		return policy.HandleOpenError(command, flags.Workers, err, c.ErrOrStderr())
 	}
 	if notice := cli.UnusedURLNotice(fs, cfg); notice != "" && !policy.Quiet {
 		c.PrintErrln(c.Root().Name()+":", notice)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/wrap/host"
 	"github.com/logbraid/logbraid/internal/wrap/process"
@@ -54,6 +55,7 @@ func (s *session) abortStart(ctx context.Context, supervisor *process.Supervisor
 }
 
 // HandleOpenError returns the wrapper's result when its log cannot be opened. With BestEffort it runs the command anyway.
+// The copies get the names that a master would give them. With 0 copies, the command runs once under its own name.
 func (p ExitPolicy) HandleOpenError(command process.Command, copies int, cause error, stderr io.Writer) error {
 	if _, hasCode := errors.AsType[*cli.ExitError](cause); hasCode { // set by a signal, or by the command's own failure to start
 		return cause
@@ -62,7 +64,14 @@ func (p ExitPolicy) HandleOpenError(command process.Command, copies int, cause e
 		return cause
 	}
 	fmt.Fprintln(stderr, "logbraid: running the command without a log:", strings.Join(strings.Fields(cause.Error()), " "))
-	code, err := process.RunUnlogged(command, max(copies, 1))
+	var workers []string
+	for i := range copies {
+		workers = append(workers, workerName(i))
+	}
+	if workers == nil {
+		workers = []string{wire.Getenv(command.Env, "LOGBRAID_WORKER")}
+	}
+	code, err := process.RunUnlogged(command, workers)
 	switch {
 	case err != nil:
 		return cli.WrapStartError(command, err)

@@ -96,7 +96,7 @@ func shortPath(dir string) string {
 func RunWithRemoteLog(ctx context.Context, command process.Command, cfg publisher.Config, policy ExitPolicy, stderr io.Writer) error {
 	end, err := process.Exec(ctx, command, cfg, stderr)
 	if err != nil {
-		return policy.HandleOpenError(command, 1, cli.WrapStartError(command, err), stderr)
+		return policy.HandleOpenError(command, 0, cli.WrapStartError(command, err), stderr)
 	}
 	out := end.Output
 	findings := []verdict.Finding{{Cause: verdict.Dropped, Count: out.Dropped}, {Cause: verdict.Lost, Count: out.Lost},

@@ -47,7 +47,7 @@ func trampoline(errorFD string, variables []string, path string, args []string) 
 	for _, name := range variables {
 		_ = os.Setenv(name, strconv.Itoa(os.Getpid())) // the names are valid
 	}
-	errno, _ := errors.AsType[syscall.Errno](replaceProcess(path, args))
+	errno, _ := errors.AsType[syscall.Errno](replaceProcess(path, args, os.Environ()))
 	_, _ = syscall.Write(fd, []byte{byte(errno)})
 	syscall.Exit(126)
 }

@@ -49,10 +49,10 @@ func startWithShellFallback(cmd *exec.Cmd) error {
 }
 
 // replaceProcess is execvp without a fork. It returns only on failure, with the error that starting a child would give.
-func replaceProcess(path string, args []string) error {
-	err := syscall.Exec(path, args, os.Environ())
+func replaceProcess(path string, args, env []string) error {
+	err := syscall.Exec(path, args, env)
 	if errors.Is(err, syscall.ENOEXEC) && isText(path) {
-		err = syscall.Exec("/bin/sh", slices.Concat([]string{"/bin/sh", path}, args[1:]), os.Environ())
+		err = syscall.Exec("/bin/sh", slices.Concat([]string{"/bin/sh", path}, args[1:]), env)
 	}
 	return &os.PathError{Op: "fork/exec", Path: path, Err: err}
 }

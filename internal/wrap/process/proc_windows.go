@@ -48,7 +48,7 @@ func lookPath(name string, _ []string) (string, error) { return exec.LookPath(na
 func startWithShellFallback(cmd *exec.Cmd) error { return cmd.Start() }
 
 // replaceProcess does nothing: Windows has no exec.
-func replaceProcess(string, []string) error { return nil }
+func replaceProcess(string, []string, []string) error { return nil }
 
 // ExitCode returns the child's exit code.
 func ExitCode(st *os.ProcessState) int { return st.ExitCode() }

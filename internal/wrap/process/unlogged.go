@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"os/signal"
+	"slices"
+	"strings"
 )
 
 // LookPath returns the path of the command's program. It fails with the same error as [Supervisor.Start].
@@ -17,23 +18,27 @@ func (c Command) LookPath() (string, error) {
 	return path, nil
 }
 
-// RunUnlogged runs copies of a command without logging, and returns the first nonzero exit code. On Unix a single copy replaces
-// this process, so the call returns only on error.
-func RunUnlogged(command Command, copies int) (code int, err error) {
+// RunUnlogged runs a copy of a command for each worker's name, without logging, and returns the first nonzero exit code. A name
+// may be "". On Unix a single copy replaces this process, so the call returns only on error.
+func RunUnlogged(command Command, workers []string) (code int, err error) {
 	path, err := command.LookPath()
 	if err != nil {
 		return 0, err
 	}
-	if copies == 1 {
-		if err := replaceProcess(path, command.Args); err != nil {
+	if len(workers) == 1 {
+		if err := replaceProcess(path, command.Args, withWorkerName(os.Environ(), workers[0])); err != nil {
 			return 0, fmt.Errorf("start %s: %w", command.Args[0], err)
 		}
 	}
-	stop := make(chan os.Signal, 1)
-	signal.Notify(stop, StopSignals...)
+	signals := catchSignals()
+	var probe signalProbe
+	probe.start(true) // the copies stay in our process group
+	defer probe.stop()
+	probe.waitReady()
 	var started []*exec.Cmd
-	for range copies {
+	for _, name := range workers {
 		cmd := &exec.Cmd{Path: path, Args: command.Args, Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr}
+		cmd.Env = withWorkerName(os.Environ(), name)
 		err = startWithShellFallback(cmd)
 		if err != nil {
 			err = fmt.Errorf("start %s: %w", command.Args[0], err)
@@ -41,18 +46,42 @@ func RunUnlogged(command Command, copies int) (code int, err error) {
 		}
 		started = append(started, cmd)
 	}
+	signals.catchRemaining(true)
+	return awaitCopies(started, signals, &probe), err
+}
+
+// awaitCopies returns the first nonzero exit code. Meanwhile it forwards the signals that have not reached the copies too.
+func awaitCopies(copies []*exec.Cmd, signals *signalCatcher, probe *signalProbe) int {
+	exited := make(chan int)
 	go func() {
-		for sig := range stop {
-			for _, cmd := range started {
-				if !isGroupSignal(sig) { // the terminal sends group signals to the copies directly
+		code := 0
+		for _, cmd := range copies {
+			_ = cmd.Wait() // ProcessState has the result
+			code = cmp.Or(code, ExitCode(cmd.ProcessState))
+		}
+		exited <- code
+	}()
+	for {
+		select {
+		case code := <-exited:
+			return code
+		case sig := <-signals.incoming:
+			sentToAll := probe.gotToo(sig, func() bool { return len(signals.incoming) <= maxSignalBacklog })
+			for _, cmd := range copies {
+				if !sentToAll || !probe.standsFor(cmd.Process) {
 					_ = cmd.Process.Signal(sig) // it may have exited
 				}
 			}
 		}
-	}()
-	for _, cmd := range started {
-		_ = cmd.Wait() // ProcessState has the result
-		code = cmp.Or(code, ExitCode(cmd.ProcessState))
 	}
-	return code, err
+}
+
+// withWorkerName sets the worker's name in env, unless that is "". It leaves no duplicate, since execve would pass on both.
+func withWorkerName(env []string, name string) []string {
+	if name == "" {
+		return env
+	}
+	const prefix = "LOGBRAID_WORKER="
+	env = slices.DeleteFunc(env, func(entry string) bool { return strings.HasPrefix(entry, prefix) })
+	return append(env, prefix+name)
 }
