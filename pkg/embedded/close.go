@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"os"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
@@ -163,9 +164,7 @@ func (m *Master) closePublishers(ctx context.Context) error {
 	for name, p := range open {
 		go func() {
 			err := p.Close(ctx)
-			// Records that are kept in a file are reported by undeliveredError.
-			var unacked *publisher.UnackedError
-			if errors.As(err, &unacked) && unacked.Kept != "" || errors.Is(err, publisher.ErrClosed) {
+			if isKeptInListedBuffer(err) || errors.Is(err, publisher.ErrClosed) {
 				err = nil
 			}
 			if err != nil {
@@ -179,6 +178,17 @@ func (m *Master) closePublishers(ctx context.Context) error {
 		all = append(all, <-errs)
 	}
 	return errors.Join(all...)
+}
+
+// isKeptInListedBuffer reports whether a publisher's error is about records that undeliveredError will count. That cannot list a
+// file to which the process has lost access, as after setuid.
+func isKeptInListedBuffer(err error) bool {
+	unacked, ok := errors.AsType[*publisher.UnackedError](err)
+	if !ok || unacked.Kept == "" {
+		return false
+	}
+	_, err = os.Stat(unacked.Kept)
+	return !errors.Is(err, os.ErrPermission)
 }
 
 // undeliveredError returns an *UndeliveredError for the records in files, joined with an undelivered.LostError for the others. It
