@@ -70,7 +70,7 @@ type Cmd struct {
 // initializers nor main. Config.NoRelay turns it off; see the package comment.
 //
 // Unlike in os/exec, [exec.ExitError.Stderr] is empty after [Cmd.Output]: standard error goes to the log. To keep it, set
-// Stderr.
+// Stderr. WaitDelay also limits the copying of output after a normal exit, so raise it for a writer that may stall.
 func (m *Master) Command(ctx context.Context, name, path string, args ...string) *Cmd {
 	c := &Cmd{Cmd: exec.CommandContext(ctx, path, args...), master: m, ctx: ctx, name: name, env: m.workerEnv(name)}
 	c.inherited = os.Environ()

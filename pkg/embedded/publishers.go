@@ -21,6 +21,9 @@ import (
 // worker that does not publish itself. The same name returns the same publisher until that is closed, and then a new
 // one with a new run. [Master.Close] closes it, so callers that share a name should not.
 //
+// Its settings come from [Config] alone. Variables for workers, such as LOGBRAID_FIELDS and LOGBRAID_CALLER, apply only to the
+// publisher that [Main] or [FromEnv] has opened.
+//
 // A log call at level error or above returns when the log and the console have the record, or after a second: the
 // process may exit next. In a burst of errors from one call site the first ten wait, then one a second. After a timeout
 // none waits until delivery has caught up. If the collector is another job's, the call itself writes a warning or error
