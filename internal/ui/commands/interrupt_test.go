@@ -104,7 +104,7 @@ func TestSignalFailsOnlyAFiniteRead(t *testing.T) {
 				interrupt(newPipedRead(t, dir, command+" "+source), fails)
 			}
 		}
-		interrupt(newPipedRead(t, dir, "logs -f --until 1h"), true) // it has nothing to wait for
+		interrupt(newPipedRead(t, dir, "logs -f --until 1h"), false)
 
 		redirected := newPipedRead(t, dir, "logs -")
 		stdin := testutil.Value(os.Open(file))

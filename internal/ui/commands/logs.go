@@ -151,12 +151,12 @@ func (l *logsFlags) buildRequest(fs *pflag.FlagSet, problems *problem.List) read
 func (l *logsFlags) show(ctx context.Context, c *cobra.Command, args []string, out *records.Printer) error {
 	fs := c.Flags()
 	dirs, loaded := loadDirsSetting(fs, &l.logsSettings)
-	var problems problem.List
-	req := l.buildRequest(fs, &problems)
 	explicitPaths := len(args) > 0 || fs.Changed("dir")
 	files := argsOrDirs(c, args, dirs)
 	relaysPipe := slices.ContainsFunc(files, reader.MayNeverEnd) && !fs.Changed("tail") && !fs.Changed("sort")
-	l.endless.Store((l.follow || relaysPipe) && !l.untilEnd)
+	l.endless.Store((l.follow || relaysPipe) && !l.untilEnd) // before buildRequest, which may clear follow
+	var problems problem.List
+	req := l.buildRequest(fs, &problems)
 	log, openErr := reader.OpenWithPipes(files...)
 	out.UseDerivedFields(req.Filter.Derived)
 	if err := out.PrintNotes(l.overrideNotes...); err != nil {
