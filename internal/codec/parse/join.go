@@ -69,6 +69,7 @@ type block struct {
 	head    head // the message's
 
 	envelope   envelope // the message's
+	mayBeTrace bool     // a line looks like a frame, even if it was taken for data
 	isGinPanic bool     // the message is gin's header
 }
 
@@ -206,6 +207,7 @@ func (j *joiner) updateState(line []byte, k lineKind) {
 		return
 	}
 	j.isTrace = j.isTrace || k == frameLine
+	j.mayBeTrace = j.mayBeTrace || j.isTrace || isSpace(line[0]) && isFrame(trimIndent(line))
 	j.inException = k != frameLine && (j.inException || beginsException(line))
 	j.isPythonTrace = j.isPythonTrace || string(line) == tracebackHeader || hasPrefix(line, `  File "`)
 }

@@ -16,8 +16,8 @@ const (
 // startBlock begins the record of a block. The first line is its message, and the others are its stack. If the first line of
 // a trace is uninformative, such as Python's "Traceback", the exception becomes the message, and the whole trace the stack.
 func (d Defaults) startBlock(l *encode.Line, b *block) {
-	isFailure := b.isTrace || hasPrefix(b.message, "panic: ") // with GOTRACEBACK=none, a panic has no frames
-	if isFailure && d.fileParser == nil {                     // a reader shows a file as it is
+	mayBeFailure := b.isTrace || b.mayBeTrace || hasPrefix(b.message, "panic: ") // with GOTRACEBACK=none, a panic has no frames
+	if mayBeFailure && d.fileParser == nil {                                     // a reader shows a file as it is
 		redacted := b.withoutPasswords()
 		b = &redacted
 	}

@@ -31,6 +31,10 @@ func TestPasswordsAreHiddenInTracesOnly(t *testing.T) {
 		{`level=error msg="open ` + dsn + `" db=` + dsn + "\n" + python, true},
 		{"java.io.IOException: " + dsn + "\n\tat A.main(A.java:3)", true},
 		{"Error: " + dsn + "\n    at main (/a/main.js:3:9)", true},
+		{"shards:\n  0: " + dsn + "\n  1: " + dsn, true}, // data that could be frames
+		{"db:\n  url: " + dsn + "\n  retries:\n    1: 5", true},
+		{"  0: " + dsn + "\n  1: " + dsn, true},
+		{"Job(\n  Engine(" + dsn + ")\n)", true},
 		{"opening " + dsn, false},
 		{"settings:\n  db: " + dsn, false},
 	} {
