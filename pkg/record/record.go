@@ -34,7 +34,7 @@ type Record struct {
 }
 
 // Parse reads a line of the log, with or without its newline. The error reports where the line is not valid JSON, or
-// which key has an invalid value.
+// which key has an invalid value. In another program's record, which has a time but no run, seq may have any value.
 func Parse(line []byte) (Record, error) {
 	if n := len(line); n > 0 && line[n-1] == '\n' {
 		line = line[:n-1]
@@ -79,10 +79,18 @@ func (r *Record) set(key, value []byte) (err error) {
 		r.Run = jsonline.Text(value)
 	case "seq":
 		r.Seq, err = strconv.ParseUint(string(value), 10, 64)
+		if err != nil && isOfOtherProgram(r.Line) {
+			r.Seq = 0
+			return nil
+		}
 	case "foreign":
 		r.Foreign = string(value) == "true"
 	}
 	return err
+}
+
+func isOfOtherProgram(line []byte) bool {
+	return jsonline.Lookup(line, "time") != nil && jsonline.Lookup(line, "run") == nil
 }
 
 // Cause returns the text of the record's error: Error, or else the field err, as logr and many users of slog call it.

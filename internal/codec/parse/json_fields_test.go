@@ -3,6 +3,7 @@ package parse
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -44,10 +45,9 @@ func TestAddedFieldsKeepLevelMessageAndTime(t *testing.T) {
 	at := time.Date(2026, 12, 22, 22, 31, 1, 0, time.UTC)
 	values := []string{`"checkout"`, `"F"`, `""`, `3`, `null`, `[1]`, `{"level":"fatal","message":"x","file":"a","line":1}`}
 	names := knownFieldNames()
+	// A line with both run and seq is taken for a record of logbraid.
+	others := slices.DeleteFunc(knownFieldNames(), func(name string) bool { return name == "run" || name == "seq" })
 	field := func(name string) string {
-		if name == "seq" { // a file keeps it as the record's seq, which record.Parse requires to be a number
-			return `"seq":3,`
-		}
 		return strconv.Quote(name) + ":" + testutil.OneOf(random, values...) + ","
 	}
 	for _, library := range []struct{ name, levels, format string }{
@@ -70,7 +70,7 @@ func TestAddedFieldsKeepLevelMessageAndTime(t *testing.T) {
 								t.Fatalf("%s as %s:\n got %v %q at %v\nwant %v \"paid\" at %v", line, way, r.Level, r.Msg, r.Time, want, at)
 							}
 						}
-						fields += field(testutil.OneOf(random, names...))
+						fields += field(testutil.OneOf(random, others...))
 					}
 				}
 			}

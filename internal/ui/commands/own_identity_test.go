@@ -15,7 +15,9 @@ import (
 // All records have the same time, as is common with logrus, and a later error of another group must not be taken for the example.
 func TestOwnAppOrWorkerChangesNoCountOrContext(t *testing.T) {
 	t.Parallel()
-	for _, keys := range [][2]string{{"service", "service"}, {"app", "app"}, {"service", "worker"}, {"worker", "service"}} {
+	for _, keys := range [][2]string{
+		{"service", "service"}, {"app", "app"}, {"service", "worker"}, {"worker", "service"}, {"seq", "seq"},
+	} {
 		dir := t.TempDir()
 		for n := range 30 {
 			name := "shop.log"
