@@ -187,3 +187,30 @@ func TestExternalFollowerReportsWhatItMayHaveMissed(t *testing.T) {
 		l.expect()
 	})
 }
+
+// rotatelogs and cronolog write to dated files, and keep the log's name as a link to the newest.
+func TestExternalLogThatIsALinkIsReadOnce(t *testing.T) {
+	for name, link := range map[string]func(string, string) error{"symbolic": os.Symlink, "hard": os.Link} {
+		runWithRotatingLog(t, name, func(l *rotatingLog) {
+			rotate := func() {
+				suffix := l.nextSuffix(".202601%02d")
+				l.write(suffix)
+				testutil.Must(l.t, os.RemoveAll(l.path))
+				testutil.Must(l.t, link(l.path+suffix, l.path))
+			}
+			rotate()
+			l.follow()
+			for _, rotations := range []int{1, 2} {
+				for range rotations {
+					rotate()
+				}
+				l.expect()
+			}
+			var all []string
+			testutil.Must(l.t, open(l.t, l.path).Read(l.t.Context(), Request{}, numbersInto(&all)))
+			if got := fmt.Sprint(all); got != "[1 2 3 4]" {
+				l.t.Errorf("a finite read got %s, want [1 2 3 4]", got)
+			}
+		})
+	}
+}

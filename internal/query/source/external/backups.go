@@ -43,7 +43,7 @@ func listLog(path string) (backups []backup, active *activeText, err error) {
 }
 
 func listLogOnce(path string) (backups []backup, active *activeText, err error) {
-	all, _, err := logfile.List(path) // only the active file is open
+	all, _, err := listDistinct(path) // only the active file is open
 	for _, f := range all {
 		if f.ActiveHandle != nil {
 			active, err = newActiveText(f.ActiveHandle)
@@ -52,6 +52,21 @@ func listLogOnce(path string) (backups []backup, active *activeText, err error) 
 		}
 	}
 	return backups, active, err
+}
+
+// listDistinct is [logfile.List] without a second name of the active file. With rotatelogs or cronolog, path is a link to a file
+// that is named like a backup.
+func listDistinct(path string) (all []logfile.File, done func(), err error) {
+	all, done, err = logfile.List(path)
+	if len(all) == 0 || all[len(all)-1].ActiveHandle == nil {
+		return all, done, err
+	}
+	active := all[len(all)-1].ActiveHandle
+	distinct := slices.DeleteFunc(all, func(f logfile.File) bool {
+		// If it has lost its first name, it was only just rotated, and f is the file that had its new name before.
+		return f.ActiveHandle == nil && layout.SameFile(f.Path, active) && layout.SameFile(path, active)
+	})
+	return distinct, done, err
 }
 
 // describeBackup leaves info nil if the file is gone. Reading the file reports any other error.

@@ -65,7 +65,7 @@ func (r *externalReader) readFiles(ctx context.Context, path string) error {
 	if r.Wait != nil {
 		return (&follower{externalReader: r, path: path}).run(ctx)
 	}
-	all, done, err := logfile.List(path)
+	all, done, err := listDistinct(path)
 	defer done()
 	for i := 0; err == nil && i < len(all); i++ {
 		err = r.readFile(ctx, r.newFile(all[i], all[i].Path, 0))
