@@ -20,7 +20,7 @@ import (
 //	go test ./pkg/collector -run ModelRandom -model.sequences 1000000
 var (
 	modelSequences = flag.Int("model.sequences", long.Or(20_000, 1_000_000), "random sequences that TestModelRandom goes through")
-	modelSeed      = flag.Uint64("model.seed", 1, "seed of TestModelRandom")
+	modelSeed      = flag.Uint64("model.seed", long.Seed(), "seed of TestModelRandom")
 	modelRecords   = flag.Int("model.records", 2, "records that TestModelExhaustive has its publisher log; 3 takes minutes")
 )
 

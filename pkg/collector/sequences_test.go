@@ -18,7 +18,7 @@ import (
 
 var (
 	sequences    = flag.Int("sequences", long.Or(60, 3000), "random sequences that TestRandomSequencesMatchModel goes through")
-	sequenceSeed = flag.Uint64("sequences.seed", 1, "seed of the first of them")
+	sequenceSeed = flag.Uint64("sequences.seed", long.Seed(), "seed of the first of them")
 )
 
 // TestRandomSequencesMatchModel runs the real writer, on real files, through random sequences of events: batches, resends, out-of-order

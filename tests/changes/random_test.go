@@ -25,7 +25,7 @@ import (
 )
 
 var (
-	seed   = flag.Uint64("seed", 1, "of the first log of TestRandomChanges; it decides what changes, and when who is killed")
+	seed   = flag.Uint64("seed", long.Seed(), "of the first log of TestRandomChanges; it decides what changes, and when who is killed")
 	rounds = flag.Int("rounds", long.Or(16, 5000), "how many times TestRandomChanges changes something")
 )
 

@@ -32,7 +32,7 @@ import (
 
 var (
 	verdictRounds = flag.Int("verdict.rounds", 0, "rounds of TestVerdictOfRandomDamage; 0: 16, 200 with CI, 3,000 with TEST_LONG")
-	verdictSeed   = flag.Int("verdict.seed", 1, "seed of its first round")
+	verdictSeed   = flag.Int("verdict.seed", int(long.Seed()), "seed of its first round")
 )
 
 // TestVerdictOfRandomDamage takes a log through restarts, handler changes, retention and logrotate. Every other round adds

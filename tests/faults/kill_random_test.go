@@ -19,7 +19,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-var seed = flag.Uint64("seed", 1, "decides which process is killed and when, and when the power is cut")
+var seed = flag.Uint64("seed", long.Seed(), "decides which process is killed and when, and when the power is cut")
 
 // Workers, collector, server and master are killed under load, one at a time or all at once. Nothing may be lost, written twice, out of
 // order or torn, in any file of the handlers that the seed draws.

@@ -18,7 +18,7 @@ import (
 )
 
 var (
-	seed      = flag.Uint64("seed", 1, "of the first history; it decides the events, but not their timing")
+	seed      = flag.Uint64("seed", long.Seed(), "of the first history; it decides the events, but not their timing")
 	histories = flag.Uint64("histories", long.Or[uint64](3, 100), "how many directories are written; the first three have each kind of log")
 	release   = flag.String("release", "", "absolute path of an older logbraid, which writes some of the jobs and must give the same answers")
 )

@@ -20,7 +20,7 @@ import (
 
 var (
 	seeds     = flag.Int("seeds", 0, "how many seeds TestSimulation runs; 0: 8, 50 with CI, 5,000 with TEST_LONG")
-	firstSeed = flag.Int("seed", 1, "the first of them")
+	firstSeed = flag.Int("seed", int(long.Seed()), "the first of them")
 )
 
 // TestSimulation randomly cuts links, restarts the collector and the server, replaces the stream, fills the disk, kills

@@ -22,7 +22,7 @@ import (
 )
 
 var (
-	seed      = flag.Uint64("seed", 1, "decides the records and the questions")
+	seed      = flag.Uint64("seed", long.Seed(), "decides the records and the questions")
 	questions = flag.Int("questions", long.Or(400, 4000), "how many questions are asked")
 )
 

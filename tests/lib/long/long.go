@@ -9,6 +9,7 @@ package long
 
 import (
 	"os"
+	"strconv"
 	"testing"
 )
 
@@ -57,6 +58,19 @@ func Stride(n int) int {
 		return 1
 	}
 	return n
+}
+
+// Seed returns the default of a random test's seed flag: TEST_SEED, which .ci/full derives from the date, or else 1.
+func Seed() uint64 {
+	text := os.Getenv("TEST_SEED")
+	if text == "" {
+		return 1
+	}
+	seed, err := strconv.ParseUint(text, 10, 63)
+	if err != nil {
+		panic("TEST_SEED must be a whole number: " + err.Error())
+	}
+	return seed
 }
 
 // Or returns short, or long in the long run.
