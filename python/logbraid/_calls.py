@@ -13,6 +13,7 @@ import logging
 import operator
 import sys
 import threading
+from types import FunctionType
 from typing import Any, Callable
 
 from . import _console, _filter_failures, _filters, _frames, _listener, _listener_handlers, _masks, _pipe, _relay
@@ -71,10 +72,15 @@ def forget_last_error() -> None:
     last_error = 0
 
 
+def _is_original(method: object) -> bool:
+    """Report whether a method is logging's own. A wrapper from wrapt has its attributes, and even passes isinstance."""
+    return type(method) is FunctionType and getattr(method, "__globals__") is vars(logging)
+
+
 def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any], None]:
     root = logging.root
     alone = [handler]
-    unwrapped = plain.__globals__ is vars(logging)
+    unwrapped = _is_original(plain)
     handle = logging.Handler.handle if vars(logging.Handler.handle)["unwrapped"] else None
 
     def callHandlers(self: logging.Logger, record: logging.LogRecord) -> None:
@@ -341,7 +347,7 @@ def run_listener(record: logging.LogRecord, run_handlers: Callable[[logging.LogR
 
 
 def _wrap_handle(plain: Callable[[Any, Any], Any]) -> Callable[[Any, Any], Any]:
-    unwrapped = getattr(plain, "__globals__", None) is vars(logging)
+    unwrapped = _is_original(plain)
 
     def handle(self: logging.Handler, record: logging.LogRecord) -> Any:
         call = _calls.get(id(record))
