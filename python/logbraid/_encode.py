@@ -17,7 +17,8 @@ from . import _signals
 
 _quote: Callable[[str], str] = getattr(json.encoder, "encode_basestring")
 
-BUILT_IN = frozenset(vars(logging.LogRecord("", 0, "", 0, "", None, None)))
+_BUILT_IN_ORDER = list(vars(logging.LogRecord("", 0, "", 0, "", None, None)))
+BUILT_IN = frozenset(_BUILT_IN_ORDER)
 SENT = "_logbraid_sent"  # marks a record that a QueueHandler may bring back
 NOT_EXTRA = BUILT_IN | {"message", "asctime", SENT}  # the formatters of other handlers add the first two
 _STRUCTLOG = ("_logger", "_name")  # what it attaches for its own Formatter
@@ -334,14 +335,17 @@ def encode(record: logging.LogRecord) -> bytes:
             attributes = {key: value for key, value in attributes.items() if key not in _STRUCTLOG}
             fields += [f"{_quote(key)}:{_value(value)}" for key, value in members.items()
                        if key in NOT_EXTRA or key not in attributes]
-    if len(attributes) > len(BUILT_IN):
-        for key in list(attributes)[len(BUILT_IN):]:  # in the order of their creation
-            if key not in NOT_EXTRA:
-                value = attributes[key]
-                kind = type(value)
-                if not ((kind is int or kind is float) and -1e18 < value < 1e18):  # whose text is JSON already
-                    value = _quote(value) if kind is str and len(value) <= size_limit else _value(value)
-                fields.append(f"{_quote(str(key))}:{value}")
+    keys = list(attributes)  # in the order of their creation
+    skip = len(BUILT_IN)
+    if len(keys) < skip or keys[skip - 1] != _BUILT_IN_ORDER[-1]:
+        skip = 0  # a filter has removed one
+    for key in keys[skip:]:
+        if key not in NOT_EXTRA:
+            value = attributes[key]
+            kind = type(value)
+            if not ((kind is int or kind is float) and -1e18 < value < 1e18):  # whose text is JSON already
+                value = _quote(value) if kind is str and len(value) <= size_limit else _value(value)
+            fields.append(f"{_quote(str(key))}:{value}")
     if names:
         fields.append(f'"thread":{_value(record.threadName)},"process":{_value(record.processName)}')
     rest = ',"fields":{' + ",".join(fields) + "}" if fields else ""

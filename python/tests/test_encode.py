@@ -63,3 +63,11 @@ def test_larger_max_record_raises_the_size_limit(monkeypatch, setting, whole):
     with logbraid.setup_logging():
         fields = json.loads(_encode.encode(logging.makeLogRecord({"text": text, "list": [text, 1]})))["fields"]
     assert (fields["text"] == text, fields["list"] == [text, 1]) == (whole, whole)
+
+
+@pytest.mark.parametrize("extra", [{}, {"a": 1}, {"a": 1, "b": 2}])
+def test_filter_may_remove_a_built_in_attribute(extra: dict) -> None:
+    for name in _encode.BUILT_IN & {"filename", "processName", "taskName"}:
+        record = logging.makeLogRecord(extra)
+        delattr(record, name)
+        assert json.loads(_encode.encode(record)).get("fields", {}) == extra, name
