@@ -321,9 +321,11 @@ class Setup:
 
         Those handlers get nothing more. The log stays open until the program ends, for an uncaught exception too.
         """
-        _listener.stop()
-        _pipe.flush()
-        _export_destination()
+        try:
+            _listener.stop()
+        finally:
+            _pipe.flush()
+            _export_destination()
 
     def __enter__(self) -> Setup:
         return self

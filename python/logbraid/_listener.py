@@ -98,11 +98,14 @@ def stop() -> None:
     global active, address, _handlers
     if _handlers:
         _close_server()
-        for handler in _handlers:
-            handler.flush()
-        active = False
-        address = ""
-        _handlers = []
+        try:
+            with contextlib.ExitStack() as flushes:  # runs all, even if one raises
+                for handler in reversed(_handlers):
+                    flushes.callback(handler.flush)
+        finally:
+            active = False
+            address = ""
+            _handlers = []
 
 
 def _close_server() -> None:

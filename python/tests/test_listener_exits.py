@@ -1,4 +1,4 @@
-"""The listener outlives whatever a handler raises for a child's record."""
+"""The listener outlives whatever a handler raises, and stops all the same."""
 from __future__ import annotations
 
 import asyncio
@@ -23,3 +23,13 @@ def test_exception_is_reported_and_the_listener_goes_on(capfd: Any, kind: type[B
         child.join()
     assert (failing.emit.call_count, other.emit.call_count) == (3, 3)
     assert capfd.readouterr().err == f"logbraid: the Handler of handlers= has raised {kind.__name__}: gone\n"
+
+
+def test_stop_is_whole_if_a_flush_raises() -> None:
+    failing, other = logging.Handler(), logging.Handler()
+    failing.flush = mock.Mock(side_effect=BrokenPipeError)
+    other.flush = mock.Mock()
+    setup = logbraid.setup_logging(handlers=[failing, other])
+    with mock.patch("logbraid._pipe.flush") as flush_log, pytest.raises(BrokenPipeError):
+        setup.stop()
+    assert (other.flush.call_count, flush_log.call_count, setup.handlers) == (1, 1, ())
