@@ -48,6 +48,9 @@ func (m *Master) workerEnv(name string) []string {
 	if m.cfg.Levels != "" {
 		env = append(env, "LOGBRAID_LEVELS="+m.cfg.Levels)
 	}
+	if m.cfg.BatchWait > 0 { // never the default: an older worker warns of a variable that it does not know
+		env = append(env, "LOGBRAID_BATCH_WAIT="+m.cfg.BatchWait.String())
+	}
 	if m.cfg.BatchCompression != "" {
 		env = append(env, "LOGBRAID_BATCH_COMPRESSION="+m.cfg.BatchCompression)
 	}

@@ -50,6 +50,7 @@ func (r *remoteLevels) subscribe(nc *nats.Conn) {
 		if call, ok := wire.ParseRollCall(m.Data); ok {
 			if call.TaskQuery.Valid() {
 				r.pub.queueTaskAnswer(call.TaskQuery)
+				r.pub.expedite() // the answer follows the next batch, and the collector waits only briefly
 			}
 			r.pub.fleet.recordRollCall(call, time.Now())
 			r.pub.onAppend()

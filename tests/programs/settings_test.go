@@ -23,6 +23,18 @@ func TestWrappersAcceptSameSettings(t *testing.T) {
 	})
 }
 
+// An older worker warns of the variable, so a command gets it only on request.
+func TestWrappersPassOnBatchWaitOnlyIfSet(t *testing.T) {
+	eachWrapper(t, func(j *job, wrapper []string) {
+		const script = `echo "$0 wait is ${LOGBRAID_BATCH_WAIT-absent}"`
+		j.program(append(wrapper, "--", "sh", "-c", script, "default")...).WaitOK()
+		j.equal("without the flag", j.await(1, "default wait is").messages(), "default wait is absent")
+		j.program(append(wrapper, "--batch-wait", "100ms", "--", "sh", "-c", script, "chosen")...).WaitOK()
+		j.equal("with the flag", j.await(1, "chosen wait is").messages(), "chosen wait is 100ms")
+		j.equal("exit code for 1s", j.program(append(wrapper, "--batch-wait", "1s", "--", "true")...).Wait(), 2)
+	})
+}
+
 func TestNoSecretInTheEnvironment(t *testing.T) {
 	eachWrapper(t, func(j *job, wrapper []string) {
 		j.env = append(j.env, "LOGBRAID_ALERT=true hunter2", "_LOGBRAID_DEFAULT_ALERT=true hunter2",
