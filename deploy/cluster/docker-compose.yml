@@ -3,7 +3,7 @@
 #   docker compose --file deploy/cluster/docker-compose.yml up --build --detach
 #
 # Settings, in deploy/cluster/.env: WORKERS, APPS, LOGBRAID_DELIVERY, PARTITIONS_1 to PARTITIONS_4, NATS_PORT,
-# ALERT, ALERT_LEVEL, STUCK_AFTER, STREAM_KEEP.
+# ALERT, ALERT_LEVEL, STUCK_AFTER, BATCH_WAIT, STREAM_KEEP.
 # For a failover pair, set FAILOVER=true and STREAM_1=LOGS@1, and add --profile failover.
 # The collectors write to 1/, 2/ and 3/ in the volume "logs". Confinement and passwords are those of ../compose/services.yml.
 
@@ -167,6 +167,7 @@ services:
       LOGBRAID_NATS_INBOX: _INBOX.worker
       LOGBRAID_APP: trials
       LOGBRAID_BUFFER_DIR: /var/lib/logbraid/buffer
+      _LOGBRAID_DEFAULT_BATCH_WAIT: ${BATCH_WAIT:-}
       _LOGBRAID_DEFAULT_STUCK_AFTER: ${STUCK_AFTER:-}
       TRIALS_PAUSE: ${TRIALS_PAUSE:-250ms}
       TRIALS_RESULTS: /var/lib/trials

@@ -16,6 +16,7 @@ services:
       LOGBRAID_APP: trials # any other app must be in APPS
       # LOGBRAID_WORKER is not set: each replica has its container's host name.
       LOGBRAID_BUFFER_DIR: /var/lib/logbraid/buffer
+      _LOGBRAID_DEFAULT_BATCH_WAIT: ${BATCH_WAIT:-} # a release without the setting ignores this name
     volumes:
       # All workers share it: what one that is gone has left, the others deliver.
       - buffer:/var/lib/logbraid

@@ -97,6 +97,7 @@ func TestConfigEqualsRelease(t *testing.T) {
 				args := strings.Fields(flags + " --project-name same --profile analyst config")
 				config, err := execute(dir, nil, nil, slices.Concat(command, args)...)
 				testutil.Must(t, err)
+				config = unsetBatchWait.ReplaceAllString(config, "")
 				configs = append(configs, sortMounts(strings.ReplaceAll(config, dir, ".")))
 			}
 			if configs[1] != configs[0] {
@@ -105,6 +106,9 @@ func TestConfigEqualsRelease(t *testing.T) {
 		}
 	}
 }
+
+// unsetBatchWait matches an entry that has no effect, and that releases up to 0.11.0 lack.
+var unsetBatchWait = regexp.MustCompile(`(?m)^ +_LOGBRAID_DEFAULT_BATCH_WAIT: (''|"")\n`)
 
 // sortMounts sorts each service's volumes in the output of Compose 1.29, which reorders those that are inherited.
 func sortMounts(config string) string {

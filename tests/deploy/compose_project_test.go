@@ -99,6 +99,10 @@ func (s service) stuckAfter() string {
 	return testutil.Value(publisher.ConfigFromEnv(s.environ())).StuckAfter.String()
 }
 
+func (s service) batchWait() string {
+	return testutil.Value(publisher.ConfigFromEnv(s.environ())).BatchWait.String()
+}
+
 func (s service) batchCompression() string {
 	return testutil.Value(publisher.ConfigFromEnv(s.environ())).BatchCompression
 }

@@ -50,6 +50,7 @@ func commonEffects(servers, collectors string) []effect {
 		{"ALERT=http://127.0.0.1/hook", collectors, setting("LOGBRAID_ALERT"), "xxxxx"}, // masked
 		{"ALERT_LEVEL=error", collectors, setting("LOGBRAID_ALERT_LEVEL"), "error"},
 		{"STUCK_AFTER=7s", "worker", service.stuckAfter, "7s"},
+		{"BATCH_WAIT=100ms", "worker", service.batchWait, "100ms"},
 	}
 }
 
