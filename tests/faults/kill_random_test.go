@@ -86,8 +86,10 @@ func newKillRig(t *testing.T, delivery, layout string, seed uint64) *killRig {
 		spec := harness.WorkerSpec{Ledger: r.Ledgers, Serve: true, Goroutines: 1 + i%2, Burst: 40, Every: time.Millisecond, Payload: 80,
 			Levels: []string{"info", "info", "info", "info", "warn"}, Loggers: []string{"etl.load", "etl.sql"},
 			FrontEnd: []string{"native", "slog", "logrus"}[i]}
+		batchWait := "LOGBRAID_BATCH_WAIT=" + pick(r, "", "20ms", "100ms", "250ms")
+		t.Logf("%s: %s", name, batchWait)
 		r.workers = append(r.workers, harness.StartWorker(t, name, spec, harness.InGroup(r.group),
-			r.Env(name, "LOGBRAID_BUFFER_DIR="+r.Buffers, "LOGBRAID_BATCH_COMPRESSION="+[]string{"none", "s2"}[i%2])))
+			r.Env(name, batchWait, "LOGBRAID_BUFFER_DIR="+r.Buffers, "LOGBRAID_BATCH_COMPRESSION="+[]string{"none", "s2"}[i%2])))
 	}
 	r.victims = append([]string{"worker", "all"}, r.names...)
 	r.random.Shuffle(len(r.victims), func(i, j int) { r.victims[i], r.victims[j] = r.victims[j], r.victims[i] })

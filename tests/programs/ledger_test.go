@@ -24,9 +24,11 @@ func TestKillsLoseNoAcceptedRecord(t *testing.T) {
 				if seed > 0 {
 					long.Costly(t)
 				}
-				j := newJob(t, "PYTHONUNBUFFERED="+unbuffered)
-				master := j.start("--", j.python("sys"), j.source("testdata/ledger.py"), strconv.Itoa(seed), strconv.Itoa(total), how)
 				chance := rand.New(rand.NewPCG(uint64(seed), 0))
+				batchWait := "LOGBRAID_BATCH_WAIT=" + []string{"", "100ms", "250ms"}[chance.IntN(3)]
+				t.Log(batchWait)
+				j := newJob(t, "PYTHONUNBUFFERED="+unbuffered, batchWait)
+				master := j.start("--", j.python("sys"), j.source("testdata/ledger.py"), strconv.Itoa(seed), strconv.Itoa(total), how)
 				for quarter := range 4 {
 					j.write("quarter"+strconv.Itoa(quarter), "")
 					at := quarter*total/4 + chance.IntN(total/4)
