@@ -18,6 +18,7 @@ func measures() []Measure {
 		{"calls", "the cost of a log call, beside zerolog's, slog's and logrus's own", callCosts},
 		{"do", "the cost of a task in Go", taskCost},
 		{"latency", "from the log call to the line in the file, at 100 records/s", latency},
+		{"steady", "CPU time and bytes written at 0 to 1,000 records/s, with the default batch wait and with 100 ms", steady},
 		{"readers", "what the open status page and \"logbraid logs -f\" cost the writer", readers},
 		{"live-query", "what a query that repeats on the open status page costs the writer", liveQuery},
 		{"consumers", "Go and Python programs that sum a field, from each source", consumers},
@@ -54,6 +55,7 @@ func measures() []Measure {
 		{"idle", "1,000 idle workers, beside -release", idleWorkersCost},
 		{"query", "a group-by beside DuckDB, on 500 MB and 5 GB", groupBy},
 		{"release", "throughput beside that of -release", writeAgainstRelease},
+		{"release-latency", "latency beside that of -release", latencyAgainstRelease},
 		{"release-calls", "call costs beside those of -release", callsAgainstRelease},
 	}
 }

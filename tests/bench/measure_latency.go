@@ -20,8 +20,13 @@ const pace = 10 * time.Millisecond
 
 // latency measures from before the log call to the moment at which a reader that waits for the file to change can read the line.
 func latency(ctx context.Context, b *Bench) ([]Result, error) {
+	return compareLatency(ctx, b, perRecord, 1.2)
+}
+
+// compareLatency runs the first contestant in turns with a peer. limit is the target for their ratio.
+func compareLatency(ctx context.Context, b *Bench, peer Contestant, limit float64) ([]Result, error) {
 	load := Load{Workers: 1, Records: 500, Pace: pace}
-	all := []Contestant{logbraidContestants()[0], perRecord}
+	all := []Contestant{logbraidContestants()[0], peer}
 	p50 := make([][]float64, len(all))
 	for n := range b.Rounds + 1 {
 		for i, c := range all {
@@ -39,8 +44,8 @@ func latency(ctx context.Context, b *Bench) ([]Result, error) {
 	for n := range b.Rounds {
 		ratios = append(ratios, p50[0][n]/p50[1][n])
 	}
-	return []Result{{What: "latency of a lone record, p50", Got: median(ratios), Limit: 1.2, AtMost: true,
-		Pair: Pair{perRecord.Name, 1e3 * median(p50[0]), 1e3 * median(p50[1]), "ms"}}}, nil
+	return []Result{{What: "latency of a lone record, p50", Got: median(ratios), Limit: limit, AtMost: true,
+		Pair: Pair{peer.Name, 1e3 * median(p50[0]), 1e3 * median(p50[1]), "ms"}}}, nil
 }
 
 func quantile(v []time.Duration, q float64) time.Duration {

@@ -66,6 +66,9 @@ func sizeTable(heading string, results []Result) string {
 	}
 	text += "\n|---|" + strings.Repeat("---:|", len(results[0].BySize)) + "\n"
 	for _, b := range results {
+		if b.TerminalOnly {
+			continue
+		}
 		text += "| " + b.What + " |"
 		for _, figure := range b.BySize {
 			text += " " + formatNumber(figure.Value) + " |"

@@ -24,6 +24,7 @@ func TestMarkdownTableHasAColumnForEachSize(t *testing.T) {
 	got := pageTable("year", []Result{
 		{What: "MiB", BySize: []SizedFigure{{small, 41.92}, {large, 130}}},
 		{What: "CPU s", BySize: []SizedFigure{{small, 0.25}, {large, 2}}},
+		compareCosts("CPU s", Pair{"grep", 1, 2, "s"}, noLimit).terminalOnly(),
 	})
 	const want = `| year | 500 | 1,005,000 |
 |---|---:|---:|

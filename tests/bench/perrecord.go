@@ -17,7 +17,10 @@ import (
 
 var perRecord = Contestant{Name: "nats-per-record", About: "core NATS, one message per record, nothing acknowledged", Run: runPerRecord}
 
-func runPerRecord(_ context.Context, r *Round) (string, error) {
+func runPerRecord(_ context.Context, r *Round) (string, error) { return runPerRecordWith(r) }
+
+// runPerRecordWith gives the workers further variables.
+func runPerRecordWith(r *Round, env ...string) (string, error) {
 	b, err := r.StartRole("nats-server")
 	if err != nil {
 		return "", err
@@ -36,7 +39,8 @@ func runPerRecord(_ context.Context, r *Round) (string, error) {
 	if err := w.Await("ready"); err != nil {
 		return "", err
 	}
-	if err := r.RunWorkers("per-record", func(int) []string { return []string{"BENCH_NATS=" + url} }); err != nil {
+	env = append(env, "BENCH_NATS="+url)
+	if err := r.RunWorkers("per-record", func(int) []string { return env }); err != nil {
 		return "", err
 	}
 	if err := w.Await("done"); err != nil {

@@ -47,6 +47,23 @@ func releaseDir(b *Bench) string {
 	return dir
 }
 
+// asReleased returns the contestant with the master and the workers of the release in dir.
+func asReleased(c Contestant, dir string) Contestant {
+	return Contestant{Name: c.Name + "-release", Run: func(ctx context.Context, r *Round) (string, error) {
+		r.bench, r.worker = filepath.Join(dir, "bench"), filepath.Join(dir, "worker")
+		return c.Run(ctx, r)
+	}}
+}
+
+// latencyAgainstRelease measures the latency of a lone record in turns with that of the release.
+func latencyAgainstRelease(ctx context.Context, b *Bench) ([]Result, error) {
+	dir := releaseDir(b)
+	if dir == "" {
+		return nil, nil
+	}
+	return compareLatency(ctx, b, asReleased(logbraidContestants()[0], dir), 1.05)
+}
+
 // writeAgainstRelease runs the first two contestants in turns with those of the release.
 func writeAgainstRelease(ctx context.Context, b *Bench) (results []Result, err error) {
 	dir := releaseDir(b)
@@ -55,10 +72,7 @@ func writeAgainstRelease(ctx context.Context, b *Bench) (results []Result, err e
 	}
 	var all []Contestant
 	for _, now := range logbraidContestants()[:2] {
-		all = append(all, now, Contestant{Name: now.Name + "-release", Run: func(ctx context.Context, r *Round) (string, error) {
-			r.bench, r.worker = filepath.Join(dir, "bench"), filepath.Join(dir, "worker")
-			return now.Run(ctx, r)
-		}})
+		all = append(all, now, asReleased(now, dir))
 	}
 	t, err := b.Run(ctx, all)
 	if err != nil {

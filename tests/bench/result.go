@@ -27,7 +27,7 @@ func (b Result) terminalOnly() Result {
 	return b
 }
 
-// A SizedFigure is a figure for one size of the input.
+// A SizedFigure is a figure for one size of the input, or for one of several systems.
 type SizedFigure struct {
 	Size  string // the heading of its column
 	Value float64

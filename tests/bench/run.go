@@ -12,8 +12,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
@@ -137,6 +135,9 @@ type Round struct {
 	cpu, workerCPU time.Duration
 	memory         int64
 	processes      []*process
+
+	stagger      time.Duration // between the starts of two workers
+	whileLogging func() error  // called once all workers have begun; may be nil
 }
 
 type process struct {
@@ -264,6 +265,12 @@ func (r *Round) TimeWorkers(workers []*process) error {
 		if err := p.Send("go"); err != nil {
 			return err
 		}
+		time.Sleep(r.stagger)
+	}
+	if r.whileLogging != nil {
+		if err := r.whileLogging(); err != nil {
+			return err
+		}
 	}
 	for _, p := range workers {
 		for {
@@ -288,19 +295,10 @@ func (r *Round) TimeWorkers(workers []*process) error {
 	return nil
 }
 
-// cpuTime is the CPU time that the threads of the round's processes have taken so far, by schedstat in proc(5).
+// cpuTime is the CPU time that the round's processes have taken so far.
 func (r *Round) cpuTime() (sum time.Duration) {
 	for _, p := range r.processes {
-		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", p.cmd.Process.Pid))
-		for _, name := range threads {
-			text, err := os.ReadFile(name)
-			if err != nil {
-				continue // it has ended
-			}
-			first, _, _ := strings.Cut(string(text), " ")
-			ns, _ := strconv.ParseInt(first, 10, 64)
-			sum += time.Duration(ns)
-		}
+		sum += threadsCPU(p.cmd.Process.Pid)
 	}
 	return sum
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/logbraid/logbraid/tests/bench/job"
 )
 
-// logWithLogrus is the log call of both logrus contestants.
+// logWithLogrus is the log call of all logrus contestants.
 func logWithLogrus(msg string, i int) {
 	level := logrus.InfoLevel
 	if job.IsWarning(i) {
@@ -19,10 +19,11 @@ func logWithLogrus(msg string, i int) {
 }
 
 // appendLogrus writes only the fields of the call, and so less than logbraid, which adds app, worker, run and seq.
-func (w worker) appendLogrus() error {
-	return w.appendToFile(func(file io.Writer) func(string, int) {
-		logrus.SetFormatter(&logrus.JSONFormatter{TimestampFormat: time.RFC3339Nano})
-		logrus.SetOutput(file)
-		return logWithLogrus
-	})
+func (w worker) appendLogrus() error { return w.appendToFile(logrusTo) }
+
+// logrusTo makes logrus write JSON to out, and returns the log call.
+func logrusTo(out io.Writer) func(msg string, i int) {
+	logrus.SetFormatter(&logrus.JSONFormatter{TimestampFormat: time.RFC3339Nano})
+	logrus.SetOutput(out)
+	return logWithLogrus
 }

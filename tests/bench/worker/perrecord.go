@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/tests/bench/job"
 )
 
-// publishWriter makes a message of each record that zerolog writes.
+// publishWriter makes a message of each record that a logger writes.
 type publishWriter struct {
 	publish func(subject string, data []byte) error
 	subject string
@@ -44,6 +44,10 @@ func (w worker) perRecord() error {
 }
 
 func (w worker) produce(to *publishWriter) {
+	if os.Getenv("BENCH_LOGRUS") != "" {
+		w.Each(logrusTo(to))
+		return
+	}
 	l := w.zerologTo(to)
 	w.Each(func(msg string, i int) { w.log(&l, msg, i) })
 }
