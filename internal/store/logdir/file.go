@@ -116,7 +116,7 @@ func (f *File) open(create int) error {
 	}
 	if d.numOpenFiles >= d.opts.maxOpen {
 		if err := d.syncAndCloseFiles(); err != nil {
-			return err
+			return d.setErr(err) // also outside a commit: only a recovery rewrites what the sync has lost
 		}
 	}
 	if create != 0 {
