@@ -36,7 +36,7 @@ func (d *Dir) rebuild(ctx context.Context) error {
 		})
 	}
 	last := map[string]uint64{}
-	r := &seqScanner{dir: d, maxSeq: last, lines: layout.NewLineReader(nil)}
+	r := &seqScanner{dir: d, maxSeq: last, lines: layout.NewLineReader(nil), readErrs: map[string]error{}}
 	r.handlers, _ = layout.ReadHandlers(d.path)
 	files, err := r.readAll(ctx, ".")
 	if err != nil {
@@ -60,6 +60,7 @@ func (d *Dir) rebuild(ctx context.Context) error {
 		return err
 	}
 	d.isNew = !damaged && files == 0
+	r.reportUnreadable()
 	if d.isNew {
 		return nil
 	}
@@ -120,9 +121,21 @@ type seqScanner struct {
 	maxSeq   map[string]uint64
 	lines    *layout.LineReader
 	handlers []layout.FileHandler // of earlier starts
+	readErrs map[string]error     // by name
 
 	staged []journal.FileRange // hidden files that readAll has skipped: Path, Gen, and the size in To
 	minSeq map[string]uint64   // if not nil, gets the lowest seq of each run
+}
+
+// reportUnreadable reports the files that readAll could not read. In a new log it omits those that match no handler, such as a
+// user's archives.
+func (s *seqScanner) reportUnreadable() {
+	d := s.dir
+	for _, name := range slices.Sorted(maps.Keys(s.readErrs)) {
+		if !d.isNew || d.hasHandler(layout.ActiveNameOf(name)) || s.hasJSONHandler(name) {
+			d.opts.OnEvent(Event{Kind: Rebuilt, Path: d.absPath(name), Detail: "could not be read to its end", Err: s.readErrs[name]})
+		}
+	}
 }
 
 // resolveStaged adopts or removes every hidden file that the journal does not list. Otherwise a later rebuild would adopt it
@@ -223,7 +236,7 @@ func (s *seqScanner) readAll(ctx context.Context, dir string) (files int, err er
 				return files, ctx.Err()
 			}
 			if err != nil {
-				d.opts.OnEvent(Event{Kind: Rebuilt, Path: d.absPath(name), Detail: "could not be read to its end", Err: err})
+				s.readErrs[name] = err
 			}
 			if found {
 				files++
