@@ -113,7 +113,7 @@ func logrusEntry(r record.Record, withCaller bool) *logrus.Entry {
 func (c customFormat) format(r record.Record, withCaller bool) (out []byte, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("%.0w%s", errPanic, c.failures.redactor.PanicText(p))
+			err = panicError(c.failures.redactor.PanicText(p))
 		}
 	}()
 	return formatLogrus(c.formatter, r, withCaller)

@@ -2,7 +2,6 @@ package collector
 
 import (
 	"bytes"
-	"errors"
 	"reflect"
 	"runtime"
 	"strconv"
@@ -49,7 +48,7 @@ func (c *callerChoice) retryFailure(r record.Record, failure error) ([]byte, err
 	if err != nil {
 		return nil, failure
 	}
-	if !errors.Is(failure, errPanic) { // an error may be temporary, and then says nothing about the caller
+	if !isPanic(failure) { // an error may be temporary, and then says nothing about the caller
 		out = bytes.Clone(out)
 		if again, err := c.custom.format(r, c.withCaller); err == nil {
 			return again, nil

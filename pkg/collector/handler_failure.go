@@ -107,7 +107,7 @@ func (f *failureReporter) reportLocked(msg string, records int, err error) {
 func (f *failureReporter) redact(err error) error {
 	text := "(redacted)"
 	_ = catchPanic(nil, func() error {
-		if errors.Is(err, errPanic) {
+		if isPanic(err) {
 			err = errors.New(f.redactor.MessageText(err.Error()))
 		}
 		text = f.redactor.ErrorText(err)
@@ -125,13 +125,22 @@ func isFailureReport(line []byte) bool {
 	return err == nil && r.App == ownApp && slices.Contains(reports, r.Msg)
 }
 
-var errPanic = errors.New("panic")
+// A panicError describes a panic of the caller's code.
+type panicError string
+
+func (e panicError) Error() string { return string(e) }
+
+// isPanic does not unwrap err: that would call the caller's code, which may panic, as on a nil pointer.
+func isPanic(err error) bool {
+	_, ok := err.(panicError)
+	return ok
+}
 
 // catchPanic turns a panic of the caller's code into an error.
 func catchPanic(redactor redact.Func, call func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("%.0w%s\n%s", errPanic, redactor.PanicText(p), debug.Stack())
+			err = panicError(fmt.Sprintf("%s\n%s", redactor.PanicText(p), debug.Stack()))
 		}
 	}()
 	return call()

@@ -3,6 +3,7 @@ package collector
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"strings"
 	"testing"
@@ -101,5 +102,31 @@ func TestPanicAfterRecoveryIsAnErrorAgain(t *testing.T) {
 				t.Errorf("step %d: got %d panic records, want %d", i, got, step.want)
 			}
 		}
+	})
+}
+
+func TestNilPointerErrorOfUserCodeDoesNotCrash(t *testing.T) {
+	var nilError *fs.PathError // its Error and Unwrap panic
+	t.Run("formatter", func(t *testing.T) {
+		choice := newCallerChoice(customFormat{formatter: formatFunc(func(e *logrus.Entry) ([]byte, error) {
+			if e.Caller != nil {
+				return nil, nilError
+			}
+			return []byte(e.Message), nil
+		})})
+		out, err := choice.format(record.Record{Msg: "row", Caller: "etl/main.go:7"})
+		if string(out) != "row" || err != nil {
+			t.Errorf("got %q and the error %v, want the message", out, err)
+		}
+	})
+	t.Run("handler", func(t *testing.T) {
+		dir := t.TempDir()
+		closeNow(t, startServer(t).start(t, Config{
+			Dir:      dir,
+			Handlers: []string{"json://" + dir + "/app.jsonl"},
+			Extra:    []UserHandler{{Name: "db", Handle: func(Lines) error { return nilError }}},
+		}))
+		r := &rig{t: t, logDir: dir}
+		r.expectRecords(msgHandlerFailed, 1)
 	})
 }

@@ -138,7 +138,7 @@ func newUserHandler(index int, u UserHandler, failures *failureReporter) *asyncH
 		}
 		o.errorCount.Add(1)
 		msg := msgHandlerFailed
-		if errors.Is(err, errPanic) {
+		if isPanic(err) {
 			msg = msgHandlerPanicked
 		}
 		failures.add(msg, data, err)
