@@ -8,6 +8,7 @@ import (
 	"io"
 	"iter"
 	"log/slog"
+	"slices"
 	"sync"
 
 	"github.com/logbraid/logbraid/pkg/record"
@@ -83,7 +84,7 @@ func (l Lines) All() iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for rest := []byte(l); len(rest) > 0; {
 			line, after, _ := bytes.Cut(rest, newline)
-			if !yield(line) {
+			if !yield(slices.Clip(line)) {
 				return
 			}
 			rest = after

@@ -196,3 +196,13 @@ func TestFormattersGetTheCaller(t *testing.T) {
 		}
 	}
 }
+
+func TestAppendToLineLeavesNextLineIntact(t *testing.T) {
+	got := ""
+	for line := range Lines("{\"n\":1}\n{\"n\":2}\n").All() {
+		got += string(append(line, "\r\n"...))
+	}
+	if want := "{\"n\":1}\r\n{\"n\":2}\r\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
