@@ -171,3 +171,14 @@ func TestBatchWithoutReplySubjectIsWritten(t *testing.T) {
 		t.Errorf("got file:\n%s\nwant records 1 and 2, without \"not ours\"", got)
 	}
 }
+
+func TestReportRefusedReturnsAfterClose(t *testing.T) {
+	c := startServer(t).start(t, Config{Dir: t.TempDir()})
+	closeNow(t, c)
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	c.ReportRefused(ctx, "127.0.0.1", "malformed request")
+	if ctx.Err() != nil {
+		t.Error("ReportRefused waited until its context ended")
+	}
+}

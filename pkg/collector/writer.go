@@ -203,6 +203,8 @@ func (w *writer) flushCollectorRecords(ctx context.Context) {
 	done := make(chan struct{})
 	select {
 	case w.commitNow <- done:
+	case <-w.done:
+		return
 	case <-ctx.Done():
 	}
 	select {
