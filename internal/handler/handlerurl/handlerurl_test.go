@@ -68,6 +68,8 @@ func TestParseRejectsInvalidHandlerURLs(t *testing.T) {
 		"json://app.jsonl.gz":          "name of a rotated file",
 		"json://{logger}":              "suffix",
 		"json://{logger}.":             "suffix",
+		"file://app-{date}.log":        "dated=true",
+		"file://app-%Y-%m-%d.log":      "dated=true",
 		"json://{loger}.jsonl":         "brace",
 		"json://{logger.jsonl":         "brace",
 		"json://logger}.jsonl":         "brace",
