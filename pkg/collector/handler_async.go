@@ -35,7 +35,7 @@ type asyncHandler struct {
 	finishErr error         // finish may set it; read it after done
 
 	mu            sync.Mutex
-	changed       sync.Cond // waiting or bytes has changed, or closed is set
+	changed       sync.Cond // queue or queuedBytes has changed, or closed is set
 	queue         []handlerBatch
 	queuedBytes   int // of what waits or is being delivered
 	queuedRecords int // likewise

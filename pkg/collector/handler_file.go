@@ -44,7 +44,7 @@ type fileHandler struct {
 	lastKey        fileKey
 	lastFile       *logdir.File // the file of lastKey; consecutive records often share a logger
 
-	errorCount, fileCount atomic.Uint64 // failures counts format errors and unusable files
+	errorCount, fileCount atomic.Uint64 // errorCount counts format errors and unusable files
 
 	mu     sync.Mutex
 	counts HandlerStats // as of the last commit

@@ -68,7 +68,7 @@ type Stats struct {
 	Discarded   uint64 `json:"discarded"`    // batches refused because the queue was full; publishers resend them
 	ForeignLost uint64 `json:"foreign_lost"` // foreign messages refused for that reason; they are lost
 
-	Handlers []HandlerStats `json:"handlers"` // Config.Handlers, then Extra; exporters come last
+	Handlers []HandlerStats `json:"handlers"` // the files and consoles of Config.Handlers, its exporters, then Extra
 }
 
 // Counts are counters of what was committed since the start.

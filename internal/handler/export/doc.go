@@ -3,7 +3,7 @@
 //
 //	client.go    HTTP POST: redirects, and errors without secrets; retry delays and Retry-After
 //
-// Alerts use these three files for at-most-once delivery of messages. An Exporter uses them for at-least-once delivery of
+// Alerts use that file for at-most-once delivery of messages. An Exporter uses it for at-least-once delivery of
 // records to a Sink:
 //
 //	exporter.go  the loop: read, send, retry, finish

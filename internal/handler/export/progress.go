@@ -52,7 +52,7 @@ type checkpoint struct {
 // A replayWindow tracks the records that the receiver has accepted but may still lose.
 type replayWindow struct {
 	durable checkpoint
-	recent  []checkpoint // after safe, oldest first
+	recent  []checkpoint // after durable, oldest first
 	outages []checkpoint // the newest checkpoint at each of the last outages that caused a resend
 }
 

@@ -194,7 +194,7 @@ func (r *request) finishScope() {
 	}
 }
 
-// beginMessage begins a nested message. Its length prefix is not known yet, so close shifts the message and inserts it.
+// beginMessage begins a nested message. Its length prefix is not known yet, so endMessage shifts the message and inserts it.
 func (r *request) beginMessage(field protowire.Number) (at int) {
 	r.buf = protowire.AppendTag(r.buf, field, protowire.BytesType)
 	return len(r.buf)
