@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"slices"
-	"sync"
 	"sync/atomic"
 
 	"github.com/sirupsen/logrus"
@@ -46,8 +44,8 @@ func (h *logrusHook) attachProxy(e *logrus.Entry) {
 	if p := proxyOf(e.Logger); p != nil && p.hook == h { // the logger has our hook twice
 		return
 	}
-	p := h.idleProxies.take(e.Logger)
-	if p == nil {
+	p, _ := h.idleProxies.Get().(*loggerProxy)
+	if p == nil || p.logger != e.Logger { // a clone shares the hook
 		p = newLoggerProxy(h, e.Logger)
 	}
 	if level := e.Logger.GetLevel(); p.substitute.GetLevel() != level {
@@ -63,7 +61,7 @@ func (h *logrusHook) attachProxy(e *logrus.Entry) {
 // release ends the proxy's work for e. It is used again unless a hook has changed it.
 func (p *loggerProxy) release(e *logrus.Entry) {
 	if p.entry.Swap(nil) == e && p.substitute.Formatter == p && p.substitute.Out == p {
-		p.hook.idleProxies.put(p)
+		p.hook.idleProxies.Put(p)
 	}
 }
 
@@ -148,37 +146,6 @@ func (f entryForwarder) Fire(e *logrus.Entry) error {
 func (f entryForwarder) Format(e *logrus.Entry) ([]byte, error) {
 	e.Logger = f.proxy.logger
 	return nil, nil
-}
-
-// maxIdleProxies bounds the memory of a proxyPool, and the number of cloned loggers that it retains.
-const maxIdleProxies = 64
-
-// A proxyPool holds the most recently used proxies, for a logger and its clones.
-type proxyPool struct {
-	mu   sync.Mutex
-	idle []*loggerProxy
-}
-
-// take removes and returns a proxy for l, or returns nil.
-func (pool *proxyPool) take(l *logrus.Logger) *loggerProxy {
-	pool.mu.Lock()
-	defer pool.mu.Unlock()
-	for i, p := range slices.Backward(pool.idle) {
-		if p.logger == l {
-			pool.idle = slices.Delete(pool.idle, i, i+1)
-			return p
-		}
-	}
-	return nil
-}
-
-func (pool *proxyPool) put(p *loggerProxy) {
-	pool.mu.Lock()
-	defer pool.mu.Unlock()
-	if len(pool.idle) == maxIdleProxies {
-		pool.idle = slices.Delete(pool.idle, 0, 1)
-	}
-	pool.idle = append(pool.idle, p)
 }
 
 // unloggedOutput returns where a logger's own output goes instead of a stream that is logged, or nil.
