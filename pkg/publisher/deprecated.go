@@ -6,8 +6,10 @@ import (
 	"log/slog"
 	"os"
 	"runtime/debug"
+	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
@@ -193,7 +195,7 @@ func (l *Logger) Panic(msg string, attrs ...slog.Attr) {
 // Deprecated: Use recover and [Logger.Exception].
 func (l *Logger) Recover(msg string, attrs ...slog.Attr) {
 	if v := recover(); v != nil {
-		l.Error(msg, withPanic(v, attrs)...)
+		l.Error(msg, l.pub.withPanic(v, attrs)...)
 	}
 }
 
@@ -202,7 +204,7 @@ func (l *Logger) Recover(msg string, attrs ...slog.Attr) {
 // Deprecated: Use recover and [Exception].
 func Recover(msg string, attrs ...slog.Attr) {
 	if v := recover(); v != nil {
-		Error(msg, withPanic(v, attrs)...)
+		Error(msg, Default().withPanic(v, attrs)...)
 	}
 }
 
@@ -211,13 +213,18 @@ func Recover(msg string, attrs ...slog.Attr) {
 // Deprecated: With Config.BufferDir every panic is logged.
 func (l *Logger) Repanic(msg string, attrs ...slog.Attr) {
 	if v := recover(); v != nil {
-		l.withExitFlush().Log(record.Panic, msg, withPanic(v, attrs)...)
+		l.withExitFlush().Log(record.Panic, msg, l.pub.withPanic(v, attrs)...)
 		panic(v)
 	}
 }
 
-func withPanic(v any, attrs []slog.Attr) []slog.Attr {
-	return append([]slog.Attr{slog.String("error", fmt.Sprint(v)), slog.String("stack", string(debug.Stack()))}, attrs...)
+func (p *Publisher) withPanic(v any, attrs []slog.Attr) []slog.Attr {
+	rules := redact.Rules{Original: p.current().replaceOriginal()}
+	if _, isError := v.(error); !isError { // ReplaceAttr gets an error's text with the record
+		rules.Func = p.current().replaceAttr()
+	}
+	text := strings.TrimPrefix(rules.PanicText(v), wire.PanicMsgPrefix)
+	return append([]slog.Attr{slog.String("error", text), slog.String("stack", string(debug.Stack()))}, attrs...)
 }
 
 // MainContext calls run with a context that a signal cancels, closes [Default], and exits with run's code.

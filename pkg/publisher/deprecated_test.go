@@ -1,6 +1,7 @@
 package publisher
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -32,5 +33,25 @@ func TestDeprecatedNames(t *testing.T) {
 	}
 	if cfg := (Config{Conn: Connection{URL: "nats://127.0.0.1:1"}}); cfg.withDefaults().NATS.URL != cfg.Conn.URL {
 		t.Error("Conn is ignored")
+	}
+}
+
+func TestRecoverAndRepanicRedact(t *testing.T) {
+	p, c := newCapture(t, Config{ReplaceAttr: usualSlogRules})
+	log := p.Logger("")
+	for want, value := range map[string]any{
+		"dial pg://app:xxxxx@db":                 errors.New("dial pg://app:s3cret@db"),
+		`(map[string]string) {"password":"***"}`: map[string]string{"password": "s3cret"},
+		"map[user:ada]":                          map[string]string{"user": "ada"},
+		"EOF":                                    io.EOF,
+	} {
+		func() {
+			defer log.Recover("recovered")
+			defer log.Repanic("passing")
+			panic(value)
+		}()
+		if got := c.records(t, p); len(got) != 2 || got[0]["error"] != want || got[1]["error"] != want {
+			t.Errorf("got %v, want two records with the error %s", got, want)
+		}
 	}
 }
