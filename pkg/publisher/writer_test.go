@@ -147,3 +147,12 @@ func TestWriterUsesConfiguredKeys(t *testing.T) {
 		`{"level":"error","text":"failed","time":"noon","time":"2026-11-21T10:00:00Z","message":"mine"}`+"\n")
 	testutil.CheckFields(t, c.one(t, p), map[string]any{"level": "error", "msg": "failed", "message": "mine", "time": "2026-11-21T10:00:00.000000000Z"})
 }
+
+func TestWriterCopiesItsAttrs(t *testing.T) {
+	p, c := newCapture(t, Config{})
+	attrs := []slog.Attr{slog.String("stream", "stdout")}
+	w := p.Writer(LineOptions{Attrs: attrs})
+	attrs[0] = slog.String("stream", "stderr")
+	fmt.Fprintln(w, "a line")
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"stream": "stdout"})
+}
