@@ -60,7 +60,10 @@ func (p *Publisher) close(ctx context.Context) error {
 	select {
 	case <-p.cleanupDone:
 	case <-ctx.Done():
-		p.abortOnce.Do(func() { close(p.abort) })
+		p.abortOnce.Do(func() {
+			p.abortCause = context.Cause(ctx)
+			close(p.abort)
+		})
 		timer := time.NewTimer(closeGrace)
 		defer timer.Stop()
 		if context.Cause(ctx) == errSupervisorDelivers {
@@ -73,8 +76,14 @@ func (p *Publisher) close(ctx context.Context) error {
 			p.dumpUnacked()
 		}
 	}
+	var cause error
+	select {
+	case <-p.abort: // perhaps by an earlier call
+		cause = p.abortCause
+	default:
+	}
 	admitted, released := p.ring.Progress()
-	return p.unackedError(admitted-released, context.Cause(ctx))
+	return p.unackedError(admitted-released, cause)
 }
 
 // watchAndCleanUp cleans up after the sender has stopped: the delivery of leftovers, the crash output and the buffer. The buffer
