@@ -109,7 +109,8 @@ func (r *remoteLevels) replaceLocked(active []remoteChange, now time.Time) {
 		first := slices.MinFunc(active, func(a, b remoteChange) int { return a.expires.Compare(b.expires) })
 		r.expiry = time.AfterFunc(first.expires.Sub(now), r.expire)
 	}
-	begun, ended := changesNotIn(active, before), changesNotIn(before, active)
+	begun := changesNotIn(active, before, func(a, b remoteChange) bool { return a.ID == b.ID && a.Levels == b.Levels })
+	ended := changesNotIn(before, active, func(a, b remoteChange) bool { return a.ID == b.ID })
 	if len(begun)+len(ended) == 0 {
 		return
 	}
@@ -172,9 +173,9 @@ func (r *remoteLevels) pushOverridesLocked(p *Publisher) {
 }
 
 // changesNotIn returns those of list that are not in other.
-func changesNotIn(list, other []remoteChange) (found []remoteChange) {
+func changesNotIn(list, other []remoteChange, same func(a, b remoteChange) bool) (found []remoteChange) {
 	for _, c := range list {
-		if !slices.ContainsFunc(other, func(o remoteChange) bool { return o.ID == c.ID }) {
+		if !slices.ContainsFunc(other, func(o remoteChange) bool { return same(o, c) }) {
 			found = append(found, c)
 		}
 	}
