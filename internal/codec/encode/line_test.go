@@ -340,3 +340,19 @@ func TestLineEncodingAllocatesNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestKeysAfterEmptyGroupStayUnique(t *testing.T) {
+	l := new(Line)
+	l.Start(time.Unix(0, 0), record.Info, "", "fills the key cache")
+	l.Int("g", 1)
+	l.Int("a", 1)
+
+	l.Start(time.Unix(0, 0), record.Info, "", "m")
+	l.OpenGroup("g")
+	l.CloseGroup()
+	l.Int("a", 1)
+	l.Int("a", 2)
+	if got, want := string(l.Finish(1<<20)), `"m","a":1,"a#2":2`; !strings.HasSuffix(got, want) {
+		t.Errorf("got %s, want it to end in %s", got, want)
+	}
+}
