@@ -64,7 +64,7 @@ func (m *Master) unsetCrashOutput(keep bool) {
 	if keep {
 		m.crashClaim.Abandon()
 	} else {
-		_ = m.crashClaim.Release()
+		_ = m.crashClaim.Release(m.panicRecovered.Load())
 	}
 }
 
@@ -73,6 +73,7 @@ func (m *Master) unsetCrashOutput(keep bool) {
 func (m *Master) logPanic(recovered any) (unlogged bool) {
 	stack := string(debug.Stack())
 	if m.isPanicInLog(stack) {
+		m.panicRecovered.Store(true)
 		return false
 	}
 	if recovered == nil {

@@ -17,6 +17,7 @@ import (
 
 func init() {
 	otherRoles["panicking master"] = func() { masterPanics[os.Getenv("CASE")](context.Background()) }
+	otherRoles["panic beside an open publisher"] = panicBesideOpenPublisher
 }
 
 func startMasterIn(ctx context.Context, dir string) *Master {
@@ -88,4 +89,34 @@ func TestMasterLogsItsPanicOnce(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The runtime's own report is not redacted, so it must not reach the file of a publisher that is still open.
+func TestLoggedPanicStaysOutOfOtherCrashFiles(t *testing.T) {
+	t.Parallel()
+	for _, first := range []string{"master", "publisher"} {
+		cmd := testutil.Self(hermetic.Env(t), "EMBEDDED_TEST_ROLE=panic beside an open publisher", "FIRST="+first)
+		cmd.Dir = t.TempDir()
+		if output, _ := cmd.CombinedOutput(); !strings.Contains(string(output), "panic: secret") {
+			t.Fatalf("%s: want a panic; got:\n%s", first, output)
+		}
+		for _, path := range testutil.Value(filepath.Glob(filepath.Join(cmd.Dir, "buffers", "*"+crashSuffix))) {
+			if strings.Contains(testutil.ReadFile(t, path), "secret") {
+				t.Errorf("the panic that a %s has logged is also in %s", first, path)
+			}
+		}
+	}
+}
+
+func panicBesideOpenPublisher() {
+	ctx := context.Background()
+	masterIsFirst := os.Getenv("FIRST") == "master"
+	m := testutil.Value(Start(ctx, Config{FSync: "never", NoCrashOutput: !masterIsFirst}))
+	if masterIsFirst {
+		defer m.Close(ctx)
+	} else {
+		defer newBufferedPublisher(m).Close(ctx)
+	}
+	newBufferedPublisher(m)
+	panic("secret")
 }

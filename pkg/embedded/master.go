@@ -42,7 +42,7 @@ type Master struct {
 	levelAckTimeout           time.Duration // 0: control.MinAckWait; tests raise it
 
 	crashClaim     bridge.CrashClaim
-	panicRecovered atomic.Bool // by Close or Main
+	panicRecovered atomic.Bool // by Close, Main, or the Close of one of its publishers
 
 	modeMu      sync.Mutex
 	currentMode mode

@@ -53,8 +53,9 @@ func (c *CrashClaim) Set(file CrashFile) error {
 	return c.takeLocked()
 }
 
-// Release withdraws the claim, and removes its file. The next claim that can create its own inherits the crash output.
-func (c *CrashClaim) Release() error {
+// Release withdraws the claim, and removes its file. The next claim that can create its own inherits the crash output,
+// unless the caller has logged a panic: the runtime is about to report that again, without redaction.
+func (c *CrashClaim) Release(panicLogged bool) error {
 	crashOutput.Lock()
 	defer crashOutput.Unlock()
 	if !c.withdrawLocked() {
@@ -62,7 +63,7 @@ func (c *CrashClaim) Release() error {
 	}
 	path := crashOutput.path
 	for _, next := range crashOutput.claims {
-		if next.takeLocked() == nil {
+		if !panicLogged && next.takeLocked() == nil {
 			return removeIfPresent(path)
 		}
 	}
