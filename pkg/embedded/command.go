@@ -170,7 +170,7 @@ func (c *Cmd) start() (*relay.Relay, error) {
 	case closing:
 		return nil, ErrClosed
 	case c.Err != nil:
-		return nil, c.Err
+		return nil, c.Cmd.Start() // returns Err, and closes the pipe of StdinPipe
 	case strings.TrimSpace(c.name) != c.name || c.name == "":
 		return nil, errors.New("the name is empty, or begins or ends with white space")
 	}

@@ -459,3 +459,16 @@ func TestPrintedCopiesAreNotLoggedTwice(t *testing.T) {
 			sums, warnings)
 	}
 }
+
+// As in os/exec, or a goroutine that feeds the worker would block forever.
+func TestMissingProgramClosesStdinPipe(t *testing.T) {
+	t.Parallel()
+	cmd := start(t, testConfig(t.TempDir())).Command(t.Context(), "load", "no-such-program")
+	stdin := testutil.Value(cmd.StdinPipe())
+	if err := cmd.Start(); !errors.Is(err, exec.ErrNotFound) {
+		t.Fatalf("got %v, want exec.ErrNotFound", err)
+	}
+	if _, err := io.WriteString(stdin, "row\n"); !errors.Is(err, os.ErrClosed) {
+		t.Errorf("got %v from a write, want os.ErrClosed", err)
+	}
+}
