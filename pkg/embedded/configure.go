@@ -35,6 +35,9 @@ func (c configChange) warnOfUnused(reason string, fields ...string) {
 
 // environ returns the process's environment, followed by the changes as variables.
 func (c configChange) environ() []string {
+	if c.after.CloseTimeout < 0 { // only a master can wait without a timeout
+		c.after.CloseTimeout = c.before.CloseTimeout
+	}
 	before := settings.ToEnviron(&c.before)
 	changes := slices.DeleteFunc(settings.ToEnviron(&c.after), func(v string) bool {
 		return slices.Contains(before, v)

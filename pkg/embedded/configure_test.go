@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -96,5 +97,16 @@ func TestMainWithInEachMode(t *testing.T) {
 				t.Errorf("want %s once and no token in the log, got:\n%s", want, log)
 			}
 		})
+	}
+}
+
+func TestOnlyPositiveCloseTimeoutIsPassedToPublishers(t *testing.T) {
+	t.Setenv("LOGBRAID_CLOSE_TIMEOUT", "3s")
+	for given, want := range map[time.Duration]time.Duration{-1: 3 * time.Second, time.Minute: time.Minute} {
+		change := configChange{before: Config{CloseTimeout: 3 * time.Second}, after: Config{CloseTimeout: given}}
+		cfg, err := publisher.ConfigFromEnv(change.environ())
+		if err != nil || cfg.CloseTimeout != want {
+			t.Errorf("CloseTimeout %v: got %v and the error %v, want %v", given, cfg.CloseTimeout, err, want)
+		}
 	}
 }
