@@ -1,17 +1,20 @@
 """Makes logging calls, and writes the CPU seconds that one takes in the calling thread to a file.
 
-usage: calls.py CASE CALLS FILE [CALLS_PER_SECOND]
+usage: calls.py CASE CALLS FILE [CALLS_PER_SECOND [child]]
 
 logbraid  a call after setup_logging(dir=...)
 handlers  a call after setup_logging(dir=..., handlers=[FileHandler])
 file      a call to a plain FileHandler, without logbraid
 queue     a call to a FileHandler behind a QueueListener, without logbraid
 context   entering and leaving logbraid.context; nothing is logged
+
+With "child", a forked process makes the calls, so it shares no interpreter lock with a QueueListener.
 """
 import atexit
 import logging
 import sys
 import time
+from typing import Iterable
 
 
 def file_handler():
@@ -27,6 +30,21 @@ def paced(count, per_second):
     for i in range(count):
         time.sleep(max(0, start + i / per_second - time.monotonic()))
         yield i
+
+
+def time_calls(numbers: Iterable[int]) -> None:
+    log, began = logging.getLogger("etl.load"), time.thread_time()
+    if case == "context":
+        for i in numbers:
+            with logbraid.context(trial=i, study="depth"):
+                pass
+    else:
+        for i in numbers:
+            log.info("rec w1#%d; loaded a batch of the orders table", i,
+                     extra={"rows": i, "table": "orders", "took": 0.25})
+    seconds = time.thread_time() - began
+    with open(result, "w") as out:
+        out.write(str(seconds / calls))
 
 
 case, calls, result = sys.argv[1], int(sys.argv[2]), sys.argv[3]
@@ -49,14 +67,11 @@ else:
         logbraid.setup_logging(dir="logs")
 
 numbers = paced(calls, int(sys.argv[4])) if sys.argv[4:] else range(calls)
-log, began = logging.getLogger("etl.load"), time.thread_time()
-if case == "context":
-    for i in numbers:
-        with logbraid.context(trial=i, study="depth"):
-            pass
-else:
-    for i in numbers:
-        log.info("rec w1#%d; loaded a batch of the orders table", i, extra={"rows": i, "table": "orders", "took": 0.25})
-seconds = time.thread_time() - began
-with open(result, "w") as out:
-    out.write(str(seconds / calls))
+if sys.argv[5:] == ["child"]:
+    import multiprocessing
+
+    child = multiprocessing.get_context("fork").Process(target=time_calls, args=(numbers,))
+    child.start()
+    child.join()
+    sys.exit(child.exitcode)
+time_calls(numbers)

@@ -52,7 +52,7 @@ func (b *Bench) steadyGo(rate int, run func(context.Context, *Round) (string, er
 	}
 }
 
-// steadyPython gives a case of calls.py a steady load.
+// steadyPython gives a case of calls.py a steady load, in a child process.
 func (b *Bench) steadyPython(rate int, call callCase) steadyRun {
 	return func(ctx context.Context) (c steadyCost, err error) {
 		script, err := filepath.Abs("calls.py")
@@ -64,7 +64,7 @@ func (b *Bench) steadyPython(rate int, call callCase) steadyRun {
 			return c, err
 		}
 		records := steadyRecords(rate)
-		args := []string{script, call.name, strconv.Itoa(records), os.DevNull, strconv.Itoa(rate)}
+		args := []string{script, call.name, strconv.Itoa(records), os.DevNull, strconv.Itoa(rate), "child"}
 		running, stop := context.WithCancel(ctx)
 		ended := make(chan error, 1)
 		go func() {
