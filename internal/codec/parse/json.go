@@ -175,6 +175,7 @@ func parseJSON(dst *encode.Line, raw []byte, d Defaults) bool {
 		return false
 	}
 	o.preferLibraryKeys(raw)
+	o.preferLowercaseLevel(raw)
 	o.fillSlots()
 	if d.fileParser != nil {
 		if o.level == 0 || o.msg == nil {

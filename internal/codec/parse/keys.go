@@ -60,6 +60,24 @@ func (o *object) preferLibraryKeys(raw []byte) {
 	}
 }
 
+// preferLowercaseLevel chooses the key "level" over an earlier field such as "Level", if only "level" has the name of a level.
+// logrus sorts its keys, which puts capitals first.
+func (o *object) preferLowercaseLevel(raw []byte) {
+	if o.candidateCounts[slotLevel] < 2 || o.keys != nil {
+		return
+	}
+	chosen := &o.values[keyIndexBySlot[slotLevel]]
+	var lowercase []byte
+	jsonline.ScanObject(raw, func(key, value []byte) {
+		if lowercase == nil && string(key) == "level" {
+			lowercase = value
+		}
+	})
+	if lowercase != nil && levelByWord(jsonline.Unquote(lowercase)) != 0 && levelByWord(jsonline.Unquote(*chosen)) == 0 {
+		*chosen = lowercase
+	}
+}
+
 // Keys are the key names that an encoder uses for the standard fields of a JSON line. An empty name falls back to jsonKeys.
 type Keys struct {
 	Time, Level, Msg, Logger, Error, Stack, Caller string

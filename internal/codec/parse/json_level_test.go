@@ -1,0 +1,24 @@
+package parse
+
+import (
+	"testing"
+
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+func TestCapitalizedFieldKeepsLevel(t *testing.T) {
+	for _, c := range []struct{ line, field, value string }{
+		{`{"Level":3,"level":"error","msg":"lost","time":"2026-12-22T22:31:01Z"}`, "Level", "3"}, // logrus
+		{`{"Level":12,"level":"error","msg":"lost"}`, "Level", "12"},
+		{`{"LEVEL":"gold","level":"error","msg":"lost"}`, "LEVEL", `"gold"`},
+		{`{"Level":"Error","Message":"lost","level":"debug"}`, "fields.level", `"debug"`},
+		{`{"level":50,"level":"debug","msg":"lost"}`, "fields.level", `"debug"`},
+		{`{"level":50,"Level":"debug","msg":"lost"}`, "Level", `"debug"`},
+	} {
+		for way, r := range parseEachWay(t, c.line) {
+			if value, _ := r.Get(c.field); r.Level != record.Error || string(value) != c.value {
+				t.Errorf("%s as %s:\n got %s\nwant an error with %s=%s", c.line, way, r.Line, c.field, c.value)
+			}
+		}
+	}
+}
