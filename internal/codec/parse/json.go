@@ -185,6 +185,7 @@ func parseJSON(dst *encode.Line, raw []byte, d Defaults) bool {
 	}
 	if inner := o.wrappedLine(); inner != nil {
 		d.Time = cmp.Or(o.time, d.Time)
+		d.outerLevel = cmp.Or(o.level, d.outerLevel)
 		StartRecord(dst, inner, d)
 	} else {
 		d.start(dst, o.head, withoutColours(o.msg))

@@ -23,8 +23,8 @@ type Defaults struct {
 	Stdlog  bool  // the line is from package log, see isFalsePositiveLevel
 	Keys    *Keys // key names of a JSON line; nil for the standard ones
 
-	fileParser   *FileParser  // that read the line; nil for live output
-	journalLevel record.Level // of the journald entry that wraps the line; overrides Level
+	fileParser *FileParser  // that read the line; nil for live output
+	outerLevel record.Level // of the journald entry or JSON object that wraps the line; overrides Level
 }
 
 // StartRecord parses raw, one line of another program's log, and starts dst as its record. dst is then ready for more fields, or
@@ -97,7 +97,7 @@ func (d Defaults) startJSON(dst *encode.Line, raw []byte) bool {
 
 // start begins a record with the values in h, and uses the defaults for the rest.
 func (d Defaults) start(dst *encode.Line, h head, msg []byte) {
-	h.level = cmp.Or(h.level, d.journalLevel)
+	h.level = cmp.Or(h.level, d.outerLevel)
 	if h.level == 0 {
 		h.level = d.Level
 		if h.hasTime && h.level > record.Info {
