@@ -19,6 +19,7 @@ type Format struct {
 	//	~  no spaces, up to the next character of the shape
 	//	$  the logger, which may be empty
 	//	&  the level's name
+	//	!  a signal's name, without SIG
 	//	   (space) spaces   any other character matches itself
 	//
 	// A shape without @, & or % implies the example's level.
@@ -256,7 +257,7 @@ var Formats = []Format{
 	},
 	{Name: "Go's panic", Example: "panic: bad row", Level: record.Fatal, Shape: "panic: "},
 	{Name: "Go's runtime", Example: "fatal error: all goroutines are asleep - deadlock!", Level: record.Fatal, Shape: "fatal error: "},
-	{Name: "Go, ended by a signal", Example: "SIGQUIT: quit", Level: record.Fatal, Shape: "SIG~: "},
+	{Name: "Go, ended by a signal", Example: "SIGQUIT: quit", Level: record.Fatal, Shape: "SIG!: "},
 	{Name: "Python's runtime", Example: "Fatal Python error: Aborted", Level: record.Fatal, Shape: "Fatal Python error: "},
 	{
 		Name:    "Java's exceptions",

@@ -2,6 +2,7 @@ package parse
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -19,6 +20,12 @@ var formatsByFirstByte = func() (by [256][]*Format) {
 	}
 	return by
 }()
+
+// signalNames cover Linux, macOS and the BSDs, since a log may come from another system.
+var signalNames = []string{
+	"ABRT", "ALRM", "BUS", "CHLD", "CONT", "EMT", "FPE", "HUP", "ILL", "INFO", "INT", "IO", "KILL", "PIPE", "PROF", "PWR", "QUIT",
+	"SEGV", "STKFLT", "STOP", "SYS", "TERM", "TRAP", "TSTP", "TTIN", "TTOU", "URG", "USR1", "USR2", "VTALRM", "WINCH", "XCPU", "XFSZ",
+}
 
 // matchShape reads a line that has one of the table's shapes.
 func matchShape(b []byte) (h head, ok bool) {
@@ -62,6 +69,9 @@ func (f *Format) match(b []byte) (level record.Level, logger []byte, ok bool) {
 			n = nameLen(b[i:])
 			level = levelByWord(b[i : i+n])
 			ok = level != 0
+		case '!':
+			n = nameLen(b[i:])
+			ok = slices.Contains(signalNames, unsafeString(b[i:i+n]))
 		case '%':
 			n = countLeadingDigits(b[i:])
 			priority, valid := parseUint(b[i : i+n])
