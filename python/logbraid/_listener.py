@@ -17,7 +17,7 @@ import os
 import sys
 import threading
 import types
-from typing import TYPE_CHECKING, Callable
+from typing import TYPE_CHECKING, Callable, Iterator
 
 from . import _fork, _forwarded, _handler_failures, _masks, _processes, _signals
 from ._console import is_console
@@ -99,13 +99,21 @@ def stop() -> None:
     if _handlers:
         _close_server()
         try:
-            with contextlib.ExitStack() as flushes:  # runs all, even if one raises
-                for handler in reversed(_handlers):
-                    flushes.callback(handler.flush)
+            _flush(iter(_handlers))
         finally:
             active = False
             address = ""
             _handlers = []
+
+
+def _flush(waiting: Iterator[logging.Handler]) -> None:
+    """Flush all, even if one raises. An ExitStack would drop the program's own exception from the traceback."""
+    try:
+        for handler in waiting:
+            handler.flush()
+    except BaseException:
+        _flush(waiting)
+        raise
 
 
 def _close_server() -> None:

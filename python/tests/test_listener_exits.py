@@ -33,3 +33,11 @@ def test_stop_is_whole_if_a_flush_raises() -> None:
     with mock.patch("logbraid._pipe.flush") as flush_log, pytest.raises(BrokenPipeError):
         setup.stop()
     assert (other.flush.call_count, flush_log.call_count, setup.handlers) == (1, 1, ())
+
+
+def test_failed_flush_keeps_the_exception_of_the_block() -> None:
+    failing = logging.Handler()
+    failing.flush = mock.Mock(side_effect=BrokenPipeError)
+    with pytest.raises(BrokenPipeError) as raised, logbraid.setup_logging(handlers=[failing]):
+        raise KeyError
+    assert isinstance(raised.value.__context__, KeyError)
