@@ -20,9 +20,10 @@ class _Defaults(NamedTuple):
 
 
 _unclaimed: dict[str, _Defaults] = {}
+_inherited: set[str] = set()  # those that exist only because the parent process has them
 
 
-def get(name: str = "") -> logging.Logger:
+def get(name: str = "", *, inherited: bool = True) -> logging.Logger:
     """Like getLogger, but the program's first getLogger of that name still decides the class."""
     manager = logging.root.manager
     with _registry_lock():
@@ -31,6 +32,8 @@ def get(name: str = "") -> logging.Logger:
             return known
         logger = logging.getLogger(name)
         _unclaimed[name] = _Defaults(logger.handlers[:], logger.propagate)
+        if inherited:
+            _inherited.add(name)
         vars(manager).setdefault("getLogger", _claim)
         return logger
 
@@ -56,6 +59,9 @@ def _claim(name: str) -> logging.Logger:
     with _registry_lock():
         logger = type(manager).getLogger(manager, name)
         defaults = _unclaimed.pop(name, None)
+        if name in _inherited:
+            _inherited.remove(name)
+            logger.disabled = False  # dictConfig and fileConfig disable the loggers that exist already
         if defaults:
             _change_class(logger, manager.loggerClass or logging.getLoggerClass(), defaults)
         return logger

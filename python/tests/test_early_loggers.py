@@ -87,3 +87,26 @@ def test_class_with_slots_still_gives_a_logger(logged: list[Any]) -> None:
     logbraid.setup_logging([("lib", "DEBUG")])
     get_as(type("Slotted", (logging.Logger,), {"__slots__": ("x",)})).debug("row")
     assert [each["msg"] for each in logged] == ["row"]
+
+
+def test_dict_config_in_a_child_disables_only_the_loggers_that_it_has_asked_for(script: Any) -> None:
+    source = """
+        import logging.config, multiprocessing, sys
+        import logbraid
+
+        def work():
+            logging.getLogger("existing")
+            console = {"class": "logging.StreamHandler", "stream": sys.stdout}
+            logging.config.dictConfig({"version": 1, "handlers": {"out": console}, "root": {"handlers": ["out"]}})
+            for name in "existing", "level", "filter":
+                logging.getLogger(name).error(name)
+
+        if __name__ == "__main__":
+            if sys.argv[1:]:
+                logbraid.setup_logging()
+            logging.getLogger("existing").setLevel("INFO")
+            logging.getLogger("level").setLevel("INFO")
+            logging.getLogger("filter").addFilter(logging.Filter())
+            multiprocessing.get_context("spawn").Process(target=work).start()
+    """
+    assert script(source, "set up").stdout == script(source).stdout == "level\nfilter\n"
