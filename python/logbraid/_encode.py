@@ -16,8 +16,11 @@ from typing import Any, Callable, Iterable
 from . import _signals
 
 _quote: Callable[[str], str] = getattr(json.encoder, "encode_basestring")
+_reversed_keys: Any = reversed if sys.version_info >= (3, 8) else lambda mapping: reversed(list(mapping))
 
 _BUILT_IN_ORDER = list(vars(logging.LogRecord("", 0, "", 0, "", None, None)))
+_BUILT_IN_COUNT = len(_BUILT_IN_ORDER)
+_LAST_BUILT_IN = _BUILT_IN_ORDER[-1]
 BUILT_IN = frozenset(_BUILT_IN_ORDER)
 SENT = "_logbraid_sent"  # marks a record that a QueueHandler may bring back
 NOT_EXTRA = BUILT_IN | {"message", "asctime", SENT}  # the formatters of other handlers add the first two
@@ -335,17 +338,18 @@ def encode(record: logging.LogRecord) -> bytes:
             attributes = {key: value for key, value in attributes.items() if key not in _STRUCTLOG}
             fields += [f"{_quote(key)}:{_value(value)}" for key, value in members.items()
                        if key in NOT_EXTRA or key not in attributes]
-    keys = list(attributes)  # in the order of their creation
-    skip = len(BUILT_IN)
-    if len(keys) < skip or keys[skip - 1] != _BUILT_IN_ORDER[-1]:
-        skip = 0  # a filter has removed one
-    for key in keys[skip:]:
-        if key not in NOT_EXTRA:
-            value = attributes[key]
-            kind = type(value)
-            if not ((kind is int or kind is float) and -1e18 < value < 1e18):  # whose text is JSON already
-                value = _quote(value) if kind is str and len(value) <= size_limit else _value(value)
-            fields.append(f"{_quote(str(key))}:{value}")
+    if len(attributes) != _BUILT_IN_COUNT or next(_reversed_keys(attributes)) != _LAST_BUILT_IN:
+        keys = list(attributes)  # in the order of their creation
+        skip = _BUILT_IN_COUNT
+        if len(keys) < skip or keys[skip - 1] != _LAST_BUILT_IN:
+            skip = 0  # a filter has removed one
+        for key in keys[skip:]:
+            if key not in NOT_EXTRA:
+                value = attributes[key]
+                kind = type(value)
+                if not ((kind is int or kind is float) and -1e18 < value < 1e18):  # whose text is JSON already
+                    value = _quote(value) if kind is str and len(value) <= size_limit else _value(value)
+                fields.append(f"{_quote(str(key))}:{value}")
     if names:
         fields.append(f'"thread":{_value(record.threadName)},"process":{_value(record.processName)}')
     rest = ',"fields":{' + ",".join(fields) + "}" if fields else ""
