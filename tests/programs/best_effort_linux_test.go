@@ -43,6 +43,13 @@ func TestBestEffortNamesEachCopy(t *testing.T) {
 	}
 }
 
+// A copy with another name could not publish with the outer master's token.
+func TestBestEffortKeepsTheNameFromAnOuterMaster(t *testing.T) {
+	j := newJob(t)
+	stdout, stderr := j.shell(`logbraid run -- logbraid run --best-effort --dir /dev/null -n 2 -- printenv LOGBRAID_WORKER`)
+	j.equal(stderr, stdout, "w1\nw1")
+}
+
 func TestBestEffortForwardsSignals(t *testing.T) {
 	j := newJob(t)
 	for _, sig := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGUSR1} {

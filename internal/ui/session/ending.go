@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/broker/destination"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/wrap/host"
@@ -54,8 +56,23 @@ func (s *session) abortStart(ctx context.Context, supervisor *process.Supervisor
 	return cli.WrapStartError(s.Command, errors.Join(cause, supervisor.Run(ctx, s.handleExit, s.master.Close)))
 }
 
+// unloggedWorkersFromEnv returns a name for each copy that runs without a log: the one that a master would give it. Under an
+// outer master the copies keep the inherited name, since their inherited token is valid for no other.
+func unloggedWorkersFromEnv(command process.Command, copies int) (names []string) {
+	if outer := destination.OuterFromEnv(); outer != nil {
+		return slices.Repeat([]string{outer.Worker}, max(copies, 1))
+	}
+	if copies <= 0 {
+		return []string{wire.Getenv(command.Env, "LOGBRAID_WORKER")}
+	}
+	for i := range copies {
+		names = append(names, workerName(i))
+	}
+	return names
+}
+
 // HandleOpenError returns the wrapper's result when its log cannot be opened. With BestEffort it runs the command anyway.
-// The copies get the names that a master would give them. With 0 copies, the command runs once under its own name.
+// With 0 copies, the command runs once under its own name.
 func (p ExitPolicy) HandleOpenError(command process.Command, copies int, cause error, stderr io.Writer) error {
 	if _, hasCode := errors.AsType[*cli.ExitError](cause); hasCode { // set by a signal, or by the command's own failure to start
 		return cause
@@ -64,14 +81,7 @@ func (p ExitPolicy) HandleOpenError(command process.Command, copies int, cause e
 		return cause
 	}
 	fmt.Fprintln(stderr, "logbraid: running the command without a log:", strings.Join(strings.Fields(cause.Error()), " "))
-	var workers []string
-	for i := range copies {
-		workers = append(workers, workerName(i))
-	}
-	if workers == nil {
-		workers = []string{wire.Getenv(command.Env, "LOGBRAID_WORKER")}
-	}
-	code, err := process.RunUnlogged(command, workers)
+	code, err := process.RunUnlogged(command, unloggedWorkersFromEnv(command, copies))
 	switch {
 	case err != nil:
 		return cli.WrapStartError(command, err)
