@@ -13,7 +13,6 @@ import logging
 import operator
 import sys
 import threading
-from types import FunctionType
 from typing import Any, Callable
 
 from . import _console, _filter_failures, _filters, _frames, _listener, _listener_handlers, _masks, _pipe, _relay
@@ -73,8 +72,12 @@ def forget_last_error() -> None:
 
 
 def _is_original(method: object) -> bool:
-    """Report whether a method is logging's own. A wrapper from wrapt has its attributes, and even passes isinstance."""
-    return type(method) is FunctionType and getattr(method, "__globals__") is vars(logging)
+    """Report whether a method is logging's own.
+
+    A wrapper from wrapt passes for it, and so is bypassed. Calling it is not safe: an agent may bind getMessage to the
+    original record, and then a mask that runs on a copy hides nothing.
+    """
+    return getattr(method, "__globals__", None) is vars(logging)
 
 
 def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any], None]:

@@ -1,4 +1,4 @@
-"""What an agent has wrapped around logging's methods before setup_logging still runs."""
+"""An agent has wrapped logging's methods before setup_logging."""
 from __future__ import annotations
 
 import io
@@ -25,18 +25,37 @@ class Wrapper:
 
 
 class Proxy(Wrapper):
-    """Passes for the function that it wraps, as those of wrapt do."""
+    """Passes for the function that it wraps, as those of wrapt do, and decorates each message."""
 
     __class__ = types.FunctionType
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self.plain, name)
 
+    def __call__(self, instance: object, record: logging.LogRecord) -> Any:
+        get_message = record.getMessage
+        record.getMessage = lambda: get_message() + " linked"
+        return self.plain(instance, record)
 
-@pytest.mark.parametrize("kind", [Wrapper, Proxy])
+
+def test_mask_applies_under_a_decorating_agent(logged: list[Any]) -> None:
+    def mask(record: logging.LogRecord) -> bool:
+        record.msg = record.msg.replace("hunter2", "***")
+        return True
+
+    logging.Logger.callHandlers = Proxy(logging.Logger.callHandlers)
+    logbraid.setup_logging()
+    errors = logging.StreamHandler(io.StringIO())
+    errors.setLevel(logging.ERROR)
+    errors.addFilter(mask)
+    logging.root.addHandler(errors)
+    logging.info("password hunter2")
+    assert logged[0]["msg"].startswith("password ***")
+
+
 @pytest.mark.parametrize("owner, method", [(logging.Logger, "callHandlers"), (logging.Handler, "handle")])
-def test_wrapper_gets_each_record(logged: list[Any], kind: type[Wrapper], owner: type, method: str) -> None:
-    wrapper = kind(getattr(owner, method))
+def test_wrapper_gets_each_record(logged: list[Any], owner: type, method: str) -> None:
+    wrapper = Wrapper(getattr(owner, method))
     setattr(owner, method, wrapper)
     logbraid.setup_logging()
     console = io.StringIO()
