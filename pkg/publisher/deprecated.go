@@ -219,9 +219,15 @@ func (l *Logger) Repanic(msg string, attrs ...slog.Attr) {
 }
 
 func (p *Publisher) withPanic(v any, attrs []slog.Attr) []slog.Attr {
-	rules := redact.Rules{Original: p.current().replaceOriginal()}
-	if _, isError := v.(error); !isError { // ReplaceAttr gets an error's text with the record
-		rules.Func = p.current().replaceAttr()
+	replace := p.current().replaceAttr()
+	rules := redact.Rules{Original: p.current().replaceOriginal(), Func: replace}
+	if _, isError := v.(error); isError && replace != nil {
+		rules.Func = func(groups []string, a slog.Attr) slog.Attr {
+			if len(groups) == 0 { // ReplaceAttr gets the whole text with the record, but finds no fields in it
+				return a
+			}
+			return replace(groups, a)
+		}
 	}
 	text := strings.TrimPrefix(rules.PanicText(v), wire.PanicMsgPrefix)
 	return append([]slog.Attr{slog.String("error", text), slog.String("stack", string(debug.Stack()))}, attrs...)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"strings"
 	"testing"
 
@@ -52,6 +53,36 @@ func TestRecoverAndRepanicRedact(t *testing.T) {
 		}()
 		if got := c.records(t, p); len(got) != 2 || got[0]["error"] != want || got[1]["error"] != want {
 			t.Errorf("got %v, want two records with the error %s", got, want)
+		}
+	}
+}
+
+// A deniedLogin has a field that its text omits.
+type deniedLogin struct{}
+
+func (deniedLogin) Error() string { return "denied" }
+
+func (deniedLogin) LogValue() slog.Value {
+	return slog.GroupValue(slog.String("reason", "denied"), slog.String("password", "s3cret"))
+}
+
+func TestRecoverRedactsEachPartOfAnErrorOnce(t *testing.T) {
+	p, c := newCapture(t, Config{ReplaceAttr: func(groups []string, a slog.Attr) slog.Attr {
+		if a.Key == "error" {
+			return slog.String(a.Key, "seen: "+a.Value.String())
+		}
+		return usualSlogRules(groups, a)
+	}})
+	for want, err := range map[string]error{
+		`seen: {"reason":"denied","password":"***"}`: deniedLogin{},
+		"seen: EOF": io.EOF,
+	} {
+		func() {
+			defer p.Logger("").Recover("recovered")
+			panic(err)
+		}()
+		if got := c.one(t, p)["error"]; got != want {
+			t.Errorf("got the error %s, want %s", got, want)
 		}
 	}
 }
