@@ -117,7 +117,7 @@ func (e *UndeliveredError) Unwrap() error { return e.cause }
 // Drain returns when everything deliverable has been acknowledged. No buffer blocks another: one that gets no
 // acknowledgement for a few seconds is retried after the others. One that the server does not permit this user to
 // deliver, or that is damaged, is left for an operator, and logged with advice. If ctx ends first, the error contains a
-// [*UndeliveredError] for each remaining file; nothing is lost.
+// [*UndeliveredError] for the file at which it stopped; nothing is lost.
 func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 	report := Report{Runs: []Run{}}
 	if err := cfg.Validate(); err != nil {
@@ -141,7 +141,7 @@ func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 		files, err := d.selectFiles()
 		errs := []error{err}
 		retry := false
-		for _, f := range files {
+		for i, f := range files {
 			err := d.refused[f.Path]
 			if err == nil && !d.isDeferred(f.Info.Identity) {
 				err = d.drain(ctx, f.Path)
@@ -149,6 +149,9 @@ func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 			errs = append(errs, err)
 			retry = retry || errors.Is(err, errNoAck)
 			if ctx.Err() != nil {
+				if err == nil {
+					errs = append(errs, firstUndelivered(files[i+1:], context.Cause(ctx)))
+				}
 				break
 			}
 		}
@@ -156,6 +159,19 @@ func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 			return report, errors.Join(errs...)
 		}
 	}
+}
+
+// firstUndelivered returns the error for the first of files that still awaits a drainer, or nil.
+func firstUndelivered(files []ring.FileStatus, cause error) error {
+	for _, f := range files {
+		if f.InUse() {
+			continue
+		}
+		if _, stats, err := ring.Stat(f.Path); err == nil {
+			return &UndeliveredError{Records: stats.Pending, Path: f.Path, cause: cause}
+		}
+	}
+	return nil
 }
 
 var errNoAck = errors.New("no acknowledgement; they will be resent")
