@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/ratelimit"
+	"github.com/logbraid/logbraid/internal/base/wakeup"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -139,9 +140,4 @@ func (r *reporter) empty() bool {
 	return len(r.waiting) == 0 && r.dropped == 0
 }
 
-func (r *reporter) notify() {
-	select {
-	case r.ready <- struct{}{}:
-	default:
-	}
-}
+func (r *reporter) notify() { wakeup.Send(r.ready) }

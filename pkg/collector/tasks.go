@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/wakeup"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -140,10 +141,7 @@ func (q *taskQuery) add(from record.Identity, part wire.TaskAnswer) {
 	}
 	part.Tasks = append(earlier, part.Tasks...)
 	q.answers[from] = part
-	select {
-	case q.arrived <- struct{}{}:
-	default:
-	}
+	wakeup.Send(q.arrived)
 }
 
 // unansweredWorkers names the workers whose runs were asked, are still open and have not answered in full, the longest

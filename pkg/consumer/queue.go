@@ -3,6 +3,8 @@ package consumer
 import (
 	"context"
 	"sync"
+
+	"github.com/logbraid/logbraid/internal/base/wakeup"
 )
 
 // A queue decouples the connection, which must never block, from the reader, which may be arbitrarily slow. Records
@@ -46,7 +48,7 @@ func (q *queue) push(p item) {
 	}
 	q.items = append(q.items, p)
 	q.bytes += p.size()
-	q.notify()
+	wakeup.Send(q.wake)
 }
 
 func (it *item) key() string { return it.run.subject + " " + it.run.id.Run }
@@ -68,14 +70,7 @@ func (q *queue) closeWithError(err error) {
 	if q.err == nil {
 		q.err = err
 	}
-	q.notify()
-}
-
-func (q *queue) notify() {
-	select {
-	case q.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(q.wake)
 }
 
 // next waits for an item.

@@ -9,6 +9,8 @@ import (
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/internal/base/wakeup"
 )
 
 const (
@@ -175,10 +177,7 @@ func (p *prefetcher) receive(m *nats.Msg) {
 	case p.open != nil && m.Subject == p.open.reply:
 		p.handleStatusLocked(m.Header)
 	}
-	select {
-	case p.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(p.wake)
 }
 
 func (p *prefetcher) enqueueLocked(m *nats.Msg) {

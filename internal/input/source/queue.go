@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"slices"
 	"sync"
+
+	"github.com/logbraid/logbraid/internal/base/wakeup"
 )
 
 // A Queue holds received messages until the writer takes them. Any goroutine may push; only the writer takes.
@@ -68,7 +70,7 @@ func (q *Queue) Push(m Message) {
 func (q *Queue) addLocked(m Message) {
 	q.waiting = append(q.waiting, m)
 	q.stats.Bytes += m.size()
-	signal(q.Ready)
+	wakeup.Send(q.Ready)
 }
 
 // pushFromStream adds a message from a stream. The source has waited for space, so nothing is refused.
@@ -100,7 +102,7 @@ func (q *Queue) clear() {
 	defer q.mu.Unlock()
 	q.waiting, q.takenCount, q.stats.Bytes = nil, 0, 0
 	clear(q.lastBatchIndex)
-	signal(q.freed)
+	wakeup.Send(q.freed)
 }
 
 // pushFront puts messages back in front of all others, the oldest first.
@@ -115,7 +117,7 @@ func (q *Queue) pushFront(messages []Message) {
 	}
 	q.waiting, q.takenCount = slices.Concat(messages, q.waiting), 0
 	clear(q.lastBatchIndex) // the indexes have changed; at worst a batch is queued twice
-	signal(q.Ready)
+	wakeup.Send(q.Ready)
 }
 
 // Take appends the oldest messages to dst: as many as fit in max bytes once decoded, and at least one unless the queue is
@@ -139,9 +141,9 @@ func (q *Queue) Take(dst []Message, max int) []Message {
 		q.waiting, q.takenCount = nil, 0
 		clear(q.lastBatchIndex)
 	} else {
-		signal(q.Ready)
+		wakeup.Send(q.Ready)
 	}
-	signal(q.freed)
+	wakeup.Send(q.freed)
 	return dst
 }
 
@@ -173,12 +175,4 @@ func CountNonRedeliverable(messages []Message) int {
 		}
 	}
 	return n
-}
-
-// signal puts a token into c, unless it already holds one.
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/wakeup"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/broker/streams"
 )
@@ -312,7 +313,7 @@ func (s *Stream) OnCommit(messages []Message, _ []Reply) {
 	}
 	if s.unpurgedBytes >= s.purgeThresholdLocked() {
 		s.unpurgedBytes = 0
-		signal(s.purgeNow)
+		wakeup.Send(s.purgeNow)
 	}
 }
 

@@ -7,6 +7,8 @@ package readahead
 import (
 	"context"
 	"sync/atomic"
+
+	"github.com/logbraid/logbraid/internal/base/wakeup"
 )
 
 // A Window counts the records and gaps that were sent to a receiver, and those that it has acknowledged. It serves one
@@ -37,20 +39,13 @@ func (w *Window) Acked() uint64 { return w.acked.Load() }
 // Ack counts the next n values as handled.
 func (w *Window) Ack(n int) {
 	w.acked.Add(uint64(n))
-	w.notify()
+	wakeup.Send(w.wake)
 }
 
 // End records that the receiver has stopped.
 func (w *Window) End() {
 	w.ended.Store(true)
-	w.notify()
-}
-
-func (w *Window) notify() {
-	select {
-	case w.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(w.wake)
 }
 
 // Wait waits until the receiver has handled everything or has stopped. It returns how many values are not handled.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/wakeup"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/internal/worker/ending"
@@ -60,12 +61,7 @@ const (
 	flushAll                 // the job is over
 )
 
-func (c *childTracker) checkSoon() {
-	select {
-	case c.wake <- struct{}{}:
-	default:
-	}
-}
+func (c *childTracker) checkSoon() { wakeup.Send(c.wake) }
 
 // setStatus applies a status update about the job's main process. c may be nil.
 func (c *childTracker) setStatus(status commandStatus) {
