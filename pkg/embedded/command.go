@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/internal/worker/output"
 	"github.com/logbraid/logbraid/internal/wrap/host"
@@ -179,7 +180,7 @@ func (c *Cmd) start() (*relay.Relay, error) {
 	shown := c.Tee && c.Stderr != nil
 	if c.Tee {
 		if err := c.startTee(&o); err != nil {
-			closeFiles(o.TeePipes)
+			filesystem.CloseAll(o.TeePipes...)
 			return nil, err
 		}
 	}
@@ -189,7 +190,7 @@ func (c *Cmd) start() (*relay.Relay, error) {
 	}
 	output, err := c.attachRelay(o)
 	if err != nil {
-		closeFiles(o.TeePipes)
+		filesystem.CloseAll(o.TeePipes...)
 		return nil, err
 	}
 	if shown {

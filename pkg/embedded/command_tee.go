@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 )
 
@@ -82,14 +83,8 @@ func (t *tee) wait(delay time.Duration) (err error) {
 			err, left = cmp.Or(err, failure), left-1
 		case <-limit:
 			err = cmp.Or(err, exec.ErrWaitDelay)
-			closeFiles(t.readers)
+			filesystem.CloseAll(t.readers...)
 		}
 	}
 	return err
-}
-
-func closeFiles(files []*os.File) {
-	for _, f := range files {
-		_ = f.Close()
-	}
 }

@@ -20,6 +20,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -252,14 +253,14 @@ func TestStoppedWorkerRecordHasCancelCause(t *testing.T) {
 		}
 		stdin, hold, err := os.Pipe()
 		testutil.Must(t, err)
-		defer closeAll(stdin, hold)
+		defer filesystem.CloseAll(stdin, hold)
 		cmd.Stdin = stdin
 		out, err := cmd.StdoutPipe()
 		testutil.Must(t, errors.Join(err, cmd.Start()))
 		_, err = bufio.NewReader(out).ReadString('\n')
 		testutil.Must(t, err)
 		cancel(errors.New("out of time"))
-		hangs := time.AfterFunc(testutil.Timeout, func() { closeAll(hold) })
+		hangs := time.AfterFunc(testutil.Timeout, func() { filesystem.CloseAll(hold) })
 		if err := cmd.Wait(); err == nil || !hangs.Stop() {
 			t.Errorf("%s: Wait returned %v, want an error without waiting for the process that was left behind",
 				name, err)
@@ -283,7 +284,7 @@ func TestSIGPIPEFromClosedReaderIsWarning(t *testing.T) {
 	m := start(t, testConfig(dir))
 	file := func(c *Cmd) (io.ReadCloser, error) {
 		r, w, err := os.Pipe()
-		t.Cleanup(func() { closeAll(r, w) })
+		t.Cleanup(func() { filesystem.CloseAll(r, w) })
 		c.Stdout = w
 		return r, err
 	}
@@ -335,7 +336,7 @@ func TestLateCancelDoesNotMaskWorkerFailure(t *testing.T) {
 	defer cancel()
 	stdin, hold, err := os.Pipe()
 	testutil.Must(t, err)
-	defer closeAll(stdin, hold)
+	defer filesystem.CloseAll(stdin, hold)
 	cmd := m.Command(ctx, "w1", "sh", "-c", "exec 3<&0; cat <&3 & exit 7")
 	cmd.Stdin = stdin
 	cmd.Stdout = io.Discard
@@ -345,19 +346,13 @@ func TestLateCancelDoesNotMaskWorkerFailure(t *testing.T) {
 		<-tick
 	}
 	cancel()
-	closeAll(hold)
+	filesystem.CloseAll(hold)
 	if cmd.Wait() == nil {
 		t.Error("Wait succeeded, want an error")
 	}
 	testutil.Must(t, m.Close(testutil.Context(t)))
 	if all := readLog(t, dir); count(all, func(e entry) bool { return e.Msg == "worker failed" && e.Error == "" }) != 1 {
 		t.Errorf(`want 1 record "worker failed" without an error field, got %+v`, all)
-	}
-}
-
-func closeAll(files ...*os.File) {
-	for _, f := range files {
-		_ = f.Close()
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -35,8 +36,8 @@ func TestRelayVariablesAloneDoNothing(t *testing.T) {
 		testutil.Must(t, os.WriteFile(runs, nil, 0o600))
 		r, w, err := os.Pipe()
 		testutil.Must(t, err)
-		closeAll(w)
-		defer closeAll(r)
+		filesystem.CloseAll(w)
+		defer filesystem.CloseAll(r)
 		cmd := exec.Command(os.Args[0])
 		cmd.Env = append(os.Environ(), variable, "EMBEDDED_TEST_ROLE=hello", "INIT_COUNT="+runs)
 		if !strings.HasSuffix(variable, "=") {

@@ -58,6 +58,20 @@ func IsAtPath(f *os.File, path string) (bool, error) {
 	return os.SameFile(opened, entry), nil
 }
 
+// SameFile reports whether two paths lead to one existing file or directory.
+func SameFile(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
+}
+
+// CloseAll closes files whose errors do not matter, such as pipes. A file may be nil.
+func CloseAll(files ...*os.File) {
+	for _, f := range files {
+		_ = f.Close()
+	}
+}
+
 // IgnoreMissing returns err, or nil if it means that a file does not exist.
 func IgnoreMissing(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {

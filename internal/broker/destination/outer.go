@@ -39,7 +39,7 @@ func OuterFromEnv() *Outer {
 }
 
 // HasDir reports whether dir is the outer master's log directory. o may be nil.
-func (o *Outer) HasDir(dir string) bool { return o != nil && sameFile(dir, o.Dir) }
+func (o *Outer) HasDir(dir string) bool { return o != nil && filesystem.SameFile(dir, o.Dir) }
 
 // OuterMasterIsRemoteFromEnv reports whether this process has the variables of a master that runs on another machine, and sees
 // its log directory.
@@ -55,11 +55,5 @@ func OuterMasterIsRemoteFromEnv() bool {
 // isRemoteMasterDirFromEnv reports whether dir is the directory of that master. Records can reach it only through its server.
 func isRemoteMasterDirFromEnv(dir string) bool {
 	state := filepath.Dir(trimmedEnv("LOGBRAID_NATS_URL_FILE"))
-	return sameFile(filepath.Join(dir, statefile.DirName), state) && OuterMasterIsRemoteFromEnv()
-}
-
-func sameFile(a, b string) bool {
-	infoA, _ := os.Stat(a)
-	infoB, _ := os.Stat(b)
-	return os.SameFile(infoA, infoB)
+	return filesystem.SameFile(filepath.Join(dir, statefile.DirName), state) && OuterMasterIsRemoteFromEnv()
 }

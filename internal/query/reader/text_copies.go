@@ -2,10 +2,10 @@ package reader
 
 import (
 	"fmt"
-	"os"
 	"path"
 	"slices"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
@@ -20,7 +20,7 @@ func findTextCopies(files []source.Info) (copies map[source.Info]bool, notes map
 		if !isTextHandlerFile(text) {
 			continue
 		}
-		isTwin := func(s source.Info) bool { return s.Handler.JSON && sameFile(s.Dir, text.Dir) }
+		isTwin := func(s source.Info) bool { return s.Handler.JSON && filesystem.SameFile(s.Dir, text.Dir) }
 		complete := slices.IndexFunc(files, func(s source.Info) bool { return isTwin(s) && getsEveryRecord(s) })
 		if complete >= 0 {
 			copies[text] = true
@@ -48,10 +48,4 @@ func isTextHandlerFile(s source.Info) bool {
 
 func getsEveryRecord(s source.Info) bool {
 	return s.Handler.DescribeOmissions() == "" && !layout.PlaceholderPattern.MatchString(s.Handler.Path)
-}
-
-func sameFile(a, b string) bool {
-	x, errA := os.Stat(a)
-	y, errB := os.Stat(b)
-	return errA == nil && errB == nil && os.SameFile(x, y)
 }

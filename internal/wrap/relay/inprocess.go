@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/store/undelivered"
@@ -34,7 +35,7 @@ func (sp spec) closeReadEnds() {
 	for _, e := range sp.Ends {
 		_ = e.File.Close()
 	}
-	closeAll(sp.TeePipes...)
+	filesystem.CloseAll(sp.TeePipes...)
 }
 
 // startReply is a relay's reply to its supervisor once it has started.
@@ -171,7 +172,7 @@ func (b *inProcessBackend) awaitAcks(ctx context.Context) (stalled bool) {
 
 func (b *inProcessBackend) close(ctx context.Context, failed bool) (Result, error) {
 	err := b.closeOutput(ctx)
-	closeAll(b.teePipes...)
+	filesystem.CloseAll(b.teePipes...)
 	if err == nil {
 		b.logUnreported()
 	}

@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/worker/output"
 )
 
@@ -116,7 +117,7 @@ func spawn(sp spec, log *slog.Logger) (_ *subprocessBackend, _ *os.Process, err 
 	theirRequests, requests, err1 := os.Pipe()
 	replies, theirReplies, err2 := os.Pipe()
 	diagnostics, theirStderr, err3 := os.Pipe()
-	defer closeAll(theirRequests, theirReplies, theirStderr)
+	defer filesystem.CloseAll(theirRequests, theirReplies, theirStderr)
 	// Without a tee, the relay inherits none of our streams, so a reader of the supervisor's output gets EOF when the
 	// supervisor is killed.
 	cmd.Stderr = theirStderr
@@ -133,7 +134,7 @@ func spawn(sp spec, log *slog.Logger) (_ *subprocessBackend, _ *os.Process, err 
 		err = startWithFiles(cmd, files)
 	}
 	if err != nil {
-		closeAll(requests, replies, diagnostics)
+		filesystem.CloseAll(requests, replies, diagnostics)
 		return nil, nil, err
 	}
 	r := &subprocessBackend{requests: requests, encoder: gob.NewEncoder(requests), replies: make(chan reply, 1)}
@@ -156,12 +157,6 @@ func spawn(sp spec, log *slog.Logger) (_ *subprocessBackend, _ *os.Process, err 
 		}
 	}()
 	return r, cmd.Process, nil
-}
-
-func closeAll(files ...*os.File) {
-	for _, f := range files {
-		_ = f.Close()
-	}
 }
 
 func (b *subprocessBackend) call(ctx context.Context, q request) (reply, error) {
