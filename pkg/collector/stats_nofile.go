@@ -1,7 +1,6 @@
 package collector
 
 import (
-	"encoding/json"
 	"maps"
 	"os"
 	"strings"
@@ -98,7 +97,7 @@ func (c *noFileCounts) save(dir string, running func(job string) bool) {
 	path := layout.StatePath(dir, layout.NoFileCountsFile)
 	if len(state.Jobs) == 0 {
 		_ = os.Remove(path)
-	} else if text, err := json.Marshal(state); err == nil {
-		_ = statefile.SaveUnsynced(path, append(text, '\n'), statefile.ModePrivate)
+	} else {
+		_ = statefile.SaveJSONUnsynced(path, state, statefile.ModePrivate)
 	}
 }

@@ -67,7 +67,7 @@ func (s exitStore) path(n *exitState) string { return filepath.Join(s.dir, n.ID+
 // leader may be reading the directory, so the file is renamed into place.
 func (s exitStore) save(n exitState) bool {
 	n.Version = exitStateVersion
-	err := saveUnsynced(s.path(&n), n)
+	err := statefile.SaveJSONUnsynced(s.path(&n), n, statefile.ModePrivate)
 	if err != nil {
 		s.log.Warn("cannot save how a worker ended", "worker", n.Worker, "error", err)
 	}

@@ -148,18 +148,10 @@ func (m *Master) saveSettings() {
 	holder, _ := filesystem.ReadLockHolder(layout.StatePath(m.stateDir.logDir, layout.LockFile))
 	file := settingsFile{settingsVersion, holder.ID, m.settings()}
 	file.Job = m.Job()
-	if err := saveUnsynced(layout.StatePath(m.stateDir.logDir, layout.LeaderSettingsFile), file); err != nil {
+	path := layout.StatePath(m.stateDir.logDir, layout.LeaderSettingsFile)
+	if err := statefile.SaveJSONUnsynced(path, file, statefile.ModePrivate); err != nil {
 		m.cfg.Diagnostics.Info("cannot save the settings for jobs that share the directory", "error", err)
 	}
-}
-
-// saveUnsynced writes a private file of JSON, which is renamed into place.
-func saveUnsynced(path string, v any) error {
-	text, err := json.Marshal(v)
-	if err != nil {
-		return err
-	}
-	return statefile.SaveUnsynced(path, append(text, '\n'), statefile.ModePrivate)
 }
 
 // loadSettings returns the settings that the holder of the lock has published.

@@ -76,11 +76,20 @@ func SaveText(path, text string) error { return Save(path, []byte(text), ModePri
 
 // SaveJSON saves state as one line of JSON. state must have a "version" key.
 func SaveJSON(path string, state any, mode fs.FileMode) error {
+	return saveJSON(path, state, mode, Save)
+}
+
+// SaveJSONUnsynced is SaveJSON through [SaveUnsynced].
+func SaveJSONUnsynced(path string, state any, mode fs.FileMode) error {
+	return saveJSON(path, state, mode, SaveUnsynced)
+}
+
+func saveJSON(path string, state any, mode fs.FileMode, save func(string, []byte, fs.FileMode) error) error {
 	text, err := json.Marshal(state)
 	if err != nil {
 		return err
 	}
-	return Save(path, append(text, '\n'), mode)
+	return save(path, append(text, '\n'), mode)
 }
 
 // Load decodes a file written by SaveJSON into state. version is the highest version that the caller supports. A missing
