@@ -53,9 +53,6 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if cfg.Diagnostics == nil {
-		ctx = natsconn.WithWaitNotice(ctx, "collector.Start", cmp.Or[io.Writer](cfg.ConsoleErr, os.Stderr))
-	}
 	memory.AcquireBallast() // before recovery makes garbage, whose pages would stay resident as a part of the block
 	begin := time.Now()
 	w, err := newWriter(ctx, p)
@@ -79,6 +76,10 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	}()
 	hooks := w.presence.hooks(wire.LevelsSubject(p.Prefix))
 	hooks.IsOptional = func(subject string) bool { return source.IsOptionalLookup(p.Stream.Name, subject) }
+	if cfg.Diagnostics == nil {
+		hooks.WaitNotice = natsconn.NewWaitNotice(ctx, "collector.Start", cmp.Or[io.Writer](cfg.ConsoleErr, os.Stderr))
+		defer hooks.WaitNotice.Stop()
+	}
 	c.conn, err = natsconn.Connect(p.NATS, w.reporter.log, hooks)
 	if err != nil {
 		return nil, err

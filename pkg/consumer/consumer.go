@@ -61,8 +61,9 @@ type Consumer struct {
 // The cause of a wait, such as a refused password, goes to Config.Diagnostics, and into the error. With neither
 // Diagnostics nor a deadline, Start prints it once after five seconds, on standard error.
 func Start(ctx context.Context, cfg Config) (*Consumer, error) {
+	var notice *natsconn.WaitNotice
 	if cfg.Diagnostics == nil {
-		ctx = natsconn.WithWaitNotice(ctx, "consumer.Start", os.Stderr)
+		notice = natsconn.NewWaitNotice(ctx, "consumer.Start", os.Stderr)
 	}
 	cfg = cfg.withDefaults()
 	if err := cfg.problems().Err(); err != nil {
@@ -78,14 +79,14 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 	c := &Consumer{canCommit: cfg.canCommit(), parser: newParser()}
 	var err error
 	if cfg.Delivery == "stream" {
-		c.stream, err = newStreamSource(ctx, cfg)
+		c.stream, err = newStreamSource(ctx, cfg, notice)
 		c.source = c.stream
 		c.savesWithinItem = cfg.Durable != "" && !cfg.ManualCommit
 		if c.canCommit { // a live reader has no reason to wait for the receiver
 			c.window = readahead.FromContext(ctx)
 		}
 	} else {
-		c.source, err = newDirectSource(ctx, cfg)
+		c.source, err = newDirectSource(ctx, cfg, notice)
 	}
 	if err != nil {
 		return nil, err

@@ -30,15 +30,17 @@ type directSource struct {
 	dropped        map[*nats.Subscription]int // messages that nats.go had no room for, as reported so far
 }
 
-func newDirectSource(ctx context.Context, cfg Config) (source, error) {
+func newDirectSource(ctx context.Context, cfg Config, notice *natsconn.WaitNotice) (source, error) {
 	d := &directSource{cfg: cfg, queue: newQueue(cfg.Buffer), dropped: map[*nats.Subscription]int{}}
 	d.tracker = newTracker(cfg.Prefix, cfg.Filter, cfg.Group != "", d.queue.push)
 	subject := cfg.subject()
 	wrap := func(err error) error { return fmt.Errorf("subscribe to %s: %w", subject, err) }
 
 	refused := make(chan error, 1)
+	hooks := d.hooks(refused)
+	hooks.WaitNotice = notice
 	var err error
-	d.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, d.hooks(refused))
+	d.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, hooks)
 	if err != nil {
 		return nil, err
 	}

@@ -69,7 +69,7 @@ const (
 	requestTimeout = 5 * time.Second
 )
 
-func newStreamSource(ctx context.Context, cfg Config) (*streamSource, error) {
+func newStreamSource(ctx context.Context, cfg Config, notice *natsconn.WaitNotice) (*streamSource, error) {
 	s := &streamSource{
 		cfg:       cfg,
 		since:     cfg.Since,
@@ -84,6 +84,7 @@ func newStreamSource(ctx context.Context, cfg Config) (*streamSource, error) {
 		Received:   func(n int) { s.receivedBytes.Add(int64(n)) },
 		Error:      s.onError,
 		IsOptional: s.isOptional,
+		WaitNotice: notice,
 	}
 	var err error
 	s.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, hooks)

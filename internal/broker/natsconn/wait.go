@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -24,7 +24,7 @@ type Wait struct {
 // NewWait begins a wait. Call [Wait.Failed] after each failed attempt, and return [Wait.Err] once the context has ended.
 func NewWait(nc *nats.Conn) *Wait { return &Wait{nc: nc, began: time.Now()} }
 
-// Failed records the error of an attempt, and prints the notice of [WithWaitNotice] if that is due. An attempt that ctx has cut
+// Failed records the error of an attempt, and prints the connection's [WaitNotice] if that is due. An attempt that ctx has cut
 // short does not replace the server's last answer.
 func (w *Wait) Failed(ctx context.Context, err error) {
 	if w.wasConnected && errors.Is(err, ctx.Err()) {
@@ -32,9 +32,8 @@ func (w *Wait) Failed(ctx context.Context, err error) {
 	}
 	w.attemptErr = err
 	w.wasConnected = w.nc.IsConnected()
-	notice, wanted := ctx.Value(waitNoticeKey{}).(*waitNotice)
-	if wanted && ctx.Err() == nil && time.Since(w.began) >= waitNoticeAfter {
-		notice.print(w.cause())
+	if e := eventsOf(w.nc); e != nil && ctx.Err() == nil && time.Since(w.began) >= waitNoticeAfter {
+		e.hooks.WaitNotice.print(w.cause())
 	}
 }
 
@@ -47,7 +46,8 @@ func (w *Wait) cause() error {
 		return w.attemptErr
 	case w.wasConnected:
 		return errors.Join(w.attemptErr, last)
-	default: // the attempt's error would only add that there is no connection
+	default:
+		// The attempt's error would only add that there is no connection. %.0w wraps it for errors.Is, but prints none of it.
 		return fmt.Errorf("%w%.0w", last, w.attemptErr)
 	}
 }
@@ -65,26 +65,32 @@ func lastError(nc *nats.Conn) error {
 // waitNoticeAfter is long enough for a server that starts together with its clients.
 const waitNoticeAfter = 5 * time.Second
 
-type waitNoticeKey struct{}
-
-type waitNotice struct {
+// A WaitNotice is for a call that has no logger, and so might wait forever in silence. Pass it to [Connect] in [Hooks]: the
+// first [Wait] on that connection that lasts five seconds prints its cause, as one line. A nil WaitNotice prints nothing.
+type WaitNotice struct {
 	call string
 	out  io.Writer
-	once sync.Once
+	done atomic.Bool
 }
 
-// WithWaitNotice is for a call that has no logger, and so might wait forever in silence. The first [Wait] under the returned
-// context that lasts five seconds prints its cause to out, as one line. If ctx has a deadline nothing is printed, since the
-// call's error will have the cause.
-func WithWaitNotice(ctx context.Context, call string, out io.Writer) context.Context {
+// NewWaitNotice returns the notice of a call. It returns nil if ctx has a deadline, since the call's error will have the cause.
+func NewWaitNotice(ctx context.Context, call string, out io.Writer) *WaitNotice {
 	if _, bounded := ctx.Deadline(); bounded {
-		return ctx
+		return nil
 	}
-	return context.WithValue(ctx, waitNoticeKey{}, &waitNotice{call: call, out: out})
+	return &WaitNotice{call: call, out: out}
 }
 
-func (n *waitNotice) print(cause error) {
-	n.once.Do(func() {
-		fmt.Fprintf(n.out, "logbraid: %s is waiting, and keeps retrying: %s\n", n.call, strings.ReplaceAll(cause.Error(), "\n", "; "))
-	})
+// Stop silences the notice, for a connection that may wait again after the call has returned.
+func (n *WaitNotice) Stop() {
+	if n != nil {
+		n.done.Store(true)
+	}
+}
+
+func (n *WaitNotice) print(cause error) {
+	if n == nil || n.done.Swap(true) {
+		return
+	}
+	fmt.Fprintf(n.out, "logbraid: %s is waiting, and keeps retrying: %s\n", n.call, strings.ReplaceAll(cause.Error(), "\n", "; "))
 }
