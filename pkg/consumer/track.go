@@ -48,7 +48,7 @@ type runState struct {
 	matchesFilter bool // its worker passes the filter
 
 	lastSeq uint64 // every seq up to here is accounted for
-	dropped uint64 // seqs up to last that the publisher reports as dropped
+	dropped uint64 // seqs up to lastSeq that the publisher reports as dropped
 	ended   bool
 
 	lastBatch [2]uint64 // in a group: the first and last seq of the last batch with records
@@ -67,9 +67,9 @@ type tracker struct {
 	inConsumerGroup bool // others get some of the messages: what is missing means nothing
 	emit            func(item)
 
-	runs    map[string]*list.Element // of *run
+	runs    map[string]*list.Element // of *runState
 	lru     list.List                // most recently active run first
-	maxRuns int                      // runs
+	maxRuns int
 }
 
 func newTracker(prefix string, filter record.Filter, inGroup bool, emit func(item)) *tracker {

@@ -33,7 +33,7 @@ func (l *Log) collectRelatedValues(ctx context.Context, req Request) (related *f
 	return related, append(notes, related.Notes()...), err
 }
 
-// walkRelated is run for a request with Filter.Related.
+// walkRelated is walk for a request with Filter.Related.
 func (l *Log) walkRelated(ctx context.Context, req Request, out source.Sink) error {
 	related, notes, err := l.collectRelatedValues(ctx, req)
 	if err != nil {

@@ -42,7 +42,7 @@ func (j jobScope) ownsLine(line []byte) bool {
 	})
 }
 
-// mayBeIn reports whether has can be true for a record of a zone.
+// mayBeIn reports whether ownsLine can be true for a record of a zone.
 func (j *jobScope) mayBeIn(z *timeindex.Summary) bool {
 	return slices.ContainsFunc(z.Jobs, func(s timeindex.JobCounts) bool {
 		if s.Job != "" {

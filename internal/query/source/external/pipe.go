@@ -44,7 +44,7 @@ type pipe struct {
 	reads           chan pipeRead
 	parser          *parse.FileParser
 	zip             zipCheck
-	records         [][]byte // all that were parsed, unless dropped is set
+	records         [][]byte // all that were parsed, unless replayDiscarded is set
 	parsedBytes     int
 	replayDiscarded bool
 	endErr          error         // io.EOF after a normal end
