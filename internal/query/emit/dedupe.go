@@ -36,27 +36,34 @@ func NewSeenSet(limit int) *SeenSet {
 }
 
 // Add adds a line to the set and reports whether it is new. A nil set treats every line as new.
-func (s *SeenSet) Add(line []byte) bool {
+func (s *SeenSet) Add(line []byte) bool { return s.addInScope(line, "") }
+
+// addInScope is Add for a result with a RunScope.
+func (s *SeenSet) addInScope(line []byte, scope string) bool {
 	if s == nil || !s.trailer.Scan(line) {
 		return true
 	}
-	word, bit := s.locate()
+	word, bit := s.locate(scope)
 	isNew := *word&bit == 0
 	*word |= bit
 	return isNew
 }
 
-func (s *SeenSet) contains(line []byte) bool {
+func (s *SeenSet) contains(line []byte, scope string) bool {
 	if !s.trailer.Scan(line) {
 		return false
 	}
-	word, bit := s.locate()
+	word, bit := s.locate(scope)
 	return *word&bit != 0
 }
 
 // locate returns the bit of the record in s.trailer.
-func (s *SeenSet) locate() (word *uint64, bit uint64) {
-	if key := maphash.Bytes(s.seed, s.trailer.Run) + s.trailer.Seq/bitmapSeqs; key != s.key {
+func (s *SeenSet) locate(scope string) (word *uint64, bit uint64) {
+	key := maphash.Bytes(s.seed, s.trailer.Run) + s.trailer.Seq/bitmapSeqs
+	if scope != "" {
+		key += maphash.String(s.seed, scope)
+	}
+	if key != s.key {
 		s.switchTo(key)
 	}
 	return &s.current[s.trailer.Seq%bitmapSeqs/64], 1 << (s.trailer.Seq % 64)
@@ -77,7 +84,7 @@ func (s *SeenSet) switchTo(key uint64) {
 // WithDedupe wraps show so that it skips duplicate records.
 func (s *SeenSet) WithDedupe(show func(source.Result) error) func(source.Result) error {
 	return func(f source.Result) error {
-		if !s.Add(f.Line) {
+		if !s.addInScope(f.Line, f.RunScope) {
 			return nil
 		}
 		return show(f)

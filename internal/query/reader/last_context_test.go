@@ -68,17 +68,22 @@ func (m numberedLog) text(kind string, numbers ...int) string {
 	return text.String()
 }
 
+// servePaths returns the URL of a page that serves a log.
+func servePaths(t *testing.T, paths ...string) string {
+	mux := http.NewServeMux()
+	noPacer := func(context.Context, *remote.Writer) func() { return func() {} }
+	for name, handler := range Handlers(paths, noPacer) {
+		mux.Handle(remote.Route+name, handler)
+	}
+	server := httptest.NewServer(mux)
+	t.Cleanup(server.Close)
+	return server.URL
+}
+
 // write makes a source, and returns its path or URL.
 func (m numberedLog) write(t *testing.T, kind string, numbers []int) string {
 	if served, ok := strings.CutPrefix(kind, "served-"); ok {
-		mux := http.NewServeMux()
-		noPacer := func(context.Context, *remote.Writer) func() { return func() {} }
-		for name, handler := range Handlers([]string{m.write(t, served, numbers)}, noPacer) {
-			mux.Handle(remote.Route+name, handler)
-		}
-		server := httptest.NewServer(mux)
-		t.Cleanup(server.Close)
-		return server.URL
+		return servePaths(t, m.write(t, served, numbers))
 	}
 	switch kind {
 	case "pipe":

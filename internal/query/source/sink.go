@@ -33,6 +33,8 @@ type Result struct {
 	// FailsPrefilter means that the record cannot pass the request's Prefilter. One that is not ruled out may still fail it.
 	// If it is set, Line may be only the record's trailer.
 	FailsPrefilter bool
+	// RunScope, unless empty, names the server within which the record's run is unique.
+	RunScope string
 
 	// Notice is a note for the user: that records were skipped here, or why none matched. If it is set, Line is nil.
 	Notice string

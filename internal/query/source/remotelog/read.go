@@ -45,6 +45,9 @@ func (s *Source) Start(ctx context.Context, req source.Request, out source.Sink)
 		}
 		return func() error { return err }
 	}
+	if s.info.External {
+		out.Show = s.withRunScope(out.Show)
+	}
 	r := &remoteReader{Request: req, Sink: out, source: s, resumption: newResumption(req, out), refiner: newRefiner(req, out.Show)}
 	r.Arrivals = cmp.Or(r.Arrivals, new(source.Arrivals))
 	r.Arrivals.Reported = true
@@ -65,6 +68,14 @@ func (s *Source) Start(ctx context.Context, req source.Request, out source.Sink)
 		}
 		out.Skipped.MoveFrom(&skipped)
 		return r.refiner.flush()
+	}
+}
+
+// withRunScope wraps show for another program's file. Its run derives from its path, which other machines may have too.
+func (s *Source) withRunScope(show func(source.Result) error) func(source.Result) error {
+	return func(f source.Result) error {
+		f.RunScope = s.Server()
+		return show(f)
 	}
 }
 
