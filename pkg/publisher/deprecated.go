@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -219,17 +220,13 @@ func (l *Logger) Repanic(msg string, attrs ...slog.Attr) {
 }
 
 func (p *Publisher) withPanic(v any, attrs []slog.Attr) []slog.Attr {
-	replace := p.current().replaceAttr()
-	rules := redact.Rules{Original: p.current().replaceOriginal(), Func: replace}
-	if _, isError := v.(error); isError && replace != nil {
-		rules.Func = func(groups []string, a slog.Attr) slog.Attr {
-			if len(groups) == 0 { // ReplaceAttr gets the whole text with the record, but finds no fields in it
-				return a
-			}
-			return replace(groups, a)
-		}
+	var text string
+	if _, isError := v.(error); isError {
+		text = encode.RedactURLs(fmt.Sprint(v)) // the rules get it with the record
+	} else {
+		rules := redact.Rules{Original: p.current().replaceOriginal(), Func: p.current().replaceAttr()}
+		text = strings.TrimPrefix(rules.PanicText(v), wire.PanicMsgPrefix)
 	}
-	text := strings.TrimPrefix(rules.PanicText(v), wire.PanicMsgPrefix)
 	return append([]slog.Attr{slog.String("error", text), slog.String("stack", string(debug.Stack()))}, attrs...)
 }
 

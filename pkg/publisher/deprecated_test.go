@@ -66,7 +66,7 @@ func (deniedLogin) LogValue() slog.Value {
 	return slog.GroupValue(slog.String("reason", "denied"), slog.String("password", "s3cret"))
 }
 
-func TestRecoverRedactsEachPartOfAnErrorOnce(t *testing.T) {
+func TestRecoverLogsOnlyTheTextOfAnError(t *testing.T) {
 	p, c := newCapture(t, Config{ReplaceAttr: func(groups []string, a slog.Attr) slog.Attr {
 		if a.Key == "error" {
 			return slog.String(a.Key, "seen: "+a.Value.String())
@@ -74,8 +74,8 @@ func TestRecoverRedactsEachPartOfAnErrorOnce(t *testing.T) {
 		return usualSlogRules(groups, a)
 	}})
 	for want, err := range map[string]error{
-		`seen: {"reason":"denied","password":"***"}`: deniedLogin{},
-		"seen: EOF": io.EOF,
+		"seen: denied": deniedLogin{},
+		"seen: EOF":    io.EOF,
 	} {
 		func() {
 			defer p.Logger("").Recover("recovered")
