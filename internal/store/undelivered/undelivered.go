@@ -146,13 +146,20 @@ var ErrSeveralLogs = errors.New("holds the buffers of several logs")
 
 // Dirs returns the buffer directories for a path. For a log directory these are its own. Otherwise they are the path itself
 // and the subdirectory that a master has created in it, whose name begins with masterPrefix.
+//
+// Those that this user may not look up come last, so that a drain delivers the others and then reports them.
 func Dirs(path, masterPrefix string) ([]string, error) {
-	dirs := slices.DeleteFunc(layout.BufferDirs(path), func(dir string) bool {
-		info, err := os.Stat(dir)
-		return err != nil || !info.IsDir()
-	})
+	var dirs, denied []string
+	for _, dir := range layout.BufferDirs(path) {
+		switch info, err := os.Stat(dir); {
+		case errors.Is(err, os.ErrPermission):
+			denied = append(denied, dir)
+		case err == nil && info.IsDir():
+			dirs = append(dirs, dir)
+		}
+	}
 	if len(dirs) > 0 {
-		return dirs, nil
+		return append(dirs, denied...), nil
 	}
 	entries, err := os.ReadDir(path)
 	for _, e := range entries {
@@ -164,5 +171,5 @@ func Dirs(path, masterPrefix string) ([]string, error) {
 	if len(dirs) > 1 {
 		return []string{path}, ErrSeveralLogs
 	}
-	return append([]string{path}, dirs...), err
+	return slices.Concat([]string{path}, dirs, denied), err
 }
