@@ -27,7 +27,8 @@ import (
 type Config struct {
 	// Dir reads the committed records of a log directory, or of one JSON file in it, from the oldest on. That works
 	// while a master or collector runs and after it has stopped, and needs no server and no credentials: NATS, Prefix,
-	// Buffer, Delivery and Stream are not used. "" reads over NATS.
+	// Buffer, Delivery and Stream are not used. "" reads over NATS. Start resolves a relative Dir, Dirs or StateDir, so
+	// the program may change its directory afterwards.
 	//
 	// It may be the URL of the log's status page, but not with Durable. The token is the URL's, or else that of
 	// LOGBRAID_HTTP_TOKEN or LOGBRAID_HTTP_TOKEN_FILE. An interrupted read resumes by itself. If the page stays
@@ -36,6 +37,8 @@ type Config struct {
 	// Dirs are several directories or URLs, which are merged with each other and with Dir as the commands do it. So are the
 	// logs of a page that serves several. A merge cannot be combined with Durable or UntilEnd, and is read once: the next
 	// loop continues after a break, but not after the end or an error.
+	//
+	// The path of another program's file stays relative if it leaves a symlinked working directory through "..".
 	Dirs []string
 	// Follow waits at the end of Dir for more records, across rotations and restarts, and for a log that does not exist
 	// yet. Without it the loop ends there. A consumer over NATS always follows.

@@ -27,6 +27,7 @@ var errStopped = errors.New("the caller stopped iterating")
 // A dirReader reads a log directory. Each loop reopens the files, at the checkpoint.
 type dirReader struct {
 	cfg        Config
+	paths      []string // see absolutePaths
 	checkpoint *checkpoint
 	closeCtx   context.Context
 	cancel     func()
@@ -78,7 +79,7 @@ func (d *dirReader) commit() error {
 }
 
 func newDirReader(cfg Config, window *readahead.Window) (*dirReader, error) {
-	log, err := cfg.openLog()
+	log, err := openLog(cfg.paths())
 	if err != nil && !(cfg.waitsForLog() && errors.Is(err, reader.ErrNoLog)) {
 		return nil, err
 	}
@@ -89,6 +90,7 @@ func newDirReader(cfg Config, window *readahead.Window) (*dirReader, error) {
 	cfg.Since = *checkpoint.Since
 	d := &dirReader{
 		cfg:                cfg,
+		paths:              cfg.absolutePaths(),
 		checkpoint:         checkpoint,
 		matcher:            newMatcher(cfg),
 		parser:             newParser(),
@@ -256,11 +258,11 @@ func (d *dirReader) warnAboutFilter(ctx context.Context, log *reader.Log) (err e
 	return err
 }
 
-func (c Config) openLog() (*reader.Log, error) {
-	if len(c.Dirs) > 0 || remote.IsURL(c.Dir) {
-		return reader.Open(c.paths()...)
+func openLog(paths []string) (*reader.Log, error) {
+	if len(paths) > 1 || remote.IsURL(paths[0]) {
+		return reader.Open(paths...)
 	}
-	source, err := reader.Locate(c.Dir) // also without a log, it names the checkpoint's directory
+	source, err := reader.Locate(paths[0]) // also without a log, it names the checkpoint's directory
 	return source.AsLog(), err
 }
 
@@ -288,7 +290,7 @@ func (d *dirReader) awaitLog(ctx context.Context) (*reader.Log, error) {
 // openWithRetry lets a follower's loop begin while its page is unavailable.
 func (d *dirReader) openWithRetry(ctx context.Context) (*reader.Log, error) {
 	for {
-		log, err := d.cfg.openLog()
+		log, err := openLog(d.paths)
 		delay, ok := d.retry.Next()
 		if !remote.IsInterruption(err) || !ok {
 			d.retry.Reset()

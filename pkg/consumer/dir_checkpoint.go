@@ -77,7 +77,7 @@ func openCheckpoint(cfg Config, log *reader.Log) (*checkpoint, error) {
 		_ = os.MkdirAll(source.Dir, 0o750) // as the master would make it; the next call reports a failure
 		cfg.StateDir = layout.StatePath(source.Dir, layout.ConsumersDir)
 	}
-	name := filepath.Join(cfg.StateDir, layout.EscapeName(cfg.Durable))
+	name := filepath.Join(absolutePath(cfg.StateDir), layout.EscapeName(cfg.Durable))
 	c.lock = flock.New(name + ".lock")
 	locked := false
 	err := filesystem.MkdirAll(cfg.StateDir, 0o700)

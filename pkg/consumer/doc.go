@@ -79,6 +79,7 @@ package consumer
 //	stream_merge.go            merging the streams' messages in order
 //	dir.go, dir_checkpoint.go  reading a log directory, and the checkpoint for that
 //	dir_checkpoint_path.go     which checkpoint belongs to which file of the directory
+//	dir_paths.go               resolving relative paths at the start
 //	dir_job.go                 keeping the selected job across loops and restarts
 //	dir_skipped.go             gaps for what a durable consumer has passed while it read another job
 //	dir_merge.go               reading several directories or pages as one log
