@@ -33,3 +33,13 @@ func TestSamePathOnTwoPages(t *testing.T) {
 		})
 	}
 }
+
+func TestSamePathOnTwoPagesBehindAThird(t *testing.T) {
+	path := numberedLog{}.write(t, "file", upTo(1, 2))
+	log := testutil.Value(Open(servePaths(t, servePaths(t, path), servePaths(t, path))))
+	var got []int
+	testutil.Must(t, log.Read(t.Context(), Request{}, collectNumbers(&got)))
+	if want := []int{1, 1, 2, 2}; !slices.Equal(got, want) {
+		t.Errorf("got records %v, want %v", got, want)
+	}
+}

@@ -73,8 +73,12 @@ func (s *Source) Start(ctx context.Context, req source.Request, out source.Sink)
 
 // withRunScope wraps show for another program's file. Its run derives from its path, which other machines may have too.
 func (s *Source) withRunScope(show func(source.Result) error) func(source.Result) error {
+	scope := s.Server()
+	if remote.IsURL(s.info.Path) { // the page reads it from another
+		scope += " " + s.info.Path
+	}
 	return func(f source.Result) error {
-		f.RunScope = s.Server()
+		f.RunScope = scope
 		return show(f)
 	}
 }
