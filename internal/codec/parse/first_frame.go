@@ -46,3 +46,25 @@ func mayBeData(frame []byte) bool {
 	}
 	return (isGoCallFrame(frame) || numberOrPhrase.Match(frame)) && !codeReference.Match(frame)
 }
+
+// trackTraceLikeData notes a frame that was taken for data. Such data may become several records, but its passwords are hidden
+// as in one trace: from the open block up to a record whose first line cannot be in a trace.
+func (j *joiner) trackTraceLikeData(line []byte, k lineKind) {
+	if k == frameLine || isBlank(line) || !isSpace(line[0]) {
+		return
+	}
+	if text := trimIndent(line); isFrame(text) && mayBeData(text) {
+		j.mayBeTrace = true
+		j.inTraceLikeData = true
+	}
+}
+
+// mayBeInTrace reports whether a non-blank line has a form that occurs between or after frames.
+func mayBeInTrace(line []byte) bool {
+	for _, m := range traceMarkers {
+		if hasPrefix(line, m.prefix) {
+			return true
+		}
+	}
+	return isSpace(line[0]) || hasSuffix(line, ":") || isGoCallFrame(line) || isException(line) || isRegisterLine(line)
+}

@@ -42,6 +42,7 @@ type joiner struct {
 	loggerCandidateCount int  // lines that had such a word
 	paddedLevelWidth     int  // of its last right-aligned level, with the padding
 	hasRawOutput         bool // it had a record without a head, so the program also prints to it directly
+	inTraceLikeData      bool // see trackTraceLikeData
 }
 
 // A blockState is the joiner's state for the open block.
@@ -69,7 +70,7 @@ type block struct {
 	head    head // the message's
 
 	envelope   envelope // the message's
-	mayBeTrace bool     // a line looks like a frame, even if it was taken for data
+	mayBeTrace bool     // it is in text that resembles a trace, even if that was taken for data
 	isGinPanic bool     // the message is gin's header
 }
 
@@ -119,6 +120,7 @@ func (j *joiner) join(line []byte, at time.Time) {
 	}
 	k := j.kindOf(line)
 	j.updateTextState(line, k)
+	j.trackTraceLikeData(line, k)
 	tooManyTentative := k == tentative && j.tentativeCount == j.tentativeLimit()
 	indentedAfterTentative := k == continuation && j.tentativeCount > 0 && isSpace(line[0])
 	if tooManyTentative || indentedAfterTentative {
@@ -167,6 +169,8 @@ func (j *joiner) tentativeLimit() int {
 func (j *joiner) begin(line []byte, at time.Time) {
 	j.message = append(j.message, line...)
 	j.at, j.confirmedAt, j.lineCount, j.envelope = at, at, 1, j.lineEnvelope
+	j.inTraceLikeData = j.inTraceLikeData && mayBeInTrace(line)
+	j.mayBeTrace = j.inTraceLikeData
 	if line[0] == '{' && line[len(line)-1] == '}' { // a JSON record is a single line
 		j.closeBlock()
 		return

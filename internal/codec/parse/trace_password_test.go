@@ -35,6 +35,14 @@ func TestPasswordsAreHiddenInTracesOnly(t *testing.T) {
 		{"db:\n  url: " + dsn + "\n  retries:\n    1: 5", true},
 		{"  0: " + dsn + "\n  1: " + dsn, true},
 		{"Job(\n  Engine(" + dsn + ")\n)", true},
+		{"  0: a\n  1: b\n  url: " + dsn, true}, // such data becomes several records
+		{"  url: " + dsn + "\n  1: b", true},
+		{dsn + " has:\nshards:\n  0: a", true},
+		{"shards:\n  0: a\n\n  url: " + dsn + "\n# " + dsn, true},
+		{"shards:\n  0: a\n" + dsn + ":\nreplicas:\n  0: b", true},
+		{"shards:\n  0: a\nopening " + dsn, false},
+		{"shards:\n  0: a\ndone\nsettings:\n  db: " + dsn, false},
+		{"opening " + dsn + "\nshards:\n  0: a", false},
 		{"opening " + dsn, false},
 		{"settings:\n  db: " + dsn, false},
 	} {
