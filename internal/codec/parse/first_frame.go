@@ -13,8 +13,8 @@ var (
 	dataItem = lazyregexp.New(`^(["'{]|- |[A-Za-z_][\w./-]*: |\.\.\. |\^[^ ^~-])`)
 	// numberOrPhrase matches the start of "404: 3", "at 10:30" and "at least: 3", but also of frames of Rust and Node.
 	numberOrPhrase = lazyregexp.New(`^(\d|at \d|at [a-z]+[ :])`)
-	// codeReference matches a qualified name, an address with its symbol, or a position in a source file.
-	codeReference = lazyregexp.New(`::[A-Za-z_<{]|\+0x|\b0x[[:xdigit:]]+:? +\S|\.[A-Za-z]\w*:\d|\D:\d+:\d|:in |\(<anonymous>`)
+	// codeReference matches a qualified name, an address with its symbol, a position in a source file, or V8's index of a promise.
+	codeReference = lazyregexp.New(`::[A-Za-z_<{]|\+0x|\b0x[[:xdigit:]]+:? +\S|\.[A-Za-z]\w*:\d|\D:\d+:\d|:in |\(<anonymous>|\(index \d`)
 	// traceHeading matches a line that runtimes print before their frames.
 	traceHeading = lazyregexp.New(`(?i:traceback|(back|stack) ?trace|call ?stack|\bgoroutine\b|\bpanic(ked)?\b)|^(Error|Caused by|Stack): *$`)
 )

@@ -85,6 +85,7 @@ func TestFramesThatResembleDataAreErrors(t *testing.T) {
 		{"bare Rust", "error+2", "no row\n   0: load::row\n   1: load::main\n"},
 		{"bare Java", "error+2", "no row\n\tat shop.Load.row(Load.java:7)\n\t... 3 more\n"},
 		{"bare Go", "error+2", "no row\n  main.load()\n      /src/main.go:3 +0x33\n"},
+		{"Node's Promise.all", "error+1", "no row\n    at async Promise.all (index 0)\n"},
 		{"bare Node", "error+1", "no row\n    at load (/a.js:1:2)\n"},
 	})
 }

@@ -258,6 +258,7 @@ var Formats = []Format{
 	{Name: "Go's panic", Example: "panic: bad row", Level: record.Fatal, Shape: "panic: "},
 	{Name: "Go's runtime", Example: "fatal error: all goroutines are asleep - deadlock!", Level: record.Fatal, Shape: "fatal error: "},
 	{Name: "Go, ended by a signal", Example: "SIGQUIT: quit", Level: record.Fatal, Shape: "SIG!: "},
+	{Name: "a signal with its number", Example: "SIGABRT(6): abort", Level: record.Fatal, Shape: "SIG!(#): "},
 	{Name: "Python's runtime", Example: "Fatal Python error: Aborted", Level: record.Fatal, Shape: "Fatal Python error: "},
 	{
 		Name:    "Java's exceptions",

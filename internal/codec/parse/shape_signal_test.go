@@ -11,6 +11,8 @@ func TestOnlySignalNamesAreFatal(t *testing.T) {
 		"SIGSEGV: segmentation violation": true,
 		"SIGABRT: abort":                  true,
 		"SIGUSR1: user-defined signal 1":  true,
+		"SIGABRT(6): abort":               true,
+		"SIGMA(6): 0.3":                   false,
 		"SIGNAL: buy copper":              false,
 		"SIGMA: 0.3":                      false,
 		"SIGNUP: user 7":                  false,
