@@ -174,8 +174,8 @@ func parseJSON(dst *encode.Line, raw []byte, d Defaults) bool {
 	if !jsonline.ScanObject(raw, o.addCandidate) {
 		return false
 	}
+	o.preferLowercaseKeys(raw)
 	o.preferLibraryKeys(raw)
-	o.preferLowercaseLevel(raw)
 	o.fillSlots()
 	if d.fileParser != nil {
 		if o.level == 0 || o.msg == nil {

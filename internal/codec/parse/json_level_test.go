@@ -22,3 +22,23 @@ func TestCapitalizedFieldKeepsLevel(t *testing.T) {
 		}
 	}
 }
+
+func TestCapitalizedFieldKeepsMessageAndTime(t *testing.T) {
+	const own, other = `"2026-12-22T22:31:01Z"`, `"2001-01-01T00:00:00Z"`
+	for _, c := range []struct{ line, field, value string }{
+		{`{"Msg":"x","level":"error","msg":"lost","time":` + own + `}`, "Msg", `"x"`}, // logrus
+		{`{"Time":` + other + `,"level":"error","msg":"lost","time":` + own + `}`, "Time", other},
+		{`{"Level":"debug","level":"error","msg":"lost","time":` + own + `}`, "Level", `"debug"`},
+		{`{"Message":"x","level":"error","message":"lost","time":` + own + `}`, "Message", `"x"`},
+		{`{"Time":` + own + `,"level":"error","msg":"lost","time":"3 ms"}`, "fields.time", `"3 ms"`},
+		{`{"Time":` + own + `,"Level":"Error","Message":"lost","message":"x"}`, "message", `"x"`},
+		{`{"level":"error","Time":` + own + `,"msg":"lost","Msg":"x"}`, "Msg", `"x"`},
+	} {
+		for way, r := range parseEachWay(t, c.line) {
+			value, _ := r.Get(c.field)
+			if r.Level != record.Error || r.Msg != "lost" || r.Time.Year() != 2026 || string(value) != c.value {
+				t.Errorf("%s as %s:\n got %s\nwant the error \"lost\" of 2026, with %s=%s", c.line, way, r.Line, c.field, c.value)
+			}
+		}
+	}
+}

@@ -60,21 +60,44 @@ func (o *object) preferLibraryKeys(raw []byte) {
 	}
 }
 
-// preferLowercaseLevel chooses the key "level" over an earlier field such as "Level", if only "level" has the name of a level.
-// logrus sorts its keys, which puts capitals first.
-func (o *object) preferLowercaseLevel(raw []byte) {
-	if o.candidateCounts[slotLevel] < 2 || o.keys != nil {
+// preferLowercaseKeys chooses a logger's own level, time and msg over earlier fields such as "Level", "Time" and "Msg". logrus sorts
+// its keys, which puts capitals first. It applies only if the logger's keys are in lower case, which its level shows.
+func (o *object) preferLowercaseKeys(raw []byte) {
+	hasRivals := o.candidateCounts[slotLevel] > 1 || o.candidateCounts[slotTime] > 1 || o.candidateCounts[slotMsg] > 1
+	if !hasRivals || o.keys != nil {
 		return
 	}
-	chosen := &o.values[keyIndexBySlot[slotLevel]]
-	var lowercase []byte
+	var lowercase [len(jsonKeys)][]byte
 	jsonline.ScanObject(raw, func(key, value []byte) {
-		if lowercase == nil && string(key) == "level" {
-			lowercase = value
+		if i := keyIndex(key); i >= 0 && lowercase[i] == nil && string(key) == jsonKeys[i].key {
+			lowercase[i] = value
 		}
 	})
-	if lowercase != nil && levelByWord(jsonline.Unquote(lowercase)) != 0 && levelByWord(jsonline.Unquote(*chosen)) == 0 {
-		*chosen = lowercase
+	isLevelName := func(v []byte) bool { return v != nil && levelByWord(jsonline.Unquote(v)) != 0 }
+	level, msg := keyIndexBySlot[slotLevel], keyIndexBySlot[slotMsg]
+	if !isLevelName(lowercase[level]) {
+		return
+	}
+	levelIsFirst := &o.values[level][0] == &lowercase[level][0]
+	if !levelIsFirst && isLevelName(o.values[level]) && lowercase[msg] == nil { // "Level" may be the logger's key
+		return
+	}
+	for i, v := range &lowercase {
+		if v == nil {
+			continue
+		}
+		switch jsonKeys[i].slot {
+		case slotLevel:
+			o.values[i] = v
+		case slotMsg:
+			if v[0] == '"' {
+				o.values[i] = v
+			}
+		case slotTime:
+			if _, ok := timeOf(v); ok {
+				o.values[i] = v
+			}
+		}
 	}
 }
 
