@@ -4,6 +4,7 @@ package external
 
 import (
 	"context"
+	"crypto/rand"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -31,7 +32,7 @@ func NewFile(info source.Info) Source {
 // NewPipe returns the source for [Stdin] or a named pipe.
 func NewPipe(path string) Source {
 	info := source.Info{Log: layout.Log{Path: path}, External: true, ReadOnce: true}
-	return Source{Info: info, pipe: &pipe{path: path}}
+	return Source{Info: info, pipe: &pipe{path: path, run: externalRunID(rand.Text())}}
 }
 
 // Describe implements [source.Source].
