@@ -65,6 +65,9 @@ type Group struct {
 	// count restarts at 0 and Reported is cleared.
 	Reported bool `json:"told,omitempty"`
 
+	// BelowError is how many of Count are below the error level. Records that share a stack may differ in level. It is not saved.
+	BelowError uint64 `json:"-"`
+
 	// ShowApp makes WorkerSummary include the app name.
 	ShowApp bool `json:"-"`
 
@@ -207,7 +210,7 @@ func (g *Group) reappear(t time.Time) {
 	g.Onset = t
 	if g.Reported {
 		g.Reported = false
-		g.Count = 0
+		g.Count, g.BelowError = 0, 0
 		g.Workers, g.WorkerApps = nil, nil
 		g.Runs = nil
 		g.Messages = nil
@@ -219,6 +222,9 @@ func (g *Group) reappear(t time.Time) {
 func (g *Group) add(e *entry) {
 	r := &e.record
 	g.Level = max(g.Level, r.Level)
+	if r.Level < record.Error {
+		g.BelowError++
+	}
 	host := hostOf(r)
 	g.hosts.Add(host)
 	g.addEnding(endingText{describeExit(r, &e.ending), host})
@@ -282,6 +288,7 @@ func (g *Group) merge(other *Group) {
 		g.addMessage(m, false)
 	}
 	g.Count += other.Count
+	g.BelowError += other.BelowError
 	g.Endings = appendRecent(g.Endings, other.Endings, maxEndings)
 	g.hostEndings = appendRecent(g.hostEndings, other.hostEndings, maxEndings)
 	g.Workers = appendRecent(g.Workers, other.Workers, maxWorkers)

@@ -2,6 +2,7 @@ package session
 
 import (
 	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -128,5 +129,25 @@ func TestSummaryLineCountsErrors(t *testing.T) {
 	r := &report{Directory: "logs", ErrorGroups: []groups.Group{{Level: record.Error, Count: 3, Workers: []string{"collector"}}}}
 	if got := r.describeErrorCounts(5); got != ", and 3 errors: see logbraid errors" {
 		t.Errorf("with five records and three errors of the collector: %q", got)
+	}
+}
+
+func TestSummaryLineOmitsWarningsThatShareAnErrorsStack(t *testing.T) {
+	const stack = "Traceback (most recent call last):\n  File \"a.py\", line 1, in f\n    g()\nOSError: down"
+	for levels, want := range map[string]string{
+		"warn warn error":  ", 1 of them an error: see logbraid errors",
+		"error warn fatal": ", 2 of them errors: see logbraid errors",
+		"warn warn warn":   "",
+	} {
+		set := groups.NewSet(record.Warn)
+		for i, level := range strings.Fields(levels) {
+			set.Add(fmt.Appendf(nil, `{"time":"2026-01-01T00:00:00.000000000Z","level":%q,"logger":"db","msg":"failed",`+
+				`"error":"OSError: down","stack":%q,"app":"a","worker":"w","run":"RUN0000001","seq":%d}`, level, stack, i+1))
+		}
+		r := &report{Directory: "logs"}
+		r.ErrorGroups, _ = set.Snapshot()
+		if got := r.describeErrorCounts(3); got != want || len(r.ErrorGroups) != 1 {
+			t.Errorf("%s: got %q from %d groups, want %q from one", levels, got, len(r.ErrorGroups), want)
+		}
 	}
 }

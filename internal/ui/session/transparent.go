@@ -57,7 +57,7 @@ func (r *report) describeErrorCounts(written uint64) string {
 	byCollector := false
 	for _, g := range r.ErrorGroups {
 		if g.Level >= record.Error {
-			n += uint64(g.Count)
+			n += g.Count - g.BelowError
 			byCollector = byCollector || slices.Contains(g.Workers, layout.CollectorWorker)
 		}
 	}
