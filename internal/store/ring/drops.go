@@ -36,7 +36,7 @@ func (r *Ring) CountDrop(level record.Level, reason DropReason) (seq uint64, err
 	if r.sealed {
 		return 0, ErrSealed
 	}
-	if err := r.writeOrSpill(func() { r.countDropLocked(level, reason) }); err != nil {
+	if err := r.accessOrSpill(func() { r.countDropLocked(level, reason) }); err != nil {
 		return 0, err
 	}
 	r.dropped++
@@ -69,7 +69,7 @@ func (r *Ring) AppendDropReport(at time.Time, addFields func(*encode.Line)) erro
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.writeOrSpill(func() {
+	return r.accessOrSpill(func() {
 		r.setCounter(counterReportedUpTo, last)
 		r.setCounter(counterDropsReported, drops.TotalDropped())
 	})

@@ -33,14 +33,14 @@ func FileName(id record.Identity) string {
 // of each segment. The file uses only the disk space that its records need, and stays locked while the process is
 // alive. Another process sees either a valid ring, or an empty file if the owner died before writing the header.
 func Create(path string, size int, owner Owner) (*Ring, error) {
-	r, header, err := newUnmapped(path, size, owner)
+	r, err := newUnmapped(path, size, owner)
 	if err == nil {
-		err = r.createFile(header)
+		err = r.createFile(r.header)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("create buffer file: %w", err)
 	}
-	r.counters = countersIn(r.mem)
+	r.mappedCounters = countersIn(r.mem)
 	return r, nil
 }
 
@@ -55,32 +55,35 @@ func CreateOrSpill(path string, size int, owner Owner) (r *Ring, fault error) {
 	if !errors.Is(fault, ErrNoSpace) {
 		return r, fault
 	}
-	r, header, err := newUnmapped(path, size, owner)
+	r, err := newUnmapped(path, size, owner)
 	if err == nil {
 		err = r.spill()
 	}
 	if err != nil {
 		return nil, errors.Join(fault, err)
 	}
-	copy(r.mem, header)
-	r.counters, r.spillErr = countersIn(r.mem), fault
+	r.spillErr = fault
 	r.spillHeaderLocked()
 	return r, nil
 }
 
-// newUnmapped returns a ring for path that has neither file nor memory yet, and its first page.
-func newUnmapped(path string, size int, owner Owner) (r *Ring, header []byte, err error) {
+// newUnmapped returns a ring for path that has neither file nor memory yet.
+func newUnmapped(path string, size int, owner Owner) (*Ring, error) {
 	info, err := newInfo(size, owner)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	info.Machine, info.mount = machine.This(), mountOf(filepath.Dir(path))
 	info.mountSession = filesystem.MountSessionID(filepath.Dir(path))
-	r = newRing(info, path)
+	r := newRing(info, path)
 	r.reserver = filesystem.ReserverFor(filepath.Dir(path))
 	r.hasChecksums, r.growable = true, owner.UnlimitedBuffer
-	header, err = info.encodeHeader()
-	return r, header, err
+	r.header, err = info.encodeHeader()
+	if err != nil {
+		return nil, err
+	}
+	r.counters = countersIn(r.header)
+	return r, nil
 }
 
 // Close frees the ring's memory. A file is unlocked and left in place as a leftover. The sender must have stopped, and
@@ -107,7 +110,9 @@ func (r *Ring) freeLocked() error {
 	if r.counters != nil {
 		*counters = *r.counters
 	}
-	r.counters, r.sealed = counters, true
+	r.counters = counters
+	r.mappedCounters = nil
+	r.sealed = true
 	errs := []error{r.headerSegment.free()}
 	for s := range r.segmentsLocked {
 		errs = append(errs, s.free())

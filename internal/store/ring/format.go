@@ -250,9 +250,15 @@ func countersIn(mem []byte) *[numCounters]uint64 {
 
 func (r *Ring) counter(i int) uint64 { return r.counters[i] >> 16 }
 
-// setCounter updates a counter with one atomic store, ordered after all earlier writes. (A run that logged a million records a
-// second would overflow 48 bits after nine years.)
-func (r *Ring) setCounter(i int, v uint64) { atomic.StoreUint64(&r.counters[i], packCounter(v)) }
+// setCounter updates a counter; in the file with one atomic store, ordered after all earlier writes. If that store faults,
+// nothing has changed. (A run that logged a million records a second would overflow 48 bits after nine years.)
+func (r *Ring) setCounter(i int, v uint64) {
+	word := packCounter(v)
+	if r.mappedCounters != nil {
+		atomic.StoreUint64(&r.mappedCounters[i], word)
+	}
+	r.counters[i] = word
+}
 
 func packCounter(v uint64) uint64 { return v<<16 | uint64(counterChecksum(v)) }
 

@@ -69,7 +69,7 @@ func (r *Ring) segmentsLocked(yield func(*segment, span) bool) {
 // growLocked adds a segment whose first record has this ordinal: in a file, or else spilled.
 func (r *Ring) growLocked(ordinal uint64) (*segment, error) {
 	s := &segment{layout: r.info.layout, first: ordinal, filePath: segmentPath(r.Path(), ordinal), reserver: r.headerSegment.reserver}
-	header, fault := r.headerSegment.mem[:staticHeaderSize], r.spillErr
+	header, fault := r.header[:staticHeaderSize], r.spillErr
 	if !r.headerSpilled { // a drainer ignores files beyond the header's tail
 		fault = s.createFile(header)
 	}
@@ -88,8 +88,12 @@ func (r *Ring) growLocked(ordinal uint64) (*segment, error) {
 }
 
 // AdvanceSegment frees the disk space of fully released segments, and loads the next one. The sender calls it before PeekBatch. An
-// error loses nothing, and the call can be retried.
+// error, which may be that of the last PeekBatch, loses nothing, and the call can be retried.
 func (r *Ring) AdvanceSegment() error {
+	if err := r.peeked.err; err != nil {
+		r.peeked.err = nil
+		return fmt.Errorf("read buffer file: %w", err)
+	}
 	r.renameMu.Lock()
 	defer r.renameMu.Unlock()
 	r.mu.Lock()
@@ -116,7 +120,7 @@ func (r *Ring) AdvanceSegment() error {
 		}
 		r.segment, r.extraSegments = next, r.extraSegments[1:]
 		r.damagedCount += len(next.damagedOrdinals)
-		_ = r.writeOrSpill(func() { r.setCounter(counterHead, r.skipDamaged(head, end)) })
+		_ = r.accessOrSpill(r.skipDamagedHeadLocked)
 		r.mu.Unlock()
 		r.freeSegment(done)
 	}

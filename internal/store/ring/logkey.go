@@ -6,7 +6,7 @@ func (r *Ring) SetLogKey(key uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.counter(counterLogKey) != key {
-		_ = r.writeOrSpill(func() { r.setCounter(counterLogKey, key) }) // Append reports such a failure
+		_ = r.accessOrSpill(func() { r.setCounter(counterLogKey, key) }) // Append reports such a failure
 	}
 }
 

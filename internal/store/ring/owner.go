@@ -46,9 +46,10 @@ func (i Info) isLeased(path string, modified time.Time) bool {
 }
 
 // Maintain writes spilled records to disk if there is room, renews the owner's lease, and verifies that the ring's file
-// still exists. If it was removed, Maintain rewrites it under a new Path and reports true. An error means that the file is
+// still exists. A truncated file is rewritten. If it was removed, Maintain rewrites it under a new Path and reports true. An error means that the file is
 // gone and cannot be rewritten.
 func (r *Ring) Maintain() (restored bool, err error) {
+	r.spillIfTruncated()
 	r.writeBack()
 	r.mu.Lock()
 	f, faulty := r.headerSegment.file, r.spillErr != nil
@@ -90,7 +91,7 @@ func (r *Ring) recreateFiles() (err error) {
 		return err
 	}
 	r.path.Store(&path)
-	r.counters = countersIn(r.headerSegment.mem)
+	r.mappedCounters = countersIn(r.headerSegment.mem)
 	for _, s := range append([]*segment{r.segment}, r.extraSegments...) {
 		if s == r.headerSegment {
 			continue
@@ -115,8 +116,9 @@ func removeEmptyFile(path string, modified time.Time) error {
 	return errors.Join(ErrEmptyFile, os.Remove(path))
 }
 
-// A ring is detached while no file has its current header: there was no room to create one, or a full copy-on-write
-// file system refuses the page. A kill would then leave no trace of the newest records, so the ring keeps a marker:
+// A ring is detached while no file has its current header: there was no room to create one, a full copy-on-write
+// file system refuses the page, or the file was truncated. A kill would then leave no trace of the newest records, so the
+// ring keeps a marker:
 //
 //	w3-RUN-memory.ring    locked; a hole of one byte, which needs no space
 //
@@ -149,8 +151,8 @@ func wrapSpillMarkerError(err error, path string) error {
 
 // spillHeaderLocked continues the header's counters in memory.
 func (r *Ring) spillHeaderLocked() {
-	counters := *r.counters
-	r.counters, r.headerSpilled = &counters, true
+	r.mappedCounters = nil
+	r.headerSpilled = true
 	r.createSpillMarkerLocked()
 }
 

@@ -54,7 +54,7 @@ func writeZeros(f *os.File, from, end uint64) error {
 // growTo extends the index and the data region to the given sizes. Call it before writing there. After an error the
 // regions are unchanged.
 func (s *segment) growTo(indexEnd, linesEnd uint64) error {
-	if s.file == nil || s.spilled {
+	if !s.isMapped() {
 		return nil
 	}
 	steps := smallSteps

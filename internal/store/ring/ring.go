@@ -3,7 +3,10 @@
 // record until it is released.
 //
 // Many goroutines may append and drop. Only one, the sender, calls AdvanceSegment, PeekBatch, Release and RejectOldest
-// (send.go). PeekBatch returns a slice of the ring itself: consecutive lines, ready to send without a copy.
+// (send.go). PeekBatch returns consecutive lines, ready to send.
+//
+// Any access to a mapped file can fault, so it runs inside Ring.accessOrSpill (spill.go), and no mapped memory leaves
+// the package.
 package ring
 
 import (
@@ -54,16 +57,21 @@ type Ring struct {
 	approxUsedBytes atomic.Int64 // see ApproxUsedBytes
 
 	mu              sync.Mutex
-	*segment                   // the oldest, which the sender reads
-	extraSegments   []*segment // of an unlimited ring
-	headerSegment   *segment   // the first segment; its first page is the header
-	counters        *[numCounters]uint64
-	dropped         uint64 // seqs without a record: all drops except the DropRejected ones
-	damagedCount    int    // corrupt or missing records in the files
+	*segment                             // the oldest, which the sender reads
+	extraSegments   []*segment           // of an unlimited ring
+	headerSegment   *segment             // the first segment; its first page is the header
+	header          []byte               // the current header of a ring with a file, on the heap
+	counters        *[numCounters]uint64 // never in a mapped file, so reading them cannot fault
+	mappedCounters  *[numCounters]uint64 // the file's, which setCounter keeps equal; nil if they are not mapped
+	dropped         uint64               // seqs without a record: all drops except the DropRejected ones
+	damagedCount    int                  // corrupt or missing records in the files
+	lostCount       uint64               // damaged records that the head has passed
 	sealed          bool
 	spillErr        error    // why the ring has spilled; nil once everything is on disk again
-	headerSpilled   bool     // counters is not in the file
+	headerSpilled   bool     // the file lacks the current header
 	spillMarkerFile *os.File // while it is detached
+
+	peeked peekedBatch // belongs to the sender
 }
 
 func newRing(info Info, path string) *Ring {
@@ -115,7 +123,7 @@ func (r *Ring) Append(body []byte, quota int) (seq uint64, err error) {
 	sum := r.checksumBody(body)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.writeOrSpill(func() { seq, err = r.appendLocked(body, sum, quota) }) != nil {
+	if r.accessOrSpill(func() { seq, err = r.appendLocked(body, sum, quota) }) != nil {
 		return 0, ErrFull
 	}
 	return seq, err
@@ -146,7 +154,7 @@ func (r *Ring) appendLocked(body []byte, sum uint32, quota int) (seq uint64, err
 	at := to.slotOffset(ordinal)
 	if off+n > to.lineRegion.allocated || at+slotSize > to.indexRegion.allocated {
 		if err := to.growTo(at+slotSize, off+n); err != nil {
-			panic(diskFullPanic{err})
+			panic(filePanic{err})
 		}
 	}
 	line := to.data[off : off+n : off+n]
@@ -209,6 +217,6 @@ func (r *Ring) endLocked() wire.Batch {
 func (r *Ring) sealLocked() {
 	if !r.sealed {
 		r.sealed = true
-		_ = r.writeOrSpill(func() { r.setCounter(counterState, stateSealed) })
+		_ = r.accessOrSpill(func() { r.setCounter(counterState, stateSealed) })
 	}
 }

@@ -20,8 +20,9 @@ type segment struct {
 	reserver filesystem.Reserver // follows the writes to file
 
 	mem, index, data        []byte          // nil while it is on disk only
+	begin                   uint64          // offset in data of the oldest line held
 	end                     uint64          // offset in data after the newest line
-	damagedOrdinals         map[uint64]bool // ordinals of damaged records, if it was read from disk
+	damagedOrdinals         map[uint64]bool // ordinals of damaged records, if it was read from disk or has spilled
 	indexRegion, lineRegion region          // allocated regions of the file
 	freeFuncs               []func() error  // release its current and earlier memory
 	openFiles               []*os.File
@@ -111,6 +112,9 @@ func (s *segment) close() error {
 	return errors.Join(errs...)
 }
 
+// isMapped reports whether the segment's memory is its file.
+func (s *segment) isMapped() bool { return s.file != nil && !s.spilled }
+
 // slotOf returns the index entry of the record with this ordinal.
 func (s *segment) slotOf(ordinal uint64) slot { return decodeSlot(s.slotBytes(ordinal)) }
 
@@ -136,7 +140,7 @@ func (s *segment) findSpace(oldest, ordinal, n, quota uint64) (off uint64, err e
 	if (ordinal-oldest+1)*100 > s.layout.slots*quota {
 		return 0, ErrFull
 	}
-	begin := uint64(s.slotOf(oldest).off)
+	begin := s.begin
 	off, used := s.end, s.end-begin+n
 	switch {
 	case begin < s.end && s.end+n > size: // the line does not fit at the end: wrap around

@@ -2,6 +2,7 @@ package ring
 
 import (
 	"iter"
+	"slices"
 	"sort"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
@@ -9,23 +10,46 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
+// peekedBatch is what the ring remembers of the last PeekBatch.
+type peekedBatch struct {
+	lines   []byte // a copy, if the segment is mapped
+	lastSeq uint64
+	end     uint64 // the ordinal after its last record
+	err     error  // why there was no batch; AdvanceSegment returns it
+}
+
 // PeekBatch returns the oldest contiguous lines, up to maxBytes and maxRecords, but at least one if the ring is not empty.
-// The batch is complete except for its CRC. The lines do not change until they are released, and must not be used
-// afterwards.
+// The batch is complete except for its CRC. The lines are valid until they are released, or until the next call.
 func (r *Ring) PeekBatch(maxBytes, maxRecords int) (lines []byte, b wire.Batch, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	oldest, end := r.counter(counterHead), max(r.counter(counterHead), r.oldestSegmentEnd())
-	if oldest == end || r.data == nil {
+	r.peeked.err = r.accessOrSpill(func() { lines, b, ok = r.peekBatchLocked(maxBytes, maxRecords) })
+	return lines, b, ok
+}
+
+func (r *Ring) peekBatchLocked(maxBytes, maxRecords int) (lines []byte, b wire.Batch, ok bool) {
+	if r.data == nil {
 		return nil, wire.Batch{}, false
 	}
-	first := r.slotOf(oldest)
+	if len(r.damagedOrdinals) > 0 {
+		r.skipDamagedHeadLocked()
+	}
+	oldest, end := r.counter(counterHead), max(r.counter(counterHead), r.oldestSegmentEnd())
+	if oldest == end {
+		return nil, wire.Batch{}, false
+	}
+	first := r.checkedSlotOf(oldest)
 	next := r.searchSlots(oldest+1, min(end, oldest+uint64(max(maxRecords, 1))), func(s slot) bool {
 		return s.off < first.off || uint64(s.off-first.off)+uint64(s.len) > uint64(maxBytes)
 	})
-	last := r.slotOf(next - 1)
+	last := r.checkedSlotOf(next - 1)
 	upTo := last.off + last.len
-	return r.data[first.off:upTo:upTo], wire.Batch{
+	lines = r.data[first.off:upTo:upTo]
+	if r.isMapped() {
+		lines = r.copyUnlocked(lines)
+	}
+	r.peeked.lastSeq, r.peeked.end = last.seq, next
+	return lines, wire.Batch{
 		Run:     r.info.Identity.Run,
 		First:   first.seq,
 		Last:    last.seq,
@@ -34,6 +58,16 @@ func (r *Ring) PeekBatch(maxBytes, maxRecords int) (lines []byte, b wire.Batch, 
 		Oldest:  first.seq,
 		Full:    r.fillPercentLocked(),
 	}, true
+}
+
+// copyUnlocked copies mapped lines, which the sender could not read without risking a fault. It releases mu meanwhile, so
+// that log calls do not wait for a large batch.
+func (r *Ring) copyUnlocked(lines []byte) []byte {
+	r.mu.Unlock()
+	defer r.mu.Lock()
+	r.peeked.lines = append(r.peeked.lines[:0], lines...)
+	checkLines(r.peeked.lines)
+	return slices.Clip(r.peeked.lines)
 }
 
 // searchSlots returns the first ordinal from o on whose slot satisfies beyond, or end if there is none. It uses binary
@@ -54,24 +88,53 @@ func (s *segment) searchSlots(o, end uint64, beyond func(slot) bool) uint64 {
 func (r *Ring) Release(last uint64) (n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	oldest, end := r.counter(counterHead), max(r.counter(counterHead), r.oldestSegmentEnd())
+	_ = r.accessOrSpill(func() { n = r.releaseLocked(last) }) // after a failure they are sent again
+	return n
+}
+
+func (r *Ring) releaseLocked(last uint64) (n int) {
+	head, end := r.counter(counterHead), max(r.counter(counterHead), r.oldestSegmentEnd())
+	oldest := head
+	if last == r.peeked.lastSeq && r.peeked.end > head { // they have arrived, even if the file has lost them since
+		oldest = r.peeked.end
+		n = int(oldest - head)
+	}
 	for {
-		next := r.searchSlots(oldest, end, func(s slot) bool { return s.seq > last })
+		next := r.searchSlots(oldest, end, func(s slot) bool { return s.seq > last || s.len == 0 })
 		n += int(next - oldest)
 		oldest = r.skipDamaged(next, end)
 		if oldest == next {
 			break
 		}
 	}
-	if n > 0 {
-		_ = r.writeOrSpill(func() { r.setCounter(counterHead, oldest) })
-		r.approxUsedBytes.Store(int64(r.usedBytesLocked()))
-	}
+	r.moveHeadLocked(oldest, uint64(n))
 	return n
 }
 
+// moveHeadLocked releases the records before the ordinal to. All but handled of them are lost.
+func (r *Ring) moveHeadLocked(to, handled uint64) {
+	head := r.counter(counterHead)
+	var begin uint64
+	drained := to >= r.oldestSegmentEnd()
+	if !drained {
+		begin = uint64(r.checkedSlotOf(to).off)
+	}
+	r.setCounter(counterHead, to)
+	r.begin = begin
+	r.lostCount += to - head - handled
+	if drained && r.file != nil { // the owner rewrites this file, so there is no damage to quarantine
+		r.damagedOrdinals = nil
+	}
+	r.approxUsedBytes.Store(int64(r.usedBytesLocked()))
+}
+
+// skipDamagedHeadLocked moves the head to the oldest intact record.
+func (r *Ring) skipDamagedHeadLocked() {
+	r.moveHeadLocked(r.skipDamaged(r.counter(counterHead), r.oldestSegmentEnd()), 0)
+}
+
 // RejectOldest drops the oldest record, which the collector has rejected permanently, and counts it as DropRejected. It reports
-// false if the ring is empty.
+// false if the ring is empty, or its file cannot be read.
 func (r *Ring) RejectOldest() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -79,15 +142,21 @@ func (r *Ring) RejectOldest() bool {
 	if oldest == end {
 		return false
 	}
-	s := r.slotOf(oldest)
+	var s slot
 	var level record.Level // 0: unknown
-	if h, ok := jsonline.ScanHead(r.data[s.off : s.off+s.len]); ok {
-		level = record.Level(h.Level)
-	}
 	// Move the head first. If the process is killed between the two writes, the record counts as lost; it is never both
 	// counted as dropped and still held.
-	_ = r.writeOrSpill(func() { r.setCounter(counterHead, r.skipDamaged(oldest+1, end)) })
-	_ = r.writeOrSpill(func() {
+	err := r.accessOrSpill(func() {
+		s = r.slotOf(oldest)
+		if h, ok := jsonline.ScanHead(r.data[s.off : s.off+s.len]); ok {
+			level = record.Level(h.Level)
+		}
+		r.moveHeadLocked(r.skipDamaged(oldest+1, end), 1)
+	})
+	if err != nil {
+		return false
+	}
+	_ = r.accessOrSpill(func() {
 		r.setCounter(counterReportedUpTo, min(r.counter(counterReportedUpTo), s.seq-1))
 		r.countDropLocked(level, DropRejected)
 	})
@@ -111,6 +180,11 @@ func (r *Ring) PendingRecords(after uint64) iter.Seq2[uint64, []byte] {
 func (r *Ring) copyNext(after uint64, dst []byte) (seq uint64, line []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	_ = r.accessOrSpill(func() { seq, line = r.copyNextLocked(after, dst) })
+	return seq, line
+}
+
+func (r *Ring) copyNextLocked(after uint64, dst []byte) (seq uint64, line []byte) {
 	if r.data == nil {
 		return 0, nil
 	}
@@ -121,7 +195,11 @@ func (r *Ring) copyNext(after uint64, dst []byte) (seq uint64, line []byte) {
 		o := in.searchSlots(held.from, held.end, func(s slot) bool { return s.seq > after })
 		for o = in.skipDamaged(o, held.end); o < held.end; o = in.skipDamaged(o+1, held.end) {
 			if s := in.slotOf(o); s.seq > after {
-				return s.seq, append(dst, in.data[s.off:s.off+s.len]...)
+				line = in.data[s.off : s.off+s.len]
+				if in.isMapped() {
+					checkLines(line)
+				}
+				return s.seq, append(dst, line...)
 			}
 		}
 	}

@@ -15,36 +15,47 @@ import (
 // maxSpillBytes is how many bytes an unlimited ring holds in spilled segments: as many as a limited one of the default size.
 const maxSpillBytes = 16 << 20
 
-// diskFullPanic is a panic value that Ring.writeOrSpill recovers.
-type diskFullPanic struct{ error }
+// filePanic is a panic value that Ring.accessOrSpill recovers.
+type filePanic struct{ error }
 
-// writeOrSpill runs f, which writes to the ring's memory under mu. If a file cannot be written, the ring spills and f runs
-// again, so f must have no visible effect before its last store. An error means that spilling failed too, and nothing
-// has changed.
+// accessOrSpill runs f, which reads or writes the ring's memory under mu. If a file cannot be accessed, the ring spills and
+// f runs again, so f must have no visible effect before its last store. An error means that spilling failed too, and f has
+// had no effect.
 //
 // Allocated space is no guarantee: on a copy-on-write file system such as btrfs or ZFS, every change of a page may need
-// new space. A full disk then causes a memory fault, which kills the program unless it has asked for a panic.
-func (r *Ring) writeOrSpill(f func()) error {
+// new space. A full disk then causes a memory fault, which kills the program unless it has asked for a panic. So does a
+// truncated file (truncated.go).
+func (r *Ring) accessOrSpill(f func()) error {
 	if r.headerSegment.file == nil {
 		f()
 		return nil
 	}
-	for {
-		fault := catchFault(f)
-		if fault == nil {
-			return nil
-		}
-		if s := r.newestSegment(); !s.spilled {
-			if err := s.spill(); err != nil {
-				return err
-			}
-		} else if !r.headerSpilled {
-			r.spillHeaderLocked()
-		} else {
-			return fault
+	fault := catchFault(f)
+	for fault != nil {
+		if err := r.spillNextLocked(fault); err != nil {
+			return err
 		}
 		r.spillErr = fault
+		fault = catchFault(func() {
+			r.checkHeaderLocked()
+			f()
+		})
 	}
+	return nil
+}
+
+// spillNextLocked moves one more part of the ring from its file to memory. It returns fault if none is left.
+func (r *Ring) spillNextLocked(fault error) error {
+	switch {
+	case r.newestSegment().isMapped():
+		return r.spillAndValidateLocked(r.newestSegment())
+	case !r.headerSpilled:
+		r.spillHeaderLocked()
+		return nil
+	case r.segment.isMapped():
+		return r.spillAndValidateLocked(r.segment)
+	}
+	return fault
 }
 
 func catchFault(f func()) (err error) {
@@ -52,10 +63,10 @@ func catchFault(f func()) (err error) {
 	defer func() {
 		switch v := recover().(type) {
 		case nil:
-		case diskFullPanic:
+		case filePanic:
 			err = v.error
-		case interface{ Addr() uintptr }: // of the page that cannot be written
-			err = errors.New("cannot write a mapped page: the disk may be full")
+		case interface{ Addr() uintptr }: // of the page that cannot be accessed
+			err = errors.New("cannot access a mapped page: the disk may be full, or the file truncated")
 		default:
 			panic(v)
 		}

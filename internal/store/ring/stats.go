@@ -5,6 +5,7 @@ type Stats struct {
 	LastSeq   uint64 // the last seq assigned
 	Admitted  uint64 // records appended
 	Pending   uint64 // of those, not yet released
+	Lost      uint64 // see LostCount; not stored in the file
 	Dropped   [numLevels][numReasons]uint64
 	UsedBytes int  // bytes
 	Capacity  int  // bytes; of one segment, if the ring is unlimited
@@ -34,6 +35,7 @@ func (r *Ring) Stats() Stats {
 func (r *Ring) statsLocked() Stats {
 	s := statsOf(r.info, r.counters)
 	s.UsedBytes = r.usedBytesLocked()
+	s.Lost = r.lostCount
 	return s
 }
 
@@ -114,11 +116,17 @@ func (r *Ring) oldestUsedBytesLocked() int {
 	if r.counter(counterHead) >= r.oldestSegmentEnd() {
 		return 0
 	}
-	begin := uint64(r.slotOf(r.counter(counterHead)).off)
-	if begin < r.end {
-		return int(r.end - begin)
+	if r.begin < r.end {
+		return int(r.end - r.begin)
 	}
-	return int(uint64(len(r.data)) - begin + r.end)
+	return int(uint64(len(r.data)) - r.begin + r.end)
+}
+
+// LostCount returns how many records were released without being sent, because their file was truncated or damaged.
+func (r *Ring) LostCount() uint64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.lostCount
 }
 
 // RejectedCount returns how many records were admitted and then discarded.

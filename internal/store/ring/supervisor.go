@@ -14,7 +14,7 @@ func (r *Ring) SetDrainsWorkers(drains bool) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	_ = r.writeOrSpill(func() { r.setCounter(counterDrainsWorkers, value) }) // Append reports such a failure
+	_ = r.accessOrSpill(func() { r.setCounter(counterDrainsWorkers, value) }) // Append reports such a failure
 }
 
 // OwnerDrainsWorkers reports whether the owner of a file has promised that, and is running on this machine.

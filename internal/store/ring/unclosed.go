@@ -30,7 +30,7 @@ func (r *Ring) UnclosedPolicy() UnclosedPolicy {
 func (r *Ring) SetUnclosedPolicy(policy UnclosedPolicy) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	_ = r.writeOrSpill(func() { r.setCounter(counterUnclosed, uint64(policy)) }) // Append reports such a failure
+	_ = r.accessOrSpill(func() { r.setCounter(counterUnclosed, uint64(policy)) }) // Append reports such a failure
 }
 
 // SetExiting marks the file as sealed, or takes that back, while the ring still accepts records. Drainers of every
@@ -45,7 +45,7 @@ func (r *Ring) SetExiting(exiting bool) {
 	if exiting {
 		state = stateSealed
 	}
-	_ = r.writeOrSpill(func() { r.setCounter(counterState, state) }) // Append reports such a failure
+	_ = r.accessOrSpill(func() { r.setCounter(counterState, state) }) // Append reports such a failure
 }
 
 // MarkDeathLogged stores UnclosedIgnored in the file of a leftover, for the next drainer if this one is killed.

@@ -36,7 +36,7 @@ func (r *Ring) writeBack() {
 		}
 	}
 	r.spillErr = nil
-	_ = r.writeOrSpill(func() { r.setCounter(counterSpilled, 0) })
+	_ = r.accessOrSpill(func() { r.setCounter(counterSpilled, 0) })
 }
 
 // writeBackHeaderLocked makes the header in the file current, and creates that file if there has been no room for it.
@@ -52,14 +52,15 @@ func (r *Ring) writeBackHeaderLocked() error {
 		if r.segment == r.headerSegment {
 			held = r.oldestSpanLocked()
 		}
-		*countersIn(r.headerSegment.mem) = *r.counters
+		copy(r.headerSegment.mem, r.header)
 		if err := r.headerSegment.writeBack(held); err != nil {
 			return err
 		}
-	} else if err := r.writeCounters(r.headerSegment.file); err != nil {
+	} else if err := r.writeHeader(r.headerSegment.file, r.header, 0); err != nil {
 		return err
 	}
-	r.counters, r.headerSpilled = countersIn(r.headerSegment.mappedMem), false
+	r.mappedCounters = countersIn(r.headerSegment.mappedMem)
+	r.headerSpilled = false
 	r.staleFiles = slices.DeleteFunc(r.staleFiles, tryRemove)
 	_ = r.removeSpillMarkerLocked() // a marker that stays only makes the verdict unknown
 	return nil
@@ -67,7 +68,12 @@ func (r *Ring) writeBackHeaderLocked() error {
 
 func (r *Ring) writeCounters(f *os.File) error {
 	counters, _ := binary.Append(nil, binary.NativeEndian, r.counters[:])
-	_, err := f.WriteAt(counters, staticHeaderSize)
+	return r.writeHeader(f, counters, staticHeaderSize)
+}
+
+// writeHeader writes a part of the header at its offset.
+func (r *Ring) writeHeader(f *os.File, part []byte, offset int64) error {
+	_, err := f.WriteAt(part, offset)
 	return cmp.Or(err, r.headerSegment.reserver.Reserve(f))
 }
 
@@ -92,7 +98,7 @@ func (s *segment) extent(held span) (index, lines uint64) {
 	switch {
 	case held.from == held.end:
 		return index, 0
-	case uint64(s.slotOf(held.from).off) >= s.end: // the lines wrap around
+	case s.begin >= s.end: // the lines wrap around
 		return index, s.layout.capacity
 	}
 	return index, s.end

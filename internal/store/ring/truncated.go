@@ -1,0 +1,56 @@
+package ring
+
+import "errors"
+
+// Another program may truncate a ring's file, as "find logs -type f -exec truncate -s 0 {} +" does. Access to the missing
+// pages then faults, or reads zeros once a log call has extended the file again. Either way the ring spills (spill.go) with
+// the records that are still intact, and Maintain rewrites the file. The sender skips the others, which the collector
+// reports as lost.
+//
+// The check functions panic, so call them inside Ring.accessOrSpill.
+
+var errTruncated = errors.New("the file was truncated")
+
+// spillIfTruncated finds a truncation that no log call has met yet.
+func (r *Ring) spillIfTruncated() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	_ = r.accessOrSpill(r.checkHeaderLocked) // Append reports such a failure
+}
+
+func (r *Ring) checkHeaderLocked() {
+	if r.mappedCounters != nil && [len(magic)]byte(r.headerSegment.mappedMem) != magic {
+		panic(filePanic{errTruncated})
+	}
+}
+
+// checkedSlotOf is slotOf for a record that is not known to be damaged.
+func (s *segment) checkedSlotOf(ordinal uint64) slot {
+	entry := s.slotOf(ordinal)
+	if entry.len == 0 {
+		panic(filePanic{errTruncated})
+	}
+	return entry
+}
+
+// checkLines checks that neither end of the lines was cut off.
+func checkLines(lines []byte) {
+	if lines[0] == 0 || lines[len(lines)-1] == 0 {
+		panic(filePanic{errTruncated})
+	}
+}
+
+// spillAndValidateLocked spills a mapped segment, and marks the records that its file has lost.
+func (r *Ring) spillAndValidateLocked(s *segment) error {
+	if err := s.spill(); err != nil {
+		return err
+	}
+	end := s.end // lost lines keep their space until they are skipped
+	for in, held := range r.segmentsLocked {
+		if in == s {
+			r.markDamaged(s, held.from, held.end)
+		}
+	}
+	s.end = end
+	return nil
+}
