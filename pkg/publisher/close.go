@@ -12,7 +12,7 @@ import (
 // buffers of dead workers in BufferDir, as long as that makes progress. Records logged after the call go to
 // Config.Console, and Flush returns ErrClosed; but see [FromEnv] for a publisher with several users.
 //
-// If ctx ends before everything is acknowledged, or the collector has rejected a record of this run, Close returns an
+// If ctx ends before everything is acknowledged, or a record of this run was rejected or lost, Close returns an
 // [*UnackedError]. The next publisher with this BufferDir delivers the remaining records; without a BufferDir they go
 // to Config.Console. If ctx has no deadline, or has ended before the call (as after a signal), Close times out after
 // CloseTimeout without an acknowledgement. A second call waits for the first and returns the same result.
@@ -114,7 +114,7 @@ func (p *Publisher) deliveredCount() uint64 {
 		return 0
 	}
 	_, released := p.ring.Progress()
-	return released - min(released, p.ring.RejectedCount()) + p.leftovers.progress.Load()
+	return released - min(released, p.ring.RejectedCount()+p.ring.LostCount()) + p.leftovers.progress.Load()
 }
 
 func (p *Publisher) logIfError(what string, err error) {

@@ -36,8 +36,8 @@ func (f *flushWaiters) nextAck() <-chan struct{} {
 }
 
 // Flush waits until all records accepted before the call are acknowledged, and only then returns nil. If the wait ends
-// before that, or the collector has rejected any record of this run, it returns an [*UnackedError]. Without a server
-// there is nothing to wait for.
+// before that, or any record of this run was rejected by the collector or lost from the buffer file, it returns an
+// [*UnackedError]. Without a server there is nothing to wait for.
 func (p *Publisher) Flush(ctx context.Context) error {
 	if current := p.current(); current.closed.Load() && !p.needsRestart(current) {
 		return ErrClosed
@@ -50,7 +50,7 @@ func (p *Publisher) Flush(ctx context.Context) error {
 }
 
 func (p *Publisher) unackedError(left uint64, cause error) error {
-	err := &UnackedError{Records: left, Rejected: p.ring.RejectedCount()}
+	err := &UnackedError{Records: left, Rejected: p.ring.RejectedCount(), Lost: p.ring.LostCount()}
 	switch {
 	case left > 0:
 		err.cause = cause
@@ -63,7 +63,7 @@ func (p *Publisher) unackedError(left uint64, cause error) error {
 		} else if refusal != nil {
 			err.cause = refusal
 		}
-	case err.Rejected == 0:
+	case err.Rejected == 0 && err.Lost == 0:
 		return nil
 	}
 	return err
@@ -167,6 +167,9 @@ type UnackedError struct {
 	// Rejected is how many records of this run the collector has rejected permanently. The log has only their count;
 	// see also [Publisher.Stats].
 	Rejected uint64
+	// Lost is how many records of this run could not be sent, because another program truncated or damaged their buffer
+	// file. The log reports them as lost.
+	Lost uint64
 	// Kept is the buffer file that still holds the Records, for the next publisher that starts in
 	// its directory. Empty: they are in memory, and Close has written them to Config.Console.
 	Kept string
@@ -177,6 +180,9 @@ type UnackedError struct {
 
 func (e *UnackedError) Error() string {
 	s := fmt.Sprintf("deliver records: %d not acknowledged, %d rejected by the collector", e.Records, e.Rejected)
+	if e.Lost > 0 {
+		s += fmt.Sprintf(", %d lost from a damaged buffer file", e.Lost)
+	}
 	if e.Kept != "" {
 		s += ", kept in " + e.Kept
 	}

@@ -7,12 +7,13 @@ import (
 
 // Stats are a snapshot of a publisher's counters. They always add up:
 //
-//	Logged = Acked + Dropped + Buffered
+//	Logged = Acked + Dropped + Buffered + Lost
 type Stats struct {
 	Logged   uint64 // records that got a seq, including the publisher's own
 	Acked    uint64 // of those, acknowledged
 	Dropped  uint64 // dropped; see Drops for levels and reasons
 	Buffered uint64 // not acknowledged yet
+	Lost     uint64 // 0 unless another program has truncated or damaged the buffer file
 
 	Drops   []Drop
 	Refused uint64 // logged after Close; they have no seq, and went to Config.Console
@@ -42,6 +43,7 @@ func (p *Publisher) Stats() Stats {
 		Logged:     r.LastSeq,
 		Dropped:    r.TotalDropped(),
 		Buffered:   r.Pending,
+		Lost:       r.Lost,
 		Refused:    p.loggedAfterClose.Load(),
 		Resent:     p.sender.ResendCount.Load(),
 		BufferUsed: r.UsedBytes,
@@ -51,7 +53,7 @@ func (p *Publisher) Stats() Stats {
 	if p.ring.Info().UnlimitedBuffer {
 		s.BufferSize = Unlimited
 	}
-	s.Acked = s.Logged - s.Dropped - s.Buffered
+	s.Acked = s.Logged - s.Dropped - s.Buffered - s.Lost
 	for level, reasons := range r.Dropped {
 		for reason, n := range reasons {
 			if n > 0 {

@@ -48,7 +48,11 @@ func (r *PythonRelay) Flush(ctx context.Context, idleTimeout time.Duration) erro
 		return nil
 	}
 	n := r.backend.pub.Stats().Buffered
-	if unacked, ok := errors.AsType[*publisher.UnackedError](err); ok && unacked.Records > 0 && unacked.Kept == "" {
+	unacked, ok := errors.AsType[*publisher.UnackedError](err)
+	switch {
+	case ok && unacked.Records == 0: // rejected or lost, and so not buffered
+		return unacked
+	case ok && unacked.Kept == "":
 		return fmt.Errorf("%d records are not in the files yet; those that are only in memory are lost if the job ends now", n)
 	}
 	return StillBufferedError(n)
