@@ -80,6 +80,7 @@ package publisher
 // More of the front ends:
 //
 //	root.go                      the package-level log functions
+//	logrus_installed.go          tracking the installed logrus loggers, without keeping them alive
 //	logrus_format.go             making a logrus record after all hooks
 //	logrus_silence.go            silencing logrus's own output; making the record if our hook was removed
 //	stdlog.go                    recognising calls from package log, such as log.Fatal
