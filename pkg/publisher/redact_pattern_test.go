@@ -118,3 +118,22 @@ func TestRewrittenMessageDoesNotExposePair(t *testing.T) {
 		}
 	}
 }
+
+// The message goes first in these lines, and the rule's pattern matches a key.
+func TestRewrittenKeyDoesNotExposeValue(t *testing.T) {
+	keywords := regexp.MustCompile(`password|cookie`)
+	rule := func(groups []string, a slog.Attr) slog.Attr {
+		if a.Key == slog.MessageKey {
+			a.Value = slog.StringValue(keywords.ReplaceAllString(a.Value.String(), "[word]"))
+		}
+		return maskByKeyAndPattern(groups, a)
+	}
+	const first, masked = "authorization=Bearer TOKEN ", "authorization=*** "
+	checkRedactedText(t, rule, map[string]string{
+		first + "password=SECRET ok":               masked + "[word]=*** ok",
+		first + "cookie=SECRET ok":                 masked + "[word] ok",
+		first + "db.password=my password=mySECRET": masked + "db.[word]=*** [word]=***",
+		first + "has_password=no":                  masked + "has_[word]=no",
+		first + "card=1 tries=1":                   masked + "card=*** tries=1",
+	})
+}

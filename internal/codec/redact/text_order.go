@@ -20,23 +20,35 @@ func (f Func) applyToText(line string, fieldRule Func) string {
 		return edited
 	}
 	line = fieldRule.applyToFieldsIn(line, fieldRule.applyToQuotedPair)
-	edited = keyValuePattern.ReplaceAllStringFunc(f.applyToMessage(line), fieldRule.applyToUnquotedPair)
-	return fieldRule.pairReplacer(line).Replace(edited)
+	rewritten := f.applyToMessage(line)
+	edited = keyValuePattern.ReplaceAllStringFunc(rewritten, fieldRule.applyToUnquotedPair)
+	return fieldRule.pairReplacer(line, rewritten).Replace(edited)
 }
 
 // pairReplacer replaces the unquoted pairs of line by their text. It finds those that no longer parse as pairs, because
-// a rule has removed a line break or a closing quote before them.
-func (f Func) pairReplacer(line string) *strings.Replacer {
+// a rule has removed a line break or a closing quote before them. If the rewritten line lacks a pair, the rule may have
+// changed only its key, so that value is replaced under any key.
+func (f Func) pairReplacer(line, rewritten string) *strings.Replacer {
 	pairs := keyValuePattern.FindAllString(line, -1)
-	slices.SortFunc(pairs, func(a, b string) int { return len(b) - len(a) }) // one may begin with another
+	slices.SortFunc(pairs, func(a, b string) int { return len(valueOf(b)) - len(valueOf(a)) }) // one may begin with another
 	var replacements []string
 	for _, pair := range pairs {
-		_, value, _ := strings.Cut(pair, "=")
-		if replaced := f.applyToUnquotedPair(pair); value != "" && !strings.HasPrefix(replaced, pair) {
-			replacements = append(replacements, pair, replaced)
+		key, value, _ := strings.Cut(pair, "=")
+		replaced := f.applyToUnquotedPair(pair)
+		if value == "" || strings.HasPrefix(replaced, pair) {
+			continue
+		}
+		replacements = append(replacements, pair, replaced)
+		if strings.Count(rewritten, pair) < strings.Count(line, pair) {
+			replacements = append(replacements, "="+value, strings.TrimPrefix(replaced, key))
 		}
 	}
 	return strings.NewReplacer(replacements...)
+}
+
+func valueOf(pair string) string {
+	_, value, _ := strings.Cut(pair, "=")
+	return value
 }
 
 // applyToQuotedPair keeps the quotes, so that applyToUnquotedPair does not replace the value again.
@@ -59,8 +71,7 @@ func (f Func) applyToUnquotedPair(pair string) string {
 }
 
 func isQuoted(pair string) bool {
-	_, value, _ := strings.Cut(pair, "=")
-	rest, opened := strings.CutPrefix(value, `"`)
+	rest, opened := strings.CutPrefix(valueOf(pair), `"`)
 	return opened && strings.HasSuffix(rest, `"`)
 }
 
