@@ -44,6 +44,9 @@ func (s *sender) maxPayload() int {
 
 // send returns when every message is acknowledged. They are in flight together, so that one commit can cover them all.
 func (s *sender) send(ctx context.Context, round []natsMessage) error {
+	if err := ctx.Err(); err != nil {
+		return unacknowledged(err)
+	}
 	errs := make([]error, len(round))
 	var requests sync.WaitGroup
 	for i, m := range round {
@@ -51,14 +54,18 @@ func (s *sender) send(ctx context.Context, round []natsMessage) error {
 	}
 	requests.Wait()
 	err := cmp.Or(errs...)
-	failed := err != nil && ctx.Err() == nil
+	failed := err != nil && (ctx.Err() == nil || s.Stalled()) // during a stall, a sender may time out before we do
 	if s.failing.Swap(failed) != failed && failed {
 		s.Diagnostics.Warn("the OTLP input cannot deliver records; asking senders to retry", "error", err)
 	}
 	if err != nil {
-		return &refusal{http.StatusServiceUnavailable, "the records were not acknowledged: " + err.Error()}
+		return unacknowledged(err)
 	}
 	return nil
+}
+
+func unacknowledged(cause error) error {
+	return &refusal{http.StatusServiceUnavailable, "the records were not acknowledged: " + cause.Error()}
 }
 
 func (s *sender) request(ctx context.Context, m natsMessage) error {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/nats-io/nats.go"
@@ -76,4 +77,50 @@ func TestForeignRepliesAloneAreNoAcknowledgement(t *testing.T) {
 	if n := len(r.sender.link.inbox.Load().pending); n != 0 {
 		t.Errorf("got %d pending requests, want 0", n)
 	}
+}
+
+// A sender's timeout may be shorter than ackTimeout.
+func TestRetryOfAbandonedRequestIsRefusedOnlyDuringStall(t *testing.T) {
+	for _, stalled := range []bool{true, false} {
+		r := newRig(t)
+		r.stalled.Store(stalled)
+		round := []natsMessage{{identity: identity{app: "etl", worker: "w1"}, lines: []byte("{}\n")}}
+		ctx, abandon := context.WithCancel(testutil.Context(t))
+		var copies atomic.Int64
+		testutil.Value(r.nc.Subscribe("logs.>", func(m *nats.Msg) {
+			if copies.Add(1) == 1 {
+				abandon()
+			} else {
+				_ = m.Respond([]byte(`{"committed":1}`))
+			}
+		}))
+		testutil.Must(t, natsclient.Flush(r.nc))
+		if r.sender.send(ctx, round) == nil {
+			t.Fatal("a request succeeded without an acknowledgement")
+		}
+
+		r.stalled.Store(true)
+		err := r.sender.send(testutil.Context(t), round)
+		if sentAgain := copies.Load() > 1; sentAgain == stalled {
+			t.Errorf("abandoned with stalled=%v: the collector got %d copies, and the retry returned %v", stalled, copies.Load(), err)
+		}
+		r.stalled.Store(false)
+		testutil.Must(t, r.sender.send(testutil.Context(t), round))
+	}
+}
+
+// Only a message that is written ends some stalls, so the collector must get one.
+func TestUnsentRequestDoesNotBlockNextDuringStall(t *testing.T) {
+	r := newRig(t)
+	r.stalled.Store(true)
+	var answer atomic.Value
+	answer.Store(`{"committed":1}`)
+	r.replyWith(&answer)
+	round := []natsMessage{{identity: identity{app: "etl", worker: "w1"}, lines: []byte("{}\n")}}
+	ctx, abandon := context.WithCancel(testutil.Context(t))
+	abandon()
+	if r.sender.send(ctx, round) == nil {
+		t.Error("an abandoned request succeeded")
+	}
+	testutil.Must(t, r.sender.send(testutil.Context(t), round))
 }
