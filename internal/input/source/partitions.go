@@ -226,7 +226,9 @@ func (p *partitionSource) acquire(ctx context.Context) error {
 		}
 		if e.Owner != "" && e.Owner != p.stream.Name {
 			ownedErr = fmt.Errorf("partition %d still belongs to the log in %s: start that collector without it (LOGBRAID_PARTITIONS=none/%d retires it); "+
-				"if its directory is lost, start its replacement with LOGBRAID_STREAM=%s", n, e.LogLocation, e.PartitionCount, e.Owner)
+				"if its directory is lost, start its replacement with LOGBRAID_STREAM=%s; "+
+				"if that log has another LOGBRAID_PREFIX, set a LOGBRAID_STREAM other than %s for this one",
+				n, e.LogLocation, e.PartitionCount, e.Owner, streams.BaseName(e.Owner))
 			continue
 		}
 		if err := p.reportPreviousOwner(n, e); err != nil {
