@@ -1,6 +1,7 @@
 package embedded
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/page"
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -68,6 +70,7 @@ func (f *follower) catchUp(ctx context.Context) error {
 
 // natsConfig returns the same configuration that a worker gets.
 func (f *follower) natsConfig(name string) (natsconn.Config, error) {
+	name = cmp.Or(name, machine.HostName(), "localhost") // the publisher's default, which the token must match
 	token, err := f.auth.issue(name)
 	return natsconn.Config{
 		URL:       f.address,

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -58,6 +59,23 @@ func TestMastersShareALogDirectory(t *testing.T) {
 	finish(leader, 1)
 	log(successor, 4)
 	finish(successor, 7)
+}
+
+func TestStandbyDeliversPublisherWithoutName(t *testing.T) {
+	needs.Sockets(t)
+	cfg := testConfig(t.TempDir())
+	cfg.Share = true
+	start(t, cfg)
+	standby := start(t, cfg)
+	for name, want := range map[string]string{"": machine.HostName(), "w1": "w1"} {
+		p := testutil.Value(standby.Publisher(name))
+		p.Logger("job").Info("from " + want)
+		testutil.Must(t, p.Flush(testutil.Context(t)))
+		got, _ := find(readLog(t, cfg.Dir), func(e entry) bool { return e.Msg == "from "+want })
+		if got.Worker != want {
+			t.Errorf("Publisher(%q): got the record %+v, want one of the worker %q", name, got, want)
+		}
+	}
 }
 
 func init() { otherRoles["standby panics"] = roleStandbyPanics }
