@@ -48,7 +48,7 @@ type Config struct {
 	// Formats are custom formatters, selected by name with a handler URL's format option. A formatter is called by one
 	// goroutine at a time. Its output is written unchanged, with a newline added if it has none.
 	// The names "json" and "text" are reserved: such a formatter is not used, and Diagnostics gets a warning.
-	// If a formatter returns nothing, its handler skips the record.
+	// If a formatter returns nothing, its handler skips the record. It must not call runtime.Goexit, as t.Fatal does.
 	// If it fails or panics, the record is written as text, and the failure is reported as for a [UserHandler],
 	// unless the record is one of logbraid's own.
 	//
