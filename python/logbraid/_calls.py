@@ -13,6 +13,7 @@ import logging
 import operator
 import sys
 import threading
+from types import FunctionType
 from typing import Any, Callable
 
 from . import _console, _filter_failures, _filters, _frames, _listener, _listener_handlers, _masks, _pipe, _relay
@@ -72,12 +73,8 @@ def forget_last_error() -> None:
 
 
 def _is_original(method: object) -> bool:
-    """Report whether a method is logging's own.
-
-    A wrapper from wrapt passes for it, and so is bypassed. Calling it is not safe: an agent may bind getMessage to the
-    original record, and then a mask that runs on a copy hides nothing.
-    """
-    return getattr(method, "__globals__", None) is vars(logging)
+    """Report whether a method is logging's own. A wrapper from wrapt has its attributes, and even passes isinstance."""
+    return type(method) is FunctionType and getattr(method, "__globals__") is vars(logging)
 
 
 def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any], None]:
@@ -411,24 +408,28 @@ def _handle_patched(patched: Callable[[Any, Any], Any], of: logging.Handler, cal
             passed = patched(of, call.record)
     finally:
         _thread.emitting = outer
-    call.applied += of.filters if passed is True or passed is call.record else []
+    if getattr(of.filter, "__func__", None) is not _filter_patched:  # which has noted them
+        call.applied += of.filters if passed is True or passed is call.record else []
     return passed
 
 
 def _filter_patched(self: logging.Handler, record: logging.LogRecord) -> Any:
     """Handler.filter for a patched Handler.handle, which does not call _filter."""
     plain = super(logging.Handler, self).filter
-    if self.filters and _listener_handlers.has(self):
-        return _filter(self, record, _Call(record), plain)
+    call = _calls.get(id(record))
+    if self.filters and (call or _listener.active):
+        return _filter(self, record, call or _Call(record), plain)
     return plain(record)
 
 
 def _filter(of: logging.Handler, record: logging.LogRecord, call: _Call, method: _masks.Filter = None) -> Any:
     """Do what Handler.filter does, and note each filter. Those of handlers= also get the finished text.
 
-    method is what _filter_patched has replaced, for a handler of handlers=.
+    method is what _filter_patched has replaced.
     """
     each: _masks.Filter = method or of.filter
+    if getattr(each, "__func__", None) is _filter_patched:
+        each = super(logging.Handler, of).filter
     current = record
     try:
         if getattr(each, "__func__", None) is not logging.Filterer.filter:
@@ -436,7 +437,7 @@ def _filter(of: logging.Handler, record: logging.LogRecord, call: _Call, method:
             call.applied += of.filters if passed is True or passed is record else []
             return passed
         for each in of.filters:
-            if method or _listener.active and _masks.among(each, _listener_handlers.filters([])):
+            if _listener.active and _masks.among(each, _listener_handlers.filters([])):
                 result = _filters.run_watched(each, current, set())
             else:  # _filters.run would add a frame
                 result = each.filter(current) if hasattr(each, "filter") else each(current)

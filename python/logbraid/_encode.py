@@ -11,6 +11,7 @@ import os
 import re
 import sys
 import traceback
+from types import MethodType
 from typing import Any, Callable, Iterable
 
 from . import _signals
@@ -319,6 +320,20 @@ def _structured(record: logging.LogRecord, message: str) -> dict[str, object]:
     return {_key(key): value for key, value in members.items()} if isinstance(members, dict) else {}
 
 
+def without_methods(attributes: dict[str, Any]) -> dict[str, Any]:
+    """Return a record's attributes without a getMessage of its own and the methods that were saved beside it.
+
+    A monitoring agent such as New Relic's sets them. Their repr shows the message of the record they are bound to.
+    """
+    return {key: value for key, value in attributes.items() if key != "getMessage" and not _is_record_method(value)}
+
+
+def _is_record_method(value: object) -> bool:
+    """A wrapper around a method counts too. The type is checked first: an attribute would load a lazy object."""
+    is_method = type(value) is MethodType or hasattr(type(value), "__get__")
+    return is_method and isinstance(getattr(value, "__self__", None), logging.LogRecord)
+
+
 def encode(record: logging.LogRecord) -> bytes:
     """Encode a record. Arguments that do not fit their format are kept beside it."""
     fields = []
@@ -339,6 +354,8 @@ def encode(record: logging.LogRecord) -> bytes:
             fields += [f"{_quote(key)}:{_value(value)}" for key, value in members.items()
                        if key in NOT_EXTRA or key not in attributes]
     if len(attributes) != _BUILT_IN_COUNT or next(_reversed_keys(attributes)) != _LAST_BUILT_IN:
+        if "getMessage" in attributes:
+            attributes = without_methods(attributes)
         keys = list(attributes)  # in the order of their creation
         skip = _BUILT_IN_COUNT
         if len(keys) < skip or keys[skip - 1] != _LAST_BUILT_IN:

@@ -10,6 +10,7 @@ import traceback
 from typing import Any, Iterable
 
 from . import _filter_copy, _mark, _notice, _signals, _text
+from ._encode import without_methods
 
 Filter = Any  # an object with a filter method, or a function
 
@@ -37,8 +38,20 @@ class _Watched(logging.LogRecord):
 
 
 def copy_record(record: logging.LogRecord) -> logging.LogRecord:
+    """Return a copy whose message follows its own msg and args.
+
+    A getMessage that was set on the record goes on reading the original, so the copy does not get it. If that method
+    changes the message and does not only add to it, it may be a mask, and its result becomes the copy's message.
+    """
     new = object.__new__(type(record))
-    vars(new).update(vars(record))
+    attributes = vars(record)
+    if "getMessage" not in attributes:
+        vars(new).update(attributes)
+        return new
+    vars(new).update(without_methods(attributes))
+    shown = _text.message(record)
+    if _text.message(new) not in shown:
+        _text.set_message(new, shown)
     return new
 
 

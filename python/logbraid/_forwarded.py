@@ -13,7 +13,7 @@ import math
 from typing import Any
 
 from . import _signals, _text
-from ._encode import BUILT_IN, fields_object, safe_str, whole_value
+from ._encode import BUILT_IN, fields_object, safe_str, whole_value, without_methods
 
 VERSION_2 = "lines2"  # ends the address of a main process that reads both versions
 NO_PATH = "(unknown file)"  # for a record factory, as in logging; os.path.relpath refuses an empty path
@@ -24,6 +24,8 @@ _PLAIN = frozenset([str, int, bool, type(None)])
 def encode(record: logging.LogRecord, address: str) -> bytes:
     """Encode a record for the main process at an address, as a QueueHandler would prepare it."""
     attributes = record.__dict__.copy()
+    if "getMessage" in attributes:
+        attributes = without_methods(attributes)
     attributes["args"] = attributes["exc_info"] = None
     attributes["msg"] = _text.message(record)
     if record.exc_info:
