@@ -164,7 +164,7 @@ def _level_number(level: int | str) -> int:
 def _set_levels(levels: dict[str, int]) -> None:
     global _level_given
     for name, level in levels.items():
-        _early_loggers.get(name, inherited=False).setLevel(level)
+        _early_loggers.get(name).setLevel(level)
     if "" in levels:
         _level_given = True
         _unlogged.watch_level(0)

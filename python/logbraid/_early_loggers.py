@@ -20,10 +20,9 @@ class _Defaults(NamedTuple):
 
 
 _unclaimed: dict[str, _Defaults] = {}
-_inherited: set[str] = set()  # those that exist only because the parent process has them
 
 
-def get(name: str = "", *, inherited: bool = True) -> logging.Logger:
+def get(name: str = "") -> logging.Logger:
     """Like getLogger, but the program's first getLogger of that name still decides the class."""
     manager = logging.root.manager
     with _registry_lock():
@@ -32,8 +31,6 @@ def get(name: str = "", *, inherited: bool = True) -> logging.Logger:
             return known
         logger = logging.getLogger(name)
         _unclaimed[name] = _Defaults(logger.handlers[:], logger.propagate)
-        if inherited:
-            _inherited.add(name)
         vars(manager).setdefault("getLogger", _claim)
         return logger
 
@@ -59,10 +56,8 @@ def _claim(name: str) -> logging.Logger:
     with _registry_lock():
         logger = type(manager).getLogger(manager, name)
         defaults = _unclaimed.pop(name, None)
-        if name in _inherited:
-            _inherited.remove(name)
-            logger.disabled = False  # dictConfig and fileConfig disable the loggers that exist already
         if defaults:
+            logger.disabled = False  # dictConfig and fileConfig disable the loggers that exist already
             _change_class(logger, manager.loggerClass or logging.getLoggerClass(), defaults)
         return logger
 
@@ -80,7 +75,6 @@ def _change_class(logger: logging.Logger, kind: type[logging.Logger], defaults: 
         kind.__init__(logger, logger.name)
     finally:
         logger.parent = early["parent"]
-        logger.disabled = logger.disabled or early["disabled"]
         if early["propagate"] != defaults.propagate:
             logger.propagate = early["propagate"]
         logger.handlers += [each for each in early["handlers"] if each not in defaults.handlers + logger.handlers]

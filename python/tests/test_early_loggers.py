@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import logging
+import logging.config
 from typing import Any
 
 import logbraid
@@ -65,9 +66,8 @@ def test_configuration_is_kept() -> None:
     early: Any = logging.root.manager.loggerDict["lib"]
     early.addHandler(own)
     early.propagate = False
-    early.disabled = True
     assert get_as(Library) is early
-    assert (early.handlers, early.propagate, early.disabled, early.parent) == ([own], False, True, logging.root)
+    assert (early.handlers, early.propagate, early.parent) == ([own], False, logging.root)
 
 
 def test_provisional_class_leaves_no_handler() -> None:
@@ -110,3 +110,13 @@ def test_dict_config_in_a_child_disables_only_the_loggers_that_it_has_asked_for(
             multiprocessing.get_context("spawn").Process(target=work).start()
     """
     assert script(source, "set up").stdout == script(source).stdout == "level\nfilter\n"
+
+
+def test_dict_config_spares_a_logger_that_only_the_level_argument_has_named(logged: list[Any]) -> None:
+    logging.getLogger("before")
+    logbraid.setup_logging([("before", "DEBUG"), ("between", "DEBUG"), ("after", "DEBUG")])
+    logging.getLogger("between")
+    logging.config.dictConfig({"version": 1})
+    for name in "before", "between", "after":
+        logging.getLogger(name).debug(name)
+    assert [each["msg"] for each in logged] == ["after"]
