@@ -120,6 +120,7 @@ func TestOpenLeftoverRespectsLease(t *testing.T) {
 		r := createIn(t, dir)
 		r.info.Machine, r.info.mount = c.machine, deviceOf(dir)+c.mount
 		header, _ := r.info.encodeHeader()
+		copy(r.header, header)
 		copy(r.mem, header)
 		if c.sealed {
 			r.Seal()

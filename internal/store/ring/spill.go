@@ -32,30 +32,35 @@ func (r *Ring) accessOrSpill(f func()) error {
 	}
 	fault := catchFault(f)
 	for fault != nil {
-		if err := r.spillNextLocked(fault); err != nil {
+		spilled, err := r.spillNextLocked()
+		if err != nil {
 			return err
 		}
 		r.spillErr = fault
+		// Retry even if nothing was left to spill: a log call may have done that while f had released mu.
 		fault = catchFault(func() {
 			r.checkHeaderLocked()
 			f()
 		})
+		if !spilled {
+			return fault
+		}
 	}
 	return nil
 }
 
-// spillNextLocked moves one more part of the ring from its file to memory. It returns fault if none is left.
-func (r *Ring) spillNextLocked(fault error) error {
+// spillNextLocked moves one more part of the ring from its file to memory. It reports false if none is left.
+func (r *Ring) spillNextLocked() (spilled bool, err error) {
 	switch {
 	case r.newestSegment().isMapped():
-		return r.spillAndValidateLocked(r.newestSegment())
+		return true, r.spillAndValidateLocked(r.newestSegment())
 	case !r.headerSpilled:
 		r.spillHeaderLocked()
-		return nil
+		return true, nil
 	case r.segment.isMapped():
-		return r.spillAndValidateLocked(r.segment)
+		return true, r.spillAndValidateLocked(r.segment)
 	}
-	return fault
+	return false, nil
 }
 
 func catchFault(f func()) (err error) {

@@ -1,6 +1,9 @@
 package ring
 
-import "errors"
+import (
+	"bytes"
+	"errors"
+)
 
 // Another program may truncate a ring's file, as "find logs -type f -exec truncate -s 0 {} +" does. Access to the missing
 // pages then faults, or reads zeros once a log call has extended the file again. Either way the ring spills (spill.go) with
@@ -19,7 +22,7 @@ func (r *Ring) spillIfTruncated() {
 }
 
 func (r *Ring) checkHeaderLocked() {
-	if r.mappedCounters != nil && [len(magic)]byte(r.headerSegment.mappedMem) != magic {
+	if r.mappedCounters != nil && !bytes.HasPrefix(r.headerSegment.mappedMem, r.header) {
 		panic(filePanic{errTruncated})
 	}
 }
@@ -33,9 +36,9 @@ func (s *segment) checkedSlotOf(ordinal uint64) slot {
 	return entry
 }
 
-// checkLines checks that neither end of the lines was cut off.
+// checkLines checks for zeros, which no encoded record contains.
 func checkLines(lines []byte) {
-	if lines[0] == 0 || lines[len(lines)-1] == 0 {
+	if bytes.IndexByte(lines, 0) >= 0 {
 		panic(filePanic{errTruncated})
 	}
 }
@@ -53,4 +56,19 @@ func (r *Ring) spillAndValidateLocked(s *segment) error {
 	}
 	s.end = end
 	return nil
+}
+
+// LostHeldCount returns how many of the records that are not released yet are missing from the files. Only those of a batch
+// in flight can still arrive.
+func (r *Ring) LostHeldCount() (n uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for s, held := range r.segmentsLocked {
+		for ordinal := range s.damagedOrdinals {
+			if ordinal >= held.from {
+				n++
+			}
+		}
+	}
+	return n
 }

@@ -119,6 +119,53 @@ func TestPartialTruncationKeepsIntactRecords(t *testing.T) {
 	}
 }
 
+func TestHoleInBatchIsNotSent(t *testing.T) {
+	r, b := createTruncatable(t, 1<<20, false), body(record.Info, 1000, "m")
+	want := line(b, mustAppend(t, r, b))
+	for range 10 {
+		mustAppend(t, r, b)
+	}
+	truncateFiles(t, r, int64(r.layout.dataOffset())+int64(len(want)))
+	long := body(record.Info, 8*pageSize, "extends the file")
+	mustAppend(t, r, long)
+	if got, _, _ := r.PeekBatch(1<<20, 100); !bytes.Equal(got, want) || r.LostHeldCount() != 10 {
+		t.Errorf("the batch has %d bytes, and %d records are lost; want %d and 10", len(got), r.LostHeldCount(), len(want))
+	}
+}
+
+func TestPartOfHeaderIsRewritten(t *testing.T) {
+	for _, size := range []int64{100, staticHeaderSize + 8, pageSize} {
+		r, b := createTruncatable(t, 1<<20, false), body(record.Info, 0, "m")
+		truncateFiles(t, r, size)
+		want := line(b, mustAppend(t, r, b))
+		mustMaintain(t, r)
+		if got := releaseBatches(t, reopen(t, r), 100); !bytes.Equal(got, want) {
+			t.Errorf("cut at %d: a drainer sends %q, want %q", size, got, want)
+		}
+	}
+}
+
+// The sender faults outside the lock, and a log call spills everything before the sender has it again.
+func TestAccessIsRetriedAfterConcurrentSpill(t *testing.T) {
+	r := createTruncatable(t, 1<<20, false)
+	truncateFiles(t, r, 0)
+	calls := 0
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	err := r.accessOrSpill(func() {
+		calls++
+		if calls == 1 {
+			r.mu.Unlock()
+			defer r.mu.Lock()
+			mustAppend(t, r, body(record.Info, 0, "m"))
+			panic(filePanic{errTruncated})
+		}
+	})
+	if err != nil || calls != 2 {
+		t.Errorf("got %v after %d calls, want nil after 2", err, calls)
+	}
+}
+
 // Each record is sent unaltered and in order, or counted as lost. Only one that was held at a truncation may be lost.
 func TestRandomTruncationsLoseOnlyHeldRecords(t *testing.T) {
 	type heldLine struct {

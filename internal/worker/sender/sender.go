@@ -116,13 +116,13 @@ func (s *Sender) Send(stop <-chan struct{}) (bool, error) {
 func (s *Sender) nextBatch() (out *batchMessage, tries int) {
 	limit := s.link.batchLimit(s.MaxBatch)
 	lines, b, ok := s.ring.PeekBatch(s.window.limit(limit), math.MaxInt)
+	tries = maxRejections
+	if ok && b.First <= s.sendSinglyUpTo {
+		lines, b, ok = s.ring.PeekBatch(limit, 1)
+		tries = 1
+	}
 	if !ok {
 		return nil, 0
-	}
-	tries = maxRejections
-	if b.First <= s.sendSinglyUpTo {
-		lines, b, _ = s.ring.PeekBatch(limit, 1)
-		tries = 1
 	}
 	if s.refusal.Load() != nil {
 		tries = 1
