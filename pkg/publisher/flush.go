@@ -53,9 +53,12 @@ func (p *Publisher) unackedError(left uint64, cause error) error {
 	err := &UnackedError{Records: left, Rejected: p.ring.RejectedCount(), Lost: p.ring.LostCount()}
 	switch {
 	case left > 0:
+		lost := min(left, p.ring.LostHeldCount())
+		err.Records -= lost
+		err.Lost += lost
 		err.cause = cause
 		err.connectionErr = p.connectionError()
-		if p.ring.Durable() {
+		if err.Records > 0 && p.ring.Durable() {
 			err.Kept = p.ring.Path()
 		}
 		if refusal := p.sender.Refusal(); refusal != nil && cause != nil {

@@ -3,6 +3,7 @@
 package publisher_test
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"os"
@@ -10,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
@@ -62,5 +64,27 @@ func TestTruncatedBufferLosesOnlyUnsentRecords(t *testing.T) {
 			t.Errorf("with %d lost records, the diagnostics are %q", unsent, diagnostics.String())
 		}
 		checkNoFiles(t, cfg.BufferDir)
+	}
+}
+
+func TestCloseDoesNotCallTruncatedRecordsKept(t *testing.T) {
+	if testutil.Race {
+		t.Skip("a fault in an atomic store is fatal under the race detector")
+	}
+	cfg := config(startServer(t)) // without a collector
+	cfg.BufferDir = t.TempDir()
+	p := open(t, cfg)
+	for range 5 {
+		p.Logger("").Info("lost")
+	}
+	testutil.Must(t, os.Truncate(filepath.Join(cfg.BufferDir, ring.FileName(p.Identity())), 0))
+	p.Logger("").Info("kept")
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
+	defer cancel()
+	_ = p.Close(ctx)
+	<-p.Finished()
+	err := p.Close(testutil.Context(t))
+	if unacked, ok := errors.AsType[*publisher.UnackedError](err); !ok || unacked.Records != 1 || unacked.Lost != 5 || unacked.Kept == "" {
+		t.Errorf("Close returned %v, want 1 record kept and 5 lost", err)
 	}
 }

@@ -51,7 +51,7 @@ func (r *PythonRelay) Flush(ctx context.Context, idleTimeout time.Duration) erro
 	unacked, ok := errors.AsType[*publisher.UnackedError](err)
 	switch {
 	case ok && unacked.Records == 0: // rejected or lost, and so not buffered
-		return unacked
+		return err
 	case ok && unacked.Kept == "":
 		return fmt.Errorf("%d records are not in the files yet; those that are only in memory are lost if the job ends now", n)
 	}
