@@ -134,6 +134,8 @@ func TestRewrittenKeyDoesNotExposeValue(t *testing.T) {
 		first + "cookie=SECRET ok":                 masked + "[word] ok",
 		first + "db.password=my password=mySECRET": masked + "db.[word]=*** [word]=***",
 		first + "has_password=no":                  masked + "has_[word]=no",
+		first + "password=12 rows=1234 id=12":      masked + "[word]=*** rows=1234 id=12",
+		first + "cookie=12 rows=1234":              masked + "[word] rows=1234",
 		first + "card=1 tries=1":                   masked + "card=*** tries=1",
 	})
 }

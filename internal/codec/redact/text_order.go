@@ -26,11 +26,11 @@ func (f Func) applyToText(line string, fieldRule Func) string {
 }
 
 // pairReplacer replaces the unquoted pairs of line by their text. It finds those that no longer parse as pairs, because
-// a rule has removed a line break or a closing quote before them. If the rewritten line lacks a pair, the rule may have
-// changed only its key, so that value is replaced under any key.
+// a rule has removed a line break or a closing quote before them, and those whose key it has changed.
 func (f Func) pairReplacer(line, rewritten string) *strings.Replacer {
 	pairs := keyValuePattern.FindAllString(line, -1)
 	slices.SortFunc(pairs, func(a, b string) int { return len(valueOf(b)) - len(valueOf(a)) }) // one may begin with another
+	newWords := wordsAdded(line, rewritten)
 	var replacements []string
 	for _, pair := range pairs {
 		key, value, _ := strings.Cut(pair, "=")
@@ -39,11 +39,22 @@ func (f Func) pairReplacer(line, rewritten string) *strings.Replacer {
 			continue
 		}
 		replacements = append(replacements, pair, replaced)
-		if strings.Count(rewritten, pair) < strings.Count(line, pair) {
-			replacements = append(replacements, "="+value, strings.TrimPrefix(replaced, key))
+		for _, word := range newWords {
+			if newKey, _, found := strings.Cut(word, "="+value); found && !strings.HasSuffix(newKey, key) {
+				replacements = append(replacements, newKey+"="+value, newKey+strings.TrimPrefix(replaced, key))
+			}
 		}
 	}
 	return strings.NewReplacer(replacements...)
+}
+
+// wordsAdded returns the words of rewritten that line lacks.
+func wordsAdded(line, rewritten string) []string {
+	known := map[string]bool{}
+	for word := range strings.FieldsSeq(line) {
+		known[word] = true
+	}
+	return slices.DeleteFunc(strings.Fields(rewritten), func(word string) bool { return known[word] })
 }
 
 func valueOf(pair string) string {
