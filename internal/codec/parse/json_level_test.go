@@ -32,6 +32,7 @@ func TestCapitalizedFieldKeepsMessageAndTime(t *testing.T) {
 		{`{"Message":"x","level":"error","message":"lost","time":` + own + `}`, "Message", `"x"`},
 		{`{"Time":` + own + `,"level":"error","msg":"lost","time":"3 ms"}`, "fields.time", `"3 ms"`},
 		{`{"Time":` + own + `,"Level":"Error","Message":"lost","message":"x"}`, "message", `"x"`},
+		{`{"Time":` + own + `,"Level":"ERROR","Msg":"lost","level":"debug","msg":"x"}`, "fields.msg", `"x"`},
 		{`{"level":"error","Time":` + own + `,"msg":"lost","Msg":"x"}`, "Msg", `"x"`},
 	} {
 		for way, r := range parseEachWay(t, c.line) {

@@ -1,6 +1,7 @@
 package parse
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
@@ -62,13 +63,18 @@ func (o *object) preferLibraryKeys(raw []byte) {
 
 // preferLowercaseKeys chooses a logger's own level, time and msg over earlier fields such as "Level", "Time" and "Msg". logrus sorts
 // its keys, which puts capitals first. It applies only if the logger's keys are in lower case, which its level shows.
+// In a line with unsorted keys, it only replaces a level that has no level's name.
 func (o *object) preferLowercaseKeys(raw []byte) {
 	hasRivals := o.candidateCounts[slotLevel] > 1 || o.candidateCounts[slotTime] > 1 || o.candidateCounts[slotMsg] > 1
 	if !hasRivals || o.keys != nil {
 		return
 	}
 	var lowercase [len(jsonKeys)][]byte
+	var previous []byte
+	sorted := true
 	jsonline.ScanObject(raw, func(key, value []byte) {
+		sorted = sorted && bytes.Compare(previous, key) <= 0
+		previous = key
 		if i := keyIndex(key); i >= 0 && lowercase[i] == nil && string(key) == jsonKeys[i].key {
 			lowercase[i] = value
 		}
@@ -76,6 +82,12 @@ func (o *object) preferLowercaseKeys(raw []byte) {
 	isLevelName := func(v []byte) bool { return v != nil && levelByWord(jsonline.Unquote(v)) != 0 }
 	level, msg := keyIndexBySlot[slotLevel], keyIndexBySlot[slotMsg]
 	if !isLevelName(lowercase[level]) {
+		return
+	}
+	if !sorted {
+		if !isLevelName(o.values[level]) {
+			o.values[level] = lowercase[level]
+		}
 		return
 	}
 	levelIsFirst := &o.values[level][0] == &lowercase[level][0]
