@@ -402,7 +402,7 @@ def _handle_patched(patched: Callable[[Any, Any], Any], of: logging.Handler, cal
     try:
         _thread.emitting = call.record
         if _relay.WRAPPER and _console.is_console(of):
-            _console.allow_muting(_console.stream_of(of))
+            _console.allow_muting()
             passed = _console.call_muted(str(call.record.msg), patched, of, call.record)
         else:
             passed = patched(of, call.record)

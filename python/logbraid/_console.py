@@ -66,17 +66,14 @@ class ShowWarning:
                 thread.muted = outer
 
 
-def allow_muting(other: Any = None) -> None:
-    """Intercept writes to the standard streams under a wrapper, and to other. Libraries hold the stream objects."""
+def allow_muting() -> None:
+    """Intercept writes to the standard streams under a wrapper. Libraries hold the stream objects."""
     global muting
     if not muting and _relay.WRAPPER:
         for stream in sys.__stdout__, sys.__stderr__:
             if isinstance(stream, io.TextIOWrapper):
                 vars(stream)["write"] = _MutableWrite(stream)
     muting = True
-    if other is not sys.__stdout__ and other is not sys.__stderr__ and _fd(other):
-        if not isinstance(other.write, _MutableWrite):
-            vars(other)["write"] = _MutableWrite(other)
 
 
 class _MutableWrite:
@@ -225,10 +222,7 @@ def emit(handler: logging.Handler, record: logging.LogRecord) -> None:
         finally:
             vars(handler)["stream"] = stream
     elif hasattr(handler, "stream"):  # a property, as of logging.lastResort
-        if getattr(handler.emit, "__func__", None) is logging.StreamHandler.emit:  # muting would hide handleError too
-            return logging.StreamHandler.emit(_With(handler, stand_in), record)  # type: ignore[arg-type]
-        allow_muting(stream)
-        call_muted(str(record.msg), handler.emit, record)
+        logging.StreamHandler.emit(_With(handler, stand_in), record)  # type: ignore[arg-type]
     else:
         with getattr(handler, "console").capture() as captured:
             handler.emit(record)
