@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import logging
 import traceback
-from types import MethodType
 from typing import Any, Iterable
 
 from . import _filter_copy, _mark, _notice, _signals, _text
@@ -67,19 +66,10 @@ def missing(filters: Iterable[Filter], present: list[Filter]) -> list[Filter]:
 
 def equal(a: Filter, b: Filter) -> bool:
     try:
-        if type(a) is MethodType and type(b) is MethodType:
-            return a.__func__ is b.__func__ and _same_state(a.__self__, b.__self__)
         return a is b or type(a) is type(b) and hasattr(a, "filter") and bool(vars(a) == vars(b))
     except Exception as error:
         _signals.reraise(error)
         return False
-
-
-def _same_state(a: Any, b: Any) -> bool:
-    """Compare two objects by their attributes, unless slots or a built-in base such as set can hold more."""
-    kind: Any = type(a)
-    is_plain = kind.__new__ is object.__new__ and not hasattr(kind, "__slots__")
-    return a is b or is_plain and kind is type(b) and bool(vars(a) == vars(b))
 
 
 def has_raised(error: BaseException) -> bool:
