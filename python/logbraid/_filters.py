@@ -5,9 +5,10 @@ form, so one that reads the text gets both, unless it has the mark. The second c
 """
 from __future__ import annotations
 
+import functools
 import logging
 import traceback
-from typing import Any, Iterable
+from typing import Any, Callable, Iterable
 
 from . import _filter_copy, _mark, _notice, _signals, _text
 from ._encode import without_methods
@@ -38,21 +39,24 @@ class _Watched(logging.LogRecord):
 
 
 def copy_record(record: logging.LogRecord) -> logging.LogRecord:
-    """Return a copy whose message follows its own msg and args.
-
-    A getMessage that was set on the record goes on reading the original, so the copy does not get it. If that method
-    changes the message and does not only add to it, it may be a mask, and its result becomes the copy's message.
-    """
+    """Return a copy whose message follows its own msg and args."""
     new = object.__new__(type(record))
     attributes = vars(record)
-    if "getMessage" not in attributes:
-        vars(new).update(attributes)
-        return new
-    vars(new).update(without_methods(attributes))
-    shown = _text.message(record)
-    if _text.message(new) not in shown:
-        _text.set_message(new, shown)
+    if "getMessage" in attributes:
+        get_message = functools.partial(_message_of_copy, new, record, attributes["getMessage"])
+        attributes = dict(without_methods(attributes), getMessage=get_message)
+    vars(new).update(attributes)
     return new
+
+
+def _message_of_copy(copy: logging.LogRecord, original: logging.LogRecord, get_message: Callable[[], str]) -> str:
+    """Run a getMessage that was set on a record, as by an agent or a mask, for a copy. It reads the original."""
+    own = {"msg": original.msg, "args": original.args}
+    try:
+        vars(original).update(msg=copy.msg, args=copy.args)
+        return get_message()
+    finally:
+        vars(original).update(own)
 
 
 def run(each: Filter, record: logging.LogRecord) -> Any:

@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import copy
 import io
+import itertools
 import json
 import logging
 import types
@@ -113,7 +114,8 @@ def test_mask_applies_under_a_decorating_agent(logged: list[Any], wrap: Any, age
     console_with(mask, level=logging.ERROR)
     unmasked = console_with()
     logging.info(*call, extra={"user": "ann"})
-    assert [(each["msg"], each["fields"]) for each in logged] == [("password ***", {"user": "ann"})]
+    added = " linked" * (2 if mask is mask_text else 1)  # as in a handler with that mask
+    assert [(each["msg"], each["fields"]) for each in logged] == [("password ***" + added, {"user": "ann"})]
     assert unmasked.getvalue() == "password hunter2 linked\n"
 
 
@@ -148,6 +150,38 @@ def test_mask_that_replaces_get_message_still_applies(logged: list[Any]) -> None
     console_with(mask_msg, level=logging.ERROR)
     logging.info("%s and hunter2, 100%%", "t0ken")
     assert [each["msg"] for each in logged] == ["### and ***, 100%"]
+
+
+def test_mask_applies_to_arguments_whose_text_changes(logged: list[Any]) -> None:
+    class Clock:
+        ticks = itertools.count()
+
+        def __str__(self) -> str:
+            return str(next(self.ticks))
+
+    logging.Logger.callHandlers = Proxy(logging.Logger.callHandlers, decorating(Proxy))
+    logbraid.setup_logging()
+    console_with(mask_args, level=logging.ERROR)
+    logging.info("password %s at %s", "hunter2", Clock())
+    assert [each["msg"] for each in logged] == ["password *** at *** linked"]
+
+
+def test_mask_in_get_message_covers_what_a_filter_adds(logged: list[Any]) -> None:
+    def masking(plain: Any, instance: object, record: Any) -> Any:
+        get_message = record.getMessage
+        record.getMessage = lambda: get_message().replace("hunter2", "***")
+        return plain(instance, record)
+
+    def add_url(record: Any) -> bool:
+        record.msg += " ?token=hunter2"
+        return True
+
+    logging.Logger.callHandlers = Proxy(logging.Logger.callHandlers, masking)
+    logbraid.setup_logging()
+    console_with(add_url, level=logging.ERROR)
+    console = console_with()
+    logging.info("row")
+    assert (console.getvalue(), [each["msg"] for each in logged]) == ("row\n", ["row ?token=***"])
 
 
 def test_decorated_record_of_a_child_can_be_formatted() -> None:
