@@ -18,7 +18,7 @@ from typing import Any, Callable
 
 from . import _console, _filter_failures, _filters, _frames, _listener, _listener_handlers, _masks, _pipe, _relay
 from . import _mark, _signals, _unlogged
-from ._encode import SENT, encode
+from ._encode import SENT, encode, safe_str
 from ._handler import Handler, chain, handler, wraps_ours
 
 last_error = 0  # the id of the exception that was logged last
@@ -403,7 +403,7 @@ def _handle_patched(patched: Callable[[Any, Any], Any], of: logging.Handler, cal
         _thread.emitting = call.record
         if _relay.WRAPPER and _console.is_console(of):
             _console.allow_muting()
-            passed = _console.call_muted(str(call.record.msg), patched, of, call.record)
+            passed = _console.call_muted(safe_str(call.record.msg), patched, of, call.record)
         else:
             passed = patched(of, call.record)
     finally:

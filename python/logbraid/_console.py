@@ -10,6 +10,7 @@ import threading
 from typing import Any, Callable, TypeVar
 
 from . import _locks, _pipe, _relay, _signals
+from ._encode import safe_str
 
 if sys.platform == "win32":
     from . import _windows
@@ -211,7 +212,7 @@ def emit(handler: logging.Handler, record: logging.LogRecord) -> None:
     stream = stream_of(handler)
     if _logged(_behind_colorama(stream)):
         allow_muting()
-        return call_muted(str(record.msg), handler.emit, record)
+        return call_muted(safe_str(record.msg), handler.emit, record)
     if stream is None or not _logged(stream):
         return handler.emit(record)
     stand_in = _Unlogged(stream)

@@ -28,3 +28,30 @@ def test_colorama_console_is_shown_and_not_logged(script, console):
     """)
     assert done.stderr == "printed\n"
     assert done.stdout.startswith("1 ") and done.stdout.endswith(" order failed\n")
+
+
+@pytest.mark.parametrize("console", [
+    "colorama.init()",
+    "plain = logging.Handler.handle; logging.Handler.handle = lambda *args: plain(*args)",
+])
+def test_unprintable_message_does_not_end_the_program(script, console):
+    pytest.importorskip("colorama")
+    done = script(f"""
+        import colorama, logbraid, logging
+        from logbraid import _pipe, _relay
+
+        class Unprintable:
+            def __str__(self):
+                raise ValueError
+
+        {console}
+        logging.basicConfig()
+        logbraid.setup_logging(keep_handlers=True)
+        records = []
+        _relay.WRAPPER = "wrapper"
+        _pipe.wrapped = _pipe.wants_relay = lambda: True
+        _pipe.send = lambda data, kind, pid=None: records.append(data) or True
+        logging.error(Unprintable())
+        print(b"".join(records).decode())
+    """)
+    assert "<unprintable Unprintable>" in done.stdout
