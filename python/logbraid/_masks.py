@@ -239,7 +239,6 @@ def pack(own: logging.Handler, listener: list[logging.Handler]) -> Packed:
 def unpack(packed: Packed, own: logging.Handler) -> None:
     """Install the parent's filters, and warn of each that neither came along nor was made here again."""
     made_here = [each for _, _, each in _all(own, [])]
-    sizes: dict[int, int] = {}  # by the id of a list of filters: how many the child had in it
     for place, name, description, pickles in packed:
         logger = logging.root if place == LISTENER or name in ("", "root") else _early_loggers.get(name)
         for data in pickles:
@@ -251,9 +250,7 @@ def unpack(packed: Packed, own: logging.Handler) -> None:
                 _mark.copy_to_equal(each, other)
             filters = {OWN: own.filters, LISTENER: of_listener, LOGGER: logger.filters}.get(place)
             filters = detached.setdefault(name, []) if filters is None else filters
-            # A mask must run again if another filter has followed it, since that one may add a secret.
-            own_count = sizes.setdefault(id(filters), len(filters))
-            filters += missing([each], filters[:own_count] + filters[-1:])
+            filters += missing([each], filters)
             if place == LISTENER:
                 _note_level(each, int(name) if name else sys.maxsize)  # 0.8.0 sends no level
             break
