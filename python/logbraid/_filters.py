@@ -59,6 +59,15 @@ def _message_of_copy(copy: logging.LogRecord, original: logging.LogRecord, get_m
         vars(original).update(own)
 
 
+def _set_attributes(record: logging.LogRecord, attributes: dict[str, Any]) -> None:
+    """Give a record the attributes of a copy. It keeps a getMessage of its own: the copy's goes on reading the copy."""
+    own = vars(record)
+    if "getMessage" in own:
+        methods = own.keys() - without_methods(own).keys()
+        attributes = {**attributes, **{name: own[name] for name in methods}}
+    record.__dict__ = attributes
+
+
 def run(each: Filter, record: logging.LogRecord) -> Any:
     return each.filter(record) if hasattr(each, "filter") else each(record)
 
@@ -101,7 +110,7 @@ def run_watched(each: Filter, record: logging.LogRecord, read: set[str], both: b
             raise
         try:
             passed = _run_instead(each, before)
-            record.__dict__ = before.__dict__
+            _set_attributes(record, vars(before))
             return passed
         except Exception as again:
             _signals.reraise(again)
@@ -138,7 +147,7 @@ def _run_instead(each: Filter, record: logging.LogRecord) -> bool:
     passed, finished = _run_finished(each, record, text.joined())
     masked = text.split(_text.message(finished))
     parts = {name: getattr(record, name) for name in _PARTS}
-    record.__dict__ = {**vars(finished), **parts}
+    _set_attributes(record, {**vars(finished), **parts})
     record.message = masked.message
     if masked.message != text.message:
         _text.set_message(record, masked.message)

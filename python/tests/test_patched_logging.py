@@ -184,6 +184,21 @@ def test_mask_in_get_message_covers_what_a_filter_adds(logged: list[Any]) -> Non
     assert (console.getvalue(), [each["msg"] for each in logged]) == ("row\n", ["row ?token=***"])
 
 
+@pytest.mark.parametrize("filters", [[mask_text], [lambda record: "healthz" not in record.message, mask_text]])
+def test_record_keeps_its_methods_after_a_filter_for_the_finished_text(logged: list[Any], filters: list[Any]) -> None:
+    def around(plain: Any, instance: object, record: Any) -> Any:
+        record._plain = record.getMessage
+        record.getMessage = lambda: record._plain().replace("t0ken", "###")
+        return plain(instance, record)
+
+    logging.Logger.callHandlers = Proxy(logging.Logger.callHandlers, around)
+    console = logging.StreamHandler(io.StringIO())
+    console.filters += filters
+    logbraid.setup_logging(handlers=[console])
+    logging.info("%s and %s", "t0ken", "hunter2")
+    assert (console.stream.getvalue(), [each["msg"] for each in logged]) == ("### and ***\n", ["### and ***"])
+
+
 def test_decorated_record_of_a_child_can_be_formatted() -> None:
     record = logging.makeLogRecord({"msg": "row %d", "args": (7,)})
     decorating(Proxy)(lambda *_: None, None, record)
