@@ -139,3 +139,19 @@ func TestRewrittenKeyDoesNotExposeValue(t *testing.T) {
 		first + "card=1 tries=1":                   masked + "card=*** tries=1",
 	})
 }
+
+func TestRewrittenKeyDoesNotExposeValueInTheSameWord(t *testing.T) {
+	for pattern, want := range map[string]string{
+		"cookie":          `authorization=*** sent|password=*** ok`, // without the tab, the value ends at the space
+		"cookie|password": `authorization=*** sent|[word]=***|[word] ok`,
+	} {
+		keywords := regexp.MustCompile(pattern)
+		rule := func(groups []string, a slog.Attr) slog.Attr {
+			if a.Key == slog.MessageKey {
+				a.Value = slog.StringValue(strings.ReplaceAll(keywords.ReplaceAllString(a.Value.String(), "[word]"), "\t", "|"))
+			}
+			return maskByKeyAndPattern(groups, a)
+		}
+		checkRedactedText(t, rule, map[string]string{"authorization=Bearer TOKEN sent\tpassword=SECRET1\tcookie=SECRET22 ok": want})
+	}
+}

@@ -22,39 +22,41 @@ func (f Func) applyToText(line string, fieldRule Func) string {
 	line = fieldRule.applyToFieldsIn(line, fieldRule.applyToQuotedPair)
 	rewritten := f.applyToMessage(line)
 	edited = keyValuePattern.ReplaceAllStringFunc(rewritten, fieldRule.applyToUnquotedPair)
-	return fieldRule.pairReplacer(line, rewritten).Replace(edited)
+	return fieldRule.applyToBrokenPairs(edited, line, rewritten)
 }
 
-// pairReplacer replaces the unquoted pairs of line by their text. It finds those that no longer parse as pairs, because
-// a rule has removed a line break or a closing quote before them, and those whose key it has changed.
-func (f Func) pairReplacer(line, rewritten string) *strings.Replacer {
+var wordPattern = lazyregexp.New(`\S+`)
+
+// applyToBrokenPairs applies f to the unquoted pairs of line that a rule has broken in making rewritten, from which edited
+// derives. A pair no longer parses if the rule has removed a line break or a closing quote before it, so it is found by its
+// text. If that is gone, the rule may have changed only the key, so the value is replaced in every word that has changed.
+func (f Func) applyToBrokenPairs(edited, line, rewritten string) string {
 	pairs := keyValuePattern.FindAllString(line, -1)
 	slices.SortFunc(pairs, func(a, b string) int { return len(valueOf(b)) - len(valueOf(a)) }) // one may begin with another
-	newWords := wordsAdded(line, rewritten)
-	var replacements []string
+	var byText, byValue []string                                                               // for strings.NewReplacer
 	for _, pair := range pairs {
 		key, value, _ := strings.Cut(pair, "=")
 		replaced := f.applyToUnquotedPair(pair)
 		if value == "" || strings.HasPrefix(replaced, pair) {
 			continue
 		}
-		replacements = append(replacements, pair, replaced)
-		for _, word := range newWords {
-			if newKey, _, found := strings.Cut(word, "="+value); found && !strings.HasSuffix(newKey, key) {
-				replacements = append(replacements, newKey+"="+value, newKey+strings.TrimPrefix(replaced, key))
-			}
+		byText = append(byText, pair, replaced)
+		if strings.Count(rewritten, pair) < strings.Count(line, pair) {
+			byValue = append(byValue, "="+value, strings.TrimPrefix(replaced, key))
 		}
 	}
-	return strings.NewReplacer(replacements...)
-}
-
-// wordsAdded returns the words of rewritten that line lacks.
-func wordsAdded(line, rewritten string) []string {
-	known := map[string]bool{}
-	for word := range strings.FieldsSeq(line) {
-		known[word] = true
+	unchanged := map[string]bool{}
+	for _, word := range wordPattern.FindAllString(line, -1) {
+		unchanged[word] = true
 	}
-	return slices.DeleteFunc(strings.Fields(rewritten), func(word string) bool { return known[word] })
+	inUnchanged := strings.NewReplacer(byText...)
+	inChanged := strings.NewReplacer(append(byText, byValue...)...)
+	return wordPattern.ReplaceAllStringFunc(edited, func(word string) string {
+		if unchanged[word] {
+			return inUnchanged.Replace(word)
+		}
+		return inChanged.Replace(word)
+	})
 }
 
 func valueOf(pair string) string {
