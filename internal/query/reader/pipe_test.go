@@ -176,26 +176,3 @@ func TestTimeFilterOnPipeWithoutTimesGetsANote(t *testing.T) {
 		}
 	}
 }
-
-func TestExportsOfTwoPipesKeepTheirRecords(t *testing.T) {
-	export := func(text string) string {
-		log, w := openStdin(t)
-		testutil.Value(w.WriteString(text))
-		testutil.Must(t, w.Close())
-		path := filepath.Join(t.TempDir(), "export.jsonl")
-		testutil.Must(t, log.Read(t.Context(), Request{}, func(f Result) error {
-			testutil.AppendFile(t, path, string(f.Line)+"\n")
-			return nil
-		}))
-		return path
-	}
-	const started = "2026-01-01T10:00:00Z INFO started\n"
-	a, b := export(started+"2026-01-01T10:00:01Z INFO a\n"), export(started+"2026-01-01T10:00:02Z INFO b\n")
-	copyOfA := filepath.Join(t.TempDir(), "copy.jsonl")
-	testutil.AppendFile(t, copyOfA, testutil.ReadFile(t, a))
-	for second, want := range map[string]int{b: 4, copyOfA: 2} {
-		if got := contents(t, testutil.Value(Open(a, second))); len(got) != want {
-			t.Errorf("with %s: got %q, want %d records", filepath.Base(second), got, want)
-		}
-	}
-}

@@ -39,7 +39,6 @@ func IsPipe(path string) bool {
 // A pipe is an external source that can be read only once: standard input or a named pipe.
 type pipe struct {
 	path string
-	run  string // random, since a path such as Stdin does not identify the text
 
 	mu              sync.Mutex // held during a pass
 	reads           chan pipeRead
@@ -71,7 +70,7 @@ func (r *externalReader) readPipe(ctx context.Context, p *pipe) error {
 	} else if p.parser == nil {
 		p.start()
 	}
-	r.InRunOfRef = r.isRunOfRef(p.run)
+	r.InRunOfRef = r.isRunOfRef(externalRunID(p.path))
 	tick := time.NewTicker(continuationWait)
 	defer tick.Stop()
 	for shown, quiet, due := 0, false, false; ; {
@@ -129,7 +128,7 @@ func (p *pipe) name() string {
 }
 
 func (p *pipe) start() {
-	p.parser = newExternalParser(p.name(), p.run, time.Now, func(line []byte) {
+	p.parser = newExternalParser(p.name(), externalRunID(p.path), time.Now, func(line []byte) {
 		p.records = append(p.records, bytes.Clone(line))
 		p.parsedBytes += len(line)
 	})

@@ -4,7 +4,6 @@ package external
 
 import (
 	"context"
-	"crypto/rand"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -32,7 +31,7 @@ func NewFile(info source.Info) Source {
 // NewPipe returns the source for [Stdin] or a named pipe.
 func NewPipe(path string) Source {
 	info := source.Info{Log: layout.Log{Path: path}, External: true, ReadOnce: true}
-	return Source{Info: info, pipe: &pipe{path: path, run: externalRunID(rand.Text())}}
+	return Source{Info: info, pipe: &pipe{path: path}}
 }
 
 // Describe implements [source.Source].
