@@ -122,6 +122,10 @@ func behaviourBreaks(t *testing.T, old, now tree) []string {
 func (s *surface) programs() (path string) {
 	bin, overlay, packages := s.t.TempDir(), map[string]string{}, []string{"build", "-ldflags=-s -w", "-overlay", "", "-o", "", "-buildvcs=false"}
 	dirs := testutil.Value(filepath.Glob(filepath.Join(s.old.src, "docs/examples/*/main.go")))
+	dirs = slices.DeleteFunc(dirs, func(main string) bool { // a module of its own has other dependencies
+		_, err := os.Stat(filepath.Join(filepath.Dir(main), "go.mod"))
+		return err == nil
+	})
 	for _, main := range append(dirs, testutil.Value(filepath.Glob(testutil.Value(filepath.Abs("testdata"))+"/*/main.go"))...) {
 		dir := filepath.Dir(main)
 		pkg := "./released/" + filepath.Base(dir)
@@ -136,6 +140,12 @@ func (s *surface) programs() (path string) {
 	build.Dir = s.tree.src
 	if out, err := build.CombinedOutput(); err != nil { // it has built the others
 		s.t.Logf("%s's examples with %s: %s", s.old.name, s.tree.name, out)
+	}
+	for _, main := range dirs { // an import that the tree lacks fails the whole build, and nothing would be compared
+		name := filepath.Base(filepath.Dir(main))
+		if _, err := os.Stat(filepath.Join(bin, name)); err != nil && s.tree.name == s.old.name {
+			s.t.Errorf("%s's example %s does not build with its own release", s.old.name, name)
+		}
 	}
 	shell(s.t, s.old.src, `for f in docs/examples/python/*.py; do [ ! -e "$f" ] || install "$f" "$1"; done`, bin)
 	for _, e := range testutil.Value(os.ReadDir(bin)) {
