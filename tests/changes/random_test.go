@@ -260,8 +260,8 @@ func (w *world) start(flags ...string) *harness.Process {
 // log returns the files of all collectors as one destination.
 func (w *world) log() checker.Destination {
 	d := checker.Destination{Path: filepath.Join(w.dir, "app.jsonl")}
-	d.Files, _ = checker.DistinctGenerations(d.Path) // there may briefly be none
-	second, _ := checker.DistinctGenerations(filepath.Join(w.secondDir, "app.jsonl"))
+	d.Files, _ = checker.Generations(d.Path) // there may briefly be none
+	second, _ := checker.Generations(filepath.Join(w.secondDir, "app.jsonl"))
 	d.Files = append(d.Files, second...)
 	return d
 }
@@ -368,7 +368,7 @@ func (w *world) finish() {
 	harness.CheckExcept(w.t, w.ledgers, w.log(), checker.OutOfOrder) // the collectors may have taken turns, so the order is checked per log, below
 	for _, dir := range []string{w.dir, w.secondDir} {
 		one := checker.Destination{Path: filepath.Join(dir, "app.jsonl")}
-		if one.Files, _ = checker.DistinctGenerations(one.Path); len(one.Files) > 0 {
+		if one.Files, _ = checker.Generations(one.Path); len(one.Files) > 0 {
 			harness.CheckExcept(w.t, w.ledgers, one, checker.Lost, checker.Accounting)
 		}
 	}

@@ -292,10 +292,15 @@ func TestRotatedFilesAreCheckedInOrder(t *testing.T) {
 		t.Errorf("%v\n%v", r, err)
 	}
 	testutil.Must(t, os.WriteFile(path+".000009", piece(0, 8), 0o644))
+	r = run(t, dir, Destination{Path: path})
+	if err := r.Err(); err != nil || r.Files != 4 || r.Lines != 25 {
+		t.Errorf("an archive beside its plain file: %v\n%v", r, err)
+	}
+	testutil.Must(t, os.WriteFile(path+".000009", piece(0, 7), 0o644))
 	accepted, err := ReadLedgers(dir)
 	testutil.Must(t, err)
 	if _, err := Check(accepted, Destination{Path: path}); err == nil || !strings.Contains(err.Error(), "generation 9 twice") {
-		t.Errorf("one generation in two files: %v", err)
+		t.Errorf("one generation in two files that differ: %v", err)
 	}
 }
 

@@ -21,13 +21,10 @@ var datePrefix = regexp.MustCompile(`^\d{4}-\d\d-\d\d_`)
 
 // Generations lists the files of a log in the order in which they were written: path.000001, path.000002.gz, ..., path.
 // A date before the number is ignored. Files set aside as damaged are not among them.
-func Generations(path string) ([]string, error) { return listGenerations(path, false) }
-
-// DistinctGenerations is like Generations, but allows a generation to be in several files, and lists one of them. A kill or
-// "gzip -k" can leave an archive beside its plain file. They must have the same content.
-func DistinctGenerations(path string) ([]string, error) { return listGenerations(path, true) }
-
-func listGenerations(path string, skipCopies bool) ([]string, error) {
+//
+// A compression that is interrupted before its last step leaves an archive beside its plain file, as "gzip -k" does. One of the
+// two is listed, and they must have the same content.
+func Generations(path string) ([]string, error) {
 	all, err := filepath.Glob(escapeGlob(path) + ".*")
 	if err != nil {
 		return nil, fmt.Errorf("list generations of %s: %w", path, err)
@@ -50,7 +47,7 @@ func listGenerations(path string, skipCopies bool) ([]string, error) {
 	var names []string
 	for i, g := range found {
 		if i > 0 && g.number == found[i-1].number {
-			if skipCopies && haveSameContent(found[i-1].name, g.name) {
+			if haveSameContent(found[i-1].name, g.name) {
 				continue
 			}
 			return nil, fmt.Errorf("generation %d twice: %s and %s", g.number, found[i-1].name, g.name)

@@ -65,7 +65,7 @@ func CheckOutputs(dir string, periods ...Period) (compared int, err error) {
 
 // readLines returns the lines of all generations of a log, without stacks, and with standard text reduced by [essentials].
 func readLines(path string) (lines []string, err error) {
-	files, err := DistinctGenerations(path)
+	files, err := Generations(path)
 	for _, file := range files {
 		err = errors.Join(err, eachLine(file, func(_ position, line []byte, terminated bool) {
 			switch text := string(line); {
