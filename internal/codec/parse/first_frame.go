@@ -47,16 +47,22 @@ func mayBeData(frame []byte) bool {
 	return (isGoCallFrame(frame) || numberOrPhrase.Match(frame)) && !codeReference.Match(frame)
 }
 
-// trackTraceLikeData notes a frame that was taken for data. Such data may become several records, but its passwords are hidden
-// as in one trace: from the open block up to a record whose first line cannot be in a trace.
+// trackTraceLikeData notes an indented line that could be part of a trace, but was taken for data or for a padded log line.
 func (j *joiner) trackTraceLikeData(line []byte, k lineKind) {
 	if k == frameLine || isBlank(line) || !isSpace(line[0]) {
 		return
 	}
-	if text := trimIndent(line); isFrame(text) && mayBeData(text) {
-		j.mayBeTrace = true
-		j.inTraceLikeData = true
+	text := trimIndent(line)
+	isPaddedLogLine := k == unrelated && j.hasPaddedLevel(line)
+	if isPaddedLogLine && j.mayBeTrace || isFrame(text) && (isPaddedLogLine || mayBeData(text)) {
+		j.markTraceLike()
 	}
+}
+
+// markTraceLike hides passwords as in one trace: from the open block up to a record whose first line cannot be in a trace.
+func (j *joiner) markTraceLike() {
+	j.mayBeTrace = true
+	j.inTraceLikeData = true
 }
 
 // mayBeInTrace reports whether a non-blank line has a form that occurs between or after frames.

@@ -42,7 +42,7 @@ type joiner struct {
 	loggerCandidateCount int  // lines that had such a word
 	paddedLevelWidth     int  // of its last right-aligned level, with the padding
 	hasRawOutput         bool // it had a record without a head, so the program also prints to it directly
-	inTraceLikeData      bool // see trackTraceLikeData
+	inTraceLikeData      bool // see markTraceLike
 }
 
 // A blockState is the joiner's state for the open block.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"unicode"
 
+	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/textline"
 )
 
@@ -57,6 +58,15 @@ func (p *pipeline) trackTaskLabel(line []byte) bool {
 		}
 	}
 	return width == p.taskLabelWidth
+}
+
+// trimLabelPadding removes the spaces before a task's label. Such a line resembles a frame, so it hides passwords as one does.
+func (p *pipeline) trimLabelPadding(line []byte) []byte {
+	if line[0] != ' ' || p.opts.fileParser != nil {
+		return trimIndent(line)
+	}
+	p.joiner.markTraceLike()
+	return encode.RedactURLBytes(trimIndent(line))
 }
 
 // mayBeListItem reports whether a numbered line may belong to the open block. Without a heading, one space is taken for padding.

@@ -27,7 +27,7 @@ func (p *pipeline) routeToSubpipeline(line []byte) bool {
 		return false
 	}
 	if p.trackTaskLabel(line) {
-		line = trimIndent(line)
+		line = p.trimLabelPadding(line)
 	}
 	e, inner, ok := unwrapEnvelope(line)
 	if !ok {

@@ -40,6 +40,14 @@ func TestPasswordsAreHiddenInTracesOnly(t *testing.T) {
 		{dsn + " has:\nshards:\n  0: a", true},
 		{"shards:\n  0: a\n\n  url: " + dsn + "\n# " + dsn, true},
 		{"shards:\n  0: a\n" + dsn + ":\nreplicas:\n  0: b", true},
+		{"x\n 0: INFO up\n 1: INFO " + dsn, true}, // srun's padded labels
+		{"opening " + dsn + "\n 0: INFO up", true},
+		{" 0: INFO up\n 1: " + `{"level":"info","msg":"up","db":"` + dsn + `"}`, true},
+		{" INFO up\nERROR failed\n\tat A.main(A.java:3)\n INFO " + dsn + "\n WARN " + dsn, true}, // padded levels
+		{" INFO " + dsn + "\n INFO main.go:7 up\n INFO " + dsn, true},
+		{"0: INFO up\n1: INFO " + dsn, false},
+		{" INFO up\n WARN " + dsn, false},
+		{" INFO up\nERROR failed\n\tat A.main(A.java:3)\nDEBUG next\n INFO " + dsn, false},
 		{"shards:\n  0: a\nopening " + dsn, false},
 		{"shards:\n  0: a\ndone\nsettings:\n  db: " + dsn, false},
 		{"opening " + dsn + "\nshards:\n  0: a", false},
