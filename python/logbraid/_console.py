@@ -7,10 +7,10 @@ import os
 import stat
 import sys
 import threading
+import weakref
 from typing import Any, Callable, TypeVar
 
 from . import _locks, _pipe, _relay, _signals
-from ._encode import safe_str
 
 if sys.platform == "win32":
     from . import _windows
@@ -21,13 +21,15 @@ PASSED_ON = os.environ.get("_LOGBRAID_TEE") == "1" and not _relay.REMOTE  # the 
 
 
 class _Thread(threading.local):
-    muted: str | None = None  # the message of the call
+    muted: str | None = None  # the message of a captured library's call
+    muted_streams: tuple[Any, ...] = ()  # where a handler is writing a record that the log gets by itself
     writing = ""  # the text that write is giving to a replacement of sys.stderr
 
 
 thread = _Thread()
 _locks.count_as_handler(lambda: thread.muted is not None)
 muting = False  # whether any thread may be muted
+_intercepted: weakref.WeakSet[io.TextIOWrapper] = weakref.WeakSet()
 
 
 def call_muted(message: str, output: Callable[..., _T], *args: Any) -> _T:
@@ -42,6 +44,26 @@ def call_muted(message: str, output: Callable[..., _T], *args: Any) -> _T:
         return output(*args)
     finally:
         thread.muted = outer
+
+
+def call_handler_muted(handler: logging.Handler, output: Callable[..., _T], *args: Any) -> _T:
+    """Let a console handler output a record that the log gets by itself. What the handler logs meanwhile is logged."""
+    stream = stream_of(handler)
+    stream = _behind_colorama(stream) or stream
+    allow_muting()
+    if _fd(stream):
+        _intercept(stream)
+        return call_with_muted_streams((stream,), output, *args)
+    return call_with_muted_streams((sys.__stdout__, sys.__stderr__), output, *args)  # it may pass the text to either
+
+
+def call_with_muted_streams(streams: tuple[Any, ...], output: Callable[..., _T], *args: Any) -> _T:
+    outer = thread.muted_streams
+    try:
+        thread.muted_streams = streams
+        return output(*args)
+    finally:
+        thread.muted_streams = outer
 
 
 class ShowWarning:
@@ -73,8 +95,14 @@ def allow_muting() -> None:
     if not muting and _relay.WRAPPER:
         for stream in sys.__stdout__, sys.__stderr__:
             if isinstance(stream, io.TextIOWrapper):
-                vars(stream)["write"] = _MutableWrite(stream)
+                _intercept(stream)
     muting = True
+
+
+def _intercept(stream: io.TextIOWrapper) -> None:
+    if stream not in _intercepted:
+        vars(stream)["write"] = _MutableWrite(stream)
+        _intercepted.add(stream)
 
 
 class _MutableWrite:
@@ -86,10 +114,13 @@ class _MutableWrite:
     @property
     def transparent(self) -> bool:
         """Whether the start-up hook may log text without calling this."""
-        return not self._tapped and thread.muted is None
+        return not self._tapped and not self._is_muted()
+
+    def _is_muted(self) -> bool:
+        return thread.muted is not None or self._stream in thread.muted_streams
 
     def __call__(self, text: str) -> int:
-        if thread.muted is not None and isinstance(text, str) and _logged(self._stream):
+        if self._is_muted() and isinstance(text, str) and _logged(self._stream):
             return _Unlogged(self._stream).write(text)
         return self._plain(text)
 
@@ -211,8 +242,7 @@ def emit(handler: logging.Handler, record: logging.LogRecord) -> None:
         return handler.emit(record)
     stream = stream_of(handler)
     if _logged(_behind_colorama(stream)):
-        allow_muting()
-        return call_muted(safe_str(record.msg), handler.emit, record)
+        return call_handler_muted(handler, handler.emit, record)
     if stream is None or not _logged(stream):
         return handler.emit(record)
     stand_in = _Unlogged(stream)

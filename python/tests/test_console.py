@@ -55,3 +55,51 @@ def test_unprintable_message_does_not_end_the_program(script, console):
         print(b"".join(records).decode())
     """)
     assert "<unprintable Unprintable>" in done.stdout
+
+
+PATCH_HANDLE = "plain = logging.Handler.handle; logging.Handler.handle = lambda *args: plain(*args)"
+
+
+def run_with_console(script, before, stream, calls):
+    """Run calls with a console handler that reports each error. The records and the shown text go to stdout."""
+    return script(f"""
+        import colorama, io, logbraid, logging, sys
+        from logbraid import _console, _pipe, _relay
+
+        class Alerting(logging.StreamHandler):
+            def emit(self, record):
+                super().emit(record)
+                if record.levelno == logging.ERROR:
+                    logging.getLogger("audit").warning("alerted: %s", record.getMessage())
+                    print("printed by emit")
+
+        {before}
+        logging.root.addHandler(Alerting({stream}))
+        logbraid.setup_logging(keep_handlers=True)
+        records, shown = [], []
+        _relay.WRAPPER, _console.PASSED_ON = "wrapper", True
+        _pipe.wrapped = _pipe.wants_relay = lambda: True
+        _pipe.send = lambda data, kind, pid=None: (shown if kind else records).append(data) or True
+        {calls}
+        print(len(records), b"".join(shown).decode(), end="")
+    """)
+
+
+@pytest.mark.parametrize("before, stream", [
+    ("", "sys.stderr"),
+    ("colorama.init()", "sys.stderr"),
+    (PATCH_HANDLE, "sys.stderr"),
+    (PATCH_HANDLE, "io.TextIOWrapper(sys.stderr.buffer)"),
+])
+def test_what_a_console_handler_logs_or_prints_is_logged(script, before, stream):
+    pytest.importorskip("colorama")
+    done = run_with_console(script, before, stream, "logging.error('disk full')")
+    assert (done.stdout, done.stderr) == ("printed by emit\n2 disk full\nalerted: disk full\n", "")
+
+
+@pytest.mark.parametrize("before", ["", PATCH_HANDLE])
+def test_logging_error_of_a_console_handler_is_logged(script, before):
+    pytest.importorskip("colorama")
+    done = run_with_console(script, before, "sys.stderr", "logging.warning('%d', 'x'); logging.warning('next')")
+    assert done.stdout == "2 next\n"
+    assert done.stderr.startswith("--- Logging error ---\n") and "next" not in done.stderr.splitlines()
