@@ -54,7 +54,7 @@ func (j *joiner) trackTraceLikeData(line []byte, k lineKind) {
 	}
 	text := trimIndent(line)
 	isPaddedLogLine := k == unrelated && j.hasPaddedLevel(line)
-	if isPaddedLogLine && j.mayBeTrace || isFrame(text) && (isPaddedLogLine || mayBeData(text)) {
+	if isPaddedLogLine || isFrame(text) && mayBeData(text) {
 		j.markTraceLike()
 	}
 }

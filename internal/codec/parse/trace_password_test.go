@@ -45,9 +45,10 @@ func TestPasswordsAreHiddenInTracesOnly(t *testing.T) {
 		{" 0: INFO up\n 1: " + `{"level":"info","msg":"up","db":"` + dsn + `"}`, true},
 		{" INFO up\nERROR failed\n\tat A.main(A.java:3)\n INFO " + dsn + "\n WARN " + dsn, true}, // padded levels
 		{" INFO " + dsn + "\n INFO main.go:7 up\n INFO " + dsn, true},
+		{" INFO up\nERROR " + dsn + "\n WARN retrying\n\tat A.main(A.java:3)", true},
+		{" INFO up\nERROR failed\n INFO " + dsn + "\n WARN retrying\n\tat A.main(A.java:3)", true},
 		{"0: INFO up\n1: INFO " + dsn, false},
-		{" INFO up\n WARN " + dsn, false},
-		{" INFO up\nERROR failed\n\tat A.main(A.java:3)\nDEBUG next\n INFO " + dsn, false},
+		{"INFO up\nWARN " + dsn, false},
 		{"shards:\n  0: a\nopening " + dsn, false},
 		{"shards:\n  0: a\ndone\nsettings:\n  db: " + dsn, false},
 		{"opening " + dsn + "\nshards:\n  0: a", false},
