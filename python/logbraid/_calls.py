@@ -67,7 +67,7 @@ def install() -> None:
         _frames.hide(logging.Logger.callHandlers, logging.Handler.handle, _call_standard, _filter, _end, _finish,
                      run_listener, _handle_patched, _console.emit, _listener.handle, _listener.handle_forwarded,
                      _masks.apply, _emit, _console.call_muted, _console.call_handler_muted,
-                     _console.call_with_muted_streams, _filter_patched, *_filters.CALLERS)
+                     _console.call_with_streams_muted, _filter_patched, *_filters.CALLERS)
 
 
 def forget_last_error() -> None:
@@ -419,7 +419,7 @@ def _wrap_handle_error(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any]
     @functools.wraps(plain)
     def handleError(self: logging.Handler, record: logging.LogRecord) -> None:
         """The report goes to stderr, which _handle_patched may have muted, and must be logged."""
-        _console.call_with_muted_streams((), plain, self, record)
+        _console.call_with_streams_muted(False, plain, self, record)
 
     return handleError
 

@@ -22,7 +22,7 @@ PASSED_ON = os.environ.get("_LOGBRAID_TEE") == "1" and not _relay.REMOTE  # the 
 
 class _Thread(threading.local):
     muted: str | None = None  # the message of a captured library's call
-    muted_streams: tuple[Any, ...] = ()  # where a handler is writing a record that the log gets by itself
+    streams_muted = False  # a handler is writing a record that the log gets by itself
     writing = ""  # the text that write is giving to a replacement of sys.stderr
 
 
@@ -47,23 +47,30 @@ def call_muted(message: str, output: Callable[..., _T], *args: Any) -> _T:
 
 
 def call_handler_muted(handler: logging.Handler, output: Callable[..., _T], *args: Any) -> _T:
-    """Let a console handler output a record that the log gets by itself. What the handler logs meanwhile is logged."""
+    """Let a console handler output a record that the log gets by itself. What the handler logs meanwhile is logged.
+
+    Both standard streams are muted, since a handler need not use its own: tqdm.write prints to stdout.
+    """
     stream = stream_of(handler)
     stream = _behind_colorama(stream) or stream
     allow_muting()
     if _fd(stream):
         _intercept(stream)
-        return call_with_muted_streams((stream,), output, *args)
-    return call_with_muted_streams((sys.__stdout__, sys.__stderr__), output, *args)  # it may pass the text to either
+    return call_with_streams_muted(True, output, *args)
 
 
-def call_with_muted_streams(streams: tuple[Any, ...], output: Callable[..., _T], *args: Any) -> _T:
-    outer = thread.muted_streams
+def call_with_streams_muted(muted: bool, output: Callable[..., _T], *args: Any) -> _T:
+    outer = thread.streams_muted
     try:
-        thread.muted_streams = streams
+        thread.streams_muted = muted
         return output(*args)
     finally:
-        thread.muted_streams = outer
+        thread.streams_muted = outer
+
+
+def is_muted() -> bool:
+    """Report whether what this thread writes to the console is kept out of the log."""
+    return thread.muted is not None or thread.streams_muted
 
 
 class ShowWarning:
@@ -114,13 +121,10 @@ class _MutableWrite:
     @property
     def transparent(self) -> bool:
         """Whether the start-up hook may log text without calling this."""
-        return not self._tapped and not self._is_muted()
-
-    def _is_muted(self) -> bool:
-        return thread.muted is not None or self._stream in thread.muted_streams
+        return not self._tapped and not is_muted()
 
     def __call__(self, text: str) -> int:
-        if self._is_muted() and isinstance(text, str) and _logged(self._stream):
+        if is_muted() and isinstance(text, str) and _logged(self._stream):
             return _Unlogged(self._stream).write(text)
         return self._plain(text)
 

@@ -60,8 +60,8 @@ def test_unprintable_message_does_not_end_the_program(script, console):
 PATCH_HANDLE = "plain = logging.Handler.handle; logging.Handler.handle = lambda *args: plain(*args)"
 
 
-def run_with_console(script, before, stream, calls):
-    """Run calls with a console handler that reports each error. The records and the shown text go to stdout."""
+def run_with_console(script, before, handler, calls):
+    """Run calls with a console handler. The records and the shown text go to stdout."""
     return script(f"""
         import colorama, io, logbraid, logging, sys
         from logbraid import _console, _pipe, _relay
@@ -71,10 +71,13 @@ def run_with_console(script, before, stream, calls):
                 super().emit(record)
                 if record.levelno == logging.ERROR:
                     logging.getLogger("audit").warning("alerted: %s", record.getMessage())
-                    print("printed by emit")
+
+        class Printing(logging.StreamHandler):
+            def emit(self, record):
+                print(self.format(record))
 
         {before}
-        logging.root.addHandler(Alerting({stream}))
+        logging.root.addHandler({handler})
         logbraid.setup_logging(keep_handlers=True)
         records, shown = [], []
         _relay.WRAPPER, _console.PASSED_ON = "wrapper", True
@@ -91,15 +94,23 @@ def run_with_console(script, before, stream, calls):
     (PATCH_HANDLE, "sys.stderr"),
     (PATCH_HANDLE, "io.TextIOWrapper(sys.stderr.buffer)"),
 ])
-def test_what_a_console_handler_logs_or_prints_is_logged(script, before, stream):
+def test_what_a_console_handler_logs_is_logged(script, before, stream):
     pytest.importorskip("colorama")
-    done = run_with_console(script, before, stream, "logging.error('disk full')")
-    assert (done.stdout, done.stderr) == ("printed by emit\n2 disk full\nalerted: disk full\n", "")
+    done = run_with_console(script, before, f"Alerting({stream})", "logging.error('disk full')")
+    assert (done.stdout, done.stderr) == ("2 disk full\nalerted: disk full\n", "")
 
 
 @pytest.mark.parametrize("before", ["", PATCH_HANDLE])
 def test_logging_error_of_a_console_handler_is_logged(script, before):
     pytest.importorskip("colorama")
-    done = run_with_console(script, before, "sys.stderr", "logging.warning('%d', 'x'); logging.warning('next')")
+    calls = "logging.warning('%d', 'x'); logging.error('next')"
+    done = run_with_console(script, before, "logging.StreamHandler()", calls)
     assert done.stdout == "2 next\n"
     assert done.stderr.startswith("--- Logging error ---\n") and "next" not in done.stderr.splitlines()
+
+
+@pytest.mark.parametrize("before", ["colorama.init()", PATCH_HANDLE])
+def test_text_that_a_handler_writes_to_the_other_stream_is_not_logged(script, before):
+    pytest.importorskip("colorama")
+    done = run_with_console(script, before, "Printing()", "logging.error('disk full')")
+    assert (done.stdout, done.stderr) == ("1 disk full\n", "")

@@ -95,12 +95,9 @@ def test_limit_on_entering_any_function_mutes_nothing_later(library: str, logged
     call = call_with_console_output(library)
     was_muted = False
 
-    def is_muted():
-        return _console.thread.muted is not None or bool(_console.thread.muted_streams)
-
     def profile(frame: Any, event: str, argument: object) -> None:
         nonlocal left, was_muted
-        was_muted |= is_muted()
+        was_muted |= _console.is_muted()
         if event == "call" and frame.f_globals.get("__package__") == "logbraid":
             left -= 1
             if not left:
@@ -115,7 +112,7 @@ def test_limit_on_entering_any_function_mutes_nothing_later(library: str, logged
             pass
         finally:
             sys.setprofile(None)
-        assert not is_muted(), f"limit {nth} left the thread muted"
+        assert not _console.is_muted(), f"limit {nth} left the thread muted"
         logging.error("step %d failed", nth)
         assert logged[-1]["msg"] == f"step {nth} failed"
         if left > 0:
