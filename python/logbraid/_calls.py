@@ -57,17 +57,15 @@ def install() -> None:
     if not _installed:
         _installed = True
         setattr(logging.Handler, "handle", _wrap_handle(logging.Handler.handle))
-        if not vars(logging.Handler.handle)["unwrapped"]:
-            setattr(logging.Handler, "handleError", _wrap_handle_error(logging.Handler.handleError))
-            if "filter" not in vars(logging.Handler):
-                setattr(logging.Handler, "filter", _filter_patched)
+        if not vars(logging.Handler.handle)["unwrapped"] and "filter" not in vars(logging.Handler):
+            setattr(logging.Handler, "filter", _filter_patched)
         setattr(logging.Logger, "callHandlers", _wrap_call_handlers(logging.Logger.callHandlers))
         setattr(logging.Logger, "hasHandlers", _wrap_has_handlers(logging.Logger.hasHandlers))
         setattr(logging, "basicConfig", _wrap_basic_config(logging.basicConfig))
         _frames.hide(logging.Logger.callHandlers, logging.Handler.handle, _call_standard, _filter, _end, _finish,
                      run_listener, _handle_patched, _console.emit, _listener.handle, _listener.handle_forwarded,
-                     _masks.apply, _emit, _console.call_muted, _console.call_handler_muted,
-                     _console.call_with_streams_muted, _filter_patched, *_filters.CALLERS)
+                     _masks.apply, _emit, _console.call_muted, _console.call_handler_muted, _filter_patched,
+                     *_filters.CALLERS)
 
 
 def forget_last_error() -> None:
@@ -413,15 +411,6 @@ def _handle_patched(patched: Callable[[Any, Any], Any], of: logging.Handler, cal
     if getattr(of.filter, "__func__", None) is not _filter_patched:  # which has noted them
         call.applied += of.filters if passed is True or passed is call.record else []
     return passed
-
-
-def _wrap_handle_error(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any], None]:
-    @functools.wraps(plain)
-    def handleError(self: logging.Handler, record: logging.LogRecord) -> None:
-        """The report goes to stderr, which _handle_patched may have muted, and must be logged."""
-        _console.call_with_streams_muted(False, plain, self, record)
-
-    return handleError
 
 
 def _filter_patched(self: logging.Handler, record: logging.LogRecord) -> Any:

@@ -56,13 +56,9 @@ def call_handler_muted(handler: logging.Handler, output: Callable[..., _T], *arg
     allow_muting()
     if _fd(stream):
         _intercept(stream)
-    return call_with_streams_muted(True, output, *args)
-
-
-def call_with_streams_muted(muted: bool, output: Callable[..., _T], *args: Any) -> _T:
     outer = thread.streams_muted
     try:
-        thread.streams_muted = muted
+        thread.streams_muted = True
         return output(*args)
     finally:
         thread.streams_muted = outer

@@ -100,13 +100,26 @@ def test_what_a_console_handler_logs_is_logged(script, before, stream):
     assert (done.stdout, done.stderr) == ("2 disk full\nalerted: disk full\n", "")
 
 
-@pytest.mark.parametrize("before", ["", PATCH_HANDLE])
-def test_logging_error_of_a_console_handler_is_logged(script, before):
+def test_logging_error_of_a_plain_console_handler_is_logged(script):
     pytest.importorskip("colorama")
     calls = "logging.warning('%d', 'x'); logging.error('next')"
-    done = run_with_console(script, before, "logging.StreamHandler()", calls)
+    done = run_with_console(script, "", "logging.StreamHandler()", calls)
     assert done.stdout == "2 next\n"
     assert done.stderr.startswith("--- Logging error ---\n") and "next" not in done.stderr.splitlines()
+
+
+@pytest.mark.parametrize("before", ["colorama.init()", PATCH_HANDLE])
+def test_logging_error_of_a_muted_handler_is_only_shown(script, before):
+    """The report has the arguments before a later handler's filter has masked them. The record has the error."""
+    pytest.importorskip("colorama")
+    calls = ("later = logging.StreamHandler(io.StringIO()); later.handleError = lambda record: None; "
+             "later.addFilter(lambda record: setattr(record, 'args', ('***',)) or True); "
+             "logging.root.addHandler(later); logging.warning('login', 'hunter2'); print(b''.join(records))")
+    done = run_with_console(script, before, "logging.StreamHandler()", calls)
+    logged, shown = done.stdout.split("\n", 1)
+    assert done.stderr == ""
+    assert "format_error" in logged and "***" in logged and "hunter2" not in logged
+    assert shown.startswith("1 --- Logging error ---\n") and "Arguments: ('hunter2',)" in shown
 
 
 @pytest.mark.parametrize("before", ["colorama.init()", PATCH_HANDLE])
