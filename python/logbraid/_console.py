@@ -7,7 +7,6 @@ import os
 import stat
 import sys
 import threading
-import weakref
 from typing import Any, Callable, TypeVar
 
 from . import _locks, _pipe, _relay, _signals
@@ -29,7 +28,7 @@ class _Thread(threading.local):
 thread = _Thread()
 _locks.count_as_handler(lambda: thread.muted is not None)
 muting = False  # whether any thread may be muted
-_intercepted: weakref.WeakSet[io.TextIOWrapper] = weakref.WeakSet()
+_intercepted: list[io.TextIOWrapper] = []  # the standard streams, and a handler's stream once for each running call
 
 
 def call_muted(message: str, output: Callable[..., _T], *args: Any) -> _T:
@@ -49,12 +48,14 @@ def call_muted(message: str, output: Callable[..., _T], *args: Any) -> _T:
 def call_handler_muted(handler: logging.Handler, output: Callable[..., _T], *args: Any) -> _T:
     """Let a console handler output a record that the log gets by itself. What the handler logs meanwhile is logged.
 
-    Both standard streams are muted, since a handler need not use its own: tqdm.write prints to stdout.
+    Both standard streams are muted, since a handler need not use its own: tqdm.write prints to stdout. Its own stream
+    is intercepted only during the call: that makes a reference cycle, in which a dropped stream would not be flushed.
     """
     stream = stream_of(handler)
     stream = _behind_colorama(stream) or stream
     allow_muting()
-    if _fd(stream):
+    is_plain = _fd(stream) and type(stream).write is io.TextIOWrapper.write  # a subclass's may mask or copy the text
+    if is_plain:
         _intercept(stream)
     outer = thread.streams_muted
     try:
@@ -62,6 +63,8 @@ def call_handler_muted(handler: logging.Handler, output: Callable[..., _T], *arg
         return output(*args)
     finally:
         thread.streams_muted = outer
+        if is_plain:
+            _release(stream)
 
 
 def is_muted() -> bool:
@@ -98,14 +101,22 @@ def allow_muting() -> None:
     if not muting and _relay.WRAPPER:
         for stream in sys.__stdout__, sys.__stderr__:
             if isinstance(stream, io.TextIOWrapper):
-                _intercept(stream)
+                _intercepted.append(stream)
+                vars(stream)["write"] = _MutableWrite(stream)
     muting = True
 
 
 def _intercept(stream: io.TextIOWrapper) -> None:
-    if stream not in _intercepted:
+    _intercepted.append(stream)
+    if "write" not in vars(stream):
         vars(stream)["write"] = _MutableWrite(stream)
-        _intercepted.add(stream)
+
+
+def _release(stream: io.TextIOWrapper) -> None:
+    attributes = vars(stream)
+    _intercepted.remove(stream)
+    if isinstance(attributes.get("write"), _MutableWrite) and stream not in _intercepted:
+        attributes.pop("write", None)
 
 
 class _MutableWrite:

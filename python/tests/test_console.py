@@ -127,3 +127,37 @@ def test_text_that_a_handler_writes_to_the_other_stream_is_not_logged(script, be
     pytest.importorskip("colorama")
     done = run_with_console(script, before, "Printing()", "logging.error('disk full')")
     assert (done.stdout, done.stderr) == ("1 disk full\n", "")
+
+
+def test_stream_that_the_program_drops_is_flushed(script):
+    pytest.importorskip("colorama")
+    calls = ("out = open(2, 'w', closefd=False); console = logging.StreamHandler(out); "
+             "logging.root.addHandler(console); logging.error('start'); logging.root.removeHandler(console); "
+             "print('result', file=out); del out, console; print('end', file=sys.stderr)")
+    done = run_with_console(script, PATCH_HANDLE, "logging.NullHandler()", calls)
+    assert (done.stdout, done.stderr) == ("1 start\n", "result\nend\n")
+
+
+@pytest.mark.parametrize("before", ["colorama.init()", PATCH_HANDLE])
+@pytest.mark.parametrize("stream", [
+    "sys.stderr = type('Masking', (io.TextIOWrapper,), {'write': write})(sys.stderr.buffer)",
+    "sys.stderr = io.TextIOWrapper(sys.stderr.buffer); sys.stderr.write = write.__get__(sys.stderr)",
+])
+def test_stream_keeps_its_own_write(script, before, stream):
+    pytest.importorskip("colorama")
+    write = "write = lambda self, text: io.TextIOWrapper.write(self, text.replace('hunter2', '***'))"
+    calls = "logging.error('pw hunter2'); logging.error('hunter2 again')"
+    done = run_with_console(script, f"{write}; {stream}; {before}", "logging.StreamHandler()", calls)
+    assert (done.stdout, done.stderr) == ("2 ", "pw ***\n*** again\n")
+
+
+def test_threads_that_share_a_stream_are_all_muted(script):
+    """The second thread is in the wrapper of handle while the first one's call ends."""
+    pytest.importorskip("colorama")
+    before = ("import threading; entered, ended = threading.Event(), threading.Event(); "
+              "plain = logging.Handler.handle; logging.Handler.handle = lambda self, record: ("
+              "record.msg == 'late' and (entered.set(), ended.wait()), plain(self, record))[1]")
+    calls = ("late = threading.Thread(target=logging.error, args=['late']); late.start(); entered.wait(); "
+             "logging.error('early'); ended.set(); late.join()")
+    done = run_with_console(script, before, "logging.StreamHandler(io.TextIOWrapper(sys.stderr.buffer))", calls)
+    assert (done.stdout, done.stderr) == ("2 early\nlate\n", "")
