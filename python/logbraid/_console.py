@@ -54,7 +54,7 @@ def call_handler_muted(handler: logging.Handler, output: Callable[..., _T], *arg
     stream = stream_of(handler)
     stream = _behind_colorama(stream) or stream
     allow_muting()
-    is_plain = _fd(stream) and type(stream).write is io.TextIOWrapper.write  # a subclass's may mask or copy the text
+    is_plain = _fd(stream) and _only_encodes(stream)
     if is_plain:
         _intercept(stream)
     outer = thread.streams_muted
@@ -104,6 +104,12 @@ def allow_muting() -> None:
                 _intercepted.append(stream)
                 vars(stream)["write"] = _MutableWrite(stream)
     muting = True
+
+
+def _only_encodes(stream: io.TextIOWrapper) -> bool:
+    """Report whether text may bypass a stream. A layer of the program's may mask it, and an encoder may write a BOM."""
+    raw = getattr(stream.buffer, "raw", stream.buffer)
+    return type(stream).write is io.TextIOWrapper.write and type(raw) is io.FileIO and not "".encode(stream.encoding)
 
 
 def _intercept(stream: io.TextIOWrapper) -> None:

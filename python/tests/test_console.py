@@ -151,6 +151,18 @@ def test_stream_keeps_its_own_write(script, before, stream):
     assert (done.stdout, done.stderr) == ("2 ", "pw ***\n*** again\n")
 
 
+@pytest.mark.parametrize("stream, written", [
+    ("io.TextIOWrapper(sys.stderr.buffer, encoding='utf-8-sig')", "\ufeffa\nb\n"),
+    ("io.TextIOWrapper(type('Upper', (io.FileIO,), {'write': lambda self, data: io.FileIO.write(self, data.upper())})"
+     "(2, 'w', False))", "A\nB\n"),
+])
+def test_stream_keeps_its_encoder_and_lower_layers(script, stream, written):
+    pytest.importorskip("colorama")
+    calls = "logging.error('a'); logging.error('b')"
+    done = run_with_console(script, PATCH_HANDLE, f"logging.StreamHandler({stream})", calls)
+    assert (done.stdout, done.stderr) == ("2 ", written)
+
+
 def test_threads_that_share_a_stream_are_all_muted(script):
     """The second thread is in the wrapper of handle while the first one's call ends."""
     pytest.importorskip("colorama")
