@@ -42,6 +42,9 @@ type Root interface {
 	List(dir string) ([]string, error)
 	// Rename renames oldname to newname, replacing any existing file.
 	Rename(oldname, newname string) error
+	// RenameNoReplace renames a file within its directory, and fails with [fs.ErrExist] if newname exists. That is atomic on
+	// Linux's local file systems. Elsewhere it can replace a file that appears during the call.
+	RenameNoReplace(oldname, newname string) error
 	Remove(name string) error
 	// SetModTime sets the modification time.
 	SetModTime(name string, t time.Time) error

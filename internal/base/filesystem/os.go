@@ -164,6 +164,20 @@ func (r osRoot) Rename(oldname, newname string) error {
 	return retryWhileOpen(func() error { return r.Root.Rename(oldname, newname) })
 }
 
+func (r osRoot) RenameNoReplace(oldname, newname string) error {
+	if err := renameNoReplace(r.Root, oldname, newname); !errors.Is(err, errors.ErrUnsupported) {
+		return err
+	}
+	_, err := r.Root.Lstat(newname)
+	if errors.Is(err, fs.ErrNotExist) {
+		return r.Rename(oldname, newname)
+	}
+	if err != nil {
+		return err
+	}
+	return &os.LinkError{Op: "rename", Old: oldname, New: newname, Err: fs.ErrExist}
+}
+
 func (r osRoot) Remove(name string) error {
 	return unlink(name, r.Root.Rename, r.Root.Remove)
 }

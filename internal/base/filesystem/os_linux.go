@@ -77,3 +77,24 @@ func statfsIsNFS(path string) (bool, error) {
 	err := unix.Statfs(path, &st)
 	return uint32(st.Type) == unix.NFS_SUPER_MAGIC, err
 }
+
+// renameNoReplace renames a file within its directory. It returns [errors.ErrUnsupported] if the kernel or the file system,
+// such as NFS, cannot refuse an existing target.
+func renameNoReplace(root *os.Root, oldname, newname string) error {
+	dir, err := root.Open(filepath.Dir(oldname))
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	fd := int(dir.Fd())
+	for {
+		switch err := unix.Renameat2(fd, filepath.Base(oldname), fd, filepath.Base(newname), unix.RENAME_NOREPLACE); {
+		case err == nil:
+			return nil
+		case errors.Is(err, unix.EINVAL), errors.Is(err, unix.EPERM): // a seccomp filter may deny just this call
+			return errors.ErrUnsupported
+		case !errors.Is(err, unix.EINTR):
+			return &os.LinkError{Op: "rename", Old: oldname, New: newname, Err: err}
+		}
+	}
+}

@@ -24,3 +24,6 @@ func CreateInMemory(string) (*os.File, error) { return nil, errors.ErrUnsupporte
 
 // statfsIsNFS is implemented only on Linux.
 func statfsIsNFS(string) (bool, error) { return false, nil }
+
+// renameNoReplace is implemented only on Linux.
+func renameNoReplace(*os.Root, string, string) error { return errors.ErrUnsupported }

@@ -85,8 +85,11 @@ func (c *compression) run() error {
 		_ = c.root.Remove(tmp) // the next plan retries
 		return err
 	}
-	if err := c.root.Rename(tmp, c.archiveName()); err != nil {
+	if err := c.root.RenameNoReplace(tmp, c.archiveName()); err != nil {
 		_ = c.root.Remove(tmp)
+		if errors.Is(err, fs.ErrExist) {
+			return nil // a tool has begun since the check
+		}
 		return err
 	}
 	archive, err := c.root.Lstat(c.archiveName())

@@ -142,6 +142,30 @@ func TestCompressionGivesWayToAToolThatStartsLater(t *testing.T) {
 	}
 }
 
+// lastCheckSpy calls a function when a compression has looked at its plain file, which is the last step before its rename.
+type lastCheckSpy struct {
+	filesystem.Root
+	onCheck func()
+}
+
+func (r lastCheckSpy) Lstat(name string) (filesystem.Info, error) {
+	info, err := r.Root.Lstat(name)
+	if _, missing := r.Root.Lstat(name + ".gz.tmp"); missing == nil {
+		r.onCheck()
+	}
+	return info, err
+}
+
+func TestCompressionGivesWayToAToolThatStartsAfterTheLastCheck(t *testing.T) {
+	s, text := newRotatedFixture(t)
+	s.root = lastCheckSpy{s.root, func() { s.putFile(firstRotated+".gz", "growing", 0) }}
+	s.must(s.applyRetention(map[string]FileOptions{"a.log": {Compression: layout.Gzip}}))
+	s.expectNames("a.log", firstRotated, firstRotated+".gz")
+	s.expectBytes(firstRotated, text)
+	s.expectBytes(firstRotated+".gz", "growing")
+	s.expectEvents()
+}
+
 // As with "zcat backup.gz >a.log.000001".
 func TestCompressionKeepsAFileThatGrows(t *testing.T) {
 	s, text := newRotatedFixture(t)

@@ -102,7 +102,13 @@ func (r *memRoot) List(name string) (names []string, err error) {
 	return names, err
 }
 
-func (r *memRoot) Rename(oldname, newname string) error {
+func (r *memRoot) Rename(oldname, newname string) error { return r.rename(oldname, newname, true) }
+
+func (r *memRoot) RenameNoReplace(oldname, newname string) error {
+	return r.rename(oldname, newname, false)
+}
+
+func (r *memRoot) rename(oldname, newname string, replace bool) error {
 	if r.mount.disk.renameBlocked[oldname] || r.mount.disk.renameBlocked[newname] {
 		return errors.New("sharing violation")
 	}
@@ -110,6 +116,9 @@ func (r *memRoot) Rename(oldname, newname string) error {
 		n := dir.entries[base]
 		if n == nil {
 			return fs.ErrNotExist
+		}
+		if !replace && dir.entries[path.Base(newname)] != nil {
+			return fs.ErrExist
 		}
 		dir.set(entryChange{base: nil, path.Base(newname): n})
 		return nil

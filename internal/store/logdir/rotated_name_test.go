@@ -38,6 +38,14 @@ func (r *renameSpy) Rename(from, to string) error {
 	return r.Root.Rename(from, to)
 }
 
+func (r *renameSpy) RenameNoReplace(from, to string) error {
+	r.targets = append(r.targets, to)
+	if r.err != nil {
+		return r.err
+	}
+	return r.Root.RenameNoReplace(from, to)
+}
+
 func TestRetentionOrdersByNumberNotByDate(t *testing.T) {
 	s := newFixture(t, Options{Sync: SyncNever})
 	for i, day := range []int{20, 9, 8, 7, 6} {
