@@ -75,6 +75,8 @@ type Info struct {
 	Mode    fs.FileMode
 	ModTime time.Time
 	Owner   Owner
+
+	ChangeTime time.Time // of the last change to its content or attributes; zero except on Linux
 }
 
 // Owner is a file's user and group; zero where the system has none.

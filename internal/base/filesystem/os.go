@@ -216,5 +216,5 @@ func infoOf(fi fs.FileInfo, err error) (Info, error) {
 	if err != nil {
 		return Info{}, err
 	}
-	return Info{Size: fi.Size(), Mode: fi.Mode(), ModTime: fi.ModTime(), ID: fileID(fi), Owner: ownerOf(fi)}, nil
+	return Info{Size: fi.Size(), Mode: fi.Mode(), ModTime: fi.ModTime(), ID: fileID(fi), Owner: ownerOf(fi), ChangeTime: changeTime(fi)}, nil
 }

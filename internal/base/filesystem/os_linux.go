@@ -3,8 +3,11 @@ package filesystem
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -97,4 +100,11 @@ func renameNoReplace(root *os.Root, oldname, newname string) error {
 			return &os.LinkError{Op: "rename", Old: oldname, New: newname, Err: err}
 		}
 	}
+}
+
+func changeTime(fi fs.FileInfo) time.Time {
+	if st, ok := fi.Sys().(*syscall.Stat_t); ok {
+		return time.Unix(st.Ctim.Unix())
+	}
+	return time.Time{}
 }

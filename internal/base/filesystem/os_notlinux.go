@@ -4,7 +4,9 @@ package filesystem
 
 import (
 	"errors"
+	"io/fs"
 	"os"
+	"time"
 )
 
 // MountSessionID is available only on Linux.
@@ -27,3 +29,6 @@ func statfsIsNFS(string) (bool, error) { return false, nil }
 
 // renameNoReplace is implemented only on Linux.
 func renameNoReplace(*os.Root, string, string) error { return errors.ErrUnsupported }
+
+// changeTime is available only on Linux.
+func changeTime(fs.FileInfo) time.Time { return time.Time{} }

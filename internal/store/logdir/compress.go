@@ -10,6 +10,7 @@ import (
 	"os"
 	"path"
 	"slices"
+	"time"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
@@ -133,10 +134,18 @@ func looksFinished(plain, archive filesystem.Info) bool {
 	return archive.Mode.IsRegular() && archive.ModTime.Equal(plain.ModTime)
 }
 
+// unpackGrace is how long a tool may take between finishing a plain file and removing the archive.
+const unpackGrace = time.Minute
+
+// mayBeUnpacking reports whether gunzip may be about to remove the archive of a pair that looks finished.
+func mayBeUnpacking(plain, archive filesystem.Info) bool {
+	return plain.ChangeTime.After(archive.ChangeTime) && time.Since(plain.ChangeTime) < unpackGrace
+}
+
 // finishPair removes the plain file if a finished archive in our format has the same text. Any other pair stays.
 func (c *compression) finishPair() error {
 	info, err := c.root.Lstat(c.archiveName())
-	if err != nil || !looksFinished(c.info, info) {
+	if err != nil || !looksFinished(c.info, info) || mayBeUnpacking(c.info, info) {
 		return filesystem.IgnoreMissing(err)
 	}
 	archive, err := c.root.Open(c.archiveName(), os.O_RDWR) // Windows cannot sync a read-only handle

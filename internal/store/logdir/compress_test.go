@@ -111,6 +111,59 @@ func TestOwnPairIsFinishedAndCountsOnce(t *testing.T) {
 	s.expectNames("a.log", firstRotated+".gz")
 }
 
+// changeTimes gives the first rotated file and its archive the change times of a case.
+type changeTimes struct {
+	filesystem.Root
+	plain, archive time.Time
+}
+
+func (r changeTimes) Lstat(name string) (filesystem.Info, error) {
+	info, err := r.Root.Lstat(name)
+	if info.ChangeTime = r.archive; name == firstRotated {
+		info.ChangeTime = r.plain
+	}
+	return info, err
+}
+
+func (r changeTimes) Open(name string, flag int) (filesystem.Handle, error) {
+	h, err := r.Root.Open(name, flag)
+	if err != nil || name != firstRotated {
+		return h, err
+	}
+	return changedAt{h, r.plain}, nil
+}
+
+type changedAt struct {
+	filesystem.Handle
+	at time.Time
+}
+
+func (h changedAt) Stat() (filesystem.Info, error) {
+	info, err := h.Handle.Stat()
+	info.ChangeTime = h.at
+	return info, err
+}
+
+// gunzip gives its output the archive's time, and then removes the archive.
+func TestPlainFileStaysWhileGunzipMayRemoveTheArchive(t *testing.T) {
+	for name, c := range map[string]struct {
+		plainAge, archiveAge time.Duration
+		want                 []string
+	}{
+		"just unpacked":     {0, time.Hour, []string{"a.log", firstRotated, firstRotated + ".gz"}},
+		"unpacked long ago": {2 * unpackGrace, time.Hour, []string{"a.log", firstRotated + ".gz"}},
+		"just compressed":   {time.Second, 0, []string{"a.log", firstRotated + ".gz"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, text := newRotatedFixture(t)
+			s.putFile(firstRotated+".gz", string(testutil.Gzip(text)), time.Hour)
+			s.root = changeTimes{s.root, time.Now().Add(-c.plainAge), time.Now().Add(-c.archiveAge)}
+			s.must(s.applyRetention(map[string]FileOptions{"a.log": {Compression: layout.Gzip}}))
+			s.expectNames(c.want...)
+		})
+	}
+}
+
 // compressionSpy calls a function when a compression has created its temporary file. The function's error aborts it.
 type compressionSpy struct {
 	filesystem.Root
