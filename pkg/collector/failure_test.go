@@ -111,6 +111,28 @@ func checkSeqs(t *testing.T, text string) {
 	}
 }
 
+// After a kill and a lost journal, a record in any file counts as written, with all earlier ones of its run.
+func TestNoFileGetsARecordBeforeTheMainLog(t *testing.T) {
+	fs := &faultFS{FS: filesystem.OS{}, skipSync: true}
+	r := newRigWith(t, Config{Dir: t.TempDir(), Handlers: []string{"json://DIR/{logger}.jsonl", "json://DIR/app.jsonl"}, fs: fs})
+	fs.checkAppend = func(int) error {
+		if strings.Contains(r.read("l.jsonl"), "disk slow") && !strings.Contains(r.read("app.jsonl"), "disk slow") {
+			t.Error("l.jsonl is ahead of app.jsonl")
+		}
+		return nil
+	}
+	p := newPublisher("etl", "w1")
+	p.log(1, record.Warn, "l", "disk slow")
+	r.enqueue(p, 1, 1)
+	r.commitNext()
+	fs.checkAppend = nil
+	for _, name := range []string{"l.jsonl", "app.jsonl"} {
+		if got := linesOfRun(r.read(name), p.id.Run); got != p.text(1) {
+			t.Errorf("%s has %q, want the record", name, got)
+		}
+	}
+}
+
 // An error from the periodic file check is handled like a failed commit: the collector stalls, reopens the files and
 // continues, even if no records arrive.
 func TestRecoversFromPeriodicCheckFailure(t *testing.T) {

@@ -177,19 +177,27 @@ func (rc *resolvedConfig) consoleWriter(stream string) io.Writer {
 // fileHandlers describes the file handlers for the directory's readers.
 func (rc *resolvedConfig) fileHandlers() []layout.FileHandler {
 	var outputs []layout.FileHandler
-	log := handlerurl.BestJSONHandler(rc.handlers, record.Trace)
-	for i, h := range rc.handlers {
+	mainLog := rc.mainLog()
+	for _, h := range rc.handlers {
 		if h.WritesFiles() {
 			outputs = append(outputs, layout.FileHandler{
 				Path:         h.Destination,
 				JSON:         h.Format == "json",
 				Filter:       describeFilter(h.Filter, h.ExprTexts...),
-				Main:         i == log && h.IsFullJSONLogAt(record.Panic),
+				Main:         h.Destination == mainLog,
 				HasRetention: h.FileOptions.HasRetention(),
 			})
 		}
 	}
 	return outputs
+}
+
+// mainLog returns the path of the JSON file that gets the most records, from all workers and loggers, or "".
+func (rc *resolvedConfig) mainLog() string {
+	if i := handlerurl.BestJSONHandler(rc.handlers, record.Trace); i >= 0 && rc.handlers[i].IsFullJSONLogAt(record.Panic) {
+		return rc.handlers[i].Destination
+	}
+	return ""
 }
 
 // describeFilter writes a filter and its expressions as the options of a handler URL, unescaped.

@@ -109,6 +109,7 @@ func newWriter(ctx context.Context, p *resolvedConfig) (*writer, error) {
 		OnEvent:         w.onDirEvent,
 		SplitAcrossLogs: p.isSharded(),
 		Retention:       p.fileOptions(),
+		MainLog:         p.mainLog(),
 		RunInUse:        w.table.runsInUseAtStart(p.dir),
 	})
 	if errors.Is(err, filesystem.ErrLockedElsewhere) {

@@ -265,13 +265,29 @@ func TestRecoveryAfterLogrotateOfAnUnsyncedFile(t *testing.T) {
 	}
 }
 
-// The collector is killed at each call of a commit that spans several files of one log, and the journal is deleted. The
-// commit is resent from the last seq in the rebuilt table.
+// The collector is killed at each call of a commit, also in the middle of a write, and the journal is deleted. The commit is
+// resent from the last seq in the rebuilt table. It may span several files of either log.
 func TestRebuildAfterKillDuringLargeCommit(t *testing.T) {
-	const records = 7
+	threeLines := int64(len(line("a", 1) + line("a", 2) + line("a", 3)))
+	sizes := []int64{0, threeLines, 2 * threeLines}
+	for _, order := range [][]string{{"app.jsonl", "copy.jsonl"}, {"copy.jsonl", "app.jsonl"}} {
+		for _, mainSize := range sizes {
+			for _, copySize := range sizes {
+				options := map[string]FileOptions{"app.jsonl": {RotateSize: mainSize}, "copy.jsonl": {RotateSize: copySize}}
+				t.Run(fmt.Sprint(order, mainSize, copySize), func(t *testing.T) {
+					rebuildAfterEachKill(t, order, options, outcome{dies: true})
+					rebuildAfterEachKill(t, order, options, outcome{dies: true, partial: true})
+				})
+			}
+		}
+	}
+}
+
+func rebuildAfterEachKill(t *testing.T, order []string, options map[string]FileOptions, kill outcome) {
+	const records = 9
 	commit := func(s *fixture, from uint64) error {
-		for _, name := range []string{"app.jsonl", "copy.jsonl"} {
-			f, err := s.OpenFile(name, map[string]FileOptions{"app.jsonl": {RotateSize: int64(len(line("a", 1) + line("a", 2) + line("a", 3)))}}[name])
+		for _, name := range order {
+			f, err := s.OpenFile(name, options[name])
 			if err != nil {
 				return err
 			}
@@ -288,11 +304,11 @@ func TestRebuildAfterKillDuringLargeCommit(t *testing.T) {
 	for calls, done := 0, false; !done; calls++ {
 		disk := newDisk()
 		m := disk.mount()
-		s := newFixture(t, Options{FS: m})
+		s := newFixture(t, Options{FS: m, MainLog: "app.jsonl"})
 		left := calls
 		m.setPlan(func(int, string, string) outcome {
 			if left--; left < 0 {
-				return outcome{dies: true}
+				return kill
 			}
 			return outcome{}
 		})
@@ -300,13 +316,20 @@ func TestRebuildAfterKillDuringLargeCommit(t *testing.T) {
 		m.kill()
 		state, _ := disk.find(logDir+"/"+stateDir, true)
 		state.set(entryChange{"journal": nil})
-		s = newFixture(t, Options{FS: disk.mount()})
+		written, _ := disk.content(logDir + "/copy.jsonl")
+		copyCanBeWhole := written != "" && !kill.partial && options["app.jsonl"].RotateSize == 0
+		s = newFixture(t, Options{FS: disk.mount(), MainLog: "app.jsonl"})
 		if names := disk.names(); strings.Contains(names, stagedSuffix) {
 			t.Fatalf("killed at call %d: hidden files are left for a later rebuild: %s", calls, names)
 		}
 		s.must(commit(s, s.Runs()["a"].LastSeq+1))
 		if got, err := disk.content(logDir + "/app.jsonl"); err != nil || got != want {
-			t.Fatalf("killed at call %d: %v\n%s", calls, err, got)
+			t.Fatalf("killed at call %d (%+v): %v\n%s", calls, kill, err, got)
+		}
+		got, err := disk.content(logDir + "/copy.jsonl")
+		repeats := slices.ContainsFunc(slices.Collect(strings.Lines(got)), func(l string) bool { return strings.Count(got, l) > 1 })
+		if err != nil || repeats || copyCanBeWhole && got != want {
+			t.Fatalf("killed at call %d (%+v): the copy: %v\n%s", calls, kill, err, got)
 		}
 	}
 }

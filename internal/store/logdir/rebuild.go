@@ -158,9 +158,12 @@ func (s *seqScanner) resolveStaged(ctx context.Context) error {
 // adoptStaged finishes a commit that was interrupted after step 1 of stage.go, and whose journal entry is gone. The sign of
 // that is a record in the hidden files that another log file also has. Such a record is not resent, so the hidden files are the
 // only copy for their log.
+//
+// The main log is written first, and may be torn. Hidden files that go beyond it would leave a gap in it, so they count only if
+// another log has a record of its own hidden files, which shows that its write has ended.
 func (s *seqScanner) adoptStaged(ctx context.Context) error {
 	d := s.dir
-	hidden := &seqScanner{dir: d, lines: s.lines, maxSeq: map[string]uint64{}, minSeq: map[string]uint64{}}
+	ofMain, ofOthers := s.newRangeScanner(), s.newRangeScanner()
 	byLog := map[string][]journal.FileRange{}
 	slices.SortFunc(s.staged, func(a, b journal.FileRange) int { return cmp.Compare(a.Gen, b.Gen) })
 	for _, st := range s.staged {
@@ -168,6 +171,10 @@ func (s *seqScanner) adoptStaged(ctx context.Context) error {
 			return err
 		} else if st.Gen <= highest {
 			continue // left by an older commit that was rolled back
+		}
+		hidden := ofOthers
+		if st.Path == d.opts.MainLog || d.opts.MainLog == "" {
+			hidden = ofMain
 		}
 		if _, err := hidden.readRuns(ctx, stagedName(st), st.To); err != nil {
 			return err
@@ -177,8 +184,8 @@ func (s *seqScanner) adoptStaged(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	overlaps := func(run string) bool { return hidden.minSeq[run] <= s.maxSeq[run] }
-	if !slices.ContainsFunc(slices.Collect(maps.Keys(hidden.minSeq)), overlaps) {
+	addsNoRecord := !ofMain.exceeds(s) && !ofOthers.exceeds(s)
+	if finished := ofMain.overlaps(s) || ofOthers.overlaps(s) && addsNoRecord; !finished {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(byLog)) {
@@ -186,10 +193,37 @@ func (s *seqScanner) adoptStaged(ctx context.Context) error {
 			return err
 		}
 	}
-	for run, seq := range hidden.maxSeq {
-		s.maxSeq[run] = max(s.maxSeq[run], seq)
+	for _, hidden := range []*seqScanner{ofMain, ofOthers} {
+		for run, seq := range hidden.maxSeq {
+			s.maxSeq[run] = max(s.maxSeq[run], seq)
+		}
 	}
 	return nil
+}
+
+// newRangeScanner returns an empty scanner that also notes the lowest seq of each run.
+func (s *seqScanner) newRangeScanner() *seqScanner {
+	return &seqScanner{dir: s.dir, lines: s.lines, maxSeq: map[string]uint64{}, minSeq: map[string]uint64{}}
+}
+
+// overlaps reports whether s has found a record that is not beyond those of other.
+func (s *seqScanner) overlaps(other *seqScanner) bool {
+	for run, seq := range s.minSeq {
+		if seq <= other.maxSeq[run] {
+			return true
+		}
+	}
+	return false
+}
+
+// exceeds reports whether s has found a record beyond those of other.
+func (s *seqScanner) exceeds(other *seqScanner) bool {
+	for run, seq := range s.maxSeq {
+		if seq > other.maxSeq[run] {
+			return true
+		}
+	}
+	return false
 }
 
 // readAll reads the files of a directory recursively, and returns how many of them contain records.
