@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // add commits text to a file.
@@ -331,5 +332,34 @@ func rebuildAfterEachKill(t *testing.T, order []string, options map[string]FileO
 		if err != nil || repeats || copyCanBeWhole && got != want {
 			t.Fatalf("killed at call %d (%+v): the copy: %v\n%s", calls, kill, err, got)
 		}
+	}
+}
+
+// The hidden files of the former main log are the only copy of records that a filtered log makes the rebuild count.
+func TestRebuildFinishesLargeCommitOfFormerMainLog(t *testing.T) {
+	disk := newDisk()
+	m := disk.mount()
+	s := newFixture(t, Options{FS: m, MainLog: "app.jsonl"})
+	all := testutil.Value(s.OpenFile("app.jsonl", FileOptions{RotateSize: int64(len(line("a", 1) + line("a", 2)))}))
+	var want string
+	for seq := range uint64(6) {
+		want += line("a", seq+1)
+	}
+	all.Append([]byte(want))
+	testutil.Value(s.OpenFile("some.jsonl", FileOptions{})).Append([]byte(line("a", 5)))
+	m.setPlan(func(_ int, op, name string) outcome {
+		return outcome{dies: op == "rename" && strings.HasSuffix(name, "app.jsonl")}
+	})
+	_ = s.Commit(Commit{Runs: []RunWithID{{ID: "a", Run: Run{Subject: "logs.x.a", LastSeq: 6}}}})
+	m.kill()
+	if names := disk.names(); !strings.Contains(names, stagedSuffix) {
+		t.Fatalf("the kill has left no hidden file: %s", names)
+	}
+	state, _ := disk.find(logDir+"/"+stateDir, true)
+	state.set(entryChange{"journal": nil})
+
+	s = newFixture(t, Options{FS: disk.mount(), MainLog: "new.jsonl"})
+	if got, err := disk.content(logDir + "/app.jsonl"); err != nil || got != want || s.Runs()["a"].LastSeq != 6 {
+		t.Errorf("got the run %v and %v:\n%s\nwant records 1 to 6", s.Runs()["a"], err, got)
 	}
 }

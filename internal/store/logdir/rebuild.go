@@ -37,6 +37,7 @@ func (d *Dir) rebuild(ctx context.Context) error {
 	}
 	last := map[string]uint64{}
 	r := &seqScanner{dir: d, maxSeq: last, lines: layout.NewLineReader(nil), readErrs: map[string]error{}}
+	r.maxSeqOutsideMain = map[string]uint64{}
 	r.handlers, _ = layout.ReadHandlers(d.path)
 	files, err := r.readAll(ctx, ".")
 	if err != nil {
@@ -125,6 +126,8 @@ type seqScanner struct {
 
 	staged []journal.FileRange // hidden files that readAll has skipped: Path, Gen, and the size in To
 	minSeq map[string]uint64   // if not nil, gets the lowest seq of each run
+
+	maxSeqOutsideMain map[string]uint64 // if not nil, is like maxSeq without the files of Options.MainLog
 }
 
 // reportUnreadable reports the files that readAll could not read. In a new log it omits those that match no handler, such as a
@@ -159,11 +162,11 @@ func (s *seqScanner) resolveStaged(ctx context.Context) error {
 // that is a record in the hidden files that another log file also has. Such a record is not resent, so the hidden files are the
 // only copy for their log.
 //
-// The main log is written first, and may be torn. Hidden files that go beyond it would leave a gap in it, so they count only if
-// another log has a record of its own hidden files, which shows that its write has ended.
+// The main log is written first, and may be torn. So its records are no such sign if the hidden files go beyond them: counting
+// those would leave a gap in it.
 func (s *seqScanner) adoptStaged(ctx context.Context) error {
 	d := s.dir
-	ofMain, ofOthers := s.newRangeScanner(), s.newRangeScanner()
+	hidden := &seqScanner{dir: d, lines: s.lines, maxSeq: map[string]uint64{}, minSeq: map[string]uint64{}}
 	byLog := map[string][]journal.FileRange{}
 	slices.SortFunc(s.staged, func(a, b journal.FileRange) int { return cmp.Compare(a.Gen, b.Gen) })
 	for _, st := range s.staged {
@@ -171,10 +174,6 @@ func (s *seqScanner) adoptStaged(ctx context.Context) error {
 			return err
 		} else if st.Gen <= highest {
 			continue // left by an older commit that was rolled back
-		}
-		hidden := ofOthers
-		if st.Path == d.opts.MainLog || d.opts.MainLog == "" {
-			hidden = ofMain
 		}
 		if _, err := hidden.readRuns(ctx, stagedName(st), st.To); err != nil {
 			return err
@@ -184,8 +183,12 @@ func (s *seqScanner) adoptStaged(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	addsNoRecord := !ofMain.exceeds(s) && !ofOthers.exceeds(s)
-	if finished := ofMain.overlaps(s) || ofOthers.overlaps(s) && addsNoRecord; !finished {
+	runs := slices.Collect(maps.Keys(hidden.minSeq))
+	written := s.maxSeq
+	if slices.ContainsFunc(runs, func(run string) bool { return hidden.maxSeq[run] > s.maxSeq[run] }) {
+		written = s.maxSeqOutsideMain
+	}
+	if !slices.ContainsFunc(runs, func(run string) bool { return hidden.minSeq[run] <= written[run] }) {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(byLog)) {
@@ -193,37 +196,10 @@ func (s *seqScanner) adoptStaged(ctx context.Context) error {
 			return err
 		}
 	}
-	for _, hidden := range []*seqScanner{ofMain, ofOthers} {
-		for run, seq := range hidden.maxSeq {
-			s.maxSeq[run] = max(s.maxSeq[run], seq)
-		}
+	for run, seq := range hidden.maxSeq {
+		s.maxSeq[run] = max(s.maxSeq[run], seq)
 	}
 	return nil
-}
-
-// newRangeScanner returns an empty scanner that also notes the lowest seq of each run.
-func (s *seqScanner) newRangeScanner() *seqScanner {
-	return &seqScanner{dir: s.dir, lines: s.lines, maxSeq: map[string]uint64{}, minSeq: map[string]uint64{}}
-}
-
-// overlaps reports whether s has found a record that is not beyond those of other.
-func (s *seqScanner) overlaps(other *seqScanner) bool {
-	for run, seq := range s.minSeq {
-		if seq <= other.maxSeq[run] {
-			return true
-		}
-	}
-	return false
-}
-
-// exceeds reports whether s has found a record beyond those of other.
-func (s *seqScanner) exceeds(other *seqScanner) bool {
-	for run, seq := range s.maxSeq {
-		if seq > other.maxSeq[run] {
-			return true
-		}
-	}
-	return false
 }
 
 // readAll reads the files of a directory recursively, and returns how many of them contain records.
@@ -300,6 +276,7 @@ func (s *seqScanner) scanRuns(ctx context.Context, name string, stored io.Reader
 	defer in.Close()
 	s.lines.Reset(in, 0)
 	isJSONLog := s.hasJSONHandler(name)
+	outsideMain := s.maxSeqOutsideMain != nil && layout.ActiveNameOf(name) != s.dir.opts.MainLog
 	var trailer jsonline.TrailerScanner
 	for n := 0; ; n++ {
 		line, err := s.lines.Next()
@@ -324,7 +301,10 @@ func (s *seqScanner) scanRuns(ctx context.Context, name string, stored io.Reader
 			if trailer.Seq > s.maxSeq[string(trailer.Run)] {
 				s.maxSeq[string(trailer.Run)] = trailer.Seq
 			}
-			if s.minSeq != nil && s.minSeq[string(trailer.Run)] == 0 {
+			if outsideMain && trailer.Seq > s.maxSeqOutsideMain[string(trailer.Run)] {
+				s.maxSeqOutsideMain[string(trailer.Run)] = trailer.Seq
+			}
+			if lowest, known := s.minSeq[string(trailer.Run)]; s.minSeq != nil && (!known || trailer.Seq < lowest) {
 				s.minSeq[string(trailer.Run)] = trailer.Seq
 			}
 		case !found && !isJSONLog:
