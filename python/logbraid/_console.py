@@ -7,6 +7,7 @@ import os
 import stat
 import sys
 import threading
+import weakref
 from typing import Any, Callable, TypeVar
 
 from . import _locks, _pipe, _relay, _signals
@@ -29,6 +30,7 @@ thread = _Thread()
 _locks.count_as_handler(lambda: thread.muted is not None)
 muting = False  # whether any thread may be muted
 _intercepted: list[io.TextIOWrapper] = []  # the standard streams, and a handler's stream once for each running call
+_shown_with_bom: weakref.WeakSet[io.TextIOWrapper] = weakref.WeakSet()
 
 
 def call_muted(message: str, output: Callable[..., _T], *args: Any) -> _T:
@@ -107,9 +109,9 @@ def allow_muting() -> None:
 
 
 def _only_encodes(stream: io.TextIOWrapper) -> bool:
-    """Report whether text may bypass a stream. A layer of the program's may mask it, and an encoder may write a BOM."""
+    """Report whether text may bypass a stream. A layer of the program's may mask it."""
     raw = getattr(stream.buffer, "raw", stream.buffer)
-    return type(stream).write is io.TextIOWrapper.write and type(raw) is io.FileIO and not "".encode(stream.encoding)
+    return type(stream).write is io.TextIOWrapper.write and type(raw) is io.FileIO
 
 
 def _intercept(stream: io.TextIOWrapper) -> None:
@@ -205,6 +207,17 @@ def _logged(stream: Any) -> bool:
     return os.isatty(fd) or not hook and _is_pipe(fd)
 
 
+def _encode(stream: io.TextIOWrapper, text: str) -> bytes:
+    """Encode text that bypasses a stream. Only the first text gets a BOM. The stream may still write its own."""
+    data = text.replace("\n", os.linesep).encode(stream.encoding, stream.errors or "strict")
+    bom = "".encode(stream.encoding)
+    if bom:
+        if stream in _shown_with_bom:
+            return data[len(bom):]
+        _shown_with_bom.add(stream)
+    return data
+
+
 class _Unlogged:
     """Stands in for a stream that is logged."""
 
@@ -214,7 +227,7 @@ class _Unlogged:
     def write(self, text: str) -> int:
         if PASSED_ON and text:
             fd = _fd(self.stream)
-            data = text.replace("\n", os.linesep).encode(self.stream.encoding, self.stream.errors or "strict")
+            data = _encode(self.stream, text)
             kind = _relay.SHOW | (_relay.STDERR if fd == 2 else 0)
             self.stream.flush()
             hook = sys.modules.get("_logbraid_relay")

@@ -151,16 +151,21 @@ def test_stream_keeps_its_own_write(script, before, stream):
     assert (done.stdout, done.stderr) == ("2 ", "pw ***\n*** again\n")
 
 
-@pytest.mark.parametrize("stream, written", [
-    ("io.TextIOWrapper(sys.stderr.buffer, encoding='utf-8-sig')", "\ufeffa\nb\n"),
-    ("io.TextIOWrapper(type('Upper', (io.FileIO,), {'write': lambda self, data: io.FileIO.write(self, data.upper())})"
-     "(2, 'w', False))", "A\nB\n"),
-])
-def test_stream_keeps_its_encoder_and_lower_layers(script, stream, written):
+def test_stream_keeps_its_lower_layers(script):
     pytest.importorskip("colorama")
+    upper = "type('Upper', (io.FileIO,), {'write': lambda self, data: io.FileIO.write(self, data.upper())})"
+    handler = f"logging.StreamHandler(io.TextIOWrapper({upper}(2, 'w', False)))"
+    done = run_with_console(script, PATCH_HANDLE, handler, "logging.error('a'); logging.error('b')")
+    assert (done.stdout, done.stderr) == ("2 ", "A\nB\n")
+
+
+@pytest.mark.parametrize("before", ["", "colorama.init()", PATCH_HANDLE])
+def test_text_with_a_bom_is_shown_with_one_and_not_logged(script, before):
+    pytest.importorskip("colorama")
+    rewrap = "sys.stderr = io.TextIOWrapper(sys.stderr.buffer, encoding='utf-8-sig')"
     calls = "logging.error('a'); logging.error('b')"
-    done = run_with_console(script, PATCH_HANDLE, f"logging.StreamHandler({stream})", calls)
-    assert (done.stdout, done.stderr) == ("2 ", written)
+    done = run_with_console(script, f"{rewrap}; {before}", "logging.StreamHandler()", calls)
+    assert (done.stdout, done.stderr) == ("2 \ufeffa\nb\n", "")
 
 
 def test_threads_that_share_a_stream_are_all_muted(script):
