@@ -155,3 +155,40 @@ func TestRewrittenKeyDoesNotExposeValueInTheSameWord(t *testing.T) {
 		checkRedactedText(t, rule, map[string]string{"authorization=Bearer TOKEN sent\tpassword=SECRET1\tcookie=SECRET22 ok": want})
 	}
 }
+
+func TestPatternOverKeyAndValueLeavesNoPartOfTheValue(t *testing.T) {
+	const line = "authorization=Bearer TOKEN password=mypassword-SECRET ok"
+	for _, c := range []struct{ pattern, text, want string }{
+		{`password`, line, "authorization=*** [x]=*** ok"},
+		{`password=\w+`, line, "authorization=*** password=*** ok"},
+		{`password=\S+`, line, "authorization=*** [x] ok"},
+		{`(authorization=Bearer |password=)\w+`, line, "[x] password=*** ok"},
+		{`cookie=\w+`, "authorization=Bearer TOKEN cookie=ab-SECRET ok", "authorization=***  ok"},
+		// Here the pair must not go first, since the pattern needs it.
+		{`password=\w+( \w+)?`, "password=fox SECRET ok", "[x] ok"},
+		{`cookie=.*`, "authorization=Bearer TOKEN cookie=lang=es-mx; sid=SECRET", "authorization=*** [x]"},
+	} {
+		hidden := regexp.MustCompile(c.pattern)
+		rule := func(groups []string, a slog.Attr) slog.Attr {
+			if a.Key == slog.MessageKey {
+				a.Value = slog.StringValue(hidden.ReplaceAllString(a.Value.String(), "[x]"))
+			}
+			return maskByKeyAndPattern(groups, a)
+		}
+		checkRedactedText(t, rule, map[string]string{c.text: c.want})
+	}
+}
+
+func TestPairThatGoesBeforeThePatternIsReplacedOnce(t *testing.T) {
+	hidden := regexp.MustCompile(`session=\w+`)
+	rule := func(groups []string, a slog.Attr) slog.Attr {
+		switch a.Key {
+		case "session":
+			return slog.String(a.Key, "#"+a.Value.String()[:2])
+		case slog.MessageKey:
+			a.Value = slog.StringValue(hidden.ReplaceAllString(a.Value.String(), "[hidden]"))
+		}
+		return maskByKeyAndPattern(groups, a)
+	}
+	checkRedactedText(t, rule, map[string]string{"authorization=Bearer TOKEN session=ab-SECRET": "authorization=*** session=#ab"})
+}

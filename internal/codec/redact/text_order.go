@@ -16,27 +16,69 @@ import (
 // before the unquoted pairs, the only fields whose end is uncertain.
 func (f Func) applyToText(line string, fieldRule Func) string {
 	edited := fieldRule.applyToFieldsIn(line, fieldRule.applyToPair)
-	if edited == line || !f.matchesBeyondPair(line, fieldRule) {
+	if edited == line || !f.matchesBeyondPair(line, fieldRule.applyToUnquotedPair) {
 		return edited
 	}
 	line = fieldRule.applyToFieldsIn(line, fieldRule.applyToQuotedPair)
+	line, replaceRest := f.replaceFragilePairs(line, fieldRule.applyToUnquotedPair)
 	rewritten := f.applyToMessage(line)
-	edited = keyValuePattern.ReplaceAllStringFunc(rewritten, fieldRule.applyToUnquotedPair)
-	return fieldRule.applyToBrokenPairs(edited, line, rewritten)
+	edited = keyValuePattern.ReplaceAllStringFunc(rewritten, replaceRest)
+	return replaceBrokenPairs(edited, line, rewritten, replaceRest)
+}
+
+// A pairRule returns what replaces the text key=value.
+type pairRule func(pair string) string
+
+// replaceFragilePairs applies replace to the fragile pairs, unless that spoils a match of f. It also returns the rule for the
+// other pairs.
+func (f Func) replaceFragilePairs(line string, replace pairRule) (string, pairRule) {
+	done := map[string]bool{}
+	replaceFragile := func(pair string) string {
+		replaced := replace(pair)
+		if replaced == pair || !f.isFragile(pair) {
+			return pair
+		}
+		if replaced == "" {
+			return maskPair(pair) // it is removed after f, whose match may begin at the key
+		}
+		done[replaced] = true
+		return replaced
+	}
+	edited := keyValuePattern.ReplaceAllStringFunc(line, replaceFragile)
+	if edited == line || f.matchesBeyondPair(line, replaceFragile) {
+		return line, replace
+	}
+	return edited, func(pair string) string {
+		if done[pair] {
+			return pair
+		}
+		return replace(pair)
+	}
+}
+
+// isFragile reports whether f leaves a part of a pair's value, but neither the key nor the whole value by which to find it.
+func (f Func) isFragile(pair string) bool {
+	key, value, _ := strings.Cut(pair, "=")
+	rewritten := f.applyToMessage(pair)
+	if strings.Contains(rewritten, key+"=") || strings.Contains(rewritten, "="+value) {
+		return false
+	}
+	isInValue := func(word string) bool { return strings.Contains(value, word) }
+	return slices.ContainsFunc(strings.FieldsFunc(rewritten, isSeparator), isInValue)
 }
 
 var wordPattern = lazyregexp.New(`\S+`)
 
-// applyToBrokenPairs applies f to the unquoted pairs of line that a rule has broken in making rewritten, from which edited
+// replaceBrokenPairs applies replace to the unquoted pairs of line that a rule has broken in making rewritten, from which edited
 // derives. A pair no longer parses if the rule has removed a line break or a closing quote before it, so it is found by its
 // text. If that is gone, the rule may have changed only the key, so the value is replaced in every word that has changed.
-func (f Func) applyToBrokenPairs(edited, line, rewritten string) string {
+func replaceBrokenPairs(edited, line, rewritten string, replace pairRule) string {
 	pairs := keyValuePattern.FindAllString(line, -1)
 	slices.SortFunc(pairs, func(a, b string) int { return len(valueOf(b)) - len(valueOf(a)) }) // one may begin with another
 	var byText, byValue []string                                                               // for strings.NewReplacer
 	for _, pair := range pairs {
 		key, value, _ := strings.Cut(pair, "=")
-		replaced := f.applyToUnquotedPair(pair)
+		replaced := replace(pair)
 		if value == "" || strings.HasPrefix(replaced, pair) {
 			continue
 		}
@@ -88,23 +130,28 @@ func isQuoted(pair string) bool {
 	return opened && strings.HasSuffix(rest, `"`)
 }
 
+// maskPair keeps the pair's length, so that a length limit cuts at the same place.
+func maskPair(pair string) string {
+	key, value, _ := strings.Cut(pair, "=")
+	return key + "=" + strings.Repeat("*", len(value))
+}
+
 var maskedPairPattern = lazyregexp.New(`[\pL\pN_.-]+=\*+`)
 
-// matchesBeyondPair reports whether f hides a word of line only as long as the unquoted pairs are intact.
-func (f Func) matchesBeyondPair(line string, fieldRule Func) bool {
+// matchesBeyondPair reports whether f hides a word of line only as long as the pairs that replace changes are intact.
+func (f Func) matchesBeyondPair(line string, replace pairRule) bool {
 	intact := f.applyToMessage(line)
 	if intact == line {
 		return false
 	}
 	var removals []string // for strings.NewReplacer
 	masked := f.applyToMessage(keyValuePattern.ReplaceAllStringFunc(line, func(pair string) string {
-		key, value, _ := strings.Cut(pair, "=")
-		onlyPadding := strings.Trim(value, "=") == "" // the key may be a token in base64
-		if onlyPadding || fieldRule.applyToUnquotedPair(pair) == pair {
+		onlyPadding := strings.Trim(valueOf(pair), "=") == "" // the key may be a token in base64
+		if onlyPadding || replace(pair) == pair {
 			return pair
 		}
 		removals = append(removals, pair, " ")
-		return key + "=" + strings.Repeat("*", len(value)) // so that a length limit cuts at the same place
+		return maskPair(pair)
 	}))
 	// Only the words outside those pairs are compared: another pair may repeat the secret.
 	withoutPairs := strings.NewReplacer(removals...).Replace
