@@ -110,8 +110,10 @@ def allow_muting() -> None:
 
 def _only_encodes(stream: io.TextIOWrapper) -> bool:
     """Report whether text may bypass a stream. A layer of the program's may mask it."""
-    raw = getattr(stream.buffer, "raw", stream.buffer)
-    return type(stream).write is io.TextIOWrapper.write and type(raw) is io.FileIO
+    if getattr(type(stream), "write", None) is not io.TextIOWrapper.write:  # a proxy's class may have none
+        return False
+    buffer = stream.buffer
+    return type(buffer.raw if type(buffer) is io.BufferedWriter else buffer) is io.FileIO
 
 
 def _intercept(stream: io.TextIOWrapper) -> None:

@@ -151,12 +151,24 @@ def test_stream_keeps_its_own_write(script, before, stream):
     assert (done.stdout, done.stderr) == ("2 ", "pw ***\n*** again\n")
 
 
-def test_stream_keeps_its_lower_layers(script):
+@pytest.mark.parametrize("base, args", [
+    ("io.FileIO", "2, 'w', False"),
+    ("io.BufferedWriter", "io.FileIO(2, 'w', False)"),
+])
+def test_stream_keeps_its_lower_layers(script, base, args):
     pytest.importorskip("colorama")
-    upper = "type('Upper', (io.FileIO,), {'write': lambda self, data: io.FileIO.write(self, data.upper())})"
-    handler = f"logging.StreamHandler(io.TextIOWrapper({upper}(2, 'w', False)))"
+    upper = f"type('Upper', ({base},), {{'write': lambda self, data: {base}.write(self, data.upper())}})"
+    handler = f"logging.StreamHandler(io.TextIOWrapper({upper}({args})))"
     done = run_with_console(script, PATCH_HANDLE, handler, "logging.error('a'); logging.error('b')")
     assert (done.stdout, done.stderr) == ("2 ", "A\nB\n")
+
+
+def test_stream_may_be_a_proxy(script):
+    pytest.importorskip("colorama")
+    pytest.importorskip("wrapt")
+    handler = "logging.StreamHandler(wrapt.ObjectProxy(sys.stderr))"
+    done = run_with_console(script, f"import wrapt; {PATCH_HANDLE}", handler, "logging.error('a')")
+    assert (done.stdout, done.stderr) == ("1 a\n", "")
 
 
 @pytest.mark.parametrize("before", ["", "colorama.init()", PATCH_HANDLE])
