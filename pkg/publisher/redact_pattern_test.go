@@ -1,6 +1,7 @@
 package publisher
 
 import (
+	"fmt"
 	"log/slog"
 	"regexp"
 	"strings"
@@ -92,7 +93,7 @@ func TestMessageIsRewrittenOnceAfterItsPairs(t *testing.T) {
 	checkRedactedText(t, rule, map[string]string{"sent a=b\npassword=SECRET ok": "[etl] sent a=b|password=*** ok"})
 }
 
-// The message goes first in these lines, and the rule removes a closing quote or the white space before a pair.
+// The message goes before a pair in these lines, and the rule removes a closing quote or the white space before a pair.
 func TestRewrittenMessageDoesNotExposePair(t *testing.T) {
 	signature := regexp.MustCompile(`sig=\S+`)
 	p, c := newCapture(t, Config{ReplaceAttr: func(groups []string, a slog.Attr) slog.Attr {
@@ -105,6 +106,7 @@ func TestRewrittenMessageDoesNotExposePair(t *testing.T) {
 	for text, want := range map[string]string{
 		`url="/a?sig=X" password=SECRET agent="curl"`: `url="/a?sig=*** password=*** agent="curl"`,
 		"sent\npassword=SECRET ok":                    `sent\npassword=*** ok`,
+		"sent\ncard=4111 2222 3333 4444 ok":           `sent\ncard=*** ok`,
 		"n=1\ncookie=SECRET ok":                       `n=1\n ok`,
 		"password=my n=1\npassword=mySECRET":          `password=*** n=1\npassword=***`,
 		"password=* cookie= has_cookie=no":            "password=***  has_cookie=no",
@@ -119,7 +121,7 @@ func TestRewrittenMessageDoesNotExposePair(t *testing.T) {
 	}
 }
 
-// The message goes first in these lines, and the rule's pattern matches a key.
+// The message goes before a pair in these lines, and the rule's pattern matches a key.
 func TestRewrittenKeyDoesNotExposeValue(t *testing.T) {
 	keywords := regexp.MustCompile(`password|cookie`)
 	rule := func(groups []string, a slog.Attr) slog.Attr {
@@ -131,11 +133,11 @@ func TestRewrittenKeyDoesNotExposeValue(t *testing.T) {
 	const first, masked = "authorization=Bearer TOKEN ", "authorization=*** "
 	checkRedactedText(t, rule, map[string]string{
 		first + "password=SECRET ok":               masked + "[word]=*** ok",
-		first + "cookie=SECRET ok":                 masked + "[word] ok",
+		first + "cookie=SECRET ok":                 masked + " ok",
 		first + "db.password=my password=mySECRET": masked + "db.[word]=*** [word]=***",
 		first + "has_password=no":                  masked + "has_[word]=no",
 		first + "password=12 rows=1234 id=12":      masked + "[word]=*** rows=1234 id=12",
-		first + "cookie=12 rows=1234":              masked + "[word] rows=1234",
+		first + "cookie=12 rows=1234":              masked + " rows=1234",
 		first + "card=1 tries=1":                   masked + "card=*** tries=1",
 	})
 }
@@ -143,7 +145,7 @@ func TestRewrittenKeyDoesNotExposeValue(t *testing.T) {
 func TestRewrittenKeyDoesNotExposeValueInTheSameWord(t *testing.T) {
 	for pattern, want := range map[string]string{
 		"cookie":          `authorization=*** sent|password=*** ok`, // without the tab, the value ends at the space
-		"cookie|password": `authorization=*** sent|[word]=***|[word] ok`,
+		"cookie|password": `authorization=*** sent|[word]=***| ok`,
 	} {
 		keywords := regexp.MustCompile(pattern)
 		rule := func(groups []string, a slog.Attr) slog.Attr {
@@ -164,6 +166,9 @@ func TestPatternOverKeyAndValueLeavesNoPartOfTheValue(t *testing.T) {
 		{`password=\S+`, line, "authorization=*** [x] ok"},
 		{`(authorization=Bearer |password=)\w+`, line, "[x] password=*** ok"},
 		{`cookie=\w+`, "authorization=Bearer TOKEN cookie=ab-SECRET ok", "authorization=***  ok"},
+		{`password=\w+`, "authorization=Bearer TOKEN password=hunter2!#$ ok", "authorization=*** password=*** ok"},
+		{`password=[a-z]+`, "authorization=Bearer TOKEN password=Bearer TOKEN2 password=ab-SECRET", "authorization=*** password=*** password=***"},
+		{`cookie=[^;]+`, "authorization=Bearer TOKEN cookie=a=1;sid=SECRET user=ada", "authorization=***  user=ada"},
 		// Here the pair must not go first, since the pattern needs it.
 		{`password=\w+( \w+)?`, "password=fox SECRET ok", "[x] ok"},
 		{`cookie=.*`, "authorization=Bearer TOKEN cookie=lang=es-mx; sid=SECRET", "authorization=*** [x]"},
@@ -191,4 +196,39 @@ func TestPairThatGoesBeforeThePatternIsReplacedOnce(t *testing.T) {
 		return maskByKeyAndPattern(groups, a)
 	}
 	checkRedactedText(t, rule, map[string]string{"authorization=Bearer TOKEN session=ab-SECRET": "authorization=*** session=#ab"})
+}
+
+func TestPatternThatKeepsTheKeyLeavesNoPartOfTheValue(t *testing.T) {
+	hidden := regexp.MustCompile(`password=\w+`)
+	rule := func(groups []string, a slog.Attr) slog.Attr {
+		if a.Key == slog.MessageKey {
+			text := hidden.ReplaceAllString(a.Value.String(), "password=***")
+			a.Value = slog.StringValue(strings.ReplaceAll(text, "\n", `\n`))
+		}
+		return maskByKeyAndPattern(groups, a)
+	}
+	checkRedactedText(t, rule, map[string]string{
+		"authorization=Bearer TOKEN failed\npassword=ab-SECRET": `authorization=*** failed\npassword=***`,
+	})
+}
+
+func TestManyPairsThatThePatternNeedsCostFewPasses(t *testing.T) {
+	const cards = 500
+	var line strings.Builder
+	for i := range cards {
+		fmt.Fprintf(&line, "card=%04d 2222 3333 4444 password=SECRET%d ", i, i)
+	}
+	passes := 0
+	rule := redact.Func(func(groups []string, a slog.Attr) slog.Attr {
+		if a.Key == slog.MessageKey {
+			passes++
+		}
+		return maskByKeyAndPattern(groups, a)
+	})
+	if got, want := rule.StdlogText(line.String()), strings.Repeat("card=*** password=*** ", cards); got != want {
+		t.Errorf("got %q, want every card and password masked", got)
+	}
+	if passes > 100 {
+		t.Errorf("the rule got the message %d times, want at most 100", passes)
+	}
 }

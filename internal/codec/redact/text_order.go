@@ -13,14 +13,14 @@ import (
 //
 // Neither order of the two is always safe. Masking the pair auth=Bearer keeps f from finding "Bearer TOKEN", and a rule
 // that rewrites the message can break up a pair. So the fields go first, unless that spoils a match of f. Then f goes
-// before the unquoted pairs, the only fields whose end is uncertain.
+// before the unquoted pairs that it needs. They are the only fields whose end is uncertain.
 func (f Func) applyToText(line string, fieldRule Func) string {
 	edited := fieldRule.applyToFieldsIn(line, fieldRule.applyToPair)
-	if edited == line || !f.matchesBeyondPair(line, fieldRule.applyToUnquotedPair) {
+	if edited == line || !f.matchesBeyondPair(line, fieldRule.applyToUnquotedPair, maskValue) {
 		return edited
 	}
 	line = fieldRule.applyToFieldsIn(line, fieldRule.applyToQuotedPair)
-	line, replaceRest := f.replaceFragilePairs(line, fieldRule.applyToUnquotedPair)
+	line, replaceRest := f.replaceUnneeded(line, fieldRule.applyToUnquotedPair)
 	rewritten := f.applyToMessage(line)
 	edited = keyValuePattern.ReplaceAllStringFunc(rewritten, replaceRest)
 	return replaceBrokenPairs(edited, line, rewritten, replaceRest)
@@ -29,42 +29,53 @@ func (f Func) applyToText(line string, fieldRule Func) string {
 // A pairRule returns what replaces the text key=value.
 type pairRule func(pair string) string
 
-// replaceFragilePairs applies replace to the fragile pairs, unless that spoils a match of f. It also returns the rule for the
-// other pairs.
-func (f Func) replaceFragilePairs(line string, replace pairRule) (string, pairRule) {
-	done := map[string]bool{}
-	replaceFragile := func(pair string) string {
-		replaced := replace(pair)
-		if replaced == pair || !f.isFragile(pair) {
-			return pair
-		}
-		if replaced == "" {
-			return maskPair(pair) // it is removed after f, whose match may begin at the key
-		}
-		done[replaced] = true
-		return replaced
+// only limits the rule to some pairs.
+func (replace pairRule) only(pairs []string) pairRule {
+	chosen := map[string]bool{}
+	for _, pair := range pairs {
+		chosen[pair] = true
 	}
-	edited := keyValuePattern.ReplaceAllStringFunc(line, replaceFragile)
-	if edited == line || f.matchesBeyondPair(line, replaceFragile) {
-		return line, replace
-	}
-	return edited, func(pair string) string {
-		if done[pair] {
+	return func(pair string) string {
+		if !chosen[pair] {
 			return pair
 		}
 		return replace(pair)
 	}
 }
 
-// isFragile reports whether f leaves a part of a pair's value, but neither the key nor the whole value by which to find it.
-func (f Func) isFragile(pair string) bool {
-	key, value, _ := strings.Cut(pair, "=")
-	rewritten := f.applyToMessage(pair)
-	if strings.Contains(rewritten, key+"=") || strings.Contains(rewritten, "="+value) {
-		return false
+// maxProbes bounds the time for a line with many pairs that a match needs. A pair that no probe has cleared counts as needed.
+const maxProbes = 32
+
+// replaceUnneeded applies replace to the pairs that no match of f needs, which it finds by bisection. It also returns the
+// rule for the other pairs.
+func (f Func) replaceUnneeded(line string, replace pairRule) (string, pairRule) {
+	pairs := slices.DeleteFunc(keyValuePattern.FindAllString(line, -1), func(pair string) bool { return replace(pair) == pair })
+	mask := func(pair string) string {
+		if key, value, _ := strings.Cut(pair, "="); replace(pair) == "" { // the key goes too, and a match may begin there
+			pair = strings.Repeat("_", len(key)) + "=" + value
+		}
+		return maskValue(pair)
 	}
-	isInValue := func(word string) bool { return strings.Contains(value, word) }
-	return slices.ContainsFunc(strings.FieldsFunc(rewritten, isSeparator), isInValue)
+	var unneeded []string
+	groups := [][]string{pairs}
+	for i := 0; i < min(len(groups), maxProbes); i++ {
+		group := groups[i]
+		if more := slices.Concat(unneeded, group); !f.matchesBeyondPair(line, replace.only(more), mask) {
+			unneeded = more
+		} else if half := len(group) / 2; half > 0 {
+			groups = append(groups, group[:half], group[half:])
+		}
+	}
+	replaced := map[string]bool{}
+	for _, pair := range unneeded {
+		replaced[replace(pair)] = true
+	}
+	return keyValuePattern.ReplaceAllStringFunc(line, replace.only(unneeded)), func(pair string) string {
+		if replaced[pair] {
+			return pair
+		}
+		return replace(pair)
+	}
 }
 
 var wordPattern = lazyregexp.New(`\S+`)
@@ -130,16 +141,17 @@ func isQuoted(pair string) bool {
 	return opened && strings.HasSuffix(rest, `"`)
 }
 
-// maskPair keeps the pair's length, so that a length limit cuts at the same place.
-func maskPair(pair string) string {
+// maskValue keeps the pair's length, so that a length limit cuts at the same place.
+func maskValue(pair string) string {
 	key, value, _ := strings.Cut(pair, "=")
 	return key + "=" + strings.Repeat("*", len(value))
 }
 
 var maskedPairPattern = lazyregexp.New(`[\pL\pN_.-]+=\*+`)
 
-// matchesBeyondPair reports whether f hides a word of line only as long as the pairs that replace changes are intact.
-func (f Func) matchesBeyondPair(line string, replace pairRule) bool {
+// matchesBeyondPair reports whether f hides a word of line only as long as the pairs that replace changes are intact. It
+// tests that with mask applied to them.
+func (f Func) matchesBeyondPair(line string, replace, mask pairRule) bool {
 	intact := f.applyToMessage(line)
 	if intact == line {
 		return false
@@ -151,7 +163,7 @@ func (f Func) matchesBeyondPair(line string, replace pairRule) bool {
 			return pair
 		}
 		removals = append(removals, pair, " ")
-		return maskPair(pair)
+		return mask(pair)
 	}))
 	// Only the words outside those pairs are compared: another pair may repeat the secret.
 	withoutPairs := strings.NewReplacer(removals...).Replace
