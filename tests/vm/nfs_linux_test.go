@@ -1,6 +1,7 @@
 package vm
 
 import (
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -48,26 +49,46 @@ func TestFullQuotaOnNFSLosesNothing(t *testing.T) {
 }
 
 func TestSecondNFSClientFollowsThroughRotation(t *testing.T) {
-	onEachMount(t, func(t *testing.T, h home) {
-		job := h.start(node1, "LOGBRAID_HANDLERS='json://logs/app.jsonl?rotate=256KiB&compress=zstd' "+goMaster)
-		logUpTo(job, 1)
-		awaitText(t, h.log(), stepField(1), 1)
-		follower := h.start(node2, "exec logbraid logs --follow --json --tail 100")
-		for _, last := range []int{1, 200} {
-			logUpTo(job, last)
-			harness.Until(t, "the follower to catch up", func() bool {
-				return strings.Contains(follower.Stdout(), stepField(last))
-			})
-		}
-		job.CloseInput()
-		job.WaitOK()
-		follower.Signal(syscall.SIGTERM)
-		follower.Wait()
+	const (
+		plain      = "LOGBRAID_HANDLERS='json://logs/app.jsonl?rotate=256KiB' "
+		compressed = "LOGBRAID_HANDLERS='json://logs/app.jsonl?rotate=256KiB&compress=zstd' "
+	)
+	// An NFS 3 server does not keep a removed file for another client that has it open; see docs/reference/support.md.
+	for mount, handlers := range map[string]string{"nfs3": plain, "nfs4": compressed} {
+		t.Run(mount, func(t *testing.T) {
+			h := newHome(t, mount)
+			job := h.start(node1, handlers+goMaster)
+			logUpTo(job, 1)
+			awaitText(t, h.log(), stepField(1), 1)
+			follower := h.start(node2, "exec logbraid logs --follow --json --tail 100")
+			awaitStep := func(number int) {
+				harness.Until(t, "the follower to catch up", func() bool {
+					return strings.Contains(follower.Stdout(), stepField(number))
+				})
+			}
+			awaitStep(1)
+			logUpTo(job, 100)
+			awaitStep(100)
 
-		checkSteps(t, follower.Stdout(), 200)
-		checkContains(t, h.run(node2, "ls logs"), ".zst")
-		checkComplete(t, h.run(node2, "logbraid verify"))
-	})
+			follower.Signal(syscall.SIGSTOP) // it falls behind by several files
+			logUpTo(job, 200)
+			job.CloseInput()
+			job.WaitOK()
+			follower.Signal(syscall.SIGCONT)
+			awaitStep(200)
+			follower.Signal(syscall.SIGTERM)
+			follower.Wait()
+			checkSteps(t, follower.Stdout(), 200)
+
+			next := h.start(node1, compressed+goMaster)
+			harness.Until(t, "an archive", func() bool {
+				return len(testutil.Value(filepath.Glob(h.log()+"*.zst"))) > 0
+			})
+			next.CloseInput()
+			next.WaitOK()
+			checkComplete(t, h.run(node2, "logbraid verify"))
+		})
+	}
 }
 
 func TestSecondNFSClientNamesLiveHolder(t *testing.T) {
