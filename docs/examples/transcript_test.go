@@ -20,7 +20,7 @@ import (
 // replay saves the Python listings in dir, and checks the console listings there. It returns the number of the latter.
 func replay(t *testing.T, dir string, listings []listing.Listing) (n int) {
 	t.Helper()
-	totals := `\b(last_seq|recovered)=\d+|\b\d\d+ (records|runs|lines)\b` // they depend on the moment of a crash
+	totals := `\b(last_seq|recovered)=\d+|\b\d\d+ (records|lines)\b` // they depend on the moment of a crash
 	sh := listing.Shell{T: t, Dir: dir, Env: installedEnv(t), Mask: listing.Varying(totals)}
 	for _, l := range listings {
 		switch l.Language {

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -179,8 +180,8 @@ func (c *catalogCheck) checkUncatalogued() {
 	case !c.handlersKnown:
 		c.coverage = max(c.coverage, coverSuffix)
 		c.addUnproven(c.Name,
-			"the oldest %d files of %s are gone, and nothing records why; if retention deleted them, use --partial",
-			gone, c.Path)
+			"the oldest %s of %s %s gone, and nothing records why; if retention is the cause, use --partial",
+			english.Plural(gone, "file", fmt.Sprint(gone, " files")), c.Path, english.Plural(gone, "is", "are"))
 	default:
 		var oldest layout.RotatedInfo
 		if len(c.files) > 0 {

@@ -121,7 +121,8 @@ func (d *directory) open(ctx context.Context) error {
 		d.addUnproven("", "%v; the next start replaces it", err)
 	}
 	if stream := d.state.Position.Stream; stream != "" && !d.collectorRunning {
-		d.notes = append(d.notes, "no collector is running; records that may wait in the stream "+stream+" are not checked")
+		d.notes = append(d.notes,
+			fmt.Sprintf("no collector is running on %s; records that may wait in the stream %s are not checked", d.path, stream))
 	}
 	if len(d.state.Staged) > 0 {
 		d.coverage = coverOrderOnly

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -176,7 +177,7 @@ func TestMissingFilesAreFoundWithoutCatalog(t *testing.T) {
 	expectVerdict(t, "unknown: "+s.path+" has no journal", Options{}, s.path)
 	expectVerdict(t, "complete", Options{}, s.generation(0))
 	testutil.Must(s, os.Remove(s.generation(1)))
-	expectVerdict(t, "unknown: the oldest 1 files", Options{}, s.generation(0))
+	expectVerdict(t, "unknown: the oldest file of", Options{}, s.generation(0))
 	expectVerdict(t, "complete", Options{Partial: true}, s.generation(0))
 	testutil.Must(s, os.Remove(s.generation(4)))
 	expectVerdict(t, "incomplete: 1 log file", Options{Partial: true}, s.generation(0))
@@ -310,5 +311,19 @@ func TestUnreadableBufferDirectoryGivesUnknownVerdict(t *testing.T) {
 			t.Errorf("%s does not name %s", r.Verdict, list)
 		}
 		testutil.Must(t, os.Remove(path))
+	}
+}
+
+func TestNotesNameTheDirectoryOfEachCollector(t *testing.T) {
+	running, stopped := newFixture(t, "", 0, false), newFixture(t, "", 0, false)
+	running.commit(w1, lines(w1, 1, 5), logdir.Run{LastSeq: 5})
+	testutil.Must(t, stopped.dir.Commit(logdir.Commit{Position: &logdir.Position{Stream: "LOGS"}}))
+	testutil.Must(t, stopped.dir.Close())
+	want := []string{
+		"a collector is running on " + running.path + "; 1 open run is checked up to its last commit",
+		"no collector is running on " + stopped.path + "; records that may wait in the stream LOGS are not checked",
+	}
+	if got := expectVerdict(t, "complete", Options{}, running.path, stopped.path).Notes; !slices.Equal(got, want) {
+		t.Errorf("got notes %q, want %q", got, want)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 )
 
@@ -181,7 +182,7 @@ func (r *Report) writeTable(w io.Writer, runs iter.Seq[RunReport]) error {
 		fmt.Fprintf(w, "%s:%d: torn: %s\n", quoteName(l.File), l.Line, l.Reason)
 	}
 	if more := r.Torn - uint64(len(r.TornLines)); more > 0 {
-		fmt.Fprintf(w, "and %d more torn lines\n", more)
+		fmt.Fprintf(w, "and %s\n", english.Count(more, "more torn line", "more torn lines"))
 	}
 	for _, note := range r.Notes {
 		fmt.Fprintln(w, "note:", strings.Trim(strconv.Quote(note), `"`))
@@ -227,9 +228,10 @@ func (r RunReport) formatGaps() string {
 	return b.String()
 }
 
+// summary gives no number of runs: the collector and each report of a death have their own, which a reader does not expect.
 func (r *Report) summary() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s, %s, %s: ", pluralize(r.Records, "record"), pluralize(uint64(r.Runs.Len()), "run"), pluralize(r.Lines, "line"))
+	fmt.Fprintf(&b, "%s, %s: ", english.Count(r.Records, "record", "records"), english.Count(r.Lines, "line", "lines"))
 	switch {
 	case r.Records == 0 && r.Torn+r.Lost == 0 && !r.OK:
 		b.WriteString("nothing to verify")
@@ -239,9 +241,9 @@ func (r *Report) summary() string {
 	case r.OK && r.LooksFiltered:
 		b.WriteString("a part of the log, in order, each once")
 	case r.LooksFiltered && r.Lost > 0 && r.Verdict.Count(verdict.FilesMissing) == 0:
-		fmt.Fprintf(&b, "only some of the records; %d others are not here, %d twice, %d out of order, %d torn\n"+
+		fmt.Fprintf(&b, "only some of the records; %s not here, %d twice, %d out of order, %d torn\n"+
 			"Verify the files of a handler without a filter; or use --filtered to ignore the gaps.",
-			r.Lost, r.Duplicates, r.OutOfOrder, r.Torn)
+			english.Count(r.Lost, "other is", "others are"), r.Duplicates, r.OutOfOrder, r.Torn)
 	case !r.OK && r.Lost == 0 && r.Duplicates+r.OutOfOrder+r.Torn == 0:
 		b.WriteString("those that are here are in order, each once")
 	case !r.OK:
@@ -253,22 +255,15 @@ func (r *Report) summary() string {
 		fmt.Fprintf(&b, "; %d dropped (reported by the publisher)", r.Dropped)
 	}
 	if r.Copies > 0 {
-		fmt.Fprintf(&b, "; %d lines are in more than one log", r.Copies)
+		fmt.Fprintf(&b, "; %s in more than one log", english.Count(r.Copies, "line is", "lines are"))
 	}
 	if r.OtherLines > 0 {
-		fmt.Fprintf(&b, "; %d lines are not logbraid's", r.OtherLines)
+		fmt.Fprintf(&b, "; %s not logbraid's", english.Count(r.OtherLines, "line is", "lines are"))
 	}
 	if r.TextLines > 0 {
 		fmt.Fprintf(&b,
-			"\n%d lines are text. They have no run or seq, so a missing one cannot be detected: verify the JSON files of the same log.",
-			r.TextLines)
+			"\n%s text. Text has no run or seq, so a missing line cannot be detected: verify the JSON files of the same log.",
+			english.Count(r.TextLines, "line is", "lines are"))
 	}
 	return b.String()
-}
-
-func pluralize(n uint64, unit string) string {
-	if n == 1 {
-		return "1 " + unit
-	}
-	return fmt.Sprintf("%d %ss", n, unit)
 }

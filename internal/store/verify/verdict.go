@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
@@ -54,13 +55,14 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 	}
 	if t.removed > 0 && !slices.ContainsFunc(dirs, (*directory).rulesOutFilter) {
 		t.findings = append(t.findings, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: fmt.Sprintf(
-			"%d records are not in the files, and the handlers are not recorded; if a filter left them out, use --filtered", t.removed)})
+			"%s not in the files, and the handlers are not recorded; if a filter is the cause, use --filtered",
+			english.Count(t.removed, "record is", "records are"))})
 		r.LooksFiltered = true
 		t.removed = 0
 	}
 	if t.unprovenRuns > 0 {
 		text := fmt.Sprintf("the journal was rebuilt, so records missing at the end of %s from before cannot be detected",
-			pluralize(t.unprovenRuns, "run"))
+			english.Count(t.unprovenRuns, "run", "runs"))
 		if slices.ContainsFunc(dirs, func(d *directory) bool { return d.checkAllLogs }) {
 			t.findings = append(t.findings, verdict.Finding{
 				Cause:  verdict.Unproven,
@@ -72,7 +74,7 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 		}
 	}
 	if t.activeRuns > 0 {
-		r.Notes = append(r.Notes, fmt.Sprintf("a collector is running; %d open runs are checked up to their last commit", t.activeRuns))
+		r.Notes = append(r.Notes, describeOpenRuns(dirs, t.activeRuns))
 	}
 	slices.Sort(r.Notes)
 	r.Notes = slices.Compact(r.Notes)
@@ -98,6 +100,19 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 	}
 	r.Runs.verdict = r.Verdict
 	r.OK = r.Verdict.Without(verdict.Dropped).Complete()
+}
+
+// describeOpenRuns names the directories whose collectors are running, and says how far their open runs are checked.
+func describeOpenRuns(dirs []*directory, openRuns int) string {
+	var running []string
+	for _, d := range dirs {
+		if d.collectorRunning {
+			running = append(running, d.path)
+		}
+	}
+	return fmt.Sprintf("%s running on %s; %s last commit",
+		english.Plural(len(running), "a collector is", "collectors are"), strings.Join(running, ", "),
+		english.Count(openRuns, "open run is checked up to its", "open runs are checked up to their"))
 }
 
 // checkDirs checks the catalogs and the buffers, and returns what the files lack. The directories of a Scan are checked already.

@@ -152,7 +152,7 @@ etl  "w\x1b[2J 3"  CCCCCCCCCC  1      11    7      0        5     1      0      
 etl  w1            AAAAAAAAAA  1      12    5      6        1     0      0         4-9,11       lost,dropped
 f1:6: torn: not a JSON object
 f2:8: torn: no newline at the end
-12 records, 2 runs, 14 lines: NOT whole: 6 lost, 1 twice, 0 out of order, 2 torn; 6 dropped (reported by the publisher)
+12 records, 14 lines: NOT whole: 6 lost, 1 twice, 0 out of order, 2 torn; 6 dropped (reported by the publisher)
 incomplete: 6 records lost; 6 records dropped by workers; 3 lines torn, duplicated or out of order
 `
 	if got != want {
@@ -175,7 +175,7 @@ incomplete: 6 records lost; 6 records dropped by workers; 3 lines torn, duplicat
 		}
 	}
 	whole := verify(t, Options{}, lines(w1, 1, 3))
-	if got := whole.summary(); got != "3 records, 1 run, 3 lines: whole, in order, each once" {
+	if got := whole.summary(); got != "3 records, 3 lines: whole, in order, each once" {
 		t.Error(got)
 	}
 }
@@ -363,7 +363,7 @@ func TestFilteredFilesAreRecognized(t *testing.T) {
 		"NOT whole: 100 lost":                        lines(w1, 1, 3000) + lines(w1, 3101, 3200),
 		"NOT whole: 4 lost":                          lines(w1, 1, 30) + lines(w1, 33, 35) + lines(w1, 38, 40),
 		"nothing to verify":                          "",
-		"5 records, 1 run, 5 lines: whole, in order": lines(w1, 1, 5),
+		"5 records, 5 lines: whole, in order": lines(w1, 1, 5),
 	} {
 		r := verify(t, Options{}, log)
 		if got := r.summary(); !strings.Contains(got, want) || r.OK != (r.Lost == 0 && log != "") {

@@ -59,7 +59,7 @@ func TestVerify(t *testing.T) {
 		{"a line torn", []string{one, "-"}, `{"time":`, cli.ExitLoss, "-:1: torn"},
 		{"damage inside", []string{one, "-"}, damaged, 0, "whole"},
 		{"damage inside, full", []string{"--full", one, "-"}, damaged, cli.ExitLoss, "1 torn"},
-		{"the default directory", nil, "", cli.ExitLoss, "1 record, 1 run, 1 line: NOT whole: 6 lost"},
+		{"the default directory", nil, "", cli.ExitLoss, "1 record, 1 line: NOT whole: 6 lost"},
 		{"all runs", []string{"--all", one}, "", 0, "AAAAAAAAAA"},
 		{"another log's losses, printed by a worker", []string{"-"}, strings.Replace(record("1"), `"x","msg":"y"`,
 			`"logbraid","msg":"records lost","lost_run":"BBBBBBBBBB","count":1,"first":1,"last":1`, 1), 0, "\ncomplete"},
