@@ -53,7 +53,7 @@ def _send(stream: Any, text: str) -> bool:
     stream.flush()
     lock = _lock
     try:
-        if not lock.acquire(timeout=_LOCK_TIMEOUT):
+        if not (sys.is_finalizing() or lock.acquire(timeout=_LOCK_TIMEOUT)):
             return False
         _relay.send(fd, data, _relay.TEXT)
         return True

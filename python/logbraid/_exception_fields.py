@@ -11,7 +11,7 @@ import weakref
 from threading import RLock, get_ident
 from typing import Any, Callable, NamedTuple
 
-from . import _encode, _fork, _signals
+from . import _encode, _fork, _locks, _signals
 from ._block import Block
 
 _ATTRIBUTE = "_logbraid_context"
@@ -57,7 +57,7 @@ def add(error: BaseException, block: Block, blocks: tuple[Block, ...]) -> bool:
     attached.last, attached.key = _Raise(fields, own, blocks, get_ident(), source), _Key()
     _key.set(attached.key)
     try:
-        with _lock:
+        with _locks.unless_finalizing(_lock):
             previous = vars(error).get(_ATTRIBUTE)
             if isinstance(previous, _Fields):
                 attached.earlier = previous.earlier or weakref.WeakKeyDictionary()

@@ -10,6 +10,7 @@ import sys
 import threading
 from typing import Callable
 
+from . import _locks
 from ._relay import system
 
 _MADV_WIPEONFORK = 18  # of <sys/mman.h>, since Linux 4.14
@@ -69,7 +70,7 @@ def _reset() -> None:
     own = system.getpid()
     progress = _progress.setdefault(own, _Progress())
     _progress = {own: progress}  # a descendant may get the pid of an ancestor that has ended
-    with progress.lock:
+    with _locks.unless_finalizing(progress.lock):
         for reset in _resets:
             if reset not in progress.done:
                 reset()  # if a signal handler raises or logs meanwhile, the next check repeats it

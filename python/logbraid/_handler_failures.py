@@ -5,7 +5,7 @@ import logging
 import threading
 from time import monotonic
 
-from . import _filters, _fork, _masks, _notice, _signals
+from . import _filters, _fork, _locks, _masks, _notice, _signals
 from ._encode import safe_str
 
 _INTERVAL = 60.0  # seconds between two reports of a kind
@@ -25,7 +25,7 @@ class _Kind:
         self.reported_at = monotonic()
 
     def report_count(self) -> None:
-        with self.lock:
+        with _locks.unless_finalizing(self.lock):
             count, self.unreported = self.unreported, 0
             self.reported_at = monotonic()
         if count:
@@ -46,7 +46,7 @@ def note(source: str, error: BaseException, record: logging.LogRecord, handlers:
         # A filter's exception may quote what it has failed to mask.
         text = None if _filters.has_raised(error) else _masks.of_text(safe_str(error), record, handlers)
         return report(kind.text if text is None else f"{kind.text}: {text}")
-    with kind.lock:
+    with _locks.unless_finalizing(kind.lock):
         kind.unreported += 1
     if monotonic() - kind.reported_at >= _INTERVAL:
         kind.report_count()

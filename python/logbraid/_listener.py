@@ -22,7 +22,7 @@ from typing import TYPE_CHECKING, Callable, Iterator
 from . import _fork, _forwarded, _handler_failures, _masks, _processes, _signals
 from ._console import is_console
 from ._descriptor import Descriptor
-from ._locks import WriteLock
+from ._locks import WriteLock, unless_finalizing
 
 if sys.platform == "win32":
     from . import _windows
@@ -71,7 +71,7 @@ def serve() -> None:
     _fork.check()
     if _server or not (_handlers and _receive):
         return
-    with _handling:
+    with unless_finalizing(_handling):
         if _server is None:  # else another thread was faster
             if sys.platform == "win32":
                 server = _windows.Server(functools.partial(_take, receive=_receive))

@@ -10,19 +10,28 @@ A thread takes locks in this order:
 A signal handler breaks any order. It may interrupt the main thread at 3 and log, and then waits at 2 for another
 thread. So every lock is reentrant, and no other thread that holds 2 waits for 3 without a time limit. The lock of
 python/hook/calls.py follows the same rule.
+
+After the exit handlers Python stops daemon threads wherever they are, and their locks stay taken. Destructors may
+still log then. They run in the only thread that is left, so they take no lock: see unless_finalizing.
 """
 from __future__ import annotations
 
 import collections
+import contextlib
 import functools
 import logging
 import sys
 import threading
 import traceback
-from typing import Any, Callable
+from typing import Any, Callable, ContextManager
 
 _TIMEOUT = 0.05  # seconds; without any wait, one thread could leave calls faster than another runs them
 _handler_checks: list[Callable[[], bool]] = []
+
+
+def unless_finalizing(lock: ContextManager[Any]) -> ContextManager[Any]:
+    """Return what a with statement takes in place of a lock, whose holder Python may have stopped for good."""
+    return contextlib.nullcontext() if sys.is_finalizing() else lock
 
 
 class WriteLock:
@@ -35,6 +44,9 @@ class WriteLock:
 
     def call(self, function: Callable[..., bool], *args: object) -> bool:
         """Return the result of function, or True if the thread that holds the lock will call it."""
+        if sys.is_finalizing():
+            self._run_left()
+            return function(*args)
         try:
             if threading.get_ident() != self._main_thread:
                 result = self._call_within(_TIMEOUT, function, args)

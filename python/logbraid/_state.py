@@ -15,8 +15,8 @@ import sys
 import threading
 from typing import Any, Callable, Iterator
 
-from . import _encode, _exits, _fork, _handler, _interrupts, _kept, _listener, _masks, _notice, _pipe, _processes
-from . import _relay
+from . import _encode, _exits, _fork, _handler, _interrupts, _kept, _listener, _locks, _masks, _notice, _pipe
+from . import _processes, _relay
 from ._block import Block
 from ._descriptor import Descriptor, release
 from ._table import MOST_TEXT, Table, Task
@@ -244,7 +244,7 @@ def _make_table() -> Table | None:
     global _table, _tried
     try:
         own = _path or _path_from_ancestor()
-        with _lock:
+        with _locks.unless_finalizing(_lock):
             if own and not _tried:
                 if not _path:
                     _keep_in(own)
