@@ -81,6 +81,18 @@ func TestSystemdUnitRotates(t *testing.T) {
 	}
 }
 
+// Unless the values name an image, the chart runs the server of its own version.
+func TestHelmValuesUseTheDockerfilesNATSServer(t *testing.T) {
+	image := regexp.MustCompile(`(?m)^FROM nats:(\S+)`).FindStringSubmatch(testutil.ReadFile(t, "../../Dockerfile"))
+	if image == nil {
+		t.Fatal("the Dockerfile has no stage that builds from nats")
+	}
+	want := "\ncontainer:\n  image: {tag: " + image[1] + "}"
+	if !strings.Contains(testutil.ReadFile(t, "../../deploy/kubernetes/nats-values.yaml"), want) {
+		t.Errorf("nats-values.yaml lacks the Dockerfile's version:%s", want)
+	}
+}
+
 // A backlog fills the collector's queue of 256 MiB. The pod needs room beyond that, and Go must collect before the kernel kills.
 func TestKubernetesCollectorHasMemoryForABacklog(t *testing.T) {
 	text, _ := os.ReadFile(adaptFile(t, "kubernetes/collector.yaml"))
