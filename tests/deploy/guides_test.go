@@ -148,6 +148,7 @@ func TestGuideInstallsTheUnit(t *testing.T) {
 	s.must("cp -a /etc etc && mount --bind etc /etc && for dir in /usr/local/bin /var/log; do mount -t tmpfs tmpfs $dir || exit; done")
 	s.must(`systemctl() { [ "$2" = --now ] && command systemctl --root=/ "$1" "$3"; }`)
 	s.must(`(set -e; cd "$(cat root)"` + "\n" + s.page.With("systemctl enable").Text + ")")
+	s.must(`[ "$(stat -c '%a %U' /etc/logbraid/collector.env)" = '600 root' ]`) // settings hold secrets
 
 	s.must(`setting() { sed -n "s/^$1=-\?//p" /etc/systemd/system/multi-user.target.wants/logbraid-collector.service; }`)
 	s.must(`user=$(setting User) && install -d -o $user -m $(setting LogsDirectoryMode) /var/log/$(setting LogsDirectory)`)
