@@ -12,11 +12,11 @@ import os
 from datetime import timedelta
 from logging import CRITICAL, DEBUG, ERROR, INFO, WARNING, critical, debug, error, exception, getLogger, info, log
 from logging import warning
-from typing import Any, Callable, Iterable
+from typing import Any, Callable, Iterable, NoReturn
 
 from . import _calls, _capture, _children, _context, _encode, _fork, _forkserver, _handler, _inheritance, _left_behind
 from . import _listener, _listener_handlers, _masks, _master, _notice, _pipe, _processes, _relay, _state, _stuck
-from . import _early_loggers, _uncaught, _unlogged
+from . import _early_loggers, _exits, _uncaught, _unlogged
 from ._console import is_console  # noqa: F401 (released under this name)
 from ._context import context
 from ._handler import Handler
@@ -199,6 +199,7 @@ def _install(keep_handlers: bool) -> None:
             _masks.check(handler)
     if _pipe.job or _pipe.wants_relay():
         _uncaught.install()
+        _exits.wrap_abort(_calls.end_open_calls)
         _children.install()
         _state.keep()
     if not (keep_handlers or _pipe.has_dir()):
@@ -296,6 +297,12 @@ class _Queue:
 
     def put_nowait(self, record: object) -> None:
         pass
+
+    def _refuse(self, *args: object, **kwargs: object) -> NoReturn:
+        raise RuntimeError("no record passes through logbraid's queue; give setup_logging the handlers instead")
+
+    # dictConfig takes only an object with get for a queue. In Python 3.13.0 it asks for all of these.
+    get = get_nowait = put = empty = full = qsize = join = task_done = _refuse
 
 
 class Setup:

@@ -21,7 +21,8 @@ from . import _mark, _signals, _unlogged
 from ._encode import SENT, encode
 from ._handler import Handler, chain, handler, wraps_ours
 
-last_error = 0  # the id of the exception that was logged last
+_last_error = 0  # the id of the exception that was logged last
+_logged_uncaught = 0  # the id of sys.last_value, if that was logged after Python had set it
 
 _FILTERS_REPLACE = sys.version_info >= (3, 12)
 _installed = False
@@ -36,6 +37,9 @@ class _Call:
     raised = False  # a filter has ended the logging call
     aborted = False  # any exception has, such as a handler's sys.exit
     refused: tuple[Handler, ...] = ()  # logbraid's handlers whose filters have dropped it
+    thread = 0  # that has it with the program's handlers, from _begin until _end
+    loggers: list[logging.Logger]  # that it passes; set by _begin
+    handlers: list[logging.Handler]  # of those loggers
 
     def __init__(self, record: logging.LogRecord) -> None:
         self.record = record  # so that its id stays taken, even in a child that another thread has forked
@@ -69,8 +73,21 @@ def install() -> None:
 
 
 def forget_last_error() -> None:
-    global last_error
-    last_error = 0
+    global _last_error
+    _last_error = 0
+
+
+def note_error(error: object) -> None:
+    """Remember that an exception is being logged."""
+    global _last_error, _logged_uncaught
+    _last_error = id(error)
+    if error is getattr(sys, "last_value", None):
+        _logged_uncaught = id(error)
+
+
+def has_logged(error: BaseException) -> bool:
+    """Report whether an exception was logged since forget_last_error, or since Python found it uncaught."""
+    return id(error) == _last_error or id(error) == _logged_uncaught and error is getattr(sys, "last_value", None)
 
 
 def _is_original(method: object) -> bool:
@@ -85,9 +102,8 @@ def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any
     handle = logging.Handler.handle if vars(logging.Handler.handle)["unwrapped"] else None
 
     def callHandlers(self: logging.Logger, record: logging.LogRecord) -> None:
-        global last_error
-        if record.exc_info:
-            last_error = id(record.exc_info[1])
+        if record.exc_info and _reaches_log(*chain(self)):
+            note_error(record.exc_info[1])
         top: Any = self
         while top.propagate and top.parent and not top.handlers:
             top = top.parent
@@ -110,7 +126,7 @@ def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any
             loggers, handlers = chain(self)
             new = id(record) not in _calls
             captures = _thread.captures
-            call = _begin(record, handlers) if new and _reaches_log(loggers, handlers) else None
+            call = _begin(record, loggers, handlers) if new and _reaches_log(loggers, handlers) else None
             try:
                 if not (unwrapped and handlers):
                     return plain(self, record)
@@ -124,7 +140,7 @@ def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any
                 raise
             finally:  # the record is logged even if a handler raises
                 if call:
-                    _end(call, loggers, handlers)
+                    _end(call)
                 elif new and captures == _thread.captures:  # else a handler has passed it to a captured library
                     _unlogged.not_propagated(record, loggers[-1], handlers)
 
@@ -221,9 +237,12 @@ def _leads_to_log(each: logging.Handler) -> bool:
     return ours or _console.is_console(each) or _listener_handlers.has(each)
 
 
-def _begin(record: logging.LogRecord, handlers: list[logging.Handler]) -> _Call:
+def _begin(record: logging.LogRecord, loggers: list[logging.Logger], handlers: list[logging.Handler]) -> _Call:
     """Note a record that the program's handlers are about to get. _end must follow."""
     call = _Call(record)
+    call.thread = threading.get_ident()
+    call.loggers = loggers
+    call.handlers = handlers
     call.requeued = SENT in record.__dict__
     call.captured = _is_captured(record)
     for each in handlers + _listener.handlers():
@@ -237,10 +256,22 @@ def _begin(record: logging.LogRecord, handlers: list[logging.Handler]) -> _Call:
     return call
 
 
-def _end(call: _Call, loggers: list[logging.Logger], handlers: list[logging.Handler]) -> None:
+def end_open_calls() -> None:
+    """Log the records that this thread's handlers have now. The process is about to end, so they will not return."""
+    for call in list(_calls.values()):
+        if call.thread == threading.get_ident():
+            call.aborted = True
+            _end(call)
+
+
+def _end(call: _Call) -> None:
     """Give the record to the log as the handlers' filters would have it."""
+    if not call.thread:
+        return  # end_open_calls has, but os.abort was a mock
     record = call.record
+    handlers = call.handlers
     try:
+        call.thread = 0
         if call.captured:
             if call.log_handler and record.levelno >= logging.WARNING and _pipe.has_dir():
                 call.log_handler._show(record, lost=False)
@@ -252,7 +283,7 @@ def _end(call: _Call, loggers: list[logging.Logger], handlers: list[logging.Hand
                 for each in handlers:
                     if isinstance(each, Handler) and _is_owed(call, each):
                         each.handle(record)
-            _finish(call, loggers, handlers, _emit)
+            _finish(call, call.loggers, handlers, _emit)
     finally:
         del _calls[id(record)]
 
@@ -272,6 +303,8 @@ def _send(_: Handler, record: logging.LogRecord) -> None:
 def log_only(record: logging.LogRecord, logger: logging.Logger) -> None:
     """Give a record to the log and to handlers=, masked as a record of logger is. No other handler gets it."""
     _thread.captures += 1
+    if record.exc_info:
+        note_error(record.exc_info[1])
     loggers, handlers = chain(logger)
     if loggers[-1] is not logging.root:
         loggers, handlers = [*loggers, logging.root], handlers + logging.root.handlers
@@ -354,12 +387,11 @@ def _wrap_handle(plain: Callable[[Any, Any], Any]) -> Callable[[Any, Any], Any]:
         call = _calls.get(id(record))
         if call is None:
             if isinstance(self, Handler):  # called directly, as a sink of loguru
-                loggers, handlers = chain(logging.root)
-                call = _begin(record, handlers)
+                call = _begin(record, *chain(logging.root))
                 try:
                     handle(self, record)
                 finally:
-                    _end(call, loggers, handlers)
+                    _end(call)
                 return True
             if SENT in record.__dict__:
                 call = _Call(record)  # behind a QueueListener

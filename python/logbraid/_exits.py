@@ -1,4 +1,4 @@
-"""Wraps the two orderly ways out of a process that run no exit handlers."""
+"""Wraps the functions that end a process without running its exit handlers."""
 from __future__ import annotations
 
 import functools
@@ -16,6 +16,12 @@ def wrap(before_exit: Callable[[int], None], around_stop_signal: Callable[[int],
     setattr(os, "_exit", _Exit(before_exit))
     if _STOP_SIGNALS and hasattr(signal, "raise_signal"):  # since Python 3.8
         setattr(signal, "raise_signal", _RaiseSignal(around_stop_signal))
+
+
+@functools.lru_cache(None)
+def wrap_abort(before: Callable[[], None]) -> None:
+    """Call a function before os.abort."""
+    setattr(os, "abort", _Abort(before))
 
 
 class _BuiltIn:
@@ -44,6 +50,20 @@ class _Exit(_BuiltIn):
             self._before(status)
         finally:
             self._plain(status)
+
+
+class _Abort(_BuiltIn):
+    """absl's handler ends the process this way, once it has printed a fatal record."""
+
+    def __init__(self, before: Callable[[], None]) -> None:
+        super().__init__(os, "abort")
+        self._before = before
+
+    def __call__(self) -> None:
+        try:
+            self._before()
+        finally:
+            self._plain()
 
 
 class _RaiseSignal(_BuiltIn):

@@ -5,6 +5,7 @@ Under a remote wrapper the print would be a second record, so it is left out.
 from __future__ import annotations
 
 import _thread
+import atexit
 import functools
 import logging
 import sys
@@ -37,10 +38,20 @@ def _wrap_hooks() -> None:
             _interrupts.logged(error)
 
     sys.excepthook = excepthook
+    atexit.register(_log_at_exit)
     if of_thread:  # since Python 3.8
         is_default = of_thread is getattr(_thread, "_excepthook", None)
         setattr(threading, "excepthook", lambda args: _after(
             lambda: of_thread(args), args.exc_value, "uncaught exception in a thread", is_default))
+
+
+def _log_at_exit() -> None:
+    """Log the exception that ends the program, if a later hook such as Rich's has taken the place of ours."""
+    error = getattr(sys, "last_value", None)
+    if error is None or not _pipe.ends_by_exception() or _console.returns_to_log(sys.stderr):
+        return
+    _calls.forget_last_error()
+    _log_once(error, "uncaught exception")
 
 
 def _after(hook: Callable[[], object], error: BaseException | None, message: str, only_prints: bool) -> None:
@@ -57,8 +68,14 @@ def _after(hook: Callable[[], object], error: BaseException | None, message: str
     finally:
         if fields:
             _add_to_prints({})
-        if error is not None and _calls.last_error != id(error) and _can_log(error):  # the hook may have logged it
-            _log(error, message)
+        if error is not None:
+            _log_once(error, message)
+
+
+def _log_once(error: BaseException, message: str) -> None:
+    """Log an exception unless a hook has, the program's or ours."""
+    if not _calls.has_logged(error) and _can_log(error):
+        _log(error, message)
 
 
 def _prints_take_fields() -> bool:
@@ -172,6 +189,7 @@ def _log(error: BaseException, message: str, trace: TracebackType | None = None)
     for key in fields:
         vars(record).pop(key, None)
     vars(record).update(_masks.of_fields(fields, _masks.of_loggers()))  # the handler applies the other filters
+    _calls.note_error(error)
     before = _handler.thread.sent_silently
     _handler.handler.handle(record)
     return _handler.thread.sent_silently > before

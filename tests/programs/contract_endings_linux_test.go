@@ -127,7 +127,7 @@ var (
 		"code":      {7, "ended", "", unknown, ""},
 		"exception": {1, "failed", "error uncaught exception: ZeroDivisionError", "failed: uncaught exception", "failed"},
 		"quit":      {7, "failed 7", "error worker failed", "exit status 7", "failed"},
-		"hook":      {1, "failed", "", "failed: uncaught exception", "failed"},
+		"hook":      {1, "failed", "error uncaught exception: ZeroDivisionError", "failed: uncaught exception", "failed"},
 		"signal":    {-1, "died SIGSEGV", "error logbraid job died", "SIGSEGV", "died"},
 		"memory":    scriptDied, "stopped": scriptDied, "killed": scriptDied,
 	}

@@ -121,3 +121,20 @@ def test_logs(turn, tmp_path, caplog):
 		})
 	}
 }
+
+// Since Python 3.13, dictConfig checks a queue's methods. Early versions of 3.12 take only a queue.Queue.
+func TestDictConfigAcceptsTheQueue(t *testing.T) {
+	j := newScript(t)
+	p := j.script(`
+import logbraid, logging.config, sys
+queue = logbraid.setup_logging(dir="logs").queue
+handler = {"class": "logging.handlers.QueueHandler", "queue": queue}
+if sys.version_info[:2] != (3, 12):
+    logging.config.dictConfig({"version": 1, "handlers": {"queue": handler}, "root": {"handlers": ["queue"]}})
+logging.info("queued")
+try: queue.get()
+except RuntimeError as error: print(error)
+`)
+	j.equal("messages", j.log().messages(), "queued")
+	j.equal(p.Stdout(), strings.HasPrefix(p.Stdout(), "no record passes through"), true)
+}
