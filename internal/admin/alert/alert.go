@@ -90,6 +90,7 @@ func start(cfg Config, send func(ctx context.Context, text string) error) *Alert
 		groups: groups.NewSet(cfg.Level), backoff: backoff.Backoff{First: groupWait, Max: maxRetryDelay * 2 / 3},
 	}
 	a.groups.TrackCauses = cfg.AlertOnNewCauses
+	a.groups.SeparateErrors = true
 	a.groups.BriefExamples = true
 	a.groups.Clock = time.Now
 	var urls []string

@@ -71,10 +71,15 @@ func (l *fakeCollector) start() *Alerter {
 
 func (l *fakeCollector) logError(format string, args ...any) {
 	l.t.Helper()
+	l.log(record.Error, fmt.Sprintf(format, args...))
+}
+
+func (l *fakeCollector) log(level record.Level, msg string) {
+	l.t.Helper()
 	l.seq++
 	line := encode.GetLine()
 	defer line.Free()
-	line.Start(time.Now().Add(-l.recordAge), record.Error, "orders", fmt.Sprintf(format, args...))
+	line.Start(time.Now().Add(-l.recordAge), level, "orders", msg)
 	id := record.Identity{App: "shop", Worker: fmt.Sprint("w", l.seq%2), Run: wire.JobRunID(l.job, fmt.Sprint("RUN000000", l.seq%2))}
 	text := wire.AppendSeqEnd(wire.AppendTrailer(bytes.Clone(line.Finish(1<<16)), id), l.seq)
 	text = bytes.Replace(text, []byte(`,"app"`), []byte(l.fields+`,"app"`), 1)

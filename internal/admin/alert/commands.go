@@ -31,7 +31,7 @@ type jobCommand struct {
 	Example   string    `json:"example,omitempty"` // its first record, if the group had alerted by then
 }
 
-// commandsByGroup maps a group ID to that group's commands.
+// commandsByGroup maps a group's Key to that group's commands.
 type commandsByGroup map[string][]jobCommand
 
 // commandOf returns the command of a record's job. Its Name is empty for another app that sends records from elsewhere.
@@ -61,8 +61,8 @@ func (byGroup commandsByGroup) add(g *groups.Group, c jobCommand, line []byte) {
 		return
 	}
 	// A group that an older release has alerted on, or that was merged from others, has no commands yet.
-	inherited := g.Reported && len(byGroup[g.ID]) == 0
-	list := slices.DeleteFunc(byGroup[g.ID], func(old jobCommand) bool {
+	inherited := g.Reported && len(byGroup[g.Key()]) == 0
+	list := slices.DeleteFunc(byGroup[g.Key()], func(old jobCommand) bool {
 		return !old.Pending && g.Last.Sub(old.LastSeen).Abs() >= groups.QuietPeriod // a corrected clock moves Last back
 	})
 	if i := slices.IndexFunc(list, func(old jobCommand) bool { return old.Hash == c.Hash }); i >= 0 {
@@ -74,18 +74,18 @@ func (byGroup commandsByGroup) add(g *groups.Group, c jobCommand, line []byte) {
 		}
 		list = append(list, c)
 	}
-	byGroup[g.ID] = list
+	byGroup[g.Key()] = list
 }
 
 func (byGroup commandsByGroup) pending(g *groups.Group) []jobCommand {
-	return slices.DeleteFunc(slices.Clone(byGroup[g.ID]), func(c jobCommand) bool { return !c.Pending })
+	return slices.DeleteFunc(slices.Clone(byGroup[g.Key()]), func(c jobCommand) bool { return !c.Pending })
 }
 
 // describePending lists the commands that a group's alert covers. It returns "" if the app name is enough.
 func (byGroup commandsByGroup) describePending(g *groups.Group) string {
 	var names []string
 	for _, c := range byGroup.pending(g) {
-		if c.Ambiguous || len(byGroup[g.ID]) > 1 {
+		if c.Ambiguous || len(byGroup[g.Key()]) > 1 {
 			names = append(names, c.Name)
 		}
 	}
@@ -94,19 +94,19 @@ func (byGroup commandsByGroup) describePending(g *groups.Group) string {
 
 // markSent clears Pending in a copy of the list, so that a shallow copy of the map can undo the change.
 func (byGroup commandsByGroup) markSent(g *groups.Group) {
-	list := slices.Clone(byGroup[g.ID])
+	list := slices.Clone(byGroup[g.Key()])
 	for i := range list {
 		list[i].Pending, list[i].Example = false, ""
 	}
-	byGroup[g.ID] = list
+	byGroup[g.Key()] = list
 }
 
 // forGroups returns the commands of the groups that still exist.
 func (byGroup commandsByGroup) forGroups(list []groups.Group) commandsByGroup {
 	kept := commandsByGroup{}
 	for _, g := range list {
-		if list := byGroup[g.ID]; len(list) > 0 {
-			kept[g.ID] = list
+		if list := byGroup[g.Key()]; len(list) > 0 {
+			kept[g.Key()] = list
 		}
 	}
 	return kept

@@ -141,14 +141,16 @@ func (g *Group) MarkReported() {
 }
 
 // CompareAndMarkNew reports whether s has the same bug as a group from another Set. If so, it marks as new those messages of group
-// whose cause s lacks. inconclusive means that either side has unlisted messages, so a new cause may go undetected.
+// whose cause s lacks. An error is new if s has only warnings with its stack. inconclusive means that either side has unlisted
+// messages, so a new cause may go undetected.
 func (s *Set) CompareAndMarkNew(group *Group) (has, inconclusive bool) {
 	same := s.matchingGroups(group)
 	for i := range group.Messages {
 		m := &group.Messages[i]
 		m.IsNewCause = len(same) > 0 && !slices.ContainsFunc(same, func(known *Group) bool { return known.mayHaveCause(m) })
 	}
-	return len(same) > 0, len(same) > 0 && group.UnlistedCount() > 0 ||
+	has = slices.ContainsFunc(same, func(known *Group) bool { return known.IsError() || !group.IsError() })
+	return has, len(same) > 0 && group.UnlistedCount() > 0 ||
 		slices.ContainsFunc(same, func(known *Group) bool { return known.UnlistedCount() > 0 })
 }
 

@@ -175,6 +175,17 @@ func (g *Group) MatchesUnderOldRules(old Group) bool {
 	return strings.Contains(g.RefreshExample(), " err") && strings.HasPrefix(g.Text, old.Text+":")
 }
 
+// IsError reports whether the group has a record at the error level or above.
+func (g *Group) IsError() bool { return g.Level >= record.Error }
+
+// Key is the ID, except that it tells apart the two groups of a stack under [Set.SeparateErrors].
+func (g *Group) Key() string {
+	if g.keyedByStack() && !g.IsError() {
+		return g.ID + "/warn"
+	}
+	return g.ID
+}
+
 // LacksLogger reports whether the group consists of printed lines in which no logger name was found.
 func (g *Group) LacksLogger() bool { return g.Logger == "stderr" || g.Logger == "stdout" }
 

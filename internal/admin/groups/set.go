@@ -26,6 +26,9 @@ const (
 type Set struct {
 	// TrackCauses makes Add mark a message as new if it adds a cause to a group that is already Reported.
 	TrackCauses bool
+	// SeparateErrors keeps the errors of a stack apart from its warnings, in a second group with the same ID. It is for a caller
+	// that reports each group once: the warning of a retry must not use up the report of the final error.
+	SeparateErrors bool
 	// KeepHistograms makes Add keep the data for [Group.CountsPerBar].
 	KeepHistograms bool
 	// BriefExamples limits the examples to MaxBriefLen, and makes each include its record's error.
@@ -232,6 +235,9 @@ func (s *Set) findOrAdd(group *Group) *Group {
 	k := group.kind()
 	words := group.words
 	for _, other := range s.byKind[k] {
+		if s.SeparateErrors && other.IsError() != group.IsError() {
+			continue
+		}
 		if group.keyedByStack() {
 			other.Text = strings.Join(generalize(strings.Split(other.Text, " "), strings.Split(group.Text, " ")), " ")
 			return other
@@ -330,8 +336,8 @@ func (s *Set) evictOldest() {
 	s.evicted++
 }
 
-// ByKind returns the groups, not copies, in one list for each kind. The groups in a list share the app, logger, level, error
-// type, status, stack fingerprint and word count.
+// ByKind returns the groups, not copies, in one list for each kind. The groups in a list share the app, error type, status and
+// stack fingerprint. Unless the stack alone identifies them, they also share the logger, level and word count.
 func (s *Set) ByKind() (lists [][]*Group) {
 	for _, groups := range s.byKind {
 		for _, group := range groups {

@@ -48,6 +48,7 @@ type lister struct {
 	Options
 	log            *reader.Log
 	groups         *groups.Set
+	followedGroups *groups.Set // decides which records get a line after the list; nil without Follow
 	previousGroups *groups.Set // groups of the previous job; empty without OnlyNew
 	partial        bool        // some records may not have been read
 	sawInvalid     bool        // a record could not be grouped
@@ -62,7 +63,11 @@ type lister struct {
 func Run(ctx context.Context, o Options) (err error) {
 	level := cmp.Or(o.Request.Filter.Level, record.Warn)
 	l := &lister{Options: o, groups: groups.NewSet(level), previousGroups: groups.NewSet(level)}
-	l.groups.TrackCauses = o.OnlyNew && o.Follow
+	if o.Follow {
+		l.followedGroups = groups.NewSet(level)
+		l.followedGroups.SeparateErrors = true
+		l.followedGroups.TrackCauses = o.OnlyNew
+	}
 	o.Request.TimeZone = nil // these two select nothing
 	o.Request.RetryFor = 0
 	l.filtered = o.OnlyNew || !reflect.ValueOf(o.Request).IsZero()
@@ -129,7 +134,7 @@ func (l *lister) handleResult(f reader.Result) error {
 		l.partial = l.partial || !f.Informational
 		return l.Show(f)
 	}
-	g := l.groups.Add(f.Line)
+	g := l.group(f.Line)
 	if g == nil && !l.sawInvalid {
 		if _, err := record.Parse(f.Line); err != nil { // such as "seq":7.0, after another tool has rewritten the file
 			l.sawInvalid = true
@@ -145,7 +150,7 @@ func (l *lister) handleResult(f reader.Result) error {
 	if g.Reported && g.NewCauses() == nil { // already reported
 		return nil
 	}
-	l.groups.Hosts.AddSeveral(l.log.HasSeveralHosts()) // one may have joined meanwhile
+	l.followedGroups.Hosts.AddSeveral(l.log.HasSeveralHosts()) // one may have joined meanwhile
 	shown := g.Snapshot()
 	reported := g.Reported
 	shown.ShowApp = l.apps.several
@@ -163,6 +168,17 @@ func (l *lister) handleResult(f reader.Result) error {
 	_, err := fmt.Fprintf(l.Out, "new    %s  %s  %s  %s\n",
 		text.FormatTime(g.Last, l.now()), shown.WorkerSummary(), g.ID, shown.Description())
 	return err
+}
+
+// group counts a record, and returns its group or nil. A follower gets the group in followedGroups.
+func (l *lister) group(line []byte) (g *groups.Group) {
+	if !l.listed {
+		g = l.groups.Add(line)
+	}
+	if l.Follow {
+		g = l.followedGroups.Add(line)
+	}
+	return g
 }
 
 func (l *lister) now() time.Time { return timezone.Convert(time.Now(), l.Zone) }
@@ -219,8 +235,11 @@ func (l *lister) listOnce(ctx context.Context) error {
 		l.groups.Hosts.Add(j.Host)
 	}
 	list, evicted := l.groups.Snapshot()
-	for _, g := range l.groups.All() {
-		g.MarkReported()
+	if l.Follow {
+		l.followedGroups.Hosts = l.groups.Hosts
+		for _, g := range l.followedGroups.All() {
+			g.MarkReported()
+		}
 	}
 	all := len(list)
 	list, err = l.onlyNew(list)
