@@ -59,6 +59,19 @@ func TestPayloadEscapesChatMarkup(t *testing.T) {
 	}
 }
 
+// Mattermost shows the entities in a code block as they are.
+func TestPayloadHasNoHTMLEntities(t *testing.T) {
+	const message = "a & b in <module>"
+	var got struct{ Text, Content string }
+	testutil.Must(t, json.Unmarshal(payload(message), &got))
+	if want := "```\na & b in \u02c2module\u02c3\n```"; got.Text != want {
+		t.Errorf("got the text %q, want %q", got.Text, want)
+	}
+	if !strings.Contains(got.Content, message) {
+		t.Errorf("got the content %q, want the message unchanged", got.Content)
+	}
+}
+
 func TestCommandSenderPipesAlertAndRedactsErrors(t *testing.T) {
 	needs.Program(t, "sh")
 	path := filepath.Join(t.TempDir(), "got")
