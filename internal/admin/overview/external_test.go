@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -30,5 +32,21 @@ func TestRecordsWithTheirOwnAppOrWorkerAreCounted(t *testing.T) {
 		if lanes, _ := timeline.Lanes(); len(lanes) != workers || int(lanes[0].Errors) != 6/workers {
 			t.Errorf("%s: got the lanes %+v, want %d that share 6 errors", key, lanes, workers)
 		}
+	}
+}
+
+func TestFileIsCountedOnce(t *testing.T) {
+	const text = "1999-03-10 10:00:00 INFO up\n1999-03-10 10:00:01 ERROR the disk has failed\n"
+	for name, content := range map[string]string{"plain.log": text, "old.log.gz": testutil.Gzip(text)} {
+		synctest.Test(t, func(t *testing.T) {
+			path := filepath.Join(t.TempDir(), name)
+			testutil.WriteFile(t, path, content)
+			w := Start(path, time.Time{}, func() (status.Report, bool) { return status.Report{}, false })
+			defer w.Close()
+			time.Sleep(5 * time.Second)
+			if v := w.View(); v.Errors != 1 || v.Notice != "" {
+				t.Errorf("%s: got %d errors and the notice %q, want 1 and none", name, v.Errors, v.Notice)
+			}
+		})
 	}
 }

@@ -127,6 +127,10 @@ func (w *Watcher) readParts(ctx context.Context, parts Parts) {
 			panicErr := guard.Run(func() { err = log.Follow(ctx, req, w.addResult, w.onIdle) })
 			err = cmp.Or(panicErr, err)
 		}
+		if err == nil { // the log has ended and cannot grow, as a compressed file
+			w.markCaughtUp()
+			<-ctx.Done()
+		}
 		if ctx.Err() != nil {
 			return
 		}
@@ -183,6 +187,12 @@ func (w *Watcher) onIdle() error {
 	w.readErr = nil
 	w.readSinceIdle = false
 	return nil
+}
+
+func (w *Watcher) markCaughtUp() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.caughtUp = true
 }
 
 // noticeLocked explains why the counts may lack records, or returns "".
