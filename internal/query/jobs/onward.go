@@ -3,6 +3,7 @@ package jobs
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
@@ -87,18 +88,35 @@ func (o *Onward) includesJob(ctx context.Context, id string) (bool, error) {
 }
 
 // ListOlder lists the jobs now. After that, the records may also begin before the first job's start.
-func (o *Onward) ListOlder(ctx context.Context) error {
-	all, _, err := o.source.Jobs(ctx, source.JobWindow{})
+func (o *Onward) ListOlder(ctx context.Context) (err error) {
+	o.older, err = listOlder(ctx, o.source, o.First)
+	return err
+}
+
+// LaterThan returns a function that reports whether another job began after first. Unlike [Onward] it does not depend on the order
+// of the records, and is safe for concurrent use. Its first call lists the jobs. If that fails, every job counts as later, since
+// an older record does less harm than a missing one.
+func LaterThan(ctx context.Context, s source.Source, first Start) func(job string) bool {
+	older := sync.OnceValue(func() map[string]bool {
+		ids, _ := listOlder(ctx, s, first)
+		return ids
+	})
+	return func(job string) bool { return !older()[job] }
+}
+
+// listOlder returns the IDs of the jobs that began before first.
+func listOlder(ctx context.Context, s source.Source, first Start) (map[string]bool, error) {
+	all, _, err := s.Jobs(ctx, source.JobWindow{})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	first := slices.IndexFunc(all, func(j source.Job) bool { return j.ID == o.First.ID })
-	o.older = map[string]bool{}
+	at := slices.IndexFunc(all, func(j source.Job) bool { return j.ID == first.ID })
+	older := map[string]bool{}
 	for i, j := range all {
 		// Only once the first job is deleted does the clock decide.
-		if i < first || first < 0 && j.Started.Before(o.First.Time) {
-			o.older[j.ID] = true
+		if i < at || at < 0 && j.Started.Before(first.Time) {
+			older[j.ID] = true
 		}
 	}
-	return nil
+	return older, nil
 }

@@ -44,6 +44,15 @@ func (r *reader) locateOnward(ctx context.Context, scope jobScope) (span, error)
 	return r.narrow(ctx, scope.span)
 }
 
+// laterThan returns the isLater of a jobScope, or nil if first is nil. That is part of the filter, so a tail counts only the records
+// that are shown. restrictToOnward would drop some of them afterwards.
+func (r *reader) laterThan(ctx context.Context, first *jobs.Start) func(job string) bool {
+	if first == nil {
+		return nil
+	}
+	return jobs.LaterThan(ctx, r.source, *first)
+}
+
 // restrictToOnward keeps the records of older jobs from the sink.
 func (r *reader) restrictToOnward(ctx context.Context, onward *jobs.Onward) {
 	show := r.Show

@@ -25,6 +25,7 @@ type jobScope struct {
 	// leaderPeriods are the [start, end) times during which the job's own collector ran, formatted as in a line; "" means no
 	// limit. They are times because a filter sees only a line, not its position.
 	leaderPeriods [][2]string
+	isLater       func(job string) bool // nil unless the scope goes on into later jobs
 
 	start      jobBoundary   // has no time if the job's start is not in the files
 	boundaries []jobBoundary // at least the job's own boundary and the later ones
@@ -34,15 +35,24 @@ type jobScope struct {
 func (j jobScope) ownsLine(line []byte) bool {
 	tail, _ := jsonline.ScanTrailer(line)
 	if job := wire.JobOf(tail.Run); len(job) > 0 {
-		return string(job) == j.id
+		return j.includes(string(job))
 	}
 	t := line[len(jsonline.HeadOpen):][:jsonline.TimeLen]
-	return string(tail.Run) == j.id || slices.ContainsFunc(j.leaderPeriods, func(in [2]string) bool {
+	whileLeader := slices.ContainsFunc(j.leaderPeriods, func(in [2]string) bool {
 		return string(t) >= in[0] && (in[1] == "" || string(t) < in[1])
 	})
+	if whileLeader || string(tail.Run) == j.id {
+		return true
+	}
+	byCollector := string(tail.App) == wire.OwnLogger && string(tail.Worker) == wire.CollectorWorkerName
+	return byCollector && j.includes(string(tail.Run)) // a collector's run is the ID of its job
 }
 
-// mayBeIn reports whether ownsLine can be true for a record of a zone.
+func (j jobScope) includes(job string) bool {
+	return job == j.id || j.isLater != nil && j.isLater(job)
+}
+
+// mayBeIn reports whether ownsLine can be true for a record of a zone. It ignores later jobs.
 func (j *jobScope) mayBeIn(z *timeindex.Summary) bool {
 	return slices.ContainsFunc(z.Jobs, func(s timeindex.JobCounts) bool {
 		if s.Job != "" {

@@ -41,7 +41,8 @@ type resumePoint struct {
 type openScope struct {
 	Restricted    bool        `json:"restricted,omitempty"` // to the lines that the scope owns
 	LeaderPeriods [][2]string `json:"leader_periods,omitempty"`
-	Onward        *jobs.Start `json:"onward,omitempty"` // or else to this job and later ones
+	LaterThan     *jobs.Start `json:"later_than,omitempty"` // the scope also owns the jobs that began after this one
+	Onward        *jobs.Start `json:"onward,omitempty"`     // or else to this job and later ones
 }
 
 // A markedFile is the file in which positions are being marked.

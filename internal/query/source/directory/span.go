@@ -68,7 +68,8 @@ func (r *reader) locate(ctx context.Context, all []logfile.File) (s span, err er
 		if open.Onward != nil {
 			r.restrictToOnward(ctx, jobs.NewOnward(r.source, *open.Onward))
 		} else if open.Restricted {
-			r.restrictToJob(jobScope{id: r.Job, leaderPeriods: open.LeaderPeriods}.ownsLine)
+			scope := jobScope{id: r.Job, leaderPeriods: open.LeaderPeriods, isLater: r.laterThan(ctx, open.LaterThan)}
+			r.restrictToJob(scope.ownsLine)
 		}
 		return r.narrow(ctx, fullSpan(all))
 	}
@@ -86,7 +87,13 @@ func (r *reader) locate(ctx context.Context, all []logfile.File) (s span, err er
 	if scope.from.before(end) && end.before(scope.to) {
 		scope.to = end
 	}
-	if r.Wait != nil && r.Job == "last" && r.PickedJob != "" { // go on into later jobs, as from the newest
+	var first *jobs.Start // set if the read goes on into later jobs
+	if r.Wait != nil && r.Job == "last" {
+		first = &jobs.Start{ID: scope.id, Time: scope.start.started}
+	}
+	scope.isLater = r.laterThan(ctx, first)
+	laterJobsExist := first != nil && r.PickedJob != ""
+	if laterJobsExist { // go on as from the newest
 		since := scope.boundaries[len(scope.boundaries)-1].started.UTC().Format(jsonline.TimeLayout)
 		scope.to = fullSpan(all).to
 		scope.leaderPeriods = append(scope.leaderPeriods, [2]string{since})
@@ -96,9 +103,9 @@ func (r *reader) locate(ctx context.Context, all []logfile.File) (s span, err er
 	}
 	r.point.Job = scope.id
 	if r.Wait != nil && r.jobWatch == nil && scope.to.offset < 0 {
-		r.point.OpenScope = &openScope{Restricted: r.Filter.InJob != nil, LeaderPeriods: scope.leaderPeriods}
+		r.point.OpenScope = &openScope{Restricted: r.Filter.InJob != nil, LeaderPeriods: scope.leaderPeriods, LaterThan: first}
 	}
-	if scope.hasOtherJobs && r.ContextRecords == 0 { // context records may belong to another job
+	if scope.hasOtherJobs && !laterJobsExist && r.ContextRecords == 0 { // context records may belong to another job
 		scope.skipper.job = &scope
 	}
 	if r.jobWatch == nil || r.jobWatch.finished {
