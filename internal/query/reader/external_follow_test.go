@@ -214,3 +214,60 @@ func TestExternalLogThatIsALinkIsReadOnce(t *testing.T) {
 		})
 	}
 }
+
+// writeAt writes the next line at an offset, as a program that was started with ">" does. It returns the offset after it.
+func (l *rotatingLog) writeAt(offset int64) int64 {
+	l.lines++
+	l.want = append(l.want, fmt.Sprint(l.lines))
+	return offset + l.overwrite(offset, externalLines(l.lines))
+}
+
+func (l *rotatingLog) overwrite(offset int64, text string) int64 {
+	f := testutil.Value(os.OpenFile(l.path, os.O_WRONLY|os.O_CREATE, 0o600))
+	defer f.Close()
+	n := testutil.Value(f.WriteAt([]byte(text), offset))
+	l.touch("")
+	return int64(n)
+}
+
+// longHole is more than the prefix that identifies a file.
+const longHole = 5000
+
+func TestExternalFollowerOfAWriterThatKeepsItsOffset(t *testing.T) {
+	for _, ext := range []string{"", ".gz"} {
+		runWithRotatingLog(t, "copytruncate"+ext, func(l *rotatingLog) {
+			hole := int64(longHole)
+			offset := l.writeAt(hole)
+			l.follow()
+			for rotation := range 5 {
+				offset = l.writeAt(offset)
+				l.copyTo(l.shift(ext))
+				l.truncate()
+				if rotation >= 2 { // two backups are kept
+					testutil.Must(l.t, os.Remove(l.path+".3"+ext))
+					l.rotations--
+				}
+				const note = "skipped %d NUL bytes in FILE.1%s; rotation with copytruncate can leave them"
+				l.want = append(l.want, fmt.Sprintf(note, hole, ext))
+				hole = offset
+				offset = l.writeAt(offset)
+				l.expect()
+			}
+		})
+	}
+}
+
+func TestExternalFollowerOfAWriterThatReplacesItsLastLine(t *testing.T) {
+	for name, offset := range map[string]int64{"text": 0, "after a hole": longHole} {
+		runWithRotatingLog(t, name, func(l *rotatingLog) {
+			offset += l.overwrite(offset, strings.Repeat(externalLines(0), 100))
+			l.follow()
+			for range 2 {
+				l.overwrite(offset, "time=2000") // the start of a line that it will not keep
+				l.expect()
+				offset = l.writeAt(offset)
+				l.expect()
+			}
+		})
+	}
+}

@@ -5,15 +5,20 @@ import (
 	"fmt"
 	"io"
 	"os"
+
+	"github.com/logbraid/logbraid/internal/query/logfile"
 )
 
 // An activeText reads the file that is being written. It ends for good once the file was truncated, even if that has grown
 // beyond its former size since.
 type activeText struct {
-	handle    *os.File
-	info      os.FileInfo // when it was last seen under the log's name, and not truncated
-	prefix    []byte      // its first bytes, at most prefixSize
-	offset    int64
+	handle *os.File
+	info   os.FileInfo // when it was last seen under the log's name, and not truncated
+	prefix []byte      // its first bytes, at most prefixSize
+	offset int64
+	// landmark is the offset of a byte of text, in a file whose prefix is blank; otherwise 0. A writer that keeps its offset across
+	// a truncation leaves NULs there.
+	landmark  int64
 	truncated bool
 }
 
@@ -55,11 +60,31 @@ func (a *activeText) checkTruncated() error {
 		return err
 	}
 	written := bytes.TrimRight(a.prefix, "\x00") // a writer may fill in space that it has reserved
-	a.truncated = a.truncated || info.Size() < a.offset || !bytes.HasPrefix(prefix, written)
-	if !a.truncated {
-		a.prefix = prefix
+	erased := a.landmark > 0 && a.isNUL(a.landmark)
+	replaced := info.Size() < a.offset || !bytes.HasPrefix(prefix, written)
+	a.truncated = a.truncated || erased || replaced
+	if a.truncated {
+		return nil
+	}
+	a.prefix = prefix
+	if a.landmark == 0 && isBlank(prefix) {
+		end := logfile.ReadBytesBefore(a.handle, info.Size())
+		if text := bytes.TrimRight(end, "\x00"); len(text) > 0 {
+			a.landmark = info.Size() - int64(len(end)-len(text)) - 1
+		}
 	}
 	return nil
+}
+
+func (a *activeText) isNUL(offset int64) bool {
+	var b [1]byte
+	n, _ := a.handle.ReadAt(b[:], offset) // reading the text reports the error
+	return n == 1 && b[0] == 0
+}
+
+// isBlank reports whether a prefix has only NULs, and so does not identify its file.
+func isBlank(prefix []byte) bool {
+	return len(prefix) > 0 && len(bytes.TrimRight(prefix, "\x00")) == 0
 }
 
 // close accepts nil.

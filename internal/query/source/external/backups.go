@@ -94,6 +94,13 @@ func (b backup) continues(prefix []byte) bool {
 	return len(prefix) > 0 && bytes.HasPrefix(b.prefix, prefix)
 }
 
+// isSame reports whether two listings have found the same backup, perhaps renamed or compressed. Blank prefixes are all alike, so
+// there the modification time decides.
+func (b backup) isSame(other backup) bool {
+	sameTime := !b.modifiedBefore(other.info.ModTime()) && !other.modifiedBefore(b.info.ModTime())
+	return bytes.Equal(b.prefix, other.prefix) && (sameTime || !isBlank(b.prefix))
+}
+
 func (b backup) modifiedBefore(t time.Time) bool {
 	if b.info.ModTime().Nanosecond() == 0 { // some compressors keep only the seconds
 		t = t.Truncate(time.Second)
@@ -119,7 +126,7 @@ func newBackups(before, now []backup, followed *activeText) (own *backup, others
 		own = take(func(b backup) bool { return os.SameFile(b.info, followed.info) })
 	}
 	for _, old := range before {
-		if take(func(b backup) bool { return bytes.Equal(b.prefix, old.prefix) }) == nil {
+		if take(old.isSame) == nil && !isBlank(old.prefix) {
 			take(func(b backup) bool { return b.continues(old.prefix) }) // it has got late writes
 		}
 	}
