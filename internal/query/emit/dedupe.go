@@ -11,7 +11,7 @@ import (
 // several logs.
 //
 // A bitmap's key is a 64-bit hash of its run, plus its index in the run. Two runs are more likely to draw the same ID than
-// the same hash.
+// the same hash. An exported record is a duplicate only of an equal one, so it takes a bitmap of its own.
 type SeenSet struct {
 	bitmaps, older map[uint64]seqBitmap
 	Limit          int // at this many bitmaps, older is discarded and bitmaps replaces it; 0 for no limit
@@ -36,32 +36,35 @@ func NewSeenSet(limit int) *SeenSet {
 }
 
 // Add adds a line to the set and reports whether it is new. A nil set treats every line as new.
-func (s *SeenSet) Add(line []byte) bool { return s.addInScope(line, "") }
+func (s *SeenSet) Add(line []byte) bool { return s.addResult(&source.Result{Line: line}) }
 
-// addInScope is Add for a result with a RunScope.
-func (s *SeenSet) addInScope(line []byte, scope string) bool {
-	if s == nil || !s.trailer.Scan(line) {
+// addResult is Add for a result, which may have a RunScope or be FromText.
+func (s *SeenSet) addResult(f *source.Result) bool {
+	if s == nil || !s.trailer.Scan(f.Line) {
 		return true
 	}
-	word, bit := s.locate(scope)
+	word, bit := s.locate(f)
 	isNew := *word&bit == 0
 	*word |= bit
 	return isNew
 }
 
-func (s *SeenSet) contains(line []byte, scope string) bool {
-	if !s.trailer.Scan(line) {
+func (s *SeenSet) contains(f *source.Result) bool {
+	if !s.trailer.Scan(f.Line) {
 		return false
 	}
-	word, bit := s.locate(scope)
+	word, bit := s.locate(f)
 	return *word&bit != 0
 }
 
-// locate returns the bit of the record in s.trailer.
-func (s *SeenSet) locate(scope string) (word *uint64, bit uint64) {
+// locate returns the bit of a record, whose trailer is in s.trailer.
+func (s *SeenSet) locate(f *source.Result) (word *uint64, bit uint64) {
 	key := maphash.Bytes(s.seed, s.trailer.Run) + s.trailer.Seq/bitmapSeqs
-	if scope != "" {
-		key += maphash.String(s.seed, scope)
+	if f.IsExported(&s.trailer.Trailer) {
+		key = maphash.Bytes(s.seed, f.Line)
+	}
+	if f.RunScope != "" {
+		key += maphash.String(s.seed, f.RunScope)
 	}
 	if key != s.key {
 		s.switchTo(key)
@@ -84,7 +87,7 @@ func (s *SeenSet) switchTo(key uint64) {
 // WithDedupe wraps show so that it skips duplicate records.
 func (s *SeenSet) WithDedupe(show func(source.Result) error) func(source.Result) error {
 	return func(f source.Result) error {
-		if !s.addInScope(f.Line, f.RunScope) {
+		if !s.addResult(&f) {
 			return nil
 		}
 		return show(f)

@@ -19,6 +19,7 @@ type Emitter struct {
 	Cursor  source.Cursor // after the current line
 
 	FailsPrefilter bool // Result.FailsPrefilter of the current line
+	FromText       bool // Result.FromText of the current line
 	InRunOfRef     bool // the current line is context for Ref, although it may not name that run
 
 	contextBefore [][]byte // the last lines that were not shown, at most ContextRecords
@@ -77,6 +78,11 @@ func (e *Emitter) Validate(line []byte) bool {
 // ShowNote shows a note.
 func (e *Emitter) ShowNote(note string) error { return e.Show(source.Result{Notice: note}) }
 
+// isNew adds the current line to Seen, and reports whether it is new.
+func (e *Emitter) isNew(line []byte) bool {
+	return e.Seen == nil || e.Seen.addResult(&source.Result{Line: line, FromText: e.FromText})
+}
+
 // admitMatch counts a match, and reports whether it is among those that Request.Last selects.
 func (e *Emitter) admitMatch() bool {
 	switch {
@@ -92,10 +98,10 @@ func (e *Emitter) admitMatch() bool {
 
 // emitMatch emits a valid line that passes the filter, for a request without context.
 func (e *Emitter) emitMatch(line []byte) error {
-	if !e.Seen.Add(line) || !e.admitMatch() {
+	if !e.isNew(line) || !e.admitMatch() {
 		return nil
 	}
-	return e.Show(source.Result{Line: line, Match: true, Cursor: e.Cursor, FailsPrefilter: e.FailsPrefilter})
+	return e.Show(source.Result{Line: line, Match: true, Cursor: e.Cursor, FailsPrefilter: e.FailsPrefilter, FromText: e.FromText})
 }
 
 // ProcessLine takes the next record of the log.
@@ -107,7 +113,7 @@ func (e *Emitter) ProcessLine(line []byte) error {
 		return e.emitMatch(line)
 	}
 	inScope := e.InRunOfRef || e.Matcher.InScope(line)
-	if !inScope || !e.Seen.Add(line) {
+	if !inScope || !e.isNew(line) {
 		return nil
 	}
 	match := e.matches(line)
@@ -143,7 +149,7 @@ func (e *Emitter) emit(line []byte, match bool) error {
 	if !match && !e.Validate(line) {
 		return nil
 	}
-	f := source.Result{Line: line, Match: match, AfterGap: e.AfterGap && e.ShownAny}
+	f := source.Result{Line: line, Match: match, AfterGap: e.AfterGap && e.ShownAny, FromText: e.FromText}
 	e.AfterGap = false
 	e.ShownAny = true
 	return e.Show(f)

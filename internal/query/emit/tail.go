@@ -55,7 +55,7 @@ func (b *TailBuffer) AddFrom(index int, f source.Result) error {
 	if f.Notice != "" {
 		return b.show(f)
 	}
-	duplicate := !b.added.addInScope(f.Line, f.RunScope)
+	duplicate := !b.added.addResult(&f)
 	holdsDuplicates := b.context > 0 && !b.flushed && !b.passing[index]
 	switch {
 	case duplicate && !holdsDuplicates:
@@ -93,7 +93,7 @@ func (b *TailBuffer) Flush() error {
 		}
 		r.AfterGap = r.AfterGap && b.passing[r.source]
 		b.passing[r.source] = true
-		if !b.released.addInScope(r.Line, r.RunScope) {
+		if !b.released.addResult(&r.Result) {
 			continue
 		}
 		if err := b.show(r.Result); err != nil {
@@ -123,14 +123,14 @@ func (b *TailBuffer) demoteEarlyMatches() {
 		case !r.Match || r.duplicate:
 		case room > 0:
 			room--
-			kept.addInScope(r.Line, r.RunScope)
+			kept.addResult(&r.Result)
 		default:
 			b.held[i].Match = false
 		}
 	}
 	for i, r := range b.held {
 		if r.Match && r.duplicate {
-			b.held[i].Match = kept.contains(r.Line, r.RunScope)
+			b.held[i].Match = kept.contains(&r.Result)
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package jobs
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"slices"
@@ -47,17 +46,11 @@ func newJobLookup(sources []source.Source) *jobLookup {
 
 func (j *jobLookup) jobOf(ctx context.Context, tail jsonline.Trailer) string {
 	job, found := find(*j.table.Load(), tail.Run, tail.Seq)
-	if !found && tail.Seq > 0 && !isExternalRun(tail) {
+	if !found && tail.Seq > 0 && !source.HasExternalRun(&tail) {
 		_ = j.rebuildIfChanged(ctx) // the search reports the same error
 		job, _ = find(*j.table.Load(), tail.Run, tail.Seq)
 	}
 	return job
-}
-
-// isExternalRun reports whether package external generated a record's identity. Such a run ID is hexadecimal, which a real one is
-// only by rare chance.
-func isExternalRun(tail jsonline.Trailer) bool {
-	return string(tail.App) == source.ExternalApp && len(bytes.Trim(tail.Run, "0123456789abcdef")) == 0
 }
 
 // rebuildIfChanged rebuilds the table if the log has changed.

@@ -39,6 +39,7 @@ type feed struct {
 type merger struct {
 	feeds        []*feed
 	logicalClock uint64
+	textAsExport bool // see mayHaveExport
 	// lastFeedByRun holds the feed of each run's latest record. It helps to order records that were written after the prescan.
 	lastFeedByRun map[string]*feed
 }
@@ -78,7 +79,7 @@ func byTime(ctx context.Context, targets []source.Target, req source.Request, ou
 	if err := prescanAll(ctx, feeds, req, following); err != nil {
 		return err
 	}
-	m := &merger{feeds: feeds, lastFeedByRun: map[string]*feed{}}
+	m := &merger{feeds: feeds, textAsExport: mayHaveExport(targets), lastFeedByRun: map[string]*feed{}}
 	req.Last = max(0, req.Last) // for a negative one, the sources omit their existing records
 	tail := emit.NewTailBuffer(req, len(feeds), out.Show)
 	show := tail.AddFrom
@@ -155,6 +156,7 @@ func (m *merger) fill(f *feed, showNote func(source.Result) error) error {
 			}
 		case found.Line != nil:
 			f.head = found
+			f.head.FromText = found.FromText && !m.textAsExport
 			f.readTick = m.logicalClock
 			f.headKnownAt = time.Time{}
 			if !f.trailer.Scan(found.Line) {
@@ -228,7 +230,7 @@ func (f *feed) olderThan(g *feed) bool {
 
 // blocker returns a feed that has, or may have, an earlier record of the run of f's head.
 func (m *merger) blocker(f *feed) *feed {
-	if f.external {
+	if f.external || source.HasExternalRun(&f.trailer.Trailer) { // in another export, that run may be another text
 		return nil
 	}
 	for _, other := range m.feeds {

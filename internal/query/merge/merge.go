@@ -3,6 +3,7 @@ package merge
 
 import (
 	"context"
+	"slices"
 
 	"github.com/logbraid/logbraid/internal/query/emit"
 	"github.com/logbraid/logbraid/internal/query/source"
@@ -19,11 +20,22 @@ func Read(ctx context.Context, targets []source.Target, req source.Request, out 
 	if !req.Unordered || req.Last != 0 || out.Wait != nil {
 		return byTime(ctx, targets, req, out)
 	}
-	out.Show = emit.NewSeenSet(0).WithDedupe(out.Show)
+	show := emit.NewSeenSet(0).WithDedupe(out.Show)
+	textAsExport := mayHaveExport(targets)
+	out.Show = func(f source.Result) error {
+		f.FromText = f.FromText && !textAsExport
+		return show(f)
+	}
 	for _, read := range source.StartAll(ctx, targets, req, func(int) source.Sink { return out }) {
 		if err := read(); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// mayHaveExport reports whether a text may meet its own export in a merge. The text's records must then count as exported too, or
+// they would be shown twice. That takes memory for each record.
+func mayHaveExport(targets []source.Target) bool {
+	return slices.ContainsFunc(targets, func(t source.Target) bool { return t.Source.Describe().MayBeExport() })
 }

@@ -26,8 +26,9 @@ func (l *Log) Around(ctx context.Context, ref Ref, n int, show func(Result) erro
 		}
 		return source.ErrStop
 	}}
+	sources := l.sourcesOf(ctx, ref)
 	for _, guess := range []bool{true, false} {
-		for _, s := range l.sources {
+		for _, s := range sources {
 			err := s.Read(ctx, Request{Filter: filter.Filter{Run: ref.Run}, ContextRecords: n, Ref: ref, UseEstimate: guess}, out)
 			if errors.Is(err, source.ErrStop) {
 				return nil
@@ -37,6 +38,23 @@ func (l *Log) Around(ctx context.Context, ref Ref, n int, show func(Result) erro
 		}
 	}
 	return nil
+}
+
+// sourcesOf returns the sources in which to search for a record. Exports of one path share their run and seqs, so among those
+// the record's time decides.
+func (l *Log) sourcesOf(ctx context.Context, ref Ref) []source.Source {
+	mayBeExport := func(s source.Source) bool { return s.Describe().MayBeExport() }
+	external := source.HasExternalRun(&jsonline.Trailer{App: []byte(ExternalApp), Run: []byte(ref.Run)})
+	if len(l.sources) == 1 || !external || !slices.ContainsFunc(l.sources, mayBeExport) {
+		return l.sources
+	}
+	for _, s := range l.sources {
+		found, ok := source.ReadFirst(ctx, s, Request{Filter: filter.Filter{Run: ref.Run}, Ref: ref})
+		if ok && found.Time.Equal(ref.Time) {
+			return []source.Source{s}
+		}
+	}
+	return l.sources
 }
 
 // AroundUnnumbered returns what [Log.Around] shows, for another program's record that lacks a run or seq. The candidates are the

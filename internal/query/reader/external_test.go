@@ -1,6 +1,7 @@
 package reader
 
 import (
+	"archive/tar"
 	"archive/zip"
 	"context"
 	"fmt"
@@ -124,6 +125,41 @@ func TestZipArchiveGetsANote(t *testing.T) {
 		got := contents(t, open(t, path))
 		if hasRecords := len(got) > 1; !strings.Contains(fmt.Sprint(got), want) || hasRecords != (method == zip.Store) {
 			t.Errorf("got %q, want the note %q, and records only from stored text", got, want)
+		}
+	}
+}
+
+func TestTarArchiveGetsANote(t *testing.T) {
+	const want = "is read as plain text, but it is a tar archive; unpack it first"
+	pack := func(format tar.Format, text string) string {
+		var archive strings.Builder
+		w := tar.NewWriter(&archive)
+		testutil.Must(t, w.WriteHeader(&tar.Header{Name: "web.log", Size: int64(len(text)), Format: format}))
+		fmt.Fprint(w, text)
+		testutil.Must(t, w.Close())
+		return archive.String()
+	}
+	for name, c := range map[string]struct {
+		content   string
+		isArchive bool
+	}{
+		"POSIX":          {pack(tar.FormatUSTAR, externalLines(1, 2)), true},
+		"GNU, gzip":      {testutil.Gzip(pack(tar.FormatGNU, externalLines(1, 2))), true},
+		"a logbraid log": {pack(tar.FormatGNU, numberedLines(1, 1, 2)), true},
+		"text":           {strings.Repeat("x", 256) + "mustard\n", false},
+	} {
+		path := filepath.Join(t.TempDir(), "bundle")
+		testutil.WriteFile(t, path, c.content)
+		pipe, w := openStdin(t)
+		go func() {
+			defer w.Close()
+			fmt.Fprint(w, c.content)
+		}()
+		for _, log := range []*Log{open(t, path), pipe} {
+			got := fmt.Sprint(contents(t, log))
+			if strings.Contains(got, want) != c.isArchive || strings.Contains(got, "copytruncate") {
+				t.Errorf("%s: got %q, want the note %q only for an archive, and none on NULs", name, got, want)
+			}
 		}
 	}
 }

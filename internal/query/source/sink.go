@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
@@ -35,6 +36,8 @@ type Result struct {
 	FailsPrefilter bool
 	// RunScope, unless empty, names the server within which the record's run is unique.
 	RunScope string
+	// FromText means that the record was parsed from another program's text in this read; see [Result.IsExported].
+	FromText bool
 
 	// Notice is a note for the user: that records were skipped here, or why none matched. If it is set, Line is nil.
 	Notice string
@@ -45,6 +48,10 @@ type Result struct {
 	// OnFilter means that Notice sums up what the filter has met, such as values that it could not compare.
 	OnFilter bool
 }
+
+// IsExported reports whether the record, whose trailer is tail, is from an export of another program's text. Its run and seq then do
+// not identify it: the run derives from a path, which may have had other texts.
+func (r *Result) IsExported(tail *jsonline.Trailer) bool { return !r.FromText && HasExternalRun(tail) }
 
 // A Batch collects the matches in one range of the log. Several batches are filled concurrently, each by one goroutine.
 type Batch interface {

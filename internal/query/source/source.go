@@ -9,10 +9,12 @@
 package source
 
 import (
+	"bytes"
 	"context"
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -74,6 +76,10 @@ type Info struct {
 	Watchable bool // Read passes the lines through the filter's Scanner in this process, as filter.Hints.Watch requires
 }
 
+// MayBeExport reports whether the source may be the saved output of "logs --json": it has logbraid's records, but no handler is
+// known to have written it.
+func (i Info) MayBeExport() bool { return !i.External && !i.Handler.JSON }
+
 // Coverage is what a source's collector was responsible for.
 type Coverage struct {
 	Parts        []verdict.Part `json:"parts,omitempty"`
@@ -97,3 +103,9 @@ func ReadFirst(ctx context.Context, s Source, req Request) (first record.Record,
 
 // ExternalApp is the app of an external file's records.
 const ExternalApp = "file"
+
+// HasExternalRun reports whether package external generated a record's identity. Such a run ID is hexadecimal, which a real one is
+// only by rare chance.
+func HasExternalRun(tail *jsonline.Trailer) bool {
+	return string(tail.App) == ExternalApp && len(bytes.Trim(tail.Run, "0123456789abcdef")) == 0
+}

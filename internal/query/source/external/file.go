@@ -1,6 +1,7 @@
 package external
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"context"
@@ -28,7 +29,7 @@ func IsLog(path string) bool {
 		if err != nil {
 			return false
 		}
-		ours, empty := startsWithNativeRecord(layout.NewLineReader(text))
+		ours, empty := startsWithNativeRecord(text)
 		done()
 		if !empty {
 			return !ours
@@ -38,8 +39,13 @@ func IsLog(path string) bool {
 }
 
 // startsWithNativeRecord reports whether a logbraid record starts in the first readSize bytes. It checks more than the first
-// line, which may be torn.
-func startsWithNativeRecord(in *layout.LineReader) (ours, empty bool) {
+// line, which may be torn. The records in an archive do not count.
+func startsWithNativeRecord(text io.Reader) (ours, empty bool) {
+	buffered := bufio.NewReader(text)
+	if head, _ := buffered.Peek(archiveHeadSize); checkArchive(head).found() {
+		return false, false
+	}
+	in := layout.NewLineReader(buffered)
 	for in.Offset < readSize {
 		line, err := in.Next()
 		if err != nil {
@@ -80,8 +86,9 @@ func (r *externalReader) newFile(p logfile.File, path string, rotations int) *ex
 		f.modTime = info.ModTime()
 	}
 	run := fileRunID(path, rotations)
-	f.parser = newExternalParser(filepath.Base(path), run, func() time.Time { return f.modTime }, func(line []byte) {
+	f.parser = newExternalParser(filepath.Base(path), run, func() time.Time { return f.modTime }, func(line []byte, fromText bool) {
 		r.InRunOfRef = r.isRunOfRef(run)
+		r.FromText = fromText
 		r.emitRecord(f.parser, p.Path, line)
 	})
 	return f
@@ -107,13 +114,15 @@ func (r *externalReader) finishFile(f *externalFile, err error) error {
 		return err
 	}
 	f.parser.End()
-	r.reportNULs(f.parser, f.Path)
+	if !f.archive.found() { // its headers are padded with NULs
+		r.reportNULs(f.parser, f.Path)
+	}
 	switch {
 	case r.err != nil:
 		return r.err
 	case err != nil:
 		return r.ShowNote("records are missing here: " + err.Error())
-	case f.bytesRead > 0 && !f.zip.isZip && !f.parser.HasTimestamp():
+	case f.bytesRead > 0 && !f.archive.found() && !f.parser.HasTimestamp():
 		return r.ShowNote("no time was recognised in " + f.Path + "; its records get the file's modification time")
 	}
 	return nil
@@ -130,18 +139,18 @@ type externalFile struct {
 	logfile.File
 	text      io.Reader
 	parser    *parse.FileParser
-	zip       zipCheck
+	archive   archiveCheck
 	modTime   time.Time
 	bytesRead int64 // bytes of text
 	buf       []byte
 }
 
-// feedFirst is feed for a file that was just opened, and may turn out to be a zip archive.
+// feedFirst is feed for a file that was just opened, and may turn out to be an archive.
 func (r *externalReader) feedFirst(ctx context.Context, f *externalFile) error {
-	if err := r.feed(ctx, f); err != nil || !f.zip.isZip {
+	if err := r.feed(ctx, f); err != nil || !f.archive.found() {
 		return err
 	}
-	return r.ShowNote(f.zip.note(f.Path))
+	return r.ShowNote(f.archive.note(f.Path))
 }
 
 // feed parses the file up to its current end.
@@ -149,7 +158,7 @@ func (r *externalReader) feed(ctx context.Context, f *externalFile) error {
 	size := f.EstimateTextSize()
 	for r.err == nil && ctx.Err() == nil {
 		n, err := f.text.Read(f.buf)
-		f.parser.Feed(f.zip.filter(f.buf[:n]))
+		f.parser.Feed(f.archive.filter(f.buf[:n]))
 		f.bytesRead += int64(n)
 		if r.Progress != nil {
 			r.Progress(min(f.bytesRead, size), size)

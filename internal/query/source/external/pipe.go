@@ -43,13 +43,19 @@ type pipe struct {
 	mu              sync.Mutex // held during a pass
 	reads           chan pipeRead
 	parser          *parse.FileParser
-	zip             zipCheck
-	records         [][]byte // all that were parsed, unless replayDiscarded is set
+	archive         archiveCheck
+	records         []pipeRecord // all that were parsed, unless replayDiscarded is set
 	parsedBytes     int
 	replayDiscarded bool
 	endErr          error         // io.EOF after a normal end
 	begun           bool          // the first chunk has arrived
 	waited          time.Duration // time spent waiting for more since then
+}
+
+// A pipeRecord is a record as the parser has emitted it.
+type pipeRecord struct {
+	line     []byte
+	fromText bool
 }
 
 // A pipeRead is the result of one read.
@@ -75,7 +81,8 @@ func (r *externalReader) readPipe(ctx context.Context, p *pipe) error {
 	defer tick.Stop()
 	for shown, quiet, due := 0, false, false; ; {
 		for ; shown < len(p.records); shown++ {
-			r.emitRecord(p.parser, p.name(), p.records[shown])
+			r.FromText = p.records[shown].fromText
+			r.emitRecord(p.parser, p.name(), p.records[shown].line)
 		}
 		if p.parsedBytes > maxReplayBytes {
 			p.records = nil
@@ -85,8 +92,8 @@ func (r *externalReader) readPipe(ctx context.Context, p *pipe) error {
 		if due && r.Wait != nil && r.err == nil {
 			r.err = r.pause(0)
 		}
-		if r.err == nil && p.endErr == io.EOF && p.zip.isZip {
-			return r.ShowNote(p.zip.note(p.name()))
+		if r.err == nil && p.endErr == io.EOF && p.archive.found() {
+			return r.ShowNote(p.archive.note(p.name()))
 		}
 		if r.err != nil || p.endErr == io.EOF {
 			r.reportNULs(p.parser, p.name())
@@ -128,8 +135,8 @@ func (p *pipe) name() string {
 }
 
 func (p *pipe) start() {
-	p.parser = newExternalParser(p.name(), externalRunID(p.path), time.Now, func(line []byte) {
-		p.records = append(p.records, bytes.Clone(line))
+	p.parser = newExternalParser(p.name(), externalRunID(p.path), time.Now, func(line []byte, fromText bool) {
+		p.records = append(p.records, pipeRecord{bytes.Clone(line), fromText})
 		p.parsedBytes += len(line)
 	})
 	p.reads = make(chan pipeRead, 1)
@@ -153,7 +160,7 @@ func (p *pipe) tick(quiet, following bool) {
 
 func (p *pipe) feed(c pipeRead) {
 	p.begun = true
-	p.parser.Feed(p.zip.filter(c.text))
+	p.parser.Feed(p.archive.filter(c.text))
 	if c.err != nil {
 		p.endErr = c.err
 		p.parser.End()

@@ -94,18 +94,19 @@ func externalRunID(name string) string {
 }
 
 // newExternalParser returns a parser that adds an identity and a seq to each record. A record that already has an app, worker, run
-// or seq is left unchanged.
-func newExternalParser(worker, run string, modTime func() time.Time, emit func(line []byte)) *parse.FileParser {
+// or seq is left unchanged, and is not fromText.
+func newExternalParser(worker, run string, modTime func() time.Time, emit func(line []byte, fromText bool)) *parse.FileParser {
 	tail := wire.AppendTrailer(nil, record.Identity{App: source.ExternalApp, Worker: worker, Run: run})
 	var seq uint64
 	var buf []byte
 	return parse.NewFileParser(modTime, func(line []byte) {
-		if !hasIdentity(line) {
+		fromText := !hasIdentity(line)
+		if fromText {
 			seq++
 			buf = wire.AppendSeqEnd(append(append(buf[:0], line[:len(line)-1]...), tail...), seq)
 			line = buf[:len(buf)-1]
 		}
-		emit(line)
+		emit(line, fromText)
 	})
 }
 

@@ -79,6 +79,7 @@ func (s *Source) withRunScope(show func(source.Result) error) func(source.Result
 	}
 	return func(f source.Result) error {
 		f.RunScope = scope
+		f.FromText = true
 		return show(f)
 	}
 }
