@@ -10,6 +10,7 @@
 // Its own files:
 //
 //	open.go      deciding each source's kind; text_copies.go leaves out text copies of a JSON log
+//	awaited.go   a followed file whose kind is not known yet
 //	log.go       reading, following and scanning
 //	related.go   resolving Filter.Related
 //	page.go      paging from a bookmark

@@ -2,12 +2,15 @@ package reader
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
 	"sync"
 
+	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/internal/query/source/directory"
@@ -41,6 +44,7 @@ func openLog(paths []string, once bool) (*Log, error) {
 	}
 	opened := make([][]source.Source, len(paths))
 	files := make([]source.Info, len(paths)) // zero for the other paths
+	certain := make([]bool, len(paths))      // of the files: see isExternal
 	for i, path := range paths {
 		switch {
 		case remote.IsURL(path):
@@ -53,10 +57,10 @@ func openLog(paths []string, once bool) (*Log, error) {
 		default:
 			located, err := Locate(path)
 			if err != nil {
-				return nil, err
+				return nil, suggestTextLogs(err, located.Dir)
 			}
 			info := located.Info
-			info.External = info.NamedByUser && !info.Handler.JSON && external.IsLog(info.Path)
+			info.External, certain[i] = isExternal(info)
 			if !slices.Contains(files[:i], info) {
 				files[i] = info
 			}
@@ -74,6 +78,8 @@ func openLog(paths []string, once bool) (*Log, error) {
 			file := external.NewFile(info)
 			l.sources = append(l.sources, file)
 			l.externalFiles = append(l.externalFiles, file)
+		case !certain[i]:
+			l.sources = append(l.sources, awaitedFile{directory.New(info, directory.Options{KeepIndex: once})})
 		default:
 			l.sources = append(l.sources, directory.New(info, directory.Options{KeepIndex: once, TextCopyNote: notes[info]}))
 		}
@@ -82,6 +88,28 @@ func openLog(paths []string, once bool) (*Log, error) {
 		l.jobIDs = new(sync.Map)
 	}
 	return l, nil
+}
+
+// isExternal reports whether a log is another program's. certain is false if that is a guess, because it has no text yet.
+func isExternal(info source.Info) (is, certain bool) {
+	if !info.NamedByUser || info.Handler.JSON {
+		return false, true
+	}
+	return external.IsLog(info.Path)
+}
+
+// suggestTextLogs replaces an [ErrNoLog] with one that says how to read the directory's text logs, if it has any.
+func suggestTextLogs(err error, dir string) error {
+	if !errors.Is(err, ErrNoLog) {
+		return err
+	}
+	entries, _ := os.ReadDir(dir) // it may not exist
+	isTextLog := func(e os.DirEntry) bool { return !e.IsDir() && filepath.Ext(e.Name()) == ".log" }
+	if !slices.ContainsFunc(entries, isTextLog) {
+		return err
+	}
+	pattern := shell.Quote(dir) + string(filepath.Separator) + "*.log"
+	return fmt.Errorf("%w in %s; to read its text logs, pass the arguments %s", ErrNoLog, dir, pattern)
 }
 
 // findRepeatedFiles returns the files of other programs that are read through another path: by a second name, or as a backup

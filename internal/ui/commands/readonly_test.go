@@ -17,6 +17,8 @@ func TestBeginnerMistakesGetHints(t *testing.T) {
 		{`cd logs; logbraid jobs .`, 0, `^number .*\n +1 `},
 		{`logbraid jobs last`, 2, `"last": no such directory`},
 		{`mkdir empty; logbraid serve empty --http 0`, 1, `no JSON log in empty`},
+		{`mkdir -p "old texts"; echo ERROR >"old texts/a.log"; logbraid errors "old texts"`, 1, `pass the arguments "old texts"/\*\.log$`},
+		{`mkdir -p notes; echo ERROR >notes/a.txt; logbraid errors notes`, 1, `names another directory$`},
 		{`logbraid logs -v --grep x`, 0, `(?s)^logbraid .*--filter "not WORD"$`},
 		{`logbraid logs -v 2>&1 >/dev/null`, 0, `^$`},
 		{`logbraid logs -n -1`, 2, `^\w+: --tail="-1": .*\nFor help: .*$`},

@@ -20,22 +20,22 @@ import (
 )
 
 // IsLog reports whether the newest non-empty file of a log lacks a logbraid record near its start. If all files are
-// empty, the name decides.
-func IsLog(path string) bool {
+// empty, the name decides. hasText is false then, and if there is no file.
+func IsLog(path string) (external, hasText bool) {
 	all, done, _ := logfile.List(path) // reading the files reports the error
 	defer done()
 	for i := len(all) - 1; i >= 0; i-- {
 		text, done, err := all[i].OpenText()
 		if err != nil {
-			return false
+			return false, true
 		}
 		ours, empty := startsWithNativeRecord(text)
 		done()
 		if !empty {
-			return !ours
+			return !ours, true
 		}
 	}
-	return len(all) > 0 && !strings.Contains(filepath.Base(path), "json")
+	return len(all) > 0 && !strings.Contains(filepath.Base(path), "json"), false
 }
 
 // startsWithNativeRecord reports whether a logbraid record starts in the first readSize bytes. It checks more than the first
