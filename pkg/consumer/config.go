@@ -55,7 +55,7 @@ type Config struct {
 	// but the job must exist, as that of an embedded master does once it has started.
 	UntilEnd bool
 	// StateDir is where a Durable consumer of Dir keeps its checkpoint; "" means in the log directory. Set it where that
-	// is read-only, or belongs to another user.
+	// is read-only, or belongs to another user. Log directories that share a StateDir each need their own Durable name.
 	StateDir string
 
 	// NATS configures the connection; the zero value means nats://127.0.0.1:4222. The consumer has its own connection,
