@@ -21,12 +21,6 @@ func logbraidContestants() []Contestant {
 	one := []string{"json://DIR/app.jsonl"}
 	return []Contestant{
 		{Name: reference, About: "native logger, embedded, buffer file, one JSON file, FSYNC=1s", Run: logbraid(setup{Handlers: one})},
-		{Name: "logbraid-default", About: "slog and the default handlers (JSON file, text file, console)", Run: logbraid(setup{Env: []string{"BENCH_SLOG=1"}})},
-		{
-			Name:  "logbraid-logrus",
-			About: "logrus with InstallLogrus, and the default handlers",
-			Run:   logbraid(setup{Env: []string{"BENCH_LOGRUS=1"}}),
-		},
 		{Name: "logbraid-fsync-always", About: "the same as the first, FSYNC=always", Run: logbraid(setup{Handlers: one, FSync: "always"})},
 		{Name: "logbraid-routed", About: "the same as the first, each record into one of three JSON files by its logger and into one text file", Run: runRouted},
 		{Name: "logbraid-stream", About: "the same as the first, stream delivery: JetStream stores, the collector reads it", Run: logbraid(setup{Handlers: one, Delivery: "stream"})},

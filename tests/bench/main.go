@@ -81,8 +81,9 @@ func run() error {
 	release := flag.String("release", "", "commit that measures compare with, built into your cache directory; empty: none")
 	flag.Parse()
 
+	known := append(contestants(), libraryContestants()...)
 	if *list {
-		for _, c := range contestants() {
+		for _, c := range known {
 			fmt.Printf("%-28s %s\n", c.Name, c.About)
 		}
 		for _, m := range measures() {
@@ -90,7 +91,10 @@ func run() error {
 		}
 		return nil
 	}
-	racing, err := pick(*only, contestants(), func(c Contestant) string { return c.Name })
+	if *only == "all" {
+		known = contestants() // the measure "libraries" runs the others
+	}
+	racing, err := pick(*only, known, func(c Contestant) string { return c.Name })
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,8 @@ type Measure struct {
 
 func measures() []Measure {
 	return []Measure{
+		{"libraries", "throughput with logrus and with slog, beside a shared file and rsyslog with the same library", byLibrary},
+		{"tuning", "CPU time of logrus workers and their master with GOGC=400, and without the text file", tuning},
 		{"calls", "the cost of a log call, beside zerolog's, slog's and logrus's own", callCosts},
 		{"do", "the cost of a task in Go", taskCost},
 		{"latency", "from the log call to the line in the file, at 100 records/s", latency},
@@ -82,10 +84,9 @@ func pick[E any](list string, all []E, name func(E) string) ([]E, error) {
 // peers compares Go workers that log through logbraid with Go workers that log through another system.
 func (t *Table) peers() (results []Result) {
 	for _, peer := range []string{"rsyslog-tuned", "syslog-ng-tuned", "zerolog-append", "nats-per-record"} {
-		results = t.compare(results, "slog, default handlers", "logbraid-default", peer, 1.3)
 		results = t.compare(results, "native logger, one JSON file", reference, peer, 2.2)
 	}
-	return t.compare(results, "logrus, default handlers", "logbraid-logrus", "logrus-append", 2)
+	return results
 }
 
 func (t *Table) compare(results []Result, what, ours, peer string, limit float64) []Result {

@@ -62,14 +62,13 @@ func steady(ctx context.Context, b *Bench) ([]Result, error) {
 }
 
 func steadyGoRow(b *Bench, rate int, limit float64) steadyRow {
-	const withLogrus = "BENCH_LOGRUS=1"
 	logrusPerRecord := func(_ context.Context, r *Round) (string, error) { return runPerRecordWith(r, withLogrus) }
 	return steadyRow{
 		name: fmt.Sprintf("Go, %d × %s records/s", b.Load.Workers, formatCount(rate)),
 		runs: [...]steadyRun{
 			steadyDefault:   b.steadyGo(rate, logbraid(setup{Env: []string{withLogrus, defaultBatchWait}})),
 			steadyLongWait:  b.steadyGo(rate, logbraid(setup{Env: []string{withLogrus, longBatchWait}})),
-			steadyFile:      b.steadyGo(rate, runAppend("append-logrus")),
+			steadyFile:      b.steadyGo(rate, runAppend(withLogrus)),
 			steadyPerRecord: b.steadyGo(rate, logrusPerRecord),
 		},
 		peer:  steadyFile,

@@ -15,26 +15,22 @@ import (
 //go:embed design.py
 var queueScript string
 
-// contestants lists all, ours first.
+// contestants lists those of the throughput table, ours first.
 func contestants() []Contestant {
 	return append(logbraidContestants(),
-		Contestant{Name: "zerolog-append", About: "four processes appending to one file, zerolog, a write(2) per record", Run: runAppend("append")},
-		Contestant{
-			Name:  "logrus-append",
-			About: "four processes appending to one file, logrus with its JSONFormatter",
-			Run:   runAppend("append-logrus"),
-		},
+		Contestant{Name: "zerolog-append", About: "four processes appending to one file, zerolog, a write(2) per record", Run: runAppend()},
 		perRecord,
 		Contestant{Name: "python-queue", About: "Python workers: multiprocessing.Queue, QueueHandler, QueueListener, FileHandler", LoadDivisor: 10, Prepare: need("python3"), Run: python},
-		Contestant{Name: "rsyslog-tuned", About: "rsyslog, imptcp, large batches and buffers", Prepare: need("rsyslogd"), Run: rsyslog},
+		Contestant{Name: "rsyslog-tuned", About: "rsyslog, imptcp, large batches and buffers", Prepare: need("rsyslogd"), Run: runRsyslog()},
 		Contestant{Name: "syslog-ng-tuned", About: "syslog-ng, TCP, unparsed, large windows and batches", Prepare: need("syslog-ng"), Run: syslogNG},
 	)
 }
 
-func runAppend(role string) func(context.Context, *Round) (string, error) {
+// runAppend has all workers append to one file. env are further settings of the workers.
+func runAppend(env ...string) func(context.Context, *Round) (string, error) {
 	return func(_ context.Context, r *Round) (string, error) {
 		file := filepath.Join(r.Dir, "app.jsonl")
-		return file, r.RunWorkers(role, func(int) []string { return []string{"BENCH_FILE=" + file} })
+		return file, r.RunWorkers("append", func(int) []string { return append([]string{"BENCH_FILE=" + file}, env...) })
 	}
 }
 
@@ -73,8 +69,13 @@ ruleset(name="bench" queue.type="LinkedList" queue.size="2000000" queue.dequeueb
 input(type="imptcp" address="127.0.0.1" port="%[1]d" ruleset="bench")
 `
 
+// runRsyslog has all workers send to rsyslog. env are further settings of the workers.
+func runRsyslog(env ...string) func(context.Context, *Round) (string, error) {
+	return func(_ context.Context, r *Round) (string, error) { return rsyslog(r, env) }
+}
+
 // rsyslog runs one rsyslogd in the foreground, on loopback, with everything it writes inside the round's directory.
-func rsyslog(_ context.Context, r *Round) (string, error) {
+func rsyslog(r *Round, env []string) (string, error) {
 	port, err := freePort()
 	if err != nil {
 		return "", err
@@ -84,7 +85,7 @@ func rsyslog(_ context.Context, r *Round) (string, error) {
 	if err := os.WriteFile(conf, []byte(text), 0o600); err != nil {
 		return "", err
 	}
-	return r.syslogServer(exec.Command("rsyslogd", "-n", "-f", conf, "-i", filepath.Join(r.Dir, "pid")), port, file)
+	return r.syslogServer(exec.Command("rsyslogd", "-n", "-f", conf, "-i", filepath.Join(r.Dir, "pid")), port, file, env...)
 }
 
 const syslogNGConfig = `@version: 3.38
@@ -109,7 +110,7 @@ func syslogNG(_ context.Context, r *Round) (string, error) {
 }
 
 // syslogServer starts a server, has the workers send to its port, and waits until its file has all records.
-func (r *Round) syslogServer(server *exec.Cmd, port int, file string) (string, error) {
+func (r *Round) syslogServer(server *exec.Cmd, port int, file string, env ...string) (string, error) {
 	p, err := r.Start(server)
 	if err != nil {
 		return "", err
@@ -117,7 +118,8 @@ func (r *Round) syslogServer(server *exec.Cmd, port int, file string) (string, e
 	if err := r.awaitPort(port); err != nil {
 		return "", fmt.Errorf("%w: %s", err, p.stderr.String())
 	}
-	if err := r.RunWorkers("syslog", func(int) []string { return []string{fmt.Sprintf("BENCH_PORT=%d", port)} }); err != nil {
+	env = append([]string{fmt.Sprintf("BENCH_PORT=%d", port)}, env...)
+	if err := r.RunWorkers("syslog", func(int) []string { return env }); err != nil {
 		return "", err
 	}
 	if err := r.AwaitLines(file); err != nil {

@@ -46,6 +46,13 @@ type Bench struct {
 	watch *watcher // nil: latency is not measured
 }
 
+// withLoadDivisor returns the bench with one in n of its records.
+func (b *Bench) withLoadDivisor(n int) *Bench {
+	smaller := *b
+	smaller.Load.Records = max(1, b.Load.Records/n)
+	return &smaller
+}
+
 // A Sample is the outcome of one round.
 type Sample struct {
 	Records   int           // of all workers

@@ -47,13 +47,7 @@ func (w worker) logbraid() error {
 	}
 	if os.Getenv("BENCH_SLOG") != "" {
 		slog.SetDefault(slog.New(pub.SlogHandler()))
-		log = func(msg string, i int) {
-			level := slog.LevelInfo
-			if job.IsWarning(i) {
-				level = slog.LevelWarn
-			}
-			slog.Log(ctx, level, msg, "rows", i, "table", "orders", "took", 0.25)
-		}
+		log = logWithSlog
 	}
 	if os.Getenv("BENCH_LOGRUS") != "" {
 		pub.InstallLogrus(logrus.StandardLogger())

@@ -18,9 +18,6 @@ func logWithLogrus(msg string, i int) {
 	logrus.WithFields(logrus.Fields{"rows": i, "table": "orders", "took": 0.25}).Log(level, msg)
 }
 
-// appendLogrus writes only the fields of the call, and so less than logbraid, which adds app, worker, run and seq.
-func (w worker) appendLogrus() error { return w.appendToFile(logrusTo) }
-
 // logrusTo makes logrus write JSON to out, and returns the log call.
 func logrusTo(out io.Writer) func(msg string, i int) {
 	logrus.SetFormatter(&logrus.JSONFormatter{TimestampFormat: time.RFC3339Nano})

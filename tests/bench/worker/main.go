@@ -25,7 +25,6 @@ func main() {
 // roles are what BENCH_ROLE may be.
 var roles = map[string]func(worker) error{
 	"append":            worker.append,
-	"append-logrus":     worker.appendLogrus,
 	"syslog":            worker.syslog,
 	"per-record":        worker.perRecord,
 	"per-record-writer": worker.perRecordWriter,

@@ -36,20 +36,11 @@ func (w worker) perRecord() error {
 	if err := job.Await(); err != nil {
 		return err
 	}
-	w.produce(to)
+	w.Each(w.logTo(to))
 	if to.err != nil {
 		return to.err
 	}
 	return nc.FlushTimeout(job.NATSTimeout)
-}
-
-func (w worker) produce(to *publishWriter) {
-	if os.Getenv("BENCH_LOGRUS") != "" {
-		w.Each(logrusTo(to))
-		return
-	}
-	l := w.zerologTo(to)
-	w.Each(func(msg string, i int) { w.log(&l, msg, i) })
 }
 
 // perRecordWriter writes what arrives through a buffer, and flushes it when nothing more waits.
