@@ -36,6 +36,23 @@ func TestScanHead(t *testing.T) {
 	}
 }
 
+// A head is refused if any byte of its time would need an escape.
+func TestScanLevelChecksEachByteOfTheTime(t *testing.T) {
+	l := GetLine()
+	defer l.Free()
+	l.Start(testTime, record.Warn, "etl", "m")
+	line := l.Finish(1 << 20)
+	for i := range jsonline.TimeLen {
+		for _, c := range []byte{0, '\n', '"', '\\', 0x7f, 0x80, 0xff} {
+			changed := bytes.Clone(line)
+			changed[len(jsonline.HeadOpen)+i] = c
+			if level, _ := jsonline.ScanLevel(changed); level != 0 {
+				t.Errorf("%q: got level %d, want 0", changed, level)
+			}
+		}
+	}
+}
+
 func TestScanTrailer(t *testing.T) {
 	for _, id := range []record.Identity{
 		testID,
