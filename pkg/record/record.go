@@ -1,7 +1,6 @@
 package record
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"iter"
@@ -91,22 +90,6 @@ func (r *Record) set(key, value []byte) (err error) {
 
 func isOfOtherProgram(line []byte) bool {
 	return jsonline.Lookup(line, "time") != nil && jsonline.Lookup(line, "run") == nil
-}
-
-// Cause returns the text of the record's error: Error, or else the field err, as logr and many users of slog call it.
-// That field is used if it is a string other than "<nil>", or an object with a message.
-func (r Record) Cause() string {
-	if r.Error != "" || !bytes.Contains(r.Line, []byte(`"err`)) {
-		return r.Error
-	}
-	text, _ := r.Str("err")
-	switch text {
-	case "":
-		text, _ = r.Str("err.message")
-	case "<nil>":
-		return ""
-	}
-	return text
 }
 
 // Fields yields the fields that the program gave the record, in their order, each with its JSON.

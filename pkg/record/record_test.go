@@ -84,6 +84,36 @@ func FuzzGet(f *testing.F) {
 	})
 }
 
+func TestCauseOfObjectsAndGroups(t *testing.T) {
+	for _, c := range []struct{ fields, want string }{
+		{`"fields.error":{"message":"full","order":7}`, "full"},
+		{`"fields.error":{"message":"save","err":"save: full"}`, "save: full"},
+		{`"fields.error":{"message":"save","cause":{"message":"write","cause":"full"}}`, "save: write: full"},
+		{`"err":{"message":"save: full","cause":"full"}`, "save: full"},
+		{`"err":{"msg":"full"}`, "full"},
+		{`"error.message":"full"`, "full"},
+		{`"trace":{"sql":"select 1","error":"no such table"}`, "no such table"},
+		{`"a":{"n":1},"b":{"c":{"error":{"msg":"full"}}}`, "full"},
+		{`"trace":{"error":"inner"},"err":"outer"`, "outer"},
+		{`"trace":{"error":"inner"},"error":"outer"`, "outer"},
+
+		// From another program's JSON.
+		{`"error":{"code":28,"msg":"full"}`, "full"},
+		{`"fields.error":{"message":"save","err":"save: full"},"error":"save"`, "save: full"},
+		{`"err":{"type":"IOError","message":"full","code":28},"error":"IOError: full"`, "IOError: full"},
+		{`"error":{"code":28}`, `{"code":28}`},
+		{`"error":"{\"msg\":\"full\"}"`, `{"msg":"full"}`},
+
+		{`"stats":{"error":0.3,"errors":"3"},"trace":{"error":"<nil>"}`, ""},
+		{`"fields.error":{"order":7},"otlp.error":"too long"`, ""},
+	} {
+		r, err := record.Parse([]byte(`{"msg":"m",` + c.fields + `}`))
+		if err != nil || r.Cause() != c.want {
+			t.Errorf("%s: got %q and %v, want %q", c.fields, r.Cause(), err, c.want)
+		}
+	}
+}
+
 func TestCause(t *testing.T) {
 	for line, want := range map[string]string{
 		`{"msg":"m","error":"first"}`:                "first",
