@@ -44,6 +44,20 @@ func TestOrdinaryWordsAreNotLevels(t *testing.T) {
 	}
 }
 
+func TestLevelBehindPairs(t *testing.T) {
+	for text, want := range map[string]string{
+		"user=ann ERROR no input":       "error",
+		"pid=7 tid=abcd WARN: job died": "warn",
+		"pid=7 tid=abc1 WARN: job died": "warn",
+		"user=ann error count is 0":     "info",
+		"user=ann saw an ERROR page":    "info",
+	} {
+		if got := cmp.Or(levelOf("2026-05-16 17:37:24,235 "+text), "info"); got != want {
+			t.Errorf("%q: got %s, want %s", text, got, want)
+		}
+	}
+}
+
 func levelOf(line string) string {
 	if strings.HasPrefix(line, "{") {
 		_, rest, _ := strings.Cut(parseToString(line), `"level":"`)
