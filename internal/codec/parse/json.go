@@ -3,6 +3,7 @@ package parse
 import (
 	"bytes"
 	"cmp"
+	"path"
 	"slices"
 	"time"
 
@@ -213,8 +214,8 @@ func (o *object) addRest(dst *encode.Line, raw []byte) {
 	}
 }
 
-// levelOfObject returns the level of a JSON line, given only its beginning.
-func levelOfObject(raw []byte) record.Level {
+// LevelOfObject returns the level of a JSON line, or 0. The line's beginning is enough.
+func LevelOfObject(raw []byte) record.Level {
 	o := object{keys: detectKeys(raw, nil)}
 	jsonline.ScanObject(raw, o.addCandidate)
 	o.fillSlots()
@@ -366,6 +367,8 @@ func (o *object) takeCaller(key string, v []byte) bool {
 		return o.takeSource(v)
 	case v[0] != '"', o.file != nil: // a source that stays a field is still the caller
 		return false
+	case key != "caller" && !isSourceFile(key, jsonline.Unquote(v)):
+		return false
 	case key == "pathname" || key == "filename":
 		i := keyIndex([]byte("lineno"))
 		o.line, o.used[i] = parseUint(o.values[i])
@@ -374,7 +377,24 @@ func (o *object) takeCaller(key string, v []byte) bool {
 	return true
 }
 
-// takeSource takes an object with file and line. It reports whether the object has only slog's members.
+// isSourceFile reports whether the path under a key names code. Programs use the same keys for their data files, and a
+// caller keeps only the end of its path.
+func isSourceFile(key string, file []byte) bool {
+	name := file[bytes.LastIndexAny(file, `/\`)+1:]
+	if colon := bytes.LastIndexByte(name, ':'); colon >= 0 {
+		_, hasLine := parseUint(name[colon+1:])
+		return hasLine
+	}
+	switch path.Ext(unsafeString(name)) {
+	case ".go", ".py", ".pyc", ".pyw", ".pyx":
+		return true
+	case "": // a script, or <stdin>. Python has the directory only in pathname.
+		return key == "pathname" || len(name) == len(file)
+	}
+	return false
+}
+
+// takeSource takes an object with file and line. It reports whether the object is slog's, and has no other members.
 func (o *object) takeSource(v []byte) (isSlog bool) {
 	file, line := member(v, "file"), member(v, "line")
 	if file == nil || line == nil {
@@ -385,7 +405,7 @@ func (o *object) takeSource(v []byte) (isSlog bool) {
 	jsonline.ScanObject(v, func(key, _ []byte) {
 		isSlog = isSlog && slices.Contains([]string{"function", "file", "line"}, string(key))
 	})
-	return isSlog
+	return isSlog && isSourceFile("source", file)
 }
 
 // wrappedLine returns the line that a container printed, if this object only wraps it, or else nil.

@@ -104,9 +104,46 @@ func TestFieldsLoseNoMember(t *testing.T) {
 		{`"source":{"bucket":"eu","file":"a.csv","line":17}`, `"source":{"bucket":"eu","file":"a.csv","line":17},"caller":"a.csv:17"`},
 		{`"source":{"file":"a.csv","line":"7,,x"}`, `"source":{"file":"a.csv","line":"7,,x"},"caller":"a.csv"`},
 		{`"source":{"function":"main.f","file":"a.go","line":17}`, `"caller":"a.go:17"`},
-		{`"filename":"a.csv","lineno":[3,4]`, `"lineno":[3,4],"caller":"a.csv"`},
+		{`"source":{"file":"/in/a/b.csv","line":17}`, `"source":{"file":"/in/a/b.csv","line":17},"caller":"a/b.csv:17"`},
+		{`"filename":"a.py","lineno":[3,4]`, `"lineno":[3,4],"caller":"a.py"`},
 		{`"err":{"message":"m","stack":"a"},"stack":"b"`, `"err":{"message":"m","stack":"a"},"error":"m","stack":"b"`},
 		{`"err":{"message":"m","stack":"a"},"stack":"a"`, `"error":"m","stack":"a"`},
+	} {
+		_, got, _ := strings.Cut(parseToString(`{"msg":"x",`+c.fields+`}`), `"msg":"x",`)
+		if got != c.want+"}" {
+			t.Errorf("%s:\n got %s\nwant %s}", c.fields, got, c.want)
+		}
+	}
+}
+
+func TestPathOfDataFileStaysAField(t *testing.T) {
+	for _, fields := range []string{
+		`"filename":"/in/acme/2026/orders.csv","lineno":12`,
+		`"filename":"orders.csv","lineno":12`,
+		`"filename":"/in/acme/2026/part-00000","lineno":12`,
+		`"filename":"C:\\in\\acme\\orders.csv","lineno":12`,
+		`"pathname":"/in/acme/2026/orders.csv","lineno":12`,
+		`"func":"Upload","file":"/in/acme/2026/orders.csv"`,
+		`"func":"Upload","file":"s3://acme/2026/orders"`,
+	} {
+		_, got, _ := strings.Cut(parseToString(`{"msg":"x",`+fields+`}`), `"msg":"x",`)
+		if got != fields+"}" {
+			t.Errorf("got %s, want %s}", got, fields)
+		}
+	}
+}
+
+func TestPathOfSourceFileBecomesCaller(t *testing.T) {
+	for _, c := range []struct{ fields, want string }{
+		{`"func":"main.f","file":"/src/app/main.go:7"`, `"func":"main.f","caller":"app/main.go:7"`},
+		{`"func":"f","file":"main.go"`, `"func":"f","caller":"main.go"`}, // logrus with a CallerPrettyfier
+		{`"filename":"load.py","lineno":7`, `"caller":"load.py:7"`},
+		{`"filename":"/src/etl/load.py","lineno":7`, `"caller":"etl/load.py:7"`},
+		{`"filename":"<stdin>","lineno":7`, `"caller":"<stdin>:7"`},
+		{`"pathname":"/usr/bin/tool","lineno":7`, `"caller":"bin/tool:7"`},
+		{`"pathname":"C:\\src\\etl\\load.py","lineno":7`, `"caller":"etl/load.py:7"`},
+		{`"pathname":"/src/etl/load.py","filename":"a.csv","lineno":7`, `"filename":"a.csv","caller":"etl/load.py:7"`},
+		{`"caller":"/src/app/Main.kt"`, `"caller":"app/Main.kt"`},
 	} {
 		_, got, _ := strings.Cut(parseToString(`{"msg":"x",`+c.fields+`}`), `"msg":"x",`)
 		if got != c.want+"}" {

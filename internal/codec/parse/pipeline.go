@@ -215,7 +215,7 @@ func (p *pipeline) fallbackTime(arrival time.Time) time.Time {
 func levelOfPartialLine(line []byte) record.Level {
 	line = withoutLeadingControls(line)
 	if hasPrefix(line, "{") {
-		return levelOfObject(line)
+		return LevelOfObject(line)
 	}
 	return readHead(line).level
 }
