@@ -100,6 +100,26 @@ func TestConvertProducesNativeRecords(t *testing.T) {
 	}
 }
 
+func TestMapBodyWithoutSeverityHasItsOwnLevel(t *testing.T) {
+	for _, c := range []struct {
+		severity       int
+		member         string
+		level, keptKey string
+	}{
+		{0, stringAttr("level", "error"), "error", "fields.level"},
+		{0, stringAttr("levelname", "WARNING"), "warn", "levelname"},
+		{0, `{"key":"level","value":{"intValue":50}}`, "error", "fields.level"}, // pino
+		{0, stringAttr("level", "gold"), "info", "fields.level"},
+		{5, stringAttr("level", "error"), "debug", "fields.level"},
+	} {
+		body := `{"kvlistValue":{"values":[` + c.member + "," + stringAttr("msg", "m") + `]}}`
+		got := convertJSON(t, request("", "", fmt.Sprintf(`{"severityNumber":%d,"body":%s}`, c.severity, body)))[0]
+		if got["level"] != c.level || got["msg"] != "m" || got[c.keptKey] == nil {
+			t.Errorf("severity %d, %s: got %v, want level %s and the field %s", c.severity, c.member, got, c.level, c.keptKey)
+		}
+	}
+}
+
 func TestConvertSplitsAtMaxPayloadInOrder(t *testing.T) {
 	var records []string
 	for i := range 100 {

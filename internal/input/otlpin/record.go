@@ -76,8 +76,8 @@ func (c *converter) startLine(r *logRecord, originals map[string]originalField) 
 	if msg.tag == 0 || msg.tag == tagValueObject {
 		msg = field{tag: tagValueString, bytes: r.eventName}
 	}
+	first := len(c.attributes)
 	if r.body.tag == tagValueObject {
-		first := len(c.attributes)
 		c.attributes = c.appendPairs(c.attributes, r.body.bytes, tagListValues)
 		if i := slices.IndexFunc(c.attributes[first:], isMsgAttribute); i >= 0 {
 			msg = c.attributes[first+i].value
@@ -87,6 +87,9 @@ func (c *converter) startLine(r *logRecord, originals map[string]originalField) 
 	recordAttrs = len(c.attributes)
 	c.attributes = append(c.attributes, c.sharedAttributes...)
 	c.setValueLimit(msg)
+	if level == 0 && r.body.tag == tagValueObject {
+		level = c.levelOfMap(c.attributes[first:recordAttrs])
+	}
 	var text []byte
 	if msg.tag == tagValueString {
 		text = clip(&c.protoReader, msg.bytes)
@@ -103,6 +106,22 @@ func (c *converter) startLine(r *logRecord, originals map[string]originalField) 
 
 func isMsgAttribute(p pair) bool {
 	return (p.key == "msg" || p.key == "message") && p.value.tag == tagValueString
+}
+
+// maxLevelMemberLen is the size in bytes above which a member of a map is not searched for the level.
+const maxLevelMemberLen = 256
+
+// levelOfMap returns the level that the members of a map would have as a line of JSON, or 0.
+func (c *converter) levelOfMap(members []pair) record.Level {
+	object := []byte{'{'}
+	for _, p := range members {
+		if len(p.key)+len(p.value.bytes) > maxLevelMemberLen {
+			continue
+		}
+		object = append(jsonline.AppendString(object, p.key), ':')
+		object = append(c.appendJSON(object, p.value, 0), ',')
+	}
+	return parse.LevelOfObject(append(bytes.TrimSuffix(object, []byte{','}), '}'))
 }
 
 // startLineFromBody begins the line from a body that an agent has read from a file without parsing it. The body is parsed like a printed
