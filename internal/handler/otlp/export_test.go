@@ -253,6 +253,17 @@ func TestPartialSuccessCountsRejectedRecords(t *testing.T) {
 	})
 }
 
+func TestLongPartialSuccessCountsRejectedRecords(t *testing.T) {
+	withRig(t, func(r *rig) {
+		r.respondNext(partialSuccess(1, strings.Repeat("x", 4<<20-100)))
+		r.write(2, "row")
+		advanceTime(time.Second)
+		if s := r.Stats(); s.Records != 1 || s.Refused != 1 {
+			t.Errorf("got %+v, want one record sent and one refused", s)
+		}
+	})
+}
+
 // The state file has the original, unversioned format. Its cursor is past the end of the log, which a power loss has
 // truncated. The old records were sent; those written after the restart are new and must be sent.
 func TestLegacyCursorPastEndSendsNewRecords(t *testing.T) {
