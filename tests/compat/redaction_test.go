@@ -16,8 +16,7 @@ import (
 )
 
 func TestReleasedRedactionIsKept(t *testing.T) {
-	numbers, _ := releases(t)
-	eachRelease(t, numbers[len(numbers)-1], func(t *testing.T, old tree) {
+	eachRelease(t, "0.11.0", func(t *testing.T, old tree) {
 		old, now := buildRedactionProgram(t, old), buildRedactionProgram(t, current(t))
 		t.Run("hidden secrets", func(t *testing.T) { checkNoCellIsWorse(t, old, now) })
 		t.Run("stored bytes", func(t *testing.T) { checkSameRecords(t, old, now) })
@@ -78,7 +77,7 @@ func checkSameRecords(t *testing.T, old, now tree) {
 		if got == before[call] {
 			continue
 		}
-		if name := call.correction(before[call], got); name != "" && old.name == "0.11.0" {
+		if name := call.correction(old.name, before[call], got); name != "" {
 			corrections[name]++
 		} else {
 			changed = append(changed, call.difference(got, before[call]))
@@ -98,14 +97,19 @@ func (c redactedCall) difference(got, want string) string {
 	return fmt.Sprintf("rule %s, %s through %s:\n got %s\nwant %s", c.rule, c.input, c.way, got, want)
 }
 
-// correction names the wrong result of 0.11.0 that explains a changed record, or returns "".
+// correction names the correction since a release that explains a changed record, or returns "".
 // docs/reference/upgrading.md describes each.
-func (c redactedCall) correction(before, after string) string {
+func (c redactedCall) correction(release, before, after string) string {
 	lost := func(text string) bool { return strings.Contains(before, text) && !strings.Contains(after, text) }
+	spoilsPattern := strings.Contains(c.input, "password=Bearer")
 	switch {
+	case release == "0.12.0" && spoilsPattern && showsNoNewWord(before, after):
+		return "only what both orders show is logged, and a marker may become (redacted)"
+	case release != "0.11.0":
+		return ""
 	case before == "PANIC" && strings.Contains(after, `"(redacted)"`):
 		return "a rule's panic hides the value"
-	case strings.Contains(c.input, "password=Bearer") && lost("SECRET"):
+	case spoilsPattern && lost("SECRET"):
 		return "masking a pair does not spoil a pattern"
 	case c.input == `"shadowed"` && lost("user_id"):
 		return "a shadowed field is left out"
@@ -113,6 +117,13 @@ func (c redactedCall) correction(before, after string) string {
 		return "embedded siblings keep their fields"
 	}
 	return ""
+}
+
+// showsNoNewWord reports whether each word of after, except (redacted), is also in before.
+func showsNoNewWord(before, after string) bool {
+	const word = `(\w+)`
+	known := matches(word, before+" (redacted)")
+	return !slices.ContainsFunc(matches(word, after), func(w string) bool { return !slices.Contains(known, w) })
 }
 
 func redactedRecords(t *testing.T, v tree, line string) map[redactedCall]string {
