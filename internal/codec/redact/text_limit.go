@@ -42,7 +42,7 @@ func blankOut(text string) string {
 	var blank strings.Builder
 	for text != "" {
 		r, size := utf8.DecodeRuneInString(text)
-		if r <= ' ' {
+		if r == ' ' {
 			blank.WriteByte(' ')
 		} else {
 			blank.WriteString(fillerBySize[size])
