@@ -9,6 +9,7 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 
+	"github.com/logbraid/logbraid/internal/base/outagelog"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 )
@@ -68,6 +69,7 @@ const hubCheckEvery = 5 * time.Second
 func (l *leader) watchHub(ctx context.Context) {
 	tick := time.NewTicker(hubCheckEvery)
 	defer tick.Stop()
+	outage := outagelog.NewTracker(l.master.cfg.Diagnostics)
 	for down := false; ; {
 		select {
 		case <-ctx.Done():
@@ -78,10 +80,10 @@ func (l *leader) watchHub(ctx context.Context) {
 		down = reason != ""
 		switch {
 		case down && !wasDown:
-			l.master.cfg.Diagnostics.Warn("the hub is unreachable: its readers miss new records; the log files are not affected",
-				"reason", reason)
+			outage.Logger().WarnContext(outagelog.Warning(),
+				"the hub is unreachable: its readers miss new records; the log files are not affected", "reason", reason)
 		case wasDown && !down:
-			l.master.cfg.Diagnostics.Info("reconnected to the hub")
+			outage.End("reconnected to the hub")
 		}
 	}
 }

@@ -2,9 +2,11 @@ package publisher
 
 import (
 	"fmt"
+	"log/slog"
 	"path/filepath"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/outagelog"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/internal/store/ring"
@@ -80,7 +82,7 @@ func (p *Publisher) maintainBuffer() {
 	spilled := p.checkAndLogSpill()
 	restored, err := p.ring.Maintain()
 	if spilled && p.ring.SpillErr() == nil {
-		p.cfg.Diagnostics.Info("the buffer is on disk again", "file", p.ring.Path())
+		p.diskOutageLog.End("the buffer is on disk again", slog.String("file", p.ring.Path()))
 		p.overflow.onProgress() // an unlimited one has room again
 	}
 	switch {
@@ -105,7 +107,7 @@ func (p *Publisher) checkAndLogSpill() bool {
 		return false
 	}
 	if time.Since(p.spilledAt) >= spillWarnInterval {
-		p.cfg.Diagnostics.Error(
+		p.diskOutageLog.Logger().ErrorContext(outagelog.Warning(),
 			"the buffer file cannot be written: records are kept in memory until it can, and lost if the process is killed",
 			"file", p.ring.Path(), "error", err)
 	}

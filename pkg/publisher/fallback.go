@@ -1,6 +1,10 @@
 package publisher
 
-import "sync"
+import (
+	"sync"
+
+	"github.com/logbraid/logbraid/internal/base/outagelog"
+)
 
 // consoleFallback writes records to the console that would otherwise be lost with the process: a record that cannot be
 // delivered must still be visible.
@@ -23,7 +27,8 @@ func (p *Publisher) dumpUnacked() {
 	first := true
 	for seq, line := range p.ring.PendingRecords(f.dumpedSeq) {
 		if first {
-			p.cfg.Diagnostics.Warn("records are not acknowledged and no buffer file holds them: writing them to the console")
+			p.cfg.Diagnostics.WarnContext(outagelog.Warning(),
+				"records are not acknowledged and no buffer file holds them: writing them to the console")
 		}
 		f.writeLine(line)
 		f.dumpedSeq, first = seq, false

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/base/outagelog"
 )
 
 // flushWaiters are the calls that wait for acknowledgements.
@@ -120,7 +122,7 @@ func (p *Publisher) onNoAck(since time.Duration) {
 		return
 	}
 	if _, released := p.ring.Progress(); released == 0 && !p.noCollectorWarned.Swap(true) {
-		p.cfg.Diagnostics.Warn("no collector answers at NATS_URL, so records are only buffered: " +
+		p.cfg.Diagnostics.WarnContext(outagelog.Warning(), "no collector answers at NATS_URL, so records are only buffered: "+
 			"set LOGBRAID_NATS_URL to the log's server, or unset NATS_URL to log to standard error")
 	}
 }

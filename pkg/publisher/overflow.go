@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/outagelog"
 	"github.com/logbraid/logbraid/internal/base/ratelimit"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/store/ring"
@@ -171,7 +172,7 @@ func (o *overflowGate) onTimeout() {
 	warn := stuck && o.warnLimiter.Allow(warnEvery)
 	o.mu.Unlock()
 	if warn {
-		o.diag.Warn("the buffer is full and nothing is acknowledged: shedding records", "waited", o.timeout)
+		o.diag.WarnContext(outagelog.Warning(), "the buffer is full and nothing is acknowledged: shedding records", "waited", o.timeout)
 	}
 }
 

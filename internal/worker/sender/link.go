@@ -10,6 +10,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/base/outagelog"
 	"github.com/logbraid/logbraid/internal/base/ratelimit"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/pkg/natsserver"
@@ -114,7 +115,7 @@ func (l *Link) reconnectIfClosed(out *batchMessage) {
 	if err := l.connect(); err != nil {
 		if l.warnLimiter.Allow(warnEvery) {
 			// A credentials file may be missing, for example. The connection is retried with the message.
-			l.target.Diagnostics.Warn("reconnect to NATS", "error", err)
+			l.target.Diagnostics.WarnContext(outagelog.Warning(), "reconnect to NATS", "error", err)
 		}
 		return
 	}

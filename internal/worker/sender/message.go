@@ -8,6 +8,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/outagelog"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
@@ -45,6 +46,9 @@ func (s *Sender) deliver(out *batchMessage, tries int, stop <-chan struct{}) (wi
 		}
 		if a, done, err := d.wait(stop); done || err != nil {
 			s.waitingSince = time.Time{}
+			if a.Kind == wire.AckCommitted && s.OnAck != nil {
+				s.OnAck()
+			}
 			return a, err
 		}
 		s.OnNoAck(time.Since(s.waitingSince))
@@ -88,7 +92,7 @@ func (d *delivery) publish() error {
 	case errors.Is(err, nats.ErrMaxPayload) && !d.out.batch.End && d.exceedsLimit():
 		return errShrinkBatch // the limit has changed
 	case d.link.nc.Status() == nats.CONNECTED && d.warnLimiter.Allow(warnEvery): // otherwise the link reports the reconnect
-		d.diag.Warn("publish records", "error", err)
+		d.diag.WarnContext(outagelog.Warning(), "publish records", "error", err)
 	}
 	return nil
 }
@@ -151,7 +155,7 @@ func (d *delivery) handleReply(m *nats.Msg) (a wire.Ack, done bool) {
 	d.probing = d.probing || a.Kind == 0 || a.Kind == ackRefused
 	d.scheduleRetry(d.refusalBackoff.NextJittered())
 	if a.Kind == 0 && time.Since(d.waitingSince) >= d.refusalBackoff.Max && d.warnLimiter.Allow(warnEvery) {
-		d.diag.Warn("no collector is listening: keeping the records and retrying", "subject", d.subject)
+		d.diag.WarnContext(outagelog.Warning(), "no collector is listening: keeping the records and retrying", "subject", d.subject)
 	}
 	return a, false
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/outagelog"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
@@ -63,7 +64,7 @@ func (s *Sender) handleRejection(out *batchMessage, a wire.Ack, stop <-chan stru
 // handleRefusal logs the reason once, and waits until the next retry is due.
 func (s *Sender) handleRefusal(reason string, stop <-chan struct{}) error {
 	if last := s.refusal.Swap(&RefusedError{reason}); last == nil {
-		s.diag.Error("records cannot be delivered: they stay in the buffer", "reason", reason)
+		s.diag.ErrorContext(outagelog.Warning(), "records cannot be delivered: they stay in the buffer", "reason", reason)
 	}
 	s.window.onOutage()
 	s.OnNoAck(math.MaxInt64) // callers should not wait

@@ -25,6 +25,7 @@ type Sender struct {
 	AckTimeout      time.Duration             // initial acknowledgement timeout; 0 means 1 s
 	OnDrop          func()                    // called when a record is discarded
 	OnNoAck         func(since time.Duration) // called after each failed attempt, with the time spent waiting
+	OnAck           func()                    // called after each acknowledgement; may be nil
 	OnDroppedLine   func(line []byte)         // receives each discarded record; may be nil
 	SendsHeartbeats bool                      // the caller promises to call Heartbeat
 	ResendCount     atomic.Uint64             // resent messages; any goroutine may read it

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/outagelog"
 	"github.com/logbraid/logbraid/internal/worker/output"
 )
 
@@ -221,6 +222,11 @@ func (b *subprocessBackend) forwardDiagnostics(from *os.File, log *slog.Logger) 
 				attrs = append(attrs, slog.Any(key, fields[key]))
 			}
 		}
-		log.LogAttrs(context.Background(), level, fmt.Sprint(fields["msg"]), attrs...)
+		msg := fmt.Sprint(fields["msg"])
+		if _, endsOutage := fields[outagelog.DurationKey]; endsOutage {
+			outagelog.LogEnd(log, msg, attrs...)
+		} else {
+			log.LogAttrs(context.Background(), level, msg, attrs...)
+		}
 	}
 }
