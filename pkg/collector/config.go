@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
@@ -38,7 +39,7 @@ type Config struct {
 	//	otlp://127.0.0.1:4318/v1/logs
 	//
 	// A relative path is relative to the working directory, wherever Dir is. Files must be in Dir or below it.
-	// Empty means json://DIR/app.jsonl, file://DIR/app.log and console://stderr?level=warn. These defaults also apply if
+	// Empty means the files app.jsonl and app.log in Dir, and console://stderr?level=warn. These defaults also apply if
 	// only otlp handlers are given. To add to them or set their options, list default://, as in default://?every=24h&keep=30.
 	//
 	// Handlers, Extra and Formats cannot change while the collector runs: close it, and start another.
@@ -108,6 +109,12 @@ type Config struct {
 	// Plumbing: for a caller that needs the ID before the start.
 	Run string
 
+	// HandlersOrigin is what errors call Handlers. "" means LOGBRAID_HANDLERS for a URL from that variable, and otherwise
+	// Config.Handlers.
+	//
+	// Plumbing: a command names its flag with it.
+	HandlersOrigin string `ignored:"true"`
+
 	// Version appears in the record that the collector writes when it starts.
 	Version string
 	// StartFields are added to that record.
@@ -133,6 +140,8 @@ type Config struct {
 	// empty (https://no-color.org).
 	NoColor bool
 
+	envHandlers []string // the Handlers that ConfigFromEnv has read
+
 	// For tests.
 	fs          filesystem.FS // nil: the operating system's
 	stableAfter time.Duration // 0: see health
@@ -147,6 +156,7 @@ type Config struct {
 func ConfigFromEnv(environ []string) (Config, error) {
 	var cfg Config
 	loaded := settings.Load(settings.Source{Environ: environ}, &cfg)
+	cfg.envHandlers = slices.Clone(cfg.Handlers)
 	cfg.NoColor = wire.Getenv(environ, "NO_COLOR") != ""
 	return cfg, loaded.JoinProblems(loaded.Unknown.Err())
 }
@@ -180,7 +190,7 @@ func (c Config) Retires() bool {
 }
 
 // Validate checks the configuration without starting anything. The error lists every problem under the name of its environment
-// variable.
+// variable, except for handlers that the program has set.
 func (c Config) Validate() error {
 	_, err := c.resolve()
 	return err
@@ -226,6 +236,7 @@ func (c Config) resolve() (*resolvedConfig, error) {
 	}
 	l = append(l, natsconn.Problems(p.NATS)...)
 	p.resolveHandlers(&l)
+	c.nameHandlerOrigins(l)
 	return p, l.Err()
 }
 

@@ -161,6 +161,7 @@ func (rc *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*ro
 		expr, _ := handlerurl.ParseFilter(u.FilterExpr) // already validated
 		r.add(u.Name, u.Filter, expr, newUserHandler(len(rc.handlers)+i, u, failuresOf(u.Name)))
 	}
+	rc.nameHandlerOrigins(l)
 	if err := l.Err(); err != nil {
 		return nil, errors.Join(err, r.close(context.Background()))
 	}

@@ -126,6 +126,7 @@ class Master:
         urls = " ".join(map(_escape_spaces, job.urls))
         if job.urls:  # not as flags: a URL may hold a key, and every account can read a command line
             env["LOGBRAID_HANDLERS"] = urls
+            env["_LOGBRAID_HANDLERS_ORIGIN"] = "handlers"  # what an error calls them
         # The default console stays silent: a console URL replaces it, and without one the output is discarded.
         shows = any(url.lower().startswith("console:") for url in urls.split())
         cwd = job.cwd if os.access(job.cwd, os.X_OK) else "/"  # it may be deleted, or closed to the account since

@@ -47,6 +47,11 @@ func TestLogrusExampleStoresEachRecordOnce(t *testing.T) {
 		text, _ := c.shell("cat logs/orders.log*")
 		c.equal("formatted orders", strings.Count(text, " paid (logrus/main.go:"), orders*len(workers))
 	})
+	t.Run("another directory", func(t *testing.T) {
+		c := newCell(t, entry{})
+		c.withEnv("LOGBRAID_DIR=other logs").program(binary).WaitOK()
+		c.equal("the file", c.exists("other logs/orders.log"), true)
+	})
 	t.Run("external", func(t *testing.T) {
 		c := newCell(t, entry{})
 		tables{cell: c}.external("direct")

@@ -7,6 +7,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -34,9 +35,10 @@ func main() {
 func configure(cfg *embedded.Config) {
 	cfg.ReplaceAttr = hideCard
 	cfg.Formats = map[string]logrus.Formatter{"line": lineFormatter{}}
+	dir := cmp.Or(cfg.Dir, "logs") // cfg.Dir is LOGBRAID_DIR
 	cfg.Handlers = []string{
-		"json://logs/app.jsonl",
-		"file://logs/orders.log?format=line&rotate=64KiB&keep=20",
+		"json://" + dir + "/app.jsonl",
+		"file://" + dir + "/orders.log?format=line&rotate=64KiB&keep=20",
 		"console://stderr?level=warn",
 	}
 }

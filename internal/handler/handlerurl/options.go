@@ -35,17 +35,14 @@ func (s *Spec) setOptions(kind handler.Kind, query string, l *problem.List) {
 	}
 	_, redacted, _ := strings.Cut(s.URL, "?")
 	shown, _ := url.ParseQuery(redacted)
+	var unknown []string
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		switch {
 		case DeprecatedOptions[key] != "" && kind.Target == handler.TargetFile:
 			s.IgnoredOptions = append(s.IgnoredOptions, key)
 			continue
 		case !handler.IsOption(key):
-			if !shown.Has(key) {
-				key = handler.Redacted
-			}
-			names := strings.Join(slices.Sorted(slices.Values(kind.Options)), ", ")
-			l.Add(EnvVar, s.URL, fmt.Sprintf("option %q is not one of %s", key, names), kind.Example)
+			unknown = append(unknown, key)
 			continue
 		case !slices.Contains(kind.Options, key):
 			reason, example := describeMisplacedOption(kind, key)
@@ -64,7 +61,19 @@ func (s *Spec) setOptions(kind handler.Kind, query string, l *problem.List) {
 			}
 		}
 	}
+	if len(unknown) > 0 {
+		l.Add(EnvVar, s.URL, describeUnknownOption(kind, unknown, shown), kind.Example)
+	}
 	s.checkLayoutFormat(l)
+}
+
+// describeUnknownOption names the key that the redacted URL shows, if there is one. The others may be parts of a secret.
+func describeUnknownOption(kind handler.Kind, keys []string, shown url.Values) string {
+	option := "an option"
+	if i := slices.IndexFunc(keys, shown.Has); i >= 0 {
+		option = fmt.Sprintf("option %q", keys[i])
+	}
+	return option + " is not one of " + strings.Join(slices.Sorted(slices.Values(kind.Options)), ", ")
 }
 
 // describeMisplacedOption explains that a kind lacks an option that another kind has.

@@ -58,3 +58,15 @@ func TestParseExpandsHomeDirectory(t *testing.T) {
 		t.Errorf("%q, %v", s.Destination, err)
 	}
 }
+
+func TestUnknownOptionsAreNamedOnlyIfShown(t *testing.T) {
+	for url, want := range map[string]string{
+		"file://a.log?maxsize=10MiB&maxbackups=3": `: option "maxsize" is not one of `,
+		"otlp://h?header=key:ZZ&ZZ=1":             ": an option is not one of ",
+	} {
+		_, err := Parse(url)
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Count(err.Error(), "is not one of") != 1 {
+			t.Errorf("%s: got %v, want one problem with %q", url, err, want)
+		}
+	}
+}

@@ -26,6 +26,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/input/source"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/wrap/job"
@@ -209,6 +210,7 @@ func loadCollectOptions(fs *pflag.FlagSet) (*collectOptions, []settings.Value, e
 		Admin:        admin.Options{Endpoints: newEndpoints},
 	}
 	loaded := settings.Load(settings.Source{FlagValues: cli.FlagLookup(fs)}, p)
+	p.Config.HandlersOrigin = loaded.OriginOf(handlerurl.EnvVar)
 	return p, loaded.Values, loaded.JoinProblems(loaded.Unknown.Err(), p.Admin.Validate(p.Config))
 }
 

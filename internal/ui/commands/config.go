@@ -31,7 +31,7 @@ problems and exits with 2.`,
 			switch v := &values[i]; {
 			case v.Origin != "default":
 			case v.Variable == "LOGBRAID_HANDLERS":
-				v.Text = strings.ReplaceAll(v.Text, "DIR", p.Config.Dir)
+				v.Text = strings.ReplaceAll(v.Text, "://logs/", "://"+p.Config.Dir+"/")
 			case v.Variable == "LOGBRAID_NATS_URL" && p.Config.NATS.Configured():
 				v.Text = "" // a file supplies the URL
 			}

@@ -16,11 +16,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/platform"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/broker/destination"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/internal/wrap/host"
@@ -58,6 +60,9 @@ var uncaughtAttr, interruptedAttr = slog.String("error", "uncaught exception"), 
 // scriptEnvVar is the environment variable that describes the script, as JSON. It is not a flag, because the script's
 // arguments may hold secrets and older versions would reject the flag.
 const scriptEnvVar = "_LOGBRAID_SCRIPT"
+
+// handlersOriginEnvVar names the script's argument, if the module has put that into LOGBRAID_HANDLERS.
+const handlersOriginEnvVar = "_LOGBRAID_HANDLERS_ORIGIN"
 
 // A scriptProcess is the process that started this one.
 type scriptProcess struct {
@@ -118,6 +123,7 @@ func newServeCommand() *cobra.Command {
 		}
 		cfg := embedded.Config{App: *script}
 		loaded := settings.Load(settings.Source{FlagValues: cli.FlagLookup(fs)}, &cfg)
+		cfg.HandlersOrigin = cmp.Or(os.Getenv(handlersOriginEnvVar), loaded.OriginOf(handlerurl.EnvVar))
 		if err := loaded.JoinProblems(cfg.Validate()); err != nil {
 			return &cli.ExitError{Code: cli.ExitUsage, Err: err}
 		}
@@ -126,6 +132,7 @@ func newServeCommand() *cobra.Command {
 			return serveRemote(c.Context(), *script, byteChannel(c.InOrStdin()), out)
 		}
 		_ = os.Unsetenv("LOGBRAID_HANDLERS") // the script's handlers= are not for an alert command
+		_ = os.Unsetenv(handlersOriginEnvVar)
 		cfg.Share = true
 		cfg.HTTPAuth = true
 		cfg.NoEnvWarning = true
@@ -273,7 +280,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 		out.writeMessage(relay.StillBufferedError(kept).Error())
 	}
 	if result.Dropped > 0 {
-		out.writeMessage(fmt.Sprintf("%d records were dropped: the buffer was full", result.Dropped))
+		out.writeMessage(english.Count(result.Dropped, "record was", "records were") + " dropped: the buffer was full")
 	}
 	return err
 }

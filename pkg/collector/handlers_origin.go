@@ -1,0 +1,40 @@
+package collector
+
+import (
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/base/problem"
+	kinds "github.com/logbraid/logbraid/internal/config/handler"
+)
+
+// nameHandlerOrigins makes each problem with a handler name the place where the user has written its URL.
+func (c Config) nameHandlerOrigins(problems problem.List) {
+	for i, p := range problems {
+		if p.Setting == settingHandlers {
+			problems[i].Setting = c.handlerOriginFromEnv(p.Value)
+		}
+	}
+}
+
+// handlerOriginFromEnv returns the origin of the handler with this redacted URL, or of the whole list if that has no such URL.
+// It looks at the variable itself, since a program may read it with envconfig, and may then add to the list or replace it.
+func (c Config) handlerOriginFromEnv(redactedURL string) string {
+	urls := c.Handlers
+	if i := slices.IndexFunc(urls, func(u string) bool { return kinds.Redact(u) == redactedURL }); i >= 0 {
+		urls = urls[i : i+1]
+	}
+	isFromCode := func(url string) bool {
+		return !slices.Contains(c.envHandlers, url) && !strings.Contains(os.Getenv(settingHandlers), url)
+	}
+	switch {
+	case len(urls) == 0:
+		return "default handler"
+	case c.HandlersOrigin != "":
+		return c.HandlersOrigin
+	case slices.ContainsFunc(urls, isFromCode):
+		return "Config.Handlers"
+	}
+	return settingHandlers
+}
