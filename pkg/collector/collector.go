@@ -12,6 +12,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/memory"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/base/verdict"
@@ -233,8 +234,8 @@ type UnwrittenError struct {
 }
 
 func (e *UnwrittenError) Error() string {
-	return fmt.Sprintf("close collector: %d messages not written, %d of them foreign: %v",
-		e.Messages, e.Foreign, e.Cause)
+	return fmt.Sprintf("close collector: %s not written, %d of them foreign: %v",
+		english.Count(e.Messages, "message", "messages"), e.Foreign, e.Cause)
 }
 
 func (e *UnwrittenError) Unwrap() error { return e.Cause }

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -211,9 +212,10 @@ func (h *asyncHandler) close(ctx context.Context) error {
 		}
 		switch left := h.cutOff(); {
 		case left > 1 && h.maxRecords == 0:
-			return fmt.Errorf("up to %d of its records are not handled (see UserHandler.MaxRecords): %w", left, ctx.Err())
+			return fmt.Errorf("up to %d of its records %s not handled (see UserHandler.MaxRecords): %w",
+				left, english.Plural(left, "is", "are"), ctx.Err())
 		case left > 0:
-			return fmt.Errorf("up to %d of its records are not handled: %w", left, ctx.Err())
+			return fmt.Errorf("up to %d of its records %s not handled: %w", left, english.Plural(left, "is", "are"), ctx.Err())
 		case h.closer != nil, h.finish != nil: // it might block
 			return ctx.Err()
 		}

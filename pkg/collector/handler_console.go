@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/platform"
+	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 )
 
@@ -30,6 +32,9 @@ func newConsole(index int, h handlerurl.Spec, p *resolvedConfig, failures *failu
 	c := &console{asyncHandler: &asyncHandler{index: index, maxQueuedBytes: consoleQueueLimit}, out: out, json: h.Format == "json"}
 	color := useColor(h.Color, out, p.NoColor)
 	c.render = newRenderer(h, color, customFormat{p.Formats[h.Format], failures, &c.errorCount})
+	if render := c.render; h.Format == "text" && h.Layout == "" { // files keep every field, since programs parse them
+		c.render = func(dst, line []byte) []byte { return render(dst, outcome.WithoutRepeatedTask(line)) }
+	}
 	c.asyncHandler.deliver = c.deliver
 	if !h.ShowRepeats && isTerminal(out) {
 		c.enableFolding()
@@ -57,7 +62,7 @@ func (c *console) deliver(data []byte, _, skipped int) {
 		if c.json {
 			data = fmt.Appendf(data, `{"level":"warn","logger":"logbraid","msg":"lines %s","count":%d}`+"\n", why, skipped)
 		} else {
-			data = fmt.Appendf(data, "-- %d lines %s --\n", skipped, why)
+			data = fmt.Appendf(data, "-- %s %s --\n", english.Count(skipped, "line", "lines"), why)
 		}
 	}
 	if c.lastWriteFailed {

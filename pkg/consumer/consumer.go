@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
@@ -307,11 +308,13 @@ func (g *Gap) Error() string {
 	}
 	switch {
 	case g.Dropped == 0:
-		return fmt.Sprintf("%d records of %s did not reach this consumer", g.Missed, who)
+		return fmt.Sprintf("%s of %s did not reach this consumer", english.Count(g.Missed, "record", "records"), who)
 	case g.Missed == 0:
-		return fmt.Sprintf("%d records of %s were dropped by their publisher", g.Dropped, who)
+		return fmt.Sprintf("%s of %s %s publisher", english.Count(g.Dropped, "record", "records"), who,
+			english.Plural(g.Dropped, "was dropped by its", "were dropped by their"))
 	}
-	return fmt.Sprintf("%d records of %s did not reach this consumer, %d more were dropped by their publisher", g.Missed, who, g.Dropped)
+	return fmt.Sprintf("%s of %s did not reach this consumer, %s publisher", english.Count(g.Missed, "record", "records"), who,
+		english.Count(g.Dropped, "more was dropped by its", "more were dropped by their"))
 }
 
 // Unwrap returns Err.

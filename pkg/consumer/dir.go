@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
@@ -372,8 +373,9 @@ func (d *dirReader) gap(first, last uint64, broken bool) *Gap {
 		g.Missed = n
 	} else {
 		g.Dropped = n
-		g.Err = fmt.Errorf("%d records of %s/%s (run %s, seq %d to %d) are not in this log: dropped by their publisher, lost, or sent to another collector",
-			n, id.App, id.Worker, id.Run, first, last)
+		g.Err = fmt.Errorf("%s of %s/%s (run %s, seq %d to %d) %s publisher, lost, or sent to another collector",
+			english.Count(n, "record", "records"), id.App, id.Worker, id.Run, first, last,
+			english.Plural(n, "is not in this log: dropped by its", "are not in this log: dropped by their"))
 	}
 	return g
 }

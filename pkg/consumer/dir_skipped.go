@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -28,8 +29,9 @@ func (d *dirReader) reportSkipped(ctx context.Context, log *reader.Log, out deli
 		for _, g := range gaps {
 			pastGap := checkpointStep{to: d.checkpoint.Cursor, run: g.Run, seq: g.Last}
 			if g.Missed > 0 {
-				g.Err = fmt.Errorf("%d records of %s/%s (job %s) were skipped while durable consumer %q read another job: "+
-					"use a name for each job", g.Missed, g.App, g.Worker, id, d.cfg.Durable)
+				g.Err = fmt.Errorf("%s of %s/%s (job %s) %s skipped while durable consumer %q read another job: "+
+					"use a name for each job", english.Count(g.Missed, "record", "records"), g.App, g.Worker, id,
+					english.Plural(g.Missed, "was", "were"), d.cfg.Durable)
 				err = out(record.Record{}, g)
 			}
 			if err := errors.Join(err, d.checkpoint.advance(pastGap)); err != nil {

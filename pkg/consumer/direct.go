@@ -9,6 +9,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/codec/decode"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -152,7 +153,8 @@ func (d *directSource) receive(m *nats.Msg) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if n, err := m.Sub.Dropped(); err == nil && n > d.dropped[m.Sub] {
-		d.queue.push(item{gap: &Gap{Err: fmt.Errorf("%d messages were dropped because this consumer was too slow", n-d.dropped[m.Sub])}})
+		dropped := english.Count(n-d.dropped[m.Sub], "message was", "messages were")
+		d.queue.push(item{gap: &Gap{Err: fmt.Errorf("%s dropped because this consumer was too slow", dropped)}})
 		d.dropped[m.Sub] = n
 	}
 	d.tracker.process(messageOf(m.Subject, m.Header, m.Data, time.Now()))

@@ -12,6 +12,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/broker/streams"
 )
 
@@ -122,7 +123,8 @@ func (f *feed) poll() (*pulledMessage, *Gap, error) {
 	if n := f.unreportedPurgeCount; n > 0 {
 		f.unreportedPurgeCount = 0
 		f.source.markYielded()
-		return nil, &Gap{Err: fmt.Errorf("up to %d batches were purged from stream %s before this consumer read them", n, f.name)}, nil
+		return nil, &Gap{Err: fmt.Errorf("up to %s purged from stream %s before this consumer read %s",
+			english.Count(n, "batch was", "batches were"), f.name, english.Plural(n, "it", "them"))}, nil
 	}
 	if f.closeUnreported {
 		f.closeUnreported = false

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -47,9 +48,10 @@ func (e *UndeliveredError) Error() string {
 	}
 	const shown = 8
 	if more := len(names) - shown; more > 0 {
-		names = append(names[:shown], fmt.Sprintf("and %d more workers", more))
+		names = append(names[:shown], "and "+english.Count(more, "more worker", "more workers"))
 	}
-	text := fmt.Sprintf("close master: %d records are not delivered and stay in the buffers (%s)", e.Records, strings.Join(names, ", "))
+	text := fmt.Sprintf("close master: %s in the buffers (%s)",
+		english.Count(e.Records, "record is not delivered and stays", "records are not delivered and stay"), strings.Join(names, ", "))
 	if e.cause != nil {
 		text += ": " + e.cause.Error()
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/base/verdict"
@@ -181,7 +182,8 @@ func (r *remoteMode) close(ctx context.Context) error {
 	r.awaitDelivery(ctx, buffers)
 	var errs []error
 	if lost := r.deaths.close(); lost > 0 {
-		errs = append(errs, fmt.Errorf("close master: the endings of %d workers are neither delivered nor in a buffer file", lost))
+		errs = append(errs, fmt.Errorf("close master: the %s of %s neither delivered nor in a buffer file",
+			english.Plural(lost, "ending", "endings"), english.Count(lost, "worker is", "workers are")))
 	}
 	closeCtx, cancel := relay.GraceContext(ctx)
 	defer cancel()

@@ -375,8 +375,8 @@ func TestDrainSalvagesDamagedBuffer(t *testing.T) {
 	if !errors.Is(err, ring.ErrBadHeader) || len(report.Unreadable) != 1 {
 		t.Errorf("the file that is no buffer: got %+v, %v; want 1 unreadable file and ring.ErrBadHeader", report, err)
 	}
-	if len(report.Runs) != 1 || report.Runs[0].Damage != "1 records damaged" {
-		t.Fatalf(`got report %+v, want 1 run with "1 records damaged"`, report)
+	if len(report.Runs) != 1 || report.Runs[0].Damage != "1 record damaged" {
+		t.Fatalf(`got report %+v, want 1 run with "1 record damaged"`, report)
 	}
 	if _, err := os.Stat(report.Runs[0].SetAside); err != nil {
 		t.Errorf("the damaged file: %v", err)

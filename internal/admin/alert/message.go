@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/guard"
 	typed "github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/text"
@@ -34,7 +35,7 @@ func FormatMessage(pendingGroups [][]*groups.Group, commands commandsByGroup) (s
 			line += " [" + text.Clip(text.Printable(names), maxLineLen) + "]"
 		}
 		if len(similar) > 1 {
-			line += fmt.Sprintf(" (and %d more groups of this logger)", len(similar)-1)
+			line += " (and " + english.Count(len(similar)-1, "more group", "more groups") + " of this logger)"
 		}
 		if b.Len()+len(line) > maxMessageLen {
 			more := fmt.Sprintf(typed.RewriteCommands(`and %d more; "logbraid errors" lists them`),

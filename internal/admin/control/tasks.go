@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -99,7 +100,7 @@ func (c *Client) tasksOverNATS(ctx context.Context, limit int) (TaskList, error)
 	all := TaskList{TaskList: wire.MergeTasks(lists...)}
 	// Missing parts come first, since the note may name only some.
 	if n := len(collectors) - len(lists); n > 0 {
-		all.Unanswered = slices.Insert(all.Unanswered, 0, fmt.Sprintf("%d of %d collectors", n, len(collectors)))
+		all.Unanswered = slices.Insert(all.Unanswered, 0, fmt.Sprintf("%d of %s", n, english.Count(len(collectors), "collector", "collectors")))
 	}
 	if partitions := missingPartitions(collectors); len(partitions) > 0 {
 		all.Unanswered = slices.Insert(all.Unanswered, 0, "partitions "+wire.FormatRanges(partitions))

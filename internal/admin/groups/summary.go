@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
@@ -56,7 +57,8 @@ func Summarize(ctx context.Context, dir string, req reader.Request) (list []Grou
 		err = s.scan(ctx, record.Error)
 	}
 	if errors.Is(err, errBudgetExceeded) || err != nil && ctx.Err() != nil {
-		counted = "only the first " + text.FormatCount(s.warnings) + " warnings and " + text.FormatCount(s.errors) + " errors"
+		counted = "only the first " + text.FormatCount(s.warnings) + english.Plural(s.warnings, " warning", " warnings") +
+			" and " + text.FormatCount(s.errors) + english.Plural(s.errors, " error", " errors")
 		err = nil
 	}
 	if errors.Is(err, guard.ErrPanic) { // not the job's failure

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
@@ -51,7 +52,7 @@ func liveHints(r *http.Request, log *reader.Log, req reader.Request) (any, error
 	notes := append([]string{}, hints.Notes()...)
 	partial := skipped || read >= maxHintRecords
 	if partial && len(notes) > 0 {
-		notes = append(notes, "only the newest "+text.FormatCount(read)+" records were checked")
+		notes = append(notes, "only the newest "+text.FormatCount(read)+english.Plural(read, " record was checked", " records were checked"))
 	}
 	return hintsResult{Notes: notes, Settled: read > 0 && len(notes) == 0}, nil
 }

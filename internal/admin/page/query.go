@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
@@ -183,8 +184,9 @@ func curveRows(result *aggregate.Result) (rows [][]json.RawMessage, notes []stri
 		}
 	}
 	if unplaced > 0 {
-		notes = append(notes, fmt.Sprintf("not drawn: %s of %s groups, where a key is missing or %s is not a number",
-			text.FormatCount(unplaced), text.FormatCount(uint64(len(result.Rows))), result.Columns[0]))
+		notes = append(notes, fmt.Sprintf("not drawn: %s of %s %s, where a key is missing or %s is not a number",
+			text.FormatCount(unplaced), text.FormatCount(uint64(len(result.Rows))),
+			english.Plural(len(result.Rows), "group", "groups"), result.Columns[0]))
 	}
 	return rows, notes
 }

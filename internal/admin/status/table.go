@@ -7,6 +7,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/format/text"
 
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -39,8 +40,9 @@ func (r Report) writeTable(w io.Writer, rows int) error {
 		if s.MaxBytes > 0 {
 			room = fmt.Sprintf("%d of %d bytes free", s.Room, s.MaxBytes)
 		}
-		fmt.Fprintf(w, "stream %s: %d messages (about %d bytes) are not in the log yet; it holds %d (%d bytes), %s\n\n",
-			text.Printable(s.Name), s.Pending, s.PendingBytes, s.Messages, s.Bytes, room)
+		fmt.Fprintf(w, "stream %s: %s (about %d bytes) %s not in the log yet; it holds %d (%d bytes), %s\n\n",
+			text.Printable(s.Name), english.Count(s.Pending, "message", "messages"), s.PendingBytes,
+			english.Plural(s.Pending, "is", "are"), s.Messages, s.Bytes, room)
 	}
 	r.writeReaders(w)
 	runs := r.Runs
@@ -167,12 +169,13 @@ func writeRuns(w io.Writer, runs []collector.RunStats, totals collector.Totals, 
 // writeReaders lists the stream's durable consumers, and the live readers that hold messages.
 func (r Report) writeReaders(w io.Writer) {
 	for _, c := range r.Consumers {
-		fmt.Fprintf(w, "consumer %s: %d messages to read, about %d bytes behind in stream %s\n",
-			text.Printable(c.Name), c.Pending, c.LagBytes, text.Printable(c.Stream))
+		fmt.Fprintf(w, "consumer %s: %s to read, about %d bytes behind in stream %s\n",
+			text.Printable(c.Name), english.Count(c.Pending, "message", "messages"), c.LagBytes, text.Printable(c.Stream))
 	}
 	for _, l := range r.LiveReaders {
-		fmt.Fprintf(w, "live reader %s, since %s: holds %d messages (about %d bytes) in stream %s",
-			text.Printable(l.Name), l.Started.Local().Format(time.DateTime), l.HeldMessages, l.HeldBytes, text.Printable(l.Stream))
+		fmt.Fprintf(w, "live reader %s, since %s: holds %s (about %d bytes) in stream %s",
+			text.Printable(l.Name), l.Started.Local().Format(time.DateTime),
+			english.Count(l.HeldMessages, "message", "messages"), l.HeldBytes, text.Printable(l.Stream))
 		switch {
 		case l.Gone:
 			fmt.Fprint(w, "; disconnected")

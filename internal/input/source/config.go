@@ -11,6 +11,7 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/broker/streams"
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/config/settings"
@@ -119,8 +120,10 @@ func (o StreamOptions) checkLosslessSettings(c, want jetstream.StreamConfig) err
 		{c.Retention != jetstream.LimitsPolicy, fmt.Sprintf("its retention is %s, not limits", strings.ToLower(c.Retention.String()))},
 		{c.Storage != jetstream.FileStorage, "it is stored in memory"},
 		{c.MaxAge > 0, fmt.Sprintf("messages expire after %s (max age)", c.MaxAge)},
-		{c.MaxMsgs > 0, fmt.Sprintf("it is limited to %d messages, however small (limit its bytes instead)", c.MaxMsgs)},
-		{c.MaxMsgsPerSubject > 0, fmt.Sprintf("it is limited to %d messages of one worker", c.MaxMsgsPerSubject)},
+		{c.MaxMsgs > 0, fmt.Sprintf("it is limited to %s, however small (limit its bytes instead)",
+			english.Count(c.MaxMsgs, "message", "messages"))},
+		{c.MaxMsgsPerSubject > 0, fmt.Sprintf("it is limited to %s of one worker",
+			english.Count(c.MaxMsgsPerSubject, "message", "messages"))},
 		{
 			c.MaxMsgSize > 0,
 			fmt.Sprintf("it rejects messages above %d bytes, which workers cannot detect (limit the server's max_payload instead)",
@@ -134,8 +137,8 @@ func (o StreamOptions) checkLosslessSettings(c, want jetstream.StreamConfig) err
 		{c.NoAck && !want.NoAck, "it does not acknowledge"},
 		{
 			c.MaxConsumers > 0 && c.MaxConsumers < consumersNeeded,
-			fmt.Sprintf("it allows %d consumers and a collector needs %d (max_consumers)",
-				c.MaxConsumers, consumersNeeded),
+			fmt.Sprintf("it allows %s and a collector needs %d (max_consumers)",
+				english.Count(c.MaxConsumers, "consumer", "consumers"), consumersNeeded),
 		},
 		{c.Sealed, "it is sealed"},
 		{c.DenyPurge, "it cannot be purged, so it fills up (deny purge)"},

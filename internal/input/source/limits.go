@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/broker/streams"
 	"github.com/logbraid/logbraid/internal/config/settings"
 )
@@ -105,8 +106,8 @@ func (s *Stream) checkServer(ctx context.Context) error {
 	}
 	if limit := tier.Limits.MaxConsumers; limit > 0 && limit < consumersNeeded {
 		return setupErrorf(
-			"the NATS account allows %d consumers and a collector needs %d: raise max_consumers, or set LOGBRAID_DELIVERY=direct",
-			limit, consumersNeeded)
+			"the NATS account allows %s and a collector needs %d: raise max_consumers, or set LOGBRAID_DELIVERY=direct",
+			english.Count(limit, "consumer", "consumers"), consumersNeeded)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/broker/streams"
 )
@@ -65,8 +66,9 @@ func (s *Stream) checkProgress(ctx context.Context, purgeErr error) {
 	var stallErr error
 	switch {
 	case now.Sub(stall.movedAt) > stallAfter:
-		stallErr = fmt.Errorf("its backlog of %d messages has not moved for %s",
-			min(state.Msgs, state.LastSeq-committed.Seq), now.Sub(stall.movedAt).Round(time.Second))
+		stallErr = fmt.Errorf("its backlog of %s has not moved for %s",
+			english.Count(min(state.Msgs, state.LastSeq-committed.Seq), "message", "messages"),
+			now.Sub(stall.movedAt).Round(time.Second))
 	case now.Sub(stall.purgedAt) > stallAfter:
 		stallErr = fmt.Errorf("it cannot be purged and will fill up: %w", natsconn.ExplainDisconnected(purgeErr))
 	case now.Sub(stall.freedAt) > stallAfter:

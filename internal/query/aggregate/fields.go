@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/query/reader"
@@ -59,8 +60,8 @@ func Fields(ctx context.Context, log *reader.Log, req reader.Request) (fields []
 	})
 	if unlisted > 0 {
 		notes = append(notes, fmt.Sprintf(
-			"the list is limited to %d fields with names of up to %d bytes; %s values of others were left out",
-			maxFields, maxNameLength, text.FormatCount(unlisted)))
+			"the list is limited to %d fields with names of up to %d bytes; %s %s left out",
+			maxFields, maxNameLength, text.FormatCount(unlisted), english.Plural(unlisted, "value of another was", "values of others were")))
 	}
 	slices.SortStableFunc(fields, func(a, b Field) int { return cmp.Compare(b.Count, a.Count) })
 	return fields, notes, err

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
@@ -70,8 +71,10 @@ func PredicateWarnings(predicates ...*Predicate) []string {
 			missing -= m.comparisons[i].presentCount
 		}
 		if missing > 0 && !slices.Contains(done, f.key) {
-			notes = append(notes, fmt.Sprintf("%s of %s records have no %q and count in the share's total; --filter %s leaves them out",
-				text.FormatCount(missing), text.FormatCount(records), f.key, shell.Quote(Quote(f.key)+"=*")))
+			notes = append(notes, fmt.Sprintf("%s of %s %s %s no %q and %s in the share's total; --filter %s leaves %s out",
+				text.FormatCount(missing), text.FormatCount(records), english.Plural(records, "record", "records"),
+				english.Plural(missing, "has", "have"), f.key, english.Plural(missing, "counts", "count"),
+				shell.Quote(Quote(f.key)+"=*"), english.Plural(missing, "it", "them")))
 		}
 		done = append(done, f.key)
 	}

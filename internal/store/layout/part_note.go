@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -58,7 +59,7 @@ func partitionReasons(parts []verdict.Part) (reasons []string) {
 		}
 		reason := fmt.Sprintf("it covers partitions %s of %d", wire.FormatRanges(covered), total)
 		if len(covered) == 0 {
-			reason = fmt.Sprintf("it covers none of %d partitions", total)
+			reason = fmt.Sprintf("it covers none of %s", english.Count(total, "partition", "partitions"))
 		}
 		moved := slices.DeleteFunc(sortedSet(former[total]), func(n int) bool { return slices.Contains(covered, n) })
 		if len(moved) > 0 {

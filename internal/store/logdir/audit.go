@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -39,7 +40,8 @@ func (d *Dir) diffCatalog() *journal.Entry {
 		}
 		if files, lines := diffGenerations(e, expected); files > 0 {
 			d.opts.OnEvent(Event{Kind: FilesMissing, Path: d.absPath(name), RecordsMissing: !redundant()(name),
-				Detail: fmt.Sprintf("%d of its files, with %d lines, were deleted, truncated or moved away", files, lines)})
+				Detail: fmt.Sprintf("%d of its files, with %s, %s deleted, truncated or moved away",
+					files, english.Count(lines, "line", "lines"), english.Plural(files, "was", "were"))})
 		}
 	}
 	return e

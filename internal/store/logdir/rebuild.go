@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/store/journal"
@@ -67,7 +68,8 @@ func (d *Dir) rebuild(ctx context.Context) error {
 	}
 	s.Rebuilt = true
 	s.MarkRunsUncertain()
-	e := Event{Kind: Rebuilt, Path: d.path, Detail: fmt.Sprintf("%d runs found in %d files", len(last), files)}
+	detail := english.Count(len(last), "run", "runs") + " found in " + english.Count(files, "file", "files")
+	e := Event{Kind: Rebuilt, Path: d.path, Detail: detail}
 	if damaged {
 		kept, err := d.quarantineFile(journalName)
 		if err != nil {

@@ -70,6 +70,9 @@ func (e LostError) Error() string {
 	for _, n := range e {
 		total += n
 	}
+	if total == 1 {
+		return "1 record is in no buffer file, so no start can deliver it: it is only on the console, if its worker has ended normally"
+	}
 	return fmt.Sprintf("%d records are in no buffer file, so no start can deliver them: they are only on the console, if their worker has ended normally", total)
 }
 

@@ -18,6 +18,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
@@ -159,7 +160,7 @@ func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) er
 	}
 	stopProgress := stderr.ShowProgress(func() string {
 		if n := cfg.AckCount.Load(); n > 0 {
-			return "drain: " + text.FormatCount(n) + " messages acknowledged"
+			return "drain: " + text.FormatCount(n) + english.Plural(n, " message", " messages") + " acknowledged"
 		}
 		return "drain: waiting for the NATS server and the collector"
 	})
@@ -188,7 +189,8 @@ func drainExitError(ctx context.Context, r sender.Report, err error) error {
 		return &cli.ExitError{
 			Code: cli.ExitLoss,
 			Err: errors.Join(
-				fmt.Errorf("%d buffer files were damaged and set aside; records may be missing", damaged),
+				fmt.Errorf("%s damaged and set aside; records may be missing",
+					english.Count(damaged, "buffer file was", "buffer files were")),
 				err,
 			),
 		}
@@ -204,9 +206,10 @@ func printDrainReport(w io.Writer, r sender.Report, asJSON bool) error {
 		return cli.WriteJSON(w, r)
 	}
 	if len(r.Runs) == 0 && len(r.Unreadable) == 0 {
-		_, err := fmt.Fprintf(w, "nothing to drain; %d files are in use\n", r.InUse)
+		_, err := fmt.Fprintf(w, "nothing to drain; %s in use\n", english.Count(r.InUse, "file is", "files are"))
 		if err == nil && len(r.OtherLogs) > 0 {
-			_, err = fmt.Fprintf(w, "%d files are kept: they may be for another log\n", len(r.OtherLogs))
+			_, err = fmt.Fprintf(w, "%s may be for another log\n",
+				english.Count(len(r.OtherLogs), "file is kept: it", "files are kept: they"))
 		}
 		return err
 	}

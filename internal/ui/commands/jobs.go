@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/text"
@@ -115,16 +116,17 @@ func onlyFailed(jobs []reader.Job, severalHosts bool, stderr io.Writer) []reader
 			endedWithErrors++
 		}
 	}
+	total := english.Count(len(jobs), "job", "jobs")
 	if unknown > 0 {
-		printNotes(stderr, fmt.Sprintf("left out: %d of %d jobs, whose status is unknown", unknown, len(jobs)))
+		printNotes(stderr, fmt.Sprintf("left out: %d of %s, whose status is unknown", unknown, total))
 	}
 	if withErrors > 0 {
-		const note = `left out: %d of %d jobs, which logged errors; "logbraid errors" shows those, and the failures of remote commands`
-		printNotes(stderr, fmt.Sprintf(program.RewriteCommands(note), withErrors, len(jobs)))
+		const note = `left out: %d of %s, which logged errors; "logbraid errors" shows those, and the failures of remote commands`
+		printNotes(stderr, fmt.Sprintf(program.RewriteCommands(note), withErrors, total))
 	}
 	if endedWithErrors > 0 {
-		const note = `left out: %d of %d jobs, which logged errors and ended with an unknown exit status; "logbraid errors" shows those`
-		printNotes(stderr, fmt.Sprintf(program.RewriteCommands(note), endedWithErrors, len(jobs)))
+		const note = `left out: %d of %s, which logged errors and ended with an unknown exit status; "logbraid errors" shows those`
+		printNotes(stderr, fmt.Sprintf(program.RewriteCommands(note), endedWithErrors, total))
 	}
 	return slices.DeleteFunc(jobs, func(j reader.Job) bool { return !j.Status.IsFailure() })
 }

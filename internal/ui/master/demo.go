@@ -19,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/base/verdict"
@@ -108,7 +109,8 @@ func (o *options) runDemo(c *cobra.Command) error {
 		return err
 	}
 	began := time.Now()
-	fmt.Fprintf(display, "%d trials of a trading strategy on %d workers; the log is in %s\n", o.trials, o.Workers, cfg.Dir)
+	fmt.Fprintf(display, "%s of a trading strategy on %s; the log is in %s\n",
+		english.Count(o.trials, "trial", "trials"), english.Count(o.Workers, "worker", "workers"), cfg.Dir)
 	if hint := session.PageHint(master, cfg); hint != "" {
 		fmt.Fprintln(display, hint)
 	}
@@ -221,7 +223,8 @@ func (r *demoReport) write(out io.Writer) error {
 	row := func(title string, lines ...string) {
 		fmt.Fprintf(&b, "  %-13s%s\n", title, strings.Join(lines, "\n               "))
 	}
-	fmt.Fprintf(&b, "%d trials in %.1f s on %d workers", r.Trials, r.Seconds, r.Workers)
+	fmt.Fprintf(&b, "%s in %.1f s on %s",
+		english.Count(r.Trials, "trial", "trials"), r.Seconds, english.Count(r.Workers, "worker", "workers"))
 	if r.Killed != 0 {
 		b.WriteString(", one of them killed on purpose")
 	}
@@ -269,7 +272,8 @@ func (r *demoReport) describeCounts() []string {
 	case r.Written < r.Committed:
 		lines = append(lines, text.FormatCount(r.Committed-r.Written)+" more were committed; retention or a handler's filter leaves records out")
 	case r.LastWords > 0:
-		lines = append(lines, "including "+text.FormatCount(r.LastWords)+" records recovered from the killed worker's buffer")
+		lines = append(lines, "including "+text.FormatCount(r.LastWords)+english.Plural(r.LastWords, " record", " records")+
+			" recovered from the killed worker's buffer")
 	}
 	return lines
 }

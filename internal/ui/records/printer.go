@@ -11,7 +11,9 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/format/csvline"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
@@ -196,7 +198,7 @@ func (pr *Printer) writeText(line []byte) error {
 			options.Worker = workerColor(tail.App, tail.Worker)
 		}
 	}
-	pr.buf = record.AppendText(pr.buf[:0], line, options)
+	pr.buf = record.AppendText(pr.buf[:0], outcome.WithoutRepeatedTask(line), options)
 	_, err := pr.w.Write(pr.buf)
 	return err
 }
@@ -243,7 +245,8 @@ func (pr *Printer) PrintFromNATS(ctx context.Context, cfg consumer.Config, match
 		}
 	}
 	if missed+dropped > 0 {
-		printNote("in total, %d records did not reach this program and %d were dropped by their publishers", missed, dropped)
+		printNote("in total, %s did not reach this program and %s", english.Count(missed, "record", "records"),
+			english.Count(dropped, "was dropped by its publisher", "were dropped by their publishers"))
 	}
 	return nil
 }

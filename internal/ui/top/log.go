@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
@@ -154,7 +155,7 @@ func (l *workerLog) screenLines(f reader.Result) []string {
 	if f.Notice != "" {
 		return []string{dim + "-- " + f.Notice + " --"}
 	}
-	text := record.AppendText(nil, f.Line, record.TextOptions{Color: true, Stack: true, Zone: l.zone})
+	text := record.AppendText(nil, outcome.WithoutRepeatedTask(f.Line), record.TextOptions{Color: true, Stack: true, Zone: l.zone})
 	return strings.Split(string(text[:len(text)-1]), "\n")
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/base/ratelimit"
@@ -103,7 +104,8 @@ type UndeliveredError struct {
 }
 
 func (e *UndeliveredError) Error() string {
-	return fmt.Sprintf("%d records of a dead process are kept in %s: %v", e.Records, e.Path, e.cause)
+	return fmt.Sprintf("%s of a dead process %s kept in %s: %v",
+		english.Count(e.Records, "record", "records"), english.Plural(e.Records, "is", "are"), e.Path, e.cause)
 }
 
 // Unwrap returns the cause.
@@ -294,7 +296,7 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 			"app", run.App, "worker", run.Worker, "run", run.Run)
 		err = r.Remove()
 	} else {
-		run.Damage = fmt.Sprintf("%d records damaged", damaged)
+		run.Damage = english.Count(damaged, "record", "records") + " damaged"
 		run.SetAside, err = ring.Quarantine(path)
 		d.cfg.Diagnostics.Error("a buffer file was damaged", "damage", run.Damage, "file", run.SetAside,
 			"app", run.App, "worker", run.Worker, "run", run.Run)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/internal/worker/output"
@@ -53,14 +54,16 @@ func (r *PythonRelay) Flush(ctx context.Context, idleTimeout time.Duration) erro
 	case ok && unacked.Records == 0: // rejected or lost, and so not buffered
 		return err
 	case ok && unacked.Kept == "":
-		return fmt.Errorf("%d records are not in the files yet; those that are only in memory are lost if the job ends now", n)
+		return fmt.Errorf("%s not in the files yet; those that are only in memory are lost if the job ends now",
+			english.Count(n, "record is", "records are"))
 	}
 	return StillBufferedError(n)
 }
 
 // StillBufferedError returns the error for records that are left in a buffer file.
 func StillBufferedError(n uint64) error {
-	return fmt.Errorf("%d records are not in the files yet; they stay buffered", n)
+	return fmt.Errorf("%s not in the files yet; %s buffered",
+		english.Count(n, "record is", "records are"), english.Plural(n, "it stays", "they stay"))
 }
 
 // CloseTimeout returns the publisher's close timeout.

@@ -1,7 +1,7 @@
 // The log: the live tail, or a window into the matches of a search that moves as one scrolls.
 
 import {$, ask, button, cancel, make, note, reading, refusal, visible} from "./dom.js"
-import {count} from "./format.js"
+import {counted} from "./format.js"
 import {align, dates, line, searched} from "./line.js"
 import {go, state, toggle, withColumns} from "./state.js"
 
@@ -64,6 +64,7 @@ function read(end, bookmark, {show, fail, progress}) {
 export function search(atStart) {
   source?.close()
   source = undefined
+  lines.classList.remove("answered")
   showMode()
   problem("")
   more.earlier = more.later = false
@@ -105,6 +106,7 @@ export function listen() {
   cancel(log)
   source?.close()
   paused = matched = false
+  lines.classList.remove("answered")
   const stream = source = new EventSource("live?" + withColumns())
   let anew
   showMode()
@@ -118,9 +120,10 @@ export function listen() {
   stream.onmessage = message => {
     const {missed, records, skipped: before} = JSON.parse(message.data), skipped = !anew && before // at first those are only older
     if (missed) lines.append(make("div", "note", `-- ${missed} --`))
-    if (skipped) lines.append(make("div", "note", `-- ${count(skipped)} records skipped: too many for the live tail --`))
+    if (skipped) lines.append(make("div", "note", `-- ${counted(skipped, "record")} skipped: too many for the live tail --`))
     if (missed || skipped) note("live-note", "live · lines with -- mark skipped records; narrow the search, or show the history")
     lines.append(...render(records, anew))
+    lines.classList.add("answered") // only now do no lines mean no records
     if (records.length) matched = true
     anew = false
     while (lines.childElementCount > keepLive) lines.firstElementChild.remove()
@@ -130,6 +133,7 @@ export function listen() {
   stream.onerror = async () => {
     const refused = await refusal(stream)
     if (stream !== source) return
+    lines.classList.remove("answered")
     if (refused) lines.replaceChildren()
     problem(refused)
     note("live-note", refused ? "" : "reconnecting ...")

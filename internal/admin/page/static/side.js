@@ -3,7 +3,7 @@
 import {prefixApp, workerName} from "./apps.js"
 import {sparkline} from "./chart.js"
 import {$, button, make, refill, visible} from "./dom.js"
-import {ago, brief, clock, count, cut, kind, natural, rate, short} from "./format.js"
+import {ago, brief, clock, count, counted, cut, kind, natural, rate, short} from "./format.js"
 import {narrow, ofWorker, pick, state, toggle} from "./state.js"
 import {trouble} from "./timeline.js"
 
@@ -98,11 +98,11 @@ export function showFields(fields) {
   const rank = f => telling.includes(f) ? 0 : f.distinct === 1 ? 2 : 1
   refill($("fields"), [...fields].sort((a, b) => rank(a) - rank(b)).map(f => {
     const about = f.distinct === 1 ? cut(f.values[0].text) : f.range && (!f.distinct || f.distinct > 10) ? f.range.map(rounded).join(" to ")
-      : (f.distinct ? count(f.distinct) : "many") + " values"
+      : f.distinct ? counted(f.distinct, "value") : "many values"
     const column = keyed(button("column", "column", "Show as a column", () => toggle("column", f.name)), "|" + f.name)
     column.ariaPressed = state.has("column", f.name)
     const head = keyed(make("summary", "", make("bdi", "", visible(f.name)), make("small", "", about), inEachLine.includes(f.name) ? "" : column), "=" + f.name)
-    head.title = `in ${count(f.count)} records`
+    head.title = `in ${counted(f.count, "record")}`
     const common = f.distinct ? f.values : f.values.filter(value => value.count > 1)
     const rest = f.count - common.reduce((sum, value) => sum + value.count, 0)
     const e = make("details", "", head, ...common.map(value => valueRow(value, f)), rest ? make("small", "rest", `${count(rest)} with other values`) : "")

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/query/logfile"
 	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/internal/store/undelivered"
@@ -39,5 +40,7 @@ func (s Source) undeliveredNote() string {
 	if held == 0 {
 		return ""
 	}
-	return fmt.Sprintf("up to %d records are not in the log yet: they stay in buffer files until the master of %s runs again", held, s.Dir)
+	return fmt.Sprintf("up to %s until the master of %s runs again",
+		english.Count(held, "record is not in the log yet: it stays in a buffer file", "records are not in the log yet: they stay in buffer files"),
+		s.Dir)
 }
