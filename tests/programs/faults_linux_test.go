@@ -139,5 +139,5 @@ func TestScriptWithoutLoopback(t *testing.T) {
 	p := j.program(append(unshare, j.python("sys"), "-c", `import logbraid; logbraid.setup_logging(dir="logs"); logbraid.info("backup done")`)...)
 	p.WaitOK()
 	logged := len(j.log().with("backup done")) == 1
-	j.equal("told of a buffered record: "+p.Stderr(), strings.Contains(p.Stderr(), " records are not "), !logged)
+	j.equal("told of a buffered record: "+p.Stderr(), strings.Contains(p.Stderr(), " record is not ") || strings.Contains(p.Stderr(), " records are not "), !logged)
 }

@@ -99,7 +99,7 @@ func (x tables) downThroughout(server *harness.Server) {
 	x.env = append(x.env, "LOGBRAID_CLOSE_TIMEOUT=100ms", "LOGBRAID_BUFFER_DIR=../buffers")
 	master := x.launch()
 	master.Wait()
-	x.equal(master.Stderr(), strings.Contains(master.Stderr(), "are not delivered and stay in the buffers"), true)
+	x.equal(master.Stderr(), strings.Contains(master.Stderr(), " not delivered and stay"), true)
 	server.Restart()
 	x.shell("logbraid drain buffers")
 	x.check(master, "running")

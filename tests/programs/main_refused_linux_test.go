@@ -13,7 +13,7 @@ func TestMainNamesARefusedPassword(t *testing.T) {
 	c.env = append(c.env, "LOGBRAID_NATS_URL="+strings.Replace(server.URL, "://", "://etl:hunter2@", 1), "LOGBRAID_CLOSE_TIMEOUT=100ms")
 	p := c.startScenario("refused")
 	p.Wait()
-	running, closing, _ := strings.Cut(p.Stderr(), "records are not delivered")
+	running, closing, _ := strings.Cut(p.Stderr(), " not delivered and stay")
 	if !strings.Contains(running, refusedCredentials) || !strings.Contains(closing, refusedCredentials) {
 		t.Errorf("got this on stderr, want %q in a warning and in the final error:\n%s", refusedCredentials, p.Stderr())
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
@@ -41,5 +42,43 @@ func TestOnlyFilesRepeatTheTaskOfADeath(t *testing.T) {
 		if text, _ := j.shell(command); !strings.Contains(text, "trial") || strings.Contains(text, "contexts") != repeats {
 			t.Errorf("%s: want the trial, and contexts: %v; got:\n%s", command, repeats, text)
 		}
+	}
+}
+
+func TestEndOfOutageIsStoredAsInfo(t *testing.T) {
+	long.Costly(t)
+	j := newScript(t)
+	server := harness.StartServer(t, harness.ServerSpec{})
+	j.write("main.py", `
+import logbraid, select, sys
+logbraid.setup_logging()
+while not select.select([sys.stdin], [], [], 0.01)[0]: logbraid.debug("filtered")
+`)
+	server.Kill()
+	j = j.withEnv("LOGBRAID_NATS_URL="+server.URL, "LOGBRAID_CLOSE_TIMEOUT=50ms")
+	logbraid := harness.Program(t, "logbraid")
+	programs := []*harness.Process{
+		j.program(j.python("sys"), "main.py"),
+		j.program(logbraid, "run", "--", "cat"),
+		j.program(logbraid, "exec", "--", "cat"),
+	}
+	awaitAll := func(text string) {
+		for _, p := range programs {
+			harness.Until(t, text, func() bool { return strings.Contains(p.Stderr(), text) })
+		}
+	}
+	awaitAll("connection refused")
+	server.Restart()
+	awaitAll("the outage is over")
+	var stderr string
+	for _, p := range programs {
+		p.CloseInput()
+		p.Wait()
+		stderr += p.Stderr()
+	}
+	j.write("stderr", stderr)
+	stored, _ := j.shell(`unset LOGBRAID_NATS_URL LOGBRAID_CLOSE_TIMEOUT; logbraid run -q -- sh -c 'cat stderr >&2'; grep 'outage is over' logs/app.log`)
+	if strings.Count(stored, "\n") != len(programs) || strings.Count(stored, " INFO ") != len(programs) {
+		t.Errorf("want one record at info for each program, got:\n%s", stored)
 	}
 }

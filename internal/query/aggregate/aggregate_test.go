@@ -75,7 +75,7 @@ func TestQueryResults(t *testing.T) {
 		{`null "a" 2.0 null`, of("first(x)", "last(x)", "span(time)"), `[["a" 2 3]]`, ""},
 		{"1790000000000000007 1790000000000000001", of("span(x)"), "[[6]]", ""},
 		{"", of("first(x)", "span(time)", "count_if(x=1)", "share(x=1)"), "[[null null 0 null]]", ""},
-		{`1 2 3 null`, of("count_if(x=1,2),share(not (x>1 or msg=')'))"), "[[2 0.5]]", `1 of 4 records have no "x"`},
+		{`1 2 3 null`, of("count_if(x=1,2),share(not (x>1 or msg=')'))"), "[[2 0.5]]", `1 of 4 records has no "x"`},
 		{`1 "2"`, of("count_if(x>0)"), "[[1]]", `"x" is not a number: 1`},
 		{"1", of("share(x=1 or wroker=w)"), "[[1]]", `did you mean "worker"?`},
 		{"1", of("count(x>=1)"), "[[0]]", "count_if(x>=1)"},

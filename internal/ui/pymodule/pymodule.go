@@ -64,6 +64,9 @@ func (h lineHandler) WithGroup(string) slog.Handler                    { return 
 
 func (h lineHandler) Handle(_ context.Context, r slog.Record) error {
 	text := r.Message
+	if r.Level < slog.LevelWarn { // a wrapper stores a line of stderr without a level as a warning
+		text = "info: " + text
+	}
 	r.Attrs(func(a slog.Attr) bool {
 		text += fmt.Sprintf("; %s: %v", a.Key, a.Value)
 		return true
