@@ -272,3 +272,18 @@ func TestKeyboardNavigationAndPermalink(t *testing.T) {
 	b.do(chromedp.KeyEvent(kb.Escape + "f"))
 	b.awaitText("#live", "row three")
 }
+
+func TestNoRecordsIsShownOnlyAfterAnAnswer(t *testing.T) {
+	b := open(t)
+	dir := filepath.Join(t.TempDir(), "logs")
+	m, err := embedded.Start(t.Context(), embedded.Config{Dir: dir, HTTP: "127.0.0.1:0"})
+	testutil.Must(t, err)
+	defer m.Close(context.WithoutCancel(t.Context()))
+	const isShown = `getComputedStyle(document.querySelector("#lines"), "::before").content.includes("No records")`
+	b.do(chromedp.Navigate(m.PageURL() + "#level=fatal"))
+	b.until(isShown)
+	// Resume reconnects, and no answer can arrive within the same script.
+	const pauseAndResume = `document.querySelector("#pause").click(), document.querySelector("#pause").click()`
+	b.until(`window.whileLoading ??= (` + pauseAndResume + `, ` + isShown + ` ? "shown" : "hidden")`)
+	b.until(`window.whileLoading === "hidden" && ` + isShown)
+}
