@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"time"
 
@@ -140,8 +139,6 @@ type Config struct {
 	// empty (https://no-color.org).
 	NoColor bool
 
-	envHandlers []string // the Handlers that ConfigFromEnv has read
-
 	// For tests.
 	fs          filesystem.FS // nil: the operating system's
 	stableAfter time.Duration // 0: see health
@@ -156,7 +153,6 @@ type Config struct {
 func ConfigFromEnv(environ []string) (Config, error) {
 	var cfg Config
 	loaded := settings.Load(settings.Source{Environ: environ}, &cfg)
-	cfg.envHandlers = slices.Clone(cfg.Handlers)
 	cfg.NoColor = wire.Getenv(environ, "NO_COLOR") != ""
 	return cfg, loaded.JoinProblems(loaded.Unknown.Err())
 }

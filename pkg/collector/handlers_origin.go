@@ -25,9 +25,7 @@ func (c Config) handlerOriginFromEnv(redactedURL string) string {
 	if i := slices.IndexFunc(urls, func(u string) bool { return kinds.Redact(u) == redactedURL }); i >= 0 {
 		urls = urls[i : i+1]
 	}
-	isFromCode := func(url string) bool {
-		return !slices.Contains(c.envHandlers, url) && !strings.Contains(os.Getenv(settingHandlers), url)
-	}
+	isFromCode := func(url string) bool { return !strings.Contains(os.Getenv(settingHandlers), url) }
 	switch {
 	case len(urls) == 0:
 		return "default handler"

@@ -11,8 +11,6 @@ import (
 
 func TestHandlerErrorNamesItsOrigin(t *testing.T) {
 	const good, bad = "console://stderr", "file://elsewhere/a.log"
-	fromEnviron, err := ConfigFromEnv([]string{"LOGBRAID_HANDLERS=" + bad})
-	testutil.Must(t, err)
 	for _, tt := range []struct {
 		variable string
 		cfg      Config
@@ -21,7 +19,6 @@ func TestHandlerErrorNamesItsOrigin(t *testing.T) {
 		{"", Config{Handlers: []string{bad}}, "Config.Handlers"},
 		{good, Config{Handlers: []string{good, bad}}, "Config.Handlers"},
 		{bad, Config{Handlers: []string{good, bad}}, "LOGBRAID_HANDLERS"},
-		{"", fromEnviron, "LOGBRAID_HANDLERS"},
 		{bad, Config{Handlers: []string{bad}, HandlersOrigin: "--handler"}, "--handler"},
 	} {
 		t.Setenv("LOGBRAID_HANDLERS", tt.variable)

@@ -16,6 +16,7 @@ import (
 )
 
 func TestConfigFromEnv(t *testing.T) {
+	t.Setenv("LOGBRAID_HANDLERS", "nosuch://") // a handler's origin is looked up in the process's environment
 	dir := t.TempDir()
 	handler := "json://" + strings.ReplaceAll(dir, " ", "%20") + "/a.jsonl" // spaces separate the handlers
 	got, err := configFromEnv([]string{

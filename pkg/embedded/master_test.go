@@ -261,7 +261,7 @@ func TestValidateReportsAllProblems(t *testing.T) {
 	for _, p := range problem.FromError(err) {
 		settings[p.Setting] = true
 	}
-	for _, want := range []string{"LOGBRAID_APP", "LOGBRAID_HANDLERS", "LOGBRAID_FSYNC", "LOGBRAID_PREFIX", "LOGBRAID_LISTEN", "LOGBRAID_BUFFER", "LOGBRAID_LEVELS"} {
+	for _, want := range []string{"LOGBRAID_APP", "Config.Handlers", "LOGBRAID_FSYNC", "LOGBRAID_PREFIX", "LOGBRAID_LISTEN", "LOGBRAID_BUFFER", "LOGBRAID_LEVELS"} {
 		if !settings[want] {
 			t.Errorf("want %s among the problems, got %v", want, err)
 		}

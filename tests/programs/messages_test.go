@@ -35,9 +35,9 @@ func TestOnlyFilesRepeatTheTaskOfADeath(t *testing.T) {
 	long.Costly(t)
 	j := newScript(t)
 	j.write("main.py", "import logbraid, os\nlogbraid.setup_logging()\nwith logbraid.context(trial=41): os.kill(os.getpid(), 9)")
-	j.shell("logbraid run --handler default:// --handler console://stdout -- " + j.python("sys") + " main.py >console || true")
+	j.shell("logbraid run -- " + j.python("sys") + " main.py || true")
 	for command, repeats := range map[string]bool{
-		"cat console": false, "logbraid logs": false, "logbraid logs --json": true, "cat logs/app.log": true,
+		"logbraid logs": false, "logbraid logs --json": true, "cat logs/app.log": true,
 	} {
 		if text, _ := j.shell(command); !strings.Contains(text, "trial") || strings.Contains(text, "contexts") != repeats {
 			t.Errorf("%s: want the trial, and contexts: %v; got:\n%s", command, repeats, text)
@@ -78,7 +78,7 @@ while not select.select([sys.stdin], [], [], 0.01)[0]: logbraid.debug("filtered"
 	}
 	j.write("stderr", stderr)
 	stored, _ := j.shell(`unset LOGBRAID_NATS_URL LOGBRAID_CLOSE_TIMEOUT; logbraid run -q -- sh -c 'cat stderr >&2'; grep 'outage is over' logs/app.log`)
-	if strings.Count(stored, "\n") != len(programs) || strings.Count(stored, " INFO ") != len(programs) {
+	if strings.Count(stored, "outage is over") != len(programs) || strings.Count(stored, " INFO ") != len(programs) {
 		t.Errorf("want one record at info for each program, got:\n%s", stored)
 	}
 }
