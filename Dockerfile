@@ -53,6 +53,7 @@ COPY --from=build --chown=65532:65532 /out/empty /run/secrets/route
 COPY --from=build --chown=65532:65532 /out/empty /run/secrets/otlp
 WORKDIR /etc/logbraid
 USER 65532:65532
-HEALTHCHECK --interval=5s --timeout=30s --start-period=30s --retries=5 CMD ["wget", "-q", "-O", "/dev/null", "http://127.0.0.1:8222/healthz"]
+# -Y off: Docker may set http_proxy in every container, and BusyBox's wget ignores no_proxy.
+HEALTHCHECK --interval=5s --timeout=30s --start-period=30s --retries=5 CMD ["wget", "-Y", "off", "-q", "-O", "/dev/null", "http://127.0.0.1:8222/healthz"]
 ENTRYPOINT ["/bin/sh", "/etc/logbraid/entrypoint.sh"]
 CMD ["nats-server", "--config", "nats.conf"]
