@@ -28,6 +28,8 @@ x-nats: &nats
   mem_limit: 512m
   tmpfs: [/tmp]
   volumes_from: ["passwords:ro"]
+  networks:
+    default: {aliases: [nats]} # the server's name in ../compose/base.yml
 
 x-nats-environment: &nats-environment
   PEERS: nats1 nats2 nats3

@@ -4,6 +4,7 @@ package compose
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -35,6 +36,30 @@ func (p *project) testCluster() {
 	p.do("--profile", "fourth", "up", "--detach")
 	healthy(3)
 	harness.CheckExcept(p.t, p.ledgers, p.stopCluster("1", "2", "3", "4"), checker.OutOfOrder) // a run returns to an earlier file
+}
+
+// testOwnServiceInCluster adds the guide's service to the cluster. It goes on logging when the servers stop in turn.
+func (p *project) testOwnServiceInCluster() {
+	p.env = append(p.env, "APPS=trials,pricer", "WORKERS=0")
+	p.write(map[string]string{
+		"docker-compose.override.yml": clusterGuide(p.t).With("build: pricer").Text,
+		"pricer/Dockerfile":           wrapper(p.t),
+	})
+	defer os.Remove(filepath.Join(p.dir, "docker-compose.override.yml")) // the other tests share the directory
+	p.shell("cd ../..\n" + tagCollector(p.t))
+	p.do("up", "--build", "--detach")
+	countRecords := func() int {
+		out, _ := p.try("exec", "-T", "collector1", "logbraid", "logs", "--app", "pricer", "--dir", "1", "--dir", "2", "--dir", "3")
+		return strings.Count(out, "] pricing")
+	}
+	harness.Until(p.t, "the service's records", func() bool { return countRecords() > 0 })
+	for _, server := range []string{"nats1", "nats2", "nats3"} {
+		p.do("stop", server)
+		before := countRecords()
+		harness.Until(p.t, "records without "+server, func() bool { return countRecords() > before+2 })
+		p.do("start", server)
+		p.awaitHealthy(server, 1)
+	}
 }
 
 // testFailover starts the guide's failover pair, and kills the active collector.

@@ -65,7 +65,9 @@ func TestCompose(t *testing.T) {
 			t.Cleanup(p.remove)
 			p.test(port)
 		})
-		for name, test := range map[string]func(*project){"cluster": (*project).testCluster, "failover": (*project).testFailover} {
+		for name, test := range map[string]func(*project){
+			"cluster": (*project).testCluster, "failover": (*project).testFailover, "own service": (*project).testOwnServiceInCluster,
+		} {
 			t.Run(version+" "+name, func(t *testing.T) {
 				p := &project{
 					t: t, name: family + version[:1] + name[:1], dir: filepath.Join(dir, "deploy", "cluster"), compose: command, ledgers: t.TempDir(),
