@@ -63,6 +63,8 @@ func (m *Master) workerEnv(name string) []string {
 // ReaderEnv returns the environment variables that a program needs to read the log with consumer.ConfigFromEnv: the
 // server's address, and a read-only token. If [Main] sends to another server, they have the master's own credentials,
 // which may not permit reading.
+//
+// A plain NATS client connects to LOGBRAID_NATS_URL, with the token in the file that LOGBRAID_NATS_TOKEN_FILE names.
 func (m *Master) ReaderEnv() []string { return m.mode().readerEnv() }
 
 // withCommonEnv adds what every client must agree on, and clears the master's secrets.

@@ -65,6 +65,7 @@ func TestGuideCodeBlocksAreFound(t *testing.T) {
 	}
 	ownServiceFiles(t)
 	endingsTable(t)
+	tutorialSteps(t)
 	for _, c := range [][2]string{
 		{startOwnServices(t), `^docker build .* logbraid\ndocker compose up .*\n$`},
 		{includeLine(t), `^include: `},
@@ -80,6 +81,7 @@ func TestGuideCodeBlocksAreFound(t *testing.T) {
 		{guide(t).With("logs --follow").Script(), "^" + regexp.QuoteMeta(listing.Read(t, "../../README.md").With("docker compose").Text) + "$"},
 		{guide(t).With("analyst down").Text, `^docker compose .* up .*\ndocker compose .* down .*\n$`},
 		{pushImages(t), exampleRegistry},
+		{clusterGuide(t).With("build: pricer").Text, `^services:\n  pricer:\n`},
 		{clusterGuide(t).With("--profile failover").Text, `^FAILOVER=.* docker compose .* up .*\n$`},
 	} {
 		if !regexp.MustCompile(c[1]).MatchString(c[0]) {

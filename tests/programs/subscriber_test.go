@@ -3,35 +3,28 @@
 package programs
 
 import (
-	"os"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
-	"github.com/logbraid/logbraid/tests/lib/listing"
 	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// The consumer guide's plain subscriber counts each record once. The collector is suspended until a batch has been resent.
+// The tutorial's plain subscriber counts each record once. The collector is suspended until a batch has been resent.
 func TestPlainSubscriber(t *testing.T) {
 	long.Costly(t)
 	needs.Program(t, "go")
 	t.Parallel()
-	const example = "../../docs/examples/subscriber"
-	shown := listing.Read(t, "../../docs/guides/consumers.md").With("nc.Subscribe").Text
-	source, err := os.ReadFile(example + "/main.go")
-	if err != nil || !strings.Contains(string(source), strings.ReplaceAll(strings.TrimSpace(shown), "\n", "\n\t")) {
-		t.Errorf("the example lacks what the page shows (%v):\n%s", err, shown)
-	}
-	program := testutil.Build(t, t.TempDir()+"/subscriber", example)
+	program := testutil.Build(t, t.TempDir()+"/subscriber", "../../docs/examples/sweep/subscriber")
 	r := harness.External(t, harness.CollectorSpec{})
-	subscriber := harness.Start(t, harness.Command{Name: "subscriber", Args: []string{program}, Env: []string{"NATS_URL=" + r.Server.URL}})
-	harness.Until(t, "the subscription", func() bool { return strings.Contains(subscriber.Stderr(), "subscribed") })
+	subscriber := harness.Start(t, harness.Command{Name: "subscriber", Args: []string{program}, Env: []string{"LOGBRAID_NATS_URL=" + r.Server.URL}})
+	harness.Until(t, "the subscription", func() bool { return strings.Contains(subscriber.Stdout(), "subscribed") })
 	nc := r.Server.Connect()
 	messages := make(chan *nats.Msg, 1<<16)
 	if _, err := nc.ChanSubscribe("logs.>", messages); err != nil || natsclient.Flush(nc) != nil {
@@ -39,10 +32,12 @@ func TestPlainSubscriber(t *testing.T) {
 	}
 
 	r.Collector.Pause()
-	plain := r.Worker("w1", harness.WorkerSpec{})
-	compressing := r.Worker("w2", harness.WorkerSpec{Payload: 200}, "LOGBRAID_BATCH_COMPRESSION=s2")
-	plain.Log(500)
-	compressing.Log(500)
+	const trades = `yes '{"logger":"trades","msg":"trade closed","gain":2}' | head -500`
+	worker := harness.Start(t, harness.Command{
+		Name: "worker",
+		Args: []string{harness.Program(t, "logbraid"), "exec", "--app", "sweep", "--close-timeout", "5m", "--", "sh", "-c", trades},
+		Env:  []string{"LOGBRAID_NATS_URL=" + r.Server.URL, "LOGBRAID_BUFFER_DIR=" + t.TempDir()},
+	})
 	firstBatches := map[string]int{}
 	harness.Until(t, "a resend", func() bool {
 		for len(messages) > 0 {
@@ -56,9 +51,11 @@ func TestPlainSubscriber(t *testing.T) {
 		return false
 	})
 	r.Collector.Continue()
-	r.Finish(plain, compressing)
+	worker.WaitOK()
 
-	// A run of one record, behind all others: the total that it makes is the last.
-	testutil.Must(t, nc.Publish("logs.etl.last", []byte(`{"run":"LAST","seq":1}`)))
-	harness.Until(t, "the last record", func() bool { return strings.HasSuffix(subscriber.Stdout(), "\n1000 records\n1001 records") })
+	subscriber.Signal(syscall.SIGTERM)
+	subscriber.WaitOK()
+	if got, want := subscriber.Stdout(), "subscribed\n500 trades, gain 1000"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
 }

@@ -15,6 +15,7 @@ import (
 type Page struct {
 	t        testing.TB
 	path     string
+	text     string
 	listings []Listing
 }
 
@@ -32,11 +33,22 @@ func Read(t testing.TB, path string) Page {
 
 // Parse is Read for a text, such as a section of a page. path names it in messages.
 func Parse(t testing.TB, path, text string) Page {
-	p := Page{t: t, path: path}
+	p := Page{t: t, path: path, text: text}
 	for _, m := range regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```").FindAllStringSubmatch(text, -1) {
 		p.listings = append(p.listings, Listing{m[1], m[2]})
 	}
 	return p
+}
+
+// Between returns the listings from the heading from up to the heading to. Both are whole lines, such as "## Next".
+func (p Page) Between(from, to string) Page {
+	p.t.Helper()
+	_, rest, hasFrom := strings.Cut(p.text, "\n"+from+"\n")
+	section, _, hasTo := strings.Cut(rest, "\n"+to+"\n")
+	if !hasFrom || !hasTo {
+		p.t.Fatalf("%s lacks the heading %q, or %q after it", p.path, from, to)
+	}
+	return Parse(p.t, p.path, section)
 }
 
 // All returns the listings in the order of the page.
@@ -67,9 +79,10 @@ func (p Page) With(text string) Listing {
 	return found[0]
 }
 
-// File returns the file name in a comment at the top of the block, such as "# orders.py", or "" if there is none.
+// File returns the file name in a comment at the top of the block, such as "# orders.py" or "// worker/main.go", or "" if
+// there is none.
 func (l Listing) File() string {
-	if m := regexp.MustCompile(`^(?:#!.*\n)?# (\w+\.\w+)\n`).FindStringSubmatch(l.Text); m != nil {
+	if m := regexp.MustCompile(`^(?:#!.*\n)?(?:#|//) ([\w.-]*[./][\w./-]+)\n`).FindStringSubmatch(l.Text); m != nil {
 		return m[1]
 	}
 	return ""

@@ -1,0 +1,41 @@
+// Master writes the log, and runs four workers.
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/logbraid/logbraid/pkg/embedded"
+)
+
+func main() { embedded.MainWith(configure, run) }
+
+func configure(cfg *embedded.Config) {
+	dir := cmp.Or(cfg.Dir, "logs") // follows LOGBRAID_DIR
+	cfg.App = "sweep"
+	cfg.Handlers = []string{
+		"default://", // app.jsonl, app.log, and warnings on the console
+		"file://" + dir + "/orders.log?logger=orders&rotate=24KiB&keep=5",
+		"file://" + dir + "/trades.log?logger=trades&rotate=24KiB&keep=5",
+	}
+}
+
+func run(ctx context.Context, m *embedded.Master) error {
+	stop, err := startSubscriber(m)
+	if err != nil {
+		return err
+	}
+	defer stop()
+
+	errs := make([]error, 4)
+	var workers sync.WaitGroup
+	for i := range errs {
+		cmd := m.Command(ctx, fmt.Sprint("w", i+1), "bin/worker")
+		workers.Go(func() { errs[i] = cmd.Run() })
+	}
+	workers.Wait()
+	return errors.Join(errs...)
+}

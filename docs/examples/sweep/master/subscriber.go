@@ -1,0 +1,32 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+
+	"github.com/logbraid/logbraid/pkg/embedded"
+)
+
+// startSubscriber returns once the subscriber has printed its first line.
+func startSubscriber(m *embedded.Master) (stop func(), err error) {
+	cmd := exec.Command("bin/subscriber")
+	cmd.Env = append(os.Environ(), m.ReaderEnv()...) // the URL and a read-only token
+	cmd.Stderr = os.Stderr
+	out, err := cmd.StdoutPipe()
+	if err != nil {
+		return nil, err
+	}
+	if err := cmd.Start(); err != nil {
+		return nil, err
+	}
+	if _, err := fmt.Fscanln(out, new(string)); err != nil {
+		return nil, fmt.Errorf("wait for the subscriber: %w", err)
+	}
+	return func() {
+		cmd.Process.Signal(os.Interrupt)
+		io.Copy(os.Stdout, out)
+		cmd.Wait()
+	}, nil
+}

@@ -1,0 +1,53 @@
+// Worker tries random parameters of a trading strategy.
+package main
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"runtime/debug"
+	"time"
+
+	"github.com/kelseyhightower/envconfig"
+	"github.com/sirupsen/logrus"
+
+	"github.com/logbraid/logbraid/pkg/publisher"
+)
+
+var settings struct {
+	Trials int           `default:"100"`
+	Pause  time.Duration `default:"50ms"`
+}
+
+var (
+	orders = logrus.WithField("logger", "orders")
+	trades = logrus.WithField("logger", "trades")
+)
+
+func main() {
+	envconfig.MustProcess("sweep", &settings)
+	publisher.Main(run)
+}
+
+func run(ctx context.Context, pub *publisher.Publisher) error {
+	pub.InstallLogrus(logrus.StandardLogger())
+	for trial := 1; trial <= settings.Trials && ctx.Err() == nil; trial++ {
+		task := func(ctx context.Context) error { return backtest(ctx, trial) }
+		if err := publisher.Do(ctx, task, "trial", trial, "window", 2+rand.IntN(50)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func backtest(ctx context.Context, trial int) error {
+	orders.WithContext(ctx).Info("order placed")
+	time.Sleep(settings.Pause) // your work
+	if trial == 17 {
+		orders.WithContext(ctx).WithError(errors.New("no quote")).
+			WithField("stack", string(debug.Stack())).Error("order rejected")
+		return nil
+	}
+	trades.WithContext(ctx).WithField("gain", rand.IntN(100)-40).Info("trade closed")
+	return nil
+}

@@ -1,0 +1,112 @@
+//go:build unix
+
+package examples
+
+import (
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/listing"
+	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+func sweepPage(t *testing.T) listing.Page { return listing.Read(t, "../start/tutorial.md") }
+
+// masterWithSubscriber is the tutorial's master after the edit of step 4.
+func masterWithSubscriber(t *testing.T) string {
+	const run = "func run(ctx context.Context, m *embedded.Master) error {\n"
+	added := regexp.MustCompile(`(?m)^(.)`).ReplaceAllString(sweepPage(t).With("defer stop()").Text, "\t$1")
+	return strings.Replace(sweepPage(t).With(run).Text, run, run+added+"\n", 1)
+}
+
+func TestSweepTutorialShowsItsPrograms(t *testing.T) {
+	shown := map[string]string{}
+	for _, l := range sweepPage(t).In("go") {
+		shown[l.File()] = l.Text
+	}
+	shown["master/main.go"] = masterWithSubscriber(t)
+	code := func(source string) string {
+		_, after, _ := strings.Cut(source, "package main\n")
+		return after
+	}
+	for _, path := range testutil.Value(filepath.Glob("sweep/*/*.go")) {
+		if code(shown[strings.TrimPrefix(path, "sweep/")]) != code(testutil.ReadFile(t, path)) {
+			t.Errorf("%s is not what the tutorial shows", path)
+		}
+	}
+}
+
+// goInThisModule stands in for the go command. It builds the tutorial's programs as part of this module, whose packages are
+// compiled already. tests/compose builds them in a module of their own.
+const goInThisModule = `go() {
+	[ $1 = build ] || return 0
+	for main in */main.go; do
+		command go -C "$EXAMPLES" build -ldflags=-w -o "$PWD/bin/${main%/*}" "$PWD/${main%/*}"/*.go || return
+	done
+}`
+
+// The tutorial's steps with a master run as listed. tests/compose has those with containers.
+func TestSweepTutorial(t *testing.T) {
+	long.Costly(t)
+	needs.Program(t, "go")
+	needs.Program(t, "ps")
+	t.Parallel()
+	page := sweepPage(t)
+	const varying = `\b(window|gain|with trial)[= ]-?\d+|\[w\d\]|\b\d+ (records|lines|trades)\b|\b[0-9a-f]{6}\b`
+	sh := &listing.Shell{
+		T: t, Dir: t.TempDir(), Setup: goInThisModule, Strict: true, Mask: listing.Varying(varying),
+		Env: append(installedEnv(t), "EXAMPLES="+testutil.Value(filepath.Abs(".")), "SWEEP_PAUSE=1ms", "LOGBRAID_CLOSE_TIMEOUT=5m"),
+	}
+	expect := func(script, want string) {
+		t.Helper()
+		if got := shell(t, sh.Dir, sh.Env, script); got != want {
+			t.Errorf("$ %s\n%s\nbut want:\n%s", script, got, want)
+		}
+	}
+	// sumTrades returns what an analyst should print.
+	sumTrades := func(flags string) string {
+		return shell(t, sh.Dir, sh.Env, `logbraid query count "sum(gain)" --logger trades --csv `+flags+` | sed '1d; s/,/ trades, gain /'`)
+	}
+
+	sh.Run(page.Between("## 1. Run a master with four workers", "## 2. Kill a worker").All()...)
+	expect(`cat logs/orders.log* | grep -c '^[^ ]'; cat logs/orders.log* | grep -c ' orders\['`, "404\n404")
+	expect(`cat logs/trades.log* | grep -c ''; cat logs/trades.log* | grep -c ' trades\['`, "396\n396")
+
+	killWorker(t, sh, page.With("kill -9").Text)
+	inAnyOrder := *sh // the master fails at once after the kill, since its other workers are done
+	inAnyOrder.Strict = false
+	inAnyOrder.Run(page.With("logbraid errors"))
+
+	sh.Run(page.Between("### With `consumer.Start`", "### With `nats.Connect`").All()...)
+	expect("SWEEP_LOG=logs bin/analyst | tail -1", sumTrades(""))
+
+	sh.Write("master/main.go", masterWithSubscriber(t))
+	sh.Run(page.With("// subscriber/main.go"), page.With("// master/subscriber.go"), page.With("bin/master 2>/dev/null"))
+	got := shell(t, sh.Dir, sh.Env, `LOGBRAID_DIR="$PWD/other logs" bin/master 2>/dev/null`)
+	if want := sumTrades("--dir 'other logs'"); got != want || !strings.HasPrefix(got, "396 ") {
+		t.Errorf("the subscriber printed %q, want %q, for 396 trades", got, want)
+	}
+	expect(`cat "other logs"/trades.log* | grep -c ''`, "396")
+}
+
+// killWorker runs the tutorial's listing without depending on time: w4 never runs out of trials, and instead of sleeping
+// the script waits for each worker's error and freezes w4 inside a task.
+func killWorker(t *testing.T, sh *listing.Shell, script string) {
+	const freezeInTask = `
+	pid_in_task() { logbraid tasks | awk '$1 == "w4" {print $2; exit}' | grep .; }
+	until [ $(grep -c 'order rejected' logs/app.log) = 8 ]; do kill -0 $!; sleep 0.05; done
+	until pid=$(pid_in_task); do kill -0 $!; done
+	while kill -STOP $pid; do
+		until ps -o stat= -p $pid | grep -q T; do kill -0 $pid; sleep 0.01; done
+		pid_in_task && break
+		kill -CONT $pid
+	done`
+	shell(t, sh.Dir, nil, "mv bin/worker bin/program")
+	sh.Write("bin/worker", "#!/bin/sh\n[ $LOGBRAID_WORKER != w4 ] || export SWEEP_TRIALS=1000000 SWEEP_PAUSE=50ms\nexec bin/program\n")
+	sh.Start("set -e\n" + strings.Replace(script, "sleep 2", freezeInTask, 1)).WaitOK()
+	shell(t, sh.Dir, nil, "mv bin/program bin/worker")
+}
