@@ -104,7 +104,7 @@ func (p *project) restartUnderLoad(restart string) {
 // awaitOutput repeats a console listing until it prints what the page shows, since the log and its readers lag behind the workers.
 func (p *project) awaitOutput(l listing.Listing) {
 	p.t.Helper()
-	varying := regexp.MustCompile(`\b(window|gain)[= ]-?\d+|\[\w+\]|\b\d+ (records|runs|lines)\b`)
+	varying := regexp.MustCompile(`\b(window|gain)[= ]-?\d+|\[\w+\]|\b\d+ (records|lines)\b`)
 	want := varying.ReplaceAllString(l.Output(), "...")
 	last := ""
 	harness.Until(p.t, l.Text, func() bool {
