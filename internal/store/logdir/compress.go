@@ -81,17 +81,17 @@ func (c *compression) isUnchanged(name string, before filesystem.Info) bool {
 
 func (c *compression) run() error {
 	tmp := c.temporaryName()
-	err := c.writeTemporary(tmp)
-	if err != nil || c.hasArchive() || !c.isUnchanged(c.name, c.info) {
+	verified, err := c.writeTemporary(tmp)
+	if err != nil || !c.mayInstall(tmp, verified) {
 		_ = c.root.Remove(tmp) // the next plan retries
-		return err
+		return filesystem.IgnoreMissing(err)
 	}
 	if err := c.root.RenameNoReplace(tmp, c.archiveName()); err != nil {
 		_ = c.root.Remove(tmp)
 		if errors.Is(err, fs.ErrExist) {
 			return nil // a tool has begun since the check
 		}
-		return err
+		return filesystem.IgnoreMissing(err)
 	}
 	archive, err := c.root.Lstat(c.archiveName())
 	if err != nil {
@@ -100,21 +100,30 @@ func (c *compression) run() error {
 	return c.removePlain(archive)
 }
 
-// writeTemporary does steps 1 and 2.
-func (c *compression) writeTemporary(tmp string) error {
+// mayInstall reports whether tmp is still the verified file, and no tool has touched the plain one. If a cleaner has removed
+// tmp, SetAccess has created an empty file in its place.
+func (c *compression) mayInstall(tmp string, verified filesystem.Info) bool {
+	return c.isUnchanged(tmp, verified) && !c.hasArchive() && c.isUnchanged(c.name, c.info)
+}
+
+// writeTemporary does steps 1 and 2, and describes the file that it has verified.
+func (c *compression) writeTemporary(tmp string) (verified filesystem.Info, err error) {
 	out, err := createLike(c.root, tmp, c.info)
 	if err != nil {
-		return err
+		return verified, err
 	}
-	err = compressAndVerify(c.yield, out, io.NewSectionReader(c.plain, 0, c.info.Size), c.format)
+	err = compressAndSync(c.yield, out, io.NewSectionReader(c.plain, 0, c.info.Size), c.format)
+	if err == nil {
+		verified, err = readBack(c.yield, out, c.info.Size)
+	}
 	err = errors.Join(err, out.Close())
 	if err != nil {
-		return err
+		return verified, err
 	}
 	if err := c.root.SetAccess(tmp, c.info.Mode, c.info.Owner); err != nil {
-		return err
+		return verified, err
 	}
-	return c.root.SetModTime(tmp, c.info.ModTime)
+	return verified, c.root.SetModTime(tmp, c.info.ModTime)
 }
 
 // removePlain syncs the directory and does step 4, unless a tool has meanwhile replaced or removed one of the two files.
@@ -180,9 +189,8 @@ func (c *compression) hashText(f io.ReaderAt, size int64) []byte {
 	return hash.Sum(nil)
 }
 
-// compressAndVerify compresses in to out, syncs out, and reads it back. Both formats have a checksum, so reading back
-// verifies the content.
-func compressAndVerify(yield func() error, out filesystem.Handle, in *io.SectionReader, c layout.Compression) error {
+// compressAndSync compresses in to out, and syncs out.
+func compressAndSync(yield func() error, out filesystem.Handle, in *io.SectionReader, c layout.Compression) error {
 	var z io.WriteCloser = gzip.NewWriter(out)
 	if c == layout.Zstd {
 		// Log lines mostly repeat nearby lines, so a higher level or a larger window gains almost nothing.
@@ -193,31 +201,34 @@ func compressAndVerify(yield func() error, out filesystem.Handle, in *io.Section
 		encoder.ResetContentSize(out, in.Size()) // spares readers the decompression once unzstd has put the plain file beside it
 		z = encoder
 	}
-	length, err := io.Copy(z, yieldingReader{yield, in})
+	_, err := io.Copy(z, yieldingReader{yield, in})
 	err = errors.Join(err, z.Close())
 	if err != nil {
 		return err
 	}
-	if err := out.Sync(); err != nil {
-		return err
-	}
-	info, err := out.Stat()
+	return out.Sync()
+}
+
+// readBack checks that an archive unpacks to length bytes, and describes the file that it has read. Both formats have a
+// checksum, so that verifies the content.
+func readBack(yield func() error, archive filesystem.Handle, length int64) (filesystem.Info, error) {
+	info, err := archive.Stat()
 	if err != nil {
-		return err
+		return info, err
 	}
-	r, err := layout.Decompress(io.NewSectionReader(out, 0, info.Size))
+	r, err := layout.Decompress(io.NewSectionReader(archive, 0, info.Size))
 	if err != nil {
-		return fmt.Errorf("read back: %w", err)
+		return info, fmt.Errorf("read back: %w", err)
 	}
 	defer r.Close()
-	readBack, err := io.Copy(io.Discard, yieldingReader{yield, r})
-	if err == nil && readBack != length {
-		err = fmt.Errorf("%d bytes, should be %d", readBack, length)
+	unpacked, err := io.Copy(io.Discard, yieldingReader{yield, r})
+	if err == nil && unpacked != length {
+		err = fmt.Errorf("%d bytes, should be %d", unpacked, length)
 	}
 	if err != nil {
-		return fmt.Errorf("read back: %w", err)
+		return info, fmt.Errorf("read back: %w", err)
 	}
-	return nil
+	return info, nil
 }
 
 // yieldingReader is a reader that calls yield before each read, and fails if that does.

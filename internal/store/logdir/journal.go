@@ -18,7 +18,7 @@ const (
 	stateDir        = layout.StateDir
 	lockName        = stateDir + "/" + layout.LockFile
 	journalName     = stateDir + "/" + layout.JournalFile
-	journalTempName = journalName + ".tmp"
+	journalTempName = journalName + ".new" // a job that deletes *.tmp would make its rename fail
 	journalCopyName = stateDir + "/" + layout.JournalCopyFile
 )
 
