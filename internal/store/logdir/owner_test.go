@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -147,7 +148,24 @@ func TestRetentionDeletesOnlyTheHandlersFiles(t *testing.T) {
 			if !slices.Equal(warned, c.warned) {
 				t.Errorf("got warnings about %q, want %q", warned, c.warned)
 			}
+			s.expectAdviceMatchesCatalog()
 		})
+	}
+}
+
+// expectAdviceMatchesCatalog checks that a spared log has left the catalog if the warning says to delete it, and only then.
+func (s *fixture) expectAdviceMatchesCatalog() {
+	s.t.Helper()
+	s.open()
+	for _, e := range s.events {
+		if e.Kind != Spared {
+			continue
+		}
+		name := testutil.Value(filepath.Rel(s.dirPath, e.Path))
+		inCatalog := len(s.history.Base.CatalogEntries(name)) > 0
+		if inCatalog == strings.Contains(e.Detail, "delete it") {
+			s.t.Errorf("%s: got the advice %q, and in the catalog: %v", name, e.Detail, inCatalog)
+		}
 	}
 }
 

@@ -155,7 +155,12 @@ func (d *Dir) sweepRetention() error {
 	}
 	e := &journal.Entry{}
 	members, spared := d.templatesByLog(l)
-	d.reportSpared(spared, l)
+	d.reportSpared(spared, members, l)
+	for _, name := range spared {
+		if _, owned := members[name]; !owned {
+			d.disown(e, name)
+		}
+	}
 	for _, name := range slices.Sorted(maps.Keys(members)) {
 		closed, err := d.rotateIfIdle(e, name, members[name], l)
 		if err != nil {
