@@ -178,5 +178,13 @@ func (h *health) fillStats(s *Stats) {
 	}
 	if h.stallErr != nil {
 		s.Stalled = h.stallErr.Error()
+		if h.awaitsRecordLocked() {
+			s.Stalled += "; this may be out of date: no record has arrived since, so log one to check"
+		}
 	}
+}
+
+// awaitsRecordLocked reports whether only a new record can show that a stall is over: no retry or trial write will.
+func (h *health) awaitsRecordLocked() bool {
+	return h.hasUnwritten && h.neededRoom == 0 && time.Since(h.lastFailure) >= h.stableAfter
 }
