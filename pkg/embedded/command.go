@@ -209,7 +209,7 @@ func (c *Cmd) awaitOutput(output *relay.Relay, linger time.Duration) relay.Resul
 	if output == nil {
 		return relay.Result{}
 	}
-	result, err := output.Wait(linger)
+	result, err := output.Wait(linger, c.master.linger)
 	if err != nil {
 		c.master.rawConfig.warningLogger().Warn("log the output of a worker", "worker", c.name, "error", err)
 	}

@@ -3,7 +3,9 @@
 package embedded
 
 import (
+	"bufio"
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -11,7 +13,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -77,5 +81,39 @@ func TestTee(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// The worker's last lines fit into two pipes, so it exits while the relay still waits for the reader of Tee.
+func TestStoppedWorkersLastLinesPassASlowTee(t *testing.T) {
+	t.Parallel()
+	const rows = 1000
+	script := fmt.Sprintf(`trap 'seq -f "row %%090g" %d; exit' TERM; echo up; while sleep 0.02; do :; done`, rows)
+	for _, noRelay := range []bool{false, true} {
+		t.Run(fmt.Sprint("NoRelay=", noRelay), func(t *testing.T) {
+			t.Parallel()
+			cfg := testConfig(t.TempDir())
+			cfg.NoRelay = noRelay
+			m := start(t, cfg)
+			m.linger = time.Hour
+			terminal, shown, err := os.Pipe()
+			testutil.Must(t, err)
+			defer filesystem.CloseAll(terminal, shown)
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			c := m.Command(ctx, "w1", "sh", "-c", script)
+			c.Tee = true
+			c.Stdout = shown
+			testutil.Must(t, c.Start())
+			testutil.Value(bufio.NewReader(terminal).ReadString('\n'))
+
+			cancel()
+			time.AfterFunc(5*lingerAfterStop, func() { _, _ = io.Copy(io.Discard, terminal) })
+			_ = c.Wait() // it reports the stop
+			testutil.Must(t, m.Close(testutil.Context(t)))
+			if got := count(readLog(t, cfg.Dir), func(e entry) bool { return strings.HasPrefix(e.Msg, "row ") }); got != rows {
+				t.Errorf("got %d rows in the log, want %d", got, rows)
+			}
+		})
 	}
 }

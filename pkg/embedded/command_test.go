@@ -244,6 +244,9 @@ func TestStoppedWorkerRecordHasCancelCause(t *testing.T) {
 		"ignores": {"trap '' TERM; " + loop, "fatal worker killed SIGKILL"},
 		// cat outlives the shell, and holds standard error.
 		"dies": {"exec 3<&0; cat <&3 & echo up; wait", "warn worker ended by signal SIGTERM"},
+		// So does a loop that prints until cat has ended. Its empty lines are no records, which Close would find undelivered.
+		"is noisy": {"exec 3<&0; (while sleep 0.02; do echo; done >&2 & echo up; cat <&3; kill $!) & wait",
+			"warn worker ended by signal SIGTERM"},
 	}
 	for name, w := range workers {
 		ctx, cancel := context.WithCancelCause(t.Context())

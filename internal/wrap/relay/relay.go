@@ -171,9 +171,18 @@ func (r *Relay) Detach(ctx context.Context) (Result, error) {
 }
 
 // Wait waits for the output to end, and then calls Close. If descendants hold the output open for longer than linger, it
-// returns and leaves them running.
-func (r *Relay) Wait(linger time.Duration) (Result, error) {
-	if r.Await(context.Background(), linger) == output.Ended {
+// returns and leaves them running. While output is still being read, it waits longer, up to limit in all, for what was printed
+// until then: the command's own last lines may be in the pipe.
+func (r *Relay) Wait(linger, limit time.Duration) (Result, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	defer cancel()
+	state := r.Await(context.Background(), linger)
+	if state == output.Active && ctx.Err() == nil {
+		if _, err := r.backend.flush(ctx, r.commandFailed()); err == nil {
+			state = r.Await(context.Background(), shortWait)
+		}
+	}
+	if state == output.Ended {
 		return r.Close(context.Background())
 	}
 	r.backend.detach()
