@@ -13,9 +13,27 @@ import (
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
+	"github.com/logbraid/logbraid/internal/worker/output"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 )
+
+// consoleVariable identifies the standard error of a master whose console shows its workers' records.
+const consoleVariable = "_LOGBRAID_CONSOLE"
+
+// consoleID returns the value of consoleVariable for this master's workers; "" if it has no console.
+func (m *Master) consoleID() string {
+	if !m.mode().hasConsole() || len(m.cfg.localConsoles()) == 0 {
+		return ""
+	}
+	return output.FileID(os.Stderr)
+}
+
+// stderrIsOuterConsole reports whether this process shares its standard error with such a master.
+func stderrIsOuterConsole() bool {
+	id := os.Getenv(consoleVariable)
+	return id != "" && id == output.FileID(os.Stderr)
+}
 
 // A localConsole replaces a console handler while the collector is in another process. Master.consoleMu guards its use.
 type localConsole struct {

@@ -56,12 +56,12 @@ func (n *nestedMode) jobID() string {
 	return n.lastStats(false).Run
 }
 
-// hasConsole is false if the outer master is a standby, or has not given this process its standard error.
+// hasConsole is false if the outer master is a standby, or neither logs nor shares this process's standard error.
 func (n *nestedMode) hasConsole() bool {
 	holder, _ := filesystem.ReadLockHolder(layout.StatePath(n.master.stateDir.logDir, layout.LockFile))
 	settings, _ := n.master.stateDir.loadSettings(holder)
 	outerLeads := n.master.jobID == "" || settings.Job == "" || settings.Job == n.master.jobID
-	return outerLeads && stderrIsLogged()
+	return outerLeads && (stderrIsLogged() || stderrIsOuterConsole())
 }
 
 func (n *nestedMode) startOwnPublisher(publisher.Config) error {
