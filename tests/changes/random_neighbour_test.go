@@ -15,17 +15,19 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// A neighbour is a second user of the first log directory, who compresses, unpacks and copies its files, and keeps other
-// logs there. Names are relative to the directory, since it may move.
+// A neighbour is a second user of the first log directory, who compresses, unpacks and copies its files, removes
+// temporary ones, and keeps other logs there. Names are relative to the directory, since it may move.
 type neighbour struct {
 	w       *world
 	random  *rand.Rand        // its own, since the number of draws depends on the files that it finds
 	owned   map[string]string // the content of each of its files
 	running []*compressor
+
+	stopCleaner func()
 }
 
 func newNeighbour(w *world, seed uint64) *neighbour {
-	return &neighbour{w: w, random: rand.New(rand.NewPCG(seed, 30)), owned: map[string]string{}}
+	return &neighbour{w: w, random: rand.New(rand.NewPCG(seed, 30)), owned: map[string]string{}, stopCleaner: func() {}}
 }
 
 // expiringHandlers have patterns that match the neighbour's files.
@@ -79,6 +81,7 @@ func (n *neighbour) backdate(name string) {
 // actBetweenStarts is called while no collector runs.
 func (n *neighbour) actBetweenStarts() {
 	n.w.t.Helper()
+	n.stopCleaner()
 	n.checkOwnFiles()
 	n.finishTools()
 	starts := len(n.w.history.first)
@@ -88,6 +91,9 @@ func (n *neighbour) actBetweenStarts() {
 		}
 	}
 	n.runTools()
+	if n.random.IntN(2) == 0 {
+		n.startCleaner()
+	}
 }
 
 // saveEvidence copies the directory of an app.
