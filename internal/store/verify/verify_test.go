@@ -359,10 +359,10 @@ func TestFilteredFilesAreRecognized(t *testing.T) {
 		some += line(w1, seq, nil)
 	}
 	for want, log := range map[string]string{
-		"only some of the records":                   some,
-		"NOT whole: 100 lost":                        lines(w1, 1, 3000) + lines(w1, 3101, 3200),
-		"NOT whole: 4 lost":                          lines(w1, 1, 30) + lines(w1, 33, 35) + lines(w1, 38, 40),
-		"nothing to verify":                          "",
+		"only some of the records":            some,
+		"NOT whole: 100 lost":                 lines(w1, 1, 3000) + lines(w1, 3101, 3200),
+		"NOT whole: 4 lost":                   lines(w1, 1, 30) + lines(w1, 33, 35) + lines(w1, 38, 40),
+		"nothing to verify":                   "",
 		"5 records, 5 lines: whole, in order": lines(w1, 1, 5),
 	} {
 		r := verify(t, Options{}, log)
