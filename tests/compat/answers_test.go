@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"slices"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -53,9 +54,14 @@ func TestAnswersEqualNewestRelease(t *testing.T) {
 	}
 }
 
+// runsInSummary is the count of runs that the summary of verify has in 0.12.0. It is text for people.
+var runsInSummary = regexp.MustCompile(`(?m)^(\d+ records?, )\d+ runs?, `)
+
 // compareAnswers fails for a difference, unless corrected.txt lists it as "stdout of COMMAND".
 func compareAnswers(t *testing.T, what string, got, want result) {
 	t.Helper()
+	got.stdout = runsInSummary.ReplaceAllString(got.stdout, "$1")
+	want.stdout = runsInSummary.ReplaceAllString(want.stdout, "$1")
 	switch {
 	case got.code != want.code:
 		t.Errorf("%s\n got exit code %d: %s\nwant exit code %d: %s", what, got.code, got.stderr, want.code, want.stderr)
