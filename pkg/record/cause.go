@@ -12,10 +12,11 @@ import (
 // or else the field error of a group, as after slog's WithGroup. Such a field is used if it is a string other than
 // "<nil>", or an object with a message, as an error's LogValue method makes.
 //
-// The text of an object is its member err, error, message or msg, followed by that of its member cause.
+// The text of an object joins its members message, msg, err, error and cause. If Error is the JSON of an object
+// with other strings too, it follows the text.
 func (r Record) Cause() string {
 	if r.Error != "" {
-		return cmp.Or(r.textOfErrorObject(), r.Error)
+		return r.textOfError()
 	}
 	if !bytes.Contains(r.Line, []byte(`"err`)) && !bytes.Contains(r.Line, []byte(`"fields.error`)) {
 		return ""
@@ -31,19 +32,33 @@ func (r Record) Cause() string {
 // errorKeys are the keys under which an error is stored. A group named error becomes fields.error.
 var errorKeys = [...]string{"error", "err", "fields.error"}
 
-// textOfErrorObject returns the text of the object that Error was made from, or "". Error is then the object's JSON,
-// or only its message, which may lack the causes.
-func (r Record) textOfErrorObject() string {
+// textOfError returns Error, with the text of the object that it was made from, if any. Error is then the object's
+// JSON, whose other members may tell failures apart, or only its message, which may lack the causes.
+func (r Record) textOfError() string {
 	for _, key := range errorKeys {
 		object := jsonline.Search(r.Line, key)
 		if !isObject(object) {
 			continue
 		}
-		if r.Error == string(object) || r.Error == stringAt(object, "message") {
-			return errorText(r.Line, key)
+		switch text := errorText(r.Line, key); {
+		case text == "":
+		case r.Error == string(object) && hasOtherText(object, text):
+			return text + " " + r.Error
+		case r.Error == string(object), r.Error == stringAt(object, "message"):
+			return text
 		}
 	}
-	return ""
+	return r.Error
+}
+
+// hasOtherText reports whether an object has a string member that text lacks.
+func hasOtherText(object []byte, text string) bool {
+	for _, value := range jsonline.Fields(object) {
+		if value[0] == '"' && !strings.Contains(text, string(jsonline.Unescape(value[1:len(value)-1]))) {
+			return true
+		}
+	}
+	return false
 }
 
 // errorInGroups returns the text of the first field error in the objects that an object contains, at any depth.
@@ -61,15 +76,29 @@ func errorInGroups(object []byte) string {
 
 // errorText returns the text of the error that an object has under key, or "".
 func errorText(object []byte, key string) string {
-	// samber/oops has the whole chain in err, and m-mizutani/goerr nests it in cause.
-	for _, member := range []string{"", ".err", ".error", ".message", ".msg"} {
-		text := stringAt(object, key+member)
-		if text == "" || text == "<nil>" {
-			continue
-		}
-		if cause := errorText(object, key+".cause"); !strings.Contains(text, cause) {
-			text += ": " + cause
-		}
+	text := errorString(object, key)
+	for _, member := range []string{".message", ".msg", ".err", ".error"} {
+		text = joinCauses(text, errorString(object, key+member))
+	}
+	if text == "" {
+		return ""
+	}
+	return joinCauses(text, errorText(object, key+".cause"))
+}
+
+// joinCauses returns "outer: inner", or only one of them if it contains the other. samber/oops repeats its message in err.
+func joinCauses(outer, inner string) string {
+	switch {
+	case strings.Contains(outer, inner):
+		return outer
+	case strings.Contains(inner, outer):
+		return inner
+	}
+	return outer + ": " + inner
+}
+
+func errorString(object []byte, key string) string {
+	if text := stringAt(object, key); text != "<nil>" {
 		return text
 	}
 	return ""

@@ -101,6 +101,9 @@ func TestCauseOfObjectsAndGroups(t *testing.T) {
 		{`"error":{"code":28,"msg":"full"}`, "full"},
 		{`"fields.error":{"message":"save","err":"save: full"},"error":"save"`, "save: full"},
 		{`"err":{"type":"IOError","message":"full","code":28},"error":"IOError: full"`, "IOError: full"},
+		{`"fields.error":{"error":"Bad Gateway","message":"full"},"error":"full"`, "full: Bad Gateway"},
+		{`"err":{"message":"save","error":"full"}`, "save: full"},
+		{`"error":{"code":"full","msg":"failed"}`, `failed {"code":"full","msg":"failed"}`},
 		{`"error":{"code":28}`, `{"code":28}`},
 		{`"error":"{\"msg\":\"full\"}"`, `{"msg":"full"}`},
 
