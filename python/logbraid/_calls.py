@@ -19,7 +19,7 @@ from typing import Any, Callable
 from . import _console, _filter_failures, _filters, _frames, _listener, _listener_handlers, _masks, _pipe, _relay
 from . import _mark, _signals, _unlogged
 from ._encode import SENT, encode
-from ._handler import Handler, chain, handler, wraps_ours
+from ._handler import Handler, chain, handler, note_error_record, wraps_ours
 
 _last_error = 0  # the id of the exception that was logged last
 _logged_uncaught = 0  # the id of sys.last_value, if that was logged after Python had set it
@@ -296,6 +296,8 @@ def _emit(log_handler: Handler, record: logging.LogRecord) -> None:
 
 
 def _send(_: Handler, record: logging.LogRecord) -> None:
+    if record.levelno >= logging.ERROR:
+        note_error_record()
     if _pipe.wants_relay():
         _pipe.send(encode(record), 0, record.process)
 

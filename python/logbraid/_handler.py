@@ -13,9 +13,15 @@ from ._encode import SENT, encode
 
 class _Thread(threading.local):
     sent_silently = 0  # counts the records that were sent, and kept off a stderr that returns to the log
+    errors_after = 0  # the id of sys.last_value when this thread last logged at ERROR or above
 
 
 thread = _Thread()
+
+
+def note_error_record() -> None:
+    """Remember that an error was logged. Once Python has set sys.last_value, that is a hook's report of it."""
+    thread.errors_after = id(getattr(sys, "last_value", None))
 
 
 class Handler(logging.Handler):
@@ -45,6 +51,8 @@ class Handler(logging.Handler):
             has_dir = job and job.dir  # saves each record the calls of has_dir and wants_relay
             muted = _relay.REMOTE and _console.returns_to_log(sys.stderr)
             sent = (has_dir or _pipe.wants_relay()) and _pipe.send(encode(record), 0, record.process)
+            if record.levelno >= logging.ERROR:
+                note_error_record()
             if record.exc_info and sent:
                 _interrupts.note_record(record)
             if muted:

@@ -46,9 +46,14 @@ def _wrap_hooks() -> None:
 
 
 def _log_at_exit() -> None:
-    """Log the exception that ends the program, if a later hook such as Rich's has taken the place of ours."""
+    """Log the exception that ends the program, if a later hook such as Rich's has taken the place of ours.
+
+    A hook that logs an error has reported the exception in its own way, and one may mean to be silent about Ctrl-C.
+    """
     error = getattr(sys, "last_value", None)
-    if error is None or not _pipe.ends_by_exception() or _console.returns_to_log(sys.stderr):
+    if not isinstance(error, Exception) or _handler.thread.errors_after == id(error):
+        return
+    if not _pipe.ends_by_exception() or _console.returns_to_log(sys.stderr):
         return
     _calls.forget_last_error()
     _log_once(error, "uncaught exception")

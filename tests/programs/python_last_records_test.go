@@ -97,6 +97,25 @@ fail("main")
 	})
 }
 
+func TestLaterHookThatReportsInItsOwnWayGetsNoSecondRecord(t *testing.T) {
+	j := newScript(t)
+	j.write("main.py", crashPrelude+`
+import logging
+def as_text(kind, error, trace): logging.critical("text: %s", error)
+def to_handler(*error): logbraid.Handler().handle(logging.makeLogRecord({"msg": "handler", "levelno": 50, "exc_info": error}))
+def says_bye(*error): logging.info("bye")
+for hook, error in (as_text, ValueError("lost")), (to_handler, ValueError()), (says_bye, KeyboardInterrupt()), (says_bye, KeyError()):
+    if not os.fork():
+        sys.excepthook = hook
+        if isinstance(error, KeyError): logging.error("earlier")
+        raise error
+    os.wait()
+`)
+	j.program(j.python("sys"), "main.py").WaitOK()
+	own := slices.DeleteFunc(j.log(), func(r record) bool { return r.has("child process") })
+	j.equal("messages", own.messages(), "text: lost|handler|bye|earlier|bye|uncaught exception")
+}
+
 // A prompt, pytest and tkinter set sys.last_value too, and go on.
 func TestSurvivedExceptionIsNotLoggedAtExit(t *testing.T) {
 	j := newScript(t)
