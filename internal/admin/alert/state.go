@@ -3,6 +3,7 @@ package alert
 import (
 	"maps"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
@@ -50,6 +51,11 @@ func (a *Alerter) load(start layout.Cursor) {
 	}
 	a.legacyGroups = s.LegacyGroups
 	maps.Copy(a.commands, s.Commands)
+	for _, g := range s.Groups {
+		if _, saved := s.Commands[g.Key()]; !saved {
+			a.commands[g.Key()] = slices.Clone(s.Commands[g.ID]) // where 0.12.0 has those of a stack's warnings
+		}
+	}
 	// A group that a panic leaves out counts as new.
 	if s.RulesVersion != groups.RulesVersion {
 		_ = guard.Run(func() { a.regroup(s.Groups, s.RulesVersion) })
