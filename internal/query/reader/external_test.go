@@ -143,10 +143,9 @@ func TestTarArchiveGetsANote(t *testing.T) {
 		content   string
 		isArchive bool
 	}{
-		"POSIX":          {pack(tar.FormatUSTAR, externalLines(1, 2)), true},
-		"GNU, gzip":      {testutil.Gzip(pack(tar.FormatGNU, externalLines(1, 2))), true},
-		"a logbraid log": {pack(tar.FormatGNU, numberedLines(1, 1, 2)), true},
-		"text":           {strings.Repeat("x", 256) + "mustard\n", false},
+		"POSIX":     {pack(tar.FormatUSTAR, externalLines(1, 2)), true},
+		"GNU, gzip": {testutil.Gzip(pack(tar.FormatGNU, externalLines(1, 2))), true},
+		"text":      {strings.Repeat("x", 256) + "mustard\n", false},
 	} {
 		path := filepath.Join(t.TempDir(), "bundle")
 		testutil.WriteFile(t, path, c.content)
@@ -161,6 +160,16 @@ func TestTarArchiveGetsANote(t *testing.T) {
 				t.Errorf("%s: got %q, want the note %q only for an archive, and none on NULs", name, got, want)
 			}
 		}
+	}
+
+	// Read as text, a log directory would have each record twice, and its state files as more.
+	path := testutil.WriteFile(t, filepath.Join(t.TempDir(), "logs.tgz"), testutil.Gzip(pack(tar.FormatGNU, numberedLines(1, 1, 2))))
+	log, err := Open(path)
+	if err == nil {
+		err = log.Read(t.Context(), Request{}, func(Result) error { return nil })
+	}
+	if !strings.Contains(fmt.Sprint(err), "it is a tar archive; unpack it first") {
+		t.Errorf("got the error %v for an archive of a logbraid log, want a refusal with the advice", err)
 	}
 }
 

@@ -167,6 +167,9 @@ func (s Source) open() (all []logfile.File, done func(), err error) {
 	if !strings.Contains(filepath.Base(s.Path), "json") {
 		if line, _ := all[len(all)-1].FirstLine(); len(line) > 0 && line[0] != '{' {
 			done()
+			if format := logfile.ArchiveFormat(line); format != "" {
+				return all, nil, fmt.Errorf("%w in %s: %s", source.ErrNoLog, s.Path, logfile.UnpackAdvice(format))
+			}
 			return all, nil, fmt.Errorf("%w: %s is text", source.ErrNoLog, s.Path)
 		}
 	}

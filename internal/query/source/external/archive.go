@@ -1,9 +1,6 @@
 package external
 
-import "bytes"
-
-// archiveHeadSize is how many of its first bytes identify an archive.
-const archiveHeadSize = 512
+import "github.com/logbraid/logbraid/internal/query/logfile"
 
 // An archiveCheck recognizes a zip or tar archive, which readers do not unpack, by the first bytes of a file or pipe.
 type archiveCheck struct {
@@ -14,18 +11,10 @@ type archiveCheck struct {
 
 // checkArchive examines the first bytes of an input.
 func checkArchive(head []byte) archiveCheck {
-	const (
-		zipMethodOffset = 8 // in the local file header; method 0 is "stored"
-		tarMagicOffset  = 257
-	)
-	magic := head[min(len(head), tarMagicOffset):]
-	switch {
-	case len(head) > zipMethodOffset && bytes.HasPrefix(head, []byte("PK\x03\x04")):
-		return archiveCheck{begun: true, format: "zip", compressed: head[zipMethodOffset] != 0}
-	case bytes.HasPrefix(magic, []byte("ustar\x00")), bytes.HasPrefix(magic, []byte("ustar  \x00")): // POSIX, and GNU
-		return archiveCheck{begun: true, format: "tar"}
-	}
-	return archiveCheck{begun: len(head) > 0}
+	const zipMethodOffset = 8 // in the local file header; method 0 is "stored"
+	a := archiveCheck{begun: len(head) > 0, format: logfile.ArchiveFormat(head)}
+	a.compressed = a.format == "zip" && len(head) > zipMethodOffset && head[zipMethodOffset] != 0
+	return a
 }
 
 func (a archiveCheck) found() bool { return a.format != "" }
@@ -42,7 +31,7 @@ func (a *archiveCheck) filter(chunk []byte) []byte {
 }
 
 func (a archiveCheck) note(name string) string {
-	advice := "it is a " + a.format + " archive; unpack it first"
+	advice := logfile.UnpackAdvice(a.format)
 	if a.compressed {
 		return name + " is not read: " + advice
 	}

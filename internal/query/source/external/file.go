@@ -1,7 +1,6 @@
 package external
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"context"
@@ -29,7 +28,7 @@ func IsLog(path string) (external, hasText bool) {
 		if err != nil {
 			return false, true
 		}
-		ours, empty := startsWithNativeRecord(text)
+		ours, empty := startsWithNativeRecord(layout.NewLineReader(text))
 		done()
 		if !empty {
 			return !ours, true
@@ -39,13 +38,8 @@ func IsLog(path string) (external, hasText bool) {
 }
 
 // startsWithNativeRecord reports whether a logbraid record starts in the first readSize bytes. It checks more than the first
-// line, which may be torn. The records in an archive do not count.
-func startsWithNativeRecord(text io.Reader) (ours, empty bool) {
-	buffered := bufio.NewReader(text)
-	if head, _ := buffered.Peek(archiveHeadSize); checkArchive(head).found() {
-		return false, false
-	}
-	in := layout.NewLineReader(buffered)
+// line, which may be torn.
+func startsWithNativeRecord(in *layout.LineReader) (ours, empty bool) {
 	for in.Offset < readSize {
 		line, err := in.Next()
 		if err != nil {
