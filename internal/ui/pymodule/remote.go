@@ -36,11 +36,9 @@ func serveRemote(ctx context.Context, app string, requests <-chan byte, out *rep
 	// The script reads replies only when it exits, which a service may never do, so warnings also go through the relay. The
 	// script shows each text once, whichever way it arrives.
 	var running atomic.Pointer[relay.PythonRelay]
-	var repeats repeatFilter
+	var outages outageCounter
 	warn := func(text string) {
-		if !repeats.admit(text) {
-			return
-		}
+		text = outages.label(text)
 		out.writeMessage(text)
 		if module := running.Load(); module != nil {
 			_ = module.QueueWarning(truncateMessage(text)) // the text is also in the replies
