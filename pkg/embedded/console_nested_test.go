@@ -5,6 +5,7 @@ package embedded
 import (
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"strings"
 	"testing"
@@ -38,6 +39,20 @@ func runForker(ctx context.Context, m *Master) error {
 		captured, err := child.CombinedOutput()
 		fmt.Printf("%s", captured)
 		return err
+	case "background":
+		child.Env = append(child.Env, m.WorkerEnv("web")...)
+		child.Stdin = os.Stdin
+		started := testutil.Value(child.StdoutPipe())
+		if err := child.Start(); err != nil {
+			return err
+		}
+		_, err := fmt.Fscanln(started, new(string))
+		return err
+	case "late":
+		fmt.Println("started")
+		_, _ = io.Copy(io.Discard, os.Stdin)
+		publisher.Warn("slow request")
+		return nil
 	default:
 		publisher.Warn("slow request")
 		return nil
@@ -74,5 +89,25 @@ func TestNestedMastersWarningIsPrintedOnce(t *testing.T) {
 				t.Errorf("got the warning %d times in the captured output, want %d:\n%s", got, c.captured, &stdout)
 			}
 		})
+	}
+}
+
+func TestNestedMasterPrintsItsWarningOnceItsMasterHasGone(t *testing.T) {
+	t.Parallel()
+	stdin, release, err := os.Pipe()
+	testutil.Must(t, err)
+	defer stdin.Close()
+	output, stderr, err := os.Pipe()
+	testutil.Must(t, err)
+	defer output.Close()
+	cmd := testutil.Self(hermetic.Env(t), "EMBEDDED_TEST_ROLE=forker", "WAYS=background late", "LOGBRAID_CLOSE_TIMEOUT=100ms")
+	cmd.Dir = t.TempDir()
+	cmd.Stdin = stdin
+	cmd.Stderr = stderr
+	_ = cmd.Run() // its short Close may time out
+	stderr.Close()
+	release.Close()
+	if got := string(testutil.Value(io.ReadAll(output))); strings.Count(got, "slow request") != 1 {
+		t.Errorf("want the warning once, got:\n%s", got)
 	}
 }

@@ -56,12 +56,14 @@ func (n *nestedMode) jobID() string {
 	return n.lastStats(false).Run
 }
 
-// hasConsole is false if the outer master is a standby, or neither logs nor shares this process's standard error.
+// hasConsole is false if the outer master is a standby. Otherwise it must log this process's standard error, or share that and
+// still be running.
 func (n *nestedMode) hasConsole() bool {
-	holder, _ := filesystem.ReadLockHolder(layout.StatePath(n.master.stateDir.logDir, layout.LockFile))
+	holder, running := filesystem.ReadLockHolder(layout.StatePath(n.master.stateDir.logDir, layout.LockFile))
 	settings, _ := n.master.stateDir.loadSettings(holder)
 	outerLeads := n.master.jobID == "" || settings.Job == "" || settings.Job == n.master.jobID
-	return outerLeads && (stderrIsLogged() || stderrIsOuterConsole())
+	sharesConsole := running && stderrIsOuterConsole()
+	return outerLeads && (stderrIsLogged() || sharesConsole)
 }
 
 func (n *nestedMode) startOwnPublisher(publisher.Config) error {
