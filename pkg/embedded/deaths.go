@@ -130,44 +130,6 @@ func (m *Master) handleExit(n exitState) {
 	r.scanNow()
 }
 
-// logDeaths logs each death for which no more information is expected. The last call does not wait for exits.
-func (r *reaper) logDeaths(ctx context.Context, last bool) {
-	var failed error // the other deaths then wait for the next scan
-	r.workers = slices.DeleteFunc(r.workers, func(w *workerRun) bool {
-		since := r.scannedAt.Sub(w.lastSeen)
-		gone := w.drainState != nil || since > 0 // its buffer file
-		if !gone && w.exit != nil {
-			_, err := os.Stat(w.bufferPath)
-			gone = err != nil
-		}
-		_, awaited := r.awaitedExits[w.pid]
-		switch {
-		case !gone || failed != nil:
-			return false
-		case w.exit == nil && awaited:
-			return false // at Close, its exit states stay for the next master
-		case w.exit == nil && !w.hasUnloggedDeath():
-			return since > closedRunTTL
-		case w.exit == nil && !last && since <= exitReportTimeout:
-			return false
-		}
-		failed = r.logEnding(ctx, w)
-		if failed != nil {
-			return false
-		}
-		// Remove the exit first: by itself it would become a second record, whereas the drain state is deduplicated.
-		r.store.remove(w.exit)
-		r.store.remove(w.drainState)
-		// If Exited is still called, another record reports the exit status.
-		w.deathLogged = true
-		w.tasksLogged = true
-		return w.exit != nil
-	})
-	if failed != nil && last {
-		r.master.cfg.Diagnostics.Warn("the death of a worker is not logged yet; the next start logs it", "error", failed)
-	}
-}
-
 // awaitsDrain reports whether the worker has just exited, and a drain has yet to take its buffer.
 func (r *reaper) awaitsDrain(w *workerRun) bool {
 	if w.exit == nil || time.Since(w.exit.Time).Abs() > r.lockTimeout {

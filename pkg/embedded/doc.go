@@ -102,6 +102,7 @@ package embedded
 //	command_fields.go           redacting the fields of its printed lines
 //	reaper.go                   delivering the buffer of a dead worker
 //	deaths.go, exit_states.go   logging how it ended; the files that make this exactly-once
+//	pending_deaths.go           deciding when that is logged
 //	death_forwarder.go          sending its buffer and its ending to another server
 //
 // The master's own records:
