@@ -87,11 +87,11 @@ package embedded
 //	mode_local.go               what leader, standby and nested masters have in common
 //	mode_follower.go            what standby and nested masters have in common
 //
-// The NATS server:
+// The leader's use of its NATS server, which is in internal/broker/server:
 //
-//	server.go, store.go         running it; restarting it when JetStream's store fails
-//	auth.go                     tokens, and what each client may do
-//	join.go, hub.go             workers on other machines; copying records to a hub
+//	store.go                    restarting the server when JetStream's store fails
+//	join.go                     the listen address, and the join token for workers on other machines
+//	hub.go                      the hub's address, and reporting when it is unreachable
 //	state.go                    the master's files in Dir/.logbraid
 //
 // Workers, from start to end:

@@ -128,7 +128,7 @@ func TestDirectoryDeletedUnderMaster(t *testing.T) {
 	testutil.Must(t, old.Flush(testutil.Context(t)))
 	testutil.Must(t, os.Rename(dir, dir+".gone"))
 	eventually(t, dir+".gone", func([]entry) bool { return !m.stateDir.isMissing() })
-	testutil.Must(t, m.leader().server.restart()) // every client must authenticate again
+	testutil.Must(t, m.leader().server.Restart()) // every client must authenticate again
 	for _, pub := range []*publisher.Publisher{old, workerPublisher(t, m, "new")} {
 		pub.Logger("work").Info("after")
 		testutil.Must(t, pub.Close(testutil.Context(t)))

@@ -16,7 +16,7 @@ func TestHubErrorIsReportedWithoutPassword(t *testing.T) {
 	cfg := testConfig(t.TempDir())
 	cfg.Hub = fmt.Sprintf("nats-leaf://m:secret@127.0.0.1:%d", freeport.Get(t))
 	m, ctx := start(t, cfg), testutil.Context(t)
-	for reason := ""; !strings.Contains(reason, "refused"); reason = m.leader().server.hubProblem() {
+	for reason := ""; !strings.Contains(reason, "refused"); reason = m.leader().server.HubProblem() {
 		if strings.Contains(reason, "secret") || ctx.Err() != nil {
 			t.Fatalf(`got reason %q (context error: %v), want "refused" without the password`, reason, ctx.Err())
 		}

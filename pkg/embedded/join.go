@@ -3,7 +3,6 @@ package embedded
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"fmt"
 	"net"
 	"slices"
@@ -11,11 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/nats-io/nats-server/v2/server"
-
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/broker/join"
-	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/broker/server"
 )
 
 // listenAddress reads Listen and Port. Without a host the server is for this machine only, and no other machine can join.
@@ -40,7 +37,7 @@ func (c Config) listenAddress() (host string, port int, err error) {
 		}
 	}
 	if host == "localhost" {
-		host = loopback
+		host = server.Loopback
 	}
 	return host, port, nil
 }
@@ -66,7 +63,7 @@ func (m *Master) JoinHint() string { return m.mode().joinHint() }
 
 // issueJoinToken issues the join token for a server that listens at this address.
 func (l *leader) issueJoinToken(at *net.TCPAddr) error {
-	host := l.server.host
+	host := l.listenHost
 	if host == "" {
 		return l.master.stateDir.keyStore().RemoveToken()
 	}
@@ -103,54 +100,13 @@ func (l *leader) watchAddresses(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		at := l.auth.listenAddr.Load()
+		at := l.server.Addr()
 		token, err := l.master.stateDir.keyStore().Token()
-		if err != nil || slices.Equal(token.Addresses, join.AdvertisedAddresses(l.server.host, at.Port)) {
+		if err != nil || slices.Equal(token.Addresses, join.AdvertisedAddresses(l.listenHost, at.Port)) {
 			continue
 		}
 		if err := l.issueJoinToken(at); err != nil {
 			l.master.cfg.Diagnostics.Debug("cannot update the addresses in the join token", "error", err)
 		}
 	}
-}
-
-// enableJoinTLS adds TLS to the server's one port. Workers of this machine continue without it, which costs them nothing;
-// auth refuses such a connection from elsewhere.
-func (s *natsServer) enableJoinTLS(o *server.Options) error {
-	cert, err := s.auth.keys.EnsureCertificate()
-	o.TLSConfig = &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{cert}}
-	o.AllowNonTLS = true
-	// In seconds. A whole cluster job may connect at once.
-	o.TLSTimeout = 10
-	o.AuthTimeout = 12
-	return err
-}
-
-// authorizeJoinToken authorizes the holder of a join token: over TLS, to publish under any worker's name of its app.
-func (a *auth) authorizeJoinToken(c server.ClientAuthentication, credential string) bool {
-	app, err := a.keys.Authenticate(credential, a.prefix)
-	if err != nil || c.GetTLSConnectionState() == nil {
-		return false
-	}
-	c.RegisterUser(&server.User{
-		Username: "joined " + wire.EscapeToken(app),
-		Permissions: &server.Permissions{
-			Publish:   &server.SubjectPermission{Allow: []string{a.prefix + "." + wire.EscapeToken(app) + ".*"}},
-			Subscribe: &server.SubjectPermission{Allow: []string{join.InboxPrefix + ".>", wire.LevelsSubject(a.prefix)}},
-		},
-	})
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.sessions[c.GetID()] = session{worker: join.CredentialPrefix, credential: credential}
-	return true
-}
-
-// isLocal reports whether a client is on this machine. One that dials an address of the machine comes from that address.
-func (a *auth) isLocal(client net.Addr) bool {
-	tcp, ok := client.(*net.TCPAddr)
-	if !ok {
-		return false
-	}
-	own := a.listenAddr.Load()
-	return tcp.IP.IsLoopback() || own != nil && own.IP.Equal(tcp.IP)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -88,7 +87,7 @@ func TestJoinResumesAfterTokenIsCorrected(t *testing.T) {
 	testutil.Must(t, pub.Flush(testutil.Context(t)))
 
 	testutil.Must(t, m.stateDir.keyStore().RevokeAll())
-	m.leader().auth.disconnectRevoked(m.leader().server.instance())
+	m.leader().server.DisconnectRevoked()
 	diagnostics.await(t, "revoked")
 	pub.Logger("work").Info("two")
 	written(1)
@@ -117,15 +116,12 @@ func TestJoinTokenOnlyPublishesForItsApp(t *testing.T) {
 	if _, err := natsclient.Dial(m.URL(), nats.Token(token.Credential())); !errors.Is(err, nats.ErrAuthorization) {
 		t.Errorf("without TLS: got %v, want nats.ErrAuthorization", err)
 	}
-	if m.leader().auth.isLocal(&net.TCPAddr{IP: net.IPv4(192, 0, 2, 1)}) {
-		t.Error("the tokens of local workers and readers are accepted from other machines")
-	}
 	if _, err := publisher.ConfigFromEnv([]string{"LOGBRAID_JOIN=" + token.Encode(), "LOGBRAID_APP=other", "LOGBRAID_BUFFER_DIR=" + t.TempDir()}); err == nil ||
 		!strings.Contains(err.Error(), `for the app "etl"`) {
 		t.Errorf("another app: got %v, want an error with %q", err, `for the app "etl"`)
 	}
 	token.App = "other"
-	if _, err := m.leader().auth.keys.Authenticate(token.Credential(), "logs"); !errors.Is(err, join.ErrRefused) {
+	if _, err := m.stateDir.keyStore().Authenticate(token.Credential(), "logs"); !errors.Is(err, join.ErrRefused) {
 		t.Errorf("a token with its app changed: got %v, want join.ErrRefused", err)
 	}
 }
@@ -159,9 +155,9 @@ func TestListenWithoutHostBindsLoopback(t *testing.T) {
 	testutil.Must(t, m.Close(testutil.Context(t)))
 	for _, cfg.Listen = range []string{"0", ":0"} {
 		m := start(t, cfg)
-		if _, err := m.JoinToken(); !errors.Is(err, join.ErrNotListening) || !m.leader().auth.listenAddr.Load().IP.IsLoopback() {
+		if _, err := m.JoinToken(); !errors.Is(err, join.ErrNotListening) || !m.leader().server.Addr().IP.IsLoopback() {
 			t.Errorf("%q listens on %s: %v, want a loopback address and join.ErrNotListening",
-				cfg.Listen, m.leader().auth.listenAddr.Load(), err)
+				cfg.Listen, m.leader().server.Addr(), err)
 		}
 		testutil.Must(t, m.Close(testutil.Context(t)))
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/broker/server"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -71,12 +72,12 @@ func (f *follower) catchUp(ctx context.Context) error {
 // natsConfig returns the same configuration that a worker gets.
 func (f *follower) natsConfig(name string) (natsconn.Config, error) {
 	name = cmp.Or(name, machine.HostName(), "localhost") // the publisher's default, which the token must match
-	token, err := f.auth.issue(name)
+	token, err := f.tokens.Issue(name)
 	return natsconn.Config{
 		URL:       f.address,
 		URLFile:   f.master.stateDir.addressFile(),
 		TokenFile: token,
-		Inbox:     inboxPrefix(wire.EscapeToken(name)),
+		Inbox:     server.InboxPrefix(wire.EscapeToken(name)),
 	}, err
 }
 

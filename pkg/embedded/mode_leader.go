@@ -18,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/broker/server"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/wrap/job"
@@ -34,9 +35,10 @@ import (
 //	Publisher(name)     --in process
 type leader struct {
 	*localMode
-	server *natsServer
-	admin  *admin.Service // collector, socket, page and alerts
-	job    collector.Job
+	server     *server.Server // the NATS server in this process
+	listenHost string         // the host of Config.Listen; "" if no other machine can join
+	admin      *admin.Service // collector, socket, page and alerts
+	job        collector.Job  // which of the collector's runs belong to the master's job
 
 	watchers     sync.WaitGroup // watchStore and the like, until unwatch
 	stopWatchers context.CancelFunc
@@ -48,32 +50,13 @@ func (lm *localMode) lead(ctx context.Context, run string) (err error) {
 	m := lm.master
 	cfg := m.cfg
 	l := &leader{localMode: lm}
-	l.auth.prefix = cfg.Prefix
-	for _, b := range m.listBuffers("") {
-		if prefix := b.Info.SubjectPrefix; prefix != cfg.Prefix && !slices.Contains(l.auth.oldPrefixes, prefix) {
-			l.auth.oldPrefixes = append(l.auth.oldPrefixes, prefix)
-		}
-	}
-	if cfg.Delivery == collector.DeliveryStream {
-		l.auth.stream = cfg.Stream.Name
-	}
+	l.rememberOldPrefixes()
 
 	startCtx, cancelStart := context.WithCancelCause(ctx)
 	defer cancelStart(nil)
-	policy, _ := logdir.ParseSyncPolicy(cfg.FSync) // already validated
-	syncAlways := policy.For(filesystem.OS{}, m.stateDir.streamStoreDir()) == logdir.SyncAlways
-	l.server = &natsServer{publishAddress: l.publishAddress, auth: l.auth, syncAlways: syncAlways, onStartError: cancelStart}
-	l.server.hubURLs, _ = hubServers(cfg.Hub) // already validated
-	l.server.host, l.server.port, _ = cfg.listenAddress()
-	if l.server.port == 0 {
-		l.server.port = m.stateDir.readLastPort()
-		l.server.anyPortIfTaken = true
-		l.server.inheritsPort = m.startedAsFollower && l.server.host != ""
-	}
-	// In direct delivery, too, if there is one: it may hold what the last master has not read.
-	if _, err := os.Stat(m.stateDir.streamStoreDir()); err == nil || cfg.Delivery == collector.DeliveryStream {
-		l.server.storeDir = m.stateDir.streamStoreDir()
-	}
+	serverOptions := l.serverOptions(cancelStart)
+	l.server = server.New(serverOptions)
+	l.listenHost = serverOptions.Host
 	defer func() {
 		if err != nil {
 			l.undoStart()
@@ -111,7 +94,7 @@ func (lm *localMode) lead(ctx context.Context, run string) (err error) {
 	if !m.startedAsFollower {
 		m.stateDir.keyStore().ClearStandbys()
 	}
-	_, err = l.auth.issueEscaped(readerUser)
+	_, err = l.tokens.IssueReader()
 	if err != nil {
 		return err
 	}
@@ -122,10 +105,10 @@ func (lm *localMode) lead(ctx context.Context, run string) (err error) {
 	if cfg.Delivery == collector.DeliveryStream {
 		l.watchers.Go(func() { l.watchStore(watchCtx) })
 	}
-	if net.ParseIP(l.server.host).IsUnspecified() {
+	if net.ParseIP(l.listenHost).IsUnspecified() {
 		l.watchers.Go(func() { l.watchAddresses(watchCtx) })
 	}
-	if len(l.server.hubURLs) > 0 {
+	if len(serverOptions.HubURLs) > 0 {
 		l.watchers.Go(func() { l.watchHub(watchCtx) })
 	}
 	l.watchers.Add(1) // after a takeover, close may begin before the settings are published
@@ -133,6 +116,51 @@ func (lm *localMode) lead(ctx context.Context, run string) (err error) {
 	m.setMode(l)
 	m.saveSettings()
 	return nil
+}
+
+// rememberOldPrefixes adds the prefixes of the existing buffers to oldPrefixes, except for the master's own.
+func (lm *localMode) rememberOldPrefixes() {
+	for _, b := range lm.master.listBuffers("") {
+		prefix := b.Info.SubjectPrefix
+		if prefix != lm.master.cfg.Prefix && !slices.Contains(lm.oldPrefixes, prefix) {
+			lm.oldPrefixes = append(lm.oldPrefixes, prefix)
+		}
+	}
+}
+
+// serverOptions returns the options of the leader's server. The master's Config has been validated.
+func (l *leader) serverOptions(onStartError func(error)) server.Options {
+	m := l.master
+	storeDir := m.stateDir.streamStoreDir()
+	policy, _ := logdir.ParseSyncPolicy(m.cfg.FSync)
+	o := server.Options{
+		Prefix:         m.cfg.Prefix,
+		OldPrefixes:    l.oldPrefixes,
+		SyncAlways:     policy.For(filesystem.OS{}, storeDir) == logdir.SyncAlways,
+		Tokens:         l.tokens,
+		Keys:           m.stateDir.keyStore(),
+		PublishAddress: l.publishAddress,
+		OnStartError:   onStartError,
+		OnConnect:      m.reaper.onConnect,
+	}
+	o.HubURLs, _ = hubServers(m.cfg.Hub)
+	o.Host, o.Port, _ = m.cfg.listenAddress()
+	if o.Port == 0 {
+		o.Port = m.stateDir.readLastPort()
+		o.AnyPortIfTaken = true
+		if m.startedAsFollower && o.Host != "" {
+			// Copies of the join token name the last leader's port, which it frees only after it has released its locks.
+			o.PortWait = portBusyTimeout
+		}
+	}
+	if m.cfg.Delivery == collector.DeliveryStream {
+		o.Stream = m.cfg.Stream.Name
+	}
+	// In direct delivery, too, if there is one: it may hold what the last master has not read.
+	if _, err := os.Stat(storeDir); err == nil || m.cfg.Delivery == collector.DeliveryStream {
+		o.StoreDir = storeDir
+	}
+	return o
 }
 
 // started reports whether lead has succeeded. The collector and the control socket run before that.
@@ -155,7 +183,7 @@ func (l *leader) masterJob() collector.Job {
 // publishAddress publishes the server's address to workers here and elsewhere.
 func (l *leader) publishAddress(at *net.TCPAddr, url string) (io.Closer, error) {
 	if l.master.stateDir.isMissing() {
-		if err := cmp.Or(l.master.stateDir.create(), l.auth.restoreTokenFiles()); err != nil {
+		if err := cmp.Or(l.master.stateDir.create(), l.tokens.RestoreFiles()); err != nil {
 			return nil, err
 		}
 	}
@@ -173,7 +201,7 @@ func (l *leader) undoStart() {
 		}
 		l.admin.Close()
 	}
-	l.server.stop()
+	l.server.Stop()
 }
 
 // inProcessConfig is a connection to the server that may do everything. The address file shows publishers that the master
@@ -182,7 +210,7 @@ func (l *leader) inProcessConfig(name string) natsconn.Config {
 	return natsconn.Config{InProcess: l.server, URLFile: l.master.stateDir.addressFile(), Name: "logbraid " + name}
 }
 
-func (l *leader) url() string                       { return l.server.url() }
+func (l *leader) url() string                       { return l.server.URL() }
 func (l *leader) pageURL() string                   { return l.admin.PageURL() }
 func (l *leader) collector() *collector.Collector   { return l.admin.Collector }
 func (l *leader) listJobBuffers() []ring.FileStatus { return l.listBuffersOf(l.job) }
@@ -190,7 +218,7 @@ func (l *leader) hasConsole() bool                  { return true }
 
 func (l *leader) joinHint() string {
 	token, err := l.master.stateDir.keyStore().Token()
-	if err != nil || l.server.host == loopback {
+	if err != nil || l.listenHost == server.Loopback {
 		return ""
 	}
 	return fmt.Sprintf(
@@ -257,7 +285,7 @@ func (l *leader) close(ctx context.Context) error {
 	if buffers := l.listJobBuffers(); len(buffers) > 0 {
 		errs = append(errs, uncommittedError(buffers, l.admin.Collector.Stats(), cause))
 	}
-	l.server.stop()
+	l.server.Stop()
 	l.admin.Close()
 	return errors.Join(errs...)
 }

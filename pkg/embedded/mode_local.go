@@ -8,6 +8,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/broker/destination"
+	"github.com/logbraid/logbraid/internal/broker/server"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/input/otlpin"
 	"github.com/logbraid/logbraid/internal/store/journal"
@@ -18,20 +19,19 @@ import (
 
 // localMode is the common part of the modes that have a log directory: leader, standby and nestedMode.
 type localMode struct {
-	master *Master
-	auth   *auth
+	master      *Master
+	tokens      *server.Tokens // the token files; a follower issues tokens for its leader's server
+	oldPrefixes []string       // the other prefixes that attempts to lead have found in workers' buffers
 }
 
 func newLocalMode(m *Master) *localMode {
-	a := newAuth(m.stateDir.tokensDir(), m.cfg.Prefix)
-	a.keys, a.onConnect = m.stateDir.keyStore(), m.reaper.onConnect
-	return &localMode{master: m, auth: a}
+	return &localMode{master: m, tokens: server.NewTokens(m.stateDir.tokensDir())}
 }
 
 func (lm *localMode) logDir() (string, error) { return lm.master.stateDir.logDir, nil }
 
 func (lm *localMode) workerEnv(name string) []string {
-	path, err := lm.auth.issue(name)
+	path, err := lm.tokens.Issue(name)
 	if err != nil {
 		path = filepath.Join(lm.master.stateDir.tokensDir(), wire.EscapeToken(name))
 		lm.master.cfg.Diagnostics.Error("issue token", "worker", name, "error", err)
@@ -48,8 +48,8 @@ func (lm *localMode) workerEnv(name string) []string {
 }
 
 func (lm *localMode) readerEnv() []string {
-	return append(lm.clientEnv(filepath.Join(lm.master.stateDir.tokensDir(), readerUser), readerUser),
-		"LOGBRAID_JOIN=", "LOGBRAID_JOIN_FILE=")
+	tokenFile := filepath.Join(lm.master.stateDir.tokensDir(), server.ReaderUser)
+	return append(lm.clientEnv(tokenFile, server.ReaderUser), "LOGBRAID_JOIN=", "LOGBRAID_JOIN_FILE=")
 }
 
 // clientEnv returns the environment of a client with a token. user is its name in subject form.
@@ -58,7 +58,7 @@ func (lm *localMode) clientEnv(tokenFile, user string) []string {
 		"LOGBRAID_NATS_URL=" + lm.master.URL(),
 		"LOGBRAID_NATS_URL_FILE=" + lm.master.stateDir.addressFile(),
 		"LOGBRAID_NATS_TOKEN_FILE=" + tokenFile,
-		"LOGBRAID_NATS_INBOX=" + inboxPrefix(user),
+		"LOGBRAID_NATS_INBOX=" + server.InboxPrefix(user),
 		"LOGBRAID_NATS_TLS_FIRST=false", // envconfig.Process rejects an empty boolean
 	}
 	// What the master's own environment, or the worker's, has for another server must not compete with the token.
@@ -76,7 +76,7 @@ func (lm *localMode) hideSecrets(env []string) []string { return env }
 
 func (lm *localMode) handleExit(n exitState) {
 	viaFile := n.Exit != nil && lm.master.reaper.store.save(n) && n.isReportedViaFile()
-	lm.auth.release(n.Worker)
+	lm.tokens.Release(n.Worker)
 	if n.Exit != nil && !viaFile {
 		lm.master.reaper.addExit(n)
 	}

@@ -144,33 +144,9 @@ func (l *leader) restoreStateDir() bool {
 	if !held || holder.PID != os.Getpid() {
 		return false // the directory is not this collector's, or not yet
 	}
-	if err := l.server.restoreAddressAndCert(); err != nil {
+	if err := l.server.RestoreAddressAndCert(); err != nil {
 		l.master.cfg.Diagnostics.Error("restore the master's state in the log directory", "error", err)
 		return false
 	}
 	return true
-}
-
-func (s *natsServer) restoreAddressAndCert() (err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.host != "" { // its certificate is gone too, and the next join token names a new one
-		s.stopLocked()
-		return s.startLocked()
-	}
-	if s.addressLock != nil {
-		_ = s.addressLock.Close()
-	}
-	s.addressLock, err = s.publishAddress(s.auth.listenAddr.Load(), s.urlLocked())
-	return err
-}
-
-// restoreTokenFiles writes the missing files of the tokens that this master has issued or accepted.
-func (a *auth) restoreTokenFiles() (err error) {
-	for worker, token := range a.knownTokens.Range {
-		if _, missing := a.readToken(worker.(string)); errors.Is(missing, fs.ErrNotExist) {
-			err = errors.Join(err, statefile.SaveText(filepath.Join(a.dir, worker.(string)), token.(string)+"\n"))
-		}
-	}
-	return err
 }

@@ -2,13 +2,7 @@ package embedded
 
 import (
 	"context"
-	"errors"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"time"
-
-	"github.com/nats-io/nats-server/v2/server"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
@@ -42,7 +36,7 @@ func (l *leader) watchStore(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		problem := l.server.storeProblem(l.master.cfg.Stream.Name)
+		problem := l.server.StoreProblem()
 		if problem != "" && problem != reported {
 			l.master.cfg.Diagnostics.Error("the stream's store has failed", "reason", problem)
 		}
@@ -55,7 +49,7 @@ func (l *leader) watchStore(ctx context.Context) {
 		}
 		restarts.recordRestart()
 		reported = ""
-		if err := l.server.restart(); err != nil {
+		if err := l.server.Restart(); err != nil {
 			l.master.cfg.Diagnostics.Error("restart the NATS server", "error", err)
 			continue
 		}
@@ -77,43 +71,4 @@ func (b *restartBackoff) recordRestart() {
 		b.schedule = backoff.Backoff{First: storeCheckEvery, Max: maxRestartPause}
 	}
 	b.last, b.pause = time.Now(), b.schedule.Next()
-}
-
-// storeProblem returns why a stream is not being stored, or "".
-func (s *natsServer) storeProblem(stream string) string {
-	srv := s.instance()
-	if !srv.JetStreamEnabled() {
-		return "JetStream has stopped: most likely the disk is full"
-	}
-	// A stream that the server lacks is for the collector to create, even if a directory of its name could not be
-	// recovered. Such a directory, of whatever stream, would still be there after a restart.
-	if !hasStream(srv, stream) {
-		return ""
-	}
-	problem := srv.Healthz(&server.HealthzOptions{Account: server.DEFAULT_GLOBAL_ACCOUNT, Stream: stream}).Error
-	// The server does not notice that its files are gone. It writes this one when it makes the
-	// stream, and removes it only after the stream is off its list.
-	path := filepath.Join(s.storeDir, server.JetStreamStoreDir, server.DEFAULT_GLOBAL_ACCOUNT, "streams", stream, server.JetStreamMetaFile)
-	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		problem = "its files were deleted"
-	}
-	if problem != "" && !hasStream(srv, stream) { // deleted meanwhile
-		return ""
-	}
-	return problem
-}
-
-func hasStream(srv *server.Server, name string) bool {
-	info, err := srv.Jsz(&server.JSzOptions{Accounts: true, Streams: true})
-	if err != nil {
-		return false
-	}
-	for _, account := range info.AccountDetails {
-		for _, stream := range account.Streams {
-			if stream.Name == name {
-				return true
-			}
-		}
-	}
-	return false
 }

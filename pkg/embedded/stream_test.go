@@ -64,7 +64,7 @@ func TestStreamSizeIsAsDocumented(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	info, err := m.leader().server.instance().Jsz(&server.JSzOptions{Accounts: true, Streams: true})
+	info, err := m.leader().server.Instance().Jsz(&server.JSzOptions{Accounts: true, Streams: true})
 	testutil.Must(t, err)
 	state := info.AccountDetails[0].Streams[0].State
 	testutil.Must(t, errors.Join(p.Close(t.Context()), m.Close(t.Context())))

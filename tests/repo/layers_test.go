@@ -67,6 +67,8 @@ func TestForbiddenDependencies(t *testing.T) {
 	rules := []struct{ why, packages, forbidden string }{
 		{"a worker links no broker, writer or command line", `^(internal/(worker|wrap)/|pkg/publisher|pkg/logtest)`,
 			`nats-server|spf13|prometheus|^pkg/(collector|consumer)|^internal/(query|store/logdir|input)`},
+		{"only a master links the embedded server", `^(internal/(admin|broker|query|worker|wrap)/|pkg/(collector|consumer|logtest|publisher))`,
+			`^internal/broker/server$`},
 		{"readers never link the writer", `^(internal/(store/(layout|journal|verify)|query/.*|handler/(export|otlp))|pkg/consumer)$`, `^internal/store/logdir$`},
 		{"the store knows no NATS", `^internal/store/(layout|journal|logdir|verify)$`, `nats-io`},
 		{"alerts need only the error groups", `^internal/admin/(alert|groups)$`, `^internal/admin/overview$`},

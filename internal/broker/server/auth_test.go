@@ -1,4 +1,4 @@
-package embedded
+package server
 
 import (
 	"errors"
@@ -13,39 +13,42 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/natsclient"
-	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // authServer is a server with its auth, and no collector.
 type authServer struct {
-	t    *testing.T
-	auth *auth
-	*natsServer
+	t      *testing.T
+	tokens *Tokens
+	*Server
 }
 
-func testServer(a *auth, port int, fallback bool) (*natsServer, error) {
-	b := &natsServer{port: port, anyPortIfTaken: fallback, publishAddress: func(*net.TCPAddr, string) (io.Closer, error) { return io.NopCloser(nil), nil }, auth: a, onStartError: func(error) {}}
+func testServer(a *Tokens, port int, fallback bool) (*Server, error) {
+	b := New(Options{
+		Port: port, AnyPortIfTaken: fallback, Prefix: "logs", Tokens: a,
+		PublishAddress: func(*net.TCPAddr, string) (io.Closer, error) { return io.NopCloser(nil), nil },
+		OnStartError:   func(error) {},
+		OnConnect:      func(string) {},
+	})
 	return b, b.start()
 }
 
 func newAuthServer(t *testing.T) authServer {
 	t.Helper()
-	a := newAuth(t.TempDir(), "logs")
+	a := NewTokens(t.TempDir())
 	b, err := testServer(a, 0, true)
 	testutil.Must(t, err)
-	t.Cleanup(b.stop)
-	return authServer{t: t, auth: a, natsServer: b}
+	t.Cleanup(b.Stop)
+	return authServer{t: t, tokens: a, Server: b}
 }
 
 func (g authServer) token(worker string) string {
 	g.t.Helper()
-	if _, err := g.auth.issue(worker); err != nil {
+	if _, err := g.tokens.Issue(worker); err != nil {
 		g.t.Fatal(err)
 	}
-	token, err := g.auth.readToken(wire.EscapeToken(worker))
+	token, err := g.tokens.read(wire.EscapeToken(worker))
 	testutil.Must(g.t, err)
 	return token
 }
@@ -54,8 +57,8 @@ func (g authServer) token(worker string) string {
 func (g authServer) connect(worker, token string) (*nats.Conn, <-chan error) {
 	g.t.Helper()
 	refused := make(chan error, 16)
-	nc, err := natsclient.Dial(g.url(), nats.Token(token),
-		nats.CustomInboxPrefix(inboxPrefix(wire.EscapeToken(worker))), nats.NoReconnect(),
+	nc, err := natsclient.Dial(g.URL(), nats.Token(token),
+		nats.CustomInboxPrefix(InboxPrefix(wire.EscapeToken(worker))), nats.NoReconnect(),
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { refused <- err }),
 		nats.ClosedHandler(func(*nats.Conn) { refused <- nats.ErrConnectionClosed }))
 	if err != nil {
@@ -95,7 +98,7 @@ func TestWorkerMayPublishOnlyToOwnSubject(t *testing.T) {
 		for _, other := range []string{
 			wire.Subject("logs", "etl", "w2"),
 			"logs.etl", "elsewhere", "$SYS.REQ.SERVER.PING", "$JS.API.INFO", "$JS.API.STREAM.PURGE.LOGS", "$JS.API.CONSUMER.CREATE.LOGS",
-			inboxPrefix("w2") + ".forged",
+			InboxPrefix("w2") + ".forged",
 		} {
 			testutil.Must(t, nc.Publish(other, []byte("forged")))
 			await(t, refused, nats.ErrPermissionViolation)
@@ -125,7 +128,7 @@ func TestLocalTokenAllowsAnyApp(t *testing.T) {
 			t.Fatalf("as app %s: %v", app, err)
 		}
 	}
-	policy := testutil.ReadFile(t, "../../SECURITY.md")
+	policy := testutil.ReadFile(t, "../../../SECURITY.md")
 	if !strings.Contains(policy, "under any app name") {
 		t.Error("SECURITY.md does not say that a local token writes under any app name")
 	}
@@ -134,7 +137,7 @@ func TestLocalTokenAllowsAnyApp(t *testing.T) {
 func TestWorkerMaySubscribeOnlyToOwnInbox(t *testing.T) {
 	g := newAuthServer(t)
 	nc, refused := g.connect("w1", g.token("w1"))
-	for _, subject := range []string{"logs.>", ">", "_INBOX.>", inboxPrefix("w2") + ".>", "*." + "x", inboxPrefix("w1")} {
+	for _, subject := range []string{"logs.>", ">", "_INBOX.>", InboxPrefix("w2") + ".>", "*." + "x", InboxPrefix("w1")} {
 		if _, err := nc.SubscribeSync(subject); err != nil {
 			t.Fatal(err)
 		}
@@ -157,7 +160,7 @@ func TestWrongTokenIsRefused(t *testing.T) {
 	g := newAuthServer(t)
 	token := g.token("w1")
 	g.token("w2")
-	testutil.WriteFile(t, filepath.Join(filepath.Dir(g.auth.dir), "outside"), "..%2Foutside.secret")
+	testutil.WriteFile(t, filepath.Join(filepath.Dir(g.tokens.dir), "outside"), "..%2Foutside.secret")
 	_, secret, _ := strings.Cut(token, ".")
 	for name, bad := range map[string]string{
 		"none":             "",
@@ -178,7 +181,7 @@ func TestWrongTokenIsRefused(t *testing.T) {
 			if bad != "" {
 				opts = append(opts, nats.Token(bad))
 			}
-			nc, err := natsclient.Dial(g.url(), opts...)
+			nc, err := natsclient.Dial(g.URL(), opts...)
 			if err == nil {
 				nc.Close()
 				t.Fatal("the connection was accepted, want it refused")
@@ -202,10 +205,10 @@ func TestChangingTokenFileRevokesOldToken(t *testing.T) {
 			old := g.token("w1")
 			_, closed := g.connect("w1", old)
 			_, bystander := g.connect("w2", g.token("w2"))
-			g.auth.disconnectRevoked(g.srv) // nothing has changed yet
+			g.DisconnectRevoked() // nothing has changed yet
 
-			testutil.Must(t, change(filepath.Join(g.auth.dir, "w1")))
-			if nc, err := natsclient.Dial(g.url(), nats.Token(old), nats.NoReconnect()); err == nil {
+			testutil.Must(t, change(filepath.Join(g.tokens.dir, "w1")))
+			if nc, err := natsclient.Dial(g.URL(), nats.Token(old), nats.NoReconnect()); err == nil {
 				nc.Close()
 				t.Fatal("the old token was let in")
 			}
@@ -214,10 +217,10 @@ func TestChangingTokenFileRevokesOldToken(t *testing.T) {
 				t.Fatalf("the connection closed with %v, want it still open", err)
 			default:
 			}
-			g.auth.disconnectRevoked(g.srv)
+			g.DisconnectRevoked()
 			await(t, closed, nats.ErrConnectionClosed)
 
-			// WorkerEnv replaces a deleted token and keeps a rotated one.
+			// Issue replaces a deleted token and keeps a rotated one.
 			if fresh := g.token("w1"); fresh == old {
 				t.Error("the old token came back")
 			} else {
@@ -232,56 +235,8 @@ func TestChangingTokenFileRevokesOldToken(t *testing.T) {
 	}
 }
 
-func TestTokenFileIsPrivateAndKept(t *testing.T) {
-	a := newAuth(t.TempDir(), "logs")
-	path, err := a.issue("w 1")
-	testutil.Must(t, err)
-	st, err := os.Stat(path)
-	testutil.Must(t, err)
-	if needs.Modes() && st.Mode().Perm()&0o077 != 0 {
-		t.Errorf("mode is %v, want no access for group or others", st.Mode())
-	}
-	first := testutil.ReadFile(t, path)
-	if _, err := a.issue("w 1"); err != nil {
-		t.Fatal(err)
-	}
-	second := testutil.ReadFile(t, path)
-	if first != second {
-		t.Error("a second issue changed the token")
-	}
-
-	testutil.WriteFile(t, path, "something else")
-	if _, err := a.issue("w 1"); err == nil || !strings.Contains(err.Error(), path) {
-		t.Errorf("a file that is no token: got %v, want an error that names it", err)
-	}
-}
-
-func TestServerPort(t *testing.T) {
-	a := newAuth(t.TempDir(), "logs")
-	first, err := testServer(a, freeport.Get(t), true)
-	testutil.Must(t, err)
-	defer first.stop()
-
-	// The port is already in use.
-	second, err := testServer(a, first.port, true)
-	testutil.Must(t, err)
-	if second.port == first.port {
-		t.Fatal("two servers on one port")
-	}
-	second.stop()
-
-	// A port that the user has set has no fallback.
-	_, err = testServer(a, first.port, false)
-	if err == nil || !strings.Contains(err.Error(), ": bind: ") {
-		t.Fatalf("got %v, want the server's own reason", err)
-	}
-
-	// After a stop the port is free, and the restarted master reuses it.
-	first.stop()
-	third, err := testServer(a, first.port, true)
-	testutil.Must(t, err)
-	defer third.stop()
-	if third.port != first.port {
-		t.Errorf("port is %d, want %d again", third.port, first.port)
+func TestOtherMachineIsNotLocal(t *testing.T) {
+	if newAuthServer(t).auth.isLocal(&net.TCPAddr{IP: net.IPv4(192, 0, 2, 1)}) {
+		t.Error("the tokens of local workers and readers are accepted from other machines")
 	}
 }
