@@ -61,7 +61,7 @@ func startForMain(configure func(*Config)) (*Publisher, error) {
 	last := processDefault.pub
 	processDefault.Unlock()
 	open := last != nil && !last.closed.Load()
-	if open && last.ownership.callerOwned.Load() {
+	if open && last.ownership.is(stateLent) {
 		return nil, errors.New("publisher.MainWith: cannot configure the publisher that was given to SetDefault")
 	}
 	early := earlyPublishers()
