@@ -22,22 +22,24 @@ func newDiscardPublisher(tb testing.TB, dir string) *Publisher {
 	cfg := Config{App: "etl", Worker: "w3", BufferDir: dir, Diagnostics: slog.New(slog.DiscardHandler)}.withDefaults()
 	p := &Publisher{
 		cfg: cfg, id: record.Identity{App: "etl", Worker: "w3", Run: wire.NewRunID()}, maxLineLen: cfg.MaxRecord,
-		wake: make(chan struct{}, 1), closing: make(chan struct{}), senderDone: make(chan struct{}),
+		closing: make(chan struct{}), senderDone: make(chan struct{}),
 	}
 	p.supervision.pub = p
+	p.sendLoop.pub = p
+	p.sendLoop.wakeUp = make(chan struct{}, 1)
 	levels, err := units.ParseLevels("info")
 	testutil.Must(tb, err)
 	p.levels.set(levels)
 	if p.ring, err = p.newBuffer(); err != nil {
 		tb.Fatal(err)
 	}
-	p.overflow = newOverflowGate(p.ring, cfg, p.wakeSender)
+	p.overflow = newOverflowGate(p.ring, cfg, p.sendLoop.wake)
 	go func() {
 		defer close(p.senderDone)
 		for !p.closed.Load() {
 			_, b, ok := p.ring.PeekBatch(2<<20, 1<<20)
 			if !ok {
-				p.parkSender(senderIdle, nil, p.hasUnacked)
+				p.sendLoop.park(senderIdle, nil, p.hasUnacked)
 				continue
 			}
 			time.Sleep(100 * time.Microsecond) // the round trip to the collector

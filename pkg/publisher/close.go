@@ -91,7 +91,7 @@ func (p *Publisher) close(ctx context.Context) error {
 func (p *Publisher) watchAndCleanUp() {
 	defer close(p.cleanupDone)
 	p.watchBuffer()
-	if !p.endDelivered {
+	if !p.sendLoop.endDelivered {
 		p.maintainBuffer()
 	}
 	if p.outage.reliedOn.Load() {
@@ -99,7 +99,7 @@ func (p *Publisher) watchAndCleanUp() {
 	}
 	p.leftovers.await(p.abort)
 	p.unsetCrashOutput()
-	if p.endDelivered {
+	if p.sendLoop.endDelivered {
 		p.logIfError("remove buffer", p.ring.Remove())
 	} else {
 		p.ring.Seal() // shows a drainer that the process did not crash

@@ -138,7 +138,7 @@ func (p *Publisher) sendEndIfDue() {
 		return
 	}
 	admitted, _ := p.ring.Progress()
-	if p.sender.EndRunSoFar(p.abort) {
+	if p.sendLoop.sender.EndRunSoFar(p.abort) {
 		p.exit.endedAfter.Store(admitted)
 		p.flushWaiters.notify()
 	}
@@ -147,6 +147,6 @@ func (p *Publisher) sendEndIfDue() {
 // awaitEndIfDue waits for sendEndIfDue. If ctx ends first, the collector reports the run as vanished.
 func (p *Publisher) awaitEndIfDue(ctx context.Context) {
 	if p.isEndDue() {
-		_, _ = p.flushWaiters.wait(ctx, p.senderDone, p.wakeSender, p.endProgress)
+		_, _ = p.flushWaiters.wait(ctx, p.senderDone, p.sendLoop.wake, p.endProgress)
 	}
 }

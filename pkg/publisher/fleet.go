@@ -70,6 +70,6 @@ func (p *Publisher) onConnectionError(_ *nats.Conn, err error) {
 	p.recordConnectionError(err)
 	var refusal *natsconn.PermissionError
 	if errors.As(err, &refusal) && refusal.Subject == wire.LevelsSubject(p.cfg.Prefix) || errors.Is(err, nats.ErrMaxSubscriptionsExceeded) {
-		p.fleet.rollCallsDenied.Store(true)
+		p.sendLoop.fleet.rollCallsDenied.Store(true)
 	}
 }

@@ -48,7 +48,7 @@ func (p *Publisher) Flush(ctx context.Context) error {
 	if p.console != nil {
 		return nil
 	}
-	return p.unackedError(p.flushWaiters.wait(ctx, p.senderDone, p.wakeSender, p.ring.Progress))
+	return p.unackedError(p.flushWaiters.wait(ctx, p.senderDone, p.sendLoop.wake, p.ring.Progress))
 }
 
 func (p *Publisher) unackedError(left uint64, cause error) error {
@@ -63,7 +63,7 @@ func (p *Publisher) unackedError(left uint64, cause error) error {
 		if err.Records > 0 && p.ring.Durable() {
 			err.Kept = p.ring.Path()
 		}
-		if refusal := p.sender.Refusal(); refusal != nil && cause != nil {
+		if refusal := p.sendLoop.sender.Refusal(); refusal != nil && cause != nil {
 			err.cause = fmt.Errorf("%w: %w", cause, refusal)
 		} else if refusal != nil {
 			err.cause = refusal

@@ -29,7 +29,7 @@ func (s *ackSimulator) progress() (admitted, released uint64) {
 	return 1, released
 }
 
-// acknowledge does what the sender does, in the same order; see Publisher.sendLoop.
+// acknowledge does what the sender does, in the same order; see sendLoop.sendBatch.
 func (s *ackSimulator) acknowledge() {
 	s.released = 1
 	if s.flushes.count.Load() > 0 {

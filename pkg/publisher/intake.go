@@ -74,7 +74,7 @@ func (in *intakeAdapter) Throttle() {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), throttleTimeout)
 	defer cancel()
-	if left, _ := p.flushWaiters.wait(ctx, p.senderDone, p.wakeSender, func() (uint64, uint64) {
+	if left, _ := p.flushWaiters.wait(ctx, p.senderDone, p.sendLoop.wake, func() (uint64, uint64) {
 		_, now := p.ring.Progress()
 		return min(admitted, released+1), now
 	}); left > 0 {
@@ -119,7 +119,7 @@ func (in *intakeAdapter) WatchLevels(watch func(map[string]record.Level) string)
 }
 
 func (in *intakeAdapter) SetTaskSource(open func() map[int]task.Table) {
-	in.pub.taskAnswers.source.Store(&open)
+	in.pub.sendLoop.taskAnswers.source.Store(&open)
 }
 
 func (in *intakeAdapter) StuckAfter() time.Duration { return in.pub.cfg.StuckAfter }

@@ -50,10 +50,10 @@ func (r *remoteLevels) subscribe(nc *nats.Conn) {
 		if call, ok := wire.ParseRollCall(m.Data); ok {
 			if call.TaskQuery.Valid() {
 				r.pub.queueTaskAnswer(call.TaskQuery)
-				r.pub.expedite() // the answer follows the next batch, and the collector waits only briefly
+				r.pub.sendLoop.expedite() // the answer follows the next batch, and the collector waits only briefly
 			}
-			r.pub.fleet.recordRollCall(call, time.Now())
-			r.pub.onAppend()
+			r.pub.sendLoop.fleet.recordRollCall(call, time.Now())
+			r.pub.sendLoop.onAppend()
 		} else if json.Unmarshal(m.Data, &changes) == nil {
 			r.apply(changes, time.Now())
 		}

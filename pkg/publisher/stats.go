@@ -45,7 +45,7 @@ func (p *Publisher) Stats() Stats {
 		Buffered:   r.Pending,
 		Lost:       r.Lost,
 		Refused:    p.loggedAfterClose.Load(),
-		Resent:     p.sender.ResendCount.Load(),
+		Resent:     p.sendLoop.sender.ResendCount.Load(),
 		BufferUsed: r.UsedBytes,
 		BufferSize: r.Capacity,
 		Connected:  p.connected.Load(),

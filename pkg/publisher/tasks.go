@@ -49,7 +49,7 @@ func (p *Publisher) queueTaskAnswer(q wire.TaskQuery) {
 	a := &wire.TaskAnswer{ID: q.ID}
 	now := time.Now()
 	tables := map[int]task.Table{}
-	if watched := p.taskAnswers.source.Load(); watched != nil {
+	if watched := p.sendLoop.taskAnswers.source.Load(); watched != nil {
 		a.FromRelay = true
 		tables = (*watched)()
 	} else if p.ownsTasks() {
@@ -70,7 +70,7 @@ func (p *Publisher) queueTaskAnswer(q wire.TaskQuery) {
 		a.Tasks[i].Fields = renameReservedKeys(t.Fields)
 	}
 	select {
-	case p.taskAnswers.queue <- a:
+	case p.sendLoop.taskAnswers.queue <- a:
 	default: // the sender is stalled, and the collector reports this run as unanswered
 	}
 }
@@ -88,8 +88,8 @@ func renameReservedKeys(fields []byte) []byte {
 
 // sendTaskAnswers runs in the sender, between two batches.
 func (p *Publisher) sendTaskAnswers() {
-	for range len(p.taskAnswers.queue) {
-		p.sender.SendTaskAnswer(p.id.Run, *<-p.taskAnswers.queue)
+	for range len(p.sendLoop.taskAnswers.queue) {
+		p.sendLoop.sender.SendTaskAnswer(p.id.Run, *<-p.sendLoop.taskAnswers.queue)
 	}
 }
 

@@ -85,7 +85,7 @@ const (
 func (p *Publisher) awaitErrorAck() bool {
 	ctx, cancel := context.WithTimeout(context.Background(), errorAckWait)
 	defer cancel()
-	left, _ := p.flushWaiters.wait(ctx, p.senderDone, p.wakeSender, p.ring.Progress)
+	left, _ := p.flushWaiters.wait(ctx, p.senderDone, p.sendLoop.wake, p.ring.Progress)
 	return left == 0
 }
 
