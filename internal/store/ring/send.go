@@ -12,31 +12,60 @@ import (
 
 // peekedBatch is what the ring remembers of the last PeekBatch.
 type peekedBatch struct {
-	lines   []byte // a copy, if the segment is mapped
-	lastSeq uint64
+	lines   []byte // the copy of its lines, if the segment is mapped; reused by the next call
+	lastSeq uint64 // the seq of its last record
 	end     uint64 // the ordinal after its last record
 	err     error  // why there was no batch; AdvanceSegment returns it
 }
+
+// A batchRange is the records that one batch holds: consecutive ones of the oldest segment. Its zero value is empty.
+type batchRange struct {
+	span             // their ordinals
+	firstSlot slot   // the index entry of the first
+	lastSlot  slot   // the index entry of the last
+	lines     []byte // their lines
+}
+
+func (b batchRange) count() int { return int(b.end - b.from) }
 
 // PeekBatch returns the oldest contiguous lines, up to maxBytes and maxRecords, but at least one if the ring is not empty.
 // The batch is complete except for its CRC. The lines are valid until they are released, or until the next call.
 func (r *Ring) PeekBatch(maxBytes, maxRecords int) (lines []byte, b wire.Batch, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.peeked.err = r.accessOrSpill(func() { lines, b, ok = r.peekBatchLocked(maxBytes, maxRecords) })
-	return lines, b, ok
+	var chosen batchRange
+	r.peeked.err = r.accessOrSpill(func() {
+		// 1. Choose the records, under the lock.
+		chosen = r.chooseBatchLocked(maxBytes, maxRecords)
+		if chosen.count() == 0 || !r.isMapped() {
+			return
+		}
+		// 2. Copy mapped lines, which the sender could not read without risking a fault. Log calls go on meanwhile: they do
+		// not overwrite lines that are not released, and a spill leaves the mapping in place.
+		r.mu.Unlock()
+		defer r.mu.Lock() // also at a fault
+		chosen.lines = r.peeked.copyLines(chosen.lines)
+		// 3. After a fault in either step, accessOrSpill spills and starts again at 1, which skips the lost records.
+	})
+	if r.peeked.err != nil || chosen.count() == 0 {
+		return nil, wire.Batch{}, false
+	}
+	r.peeked.lastSeq, r.peeked.end = chosen.lastSlot.seq, chosen.end
+	return chosen.lines, r.describeBatchLocked(chosen), true
 }
 
-func (r *Ring) peekBatchLocked(maxBytes, maxRecords int) (lines []byte, b wire.Batch, ok bool) {
-	if r.data == nil {
-		return nil, wire.Batch{}, false
+// chooseBatchLocked moves the head past damaged records, and returns the next batch. It ends at a limit, before a damaged
+// record, or where the lines wrap around. Its lines are still in the segment's memory.
+func (r *Ring) chooseBatchLocked(maxBytes, maxRecords int) batchRange {
+	if r.data == nil { // closed
+		return batchRange{}
 	}
 	if len(r.damagedOrdinals) > 0 {
 		r.skipDamagedHeadLocked()
 	}
 	oldest, end := r.counter(counterHead), max(r.counter(counterHead), r.oldestSegmentEnd())
 	if oldest == end {
-		return nil, wire.Batch{}, false
+		return batchRange{}
 	}
 	first := r.checkedSlotOf(oldest)
 	next := r.searchSlots(oldest+1, min(end, oldest+uint64(max(maxRecords, 1))), func(s slot) bool {
@@ -44,30 +73,27 @@ func (r *Ring) peekBatchLocked(maxBytes, maxRecords int) (lines []byte, b wire.B
 	})
 	last := r.checkedSlotOf(next - 1)
 	upTo := last.off + last.len
-	lines = r.data[first.off:upTo:upTo]
-	if r.isMapped() {
-		lines = r.copyUnlocked(lines)
-	}
-	r.peeked.lastSeq, r.peeked.end = last.seq, next
-	return lines, wire.Batch{
-		Run:     r.info.Identity.Run,
-		First:   first.seq,
-		Last:    last.seq,
-		Count:   int(next - oldest),
-		Dropped: last.seq - next + r.rejectedCountLocked(),
-		Oldest:  first.seq,
-		Full:    r.fillPercentLocked(),
-	}, true
+	return batchRange{span: span{oldest, next}, firstSlot: first, lastSlot: last, lines: r.data[first.off:upTo:upTo]}
 }
 
-// copyUnlocked copies mapped lines, which the sender could not read without risking a fault. It releases mu meanwhile, so
-// that log calls do not wait for a large batch.
-func (r *Ring) copyUnlocked(lines []byte) []byte {
-	r.mu.Unlock()
-	defer r.mu.Lock()
-	r.peeked.lines = append(r.peeked.lines[:0], lines...)
-	checkLines(r.peeked.lines)
-	return slices.Clip(r.peeked.lines)
+// copyLines copies mapped lines, and checks the copy for a truncation. It may fault.
+func (p *peekedBatch) copyLines(lines []byte) []byte {
+	p.lines = append(p.lines[:0], lines...)
+	checkLines(p.lines)
+	return slices.Clip(p.lines)
+}
+
+// describeBatchLocked returns the header of a batch. It reads no mapped memory.
+func (r *Ring) describeBatchLocked(b batchRange) wire.Batch {
+	return wire.Batch{
+		Run:     r.info.Identity.Run,
+		First:   b.firstSlot.seq,
+		Last:    b.lastSlot.seq,
+		Count:   b.count(),
+		Dropped: b.lastSlot.seq - b.end + r.rejectedCountLocked(), // a drop takes a seq, but no ordinal
+		Oldest:  b.firstSlot.seq,
+		Full:    r.fillPercentLocked(),
+	}
 }
 
 // searchSlots returns the first ordinal from o on whose slot satisfies beyond, or end if there is none. It uses binary

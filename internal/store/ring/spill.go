@@ -18,35 +18,57 @@ const maxSpillBytes = 16 << 20
 // filePanic is a panic value that Ring.accessOrSpill recovers.
 type filePanic struct{ error }
 
-// accessOrSpill runs f, which reads or writes the ring's memory under mu. If a file cannot be accessed, the ring spills and
-// f runs again, so f must have no visible effect before its last store. An error means that spilling failed too, and f has
-// had no effect.
+// accessOrSpill runs f, which reads or writes the ring's memory. The caller holds mu. If a file cannot be accessed, the ring
+// spills and f runs again, so f must have no visible effect before its last store. An error means that spilling failed too,
+// and f has had no effect. f may release mu if it takes it again in a deferred call, as PeekBatch does.
 //
 // Allocated space is no guarantee: on a copy-on-write file system such as btrfs or ZFS, every change of a page may need
 // new space. A full disk then causes a memory fault, which kills the program unless it has asked for a panic. So does a
 // truncated file (truncated.go).
 func (r *Ring) accessOrSpill(f func()) error {
-	if r.headerSegment.file == nil {
+	if !r.canFaultLocked() {
 		f()
 		return nil
 	}
-	fault := catchFault(f)
-	for fault != nil {
+	if fault := catchFault(f); fault != nil {
+		return r.spillAndRetryLocked(fault, f)
+	}
+	return nil
+}
+
+// canFaultLocked reports whether any of the ring's memory may be a mapped file. None is in a ring in memory, in one that has
+// had no room for its first file, in a drainer's copy, or after Close.
+//
+// Nothing recovers a filePanic in those rings, so none may occur. A drainer's copy can have empty slots, at which
+// checkedSlotOf would panic. It never sees one: every segment that is read from disk goes through markDamaged, and the
+// callers of checkedSlotOf skip the marked records.
+func (r *Ring) canFaultLocked() bool { return r.headerSegment.file != nil }
+
+// spillAndRetryLocked handles a fault of f. It does not know which part of the ring has failed, so it spills one at a time,
+// and runs f again after each, until f succeeds:
+//
+//	the first part that is still in its file  who uses it
+//	the newest segment                        log calls append to it
+//	the header                                every change of a counter
+//	the oldest segment                        the sender reads it
+//	none                                      f runs a last time, and its fault is returned
+//
+// The last run is for an f that has released mu: a log call may have spilled everything meanwhile.
+func (r *Ring) spillAndRetryLocked(fault error, f func()) error {
+	for {
 		spilled, err := r.spillNextLocked()
 		if err != nil {
 			return err
 		}
 		r.spillErr = fault
-		// Retry even if nothing was left to spill: a log call may have done that while f had released mu.
 		fault = catchFault(func() {
-			r.checkHeaderLocked()
+			r.checkHeaderLocked() // a truncation may have hit the header too, which f need not touch
 			f()
 		})
-		if !spilled {
+		if fault == nil || !spilled {
 			return fault
 		}
 	}
-	return nil
 }
 
 // spillNextLocked moves one more part of the ring from its file to memory. It reports false if none is left.
@@ -63,6 +85,7 @@ func (r *Ring) spillNextLocked() (spilled bool, err error) {
 	return false, nil
 }
 
+// catchFault runs f, and returns a memory fault or a filePanic as an error. Other panics continue.
 func catchFault(f func()) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {

@@ -27,7 +27,8 @@ func (r *Ring) checkHeaderLocked() {
 	}
 }
 
-// checkedSlotOf is slotOf for a record that is not known to be damaged.
+// checkedSlotOf is slotOf for a record that is not in damagedOrdinals. An empty slot then means that a mapped file was
+// truncated. Do not call it for a marked record: a drainer's copy would not recover the panic (Ring.canFaultLocked).
 func (s *segment) checkedSlotOf(ordinal uint64) slot {
 	entry := s.slotOf(ordinal)
 	if entry.len == 0 {
