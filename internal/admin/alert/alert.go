@@ -2,6 +2,18 @@
 // silence. The package reads the log's files, so it cannot block the writer.
 //
 // Its state file holds the groups and the log position up to which they were counted. A restart resumes from there.
+//
+//	alert.go      the goroutine that reads the log once a second
+//	schedule.go   when the next message is due
+//	pending.go    which groups must alert; sends one message for them
+//	close.go      the last messages, when the job ends
+//	commands.go   the command lines that a group's records came from
+//	message.go    the text of a message
+//	send.go       delivery to a webhook or a command
+//	cancel_*.go   ends a command that has timed out
+//	state.go      the state file
+//	upgrade.go    migrates groups that an older release has saved
+//	check.go      validates the settings
 package alert
 
 import (
@@ -10,18 +22,12 @@ import (
 	"errors"
 	"io"
 	"log/slog"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
-	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/guard"
-	typed "github.com/logbraid/logbraid/internal/base/program"
-	"github.com/logbraid/logbraid/internal/handler/export"
 	"github.com/logbraid/logbraid/internal/query/follow"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -29,17 +35,9 @@ import (
 )
 
 const (
-	groupWait     = 10 * time.Second // how long a new group is counted before it alerts
-	minInterval   = time.Minute      // between two messages
-	maxRetryDelay = 5 * time.Minute  // maximum delay between two attempts
-	sendTimeout   = 10 * time.Second // per attempt
-
-	readBudget       = 50 * time.Millisecond   // per second; a flood delays the alerts instead of slowing the writer
-	closeTimeout     = export.CloseIdleTimeout // how long Close reads, and then how long it waits for each message
-	maxCloseAttempts = 5                       // send attempts in Close; more messages at once would flood a channel
-
-	closeRetryDelay   = time.Second     // before Close retries a failed send
-	closeRetryTimeout = 2 * time.Second // for that attempt
+	readBudget   = 50 * time.Millisecond // per second; a flood delays the alerts instead of slowing the writer
+	sendTimeout  = 10 * time.Second      // per attempt
+	saveInterval = time.Minute           // limits what must be reread after a crash
 )
 
 // Config describes where alerts go and what triggers them.
@@ -55,24 +53,25 @@ type Config struct {
 // An Alerter follows a log from Start to Close. Its goroutine owns the fields until it exits; then Close does.
 type Alerter struct {
 	Config
-	dir  string
-	send func(ctx context.Context, text string) error
-	stop chan struct{}
-	done chan struct{}
+	dir  string                                       // the log directory
+	send func(ctx context.Context, text string) error // delivers one message to Target
+	stop chan struct{}                                // closed to end the goroutine
+	done chan struct{}                                // closed when the goroutine has ended
 
-	tail           *follow.Tail // nil until the log exists
-	file           string       // the file that tail reads, relative to dir
-	handlerIndex   int          // index of the handler that writes file; -1 if there is none
-	groups         *groups.Set
-	commands       commandsByGroup
-	commandCache   map[string]jobCommand // by job and app; a cache
-	legacyGroups   []groups.Group        // see regroup
-	savedAt        time.Time
-	sendAt         time.Time // when to send the next message; zero if nothing is pending
-	notBefore      time.Time // nothing is sent before this time
-	backoff        backoff.Backoff
-	throttledUntil time.Time // the end of the webhook's Retry-After
-	lastReadErr    string    // the last read error, so that repeats are not logged
+	// Reading the log.
+	handlerIndex int          // index of the handler whose file is read; -1 if there is none
+	file         string       // that file, relative to dir
+	tail         *follow.Tail // reads file; nil until the log exists
+	lastReadErr  string       // the last read error, so that repeats are not logged
+
+	// What was read, and which of it has alerted.
+	groups       *groups.Set           // a group is Reported once it has alerted
+	commands     commandsByGroup       // a group alerts once for each of its commands
+	commandCache map[string]jobCommand // results of commandOf, by job and app
+	legacyGroups []groups.Group        // formed by older rules; a new group that resembles one does not alert
+	savedAt      time.Time             // when the state file was last written
+
+	schedule schedule // when to send the next message
 }
 
 // Start follows the log of a running collector.
@@ -85,9 +84,15 @@ func start(cfg Config, send func(ctx context.Context, text string) error) *Alert
 	}
 	stats := cfg.Stats()
 	a := &Alerter{
-		Config: cfg, dir: stats.Dir, send: send, stop: make(chan struct{}), done: make(chan struct{}),
-		commands: commandsByGroup{}, commandCache: map[string]jobCommand{},
-		groups: groups.NewSet(cfg.Level), backoff: backoff.Backoff{First: groupWait, Max: maxRetryDelay * 2 / 3},
+		Config:       cfg,
+		dir:          stats.Dir,
+		send:         send,
+		stop:         make(chan struct{}),
+		done:         make(chan struct{}),
+		groups:       groups.NewSet(cfg.Level),
+		commands:     commandsByGroup{},
+		commandCache: map[string]jobCommand{},
+		schedule:     newSchedule(),
 	}
 	a.groups.TrackCauses = cfg.AlertOnNewCauses
 	a.groups.SeparateErrors = true
@@ -110,69 +115,6 @@ func start(cfg Config, send func(ctx context.Context, text string) error) *Alert
 	return a
 }
 
-// Close sends the pending alerts, because a job often ends right after its error. Call it after the collector's Close.
-// Alerts that cannot be sent now are sent by the next start.
-func (a *Alerter) Close() {
-	close(a.stop)
-	<-a.done
-	_ = guard.Run(a.flush) // the state is saved before each message
-}
-
-func (a *Alerter) flush() {
-	err, lastLine := a.groupNewRecords(closeTimeout), ""
-	a.logReadError(err)
-	if errors.Is(err, context.DeadlineExceeded) {
-		lastLine = typed.RewriteCommands(`timed out reading the end of the log; see "logbraid errors"`)
-	}
-	if a.tail == nil {
-		return
-	}
-	defer a.tail.Close()
-	a.sendRemaining(lastLine)
-	a.save("")
-	if n := len(slices.Concat(a.pendingGroups()...)); n > 0 {
-		a.Diagnostics.Warn("alerts are pending; the next start on this log directory sends them", "unsent", n)
-	}
-}
-
-// sendRemaining sends messages until none is pending. It retries one failure, and any with a short Retry-After.
-func (a *Alerter) sendRemaining(lastLine string) {
-	limit, retried := closeTimeout, false
-	for attempt := 1; attempt <= maxCloseAttempts && !a.throttledBeyondClose(); attempt++ {
-		if lastLine == "" && len(a.pendingGroups()) == 0 {
-			return
-		}
-		time.Sleep(time.Until(a.throttledUntil))
-		err := a.sendPending(limit, lastLine)
-		if err == nil {
-			limit, lastLine = closeTimeout, ""
-			continue
-		}
-		throttled := export.RetryAfter(err) > 0
-		retry := attempt < maxCloseAttempts && (throttled || !retried)
-		a.logSendError(err, retry)
-		if !retry {
-			return
-		}
-		if !throttled {
-			limit, retried = closeRetryTimeout, true
-			time.Sleep(closeRetryDelay)
-		}
-	}
-}
-
-// throttledBeyondClose reports whether the webhook has asked for a longer pause than Close would wait.
-func (a *Alerter) throttledBeyondClose() bool { return time.Until(a.throttledUntil) > closeTimeout }
-
-// logSendError announces a retry only if it will happen even if the job ends now.
-func (a *Alerter) logSendError(err error, retry bool) {
-	msg := "could not send an alert; it stays pending"
-	if retry && !a.throttledBeyondClose() {
-		msg = "could not send an alert; retrying"
-	}
-	a.Diagnostics.Warn(msg, "error", err)
-}
-
 func (a *Alerter) run() {
 	defer close(a.done)
 	_ = guard.Run(func() { _ = a.groupNewRecords(readBudget) }) // fixes the starting position, if the log exists yet
@@ -186,16 +128,18 @@ func (a *Alerter) run() {
 	}
 }
 
+// tick reads the new records, and then takes at most one step: it schedules a message, sends one, or saves the state.
 func (a *Alerter) tick() {
 	a.logReadError(a.groupNewRecords(readBudget))
-	switch now := time.Now(); {
-	case a.sendAt.IsZero() && len(a.pendingGroups()) > 0:
-		a.sendAt = now.Add(groupWait)
-	case !a.sendAt.IsZero() && !now.Before(a.sendAt) && !now.Before(a.notBefore):
+	now := time.Now()
+	switch phase := a.schedule.phaseAt(now); {
+	case phase == phaseIdle && len(a.pendingGroups()) > 0:
+		a.schedule.advance(groupsPending, now, nil)
+	case phase == phaseDue:
 		if err := a.sendPending(sendTimeout, ""); err != nil {
 			a.logSendError(err, true)
 		}
-	case a.tail != nil && now.Sub(a.savedAt) > time.Minute: // limits what must be reread after a crash
+	case a.tail != nil && now.Sub(a.savedAt) > saveInterval:
 		a.save("")
 	}
 }
@@ -231,76 +175,24 @@ func (a *Alerter) groupNewRecords(limit time.Duration) error {
 		}
 		if err == io.EOF {
 			return nil
-		} else if err != nil {
+		}
+		if err != nil {
 			return err
 		}
-		g := a.groups.Add(line)
-		if g == nil {
-			continue
-		}
-		_ = guard.Run(func() { // after a panic the group alerts without its command
-			if g.Count == 1 {
-				a.inheritReported(g)
-			}
-			a.commands.add(g, a.commandOf(line), line)
-		})
+		a.groupRecord(line)
 	}
 }
 
-// maxGroupsPerKind is how many new groups of one kind get a line each. More than that are treated as one message that differs every
-// time.
-const maxGroupsPerKind = 10
-
-// pendingGroups returns the groups that have not alerted yet, or that have a new cause or command. Each list becomes one
-// line of the message. The most severe come first, then the oldest.
-func (a *Alerter) pendingGroups() (lines [][]*groups.Group) {
-	for _, similar := range a.groups.ByKind() {
-		similar = slices.DeleteFunc(similar, func(g *groups.Group) bool {
-			changed := a.AlertOnNewCauses && g.NewCauses() != nil || len(a.commands.pending(g)) > 0
-			return g.Reported && !changed || g.Level < a.Level
-		})
-		if len(similar) > maxGroupsPerKind {
-			lines = append(lines, similar)
-		} else {
-			lines = slices.AppendSeq(lines, slices.Chunk(similar, 1))
-		}
+// groupRecord counts a record in its group, and notes the command that logged it.
+func (a *Alerter) groupRecord(line []byte) {
+	g := a.groups.Add(line)
+	if g == nil {
+		return
 	}
-	slices.SortFunc(lines, func(a, b []*groups.Group) int {
-		return cmp.Or(cmp.Compare(b[0].Level, a[0].Level), a[0].First.Compare(b[0].First), cmp.Compare(a[0].ID, b[0].ID))
+	_ = guard.Run(func() { // after a panic the group alerts without its command
+		if g.Count == 1 {
+			a.inheritReported(g)
+		}
+		a.commands.add(g, a.commandOf(line), line)
 	})
-	return lines
-}
-
-// sendPending sends one message if anything is pending. It saves the state before sending, so that a crash cannot cause a
-// duplicate.
-func (a *Alerter) sendPending(limit time.Duration, lastLine string) error {
-	defer a.save("")
-	a.sendAt = time.Time{}
-	text, included := FormatMessage(a.pendingGroups(), a.commands)
-	text = strings.TrimSpace(text + "\n" + lastLine)
-	if text == "" {
-		return nil
-	}
-	before, commandsBefore := make([]groups.Group, len(included)), maps.Clone(a.commands)
-	for i, g := range included {
-		before[i] = *g // not a Snapshot, which cannot count further records
-		before[i].Messages = slices.Clone(g.Messages)
-		g.MarkReported()
-		a.commands.markSent(g)
-	}
-	a.save(text)
-	ctx, cancel := context.WithTimeout(context.Background(), limit)
-	defer cancel()
-	err := a.send(ctx, text)
-	if err == nil {
-		a.notBefore = time.Now().Add(minInterval)
-		a.backoff.Reset()
-		return nil
-	}
-	for i, g := range included {
-		*g = before[i]
-	}
-	a.commands = commandsBefore
-	a.sendAt, a.throttledUntil = time.Now().Add(export.RetryDelay(&a.backoff, err)), time.Now().Add(export.RetryAfter(err))
-	return err
 }

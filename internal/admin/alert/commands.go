@@ -92,7 +92,7 @@ func (byGroup commandsByGroup) describePending(g *groups.Group) string {
 	return strings.Join(slices.Compact(names), ", ")
 }
 
-// markSent clears Pending in a copy of the list, so that a shallow copy of the map can undo the change.
+// markSent clears Pending in a copy of the list, so that putting the old list back undoes the change.
 func (byGroup commandsByGroup) markSent(g *groups.Group) {
 	list := slices.Clone(byGroup[g.Key()])
 	for i := range list {
