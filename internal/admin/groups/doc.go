@@ -10,7 +10,9 @@
 //	variants.go    detects words that vary, such as names
 //	stack.go       the fingerprint of a stack trace
 //	gin.go         the frames of a panic that the web framework gin has recovered
-//	cause.go       the distinct messages of a group, how they are compared, and which is a new cause
+//	pattern.go     the pattern of one message: without its values, but with error codes and quoted words
+//	distinct.go    counts the distinct messages of a group
+//	cause.go       decides which of those messages shows a new cause
 //	exit.go        records of failed processes and their tasks; counts a death and its late report once
 //	hosts.go       names the host of each ending, once the log has several
 //	members.go     selects the records of one group

@@ -172,3 +172,39 @@ func lastLine(text string) string {
 	text = strings.TrimSpace(text)
 	return text[strings.LastIndexByte(text, '\n')+1:]
 }
+
+// fullText returns a record's whole description of the problem: its message, its error, and any errors named only in its
+// stack.
+func fullText(r *record.Record, o stackSummary) string {
+	all := firstLine(r.Msg)
+	add := func(separator, more string) {
+		more = firstLine(more)
+		if all == "" {
+			all = more
+		} else if !strings.Contains(all, more) {
+			all += separator + more
+		}
+	}
+	add(": ", r.Error)
+	if r.Error == "" && o.fingerprint != "" {
+		add(": ", errorLine(r.Stack, o.errorType))
+	}
+	add(", caused by ", errorLine(r.Stack, o.cause))
+	return all
+}
+
+func firstLine(s string) string {
+	s, _, _ = strings.Cut(strings.TrimSpace(s), "\n")
+	return strings.TrimSpace(s[:min(len(s), 10*maxTextLen)])
+}
+
+// errorLine returns the rest of a stack from the last "errorType: " on, or "" if there is none.
+func errorLine(stack, errorType string) string {
+	if errorType == "" {
+		return ""
+	}
+	if at := strings.LastIndex(stack, errorType+": "); at >= 0 {
+		return stack[at:]
+	}
+	return ""
+}
