@@ -198,8 +198,7 @@ func (s *Set) retractDeath(d unreportedDeath, replaced bool) {
 	if replaced {
 		return
 	}
-	g.Endings = slices.DeleteFunc(g.Endings, func(ending string) bool { return ending == d.ending.how })
-	g.hostEndings = slices.DeleteFunc(g.hostEndings, func(ending string) bool { return ending == d.ending.withHost() })
+	g.removeEnding(d.ending)
 	wasExample := g.Run == d.run && g.Seq == d.seq
 	for _, each := range s.deaths {
 		other := each.Counted

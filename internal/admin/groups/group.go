@@ -99,10 +99,7 @@ func (g *Group) Snapshot() Group {
 	c.Workers = slices.Clone(g.Workers)
 	c.WorkerApps = slices.Clone(g.WorkerApps)
 	c.Runs = slices.Clone(g.Runs)
-	c.Endings = slices.Clone(g.Endings)
-	c.EndingsWithHosts = slices.Clone(g.endingsWithHosts())
-	c.hosts = nil
-	c.hostEndings = nil
+	c.detachHosts()
 	if guard.Run(func() { c.Title, c.Messages = g.title(), g.sortedMessages() }) != nil {
 		c.Title = g.Text
 		c.Messages = slices.Clone(g.Messages)

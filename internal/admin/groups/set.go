@@ -290,11 +290,7 @@ func (s *Set) Put(group *Group) {
 		group.Messages[i].words = splitPattern(group.Messages[i].Pattern)
 	}
 	group.brief = s.BriefExamples
-	group.hosts = &s.Hosts
-	if group.hostEndings == nil {
-		group.hostEndings = slices.Clone(group.shownEndings())
-	}
-	group.EndingsWithHosts = nil
+	group.attachHosts(&s.Hosts)
 	s.byKind[group.kind()] = append(s.byKind[group.kind()], group)
 	s.size++
 }
