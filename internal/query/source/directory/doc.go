@@ -29,7 +29,7 @@
 //	job_window.go      listing jobs, and forgetting those that a question does not need
 //	job_boundaries.go  where each job begins
 //	job_scope.go       which records belong to a job
-//	job_onward.go      continuing from the last job into later ones, for consumers
+//	job_locate.go      the span and the filter for a request's job, and for later ones
 //	job_mark.go        how a job finds its own records for its final report
 //	job_entries.go     entries for start records that are filtered out or late; job_boundaries.go covers deleted ones
 //	job_lifecycle.go   parsing a job's start and end records

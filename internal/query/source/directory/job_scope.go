@@ -32,6 +32,14 @@ type jobScope struct {
 	finder     *boundaryFinder
 }
 
+func (j *jobScope) extendToLogEnd() { j.to = fullSpan(j.files).to }
+
+// indexedSpan returns the span, with the zone summaries that were loaded to find the job.
+func (j jobScope) indexedSpan() span {
+	j.skipper.index = j.finder.index
+	return j.span
+}
+
 func (j jobScope) ownsLine(line []byte) bool {
 	tail, _ := jsonline.ScanTrailer(line)
 	if job := wire.JobOf(tail.Run); len(job) > 0 {

@@ -1,7 +1,6 @@
 package directory
 
 import (
-	"cmp"
 	"context"
 	"math"
 	"os"
@@ -9,12 +8,8 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/program"
-	"github.com/logbraid/logbraid/internal/format/jsonline"
-	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/follow"
-	"github.com/logbraid/logbraid/internal/query/jobs"
 	"github.com/logbraid/logbraid/internal/query/logfile"
-	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/internal/store/timeindex"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -52,76 +47,6 @@ func (s *span) advance(to position) {
 	if s.from.before(to) {
 		s.from = to
 	}
-}
-
-// locate returns the span that holds the requested records, without reading much of what precedes them.
-func (r *reader) locate(ctx context.Context, all []logfile.File) (s span, err error) {
-	if r.Marked != nil {
-		scope := r.source.markedScope(*r.Marked, all)
-		r.restrictToJob(scope.ownsLine)
-		return r.narrow(ctx, scope.span)
-	}
-	if r.Job == "" {
-		return r.narrow(ctx, r.spanOfJobField(ctx, all))
-	}
-	if open := r.point.OpenScope; open != nil {
-		if open.Onward != nil {
-			r.restrictToOnward(ctx, jobs.NewOnward(r.source, *open.Onward))
-		} else if open.Restricted {
-			scope := jobScope{id: r.Job, leaderPeriods: open.LeaderPeriods, isLater: r.laterThan(ctx, open.LaterThan)}
-			r.restrictToJob(scope.ownsLine)
-		}
-		return r.narrow(ctx, fullSpan(all))
-	}
-	end := fullSpan(all).to
-	if r.continuesIntoLaterJobs() && r.Wait == nil {
-		end = r.source.committedEnd(all) // before any job that starts during the read
-	}
-	scope, err := r.source.findJob(ctx, all, cmp.Or(r.PickedJob, r.Job))
-	if err != nil {
-		return s, err
-	}
-	if r.continuesIntoLaterJobs() && r.Wait != nil {
-		return r.locateOnward(ctx, scope)
-	}
-	if scope.from.before(end) && end.before(scope.to) {
-		scope.to = end
-	}
-	var first *jobs.Start // set if the read goes on into later jobs
-	if r.Wait != nil && r.Job == "last" {
-		first = &jobs.Start{ID: scope.id, Time: scope.start.started}
-	}
-	scope.isLater = r.laterThan(ctx, first)
-	laterJobsExist := first != nil && r.PickedJob != ""
-	if laterJobsExist { // go on as from the newest
-		since := scope.boundaries[len(scope.boundaries)-1].started.UTC().Format(jsonline.TimeLayout)
-		scope.to = fullSpan(all).to
-		scope.leaderPeriods = append(scope.leaderPeriods, [2]string{since})
-	}
-	if scope.hasOtherJobs || r.Wait != nil && scope.id != source.UnattributedJobID {
-		r.restrictToJob(scope.ownsLine)
-	}
-	r.point.Job = scope.id
-	if r.Wait != nil && r.jobWatch == nil && scope.to.offset < 0 {
-		r.point.OpenScope = &openScope{Restricted: r.Filter.InJob != nil, LeaderPeriods: scope.leaderPeriods, LaterThan: first}
-	}
-	if scope.hasOtherJobs && !laterJobsExist && r.ContextRecords == 0 { // context records may belong to another job
-		scope.skipper.job = &scope
-	}
-	if r.jobWatch == nil || r.jobWatch.finished {
-		scope.skipper.index = scope.finder.index
-		return r.narrow(ctx, scope.span)
-	}
-	scope.to = fullSpan(all).to // a later collector may deliver the job's remaining records
-	s, err = r.narrow(ctx, scope.span)
-	r.jobWatch.beginAt(scope, s.from)
-	r.restrictToJob(r.jobWatch.ownsLine)
-	return s, err
-}
-
-func (r *reader) restrictToJob(owns func(line []byte) bool) {
-	r.Filter.InJob = owns
-	r.Matcher = filter.NewMatcher(r.Filter)
 }
 
 // narrow advances the start of a span according to the request's times, cursor and Last.
