@@ -9,17 +9,18 @@ import (
 	"github.com/logbraid/logbraid/internal/query/logfile"
 )
 
-// An activeText reads the file that is being written. It ends for good once the file was truncated, even if that has grown
-// beyond its former size since.
+// An activeText reads the file that is being written. It ends for good once it is stale.
 type activeText struct {
 	handle *os.File
-	info   os.FileInfo // when it was last seen under the log's name, and not truncated
+	info   os.FileInfo // when it was last seen under the log's name, and not stale
 	prefix []byte      // its first bytes, at most prefixSize
-	offset int64
+	offset int64       // where the next Read begins
 	// landmark is the offset of a byte of text, in a file whose prefix is blank; otherwise 0. A writer that keeps its offset across
 	// a truncation leaves NULs there.
-	landmark  int64
-	truncated bool
+	landmark int64
+	// stale means that the file may no longer continue the text that was read, so any rest of that is in a copy. It is set once
+	// the file was truncated, even if it has grown beyond its former size since, and by the follower for nameWasEmpty.
+	stale bool
 }
 
 // newActiveText takes over handle.
@@ -43,7 +44,7 @@ func (a *activeText) Read(p []byte) (int, error) {
 	if err := a.checkTruncated(); err != nil { // after the read, which may have got the new text
 		return 0, err
 	}
-	if a.truncated {
+	if a.stale {
 		return 0, io.EOF
 	}
 	a.offset += int64(n)
@@ -62,8 +63,8 @@ func (a *activeText) checkTruncated() error {
 	written := bytes.TrimRight(a.prefix, "\x00") // a writer may fill in space that it has reserved
 	erased := a.landmark > 0 && a.isNUL(a.landmark)
 	replaced := info.Size() < a.offset || !bytes.HasPrefix(prefix, written)
-	a.truncated = a.truncated || erased || replaced
-	if a.truncated {
+	a.stale = a.stale || erased || replaced
+	if a.stale {
 		return nil
 	}
 	a.prefix = prefix

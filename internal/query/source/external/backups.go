@@ -109,35 +109,54 @@ func (b backup) modifiedBefore(t time.Time) bool {
 }
 
 // newBackups compares two listings. It returns the backup that the followed file has become, or nil, and the other new ones,
-// oldest first. Names do not show their age: logrotate gives the newest the lowest number, and Log4j 2 the highest.
+// oldest first. followed is nil if the log had no active file.
 func newBackups(before, now []backup, followed *activeText) (own *backup, others []backup) {
-	others = slices.Clone(now)
-	slices.SortStableFunc(others, func(a, b backup) int { return a.info.ModTime().Compare(b.info.ModTime()) })
-	take := func(match func(backup) bool) *backup {
-		i := slices.IndexFunc(others, match)
-		if i < 0 {
-			return nil
-		}
-		found := others[i]
-		others = slices.Delete(others, i, i+1)
-		return &found
-	}
-	if followed != nil && !followed.truncated {
-		own = take(func(b backup) bool { return os.SameFile(b.info, followed.info) })
-	}
-	for _, old := range before {
-		if take(old.isSame) == nil && !isBlank(old.prefix) {
-			take(func(b backup) bool { return b.continues(old.prefix) }) // it has got late writes
-		}
-	}
+	list := oldestFirst(now)
 	if followed == nil {
-		return nil, others
+		list.removeKnown(before)
+		return nil, list
 	}
-	others = slices.DeleteFunc(others, func(b backup) bool { return b.modifiedBefore(followed.info.ModTime()) })
-	if own == nil {
-		own = take(func(b backup) bool { return b.continues(followed.prefix) })
+	if !followed.stale { // it was renamed
+		own = list.take(func(b backup) bool { return os.SameFile(b.info, followed.info) })
 	}
-	return own, others
+	list.removeKnown(before)
+	list = slices.DeleteFunc(list, func(b backup) bool { return b.modifiedBefore(followed.info.ModTime()) })
+	if own == nil { // it was copied or compressed
+		own = list.take(func(b backup) bool { return b.continues(followed.prefix) })
+	}
+	return own, list
+}
+
+// A backupList holds the backups that are not yet identified, oldest first.
+type backupList []backup
+
+// oldestFirst sorts by modification time. Names do not show age: logrotate gives the newest backup the lowest number, and
+// Log4j 2 the highest.
+func oldestFirst(backups []backup) backupList {
+	list := slices.Clone(backups)
+	slices.SortStableFunc(list, func(a, b backup) int { return a.info.ModTime().Compare(b.info.ModTime()) })
+	return list
+}
+
+// take removes the oldest match and returns it, or nil.
+func (l *backupList) take(match func(backup) bool) *backup {
+	i := slices.IndexFunc(*l, match)
+	if i < 0 {
+		return nil
+	}
+	found := (*l)[i]
+	*l = slices.Delete(*l, i, i+1)
+	return &found
+}
+
+// removeKnown removes the backups of an earlier listing, whatever their names are now.
+func (l *backupList) removeKnown(known []backup) {
+	for _, old := range known {
+		same := l.take(old.isSame)
+		if same == nil && !isBlank(old.prefix) {
+			l.take(func(b backup) bool { return b.continues(old.prefix) }) // it has got late writes
+		}
+	}
 }
 
 // isNewestRenamed reports whether a file is still in the directory of the log at path, and is newer than all other backups

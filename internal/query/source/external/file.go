@@ -74,12 +74,12 @@ func (r *externalReader) readFiles(ctx context.Context, path string) error {
 }
 
 // newFile returns the state for reading p. The other arguments give its records their worker and run.
-func (r *externalReader) newFile(p logfile.File, path string, rotations int) *externalFile {
+func (r *externalReader) newFile(p logfile.File, path string, runNumber int) *externalFile {
 	f := &externalFile{File: p, modTime: time.Now(), buf: make([]byte, readSize)}
 	if info, err := os.Stat(p.Path); err == nil {
 		f.modTime = info.ModTime()
 	}
-	run := fileRunID(path, rotations)
+	run := fileRunID(path, runNumber)
 	f.parser = newExternalParser(filepath.Base(path), run, func() time.Time { return f.modTime }, func(line []byte, fromText bool) {
 		r.InRunOfRef = r.isRunOfRef(run)
 		r.FromText = fromText
@@ -122,10 +122,10 @@ func (r *externalReader) finishFile(f *externalFile, err error) error {
 	return nil
 }
 
-// fileRunID returns the run of an external file, after a follower has seen it rotate so many times.
-func fileRunID(path string, rotations int) string {
+// fileRunID returns the run of an external file. runNumber is 0, except after a rotation that a follower has seen.
+func fileRunID(path string, runNumber int) string {
 	absolute, _ := filepath.Abs(path)
-	return externalRunID(fmt.Sprint(absolute, rotations))
+	return externalRunID(fmt.Sprint(absolute, runNumber))
 }
 
 // An externalFile is the state of an external file that is being read.

@@ -2,7 +2,6 @@ package external
 
 import (
 	"context"
-	"errors"
 	"os"
 	"time"
 
@@ -18,21 +17,49 @@ const lateWriteWait = time.Minute
 // A follower reads a file as it grows, and across its rotations.
 type follower struct {
 	*externalReader
-	path      string
-	rotations int      // gives each file a run of its own
-	backups   []backup // those that existed when current was opened
+	path    string   // the log's name
+	runs    int      // how many run numbers are in use; see newRun
+	backups []backup // the log's backups when current was opened
 
-	current  followedFile // zero until the log has an active file
-	previous followedFile // zero unless a renamed file may still grow
-	unused   os.FileInfo  // the empty file that has taken the name of current, if any
+	current     followedFile // zero until the log has an active file
+	previous    followedFile // zero unless a renamed file may still grow
+	replacement os.FileInfo  // the empty file that has taken the name of current, if any
 }
 
 // A followedFile is a file that is polled.
 type followedFile struct {
 	*externalFile
-	active *activeText
-	grewAt time.Time
+	active *activeText // the open file
+	grewAt time.Time   // when it was opened, or last had new text
 }
+
+// A nameState is what a poll finds under the log's name. It decides whether the poll reads the current file, and whether it
+// then catches up, which is to go through the new backups to the file that has the name now.
+//
+//	state            under the name is                             reads  catches up
+//	nameAwaited      nothing, and there is no current file         no     no
+//	nameCreated      a file, and there is no current one           no     yes
+//	nameStillEmpty   the current file, empty and unchanged         no     no
+//	nameWasEmpty     the current file, empty before but changed    yes    yes, since that makes it stale
+//	nameKept         the current file, which has had text          yes    if it is stale
+//	nameRemoved      nothing                                       yes    no
+//	nameNotReopened  follower.replacement, still empty             yes    if the current file is stale
+//	nameReplaced     any other file                                yes    yes
+//
+// A stale file gives no more text: see activeText.stale. A file that was empty counts as stale once it changes, since it does
+// not show whether it was filled, copied and truncated in between.
+type nameState int
+
+const (
+	nameAwaited nameState = iota
+	nameCreated
+	nameStillEmpty
+	nameWasEmpty
+	nameKept
+	nameRemoved
+	nameNotReopened
+	nameReplaced
+)
 
 func (r *follower) run(ctx context.Context) error {
 	defer func() {
@@ -68,7 +95,7 @@ func (r *follower) readExisting(ctx context.Context) (err error) {
 // begin makes a file the current one, and shows what it has.
 func (r *follower) begin(ctx context.Context, active *activeText) error {
 	r.current = r.newFollowedFile(active)
-	r.unused = nil
+	r.replacement = nil
 	if len(active.prefix) == 0 { // poll must look for new backups first
 		return nil
 	}
@@ -80,42 +107,73 @@ func (r *follower) begin(ctx context.Context, active *activeText) error {
 	return r.err
 }
 
+// newRun returns the state for reading a file as the log's next run. Each needs a run of its own, because its seqs begin at 1,
+// and the emitter drops a record whose run and seq it has seen.
+func (r *follower) newRun(file logfile.File) *externalFile {
+	f := r.newFile(file, r.path, r.runs)
+	r.runs++
+	return f
+}
+
 func (r *follower) newFollowedFile(active *activeText) followedFile {
-	f := r.newFile(logfile.File{File: layout.File{Path: r.path, ActiveHandle: active.handle}}, r.path, r.rotations)
+	f := r.newRun(logfile.File{File: layout.File{Path: r.path, ActiveHandle: active.handle}})
 	f.text = active
 	return followedFile{externalFile: f, active: active, grewAt: time.Now()}
 }
 
-// poll shows what was written since the last call.
+// poll shows what was written since the last call. It acts as the table of [nameState] says.
 func (r *follower) poll(ctx context.Context) error {
-	named, statErr := os.Stat(r.path) // before reading, so that the read includes the last writes before a rotation
+	// Before reading, so that the read includes the last writes before a rotation. Any error counts as a missing file.
+	named, _ := os.Stat(r.path)
 	if err := r.pollPrevious(ctx); err != nil {
 		return err
 	}
 	active := r.current.active
-	if active == nil {
-		if statErr != nil {
-			return nil
-		}
+	state := r.nameState(named)
+	switch state {
+	case nameAwaited, nameStillEmpty:
+		return nil
+	case nameCreated:
 		return r.catchUp(ctx)
+	case nameWasEmpty:
+		active.stale = true
 	}
-	keepsName := statErr == nil && os.SameFile(named, active.info)
-	if keepsName && len(active.prefix) == 0 {
-		if isUnchanged(named, active.info) {
-			return nil
-		}
-		active.truncated = true // perhaps: an empty file does not show whether it was filled, copied and truncated
-	}
-	if err := r.readMore(ctx, &r.current); err != nil || statErr != nil {
+	if err := r.readMore(ctx, &r.current); err != nil { // this may find that the file is stale
 		return err
 	}
 	switch {
-	case active.truncated, !keepsName && !isUnchanged(named, r.unused):
+	case state == nameRemoved:
+	case state == nameReplaced, active.stale:
 		return r.catchUp(ctx)
-	case keepsName:
+	case state == nameKept:
 		active.info = named
 	}
 	return nil
+}
+
+// nameState classifies named, the file that has the log's name, or nil.
+func (r *follower) nameState(named os.FileInfo) nameState {
+	active := r.current.active
+	switch {
+	case active == nil && named == nil:
+		return nameAwaited
+	case active == nil:
+		return nameCreated
+	case named == nil:
+		return nameRemoved
+	}
+	isCurrent := os.SameFile(named, active.info)
+	switch {
+	case !isCurrent && isUnchanged(named, r.replacement):
+		return nameNotReopened
+	case !isCurrent:
+		return nameReplaced
+	case len(active.prefix) > 0:
+		return nameKept
+	case isUnchanged(named, active.info):
+		return nameStillEmpty
+	}
+	return nameWasEmpty
 }
 
 func isUnchanged(now, before os.FileInfo) bool {
@@ -137,6 +195,7 @@ func (r *follower) readMore(ctx context.Context, f *followedFile) error {
 	return r.err
 }
 
+// pollPrevious shows the late writes to a renamed file, and closes it once they have stopped.
 func (r *follower) pollPrevious(ctx context.Context) error {
 	if r.previous.active == nil {
 		return nil
@@ -155,102 +214,4 @@ func (r *follower) closePrevious() error {
 	r.previous = followedFile{}
 	f.active.close()
 	return r.finishFile(f.externalFile, nil)
-}
-
-// catchUp goes from the current file to the active one, through the files that were rotated in between.
-func (r *follower) catchUp(ctx context.Context) error {
-	backups, next, err := listLog(r.path)
-	if err != nil || next == nil {
-		return err
-	}
-	own, between := newBackups(r.backups, backups, r.current.active)
-	renamed := r.current.active != nil && !r.current.active.truncated
-	if renamed && len(between) == 0 && next.info.Size() == 0 { // the writer may not have reopened the log yet
-		r.unused = next.info
-		next.close()
-		return nil
-	}
-	r.backups = backups
-	if err := r.readRotated(ctx, own, between); err != nil {
-		next.close()
-		return err
-	}
-	return r.begin(ctx, next)
-}
-
-// readRotated shows the rest of the current file, whose backup is own, and then the files in between.
-func (r *follower) readRotated(ctx context.Context, own *backup, between []backup) error {
-	for i := range between { // open all first, since rotation goes on while the output is blocked
-		if handle, done, err := between[i].Open(); err == nil { // readFile reports the error
-			defer done()
-			between[i].ActiveHandle = handle
-		}
-	}
-	if active := r.current.active; active != nil {
-		if err := r.leaveCurrent(ctx, own); err != nil {
-			return err
-		}
-		if own == nil {
-			if err := r.reportNoBackup(active, len(between) > 0); err != nil {
-				return err
-			}
-		}
-	}
-	for _, b := range between {
-		if err := r.readBackup(ctx, r.newFile(b.File, r.path, r.rotations)); err != nil {
-			return err
-		}
-		r.rotations++
-	}
-	return nil
-}
-
-// readBackup is readFile, but goes on after a backup that the rotator has made private.
-func (r *follower) readBackup(ctx context.Context, f *externalFile) error {
-	err := r.readFile(ctx, f)
-	if r.err == nil && errors.Is(err, os.ErrPermission) {
-		return r.ShowNote("records may be missing here: " + err.Error())
-	}
-	return err
-}
-
-// leaveCurrent shows the rest of the current file. If that was truncated, the rest is in its backup, own.
-func (r *follower) leaveCurrent(ctx context.Context, own *backup) (err error) {
-	f := r.current
-	if f.active.truncated && own != nil {
-		f.File = own.File
-		err = r.readBackup(ctx, f.externalFile)
-	} else {
-		err = r.finishFile(f.externalFile, r.feed(ctx, f.externalFile))
-	}
-	if err != nil {
-		return err
-	}
-	if f.bytesRead > 0 {
-		r.rotations++
-	}
-	r.current = followedFile{}
-	if f.active.truncated {
-		f.active.close()
-		return nil
-	}
-	err = r.closePrevious()
-	r.previous = r.newFollowedFile(f.active)
-	r.rotations++
-	return err
-}
-
-// reportNoBackup reports that the file that was followed is not among the backups, so the next ones may be gone too.
-func (r *follower) reportNoBackup(left *activeText, hasNewerBackups bool) error {
-	switch {
-	case left.truncated && len(left.prefix) == 0:
-		return nil
-	case hasNewerBackups:
-		return r.ShowNote("records may be missing here: backups of " + r.path + " were deleted while the reader was behind")
-	case left.truncated:
-		return source.ShowInfo(r.Show, r.path+" was truncated, and no copy was found; any lines that were not yet read are missing")
-	case isNewestRenamed(r.path, left.info):
-		return nil
-	}
-	return source.ShowInfo(r.Show, r.path+" was replaced, and no backup was recognised; if that happened more than once, records are missing")
 }
