@@ -39,8 +39,7 @@ type Consumer struct {
 	closed atomic.Bool
 	busy   atomic.Bool
 
-	canCommit       bool
-	savesWithinItem bool // see itemProgress
+	canCommit bool
 
 	// readMu is held by the loop, except while its body runs, and by Commit.
 	readMu  sync.Mutex
@@ -51,7 +50,6 @@ type Consumer struct {
 	rejectedLines, matchedLines uint64 // by matcher
 
 	window *readahead.Window // nil unless the loop reads a stream ahead of another process
-	rests  []item            // with window: current at first, and after each value that was yielded from it
 }
 
 // Start connects, and returns once the consumer is certain to receive everything that is published from then on, or
@@ -82,7 +80,6 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 	if cfg.Delivery == "stream" {
 		c.stream, err = newStreamSource(ctx, cfg, notice)
 		c.source = c.stream
-		c.savesWithinItem = cfg.Durable != "" && !cfg.ManualCommit
 		if c.canCommit { // a live reader has no reason to wait for the receiver
 			c.window = readahead.FromContext(ctx)
 		}
@@ -201,8 +198,8 @@ func (c *Consumer) detach(line []byte) []byte {
 
 // markHandled counts what the loop has passed as handled. With a window, the receiver decides that.
 func (c *Consumer) markHandled() {
-	if c.savesWithinItem && c.window == nil {
-		c.stream.itemProgress.setHandled(&c.current)
+	if c.stream != nil && c.stream.itemProgress.autosaves && c.window == nil {
+		c.stream.itemProgress.markHandled(c.current.position())
 	}
 }
 
@@ -240,7 +237,7 @@ func (c *Consumer) Commit(ctx context.Context) (err error) {
 	case c.dir != nil:
 		err = c.dir.commit()
 	default:
-		err = c.stream.commit(ctx, c.current)
+		err = c.stream.commit(ctx, c.current.position())
 	}
 	if err != nil {
 		return fmt.Errorf("commit: %w", natsconn.ExplainDisconnected(err))

@@ -70,8 +70,8 @@ package consumer
 //	stream_pace.go             how many to pull
 //	stream_timeout.go          timeouts that allow for a slow link
 //	stream_acks.go             acknowledging messages, keeping them in progress and giving them back
-//	stream_commit.go           Commit, also within a message
-//	stream_partial.go          the position within a message, without Commit
+//	stream_commit.go           Commit
+//	stream_partial.go          the position within a message, from the loop to the next process
 //	stream_autosave.go         saving the position for a program that exits without Close
 //	stream_checkpoint.go       the checkpoint, behind which the collector purges (see internal/input/source)
 //	stream_holder.go           the server's consumer that keeps the checkpoint of a Durable or a Group

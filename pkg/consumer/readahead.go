@@ -61,15 +61,10 @@ func (c *Consumer) yieldAhead(ctx context.Context, yield func(record.Record, err
 	if c.window.Wait() > 0 { // for an item that is a gap
 		return false
 	}
-	c.rests = append(c.rests[:0], c.current)
-	if c.savesWithinItem {
-		c.stream.itemProgress.setHandled(&c.current)
-	}
+	progress := &c.stream.itemProgress
+	progress.markHandled(c.current.position())
 	more := c.yieldCurrent(ctx, func(rec record.Record, err error) bool {
-		c.rests = append(c.rests, c.current)
-		if c.savesWithinItem {
-			c.stream.itemProgress.addSent(c.current.prevSeq)
-		}
+		progress.addSent(c.current.position())
 		return yield(rec, err)
 	})
 	unhandled := c.window.Wait()
@@ -79,7 +74,7 @@ func (c *Consumer) yieldAhead(ctx context.Context, yield func(record.Record, err
 	if s := c.stream; s.cfg.Durable != "" {
 		ctx, cancel := s.withTimeout(s.ctx, requestTimeout)
 		defer cancel()
-		if err := s.commit(ctx, c.rests[len(c.rests)-1-unhandled]); err != nil {
+		if err := s.commit(ctx, progress.beforeLast(unhandled)); err != nil {
 			s.cfg.Diagnostics.Warn("checkpoint not saved; records will be repeated", "error", err)
 		}
 	}

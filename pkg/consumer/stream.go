@@ -52,7 +52,7 @@ type streamSource struct {
 	currentAwaitsCommit bool   // it must not be acknowledged before the next commit
 	autosave            autosave
 
-	itemProgress   itemProgress
+	itemProgress   itemProgress  // how far the loop has handled its current item
 	yielded        atomic.Uint64 // grows with each record and gap
 	hasUncommitted atomic.Bool   // with ManualCommit: something was yielded since the last commit
 
@@ -78,6 +78,7 @@ func newStreamSource(ctx context.Context, cfg Config, notice *natsconn.WaitNotic
 		window:    readahead.FromContext(ctx),
 	}
 	s.itemProgress.window = s.window
+	s.itemProgress.autosaves = cfg.Durable != "" && !cfg.ManualCommit
 	s.tracker = newTracker(cfg.Prefix, cfg.Filter, cfg.Group != "", func(p item) { s.pendingItems = append(s.pendingItems, p) })
 	hooks := natsconn.Hooks{
 		Connected:  s.onReconnect,

@@ -35,7 +35,7 @@ func (s *streamSource) saveEarly() {
 // checkpointEvery, so that short loops do not cost a round trip each.
 func (s *streamSource) saveAtLoopEnd() {
 	a := &s.autosave
-	if s.current != nil && s.itemProgress.handled().seq > 0 && time.Since(a.partialSavedAt) >= checkpointEvery {
+	if s.current != nil && s.itemProgress.toSave().seq > 0 && time.Since(a.partialSavedAt) >= checkpointEvery {
 		a.isDue = true
 		defer func() { a.partialSavedAt = time.Now() }()
 	}

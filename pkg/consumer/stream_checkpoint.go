@@ -104,10 +104,7 @@ func (f *feed) refresh(ctx context.Context) error {
 
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	// In a cluster, a follower may confirm an update that the leader does not show yet. The next update must repeat it then.
-	if f.savedPartialCommit() == f.unsavedPartial {
-		f.unsavedPartial = runSeq{}
-	}
+	f.confirmPartialLocked()
 	f.setClosedLocked(stream.Config.NoAck)
 	f.pulledSeq = max(f.pulledSeq, saved)
 	if removed := streams.LastRemovedSeq(stream.State); removed <= f.pulledSeq {
@@ -140,9 +137,7 @@ func (f *feed) fetchSameStream(ctx context.Context) (*jetstream.StreamInfo, erro
 // markHandledLocked advances handledSeq and unsavedPartial. The next process must get what this one has not finished or
 // committed, and any gap that it has not reported.
 func (f *feed) markHandledLocked() {
-	if partial := f.source.itemProgress.handled(); partial.run != "" {
-		f.unsavedPartial = partial
-	}
+	f.setUnsavedPartialLocked(f.source.itemProgress.toSave())
 	switch {
 	case !f.kind().resumes():
 		f.handledSeq = f.pulledSeq
@@ -172,7 +167,7 @@ func (f *feed) writeCheckpoint(ctx context.Context) error {
 		}
 	}
 	if partial.run != "" {
-		config.Metadata[f.kind().partialCommitKey()] = partial.String()
+		config.Metadata[f.kind().partialKey()] = partial.String()
 	}
 	switch f.kind() {
 	case liveReader:

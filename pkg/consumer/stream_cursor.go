@@ -88,7 +88,7 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from star
 		if from.isFirstAttach {
 			from.afterSeq = saved
 			f.handledSeq = saved
-			f.partialCommit = f.savedPartialCommit()
+			f.inheritedPartial = f.savedPartial()
 		}
 		from.afterSeq = max(from.afterSeq, saved)
 		from.time = time.Time{}

@@ -23,10 +23,11 @@ type feed struct {
 	subject       string
 	durableName   string      // the name under which the server keeps the position; "": none
 	cursorRefused atomic.Bool // see serialReader
-	partialCommit runSeq      // what the previous process has committed beyond its checkpoint
 	stream        jetstream.Stream
 	ctx           context.Context
 	cancel        context.CancelFunc
+
+	inheritedPartial runSeq // the records that the previous process has handled beyond its checkpoint; set at the start
 
 	checkpointing atomic.Pointer[permission] // under which the cursor was made
 	hasAcked      atomic.Bool                // under that permission
@@ -49,7 +50,7 @@ type feed struct {
 	lastPos              streams.Position // of the last message pulled, or only of its stream
 	pulledSeq            uint64           // every seq up to here was pulled, is not for us, or counts as purged
 	handledSeq           uint64           // the checkpoint may move up to here
-	unsavedPartial       runSeq           // how far a message is committed or handled, until a fetched holder shows it
+	unsavedPartial       runSeq           // the position within a message that checkpoints save, until the holder shows it
 	uncommittedAcks      []string         // the reply subjects of finished messages that await a commit
 	committedAcks        []string         // and of committed ones, until the server has confirmed them
 	unreportedPurgeCount uint64           // purged messages not yet reported to the reader

@@ -76,7 +76,7 @@ func (s *streamSource) process(c mergeCandidate) {
 	}
 	s.tracker.process(c.head.message)
 	for i, p := range s.pendingItems {
-		s.pendingItems[i] = c.feed.partialCommit.trimCommitted(p, c.feed.kind())
+		s.pendingItems[i] = c.feed.inheritedPartial.trimHandled(p, c.feed.kind())
 	}
 }
 

@@ -75,7 +75,7 @@ func TestSlowStreamReaderSavesWithinMessage(t *testing.T) {
 				window.Ack(7)
 				testutil.Until(t, "the periodic checkpoint", func() bool {
 					metadata := testutil.Value(st.Consumer(t.Context(), "d")).CachedInfo().Config.Metadata
-					return parseRunSeq(metadata[durableReader.partialCommitKey()]).seq >= handled
+					return parseRunSeq(metadata[durableReader.partialKey()]).seq >= handled
 				})
 				c.stream.nc.Close() // nothing more is saved
 				window.End()
