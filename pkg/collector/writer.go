@@ -326,8 +326,8 @@ func (w *writer) onFailure(err error) {
 // stall stops reading the queue until the next retry, with exponential backoff. Nothing is acknowledged meanwhile, so
 // publishers keep their records, and continue as far as their buffers allow.
 func (w *writer) stall(err error) {
-	delay, first := w.health.recordFailure(err)
-	if first {
+	delay, isNewCause := w.health.recordFailure(err)
+	if isNewCause {
 		w.reporter.log.Error("cannot write the log; retrying", "error", err)
 	}
 	w.retryTimer = time.After(delay)
