@@ -53,9 +53,10 @@
 // This works because only appends happen between two syncs. Creating a file, rotating one and replacing the journal all sync
 // everything first.
 //
-//	recover.go     find the last valid commit, and truncate the files to it
-//	room.go        find out whether a full disk has room again
-//	locate.go      find a file that was rotated or renamed
-//	quarantine.go  save truncated bytes as NAME.damaged-N
-//	rebuild.go     rebuild a journal that is missing, damaged, stale or of another version from the log files
+//	recover.go         find the last valid commit, and truncate the files to it
+//	room.go            find out whether a full disk has room again
+//	locate.go          find a file that was rotated or renamed
+//	quarantine.go      save truncated bytes as NAME.damaged-N
+//	rebuild.go         rebuild a journal that is missing, damaged, stale or of another version from the log files
+//	rebuild_staged.go  during a rebuild, finish or discard an interrupted commit of stage.go
 package logdir

@@ -1,7 +1,6 @@
 package logdir
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,7 +13,6 @@ import (
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/base/english"
-	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -121,15 +119,16 @@ func (d *Dir) isOtherLog(dir string) bool {
 // seqScanner reads log files for the highest seq of each run.
 type seqScanner struct {
 	dir      *Dir
-	maxSeq   map[string]uint64
-	lines    *layout.LineReader
-	handlers []layout.FileHandler // of earlier starts
-	readErrs map[string]error     // by name
+	lines    *layout.LineReader   // reused for every file
+	handlers []layout.FileHandler // the file handlers of earlier starts
 
-	staged []journal.FileRange // hidden files that readAll has skipped: Path, Gen, and the size in To
-	minSeq map[string]uint64   // if not nil, gets the lowest seq of each run
+	// By run. An optional map is filled only if it is not nil.
+	maxSeq            map[string]uint64 // the highest seq in any file
+	maxSeqOutsideMain map[string]uint64 // optional: the highest seq in the files of logs other than Options.MainLog
+	minSeq            map[string]uint64 // optional: the lowest seq in any file
 
-	maxSeqOutsideMain map[string]uint64 // if not nil, is like maxSeq without the files of Options.MainLog
+	readErrs map[string]error    // why readAll could not read a file to its end, by name
+	staged   []journal.FileRange // the staged files that readAll has skipped: Path, Gen, and the size in To
 }
 
 // reportUnreadable reports the files that readAll could not read. In a new log it omits those that match no handler, such as a
@@ -141,67 +140,6 @@ func (s *seqScanner) reportUnreadable() {
 			d.opts.OnEvent(Event{Kind: Rebuilt, Path: d.absPath(name), Detail: "could not be read to its end", Err: s.readErrs[name]})
 		}
 	}
-}
-
-// resolveStaged adopts or removes every hidden file that the journal does not list. Otherwise a later rebuild would adopt it
-// after its records were resent.
-func (s *seqScanner) resolveStaged(ctx context.Context) error {
-	if len(s.dir.history.Base.Staged) > 0 {
-		return nil // recoverStaged handles them
-	}
-	if err := s.adoptStaged(ctx); err != nil {
-		return err
-	}
-	for _, st := range s.staged {
-		if err := filesystem.IgnoreMissing(s.dir.root.Remove(stagedName(st))); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// adoptStaged finishes a commit that was interrupted after step 1 of stage.go, and whose journal entry is gone. The sign of
-// that is a record in the hidden files that another log file also has. Such a record is not resent, so the hidden files are the
-// only copy for their log.
-//
-// The main log is written first, and may be torn. So its records are no such sign if the hidden files go beyond them: counting
-// those would leave a gap in it.
-func (s *seqScanner) adoptStaged(ctx context.Context) error {
-	d := s.dir
-	hidden := &seqScanner{dir: d, lines: s.lines, maxSeq: map[string]uint64{}, minSeq: map[string]uint64{}}
-	byLog := map[string][]journal.FileRange{}
-	slices.SortFunc(s.staged, func(a, b journal.FileRange) int { return cmp.Compare(a.Gen, b.Gen) })
-	for _, st := range s.staged {
-		if highest, err := d.newListCache().highestGen(st.Path); err != nil {
-			return err
-		} else if st.Gen <= highest {
-			continue // left by an older commit that was rolled back
-		}
-		if _, err := hidden.readRuns(ctx, stagedName(st), st.To); err != nil {
-			return err
-		}
-		byLog[st.Path] = append(byLog[st.Path], st)
-	}
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	runs := slices.Collect(maps.Keys(hidden.minSeq))
-	written := s.maxSeq
-	if slices.ContainsFunc(runs, func(run string) bool { return hidden.maxSeq[run] > s.maxSeq[run] }) {
-		written = s.maxSeqOutsideMain
-	}
-	if !slices.ContainsFunc(runs, func(run string) bool { return hidden.minSeq[run] <= written[run] }) {
-		return nil
-	}
-	for _, name := range slices.Sorted(maps.Keys(byLog)) {
-		if err := d.renameStaged(name, byLog[name]); err != nil {
-			return err
-		}
-	}
-	for run, seq := range hidden.maxSeq {
-		s.maxSeq[run] = max(s.maxSeq[run], seq)
-	}
-	return nil
 }
 
 // readAll reads the files of a directory recursively, and returns how many of them contain records.
