@@ -42,7 +42,7 @@ type Dir struct {
 	unswept        map[string]FileOptions // see applyStartRetention
 	housekeeper    *housekeeper
 	templates      []LogTemplate
-	spared         sparedLogs
+	skipped        skippedLogs // the logs that retention has warned about
 	handlers       []layout.FileHandler
 	needsAudit     bool // another process has removed or replaced a file since the last audit
 	intact         bool // see Intact

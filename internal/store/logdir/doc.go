@@ -30,8 +30,9 @@
 //	stage.go         commits that are larger than the rotation size
 //	listing.go       finding a log's rotated files
 //	retention.go     deciding which rotated files to delete, also on a full disk
+//	sweep.go         the periodic pass over all logs, including those of paths with placeholders
 //	owner.go         deciding which handler wrote a log, if any
-//	spared.go        the warning about a log whose owner is in doubt
+//	skipped.go       the warning about a log whose owner is in doubt
 //	housekeeper.go   compressing and deleting rotated files in the background
 //	compress.go      the steps of one compression
 //	forms.go         a rotated file that exists both plain and as an archive

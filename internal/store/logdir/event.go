@@ -44,8 +44,8 @@ const (
 	DirectoryLost EventKind = "log directory lost"
 	// RotationPostponed: another program has the file open, and on Windows that can prevent a rename.
 	RotationPostponed EventKind = "rotation postponed"
-	// Spared: retention keeps expired files, because it cannot show that the handler wrote them.
-	Spared EventKind = "retention skipped a file"
+	// RetentionSkipped: retention keeps expired files, because it cannot show that the handler wrote them.
+	RetentionSkipped EventKind = "retention skipped a file"
 	// HousekeepingFailed: a rotated file could not be compressed or removed.
 	HousekeepingFailed EventKind = "housekeeping failed"
 )

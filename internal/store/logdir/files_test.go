@@ -130,7 +130,7 @@ func TestRetentionDeletesLogsOfFormerWorkers(t *testing.T) {
 		s.add("gone/app.jsonl", o, line("d", 1))
 		s.must(s.MaintainAll())
 		s.expectRecords("gone/app.jsonl", "d", 1)
-		s.expectEvents(Spared)
+		s.expectEvents(RetentionSkipped)
 	}
 }
 

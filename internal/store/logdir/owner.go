@@ -7,23 +7,54 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// ownership decides whose a log is, during one pass of retention.
-type ownership struct {
-	dir     *Dir
-	listing listCache
-	others  []layout.FileHandler // former handlers, and those without placeholders
+// An ownerStatus classifies a log whose name matches a template.
+type ownerStatus int
+
+const (
+	logForeign ownerStatus = iota // it may be another program's, a copy, or a former handler's: its files stay
+	logOwned                      // one template wrote it, whose limits apply
+	logShared                     // one of several templates wrote it: the widest of their limits apply
+	logGone                       // it has no file left, so only the catalog needs cleaning
+)
+
+// A logOwner is whose retention applies to a log.
+type logOwner struct {
+	status    ownerStatus
+	templates []LogTemplate // those that may have written the log; empty unless it is owned or shared
 }
 
-func (d *Dir) newOwnership(l listCache) ownership {
+// hasTemplate reports whether a template's retention applies to the log.
+func (o logOwner) hasTemplate() bool { return o.status == logOwned || o.status == logShared }
+
+// writtenByOneOf returns the owner of a log that only these templates can have written.
+func writtenByOneOf(templates []LogTemplate) logOwner {
+	switch len(templates) {
+	case 0:
+		return logOwner{status: logForeign}
+	case 1:
+		return logOwner{status: logOwned, templates: templates}
+	}
+	return logOwner{status: logShared, templates: templates}
+}
+
+// ownership decides whose a log is, during one pass of retention.
+type ownership struct {
+	dir       *Dir
+	listing   listCache
+	templates []LogTemplate        // the current handlers with placeholders
+	others    []layout.FileHandler // former handlers, and those without placeholders
+}
+
+func (d *Dir) newOwnership(templates []LogTemplate, listing listCache) ownership {
 	handlers, _ := layout.ReadHandlers(d.path)
 	handlers = append(handlers, layout.FileHandler{Path: layout.RejectedLog})
 	for path := range d.opts.Retention {
 		handlers = append(handlers, layout.FileHandler{Path: path}) // during Open, the saved list is that of the previous start
 	}
 	others := slices.DeleteFunc(handlers, func(h layout.FileHandler) bool {
-		return slices.ContainsFunc(d.templates, func(t LogTemplate) bool { return t.Path == h.Path })
+		return slices.ContainsFunc(templates, func(t LogTemplate) bool { return t.Path == h.Path })
 	})
-	return ownership{dir: d, listing: l, others: others}
+	return ownership{dir: d, listing: listing, templates: templates, others: others}
 }
 
 // candidates returns the templates that a log may belong to, judging by its name.
@@ -31,45 +62,56 @@ func (o ownership) candidates(name string) []LogTemplate {
 	if slices.ContainsFunc(o.others, func(h layout.FileHandler) bool { return h.Path == name }) {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(o.dir.templates), func(t LogTemplate) bool {
+	return slices.DeleteFunc(slices.Clone(o.templates), func(t LogTemplate) bool {
 		return !layout.FileHandler{Path: t.Path}.Matches(name) || !t.MayOwn(name)
 	})
 }
 
-// ownersOf returns the template that wrote a log, or several if one of them did. It returns none if the log may be another
-// program's, a copy, or a former handler's.
+// ownerOf decides which of the candidates wrote a log that has files.
 //
 // A name proves nothing. The journal shows that logbraid wrote a file, but not with which handler. The first line shows both,
-// if it has the values of the placeholders.
-func (o ownership) ownersOf(name string) []LogTemplate {
-	candidates := o.candidates(name)
+// if it has the values of the placeholders. The first row that applies decides:
+//
+//	the log                                                        was written by
+//	is open                                                        the candidate that MayOwn has left
+//	is in the journal, and only one handler's path matches         that candidate
+//	has a first line that fits a candidate                         that one, or an equally or more specific one that may fit
+//	is in the journal, and its first line rules out all o.others   a candidate that may fit
+//	is anything else                                               none: it is foreign
+func (o ownership) ownerOf(name string, candidates []LogTemplate) logOwner {
 	if o.dir.files[name] != nil {
-		return candidates // MayOwn has left the one that writes it
+		return writtenByOneOf(candidates)
 	}
 	line, journaled := o.firstLine(name)
-	formerMatches := slices.ContainsFunc(o.others, func(h layout.FileHandler) bool { return h.Matches(name) })
-	if journaled && len(candidates) == 1 && !formerMatches {
-		return candidates
+	otherMatches := slices.ContainsFunc(o.others, func(h layout.FileHandler) bool { return h.Matches(name) })
+	if journaled && len(candidates) == 1 && !otherMatches {
+		return writtenByOneOf(candidates)
 	}
-	var proven, possible []LogTemplate
-	for _, t := range candidates {
-		switch (layout.FileHandler{Path: t.Path}).FitOf(name, line) {
-		case layout.Fits:
-			proven = append(proven, t)
-		case layout.MayFit:
-			possible = append(possible, t)
-		}
-	}
-	if len(proven) > 0 {
+	fits, mayFit := splitByFit(candidates, name, line)
+	if len(fits) > 0 {
 		// If the line names the worker w1, w1.errors.log belongs to {worker}.errors.log, not to {app}.log.
-		lessSpecific := func(t LogTemplate) bool { return layout.LiteralLen(t.Path) < layout.LiteralLen(proven[0].Path) }
-		return append(proven, slices.DeleteFunc(possible, lessSpecific)...)
+		lessSpecific := func(t LogTemplate) bool { return layout.LiteralLen(t.Path) < layout.LiteralLen(fits[0].Path) }
+		return writtenByOneOf(append(fits, slices.DeleteFunc(mayFit, lessSpecific)...))
 	}
 	mayHaveWritten := func(h layout.FileHandler) bool { return h.FitOf(name, line) != layout.DoesNotFit }
-	if !journaled || slices.ContainsFunc(o.others, mayHaveWritten) {
-		return nil
+	if journaled && !slices.ContainsFunc(o.others, mayHaveWritten) {
+		return writtenByOneOf(mayFit)
 	}
-	return possible
+	return logOwner{status: logForeign}
+}
+
+// splitByFit returns the templates that would write a line to the log with this name, and those for which the line lacks the
+// value of a placeholder.
+func splitByFit(templates []LogTemplate, name string, line []byte) (fits, mayFit []LogTemplate) {
+	for _, t := range templates {
+		switch (layout.FileHandler{Path: t.Path}).FitOf(name, line) {
+		case layout.Fits:
+			fits = append(fits, t)
+		case layout.MayFit:
+			mayFit = append(mayFit, t)
+		}
+	}
+	return fits, mayFit
 }
 
 // firstLine returns the first line of a log's newest file that has one, and whether the journal knows that file. Another program may

@@ -141,7 +141,7 @@ func TestRetentionDeletesOnlyTheHandlersFiles(t *testing.T) {
 			s.expectNames(c.kept...)
 			var warned []string
 			for _, e := range s.events {
-				if e.Kind == Spared {
+				if e.Kind == RetentionSkipped {
 					warned = append(warned, testutil.Value(filepath.Rel(s.dirPath, e.Path)))
 				}
 			}
@@ -153,12 +153,12 @@ func TestRetentionDeletesOnlyTheHandlersFiles(t *testing.T) {
 	}
 }
 
-// expectAdviceMatchesCatalog checks that a spared log has left the catalog if the warning says to delete it, and only then.
+// expectAdviceMatchesCatalog checks that a skipped log has left the catalog if the warning says to delete it, and only then.
 func (s *fixture) expectAdviceMatchesCatalog() {
 	s.t.Helper()
 	s.open()
 	for _, e := range s.events {
-		if e.Kind != Spared {
+		if e.Kind != RetentionSkipped {
 			continue
 		}
 		name := testutil.Value(filepath.Rel(s.dirPath, e.Path))

@@ -1,0 +1,68 @@
+package logdir
+
+import (
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/base/statefile"
+	"github.com/logbraid/logbraid/internal/store/journal"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+const skippedVersion = 1
+
+// skippedLogs lists the logs that have been reported as RetentionSkipped. It is saved, so that a user's file does not cause
+// a warning in every job.
+type skippedLogs struct {
+	Version int      `json:"version"`
+	Names   []string `json:"logs"` // sorted
+}
+
+// Why a log is skipped, and what the user can do. Only a foreign log may be deleted: verify still expects a shared one.
+const (
+	foreignAdvice = "its name matches a handler's path, but another program or handler may have written it; " +
+		"delete it and its rotated files if you do not need them"
+	sharedAdvice = "several handlers may have written it, so the widest of their limits apply; " +
+		"give them paths that do not match the same name"
+)
+
+// reportSkipped warns about each log that keeps expired files, unless that was done before.
+func (d *Dir) reportSkipped(logs []classifiedLog, listing listCache) {
+	logs = slices.DeleteFunc(slices.Clone(logs), func(log classifiedLog) bool { return !log.keepsExpiredFiles })
+	if len(logs) == 0 {
+		return
+	}
+	path := layout.StatePath(d.path, layout.SparedFile)
+	if d.skipped.Version == 0 {
+		_, _ = statefile.Load(path, skippedVersion, &d.skipped) // after an error the warnings are repeated
+	}
+	var names []string
+	for _, log := range logs {
+		if _, reported := slices.BinarySearch(d.skipped.Names, log.name); reported {
+			continue
+		}
+		advice := foreignAdvice
+		if log.status == logShared {
+			advice = sharedAdvice
+		}
+		d.opts.OnEvent(Event{Kind: RetentionSkipped, Path: d.absPath(log.name), Detail: advice})
+		names = append(names, log.name)
+	}
+	if len(names) == 0 {
+		return
+	}
+	names = append(names, slices.DeleteFunc(d.skipped.Names, func(name string) bool { return d.isGone(name, listing) })...)
+	slices.Sort(names)
+	d.skipped = skippedLogs{Version: skippedVersion, Names: names}
+	_ = statefile.SaveJSON(path, d.skipped, statefile.ModePrivate)
+}
+
+// disown removes a log that no handler owns from the catalog, so that deleting its files is no loss.
+func (d *Dir) disown(e *journal.Entry, name string) {
+	s := d.history.Base
+	if st, known := s.Files[name]; known {
+		e.ClosedGenerations = append(e.ClosedGenerations, st.CatalogEntry())
+	}
+	if len(s.CatalogEntries(name)) > 0 {
+		e.Retired = append(e.Retired, journal.Retirement{Path: name})
+	}
+}
