@@ -20,7 +20,7 @@ func (s *Stream) isUserStream(c jetstream.StreamConfig, usage streamUsage) bool 
 // the log's position is saved, which keeps later starts from repeating the warning.
 func (s *Stream) reportAdoption(ctx context.Context, info *jetstream.StreamInfo) {
 	s.mu.Lock()
-	known := info.Created.Equal(s.lastOpened) || info.Created.Equal(s.startPos.Created)
+	known := info.Created.Equal(s.lastOpened) || info.Created.Equal(s.cursor.start.Created)
 	s.lastOpened = info.Created
 	s.mu.Unlock()
 	if known || createdByCollector(info.Config) || s.isOldServer() {

@@ -80,7 +80,7 @@ func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 	case !slices.Equal(found.Config.Subjects, s.config.Subjects) && !(usage.readByThisLog && createdByCollector(found.Config)):
 		return otherSubjectsError(found.Config)
 	}
-	s.resetPositions(at)
+	s.startCursorAt(at)
 	if !isClosed(found.Config) {
 		s.Diagnostics.Info("reading the backlog left by stream delivery", "stream", s.Name, "messages", found.State.Msgs)
 		// Workers keep publishing, so a second read follows after the stream is closed.

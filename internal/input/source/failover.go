@@ -256,14 +256,14 @@ func (s *Stream) skipPartnerMessages(ctx context.Context, info *jetstream.Stream
 	to := max(min(partnerSeq, info.State.LastSeq+1)-1, min(partnerSeq, streams.LastRemovedSeq(info.State)))
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	read := s.cursor.read
 	switch {
-	case s.readPos.Stream != "" && (s.readPos.Stream != s.Name || !s.readPos.Created.Equal(info.Created)):
-		s.afterFailoverSkip = true // findResumeSeq reports the change, and reads from the first message that the others have left
-	case to > s.readPos.Seq:
-		s.generation++
-		s.readPos = Position{Stream: s.Name, Created: info.Created, Seq: to}
-		s.committedPos = s.readPos
-		s.afterFailoverSkip = true
+	case read.Stream != "" && (read.Stream != s.Name || !read.Created.Equal(info.Created)):
+		// findResumeSeq reports the change, and reads from the first message that the others have left.
+		s.cursor.afterFailoverSkip = true
+	case to > read.Seq:
+		s.cursor.jumpTo(Position{Stream: s.Name, Created: info.Created, Seq: to})
+		s.cursor.afterFailoverSkip = true
 	}
 	return nil
 }

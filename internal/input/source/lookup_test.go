@@ -81,7 +81,7 @@ func TestPurgeOfReadMessagesWhileResumingIsNoGap(t *testing.T) {
 	ctx, s, st := newMixedStream(t)
 	s.OnGap = func(_ uint64, reason string) { t.Fatal("got a gap, want none:", reason) }
 	before := testutil.Value(st.Info(ctx))
-	s.readPos = Position{Stream: "LOGS", Created: before.Created, Seq: 3, Time: testutil.Value(s.fetchStoredAt(ctx, 3))}
+	s.cursor.read = Position{Stream: "LOGS", Created: before.Created, Seq: 3, Time: testutil.Value(s.fetchStoredAt(ctx, 3))}
 	testutil.Must(t, st.Purge(ctx, jetstream.WithPurgeSequence(4)))
 	if _, _, err := s.findResumeSeq(ctx, before); err == nil {
 		t.Fatal("got no error for outdated info, want one that causes a retry")

@@ -246,8 +246,8 @@ func (s *Stream) findResumeSeq(ctx context.Context, info *jetstream.StreamInfo) 
 		return 0, 0, err
 	}
 	s.mu.Lock()
-	at := s.readPos
-	generation = s.generation
+	at := s.cursor.read
+	generation = s.cursor.generation
 	s.mu.Unlock()
 	p, err := s.locator.Locate(streams.Position(at), info, func(seq uint64) (time.Time, error) {
 		stored, err := s.fetchStoredAt(ctx, seq)
@@ -265,21 +265,19 @@ func (s *Stream) findResumeSeq(ctx context.Context, info *jetstream.StreamInfo) 
 	reason := p.MismatchReason
 	missed := p.MissedMessages
 	s.mu.Lock()
-	if s.generation != generation {
+	if s.cursor.generation != generation {
 		s.mu.Unlock()
 		return 0, 0, errRewound
 	}
 	if reason != "" {
-		s.generation++
-		s.readPos = Position{Stream: info.Config.Name, Created: info.Created, Seq: from - 1}
-		s.committedPos = s.readPos
-		s.purgedTail = seqRange{}
+		s.cursor.jumpTo(Position{Stream: info.Config.Name, Created: info.Created, Seq: from - 1})
+		s.cursor.purgedTail = seqRange{}
 		if missed == 0 {
 			s.replacedAt = time.Now()
 		}
 	}
-	s.positionVerified = true
-	generation = s.generation
+	s.cursor.verified = true
+	generation = s.cursor.generation
 	s.mu.Unlock()
 	if reason != "" {
 		fields := []any{"stream", info.Config.Name, "reason", reason, "first", from, "last", info.State.LastSeq, "log_at", at.Seq}

@@ -92,7 +92,7 @@ func (s *Stream) read(ctx context.Context) error {
 	defer interrupt()
 	s.mu.Lock()
 	s.cancelRead = interrupt
-	newLog := s.readPos.Stream == ""
+	newLog := s.cursor.read.Stream == ""
 	s.mu.Unlock()
 	if !s.nc.IsConnected() {
 		return nats.ErrDisconnected
@@ -140,7 +140,7 @@ func (s *Stream) read(ctx context.Context) error {
 		if endDeleted && !filtered && !newLog {
 			s.OnGap(end.LastSeq+1-from, "messages were purged before they were read")
 			s.mu.Lock()
-			s.purgedTail = seqRange{after: from - 1, last: end.LastSeq}
+			s.cursor.purgedTail = seqRange{after: from - 1, last: end.LastSeq}
 			s.mu.Unlock()
 			from = end.LastSeq + 1
 		}
@@ -220,7 +220,7 @@ func (k *skipChecker) countDeliveriesWhileStored(ctx context.Context, seq uint64
 func (s *Stream) wrapReadError(generation int, err error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.generation != generation {
+	if s.cursor.generation != generation {
 		return errRewound
 	}
 	return fmt.Errorf("read: %w", err)
@@ -230,12 +230,12 @@ func (s *Stream) wrapReadError(generation int, err error) error {
 func (s *Stream) enqueue(m Message) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.generation != m.generation {
+	if s.cursor.generation != m.generation {
 		return false
 	}
-	s.readPos = m.Position
-	m.AfterFailoverSkip = s.afterFailoverSkip
-	s.afterFailoverSkip = false
+	s.cursor.read = m.Position
+	m.AfterFailoverSkip = s.cursor.afterFailoverSkip
+	s.cursor.afterFailoverSkip = false
 	s.queue.pushFromStream(m)
 	return true
 }
@@ -243,7 +243,7 @@ func (s *Stream) enqueue(m Message) bool {
 // markPositionUnverified is called when reading ends: the stream may be replaced before it is read again.
 func (s *Stream) markPositionUnverified() {
 	s.mu.Lock()
-	s.positionVerified = false
+	s.cursor.verified = false
 	s.mu.Unlock()
 }
 

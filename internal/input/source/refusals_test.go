@@ -30,7 +30,7 @@ func TestStreamRejectingPublishesIsUnhealthy(t *testing.T) {
 			_ = nc.Publish("logs.etl.w1", nil)
 		}
 		testutil.Must(t, natsclient.Flush(nc))
-		s.committedPos.Seq = last
+		s.cursor.committed.Seq = last
 		s.info = &jetstream.StreamInfo{State: jetstream.StreamState{LastSeq: last}}
 		s.checkProgress(t.Context(), nil)
 		return s.Stats().Trouble

@@ -9,7 +9,11 @@
 //	claim.go       ensuring that only one collector subscribes
 //	stream.go      stream delivery: a JetStream stream
 //	config.go      the stream's settings
+//	ensure.go      creating the stream, and updating its settings
+//	cursor.go      how far it is read and committed
 //	read.go        reading it from the collector's own position
+//	catchup.go     waiting until all of it is committed
+//	stats.go       its statistics
 //	purge.go       purging committed messages
 //	holds.go       retaining what readers have not read
 //	hold_rules.go  the kinds of hold, and what counts as a reader's progress
@@ -96,7 +100,7 @@ type Message struct {
 	AfterFailoverSkip bool
 
 	Position   Position // in the stream; zero in direct delivery
-	generation int      // see Stream
+	generation int      // the cursor's generation when the message was read
 }
 
 // Progress is how far a run is accounted for: up to LastSeq, of which its publisher dropped Dropped.

@@ -42,7 +42,7 @@ func (s *stallDetector) restart() {
 // checkProgress is called after each round of purging, with its result.
 func (s *Stream) checkProgress(ctx context.Context, purgeErr error) {
 	s.mu.Lock()
-	committed := s.committedPos
+	committed := s.cursor.committed
 	state := s.info.State
 	limit := s.info.Config.MaxBytes
 	badSettings := s.badSettingsReason

@@ -47,7 +47,7 @@ func TestStalledStreamIsUnhealthy(t *testing.T) {
 			t.Fatal(stored, err)
 		}
 		longAgo := time.Now().Add(-2 * stallAfter)
-		s.committedPos.Seq = step.committed
+		s.cursor.committed.Seq = step.committed
 		s.stall.movedAt = longAgo
 		s.stall.purgedAt = longAgo
 		s.checkProgress(t.Context(), step.purging)
@@ -75,7 +75,7 @@ func TestFullStreamIsUnhealthy(t *testing.T) {
 			{after: time.Second, first: 2, room: 1 << 20}, // messages on other subjects were deleted from its middle
 		} {
 			time.Sleep(step.after)
-			s.committedPos.Seq = 9
+			s.cursor.committed.Seq = 9
 			s.info = &jetstream.StreamInfo{
 				Config: jetstream.StreamConfig{MaxBytes: 4 << 20},
 				State:  jetstream.StreamState{FirstSeq: step.first, LastSeq: 9, Msgs: 5, Bytes: 4<<20 - step.room},
