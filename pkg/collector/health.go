@@ -267,7 +267,8 @@ func (h *health) fillStats(s *Stats) {
 	}
 }
 
-// awaitsRecordLocked reports whether only a new record can show that a stall is over: no retry or trial write will.
+// awaitsRecordLocked reports whether it takes a new message, such as a record or a heartbeat, to show that a stall is
+// over: no retry or trial write will.
 func (h *health) awaitsRecordLocked() bool {
 	return h.state == awaitingWrite && h.fullDisk == nil && h.isQuietLocked()
 }

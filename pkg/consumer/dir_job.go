@@ -26,7 +26,7 @@ type jobSelection struct {
 //	lastResumed   that of the checkpoint               "", and dirReader.onward leaves out the older jobs
 //
 // jobUnknown becomes jobKnown once the job is found. lastUnread becomes lastResumed once the checkpoint has a cursor, or
-// jobsAll if that was reached with another selection.
+// jobsAll if that was reached with another selection, or in a log without job IDs.
 type jobState int
 
 const (

@@ -16,11 +16,12 @@ import (
 //	stage      kept in                    gets there when                    by
 //	handled    streamSource.itemProgress  the loop passes a record           itemProgress.markHandled, addSent
 //	unsaved    feed.unsavedPartial        a checkpoint or a commit begins    feed.setUnsavedPartialLocked
-//	saved      the holder's metadata      that checkpoint or commit is sent  feed.writeCheckpoint
+//	saved      the holder's metadata      the next checkpoint is written     feed.writeCheckpoint
 //	inherited  feed.inheritedPartial      the next process starts            feed.attach; runSeq.trimHandled applies it
 //
 // A commit takes its position from the loop, and so skips the first stage. With ManualCommit or in a group, only a commit
-// saves a partial position.
+// sets a partial position. A Durable reader's commit writes the checkpoint itself. A member's leaves that to the next
+// periodic checkpoint, or to Close.
 
 // A runSeq identifies the records of a run up to a seq. The zero value identifies none.
 type runSeq struct {

@@ -9,7 +9,8 @@ import (
 
 // This file decides when the end of a worker's run is logged, and when the reaper stops tracking the run. Two sources
 // report an end, in either order, and either may be missing: the buffer file shows whether the publisher was closed,
-// and Exited reports the exit status. A death waits for both, so that it gets one record.
+// and Exited reports the exit status. A death waits for both, so that it gets one record. Unless a supervisor is known
+// to report the exit, it waits only for exitReportTimeout.
 //
 // After each scan, a run is in the first of these states that applies:
 //
@@ -19,6 +20,8 @@ import (
 //	runExitAwaited  a supervisor will report its exit      wait, even at Close: the next master finds its exit states
 //	runDied         its publisher was left open            wait for exitReportTimeout or until Close, then log
 //	runSettled      it was closed, or its death is logged  wait for closedRunTTL, then forget
+//
+// "Log" may write nothing, as after a clean or expected exit; see needsEndingRecord.
 //
 // Logging moves a run from runDied to runSettled. If Exited is called after that, a second record has the exit status.
 

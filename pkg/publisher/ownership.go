@@ -19,7 +19,8 @@ import (
 //	  only redactedBy     its own run                        its own, or else    ends its own run
 //	                                                         the new default's
 //	stateLent             its own run                        its own             flushes if refs > 0, otherwise ends the run
-//	stateHandedOver       the successor, Main's publisher    the successor's     is forwarded to the successor
+//	stateHandedOver       the successor, Main's publisher    the successor's     acts as FromEnv and Close on the
+//	                                                                             successor: only flushes a lent one
 //
 // Close cannot know whether another Close will follow: a library may call FromEnv and never Close. So in stateShared each
 // Close ends the run, whatever refs is, and the log is complete if the process exits then.
@@ -53,6 +54,8 @@ func (o *ownership) is(state int32) bool { return o.state.Load() == state }
 //	a publisher from New becomes the default   stateShared  stateLent
 //	it stops being the default                 stateLent    stateShared, without references
 //	Main replaces a publisher from FromEnv     stateShared  stateHandedOver, which is final
+//
+// swapDefault displaces the default only until restore, so that publisher keeps its state.
 func (o *ownership) setStateLocked(next int32) {
 	o.state.Store(next)
 	if next == stateShared {

@@ -13,6 +13,8 @@ import (
 //	child 7 ended: exit status 1         child 8 ended: exit status 1    no
 //	child 7 ended: exit status 1         child 7 ended: exit status 137  yes
 //	upload failed: "connection refused"  upload failed: "access denied"  yes
+//
+// Once a group has evicted a message, no cause counts as new for it: the evicted one may have had that cause.
 
 // mayHaveCause reports whether a message's cause is, or may be, among those of the group.
 func (g *Group) mayHaveCause(m *Message) bool {
@@ -53,7 +55,8 @@ func (m *Message) causeWords(byStack bool) []string {
 
 var numberedName = mustCompile(`\pL+#`)
 
-// quotedPhrase matches a quoted reason, such as "connection refused". A single quoted word is more often a name or a key.
+// quotedPhrase matches a quoted reason, such as "connection refused", or a word that begins with reason= or cause=.
+// A single quoted word is more often a name or a key.
 var quotedPhrase = mustCompile("[\"'`]\\pL[\\p{Ll}']*(?:[,:]? (?:[\\p{Ll}']+|#))+\\.?[\"'`]|^(?:reason|cause)=")
 
 // distinguishesCause reports whether a word of a pattern distinguishes causes, although fold treats it as a value.

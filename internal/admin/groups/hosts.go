@@ -9,8 +9,9 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A group lists how its processes ended. The list names their hosts only if the log has several. A second host may
-// appear at any time, so a group in a Set keeps the list in both forms, and Snapshot chooses:
+// A group lists its endings: how a process or task ended, and on which host. Any other record with a host adds just
+// "on n2". Hosts are shown only if the log has several. A second host may appear at any time, so a group in a Set
+// keeps the list in both forms, and Snapshot chooses:
 //
 //	field             example        in a Set  in a snapshot
 //	Endings           SIGKILL        kept      kept

@@ -36,8 +36,8 @@ func joinPermissions(app, prefix string) *natsd.Permissions {
 	}
 }
 
-// readerPermissions let a consumer listen, read the stream if there is one, and change nothing but its own position in it.
-// It may not publish in a worker's name.
+// readerPermissions let a reader listen, and read the stream if there is one. It may create, reset or delete any of
+// its consumers, even those of others. It may not purge or reconfigure the stream, or publish in a worker's name.
 func readerPermissions(prefix, stream string) *natsd.Permissions {
 	publish := &natsd.SubjectPermission{Deny: []string{">"}}
 	if stream != "" {

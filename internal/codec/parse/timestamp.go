@@ -21,10 +21,10 @@ import (
 // The prefix has the date. The rest may begin with a zone's abbreviation and the year.
 
 // A timestampParser parses the timestamps of one file, and supplies their missing parts: the local zone, and the year or
-// date that puts them before the file's modification time.
+// date that puts them no later than the file's modification time plus zoneSlack or clockSlack.
 type timestampParser struct {
 	modTime      func() time.Time // returns the file's modification time
-	lastFallback time.Time        // the last result of fallbackTime
+	lastFallback time.Time        // the last result of fallbackTime, which emitLine must not take for a timestamp
 	prefix       datePrefix       // of the last line with a time of day; a cache, as most lines repeat it
 }
 

@@ -11,8 +11,11 @@ import "github.com/nats-io/nats.go/jetstream"
 //	a message is queued                     the message's
 //	messages are committed                                  the last one's
 //	a commit fails (Rewind)                 the journal's   the journal's     +1          false
-//	a failover partner has read further     the partner's   the partner's     +1
+//	a partner's position is further on      just before it  just before it    +1
 //	a read ends                                                                           false
+//
+// Rewind uses start if the journal has no position yet. After a failover, the partner's last message is read again if
+// it still exists; see skipPartnerMessages.
 //
 // A message of an earlier generation is not queued, and its commit does not move the cursor.
 type cursor struct {

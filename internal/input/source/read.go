@@ -58,6 +58,7 @@ func (s *Stream) run(ctx context.Context) {
 }
 
 var (
+	// errRewound ends a read after any jump of the cursor; see the table in cursor.go.
 	errRewound       = errors.New("the writer has rolled back")
 	errReplaced      = errors.New("the stream was recreated")
 	errLostInTransit = errors.New("messages were lost between the server and the collector")
@@ -226,7 +227,7 @@ func (s *Stream) wrapReadError(generation int, err error) error {
 	return fmt.Errorf("read: %w", err)
 }
 
-// enqueue queues a message, unless the writer has rolled back since it was read.
+// enqueue queues a message, unless the cursor has jumped since it was read.
 func (s *Stream) enqueue(m Message) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -73,11 +73,13 @@ func (o ownership) candidates(name string) []LogTemplate {
 // if it has the values of the placeholders. The first row that applies decides:
 //
 //	the log                                                        was written by
-//	is open                                                        the candidate that MayOwn has left
+//	is open                                                        one of the candidates
 //	is in the journal, and only one handler's path matches         that candidate
-//	has a first line that fits a candidate                         that one, or an equally or more specific one that may fit
+//	has a first line that fits a candidate                         a candidate that fits, or one that may fit
 //	is in the journal, and its first line rules out all o.others   a candidate that may fit
 //	is anything else                                               none: it is foreign
+//
+// In the third row, one that only may fit must be at least as specific as the first that fits, in the handlers' order.
 func (o ownership) ownerOf(name string, candidates []LogTemplate) logOwner {
 	if o.dir.files[name] != nil {
 		return writtenByOneOf(candidates)

@@ -16,7 +16,8 @@ import (
 // After the rebuild, each run resumes behind the highest seq in the visible files. So staged records up to that seq are not
 // written again, and adopting the staged files is the only way for their log to get them.
 
-// A stagedCommit is what the staged files hold.
+// A stagedCommit is what the interrupted commit's staged files hold. A file whose generation is not above its log's
+// highest rotated one is from an older commit, and is always removed.
 type stagedCommit struct {
 	filesByLog map[string][]journal.FileRange // each log's staged files, oldest first
 	firstSeq   map[string]uint64              // the lowest staged seq, by run
@@ -30,10 +31,10 @@ type stagedCommit struct {
 //	otherLogWritten   some run's first staged seq, in another log   after the main log was written  adopted
 //	atMostMainBegun   neither, or no staged line has a seq          before or during that write     removed
 //
-// In the last row the main log may be torn. Adopting would move the runs past its end and leave a gap in it.
+// In the last row the main log may be torn. Adopting would make the runs resume after records that it lacks.
 //
-// That row is wrong if the main log is complete, but ends early because it filters records. Staged records before its end are
-// then lost.
+// That row is wrong if the main log is complete, but ends early because it filters records. A run's staged records up
+// to its last seq in the main log are then lost.
 type commitProgress int
 
 const (

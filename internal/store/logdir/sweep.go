@@ -47,7 +47,7 @@ func (d *Dir) limitSweepInterval(age time.Duration) {
 //
 //	a template's log is  the sweep
 //	owned                rotates its active file if that is idle, and applies the template's limits
-//	shared               does the same with the widest limits; if that keeps expired files, it warns once
+//	shared               does the same with the widest limits; it warns once if only narrower ones would delete
 //	foreign              deletes nothing; if files have expired, it warns once and removes the log from the catalog
 //	gone                 removes it from the catalog, if it was retention that deleted its files
 func (d *Dir) sweepRetention() error {

@@ -34,6 +34,7 @@ func (r *Ring) PeekBatch(maxBytes, maxRecords int) (lines []byte, b wire.Batch, 
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var chosen batchRange
+	// After a fault in either step, accessOrSpill spills and starts again at 1, which skips the lost records.
 	r.peeked.err = r.accessOrSpill(func() {
 		// 1. Choose the records, under the lock.
 		chosen = r.chooseBatchLocked(maxBytes, maxRecords)
@@ -45,7 +46,6 @@ func (r *Ring) PeekBatch(maxBytes, maxRecords int) (lines []byte, b wire.Batch, 
 		r.mu.Unlock()
 		defer r.mu.Lock() // also at a fault
 		chosen.lines = r.peeked.copyLines(chosen.lines)
-		// 3. After a fault in either step, accessOrSpill spills and starts again at 1, which skips the lost records.
 	})
 	if r.peeked.err != nil || chosen.count() == 0 {
 		return nil, wire.Batch{}, false

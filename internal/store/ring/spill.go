@@ -19,8 +19,8 @@ const maxSpillBytes = 16 << 20
 type filePanic struct{ error }
 
 // accessOrSpill runs f, which reads or writes the ring's memory. The caller holds mu. If a file cannot be accessed, the ring
-// spills and f runs again, so f must have no visible effect before its last store. An error means that spilling failed too,
-// and f has had no effect. f may release mu if it takes it again in a deferred call, as PeekBatch does.
+// spills and f runs again, so whatever f does before a fault must be safe to repeat. An error means that spilling
+// failed too, and f has not finished. f may release mu if it takes it again in a deferred call, as PeekBatch does.
 //
 // Allocated space is no guarantee: on a copy-on-write file system such as btrfs or ZFS, every change of a page may need
 // new space. A full disk then causes a memory fault, which kills the program unless it has asked for a panic. So does a
@@ -39,9 +39,9 @@ func (r *Ring) accessOrSpill(f func()) error {
 // canFaultLocked reports whether any of the ring's memory may be a mapped file. None is in a ring in memory, in one that has
 // had no room for its first file, in a drainer's copy, or after Close.
 //
-// Nothing recovers a filePanic in those rings, so none may occur. A drainer's copy can have empty slots, at which
-// checkedSlotOf would panic. It never sees one: every segment that is read from disk goes through markDamaged, and the
-// callers of checkedSlotOf skip the marked records.
+// Nothing recovers a filePanic in those rings, so none may occur. The one in appendLocked cannot: growTo fails only
+// for a mapped segment. A drainer's copy can have empty slots, at which checkedSlotOf would panic. It never sees one:
+// every segment that is read from disk goes through markDamaged, and checkedSlotOf's callers skip the marked records.
 func (r *Ring) canFaultLocked() bool { return r.headerSegment.file != nil }
 
 // spillAndRetryLocked handles a fault of f. It does not know which part of the ring has failed, so it spills one at a time,

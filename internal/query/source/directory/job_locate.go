@@ -13,7 +13,7 @@ import (
 )
 
 // locate returns the span that holds the requested records, without reading much of what precedes them. If other jobs have
-// records in that span too, it restricts the reader to the requested ones. Each [jobs.Mode] has a function below.
+// records in that span too, it restricts the reader to the requested ones. The [jobs.Mode] decides how.
 func (r *reader) locate(ctx context.Context, all []logfile.File) (span, error) {
 	mode := jobs.Reading{Job: r.Job, UntilEnd: r.jobWatch != nil, Follows: r.Wait != nil, Committed: r.Committed}.Mode()
 	switch {
@@ -93,7 +93,9 @@ func (r *reader) locateLastFollowed(ctx context.Context, scope jobScope) (span, 
 	scope.isLater = jobs.LaterThan(ctx, r.source, first)
 	if r.PickedJob == "" { // it is the newest job, so the existing zones have no later one
 		r.skipOtherJobs(&scope)
-	} else { // later jobs exist: also take the runs that name no job, from the newest boundary on
+	} else {
+		// JobApps has picked an older job. Runs that name no job are assigned by time, so an open period from the
+		// newest boundary on includes those of the current job and of later ones.
 		since := scope.boundaries[len(scope.boundaries)-1].started.UTC().Format(jsonline.TimeLayout)
 		scope.leaderPeriods = append(scope.leaderPeriods, [2]string{since})
 		scope.extendToLogEnd()
@@ -110,7 +112,9 @@ func (r *reader) locateLastOnward(ctx context.Context, scope jobScope) (span, er
 	if scope.start.kind == kindStarted {
 		onward.Leader = scope.id
 	}
-	if scope.start.mayBeLate { // the span begins with the log
+	// The job's records may precede its start record, so the span begins with the log. Onward then needs the list of
+	// older jobs to leave those out.
+	if scope.start.mayBeLate {
 		if err := onward.ListOlder(ctx); err != nil {
 			return span{}, err
 		}
