@@ -18,7 +18,9 @@ func main() {
 	}
 	cfg.Dir = os.Getenv("SWEEP_LOG") // if empty, it reads over NATS
 	cfg.FilterExpr = "logger=trades"
-	cfg.Since = time.Unix(0, 0)
+	if cfg.Delivery == "stream" { // as under Compose, whose server retains records
+		cfg.Since = time.Unix(0, 0)
+	}
 	ctx := context.Background()
 	c, err := consumer.Start(ctx, cfg)
 	if err != nil {

@@ -14,12 +14,12 @@ import (
 func main() { embedded.MainWith(configure, run) }
 
 func configure(cfg *embedded.Config) {
-	dir := cmp.Or(cfg.Dir, "logs") // follows LOGBRAID_DIR
+	cfg.Dir = cmp.Or(cfg.Dir, "logs") // unless LOGBRAID_DIR is set
 	cfg.App = "sweep"
 	cfg.Handlers = []string{
 		"default://", // app.jsonl, app.log, and warnings on the console
-		"file://" + dir + "/orders.log?logger=orders&rotate=24KiB&keep=5",
-		"file://" + dir + "/trades.log?logger=trades&rotate=24KiB&keep=5",
+		"file://" + cfg.Dir + "/orders.log?logger=orders&rotate=24KiB&keep=5",
+		"file://" + cfg.Dir + "/trades.log?logger=trades&rotate=24KiB&keep=5",
 	}
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bufio"
 	"fmt"
 	"io"
 	"os"
@@ -14,15 +15,16 @@ func startSubscriber(m *embedded.Master) (stop func(), err error) {
 	cmd := exec.Command("bin/subscriber")
 	cmd.Env = append(os.Environ(), m.ReaderEnv()...) // the URL and a read-only token
 	cmd.Stderr = os.Stderr
-	out, err := cmd.StdoutPipe()
+	pipe, err := cmd.StdoutPipe()
 	if err != nil {
 		return nil, err
 	}
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
-	if _, err := fmt.Fscanln(out, new(string)); err != nil {
-		return nil, fmt.Errorf("wait for the subscriber: %w", err)
+	out := bufio.NewReader(pipe)
+	if _, err := out.ReadString('\n'); err != nil {
+		return nil, fmt.Errorf("the subscriber has exited: %v", cmd.Wait())
 	}
 	return func() {
 		cmd.Process.Signal(os.Interrupt)
