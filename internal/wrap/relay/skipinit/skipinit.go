@@ -54,7 +54,9 @@ var neededPrefixes = [...]string{
 	"github.com/nats-io/nats.go", "github.com/nats-io/nats%2ego", // as symbol names spell it
 	"golang.org/x/crypto", "golang.org/x/sys", "golang.org/x/term",
 
-	modulePrefix + "internal/base", modulePrefix + "internal/broker", modulePrefix + "internal/codec", modulePrefix + "internal/config",
+	modulePrefix + "internal/base", modulePrefix + "internal/codec", modulePrefix + "internal/config",
+	modulePrefix + "internal/broker/destination", modulePrefix + "internal/broker/join",
+	modulePrefix + "internal/broker/natsconn", modulePrefix + "internal/broker/streams",
 	modulePrefix + "internal/format", modulePrefix + "internal/store", modulePrefix + "internal/worker", modulePrefix + "internal/wrap",
 	modulePrefix + "pkg/natsserver", modulePrefix + "pkg/publisher", modulePrefix + "pkg/record", modulePrefix + "python",
 }
