@@ -117,7 +117,7 @@ func TestScriptSurvivesServerOutage(t *testing.T) {
 	sending := j.withEnv("LOGBRAID_JOIN_FILE=token")
 	script := "import logbraid, sys\nlogbraid.setup_logging()\nlogbraid.info(sys.argv[1])"
 	p := sending.withEnv("LOGBRAID_CLOSE_TIMEOUT=50ms").script(script, "waited")
-	j.equal(p.Stderr(), strings.Count(p.Stderr(), "stay buffered"), 1)
+	j.equal(p.Stderr(), strings.Count(p.Stderr(), "1 record is not in the files yet; it stays buffered"), 1)
 	buffers, _ := filepath.Glob(j.path("state/logbraid/*/*.ring"))
 	j.equal("buffer files", len(buffers), 1)
 

@@ -88,13 +88,22 @@ func (g generator) command(i int) []string {
 	return strings.Split(kinds[i%len(kinds)], "|")
 }
 
-var spaces = regexp.MustCompile(` +`)
+var (
+	spaces      = regexp.MustCompile(` +`)
+	stoppedNote = regexp.MustCompile(`no collector is running on .* not checked`)
+)
 
-// asLocal undoes the one intended difference: an answer names a part by its URL.
+// asLocal undoes the one intended difference: an answer names a part by its URL, and so verify sorts its notes by that.
 func (c *cluster) asLocal(text string) string {
 	for i, url := range c.urls {
 		text = strings.NewReplacer(url+": ", "", url, c.dirs[i]).Replace(text)
 	}
+	sorted := slices.Sorted(slices.Values(stoppedNote.FindAllString(text, -1)))
+	text = stoppedNote.ReplaceAllStringFunc(text, func(string) string {
+		next := sorted[0]
+		sorted = sorted[1:]
+		return next
+	})
 	return spaces.ReplaceAllString(strings.ReplaceAll(text, `"`, ""), " ")
 }
 
@@ -224,7 +233,11 @@ func (c *cluster) testPage(t *testing.T) {
 	awaitEvent(t, overURLs+"/view", "The log is complete", c.urls[0]+": app.jsonl")
 	for _, command := range []string{"logs", "errors", "verify"} {
 		want := ask(t, withDirs([]string{command}, c.dirs[:4]...)...)
-		if got := ask(t, command, overURLs); got != want {
+		got := ask(t, command, overURLs)
+		if command == "verify" {
+			want.stdout, got.stdout = c.asLocal(want.stdout), c.asLocal(got.stdout)
+		}
+		if got != want {
 			t.Errorf("%s through two pages: %s\n%s", command, firstDifference(got.stdout, want.stdout), got.stderr)
 		}
 	}
