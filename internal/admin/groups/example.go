@@ -7,7 +7,6 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
-	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -18,7 +17,7 @@ const MaxBriefLen = 400
 
 // FormatExample formats one of the group's records as its example.
 func (g *Group) FormatExample(line []byte) string {
-	withStack := record.AppendText(nil, outcome.WithoutRepeatedTask(line), record.TextOptions{Stack: true})
+	withStack := record.AppendText(nil, line, record.TextOptions{Stack: true})
 	example, _, _ := strings.Cut(string(withStack), "\n")
 	if g.brief {
 		_ = guard.Run(func() { // after a panic the example is only clipped
