@@ -1,6 +1,6 @@
 # A whole logbraid: a NATS server with roles, the collector, as many workers as you like, and an analyst.
 #
-#   docker compose up --build --detach           four workers; another number stands in the file .env: WORKERS=8
+#   docker compose up --build --detach           four workers; set another number in .env: WORKERS=8
 #   docker compose logs --follow collector      the one log, in order per worker; as files in the volume "logs"
 #   docker compose exec collector logbraid page     the address of the status page
 #   docker compose --profile analyst up -d      error rates beside it, and an alert: docker compose logs --follow analyst
@@ -8,6 +8,10 @@
 #
 # This file is for Compose v2, and for docker-compose 1.29. In your own repository, include deploy/compose/pipeline.yml,
 # which has no examples. See docs/guides/compose.md
+#
+# You can also add services in this clone, in docker-compose.override.yml. Leave logbraid/ out of the guide's paths, set
+# WORKERS=0, and call no service worker or analyst. To move such a deployment to your own repository with its volumes,
+# move .env and the override file, and set COMPOSE_PROJECT_NAME to the old name: by default, this directory's.
 
 x-service: &service
   restart: unless-stopped

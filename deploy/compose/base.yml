@@ -3,6 +3,8 @@
 #
 # depends_on is left to the service, because some versions of Compose refuse to extend a service that has it.
 # So is logging, which here would replace the default driver of your Docker daemon.
+#
+# To change a variable that is set here, use your service's environment: these values override an env_file and the image.
 
 services:
   # What your workers share with the example worker.

@@ -3,7 +3,10 @@
 #   include: [logbraid/deploy/compose/pipeline.yml]
 #
 # Compose 1.29 has no include. It takes this as a second file, and then resolves its paths from the directory of the first.
-# PATH_TO_LOGBRAID is for that case only.
+# PATH_TO_LOGBRAID is for that case only. Compose's issue tracker reports faults of extends in 2.19.1 and 2.24.
+#
+# Outside Docker, a Python script beside the directory logbraid imports that directory instead of the module, unless
+# the module is installed or the script runs under "logbraid run" or "logbraid exec".
 
 services:
   passwords:

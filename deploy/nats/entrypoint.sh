@@ -22,6 +22,7 @@ if [ -n "${PEERS:-}" ]; then
 fi
 
 # Puts @APP@ where APPS applies in the role WORKER: for trials in a list, or for the app of a single subject.
+# Other subjects in a list stay, and so does a publish with allow or deny.
 mark_apps='/^WORKER = /,/^}/{
 	/^[^#]*publish: \[/{
 		:read_list
