@@ -1,4 +1,4 @@
-# When somebody should look at a collector. docs/reference/records.md says what each metric means.
+# Alerting rules for a collector. docs/reference/metrics.md describes each metric.
 #
 # Try out a change: promtool test rules alerts_test.yml
 

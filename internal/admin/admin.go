@@ -188,6 +188,7 @@ func (s *Service) summary() (r status.Report, ready bool) {
 }
 
 // NewReport combines a collector's stats with the health of its OTLP input, which may be nil.
+// Stats that are requested over NATS leave out the input.
 func NewReport(stats collector.Stats, input *otlpin.Server) status.Report {
 	if input != nil && stats.Connected && stats.Blocked == "" {
 		if err := input.Health(); err != nil {

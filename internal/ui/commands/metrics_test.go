@@ -38,7 +38,7 @@ func TestMetricsReferenceIsCurrent(t *testing.T) {
 	for _, m := range regexp.MustCompile(`(?m)^# HELP (logbraid_\w+) (.*)\n# TYPE \w+ (\w+)$`).FindAllStringSubmatch(scrape(t), -1) {
 		page += fmt.Sprintf("| `%s` | %s | %s |\n", m[1], m[3], m[2])
 	}
-	cmdref.Part(t, "../../../docs/reference/records.md", "metrics", page+"\n")
+	cmdref.Part(t, "../../../docs/reference/metrics.md", "metrics", page+"\n")
 }
 
 func TestMetricsExposeLossAndCapacity(t *testing.T) {

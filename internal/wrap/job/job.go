@@ -66,7 +66,13 @@ func (j Job) StartFields(app string, allArgs bool) []slog.Attr {
 type Record = ending.Record
 
 // EndRecord returns the record of the job's end. attrs holds what is known about it: exit_status, signal or error. The level is
-// always info, because a failure gets a separate record.
+// always info, because a failure gets a separate record. What is known depends on the entry point:
+//
+//   - A wrapper has exit_status, or signal and perhaps oom_kills, of the first command that failed. A failed start adds error.
+//   - embedded.Main has exit_status, and error after a failure or panic, or signal if run has returned ctx.Err().
+//   - Another Go master has error, if a deferred Close has seen a panic.
+//   - A Go master that exits through logrus has exit_status, except after the package-level logrus.Exit.
+//   - A Python script has error after an uncaught exception, and exit_status if os._exit got one other than 0.
 func (j Job) EndRecord(at time.Time, attrs ...slog.Attr) Record {
 	return Record{Level: record.Info, Msg: wire.MsgJobEnded, Fields: append(j.durationAttrs(at), attrs...)}
 }
