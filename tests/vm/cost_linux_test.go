@@ -12,6 +12,9 @@ import (
 // BenchmarkNFS compares a burst on NFS with that of a release. Times in an emulator mean little, so the two take turns, and
 // each figure is the median of the rounds' ratios: this tree's value to the release's.
 //
+// The commit below is 0.10.0, which syncs neither each commit nor each growth of a buffer. Client and server share one
+// emulated CPU, without network latency. A real client encodes much faster, so the syncs would weigh more there.
+//
 //	TEST_VM_RELEASE=87eb851 .ci/vm -v -run '^$' -bench NFS -benchtime 5x
 func BenchmarkNFS(b *testing.B) {
 	if _, err := exec.LookPath("burst-release"); err != nil {
