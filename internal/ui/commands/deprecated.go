@@ -10,7 +10,7 @@ import (
 )
 
 // addDeprecated keeps the commands, flags and variables of earlier releases working. Help shows none of them;
-// docs/reference/upgrading.md names their replacements.
+// docs/reference/upgrading-older.md names their replacements.
 func addDeprecated(root *cobra.Command) {
 	for _, c := range append(root.Commands(), root) {
 		switch c.Name() {
