@@ -11,6 +11,7 @@ import (
 
 // A nested progress bar is drawn on a row below: newline, bar, cursor up. So each of its states is a line. The pipeline keeps the
 // last state of each row, and logs it when the bar is erased or finished, when other text follows, or as a preview.
+// The outermost bar is also logged in its first state.
 const (
 	cursorUp   = "\x1b[A"
 	maxBarRows = 64
