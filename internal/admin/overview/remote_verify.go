@@ -98,6 +98,8 @@ func scan(ctx context.Context, dirs []string, a verifyArguments, pace func()) (v
 }
 
 // Verify is [verify.Check] for paths and URLs.
+// A page compares its buffer files with its own journal only, so it may count records as undelivered that another part
+// has.
 func Verify(ctx context.Context, dirs []string, o verify.Options) (verify.Result, error) {
 	paths, err := fetchScans(ctx, dirs, &o)
 	if err != nil {

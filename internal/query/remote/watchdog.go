@@ -39,6 +39,7 @@ func (w *watchdog) stop() {
 }
 
 // A watchedReader runs a watchdog only while it waits for the page, so that a slow caller is not taken for a stall.
+// A page on which only reads of file contents hang is not detected: its reader keeps waiting.
 type watchedReader struct {
 	in       io.Reader
 	watchdog *watchdog

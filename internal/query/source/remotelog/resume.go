@@ -38,6 +38,8 @@ func newResumption(req source.Request, out source.Sink) resumption {
 }
 
 // receiveAll receives an answer, and its continuations after interruptions.
+// It cannot continue in another program's file, or in a job that retention has removed from the list of jobs. The calls
+// for verify, tasks and the verdict are not continued either.
 func (r *remoteReader) receiveAll(ctx context.Context, a *answer[source.SkipCounts]) (source.SkipCounts, error) {
 	for {
 		skipped, err := a.receive(r.handleFrame)
@@ -64,6 +66,7 @@ func (r *remoteReader) receiveAll(ctx context.Context, a *answer[source.SkipCoun
 }
 
 // rewind sets the arguments that continue the read exactly, and reports whether there are any.
+// A continued read keeps its job, tail and context: it resumes before the records that may still become context.
 func (r *remoteReader) rewind() bool {
 	cursorSuffices := r.Committed && r.Job == "" && r.Last == 0 && r.ContextRecords == 0 && !r.source.info.External
 	switch {
