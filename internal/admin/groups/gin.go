@@ -19,6 +19,8 @@ var (
 )
 
 // parseGinFrames returns the frames of a panic that gin has recovered, without those of Go's standard library.
+// Such a panic is grouped by its message too. Where gin cannot read the source, frames name only files, so panics with
+// the same message in the same files are one group.
 func parseGinFrames(stack string) (frames []frame) {
 	if !strings.Contains(stack, " (0x") {
 		return nil

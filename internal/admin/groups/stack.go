@@ -213,6 +213,7 @@ func remoteFrames(stack string) []frame {
 }
 
 // commonLocation returns the location at which all of the application's goroutines are, or "" if they are at several.
+// It names the place of a deadlock, or of a dump after kill -ABRT or -QUIT. Such dumps form one group for each signal.
 func commonLocation(goroutines []string) (location string) {
 	for _, g := range goroutines {
 		f := parseTrace(g).innermostAppFrame()

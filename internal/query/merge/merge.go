@@ -10,6 +10,7 @@ import (
 )
 
 // Read is [source.Source.Read] for any number of sources. It shows each record once.
+// The exception is another program's file that is named through two pages, or through a page and its path.
 func Read(ctx context.Context, targets []source.Target, req source.Request, out source.Sink) error {
 	if len(targets) == 1 {
 		return targets[0].Read(ctx, req, out)
@@ -36,6 +37,7 @@ func Read(ctx context.Context, targets []source.Target, req source.Request, out 
 
 // mayHaveExport reports whether a text may meet its own export in a merge. The text's records must then count as exported too, or
 // they would be shown twice. That takes memory for each record.
+// A million such records take about 60 MB.
 func mayHaveExport(targets []source.Target) bool {
 	return slices.ContainsFunc(targets, func(t source.Target) bool { return t.Source.Describe().MayBeExport() })
 }

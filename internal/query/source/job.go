@@ -17,6 +17,8 @@ const UnattributedJobID = "earlier"
 
 // A Job is one start of a master or collector, with the records written until the next start. If jobs share a directory,
 // each has the records of its own workers.
+// Workers and Apps cover the workers that logged; if none did, Apps has the job's own. A job that has no records left
+// is not listed, even while it runs.
 type Job struct {
 	Number   int       `json:"number"` // 1 is the oldest that is still in the files
 	ID       string    `json:"id"`     // stays the same when older files are deleted

@@ -12,6 +12,7 @@ import (
 
 // unknownExitsMessage returns what replaces "nothing went wrong" if a worker has exited with a status that neither it
 // nor a parent could log, or "".
+// That happens when a worker without a parent calls logrus.Exit.
 func (l *lister) unknownExitsMessage(ctx context.Context) (string, error) {
 	var req reader.Request
 	req.Filter.Loggers = []string{wire.OwnLogger}

@@ -106,6 +106,8 @@ func (live liveness) addBufferedTo(all lifecycles) {
 }
 
 // status decides the status of the job that begins at a boundary. leader is the newest start of a collector in the log.
+// A suspended job keeps its lock, so it is running. A copy of the directory has no locks, so its running jobs count as
+// died, unless it is read together with the original.
 func (live liveness) status(job, leader jobBoundary, l lifecycle) source.Status {
 	alive, hasBuffer := live.endBufferOwnerAlive[job.id]
 	leads := leader.id == job.id
@@ -128,6 +130,8 @@ func (live liveness) status(job, leader jobBoundary, l lifecycle) source.Status 
 }
 
 // canObserve reports whether the lock and the buffer files would show the job if it were running.
+// They do not for a rotated file alone, without .logbraid, or from another account. A job without an end record is then
+// unknown, as it is if a handler filters out logbraid's own records.
 func (live liveness) canObserve(job, leader jobBoundary) bool {
 	if job.kind == kindJoined {
 		return live.buffersKnown
@@ -154,6 +158,8 @@ func collectorStarts(boundaries []jobBoundary) []jobBoundary {
 
 // fillJob fills in a job's command, status and duration. j must already have the times of its records. lastOutput is the
 // time of the newest record that is not logbraid's own.
+// A running job has its duration so far. For died and unknown, the duration runs to the last record. A Python script
+// that died in a crash has its signal.
 func (live liveness) fillJob(j *source.Job, start jobBoundary, collectors []jobBoundary, l lifecycle, lastOutput time.Time) {
 	j.Command, j.Label, j.Host, j.Cwd, j.JobEnding = l.Command, l.Label, l.Host, l.Cwd, l.end
 	j.Status = live.status(start, collectors[len(collectors)-1], l)

@@ -21,6 +21,8 @@ import (
 var errJobOver = errors.New("the job is over")
 
 // A jobEndWatch detects when a follower has read all of a job. It is passed every line that the follower reads.
+// Without access to the locks, it waits for the job's end record or a later master's start. In a file without
+// logbraid's own records, the next job's records may follow, unless the jobs ran under "logbraid run" or --share.
 type jobEndWatch struct {
 	source     Source
 	job        jobBoundary
