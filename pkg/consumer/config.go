@@ -50,12 +50,16 @@ type Config struct {
 	// two count only the jobs of Filter.Apps. A consumer that follows or resumes continues from "last" into later jobs,
 	// unless UntilEnd is set, and leaves out older ones. A Durable consumer that changes its Job gets a Gap for the
 	// records that it has already passed.
+	//
+	// "last" is resolved at the first loop over Records, and a checkpoint stores that job once it has passed a record.
 	Job string
 	// UntilEnd follows Job until it has ended or died, and ends the loop when all its records are read. It implies Follow,
 	// but the job must exist, as that of an embedded master does once it has started.
 	UntilEnd bool
 	// StateDir is where a Durable consumer of Dir keeps its checkpoint; "" means in the log directory. Set it where that
 	// is read-only, or belongs to another user. Log directories that share a StateDir each need their own Durable name.
+	//
+	// A user who cannot read the log's journal gets each complete line as it is written, shortly before its commit.
 	StateDir string
 
 	// NATS configures the connection; the zero value means nats://127.0.0.1:4222. The consumer has its own connection,
@@ -83,6 +87,9 @@ type Config struct {
 	// may be yielded twice. A run's records are spread over several members, each of which gets its share in order. In
 	// stream delivery the server keeps the group's position, and redelivers a member's unfinished messages to another.
 	// A member prefetches about what it handles in a second, and keeps that for as long as it is connected.
+	//
+	// A max_ack_pending on the group's NATS consumer limits the uncommitted messages, so end batches by time as well as
+	// by size. Members remove a limit of exactly 1,000, which is the server's default.
 	Group string
 
 	// Buffer is how many bytes may wait to be read, in direct delivery; 0 means 64 MiB. When it is full, arriving
@@ -108,6 +115,10 @@ type Config struct {
 	// ends. In a stream, short loops save at most once a second, and the collector retains unread messages:
 	// for up to LOGBRAID_STREAM_FORGET without progress, in at most three quarters of the stream. Records that are
 	// deleted before they are read are reported as a Gap.
+	//
+	// In a stream, two processes may overlap during a rolling restart. They share the checkpoint but not the work, and
+	// Diagnostics gets a warning. A process that starts before every server of a cluster has applied a checkpoint may
+	// resume at the previous one. A message of foreign records is repeated whole unless the loop has finished it.
 	Durable string
 	// ManualCommit advances the position of a Durable consumer, or of a Group in stream delivery, only in
 	// [Consumer.Commit]. Set it in a program that stores records in batches: without it a record counts as handled as

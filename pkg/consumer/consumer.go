@@ -109,6 +109,8 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 //
 // The program may keep records. Over NATS, Line can be part of a large message, unless the filter passes at most one
 // record in five. To keep a few of many, select them with the filter, or clone their Line.
+//
+// Avoid leaving the loop after each batch: the next loop decompresses a rotated file from its start.
 func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] {
 	return func(yield func(record.Record, error) bool) {
 		if !c.busy.CompareAndSwap(false, true) {
@@ -283,6 +285,11 @@ func (c *Consumer) Close() error {
 //
 // For a directory, Missed records were in files that are deleted or damaged by now, and Dropped are all that were never
 // written there.
+//
+// A log file that something other than retention has deleted or truncated gives one Gap without a count when a loop
+// starts; "logbraid verify" has the count. After the Gap for a stream that was replaced or has lost its end, the
+// consumer reads all that the stream holds. After the Gap for a change to direct delivery, it waits for the stream
+// to reopen.
 type Gap struct {
 	record.Identity        // whose records; no Run for foreign ones, which have no seqs; empty if not known
 	First, Last     uint64 // the range of seqs that contains them

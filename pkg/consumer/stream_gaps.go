@@ -75,6 +75,8 @@ func (f *feed) countPurgedBefore(c *pullCursor, seq nats.SequencePair) error {
 // advanceLocked moves the position as far as the cursor's consumer shows that nothing is left to read, and counts what
 // was purged beyond it. stream must be newer than consumer, so that it shows any purge that has emptied the consumer or
 // moved its ack floor.
+//
+// A purge of other subjects within two seconds of the feed's last message can still count as a gap.
 func (f *feed) advanceLocked(consumer *jetstream.ConsumerInfo, stream *jetstream.StreamInfo) {
 	c := f.cursor
 	delivered := consumer.Delivered.Consumer

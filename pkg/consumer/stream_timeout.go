@@ -34,6 +34,9 @@ func ping(ctx context.Context, nc *nats.Conn) <-chan struct{} {
 }
 
 // withTimeout is context.WithTimeout for requests to the server. The timeout restarts while the link is congested.
+//
+// On such a link Commit, Close and the end of a durable consumer's loop wait for the messages in transit, and a kill
+// repeats a few messages. A group's message that is in transit for longer than ackWait may be redelivered.
 func (s *streamSource) withTimeout(parent context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
 	bounded, cancel := context.WithTimeout(parent, maxCongestedWait) // without a deadline, nats.go would add its own
 	ctx := &requestContext{Context: bounded, done: make(chan struct{})}

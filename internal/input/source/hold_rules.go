@@ -97,6 +97,9 @@ func (h *hold) observe(c *jetstream.ConsumerInfo, round holdRound) {
 
 // hasProgressed reports whether the reader has read anything since the previous listing. The ack floor is no evidence,
 // since a purge moves it too.
+//
+// "logbraid logs" into a pipe progresses only when the other program refills its input buffer, usually of 4 to 64
+// KiB.
 func (h *hold) hasProgressed(c *jetstream.ConsumerInfo, round holdRound) bool {
 	changed := func(key string) bool { return c.Config.Metadata[key] != h.consumer.Config.Metadata[key] }
 	delivered := c.Delivered.Consumer != h.consumer.Delivered.Consumer
