@@ -20,6 +20,9 @@ import (
 
 // DrainAndClose drains the stream, if there is one, and closes it: the stream remains, but accepts no more messages. It returns
 // when all its messages are committed. Stream delivery reopens it. A user's stream is refused, and left as it is.
+//
+// If JetStream has no quorum, direct delivery still starts, unless the log has had a stream or the collector takes
+// partitions. Such a collector waits, and reports why.
 func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 	var found *jetstream.StreamInfo
 	var usage streamUsage

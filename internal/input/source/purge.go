@@ -188,6 +188,9 @@ func (s *Stream) purge(ctx context.Context, st jetstream.Stream, limits purgeLim
 
 // findFirstRetainedSeq returns the first seq to retain for readers. The limit by size is estimated from the mean message size. Retained
 // messages never take more than half of the stream: the rest is for messages that are not committed yet.
+//
+// While the stream is more than half full, the collector syncs its files every second, even if LOGBRAID_FSYNC is
+// longer.
 func (s *Stream) findFirstRetainedSeq(ctx context.Context, info *jetstream.StreamInfo) (uint64, error) {
 	if s.Retention == (Retention{}) {
 		return math.MaxUint64, nil
