@@ -72,6 +72,18 @@ type Cmd struct {
 //
 // Unlike in os/exec, [exec.ExitError.Stderr] is empty after [Cmd.Output]: standard error goes to the log. To keep it, set
 // Stderr. WaitDelay also limits the copying of output after a normal exit, so raise it for a writer that may stall.
+//
+// After an exit status other than 0, the last line of standard error is logged even if LOGBRAID_LEVELS would filter it,
+// since log.Fatal prints no level. If neither stream is logged, no relay starts. With Tee and one writer for both
+// streams, their lines may be reordered against each other.
+//
+// Under a wrapper, output that you connect to os.Stdout or os.Stderr counts as the master's, even with Tee: it is
+// logged under w1, without the worker's LOGBRAID_FIELDS. With Tee and a writer of your own that prints, it is logged
+// twice.
+//
+// A Go worker that runs as another user (SysProcAttr.Credential) cannot read its token, and writes its records to
+// standard error as JSON. They reach the log with their fields, but more slowly, and "logbraid level" can only make the
+// worker log less. If you have set Stderr, they go there as text instead, after a warning.
 func (m *Master) Command(ctx context.Context, name, path string, args ...string) *Cmd {
 	c := &Cmd{Cmd: exec.CommandContext(ctx, path, args...), master: m, ctx: ctx, name: name, env: m.workerEnv(name)}
 	c.inherited = os.Environ()
@@ -228,6 +240,11 @@ func (c *Cmd) outputReaderClosed() bool {
 
 // Wait returns when the worker has ended and its output is delivered. The error is that of [exec.Cmd.Wait], such as an
 // [*exec.ExitError]. ProcessState may be read from then on. Later calls return the same result.
+//
+// If a background child of the worker has inherited its output, Wait returns 5 s after the worker's exit, or 0.2 s
+// after it if the context has stopped the worker. The child keeps running, and its output is still logged; redirect
+// that to /dev/null to avoid both. After a stop, Wait still takes up to 5 s to pass on the worker's own last output, so
+// close a StdoutPipe that you no longer read.
 func (c *Cmd) Wait() error {
 	if c.done == nil {
 		return fmt.Errorf("wait for worker %q: not started", c.name)

@@ -40,9 +40,17 @@
 // in the pipe is lost, and the worker's next write to it fails, usually with SIGPIPE. Records that a worker logs with
 // package publisher are not affected.
 //
+// Some initializers can still run in a relay: constructors in C, packages that import neither time nor os, directly or
+// not, and the packages of a module that is named like a directory of the standard library, such as crypto.
+//
 // # Memory
 //
 // While the master runs a collector, the process holds a heap ballast of 32 MiB; see [collector.Start].
+//
+// # Relative paths
+//
+// A master resolves its log directory, buffer directory, handlers and token files at its start, and runs an alert
+// command in the working directory of that time. A later os.Chdir changes none of them, even for a takeover.
 //
 // # Workers
 //

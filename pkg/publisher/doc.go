@@ -39,6 +39,32 @@
 // A logger has a dotted name: the field "logger" in slog and logrus. Levels are set by name, and are inherited by child
 // loggers: LOGBRAID_LEVELS=info,etl.load=debug, or [Publisher.SetLevel] at run time.
 //
+// # How values are encoded
+//
+// A struct is logged as encoding/json writes it. Of several fields with one JSON name, the least deeply embedded wins,
+// then the tagged one; a tie hides them all. A tag's name may contain any character but a comma. A struct that has only
+// unexported fields is {}, unless it has a String method and is the attribute's whole value. At any depth, an error is
+// its text, a duration is in seconds, and a [slog.LogValuer] is resolved.
+//
+// Unlike encoding/json, the encoder also omits:
+//
+//   - an embedded field if a less deeply embedded one has the same Go name, whatever their tags;
+//   - all fields of a struct that is embedded twice at one depth;
+//   - an embedded struct of an unexported type, if its tag names it;
+//   - a field of type any with omitzero, if its value's IsZero method returns true.
+//
+// A part that cannot be encoded becomes a string that begins with a marker:
+//
+//   - !CYCLE: a pointer, map or slice within itself.
+//   - !DEPTH: a value nested deeper than 100. After 100 nested LogValuers, also the remaining ones of that attribute.
+//   - !SIZE: the first element after 4 MiB. The rest of its list, map or group is omitted.
+//   - !TYPE: a function or a channel.
+//   - !PANIC or !ERROR: a value whose method panics or fails.
+//
+// A repeated key is stored as KEY#2, and your own time or msg as fields.time or fields.msg. Bytes under the key stack
+// are stored as base64 in fields.stack. If a record has no field error, its field err counts as the error, or else an
+// error in a group. An error that is stored as an object counts with its message.
+//
 // # What a log call does
 //
 // It encodes the record, copies it into a bounded buffer, and returns. A goroutine sends the buffered records and

@@ -22,6 +22,10 @@ import (
 // logged, Unlogged returns f. The function and the writer are safe for concurrent use.
 //
 // If the wrapper is on another machine, as under srun, a pipe or socket leads back into its log. The copy is then discarded.
+//
+// The copy goes through a separate pipe, so it can appear before other output of the same moment. On Windows it is
+// logged like any other output. The console handler of "logbraid run" shows warnings and errors beside the copy; to see
+// each once, set the handlers without it.
 func Unlogged(f *os.File) io.Writer {
 	if f != os.Stdout && f != os.Stderr {
 		return f

@@ -12,7 +12,7 @@ import (
 )
 
 // TestRandomStructsMatchEncodingJSON compares bytes with encoding/json, on structs whose Go names and JSON names collide
-// often. The exceptions are those of docs/reference/go.md, "Structs and other values". reflect cannot make methods or
+// often. The exceptions are in the doc of pkg/publisher, "How values are encoded". reflect cannot make methods or
 // embed unexported types, so other tests have those.
 func TestRandomStructsMatchEncodingJSON(t *testing.T) {
 	var exact, excepted int
