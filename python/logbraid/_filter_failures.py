@@ -1,4 +1,11 @@
-"""Withholds a record for which a filter of the program has raised an exception, and warns of that filter."""
+"""Withholds a record for which a filter of the program has raised an exception, and warns of that filter.
+
+The record is logged whole if the filter has the mark, if a filter of handlers= fails on only one of the call's record
+and the finished text, or if logging would not have run the filter and it fails before it reads the message.
+
+For a child's record under handlers=, the exception is reported as a failure of the handler. That report has only the
+exception's type if a filter has raised it, or fails on its text.
+"""
 from __future__ import annotations
 
 import logging

@@ -2,6 +2,13 @@
 
 Behind a queue, msg is the finished text, with arguments and traceback. A filter of handlers= may be written for either
 form, so one that reads the text gets both, unless it has the mark. The second call counts only for what it hides.
+
+The extra calls go to a copy of the filter, but shared state, such as a class attribute, sees them all. If a filter
+passes a record and then drops the same record, as a throttle does, its first result is used.
+
+Records of the main process keep exc_info. If the traceback was masked, that holds a new exception with the masked
+text, without the original's attributes and cause. Its class is the original's, or one of the same name if that class
+builds its own text, as KeyError does.
 """
 from __future__ import annotations
 

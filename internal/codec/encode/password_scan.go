@@ -12,8 +12,11 @@ import (
 )
 
 // A passwordScanner finds the passwords of the URLs in a text. It cannot go by the grammar of URLs: a password that
-// was not escaped breaks its URL, and that is when an error quotes it. docs/reference/redaction.md says how an
-// ambiguous text is read.
+// was not escaped breaks its URL, and that is when an error quotes it.
+//
+// A password reaches from "//user:" to the last @ before white space, a closing quote or the next URL. So
+// http://host:port/@name becomes http://host:xxxxx@name, since "port" is no number. docs/reference/redaction.md lists
+// the passwords that are missed.
 type passwordScanner struct {
 	text       string
 	pos        int
