@@ -45,6 +45,10 @@ func (c Config) listenAddress() (host string, port int, err error) {
 // JoinToken returns what a worker on another machine needs in LOGBRAID_JOIN, as "logbraid join-token" prints it. It is
 // a secret: its holder may publish records for this app, and read none. It fails unless Config.Listen names a host,
 // and may return [ErrNoCollector].
+//
+// With [Config.Share], each job has the token of its own app, and the call fails in every job while the current master
+// does not listen. After a takeover, a copy of the token leads to the new master if that has the same host, and the
+// same port or port 0. It leads to another address only if that job was running when the token was issued.
 func (m *Master) JoinToken() (string, error) {
 	if _, err := m.mode().logDir(); err != nil {
 		return "", fmt.Errorf("get join token: %w", err)
