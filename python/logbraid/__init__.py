@@ -75,6 +75,10 @@ def setup_logging(level: int | str | Iterable[tuple[str, int | str]] = _Default(
     any process of the program. It overrides LOGBRAID_STUCK_AFTER.
 
     Calling it again applies its arguments and adds no second handler. The result may be used in a with statement.
+
+    With dir, call basicConfig as logging.basicConfig: one that was imported by name before this call does nothing
+    after it. Without a wrapper, each subinterpreter or pool worker that is the first to pass dir is a job of its own.
+    A child that Celery recycles is then listed as "failed (155)".
     """
     global _root_handler
     _fork.check()

@@ -1,4 +1,7 @@
-"""Logs loguru's calls through a sink of its own, which stays the last one."""
+"""Logs loguru's calls through a sink of its own, which stays the last one.
+
+That sink takes an ID, so a program must remove its own sinks by the IDs that add returns.
+"""
 from __future__ import annotations
 
 import contextlib

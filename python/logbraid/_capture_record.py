@@ -1,4 +1,7 @@
-"""Turns a call of a captured library into a record."""
+"""Turns a call of a captured library into a record.
+
+A bound field that a LogRecord has too, such as name, gets the prefix "fields.".
+"""
 from __future__ import annotations
 
 import logging

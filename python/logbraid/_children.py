@@ -1,6 +1,10 @@
 """Tells the relay how each child of multiprocessing has ended. The relay logs a death, with the child's state.
 
 All pools start a BaseProcess, and learn its exit code from its Popen, which has a class for each start method.
+
+terminate() and kill() are not deaths: each open task gets the warning "task cut short". The level is info for a
+daemon that still runs at a normal exit, unless a join on it has timed out. A program with another time limit, such as
+queue.get(timeout=3), gets the warning by calling terminate().
 """
 from __future__ import annotations
 

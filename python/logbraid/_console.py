@@ -1,4 +1,8 @@
-"""Handlers that write to the console. A wrapper logs what it reads there, so their text is shown by another way."""
+"""Handlers that write to the console. A wrapper logs what it reads there, so their text is shown by another way.
+
+That text bypasses a function assigned to sys.stdout.write or sys.stderr.write, so a library that copies the console
+this way lacks those lines. If a captured structlog writes bytes, they may become a second record.
+"""
 from __future__ import annotations
 
 import io

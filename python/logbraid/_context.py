@@ -36,6 +36,11 @@ class context:
     own extra wins. An exception that leaves the block takes the fields along, to the record that has it as exc_info.
 
     It also works with async with, and as a decorator that makes each call of a plain or async function a block.
+
+    The decorator adds a frame, so warnings.warn needs stacklevel=3 to name the caller.
+
+    A block stays open if a signal handler raises at the very moment that it ends, because Python then skips __exit__.
+    That is rare, unless its last statement is a long native operation without a call, such as a @ b.
     """
 
     def __init__(self, **fields: object) -> None:

@@ -2,6 +2,9 @@
 
 A library such as astropy calls setLoggerClass and then getLogger, and counts on getting its class. So the program's
 first getLogger of such a name claims the logger, which gets the class that a new one would have.
+
+A class that adds __slots__ is not applied. In a spawned child, a filter that the class adds runs once if its
+attributes equal those of the parent's filter. Otherwise both run.
 """
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""A LogRecord as the JSON object that internal/codec/parse/module_record.go reads."""
+"""A LogRecord as the JSON object that internal/codec/parse/module_record.go reads.
+
+A field whose str() logs, such as a lazy ORM object, is "..." in those inner records, and may load twice. The size
+limit cannot interrupt an object's own __str__.
+"""
 from __future__ import annotations
 
 import contextvars

@@ -1,6 +1,9 @@
 """The fields that an exception takes along from the blocks that it leaves.
 
 A future raises one exception object in all that wait for it. So the fields belong to a raise, not to the object.
+
+Waiters are distinguished by fields of the same name, as in request=1 and request=2. With different names, a record
+may get the fields of both. Celery 5.2 wraps a task's exception, so its "raised unexpected" record has none.
 """
 from __future__ import annotations
 

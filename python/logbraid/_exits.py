@@ -1,4 +1,8 @@
-"""Wraps the functions that end a process without running its exit handlers."""
+"""Wraps the functions that end a process without running its exit handlers.
+
+A function that was imported by name before setup_logging, as in "from os import _exit", is not wrapped. raise_signal
+is reported for TERM, HUP and INT with their default action, and not on Windows.
+"""
 from __future__ import annotations
 
 import functools

@@ -1,4 +1,8 @@
-"""Records that no call of logging has made. They too pass the program's record factory, which may mask."""
+"""Records that no call of logging has made. They too pass the program's record factory, which may mask.
+
+So a factory is also called for uncaught exceptions and captured calls, again in the main process when a child's
+record reaches handlers=, and once when logbraid is imported.
+"""
 from __future__ import annotations
 
 import logging

@@ -1,6 +1,9 @@
 """Resets the state that a forked process must not share with its parent.
 
 Python's hook does not run after a fork in C, such as uWSGI's. So each way into the module calls check first.
+
+Until its first logging call or block, a crash of such a process is attributed to its parent. Under a wrapper, its
+prints keep the parent's pid.
 """
 from __future__ import annotations
 

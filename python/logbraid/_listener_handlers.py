@@ -1,4 +1,7 @@
-"""Recognizes the handlers of handlers= where they are on a logger too. Only the main process's listener runs them."""
+"""Recognizes the handlers of handlers= where they are on a logger too. Only the main process's listener runs them.
+
+A child can distinguish two handlers of the same class and file only if the program has set their names.
+"""
 from __future__ import annotations
 
 import logging

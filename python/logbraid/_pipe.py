@@ -1,4 +1,7 @@
-"""This process's pipe to the relay, which is a wrapper's or one that the module has started."""
+"""This process's pipe to the relay, which is a wrapper's or one that the module has started.
+
+If a signal handler logs while the process is opening the pipe, its record goes to stderr.
+"""
 from __future__ import annotations
 
 import _signal  # type: ignore[import]  # signal.getsignal takes longer than the write

@@ -1,4 +1,8 @@
-"""Exceptions of the program's signal handlers, such as a time limit. They can surface on any line of ours."""
+"""Exceptions of the program's signal handlers, such as a time limit. They can surface on any line of ours.
+
+Python's own LogRecord discards one that is raised while it looks up the process name, which it does once
+multiprocessing is imported. logging.logMultiprocessing = False turns that lookup off.
+"""
 from __future__ import annotations
 
 import traceback

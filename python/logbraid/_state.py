@@ -1,6 +1,13 @@
 """Keeps what this process is doing in files that outlive it: its open blocks, and the stack of a crash.
 
 The relay reads them when the process has died. The files are described in internal/worker/ending/state.go.
+
+An array of more than about 1,000 elements is left out of a block's fields there. On Linux, the files need a TMPDIR on
+ext4, XFS or tmpfs, or else a mounted /proc.
+
+sys.exit(0) inside a block does not name its task. Outside a child of multiprocessing, neither does os._exit(0), nor
+sys.exit with any status unless a signal handler calls it. With dir=, the tasks of a subprocess that outlives the job
+are not named either.
 """
 from __future__ import annotations
 
