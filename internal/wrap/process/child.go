@@ -24,6 +24,9 @@ import (
 const MsgOrphansEnded = "the command has ended, but processes that it had started held its output and said nothing: they were ended"
 
 // A Child is a started command with its process group and its relay.
+//
+// Under "logbraid run", a pipe's reader sees the end of the output only when logbraid exits. A stream that a leftover
+// daemon does not hold ends then too, so pid=$(logbraid run -- ./start) returns.
 type Child struct {
 	Cmd        *exec.Cmd
 	group      group

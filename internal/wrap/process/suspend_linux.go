@@ -13,6 +13,9 @@ import (
 
 // A suspendHandler makes Ctrl-Z stop this process after the command, and only if the command stops. The shell waits for this
 // process, and must not get the terminal back while the command is still reading it or restoring its settings.
+//
+// A command that stops only itself (kill -TSTP $$) does not return the user to the shell; that takes a Ctrl-Z. With
+// --tty, Ctrl-Z returns to the shell at once, even if the command handles or ignores it.
 type suspendHandler struct {
 	caught bool // set before the command starts
 

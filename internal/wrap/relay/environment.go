@@ -87,6 +87,9 @@ func (e environment) withoutOuterRelay() environment {
 }
 
 // withPython adds the relay's directory, and the directory of the Python sources unless that is "".
+//
+// The start-up hook there gives each Python process its own pipes, so the lines of concurrent processes can swap
+// places. A child in another language shares its Python parent's pipes and pid.
 func (e environment) withPython(dir, sources string) environment {
 	if sources != "" {
 		path := append([]string{sources}, filepath.SplitList(e.get("PYTHONPATH"))...)

@@ -14,6 +14,9 @@ import (
 
 // startTaskReporting makes the publisher answer "logbraid tasks" for the watched processes, and warn about stuck tasks. A script
 // may set the limit at any time, so the caller must call checkLimit regularly. Without a limit no timer runs.
+//
+// If the relay is killed, the tasks are named by the process that drains its buffer, unless the buffer directory was
+// full or deleted.
 func (b *inProcessBackend) startTaskReporting(c *childTracker, dir string) (checkLimit func()) {
 	pub := bridge.TaskReporterOf(b.pub)
 	pub.SetTaskSource(c.currentTasks)
