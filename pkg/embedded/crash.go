@@ -149,6 +149,8 @@ func (r *reaper) findCrashedTask(pid int) uint64 {
 }
 
 // reportCrashes logs the pending crash outputs, and removes them.
+//
+// A panic that only the next start logs is listed under that later job, unless the directory is shared.
 func (r *reaper) reportCrashes(ctx context.Context) {
 	r.mu.Lock()
 	paths := r.crashFiles

@@ -19,6 +19,13 @@ import (
 //
 // A handler gets no status, and cannot arrange to run last. So ours wraps the ExitFunc in the first case, and announces
 // the exit at once in the second.
+//
+// A custom ExitFunc may return, so that exit is logged only when the buffer file is drained, or without a file as
+// "worker vanished". Once logrus.Exit or the ExitFunc is running, a kill may be mistaken for that exit.
+//
+// An exit through a logger that is not connected delivers the records, but looks like os.Exit. So does Exit of a
+// logger that has only LogrusHook, unless it is the standard logger. If such a logger's ExitFunc returns, later log
+// calls wait like those of an exit handler.
 type exitWatcher struct {
 	fatalLogger atomic.Pointer[logrus.Logger] // of the latest fatal entry; LogrusHook learns of its logger only so
 	status      atomic.Pointer[int]           // of the exit in progress, if it is known

@@ -82,6 +82,8 @@ const (
 )
 
 // awaitErrorAck reports whether the buffered records are acknowledged within errorAckWait.
+//
+// If the acknowledgement is merely late and stderr is logged too, the copy on stderr puts the error in the log twice.
 func (p *Publisher) awaitErrorAck() bool {
 	ctx, cancel := context.WithTimeout(context.Background(), errorAckWait)
 	defer cancel()
@@ -105,6 +107,9 @@ func (l *ackWaitLimiter) allow(now time.Time) bool {
 //
 // A buffer file is delivered only if some process lives long enough to drain it, and in a crash loop none does. So a start
 // waits for the files of its predecessors, and an early error for its acknowledgement.
+//
+// The start waits for at most a second, all of which a hanging collector uses up. With a round trip of about 150 ms
+// or more, that is too short to deliver a file.
 func (p *Publisher) guardsEarlyExit() bool {
 	if p.ring.Path() == "" || p.cfg.Overflow == overflowShed {
 		return false

@@ -26,9 +26,9 @@ type promise struct {
 var promises = []promise{
 	{"disk", "full disk", (*cell).fullDisk},
 	{"full-end", "ending on a full disk", (*cell).endOnFullDisk},
-	{"endings", "endings", (*cell).everyEnding},
-	{masterEnding, "the master's own ending", (*cell).everyMasterEnding},
-	{"kill", "killed master", (*cell).killedMaster},
+	{"endings", "the exit is logged", (*cell).everyEnding},
+	{masterEnding, "the master's exit is logged", (*cell).everyMasterEnding},
+	{"kill", "logging survives a killed master", (*cell).killedMaster},
 	{"retention", "retention", (*cell).retention},
 	{"paths", "relative paths", (*cell).relativePaths},
 }
@@ -70,16 +70,16 @@ func (e entry) has(p promise) bool {
 type limitation struct{ scope, reason string }
 
 var (
-	scriptStatus = limitation{"Python without a wrapper", "no process of logbraid is the script's parent. It learns of an uncaught exception or a crash, " +
+	scriptStatus = limitation{"Python without a wrapper", "no process of logbraid is the script's parent. The log has an uncaught exception or a crash, " +
 		"but not the status of `sys.exit`, nor which other signal ended the script"}
 	scriptMaster = limitation{"Python with `dir=`", "the master is also the script's relay. If it is killed, the script logs to stderr from then on, " +
 		"and the verdict is `unknown`"}
-	ownKill    = limitation{"a collector", "it cannot log what killed it. `errors` says that its job died, without the signal"}
+	ownKill    = limitation{"a collector", "it cannot log what killed it. `errors` reports that its job died, without the signal"}
 	wrappedJob = limitation{"a Go master under a wrapper", "the job has the status of the process: `ok` if `run` returns `ctx.Err()`, and never `died`. " +
 		"`errors` still has the signal"}
 	loneStatus = limitation{"a Go worker on its own", "no process of logbraid is its parent. " +
 		"The drain of its buffer file logs its death, its panic and its tasks, but not the signal or status"}
-	sentJob = limitation{"a Go master that sends to another server", "it is part of the collector's job, so `errors` has its ending and `jobs` does not"}
+	sentJob = limitation{"a Go master that sends to another server", "it is part of the collector's job, so `errors` shows its exit and `jobs` does not"}
 )
 
 var entries = []entry{

@@ -20,6 +20,10 @@ func DeathCauses() []string { return []string{OutOfMemory, Killed, Crashed, Fail
 
 // A Death is one report that a worker, a command or a child ended badly. The process itself, the drainer of its buffer
 // and its parent may each write one.
+//
+// Only "logs" and "query" show every report; elsewhere a death counts once. The exception is a Go master that shared
+// another's directory, which counts as a worker and as a job. A wrapper's report names a Go worker's run only if the
+// worker is the command itself, so a shell script must start it with exec.
 type Death struct {
 	Cause string
 
