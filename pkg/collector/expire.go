@@ -62,6 +62,9 @@ func (s verdictState) settledFindings() []Finding {
 }
 
 // An expiryPass dates findings and lets them expire.
+// Each occurrence of a finding has its own date, which for a vanished worker is when it fell silent. Leftover files do
+// not delay the expiry: neither those of a removed handler, nor those that logrotate rotated before the handler had
+// retention.
 type expiryPass struct {
 	now, retentionCutoff int64
 	expired              []Finding

@@ -70,6 +70,8 @@ func (t *runTable) expectsMore(r *runState) bool {
 }
 
 // expectsHeartbeats reports whether the run's silence shows that its worker is gone.
+// It does not if the run may continue at another collector, or if roll calls are denied and the run has sent no
+// heartbeat on its own. Such a run counts as unfinished, without a warning.
 func (w *writer) expectsHeartbeats(r *runState) bool {
 	mayCloseElsewhere := !r.contact.wasHeard() && w.dir.RunsOrigin() == logdir.OriginSplit
 	handedOver := !w.table.collectsFrom(r.id.App, r.id.Worker) // it is still heard while the stream has a backlog of it

@@ -112,6 +112,8 @@ func (r *runState) findingsSinceStart(j *Job) (findings []Finding) {
 
 // verdictSinceStartLocked is the verdict of a job, or with nil that of the collector since its start. s has the totals of the
 // runs that j covers, and ofRuns their other findings.
+// For a directory-wide finding, each job that was running reports the total since the collector's start. An earlier
+// job's live workers and killed relays do not count, and neither does a power loss before the job's start.
 func (t *runTable) verdictSinceStartLocked(j *Job, s *Stats, ofRuns []Finding) Verdict {
 	h := t.history.WithIncidents(t.pendingIncidents...)
 	current, before, old := s.Totals, s.Before, &t.startHistory

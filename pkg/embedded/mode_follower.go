@@ -188,6 +188,8 @@ func (f *follower) tookOver() bool {
 }
 
 // awaitCommit waits until the leader has taken some files and has committed what its stream holds, or until this master leads.
+// If the directory's master is suspended when the job ends, the records stay in their buffers. The job then reports them
+// as left in the buffer, with the finding undelivered or unproven.
 func (f *follower) awaitCommit(ctx context.Context, taken func() bool) error {
 	pause := backoff.Backoff{First: time.Millisecond, Max: lockPollEvery}
 	for !f.tookOver() {

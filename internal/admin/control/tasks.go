@@ -21,6 +21,7 @@ import (
 )
 
 // tasksTimeout bounds a request for tasks. A collector waits two seconds for its workers.
+// It names the workers that have not answered by then, but may not know one that has never logged.
 const tasksTimeout = 10 * time.Second
 
 var errTasksUnsupported = errors.New("the collector is older than 0.6.0 and cannot list tasks")

@@ -18,6 +18,7 @@ import (
 // State.Runs. An entry that names a packed run unpacks it, and the entry's VerdictHistory must subtract it from Evicted.
 //
 // In a log that is split, every packed run counts as Uncertain.
+// A packed run takes about 50 bytes of memory, and any other about 1 kB.
 type PackedRuns string
 
 // Run returns a run, if it is packed.

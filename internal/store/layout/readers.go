@@ -21,6 +21,8 @@ const (
 )
 
 // maxEntryFileSize is the size at which the older half of a file of entries is discarded.
+// That size holds 10,000 entries or more. Without the discarded ones, --since scans that part of the log, and its jobs
+// may be listed as "earlier".
 const maxEntryFileSize = 4 << 20
 
 // AppendStateEntry appends a line of JSON to JobsFile, JobStartsFile or TimeIndexFile. Several processes may call it at once. Entries are

@@ -8,6 +8,8 @@ import (
 )
 
 // catalogIsComplete reports whether the journal has seen every log of the directory begin.
+// It has not if the first start found a loose file of our records, such as an export, because that looks like a log that
+// has lost its journal. Another program's files, and a log directory inside this one, cause no finding.
 func (d *directory) catalogIsComplete() bool { return d.hasJournal && !d.state.Rebuilt }
 
 // withoutForeignFiles leaves out the files that have a log's names, but were there before our first write to it.

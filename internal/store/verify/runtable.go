@@ -9,6 +9,8 @@ import (
 
 // A runTable holds the seqs of all runs. Nearly every run is gapless, and needs only a piece for each of its files. A run gets
 // a runState once it has a gap or a repetition within a file, or a report of missing records.
+// A run with gaps, duplicates or drops takes about 500 bytes more than a gapless one. Reports write each row as they
+// compute it, and so need no further memory. When a log is verified by URL, the page and the reader each hold a table.
 type runTable struct {
 	names    nameIndex
 	newest   blockList[uint32] // by run: its newest piece, or noPiece

@@ -25,6 +25,7 @@ const commitTimeout = 10 * time.Second
 
 // AcceptFindings verifies dirs as one log, accepts the findings on behalf of by, and returns the report of a new verification.
 // changed is false if there was nothing to accept. It works with or without a running collector.
+// Without one, it first recovers the directory as a start would, but writes only to the JSON files.
 func AcceptFindings(ctx context.Context, dirs []string, by, reason string, o verify.Options) (_ *verify.Report, changed bool, err error) {
 	// Without a running collector, the first round also recovers the directory. The same damage may then appear as a
 	// different finding, so a second round follows.

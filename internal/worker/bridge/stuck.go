@@ -81,6 +81,7 @@ func WriteRelayStuckAfter(dir string, limit time.Duration) error {
 }
 
 // ReadRelayStuckAfter returns the limit of the relay with that directory, or 0 if it has none.
+// If both a Python script and its wrapper set the limit, the script's replaces the wrapper's within 4 seconds.
 func ReadRelayStuckAfter(dir string) time.Duration {
 	text, err := os.ReadFile(filepath.Join(dir, stuckAfterFile))
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 // WaitHangUp blocks until the reader of a pipe has closed it, even if nothing is written, and then returns true. It returns
 // false immediately if f is not a pipe. A socket counts as a pipe only on Linux: macOS also reports a hang-up for a peer
 // that has shut down its writing half and is still reading.
+// On macOS, a closed socket or named pipe is noticed only at the next write.
 func WaitHangUp(f *os.File) bool { return pollHangUp(f, nil, -1) }
 
 // IsHungUp is like WaitHangUp, but does not block.

@@ -35,6 +35,8 @@ func (s Source) truncatedNote() string {
 }
 
 // truncatedFiles names the missing and shortened files, by generation.
+// Comparing sizes misses edits that do not shrink a file, losses in compressed files, in logrotate's files or in the
+// last commit, and any truncation if the journal is unreadable.
 func (s Source) truncatedFiles() map[uint64]string {
 	// Read before the listing, so that it is not newer than the files.
 	text, err := filesystem.ReadFile(layout.StatePath(s.Dir, layout.JournalFile))
