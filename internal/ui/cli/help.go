@@ -48,7 +48,7 @@ func help(c *cobra.Command) string {
 	c.InitDefaultVersionFlag()
 	writeFlags(&b, c, "Flags")
 	if other := c.Annotations[SameFlagsAsKey]; other != "" {
-		fmt.Fprintf(&b, "\nAnd all flags of %q.\n", other)
+		fmt.Fprintf(&b, "\nAll flags of %q also apply.\n", other)
 		return b.String()
 	}
 	for _, s := range settings.Sections {

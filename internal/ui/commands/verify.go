@@ -56,6 +56,8 @@ Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 	}
 	asJSON := addJSONFlag(c.Flags())
 	addDirsFlag(c.Flags())
+	c.Flags().Lookup("dir").Usage = "The log directory, the URL of its page, or a JSON file of logbraid. " +
+		"Several are read as one log. [$LOGBRAID_DIR]"
 	var lines atomic.Uint64
 	o := verify.Options{Progress: &lines}
 	c.Flags().BoolVar(&o.Partial, "partial", false, "ignore gaps before each run's first retained record")
