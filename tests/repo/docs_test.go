@@ -85,6 +85,39 @@ func TestIndexListsEachDesignRecord(t *testing.T) {
 	}
 }
 
+func TestPagesHaveDistinctTitles(t *testing.T) {
+	all := pages(t)
+	entries := regexp.MustCompile(`(?m)^- \[(.*?)\]\((.*?)\)`).FindAllStringSubmatch(all["../../docs/README.md"], -1)
+	if len(entries) < 20 {
+		t.Fatalf("got %d entries in the index, want at least 20", len(entries))
+	}
+	pageByTitle := map[string]string{}
+	for _, entry := range entries {
+		title, page := entry[1], entry[2]
+		if !strings.HasPrefix(all[filepath.Join("../../docs", page)], "# "+title+"\n") {
+			t.Errorf("the index calls %s %q, which is not its title", page, title)
+		}
+		if other, taken := pageByTitle[title]; taken {
+			t.Errorf("%s and %s are both called %q", other, page, title)
+		}
+		pageByTitle[title] = page
+	}
+}
+
+// Design records are for contributors. What a user must know belongs on the user's page.
+func TestUserPagesLinkNoDesignRecord(t *testing.T) {
+	designRecord := regexp.MustCompile(`adr/\d[\w-]*\.md`)
+	for path, text := range pages(t) {
+		section := filepath.Base(filepath.Dir(path))
+		if section == "internals" || !slices.Contains(sections, section) {
+			continue
+		}
+		for _, link := range designRecord.FindAllString(text, -1) {
+			t.Errorf("%s links to %s", path, link)
+		}
+	}
+}
+
 // sections are the folders of the manual.
 var sections = []string{"start", "guides", "concepts", "reference", "internals"}
 
@@ -105,17 +138,20 @@ func TestReleaseStatusIsConsistent(t *testing.T) {
 // Code, configuration and pages name the manual's current pages and headings, also outside Markdown links.
 func TestReferencedDocsExist(t *testing.T) {
 	all, seen := pages(t), 0
+	released := releasedLinks(t)
 	source := regexp.MustCompile(`\.(go|py|ya?ml|conf|service|md)$`)
-	named := regexp.MustCompile(`docs/[\w/-]+\.md(?:#([\w-]+))?`)
+	named := regexp.MustCompile(`docs/[\w/-]+\.md(?:#[\w-]+)?`)
 	err := filepath.WalkDir("../..", func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || !source.MatchString(path) || strings.HasSuffix(path, "_test.go") {
 			return err
 		}
 		text, err := os.ReadFile(path)
-		for _, m := range named.FindAllStringSubmatch(strings.ReplaceAll(string(text), "opentelemetry-proto, docs/", ""), -1) {
-			page, _, _ := strings.Cut(m[0], "#")
-			if found := anchors(all["../../"+page]); len(found) == 0 || m[1] != "" && !slices.Contains(found, m[1]) {
-				t.Errorf("%s: %s is no page or heading of the manual", path, m[0])
+		for _, link := range named.FindAllString(strings.ReplaceAll(string(text), "opentelemetry-proto, docs/", ""), -1) {
+			if !leadsToManual(all, link) {
+				t.Errorf("%s: %s is no page or heading of the manual", path, link)
+			}
+			if isShipped(path) && !slices.Contains(released, link) {
+				t.Errorf("%s: add %s to %s, so that it keeps working after the release", path, link, releasedLinksFile)
 			}
 			seen++
 		}
