@@ -24,6 +24,7 @@ groups:
         annotations:
           summary: The collector {{ $labels.instance }} has not finished starting. "logbraid healthcheck" says why.
       - alert: LogbraidBacklog
+        # Remove this rule if the stream also holds other subjects.
         expr: logbraid_stream_pending_messages > 0 and changes(logbraid_stream_committed_seq[2m]) == 0
         for: 3m
         labels: {severity: critical}
