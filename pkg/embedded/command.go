@@ -77,6 +77,8 @@ type Cmd struct {
 // since log.Fatal prints no level. If neither stream is logged, no relay starts. With Tee and one writer for both
 // streams, their lines may be reordered against each other.
 //
+// Config.ReplaceAttr covers the LOGBRAID_FIELDS on the lines that the worker prints, but not the lines themselves.
+//
 // Under a wrapper, output that you connect to os.Stdout or os.Stderr counts as the master's, even with Tee: it is
 // logged under w1, without the worker's LOGBRAID_FIELDS. With Tee and a writer of your own that prints, it is logged
 // twice.

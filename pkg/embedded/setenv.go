@@ -26,6 +26,9 @@ type envChange struct {
 // Use it when a library starts the workers, as a prefork server does. They may run the same main function: [Main] and
 // publisher.Main then log to this master. Their output and exit status are not logged.
 //
+// The master must outlive these children. With Fiber, let it wait in Listen, and send SIGTERM to each child when the
+// context ends.
+//
 // The latest call in the process applies. When its master is closed, the variables get their earlier values back, except those
 // that the program has changed since. On a closed master, Setenv does nothing.
 //

@@ -19,6 +19,7 @@ import (
 //
 // Without a deadline, a worker that is not connected times out early once its master or wrapper has been unable to reach
 // the server for a close timeout. That process will deliver the worker's buffer file.
+// If the server is up and only the collector is down, each worker waits for its own timeout.
 //
 // When deferred directly, as in "defer pub.Close(ctx)", Close also logs a panic of the deferring function, with its
 // stack, and then re-panics.

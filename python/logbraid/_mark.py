@@ -1,6 +1,8 @@
 """logbraid_masks = False, by which a program declares that a filter hides no secrets.
 
 Neither calling a filter nor reading its code tells a mask from a label or a sampler.
+
+A filter that cannot be pickled, such as a lambda, must be marked where a spawned child defines it again.
 """
 from __future__ import annotations
 

@@ -65,6 +65,7 @@ func (s *mockSentry) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // buildSentryGuide builds the guide's program as listing 0, and its variant for logs as listing 1.
+// With sentry-go 0.47, that variant would need an Option.LogLevel without LevelFatal, or it exits on a fatal record.
 func buildSentryGuide(t *testing.T) string {
 	const page = "../../docs/guides/sentry.md"
 	issues := listing.Read(t, page).In("go")[0]

@@ -315,6 +315,7 @@ func TestMainOnAnotherNodeJoinsAndPrintsOnlyToFiles(t *testing.T) {
 }
 
 // A sandbox hides the relay's directory, but no launcher stands between it and the wrapper.
+// Python then prints its records as text; they keep their fields only under "logbraid exec".
 func TestSandboxKeepsItsLocalWrapper(t *testing.T) {
 	long.Costly(t)
 	c := newNodeCell(t)

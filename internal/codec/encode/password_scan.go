@@ -15,8 +15,9 @@ import (
 // was not escaped breaks its URL, and that is when an error quotes it.
 //
 // A password reaches from "//user:" to the last @ before white space, a closing quote or the next URL. So
-// http://host:port/@name becomes http://host:xxxxx@name, since "port" is no number. docs/reference/redaction.md lists
-// the passwords that are missed.
+// http://host:port/@name becomes http://host:xxxxx@name, since "port" is no number.
+// Some are missed: pg://app:1234/abc@db reads as a port, and an unquoted pg://app:two words@db ends at the space. An
+// error of url.Parse can reveal part of a password such as a@b^#c.
 type passwordScanner struct {
 	text       string
 	pos        int

@@ -8,6 +8,7 @@ import (
 
 // unconnectedMarker is a file in the relay's directory until its first connection. Meanwhile the Python module also prints its
 // records: in a sandbox that cannot reach the master, the buffer vanishes and the output is the only way to the log.
+// So some records can be logged twice if connecting takes more than a second.
 const unconnectedMarker = "unconnected"
 
 const connectionPollEvery = 10 * time.Millisecond
