@@ -55,6 +55,9 @@ func (p *Publisher) chooseWait(level record.Level, from recordOrigin) callWait {
 }
 
 // awaitRecord performs the wait for the record just buffered.
+//
+// LOGBRAID_OVERFLOW=shed turns off the wait for an error, and the wait of a start for the files of dead workers. In
+// a crash loop those files then pile up, until "logbraid drain" delivers them.
 func (p *Publisher) awaitRecord(wait callWait, body []byte) {
 	switch wait {
 	case waitNone:

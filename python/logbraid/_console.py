@@ -2,6 +2,10 @@
 
 That text bypasses a function assigned to sys.stdout.write or sys.stderr.write, so a library that copies the console
 this way lacks those lines. If a captured structlog writes bytes, they may become a second record.
+
+So may the text of a handler that writes to a tee. A print from inside a console handler, or from a signal handler
+that interrupts it, may be missing from the log after colorama.init(), or if a library has wrapped Handler.handle
+before setup_logging.
 """
 from __future__ import annotations
 

@@ -41,6 +41,12 @@ class context:
 
     A block stays open if a signal handler raises at the very moment that it ends, because Python then skips __exit__.
     That is rare, unless its last statement is a long native operation without a call, such as a @ b.
+
+    A generator that yields inside a block passes the fields to its caller's records too, so yield after the block.
+
+    The record of a crash names only the oldest open blocks. If many tasks wait for a semaphore, open the block
+    after acquiring it. For that record, logging filters mask the fields on entry, in a record that is never logged.
+    A filter that counts records should skip those with record.name == "logbraid".
     """
 
     def __init__(self, **fields: object) -> None:

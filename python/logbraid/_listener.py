@@ -4,6 +4,8 @@ Children send a line for each record over a Unix socket, or on Windows a named p
 it lacks attributes that formatters use, such as processName and lineno.
 
 A process that was forked in C runs the handlers that it has inherited: its parent may never run Python again.
+
+In a process that gevent has patched, the handlers get the children's records only while its event loop runs.
 """
 from __future__ import annotations
 

@@ -3,6 +3,9 @@
 A job without a directory sends to the server that the environment names.
 
 The protocol is described in internal/ui/pymodule/serve.go.
+
+The exit of a script that sends to a server is logged as "command failed" after an uncaught exception, as "worker
+ended by signal" after raise_signal, and as "worker died" after a crash or kill.
 """
 from __future__ import annotations
 

@@ -50,6 +50,8 @@ def read(dir: _Path | Iterable[_Path] = "logs", *, filter: str = "", follow: boo
 
     Missing records give a MissedRecordsWarning, a filter or column that is probably mistyped a UserWarning. A wrong
     argument raises ValueError and any other failure OSError, both during the iteration.
+
+    Without url, the directory is read even if the environment names a server.
     """
     flags, env = _invocation(dir, filter=filter, follow=follow, durable=durable, columns=columns, since=since, job=job,
                              until_end=until_end, url=url, group=group, state_dir=state_dir)
@@ -90,6 +92,8 @@ def read_batches(dir: _Path | Iterable[_Path] = "logs", *, size: int = 1000, wai
 
     A MissedRecordsWarning comes before the list that has the gap. If warnings are errors, it is raised once that list
     is committed, or no later read would get past the gap.
+
+    wait may also be a timedelta. A failed commit gives a UserWarning, and the iteration continues.
     """
     flags, env = _invocation(dir, filter=filter, follow=follow, durable=durable, columns=columns, since=since, job=job,
                              until_end=until_end, url=url, group=group, state_dir=state_dir)

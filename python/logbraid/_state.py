@@ -8,6 +8,9 @@ ext4, XFS or tmpfs, or else a mounted /proc.
 sys.exit(0) inside a block does not name its task. Outside a child of multiprocessing, neither does os._exit(0), nor
 sys.exit with any status unless a signal handler calls it. With dir=, the tasks of a subprocess that outlives the job
 are not named either.
+
+A task that asyncio cancels is not named, nor are those of a daemon that closes all descriptors after setup_logging.
+A crash has no stack if the program uses faulthandler itself, or handles fatal signals as an embedded JVM does.
 """
 from __future__ import annotations
 

@@ -1,6 +1,9 @@
 """Logs uncaught exceptions, which Python goes on to print as ever. Under a wrapper, that print is the record.
 
 Under a remote wrapper the print would be a second record, so it is left out.
+
+A printed exception has its context's fields only if the start-up hook runs. With --tty or on Windows, a program gets
+them by catching the exception and calling logging.exception.
 """
 from __future__ import annotations
 

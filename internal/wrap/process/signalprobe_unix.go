@@ -30,6 +30,8 @@ const (
 // A signal still arrives twice if it reaches the shell more than probeWait after us or probeMemory before us, or was
 // ignored when we started. So it does if a foreground command has left our process group, or a background command our
 // cgroup.
+//
+// A sender that selects processes by name can also miss the shell, with the same result.
 type signalProbe struct {
 	shell      *probeShell // nil if there is none
 	foreground bool        // the command and the shell are in our process group

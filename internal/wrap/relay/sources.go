@@ -49,6 +49,8 @@ func installPythonSources(hook bool, bufferDir string) (string, error) {
 // candidateDirs returns the candidate directories in order of preference. For root, system directories come first, because a
 // command that drops its privileges cannot enter root's home. The temporary ones are for a container with a read-only file
 // system.
+//
+// The files must stay while a job runs, so a cleaner of /tmp must spare these directories.
 func candidateDirs(bufferDir string) (dirs []string) {
 	if os.Geteuid() == 0 {
 		dirs = append(dirs, "/var/cache/logbraid", "/run/logbraid-cache")
@@ -63,6 +65,9 @@ func candidateDirs(bufferDir string) (dirs []string) {
 }
 
 // pythonSources returns the files by the names under which they are installed.
+//
+// The hook cannot give its own pipes to a child that starts after a change of user, as with "celery --uid" or gosu.
+// The remedy is to run logbraid as that user.
 func pythonSources(hook bool) (map[string][]byte, error) {
 	sources := map[string]string{}
 	if hook {

@@ -17,6 +17,9 @@ import (
 //
 // If the relay is killed, the tasks are named by the process that drains its buffer, unless the buffer directory was
 // full or deleted.
+//
+// Those tasks are exact only if the buffer is on ext4, XFS or tmpfs, and is drained on the same Linux machine
+// without a reboot. Otherwise they come from a snapshot that is saved each second, and "errors" shows "last seen".
 func (b *inProcessBackend) startTaskReporting(c *childTracker, dir string) (checkLimit func()) {
 	pub := bridge.TaskReporterOf(b.pub)
 	pub.SetTaskSource(c.currentTasks)
