@@ -16,6 +16,7 @@ import (
 //
 // A later hook may replace that formatter too. The substitute's output then makes the record, for which it needs the entry.
 // So a proxy serves one entry at a time. It always stands for the same logger, because a hook may keep the substitute.
+// If a later hook replaces both the formatter and the output, or the entry's logger, the entry is not logged.
 type loggerProxy struct {
 	hook       *logrusHook
 	logger     *logrus.Logger

@@ -50,7 +50,10 @@ def unpickle(data: bytes) -> Any:
 
 
 def _registry_lock() -> Any:
-    """Return logging's lock. One of ours could deadlock with it: dictConfig holds it around getLogger."""
+    """Return logging's lock. One of ours could deadlock with it: dictConfig holds it around getLogger.
+
+    Without a lock, another thread would get a half-initialized logger and lose its records.
+    """
     return getattr(logging, "_lock")
 
 

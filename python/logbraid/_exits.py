@@ -43,7 +43,11 @@ class _BuiltIn:
 
 
 class _Exit(_BuiltIn):
-    """A forked worker ends this way, and a daemon's parent."""
+    """A forked worker ends this way, and a daemon's parent.
+
+    Unlike os.abort, it does not first log the records that the thread is still handling. Programs call it when all
+    else hangs, so it must not wait for a pipe.
+    """
 
     def __init__(self, before: Callable[[int], None]) -> None:
         super().__init__(os, "_exit")

@@ -57,7 +57,11 @@ def copy_record(record: logging.LogRecord) -> logging.LogRecord:
 
 
 def _message_of_copy(copy: logging.LogRecord, original: logging.LogRecord, get_message: Callable[[], str]) -> str:
-    """Run a getMessage that was set on a record, as by an agent or a mask, for a copy. It reads the original."""
+    """Run a getMessage that was set on a record, as by an agent or a mask, for a copy. It reads the original.
+
+    New Relic's agent sets one that stays bound to the original, so a filter that runs on a copy would hide nothing.
+    The method cannot be dropped, since it may redact the message.
+    """
     own = {"msg": original.msg, "args": original.args}
     try:
         vars(original).update(msg=copy.msg, args=copy.args)

@@ -10,6 +10,8 @@ import (
 
 // A cause that recurs has several dates, so that each part of its count expires with its own records. Beyond a limit, a part
 // takes the next later date: it may then expire late, but never early.
+//
+// The rejected records of one run expire with the newest of them. So do the records that power cuts have rolled back.
 const (
 	maxDatesPerCause = 128
 	maxDatesPerRun   = 16 // the journal repeats them with each commit of the run

@@ -16,6 +16,7 @@ func InboxPrefix(worker string) string { return "_INBOX_" + worker }
 
 // workerPermissions let a local worker publish under its own name, and receive its acknowledgements and level changes.
 // worker is in subject form. Any app and the old prefixes are allowed: a worker has those of the master that started it.
+// It may also set its own app name, and a buffer may hold records of an earlier job with another name.
 func workerPermissions(worker, prefix string, oldPrefixes []string) *natsd.Permissions {
 	own := []string{prefix + ".*." + worker}
 	for _, old := range oldPrefixes {

@@ -12,6 +12,9 @@ const MsgTaskStuck = "task may be stuck"
 
 // MsgOutputMissing is the message of the last record of a run whose relay was killed. Later output of the wrapped command never
 // got a seq, so no count shows the loss.
+//
+// It is not logged from a buffer that is older than the log, so after a reboot the open tasks go into the record of the
+// power loss.
 const MsgOutputMissing = "output may be missing: the relay of a wrapped command was killed"
 
 // MsgPowerLoss is the message that a drain sends, as the only record of a separate run, for a buffer file that was open when

@@ -10,6 +10,7 @@ import (
 
 // A fieldWatch makes the main search also look for the fields with pending checks, so that "no record has the field" needs no
 // second scan. The Scanners and Matchers of one search share it.
+// The command query, and logs with --since, --job, -C or -f, still take a second scan.
 type fieldWatch struct {
 	unseen atomic.Pointer[[]string] // keys that no record so far has; copy-on-write
 

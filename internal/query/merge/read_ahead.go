@@ -6,6 +6,10 @@ import (
 	"github.com/logbraid/logbraid/internal/query/source"
 )
 
+// A merge by time must know each part's seqs beforehand. For a large response they come from a second call, so records that
+// arrive between the two may be ordered by time alone. Closing the response before that call would free one of the page's
+// streams, but the page would search the log up to three times.
+
 // maxBytesAhead bounds the results that a feed holds in order to spare its prescan.
 const maxBytesAhead = 1 << 20
 

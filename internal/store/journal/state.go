@@ -127,6 +127,7 @@ type Run struct {
 	LastSeq uint64 `json:"last"`
 	verdict.Losses
 	// SkippedRanges holds the most recent ranges of unseen seqs, in a log of a failover pair.
+	// They let verify find a record that neither log has, even if another record is in both.
 	SkippedRanges verdict.SeqRanges `json:"skipped,omitempty"`
 	// SendsHeartbeats is set if the run has promised heartbeats. Vanished is set if they have stopped although the run has not ended.
 	SendsHeartbeats bool `json:"alive,omitempty"`
