@@ -20,6 +20,7 @@ import (
 
 // IsLog reports whether the newest non-empty file of a log lacks a logbraid record near its start. If all files are
 // empty, the name decides. hasText is false then, and if there is no file.
+// A logbraid log that was converted to UTF-16 is read only if the file is named, not its directory.
 func IsLog(path string) (external, hasText bool) {
 	all, done, _ := logfile.List(path) // reading the files reports the error
 	defer done()
@@ -124,6 +125,7 @@ func (r *externalReader) finishFile(f *externalFile, err error) error {
 
 // fileRunID returns the run of an external file. runNumber is 0, except after a rotation that a follower has seen.
 // The run derives from the path, so a moved or rotated file gets a new one, and "-" always has the same.
+// A record with its own app or worker keeps that value, and gets no run or seq.
 func fileRunID(path string, runNumber int) string {
 	absolute, _ := filepath.Abs(path)
 	return externalRunID(fmt.Sprint(absolute, runNumber))

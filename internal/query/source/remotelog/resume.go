@@ -40,6 +40,8 @@ func newResumption(req source.Request, out source.Sink) resumption {
 // receiveAll receives an answer, and its continuations after interruptions.
 // It cannot continue in another program's file, or in a job that retention has removed from the list of jobs. The calls
 // for verify, tasks and the verdict are not continued either.
+// A read also fails if the page is unavailable at the start, or if the files no longer hold what was read, as after a
+// restore.
 func (r *remoteReader) receiveAll(ctx context.Context, a *answer[source.SkipCounts]) (source.SkipCounts, error) {
 	for {
 		skipped, err := a.receive(r.handleFrame)
@@ -93,6 +95,8 @@ func (r *remoteReader) needsFilterNotes() bool {
 
 // callAgain calls after a delay. A follower spends that time in its sink, so that the other sources of a merge go on. It cannot
 // before its first pause, which the sink takes for the end of the existing records.
+// If a worker moves between collectors while a page is down or lagging, a follower may get its records out of order,
+// and a consumer may report a false Gap. No record is lost, and a read that does not follow has the right order.
 func (r *remoteReader) callAgain(ctx context.Context, delay time.Duration) (*answer[source.SkipCounts], error) {
 	// A merge that goes on may show a run that has moved out of order. A consumer would report that as a gap.
 	keepOrder := r.Committed || r.retry.Failures == 1
