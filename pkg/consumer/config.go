@@ -50,6 +50,7 @@ type Config struct {
 	// two count only the jobs of Filter.Apps. A consumer that follows or resumes continues from "last" into later jobs,
 	// unless UntilEnd is set, and leaves out older ones. A Durable consumer that changes its Job gets a Gap for the
 	// records that it has already passed.
+	// To read concurrent jobs completely, use a Durable name for each, or leave Job unset.
 	//
 	// "last" is resolved at the first loop over Records, and a checkpoint stores that job once it has passed a record.
 	Job string

@@ -37,6 +37,7 @@ func ping(ctx context.Context, nc *nats.Conn) <-chan struct{} {
 //
 // On such a link Commit, Close and the end of a durable consumer's loop wait for the messages in transit, and a kill
 // repeats a few messages. A group's message that is in transit for longer than ackWait may be redelivered.
+// A ping cannot detect a message that is still in transit between two servers.
 func (s *streamSource) withTimeout(parent context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
 	bounded, cancel := context.WithTimeout(parent, maxCongestedWait) // without a deadline, nats.go would add its own
 	ctx := &requestContext{Context: bounded, done: make(chan struct{})}

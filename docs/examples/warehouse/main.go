@@ -1,5 +1,6 @@
 // Warehouse copies a log into the SQLite database warehouse.db, each record once. docs/guides/consumers.md explains it.
 // It is a module of its own, so that logbraid does not depend on SQLite.
+// Build it with "go -C docs/examples/warehouse build".
 //
 //	warehouse          follows the directory ./logs
 //	warehouse stream   reads the stream that the LOGBRAID_ variables name
@@ -131,6 +132,7 @@ func storeFullBatches(ctx context.Context, c *consumer.Consumer, store func([]re
 }
 
 // insert stores a batch in one transaction, and skips the records that the table has already.
+// It avoids INSERT OR IGNORE, which also drops a row that violates NOT NULL or CHECK, without an error.
 func insert(db *sql.DB, batch []record.Record) error {
 	tx, err := db.Begin()
 	if err != nil {

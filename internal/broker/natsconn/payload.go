@@ -11,6 +11,7 @@ import (
 // A PayloadWatch notices that a lowered max_payload was raised again. The server announces its limit only to a new connection,
 // so a client would go on truncating records. While the limit is below the highest one seen, the watch opens a second
 // connection now and then, and reconnects the first if the limit has risen.
+// A client that started under the low limit has seen no higher one, so it keeps that limit until it reconnects.
 //
 // The zero value is ready. Give the same one to a connection and to its replacements, in [Hooks].
 type PayloadWatch struct {

@@ -12,6 +12,7 @@ import (
 
 // isExceptionKey reports whether an attribute describes an exception. Some bridges send an error under the key that
 // the logging call gave it, which the collector reads as in any JSON line.
+// Keys inside a body that is a line of JSON do not count.
 func isExceptionKey(key string) bool {
 	switch key {
 	case "exception.message", "exception.type", "exception.stacktrace":

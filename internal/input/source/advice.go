@@ -15,6 +15,13 @@ import (
 //	deleting the stream                 it may have the only copy of what it acknowledged
 //	renaming only the collector's       workers still accept the acknowledgements of the old name
 //	editing it until it is accepted     the collector then purges it
+//
+// Direct delivery cannot always recognize a user's stream. If the log has ever had a stream, or the server is older
+// than 2.10, the collector treats LOGS as its own backlog. With partitions, the same applies to its LOGS@x. A collector
+// whose role may not publish to $JS.API.STREAM.INFO.LOGS detects no stream at all.
+//
+// When the collector reads a user's stream, it skips a run's records up to the last that its log has. So it duplicates
+// foreign records, and those of runs that are in another log or have expired from this one.
 
 const (
 	ownStreamSteps = "https://github.com/logbraid/logbraid/blob/main/docs/reference/nats.md#a-stream-of-your-own"

@@ -15,6 +15,8 @@ import (
 //	live       a quarter at most, after a minute  ends after a minute
 //	ephemeral  ends after a minute                ends
 //
+// A live reader can also lose its hold when the server and the collector restart together, as in an embedded master.
+//
 // The readers' half of this protocol is in pkg/consumer.
 type holdKind int
 

@@ -190,6 +190,8 @@ func (s *Stream) maxBytesFor(info *jetstream.StreamInfo) int64 {
 // updateConfig changes a stream's configuration to c, but never lowers its limit below its size: the server would delete the oldest
 // messages. If workers could exceed the new limit before it applies, the stream is closed while it is measured. The workers
 // retry, and if the second update fails, the next ensureStream reopens the stream.
+//
+// With records retained for readers, reaching a lower limit can take several starts.
 func (s *Stream) updateConfig(ctx context.Context, info *jetstream.StreamInfo, c jetstream.StreamConfig) (jetstream.Stream, error) {
 	lowered := c.MaxBytes > 0 && (c.MaxBytes < info.Config.MaxBytes || info.Config.MaxBytes <= 0)
 	if lowered && c.MaxBytes-int64(info.State.Bytes) < safeHeadroom {
