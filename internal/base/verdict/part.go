@@ -21,6 +21,9 @@ type Part struct {
 }
 
 // An EarlierLog had some of a Part's partitions before it, and holds their records of that time.
+// Earlier logs are recorded only with partitions and JetStream. Losing one directory of a failover pair, or that of a
+// cleanly stopped collector in direct delivery, causes a warning but no finding. A Go consumer gets that warning in
+// Diagnostics, not as a Gap, and Python's logbraid.read prints it on stderr.
 type EarlierLog struct {
 	ID       string    `json:"id,omitempty"` // "" if its collector was older than 0.9.0
 	Location string    `json:"location"`
