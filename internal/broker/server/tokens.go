@@ -22,6 +22,7 @@ import (
 
 // Worker names such as trial-4711 are never reused, and each leaves a token file. An unused token is removed after
 // TokenTTL, or after excessTokenTTL if there are more than maxIdleTokens of them. A file's time is that of its last use.
+// A worker whose token was removed gets a new one at its next start.
 const (
 	TokenTTL       = 7 * 24 * time.Hour
 	excessTokenTTL = time.Hour

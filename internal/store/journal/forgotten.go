@@ -11,11 +11,13 @@ import (
 
 // RunHashes holds the CRC32C of the ID of each run that was forgotten before it had ended: four bytes each, big-endian, sorted.
 // It tells a forgotten run that returns from a new run that has lost its start. It is never modified in place.
+// The earlier records of a run that returns count as unseen, or as lost if the run had closed.
 type RunHashes []byte
 
 const (
 	hashSize = 4
 	// maxRunHashes keeps the chance that a new run matches a hash below 1 in 17,000.
+	// Beyond it, a new run that has lost its first records counts only as unseen, and raises the alert LogbraidMaybeLost.
 	maxRunHashes = 250_000
 )
 

@@ -143,6 +143,8 @@ func (r *Reader) waitDrained(s *stream) bool {
 
 // hasSpareFDs reports whether there are descriptors for a request of this kind. The last quarter is for pipes only,
 // since a process needs those for its records.
+// That allows for a third to a half of "ulimit -Hn" in live Python processes. Further ones share their parent's pipes.
+// On Linux their tasks are not tracked either, unless TMPDIR is on ext4, XFS or tmpfs.
 func (r *Reader) hasSpareFDs(kind string) bool {
 	r.mu.Lock()
 	used := len(r.streams)
