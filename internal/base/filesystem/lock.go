@@ -29,6 +29,11 @@ type Lock interface {
 // On a network file system, locks may be local to each machine, so that two machines can both acquire the same one. The
 // holder therefore also writes a heartbeat into the lock file. Another machine polls the file for changes, so no clocks are
 // compared.
+//
+// Locks are local on NFS with nolock or local_lock, on Lustre with localflock, and on many FUSE mounts. The lease needs
+// a file system on which opening a file shows what another machine has synced. A holder that was only frozen may finish
+// one commit after a takeover; it then stops writing, and is unhealthy until it is restarted. Where the server keeps
+// the locks, a killed holder frees the lock at once, and a frozen one keeps it.
 const (
 	heartbeatInterval = time.Second
 	leaseTime         = 10 * time.Second // another machine takes over after this long without a heartbeat

@@ -1,5 +1,11 @@
-// Package statefile saves and loads the small files of a state directory. docs/reference/state-directory.md lists the files, and
-// what happens when each is damaged or from a newer version. The caller of [Load] decides that.
+// Package statefile saves and loads the small files of a state directory. docs/reference/state-directory.md lists the main ones.
+//
+// The caller of [Load] decides what happens to a file that is damaged or from a newer version. Most treat it as
+// deleted, except for these:
+//   - part.json: the verdict is unknown.
+//   - input.json: the OTLP input gets a new token, with a warning. A newer version's file prevents the start.
+//   - A consumer's checkpoint: the consumer refuses to start.
+//   - A token or join/key: an error names the file.
 package statefile
 
 import (

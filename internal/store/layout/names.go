@@ -38,6 +38,15 @@ const (
 )
 
 // Names in StateDir.
+//
+// docs/reference/state-directory.md has the effect of deleting the main files. Without one of the others:
+//   - ReaderNameFile: the stream keeps records for the former name until LOGBRAID_STREAM_FORGET.
+//   - SettlementFile: the acceptance is cancelled.
+//   - NoFileCountsFile: the jobs' summaries count those records as stored.
+//   - SparedFile: the warnings are repeated once.
+//   - severalHostsFile: "errors" may leave out hosts until the next worker starts on another host.
+//   - handlersFileName and mainLogNameFile: readers guess by file name until the next start.
+//   - LeaderSettingsFile: jobs get the settings through the control socket.
 const (
 	LockFile        = statefile.LockName
 	JournalFile     = "journal"
