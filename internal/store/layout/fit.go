@@ -19,6 +19,7 @@ const (
 )
 
 // What a placeholder becomes if a record cannot go to its own file. No escaped name contains these.
+// On Windows, a logger named like a device (con, aux) gets OverflowName too.
 const (
 	OverflowName    = "%other" // the handler has too many files
 	CollisionMarker = "%also"  // follows the name, with a number, if another handler has that file

@@ -189,6 +189,7 @@ func (s *segment) createFile(start []byte) (err error) {
 			err = explainError(err, s.filePath)
 		}
 	}()
+	// FAT and exFAT have no sparse files, so there the file takes its full length on disk.
 	makeSparse(f)
 	if _, err := f.WriteAt(start, 0); err != nil { // a single write, so that a reader never sees a partial header
 		return err
