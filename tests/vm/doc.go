@@ -5,4 +5,15 @@
 //	.ci/full vm
 //
 // The guest has one emulated CPU, and the tests share a quota, so they run one at a time.
+//
+// NFS 3 and 4 have a Linux server on XFS and two clients. The tests fill a quota under Go, Python and "logbraid run".
+// The second client follows the log, is refused by a live holder, and takes over from a killed one.
+//
+// The systemd tests cover restarts of a shell loop, a Python pool, Gunicorn and the collector, socket activation, and a
+// child's out-of-memory kill.
+//
+// docs/adr/evidence.md has figures for NFS. An outage stalls a whole Go program because its buffer is a mapped file,
+// and the runtime cannot preempt a goroutine that waits in a page fault. With several CPUs, expect the other goroutines
+// to stop at the next garbage collection. A trickle costs many calls because each commit and heartbeat reaches the
+// server at once, whereas the client batches the writes to a plain file.
 package vm
