@@ -98,7 +98,6 @@ func (c redactedCall) difference(got, want string) string {
 }
 
 // correction names the correction since a release that explains a changed record, or returns "".
-// docs/reference/upgrading.md describes each.
 func (c redactedCall) correction(release, before, after string) string {
 	lost := func(text string) bool { return strings.Contains(before, text) && !strings.Contains(after, text) }
 	spoilsPattern := strings.Contains(c.input, "password=Bearer")

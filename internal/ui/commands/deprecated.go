@@ -9,8 +9,7 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
-// addDeprecated keeps the commands, flags and variables of earlier releases working. Help shows none of them;
-// docs/reference/upgrading-older.md names their replacements.
+// addDeprecated keeps the commands, flags and variables of earlier releases working. Help shows none of them.
 func addDeprecated(root *cobra.Command) {
 	for _, c := range append(root.Commands(), root) {
 		switch c.Name() {

@@ -110,8 +110,7 @@ func (o *options) noteUnusedServer(c *cobra.Command) {
 	}
 }
 
-// addDeprecated keeps the flags and variables of earlier releases working. Help shows none of them; docs/reference/upgrading-older.md
-// names their replacements.
+// addDeprecated keeps the flags and variables of earlier releases working. Help shows none of them.
 func addDeprecated(c *cobra.Command) {
 	const why = "the demo reads no files"
 	cli.AddIgnoredFlag(c, "input", why)
