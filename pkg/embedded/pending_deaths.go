@@ -47,8 +47,6 @@ const (
 
 // logDeaths logs each ending that is due, and forgets the runs that need nothing more. It stops at the first ending
 // that cannot be logged; the next call retries. closing is true in the master's last call.
-// A damaged note is removed, and the death is then reported from the buffer file. A note of a newer version is kept,
-// with a warning.
 func (r *reaper) logDeaths(ctx context.Context, closing bool) error {
 	for _, w := range slices.Clone(r.workers) {
 		state := r.stateOf(w)

@@ -5,6 +5,7 @@
 //   - part.json: the verdict is unknown.
 //   - input.json: the OTLP input gets a new token, with a warning. A newer version's file prevents the start.
 //   - A consumer's checkpoint: the consumer refuses to start.
+//   - A file in deaths/: the death is reported from the buffer file. A newer version's file is kept, with a warning.
 //   - A token or join/key: an error names the file.
 package statefile
 

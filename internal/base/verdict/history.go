@@ -36,6 +36,7 @@ type DatedCount struct {
 }
 
 // EvictedTotals holds the totals of the runs that are packed or forgotten.
+// A run that had vanished counts as unfinished here.
 type EvictedTotals struct {
 	Runs       uint64 `json:"runs"`
 	Unfinished uint64 `json:"unfinished,omitempty"` // how many of Runs had not closed

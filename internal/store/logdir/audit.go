@@ -15,8 +15,9 @@ import (
 // diffCatalog compares the catalog with the directory, and returns an entry with the differences. It records the files that
 // logrotate has taken over or aged out. Files that are gone for any other reason are reported, once. It skips a log that
 // cannot be read; verify reports those.
-// Only verify also finds damage that leaves the size unchanged, a compressed file that is truncated but not empty, and
-// further damage to a file whose damage was accepted.
+//
+// Only verify finds damage that leaves the size unchanged, a compressed file that is truncated but not empty, further
+// damage to a file whose damage was accepted, damaged buffer files, and buffer directories that cannot be read.
 func (d *Dir) diffCatalog() *journal.Entry {
 	e := &journal.Entry{}
 	redundant := sync.OnceValue(d.redundancyChecker)

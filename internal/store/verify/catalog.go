@@ -12,12 +12,12 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A text log has no sequence numbers, so only its number of lines is checked. That check is skipped beside a JSON log
-// without a filter or retention.
-
 // checkFiles compares the files that were read with the journal's catalog. It returns how many records they lack, and how
 // many of those are not accepted. It needs no sequence numbers, so it also covers filtered files, and runs that were
 // entirely in a deleted file.
+//
+// A text log has no sequence numbers, so only its number of lines is checked. That check is skipped beside a JSON log
+// without a filter or retention.
 func (d *directory) checkFiles(v *verifier) (removed missingCount) {
 	current := d.state
 	if d.collectorRunning {

@@ -170,6 +170,7 @@ func tasksExportTable(tasks []wire.Task, zone *time.Location) *table.Table {
 }
 
 // printTaskNotes explains a list that is empty or may be incomplete. open is its length before the filter.
+// An incomplete list does not change the exit code.
 func printTaskNotes(stderr io.Writer, list control.TaskList, open int) {
 	for _, worker := range slices.Sorted(maps.Keys(list.More)) {
 		printNotes(stderr, fmt.Sprintf("and %d more in %s, which has too many to list", list.More[worker], text.Printable(worker)))

@@ -143,8 +143,9 @@ func (r *Reader) waitDrained(s *stream) bool {
 
 // hasSpareFDs reports whether there are descriptors for a request of this kind. The last quarter is for pipes only,
 // since a process needs those for its records.
-// That allows for a third to a half of "ulimit -Hn" in live Python processes. Further ones share their parent's pipes.
-// On Linux their tasks are not tracked either, unless TMPDIR is on ext4, XFS or tmpfs.
+//
+// A live Python process takes two descriptors for its pipes, or else shares its parent's. On Linux it takes a third for
+// a task file in memory, unless TMPDIR is on ext4, XFS or tmpfs. If that one is refused, its tasks are not tracked.
 func (r *Reader) hasSpareFDs(kind string) bool {
 	r.mu.Lock()
 	used := len(r.streams)
