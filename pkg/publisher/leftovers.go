@@ -20,8 +20,8 @@ import (
 // a minute. It takes those of any worker of its log, because a recreated container has a new name and the old one never returns.
 // Under an embedded master, the master does this instead. So does a supervisor after an outage; see [outageLock].
 //
-// Progress is stored after each batch, or a large file would start over at every start of a crash loop. Every process that
-// drains a file gives the death record the same run and seq, so that record is written once.
+// The pass that a start waits for stores its progress after each batch, or a large file would start over at every start of
+// a crash loop. Every process that drains a file gives the death record the same run and seq, so it is written once.
 type leftoverDrainer struct {
 	progress  atomic.Uint64 // incremented for each acknowledgement
 	atClose   atomic.Bool   // Close scans once more

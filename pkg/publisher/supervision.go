@@ -126,6 +126,7 @@ func (s *supervision) willDrain() bool {
 }
 
 // masterDrainsFromEnv reports whether this process was started for a master that still runs, and uses its buffer directory.
+// A master that sends to another server does not count, so its workers always wait for their acknowledgements at an exit.
 func (s *supervision) masterDrainsFromEnv() bool {
 	c := &s.pub.cfg
 	address := c.NATS.URLFile

@@ -98,6 +98,7 @@ func distance(ctx context.Context, b *Bench) (results []Result, _ error) {
 }
 
 // distanceRound runs the peer and then each client once, against new servers.
+// They run in this process, with no delay between replicas.
 func distanceRound(ctx context.Context, b *Bench, setup distantSetup) (samples []Sample, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
 	defer cancel()

@@ -12,9 +12,6 @@ import (
 )
 
 // oneJob measures questions about the middle job of a log, once the index is built.
-//
-// Two other cases read more. If a filter names a field that the job lacks, the whole log is searched before the warning
-// that no record has it. Plain "errors" reads unindexed text twice, because it also needs the jobs' statuses.
 func oneJob(n logSpec) func(context.Context, *Bench) ([]Result, error) {
 	return func(ctx context.Context, b *Bench) ([]Result, error) {
 		alone, err1 := oneNight.open(ctx, b)

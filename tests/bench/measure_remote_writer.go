@@ -16,7 +16,8 @@ import (
 type pageReader func(ctx context.Context, page string) error
 
 // remoteCostToWriter compares a command that reads over the URL with the browser's requests for the same purpose, while the
-// master writes 100,000 records/s.
+// master writes 100,000 records/s. The browser's live view may skip records. The reader shares the writer's processors,
+// which one on another machine would not.
 func remoteCostToWriter(ctx context.Context, b *Bench) (results []Result, err error) {
 	logbraid, err := b.command(ctx, "logbraid")
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 // owner may be about to lock it, or hold a lock that is invisible here, on another machine or mount. So once a relay has
 // the lock, it writes a stamp that says where that lock is visible.
 //
-// So a directory from another machine or an earlier boot stays. So does one with a credentials file, which a command that
+// A directory from another machine or an earlier boot stays. So does one with a credentials file, which a command that
 // is still running may need. On Windows no abandoned directory is removed.
 
 // maxSweptEntries bounds the delay that a crowded temporary directory adds to a command's start.

@@ -24,8 +24,7 @@ import (
 // A job normally begins at the collector's start record. But a file with a filter may not receive that record, and the start
 // record of a job that joins a running master may arrive late. Such jobs begin where their entries indicate; see job_entries.go.
 //
-// A record without a job in its run ID belongs to the last collector's start before it, and so never to a job that only
-// joins. A collector writes its start record before it delivers what earlier processes have left.
+// A collector writes its start record before it delivers what earlier processes have left.
 
 // A jobBoundary is where a job begins, or where one takes over a shared directory; see job_scope.go.
 type jobBoundary struct {
