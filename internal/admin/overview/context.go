@@ -45,7 +45,6 @@ func ReadExampleContext(ctx context.Context, log *reader.Log, g *groups.Group, n
 }
 
 // readContext uses accept, which may be nil, to find a record that lacks a run or seq.
-// Such a record is found by its time. Among candidates of the same time, the last with the highest level is taken.
 func readContext(ctx context.Context, log *reader.Log, ref reader.Ref, n int, accept func([]byte) bool) (RecordContext, error) {
 	if ref.Run == "" || ref.Seq == 0 {
 		found, err := log.AroundUnnumbered(ctx, ref, n, accept)

@@ -78,8 +78,6 @@ func Serve(cfg ListenConfig, log overview.Config, endpoints http.Handler) (*Serv
 
 // ServeDirs serves the page for the whole log in dirs, and writes only the index there. ctx cancels their verification,
 // and the probing of URLs.
-// Without a given token it makes a new one at each start, unless it serves a single directory in which a collector has
-// saved one.
 func ServeDirs(ctx context.Context, cfg ListenConfig, dirs []string) (*Server, error) {
 	if _, err := reader.Open(dirs...); err != nil {
 		return nil, err

@@ -28,8 +28,6 @@ type Format struct {
 
 // Formats are the known formats. The table is also their test and documentation: go generate builds
 // docs/reference/formats.md from it. To add a format, add a row; TestFormats checks that it is recognized.
-// A dotted name beside the level always counts as the logger; a plain word, as in "INFO best: trial 7", may be taken
-// for the message. In JSON, "name" becomes the logger beside "hostname" or Python's keys.
 //
 //go:generate go test . -run TestFormats -update
 var Formats = []Format{

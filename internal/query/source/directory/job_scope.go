@@ -15,9 +15,8 @@ import (
 )
 
 // Jobs that share a directory write concurrently. A record whose run ID names a job belongs to that job, wherever it is in
-// the log. Any other record belongs to the job whose collector wrote it.
-// That includes a record recovered from an earlier job's buffer. Once retention has deleted a job's start record, its
-// remaining records may be listed under the job "earlier".
+// the log. Any other record belongs to the job whose collector wrote it, even if it was recovered from an earlier job's
+// buffer or crash file.
 
 // A jobScope determines which records belong to a job.
 type jobScope struct {

@@ -130,8 +130,8 @@ func (live liveness) status(job, leader jobBoundary, l lifecycle) source.Status 
 }
 
 // canObserve reports whether the lock and the buffer files would show the job if it were running.
-// They do not for a rotated file alone, without .logbraid, or from another account. A job without an end record is then
-// unknown, as it is if a handler filters out logbraid's own records.
+// They cannot be read for a rotated file alone, without .logbraid, or from another account. A job without an end record
+// is then unknown, as it is if a handler filters out logbraid's own records.
 func (live liveness) canObserve(job, leader jobBoundary) bool {
 	if job.kind == kindJoined {
 		return live.buffersKnown

@@ -125,7 +125,6 @@ func (r *externalReader) finishFile(f *externalFile, err error) error {
 
 // fileRunID returns the run of an external file. runNumber is 0, except after a rotation that a follower has seen.
 // The run derives from the path, so a moved or rotated file gets a new one, and "-" always has the same.
-// A record with its own app or worker keeps that value, and gets no run or seq.
 func fileRunID(path string, runNumber int) string {
 	absolute, _ := filepath.Abs(path)
 	return externalRunID(fmt.Sprint(absolute, runNumber))

@@ -11,8 +11,9 @@ import (
 
 // A refiner applies what a page cannot: a filter's function, and the job field, which depends on all sources. It narrows the
 // page's matches, and their context with them. It also applies Request.Last, which counts the narrowed matches.
-// So "logs --group" transfers all warnings and errors that pass the other filters, and "errors ID" transfers every
-// record for the death of a job, child process or task.
+//
+// The records that it rejects have already been transferred: for "logs --group", all warnings and errors that pass the
+// other filters; for "errors ID" on the death of a job, child process or task, every record.
 type refiner struct {
 	narrower *emit.Emitter
 	current  source.Result
