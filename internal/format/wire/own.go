@@ -80,7 +80,7 @@ const WatchedExitKey = "logbraid_watched"
 
 // A Go program logs its own bad ending to the root logger.
 const (
-	MsgProgramFailed = "program failed" // with the error that it has returned
+	MsgProgramFailed = "program failed" // with the error that it has returned; it has no task, since Do has returned too
 	PanicMsgPrefix   = "panic: "
 )
 
@@ -99,5 +99,6 @@ const (
 // DeadRunKey is the field that names the run of the process that ended, if the record itself belongs to another run.
 const DeadRunKey = "dead_run"
 
-// HostKey is the field that names the host of the process or task that one of logbraid's records is about.
+// HostKey is the field that names the host of the process or task that one of logbraid's records is about, even
+// if another host has drained its buffer. In a container, that is the container's own host name.
 const HostKey = "logbraid_host"
