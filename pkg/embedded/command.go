@@ -78,6 +78,7 @@ type Cmd struct {
 // streams, their lines may be reordered against each other.
 //
 // Config.ReplaceAttr covers the LOGBRAID_FIELDS on the lines that the worker prints, but not the lines themselves.
+// The worker's environment keeps the real values.
 //
 // Under a wrapper, output that you connect to os.Stdout or os.Stderr counts as the master's, even with Tee: it is
 // logged under w1, without the worker's LOGBRAID_FIELDS. With Tee and a writer of your own that prints, it is logged

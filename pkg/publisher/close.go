@@ -18,8 +18,9 @@ import (
 // CloseTimeout without an acknowledgement. A second call waits for the first and returns the same result.
 //
 // Without a deadline, a worker that is not connected times out early once its master or wrapper has been unable to reach
-// the server for a close timeout. That process will deliver the worker's buffer file.
-// If the server is up and only the collector is down, each worker waits for its own timeout.
+// the server for a close timeout. That process will deliver the worker's buffer file. So a long outage delays a job by
+// about two timeouts, however many workers it has. If the server is up and only the collector is down, each worker
+// waits for its own timeout.
 //
 // When deferred directly, as in "defer pub.Close(ctx)", Close also logs a panic of the deferring function, with its
 // stack, and then re-panics.

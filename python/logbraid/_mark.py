@@ -2,6 +2,11 @@
 
 Neither calling a filter nor reading its code tells a mask from a label or a sampler.
 
+Without the mark, the extra calls for a filter of handlers= can change a sampler's rate, use up a rate limit, or let
+repeats pass a duplicate filter that keeps its state in its class. A filter that needs a value which only the main
+process has raises in a spawned child, whose records are then withheld. A child runs its own copy of a marked filter
+too, so that a label reaches the log.
+
 A filter that cannot be pickled, such as a lambda, must be marked where a spawned child defines it again.
 """
 from __future__ import annotations
