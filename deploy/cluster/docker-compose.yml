@@ -1,4 +1,4 @@
-# One app on three NATS servers and three collectors, which share 12 partitions. See docs/guides/scaling.md#partitions
+# One app on three NATS servers and three collectors, which share 12 partitions. See docs/guides/scaling.md#a-cluster-in-compose
 #
 #   docker compose --file deploy/cluster/docker-compose.yml up --build --detach
 #

@@ -294,12 +294,8 @@ func (c *Consumer) Close() error {
 // NATS does not report whose messages were purged. So the Gap for a purge counts messages, not records, and may concern
 // only workers that the filter excludes.
 //
-// Some losses from a stream give a Gap only if the consumer reads the same run before and after them:
-//
-//   - Messages are removed from the middle of the stream, as happens if it also holds subjects other than the log's.
-//   - The collector changes to direct delivery and back while the consumer is disconnected.
-//   - The consumer's role may not publish to $JS.ACK or $JS.API.CONSUMER.INFO, and either the collector changes to
-//     direct delivery, or records are purged while the consumer reads only one app or worker.
+// Some losses give a Gap only if the consumer reads the same run before and after them; see
+// https://github.com/logbraid/logbraid/blob/main/docs/reference/consumers.md#losses-that-may-give-no-gap.
 type Gap struct {
 	record.Identity        // whose records; no Run for foreign ones, which have no seqs; empty if not known
 	First, Last     uint64 // the range of seqs that contains them

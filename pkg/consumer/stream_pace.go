@@ -4,6 +4,7 @@ import "time"
 
 // A reader requests as much as it has handled in the last second. So the requests of a fast one nearly double with each
 // round trip, a slow link is not flooded, and a slow member leaves the backlog to the others.
+// A reader that handles less than 4 MiB a second holds at most about 5 MiB for each stream.
 
 // The bounds of one request.
 const (

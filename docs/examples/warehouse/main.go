@@ -132,7 +132,6 @@ func storeFullBatches(ctx context.Context, c *consumer.Consumer, store func([]re
 }
 
 // insert stores a batch in one transaction, and skips the records that the table has already.
-// It avoids INSERT OR IGNORE, which also drops a row that violates NOT NULL or CHECK, without an error.
 func insert(db *sql.DB, batch []record.Record) error {
 	tx, err := db.Begin()
 	if err != nil {

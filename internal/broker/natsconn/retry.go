@@ -13,9 +13,6 @@ const (
 
 // RetryDelay returns the pause between two checks for a corrected server setting. The server announces no correction, and
 // logs each violation, so the pause is a quarter of the time since the setting was found wrong.
-//
-// An optional subject that the role already lacked when the client connected is not retried until a reconnect, to
-// spare the server's log. A consumer in direct delivery whose subscription is refused ends with that error.
 func RetryDelay(wrongSince time.Time) time.Duration {
 	return min(max(time.Since(wrongSince)/4, minRetryDelay), maxRetryDelay)
 }

@@ -79,6 +79,7 @@ func (e *Exporter) deliver(ctx context.Context) error {
 }
 
 // bisect sends the batch in pieces. The piece size halves after a refusal and doubles after a success.
+// A receiver that stored part of a request before refusing it gets that part again.
 func (e *Exporter) bisect(ctx context.Context) error {
 	b := &e.batch
 	for n := len(b.lines) / 2; len(b.lines) > 0; {

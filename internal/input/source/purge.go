@@ -88,6 +88,7 @@ func (s *Stream) syncedPosition(info *jetstream.StreamInfo) Position {
 }
 
 // purgeSynced purges the messages that are synced to the log files. It must not go further, because the files then hold the only copy.
+// While the stream is more than half full, each call requests a sync, even if LOGBRAID_FSYNC is a longer interval.
 func (s *Stream) purgeSynced(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, purgeTimeout)
 	defer cancel()
@@ -188,9 +189,6 @@ func (s *Stream) purge(ctx context.Context, st jetstream.Stream, limits purgeLim
 
 // findFirstRetainedSeq returns the first seq to retain for readers. The limit by size is estimated from the mean message size. Retained
 // messages never take more than half of the stream: the rest is for messages that are not committed yet.
-//
-// While the stream is more than half full, the collector syncs its files every second, even if LOGBRAID_FSYNC is
-// longer.
 func (s *Stream) findFirstRetainedSeq(ctx context.Context, info *jetstream.StreamInfo) (uint64, error) {
 	if s.Retention == (Retention{}) {
 		return math.MaxUint64, nil
