@@ -55,9 +55,6 @@ func (p *Publisher) chooseWait(level record.Level, from recordOrigin) callWait {
 }
 
 // awaitRecord performs the wait for the record just buffered.
-//
-// LOGBRAID_OVERFLOW=shed turns off the wait for an error, and the wait of a start for the files of dead workers. In
-// a crash loop those files then pile up, until "logbraid drain" delivers them.
 func (p *Publisher) awaitRecord(wait callWait, body []byte) {
 	switch wait {
 	case waitNone:
@@ -77,7 +74,7 @@ func (p *Publisher) awaitRecord(wait callWait, body []byte) {
 
 // An error is often the last record before os.Exit, which a buffer in memory does not survive. So the
 // process's publisher waits briefly for its acknowledgement. A program that logs errors all the time is
-// held up for at most errorAckWait in each errorAckEvery.
+// held up for at most errorAckWait in each errorAckEvery. LOGBRAID_OVERFLOW=shed turns the wait off.
 const (
 	errorAckWait  = 20 * time.Millisecond
 	errorAckEvery = time.Second
@@ -112,7 +109,8 @@ func (l *ackWaitLimiter) allow(now time.Time) bool {
 // waits for the files of its predecessors, and an early error for its acknowledgement.
 //
 // The start waits for at most a second, all of which a hanging collector uses up. With a round trip of about 150 ms
-// or more, that is too short to deliver a file.
+// or more, that is too short to deliver a file. Nothing waits with LOGBRAID_OVERFLOW=shed, or while the server is
+// unreachable. In these cases the files stay until a worker lives long enough or calls Close, or until "logbraid drain".
 func (p *Publisher) guardsEarlyExit() bool {
 	if p.ring.Path() == "" || p.cfg.Overflow == overflowShed {
 		return false

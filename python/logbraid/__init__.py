@@ -77,11 +77,12 @@ def setup_logging(level: int | str | Iterable[tuple[str, int | str]] = _Default(
     Calling it again applies its arguments and adds no second handler. The result may be used in a with statement.
 
     With dir, call basicConfig as logging.basicConfig: one that was imported by name before this call does nothing
-    after it. Without a wrapper, each subinterpreter or pool worker that is the first to pass dir is a job of its own.
-    A child that Celery recycles is then listed as "failed (155)".
+    after it.
 
-    Without a wrapper, dir starts a new job, unless this process or a parent has already started one. Warnings of
-    the process that writes the log, such as a full disk, appear when the with block or the script ends.
+    Without a wrapper, dir starts a new job, unless this process or a parent has already started one. So if only a
+    pool's workers pass dir, each is a separate job, and one that Celery recycles is listed as "failed (155)". Each
+    subinterpreter is a separate job too. Warnings of the process that writes the log, such as a full disk, appear when
+    the with block or the script ends.
 
     If a list of levels has no pair for "", the root gets the default level; ("", NOTSET) lets everything through.
     Code that tests whether logging.root.handlers is empty needs root_handler=False, but hasHandlers() does not.

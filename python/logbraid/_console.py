@@ -1,11 +1,11 @@
 """Handlers that write to the console. A wrapper logs what it reads there, so their text is shown by another way.
 
 That text bypasses a function assigned to sys.stdout.write or sys.stderr.write, so a library that copies the console
-this way lacks those lines. If a captured structlog writes bytes, they may become a second record.
+this way lacks those lines. A call may become two records if its handler writes to a tee, or if a captured structlog
+writes bytes.
 
-So may the text of a handler that writes to a tee. A print from inside a console handler, or from a signal handler
-that interrupts it, may be missing from the log after colorama.init(), or if a library has wrapped Handler.handle
-before setup_logging.
+A print from inside a console handler, or from a signal handler that interrupts it, may be missing from the log after
+colorama.init(), or if a library has wrapped Handler.handle before setup_logging.
 """
 from __future__ import annotations
 
@@ -83,7 +83,10 @@ def is_muted() -> bool:
 
 
 class ShowWarning:
-    """Replaces warnings.showwarning: it logs a warning, and then lets the plain function show it, muted."""
+    """Replaces warnings.showwarning: it logs a warning, and then lets the plain function show it, muted.
+
+    As with logging.captureWarnings, the console loses the line about tracemalloc.
+    """
 
     def __init__(self, plain: Any, log: Callable[[Warning | str, type[Warning], str, int], None]) -> None:
         self._plain, self._log = plain, log

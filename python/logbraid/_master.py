@@ -4,8 +4,8 @@ A job without a directory sends to the server that the environment names.
 
 The protocol is described in internal/ui/pymodule/serve.go.
 
-The exit of a script that sends to a server is logged as "command failed" after an uncaught exception, as "worker
-ended by signal" after raise_signal, and as "worker died" after a crash or kill.
+The exit of a script that sends to a server is logged as "command failed" after an uncaught exception (at warn for
+Ctrl-C), as "worker ended by signal" after raise_signal, and as "worker died" after a crash or kill.
 """
 from __future__ import annotations
 
@@ -172,7 +172,10 @@ class Master:
         return self._pid == self._getpid() and self._lifeline.intact() and self._replies.intact()
 
     def is_detached(self) -> bool:
-        """Report whether this process has started it, and the program has closed the lifeline, as a daemon does."""
+        """Report whether this process has started it, and the program has closed the lifeline, as a daemon does.
+
+        The job is then listed as ended, and the daemon's next record starts a new job.
+        """
         return self._pid == self._getpid() and self._lifeline.fd >= 0 and not self._lifeline.intact()
 
     def flush(self, request: bytes = b"f") -> bool:

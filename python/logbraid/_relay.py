@@ -205,7 +205,7 @@ def _own_pipes() -> None:
                     system.dup2(pipe, target, system.get_inheritable(target))
                     _own[target] = os.getpid(), identity(target)
                     stream = sys.__stdout__ if target == 1 else sys.__stderr__
-                    # A line that waits in Python's buffer would die with the process.
+                    # A line that waits in Python's buffer would die with the process. The cost is a write per line.
                     if isinstance(stream, io.TextIOWrapper) and not _hooked:
                         stream.reconfigure(line_buffering=True)
                         _allow_reentry(stream.buffer, target)

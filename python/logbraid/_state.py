@@ -3,14 +3,17 @@
 The relay reads them when the process has died. The files are described in internal/worker/ending/state.go.
 
 An array of more than about 1,000 elements is left out of a block's fields there. On Linux, the files need a TMPDIR on
-ext4, XFS or tmpfs, or else a mounted /proc.
+ext4, XFS or tmpfs, or else a mounted /proc. In a very large pool they may need a higher "ulimit -Hn".
 
 sys.exit(0) inside a block does not name its task. Outside a child of multiprocessing, neither does os._exit(0), nor
 sys.exit with any status unless a signal handler calls it. With dir=, the tasks of a subprocess that outlives the job
 are not named either.
 
-A task that asyncio cancels is not named, nor are those of a daemon that closes all descriptors after setup_logging.
-A crash has no stack if the program uses faulthandler itself, or handles fatal signals as an embedded JVM does.
+A task that asyncio cancels is named only if an uncaught Ctrl-C follows within a second. The tasks of a daemon that
+closes all descriptors after setup_logging are never named.
+
+A crash has no stack if the program uses faulthandler itself, or handles that signal. If native code such as a JVM
+handles any fatal signal, no crash has a stack. On Windows a Python handler has that effect too.
 """
 from __future__ import annotations
 

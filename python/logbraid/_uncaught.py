@@ -3,7 +3,7 @@
 Under a remote wrapper the print would be a second record, so it is left out.
 
 A printed exception has its context's fields only if the start-up hook runs. With --tty or on Windows, a program gets
-them by catching the exception and calling logging.exception.
+them by catching the exception and calling logging.exception. Rich's boxed traceback becomes a record for each line.
 """
 from __future__ import annotations
 

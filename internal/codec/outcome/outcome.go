@@ -1,5 +1,5 @@
 // Package outcome decodes the records that report how a job, a process or a task ended. All readers use it, so that they
-// agree. Package ending builds the records, and docs/reference/endings.md describes both.
+// agree. Package ending builds the records, and docs/reference/records.md lists them.
 package outcome
 
 import (

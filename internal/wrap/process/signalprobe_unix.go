@@ -27,11 +27,12 @@ const (
 // Like the command, the shell is either in our process group or in one of its own. There it is reached only by a sender that
 // signals every process, as Slurm and systemd do.
 //
-// A signal still arrives twice if it reaches the shell more than probeWait after us or probeMemory before us, or was
-// ignored when we started. So it does if a foreground command has left our process group, or a background command our
-// cgroup.
+// The command still gets a signal twice if:
 //
-// A sender that selects processes by name can also miss the shell, with the same result.
+//   - there is no /bin/sh, or the sender selects processes by name and so misses the shell;
+//   - the signal reaches the shell more than probeWait after us, or more than probeMemory before us;
+//   - the signal was ignored when we started;
+//   - a foreground command has left our process group, or a background command has left our cgroup.
 type signalProbe struct {
 	shell      *probeShell // nil if there is none
 	foreground bool        // the command and the shell are in our process group

@@ -25,7 +25,7 @@ type signalCatcher struct {
 func catchSignals() *signalCatcher {
 	s := &signalCatcher{incoming: make(chan os.Signal, 256)}
 	// Go's runtime preserves an inherited SIG_IGN only for HUP and INT. A shell that ignores INT for a background job also
-	// ignores QUIT.
+	// ignores QUIT. To ignore any other signal, the command must do so itself, as with trap.
 	if signal.Ignored(syscall.SIGINT) {
 		signal.Ignore(syscall.SIGQUIT)
 	}

@@ -23,7 +23,8 @@ import (
 // Linger is how long a descendant may hold the output open without printing, after the command has exited.
 const Linger = 5 * time.Second
 
-// ErrKilled is returned by Wait and Close if the relay process exited prematurely.
+// ErrKilled is returned by Wait and Close if the relay process exited prematurely. The command's next write then gets
+// SIGPIPE, or in Python a BrokenPipeError.
 var ErrKilled = errors.New("the relay of the command's output was killed: output may be missing")
 
 // Options configure a relay. The zero value works.

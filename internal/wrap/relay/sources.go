@@ -65,9 +65,7 @@ func candidateDirs(bufferDir string) (dirs []string) {
 }
 
 // pythonSources returns the files by the names under which they are installed.
-//
-// The hook cannot give its own pipes to a child that starts after a change of user, as with "celery --uid" or gosu.
-// The remedy is to run logbraid as that user.
+// The module is included even without the hook, so "import logbraid" works with --no-python-hook.
 func pythonSources(hook bool) (map[string][]byte, error) {
 	sources := map[string]string{}
 	if hook {
