@@ -15,6 +15,7 @@ import (
 )
 
 // PartFile is the file in StateDir that holds the directory's verdict.Part. A log that has always been whole has none.
+// If it is deleted, readers do not warn of a partial log until the collector's next start.
 const PartFile = "part.json"
 
 const partVersion = 1

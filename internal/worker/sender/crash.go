@@ -19,6 +19,7 @@ import (
 )
 
 // CrashPath returns the path of a run's crash output, which is next to its buffer file.
+// Without that output, a crash is logged like a kill.
 func CrashPath(ringPath string) string {
 	return strings.TrimSuffix(ringPath, ring.Suffix) + ".crash"
 }
