@@ -32,6 +32,7 @@ const (
 //   - there is no /bin/sh, or the sender selects processes by name and so misses the shell;
 //   - the signal reaches the shell more than probeWait after us, or more than probeMemory before us;
 //   - the signal was ignored when we started;
+//   - the signal is CONT, TTIN or TTOU, or it is WINCH and the command is not in a terminal's foreground;
 //   - a foreground command has left our process group, or a background command has left our cgroup.
 type signalProbe struct {
 	shell      *probeShell // nil if there is none
