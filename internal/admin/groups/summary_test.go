@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -23,10 +24,13 @@ func TestSummaryNotesEvictedErrors(t *testing.T) {
 		}
 		dir := t.TempDir()
 		testutil.AppendFile(t, filepath.Join(dir, "app.jsonl"), log.String())
-		list, note, err := SummarizeSince(t.Context(), dir, time.Time{})
-		testutil.Must(t, err)
-		if len(list) != maxGroups || (note != "") != tc.partial {
-			t.Errorf("got %d groups and the note %q, want %d groups for %+v", len(list), note, maxGroups, tc)
-		}
+		// In virtual time, so that a slow machine cannot reach summaryTimeout.
+		synctest.Test(t, func(t *testing.T) {
+			list, note, err := SummarizeSince(t.Context(), dir, time.Time{})
+			testutil.Must(t, err)
+			if len(list) != maxGroups || (note != "") != tc.partial {
+				t.Errorf("got %d groups and the note %q, want %d groups for %+v", len(list), note, maxGroups, tc)
+			}
+		})
 	}
 }
