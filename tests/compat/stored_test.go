@@ -132,6 +132,11 @@ func TestFormatsOfUnreleasedCommitsAreRead(t *testing.T) {
 // A release and today's code write one directory in turns, and give the same answers about its jobs.
 func TestIndexAgreesWithRelease(t *testing.T) {
 	eachRelease(t, "0.5.0", func(t *testing.T, old tree) {
-		shell(t, "../index", `go test -vet=off -count=1 -run FullScan . -histories 2 -release "$1" >&2`, old.command("logbraid"))
+		var timeout time.Duration // this run's, instead of the default of go test; zero is none
+		if deadline, ok := t.Deadline(); ok {
+			timeout = time.Until(deadline)
+		}
+		shell(t, "../index", `go test -vet=off -count=1 -timeout "$2" -run FullScan . -histories 2 -release "$1" >&2`,
+			old.command("logbraid"), timeout.String())
 	})
 }
