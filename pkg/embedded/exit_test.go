@@ -251,7 +251,7 @@ func problemsAndDeaths(log string) (problems string, deaths int) {
 		r := testutil.Value(record.Parse([]byte(strings.TrimSpace(line))))
 		if r.Level >= record.Warn {
 			trial, _ := r.Get("trial")
-			all = append(all, strings.TrimSpace(fmt.Sprintf("%s %s %s", r.Level, r.Msg, trial)))
+			all = append(all, strings.TrimSpace(fmt.Sprintf("%s %s %s", r.Level, r.Msg, string(trial))))
 		}
 		if death, ok := outcome.DeathOf(&r); ok && wire.SummaryOf([]byte(line)).MayHaveDeath && recent.Add(death) {
 			deaths++

@@ -69,7 +69,7 @@ func (c *fakeCollector) wantEndings(want ...string) {
 				c.t.Errorf("got %s, want the constant field trial=17", line)
 			}
 			tasks, _ := r.Get("contexts")
-			got = append(got, strings.TrimSpace(fmt.Sprintf("%s %s: %s %s", r.Level, r.Worker, r.Msg, tasks)))
+			got = append(got, strings.TrimSpace(fmt.Sprintf("%s %s: %s %s", r.Level, r.Worker, r.Msg, string(tasks))))
 		}
 	}
 	if !slices.Equal(got, want) {

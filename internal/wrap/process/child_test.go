@@ -159,10 +159,10 @@ func TestGrandchildOutputIsReadToEOF(t *testing.T) {
 }
 
 func TestChildWithATerminal(t *testing.T) {
-	c := startShellWith(t, `test -t 0 && test -t 1 && test -t 2 && echo terminal; echo here >&2; kill -QUIT 0`, true)
+	c := startShellWith(t, `test -t 0 && test -t 1 && test -t 2 && echo terminal; echo here >&2; kill -TERM 0`, true)
 	st, err := c.Wait()
 	testutil.Must(t, err)
-	if ExitCode(st) != 128+int(syscall.SIGQUIT) || strings.Join(c.out, " ") != "terminal here" {
+	if ExitCode(st) != 128+int(syscall.SIGTERM) || strings.Join(c.out, " ") != "terminal here" {
 		t.Errorf("exit code %d, output %q", ExitCode(st), c.out)
 	}
 }
