@@ -56,7 +56,7 @@ func replaceJournal(root filesystem.Root, boot string, s *journal.State, now tim
 		}
 	}()
 	e := s.Snapshot()
-	e.Number, e.Time, e.SyncedUpTo, j.lastEntry = 1, now, 1, 1
+	e.Number, e.Time, e.SyncedUpTo, j.lastEntry = 1, now.UTC(), 1, 1
 	header := journal.Header{Format: journal.Format, Version: journal.Version, BootID: boot}
 	err = journal.WriteSnapshot(header, *e, func(chunk []byte) error {
 		j.size += int64(len(chunk))

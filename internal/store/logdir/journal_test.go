@@ -45,6 +45,7 @@ func TestDamagedJournalLosesNoRecord(t *testing.T) {
 // TestReadJournal checks the journal's text, and how journals of later versions are read.
 func TestReadJournal(t *testing.T) {
 	disk := newDisk()
+	disk.now = disk.now.In(time.FixedZone("IST", 19800)) // the journal is in UTC all the same
 	m := disk.mount()
 	d, err := Open(t.Context(), logDir, Options{FS: m, synchronous: true, Clock: func() time.Time { return m.disk.now }})
 	testutil.Must(t, err)
