@@ -16,7 +16,9 @@ func TestLinkOutOfTheDirectoryStopsNoRecords(t *testing.T) {
 		for _, when := range []string{"before its first record", "while running", "between starts"} {
 			t.Run(linked+" "+when, func(t *testing.T) {
 				dir := t.TempDir()
-				open := func() *rig { return newRig(t, dir, "json://DIR/app.jsonl", "json://DIR/{app}/all.jsonl") }
+				entrance := filepath.Join(t.TempDir(), "entrance") // a link that leads in is followed
+				testutil.Must(t, os.Symlink(dir, entrance))
+				open := func() *rig { return newRig(t, dir, "json://DIR/app.jsonl", "json://"+entrance+"/{app}/all.jsonl") }
 				testutil.Must(t, os.Mkdir(filepath.Join(dir, "shop"), 0o700))
 				testutil.Must(t, os.WriteFile(filepath.Join(dir, "shop/all.jsonl"), nil, 0o600))
 				r := open()

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
@@ -65,7 +66,7 @@ func (v *verifier) readAll(ctx context.Context, paths []string) ([]*directory, e
 // resolve sorts the arguments into distinct directories, and standalone files that belong to none of their logs.
 func resolve(ctx context.Context, paths []string) (dirs []*directory, standalone []string, err error) {
 	open := func(path string) *directory {
-		i := slices.IndexFunc(dirs, func(d *directory) bool { return canonicalPath(d.path) == canonicalPath(path) })
+		i := slices.IndexFunc(dirs, func(d *directory) bool { return filesystem.RealPath(d.path) == filesystem.RealPath(path) })
 		if i < 0 {
 			i = len(dirs)
 			dirs = append(dirs, &directory{path: path})
@@ -151,14 +152,4 @@ func hasTextHandler(path string) bool {
 	handlers, _ := layout.ReadHandlers(dir)
 	h, ok := layout.HandlerOf(handlers, name)
 	return ok && !h.JSON
-}
-
-func canonicalPath(path string) string {
-	if absolute, err := filepath.Abs(path); err == nil {
-		path = absolute
-	}
-	if real, err := filepath.EvalSymlinks(path); err == nil {
-		return real
-	}
-	return path
 }
