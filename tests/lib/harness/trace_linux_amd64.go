@@ -13,6 +13,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
 // CanTrace returns nil if Traced works here, and otherwise the reason.
@@ -98,10 +100,7 @@ func trace(text string) error {
 		tr.counted[name] = true
 	}
 	for i, dir := range tr.spec.Dirs {
-		// Paths in /proc have symbolic links resolved.
-		if real, err := filepath.EvalSymlinks(dir); err == nil {
-			tr.spec.Dirs[i] = real
-		}
+		tr.spec.Dirs[i] = filesystem.RealPath(dir) // as the paths in /proc are
 	}
 	if tr.spec.Report != "" {
 		file, err := os.Create(tr.spec.Report)
@@ -298,7 +297,7 @@ func (tr *tracer) file(tid int, c call, args [6]uint64) string {
 	}
 	path := readString(tid, uintptr(args[c.path]))
 	if filepath.IsAbs(path) {
-		return filepath.Clean(path)
+		return filepath.Join(filesystem.RealPath(filepath.Dir(path)), filepath.Base(path))
 	}
 	base := fmt.Sprintf("/proc/%d/cwd", tid)
 	if c.dir >= 0 && int32(args[c.dir]) != unix.AT_FDCWD {

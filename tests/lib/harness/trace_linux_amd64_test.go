@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var testRoles = map[string]RoleFunc{"scribble": writeFilesMain}
@@ -49,7 +51,8 @@ func writeFilesMain(r *Role) error {
 
 func startTraced(t *testing.T, spec TraceSpec) (dir string, p *Process) {
 	t.Helper()
-	dir = t.TempDir()
+	dir = filepath.Join(t.TempDir(), "link") // system calls name the link, and /proc its target
+	testutil.Must(t, os.Symlink(t.TempDir(), dir))
 	spec.Dirs = []string{dir}
 	p = Start(t, applyOptions(Command{Role: "scribble", Spec: dir}, []Option{Traced(spec)}))
 	p.Wait()
