@@ -15,7 +15,7 @@ jobs:
     timeout-minutes: 60
     container: # .ci/run needs Debian and root, and its tests mount file systems and make network namespaces
       image: golang:1.26-bookworm
-      options: --privileged --init
+      options: --privileged --init --cgroupns=host
     steps:
       - uses: actions/checkout@v5
         with:

@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// memoryCgroup makes a cgroup with a memory limit below the test's own, and returns its cgroup.procs.
+// memoryCgroup makes a cgroup with a memory limit, and returns its cgroup.procs.
 func memoryCgroup(t *testing.T, limit string) string {
 	groups, _ := os.ReadFile("/proc/self/cgroup")
 	var parent string
@@ -20,7 +20,9 @@ func memoryCgroup(t *testing.T, limit string) string {
 		group, _, _ := strings.Cut(rest, "\n")
 		parent, settings = "/sys/fs/cgroup/memory"+group, map[string]string{"memory.limit_in_bytes": limit, "memory.swappiness": "0", "memory.oom_control": "0"}
 	} else if group, ok := strings.CutPrefix(strings.TrimSpace(string(groups)), "0::"); ok {
-		parent, settings = "/sys/fs/cgroup"+group, map[string]string{"memory.max": limit, "memory.swap.max": "0"}
+		// In version 2 a cgroup with processes cannot pass a controller to its children, so the new one is a sibling.
+		// A container needs --cgroupns=host to see the parent.
+		parent, settings = "/sys/fs/cgroup"+filepath.Dir(group), map[string]string{"memory.max": limit, "memory.swap.max": "0"}
 	} else {
 		t.Skip("no memory cgroup on this machine")
 	}
