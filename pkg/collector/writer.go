@@ -113,7 +113,7 @@ func newWriter(ctx context.Context, p *resolvedConfig) (*writer, error) {
 		RunInUse:        w.table.runsInUseAtStart(p.dir),
 	})
 	if errors.Is(err, filesystem.ErrLockedElsewhere) {
-		return nil, fmt.Errorf("%w; give each machine its own directory, such as logs/$HOSTNAME", err)
+		return nil, fmt.Errorf("%w; give each machine its own directory, such as logs/$(hostname)", err)
 	}
 	if errors.Is(err, filesystem.ErrLocked) {
 		return nil, fmt.Errorf("%w; stop that process, or name another directory (--dir, LOGBRAID_DIR)", err)

@@ -1,11 +1,11 @@
 // Command bench runs logbraid beside the systems that it is measured against: the same records, on the
 // same machine, in turns, several times. It prints medians and ratios and writes docs/internals/performance.md's
-// table and picture.
+// table and picture. Run everything for five rounds, run a part, update that page, or take CPU profiles of master and workers:
 //
-//	cd tests/bench && go run .                          # everything that can be had here, five rounds
-//	go run . -only logbraid,zerolog-append -measures none   # some of it
-//	go run . -write ../../docs/internals/performance.md               # also writes the table into that page, and a picture beside it
-//	go run . -only logbraid -measures none -profile DIR     # CPU profiles of the master and of each worker
+//	cd tests/bench && go run .
+//	go run . -only logbraid,zerolog-append -measures none
+//	go run . -write ../../docs/internals/performance.md
+//	go run . -only logbraid -measures none -profile DIR
 //
 // It needs Linux, skips peers that are not installed, and takes about 20 minutes; any other load distorts the results.
 //

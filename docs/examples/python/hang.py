@@ -1,6 +1,8 @@
 """Search the best step size in four processes. One trial never ends.
 
-    python3 hang.py    # and in another terminal: logbraid tasks
+    python3 hang.py
+
+Then run "logbraid tasks" in another terminal.
 """
 import multiprocessing
 import time
