@@ -79,7 +79,7 @@ func TestGuideCodeBlocksAreFound(t *testing.T) {
 		{guide(t).With("docker cp").Text, `^docker cp .*/app.jsonl \.\n$`},
 		{guide(t).With("logs --follow").Script(), `^docker compose up .*\ndocker compose logs .*\n$`},
 		{guide(t).With("logs --follow").Script(), "^" + regexp.QuoteMeta(listing.Read(t, "../../README.md").With("docker compose").Text) + "$"},
-		{guide(t).With("analyst down").Text, `^docker compose .* up .*\ndocker compose .* down .*\n$`},
+		{guide(t).With("analyst down").Text, `^docker compose .* up .*\ndocker compose .* down\n$`},
 		{pushImages(t), exampleRegistry},
 		{clusterGuide(t).With("build: pricer").Text, `^services:\n  pricer:\n`},
 		{clusterGuide(t).With("--profile failover").Text, `^FAILOVER=.* docker compose .* up .*\n$`},

@@ -4,7 +4,6 @@ package repo
 
 import (
 	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/listing"
