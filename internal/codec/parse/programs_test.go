@@ -121,7 +121,7 @@ if __name__ == "__main__":
 }
 
 func TestJavaOutputIsParsed(t *testing.T) {
-	p := start(t, "java", "-Xshare:auto", "X.java")
+	p := start(t, "java", "-Xshare:auto", "-Duser.language=en", "-Duser.country=US", "X.java")
 	p.file("X.java", `
 import java.util.logging.*;
 class X {

@@ -5,6 +5,7 @@
 package hermetic
 
 import (
+	"cmp"
 	"crypto/rand"
 	"flag"
 	"fmt"
@@ -21,7 +22,8 @@ import (
 const markVariable = "HERMETIC_RUN"
 
 // Run runs the tests and exits with their exit code. It first removes logbraid's and NATS's settings from the environment, gives
-// children the default action for every signal, and sets the umask to 022.
+// children the default action for every signal, and sets the umask to 022. Other programs print their messages in English, and
+// reach loopback without a proxy. The time zone and the rest of the locale stay.
 //
 // A test binary that is re-executed by a test keeps its environment, signals and umask, since that test chose them.
 func Run(tests func() int) {
@@ -35,6 +37,8 @@ func Run(tests func() int) {
 			os.Unsetenv(name)
 		}
 	}
+	useEnglishMessages()
+	bypassProxyOnLoopback()
 	resetProcess()
 	mark := rand.Text()
 	sweep, err := startSweeper(mark)
@@ -69,4 +73,22 @@ func isSetting(name string) bool {
 	name = strings.TrimPrefix(name, "_") // what a wrapper passes to its own children
 	python := name == "PYTHONUNBUFFERED" || name == "PYTHONDONTWRITEBYTECODE"
 	return strings.HasPrefix(name, "LOGBRAID_") || strings.HasPrefix(name, "NATS_") || python
+}
+
+// useEnglishMessages lets tests read what bash and other tools print, such as "Stopped".
+func useEnglishMessages() {
+	if all := os.Getenv("LC_ALL"); all != "" { // it would override LC_MESSAGES
+		os.Setenv("LANG", all)
+		os.Unsetenv("LC_ALL")
+	}
+	os.Unsetenv("LANGUAGE")
+	os.Setenv("LC_MESSAGES", "C")
+}
+
+// bypassProxyOnLoopback makes curl and Python do what Go does by itself.
+func bypassProxyOnLoopback() {
+	hosts := cmp.Or(os.Getenv("no_proxy"), os.Getenv("NO_PROXY"))
+	if hosts != "*" {
+		os.Setenv("no_proxy", strings.TrimPrefix(hosts+",localhost,127.0.0.1,::1", ","))
+	}
 }
