@@ -5,6 +5,7 @@ package deploy
 import (
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
@@ -21,7 +22,9 @@ func TestHandlerRecipesExtendTheShippedLists(t *testing.T) {
 	guide := listing.Read(t, "../../docs/guides/files.md")
 	for language, file := range map[string]string{"yaml": "compose/services.yml", "ini": "systemd/logbraid-collector.service"} {
 		recipe := urlsIn(guide.In(language)[0].Text)
-		testutil.Must(t, collector.Config{Dir: dir, Handlers: recipe}.Validate())
+		writable := t.TempDir()
+		moved := strings.ReplaceAll(strings.Join(recipe, "\n"), dir, writable)
+		testutil.Must(t, collector.Config{Dir: writable, Handlers: strings.Split(moved, "\n")}.Validate())
 		all := handlerurl.WithDefaults(dir, recipe)
 		kept, added := all[:len(all)-1], all[len(all)-1]
 		if shipped := urlsIn(testutil.ReadFile(t, "../../deploy/"+file)); !slices.Equal(kept, shipped) {

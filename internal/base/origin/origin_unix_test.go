@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"github.com/logbraid/logbraid/internal/base/machine"
 )
 
 func TestHiddenWrapperIsLocalIfItReadsStderr(t *testing.T) {
@@ -16,7 +18,8 @@ func TestHiddenWrapperIsLocalIfItReadsStderr(t *testing.T) {
 	}
 	for stderr, want := range map[string]Place{fmt.Sprintf("%d:%d", st.Dev, st.Ino): Here, "another pipe": Hidden, "": Hidden} {
 		dir := filepath.Join(t.TempDir(), "missing")
-		env := map[string]string{RelayVariable: dir, RelayVariable + Suffix: "1,,other host,,," + dir, StderrVariable: stderr}
+		stamp := "1,,other host,," + machine.ThisSite().Network + "," + dir // the same network, or being offline means a sandbox
+		env := map[string]string{RelayVariable: dir, RelayVariable + Suffix: stamp, StderrVariable: stderr}
 		if got := OfRelay(func(name string) string { return env[name] }); got != want {
 			t.Errorf("stderr %q: got place %d, want %d", stderr, got, want)
 		}
