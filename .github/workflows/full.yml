@@ -1,4 +1,4 @@
-# The slow tests, every night. The scripts need Debian and root, and the tests mount file systems and make network namespaces.
+# The slow tests, every night. The scripts need Debian and root, and the tests mount file systems and make network namespaces and cgroups.
 name: full
 
 on:
@@ -15,7 +15,7 @@ jobs:
     timeout-minutes: 180
     container:
       image: golang:1.26-bookworm
-      options: --privileged --init
+      options: --privileged --init --cgroupns=host
     steps:
       - uses: actions/checkout@v5
         with:
@@ -23,6 +23,21 @@ jobs:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/full -docker # the container has no Docker
+
+  compose:
+    runs-on: ubuntu-latest # not in a container, since the tests share their mounts and loopback ports with Docker
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the upgrade test reads a release
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: 1.26.x
+          cache: false
+      - run: sudo git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: sudo env "PATH=$PATH" .ci/full docker
 
   vulnerabilities:
     runs-on: ubuntu-latest
