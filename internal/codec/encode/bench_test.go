@@ -69,3 +69,41 @@ func BenchmarkValid(b *testing.B) {
 		testutil.Must(b, jsonline.Validate(l))
 	}
 }
+
+func BenchmarkAppendValue(b *testing.B) {
+	type database struct {
+		Host string
+		Port int
+	}
+	type config struct {
+		Name    string
+		DB      *database
+		Tables  []string
+		Timeout time.Duration
+	}
+	type result struct {
+		ID    int
+		Value any
+		Err   error
+	}
+	db := database{"db", 5432}
+	cfg := config{"etl", &db, []string{"orders", "users"}, time.Second}
+	for name, v := range map[string]any{
+		"string":     "orders",
+		"int":        120,
+		"int32":      int32(120),
+		"flat":       db,
+		"nested":     cfg,
+		"pointer":    &cfg,
+		"interfaces": result{7, db, nil},
+		"list":       struct{ Results []result }{[]result{{7, "done", nil}}},
+	} {
+		b.Run(name, func(b *testing.B) {
+			var buf []byte
+			b.ReportAllocs()
+			for b.Loop() {
+				buf = AppendValue(buf[:0], v)
+			}
+		})
+	}
+}

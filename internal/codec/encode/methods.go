@@ -55,10 +55,8 @@ func (w *valueWriter) appendByMethod(dst []byte, v reflect.Value, depth int) (ou
 
 // hasFormattingMethod reports whether a type has a method whose result is logged instead of the value.
 func (w *valueWriter) hasFormattingMethod(t reflect.Type) bool {
-	return t.Implements(reflect.TypeFor[slog.LogValuer]()) || w.asText &&
-		(t.Implements(reflect.TypeFor[error]()) ||
-			t.Implements(reflect.TypeFor[fmt.Formatter]()) ||
-			t.Implements(reflect.TypeFor[fmt.Stringer]()))
+	return implements[slog.LogValuer](t) || w.asText &&
+		(implements[error](t) || implements[fmt.Formatter](t) || implements[fmt.Stringer](t))
 }
 
 // printedText returns what fmt prints for a value with an Error, Format or String method.
@@ -93,6 +91,9 @@ func (w *valueWriter) appendSlogValue(dst []byte, v slog.Value, depth int) []byt
 		return jsonline.AppendString(dst, TooDeep)
 	}
 	v = v.Resolve()
+	outer := w.scope
+	defer func() { w.scope = outer }()
+	w.scope = scope{} // the program has chosen to log this value
 	if v.Kind() != slog.KindGroup {
 		return w.appendValue(dst, reflect.ValueOf(v.Any()), depth)
 	}

@@ -12,7 +12,11 @@ import (
 func (w *valueWriter) appendStruct(dst []byte, v reflect.Value, depth int) []byte {
 	dst = append(dst, '{')
 	n := len(dst)
-	for _, f := range w.fieldsOf(v.Type()) {
+	info := w.infoOf(v.Type())
+	w.enterStruct(v, info)
+	unprinted := w.unprinted
+	for i := range info.fields {
+		f := &info.fields[i]
 		fv, err := v.FieldByIndexErr(f.index)
 		if err != nil || f.omits(fv) {
 			continue // err means that the field is in a nil embedded struct
@@ -22,6 +26,7 @@ func (w *valueWriter) appendStruct(dst []byte, v reflect.Value, depth int) []byt
 		}
 		dst = append(jsonline.AppendString(dst, f.name), ':')
 		at := len(dst)
+		w.unprinted = unprinted || w.isUnprinted(f, info)
 		dst = w.appendValue(dst, fv, depth)
 		if f.quoted && string(dst[at:]) != "null" {
 			dst = jsonline.AppendQuoted(dst[:at], slices.Clone(dst[at:]))
@@ -65,6 +70,10 @@ type structField struct {
 	name                        string
 	index                       []int
 	omitEmpty, omitZero, quoted bool
+
+	typ           reflect.Type
+	behindPointer bool // it is in a struct that is embedded by pointer
+	credential    bool // its Go name is a credentialName
 }
 
 // omits reports whether the field's options omit the value v.
@@ -124,14 +133,13 @@ func (w *valueWriter) declaredFields(path []reflect.Type, index []int, promoted 
 	t := path[len(path)-1]
 	for i := range t.NumField() { // with t.Fields, w would escape to the heap
 		sf := t.Field(i)
-		inner := sf.Type
-		if inner.Kind() == reflect.Pointer {
-			inner = inner.Elem()
-		}
+		inner := indirectType(sf.Type)
 		tag := sf.Tag.Get("json")
 		f := declaredField{structField: parseTag(tag, inner.Kind()), goName: sf.Name, exported: sf.IsExported()}
 		f.index = slices.Concat(index, sf.Index)
 		f.tagged = f.name != ""
+		f.typ = sf.Type
+		f.credential = credentialName.MatchString(sf.Name)
 
 		embedded := sf.Anonymous && inner.Kind() == reflect.Struct
 		// If two embedded structs have the same method, t has neither. Each method still replaces its struct's fields.
@@ -145,7 +153,10 @@ func (w *valueWriter) declaredFields(path []reflect.Type, index []int, promoted 
 		}
 		fields = append(fields, f)
 		if embedded && !slices.Contains(path, inner) {
-			fields = append(fields, w.declaredFields(append(path, inner), f.index, promoted && inlined)...)
+			for _, member := range w.declaredFields(append(path, inner), f.index, promoted && inlined) {
+				member.behindPointer = member.behindPointer || sf.Type.Kind() == reflect.Pointer
+				fields = append(fields, member)
+			}
 		}
 	}
 	return fields

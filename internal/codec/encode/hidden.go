@@ -1,0 +1,124 @@
+package encode
+
+import (
+	"fmt"
+	"reflect"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+)
+
+// This file decides which parts of a value are hidden.
+//
+// A struct is live if it holds a function or a channel. encoding/json refuses it, so its program has only seen what fmt
+// prints: an address for a nested pointer, and the result of a String method instead of the fields. The rest may be
+// secret, or in use by another goroutine. These parts become "!HIDDEN":
+//
+//	inside                 behind a nested pointer       in a struct with a String method
+//	a live struct          strings, lists, maps, and     maps, URLs with a password, and
+//	                       structs that are their text   fields named like a credential
+//	a struct with a mutex  maps                          maps
+//
+// A string type is stored as its String text inside a live struct, and elsewhere if that text shows a mask. Inside a live
+// struct, a map or byte type with a String method is hidden. Numbers, booleans, times, errors and LogValuers always stay.
+//
+// A struct's String method is never called to find out what it prints: it may take a lock that the caller holds.
+
+const hiddenMarker = "!HIDDEN"
+
+var credentialName = lazyregexp.New(`(?i)(pass(word|wd|phrase)?|secret|token|key|credential|dsn)s?$|^Env$`)
+
+// A scope describes what encloses the part that is being written. The zero value is that of a whole value.
+type scope struct {
+	nested    bool // anything; fmt follows only the outermost pointer
+	live      bool // a live struct
+	guarded   bool // a struct with a mutex
+	stringer  bool // a struct with a String method
+	unprinted bool // a pointer that fmt does not follow, or a credential's field in a stringer
+}
+
+// enterPointer narrows the scope to the target of a pointer of type t.
+func (w *valueWriter) enterPointer(t reflect.Type) {
+	if w.nested && !w.unprinted {
+		w.unprinted = t.NumMethod() == 0 || !w.infoOf(t.Elem()).byPointer.prints
+	}
+}
+
+// enterStruct narrows the scope to the struct v.
+func (w *valueWriter) enterStruct(v reflect.Value, info *typeInfo) {
+	w.live = w.live || w.hasLiveField(v, info, liveLevels)
+	w.guarded = w.guarded || info.hasMutex
+	w.stringer = w.stringer || info.byPointer.prints
+}
+
+// isUnprinted reports whether fmt leaves out a field of the struct that was entered last.
+func (s *scope) isUnprinted(f *structField, of *typeInfo) bool {
+	if f.behindPointer && !of.byPointer.prints {
+		return true
+	}
+	return f.credential && s.stringer
+}
+
+// mayHide reports whether the scope is a cell of the table.
+func (s *scope) mayHide() bool { return (s.live || s.guarded) && (s.unprinted || s.stringer) }
+
+// hides reports whether v, which is not nil, is hidden in a scope that mayHide.
+func (w *valueWriter) hides(v reflect.Value) bool {
+	v = reflect.Indirect(v) // before a method of the pointer is called
+	methods := w.methodsOf(v)
+	switch {
+	case methods.logs:
+		return false
+	case v.Kind() == reflect.Map:
+		return true
+	case !w.live:
+		return false
+	case !w.unprinted:
+		return v.Kind() == reflect.String && RedactURLs(v.String()) != v.String()
+	}
+	switch v.Kind() {
+	case reflect.String:
+		return v.Len() > 0
+	case reflect.Slice, reflect.Array:
+		return true
+	case reflect.Struct:
+		return methods.marshals || w.asText && methods.prints
+	}
+	return false
+}
+
+// maskOf returns the text that replaces v, which is not nil, if its type hides it with a String method.
+func (w *valueWriter) maskOf(v reflect.Value) (text string, masked bool) {
+	if w.asText {
+		return "", false // every String method is used anyway
+	}
+	v = reflect.Indirect(v)
+	isStringType := v.Kind() == reflect.String && v.Type() != stringType
+	maskable := isStringType || w.live && isMapOrBytes(v.Type())
+	if !maskable {
+		return "", false
+	}
+	methods := w.methodsOf(v)
+	if !methods.prints || methods.logs {
+		return "", false
+	}
+	// A marshaler may itself be the mask, beside a String method that returns the secret.
+	preferString := w.live && !methods.marshals
+	if !isStringType {
+		return hiddenMarker, preferString
+	}
+	if v.CanAddr() {
+		v = v.Addr()
+	}
+	text = fmt.Sprint(v.Interface())
+	return text, preferString || showsMask(text)
+}
+
+func showsMask(text string) bool {
+	return strings.Contains(text, "***") || strings.Contains(strings.ToLower(text), "redacted")
+}
+
+func isMapOrBytes(t reflect.Type) bool {
+	isList := t.Kind() == reflect.Slice || t.Kind() == reflect.Array
+	return t.Kind() == reflect.Map || isList && t.Elem() == byteType
+}
