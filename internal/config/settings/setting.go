@@ -13,6 +13,7 @@ type Setting struct {
 	Example   string // a valid value, if Default is not one
 	Desc      string // one sentence, without its full stop
 	Flag      string // the flag's name, if it is not derived from Variable
+	NoFlag    bool   // only the variable sets it
 	Shorthand string // the flag's one-letter shorthand
 	Section   string // the section's title; set by find, not in the table
 }
@@ -40,7 +41,7 @@ func find(variable string) (Setting, bool) {
 // command line.
 func (s Setting) FlagName() string {
 	switch {
-	case s.Kind == "secret":
+	case s.Kind == "secret", s.NoFlag:
 		return ""
 	case s.Flag != "":
 		return s.Flag

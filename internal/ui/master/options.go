@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/broker/destination"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/ui/cli"
@@ -71,7 +72,7 @@ func loadOptions(fs *pflag.FlagSet, command []string) (*options, error) {
 	o.trials, _ = fs.GetInt("trials")
 	o.seed, _ = fs.GetUint64("seed")
 	var worker publisher.Config // the workers read the same environment, so validate it before they start
-	loaded := settings.Load(settings.Source{FlagValues: cli.FlagLookup(fs)}, o, &worker)
+	loaded := settings.Load(settings.Source{FlagValues: cli.FlagLookup(fs)}, o, &worker, new(encode.Settings))
 	o.Config.HandlersOrigin = loaded.OriginOf(handlerurl.EnvVar)
 	o.Config.Share = o.Config.Share && len(command) > 0
 	worker.NATS = natsconn.Config{} // the master supplies the connection settings
