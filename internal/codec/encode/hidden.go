@@ -93,7 +93,7 @@ func (w *valueWriter) maskOf(v reflect.Value) (text string, masked bool) {
 		return "", false // every String method is used anyway
 	}
 	v = reflect.Indirect(v)
-	isStringType := v.Kind() == reflect.String && v.Type() != stringType
+	isStringType := v.Kind() == reflect.String
 	maskable := isStringType || w.live && isMapOrBytes(v.Type())
 	if !maskable {
 		return "", false

@@ -50,15 +50,22 @@ func zeroElement(v reflect.Value) reflect.Value {
 }
 
 // canBeLive reports whether isLive can be true for a value of type t. For most types it cannot, so their values are not searched.
-func (w *valueWriter) canBeLive(t reflect.Type, levels int) bool {
-	t = indirectType(t)
+// With zero, only the zero value counts, as for the elements of a list.
+func (w *valueWriter) canBeLive(t reflect.Type, levels int, zero bool) bool {
+	if !zero {
+		t = indirectType(t)
+	}
 	switch t.Kind() {
-	case reflect.Func, reflect.Chan, reflect.Interface:
+	case reflect.Func, reflect.Chan:
 		return true
+	case reflect.Interface:
+		return !zero
 	case reflect.Slice, reflect.Array, reflect.Map:
-		return levels > 0 && t.Elem().Kind() != reflect.Interface && w.canBeLive(t.Elem(), levels-1)
+		return levels > 0 && w.canBeLive(indirectType(t.Elem()), levels-1, true)
 	case reflect.Struct:
-		return levels > 0 && slices.ContainsFunc(w.fieldsOf(t), func(f structField) bool { return w.canBeLive(f.typ, levels-1) })
+		return levels > 0 && slices.ContainsFunc(w.fieldsOf(t), func(f structField) bool {
+			return w.canBeLive(f.typ, levels-1, zero)
+		})
 	}
 	return false
 }

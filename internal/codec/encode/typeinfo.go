@@ -44,7 +44,7 @@ func (w *valueWriter) infoOf(t reflect.Type) *typeInfo {
 		info.hasMutex = w.hasMutex(t)
 	}
 	for i, f := range info.fields {
-		if w.canBeLive(f.typ, liveLevels-1) {
+		if w.canBeLive(f.typ, liveLevels-1, false) {
 			info.liveCandidates = append(info.liveCandidates, &info.fields[i])
 		}
 	}
