@@ -24,7 +24,7 @@ func (w *valueWriter) appendStruct(dst []byte, v reflect.Value, depth int) []byt
 		if len(dst) > n {
 			dst = append(dst, ',')
 		}
-		dst = append(jsonline.AppendString(dst, f.name), ':')
+		dst = append(dst, f.key...)
 		at := len(dst)
 		w.unprinted = unprinted || w.isUnprinted(f, info)
 		dst = w.appendValue(dst, fv, depth)
@@ -71,6 +71,7 @@ type structField struct {
 	index                       []int
 	omitEmpty, omitZero, quoted bool
 
+	key           []byte // name as JSON, with its colon
 	typ           reflect.Type
 	behindPointer bool // it is in a struct that is embedded by pointer
 	credential    bool // its Go name is a credentialName
@@ -98,6 +99,7 @@ func (w *valueWriter) fieldsOf(t reflect.Type) []structField {
 	var fields []structField
 	for _, f := range all {
 		if f.exported && f.name != "" && !slices.ContainsFunc(all, f.isHiddenBy) {
+			f.key = append(jsonline.AppendString(nil, f.name), ':')
 			fields = append(fields, f.structField)
 		}
 	}
