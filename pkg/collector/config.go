@@ -42,7 +42,7 @@ type Config struct {
 	// only otlp handlers are given. To add to them or set their options, list default://, as in default://?every=24h&keep=30.
 	//
 	// Handlers, Extra and Formats cannot change while the collector runs: close it, and start another.
-	Handlers []string `envconfig:"LOGBRAID_HANDLERS"`
+	Handlers []string `envconfig:"LOGBRAID_HANDLERS" logbraid:"url"`
 	// Extra are handlers that the caller implements.
 	Extra []UserHandler `ignored:"true"`
 	// Formats are custom formatters, selected by name with a handler URL's format option. A formatter is called by one

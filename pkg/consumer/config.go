@@ -33,13 +33,13 @@ type Config struct {
 	// It may be the URL of the log's status page, but not with Durable. The token is the URL's, or else that of
 	// LOGBRAID_HTTP_TOKEN or LOGBRAID_HTTP_TOKEN_FILE. An interrupted read resumes by itself. If the page stays
 	// unavailable, the loop ends with an error, and the next loop resumes there.
-	Dir string
+	Dir string `logbraid:"url"`
 	// Dirs are several directories or URLs, which are merged with each other and with Dir as the commands do it. So are the
 	// logs of a page that serves several. A merge cannot be combined with Durable or UntilEnd, and is read once: the next
 	// loop continues after a break, but not after the end or an error.
 	//
 	// The path of another program's file stays relative if it leaves a symlinked working directory through "..".
-	Dirs []string
+	Dirs []string `logbraid:"url"`
 	// Follow waits at the end of Dir for more records, across rotations and restarts, and for a log that does not exist
 	// yet. Without it the loop ends there. A consumer over NATS always follows.
 	Follow bool

@@ -37,7 +37,7 @@ const (
 // A Cmd is a worker process of a master; see [Master.Command]. Its fields and methods are those of [exec.Cmd]. Call the
 // methods on Cmd itself, not on the embedded value.
 type Cmd struct {
-	*exec.Cmd
+	*exec.Cmd `logbraid:"credentials"`
 
 	// Tee logs the worker's output even if Stdout or Stderr is set, and passes it on to them. The same holds for Output and
 	// StdoutPipe. A writer that blocks holds up the worker; after one has failed, the output is still logged. Set it before

@@ -17,14 +17,14 @@ import "github.com/nats-io/nats.go"
 // Every file named here is read again at each attempt to connect: a changed credential needs no restart.
 type Config struct {
 	// URL is one server or several, separated by commas, such as nats://127.0.0.1:4222.
-	URL string `envconfig:"LOGBRAID_NATS_URL"`
+	URL string `envconfig:"LOGBRAID_NATS_URL" logbraid:"url"`
 	// URLFile is a file whose first line holds what URL would. It takes precedence over URL as long as it can be read.
 	// An embedded master keeps its address there, so that workers find it again on another port.
 	URLFile string `envconfig:"LOGBRAID_NATS_URL_FILE"`
 
 	// Join is a token of "logbraid join-token", JoinFile a file that holds one. It replaces address, credentials and TLS
 	// settings. For workers only.
-	Join     string `envconfig:"LOGBRAID_JOIN"`
+	Join     string `envconfig:"LOGBRAID_JOIN" logbraid:"secret"`
 	JoinFile string `envconfig:"LOGBRAID_JOIN_FILE"`
 
 	// Creds is a credentials file, which holds a user JWT and its seed. Set at most one of Creds, NKey, Token and User.
@@ -32,11 +32,11 @@ type Config struct {
 	// NKey is a file with a user's nkey seed.
 	NKey string `envconfig:"LOGBRAID_NATS_NKEY"`
 	// Token is an authentication token, TokenFile a file that holds one.
-	Token     string `envconfig:"LOGBRAID_NATS_TOKEN"`
+	Token     string `envconfig:"LOGBRAID_NATS_TOKEN" logbraid:"secret"`
 	TokenFile string `envconfig:"LOGBRAID_NATS_TOKEN_FILE"`
 	// User has a Password, or one in PasswordFile.
 	User         string `envconfig:"LOGBRAID_NATS_USER"`
-	Password     string `envconfig:"LOGBRAID_NATS_PASSWORD"`
+	Password     string `envconfig:"LOGBRAID_NATS_PASSWORD" logbraid:"secret"`
 	PasswordFile string `envconfig:"LOGBRAID_NATS_PASSWORD_FILE"`
 
 	// Cert and Key are PEM files, for a server that asks for a client's certificate.

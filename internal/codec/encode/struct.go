@@ -26,6 +26,9 @@ func (w *valueWriter) appendStruct(dst []byte, v reflect.Value, depth int) []byt
 		}
 		dst = append(dst, f.key...)
 		at := len(dst)
+		if f.secret != "" {
+			fv = f.secret.apply(fv)
+		}
 		w.unprinted = unprinted || w.isUnprinted(f, info)
 		dst = w.appendValue(dst, fv, depth)
 		if f.quoted && string(dst[at:]) != "null" {
@@ -75,6 +78,7 @@ type structField struct {
 	typ           reflect.Type
 	behindPointer bool // it is in a struct that is embedded by pointer
 	credential    bool // its Go name is a credentialName
+	secret        secretTag
 }
 
 // omits reports whether the field's options omit the value v.
@@ -141,6 +145,7 @@ func (w *valueWriter) declaredFields(path []reflect.Type, index []int, promoted 
 		f.index = slices.Concat(index, sf.Index)
 		f.tagged = f.name != ""
 		f.typ = sf.Type
+		f.secret = secretTag(sf.Tag.Get("logbraid"))
 		f.credential = credentialName.MatchString(sf.Name)
 
 		embedded := sf.Anonymous && inner.Kind() == reflect.Struct
@@ -157,6 +162,9 @@ func (w *valueWriter) declaredFields(path []reflect.Type, index []int, promoted 
 		if embedded && !slices.Contains(path, inner) {
 			for _, member := range w.declaredFields(append(path, inner), f.index, promoted && inlined) {
 				member.behindPointer = member.behindPointer || sf.Type.Kind() == reflect.Pointer
+				if f.secret == tagCredentials && member.credential {
+					member.secret = tagSecret
+				}
 				fields = append(fields, member)
 			}
 		}

@@ -16,7 +16,8 @@
 //	go generate ./internal/config/settings ./internal/ui/commands ./internal/ui/logbraid
 //
 // Programs also pass the public Configs to envconfig's Process, which allocates every nil pointer to a struct. Such a field
-// needs the tag ignored:"true", as does a list or map that text cannot fill.
+// needs the tag ignored:"true", as does a list or map that text cannot fill. A secret or URL in a public Config needs the
+// tag logbraid:"secret" or logbraid:"url", so that it is hidden when a program logs the Config.
 //
 // The row and the field are enough only if the struct that is loaded is also the one that uses the value. Between structs,
 // values are copied by hand:
