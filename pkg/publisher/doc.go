@@ -61,6 +61,10 @@
 //   - !TYPE: a function or a channel.
 //   - !PANIC or !ERROR: a value whose method panics or fails.
 //
+// A part that may be secret or in use by another goroutine becomes !HIDDEN, such as a command's environment, or a map
+// with a mutex behind a pointer. A string type is its String text if that is a mask, or inside a struct that holds a
+// function or channel. [Redaction] has the rule and its limits.
+//
 // A repeated key is stored as KEY#2, and your own time or msg as fields.time or fields.msg. Bytes under the key stack
 // are stored as base64 in fields.stack. If a record has no field error, its field err counts as the error, or else an
 // error in a group. An error that is stored as an object counts with its message.
@@ -91,6 +95,7 @@
 // Package logtest captures records as values for a test to check.
 //
 // [guide to Go loggers]: https://github.com/logbraid/logbraid/blob/main/docs/guides/go-loggers.md
+// [Redaction]: https://github.com/logbraid/logbraid/blob/main/docs/reference/redaction.md#structs-and-pointers
 package publisher
 
 // The path of a record through this package:
