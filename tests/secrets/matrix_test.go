@@ -1,6 +1,7 @@
 //go:build unix
 
-// Package secrets checks that what slog hides stays hidden, for each way into the log. The matrix is in tests/lib/canary.
+// Package secrets checks that what slog and logrus hide stays hidden, for each way into the log. The matrix of rules is in
+// tests/lib/canary.
 package secrets
 
 import (
@@ -13,6 +14,7 @@ import (
 
 func TestMain(m *testing.M) {
 	canary.RunIfAsked(canary.Rules())
+	runWorkerIfAsked()
 	hermetic.Run(m.Run)
 }
 
