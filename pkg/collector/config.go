@@ -37,7 +37,8 @@ type Config struct {
 	//	json://logs/{logger}.jsonl?logger=trades.*
 	//	otlp://127.0.0.1:4318/v1/logs
 	//
-	// A relative path is relative to the working directory, wherever Dir is. Files must be in Dir or below it.
+	// A file name alone, with an extension, is in Dir, unless the working directory is already inside Dir. Any other
+	// relative path starts at the working directory. Files must be in Dir or below it.
 	// Empty means the files app.jsonl and app.log in Dir, and console://stderr?level=warn. These defaults also apply if
 	// only otlp handlers are given. To add to them or set their options, list default://, as in default://?every=24h&keep=30.
 	//

@@ -19,7 +19,7 @@ func TestStartReportsEveryProblem(t *testing.T) {
 		Prefix:   "logs.>",
 		NATS:     natsconn.Config{URL: "http://h"},
 		FSync:    "sometimes",
-		Handlers: []string{"syslog://x", "file://a.log?level=loud&keep=x", "json://" + dir + "/b.jsonl", "json://" + dir + "/./b.jsonl", "json://" + dir + "/rejected.jsonl", "file://" + dir + "/.logbraid/x.log", "file://c.log?format=xml", "file://d.log", "otlp://h", "otlp://h"},
+		Handlers: []string{"syslog://x", "file://a.log?level=loud&keep=x", "json://" + dir + "/b.jsonl", "json://" + dir + "/./b.jsonl", "json://" + dir + "/rejected.jsonl", "file://" + dir + "/.logbraid/x.log", "file://c.log?format=xml", "file://other/d.log", "otlp://h", "otlp://h"},
 		Extra:    []UserHandler{{Name: "x"}, {Name: "y", Handle: ignore}, {Name: "y", Handle: ignore}},
 		Delivery: "carrier", Stream: StreamConfig{Name: "a.b", MaxBytes: 10, Keep: "soon", Compression: "zip"},
 	})

@@ -97,7 +97,7 @@ func (lm *localMode) join(ctx context.Context, holder filesystem.LockHolder, hel
 // resolvePaths makes the paths absolute that a takeover will open. The program may change its working directory before that.
 func (m *Master) resolvePaths() {
 	m.cfg.Dir = m.stateDir.logDir
-	m.cfg.Handlers = handlerurl.WithAbsolutePaths(m.workDir, m.cfg.Handlers)
+	m.cfg.Handlers = handlerurl.WithAbsolutePaths(m.workDir, m.cfg.Dir, m.cfg.Handlers)
 	if path, err := filepath.Abs(m.cfg.HTTPTokenFile); m.cfg.HTTPTokenFile != "" && err == nil {
 		m.cfg.HTTPTokenFile = path
 	}

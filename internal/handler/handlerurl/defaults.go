@@ -80,16 +80,21 @@ func withOptions(handlerURL, options string) string {
 	return handlerURL
 }
 
-// WithAbsolutePaths returns the URLs, which must be valid, with workDir before each relative path of a file.
-func WithAbsolutePaths(workDir string, urls []string) []string {
+// WithAbsolutePaths returns the URLs, which must be valid, with each relative path of a file resolved as [RelativePath] would
+// in workDir.
+func WithAbsolutePaths(workDir, logDir string, urls []string) []string {
 	urls = slices.Clone(urls)
 	for i, text := range urls {
 		s, _ := Parse(text)
 		if !s.WritesFiles() || filepath.IsAbs(s.Destination) || strings.HasPrefix(s.Destination, "/") {
 			continue
 		}
+		base := workDir
+		if startsAtLogDir(s.Destination, workDir, logDir) {
+			base = logDir
+		}
 		scheme, rest, _ := strings.Cut(text, ":")
-		urls[i] = scheme + "://" + strings.TrimSuffix(escapeDir(workDir), "/") + "/" + strings.TrimPrefix(rest, "//")
+		urls[i] = scheme + "://" + strings.TrimSuffix(escapeDir(base), "/") + "/" + strings.TrimPrefix(rest, "//")
 	}
 	return urls
 }

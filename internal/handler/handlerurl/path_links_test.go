@@ -58,3 +58,19 @@ func TestRelativePathThroughLinks(t *testing.T) {
 		}
 	}
 }
+
+func TestFileNameAloneInLinkedWorkingDirectory(t *testing.T) {
+	needs.Unix(t, "create symbolic links")
+	logs, link := t.TempDir(), filepath.Join(t.TempDir(), "link")
+	testutil.Must(t, os.Mkdir(logs+"/sub", 0o700))
+	testutil.Must(t, os.Symlink(logs, link))
+	for workDir, want := range map[string]string{link + "/sub": "sub/a.log", link: "a.log", filepath.Dir(link): "a.log"} {
+		t.Chdir(workDir)
+		forTakeover, _ := Parse(WithAbsolutePaths(workDir, logs, []string{"file://a.log"})[0])
+		for _, path := range []string{"a.log", forTakeover.Destination} {
+			if got, err := RelativePath(logs, path); got != want {
+				t.Errorf("%s from %s: got %q, %v, want %q", path, workDir, got, err, want)
+			}
+		}
+	}
+}
