@@ -1,11 +1,11 @@
 package encode
 
 import (
-	"fmt"
 	"reflect"
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
 // This file decides which parts of a value are hidden.
@@ -107,11 +107,31 @@ func (w *valueWriter) maskOf(v reflect.Value) (text string, masked bool) {
 	if !isStringType {
 		return hiddenMarker, preferString
 	}
+	text = printString(v)
+	switch {
+	case preferString:
+		return text, true
+	case text == v.String() || !showsMask(text):
+		return "", false
+	}
+	return text, !methods.marshals || w.marshalsUnchanged(v)
+}
+
+// printString returns what a string type prints, or its value if the method panics.
+func printString(v reflect.Value) (text string) {
+	text = v.String()
+	defer func() { _ = recover() }()
 	if v.CanAddr() {
 		v = v.Addr()
 	}
-	text = fmt.Sprint(v.Interface())
-	return text, preferString || showsMask(text)
+	text, _ = printedText(v.Interface())
+	return text
+}
+
+// marshalsUnchanged reports whether the marshaler of a string type returns its value. Any other may hide more than String does.
+func (w *valueWriter) marshalsUnchanged(v reflect.Value) bool {
+	marshaled, _ := w.appendByMethod(nil, v, 0)
+	return jsonline.Text(marshaled) == v.String()
 }
 
 func showsMask(text string) bool {

@@ -18,6 +18,7 @@ type (
 	brokenString   string
 	savedSecret    string // String masks it, and MarshalText does not
 	readableSecret string // the reverse
+	cardNumber     string // String masks a part, and MarshalText all
 	starredBytes   []byte
 	starredArray   [2]byte
 	starredMap     map[string]string
@@ -50,6 +51,8 @@ func (savedSecret) String() string                  { return "***" }
 func (s savedSecret) MarshalText() ([]byte, error)  { return []byte(s), nil }
 func (s readableSecret) String() string             { return string(s) }
 func (readableSecret) MarshalText() ([]byte, error) { return []byte("secret"), nil }
+func (cardNumber) String() string                   { return "4111***" }
+func (cardNumber) MarshalText() ([]byte, error)     { return []byte("card"), nil }
 func (starredBytes) String() string                 { return "***" }
 func (starredArray) String() string                 { return "***" }
 func (starredMap) String() string                   { return "***" }
@@ -85,7 +88,7 @@ func TestLiveStructHidesWhatIsBehindPointers(t *testing.T) {
 		"numbers":           {inLive(&twoValues{7, new(json.Number("8"))}), `{"V":{"A":7,"B":8}}`},
 		"time and error":    {inLive(&twoValues{new(time.Time), io.EOF}), `{"V":{"A":"0001-01-01T00:00:00Z","B":"EOF"}}`},
 		"LogValue":          {inLive(&twoValues{withLogValue{new("db")}, "x"}), `{"V":{"A":["db"],"B":"!HIDDEN"}}`},
-		"key":               {inLive(map[*string]int{new("x"): 1}), `{"V":{"!HIDDEN":1}}`},
+		"key":               {inLive(map[*string]int{new("x"): 1, new("y"): 1}), `{"V":{"!HIDDEN":1,"!HIDDEN#2":1}}`},
 	})
 }
 
@@ -156,6 +159,8 @@ func TestTypesThatPrintAMask(t *testing.T) {
 		"stars":                   {starredString("x"), `"***"`},
 		"pointer receiver":        {[]redactedString{"x"}, `["[REDACTED]"]`},
 		"revealing marshaler":     {new(savedSecret("x")), `"***"`},
+		"stricter marshaler":      {cardNumber("41112222"), `"card"`},
+		"stars in the value":      {readableSecret("a***b"), `"secret"`},
 		"enum":                    {enumString("x"), `"x"`},
 		"String panics":           {brokenString("x"), `"x"`},
 		"bytes and map":           {twoValues{starredBytes("x"), starredMap{}}, `{"A":"eA==","B":{}}`},
