@@ -3,7 +3,7 @@
 #   docker compose --file deploy/cluster/docker-compose.yml up --build --detach
 #
 # Settings, in deploy/cluster/.env: WORKERS, APPS, LOGBRAID_DELIVERY, PARTITIONS_1 to PARTITIONS_4, NATS_PORT,
-# ALERT, ALERT_LEVEL, STUCK_AFTER, BATCH_WAIT, STREAM_KEEP.
+# ALERT, ALERT_LEVEL, STUCK_AFTER, BATCH_WAIT, STREAM_KEEP, EXTRA_HANDLERS.
 # PARTITIONS_4 is for a fourth collector, which --profile fourth starts.
 # The status pages are not published. To open one on the host, give its collector ports: ["127.0.0.1:9464:9464"] in
 # deploy/cluster/docker-compose.override.yml. Then run Compose in that directory: with --file it reads no override file.
@@ -115,7 +115,7 @@ services:
       LOGBRAID_STREAM: ${STREAM_1:-LOGS}
       LOGBRAID_FAILOVER: ${FAILOVER:-false}
       LOGBRAID_DIR: /var/log/logbraid/1
-      LOGBRAID_HANDLERS: json://1/app.jsonl?rotate=100MiB&keep=10&compress=zstd console://stdout?level=warn
+      LOGBRAID_HANDLERS: json://1/app.jsonl?rotate=100MiB&keep=10&compress=zstd console://stdout?level=warn ${EXTRA_HANDLERS:-}
 
   collector1b:
     <<: *collector
@@ -127,7 +127,7 @@ services:
       LOGBRAID_STREAM: ${STREAM_1:-LOGS}
       LOGBRAID_FAILOVER: "true"
       LOGBRAID_DIR: /var/log/logbraid/1b
-      LOGBRAID_HANDLERS: json://1b/app.jsonl?rotate=100MiB&keep=10&compress=zstd console://stdout?level=warn
+      LOGBRAID_HANDLERS: json://1b/app.jsonl?rotate=100MiB&keep=10&compress=zstd console://stdout?level=warn ${EXTRA_HANDLERS:-}
 
   collector2:
     <<: *collector
@@ -136,7 +136,7 @@ services:
       <<: *collector-environment
       LOGBRAID_PARTITIONS: ${PARTITIONS_2:-4-7}/12
       LOGBRAID_DIR: /var/log/logbraid/2
-      LOGBRAID_HANDLERS: json://2/app.jsonl?rotate=100MiB&keep=10&compress=zstd console://stdout?level=warn
+      LOGBRAID_HANDLERS: json://2/app.jsonl?rotate=100MiB&keep=10&compress=zstd console://stdout?level=warn ${EXTRA_HANDLERS:-}
 
   collector3:
     <<: *collector
@@ -145,7 +145,7 @@ services:
       <<: *collector-environment
       LOGBRAID_PARTITIONS: ${PARTITIONS_3:-8-11}/12
       LOGBRAID_DIR: /var/log/logbraid/3
-      LOGBRAID_HANDLERS: json://3/app.jsonl?rotate=100MiB&keep=10&compress=zstd console://stdout?level=warn
+      LOGBRAID_HANDLERS: json://3/app.jsonl?rotate=100MiB&keep=10&compress=zstd console://stdout?level=warn ${EXTRA_HANDLERS:-}
 
   collector4:
     <<: *collector
@@ -156,7 +156,7 @@ services:
       <<: *collector-environment
       LOGBRAID_PARTITIONS: ${PARTITIONS_4:-none}/12
       LOGBRAID_DIR: /var/log/logbraid/4
-      LOGBRAID_HANDLERS: json://4/app.jsonl?rotate=100MiB&keep=10&compress=zstd console://stdout?level=warn
+      LOGBRAID_HANDLERS: json://4/app.jsonl?rotate=100MiB&keep=10&compress=zstd console://stdout?level=warn ${EXTRA_HANDLERS:-}
 
   worker:
     <<: *service

@@ -80,6 +80,7 @@ services:
         json:///var/log/logbraid/app.jsonl?rotate=100MiB&keep=10&compress=zstd
         file:///var/log/logbraid/app.log?rotate=100MiB&keep=10&compress=zstd
         console://stdout
+        ${EXTRA_HANDLERS:-}
       LOGBRAID_HTTP: 0.0.0.0:9464
       # With OTLP_LISTEN=0.0.0.0:4318 in .env, other services send OTLP to http://collector:4318: docs/guides/opentelemetry.md#in-compose
       LOGBRAID_OTLP_LISTEN: ${OTLP_LISTEN:-}

@@ -21,8 +21,12 @@ func (p *project) testCluster() {
 			p.awaitHealthy(fmt.Sprint("collector", i+1), 1)
 		}
 	}
+	p.env = append(p.env, "EXTRA_HANDLERS=file://extra.log")
 	p.do("up", "--build", "--detach")
 	healthy(3)
+	for _, n := range []string{"1", "2", "3"} {
+		docker(p.t, "cp", p.containers("collector" + n)[0]+":/var/log/logbraid/"+n+"/extra.log", p.t.TempDir())
+	}
 	p.awaitHealthy("worker", 6)
 	out := p.runExecs(readCluster(p.t))
 	if !strings.Contains(out["logs"], "round priced") || !strings.Contains(out["stats"], "0-3/12") {

@@ -41,6 +41,11 @@ func setting(variable string) func(service) string {
 	return func(s service) string { return s.collectorSetting(variable) }
 }
 
+func lastHandler(s service) string {
+	urls := strings.Fields(s.collectorSetting("LOGBRAID_HANDLERS"))
+	return urls[len(urls)-1]
+}
+
 func commonEffects(servers, collectors string) []effect {
 	return []effect{
 		{"APPS=etl,web", servers, service.workerApps, "etl web"},
@@ -49,6 +54,7 @@ func commonEffects(servers, collectors string) []effect {
 		{"STREAM_KEEP=2h", collectors, setting("LOGBRAID_STREAM_KEEP"), "2h"},
 		{"ALERT=http://127.0.0.1/hook", collectors, setting("LOGBRAID_ALERT"), "xxxxx"}, // masked
 		{"ALERT_LEVEL=error", collectors, setting("LOGBRAID_ALERT_LEVEL"), "error"},
+		{"EXTRA_HANDLERS=file://a.log?rotate=1MiB&keep=2", collectors, lastHandler, "file://a.log?rotate=1MiB&keep=2"},
 		{"STUCK_AFTER=7s", "worker", service.stuckAfter, "7s"},
 		{"BATCH_WAIT=100ms", "worker", service.batchWait, "100ms"},
 	}
@@ -128,6 +134,7 @@ func deployments(t *testing.T) map[string]deployment {
 			dotEnv: []string{"STREAM_1=LOGS@1"},
 			effects: []effect{
 				{"PARTITIONS_1=0-2", "collector1b", setting("LOGBRAID_PARTITIONS"), "0-2/12"},
+				{"EXTRA_HANDLERS=file://a.log", "collector1b", lastHandler, "file://a.log"},
 				{"STREAM_1=LOGS@pair", "collector1b", setting("LOGBRAID_STREAM"), "LOGS@pair"},
 			},
 		},

@@ -20,8 +20,12 @@ func TestHandlerRecipesExtendTheShippedLists(t *testing.T) {
 		return regexp.MustCompile(`(default|json|file|console)://[^\s"]*`).FindAllString(text, -1)
 	}
 	guide := listing.Read(t, "../../docs/guides/files.md")
-	for language, file := range map[string]string{"yaml": "compose/services.yml", "ini": "systemd/logbraid-collector.service"} {
-		recipe := urlsIn(guide.In(language)[0].Text)
+	compose := testutil.ReadFile(t, "../../deploy/compose/services.yml")
+	for file, text := range map[string]string{
+		"compose/services.yml":               strings.ReplaceAll(compose, "${EXTRA_HANDLERS:-}", guide.With("EXTRA_HANDLERS=").Text),
+		"systemd/logbraid-collector.service": guide.With("max_total=4GiB").Text,
+	} {
+		recipe := urlsIn(text)
 		writable := t.TempDir()
 		moved := strings.ReplaceAll(strings.Join(recipe, "\n"), dir, writable)
 		testutil.Must(t, collector.Config{Dir: writable, Handlers: strings.Split(moved, "\n")}.Validate())
