@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"sync/atomic"
+	"time"
 
 	"github.com/nats-io/nats.go"
 )
@@ -26,6 +27,11 @@ type dialer struct {
 	onReceive         func(bytes int) // see Hooks.Received
 }
 
+func usesWebsocket(nc *nats.Conn) bool {
+	d, ok := nc.Opts.CustomDialer.(*dialer)
+	return ok && d.websocket
+}
+
 // attempt starts a connection attempt. It first closes the previous socket: when a handshake fails during a reconnect,
 // nats.go drops the socket without closing it, so it would stay open on both sides until it is garbage collected.
 func (d *dialer) attempt(open func() (net.Conn, error)) (conn net.Conn, err error) {
@@ -40,6 +46,10 @@ func (d *dialer) attempt(open func() (net.Conn, error)) (conn net.Conn, err erro
 	conn, err = open()
 	if err != nil {
 		return nil, err
+	}
+	if d.websocket {
+		// nats.go sets no deadline for the TLS handshake of wss. It clears this one once it has connected.
+		_ = conn.SetDeadline(time.Now().Add(connectTimeout))
 	}
 	if d.onReceive != nil {
 		conn = watchSilence(conn, d.onReceive)
