@@ -9,6 +9,7 @@ COPY . .
 RUN programs='./cmd/logbraid ./cmd/collector ./docs/examples/trials ./docs/examples/analyst' \
 	&& export CGO_ENABLED=0 \
 	&& go build -trimpath -ldflags='-s -w' -o /out/bin/ $programs \
+	&& go build -trimpath -ldflags='-s -w' -o /out/bin/ /usr/local/go/src/crypto/tls/generate_cert.go \
 	&& go run -trimpath ./deploy/release/licenses -o /out/THIRD_PARTY_LICENSES $programs \
 	&& mkdir -p -m 0750 /out/empty
 
@@ -43,6 +44,9 @@ ENTRYPOINT ["/usr/local/bin/analyst"]
 # The official image with the roles of deploy/nats, and with directories that a user other than root may write to.
 FROM nats:2.15.3-alpine AS nats
 COPY --chown=65532:65532 deploy/nats /etc/logbraid
+# For remote.sh, since the image has no openssl. The program comes with Go.
+COPY --from=build /out/bin/generate_cert /usr/local/bin/
+COPY --from=build /src/LICENSE /out/THIRD_PARTY_LICENSES /usr/share/doc/logbraid/
 COPY --from=build --chown=65532:65532 /out/empty /data
 COPY --from=build --chown=65532:65532 /out/empty /run/secrets/collector
 COPY --from=build --chown=65532:65532 /out/empty /run/secrets/analyst

@@ -4,6 +4,7 @@
 #
 # Settings, in deploy/cluster/.env: WORKERS, APPS, LOGBRAID_DELIVERY, PARTITIONS_1 to PARTITIONS_4, NATS_PORT,
 # ALERT, ALERT_LEVEL, STUCK_AFTER, BATCH_WAIT, STREAM_KEEP, EXTRA_HANDLERS.
+# REMOTE_LISTEN does not apply: the cluster has no port for other machines.
 # PARTITIONS_4 is for a fourth collector, which --profile fourth starts.
 # The status pages are not published. To open one on the host, give its collector ports: ["127.0.0.1:9464:9464"] in
 # deploy/cluster/docker-compose.override.yml. Then run Compose in that directory: with --file it reads no override file.

@@ -41,3 +41,28 @@ services:
       LOGBRAID_NATS_INBOX: _INBOX.analyst
     volumes:
       - password-analyst:/run/secrets:ro
+
+  # These two run on another machine than the pipeline: docs/guides/compose.md#other-machines
+  remote-worker:
+    user: "65532:65532" # owns the buffers
+    environment:
+      LOGBRAID_NATS_URL_FILE: /run/secrets/logbraid-worker
+      LOGBRAID_NATS_CA: /run/secrets/logbraid-worker
+      LOGBRAID_NATS_INBOX: _INBOX.worker
+      LOGBRAID_BUFFER_DIR: /var/tmp/buffer # the same place in the volume as for "worker"
+      LOGBRAID_STUCK_AFTER: ${STUCK_AFTER:-}
+      _LOGBRAID_DEFAULT_BATCH_WAIT: ${BATCH_WAIT:-}
+    secrets: [logbraid-worker]
+    volumes:
+      # A new volume takes its mode from the image, and no collector is here to provide one. Anyone may write to /var/tmp.
+      - buffer:/var/tmp
+
+  remote-analyst:
+    user: "65532:65532"
+    environment:
+      LOGBRAID_DELIVERY: ${LOGBRAID_DELIVERY:-stream}
+      LOGBRAID_NATS_URL: wss://127.0.0.1:4223 # only for logbraid.read(url=...) to name: the file overrides it
+      LOGBRAID_NATS_URL_FILE: /run/secrets/logbraid-analyst
+      LOGBRAID_NATS_CA: /run/secrets/logbraid-analyst
+      LOGBRAID_NATS_INBOX: _INBOX.analyst
+    secrets: [logbraid-analyst]

@@ -44,10 +44,15 @@ services:
     mem_limit: 512m
     cpus: 1.0
     tmpfs: [/tmp]
-    ports: ["127.0.0.1:${NATS_PORT:-4222}:4222"]
+    ports:
+      - "127.0.0.1:${NATS_PORT:-4222}:4222"
+      # Compose has no optional port. Without REMOTE_LISTEN, nothing listens behind this one.
+      - "${REMOTE_LISTEN:-127.0.0.1:}:4223"
     environment:
       APPS: ${APPS:-} # that workers may log for, such as trials,etl; by default trials
       OTLP_LISTEN: ${OTLP_LISTEN:-}
+      REMOTE_LISTEN: ${REMOTE_LISTEN:-}
+      REMOTE_ADDRESS: ${REMOTE_ADDRESS:-}
       GOMEMLIMIT: 400MiB # Go does not see mem_limit
     volumes:
       - nats:/data

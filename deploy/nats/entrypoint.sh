@@ -4,6 +4,7 @@
 #   APPS   the apps that the user "worker" may log for, separated by commas; * is any
 #   PEERS  for cluster.conf: the host names of all servers, separated by spaces
 #   OTLP_LISTEN  if set, the user "otlp" exists
+#   REMOTE_LISTEN  if set, port 4223 accepts other machines: see remote.sh
 set -euf
 here=${0%/*}
 for user in collector analyst operator worker w1 ${PEERS:+route} ${OTLP_LISTEN:+otlp}; do
@@ -58,10 +59,18 @@ if [ -n "$subjects" ]; then
 	*) echo 'logbraid: APPS has no effect: no role WORKER has "logs.trials.*" in its publish list' >&2 ;;
 	esac
 fi
+if [ -n "${REMOTE_LISTEN:-}" ]; then
+	# Keeps all users off the remote port, then admits those that remote.sh exports.
+	edits="${edits:+$edits;}s/{ *user:/{ allowed_connection_types: [STANDARD], user:/g"
+	for user in worker analyst operator; do
+		edits="$edits;s/allowed_connection_types: \[STANDARD], \(user: $user,\)/\1/"
+	done
+fi
 if [ -n "$edits" ]; then
 	for file in *.conf; do
 		sed "$edits" "$file" >"/tmp/$file"
 	done
+	[ -z "${REMOTE_LISTEN:-}" ] || { echo && sh "$here/remote.sh" config; } >>/tmp/nats.conf
 	cd /tmp
 fi
 [ "${1:-}" != nats-server ] || sh "$here/watchdog.sh" $$ &

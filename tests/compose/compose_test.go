@@ -346,7 +346,14 @@ func (p *project) checkNoPasswords() {
 // check holds the log against the results: the worker writes a result when its log call has returned.
 func (p *project) check(replicas int) {
 	p.t.Helper()
-	dir := p.volumes(p.image("worker"), "logs", "results", "buffer")
+	p.checkWorkersOf(p, replicas)
+}
+
+// checkWorkersOf is check for workers that may run in another project.
+func (p *project) checkWorkersOf(workers *project, replicas int) {
+	p.t.Helper()
+	logs := p.volumes(workers.image("worker"), "logs")
+	dir := workers.volumes(workers.image("worker"), "results", "buffer")
 	files, err := filepath.Glob(filepath.Join(dir, "results", "*.txt"))
 	testutil.Must(p.t, err)
 	if len(files) != replicas {
@@ -356,8 +363,8 @@ func (p *project) check(replicas int) {
 		testutil.Must(p.t, ledger(f, p.ledgers))
 	}
 	harness.Check(p.t, p.ledgers,
-		checker.Destination{Path: filepath.Join(dir, "logs", "app.jsonl")},
-		checker.Destination{Path: filepath.Join(dir, "logs", "app.log"), Format: checker.Text})
+		checker.Destination{Path: filepath.Join(logs, "logs", "app.jsonl")},
+		checker.Destination{Path: filepath.Join(logs, "logs", "app.log"), Format: checker.Text})
 	if left, err := filepath.Glob(filepath.Join(dir, "buffer", "buffer", "*")); err != nil || len(left) > 0 {
 		p.t.Errorf("left in the buffer directory: %v, %v", left, err)
 	}

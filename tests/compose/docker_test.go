@@ -146,14 +146,19 @@ func (p *project) containerLogs(services ...string) string {
 	var all strings.Builder
 	for _, s := range services {
 		for _, id := range p.containers(s) {
-			out, err := exec.Command("docker", "logs", id).CombinedOutput()
-			if err != nil {
-				p.t.Fatalf("docker logs: %v\n%.1000s", err, out)
-			}
-			all.Write(out)
+			all.WriteString(containerLog(p.t, id))
 		}
 	}
 	return all.String()
+}
+
+func containerLog(t *testing.T, id string) string {
+	t.Helper()
+	out, err := exec.Command("docker", "logs", id).CombinedOutput()
+	if err != nil {
+		t.Fatalf("docker logs: %v\n%.1000s", err, out)
+	}
+	return string(out)
 }
 
 // awaitHealthy waits until so many containers of a service run and are healthy.

@@ -66,6 +66,7 @@ func TestGuideCodeBlocksAreFound(t *testing.T) {
 	ownServiceFiles(t)
 	endingsTable(t)
 	tutorialSteps(t)
+	readRemoteListings(t)
 	for _, c := range [][2]string{
 		{startOwnServices(t), `^docker build .* logbraid\ndocker compose up .*\n$`},
 		{includeLine(t), `^include: `},
@@ -78,7 +79,7 @@ func TestGuideCodeBlocksAreFound(t *testing.T) {
 		{guide(t).With("/run/secrets/w1/password").Text, `^docker compose run .*\n$`},
 		{guide(t).With("docker cp").Text, `^docker cp .*/app.jsonl \.\n$`},
 		{guide(t).With("logs --follow").Script(), `^docker compose up .*\ndocker compose logs .*\n$`},
-		{guide(t).With("logs --follow").Script(), "^" + regexp.QuoteMeta(listing.Read(t, "../../README.md").With("docker compose").Text) + "$"},
+		{guide(t).With("logs --follow").Script(), "^" + regexp.QuoteMeta(listing.Read(t, "../../README.md").With("logs --follow").Text) + "$"},
 		{guide(t).With("analyst down").Text, `^docker compose .* up .*\ndocker compose .* down\n$`},
 		{pushImages(t), exampleRegistry},
 		{clusterGuide(t).With("build: pricer").Text, `^services:\n  pricer:\n`},

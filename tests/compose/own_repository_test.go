@@ -46,16 +46,22 @@ func TestOwnRepository(t *testing.T) {
 // this Compose file. For Compose 1.29 it changes both files as the guide says.
 func (p *project) makeOwnRepository(composeFile string) {
 	p.t.Helper()
-	repository := filepath.Join(filepath.Dir(p.dir), "repository")
-	testutil.Must(p.t, os.Mkdir(repository, 0o755))
-	testutil.Must(p.t, os.Rename(p.dir, filepath.Join(repository, "logbraid")))
-	p.dir = repository
+	p.moveBelowRepository()
 	dotEnv := guide(p.t).With("APPS=").Text
 	if strings.HasPrefix(p.do("version", "--short"), "1.") {
 		composeFile = strings.TrimPrefix(composeFile, includeLine(p.t))
 		dotEnv += guide(p.t).With("COMPOSE_FILE=").Text
 	}
 	p.write(map[string]string{"docker-compose.yml": composeFile, ".env": dotEnv})
+}
+
+// moveBelowRepository makes the project's files the subdirectory logbraid of an otherwise empty project.
+func (p *project) moveBelowRepository() {
+	p.t.Helper()
+	repository := p.dir + "-repository"
+	testutil.Must(p.t, os.Mkdir(repository, 0o755))
+	testutil.Must(p.t, os.Rename(p.dir, filepath.Join(repository, "logbraid")))
+	p.dir = repository
 }
 
 // checkMemoryLimit wants Go's limit in the collector to follow the container's, unless the user sets GOMEMLIMIT.

@@ -74,6 +74,7 @@ func newRootFS(t *testing.T) *rootFS {
 	testutil.Must(t, err)
 	r := &rootFS{t: t, file: file, tar: tar.NewWriter(file)}
 	r.dir("tmp", 0o1777)
+	r.dir("var/tmp", 0o1777)
 	r.dir("etc", 0o755)
 	return r
 }
@@ -150,8 +151,11 @@ func goImage(t *testing.T, box string) *rootFS {
 		program := buildProgram(t, filepath.Join("../..", pkg))
 		r.copy(program, "built/"+filepath.Base(pkg), 0o755)
 	}
+	goroot, err := execute("../..", nil, nil, "go", "env", "GOROOT")
+	r.check(err)
+	r.copy(buildProgram(t, strings.TrimSpace(goroot)+"/src/crypto/tls/generate_cert.go"), "built/generate_cert", 0o755)
 	licenses := filepath.Join(dir, "licenses")
-	_, err := execute("../..", nil, nil, "go", "run", "./deploy/release/licenses", "-o", licenses, "./cmd/logbraid")
+	_, err = execute("../..", nil, nil, "go", "run", "./deploy/release/licenses", "-o", licenses, "./cmd/logbraid")
 	r.check(err)
 	r.copy(licenses, "built/licenses", 0o644)
 	script := filepath.Join(dir, "go")
@@ -161,6 +165,7 @@ built=`+prebuiltDir+`
 while [ $# -gt 0 ]; do
 	case $1 in
 	*/licenses) exec cp /built/licenses "$3" ;;
+	*/generate_cert.go) cp /built/generate_cert "$out" ;;
 	-o) out=$2; mkdir -p "$out"; shift ;;
 	./*) cp "$built/$(basename "$1")" "$out" || exit 1 ;;
 	esac
@@ -211,7 +216,7 @@ func natsImage(t *testing.T, box, name string) *rootFS {
 	}
 	program := buildProgram(t, "github.com/nats-io/nats-server/v2")
 	r := newRootFS(t)
-	r.shell(box, "sh", "cat", "echo", "head", "mv", "od", "sed", "tr", "wget", "df", "nc", "sleep")
+	r.shell(box, "sh", "cat", "echo", "head", "mkdir", "mv", "od", "sed", "tr", "wget", "df", "nc", "sleep")
 	r.copy(program, "usr/local/bin/nats-server", 0o755)
 	return r
 }

@@ -97,7 +97,7 @@ func TestConfigEqualsRelease(t *testing.T) {
 				args := strings.Fields(flags + " --project-name same --profile analyst config")
 				config, err := execute(dir, nil, nil, slices.Concat(command, args)...)
 				testutil.Must(t, err)
-				config = unsetBatchWait.ReplaceAllString(config, "")
+				config = withoutUnusedSettings(config)
 				configs = append(configs, sortMounts(strings.ReplaceAll(config, dir, ".")))
 			}
 			if configs[1] != configs[0] {
@@ -107,8 +107,20 @@ func TestConfigEqualsRelease(t *testing.T) {
 	}
 }
 
-// unsetBatchWait matches an entry that has no effect, and that releases up to 0.11.0 lack.
-var unsetBatchWait = regexp.MustCompile(`(?m)^ +_LOGBRAID_DEFAULT_BATCH_WAIT: (''|"")\n`)
+// withoutUnusedSettings removes what newer settings leave in a configuration while they are not set.
+func withoutUnusedSettings(config string) string {
+	for pattern, replacement := range map[string]string{
+		`(?m)^ +(_LOGBRAID_DEFAULT_BATCH_WAIT|REMOTE_LISTEN|REMOTE_ADDRESS): (''|"")\n`: "",
+		// The space before EXTRA_HANDLERS.
+		`(LOGBRAID_HANDLERS: )'([^']*) '`: "$1$2",
+		// The idle remote port, in Compose 1.29 and 2.
+		` +- 127\.0\.0\.1::4223/tcp\n`: "",
+		` +- mode: ingress\n +host_ip: 127\.0\.0\.1\n +target: 4223\n +protocol: tcp\n`: "",
+	} {
+		config = regexp.MustCompile(pattern).ReplaceAllString(config, replacement)
+	}
+	return config
+}
 
 // sortMounts sorts each service's volumes in the output of Compose 1.29, which reorders those that are inherited.
 func sortMounts(config string) string {

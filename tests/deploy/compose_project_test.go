@@ -69,6 +69,14 @@ func (s service) replicas() string { return s.find(`(?:scale|replicas): ['"]?(\d
 
 func (s service) publishedPort() string { return s.find(`(?:- 127\.0\.0\.1:|published: "?)(\d+)`) }
 
+func (s service) remotePort() string { return s.find(`- [\d.]+:(\d*):4223`) }
+
+// exportedAddress returns the address in a worker's connection file, or "" if the server exports none.
+func (s service) exportedAddress() string {
+	file, _ := s.startNATS().export(s.environ(), "worker")
+	return regexp.MustCompile(`@(.*)\n-+BEGIN CERTIFICATE|$`).FindStringSubmatch(file)[1]
+}
+
 func (s service) buildContext() string {
 	return s.find(`(?s)context: .*?/(\w+)\n +(?:dockerfile|target):`)
 }
@@ -117,6 +125,9 @@ func (s service) otlpApps() string { return s.startNATS().deliveredApps("otlp") 
 
 func (s service) startNATS() roleServer {
 	image := newNATSImage(s.t)
+	if s.find(`REMOTE_LISTEN: (\d)|$`) != "" {
+		image.installGenerateCert()
+	}
 	image.runScript(service{s.t, s.project, "passwords"}.environ(), "passwords.sh")
 	config := cmp.Or(s.find(`--config\s+- (\S+)|$`), "nats.conf") // the image's default
 	return image.startServer(s.environ(), config)

@@ -65,6 +65,8 @@ func singleServerEffects() []effect {
 		{"METRICS_PORT=19464", "collector", service.publishedPort, "19464"},
 		{"OTLP_LISTEN=0.0.0.0:4318", "collector", setting("LOGBRAID_OTLP_LISTEN"), "0.0.0.0:4318"},
 		{"OTLP_LISTEN=0.0.0.0:4318", "nats", service.otlpApps, "trials etl web"},
+		{"REMOTE_LISTEN=127.0.0.2:14223", "nats", service.remotePort, "14223"},
+		{"REMOTE_ADDRESS=logs.test:443", "nats", service.exportedAddress, "logs.test:443"},
 		{"LOGBRAID_DELIVERY=direct", "analyst", service.consumerDelivery, "direct"},
 	}...)
 }

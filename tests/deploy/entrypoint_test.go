@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -31,7 +32,7 @@ func newNATSImage(t *testing.T) natsImage {
 	testutil.Must(t, os.Mkdir(image.path("tmp"), 0o700))
 	testutil.Must(t, os.Mkdir(image.path("bin"), 0o700))
 	busybox := testutil.Value(exec.LookPath("busybox"))
-	for _, tool := range []string{"cat", "env", "head", "mv", "od", "sed", "sh", "tr"} {
+	for _, tool := range []string{"cat", "env", "head", "mkdir", "mv", "od", "sed", "sh", "tr"} {
 		testutil.Must(t, os.Symlink(busybox, image.path("bin/"+tool)))
 	}
 	for _, user := range []string{"collector", "analyst", "operator", "worker", "w1", "route", "otlp"} {
@@ -40,6 +41,8 @@ func newNATSImage(t *testing.T) natsImage {
 	image.edit("entrypoint.sh", "/tmp", "../tmp")
 	image.edit("entrypoint.sh", "/run/secrets", "../secrets")
 	image.edit("passwords.sh", "/run/secrets", "../secrets")
+	image.edit("remote.sh", "/run/secrets", "../secrets")
+	image.edit("remote.sh", "/data", strconv.Quote(image.path("data")))
 	return image
 }
 
@@ -70,9 +73,8 @@ func (image natsImage) runScript(environ []string, args ...string) (stdout, stde
 	return string(out), diagnostics.String()
 }
 
-// startServer runs a server with the users and mappings that nats-server would read behind the entry point.
-// It has no sockets, routes or storage.
-func (image natsImage) startServer(environ []string, config string) roleServer {
+// serverOptions returns what nats-server would read behind the entry point.
+func (image natsImage) serverOptions(environ []string, config string) *server.Options {
 	out, _ := image.runScript(environ, "./entrypoint.sh", "sh", "-c", "pwd; unset PATH PWD; ../bin/env")
 	lines := strings.Split(strings.TrimSpace(out), "\n")
 	for _, line := range lines[1:] {
@@ -81,8 +83,19 @@ func (image natsImage) startServer(environ []string, config string) roleServer {
 	}
 	parsed, err := server.ProcessConfigFile(filepath.Join(lines[0], config))
 	testutil.Must(image.t, err)
+	return parsed
+}
+
+// startServer runs a server with the users, mappings and remote port of serverOptions, on loopback. It has no routes or storage.
+func (image natsImage) startServer(environ []string, config string) roleServer {
+	parsed := image.serverOptions(environ, config)
 	return roleServer{image, natsserver.Start(image.t, func(o *server.Options) {
-		o.DontListen = true
+		if parsed.Websocket.Port != 0 {
+			o.Websocket = parsed.Websocket
+			o.Websocket.Host = "127.0.0.1"
+			o.Websocket.Port = server.RANDOM_PORT
+			o.Websocket.HandshakeTimeout = testutil.Timeout
+		}
 		o.Accounts = parsed.Accounts
 		o.Users = parsed.Users
 		o.AuthTimeout = testutil.Timeout.Seconds()
@@ -101,7 +114,7 @@ func (s roleServer) connect(user string) (*nats.Conn, error) {
 		return nil, err
 	}
 	quiet := nats.ErrorHandler(func(*nats.Conn, *nats.Subscription, error) {})
-	return natsclient.Dial("", nats.InProcessServer(s.server), nats.UserInfo(user, string(password)), quiet)
+	return natsclient.Dial(s.server.ClientURL(), nats.UserInfo(user, string(password)), quiet)
 }
 
 // deliveredApps logs as a user for trials, etl and web, and returns the apps that reach the collector's user.
