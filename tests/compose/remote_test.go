@@ -63,13 +63,17 @@ func TestOtherMachines(t *testing.T) {
 			m.awaitDelivery()
 
 			m.workers.do("stop", "--timeout", "120")
-			harness.Until(t, "the ends of all runs", func() bool { return m.server.countEndedRuns() == 3 })
+			const runs = 3 // and one more for the record of the death
+			harness.Until(t, "the ends of all runs", func() bool { return m.server.countEndedRuns() == runs+1 })
 			m.awaitRecord("worker died")
 			m.checkOnlyTLSConnects()
 			m.runPlainProcesses()
-			m.server.do("exec", "-T", "collector", "logbraid", "verify")
+			harness.Until(t, "a complete log", func() bool {
+				_, err := m.server.logbraid("verify")
+				return err == nil
+			})
 			m.server.do("stop", "collector")
-			m.server.checkWorkersOf(m.workers, 3)
+			m.server.checkWorkersOf(m.workers, runs)
 		})
 	}
 }
