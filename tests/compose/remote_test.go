@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/listing"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -209,12 +210,9 @@ func (m *machines) rotatePasswords() {
 func (m *machines) checkOnlyTLSConnects() {
 	file := filepath.Join(m.workers.dir, "secrets/worker")
 	url, _, _ := strings.Cut(testutil.ReadFile(m.t, file), "\n")
-	patient := nats.Timeout(testutil.Timeout) // so the server must end a plain connection
-	nc, err := nats.Connect(url, patient, nats.RootCAs(file))
-	testutil.Must(m.t, err)
-	nc.Close()
+	natsclient.Connect(m.t, url, nats.RootCAs(file)).Close()
 	for _, scheme := range []string{"ws:", "nats:"} {
-		nc, err := nats.Connect(strings.Replace(url, "wss:", scheme, 1), patient)
+		nc, err := natsclient.Dial(strings.Replace(url, "wss:", scheme, 1))
 		if err == nil || os.IsTimeout(err) {
 			nc.Close()
 			m.t.Errorf("%s got the error %v, want a refusal", scheme, err)
