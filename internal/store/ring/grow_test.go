@@ -166,3 +166,23 @@ func TestMaintainRestoresDeletedSegments(t *testing.T) {
 		t.Errorf("%d bytes of %d", len(got), len(held))
 	}
 }
+
+func TestWritePendingWritesWhatADrainWouldSend(t *testing.T) {
+	for _, released := range []int{0, 3, 30} {
+		r := createUnlimited(t, t.TempDir())
+		for range 600 {
+			mustAppend(t, r, body(record.Info, 1000, "m"))
+		}
+		releaseBatches(t, r, released)
+		damaged := r.extraSegments[1].filePath
+		r = reopen(t, r)
+		testutil.Must(t, os.Truncate(damaged, int64(r.layout.dataOffset())+5000))
+
+		var got bytes.Buffer
+		testutil.Must(t, r.WritePending(&got))
+		want := releaseBatches(t, r, 1000)
+		if len(want) < 3*minCapacity || !bytes.Equal(got.Bytes(), want) {
+			t.Errorf("after %d batches: got %d bytes, want the %d of several segments", released, got.Len(), len(want))
+		}
+	}
+}

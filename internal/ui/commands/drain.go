@@ -52,6 +52,10 @@ it and run it again: no record is written twice.
 With --at-end it waits for SIGTERM and then drains. Use that in a container that
 stops after the workers, such as a Kubernetes sidecar.
 
+Pass --ephemeral if DIR is about to be deleted. At the first failure, drain then
+prints all pending records once to stderr, as JSON lines. It keeps trying to
+deliver them, even if the server refuses them.
+
 Exit codes: 0 everything was delivered, 1 not everything, 2 usage or settings,
 3 a file was damaged and records may be missing.`,
 		Example: `  logbraid drain --nats-url nats://127.0.0.1:4222 /var/lib/etl/buffer
@@ -60,6 +64,7 @@ Exit codes: 0 everything was delivered, 1 not everything, 2 usage or settings,
 	}
 	asJSON := addJSONFlag(c.Flags())
 	atEnd := c.Flags().Bool("at-end", false, "drain on SIGTERM, not now; a second signal interrupts")
+	ephemeral := c.Flags().Bool("ephemeral", false, "print undelivered records, and retry refusals")
 	sameLog := c.Flags().Bool("same-log", false, "keep buffers that were written with another log's join token")
 	noSearch := c.Flags().Bool("no-search", false, "do not search below DIR, except for a master's buffers")
 	cli.AddSettingFlags(c.Flags(), new(sender.DrainConfig))
@@ -71,6 +76,7 @@ Exit codes: 0 everything was delivered, 1 not everything, 2 usage or settings,
 		cfg.SameLog = *sameLog
 		return runDrain(c.Context(), cfg, drainOptions{
 			WaitForSignal: *atEnd,
+			Ephemeral:     *ephemeral,
 			NoSearch:      *noSearch,
 			JSON:          *asJSON,
 			Stdout:        c.OutOrStdout(),
@@ -124,6 +130,7 @@ func findSubdirs(cfg sender.DrainConfig, dir string) (found []string) {
 // drainOptions control when and what to drain, and how to report.
 type drainOptions struct {
 	WaitForSignal  bool // wait for a signal first
+	Ephemeral      bool // the buffers are about to be deleted
 	NoSearch       bool // drain only the directories that the config names
 	JSON           bool
 	Stdout, Stderr io.Writer
@@ -149,6 +156,9 @@ func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) er
 	stderr := cli.NewStatusWriter(o.Stderr)
 	cfg.Diagnostics = slog.New(slog.NewTextHandler(stderr, nil))
 	cfg.AckCount = new(atomic.Uint64)
+	if o.Ephemeral {
+		cfg.Fallback = stderr
+	}
 	if o.WaitForSignal {
 		cfg.Diagnostics.Info("waiting for SIGTERM before draining", "dir", cfg.Dir)
 		<-ctx.Done()
@@ -171,7 +181,7 @@ func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) er
 		cfg.Diagnostics.Warn("buffers of other machines were left alone: if their workers are dead, drain again in a minute",
 			"files", report.Leased)
 	}
-	if printErr := printDrainReport(o.Stdout, report, o.JSON); printErr != nil {
+	if printErr := printDrainReport(o.Stdout, report, err, o.JSON); printErr != nil {
 		return printErr
 	}
 	return drainExitError(ctx, report, err)
@@ -201,11 +211,14 @@ func drainExitError(ctx context.Context, r sender.Report, err error) error {
 	return err
 }
 
-func printDrainReport(w io.Writer, r sender.Report, asJSON bool) error {
+func printDrainReport(w io.Writer, r sender.Report, drainErr error, asJSON bool) error {
 	if asJSON {
 		return cli.WriteJSON(w, r)
 	}
 	if len(r.Runs) == 0 && len(r.Unreadable) == 0 {
+		if drainErr != nil {
+			return nil // the error says what is left
+		}
 		_, err := fmt.Fprintf(w, "nothing to drain; %s in use\n", english.Count(r.InUse, "file is", "files are"))
 		if err == nil && len(r.OtherLogs) > 0 {
 			_, err = fmt.Fprintf(w, "%s may be for another log\n",

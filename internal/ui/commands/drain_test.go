@@ -7,6 +7,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -56,6 +57,9 @@ func TestDrain(t *testing.T) {
 	if code := waiting.Wait(); code != 1 || !strings.Contains(waiting.Stderr(), "stay for the next drain") {
 		t.Errorf("interrupted: %d\n%s", code, waiting.Stderr())
 	}
+	if waiting.Stdout() != "" || strings.Contains(waiting.Stderr(), `"seq":`) {
+		t.Errorf("interrupted: want no report and no records, got:\n%s", waiting.Output())
+	}
 
 	again := startProgram(t, dir, []string{"LOGBRAID_NATS_URL=" + server.URL})
 	untilStderr(t, again, "msg=collecting")
@@ -84,6 +88,33 @@ func TestDrain(t *testing.T) {
 	code, stdout, _ := runProgram(t, t.TempDir(), nil, "drain", "--nats-url", server.URL, buffers)
 	if code != 0 || !strings.Contains(stdout, "nothing to drain") {
 		t.Errorf("again: %d, %s", code, stdout)
+	}
+}
+
+func TestEphemeralDrainPrintsInAnOutageAndThenDelivers(t *testing.T) {
+	t.Parallel()
+	p, server, dir := startCollector(t, nil)
+	p.Signal(syscall.SIGTERM)
+	p.WaitOK()
+	buffers := t.TempDir()
+	createOrphanBuffer(t, server.URL, buffers, 100)
+	env := []string{"LOGBRAID_NATS_URL=" + server.URL}
+	drain := startProgram(t, t.TempDir(), env, "drain", "--at-end", "--ephemeral", buffers)
+	untilStderr(t, drain, "waiting for SIGTERM")
+	drain.Signal(syscall.SIGTERM)
+	untilStderr(t, drain, `"seq":100}`)
+
+	startProgram(t, dir, env)
+	drain.WaitOK()
+	log := testutil.ReadFile(t, filepath.Join(dir, "logs", "app.jsonl"))
+	printed := regexp.MustCompile(`(?m)^\{.*\n`).FindAllString(drain.Stderr(), -1)
+	if len(printed) != 100 {
+		t.Errorf("got %d printed records, want 100", len(printed))
+	}
+	for _, line := range printed {
+		if n := strings.Count(log, line); n != 1 {
+			t.Fatalf("got %d copies in the log, want 1: %s", n, line)
+		}
 	}
 }
 

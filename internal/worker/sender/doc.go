@@ -11,6 +11,7 @@
 //	sendrun.go    short runs that are built in memory and sent in one call, such as that of a power loss
 //	drain.go      buffer files without an owner
 //	select.go     which of them belong to the target's log; the default buffer directory
+//	fallback.go   printing those that cannot be delivered and will be deleted
 //	crash.go      the crash output of their owners
 //	death.go      the death and the tasks of an owner that no parent watched
 //	exit.go       the end of an owner that announced its exit

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"log/slog"
 	"os"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/program"
@@ -50,6 +52,9 @@ type DrainConfig struct {
 	OneAttempt bool
 	// OnDeferred is called when OneAttempt leaves a buffer, in place of an error and a warning. It may be nil.
 	OnDeferred func()
+	// Fallback is for buffers that are about to be deleted, and may be nil. It gets their pending records once, one JSON
+	// line per call. That happens at the first failure, because a kill gives no notice. Refused buffers are then retried too.
+	Fallback io.Writer
 	// AckCount is incremented for each acknowledgement. It may be nil.
 	AckCount *atomic.Uint64
 	// OnDelivered is called when a run has been delivered, before its files are removed. If it fails, the files are kept
@@ -133,34 +138,58 @@ func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 	}
 	d := drainer{cfg: cfg, report: &report, warned: map[string]bool{}, refused: map[string]error{}}
 	d.deferred = map[workerName]bool{}
+	d.printed = map[string]bool{}
 	defer d.close()
 	removeOrphanedTaskFiles(cfg.Dir)
+	pause := backoff.Backoff{First: time.Second / 4, Max: refusedPause}
 	for {
-		report.InUse = 0
-		report.Leased = 0
-		report.OtherLogs = nil
-		d.reloadToken()
-		files, err := d.selectFiles()
-		errs := []error{err}
-		retry := false
-		for i, f := range files {
-			err := d.refused[f.Path]
-			if err == nil && !d.isDeferred(f.Info.Identity) {
-				err = d.drain(ctx, f.Path)
-			}
-			errs = append(errs, err)
-			retry = retry || errors.Is(err, errNoAck)
-			if ctx.Err() != nil {
-				if err == nil {
-					errs = append(errs, firstUndelivered(files[i+1:], context.Cause(ctx)))
-				}
-				break
+		err := d.drainAll(ctx)
+		retry := errors.Is(err, errNoAck)
+		if cfg.Fallback != nil && len(d.refused) > 0 {
+			retry = true
+			clear(d.refused)
+			select {
+			case <-time.After(pause.NextJittered()):
+			case <-ctx.Done():
 			}
 		}
 		if !retry || ctx.Err() != nil {
-			return report, errors.Join(errs...)
+			return report, err
 		}
 	}
+}
+
+// drainAll makes one attempt at each buffer, and returns all their errors.
+func (d *drainer) drainAll(ctx context.Context) error {
+	d.report.InUse = 0
+	d.report.Leased = 0
+	d.report.OtherLogs = nil
+	d.reloadToken()
+	files, err := d.selectFiles()
+	errs := []error{err}
+	for _, kept := range d.report.OtherLogs {
+		d.printPending(kept.Path)
+	}
+	for i, f := range files {
+		err := d.refused[f.Path]
+		if err == nil && !d.isDeferred(f.Info.Identity) {
+			err = d.drain(ctx, f.Path)
+		}
+		interrupted := ctx.Err() != nil
+		if err == nil && interrupted {
+			err = firstUndelivered(files[i+1:], context.Cause(ctx))
+		}
+		if err != nil {
+			errs = append(errs, err)
+			for _, left := range files[i:] {
+				d.printPending(left.Path)
+			}
+		}
+		if interrupted {
+			break
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // firstUndelivered returns the error for the first of files that still awaits a drainer, or nil.
@@ -185,6 +214,7 @@ type drainer struct {
 	link        *Link      // opened for the first leftover: most files are in use
 	warnLimiter ratelimit.Limiter
 	warned      map[string]bool     // files that were already logged as kept
+	printed     map[string]bool     // see DrainConfig.Fallback
 	refused     map[string]error    // files that this user may not deliver
 	deferred    map[workerName]bool // see DrainConfig.OneAttempt
 	current     atomic.Pointer[activeDrain]
@@ -337,6 +367,7 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	defer cancel(nil)
 	s := d.link.NewSender(r)
 	s.OnDrop = func() {} // the buffer counts it
+	s.OnDroppedLine = func(line []byte) { d.printRejected(r.Path(), line) }
 	s.OnNoAck = func(since time.Duration) {
 		if err := s.Refusal(); err != nil {
 			cancel(err)
