@@ -15,6 +15,7 @@ config:
 container:
   image: {tag: 2.15.3-alpine} # the version that logbraid is tested with; the chart's own is older
   env: {STORE_DIR: /data}
+  resources: {requests: {cpu: 100m, memory: 256Mi}} # without a request, busy workers on the same node starve the server
   merge:
     envFrom: [{secretRef: {name: logbraid}}] # the passwords
   patch:

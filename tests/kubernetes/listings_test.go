@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/yaml"
+
 	"github.com/logbraid/logbraid/tests/lib/listing"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -21,7 +24,7 @@ helm() { echo helm "$@"; }
 // The guide's kubectl and helm commands run in the repository's root, and name the files and objects that the manifests use.
 func TestGuideCommands(t *testing.T) {
 	needs.Program(t, "openssl")
-	cmd := exec.Command("sh", "-ec", commandStubs+listing.Read(t, page).With("helm install").Text+listing.Read(t, page).With("kubectl apply -k deploy").Text)
+	cmd := exec.Command("sh", "-ec", commandStubs+listing.Read(t, page).With("helm install").Text+listing.Read(t, page).With("kubectl rollout status").Text)
 	cmd.Dir = "../.."
 	out, err := cmd.CombinedOutput()
 	if err != nil {
@@ -68,7 +71,18 @@ func TestGuideCommands(t *testing.T) {
 			t.Errorf("the guide's secret has %q, and lacks %s", keys, key)
 		}
 	}
-	if pod := called(`^kubectl exec (\S+) -- logbraid `)[0]; pod != pods[0] {
+	if pod := called(`^kubectl exec -it (\S+) -- logbraid `)[0]; pod != pods[0] {
 		t.Errorf("the guide reads the log in %s, but the collector's pod is %s", pod, pods[0])
+	}
+}
+
+func TestGuideAnalystHasTheSettingsOfCompose(t *testing.T) {
+	var analyst corev1.Container
+	testutil.Must(t, yaml.UnmarshalStrict([]byte(listing.Read(t, page).With("ANALYST_PASSWORD").Text), &analyst))
+	_, compose, _ := strings.Cut(testutil.ReadFile(t, deploy+"compose/base.yml"), "\n  analyst:")
+	for _, v := range analyst.Env {
+		if !regexp.MustCompile(v.Name + `(_FILE)?: .*` + regexp.QuoteMeta(v.Value)).MatchString(compose) {
+			t.Errorf("the analyst of base.yml does not have %s=%s", v.Name, v.Value)
+		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/pod-security-admission/api"
 	"k8s.io/pod-security-admission/policy"
@@ -29,8 +30,17 @@ const deploy, page = "../../deploy/", "../../docs/guides/kubernetes.md"
 // manifests are the objects of a kustomization.
 type manifests struct {
 	set      appsv1.StatefulSet
+	job      batchv1.Job
 	service  corev1.Service
 	settings corev1.ConfigMap
+}
+
+// template returns the pod of the Job or the StatefulSet.
+func (f *manifests) template() corev1.PodTemplateSpec {
+	if f.job.Name != "" {
+		return f.job.Spec.Template
+	}
+	return f.set.Spec.Template
 }
 
 // load builds a kustomization. A field that Kubernetes does not know fails the test.
@@ -39,7 +49,7 @@ func load(t *testing.T, dir string) *manifests {
 	built, err := krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(filesys.MakeFsOnDisk(), dir)
 	testutil.Must(t, err)
 	f := new(manifests)
-	into := map[string]any{"StatefulSet": &f.set, "Service": &f.service, "ConfigMap": &f.settings}
+	into := map[string]any{"StatefulSet": &f.set, "Job": &f.job, "Service": &f.service, "ConfigMap": &f.settings}
 	for _, r := range built.Resources() {
 		if err := yaml.UnmarshalStrict([]byte(r.MustYaml()), into[r.GetKind()]); err != nil {
 			t.Errorf("%s %s: %v", r.GetKind(), r.GetName(), err)
@@ -55,16 +65,54 @@ func TestManifests(t *testing.T) {
 	write(t, filepath.Join(persistent, "patch.yaml"), "apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {name: worker}\n"+patch)
 	write(t, filepath.Join(persistent, "kustomization.yaml"), kustomization)
 
+	for _, dir := range []string{deploy + "kubernetes", deploy + "kubernetes/worker", deploy + "kubernetes/job", persistent} {
+		checkRestricted(t, dir, load(t, dir).template())
+	}
+}
+
+func checkRestricted(t *testing.T, name string, pod corev1.PodTemplateSpec) {
+	t.Helper()
 	judge, err := policy.NewEvaluator(policy.DefaultChecks(), nil)
 	testutil.Must(t, err)
-	for _, dir := range []string{deploy + "kubernetes", deploy + "kubernetes/worker", persistent} {
-		pod := load(t, dir).set.Spec.Template
-		restricted := api.LevelVersion{Level: api.LevelRestricted, Version: api.LatestVersion()}
-		for _, r := range judge.EvaluatePod(restricted, &pod.ObjectMeta, &pod.Spec) {
-			if !r.Allowed {
-				t.Errorf("%s: a restricted namespace refuses the pod: %s: %s", dir, r.ForbiddenReason, r.ForbiddenDetail)
-			}
+	restricted := api.LevelVersion{Level: api.LevelRestricted, Version: api.LatestVersion()}
+	for _, r := range judge.EvaluatePod(restricted, &pod.ObjectMeta, &pod.Spec) {
+		if !r.Allowed {
+			t.Errorf("%s: a restricted namespace refuses the pod: %s: %s", name, r.ForbiddenReason, r.ForbiddenDetail)
 		}
+	}
+}
+
+// chartValues are the values of the NATS chart that shape its pods.
+type chartValues struct {
+	Container, Reloader struct {
+		Merge     corev1.Container
+		Resources corev1.ResourceRequirements
+	}
+	PodTemplate struct{ Merge corev1.PodTemplateSpec }
+	NATSBox     struct{ Enabled bool }
+}
+
+func TestNATSRequestsResourcesAndKeepsItsUser(t *testing.T) {
+	var values chartValues
+	text := testutil.ReadFile(t, deploy+"kubernetes/nats-values.yaml")
+	testutil.Must(t, yaml.Unmarshal([]byte(text), &values))
+	if requests := values.Container.Resources.Requests; requests.Cpu().IsZero() || requests.Memory().IsZero() {
+		t.Errorf("got the requests %v, want CPU and memory", requests)
+	}
+	if strings.Contains(text, "securityContext") {
+		t.Error("the default values have a security context, which can make existing volumes unreadable")
+	}
+}
+
+func TestRestrictedNATSValues(t *testing.T) {
+	var values chartValues
+	values.NATSBox.Enabled = true // the chart's default
+	testutil.Must(t, yaml.UnmarshalStrict([]byte(testutil.ReadFile(t, deploy+"kubernetes/nats-restricted.yaml")), &values))
+	pod := values.PodTemplate.Merge
+	pod.Spec.Containers = []corev1.Container{values.Container.Merge, values.Reloader.Merge}
+	checkRestricted(t, "nats-restricted.yaml", pod)
+	if values.NATSBox.Enabled {
+		t.Error("nats-box is enabled, but it runs as root")
 	}
 }
 

@@ -37,7 +37,16 @@ func rolesForAnyApp(t *testing.T) string {
 	if m == nil {
 		t.Fatalf("got %q, want an upgrade that changes only the roles", out)
 	}
+	if !strings.Contains(out, "configChecksumAnnotation=true --wait") {
+		t.Errorf("got %q, want an upgrade that waits until the servers have the roles", out)
+	}
 	return filepath.Join(dir, m[1])
+}
+
+func (c *cluster) allowAnyApp() {
+	c.t.Helper()
+	c.docker("cp", rolesForAnyApp(c.t), c.name+"-nats:"+bin+"nats.conf")
+	c.docker("kill", "--signal", "HUP", c.name+"-nats") // as the chart's reloader does
 }
 
 func TestAllowingAnyAppChangesNoOtherPermission(t *testing.T) {
@@ -55,8 +64,7 @@ func TestGuideOwnPods(t *testing.T) {
 	c := newCluster(t)
 	collector := c.startPipeline()
 	harness.Until(t, "the collector to start", func() bool { return count(t, collector.volume("log")+"/app.jsonl", "\n") > 0 })
-	c.docker("cp", rolesForAnyApp(t), c.name+"-nats:"+bin+"nats.conf")
-	c.docker("kill", "--signal", "HUP", c.name+"-nats") // as the chart's reloader does
+	c.allowAnyApp()
 
 	guide := listing.Read(t, page)
 	base := c.buildBaseImage()
@@ -72,7 +80,7 @@ func TestGuideOwnPods(t *testing.T) {
 		dockerfile := regexp.MustCompile(`^FROM \S+`).ReplaceAllString(program.dockerfile, "FROM "+base)
 		write(t, dir+"/pricer/Dockerfile", strings.Replace(dockerfile, "registry.example.com/logbraid/collector:1", c.name, 1))
 		registry := strings.NewReplacer("registry.example.com", c.name+"-"+kind)
-		runInClone(t, dir, registry.Replace(guide.With("kubectl apply -k pricer").Text))
+		runInClone(t, dir, registry.Replace(guide.With("kustomization.yaml worker.yaml").Text))
 		write(t, dir+"/pricer/kustomization.yaml", registry.Replace(testutil.ReadFile(t, dir+"/pricer/kustomization.yaml")))
 
 		own := load(t, dir+"/pricer")

@@ -154,7 +154,7 @@ type pod struct {
 }
 
 func (c *cluster) pod(f *manifests) *pod {
-	return &pod{cluster: c, spec: f.set.Spec.Template.Spec, settings: f.settings.Data, dir: c.t.TempDir()}
+	return &pod{cluster: c, spec: f.template().Spec, settings: f.settings.Data, dir: c.t.TempDir()}
 }
 
 // volume is where one of the pod's volumes is. Anybody may write to it, as to an emptyDir.

@@ -11,6 +11,7 @@ configMapGenerator:
   - LOGBRAID_NATS_USER=worker
   - LOGBRAID_NATS_PASSWORD_FILE=/run/secrets/logbraid/password
   - LOGBRAID_NATS_INBOX=_INBOX.worker
+  - TRIALS_PAUSE=250ms # only the example reads this; without it, each replica uses a whole core
 images:
 - {name: logbraid/collector, newName: registry.example.com/logbraid/collector, newTag: "1"}
 - {name: logbraid/worker, newName: registry.example.com/logbraid/worker, newTag: "1"}

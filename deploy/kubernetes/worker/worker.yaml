@@ -1,4 +1,5 @@
-# A StatefulSet, so that a worker has the same name after a restart. Where that does not matter, a Deployment will do.
+# A StatefulSet, so that a worker has the same name after a restart. Where that does not matter, a Deployment will do,
+# without serviceName and podManagementPolicy.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: worker}
@@ -19,11 +20,11 @@ spec:
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
       initContainers:
-      # A sidecar: Kubernetes ends it after the worker. It then delivers what a killed worker could not.
+      # A sidecar: Kubernetes ends it after the worker. It then delivers what the worker could not, or prints it.
       - name: drain
         image: logbraid/collector
         restartPolicy: Always
-        args: [drain, --at-end, /var/lib/logbraid]
+        args: [drain, --at-end, --ephemeral, /var/lib/logbraid]
         envFrom: &settings [{configMapRef: {name: worker}}]
         resources: {requests: {cpu: 10m, memory: 32Mi}, limits: {memory: 64Mi}}
         securityContext: &confined
