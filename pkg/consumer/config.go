@@ -55,7 +55,8 @@ type Config struct {
 	// "last" is resolved at the first loop over Records, and a checkpoint stores that job once it has passed a record.
 	Job string
 	// UntilEnd follows Job until it has ended or died, and ends the loop when all its records are read. It implies Follow,
-	// but the job must exist, as that of an embedded master does once it has started.
+	// but the job must exist, as that of an embedded master does once it has started. A loop inside the job never ends
+	// under embedded.Main or "logbraid run", since the job waits for it.
 	UntilEnd bool
 	// StateDir is where a Durable consumer of Dir keeps its checkpoint; "" means in the log directory. Set it where that
 	// is read-only, or belongs to another user. Log directories that share a StateDir each need their own Durable name.

@@ -11,7 +11,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/embedded"
 )
 
-// A master totals its own job while it runs. The consumer's loop ends with the job, after its last record.
+// A master totals its own job while it runs. The consumer's loop ends with the job, after its last record. That needs
+// embedded.Start: under embedded.Main, Close does not end the job.
 func ExampleConfig_untilEnd() {
 	ctx := context.Background()
 	dir, err := os.MkdirTemp("", "logs")

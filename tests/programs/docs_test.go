@@ -69,56 +69,56 @@ func TestPythonReadmeExamples(t *testing.T) {
 	j.equal(log[0].String(), log[0].has(`"logger":"orders","msg":"order placed","id":`), true)
 }
 
-func TestGoMasterGuide(t *testing.T) {
+// withEachMaster runs test with a frame whose master m comes from the call start, and with one under embedded.Main.
+func withEachMaster(t *testing.T, start, setup string, test func(*testing.T, listing.Frame)) {
 	long.Costly(t)
 	needs.Program(t, "go")
-	sh := newScript(t).listings()
-	sh.Env = append(sh.Env, "LOGBRAID_FSYNC=") // embedded.Start would warn that it ignores the variable
-	sh.RunGo(listing.Read(t, "../../docs/guides/go-master.md").All(), listing.Frame{
-		Own: `m, err :=`,
-		Setup: `m, err := embedded.FromEnv(ctx)
-if err != nil {
-	return err
+	t.Parallel()
+	start = "m, err := " + start + "\nif err != nil {\nreturn err\n}\ndefer m.Close(ctx)\n"
+	t.Run("started", func(t *testing.T) { test(t, listing.Frame{Own: `^$`, Setup: start + setup}) })
+	t.Run("Main", func(t *testing.T) { test(t, listing.Frame{Own: `^$`, Setup: setup, Main: true}) })
 }
-defer m.Close(ctx)
-slog.SetDefault(slog.New(publisher.Default().SlogHandler()))`,
-	}, "./etl")
+
+func TestGoMasterGuide(t *testing.T) {
+	const setup = "slog.SetDefault(slog.New(publisher.Default().SlogHandler()))"
+	withEachMaster(t, "embedded.FromEnv(ctx)", setup, func(t *testing.T, frame listing.Frame) {
+		sh := newScript(t).listings()
+		sh.Env = append(sh.Env, "LOGBRAID_FSYNC=") // embedded.Start would warn that it ignores the variable
+		sh.RunGo(listing.Read(t, "../../docs/guides/go-master.md").All(), frame, "./etl")
+	})
 }
 
 // The fragments of other guides that show no output. Each runs twice in one directory, in a master whose worker has logged an order.
 func TestGoSnippetsInGuidesRun(t *testing.T) {
-	long.Costly(t)
-	needs.Program(t, "go")
 	consumers := listing.Read(t, "../../docs/guides/consumers.md")
 	levels := listing.Read(t, "../../docs/guides/errors.md")
-	blocks := []listing.Listing{
-		consumers.With("UntilEnd: true"), consumers.With("logger=etl.*"), levels.With("ChangeLevels"),
-	}
+	total := consumers.With("Job: m.Job()")
+	total.Text = strings.Replace(total.Text, "// ... run the workers ...", `m.Command(ctx, "w2", "seq", "500").Run()`, 1)
+	blocks := []listing.Listing{total, consumers.With("logger=etl.*"), levels.With("ChangeLevels")}
 	shown := []string{"...\n...[w1] order N\n...\n", "", "... workers log more\n"} // their number depends on a timeout
-	program := listing.Frame{
-		Own: `^$`,
-		Setup: `m, err := embedded.Start(ctx, embedded.Config{Dir: "logs", App: "shop"})
-if err != nil {
-	return err
-}
-defer m.Close(context.Background())
-w, err := m.Publisher("w1")
+	const start = `embedded.Start(ctx, embedded.Config{Dir: "logs", App: "shop"})`
+	const setup = `w, err := m.Publisher("w1")
 if err != nil {
 	return err
 }
 w.Logger("orders").Info("order " + os.Args[1])
 if err := w.Flush(ctx); err != nil {
 	return err
-}`,
-	}.Build(t, blocks)
-	for i, b := range blocks {
-		dir := t.TempDir()
-		for _, order := range []string{"1", "2"} {
-			p := harness.Start(t, harness.Command{Args: []string{program, order}, Dir: dir, Env: []string{fmt.Sprint("LISTING=", i)}})
-			p.WaitOK()
-			if want := strings.Replace(shown[i], "order N", "order "+order, 1); !listing.Matches(want, p.Stdout()) {
-				t.Errorf("%sprints\n%s\nwant\n%s", b.Text, p.Stdout(), want)
+}`
+	withEachMaster(t, start, setup, func(t *testing.T, frame listing.Frame) {
+		program := frame.Build(t, blocks)
+		for i, b := range blocks {
+			dir := t.TempDir()
+			for _, order := range []string{"1", "2"} {
+				p := harness.Start(t, harness.Command{Args: []string{program, order}, Dir: dir, Env: []string{fmt.Sprint("LISTING=", i)}})
+				p.WaitOK()
+				if want := strings.Replace(shown[i], "order N", "order "+order, 1); !listing.Matches(want, p.Stdout()) {
+					t.Errorf("%sprints\n%s\nwant\n%s", b.Text, p.Stdout(), want)
+				}
+				if n := strings.Count(p.Stdout(), "stdout[w2]"); b == total && n != 500 {
+					t.Errorf("the master has read %d records of its worker, want 500", n)
+				}
 			}
 		}
-	}
+	})
 }

@@ -28,6 +28,7 @@ type Frame struct {
 	Setup string // statements before a fragment that does not match Own
 	Own   string // a regular expression for fragments that do their own setup
 	Decls string // declarations that fragments can refer to
+	Main  bool   // run fragments under embedded.Main, with its master as m
 }
 
 // program returns the source of a main package. A fragment becomes the body of a function that has ctx and returns an error.
@@ -48,9 +49,12 @@ func (f Frame) program(code string) string {
 	if !regexp.MustCompile(f.Own).MatchString(code) {
 		code = f.Setup + "\n" + code
 	}
-	code = "func main() {\nif err := run(context.Background()); err != nil {\npanic(err)\n}\n}\n" +
-		"func run(ctx context.Context) error {\n" + code + "return nil\n}\n" + f.Decls
-	return withImports(code)
+	head := "func main() {\nif err := run(context.Background()); err != nil {\npanic(err)\n}\n}\n" +
+		"func run(ctx context.Context) error {\n"
+	if f.Main {
+		head = "func main() { embedded.Main(run) }\nfunc run(ctx context.Context, m *embedded.Master) error {\n"
+	}
+	return withImports(head + code + "return nil\n}\n" + f.Decls)
 }
 
 func withImports(code string) string {
