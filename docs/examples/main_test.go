@@ -3,10 +3,7 @@ package examples
 import (
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-func TestMain(m *testing.M) {
-	hermetic.TuneForManyProcesses()
-	hermetic.Run(m.Run)
-}
+func TestMain(m *testing.M) { harness.Main(m.Run, nil) }

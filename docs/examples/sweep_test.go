@@ -4,23 +4,26 @@ package examples
 
 import (
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/listing"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func sweepPage(t *testing.T) listing.Page { return listing.Read(t, "../start/tutorial.md") }
 
-// masterWithSubscriber is the tutorial's master after the edit of step 4.
+func consumerGuide(t *testing.T) listing.Page { return listing.Read(t, "../guides/consumers.md") }
+
+// masterWithSubscriber is the tutorial's master with the consumer guide's lines that start a subscriber.
 func masterWithSubscriber(t *testing.T) string {
 	const run = "func run(ctx context.Context, m *embedded.Master) error {\n"
-	added := regexp.MustCompile(`(?m)^(.)`).ReplaceAllString(sweepPage(t).With("defer stop()").Text, "\t$1")
-	return strings.Replace(sweepPage(t).With(run).Text, run, run+added+"\n", 1)
+	added := consumerGuide(t).With("m.ReaderEnv()").Text
+	return strings.NewReplacer(run, run+added, `"fmt"`, `"fmt"; "os"`).Replace(sweepPage(t).With(run).Text)
 }
 
 func TestSweepTutorialShowsItsPrograms(t *testing.T) {
@@ -28,14 +31,14 @@ func TestSweepTutorialShowsItsPrograms(t *testing.T) {
 	for _, l := range sweepPage(t).In("go") {
 		shown[l.File()] = l.Text
 	}
-	shown["master/main.go"] = masterWithSubscriber(t)
+	shown["subscriber/main.go"] = consumerGuide(t).With("// subscriber/main.go").Text
 	code := func(source string) string {
 		_, after, _ := strings.Cut(source, "package main\n")
 		return after
 	}
 	for _, path := range testutil.Value(filepath.Glob("sweep/*/*.go")) {
 		if code(shown[strings.TrimPrefix(path, "sweep/")]) != code(testutil.ReadFile(t, path)) {
-			t.Errorf("%s is not what the tutorial shows", path)
+			t.Errorf("%s is not what the manual shows", path)
 		}
 	}
 }
@@ -81,16 +84,38 @@ func TestSweepTutorial(t *testing.T) {
 	inAnyOrder.Strict = false
 	inAnyOrder.Run(page.With("logbraid errors"))
 
-	sh.Run(page.Between("### With `consumer.Start`", "### With `nats.Connect`").All()...)
-	expect("SWEEP_LOG=logs bin/analyst | tail -1", sumTrades(""))
+	sh.Run(page.Between("## 4. Sum the trades", "### Under Compose").All()...)
+	expect("bin/analyst logs >/dev/null", "")
+	expect("bin/analyst logs | tail -1", sumTrades(""))
+	checkWithExternalServer(t, sh)
 
 	sh.Write("master/main.go", masterWithSubscriber(t))
-	sh.Run(page.With("// subscriber/main.go"), page.With("// master/subscriber.go"), page.With("bin/master 2>/dev/null"))
-	got := shell(t, sh.Dir, sh.Env, `LOGBRAID_DIR="$PWD/other logs" bin/master 2>/dev/null`)
+	sh.Run(consumerGuide(t).With("// subscriber/main.go"))
+	sh.Start("go build -o bin/ ./...").WaitOK()
+	got := shell(t, sh.Dir, sh.Env, `LOGBRAID_DIR="$PWD/other logs" bin/master 2>console; grep -o '[0-9]* trades, .*' console`)
 	if want := sumTrades("--dir 'other logs'"); got != want || !strings.HasPrefix(got, "396 ") {
 		t.Errorf("the subscriber printed %q, want %q, for 396 trades", got, want)
 	}
 	expect(`cat "other logs"/trades.log* | grep -c ''`, "396")
+}
+
+// checkWithExternalServer wants the master's whole job in that server's log, and a warning from the analyst after a purge.
+func checkWithExternalServer(t *testing.T, sh *listing.Shell) {
+	server := harness.StartServer(t, harness.ServerSpec{Store: t.TempDir()})
+	dir := t.TempDir()
+	harness.StartCollector(t, harness.CollectorSpec{URL: server.URL, Dir: dir, Delivery: "stream"})
+	url := "LOGBRAID_NATS_URL=" + server.URL
+	sh.Start("bin/master", url).WaitOK()
+	harness.Until(t, "the job in the server's log", func() bool {
+		log := testutil.ReadFile(t, filepath.Join(dir, "app.jsonl"))
+		return strings.Count(log, "trade closed") == 396 && strings.Contains(log, "search started")
+	})
+
+	stream := testutil.Value(natsclient.JetStream(server.Connect()).Stream(t.Context(), "LOGS"))
+	testutil.Must(t, stream.Purge(t.Context()))
+	analyst := sh.Start("exec bin/analyst", url, "LOGBRAID_DELIVERY=stream")
+	harness.Until(t, "the analyst's warning", func() bool { return strings.Contains(analyst.Stdout(), "does not reach back") })
+	analyst.Kill()
 }
 
 // killWorker runs the tutorial's listing without depending on time: w4 never runs out of trials, and instead of sleeping

@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -33,7 +32,8 @@ func TestTutorial(t *testing.T) {
 	}
 	p.makeOwnRepository("")
 	p.useProxy()
-	for _, l := range tutorial(t).In("go") {
+	subscriber := listing.Read(t, "../../docs/guides/consumers.md").With("// subscriber/main.go")
+	for _, l := range append(tutorial(t).In("go"), subscriber) {
 		if l.File() != "" {
 			p.write(map[string]string{l.File(): l.Text})
 		}
@@ -42,9 +42,14 @@ func TestTutorial(t *testing.T) {
 	p.shell(strings.Join(module, "") + "go mod tidy")
 
 	workers, analysts := tutorialSteps(t)
-	for _, l := range slices.Concat(workers, analysts) {
+	for _, l := range workers {
 		p.runTutorialListing(l)
 	}
+	p.startPlainSubscriber()
+	for _, l := range analysts {
+		p.runTutorialListing(l)
+	}
+	p.do("stop", "subscriber")
 
 	// The page's gains vary, so compare them with the log.
 	sum := func(flags ...string) string {
@@ -54,10 +59,20 @@ func TestTutorial(t *testing.T) {
 	}
 	subscribed := docker(t, "inspect", "--format", "{{.State.StartedAt}}", p.containers("subscriber")[0])
 	for service, want := range map[string]string{"analyst": sum(), "subscriber": sum("--since", subscribed)} {
-		if got := p.containerLogs(service); !strings.HasSuffix(got, "\n"+want) {
+		if got := p.containerLogs(service); !regexp.MustCompile(`\s` + want + `$`).MatchString(got) {
 			t.Errorf("%s: got %q, want %q at the end", service, got[max(0, len(got)-200):], want)
 		}
 	}
+}
+
+// startPlainSubscriber runs the consumer guide's subscriber as a service like the tutorial's analyst.
+func (p *project) startPlainSubscriber() {
+	p.t.Helper()
+	service := tutorial(p.t).With("/app/analyst")
+	service.Text = strings.NewReplacer("analyst:", "subscriber:", "/app/analyst", "/app/subscriber").Replace(service.Text)
+	p.runTutorialListing(service)
+	p.do("up", "--build", "--detach", "subscriber")
+	harness.Until(p.t, "the subscription", func() bool { return strings.Contains(p.containerLogs("subscriber"), "subscribed") })
 }
 
 func (p *project) runTutorialListing(l listing.Listing) {
@@ -74,9 +89,6 @@ func (p *project) runTutorialListing(l listing.Listing) {
 		start, restart, _ := strings.Cut(l.Text, "docker compose restart")
 		p.shell(start)
 		p.restartUnderLoad("docker compose restart" + restart)
-	case strings.Contains(l.Text, "analyst subscriber"):
-		p.shell(l.Text)
-		harness.Until(p.t, "the subscription", func() bool { return strings.Contains(p.containerLogs("subscriber"), "subscribed") })
 	default:
 		p.shell(l.Text)
 	}

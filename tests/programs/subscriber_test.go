@@ -16,7 +16,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// The tutorial's plain subscriber counts each record once. The collector is suspended until a batch has been resent.
+// The consumer guide's plain subscriber counts each record once. The collector is suspended until a batch has been resent.
 func TestPlainSubscriber(t *testing.T) {
 	long.Costly(t)
 	needs.Program(t, "go")
@@ -55,7 +55,7 @@ func TestPlainSubscriber(t *testing.T) {
 
 	subscriber.Signal(syscall.SIGTERM)
 	subscriber.WaitOK()
-	if got, want := subscriber.Stdout(), "subscribed\n500 trades, gain 1000"; got != want {
-		t.Errorf("got %q, want %q", got, want)
+	if got, want := subscriber.Stderr(), " 500 trades, gain 1000\n"; !strings.HasSuffix(got, want) {
+		t.Errorf("got %q, want %q at the end", got, want)
 	}
 }

@@ -3,24 +3,25 @@ package main
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"log"
-	"os"
+	"log/slog"
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/consumer"
 )
 
 func main() {
+	flag.Parse()
 	cfg, err := consumer.ConfigFromEnv(nil) // the server and credentials
 	if err != nil {
 		log.Fatal(err)
 	}
-	cfg.Dir = os.Getenv("SWEEP_LOG") // if empty, it reads over NATS
+	cfg.Dir = flag.Arg(0) // if empty, it reads over NATS
 	cfg.FilterExpr = "logger=trades"
-	if cfg.Delivery == "stream" { // as under Compose, whose server retains records
-		cfg.Since = time.Unix(0, 0)
-	}
+	cfg.Since = time.Unix(0, 0)      // replay all that is stored
+	cfg.Diagnostics = slog.Default() // warn if the server has purged older records
 	ctx := context.Background()
 	c, err := consumer.Start(ctx, cfg)
 	if err != nil {

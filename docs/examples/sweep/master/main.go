@@ -2,40 +2,33 @@
 package main
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"sync"
+
+	"github.com/sirupsen/logrus"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
 func main() { embedded.MainWith(configure, run) }
 
 func configure(cfg *embedded.Config) {
-	cfg.Dir = cmp.Or(cfg.Dir, "logs") // unless LOGBRAID_DIR is set
 	cfg.App = "sweep"
 	cfg.Handlers = []string{
 		"default://", // app.jsonl, app.log, and warnings on the console
-		"file://" + cfg.Dir + "/orders.log?logger=orders&rotate=24KiB&keep=5",
-		"file://" + cfg.Dir + "/trades.log?logger=trades&rotate=24KiB&keep=5",
+		"file://{logger}.log?logger=orders,trades&rotate=24KiB&keep=5",
 	}
 }
 
 func run(ctx context.Context, m *embedded.Master) error {
-	stop, err := startSubscriber(m)
-	if err != nil {
-		return err
-	}
-	defer stop()
+	publisher.Default().InstallLogrus(logrus.StandardLogger())
+	logrus.Info("search started")
 
-	errs := make([]error, 4)
-	var workers sync.WaitGroup
-	for i := range errs {
-		cmd := m.Command(ctx, fmt.Sprint("w", i+1), "bin/worker")
-		workers.Go(func() { errs[i] = cmd.Run() })
+	var workers errgroup.Group
+	for i := range 4 {
+		workers.Go(m.Command(ctx, fmt.Sprint("w", i+1), "bin/worker").Run)
 	}
-	workers.Wait()
-	return errors.Join(errs...)
+	return workers.Wait()
 }
