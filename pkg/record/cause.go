@@ -51,10 +51,13 @@ func (r Record) textOfError() string {
 	return r.Error
 }
 
-// hasOtherText reports whether an object has a string member that text lacks.
+// hasOtherText reports whether an object has a string that text lacks, at any depth. Each string in a list counts.
 func hasOtherText(object []byte, text string) bool {
 	for _, value := range jsonline.Fields(object) {
-		if value[0] == '"' && !strings.Contains(text, string(jsonline.Unescape(value[1:len(value)-1]))) {
+		switch {
+		case value[0] == '"' && !strings.Contains(text, jsonline.Text(value)),
+			value[0] == '[' && bytes.ContainsRune(value, '"'),
+			isObject(value) && hasOtherText(value, text):
 			return true
 		}
 	}

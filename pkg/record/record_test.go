@@ -99,6 +99,9 @@ func TestCauseOfObjectsAndGroups(t *testing.T) {
 
 		// From another program's JSON.
 		{`"error":{"code":28,"msg":"full"}`, "full"},
+		{`"error":{"msg":"save","cause":{"msg":"full"}}`, "save: full"},
+		{`"error":{"msg":"no","details":{"reason":"quota"}}`, `no {"msg":"no","details":{"reason":"quota"}}`},
+		{`"error":{"msg":"no","reasons":["quota"]}`, `no {"msg":"no","reasons":["quota"]}`},
 		{`"fields.error":{"message":"save","err":"save: full"},"error":"save"`, "save: full"},
 		{`"err":{"type":"IOError","message":"full","code":28},"error":"IOError: full"`, "IOError: full"},
 		{`"fields.error":{"error":"Bad Gateway","message":"full"},"error":"full"`, "full: Bad Gateway"},

@@ -1,6 +1,8 @@
 package groups
 
 import (
+	"encoding/json"
+	"fmt"
 	"slices"
 	"testing"
 
@@ -21,6 +23,27 @@ func TestErrorInObjectOrGroupSeparatesGroups(t *testing.T) {
 		slices.Sort(got)
 		if want := []string{"save failed: connection refused", "save failed: permission denied"}; !slices.Equal(got, want) {
 			t.Errorf("%s.%s: got %q, want %q", key, member, got, want)
+		}
+	}
+}
+
+func TestOnlyAStatusInErrorObjectSeparatesGroups(t *testing.T) {
+	for member, want := range map[string]int{
+		`"status":%d`:              2,
+		`"statusCode":%d`:          2,
+		`"response":{"status":%d}`: 2,
+		`"rows":%d`:                1,
+		`"ids":[%d]`:               1,
+	} {
+		for _, key := range []string{"error", "err", "fields.error"} {
+			set := NewSet(record.Warn)
+			for i, number := range []int{429, 401, 429} {
+				object := fmt.Sprintf(`{"message":"request failed",`+member+`}`, number)
+				set.Add(withField(line(1, uint64(i+1), record.Error, "a", "charge failed", nil), key, json.RawMessage(object)))
+			}
+			if got := len(set.All()); got != want {
+				t.Errorf("%s with %s: got %d groups, want %d", key, member, got, want)
+			}
 		}
 	}
 }

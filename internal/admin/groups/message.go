@@ -129,7 +129,7 @@ func httpStatusOf(r *record.Record) int {
 			}
 		}
 	}
-	for _, text := range []string{r.Error, r.Msg, lastLine(r.Stack)} {
+	for _, text := range []string{r.Error, r.Msg, lastLine(r.Stack), errorObjectOf(r)} {
 		text = text[:min(len(text), 10*maxTextLen)]
 		for _, at := range httpStatusOffsets(text) {
 			before, after := text[max(0, at-maxTextLen):at], text[at+3:]
@@ -140,6 +140,19 @@ func httpStatusOf(r *record.Record) int {
 		}
 	}
 	return 0
+}
+
+// errorObjectOf returns the JSON of a record's error if that is an object, or "". The error's text lacks its numbers.
+func errorObjectOf(r *record.Record) string {
+	if !bytes.Contains(r.Line, []byte(`":{`)) {
+		return ""
+	}
+	for _, key := range []string{"error", "err", "fields.error"} {
+		if value, _ := r.Get(key); bytes.HasPrefix(value, []byte("{")) {
+			return string(value)
+		}
+	}
+	return ""
 }
 
 // isHTTPStatus reports whether the text before and after a number marks it as an HTTP status.
