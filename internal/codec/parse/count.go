@@ -37,3 +37,11 @@ func beginsSentenceWithNumber(value []byte) bool {
 	match := numberThenWords.FindStringSubmatch(unsafeString(value))
 	return match != nil && !nextCount.Match([]byte(match[1]))
 }
+
+// measuredValue matches a colon and a decimal, a percentage or <nil>, at the end of the line or before the next label.
+var measuredValue = lazyregexp.New(`^: *(<nil>|-?\d+(\.\d+|(\.\d+)?(%|e[-+]\d+)))(\s*$|[,;]? \w+[:=])`)
+
+// isMeasuredError reports whether word and rest are a result, as in "split=test error: 0.123".
+func isMeasuredError(word, rest []byte) bool {
+	return (string(word) == "error" || string(word) == "Error") && measuredValue.Match(rest)
+}
