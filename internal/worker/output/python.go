@@ -78,7 +78,7 @@ func bumpGeneration(dir string) error {
 	return errors.Join(err, f.Chmod(0o644), f.Close())
 }
 
-// maxWarnings limits the size of the warnings file, and how many warnings each Python process remembers.
+// maxWarnings limits the size of the warnings file, which keeps the newest.
 const maxWarnings = 100
 
 // QueueWarning makes the next Python process that logs print a line to its stderr, once per distinct text. It is for a relay that
@@ -89,12 +89,12 @@ func (r *Reader) QueueWarning(text string) error {
 	r.mu.Unlock()
 	r.dirMu.Lock()
 	defer r.dirMu.Unlock()
-	if dir == "" || len(r.warnings) == maxWarnings || slices.Contains(r.warnings, text) {
+	if dir == "" || slices.Contains(r.warnings, text) {
 		return nil
 	}
 	r.warnings = append(r.warnings, text)
-	// A reader may see a partial write. It rereads the file at the next generation.
-	if err := os.WriteFile(filepath.Join(dir, "warnings"), []byte(strings.Join(r.warnings, "\n")+"\n"), 0o600); err != nil {
+	r.warnings = r.warnings[max(0, len(r.warnings)-maxWarnings):]
+	if err := statefile.SaveUnsynced(filepath.Join(dir, "warnings"), []byte(strings.Join(r.warnings, "\n")+"\n"), 0o600); err != nil {
 		return err
 	}
 	return bumpGeneration(dir)
