@@ -9,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/textline"
 )
 
 // This file reads the timestamp in the head of a text line. It finds the time of day first, and then looks at both sides:
@@ -162,6 +163,9 @@ func cutTimeOfDay(text []byte) (clock timeOfDay, rest []byte, ok bool) {
 	}
 	hour, minute, second, fraction, amOrPM, offset := m[1], m[2], m[3], m[4], m[5], m[6]
 	rest = text[len(m[0]):]
+	if n := textline.ScanOffsetAfterUTC(rest); n > 0 && (offset == "UTC" || offset == "GMT") {
+		offset, rest = unsafeString(rest[:n]), rest[n:]
+	}
 	clock = timeOfDay{
 		hour:         atoi(hour),
 		minute:       atoi(minute),

@@ -1,8 +1,11 @@
 package parse
 
 import (
+	"fmt"
 	"testing"
 	"time"
+
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 func TestTextAroundATimeDoesNotChangeIt(t *testing.T) {
@@ -34,6 +37,53 @@ func TestZoneNameInJSONTime(t *testing.T) {
 		for way, r := range parseEachWay(t, `{"time":"`+text+`","msg":"x"}`) {
 			if !r.Time.Equal(want) {
 				t.Errorf("%s as %s: got %v, want %v", text, way, r.Time, want)
+			}
+		}
+	}
+}
+
+func TestOffsetAfterUTC(t *testing.T) {
+	for zone, minutes := range map[string]int{
+		"GMT": 0, "UTC+0": 0, "GMT+8": 480, "GMT-8": -480, "UTC-03": -180, "UTC+14": 840,
+		"GMT-0800": -480, "GMT+05:00": 300, "GMT+5:30": 330, "UTC+05:45": 345, "GMT-03:30": -210,
+	} {
+		want := time.Date(2026, 3, 4, 13, 55-minutes, 36, 0, time.UTC)
+		check := func(line, way string, r record.Record) {
+			if !r.Time.Equal(want) || r.Level != record.Error {
+				t.Errorf("%s as %s: got %v at %v, want an error at %v", line, way, r.Level, r.Time, want)
+			}
+		}
+		for _, format := range []string{
+			"2026-03-04 13:55:36 %s ERROR failed",
+			"2026-03-04 13:55:36.000 %s: ERROR: failed",
+			"[2026-03-04 13:55:36 %s] ERROR failed",
+			`time="2026-03-04 13:55:36 %s" level=error msg=failed`,
+			`{"time":"2026-03-04 13:55:36 %s","level":"error"}`,
+			`{"time":"Wed, 04 Mar 2026 13:55:36 %s","level":"error"}`,
+			`{"time":"Wed Mar 04 13:55:36 %s 2026","level":"error"}`,
+		} {
+			line := fmt.Sprintf(format, zone)
+			for way, r := range parseEachWay(t, line) {
+				check(line, way, r)
+			}
+		}
+		for _, format := range []string{
+			"[Wed Mar 04 2026 13:55:36 %s (Local Time)] ERROR failed", // JavaScript
+			"Wed Mar 04 13:55:36 %s 2026 ERROR failed",                // Java
+		} {
+			line := fmt.Sprintf(format, zone)
+			check(line, "a file", parseFile(t, line, noon, 1000)[0])
+		}
+	}
+}
+
+func TestNumberAfterUTCIsNoOffset(t *testing.T) {
+	want := time.Date(2026, 3, 4, 13, 55, 36, 0, time.UTC)
+	for _, after := range []string{"-1234", "-4300", "-130", "-27", "-12000", "-7-app", "-1200-app", "-5f3a.1b", " -8", " +5 rows"} {
+		line := "2026-03-04 13:55:36 UTC" + after + " LOG:  ready"
+		for way, r := range parseEachWay(t, line) {
+			if !r.Time.Equal(want) {
+				t.Errorf("%s as %s: got %v, want %v", line, way, r.Time, want)
 			}
 		}
 	}

@@ -34,12 +34,13 @@ func parseTime(s string) (time.Time, bool) {
 	if t, ok := parseEpoch(s); ok || len(s) > maxLayoutTextLen {
 		return t, ok
 	}
+	stamp, ahead := textline.CutOffsetAfterUTC(jsonline.UnsafeBytes(s)) // package time accepts GMT+8, but does not apply it
 	for _, layout := range localLayouts {
-		if t, err := time.ParseInLocation(layout, s, time.Local); err == nil {
+		if t, err := time.ParseInLocation(layout, unsafeString(stamp), time.Local); err == nil {
 			if name, offset := t.Zone(); offset == 0 { // package time gives that offset to a name that is not local
 				t = t.Add(-time.Duration(zoneOffsetHours[name]) * time.Hour)
 			}
-			return t, true
+			return t.Add(-ahead), true
 		}
 	}
 	return parseTimeWithZoneName(s)

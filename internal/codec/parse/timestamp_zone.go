@@ -1,8 +1,9 @@
 package parse
 
 import (
-	"strings"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/format/textline"
 )
 
 // zoneOf returns the zone of an offset such as "+01", "+0100", "+01:00" or "Z". For "" it returns the local zone.
@@ -13,11 +14,7 @@ func zoneOf(text string) *time.Location {
 	case "Z", "UTC", "GMT":
 		return time.UTC
 	}
-	offset := 3600*atoi(text[1:3]) + 60*atoi(strings.TrimPrefix(text[3:], ":"))
-	if text[0] == '-' {
-		offset = -offset
-	}
-	return time.FixedZone("", offset)
+	return time.FixedZone("", int(textline.ParseOffset(text)/time.Second))
 }
 
 // zoneOffsetHours are the offsets of common unambiguous abbreviations. CST, PST, IST and BST are ambiguous.

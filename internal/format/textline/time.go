@@ -25,6 +25,13 @@ func ScanTime(b []byte) (end int) {
 			hasClock = hasMinutes || i == 0 && isUnixTime(w)
 		case !hasClock:
 			return end
+		case isUTC(w) && len(timeWord(b[i+len(w):])) > 0: // an offset or a PID is attached
+			n := ScanOffsetAfterUTC(b[i+len(w):])
+			if n == 0 {
+				return i + len(w)
+			}
+			w = b[i : i+len(w)+n]
+			hasZone = true
 		case isZoneOrAMPM(w), !hasZone && isZoneOffset(w, b[i+len(w):]):
 			hasZone = true
 		default:
@@ -84,6 +91,8 @@ func isMonthOrWeekday(w []byte) bool {
 		strings.Contains("Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec Mon Tue Wed Thu Fri Sat Sun", string(w))
 }
 
+func isUTC(w []byte) bool { return string(w) == "UTC" || string(w) == "GMT" }
+
 // isZoneOrAMPM reports whether w can follow the time of day: "UTC", "CEST", "PM", "+0100".
 func isZoneOrAMPM(w []byte) bool {
 	switch string(w) {
@@ -114,7 +123,7 @@ func isZoneOffset(w, after []byte) bool {
 }
 
 // ParseTime parses a complete timestamp: date, time of day and zone. It accepts RFC 3339 and its common variants: a space
-// for the T, slashes, a comma before the fraction, " UTC", "+0100", "-03".
+// for the T, slashes, a comma before the fraction, " UTC", "+0100", "-03", " GMT+8".
 func ParseTime(b []byte) (time.Time, bool) {
 	const dateAndTime = len("2006-01-02T15:04:05")
 	if len(b) <= dateAndTime || len(b) > 40 {
@@ -136,8 +145,9 @@ func ParseTime(b []byte) (time.Time, bool) {
 	if n < dateAndTime {
 		return time.Time{}, false // no zone
 	}
-	switch zone := bytes.TrimLeft(s[n:], " "); {
-	case string(zone) == "UTC", string(zone) == "GMT":
+	zone, offset := CutOffsetAfterUTC(bytes.TrimLeft(b[n:], " "))
+	switch {
+	case isUTC(zone):
 		s = append(s[:n], 'Z')
 	case len(zone) == 3:
 		s = append(append(s[:n], zone...), ":00"...)
@@ -147,7 +157,10 @@ func ParseTime(b []byte) (time.Time, bool) {
 		s = append(s[:n], zone...)
 	}
 	t, err := time.Parse(time.RFC3339Nano, string(s))
-	return t, err == nil
+	if err != nil {
+		return time.Time{}, false
+	}
+	return t.Add(-offset), true
 }
 
 func isLetter(c byte) bool { return 'a' <= c|' ' && c|' ' <= 'z' }
