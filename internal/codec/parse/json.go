@@ -374,7 +374,7 @@ func (o *object) takeCaller(key string, v []byte) bool {
 		o.line, o.used[i] = parseUint(o.values[i])
 	}
 	o.file = jsonline.Unquote(v)
-	return true
+	return key != "caller" || !CallerStaysField(unsafeString(o.file))
 }
 
 // isSourceFile reports whether the path under a key names code. Programs use the same keys for their data files, and a

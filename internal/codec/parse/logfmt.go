@@ -77,7 +77,11 @@ func addPairs(dst *encode.Line, line []byte) {
 		switch key := unsafeString(p.Key); {
 		case taken.takePair(p), p.StandardKey() == "msg":
 		case key == "caller":
-			dst.Caller(unsafeString(p.Value()), 0)
+			caller := unsafeString(p.Value())
+			dst.Caller(caller, 0)
+			if CallerStaysField(caller) {
+				dst.Str(key, caller)
+			}
 		case isNumberOrBool(p.Raw):
 			dst.Raw(key, p.Raw)
 		default:

@@ -75,6 +75,9 @@ var conversions = []struct{ name, request, want string }{
 		request("", "s", `{`+timeMember+`,"severityText":"WARNING","body":{"kvlistValue":{"values":[`+stringAttr("message", "m")+","+stringAttr("err", "no")+`]}},"attributes":[`+
 			stringAttr("code.file.path", "/src/a/b.py")+`,{"key":"code.line.number","value":{"intValue":7}}]}`),
 		`{"time":"2023-11-14T22:13:20.123456789Z","level":"warn","logger":"s","msg":"m","err":"no","code.file.path":"/src/a/b.py","code.line.number":7,"caller":"a/b.py:7","app":"unknown_service","worker":"otlp"}`},
+	{"a caller that names no file",
+		request("", "s", `{`+timeMember+`,"body":{"stringValue":"m"},"attributes":[`+stringAttr("caller", "spiffe://prod/sa/api")+`]}`),
+		`{"time":"2023-11-14T22:13:20.123456789Z","level":"info","logger":"s","msg":"m","fields.caller":"spiffe://prod/sa/api","caller":"sa/api","app":"unknown_service","worker":"otlp"}`},
 	{"logbraid's names and keys",
 		request(stringAttr("service.name", "logbraid")+","+stringAttr("service.instance.id", "collector"), "logbraid",
 			`{`+timeMember+`,"severityNumber":17,"body":{"stringValue":"records lost"},"attributes":[`+stringAttr("run", "R")+","+stringAttr("Logger", "logbraid")+","+stringAttr("app", "other")+`]}`),

@@ -217,7 +217,11 @@ func (c *converter) addField(p pair) {
 	p.key = clip(&c.protoReader, p.key)
 	switch v := p.value; {
 	case v.tag == tagValueString && p.key == "caller":
-		c.line.Caller(string(clip(&c.protoReader, v.bytes)), 0)
+		caller := string(clip(&c.protoReader, v.bytes))
+		c.line.Caller(caller, 0)
+		if parse.CallerStaysField(caller) {
+			c.line.Str(p.key, caller)
+		}
 	case v.tag == tagValueString:
 		c.line.Str(p.key, string(redactField(p.key, clip(&c.protoReader, v.bytes))))
 	case v.tag == tagValueInt:
