@@ -66,6 +66,19 @@ func TestExternalWriteKeepsTheDate(t *testing.T) {
 	s.expectNames("a.log", "a.log.2027-03-01_0000001")
 }
 
+func TestExternalWriteIsReportedOncePerGeneration(t *testing.T) {
+	s := newFixture(t, Options{Sync: SyncNever})
+	o := FileOptions{RotateEvery: 24 * time.Hour}
+	for _, day := range []int{1, 3} {
+		s.addAt(march(day), "a.log", o, "first\n")
+		for range 3 {
+			testutil.AppendFile(t, s.absPath("a.log"), "a note\n")
+			s.addAt(march(day), "a.log", o, "next\n")
+		}
+	}
+	s.expectEvents(ExternalWrite, ExternalWrite)
+}
+
 // The two templates match alike, and differ only in their zones. That must not exempt the file from retention.
 func TestIdleFileIsDatedBeforeItExpires(t *testing.T) {
 	s := newFixture(t, Options{Sync: SyncNever})
