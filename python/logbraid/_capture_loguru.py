@@ -23,11 +23,12 @@ def install() -> None:
     installed = True
     logger = importlib.import_module("loguru").logger
     add, remove = type(logger).add, type(logger).remove
-    ids: list[int] = []
 
-    def attach() -> None:
+    def attach(logger: Any) -> None:
         """Programs remove all sinks to replace the default one, and may mask in the filter of a new one."""
         level = min(logging.DEBUG, logging.root.level)
+        core = getattr(logger, "_core", logger)  # holds the sinks: bind shares it, and a copy has its own
+        ids = vars(core).setdefault("logbraid_sinks", [])
         ids.append(add(logger, _discard, level=level, filter=_log, format="", colorize=False, enqueue=False))
         while len(ids) > 1:
             with contextlib.suppress(ValueError):  # the program has removed it
@@ -40,13 +41,12 @@ def install() -> None:
             try:
                 return plain(*args, **kwargs)
             finally:
-                attach()
-                _loguru_level.update(args[0], _log)  # a deep copy has its own sinks
+                attach(args[0])
 
         return method
 
     _loguru_level.install()
-    attach()
+    attach(logger)
     type(logger).add, type(logger).remove = then_attach(add), then_attach(remove)
 
     # What the other sinks print under a wrapper, or pass to logging, would be a second record. loguru has no public

@@ -1,0 +1,48 @@
+"""Loggers that are made from loguru's global one."""
+from __future__ import annotations
+
+import copy
+import pickle
+from typing import Any
+
+import pytest
+
+import logbraid
+
+each_way = pytest.mark.parametrize("way", ["deepcopy", "pickle", "bind"])
+
+
+def loggers(way: str) -> tuple[Any, Any]:
+    """Return the captured global logger, and one that is made from it."""
+    logger = pytest.importorskip("loguru").logger
+    logbraid.setup_logging(capture=["loguru"])
+    logger.remove()
+    if way == "bind":
+        return logger, logger.bind(task=1)
+    return logger, copy.deepcopy(logger) if way == "deepcopy" else pickle.loads(pickle.dumps(logger))
+
+
+@each_way
+def test_each_call_is_logged_once_after_remove(way: str, logged: list[Any]) -> None:
+    logger, other = loggers(way)
+    other.remove()
+    other.error("no sink")
+    written: list[str] = []
+    other.add(written.append, format="{message}")
+    other.error("own sink")
+    assert written == ["own sink\n"]
+    logger.error("global")
+    assert [record["msg"] for record in logged] == ["no sink", "own sink", "global"]
+
+
+@each_way
+def test_filter_masks_for_the_loggers_that_have_its_sink(way: str, logged: list[Any]) -> None:
+    def mask(record: dict[str, Any]) -> bool:
+        record["message"] = record["message"].replace("s3cret", "***")
+        return True
+
+    logger, other = loggers(way)
+    other.add(len, filter=mask)
+    other.error("s3cret")
+    logger.error("s3cret")
+    assert [record["msg"] for record in logged] == ["***", "***" if way == "bind" else "s3cret"]
