@@ -330,18 +330,23 @@ func (o *object) takeError(v []byte) bool {
 	if string(v) == "null" {
 		return true
 	}
-	o.err = v
-	message := member(v, "message")
-	if message == nil {
-		return true // a string or another object is used unchanged
+	if v[0] != '{' || jsonline.Lookup(v, "message") == nil {
+		o.err = v // a string or another object is used unchanged
+		return true
 	}
+	message := member(v, "message")
 	kind, stack := member(v, "type", "name"), member(v, "stack", "stack_trace", "extendedStackTrace")
 	taken := 1
 	if kind != nil {
 		taken++
+		if message == nil {
+			message = []byte("null") // as Java's loggers print an exception without a message
+		}
 		message = slices.Concat(kind, []byte(": "), message)
 	}
-	o.err = jsonline.AppendQuoted(nil, message)
+	if message != nil {
+		o.err = jsonline.AppendQuoted(nil, message)
+	}
 	if stack != nil && o.stack == nil && !o.hasStackOtherThan(stack) {
 		taken++
 		o.stack = stack
@@ -437,13 +442,13 @@ func (o *object) addFields(dst *encode.Line, raw []byte) {
 	})
 }
 
-// member returns the content of an object's first member with one of the names, or nil.
+// member returns the content of an object's first member with one of the names, or nil. A null counts as absent.
 func member(object []byte, names ...string) (found []byte) {
 	if object[0] != '{' {
 		return nil
 	}
 	jsonline.ScanObject(object, func(key, value []byte) {
-		if found == nil && slices.Contains(names, string(key)) {
+		if found == nil && string(value) != "null" && slices.Contains(names, string(key)) {
 			found = jsonline.Unquote(value)
 		}
 	})

@@ -116,6 +116,22 @@ func TestFieldsLoseNoMember(t *testing.T) {
 	}
 }
 
+func TestNullMemberIsNoText(t *testing.T) {
+	for object, want := range map[string][2]string{
+		`{"type":null,"message":"m","stack":null}`:                              {"m", ""},
+		`{"type":null,"name":"E","message":"m","stack":null,"stack_trace":"s"}`: {"E: m", "s"},
+		`{"type":null,"message":null,"stack":null}`:                             {"", ""},
+		`{"type":"E","message":null,"stack":"s"}`:                               {"E: null", "s"},
+		`{"type":"null","message":"m","stack":"null"}`:                          {"null: m", "null"},
+	} {
+		for way, r := range parseEachWay(t, `{"msg":"x","error":`+object+`}`) {
+			if got := [2]string{r.Error, r.Stack}; got != want {
+				t.Errorf("%s as %s: got the error and stack %q, want %q", object, way, got, want)
+			}
+		}
+	}
+}
+
 func TestPathOfDataFileStaysAField(t *testing.T) {
 	for _, fields := range []string{
 		`"filename":"/in/acme/2026/orders.csv","lineno":12`,
