@@ -28,6 +28,8 @@ import (
 // drained, so parse flags before Main. If run has closed pub, its error or panic is logged in a new run.
 //
 // After a signal, ctx.Err() gives the exit code 0. An error that is joined with it is logged as a warning.
+//
+// Settings that main loads from a .env file also apply to loggers in package variables, as described at [MainWith].
 func Main(run func(ctx context.Context, pub *Publisher) error) { MainWith(nil, run) }
 
 // MainWith is [Main] for a program with settings in code. Before the publisher starts, it calls configure, if that is
@@ -47,14 +49,16 @@ func MainWith(configure func(cfg *Config), run func(ctx context.Context, pub *Pu
 }
 
 func startForMain(configure func(*Config)) (*Publisher, error) {
-	if configure == nil {
+	if configure == nil && !defaultIsOutdated() {
 		return FromEnv()
 	}
 	cfg, err := defaultConfigFromEnv()
 	if err != nil {
 		return nil, err
 	}
-	configure(&cfg)
+	if configure != nil {
+		configure(&cfg)
+	}
 
 	processDefault.Lock()
 	processDefault.config = &cfg

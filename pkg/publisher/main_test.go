@@ -43,6 +43,8 @@ func runChild(as string) {
 		logrus.Exit(5)
 	case "configured":
 		configuredMain()
+	case "dotenv", "dotenv, FromEnv", "dotenv, invalid before", "dotenv, SetDefault", "dotenv, unrelated":
+		dotenvMain(as)
 	case "ignored":
 		signal.Ignore(os.Interrupt)
 	}
@@ -97,6 +99,30 @@ func configuredMain() {
 	})
 }
 
+// dotenvMain takes a logger, as a package variable does, and sets a variable before it calls Main.
+func dotenvMain(as string) {
+	variable := "LOGBRAID_LEVELS"
+	switch as {
+	case "dotenv, FromEnv":
+		testutil.Value(FromEnv())
+	case "dotenv, invalid before":
+		os.Setenv(variable, "loud")
+	case "dotenv, SetDefault":
+		SetDefault(testutil.Value(New(Config{})))
+	case "dotenv, unrelated":
+		variable = "SHOP_MODE"
+	}
+	early := Default()
+	log := slog.New(early.SlogHandler())
+	os.Setenv(variable, "debug")
+	Main(func(_ context.Context, pub *Publisher) error {
+		log.Debug("early detail")
+		pub.Logger("").Debug("late detail")
+		log.Info("publisher", "kept", pub == early)
+		return nil
+	})
+}
+
 // A childProcess is this program, running one of the roles of runChild.
 type childProcess struct {
 	*testutil.Child
@@ -126,6 +152,11 @@ func TestMainExitCodes(t *testing.T) {
 		{"main fails", 1, []string{"worked", "ERROR", "program failed", "bad luck"}, "panic"},
 		{"main panics", 2, []string{"worked", "FATAL", "panic: boom", "publisher.panicsHere", "goroutine 1 [running]:"}, "ERROR"},
 		{"configured", 0, []string{"logrus password=x", "installed password=x", "early password=x", "restarted password=x"}, "formatter"},
+		{"dotenv", 0, []string{"early detail", "late detail"}, "ERROR"},
+		{"dotenv, FromEnv", 0, []string{"early detail", "late detail"}, "ERROR"},
+		{"dotenv, invalid before", 0, []string{"early detail", "late detail"}, "kept=true"},
+		{"dotenv, SetDefault", 0, []string{"kept=true"}, "detail"},
+		{"dotenv, unrelated", 0, []string{"kept=true"}, "detail"},
 		{"logrus exit", 5, []string{"exit handler"}, "panic"},
 	} {
 		t.Run(tt.as, func(t *testing.T) {
