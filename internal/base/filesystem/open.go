@@ -38,8 +38,8 @@ func Rename(oldpath, newpath string) error {
 // Remove removes a file. The name is gone when Remove returns, even if the file is still open elsewhere.
 func Remove(path string) error { return unlink(path, os.Rename, os.Remove) }
 
-// RenameBlocked reports whether some program has a file open in a way that prevents renaming or replacing it. That happens only on
-// Windows.
+// RenameBlocked reports whether a file cannot be renamed or replaced: on Windows because some program has it open, on Linux
+// because it is a mount point.
 func RenameBlocked(path string) bool { return renameBlocked(path) }
 
 // IsAtPath reports whether path still refers to the open file f.

@@ -25,4 +25,4 @@ func unlink(name string, _ func(from, to string) error, remove func(string) erro
 	return remove(name)
 }
 
-func renameBlocked(string) bool { return false }
+func renameBlocked(path string) bool { return isMountPoint(path) }

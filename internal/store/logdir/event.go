@@ -42,7 +42,7 @@ const (
 	ExternalWrite EventKind = "log file written by someone else"
 	// DirectoryLost: the directory is gone or was replaced. It is set up again at the same path.
 	DirectoryLost EventKind = "log directory lost"
-	// RotationPostponed: another program has the file open, and on Windows that can prevent a rename.
+	// RotationPostponed: the file cannot be renamed; see filesystem.RenameBlocked.
 	RotationPostponed EventKind = "rotation postponed"
 	// RetentionSkipped: retention keeps expired files, because it cannot show that the handler wrote them.
 	RetentionSkipped EventKind = "retention skipped a file"
