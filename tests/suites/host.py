@@ -2,7 +2,6 @@
 from __future__ import annotations
 
 import importlib
-import inspect
 import json
 import logging
 import sys
@@ -23,11 +22,9 @@ class Outcomes:
 
 
 class LoguruReset:
-    """A pytest plugin. loguru's fixture replaces its private state, which voids the ID of the module's sink."""
+    """A pytest plugin that resets the levels of logging before each test of loguru."""
 
     def pytest_runtest_call(self) -> None:
-        attach = inspect.getclosurevars(sys.modules["loguru"].logger.add).nonlocals["attach"]
-        inspect.getclosurevars(attach).nonlocals["ids"].clear()
         for name in "", *logging.root.manager.loggerDict:  # tests leave them at DEBUG, which enables captured calls
             logging.getLogger(name).setLevel(logging.NOTSET if name else logging.INFO)
 
