@@ -128,6 +128,9 @@ func TestExamplesAreValid(t *testing.T) {
 func TestEveryHandlerOptionIsDocumented(t *testing.T) {
 	text := testutil.ReadFile(t, "../../../docs/reference/handlers.md")
 	for name, example := range exampleOptionValues {
+		if !handler.IsOption(name) {
+			t.Errorf("no row of handler.Kinds has %s among its Options", name)
+		}
 		if !strings.Contains(text, "| `"+name+"` | `"+name+"="+example+"` |") {
 			t.Errorf("docs/reference/handlers.md has no row for %s with %s", name, example)
 		}
