@@ -11,6 +11,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -18,7 +19,8 @@ const (
 	maxBatchBytes = 2 << 20  // bytes of lines in a request
 	minBatchBytes = 32 << 10 // a 413 lowers the limit no further; it still splits the request
 
-	maxSuspects = 64 // consecutive refused records before a canary checks the receiver
+	maxSuspects    = 64          // consecutive refused records before a canary checks the receiver
+	maxSuspectTime = time.Second // during Close, the same limit as a duration
 
 	// A 500 is usually the receiver's own problem. The batch is split only after errorsBeforeSplit consecutive 500s. A
 	// single record is blamed only after it has failed in refusalConfirmRounds rounds, each following an accepted canary.
@@ -34,10 +36,12 @@ const (
 type batch struct {
 	buffer        []byte
 	lines         [][]byte
-	suspectCount  int    // leading lines that were each refused on their own since the last accepted request
-	refusalReason string // the error for the last suspect
-	refused       bool   // lines was refused as a whole, so it is only sent in pieces from now on
-	serverErrors  int    // consecutive 500 responses
+	ends          []layout.Cursor // the position after each line
+	suspectCount  int             // leading lines that were each refused on their own since the last accepted request
+	suspectedAt   time.Time       // when the first of them was refused
+	refusalReason string          // the error for the last suspect
+	refused       bool            // lines was refused as a whole, so it is only sent in pieces from now on
+	serverErrors  int             // consecutive 500 responses
 }
 
 func isBadContent(err error) bool {
@@ -50,12 +54,13 @@ func isStatus500(err error) bool {
 	return asStatusError(err).Status == http.StatusInternalServerError
 }
 
-// deliver sends the batch and settles its lines from the front. After an error, the unsettled lines remain in the batch.
+// deliver sends the batch, or as much as fits in a request, and settles its lines from the front. The others remain in the batch.
 func (e *Exporter) deliver(ctx context.Context) error {
 	b := &e.batch
 	b.suspectCount = 0
 	if !b.refused {
-		err := e.send(ctx, b.lines)
+		n := e.Sink.Fit(b.lines)
+		err := e.send(ctx, b.lines[:n])
 		b.serverErrors++
 		if !isStatus500(err) {
 			b.serverErrors = 0
@@ -64,7 +69,7 @@ func (e *Exporter) deliver(ctx context.Context) error {
 		if b.refused {
 			return err
 		}
-		if isTooLarge(err) && len(b.lines) > 1 {
+		if isTooLarge(err) && n > 1 {
 			return e.bisect(ctx)
 		}
 		b.refused = isBadContent(err) || isTooLarge(err) || b.serverErrors >= errorsBeforeSplit
@@ -84,13 +89,13 @@ func (e *Exporter) bisect(ctx context.Context) error {
 	b := &e.batch
 	for n := len(b.lines) / 2; len(b.lines) > 0; {
 		rest := b.lines[b.suspectCount:]
-		if len(rest) == 0 || b.suspectCount == maxSuspects {
+		if len(rest) == 0 || e.isCanaryDue() {
 			if err := e.sendCanary(ctx); err != nil {
 				return err
 			}
 			continue
 		}
-		n = max(1, min(n, len(rest)))
+		n = e.Sink.Fit(rest[:max(1, min(n, len(rest)))])
 		err := e.send(ctx, rest[:n])
 		if n == 1 && isStatus500(err) && !errors.Is(err, errRefusesAll) {
 			err = e.confirmRefusal(ctx, rest[:1])
@@ -103,10 +108,22 @@ func (e *Exporter) bisect(ctx context.Context) error {
 		case n > 1:
 			n /= 2
 		default:
+			if b.suspectCount == 0 {
+				b.suspectedAt = time.Now()
+			}
 			b.suspectCount, b.refusalReason = b.suspectCount+1, err.Error()
 		}
 	}
 	return nil
+}
+
+// isCanaryDue reports whether to settle the suspects now. Close does not wait for maxSuspects refusals over a slow link, so
+// without the time limit a series of short jobs would never get past them.
+func (e *Exporter) isCanaryDue() bool {
+	b := &e.batch
+	_, closing := e.committedEnd()
+	overdue := closing && b.suspectCount > 0 && time.Since(b.suspectedAt) >= maxSuspectTime
+	return overdue || b.suspectCount == maxSuspects
 }
 
 // confirmRefusal retries a record that got a 500. It tries twice per canary, since a load balancer may alternate between a good
@@ -199,12 +216,15 @@ func (e *Exporter) request(ctx context.Context, lines [][]byte) (Result, error) 
 	return r, err
 }
 
-// settle removes n lines from the front of the batch. refused of them are counted as skipped, the rest as accepted.
+// settle removes n lines from the front of the batch, and moves the cursor past them. refused of them are counted as skipped,
+// the rest as accepted.
 func (e *Exporter) settle(n, refused int, reason string) {
 	if n == 0 {
 		return
 	}
-	e.batch = batch{buffer: e.batch.buffer, lines: e.batch.lines[n:]}
+	b := e.batch
+	e.window.advance(checkpoint{b.ends[n-1], e.linesRead - uint64(len(b.lines)-n), time.Now()})
+	e.batch = batch{buffer: b.buffer, lines: b.lines[n:], ends: b.ends[n:]}
 	if refused > 0 {
 		e.state.Refused, e.state.RefusalReason = e.state.Refused+refused, reason
 	}

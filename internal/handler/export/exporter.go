@@ -28,6 +28,8 @@ const (
 
 // A Sink implements a receiver's protocol. It is called from one goroutine.
 type Sink interface {
+	// Fit returns how many of the leading lines may share a request: at least one.
+	Fit(lines [][]byte) int
 	// Send makes one attempt to deliver lines of the log, given without newlines. It must not retain them. With no lines it
 	// makes an empty request. A [StatusError] is classified by its HTTP status; any other error counts as an outage.
 	Send(ctx context.Context, lines [][]byte) (Result, error)
@@ -193,6 +195,7 @@ func (e *Exporter) step(ctx context.Context, committed layout.Cursor) (more bool
 	if !more {
 		more, err = e.fill(ctx, committed)
 		if err != nil && len(e.batch.lines) == 0 {
+			e.advanceToTail()
 			return false, err
 		}
 	}
@@ -204,13 +207,18 @@ func (e *Exporter) step(ctx context.Context, committed layout.Cursor) (more bool
 			e.window.promoteOldCheckpoints()
 		}
 	}
-	if err == nil {
-		e.window.advance(checkpoint{e.tail.Cursor, e.linesRead, time.Now()})
+	if err == nil && len(e.batch.lines) == 0 {
+		e.advanceToTail()
 	} else if isUnreachable(err) && ctx.Err() == nil {
 		e.handleNoResponse(ctx)
 		e.rewind()
 	}
-	return more, err
+	return more || len(e.batch.lines) > 0, err
+}
+
+// advanceToTail moves the cursor past the excluded lines that follow the last settled one. The batch must be empty.
+func (e *Exporter) advanceToTail() {
+	e.window.advance(checkpoint{e.tail.Cursor, e.linesRead, time.Now()})
 }
 
 // fill reads the next batch, and reports false at the end of the log.
@@ -229,6 +237,7 @@ func (e *Exporter) fill(ctx context.Context, committed layout.Cursor) (more bool
 		}
 		b.buffer = append(b.buffer, line...)
 		b.lines = append(b.lines, b.buffer[len(b.buffer)-len(line):])
+		b.ends = append(b.ends, e.tail.Cursor)
 	}
 	return true, nil
 }
@@ -290,15 +299,13 @@ func (e *Exporter) logSkipped(log func(msg string, fields ...any)) (logged bool)
 	return e.state.Refused > 0 || e.tail.MissedFiles > e.reportedMissedFiles
 }
 
-// Close keeps sending committed records while that makes progress and ctx allows. It then logs how many are left for the
-// next start.
+// Close keeps sending committed records while the receiver accepts some and ctx allows. It then logs how many are left for the
+// next start. Refusals do not prolong it: each takes a request, and a backlog that is too old may hold millions.
 func (e *Exporter) Close(ctx context.Context) {
 	e.updateStats(func(*Stats) { e.closeCalled = true })
 	close(e.closing)
-	ctx, cancel := backoff.WithStallTimeout(ctx, CloseIdleTimeout+pollInterval, func() uint64 {
-		s := e.Stats()
-		return s.Records + s.Refused
-	})
+	refusedBefore := e.Stats().Refused
+	ctx, cancel := backoff.WithStallTimeout(ctx, CloseIdleTimeout+pollInterval, func() uint64 { return e.Stats().Records })
 	defer cancel()
 	select {
 	case <-e.done:
@@ -317,8 +324,12 @@ func (e *Exporter) Close(ctx context.Context) {
 		if !exact {
 			count += " or more"
 		}
+		cause := "timed out"
+		if e.Stats().Refused > refusedBefore {
+			cause = "the receiver is refusing records"
+		}
 		e.Diagnostics.Warn(e.Protocol+" export is incomplete; the next start on this log directory sends the rest",
-			"to", e.Address, "unsent", count, "error", cmp.Or(e.Stats().Failure, "timed out"))
+			"to", e.Address, "unsent", count, "error", cmp.Or(e.Stats().Failure, cause))
 	}
 }
 

@@ -3,6 +3,7 @@
 //
 //	otlp.go        sends a request and parses the response
 //	request.go     encodes records as protobuf
+//	loki.go        keeps a request within the time span that Loki accepts twice
 //	trace.go       trace and span IDs
 //	attributes.go  keys and sizes that receivers accept; preserves values that the protocol cannot carry
 package otlp
@@ -26,19 +27,29 @@ type sink struct {
 	*export.Client
 	request    request
 	gzipWriter *gzip.Writer
+	toLoki     bool
 }
 
 // NewSink returns a Sink that posts gzipped protobuf.
 func NewSink(e export.Endpoint) export.Sink {
-	s := &sink{Client: export.NewClient(e)}
+	s := &sink{Client: export.NewClient(e), toLoki: hasLokiPath(e.URL)}
 	s.gzipWriter, _ = gzip.NewWriterLevel(nil, gzip.BestSpeed)
 	s.ParseReason = func(r export.Response) []byte {
-		if strings.HasPrefix(r.ContentType, protobufContentType) {
+		const messageTag = "\x12" // Loki's Status begins with it, and is not labelled as protobuf
+		if strings.HasPrefix(r.ContentType, protobufContentType) || bytes.HasPrefix(r.Body, []byte(messageTag)) {
 			return findField(r.Body, 2).bytes // the message of a google.rpc.Status
 		}
 		return r.Body
 	}
 	return s
+}
+
+// Fit implements export.Sink. Other receivers than Loki get no limit, since it costs a sparse backlog many requests.
+func (s *sink) Fit(lines [][]byte) int {
+	if s.toLoki {
+		return countWithinSpan(lines, lokiSpan)
+	}
+	return len(lines)
 }
 
 // Send implements export.Sink.

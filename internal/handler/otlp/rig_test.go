@@ -19,6 +19,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/handler/export"
@@ -53,6 +54,10 @@ type rig struct {
 	cursor layout.Cursor
 	*export.Exporter
 
+	// Set these only while the exporter is stopped.
+	path    string        // of the receiver's URL
+	latency time.Duration // of each request
+
 	mu      sync.Mutex
 	respond func(call) reply
 	calls   []call
@@ -61,18 +66,25 @@ type rig struct {
 }
 
 func withRig(t *testing.T, test func(r *rig)) {
-	synctest.Test(t, func(t *testing.T) {
-		r := &rig{t: t, dir: t.TempDir(), stored: map[int]int{}}
-		r.respondAlways(reply{})
+	withStoppedRig(t, func(r *rig) {
 		r.start()
 		defer r.stop()
 		test(r)
 	})
 }
 
+// withStoppedRig runs a test on a log that has never been exported.
+func withStoppedRig(t *testing.T, test func(r *rig)) {
+	synctest.Test(t, func(t *testing.T) {
+		r := &rig{t: t, dir: t.TempDir(), path: "/v1/logs", stored: map[int]int{}}
+		r.respondAlways(reply{})
+		test(r)
+	})
+}
+
 func (r *rig) start() {
 	r.Exporter = export.Start(export.Config{
-		Sink:     NewSink(export.Endpoint{URL: "http://receiver.test/v1/logs", Header: http.Header{"Dd-Api-Key": {"s3cret"}}, Transport: r}),
+		Sink:     NewSink(export.Endpoint{URL: "http://receiver.test" + r.path, Header: http.Header{"Dd-Api-Key": {"s3cret"}}, Transport: r}),
 		Protocol: "OTLP", Dir: r.dir, File: "app.jsonl", StatePath: r.statePath(),
 		ReportLoss:  func(msg string, fields ...any) { fmt.Fprintln(r, "log:", msg, fields[2:]) },
 		Diagnostics: slog.New(slog.NewTextHandler(r, nil)),
@@ -83,6 +95,15 @@ func (r *rig) start() {
 func (r *rig) statePath() string { return filepath.Join(r.dir, "state") }
 
 func (r *rig) stop() { r.Close(context.Background()) }
+
+// runJob commits, and then starts and closes the exporter as a short job does. It returns how long that took.
+func (r *rig) runJob() time.Duration {
+	r.commit()
+	began := time.Now()
+	r.start()
+	r.stop()
+	return time.Since(began)
+}
 
 // kill simulates a crash: it stops the exporter and reverts the state that Close saved.
 func (r *rig) kill() {
@@ -99,17 +120,28 @@ func (r *rig) writeFile(name string, text []byte) {
 
 // write commits n records.
 func (r *rig) write(n int, msg string) {
+	r.stage("w1", time.Now(), n, msg)
+	r.commit()
+}
+
+// stage adds n records of a worker, with the given time, to the next commit.
+func (r *rig) stage(worker string, at time.Time, n int, msg string) {
 	line := encode.GetLine()
 	defer line.Free()
-	line.Start(time.Now(), record.Info, "load", msg)
-	body := wire.AppendTrailer(bytes.Clone(line.Finish(1<<20)), record.Identity{App: "etl", Worker: "w1", Run: "RUN0000001"})
+	line.Start(at, record.Info, "load", msg)
+	body := wire.AppendTrailer(bytes.Clone(line.Finish(1<<20)), record.Identity{App: "etl", Worker: worker, Run: "RUN0000001"})
 	for range n {
 		r.seq++
 		r.text = wire.AppendSeqEnd(append(r.text, body...), r.seq)
 	}
+}
+
+func (r *rig) commit() {
 	r.writeFile("app.jsonl", r.text)
 	r.cursor = layout.Cursor{Generation: max(1, r.cursor.Generation), Offset: int64(len(r.text))}
-	r.SetCommitted(r.cursor)
+	if r.Exporter != nil {
+		r.SetCommitted(r.cursor)
+	}
 }
 
 // advanceTime advances virtual time by slightly more than d, and waits until the exporter is idle.
@@ -141,6 +173,9 @@ func (r *rig) respondNext(replies ...reply) []call {
 var uid = regexp.MustCompile(`RUN0000001-(\d+)`)
 
 func (r *rig) RoundTrip(q *http.Request) (*http.Response, error) {
+	if r.latency > 0 && !backoff.Wait(q.Context(), r.latency) {
+		return nil, q.Context().Err()
+	}
 	c := call{Request: q, at: time.Now()}
 	if q.Body != nil {
 		z, err := gzip.NewReader(q.Body)
