@@ -32,7 +32,7 @@ func newExportHandler(h handlerurl.Spec, log *fileHandler, p *resolvedConfig, re
 	})
 	return &exportHandler{log.fixedFile, export.Start(export.Config{
 		Sink:     sinkFactories[h.Kind](export.Endpoint{URL: h.Destination, Header: h.Header}),
-		Protocol: strings.ToUpper(h.Kind), Address: h.Destination, Filter: h.Filter, Dir: p.dir, File: log.path,
+		Protocol: strings.ToUpper(h.Kind), Address: h.Destination, Filter: h.Filter, Since: h.Since, Dir: p.dir, File: log.path,
 		StatePath: layout.StatePath(p.dir, exportStateFile(h)), ID: destinationID(h), AddressIsShared: shared,
 		ReportLoss: reporter.reportError, Diagnostics: reporter.log,
 	}, log.fixedFile.CommittedCursor())}

@@ -51,6 +51,8 @@ func TestWrongHandlerOptionIsOneProblemWithAnExample(t *testing.T) {
 		"default://?tz=Mars otlp://h":  `"default://?tz=Mars": tz: must be local, UTC, or an IANA time zone`,
 		"default://?dated=daily":       `"daily" is not one of true, false`,
 		"console://?dated=true":        "no meaning for console",
+		"console://?since=6d":          "no meaning for console",
+		"otlp://h?since=soon":          `since: "soon" is neither a duration nor a time`,
 
 		"console://?filter=msg~^[a-z]+$":          "cannot use ~",
 		"console://?filter=a=1+or+not+(msg!~x)":   "cannot use ~",

@@ -8,5 +8,6 @@
 //
 //	exporter.go  the loop: read, send, retry, finish
 //	batch.go     isolates the records that a receiver refuses
+//	cutoff.go    leaves old records out of a new export
 //	progress.go  tracks what is durable at the receiver, and what to resend after it crashes; where a reader resumes
 package export

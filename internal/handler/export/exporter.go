@@ -50,6 +50,7 @@ type Config struct {
 	Sink              Sink
 	Protocol, Address string // protocol and address, for messages
 	Filter            record.Filter
+	Since             time.Time // without a state file, older records that are already in the log are left out
 
 	Dir, File       string // the log directory, and the JSON file below it
 	StatePath       string // path of the address's state file
@@ -225,7 +226,7 @@ func (e *Exporter) advanceToTail() {
 func (e *Exporter) fill(ctx context.Context, committed layout.Cursor) (more bool, err error) {
 	b := &e.batch
 	for b.buffer = b.buffer[:0]; len(b.buffer) < e.batchLimit; e.linesRead++ {
-		line, err := e.tail.Next(ctx, committed)
+		line, err := e.nextLine(ctx, committed)
 		if err == io.EOF {
 			return false, nil
 		} else if err != nil {
@@ -326,7 +327,7 @@ func (e *Exporter) Close(ctx context.Context) {
 		}
 		cause := "timed out"
 		if e.Stats().Refused > refusedBefore {
-			cause = "the receiver is refusing records"
+			cause = "the receiver is refusing records; to leave out old ones, add since= to the handler and delete " + e.StatePath
 		}
 		e.Diagnostics.Warn(e.Protocol+" export is incomplete; the next start on this log directory sends the rest",
 			"to", e.Address, "unsent", count, "error", cmp.Or(e.Stats().Failure, cause))
@@ -338,7 +339,7 @@ func (e *Exporter) countUnsent() (n uint64, exact bool) {
 	defer cancel()
 	committed, _ := e.committedEnd()
 	for n = uint64(len(e.batch.lines)); ; n++ {
-		if _, err := e.tail.Next(ctx, committed); err != nil {
+		if _, err := e.nextLine(ctx, committed); err != nil {
 			return n, err == io.EOF
 		}
 	}

@@ -36,6 +36,8 @@ type state struct {
 	File string `json:"file"` // the file that the cursor refers to
 	ID   string `json:"id"`   // Config.ID
 
+	Cutoff cutoff `json:"cutoff,omitzero"`
+
 	// Skipped records that are not reported in the log yet. They are saved because the log accepts no records once the
 	// collector is closing.
 	Refused       int    `json:"refused,omitempty"`
@@ -146,17 +148,20 @@ func (c Config) statePath() string {
 	return c.StatePath
 }
 
-// load reads the state file. Without one, the whole retained log is sent.
+// load reads the state file. Without one, the retained log is sent from Config.Since.
 func (e *Exporter) load(committed layout.Cursor) {
 	e.StatePath = e.statePath()
-	if _, err := statefile.Load(e.StatePath, version, &e.state); err != nil {
+	if found, err := statefile.Load(e.StatePath, version, &e.state); err != nil {
 		e.Diagnostics.Warn("cannot read the export cursor; exporting the whole log", "to", e.Address, "error", err)
 		e.state = state{}
+	} else if !found && !e.Since.IsZero() {
+		e.state.Cutoff = cutoff{Since: e.Since.UTC(), End: committed}
 	}
 	if e.state.Version > 0 && e.state.File != e.File {
 		e.Diagnostics.Warn("the export's source file changed; exporting it from the beginning",
 			"to", e.Address, "file", e.File, "before", e.state.File)
 		e.state.Cursor = layout.Cursor{}
+		e.state.Cutoff = cutoff{}
 	}
 	e.saved = e.state
 	e.state.Version, e.state.File, e.state.ID = version, e.File, e.ID

@@ -24,7 +24,7 @@ var exampleOptionValues = map[string]string{
 	"level": "warn", "logger": "trades.*", "app": "etl", "worker": "w1,w2", "format": "text", "color": "auto", "repeats": "all",
 	"rotate": "100MiB", "every": "24h", "keep": "7", "max_age": "30d", "max_total": "10GiB", "compress": "zstd",
 	"header": "api-key:secret", "filter": "tenant=acme+and+level>=warn", "tz": "Europe/Berlin", "dated": "true",
-	"layout": "{time}+{level:5}+{msg}{fields}",
+	"layout": "{time}+{level:5}+{msg}{fields}", "since": "6d",
 }
 
 // setOptions parses a URL's query. A problem quotes only text that the redacted URL shows.
@@ -138,6 +138,11 @@ func (s *Spec) setOption(key, value string) (err error) {
 		}
 	case "header":
 		err = s.addHeader(value)
+	case "since":
+		s.Since, err = units.ParseTime(value, time.Now())
+		if err != nil {
+			err = fmt.Errorf("%q %w", value, err)
+		}
 	case "compress":
 		s.FileOptions.Compression, err = layout.ParseCompression(value)
 	}

@@ -57,6 +57,7 @@ type rig struct {
 	// Set these only while the exporter is stopped.
 	path    string        // of the receiver's URL
 	latency time.Duration // of each request
+	since   time.Time
 
 	mu      sync.Mutex
 	respond func(call) reply
@@ -85,7 +86,7 @@ func withStoppedRig(t *testing.T, test func(r *rig)) {
 func (r *rig) start() {
 	r.Exporter = export.Start(export.Config{
 		Sink:     NewSink(export.Endpoint{URL: "http://receiver.test" + r.path, Header: http.Header{"Dd-Api-Key": {"s3cret"}}, Transport: r}),
-		Protocol: "OTLP", Dir: r.dir, File: "app.jsonl", StatePath: r.statePath(),
+		Protocol: "OTLP", Dir: r.dir, File: "app.jsonl", StatePath: r.statePath(), Since: r.since,
 		ReportLoss:  func(msg string, fields ...any) { fmt.Fprintln(r, "log:", msg, fields[2:]) },
 		Diagnostics: slog.New(slog.NewTextHandler(r, nil)),
 	}, r.cursor)
