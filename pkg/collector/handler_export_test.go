@@ -23,7 +23,9 @@ func TestSinceOptionStartsANewExportLater(t *testing.T) {
 		r.close()
 
 		url := "otlp://" + receiver.Listener.Addr().String() + "?logger=orders&since=" + since
-		newRigWith(t, Config{Dir: dir, Handlers: []string{"json://DIR/app.jsonl", url}}).close()
+		t.Run(since, func(t *testing.T) { // its cleanup closes the rig, which completes the export
+			newRigWith(t, Config{Dir: dir, Handlers: []string{"json://DIR/app.jsonl", url}})
+		})
 		if got := sent.Load(); got != want {
 			t.Errorf("since=%s: the record was sent: got %v, want %v", since, got, want)
 		}
