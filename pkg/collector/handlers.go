@@ -89,6 +89,9 @@ func (rc *resolvedConfig) resolveHandler(h *handlerurl.Spec, owner map[string]st
 	}
 	path, err := handlerurl.RelativePath(rc.dir, h.Destination)
 	if err != nil {
+		if console := h.AsConsoleURL(); console != "" {
+			return "names a standard stream, not a file: use a console handler", console
+		}
 		return err.Error(), h.Kind + "://" + filepath.ToSlash(filepath.Join(rc.dir, filepath.Base(h.Destination)))
 	}
 	h.Destination = path

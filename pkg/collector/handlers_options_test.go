@@ -70,3 +70,19 @@ func TestWrongHandlerOptionIsOneProblemWithAnExample(t *testing.T) {
 	own := UserHandler{Name: "own", FilterExpr: "msg~x", Handle: func(Lines) error { return nil }}
 	check(Config{Extra: []UserHandler{own}}, "FilterExpr: a handler cannot use ~")
 }
+
+func TestRefusalOfAStandardStreamSuggestsTheConsole(t *testing.T) {
+	for url, want := range map[string]string{
+		"json:///dev/stdout":             "console://stdout?format=json",
+		"json://stdout":                  "console://stdout?format=json",
+		"file:///dev/stderr":             "console://stderr",
+		"file:///dev/stderr?format=json": "console://stderr?format=json",
+		"json:///elsewhere/stdout":       "/logs/stdout",
+	} {
+		cfg := Config{Handlers: []string{url}}
+		_, err := cfg.resolve()
+		if problems := problem.FromError(err); len(problems) != 1 || !strings.HasSuffix(problems[0].Example, want) {
+			t.Errorf("%s: got %v, want one problem whose example ends in %s", url, err, want)
+		}
+	}
+}
