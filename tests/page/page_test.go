@@ -2,6 +2,7 @@
 // that nobody else needs the browser's driver.
 //
 //	go test .                      needs Chromium (Debian: chromium)
+//	TEST_FULL=1 go test .          as root, also tests the keys in Firefox (Debian: firefox-esr)
 //	go test . -write ../../docs    also writes the pictures of the page that the docs show
 package page
 
@@ -151,7 +152,7 @@ func start(t *testing.T, dir, address string) (*embedded.Master, *slog.Logger) {
 
 func (b tab) awaitText(selector, text string) {
 	b.t.Helper()
-	b.until(fmt.Sprintf(`document.querySelector(%q)?.textContent.includes(%q)`, selector, text))
+	b.until(hasText(selector, text))
 }
 
 // click clicks by script: the rows of a live page are replaced each second.
@@ -241,36 +242,6 @@ func TestReconnectsBehindProxy(t *testing.T) {
 	if live := b.text("#live"); strings.Count(live, "id=9007") != 1 {
 		t.Errorf("a record does not stand there once:\n%s", live)
 	}
-}
-
-// Keys alone lead to what stands around a record, and the address leads another person there.
-func TestKeyboardNavigationAndPermalink(t *testing.T) {
-	b := open(t)
-	m, log := start(t, t.TempDir(), "127.0.0.1:0")
-	for _, msg := range []string{"row one", "between", "row two"} {
-		log.Info(msg)
-	}
-	b.do(chromedp.EmulateViewport(360, 700), chromedp.Navigate(m.PageURL()+"#text=ROW"))
-	b.awaitText("#live", "row two")
-	b.awaitText("#workers", "w1")
-	b.until(`document.documentElement.scrollWidth <= 360`)
-	b.awaitText("#chips", "text ROW") // a link of an earlier version
-	b.do(chromedp.KeyEvent("k" + kb.ArrowUp + kb.Enter))
-	b.awaitText("#around .here", "row one")
-	link, err := chromedp.Run(b.ctx, chromedp.Evaluate[string]("location.href"))
-	testutil.Must(t, err)
-	log.Info("row three")
-
-	other := open(t)
-	other.do(chromedp.Navigate(link))
-	other.awaitText("#around .here", "row one")
-	other.awaitText("#around", "between")
-	other.awaitText("#live", "row three")
-	if strings.Contains(other.text("#live"), "between") || strings.Contains(b.text("#live"), "row three") {
-		t.Error("the link has lost its filter, or the first page has not paused")
-	}
-	b.do(chromedp.KeyEvent(kb.Escape + "f"))
-	b.awaitText("#live", "row three")
 }
 
 func TestNoRecordsIsShownOnlyAfterAnAnswer(t *testing.T) {

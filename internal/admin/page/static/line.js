@@ -58,7 +58,7 @@ export function line(r, {whole, words, columns = []}) {
   e.record = r
   e.day = day(r.time)
   e.tabIndex = -1
-  e.onclick = () => { if (!String(getSelection())) openContext(r) }
+  e.onclick = () => { if (getSelection().isCollapsed) openContext(r) }
   return e
 }
 

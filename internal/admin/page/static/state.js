@@ -114,7 +114,7 @@ export function pick({text, filter}, className = "") {
   e.title = visible(filter) + "\nClick: only these. Alt+click: all others."
   e.onclick = event => {
     event.stopPropagation()
-    if (!String(getSelection())) narrow(filter, event.altKey)
+    if (getSelection().isCollapsed) narrow(filter, event.altKey)
   }
   return e
 }
