@@ -52,7 +52,9 @@ func destinationID(h handlerurl.Spec) string {
 
 func (h *exportHandler) add(*commitGroup, []byte, int, *runState) error { return nil }
 
-func (h *exportHandler) onCommit(*commitGroup) { h.SetCommitted(h.logFile.CommittedCursor()) }
+func (h *exportHandler) onCommit(*commitGroup) {
+	h.SetCommitted(h.logFile.FirstCursor(), h.logFile.CommittedCursor())
+}
 
 func (h *exportHandler) stats() HandlerStats {
 	s := h.Stats()

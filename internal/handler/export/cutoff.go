@@ -13,7 +13,7 @@ import (
 // The zero value excludes none.
 type cutoff struct {
 	Since time.Time     `json:"since"`
-	End   layout.Cursor `json:"end"` // of the log at the first start
+	End   layout.Cursor `json:"end"` // of the log at the first start; without a journal, zero until the first commit
 }
 
 // excludes reports whether to leave out the line that ends at the given position.
@@ -28,6 +28,11 @@ func (c cutoff) excludes(line []byte, end layout.Cursor) bool {
 
 // nextLine returns the next line that passes the filter and the cutoff, or io.EOF.
 func (e *Exporter) nextLine(ctx context.Context, committed layout.Cursor) ([]byte, error) {
+	if c := &e.state.Cutoff; !c.Since.IsZero() && c.End.Generation == 0 {
+		e.mu.Lock()
+		c.End = e.firstCommit
+		e.mu.Unlock()
+	}
 	for {
 		line, err := e.tail.Next(ctx, committed)
 		if err != nil || !e.state.Cutoff.excludes(line, e.tail.Cursor) {

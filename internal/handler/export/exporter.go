@@ -103,6 +103,7 @@ type Exporter struct {
 
 	mu          sync.Mutex
 	committed   layout.Cursor
+	firstCommit layout.Cursor // where the first commit since Start began
 	stats       Stats
 	caughtUpAt  time.Time // when the receiver last had all of the log
 	closeCalled bool      // Close was called
@@ -130,11 +131,12 @@ func Start(c Config, committed layout.Cursor) *Exporter {
 	return e
 }
 
-// SetCommitted advances the position up to which the log may be exported. It does not block.
-func (e *Exporter) SetCommitted(p layout.Cursor) {
+// SetCommitted advances the position up to which the log may be exported. first is where the first commit since Start began.
+// It does not block.
+func (e *Exporter) SetCommitted(first, end layout.Cursor) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.committed = p
+	e.firstCommit, e.committed = first, end
 }
 
 // Stats returns the current counters. It is safe for concurrent use.

@@ -52,6 +52,7 @@ type rig struct {
 	text   []byte
 	seq    uint64
 	cursor layout.Cursor
+	first  layout.Cursor // where the first commit began; needed only if cursor was zero at the start
 	*export.Exporter
 
 	// Set these only while the exporter is stopped.
@@ -141,7 +142,7 @@ func (r *rig) commit() {
 	r.writeFile("app.jsonl", r.text)
 	r.cursor = layout.Cursor{Generation: max(1, r.cursor.Generation), Offset: int64(len(r.text))}
 	if r.Exporter != nil {
-		r.SetCommitted(r.cursor)
+		r.SetCommitted(r.first, r.cursor)
 	}
 }
 

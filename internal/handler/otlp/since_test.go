@@ -4,6 +4,8 @@ import (
 	"maps"
 	"testing"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 func TestSinceExcludesOnlyOldRecordsOfTheFirstStart(t *testing.T) {
@@ -25,6 +27,22 @@ func TestSinceExcludesOnlyOldRecordsOfTheFirstStart(t *testing.T) {
 		if want := map[int]int{1: 1, 102: 1, 104: 1}; !maps.Equal(r.stored, want) || r.Stats().Refused > 0 {
 			t.Errorf("got %v and %+v, want %v and none refused", r.stored, r.Stats(), want)
 		}
+	})
+}
+
+// Without a journal, the collector learns where the log ended only at its first commit.
+func TestSinceAppliesToALogWithoutAJournal(t *testing.T) {
+	withStoppedRig(t, func(r *rig) {
+		r.stage("w1", ago(8*day), 3, "old")
+		r.commit()
+		r.first = r.cursor
+		r.cursor = layout.Cursor{}
+		r.since = ago(6 * day)
+		r.start()
+		r.stage("w1", ago(8*day), 1, "arrived late")
+		r.commit()
+		r.stop()
+		r.wantStored(3, 1)
 	})
 }
 
