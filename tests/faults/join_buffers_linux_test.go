@@ -121,7 +121,8 @@ func TestDrainSendsToAnotherLogOnlyWhenAsked(t *testing.T) {
 	drain := u.start(env, "drain", "state")
 	code := drain.Wait()
 	u.checkResults("tuesday", 50)
-	left, _ := filepath.Glob(filepath.Join(u.dir, "state", "logbraid", "*", "*.ring"))
+	workDir := testutil.Value(filepath.EvalSymlinks(u.dir)) // as the command sees it
+	left, _ := filepath.Glob(filepath.Join(workDir, "state", "logbraid", "*", "*.ring"))
 	if len(left) != 1 || code != 0 || !strings.Contains(drain.Stderr(), filepath.Dir(left[0])) {
 		t.Fatalf("got exit code %d and the buffers %v, want 0 and Monday's, named in:\n%s", code, left, drain.Stderr())
 	}
