@@ -88,6 +88,13 @@ func (s *levelSet) set(levels map[string]record.Level) {
 	s.rebuildLocked()
 }
 
+// changes returns the levels that the program has set.
+func (s *levelSet) changes() map[string]record.Level {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return maps.Clone(s.changed)
+}
+
 // replace is set that also takes away the levels of all other loggers.
 func (s *levelSet) replace(levels map[string]record.Level) {
 	s.mu.Lock()

@@ -29,7 +29,7 @@ import (
 //
 // After a signal, ctx.Err() gives the exit code 0. An error that is joined with it is logged as a warning.
 //
-// Settings that main loads from a .env file also apply to loggers in package variables, as described at [MainWith].
+// LOGBRAID_ variables that main loads from a .env file also apply to loggers in package variables; see [MainWith].
 func Main(run func(ctx context.Context, pub *Publisher) error) { MainWith(nil, run) }
 
 // MainWith is [Main] for a program with settings in code. Before the publisher starts, it calls configure, if that is
@@ -78,6 +78,9 @@ func startForMain(configure func(*Config)) (*Publisher, error) {
 	pub, err := FromEnv()
 	if err != nil {
 		return nil, err
+	}
+	if configure == nil && open { // Main's publisher stands in for the one that Default has returned
+		pub.levels.set(last.levels.changes())
 	}
 	wait := handOver(early, pub)
 	wait()

@@ -15,6 +15,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -43,7 +44,7 @@ func runChild(as string) {
 		logrus.Exit(5)
 	case "configured":
 		configuredMain()
-	case "dotenv", "dotenv, FromEnv", "dotenv, invalid before", "dotenv, SetDefault", "dotenv, unrelated":
+	case "dotenv", "dotenv, FromEnv", "dotenv, invalid before", "dotenv, SetDefault", "dotenv, SetLevel", "dotenv, unrelated":
 		dotenvMain(as)
 	case "ignored":
 		signal.Ignore(os.Interrupt)
@@ -101,7 +102,7 @@ func configuredMain() {
 
 // dotenvMain takes a logger, as a package variable does, and sets a variable before it calls Main.
 func dotenvMain(as string) {
-	variable := "LOGBRAID_LEVELS"
+	variable, value := "LOGBRAID_LEVELS", "debug"
 	switch as {
 	case "dotenv, FromEnv":
 		testutil.Value(FromEnv())
@@ -110,11 +111,14 @@ func dotenvMain(as string) {
 	case "dotenv, SetDefault":
 		SetDefault(testutil.Value(New(Config{})))
 	case "dotenv, unrelated":
-		variable = "SHOP_MODE"
+		variable, value = "NATS_URL", "nats://127.0.0.1:1"
+	case "dotenv, SetLevel":
+		variable = "LOGBRAID_APP"
+		Default().SetLevel("", record.Debug)
 	}
 	early := Default()
 	log := slog.New(early.SlogHandler())
-	os.Setenv(variable, "debug")
+	os.Setenv(variable, value)
 	Main(func(_ context.Context, pub *Publisher) error {
 		log.Debug("early detail")
 		pub.Logger("").Debug("late detail")
@@ -156,6 +160,7 @@ func TestMainExitCodes(t *testing.T) {
 		{"dotenv, FromEnv", 0, []string{"early detail", "late detail"}, "ERROR"},
 		{"dotenv, invalid before", 0, []string{"early detail", "late detail"}, "kept=true"},
 		{"dotenv, SetDefault", 0, []string{"kept=true"}, "detail"},
+		{"dotenv, SetLevel", 0, []string{"early detail", "late detail"}, "kept=true"},
 		{"dotenv, unrelated", 0, []string{"kept=true"}, "detail"},
 		{"logrus exit", 5, []string{"exit handler"}, "panic"},
 	} {
