@@ -44,7 +44,8 @@ type DrainConfig struct {
 	FoundDirs []string
 	// Target's server defaults to nats://127.0.0.1:4222. Drain connects only when there is something to deliver.
 	Target
-	// AckTimeout is how long a buffer is retried without an acknowledgement before Drain moves on to the next. Zero: 5 s.
+	// AckTimeout is how long a buffer is retried without an acknowledgement before Drain moves on to the next. Zero: 5 s,
+	// or one attempt while Fallback is yet to get its records.
 	AckTimeout time.Duration
 	// OneAttempt is for a caller that cannot wait, and may die at any moment. Nothing is resent: a buffer that would need
 	// that is left for a later drain, as are the newer ones of its app, or only of its worker if it was refused.
@@ -361,6 +362,14 @@ func (d *drainer) handleUndelivered(err error) {
 	}
 }
 
+// ackTimeout returns how long a buffer is retried before the next one gets its turn.
+func (d *drainer) ackTimeout(path string) time.Duration {
+	if d.shouldPrint(path) { // by default it is printed at once: the worker may have used up a pod's grace period
+		return d.cfg.AckTimeout
+	}
+	return cmp.Or(d.cfg.AckTimeout, 5*time.Second)
+}
+
 // deliver sends all records of a leftover, followed by those that describe how its owner ended.
 func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -371,7 +380,7 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	s.OnNoAck = func(since time.Duration) {
 		if err := s.Refusal(); err != nil {
 			cancel(err)
-		} else if d.cfg.OneAttempt || since >= cmp.Or(d.cfg.AckTimeout, 5*time.Second) {
+		} else if d.cfg.OneAttempt || since >= d.ackTimeout(r.Path()) {
 			cancel(errNoAck)
 		}
 	}

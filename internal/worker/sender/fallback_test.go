@@ -136,3 +136,30 @@ func TestFallbackGetsARejectedRecordAndNoDeliveredOne(t *testing.T) {
 		t.Errorf("got %.2000q, want only the record w2-7", got)
 	}
 }
+
+// An interruptingWriter cancels a drain as soon as it prints.
+type interruptingWriter context.CancelFunc
+
+func (interrupt interruptingWriter) Write(p []byte) (int, error) {
+	interrupt()
+	return len(p), nil
+}
+
+func TestFallbackDoesNotWaitForARetry(t *testing.T) {
+	s := natsserver.Start(t, nil)
+	nc := natsclient.Connect(t, s.ClientURL())
+	silent := testutil.Value(nc.SubscribeSync("logs.etl.*"))
+	testutil.Must(t, natsclient.Flush(nc))
+	cfg, _ := leaveBuffers(t, s.ClientURL())
+	cfg.AckTimeout = 0
+	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
+	defer cancel()
+	cfg.Fallback = interruptingWriter(cancel)
+	if _, err := Drain(ctx, cfg); err == nil || ctx.Err() != context.Canceled {
+		t.Fatalf("got %v, want an interruption by the first printed record", err)
+	}
+	testutil.Must(t, natsclient.Flush(nc))
+	if sent, _, _ := silent.Pending(); sent > 2 {
+		t.Errorf("got %d messages before the records were printed, want at most one for each buffer", sent)
+	}
+}
