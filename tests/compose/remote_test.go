@@ -197,7 +197,7 @@ func (m *machines) cutLinkAndKillWorker() {
 // rotatePasswords leaves the running workers with the old password, then with a wrong certificate, and then with the new file.
 func (m *machines) rotatePasswords() {
 	m.server.shell(guide(m.t).With("passwords rotate").Text)
-	m.awaitWarning("refuses the credentials")
+	m.awaitWarning("the credentials")
 
 	url, _, _ := strings.Cut(m.server.do("exec", "-T", "nats", "sh", "remote.sh", "worker"), "\n")
 	m.workers.write(map[string]string{"secrets/worker": url + "\n" + authority.New(m.t, "another").PEM})

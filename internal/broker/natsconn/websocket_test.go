@@ -1,8 +1,10 @@
 package natsconn
 
 import (
+	"fmt"
 	"net"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/nats-io/nats-server/v2/server"
@@ -39,5 +41,18 @@ func TestWebsocketDeadlineEndsOnlyAStalledHandshake(t *testing.T) {
 	testutil.Must(t, healthy.FlushTimeout(testutil.Timeout))
 	if len(healthyCalls.disconnected) > 0 {
 		t.Error("the established connection was lost")
+	}
+}
+
+// A server that refuses a password can close the connection between the client's two frames.
+func TestHangUpAfterWebsocketUpgradeBlamesNoCertificate(t *testing.T) {
+	failedWrite := &net.OpError{Op: "write", Err: syscall.EPIPE}
+	err := fmt.Errorf("%w: connection closed by remote after TLS handshake: %w", nats.ErrTLS, failedWrite)
+	for _, websocket := range []bool{true, false} {
+		nc := &nats.Conn{Opts: nats.Options{CustomDialer: &dialer{websocket: websocket}}}
+		got := explainError(nil, new(eventHandler).explainAttempt(nc, err)).Error()
+		if strings.Contains(got, "credentials") != websocket || strings.Contains(got, "certificate") == websocket {
+			t.Errorf("with WebSocket %t: got %q, want the credentials blamed with it, and the certificate without", websocket, got)
+		}
 	}
 }
