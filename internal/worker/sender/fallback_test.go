@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
@@ -137,29 +138,15 @@ func TestFallbackGetsARejectedRecordAndNoDeliveredOne(t *testing.T) {
 	}
 }
 
-// An interruptingWriter cancels a drain as soon as it prints.
-type interruptingWriter context.CancelFunc
-
-func (interrupt interruptingWriter) Write(p []byte) (int, error) {
-	interrupt()
-	return len(p), nil
-}
-
-func TestFallbackDoesNotWaitForARetry(t *testing.T) {
-	s := natsserver.Start(t, nil)
-	nc := natsclient.Connect(t, s.ClientURL())
-	silent := testutil.Value(nc.SubscribeSync("logs.etl.*"))
-	testutil.Must(t, natsclient.Flush(nc))
-	cfg, _ := leaveBuffers(t, s.ClientURL())
-	cfg.AckTimeout = 0
-	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
-	defer cancel()
-	cfg.Fallback = interruptingWriter(cancel)
-	if _, err := Drain(ctx, cfg); err == nil || ctx.Err() != context.Canceled {
-		t.Fatalf("got %v, want an interruption by the first printed record", err)
+func TestBufferIsRetriedOnlyOnceItIsPrinted(t *testing.T) {
+	d := drainer{printed: map[string]bool{"printed.ring": true}}
+	if got := d.ackTimeout("new.ring"); got != 5*time.Second {
+		t.Errorf("without a fallback: got retries for %v, want 5s", got)
 	}
-	testutil.Must(t, natsclient.Flush(nc))
-	if sent, _, _ := silent.Pending(); sent > 2 {
-		t.Errorf("got %d messages before the records were printed, want at most one for each buffer", sent)
+	d.cfg.Fallback = new(strings.Builder)
+	for path, want := range map[string]time.Duration{"new.ring": 0, "printed.ring": 5 * time.Second} {
+		if got := d.ackTimeout(path); got != want {
+			t.Errorf("%s: got retries for %v, want %v", path, got, want)
+		}
 	}
 }
