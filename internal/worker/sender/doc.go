@@ -10,6 +10,8 @@
 //	stream.go     acknowledgements from a JetStream stream instead of the collector
 //	sendrun.go    short runs that are built in memory and sent in one call, such as that of a power loss
 //	drain.go      buffer files without an owner
+//	leftover.go   the delivery and removal of one of them
+//	report.go     what a drain returns
 //	select.go     which of them belong to the target's log; the default buffer directory
 //	fallback.go   printing those that cannot be delivered and will be deleted
 //	crash.go      the crash output of their owners

@@ -1,0 +1,210 @@
+package sender
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/english"
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/base/shell"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/store/task"
+	"github.com/logbraid/logbraid/internal/worker/ending"
+)
+
+func (d *drainer) drain(ctx context.Context, path string) error {
+	r, _, err := ring.OpenLeftover(path)
+	switch {
+	case errors.Is(err, ring.ErrInUse):
+		d.report.InUse++
+		if errors.Is(err, ring.ErrLeased) {
+			d.report.Leased++
+		}
+		return nil
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, ring.ErrEmptyFile):
+		return nil
+	case errors.Is(err, ring.ErrBadHeader):
+		name, errAside := ring.Quarantine(path)
+		d.report.Unreadable = append(d.report.Unreadable, name)
+		return errors.Join(err, errAside)
+	case err != nil:
+		return fmt.Errorf("drain buffer: %w", err)
+	}
+	defer func() { _ = r.Close() }()   // leaves the file in place, unless it was removed
+	if !d.mayDeliver(path, r.Info()) { // its owner has changed logs since the listing
+		return nil
+	}
+	if err := d.connect(); err != nil {
+		return err
+	}
+
+	run, err := d.deliver(ctx, r)
+	if d.cfg.OneAttempt && ctx.Err() == nil && errors.As(err, new(*UndeliveredError)) {
+		d.deferNewer(run.Identity, err)
+		return nil
+	}
+	if err != nil {
+		d.handleUndelivered(err)
+		return err
+	}
+	if d.cfg.OnDelivered != nil {
+		if err := d.cfg.OnDelivered(run, readTasks(r, run)); err != nil {
+			return err
+		}
+	}
+	_ = os.Remove(reportedPath(path))
+	_ = os.Remove(OutageLockPath(path)) // only a killed supervisor leaves one, and unlocked it means nothing
+	_ = os.Remove(TasksPath(path))      // or the next drain does
+	if run.Crash != "" && r.UnclosedPolicy() != ring.UnclosedIgnored {
+		_ = r.MarkDeathLogged() // without its crash output, the file would look like that of a killed process
+	}
+	// Remove the crash output first: a buffer without one can be drained again, but a crash output without its buffer
+	// belongs to no run.
+	if err := os.Remove(CrashPath(path)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("remove crash output: %w", err)
+	}
+	if damaged := r.DamagedCount(); damaged == 0 {
+		err = r.Remove()
+	} else if r.OwnerHadSpilled() {
+		d.cfg.Diagnostics.Error("records are lost: a dead worker kept them in memory while the disk was full", "records", damaged,
+			"app", run.App, "worker", run.Worker, "run", run.Run)
+		err = r.Remove()
+	} else {
+		run.Damage = english.Count(damaged, "record", "records") + " damaged"
+		run.SetAside, err = ring.Quarantine(path)
+		d.cfg.Diagnostics.Error("a buffer file was damaged", "damage", run.Damage, "file", run.SetAside,
+			"app", run.App, "worker", run.Worker, "run", run.Run)
+	}
+	d.report.Runs = append(d.report.Runs, run)
+	return err
+}
+
+// handleUndelivered logs, once per file, that a buffer is kept and what to do about it.
+func (d *drainer) handleUndelivered(err error) {
+	var kept *UndeliveredError
+	var refusal *natsconn.PermissionError
+	if !errors.As(err, &kept) {
+		return
+	}
+	var text, advice string
+	switch {
+	case errors.As(err, &refusal):
+		d.refused[kept.Path] = err
+		dir := shell.QuoteInField(filepath.Dir(kept.Path))
+		text = "the NATS server does not permit this user to deliver a dead worker's buffer: keeping it"
+		advice = "start a worker that may publish to " + refusal.Subject + program.RewriteCommands(", or run: logbraid drain ") + dir
+	case errors.As(err, new(*RefusedError)): // the sender has logged it
+		d.refused[kept.Path] = err
+	case errors.Is(err, errNoAck):
+		text = "no acknowledgement for a dead worker's buffer: keeping it and retrying"
+		advice = "start the collector, or check that it reads this prefix"
+	}
+	if text != "" && !d.warned[kept.Path] {
+		d.warned[kept.Path] = true
+		d.cfg.Diagnostics.Warn(text, "records", kept.Records, "file", kept.Path, "do", advice)
+	}
+}
+
+// ackTimeout returns how long a buffer is retried before the next one gets its turn.
+func (d *drainer) ackTimeout(path string) time.Duration {
+	if d.shouldPrint(path) { // by default it is printed at once: the worker may have used up a pod's grace period
+		return d.cfg.AckTimeout
+	}
+	return cmp.Or(d.cfg.AckTimeout, 5*time.Second)
+}
+
+// deliver sends all records of a leftover, followed by those that describe how its owner ended.
+func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	s := d.link.NewSender(r)
+	s.OnDrop = func() {} // the buffer counts it
+	s.OnDroppedLine = func(line []byte) { d.printRejected(r.Path(), line) }
+	s.OnNoAck = func(since time.Duration) {
+		if err := s.Refusal(); err != nil {
+			cancel(err)
+		} else if d.cfg.OneAttempt || since >= d.ackTimeout(r.Path()) {
+			cancel(errNoAck)
+		}
+	}
+	s.window = batchWindow{size: minWindow} // a whole fleet may be starting with leftovers
+	s.warnLimiter = d.warnLimiter
+	defer func() { d.warnLimiter = s.warnLimiter }()
+	d.current.Store(&activeDrain{s.subject, cancel})
+	defer d.current.Store(nil)
+
+	info := r.Info()
+	before := r.Stats()
+	run := Run{Identity: info.Identity, PID: info.PID, Started: info.Created, Fields: info.Fields, Ended: r.ModTime()}
+	run.Host = info.Machine.Host
+	run.PowerLoss = lostPower(r)
+	var tasks *ending.State
+	if d.cfg.OnDelivered == nil {
+		tasks = readTasks(r, run)
+	}
+	err := d.sendOwnersRecords(ctx, s)
+	if err == nil {
+		run.Crash, err = d.sendFinalRecords(ctx, s, tasks)
+	}
+	if err == nil && run.PowerLoss {
+		err = s.reportPowerLoss(ctx)
+	}
+	if err == nil && run.Crash == wire.MsgOutputMissing {
+		task.RemoveWatched(r.Path()) // their record is acknowledged
+	}
+	if err == nil {
+		err = s.EndRun(ctx.Done())
+	}
+	after := r.Stats()
+	run.Last = after.LastSeq
+	run.Dropped = after.TotalDropped()
+	run.Sent = before.Pending - after.Pending
+	run.Closed = before.Sealed
+	if err == nil && d.cfg.OnDelivered == nil {
+		err = s.reportDeath(ctx, run, tasks)
+	}
+	if err == nil {
+		err = s.reportExit(ctx, run)
+	}
+	if errors.Is(err, errAborted) {
+		err = &UndeliveredError{Records: after.Pending, Path: r.Path(), cause: context.Cause(ctx)}
+	}
+	return run, err
+}
+
+// sendOwnersRecords is sendAll for a leftover to which the drainer has appended nothing yet.
+func (d *drainer) sendOwnersRecords(ctx context.Context, s *Sender) error {
+	for {
+		if sent, err := d.sendBatch(ctx, s); err != nil || !sent {
+			return err
+		}
+		if d.cfg.OneAttempt && s.ring.Stats().Pending > 0 {
+			s.ring.Checkpoint()
+		}
+	}
+}
+
+func (d *drainer) sendAll(ctx context.Context, s *Sender) error {
+	for {
+		if sent, err := d.sendBatch(ctx, s); err != nil || !sent {
+			return err
+		}
+	}
+}
+
+func (d *drainer) sendBatch(ctx context.Context, s *Sender) (sent bool, err error) {
+	_, before := s.ring.Progress()
+	sent, err = s.Send(ctx.Done())
+	if _, after := s.ring.Progress(); after > before && d.cfg.AckCount != nil {
+		d.cfg.AckCount.Add(1)
+	}
+	return sent, err
+}
