@@ -39,6 +39,27 @@
 // A logger has a dotted name: the field "logger" in slog and logrus. Levels are set by name, and are inherited by child
 // loggers: LOGBRAID_LEVELS=info,etl.load=debug, or [Publisher.SetLevel] at run time.
 //
+// # What a log call does
+//
+// It encodes the record, copies it into a bounded buffer, and returns. A goroutine sends the buffered records and
+// retries until they are acknowledged. An unreachable server is not an error, and loses nothing that fits into the
+// buffer. When the buffer is full, Config.Overflow decides whether log calls block or the least severe records are
+// dropped. Drops are counted, and reported in the log. An [Unlimited] buffer grows on disk instead.
+//
+// Config.ReplaceAttr redacts values by key or pattern before they are buffered, for every front end. Config.ReplaceOriginal
+// redacts them by Go type or struct tag.
+//
+// # When the process dies
+//
+// With a buffer directory (Config.BufferDir; the embedded master provides one), a record is safe once its log call has
+// returned. Even after kill -9 the master or the next worker delivers it, and a panic anywhere in the program becomes a
+// record with its stack. Without a master or wrapper, a start waits up to a second for the buffers of dead workers.
+//
+// Without one, a process that is killed loses its unacknowledged records. Records that cannot be delivered by
+// [Publisher.Close], or after a fatal record, go to standard error. In the publisher of [FromEnv] an error also waits
+// up to 20 ms for its acknowledgement, in case os.Exit follows; at most ten in a burst, then one a second. With a
+// buffer directory it does so only in the first ten seconds, and not under a master or wrapper.
+//
 // # How values are encoded
 //
 // A struct is logged as encoding/json writes it. Of several fields with one JSON name, the least deeply embedded wins,
@@ -68,27 +89,6 @@
 // A repeated key is stored as KEY#2, and your own time or msg as fields.time or fields.msg. Bytes under the key stack
 // are stored as base64 in fields.stack. If a record has no field error, its field err counts as the error, or else an
 // error in a group. An error that is stored as an object counts with its message.
-//
-// # What a log call does
-//
-// It encodes the record, copies it into a bounded buffer, and returns. A goroutine sends the buffered records and
-// retries until they are acknowledged. An unreachable server is not an error, and loses nothing that fits into the
-// buffer. When the buffer is full, Config.Overflow decides whether log calls block or the least severe records are
-// dropped. Drops are counted, and reported in the log. An [Unlimited] buffer grows on disk instead.
-//
-// Config.ReplaceAttr redacts values by key or pattern before they are buffered, for every front end. Config.ReplaceOriginal
-// redacts them by Go type or struct tag.
-//
-// # When the process dies
-//
-// With a buffer directory (Config.BufferDir; the embedded master provides one), a record is safe once its log call has
-// returned. Even after kill -9 the master or the next worker delivers it, and a panic anywhere in the program becomes a
-// record with its stack. Without a master or wrapper, a start waits up to a second for the buffers of dead workers.
-//
-// Without one, a process that is killed loses its unacknowledged records. Records that cannot be delivered by
-// [Publisher.Close], or after a fatal record, go to standard error. In the publisher of [FromEnv] an error also waits
-// up to 20 ms for its acknowledgement, in case os.Exit follows; at most ten in a burst, then one a second. With a
-// buffer directory it does so only in the first ten seconds, and not under a master or wrapper.
 //
 // # Tests
 //

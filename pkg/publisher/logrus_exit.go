@@ -20,6 +20,11 @@ import (
 // A handler gets no status, and cannot arrange to run last. So ours wraps the ExitFunc in the first case, and announces
 // the exit at once in the second.
 //
+// Both ways deliver what exit handlers log, end the run, and log "program exited". After Fatal, that record is at info,
+// so that the fatal record is the only error. After Logger.Exit it is an error, and Logger.Exit(0) logs nothing. Fatal
+// and a nonzero Logger.Exit count as a death. After logrus.Exit the record is at info, and a master's job is listed as
+// ended. With a custom ExitFunc, the exit may be logged as "worker died", and the job is listed as died.
+//
 // A custom ExitFunc may return, so that exit is logged only when the buffer file is drained, or without a file as
 // "worker vanished". Once logrus.Exit or the ExitFunc is running, a kill may be mistaken for that exit.
 //

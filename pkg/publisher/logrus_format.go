@@ -17,6 +17,10 @@ import (
 // A later hook may replace that formatter too. The substitute's output then makes the record, for which it needs the entry.
 // So a proxy serves one entry at a time. It always stands for the same logger, because a hook may keep the substitute.
 // If a later hook replaces both the formatter and the output, or the entry's logger, the entry is not logged.
+//
+// A later hook can log through the substitute, but changes to it do not reach the installed logger: an output that the
+// hook sets gets nothing, and a formatter that it sets is not used for the record, and may keep the entry from the
+// logger's output.
 type loggerProxy struct {
 	hook       *logrusHook
 	logger     *logrus.Logger

@@ -14,6 +14,13 @@ import (
 
 // InstallLogrus sets a logger's hooks, formatter and output, and the program may replace any of them later. The first
 // of the three that is still ours makes the record.
+//
+// If the program replaces the formatter and the output, that output gets each entry too. If it replaces the hooks and
+// the formatter, the record is parsed from that formatter's text.
+//
+// A later clone with the logger's Hooks, Formatter and Out logs at that logger's levels, and only prints more verbose
+// entries. One with the Formatter but not the Hooks only prints, since it skips the hooks that may redact. One with only
+// Out loses its entries. A clone that was made before InstallLogrus is not connected at all.
 
 // silenceLogger keeps the logger from formatting and writing.
 func (h *logrusHook) silenceLogger() {
@@ -32,6 +39,8 @@ func (h *logrusHook) silenceLogger() {
 // A silentFormatter formats nothing for the logger's output. But a hook may ask for an entry's
 // text, as logrus's own writer and syslog hooks do: that goes to the formatter that was there. The
 // two differ in Entry.Buffer, which logrus sets for its output only.
+//
+// A CallerPrettyfier that walks the stack, instead of using the frame that it is given, can find this package.
 type silentFormatter struct {
 	hook     *logrusHook
 	original logrus.Formatter

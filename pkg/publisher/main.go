@@ -79,7 +79,7 @@ func startForMain(configure func(*Config)) (*Publisher, error) {
 	if err != nil {
 		return nil, err
 	}
-	if configure == nil && open { // Main's publisher stands in for the one that Default has returned
+	if configure == nil && open { // keep the levels that were set on the default publisher before Main
 		pub.levels.set(last.levels.changes())
 	}
 	wait := handOver(early, pub)
