@@ -42,6 +42,12 @@ type Cmd struct {
 	// Tee logs the worker's output even if Stdout or Stderr is set, and passes it on to them. The same holds for Output and
 	// StdoutPipe. A writer that blocks holds up the worker; after one has failed, the output is still logged. Set it before
 	// Start.
+	//
+	// With one writer for both streams, their lines may be reordered against each other.
+	//
+	// Under a wrapper, output that you connect to os.Stdout or os.Stderr counts as the master's, with or without Tee: it is
+	// logged under w1, without the worker's LOGBRAID_FIELDS. With Tee and a writer of your own that prints, it is logged
+	// twice.
 	Tee bool
 
 	master    *Master
@@ -70,23 +76,11 @@ type Cmd struct {
 // For that a relay process reads the output: this executable, started again. It runs neither your package
 // initializers nor main. Config.NoRelay turns it off; see the package comment.
 //
-// Unlike in os/exec, [exec.ExitError.Stderr] is empty after [Cmd.Output]: standard error goes to the log. To keep it, set
-// Stderr. WaitDelay also limits the copying of output after a normal exit, so raise it for a writer that may stall.
+// WaitDelay also limits the copying of output after a normal exit, so raise it for a writer that may stall.
 //
-// After an exit status other than 0, the last line of standard error is logged even if LOGBRAID_LEVELS would filter it,
-// since log.Fatal prints no level. If neither stream is logged, no relay starts. With Tee and one writer for both
-// streams, their lines may be reordered against each other.
+// Config.ReplaceAttr does not redact the lines that the worker prints, only the LOGBRAID_FIELDS that are added to them.
 //
-// Config.ReplaceAttr covers the LOGBRAID_FIELDS on the lines that the worker prints, but not the lines themselves.
-// The worker's environment keeps the real values.
-//
-// Under a wrapper, output that you connect to os.Stdout or os.Stderr counts as the master's, even with Tee: it is
-// logged under w1, without the worker's LOGBRAID_FIELDS. With Tee and a writer of your own that prints, it is logged
-// twice.
-//
-// A Go worker that runs as another user (SysProcAttr.Credential) cannot read its token, and writes its records to
-// standard error as JSON. They reach the log with their fields, but more slowly, and "logbraid level" can only make the
-// worker log less. If you have set Stderr, they go there as text instead, after a warning.
+// Leave Stderr unset for a Go worker that runs as another user: it logs through standard error; see [Master.WorkerEnv].
 func (m *Master) Command(ctx context.Context, name, path string, args ...string) *Cmd {
 	c := &Cmd{Cmd: exec.CommandContext(ctx, path, args...), master: m, ctx: ctx, name: name, env: m.workerEnv(name)}
 	c.inherited = os.Environ()
@@ -244,6 +238,9 @@ func (c *Cmd) outputReaderClosed() bool {
 // Wait returns when the worker has ended and its output is delivered. The error is that of [exec.Cmd.Wait], such as an
 // [*exec.ExitError]. ProcessState may be read from then on. Later calls return the same result.
 //
+// After an exit status other than 0, the last line of standard error is logged even if LOGBRAID_LEVELS would filter it,
+// since log.Fatal prints no level.
+//
 // If a background child of the worker has inherited its output, Wait returns 5 s after the worker's exit, or 0.2 s
 // after it if the context has stopped the worker. The child keeps running, and its output is still logged; redirect
 // that to /dev/null to avoid both. After a stop, Wait still takes up to 5 s to pass on the worker's own last output, so
@@ -266,6 +263,7 @@ func (c *Cmd) Run() error {
 }
 
 // Output runs the worker and returns its standard output. Standard error is logged, so [exec.ExitError.Stderr] is empty.
+// To keep it, set Stderr.
 func (c *Cmd) Output() ([]byte, error) { return c.capture(&c.Stdout) }
 
 // CombinedOutput runs the worker and returns its standard output and error. Neither is logged.

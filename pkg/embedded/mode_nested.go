@@ -15,6 +15,8 @@ import (
 
 // nestedMode is the mode of a master that runs under a wrapper or another master. It is part of the outer master's job, so it
 // logs no start or end. It never takes over, because it does not know the outer master's handlers.
+//
+// Under a wrapper, the master's panic and its warnings of stuck tasks appear under the wrapper's worker name.
 type nestedMode struct {
 	*follower
 	outer *destination.Outer

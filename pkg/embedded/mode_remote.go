@@ -30,6 +30,8 @@ import (
 // remoteMode is the mode of a master whose collector is behind another server. It works as "logbraid run" does there: its
 // publishers, its workers and their relays each connect to that server, and keep their records in one buffer directory.
 // Other programs may use that directory too, and any publisher in it delivers what a dead one has left.
+//
+// Standard error shows the master's own warnings and errors, but not its workers'.
 type remoteMode struct {
 	master     *Master
 	nats       natsconn.Config

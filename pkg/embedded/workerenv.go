@@ -20,6 +20,10 @@ import (
 // The token is created if there is none. If that fails, the error goes to Config.Diagnostics, and the worker reports
 // that its token file cannot be read.
 //
+// A Go worker that runs as another user (SysProcAttr.Credential) cannot read its token. Under [Master.Command], it
+// writes its records to standard error as JSON. They reach the log with their fields, but more slowly, and "logbraid
+// level" can only make the worker log less. If you have set Stderr, they go there as text instead, after a warning.
+//
 // If [Main] sends to another server, the worker gets the master's credentials, in files that last until the master is closed.
 func (m *Master) WorkerEnv(name string) []string { return m.mode().hideSecrets(m.workerEnv(name)) }
 
