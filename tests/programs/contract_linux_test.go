@@ -164,7 +164,7 @@ func TestContractLimitsAreDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, table, _ := strings.Cut(string(page), "| entry point | promise | limit |\n|---|---|---|\n")
+	_, table, _ := strings.Cut(string(page), "| setup | normally | in this setup |\n|---|---|---|\n")
 	table, _, _ = strings.Cut(table, "\n\n")
 	got := strings.Split(table, "\n")
 	slices.Sort(got)
