@@ -1,5 +1,5 @@
 # Builds a release, runs a pool from each wheel on its system and from the source distribution, and only then publishes.
-# Started by hand, it builds and checks a snapshot and publishes nothing. CONTRIBUTING.md says what to set up first.
+# Started by hand, it builds and checks a snapshot and publishes nothing. docs/internals/releasing.md says what to set up first.
 name: release
 
 on:

@@ -15,7 +15,7 @@ import (
 func TestReleaseBuildReportsItsTag(t *testing.T) {
 	long.Costly(t)
 	if _, err := exec.LookPath("goreleaser"); err != nil {
-		t.Skip("needs goreleaser, which takes long to build: CONTRIBUTING.md says how")
+		t.Skip("needs goreleaser, which takes long to build: docs/internals/releasing.md says how")
 	}
 	dir := t.TempDir()
 	out, err := exec.Command("sh", "-ec", `git clone --quiet ../.. "$0"

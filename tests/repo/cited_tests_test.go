@@ -45,13 +45,16 @@ func TestDocsCiteOnlyExistingTests(t *testing.T) {
 	}
 }
 
-// Each test that CONTRIBUTING.md selects by name exists in its package: "go test -run" passes when nothing matches.
+// Each test that a page for contributors selects by name exists in its package: "go test -run" passes when nothing matches.
 func TestContributingSelectsTestsThatExist(t *testing.T) {
 	root := filepath.Join("..", "..")
-	page, err := os.ReadFile(filepath.Join(root, "CONTRIBUTING.md"))
-	commands := regexp.MustCompile(`go test [^\n]*?(\./[\w/]+) -run '?([\w\\|]+)`).FindAllStringSubmatch(string(page), -1)
+	var page string
+	for _, name := range []string{"CONTRIBUTING.md", "tests/README.md", "docs/internals/releasing.md"} {
+		page += testutil.ReadFile(t, filepath.Join(root, name))
+	}
+	commands := regexp.MustCompile(`go test [^\n]*?(\./[\w/]+) -run '?([\w\\|]+)`).FindAllStringSubmatch(page, -1)
 	if len(commands) < 5 {
-		t.Fatalf("only %d commands: %v", len(commands), err)
+		t.Fatalf("got %d commands, want at least 5", len(commands))
 	}
 	for _, command := range commands {
 		var source []byte

@@ -55,15 +55,14 @@ func TestFileListsInPackageCommentsAreComplete(t *testing.T) {
 	}
 }
 
-func TestContributingNamesEveryTestFolder(t *testing.T) {
-	_, section, _ := strings.Cut(pages(t)["../../CONTRIBUTING.md"], "## Where the tests are\n")
-	section, _, _ = strings.Cut(section, "\n## ")
+func TestReadmeOfTestsNamesEveryFolder(t *testing.T) {
+	page := testutil.ReadFile(t, "../README.md")
 	for _, parent := range []string{"tests", "tests/lib"} {
 		entries, err := os.ReadDir("../../" + parent)
 		testutil.Must(t, err)
 		for _, entry := range entries {
-			if name := parent + "/" + entry.Name(); entry.IsDir() && !strings.Contains(section, "`"+name+"`") {
-				t.Errorf(`"Where the tests are" in CONTRIBUTING.md omits %s`, name)
+			if name := parent + "/" + entry.Name(); entry.IsDir() && !strings.Contains(page, "`"+name+"`") {
+				t.Errorf("tests/README.md omits %s", name)
 			}
 		}
 	}

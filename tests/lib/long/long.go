@@ -1,5 +1,5 @@
 // Package long selects how thorough the tests are. The default short suite takes a few minutes for all packages.
-// CONTRIBUTING.md says what each tier covers.
+// tests/README.md says what each tier covers.
 //
 //	TEST_LONG=1 go test -timeout 0 ./...
 //
