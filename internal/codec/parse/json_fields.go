@@ -1,0 +1,63 @@
+package parse
+
+import (
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+// This file writes the part of a JSON line's record that follows the message.
+
+// addRest adds everything that follows the message.
+func (o *object) addRest(dst *encode.Line, raw []byte) {
+	o.addFields(dst, raw)
+	if o.err == nil && o.stack != nil {
+		if exception := pythonException(o.stack); exception != nil {
+			o.err = jsonline.AppendString(nil, unsafeString(exception))
+		}
+	}
+	if o.err != nil {
+		dst.Raw("error", o.err)
+	}
+	if o.stack != nil { // otherwise a wrapped line keeps its own stack
+		dst.Stack(unsafeString(o.stack))
+	}
+	if o.file != nil {
+		dst.Caller(unsafeString(o.file), o.line)
+	}
+}
+
+// addFields adds the members that have not filled a slot.
+func (o *object) addFields(dst *encode.Line, raw []byte) {
+	jsonline.ScanObject(raw, func(key, value []byte) {
+		key = jsonline.Unescape(key)
+		if o.hasFilledSlot(key, value) {
+			if isSameMember(value, o.inlined) {
+				addInlinedFields(dst, value)
+			}
+			return
+		}
+		if string(key) == "error" { // the name is reserved for the record's error
+			key = []byte("fields.error")
+		}
+		dst.Raw(unsafeString(key), value)
+	})
+}
+
+// hasFilledSlot reports whether a member of the line has filled a slot. Of duplicate keys, at most one has.
+func (o *object) hasFilledSlot(key, value []byte) bool {
+	i := o.keys.keyIndex(key)
+	return i >= 0 && o.used[i] && isSameMember(value, o.values[i])
+}
+
+// isSameMember reports whether two values begin at the same byte of a line. Comparing their text would confuse duplicate keys
+// that have equal values.
+func isSameMember(a, b []byte) bool { return len(a) > 0 && len(b) > 0 && &a[0] == &b[0] }
+
+// addInlinedFields adds the members of the object that held the message, except for the message.
+func addInlinedFields(dst *encode.Line, inlined []byte) {
+	jsonline.ScanObject(inlined, func(key, value []byte) {
+		if string(key) != "message" {
+			dst.Raw(string(jsonline.Unescape(key)), value)
+		}
+	})
+}
