@@ -3,9 +3,7 @@
 package outcome
 
 import (
-	"bytes"
 	"cmp"
-	"slices"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -145,57 +143,4 @@ type Process struct {
 	// Unreported is set if the process was only found gone. That is always an error, and its parent may yet report how it
 	// ended.
 	Unreported bool
-}
-
-// maxUnreported bounds the deaths that await a parent's report. Many never get one.
-const maxUnreported = 1000
-
-// UnreportedDeaths holds the unreported deaths that a reader has counted, oldest first, so that a late report replaces the first record.
-type UnreportedDeaths[T any] []struct {
-	Process
-	Counted T // where the reader has counted it
-}
-
-// Add takes the process of an ending at level warn or above. If the ending replaces an earlier one, Add returns that one's
-// counted value, and the caller retracts it.
-func (d *UnreportedDeaths[T]) Add(p Process, counted T) (earlier T, replaces bool) {
-	if p.Unreported {
-		*d = append((*d)[max(0, len(*d)-maxUnreported):], UnreportedDeaths[T]{{p, counted}}...)
-		return earlier, false
-	}
-	for i, death := range slices.Backward(*d) { // an older one had a PID that is now reused
-		if death.Run == p.Run && death.PID == p.PID {
-			*d = slices.Delete(*d, i, i+1)
-			return death.Counted, true
-		}
-	}
-	return earlier, false
-}
-
-// MayBeJobLifecycle is a prefilter for [ParseJobLifecycle] that allocates nothing. Few other lines pass it.
-func MayBeJobLifecycle(line []byte) bool {
-	rest := line[min(len(line), len(jsonline.HeadOpen)+jsonline.TimeLen):]
-	const own = `","logger":"logbraid","msg":"logbraid `
-	hasPrefix := bytes.HasPrefix(rest, []byte(`","level":"info`+own)) || bytes.HasPrefix(rest, []byte(`","level":"error`+own))
-	return hasPrefix && bytes.Contains(rest, []byte(`app":"logbraid"`))
-}
-
-// ParseJobLifecycle parses a line if it is one of logbraid's own records of a job's start or end. A command that prints another log
-// produces records with the same text, but with its own app and worker; those are rejected.
-func ParseJobLifecycle(line []byte) (r record.Record, ok bool) {
-	if !MayBeJobLifecycle(line) {
-		return r, false
-	}
-	r, err := record.Parse(line)
-	if err != nil || r.Foreign || r.App != wire.OwnLogger {
-		return r, false
-	}
-	collector, standby := r.Worker == wire.CollectorWorkerName, r.Worker == wire.JobWorkerName && wire.JobOf(r.Run) != ""
-	switch r.Msg {
-	case wire.MsgCollectorStarted:
-		return r, collector
-	case wire.MsgJobStarted:
-		return r, standby
-	}
-	return r, endingsByMsg[r.Msg].Scope == Job && (collector || standby)
 }
