@@ -3,7 +3,6 @@ package follow
 import (
 	"bytes"
 	"context"
-	"math"
 
 	"github.com/logbraid/logbraid/internal/query/logfile"
 )
@@ -76,7 +75,7 @@ func (a *ActiveFile) Advance(offset int64, read func() (atEnd bool, err error)) 
 	if offset != a.lines.Offset() {
 		a.lastBytes = logfile.ReadBytesBefore(a.lines.File(), offset)
 	}
-	a.lines.SetRange(offset, math.MaxInt64)
+	a.lines.SetRange(offset, endOfFile)
 	atEnd, err = read()
 	if a.lines.Offset() != offset {
 		a.lastBytes = append(a.lastBytes[:0], a.lines.LastBytes()...)

@@ -16,6 +16,9 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
+// endOfFile is the end of a range that takes in the rest of a file.
+const endOfFile = math.MaxInt64
+
 // A Tail reads the committed records of a log, and can resume at the same place after a restart. The collector passes it the
 // committed position. Committed data never changes, so unlike an [ActiveFile], a Tail needs no deduplication.
 type Tail struct {
@@ -27,7 +30,8 @@ type Tail struct {
 	lines      *logfile.LineReader // nil if no file is open
 	active     *os.File            // the open file, if it was opened as the active file; lines does not close it
 	headHash   uint32              // of the open file, if it was opened as the active file
-	readLimit  int64               // read limit in the open file; math.MaxInt64 once the file is complete
+	complete   bool                // the open file has been rotated, so all of it is committed
+	readLimit  int64               // the committed offset in the open file, unless it is complete
 	countedGen uint64              // MissedFiles covers the generations below this one, so that none counts twice if Cursor is rewound
 }
 
@@ -52,38 +56,49 @@ func (t *Tail) Close() {
 // returns io.EOF when all committed records have been read.
 func (t *Tail) Next(ctx context.Context, committed layout.Cursor) ([]byte, error) {
 	for {
-		line, err := t.step(ctx, committed)
-		if errors.Is(err, logfile.ErrDamaged) {
+		line, err := t.nextLine(ctx, committed)
+		switch {
+		case errors.Is(err, logfile.ErrDamaged):
 			t.countMissed(t.Cursor.Generation + 1)
 			t.nextFile()
-		} else if line != nil || err != nil {
-			return line, err
+		case err != nil:
+			return nil, err
+		case t.matcher.Match(line):
+			return line, nil
 		}
 	}
 }
 
-// step opens a file, reads a line, or handles the end of a file. It returns nil, nil if it has no match yet.
-func (t *Tail) step(ctx context.Context, committed layout.Cursor) ([]byte, error) {
-	if t.lines == nil {
-		return nil, t.open(committed)
-	}
-	line, err := t.lines.Next(ctx)
-	switch {
-	case err == nil:
-		t.Cursor.Offset = t.lines.Offset()
-		if t.matcher.Match(line) {
-			return line, nil
+// nextLine returns the next committed record, whichever file it is in, or io.EOF.
+func (t *Tail) nextLine(ctx context.Context, committed layout.Cursor) ([]byte, error) {
+	for {
+		for t.lines == nil {
+			if err := t.open(committed); err != nil {
+				return nil, err
+			}
 		}
-	case err != io.EOF:
-		return nil, err
-	case t.readLimit == math.MaxInt64:
-		t.nextFile()
-	case t.readLimit == committed.Offset && t.Cursor.Generation == committed.Generation:
-		return nil, io.EOF
-	default:
-		t.extendReadLimit(committed)
+		line, err := t.lines.Next(ctx)
+		switch {
+		case err == nil:
+			t.Cursor.Offset = t.lines.Offset()
+			if line != nil { // otherwise it was overlong or no record
+				return line, nil
+			}
+		case err != io.EOF:
+			return nil, err
+		case t.complete:
+			t.nextFile()
+		case t.isLimitedTo(committed):
+			return nil, io.EOF
+		default:
+			t.extendReadLimit(committed)
+		}
 	}
-	return nil, nil
+}
+
+// isLimitedTo reports whether the read limit is already at the committed position.
+func (t *Tail) isLimitedTo(committed layout.Cursor) bool {
+	return t.readLimit == committed.Offset && t.Cursor.Generation == committed.Generation
 }
 
 func (t *Tail) nextFile() {
@@ -99,7 +114,8 @@ func (t *Tail) countMissed(upTo uint64) {
 	}
 }
 
-// open opens the file of t.Cursor or, if that was deleted, the next one.
+// open opens the file of t.Cursor or, if that was deleted, the next one. If the file disappears or is emptied meanwhile, none is
+// open afterwards, and the caller tries again.
 func (t *Tail) open(committed layout.Cursor) error {
 	switch {
 	case committed.Generation == 0 || t.Cursor == layout.Cursor{Generation: committed.Generation + 1}:
@@ -138,24 +154,28 @@ func (t *Tail) open(committed layout.Cursor) error {
 	} else if err != nil {
 		return err
 	}
-	t.readLimit, t.headHash = math.MaxInt64, 0
-	if p.ActiveHandle != nil {
+	t.complete = p.ActiveHandle == nil
+	t.headHash = 0
+	if !t.complete {
 		t.active = p.ActiveHandle
 		t.extendReadLimit(committed)
 	}
 	return nil
 }
 
-// extendReadLimit moves the read limit of the open file to the committed position.
+// extendReadLimit moves the read limit of the open file to the committed position, or lifts it if the file has been rotated.
 func (t *Tail) extendReadLimit(committed layout.Cursor) {
 	head := logfile.File{File: layout.File{ActiveHandle: t.lines.File()}}.Head()
 	if t.headHash != 0 && head != t.headHash || t.Cursor.Generation > committed.Generation {
 		t.Close() // the file was emptied; the rest may be in a copy
 		return
 	}
-	t.headHash, t.readLimit = head, committed.Offset
-	if t.Cursor.Generation != committed.Generation {
-		t.readLimit = math.MaxInt64 // it has been rotated
+	t.headHash = head
+	t.complete = t.Cursor.Generation != committed.Generation
+	if t.complete {
+		t.lines.SetRange(t.lines.Offset(), endOfFile)
+		return
 	}
+	t.readLimit = committed.Offset
 	t.lines.SetRange(min(t.lines.Offset(), t.readLimit), t.readLimit)
 }
