@@ -202,8 +202,15 @@ func (d *dirReader) readLog(ctx context.Context, log *reader.Log, out deliverFun
 	}
 	// The filter is applied here, since gaps show only among all records.
 	req := reader.Request{
-		Job: job, JobApps: d.cfg.Filter.Apps, UntilJobEnd: d.cfg.UntilEnd, RetryFor: d.cfg.RetryFor,
-		Committed: true, From: d.checkpoint.Cursor, SkipTo: d.cfg.Since, Prefilter: f,
+		Selection: reader.Selection{Job: job, JobApps: d.cfg.Filter.Apps},
+		ReadOptions: reader.ReadOptions{
+			UntilJobEnd: d.cfg.UntilEnd,
+			RetryFor:    d.cfg.RetryFor,
+			Committed:   true,
+			From:        d.checkpoint.Cursor,
+			SkipTo:      d.cfg.Since,
+			Prefilter:   f,
+		},
 	}
 	if !d.isMerge { // a merge reads other lines before it shows one
 		req.Checker = d.parser.picker

@@ -80,7 +80,11 @@ func (d *dirReader) findSkipped(ctx context.Context, log *reader.Log, job string
 
 // nextOfJob returns the cursor of the job's first record after the checkpoint; zero if there is none.
 func (d *dirReader) nextOfJob(ctx context.Context, log *reader.Log, job string) (next reader.Cursor, _ error) {
-	err := readWhile(ctx, log, reader.Request{Job: job, From: d.checkpoint.Cursor}, func(found reader.Result) bool {
+	req := reader.Request{
+		Selection:   reader.Selection{Job: job},
+		ReadOptions: reader.ReadOptions{From: d.checkpoint.Cursor},
+	}
+	err := readWhile(ctx, log, req, func(found reader.Result) bool {
 		next = found.Cursor
 		return false
 	})
@@ -89,7 +93,7 @@ func (d *dirReader) nextOfJob(ctx context.Context, log *reader.Log, job string) 
 
 func (d *dirReader) unreadBefore(ctx context.Context, log *reader.Log, job string, end reader.Cursor) (gaps []*Gap, _ error) {
 	byRun := map[string]*Gap{}
-	err := readWhile(ctx, log, reader.Request{Job: job}, func(found reader.Result) bool {
+	err := readWhile(ctx, log, reader.Request{Selection: reader.Selection{Job: job}}, func(found reader.Result) bool {
 		if found.Cursor == end {
 			return false
 		}

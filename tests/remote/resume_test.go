@@ -200,7 +200,7 @@ func TestReadsSurviveCutsAndRestarts(t *testing.T) {
 
 // The restart begins another job, which must not become the question's "last".
 func (l *restartingLog) checkQuestionAcrossRestart() {
-	req := reader.Request{Job: "last", Last: 3500}
+	req := reader.Request{Selection: reader.Selection{Job: "last", Last: 3500}}
 	req.Filter.Apps = []string{"etl"}
 	read := func(dir string, onRecord func()) string {
 		var all strings.Builder

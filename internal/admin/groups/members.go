@@ -21,8 +21,11 @@ var errFound = errors.New("the group is found")
 // for the group in the records that the request selects, and then in the whole log.
 func NarrowToGroup(ctx context.Context, log *reader.Log, req reader.Request, id string) (reader.Request, error) {
 	req.Filter.Level = cmp.Or(req.Filter.Level, record.Warn)
-	selected := reader.Request{Filter: req.Filter, Job: req.Job, JobApps: req.JobApps, Progress: req.Progress}
-	unfiltered := reader.Request{Progress: req.Progress}
+	selected := reader.Request{
+		Selection:   reader.Selection{Filter: req.Filter, Job: req.Job, JobApps: req.JobApps},
+		ReadOptions: reader.ReadOptions{Progress: req.Progress},
+	}
+	unfiltered := reader.Request{ReadOptions: reader.ReadOptions{Progress: req.Progress}}
 	unfiltered.Filter.Level = min(req.Filter.Level, record.Warn)
 	for _, scope := range []reader.Request{selected, unfiltered} {
 		groups := NewSet(scope.Filter.Level)

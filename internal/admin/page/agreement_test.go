@@ -232,12 +232,12 @@ func checkScenario(t *testing.T, s *scenario) {
 			lines, want := s.want(j.ID)
 			equal("jobs "+j.ID, levelCounts{j.Warnings, j.Errors}, want)
 			sum = levelCounts{sum.Warnings + j.Warnings, sum.Errors + j.Errors}
-			equal("--job "+j.ID, read(reader.Request{Job: j.ID}), lines)
+			equal("--job "+j.ID, read(reader.Request{Selection: reader.Selection{Job: j.ID}}), lines)
 			f, err := filter.Spec{Where: []string{wire.JobField + "=" + j.ID}}.Parse(time.Now())
 			testutil.Must(t, err)
-			equal(wire.JobField+" "+j.ID, read(reader.Request{Filter: f}), lines)
+			equal(wire.JobField+" "+j.ID, read(reader.Request{Selection: reader.Selection{Filter: f}}), lines)
 
-			one, err := log.JobStatuses(t.Context(), reader.Request{Job: j.ID})
+			one, err := log.JobStatuses(t.Context(), reader.Request{Selection: reader.Selection{Job: j.ID}})
 			testutil.Must(t, err)
 			equal("status of --job "+j.ID, one[0].Brief(), j.Brief())
 			if status, ended := s.status[j.ID]; ended {

@@ -33,7 +33,10 @@ func liveHints(r *http.Request, log *reader.Log, req reader.Request) (any, error
 	}
 	var read uint64
 	skipped := false
-	newest := reader.Request{Last: maxHintRecords, Throttled: true, Progress: req.Progress}
+	newest := reader.Request{
+		Selection:   reader.Selection{Last: maxHintRecords},
+		ReadOptions: reader.ReadOptions{Throttled: true, Progress: req.Progress},
+	}
 	err := log.Read(r.Context(), newest, func(f reader.Result) error {
 		if f.Notice != "" {
 			skipped = skipped || !f.Informational

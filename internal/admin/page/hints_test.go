@@ -32,7 +32,7 @@ func TestLiveHints(t *testing.T) {
 		dir := t.TempDir()
 		testutil.WriteFile(t, filepath.Join(dir, "app.jsonl"), strings.Repeat(record1+"\n", c.records))
 		r := httptest.NewRequest(http.MethodGet, "/hints?"+c.query, nil)
-		req := reader.Request{Filter: testutil.Value(filter.SpecFromURL(r.URL.Query()).Parse(time.Now()))}
+		req := reader.Request{Selection: reader.Selection{Filter: testutil.Value(filter.SpecFromURL(r.URL.Query()).Parse(time.Now()))}}
 		got, err := liveHints(r, testutil.Value(reader.Open(dir)), req)
 		if err != nil || fmt.Sprint(got) != fmt.Sprint(c.want) {
 			t.Errorf("%s on %d records: got %+v, %v; want %+v", c.query, c.records, got, err, c.want)

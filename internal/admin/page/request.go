@@ -56,7 +56,10 @@ func (p *Page) openLog(
 	if slices.Contains(columnsOf(r), wire.JobField) {
 		f = f.WithOutputFields(wire.JobField)
 	}
-	req := reader.Request{Filter: f, Job: v.Get("job"), JobApps: f.Apps, Progress: progress}
+	req := reader.Request{
+		Selection:   reader.Selection{Filter: f, Job: v.Get("job"), JobApps: f.Apps},
+		ReadOptions: reader.ReadOptions{Progress: progress},
+	}
 	if v.Get("tz") != "" {
 		req.TimeZone = zone
 	}

@@ -46,7 +46,7 @@ func runQuery(t *testing.T, log *reader.Log, where filter.Spec, spec Spec) *Resu
 	f, err1 := where.Parse(time.Now())
 	q, err2 := spec.Parse()
 	testutil.Must(t, errors.Join(err1, err2))
-	r, err := Run(t.Context(), log, reader.Request{Filter: f}, q)
+	r, err := Run(t.Context(), log, reader.Request{Selection: reader.Selection{Filter: f}}, q)
 	testutil.Must(t, err)
 	return r
 }
@@ -129,7 +129,7 @@ func TestHavingAgreesWithFilter(t *testing.T) {
 		f, err1 := filter.Spec{Filters: []string{fmt.Sprintf(condition, kind.field)}}.Parse(timezone.Now(zone))
 		spec := Spec{By: []string{"seq", kind.field}, Zone: zone}
 		q, err2 := spec.Parse()
-		want, err3 := Run(t.Context(), log, reader.Request{Filter: f}, q)
+		want, err3 := Run(t.Context(), log, reader.Request{Selection: reader.Selection{Filter: f}}, q)
 		testutil.Must(t, errors.Join(err1, err2, err3))
 		spec.Having = []string{fmt.Sprintf(condition, column)}
 		if got := runQuery(t, log, filter.Spec{}, spec); fmt.Sprintf("%s", got.Rows) != fmt.Sprintf("%s", want.Rows) {

@@ -91,12 +91,12 @@ func TestQueryAndReadGiveSameComparisonNote(t *testing.T) {
 		f, err := tt.spec.Parse(now)
 		testutil.Must(t, err)
 		q, _ := Spec{}.Parse()
-		r, err := Run(t.Context(), log, reader.Request{Filter: f}, q)
+		r, err := Run(t.Context(), log, reader.Request{Selection: reader.Selection{Filter: f}}, q)
 		if err != nil || string(r.Rows[0][0]) != fmt.Sprint(tt.count) || !oneNote(r.Notes, tt.note) {
 			t.Errorf("%+v: %s, %v; want %d, %q", tt.spec, fmt.Sprintf("%s %q", r.Rows, r.Notes), err, tt.count, tt.note)
 		}
 		var notes []string
-		err = log.Read(t.Context(), reader.Request{Filter: f}, func(f reader.Result) error {
+		err = log.Read(t.Context(), reader.Request{Selection: reader.Selection{Filter: f}}, func(f reader.Result) error {
 			if f.Notice != "" {
 				notes = append(notes, f.Notice)
 			}

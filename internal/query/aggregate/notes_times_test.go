@@ -42,7 +42,7 @@ func TestMisreadTimeGetsASpellingThatWorks(t *testing.T) {
 		f, err := spec.Parse(now)
 		testutil.Must(t, err)
 		q, _ := Spec{}.Parse()
-		r, err := Run(t.Context(), log, reader.Request{Filter: f}, q)
+		r, err := Run(t.Context(), log, reader.Request{Selection: reader.Selection{Filter: f}}, q)
 		testutil.Must(t, err)
 		if got := string(r.Rows[0][0]); got != fmt.Sprint(want) {
 			t.Errorf("%q %q: got %s records, want %d", spec.Filters, spec.Where, got, want)

@@ -49,7 +49,11 @@ func (h Search) feed(ctx context.Context, sources []source.Source, f filter.Filt
 	if err != nil {
 		return err
 	}
-	req := source.Request{Filter: f, Unordered: true, Progress: h.Progress, SkipValidation: true}
+	req := source.Request{
+		Selection:   source.Selection{Filter: f},
+		ReadOptions: source.ReadOptions{Unordered: true, Progress: h.Progress},
+		Plan:        source.Plan{SkipValidation: true},
+	}
 	err = merge.Read(ctx, source.Targets(sources), req, source.Sink{Skipped: new(source.SkipCounts), Show: func(f source.Result) error {
 		if f.Notice != "" {
 			return nil

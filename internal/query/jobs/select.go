@@ -132,7 +132,7 @@ func (c Catalog) ResolveIDs(ctx context.Context, req source.Request, following b
 // Before returns the name of the job that ran before job in the same directory. An empty job means the last one. The
 // error is [ErrNoJob] if there was none.
 func (c Catalog) Before(ctx context.Context, job string) (string, error) {
-	req := source.Request{Job: cmp.Or(job, "last")}
+	req := source.Request{Selection: source.Selection{Job: cmp.Or(job, "last")}}
 	targets, err := c.Select(ctx, &req, false)
 	if err != nil {
 		return "", err

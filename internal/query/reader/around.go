@@ -29,7 +29,11 @@ func (l *Log) Around(ctx context.Context, ref Ref, n int, show func(Result) erro
 	sources := l.sourcesOf(ctx, ref)
 	for _, guess := range []bool{true, false} {
 		for _, s := range sources {
-			err := s.Read(ctx, Request{Filter: filter.Filter{Run: ref.Run}, ContextRecords: n, Ref: ref, UseEstimate: guess}, out)
+			req := Request{
+				Selection: Selection{Filter: filter.Filter{Run: ref.Run}, ContextRecords: n},
+				Plan:      source.Plan{Ref: ref, UseEstimate: guess},
+			}
+			err := s.Read(ctx, req, out)
 			if errors.Is(err, source.ErrStop) {
 				return nil
 			} else if err != nil || shownAfter >= 0 {
@@ -49,7 +53,8 @@ func (l *Log) sourcesOf(ctx context.Context, ref Ref) []source.Source {
 		return l.sources
 	}
 	for _, s := range l.sources {
-		found, ok := source.ReadFirst(ctx, s, Request{Filter: filter.Filter{Run: ref.Run}, Ref: ref})
+		req := Request{Selection: Selection{Filter: filter.Filter{Run: ref.Run}}, Plan: source.Plan{Ref: ref}}
+		found, ok := source.ReadFirst(ctx, s, req)
 		if ok && found.Time.Equal(ref.Time) {
 			return []source.Source{s}
 		}
@@ -85,7 +90,7 @@ func (l *Log) AroundUnnumbered(ctx context.Context, ref Ref, n int, accept func(
 			}
 			return nil
 		}}
-		if err := s.Read(ctx, Request{Filter: filter.Filter{Run: ref.Run}}, out); err != nil {
+		if err := s.Read(ctx, Request{Selection: Selection{Filter: filter.Filter{Run: ref.Run}}}, out); err != nil {
 			return nil, err
 		}
 	}

@@ -20,7 +20,7 @@ func TestFollowerStartsBeforeAnotherProgramsFile(t *testing.T) {
 				}
 				other := newLog(l.t)
 				other.write()
-				l.follow(Request{Last: 1}, other.path)
+				l.follow(Request{Selection: Selection{Last: 1}}, other.path)
 				l.want()
 				testutil.AppendFile(l.t, l.path, externalLines(1, 2))
 				l.want(1, 2)

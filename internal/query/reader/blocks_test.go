@@ -121,18 +121,18 @@ func TestBlockScanEqualsLineByLine(t *testing.T) {
 		for i, spec := range searches {
 			f, err := spec.Parse(time.Now())
 			testutil.Must(l.t, err)
-			if notes, want := sameAsLineByLine(t, l.path, text, Request{Filter: f}); !slices.Equal(notes, want) {
+			if notes, want := sameAsLineByLine(t, l.path, text, Request{Selection: Selection{Filter: f}}); !slices.Equal(notes, want) {
 				t.Errorf("%+v: notes %q, want %q", spec, notes, want)
 			}
 			switch (i + int(seed)) % 4 {
 			case 0:
-				sameAsLineByLine(t, compressed, text, Request{Filter: f})
+				sameAsLineByLine(t, compressed, text, Request{Selection: Selection{Filter: f}})
 			case 1:
-				sameAsLineByLine(t, l.path, text, Request{Filter: f, ContextRecords: 1 + r.IntN(3)})
+				sameAsLineByLine(t, l.path, text, Request{Selection: Selection{Filter: f, ContextRecords: 1 + r.IntN(3)}})
 			case 2:
-				sameAsLineByLine(t, l.path, text, Request{Filter: f, Last: 1 + r.IntN(200)})
+				sameAsLineByLine(t, l.path, text, Request{Selection: Selection{Filter: f, Last: 1 + r.IntN(200)}})
 			case 3:
-				sameAsLineByLine(t, l.path, text, Request{Filter: f, Committed: true})
+				sameAsLineByLine(t, l.path, text, Request{Selection: Selection{Filter: f}, ReadOptions: ReadOptions{Committed: true}})
 			}
 		}
 	}
@@ -145,7 +145,7 @@ func TestDamageIsReportedWithoutSearchMatch(t *testing.T) {
 		testutil.AppendFile(l.t, l.path, filler+damaged)
 	}
 	f := filter.Filter{Grep: regexp.MustCompile("refused")}
-	if notes := wantRead(t, open(t, l.path), Request{Filter: f}, notice); !strings.HasPrefix(notes, "5 lines skipped") {
+	if notes := wantRead(t, open(t, l.path), Request{Selection: Selection{Filter: f}}, notice); !strings.HasPrefix(notes, "5 lines skipped") {
 		t.Error(notes)
 	}
 }
@@ -153,7 +153,7 @@ func TestDamageIsReportedWithoutSearchMatch(t *testing.T) {
 func TestCallbackErrorEndsSearch(t *testing.T) {
 	l := newLog(t)
 	testutil.AppendFile(l.t, l.path, strings.Repeat(numberedLines(1000, 1), 10_000))
-	for _, req := range []Request{{}, {ContextRecords: 1}, {Committed: true}} {
+	for _, req := range []Request{{}, {Selection: Selection{ContextRecords: 1}}, {ReadOptions: ReadOptions{Committed: true}}} {
 		for _, last := range []int{1, 2000} {
 			shown := 0
 			err := open(t, l.path).Read(t.Context(), req, func(Result) error {
@@ -197,6 +197,6 @@ func FuzzBlockScan(f *testing.F) {
 		}
 		text := common + lines + "\n"
 		testutil.WriteFile(t, path, text)
-		sameAsLineByLine(t, path, []byte(text), Request{Filter: filled})
+		sameAsLineByLine(t, path, []byte(text), Request{Selection: Selection{Filter: filled}})
 	})
 }

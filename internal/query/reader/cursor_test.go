@@ -38,7 +38,8 @@ func TestPrefilterKeepsEveryMatch(t *testing.T) {
 	for _, sift := range filters {
 		var got []Cursor
 		matcher := filter.NewMatcher(sift)
-		testutil.Must(l.t, open(t, l.path).Read(t.Context(), Request{Committed: true, Prefilter: sift}, func(f Result) error {
+		req := Request{ReadOptions: ReadOptions{Committed: true, Prefilter: sift}}
+		testutil.Must(l.t, open(t, l.path).Read(t.Context(), req, func(f Result) error {
 			if f.Notice == "" {
 				got = append(got, f.Cursor)
 			}

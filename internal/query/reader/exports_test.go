@@ -44,8 +44,8 @@ func TestExportsOfOnePathKeepTheirRecords(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			log := open(t, c.paths...)
 			wantRead(t, log, Request{}, c.want...)
-			wantRead(t, log, Request{Unordered: true}, c.want...)
-			wantRead(t, log, Request{Last: 3}, c.want[len(c.want)-3:]...)
+			wantRead(t, log, Request{ReadOptions: ReadOptions{Unordered: true}}, c.want...)
+			wantRead(t, log, Request{Selection: Selection{Last: 3}}, c.want[len(c.want)-3:]...)
 		})
 	}
 	t.Run("through a pipe", func(t *testing.T) {
@@ -69,7 +69,7 @@ func TestExportsKeepTheRunOfTheirPath(t *testing.T) {
 	text := filepath.Join(t.TempDir(), "web.log")
 	log := open(t, export(t, text, 1, 2, 3), export(t, text, 4, 5, 6))
 	first, _ := source.ReadFirst(t.Context(), open(t, text).only(), Request{})
-	wantRead(t, log, Request{Filter: filter.Filter{Run: first.Run}}, upTo(1, 6)...)
+	wantRead(t, log, Request{Selection: Selection{Filter: filter.Filter{Run: first.Run}}}, upTo(1, 6)...)
 
 	var around []int
 	ref := Ref{Time: first.Time.Add(time.Second), Run: first.Run, Seq: 2}

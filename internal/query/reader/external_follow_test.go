@@ -36,7 +36,9 @@ func (l *rotatingLog) follow() {
 	ctx, stop := context.WithCancel(l.t.Context())
 	l.t.Cleanup(stop)
 	log := open(l.t, l.path)
-	go func() { _ = log.Follow(ctx, Request{Last: -1}, numbersInto(&l.got), func() error { return nil }) }()
+	go func() {
+		_ = log.Follow(ctx, Request{Selection: Selection{Last: -1}}, numbersInto(&l.got), func() error { return nil })
+	}()
 	time.Sleep(source.PollEvery / 3)
 	l.want = nil
 	l.expect()

@@ -50,11 +50,11 @@ func TestReadExternalFiles(t *testing.T) {
 		want  string
 	}{
 		{[]string{l.path}, Request{}, "1 2 4 5 7 8"},
-		{[]string{l.path}, Request{Last: 1}, "8"},
-		{[]string{l.path}, Request{Last: 1, ContextRecords: 1, Filter: five}, "4 5 7"},
-		{[]string{l.path}, Request{Filter: filter.Filter{Since: time.Date(2026, 12, 22, 22, 0, 5, 0, time.UTC)}}, "5 7 8"},
+		{[]string{l.path}, Request{Selection: Selection{Last: 1}}, "8"},
+		{[]string{l.path}, Request{Selection: Selection{Last: 1, ContextRecords: 1, Filter: five}}, "4 5 7"},
+		{[]string{l.path}, Request{Selection: Selection{Filter: filter.Filter{Since: time.Date(2026, 12, 22, 22, 0, 5, 0, time.UTC)}}}, "5 7 8"},
 		{[]string{l.path, other, l.path + ".1"}, Request{}, "1 1 2 4 5 6 7 8"},
-		{[]string{l.path, other}, Request{Last: 3}, "6 7 8"},
+		{[]string{l.path, other}, Request{Selection: Selection{Last: 3}}, "6 7 8"},
 	} {
 		var got []string
 		log := open(t, c.paths...)
@@ -75,7 +75,9 @@ func TestFollowExternalFile(t *testing.T) {
 		defer stop()
 		var got []string
 		log := open(t, l.path)
-		go func() { _ = log.Follow(ctx, Request{Last: 2}, numbersInto(&got), func() error { return nil }) }()
+		go func() {
+			_ = log.Follow(ctx, Request{Selection: Selection{Last: 2}}, numbersInto(&got), func() error { return nil })
+		}()
 		want := func(numbers string) {
 			t.Helper()
 			time.Sleep(time.Second + source.PollEvery/3)
@@ -190,7 +192,7 @@ func TestNoteGivesTheRunsOfFilesOfTheSameName(t *testing.T) {
 		runs[path] = run
 	}
 	for i, path := range []string{first, second + ".1", second} {
-		wantRead(t, log, Request{Filter: filter.Filter{Expr: filter.Equal("run", runs[path])}}, i+1)
+		wantRead(t, log, Request{Selection: Selection{Filter: filter.Filter{Expr: filter.Equal("run", runs[path])}}}, i+1)
 	}
 
 	const ownWorker = `{"time":"2026-12-22T22:00:00Z","level":"info","msg":"up","worker":"web1"}` + "\n"

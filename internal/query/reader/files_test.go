@@ -76,9 +76,9 @@ func TestReformattedLogIsRead(t *testing.T) {
 			testutil.AppendFile(l.t, l.path, text)
 			log := open(t, l.dir())
 			wantRead(t, log, Request{}, 1, 2, 3)
-			wantRead(t, log, Request{Last: 2}, 2, 3)
-			wantRead(t, log, Request{Filter: filter.Filter{Until: noon.Add(2 * time.Second)}}, 1)
-			wantRead(t, log, Request{Filter: filter.Filter{Filter: record.Filter{Level: record.Warn, Workers: []string{"w1"}}}}, 3)
+			wantRead(t, log, Request{Selection: Selection{Last: 2}}, 2, 3)
+			wantRead(t, log, Request{Selection: Selection{Filter: filter.Filter{Until: noon.Add(2 * time.Second)}}}, 1)
+			wantRead(t, log, Request{Selection: Selection{Filter: filter.Filter{Filter: record.Filter{Level: record.Warn, Workers: []string{"w1"}}}}}, 3)
 		})
 	}
 }
@@ -103,7 +103,7 @@ func TestLogrotateFilesAreReadInOrder(t *testing.T) {
 		}
 		l.gzipFile(l.path + suffixes[0])
 		wantRead(t, open(t, l.dir()), Request{}, 1, 2, 3, 4)
-		wantRead(t, open(t, l.dir()), Request{Last: 3}, 2, 3, 4)
+		wantRead(t, open(t, l.dir()), Request{Selection: Selection{Last: 3}}, 2, 3, 4)
 	}
 }
 
@@ -126,7 +126,7 @@ func TestFollowLogrotate(t *testing.T) {
 			l.write(1)
 			rotate()
 			l.write(2, 3)
-			l.follow(Request{Last: 1})
+			l.follow(Request{Selection: Selection{Last: 1}})
 			l.want(3)
 			for n := 4; n <= 6; n++ {
 				l.write(n)
@@ -146,7 +146,7 @@ func TestReadsFileCompressedAfterDirectoryScan(t *testing.T) {
 		l.rotate(n)
 	}
 	var got []int
-	testutil.Must(l.t, open(t, l.path).Read(t.Context(), Request{Last: 3}, func(f Result) error {
+	testutil.Must(l.t, open(t, l.path).Read(t.Context(), Request{Selection: Selection{Last: 3}}, func(f Result) error {
 		if len(got) == 0 {
 			l.compress(2)
 		}
@@ -165,7 +165,7 @@ func TestSinceFindsRecordsAmongBackdatedOnes(t *testing.T) {
 		l.rotate(n)
 	}
 	log := open(t, l.path)
-	wantRead(t, log, Request{Filter: filter.Filter{Since: noon.Add(time.Minute)}}, upTo(1001, 1006)...)
+	wantRead(t, log, Request{Selection: Selection{Filter: filter.Filter{Since: noon.Add(time.Minute)}}}, upTo(1001, 1006)...)
 	var got []int
 	testutil.Must(l.t, log.Around(t.Context(), Ref{Time: noon.Add(1001 * time.Second), Run: "RUN0000w1001", Seq: 1001}, 1, collectNumbers(&got)))
 	if !slices.Equal(got, []int{1001}) {
@@ -207,7 +207,8 @@ func TestTimeIndexChangesNoAnswer(t *testing.T) {
 		}
 		since := 100 + r.IntN(50)
 		want := slices.DeleteFunc(all, func(n int) bool { return n < since })
-		wantRead(t, open(t, l.dir()), Request{Filter: filter.Filter{Since: noon.Add(time.Duration(since) * time.Second)}}, want...)
+		req := Request{Selection: Selection{Filter: filter.Filter{Since: noon.Add(time.Duration(since) * time.Second)}}}
+		wantRead(t, open(t, l.dir()), req, want...)
 	}
 }
 
@@ -224,7 +225,7 @@ func TestTimeIndexSkipsZones(t *testing.T) {
 	index.Flush()
 	l.compress(1)
 	l.write(100)
-	req := Request{Filter: filter.Filter{Since: noon.Add(time.Minute)}}
+	req := Request{Selection: Selection{Filter: filter.Filter{Since: noon.Add(time.Minute)}}}
 	wantRead(t, open(t, l.dir()), req, 100)
 	testutil.WriteFile(l.t, l.name(2), numberedLines(1, 2, 99))
 	wantRead(t, open(t, l.dir()), req, 99, 100)
@@ -241,5 +242,5 @@ func TestIndexSkipsZonesBelowLevel(t *testing.T) {
 	}
 	index.Flush()
 	l.write(100)
-	wantRead(t, open(t, l.dir()), Request{SkipZonesBelowLevel: record.Warn}, 3, 4, 7, 8, 100)
+	wantRead(t, open(t, l.dir()), Request{ReadOptions: ReadOptions{SkipZonesBelowLevel: record.Warn}}, 3, 4, 7, 8, 100)
 }

@@ -107,7 +107,7 @@ func TestFollowRepeatsNoRecordAfterRotation(t *testing.T) {
 		l.write(1)
 		l.rotate(1)
 		l.write(upTo(2, 80)...)
-		l.follow(Request{Last: 1})
+		l.follow(Request{Selection: Selection{Last: 1}})
 		l.want(80)
 		l.write(81)
 		l.rotate(2)
@@ -156,7 +156,7 @@ func TestFollowSurvivesExternalRename(t *testing.T) {
 func TestFollowSurvivesRollbackPastItsStart(t *testing.T) {
 	withLog(t, func(l *liveLog) {
 		l.write(upTo(1, 99)...)
-		l.follow(Request{Last: 1})
+		l.follow(Request{Selection: Selection{Last: 1}})
 		l.want(99)
 		testutil.Must(l.t, os.Truncate(l.path, int64(len(numberedLines(1000, 1, 2)))))
 		l.write(100)
@@ -188,7 +188,7 @@ func TestSinceHandlesOutOfOrderRecord(t *testing.T) {
 		l.write(2, 5)
 		l.rotate(1)
 		l.write(1, 6)
-		l.follow(Request{Filter: filter.Filter{Since: noon.Add(5 * time.Second)}})
+		l.follow(Request{Selection: Selection{Filter: filter.Filter{Since: noon.Add(5 * time.Second)}}})
 		l.want(5, 6)
 	})
 }
@@ -230,7 +230,7 @@ func TestThrottledReaderSkipsLargeFiles(t *testing.T) {
 		}
 		large(1)
 		l.write(2)
-		l.follow(Request{Throttled: true, Last: 10})
+		l.follow(Request{Selection: Selection{Last: 10}, ReadOptions: ReadOptions{Throttled: true}})
 		l.want(notice, 2, notice) // the last note counts the holes as invalid lines
 		l.rotate(1)
 		large(3)

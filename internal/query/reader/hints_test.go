@@ -31,7 +31,8 @@ func TestMissingFieldHintNeedsNoSecondScan(t *testing.T) {
 	l := newLog(t)
 	testutil.AppendFile(l.t, l.path, manyLines+withField(record.Warn, `"users":"user"`)+manyLines+"damaged\n")
 	var notes []string
-	testutil.Must(l.t, open(t, l.path).Read(t.Context(), Request{Filter: where(t, "n=1", "user=bob")}, func(f Result) error {
+	req := Request{Selection: Selection{Filter: where(t, "n=1", "user=bob")}}
+	testutil.Must(l.t, open(t, l.path).Read(t.Context(), req, func(f Result) error {
 		testutil.AppendFile(l.t, l.path, withField(record.Info, `"user":"ann"`))
 		notes = append(notes, f.Notice)
 		return nil
@@ -54,7 +55,13 @@ func TestRareFieldIsNotReportedAbsent(t *testing.T) {
 		f := where(t, "n=99", "user=bob", "absent=1")
 		ofWorker, later := f, f
 		ofWorker.Workers, later.Since = []string{"w1"}, noon.Add(time.Hour)
-		for i, req := range []Request{{Filter: f}, {Filter: f, Last: 3}, {Filter: ofWorker}, {Filter: ofWorker, ContextRecords: 1}, {Filter: later}} {
+		for i, req := range []Request{
+			{Selection: Selection{Filter: f}},
+			{Selection: Selection{Filter: f, Last: 3}},
+			{Selection: Selection{Filter: ofWorker}},
+			{Selection: Selection{Filter: ofWorker, ContextRecords: 1}},
+			{Selection: Selection{Filter: later}},
+		} {
 			notes := wantRead(t, open(t, l.path), req, notice)
 			if !strings.HasPrefix(notes, `no record has the field "absent"`) {
 				t.Errorf("%s, request %d: %s", name, i, notes)
@@ -69,5 +76,5 @@ func TestFieldOfExternalFileIsNotReportedAbsent(t *testing.T) {
 	testutil.WriteFile(l.t, other, "time=2026-01-02T03:04:05Z level=info msg=hello user=ann\n")
 	f := where(t, "user=bob")
 	f.Level = record.Error
-	wantRead(t, open(t, l.path, other), Request{Filter: f})
+	wantRead(t, open(t, l.path, other), Request{Selection: Selection{Filter: f}})
 }

@@ -53,19 +53,19 @@ func TestSavedSummariesAvoidRereading(t *testing.T) {
 
 	l.edit(l.path, hidden, inJob(jobA), 0)
 	wantJobs(t, log, jobs)
-	wantRead(t, log, Request{Job: "1"}, 1, 2, 7)
-	wantRead(t, log, Request{Job: jobA, Last: 2}, 2, 7)
+	wantRead(t, log, Request{Selection: Selection{Job: "1"}}, 1, 2, 7)
+	wantRead(t, log, Request{Selection: Selection{Job: jobA, Last: 2}}, 2, 7)
 	for _, forward := range []bool{false, true} {
-		page, err := log.Page(t.Context(), Request{Job: jobA}, PageRequest{Limit: 9, Forward: forward})
+		page, err := log.Page(t.Context(), Request{Selection: Selection{Job: jobA}}, PageRequest{Limit: 9, Forward: forward})
 		if err != nil || len(page.Records) != 3 {
 			t.Errorf("forward %v: %d records, %v", forward, len(page.Records), err)
 		}
 	}
 
 	l.edit(l.path, `"seq":5}`, `"seq":5!`, 0) // reading job B would report this damage
-	wantRead(t, log, Request{Filter: where(t, "seq>1", "logbraid_job="+jobA)}, 2, 7)
+	wantRead(t, log, Request{Selection: Selection{Filter: where(t, "seq>1", "logbraid_job="+jobA)}}, 2, 7)
 	l.edit(l.path, `"seq":5!`, `"seq":5}`, time.Second)
-	wantRead(t, log, Request{Job: "1"}, 1, 2, 5, 7)
+	wantRead(t, log, Request{Selection: Selection{Job: "1"}}, 1, 2, 5, 7)
 }
 
 // The log is counted in parallel, and its interleaved runs outnumber the counter's hash slots.
@@ -97,7 +97,7 @@ func TestTinyZonesAreSavedOnlyForCompressedFiles(t *testing.T) {
 		}
 		for range 3 { // without saved summaries, with those around a gap, and after saving them again
 			wantJobs(t, open(t, l.dir()), strings.Join(want, " "))
-			wantRead(t, open(t, l.dir()), Request{Job: "2"}, 3, 4)
+			wantRead(t, open(t, l.dir()), Request{Selection: Selection{Job: "2"}}, 3, 4)
 		}
 		files, err := layout.List(l.path)
 		testutil.Must(l.t, err)
@@ -192,7 +192,7 @@ func TestUntilSkipsZonesButFindsOutOfOrderRecords(t *testing.T) {
 		l.rotate(i + 1)
 	}
 	index.Flush()
-	req := Request{Filter: filter.Filter{Until: noon.Add(10 * time.Second)}}
+	req := Request{Selection: Selection{Filter: filter.Filter{Until: noon.Add(10 * time.Second)}}}
 	wantRead(t, open(t, l.dir()), req, 1, 2)
 
 	oldest := func(second int) string { return fmt.Sprintf(`"oldest":"2026-11-21T12:00:%02d`, second) }

@@ -68,19 +68,19 @@ func TestJoinedJobHasOneBoundary(t *testing.T) {
 	l.join(jobB)
 	l.join(jobC)
 	wantJobs(t, open(t, l.dir()), jobA+":1 "+jobB+":0 "+jobC+":0")
-	wantRead(t, open(t, l.dir()), Request{Job: jobB})
+	wantRead(t, open(t, l.dir()), Request{Selection: Selection{Job: jobB}})
 	l.work(jobB)
 	testutil.AppendFile(l.t, l.path, strings.Repeat("\n", 200<<10)) // more than a reader's first chunk
 	l.begin(jobC)
 	l.begin(jobB)
 	log := open(t, l.dir())
 	wantJobs(t, log, jobA+":1 "+jobB+":2 "+jobC+":1")
-	wantRead(t, log, Request{Job: "last"}, 3)
-	wantRead(t, log, Request{Job: jobB}, 2, 4)
+	wantRead(t, log, Request{Selection: Selection{Job: "last"}}, 3)
+	wantRead(t, log, Request{Selection: Selection{Job: jobB}}, 2, 4)
 
 	testutil.Must(l.t, os.Remove(layout.StatePath(l.dir(), layout.JobsFile)))
 	wantJobs(t, log, jobA+":1 "+jobC+":1 "+jobB+":2")
-	wantRead(t, log, Request{Job: jobB}, 2, 4)
+	wantRead(t, log, Request{Selection: Selection{Job: jobB}}, 2, 4)
 }
 
 func TestJobEntrySurvivesLogTruncation(t *testing.T) {
@@ -96,11 +96,11 @@ func TestJobEntrySurvivesLogTruncation(t *testing.T) {
 	testutil.Must(l.t, os.Truncate(l.path, kept.Size())) // a power cut
 	l.work(jobC)
 	log := open(t, l.dir())
-	wantRead(t, log, Request{Job: "last"}, 3)
+	wantRead(t, log, Request{Selection: Selection{Job: "last"}}, 3)
 	l.join(jobD)
 	l.work(jobD)
 	wantJobs(t, log, jobB+":0 "+jobA+":1 "+jobC+":1 "+jobD+":1")
-	wantRead(t, log, Request{Job: "previous"}, 3)
+	wantRead(t, log, Request{Selection: Selection{Job: "previous"}}, 3)
 
 	l.rotate(1)
 	l.work(jobC)
@@ -108,8 +108,8 @@ func TestJobEntrySurvivesLogTruncation(t *testing.T) {
 	l.join("EEEEEEEEEE")
 	testutil.Must(l.t, os.Remove(l.name(1)))
 	wantJobs(t, log, jobA+":1 "+jobC+":1 EEEEEEEEEE:0")
-	wantRead(t, log, Request{Job: "1"}, 6)
-	wantRead(t, log, Request{Job: "2"}, 5)
+	wantRead(t, log, Request{Selection: Selection{Job: "1"}}, 6)
+	wantRead(t, log, Request{Selection: Selection{Job: "2"}}, 5)
 }
 
 func BenchmarkManyJoinedJobs(b *testing.B) {
@@ -128,7 +128,7 @@ func BenchmarkManyJoinedJobs(b *testing.B) {
 	log, _ := Open(dir)
 	b.Run("last", func(b *testing.B) {
 		for b.Loop() {
-			_ = log.Read(b.Context(), Request{Job: "last"}, func(Result) error { return nil })
+			_ = log.Read(b.Context(), Request{Selection: Selection{Job: "last"}}, func(Result) error { return nil })
 		}
 	})
 	b.Run("list", func(b *testing.B) {

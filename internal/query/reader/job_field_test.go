@@ -45,11 +45,11 @@ func TestJobField(t *testing.T) {
 		testutil.Must(l.t, err)
 		for want, f := range map[string]filter.Filter{want: f.WithOutputFields(wire.JobField), strings.Repeat("-", len(want)): f} {
 			read, paged := "", ""
-			testutil.Must(l.t, log.Read(t.Context(), Request{Filter: f}, func(f Result) error {
+			testutil.Must(l.t, log.Read(t.Context(), Request{Selection: Selection{Filter: f}}, func(f Result) error {
 				read += jobLetter(f.Line) + f.Notice
 				return nil
 			}))
-			page, err := log.Page(t.Context(), Request{Filter: f}, PageRequest{Limit: 9})
+			page, err := log.Page(t.Context(), Request{Selection: Selection{Filter: f}}, PageRequest{Limit: 9})
 			testutil.Must(l.t, err)
 			for _, r := range page.Records {
 				paged += jobLetter(r.Line)
@@ -65,7 +65,7 @@ func TestJobFieldOfAppendedAndExternalRecords(t *testing.T) {
 	l, remote := newJobLog(t), wire.NewRunID()
 	l.lead(jobA)
 	l.log(remote, "far", "working", "")
-	got, req := "", Request{Filter: filter.Filter{}.WithOutputFields(wire.JobField)}
+	got, req := "", Request{Selection: Selection{Filter: filter.Filter{}.WithOutputFields(wire.JobField)}}
 	show := func(f Result) error {
 		got += jobLetter(f.Line) + f.Notice
 		return nil
@@ -97,7 +97,7 @@ func TestFilterOnJobNumberSuggestsJobFlag(t *testing.T) {
 	l.lead(jobA)
 	f, err := filter.Spec{Filters: []string{"logbraid_job=1"}}.Parse(noon)
 	testutil.Must(l.t, err)
-	if notes := wantRead(t, open(t, l.dir()), Request{Filter: f}, notice); !strings.Contains(notes, "--job 1 selects") {
+	if notes := wantRead(t, open(t, l.dir()), Request{Selection: Selection{Filter: f}}, notice); !strings.Contains(notes, "--job 1 selects") {
 		t.Error(notes)
 	}
 }

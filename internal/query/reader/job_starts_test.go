@@ -51,7 +51,7 @@ func TestJobIsListedAfterStartRecordIsDeleted(t *testing.T) {
 	l.end(jobB, `,"exit_status":0`)
 	wantNames(t, wantStatus(t, "died, ok", l.dir()), "("+jobA+" serve)("+jobB+" python3 etl.py)")
 	for _, name := range []string{jobA, "1", "previous", "earlier"} {
-		wantRead(t, open(t, l.dir()), Request{Job: name}, 2)
+		wantRead(t, open(t, l.dir()), Request{Selection: Selection{Job: name}}, 2)
 	}
 
 	testutil.Must(l.t, os.Remove(layout.StatePath(l.dir(), layout.JobStartsFile))) // older versions write no such file

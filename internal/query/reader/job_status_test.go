@@ -74,7 +74,7 @@ func wantStatus(t *testing.T, want string, paths ...string) []Job {
 	var got []string
 	for _, j := range jobs {
 		got = append(got, j.Brief())
-		one, err := log.JobStatuses(t.Context(), Request{Job: j.ID})
+		one, err := log.JobStatuses(t.Context(), Request{Selection: Selection{Job: j.ID}})
 		if err != nil || len(one) != 1 || one[0].Status != j.Status {
 			t.Errorf("job %s is %s, and its endings are %v, %v", j.ID, j.Status, one, err)
 		}
@@ -114,7 +114,7 @@ func TestJobStatusFromEndRecord(t *testing.T) {
 		t.Errorf("a job with two starts and a death: %+v", j)
 	}
 	for want, f := range map[int]filter.Filter{8: {Filter: record.Filter{Apps: []string{"e*"}}}, 0: {Since: time.Now().Add(time.Hour)}} {
-		if all, err := open(t, l.dir()).JobStatuses(t.Context(), Request{Filter: f}); len(all) != want || err != nil {
+		if all, err := open(t, l.dir()).JobStatuses(t.Context(), Request{Selection: Selection{Filter: f}}); len(all) != want || err != nil {
 			t.Errorf("%+v: %d endings, %v; want %d", f, len(all), err, want)
 		}
 	}
@@ -174,7 +174,8 @@ func (l *jobLog) untilEnd(job string, want []int, steps ...func()) {
 	l.t.Helper()
 	var got []int
 	done := 0
-	err := open(l.t, l.dir()).Follow(l.t.Context(), Request{Job: job, UntilJobEnd: true}, collectNumbers(&got), func() error {
+	req := Request{Selection: Selection{Job: job}, ReadOptions: ReadOptions{UntilJobEnd: true}}
+	err := open(l.t, l.dir()).Follow(l.t.Context(), req, collectNumbers(&got), func() error {
 		if done++; done > len(steps)+1 { // the last call is for the caller to flush
 			return errors.New("still following")
 		} else if done <= len(steps) {
@@ -261,7 +262,8 @@ func TestFollowUntilEndRejectsInvalidRequests(t *testing.T) {
 		"needs a job": {"", []string{l.dir()}}, "not several": {"last", []string{l.dir(), other.dir()}},
 		"no such job": {jobA, []string{l.dir()}}, "cannot tell": {"last", []string{l.dir()}},
 	} {
-		err := open(t, follow.dirs...).Follow(t.Context(), Request{Job: follow.job, UntilJobEnd: true}, collectNumbers(new([]int)), func() error { return io.EOF })
+		req := Request{Selection: Selection{Job: follow.job}, ReadOptions: ReadOptions{UntilJobEnd: true}}
+		err := open(t, follow.dirs...).Follow(t.Context(), req, collectNumbers(new([]int)), func() error { return io.EOF })
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v; want %q", err, want)
 		}

@@ -45,8 +45,8 @@ func TestJobsAreListedAndSelectedAcrossRotations(t *testing.T) {
 	log := open(t, l.dir())
 	wantJobs(t, log, "A:2 B:2 C:2")
 	for job, first := range map[string]int{"last": 5, "previous": 3, "1": 1, "run0000b": 3} {
-		wantRead(t, log, Request{Job: job}, first, first+1)
-		wantRead(t, log, Request{Job: job, Last: 1}, first+1)
+		wantRead(t, log, Request{Selection: Selection{Job: job}}, first, first+1)
+		wantRead(t, log, Request{Selection: Selection{Job: job, Last: 1}}, first+1)
 	}
 	for job, want := range map[string]string{"": "previous", "2": "RUN0000A", "1": "", "4": "", "nothing": ""} {
 		if got, err := log.JobBefore(t.Context(), job); got != want || errors.Is(err, ErrNoJob) != (want == "") {
@@ -55,14 +55,14 @@ func TestJobsAreListedAndSelectedAcrossRotations(t *testing.T) {
 	}
 	testutil.Must(l.t, os.Remove(l.name(1)))
 	wantJobs(t, log, "earlier:1 B:2 C:2")
-	wantRead(t, log, Request{Job: "1"}, 2)
+	wantRead(t, log, Request{Selection: Selection{Job: "1"}}, 2)
 
 	other := newLog(t)
 	other.startJob("D", 7)
 	both := open(t, other.dir(), l.dir())
 	wantJobs(t, both, "earlier:1 B:2 C:2 D:1")
-	wantRead(t, both, Request{Job: "last"}, 5, 6, 7)
-	wantRead(t, both, Request{Job: "2"}, 3, 4)
+	wantRead(t, both, Request{Selection: Selection{Job: "last"}}, 5, 6, 7)
+	wantRead(t, both, Request{Selection: Selection{Job: "2"}}, 3, 4)
 }
 
 func TestJobsThatShareADirectory(t *testing.T) {
@@ -93,11 +93,11 @@ func TestJobsThatShareADirectory(t *testing.T) {
 	log := open(t, l.dir())
 	wantJobs(t, log, a+":5 "+b+":4 "+d+":1 "+c+":2")
 	for job, want := range map[string][]int{a: {1, 2, 5, 6, 11}, "previous": {3, 4, 7, 8}, "3": {9}, "last": {10, 12}} {
-		wantRead(t, log, Request{Job: job}, want...)
-		wantRead(t, log, Request{Job: job, Last: 1}, want[len(want)-1])
+		wantRead(t, log, Request{Selection: Selection{Job: job}}, want...)
+		wantRead(t, log, Request{Selection: Selection{Job: job, Last: 1}}, want[len(want)-1])
 	}
 	testutil.Must(l.t, os.Remove(l.name(1)))
-	wantRead(t, log, Request{Job: a}, 2, 6, 11)
+	wantRead(t, log, Request{Selection: Selection{Job: a}}, 2, 6, 11)
 }
 
 func TestJobsInFilteredFile(t *testing.T) {
@@ -106,21 +106,22 @@ func TestJobsInFilteredFile(t *testing.T) {
 	for i, records := range [][]int{{1, 2}, {}, {3}, {4}, {}} {
 		testutil.Must(l.t, directory.SaveJobBoundary(t.Context(), l.dir(), string(rune('A'+i))))
 		l.write(records...)
-		wantRead(t, open(t, l.dir()), Request{Job: "last"}, records...)
+		wantRead(t, open(t, l.dir()), Request{Selection: Selection{Job: "last"}}, records...)
 		l.rotate(i + 1)
 	}
 	log := open(t, l.dir())
 	wantJobs(t, log, "A:2 B:0 C:1 D:1 E:0")
-	wantRead(t, log, Request{Job: "A"}, 1, 2)
-	wantRead(t, log, Request{Job: "B"})
+	wantRead(t, log, Request{Selection: Selection{Job: "A"}}, 1, 2)
+	wantRead(t, log, Request{Selection: Selection{Job: "B"}})
 	testutil.Must(l.t, os.Remove(l.name(1)))
 	wantJobs(t, log, "B:0 C:1 D:1 E:0")
-	wantRead(t, log, Request{Job: "C"}, 3)
+	wantRead(t, log, Request{Selection: Selection{Job: "C"}}, 3)
 
 	// An older collector has left no job entries.
 	l = newLog(t)
 	testutil.AppendFile(l.t, l.path, line("w1", 1, record.Warn, "m"))
-	if err := open(t, l.dir()).Read(t.Context(), Request{Job: "last"}, collectNumbers(new([]int))); err == nil || !strings.Contains(err.Error(), "use --since") {
+	req := Request{Selection: Selection{Job: "last"}}
+	if err := open(t, l.dir()).Read(t.Context(), req, collectNumbers(new([]int))); err == nil || !strings.Contains(err.Error(), "use --since") {
 		t.Errorf("want a refusal: %v", err)
 	}
 }

@@ -125,7 +125,7 @@ func randomNumberedLog(random *rand.Rand, kinds []string) numberedLog {
 }
 
 func lastErrorsRequest(last, around int) Request {
-	return Request{Last: last, ContextRecords: around, Filter: filter.Filter{Filter: record.Filter{Level: record.Error}}}
+	return Request{Selection: Selection{Last: last, ContextRecords: around, Filter: filter.Filter{Filter: record.Filter{Level: record.Error}}}}
 }
 
 func TestLastWithContextEqualsModel(t *testing.T) {

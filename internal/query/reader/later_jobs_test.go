@@ -16,7 +16,7 @@ func TestFollowerOfLastJobShowsLaterJobs(t *testing.T) {
 		time.Sleep(time.Second)
 		l.lead(jobB)
 		l.work(jobB)
-		l.follow(Request{Job: "last"})
+		l.follow(Request{Selection: Selection{Job: "last"}})
 		l.want(2, 3)
 		l.lead(jobC)
 		l.work(jobC)
@@ -36,7 +36,7 @@ func TestFollowerOfLastJobOmitsAnOlderOne(t *testing.T) {
 			l.work(jobB)
 			l.work(jobA)
 			l.work(jobA)
-			l.follow(Request{Job: "last", Last: last})
+			l.follow(Request{Selection: Selection{Job: "last", Last: last}})
 			l.want(want...)
 			l.begin(jobC)
 			l.work(jobC)
@@ -55,7 +55,7 @@ func TestFollowerOfNamedJobOmitsLaterJobs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newJobLog(t)
 		l.lead(jobA)
-		l.follow(Request{Job: jobA})
+		l.follow(Request{Selection: Selection{Job: jobA}})
 		l.begin(jobB)
 		l.work(jobB)
 		l.work(jobA)
@@ -68,7 +68,7 @@ func TestResumedFollowerOfLastJobShowsLaterJobs(t *testing.T) {
 	l := newJobLog(t)
 	l.lead(jobA)
 	l.begin(jobB)
-	req := Request{Job: "last"}
+	req := Request{Selection: Selection{Job: "last"}}
 	followToEnd := func() (got []int) {
 		err := open(t, l.path).only().Read(t.Context(), req, source.Sink{
 			Skipped: new(source.SkipCounts),

@@ -83,30 +83,31 @@ func upTo(first, last int) (all []int) {
 func TestRead(t *testing.T) {
 	path := writeLog(t)
 	for name, tt := range map[string]struct {
-		q    Request
+		q    Selection
 		want []int
 	}{
-		"all":               {Request{}, upTo(1, 30)},
-		"newest":            {Request{Last: 3}, upTo(28, 30)},
-		"newest of two":     {Request{Last: 15}, upTo(16, 30)},
-		"none":              {Request{Last: -1}, nil},
-		"around the newest": {Request{Last: 1, ContextRecords: 1, Filter: filter.Filter{Expr: filter.Equal("n", "21")}}, []int{-20, 21, -22}},
-		"more than all":     {Request{Last: 100}, upTo(1, 30)},
-		"newest warnings":   {Request{Last: 2, Filter: filter.Filter{Filter: record.Filter{Level: record.Warn}}}, []int{20, 30}},
-		"since":             {Request{Filter: filter.Filter{Since: noon.Add(19 * time.Second)}}, upTo(19, 30)},
-		"between":           {Request{Filter: filter.Filter{Since: noon.Add(5 * time.Second), Until: noon.Add(12 * time.Second)}}, upTo(5, 11)},
-		"newest until":      {Request{Last: 2, Filter: filter.Filter{Until: noon.Add(12 * time.Second)}}, upTo(10, 11)},
-		"grep":              {Request{Filter: filter.Filter{Grep: regexp.MustCompile(`skipped n=[12]0$`)}}, []int{10, 20}},
-		"grep in any case":  {Request{Filter: filter.Filter{Grep: regexp.MustCompile(`(?i)SKIPPED`)}}, []int{10, 20, 30}},
-		"around":            {Request{ContextRecords: 2, Filter: filter.Filter{Grep: regexp.MustCompile(`n=(10|12)$`)}}, []int{-8, -9, 10, -11, 12, -13, -14}},
-		"field":             {Request{Filter: filter.Filter{Expr: filter.Equal("n", "7")}}, []int{7}},
-		"another logger":    {Request{Filter: filter.Filter{Filter: record.Filter{Loggers: []string{"web"}}}}, []int{0}}, // only the hint
-		"another worker":    {Request{Filter: filter.Filter{Filter: record.Filter{Workers: []string{"w2"}}}}, []int{0}},  // only the hint
-		"run":               {Request{Last: 1, Filter: filter.Filter{Run: "RUN0000w1"}}, []int{30}},
+		"all":               {Selection{}, upTo(1, 30)},
+		"newest":            {Selection{Last: 3}, upTo(28, 30)},
+		"newest of two":     {Selection{Last: 15}, upTo(16, 30)},
+		"none":              {Selection{Last: -1}, nil},
+		"around the newest": {Selection{Last: 1, ContextRecords: 1, Filter: filter.Filter{Expr: filter.Equal("n", "21")}}, []int{-20, 21, -22}},
+		"more than all":     {Selection{Last: 100}, upTo(1, 30)},
+		"newest warnings":   {Selection{Last: 2, Filter: filter.Filter{Filter: record.Filter{Level: record.Warn}}}, []int{20, 30}},
+		"since":             {Selection{Filter: filter.Filter{Since: noon.Add(19 * time.Second)}}, upTo(19, 30)},
+		"between":           {Selection{Filter: filter.Filter{Since: noon.Add(5 * time.Second), Until: noon.Add(12 * time.Second)}}, upTo(5, 11)},
+		"newest until":      {Selection{Last: 2, Filter: filter.Filter{Until: noon.Add(12 * time.Second)}}, upTo(10, 11)},
+		"grep":              {Selection{Filter: filter.Filter{Grep: regexp.MustCompile(`skipped n=[12]0$`)}}, []int{10, 20}},
+		"grep in any case":  {Selection{Filter: filter.Filter{Grep: regexp.MustCompile(`(?i)SKIPPED`)}}, []int{10, 20, 30}},
+		"around":            {Selection{ContextRecords: 2, Filter: filter.Filter{Grep: regexp.MustCompile(`n=(10|12)$`)}}, []int{-8, -9, 10, -11, 12, -13, -14}},
+		"field":             {Selection{Filter: filter.Filter{Expr: filter.Equal("n", "7")}}, []int{7}},
+		"another logger":    {Selection{Filter: filter.Filter{Filter: record.Filter{Loggers: []string{"web"}}}}, []int{0}}, // only the hint
+		"another worker":    {Selection{Filter: filter.Filter{Filter: record.Filter{Workers: []string{"w2"}}}}, []int{0}},  // only the hint
+		"run":               {Selection{Last: 1, Filter: filter.Filter{Run: "RUN0000w1"}}, []int{30}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var got []int
-			if err := open(t, path).Read(t.Context(), tt.q, collectNumbers(&got)); err != nil || !slices.Equal(got, tt.want) {
+			err := open(t, path).Read(t.Context(), Request{Selection: tt.q}, collectNumbers(&got))
+			if err != nil || !slices.Equal(got, tt.want) {
 				t.Errorf("%v, %v; want %v", got, err, tt.want)
 			}
 		})
@@ -129,9 +130,10 @@ func TestLastAndSinceSeekInLargeLog(t *testing.T) {
 	testutil.WriteFile(t, path, text.String())
 	for range 8 {
 		n := 1 + random.IntN(count)
+		recent := filter.Filter{Since: noon.Add(time.Duration(n) * time.Second)}
 		var newest, since []int
-		if err := errors.Join(open(t, path).Read(t.Context(), Request{Last: n}, collectNumbers(&newest)),
-			open(t, path).Read(t.Context(), Request{Filter: filter.Filter{Since: noon.Add(time.Duration(n) * time.Second)}}, collectNumbers(&since))); err != nil {
+		if err := errors.Join(open(t, path).Read(t.Context(), Request{Selection: Selection{Last: n}}, collectNumbers(&newest)),
+			open(t, path).Read(t.Context(), Request{Selection: Selection{Filter: recent}}, collectNumbers(&since))); err != nil {
 			t.Fatal(err)
 		}
 		if !slices.Equal(newest, upTo(count-n+1, count)) || !slices.Equal(since, upTo(n, count)) {
@@ -154,7 +156,7 @@ func TestFollow(t *testing.T) {
 		testutil.AppendFile(t, path, line("w1", 1, record.Info, "")+line("w1", 2, record.Info, ""))
 		ended := make(chan error)
 		go func() {
-			ended <- open(t, path).Follow(ctx, Request{Last: 1}, collectNumbers(&got), func() error { return nil })
+			ended <- open(t, path).Follow(ctx, Request{Selection: Selection{Last: 1}}, collectNumbers(&got), func() error { return nil })
 		}()
 		next := 3
 		for _, step := range []func(n int){
@@ -236,7 +238,8 @@ func TestFollowReportsTypeMismatches(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		var notes []string
-		_ = log.Follow(ctx, Request{Filter: f}, func(f Result) error { notes = append(notes, f.Notice); return nil }, func() error { return nil })
+		req := Request{Selection: Selection{Filter: f}}
+		_ = log.Follow(ctx, req, func(f Result) error { notes = append(notes, f.Notice); return nil }, func() error { return nil })
 		if want := `records left out because "msg" is not a number: 30; number(msg) in --filter reads text such as 1.50 and 1.5s`; !slices.Equal(notes, []string{want}) {
 			t.Errorf("%q, want %s", notes, want)
 		}
@@ -250,7 +253,7 @@ func TestLastIgnoresRecordsAppendedDuringRead(t *testing.T) {
 			l.log(jobA, "w1", msg, "")
 		}
 		var got []string
-		err := open(t, l.dir()).Read(t.Context(), Request{Last: 2, ContextRecords: around}, func(f Result) error {
+		err := open(t, l.dir()).Read(t.Context(), Request{Selection: Selection{Last: 2, ContextRecords: around}}, func(f Result) error {
 			if !f.Match {
 				return nil
 			}

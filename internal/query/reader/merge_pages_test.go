@@ -15,8 +15,8 @@ func TestSamePathOnTwoPages(t *testing.T) {
 		want []int
 	}{
 		"by time":      {"file", Request{}, []int{1, 1, 2, 2, 3, 3}},
-		"unordered":    {"file", Request{Unordered: true}, []int{1, 2, 3, 1, 2, 3}},
-		"last":         {"file", Request{Last: 3}, []int{2, 3, 3}},
+		"unordered":    {"file", Request{ReadOptions: ReadOptions{Unordered: true}}, []int{1, 2, 3, 1, 2, 3}},
+		"last":         {"file", Request{Selection: Selection{Last: 3}}, []int{2, 3, 3}},
 		"with context": {"file", lastErrorsRequest(2, 1), []int{-2, -2, 3, 3}},
 		"our own log":  {"dir", Request{}, []int{1, 2, 3}},
 	} {

@@ -20,9 +20,9 @@ func TestMergeByTime(t *testing.T) {
 	b.write(2, 3, 5, 6)
 	log := open(t, a.dir(), b.dir(), a.path)
 	wantRead(t, log, Request{}, upTo(1, 7)...)
-	wantRead(t, log, Request{Last: 4}, upTo(4, 7)...)
-	wantRead(t, log, Request{Unordered: true}, 1, 4, 5, 7, 2, 3, 6)
-	wantRead(t, log, Request{Last: 1, ContextRecords: 1, Filter: filter.Filter{Expr: filter.Equal("n", "3")}}, -2, 3, -5)
+	wantRead(t, log, Request{Selection: Selection{Last: 4}}, upTo(4, 7)...)
+	wantRead(t, log, Request{ReadOptions: ReadOptions{Unordered: true}}, 1, 4, 5, 7, 2, 3, 6)
+	wantRead(t, log, Request{Selection: Selection{Last: 1, ContextRecords: 1, Filter: filter.Filter{Expr: filter.Equal("n", "3")}}}, -2, 3, -5)
 }
 
 // Runs move between three logs, some records are in two, and the times are random. Record n is of run n%runs.
@@ -31,7 +31,7 @@ func TestMergeKeepsRunsInOrder(t *testing.T) {
 	for seed := range uint64(30) {
 		synctest.Test(t, func(t *testing.T) {
 			r, logs := rand.New(rand.NewPCG(seed, 2)), []*liveLog{newLog(t), newLog(t), newLog(t)}
-			req := Request{Filter: filter.Filter{Filter: record.Filter{Level: record.Info}}}
+			req := Request{Selection: Selection{Filter: filter.Filter{Filter: record.Filter{Level: record.Info}}}}
 			var home [runs]int
 			var want []int
 			write := func(first, last int) {

@@ -62,7 +62,7 @@ func TestPagedResultsEqualFullRead(t *testing.T) {
 	for _, spec := range slices.Concat(searches, []filter.Spec{{Level: "fatal", Related: []string{"worker"}}}) {
 		f, err := spec.Parse(noon)
 		testutil.Must(t, err)
-		samePagedAndRead(t, open(t, l.path), Request{Filter: f}, 40+r.IntN(400))
+		samePagedAndRead(t, open(t, l.path), Request{Selection: Selection{Filter: f}}, 40+r.IntN(400))
 	}
 }
 
@@ -76,7 +76,12 @@ func TestPaginationByJobAndAcrossSources(t *testing.T) {
 	external := filepath.Join(t.TempDir(), "other.log")
 	testutil.AppendFile(l.t, external, externalLines(upTo(1, 7)...))
 	for _, limit := range []int{1, 3, 7, 100} {
-		for _, req := range []Request{{}, {Job: "previous"}, {Job: "last"}, {Filter: filter.Filter{Since: noon.Add(15 * time.Second)}}} {
+		for _, req := range []Request{
+			{},
+			{Selection: Selection{Job: "previous"}},
+			{Selection: Selection{Job: "last"}},
+			{Selection: Selection{Filter: filter.Filter{Since: noon.Add(15 * time.Second)}}},
+		} {
 			samePagedAndRead(t, open(t, l.dir()), req, limit)
 		}
 		samePagedAndRead(t, open(t, l.dir(), other.dir()), Request{}, limit)
@@ -125,15 +130,15 @@ func TestPaginationStaysWithItsJob(t *testing.T) {
 	l.startJob("AAA", 1)
 	l.write(2, 3)
 	log, at := open(t, l.dir()), PageRequest{Forward: true, Limit: 1, Cache: new(PagingCache)}
-	_, page := pageOf(t, log, Request{Job: "last"}, at)
+	_, page := pageOf(t, log, Request{Selection: Selection{Job: "last"}}, at)
 	at.From, at.Limit = page.Records[0].Bookmark, 9
 	l.startJob("BBB", 4)
-	if got, _ := pageOf(t, log, Request{Job: "last"}, at); !slices.Equal(got, []int{2, 3}) {
+	if got, _ := pageOf(t, log, Request{Selection: Selection{Job: "last"}}, at); !slices.Equal(got, []int{2, 3}) {
 		t.Errorf("the rest of the job: %v", got)
 	}
 	l.rotate(1)
 	l.write(5)
-	if got, _ := pageOf(t, log, Request{Job: "last"}, at); !slices.Equal(got, []int{4, 5}) {
+	if got, _ := pageOf(t, log, Request{Selection: Selection{Job: "last"}}, at); !slices.Equal(got, []int{4, 5}) {
 		t.Errorf("after a rotation: %v", got)
 	}
 }
@@ -150,7 +155,7 @@ func TestPaginationAvoidsFullScan(t *testing.T) {
 	log := open(t, l.path)
 	for _, forward := range []bool{false, true} {
 		var read int64
-		req, at := Request{Progress: func(done, _ int64) { read = done }}, PageRequest{Forward: forward, Limit: 100}
+		req, at := Request{ReadOptions: ReadOptions{Progress: func(done, _ int64) { read = done }}}, PageRequest{Forward: forward, Limit: 100}
 		for range 3 {
 			_, page := pageOf(t, log, req, at)
 			if len(page.Records) != 100 || read < 100_000 || read > 1<<20 {

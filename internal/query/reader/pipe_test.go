@@ -167,7 +167,7 @@ func TestTimeFilterOnPipeWithoutTimesGetsANote(t *testing.T) {
 		f, err := tt.spec.Parse(noon)
 		testutil.Must(t, err)
 		var lines, notes string
-		testutil.Must(t, log.Read(t.Context(), Request{Filter: f}, func(r Result) error {
+		testutil.Must(t, log.Read(t.Context(), Request{Selection: Selection{Filter: f}}, func(r Result) error {
 			lines, notes = lines+string(r.Line), notes+r.Notice
 			return nil
 		}))

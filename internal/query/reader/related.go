@@ -21,7 +21,10 @@ func (l *Log) collectRelatedValues(ctx context.Context, req Request) (related *f
 		req.Filter.JobOf = jobs.FastResolver(ctx, l.sources)
 	}
 	related = filter.NewRelatedValues(req.Filter, req.Filter.JobOf)
-	matches := Request{Filter: req.Filter, Job: req.Job, JobApps: req.JobApps, Progress: req.Progress, Unordered: true}
+	matches := Request{
+		Selection:   Selection{Filter: req.Filter, Job: req.Job, JobApps: req.JobApps},
+		ReadOptions: ReadOptions{Progress: req.Progress, Unordered: true},
+	}
 	matches.Filter.RelatedFields = nil
 	err = l.walk(ctx, matches, source.Sink{Skipped: new(source.SkipCounts), Show: func(f Result) error {
 		if f.Notice == "" {

@@ -46,8 +46,11 @@ func TestPositionsContinueARead(t *testing.T) {
 	testutil.AppendFile(t, l.path, string(randomLog(random, 5*taskSize/2, 12)))
 	refused := filter.Filter{Grep: regexp.MustCompile("refused")}
 	requests := []Request{
-		{Filter: refused}, {Last: 900}, {Filter: refused, Committed: true},
-		{Filter: refused, ContextRecords: 3}, {Filter: refused, ContextRecords: 20, Last: 30},
+		{Selection: Selection{Filter: refused}},
+		{Selection: Selection{Last: 900}},
+		{Selection: Selection{Filter: refused}, ReadOptions: ReadOptions{Committed: true}},
+		{Selection: Selection{Filter: refused, ContextRecords: 3}},
+		{Selection: Selection{Filter: refused, ContextRecords: 20, Last: 30}},
 	}
 	var whole []markedRead
 	for _, req := range requests {
@@ -102,7 +105,7 @@ func TestResumingAfterTheFilesHaveChanged(t *testing.T) {
 			}
 			l.write(7, 8)
 			whole := readMarked(t, l.path, Request{})
-			req := Request{Resume: whole.positions[slices.Index(whole.before, 4)]}
+			req := Request{Plan: source.Plan{Resume: whole.positions[slices.Index(whole.before, 4)]}}
 			c.change(l)
 			if c.want != nil {
 				wantRead(t, open(t, l.path), req, c.want...)
@@ -122,8 +125,11 @@ func TestResumingAJobWhoseStartWasDeleted(t *testing.T) {
 		l.rotate(g)
 	}
 	l.write(6, 7)
-	whole := readMarked(t, l.path, Request{Job: "last"})
-	req := Request{Job: "last", Resume: whole.positions[slices.Index(whole.before, 5)]}
+	whole := readMarked(t, l.path, Request{Selection: Selection{Job: "last"}})
+	req := Request{
+		Selection: Selection{Job: "last"},
+		Plan:      source.Plan{Resume: whole.positions[slices.Index(whole.before, 5)]},
+	}
 	if got := readMarked(t, l.path, req); got.err != nil || !slices.Equal(got.results, whole.results[5:]) {
 		t.Fatalf("before the deletion: got %d results, %v; want 2", len(got.results), got.err)
 	}
@@ -149,7 +155,7 @@ func TestResumingWithContextLongAfterAMatch(t *testing.T) {
 				l.rotate(g)
 				l.write(g + 1)
 			}
-			req := Request{Filter: filter.Filter{Grep: regexp.MustCompile("refused")}, ContextRecords: 2}
+			req := Request{Selection: Selection{Filter: filter.Filter{Grep: regexp.MustCompile("refused")}, ContextRecords: 2}}
 			positions := readMarked(t, l.path, req).positions
 			req.Resume = positions[len(positions)-1]
 			for g := 1; g <= c.deleted; g++ {
@@ -180,7 +186,11 @@ func TestEveryPositionKeepsContextAndNotes(t *testing.T) {
 			l.rotate(generation)
 		}
 	}
-	for _, req := range []Request{{ContextRecords: 1}, {ContextRecords: 3}, {ContextRecords: 2, Last: 3}} {
+	for _, req := range []Request{
+		{Selection: Selection{ContextRecords: 1}},
+		{Selection: Selection{ContextRecords: 3}},
+		{Selection: Selection{ContextRecords: 2, Last: 3}},
+	} {
 		req.Filter.Grep = regexp.MustCompile("refused")
 		whole := readMarked(t, l.path, req)
 		testutil.Must(t, whole.err)

@@ -7,19 +7,21 @@ import (
 
 // The types in the methods of a Log, so that its callers need only this package.
 type (
-	SourceInfo = source.Info
-	Request    = source.Request
-	Result     = source.Result
-	Batch      = source.Batch
-	Cursor     = source.Cursor
-	Ref        = source.Ref
-	Page       = source.Page
-	PageRecord = source.PageRecord
-	Job        = source.Job
-	JobEnding  = source.JobEnding
-	JobMark    = source.JobMark
-	JobWindow  = source.JobWindow
-	Status     = source.Status
+	SourceInfo  = source.Info
+	Request     = source.Request
+	Selection   = source.Selection
+	ReadOptions = source.ReadOptions
+	Result      = source.Result
+	Batch       = source.Batch
+	Cursor      = source.Cursor
+	Ref         = source.Ref
+	Page        = source.Page
+	PageRecord  = source.PageRecord
+	Job         = source.Job
+	JobEnding   = source.JobEnding
+	JobMark     = source.JobMark
+	JobWindow   = source.JobWindow
+	Status      = source.Status
 )
 
 // The statuses of a job.

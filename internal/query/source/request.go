@@ -8,8 +8,15 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A Request selects records and controls how they are read. The zero value selects all.
+// A Request holds the arguments of one read. The zero value selects all records.
 type Request struct {
+	Selection
+	ReadOptions
+	Plan
+}
+
+// A Selection decides which records a read shows. The zero value selects all.
+type Selection struct {
 	Filter filter.Filter
 	Job    string // "last", "previous", or a job's ID or number; "" for all jobs
 	// JobApps makes "last" and "previous" count only the jobs of these apps. Unlike Filter.Apps it selects no records.
@@ -18,8 +25,10 @@ type Request struct {
 	// ContextRecords is how many records of context to show before and after each match. Context records pass the filter's time
 	// range, run, apps and workers; its other conditions do not apply to them.
 	ContextRecords int
-	TimeZone       *time.Location // the zone that the user named, or nil; only for a note on another program's times
+}
 
+// ReadOptions control how the selected records are read and delivered.
+type ReadOptions struct {
 	// Throttled limits Follow to about 5% of a processor. Follow then skips records if the log grows faster than it can read,
 	// and reports the gap. For Last it searches only the newest part of a large log.
 	Throttled bool
@@ -30,6 +39,8 @@ type Request struct {
 	SkipZonesBelowLevel record.Level
 	// OmitMatchHints means that the caller produces the hints for a non-empty result itself, with [filter.NewHintsForMatches].
 	OmitMatchHints bool
+	// TimeZone is the zone that the user named, or nil. It is only for a note on another program's times.
+	TimeZone *time.Location
 	// Progress is called periodically with the bytes read and the total, both in stored bytes of the current source.
 	Progress func(done, total int64)
 
@@ -49,26 +60,6 @@ type Request struct {
 
 	// RetryFor is how long a follower keeps trying to reach a page that has become unavailable; 0 fails at once.
 	RetryFor time.Duration
-
-	// The rest is set within internal/query.
-
-	Marked         *MarkedJob // see JobMark.Request
-	PickedJob      string     // see Target
-	Resume         Position   // continue the same request from here
-	Ref            Ref        // the record that Log.Around searches for
-	UseEstimate    bool       // start near an estimate of Ref's position
-	SkipValidation bool       // the caller parses the lines, so they need no validation
-	TrailersOnly   bool       // the caller needs only the trailer of each line
-	// OnlyFields, unless empty, lets a source omit other fields from a line. Its head and trailer stay, and so does all of a
-	// damaged line or of a record that may be an ending.
-	OnlyFields []string
-}
-
-// A Ref identifies one record.
-type Ref struct {
-	Time time.Time // a hint for where to search first
-	Run  string
-	Seq  uint64
 }
 
 // A Cursor is the position after a record of one source. Unlike a [layout.Cursor] it needs no journal, because it identifies
@@ -78,30 +69,3 @@ type Cursor struct {
 	Offset      int64  `json:"offset"`
 	EndChecksum uint32 `json:"end"` // checksum of the end of the line
 }
-
-// A JobMark is the end of a log just before a job starts. It lets the job find its own records, whatever times they carry.
-// Request.Job would have to count everything written since, which delays the exit of a large job.
-type JobMark struct {
-	Time    time.Time
-	NoLog   bool   // the directory had no log
-	LogName string // "" if the log was unreadable
-	End     Cursor // zero if the log was empty
-	Rotated bool   // the cursor's file was complete, and only its HeadHash is set
-}
-
-// Request selects the records of the job that started after the mark, for Read on its directory. joined means that the job has
-// used another job's collector.
-func (m JobMark) Request(id string, joined bool) Request {
-	return Request{Marked: &MarkedJob{Mark: m, ID: id, Joined: joined}}
-}
-
-// A MarkedJob holds the arguments of [JobMark.Request].
-type MarkedJob struct {
-	Mark   JobMark
-	ID     string
-	Joined bool
-}
-
-// A Position is the state of a read between two results. Only the source that made it can interpret it. A read that resumes there
-// gives the results that followed it, or a note for those that were deleted, or fails with [ErrCannotResume].
-type Position []byte

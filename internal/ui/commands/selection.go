@@ -90,7 +90,10 @@ func (s *selectionFlags) hasRelated() bool { return strings.Join(s.spec.Related,
 func (s *selectionFlags) request(problems *problem.List) reader.Request {
 	f, err := s.spec.Parse(timezone.Now(s.zone))
 	*problems = append(*problems, problem.FromError(err)...)
-	return reader.Request{Filter: f, Job: s.job, JobApps: f.Apps, TimeZone: s.zone}
+	return reader.Request{
+		Selection:   reader.Selection{Filter: f, Job: s.job, JobApps: f.Apps},
+		ReadOptions: reader.ReadOptions{TimeZone: s.zone},
+	}
 }
 
 func printNotes(stderr io.Writer, notes ...string) {

@@ -68,9 +68,7 @@ func Run(ctx context.Context, o Options) (err error) {
 		l.followedGroups.SeparateErrors = true
 		l.followedGroups.TrackCauses = o.OnlyNew
 	}
-	o.Request.TimeZone = nil // these two select nothing
-	o.Request.RetryFor = 0
-	l.filtered = o.OnlyNew || !reflect.ValueOf(o.Request).IsZero()
+	l.filtered = o.OnlyNew || !reflect.ValueOf(o.Request.Selection).IsZero()
 	l.Request.Filter.Level = level
 	l.log, err = reader.OpenWithPipes(o.Dirs...)
 	if err != nil {
@@ -107,7 +105,7 @@ func (l *lister) readPreviousJob(ctx context.Context) error {
 	l.Request.Job = cmp.Or(l.Request.Job, "last")
 	job, err := l.previousJob(ctx)
 	if err == nil {
-		req := reader.Request{Job: job, JobApps: l.Request.JobApps}
+		req := reader.Request{Selection: reader.Selection{Job: job, JobApps: l.Request.JobApps}}
 		req.Filter.Level = l.Request.Filter.Level
 		err = l.log.Read(ctx, req, func(f reader.Result) error {
 			if f.Notice != "" {

@@ -40,7 +40,7 @@ func TestColumnsAreHiddenOnlyOnNarrowTerminal(t *testing.T) {
 func TestTimeRangeNoteDoesNotMakeResultPartial(t *testing.T) {
 	f, err := filter.Spec{Since: "1h"}.Parse(time.Now())
 	testutil.Must(t, err)
-	out, notes := list(t, Options{Request: reader.Request{Filter: f}})
+	out, notes := list(t, Options{Request: reader.Request{Selection: reader.Selection{Filter: f}}})
 	if out != "no warnings or errors match the filters\n" || len(notes) != 1 || !strings.Contains(notes[0], "the log runs from 2020-03-") {
 		t.Errorf("%q, %q", out, notes)
 	}

@@ -100,7 +100,10 @@ func (l *workerLog) update(ctx context.Context, do func()) error {
 }
 
 func (l *workerLog) follow(ctx context.Context, log *reader.Log) error {
-	req := reader.Request{Filter: filter.Filter{Filter: l.workerFilter}, Last: maxLogLines, Throttled: true}
+	req := reader.Request{
+		Selection:   reader.Selection{Filter: filter.Filter{Filter: l.workerFilter}, Last: maxLogLines},
+		ReadOptions: reader.ReadOptions{Throttled: true},
+	}
 	return log.Follow(ctx, req, func(f reader.Result) error {
 		return l.update(ctx, func() {
 			l.text = append(l.text, l.screenLines(f)...)
@@ -113,13 +116,13 @@ var errFound = errors.New("the error is found")
 
 // jumpToError finds the error before from, or after it if next is set, and shows it in the middle of the screen.
 func (l *workerLog) jumpToError(ctx context.Context, log *reader.Log, from reader.Ref, next bool, pageHeight int) error {
-	q, notFound := reader.Request{Filter: filter.Filter{Filter: l.workerFilter, Until: from.Time}, Last: 1}, "no earlier error"
+	q, notFound := reader.Selection{Filter: filter.Filter{Filter: l.workerFilter, Until: from.Time}, Last: 1}, "no earlier error"
 	if next {
-		q, notFound = reader.Request{Filter: filter.Filter{Filter: l.workerFilter, Since: from.Time.Add(1)}}, "no later error"
+		q, notFound = reader.Selection{Filter: filter.Filter{Filter: l.workerFilter, Since: from.Time.Add(1)}}, "no later error"
 	}
 	q.Filter.Level = record.Error
 	var at reader.Ref
-	err := log.Read(ctx, q, func(f reader.Result) error {
+	err := log.Read(ctx, reader.Request{Selection: q}, func(f reader.Result) error {
 		r, err := record.Parse(f.Line)
 		if err != nil {
 			return nil

@@ -139,7 +139,11 @@ func (r *reader) processRawLine(text []byte) error {
 // file.
 func (r *reader) countMatches(ctx context.Context, p logfile.File, begin, end int64) (matches int, read int64, err error) {
 	if r.matchCounter == nil {
-		countRequest := source.Request{Filter: r.Filter, Throttled: r.Throttled, SkipValidation: r.SkipValidation}
+		countRequest := source.Request{
+			Selection:   source.Selection{Filter: r.Filter},
+			ReadOptions: source.ReadOptions{Throttled: r.Throttled},
+			Plan:        source.Plan{SkipValidation: r.SkipValidation},
+		}
 		r.matchCounter = &reader{Emitter: emit.New(countRequest, source.Sink{Skipped: new(source.SkipCounts)})}
 	}
 	l, err := p.OpenLines(begin)

@@ -67,7 +67,8 @@ func (t *jobTallies) count(
 ) (notes []string, err error) {
 	var damage source.SkipCounts
 	counter := new(timeindex.Summarizer)
-	err = read(ctx, source.Request{SkipValidation: true}, source.Sink{Skipped: &damage, Show: func(f source.Result) error {
+	req := source.Request{Plan: source.Plan{SkipValidation: true}}
+	err = read(ctx, req, source.Sink{Skipped: &damage, Show: func(f source.Result) error {
 		if f.Notice != "" {
 			notes = append(notes, f.Notice)
 		} else {

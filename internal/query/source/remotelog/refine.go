@@ -31,7 +31,10 @@ func newRefiner(req source.Request, show func(source.Result) error) *refiner {
 	req.Last = max(0, req.Last) // for a negative one, the page omits the existing records
 	r := &refiner{tail: emit.NewTailBuffer(req, 1, show)}
 	matcher := filter.NewMatcher(f)
-	narrowed := source.Request{ContextRecords: req.ContextRecords, SkipValidation: true}
+	narrowed := source.Request{
+		Selection: source.Selection{ContextRecords: req.ContextRecords},
+		Plan:      source.Plan{SkipValidation: true},
+	}
 	narrowed.Filter.CustomMatch = func(line []byte) bool { return r.current.Match && matcher.Match(line) }
 	r.narrower = emit.New(narrowed, source.Sink{Show: r.tail.Add})
 	return r

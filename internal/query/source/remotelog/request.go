@@ -66,21 +66,23 @@ func newRecordsArguments(s sourceArguments, r source.Request, follow bool) recor
 // request validates the arguments, and returns their Request.
 func (a recordsArguments) request() (req source.Request, err error) {
 	req = source.Request{
-		Job:            a.Job,
-		PickedJob:      a.PickedJob,
-		Resume:         a.Resume,
-		Last:           a.Last,
-		ContextRecords: a.ContextRecords,
-		Throttled:      a.Throttled,
-		Committed:      a.Committed,
-		From:           a.From,
-		SkipTo:         a.SkipTo,
-		UntilJobEnd:    a.UntilJobEnd && a.Follow,
-		Ref:            source.Ref{Time: a.AroundTime, Run: a.Filter.Run, Seq: a.AroundSeq},
-		UseEstimate:    a.UseEstimate,
-		SkipValidation: a.SkipValidation,
-		TrailersOnly:   a.TrailersOnly,
-		OnlyFields:     a.OnlyFields,
+		Selection: source.Selection{Job: a.Job, Last: a.Last, ContextRecords: a.ContextRecords},
+		ReadOptions: source.ReadOptions{
+			Throttled:   a.Throttled,
+			Committed:   a.Committed,
+			From:        a.From,
+			SkipTo:      a.SkipTo,
+			UntilJobEnd: a.UntilJobEnd && a.Follow,
+		},
+		Plan: source.Plan{
+			PickedJob:      a.PickedJob,
+			Resume:         a.Resume,
+			Ref:            source.Ref{Time: a.AroundTime, Run: a.Filter.Run, Seq: a.AroundSeq},
+			UseEstimate:    a.UseEstimate,
+			SkipValidation: a.SkipValidation,
+			TrailersOnly:   a.TrailersOnly,
+			OnlyFields:     a.OnlyFields,
+		},
 	}
 	if a.ContextRecords < 0 || a.ContextRecords > maxRemoteContext {
 		return req, fmt.Errorf("the context must be from 0 to %d records", maxRemoteContext)

@@ -31,8 +31,8 @@ func TestEveryRequestFieldTravels(t *testing.T) {
 		source.Position("p"), true, 7, "text", []string{"a"}, noon, filter.Filter{Run: "R"},
 		source.Cursor{HeadHash: 1, Offset: 2, EndChecksum: 3}, source.Ref{Time: noon, Seq: 4},
 	}
-	for field := range reflect.TypeFor[source.Request]().Fields() {
-		if staysWithReader[field.Name] != "" {
+	for _, field := range reflect.VisibleFields(reflect.TypeFor[source.Request]()) {
+		if field.Anonymous || staysWithReader[field.Name] != "" {
 			continue
 		}
 		i := slices.IndexFunc(examples, func(e any) bool { return reflect.TypeOf(e) == field.Type })
