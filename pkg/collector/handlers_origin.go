@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/base/problem"
-	kinds "github.com/logbraid/logbraid/internal/config/handler"
+	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 )
 
 // nameHandlerOrigins makes each problem with a handler name the place where the user has written its URL.
@@ -22,7 +22,7 @@ func (c Config) nameHandlerOrigins(problems problem.List) {
 // It looks at the variable itself, since a program may read it with envconfig, and may then add to the list or replace it.
 func (c Config) handlerOriginFromEnv(redactedURL string) string {
 	urls := c.Handlers
-	if i := slices.IndexFunc(urls, func(u string) bool { return kinds.Redact(u) == redactedURL }); i >= 0 {
+	if i := slices.IndexFunc(urls, func(u string) bool { return handlerurl.Redact(u) == redactedURL }); i >= 0 {
 		urls = urls[i : i+1]
 	}
 	isFromCode := func(url string) bool { return !strings.Contains(os.Getenv(settingHandlers), url) }

@@ -68,7 +68,8 @@ func withOptions(handlerURL, options string) string {
 	for option := range strings.SplitSeq(options, "&") {
 		key, _, _ := strings.Cut(option, "=")
 		key, _ = url.QueryUnescape(key)
-		if !slices.Contains(kind.Options, key) || key == "layout" && kind.DefaultFormat != "text" {
+		o, _ := findOption(key)
+		if !o.appliesTo(kind.Name) || key == "layout" && kind.DefaultFormat != "text" {
 			continue
 		}
 		separator := "?"

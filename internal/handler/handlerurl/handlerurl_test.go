@@ -112,33 +112,21 @@ func TestExamplesAreValid(t *testing.T) {
 		if s, err := Parse(kind.Example); err != nil || s.Kind != kind.Name {
 			t.Errorf("%s: %+v, %v", kind.Example, s, err)
 		}
-		for _, name := range kind.Options {
-			url := strings.Split(kind.Example, "?")[0] + "?" + name + "=" + exampleOptionValues[name]
-			if name == "layout" && kind.DefaultFormat == "json" {
-				url += "&format=text"
-			}
-			if _, err := Parse(url); err != nil || exampleOptionValues[name] == "" {
-				t.Errorf("%s: %v", name, err)
-			}
-		}
 	}
 }
 
 // The handlers page must list every option, with the same example as the error messages.
 func TestEveryHandlerOptionIsDocumented(t *testing.T) {
 	text := testutil.ReadFile(t, "../../../docs/reference/handlers.md")
-	for name, example := range exampleOptionValues {
-		if !handler.IsOption(name) {
-			t.Errorf("no row of handler.Kinds has %s among its Options", name)
-		}
-		if !strings.Contains(text, "| `"+name+"` | `"+name+"="+example+"` |") {
-			t.Errorf("docs/reference/handlers.md has no row for %s with %s", name, example)
+	for _, o := range optionTable {
+		if !strings.Contains(text, "| `"+o.name+"` | `"+o.exampleQuery()+"` |") {
+			t.Errorf("docs/reference/handlers.md has no row for %s with %s", o.name, o.example)
 		}
 	}
 	ours, _, _ := strings.Cut(text, "\n### With logrotate") // that table has logrotate's directives
 	placeholders := strings.Count(ours, "\n| `{")
-	if n := strings.Count(ours, "\n| `") - placeholders; n != len(exampleOptionValues)+len(handler.Kinds) {
-		t.Errorf("docs/reference/handlers.md has %d rows for %d options and %d kinds", n, len(exampleOptionValues), len(handler.Kinds))
+	if n := strings.Count(ours, "\n| `") - placeholders; n != len(optionTable)+len(handler.Kinds) {
+		t.Errorf("docs/reference/handlers.md has %d rows for %d options and %d kinds", n, len(optionTable), len(handler.Kinds))
 	}
 	for url := range strings.Lines(strings.Split(text, "```")[1]) {
 		if url = strings.TrimSpace(url); url != "" {

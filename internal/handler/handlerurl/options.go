@@ -14,18 +14,9 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/config/handler"
 	"github.com/logbraid/logbraid/internal/config/settings"
-	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
-
-// exampleOptionValues has a valid value for each option. A new option also needs a case in setOption and a row in docs/reference/handlers.md.
-var exampleOptionValues = map[string]string{
-	"level": "warn", "logger": "trades.*", "app": "etl", "worker": "w1,w2", "format": "text", "color": "auto", "repeats": "all",
-	"rotate": "100MiB", "every": "24h", "keep": "7", "max_age": "30d", "max_total": "10GiB", "compress": "zstd",
-	"header": "api-key:secret", "filter": "tenant=acme+and+level>=warn", "tz": "Europe/Berlin", "dated": "true",
-	"layout": "{time}+{level:5}+{msg}{fields}", "since": "6d",
-}
 
 // setOptions parses a URL's query. A problem quotes only text that the redacted URL shows.
 func (s *Spec) setOptions(kind handler.Kind, query string, l *problem.List) {
@@ -37,15 +28,16 @@ func (s *Spec) setOptions(kind handler.Kind, query string, l *problem.List) {
 	shown, _ := url.ParseQuery(redacted)
 	var unknown []string
 	for _, key := range slices.Sorted(maps.Keys(values)) {
+		o, known := findOption(key)
 		switch {
 		case DeprecatedOptions[key] != "" && kind.Target == handler.TargetFile:
 			s.IgnoredOptions = append(s.IgnoredOptions, key)
 			continue
-		case !handler.IsOption(key):
+		case !known:
 			unknown = append(unknown, key)
 			continue
-		case !slices.Contains(kind.Options, key):
-			reason, example := describeMisplacedOption(kind, key)
+		case !o.appliesTo(kind.Name):
+			reason, example := describeMisplacedOption(kind, o)
 			l.Add(EnvVar, s.URL, reason, example)
 			continue
 		}
@@ -53,11 +45,11 @@ func (s *Spec) setOptions(kind handler.Kind, query string, l *problem.List) {
 			if value == "" { // set but empty means unset, as with every setting
 				continue
 			}
-			if err := s.setOption(key, value); err != nil {
+			if err := o.set(s, value); err != nil {
 				if err != errHeader && !slices.Contains(shown[key], value) {
 					err = errors.New("is not valid; separate options with &")
 				}
-				l.Add(EnvVar, s.URL, key+": "+err.Error(), key+"="+exampleOptionValues[key])
+				l.Add(EnvVar, s.URL, key+": "+err.Error(), o.exampleQuery())
 			}
 		}
 	}
@@ -73,80 +65,26 @@ func describeUnknownOption(kind handler.Kind, keys []string, shown url.Values) s
 	if i := slices.IndexFunc(keys, shown.Has); i >= 0 {
 		option = fmt.Sprintf("option %q", keys[i])
 	}
-	return option + " is not one of " + strings.Join(slices.Sorted(slices.Values(kind.Options)), ", ")
+	return option + " is not one of " + strings.Join(optionNames(kind.Name), ", ")
 }
 
 // describeMisplacedOption explains that a kind lacks an option that another kind has.
-func describeMisplacedOption(kind handler.Kind, key string) (reason, example string) {
-	reason = fmt.Sprintf("option %q has no meaning for %s", key, kind.Name)
-	console, _ := handler.KindOf(handler.Console)
+func describeMisplacedOption(kind handler.Kind, o option) (reason, example string) {
+	reason = fmt.Sprintf("option %q has no meaning for %s", o.name, kind.Name)
 	switch {
-	case kind.Target == handler.TargetDefaults && slices.Contains(console.Options, key):
-		return reason + "; add a handler that has it", "default:// console://stderr?" + key + "=" + exampleOptionValues[key]
-	case key == "filter":
+	case kind.Target == handler.TargetDefaults && o.appliesTo(handler.Console):
+		return reason + "; add a handler that has it", "default:// console://stderr?" + o.exampleQuery()
+	case o.name == "filter":
 		return reason + "; use level, logger, app or worker", kind.Example + "?level=warn"
 	}
 	return reason, kind.Example
 }
 
-// setOption parses and stores the value of one option.
-func (s *Spec) setOption(key, value string) (err error) {
-	switch key {
-	case "level":
-		s.Filter.Level, err = record.ParseLevel(value)
-	case "logger":
-		err = addPatterns(&s.Filter.Loggers, value)
-	case "app":
-		err = addPatterns(&s.Filter.Apps, value)
-	case "worker":
-		err = addPatterns(&s.Filter.Workers, value)
-	case "filter":
-		err = s.addFilter(value)
-	case "tz":
-		s.FileOptions.Zone, err = timezone.Load(value)
-	case "layout":
-		err = s.setLayout(value)
-	case "dated":
-		s.FileOptions.Dated, err = strconv.ParseBool(value)
-		if err != nil {
-			err = fmt.Errorf("%q is not one of true, false", value)
-		}
-	case "format":
-		s.Format = value
-	case "color":
-		s.Color = value
-		if !slices.Contains([]string{"auto", "always", "never"}, value) {
-			err = fmt.Errorf("%q is not one of auto, always, never", value)
-		}
-	case "repeats":
-		s.ShowRepeats = value == "all"
-		if !s.ShowRepeats && value != "fold" {
-			err = fmt.Errorf("%q is not one of fold, all", value)
-		}
-	case "rotate":
-		err = setSize(&s.FileOptions.RotateSize, value)
-	case "max_total":
-		err = setSize(&s.FileOptions.MaxTotalSize, value)
-	case "every":
-		err = setDuration(&s.FileOptions.RotateEvery, value)
-	case "max_age":
-		err = setDuration(&s.FileOptions.MaxAge, value)
-	case "keep":
-		s.FileOptions.KeepFiles, err = strconv.Atoi(value)
-		if err != nil || s.FileOptions.KeepFiles < 0 {
-			err = fmt.Errorf("%q is not a number of files", value)
-		}
-	case "header":
-		err = s.addHeader(value)
-	case "since":
-		s.Since, err = units.ParseTime(value, time.Now())
-		if err != nil {
-			err = fmt.Errorf("%q %w", value, err)
-		}
-	case "compress":
-		s.FileOptions.Compression, err = layout.ParseCompression(value)
+func checkChoice(value string, choices ...string) error {
+	if !slices.Contains(choices, value) {
+		return fmt.Errorf("%q is not one of %s", value, strings.Join(choices, ", "))
 	}
-	return err
+	return nil
 }
 
 // addPatterns appends the comma-separated patterns in value to list, so that a repeated option accumulates.
@@ -166,6 +104,30 @@ func setDuration(field *time.Duration, value string) (err error) {
 	*field, err = units.ParseDuration(value)
 	if err != nil || *field < time.Second {
 		return fmt.Errorf("%q is not a duration of at least a second", value)
+	}
+	return nil
+}
+
+func setBool(field *bool, value string) (err error) {
+	*field, err = strconv.ParseBool(value)
+	if err != nil {
+		return fmt.Errorf("%q is not one of true, false", value)
+	}
+	return nil
+}
+
+func setFileCount(field *int, value string) (err error) {
+	*field, err = strconv.Atoi(value)
+	if err != nil || *field < 0 {
+		return fmt.Errorf("%q is not a number of files", value)
+	}
+	return nil
+}
+
+func setTime(field *time.Time, value string) (err error) {
+	*field, err = units.ParseTime(value, time.Now())
+	if err != nil {
+		return fmt.Errorf("%q %w", value, err)
 	}
 	return nil
 }

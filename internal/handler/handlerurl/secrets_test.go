@@ -15,6 +15,7 @@ func printedText(value string) (text string, refused bool) {
 		Handlers []string `envconfig:"LOGBRAID_HANDLERS"`
 	}
 	text = settings.Load(settings.Source{Environ: []string{EnvVar + "=" + value}}, &c).Values[0].Text
+	text += "\n" + RedactList(c.Handlers)
 	for _, url := range append(c.Handlers, value) { // a flag passes it whole
 		s, err := Parse(url)
 		if text += fmt.Sprintln("\n", s.URL, err); err == nil {

@@ -24,7 +24,8 @@ func (s *Spec) setLayout(text string) error {
 // checkLayoutFormat reports a layout that the handler's format would ignore.
 func (s Spec) checkLayoutFormat(l *problem.List) {
 	if s.Layout != "" && s.Format != "text" {
+		o, _ := findOption("layout")
 		l.Add(EnvVar, s.URL, "layout: applies only to text, and this handler has another format",
-			"file://logs/app.log?layout="+exampleOptionValues["layout"])
+			"file://logs/app.log?"+o.exampleQuery())
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/logbraid/logbraid/internal/config/settings"
+	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
@@ -29,8 +30,10 @@ problems and exits with 2.`,
 		p, values, problems := loadCollectOptions(c.Flags())
 		for i := range values {
 			switch v := &values[i]; {
+			case v.Variable == handlerurl.EnvVar && v.Origin != "default":
+				v.Text = handlerurl.RedactList(p.Config.Handlers)
 			case v.Origin != "default":
-			case v.Variable == "LOGBRAID_HANDLERS":
+			case v.Variable == handlerurl.EnvVar:
 				v.Text = strings.ReplaceAll(v.Text, "://logs/", "://"+p.Config.Dir+"/")
 			case v.Variable == "LOGBRAID_NATS_URL" && p.Config.NATS.Configured():
 				v.Text = "" // a file supplies the URL

@@ -126,6 +126,15 @@ func TestConfigCommandShowsValuesAndOrigins(t *testing.T) {
 }
 
 // With nothing set, "config" shows the defaults.
+func TestConfigMasksOnlyTheSecretsOfHandlers(t *testing.T) {
+	env := []string{"LOGBRAID_HANDLERS=json://logs/a.jsonl otlp://me:s3cr3t@127.0.0.1?level=warn&header=key:s3cr3t"}
+	const want = "json://logs/a.jsonl otlp://xxxxx@127.0.0.1?level=warn&header=xxxxx "
+	code, stdout, stderr := runProgram(t, t.TempDir(), env, "config")
+	if code != 0 || !strings.Contains(stdout, want) {
+		t.Errorf("got exit code %d, want 0 and %q:\n%s%s", code, want, stdout, stderr)
+	}
+}
+
 func TestConfigShowsDefaults(t *testing.T) {
 	code, stdout, _ := runProgram(t, t.TempDir(), nil, "config")
 	for _, want := range []string{"nats://127.0.0.1:4222", "json://logs/app.jsonl file://logs/app.log console://stderr?level=warn"} {

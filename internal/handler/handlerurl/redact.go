@@ -1,14 +1,11 @@
-package handler
+package handlerurl
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/config/handler"
 )
-
-// Redacted is the placeholder for a secret.
-const Redacted = "xxxxx"
 
 var (
 	schemePattern    = lazyregexp.New(`[A-Za-z]+://`)
@@ -20,11 +17,11 @@ var (
 // Redact returns one handler URL with its secrets masked. A mistyped URL has secrets in unexpected places, and a space
 // splits part of a secret off as a separate "URL". Redact therefore keeps only the parts that it recognises as harmless.
 func Redact(url string) string {
-	kind, known := KindOf(url)
+	kind, known := handler.KindOf(url)
 	scheme := schemePattern.FindStringIndex(url)
 	switch {
-	case known && kind.Target != TargetServer:
-		if at := SecondURLIndex(url); at > 0 {
+	case known && kind.Target != handler.TargetServer:
+		if at := secondURLIndex(url); at > 0 {
 			return Redact(url[:at]) + Redact(url[at:])
 		}
 		location, query, found := strings.Cut(url, "?")
@@ -35,25 +32,25 @@ func Redact(url string) string {
 	case url == "" || fileNamePattern.MatchString(url):
 		return url
 	case scheme == nil || strings.Trim(url[:scheme[0]], `"'`) != "":
-		return Redacted
+		return handler.Redacted
 	}
 	head, rest := url[:scheme[1]], url[scheme[1]:]
 	location, query, hasQuery := strings.Cut(rest, "?")
-	if key, _, _ := strings.Cut(query, "="); strings.Contains(query, "@") && !IsOption(key) {
-		return head + Redacted // the '?' may be part of a password
+	if key, _, _ := strings.Cut(query, "="); strings.Contains(query, "@") && !isOption(key) {
+		return head + handler.Redacted // the '?' may be part of a password
 	}
 	if at := strings.LastIndexByte(location, '@'); at >= 0 {
 		if strings.Contains(location[:at], "header") {
-			return head + Redacted // the '@' may be part of a header
+			return head + handler.Redacted // the '@' may be part of a header
 		}
-		head, location = head+Redacted+"@", location[at+1:]
+		head, location = head+handler.Redacted+"@", location[at+1:]
 	}
 	host, path, hasPath := strings.Cut(location, "/")
 	if !hostPortPattern.MatchString(host) {
-		return head + Redacted
+		return head + handler.Redacted
 	}
 	if path != "" && pathMayBeSecret(path, known) {
-		path = Redacted
+		path = handler.Redacted
 	}
 	head += host
 	if hasPath {
@@ -65,6 +62,15 @@ func Redact(url string) string {
 	return head
 }
 
+// RedactList returns handler URLs as a value of [EnvVar], with their secrets masked.
+func RedactList(urls []string) string {
+	redacted := make([]string, len(urls))
+	for i, url := range urls {
+		redacted[i] = Redact(url)
+	}
+	return strings.Join(redacted, " ")
+}
+
 // pathMayBeSecret reports whether the path of a server's URL must be masked.
 func pathMayBeSecret(path string, knownKind bool) bool {
 	if !knownKind && !fileNamePattern.MatchString(path) {
@@ -73,11 +79,13 @@ func pathMayBeSecret(path string, knownKind bool) bool {
 	return strings.ContainsAny(path, "=& ") || schemePattern.MatchString(path)
 }
 
-// SecondURLIndex returns the index at which a second URL begins, as when two are separated by a comma, or 0 if there is none. It
+// secondURLIndex returns the index at which a second URL begins, as when two are separated by a comma, or 0 if there is none. It
 // searches only up to the first secret option.
-func SecondURLIndex(url string) int {
-	for _, key := range secretOptions {
-		url, _, _ = strings.Cut(url, key+"=")
+func secondURLIndex(url string) int {
+	for _, o := range optionTable {
+		if o.secret {
+			url, _, _ = strings.Cut(url, o.name+"=")
+		}
 	}
 	for _, at := range schemePattern.FindAllStringIndex(url, -1) {
 		if at[0] > 0 && at[1]-at[0] > len("C://") {
@@ -87,7 +95,7 @@ func SecondURLIndex(url string) int {
 	return 0
 }
 
-func redactOptions(kind Kind, query string) string {
+func redactOptions(kind handler.Kind, query string) string {
 	options := strings.Split(query, "&")
 	afterSecret := false // a secret may hold an '&'
 	for i, option := range options {
@@ -97,10 +105,10 @@ func redactOptions(kind Kind, query string) string {
 			continue
 		case isHarmlessOption(kind, key, value):
 			continue
-		case IsOption(key), pair && !afterSecret && optionKeyPattern.MatchString(key):
-			options[i] = key + "=" + Redacted
+		case isOption(key), pair && !afterSecret && optionKeyPattern.MatchString(key):
+			options[i] = key + "=" + handler.Redacted
 		default:
-			options[i] = Redacted
+			options[i] = handler.Redacted
 		}
 		afterSecret = true
 	}
@@ -108,13 +116,13 @@ func redactOptions(kind Kind, query string) string {
 }
 
 // isHarmlessOption reports whether an option is known and not secret, and its value contains no other option or URL.
-func isHarmlessOption(kind Kind, key, value string) bool {
-	public := IsOption(key) && !slices.Contains(secretOptions, key)
-	if !public || schemePattern.MatchString(value) {
+func isHarmlessOption(kind handler.Kind, key, value string) bool {
+	o, known := findOption(key)
+	if !known || o.secret || schemePattern.MatchString(value) {
 		return false
 	}
-	local := kind.Name != "" && kind.Target != TargetServer
-	if local && slices.Contains(freeTextOptions, key) {
+	local := kind.Name != "" && kind.Target != handler.TargetServer
+	if local && o.freeText {
 		return true // these kinds have no secret option that a wrong separator could join to this one
 	}
 	return !strings.Contains(value, "=")
