@@ -13,7 +13,7 @@
 //
 // The flag is derived from these. Regenerate docs/reference/settings.md and commands.md with
 //
-//	go generate ./internal/config/settings ./internal/ui/commands ./internal/ui/logbraid
+//	go generate ./internal/config/settings ./internal/ui/logbraid
 //
 // Programs also pass the public Configs to envconfig's Process, which allocates every nil pointer to a struct. Such a field
 // needs the tag ignored:"true", as does a list or map that text cannot fill. A secret or URL in a public Config needs the
@@ -27,9 +27,9 @@
 //     to the Config of the component that uses it, here alert.Config.
 //   - A field of collector.Config applies to an embedded master only if embedded.Config has the same tagged field and its
 //     collectorConfig method copies it.
-//   - A master's workers inherit the variable of a publisher.Config field, but not its flag. For the flag to work when
-//     "logbraid run" writes a log directory, add the field to workerSettings (internal/ui/master/options.go), or add it
-//     to embedded.Config and pass it on in that type's publisherConfig method and in pkg/embedded/workerenv.go.
+//   - A worker's setting needs no copy; the steps are at workerSection. Only if a Go master must also set it in code, add
+//     the field to embedded.Config. It is then no longer [Inherited], so pass it on in that type's publisherConfig method
+//     and in pkg/embedded/workerenv.go, and list it in Config.inheritedByWorkers.
 //   - If jobs share a log directory, only the settings of the master that holds it apply to server and collector. List such
 //     a setting in Master.settings (pkg/embedded/share.go), so that a job which asks for another value gets a warning.
 package settings

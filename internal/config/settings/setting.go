@@ -1,6 +1,9 @@
 package settings
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Setting describes a variable for docs/reference/settings.md, --help and error messages. The value itself is a field of a
 // Config, whose tag names the variable.
@@ -14,8 +17,9 @@ type Setting struct {
 	Desc      string // one sentence, without its full stop
 	Flag      string // the flag's name, if it is not derived from Variable
 	NoFlag    bool   // only the variable sets it
+	PerWorker bool   // a master chooses the value for each worker, so it is not [Inherited]
 	Shorthand string // the flag's one-letter shorthand
-	Section   string // the section's title; set by find, not in the table
+	Section   string // the section's title; set on lookup, not in the table
 }
 
 // Section is a part of docs/reference/settings.md and of --help.
@@ -35,6 +39,21 @@ func find(variable string) (Setting, bool) {
 		}
 	}
 	return Setting{}, false
+}
+
+// Inherited lists the worker settings whose flags a master's command passes on to its workers as variables. These are all
+// rows of workerSection that have a flag, except those that the master sets itself: for each worker, or from a field of
+// masterConfig.
+func Inherited(masterConfig any) []Setting {
+	own := Settings(masterConfig)
+	var inherited []Setting
+	for _, s := range workerSection.Settings {
+		s.Section = workerSection.Title
+		if s.FlagName() != "" && !s.PerWorker && !slices.Contains(own, s) {
+			inherited = append(inherited, s)
+		}
+	}
+	return inherited
 }
 
 // FlagName returns the setting's flag without dashes. A secret has no flag, because every user of the machine can read a

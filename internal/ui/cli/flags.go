@@ -10,10 +10,15 @@ import (
 	"github.com/logbraid/logbraid/internal/config/settings"
 )
 
-// AddSettingFlags defines a flag for each setting of the configs that has a flag name. The flags accept any text.
-// [settings.Load] parses it later, so that invalid flags and variables are reported together.
+// AddSettingFlags is [AddFlagsFor] with the settings of the configs.
 func AddSettingFlags(fs *pflag.FlagSet, configs ...any) {
-	for _, s := range settings.Settings(configs...) {
+	AddFlagsFor(fs, settings.Settings(configs...))
+}
+
+// AddFlagsFor defines a flag for each setting that has a flag name. The flags accept any text.
+// [settings.Load] parses it later, so that invalid flags and variables are reported together.
+func AddFlagsFor(fs *pflag.FlagSet, rows []settings.Setting) {
+	for _, s := range rows {
 		name := s.FlagName()
 		if name == "" || fs.Lookup(name) != nil {
 			continue

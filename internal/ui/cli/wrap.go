@@ -37,14 +37,14 @@ func AddWrapperFlags(fs *pflag.FlagSet) {
 	}
 }
 
-// WrappedCommand builds a command from args and WrapperFlags. Flags for the settings of config become environment variables,
+// WrappedCommand builds a command from args and WrapperFlags. Flags for the inherited settings become environment variables,
 // since they also apply to the command.
-func WrappedCommand(fs *pflag.FlagSet, args []string, config any) (process.Command, error) {
+func WrappedCommand(fs *pflag.FlagSet, args []string, inherited []settings.Setting) (process.Command, error) {
 	on := func(name string) bool { is, _ := fs.GetBool(name); return is }
 	c := process.Command{Args: args, Env: os.Environ(), SignalGroup: on("signal-group")}
 	c.Plain, c.TTY, c.PerProcess, c.NoPythonHook = on("no-parse"), on("tty"), on("per-process"), on("no-python-hook")
 	c.Tee, c.NoLogStdout = on("tee"), on("no-log-stdout")
-	for _, s := range settings.Settings(config) {
+	for _, s := range inherited {
 		variable := s.Variable
 		if variable == bridge.StuckAfterVariable {
 			variable = bridge.StuckAfterFlagVariable
@@ -66,7 +66,7 @@ func WrappedCommand(fs *pflag.FlagSet, args []string, config any) (process.Comma
 // WrappedCommandForRemoteLog is [WrappedCommand] for a command whose records go to a remote log. The returned error also lists the
 // problems in otherErr.
 func WrappedCommandForRemoteLog(fs *pflag.FlagSet, args []string, otherErr error) (process.Command, publisher.Config, error) {
-	command, flagErr := WrappedCommand(fs, args, new(publisher.Config))
+	command, flagErr := WrappedCommand(fs, args, settings.Settings(new(publisher.Config)))
 	cfg, err := publisher.ConfigFromEnv(command.Env)
 	// Attribute each invalid value that came from a flag to the flag, not to its variable.
 	err = settings.Load(settings.Source{FlagValues: FlagLookup(fs)}, new(publisher.Config)).JoinProblems(err, flagErr, otherErr)

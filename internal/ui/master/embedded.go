@@ -56,7 +56,7 @@ signal N, 126 and 127 if it cannot be run). Otherwise 0 success, 1 failure,
 		Args:              requireDashBeforeCommand,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
 	}
-	cli.AddSettingFlags(c.Flags(), new(options), new(workerSettings))
+	cli.AddFlagsFor(c.Flags(), localSettings())
 	for name, text := range map[string]string{ // see newOptions
 		"app":           "search, or the command's name",
 		"http":          "off; the search: a free port of this machine",

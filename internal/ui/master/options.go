@@ -4,7 +4,6 @@ import (
 	"log/slog"
 	"os"
 	"strconv"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -34,16 +33,10 @@ type options struct {
 	seed    uint64          // for the demo
 }
 
-// workerSettings lists the worker settings that the master does not pass on itself. They are flags here, as in "collector
-// exec", and reach the command and its relay as environment variables.
-type workerSettings struct {
-	Fields       string        `envconfig:"LOGBRAID_FIELDS"`
-	Caller       bool          `envconfig:"LOGBRAID_CALLER"`
-	Overflow     string        `envconfig:"LOGBRAID_OVERFLOW"`
-	BlockTimeout time.Duration `envconfig:"LOGBRAID_BLOCK_TIMEOUT"`
-	Batch        int           `envconfig:"LOGBRAID_BATCH"`
-	MaxRecord    int           `envconfig:"LOGBRAID_MAX_RECORD"`
-	StuckAfter   time.Duration `envconfig:"LOGBRAID_STUCK_AFTER"`
+// localSettings lists the settings that apply to a wrapped command whose log is a directory: the master's own, and those that
+// reach the command and its relay as environment variables.
+func localSettings() []settings.Setting {
+	return append(settings.Settings(new(options)), settings.Inherited(new(options))...)
 }
 
 // newOptions returns the program's defaults, which depend on whether a command is wrapped.
@@ -67,8 +60,9 @@ func newOptions(command []string) *options {
 func loadOptions(fs *pflag.FlagSet, command []string) (*options, error) {
 	o := newOptions(command)
 	o.json, _ = fs.GetBool("json")
+	inherited := settings.Inherited(new(options))
 	var flagErr error
-	o.command, flagErr = cli.WrappedCommand(fs, command, new(workerSettings))
+	o.command, flagErr = cli.WrappedCommand(fs, command, inherited)
 	o.trials, _ = fs.GetInt("trials")
 	o.seed, _ = fs.GetUint64("seed")
 	var worker publisher.Config // the workers read the same environment, so validate it before they start
@@ -92,7 +86,7 @@ func loadOptions(fs *pflag.FlagSet, command []string) (*options, error) {
 	for _, f := range cli.WrapperFlags {
 		needsCommand(f.Name)
 	}
-	for _, s := range settings.Settings(new(workerSettings)) {
+	for _, s := range inherited {
 		needsCommand(s.FlagName())
 	}
 	for _, name := range []string{"seed", "trials"} {

@@ -56,8 +56,8 @@ settings, 1 if the log cannot be opened or the output cannot be written. With
 	}
 	fs := c.Flags()
 	fs.SetInterspersed(false)
-	cli.AddSettingFlags(fs, new(options), new(workerSettings), new(publisher.Config))
-	for _, name := range flagsUniqueTo(new(publisher.Config), new(options), new(workerSettings)) {
+	cli.AddFlagsFor(fs, append(localSettings(), remoteSettings()...))
+	for _, name := range flagsUniqueTo(remoteSettings(), localSettings()) {
 		fs.Lookup(name).Hidden = true
 	}
 	for name, text := range map[string]string{ // see newOptions
@@ -92,7 +92,7 @@ func runTransparent(c *cobra.Command, args []string) error {
 	if where.Target == destination.Server {
 		return runWithRemoteLog(c, args, policy)
 	}
-	flagErr := rejectFlags(fs, flagsUniqueTo(new(publisher.Config), new(options), new(workerSettings)),
+	flagErr := rejectFlags(fs, flagsUniqueTo(remoteSettings(), localSettings()),
 		"applies only when sending to a remote log, but this command writes a log directory")
 	o, err := loadOptions(fs, args)
 	o.command.Transparent, o.command.Tee, o.Config.Share = true, true, true
@@ -114,14 +114,14 @@ func runTransparent(c *cobra.Command, args []string) error {
 }
 
 func hasServerFlag(fs *pflag.FlagSet) bool {
-	return slices.ContainsFunc(settings.Settings(new(publisher.Config)), func(s settings.Setting) bool {
+	return slices.ContainsFunc(remoteSettings(), func(s settings.Setting) bool {
 		return slices.Contains(destination.ServerVariables(), s.Variable) && fs.Changed(s.FlagName())
 	})
 }
 
 func runWithRemoteLog(c *cobra.Command, args []string, policy session.ExitPolicy) error {
 	fs := c.Flags()
-	local := slices.DeleteFunc(flagsUniqueTo(new(options), new(publisher.Config)), func(name string) bool {
+	local := slices.DeleteFunc(flagsUniqueTo(localSettings(), remoteSettings()), func(name string) bool {
 		return name == "http-auth" || name == "share" || name == "diagnostics" // the first is always set
 	})
 	flagErr := rejectFlags(fs, append(local, "json"),
@@ -139,11 +139,13 @@ func runWithRemoteLog(c *cobra.Command, args []string, policy session.ExitPolicy
 	return session.RunWithRemoteLog(c.Context(), command, cfg, policy, c.ErrOrStderr())
 }
 
-// flagsUniqueTo lists the flags for the settings of config that none of the others has.
-func flagsUniqueTo(config any, others ...any) (names []string) {
-	common := settings.Settings(others...)
-	for _, s := range settings.Settings(config) {
-		if s.FlagName() != "" && !slices.ContainsFunc(common, func(o settings.Setting) bool { return o.FlagName() == s.FlagName() }) {
+// remoteSettings lists the settings that apply to a command whose records are sent to a remote log.
+func remoteSettings() []settings.Setting { return settings.Settings(new(publisher.Config)) }
+
+// flagsUniqueTo lists the flags of those rows that are not among the others.
+func flagsUniqueTo(rows, others []settings.Setting) (names []string) {
+	for _, s := range rows {
+		if s.FlagName() != "" && !slices.Contains(others, s) {
 			names = append(names, s.FlagName())
 		}
 	}
