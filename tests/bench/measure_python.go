@@ -62,8 +62,8 @@ func pythonScript(ctx context.Context, b *Bench) ([]Result, error) {
 	slices.Sort(cpu[1])
 	with, without := cpu[0][b.Rounds/2].Seconds(), cpu[1][b.Rounds/2].Seconds()
 	return append(results,
-		Result{What: "CPU s that start and end add", Got: with - without, Limit: 0.25, AtMost: true,
-			Detail: fmt.Sprintf("%.2f, and %.2f with a FileHandler", with, without)},
+		Result{What: "extra CPU time of start and exit, s", Got: with - without, Limit: 0.25, AtMost: true,
+			Detail: fmt.Sprintf("a short script takes %.2f, against %.2f with a FileHandler", with, without)},
 		Result{What: "size of the wheel, MB", Got: float64(wheel) / 1e6, Limit: 15, AtMost: true, Detail: "with the logbraid program"}), nil
 }
 
