@@ -16,6 +16,7 @@ type Load struct {
 	Workers int
 	Records int
 	Pace    time.Duration // between two records of a worker; 0: as fast as it goes
+	Busy    bool          // workers compute between two records, instead of sleeping
 }
 
 // Total is the number of records of all workers.
@@ -67,5 +68,5 @@ func checkSubset(path string, l Load, first, stride int) error {
 
 // Job is what one of the workers has to do.
 func (l Load) Job(worker int) job.Job {
-	return job.Job{Worker: worker, Records: l.Records, Pace: l.Pace}
+	return job.Job{Worker: worker, Records: l.Records, Pace: l.Pace, Busy: l.Busy}
 }

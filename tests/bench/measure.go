@@ -21,6 +21,8 @@ func measures() []Measure {
 		{"do", "the cost of a task in Go", taskCost},
 		{"latency", "from the log call to the line in the file, at 100 records/s", latency},
 		{"steady", "CPU time and bytes written at 0 to 1,000 records/s, with the default batch wait and with 100 ms", steady},
+		{"slowdown", "how much 100 records/s slow CPU-bound workers, with the same systems", slowdown},
+		{"kernel", "the CPU time of a system call and of a wake-up on this machine", kernelCosts},
 		{"readers", "what the open status page and \"logbraid logs -f\" cost the writer", readers},
 		{"live-query", "what a query that repeats on the open status page costs the writer", liveQuery},
 		{"consumers", "Go and Python programs that sum a field, from each source", consumers},

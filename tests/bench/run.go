@@ -59,6 +59,7 @@ type Sample struct {
 	Wall      time.Duration // from the workers' go to the last line in the file
 	CPU       time.Duration // user and system time of all processes, from start to end
 	WorkerCPU time.Duration // the part of CPU that the workers took
+	Computed  time.Duration // how long busy workers computed within job.Window
 	Memory    int64         // largest resident size of a process that is not a worker, in bytes
 }
 
@@ -125,7 +126,10 @@ func (b *Bench) runOnce(ctx context.Context, c Contestant) (Sample, error) {
 	if err := checkComplete(file, r.Load); err != nil {
 		return Sample{}, fmt.Errorf("the job was not done: %w", err)
 	}
-	return Sample{Records: r.Load.Total(), Wall: r.ended.Sub(r.started), CPU: r.cpu, WorkerCPU: r.workerCPU, Memory: r.memory}, nil
+	return Sample{
+		Records: r.Load.Total(), Wall: r.ended.Sub(r.started), Memory: r.memory,
+		CPU: r.cpu, WorkerCPU: r.workerCPU, Computed: r.computed,
+	}, nil
 }
 
 // A Round is one run of one contestant.
@@ -140,6 +144,7 @@ type Round struct {
 	file           string // where records are to appear, for watch
 	started, ended time.Time
 	cpu, workerCPU time.Duration
+	computed       time.Duration
 	memory         int64
 	processes      []*process
 
@@ -288,6 +293,11 @@ func (r *Round) TimeWorkers(workers []*process) error {
 			if line == "done\n" {
 				break
 			}
+			computed, err := job.Computed(line)
+			if err != nil {
+				return fmt.Errorf("read a worker's computing time: %w", err)
+			}
+			r.computed += computed
 		}
 	}
 	r.Done() // how long a process takes to be gone is not the job's

@@ -14,8 +14,8 @@ import (
 
 // A steady run is measured in a window in its middle, so that start and exit do not count.
 const (
-	steadyLead   = 400 * time.Millisecond
-	steadyWindow = 3 * time.Second
+	steadyLead   = job.Lead
+	steadyWindow = job.Window
 	steadyTail   = 400 * time.Millisecond
 	steadyLength = steadyLead + steadyWindow + steadyTail
 
@@ -24,7 +24,10 @@ const (
 )
 
 // A steadyCost is what all processes of a run consume in a second.
-type steadyCost struct{ cpuMillis, kilobytes float64 }
+type steadyCost struct {
+	cpuMillis, kilobytes float64
+	computedMillis       float64 // the part of cpuMillis in which busy workers computed
+}
 
 // A steadyRun runs one system once. It fails if its log is incomplete.
 type steadyRun func(context.Context) (steadyCost, error)
@@ -47,7 +50,8 @@ func (b *Bench) steadyGo(rate int, run func(context.Context, *Round) (string, er
 			}
 			return run(ctx, r)
 		}
-		_, err := paced.runOnce(ctx, Contestant{Name: "steady", Run: measured})
+		sample, err := paced.runOnce(ctx, Contestant{Name: "steady", Run: measured})
+		c.computedMillis = 1e3 * sample.Computed.Seconds() / steadyWindow.Seconds()
 		return c, err
 	}
 }

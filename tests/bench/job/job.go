@@ -17,6 +17,7 @@ const (
 	workerVariable  = "BENCH_WORKER"
 	recordsVariable = "BENCH_RECORDS"
 	paceVariable    = "BENCH_PACE"
+	busyVariable    = "BENCH_BUSY"
 )
 
 // NATSTimeout replaces nats.go's defaults of a few seconds, which a busy machine can exceed. The bench does not use
@@ -28,6 +29,7 @@ type Job struct {
 	Worker  int
 	Records int
 	Pace    time.Duration // between two records; 0: as fast as it goes
+	Busy    bool          // compute between two records, instead of sleeping
 }
 
 // Env is the job as FromEnv reads it.
@@ -36,12 +38,13 @@ func (j Job) Env() []string {
 		fmt.Sprintf("%s=%d", workerVariable, j.Worker),
 		fmt.Sprintf("%s=%d", recordsVariable, j.Records),
 		fmt.Sprintf("%s=%s", paceVariable, j.Pace),
+		fmt.Sprintf("%s=%t", busyVariable, j.Busy),
 	}
 }
 
 // FromEnv is the job of this process.
 func FromEnv() (Job, error) {
-	var j Job
+	j := Job{Busy: os.Getenv(busyVariable) == "true"}
 	for name, v := range map[string]*int{workerVariable: &j.Worker, recordsVariable: &j.Records} {
 		n, err := strconv.Atoi(os.Getenv(name))
 		if err != nil {
@@ -58,6 +61,10 @@ func FromEnv() (Job, error) {
 
 // Each calls log with every message of the job; msg is there until log returns.
 func (j Job) Each(log func(msg string, i int)) {
+	if j.Busy {
+		j.eachBusy(log)
+		return
+	}
 	var msg []byte
 	if j.Pace == 0 {
 		for i := range j.Records {

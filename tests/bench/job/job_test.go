@@ -23,7 +23,7 @@ func TestWatcherReadsWorkerTimestamp(t *testing.T) {
 
 // TestJobRoundTripsThroughEnvironment: a worker gets the job that was encoded.
 func TestJobRoundTripsThroughEnvironment(t *testing.T) {
-	want := Job{Worker: 7, Records: 1000, Pace: 10 * time.Millisecond}
+	want := Job{Worker: 7, Records: 1000, Pace: 10 * time.Millisecond, Busy: true}
 	for _, v := range want.Env() {
 		name, value, _ := strings.Cut(v, "=")
 		t.Setenv(name, value)
