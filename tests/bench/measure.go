@@ -60,6 +60,7 @@ func measures() []Measure {
 		{"query", "a group-by beside DuckDB, on 500 MB and 5 GB", groupBy},
 		{"release", "throughput beside that of -release", writeAgainstRelease},
 		{"release-latency", "latency beside that of -release", latencyAgainstRelease},
+		{"release-steady", "CPU time and slowdown at everyday rates, beside those of -release", steadyAgainstRelease},
 		{"release-calls", "call costs beside those of -release", callsAgainstRelease},
 	}
 }

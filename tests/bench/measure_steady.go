@@ -61,10 +61,14 @@ func steady(ctx context.Context, b *Bench) ([]Result, error) {
 	return append(cpuResults, writtenResults...), nil
 }
 
+func steadyGoName(b *Bench, rate int) string {
+	return fmt.Sprintf("Go, %d × %s records/s", b.Load.Workers, formatCount(rate))
+}
+
 func steadyGoRow(b *Bench, rate int, limit float64) steadyRow {
 	logrusPerRecord := func(_ context.Context, r *Round) (string, error) { return runPerRecordWith(r, withLogrus) }
 	return steadyRow{
-		name: fmt.Sprintf("Go, %d × %s records/s", b.Load.Workers, formatCount(rate)),
+		name: steadyGoName(b, rate),
 		runs: [...]steadyRun{
 			steadyDefault:   b.steadyGo(rate, logbraid(setup{Env: []string{withLogrus, defaultBatchWait}})),
 			steadyLongWait:  b.steadyGo(rate, logbraid(setup{Env: []string{withLogrus, longBatchWait}})),
