@@ -60,8 +60,9 @@ var (
 //
 //  1. Add a field to Spec, and a row here that sets it.
 //  2. Use the field where handlers are built, starting at pkg/collector/handlers.go. A sink receives only an
-//     export.Endpoint, which newExportHandler fills. If the option leaves records out of a file, Spec.IsFullJSONLogAt
-//     must report that, or readers take the file for the whole log.
+//     export.Endpoint, which newExportHandler fills. An option that selects records should call Spec.addFilter instead.
+//     Otherwise Spec.IsFullJSONLogAt and the collector's describeFilter must know it, or readers take the file for
+//     the whole log.
 //  3. Add a row with the same example to docs/reference/handlers.md.
 //  4. Run "go test ./internal/handler/handlerurl", which tries every row on every kind and checks that page.
 var optionTable = []option{
