@@ -279,6 +279,14 @@ func (d *directory) read(ctx context.Context, v *verifier) error {
 	return nil
 }
 
+// isBeingWritten reports whether a running collector has a handler for the log. That need not be l.Handler, which may be a
+// former one with a more specific path.
+func (d *directory) isBeingWritten(l *log) bool {
+	return d.collectorRunning && slices.ContainsFunc(d.handlers, func(h layout.FileHandler) bool {
+		return !h.Former && h.Matches(l.Name)
+	})
+}
+
 func (d *directory) readLog(ctx context.Context, v *verifier, l *log, files []layout.File) error {
 	bases := map[uint32]int64{}
 	for _, g := range d.state.CatalogEntries(l.Name) {
@@ -297,7 +305,7 @@ func (d *directory) readLog(ctx context.Context, v *verifier, l *log, files []la
 			logPath:      l.Path,
 			adoptedSizes: bases,
 			ownRange:     func(firstLine []byte) ownRange { return d.ownRangeOf(l, firstLine) },
-			growing:      f.ActiveHandle != nil && (d.collectorRunning || d.commitUnfinished),
+			growing:      f.ActiveHandle != nil && (d.isBeingWritten(l) || d.commitUnfinished),
 			text:         !l.Handler.JSON,
 			countOnly:    !l.Handler.JSON && !slices.Contains(d.namedLogs, l.Name),
 		})

@@ -327,3 +327,19 @@ func TestNotesNameTheDirectoryOfEachCollector(t *testing.T) {
 		t.Errorf("got notes %q, want %q", got, want)
 	}
 }
+
+func TestUnfinishedLineIsTornUnlessAHandlerWritesTheFile(t *testing.T) {
+	for handler, want := range map[string]uint64{layout.DefaultLog: 0, "{logger}.jsonl": 0, "other.jsonl": 1} {
+		s := newFixture(t, "", 0, false) // it holds the lock, as a running collector does
+		text := lines(w1, 1, 5)
+		s.commit(w1, text, logdir.Run{LastSeq: 5, Ended: true})
+		testutil.Must(t, s.dir.SaveHandlers([]layout.FileHandler{{Path: handler, JSON: true}}))
+		testutil.Must(t, s.dir.Commit(logdir.Commit{Runs: []logdir.RunWithID{{ID: "AAAAAAAAA0", Run: logdir.Run{Ended: true}}}}))
+		testutil.Must(t, os.Truncate(s.generation(0), int64(len(text)-20)))
+		r, err := Check(t.Context(), []string{s.path}, Options{})
+		testutil.Must(t, err)
+		if r.Torn != want {
+			t.Errorf("with the handler %s: got %d torn lines, want %d", handler, r.Torn, want)
+		}
+	}
+}
