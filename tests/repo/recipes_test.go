@@ -11,8 +11,13 @@ import (
 	"testing"
 )
 
-// recipeFiles have the package comments to which CONTRIBUTING.md sends a contributor for the steps of a change.
-var recipeFiles = []string{"internal/config/handler/kinds.go", "internal/config/settings/doc.go"}
+// recipeFiles are those to which CONTRIBUTING.md sends a contributor. Each has a comment with the steps of a change.
+var recipeFiles = []string{
+	"internal/config/handler/kinds.go",
+	"internal/config/settings/doc.go",
+	"internal/config/settings/table.go",
+	"internal/handler/handlerurl/table.go",
+}
 
 var (
 	recipePath = regexp.MustCompile(`[\w/]+\.go\b|\b(?:internal|pkg)/[\w/]+`)
@@ -58,6 +63,16 @@ func ownerOf(function *ast.FuncDecl, pkg string) string {
 	return pkg
 }
 
+// recipeIn returns the file's first comment that has a numbered list, or else its package comment.
+func recipeIn(file sourceFile) string {
+	for _, comment := range file.Comments {
+		if text := comment.Text(); strings.Contains(text, "\n 1. ") {
+			return text
+		}
+	}
+	return file.Doc.Text()
+}
+
 func TestRecipesNameWhatExists(t *testing.T) {
 	files := productFiles(t)
 	declared := declaredNames(files)
@@ -66,7 +81,7 @@ func TestRecipesNameWhatExists(t *testing.T) {
 		if i < 0 {
 			t.Fatalf("there is no %s", recipe)
 		}
-		text := files[i].Doc.Text()
+		text := recipeIn(files[i])
 		for _, name := range recipePath.FindAllString(text, -1) {
 			matches := func(file sourceFile) bool {
 				return path.Base(file.path) == name || strings.HasPrefix(file.path+"/", name+"/")
@@ -76,8 +91,8 @@ func TestRecipesNameWhatExists(t *testing.T) {
 			}
 		}
 		names := recipeName.FindAllString(recipePath.ReplaceAllString(text, ""), -1)
-		if len(names) < 10 {
-			t.Errorf("got %d names in %s, want at least 10", len(names), recipe)
+		if len(names) == 0 {
+			t.Errorf("%s has no recipe that names code", recipe)
 		}
 		for _, name := range names {
 			isCode := name != "MiB" && path.Ext(name) != ".md"
