@@ -57,6 +57,9 @@ type Consumer struct {
 // configuration is invalid, the error lists every problem ([ErrInvalidConfig]). With Config.Dir it does not wait;
 // see [ErrNoLog]. An error may name a field by its flag in "logbraid logs", such as --dir for Dir.
 //
+// In direct delivery only the consumer's own server confirms the subscription. Other servers of a cluster and leaf nodes
+// learn of it shortly afterwards, and the consumer misses what is published there until then.
+//
 // The cause of a wait, such as a refused password, goes to Config.Diagnostics, and into the error. With neither
 // Diagnostics nor a deadline, Start prints it once after five seconds, on standard error.
 func Start(ctx context.Context, cfg Config) (*Consumer, error) {
