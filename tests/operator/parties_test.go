@@ -65,8 +65,21 @@ func (s *site) start() {
 		s.startReader("durable", consumer.Config{Durable: "d"})
 	}
 	s.worker = s.startWorker()
+	s.awaitSubscriptions()
 	s.runFor(6 * time.Second)
 	s.awaitFlow()
+}
+
+// awaitSubscriptions logs uncounted records until each consumer has one. A subscription reaches the worker's server only after
+// the consumer's own has confirmed it, and a group gets no Gap for what it misses in between.
+func (s *site) awaitSubscriptions() {
+	s.Helper()
+	for name, r := range s.readers {
+		s.until("the subscription of the "+name+" consumer", func() bool {
+			s.worker.Logger("probe").Info("probe")
+			return r.is(func() bool { return r.hasProbe })
+		})
+	}
 }
 
 func (s *site) closeAtEnd(closeParty func(context.Context) error) {
@@ -120,6 +133,8 @@ type reader struct {
 	last int
 	gaps int
 	err  error // that ended it
+
+	hasProbe bool
 }
 
 func (s *site) startReader(name string, cfg consumer.Config) {
@@ -150,6 +165,8 @@ func (r *reader) add(rec record.Record, err error) {
 		r.gaps++
 	case err != nil:
 		r.err = err
+	case rec.Logger == "probe":
+		r.hasProbe = true
 	case rec.Logger == "worker":
 		n, _ := strconv.Atoi(rec.Msg)
 		r.seen[n] = true
