@@ -4,6 +4,7 @@ package embedded
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"syscall"
 	"testing"
@@ -26,9 +27,7 @@ func TestWorkerOfAnotherUserLogsViaStderr(t *testing.T) {
 	defer os.RemoveAll(public)
 	cmd.Path, cmd.Dir = filepath.Join(public, "worker"), public
 	testutil.Must(t, os.Chmod(public, 0o755))
-	if os.Link(os.Args[0], cmd.Path) != nil {
-		t.Skip("cannot link the test binary into the temporary directory")
-	}
+	testutil.Must(t, exec.Command("cp", os.Args[0], cmd.Path).Run()) // a hard link would share its mode with the test binary
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
 	testutil.Must(t, os.Chmod(cmd.Path, 0o755))
 	testutil.Must(t, cmd.Run())

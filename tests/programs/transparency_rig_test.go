@@ -83,7 +83,7 @@ func (s sampleRunner) prepare() {
 	if s.user != nil {
 		testutil.Must(s, os.Chmod(filepath.Dir(s.dir), 0o755))
 		testutil.Must(s, filepath.WalkDir(s.dir, func(path string, _ fs.DirEntry, _ error) error {
-			return os.Chown(path, int(s.user.Uid), int(s.user.Gid))
+			return os.Lchown(path, int(s.user.Uid), int(s.user.Gid)) // a link may lead outside
 		}))
 	}
 }

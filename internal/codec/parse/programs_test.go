@@ -235,9 +235,9 @@ func TestPostgresOutputIsParsed(t *testing.T) {
 		gid, _ := strconv.Atoi(u.Gid)
 		as := &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}
 		p.SysProcAttr, initdb.SysProcAttr = as, as
-		for dir := p.Dir; dir != os.TempDir() && dir != "/"; dir = filepath.Dir(dir) {
-			testutil.Must(t, os.Chown(dir, uid, gid))
-		}
+		p.Dir = testutil.PublicTempDir(t)
+		initdb.Dir = p.Dir
+		testutil.Must(t, os.Chown(p.Dir, uid, gid))
 	}
 	if out, err := initdb.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"syscall"
@@ -53,6 +54,15 @@ func Context(t testing.TB) context.Context {
 	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
 	t.Cleanup(cancel)
 	return ctx
+}
+
+// PublicTempDir is t.TempDir for a process of another user. It opens the test's own directories, and none above them.
+func PublicTempDir(t testing.TB) string {
+	t.Helper()
+	dir := t.TempDir()
+	Must(t, os.Chmod(filepath.Dir(dir), 0o755)) // package testing makes one for each test
+	Must(t, os.Chmod(dir, 0o755))
+	return dir
 }
 
 // CheckFields checks fields of a decoded record. In want, a json.Number is given as a string, and nil means absent.
