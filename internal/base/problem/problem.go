@@ -37,11 +37,7 @@ const maxValueLen = 120
 func (p Problem) Error() string {
 	text := p.Reason
 	if p.Value != "" {
-		v := p.Value
-		if len(v) > maxValueLen {
-			v = strings.ToValidUTF8(v[:maxValueLen], "") + "..."
-		}
-		text = p.Setting + "=" + strconv.Quote(v) + ": " + text
+		text = p.Setting + "=" + strconv.Quote(shorten(p.Value)) + ": " + text
 	} else if p.Setting != "" {
 		text = p.Setting + ": " + text
 	}
@@ -49,6 +45,24 @@ func (p Problem) Error() string {
 		text += " (example: " + p.Example + ")"
 	}
 	return text
+}
+
+// shorten cuts a long value at its end. A path, also in a URL, is cut in the middle instead, which keeps the file's name.
+func shorten(value string) string {
+	if len(value) <= maxValueLen {
+		return value
+	}
+	path, _, hasQuery := strings.Cut(value, "?")
+	isPath := strings.ContainsAny(path, `/\`) && !strings.Contains(value, "\n")
+	if !isPath || len(path) <= maxValueLen {
+		return strings.ToValidUTF8(value[:maxValueLen], "") + "..."
+	}
+	const head = maxValueLen / 3
+	short := strings.ToValidUTF8(path[:head]+"..."+path[len(path)-(maxValueLen-head):], "")
+	if hasQuery {
+		short += "?..."
+	}
+	return short
 }
 
 // Is reports whether target is [ErrInvalid].

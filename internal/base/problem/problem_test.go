@@ -27,6 +27,23 @@ func TestProblemErrorText(t *testing.T) {
 	}
 }
 
+func TestShortenedValueKeepsFileName(t *testing.T) {
+	dirs, text := strings.Repeat("/dé", 100), strings.Repeat("x", 200)
+	for _, tt := range []struct{ value, start, end string }{
+		{dirs + "/app.log", "/dé/dé", "/dé/app.log"},
+		{"json://" + dirs + "/b.jsonl?filter=path=/" + text, "json:///dé", "/dé/b.jsonl?..."},
+		{`C:` + strings.Repeat(`\d`, 100) + `\app.log`, `C:\\d`, `\\d\\app.log`},
+		{"json://b.jsonl?filter=" + text + "/end", "json://b.jsonl?filter=", "x..."},
+		{"a pasted/file\n" + text + "\nits key", "a pasted/file", "x..."},
+	} {
+		got := Problem{Setting: "X", Value: tt.value, Reason: "no"}.Error()
+		hasEnds := strings.HasPrefix(got, `X="`+tt.start) && strings.HasSuffix(got, tt.end+`": no`)
+		if !hasEnds || len(got) > 2*maxValueLen || strings.Contains(got, `\x`) {
+			t.Errorf("got %s, want a short value from %s to %s", got, tt.start, tt.end)
+		}
+	}
+}
+
 func TestListErrorText(t *testing.T) {
 	var l List
 	if l.Err() != nil {
