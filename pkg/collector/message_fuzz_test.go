@@ -28,6 +28,7 @@ func FuzzMessage(f *testing.F) {
 		f.Add(p.subject, strings.Replace(header(b), "dropped=2", "dropped=0", 1), payload)
 	}
 	f.Add(p.subject, header(wire.Batch{Run: p.id.Run, First: 9, Last: 8, Dropped: 2, Oldest: 9, End: true}), []byte{})
+	f.Add("lo\x80s.etl.w1", "1 run=fuzzfu first=9 last=8 count=0 dropped=2 oldest=9 crc=00000000 end=1", []byte{}) // leaves records unseen
 	f.Add("logs.etl.x", "", []byte(`{"msg":"hi","level":30,"time":1700000000}`))
 	f.Add("logs.etl.x", "", []byte("plain\r\n\x1b[2J\xff\x00"))
 	f.Add("logs", "1", []byte("\n\n"))
@@ -62,8 +63,8 @@ func FuzzMessage(f *testing.F) {
 				last[run] = tail.Seq
 			}
 		}
-		if s.Logged+s.Excess != s.Written+s.Dropped+s.Lost {
-			t.Errorf("got %+v, want Logged + Excess = Written + Dropped + Lost", s.Totals)
+		if s.Logged+s.Excess != s.Written+s.Dropped+s.Lost+s.Unseen {
+			t.Errorf("got %+v, want Logged + Excess = Written + Dropped + Lost + Unseen", s.Totals)
 		}
 		if wrote := uint64(strings.Count(text, "\n")); wrote != s.Written+s.Foreign+s.Own {
 			t.Errorf("got %d lines, want the sum of %d written, %d foreign and %d own",
