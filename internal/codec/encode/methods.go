@@ -18,7 +18,7 @@ func (w *valueWriter) appendByMethod(dst []byte, v reflect.Value, depth int) (ou
 	if v.CanAddr() && v.Kind() != reflect.Pointer {
 		v = v.Addr() // the pointer's method set includes the value's
 	}
-	if !v.CanInterface() {
+	if !v.CanInterface() || v.NumMethod() == 0 {
 		return dst, false
 	}
 	defer recoverAsText(&out, dst)
@@ -32,25 +32,33 @@ func (w *valueWriter) appendByMethod(dst []byte, v reflect.Value, depth int) (ou
 	if resolved, is := slogValue(value); is {
 		return w.appendSlogValue(dst, resolved, depth), ok
 	}
+	methods := w.infoOf(v.Type()).byValue
+	jsonMarshaler, _ := value.(json.Marshaler)
+	textMarshaler, _ := value.(encoding.TextMarshaler)
+	failure, _ := value.(error)
 	var text []byte
 	var err error
-	switch x := value.(type) {
-	case json.Marshaler:
-		text, err = x.MarshalJSON()
-		if err == nil {
-			return jsonline.AppendRawDepth(dst, jsonline.UnsafeBytes(RedactURLs(string(text))), maxValueDepth-depth), ok
-		}
-	case error:
-		return appendRedactedText(dst, x, x.Error()), ok
-	case encoding.TextMarshaler:
-		text, err = x.MarshalText()
-		if err == nil {
-			return appendRedactedText(dst, x, string(text)), ok
-		}
+	switch { // the marshalers are in encoding/json's order
+	case methods.marshalsTo:
+		text, err = json.Marshal(value)
+	case jsonMarshaler != nil:
+		text, err = jsonMarshaler.MarshalJSON()
+	case failure != nil:
+		return appendRedactedText(dst, value, failure.Error()), ok
+	case methods.appendsText:
+		text, err = value.(encoding.TextAppender).AppendText(nil)
+	case textMarshaler != nil:
+		text, err = textMarshaler.MarshalText()
 	default:
 		return dst, false
 	}
-	return jsonline.AppendString(dst, "!ERROR: "+RedactURLs(err.Error())), ok
+	switch {
+	case err != nil:
+		return jsonline.AppendString(dst, "!ERROR: "+RedactURLs(err.Error())), ok
+	case methods.marshalsTo || jsonMarshaler != nil:
+		return jsonline.AppendRawDepth(dst, jsonline.UnsafeBytes(RedactURLs(string(text))), maxValueDepth-depth), ok
+	}
+	return appendRedactedText(dst, value, string(text)), ok
 }
 
 // hasFormattingMethod reports whether a type has a method whose result is logged instead of the value.

@@ -22,8 +22,10 @@ type typeInfo struct {
 // A methodSet lists the ways in which a type represents itself.
 type methodSet struct {
 	logs     bool // LogValue or Error; also a type for which the encoder has a form of its own
-	marshals bool // MarshalJSON or MarshalText
+	marshals bool // a method that encoding/json calls
 	prints   bool // String or Format
+
+	marshalsTo, appendsText bool // MarshalJSONTo and AppendText, if encoding/json calls them
 }
 
 func (m methodSet) encodesItself() bool { return m.logs || m.marshals }
@@ -65,11 +67,15 @@ func newMethodSet(t reflect.Type) methodSet {
 	case timeType, numberType, reflect.TypeFor[slog.Value](), reflect.TypeFor[slog.Attr]():
 		return methodSet{logs: true}
 	}
-	return methodSet{
-		logs:     implements[slog.LogValuer](t) || implements[error](t),
-		marshals: implements[json.Marshaler](t) || implements[encoding.TextMarshaler](t),
-		prints:   implements[fmt.Stringer](t) || implements[fmt.Formatter](t),
+	m := methodSet{
+		logs:        implements[slog.LogValuer](t) || implements[error](t),
+		prints:      implements[fmt.Stringer](t) || implements[fmt.Formatter](t),
+		marshalsTo:  callsMarshalJSONTo(t),
+		appendsText: callsAppendText(t),
 	}
+	m.marshals = implements[json.Marshaler](t) || implements[encoding.TextMarshaler](t)
+	m.marshals = m.marshals || m.marshalsTo || m.appendsText
+	return m
 }
 
 // hasMutex reports whether a field of the struct t is a lock. A field that embeds a lock beside its data guards only itself.

@@ -103,7 +103,7 @@ func TestValueMatchesEncodingJSON(t *testing.T) {
 			Map: map[string]int{"k": 1}, Ptr: &inner{}, Slice: []inner{{}, {}}, Bytes: []byte{0xff}, Raw: json.RawMessage(`{"x":1}`),
 			Num: "3", Ints: map[int]string{1: "x"}, Addr: netip.MustParseAddr("10.0.0.1"), Other: &Other{1, 2}, F32: 1.1},
 	}
-	for _, v := range values {
+	for _, v := range append(values, valuesWithNewerMethods...) {
 		if got, want := string(AppendValue([]byte("x"), v)), "x"+plainJSON(t, v); got != want {
 			t.Errorf("%T\n got %s\nwant %s", v, got, want)
 		}
