@@ -73,6 +73,14 @@ func IsAddressLocked(urlFile string) bool {
 	return err == nil && !free
 }
 
+// connectsToMaster reports whether the connection's server is a master's, here or on another machine.
+func (e *eventHandler) connectsToMaster() bool { return e.usesJoinToken || HasMaster(e.cfg.Config) }
+
+// masterIsRunning reports whether the connection's server is that of a master on this machine, whose process still exists.
+func (e *eventHandler) masterIsRunning() bool {
+	return HasMaster(e.cfg.Config) && IsAddressLocked(e.cfg.URLFile)
+}
+
 const msgConnectionLost = "connection to NATS lost, reconnecting"
 
 // handoverGrace is how long a log directory may be without a master before that is logged as a warning.

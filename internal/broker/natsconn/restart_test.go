@@ -6,10 +6,13 @@ import (
 	"io"
 	"net"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestTLSAdviceIsNotGivenForARestart(t *testing.T) {
@@ -30,6 +33,35 @@ func TestTLSAdviceIsNotGivenForARestart(t *testing.T) {
 		got := events.explainAttempt(&nats.Conn{Opts: nats.Options{Secure: tt.secure}}, tt.err).Error()
 		if strings.Contains(got, "TLS") != tt.wantAdvice || strings.Contains(got, "not connected") == tt.wantAdvice {
 			t.Errorf("%s: got %q, want advice about TLS: %v", tt.name, got, tt.wantAdvice)
+		}
+	}
+}
+
+func TestSilentMasterGetsNoTLSAdvice(t *testing.T) {
+	running, ended := filepath.Join(t.TempDir(), "address"), filepath.Join(t.TempDir(), "address")
+	defer testutil.Value(LockAddress(running)).Close()
+	testutil.Must(t, testutil.Value(LockAddress(ended)).Close())
+	timeout := &net.OpError{Op: "read", Err: os.ErrDeadlineExceeded}
+	const isRunning, noGreeting = "the master is running but does not answer;", "not connected: no greeting"
+	for _, tt := range []struct {
+		name, urlFile string
+		joined, wasUp bool
+		err           error
+		want          string
+	}{
+		{name: "suspended before the first connection", urlFile: running, err: timeout, want: isRunning},
+		{name: "suspended later", urlFile: running, wasUp: true, err: timeout, want: isRunning},
+		{name: "it has closed the connection", urlFile: running, err: io.EOF, want: noGreeting},
+		{name: "it has ended since the dial", urlFile: ended, err: timeout, want: noGreeting},
+		{name: "silent on another machine", joined: true, err: timeout, want: noGreeting},
+		{name: "closing on another machine", joined: true, err: io.EOF, want: noGreeting},
+		{name: "no master has written the file", urlFile: filepath.Join(t.TempDir(), "url"), err: timeout, want: "LOGBRAID_NATS_TLS_FIRST"},
+	} {
+		events := eventHandler{cfg: config{Config{URLFile: tt.urlFile}}, usesJoinToken: tt.joined}
+		events.wasUp.Store(tt.wasUp)
+		got := events.explainAttempt(&nats.Conn{Opts: nats.Options{Secure: tt.joined}}, tt.err)
+		if !strings.Contains(got.Error(), tt.want) || !errors.Is(got, tt.err) {
+			t.Errorf("%s: got %q, want %q, wrapping the cause", tt.name, got, tt.want)
 		}
 	}
 }
