@@ -119,8 +119,8 @@ func Find(
 }
 
 // CountInDir returns the number of records in the buffers that Find returns, using the directory's own journal. It waits only
-// while a collector is running.
-func CountInDir(dir string, timeout time.Duration) (n uint64) {
+// while a collector is running. If there are such records, it also reports whether one is.
+func CountInDir(dir string, timeout time.Duration) (n uint64, running bool) {
 	var state *journal.State
 	committed := func(run string) journal.Run {
 		if state == nil {
@@ -133,15 +133,16 @@ func CountInDir(dir string, timeout time.Duration) (n uint64) {
 	}
 	stuck, _ := Find(context.Background(), dir, committed, 0)
 	if len(stuck) == 0 {
-		return 0
+		return 0, false
 	}
-	if _, running := filesystem.ReadLockHolder(layout.StatePath(dir, layout.LockFile)); running {
+	_, running = filesystem.ReadLockHolder(layout.StatePath(dir, layout.LockFile))
+	if running {
 		stuck, _ = Find(context.Background(), dir, committed, timeout)
 	}
 	for _, b := range stuck {
 		n += b.RecordCount
 	}
-	return n
+	return n, running
 }
 
 // ErrSeveralLogs is returned by Dirs for a directory in which the masters of several logs keep buffers.

@@ -114,8 +114,30 @@ func TestReadCommandsReportUndeliveredBuffers(t *testing.T) {
 	w := harness.StartWorker(t, "w1", harness.WorkerSpec{Serve: true}, env)
 	w.Log(10)
 	w.Kill()
-	if code, _, stderr := runProgram(t, dir, nil, "query"); code != 0 || !strings.Contains(stderr, "10 records are not in the log yet") {
+	const want = "10 records are not in the log yet: they stay in buffer files until the master of logs runs again"
+	if code, _, stderr := runProgram(t, dir, nil, "query"); code != 0 || !strings.Contains(stderr, want) {
 		t.Errorf("exit code %d, %s", code, stderr)
+	}
+}
+
+func TestReadCommandsDoNotBlameARunningMaster(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	m := harness.StartMaster(t, harness.MasterSpec{Dir: filepath.Join(dir, "logs")})
+	env := m.WorkerEnv("w1")
+	m.Pause() // so that the worker's records stay in its buffer
+	w := harness.StartWorker(t, "w1", harness.WorkerSpec{Serve: true}, env)
+	w.Log(10)
+	w.Pause()
+	m.Continue()
+	const want = "10 records are not in the log yet: they stay in buffer files until delivery to logs resumes; a process may be suspended"
+	if code, _, stderr := runProgram(t, dir, nil, "logs"); code != 0 || !strings.Contains(stderr, want) {
+		t.Errorf("while the worker is stopped: exit code %d, %s", code, stderr)
+	}
+	w.Continue()
+	w.Flush()
+	if _, _, stderr := runProgram(t, dir, nil, "logs"); stderr != "" {
+		t.Errorf("after it has continued: got %q, want no note", stderr)
 	}
 }
 

@@ -36,11 +36,14 @@ const stuckAfter = 400 * time.Millisecond
 
 // undeliveredNote returns a note on how many records are stuck in the directory's buffer files, or "" if none are.
 func (s Source) undeliveredNote() string {
-	held := undelivered.CountInDir(s.Dir, stuckAfter)
+	held, running := undelivered.CountInDir(s.Dir, stuckAfter)
 	if held == 0 {
 		return ""
 	}
-	return fmt.Sprintf("up to %s until the master of %s runs again",
-		english.Count(held, "record is not in the log yet: it stays in a buffer file", "records are not in the log yet: they stay in buffer files"),
-		s.Dir)
+	records := english.Count(held,
+		"record is not in the log yet: it stays in a buffer file", "records are not in the log yet: they stay in buffer files")
+	if running {
+		return fmt.Sprintf("up to %s until delivery to %s resumes; a process may be suspended, or the disk full", records, s.Dir)
+	}
+	return fmt.Sprintf("up to %s until the master of %s runs again", records, s.Dir)
 }
