@@ -3,9 +3,11 @@ package sim
 import (
 	"bytes"
 	"encoding/binary"
+	"encoding/json"
 	"hash/crc32"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,9 +16,11 @@ import (
 	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/verify"
 	"github.com/logbraid/logbraid/internal/ui/commands"
+	"github.com/logbraid/logbraid/internal/ui/errorlist"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -76,6 +80,54 @@ func TestUnreachableWorkersAreReportedVanished(t *testing.T) {
 		if gone, back := w.countLogged(wire.MsgVanished), w.countLogged(wire.MsgReappeared); gone != 3 || back != 1 {
 			w.Errorf("%d vanished, %d heard again", gone, back)
 		}
+	})
+}
+
+// expectNoteOfErrors checks that "errors" warns of a vanished worker, and whether it adds that the log is complete.
+func (w *world) expectNoteOfErrors(when string, want bool) {
+	w.Helper()
+	run := func(o errorlist.Options) string {
+		var out, notes strings.Builder
+		o.Dirs, o.Out = []string{w.socket.dir}, &out
+		o.Show = func(r source.Result) error {
+			notes.WriteString(r.Notice)
+			return nil
+		}
+		testutil.Must(w, errorlist.Run(w.Context(), o))
+		if noted := strings.Contains(notes.String(), "the log is complete now"); noted != want || !strings.Contains(out.String(), wire.MsgVanished) {
+			w.Errorf("%s: got the notes %q, want one on the complete log: %t; and the warning in:\n%s", when, &notes, want, &out)
+		}
+		return out.String()
+	}
+	run(errorlist.Options{})
+	type group struct{ ID, Text string }
+	var groups []group
+	testutil.Must(w, json.Unmarshal([]byte(run(errorlist.Options{JSON: true})), &groups))
+	i := slices.IndexFunc(groups, func(g group) bool { return g.Text == wire.MsgVanished })
+	if i < 0 {
+		w.Fatalf("%s: got the groups %+v, want one of vanished workers", when, groups)
+	}
+	run(errorlist.Options{GroupID: groups[i].ID})
+}
+
+func TestErrorsSaysWhenVanishedWorkerLeftNoGap(t *testing.T) {
+	eachDelivery(t, "", func(w *world) {
+		paused, dead := w.newWorker(), w.newWorker()
+		w.flush(paused.log(1), dead.log(1))
+		paused.link.cut(time.Minute)
+		paused.log(1)
+		time.Sleep(30 * time.Second)
+		w.expectNoteOfErrors("while it is silent", false)
+		time.Sleep(time.Minute)
+		w.close(paused)
+		w.flush()
+		w.expectNoteOfErrors("after its return", true)
+
+		w.kill(dead)
+		time.Sleep(30 * time.Second)
+		w.expectNoteOfErrors("after another has vanished for good", false)
+		w.accept("the node is lost")
+		w.expectNoteOfErrors("after that was accepted", false)
 	})
 }
 

@@ -258,6 +258,9 @@ func (l *lister) listOnce(ctx context.Context) error {
 			}
 		}
 	}
+	if err := l.noteCompleteAgain(ctx, list...); err != nil {
+		return err
+	}
 	failedJobs := overview.FailedJobLines(jobs, l.now())
 	message := ""
 	switch {
@@ -337,6 +340,9 @@ func (l *lister) showGroup(ctx context.Context) error {
 		return groups.UnknownIDError(l.GroupID)
 	}
 	g := all[i]
+	if err := l.noteCompleteAgain(ctx, g.Snapshot()); err != nil {
+		return err
+	}
 	if !l.JSON {
 		_ = l.writeGroup(g.Snapshot(), l.now()) // Flush reports the error
 		fmt.Fprintf(l.Out, "\napp: %s\nworkers: %s\nnewest runs: %s\n%s\n\n",
