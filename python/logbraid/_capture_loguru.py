@@ -27,8 +27,7 @@ def install() -> None:
     def attach(logger: Any) -> None:
         """Programs remove all sinks to replace the default one, and may mask in the filter of a new one."""
         level = min(logging.DEBUG, logging.root.level)
-        core = getattr(logger, "_core", logger)  # holds the sinks: bind shares it, and a copy has its own
-        ids = vars(core).setdefault("logbraid_sinks", [])
+        ids = _core_vars(logger).setdefault("logbraid_sinks", [])
         ids.append(add(logger, _discard, level=level, filter=_log, format="", colorize=False, enqueue=False))
         while len(ids) > 1:
             with contextlib.suppress(ValueError):  # the program has removed it
@@ -41,7 +40,8 @@ def install() -> None:
             try:
                 return plain(*args, **kwargs)
             finally:
-                attach(args[0])
+                if "logbraid_sinks" in _core_vars(args[0]):  # the global logger or a copy, not a separate instance
+                    attach(args[0])
 
         return method
 
@@ -56,6 +56,11 @@ def install() -> None:
         sink = getattr(sinks, name, None)
         if sink:
             sink.write = _muted(sink.write)
+
+
+def _core_vars(logger: Any) -> dict[str, Any]:
+    """Return the attributes of the object that holds a logger's sinks: bind shares it, and a copy has its own."""
+    return vars(getattr(logger, "_core", logger))
 
 
 def _muted(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any], None]:

@@ -46,3 +46,26 @@ def test_filter_masks_for_the_loggers_that_have_its_sink(way: str, logged: list[
     other.error("s3cret")
     logger.error("s3cret")
     assert [record["msg"] for record in logged] == ["***", "***" if way == "bind" else "s3cret"]
+
+
+def test_separate_instance_is_not_captured(logged: list[Any]) -> None:
+    logger = pytest.importorskip("loguru").logger
+    logger.remove()
+    separate = copy.deepcopy(logger)
+    separate._core = type(logger._core)()
+    logbraid.setup_logging(capture=["loguru"])
+    separate.add(len)
+    separate.error("private")
+    logger.error("global")
+    assert [record["msg"] for record in logged] == ["global"]
+
+
+def test_separate_instance_that_forwards_is_logged_once(logged: list[Any]) -> None:
+    logger = pytest.importorskip("loguru").logger
+    logger.remove()
+    separate = copy.deepcopy(logger)
+    separate._core = type(logger._core)()
+    logbraid.setup_logging(capture=["loguru"])
+    separate.add(lambda message: logger.error("forwarded " + message.record["message"]))
+    separate.error("once")
+    assert [record["msg"] for record in logged] == ["forwarded once"]
