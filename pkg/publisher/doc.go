@@ -83,8 +83,8 @@
 //   - !PANIC or !ERROR: a value whose method panics or fails.
 //
 // A part that may be secret or in use by another goroutine becomes !HIDDEN, such as a command's environment, or a map
-// with a mutex behind a pointer. A string type is its String text if that is a mask, or inside a struct that holds a
-// function or channel. [Redaction] has the rule and its limits.
+// with a mutex behind a pointer. A string type is its String text if that is a mask. Inside a struct that holds a
+// function or channel, so is any string or byte type, such as an ID. [Redaction] has the rule and its limits.
 //
 // A repeated key is stored as KEY#2, and your own time or msg as fields.time or fields.msg. Bytes under the key stack
 // are stored as base64 in fields.stack. If a record has no field error, its field err counts as the error, or else an

@@ -19,8 +19,9 @@ import (
 //	                       structs that are their text   fields named like a credential
 //	a struct with a mutex  maps                          maps
 //
-// A string type is stored as its String text inside a live struct, and elsewhere if that text shows a mask. Inside a live
-// struct, a map or byte type with a String method is hidden. Numbers, booleans, times, errors and LogValuers always stay.
+// A string or byte type is stored as its String text inside a live struct, and a string type elsewhere if that text shows a
+// mask. Inside a live struct, a map type with a String method is hidden, and so is such a byte type if the struct has one too.
+// Numbers, booleans, times, errors and LogValuers always stay.
 //
 // A struct's String method is never called to find out what it prints: it may take a lock that the caller holds.
 
@@ -99,12 +100,13 @@ func (w *valueWriter) maskOf(v reflect.Value) (text string, masked bool) {
 		return "", false
 	}
 	methods := w.methodsOf(v)
-	if !methods.prints || methods.logs {
+	if !methods.prints || methods.logs || revealsFromEnv() { // before String, which the program may never have called
 		return "", false
 	}
 	// A marshaler may itself be the mask, beside a String method that returns the secret.
 	preferString := w.live && !methods.marshals
-	if !isStringType {
+	printedBytes := preferString && v.Kind() != reflect.Map && !w.stringer // fmt prints no field of a stringer
+	if !isStringType && !printedBytes {
 		return hiddenMarker, preferString
 	}
 	text = printString(v)
@@ -117,9 +119,12 @@ func (w *valueWriter) maskOf(v reflect.Value) (text string, masked bool) {
 	return text, !methods.marshals || w.marshalsUnchanged(v)
 }
 
-// printString returns what a string type prints, or its value if the method panics.
+// printString returns what a string or byte type prints, or a string's value if the method panics.
 func printString(v reflect.Value) (text string) {
-	text = v.String()
+	text = hiddenMarker
+	if v.Kind() == reflect.String {
+		text = v.String()
+	}
 	defer func() { _ = recover() }()
 	if v.CanAddr() {
 		v = v.Addr()

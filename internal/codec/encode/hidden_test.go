@@ -166,8 +166,28 @@ func TestTypesThatPrintAMask(t *testing.T) {
 		"bytes and map":           {twoValues{starredBytes("x"), starredMap{}}, `{"A":"eA==","B":{}}`},
 		"live, enum":              {inLive(enumString("x")), `{"V":"In progress"}`},
 		"live, masking marshaler": {inLive(readableSecret("x")), `{"V":"secret"}`},
-		"live, bytes":             {inLive(twoValues{starredBytes("x"), starredArray{}}), `{"V":{"A":"!HIDDEN","B":"!HIDDEN"}}`},
+		"live, bytes":             {inLive(twoValues{starredBytes("x"), starredArray{}}), `{"V":{"A":"***","B":"***"}}`},
+		"live, address":           {inLive(net.HardwareAddr{1, 2}), `{"V":"01:02"}`},
 		"live, map":               {inLive(starredMap{}), `{"V":"!HIDDEN"}`},
 		"live, marshalled bytes":  {inLive(net.IPv6loopback), `{"V":"::1"}`},
+	})
+}
+
+// A signer prints its name only, so no stock logger shows its seed.
+type signer struct {
+	Seed net.HardwareAddr
+	F    func() `json:",omitempty"`
+}
+
+func (signer) String() string { return "signer" }
+
+type shortDigest []byte
+
+func (d shortDigest) String() string { return string(d[:4]) }
+
+func TestByteTypesThatStayHidden(t *testing.T) {
+	checkHiding(t, map[string]hidingCase{
+		"in a stringer": {signer{Seed: net.HardwareAddr{1, 2}}, `{"Seed":"!HIDDEN"}`},
+		"String panics": {inLive(shortDigest{}), `{"V":"!HIDDEN"}`},
 	})
 }

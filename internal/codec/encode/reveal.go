@@ -11,7 +11,7 @@ type Settings struct {
 	RevealValues bool `envconfig:"LOGBRAID_REVEAL_VALUES"`
 }
 
-// revealsFromEnv reports whether the rule of hidden.go is turned off. It is called only for a part that would be hidden.
+// revealsFromEnv reports whether the rule of hidden.go is turned off. It is called only for a part that may be hidden or masked.
 //
 // The setting belongs to the process and not to a Config: it must reach a program that builds its Config in code, and the
 // values that are encoded before there is a publisher, such as the fields of a task.
