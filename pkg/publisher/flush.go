@@ -15,25 +15,22 @@ import (
 type flushWaiters struct {
 	count atomic.Int64 // of them; spares the sender the lock while no call waits
 	mu    sync.Mutex
-	next  chan struct{} // closed at the next acknowledgement
+	// next is closed at the next acknowledgement. No waiting call makes it, since that may be in a synctest bubble, whose
+	// channels a sender outside must not close.
+	next chan struct{}
 }
 
 // notify wakes the waiting calls, each of which checks whether its records are acknowledged.
 func (f *flushWaiters) notify() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.next != nil {
-		close(f.next)
-		f.next = nil
-	}
+	close(f.next)
+	f.next = make(chan struct{})
 }
 
 func (f *flushWaiters) nextAck() <-chan struct{} {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.next == nil {
-		f.next = make(chan struct{})
-	}
 	return f.next
 }
 

@@ -53,6 +53,7 @@ func TestFlushMissesNoAcknowledgement(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := &ackSimulator{at: c.at, after: c.after}
+				s.flushes.next = make(chan struct{})
 				left, err := s.flushes.wait(t.Context(), make(chan struct{}), func() {}, s.progress)
 				if left != 0 || err != nil {
 					t.Errorf("left %d, %v; want 0 and no error", left, err)
@@ -87,6 +88,7 @@ func TestFlushCountsAckAtCancellation(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := &ackSimulator{at: c.at}
+			s.flushes.next = make(chan struct{})
 			left, err := s.flushes.wait(c.ctx, c.ended, func() {}, s.progress)
 			if left != c.left || !errors.Is(err, c.cause) || c.cause == nil && err != nil {
 				t.Errorf("left %d, %v; want %d, %v", left, err, c.left, c.cause)
