@@ -20,7 +20,9 @@
 // It needs no server, and works for each front end of a publisher: slog, logrus, zap, zerolog, package log.
 // Code that logs through slog.Info, logrus.Info or log.Print needs [Logs.SetDefaults] as well.
 //
-// When the test fails, its output has what was logged.
+// "go test" shows the records of a test that fails, panics or times out, and with -v those of every test. A fatal record
+// prints them to standard error, since the process may exit next. If the test binary ends in another way, such as os.Exit
+// or a panic in another goroutine, only -v shows them.
 package logtest
 
 import (
@@ -29,7 +31,6 @@ import (
 	"log"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 
@@ -44,6 +45,7 @@ import (
 type Logs struct {
 	t   testing.TB
 	pub *publisher.Publisher
+	out *output
 
 	mu      sync.Mutex
 	records []record.Record
@@ -55,7 +57,7 @@ type Logs struct {
 //	logs := logtest.New(t, func(c *publisher.Config) { c.Fields = "trial=17" })
 func New(t testing.TB, configure ...func(*publisher.Config)) *Logs {
 	t.Helper()
-	l := &Logs{t: t}
+	l := &Logs{t: t, out: newOutput(t)}
 	cfg := publisher.Config{App: "test", Worker: "w1", Levels: "trace"}
 	for _, f := range configure {
 		f(&cfg)
@@ -66,19 +68,8 @@ func New(t testing.TB, configure ...func(*publisher.Config)) *Logs {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(l.finish)
+	t.Cleanup(func() { _ = l.pub.Close(context.Background()) }) // nothing to deliver, so nothing to fail
 	return l
-}
-
-func (l *Logs) finish() {
-	_ = l.pub.Close(context.Background()) // nothing to deliver, so nothing to fail
-	if l.t.Failed() {
-		var text strings.Builder
-		for _, r := range l.Records() {
-			text.Write(record.AppendText(nil, r.Line, record.TextOptions{Stack: true}))
-		}
-		l.t.Logf("logged:\n%s", text.String())
-	}
 }
 
 // Publisher returns the publisher for the code under test.
@@ -125,5 +116,6 @@ func (c *recordCapture) Write(line []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.records = append(c.records, r)
+	c.out.add(r)
 	return len(line), nil
 }
