@@ -19,8 +19,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/base/textfile"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
@@ -109,11 +109,11 @@ func isHex(text string, size int) bool {
 // ReadToken parses text or, if that is empty, the file.
 func ReadToken(text, file string) (Token, error) {
 	if text == "" {
-		b, err := filesystem.ReadFile(file)
+		saved, err := textfile.Read(file)
 		if err != nil {
 			return Token{}, err
 		}
-		text = string(b)
+		text = saved
 	}
 	return Parse(text)
 }

@@ -170,7 +170,7 @@ func options(cfg config, d *dialer) ([]nats.Option, string, error) {
 		return nil
 	})
 	if cfg.CA != "" {
-		opts = append(opts, nats.RootCAs(cfg.CA))
+		opts = append(opts, nats.ClientTLSConfig(nil, cfg.rootCAs))
 	}
 	if cfg.Cert != "" {
 		opts = append(opts, nats.ClientCert(cfg.Cert, cfg.Key))

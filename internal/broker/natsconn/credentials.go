@@ -2,6 +2,7 @@ package natsconn
 
 import (
 	"cmp"
+	"crypto/x509"
 	"errors"
 	"fmt"
 
@@ -56,6 +57,15 @@ func (c config) token() string {
 	return ""
 }
 
+// rootCAs is nats.go's callback for the certificates that identify the server.
+func (c config) rootCAs() (*x509.CertPool, error) {
+	pool, err := readCA(c.CA)
+	if err != nil {
+		return nil, fmt.Errorf("read LOGBRAID_NATS_CA: %w", err)
+	}
+	return pool, nil
+}
+
 // readSecret reads a file that holds one secret. It trims surrounding white space, such as the final newline that an editor
 // or echo adds.
 func readSecret(path string) (string, error) {
@@ -67,6 +77,19 @@ func readSecret(path string) (string, error) {
 		return "", errors.New("the file is empty")
 	}
 	return secret, nil
+}
+
+// readCA reads a file of certificates. It may be a connection file that Windows PowerShell has saved as UTF-16.
+func readCA(path string) (*x509.CertPool, error) {
+	text, err := textfile.Read(path)
+	if err != nil {
+		return nil, err
+	}
+	pool := x509.NewCertPool()
+	if !pool.AppendCertsFromPEM([]byte(text)) {
+		return nil, errors.New("contains no PEM certificate")
+	}
+	return pool, nil
 }
 
 // readPublicKey derives the user's public key from a seed file.
