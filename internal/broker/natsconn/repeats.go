@@ -11,8 +11,9 @@ import (
 // errorLogInterval is the minimum interval between two log messages for the same failure.
 const errorLogInterval = 30 * time.Second
 
-// localAddress matches our end in "read tcp 127.0.0.1:58938->127.0.0.1:4222", whose port differs at each attempt.
-var localAddress = lazyregexp.New(`\S+->`)
+// variablePart matches what differs at each attempt: our end in "read tcp 127.0.0.1:58938->127.0.0.1:4222", and the time in
+// the error for an expired certificate.
+var variablePart = lazyregexp.New(`\S+->|current time \S+`)
 
 // A repeatFilter admits each failure once per errorLogInterval, also if several take turns, as with a list of servers.
 type repeatFilter struct {
@@ -21,7 +22,7 @@ type repeatFilter struct {
 }
 
 func (f *repeatFilter) admit(err error) bool {
-	failure := localAddress.ReplaceAllString(err.Error(), "")
+	failure := variablePart.ReplaceAllString(err.Error(), "")
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	maps.DeleteFunc(f.admittedAt, func(_ string, at time.Time) bool { return time.Since(at) >= errorLogInterval })
