@@ -31,7 +31,7 @@ type leftoverDrainer struct {
 	stop      context.CancelFunc
 	done      chan struct{}
 	lastError string          // the last error logged
-	seenKept  map[string]bool // files of other logs, by path
+	seenKept  map[string]bool // files that are refused or of other logs, by path
 
 	firstPassDone chan struct{} // closed when the start need wait no longer
 }
@@ -62,6 +62,7 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target, startWaits bool)
 		deferred := false
 		drain.OneAttempt = startWaits
 		drain.OnDeferred = func() { deferred = true }
+		drain.OnRefused = func(b sender.RefusedBuffer) { l.warnOfRefused(ctx, b) }
 		for {
 			inUse := l.deliver(ctx, drain)
 			endFirstPass()
@@ -132,19 +133,31 @@ func (l *leftoverDrainer) deliver(ctx context.Context, cfg sender.DrainConfig) (
 	return report.InUse
 }
 
-// warnOfOtherLogs names the buffers that no worker has named yet. Otherwise every task of every later job would.
-func (l *leftoverDrainer) warnOfOtherLogs(ctx context.Context, buffers []sender.KeptBuffer) {
-	if !l.diag.Enabled(ctx, slog.LevelWarn) {
-		return
+// claimWarning reports whether this worker is to warn of a buffer that stays behind. Only one does, or every task of every later
+// job would.
+func (l *leftoverDrainer) claimWarning(ctx context.Context, b sender.KeptBuffer) bool {
+	if l.seenKept[b.Path] || !l.diag.Enabled(ctx, slog.LevelWarn) {
+		return false
 	}
+	l.seenKept[b.Path] = true
+	return b.ClaimWarning()
+}
+
+func (l *leftoverDrainer) warnOfOtherLogs(ctx context.Context, buffers []sender.KeptBuffer) {
 	var unreported []sender.KeptBuffer
 	for _, b := range buffers {
-		if !l.seenKept[b.Path] && b.ClaimWarning() {
+		if l.claimWarning(ctx, b) {
 			unreported = append(unreported, b)
 		}
-		l.seenKept[b.Path] = true
 	}
 	sender.WarnOfKept(l.diag, unreported)
+}
+
+// warnOfRefused is called at each attempt, which goes on because the server's permissions may change.
+func (l *leftoverDrainer) warnOfRefused(ctx context.Context, b sender.RefusedBuffer) {
+	if l.claimWarning(ctx, b.KeptBuffer) {
+		b.Warn(l.diag)
+	}
 }
 
 // await lets the delivery continue during Close, until abort is closed. Otherwise a short-lived worker would never

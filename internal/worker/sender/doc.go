@@ -13,6 +13,7 @@
 //	leftover.go   the delivery and removal of one of them
 //	report.go     what a drain returns
 //	select.go     which of them belong to the target's log; the default buffer directory
+//	kept.go       warning of those that stay behind
 //	fallback.go   printing those that cannot be delivered and will be deleted
 //	crash.go      the crash output of their owners
 //	death.go      the death and the tasks of an owner that no parent watched

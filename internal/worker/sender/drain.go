@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -45,6 +46,8 @@ type DrainConfig struct {
 	OneAttempt bool
 	// OnDeferred is called when OneAttempt leaves a buffer, in place of an error and a warning. It may be nil.
 	OnDeferred func()
+	// OnRefused is called for a buffer that this user may not publish, in place of an error and a warning. It may be nil.
+	OnRefused func(RefusedBuffer)
 	// Fallback is for buffers that are about to be deleted, and may be nil. It gets their pending records once, one JSON
 	// line per call. That happens at the first failure, because a kill gives no notice. Refused buffers are then retried too.
 	Fallback io.Writer
@@ -123,6 +126,10 @@ func (d *drainer) drainAll(ctx context.Context) error {
 		if err == nil && !d.isDeferred(f.Info.Identity) {
 			err = d.drain(ctx, f.Path)
 		}
+		if b, refused := refusedBufferOf(err); refused && d.cfg.OnRefused != nil {
+			d.cfg.OnRefused(b)
+			err = nil
+		}
 		interrupted := ctx.Err() != nil
 		if err == nil && interrupted {
 			err = firstUndelivered(files[i+1:], context.Cause(ctx))
@@ -166,6 +173,7 @@ type drainer struct {
 	refused     map[string]error    // files that this user may not deliver
 	deferred    map[workerName]bool // see DrainConfig.OneAttempt
 	current     atomic.Pointer[activeDrain]
+	subjects    sync.Map // a set: those of the buffers that were tried
 }
 
 // A workerName without a worker stands for the whole app.
@@ -196,9 +204,16 @@ type activeDrain struct {
 
 func (d *drainer) connect() (err error) {
 	if d.link == nil {
-		d.link, err = Connect(d.cfg.Target, natsconn.Hooks{Error: d.onError, Joining: onlyLog(d.token.LogKey())})
+		hooks := natsconn.Hooks{Error: d.onError, IsOptional: d.wasTried, Joining: onlyLog(d.token.LogKey())}
+		d.link, err = Connect(d.cfg.Target, hooks)
 	}
 	return err
+}
+
+// wasTried reports whether subject is a buffer's. Its refusal is reported with that buffer, and not by the connection.
+func (d *drainer) wasTried(subject string) bool {
+	_, tried := d.subjects.Load(subject)
+	return tried
 }
 
 // onError handles the connection's asynchronous errors. A permission error names the refused subject.

@@ -7,13 +7,9 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/english"
-	"github.com/logbraid/logbraid/internal/base/program"
-	"github.com/logbraid/logbraid/internal/base/shell"
-	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/store/task"
@@ -89,27 +85,23 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 
 // handleUndelivered logs, once per file, that a buffer is kept and what to do about it.
 func (d *drainer) handleUndelivered(err error) {
-	var kept *UndeliveredError
-	var refusal *natsconn.PermissionError
-	if !errors.As(err, &kept) {
+	kept, ok := errors.AsType[*UndeliveredError](err)
+	if !ok {
 		return
 	}
-	var text, advice string
-	switch {
-	case errors.As(err, &refusal):
+	buffer, refused := refusedBufferOf(err)
+	if refused || errors.As(err, new(*RefusedError)) { // the sender has logged the latter
 		d.refused[kept.Path] = err
-		dir := shell.QuoteInField(filepath.Dir(kept.Path))
-		text = "the NATS server does not permit this user to deliver a dead worker's buffer: keeping it"
-		advice = "start a worker that may publish to " + refusal.Subject + program.RewriteCommands(", or run: logbraid drain ") + dir
-	case errors.As(err, new(*RefusedError)): // the sender has logged it
-		d.refused[kept.Path] = err
-	case errors.Is(err, errNoAck):
-		text = "no acknowledgement for a dead worker's buffer: keeping it and retrying"
-		advice = "start the collector, or check that it reads this prefix"
 	}
-	if text != "" && !d.warned[kept.Path] {
+	switch {
+	case d.warned[kept.Path]:
+	case refused && d.cfg.OnRefused == nil:
 		d.warned[kept.Path] = true
-		d.cfg.Diagnostics.Warn(text, "records", kept.Records, "file", kept.Path, "do", advice)
+		buffer.Warn(d.cfg.Diagnostics)
+	case errors.Is(err, errNoAck):
+		d.warned[kept.Path] = true
+		d.cfg.Diagnostics.Warn("no acknowledgement for a dead worker's buffer: keeping it and retrying",
+			"records", kept.Records, "file", kept.Path, "do", "start the collector, or check that it reads this prefix")
 	}
 }
 
@@ -138,6 +130,7 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	s.window = batchWindow{size: minWindow} // a whole fleet may be starting with leftovers
 	s.warnLimiter = d.warnLimiter
 	defer func() { d.warnLimiter = s.warnLimiter }()
+	d.subjects.Store(s.subject, true)
 	d.current.Store(&activeDrain{s.subject, cancel})
 	defer d.current.Store(nil)
 

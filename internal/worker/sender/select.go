@@ -5,15 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"log/slog"
-	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 
-	"github.com/logbraid/logbraid/internal/base/filesystem"
-	"github.com/logbraid/logbraid/internal/base/program"
-	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -114,38 +108,5 @@ func onlyLog(want uint64) func(uint64) error {
 			return errors.New("the token file now names another log")
 		}
 		return nil
-	}
-}
-
-// A KeptBuffer is a dead process's buffer that is not known to belong to the target.
-type KeptBuffer struct {
-	Path    string `json:"file"`
-	Records uint64 `json:"records"` // not acknowledged
-}
-
-// reportedPath returns the path of the empty file which shows that a worker has warned of a kept buffer. A mark in the buffer
-// itself would change its modification time, which is the time of its owner's death.
-func reportedPath(ringPath string) string { return ringPath + ".reported" }
-
-// ClaimWarning reports whether the caller is the first process to warn of the buffer, as far as that can be recorded.
-func (b KeptBuffer) ClaimWarning() bool {
-	f, err := filesystem.OpenFile(reportedPath(b.Path), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err == nil {
-		_ = f.Close()
-	}
-	return !errors.Is(err, fs.ErrExist)
-}
-
-// WarnOfKept logs one warning for each directory of the buffers.
-func WarnOfKept(log *slog.Logger, buffers []KeptBuffer) {
-	records := map[string]uint64{}
-	for _, b := range buffers {
-		records[filepath.Dir(b.Path)] += b.Records
-	}
-	for _, dir := range slices.Sorted(maps.Keys(records)) {
-		log.Warn("dead workers have left buffers that may be for another log: keeping them", "records", records[dir],
-			"do", program.RewriteCommands("with the join token or server of their log, run: logbraid drain --same-log ")+
-				shell.QuoteInField(dir),
-			"or", "omit --same-log to send them to a different log")
 	}
 }

@@ -1,0 +1,78 @@
+package sender
+
+import (
+	"errors"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/base/shell"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/store/ring"
+)
+
+// A KeptBuffer is a dead process's buffer that a drain leaves in place, such as one that may belong to another log.
+type KeptBuffer struct {
+	Path    string `json:"file"`
+	Records uint64 `json:"records"` // not acknowledged
+}
+
+// reportedPath returns the path of the empty file which shows that a worker has warned of a kept buffer. A mark in the buffer
+// itself would change its modification time, which is the time of its owner's death.
+func reportedPath(ringPath string) string { return ringPath + ".reported" }
+
+// ClaimWarning reports whether the caller is the first process to warn of the buffer, as far as that can be recorded.
+func (b KeptBuffer) ClaimWarning() bool {
+	f, err := filesystem.OpenFile(reportedPath(b.Path), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err == nil {
+		_ = f.Close()
+	}
+	return !errors.Is(err, fs.ErrExist)
+}
+
+// WarnOfKept logs one warning for each directory of the buffers.
+func WarnOfKept(log *slog.Logger, buffers []KeptBuffer) {
+	records := map[string]uint64{}
+	for _, b := range buffers {
+		records[filepath.Dir(b.Path)] += b.Records
+	}
+	for _, dir := range slices.Sorted(maps.Keys(records)) {
+		log.Warn("dead workers have left buffers that may be for another log: keeping them", "records", records[dir],
+			"do", program.RewriteCommands("with the join token or server of their log, run: logbraid drain --same-log ")+
+				shell.QuoteInField(dir),
+			"or", "omit --same-log to send them to a different log")
+	}
+}
+
+// A RefusedBuffer is kept because the server does not permit this user to publish to its subject.
+type RefusedBuffer struct {
+	KeptBuffer
+	Subject string
+}
+
+// refusedBufferOf returns the buffer whose delivery has failed with err, if the cause is a missing permission.
+func refusedBufferOf(err error) (RefusedBuffer, bool) {
+	kept, isKept := errors.AsType[*UndeliveredError](err)
+	refusal, isRefusal := errors.AsType[*natsconn.PermissionError](err)
+	if !isKept || !isRefusal {
+		return RefusedBuffer{}, false
+	}
+	return RefusedBuffer{KeptBuffer{Path: kept.Path, Records: kept.Records}, refusal.Subject}, true
+}
+
+// Warn logs the buffer with the remedies. Deleting it loses records, so that comes last. Its pattern also matches the buffer's
+// segments and crash output.
+func (b RefusedBuffer) Warn(log *slog.Logger) {
+	log.Warn("the NATS server does not permit this user to deliver a dead worker's buffer: keeping it",
+		"records", b.Records, "file", b.Path,
+		"do", "as a user who may publish to "+b.Subject+program.RewriteCommands(", run: logbraid drain ")+
+			shell.QuoteInField(filepath.Dir(b.Path)),
+		"or", "permit the app (in Compose, add it to APPS), and the next start sends it; to discard it, delete "+
+			strings.TrimSuffix(filepath.Base(b.Path), ring.Suffix)+".* there")
+}
