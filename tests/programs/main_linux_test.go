@@ -251,9 +251,10 @@ func TestWrapperReportsUndeliveredGoRecords(t *testing.T) {
 	for _, launcher := range []string{"run", "exec", "shared"} {
 		t.Run(launcher, func(t *testing.T) {
 			c := newCell(t, entry{launcher: "run", location: sharedLog})
-			args, code, want := []string{"run", "--strict"}, 3, "workers: 3 records could not be delivered"
+			args, code, want := []string{"run", "--strict"}, 3, "3 records not delivered yet; the next start sends them from "
 			if launcher == "exec" {
 				args, code = []string{"exec"}, 0
+				want = "workers: 3 records could not be delivered"
 			}
 			if launcher == "shared" {
 				c.prepare()

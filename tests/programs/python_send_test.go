@@ -117,13 +117,18 @@ func TestScriptSurvivesServerOutage(t *testing.T) {
 	sending := j.withEnv("LOGBRAID_JOIN_FILE=token")
 	script := "import logbraid, sys\nlogbraid.setup_logging()\nlogbraid.info(sys.argv[1])"
 	p := sending.withEnv("LOGBRAID_CLOSE_TIMEOUT=50ms").script(script, "waited")
-	j.equal(p.Stderr(), strings.Count(p.Stderr(), "1 record is not in the files yet; it stays buffered"), 1)
 	buffers, _ := filepath.Glob(j.path("state/logbraid/*/*.ring"))
-	j.equal("buffer files", len(buffers), 1)
+	if len(buffers) != 1 {
+		t.Fatalf("got the buffer files %q, want 1", buffers)
+	}
+	want := "logbraid: incomplete: 1 record not delivered yet; the next start sends it from " + filepath.Dir(buffers[0])
+	j.equal(p.Stderr(), strings.Count(p.Stderr(), want), 1)
+	j.equal(p.Stderr(), strings.Count(p.Stderr(), "1 record"), 1)
 
 	_ = os.Remove(j.path("ready"))
 	j.joinableMaster()
-	sending.script(script, "later")
+	later := sending.script(script, "later")
+	j.equal(later.Stderr(), strings.Contains(later.Stderr(), "incomplete"), false)
 	j.await(1, "waited")
 	j.equal("records", len(j.log()), 2)
 }

@@ -129,7 +129,7 @@ func TestExitRecordIsKeptWhileMasterIsSuspended(t *testing.T) {
 	master.Pause()
 	p := j.program(j.logbraid("run", "--close-timeout", "200ms", "--", "sh", "-c", "echo last; exit 7")...)
 	j.equal("exit code", p.Wait(), 7)
-	j.equal("report "+p.Stderr(), strings.Contains(p.Stderr(), " kept in "), true)
+	j.equal("report "+p.Stderr(), strings.Contains(p.Stderr(), "2 records not delivered yet; the next start sends them from "), true)
 	master.Continue()
 	j.await(1, "last")
 	j.await(1, "command failed")

@@ -28,10 +28,11 @@ The output of each Python process is captured separately with its pid, and
 "import logbraid" works without installation. Signals go to the command, Ctrl-C
 to its process group; a second Ctrl-C kills it.
 
-Undelivered records stay in the buffer directory: by default one for each server
-and prefix in $XDG_STATE_HOME/logbraid (~/.local/state/logbraid). They are sent
-by "logbraid drain" or by the next worker that starts there. At exit that worker
-waits for them, and gives up after --close-timeout without an acknowledgement.
+Undelivered records stay in the buffer directory: by default one in
+$XDG_STATE_HOME/logbraid (~/.local/state/logbraid) for each prefix and server URL,
+or path of --nats-url-file. They are sent by "logbraid drain" or by the next worker
+that starts there. At exit that worker waits for them, and gives up after
+--close-timeout without an acknowledgement.
 
 The exit code is the command's (128 + N for signal N, 126 and 127 if it cannot
 be run), or 2 if the settings are invalid.`,

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/origin"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/broker/destination"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -46,7 +47,7 @@ func serveRemote(ctx context.Context, app string, requests <-chan byte, out *rep
 	}
 	cfg.App = cmp.Or(cfg.App, app)
 	cfg.Diagnostics = slog.New(lineHandler{slog.LevelWarn, warn})
-	_, env := relay.RemoteConfig(cfg)
+	cfg, env := relay.RemoteConfig(cfg)
 	deadline := time.Now().Add(firstConnectionWait)
 	module, err := relay.StartPythonRelay(append(os.Environ(), env...), cfg.Diagnostics)
 	if err != nil {
@@ -60,8 +61,16 @@ func serveRemote(ctx context.Context, app string, requests <-chan byte, out *rep
 	ending := &remoteEndReporter{log: func(level record.Level, msg string, attrs ...slog.Attr) {
 		module.LogFailure(ctx, level, msg, append([]slog.Attr{slog.String("command", app), slog.Int("pid", script.PID)}, attrs...)...)
 	}}
-	r := scriptRelay{pythonRelay: module, endReporter: ending, script: script, remote: true, flushTimeout: module.CloseTimeout()}
+	r := scriptRelay{
+		pythonRelay: module, endReporter: ending, script: script,
+		remote: true, bufferDir: cfg.BufferDir, flushTimeout: module.CloseTimeout(),
+	}
 	return r.run(ctx, requests, out)
+}
+
+// describeKept reports the records that a script leaves in its buffer directory, as "logbraid run" does.
+func describeKept(n uint64, dir string) string {
+	return verdict.Of(verdict.Finding{Cause: verdict.Undelivered, Count: n}).String() + relay.AdviceOnKept(n, dir)
 }
 
 // remoteEndReporter logs a script's failure as the ending of a worker, since the job belongs to the remote master.

@@ -193,6 +193,7 @@ type scriptRelay struct {
 	endReporter  scriptEndReporter
 	script       scriptProcess
 	remote       bool          // no master reports the records that are left at the end
+	bufferDir    string        // with remote: where those records stay
 	flushTimeout time.Duration // how long a flush waits without an acknowledgement
 }
 
@@ -212,7 +213,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 			stalled = !exited.IsZero()
 			// A script that is about to send closeRequest gets the error then, since closing the log may still deliver the records.
 			if closesNext := stalled && request != closeRequest && !r.script.Child; !closesNext {
-				out.writeMessage(err.Error())
+				out.writeMessage(r.describeFlushError(err, stalled))
 			}
 		}
 		out.writeReply("done " + string(request))
@@ -277,12 +278,20 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 		r.endReporter.MarkStalled()
 	}
 	if kept := result.Buffered - result.Lost; kept > 0 && r.remote {
-		out.writeMessage(relay.StillBufferedError(kept).Error())
+		out.writeMessage(describeKept(kept, r.bufferDir))
 	}
 	if result.Dropped > 0 {
 		out.writeMessage(english.Count(result.Dropped, "record was", "records were") + " dropped: the buffer was full")
 	}
 	return err
+}
+
+// describeFlushError words a failed flush. At the script's exit that is its last word on the records, since the relay may outlive it.
+func (r scriptRelay) describeFlushError(err error, atExit bool) string {
+	if buffered, ok := errors.AsType[*relay.StillBufferedError](err); ok && r.remote && atExit {
+		return describeKept(buffered.Records, r.bufferDir)
+	}
+	return err.Error()
 }
 
 // logFailure logs that the script has exited with a status other than 0, and with which tasks.

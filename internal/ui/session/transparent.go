@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/wrap/process"
+	"github.com/logbraid/logbraid/internal/wrap/relay"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -99,8 +100,9 @@ func RunWithRemoteLog(ctx context.Context, command process.Command, cfg publishe
 		return policy.HandleOpenError(command, 0, cli.WrapStartError(command, err), stderr)
 	}
 	out := end.Output
+	kept := out.Buffered - out.Lost
 	findings := []verdict.Finding{{Cause: verdict.Dropped, Count: out.Dropped}, {Cause: verdict.Lost, Count: out.Lost},
-		{Cause: verdict.Undelivered, Count: out.Buffered - out.Lost}}
+		{Cause: verdict.Undelivered, Count: kept}}
 	if end.Err != nil {
 		findings = append(findings, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: end.Err.Error()})
 	}
@@ -110,7 +112,7 @@ func RunWithRemoteLog(ctx context.Context, command process.Command, cfg publishe
 		fmt.Fprintln(stderr, "logbraid:", formatRecordCount(out.Logged-min(out.Logged, out.Dropped+out.Buffered)), "sent")
 	}
 	if !v.Complete() {
-		fmt.Fprintln(stderr, "logbraid:", v)
+		fmt.Fprintln(stderr, "logbraid:", v.String()+relay.AdviceOnKept(kept, end.BufferDir))
 	}
 	if out.TeeError != "" {
 		fmt.Fprintln(stderr, "logbraid:", out.TeeError)

@@ -55,6 +55,8 @@ type ChildEnd struct {
 	StopRequested bool
 	// Output describes the output that was published.
 	Output relay.Result
+	// BufferDir holds the records that Output counts as buffered. Only [Exec] sets it, and not if they are in memory.
+	BufferDir string
 	// Err is set if the output may not have been read to the end.
 	Err error
 }

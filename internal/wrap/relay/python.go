@@ -57,13 +57,15 @@ func (r *PythonRelay) Flush(ctx context.Context, idleTimeout time.Duration) erro
 		return fmt.Errorf("%s not in the files yet; those that are only in memory are lost if the job ends now",
 			english.Count(n, "record is", "records are"))
 	}
-	return StillBufferedError(n)
+	return &StillBufferedError{Records: n}
 }
 
-// StillBufferedError returns the error for records that are left in a buffer file.
-func StillBufferedError(n uint64) error {
-	return fmt.Errorf("%s not in the files yet; %s buffered",
-		english.Count(n, "record is", "records are"), english.Plural(n, "it stays", "they stay"))
+// A StillBufferedError reports records that a flush has left in a buffer file.
+type StillBufferedError struct{ Records uint64 }
+
+func (e *StillBufferedError) Error() string {
+	return fmt.Sprintf("%s not in the files yet; %s buffered",
+		english.Count(e.Records, "record is", "records are"), english.Plural(e.Records, "it stays", "they stay"))
 }
 
 // CloseTimeout returns the publisher's close timeout.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/worker/sender"
@@ -33,6 +34,15 @@ func RemoteConfig(cfg publisher.Config) (_ publisher.Config, env []string) {
 		dir = absolute
 	}
 	return cfg, append(env, "LOGBRAID_APP="+cfg.App, "LOGBRAID_BUFFER_DIR="+dir)
+}
+
+// AdviceOnKept returns the clause that ends the verdict of a job which leaves n records for a remote log in dir, or "" if it
+// leaves none there. It names the directory, because the default follows the settings, and the next job may have others.
+func AdviceOnKept(n uint64, dir string) string {
+	if n == 0 || dir == "" {
+		return ""
+	}
+	return "; the next start sends " + english.Plural(n, "it", "them") + " from " + dir + ", or run logbraid drain on that directory"
 }
 
 // SecretFiles stores credentials in files, for commands that have no relay to do that. The zero value is ready to use, and safe
