@@ -58,6 +58,30 @@ func TestRevokeNamesItsDirectory(t *testing.T) {
 	}
 }
 
+func TestLogsUsesAServerVariableOnlyWithoutALog(t *testing.T) {
+	t.Parallel()
+	server := harness.StartServer(t, harness.ServerSpec{})
+	file := testutil.WriteFile(t, filepath.Join(t.TempDir(), "analyst"), server.URL)
+	withLog := t.TempDir()
+	jobWithErrors(t, filepath.Join(withLog, "logs"), "", "disk full")
+	for _, variable := range []string{"LOGBRAID_NATS_URL=" + server.URL, "LOGBRAID_NATS_URL_FILE=" + file} {
+		p := startProgram(t, t.TempDir(), []string{variable}, "logs", "-f")
+		waitSubscribed(t, server.Connect(), "logs.shop.w1", func() bool { return p.Stdout() != "" })
+		p.Kill()
+
+		for dir, env := range map[string][]string{withLog: nil, t.TempDir(): {"LOGBRAID_DIR=" + filepath.Join(withLog, "logs")}} {
+			code, stdout, stderr := runProgram(t, dir, append(env, variable), "logs")
+			if code != 0 || !strings.Contains(stdout, "disk full") {
+				t.Errorf("%s %s: got exit code %d, %q and %q, want the directory's records", variable, env, code, stdout, stderr)
+			}
+		}
+		code, _, stderr := runProgram(t, t.TempDir(), []string{variable}, "logs", "--dir", "absent")
+		if code != 1 || !strings.Contains(stderr, "absent") {
+			t.Errorf("%s with --dir: got exit code %d and %q, want 1 and an error for that directory", variable, code, stderr)
+		}
+	}
+}
+
 func TestLogsOverNATSWithAURLFileOrADirectory(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -57,7 +57,8 @@ words and "quoted text" to search for in any case, and, or, not and brackets.
 
 With --nats-url it shows records live, from any machine, and reports the number of
 missed records on standard error. In stream delivery --since first shows older
-records that the stream still has.`,
+records that the stream still has. LOGBRAID_NATS_URL or LOGBRAID_NATS_URL_FILE has
+the same effect if you name no log, and the log directory has none.`,
 		Example: `  logbraid logs -f
   logbraid logs --job last -f --until-end
   logbraid logs --level warn --since 10m
@@ -162,7 +163,7 @@ func (l *logsFlags) show(ctx context.Context, c *cobra.Command, args []string, o
 	if err := out.PrintNotes(l.overrideNotes...); err != nil {
 		return err
 	}
-	hasServer := l.Consumer.NATS.URL != "" || fs.Changed("nats-url-file")
+	hasServer := l.Consumer.NATS.URL != "" || l.Consumer.NATS.URLFile != ""
 	fallBackToNATS := errors.Is(openErr, reader.ErrNoLog) && hasServer && !explicitPaths
 	if fs.Changed("nats-url") || fallBackToNATS {
 		l.endless.Store(true)
