@@ -20,4 +20,4 @@ def find() -> str:
         path = os.path.abspath(os.path.join(place, name))
         if os.path.isfile(path) and os.access(path, os.X_OK):
             return path
-    raise FileNotFoundError("the logbraid program is not in PATH; install a wheel that has it, or a release archive")
+    raise FileNotFoundError("the logbraid program is not in PATH; reinstall this module from a wheel, or with Go installed")
