@@ -69,6 +69,8 @@ func (m *Master) workerEnv(name string) []string {
 // server's address, and a read-only token. If [Main] sends to another server, they have the master's own credentials,
 // which may not permit reading.
 //
+// Under [Master.Command], set Stdout and Stderr too. With this token, the output cannot be logged until the program exits.
+//
 // A plain NATS client connects to LOGBRAID_NATS_URL, with the token in the file that LOGBRAID_NATS_TOKEN_FILE names.
 func (m *Master) ReaderEnv() []string { return m.mode().readerEnv() }
 
