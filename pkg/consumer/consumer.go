@@ -42,10 +42,11 @@ type Consumer struct {
 	canCommit bool
 
 	// readMu is held by the loop, except while its body runs, and by Commit.
-	readMu  sync.Mutex
-	matcher *filter.Matcher
-	parser  *parser
-	current item // what is left of the current item
+	readMu   sync.Mutex
+	matcher  *filter.Matcher
+	parser   *parser
+	current  item // what is left of the current item
+	feedback feedbackWarner
 
 	rejectedLines, matchedLines uint64 // by matcher
 
@@ -67,6 +68,7 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 	if cfg.Diagnostics == nil {
 		notice = natsconn.NewWaitNotice(ctx, "consumer.Start", os.Stderr)
 	}
+	warner := newFeedbackWarner(ctx, cfg.withDefaults(), cfg.Diagnostics)
 	cfg = cfg.withDefaults()
 	if err := cfg.problems().Err(); err != nil {
 		return nil, err
@@ -76,9 +78,10 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 		if err != nil {
 			return nil, err
 		}
+		d.feedback = warner
 		return &Consumer{dir: d, canCommit: cfg.canCommit()}, nil
 	}
-	c := &Consumer{canCommit: cfg.canCommit(), parser: newParser()}
+	c := &Consumer{canCommit: cfg.canCommit(), parser: newParser(), feedback: warner}
 	var err error
 	if cfg.Delivery == "stream" {
 		c.stream, err = newStreamSource(ctx, cfg, notice)
@@ -179,6 +182,7 @@ func (c *Consumer) yieldCurrent(ctx context.Context, yield func(record.Record, e
 			c.rejectedLines++
 			continue
 		}
+		c.feedback.check(ctx, line)
 		rec, err := c.parser.parse(c.detach(line))
 		if err != nil {
 			err = &Gap{Identity: c.current.run.id, Err: err}

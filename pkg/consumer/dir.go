@@ -41,6 +41,7 @@ type dirReader struct {
 	retry              remote.Retry // of opening a page; it spans loops, which may be shorter than an outage
 	matcher            *filter.Matcher
 	parser             *parser
+	feedback           feedbackWarner
 	hints              *filter.Hints // nil once a record has matched, or they were given
 	trailerScanner     jsonline.TrailerScanner
 	isMerge            bool            // of several logs
@@ -234,7 +235,10 @@ func (d *dirReader) readLog(ctx context.Context, log *reader.Log, out deliverFun
 		return d.handleResult(ctx, found, out)
 	}
 	if d.cfg.Follow || d.cfg.UntilEnd {
-		return log.Follow(ctx, req, handle, d.checkpoint.saveIfDue)
+		return log.Follow(ctx, req, handle, func() error {
+			d.feedback.CaughtUp()
+			return d.checkpoint.saveIfDue()
+		})
 	}
 	if err := log.Read(ctx, req, handle); err != nil {
 		return err
@@ -364,6 +368,7 @@ func (d *dirReader) handleResult(ctx context.Context, f reader.Result, out deliv
 			parseErr = &Gap{Err: parseErr}
 		}
 		d.hints = nil
+		d.feedback.check(ctx, line)
 		err = out(rec, parseErr)
 		if errors.Is(err, errStopped) && parseErr == nil {
 			return err // the program may have failed on this record: it is handled once the next loop begins

@@ -57,6 +57,7 @@ package consumer
 //	consumer.go                Start, and the loop over records; the error that describes missing records
 //	config.go                  Config, its filter, and reading it from the environment
 //	parser.go                  turning consecutive lines into records
+//	feedback.go                the warning for a follower that reads its own output
 //	track.go                   validating and deduplicating batches from NATS, and finding gaps
 //	direct.go, queue.go        direct delivery: a subscription, and the bounded queue between it and the reader
 //	stream.go                  stream delivery: finding the log's streams, including those that are created later

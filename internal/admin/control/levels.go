@@ -13,6 +13,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/feedback"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -160,7 +161,7 @@ func (c *Client) readAcks(ctx context.Context, change string, listening chan<- s
 	cfg.NATS.Name, cfg.Filter, cfg.Fields = "logbraid level", own, fields
 	startCtx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	acks, err := consumer.Start(startCtx, cfg)
+	acks, err := consumer.Start(feedback.Disable(startCtx), cfg)
 	if err != nil {
 		return err
 	}

@@ -29,6 +29,9 @@ func HostName() string {
 	return name
 }
 
+// WorkerName returns the name of a worker on this host: the configured one, or else the default.
+func WorkerName(configured string) string { return cmp.Or(configured, HostName(), "localhost") }
+
 // ID identifies m by its boot id or, without one, by its host name.
 func (m Machine) ID() string { return cmp.Or(m.Boot, m.Host) }
 

@@ -37,6 +37,9 @@ const (
 // StderrVariable identifies the standard error that a wrapper gave its command.
 const StderrVariable = "_LOGBRAID_STDERR"
 
+// StdoutVariable is the same for standard output.
+const StdoutVariable = "_LOGBRAID_STDOUT"
+
 // ownStderrVariable identifies the pipe to the same relay by which a Python ancestor has replaced that standard error.
 const ownStderrVariable = "_LOGBRAID_OWN_STDERR"
 

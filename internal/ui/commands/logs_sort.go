@@ -74,6 +74,13 @@ func (s *sortFlags) printRecords(
 	if follow {
 		idle = out.Flush
 	}
+	if follow && s.limit == 0 {
+		caughtUp := out.WarnOfFeedback(ctx)
+		idle = func() error {
+			caughtUp()
+			return out.Flush()
+		}
+	}
 	if s.top != nil {
 		s.top.SeparateJobDuration(req.Filter.Derived)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/timezone"
+	"github.com/logbraid/logbraid/internal/query/feedback"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -39,6 +40,8 @@ type Printer struct {
 
 	derivedFields *filter.DerivedFields
 	extendedLine  []byte
+
+	feedback *feedback.Detector // nil unless a follower runs in a job
 
 	// For CSV and aligned columns.
 	columns  []string
@@ -149,7 +152,19 @@ func (pr *Printer) AddDerivedFields(line []byte) []byte {
 	return pr.extendedLine
 }
 
+// WarnOfFeedback makes the Printer of a follower warn once if it prints a record of its own worker. The follower calls caughtUp
+// at the end of the backlog.
+func (pr *Printer) WarnOfFeedback(ctx context.Context) (caughtUp func()) {
+	pr.feedback = feedback.FromEnv(ctx)
+	return pr.feedback.CaughtUp
+}
+
 func (pr *Printer) printRecord(line []byte) error {
+	if warning := pr.feedback.Check(line); warning != "" {
+		if err := pr.PrintNotes(warning); err != nil {
+			return err
+		}
+	}
 	line = pr.AddDerivedFields(line)
 	held, late := pr.hold(line)
 	if held {
@@ -219,7 +234,9 @@ func workerColor(app, worker []byte) string {
 func (pr *Printer) PrintFromNATS(ctx context.Context, cfg consumer.Config, matcher *filter.Matcher) error {
 	printNote := func(format string, args ...any) { fmt.Fprintf(pr.stderr, program.Name()+": "+format+"\n", args...) }
 	cfg.Diagnostics = slog.New(slog.NewTextHandler(pr.stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
-	c, err := consumer.Start(ctx, cfg)
+	caughtUp := pr.WarnOfFeedback(ctx)
+	caughtUp()
+	c, err := consumer.Start(feedback.Disable(ctx), cfg) // it also yields what matcher leaves out
 	if err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ import (
 const stderrVariable = origin.StderrVariable
 
 // stdoutVariable is the same for standard output. Nested wrappers check it.
-const stdoutVariable = "_LOGBRAID_STDOUT"
+const stdoutVariable = origin.StdoutVariable
 
 // An environment has the form of os.Environ, without duplicate names. Its methods return a modified copy.
 type environment []string

@@ -1,0 +1,154 @@
+//go:build unix
+
+package programs
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/pkg/consumer"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
+)
+
+func init() { roles["printing follower"] = printingFollowerRole }
+
+// Each follower reads $DIR, or else NATS, with $FILTER. It prints the records of the app "seed" as JSON, so that they keep their
+// time when they are logged again. It does not print its own, which keeps the log small.
+const (
+	shellFollower = `if [ "$DIR" ]; then set -- --dir "$DIR"; else set -- --nats-url "$LOGBRAID_NATS_URL"; fi
+logbraid logs -f --json --filter "$FILTER" "$@" | while read -r line; do
+	case $line in *'"app":"seed"'*) printf '%s\n' "$line"; esac
+done`
+	pythonFollower = `import json, logbraid, os, warnings
+warnings.simplefilter("error")
+source = dict(dir=os.environ["DIR"], follow=True) if os.environ["DIR"] else dict(url=os.environ["LOGBRAID_NATS_URL"])
+for record in logbraid.read(filter=os.environ["FILTER"], **source):
+    if record["app"] == "seed": print(json.dumps(record), flush=True)`
+)
+
+func printingFollowerRole(*harness.Role) error {
+	cfg := consumer.Config{Dir: os.Getenv("DIR"), Follow: true, FilterExpr: os.Getenv("FILTER")}
+	cfg.NATS.URL = os.Getenv("LOGBRAID_NATS_URL")
+	c, err := consumer.Start(context.Background(), cfg)
+	if err != nil {
+		return err
+	}
+	for rec, err := range c.Records(context.Background()) {
+		if err == nil && rec.App == "seed" {
+			fmt.Printf("%s\n", rec.Line)
+		}
+	}
+	return nil
+}
+
+// A followerSetup is a wrapper, where that sends the follower's output, and what the follower reads.
+type followerSetup struct {
+	wrapper          string
+	remote, overNATS bool
+}
+
+// followOwnOutput runs a follower until it has read past its own output, and returns its standard error.
+func followOwnOutput(t *testing.T, language string, setup followerSetup, filter string) string {
+	j := newScript(t)
+	dir := j.path("logs")
+	if setup.remote {
+		r := harness.External(t, harness.CollectorSpec{})
+		dir = r.Dir
+		j.env = append(j.env, "LOGBRAID_NATS_URL="+r.Server.URL, "LOGBRAID_BUFFER_DIR="+j.path("buffers"))
+	}
+	logbraid := harness.Program(t, "logbraid")
+	echoes := func(text string) (n int) {
+		log, _ := os.ReadFile(dir + "/app.jsonl")
+		for line := range strings.Lines(string(log)) {
+			if strings.Contains(line, `"app":"reader"`) && strings.Contains(line, `"msg":"`+text+`"`) {
+				n++
+			}
+		}
+		return n
+	}
+	seed := j.program(logbraid, setup.wrapper, "--app", "seed", "--", "cat")
+	harness.Until(t, "the log", func() bool { return setup.remote || j.exists("logs/app.jsonl") })
+	follower := harness.Command{
+		Args: []string{logbraid, setup.wrapper, "--app", "reader", "--", "sh", "-c", `exec "$@" 2>stderr`, "sh"},
+		Env:  append(j.env, "DIR="+dir, "FILTER="+filter),
+		Dir:  j.dir,
+	}
+	if setup.overNATS {
+		follower.Env = append(follower.Env, "DIR=")
+	}
+	switch language {
+	case "go":
+		follower.Role = "printing follower"
+	case "python":
+		follower.Args = append(follower.Args, j.python("sys"), "-c", pythonFollower)
+	default:
+		follower.Args = append(follower.Args, "sh", "-c", shellFollower)
+	}
+	harness.Start(t, follower)
+	harness.Until(t, "the first echo", func() bool {
+		seed.Send("first") // over NATS, a line before the subscription is missed
+		// Without a job ID, a follower is warned only once it has caught up.
+		return echoes("first") > 0 && (filter != "" || strings.Contains(j.read("stderr"), "its own"))
+	})
+	for _, line := range []string{"second", "third"} { // each is logged after the previous echo, so the follower has read that
+		seed.Send(line)
+		harness.Until(t, "the echo of the "+line+" line", func() bool { return echoes(line) > 0 })
+	}
+	return j.read("stderr")
+}
+
+func TestFollowerOfItsOwnOutputIsWarnedOnce(t *testing.T) {
+	t.Parallel()
+	const advice = `not (app="reader" and worker="w1")`
+	for name, setup := range map[string]followerSetup{
+		"run":            {wrapper: "run"},
+		"run over NATS":  {wrapper: "run", remote: true, overNATS: true},
+		"exec":           {wrapper: "exec", remote: true},
+		"exec over NATS": {wrapper: "exec", remote: true, overNATS: true},
+	} {
+		for _, language := range []string{"go", "python", "shell"} {
+			t.Run(name+"/"+language, func(t *testing.T) {
+				if setup.remote {
+					long.Costly(t)
+				}
+				stderr := followOwnOutput(t, language, setup, "")
+				if strings.Count(stderr, "logbraid: this follower reads its own") != 1 || !setup.remote && !strings.Contains(stderr, advice) {
+					t.Errorf("want one warning with a filter, got:\n%s", stderr)
+				}
+			})
+		}
+	}
+}
+
+func TestFollowerThatFiltersItselfOutIsNotWarned(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		language, filter string
+		setup            followerSetup
+	}{
+		{"go", `not (app="reader" and worker="w1")`, followerSetup{wrapper: "run"}},
+		{"python", "app!=reader", followerSetup{wrapper: "run"}},
+		{"shell", "app!=reader", followerSetup{wrapper: "run"}},
+		{"shell", "app!=reader", followerSetup{wrapper: "exec", remote: true, overNATS: true}},
+	} {
+		t.Run(c.setup.wrapper+"/"+c.language, func(t *testing.T) {
+			if stderr := followOwnOutput(t, c.language, c.setup, c.filter); strings.Contains(stderr, "its own") {
+				t.Errorf("want no warning, got:\n%s", stderr)
+			}
+		})
+	}
+}
+
+func TestFiniteReadOfOwnOutputIsNotWarned(t *testing.T) {
+	j := newScript(t)
+	j.program(harness.Program(t, "logbraid"), "run", "--", "sh", "-c", `exec 2>stderr; echo row
+		logbraid logs -f --limit 1 --filter logger=stdout && logbraid logs &&
+		"$0" -c 'import logbraid; print(len(list(logbraid.read())))'`, j.python("sys")).WaitOK()
+	if stderr := j.read("stderr"); strings.Contains(stderr, "its own") {
+		t.Errorf("want no warning, got:\n%s", stderr)
+	}
+}
