@@ -13,11 +13,13 @@ import (
 	"os"
 	"path/filepath"
 	"sync/atomic"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/alert"
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/admin/page"
 	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
@@ -149,7 +151,7 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 			OnRefused:   s.Collector.ReportRefused,
 		})
 		if err != nil {
-			return nil, errors.Join(err, s.Collector.Close(ctx))
+			return nil, errors.Join(err, s.CloseAfterFailedStart(ctx))
 		}
 	}
 	control := s.endpoints(o)
@@ -223,6 +225,17 @@ func (s *Service) PageURL() string {
 		return ""
 	}
 	return s.page.URL
+}
+
+// failedStartTimeout is how long CloseAfterFailedStart waits without progress.
+const failedStartTimeout = 3 * time.Second
+
+// CloseAfterFailedStart closes the collector when a later step of the start has failed. It always returns: the same cause, such
+// as a full disk, may keep the collector retrying its last records for ever. The caller still calls Close.
+func (s *Service) CloseAfterFailedStart(ctx context.Context) error {
+	ctx, cancel := backoff.WithStallTimeout(ctx, failedStartTimeout, s.Progress)
+	defer cancel()
+	return s.Collector.Close(ctx)
 }
 
 // StopOTLP stops the OTLP input once the requests in flight have completed or ctx ends. Call it before the collector's

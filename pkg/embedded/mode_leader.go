@@ -196,7 +196,7 @@ func (l *leader) publishAddress(at *net.TCPAddr, url string) (io.Closer, error) 
 // undoStart undoes a start that failed.
 func (l *leader) undoStart() {
 	if l.admin != nil {
-		if err := l.admin.Collector.Close(context.Background()); err != nil {
+		if err := l.admin.CloseAfterFailedStart(context.Background()); err != nil {
 			l.master.cfg.Diagnostics.Error("clean up after a failed start", "error", err)
 		}
 		l.admin.Close()
