@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/internal/worker/output"
@@ -56,7 +57,9 @@ type Cmd struct {
 	inherited []string      // os.Environ at the call of Command
 	env       []string      // of WorkerEnv
 	pipes     [][2]*os.File // of StdoutPipe and StderrPipe: our end, the worker's
-	tee       tee
+	execCtx   *execContext
+	direct    copiers       // from the worker to Stdout and Stderr
+	tee       copiers       // from the relay to them
 	done      chan struct{} // nil: not started; closed when err is set
 	err       error
 }
@@ -82,13 +85,14 @@ type Cmd struct {
 //
 // Leave Stderr unset for a Go worker that runs as another user: it logs through standard error; see [Master.WorkerEnv].
 func (m *Master) Command(ctx context.Context, name, path string, args ...string) *Cmd {
-	c := &Cmd{Cmd: exec.CommandContext(ctx, path, args...), master: m, ctx: ctx, name: name, env: m.workerEnv(name)}
+	c := &Cmd{master: m, ctx: ctx, execCtx: &execContext{Context: ctx}, name: name, env: m.workerEnv(name)}
+	c.Cmd = exec.CommandContext(c.execCtx, path, args...)
 	c.inherited = os.Environ()
 	c.Env = slices.Concat(c.inherited, c.env)
 	c.WaitDelay = stopTimeout
 	c.Cancel = func() error {
 		if causedBySignal(context.Cause(ctx), os.Interrupt) {
-			time.AfterFunc(min(interruptGrace, c.WaitDelay/2), func() { _ = c.terminate() })
+			awake.AfterFunc(min(interruptGrace, c.WaitDelay/2), func() { _ = c.terminate() })
 			return nil
 		}
 		return c.terminate()
@@ -125,8 +129,8 @@ func (c *Cmd) Start() error {
 	go func() { // not in Wait: the caller may be waiting for another worker for hours
 		defer close(c.done)
 		defer c.master.runningCmds.Delete(c)
-		defer func() { c.err = cmp.Or(c.err, c.tee.wait(c.WaitDelay)) }()
-		c.err = c.Cmd.Wait()
+		defer func() { c.err = cmp.Or(c.err, c.awaitTee()) }()
+		c.err = c.waitProcess()
 		c.master.pendingExits.Add(1)
 		defer c.master.pendingExits.Add(-1)
 		exit := watch.EndingOf(c.ProcessState)
@@ -151,7 +155,7 @@ func (c *Cmd) Start() error {
 // the worker. A worker that failed before its context ended was not stopped, even if Wait returns later.
 func (c *Cmd) trackStopCause() (cause func() error) {
 	cancel := c.Cancel
-	signalled := cancel == nil // then only WaitDelay applies; exec calls Cancel before Wait returns, or never
+	signalled := cancel == nil // then only WaitDelay applies; waitProcess calls Cancel before it returns, or never
 	if cancel != nil {
 		c.Cancel = func() error {
 			err := cancel()
@@ -195,7 +199,7 @@ func (c *Cmd) start() (*relay.Relay, error) {
 	}
 	if c.Stdout != nil && c.Stderr != nil {
 		c.Env = c.master.mode().hideSecrets(c.Environ()) // otherwise the relay does that, whose files outlive the master
-		return nil, c.Cmd.Start()
+		return nil, c.startProcess()
 	}
 	output, err := c.attachRelay(o)
 	if err != nil {
@@ -205,7 +209,7 @@ func (c *Cmd) start() (*relay.Relay, error) {
 	if shown {
 		c.master.runsHiddenFromConsole.Store(output.RunID(), true)
 	}
-	err = c.Cmd.Start()
+	err = c.startProcess()
 	output.CloseWriteEnds()
 	if err != nil {
 		c.awaitOutput(output, c.master.linger)

@@ -2,41 +2,35 @@ package embedded
 
 import (
 	"cmp"
+	"context"
 	"io"
 	"os"
 	"os/exec"
 	"reflect"
-	"time"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 )
 
-// A tee connects the relay to the writers of a Cmd. As in os/exec, a file is written directly, and any other writer gets
-// a pipe and a goroutine.
-type tee struct {
-	readers  []*os.File
-	copyErrs chan error // one for each reader
-}
-
 // startTee moves the writers that the program has set from c to the relay's options.
 func (c *Cmd) startTee(o *relay.Options) (err error) {
-	c.tee.copyErrs = make(chan error, 2)
 	stdout, stderr := c.takeWriter(&c.Stdout), c.takeWriter(&c.Stderr)
 	if c.Stdout != nil && c.Stderr != nil {
 		return nil
 	}
 	o.Tee = true
-	o.TeeTo.Stdout, err = c.tee.openFileFor(stdout, o)
+	o.TeeTo.Stdout, err = c.openTeeFile(stdout, o)
 	o.TeeTo.Stderr = o.TeeTo.Stdout // one goroutine at a time may call a shared writer
-	if same := reflect.ValueOf(stdout).Comparable() && stdout == stderr; !same && err == nil {
-		o.TeeTo.Stderr, err = c.tee.openFileFor(stderr, o)
+	if !isSameWriter(stdout, stderr) && err == nil {
+		o.TeeTo.Stderr, err = c.openTeeFile(stderr, o)
 	}
 	for i := range c.pipes {
 		o.TeePipes, c.pipes[i][1] = append(o.TeePipes, c.pipes[i][1]), nil
 	}
 	return err
 }
+
+func isSameWriter(a, b io.Writer) bool { return reflect.ValueOf(a).Comparable() && a == b }
 
 // takeWriter clears a stream of c, so that the relay reads it. It leaves one that a wrapper around this process logs.
 func (c *Cmd) takeWriter(stream *io.Writer) io.Writer {
@@ -48,7 +42,7 @@ func (c *Cmd) takeWriter(stream *io.Writer) io.Writer {
 	return w
 }
 
-func (t *tee) openFileFor(w io.Writer, o *relay.Options) (*os.File, error) {
+func (c *Cmd) openTeeFile(w io.Writer, o *relay.Options) (*os.File, error) {
 	switch w := w.(type) {
 	case *os.File:
 		return w, nil
@@ -57,33 +51,55 @@ func (t *tee) openFileFor(w io.Writer, o *relay.Options) (*os.File, error) {
 		o.TeePipes = append(o.TeePipes, null)
 		return null, err
 	}
+	pipe, err := c.tee.start(w)
+	if err != nil {
+		return nil, err
+	}
+	o.TeePipes = append(o.TeePipes, pipe)
+	o.OutliveTee = true // the pipe ends with this process, and the worker does not
+	return pipe, nil
+}
+
+// awaitTee gives the writers WaitDelay for the rest of what the relay has passed on.
+func (c *Cmd) awaitTee() error {
+	delay, release := c.startWaitDelay()
+	defer release()
+	return c.tee.wait(delay)
+}
+
+// copiers serve the writers of a Cmd. As in os/exec, a file is written directly, and any other writer gets a pipe and a goroutine.
+type copiers struct {
+	readers []*os.File
+	errs    []chan error // one for each reader
+}
+
+// start returns a pipe that leads to w. The caller closes it.
+func (c *copiers) start(w io.Writer) (*os.File, error) {
 	ours, theirs, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
-	t.readers, o.TeePipes = append(t.readers, ours), append(o.TeePipes, theirs)
-	o.OutliveTee = true // the pipe ends with this process, and the worker does not
+	result := make(chan error, 1)
+	c.readers = append(c.readers, ours)
+	c.errs = append(c.errs, result)
 	go func() {
 		defer ours.Close()
 		_, err := io.Copy(w, ours)
-		t.copyErrs <- err
+		result <- err
 	}()
 	return theirs, nil
 }
 
-// wait returns when no writer is called any more. delay is [exec.Cmd.WaitDelay].
-func (t *tee) wait(delay time.Duration) (err error) {
-	var limit <-chan time.Time
-	if delay > 0 {
-		limit = time.After(delay)
-	}
-	for left := len(t.readers); left > 0; {
+// wait returns when no writer is called any more. When delay ends, it cuts the copying short.
+func (c *copiers) wait(delay context.Context) (err error) {
+	for _, result := range c.errs {
 		select {
-		case failure := <-t.copyErrs:
-			err, left = cmp.Or(err, failure), left-1
-		case <-limit:
+		case failure := <-result:
+			err = cmp.Or(err, failure)
+		case <-delay.Done():
 			err = cmp.Or(err, exec.ErrWaitDelay)
-			filesystem.CloseAll(t.readers...)
+			filesystem.CloseAll(c.readers...)
+			<-result
 		}
 	}
 	return err

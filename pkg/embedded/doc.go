@@ -105,7 +105,8 @@ package embedded
 // Workers, from start to end:
 //
 //	workerenv.go, setenv.go     a worker's environment; making it that of this process
-//	command.go, command_tee.go  starting and stopping it; passing its output on
+//	command.go, command_tee.go  starting it and logging its ending; passing its output on
+//	command_stop.go             stopping it when its context ends
 //	command_env.go              combining its environment with the caller's changes
 //	command_fields.go           redacting the fields of its printed lines
 //	reaper.go                   delivering the buffer of a dead worker

@@ -1,0 +1,108 @@
+//go:build unix
+
+package embedded
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+type brokenWriter struct{}
+
+func (brokenWriter) Write([]byte) (int, error) { return 0, errors.New("the writer is broken") }
+
+// Cmd applies Cancel and WaitDelay itself, and must come to the same results as os/exec.
+func TestCmdStopsAsExecDoes(t *testing.T) {
+	t.Parallel()
+	m := start(t, testConfig(t.TempDir()))
+	const (
+		waits        = "echo up; read line; echo down >&2"       // until its input ends
+		leavesAChild = "exec 3<&0; cat <&3 & echo up; read line" // which holds the output until then
+	)
+	type setUp func(c *exec.Cmd, endInput func())
+	cancelWith := func(err error) setUp {
+		return func(c *exec.Cmd, endInput func()) { c.Cancel = func() error { endInput(); return err } }
+	}
+	noCancel := func(c *exec.Cmd, _ func()) { c.Cancel = nil }
+	for name, c := range map[string]struct {
+		script    string
+		waitDelay time.Duration
+		cancel    bool
+		setUp     setUp
+		want      string
+	}{
+		"exits":                     {script: "echo up; echo down >&2", want: "<nil>"},
+		"exits with 0 on Cancel":    {script: waits, cancel: true, setUp: cancelWith(nil), want: "context canceled"},
+		"Cancel comes too late":     {script: waits, cancel: true, setUp: cancelWith(os.ErrProcessDone), want: "<nil>"},
+		"Cancel fails":              {script: waits, cancel: true, setUp: cancelWith(errors.New("no")), want: "exec: canceling Cmd: no"},
+		"killed without Cancel":     {script: waits, waitDelay: time.Millisecond, cancel: true, setUp: noCancel, want: "signal: killed"},
+		"killed, and child is left": {script: leavesAChild, waitDelay: time.Millisecond, cancel: true, setUp: noCancel, want: "signal: killed"},
+		"exits, and child is left":  {script: "exec 3<&0; cat <&3 &", waitDelay: time.Millisecond, want: exec.ErrWaitDelay.Error()},
+		"the writer fails": {script: "echo up", want: "the writer is broken",
+			setUp: func(c *exec.Cmd, _ func()) { c.Stdout = brokenWriter{} }},
+	} {
+		run := func(command func(context.Context) (fields *exec.Cmd, start, wait func() error)) string {
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			stdin, input, err := os.Pipe()
+			testutil.Must(t, err)
+			defer filesystem.CloseAll(stdin, input)
+			cmd, start, wait := command(ctx)
+			output := new(testutil.Buffer)
+			cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, output, output
+			cmd.WaitDelay = c.waitDelay
+			if c.setUp != nil {
+				c.setUp(cmd, func() { input.Close() })
+			}
+			testutil.Must(t, start())
+			if c.cancel {
+				testutil.Until(t, "the first line", func() bool { return strings.HasPrefix(output.String(), "up\n") })
+				cancel()
+			}
+			return fmt.Sprintf("%v; %q; %T", wait(), output.String(), cmd.Stderr)
+		}
+		want := run(func(ctx context.Context) (*exec.Cmd, func() error, func() error) {
+			cmd := exec.CommandContext(ctx, "sh", "-c", c.script)
+			return cmd, cmd.Start, cmd.Wait
+		})
+		got := run(func(ctx context.Context) (*exec.Cmd, func() error, func() error) {
+			cmd := m.Command(ctx, "w1", "sh", "-c", c.script)
+			return cmd.Cmd, cmd.Start, cmd.Wait
+		})
+		if got != want || !strings.HasPrefix(got, c.want+";") {
+			t.Errorf("%s: got %s; os/exec has %s; want the error %q", name, got, want, c.want)
+		}
+	}
+}
+
+func TestCmdWithEndedContextDoesNotStart(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	cmd := start(t, testConfig(t.TempDir())).Command(ctx, "w1", "true")
+	if _, err := cmd.Output(); !errors.Is(err, context.Canceled) || cmd.Process != nil {
+		t.Errorf("got %v and process %v, want context.Canceled and none", err, cmd.Process)
+	}
+}
+
+// A library that is given the embedded exec.Cmd starts that.
+func TestEmbeddedCmdStillStopsWithItsContext(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	cmd := start(t, testConfig(t.TempDir())).Command(ctx, "w1", "sleep", "120").Cmd
+	testutil.Must(t, cmd.Start())
+	cancel()
+	if err := cmd.Wait(); fmt.Sprint(err) != "signal: terminated" {
+		t.Errorf("got %v, want the worker to end by SIGTERM", err)
+	}
+}
