@@ -9,6 +9,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/store/undelivered"
@@ -75,10 +76,13 @@ func (m *Master) awaitCancelledCmdsWithin(ctx context.Context) {
 	if m.isClosing() {
 		return
 	}
-	limit := stopTimeout + time.Second
 	if deadline, ok := ctx.Deadline(); ok {
-		limit = min(limit, time.Until(deadline)/2)
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/2)
+		defer cancel()
 	}
+	ctx, cancel := awake.WithTimeout(ctx, stopTimeout+time.Second)
+	defer cancel()
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -87,7 +91,6 @@ func (m *Master) awaitCancelledCmdsWithin(ctx context.Context) {
 	select {
 	case <-ended:
 	case <-ctx.Done():
-	case <-time.After(limit):
 	}
 }
 

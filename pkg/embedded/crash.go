@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
@@ -156,7 +157,7 @@ func (r *reaper) reportCrashes(ctx context.Context) {
 	paths := r.crashFiles
 	r.crashFiles = nil
 	r.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, logDeathTimeout)
+	ctx, cancel := awake.WithTimeout(ctx, logDeathTimeout)
 	defer cancel()
 	for _, path := range paths {
 		run, number, _ := strings.Cut(strings.TrimSuffix(filepath.Base(path), crashSuffix), "-")

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/platform"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/codec/encode"
@@ -160,7 +161,7 @@ func (r *reaper) logEnding(ctx context.Context, w *workerRun) error {
 	if len(lines) == 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, logDeathTimeout)
+	ctx, cancel := awake.WithTimeout(ctx, logDeathTimeout)
 	defer cancel()
 	if p := r.master.findPublisher(w.name); p != nil {
 		_ = p.Flush(ctx)

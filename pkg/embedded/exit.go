@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/base/awake"
 )
 
 // endJobAtExit writes the job's end for a process that exits through logrus. status is nil if it is unknown.
@@ -48,7 +50,7 @@ func (m *Master) flushBriefly() {
 	if m.flushStalled.Load() {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), m.errorFlushTimeout)
+	ctx, cancel := awake.WithTimeout(context.Background(), m.errorFlushTimeout)
 	defer cancel()
 	_ = m.mode().flush(ctx) // the rest stays in those files
 	// A drained file is removed after the end of its run, without which the verdict is unknown.

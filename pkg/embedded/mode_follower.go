@@ -13,6 +13,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/page"
 	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/internal/base/verdict"
@@ -82,7 +83,7 @@ func (f *follower) natsConfig(name string) (natsconn.Config, error) {
 }
 
 func (lm *localMode) askLeader(ctx context.Context, route string, request, answer any) error {
-	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
+	ctx, cancel := awake.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
 	return status.Target{Dir: lm.master.stateDir.logDir}.Call(ctx, route, request, answer)
 }
@@ -156,7 +157,7 @@ func (f *follower) askForStats() {
 			f.mu.Unlock()
 		}()
 	default:
-		ctx, cancel := context.WithTimeout(context.Background(), statsTimeout)
+		ctx, cancel := awake.WithTimeout(context.Background(), statsTimeout)
 		defer cancel()
 		_ = f.refreshStats(ctx, false)
 	}
@@ -175,9 +176,10 @@ func (f *follower) lastStats(closed bool) collector.Stats {
 func (f *follower) closeAndDrain(ctx context.Context, buffers []ring.FileStatus) (closeErr, commitErr error) {
 	closeErr = f.master.closePublishers(ctx)
 	f.awaitDelivery(ctx, buffers)
-	began := time.Now()
+	limit, cancel := awake.WithTimeout(context.Background(), leaderTimeout)
+	defer cancel()
 	return closeErr, f.awaitCommit(ctx, func() bool {
-		return time.Since(began) > leaderTimeout || !f.master.reaper.store.hasJob(f.master.jobID)
+		return limit.Err() != nil || !f.master.reaper.store.hasJob(f.master.jobID)
 	})
 }
 

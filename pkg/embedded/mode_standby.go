@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
@@ -56,9 +57,9 @@ type standby struct {
 	closing chan struct{} // closed when the job is ending
 }
 
-// join makes this master a standby. retry reports that the directory may be changing owners. After deadline it no longer
-// waits for a master.
-func (lm *localMode) join(ctx context.Context, holder filesystem.LockHolder, held bool, deadline time.Time) (retry bool, err error) {
+// join makes this master a standby. retry reports that the directory may be changing owners. Once patience has ended it no
+// longer waits for a master.
+func (lm *localMode) join(ctx, patience context.Context, holder filesystem.LockHolder, held bool) (retry bool, err error) {
 	m := lm.master
 	refused := func(reason string) error {
 		return runningError(m.cfg.Dir, fmt.Errorf("%s has %s, and %s", holder, m.stateDir.logDir, reason))
@@ -76,7 +77,7 @@ func (lm *localMode) join(ctx context.Context, holder filesystem.LockHolder, hel
 	case status.IsNotFound(err):
 		return false, refused(
 			"is a collector or an older master, which cannot be shared: set LOGBRAID_NATS_URL to its server, or name another directory")
-	case ctx.Err() == nil && time.Now().After(deadline) && !m.stateDir.isMissing(): // a master has had the directory
+	case ctx.Err() == nil && patience.Err() != nil && !m.stateDir.isMissing(): // a master has had the directory
 		// No warning: a busy machine is enough for this, and Close reports what is still waiting then.
 		m.cfg.Diagnostics.Info("the master of the log directory does not answer; records wait in their buffers", "master", holder.String())
 	default:
@@ -111,7 +112,7 @@ func (s *standby) startOwnPublisher(cfg publisher.Config) error {
 
 // askSettings is for a leader that has not published its settings: it is still starting, or of an older release.
 func (lm *localMode) askSettings(ctx context.Context) (leaderSettings, error) {
-	ctx, cancel := context.WithTimeout(ctx, settingsWait)
+	ctx, cancel := awake.WithTimeout(ctx, settingsWait)
 	defer cancel()
 	var answer joinResponse
 	request := joinRequest{

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/ratelimit"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
@@ -166,7 +167,7 @@ func (f *errorFlusher) flushIfAllowed() {
 
 // tryFlush waits for the publisher's records, and reports false after a timeout.
 func (f *errorFlusher) tryFlush() bool {
-	ctx, cancel := context.WithTimeout(context.Background(), f.master.errorFlushTimeout)
+	ctx, cancel := awake.WithTimeout(context.Background(), f.master.errorFlushTimeout)
 	defer cancel()
 	if f.pub.Flush(ctx) == nil {
 		_ = f.master.mode().catchUp(ctx)

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/outagelog"
 )
 
@@ -97,7 +98,7 @@ func (p *Publisher) exitFlushContext() (context.Context, context.CancelFunc) {
 	if p.longOutage.Load() {
 		exitFlushTimeout = 0
 	}
-	return p.supervision.cancelInOutage(context.WithTimeout(context.Background(), exitFlushTimeout))
+	return p.supervision.cancelInOutage(awake.WithTimeout(context.Background(), exitFlushTimeout))
 }
 
 func (p *Publisher) exitFlushTimeout() time.Duration {

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/outagelog"
 	"github.com/logbraid/logbraid/internal/base/ratelimit"
 	"github.com/logbraid/logbraid/internal/codec/encode"
@@ -36,11 +37,11 @@ type overflowGate struct {
 
 	// Drops get their seq under mu, so that the reports are exact.
 	mu            sync.Mutex
-	queue         []*blockedCall // the oldest first
-	progressAt    time.Time      // when a call began to wait at an empty queue, or the last acknowledgement
-	timer         *time.Timer    // runs while there is a queue
-	closed        bool           // calls must not block
-	reportedStats ring.Stats     // at the last report of drops
+	queue         []*blockedCall  // the oldest first
+	countdown     awake.Countdown // since a call began to wait at an empty queue, or the last acknowledgement
+	timer         *time.Timer     // runs while there is a queue
+	closed        bool            // calls must not block
+	reportedStats ring.Stats      // at the last report of drops
 	reportedAt    time.Time
 	warnLimiter   ratelimit.Limiter // for the diagnostics about drops
 }
@@ -96,11 +97,11 @@ func (o *overflowGate) put(level record.Level, body []byte) error {
 			}
 			return err
 		}
-		o.progressAt = time.Now()
+		o.countdown = awake.NewCountdown(o.timeout)
 		if o.timer == nil {
-			o.timer = time.AfterFunc(o.timeout, o.onTimeout)
+			o.timer = time.AfterFunc(o.countdown.Next(), o.onTimeout)
 		} else {
-			o.timer.Reset(o.timeout)
+			o.timer.Reset(o.countdown.Next())
 		}
 	}
 	call := &blockedCall{level, body, make(chan error, 1)}
@@ -138,7 +139,7 @@ func (o *overflowGate) tryPutLocked(level record.Level, body []byte, reason ring
 func (o *overflowGate) onProgress() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.progressAt = time.Now()
+	o.countdown = awake.NewCountdown(o.timeout)
 	o.admitLocked()
 }
 
@@ -160,14 +161,14 @@ func (o *overflowGate) admitLocked() {
 // onTimeout unblocks all calls if nothing was acknowledged for BlockTimeout.
 func (o *overflowGate) onTimeout() {
 	o.mu.Lock()
-	left := o.timeout - time.Since(o.progressAt)
-	stuck := len(o.queue) > 0 && left <= 0
+	next := o.countdown.Next()
+	stuck := len(o.queue) > 0 && next == 0
 	if stuck {
 		o.shedding.Store(true)
 		o.dropping.Store(true)
 		o.admitLocked()
 	} else if len(o.queue) > 0 {
-		o.timer.Reset(left)
+		o.timer.Reset(next)
 	}
 	warn := stuck && o.warnLimiter.Allow(warnEvery)
 	o.mu.Unlock()

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/origin"
 )
 
@@ -49,7 +50,8 @@ func requestUnloggedPipe(f *os.File) *os.File {
 		return nil
 	}
 	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(relayTimeout))
+	stop := awake.AfterFunc(relayTimeout, func() { _ = conn.SetDeadline(time.Now()) })
+	defer stop()
 	st := info.Sys().(*syscall.Stat_t)
 	if _, err := fmt.Fprintf(conn, "unlogged %d %d:%d -\n", os.Getpid(), st.Dev, st.Ino); err != nil {
 		return nil

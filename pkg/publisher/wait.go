@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/ratelimit"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -85,7 +86,7 @@ const (
 //
 // If the acknowledgement is merely late and stderr is logged too, the copy on stderr puts the error in the log twice.
 func (p *Publisher) awaitErrorAck() bool {
-	ctx, cancel := context.WithTimeout(context.Background(), errorAckWait)
+	ctx, cancel := awake.WithTimeout(context.Background(), errorAckWait)
 	defer cancel()
 	left, _ := p.flushWaiters.wait(ctx, p.senderDone, p.sendLoop.wake, p.ring.Progress)
 	return left == 0

@@ -117,6 +117,7 @@ REMOTE = is_remote("_LOGBRAID_RELAY")  # that relay is out of reach, but a launc
 directory = "" if REMOTE else WRAPPER  # of the relay in use
 
 _TIMEOUT = 10.0  # seconds; a relay answers at once unless it is stopped
+_TIMEOUT_STEPS = 10  # a pause of this process, as by Ctrl-Z, uses up only one of them
 _hooked = False
 _own: dict[int, tuple[int, str]] = {}  # by descriptor: which process the hook got a pipe for, and the pipe's identity
 
@@ -154,13 +155,25 @@ def request(what: str, checked_directory: str = "") -> tuple[list[str], list[int
     line = f"{what} {os.getpid()} {identity(1)} {identity(2)}\n"
     connection = _socket.socket(_socket.AF_UNIX, _socket.SOCK_STREAM)
     try:
-        connection.settimeout(_TIMEOUT)
+        connection.settimeout(_TIMEOUT / _TIMEOUT_STEPS)
         connection.connect(os.path.join(checked_directory or directory, "socket"))
         connection.sendall(line.encode(), getattr(_socket, "MSG_NOSIGNAL", 0))
-        words, ancillary, _, _ = connection.recvmsg(64, _socket.CMSG_SPACE(8))
+        words, ancillary, _, _ = _receive(connection)
     finally:
         connection.close()
     return words.decode().split(), [fd for _, _, data in ancillary for fd in memoryview(data).cast("i")]
+
+
+def _receive(connection: _socket.socket) -> tuple[bytes, list[tuple[int, int, bytes]], int, object]:
+    steps_left = _TIMEOUT_STEPS
+    while True:
+        try:
+            return connection.recvmsg(64, _socket.CMSG_SPACE(8))
+        except _socket.timeout as error:
+            steps_left -= 1
+            from_signal_handler = error.__traceback__ and error.__traceback__.tb_next
+            if steps_left == 0 or from_signal_handler:
+                raise
 
 
 def send(pipe: int, data: bytes, kind: int = 0) -> None:

@@ -27,6 +27,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/query/follow"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -165,7 +166,7 @@ func (a *Alerter) groupNewRecords(limit time.Duration) error {
 		a.file = h.File
 		a.load(layout.Cursor(h.From))
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	ctx, cancel := awake.WithTimeout(context.Background(), limit)
 	defer cancel()
 	for {
 		line, err := a.tail.Next(ctx, committed)

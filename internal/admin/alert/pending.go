@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
+	"github.com/logbraid/logbraid/internal/base/awake"
 )
 
 // maxGroupsPerKind is how many new groups of one kind get a line each. More than that are treated as one message that differs every
@@ -56,7 +57,7 @@ func (a *Alerter) sendPending(timeout time.Duration, lastLine string) error {
 	undo := a.markSent(included)
 	a.save(text)
 
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	ctx, cancel := awake.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	if err := a.send(ctx, text); err != nil {
 		a.restorePending(undo)

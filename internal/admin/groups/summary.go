@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/base/program"
@@ -46,7 +47,7 @@ func Summarize(ctx context.Context, dir string, req reader.Request) (list []Grou
 	if source.Handler.Filter != "" && (levelErr != nil || level > record.Warn) {
 		notes = append(notes, "the list of errors may be incomplete: "+source.Handler.DescribeOmissions())
 	}
-	ctx, cancel := context.WithTimeout(ctx, summaryTimeout)
+	ctx, cancel := awake.WithTimeout(ctx, summaryTimeout)
 	defer cancel()
 	s := summarizer{log: source.AsLog(), req: req, groups: NewSet(record.Warn)}
 	counted := ""

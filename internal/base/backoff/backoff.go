@@ -5,6 +5,8 @@ import (
 	"context"
 	"math/rand/v2"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/base/awake"
 )
 
 // A Backoff doubles its delay from First up to Max. It is not safe for concurrent use.
@@ -38,17 +40,17 @@ func Wait(ctx context.Context, d time.Duration) bool {
 }
 
 // WithStallTimeout returns a context that is canceled, with a [StallError] cause, when count stops changing. It polls count from
-// another goroutine at intervals of timeout, so cancellation takes one to two intervals after the last change.
+// another goroutine at intervals of timeout, so cancellation takes one to two intervals after the last change. A pause of
+// this process does not count.
 func WithStallTimeout(ctx context.Context, timeout time.Duration, count func() uint64) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {
-		ticker := time.NewTicker(timeout)
-		defer ticker.Stop()
 		for before := count(); ; {
-			select {
-			case <-ctx.Done():
+			interval, release := awake.WithTimeout(ctx, timeout)
+			<-interval.Done()
+			release()
+			if ctx.Err() != nil {
 				return
-			case <-ticker.C:
 			}
 			now := count()
 			if now == before {

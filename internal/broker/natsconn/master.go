@@ -13,6 +13,7 @@ import (
 
 	"github.com/gofrs/flock"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
@@ -25,7 +26,7 @@ const lockSuffix = ".lock"
 // LockAddress takes the lock that marks the server in the URL file as listening. Close the result before the server stops.
 func LockAddress(urlFile string) (io.Closer, error) {
 	// Retry, because a worker that checks the lock holds it briefly.
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	ctx, cancel := awake.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 	filesystem.CreateEmpty(urlFile + lockSuffix)
 	l := flock.New(urlFile + lockSuffix)

@@ -13,6 +13,7 @@ import (
 
 	natsd "github.com/nats-io/nats-server/v2/server"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
@@ -175,7 +176,7 @@ func (s *Server) startLocked() error {
 
 // awaitPortLocked waits until the port is free, for at most Options.PortWait.
 func (s *Server) awaitPortLocked() {
-	for began := time.Now(); s.portInUseLocked() && time.Since(began) < s.opts.PortWait; {
+	for limit := awake.NewCountdown(s.opts.PortWait); s.portInUseLocked() && !limit.Expired(); {
 		time.Sleep(portPollEvery)
 	}
 }
@@ -236,8 +237,10 @@ func (s *Server) launch(srv *natsd.Server, log *serverLog) (reason string) {
 	if fatal := log.fatalMessage(); fatal != "" {
 		return fatal
 	}
-	if !srv.ReadyForConnections(readyTimeout) {
-		return cmp.Or(log.fatalMessage(), fmt.Sprintf("not ready after %s", readyTimeout))
+	for limit := awake.NewCountdown(readyTimeout); !srv.ReadyForConnections(limit.Next()); {
+		if limit.Expired() {
+			return cmp.Or(log.fatalMessage(), fmt.Sprintf("not ready after %s", readyTimeout))
+		}
 	}
 	// With accounts the server leaves it to each of them whether it has streams.
 	if s.opts.StoreDir != "" && s.opts.hasHub() {

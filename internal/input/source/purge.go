@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/internal/base/awake"
 )
 
 const (
@@ -43,11 +45,15 @@ func (s *Stream) purgeLoop(ctx context.Context) {
 	s.stall.restart()
 	defer s.stall.ingest.stop()
 	for {
+		began := time.Now()
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
 		case <-s.purgeNow:
+		}
+		if awake.Paused(began, purgeEvery) > 0 {
+			s.stall.restart() // it is not the stream that stood still
 		}
 		if !s.nc.IsConnected() {
 			s.stall.restart() // an outage is reported separately

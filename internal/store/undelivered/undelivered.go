@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/verdict"
@@ -108,9 +109,11 @@ func Find(
 		}
 	}
 	stuck = slices.DeleteFunc(stuck, func(b Buffer) bool { return b.RecordCount == 0 })
-	end := time.Now().Add(timeout)
-	for pause := 20 * time.Millisecond; len(stuck) > 0 && time.Now().Before(end); pause *= 2 {
-		if !backoff.Wait(ctx, min(pause, time.Until(end))) {
+	limit, cancel := awake.WithTimeout(ctx, timeout)
+	defer cancel()
+	for pause := 20 * time.Millisecond; len(stuck) > 0 && limit.Err() == nil; pause *= 2 {
+		backoff.Wait(limit, pause)
+		if ctx.Err() != nil {
 			return stuck, unreadable
 		}
 		stuck = slices.DeleteFunc(stuck, func(b Buffer) bool { return b.RecountUnacked() < b.Stats.Pending })

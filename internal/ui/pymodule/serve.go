@@ -16,6 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/platform"
 	"github.com/logbraid/logbraid/internal/base/program"
@@ -25,6 +26,7 @@ import (
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/worker/ending"
+	"github.com/logbraid/logbraid/internal/worker/output"
 	"github.com/logbraid/logbraid/internal/wrap/host"
 	"github.com/logbraid/logbraid/internal/wrap/job"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
@@ -157,7 +159,7 @@ type localLog struct {
 
 func serve(ctx context.Context, log localLog, requests <-chan byte, out *replyWriter) (err error) {
 	cfg := log.cfg
-	startCtx, cancel := context.WithTimeout(ctx, startTimeout)
+	startCtx, cancel := awake.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	script, scriptJob := scriptFromEnv()
 	master, err := embedded.Start(job.NewContext(startCtx, scriptJob), cfg)
@@ -244,11 +246,13 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 		if stalled { // closing prints what cannot be delivered, which only a script that is still there can show
 			wait = time.Second
 		}
+		limit, cancel := awake.WithTimeout(context.Background(), wait)
 		select {
 		case <-requests: // EOF, since only the script sends requests
 			finished = module.WaitPipesClosed(ctx, wait)
-		case <-time.After(wait):
+		case <-limit.Done():
 		}
+		cancel()
 		if !finished {
 			flush(request)
 		}
@@ -259,7 +263,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 		r.endReporter.SetJobEnded(exited)
 		if stalled {
 			var cancel context.CancelFunc
-			closeCtx, cancel = context.WithTimeout(ctx, pipeCloseWait)
+			closeCtx, cancel = awake.WithTimeout(ctx, pipeCloseWait)
 			defer cancel()
 		}
 	case exited.IsZero() && r.script.announcesExit:
@@ -271,7 +275,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 		}
 	}
 	for !finished {
-		finished = module.WaitPipesClosed(ctx, time.Hour)
+		finished = module.WaitPipesClosed(ctx, output.Forever)
 	}
 	result, err := module.Close(closeCtx)
 	if result.Stalled {
@@ -357,7 +361,7 @@ const (
 
 // awaitDetachOrExit reports whether a script has closed its lifeline and kept running, as a daemon does.
 func awaitDetachOrExit(pid int, relayDir string) bool {
-	for began := time.Now(); time.Since(began) < exitWait; time.Sleep(5 * time.Millisecond) {
+	for limit := awake.NewCountdown(exitWait); !limit.Expired(); time.Sleep(5 * time.Millisecond) {
 		ended := platform.ProcessExited(pid) // check this first, since the script creates the marker before it exits
 		_, err := os.Stat(filepath.Join(relayDir, detachedMarker))
 		if ended || err == nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"math"
 	"os"
 	"slices"
 	"sync"
@@ -13,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/codec/parse"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
 )
@@ -213,9 +215,12 @@ const (
 	Silent                    // a process holds it open without printing
 )
 
+// Forever is the duration for an Await without a limit, which never wakes an idle process.
+const Forever time.Duration = math.MaxInt64
+
 // Await waits up to d for the output to end. One goroutine at a time may call it.
 func (r *Reader) Await(ctx context.Context, d time.Duration) AwaitResult {
-	ctx, cancel := context.WithTimeout(ctx, d)
+	ctx, cancel := awake.WithTimeout(ctx, d)
 	defer cancel()
 	before := r.chunkCount.Load()
 	for len(r.currentStreams()) > 0 {

@@ -13,6 +13,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/base/awake"
 )
 
 // A Python process requests its own pipes by sending one line on a new connection:
@@ -73,7 +75,8 @@ func (r *Reader) listen(path string) (io.Closer, error) {
 // serveConn answers one request. grantMu keeps concurrent requests from counting on the same spare descriptors.
 func (r *Reader) serveConn(conn *net.UnixConn, grantMu *sync.Mutex) {
 	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(requestTimeout))
+	stop := awake.AfterFunc(requestTimeout, func() { _ = conn.SetDeadline(time.Now()) })
+	defer stop()
 	var kind, stdoutID, stderrID string
 	var pid int
 	request := bufio.NewReaderSize(io.LimitReader(conn, 256), 256)
@@ -130,7 +133,7 @@ func (r *Reader) waitDrained(s *stream) bool {
 		return true
 	}
 	target := s.reads.Load() + 2 // the first read may be in progress already; each empties the pipe
-	for began := time.Now(); time.Since(began) < drainTimeout; time.Sleep(floodPause) {
+	for limit := awake.NewCountdown(drainTimeout); !limit.Expired(); time.Sleep(floodPause) {
 		r.mu.Lock()
 		empty := !r.streams[s] || s.unreadBytes() == 0
 		r.mu.Unlock()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/outagelog"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -20,6 +21,9 @@ type delivery struct {
 	timeouts       int  // consecutive timeouts
 	mayHaveArrived bool // it was published and not refused, so it may have arrived
 	rejectionsLeft int  // rejections left before giving up
+
+	timerSetAt time.Time     // when the next attempt was scheduled
+	timerWait  time.Duration // for how much later
 
 	timeoutBackoff backoff.Backoff // retry delay after no reply
 	refusalBackoff backoff.Backoff // retry delay after "no responders" or a refusal
@@ -51,6 +55,7 @@ func (s *Sender) deliver(out *batchMessage, tries int, stop <-chan struct{}) (wi
 			}
 			return a, err
 		}
+		s.waitingSince = s.waitingSince.Add(awake.Paused(d.timerSetAt, d.timerWait)) // a pause of ours is no outage
 		s.OnNoAck(time.Since(s.waitingSince))
 		if d.probing {
 			s.window.onOutage()
@@ -73,7 +78,13 @@ func (d *delivery) scheduleRetry(pause time.Duration) {
 	if d.probing && !d.shouldShrink() {
 		pause = max(pause, probePause(len(d.out.msg.Data)))
 	}
-	d.timer.Reset(pause)
+	d.resetTimer(pause)
+}
+
+func (d *delivery) resetTimer(wait time.Duration) {
+	d.timerSetAt = time.Now()
+	d.timerWait = wait
+	d.timer.Reset(wait)
 }
 
 // publish hands the message to the connection. Being disconnected is not an error: the message is sent after the
@@ -124,7 +135,7 @@ func (d *delivery) wait(stop <-chan struct{}) (a wire.Ack, done bool, err error)
 				d.probing = true // all other workers may be connecting now, too
 				return wire.Ack{}, false, nil
 			}
-			d.timer.Reset(d.refusalBackoff.NextJittered()) // the retry opens a new connection
+			d.resetTimer(d.refusalBackoff.NextJittered()) // the retry opens a new connection
 		case <-stop:
 			return wire.Ack{}, false, errAborted
 		}

@@ -4,11 +4,14 @@ package process
 
 import (
 	"bufio"
+	"context"
 	"io"
 	"os/exec"
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/base/awake"
 )
 
 // probeScript prints the name of each common signal that it receives, and replies to each input line with an empty line.
@@ -68,10 +71,12 @@ func (s *probeShell) read(output io.Reader, received *signalTimes) {
 // sync waits until the signals that the shell has received so far are noted, and reports whether it still replies.
 func (s *probeShell) sync() bool {
 	_, _ = io.WriteString(s.requests, "\n")
+	limit, cancel := awake.WithTimeout(context.Background(), probeReplyTimeout)
+	defer cancel()
 	select {
 	case _, running := <-s.replies:
 		return running
-	case <-time.After(probeReplyTimeout):
+	case <-limit.Done():
 		return false
 	}
 }

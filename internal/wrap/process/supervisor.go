@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/worker/output"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -231,7 +232,7 @@ func (s *Supervisor) forwardSignal(sig os.Signal, group bool) {
 		if !sentToAll || !s.probe.standsFor(c.Cmd.Process) {
 			s.signalChild(c, sig, group)
 		} else if sig == terminateSignal {
-			time.AfterFunc(groupStopDelay, c.stopRestOfGroup)
+			awake.AfterFunc(groupStopDelay, c.stopRestOfGroup)
 		}
 	}
 }

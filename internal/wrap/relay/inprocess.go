@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -160,14 +161,14 @@ func (b *inProcessBackend) flush(ctx context.Context, failed bool) (Result, erro
 // acknowledgement.
 func (b *inProcessBackend) awaitAcks(ctx context.Context) (stalled bool) {
 	acked := func() uint64 { return b.pub.Stats().Acked }
-	began := time.Now()
 	before := acked()
 	idleTimeout := b.intake.CloseTimeout()
-	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
+	waitCtx, cancel := awake.WithTimeout(ctx, flushTimeout)
 	defer cancel()
-	ctx, stop := backoff.WithStallTimeout(ctx, idleTimeout, acked)
+	waitCtx, stop := backoff.WithStallTimeout(waitCtx, idleTimeout, acked)
 	defer stop()
-	return b.pub.Flush(ctx) != nil && acked() == before && time.Since(began) >= idleTimeout
+	timedOut := b.pub.Flush(waitCtx) != nil && waitCtx.Err() != nil && ctx.Err() == nil
+	return timedOut && idleTimeout <= flushTimeout && acked() == before
 }
 
 func (b *inProcessBackend) close(ctx context.Context, failed bool) (Result, error) {
@@ -188,7 +189,7 @@ func (b *inProcessBackend) close(ctx context.Context, failed bool) (Result, erro
 	b.dir.remove()
 	if b.stalled {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, shortWait)
+		ctx, cancel = awake.WithTimeout(ctx, shortWait)
 		defer cancel()
 	}
 	err = errors.Join(err, b.closePublisher(ctx))
@@ -205,10 +206,12 @@ func (b *inProcessBackend) closeOutput(ctx context.Context) error {
 	case <-ctx.Done():
 	}
 	_ = b.closeWithGrace(ctx) // the reader may be blocked on a full buffer, and only closing the publisher unblocks it
+	limit, cancel := awake.WithTimeout(context.Background(), time.Second)
+	defer cancel()
 	select {
 	case err := <-closed:
 		return err
-	case <-time.After(time.Second):
+	case <-limit.Done():
 		return errors.New("the command's output is not being read")
 	}
 }
@@ -273,8 +276,7 @@ func (b *inProcessBackend) drainAndClose() {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	b.stalled = false // the final wait delays no caller, so it need not be shortened
-	for b.await(ctx, time.Hour) != output.Ended {
-	}
+	b.await(ctx, output.Forever)
 	if b.crashFilePath != "" { // the next master delivers the buffer file
 		go b.cancelWhenDisconnected(ctx, cancel)
 	}

@@ -16,6 +16,7 @@ import (
 	"os/exec"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/worker/output"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
@@ -175,7 +176,7 @@ func (r *Relay) Detach(ctx context.Context) (Result, error) {
 // returns and leaves them running. While output is still being read, it waits longer, up to limit in all, for what was printed
 // until then: the command's own last lines may be in the pipe.
 func (r *Relay) Wait(linger, limit time.Duration) (Result, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	ctx, cancel := awake.WithTimeout(context.Background(), limit)
 	defer cancel()
 	state := r.Await(context.Background(), linger)
 	if state == output.Active && ctx.Err() == nil {

@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/outagelog"
 	"github.com/logbraid/logbraid/internal/worker/output"
@@ -92,22 +93,28 @@ func startSubprocess(sp spec, log *slog.Logger) (backend, startReply, error) {
 	if err != nil {
 		return nil, startReply{}, fmt.Errorf("%w: %w", errSpawnFailed, err)
 	}
-	start := &wireSpec{Command: sp.CommandName, Options: sp.Options, Env: sp.Env}
-	for _, e := range sp.Ends {
-		start.Ends = append(start.Ends, wireReadEnd{e.IsStderr, e.WriteEndID, e.TerminalID})
-	}
-	limit := time.AfterFunc(startTimeout, func() { _ = process.Kill() })
-	defer limit.Stop()
-	answer, err := r.call(context.Background(), request{Start: start})
-	if r.err != nil {
-		err = fmt.Errorf("%w: it ended before it was ready", errSpawnFailed)
-	}
+	started, err := r.start(sp, func() { _ = process.Kill() })
 	if err != nil {
 		r.detach()
 		return nil, startReply{}, err
 	}
 	sp.closeReadEnds()
-	return r, answer.Ready, nil
+	return r, started, nil
+}
+
+// start sends the first request, and calls kill if the relay does not answer it in time.
+func (b *subprocessBackend) start(sp spec, kill func()) (startReply, error) {
+	start := &wireSpec{Command: sp.CommandName, Options: sp.Options, Env: sp.Env}
+	for _, e := range sp.Ends {
+		start.Ends = append(start.Ends, wireReadEnd{e.IsStderr, e.WriteEndID, e.TerminalID})
+	}
+	stop := awake.AfterFunc(startTimeout, kill)
+	defer stop()
+	answer, err := b.call(context.Background(), request{Start: start})
+	if b.err != nil {
+		err = fmt.Errorf("%w: it ended before it was ready", errSpawnFailed)
+	}
+	return answer.Ready, err
 }
 
 func spawn(sp spec, log *slog.Logger) (_ *subprocessBackend, _ *os.Process, err error) {

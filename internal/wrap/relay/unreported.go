@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/wakeup"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/store/task"
@@ -235,10 +236,10 @@ func (c *childTracker) mustWaitForCommand() bool {
 // finish returns the remaining records when all output has ended.
 func (c *childTracker) finish() []output.ExitRecord {
 	// A dying process closes its pipes shortly before hasEnded reports it.
-	for began := time.Now(); len(c.currentTasks()) > 0 && time.Since(began) < busyScanEvery; {
+	for limit := awake.NewCountdown(busyScanEvery); len(c.currentTasks()) > 0 && !limit.Expired(); {
 		time.Sleep(5 * time.Millisecond)
 	}
-	for began := time.Now(); c.mustWaitForCommand() && time.Since(began) < reportWait; {
+	for limit := awake.NewCountdown(reportWait); c.mustWaitForCommand() && !limit.Expired(); {
 		time.Sleep(5 * time.Millisecond)
 	}
 	c.mu.Lock()
