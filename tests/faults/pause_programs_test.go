@@ -1,0 +1,182 @@
+//go:build unix
+
+package faults
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"os/exec"
+	"os/signal"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/pkg/publisher"
+)
+
+// These are the jobs of TestPausedJob. Each has the workers w1 and w2, which do the same, except that w2 fails at the end. They
+// report where they are by creating marks in the working directory, and wait for gates, which are files that the test creates:
+//
+//	NAME.started, with the PID   then it connects
+//	NAME.at-flood                at the gate "flood"
+//	NAME.in-flood                logs several times what its buffer holds
+//	NAME.at-close                at the gate "close"
+//	NAME.in-close                has logged its last records, and closes
+const (
+	floodRows = 1500
+	lastRows  = 20
+	rowBytes  = 1000
+)
+
+// runPausedProgram runs the program that the first argument names, if any, and exits. These are not roles, since a master's
+// workers have no standard input.
+func runPausedProgram() {
+	if len(os.Args) < 2 {
+		return
+	}
+	switch os.Args[1] {
+	case "paused-master":
+		embedded.Main(pausedMaster)
+	case "paused-worker":
+		name := os.Getenv("LOGBRAID_WORKER")
+		leaveMark(name + ".started")
+		publisher.Main(func(ctx context.Context, pub *publisher.Publisher) error { return pausedWorker(ctx, pub, name) })
+	case "paused-service":
+		pausedService()
+		os.Exit(0)
+	}
+}
+
+func leaveMark(name string) {
+	if err := errors.Join(os.WriteFile(name+".new", []byte(strconv.Itoa(os.Getpid())), 0o600), os.Rename(name+".new", name)); err != nil {
+		panic(err)
+	}
+}
+
+func awaitFile(name string) {
+	for _, err := os.Stat(name); err != nil; _, err = os.Stat(name) {
+		time.Sleep(5 * time.Millisecond)
+	}
+}
+
+func pausedWorker(ctx context.Context, pub *publisher.Publisher, name string) error {
+	log, text := slog.New(pub.SlogHandler()), strings.Repeat("x", rowBytes)
+	logRows := func(from, to int) {
+		for n := from; n < to; n++ {
+			log.Info("row", "who", name, "n", n, "text", text)
+		}
+	}
+	fmt.Println("printed first")
+	logRows(0, 1)
+	if err := pub.Flush(ctx); err != nil {
+		return err
+	}
+	leaveMark(name + ".at-flood")
+	awaitFile("flood")
+	leaveMark(name + ".in-flood")
+	logRows(1, floodRows)
+	if err := pub.Flush(ctx); err != nil {
+		return err
+	}
+	leaveMark(name + ".at-close")
+	awaitFile("close")
+	logRows(floodRows, floodRows+lastRows)
+	fmt.Println("printed last")
+	leaveMark(name + ".in-close")
+	if name == "w2" {
+		return errors.New("a bad row")
+	}
+	return nil
+}
+
+// pausedMaster also has a service, which it stops after the workers. That cleans up until the gate "end" opens.
+func pausedMaster(ctx context.Context, m *embedded.Master) error {
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	pub, err := m.Publisher("master")
+	if err != nil {
+		return err
+	}
+	serviceCtx, stopService := context.WithCancel(ctx)
+	defer stopService()
+	service := m.Command(serviceCtx, "service", self, "paused-service")
+	service.WaitDelay, err = time.ParseDuration(os.Getenv("LOGBRAID_CLOSE_TIMEOUT"))
+	if err != nil {
+		return err
+	}
+	var answer bytes.Buffer
+	service.Stdout = &answer
+	var workers errgroup.Group
+	workers.Go(service.Start)
+	workers.Go(m.Command(ctx, "w1", self, "paused-worker").Run)
+	workers.Go(m.Command(ctx, "w2", self, "paused-worker").Run)
+	err = workers.Wait()
+	awaitFile("service.started")
+	stopService()
+	_, failed := errors.AsType[*exec.ExitError](service.Wait())
+	slog.New(pub.SlogHandler()).Info(fmt.Sprintf("the service has answered %q; failed: %v", answer.String(), failed))
+	return err
+}
+
+func pausedService() {
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	defer stop()
+	leaveMark("service.started")
+	<-ctx.Done()
+	leaveMark("service.stopping")
+	awaitFile("end")
+	fmt.Print("cleaned up")
+}
+
+// pausedScript takes floodRows, lastRows and rowBytes as arguments.
+const pausedScript = `
+import logging, multiprocessing, os, sys, time
+import logbraid
+
+flood_rows, last_rows, row_bytes = map(int, sys.argv[1:])
+
+def leave_mark(name):
+    with open(name + ".new", "w") as f:
+        f.write(str(os.getpid()))
+    os.rename(name + ".new", name)
+
+def await_file(name):
+    while not os.path.exists(name):
+        time.sleep(0.005)
+
+def worker(name):
+    def log_rows(start, end):
+        for n in range(start, end):
+            logging.info("row", extra={"who": name, "n": n, "text": "x" * row_bytes})
+
+    leave_mark(name + ".started")
+    log_rows(0, 1)
+    leave_mark(name + ".at-flood")
+    await_file("flood")
+    leave_mark(name + ".in-flood")
+    log_rows(1, flood_rows)
+    leave_mark(name + ".at-close")
+    await_file("close")
+    log_rows(flood_rows, flood_rows + last_rows)
+    leave_mark(name + ".in-close")
+    if name == "w2":
+        raise ValueError("a bad row")
+
+logbraid.setup_logging(dir="logs")
+workers = [multiprocessing.get_context("fork").Process(target=worker, args=(name,)) for name in ("w1", "w2")]
+for w in workers:
+    w.start()
+for w in workers:
+    w.join()
+logging.info("exit codes: %s", [w.exitcode for w in workers])
+`
