@@ -42,6 +42,7 @@ type batch struct {
 	refusalReason string          // the error for the last suspect
 	refused       bool            // lines was refused as a whole, so it is only sent in pieces from now on
 	serverErrors  int             // consecutive 500 responses
+	throttledAt   time.Time       // when a rate limit first refused the leading lines
 }
 
 func isBadContent(err error) bool {
@@ -49,9 +50,22 @@ func isBadContent(err error) bool {
 	return status == http.StatusBadRequest || status == http.StatusUnprocessableEntity
 }
 
-func isTooLarge(err error) bool { return asStatusError(err).Status == http.StatusRequestEntityTooLarge }
+func isTooLarge(err error) bool {
+	status := asStatusError(err)
+	return status.Status == http.StatusRequestEntityTooLarge || status.TooLarge
+}
+
 func isStatus500(err error) bool {
 	return asStatusError(err).Status == http.StatusInternalServerError
+}
+
+// fit returns how many of the leading lines go into one request. The size limit may have been lowered since they were read.
+func (e *Exporter) fit(lines [][]byte) int {
+	n := 0
+	for size := 0; n < len(lines) && size < e.batchLimit; n++ {
+		size += len(lines[n])
+	}
+	return e.Sink.Fit(lines[:n])
 }
 
 // deliver sends the batch, or as much as fits in a request, and settles its lines from the front. The others remain in the batch.
@@ -59,7 +73,7 @@ func (e *Exporter) deliver(ctx context.Context) error {
 	b := &e.batch
 	b.suspectCount = 0
 	if !b.refused {
-		n := e.Sink.Fit(b.lines)
+		n := e.fit(b.lines)
 		err := e.send(ctx, b.lines[:n])
 		b.serverErrors++
 		if !isStatus500(err) {
@@ -95,7 +109,7 @@ func (e *Exporter) bisect(ctx context.Context) error {
 			}
 			continue
 		}
-		n = e.Sink.Fit(rest[:max(1, min(n, len(rest)))])
+		n = e.fit(rest[:max(1, min(n, len(rest)))])
 		err := e.send(ctx, rest[:n])
 		if n == 1 && isStatus500(err) && !errors.Is(err, errRefusesAll) {
 			err = e.confirmRefusal(ctx, rest[:1])
@@ -165,11 +179,14 @@ func (e *Exporter) send(ctx context.Context, lines [][]byte) error {
 
 // lowerBatchLimit lowers the batch size limit after lines failed to get through.
 func (e *Exporter) lowerBatchLimit(lines [][]byte) {
-	size := 0
+	e.batchLimit = max(minBatchBytes, min(e.batchLimit, sizeOf(lines)/2))
+}
+
+func sizeOf(lines [][]byte) (size int) {
 	for _, line := range lines {
 		size += len(line)
 	}
-	e.batchLimit = max(minBatchBytes, min(e.batchLimit, size/2))
+	return size
 }
 
 // handleNoResponse is called when the receiver seems unreachable. If that repeats although an empty request gets a response,

@@ -8,6 +8,7 @@
 //
 //	exporter.go  the loop: read, send, retry, finish
 //	batch.go     isolates the records that a receiver refuses
+//	throttle.go  shrinks a request that is too large ever to pass a rate limit
 //	cutoff.go    leaves old records out of a new export
 //	progress.go  tracks what is durable at the receiver, and what to resend after it crashes; where a reader resumes
 package export

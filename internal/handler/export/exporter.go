@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+	"strings"
 	"sync"
 	"time"
 
@@ -206,6 +207,9 @@ func (e *Exporter) step(ctx context.Context, committed layout.Cursor) (more bool
 		err = e.probe(ctx)
 	} else {
 		err = e.deliver(ctx)
+		if isThrottled(err) {
+			err = e.handleThrottling(ctx, err)
+		}
 		if err == nil {
 			e.window.promoteOldCheckpoints()
 		}
@@ -329,11 +333,20 @@ func (e *Exporter) Close(ctx context.Context) {
 		}
 		cause := "timed out"
 		if e.Stats().Refused > refusedBefore {
-			cause = "the receiver is refusing records; to leave out old ones, add since= to the handler and delete " + e.StatePath
+			cause = e.describeRefusals()
 		}
 		e.Diagnostics.Warn(e.Protocol+" export is incomplete; the next start on this log directory sends the rest",
 			"to", e.Address, "unsent", count, "error", cmp.Or(e.Stats().Failure, cause))
 	}
+}
+
+// describeRefusals advises since= only if the receiver gives the records' age as its reason.
+func (e *Exporter) describeRefusals() string {
+	const cause = "the receiver is refusing records"
+	if !strings.Contains(strings.ToLower(e.state.RefusalReason), "too old") {
+		return cause
+	}
+	return cause + "; to leave out old ones, add since= to the handler and delete " + e.StatePath
 }
 
 func (e *Exporter) countUnsent() (n uint64, exact bool) {
