@@ -1,9 +1,8 @@
 package otlp
 
 import (
-	"bytes"
-	"encoding/json"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -19,40 +18,6 @@ func statusMessage(message string) string {
 	var m request
 	m.putBytes(2, []byte(message))
 	return string(m.buf)
-}
-
-// respondAsLoki applies Loki's default age limits to the records written so far, and refuses the message "large". Like Loki, it
-// stores the other records of a request that it answers with 400. It returns the set of stored seqs.
-func (r *rig) respondAsLoki() map[int]bool {
-	r.path = "/otlp/v1/logs"
-	lines := bytes.Split(r.text, []byte("\n"))
-	stored, newest := map[int]bool{}, map[string]time.Time{}
-	r.respondWith(func(c call) (answer reply) {
-		for _, seq := range c.seqs {
-			var rec struct {
-				Time        time.Time
-				Worker, Msg string
-			}
-			if err := json.Unmarshal(lines[seq-1], &rec); err != nil {
-				r.t.Error(err)
-			}
-			switch {
-			case rec.Time.Before(ago(7 * day)):
-				answer = reply{400, nil, statusMessage("too old")}
-			case rec.Msg == "large":
-				answer = reply{400, nil, statusMessage("too large")}
-			case newest[rec.Worker].Sub(rec.Time) > time.Hour:
-				answer = reply{400, nil, statusMessage("too far behind")}
-			default:
-				stored[seq] = true
-				if rec.Time.After(newest[rec.Worker]) {
-					newest[rec.Worker] = rec.Time
-				}
-			}
-		}
-		return answer
-	})
-	return stored
 }
 
 func TestRefusalReasonIsReadable(t *testing.T) {
@@ -81,7 +46,7 @@ func TestBadRecordInLokiBacklogCountsOnce(t *testing.T) {
 				}
 				r.stage("w1", ago(time.Duration(600-i)*time.Minute), 1, msg)
 			}
-			stored := r.respondAsLoki()
+			stored := r.respondAsLoki().seqs
 			r.runJob()
 			if s := r.Stats(); s.Refused != 1 || s.Records != 600 || len(stored) != 600 {
 				t.Errorf("record %d is bad: got %+v and %d stored, want 1 refused and 600 stored", bad, s, len(stored))
@@ -122,7 +87,7 @@ func TestSparseBacklogAcrossLokiAgeLimit(t *testing.T) {
 		for hours := 10 * 24; hours > 0; hours-- {
 			r.stage("w1", ago(time.Duration(hours)*time.Hour-time.Minute), 1, "row")
 		}
-		stored := r.respondAsLoki()
+		stored := r.respondAsLoki().seqs
 		r.runJob()
 		if s := r.Stats(); s.Refused != 3*24 || len(stored) != 7*24 || len(r.calls) > 245 {
 			t.Errorf("got %+v, %d stored and %d requests; want 72 refused, 168 stored, and about 240", s, len(stored), len(r.calls))
@@ -137,7 +102,7 @@ func TestRefusalsDoNotProlongClose(t *testing.T) {
 			r.latency = latency
 			r.stage("w1", ago(8*day), old, "row")
 			r.write(1, "today")
-			stored := r.respondAsLoki()
+			stored := r.respondAsLoki().seqs
 			refused := 0
 			for range 10 {
 				if took := r.runJob(); took > export.CloseIdleTimeout+time.Second {
@@ -148,7 +113,7 @@ func TestRefusalsDoNotProlongClose(t *testing.T) {
 			if s := r.Stats(); refused != old || s.Unsent > 0 || !stored[old+1] {
 				t.Errorf("latency %v: got %d refused, %+v, stored %v; want %d refused and the last stored", latency, refused, s, stored, old)
 			}
-			r.wantLogged("the receiver is refusing records")
+			r.wantLogged("the receiver is refusing records; to leave out old ones, add since=")
 			sentAlone := map[int]bool{}
 			for _, c := range r.calls {
 				if len(c.seqs) == 1 {
@@ -171,5 +136,18 @@ func TestCloseWaitsForBacklogThatLokiAccepts(t *testing.T) {
 		r.respondAsLoki()
 		r.runJob()
 		r.wantStored(0, 1)
+	})
+}
+
+func TestNoAdviceOnSinceForOtherRefusals(t *testing.T) {
+	withStoppedRig(t, func(r *rig) {
+		r.latency = 150 * time.Millisecond
+		r.write(100, "large")
+		r.respondAsLoki()
+		r.runJob()
+		r.wantLogged("the receiver is refusing records")
+		if strings.Contains(r.logged, "since=") {
+			t.Errorf("want no advice on old records, got:\n%s", r.logged)
+		}
 	})
 }

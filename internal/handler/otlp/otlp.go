@@ -3,7 +3,7 @@
 //
 //	otlp.go        sends a request and parses the response
 //	request.go     encodes records as protobuf
-//	loki.go        keeps a request within the time span that Loki accepts twice
+//	loki.go        what Loki needs: distinct times, a short time span per request, and its errors understood
 //	trace.go       trace and span IDs
 //	attributes.go  keys and sizes that receivers accept; preserves values that the protocol cannot carry
 package otlp
@@ -27,12 +27,11 @@ type sink struct {
 	*export.Client
 	request    request
 	gzipWriter *gzip.Writer
-	toLoki     bool
 }
 
 // NewSink returns a Sink that posts gzipped protobuf.
 func NewSink(e export.Endpoint) export.Sink {
-	s := &sink{Client: export.NewClient(e), toLoki: hasLokiPath(e.URL)}
+	s := &sink{Client: export.NewClient(e), request: request{toLoki: hasLokiPath(e.URL)}}
 	s.gzipWriter, _ = gzip.NewWriterLevel(nil, gzip.BestSpeed)
 	s.ParseReason = func(r export.Response) []byte {
 		const messageTag = "\x12" // Loki's Status begins with it, and is not labelled as protobuf
@@ -46,7 +45,7 @@ func NewSink(e export.Endpoint) export.Sink {
 
 // Fit implements export.Sink. Other receivers than Loki get no limit, since it costs a sparse backlog many requests.
 func (s *sink) Fit(lines [][]byte) int {
-	if s.toLoki {
+	if s.request.toLoki {
 		return countWithinSpan(lines, lokiSpan)
 	}
 	return len(lines)
@@ -70,6 +69,7 @@ func (s *sink) Send(ctx context.Context, lines [][]byte) (export.Result, error) 
 	r, err := s.Post(ctx, http.Header{"Content-Type": {protobufContentType}, "Content-Encoding": {"gzip"}}, body.Bytes())
 	switch {
 	case err != nil:
+		err = classifyLokiError(err, r.Body)
 	case strings.HasPrefix(r.ContentType, protobufContentType):
 		partial := findField(r.Body, 1).bytes
 		result.Rejected, result.Message = int(findField(partial, 1).varint), s.Redact(string(findField(partial, 2).bytes))

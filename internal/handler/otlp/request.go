@@ -21,6 +21,7 @@ type request struct {
 	fields    []pair         // of the record that is being added
 	exact     originalValues // likewise
 	startedAt uint64         // when the request was begun
+	toLoki    bool           // see lokiOffset
 
 	app, worker, logger       string
 	resourceStart, scopeStart int // offsets of the open resource and scope in buf; 0 if none is open
@@ -60,7 +61,7 @@ const (
 var severities = [len(jsonline.LevelNames)]uint64{0, 1, 5, 9, 13, 17, 21, 22}
 
 func (r *request) reset() {
-	*r = request{buf: r.buf[:0], startedAt: uint64(time.Now().UnixNano())}
+	*r = request{buf: r.buf[:0], toLoki: r.toLoki, startedAt: uint64(time.Now().UnixNano())}
 }
 
 // add appends a record, given as a line of the log.
@@ -92,7 +93,11 @@ func (r *request) add(line []byte) {
 	_ = t.UnmarshalText(head.Time)
 	r.exact = r.exact[:0]
 	if year := t.Year(); t.Unix() > 0 && year < 2262 {
-		r.putFixed64(tagRecordTime, uint64(t.UnixNano()))
+		var offset uint64
+		if r.toLoki {
+			offset = lokiOffset(trailer.Run, trailer.Seq)
+		}
+		r.putFixed64(tagRecordTime, uint64(t.UnixNano())+offset)
 		r.putFixed64(tagRecordObserved, uint64(t.UnixNano())) // Loki drops a resent record only if this is equal too
 	} else { // out of range; receivers fall back to the observed time
 		r.exact.add(nil, []byte("time"), jsonline.AppendQuoted(nil, head.Time))
