@@ -102,7 +102,7 @@ func (j *pausableJob) processes() (job []jobProcess) {
 		pid, _ := strconv.Atoi(entry.Name())
 		switch p, exists := readProcess(pid); {
 		case !exists:
-		case pid == j.Pid() || j.isMaster(p):
+		case j.isFirst(p) || j.isMaster(p):
 			job = append(job, p)
 		default:
 			children[p.parent] = append(children[p.parent], p)
@@ -114,12 +114,14 @@ func (j *pausableJob) processes() (job []jobProcess) {
 	return job
 }
 
+func (j *pausableJob) isFirst(p jobProcess) bool { return p.pid == j.Pid() && !j.Exited() }
+
 // isMaster reports whether p runs the collector.
 func (j *pausableJob) isMaster(p jobProcess) bool {
 	if j.entry != pythonJob {
-		return p.pid == j.Pid()
+		return j.isFirst(p)
 	}
-	if p.name != "logbraid" {
+	if !strings.HasPrefix(p.name, "logbraid") { // it renames itself
 		return false
 	}
 	cwd, err := os.Stat(fmt.Sprintf("/proc/%d/cwd", p.pid))

@@ -136,7 +136,8 @@ func (r pauseRound) run(t *testing.T, timeout time.Duration) (o jobOutcome, awak
 			return !runs
 		})
 	}
-	mayHaveEnded := !r.held && (r.phase == inWorkerClose || r.phase == inMasterClose)
+	waitsForMaster := r.held && r.entry != pythonJob // Python's workers only write to a pipe
+	mayHaveEnded := !waitsForMaster && (r.phase == inWorkerClose || r.phase == inMasterClose)
 	if len(j.stopped) == 0 && !mayHaveEnded {
 		t.Fatal("no process is stopped")
 	}
