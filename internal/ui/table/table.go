@@ -7,11 +7,10 @@ import (
 	"encoding/json"
 	"io"
 
-	"github.com/charmbracelet/x/ansi"
-
 	"github.com/logbraid/logbraid/internal/format/csvline"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/ui/textwidth"
 )
 
 // A Table has a value for each column in each row.
@@ -94,7 +93,7 @@ func NewRowAligner(headings []string) *RowAligner {
 	s := new(RowAligner)
 	for _, heading := range headings {
 		heading = text.Printable(heading)
-		s.columns = append(s.columns, alignedColumn{heading: heading, width: ansi.StringWidth(heading)})
+		s.columns = append(s.columns, alignedColumn{heading: heading, width: textwidth.Of(heading)})
 	}
 	return s
 }
@@ -105,7 +104,7 @@ func (a *RowAligner) Measure(row [][]byte) {
 		c := &a.columns[i]
 		cell, isText := cellText(value)
 		c.cell, c.hasText = cell, c.hasText || isText
-		if width := ansi.StringWidth(cell); width <= maxCellWidth {
+		if width := textwidth.Of(cell); width <= maxCellWidth {
 			c.width = max(c.width, width)
 		}
 	}

@@ -11,11 +11,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/charmbracelet/x/ansi"
 	"golang.org/x/term"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/ui/textwidth"
 )
 
 // Widths, in characters.
@@ -47,7 +47,7 @@ func (t *Table) writeText(w io.Writer, termWidth int) error {
 	for i := range t.Columns {
 		cells, right := t.column(i)
 		for n := 0; termWidth > 0 && n < len(cells); n++ {
-			cells[n] = ansi.Truncate(cells[n], maxCellWidth, "...")
+			cells[n] = textwidth.Truncate(cells[n], maxCellWidth, "...")
 		}
 		columns[i], free = cells, free-align(cells, right)-2
 	}
@@ -77,23 +77,23 @@ func (t *Table) writeText(w io.Writer, termWidth int) error {
 // fit drops and truncates aligned columns to fit the screen. free is the unused width, negative if they overflow.
 func (t *Table) fit(columns [][]string, free int) [][]string {
 	last := columns[len(columns)-1]
-	room := ansi.StringWidth(last[0]) + free
+	room := textwidth.Of(last[0]) + free
 	wanted := min(room-free, cmp.Or(t.MinLastWidth, defaultLastWidth))
 	for _, name := range t.OptionalColumns {
 		if i := slices.Index(t.Columns, name); room < wanted {
-			room, columns[i] = room+ansi.StringWidth(columns[i][0])+2, nil
+			room, columns[i] = room+textwidth.Of(columns[i][0])+2, nil
 		}
 	}
 	if first := columns[0]; t.TruncateFirstColumn && room < wanted {
-		room += ansi.StringWidth(first[0])
+		room += textwidth.Of(first[0])
 		width := max(room-wanted, len(t.Columns[0]))
 		for n, cell := range first {
-			first[n] = ansi.Truncate(strings.TrimRight(cell, " "), width, "...")
+			first[n] = textwidth.Truncate(strings.TrimRight(cell, " "), width, "...")
 		}
 		room -= align(first, false)
 	}
 	for n, cell := range last {
-		last[n] = ansi.Truncate(strings.TrimRight(cell, " "), max(room, len(t.Columns[len(t.Columns)-1])), "...")
+		last[n] = textwidth.Truncate(strings.TrimRight(cell, " "), max(room, len(t.Columns[len(t.Columns)-1])), "...")
 	}
 	return columns
 }
@@ -101,7 +101,7 @@ func (t *Table) fit(columns [][]string, free int) [][]string {
 // align pads cells to one width, which it returns.
 func align(cells []string, right bool) (width int) {
 	for _, cell := range cells {
-		width = max(width, min(ansi.StringWidth(cell), maxCellWidth))
+		width = max(width, min(textwidth.Of(cell), maxCellWidth))
 	}
 	for n, cell := range cells {
 		cells[n] = pad(cell, width, right)
@@ -110,7 +110,7 @@ func align(cells []string, right bool) (width int) {
 }
 
 func pad(cell string, width int, right bool) string {
-	spaces := strings.Repeat(" ", max(0, width-ansi.StringWidth(cell)))
+	spaces := strings.Repeat(" ", max(0, width-textwidth.Of(cell)))
 	if right {
 		return spaces + cell
 	}

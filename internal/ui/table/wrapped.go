@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/charmbracelet/x/ansi"
+	"github.com/logbraid/logbraid/internal/ui/textwidth"
 )
 
 // Widths of a wrapped last column, in characters.
@@ -32,7 +32,7 @@ func WriteWrapped(w io.Writer, termWidth int, rows [][]string, optional ...strin
 	wanted := min(align(slices.Clone(columns[last]), false), preferredWrapWidth)
 	for _, name := range optional {
 		if i := slices.Index(rows[0], name); room < wanted {
-			room, columns[i] = room+ansi.StringWidth(columns[i][0])+2, nil
+			room, columns[i] = room+textwidth.Of(columns[i][0])+2, nil
 		}
 	}
 	below := room < min(wanted, minWrapWidth)
@@ -55,26 +55,10 @@ func WriteWrapped(w io.Writer, termWidth int, rows [][]string, optional ...strin
 			}
 			head = margin
 		}
-		for _, line := range wrap(message, room) {
+		for _, line := range textwidth.Wrap(message, room) {
 			out.WriteString(strings.TrimRight(head+line, " ") + "\n")
 			head = margin
 		}
 	}
 	return out.Flush()
-}
-
-// wrap breaks text into lines of at most width characters, each with the text's indentation. It splits a word only if the
-// word fills a line.
-func wrap(text string, width int) (lines []string) {
-	words := strings.TrimLeft(text, " ")
-	indent := text[:len(text)-len(words)]
-	width = max(2, width-len(indent)) // the widest characters take two cells
-	for ansi.StringWidth(words) > width {
-		end := len(ansi.Truncate(words, width, ""))
-		if space := strings.LastIndexByte(words[:end+1], ' '); space > 0 {
-			end = space
-		}
-		lines, words = append(lines, indent+words[:end]), strings.TrimLeft(words[end:], " ")
-	}
-	return append(lines, indent+words)
 }

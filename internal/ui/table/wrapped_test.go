@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/charmbracelet/x/ansi"
+	"github.com/logbraid/logbraid/internal/ui/textwidth"
 )
 
 func TestWrappedMessages(t *testing.T) {
@@ -34,7 +34,7 @@ func TestWrappedMessages(t *testing.T) {
 		var out strings.Builder
 		_ = WriteWrapped(&out, termWidth, rows, "FIRST") // into memory
 		for line := range strings.SplitSeq(out.String(), "\n") {
-			if ansi.StringWidth(line) > max(termWidth, len("COUNT  a1b2c3")) {
+			if textwidth.Of(line) > max(termWidth, len("COUNT  a1b2c3")) {
 				t.Errorf("%d columns: %q", termWidth, line)
 			}
 		}

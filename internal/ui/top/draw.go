@@ -6,22 +6,19 @@ import (
 	"strings"
 	"time"
 
-	tea "charm.land/bubbletea/v2"
-	"github.com/charmbracelet/x/ansi"
+	"github.com/gdamore/tcell/v2"
 
 	"github.com/logbraid/logbraid/internal/admin/histogram"
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/ui/textwidth"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-const (
-	bold, dim, red, green, yellow, reverse, reset = "\x1b[1m", "\x1b[2m", "\x1b[31m", "\x1b[32m", "\x1b[33m", "\x1b[7m", "\x1b[0m"
-)
-
-// View implements tea.Model.
-func (s *topScreen) View() tea.View {
+// draw shows the overview or the log, at the terminal's current size.
+func (s *topScreen) draw(terminal tcell.Screen) {
+	s.width, s.height = terminal.Size()
 	lines, keys := s.renderOverview()
 	if s.log != nil {
 		lines, keys = s.log.render(s.pageHeight())
@@ -29,12 +26,7 @@ func (s *topScreen) View() tea.View {
 	screen := make([]string, max(1, s.height))
 	copy(screen, lines)
 	screen[len(screen)-1] = dim + keys
-	for i, line := range screen {
-		screen[i] = ansi.Truncate(line, s.width, "…") + reset
-	}
-	v := tea.NewView(strings.Join(screen, "\n"))
-	v.AltScreen = true
-	return v
+	paint(terminal, screen)
 }
 
 func (s *topScreen) renderOverview() (lines []string, keys string) {
@@ -45,7 +37,7 @@ func (s *topScreen) renderOverview() (lines []string, keys string) {
 		color = red
 	}
 	wrap := func(prefix, style, sentence string) { // a reason must not be cut off at the window's edge
-		for line := range strings.SplitSeq(ansi.Wrap(text.Printable(sentence), max(40, s.width-2), ""), "\n") {
+		for _, line := range textwidth.Wrap(text.Printable(sentence), max(40, s.width-2)) {
 			add("%s %s%s", prefix, style, line)
 			prefix = " "
 		}

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	tea "charm.land/bubbletea/v2"
-
 	"github.com/logbraid/logbraid/internal/admin/control"
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/admin/status"
@@ -28,7 +26,7 @@ type tasksReply struct {
 }
 
 // pollTasks sends the open tasks to the screen until ctx ends.
-func pollTasks(ctx context.Context, client *control.Client, dirs []string, send func(tea.Msg)) {
+func pollTasks(ctx context.Context, client *control.Client, dirs []string, replies chan<- tasksReply) {
 	own := &control.Client{NATS: client.NATS} // a client makes one request at a time, and stats requests must not wait
 	defer own.Close()
 	for {
@@ -41,7 +39,7 @@ func pollTasks(ctx context.Context, client *control.Client, dirs []string, send 
 		default:
 			return // HTTP serves only stats
 		}
-		send(open)
+		send(ctx, replies, open)
 		if !backoff.Wait(ctx, tasksInterval) {
 			return
 		}

@@ -5,12 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"os/signal"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 	"unicode/utf8"
-
-	tea "charm.land/bubbletea/v2"
 
 	"github.com/logbraid/logbraid/internal/admin/control"
 	"github.com/logbraid/logbraid/internal/admin/overview"
@@ -19,8 +20,9 @@ import (
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
-// Run takes over the terminal until the user quits or ctx ends. With several dirs it shows their collectors, of which at
-// least one must be running. Otherwise it shows the collectors that client reaches. Times are shown in zone; nil means UTC.
+// Run takes over the terminal until the user quits, SIGINT or SIGTERM arrives, or ctx ends. With several dirs it shows their
+// collectors, of which at least one must be running. Otherwise it shows the collectors that client reaches.
+// Times are shown in zone; nil means UTC.
 func Run(ctx context.Context, client *control.Client, dirs []string, zone *time.Location) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -50,15 +52,21 @@ func Run(ctx context.Context, client *control.Client, dirs []string, zone *time.
 	}
 	watch := overview.Config{Dirs: dirs, Since: time.Now().Add(-overview.Lookback), Report: report}.Start()
 	defer watch.Close()
-	s := &topScreen{watcher: watch, dirs: dirs, zone: zone, view: overview.View{OK: true, Headline: "Reading the log ..."}}
-	program := tea.NewProgram(s, tea.WithContext(ctx))
-	s.redraw = func() { program.Send(struct{}{}) }
-	go pollTasks(ctx, client, dirs, program.Send)
-	_, err := program.Run()
-	if errors.Is(err, tea.ErrInterrupted) {
-		return nil
+
+	untilSignal, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	terminal, err := openTerminal()
+	if err != nil {
+		return err
 	}
-	return err
+	defer terminal.Fini()
+	updates := newUpdates()
+	go pollViews(untilSignal, watch, updates.views)
+	go pollTasks(untilSignal, client, dirs, updates.tasks)
+	s := &topScreen{dirs: dirs, zone: zone, view: overview.View{OK: true, Headline: "Reading the log ..."}}
+	s.redraw = func() { send(untilSignal, updates.redraw, struct{}{}) }
+	defer s.closeLog()
+	return s.loop(untilSignal, terminal, updates)
 }
 
 // sortOrders maps each sort key to an order of the workers.
@@ -66,7 +74,6 @@ var sortOrders = map[string]string{"f": "failure", "r": "rate", "e": "errors", "
 
 // topScreen is what top shows: the overview, or the log of one worker.
 type topScreen struct {
-	watcher       *overview.Watcher
 	dirs          []string
 	zone          *time.Location
 	redraw        func() // any goroutine may call it
@@ -82,41 +89,14 @@ type topScreen struct {
 	log *workerLog // nil while the overview is shown
 }
 
-// pollView fetches the next view in the background, so that a hung collector cannot block the keys.
-func (s *topScreen) pollView(after time.Duration) tea.Cmd {
-	return tea.Tick(after, func(time.Time) tea.Msg { return s.watcher.View() })
-}
-
-// Init implements tea.Model.
-func (s *topScreen) Init() tea.Cmd { return s.pollView(200 * time.Millisecond) }
-
-// Update implements tea.Model.
-func (s *topScreen) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
-	switch msg := msg.(type) {
-	case tea.WindowSizeMsg:
-		s.width, s.height = msg.Width, msg.Height
-	case overview.View:
-		s.view = msg
-		return s, s.pollView(time.Second)
-	case tasksReply:
-		s.tasks = msg
-	case tea.KeyPressMsg:
-		return s, s.handleKey(msg.String(), msg.Text)
-	}
-	return s, nil
-}
-
-func (s *topScreen) handleKey(key, text string) tea.Cmd {
+// handleKey handles a key as describeKey returns it, and reports whether it ends the program.
+func (s *topScreen) handleKey(key, text string) (quit bool) {
 	switch {
 	case key == "ctrl+c", key == "q" && !s.editingFilter:
-		if s.log != nil {
-			s.log.cancelRead()
-		}
-		return tea.Quit
+		return true
 	case s.log != nil:
 		if key == "esc" {
-			s.log.cancelRead()
-			s.log = nil
+			s.closeLog()
 		} else {
 			s.log.handleKey(key, s.pageHeight())
 		}
@@ -147,7 +127,14 @@ func (s *topScreen) handleKey(key, text string) tea.Cmd {
 			s.log = openWorkerLog(s.dirs, workers[selected], s.zone, s.redraw)
 		}
 	}
-	return nil
+	return false
+}
+
+func (s *topScreen) closeLog() {
+	if s.log != nil {
+		s.log.cancelRead()
+		s.log = nil
+	}
 }
 
 // pageHeight returns how many log lines fit on the screen.

@@ -5,12 +5,9 @@ package top
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/charmbracelet/x/ansi"
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/admin/status"
@@ -43,7 +40,13 @@ func TestTopKeyboardShortcuts(t *testing.T) {
 			Totals: losses, Runs: []collector.RunStats{{App: "etl", Worker: "w2", Totals: losses}}}), true
 	})
 	defer watch.Close()
-	s := &topScreen{dirs: []string{dir}, width: 80, height: 24, redraw: func() {}}
+	s := &topScreen{dirs: []string{dir}, redraw: func() {}}
+	terminal := simulatedTerminal(t, 80, 24)
+	show := func(width, height int) string {
+		terminal.SetSize(width, height)
+		s.draw(terminal)
+		return contents(terminal)
+	}
 	for _, step := range [][2]string{
 		{"f", `(?s)etl/w2.*etl/w1`},
 		{"n", `(?s)3 records lost.*etl/w1.*etl/w2 +\S+ +2 +7 +3 `},
@@ -59,19 +62,18 @@ func TestTopKeyboardShortcuts(t *testing.T) {
 		s.handleKey(step[0], "")
 		harness.Until(t, "the screen to match "+step[1], func() bool {
 			s.view = watch.View()
-			return regexp.MustCompile(step[1]).MatchString(ansi.Strip(s.View().Content))
+			return regexp.MustCompile(step[1]).MatchString(show(80, 24))
 		})
-		for s.height = range 24 { // each screen fits a small window
-			s.width = 1 + 3*s.height
-			lines := strings.Split(s.View().Content, "\n")
-			if len(lines) > max(1, s.height) || slices.ContainsFunc(lines, func(l string) bool { return ansi.StringWidth(l) > s.width }) {
-				t.Errorf("after %s, in %d by %d: %q", step[0], s.width, s.height, lines)
+		for height := range 24 { // a small window keeps the line that lists the keys
+			lines := strings.Split(show(1+3*height, height), "\n")
+			if height > 0 && !regexp.MustCompile(`^[ef][: ]`).MatchString(lines[height-1]) {
+				t.Errorf("after %s, in %d lines: %q", step[0], height, lines)
 			}
 		}
-		s.width, s.height = 80, 24
+		show(80, 24)
 	}
 	s.dirs = nil // as with a remote collector
-	if screen := ansi.Strip(s.View().Content); !regexp.MustCompile(`etl/w2 +- +- +7 +3 `).MatchString(screen) || strings.Contains(screen, "went wrong") {
+	if screen := show(80, 24); !regexp.MustCompile(`etl/w2 +- +- +7 +3 `).MatchString(screen) || strings.Contains(screen, "went wrong") {
 		t.Errorf("claims to know what only the files can show:\n%s", screen)
 	}
 }

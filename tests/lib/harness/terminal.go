@@ -55,6 +55,9 @@ func (term *Terminal) WaitFor(text string) {
 	}
 }
 
+// Output returns the latest of what the program has written.
+func (term *Terminal) Output() string { return term.output.String() }
+
 // Press types keys.
 func (term *Terminal) Press(keys string) {
 	term.t.Helper()

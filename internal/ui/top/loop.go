@@ -1,0 +1,77 @@
+package top
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/gdamore/tcell/v2"
+
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/base/backoff"
+)
+
+const (
+	firstViewDelay = 200 * time.Millisecond
+	viewInterval   = time.Second
+)
+
+// updates carries the results of background work to the event loop.
+type updates struct {
+	views  chan overview.View
+	tasks  chan tasksReply
+	redraw chan struct{} // a worker's log has changed
+}
+
+func newUpdates() updates {
+	return updates{make(chan overview.View), make(chan tasksReply), make(chan struct{})}
+}
+
+// send sends value to the event loop, unless ctx ends first.
+func send[T any](ctx context.Context, to chan<- T, value T) {
+	select {
+	case to <- value:
+	case <-ctx.Done():
+	}
+}
+
+// pollViews sends views until ctx ends. It runs in the background, so that a hung collector cannot block the keys.
+func pollViews(ctx context.Context, watcher *overview.Watcher, views chan<- overview.View) {
+	for wait := firstViewDelay; backoff.Wait(ctx, wait); wait = viewInterval {
+		send(ctx, views, watcher.View())
+	}
+}
+
+// loop draws the screen and handles events until the user quits or ctx ends.
+func (s *topScreen) loop(ctx context.Context, terminal tcell.Screen, from updates) error {
+	events := make(chan tcell.Event)
+	go terminal.ChannelEvents(events, nil)
+	pasting := false // pasted text is ignored: its letters would act as keys
+	for {
+		if !pasting && !terminal.HasPendingEvent() {
+			s.draw(terminal)
+		}
+		var event tcell.Event
+		select {
+		case <-ctx.Done():
+			return nil
+		case s.view = <-from.views:
+		case s.tasks = <-from.tasks:
+		case <-from.redraw:
+		case event = <-events:
+		}
+		switch event := event.(type) {
+		case *tcell.EventError:
+			return fmt.Errorf("read the terminal: %w", event)
+		case *tcell.EventPaste:
+			pasting = event.Start()
+		case *tcell.EventKey:
+			if pasting {
+				continue
+			}
+			if quit := s.handleKey(describeKey(event)); quit {
+				return nil
+			}
+		}
+	}
+}
