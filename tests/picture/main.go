@@ -6,10 +6,12 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 )
@@ -34,6 +36,7 @@ type frame struct {
 const (
 	frameInterval = 250 * time.Millisecond // minimum time between two frames
 	chartFull     = 90 * time.Second       // time until top's chart is full
+	demoTrials    = 240                    // the default of "logbraid demo"
 )
 
 func pictures(into string) error {
@@ -59,21 +62,38 @@ func pictures(into string) error {
 		return err
 	}
 
-	// Repeat the job, so that top has a minute and a half of data to show.
-	if err := t.start("jobs", "while ./logbraid demo; do true; done"); err != nil {
-		return err
-	}
-	if err := t.start("top", "until ./logbraid top; do sleep 1; done"); err != nil {
-		return err
-	}
-	top, err := t.watch("top", func(f frame) bool {
-		text := strings.Join(f.lines, "\n")
-		return f.at > chartFull && strings.Contains(text, "Every record is arriving") && strings.Contains(text, "FATAL") && strings.Count(text, "search/w") == 4
-	})
+	top, err := captureTop(t, job[len(job)-1].at)
 	if err != nil {
 		return err
 	}
-	return write(filepath.Join(into, "top.svg"), "logbraid top", "The collector's top: who logs how much, and what goes wrong.", top[len(top)-1:])
+	return write(filepath.Join(into, "top.svg"), "logbraid top", "The collector's top: who logs how much, and what goes wrong.", []frame{top})
+}
+
+// captureTop shows one long job in a new directory, so that no error is older than the collector. The demo kills a worker
+// halfway through, which must come before the chart is full. demoTime is how long the default job took.
+func captureTop(t terminal, demoTime time.Duration) (frame, error) {
+	trials := int(demoTrials * (chartFull * 3 / 2) / demoTime)
+	if err := t.start("long", fmt.Sprint("./logbraid demo --dir long --trials ", trials)); err != nil {
+		return frame{}, err
+	}
+	if err := t.start("top", "until ./logbraid top --dir long; do sleep 1; done"); err != nil {
+		return frame{}, err
+	}
+	frames, err := t.watch("top", func(f frame) bool { return f.at > chartFull })
+	if err != nil {
+		return frame{}, err
+	}
+	if err := t.interrupt("long"); err != nil { // so that nothing writes to the directory while it is removed
+		return frame{}, err
+	}
+	for _, f := range slices.Backward(frames) {
+		text := strings.Join(f.lines, "\n")
+		isComplete := strings.Contains(text, "Every record is arriving") && strings.Contains(text, "FATAL")
+		if isComplete && strings.Contains(text, "last 1m") { // after a minute and a half, the chart changes to a longer span
+			return f, nil
+		}
+	}
+	return frame{}, errors.New("top did not show the killed worker in time; try again on an idle machine")
 }
 
 func write(path, command, about string, frames []frame) error {

@@ -47,3 +47,12 @@ func (t terminal) watch(window string, enough func(frame) bool) ([]frame, error)
 		}
 	}
 }
+
+// interrupt presses Ctrl-C in a window, and waits until its program has exited.
+func (t terminal) interrupt(window string) error {
+	if _, err := t.tmux("send-keys", "-t", window, "C-c"); err != nil {
+		return err
+	}
+	_, err := t.watch(window, func(frame) bool { return false })
+	return err
+}
