@@ -31,6 +31,12 @@ func (m *Master) newCrashPath() string {
 	return filepath.Join(m.stateDir.deathsDir(), fmt.Sprintf("%s-%d%s", wire.NewRunID(), os.Getpid(), crashSuffix))
 }
 
+func parseCrashPath(path string) (run string, pid int) {
+	run, number, _ := strings.Cut(strings.TrimSuffix(filepath.Base(path), crashSuffix), "-")
+	pid, _ = strconv.Atoi(number)
+	return run, pid
+}
+
 // setCrashOutput makes the Go runtime copy a panic or fatal error of this process into a file, for another process to log. The
 // file begins with deathMessage, and replaces this master's previous one.
 func (m *Master) setCrashOutput(path, deathMessage string) {
@@ -150,8 +156,6 @@ func (r *reaper) findCrashedTask(pid int) uint64 {
 }
 
 // reportCrashes logs the pending crash outputs, and removes them.
-//
-// A panic that only the next start logs is listed under that later job, unless the directory is shared.
 func (r *reaper) reportCrashes(ctx context.Context) {
 	r.mu.Lock()
 	paths := r.crashFiles
@@ -160,17 +164,18 @@ func (r *reaper) reportCrashes(ctx context.Context) {
 	ctx, cancel := awake.WithTimeout(ctx, logDeathTimeout)
 	defer cancel()
 	for _, path := range paths {
-		run, number, _ := strings.Cut(strings.TrimSuffix(filepath.Base(path), crashSuffix), "-")
-		pid, _ := strconv.Atoi(number)
+		run, pid := parseCrashPath(path)
+		id := record.Identity{App: r.master.cfg.App, Worker: masterWorkerName, Run: r.earlier.runFor(run)}
 		line := encode.GetLine()
 		switch crashed, err := sender.ReadCrashRecord(line, path, pid); {
 		case err != nil:
 			r.master.cfg.Diagnostics.Error("log the crash of an earlier master", "error", err)
-		case crashed && r.send(ctx, record.Identity{App: r.master.cfg.App, Worker: masterWorkerName, Run: run}, line) != nil:
+		case crashed && r.send(ctx, id, line) != nil:
 			r.addCrashes(path)
 		default:
 			if crashed {
 				r.orphanStats.deaths.Add(1)
+				r.earlier.markLogged(run, pid)
 			}
 			_ = os.Remove(path)
 		}

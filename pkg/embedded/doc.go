@@ -112,6 +112,7 @@ package embedded
 //	reaper.go                   delivering the buffer of a dead worker
 //	deaths.go, exit_states.go   logging how it ended; the files that make this exactly-once
 //	pending_deaths.go           deciding when that is logged
+//	earlier_deaths.go           logging it under its own job, if that has ended before this one
 //	death_forwarder.go          sending its buffer and its ending to another server
 //
 // The master's own records:

@@ -23,6 +23,8 @@ import (
 //
 // "Log" may write nothing, as after a clean or expected exit; see needsEndingRecord.
 //
+// A process that was dead at this master's start is logged without waiting for exitReportTimeout: see earlier_deaths.go.
+//
 // Logging moves a run from runDied to runSettled. If Exited is called after that, a second record has the exit status.
 
 // runState is how much the reaper knows about the end of a run.
@@ -50,7 +52,7 @@ const (
 func (r *reaper) logDeaths(ctx context.Context, closing bool) error {
 	for _, w := range slices.Clone(r.workers) {
 		state := r.stateOf(w)
-		switch nextAction(state, r.scannedAt.Sub(w.lastSeen), closing) {
+		switch nextAction(state, r.scannedAt.Sub(w.lastSeen), closing || r.earlier.includes(w)) {
 		case actionWait:
 		case actionForget:
 			r.forget(w)
@@ -64,6 +66,7 @@ func (r *reaper) logDeaths(ctx context.Context, closing bool) error {
 			}
 		}
 	}
+	r.earlier.report(r.master)
 	return nil
 }
 
@@ -95,13 +98,14 @@ func (r *reaper) hasBuffer(w *workerRun) bool {
 	return err == nil
 }
 
-// nextAction returns the action for a run whose buffer file has been gone for goneFor.
-func nextAction(state runState, goneFor time.Duration, closing bool) runAction {
+// nextAction returns the action for a run whose buffer file has been gone for goneFor. With noWait, no exit will be reported
+// any more.
+func nextAction(state runState, goneFor time.Duration, noWait bool) runAction {
 	switch state {
 	case runExited:
 		return actionLog
 	case runDied:
-		if closing || goneFor > exitReportTimeout {
+		if noWait || goneFor > exitReportTimeout {
 			return actionLog
 		}
 	case runSettled:

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"log/slog"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/logfile"
 	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -120,6 +122,21 @@ func (e jobEntry) anchorAndAppend(ctx context.Context, dir string) error {
 		return err
 	}
 	return layout.AppendStateEntry(dir, layout.JobsFile, e)
+}
+
+// ReadLeaders returns a function that names the job whose collector had the directory at a given time, or had it last before
+// then. The name is "" if the state directory does not have it.
+func ReadLeaders(dir string) (leaderAt func(time.Time) string) {
+	entries := slices.Concat(layout.ReadStateEntries[jobEntry](dir, layout.JobStartsFile), layout.ReadStateEntries[jobEntry](dir, layout.JobsFile))
+	return func(at time.Time) string {
+		var leader jobEntry
+		for _, e := range entries {
+			if isStart := !e.Ended && !e.Joined; isStart && e.Started.After(leader.Started) && !e.Started.After(at) {
+				leader = e
+			}
+		}
+		return wire.JobOfLifecycleRun(leader.ID)
+	}
 }
 
 // SavedCommand returns the command and label of a recent job from the state directory, without reading the log. An empty job
