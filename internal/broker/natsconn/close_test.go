@@ -52,6 +52,18 @@ func TestCloseDoesNotWarnOfEarlierError(t *testing.T) {
 	}
 }
 
+func TestHangUpIsAnOutageOnlyBeforeClose(t *testing.T) {
+	for _, closing := range []bool{false, true} {
+		var log strings.Builder
+		events := eventHandler{log: slog.New(slog.NewTextHandler(&log, nil))}
+		events.closedByCaller.Store(closing)
+		events.onDisconnect(nil, io.EOF)
+		if warned := log.Len() > 0; warned == closing {
+			t.Errorf("with Close called %t: got %q, want a warning only without it", closing, &log)
+		}
+	}
+}
+
 func TestFailedHandshakeLeavesNoSocket(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a finalizer would close it
 	l, err := net.Listen("tcp", "127.0.0.1:0")
