@@ -167,13 +167,14 @@ func (j *pausableJob) resumeOne(pid int) {
 
 // A jobOutcome is what a user finds after a job.
 type jobOutcome struct {
-	ExitCode   int
-	Verdict    string
-	Rows       int      // written
-	Dropped    int      // as the log reports
-	Missing    int      // dropped or not
-	Disordered int      // rows that are repeated or out of order
-	Records    []string // the others, sorted: printed lines, errors, endings and warnings
+	ExitCode    int
+	CloseFailed bool // of a worker
+	Verdict     string
+	Rows        int      // written
+	Dropped     int      // as the log reports
+	Missing     int      // dropped or not
+	Disordered  int      // rows that are repeated or out of order
+	Records     []string // the others, sorted: printed lines, errors, endings and warnings
 }
 
 // waitAll opens all gates, and returns the exit code once the master has ended too.
@@ -189,6 +190,7 @@ func (j *pausableJob) waitAll() int {
 func (j *pausableJob) finish() (o jobOutcome) {
 	j.t.Helper()
 	o.ExitCode = j.waitAll()
+	o.CloseFailed = j.hasMark("close-failed")
 	logs := filepath.Join(j.dir, "logs")
 	next := map[string]int{}
 	for line := range strings.Lines(testutil.ReadFile(j.t, filepath.Join(logs, "app.jsonl"))) {
@@ -223,3 +225,46 @@ func (j *pausableJob) finish() (o jobOutcome) {
 	o.Missing = report.Verdict.Missing
 	return o
 }
+
+// pausedScript is the job in Python. It takes floodRows, lastRows and rowBytes as arguments.
+const pausedScript = `
+import logging, multiprocessing, os, sys, time
+import logbraid
+
+flood_rows, last_rows, row_bytes = map(int, sys.argv[1:])
+
+def leave_mark(name):
+    with open(name + ".new", "w") as f:
+        f.write(str(os.getpid()))
+    os.rename(name + ".new", name)
+
+def await_file(name):
+    while not os.path.exists(name):
+        time.sleep(0.005)
+
+def worker(name):
+    def log_rows(start, end):
+        for n in range(start, end):
+            logging.info("row", extra={"who": name, "n": n, "text": "x" * row_bytes})
+
+    leave_mark(name + ".started")
+    log_rows(0, 1)
+    leave_mark(name + ".at-flood")
+    await_file("flood")
+    leave_mark(name + ".in-flood")
+    log_rows(1, flood_rows)
+    leave_mark(name + ".at-close")
+    await_file("close")
+    log_rows(flood_rows, flood_rows + last_rows)
+    leave_mark(name + ".in-close")
+    if name == "w2":
+        raise ValueError("a bad row")
+
+logbraid.setup_logging(dir="logs")
+workers = [multiprocessing.get_context("fork").Process(target=worker, args=(name,)) for name in ("w1", "w2")]
+for w in workers:
+    w.start()
+for w in workers:
+    w.join()
+logging.info("exit codes: %s", [w.exitcode for w in workers])
+`

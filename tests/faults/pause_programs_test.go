@@ -30,6 +30,7 @@ import (
 //	NAME.in-flood                logs several times what its buffer holds
 //	NAME.at-close                at the gate "close"
 //	NAME.in-close                has logged its last records, and closes
+//	close-failed                 if that returns an error
 const (
 	floodRows = 1500
 	lastRows  = 20
@@ -48,7 +49,10 @@ func runPausedProgram() {
 	case "paused-worker":
 		name := os.Getenv("LOGBRAID_WORKER")
 		leaveMark(name + ".started")
-		publisher.Main(func(ctx context.Context, pub *publisher.Publisher) error { return pausedWorker(ctx, pub, name) })
+		if err := pausedWorker(context.Background(), name); err != nil {
+			panic(err)
+		}
+		os.Exit(map[string]int{"w2": 3}[name])
 	case "paused-service":
 		pausedService()
 		os.Exit(0)
@@ -67,7 +71,11 @@ func awaitFile(name string) {
 	}
 }
 
-func pausedWorker(ctx context.Context, pub *publisher.Publisher, name string) error {
+func pausedWorker(ctx context.Context, name string) error {
+	pub, err := publisher.FromEnv()
+	if err != nil {
+		return err
+	}
 	log, text := slog.New(pub.SlogHandler()), strings.Repeat("x", rowBytes)
 	logRows := func(from, to int) {
 		for n := from; n < to; n++ {
@@ -91,8 +99,8 @@ func pausedWorker(ctx context.Context, pub *publisher.Publisher, name string) er
 	logRows(floodRows, floodRows+lastRows)
 	fmt.Println("printed last")
 	leaveMark(name + ".in-close")
-	if name == "w2" {
-		return errors.New("a bad row")
+	if pub.Close(ctx) != nil {
+		leaveMark("close-failed")
 	}
 	return nil
 }
@@ -137,46 +145,3 @@ func pausedService() {
 	awaitFile("end")
 	fmt.Print("cleaned up")
 }
-
-// pausedScript takes floodRows, lastRows and rowBytes as arguments.
-const pausedScript = `
-import logging, multiprocessing, os, sys, time
-import logbraid
-
-flood_rows, last_rows, row_bytes = map(int, sys.argv[1:])
-
-def leave_mark(name):
-    with open(name + ".new", "w") as f:
-        f.write(str(os.getpid()))
-    os.rename(name + ".new", name)
-
-def await_file(name):
-    while not os.path.exists(name):
-        time.sleep(0.005)
-
-def worker(name):
-    def log_rows(start, end):
-        for n in range(start, end):
-            logging.info("row", extra={"who": name, "n": n, "text": "x" * row_bytes})
-
-    leave_mark(name + ".started")
-    log_rows(0, 1)
-    leave_mark(name + ".at-flood")
-    await_file("flood")
-    leave_mark(name + ".in-flood")
-    log_rows(1, flood_rows)
-    leave_mark(name + ".at-close")
-    await_file("close")
-    log_rows(flood_rows, flood_rows + last_rows)
-    leave_mark(name + ".in-close")
-    if name == "w2":
-        raise ValueError("a bad row")
-
-logbraid.setup_logging(dir="logs")
-workers = [multiprocessing.get_context("fork").Process(target=worker, args=(name,)) for name in ("w1", "w2")]
-for w in workers:
-    w.start()
-for w in workers:
-    w.join()
-logging.info("exit codes: %s", [w.exitcode for w in workers])
-`
