@@ -62,6 +62,9 @@ func (lm *localMode) lead(ctx context.Context, run string) (err error) {
 			l.undoStart()
 		}
 	}()
+	if serverOptions.StoreDir != "" {
+		go l.failStartOnFullDisk(startCtx, cancelStart)
+	}
 	// Until the collector holds the lock nothing in the directory may be changed. The server starts
 	// with its connection, which comes after that.
 	collectorCfg := cfg.collectorConfig(l.inProcessConfig("collector"))

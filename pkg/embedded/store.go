@@ -2,8 +2,11 @@ package embedded
 
 import (
 	"context"
+	"fmt"
+	"syscall"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
@@ -56,6 +59,29 @@ func (l *leader) watchStore(ctx context.Context) {
 		l.master.cfg.Diagnostics.Info("the NATS server was restarted")
 	}
 }
+
+// failStartOnFullDisk calls fail if the server has run for fullDiskTimeout on a full disk, and the start, which ends ctx, is not
+// over. JetStream cannot create the stream then, and the collector would retry for ever, as it does with any server.
+func (l *leader) failStartOnFullDisk(ctx context.Context, fail func(error)) {
+	dir := l.master.stateDir.streamStoreDir()
+	isStuck := func() bool {
+		free, err := filesystem.FreeSpace(dir)
+		return err == nil && free < minFreeDiskForStream && l.server.Instance() != nil
+	}
+	limit := awake.NewCountdown(fullDiskTimeout)
+	for backoff.Wait(ctx, limit.Next()) {
+		if !isStuck() {
+			limit = awake.NewCountdown(fullDiskTimeout)
+		} else if limit.Expired() {
+			fail(fmt.Errorf("open the stream in %s: %w", dir, syscall.ENOSPC))
+		}
+	}
+}
+
+const (
+	fullDiskTimeout      = 5 * time.Second
+	minFreeDiskForStream = 256 << 10 // its first files take about ten blocks
+)
 
 // restartBackoff doubles the pause between restarts, and resets after one that has helped.
 type restartBackoff struct {

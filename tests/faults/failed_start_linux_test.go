@@ -14,7 +14,7 @@ import (
 )
 
 // With a few blocks free, the collector starts, but cannot write its start record. If a later step of the start fails, the
-// clean-up must not wait for that record.
+// clean-up must not wait for that record. Nor may a master wait for a stream that its own server has no room for.
 func TestStartOnNearlyFullDiskEnds(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
@@ -23,6 +23,7 @@ func TestStartOnNearlyFullDiskEnds(t *testing.T) {
 	otlp := "--otlp-listen=" + taken.Addr().String()
 	for name, args := range map[string][]string{
 		"run":                         {"run", "--", "true"},
+		"run, stream":                 {"run", "--delivery=stream", "--", "true"},
 		"run, OTLP port is taken":     {"run", otlp, "--", "true"},
 		"collect, OTLP port is taken": {"collect", otlp},
 	} {
