@@ -61,8 +61,9 @@ func isStatus500(err error) bool {
 
 // fit returns how many of the leading lines go into one request. The size limit may have been lowered since they were read.
 func (e *Exporter) fit(lines [][]byte) int {
+	limit := min(e.batchLimit, cmp.Or(e.throttleLimit.bytes, maxBatchBytes))
 	n := 0
-	for size := 0; n < len(lines) && size < e.batchLimit; n++ {
+	for size := 0; n < len(lines) && size < limit; n++ {
 		size += len(lines[n])
 	}
 	return e.Sink.Fit(lines[:n])

@@ -87,6 +87,7 @@ type Exporter struct {
 	linesRead          uint64 // lines that tail has returned
 	batch              batch
 	batchLimit         int // maximum bytes per batch
+	throttleLimit      throttleLimit
 	backoff            backoff.Backoff
 	window             replayWindow
 	acceptedAt         time.Time // when records were last settled
@@ -212,6 +213,7 @@ func (e *Exporter) step(ctx context.Context, committed layout.Cursor) (more bool
 		}
 		if err == nil {
 			e.window.promoteOldCheckpoints()
+			e.throttleLimit.expire()
 		}
 	}
 	if err == nil && len(e.batch.lines) == 0 {
@@ -343,7 +345,8 @@ func (e *Exporter) Close(ctx context.Context) {
 // describeRefusals advises since= only if the receiver gives the records' age as its reason.
 func (e *Exporter) describeRefusals() string {
 	const cause = "the receiver is refusing records"
-	if !strings.Contains(strings.ToLower(e.state.RefusalReason), "too old") {
+	reason := strings.ToLower(e.state.RefusalReason)
+	if !strings.Contains(reason, "too old") && !strings.Contains(reason, "too far behind") {
 		return cause
 	}
 	return cause + "; to leave out old ones, add since= to the handler and delete " + e.StatePath

@@ -6,8 +6,28 @@ import (
 	"time"
 )
 
-// minThrottleWait is the least time for which a request that a rate limit refuses is retried whole.
-const minThrottleWait = time.Second
+const (
+	// minThrottleWait is the least time for which a request that a rate limit refuses is retried whole.
+	minThrottleWait = time.Second
+
+	// throttleHolds is how many such waits a throttleLimit lasts. If the size was to blame, finding that out again thus takes a
+	// tenth of the time.
+	throttleHolds = 10
+)
+
+// A throttleLimit bounds the size of requests after a rate limit has refused one. It expires, since the cause may have been other
+// senders. The zero value is no limit.
+type throttleLimit struct {
+	bytes int
+	until time.Time
+}
+
+// expire is called after an accepted request.
+func (l *throttleLimit) expire() {
+	if time.Now().After(l.until) {
+		*l = throttleLimit{}
+	}
+}
 
 func isThrottled(err error) bool {
 	return asStatusError(err).Refill > 0 && !errors.Is(err, errRefusesAll)
@@ -36,7 +56,8 @@ func (e *Exporter) handleThrottling(ctx context.Context, err error) error {
 		if !isThrottled(err) || !e.canShrink() {
 			return err
 		}
-		e.lowerBatchLimit(lines[:len(lines)-1]) // the last line may exceed the limit by any amount
+		size := sizeOf(lines[:len(lines)-1]) // the last line may exceed the limit by any amount
+		e.throttleLimit = throttleLimit{max(minBatchBytes, size/2), time.Now().Add(throttleHolds * e.throttleWait(err))}
 	}
 }
 

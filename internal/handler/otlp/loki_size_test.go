@@ -114,3 +114,35 @@ func TestRateLimitSkipsNoRecord(t *testing.T) {
 		r.wantStored(0, 1)
 	})
 }
+
+// For a while, other senders leave room only for small requests.
+func TestRequestsRegainTheirSizeAfterARateLimit(t *testing.T) {
+	withStoppedRig(t, func(r *rig) {
+		line := strings.Repeat("x", 1000)
+		r.stage("w1", time.Now(), 1000, line)
+		r.commit()
+		loki := r.respondAsLoki()
+		loki.burst = 100_000
+		r.start()
+		defer r.stop()
+		advanceTime(time.Minute)
+		r.wantStored(0, 1)
+
+		r.respondWith(func(c call) reply {
+			loki.burst = 6 << 20
+			return loki.push(c)
+		})
+		largest := 0
+		for range 2 {
+			r.stage("w1", time.Now(), 1000, line)
+			r.commit()
+			advanceTime(time.Minute)
+		}
+		for _, c := range r.respondAlways(reply{}) {
+			largest = max(largest, len(c.seqs))
+		}
+		if largest != 1000 {
+			t.Errorf("got at most %d records in a request, want all 1000", largest)
+		}
+	})
+}
