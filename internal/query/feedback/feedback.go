@@ -60,7 +60,7 @@ func (d *Detector) Check(line []byte) (warning string) {
 	}
 	d.warned = true
 	return fmt.Sprintf("this follower reads its own worker's records, so whatever it prints or logs for them comes back without end; "+
-		"add the filter not (app=%q and worker=%q)", d.app, d.worker)
+		"if it does either, add the filter not (app=%q and worker=%q)", d.app, d.worker)
 }
 
 func (d *Detector) isOwn(line []byte) bool {
