@@ -32,6 +32,9 @@ def install() -> None:
         while len(ids) > 1:
             with contextlib.suppress(ValueError):  # the program has removed it
                 remove(logger, ids.pop(0))
+        for handler in list(_core_vars(logger).get("handlers", {}).values()):
+            with contextlib.suppress(AttributeError):
+                handler._sink.logbraid_captured = True
         _loguru_level.update(logger, _log)
 
     def then_attach(plain: Callable[..., Any]) -> Callable[..., Any]:
@@ -65,7 +68,10 @@ def _core_vars(logger: Any) -> dict[str, Any]:
 
 def _muted(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any], None]:
     def write(self: Any, message: Any) -> None:
-        _console.call_muted(message.record["message"], plain, self, message)
+        if getattr(self, "logbraid_captured", False):
+            _console.call_muted(message.record["message"], plain, self, message)
+        else:  # of a separate instance, so this is the only way in which its record can reach the log
+            plain(self, message)
 
     return write
 

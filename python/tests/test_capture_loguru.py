@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import copy
+import logging
 import pickle
 from typing import Any
 
@@ -69,3 +70,20 @@ def test_separate_instance_that_forwards_is_logged_once(logged: list[Any]) -> No
     separate.add(lambda message: logger.error("forwarded " + message.record["message"]))
     separate.error("once")
     assert [record["msg"] for record in logged] == ["forwarded once"]
+
+
+@pytest.mark.parametrize("is_separate", [True, False])
+def test_record_that_is_passed_to_logging_is_logged_once(is_separate: bool, logged: list[Any]) -> None:
+    class Propagate(logging.Handler):
+        def emit(self, record: logging.LogRecord) -> None:
+            logging.getLogger(record.name).handle(record)
+
+    logger = pytest.importorskip("loguru").logger
+    logger.remove()
+    if is_separate:
+        logger = copy.deepcopy(logger)
+        logger._core = type(logger._core)()
+    logbraid.setup_logging(capture=["loguru"])
+    logger.add(Propagate(), format="{message}")
+    logger.error("once")
+    assert [record["msg"] for record in logged] == ["once"]
