@@ -20,6 +20,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/page"
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
@@ -113,7 +114,7 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 		}
 		log.Info("serving the status page and metrics", "address", s.page.URLForLog())
 		if s.page.IsUnauthenticated() {
-			warnings := slog.New(slog.NewTextHandler(cmp.Or[io.Writer](cfg.ConsoleErr, os.Stderr), nil))
+			warnings := diagnostics.Logfmt(cmp.Or[io.Writer](cfg.ConsoleErr, os.Stderr), slog.LevelInfo)
 			cmp.Or(userLog, warnings).Warn(page.NoAuthWarning)
 		}
 	}

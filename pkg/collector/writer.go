@@ -353,7 +353,7 @@ func (w *writer) retryCommit() {
 	since, cause := w.health.currentStall()
 	if w.loggedStallStart != since {
 		w.loggedStallStart = since
-		w.reporter.queueRecord(record.Error, "could not write the log", "since", since, "error", cause)
+		w.reporter.queueRecord(record.Error, "could not write the log", "since", since.UTC(), "error", cause)
 	}
 	w.reporter.pushFront(g.collectorRecords)
 	g.reset()

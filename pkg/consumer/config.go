@@ -2,7 +2,6 @@ package consumer
 
 import (
 	"cmp"
-	"io"
 	"log/slog"
 	"math"
 	"slices"
@@ -158,7 +157,7 @@ func (c Config) withDefaults() Config {
 	}
 	c.NATS.Name = cmp.Or(c.NATS.Name, "logbraid consumer")
 	if c.Diagnostics == nil {
-		c.Diagnostics = slog.New(slog.NewTextHandler(io.Discard, nil))
+		c.Diagnostics = slog.New(slog.DiscardHandler)
 	}
 	return c
 }

@@ -102,7 +102,7 @@ func TestStartReportsIgnoredVariablesAndHidesSecrets(t *testing.T) {
 		t.Setenv("LOGBRAID_"+name, value)
 	}
 	m := start(t, cfg)
-	if want := "variables=LOGBRAID_HANDLERS,LOGBRAID_FSYNC,LOGBRAID_ALERT,LOGBRAID_NATS_PASSWORD,LOGBRAID_JOIN,LOGBRAID_FSINK\n"; !strings.HasSuffix(diagnostics.String(), want) {
+	if want := "variables=LOGBRAID_HANDLERS,LOGBRAID_FSYNC,LOGBRAID_ALERT,LOGBRAID_NATS_PASSWORD,LOGBRAID_JOIN,LOGBRAID_FSINK from=logbraid\n"; !strings.HasSuffix(diagnostics.String(), want) {
 		t.Errorf("got %swant %s", &diagnostics, want)
 	}
 	for _, env := range [][]string{m.WorkerEnv("w1"), m.ReaderEnv(), m.Command(t.Context(), "w1", "true").Env} {

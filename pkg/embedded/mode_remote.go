@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/shell"
@@ -77,7 +78,7 @@ func startRemoteFromEnv(env *envSettings, change configChange) (*Master, error) 
 	m.reaper.target = sender.Target{
 		NATS: r.nats, Prefix: m.cfg.Prefix, Stream: m.cfg.Stream.Name, BatchCompression: m.cfg.BatchCompression,
 		// The master's own publisher warns of an outage.
-		Diagnostics: slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: max(env.Diagnostics, slog.LevelError)})),
+		Diagnostics: diagnostics.Logfmt(os.Stderr, max(env.Diagnostics, slog.LevelError)),
 	}
 	m.setMode(r)
 	return m, m.startOwnPublisher(ctx, own)

@@ -195,7 +195,7 @@ func (h *logrusHook) warnIfCustom(f logrus.Formatter) {
 	}
 	diag := h.pub.cfg.Diagnostics
 	if diag.Handler() == slog.DiscardHandler { // secrets may be at stake
-		diag = newWarnLogger(stderr())
+		diag = defaultDiagnostics()
 	}
 	diag.Warn("records bypass the custom logrus formatter: if it redacts values, do that in a hook or in Config.ReplaceAttr",
 		"formatter", fmt.Sprintf("%T", f))

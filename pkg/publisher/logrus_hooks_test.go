@@ -12,6 +12,7 @@ import (
 	"github.com/sirupsen/logrus"
 	"github.com/sirupsen/logrus/hooks/writer"
 
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -130,7 +131,7 @@ func TestLaterLogrusHookSetsTheFormatter(t *testing.T) {
 func TestLaterLogrusHookSetsTheFormatterConcurrently(t *testing.T) {
 	const goroutines, each = 8, 200
 	var warnings strings.Builder
-	p, c := newCapture(t, Config{Diagnostics: newWarnLogger(&warnings)})
+	p, c := newCapture(t, Config{Diagnostics: diagnostics.Logfmt(&warnings, slog.LevelWarn)})
 	l, _ := newLogrus()
 	p.InstallLogrus(l)
 	l.AddHook(hookFunc(func(e *logrus.Entry) {

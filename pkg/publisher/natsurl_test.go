@@ -9,6 +9,7 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -36,7 +37,7 @@ func TestNATSURLWithoutCollectorWarns(t *testing.T) {
 	cfg, err := ConfigFromEnv([]string{"NATS_URL=" + s.ClientURL()})
 	testutil.Must(t, err)
 	diagnostic := make(chanWriter, 10)
-	cfg.Diagnostics = newWarnLogger(diagnostic)
+	cfg.Diagnostics = diagnostics.Logfmt(diagnostic, slog.LevelWarn)
 	cfg.Console = discardConsole{}
 	p, err := New(cfg)
 	testutil.Must(t, err)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -55,7 +56,7 @@ func TestLogrusUsesStringAsItsFormatterWould(t *testing.T) {
 
 func TestLogrusHooksAndFormattersAddedAfterInstall(t *testing.T) {
 	var warnings bytes.Buffer
-	p, c := newCapture(t, Config{Diagnostics: newWarnLogger(&warnings)})
+	p, c := newCapture(t, Config{Diagnostics: diagnostics.Logfmt(&warnings, slog.LevelWarn)})
 	l, out := newLogrus()
 	p.InstallLogrus(l)
 	var text string

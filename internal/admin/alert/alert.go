@@ -28,6 +28,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/base/awake"
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/query/follow"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -81,7 +82,7 @@ func Start(cfg Config) *Alerter { return start(cfg, newSender(cfg.Target, cfg.Wo
 func start(cfg Config, send func(ctx context.Context, text string) error) *Alerter {
 	cfg.Level = cmp.Or(cfg.Level, record.Warn)
 	if cfg.Diagnostics == nil { // alerts must not fail silently: the user relies on them instead of watching the log
-		cfg.Diagnostics = slog.New(slog.NewTextHandler(os.Stderr, nil))
+		cfg.Diagnostics = diagnostics.Logfmt(os.Stderr, slog.LevelInfo)
 	}
 	stats := cfg.Stats()
 	a := &Alerter{

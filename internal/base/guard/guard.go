@@ -11,6 +11,8 @@ import (
 	"runtime/debug"
 	"sync/atomic"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 )
 
 // ErrPanic is the result of a call that panicked.
@@ -48,7 +50,7 @@ func HandlePanic(recovered any) error {
 	last, now := lastReportAt.Load(), time.Now()
 	due := last == nil || now.Sub(*last) >= reportEvery
 	if due && lastReportAt.CompareAndSwap(last, &now) {
-		slog.New(slog.NewTextHandler(os.Stderr, nil)).Error(
+		diagnostics.Logfmt(os.Stderr, slog.LevelInfo).Error(
 			"a bug in logbraid: a record could not be interpreted; it is stored, and the job continues",
 			"panic", fmt.Sprint(recovered), "stack", string(debug.Stack()))
 	}

@@ -10,10 +10,10 @@ import (
 )
 
 // priorities are the line prefixes of sd-daemon(3). A line without one has the unit's default, normally info.
-var priorities = map[string]string{"warn": "<4>", "error": "<3>", "fatal": "<2>", "panic": "<2>"}
+var priorities = map[string]string{"warn": "<4>", "warning": "<4>", "error": "<3>", "fatal": "<2>", "panic": "<2>"}
 
 // lineLevelPattern matches the level in a diagnostic, or in a console handler's text or JSON line.
-var lineLevelPattern = lazyregexp.New(`^(?:time=\S+ level=|\d{4}-\S+ |\{"time":"[^"]*","level":")([A-Za-z]+)`)
+var lineLevelPattern = lazyregexp.New(`^(?:time=\S+ level=|\d{4}-\S+ |\{"time":"[^"]*","level":"|logbraid: )(\w+)`)
 
 // A journaldWriter prefixes logbraid's own lines with their priority for systemd's journal. Each Write must begin a line. A
 // wrapped command's output does not pass through it.

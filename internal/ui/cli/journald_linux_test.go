@@ -16,6 +16,10 @@ import (
 func TestPriorityPrefixesOnlyUnderJournald(t *testing.T) {
 	const printed = `<4>time=2026-11-22T02:14:36Z level=WARN msg=slow
 time=2026-11-22T02:14:36Z level=INFO msg="level=ERROR"
+<4>logbraid: warning: cannot reach NATS
+logbraid: 3 records sent
+<3>logbraid: error: cannot write the log
+logbraid: info: connected
 <3>2026-11-22T02:14:36.490773Z ERROR logbraid[c] failed
 <3>    its stack
 2026-11-22T02:14:36.490773Z INFO  logbraid[c] fine

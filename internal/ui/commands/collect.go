@@ -21,6 +21,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin"
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/memory"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/base/verdict"
@@ -89,7 +90,7 @@ func (o *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 	// console handler gets an error instead.
 	signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE)
 
-	log := slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: o.Diagnostics}))
+	log := diagnostics.Verbatim(stderr, o.Diagnostics)
 	o.Config.Diagnostics = log
 	o.Config.ConsoleOut, o.Config.ConsoleErr = stdout, stderr
 

@@ -18,6 +18,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/broker/join"
@@ -154,7 +155,7 @@ func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) er
 	ctx, stop := signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	stderr := cli.NewStatusWriter(o.Stderr)
-	cfg.Diagnostics = slog.New(slog.NewTextHandler(stderr, nil))
+	cfg.Diagnostics = diagnostics.Logfmt(stderr, slog.LevelInfo)
 	cfg.AckCount = new(atomic.Uint64)
 	if o.Ephemeral {
 		cfg.Fallback = stderr

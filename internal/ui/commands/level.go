@@ -9,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/control"
 	"github.com/logbraid/logbraid/internal/admin/page"
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/pkg/consumer"
 )
@@ -56,7 +57,7 @@ its output, unless it uses the Go publisher or the Python module.`,
 			return &cli.ExitError{Code: cli.ExitUsage, Err: err}
 		}
 		if client.NATS != nil {
-			client.NATS.Diagnostics = slog.New(slog.NewTextHandler(c.ErrOrStderr(), &slog.HandlerOptions{Level: slog.LevelWarn}))
+			client.NATS.Diagnostics = diagnostics.Sentences(c.ErrOrStderr(), slog.LevelWarn)
 		}
 		acks, err := client.ChangeLevels(c.Context(), change)
 		if err != nil || change.Levels == "reset" {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -19,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/base/shell"
@@ -98,7 +98,7 @@ func (o *options) runDemo(c *cobra.Command) error {
 	})
 	display := &demoDisplay{StatusWriter: cli.NewStatusWriter(stderr)}
 	cfg := o.Config
-	cfg.Diagnostics = slog.New(slog.NewTextHandler(display, &slog.HandlerOptions{Level: o.Diagnostics}))
+	cfg.Diagnostics = diagnostics.Sentences(display, o.Diagnostics)
 	if len(cfg.Handlers) == 0 {
 		cfg.Handlers = demo.HandlerURLs(cfg.Dir)
 	}

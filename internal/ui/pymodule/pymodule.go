@@ -4,11 +4,7 @@ package pymodule
 
 import (
 	"bufio"
-	"context"
-	"fmt"
 	"io"
-	"log/slog"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -50,27 +46,4 @@ func byteChannel(r io.Reader) <-chan byte {
 		}
 	}()
 	return c
-}
-
-// lineHandler is a slog.Handler that formats each record as one line of text for the program's user.
-type lineHandler struct {
-	level slog.Level
-	emit  func(text string)
-}
-
-func (h lineHandler) Enabled(_ context.Context, level slog.Level) bool { return level >= h.level }
-func (h lineHandler) WithAttrs([]slog.Attr) slog.Handler               { return h }
-func (h lineHandler) WithGroup(string) slog.Handler                    { return h }
-
-func (h lineHandler) Handle(_ context.Context, r slog.Record) error {
-	text := r.Message
-	if r.Level < slog.LevelWarn { // a wrapper stores a line of stderr without a level as a warning
-		text = "info: " + text
-	}
-	r.Attrs(func(a slog.Attr) bool {
-		text += fmt.Sprintf("; %s: %v", a.Key, a.Value)
-		return true
-	})
-	h.emit(strings.ReplaceAll(text, "\n", " "))
-	return nil
 }

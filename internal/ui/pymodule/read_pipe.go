@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/query/readahead"
 )
@@ -48,18 +49,17 @@ func (w *lineWriter) flush() error {
 
 // A readHandler passes a consumer's warnings to the module as hints, or as notes.
 type readHandler struct {
-	lineHandler
-	notes lineHandler
+	slog.Handler // of hints
+	notes        slog.Handler
 }
 
 func newReadHandler(out *lineWriter) readHandler {
-	return readHandler{
-		lineHandler: lineHandler{slog.LevelWarn, func(text string) { out.writeNote("hint", text) }},
-		notes: lineHandler{slog.LevelWarn, func(text string) {
-			line, _ := json.Marshal("note: " + text)
-			_ = out.writeLine(line)
-		}},
-	}
+	hints := diagnostics.Texts(func(text string) { out.writeNote("hint", text) }, slog.LevelWarn)
+	notes := diagnostics.Texts(func(text string) {
+		line, _ := json.Marshal("note: " + text)
+		_ = out.writeLine(line)
+	}, slog.LevelWarn)
+	return readHandler{hints.Handler(), notes.Handler()}
 }
 
 func (h readHandler) WithAttrs([]slog.Attr) slog.Handler { return h }
@@ -69,7 +69,7 @@ func (h readHandler) Handle(ctx context.Context, r slog.Record) error {
 	if problem.IsNote(ctx) {
 		return h.notes.Handle(ctx, r)
 	}
-	return h.lineHandler.Handle(ctx, r)
+	return h.Handler.Handle(ctx, r)
 }
 
 // readAcks counts each byte of the input as one acknowledgement, until the input ends. It pauses between reads, so

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/origin"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/broker/destination"
@@ -46,7 +47,7 @@ func serveRemote(ctx context.Context, app string, requests <-chan byte, out *rep
 		}
 	}
 	cfg.App = cmp.Or(cfg.App, app)
-	cfg.Diagnostics = slog.New(lineHandler{slog.LevelWarn, warn})
+	cfg.Diagnostics = diagnostics.Texts(warn, slog.LevelWarn)
 	cfg, env := relay.RemoteConfig(cfg)
 	deadline := time.Now().Add(firstConnectionWait)
 	module, err := relay.StartPythonRelay(append(os.Environ(), env...), cfg.Diagnostics)

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/logbraid/logbraid/internal/base/awake"
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/platform"
 	"github.com/logbraid/logbraid/internal/base/program"
@@ -140,7 +141,7 @@ func newServeCommand() *cobra.Command {
 		cfg.NoEnvWarning = true
 		cfg.NoColor = os.Getenv("NO_COLOR") != ""
 		cfg.Version = program.ReadBuildInfo().Version
-		cfg.Diagnostics = slog.New(lineHandler{slog.LevelWarn, out.writeMessage})
+		cfg.Diagnostics = diagnostics.Texts(out.writeMessage, slog.LevelWarn)
 		cfg.ConsoleOut, cfg.ConsoleErr = io.Discard, io.Discard // the program has its own console handlers
 		if fds := *console; len(fds) == 2 {
 			cfg.ConsoleOut = os.NewFile(uintptr(fds[0]), "stdout")
@@ -169,7 +170,7 @@ func serve(ctx context.Context, log localLog, requests <-chan byte, out *replyWr
 	defer func() { err = errors.Join(err, master.Close(ctx)) }()
 	// Report only errors. The relay warns when another master takes over the directory, but that is over by the time the
 	// script reads the warning.
-	moduleLog := slog.New(lineHandler{slog.LevelError, out.writeMessage})
+	moduleLog := diagnostics.Texts(out.writeMessage, slog.LevelError)
 	module, err := relay.StartPythonRelay(append(os.Environ(), master.WorkerEnv("w1")...), moduleLog)
 	if err != nil {
 		return err

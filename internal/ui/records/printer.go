@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/codec/outcome"
@@ -233,7 +234,7 @@ func workerColor(app, worker []byte) string {
 // PrintFromNATS prints matching records as they are published, and reports missing ones on stderr.
 func (pr *Printer) PrintFromNATS(ctx context.Context, cfg consumer.Config, matcher *filter.Matcher) error {
 	printNote := func(format string, args ...any) { fmt.Fprintf(pr.stderr, program.Name()+": "+format+"\n", args...) }
-	cfg.Diagnostics = slog.New(slog.NewTextHandler(pr.stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	cfg.Diagnostics = diagnostics.Sentences(pr.stderr, slog.LevelWarn)
 	caughtUp := pr.WarnOfFeedback(ctx)
 	caughtUp()
 	c, err := consumer.Start(feedback.Disable(ctx), cfg) // it also yields what matcher leaves out

@@ -68,7 +68,7 @@ func Run(ctx context.Context, cfg Config, stdout, stderr io.Writer) error {
 	if cfg.Command.Transparent {
 		s.programName = "logbraid"
 	}
-	log := slog.New(slog.NewTextHandler(s.stderr, &slog.HandlerOptions{Level: cfg.Diagnostics}))
+	log := cfg.Command.Diagnostics(s.stderr, cfg.Diagnostics)
 	supervisor := process.New(cfg.Command, log, s.printNote)
 	s.Master.ConsoleOut = stdout
 	s.Master.ConsoleErr = s.stderr
