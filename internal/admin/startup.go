@@ -69,6 +69,9 @@ func (w warningRecorder) Handle(ctx context.Context, r slog.Record) error {
 	return w.next.Handle(ctx, r)
 }
 
+// Unwrap is for diagnostics.Shows.
+func (w warningRecorder) Unwrap() slog.Handler { return w.next }
+
 func (w warningRecorder) WithAttrs(attrs []slog.Attr) slog.Handler {
 	return warningRecorder{w.next.WithAttrs(attrs), w.last}
 }

@@ -22,6 +22,7 @@ type commitGroup struct {
 	noFile map[*runState]uint64 // how many of its records go to no file
 
 	hasReceivedRecords bool // its messages hold new records, not only heartbeats and duplicates
+	routingShown       bool // the record that is being routed is a collectorRecord that was shown
 
 	incidents            []Finding        // the first of runTable.pendingIncidents
 	runEnds              []source.RunEnd  // the first of runTable.pendingRunEnds

@@ -24,6 +24,7 @@ type asyncHandler struct {
 	closer         io.Closer                  // of the destination; nil: none
 	render         renderer                   // nil: lines are passed unchanged
 	accepts        func(record.Identity) bool // nil: all runs
+	skipsShown     bool                       // is text on standard error, where a diagnostic can stand for a record
 	errorCount     atomic.Uint64              // of the destination, and of the format
 	// deliver receives the records of a batch, and the number skipped after them. Either may be empty. Only the handler's
 	// goroutine calls it.
@@ -66,6 +67,9 @@ func (h *asyncHandler) wake() {
 
 // add renders only as much as there is room for, so that a console that is behind costs nothing.
 func (h *asyncHandler) add(g *commitGroup, lines []byte, _ int, from *runState) error {
+	if h.skipsShown && g.routingShown {
+		return nil
+	}
 	if h.accepts != nil && !h.accepts(from.id) {
 		return nil
 	}

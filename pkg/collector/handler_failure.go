@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"log/slog"
 	"runtime/debug"
 	"slices"
 	"sync"
@@ -94,11 +95,11 @@ func (f *failureReporter) reportLocked(msg string, records int, err error) {
 	err = f.redact(err)
 	if msg == msgHandlerPanicked {
 		f.panickedAt, f.recovered = f.reportedAt, false
-		f.reporter.queueRecord(record.Error, msg, "handler", f.handler, "records", records, "error", err)
+		f.reporter.queueRecord(record.Error, msg, "handler", f.handler, "records", records, "error", err) // only this has the stack
 		msg = msgHandlerFailed
 	} else {
-		f.reporter.queueRecord(record.Warn, msg,
-			"logbraid_handler", f.handler, "logbraid_records", records, "error", err)
+		f.reporter.queue(newCollectorRecord(record.Warn, msg,
+			"logbraid_handler", f.handler, "logbraid_records", records, "error", err).shownIf(f.reporter.shows(slog.LevelError)))
 	}
 	f.reporter.log.Error(msg, "records", records, "error", err, "about", f.handler)
 }

@@ -123,13 +123,14 @@ func newUserHandler(index int, u UserHandler, failures *failureReporter) *asyncH
 		}
 	}
 	o.onSkip = sync.OnceFunc(func() {
-		reporter.queueRecord(record.Warn, msgHandlerBehind, "logbraid_handler", u.Name)
-		reporter.logThrottled(slog.LevelWarn, msgHandlerBehind, u.Name)
+		shown := reporter.logThrottled(slog.LevelWarn, msgHandlerBehind, u.Name)
+		reporter.queue(newCollectorRecord(record.Warn, msgHandlerBehind, "logbraid_handler", u.Name).shownIf(shown))
 	})
 	o.reportSkipped = sync.OnceFunc(func() {
 		if skipped := o.stats().Skipped; skipped > 0 {
-			reporter.queueRecord(record.Info, msgHandlerSkipped, "logbraid_handler", u.Name, "logbraid_skipped", skipped)
-			reporter.logThrottled(slog.LevelWarn, msgHandlerSkipped, u.Name, "skipped", skipped)
+			shown := reporter.logThrottled(slog.LevelWarn, msgHandlerSkipped, u.Name, "skipped", skipped)
+			rec := newCollectorRecord(record.Info, msgHandlerSkipped, "logbraid_handler", u.Name, "logbraid_skipped", skipped)
+			reporter.queue(rec.shownIf(shown))
 		}
 	})
 	report := func(data []byte, err error) {

@@ -137,6 +137,7 @@ func (rc *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*ro
 		case kinds.TargetStdio:
 			c := newConsole(i, h, rc, failuresOf(h.URL))
 			c.accepts = rc.ConsoleFilter
+			c.skipsShown = h.Destination != "stdout" && h.Format == "text"
 			r.add(h.URL, h.Filter, h.Expr, c)
 		case kinds.TargetServer:
 			if len(l) > 0 {

@@ -119,12 +119,12 @@ func (w *writer) recordTimedOutRuns(g *commitGroup) error {
 			continue
 		}
 		w.counts.Vanished++
-		w.reporter.logThrottled(slog.LevelWarn, wire.MsgVanished, "", "app", r.id.App, "worker", r.id.Worker)
+		shown := w.reporter.logThrottled(slog.LevelWarn, wire.MsgVanished, "", "app", r.id.App, "worker", r.id.Worker)
 		fields := []any{"last", r.pending.lastSeq, "last_heard", time.Unix(0, r.contact.lastSeen).UTC()}
 		if r.host != "" {
 			fields = append(fields, wire.HostKey, r.host)
 		}
-		vanished := r.newCollectorRecord(record.Warn, wire.MsgVanished, fields...)
+		vanished := r.newCollectorRecord(record.Warn, wire.MsgVanished, fields...).shownIf(shown)
 		if err := w.writeCollectorRecord(g, vanished); err != nil {
 			return err
 		}

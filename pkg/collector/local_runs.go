@@ -46,6 +46,8 @@ func (w *writer) writeLocalRecord(g *commitGroup, body []byte, r *runState) erro
 // writeCollectorRecord writes one of the collector's own records. It is committed or discarded with the group.
 func (w *writer) writeCollectorRecord(g *commitGroup, rec collectorRecord) error {
 	w.counts.Own++
+	g.routingShown = rec.shown
+	defer func() { g.routingShown = false }()
 	return w.writeLocalRecord(g, rec.body, w.collectorRun)
 }
 

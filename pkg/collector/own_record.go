@@ -19,6 +19,13 @@ type collectorRecord struct {
 
 	// body is their encoding, up to the identity. It is made at once, so that a handler's error is formatted on its own goroutine.
 	body []byte
+
+	shown bool // a diagnostic has put the event on standard error
+}
+
+func (c collectorRecord) shownIf(shown bool) collectorRecord {
+	c.shown = shown
+	return c
 }
 
 // newCollectorRecord makes a record with the current time.

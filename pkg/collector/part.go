@@ -169,7 +169,7 @@ func (r *partRecorder) recordPreviousOwner(o source.PreviousOwner) error {
 	if verdict.ReplacedFinding(w.part.parts()).Count > before.Count {
 		const msg = "replacing another log without a handover; its records are not copied"
 		w.queueStartRecord()
-		w.reporter.queueRecord(record.Warn, msg, "log", earlier.String())
+		w.reporter.queue(newCollectorRecord(record.Warn, msg, "log", earlier.String()).shownIf(w.reporter.shows(slog.LevelWarn)))
 		w.reporter.log.Warn(msg, "log", earlier.String())
 	}
 	return err

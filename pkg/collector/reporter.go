@@ -2,11 +2,14 @@ package collector
 
 import (
 	"context"
+	"io"
 	"log/slog"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
+	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/base/ratelimit"
 	"github.com/logbraid/logbraid/internal/base/wakeup"
 	"github.com/logbraid/logbraid/internal/store/logdir"
@@ -14,11 +17,13 @@ import (
 )
 
 // A reporter takes the collector's messages about itself: it started, a file was damaged, the disk was full. Those that concern the
-// log become records, which wait for the next group. Diagnostics go to the injected logger at once. It is safe for concurrent
-// use.
+// log become records, which wait for the next group. Diagnostics go to the injected logger at once. An event that is both
+// appears once on a console that the default logger also writes to: as the diagnostic, which needs no commit. It is safe for
+// concurrent use.
 type reporter struct {
-	ready chan struct{} // holds a token while there may be a record to take
-	log   *slog.Logger
+	ready      chan struct{} // holds a token while there may be a record to take
+	log        *slog.Logger
+	consoleErr io.Writer // of console://stderr
 
 	mu        sync.Mutex
 	waiting   []collectorRecord
@@ -46,7 +51,10 @@ func newReporter(log *slog.Logger) *reporter {
 
 // queueRecord puts a record into the log. Fields are pairs of key and value.
 func (r *reporter) queueRecord(level record.Level, msg string, fields ...any) {
-	rec := newCollectorRecord(level, msg, fields...)
+	r.queue(newCollectorRecord(level, msg, fields...))
+}
+
+func (r *reporter) queue(rec collectorRecord) {
 	r.mu.Lock()
 	if len(r.waiting) >= maxPendingReports {
 		r.dropped++
@@ -57,8 +65,16 @@ func (r *reporter) queueRecord(level record.Level, msg string, fields ...any) {
 	r.notify()
 }
 
+// shows reports whether diagnostics of that level appear among the lines of console://stderr.
+func (r *reporter) shows(level slog.Level) bool { return diagnostics.Shows(r.log, level, r.consoleErr) }
+
 // logThrottled logs to the injected logger, rate-limited per msg and scope, so that one handler's errors do not suppress another's.
-func (r *reporter) logThrottled(level slog.Level, msg, scope string, fields ...any) {
+// It reports whether the console has the event now.
+func (r *reporter) logThrottled(level slog.Level, msg, scope string, fields ...any) (shown bool) {
+	return r.logThrottledContext(context.Background(), level, msg, scope, fields...)
+}
+
+func (r *reporter) logThrottledContext(ctx context.Context, level slog.Level, msg, scope string, fields ...any) (shown bool) {
 	r.mu.Lock()
 	key := msg + "\x00" + scope
 	last := r.throttles[key]
@@ -66,7 +82,7 @@ func (r *reporter) logThrottled(level slog.Level, msg, scope string, fields ...a
 		last.suppressed++
 		r.throttles[key] = last
 		r.mu.Unlock()
-		return
+		return false
 	}
 	r.throttles[key] = throttle{limiter: last.limiter}
 	r.mu.Unlock()
@@ -76,21 +92,26 @@ func (r *reporter) logThrottled(level slog.Level, msg, scope string, fields ...a
 	if last.suppressed > 0 {
 		fields = append(fields, "repeated", last.suppressed)
 	}
-	r.log.Log(context.Background(), level, msg, fields...)
+	r.log.Log(ctx, level, msg, fields...)
+	return r.shows(level)
 }
 
 // reportError writes an error record and logs a diagnostic.
 func (r *reporter) reportError(msg string, fields ...any) {
-	r.queueRecord(record.Error, msg, fields...)
-	r.logThrottled(slog.LevelError, msg, "", fields...)
+	shown := r.logThrottled(slog.LevelError, msg, "", fields...)
+	r.queue(newCollectorRecord(record.Error, msg, fields...).shownIf(shown))
 }
 
 // reportDirEvent reports an event of the log directory, as a record and as a diagnostic.
 func (r *reporter) reportDirEvent(e logdir.Event) {
 	level, severity := record.Warn, slog.LevelWarn
+	note := diagnostics.Note{Omit: e.FollowsDeleted}
 	switch e.Kind {
 	case logdir.Damaged, logdir.JournalDamaged, logdir.CommitsRolledBack, logdir.Truncated, logdir.DirectoryLost, logdir.Quarantined:
 		level, severity = record.Error, slog.LevelError
+	case logdir.Deleted:
+		note.Msg = string(e.Kind) + "; writing continues in a new one"
+		note.Do = program.RewriteCommands("logbraid verify shows whether the log is still complete")
 	case logdir.Renamed:
 		level, severity = record.Info, slog.LevelInfo
 	case logdir.Rebuilt:
@@ -98,8 +119,8 @@ func (r *reporter) reportDirEvent(e logdir.Event) {
 			severity = slog.LevelInfo
 		}
 	}
-	r.queueRecord(level, string(e.Kind), e.Fields()...)
-	r.logThrottled(severity, string(e.Kind), e.Path, e.Fields()...)
+	shown := r.logThrottledContext(note.In(context.Background()), severity, string(e.Kind), e.Path, e.Fields()...)
+	r.queue(newCollectorRecord(level, string(e.Kind), e.Fields()...).shownIf(shown))
 }
 
 // take appends all records to dst.

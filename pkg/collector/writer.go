@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -102,6 +103,7 @@ func newWriter(ctx context.Context, p *resolvedConfig) (*writer, error) {
 		runByForeignSubject: make(map[string]*runState),
 		health:              health{stableAfter: cmp.Or(p.stableAfter, stableAfter)},
 	}
+	w.reporter.consoleErr = p.consoleWriter("stderr")
 	dir, err := logdir.Open(ctx, p.dir, logdir.Options{
 		Sync:            p.syncPolicy,
 		FS:              p.fs,
@@ -328,7 +330,11 @@ func (w *writer) onFailure(err error) {
 func (w *writer) stall(err error) {
 	delay, isNewCause := w.health.recordFailure(err)
 	if isNewCause {
-		w.reporter.log.Error("cannot write the log; retrying", "error", err)
+		note := diagnostics.Note{Msg: "cannot write the log; retrying, while records wait in their buffers"}
+		if filesystem.IsDiskFull(err) {
+			note.Do = "free some space"
+		}
+		w.reporter.log.ErrorContext(note.In(context.Background()), "cannot write the log; retrying", "error", err)
 	}
 	w.retryTimer = time.After(delay)
 }
@@ -353,7 +359,8 @@ func (w *writer) retryCommit() {
 	since, cause := w.health.currentStall()
 	if w.loggedStallStart != since {
 		w.loggedStallStart = since
-		w.reporter.queueRecord(record.Error, "could not write the log", "since", since.UTC(), "error", cause)
+		stalled := newCollectorRecord(record.Error, "could not write the log", "since", since.UTC(), "error", cause)
+		w.reporter.queue(stalled.shownIf(w.reporter.shows(slog.LevelError))) // by stall
 	}
 	w.reporter.pushFront(g.collectorRecords)
 	g.reset()
@@ -403,7 +410,7 @@ func (w *writer) checkStall() {
 		w.health.onTrialWritten()
 	}
 	if lasted, over := w.health.endStallIfRecovered(); over {
-		w.reporter.queueRecord(record.Info, "writing the log again", "after", lasted)
+		w.reporter.queue(newCollectorRecord(record.Info, "writing the log again", "after", lasted).shownIf(w.reporter.shows(slog.LevelInfo)))
 		w.reporter.log.Info("writing the log again", "after", lasted)
 	}
 }

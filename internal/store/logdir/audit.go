@@ -43,6 +43,7 @@ func (d *Dir) diffCatalog() *journal.Entry {
 		}
 		if files, lines := diffGenerations(e, expected); files > 0 {
 			d.opts.OnEvent(Event{Kind: FilesMissing, Path: d.absPath(name), RecordsMissing: !redundant()(name),
+				FollowsDeleted: files == 1 && slices.Contains(d.deleted, name),
 				Detail: fmt.Sprintf("%d of its files, with %s, %s deleted, truncated or moved away",
 					files, english.Count(lines, "line", "lines"), english.Plural(files, "was", "were"))})
 		}
@@ -75,6 +76,7 @@ func (d *Dir) Intact() bool { return d.intact }
 
 // finishAudit updates Intact and schedules the next audit. The audit's entry must already be applied.
 func (d *Dir) finishAudit() {
+	d.deleted = nil
 	s, redundant := d.history.Base, sync.OnceValue(d.redundancyChecker)
 	damaged := func(g journal.CatalogEntry) bool {
 		return (g.ReportedMissing || g.WrittenAfterTruncate) && s.VerdictHistory.AcceptedCount(verdict.FilesMissing, g.Key()) == 0

@@ -44,8 +44,9 @@ type Dir struct {
 	templates      []LogTemplate
 	skipped        skippedLogs // the logs that retention has warned about
 	handlers       []layout.FileHandler
-	needsAudit     bool // another process has removed or replaced a file since the last audit
-	intact         bool // see Intact
+	needsAudit     bool     // another process has removed or replaced a file since the last audit
+	deleted        []string // the logs with a Deleted event since the last audit
+	intact         bool     // see Intact
 	auditedAt      time.Time
 	auditInterval  time.Duration
 	lastSweep      time.Time // time of the last retention sweep

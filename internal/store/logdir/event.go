@@ -13,6 +13,8 @@ type Event struct {
 	Err          error
 	// RecordsMissing is set if committed records are or may be gone, and neither retention nor logrotate explains it.
 	RecordsMissing bool
+	// FollowsDeleted is set in a FilesMissing event that is only about the file of a Deleted event just before.
+	FollowsDeleted bool
 }
 
 // EventKind identifies what happened.
