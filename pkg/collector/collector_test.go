@@ -133,8 +133,8 @@ func TestStartTimesOutWithoutServer(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
 	_, err := Start(ctx, Config{Dir: dir, NATS: natsconn.Config{URL: "nats://127.0.0.1:1"}, Handlers: []string{"console://stderr", "json://" + dir + "/x.jsonl"}})
-	if !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("start: got %v, want context.DeadlineExceeded", err)
+	if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "wait for the NATS server") {
+		t.Errorf("start: got %v, want context.DeadlineExceeded from the wait for the server", err)
 	}
 	// The failed start has released the lock.
 	b := startServer(t)

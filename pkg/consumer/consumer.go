@@ -56,7 +56,7 @@ type Consumer struct {
 // Start connects, and returns once the consumer is certain to receive everything that is published from then on, or
 // that the stream holds. It waits for the server and the stream until ctx ends; ctx bounds only that wait. If the
 // configuration is invalid, the error lists every problem ([ErrInvalidConfig]). With Config.Dir it does not wait;
-// see [ErrNoLog]. An error may name a field by its flag in "logbraid logs", such as --dir for Dir.
+// see [ErrNoLog]. An error may name a field by its flag in "logbraid logs".
 //
 // In direct delivery only the consumer's own server confirms the subscription. Other servers of a cluster and leaf nodes
 // learn of it shortly afterwards, and the consumer misses what is published there until then.

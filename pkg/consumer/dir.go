@@ -275,6 +275,10 @@ func openLog(paths []string) (*reader.Log, error) {
 		return reader.Open(paths...)
 	}
 	source, err := reader.Locate(paths[0]) // also without a log, it names the checkpoint's directory
+	if errors.Is(err, reader.ErrNoLog) {   // its advice is for a command
+		text := strings.NewReplacer("; --dir names", "; Config.Dir names", `"--dir ."`, `Config.Dir = "."`).Replace(err.Error())
+		err = fmt.Errorf("%s%.0w", text, err)
+	}
 	return source.AsLog(), err
 }
 

@@ -192,13 +192,14 @@ func TestDirStartRejectsInvalidConfig(t *testing.T) {
 	l.start(Config{Durable: "busy"})
 	testutil.WriteFile(l.t, layout.StatePath(l.dir, layout.ConsumersDir, "newer.json"), `{"version":2}`)
 	for want, cfg := range map[string]Config{
-		"no JSON log":     {Dir: t.TempDir()},
-		"in use":          {Dir: l.dir, Durable: "busy"},
-		"delete it":       {Dir: l.dir, Durable: "newer"},
-		"Config.StateDir": {Dir: l.dir, Durable: "d", StateDir: l.path},
-		"needs NATS":      {Dir: l.dir, Group: "g"},
-		`Where="gain"`:    {Dir: l.dir, Where: []string{"gain"}},
-		`FilterExpr: "("`: {Dir: l.dir, FilterExpr: "(a"},
+		"no JSON log":        {Dir: t.TempDir()},
+		"; Config.Dir names": {Dir: t.TempDir()},
+		"in use":             {Dir: l.dir, Durable: "busy"},
+		"delete it":          {Dir: l.dir, Durable: "newer"},
+		"Config.StateDir":    {Dir: l.dir, Durable: "d", StateDir: l.path},
+		"needs NATS":         {Dir: l.dir, Group: "g"},
+		`Where="gain"`:       {Dir: l.dir, Where: []string{"gain"}},
+		`FilterExpr: "("`:    {Dir: l.dir, FilterExpr: "(a"},
 	} {
 		if _, err := Start(t.Context(), cfg); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)

@@ -26,6 +26,8 @@ _TERMS = {
     "Durable=": "durable=",
     "Group=": "group=",
     "with Group": "with group",
+    "Config.Dir = ": "dir=",
+    "Config.Dir names": "dir= names",
     "Config.StateDir": "state_dir",
     "stream delivery or Dir": "LOGBRAID_DELIVERY=stream or a log directory",
 }

@@ -16,6 +16,11 @@ def test_capture_refuses_an_unknown_name():
     assert not os.path.exists("logs")
 
 
+def test_directory_given_as_level_names_dir():
+    with pytest.raises(ValueError, match="Unknown level: 'LOGS'.*dir='logs'"):
+        logbraid.setup_logging("logs")
+
+
 def test_configure_worker_keeps_handlers(capfd):
     logging.basicConfig(stream=sys.stdout, format="own %(message)s")
     logbraid.configure_worker(None, "INFO", keep_existing_handlers=True)

@@ -31,6 +31,22 @@ func TestHandlerErrorNamesTheFlagArgumentOrVariable(t *testing.T) {
 	}
 }
 
+func TestTailPointsToLogs(t *testing.T) {
+	j := newJob(t)
+	code, stderr := j.shell("logbraid tail -f; echo $?")
+	j.equal("exit code", code, "2")
+	j.equal("stderr", stderr, `logbraid: unknown command "tail"; to follow the log, use: logbraid logs -f`)
+}
+
+func TestReadWithoutLogNamesItsArgument(t *testing.T) {
+	long.Costly(t)
+	j := newScript(t)
+	j.write("main.py", "import logbraid\nlist(logbraid.read('logs'))")
+	if _, stderr := j.shell(j.python("sys") + " main.py || true"); !strings.Contains(stderr, "; dir= names another directory") {
+		t.Errorf("got %s, want the advice to use dir=", stderr)
+	}
+}
+
 func TestOnlyFilesRepeatTheTaskOfADeath(t *testing.T) {
 	long.Costly(t)
 	j := newScript(t)

@@ -111,7 +111,11 @@ func (c *Client) sendLevelChange(ctx context.Context, req LevelRequest) error {
 	case c.Dir == "":
 		return errors.New("change levels: the HTTP address is read-only; use --dir or --nats-url")
 	}
-	return status.Target{Dir: c.Dir}.ChangeLevels(ctx, req.LevelChange)
+	err := status.Target{Dir: c.Dir}.ChangeLevels(ctx, req.LevelChange)
+	if errors.Is(err, status.ErrNotRunning) {
+		return fmt.Errorf("%w; if it runs elsewhere, name its log directory with --dir, or its server with --nats-url", err)
+	}
+	return err
 }
 
 // filterNote explains why the log file may lack some acknowledgements, or returns "" if it gets them all.

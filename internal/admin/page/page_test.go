@@ -89,6 +89,14 @@ func TestNormalizeAddress(t *testing.T) {
 	}
 }
 
+func TestHostWithoutPortIsToldToAddOne(t *testing.T) {
+	for text, want := range map[string]bool{"localhost": true, "10.0.0.7": true, "99999": false, "http://localhost": false} {
+		if _, err := NormalizeAddress(text); err == nil || strings.Contains(err.Error(), "as in "+text+":9464") != want {
+			t.Errorf("%s: got %v; want an error, with the advice to add a port: %v", text, err, want)
+		}
+	}
+}
+
 func TestRoutesApplyTimeZoneParameter(t *testing.T) {
 	address := serveHistory(t)
 	for path, want := range map[string]string{

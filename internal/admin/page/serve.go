@@ -39,6 +39,9 @@ func NormalizeAddress(text string) (string, error) {
 	if err == nil {
 		_, err = net.LookupPort("tcp", port)
 	}
+	if err != nil && !strings.ContainsAny(text, ":/") && strings.Trim(text, "0123456789") != "" {
+		err = errors.New("not a port; add one to a host, as in " + text + ":9464")
+	}
 	if err != nil {
 		return "", problem.Problem{Setting: "LOGBRAID_HTTP", Value: text, Reason: err.Error(), Example: "127.0.0.1:9464"}
 	}

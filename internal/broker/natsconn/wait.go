@@ -38,7 +38,9 @@ func (w *Wait) Failed(ctx context.Context, err error) {
 }
 
 // Err returns the error of ctx, joined with the cause of the wait.
-func (w *Wait) Err(ctx context.Context) error { return errors.Join(ctx.Err(), w.cause()) }
+func (w *Wait) Err(ctx context.Context) error {
+	return fmt.Errorf("wait for the NATS server: %w", errors.Join(ctx.Err(), w.cause()))
+}
 
 func (w *Wait) cause() error {
 	switch last := lastError(w.nc); {

@@ -54,6 +54,14 @@ func TestStatsAndHealthcheckQueryAllCollectors(t *testing.T) {
 	ask("healthcheck", 0, "ok")
 }
 
+func TestLevelWithoutCollectorNamesTheFlags(t *testing.T) {
+	for _, levels := range []string{"debug", "reset"} {
+		if code, _, stderr := runProgram(t, t.TempDir(), nil, "level", levels); code != 1 || !strings.Contains(stderr, "with --dir") {
+			t.Errorf("%s: got exit code %d and %q, want 1 and the advice to use --dir", levels, code, stderr)
+		}
+	}
+}
+
 // A worker that does not reply in time is named, and the suggested command shows its late reply.
 func TestLevelCommandReportsUnresponsiveWorkers(t *testing.T) {
 	t.Parallel()
