@@ -28,6 +28,7 @@ import (
 //	isSupervisedFromEnv  it logs how the process ends         variables, and what standard error is
 //	hasMaster            it drains dead workers' buffers      the master's lock file, locked or not
 //	isAbsent             there is no supervisor               neither of those, and no inherited outage lock
+//	hasWrapper           it reports outages and what is left  the wrapper's buffer, locked
 //	isBetweenMasters     the master has ended                 its lock file, unlocked
 //	deliversAfterOutage  it waits for the server for us       its outage lock, locked
 //	willDrain            it drains this buffer after an exit  the master's address or the wrapper's buffer, locked
@@ -61,6 +62,13 @@ func (s *supervision) isAbsent() bool {
 // isBetweenMasters reports whether the master has ended, and no other has taken over its directory yet.
 func (s *supervision) isBetweenMasters() bool {
 	return s.hasMaster() && !natsconn.IsAddressLocked(s.pub.cfg.NATS.URLFile)
+}
+
+// hasWrapper reports whether a wrapper with the same destination, app and buffer directory is running. It sees the same outages,
+// and counts at its end the records that its workers have left.
+func (s *supervision) hasWrapper() bool {
+	lock := s.outageLockPath()
+	return lock != "" && ring.OwnerDrainsWorkers(sender.BufferOfOutageLock(lock))
 }
 
 // hasLockSpec reports whether a supervisor has passed down the name of its outageLock, for any destination.
@@ -139,17 +147,16 @@ func (s *supervision) masterDrainsFromEnv() bool {
 // relyOnWrapper reports whether a running wrapper with the same destination and directory has called PromiseDrain. If so, it
 // creates the file of the wrapper's outageLock, unlocked, which asks the wrapper to wait for the collector in our place.
 func (s *supervision) relyOnWrapper() bool {
-	lock := s.outageLockPath()
-	buffer := sender.BufferOfOutageLock(lock)
-	if lock == "" || !ring.OwnerDrainsWorkers(buffer) {
+	if !s.hasWrapper() {
 		return false
 	}
+	lock := s.outageLockPath()
 	f, err := filesystem.OpenFile(lock, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return errors.Is(err, fs.ErrExist)
 	}
 	_ = f.Close()
-	if !ring.OwnerDrainsWorkers(buffer) { // it began to close meanwhile, and may have missed the file
+	if !s.hasWrapper() { // it began to close meanwhile, and may have missed the file
 		_ = os.Remove(lock)
 		return false
 	}

@@ -108,8 +108,6 @@ func TestTroubleshootingMessages(t *testing.T) {
 	const worker = ` logbraid exec --close-timeout 1s --buffer-dir "$(mktemp -d buffer.XXXXXX)" --app `
 	const alone = `unset LOGBRAID_NATS_URL LOGBRAID_NATS_USER LOGBRAID_NATS_PASSWORD; `
 
-	awaitWarning("no collector", worker+"etl")
-	awaitWarning("Authorization", "LOGBRAID_NATS_PASSWORD=wrong"+worker+"etl")
 	awaitWarning("does not permit", "LOGBRAID_NATS_USER=w1"+worker+"etl --worker w2")
 	collector := start("exec logbraid collect")
 	awaitHealth("passed")
@@ -120,6 +118,7 @@ func TestTroubleshootingMessages(t *testing.T) {
 	collector.Wait()
 	server.Kill()
 	awaitWarning("connection refused", worker+"etl")
+	awaitWarning("connection refused", "logbraid run --close-timeout 100ms --buffer-dir kept")
 	start("exec logbraid collect")
 	awaitHealth("connection refused")
 	run(alone + "logbraid run --dir full --buffer 64KiB --overflow shed -- seq 100000 >/dev/null")

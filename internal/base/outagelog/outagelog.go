@@ -1,4 +1,5 @@
-// Package outagelog reports the end of an outage to a logger that has got a warning of it.
+// Package outagelog reports the end of an outage to a logger that has got a warning of it, and lets the default diagnostics omit
+// the warnings that repeat a cause.
 //
 // Diagnostics usually show only warnings. The end must be shown too, but it is no warning: where standard error is logged,
 // that would raise an alert. So it has the level info, and is passed to every handler that takes warnings.
@@ -7,12 +8,22 @@ package outagelog
 import (
 	"context"
 	"log/slog"
+	"maps"
+	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 )
 
 // DurationKey is the attribute by which an end is recognised. Its value is the time since the first warning.
 const DurationKey = "outage_lasted"
+
+// Unreachable is the cause, in a diagnostics.Note, of every warning that the server does not answer.
+const Unreachable = "unreachable"
+
+// remindAfter is how long the default diagnostics omit a cause that they have shown in the same outage.
+const remindAfter = 5 * time.Minute
 
 type warningKey struct{}
 
@@ -21,8 +32,15 @@ func Warning() context.Context { return context.WithValue(context.Background(), 
 
 // A Tracker knows whether a warning of an outage has been logged since the last end. It is safe for concurrent use.
 type Tracker struct {
+	// OtherReportsUnreachable, if not nil, reports whether another process warns the same user of an unreachable server. Set it
+	// before the first warning.
+	OtherReportsUnreachable func() bool
+
 	log      *slog.Logger
 	warnedAt atomic.Pointer[time.Time]
+
+	mu      sync.Mutex
+	shownAt map[string]time.Time // the causes that the default diagnostics have shown since the last end
 }
 
 // NewTracker returns a Tracker that logs to log.
@@ -39,12 +57,33 @@ func (t *Tracker) End(msg string, attrs ...slog.Attr) {
 		return
 	}
 	lasted := time.Since(*warnedAt).Round(time.Millisecond)
-	LogEnd(t.log, msg, append(attrs, slog.String(DurationKey, lasted.String()))...)
+	t.mu.Lock()
+	note := diagnostics.Note{Omit: t.shownAt == nil}
+	t.shownAt = nil
+	t.mu.Unlock()
+	LogEnd(note.In(context.Background()), t.log, msg, append(attrs, slog.String(DurationKey, lasted.String()))...)
+}
+
+// admit reports whether the default diagnostics are to show a warning with that cause. They show every one that has none.
+func (t *Tracker) admit(cause string) bool {
+	if cause == Unreachable && t.OtherReportsUnreachable != nil && t.OtherReportsUnreachable() {
+		return false
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	maps.DeleteFunc(t.shownAt, func(_ string, at time.Time) bool { return time.Since(at) >= remindAfter })
+	if _, repeated := t.shownAt[cause]; repeated && cause != "" {
+		return false
+	}
+	if t.shownAt == nil {
+		t.shownAt = map[string]time.Time{}
+	}
+	t.shownAt[cause] = time.Now()
+	return true
 }
 
 // LogEnd logs an end that a Tracker has produced, such as one of another process.
-func LogEnd(log *slog.Logger, msg string, attrs ...slog.Attr) {
-	ctx := context.Background()
+func LogEnd(ctx context.Context, log *slog.Logger, msg string, attrs ...slog.Attr) {
 	if !log.Enabled(ctx, slog.LevelWarn) {
 		return
 	}
@@ -59,11 +98,13 @@ type watcher struct {
 }
 
 func (w watcher) Handle(ctx context.Context, r slog.Record) error {
-	err := w.Handler.Handle(ctx, r)
-	if r.Level >= slog.LevelWarn && ctx.Value(warningKey{}) != nil {
-		at := r.Time
-		w.tracker.warnedAt.CompareAndSwap(nil, &at)
+	if r.Level < slog.LevelWarn || ctx.Value(warningKey{}) == nil {
+		return w.Handler.Handle(ctx, r)
 	}
+	note := diagnostics.NoteOf(ctx)
+	note.Omit = note.Omit || !w.tracker.admit(note.Cause)
+	err := w.Handler.Handle(note.In(ctx), r)
+	w.tracker.warnedAt.CompareAndSwap(nil, &r.Time)
 	return err
 }
 

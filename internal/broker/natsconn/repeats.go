@@ -15,6 +15,9 @@ const errorLogInterval = 30 * time.Second
 // the error for an expired certificate.
 var variablePart = lazyregexp.New(`\S+->|current time \S+`)
 
+// failureKey is equal for the errors of attempts that fail in the same way.
+func failureKey(err error) string { return variablePart.ReplaceAllString(err.Error(), "") }
+
 // A repeatFilter admits each failure once per errorLogInterval, also if several take turns, as with a list of servers.
 type repeatFilter struct {
 	mu         sync.Mutex
@@ -22,7 +25,7 @@ type repeatFilter struct {
 }
 
 func (f *repeatFilter) admit(err error) bool {
-	failure := variablePart.ReplaceAllString(err.Error(), "")
+	failure := failureKey(err)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	maps.DeleteFunc(f.admittedAt, func(_ string, at time.Time) bool { return time.Since(at) >= errorLogInterval })

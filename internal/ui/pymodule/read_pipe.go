@@ -2,6 +2,7 @@ package pymodule
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"io"
@@ -68,6 +69,10 @@ func (h readHandler) WithGroup(string) slog.Handler      { return h }
 func (h readHandler) Handle(ctx context.Context, r slog.Record) error {
 	if problem.IsNote(ctx) {
 		return h.notes.Handle(ctx, r)
+	}
+	if note := diagnostics.NoteOf(ctx); note.Cause != "" { // Python shows a warning under the name of the script
+		note.Msg = "logbraid.read: " + cmp.Or(note.Msg, r.Message)
+		ctx = note.In(ctx)
 	}
 	return h.Handler.Handle(ctx, r)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/outagelog"
 	"github.com/logbraid/logbraid/internal/base/ratelimit"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
@@ -89,6 +90,7 @@ func (l *Link) UpAtStart() bool { return l.upAtStart.Load() }
 
 func (l *Link) connect() error {
 	l.hooks.Payload = &l.payload
+	l.hooks.Effect = "records are buffered"
 	nc, err := natsconn.Connect(l.target.NATS, l.target.Diagnostics, l.hooks)
 	if err != nil {
 		return err
@@ -115,7 +117,8 @@ func (l *Link) reconnectIfClosed(out *batchMessage) {
 	if err := l.connect(); err != nil {
 		if l.warnLimiter.Allow(warnEvery) {
 			// A credentials file may be missing, for example. The connection is retried with the message.
-			l.target.Diagnostics.WarnContext(outagelog.Warning(), "reconnect to NATS", "error", err)
+			note := diagnostics.Note{Msg: "cannot reconnect to NATS; records are buffered", Cause: err.Error()}
+			l.target.Diagnostics.WarnContext(note.In(outagelog.Warning()), "reconnect to NATS", "error", err)
 		}
 		return
 	}

@@ -9,7 +9,9 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/outagelog"
+	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
@@ -103,7 +105,8 @@ func (d *delivery) publish() error {
 	case errors.Is(err, nats.ErrMaxPayload) && !d.out.batch.End && d.exceedsLimit():
 		return errShrinkBatch // the limit has changed
 	case d.link.nc.Status() == nats.CONNECTED && d.warnLimiter.Allow(warnEvery): // otherwise the link reports the reconnect
-		d.diag.WarnContext(outagelog.Warning(), "publish records", "error", err)
+		note := diagnostics.Note{Msg: "cannot publish; records are buffered", Cause: err.Error()}
+		d.diag.WarnContext(note.In(outagelog.Warning()), "publish records", "error", err)
 	}
 	return nil
 }
@@ -166,7 +169,12 @@ func (d *delivery) handleReply(m *nats.Msg) (a wire.Ack, done bool) {
 	d.probing = d.probing || a.Kind == 0 || a.Kind == ackRefused
 	d.scheduleRetry(d.refusalBackoff.NextJittered())
 	if a.Kind == 0 && time.Since(d.waitingSince) >= d.refusalBackoff.Max && d.warnLimiter.Allow(warnEvery) {
-		d.diag.WarnContext(outagelog.Warning(), "no collector is listening: keeping the records and retrying", "subject", d.subject)
+		note := diagnostics.Note{
+			Cause: "no collector",
+			Do:    program.RewriteCommands("start logbraid collect, or check its LOGBRAID_PREFIX and LOGBRAID_STREAM"),
+		}
+		d.diag.WarnContext(note.In(outagelog.Warning()), "no collector is listening: keeping the records and retrying",
+			"subject", d.subject)
 	}
 	return a, false
 }

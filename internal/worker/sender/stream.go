@@ -7,6 +7,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/outagelog"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
@@ -68,7 +69,8 @@ func (s *Sender) parsePubAck(data []byte, b wire.Batch) (a wire.Ack, ours bool) 
 		return wire.Ack{}, false
 	case ack.Error != nil:
 		if s.warnLimiter.Allow(warnEvery) {
-			s.diag.WarnContext(outagelog.Warning(), "the stream refuses records: keeping them and retrying",
+			note := diagnostics.Note{Cause: ack.Error.Description}
+			s.diag.WarnContext(note.In(outagelog.Warning()), "the stream refuses records: keeping them and retrying",
 				"stream", s.stream, "reason", ack.Error.Description)
 		}
 		return wire.Ack{Kind: ackRefused}, true

@@ -4,20 +4,16 @@ import (
 	"bufio"
 	"context"
 	"encoding/gob"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"os"
 	"runtime/debug"
-	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
-	"github.com/logbraid/logbraid/internal/base/outagelog"
 	"github.com/logbraid/logbraid/internal/worker/output"
 )
 
@@ -217,23 +213,8 @@ func (b *subprocessBackend) forwardDiagnostics(from *os.File, log *slog.Logger) 
 		if err != nil || b.detached.Load() {
 			return
 		}
-		var fields map[string]any
-		var level slog.Level
-		if json.Unmarshal(line, &fields) != nil || level.UnmarshalText(fmt.Append(nil, fields["level"])) != nil {
+		if !forwardJSON(line, log) {
 			_, _ = os.Stderr.Write(line) // records that could be neither delivered nor kept, or a panic
-			continue
-		}
-		var attrs []slog.Attr
-		for _, key := range slices.Sorted(maps.Keys(fields)) {
-			if key != "time" && key != "level" && key != "msg" {
-				attrs = append(attrs, slog.Any(key, fields[key]))
-			}
-		}
-		msg := fmt.Sprint(fields["msg"])
-		if _, endsOutage := fields[outagelog.DurationKey]; endsOutage {
-			outagelog.LogEnd(log, msg, attrs...)
-		} else {
-			log.LogAttrs(context.Background(), level, msg, attrs...)
 		}
 	}
 }

@@ -1,0 +1,70 @@
+package natsconn
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"net"
+
+	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
+	"github.com/logbraid/logbraid/internal/base/outagelog"
+)
+
+// lossNote words the loss of the connection for the default diagnostics.
+func (e *eventHandler) lossNote(err error) diagnostics.Note {
+	what := "connection to NATS lost"
+	if errors.Is(err, nats.ErrStaleConnection) && HasMaster(e.cfg.Config) {
+		what = "the master does not answer"
+	}
+	return diagnostics.Note{Msg: e.withEffect(what), Cause: outagelog.Unreachable}
+}
+
+// failureNote words a failure that is an outage. The errors of explainError hold their own remedy.
+func (e *eventHandler) failureNote(err error) diagnostics.Note {
+	note := diagnostics.Note{Msg: e.withEffect("cannot use NATS"), Cause: failureKey(err)}
+	switch {
+	case errors.Is(err, nats.ErrNoServers): // the next attempt begins at once, and reports why
+		note.Omit = true
+	case isUnreachable(err):
+		note = diagnostics.Note{Msg: e.withEffect("cannot reach NATS"), Do: e.unreachableRemedy(), Cause: outagelog.Unreachable}
+	case errors.Is(err, nats.ErrAuthorization) && !e.usesJoinToken:
+		note.Do = e.cfg.credentialsRemedy()
+	}
+	return note
+}
+
+func (e *eventHandler) withEffect(what string) string {
+	return what + "; " + cmp.Or(e.hooks.Effect, "retrying")
+}
+
+// isUnreachable reports whether an attempt has got no greeting. A server that restarts fails in several of these ways in turn.
+func isUnreachable(err error) bool {
+	op, ok := errors.AsType[*net.OpError](err)
+	return ok && (op.Op == "dial" || op.Op == "read") || errors.Is(err, io.EOF) || errors.Is(err, errNoMaster)
+}
+
+func (e *eventHandler) unreachableRemedy() string {
+	switch {
+	case e.usesJoinToken:
+		return "check that the master is running, and that this machine can reach its address"
+	case e.cfg.InProcess != nil || HasMaster(e.cfg.Config): // the user has neither started that server nor named it
+		return ""
+	case e.cfg.URLFile != "":
+		return "start the server, or check LOGBRAID_NATS_URL_FILE"
+	}
+	return "start the server, or check LOGBRAID_NATS_URL"
+}
+
+func (c config) credentialsRemedy() string {
+	switch settings := c.credentialSettings(); {
+	case c.PasswordFile != "":
+		return "check LOGBRAID_NATS_USER and LOGBRAID_NATS_PASSWORD_FILE"
+	case c.User != "":
+		return "check LOGBRAID_NATS_USER and LOGBRAID_NATS_PASSWORD"
+	case len(settings) > 0:
+		return "check the credentials in " + settings[0]
+	}
+	return ""
+}
