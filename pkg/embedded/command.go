@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/awake"
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/internal/worker/output"
@@ -224,7 +225,9 @@ func (c *Cmd) awaitOutput(output *relay.Relay, linger time.Duration) relay.Resul
 	}
 	result, err := output.Wait(linger, c.master.linger)
 	if err != nil {
-		c.master.rawConfig.warningLogger().Warn("log the output of a worker", "worker", c.name, "error", err)
+		note := diagnostics.Note{Msg: "a worker's output is not fully logged"}
+		c.master.rawConfig.warningLogger().WarnContext(note.In(context.Background()), "log the output of a worker",
+			"worker", c.name, "error", err)
 	}
 	return result
 }

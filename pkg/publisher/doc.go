@@ -123,6 +123,7 @@ package publisher
 //
 //	config.go, join.go  Config and its validation; completing it from a join token
 //	env.go, main.go     the process's shared publisher; Main
+//	last_line.go        what Main prints if records are undelivered
 //	ownership.go        its states: where a logger's records go, whose redaction rules apply, and what Close does
 //	handover.go         moving the loggers that were made before Main to its publisher
 //	close.go            Close

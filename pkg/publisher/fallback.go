@@ -2,7 +2,9 @@ package publisher
 
 import (
 	"sync"
+	"sync/atomic"
 
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/outagelog"
 )
 
@@ -10,6 +12,7 @@ import (
 // delivered must still be visible.
 type consoleFallback struct {
 	*console
+	lastLineFollows atomic.Bool // Main is closing the publisher, and will say why records were written here
 
 	dumpMu    sync.Mutex
 	dumpedSeq uint64 // the last seq of the buffer that was written
@@ -27,7 +30,7 @@ func (p *Publisher) dumpUnacked() {
 	first := true
 	for seq, line := range p.ring.PendingRecords(f.dumpedSeq) {
 		if first {
-			p.cfg.Diagnostics.WarnContext(outagelog.Warning(),
+			p.cfg.Diagnostics.WarnContext(diagnostics.Note{Omit: f.lastLineFollows.Load()}.In(outagelog.Warning()),
 				"records are not acknowledged and no buffer file holds them: writing them to the console")
 		}
 		f.writeLine(line)

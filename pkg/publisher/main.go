@@ -42,7 +42,7 @@ func Main(run func(ctx context.Context, pub *Publisher) error) { MainWith(nil, r
 func MainWith(configure func(cfg *Config), run func(ctx context.Context, pub *Publisher) error) {
 	pub, err := startForMain(configure)
 	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
+		fmt.Fprintln(os.Stderr, "logbraid:", err)
 		os.Exit(2)
 	}
 	os.Exit(pub.main(run))
@@ -107,8 +107,9 @@ func (p *Publisher) main(run func(context.Context, *Publisher) error) (code int)
 	} else if bridge.HasMoreThanCancellation(err) {
 		p.reportMainError(record.Warn, bridge.MsgErrorWhileStopping, err)
 	}
+	p.fallback.lastLineFollows.Store(true)
 	if err := p.Close(context.Background()); err != nil {
-		fmt.Fprintln(os.Stderr, "logbraid:", err)
+		p.printCloseError(err)
 	}
 	return code
 }

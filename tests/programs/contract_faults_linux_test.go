@@ -56,7 +56,7 @@ func (c *cell) endOnFullDisk() {
 	leftEarly := strings.Contains(said, "only in memory are lost if the job ends now")
 	c.equal("the last row on the console", leftEarly || strings.Contains(said, "row 3000 "), true)
 	said = regexp.MustCompile(`.*row \d+ 0.*\n`).ReplaceAllString(said, "")
-	lost := regexp.MustCompile(`2\d{3} records .*are in no buffer file.* only on the console`)
+	lost := regexp.MustCompile(`2,?\d{3} records .*(is|are) in no buffer file.* only on the console`)
 	if c.launcher == "worker" || c.launcher == loneWorker {
 		lost = regexp.MustCompile(`2\d{3} not acknowledged, 0 rejected by the collector:`) // and not "kept in"
 	}

@@ -27,7 +27,7 @@ func (e *eventHandler) failureNote(err error) diagnostics.Note {
 	switch {
 	case errors.Is(err, nats.ErrNoServers): // the next attempt begins at once, and reports why
 		note.Omit = true
-	case isUnreachable(err):
+	case IsUnreachable(err):
 		note = diagnostics.Note{Msg: e.withEffect("cannot reach NATS"), Do: e.unreachableRemedy(), Cause: outagelog.Unreachable}
 	case errors.Is(err, nats.ErrAuthorization) && !e.usesJoinToken:
 		note.Do = e.cfg.credentialsRemedy()
@@ -39,8 +39,8 @@ func (e *eventHandler) withEffect(what string) string {
 	return what + "; " + cmp.Or(e.hooks.Effect, "retrying")
 }
 
-// isUnreachable reports whether an attempt has got no greeting. A server that restarts fails in several of these ways in turn.
-func isUnreachable(err error) bool {
+// IsUnreachable reports whether an attempt has got no greeting. A server that restarts fails in several of these ways in turn.
+func IsUnreachable(err error) bool {
 	op, ok := errors.AsType[*net.OpError](err)
 	return ok && (op.Op == "dial" || op.Op == "read") || errors.Is(err, io.EOF) || errors.Is(err, errNoMaster)
 }

@@ -66,11 +66,16 @@ func CountLost(f ring.FileStatus, n uint64) uint64 {
 // A LostError counts, by run, the records that are neither in the log nor in a buffer file.
 type LostError map[record.Identity]uint64
 
-func (e LostError) Error() string {
-	var total uint64
+// Total returns the number of records.
+func (e LostError) Total() (total uint64) {
 	for _, n := range e {
 		total += n
 	}
+	return total
+}
+
+func (e LostError) Error() string {
+	total := e.Total()
 	if total == 1 {
 		return "1 record is in no buffer file, so no start can deliver it: it is only on the console, if its worker has ended normally"
 	}

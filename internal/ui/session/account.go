@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
@@ -44,6 +45,7 @@ func (s *session) buildReport(closeErr error) *report {
 	r.Verdict = stats.Collector.SinceStart.With(verdict.Finding{Cause: verdict.Unfinished, Count: s.countOpenRuns(stats)})
 	lost, _ := errors.AsType[undelivered.LostError](closeErr)
 	maps.DeleteFunc(lost, ofDaemon)
+	r.onConsole = len(lost) > 0
 	r.fillRows(s.workers, stats, buffered, lost)
 	for _, h := range stats.Collector.Handlers {
 		r.Handlers = append(r.Handlers, handlerRow{h, h.Name})
@@ -53,6 +55,7 @@ func (s *session) buildReport(closeErr error) *report {
 		switch {
 		case m.Output.Lost > 0 && len(lost) == 0: // the master has not seen the loss in the buffer's header
 			r.Problems = append(r.Problems, undelivered.LostError{{Run: m.Output.Run}: m.Output.Lost}.Error())
+			r.onConsole = true
 		case m.Err != nil && m.Output.Lost == 0 && !logged:
 			r.Verdict = r.Verdict.With(verdict.Finding{
 				Cause:  verdict.Unproven,
@@ -63,11 +66,31 @@ func (s *session) buildReport(closeErr error) *report {
 	}
 	if closeErr != nil && !(r.Unconfirmed && errors.Is(closeErr, context.DeadlineExceeded)) { // the verdict already covers that timeout
 		r.Problems = append(r.Problems, closeErr.Error())
+		r.uncounted = uncountedErrors(closeErr)
 	} else if len(lost) > 0 {
 		r.Problems = append(r.Problems, lost.Error())
 	}
 	r.finish(time.Since(s.began))
 	return r
+}
+
+// uncountedErrors returns the lines of the errors that err joins, except those about lost or undelivered records.
+func uncountedErrors(err error) (lines []string) {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		for _, e := range joined.Unwrap() {
+			lines = append(lines, uncountedErrors(e)...)
+		}
+		return lines
+	}
+	if errors.As(err, new(undelivered.LostError)) || errors.As(err, new(*embedded.UndeliveredError)) {
+		return nil
+	}
+	return strings.Split(err.Error(), "\n")
+}
+
+func (r *report) addProblem(text string) {
+	r.Problems = append(r.Problems, text)
+	r.uncounted = append(r.uncounted, text)
 }
 
 // addErrorGroups adds the job's error groups to the report.
@@ -79,7 +102,7 @@ func (s *session) addErrorGroups(ctx context.Context, r *report) {
 	case ctx.Err() != nil:
 		r.ErrorsNote = "the list of errors is incomplete: reading was interrupted by a signal"
 	case err != nil:
-		r.Problems = append(r.Problems, err.Error())
+		r.addProblem(err.Error())
 	}
 }
 

@@ -45,6 +45,9 @@ type report struct {
 
 	Verdict          verdict.Verdict `json:"verdict"`           // for this session
 	DirectoryVerdict verdict.Verdict `json:"directory_verdict"` // for the whole directory
+
+	uncounted []string // the Problems that are not counts of the verdict
+	onConsole bool     // records were in no buffer file, and their workers have printed them
 }
 
 type handlerRow struct {
@@ -177,15 +180,7 @@ func (r *report) verdictText() string {
 	case len(bad) > 0:
 		return "NOT ACCOUNTED FOR: " + strings.Join(bad, ", ") + "\n" + r.Verdict.String()
 	case r.Unconfirmed && r.Undelivered > 0:
-		text := formatRecordCount(r.Undelivered) + " left in the buffer for the master of the log directory"
-		rest := r.Verdict.Without(verdict.Undelivered)
-		if rest.Count(verdict.Unproven) == 1 { // the master's missing reply
-			rest = rest.Without(verdict.Unproven)
-		}
-		if !rest.Complete() {
-			text += "; " + verdict.Describe(rest.Findings)
-		}
-		return text
+		return r.leftForMasterText()
 	case r.Undelivered > 0:
 		return formatRecordCount(r.Undelivered) +
 			" of those accepted are not in the log yet: the next start on this directory delivers them\n" +
@@ -198,6 +193,19 @@ func (r *report) verdictText() string {
 		return "complete: every accepted record reached the collector"
 	}
 	return "complete: every accepted record is in the log"
+}
+
+// leftForMasterText is the conclusion if records are undelivered, and the directory's master has not replied.
+func (r *report) leftForMasterText() string {
+	text := formatRecordCount(r.Undelivered) + " left in the buffer for the master of the log directory"
+	rest := r.Verdict.Without(verdict.Undelivered)
+	if rest.Count(verdict.Unproven) == 1 { // the master's missing reply
+		rest = rest.Without(verdict.Unproven)
+	}
+	if !rest.Complete() {
+		text += "; " + verdict.Describe(rest.Findings)
+	}
+	return text
 }
 
 func formatRecordCount(n uint64) string {

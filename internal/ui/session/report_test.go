@@ -2,6 +2,7 @@ package session
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -9,8 +10,10 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/store/undelivered"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -148,6 +151,27 @@ func TestSummaryLineOmitsWarningsThatShareAnErrorsStack(t *testing.T) {
 		r.ErrorGroups, _ = set.Snapshot()
 		if got := r.describeErrorCounts(3); got != want || len(r.ErrorGroups) != 1 {
 			t.Errorf("%s: got %q from %d groups, want %q from one", levels, got, len(r.ErrorGroups), want)
+		}
+	}
+}
+
+func TestSummaryReportsALossOnce(t *testing.T) {
+	const counted = "logbraid: incomplete: 6 records lost (w1); 1 record not delivered yet; the next start on logs delivers what is buffered; " +
+		"what is in no buffer file is only on the console\n"
+	losses := errors.Join(fmt.Errorf("close master: %w", undelivered.LostError{{Worker: "w1"}: 6}), &embedded.UndeliveredError{Records: 1})
+	for want, closeErr := range map[string]error{
+		counted: losses,
+		"logbraid: close handler\nlogbraid: broken pipe\n" + counted: errors.Join(losses, errors.New("close handler\nbroken pipe")),
+	} {
+		r := &report{
+			Directory: "logs", Workers: []workerRow{{Worker: "w1", Accepted: 8, Written: 1, Undelivered: 1}}, Verdict: verdict.Of(),
+			Problems: []string{closeErr.Error()}, uncounted: uncountedErrors(closeErr), onConsole: true,
+		}
+		r.finish(0)
+		var b strings.Builder
+		testutil.Must(t, r.writeSummary(&b, true))
+		if b.String() != want {
+			t.Errorf("got\n%s\nwant\n%s", &b, want)
 		}
 	}
 }

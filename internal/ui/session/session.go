@@ -136,7 +136,7 @@ func (s *session) finish(ctx context.Context, supervisor *process.Supervisor, cl
 	}
 	for _, m := range s.workers {
 		if m.Output.TeeError != "" {
-			r.Problems = append(r.Problems, m.Output.TeeError)
+			r.addProblem(m.Output.TeeError)
 			r.ExitCode = cmp.Or(r.ExitCode, cli.ExitFailure)
 		}
 	}

@@ -39,9 +39,10 @@ func (r *report) writeSummary(out io.Writer, quiet bool) error {
 			lines = append(lines, cli.DescribeNoFile(r.NoFile, r.Directory))
 		}
 	}
-	lines = append(lines, r.Problems...)
-	if !r.Verdict.Complete() {
-		lines = append(lines, strings.Split(r.verdictText(), "\n")...)
+	if r.Verdict.Complete() {
+		lines = append(lines, r.Problems...)
+	} else {
+		lines = append(append(lines, r.uncounted...), r.lastLine())
 	}
 	var b strings.Builder
 	for _, line := range lines {
@@ -49,6 +50,20 @@ func (r *report) writeSummary(out io.Writer, quiet bool) error {
 	}
 	_, err := io.WriteString(out, b.String())
 	return err
+}
+
+// lastLine says how many records are lost, how many wait, and where.
+func (r *report) lastLine() string {
+	line := r.Verdict.String()
+	if r.Unconfirmed && r.Undelivered > 0 {
+		line = r.leftForMasterText()
+	} else if r.Undelivered > 0 {
+		line += "; the next start on " + shortPath(r.Directory) + " delivers what is buffered"
+	}
+	if r.onConsole {
+		line += "; what is in no buffer file is only on the console"
+	}
+	return line
 }
 
 // describeErrorCounts returns the error part of the summary line. It omits warnings, because every line on standard error is one,
@@ -108,8 +123,8 @@ func RunWithRemoteLog(ctx context.Context, command process.Command, cfg publishe
 	}
 	v := verdict.Of(findings...)
 	code := process.ExitCode(end.State)
-	if !policy.Quiet {
-		fmt.Fprintln(stderr, "logbraid:", formatRecordCount(out.Logged-min(out.Logged, out.Dropped+out.Buffered)), "sent")
+	if sent := verdict.SubSat(out.Logged, out.Dropped+out.Buffered); !policy.Quiet && (sent > 0 || v.Complete()) {
+		fmt.Fprintln(stderr, "logbraid:", formatRecordCount(sent), "sent")
 	}
 	if !v.Complete() {
 		fmt.Fprintln(stderr, "logbraid:", v.String()+relay.AdviceOnKept(kept, end.BufferDir))

@@ -1,0 +1,44 @@
+package publisher
+
+import (
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
+	"github.com/logbraid/logbraid/internal/base/english"
+	"github.com/logbraid/logbraid/internal/base/shell"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+)
+
+// printCloseError writes the last line of [Main], whatever Config.Diagnostics is. It is a warning, as a wrapper stores it.
+func (p *Publisher) printCloseError(err error) {
+	log := diagnostics.Logfmt(os.Stderr, slog.LevelWarn)
+	unacked, ok := errors.AsType[*UnackedError](err)
+	switch {
+	case !ok || unacked.Records == 0:
+		log.Warn("the log is incomplete", "error", err)
+	case unacked.Kept == "":
+		remedy := "set LOGBRAID_BUFFER_DIR to keep them for the next start"
+		if p.cfg.BufferDir != "" {
+			remedy = "check the disk of " + p.cfg.BufferDir
+		}
+		records := english.Count(unacked.Records, "record could not be delivered, and is", "records could not be delivered, and are")
+		log.Warn(records+" only on the console", "error", err, "do", remedy)
+	case !p.isCountedByWrapper(unacked):
+		remedy := "the next start sends them, or: logbraid drain " + shell.QuoteInField(filepath.Dir(unacked.Kept))
+		if p.supervision.hasMaster() {
+			remedy = "the master sends them, or its next start"
+		}
+		records := english.Count(unacked.Records, "record is not delivered yet, and waits", "records are not delivered yet, and wait")
+		log.Warn(records+" in a buffer file", "error", err, "do", remedy)
+	}
+}
+
+// isCountedByWrapper reports whether the last line of a wrapper will have all that e says. A wrapper that cannot reach the
+// server either waits for the buffer files of its workers, and counts what remains.
+func (p *Publisher) isCountedByWrapper(e *UnackedError) bool {
+	unreachable := natsconn.IsUnreachable(e.connectionErr) || errors.Is(e, errSupervisorDelivers)
+	return unreachable && e.Rejected+e.Lost == 0 && p.supervision.hasWrapper()
+}
