@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"cmp"
 	"io"
+	"log/slog"
 	"os"
 	"slices"
 
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/guard"
 	kinds "github.com/logbraid/logbraid/internal/config/handler"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -33,6 +35,11 @@ func (m *Master) consoleID() string {
 func stderrIsOuterConsole() bool {
 	id := os.Getenv(consoleVariable)
 	return id != "" && id == output.FileID(os.Stderr)
+}
+
+// showsErrorsTwice reports whether the default console and the default diagnostics both print errors, in the same place.
+func (c Config) showsErrorsTwice() bool {
+	return len(c.Handlers) == 0 && diagnostics.Shows(c.Diagnostics, slog.LevelError, cmp.Or[io.Writer](c.ConsoleErr, os.Stderr))
 }
 
 // A localConsole replaces a console handler while the collector is in another process. Master.consoleMu guards its use.

@@ -48,6 +48,8 @@ type DrainConfig struct {
 	OnDeferred func()
 	// OnRefused is called for a buffer that this user may not publish, in place of an error and a warning. It may be nil.
 	OnRefused func(RefusedBuffer)
+	// LossIsShown means that the collector's record of a loss appears among the default diagnostics, which then omit their own line.
+	LossIsShown bool
 	// Fallback is for buffers that are about to be deleted, and may be nil. It gets their pending records once, one JSON
 	// line per call. That happens at the first failure, because a kill gives no notice. Refused buffers are then retried too.
 	Fallback io.Writer

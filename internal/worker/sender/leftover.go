@@ -9,6 +9,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
@@ -70,7 +71,8 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 	if damaged := r.DamagedCount(); damaged == 0 {
 		err = r.Remove()
 	} else if r.OwnerHadSpilled() {
-		d.cfg.Diagnostics.Error("records are lost: a dead worker kept them in memory while the disk was full", "records", damaged,
+		d.cfg.Diagnostics.ErrorContext(diagnostics.Note{Omit: d.cfg.LossIsShown}.In(ctx),
+			"records are lost: a dead worker kept them in memory while the disk was full", "records", damaged,
 			"app", run.App, "worker", run.Worker, "run", run.Run)
 		err = r.Remove()
 	} else {
