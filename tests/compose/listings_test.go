@@ -131,7 +131,7 @@ func (p *project) runExecs(execs [][]string) map[string]string {
 	for _, args := range execs {
 		if args[2] == "top" {
 			term := harness.OnTerminal(p.t, exec.Command("docker", append([]string{"exec", "-it", p.containers(args[0])[0]}, args[1:]...)...))
-			term.WaitFor("w1")
+			term.WaitForScreen("w1")
 			term.Press("q")
 			continue
 		}

@@ -167,7 +167,7 @@ func TestErrorsGuideExamples(t *testing.T) {
 	cmd := exec.Command("sh", "-c", "PATH=$PWD; exec "+shellListings(t, top)[0].Text)
 	cmd.Dir = sh.Dir
 	term := harness.OnTerminal(t, cmd)
-	term.WaitFor("disk full")
+	term.WaitForScreen("disk full")
 	term.Press("q")
 	if err := cmd.Wait(); err != nil {
 		t.Error("top:", err)

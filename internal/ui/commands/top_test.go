@@ -26,7 +26,7 @@ func startTop(t *testing.T, dir, script string) *harness.Terminal {
 	cmd.Env = append(os.Environ(), asProgram+"=1", "NO_COLOR=")
 	terminal := harness.OnTerminal(t, cmd)
 	t.Cleanup(func() { _ = cmd.Wait() }) // the test's context has ended it
-	terminal.WaitFor("arriving")
+	terminal.WaitForScreen("arriving")
 	return terminal
 }
 
@@ -66,12 +66,12 @@ func TestTop(t *testing.T) {
 				needs.Program(t, c.needs)
 			}
 			terminal := startTop(t, dir, c.script)
-			terminal.WaitFor("●")
+			terminal.WaitForScreen("●")
 			terminal.Press("\x1b[200~q\x1b[201~") // pasted text is not a key
 			terminal.Press("/w1\r")
-			terminal.WaitFor("etl/w1")
+			terminal.WaitForScreen("etl/w1")
 			terminal.Press("\r")
-			terminal.WaitFor("etl.load")
+			terminal.WaitForScreen("etl.load")
 			terminal.Press("q")
 			waitForRestoredTerminal(terminal)
 			if hasGreen := strings.Contains(terminal.Output(), "\x1b[32m"); hasGreen == c.colorless {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/creack/pty"
 
@@ -23,11 +24,13 @@ type Terminal struct {
 	closed atomic.Bool // no process has the terminal open any more, and its output is read
 }
 
+const terminalRows, terminalColumns = 40, 130
+
 // OnTerminal starts a command on a terminal of 40 lines and 130 columns.
 func OnTerminal(t testing.TB, cmd *exec.Cmd) *Terminal {
 	t.Helper()
 	cmd.Env = append(cmd.Environ(), "TERM=xterm-256color", hermetic.Env(t))
-	file, err := pty.StartWithSize(cmd, &pty.Winsize{Rows: 40, Cols: 130})
+	file, err := pty.StartWithSize(cmd, &pty.Winsize{Rows: terminalRows, Cols: terminalColumns})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,6 +56,22 @@ func (term *Terminal) WaitFor(text string) {
 	if !shown() {
 		term.t.Fatalf("the program has exited without showing %q", text)
 	}
+}
+
+// WaitForScreen is WaitFor for a full-screen program, which writes only the cells that change. It resizes the terminal now and then,
+// so that the program draws all of them.
+func (term *Terminal) WaitForScreen(text string) {
+	term.t.Helper()
+	resizedAt, extra := time.Now(), uint16(0)
+	Until(term.t, "the screen to show "+text, func() bool {
+		if time.Since(resizedAt) > 500*time.Millisecond {
+			resizedAt = time.Now()
+			extra = 1 - extra
+			_ = pty.Setsize(term.file, &pty.Winsize{Rows: terminalRows, Cols: terminalColumns + extra}) // fails after the exit
+		}
+		return term.closed.Load() || strings.Contains(term.output.String(), text)
+	})
+	term.WaitFor(text)
 }
 
 // Output returns the latest of what the program has written.
