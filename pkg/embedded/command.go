@@ -59,7 +59,7 @@ type Cmd struct {
 	env       []string      // of WorkerEnv
 	pipes     [][2]*os.File // of StdoutPipe and StderrPipe: our end, the worker's
 	execCtx   *execContext
-	direct    copiers       // from the worker to Stdout and Stderr
+	direct    copiers       // between the worker and Stdin, Stdout and Stderr
 	tee       copiers       // from the relay to them
 	done      chan struct{} // nil: not started; closed when err is set
 	err       error

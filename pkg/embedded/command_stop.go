@@ -14,7 +14,7 @@ import (
 
 // Cmd applies Cancel and WaitDelay itself, by the rules of os/exec. There the delay includes a pause of this process, after
 // which a worker would be killed in its clean-up, or its last output cut off. So os/exec gets no context that ends, and only files
-// as output.
+// as streams.
 
 // execContext is the context of the embedded exec.Cmd. It keeps working for a program that calls Start on that.
 type execContext struct {
@@ -30,28 +30,45 @@ func (c *execContext) Done() <-chan struct{} {
 }
 
 // startProcess is [exec.Cmd.Start] for a process that waitProcess waits for.
-func (c *Cmd) startProcess() error {
-	stdout, stderr := c.Stdout, c.Stderr
-	var writeEnds []*os.File
+func (c *Cmd) startProcess() (err error) {
+	stdin, stdout, stderr := c.Stdin, c.Stdout, c.Stderr
+	var childEnds []*os.File
 	defer func() {
-		filesystem.CloseAll(writeEnds...)
-		c.Stdout, c.Stderr = stdout, stderr
+		filesystem.CloseAll(childEnds...)
+		c.Stdin, c.Stdout, c.Stderr = stdin, stdout, stderr
+		if err != nil {
+			_ = c.direct.wait(context.Background()) // the caller may use its writers again
+		}
 	}()
 	for _, stream := range []*io.Writer{&c.Stdout, &c.Stderr} {
 		if _, isFile := (*stream).(*os.File); isFile || *stream == nil {
 			continue
 		}
-		if len(writeEnds) == 0 || !isSameWriter(stdout, stderr) {
+		if len(childEnds) == 0 || !isSameWriter(stdout, stderr) {
 			pipe, err := c.direct.start(*stream)
 			if err != nil {
 				return err
 			}
-			writeEnds = append(writeEnds, pipe)
+			childEnds = append(childEnds, pipe)
 		}
-		*stream = writeEnds[len(writeEnds)-1]
+		*stream = childEnds[len(childEnds)-1]
 	}
 	c.execCtx.hidden = c.ctx.Err() == nil // otherwise os/exec refuses the start
-	return c.Cmd.Start()
+	if _, isFile := stdin.(*os.File); isFile || stdin == nil {
+		return c.Cmd.Start()
+	}
+	theirs, ours, err := os.Pipe()
+	if err != nil {
+		return err
+	}
+	childEnds = append(childEnds, theirs)
+	c.Stdin = theirs
+	if err := c.Cmd.Start(); err != nil {
+		filesystem.CloseAll(ours)
+		return err
+	}
+	c.direct.feed(ours, stdin)
+	return nil
 }
 
 // waitProcess is [exec.Cmd.Wait].

@@ -6,10 +6,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/iotest"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
@@ -32,6 +36,8 @@ func TestCmdStopsAsExecDoes(t *testing.T) {
 	cancelWith := func(err error) setUp {
 		return func(c *exec.Cmd, endInput func()) { c.Cancel = func() error { endInput(); return err } }
 	}
+	input := func(r func() io.Reader) setUp { return func(c *exec.Cmd, _ func()) { c.Stdin = r() } }
+	plenty := input(func() io.Reader { return strings.NewReader(strings.Repeat("up\n", 1<<20)) })
 	noCancel := func(c *exec.Cmd, _ func()) { c.Cancel = nil }
 	for name, c := range map[string]struct {
 		script    string
@@ -47,6 +53,10 @@ func TestCmdStopsAsExecDoes(t *testing.T) {
 		"killed without Cancel":     {script: waits, waitDelay: time.Millisecond, cancel: true, setUp: noCancel, want: "signal: killed"},
 		"killed, and child is left": {script: leavesAChild, waitDelay: time.Millisecond, cancel: true, setUp: noCancel, want: "signal: killed"},
 		"exits, and child is left":  {script: "exec 3<&0; cat <&3 &", waitDelay: time.Millisecond, want: exec.ErrWaitDelay.Error()},
+		"reads all of a reader":     {script: "wc -l", setUp: plenty, want: "<nil>"},
+		"reads a part of it":        {script: "read line; echo $line", setUp: plenty, want: "<nil>"},
+		"the reader fails": {script: "cat", want: "no input",
+			setUp: input(func() io.Reader { return iotest.ErrReader(errors.New("no input")) })},
 		"the writer fails": {script: "echo up", want: "the writer is broken",
 			setUp: func(c *exec.Cmd, _ func()) { c.Stdout = brokenWriter{} }},
 	} {
@@ -104,5 +114,60 @@ func TestEmbeddedCmdStillStopsWithItsContext(t *testing.T) {
 	cancel()
 	if err := cmd.Wait(); fmt.Sprint(err) != "signal: terminated" {
 		t.Errorf("got %v, want the worker to end by SIGTERM", err)
+	}
+}
+
+// A readerFunc is a worker's input that is not a file.
+type readerFunc func([]byte) (int, error)
+
+func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
+
+// Cancel might signal a process that has got the worker's ID meanwhile.
+func TestCancelIsNotCalledWhileInputOutlastsWorker(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	cmd := start(t, testConfig(dir)).Command(ctx, "w1", "true")
+	cmd.WaitDelay = time.Millisecond
+	cmd.Cancel = func() error { return errors.New("Cancel was called") }
+	closed := make(chan struct{})
+	cmd.Stdin = readerFunc(func([]byte) (int, error) {
+		<-closed
+		return 0, io.EOF
+	})
+	testutil.Must(t, cmd.Start())
+	testutil.Until(t, "the input to be given up", func() bool {
+		_, err := cmd.direct.pipes[0].Stat()
+		return err != nil
+	})
+	cancel()
+	close(closed)
+	if err := cmd.Wait(); !errors.Is(err, exec.ErrWaitDelay) {
+		t.Errorf("got %v, want exec.ErrWaitDelay", err)
+	}
+}
+
+// A readFromWriter notes whether a copy to it is in progress.
+type readFromWriter struct {
+	io.Writer
+	finished atomic.Bool
+}
+
+func (w *readFromWriter) ReadFrom(r io.Reader) (int64, error) {
+	defer w.finished.Store(true)
+	return io.Copy(io.Discard, r)
+}
+
+func TestFailedStartLeavesStreamsToCaller(t *testing.T) {
+	t.Parallel()
+	m := start(t, testConfig(t.TempDir()))
+	for range 20 {
+		out, in := &readFromWriter{Writer: io.Discard}, strings.NewReader("unread")
+		cmd := m.Command(t.Context(), "w1", filepath.Join(t.TempDir(), "missing"))
+		cmd.Stdin, cmd.Stdout, cmd.Stderr = in, out, out
+		if err := cmd.startProcess(); err == nil || !out.finished.Load() || in.Len() == 0 {
+			t.Fatalf("got %v, copy finished: %v, %d bytes of input left; want an error and untouched streams", err, out.finished.Load(), in.Len())
+		}
 	}
 }

@@ -3,7 +3,9 @@ package embedded
 import (
 	"cmp"
 	"context"
+	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"os/exec"
 	"reflect"
@@ -67,10 +69,10 @@ func (c *Cmd) awaitTee() error {
 	return c.tee.wait(delay)
 }
 
-// copiers serve the writers of a Cmd. As in os/exec, a file is written directly, and any other writer gets a pipe and a goroutine.
+// copiers serve the streams of a Cmd. As in os/exec, a file is used directly, and any other stream gets a pipe and a goroutine.
 type copiers struct {
-	readers []*os.File
-	errs    []chan error // one for each reader
+	pipes []*os.File   // this process's ends
+	errs  []chan error // one for each pipe
 }
 
 // start returns a pipe that leads to w. The caller closes it.
@@ -79,18 +81,35 @@ func (c *copiers) start(w io.Writer) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	result := make(chan error, 1)
-	c.readers = append(c.readers, ours)
-	c.errs = append(c.errs, result)
-	go func() {
-		defer ours.Close()
+	c.run(ours, func() error {
 		_, err := io.Copy(w, ours)
-		result <- err
-	}()
+		return err
+	})
 	return theirs, nil
 }
 
-// wait returns when no writer is called any more. When delay ends, it cuts the copying short.
+// feed copies r to a worker's input, and closes that.
+func (c *copiers) feed(pipe *os.File, r io.Reader) {
+	c.run(pipe, func() error {
+		_, err := io.Copy(pipe, r)
+		if failure, ok := errors.AsType[*fs.PathError](err); ok && failure.Op == "write" {
+			return nil // a worker need not read all of its input
+		}
+		return err
+	})
+}
+
+func (c *copiers) run(pipe *os.File, copyAll func() error) {
+	result := make(chan error, 1)
+	c.pipes = append(c.pipes, pipe)
+	c.errs = append(c.errs, result)
+	go func() {
+		defer pipe.Close()
+		result <- copyAll()
+	}()
+}
+
+// wait returns when no stream is used any more. When delay ends, it cuts the copying short.
 func (c *copiers) wait(delay context.Context) (err error) {
 	for _, result := range c.errs {
 		select {
@@ -98,7 +117,7 @@ func (c *copiers) wait(delay context.Context) (err error) {
 			err = cmp.Or(err, failure)
 		case <-delay.Done():
 			err = cmp.Or(err, exec.ErrWaitDelay)
-			filesystem.CloseAll(c.readers...)
+			filesystem.CloseAll(c.pipes...)
 			<-result
 		}
 	}
