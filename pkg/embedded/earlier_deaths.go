@@ -9,9 +9,11 @@ import (
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/query/source/directory"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/sender"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // A killed job cannot log the deaths of its processes, so the next master does. Readers count a record under the job whose
@@ -43,6 +45,9 @@ func (m *Master) findEarlierDeaths(states []exitState, crashFiles []string) earl
 	if m.startedAsFollower { // jobs that share a directory are named by their runs, and do not report on each other
 		return e
 	}
+	if !m.cfg.hasHandler(storesWarnings) { // the console may be the only place where they can be read
+		return e
+	}
 	for _, n := range states {
 		e.byID[n.ID] = &earlierDeath{during: n.Time}
 	}
@@ -50,13 +55,25 @@ func (m *Master) findEarlierDeaths(states []exitState, crashFiles []string) earl
 	for _, b := range leftovers {
 		e.byID[sender.DeathRunID(b.Info.Identity.Run)] = &earlierDeath{during: b.Info.Created}
 	}
-	m.hideRunsOfDeadWorkers(leftovers)
+	if !m.cfg.hasHandler(isStdoutConsole) { // that is data, which another program may ship
+		m.hideRunsOfDeadWorkers(leftovers)
+	}
 	for _, path := range crashFiles {
 		run, _ := parseCrashPath(path)
 		e.byID[run] = &earlierDeath{during: m.startedAt} // each master logs that of the one before
 	}
 	return e
 }
+
+func (c Config) hasHandler(matches func(handlerurl.Spec) bool) bool {
+	return slices.ContainsFunc(handlerurl.WithDefaults(c.Dir, c.Handlers), func(url string) bool {
+		h, _ := handlerurl.Parse(url) // already validated
+		return matches(h)
+	})
+}
+
+func storesWarnings(h handlerurl.Spec) bool  { return h.IsFullJSONLogAt(record.Warn) }
+func isStdoutConsole(h handlerurl.Spec) bool { return !h.WritesFiles() && h.Destination == "stdout" }
 
 // hideRunsOfDeadWorkers keeps the leftovers of workers that have died off the console. That includes the buffer of such a
 // worker's relay, which has the tasks that the death has cut short.

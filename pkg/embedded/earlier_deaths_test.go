@@ -195,22 +195,30 @@ func TestPanicOfMasterCountsUnderItsJob(t *testing.T) {
 	expectEndings(t, dir, "panic: boom", 1, crashed)
 }
 
-// Without a JSON file the earlier job has no name. Without a console, a master that has no Diagnostics stays silent.
-func TestLineAboutEarlierDeathsStandsInForConsole(t *testing.T) {
+// The console leaves out only what "logbraid errors" can show. Without a console, a master that has no Diagnostics stays silent.
+func TestConsoleAfterEarlierDeaths(t *testing.T) {
 	t.Parallel()
-	for console, wantLines := range map[string]int{"console://stderr?level=warn": 1, "": 0} {
-		dir := t.TempDir()
-		path := filepath.Join(dir, "app.log")
-		cfg := Config{Dir: dir, Handlers: append(strings.Fields(console), "file://"+path)}
+	for handlers, want := range map[string]struct{ lines, deaths, records int }{
+		"json://app.jsonl console://stderr":               {lines: 1},
+		"json://app.jsonl console://stdout":               {lines: 1, records: 1},
+		"json://app.jsonl":                                {},
+		"console://stderr":                                {deaths: 1, records: 1},
+		"console://stdout":                                {deaths: 1, records: 1},
+		"file://app.log console://stderr":                 {deaths: 1, records: 1},
+		"json://app.jsonl?logger=orders console://stderr": {deaths: 1, records: 1},
+	} {
+		stdout := new(testutil.Buffer)
+		cfg := Config{Dir: t.TempDir(), Handlers: strings.Fields(handlers), ConsoleOut: stdout}
 		first := startWatched(t, cfg)
 		first.end()
-		killAndWait(first.startOrphan("w1", "close"))
-		printed := startWatched(t, cfg).end()
-		if strings.Count(printed, "\n") != wantLines || strings.Count(printed, "earlier job") != wantLines || strings.Contains(printed, "--job") {
-			t.Errorf("with the console %q the next job printed %q, want %d lines, which name no job", console, printed, wantLines)
-		}
-		if log := testutil.ReadFile(t, path); strings.Count(log, wire.MsgWorkerDied) != 1 {
-			t.Errorf("want one death in the log, got:\n%s", log)
+		killAndWait(first.startOrphan("w1", "warn and wait"))
+		printed := startWatched(t, cfg).end() + stdout.String()
+		got := want
+		got.lines = strings.Count(printed, "earlier job")
+		got.deaths = strings.Count(printed, wire.MsgWorkerDied)
+		got.records = strings.Count(printed, "last words")
+		if got != want {
+			t.Errorf("%s: got %+v, want %+v:\n%s", handlers, got, want, printed)
 		}
 	}
 }
