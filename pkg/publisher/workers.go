@@ -93,6 +93,8 @@ func (in *intakeAdapter) PromiseDrain() {
 	p.ring.SetDrainsWorkers(true)
 }
 
+func (in *intakeAdapter) WithdrawPromise() { in.pub.withdrawPromise() }
+
 // withdrawPromise precedes the last scan. It notes whether a worker has called relyOnWrapper.
 func (p *Publisher) withdrawPromise() {
 	if !p.leftovers.promised.Load() {

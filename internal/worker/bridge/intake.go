@@ -38,6 +38,8 @@ type Intake interface {
 	// PromiseDrain is DrainAtClose without retries. The workers of EnableOutageLock can see the promise. If one relies on
 	// it as it exits, Close retries until it times out.
 	PromiseDrain()
+	// WithdrawPromise makes workers deliver and report for themselves again. Close still drains.
+	WithdrawPromise()
 	// BufferPath returns the path of the buffer file, or "" if there is none.
 	BufferPath() string
 	// EnableOutageLock makes the publisher deliver the buffer files that its workers leave while the server is unreachable. It

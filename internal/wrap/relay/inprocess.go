@@ -276,6 +276,8 @@ func (b *inProcessBackend) drainAndClose() {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	b.stalled = false // the final wait delays no caller, so it need not be shortened
+	// Without the supervisor, nothing shows this relay's warnings or counts what its workers leave.
+	b.intake.WithdrawPromise()
 	b.await(ctx, output.Forever)
 	if b.crashFilePath != "" { // the next master delivers the buffer file
 		go b.cancelWhenDisconnected(ctx, cancel)
