@@ -168,7 +168,7 @@ def _level_number(level: int | str) -> int:
             number = logging.getLevelName(name)
             if isinstance(number, int):
                 return number
-        raise ValueError(f"Unknown level: {level.upper()!r}; a log directory is given as dir={level!r}")
+        raise ValueError(f"Unknown level: {level.upper()!r}; if that is the log directory, pass dir={level!r}")
     return logging.Logger("", level).level  # raises logging's own errors
 
 

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -20,7 +21,8 @@ const rotating = "LOGBRAID_HANDLERS=json://logs/app.jsonl?rotate=64KiB"
 
 func TestDemo(t *testing.T) {
 	p := run(t, workDir(t), 0, "demo", "--trials", long.Or("24", "240"))
-	if out := p.stdout.String() + p.stderr.String(); !strings.Contains(out, "complete") || strings.Contains(out, "level=WARN") || strings.Contains(out, "level=ERROR") {
+	warning := regexp.MustCompile(`level=(WARN|ERROR)|logbraid: (warning|error):`)
+	if out := p.stdout.String() + p.stderr.String(); !strings.Contains(out, "complete") || warning.MatchString(out) {
 		t.Errorf("want a complete log and no warning:\n%s", out)
 	}
 }
