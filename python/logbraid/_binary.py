@@ -20,4 +20,5 @@ def find() -> str:
         path = os.path.abspath(os.path.join(place, name))
         if os.path.isfile(path) and os.access(path, os.X_OK):
             return path
-    raise FileNotFoundError("the logbraid program is not in PATH; reinstall this module from a wheel, or with Go installed")
+    raise FileNotFoundError(
+        "the logbraid program is not in PATH; reinstall this module from a wheel, or with Go installed")
