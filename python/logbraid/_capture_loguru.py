@@ -63,7 +63,8 @@ def install() -> None:
 
 def _core_vars(logger: Any) -> dict[str, Any]:
     """Return the attributes of the object that holds a logger's sinks: bind shares it, and a copy has its own."""
-    return vars(getattr(logger, "_core", logger))
+    core: object = getattr(logger, "_core", logger)
+    return core.__dict__
 
 
 def _muted(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any], None]:
