@@ -106,9 +106,9 @@ func TestGuideExport(t *testing.T) {
 }
 
 func TestGuideExportWithoutReceiver(t *testing.T) {
-	const want = "OTLP export is incomplete; the next start on this log directory sends the rest"
+	want := regexp.MustCompile(`OTLP export is incomplete \(.*connection refused\); the next start on this log directory sends the rest`)
 	out, _ := newShell(t, "opentelemetry.md").run("logbraid run --handler otlp://127.0.0.1:4319 -- true")
-	if !strings.Contains(out, want) {
+	if !want.MatchString(out) {
 		t.Errorf("got %q, want it to contain %q", out, want)
 	}
 }
