@@ -182,10 +182,15 @@ func (m *machines) awaitWarning(text string) {
 func (m *machines) cutLinkAndKillWorker() {
 	network := m.workers.name + "_default"
 	ids := m.workers.containers("worker")
+	countLosses := func(id string) int { return strings.Count(containerLog(m.t, id), "connection to NATS lost") }
+	before := map[string]int{}
 	for _, id := range ids {
+		before[id] = countLosses(id)
 		docker(m.t, "network", "disconnect", network, id)
 	}
-	m.awaitWarning("network is unreachable")
+	for _, id := range ids {
+		harness.Until(m.t, "the worker to notice the cut", func() bool { return countLosses(id) > before[id] })
+	}
 	docker(m.t, "kill", ids[0])
 	docker(m.t, "wait", ids[0])
 	for _, id := range ids {
