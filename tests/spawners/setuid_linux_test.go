@@ -59,7 +59,7 @@ func TestSetuidToAnotherUserNamesTheCause(t *testing.T) {
 	testutil.Until(t, "the warning", func() bool { return strings.Contains(p.stderr.String(), "cannot write the log") })
 	testutil.Must(t, p.Stdin.Close())
 	p.wait(0)
-	if !strings.Contains(p.stderr.String(), `close publisher "master"`) {
+	if !strings.Contains(p.stderr.String(), "not acknowledged") {
 		t.Error("want a report of the undelivered records")
 	}
 	if text := p.stderr.String(); strings.Contains(text, "removed") || !strings.Contains(text, "permission denied") {
