@@ -105,7 +105,7 @@ func checkWithExternalServer(t *testing.T, sh *listing.Shell) {
 	dir := t.TempDir()
 	harness.StartCollector(t, harness.CollectorSpec{URL: server.URL, Dir: dir, Delivery: "stream"})
 	url := "LOGBRAID_NATS_URL=" + server.URL
-	sh.Start("bin/master", url).WaitOK()
+	sh.Start("bin/master", url, "XDG_STATE_HOME="+t.TempDir()).WaitOK()
 	harness.Until(t, "the job in the server's log", func() bool {
 		log := testutil.ReadFile(t, filepath.Join(dir, "app.jsonl"))
 		return strings.Count(log, "trade closed") == 396 && strings.Contains(log, "search started")

@@ -71,7 +71,7 @@ logbraid.setup_logging()
 while not select.select([sys.stdin], [], [], 0.01)[0]: logbraid.debug("filtered")
 `)
 	server.Kill()
-	j = j.withEnv("LOGBRAID_NATS_URL="+server.URL, "LOGBRAID_CLOSE_TIMEOUT=50ms")
+	j = j.withEnv("LOGBRAID_NATS_URL="+server.URL, "LOGBRAID_CLOSE_TIMEOUT=50ms", "XDG_STATE_HOME="+j.path("state"))
 	logbraid := harness.Program(t, "logbraid")
 	programs := []*harness.Process{
 		j.program(j.python("sys"), "main.py"),

@@ -129,7 +129,7 @@ callback()
 logging.info("script")
 `)
 	j.write("typed", "import logbraid, sys\nlogbraid.setup_logging(dir='logs')\nsys.excepthook = print\n1 / 0\nlogbraid.info('prompt')\n")
-	j.program("sh", "-c", `"$0" -i <typed`, j.python("sys")).WaitOK()
+	j.withEnv("HOME="+j.dir).program("sh", "-c", `"$0" -i <typed`, j.python("sys")).WaitOK() // it saves its history there
 	j.equal("messages", j.log().messages(), "script|prompt")
 }
 

@@ -174,7 +174,7 @@ func TestJobsTable(t *testing.T) {
 func TestFailedJobsPointToRemoteFailures(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	env := []string{"LOGBRAID_NATS_URL=" + harness.StartServer(t, harness.ServerSpec{}).URL}
+	env := []string{"LOGBRAID_NATS_URL=" + harness.StartServer(t, harness.ServerSpec{}).URL, "XDG_STATE_HOME=" + t.TempDir()}
 	startProgram(t, dir, env, "run", "--dir", "logs")
 	for _, command := range []string{"true", "false"} {
 		runProgram(t, dir, env, "exec", "--", "sh", "-c", "echo working; "+command)

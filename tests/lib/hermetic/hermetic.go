@@ -21,9 +21,9 @@ import (
 // markVariable identifies one run of a test binary. Every process that the tests start inherits it, or a longer mark from Env.
 const markVariable = "HERMETIC_RUN"
 
-// Run runs the tests and exits with their exit code. It first removes logbraid's and NATS's settings and CDPATH from the environment,
-// gives children the default action for every signal, and sets the umask to 022. Other programs print their messages in English, and
-// reach loopback without a proxy. The time zone and the rest of the locale stay.
+// Run runs the tests and exits with their exit code. It first removes logbraid's and NATS's settings, CDPATH and XDG_STATE_HOME from
+// the environment, gives children the default action for every signal, and sets the umask to 022. Other programs print their messages
+// in English, and reach loopback without a proxy. The time zone and the rest of the locale stay.
 //
 // A test binary that is re-executed by a test keeps its environment, signals and umask, since that test chose them.
 func Run(tests func() int) {
@@ -37,7 +37,8 @@ func Run(tests func() int) {
 			os.Unsetenv(name)
 		}
 	}
-	os.Unsetenv("CDPATH") // with it, cd prints its target, and may choose one outside the test's directory
+	os.Unsetenv("CDPATH")         // with it, cd prints its target, and may choose one outside the test's directory
+	os.Unsetenv("XDG_STATE_HOME") // it would override the HOME that a test gives a process
 	useEnglishMessages()
 	bypassProxyOnLoopback()
 	resetProcess()

@@ -24,14 +24,14 @@ func rerun(t *testing.T, setup, name string) *exec.Cmd {
 
 func TestChildrenGetCleanEnvSignalsAndUmask(t *testing.T) {
 	if os.Getenv(scenario) != "" {
-		child := exec.Command("sh", "-c", `umask; grep SigIgn /proc/self/status; echo "[$LOGBRAID_LEVELS$_LOGBRAID_X$NATS_URL$CDPATH$OTHER]"`)
+		child := exec.Command("sh", "-c", `umask; grep SigIgn /proc/self/status; echo "[$LOGBRAID_LEVELS$_LOGBRAID_X$NATS_URL$CDPATH$XDG_STATE_HOME$OTHER]"`)
 		child.Stdout = os.Stdout
 		if err := child.Run(); err != nil {
 			t.Fatal(err)
 		}
 		return
 	}
-	setup := `trap '' HUP INT QUIT PIPE TSTP TTIN TTOU; umask 077; export LOGBRAID_LEVELS=warn _LOGBRAID_X=1 NATS_URL=x CDPATH=. OTHER=kept`
+	setup := `trap '' HUP INT QUIT PIPE TSTP TTIN TTOU; umask 077; export LOGBRAID_LEVELS=warn _LOGBRAID_X=1 NATS_URL=x CDPATH=. XDG_STATE_HOME=/x OTHER=kept`
 	out, err := rerun(t, setup, "child").Output()
 	// Signals from 32 on belong to the C library.
 	got := strings.Fields(string(out))
