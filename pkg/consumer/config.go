@@ -128,7 +128,8 @@ type Config struct {
 
 	// Diagnostics receives messages about the connection and, at the end of Dir, about a filter that is probably
 	// mistyped. Nil discards them, except for a start that waits (see [Start]), and the warning that a follower reads
-	// its own worker's records, which then goes to standard error.
+	// its own worker's records, which then goes to standard error. If it has taken the warning of an outage, it also gets
+	// the end, at the level info.
 	Diagnostics *slog.Logger `ignored:"true"`
 }
 

@@ -41,7 +41,7 @@ func newDirectSource(ctx context.Context, cfg Config, notice *natsconn.WaitNotic
 	hooks := d.hooks(refused)
 	hooks.WaitNotice = notice
 	var err error
-	d.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, hooks)
+	d.nc, err = connect(cfg, hooks)
 	if err != nil {
 		return nil, err
 	}

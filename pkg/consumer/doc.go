@@ -58,6 +58,7 @@ package consumer
 //	config.go                  Config, its filter, and reading it from the environment
 //	parser.go                  turning consecutive lines into records
 //	feedback.go                the warning for a follower that reads its own output
+//	connect.go                 the connection to NATS, and the report of its outages
 //	track.go                   validating and deduplicating batches from NATS, and finding gaps
 //	direct.go, queue.go        direct delivery: a subscription, and the bounded queue between it and the reader
 //	stream.go                  stream delivery: finding the log's streams, including those that are created later

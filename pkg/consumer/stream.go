@@ -88,7 +88,7 @@ func newStreamSource(ctx context.Context, cfg Config, notice *natsconn.WaitNotic
 		WaitNotice: notice,
 	}
 	var err error
-	s.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, hooks)
+	s.nc, err = connect(cfg, hooks)
 	if err != nil {
 		return nil, err
 	}

@@ -209,6 +209,9 @@ func TestSlowLinkThatFallsSilentIsNoticed(t *testing.T) {
 			l.Errorf("got the warnings %q, want a stale connection", got)
 		}
 		l.expect(c, 2, 6000, 30*time.Second)
+		if got := l.warnings.String(); strings.Count(got, `level=INFO msg="connected to NATS; the outage is over"`) != 1 {
+			l.Errorf("got the diagnostics %q, want the end of the outage once", got)
+		}
 	})
 }
 

@@ -269,7 +269,7 @@ var situations = []struct {
 		s.awaitLine("dial tcp")
 	}, want: `
 		...main.py:2: UserWarning: logbraid.read: cannot reach NATS (` + dialError + `); retrying; ` + checkURL + `
-		? ...list(logbraid.read(...`},
+		? ...for r in logbraid.read(...`},
 
 	{name: "python reader/password refused", play: func(s *scene) {
 		s.passwordIsRefused()
@@ -277,7 +277,28 @@ var situations = []struct {
 		s.awaitLine("refuses the credentials")
 	}, want: `
 		...main.py:2: UserWarning: logbraid.read: cannot use NATS (` + refusalError + `); retrying; ` + checkSecret + `
-		* ...list(logbraid.read(...`},
+		* ...for r in logbraid.read(...`},
+
+	{name: "python reader/server restarts", play: func(s *scene) {
+		s.startServer()
+		collector := s.startCollector()
+		s.startReader()
+		s.restartServerUnderFollower(collector)
+	}, want: `
+		...main.py:2: UserWarning: logbraid.read: connection to NATS lost (...); retrying
+		logbraid: info: connected to NATS; the outage is over; outage_lasted: ...
+		...main.py:2: MissedRecordsWarning: ...records published in that time were missed
+		* ...for r in logbraid.read(...`},
+
+	{name: "logs/server restarts", play: func(s *scene) {
+		s.startServer()
+		collector := s.startCollector()
+		s.startFollower()
+		s.restartServerUnderFollower(collector)
+	}, want: `
+		logbraid: warning: connection to NATS lost (...); retrying
+		logbraid: info: connected to NATS; the outage is over; outage_lasted: ...
+		logbraid: ...records published in that time were missed`},
 
 	// Queries may match any of these lines, so a collector's log keeps every event, and both copies of it.
 	{name: "collect/server restarts, file deleted", play: func(s *scene) {

@@ -75,6 +75,16 @@ func (s *scene) restartServer(collector *harness.Process) {
 	s.awaitIn(collector, connects+1, `"connected to NATS"`)
 }
 
+// restartServerUnderFollower is restartServer for a subject that prints what is published. It returns once that has reported the gap.
+func (s *scene) restartServerUnderFollower(collector *harness.Process) {
+	harness.Until(s.T, "the follower to subscribe", func() bool {
+		s.shell("logbraid run -- echo row loaded")
+		return strings.Contains(s.subject.Stdout(), "row loaded")
+	})
+	s.restartServer(collector)
+	s.awaitLine("were missed")
+}
+
 func (s *scene) deleteTextLog() {
 	harness.Until(s.T, "a line in app.log", func() bool { return strings.Contains(s.read("logs/app.log"), "row loaded") })
 	testutil.Must(s, os.Remove(s.path("logs/app.log")))
@@ -164,8 +174,14 @@ while not select.select([sys.stdin], [], [], 0.01)[0]: logbraid.debug("filtered"
 }
 
 func (s *scene) startReader() {
-	s.write("main.py", "import logbraid, os\nlist(logbraid.read(url=os.environ['LOGBRAID_NATS_URL']))\n")
+	s.write("main.py", `import logbraid, os
+for r in logbraid.read(url=os.environ["LOGBRAID_NATS_URL"]): print(r["msg"], flush=True)
+`)
 	s.subject = s.program(s.python("sys"), "main.py")
+}
+
+func (s *scene) startFollower() {
+	s.subject = s.program(harness.Program(s.T, "logbraid"), "logs", "--nats-url", s.server.URL)
 }
 
 func (s *scene) awaitIn(p *harness.Process, n int, text string) {

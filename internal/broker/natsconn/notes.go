@@ -12,6 +12,9 @@ import (
 	"github.com/logbraid/logbraid/internal/base/outagelog"
 )
 
+// MsgOutageOver is the message with which a client ends an outage that it has warned of.
+const MsgOutageOver = "connected to NATS; the outage is over"
+
 // lossNote words the loss of the connection for the default diagnostics.
 func (e *eventHandler) lossNote(err error) diagnostics.Note {
 	what := "connection to NATS lost"

@@ -67,7 +67,7 @@ func (h readHandler) WithAttrs([]slog.Attr) slog.Handler { return h }
 func (h readHandler) WithGroup(string) slog.Handler      { return h }
 
 func (h readHandler) Handle(ctx context.Context, r slog.Record) error {
-	if problem.IsNote(ctx) {
+	if endsOutage := r.Level < slog.LevelWarn; endsOutage || problem.IsNote(ctx) {
 		return h.notes.Handle(ctx, r)
 	}
 	if note := diagnostics.NoteOf(ctx); note.Cause != "" { // Python shows a warning under the name of the script
