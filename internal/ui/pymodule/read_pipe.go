@@ -67,7 +67,10 @@ func (h readHandler) WithAttrs([]slog.Attr) slog.Handler { return h }
 func (h readHandler) WithGroup(string) slog.Handler      { return h }
 
 func (h readHandler) Handle(ctx context.Context, r slog.Record) error {
-	if endsOutage := r.Level < slog.LevelWarn; endsOutage || problem.IsNote(ctx) {
+	if r.Level < slog.LevelWarn { // the end of an outage: it is no warning, and a note would bypass the filters that hid its start
+		return nil
+	}
+	if problem.IsNote(ctx) {
 		return h.notes.Handle(ctx, r)
 	}
 	if note := diagnostics.NoteOf(ctx); note.Cause != "" { // Python shows a warning under the name of the script
