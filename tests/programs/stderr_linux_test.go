@@ -283,10 +283,11 @@ var situations = []struct {
 		s.startServer()
 		collector := s.startCollector()
 		s.startReader()
-		s.restartServerUnderFollower(collector)
+		s.awaitSubscription()
+		s.restartServer(collector)
+		s.awaitLine("were missed")
 	}, want: `
 		...main.py:2: UserWarning: logbraid.read: connection to NATS lost (...); retrying
-		logbraid: info: connected to NATS; the outage is over; outage_lasted: ...
 		...main.py:2: MissedRecordsWarning: ...records published in that time were missed
 		* ...for r in logbraid.read(...`},
 
@@ -294,9 +295,25 @@ var situations = []struct {
 		s.startServer()
 		collector := s.startCollector()
 		s.startFollower()
-		s.restartServerUnderFollower(collector)
+		s.awaitSubscription()
+		s.restartServer(collector)
+		s.awaitLine("were missed")
 	}, want: `
 		logbraid: warning: connection to NATS lost (...); retrying
+		logbraid: info: connected to NATS; the outage is over; outage_lasted: ...
+		logbraid: ...records published in that time were missed`},
+
+	{name: "logs/server refuses the reconnect", play: func(s *scene) {
+		s.startServer()
+		collector := s.startCollector()
+		s.startFollower()
+		s.awaitSubscription()
+		collector.Kill()
+		s.refuseReconnects()
+		s.awaitLine("were missed")
+	}, want: `
+		logbraid: warning: connection to NATS lost (...); retrying
+		logbraid: warning: cannot use NATS (the NATS server refuses the credentials: ...); retrying
 		logbraid: info: connected to NATS; the outage is over; outage_lasted: ...
 		logbraid: ...records published in that time were missed`},
 

@@ -75,14 +75,21 @@ func (s *scene) restartServer(collector *harness.Process) {
 	s.awaitIn(collector, connects+1, `"connected to NATS"`)
 }
 
-// restartServerUnderFollower is restartServer for a subject that prints what is published. It returns once that has reported the gap.
-func (s *scene) restartServerUnderFollower(collector *harness.Process) {
+// awaitSubscription returns once a subject that follows the server has printed a row.
+func (s *scene) awaitSubscription() {
 	harness.Until(s.T, "the follower to subscribe", func() bool {
 		s.shell("logbraid run -- echo row loaded")
 		return strings.Contains(s.subject.Stdout(), "row loaded")
 	})
-	s.restartServer(collector)
-	s.awaitLine("were missed")
+}
+
+// refuseReconnects replaces the server, for three attempts of its only client, by one that asks for a password.
+func (s *scene) refuseReconnects() {
+	s.server.Kill()
+	strict := harness.StartServer(s.T, harness.ServerSpec{Port: s.server.Port, Args: []string{"--user", "worker", "--pass", "right"}})
+	s.awaitIn(strict.Process, 3, "authentication error")
+	strict.Kill()
+	s.server.Restart()
 }
 
 func (s *scene) deleteTextLog() {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"strings"
 
 	"github.com/nats-io/nats.go"
 
@@ -26,7 +27,8 @@ func (e *eventHandler) lossNote(err error) diagnostics.Note {
 
 // failureNote words a failure that is an outage. The errors of explainError hold their own remedy.
 func (e *eventHandler) failureNote(err error) diagnostics.Note {
-	note := diagnostics.Note{Msg: e.withEffect("cannot use NATS"), Cause: failureKey(err)}
+	cause := strings.ToLower(failureKey(err)) // nats.go reports a refused reconnect twice, once in the server's capitals
+	note := diagnostics.Note{Msg: e.withEffect("cannot use NATS"), Cause: cause}
 	switch {
 	case errors.Is(err, nats.ErrNoServers): // the next attempt begins at once, and reports why
 		note.Omit = true
