@@ -100,12 +100,18 @@ func (q question) verify(got answer) error {
 	return q.diff(q.summary(got.stdout), "the scan", q.want)
 }
 
+const deletedFileNote = "logbraid: records may be missing here: a log file was deleted from logs\n"
+
 func (h *history) againstNoIndex(q question, got answer) error {
 	defer h.setIndex(h.index())
 	h.setIndex(nil)
 	without := h.ask(h.program, q.line)
 	if h.hasRunningJobs() { // notes on open runs and their buffers change at any time
 		got.stderr, without.stderr = "", ""
+	}
+	// A reader reports the deleted files that it passes, and with --since the index lets it begin after some.
+	if strings.Contains(q.line, "--since") && !strings.Contains(got.stderr, deletedFileNote) {
+		without.stderr = strings.ReplaceAll(without.stderr, deletedFileNote, "")
 	}
 	return q.diff(q.normalize(got), "without the index", q.normalize(without))
 }
