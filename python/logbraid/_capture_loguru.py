@@ -43,7 +43,8 @@ def install() -> None:
             try:
                 return plain(*args, **kwargs)
             finally:
-                if "logbraid_sinks" in _core_vars(args[0]):  # the global logger or a copy, not a separate instance
+                core = _core_vars(args[0])
+                if core is _core_vars(logger) or "logbraid_sinks" in core:  # the global logger or a copy of it
                     attach(args[0])
 
         return method

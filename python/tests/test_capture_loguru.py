@@ -61,6 +61,15 @@ def test_separate_instance_is_not_captured(logged: list[Any]) -> None:
     assert [record["msg"] for record in logged] == ["global"]
 
 
+def test_global_logger_with_a_new_core_is_captured(logged: list[Any]) -> None:
+    logger = pytest.importorskip("loguru").logger
+    logbraid.setup_logging(capture=["loguru"])
+    logger._core = type(logger._core)()  # as the fixture of loguru's own tests does
+    logger.add(len)
+    logger.error("global")
+    assert [record["msg"] for record in logged] == ["global"]
+
+
 def test_separate_instance_that_forwards_is_logged_once(logged: list[Any]) -> None:
     logger = pytest.importorskip("loguru").logger
     logger.remove()
