@@ -21,7 +21,8 @@ func TestNATSCommand(t *testing.T) {
 	s := newDeployment(t, server, append(user("collector", collectorPassword), "LOGBRAID_DELIVERY=stream")...)
 	awaitStderr(t, s.collector, "collecting")
 	harness.Start(t, harness.Command{
-		Name: "worker", Args: []string{harness.Program(t, "collector"), "exec", "--app", "etl", "--worker", "w1", "--", "sh", "-c", "while echo tick; do sleep 0.1; done"},
+		Name: "worker", Args: []string{harness.Program(t, "collector"), "exec", "--app", "etl", "--worker", "w1", "--buffer-dir", t.TempDir(),
+			"--", "sh", "-c", "while echo tick; do sleep 0.1; done"},
 		Env: append([]string{"LOGBRAID_NATS_URL=" + server.URL}, user("w1", w1Password)...),
 	})
 
