@@ -6,6 +6,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -316,6 +317,21 @@ var situations = []struct {
 		logbraid: warning: cannot use NATS (the NATS server refuses the credentials: ...); retrying
 		logbraid: info: connected to NATS; the outage is over; outage_lasted: ...
 		logbraid: ...records published in that time were missed`},
+
+	{name: "drain/server refuses the reconnect", play: func(s *scene) {
+		s.leaveBuffer()
+		s.startServer()
+		s.subject = s.program(harness.Program(s.T, "logbraid"), "drain", "buffer")
+		s.awaitLine("no collector is listening")
+		s.refuseReconnects()
+		s.startCollector()
+		s.subject.WaitOK()
+	}, want: goNoCollector + `
+		time=UTC level=WARN msg="connection to NATS lost; records are buffered" error=...
+		time=UTC level=WARN msg="cannot use NATS; records are buffered" error="the NATS server refuses the credentials: ...
+		? time=UTC level=WARN msg="no acknowledgement for a dead worker's buffer: keeping it and retrying" records=3 ...
+		* time=UTC level=INFO msg="connected to NATS" server=nats://ADDRESS
+		` + goOutageEnd},
 
 	// Queries may match any of these lines, so a collector's log keeps every event, and both copies of it.
 	{name: "collect/server restarts, file deleted", play: func(s *scene) {

@@ -92,6 +92,16 @@ func (s *scene) refuseReconnects() {
 	s.server.Restart()
 }
 
+// leaveBuffer runs a worker whose records stay in the directory "buffer".
+func (s *scene) leaveBuffer() {
+	env := slices.Clone(s.env)
+	s.serverIsDown()
+	s.setenv("LOGBRAID_BUFFER_DIR=" + s.path("buffer"))
+	s.role("worker")
+	s.stop()
+	s.env = env
+}
+
 func (s *scene) deleteTextLog() {
 	harness.Until(s.T, "a line in app.log", func() bool { return strings.Contains(s.read("logs/app.log"), "row loaded") })
 	testutil.Must(s, os.Remove(s.path("logs/app.log")))

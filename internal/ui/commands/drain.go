@@ -20,6 +20,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/english"
+	"github.com/logbraid/logbraid/internal/base/outagelog"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
@@ -155,7 +156,9 @@ func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) er
 	ctx, stop := signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	stderr := cli.NewStatusWriter(o.Stderr)
-	cfg.Diagnostics = diagnostics.Logfmt(stderr, slog.LevelInfo)
+	outage := outagelog.NewTracker(diagnostics.Logfmt(stderr, slog.LevelInfo))
+	cfg.Diagnostics = outage.Logger()
+	cfg.OnAck = func() { outage.End(natsconn.MsgOutageOver) }
 	cfg.AckCount = new(atomic.Uint64)
 	if o.Ephemeral {
 		cfg.Fallback = stderr

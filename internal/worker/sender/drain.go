@@ -55,6 +55,8 @@ type DrainConfig struct {
 	Fallback io.Writer
 	// AckCount is incremented for each acknowledgement. It may be nil.
 	AckCount *atomic.Uint64
+	// OnAck is called after each acknowledgement. It may be nil.
+	OnAck func()
 	// OnDelivered is called when a run has been delivered, before its files are removed. If it fails, the files are kept
 	// and the next drain calls it again. It may be nil. Otherwise it is responsible for the records of the process's
 	// death, and gets the tasks that were kept next to the buffer, or nil.

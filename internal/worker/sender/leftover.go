@@ -120,6 +120,7 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	s := d.link.NewSender(r)
+	s.OnAck = d.cfg.OnAck
 	s.OnDrop = func() {} // the buffer counts it
 	s.OnDroppedLine = func(line []byte) { d.printRejected(r.Path(), line) }
 	s.OnNoAck = func(since time.Duration) {
