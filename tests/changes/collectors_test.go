@@ -11,8 +11,11 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // In direct delivery, a second collector with a different log directory subscribes to a superset of the first one's
@@ -132,6 +135,8 @@ func TestCollectorsSplitApps(t *testing.T) {
 			r.log(w, 100)
 			w.Finish()
 		}
+		// A collector that stops leaves the rest of the stream, here the ends of the runs, to its next start.
+		harness.WaitRunsEnded(t, func() collector.Stats { return testutil.Value(status.Target{Dir: r.dir}.Stats(t.Context())).Stats })
 		r.stop()
 		harness.CheckExcept(t, r.ledgers, checker.Destination{Path: r.dir, Files: logs}, checker.OutOfOrder) // the two logs overlap in time
 		harness.Start(t, harness.Command{Name: "verify", Args: []string{r.program, "verify", r.dir, second.dir}}).WaitOK()

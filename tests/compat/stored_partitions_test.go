@@ -4,12 +4,16 @@ package compat
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
 
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Two collectors of one version share the partitions. The other version reads their directories, and then replaces one
@@ -44,9 +48,11 @@ func checkPartitionedLog(t *testing.T, writer, reader tree, delivery string) {
 			harness.Until(t, row, func() bool { return strings.Contains(reader.run(t, dir, rowsOf+both).stdout, row) })
 			want = append(want, row)
 		}
-		for n, collector := range collectors {
-			collector.Signal(syscall.SIGTERM)
-			collector.WaitOK()
+		for n, p := range collectors {
+			part := status.Target{Dir: filepath.Join(dir, fmt.Sprint("part", n))}
+			harness.WaitRunsEnded(t, func() collector.Stats { return testutil.Value(part.Stats(t.Context())).Stats }) // an end may still be in the stream
+			p.Signal(syscall.SIGTERM)
+			p.WaitOK()
 			r := reader.mustRun(t, dir, fmt.Sprint(rowsOf, " --dir part", n))
 			note := fmt.Sprintf("partitions %d of 2", n)
 			if strings.Count(r.stdout, "turn") != turn+1 || !strings.Contains(r.stderr, note) {
