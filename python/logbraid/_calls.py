@@ -109,7 +109,7 @@ def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any
             top = top.parent
         fast_path = top is root and unwrapped and not (
             _masks.detached or _calls or SENT in record.__dict__ or "filter" in handler.__dict__
-            or _listener.active and _masks.of_listener
+            or _masks.of_listener
             or _console.muting and _console.thread.muted is not None)
         only_ours = fast_path and root.handlers == alone and not handler.filters  # no filter has to be tracked
         of_listener = _listener.active and _listener.handlers()

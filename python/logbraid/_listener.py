@@ -63,6 +63,7 @@ def start(new: list[logging.Handler], receive: Callable[[logging.LogRecord], obj
         return  # a child that runs its parent's set-up again
     active = True
     _handlers = new
+    _masks.of_listener.clear()  # those of handlers that were stopped
     _receive = receive
     serve()
 
@@ -103,6 +104,7 @@ def stop() -> None:
         try:
             _flush(iter(_handlers))
         finally:
+            _masks.keep_stopped(_handlers)  # the log stays open, for an uncaught exception too
             active = False
             address = ""
             _handlers = []

@@ -31,8 +31,6 @@ def has(handler: logging.Handler) -> bool:
 
 def filters(handlers: list[logging.Handler]) -> list[_masks.Filter]:
     """Return the filters of handlers=. handlers are those of a record's loggers, where a child may have its copies."""
-    if not _listener.active:
-        return []
     found = list(_masks.of_handlers([*_listener.handlers(), *filter(has, handlers)]))
     return found + _masks.missing(_masks.of_listener, found) if _masks.of_listener else found
 

@@ -20,7 +20,7 @@ Packed = List[Tuple[str, str, str, List[bytes]]]  # place, logger (for LISTENER 
 HANDLER, LOGGER, OWN, LISTENER = "handler", "logger", "own", "listener"
 
 detached: dict[str, list[Filter]] = {}  # by logger: the filters of handlers that this process does not have
-of_listener: list[Filter] = []  # in a child
+of_listener: list[Filter] = []  # in a child, and after stop
 _levels: dict[int, int] = {}  # by the id of each of those: the lowest level of its handlers
 
 # Packages whose formatters only lay a record out.
@@ -59,6 +59,13 @@ def keep_of_listener(handlers: list[logging.Handler]) -> None:
         for each in of_handlers([handler]):
             of_listener.append(each)
             _note_level(each, handler.level)
+
+
+def keep_stopped(handlers: list[logging.Handler]) -> None:
+    """Go on applying the masks of handlers= after stop, as for records that are below those handlers' levels."""
+    for each in filter(_mark.may_mask, of_handlers(handlers)):
+        _levels[id(each)] = sys.maxsize
+        of_listener.append(each)
 
 
 def _note_level(each: Filter, level: int) -> None:
