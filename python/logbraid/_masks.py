@@ -189,6 +189,14 @@ def of_fields(fields: dict[str, object], filters: list[Filter]) -> dict[str, obj
     return {key: attributes[key] for key in fields if key in attributes}
 
 
+def mask_exception(record: logging.LogRecord, filters: list[Filter]) -> None:
+    """Mask a record's traceback by filters that are not on its way. They cannot remove it, or change anything else."""
+    for each in _copies(filters):
+        masked = apply(record, [each], []).exc_text
+        if masked and masked != _text.exception(record):
+            _text.set_exception(record, masked)
+
+
 def of_text(text: str, about: logging.LogRecord, listener: list[logging.Handler]) -> str | None:
     """Return a text as all filters leave it in place of a record's own, or None if one may have failed to mask it."""
     record = _filters.copy_record(about)

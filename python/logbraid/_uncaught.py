@@ -193,6 +193,7 @@ def _log(error: BaseException, message: str, trace: TracebackType | None = None)
     level = logging.WARNING if isinstance(error, KeyboardInterrupt) else logging.ERROR
     record = _factory.make(logging.root.makeRecord, _listener.UNCAUGHT, level, message,
                            exc_info=(type(error), error, trace or error.__traceback__))
+    _masks.mask_exception(record, _masks.of_loggers())
     fields = _context.of_exception(error)
     for key in fields:
         vars(record).pop(key, None)
