@@ -213,7 +213,7 @@ def send(data: bytes, kind: int = 0, pid: int | None = None) -> bool:
     return _lock.call(_send_locked, data, kind)
 
 
-def _send_locked(data: bytes, kind: int) -> bool:
+def _send_locked(data: bytes, kind: int, retry: bool = True) -> bool:
     if not (_pipe.intact() or _connect_locked()):
         return False
     try:
@@ -225,8 +225,19 @@ def _send_locked(data: bytes, kind: int) -> bool:
     except OSError as error:
         if error.errno not in _BROKEN:
             raise
-        _give_up(_KILLED)
-        disconnect()
+    if retry and _replace_stdout():
+        return _send_locked(data, kind, retry=False)
+    _give_up(_KILLED)
+    disconnect()
+    return False
+
+
+def _replace_stdout() -> bool:
+    """Get a pipe for records alone. A wrapper closes our stdout when its own reader has left, as in "| head"."""
+    try:
+        return _relay.directory == _relay.WRAPPER and _request()
+    except OSError as error:
+        _signals.reraise(error)
         return False
 
 

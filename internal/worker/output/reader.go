@@ -157,8 +157,22 @@ func (r *Reader) drainAndCloseStreams(streams []*stream) {
 	r.catchUp(streams)
 	for _, s := range streams {
 		if s.sources != nil {
+			r.cutOff(s)
 			r.endStream(s)
 		}
+	}
+}
+
+// cutOff reads what a Python process has written since catchUp. Its logging calls have returned.
+func (r *Reader) cutOff(s *stream) {
+	if s.pid == 0 {
+		return
+	}
+	r.mu.Lock()
+	delete(r.byWriteEndID, s.WriteEndID) // the module asks for another pipe as soon as a write fails
+	r.mu.Unlock()
+	if rest := r.watcher.cutOff(s); len(rest) > 0 {
+		r.feed(chunk{stream: s, pid: s.pid, data: rest})
 	}
 }
 

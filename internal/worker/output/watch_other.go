@@ -55,6 +55,9 @@ func (w *watcher) remove(s *stream) {
 	s.input.close()
 }
 
+// cutOff does nothing: only Linux can reopen a pipe. What is written between the last read and remove is lost.
+func (w *watcher) cutOff(*stream) []byte { return nil }
+
 // next returns the next chunk, or an empty one at the deadline. A zero deadline means none.
 func (w *watcher) next(deadline time.Time) chunk {
 	var timeout <-chan time.Time
