@@ -12,6 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/store/undelivered"
@@ -226,6 +227,7 @@ func (b *inProcessBackend) result() Result {
 		HungUp:   b.output.TeeHungUp(),
 	}
 	r.Stalled = b.stalled
+	r.Unreachable = natsconn.IsUnreachable(b.intake.ConnectionError())
 	r.Lost = b.lost
 	if err := b.output.TeeError(); err != nil {
 		r.TeeError = err.Error()
