@@ -55,7 +55,7 @@ func (m *Master) findEarlierDeaths(states []exitState, crashFiles []string) earl
 	for _, b := range leftovers {
 		e.byID[sender.DeathRunID(b.Info.Identity.Run)] = &earlierDeath{during: b.Info.Created}
 	}
-	if !m.cfg.hasHandler(isStdoutConsole) { // that is data, which another program may ship
+	if !m.cfg.hasHandler(m.cfg.mustShowRecovered) {
 		m.hideRunsOfDeadWorkers(leftovers)
 	}
 	for _, path := range crashFiles {
@@ -72,8 +72,14 @@ func (c Config) hasHandler(matches func(handlerurl.Spec) bool) bool {
 	})
 }
 
-func storesWarnings(h handlerurl.Spec) bool  { return h.IsFullJSONLogAt(record.Warn) }
-func isStdoutConsole(h handlerurl.Spec) bool { return !h.WritesFiles() && h.Destination == "stdout" }
+func storesWarnings(h handlerurl.Spec) bool { return h.IsFullJSONLogAt(record.Warn) }
+
+// mustShowRecovered reports whether h is a console that has levels which no JSON file has, or whose lines another program may ship.
+func (c Config) mustShowRecovered(h handlerurl.Spec) bool {
+	stored := c.hasHandler(func(file handlerurl.Spec) bool { return file.IsFullJSONLogAt(h.Filter.Level) })
+	mustShow := h.Destination == "stdout" || h.Destination == "stderr" && !stored
+	return mustShow && !h.WritesFiles()
+}
 
 // hideRunsOfDeadWorkers keeps the leftovers of workers that have died off the console. That includes the buffer of such a
 // worker's relay, which has the tasks that the death has cut short.

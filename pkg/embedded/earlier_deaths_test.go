@@ -199,13 +199,15 @@ func TestPanicOfMasterCountsUnderItsJob(t *testing.T) {
 func TestConsoleAfterEarlierDeaths(t *testing.T) {
 	t.Parallel()
 	for handlers, want := range map[string]struct{ lines, deaths, records int }{
-		"json://app.jsonl console://stderr":               {lines: 1},
-		"json://app.jsonl console://stdout":               {lines: 1, records: 1},
-		"json://app.jsonl":                                {},
-		"console://stderr":                                {deaths: 1, records: 1},
-		"console://stdout":                                {deaths: 1, records: 1},
-		"file://app.log console://stderr":                 {deaths: 1, records: 1},
-		"json://app.jsonl?logger=orders console://stderr": {deaths: 1, records: 1},
+		"json://app.jsonl console://stderr":                       {lines: 1},
+		"json://app.jsonl?level=warn console://stderr":            {lines: 1, records: 1},
+		"json://app.jsonl?level=info console://stderr?level=warn": {lines: 1},
+		"json://app.jsonl console://stdout":                       {lines: 1, records: 1},
+		"json://app.jsonl":                                        {},
+		"console://stderr":                                        {deaths: 1, records: 1},
+		"console://stdout":                                        {deaths: 1, records: 1},
+		"file://app.log console://stderr":                         {deaths: 1, records: 1},
+		"json://app.jsonl?logger=orders console://stderr":         {deaths: 1, records: 1},
 	} {
 		stdout := new(testutil.Buffer)
 		cfg := Config{Dir: t.TempDir(), Handlers: strings.Fields(handlers), ConsoleOut: stdout}
