@@ -11,8 +11,9 @@ const (
 	// steps is how often a timeout is checked. Nothing runs while no timeout does.
 	steps = 10
 
-	// minPause is how late a check must be, at least, to count as a pause. A busy machine must not stretch a short timeout.
-	minPause = 100 * time.Millisecond
+	// minPause is how late a check must be, at least, to count as a pause. A CPU limit delays a check by several
+	// of its 0.1 s periods, and must not stretch a short timeout.
+	minPause = time.Second
 )
 
 // Paused returns how much of the time since began to put down to a pause, for a wait that was to last as long as planned.

@@ -32,7 +32,8 @@ func TestCountdown(t *testing.T) {
 		{name: "a pause counts for a hundredth", timeout: 5 * time.Second, pauses: 1, want: 4950 * ms, wantWaits: 10},
 		{name: "steps in a debugger", timeout: 5 * time.Second, pauses: 20, want: 4 * time.Second, wantWaits: 8},
 		{name: "a busy machine stretches no short timeout", timeout: 20 * ms, late: 30 * ms, want: 32 * ms, wantWaits: 1},
-		{name: "it ends although every check is late", timeout: time.Second, late: 900 * ms, want: 99_550 * ms, wantWaits: 100},
+		{name: "nor does a CPU limit", timeout: time.Second, late: 400 * ms, want: time.Second, wantWaits: 2},
+		{name: "it ends although every check is late", timeout: time.Second, late: 1900 * ms, want: 199_550 * ms, wantWaits: 100},
 		{name: "zero"},
 		{name: "negative", timeout: -time.Second},
 	} {
