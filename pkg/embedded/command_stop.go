@@ -38,6 +38,7 @@ func (c *Cmd) startProcess() (err error) {
 		c.Stdin, c.Stdout, c.Stderr = stdin, stdout, stderr
 		if err != nil {
 			_ = c.direct.wait(context.Background()) // the caller may use its writers again
+			c.direct = copiers{}                    // or call Start again
 		}
 	}()
 	for _, stream := range []*io.Writer{&c.Stdout, &c.Stderr} {

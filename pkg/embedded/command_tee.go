@@ -92,7 +92,7 @@ func (c *copiers) start(w io.Writer) (*os.File, error) {
 func (c *copiers) feed(pipe *os.File, r io.Reader) {
 	c.run(pipe, func() error {
 		_, err := io.Copy(pipe, r)
-		if failure, ok := errors.AsType[*fs.PathError](err); ok && failure.Op == "write" {
+		if failure, ok := errors.AsType[*fs.PathError](err); ok && failure.Op == "write" && failure.Path == pipe.Name() {
 			return nil // a worker need not read all of its input
 		}
 		return err
