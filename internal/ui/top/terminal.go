@@ -6,12 +6,16 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 	"github.com/gdamore/tcell/v2/terminfo"
+	"golang.org/x/text/encoding/unicode"
 )
 
 // openTerminal takes over the terminal. The caller must call Fini to restore it.
 func openTerminal() (tcell.Screen, error) {
 	// Write UTF-8 in every locale, as the other commands do. tcell would draw "?" in the C locale, and refuse others.
-	tcell.RegisterEncoding("US-ASCII", tcell.GetEncoding("UTF-8"))
+	// Its own decoder of UTF-8 loops forever on an invalid byte.
+	tcell.RegisterEncoding("US-ASCII", unicode.UTF8)
+	tcell.RegisterEncoding("UTF-8", unicode.UTF8)
+	tcell.RegisterEncoding("UTF8", unicode.UTF8)
 	tcell.SetEncodingFallback(tcell.EncodingFallbackUTF8)
 
 	tty, err := openTTY()
