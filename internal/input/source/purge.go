@@ -59,7 +59,12 @@ func (s *Stream) purgeLoop(ctx context.Context) {
 			s.stall.restart() // an outage is reported separately
 			continue
 		}
+		began = time.Now()
 		err := s.purgeSynced(ctx)
+		if time.Since(began) > purgeTimeout+purgeEvery { // only a pause lets a round outlast its timeout
+			s.stall.restart()
+			continue
+		}
 		s.checkProgress(ctx, err)
 		problem := fmt.Sprint(err)
 		newError := err != nil && problem != lastProblem
