@@ -29,6 +29,7 @@ import (
 //	hasMaster            it drains dead workers' buffers      the master's lock file, locked or not
 //	isAbsent             there is no supervisor               neither of those, and no inherited outage lock
 //	hasWrapper           it reports outages and what is left  the wrapper's buffer, locked
+//	parentKnowsOutage    a relay need not report an outage    the parent's ID in its lock file or buffer
 //	isBetweenMasters     the master has ended                 its lock file, unlocked
 //	deliversAfterOutage  it waits for the server for us       its outage lock, locked
 //	willDrain            it drains this buffer after an exit  the master's address or the wrapper's buffer, locked
@@ -69,6 +70,27 @@ func (s *supervision) isBetweenMasters() bool {
 func (s *supervision) hasWrapper() bool {
 	lock := s.outageLockPath()
 	return lock != "" && ring.OwnerDrainsWorkers(sender.BufferOfOutageLock(lock))
+}
+
+// parentKnowsOutage reports whether this is a relay whose parent, which prints its warnings, has a publisher with the same
+// destination, or is the server. Then the cause is a pause, which is over by the time that the parent can print.
+func (s *supervision) parentKnowsOutage() bool {
+	if !s.pub.cfg.isWrapper {
+		return false
+	}
+	if s.hasMaster() {
+		// The name is layout.LockFile. That package would link its decompressors into every worker.
+		leader, held := filesystem.ReadLockHolder(filepath.Join(filepath.Dir(s.pub.cfg.NATS.URLFile), "lock"))
+		if held && leader.PID == os.Getppid() {
+			return true
+		}
+	}
+	lock := s.outageLockPath()
+	if lock == "" {
+		return false
+	}
+	owner, _, err := ring.Stat(sender.BufferOfOutageLock(lock))
+	return err == nil && owner.PID == os.Getppid()
 }
 
 // hasLockSpec reports whether a supervisor has passed down the name of its outageLock, for any destination.

@@ -2,7 +2,6 @@ package programs
 
 import (
 	"os"
-	"strings"
 	"syscall"
 	"testing"
 
@@ -146,7 +145,7 @@ var situations = []struct {
 		s.subject.Send("row loaded")
 		s.awaitLine("dial tcp")
 		s.stop()
-	}, want: goUnreachable + "\n? " + goUnreachable + "\n? " + goUnreachable + `
+	}, want: goUnreachable + `
 		* time=UTC level=WARN msg="a dead worker's buffer is kept for the next start" records=1 file=state/logbraid/...
 		time=UTC level=WARN msg="the log is incomplete" lost=0 buffered=2 dir=state/logbraid/... error=... do="start again to deliver the buffered records"`},
 
@@ -155,10 +154,13 @@ var situations = []struct {
 		s.subject.Send("row loaded")
 		s.await(2, "row loaded")
 		s.suspendUntilRelaysReconnect()
-		s.awaitIn(s.subject, 2, "the outage is over")
+		s.subject.Send("row loaded")
+		s.await(4, "row loaded")
 		s.stop()
-	}, want: strings.Repeat(`time=UTC level=WARN msg="the master does not answer; records are buffered" error="nats: stale connection"`+"\n", 2) +
-		goOutageEnd + "\n" + goOutageEnd},
+		if printed := s.subject.Stderr(); printed != "" { // compare would excuse it
+			s.Errorf("got %q after a pause", printed)
+		}
+	}},
 
 	{name: "run/server down", play: func(s *scene) {
 		s.serverIsDown()

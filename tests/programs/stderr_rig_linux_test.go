@@ -296,7 +296,7 @@ func (s *scene) transcript() (lines []string) {
 func (s *scene) compare(want string) {
 	s.Helper()
 	got := s.transcript()
-	patterns := strings.Split(strings.TrimSpace(want), "\n")
+	patterns := slices.Collect(strings.Lines(strings.TrimSpace(want)))
 	rest := slices.Clone(got)
 	for i, pattern := range patterns {
 		pattern = strings.TrimSpace(pattern)
