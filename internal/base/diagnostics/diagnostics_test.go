@@ -47,6 +47,14 @@ func TestForms(t *testing.T) {
 	}
 }
 
+func TestSecondRemedyComesLast(t *testing.T) {
+	var got string
+	Texts(func(text string) { got = text }, slog.LevelWarn).Warn("kept", "do", "drain it", "or", "delete it", "records", 1)
+	if want := "kept; records: 1; drain it; or delete it"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 type wrapper struct{ slog.Handler }
 
 func (w wrapper) Unwrap() slog.Handler { return w.Handler }

@@ -36,6 +36,8 @@ func (h sentenceHandler) Handle(_ context.Context, r slog.Record) error {
 			clauses[0] += " (" + value + ")"
 		case a.Key == remedyKey:
 			remedies = append(remedies, value)
+		case a.Key == "or": // a second remedy
+			remedies = append(remedies, "or "+value)
 		case a.Key != "about" || !slices.Contains(values, value): // the scope of a rate limit, which is usually the path again
 			clauses = append(clauses, fmt.Sprintf("%s: %s", a.Key, value))
 		}
