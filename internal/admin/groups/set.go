@@ -11,6 +11,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/codec/outcome"
+	"github.com/logbraid/logbraid/internal/codec/parse"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -117,7 +118,8 @@ func (s *Set) parse(line []byte) (e entry, ok bool) {
 	if ending.Scope == outcome.Task { // one group, even if a task has a field such as status or err
 		return entry{record: r, ending: ending, signature: signature{kind{app: r.App, logger: r.Logger, level: r.Level}, r.Msg}}, true
 	}
-	r.Error = r.Cause()
+	r.Error = parse.WithoutColours(r.Cause())
+	r.Msg = parse.WithoutColours(r.Msg) // their digits would make the next word a value
 	r.Stack = stackOf(&r)
 	status := httpStatusOf(&r)
 	reduceToMessage(&r)

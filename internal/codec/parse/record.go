@@ -71,6 +71,11 @@ func withoutColours(line []byte) []byte {
 	return colourPattern.ReplaceAll(line, nil)
 }
 
+// WithoutColours returns text without its colours. It allocates only if there are any.
+func WithoutColours(text string) string {
+	return unsafeString(withoutColours(jsonline.UnsafeBytes(text)))
+}
+
 // leadingControls matches a byte order mark and terminal commands at the start of a line. They stay in the message, but are skipped
 // when the head is parsed.
 var leadingControls = lazyregexp.New("^(\ufeff|\x1b\\[[0-?]*[ -/]*[@-~]|\x1b\\][^\a\x1b]*(\a|\x1b\\\\)|\x1b[ -/]*[0-~])+")
