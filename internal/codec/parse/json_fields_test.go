@@ -84,6 +84,7 @@ func TestLevelsOfOtherLibraries(t *testing.T) {
 		`"s":"D2","ctx":"a"`:                              record.Debug,
 		`"level":"E","ctx":"a"`:                           record.Error,
 		`"severity":"W","ctx":"a"`:                        record.Warn,
+		`"level":"\u001b[31mERROR\u001b[0m"`:              record.Error,
 		`"level":40,"lineno":3`:                           record.Error,
 		`"level":40,"lineno":3,"pid":1,"hostname":"h"`:    record.Error,
 		`"level":40,"lineno":3,"time":1700000000,"pid":1`: record.Error,

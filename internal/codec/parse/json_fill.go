@@ -98,7 +98,7 @@ func (o *object) levelOf(k jsonKey, v []byte) record.Level {
 	case k.key == "level" && n >= 10 && o.isPino():
 		return levelByPinoNumber(n)
 	case !number || o.dialect&python != 0:
-		l, _ := record.ParseLevel(unsafeString(v))
+		l, _ := record.ParseLevel(unsafeString(withoutColours(v))) // zap colours a level in JSON too
 		return l
 	case o.dialect&syslog != 0:
 		if n <= 7 {
