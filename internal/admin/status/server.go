@@ -139,8 +139,8 @@ func Listen(dir string) (net.Listener, error) {
 		done()
 		return nil, fmt.Errorf("listen for status: %w", err)
 	}
-	// Do not unlink on close: by then the path may be gone, or be a successor's socket. A stale socket is harmless, because
-	// clients treat it like a missing one.
+	// Do not unlink on close: by then the path may be gone, or be a successor's socket. The directory's Close removes it under
+	// the lock, and clients treat a stale one like a missing one.
 	l.SetUnlinkOnClose(false)
 	err = os.Chmod(path, 0o600)
 	done()

@@ -451,6 +451,9 @@ func (d *Dir) Close() error {
 	d.err = ErrClosed
 	d.housekeeper.close()
 	d.closeHandles()
+	if d.root != nil && d.checkDirectory() == nil { // otherwise the socket may be a successor's
+		_ = d.root.Remove(layout.StatePath("", layout.SocketFile)) // archivers fail on a socket
+	}
 	d.release()
 	if err != nil {
 		return fmt.Errorf("close log directory: %w", err)

@@ -332,6 +332,21 @@ func TestRunTableSurvivesDeletedDirectory(t *testing.T) {
 }
 
 // TestFileRejectsOutsideAndReservedNames checks that File rejects paths outside the directory and reserved names.
+func TestCloseRemovesSocketOnlyUnderItsLock(t *testing.T) {
+	for _, locked := range []bool{true, false} {
+		s := newFixture(t, Options{})
+		socket := layout.StatePath(s.dirPath, layout.SocketFile)
+		s.must(os.WriteFile(socket, nil, 0o600))
+		if !locked && os.Remove(layout.StatePath(s.dirPath, layout.LockFile)) != nil {
+			continue // Windows keeps an open file
+		}
+		s.must(s.Close())
+		if _, err := os.Lstat(socket); os.IsNotExist(err) != locked {
+			t.Errorf("locked %v: the socket after Close: %v", locked, err)
+		}
+	}
+}
+
 func TestFileRejectsOutsideAndReservedNames(t *testing.T) {
 	s := newFixture(t, Options{})
 	for name, want := range map[string]error{
