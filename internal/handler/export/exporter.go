@@ -44,6 +44,7 @@ type Result struct {
 	Bytes    int    // on the wire; also set with an error
 	Rejected int    // records that the receiver rejected within an accepted request
 	Message  string // the reason for the rejection, or a warning
+	Durable  bool   // the receiver writes records to a file before it accepts them, so an outage need not resend them
 }
 
 // A Config specifies what to export, and where to.

@@ -65,7 +65,7 @@ func (s *sink) Send(ctx context.Context, lines [][]byte) (export.Result, error) 
 	if err != nil {
 		return export.Result{}, err
 	}
-	result := export.Result{Bytes: body.Len()}
+	result := export.Result{Bytes: body.Len(), Durable: s.request.toLoki} // its write-ahead log is on by default
 	r, err := s.Post(ctx, http.Header{"Content-Type": {protobufContentType}, "Content-Encoding": {"gzip"}}, body.Bytes())
 	switch {
 	case err != nil:
