@@ -2,10 +2,12 @@ package otlp
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"hash/crc32"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
@@ -101,4 +103,32 @@ func countWithinSpan(lines [][]byte, span time.Duration) int {
 		}
 	}
 	return len(lines)
+}
+
+// splitByStream divides lines into requests. Of a request with several streams, Loki reports only what happened to one
+// (pkg/ingester/instance.go). So each stream with at least a tenth of the lines gets a request of its own. The small streams
+// share one request, which keeps the number of requests low with many workers.
+func splitByStream(lines [][]byte) (requests [][][]byte) {
+	streamOf := func(line []byte) [2]string {
+		trailer, _ := jsonline.ScanTrailer(line)
+		return [2]string{string(trailer.App), string(trailer.Worker)}
+	}
+	counts := map[[2]string]int{}
+	for _, line := range lines {
+		counts[streamOf(line)]++
+	}
+	index := map[[2]string]int{}
+	for _, line := range lines {
+		key := streamOf(line)
+		if counts[key]*10 < len(lines) {
+			key = [2]string{}
+		}
+		if _, seen := index[key]; !seen {
+			index[key], requests = len(requests), append(requests, nil)
+		}
+		requests[index[key]] = append(requests[index[key]], line)
+	}
+	// A limit most likely refuses the largest, and the requests before a refused one are sent again.
+	slices.SortStableFunc(requests, func(a, b [][]byte) int { return cmp.Compare(len(b), len(a)) })
+	return requests
 }

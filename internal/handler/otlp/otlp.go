@@ -10,6 +10,7 @@ package otlp
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -52,7 +53,22 @@ func (s *sink) Fit(lines [][]byte) int {
 }
 
 // Send implements export.Sink.
-func (s *sink) Send(ctx context.Context, lines [][]byte) (export.Result, error) {
+func (s *sink) Send(ctx context.Context, lines [][]byte) (total export.Result, err error) {
+	if !s.request.toLoki || len(lines) == 0 {
+		return s.post(ctx, lines)
+	}
+	for _, stream := range splitByStream(lines) {
+		r, err := s.post(ctx, stream)
+		r.Bytes, r.Rejected, r.Message = total.Bytes+r.Bytes, total.Rejected+r.Rejected, cmp.Or(r.Message, total.Message)
+		total = r
+		if err != nil {
+			return total, err
+		}
+	}
+	return total, nil
+}
+
+func (s *sink) post(ctx context.Context, lines [][]byte) (export.Result, error) {
 	s.request.reset()
 	for _, line := range lines {
 		s.request.add(line)
