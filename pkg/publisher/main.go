@@ -52,7 +52,7 @@ func startForMain(configure func(*Config)) (*Publisher, error) {
 	if configure == nil && !defaultIsOutdated() {
 		return FromEnv()
 	}
-	cfg, err := defaultConfigFromEnv()
+	cfg, err := ConfigFromEnv(nil)
 	if err != nil {
 		return nil, err
 	}
