@@ -13,7 +13,8 @@
 //
 //   - [MainWith], for settings in code, such as redaction.
 //   - [FromEnv], in a library, or if the program handles signals and its exit itself. Call [Publisher.Close] at the end.
-//   - [New], for the same with a [Config], or for several publishers. [SetDefault] makes one the process's.
+//   - [FromEnvWith], for such a program with settings in code.
+//   - [New], for further publishers, or one that ignores the environment. [SetDefault] makes one the process's.
 //   - [Default], for a package variable, or wherever the process's publisher is not at hand.
 //
 // To log through it:

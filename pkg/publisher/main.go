@@ -32,15 +32,10 @@ import (
 // LOGBRAID_ variables that main loads from a .env file also apply to loggers in package variables; see [MainWith].
 func Main(run func(ctx context.Context, pub *Publisher) error) { MainWith(nil, run) }
 
-// MainWith is [Main] for a program with settings in code. Before the publisher starts, it calls configure, if that is
-// not nil, with the configuration from the environment. The result also applies to [FromEnv] and to the package-level
-// functions.
-//
-// If one of those has started a publisher before, as in a package initializer, that run ends. Its loggers continue in
-// the new run, with the new redaction rules, ContextAttrs, Levels and added Fields. They keep their own SetLevel, Caller and
-// the environment's fields. After [SetDefault], configure cannot take effect, and the exit code is 2.
+// MainWith is [Main] for a program with settings in code. It starts the publisher with [FromEnvWith]; if that fails, the
+// exit code is 2.
 func MainWith(configure func(cfg *Config), run func(ctx context.Context, pub *Publisher) error) {
-	pub, err := startForMain(configure)
+	pub, err := FromEnvWith(configure)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "logbraid:", err)
 		os.Exit(2)
@@ -48,7 +43,14 @@ func MainWith(configure func(cfg *Config), run func(ctx context.Context, pub *Pu
 	os.Exit(pub.main(run))
 }
 
-func startForMain(configure func(*Config)) (*Publisher, error) {
+// FromEnvWith is [FromEnv] for a program with settings in code, which calls it once, in main. Before the publisher starts,
+// it calls configure, if that is not nil, with the configuration from the environment. The result also applies to FromEnv
+// and to the package-level functions.
+//
+// If one of those has started a publisher before, as in a package initializer, that run ends. Its loggers continue in
+// the new run, with the new redaction rules, ContextAttrs, Levels and added Fields. They keep their own SetLevel, Caller and
+// the environment's fields. After [SetDefault], configure cannot take effect, which is an error.
+func FromEnvWith(configure func(cfg *Config)) (*Publisher, error) {
 	if configure == nil && !defaultIsOutdated() {
 		return FromEnv()
 	}
@@ -59,15 +61,19 @@ func startForMain(configure func(*Config)) (*Publisher, error) {
 	if configure != nil {
 		configure(&cfg)
 	}
+	if err := cfg.Validate(); err != nil { // the program may go on, with the early run
+		return nil, err
+	}
 
 	processDefault.Lock()
-	processDefault.config = &cfg
 	last := processDefault.pub
-	processDefault.Unlock()
 	open := last != nil && !last.closed.Load()
 	if open && last.ownership.is(stateLent) {
-		return nil, errors.New("publisher.MainWith: cannot configure the publisher that was given to SetDefault")
+		processDefault.Unlock()
+		return nil, errors.New("cannot configure the publisher that was given to SetDefault")
 	}
+	processDefault.config = &cfg
+	processDefault.Unlock()
 	early := earlyPublishers()
 	for _, p := range early {
 		p.ownership.refs.Add(1) // its loggers outlive any Close
