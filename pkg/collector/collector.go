@@ -183,9 +183,14 @@ func (c *Collector) CatchUp(ctx context.Context) error {
 // in a stream stay there for the next start; see [Collector.CatchUp]. If ctx ends before all that has arrived is committed, the
 // error is an [UnwrittenError]. A second call waits for the first and returns the same error.
 //
-// Unlike the Close of a publisher or a master, it does not wait if ctx has ended before the call, so handlers may miss
-// records. After a signal has cancelled ctx, pass [context.WithoutCancel] of it.
+// If ctx was cancelled before the call, as after a signal, Close waits up to five seconds. A deadline that has passed
+// gives no such time.
 func (c *Collector) Close(ctx context.Context) error {
+	if ctx.Err() != nil && !errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
+		defer cancel()
+	}
 	c.closeOnce.Do(func() { c.closeErr = c.close(ctx) })
 	return c.closeErr
 }

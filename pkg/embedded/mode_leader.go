@@ -275,7 +275,12 @@ func (l *leader) close(ctx context.Context) error {
 	l.stopWatchers()
 	l.watchers.Wait()
 	var unwritten *collector.UnwrittenError
-	err := l.admin.Collector.Close(writeCtx)
+	closeCtx := writeCtx
+	if writeCtx.Err() != nil { // cancelled during this Close, which must not wait any longer
+		closeCtx, stop = context.WithTimeout(context.Background(), 0)
+		defer stop()
+	}
+	err := l.admin.Collector.Close(closeCtx)
 	if errors.As(err, &unwritten) && unwritten.Foreign == 0 {
 		err = nil // what was not written was not acknowledged either: it is in the buffers, or in the stream
 	}
