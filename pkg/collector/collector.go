@@ -36,19 +36,18 @@ type Collector struct {
 	closeErr  error // what Close returned
 }
 
-// Start validates the configuration, locks the log directory, recovers from any crash, connects and subscribes. When it returns
-// nil the collector is ready: it receives everything published from then on, and its start record is in the log unless that
-// write failed. ctx has no effect after Start returns.
+// Start starts a collector. It locks the log directory, recovers from any crash, and connects to the server. When Start
+// succeeds, the collector receives everything that is published from then on. ctx has no effect after Start returns.
 //
-// While the server is down, refuses the credentials or lacks the JetStream that is needed, Start retries until ctx ends. The
-// cause goes to Config.Diagnostics, and into the error. With neither Diagnostics nor a deadline, Start prints it once after
-// five seconds, on Config.ConsoleErr or standard error.
+// While the server is down, refuses the credentials or lacks JetStream where that is needed, Start retries until ctx
+// ends. It reports the cause to [Config.Diagnostics], and in its error. With neither Diagnostics nor a deadline, Start
+// prints the cause once after five seconds, to [Config.ConsoleErr] or standard error.
 //
 // The error lists every invalid setting ([ErrInvalidConfig]), or names the process that has locked the log directory
-// ([ErrLocked]). After an error nothing is left running, and the lock is released.
+// ([ErrLocked]). After an error, nothing is left running or locked.
 //
-// Until its last collector is closed, the process holds a heap ballast of 32 MiB, which makes garbage collection rarer.
-// With a memory limit (GOMEMLIMIT) there is none.
+// While any collector is open, the process holds 32 MiB of unused heap, which makes garbage collection rarer. Setting
+// GOMEMLIMIT turns that off.
 func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	p, err := cfg.resolve()
 	if err != nil {
@@ -127,7 +126,8 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 		w.reporter.log.Warn("cannot register this collector as a NATS service", "error", err)
 	}
 	w.queueStartRecord()
-	w.flushCollectorRecords(ctx) // readers find the job by this record
+	// Readers find the job by its start record, so that is in the log when Start returns, unless the write fails.
+	w.flushCollectorRecords(ctx)
 	if err := directory.SaveJobStart(p.dir, w.collectorRun.id.Run, p.StartFields); err != nil {
 		w.reporter.log.Info("this job will lose its ID when retention deletes its start record", "error", err)
 	}
@@ -165,8 +165,11 @@ func (c *Collector) stats(fillFromTable func(*Stats)) Stats {
 	return s
 }
 
-// CatchUp waits until every message that was in the stream at the time of the call is committed. With direct delivery it
-// returns at once, because publishers keep what is not committed. With stream delivery it fails once the collector is closed.
+// CatchUp waits until the log has every message that was in the stream at the time of the call. It fails if ctx ends
+// or the collector is closed.
+//
+// With direct delivery there is no stream, so CatchUp returns nil at once. The publishers keep what is not yet in the
+// log.
 func (c *Collector) CatchUp(ctx context.Context) error {
 	untilClosed, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -179,12 +182,16 @@ func (c *Collector) CatchUp(ctx context.Context) error {
 	return err
 }
 
-// Close commits and acknowledges the messages that have arrived, waits for the handlers, and releases the lock. Messages still
-// in a stream stay there for the next start; see [Collector.CatchUp]. If ctx ends before all that has arrived is committed, the
-// error is an [UnwrittenError]. A second call waits for the first and returns the same error.
+// Close stops the collector. It writes and acknowledges the messages that have arrived, waits for the handlers, and
+// unlocks the log directory. Messages that are still in a stream stay there for the next start. To write those too,
+// call [Collector.CatchUp] first.
 //
-// If ctx was cancelled before the call, as after a signal, Close waits up to five seconds. A deadline that has passed
-// gives no such time.
+// ctx limits the wait. If ctx was cancelled before the call, as after a signal, Close still waits up to five seconds.
+// If ctx's deadline has passed, Close does not wait, so handlers may miss records.
+//
+// If the wait ends before every message that has arrived is written, the error is an [*UnwrittenError].
+//
+// A second call waits for the first and returns the same error.
 func (c *Collector) Close(ctx context.Context) error {
 	if ctx.Err() != nil && !errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
 		var cancel context.CancelFunc
@@ -230,8 +237,9 @@ func (c *Collector) close(ctx context.Context) error {
 	return unwritten
 }
 
-// An UnwrittenError is returned by [Collector.Close] when its context ends before all received messages are committed. The
-// collector has acknowledged none of them. Batches are resent to the next collector; foreign messages are lost.
+// An UnwrittenError reports that [Collector.Close] stopped waiting before it had written every message that it had
+// received. The collector has acknowledged none of those messages, so publishers resend theirs to the next collector.
+// Foreign messages, which come from other NATS clients, are lost.
 type UnwrittenError struct {
 	Messages int   // received but not committed
 	Foreign  int   // those of Messages that will not be resent

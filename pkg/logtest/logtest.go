@@ -82,10 +82,12 @@ func (l *Logs) Records() []record.Record {
 	return slices.Clone(l.records)
 }
 
-// SetDefaults redirects the package-level functions of slog, logrus, log and publisher here until the test ends, and
-// makes [publisher.FromEnv] return this publisher. Use it for code that is not passed a logger.
+// SetDefaults captures the records of code that is not passed a logger. Until the test ends, the package-level
+// functions of slog, logrus, log and publisher log to l, and [publisher.FromEnv] returns l's publisher. Loggers in
+// package variables are captured too, if they were made from [publisher.Default].
 //
-// Do not use it with t.Parallel: such tests get each other's records. Unlike t.Setenv, it does not detect that.
+// Do not use SetDefaults with t.Parallel, because such tests get each other's records. Unlike t.Setenv, SetDefaults
+// does not detect that mistake.
 func (l *Logs) SetDefaults() {
 	// slog.SetDefault redirects package log as well, and does not restore it.
 	previous, out, flags := slog.Default(), log.Writer(), log.Flags()

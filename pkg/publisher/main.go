@@ -2,7 +2,6 @@ package publisher
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -13,27 +12,29 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Main is the body of a worker's main function. It starts the publisher of the environment, as
-// [FromEnv] does, calls run with it, closes it, and exits:
+// Main runs a program that logs through logbraid. It starts the process's publisher with the settings of the
+// environment, calls run, waits for delivery, and exits:
 //
 //	func main() { publisher.Main(run) }
 //
 //	func run(ctx context.Context, pub *publisher.Publisher) error { ... }
 //
-// The first SIGINT or SIGTERM cancels ctx, so that run can shut down gracefully; a second one kills the process.
-// A SIGTERM within a second of the first signal counts as the same request.
+// If run returns an error, Main logs the error and exits with code 1. A panic is logged with its stack, and then
+// continues.
 //
-// An error from run is logged at level error and sets the exit code to 1. A panic is logged with its stack, and
-// re-raised; see [Publisher.Close]. With a buffer directory, a kill or os.Exit is logged as an error when the buffer is
-// drained, so parse flags before Main. If run has closed pub, its error or panic is logged in a new run.
+// The first SIGINT or SIGTERM cancels ctx, and a second signal kills the process. After a signal, return ctx.Err() to
+// exit with code 0. If unfinished work is a failure, return context.Cause(ctx) to exit with code 1.
 //
-// After a signal, ctx.Err() gives the exit code 0. An error that is joined with it is logged as a warning.
+// Avoid os.Exit in run, because the log can report it as an error, like a kill. So parse flags before you call Main.
 //
-// LOGBRAID_ variables that main loads from a .env file also apply to loggers in package variables; see [MainWith].
+// If you load a .env file before Main, its LOGBRAID_ variables also apply to loggers in package variables. See
+// [FromEnvWith].
 func Main(run func(ctx context.Context, pub *Publisher) error) { MainWith(nil, run) }
 
-// MainWith is [Main] for a program with settings in code. It starts the publisher with [FromEnvWith]; if that fails, the
-// exit code is 2.
+// MainWith is like [Main], but lets you change the settings, for example to add redaction rules. It starts the
+// publisher by passing configure to [FromEnvWith].
+//
+// If the publisher cannot start, MainWith and Main print the error and exit with code 2.
 func MainWith(configure func(cfg *Config), run func(ctx context.Context, pub *Publisher) error) {
 	pub, err := FromEnvWith(configure)
 	if err != nil {
@@ -43,56 +44,10 @@ func MainWith(configure func(cfg *Config), run func(ctx context.Context, pub *Pu
 	os.Exit(pub.main(run))
 }
 
-// FromEnvWith is [FromEnv] for a program with settings in code, which calls it once, in main. Before the publisher starts,
-// it calls configure, if that is not nil, with the configuration from the environment. The result also applies to FromEnv
-// and to the package-level functions.
+// main calls run, closes p, and returns the exit code. Two details of a signal:
 //
-// If one of those has started a publisher before, as in a package initializer, that run ends. Its loggers continue in
-// the new run, with the new redaction rules, ContextAttrs, Levels and added Fields. They keep their own SetLevel, Caller and
-// the environment's fields. After [SetDefault], configure cannot take effect, which is an error.
-func FromEnvWith(configure func(cfg *Config)) (*Publisher, error) {
-	if configure == nil && !defaultIsOutdated() {
-		return FromEnv()
-	}
-	cfg, err := ConfigFromEnv(nil)
-	if err != nil {
-		return nil, err
-	}
-	if configure != nil {
-		configure(&cfg)
-	}
-	if err := cfg.Validate(); err != nil { // the program may go on, with the early run
-		return nil, err
-	}
-
-	processDefault.Lock()
-	last := processDefault.pub
-	open := last != nil && !last.closed.Load()
-	if open && last.ownership.is(stateLent) {
-		processDefault.Unlock()
-		return nil, errors.New("cannot configure the publisher that was given to SetDefault")
-	}
-	processDefault.config = &cfg
-	processDefault.Unlock()
-	early := earlyPublishers()
-	for _, p := range early {
-		p.ownership.refs.Add(1) // its loggers outlive any Close
-	}
-	if open { // first, since the new run needs the crash output
-		last.endEarlyRun(context.Background())
-	}
-	pub, err := FromEnv()
-	if err != nil {
-		return nil, err
-	}
-	if configure == nil && open { // keep the levels that were set on the default publisher before Main
-		pub.levels.set(last.levels.changes())
-	}
-	wait := handOver(early, pub)
-	wait()
-	return pub, nil
-}
-
+//   - A SIGTERM within a second of the first signal counts as the same request, and does not kill the process.
+//   - If run returns ctx.Err() joined with another error, the code is still 0, and the error is logged as a warning.
 func (p *Publisher) main(run func(context.Context, *Publisher) error) (code int) {
 	processEvidence.setInMain(true)
 	defer processEvidence.setInMain(false)
@@ -132,7 +87,7 @@ func (p *Publisher) reportMainError(level record.Level, msg string, err error) {
 	log.Log(level, msg, ending.WithHost(ending.LocalHost(), slog.Any("error", err))...)
 }
 
-// allowRestart takes back Main's reference if run has closed p, so that the next record starts a new run.
+// allowRestart takes back Main's reference if run has closed p. The error or panic of run is then logged in a new run.
 func (p *Publisher) allowRestart() {
 	processDefault.Lock()
 	defer processDefault.Unlock()
