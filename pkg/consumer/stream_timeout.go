@@ -6,6 +6,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/backoff"
 )
 
@@ -39,48 +40,37 @@ func ping(ctx context.Context, nc *nats.Conn) <-chan struct{} {
 // repeats a few messages. A group's message that is in transit for longer than ackWait may be redelivered.
 // A ping cannot detect a message that is still in transit between two servers.
 func (s *streamSource) withTimeout(parent context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
-	bounded, cancel := context.WithTimeout(parent, maxCongestedWait) // without a deadline, nats.go would add its own
-	ctx := &requestContext{Context: bounded, done: make(chan struct{})}
+	bounded, release := context.WithTimeout(parent, maxCongestedWait) // without a deadline, nats.go would add its own
+	ctx, expire, cancel := awake.WithExpiry(bounded)
 	go func() {
-		ctx.err = s.awaitTimeout(bounded, timeout)
-		close(ctx.done)
+		if s.awaitTimeout(bounded, timeout) {
+			expire()
+		}
 	}()
-	return ctx, cancel
+	return ctx, func() {
+		release()
+		cancel()
+	}
 }
 
-// awaitTimeout returns context.DeadlineExceeded after timeout without congestion, or else the error of ctx.
-func (s *streamSource) awaitTimeout(ctx context.Context, timeout time.Duration) error {
+// awaitTimeout waits until timeout has passed without congestion. It returns false if ctx ends first.
+func (s *streamSource) awaitTimeout(ctx context.Context, timeout time.Duration) (expired bool) {
 	var pong <-chan struct{} // nil in the first interval, in which most requests end
-	for left := timeout; left > 0; {
+	left := timeout
+	for left > 0 {
 		before := s.receivedBytes.Load()
 		if !backoff.Wait(ctx, congestionInterval) {
-			return ctx.Err()
+			return false
 		}
 		left -= congestionInterval
-		if pong == nil || isClosed(pong) {
+		switch {
+		case pong == nil || isClosed(pong):
 			pong = ping(ctx, s.nc)
-		} else if s.receivedBytes.Load()-before >= congestionBytes {
+		case s.receivedBytes.Load()-before >= congestionBytes: // the pong is late because other data is arriving
 			left = timeout
 		}
 	}
-	return context.DeadlineExceeded
-}
-
-// A requestContext can end with context.DeadlineExceeded before its deadline, which those of package context cannot.
-type requestContext struct {
-	context.Context
-	done chan struct{}
-	err  error // set before done is closed
-}
-
-func (c *requestContext) Done() <-chan struct{} { return c.done }
-
-func (c *requestContext) Err() error {
-	if c.Context.Err() == nil && !isClosed(c.done) {
-		return nil
-	}
-	<-c.done // it follows the parent at once
-	return c.err
+	return true
 }
 
 func isClosed(c <-chan struct{}) bool {

@@ -49,17 +49,25 @@ func (t *timer) stop() {
 // Deadline is the parent's, since the time of that is not known in advance. Mind callees that look at the deadline: without one,
 // nats.go adds a timeout of its own, and so does the Close of a publisher or master.
 func WithTimeout(parent context.Context, d time.Duration) (context.Context, context.CancelFunc) {
-	ended, cancel := context.WithCancelCause(parent)
-	ctx := &timeoutContext{Context: parent, ended: ended}
+	ctx, expire, cancel := WithExpiry(parent)
 	if d <= 0 {
-		cancel(errExpired)
-		return ctx, func() {}
+		expire()
+		return ctx, cancel
 	}
-	stop := AfterFunc(d, func() { cancel(errExpired) })
+	stop := AfterFunc(d, expire)
 	return ctx, func() {
 		stop()
-		cancel(nil)
+		cancel()
 	}
+}
+
+// WithExpiry is like [context.WithCancel], for a caller that decides itself when the time is up. expire ends the context
+// with [context.DeadlineExceeded], which package context can do only at a time that is known in advance.
+func WithExpiry(parent context.Context) (ctx context.Context, expire func(), cancel context.CancelFunc) {
+	ended, end := context.WithCancelCause(parent)
+	expire = func() { end(errExpired) }
+	cancel = func() { end(nil) }
+	return &timeoutContext{Context: parent, ended: ended}, expire, cancel
 }
 
 // A timeoutContext embeds its parent rather than ended, whose children would inherit context.Canceled past the Err method.
@@ -78,5 +86,5 @@ func (c *timeoutContext) Err() error {
 	return err
 }
 
-// errExpired is the cause with which a countdown ends its context. Callers never see it.
-var errExpired = errors.New("the countdown has expired")
+// errExpired is the cause with which an expired context ends. Callers never see it.
+var errExpired = errors.New("the time is up")
