@@ -43,9 +43,10 @@ func WarnOfKept(log *slog.Logger, buffers []KeptBuffer) {
 		records[filepath.Dir(b.Path)] += b.Records
 	}
 	for _, dir := range slices.Sorted(maps.Keys(records)) {
-		log.Warn("dead workers have left buffers that may be for another log: keeping them", "records", records[dir],
-			"do", program.RewriteCommands("with the join token or server of their log, run: logbraid drain --same-log ")+
-				shell.QuoteInField(dir),
+		drain := program.RewriteCommands("logbraid drain --same-log ") + shell.QuoteInField(dir)
+		log.Warn("dead workers have left buffers that may be for another log: keeping them",
+			"records", records[dir],
+			"do", "with the join token or server of their log, run: "+drain,
 			"or", "omit --same-log to send them to a different log")
 	}
 }
@@ -66,13 +67,13 @@ func refusedBufferOf(err error) (RefusedBuffer, bool) {
 	return RefusedBuffer{KeptBuffer{Path: kept.Path, Records: kept.Records}, refusal.Subject}, true
 }
 
-// Warn logs the buffer with the remedies. Deleting it loses records, so that comes last. Its pattern also matches the buffer's
-// segments and crash output.
+// Warn logs the buffer with the remedies. Deleting the buffer loses records, so that remedy comes last.
 func (b RefusedBuffer) Warn(log *slog.Logger) {
+	drain := program.RewriteCommands("logbraid drain ") + shell.QuoteInField(filepath.Dir(b.Path))
+	files := strings.TrimSuffix(filepath.Base(b.Path), ring.Suffix) + ".*" // with its segments and crash output
 	log.Warn("the NATS server does not permit this user to deliver a dead worker's buffer: keeping it",
-		"records", b.Records, "file", b.Path,
-		"do", "as a user who may publish to "+b.Subject+program.RewriteCommands(", run: logbraid drain ")+
-			shell.QuoteInField(filepath.Dir(b.Path)),
-		"or", "permit the app (in Compose, add it to APPS), and the next start sends it; to discard it, delete "+
-			strings.TrimSuffix(filepath.Base(b.Path), ring.Suffix)+".* there")
+		"records", b.Records,
+		"file", b.Path,
+		"do", "as a user who may publish to "+b.Subject+", run: "+drain,
+		"or", natsconn.PermitAppAdvice+", and the next start sends it; to discard it, delete "+files+" there")
 }
