@@ -33,8 +33,8 @@ func (s *Sequence) Generation() uint64 { return s.rotatedGen }
 
 // Start skips the files before all[first]. activeGen is the journal's generation from before the listing, or 0.
 func (s *Sequence) Start(all []logfile.File, first int, activeGen uint64) {
-	for _, p := range all {
-		s.externalRotation = s.externalRotation || p.Scheme > layout.SchemeNative
+	if slices.ContainsFunc(all, rotatedExternally) {
+		s.externalRotation = true
 	}
 	s.rotatedGen = logfile.MaxGeneration(all[:first])
 	if generation := all[first].Generation; generation > 0 {
@@ -46,10 +46,19 @@ func (s *Sequence) Start(all []logfile.File, first int, activeGen uint64) {
 	s.activeGen = activeGen
 }
 
+// rotatedExternally reports whether another program, such as logrotate, has named the file.
+func rotatedExternally(p logfile.File) bool { return p.Scheme > layout.SchemeNative }
+
 // Enter moves on to files[i], and reports whether a file is missing before it.
 func (s *Sequence) Enter(files []logfile.File, i int) (afterGap bool) {
-	afterGap = s.detectGapBefore(files, i)
 	p := files[i]
+	if rotatedExternally(p) {
+		s.externalRotation = true
+	}
+	afterGap = s.hasGapBefore(files, i)
+	if i == len(files)-1 {
+		s.activeGen = 0 // it describes only the first listing
+	}
 	if p.Generation > 0 {
 		s.rotatedGen = p.Generation
 		s.unnumberedFiles = 0
@@ -64,21 +73,21 @@ func (s *Sequence) Enter(files []logfile.File, i int) (afterGap bool) {
 // file name for a generation.
 const maxGenerationGap = 10_000_000
 
-// detectGapBefore reports whether a gap in the generations or file names shows that a file is missing before all[i]. It also
-// updates s.activeGen and s.externalRotation.
-func (s *Sequence) detectGapBefore(all []logfile.File, i int) bool {
+// hasGapBefore reports whether a gap in the generations or file names shows that a file is missing before all[i].
+func (s *Sequence) hasGapBefore(all []logfile.File, i int) bool {
 	p := all[i]
 	generation := p.Generation
 	if p.ActiveHandle != nil && i > 0 && s.activeGen < maxGenerationGap {
 		generation = s.activeGen
 	}
-	if i == len(all)-1 {
-		s.activeGen = 0
+	nextGeneration := s.rotatedGen + s.unnumberedFiles + 1
+	generationSkipped := !s.externalRotation && generation > nextGeneration
+	nameSkipped := i > 0 && layout.CountMissingBetween(all[i-1].File, p.File) > 0
+	if !generationSkipped && !nameSkipped {
+		return false
 	}
-	s.externalRotation = s.externalRotation || p.Scheme > layout.SchemeNative
-	generationSkipped := !s.externalRotation && generation > s.rotatedGen+s.unnumberedFiles+1
-	gap := generationSkipped || i > 0 && layout.CountMissingBetween(all[i-1].File, p.File) > 0
-	return gap && (generation == 0 || generation > layout.FirstGeneration(s.path))
+	// A log need not begin at generation 1, and nothing is missing before its first file.
+	return generation == 0 || generation > layout.FirstGeneration(s.path)
 }
 
 // Unread returns the files of a listing that remain to be read, if any, and the offset at which to start in the first.
@@ -94,7 +103,7 @@ func (s *Sequence) Unread(all []logfile.File) (unread []logfile.File, offset int
 	}
 	lostTrack := len(s.doneHeads) > 0 && len(unread) == len(all) && offset == 0 // every finished file is gone
 	// logrotate's names do not show whether a file is missing in between.
-	afterGap = lostTrack && all[0].Scheme > layout.SchemeNative && all[0].Head() != 0
+	afterGap = lostTrack && rotatedExternally(all[0]) && all[0].Head() != 0
 	return unread, offset, afterGap
 }
 
@@ -106,7 +115,8 @@ func (s *Sequence) afterDone(all []logfile.File) ([]logfile.File, int64) {
 			continue
 		}
 		if at == len(s.doneHeads)-1 {
-			s.rotatedGen, s.unnumberedFiles = max(s.rotatedGen, p.Generation), 0
+			s.rotatedGen = max(s.rotatedGen, p.Generation)
+			s.unnumberedFiles = 0
 			if s.resumeOffset > 0 {
 				return all[i:], s.resumeOffset // resume in the copy that logrotate's copytruncate made
 			}
@@ -137,7 +147,8 @@ type doneHead struct {
 
 func (s *Sequence) markHeadDone(head doneHead) {
 	if head.hash != 0 && !slices.Contains(s.doneHeads, head) {
-		s.doneHeads = append(s.doneHeads[max(0, len(s.doneHeads)-maxDoneHeads):], head)
+		excess := max(0, len(s.doneHeads)-maxDoneHeads)
+		s.doneHeads = append(s.doneHeads[excess:], head)
 	}
 }
 
@@ -145,7 +156,7 @@ func (s *Sequence) markHeadDone(head doneHead) {
 func (s *Sequence) doneIndex(p logfile.File) int {
 	hash := p.Head()
 	for i, head := range slices.Backward(s.doneHeads) {
-		if head.hash == hash && (!head.emptied || p.Scheme > layout.SchemeNative) {
+		if head.hash == hash && (!head.emptied || rotatedExternally(p)) {
 			return i
 		}
 	}
@@ -159,18 +170,31 @@ func (s *Sequence) writerSwitched(f *os.File) bool {
 		return false
 	}
 	all, done, err := logfile.List(s.path)
+	defer done()
 	if err == nil && len(all) == 0 {
 		s.rotatedGen = 0 // the directory was emptied
 	}
-	defer done()
 	if n := logfile.MaxGeneration(all); n > 0 && n != s.rotatedGen {
-		return true
+		return true // the writer has rotated a file itself
 	}
+	newest, head := newestWithLines(all)
+	if head == 0 {
+		return false
+	}
+	if newest.ActiveHandle != nil {
+		return true // the writer has begun a new active file
+	}
+	// The newest lines are in a rotated file. If that is neither f nor a finished file, the writer wrote it after f.
+	followed := logfile.File{File: layout.File{ActiveHandle: f}}
+	return head != followed.Head() && s.doneIndex(newest) < 0
+}
+
+// newestWithLines returns the last file of a listing that has a line, and its head. The head is 0 if there is no such file.
+func newestWithLines(all []logfile.File) (newest logfile.File, head uint32) {
 	for _, p := range slices.Backward(all) {
 		if head := p.Head(); head != 0 {
-			return p.ActiveHandle != nil ||
-				head != logfile.File{File: layout.File{ActiveHandle: f}}.Head() && s.doneIndex(p) < 0
+			return p, head
 		}
 	}
-	return false
+	return logfile.File{}, 0
 }
