@@ -26,7 +26,7 @@
 // Jobs:
 //
 //	jobs.go            finding jobs; job_tally.go counts their records, job_workers.go their workers
-//	job_window.go      listing jobs, and forgetting those that a question does not need
+//	job_list.go        listing jobs; job_window.go forgets those that a question does not need
 //	job_boundaries.go  where each job begins
 //	job_scope.go       which records belong to a job
 //	job_locate.go      the span and the filter for a request's job, and for later ones

@@ -1,12 +1,11 @@
 package directory
 
-import (
-	"context"
+import "github.com/logbraid/logbraid/internal/query/source"
 
-	"github.com/logbraid/logbraid/internal/query/source"
-)
-
-// A jobPruner forgets the jobs outside a window as they end. Only their boundaries remain, which give the others their numbers.
+// A jobPruner limits the memory of a listing. While the log is counted, it forgets each job outside a window as the job ends.
+// Only the job's boundaries remain, which give the other jobs their numbers.
+//
+// Later records can show that a forgotten job is in the window after all. The listing then pins that job and counts again.
 type jobPruner struct {
 	source.JobWindow
 	pinned map[string]bool // the jobs that an earlier pass forgot too soon
@@ -15,14 +14,14 @@ type jobPruner struct {
 
 // jobEnded is called after a job's end record has been counted.
 func (p *jobPruner) jobEnded(t *jobTallies, id string) {
-	l := t.finder.lifecycles[id]
+	if !p.mayForget(t, id) {
+		return
+	}
 	tally := t.byID[id]
-	hasBothEnds := l.expectsEnd() && l.durationMS != nil
-	counted := tally != nil && tally.Records > 0
 	switch {
-	case !hasBothEnds, !counted, p.pinned[id], t.leader == t.firstLeader:
 	case !p.Since.IsZero():
-		if l.endedAt.Before(p.Since) && timeOf(tally.FirstTime).Before(p.Since) {
+		endedEarlier := t.finder.lifecycles[id].endedAt.Before(p.Since)
+		if endedEarlier && timeOf(tally.FirstTime).Before(p.Since) {
 			t.forget(tally.Job)
 		}
 	case p.Last > 0:
@@ -34,52 +33,37 @@ func (p *jobPruner) jobEnded(t *jobTallies, id string) {
 	}
 }
 
-// pinMissed pins the forgotten jobs that may be in the window after all, and reports whether there are any. Such a job has a
-// second end record, or ended before jobs that started earlier.
-func (p *jobPruner) pinMissed(t *jobTallies, listed []jobBoundary) (found bool) {
+// mayForget reports whether a job is completely counted, from its own start record to its own end record, and not pinned.
+func (p *jobPruner) mayForget(t *jobTallies, id string) bool {
+	if p.pinned[id] {
+		return false
+	}
+	if t.leader == t.firstLeader { // the records before the first collector's start are assigned to a job only at the end
+		return false
+	}
+	l := t.finder.lifecycles[id]
+	if !l.expectsEnd() || l.durationMS == nil {
+		return false
+	}
+	tally := t.byID[id]
+	return tally != nil && tally.Records > 0
+}
+
+// missed returns the forgotten jobs that may be in the window after all. listed has one boundary for each job, in start order.
+func (p *jobPruner) missed(t *jobTallies, listed []jobBoundary) (ids []string) {
 	for i, b := range listed {
-		needed := i >= len(listed)-p.Last
-		if !p.Since.IsZero() {
-			needed = !b.started.Before(p.Since) || t.finder.lifecycles[b.id].end.Status != ""
-		}
-		if needed && t.isForgotten(b.id) {
-			p.pinned[b.id] = true
-			found = true
+		if t.isForgotten(b.id) && p.mayBeInWindow(t, b, len(listed)-1-i) {
+			ids = append(ids, b.id)
 		}
 	}
-	return found
+	return ids
 }
 
-// Jobs implements [source.Source].
-func (s Source) Jobs(ctx context.Context, w source.JobWindow) (jobs []source.Job, notes []string, err error) {
-	return s.listJobs(w, func(t *jobTallies) ([]string, error) { return t.countIndex(ctx) })
-}
-
-// CountJobs is [Source.Jobs] for a source that has no index. It reads all records.
-func CountJobs(ctx context.Context, other source.Source, w source.JobWindow) (jobs []source.Job, notes []string, err error) {
-	s := Source{Info: other.Describe()}
-	return s.listJobs(w, func(t *jobTallies) ([]string, error) { return t.count(ctx, other.Read) })
-}
-
-func (s Source) listJobs(
-	w source.JobWindow, count func(*jobTallies) ([]string, error),
-) (jobs []source.Job, notes []string, err error) {
-	pinned := map[string]bool{}
-	for pass := 1; ; pass++ {
-		live := s.readLiveness()
-		t := s.newJobTallies()
-		t.pruner = jobPruner{JobWindow: w, pinned: pinned}
-		notes, err = count(t)
-		if err != nil {
-			return nil, nil, err
-		}
-		live.addBufferedTo(t.finder.lifecycles)
-		boundaries, listed := t.finalize()
-		if !t.pruner.pinMissed(t, listed) {
-			return t.jobs(listed, collectorStarts(boundaries), live), notes, nil
-		}
-		if pass > 1 { // the log changes between passes
-			w = source.JobWindow{}
-		}
+// mayBeInWindow reports whether a forgotten job is needed, given the number of jobs that started after it.
+func (p *jobPruner) mayBeInWindow(t *jobTallies, b jobBoundary, laterJobs int) bool {
+	if p.Since.IsZero() {
+		return laterJobs < p.Last // jobs are forgotten in the order of their ends, but listed in that of their starts
 	}
+	hasSecondEnd := t.finder.lifecycles[b.id].end.Status != "" // forget has removed the first
+	return hasSecondEnd || !b.started.Before(p.Since)
 }
