@@ -2,7 +2,6 @@
 package jobs
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -35,8 +34,11 @@ func (c Catalog) List(ctx context.Context, w source.JobWindow, onNote func(strin
 	var lists [][]source.Job
 	for _, l := range listings {
 		lists = append(lists, l.jobs)
-		for i := 0; onNote != nil && i < len(l.notes); i++ {
-			onNote(l.notes[i])
+		if onNote == nil {
+			continue
+		}
+		for _, note := range l.notes {
+			onNote(note)
 		}
 	}
 	return mergeLists(lists), nil
@@ -59,10 +61,13 @@ func mergeLists(lists [][]source.Job) []source.Job {
 	indexByID := map[string]int{}
 	for _, list := range lists {
 		for _, j := range list {
-			if i, known := indexByID[j.ID]; !known || j.ID == source.UnattributedJobID {
+			i, known := indexByID[j.ID]
+			isCopy := known && j.ID != source.UnattributedJobID // each source has its own unattributed records
+			switch {
+			case !isCopy:
 				indexByID[j.ID] = len(jobs)
 				jobs = append(jobs, j)
-			} else if isMoreComplete(j, jobs[i]) {
+			case isMoreComplete(j, jobs[i]):
 				jobs[i] = j
 			}
 		}
@@ -77,10 +82,24 @@ func mergeLists(lists [][]source.Job) []source.Job {
 // isMoreComplete reports whether j is a better description than other of the same job, found in a directory and in its copy.
 // A copy made during the job has only part of its records, and neither its end record nor its lock.
 func isMoreComplete(j, other source.Job) bool {
-	rank := func(s source.Status) int {
-		return -slices.Index([]source.Status{source.Running, source.Died, source.Unknown}, s)
+	if a, b := certainty(j.Status), certainty(other.Status); a != b {
+		return a > b
 	}
-	return cmp.Or(cmp.Compare(rank(j.Status), rank(other.Status)), cmp.Compare(j.Records, other.Records)) > 0
+	return j.Records > other.Records
+}
+
+// certainty ranks the statuses that copies of a job can have. A higher rank is more likely to be true.
+func certainty(s source.Status) int {
+	switch s {
+	case source.Unknown:
+		return 0
+	case source.Died: // which is also how a copy of a running job looks
+		return 1
+	case source.Running:
+		return 2
+	default: // the job has an end record
+		return 3
+	}
 }
 
 // Statuses returns the jobs that match a request's job, apps and time range, with their status, oldest first. The jobs have
@@ -102,15 +121,7 @@ func (c Catalog) Statuses(ctx context.Context, req source.Request) ([]source.Job
 		}
 		jobs, _, err := t.Source.Jobs(ctx, windowPerSource(source.JobWindow{Since: req.Filter.Since}, targets))
 		for i, j := range jobs {
-			jobs[i].AllApps = j.Apps
-			jobs[i].Records = 0
-			jobs[i].Warnings = 0
-			jobs[i].Errors = 0
-			jobs[i].Workers = 0
-			jobs[i].Apps = []string{}
-			if j.StartApp != "" {
-				jobs[i].Apps = []string{j.StartApp}
-			}
+			jobs[i] = withoutCounts(j)
 		}
 		return jobs, err
 	})
@@ -122,6 +133,20 @@ func (c Catalog) Statuses(ctx context.Context, req source.Request) ([]source.Job
 		jobs[i].Number = 0
 	}
 	return slices.DeleteFunc(jobs, func(j source.Job) bool { return !j.Matches(req.Filter) }), nil
+}
+
+// withoutCounts reduces a listed job to what a lookup of that single job returns. AllApps keeps its apps for the filter.
+func withoutCounts(j source.Job) source.Job {
+	j.Records = 0
+	j.Warnings = 0
+	j.Errors = 0
+	j.Workers = 0
+	j.AllApps = j.Apps
+	j.Apps = []string{}
+	if j.StartApp != "" {
+		j.Apps = []string{j.StartApp}
+	}
+	return j
 }
 
 // excludesJobStatuses reports whether a filter selects only fatal records, or selects by something that a job as a whole lacks.
