@@ -173,7 +173,7 @@ func (e *Exporter) send(ctx context.Context, lines [][]byte) error {
 	e.settle(e.batch.suspectCount, e.batch.suspectCount, e.batch.refusalReason)
 	e.settle(len(lines), max(0, min(r.Rejected, len(lines))), r.Message)
 	if r.Durable {
-		e.window.durable, e.window.recent = e.window.newest(), nil
+		e.window.promoteAll()
 	}
 	if r.Rejected == 0 && r.Message != "" && e.warnLimiter.Allow(reportEvery) {
 		e.Diagnostics.Warn(e.Protocol+" receiver accepted the records with a warning", "to", e.Address, "warning", r.Message)

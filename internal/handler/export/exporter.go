@@ -39,12 +39,12 @@ type Sink interface {
 	Close()
 }
 
-// A Result describes one request.
+// A Result describes one call of Send.
 type Result struct {
 	Bytes    int    // on the wire; also set with an error
 	Rejected int    // records that the receiver rejected within an accepted request
 	Message  string // the reason for the rejection, or a warning
-	Durable  bool   // the receiver writes records to a file before it accepts them, so an outage need not resend them
+	Durable  bool   // the receiver keeps accepted records through its own crash, so they are not resent after an outage
 }
 
 // A Config specifies what to export, and where to.
@@ -325,7 +325,7 @@ func (e *Exporter) Close(ctx context.Context) {
 	<-e.done
 	defer e.tail.Close()
 	e.Sink.Close()
-	e.window.durable = e.window.newest()
+	e.window.promoteAll()
 	e.save()
 	e.logSkipped(e.Diagnostics.Error)
 	if unsent, exact := e.countUnsent(); unsent > 0 || !exact {

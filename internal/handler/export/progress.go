@@ -17,7 +17,7 @@ const (
 	// replayWindowDuration is how long a receiver may hold accepted records only in memory, and so lose them if it is killed.
 	// VictoriaLogs checks every five seconds for data older than five seconds, and skips data that it is merging; on a busy
 	// machine it has lost records older than ten. The saved cursor lags by this time, and sending resumes from it after a
-	// crash on either side.
+	// crash on either side. It does not apply to a receiver whose results are [Result.Durable].
 	replayWindowDuration = 30 * time.Second
 	// maxResends limits how many times outages cause one accepted record to be resent.
 	maxResends = 3
@@ -84,6 +84,12 @@ func (w *replayWindow) promoteOldCheckpoints() {
 	}
 }
 
+// promoteAll makes every checkpoint safe, so that no settled line is resent.
+func (w *replayWindow) promoteAll() {
+	w.durable = w.newest()
+	w.recent = nil
+}
+
 // recordOutage records an outage, and returns the checkpoint from which to resume.
 func (w *replayWindow) recordOutage() checkpoint {
 	if len(w.recent) > 0 {
@@ -115,7 +121,7 @@ func (e *Exporter) rewind() {
 }
 
 // probe sends an empty request to check on an idle receiver while it may still lose records: at the times in probeAfter, and
-// at once when it closes its connection. Any response from the receiver counts; Loki's is 422.
+// at once when it closes its connection. Any response from the receiver counts, even an error.
 func (e *Exporter) probe(ctx context.Context) error {
 	if len(e.window.recent) == 0 {
 		return nil

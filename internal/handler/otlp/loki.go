@@ -3,6 +3,7 @@ package otlp
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"hash/crc32"
 	"net/http"
@@ -84,20 +85,26 @@ func lokiRefill(body []byte) time.Duration {
 	return time.Duration(min(size/rate, time.Hour.Seconds()) * float64(time.Second))
 }
 
+// A lokiStream identifies a stream by its labels. By default Loki makes a label of both resource attributes that a request has.
+type lokiStream struct{ app, worker string }
+
+func lokiStreamOf(line []byte) lokiStream {
+	trailer, _ := jsonline.ScanTrailer(line)
+	return lokiStream{string(trailer.App), string(trailer.Worker)}
+}
+
 // countWithinSpan returns the number of leading lines in which no record is more than span after its worker's first.
 func countWithinSpan(lines [][]byte, span time.Duration) int {
-	starts := map[string]time.Time{}
-	var stream []byte
+	starts := map[lokiStream]time.Time{}
 	for i, line := range lines {
 		head, _ := jsonline.ScanHead(line)
 		var t time.Time
 		if t.UnmarshalText(head.Time) != nil {
 			continue
 		}
-		trailer, _ := jsonline.ScanTrailer(line)
-		stream = append(append(append(stream[:0], trailer.App...), 0), trailer.Worker...)
-		if start, seen := starts[string(stream)]; !seen {
-			starts[string(stream)] = t
+		stream := lokiStreamOf(line)
+		if start, seen := starts[stream]; !seen {
+			starts[stream] = t
 		} else if t.Sub(start) > span {
 			return i
 		}
@@ -105,30 +112,48 @@ func countWithinSpan(lines [][]byte, span time.Duration) int {
 	return len(lines)
 }
 
-// splitByStream divides lines into requests. Of a request with several streams, Loki reports only what happened to one
-// (pkg/ingester/instance.go). So each stream with at least a tenth of the lines gets a request of its own. The small streams
-// share one request, which keeps the number of requests low with many workers.
-func splitByStream(lines [][]byte) (requests [][][]byte) {
-	streamOf := func(line []byte) [2]string {
-		trailer, _ := jsonline.ScanTrailer(line)
-		return [2]string{string(trailer.App), string(trailer.Worker)}
-	}
-	counts := map[[2]string]int{}
-	for _, line := range lines {
-		counts[streamOf(line)]++
-	}
-	index := map[[2]string]int{}
-	for _, line := range lines {
-		key := streamOf(line)
-		if counts[key]*10 < len(lines) {
-			key = [2]string{}
+// sendToLoki sends lines in the requests of splitByStream, and stops at the first that fails. The exporter then retries all of
+// the lines, including those that Loki has accepted.
+func (s *sink) sendToLoki(ctx context.Context, lines [][]byte) (export.Result, error) {
+	total := export.Result{Durable: true} // Loki's write-ahead log is on by default
+	for _, part := range splitByStream(lines) {
+		r, err := s.post(ctx, part)
+		total.Bytes += r.Bytes
+		if err != nil {
+			return total, err
 		}
-		if _, seen := index[key]; !seen {
-			index[key], requests = len(requests), append(requests, nil)
-		}
-		requests[index[key]] = append(requests[index[key]], line)
+		total.Rejected += r.Rejected
+		total.Message = cmp.Or(r.Message, total.Message)
 	}
-	// A limit most likely refuses the largest, and the requests before a refused one are sent again.
+	return total, nil
+}
+
+// splitByStream divides lines into requests, and keeps the order within each stream.
+//
+// Of a request with several streams, Loki reports the result of only one (pkg/ingester/instance.go). So each stream with at least
+// a tenth of the lines gets a request of its own. The smaller streams share one, so that many workers do not cost many requests.
+// The largest request comes first: a limit is most likely to refuse that one, and then nothing has been sent in vain.
+func splitByStream(lines [][]byte) [][][]byte {
+	streams := make([]lokiStream, len(lines))
+	counts := map[lokiStream]int{}
+	for i, line := range lines {
+		streams[i] = lokiStreamOf(line)
+		counts[streams[i]]++
+	}
+	var requests [][][]byte
+	requestOf := map[lokiStream]int{} // an index into requests; the small streams share the zero key
+	for i, stream := range streams {
+		if counts[stream]*10 < len(lines) {
+			stream = lokiStream{}
+		}
+		at, found := requestOf[stream]
+		if !found {
+			at = len(requests)
+			requestOf[stream] = at
+			requests = append(requests, nil)
+		}
+		requests[at] = append(requests[at], lines[i])
+	}
 	slices.SortStableFunc(requests, func(a, b [][]byte) int { return cmp.Compare(len(b), len(a)) })
 	return requests
 }

@@ -13,10 +13,12 @@ import (
 )
 
 // A lokiMock follows the source of Loki 3.6, and has its default limits. It refuses the message "large". Like Loki, it stores the
-// other records of a request that it answers with 400.
+// other records of a request that it answers with 400, and reports the result of only the last stream in a request. Loki takes the
+// streams in random order. The mock takes the failed ones first, which is the worst case.
 type lokiMock struct {
 	rate, burst float64 // of the tenant's token bucket, in bytes
 	perStream   bool    // the bucket's refusal has the words of the limit on a stream
+	overLimit   string  // the worker whose stream is refused with 429, as at the limit on active streams
 
 	tokens   float64
 	filledAt time.Time
@@ -71,7 +73,28 @@ func (l *lokiMock) push(c call) (answer reply) {
 		const format = "rpc error: code = ResourceExhausted desc = grpc: received message larger than max (%d vs. 4194304)"
 		return reply{503, nil, statusMessage(fmt.Sprintf(format, size))}
 	}
+	streams := map[string][]lokiEntry{}
 	for _, e := range valid {
+		streams[e.stream] = append(streams[e.stream], e)
+	}
+	var last reply
+	anyAccepted := false
+	for _, entries := range streams {
+		last = l.pushStream(entries)
+		anyAccepted = anyAccepted || last.status == 0
+	}
+	if anyAccepted || len(streams) == 0 {
+		return answer // Loki validates the records before it divides them, so it does report an invalid one
+	}
+	return last
+}
+
+// pushStream stores the records of one stream.
+func (l *lokiMock) pushStream(entries []lokiEntry) (answer reply) {
+	if l.overLimit != "" && strings.HasSuffix(entries[0].stream, l.overLimit) {
+		return reply{429, nil, statusMessage("maximum active stream limit exceeded")}
+	}
+	for _, e := range entries {
 		at := time.Unix(0, e.nanos)
 		if l.newest[e.stream].Sub(at) > time.Hour {
 			answer = reply{400, nil, statusMessage("entry too far behind")}

@@ -3,14 +3,13 @@
 //
 //	otlp.go        sends a request and parses the response
 //	request.go     encodes records as protobuf
-//	loki.go        what Loki needs: distinct times, a short time span per request, and its errors understood
+//	loki.go        what Loki needs: distinct times, requests divided by time and stream, and its errors understood
 //	trace.go       trace and span IDs
 //	attributes.go  keys and sizes that receivers accept; preserves values that the protocol cannot carry
 package otlp
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -53,21 +52,14 @@ func (s *sink) Fit(lines [][]byte) int {
 }
 
 // Send implements export.Sink.
-func (s *sink) Send(ctx context.Context, lines [][]byte) (total export.Result, err error) {
-	if !s.request.toLoki || len(lines) == 0 {
-		return s.post(ctx, lines)
+func (s *sink) Send(ctx context.Context, lines [][]byte) (export.Result, error) {
+	if s.request.toLoki && len(lines) > 0 {
+		return s.sendToLoki(ctx, lines)
 	}
-	for _, stream := range splitByStream(lines) {
-		r, err := s.post(ctx, stream)
-		r.Bytes, r.Rejected, r.Message = total.Bytes+r.Bytes, total.Rejected+r.Rejected, cmp.Or(r.Message, total.Message)
-		total = r
-		if err != nil {
-			return total, err
-		}
-	}
-	return total, nil
+	return s.post(ctx, lines)
 }
 
+// post sends lines in one request.
 func (s *sink) post(ctx context.Context, lines [][]byte) (export.Result, error) {
 	s.request.reset()
 	for _, line := range lines {
@@ -81,7 +73,7 @@ func (s *sink) post(ctx context.Context, lines [][]byte) (export.Result, error) 
 	if err != nil {
 		return export.Result{}, err
 	}
-	result := export.Result{Bytes: body.Len(), Durable: s.request.toLoki} // its write-ahead log is on by default
+	result := export.Result{Bytes: body.Len()}
 	r, err := s.Post(ctx, http.Header{"Content-Type": {protobufContentType}, "Content-Encoding": {"gzip"}}, body.Bytes())
 	switch {
 	case err != nil:
