@@ -54,6 +54,18 @@ func TestParse(t *testing.T) {
 	}
 }
 
+func TestStreamNameSuggestsConsoleURL(t *testing.T) {
+	for text, want := range map[string]string{
+		"stdout":       `LOGBRAID_HANDLERS="stdout": is not a URL (example: console://stdout)`,
+		"stderr":       `LOGBRAID_HANDLERS="stderr": is not a URL (example: console://stderr)`,
+		"stdouts3cret": `LOGBRAID_HANDLERS="xxxxx": has no known kind`, // any other word may be a part of a secret
+	} {
+		if _, err := Parse(text); err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("%s: got %v, want %s", text, err, want)
+		}
+	}
+}
+
 func TestParseRejectsInvalidHandlerURLs(t *testing.T) {
 	for url, want := range map[string]string{
 		"":                             "known kind",

@@ -29,7 +29,7 @@ func Redact(url string) string {
 			return url
 		}
 		return location + "?" + redactOptions(kind, query)
-	case url == "" || fileNamePattern.MatchString(url):
+	case url == "" || isStdio(url) || fileNamePattern.MatchString(url):
 		return url
 	case scheme == nil || strings.Trim(url[:scheme[0]], `"'`) != "":
 		return handler.Redacted

@@ -35,6 +35,7 @@ func TestMistypedURLsShowNoSecret(t *testing.T) {
 		"otlp://h/v1&header=key:ZZ", "otlp://h/v1&header=key:a@ZZ", "otlp://h?level=warn?header=key:ZZ", "otlp://h?api-key=ZZ",
 		"otlp://h?filter=a=b?header=key:ZZ", "otpl://h?filter=a=b?header=key:ZZ", "json://a.jsonl?filter=a=b,otlp://me:ZZ@h",
 		"json://a.jsonl,otlp://me:ZZ@h", "json://a.jsonl?level=warn,otlp://h?header=key:ZZ", "json://a.jsonl?header=key:ZZ",
+		"stdout?header=key:ZZ", "stderr:ZZ@h", "stdout,otlp://me:ZZ@h", "stdout ZZ",
 	} {
 		if text, refused := printedText(value); !refused || strings.Contains(text, "ZZ") {
 			t.Errorf("%s: refused: %v\n%s", value, refused, text)
