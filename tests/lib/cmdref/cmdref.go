@@ -19,7 +19,9 @@ import (
 var update = flag.Bool("update", false, "write the program's part of the page")
 
 // Test checks the program's part of docs/reference/commands.md, or rewrites it with -update.
-func Test(t *testing.T, path string, root *cobra.Command) { Part(t, path, root.Name(), render(root)) }
+func Test(t *testing.T, path string, root *cobra.Command) {
+	Part(t, path, root.Name(), render(t, root))
+}
 
 // Part fails the test if the text between two marker comments in a page differs from want. With -update it rewrites the text
 // instead.
@@ -42,7 +44,7 @@ func Part(t *testing.T, path, name, want string) {
 
 // render returns the help of every command. A flag that is identical in several commands is described only once: in
 // settings.md if it is a setting, and otherwise under "Shared flags".
-func render(root *cobra.Command) string {
+func render(t *testing.T, root *cobra.Command) string {
 	commands := slices.DeleteFunc(slices.Clone(root.Commands()), func(c *cobra.Command) bool { return !c.IsAvailableCommand() })
 	words := func(f *pflag.Flag) string { return f.Name + f.Shorthand + f.Usage + f.DefValue }
 	uses := map[string]int{}
@@ -51,7 +53,7 @@ func render(root *cobra.Command) string {
 	}
 	shared := pflag.NewFlagSet("shared", pflag.ContinueOnError)
 	sections := ""
-	top := section("## ", root)
+	top := section("## ", root, printedHelp(t, root))
 	for _, c := range commands {
 		var settings, others []string
 		c.Flags().VisitAll(func(f *pflag.Flag) {
@@ -71,7 +73,9 @@ func render(root *cobra.Command) string {
 			}
 			f.Hidden = true
 		})
-		sections += section("### ", c)
+		c.InitDefaultHelpFlag()
+		c.Flags().Lookup("help").Hidden = true
+		sections += section("### ", c, cli.Help(c))
 		if len(others) > 0 {
 			sections += "\n[Shared flags](#shared-flags): " + strings.Join(others, ", ") + ".\n"
 		}
@@ -82,8 +86,17 @@ func render(root *cobra.Command) string {
 	return top + "\n### Shared flags\n\n```text\n" + cli.FlagUsages(shared, 100) + "```\n" + sections
 }
 
-func section(heading string, c *cobra.Command) string {
-	c.InitDefaultHelpFlag()
-	c.Flags().Lookup("help").Hidden = c.HasParent()
-	return "\n" + heading + c.CommandPath() + "\n\n```text\n" + cli.Help(c) + "```\n"
+// printedHelp returns what the program prints for --help. It runs the program, because the command "completion" and the
+// flag --version are added only then.
+func printedHelp(t *testing.T, root *cobra.Command) string {
+	var out strings.Builder
+	root.SetOut(&out)
+	if code := cli.Run(t.Context(), root, []string{"--help"}); code != 0 {
+		t.Fatalf("%s --help: got exit code %d, want 0", root.Name(), code)
+	}
+	return out.String()
+}
+
+func section(heading string, c *cobra.Command, help string) string {
+	return "\n" + heading + c.CommandPath() + "\n\n```text\n" + help + "```\n"
 }
