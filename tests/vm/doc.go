@@ -12,8 +12,10 @@
 // The systemd tests cover restarts of a shell loop, a Python pool, Gunicorn and the collector, socket activation, and a
 // child's out-of-memory kill.
 //
-// docs/adr/evidence.md has figures for NFS. An outage stalls a whole Go program because its buffer is a mapped file,
-// and the runtime cannot preempt a goroutine that waits in a page fault. With several CPUs, expect the other goroutines
-// to stop at the next garbage collection. A trickle costs many calls because each commit and heartbeat reaches the
-// server at once, whereas the client batches the writes to a plain file.
+// An outage of the server stalls a whole Go program whose buffer is on NFS, because the buffer is a mapped file, and the
+// runtime cannot preempt a goroutine that waits in a page fault. With several CPUs, expect the other goroutines to stop at
+// the next garbage collection. TCP's backoff makes the stall outlast the outage.
+//
+// A slow trickle of records costs several NFS calls for each, and an idle worker about ten calls a second. That is because
+// each commit and heartbeat reaches the server at once, whereas the client batches the writes to a plain file.
 package vm
