@@ -337,7 +337,8 @@ class Setup:
     def stop(self) -> None:
         """Wait until the files of dir and the logging.Handlers of handlers have what was logged so far.
 
-        Those handlers get nothing more. The log stays open until the program ends, for an uncaught exception too.
+        Those handlers get nothing more. The log stays open until the program ends, for an uncaught exception too, and
+        their filters still mask its records.
         """
         try:
             _listener.stop()

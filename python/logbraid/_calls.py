@@ -107,12 +107,12 @@ def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any
         top: Any = self
         while top.propagate and top.parent and not top.handlers:
             top = top.parent
+        of_listener = _listener.active and _listener.handlers()  # before _masks.stopped: another thread may call stop
         fast_path = top is root and unwrapped and not (
-            _masks.detached or _calls or SENT in record.__dict__ or "filter" in handler.__dict__
-            or _masks.of_listener
+            _masks.detached or _masks.stopped or _calls or SENT in record.__dict__ or "filter" in handler.__dict__
+            or _listener.active and _masks.of_listener
             or _console.muting and _console.thread.muted is not None)
         only_ours = fast_path and root.handlers == alone and not handler.filters  # no filter has to be tracked
-        of_listener = _listener.active and _listener.handlers()
         if only_ours and not of_listener:
             if _listener.active:
                 _listener.forward(record)
@@ -120,7 +120,7 @@ def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any
                 handler.emit(record)
         elif only_ours and of_listener and _as_on_root(record, of_listener, handle):
             _call_standard(record, alone + of_listener)
-        elif fast_path and not _listener.active and _all_standard(root.handlers, handle):
+        elif fast_path and not (of_listener or _listener.active) and _all_standard(root.handlers, handle):
             _call_standard(record, root.handlers)
         else:
             loggers, handlers = chain(self)
@@ -471,7 +471,7 @@ def _filter(of: logging.Handler, record: logging.LogRecord, call: _Call, method:
             call.applied += of.filters if passed is True or passed is record else []
             return passed
         for each in of.filters:
-            if _listener.active and _masks.among(each, _listener_handlers.filters([])):
+            if (_listener.active or _masks.stopped) and _masks.among(each, _listener_handlers.filters([])):
                 result = _filters.run_watched(each, current, set())
             else:  # _filters.run would add a frame
                 result = each.filter(current) if hasattr(each, "filter") else each(current)

@@ -62,8 +62,8 @@ def start(new: list[logging.Handler], receive: Callable[[logging.LogRecord], obj
     if active and not _handlers:
         return  # a child that runs its parent's set-up again
     active = True
+    _masks.keep_stopped(_handlers)
     _handlers = new
-    _masks.of_listener.clear()  # those of handlers that were stopped
     _receive = receive
     serve()
 
@@ -104,7 +104,7 @@ def stop() -> None:
         try:
             _flush(iter(_handlers))
         finally:
-            _masks.keep_stopped(_handlers)  # the log stays open, for an uncaught exception too
+            _masks.keep_stopped(_handlers)  # first, so that another thread always finds the masks in one place
             active = False
             address = ""
             _handlers = []

@@ -30,9 +30,14 @@ def has(handler: logging.Handler) -> bool:
 
 
 def filters(handlers: list[logging.Handler]) -> list[_masks.Filter]:
-    """Return the filters of handlers=. handlers are those of a record's loggers, where a child may have its copies."""
+    """Return the filters of handlers=, including the masks of stopped handlers.
+
+    handlers are those of a record's loggers, where a child may have its copies.
+    """
     found = list(_masks.of_handlers([*_listener.handlers(), *filter(has, handlers)]))
-    return found + _masks.missing(_masks.of_listener, found) if _masks.of_listener else found
+    if _masks.of_listener:
+        found += _masks.missing(_masks.of_listener, found)
+    return found + _masks.of_stopped(found)
 
 
 def keys() -> list[str]:

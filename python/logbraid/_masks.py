@@ -2,7 +2,7 @@
 
 A mask cannot be told from any other filter, so the log gets each record as all filters on its way would leave it. That
 includes filters that logging itself does not run: behind a level, behind a filter that has dropped the record, on a
-handler that setup_logging has removed, or in the parent of a spawned child. _mark.py has the exception.
+handler that setup_logging has removed or stopped, or in the parent of a spawned child. _mark.py has the exception.
 """
 from __future__ import annotations
 
@@ -20,8 +20,10 @@ Packed = List[Tuple[str, str, str, List[bytes]]]  # place, logger (for LISTENER 
 HANDLER, LOGGER, OWN, LISTENER = "handler", "logger", "own", "listener"
 
 detached: dict[str, list[Filter]] = {}  # by logger: the filters of handlers that this process does not have
-of_listener: list[Filter] = []  # in a child, and after stop
+of_listener: list[Filter] = []  # in a child
 _levels: dict[int, int] = {}  # by the id of each of those: the lowest level of its handlers
+stopped: dict[str, list[Filter]] = {}  # by _mark.key: the masks of handlers= that were stopped or replaced
+_STOPPED_LEVEL = str(sys.maxsize)  # marks those in Packed; no record has this level
 
 # Packages whose formatters only lay a record out.
 _LAYOUTS = frozenset("""logging absl celery colorlog coloredlogs dill django gunicorn kombu optuna _pytest
@@ -62,10 +64,23 @@ def keep_of_listener(handlers: list[logging.Handler]) -> None:
 
 
 def keep_stopped(handlers: list[logging.Handler]) -> None:
-    """Go on applying the masks of handlers= after stop, as for records that are below those handlers' levels."""
+    """Keep applying the masks of handlers that get no more records, because the log stays open.
+
+    A mask replaces earlier ones of the same class or function. Otherwise a program that calls setup_logging in a loop
+    would collect a copy on each pass, and run all of them for each record.
+    """
+    masks: dict[str, list[Filter]] = {}
     for each in filter(_mark.may_mask, of_handlers(handlers)):
-        _levels[id(each)] = sys.maxsize
-        of_listener.append(each)
+        masks.setdefault(_mark.key(each), []).append(each)
+    stopped.update(masks)
+
+
+def of_stopped(current: Iterable[Filter]) -> list[Filter]:
+    """Return the masks of stopped handlers, except those that a filter of the current handlers= replaces."""
+    if not stopped:
+        return []
+    replaced = {_mark.key(each) for each in current if _mark.may_mask(each)}
+    return [each for key, masks in stopped.copy().items() if key not in replaced for each in masks]
 
 
 def _note_level(each: Filter, level: int) -> None:
@@ -176,7 +191,8 @@ def of_loggers() -> list[Filter]:
 
 def at_root(own: logging.Handler, listener: list[logging.Handler]) -> list[Filter]:
     """Return the filters that every record passes which reaches the root logger's handlers."""
-    return [*of_handlers([*logging.root.handlers, own, *listener]), *detached.get("root", ()), *of_listener]
+    found = [*of_handlers([*logging.root.handlers, own, *listener]), *detached.get("root", ()), *of_listener]
+    return found + of_stopped([*of_handlers(listener), *of_listener])
 
 
 def of_fields(fields: dict[str, object], filters: list[Filter]) -> dict[str, object]:
@@ -190,10 +206,15 @@ def of_fields(fields: dict[str, object], filters: list[Filter]) -> dict[str, obj
 
 
 def mask_exception(record: logging.LogRecord, filters: list[Filter]) -> None:
-    """Mask a record's traceback by filters that are not on its way. They cannot remove it, or change anything else."""
+    """Mask a record's traceback with the filters of other loggers.
+
+    Only the traceback is taken from their result, so that a library's filter cannot lower or remove the exception.
+    """
     for each in _copies(filters):
-        masked = apply(record, [each], []).exc_text
-        if masked and masked != _text.exception(record):
+        before = _text.of(record)
+        after = _text.of(apply(record, [each], []))
+        masked = after.exception or before.split(after.message).exception  # a mask may move it into the message
+        if masked and masked != before.exception:
             _text.set_exception(record, masked)
 
 
@@ -202,7 +223,8 @@ def of_text(text: str, about: logging.LogRecord, listener: list[logging.Handler]
     record = _filters.copy_record(about)
     vars(record).update(msg="%s", args=(text,), exc_info=None, exc_text=None, stack_info=None)
     vars(record).pop("message", None)
-    others = _copies([*of_loggers(), *of_handlers(logging.root.handlers), *detached.get("root", ())])
+    others = _copies([*of_loggers(), *of_handlers(logging.root.handlers), *detached.get("root", ()),
+                      *of_stopped(of_handlers(listener))])
     applied: list[Filter] = []
     record = apply(record, others, applied, others)
     try:
@@ -223,6 +245,7 @@ def _all(own: logging.Handler, listener: list[logging.Handler]) -> list[tuple[st
     found = [(OWN, "", each) for each in own.filters]
     found += [(LISTENER, str(handler.level), each) for handler in listener for each in of_handlers([handler])]
     found += [(LISTENER, str(_levels[id(each)]), each) for each in of_listener]
+    found += [(LISTENER, _STOPPED_LEVEL, each) for each in of_stopped([*of_handlers(listener), *of_listener])]
     found += [(HANDLER, name, each) for name, filters in detached.items() for each in filters]
     for logger in loggers():
         found += [(LOGGER, logger.name, each) for each in logger.filters]
@@ -264,6 +287,8 @@ def unpack(packed: Packed, own: logging.Handler) -> None:
             for other in made_here:
                 _mark.copy_to_equal(each, other)
             filters = {OWN: own.filters, LISTENER: of_listener, LOGGER: logger.filters}.get(place)
+            if place == LISTENER and name == _STOPPED_LEVEL:
+                filters = stopped.setdefault(_mark.key(each), [])
             filters = detached.setdefault(name, []) if filters is None else filters
             filters += missing([each], filters)
             if place == LISTENER:

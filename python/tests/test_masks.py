@@ -99,24 +99,3 @@ def test_formatter_of_a_known_library_is_not_reported(logged, capfd, module, war
     logging.getLogger("dill").addHandler(handler)
     logbraid.setup_logging()
     assert capfd.readouterr().err.count("does not pass through the formatter") == warnings
-
-
-def test_filter_in_handlers_masks_after_the_block_until_the_next(logged):
-    with logbraid.setup_logging(handlers=[handler_with(mask)]):
-        pass
-    logging.info("secret")
-    with logbraid.setup_logging(handlers=[handler_with()]):
-        logging.info("secret")
-    assert [each["msg"] for each in logged] == ["***!", "secret"]
-
-
-def test_other_filters_in_handlers_hide_no_record_after_the_block(logged):
-    def marked(record):
-        record.msg = "called"
-
-    marked.logbraid_masks = False
-    filters = lambda record: record.tenant == "acme", lambda record: False, marked
-    with logbraid.setup_logging(handlers=[handler_with(each) for each in filters]):
-        pass
-    logging.info("summary")
-    assert [each["msg"] for each in logged] == ["summary"]

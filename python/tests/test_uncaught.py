@@ -1,10 +1,12 @@
-"""The exception that ends a child process."""
+"""The exception that ends a process."""
 from __future__ import annotations
 
 import dataclasses
 import logging
 import multiprocessing
 from typing import Any
+
+import pytest
 
 import logbraid
 from logbraid import _uncaught
@@ -30,16 +32,44 @@ def test_frozen_exception_is_printed_as_without_logbraid(logged: list[Any], capf
     assert stderr_of_child() == alone
 
 
-def test_filters_of_any_logger_mask_the_exception_and_do_nothing_else(logged: list[Any]) -> None:
-    def quiet(record: logging.LogRecord) -> None:
-        record.levelno, record.exc_info = logging.DEBUG, None
+def mask_text(record: logging.LogRecord) -> None:
+    logging.Formatter().format(record)
+    record.exc_text = record.exc_text and record.exc_text.replace("secret", "***")
 
-    def mask(record: logging.LogRecord) -> None:
-        logging.Formatter().format(record)
-        record.exc_text = record.exc_text and record.exc_text.replace("secret", "***")
 
-    for each in quiet, lambda record: record.args[2], mask:
-        logging.getLogger("orders").addFilter(each)
+def replace_exception(record: logging.LogRecord) -> None:
+    record.exc_info = OSError, OSError("***"), None
+
+
+def move_into_message(record: logging.LogRecord) -> None:
+    record.msg = logging.Formatter().format(record).replace("secret", "***")
+    record.exc_info = record.exc_text = None
+
+
+@pytest.mark.parametrize("mask", [mask_text, replace_exception, move_into_message])
+@pytest.mark.parametrize("name, on_handler", [("", False), ("orders", False), ("orders", True)])
+def test_mask_of_any_logger_covers_the_exception(logged: list[Any], mask: Any, name: str, on_handler: bool) -> None:
+    logger = logging.getLogger(name)
+    handler = logging.NullHandler()
+    logger.addHandler(handler)
+    (handler if on_handler else logger).addFilter(mask)
     logbraid.setup_logging()
     _uncaught._log(OSError("secret"), "uncaught exception")
-    assert [(each["level"], each["error"], each["stack"]) for each in logged] == [(40, "OSError: ***", "OSError: ***")]
+    assert [(each["msg"], each["error"]) for each in logged] == [("uncaught exception", "OSError: ***")]
+    assert "secret" not in str(logged)
+
+
+def lower_and_strip(record: logging.LogRecord) -> None:
+    record.levelno = logging.DEBUG
+    record.msg = "quiet"
+    record.exc_info = None
+
+
+@pytest.mark.parametrize("other", [lower_and_strip, lambda record: False, lambda record: record.args[2]],
+                         ids=["lowers", "drops", "raises"])
+def test_other_filter_of_a_library_leaves_the_exception(logged: list[Any], other: Any) -> None:
+    logging.getLogger("library").addFilter(other)
+    logbraid.setup_logging()
+    _uncaught._log(OSError("disk full"), "uncaught exception")
+    assert [(each["level"], each["msg"], each["error"]) for each in logged] == [
+        (logging.ERROR, "uncaught exception", "OSError: disk full")]
