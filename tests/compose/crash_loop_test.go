@@ -19,7 +19,7 @@ func TestCrashLoopShowsItsCause(t *testing.T) {
 	p.makeOwnRepository(strings.Replace(page.With("build: pricer").Text, "unless-stopped", "always", 1))
 	fail := strings.NewReplacer(`"time"`, `"os"`, "time.Sleep(time.Second)", `slog.Error("DATABASE_URL is not set"); os.Exit(1)`)
 	p.write(map[string]string{
-		"pricer/main.go":    fail.Replace(page.With("package main").Text),
+		"pricer/main.go":    fail.Replace(goWorker(t)),
 		"pricer/Dockerfile": page.With(`CMD ["/worker"]`).Text,
 	})
 	p.shell(page.With("mod init").Text)

@@ -29,6 +29,9 @@ func pushImages(t *testing.T) string {
 // wrapper is the guide's Dockerfile for a program that only prints.
 func wrapper(t *testing.T) string { return guide(t).With("FROM alpine:").Text }
 
+// goWorker is the program to which the guide's section on Go workers links.
+func goWorker(t *testing.T) string { return testutil.ReadFile(t, "../../docs/examples/pricer/main.go") }
+
 // includeLine is the first line of the guide's Compose file.
 func includeLine(t *testing.T) string {
 	return strings.SplitAfter(guide(t).With("include:").Text, "\n")[0]

@@ -58,7 +58,7 @@ func ownServiceFiles(t *testing.T) (composeFile string, files map[string]string)
 		composeFile += "  " + name + ":\n" + replace(service, "pricer", name)
 		composeFile += "    scale: 4\n    mem_limit: 128m\n    memswap_limit: 128m\n"
 	}
-	goMain := replace(page.With("package main").Text, "time.Sleep(time.Second)", goWork)
+	goMain := replace(goWorker(t), "time.Sleep(time.Second)", goWork)
 	goImage := page.With(`CMD ["/worker"]`).Text
 	recipe := strings.Join(strings.SplitAfter(wrapper(t), "\n")[1:3], "")
 	pythonMain := replace(page.With("import logbraid").Text, "time.sleep(1)", pythonWork)

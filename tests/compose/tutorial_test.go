@@ -32,8 +32,8 @@ func TestTutorial(t *testing.T) {
 	}
 	p.makeOwnRepository("")
 	p.useProxy()
-	subscriber := listing.Read(t, "../../docs/guides/consumers.md").With("// subscriber/main.go")
-	for _, l := range append(tutorial(t).In("go"), subscriber) {
+	p.write(map[string]string{"subscriber/main.go": testutil.ReadFile(t, "../../docs/examples/sweep/subscriber/main.go")})
+	for _, l := range tutorial(t).In("go") {
 		if l.File() != "" {
 			p.write(map[string]string{l.File(): l.Text})
 		}

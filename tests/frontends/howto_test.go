@@ -58,7 +58,8 @@ func insert([]record.Record) error { return nil }
 func isExcerpt(t *testing.T, code string) bool {
 	words := func(s string) string { return strings.Join(strings.Fields(s), " ") }
 	programs, _ := filepath.Glob("../../docs/examples/*/*.go")
-	return slices.ContainsFunc(programs, func(path string) bool {
+	nested, _ := filepath.Glob("../../docs/examples/*/*/*.go")
+	return slices.ContainsFunc(append(programs, nested...), func(path string) bool {
 		source := testutil.ReadFile(t, path)
 		return strings.Contains(words(source), words(code))
 	})

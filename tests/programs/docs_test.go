@@ -12,6 +12,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/listing"
 	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func (j *job) listings() *listing.Shell {
@@ -88,12 +89,13 @@ func TestGoMasterGuide(t *testing.T) {
 	})
 }
 
-// The fragments of other guides that show no output. Each runs twice in one directory, in a master whose worker has logged an order.
+// The fragments of other guides that show no output, and the example that reads its own job. Each runs twice in one
+// directory, in a master whose worker has logged an order.
 func TestGoSnippetsInGuidesRun(t *testing.T) {
 	consumers := listing.Read(t, "../../docs/guides/consumers.md")
 	levels := listing.Read(t, "../../docs/guides/errors.md")
-	total := consumers.With("Job: m.Job()")
-	total.Text = strings.Replace(total.Text, "// ... run the workers ...", `m.Command(ctx, "w2", "seq", "500").Run()`, 1)
+	_, body, _ := strings.Cut(testutil.ReadFile(t, "../../docs/examples/ownjob/main.go"), "m *embedded.Master) error {\n")
+	total := listing.Listing{Language: "go", Text: strings.ReplaceAll(strings.TrimSuffix(body, "}\n"), "\t", "")}
 	blocks := []listing.Listing{total, consumers.With("logger=etl.*"), levels.With("ChangeLevels")}
 	shown := []string{"...\n...[w1] order N\n...\n", "", "... workers log more\n"} // their number depends on a timeout
 	const start = `embedded.Start(ctx, embedded.Config{Dir: "logs", App: "shop"})`

@@ -26,7 +26,7 @@ func run(ctx context.Context, m *embedded.Master) error {
 	closed := make(chan error, 1)
 	go func() {
 		m.Command(ctx, "w2", "seq", "500").Run() // your workers
-		closed <- m.Close(ctx) // waits until their records are in the files
+		closed <- m.Close(ctx)                   // waits until their records are in the files
 	}()
 	for running := true; running; {
 		select {
