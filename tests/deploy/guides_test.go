@@ -178,7 +178,7 @@ func TestGuideHub(t *testing.T) {
 func TestGuideFailureDrill(t *testing.T) {
 	s := newShell(t, "operate.md")
 	s.must("unset LOGBRAID_CLOSE_TIMEOUT") // the harness raises it, and the last worker outlives the server
-	s.runListings("mount -t tmpfs", "ERROR no such table", "head -c 30m", "rm disk/other", "wait $collector\nlogbraid collect", "cp -a disk/logs backup", "cp -a disk/logs moved")
+	s.runListings("mount -t tmpfs", "head -c 30m", "rm disk/other", "mkdir -m 750 backup", "cp -a disk/logs moved")
 	// The restore must lose something.
 	s.until("[ $(wc -l <moved/app.jsonl) -gt $(($(wc -l <backup/app.jsonl) + 9)) ]")
 	s.runListings("cp -a backup moved")
