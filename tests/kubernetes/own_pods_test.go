@@ -66,11 +66,12 @@ func TestGuideOwnPods(t *testing.T) {
 	harness.Until(t, "the collector to start", func() bool { return count(t, collector.volume("log")+"/app.jsonl", "\n") > 0 })
 	c.allowAnyApp()
 
-	guide := listing.Read(t, page)
+	guide, compose := listing.Read(t, page), listing.Read(t, "../../docs/guides/compose.md")
+	ownImage := strings.Replace(guide.With("COPY --from").Text, "registry.example.com/logbraid/collector:1", c.name, 1)
 	base := c.buildBaseImage()
 	for kind, program := range map[string]struct{ dockerfile, record, death string }{
-		"go":   {guide.With("FROM gcr.io").Text, `"msg":"pricing","trial":1,`, "worker died"},
-		"exec": {guide.With("FROM alpine").Text, `"logger":"stdout","msg":"pricing"`, "output may be missing"},
+		"go":   {compose.With("FROM gcr.io").Text, `"msg":"pricing","trial":1,`, "worker died"},
+		"exec": {compose.With("FROM alpine").Text, `"logger":"stdout","msg":"pricing"`, "output may be missing"},
 	} {
 		dir := t.TempDir()
 		testutil.Must(t, os.Mkdir(dir+"/pricer", 0o755))
@@ -78,7 +79,8 @@ func TestGuideOwnPods(t *testing.T) {
 			buildGoWorker(t, dir+"/pricer")
 		}
 		dockerfile := regexp.MustCompile(`^FROM \S+`).ReplaceAllString(program.dockerfile, "FROM "+base)
-		write(t, dir+"/pricer/Dockerfile", strings.Replace(dockerfile, "registry.example.com/logbraid/collector:1", c.name, 1))
+		dockerfile = regexp.MustCompile(`COPY --from.*\n`).ReplaceAllLiteralString(dockerfile, ownImage)
+		write(t, dir+"/pricer/Dockerfile", dockerfile)
 		registry := strings.NewReplacer("registry.example.com", c.name+"-"+kind)
 		runInClone(t, dir, registry.Replace(guide.With("kustomization.yaml worker.yaml").Text))
 		write(t, dir+"/pricer/kustomization.yaml", registry.Replace(testutil.ReadFile(t, dir+"/pricer/kustomization.yaml")))
@@ -126,7 +128,7 @@ func (c *cluster) buildBaseImage() string {
 // buildGoWorker builds the worker of the Compose guide, to which this guide links.
 func buildGoWorker(t *testing.T, dir string) {
 	t.Helper()
-	write(t, dir+"/main.go", listing.Read(t, "../../docs/guides/compose.md").With("func price(").Text)
+	write(t, dir+"/main.go", testutil.ReadFile(t, "../../docs/examples/pricer/main.go"))
 	build := exec.Command("go", "-C", "../..", "build", "-o", dir+"/worker", dir+"/main.go")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
