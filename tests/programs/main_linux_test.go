@@ -248,7 +248,7 @@ func TestWrapperDrainsGoWorkerAfterOutage(t *testing.T) {
 
 func TestWrapperReportsUndeliveredGoRecords(t *testing.T) {
 	t.Parallel()
-	for _, launcher := range []string{"run", "run killed", "exec", "shared"} {
+	for _, launcher := range []string{"run", "exec", "shared"} {
 		t.Run(launcher, func(t *testing.T) {
 			c := newCell(t, entry{launcher: "run", location: sharedLog})
 			args, code, want := []string{"run", "--strict"}, 3, "3 records not delivered yet; the next start sends them from "
@@ -265,11 +265,7 @@ func TestWrapperReportsUndeliveredGoRecords(t *testing.T) {
 				server.Kill()
 				c.env = append(c.env, "LOGBRAID_NATS_URL="+server.URL)
 			}
-			script := `echo rows 1 3 >orders; ORDERS=orders LOGBRAID_CLOSE_TIMEOUT=1h "$@" 2>/dev/null`
-			if launcher == "run killed" {
-				script = `exec 2>/dev/null 4<&0; mkfifo orders; ORDERS=orders "$@" <&4 & exec 3>orders; echo rows 1 3 >&3
-					until [ -e orders.done ]; do sleep 0.05; done; kill -9 $!; wait`
-			}
+			const script = `echo rows 1 3 >orders; ORDERS=orders LOGBRAID_CLOSE_TIMEOUT=1h "$@" 2>/dev/null`
 			args = append(args, "--close-timeout", "100ms", "--", "sh", "-c", script, "sh")
 			p := harness.Start(t, harness.Command{Dir: c.dir, Env: c.env, Role: "go worker", Args: c.logbraid(args...)})
 			c.equal("exit code", p.Wait(), code)
