@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/origin"
+	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/store/ring"
@@ -29,7 +30,7 @@ import (
 //	hasMaster            it drains dead workers' buffers      the master's lock file, locked or not
 //	isAbsent             there is no supervisor               neither of those, and no inherited outage lock
 //	hasWrapper           it reports outages and what is left  the wrapper's buffer, locked
-//	parentKnowsOutage    a relay need not report an outage    the parent's ID in its lock file or buffer
+//	parentKnowsOutage    a relay need not report an outage    the parent's PID in its lock file or buffer
 //	isBetweenMasters     the master has ended                 its lock file, unlocked
 //	deliversAfterOutage  it waits for the server for us       its outage lock, locked
 //	willDrain            it drains this buffer after an exit  the master's address or the wrapper's buffer, locked
@@ -72,19 +73,26 @@ func (s *supervision) hasWrapper() bool {
 	return lock != "" && ring.OwnerDrainsWorkers(sender.BufferOfOutageLock(lock))
 }
 
-// parentKnowsOutage reports whether this is a relay whose parent, which prints its warnings, has a publisher with the same
-// destination, or is the server. Then the cause is a pause, which is over by the time that the parent can print.
+// otherReportsOutage reports whether this process can leave the warning about an unreachable server to its supervisor.
+func (s *supervision) otherReportsOutage() bool { return s.hasWrapper() || s.parentKnowsOutage() }
+
+// parentKnowsOutage reports whether this process is a relay whose warning about an unreachable server would be of no use.
+// A relay's warnings are printed by its parent. If the parent sends to the same server, it reports the outage itself.
+// If the parent runs the server, the usual cause is a pause of the parent, which is over by the time that it can print.
 func (s *supervision) parentKnowsOutage() bool {
-	if !s.pub.cfg.isWrapper {
+	return s.pub.cfg.isWrapper && (s.parentRunsServer() || s.parentSendsToSameServer())
+}
+
+func (s *supervision) parentRunsServer() bool {
+	if !s.hasMaster() {
 		return false
 	}
-	if s.hasMaster() {
-		// The name is layout.LockFile. That package would link its decompressors into every worker.
-		leader, held := filesystem.ReadLockHolder(filepath.Join(filepath.Dir(s.pub.cfg.NATS.URLFile), "lock"))
-		if held && leader.PID == os.Getppid() {
-			return true
-		}
-	}
+	stateDir := filepath.Dir(s.pub.cfg.NATS.URLFile)
+	leader, held := filesystem.ReadLockHolder(filepath.Join(stateDir, statefile.LockName))
+	return held && leader.PID == os.Getppid()
+}
+
+func (s *supervision) parentSendsToSameServer() bool {
 	lock := s.outageLockPath()
 	if lock == "" {
 		return false

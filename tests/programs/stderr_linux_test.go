@@ -1,10 +1,12 @@
 package programs
 
 import (
+	"fmt"
 	"os"
 	"syscall"
 	"testing"
 
+	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -149,6 +151,15 @@ var situations = []struct {
 		* time=UTC level=WARN msg="a dead worker's buffer is kept for the next start" records=1 file=state/logbraid/...
 		time=UTC level=WARN msg="the log is incomplete" lost=0 buffered=2 dir=state/logbraid/... error=... do="start again to deliver the buffered records"`},
 
+	// The master does not see this outage, so the relay must report it.
+	{name: "master/a worker's own server is down", play: func(s *scene) {
+		s.expectNoDelivery()
+		s.setenv(fmt.Sprintf("WORKER_URL=nats://127.0.0.1:%d", freeport.Get(s.T)))
+		s.role("master of a worker with its own server")
+		s.awaitLine("dial tcp")
+		s.stop()
+	}, want: goUnreachable},
+
 	{name: "master/suspended", tier: long.Full, play: func(s *scene) {
 		s.role("master")
 		s.subject.Send("row loaded")
@@ -157,8 +168,9 @@ var situations = []struct {
 		s.subject.Send("row loaded")
 		s.await(4, "row loaded")
 		s.stop()
-		if printed := s.subject.Stderr(); printed != "" { // compare would excuse it
-			s.Errorf("got %q after a pause", printed)
+		// compare would accept "stale connection" as the effect of a busy machine.
+		if printed := s.subject.Stderr(); printed != "" {
+			s.Errorf("got %q after a pause, want nothing", printed)
 		}
 	}},
 

@@ -236,6 +236,8 @@ func stderrRole(r *harness.Role) error {
 		return err
 	case "master":
 		embedded.Main(func(ctx context.Context, m *embedded.Master) error { return feedTwoWorkers(ctx, m, r) })
+	case "master of a worker with its own server":
+		embedded.Main(func(ctx context.Context, m *embedded.Master) error { return runWorkerWithOwnServer(ctx, m, r) })
 	}
 	ownLogger := func(cfg *publisher.Config) { cfg.Diagnostics = slog.New(slog.NewJSONHandler(os.Stderr, nil)) }
 	publisher.MainWith(map[string]func(*publisher.Config){"worker with a logger": ownLogger}[name], func(context.Context, *publisher.Publisher) error {
@@ -246,6 +248,18 @@ func stderrRole(r *harness.Role) error {
 		return nil
 	})
 	return nil
+}
+
+// runWorkerWithOwnServer runs a silent worker, whose relay sends to the server in WORKER_URL.
+func runWorkerWithOwnServer(ctx context.Context, m *embedded.Master, r *harness.Role) error {
+	cmd := m.Command(ctx, "w1", "cat")
+	cmd.Env = append(cmd.Env, "LOGBRAID_NATS_URL_FILE=", "LOGBRAID_NATS_URL="+os.Getenv("WORKER_URL"))
+	in, err := cmd.StdinPipe()
+	if err := errors.Join(err, cmd.Start()); err != nil {
+		return err
+	}
+	<-r.Stopped()
+	return errors.Join(in.Close(), cmd.Wait())
 }
 
 // feedTwoWorkers passes each line of the test to two workers, which print it.
