@@ -37,8 +37,9 @@ func (c *Cmd) startProcess() (err error) {
 		filesystem.CloseAll(childEnds...)
 		c.Stdin, c.Stdout, c.Stderr = stdin, stdout, stderr
 		if err != nil {
-			_ = c.direct.wait(context.Background()) // the caller may use its writers again
-			c.direct = copiers{}                    // or call Start again
+			// The caller may now use its writers again. It may also call Start again, which must not wait for these copiers.
+			_ = c.direct.wait(context.Background())
+			c.direct = copiers{}
 		}
 	}()
 	for _, stream := range []*io.Writer{&c.Stdout, &c.Stderr} {

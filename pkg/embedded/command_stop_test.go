@@ -38,6 +38,8 @@ func TestCmdStopsAsExecDoes(t *testing.T) {
 	}
 	input := func(r func() io.Reader) setUp { return func(c *exec.Cmd, _ func()) { c.Stdin = r() } }
 	plenty := input(func() io.Reader { return strings.NewReader(strings.Repeat("up\n", 1<<20)) })
+	readOnly := testutil.Value(os.Open(os.DevNull))
+	defer readOnly.Close()
 	noCancel := func(c *exec.Cmd, _ func()) { c.Cancel = nil }
 	for name, c := range map[string]struct {
 		script    string
@@ -55,6 +57,9 @@ func TestCmdStopsAsExecDoes(t *testing.T) {
 		"exits, and child is left":  {script: "exec 3<&0; cat <&3 &", waitDelay: time.Millisecond, want: exec.ErrWaitDelay.Error()},
 		"reads all of a reader":     {script: "wc -l", setUp: plenty, want: "<nil>"},
 		"reads a part of it":        {script: "read line; echo $line", setUp: plenty, want: "<nil>"},
+		"reads none of it":          {script: "echo up", setUp: plenty, want: "<nil>"},
+		"the reader fails to write a copy": {script: "cat", want: "write /dev/null: bad file descriptor",
+			setUp: input(func() io.Reader { return io.TeeReader(strings.NewReader("up\n"), readOnly) })},
 		"the reader fails": {script: "cat", want: "no input",
 			setUp: input(func() io.Reader { return iotest.ErrReader(errors.New("no input")) })},
 		"the writer fails": {script: "echo up", want: "the writer is broken",
@@ -90,6 +95,31 @@ func TestCmdStopsAsExecDoes(t *testing.T) {
 		})
 		if got != want || !strings.HasPrefix(got, c.want+";") {
 			t.Errorf("%s: got %s; os/exec has %s; want the error %q", name, got, want, c.want)
+		}
+	}
+}
+
+func TestSecondRunAfterFailedStartReturnsAsExecDoes(t *testing.T) {
+	t.Parallel()
+	m := start(t, testConfig(t.TempDir()))
+	missing := filepath.Join(t.TempDir(), "missing")
+	for name, setUp := range map[string]func(*exec.Cmd){
+		"a buffer as Stdout": func(c *exec.Cmd) { c.Stdout = new(testutil.Buffer) },
+		"no files": func(c *exec.Cmd) {
+			c.Stdin, c.Stdout, c.Stderr = strings.NewReader("unread"), new(testutil.Buffer), new(testutil.Buffer)
+		},
+		"no streams": func(*exec.Cmd) {},
+	} {
+		oracle, cmd := exec.CommandContext(t.Context(), missing), m.Command(t.Context(), "w1", missing)
+		setUp(oracle)
+		setUp(cmd.Cmd)
+		for _, run := range []string{"first", "second"} {
+			result := make(chan error, 1)
+			go func() { result <- cmd.Run() }()
+			testutil.Until(t, name+": the "+run+" Run to return", func() bool { return len(result) > 0 })
+			if got, want := errors.Unwrap(<-result), oracle.Run(); got == nil || fmt.Sprint(got) != fmt.Sprint(want) {
+				t.Errorf("%s: the %s Run returned %v; os/exec returns %v", name, run, got, want)
+			}
 		}
 	}
 }

@@ -92,8 +92,10 @@ func (c *copiers) start(w io.Writer) (*os.File, error) {
 func (c *copiers) feed(pipe *os.File, r io.Reader) {
 	c.run(pipe, func() error {
 		_, err := io.Copy(pipe, r)
-		if failure, ok := errors.AsType[*fs.PathError](err); ok && failure.Op == "write" && failure.Path == pipe.Name() {
-			return nil // a worker need not read all of its input
+		// A worker need not read all of its input. But a failed write to another file, as by an io.TeeReader, is r's error.
+		failure, ok := errors.AsType[*fs.PathError](err)
+		if ok && failure.Op == "write" && failure.Path == pipe.Name() {
+			return nil
 		}
 		return err
 	})
