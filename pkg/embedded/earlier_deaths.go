@@ -74,11 +74,17 @@ func (c Config) hasHandler(matches func(handlerurl.Spec) bool) bool {
 
 func storesWarnings(h handlerurl.Spec) bool { return h.IsFullJSONLogAt(record.Warn) }
 
-// mustShowRecovered reports whether h is a console that has levels which no JSON file has, or whose lines another program may ship.
+// mustShowRecovered reports whether h is a console that must show the records recovered from dead workers' buffers.
 func (c Config) mustShowRecovered(h handlerurl.Spec) bool {
-	stored := c.hasHandler(func(file handlerurl.Spec) bool { return file.IsFullJSONLogAt(h.Filter.Level) })
-	mustShow := h.Destination == "stdout" || h.Destination == "stderr" && !stored
-	return mustShow && !h.WritesFiles()
+	switch {
+	case h.WritesFiles():
+		return false
+	case h.Destination == "stdout": // that is data, which another program may ship
+		return true
+	case h.Destination == "stderr": // it is the only destination of the levels that no JSON file stores
+		return !c.hasHandler(func(file handlerurl.Spec) bool { return file.IsFullJSONLogAt(h.Filter.Level) })
+	}
+	return false
 }
 
 // hideRunsOfDeadWorkers keeps the leftovers of workers that have died off the console. That includes the buffer of such a

@@ -202,6 +202,7 @@ func TestConsoleAfterEarlierDeaths(t *testing.T) {
 		"json://app.jsonl console://stderr":                       {lines: 1},
 		"json://app.jsonl?level=warn console://stderr":            {lines: 1, records: 1},
 		"json://app.jsonl?level=info console://stderr?level=warn": {lines: 1},
+		"json://app.jsonl?level=warn console://stderr?level=warn": {lines: 1},
 		"json://app.jsonl console://stdout":                       {lines: 1, records: 1},
 		"json://app.jsonl":                                        {},
 		"console://stderr":                                        {deaths: 1, records: 1},
