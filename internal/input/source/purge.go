@@ -18,6 +18,10 @@ const (
 	// purgeTimeout limits one round. A cluster waits 4 s for a consumer whose server is gone.
 	purgeTimeout = 2 * requestTimeout
 
+	// maxRoundWithoutPause is the longest that a round takes unless this process is paused. awake.Paused would notice
+	// only a pause of twice purgeTimeout, which is longer than stallAfter.
+	maxRoundWithoutPause = purgeTimeout + time.Second
+
 	// purgeAfterBytes is the number of committed bytes that triggers an early purge. The server caches the last seconds' messages in
 	// memory until they are purged. Under full load with purgeEvery alone, an embedded master takes 786 MB instead of 289, and
 	// writes 508,000 records a second instead of 711,000.
@@ -59,10 +63,10 @@ func (s *Stream) purgeLoop(ctx context.Context) {
 			s.stall.restart() // an outage is reported separately
 			continue
 		}
-		began = time.Now()
+		roundBegan := time.Now()
 		err := s.purgeSynced(ctx)
-		if time.Since(began) > purgeTimeout+purgeEvery { // only a pause lets a round outlast its timeout
-			s.stall.restart()
+		if time.Since(roundBegan) > maxRoundWithoutPause {
+			s.stall.restart() // this process was paused, so the result says nothing about the stream
 			continue
 		}
 		s.checkProgress(ctx, err)

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"math"
@@ -86,6 +87,45 @@ func TestFullStreamIsUnhealthy(t *testing.T) {
 			}
 		}
 	})
+}
+
+// silentJetStream answers no request. The first one also takes as long as a pause of this process.
+type silentJetStream struct {
+	jetstream.JetStream
+	pause time.Duration
+}
+
+func (js *silentJetStream) Stream(ctx context.Context, _ string) (jetstream.Stream, error) {
+	time.Sleep(js.pause)
+	js.pause = 0
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+// The server stays silent after the pause, so the stall is reported, but only once it has lasted for stallAfter.
+func TestPauseWithinPurgeRoundIsNoStall(t *testing.T) {
+	nc := natsclient.Connect(t, natsserver.Start(t, nil).ClientURL())
+	for _, pause := range []time.Duration{0, stallAfter + time.Second, time.Hour} {
+		t.Run(pause.String(), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				diagnostics := new(testutil.Buffer)
+				s := newUnstartedStream(t, nc)
+				s.js = &silentJetStream{pause: pause}
+				s.info = new(jetstream.StreamInfo)
+				s.Diagnostics = slog.New(slog.NewTextHandler(diagnostics, nil))
+				go s.purgeLoop(t.Context())
+
+				time.Sleep(pause + stallAfter)
+				if got := diagnostics.String(); strings.Contains(got, "stalled") || s.Stats().Trouble != "" {
+					t.Errorf("got trouble %q and diagnostics %q, want no stall yet", s.Stats().Trouble, got)
+				}
+				time.Sleep(2 * purgeTimeout)
+				if got := diagnostics.String(); strings.Count(got, "the stream is stalled") != 1 || s.Stats().Trouble == "" {
+					t.Errorf("got trouble %q and diagnostics %q, want one stall", s.Stats().Trouble, got)
+				}
+			})
+		})
+	}
 }
 
 // A cluster lists consumers as missing if their server does not respond. A missing position still holds back the purge; the
