@@ -81,6 +81,22 @@ func TestTop(t *testing.T) {
 	}
 }
 
+// A terminal that is not in UTF-8 sends the single byte 0xFC for "ü".
+func TestTopIgnoresInvalidByteAndReadsValidOnes(t *testing.T) {
+	t.Parallel()
+	dir := startLogForTop(t)
+	for _, locale := range []string{"C", "C.UTF-8", "C.utf8", "de_DE.ISO-8859-1"} {
+		t.Run(locale, func(t *testing.T) {
+			terminal := startTop(t, dir, `env LC_ALL=`+locale+` "$@"`)
+			terminal.Press("/grün\r")
+			terminal.WaitForScreen("grün")
+			terminal.Press("\xfc")
+			terminal.Press("q")
+			waitForRestoredTerminal(terminal)
+		})
+	}
+}
+
 func TestSignalEndsTop(t *testing.T) {
 	t.Parallel()
 	dir := startLogForTop(t)

@@ -12,10 +12,10 @@ import (
 // openTerminal takes over the terminal. The caller must call Fini to restore it.
 func openTerminal() (tcell.Screen, error) {
 	// Write UTF-8 in every locale, as the other commands do. tcell would draw "?" in the C locale, and refuse others.
-	// Its own decoder of UTF-8 loops forever on an invalid byte.
-	tcell.RegisterEncoding("US-ASCII", unicode.UTF8)
-	tcell.RegisterEncoding("UTF-8", unicode.UTF8)
-	tcell.RegisterEncoding("UTF8", unicode.UTF8)
+	// The codec is that of x/text, because tcell loops forever if its own UTF-8 decoder meets an invalid byte.
+	for _, charset := range []string{"US-ASCII", "UTF-8", "UTF8"} {
+		tcell.RegisterEncoding(charset, unicode.UTF8)
+	}
 	tcell.SetEncodingFallback(tcell.EncodingFallbackUTF8)
 
 	tty, err := openTTY()
