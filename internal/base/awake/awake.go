@@ -11,8 +11,8 @@ const (
 	// steps is how often a timeout is checked. Nothing runs while no timeout does.
 	steps = 10
 
-	// minPause is how late a check must be, at least, to count as a pause. A CPU limit delays a check by several
-	// of its 0.1 s periods, and must not stretch a short timeout.
+	// minPause is how late a check must be, at least, to count as a pause. A container's CPU limit can stop a process
+	// for several scheduling periods of 0.1 s each. If that counted as a pause, it would multiply a short timeout.
 	minPause = time.Second
 )
 

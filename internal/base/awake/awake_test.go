@@ -32,7 +32,7 @@ func TestCountdown(t *testing.T) {
 		{name: "a pause counts for a hundredth", timeout: 5 * time.Second, pauses: 1, want: 4950 * ms, wantWaits: 10},
 		{name: "steps in a debugger", timeout: 5 * time.Second, pauses: 20, want: 4 * time.Second, wantWaits: 8},
 		{name: "a busy machine stretches no short timeout", timeout: 20 * ms, late: 30 * ms, want: 32 * ms, wantWaits: 1},
-		{name: "nor does a CPU limit", timeout: time.Second, late: 400 * ms, want: time.Second, wantWaits: 2},
+		{name: "a CPU limit is no pause", timeout: time.Second, late: 400 * ms, want: time.Second, wantWaits: 2},
 		{name: "it ends although every check is late", timeout: time.Second, late: 1900 * ms, want: 199_550 * ms, wantWaits: 100},
 		{name: "zero"},
 		{name: "negative", timeout: -time.Second},
@@ -50,6 +50,18 @@ func TestCountdown(t *testing.T) {
 					t.Errorf("expired after %v and %d waits, want %v and %d", took, waits, c.want, c.wantWaits)
 				}
 			})
+		})
+	}
+}
+
+func TestShortTimeoutOutlastsOnlyDelaysOfOverASecond(t *testing.T) {
+	for delay, wantExpired := range map[time.Duration]bool{time.Second: true, 1200 * time.Millisecond: false} {
+		synctest.Test(t, func(t *testing.T) {
+			countdown := NewCountdown(time.Second)
+			time.Sleep(countdown.Next() + delay)
+			if got := countdown.Expired(); got != wantExpired {
+				t.Errorf("after a check that is %v late: got expired %t, want %t", delay, got, wantExpired)
+			}
 		})
 	}
 }
