@@ -47,11 +47,16 @@ func TestForms(t *testing.T) {
 	}
 }
 
-func TestSecondRemedyComesLast(t *testing.T) {
-	var got string
-	Texts(func(text string) { got = text }, slog.LevelWarn).Warn("kept", "do", "drain it", "or", "delete it", "records", 1)
-	if want := "kept; records: 1; drain it; or delete it"; got != want {
-		t.Errorf("got %q, want %q", got, want)
+func TestRemediesComeLastAndInOrder(t *testing.T) {
+	for want, attrs := range map[string][]any{
+		"kept; records: 1; drain it; or delete it": {"do", "drain it", "or", "delete it", "records", 1},
+		"kept; records: 1; order: 7; drain it":     {"do", "drain it", "records", 1, "order", 7},
+	} {
+		var got string
+		Texts(func(text string) { got = text }, slog.LevelWarn).Warn("kept", attrs...)
+		if got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }
 

@@ -7,8 +7,10 @@ import (
 	"log/slog"
 )
 
-// remedyKey is the attribute that says what to do.
-const remedyKey = "do"
+const (
+	remedyKey       = "do" // the attribute that says what to do
+	secondRemedyKey = "or" // an alternative to that, which callers pass after it
+)
 
 // A Note tells the default loggers how to show an event.
 type Note struct {

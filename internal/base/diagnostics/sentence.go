@@ -9,7 +9,9 @@ import (
 	"time"
 )
 
-// A sentenceHandler formats each record as one line: "WHAT HAPPENED (ERROR); THE REST OF THE MESSAGE; KEY: VALUE; REMEDY".
+// A sentenceHandler formats each record as one line:
+//
+//	WHAT HAPPENED (ERROR); THE REST OF THE MESSAGE; KEY: VALUE; REMEDY; or SECOND REMEDY
 type sentenceHandler struct {
 	level slog.Level
 	attrs []slog.Attr
@@ -36,7 +38,7 @@ func (h sentenceHandler) Handle(_ context.Context, r slog.Record) error {
 			clauses[0] += " (" + value + ")"
 		case a.Key == remedyKey:
 			remedies = append(remedies, value)
-		case a.Key == "or": // a second remedy
+		case a.Key == secondRemedyKey:
 			remedies = append(remedies, "or "+value)
 		case a.Key != "about" || !slices.Contains(values, value): // the scope of a rate limit, which is usually the path again
 			clauses = append(clauses, fmt.Sprintf("%s: %s", a.Key, value))
