@@ -33,7 +33,7 @@
 //
 // The manual has a [tutorial], the [guarantees] and the [settings].
 //
-// [tutorial]: https://github.com/logbraid/logbraid/blob/main/docs/start/first-steps.md
+// [tutorial]: https://github.com/logbraid/logbraid/blob/main/docs/start/tutorial.md
 // [guarantees]: https://github.com/logbraid/logbraid/blob/main/docs/concepts/guarantees.md
 // [settings]: https://github.com/logbraid/logbraid/blob/main/docs/reference/settings.md
 package logbraid

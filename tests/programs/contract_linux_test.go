@@ -19,18 +19,18 @@ import (
 
 // A promise is a row of the table.
 type promise struct {
-	name, title string
-	check       func(*cell)
+	name  string
+	check func(*cell)
 }
 
 var promises = []promise{
-	{"disk", "full disk", (*cell).fullDisk},
-	{"full-end", "ending on a full disk", (*cell).endOnFullDisk},
-	{"endings", "the exit is logged", (*cell).everyEnding},
-	{masterEnding, "the master's exit is logged", (*cell).everyMasterEnding},
-	{"kill", "logging survives a killed master", (*cell).killedMaster},
-	{"retention", "retention", (*cell).retention},
-	{"paths", "relative paths", (*cell).relativePaths},
+	{"disk", (*cell).fullDisk},
+	{"full-end", (*cell).endOnFullDisk},       // ending on a full disk
+	{"endings", (*cell).everyEnding},          // the exit is logged
+	{masterEnding, (*cell).everyMasterEnding}, // the master's exit is logged
+	{"kill", (*cell).killedMaster},            // logging survives a killed master
+	{"retention", (*cell).retention},
+	{"paths", (*cell).relativePaths},
 }
 
 // masterEnding is the row that only embedded.Main has.
@@ -67,18 +67,16 @@ func (e entry) has(p promise) bool {
 }
 
 // A limitation is the part of a promise that cannot hold. The cell still checks the rest.
+// With a scope, it is a row of the page's table. Without one, its reason is a sentence of the page.
 type limitation struct{ scope, reason string }
 
 var (
-	scriptStatus = limitation{"Python without a wrapper", "no process of logbraid is the script's parent. The log has an uncaught exception or a crash, " +
-		"but not the status of `sys.exit`, nor which other signal ended the script"}
+	noParent     = limitation{reason: "Only a process's parent sees its exit status, its signal and an out-of-memory kill."}
 	scriptMaster = limitation{"Python with `dir=`", "the master is also the script's relay. If it is killed, the script logs to stderr from then on, " +
 		"and the verdict is `unknown`"}
 	ownKill    = limitation{"a collector", "it cannot log what killed it. `errors` reports that its job died, without the signal"}
 	wrappedJob = limitation{"a Go master under a wrapper", "the job has the status of the process: `ok` if `run` returns `ctx.Err()`, and never `died`. " +
 		"`errors` still has the signal"}
-	loneStatus = limitation{"a Go worker on its own", "no process of logbraid is its parent. " +
-		"The drain of its buffer file logs its death, its panic and its tasks, but not the signal or status"}
 	sentJob = limitation{"a Go master that sends to another server", "it is part of the collector's job, so `errors` shows its exit and `jobs` does not"}
 )
 
@@ -96,13 +94,13 @@ var entries = []entry{
 	{launcher: "wrapped main", location: remoteLog, limits: map[string]limitation{masterEnding: sentJob}},
 	{launcher: "wrapped go", location: ownLog, endings: mainEndings, tier: long.Full},
 	{launcher: "python", location: ownLog, covers: []string{"python"}, endings: pythonEndings,
-		limits: map[string]limitation{"endings": scriptStatus, "kill": scriptMaster}, tier: long.Costly},
-	{launcher: "python", location: sharedLog, endings: pythonEndings, limits: map[string]limitation{"endings": scriptStatus}, tier: long.Full},
-	{launcher: "python", location: remoteLog, endings: sentPythonEndings, limits: map[string]limitation{"endings": scriptStatus}, tier: long.Costly},
+		limits: map[string]limitation{"endings": noParent, "kill": scriptMaster}, tier: long.Costly},
+	{launcher: "python", location: sharedLog, endings: pythonEndings, limits: map[string]limitation{"endings": noParent}, tier: long.Full},
+	{launcher: "python", location: remoteLog, endings: sentPythonEndings, limits: map[string]limitation{"endings": noParent}, tier: long.Costly},
 	{launcher: "worker", location: remoteLog, covers: []string{"collect", "cmd/collector"}, endings: collectorEndings,
 		limits: map[string]limitation{"endings": ownKill}, tier: long.Costly},
 	{launcher: loneWorker, location: remoteLog, endings: loneEndings,
-		limits: map[string]limitation{"endings": loneStatus}, tier: long.Full},
+		limits: map[string]limitation{"endings": noParent}, tier: long.Full},
 	{launcher: "embedded", location: ownLog, covers: []string{"cmd/embedded", "demo"}, endings: embeddedEndings, tier: long.Full},
 	{launcher: "embedded", location: sharedLog, endings: embeddedEndings, tier: long.Full},
 	{launcher: "exec", location: remoteLog, covers: []string{"exec"}, endings: execEndings, tier: long.Full},
@@ -145,11 +143,18 @@ func TestContractHoldsAtEveryEntryPoint(t *testing.T) {
 }
 
 func TestContractLimitsAreDocumented(t *testing.T) {
+	page, err := os.ReadFile("../../docs/reference/endings.md")
+	if err != nil {
+		t.Fatal(err)
+	}
 	var want []string
 	for _, e := range entries {
 		for _, p := range promises {
-			if l, ok := e.limits[p.name]; ok {
-				want = append(want, fmt.Sprintf("| %s | %s | %s |", l.scope, p.title, l.reason))
+			switch l, ok := e.limits[p.name]; {
+			case ok && l.scope != "":
+				want = append(want, fmt.Sprintf("| %s | %s |", l.scope, l.reason))
+			case ok && !strings.Contains(string(page), l.reason):
+				t.Errorf("%s: endings.md lacks %q", e.name(), l.reason)
 			}
 		}
 		unseen := false
@@ -160,11 +165,7 @@ func TestContractLimitsAreDocumented(t *testing.T) {
 			t.Errorf("%s-%s: an ending without its signal or status: %v; a reason: %v", e.launcher, e.location, unseen, limited)
 		}
 	}
-	page, err := os.ReadFile("../../docs/reference/endings.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, table, _ := strings.Cut(string(page), "| setup | normally | in this setup |\n|---|---|---|\n")
+	_, table, _ := strings.Cut(string(page), "| setup | limitation |\n|---|---|\n")
 	table, _, _ = strings.Cut(table, "\n\n")
 	got := strings.Split(table, "\n")
 	slices.Sort(got)
