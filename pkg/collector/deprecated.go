@@ -11,26 +11,22 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Handler is a destination that the caller implements.
-//
-// Deprecated: Set [UserHandler].Handle to a function.
+// Deprecated: Set [UserHandler.Handle] to a function.
 type Handler interface {
 	Handle(records Lines) error
 }
 
-// ErrClosed is returned by Reopen after Close.
-//
-// Deprecated: Nothing else returns it.
+// Deprecated: Do not check for it. Only [Collector.Reopen] returns it, after Close.
 var ErrClosed = errors.New("the collector is closed")
 
 // A RefusedStreamError is returned by Start when the stream has settings that could lose records.
 //
-// Deprecated: The error's text names the setting to change.
+// Deprecated: Print the error of [Start], whose text names the setting to change.
 type RefusedStreamError = source.RefusedError
 
 // Reopen does nothing. It returns ErrClosed after Close, and otherwise the context's error.
 //
-// Deprecated: A file that was renamed or removed is reopened before each commit.
+// Deprecated: Remove the call. A file that was renamed or removed is reopened before each commit.
 func (c *Collector) Reopen(ctx context.Context) error {
 	select {
 	case <-c.writer.stopping:
@@ -46,13 +42,9 @@ func (c *Collector) Reopen(ctx context.Context) error {
 // Deprecated: Use [Collector.CatchUp] or [Stats].Stream.
 func (c *Collector) Synced() time.Time { return c.writer.dir.SyncedPosition().Time }
 
-// Kind is a handler URL's scheme.
-//
 // Deprecated: Check handler URLs with [Config.Validate].
 type Kind string
 
-// The kinds of the first release.
-//
 // Deprecated: Check handler URLs with [Config.Validate].
 const (
 	KindFile    Kind = "file"
@@ -60,8 +52,6 @@ const (
 	KindConsole Kind = "console"
 )
 
-// A HandlerSpec is a parsed handler URL.
-//
 // Deprecated: Check handler URLs with [Config.Validate].
 type HandlerSpec struct {
 	URL    string

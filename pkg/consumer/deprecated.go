@@ -6,8 +6,6 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Record is what Records yields.
-//
 // Deprecated: Use [record.Record].
 type Record = record.Record
 

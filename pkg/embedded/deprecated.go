@@ -39,9 +39,7 @@ func (e *RunningError) Is(target error) bool { return target == ErrRunning }
 // Unwrap returns the lock's own error.
 func (e *RunningError) Unwrap() error { return e.cause }
 
-// OrphanStats count the leftovers of dead workers.
-//
-// Deprecated: The log has a record of each death, with the field recovered.
+// Deprecated: Read the log, which has a record of each death, with the field recovered.
 type OrphanStats struct {
 	Buffers uint64 // buffer files delivered and removed
 	Records uint64 // records in them that were not acknowledged yet

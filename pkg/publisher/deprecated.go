@@ -19,9 +19,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// The defaults of [Config].
-//
-// Deprecated: Leave the field zero.
+// Deprecated: Leave the field of [Config] zero to get its default.
 const (
 	DefaultPrefix       = wire.DefaultPrefix
 	DefaultStream       = wire.DefaultStream
@@ -33,117 +31,75 @@ const (
 	DefaultCloseTimeout = defaultTimeout
 )
 
-// The values of Config.Overflow.
-//
-// Deprecated: Use "block" and "shed".
+// Deprecated: Set [Config.Overflow] to "block" or "shed".
 const (
 	Block = overflowBlock
 	Shed  = overflowShed
 )
 
-// Field is an earlier name.
-//
 // Deprecated: Use [slog.Attr].
 type Field = slog.Attr
 
-// Connection is an earlier name.
-//
 // Deprecated: Use [natsserver.Config].
 type Connection = natsserver.Config
 
-// LinesOptions is an earlier name.
-//
 // Deprecated: Use [LineOptions].
 type LinesOptions = LineOptions
 
-// WriterOptions is an earlier name.
-//
 // Deprecated: Use [LineOptions].
 type WriterOptions = LineOptions
 
-// Overflow is the type of Config.Overflow.
-//
 // Deprecated: Use string.
 type Overflow = string
 
-// ContextFunc is the type of Config.ContextAttrs.
-//
-// Deprecated: Use the function type.
+// Deprecated: Use func(context.Context) []slog.Attr.
 type ContextFunc = func(ctx context.Context) []slog.Attr
 
-// Any returns an attribute.
-//
 // Deprecated: Use [slog.Any].
-func Any(key string, value any) slog.Attr { return slog.Any(key, value) }
+func Any(key string, value any) Field { return slog.Any(key, value) }
 
-// Bool returns an attribute.
-//
 // Deprecated: Use [slog.Bool].
-func Bool(key string, value bool) slog.Attr { return slog.Bool(key, value) }
+func Bool(key string, value bool) Field { return slog.Bool(key, value) }
 
-// Duration returns an attribute.
-//
 // Deprecated: Use [slog.Duration].
-func Duration(key string, value time.Duration) slog.Attr { return slog.Duration(key, value) }
+func Duration(key string, value time.Duration) Field { return slog.Duration(key, value) }
 
-// Float64 returns an attribute.
-//
 // Deprecated: Use [slog.Float64].
-func Float64(key string, value float64) slog.Attr { return slog.Float64(key, value) }
+func Float64(key string, value float64) Field { return slog.Float64(key, value) }
 
-// Int returns an attribute.
-//
 // Deprecated: Use [slog.Int].
-func Int(key string, value int) slog.Attr { return slog.Int(key, value) }
+func Int(key string, value int) Field { return slog.Int(key, value) }
 
-// Int64 returns an attribute.
-//
 // Deprecated: Use [slog.Int64].
-func Int64(key string, value int64) slog.Attr { return slog.Int64(key, value) }
+func Int64(key string, value int64) Field { return slog.Int64(key, value) }
 
-// String returns an attribute.
-//
 // Deprecated: Use [slog.String].
-func String(key string, value string) slog.Attr { return slog.String(key, value) }
+func String(key string, value string) Field { return slog.String(key, value) }
 
-// Time returns an attribute.
-//
 // Deprecated: Use [slog.Time].
-func Time(key string, value time.Time) slog.Attr { return slog.Time(key, value) }
+func Time(key string, value time.Time) Field { return slog.Time(key, value) }
 
-// Uint64 returns an attribute.
-//
 // Deprecated: Use [slog.Uint64].
-func Uint64(key string, value uint64) slog.Attr { return slog.Uint64(key, value) }
+func Uint64(key string, value uint64) Field { return slog.Uint64(key, value) }
 
-// Group returns an attribute that holds others.
-//
 // Deprecated: Use [slog.GroupAttrs].
-func Group(key string, attrs ...slog.Attr) slog.Attr { return slog.GroupAttrs(key, attrs...) }
+func Group(key string, attrs ...slog.Attr) Field { return slog.GroupAttrs(key, attrs...) }
 
-// Attr returns a.
-//
-// Deprecated: Use a itself.
-func Attr(a slog.Attr) slog.Attr { return a }
+// Deprecated: Pass the [slog.Attr] itself.
+func Attr(a slog.Attr) Field { return a }
 
-// Err is the record's error.
-//
 // Deprecated: Use slog.Any("error", err).
-func Err(err error) slog.Attr { return slog.Any("error", err) }
+func Err(err error) Field { return slog.Any("error", err) }
 
-// Named returns a logger.
-//
 // Deprecated: Use [Publisher.Logger].
 func (p *Publisher) Named(name string) *Logger { return p.Logger(name) }
 
-// Enabled reports whether a logger logs a level.
-//
 // Deprecated: Use [Logger.Enabled].
 func (p *Publisher) Enabled(logger string, level record.Level) bool { return level >= p.Level(logger) }
 
 // SetLevels replaces all levels by a list such as "info,etl.load=debug".
 //
-// Deprecated: Use Config.Levels or [Publisher.SetLevel].
+// Deprecated: Use [Config.Levels] or [Publisher.SetLevel].
 func (p *Publisher) SetLevels(list string) error {
 	levels, err := units.ParseLevels(list)
 	if err != nil {
@@ -153,8 +109,6 @@ func (p *Publisher) SetLevels(list string) error {
 	return nil
 }
 
-// Name returns the logger's name.
-//
 // Deprecated: Keep the name that you gave to [Publisher.Logger].
 func (l *Logger) Name() string { return l.name }
 
@@ -170,7 +124,7 @@ func (l *Logger) Named(name string) *Logger {
 
 // WithCaller returns a logger whose records include the call site, skip frames further up.
 //
-// Deprecated: Use Config.Caller.
+// Deprecated: Use [Config.Caller].
 func (l *Logger) WithCaller(skip int) *Logger {
 	return &Logger{pub: l.pub, name: l.name, prefix: l.prefix, callerSkip: callerDepth + max(skip, 0)}
 }
@@ -211,7 +165,7 @@ func Recover(msg string, attrs ...slog.Attr) {
 
 // Repanic, when deferred, logs a panic, flushes, and re-panics.
 //
-// Deprecated: With Config.BufferDir every panic is logged.
+// Deprecated: Defer [Publisher.Close], or set [Config.BufferDir] to log a panic in any goroutine.
 func (l *Logger) Repanic(msg string, attrs ...slog.Attr) {
 	if v := recover(); v != nil {
 		l.withExitFlush().Log(record.Panic, msg, l.pub.withPanic(v, attrs)...)
@@ -256,9 +210,7 @@ func MainContext(run func(ctx context.Context) int) {
 	exitThroughLogrus(code)
 }
 
-// DrainConfig specifies which buffer files to drain, and where to send their records.
-//
-// Deprecated: Run "collector drain", or start a publisher with that BufferDir.
+// Deprecated: Run "logbraid drain", or start a publisher with the directory as [Config.BufferDir].
 type DrainConfig struct {
 	Dir              string
 	Conn             natsserver.Config
@@ -268,19 +220,15 @@ type DrainConfig struct {
 	Diagnostics      *slog.Logger
 }
 
-// DrainReport is what [Drain] found and did.
-//
-// Deprecated: Run "collector drain", or start a publisher with that BufferDir.
+// Deprecated: Run "logbraid drain", or start a publisher with the directory as [Config.BufferDir].
 type DrainReport = sender.Report
 
-// DrainedRun is the result of draining a dead process's buffer.
-//
-// Deprecated: Run "collector drain", or start a publisher with that BufferDir.
+// Deprecated: Run "logbraid drain", or start a publisher with the directory as [Config.BufferDir].
 type DrainedRun = sender.Run
 
 // Drain delivers the buffer files of dead processes in a directory.
 //
-// Deprecated: Run "collector drain", or start a publisher with that BufferDir.
+// Deprecated: Run "logbraid drain", or start a publisher with the directory as [Config.BufferDir].
 func Drain(ctx context.Context, cfg DrainConfig) (DrainReport, error) {
 	return sender.Drain(ctx, sender.DrainConfig{Dir: cfg.Dir, Target: sender.Target{
 		NATS: cfg.Conn, Stream: cfg.Stream, BatchCompression: cfg.BatchCompression, Diagnostics: cfg.Diagnostics,

@@ -10,8 +10,8 @@ import (
 
 // Constants of the wire format and of logbraid's own records.
 //
-// Deprecated: https://github.com/logbraid/logbraid/blob/main/docs/reference/wire-format.md and
-// https://github.com/logbraid/logbraid/blob/main/docs/reference/records.md#own-records specify them.
+// Deprecated: Take the values from https://github.com/logbraid/logbraid/blob/main/docs/reference/wire-format.md
+// and https://github.com/logbraid/logbraid/blob/main/docs/reference/records.md#own-records.
 const (
 	HeaderName = wire.HeaderName
 	S2         = wire.S2
@@ -23,8 +23,6 @@ const (
 	MsgLost    = wire.MsgLost
 )
 
-// Field returns the JSON of a key.
-//
 // Deprecated: Use [Record.Get].
 func (r Record) Field(key string) (json.RawMessage, bool) { return r.Get(key) }
 
@@ -38,8 +36,6 @@ func Fields(line []byte) iter.Seq2[[]byte, []byte] { return jsonline.Fields(line
 // Deprecated: Use [Parse].
 func Valid(line []byte) error { return jsonline.Validate(line) }
 
-// AppendString appends s as a JSON string.
-//
 // Deprecated: Use encoding/json.
 func AppendString(dst []byte, s string) []byte { return jsonline.AppendString(dst, s) }
 
@@ -78,17 +74,15 @@ func ScanTail(line []byte) (Tail, bool) {
 	return Tail(t), ok
 }
 
-// A TextAppender formats lines as text.
-//
 // Deprecated: Use [AppendText].
 type TextAppender struct{}
 
 // Append is [AppendText].
 func (*TextAppender) Append(dst, line []byte, o TextOptions) []byte { return AppendText(dst, line, o) }
 
-// A batch's header and its acknowledgement; see https://github.com/logbraid/logbraid/blob/main/docs/reference/wire-format.md.
+// A batch's header and its acknowledgement.
 //
-// Deprecated: Use package publisher or consumer.
+// Deprecated: Implement https://github.com/logbraid/logbraid/blob/main/docs/reference/wire-format.md.
 type (
 	Batch   = wire.Batch
 	Ack     = wire.Ack
@@ -97,7 +91,7 @@ type (
 
 // The kinds of acknowledgement.
 //
-// Deprecated: Use package publisher.
+// Deprecated: Implement https://github.com/logbraid/logbraid/blob/main/docs/reference/wire-format.md.
 const (
 	AckCommitted = wire.AckCommitted
 	AckWant      = wire.AckResend
@@ -106,62 +100,62 @@ const (
 
 // AppendAck appends an acknowledgement.
 //
-// Deprecated: Use package publisher or consumer.
+// Deprecated: Implement https://github.com/logbraid/logbraid/blob/main/docs/reference/wire-format.md.
 func AppendAck(dst []byte, a Ack) []byte { return wire.AppendAck(dst, a) }
 
 // ParseAck reads an acknowledgement.
 //
-// Deprecated: Use package publisher or consumer.
+// Deprecated: Implement https://github.com/logbraid/logbraid/blob/main/docs/reference/wire-format.md.
 func ParseAck(p []byte) (Ack, error) { return wire.ParseAck(p) }
 
 // ParseBatch reads a batch's header.
 //
-// Deprecated: Use package publisher or consumer.
+// Deprecated: Implement https://github.com/logbraid/logbraid/blob/main/docs/reference/wire-format.md.
 func ParseBatch(header string) (Batch, error) { return wire.ParseBatch(header) }
 
 // Checksum is the CRC-32C of a payload.
 //
-// Deprecated: Use package publisher or consumer.
+// Deprecated: Implement https://github.com/logbraid/logbraid/blob/main/docs/reference/wire-format.md.
 func Checksum(p []byte) uint32 { return wire.Checksum(p) }
 
 // NewRun returns a random run id.
 //
-// Deprecated: Use package publisher or consumer.
+// Deprecated: Implement https://github.com/logbraid/logbraid/blob/main/docs/reference/wire-format.md.
 func NewRun() string { return wire.NewRunID() }
 
 // AppendTail appends the end of a line, up to its seq.
 //
-// Deprecated: Use package publisher or consumer.
+// Deprecated: Implement https://github.com/logbraid/logbraid/blob/main/docs/reference/wire-format.md.
 func AppendTail(dst []byte, id Identity) []byte { return wire.AppendTrailer(dst, id) }
 
 // AppendEnd appends seq and closes the line.
 //
-// Deprecated: Use package publisher or consumer.
+// Deprecated: Implement https://github.com/logbraid/logbraid/blob/main/docs/reference/wire-format.md.
 func AppendEnd(dst []byte, seq uint64) []byte { return wire.AppendSeqEnd(dst, seq) }
 
 // LenEnd is how many bytes AppendEnd appends.
 //
-// Deprecated: Use package publisher or consumer.
+// Deprecated: Implement https://github.com/logbraid/logbraid/blob/main/docs/reference/wire-format.md.
 func LenEnd(seq uint64) int { return wire.SeqEndLen(seq) }
 
 // Subject is where a worker publishes.
 //
-// Deprecated: Use package publisher or consumer.
+// Deprecated: Implement https://github.com/logbraid/logbraid/blob/main/docs/reference/wire-format.md.
 func Subject(prefix, app, worker string) string { return wire.Subject(prefix, app, worker) }
 
 // ParseSubject reverses Subject.
 //
-// Deprecated: Use package publisher or consumer.
+// Deprecated: Implement https://github.com/logbraid/logbraid/blob/main/docs/reference/wire-format.md.
 func ParseSubject(prefix, subject string) (app, worker string, err error) {
 	return wire.ParseSubject(prefix, subject)
 }
 
 // Token escapes a name for a subject.
 //
-// Deprecated: Use package publisher or consumer.
+// Deprecated: Implement https://github.com/logbraid/logbraid/blob/main/docs/reference/wire-format.md.
 func Token(s string) string { return wire.EscapeToken(s) }
 
 // Untoken reverses Token.
 //
-// Deprecated: Use package publisher or consumer.
+// Deprecated: Implement https://github.com/logbraid/logbraid/blob/main/docs/reference/wire-format.md.
 func Untoken(s string) (string, error) { return wire.UnescapeToken(s) }
