@@ -8,22 +8,21 @@ import (
 	"github.com/logbraid/logbraid/internal/base/backoff"
 )
 
-// Close delivers the buffered records, ends the run at the collector, and stops the publisher. It also delivers the
-// buffers of dead workers in BufferDir, as long as that makes progress. Records logged after the call go to
-// Config.Console, and Flush returns ErrClosed; but see [FromEnv] for a publisher with several users.
+// Close delivers the buffered records, tells the collector that the program has finished logging, and stops the
+// publisher. Records that are logged later go to [Config.Console].
 //
-// If ctx ends before everything is acknowledged, or a record of this run was rejected or lost, Close returns an
-// [*UnackedError]. The next publisher with this BufferDir delivers the remaining records; without a BufferDir they go
-// to Config.Console. If ctx has no deadline, or has ended before the call (as after a signal), Close times out after
-// CloseTimeout without an acknowledgement. A second call waits for the first and returns the same result.
+// ctx limits the wait. If ctx has no deadline, or has already ended as after a signal, Close gives up after
+// [Config.CloseTimeout] without an acknowledgement.
 //
-// Without a deadline, a worker that is not connected times out early once its master or wrapper has been unable to reach
-// the server for a close timeout. That process will deliver the worker's buffer file. So a long outage delays a job by
-// about two timeouts, however many workers it has. If the server is up and only the collector is down, each worker
-// waits for its own timeout.
+// Close returns an [*UnackedError] if records remain, or if any were rejected or lost. The remaining records stay in
+// the buffer file, and the next publisher with the same [Config.BufferDir] delivers them. Without a buffer file, they
+// go to Config.Console.
 //
-// When deferred directly, as in "defer pub.Close(ctx)", Close also logs a panic of the deferring function, with its
-// stack, and then re-panics.
+// Write "defer pub.Close(ctx)" directly, without a function around it. Close then logs a panic with its stack trace,
+// before the panic continues.
+//
+// A second call waits for the first, and returns the same result. If several parts of the program share the publisher,
+// see [FromEnv] and [SetDefault].
 func (p *Publisher) Close(ctx context.Context) error {
 	if v := recover(); v != nil {
 		p.logPanic(v)
@@ -35,6 +34,12 @@ func (p *Publisher) Close(ctx context.Context) error {
 	return p.release(ctx)
 }
 
+// withCloseTimeout limits the wait of Close, unless ctx has a deadline that is still ahead.
+//
+// A worker that is not connected times out early once its master or wrapper has been unable to reach the server for a
+// close timeout. That process will deliver the worker's buffer file. So a long outage delays a job by about two
+// timeouts, however many workers it has. If the server is up and only the collector is down, each worker waits for its
+// own timeout.
 func (p *Publisher) withCloseTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	if ctx.Err() != nil {
 		ctx = context.WithoutCancel(ctx)

@@ -1,102 +1,65 @@
-// Package publisher delivers a program's records to one log shared by many processes, in order and each exactly once. A
-// worker process uses it instead of a log file of its own.
+// Package publisher sends a program's records to a log that many processes share. Each record is written exactly once,
+// in the order in which its process logged it. Your existing log calls stay as they are.
 //
-//	func main() { publisher.Main(run) } // configured by the environment; waits for delivery at the end
+// Most programs start with [Main]. It reads the settings from the environment, calls your function, waits for delivery
+// and exits:
+//
+//	func main() { publisher.Main(run) }
 //
 //	func run(ctx context.Context, pub *publisher.Publisher) error {
-//		slog.SetDefault(slog.New(pub.SlogHandler())) // slog, and package log
-//		pub.InstallLogrus(logrus.StandardLogger())   // logrus
-//		return work(ctx)                             // an error is logged, and the exit code is 1
+//		slog.SetDefault(slog.New(pub.SlogHandler()))
+//		return work(ctx)
 //	}
 //
-// Most workers need only that: existing log calls stay as they are. The other ways to get a publisher are:
+// A program that handles signals and its exit itself uses [FromEnv] instead. So does a library:
 //
-//   - [MainWith], for settings in code, such as redaction.
-//   - [FromEnv], in a library, or if the program handles signals and its exit itself. Call [Publisher.Close] at the end.
-//   - [FromEnvWith], for such a program with settings in code.
-//   - [New], for further publishers, or one that ignores the environment. [SetDefault] makes one the process's.
-//   - [Default], for a package variable, or wherever the process's publisher is not at hand.
+//	pub, err := publisher.FromEnv()
+//	if err != nil {
+//		return err
+//	}
+//	defer pub.Close(ctx) // waits for delivery
 //
-// To log through it:
+// Then connect your logger. The [guide to Go loggers] has an example of each of these:
 //
-//   - [Publisher.SlogHandler] connects slog, and [Publisher.InstallLogrus] connects logrus.
+//   - [Publisher.SlogHandler] connects slog and package log.
+//   - [Publisher.InstallLogrus] connects logrus.
 //   - [Publisher.Writer] connects zap, zerolog and other loggers that write lines.
-//   - [Publisher.Logger] is the fastest way to log, and needs no logging library.
-//   - [Info], [Exception] and the other package-level functions log through the process's publisher.
-//   - [Publisher.Flush] and [Publisher.Close] wait for delivery.
+//   - [Publisher.Logger] needs no logging library, and is the fastest.
 //
-// The [guide to Go loggers] has an example for each library.
+// Start your program with "logbraid run", or from a master, which is a program that uses package embedded. Both provide
+// a NATS server, a buffer file, and the collector, which writes the log. If the environment names no server, records go
+// to standard error.
 //
-// Without a server (no LOGBRAID_NATS_URL) the same program writes its records to standard error. The master of package
-// embedded runs a server in its own process, and gives its workers the environment that they need.
+// A process that logs is a worker, and one life of a worker is a run. The manual defines the other [terms].
 //
-// # Fields of a context
+// # Delivery
 //
-// [WithFields] adds fields to a context; each slog or logrus call that is passed the context logs them.
-// [Do] runs a function with such fields as a task, which the log names if the process dies.
+// A log call copies its record into a buffer, and returns. A goroutine sends the record, and retries until it is
+// acknowledged. So an outage loses nothing that fits into the buffer. [Config.Overflow] decides what happens when the
+// buffer is full.
 //
-// # Names and levels
+// A buffer file survives kill -9, but a buffer in memory does not. So set [Config.BufferDir] if you use neither
+// "logbraid run" nor a master.
 //
-// A logger has a dotted name: the field "logger" in slog and logrus. Levels are set by name, and are inherited by child
-// loggers: LOGBRAID_LEVELS=info,etl.load=debug, or [Publisher.SetLevel] at run time.
+// # Going further
 //
-// # What a log call does
-//
-// It encodes the record, copies it into a bounded buffer, and returns. A goroutine sends the buffered records and
-// retries until they are acknowledged. An unreachable server is not an error, and loses nothing that fits into the
-// buffer. When the buffer is full, Config.Overflow decides whether log calls block or the least severe records are
-// dropped. Drops are counted, and reported in the log. An [Unlimited] buffer grows on disk instead.
-//
-// Config.ReplaceAttr redacts values by key or pattern before they are buffered, for every front end. Config.ReplaceOriginal
-// redacts them by Go type or struct tag.
-//
-// # When the process dies
-//
-// With a buffer directory (Config.BufferDir; the embedded master provides one), a record is safe once its log call has
-// returned. Even after kill -9 the master or the next worker delivers it, and a panic anywhere in the program becomes a
-// record with its stack. Without a master or wrapper, a start waits up to a second for the buffers of dead workers.
-//
-// Without one, a process that is killed loses its unacknowledged records. Records that cannot be delivered by
-// [Publisher.Close], or after a fatal record, go to standard error. In the publisher of [FromEnv] an error also waits
-// up to 20 ms for its acknowledgement, in case os.Exit follows; at most ten in a burst, then one a second. With a
-// buffer directory it does so only in the first ten seconds, and not under a master or wrapper.
+//   - [MainWith] and [FromEnvWith] take settings in code, such as the redaction rule [Config.ReplaceAttr].
+//   - [Publisher.SetLevel] sets levels by logger name.
+//   - [WithFields] adds fields to a context. [Do] also logs those fields if the process dies.
+//   - [Default] returns the process's publisher, for example for a package variable. [Info] and the other package-level
+//     functions log through it.
+//   - [New] starts an independent publisher.
+//   - Package logtest captures records in tests.
 //
 // # How values are encoded
 //
-// A struct is logged as encoding/json writes it. Of several fields with one JSON name, the least deeply embedded wins,
-// then the tagged one; a tie hides them all. A tag's name may contain any character but a comma. A struct that has only
-// unexported fields is {}, unless it has a String method and is the attribute's whole value. At any depth, an error is
-// its text, a duration is in seconds, and a [slog.LogValuer] is resolved.
-//
-// Unlike encoding/json, the encoder also omits:
-//
-//   - an embedded field if a less deeply embedded one has the same Go name, whatever their tags;
-//   - all fields of a struct that is embedded twice at one depth;
-//   - an embedded struct of an unexported type, if its tag names it;
-//   - a field of type any with omitzero, if its value's IsZero method returns true.
-//
-// A part that cannot be encoded becomes a string that begins with a marker:
-//
-//   - !CYCLE: a pointer, map or slice within itself.
-//   - !DEPTH: a value nested deeper than 100. After 100 nested LogValuers, also the remaining ones of that attribute.
-//   - !SIZE: the first element after 4 MiB. The rest of its list, map or group is omitted.
-//   - !TYPE: a function or a channel.
-//   - !PANIC or !ERROR: a value whose method panics or fails.
-//
-// A part that may be secret or in use by another goroutine becomes !HIDDEN, such as a command's environment, or a map
-// with a mutex behind a pointer. A string type is its String text if that is a mask. Inside a struct that holds a
-// function or channel, so is any string or byte type, such as an ID. [Redaction] has the rule and its limits.
-//
-// A repeated key is stored as KEY#2, and your own time or msg as fields.time or fields.msg. Bytes under the key stack
-// are stored as base64 in fields.stack. If a record has no field error, its field err counts as the error, or else an
-// error in a group. An error that is stored as an object counts with its message.
-//
-// # Tests
-//
-// Package logtest captures records as values for a test to check.
+// A struct is logged as encoding/json writes it. An error is logged as its text, and a duration in seconds. A value
+// that cannot be encoded, or may be secret, becomes a marker such as !CYCLE or !HIDDEN. The manual lists the
+// [exceptions and markers].
 //
 // [guide to Go loggers]: https://github.com/logbraid/logbraid/blob/main/docs/guides/go-loggers.md
-// [Redaction]: https://github.com/logbraid/logbraid/blob/main/docs/reference/redaction.md#structs-and-pointers
+// [terms]: https://github.com/logbraid/logbraid/blob/main/docs/concepts/how-it-works.md#terms
+// [exceptions and markers]: https://github.com/logbraid/logbraid/blob/main/docs/reference/go.md#structs-and-other-values
 package publisher
 
 // The path of a record through this package:

@@ -159,7 +159,7 @@ func (f *flushWaiters) wait(
 	return 0, nil
 }
 
-// ErrClosed is returned by calls after Close.
+// ErrClosed is returned by calls after Close, such as [Publisher.Flush].
 var ErrClosed = errors.New("publisher is closed")
 
 // UnackedError is returned by Flush and Close when not every record was acknowledged. It wraps the context's error if

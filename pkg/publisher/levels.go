@@ -133,8 +133,8 @@ func (s *levelSet) rebuildLocked() {
 // SetLevel sets a logger's minimum level, from the next log call on. Child loggers without a level of their own inherit
 // it: "etl" covers "etl.load" and "etl/load". The name "" covers all loggers. Level 0 removes the logger's own level.
 //
-// A level that you set applies to every front end. If you set none, [Publisher.Logger] and slog use info; logrus, zap
-// and other libraries use their own levels.
+// A level that you set applies to every logging library. If you set none, [Publisher.Logger] and slog use info, while
+// logrus, zap and other libraries use their own levels.
 func (p *Publisher) SetLevel(logger string, level record.Level) {
 	p.changeLevels(func(s *levelSet) { s.set(map[string]record.Level{logger: level}) })
 }

@@ -71,6 +71,10 @@ func frameLevel(pc uintptr) record.Level {
 
 // stdlogSeverity returns the level, message and stack for text that package log has passed to a slog handler at the
 // given level. stdLevel is the result of stdlogLevelFromStack.
+//
+// A call that returns is logged at error at most, and "err: <nil>" or "error: 0.01" does not count as an error. A panic
+// with its stack trace, as net/http logs it, becomes one record at level error. The text of a logger that slog has
+// returned before SetDefault keeps the level that it names.
 func stdlogSeverity(text string, given, stdLevel record.Level) parse.Severity {
 	if stdLevel == builtinSlogLevel {
 		return parse.Severity{Level: cmp.Or(printedSlogLevel(text), given), Message: text}

@@ -12,20 +12,22 @@ import (
 	"github.com/logbraid/logbraid/internal/store/task"
 )
 
-// Unlogged returns a writer for a second copy of your records on f, which is os.Stdout or os.Stderr:
+// Unlogged returns a writer that prints to f without the output being logged. f is os.Stdout or os.Stderr. Use it to
+// print a second copy of your records:
 //
 //	text := slog.NewTextHandler(publisher.Unlogged(os.Stderr), nil)
 //	slog.SetDefault(slog.New(slog.NewMultiHandler(text, pub.SlogHandler())))
 //
 // A master or "logbraid run" logs what its workers print, so a copy on f itself would put each record into the log
-// twice. Output to the returned writer is shown wherever the process's output is, but is not logged. If f is not being
-// logged, Unlogged returns f. The function and the writer are safe for concurrent use.
+// twice. If f is not being logged, Unlogged returns f. On Windows, the copy is logged like any other output.
 //
-// If the wrapper is on another machine, as under srun, a pipe or socket leads back into its log. The copy is then discarded.
+// The copy can appear before other output of the same moment. The console handler of "logbraid run" also shows warnings
+// and errors. To see each only once, list the handlers without a console.
 //
-// The copy goes through a separate pipe, so it can appear before other output of the same moment. On Windows it is
-// logged like any other output. The console handler of "logbraid run" shows warnings and errors beside the copy; to see
-// each once, set the handlers without it.
+// If "logbraid run" is on another machine, as under srun, a copy to a pipe or socket is discarded, because it would
+// lead back into the log.
+//
+// The function and the writer are safe for concurrent use.
 func Unlogged(f *os.File) io.Writer {
 	if f != os.Stdout && f != os.Stderr {
 		return f

@@ -81,6 +81,15 @@ func TestPackageCommentsListKeyIdentifiers(t *testing.T) {
 	}
 }
 
+// Released manuals link to these headings on pkg.go.dev.
+func TestPackageCommentsKeepLinkedHeadings(t *testing.T) {
+	for name, heading := range map[string]string{"publisher": "How values are encoded", "embedded": "The relay process"} {
+		if !strings.Contains(packageDoc(t, "../../pkg/"+name).Doc, "\n# "+heading+"\n") {
+			t.Errorf("the comment of package %s has lost its heading %q", name, heading)
+		}
+	}
+}
+
 func packageDoc(t *testing.T, dir string) *doc.Package {
 	t.Helper()
 	names, _ := filepath.Glob(dir + "/*.go")
