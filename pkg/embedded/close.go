@@ -21,33 +21,20 @@ import (
 // no event to wait for.
 const pollEvery = 10 * time.Millisecond
 
-// Close shuts the master down in an order that loses nothing:
+// Close shuts the master down. It returns nil when everything that the workers logged before the call is in the log
+// files. What a worker logs later stays in its buffer, for the next master on the directory.
 //
-//  1. It waits for the records that were in the workers' buffers at the call, and
-//     for the buffers of dead workers. Workers may keep running: what they log
-//     after that stays in their buffers, for the next master on the directory.
-//  2. The publishers of this process are flushed and closed.
-//  3. The collector writes what has arrived, in stream delivery everything that
-//     the stream holds by then, and the job's end. It commits, acknowledges, and releases the lock.
-//  4. The server stops.
-//  5. Pending alerts are sent to Config.Alert. That gets a few seconds, regardless of ctx.
+// Close first waits up to 11 s for the workers of [Master.Command] whose context has ended, so that their exits are
+// logged.
 //
-// Before all that, it waits for the workers of [Master.Command] whose context has ended, so that the log has their last lines
-// and their endings. That takes at most 11 s, and at most half of the time until ctx's deadline.
+// ctx limits the wait. If ctx has no deadline, or has already ended as after a signal, Close gives up after
+// [Config.CloseTimeout] without an acknowledgement. An [*UndeliveredError] reports the records that remain in buffer
+// files. The directory is unlocked even then, but "logbraid jobs" may list the job as died.
 //
-// With Config.Share, while another master has the directory, Close waits until that has committed this job's records.
+// Write "defer m.Close(ctx)" directly, without a function around it. Close then logs a panic before the panic
+// continues.
 //
-// ctx limits the waiting. If it ends while the collector has a backlog, the job's end may not be written, and the job
-// is then listed as died. The lock is still released, and the server stopped.
-//
-// Without a deadline, Close times out after Config.CloseTimeout without an
-// acknowledgement. Records that are undelivered by then are reported by an *[UndeliveredError]. Records that are still
-// in the stream stay there for the next master, which is also an error. Close can inspect only buffers in files; a
-// worker with a buffer in memory reports its records in the error of its own Close. Later calls return the same result.
-//
-// A ctx that has ended before the call, as that of signal.NotifyContext has after Ctrl-C, counts as one without a
-// deadline. When deferred directly, as in "defer m.Close(ctx)", Close also logs a panic of the deferring function, and
-// then re-panics. Under [Main], which closes the master itself, Close only waits for delivery.
+// Later calls return the same result. Under [Main], which closes the master itself, Close only waits for delivery.
 func (m *Master) Close(ctx context.Context) error {
 	if ctx.Err() != nil {
 		ctx = context.WithoutCancel(ctx)
@@ -120,6 +107,17 @@ func (m *Master) isClosing() bool {
 	return m.closing
 }
 
+// close shuts the master down in an order that loses nothing:
+//
+//  1. It waits for the records that were in the workers' buffers at the call, and for the buffers of dead workers.
+//  2. The publishers of this process are flushed and closed.
+//  3. The collector writes what has arrived, in stream delivery everything that the stream holds by then, and the job's
+//     end. It commits, acknowledges, and releases the lock.
+//  4. The server stops.
+//  5. Pending alerts are sent. That gets a few seconds, regardless of ctx.
+//
+// If ctx ends while the collector has a backlog, the job's end may not be written. The lock is still released, and the
+// server stopped.
 func (m *Master) close(ctx context.Context) error {
 	m.mu.Lock()
 	m.closing = true

@@ -36,8 +36,18 @@ const (
 	lingerAfterStop = 200 * time.Millisecond
 )
 
-// A Cmd is a worker process of a master; see [Master.Command]. Its fields and methods are those of [exec.Cmd]. Call the
-// methods on Cmd itself, not on the embedded value.
+// A Cmd is a worker process of a master. [Master.Command] creates one. Its fields and methods are those of [exec.Cmd].
+// Call the methods on Cmd itself, not on the embedded value.
+//
+// Env starts as this process's environment, followed by [Master.WorkerEnv]. The worker's variables stay in effect even
+// if you append all of os.Environ again. Config.ReplaceAttr redacts the LOGBRAID_FIELDS that are added to the worker's
+// output.
+//
+// A stack trace in the output becomes one record. A signal or an exit status other than 0 is logged as soon as the
+// process has ended. That record comes in addition to the worker's own, such as "program failed" from [publisher.Main].
+// If the context has stopped the worker, the log has the context's cause.
+//
+// Leave Stderr unset for a Go worker that runs as another user, because such a worker logs through standard error.
 type Cmd struct {
 	*exec.Cmd `logbraid:"credentials"`
 
@@ -65,26 +75,25 @@ type Cmd struct {
 	err       error
 }
 
-// Command prepares a worker process, in any language, as [exec.CommandContext] does:
+// Command prepares a worker process in any language, as [exec.CommandContext] does. The worker's output and a failed
+// exit are logged under name.
 //
-//   - Env is this process's environment with [Master.WorkerEnv] of name. Append to it, such as LOGBRAID_FIELDS=trial=17.
-//     Appending all of os.Environ again leaves the worker's variables in effect.
-//   - Standard output and error are logged under name, unless you set Stdout or Stderr without Tee. A stack trace is
-//     one record.
-//   - A signal or an exit status other than 0 is logged as soon as the process has ended. That is in addition to
-//     the worker's own record, such as "program failed" from [publisher.Main].
-//   - When ctx ends the worker gets SIGTERM, and SIGKILL after WaitDelay, which is 10 s. The log has the context's cause.
-//     If it then exits, it is logged as stopped, not as failed, whatever its status.
+//	cmd := m.Command(ctx, "load", "./worker", "--table", "orders")
+//	cmd.Env = append(cmd.Env, "LOGBRAID_FIELDS=trial=17") // added to each record
+//	err := cmd.Run()
 //
-// The worker and its output outlive a master that is killed or closed; the next master on the directory gets the records.
-// For that a relay process reads the output: this executable, started again. It runs neither your package
-// initializers nor main. Config.NoRelay turns it off; see the package comment.
+// If you set Stdout or Stderr, that output is not logged, unless you also set [Cmd.Tee]. [Config.ReplaceAttr] does not
+// redact the lines that a worker prints.
 //
-// WaitDelay also limits the copying of output after a normal exit, so raise it for a writer that may stall.
+// When ctx ends, the worker gets SIGTERM, and 10 s later SIGKILL. WaitDelay changes that time. If the worker exits
+// after the SIGTERM, it is logged as stopped, whatever its status.
 //
-// Config.ReplaceAttr does not redact the lines that the worker prints, only the LOGBRAID_FIELDS that are added to them.
+// The worker keeps running if the master is killed or closed, and the next master on the directory gets its records.
+// For that, Command starts a relay process, which the package comment describes.
 //
-// Leave Stderr unset for a Go worker that runs as another user: it logs through standard error; see [Master.WorkerEnv].
+// There are a few [differences from os/exec].
+//
+// [differences from os/exec]: https://github.com/logbraid/logbraid/blob/main/docs/reference/go.md#differences-from-osexec
 func (m *Master) Command(ctx context.Context, name, path string, args ...string) *Cmd {
 	c := &Cmd{master: m, ctx: ctx, execCtx: &execContext{Context: ctx}, name: name, env: m.workerEnv(name)}
 	c.Cmd = exec.CommandContext(c.execCtx, path, args...)
@@ -261,7 +270,8 @@ func (c *Cmd) Wait() error {
 	return c.err
 }
 
-// Run is Start and Wait.
+// Run starts the worker, and waits until it has ended and its output is delivered. The error is that of [Cmd.Start] or
+// [Cmd.Wait].
 func (c *Cmd) Run() error {
 	if err := c.Start(); err != nil {
 		return err

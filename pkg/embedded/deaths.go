@@ -53,11 +53,12 @@ func (m *Master) Exited(name string, st *os.ProcessState) {
 	}
 }
 
-// Supervise is like [Master.Exited], for a supervisor that is certain to report the end of a started command. The
-// record of the command's death waits for that report and has the LOGBRAID_FIELDS of its environment, and exit status 0
-// does not count as a death. Call exited after cmd.Wait, with the run in which the command's output was logged, or "".
+// Used by logbraid itself: [Master.Command] does this for its workers.
 //
-// Plumbing: [Master.Command] does this for its workers.
+// Supervise is like [Master.Exited], for a supervisor that is certain to report the end of a started command. The
+// record of the command's death waits for that report, and has the LOGBRAID_FIELDS of the command's environment. Exit
+// status 0 does not count as a death. Call exited after cmd.Wait, with the run in which the command's output was
+// logged, or "".
 func (m *Master) Supervise(name string, cmd *exec.Cmd) (exited func(outputRun string)) {
 	report := m.supervise(name, cmd)
 	watch := ending.WatchProcessOOM(cmd.Process.Pid)

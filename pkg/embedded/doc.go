@@ -1,76 +1,75 @@
-// Package embedded gives a program that starts worker processes one log for all of them. It runs a NATS server and the
-// collector inside that program, the master, and needs nothing else to be installed.
+// Package embedded gives a program and the processes that it starts one shared log. That program is the master, and
+// those processes are its workers. The master runs a NATS server and the collector, which writes the log files, inside
+// its own process. Nothing else needs to be installed.
 //
-//	func main() { embedded.Main(run) } // logs to ./logs, with the error that run returns
+// Most programs call [Main], and start each worker with [Master.Command]:
+//
+//	func main() { embedded.Main(run) } // logs to ./logs
 //
 //	func run(ctx context.Context, m *embedded.Master) error {
 //		slog.SetDefault(slog.New(publisher.Default().SlogHandler())) // the master's own records
-//		return m.Command(ctx, "load", "./worker").Run()              // logs its output and exit, too
+//		return m.Command(ctx, "load", "./worker").Run()              // logs its output and exit
 //	}
 //
-// Most programs need only that: [Main], and [Master.Command] for each worker. A worker in Go calls [publisher.Main].
-// The other ways to start a master are:
+// A worker in any language just prints. A worker in Go can also connect its logger, with [publisher.Main].
 //
-//   - [MainWith], for settings in code, such as your own handlers (Config.Extra), formats or redaction.
-//   - [FromEnv], if the program handles signals and its exit itself. Call [Master.Close] at the end.
-//   - [Start], for the same with a [Config], or for several masters, as in tests. Log with [Master.Publisher]:
-//     Start does not set [publisher.Default].
+// There are three other ways to start a master:
 //
-// Only Main and MainWith can send to an external NATS server instead of running one. If you need such a server and your own
-// signal handling, use [publisher.New] without a master. To read the log, use package
-// [github.com/logbraid/logbraid/pkg/consumer]. Names that are marked as plumbing serve logbraid's own commands.
+//   - [MainWith] takes settings in code, such as your own handlers or redaction rules.
+//   - [FromEnv] is for a program that handles signals and its exit itself. Wait for the workers, and then call
+//     [Master.Close].
+//   - [Start] is like FromEnv, but takes a [Config]. It can start several masters, as in tests.
 //
-// The [embedding guide] has more examples. Before you import this package, read the next two sections.
+// Only Main and MainWith can send to an external NATS server instead of running one. If you need such a server and your
+// own signal handling, use [publisher.FromEnv] without a master.
+//
+// One start of a master, with all its workers, is a job. The command "logbraid jobs" lists the jobs of a log, and how
+// each ended. A wrapper is a command such as "logbraid run", which starts your program and logs its output. The manual
+// defines the other [terms].
+//
+// The [embedding guide] has more examples. To read the log, use package [github.com/logbraid/logbraid/pkg/consumer].
+// Before you import this package, read the next two sections.
 //
 // # Debug routes on the default HTTP mux
 //
-// The NATS server imports net/http/pprof and expvar, so importing this package registers /debug/pprof/ and /debug/vars on
-// [net/http.DefaultServeMux]. A program that serves that mux, as http.ListenAndServe(addr, nil) does, exposes its profiles
-// and its command line without authentication. A route cannot be removed: serve your own mux, from http.NewServeMux.
-// None of logbraid's servers has these routes.
+// Importing this package registers /debug/pprof/ and /debug/vars on [net/http.DefaultServeMux], because the NATS server
+// imports net/http/pprof and expvar. If your program serves that mux, as http.ListenAndServe(addr, nil) does, it
+// exposes its profiles and its command line without authentication. A route cannot be removed, so serve your own mux,
+// from http.NewServeMux. None of logbraid's servers has these routes.
 //
 // # The relay process
 //
-// By default [Master.Command] starts this executable a second time, as a relay that reads the worker's output and outlives
-// a killed master. The relay must not run your package initializers, so it marks them as done in the Go runtime's private
-// data, which it reaches through go:linkname. Only the relay process does that. It costs one process for each worker.
+// For each worker, [Master.Command] starts your executable a second time, as a relay. The relay reads the worker's
+// output, so the output is still logged if the master is killed.
 //
-// Config.NoRelay reads the output in the master instead. The build tag logbraid_norelay does the same for every master, and
-// leaves the code that uses go:linkname out of the binary. Either way a worker's output ends with the master: what is still
-// in the pipe is lost, and the worker's next write to it fails, usually with SIGPIPE. Records that a worker logs with
-// package publisher are not affected.
+// The relay runs neither your main function nor your package initializers. To skip the initializers, it marks them as
+// done in the Go runtime's private data, which it reaches through go:linkname. Only the relay process does that. Three
+// kinds of initializer can still run in it:
 //
-// Some initializers can still run in a relay: constructors in C, packages that import neither time nor os, directly or
-// not, and the packages of a module that is named like a directory of the standard library, such as crypto.
+//   - constructors in C
+//   - packages that import neither time nor os, directly or indirectly
+//   - the packages of a module that is named like a directory of the standard library, such as crypto
 //
-// # Memory
-//
-// While the master runs a collector, the process holds a heap ballast of 32 MiB; see [collector.Start].
-//
-// # Relative paths
-//
-// A master resolves its log directory, buffer directory, handlers and token files at its start, and runs an alert
-// command in the working directory of that time. A later os.Chdir changes none of them, even for a takeover.
+// To read the output in the master instead, set [Config.NoRelay]. The build tag logbraid_norelay does that for every
+// master, and also leaves the code that uses go:linkname out of the binary. Without a relay, a worker's output ends
+// with the master. Records that a worker logs with package publisher are not affected.
 //
 // # Workers
 //
-// [Master.Command] is [os/exec.CommandContext] for a worker in any language: it logs what the worker prints, and how it
-// ends. A worker in Go can also log records with package publisher. To start processes in another way, give them
-// [Master.WorkerEnv] and report their end with [Master.Exited]. If a library starts them, call [Master.Setenv].
+// To start a process without Master.Command, give it [Master.WorkerEnv], and report its end with [Master.Exited]. If a
+// library starts your workers, call [Master.Setenv].
 //
-// The server listens on 127.0.0.1, and each worker's token lets it publish its own records and nothing else. With
-// Config.Listen, workers on other machines join over TLS.
+// The server listens on 127.0.0.1. Each worker gets a token that lets it publish its own records, and nothing else.
+// With [Config.Listen], workers on other machines can join over TLS.
 //
 // # When a process is killed
 //
-// The master delivers what a killed worker has logged, within a second. Workers outlive a killed master and buffer their
-// records; the next master on the same directory gets them. What it needs for that is in Dir/.logbraid.
-//
-// # Shutting down
-//
-// Without [Main], wait for the workers, then call [Master.Close]. It returns nil when all that they have logged is in the files.
+// If a worker is killed, the master delivers the worker's buffered records within a second. If the master is killed,
+// its workers keep running and buffer their records. The next master on the same log directory delivers them, with the
+// state that it finds in the subdirectory .logbraid.
 //
 // [embedding guide]: https://github.com/logbraid/logbraid/blob/main/docs/guides/go-master.md
+// [terms]: https://github.com/logbraid/logbraid/blob/main/docs/concepts/how-it-works.md#terms
 package embedded
 
 // The files of this package.

@@ -24,12 +24,17 @@ var ErrClosed = errors.New("the master is closed")
 var ErrRunning = errors.New("the log directory is in use")
 
 // ErrNoCollector is returned by the methods that need a collector on this machine, when [Main] sends to another server.
+// Such a master has no server, collector or log directory of its own. An outage of that server does not change its exit
+// code.
 var ErrNoCollector = errors.New(
 	"this master has no local collector: LOGBRAID_JOIN or LOGBRAID_NATS_URL sends its records to another server")
 
-// UndeliveredError is returned by Close when records could not be delivered. They are still in the workers' buffers,
-// and the next master on the directory delivers them. Records that a full disk has kept out of the buffer files are not
-// counted here: Close joins another error for them.
+// UndeliveredError is returned by Close when records could not be delivered. They are still in the workers' buffer
+// files, and the next master on the directory delivers them.
+//
+// Close joins another error for records that a full disk has kept out of the buffer files. It also fails if records are
+// still in the stream, where they stay for the next master. Close cannot see a buffer in a worker's memory: that
+// worker's own Close reports those records.
 type UndeliveredError struct {
 	Records uint64                     // total
 	Runs    map[record.Identity]uint64 // by run

@@ -60,9 +60,9 @@ func (m *Master) JoinToken() (string, error) {
 	return token.Encode(), nil
 }
 
-// JoinHint returns a human-readable line on how other machines join, without the secret, or "" if none can.
+// Used by logbraid itself: the commands print the hint. Workers need [Master.JoinToken].
 //
-// Plumbing: the commands print it. Workers need [Master.JoinToken].
+// JoinHint returns a human-readable line on how other machines join, without the secret, or "" if none can.
 func (m *Master) JoinHint() string { return m.mode().joinHint() }
 
 // issueJoinToken issues the join token for a server that listens at this address.

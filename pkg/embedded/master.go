@@ -20,7 +20,14 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A Master runs from Start to Close. Its methods are safe for concurrent use.
+// A Master collects the records of this program and of its worker processes into one log. Get one from [Main],
+// [FromEnv] or [Start]. Start workers with [Master.Command].
+//
+// Main closes its master itself. Otherwise call [Master.Close] when the workers have ended. All methods are safe for
+// concurrent use.
+//
+// While a master writes the log, its process holds 32 MiB of extra heap, which makes garbage collection rarer. See
+// [collector.Start].
 type Master struct {
 	cfg                 Config
 	rawConfig           Config // cfg without the defaults
@@ -62,17 +69,20 @@ type Master struct {
 	closeErr              error
 }
 
-// Start returns a master that is ready: it accepts workers' records, and readers find its job ([Master.Job]). Start
-// fails, and undoes everything, if the configuration is invalid (the error lists every problem), if the directory is in
-// use ([ErrRunning]) and not shared, or if the server cannot start. ctx bounds only the start.
+// Start starts a master with the settings in cfg. When it returns, the master accepts records, and readers can find its
+// job ([Master.Job]). ctx limits only the start. Call [Master.Close] at the end.
 //
-// Under a wrapper such as "logbraid run" that has the same directory, the master becomes part of the wrapper's job.
+// Start fails if cfg is invalid, if the server cannot start, or if the log directory is in use ([ErrRunning]) and not
+// shared. It then leaves nothing running. The error lists every invalid field, possibly by its variable, such as
+// LOGBRAID_LEVELS for Levels.
 //
-// Start takes its settings from cfg alone, and warns of LOGBRAID_ variables that differ from it; [FromEnv] reads them.
-// An error may still name a field by its variable, such as LOGBRAID_LEVELS for Levels.
+// Start does not use the LOGBRAID_ variables, and warns of those that differ from cfg. To use them, call [FromEnv].
 //
-// It does not set the process's publisher either: [publisher.Default] and the package-level log functions still write to
-// standard error, or to the environment's server. Use [Master.Publisher], and pass that to [publisher.SetDefault] if needed.
+// Start does not change [publisher.Default] either. To log this program's own records, use [Master.Publisher], and pass
+// the result to [publisher.SetDefault] if needed.
+//
+// If "logbraid run" has started this program with the same log directory, the master becomes part of that command's
+// job.
 func Start(ctx context.Context, cfg Config) (*Master, error) {
 	where := destination.FromEnv(destination.Request{Entry: destination.Start, Dir: cfg.withDefaults().Dir, OwnJob: job.InContext(ctx)})
 	if ignored := cfg.ignoredVarsFromEnv(where); len(ignored) > 0 && !cfg.NoEnvWarning {
@@ -147,7 +157,7 @@ type Stats struct {
 	Earlier map[string]collector.Totals
 	// Buffered are the records in the workers' buffers, which are not acknowledged yet.
 	Buffered uint64
-	// Deprecated: The log has a record of each death.
+	// Deprecated: Read the log, which has a record of each death.
 	Orphans OrphanStats
 }
 

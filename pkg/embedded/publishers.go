@@ -18,17 +18,18 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Publisher returns a publisher in this process: for the master's own records, or for output that it reads from a
-// worker that does not publish itself. The same name returns the same publisher until that is closed, and then a new
-// one with a new run. [Master.Close] closes it, so callers that share a name should not.
+// Publisher returns a publisher in this process that logs as the worker name. Use it for the master's own records, or
+// for output that you read from a worker yourself. A master from [Start] must also call it before the log can name its
+// own tasks (see [publisher.Do]).
 //
-// Its settings come from [Config] alone. Variables for workers, such as LOGBRAID_FIELDS and LOGBRAID_CALLER, apply only to the
-// publisher that [Main] or [FromEnv] has opened.
+// The same name returns the same publisher until that is closed. [Master.Close] closes it, so callers that share a name
+// should not.
 //
-// A log call at level error or above returns when the log and the console have the record, or after a second: the
-// process may exit next. In a burst of errors from one call site the first ten wait, then one a second. After a timeout
-// none waits until delivery has caught up. If the collector is another job's, the call itself writes a warning or error
-// to standard error, provided that Config.Handlers has a console whose filters it passes.
+// Its settings come from [Config] alone. Variables for workers, such as LOGBRAID_FIELDS and LOGBRAID_CALLER, apply only
+// to the publisher that [Main] or [FromEnv] has opened.
+//
+// The process may exit right after an error. So a log call at level error or above waits up to a second, until the log
+// and the console have the record. In a burst of errors from one call site, the first ten wait, and then one a second.
 func (m *Master) Publisher(name string) (*publisher.Publisher, error) {
 	return m.openPublisher(name, publisher.Config{})
 }
@@ -138,6 +139,9 @@ const (
 )
 
 // errorFlusher gets the errors of a publisher in this process into the log and onto the console before the process can exit.
+//
+// After a timeout, no call waits until delivery has caught up. If the collector is another job's, the log call itself
+// writes a warning or error to standard error, provided that Config.Handlers has a console whose filters it passes.
 type errorFlusher struct {
 	master *Master
 	pub    *publisher.Publisher

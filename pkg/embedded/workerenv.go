@@ -12,22 +12,25 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/bridge"
 )
 
-// WorkerEnv returns the environment variables that the named worker needs, for publisher.FromEnv or another client: the
-// server's address, the worker's token, inbox and names, and its buffer directory. Keep the name the same when you
-// restart a worker; two processes with one name are two runs. Append the result to os.Environ: it also clears the
-// master's variables that may hold secrets.
+// WorkerEnv returns the environment variables that connect a worker to this master, for a process that you start
+// without [Master.Command]. They hold the server's address, and the worker's token, names and buffer directory. Append
+// them to os.Environ: they also clear the master's variables that may hold secrets.
 //
-// The token is created if there is none. If that fails, the error goes to Config.Diagnostics, and the worker reports
-// that its token file cannot be read.
+// Keep the name the same when you restart a worker. The log still tells two processes with one name apart.
 //
-// A Go worker that runs as another user (SysProcAttr.Credential) cannot read its token. Under [Master.Command], it
-// writes its records to standard error as JSON. They reach the log with their fields, but more slowly, and "logbraid
-// level" can only make the worker log less. If you have set Stderr, they go there as text instead, after a warning.
+// A Go worker that runs as another user (SysProcAttr.Credential) cannot read its token. Start such a worker with
+// Master.Command, and leave Stderr unset. Its records then reach the log through standard error, with their fields.
+// That is slower, and "logbraid level" can only make the worker log less. If you set Stderr, the records go there as
+// text instead, after a warning.
 //
-// If [Main] sends to another server, the worker gets the master's credentials, in files that last until the master is closed.
+// If [Main] sends to another server, the worker gets the master's credentials, in files that last until the master is
+// closed.
 func (m *Master) WorkerEnv(name string) []string { return m.mode().hideSecrets(m.workerEnv(name)) }
 
 // workerEnv is WorkerEnv, but may contain the credentials for another server.
+//
+// The worker's token is created if there is none. If that fails, the error goes to Config.Diagnostics, and the worker
+// reports that its token file cannot be read.
 func (m *Master) workerEnv(name string) []string {
 	pid := strconv.Itoa(os.Getpid())
 	if m.isWrapper {
