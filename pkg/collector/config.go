@@ -46,23 +46,18 @@ type Config struct {
 	Handlers []string `envconfig:"LOGBRAID_HANDLERS" logbraid:"url"`
 	// Extra are handlers that the caller implements.
 	Extra []UserHandler `ignored:"true"`
-	// Formats are custom formatters, selected by name with a handler URL's format option. A formatter is called by one
-	// goroutine at a time. Its output is written unchanged, with a newline added if it has none.
-	// The names "json" and "text" are reserved: such a formatter is not used, and Diagnostics gets a warning.
-	// If a formatter returns nothing, its handler skips the record. It must not call runtime.Goexit, as t.Fatal does.
-	// If it fails or panics, the record is written as text, and the failure is reported as for a [UserHandler],
-	// unless the record is one of logbraid's own.
+	// Formats are your own logrus formatters, by name. A handler URL selects one with format=NAME. The names "json" and
+	// "text" are reserved.
 	//
-	// The entry is rebuilt from the stored record, so it differs from a live one:
+	// One goroutine at a time calls a formatter. Its output is written unchanged, with a newline added if needed. Empty
+	// output skips the record. If the formatter fails or panics, the record is written as text, and the failure is
+	// reported. A formatter must not call runtime.Goexit, as t.Fatal does.
 	//
-	//   - Caller has only File (its last directory and name) and Line. It is nil if the record has no caller, as with
-	//     logbraid's own records and printed output, and for logrus's own two formatters, which print Data["caller"].
-	//     It is also nil for a formatter that has one of those in a field, embedded or not. If a formatter fails or
-	//     repeats the call site, it gets the record again with the opposite choice; its handler keeps the one that works.
-	//   - Data has JSON values: an error is a string, a struct a map, and a number an int64, uint64 or float64. It also
-	//     has app, worker, run and seq, and the record's logger, caller and stack.
-	//   - Time is in UTC, or in the zone of the handler's tz option.
-	//   - Context and Buffer are nil, and Logger is not the program's.
+	// The entry is rebuilt from the stored record. Its Data has JSON values: an error is a string, a struct a map, and
+	// a number an int64, uint64 or float64. Data also has app, worker, run, seq, logger, caller and stack.
+	//
+	// The entry's Caller may be nil, and has only File and Line. Time is in UTC, or in the handler's tz. Context and
+	// Buffer are nil, and Logger is not the program's.
 	Formats map[string]logrus.Formatter `ignored:"true"`
 	// ReplaceAttr, if not nil, redacts the errors and panics of Extra and Formats before they are reported. It gets
 	// them under the key "error", and must be safe for concurrent use. It does not see the records that arrive.
@@ -98,32 +93,26 @@ type Config struct {
 	// of day. It must be safe for concurrent use.
 	Clock func() time.Time
 
-	// Locked, if not nil, is called once by Start when it holds the directory's lock, before it waits for NATS.
-	//
-	// Plumbing: for a caller that keeps its own state under that lock.
+	// Used by logbraid itself, to keep its own state under the directory's lock. Start calls Locked once, if it is not
+	// nil, when it holds that lock and before it waits for NATS.
 	Locked func()
 
-	// Run is the run ID of the collector's own records, by which readers identify the job. It must be new to the log. "" means
-	// a random ID.
-	//
-	// Plumbing: for a caller that needs the ID before the start.
+	// Used by logbraid itself, which needs the ID before the start. Run is the run ID of the collector's own records,
+	// by which readers identify the job. It must be new to the log. "" means a random ID.
 	Run string
 
-	// HandlersOrigin is what errors call Handlers. "" means LOGBRAID_HANDLERS for a URL from that variable, and otherwise
-	// Config.Handlers.
-	//
-	// Plumbing: a command names its flag with it.
+	// Used by logbraid itself: a command sets HandlersOrigin to its flag, so that errors about Handlers name that flag.
+	// "" means LOGBRAID_HANDLERS for a URL from that variable, and otherwise Config.Handlers.
 	HandlersOrigin string `ignored:"true"`
 
 	// Version appears in the record that the collector writes when it starts.
 	Version string
 	// StartFields are added to that record.
 	StartFields []slog.Attr
-	// LastRecord, if not nil, is called once by Close when everything else is committed. Unless msg is empty, the collector
-	// writes the result as its own record, without retrying. With StartFields and LastRecord a program logs what ran and how it
-	// ended; see https://github.com/logbraid/logbraid/blob/main/docs/reference/records.md#own-records.
-	//
-	// Plumbing: a master logs the start and end of its job itself.
+	// Used by logbraid itself: a master logs the start and end of its job with StartFields and LastRecord. Close calls
+	// LastRecord once, if it is not nil, when everything else is committed. Unless msg is empty, the collector writes
+	// the result as its own record, without retrying. See
+	// https://github.com/logbraid/logbraid/blob/main/docs/reference/records.md#own-records.
 	LastRecord func() (level record.Level, msg string, fields []slog.Attr)
 	// Diagnostics receives the collector's messages about itself; nil discards them. Those that concern the log (damage, lost
 	// records) are also written to the log. For a start that waits, see [Start].
@@ -131,10 +120,9 @@ type Config struct {
 
 	// ConsoleOut and ConsoleErr are where console://stdout and console://stderr write; nil means os.Stdout and os.Stderr.
 	ConsoleOut, ConsoleErr io.Writer
-	// ConsoleFilter, if not nil, reports whether the console handlers get the records of a run. The writer calls it for each
-	// batch, so it must not block.
-	//
-	// Plumbing: a master hides other jobs with it. To select records, use the options of the console's URL.
+	// Used by logbraid itself, so that a master can hide other jobs. To select records, use the options of the
+	// console's URL. ConsoleFilter, if not nil, reports whether the console handlers get the records of a run. The
+	// writer calls it for each batch, so it must not block.
 	ConsoleFilter func(record.Identity) bool
 	// NoColor makes color=auto mean never. Programs set it when the environment variable NO_COLOR is not
 	// empty (https://no-color.org).
@@ -178,9 +166,9 @@ type resolvedConfig struct {
 	partitions      wire.Partitions
 }
 
-// Retires reports whether the collector takes no partition, so that its work is done when [Start] returns.
+// Used by logbraid itself, so that "logbraid collect" can exit after a handover.
 //
-// Plumbing: it lets "logbraid collect" exit after a handover.
+// Retires reports whether the collector takes no partition, so that its work is done when [Start] returns.
 func (c Config) Retires() bool {
 	p, err := wire.ParsePartitions(c.Partitions)
 	return err == nil && p.Total > 0 && len(p.List) == 0

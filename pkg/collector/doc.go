@@ -1,14 +1,27 @@
-// Package collector writes the log. It takes the records that publishers send to a NATS server, and writes each once and
-// in its process's order to files, consoles and handlers of your own.
+// Package collector writes the log. It receives the records that workers send to a NATS server, and writes them to
+// files, consoles and your own handlers. Each record is written once, in the order in which its process logged it.
 //
-// Most programs do not start a collector: the master of package [github.com/logbraid/logbraid/pkg/embedded] has one. They
-// need this package only to give it a handler:
+// Most programs do not start a collector, because the master of package [github.com/logbraid/logbraid/pkg/embedded] has
+// one. They need this package only to pass records to their own code:
 //
 //	embedded.MainWith(func(cfg *embedded.Config) {
 //		cfg.Extra = []collector.UserHandler{collector.ToSlog("audit", handler)}
 //	}, run)
 //
-// If you run the NATS server yourself, [Start] is the command "logbraid collect" inside your program:
+// There are four ways to add your own code:
+//
+//   - [UserHandler] passes the records to your function.
+//   - [ToSlog] passes them to an slog handler.
+//   - [ToLogrus] passes them to a logrus hook.
+//   - [Config.Formats] formats a file or the console with your logrus formatter.
+//
+// Your own handler may miss records, for example if the process is killed. If you need every record, read the log with
+// package [github.com/logbraid/logbraid/pkg/consumer].
+//
+// # Running a collector
+//
+// If you have an [external server], you can run its collector inside your program, instead of the command
+// "logbraid collect". Pass [Start] a [Config], or the result of [ConfigFromEnv]:
 //
 //	c, err := collector.Start(ctx, collector.Config{
 //		Dir:      "logs",
@@ -21,21 +34,15 @@
 //	<-ctx.Done()
 //	return c.Close(context.Background())
 //
-// A record is acknowledged to its publisher once it is in all its files. The main names are:
+// The [handler URLs] say where the records go. The collector acknowledges a record once it is in all its files, which
+// is called a commit. [Collector.Stats] returns the counters and the [Verdict], which reports whether the log holds
+// every record.
 //
-//   - [UserHandler] passes written records to your own function, [ToSlog] to an slog handler, and [ToLogrus] to a hook.
-//   - [Config.Formats] has your own logrus formatters, for files and consoles.
-//   - [Start] starts a collector with a [Config] or that of [ConfigFromEnv], and [Collector.Close] stops it.
-//   - [Collector.Stats] returns the counters and the [Verdict], which reports whether the log holds every record.
-//
-// A handler may miss records, for example at a kill. If you need every one, read the log with package
-// [github.com/logbraid/logbraid/pkg/consumer]. Names that are marked as plumbing serve package embedded and logbraid's
-// own commands.
-//
-// The manual describes the [handler URLs] and how to use an [external server].
+// The counters are kept by run, which is one life of a worker process. The manual defines the other [terms].
 //
 // [handler URLs]: https://github.com/logbraid/logbraid/blob/main/docs/reference/handlers.md
 // [external server]: https://github.com/logbraid/logbraid/blob/main/docs/guides/own-nats.md
+// [terms]: https://github.com/logbraid/logbraid/blob/main/docs/concepts/how-it-works.md#terms
 package collector
 
 // The path of a record through this package:

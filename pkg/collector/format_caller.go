@@ -17,6 +17,10 @@ import (
 //
 // The formatter's type gives the first guess. A record on which that goes wrong is formatted the other way too, and the
 // better way is final: a formatter may have state, so it must not get every record twice.
+//
+// Caller.File is the last directory and the file's name. Caller is nil if the record has no caller, as with logbraid's
+// own records and printed output. It is also nil at first for logrus's two formatters, which print Data["caller"], and
+// for a formatter that has one of those in a field, embedded or not.
 type callerChoice struct {
 	custom     customFormat
 	withCaller bool

@@ -25,6 +25,9 @@ const (
 // A failureReporter reports the failures of the caller's code in one handler, which is a UserHandler or has a custom
 // formatter. The first failure of each kind is reported at once, and later ones as a count. It is safe for concurrent
 // use.
+//
+// The count is reported at most every logThrottleInterval, and at Close. A panic that follows a successful call is
+// reported like the first, also at most once in that interval.
 type failureReporter struct {
 	handler  string
 	reporter *reporter

@@ -14,12 +14,11 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A UserHandler passes records to the caller's function, for example to feed a database, a test or an alert.
-// [ToSlog] and [ToLogrus] make one from an slog handler or a logrus hook. Put it in Config.Extra:
+// A UserHandler passes records to your own function, for example to feed a database or an alert. Put it in
+// [Config.Extra]. [ToSlog] and [ToLogrus] make one from an slog handler or a logrus hook.
 //
 //	counter := collector.UserHandler{
-//		Name:   "counter",
-//		Filter: record.Filter{Loggers: []string{"!logbraid"}}, // omits logbraid's own records, even "worker failed"
+//		Name: "counter",
 //		Handle: func(lines collector.Lines) error {
 //			for line := range lines.All() {
 //				rec, err := record.Parse(line)
@@ -29,37 +28,40 @@ import (
 //		},
 //	}
 //
-// Handle receives the records that pass the filter in commit order, and therefore in order within each run. It receives each at
-// most once per run of the collector, and only after the record is in the files. A single goroutine calls it. The records are
-// valid only during the call; copy what you keep.
+// A handler cannot delay or damage the log files. In return, it may miss records: if it falls behind, if a call fails,
+// or if the process is killed. If you need every record, read the log with package consumer.
 //
-// A handler cannot delay or damage the files. While more than Queue bytes wait for it, records are skipped and counted in
-// [HandlerStats].Skipped. The log and Config.Diagnostics get a warning at the first skip, and the count at Close.
+// Do not log from Handle. It would receive its own record, and never finish. Return an error instead, or exclude its
+// logger with Filter. The manual has the other [rules for handlers].
 //
-// The first error is reported there as "log handler failed", and the first panic with its stack. Later ones are
-// reported as a count, at most every 10 s and at Close. A panic that follows a successful call is reported like the
-// first, at most every 10 s. Those records are not retried. Records still queued when the process is killed are not
-// handled either, so a program that needs every record should read the files.
-//
-// Handle also receives what it logs itself, so one that logs for each record never runs dry. Return an error instead,
-// or exclude its logger with Filter.
-//
-// [Collector.Close] waits until Handle has received all queued records, or until its context ends. Close's error and
-// Skipped then count the rest, including the records of a call that has not returned. Handle still gets them if the
-// process lives long enough.
+// [rules for handlers]: https://github.com/logbraid/logbraid/blob/main/docs/reference/handlers.md#handlers-in-go
 type UserHandler struct {
-	Name   string        // in Stats and diagnostics; must be unique
-	Filter record.Filter // to select by field, use FilterExpr
+	// Name identifies the handler in Stats and in diagnostics. It must be unique.
+	Name string
+	// Filter selects the records. To select by field, use FilterExpr. Loggers: []string{"!logbraid"} omits logbraid's
+	// own records, even "worker failed".
+	Filter record.Filter
+	// Handle receives the records that pass the filter, once they are in the files. A single goroutine calls it, with
+	// the records in the order of the log. One collector passes each record at most once. The records are valid only
+	// during the call, so copy what you keep.
+	//
+	// If Handle returns an error or panics, its records are not retried. The log and Config.Diagnostics get the first
+	// error as "log handler failed", and the first panic with its stack trace. Later failures are reported as a count.
 	Handle func(records Lines) error
 
-	// Queue is how many bytes of records may wait for the handler; 0 means 32 MiB.
+	// Queue is how many bytes of records may wait for the handler; 0 means 32 MiB. Beyond that, records are skipped and
+	// counted in [HandlerStats].Skipped. The log and Config.Diagnostics get a warning at the first skip, and the count
+	// when the collector closes.
+	//
+	// [Collector.Close] waits for the queue to empty, until its context ends. Its error and Skipped count the remaining
+	// records, including those of a call that has not returned. Handle still gets them if the process lives long
+	// enough.
 	Queue int
 	// MaxRecords limits the records of one call; 0 means no limit. A master's Close waits only as long as calls return
 	// within its CloseTimeout, so set it to 1 if Handle spends its time per record, and not per call.
 	MaxRecords int
-	// Handler is used if Handle is nil. If it is an io.Closer, it is closed after its last records.
-	//
-	// Deprecated: Set Handle.
+	// Deprecated: Set Handle and Close. Handler is used if Handle is nil, and closed after its last records if it is an
+	// io.Closer.
 	Handler Handler
 
 	// FilterExpr is an expression as for "logbraid logs --filter", such as "tenant=acme and level>=warn". A record must pass

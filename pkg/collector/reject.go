@@ -156,14 +156,14 @@ func (m rejectedMessage) appendJSON(dst []byte, now time.Time) []byte {
 	return append(dst, '}', '\n')
 }
 
-// ReportRefused lets an input in front of the collector, such as the OTLP input, report a request whose records are lost: the
-// input has refused it, and the sender will not retry. The loss is logged, and counts against the verdict as "refused". Do not
-// report unauthenticated requests, or any client could spoil the verdict.
+// Used by logbraid itself, for the OTLP input.
 //
-// It returns when the finding is committed, or when ctx ends. While the log cannot be written it returns at once, and the
-// finding waits in memory.
+// ReportRefused lets an input in front of the collector report a request whose records are lost: the input has refused
+// it, and the sender will not retry. The loss is logged, and counts against the verdict as "refused". Do not report
+// unauthenticated requests, or any client could spoil the verdict.
 //
-// Plumbing: for the OTLP input.
+// It returns when the finding is committed, or when ctx ends. While the log cannot be written it returns at once, and
+// the finding waits in memory.
 func (c *Collector) ReportRefused(ctx context.Context, sender, reason string) {
 	c.writer.refusals.add(sender, reason)
 	c.writer.flushCollectorRecords(ctx)

@@ -10,26 +10,26 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A Job identifies one of the jobs that use a collector. The zero value is a master that does not share its directory.
+// Used by logbraid itself, for masters that share a directory.
 //
-// Plumbing: for masters that share a directory.
+// A Job identifies one of the jobs that use a collector. The zero value is a master that does not share its directory.
 type Job struct {
 	ID      string            // the prefix of its run IDs; "" if they name no job
 	Joined  time.Time         // when it joined a directory that another job held; zero if it started the collector
 	Earlier map[string]Totals // its keys are the runs that began before the job
 }
 
-// JobStats is Stats with Runs, Totals, Before, NoFile and SinceStart limited to one job.
+// Used by logbraid itself. A master's Stats has these counters for its own job.
 //
-// Plumbing: a master's Stats has these counters for its own job.
+// JobStats is Stats with Runs, Totals, Before, NoFile and SinceStart limited to one job.
 func (c *Collector) JobStats(j Job) Stats {
 	return c.stats(func(s *Stats) { c.writer.table.fillJobStats(&j, s) })
 }
 
-// TotalsByRun returns the committed totals of each publisher's run in the run table, by run ID, as for Job.Earlier. It is
-// cheaper than Stats. The caller owns the map.
+// Used by logbraid itself. Most programs want [Collector.Stats].
 //
-// Plumbing: most programs want [Collector.Stats].
+// TotalsByRun returns the committed totals of each publisher's run in the run table, by run ID, as for Job.Earlier. It
+// is cheaper than Stats. The caller owns the map.
 func (c *Collector) TotalsByRun() map[string]Totals { return c.writer.table.totalsByRun() }
 
 func (t *runTable) totalsByRun() map[string]Totals {

@@ -16,8 +16,8 @@ import (
 //
 //	State    string    // "complete", "incomplete" (records are missing) or "unknown" (records may be missing)
 //	Missing  uint64    // records that are known to be missing; there may be more
-//	Findings []Finding // why it is not complete: one for each cause, the certain ones first
-//	Accepted *struct { // findings that do not count because a person has accepted them; nil: there are none
+//	Findings []Finding // one for each cause of missing records, the certain ones first
+//	Accepted *struct { // findings that a person has accepted, so they do not count; or nil
 //		Time     time.Time
 //		By       string // user@host
 //		Reason   string
@@ -27,7 +27,7 @@ import (
 // State has a string type of its own. The methods are:
 //
 //	Complete() bool     // no record is or may be missing, apart from accepted findings
-//	Count(cause) uint64 // the Count of the finding with that Cause, as in Count("lost"); 0 if there is none
+//	Count(cause) uint64 // the Count of the finding with that Cause, such as "lost", or 0
 //	ExitCode() int      // 0 if it is complete, else 3
 //	String() string     // one line, such as "incomplete: 12 records lost"
 type Verdict = verdict.Verdict

@@ -18,20 +18,23 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Config selects what to read. The zero value is valid: it reads all records from now on, in direct delivery.
+// Config selects which log to read, and which of its records. Most programs set Dir. The zero value is valid: it
+// receives all records that are published from now on at the NATS server on this machine.
 //
-// Use FilterExpr to select records: it takes the expressions of the commands and of the Python module. Filter, Fields
-// and Where are other forms of such conditions, and all that are set must hold. Add Filter only to have the NATS server
-// leave out other apps or workers.
+// To select records, use FilterExpr, which takes the same expressions as the commands and the Python module. Filter,
+// Fields and Where are other forms of such conditions, and all that are set must hold. Add Filter only to have the NATS
+// server leave out other apps or workers.
 type Config struct {
-	// Dir reads the committed records of a log directory, or of one JSON file in it, from the oldest on. That works
-	// while a master or collector runs and after it has stopped, and needs no server and no credentials: NATS, Prefix,
-	// Buffer, Delivery and Stream are not used. "" reads over NATS. Start resolves a relative Dir, Dirs or StateDir, so
-	// the program may change its directory afterwards.
+	// Dir is the log directory to read, or one JSON file in it. The consumer reads its committed records, from the
+	// oldest on. That works while the log is written and afterwards, and needs no server and no credentials. So NATS,
+	// Prefix, Buffer, Delivery and Stream are not used. "" reads over NATS.
 	//
-	// It may be the URL of the log's status page, but not with Durable. The token is the URL's, or else that of
-	// LOGBRAID_HTTP_TOKEN or LOGBRAID_HTTP_TOKEN_FILE. An interrupted read resumes by itself. If the page stays
-	// unavailable, the loop ends with an error, and the next loop resumes there.
+	// Start resolves a relative Dir, Dirs or StateDir, so the program may change its working directory afterwards.
+	//
+	// To read from another machine, set Dir to the URL of the log's status page. That does not work with Durable. The
+	// page's token comes from the URL, or else from LOGBRAID_HTTP_TOKEN or LOGBRAID_HTTP_TOKEN_FILE. An interrupted
+	// read resumes by itself. If the page stays unavailable, the loop ends with an error, and the next loop resumes at
+	// the same record.
 	Dir string `logbraid:"url"`
 	// Dirs are several directories or URLs, which are merged with each other and with Dir as the commands do it. So are the
 	// logs of a page that serves several. A merge cannot be combined with Durable or UntilEnd, and is read once: the next
@@ -45,13 +48,16 @@ type Config struct {
 	// RetryFor is how long a consumer that follows a URL retries once the page has become unavailable. 0 means a minute,
 	// a negative value not at all, and [Forever] sets no limit. Diagnostics gets a message; a retry is no Gap.
 	RetryFor time.Duration
-	// Job limits Dir to one job: "last", "previous", or a number or ID from "logbraid jobs"; "" means all. The first
-	// two count only the jobs of Filter.Apps. A consumer that follows or resumes continues from "last" into later jobs,
-	// unless UntilEnd is set, and leaves out older ones. A Durable consumer that changes its Job gets a Gap for the
-	// records that it has already passed.
-	// To read concurrent jobs completely, use a Durable name for each, or leave Job unset.
+	// Job limits Dir to one job, which is one start of a master or of "logbraid run" with all its workers. It is
+	// "last", "previous", or a number or ID from "logbraid jobs". "" means all jobs. "last" and "previous" count only
+	// the jobs of Filter.Apps.
 	//
 	// "last" is resolved at the first loop over Records, and a checkpoint stores that job once it has passed a record.
+	// A consumer that follows or resumes continues from there into later jobs, unless UntilEnd is set, and leaves out
+	// older ones.
+	//
+	// A Durable consumer that changes its Job gets a Gap for the records that it has already passed. To read concurrent
+	// jobs completely, use a Durable name for each, or leave Job unset.
 	Job string
 	// UntilEnd follows Job until it has ended or died, and ends the loop when all its records are read. It implies Follow,
 	// but the job must exist, as that of an embedded master does once it has started. A loop inside the job never ends
@@ -103,33 +109,35 @@ type Config struct {
 	// Stream is the stream to read, in stream delivery; "" means LOGS. The streams LOGS@x of collectors that share the
 	// work are merged with it.
 	Stream string `envconfig:"LOGBRAID_STREAM"`
-	// Since yields only the records from that time on, by their own clocks. It needs Dir or stream delivery. In a stream it
-	// finds them as long as those clocks are no more than a minute ahead of the server's, and time.Unix(0, 0) is everything.
+	// Since skips the records that were logged before this time, by their workers' clocks. It needs Dir or stream
+	// delivery. To read a whole stream, use time.Unix(0, 0). In a stream, records may be missed if a worker's clock is
+	// more than a minute ahead of the server's.
 	//
-	// A Durable consumer or a Group stores the value of its first start, and ignores later ones.
+	// A Durable consumer or a Group stores the Since of its first start, and ignores later values.
 	Since time.Time
-	// Durable keeps a checkpoint under this name, so that the next consumer resumes where this one stopped. It needs
-	// Dir or stream delivery. One process at a time may use a name, and Since applies only the first time.
+	// Durable makes the consumer resume where it stopped, even after the program restarts. The consumer saves its
+	// position, called the checkpoint, under this name. Durable needs Dir or stream delivery. Use each name in only one
+	// process at a time. Since applies only to the first start.
 	//
-	// Delivery is at least once. A record counts as handled when the loop continues past it, so the record on which a
-	// loop was exited is yielded again after a restart. The checkpoint is saved every second and when a loop
-	// ends. In a stream, short loops save at most once a second, and the collector retains unread messages:
-	// for up to LOGBRAID_STREAM_FORGET without progress, in at most three quarters of the stream. Records that are
-	// deleted before they are read are reported as a Gap.
+	// A record counts as handled when the loop moves on to the next one. The checkpoint is saved every second, and when
+	// a loop ends. So after a restart, you get the record at which you left the loop again. After a kill, you get about
+	// the last second again.
 	//
-	// In a stream, two processes may overlap during a rolling restart. They share the checkpoint but not the work, and
-	// Diagnostics gets a warning. A process that starts before every server of a cluster has applied a checkpoint may
-	// resume at the previous one. A message of foreign records is repeated whole unless the loop has finished it.
+	// Records that are deleted before they are read give a [Gap]. For how long a stream keeps unread records, see
+	// https://github.com/logbraid/logbraid/blob/main/docs/reference/consumers.md#what-the-stream-keeps.
 	Durable string
 	// ManualCommit advances the position of a Durable consumer, or of a Group in stream delivery, only in
 	// [Consumer.Commit]. Set it in a program that stores records in batches: without it a record counts as handled as
 	// soon as the loop continues.
 	ManualCommit bool
 
-	// Diagnostics receives messages about the connection and, at the end of Dir, about a filter that is probably
-	// mistyped. Nil discards them, except for a start that waits (see [Start]), and the warning that a follower reads
-	// its own worker's records, which then goes to standard error. If it has taken the warning of an outage, it also gets
-	// the end, at the level info.
+	// Diagnostics receives the consumer's own warnings, such as a lost connection, or a filter for Dir that is probably
+	// mistyped. After the warning of an outage, it also gets the end of the outage, at the level info. Nil discards the
+	// warnings, but [Start] may still print on standard error why it is waiting for the server.
+	//
+	// A program that follows the log and logs each record can feed on its own output forever. So a consumer that reads
+	// its own worker's records gives one notice, at the level info. The notice goes to standard error if Diagnostics is
+	// nil, or takes only warnings and errors.
 	Diagnostics *slog.Logger `ignored:"true"`
 }
 
@@ -269,9 +277,10 @@ func singleName(patterns []string) string {
 	return patterns[0]
 }
 
-// ConfigFromEnv returns the configuration from the environment: the LOGBRAID_ variables, falling back to the NATS_
-// ones. The caller sets the filter and the starting point. environ has the form of os.Environ; nil means the process's
-// environment. The error lists every problem.
+// ConfigFromEnv returns the settings for reading over NATS from the LOGBRAID_ variables, falling back to NATS_URL and
+// the like. Add your filter and starting point, and pass the result to [Start].
+//
+// environ has the form of os.Environ. Pass nil for the process's environment. The error lists every problem.
 func ConfigFromEnv(environ []string) (Config, error) {
 	var cfg Config
 	loaded := settings.Load(settings.Source{Environ: environ}, &cfg)

@@ -30,8 +30,11 @@ type source interface {
 	close()
 }
 
-// A Consumer reads records. Its methods are safe for concurrent use, but only one loop over Records may run at a time,
-// and Commit belongs to that loop.
+// A Consumer reads the records of a log. Get one from [Start], loop over [Consumer.Records], and call [Consumer.Close]
+// at the end.
+//
+// Its methods are safe for concurrent use, but only one loop over Records may run at a time. Call Commit only from that
+// loop, or between two loops.
 type Consumer struct {
 	source source        // over NATS
 	stream *streamSource // source, in stream delivery
@@ -53,16 +56,19 @@ type Consumer struct {
 	window *readahead.Window // nil unless the loop reads a stream ahead of another process
 }
 
-// Start connects, and returns once the consumer is certain to receive everything that is published from then on, or
-// that the stream holds. It waits for the server and the stream until ctx ends; ctx bounds only that wait. If the
-// configuration is invalid, the error lists every problem ([ErrInvalidConfig]). With Config.Dir it does not wait;
-// see [ErrNoLog]. An error may name a field by its flag in "logbraid logs".
+// Start opens a consumer. If cfg is invalid, the error lists every problem ([ErrInvalidConfig]). The error may name a
+// field by its flag in "logbraid logs".
 //
-// In direct delivery only the consumer's own server confirms the subscription. Other servers of a cluster and leaf nodes
-// learn of it shortly afterwards, and the consumer misses what is published there until then.
+// With [Config.Dir], Start does not wait. If the directory has no log, see [ErrNoLog].
 //
-// The cause of a wait, such as a refused password, goes to Config.Diagnostics, and into the error. With neither
-// Diagnostics nor a deadline, Start prints it once after five seconds, on standard error.
+// Over NATS, Start waits for the server and the stream until ctx ends. ctx limits only that wait. The consumer then
+// receives everything that is published afterwards, or that the stream holds.
+//
+// The cause of a wait, such as a refused password, goes to [Config.Diagnostics] and into the error. With neither
+// Diagnostics nor a deadline, Start prints the cause once after five seconds, on standard error.
+//
+// In a NATS cluster or with leaf nodes, the other servers learn of the consumer shortly after Start returns. In direct
+// delivery, the consumer misses what is published at those servers until then.
 func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 	var notice *natsconn.WaitNotice
 	if cfg.Diagnostics == nil {
@@ -102,21 +108,23 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 	return c, nil
 }
 
-// Records yields records as they arrive. It stops when ctx ends, at the end of a directory that is not followed, or
-// with [Config.UntilEnd] at the end of the job. An error comes with an empty record. A *[Gap] reports missing records,
-// and the loop continues; any other error is the last value yielded. So "continue" is correct after every error. After
-// a break, another call resumes at the next record. After a restart, a durable consumer begins with the record on which
-// its loop was exited.
+// Records returns an iterator over the records:
 //
-// When ctx ends or the consumer is closed, the loop stops without an error, even if records are left. Check ctx.Err()
-// after the loop before you treat its result as complete.
+//	for rec, err := range c.Records(ctx) { ... }
 //
-// Over NATS the loop keeps waiting after the master has closed. To read all of a running job, set Dir, Job and UntilEnd.
+// An error comes with an empty record. A [*Gap] reports missing records, and the loop goes on. Any other error ends the
+// loop. So "continue" is correct after every error.
 //
-// The program may keep records. Over NATS, Line can be part of a large message, unless the filter passes at most one
-// record in five. To keep a few of many, select them with the filter, or clone their Line.
+// The loop ends at the end of [Config.Dir], unless you set [Config.Follow]. Over NATS it keeps waiting, even after the
+// master has closed. To stop when a job ends, set [Config.UntilEnd].
 //
-// Avoid leaving the loop after each batch: the next loop decompresses a rotated file from its start.
+// The loop also ends when ctx ends or the consumer is closed, without an error. So check ctx.Err() before you treat the
+// result as complete.
+//
+// After a break, the next call resumes at the next record. Avoid breaking after each batch: each call decompresses a
+// rotated file from its start.
+//
+// You may keep records. If you keep only a few, clone their Line, which may be part of a large NATS message.
 func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] {
 	return func(yield func(record.Record, error) bool) {
 		if !c.busy.CompareAndSwap(false, true) {
@@ -140,6 +148,8 @@ func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] 
 }
 
 // sourceRecords yields what arrives over NATS, item by item.
+//
+// A record's Line shares the memory of its message, unless the filter passes at most one record in five.
 func (c *Consumer) sourceRecords(ctx context.Context, yield func(record.Record, error) bool) {
 	if c.stream != nil {
 		defer c.stream.saveAtLoopEnd()
@@ -284,31 +294,32 @@ func (c *Consumer) Close() error {
 	return nil
 }
 
-// A Gap reports missing records. [Consumer.Records] yields it as an error where the records would have been, and
-// continues.
+// A Gap reports that records are missing, for example because their log file was deleted or the connection was lost.
+// [Consumer.Records] yields it as an error where the records would have been, and then continues. Use errors.As to
+// recognize it.
 //
-// It counts seqs: how many of them the filter would have let through is not known, except where
-// this consumer itself was too slow.
+// Missed and Dropped count the missing records. They can include records that your filter would have left out, unless
+// the cause is that this consumer was too slow. If the loss cannot be counted, Err describes it.
 //
-// For a directory, Missed records were in files that are deleted or damaged by now, and Dropped are all that were never
-// written there.
+// With [Config.Dir], Missed counts the records in files that are deleted or damaged by now. Dropped counts all records
+// that were never written to the log.
 //
-// A log file that something other than retention has deleted or truncated gives one Gap without a count when a loop
-// starts; "logbraid verify" has the count. After the Gap for a stream that was replaced or has lost its end, the
-// consumer reads all that the stream holds. After the Gap for a change to direct delivery, it waits for the stream
-// to reopen.
+// The manual describes [the causes of gaps], and some [losses that may give no gap].
 //
-// NATS does not report whose messages were purged. So the Gap for a purge counts messages, not records, and may concern
-// only workers that the filter excludes.
-//
-// Some losses give a Gap only if the consumer reads the same run before and after them; see
-// https://github.com/logbraid/logbraid/blob/main/docs/reference/consumers.md#losses-that-may-give-no-gap.
+// [the causes of gaps]: https://github.com/logbraid/logbraid/blob/main/docs/reference/consumers.md#gaps
+// [losses that may give no gap]: https://github.com/logbraid/logbraid/blob/main/docs/reference/consumers.md#losses-that-may-give-no-gap
 type Gap struct {
-	record.Identity        // whose records; no Run for foreign ones, which have no seqs; empty if not known
-	First, Last     uint64 // the range of seqs that contains them
+	// Identity names the worker whose records are missing, if that is known. Its Run is empty for the records of a
+	// plain NATS client, which have no sequence numbers.
+	record.Identity
+	// First and Last are the range of sequence numbers ([record.Record.Seq]) that contains the missing records.
+	First, Last uint64
 
-	Missed  uint64 // sent, but not received here: too slow, not connected, or removed from the stream. The log has them
-	Dropped uint64 // dropped by their publisher. No log has them
+	// Missed counts records that were sent, but that this consumer did not receive. Over NATS, the consumer was too
+	// slow or not connected, or the stream had removed the records. The log files still have them.
+	Missed uint64
+	// Dropped counts records that their worker dropped, for example because its buffer was full. No log has them.
+	Dropped uint64
 
 	// Err describes a loss that cannot be counted (yet): the connection was down for a while, or a message failed
 	// validation.

@@ -1,50 +1,52 @@
-// Package consumer reads the log from a program, for analytics, alerts and the like: a loop
-// over records, which also reports what is missing. It reads a log directory, or over NATS.
+// Package consumer lets a program read the log, for example for analytics or alerts. You loop over the records, and the
+// loop also tells you if any are missing.
+//
+// Most programs read the log directory, which needs no server and no credentials:
 //
 //	c, err := consumer.Start(ctx, consumer.Config{Dir: "logs", Follow: true})
-//	...
+//	if err != nil {
+//		return err
+//	}
 //	defer c.Close()
 //	for rec, err := range c.Records(ctx) {
 //		if err != nil {
-//			fmt.Fprintln(os.Stderr, err) // a *Gap, mostly: the loop continues
+//			fmt.Fprintln(os.Stderr, err) // usually a *Gap, after which the loop continues
 //			continue
 //		}
-//		ms, _ := rec.Float("ms")
-//		...
+//		fmt.Println(rec.Worker, rec.Msg)
 //	}
 //
-// Most programs need only that: a directory needs no server and no credentials. For other cases, set in [Config]:
+// [Start] opens the consumer, [Consumer.Records] is the loop, and a [Gap] reports missing records. For other needs,
+// change the [Config]:
 //
-//   - Durable, to resume after a restart; with ManualCommit if you store records in batches.
-//   - Job and UntilEnd, to follow one job until it ends.
-//   - The URL of the status page as Dir, to read from another machine.
-//   - NATS instead of Dir, to receive records as they are published, or to share them within a Group. For an embedded
-//     master, pass its ReaderEnv to [ConfigFromEnv]: its URL alone lacks the token.
-//
-// The main names are:
-//
-//   - [Start] opens a consumer with a [Config], which selects the source and the records.
-//   - [Consumer.Records] iterates over the records.
-//   - [Gap] is the error that reports missing records. The loop can continue after it.
-//   - [Consumer.Commit] saves the position of a durable consumer or a group.
+//   - To resume after a restart, set [Config.Durable]. If you store records in batches, also set [Config.ManualCommit],
+//     and call [Consumer.Commit] after each batch.
+//   - To follow one job until it ends, set [Config.Job] and [Config.UntilEnd]. A job is one start of a master or of
+//     "logbraid run", with all its workers.
+//   - To read from another machine, set [Config.Dir] to the URL of the log's status page.
+//   - To receive records as they are published, set [Config.NATS] instead of Dir. Several consumers can then share the
+//     work as a [Config.Group].
 //
 // The [consumer guide] has complete examples.
 //
-// A consumer never slows the collector down, and acknowledges nothing to a worker. If it is too slow in direct
-// delivery, records are dropped for this consumer only, and counted.
-//
 // # What arrives
 //
-// The records of one run come in order, each once. Every record after the first one that reaches the consumer is
-// accounted for:
+// A run is one life of a worker process. The records of a run arrive in order, each once. From the first record that
+// arrives, each later one of that run is yielded, filtered out, or counted in a Gap.
 //
-//	seqs = records yielded or filtered out + Gap.Missed + Gap.Dropped
+// There is no order between runs, and a record's time comes from its worker's own clock.
 //
-// There is no order between runs; rec.Time comes from each worker's own clock.
+// # Reading over NATS
 //
-// Without Config.Dir a consumer sees what is published while it is connected. If the log is delivered
-// through a stream, set Config.Delivery: then it can begin in the past, or where another process of
-// its name stopped.
+// By default, a consumer over NATS sees only what is published while it is connected. That is direct delivery. If the
+// consumer is too slow, records are dropped for this consumer only, and counted in a Gap. A consumer never slows the
+// collector down, and acknowledges nothing to a worker.
+//
+// In stream delivery, the server stores the records in a JetStream stream. If your log works that way, set
+// [Config.Delivery]. The consumer can then begin in the past, or resume after a restart.
+//
+// To connect to an embedded master, pass the result of its ReaderEnv method to [ConfigFromEnv]. The master's URL alone
+// lacks the token.
 //
 // The collector's own records, such as the start and end of a job and "worker vanished", are not published. They arrive
 // only with Config.Dir, and no Gap reports them.
@@ -57,7 +59,7 @@ package consumer
 //	consumer.go                Start, and the loop over records; the error that describes missing records
 //	config.go                  Config, its filter, and reading it from the environment
 //	parser.go                  turning consecutive lines into records
-//	feedback.go                the warning for a follower that reads its own output
+//	feedback.go                the notice for a follower that reads its own output
 //	connect.go                 the connection to NATS, and the report of its outages
 //	track.go                   validating and deduplicating batches from NATS, and finding gaps
 //	direct.go, queue.go        direct delivery: a subscription, and the bounded queue between it and the reader

@@ -187,6 +187,9 @@ func (f *feed) writeCheckpoint(ctx context.Context) error {
 
 // warnIfShared warns, once, of a process that has saved the checkpoint after this one. A predecessor that has ended
 // does not do that, even if it was killed.
+//
+// Two processes with one Durable name may overlap during a rolling restart. They share the checkpoint, but not the
+// work. A process that starts before every server of a cluster has applied a checkpoint may resume at the previous one.
 func (f *feed) warnIfShared(process string) {
 	known := process == "" || process == f.source.processID || process == f.otherProcess
 	if f.hasSigned && !known {

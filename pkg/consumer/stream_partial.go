@@ -38,6 +38,8 @@ func parseRunSeq(text string) runSeq {
 func (r runSeq) String() string { return r.run + ":" + strconv.FormatUint(r.seq, 10) }
 
 // An itemPosition is a place in an item.
+//
+// Foreign records have no seqs, so their message is repeated whole unless the loop has finished it.
 type itemPosition struct {
 	passed runSeq // the records before it; zero in a gap, and in foreign records, which have no seqs
 	isEnd  bool   // no line of the item follows

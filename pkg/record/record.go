@@ -11,10 +11,11 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// A Record is one record of the log. Fields that it lacks are zero.
+// A Record is one log event, decoded from its line in the log. If the line lacks a field, that field is zero. To read
+// the fields that the program added, use [Record.Str], [Record.Int], [Record.Float] or [Record.Fields].
 //
-// Its JSON form is Line. Do not pass a Record to json.Marshal, which hides the program's fields in the base64 of Line;
-// pass json.RawMessage(r.Line).
+// To write a Record as JSON, use json.RawMessage(r.Line). Do not pass the Record itself to json.Marshal, which would
+// hide the program's fields in the base64 of Line.
 type Record struct {
 	Time   time.Time // by the clock of the worker's machine
 	Level  Level
@@ -122,7 +123,8 @@ func (r Record) Str(key string) (string, bool) {
 	return jsonline.Text(v), true
 }
 
-// Int returns the value of a key that holds an integer, and false for one that does not fit.
+// Int returns the integer that the record has under key. It returns false if the key is missing, holds no integer, or
+// holds one that does not fit into an int64.
 func (r Record) Int(key string) (int64, bool) {
 	v, ok := r.Get(key)
 	if !ok {
@@ -154,8 +156,8 @@ func (r Record) String() string {
 	return string(text[:len(text)-1])
 }
 
-// An Identity identifies the writer of a record. App and Worker stay the same across restarts; Run identifies one
-// lifetime of a publisher.
+// An Identity says which process logged a record. App names the program, and Worker one process of it. Both stay the
+// same across restarts. Run is a random ID that is new each time a publisher starts.
 type Identity struct {
 	App    string `json:"app"`
 	Worker string `json:"worker"`
