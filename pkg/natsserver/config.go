@@ -4,7 +4,23 @@
 //	publisher.Config{NATS: natsserver.Config{URL: "nats://10.0.0.5:4222", Creds: "/run/secrets/worker.creds"}}
 //
 // Most programs do not need this package: they read the settings from the environment. Set URL to name a server in
-// code, Join for a master on another machine, or InProcess for a server that your program runs. This package starts none.
+// code, Join for a master on another machine, or InProcess for a server that your program runs. This package starts no
+// server.
+//
+// # Why you cannot pass a connection
+//
+// logbraid takes no *nats.Conn, because its delivery depends on the options of its own connection. That connection
+// retries forever, even after a refused password. It also turns off the reconnect buffer of nats.go: records wait in
+// logbraid's buffer instead, which keeps them until they are acknowledged.
+//
+// # Secrets in memory
+//
+// If your program holds a token or a password, set [Config.Token] or [Config.Password]. Credentials, nkey seeds and
+// certificates are read only from files. Write such a secret to a file with mode 0600 on a memory file system, such as
+// /dev/shm on Linux, and put its path into the Config.
+//
+// Keep the file while the program runs, because it is read again at each attempt to connect. Unlike a value in memory,
+// a file also reaches the workers that your program starts.
 package natsserver
 
 import "github.com/nats-io/nats.go"
