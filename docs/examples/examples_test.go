@@ -16,7 +16,7 @@ import (
 )
 
 // programs are those of the README's Go listings, in order.
-var programs = []string{"master", "worker", "reader", "crash"}
+var programs = []string{"worker", "master", "reader"}
 
 // The README's Go listings are in the programs, perhaps indented.
 func TestReadmeCodeMatchesExamples(t *testing.T) {
@@ -28,12 +28,6 @@ func TestReadmeCodeMatchesExamples(t *testing.T) {
 		if !strings.Contains(strings.ReplaceAll(source(t, name), "\t", ""), strings.ReplaceAll(shown[i].Text, "\t", "")) {
 			t.Errorf("docs/examples/%s/main.go lacks what the README shows:\n%s", name, shown[i].Text)
 		}
-	}
-}
-
-func TestTutorialShowsItsProgram(t *testing.T) {
-	if shown := listing.Read(t, "../start/first-steps.md").In("go"); len(shown) != 1 || shown[0].Text != source(t, "tutorial") {
-		t.Error("the listing in docs/start/first-steps.md is not docs/examples/tutorial/main.go")
 	}
 }
 
@@ -57,7 +51,7 @@ func TestReadmeExamplesRun(t *testing.T) {
 	needs.Program(t, "go")
 	t.Parallel()
 	dir := t.TempDir()
-	for _, name := range []string{"master", "worker", "reader"} {
+	for _, name := range programs {
 		testutil.Build(t, filepath.Join(dir, name), "./"+name)
 	}
 	master := exec.Command(filepath.Join(dir, "master"))
@@ -107,7 +101,7 @@ func TestReadmeExamplesRun(t *testing.T) {
 		}
 	}
 	lines := testutil.ReadFile(t, filepath.Join(dir, "logs", "app.log"))
-	if !strings.Contains(lines, " INFO  orders[load] order placed\n") {
+	if shown := listing.Read(t, "../../README.md").With("[load]").Text; !listing.Matches("...\n"+shown+"...\n", lines) {
 		t.Errorf("the text form is not as in the README:\n%s", lines)
 	}
 	t.Run("the consumer survives a gap, but not an error", func(t *testing.T) { testReaderFaults(t, reader.Path) })

@@ -31,7 +31,11 @@ func TestSweepTutorialShowsItsPrograms(t *testing.T) {
 	for _, l := range sweepPage(t).In("go") {
 		shown[l.File()] = l.Text
 	}
-	shown["subscriber/main.go"] = consumerGuide(t).With("// subscriber/main.go").Text
+	subscriber := testutil.ReadFile(t, "sweep/subscriber/main.go")
+	if excerpt := consumerGuide(t).With("func add(").Text; !strings.Contains(subscriber, excerpt) {
+		t.Errorf("sweep/subscriber/main.go lacks what the consumer guide shows:\n%s", excerpt)
+	}
+	shown["subscriber/main.go"] = subscriber
 	code := func(source string) string {
 		_, after, _ := strings.Cut(source, "package main\n")
 		return after
@@ -79,10 +83,15 @@ func TestSweepTutorial(t *testing.T) {
 	expect(`cat logs/orders.log* | grep -c '^[^ ]'; cat logs/orders.log* | grep -c ' orders\['`, "404\n404")
 	expect(`cat logs/trades.log* | grep -c ''; cat logs/trades.log* | grep -c ' trades\['`, "396\n396")
 
-	killWorker(t, sh, page.With("kill -9").Text)
+	killWorker(t, sh, page.With(`$1 == "w4"`).Text)
 	inAnyOrder := *sh // the master fails at once after the kill, since its other workers are done
 	inAnyOrder.Strict = false
-	inAnyOrder.Run(page.With("logbraid errors"))
+	inAnyOrder.Run(page.With("logbraid errors --job last"))
+
+	killEverything(t, sh, page.With("kill -9 $!").Text)
+	afterKill := *sh
+	afterKill.Mask = listing.Varying(varying, `\b(last_seq|recovered)=\d+|\d+ +sweep`) // the last is a job's number of errors
+	afterKill.Run(page.With("logbraid jobs"))
 
 	sh.Run(page.Between("## 4. Sum the trades", "### Under Compose").All()...)
 	expect("bin/analyst logs >/dev/null", "")
@@ -90,7 +99,7 @@ func TestSweepTutorial(t *testing.T) {
 	checkWithExternalServer(t, sh)
 
 	sh.Write("master/main.go", masterWithSubscriber(t))
-	sh.Run(consumerGuide(t).With("// subscriber/main.go"))
+	sh.Write("subscriber/main.go", testutil.ReadFile(t, "sweep/subscriber/main.go"))
 	sh.Start("go build -o bin/ ./...").WaitOK()
 	got := shell(t, sh.Dir, sh.Env, `LOGBRAID_DIR="$PWD/other logs" bin/master 2>console; grep -o '[0-9]* trades, .*' console`)
 	if want := sumTrades("--dir 'other logs'"); got != want || !strings.HasPrefix(got, "396 ") {
@@ -116,6 +125,18 @@ func checkWithExternalServer(t *testing.T, sh *listing.Shell) {
 	analyst := sh.Start("exec bin/analyst", url, "LOGBRAID_DELIVERY=stream")
 	harness.Until(t, "the analyst's warning", func() bool { return strings.Contains(analyst.Stdout(), "does not reach back") })
 	analyst.Kill()
+}
+
+// killEverything runs the tutorial's listing without depending on time: each worker stays in its first task, and the script
+// waits for those tasks instead of sleeping. It returns once all workers are dead.
+func killEverything(t *testing.T, sh *listing.Shell, script string) {
+	const untilAllInTask = `
+	until pids=$(logbraid tasks | awk 'NR > 1 {print $2}') && [ $(echo $pids | wc -w) = 4 ]; do kill -0 $!; sleep 0.05; done`
+	const untilAllDead = `
+	for pid in $pids; do
+		while ps -o stat= -p $pid | grep -qv Z; do sleep 0.01; done
+	done`
+	shell(t, sh.Dir, append(sh.Env, "SWEEP_PAUSE=1h"), strings.Replace(script, "sleep 2", untilAllInTask, 1)+untilAllDead)
 }
 
 // killWorker runs the tutorial's listing without depending on time: w4 never runs out of trials, and instead of sleeping

@@ -6,10 +6,11 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/listing"
 	"github.com/logbraid/logbraid/tests/lib/long"
@@ -20,8 +21,7 @@ import (
 // replay saves the Python listings in dir, and checks the console listings there. It returns the number of the latter.
 func replay(t *testing.T, dir string, listings []listing.Listing) (n int) {
 	t.Helper()
-	totals := `\b(last_seq|recovered)=\d+|\b\d\d+ (records|lines)\b` // they depend on the moment of a crash
-	sh := listing.Shell{T: t, Dir: dir, Env: installedEnv(t), Mask: listing.Varying(totals)}
+	sh := listing.Shell{T: t, Dir: dir, Env: installedEnv(t), Mask: listing.Varying()}
 	for _, l := range listings {
 		switch l.Language {
 		case "python":
@@ -42,83 +42,89 @@ func installedEnv(t *testing.T) []string {
 	return []string{"PATH=" + filepath.Dir(harness.Program(t, "logbraid")) + ":" + os.Getenv("PATH"), "PYTHONPATH=" + python, "PYTHONDONTWRITEBYTECODE=1"}
 }
 
-func TestReadmeOutput(t *testing.T) {
+func readme(t *testing.T) listing.Page { return listing.Read(t, "../../README.md") }
+
+func TestReadmePython(t *testing.T) {
 	long.Costly(t)
 	needs.Program(t, "python3")
 	t.Parallel()
-	dir := t.TempDir()
-	testutil.Must(t, os.CopyFS(filepath.Join(dir, "docs/examples/python"), os.DirFS("python")))
-	testedElsewhere := func(b listing.Listing) bool { // by TestHangExample and TestReadmeGoCrash
-		return strings.Contains(b.Text, "$ logbraid tasks") || strings.Contains(b.Text, goCrash)
-	}
-	if n := replay(t, dir, slices.DeleteFunc(listing.Read(t, "../../README.md").All(), testedElsewhere)); n < 3 {
-		t.Errorf("only %d console listings", n)
+	replay(t, t.TempDir(), []listing.Listing{readme(t).With("# search.py"), readme(t).With("$ python3 search.py")})
+}
+
+// The listing runs as shown, but on a free port. As a reader would, the test lets the collector start before it goes on.
+func TestReadmeOwnServer(t *testing.T) {
+	long.Costly(t)
+	t.Parallel()
+	sh := listing.Shell{T: t, Dir: t.TempDir(), Strict: true, Mask: listing.Varying()}
+	sh.Env = append(installedEnv(t), "LOGBRAID_CLOSE_TIMEOUT=5m")
+	sh.Setup = "PATH=$PWD:$PATH"
+	testutil.Build(t, filepath.Join(sh.Dir, "worker"), "./worker")
+	testutil.Build(t, filepath.Join(sh.Dir, "nats-server"), "github.com/nats-io/nats-server/v2")
+
+	session := readme(t).With("$ nats-server")
+	session.Text = strings.ReplaceAll(session.Text, "4222", strconv.Itoa(freeport.Get(t)))
+	for _, step := range session.Steps() {
+		if !listing.Background(step.Command) {
+			sh.Check(step.Command, step.Output)
+			continue
+		}
+		sh.Start("exec " + strings.TrimSuffix(step.Command, " &\n"))
+		if strings.Contains(step.Command, "logbraid collect") {
+			harness.Until(t, "the collector", func() bool { return sh.Start("logbraid healthcheck --dir logs").Wait() == 0 })
+		}
 	}
 }
 
-const goCrash = "exit status 2 with trial=17"
+func TestReadmeHandlers(t *testing.T) {
+	long.Costly(t)
+	t.Parallel()
+	env := append(installedEnv(t), "LOGBRAID_CLOSE_TIMEOUT=5m", "LOGBRAID_HANDLERS="+readme(t).With("default://").Text)
+	const script = `logbraid run -q -- printf '{"level":"%s","tenant":"%s","msg":"late"}\n' info acme warn acme warn other >/dev/null
+	grep -c late logs/app.log; cat logs/acme.log`
+	const want = "3\n... WARN ... late tenant=acme\n"
+	if got := shell(t, t.TempDir(), env, script); !listing.Matches(want, got) {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
 
-func TestReadmeGoCrash(t *testing.T) {
+func TestCrashExampleNamesItsTrial(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
 	dir := t.TempDir()
-	shell(t, ".", []string{"DIR=" + dir}, `go build -o "$DIR/crash" ./crash`)
+	testutil.Build(t, filepath.Join(dir, "crash"), "./crash")
 	shell(t, dir, nil, "PATH=.:$PATH crash || test $? = 1") // found in the current directory, as cmd.exe finds it
-	replay(t, dir, []listing.Listing{listing.Read(t, "../../README.md").With(goCrash)})
-}
-
-// firstSteps returns the page's listings from before its Go program, and those after it.
-func firstSteps(t *testing.T) (before, after []listing.Listing) {
-	t.Helper()
-	all := listing.Read(t, "../start/first-steps.md").All()
-	i := slices.IndexFunc(all, func(b listing.Listing) bool { return b.Language == "go" })
-	if i < 0 {
-		t.Fatal("the page has no Go program")
+	const want = "worker failed: exit status 2 with trial=17"
+	if got := shell(t, dir, installedEnv(t), `logbraid errors | grep -o "worker failed.*"`); got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
-	return all[:i], all[i+1:]
 }
 
-func TestFirstStepsWithPythonAndACommand(t *testing.T) {
+func TestExampleWithOneExecutable(t *testing.T) {
+	long.Costly(t)
+	t.Parallel()
+	dir := t.TempDir()
+	testutil.Build(t, filepath.Join(dir, "loader"), "./tutorial")
+	env := append(installedEnv(t), "LOGBRAID_CLOSE_TIMEOUT=5m")
+	got := shell(t, dir, env, `./loader; logbraid query count --by worker --grep "row loaded" --csv | sort`)
+	if want := "w1,100\nw2,100\nw3,100\nworker,count"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestFirstSteps(t *testing.T) {
 	long.Costly(t)
 	needs.Program(t, "python3")
 	t.Parallel()
-	listings, _ := firstSteps(t)
-	if n := replay(t, t.TempDir(), listings); n < 6 {
+	if n := replay(t, t.TempDir(), listing.Read(t, "../start/first-steps.md").All()); n < 6 {
 		t.Errorf("only %d console listings", n)
 	}
-}
-
-// The Go steps run as listed, except that the test builds the program in this module, and waits for the workers instead of sleeping.
-func TestTutorialRuns(t *testing.T) {
-	long.Costly(t)
-	needs.Program(t, "ps")
-	t.Parallel()
-	_, steps := firstSteps(t)
-	if len(steps) != 4 {
-		t.Fatalf("%d listings after the program, want four: build, run, kill, run again", len(steps))
-	}
-	dir := t.TempDir()
-	build := strings.TrimPrefix(strings.TrimSpace(steps[0].Text), "go mod tidy\n")
-	shell(t, ".", []string{"DIR=" + dir}, build+` -o "$DIR/loader" ./tutorial`)
-	replay(t, dir, steps[1:2])
-	const untilAllLog = `for w in w1 w2 w3; do
-		until logbraid logs --job 2 --worker $w | grep -q 'row loaded' && [ $(wc -l <pids) = 3 ]; do kill -0 $!; sleep 0.05; done
-	done`
-	// kill signals one process after another, and a running worker could warn of the lost master in between.
-	const freezeWorkers = `
-	for pid in $(cat pids); do
-		kill -STOP $pid
-		until ps -o stat= -p $pid | grep -q T; do kill -0 $pid; sleep 0.01; done
-	done`
-	shell(t, dir, installedEnv(t), strings.Replace(steps[2].Text, "sleep 4", untilAllLog+freezeWorkers, 1)+"wait")
-	replay(t, dir, steps[3:])
 }
 
 // The README's analytics commands answer for the demo's log. "serve" is left out, since it does not end.
 func TestReadmeAnalytics(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
-	script, _, _ := strings.Cut(listing.Read(t, "../../README.md").With("logbraid serve").Text, "logbraid serve")
+	script, _, _ := strings.Cut(readme(t).With("logbraid serve").Text, "logbraid serve")
 	dir := t.TempDir()
 	env := append(installedEnv(t), "LOGBRAID_CLOSE_TIMEOUT=5m")
 	shell(t, dir, env, "logbraid demo --trials 12")
@@ -133,7 +139,7 @@ func TestReadmeQueriesInUnixShell(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
 	const sample = "../../tests/windows/testdata/readme"
-	script, _, _ := strings.Cut(listing.Read(t, "../../README.md").With("logbraid serve").Text, "logbraid verify")
+	script, _, _ := strings.Cut(readme(t).With("logbraid serve").Text, "logbraid verify")
 	want := strings.TrimSpace(testutil.ReadFile(t, sample+"/answers.txt"))
 	if got := shell(t, sample, installedEnv(t), script); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)

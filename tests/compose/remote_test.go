@@ -19,21 +19,22 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// remoteListings are the manual's steps for another machine.
+// remoteListings are the guide's steps for another machine.
 type remoteListings struct {
-	open, run          string // the README's commands, on the server and on the other machine
-	fetch, composeFile string // the guide's
-	variables          string
+	listen             string // the line for the server's .env
+	fetch, composeFile string
+	run                string // logs ./task without Docker
+	variables          string // the first line of run
 }
 
 func readRemoteListings(t *testing.T) remoteListings {
-	readme := listing.Read(t, "../../README.md")
+	run := guide(t).With("export LOGBRAID_NATS_URL_FILE").Text
 	return remoteListings{
-		open:        readme.With("REMOTE_LISTEN=10.0.0.5:4223").Text,
-		run:         readme.With("ssh server").Text,
+		listen:      guide(t).With("REMOTE_LISTEN=10.0.0.5:4223").Text,
 		fetch:       guide(t).With("ssh server").Text,
 		composeFile: guide(t).With("service: remote-worker").Text,
-		variables:   strings.SplitAfter(guide(t).With("export LOGBRAID_NATS_URL_FILE").Text, "\n")[0],
+		run:         run,
+		variables:   strings.SplitAfter(run, "\n")[0],
 	}
 }
 
@@ -79,7 +80,7 @@ func TestOtherMachines(t *testing.T) {
 	}
 }
 
-// startRemoteServer follows the README. The server's address is the gateway of an otherwise unused network.
+// startRemoteServer follows the guide. The server's address is the gateway of an otherwise unused network.
 func startRemoteServer(t *testing.T, compose []string) *machines {
 	m := &machines{remoteListings: readRemoteListings(t), t: t, server: newProject(t, compose), home: t.TempDir()}
 	network := docker(t, "network", "create", m.server.name+"_address")
@@ -89,11 +90,10 @@ func startRemoteServer(t *testing.T, compose []string) *machines {
 		t.Fatal("the new network has no gateway")
 	}
 	m.server.env = append(m.server.env, "WORKERS=0", "APPS=trials,pricer")
-	m.server.shell(strings.ReplaceAll(m.open, "10.0.0.5:4223", fmt.Sprint(ip, ":", freeport.Get(t))))
+	listen := strings.ReplaceAll(strings.TrimSpace(m.listen), "10.0.0.5:4223", fmt.Sprint(ip, ":", freeport.Get(t)))
+	m.server.shell("echo " + listen + " >> .env\ndocker compose up --build --detach")
 	m.server.shell(tagCollector(t))
-	for _, name := range []string{"logbraid", "myproject"} {
-		testutil.Must(t, os.Symlink(m.server.dir, filepath.Join(m.home, name)))
-	}
+	testutil.Must(t, os.Symlink(m.server.dir, filepath.Join(m.home, "myproject")))
 	return m
 }
 
@@ -225,10 +225,11 @@ func (m *machines) checkOnlyTLSConnects() {
 	}
 }
 
-// runPlainProcesses logs without Docker: the README's command, a Python script, a Go worker, and a master with that worker.
+// runPlainProcesses logs without Docker: the guide's command, a Python script, a Go worker, and a master with that worker.
 func (m *machines) runPlainProcesses() {
 	dir := m.t.TempDir()
-	m.shell(dir, m.run)
+	testutil.WriteExecutable(m.t, filepath.Join(dir, "task"), "#!/bin/sh\necho hello from afar\n")
+	m.shell(dir, m.fetch+m.run)
 	m.awaitRecord("hello from afar")
 
 	for _, name := range []string{"master", "worker"} {

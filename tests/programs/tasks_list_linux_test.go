@@ -145,7 +145,7 @@ with contextlib.ExitStack() as stack:
 	}
 }
 
-// The README and the guide show the example's hung trial, and the guide how to get its line.
+// The guide shows the example's hung trial, and how to get its line.
 func TestHangExample(t *testing.T) {
 	long.Costly(t)
 	j := newScript(t)
@@ -158,7 +158,6 @@ func TestHangExample(t *testing.T) {
 		return strings.Join(strings.Fields(regexp.MustCompile(` \d[\d.ms]*`).ReplaceAllString(table, " N")), " ")
 	}
 	guide := listing.Read(t, "../../docs/guides/errors.md")
-	j.equal("the README", stable(listing.Read(t, "../../README.md").With("$ logbraid tasks").Output()), stable(p.Stdout()))
 	j.equal("the guide", stable(guide.With("$ logbraid tasks").Output()), stable(p.Stdout()))
 
 	j.equal("kill", syscall.Kill(hung.PID, syscall.SIGABRT), nil)

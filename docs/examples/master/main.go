@@ -9,9 +9,9 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-func main() { embedded.Main(run) } // logs to ./logs, with the error that run returns
+func main() { embedded.Main(run) } // logs to ./logs
 
 func run(ctx context.Context, m *embedded.Master) error {
 	slog.SetDefault(slog.New(publisher.Default().SlogHandler())) // the master's own records
-	return m.Command(ctx, "load", "./worker").Run()              // logs its output and exit, too
+	return m.Command(ctx, "load", "./worker").Run()              // the worker's name is "load"
 }

@@ -1,12 +1,11 @@
+// Tutorial is a master and its three workers in one executable. It writes its log to ./logs.
 package main
 
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"os"
-	"time"
 
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -22,14 +21,13 @@ func main() {
 // work is what each worker does.
 func work(ctx context.Context, pub *publisher.Publisher) error {
 	slog.SetDefault(slog.New(pub.SlogHandler()))
-	for row := 0; row < 2000 && ctx.Err() == nil; row++ {
+	for row := 0; row < 100 && ctx.Err() == nil; row++ {
 		slog.Info("row loaded", "row", row)
-		time.Sleep(5 * time.Millisecond)
 	}
 	return nil
 }
 
-// master starts three workers, prints their process ids, and waits for them.
+// master starts this executable three times as a worker, and waits for all three.
 func master(ctx context.Context, m *embedded.Master) error {
 	self, err := os.Executable()
 	if err != nil {
@@ -41,7 +39,6 @@ func master(ctx context.Context, m *embedded.Master) error {
 		if err := cmd.Start(); err != nil {
 			return err
 		}
-		fmt.Println(cmd.Process.Pid)
 		workers = append(workers, cmd)
 	}
 	for _, cmd := range workers {
