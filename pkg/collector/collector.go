@@ -12,6 +12,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/memory"
 	"github.com/logbraid/logbraid/internal/base/program"
@@ -187,19 +188,28 @@ func (c *Collector) CatchUp(ctx context.Context) error {
 // call [Collector.CatchUp] first.
 //
 // ctx limits the wait. If ctx was cancelled before the call, as after a signal, Close still waits up to five seconds.
-// If ctx's deadline has passed, Close does not wait, so handlers may miss records.
+// If ctx has already timed out, Close does not wait, so handlers may miss records.
 //
 // If the wait ends before every message that has arrived is written, the error is an [*UnwrittenError].
 //
 // A second call waits for the first and returns the same error.
 func (c *Collector) Close(ctx context.Context) error {
-	if ctx.Err() != nil && !errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
+	if wasCancelled(ctx) {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
+		ctx, cancel = awake.WithTimeout(context.WithoutCancel(ctx), cancelledCloseTimeout)
 		defer cancel()
 	}
 	c.closeOnce.Do(func() { c.closeErr = c.close(ctx) })
 	return c.closeErr
+}
+
+// cancelledCloseTimeout is how long Close waits if its context was cancelled before the call.
+const cancelledCloseTimeout = 5 * time.Second
+
+// wasCancelled reports whether ctx has ended for another reason than a timeout. A timeout may show only in the cause, as
+// that of backoff.WithStallTimeout does.
+func wasCancelled(ctx context.Context) bool {
+	return errors.Is(ctx.Err(), context.Canceled) && !errors.Is(context.Cause(ctx), context.DeadlineExceeded)
 }
 
 func (c *Collector) close(ctx context.Context) error {

@@ -274,17 +274,7 @@ func (l *leader) close(ctx context.Context) error {
 	}
 	l.stopWatchers()
 	l.watchers.Wait()
-	var unwritten *collector.UnwrittenError
-	closeCtx := writeCtx
-	if writeCtx.Err() != nil { // cancelled during this Close, which must not wait any longer
-		closeCtx, stop = context.WithTimeout(context.Background(), 0)
-		defer stop()
-	}
-	err := l.admin.Collector.Close(closeCtx)
-	if errors.As(err, &unwritten) && unwritten.Foreign == 0 {
-		err = nil // what was not written was not acknowledged either: it is in the buffers, or in the stream
-	}
-	if err != nil {
+	if err := l.closeCollector(writeCtx); err != nil {
 		errs = append(errs, fmt.Errorf("close master: %w", err))
 	}
 	if cause == nil {
@@ -296,4 +286,18 @@ func (l *leader) close(ctx context.Context) error {
 	l.server.Stop()
 	l.admin.Close()
 	return errors.Join(errs...)
+}
+
+// closeCollector closes the collector, and waits no longer than ctx lasts.
+func (l *leader) closeCollector(ctx context.Context) error {
+	if ctx.Err() != nil { // the collector would take a cancelled context for a signal, and wait some more
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeoutCause(context.Background(), 0, context.Cause(ctx))
+		defer cancel()
+	}
+	err := l.admin.Collector.Close(ctx)
+	if unwritten, ok := errors.AsType[*collector.UnwrittenError](err); ok && unwritten.Foreign == 0 {
+		return nil // what was not written was not acknowledged either: it is in the buffers, or in the stream
+	}
+	return err
 }

@@ -16,6 +16,7 @@
 //	outage_test.go    what an outage of the server costs a job
 //	waits_test.go     a start that waits says why
 //	timeouts_test.go  pings, heartbeats, leases and other timeouts
+//	collector_close_test.go  how long a collector's Close waits after a signal or a timeout
 //	consumers_test.go what the stream retains for consumers, and what they report
 //	consumers_model_test.go  the same under random faults, against a model
 //	plain_clients_test.go    what readers with nats.go alone can miss
