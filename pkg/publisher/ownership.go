@@ -19,7 +19,7 @@ import (
 //	  only redactedBy     its own run                        its own, or else    ends its own run
 //	                                                         the new default's
 //	stateLent             its own run                        its own             flushes if refs > 0, otherwise ends the run
-//	stateHandedOver       the successor, Main's publisher    the successor's     acts as FromEnv and Close on the
+//	stateHandedOver       the successor that replaced it     the successor's     acts as FromEnv and Close on the
 //	                                                                             successor: only flushes a lent one
 //
 // Close cannot know whether another Close will follow: a library may call FromEnv and never Close. So in stateShared each
@@ -43,17 +43,17 @@ type ownership struct {
 const (
 	stateShared     int32 = iota // any user's Close ends the run; every publisher starts so
 	stateLent                    // the program made it with New, and lends it to the callers of FromEnv
-	stateHandedOver              // it was started from the environment before Main, which has replaced it
+	stateHandedOver              // it was started from the environment, and a Main or FromEnvWith has replaced it
 )
 
 func (o *ownership) is(state int32) bool { return o.state.Load() == state }
 
 // setStateLocked makes every change of state:
 //
-//	event                                      from         to
-//	a publisher from New becomes the default   stateShared  stateLent
-//	it stops being the default                 stateLent    stateShared, without references
-//	Main replaces a publisher from FromEnv     stateShared  stateHandedOver, which is final
+//	event                                            from         to
+//	a publisher from New becomes the default         stateShared  stateLent
+//	it stops being the default                       stateLent    stateShared, without references
+//	a Main or FromEnvWith replaces one from FromEnv  stateShared  stateHandedOver, which is final
 //
 // swapDefault displaces the default only until restore, so that publisher keeps its state.
 func (o *ownership) setStateLocked(next int32) {
@@ -71,6 +71,13 @@ func (o *ownership) unrefLocked() bool {
 	o.refs.Add(-1)
 	return true
 }
+
+// isProcessPublisher reports whether p was started as the process's publisher, or is lent to the process by SetDefault.
+func (p *Publisher) isProcessPublisher() bool { return p.cfg.fromEnv || p.ownership.is(stateLent) }
+
+// hasNoOwner reports whether only Default or a package-level function has asked for p. The owner of a publisher from New
+// holds no reference.
+func (p *Publisher) hasNoOwner() bool { return p.cfg.fromEnv && p.ownership.refs.Load() == 0 }
 
 // current returns the publisher that has taken p's latest records: p, its successor, or the redirect of either. It starts
 // nothing, so the result may be closed. Use it to inspect or flush; use recipient to log.

@@ -40,11 +40,11 @@ func (p *Publisher) chooseWait(level record.Level, from recordOrigin) callWait {
 		return waitExit
 	case p.exit.expected.Load() && !p.supervision.willDrain(): // any call may be the last
 		return waitExit
-	case (p.cfg.fromEnv || p.ownership.is(stateLent)) && p.ring.Path() == "": // the buffer would not survive os.Exit
+	case p.isProcessPublisher() && p.ring.Path() == "": // the buffer would not survive os.Exit
 		switch {
 		case p.cfg.Overflow == overflowShed:
 			return waitNone
-		case p.cfg.fromEnv && p.ownership.refs.Load() == 0: // started by a package-level function: Close will not be called
+		case p.hasNoOwner(): // Close will not be called
 			return waitFlush
 		case level >= record.Error:
 			return waitAckOrPrint

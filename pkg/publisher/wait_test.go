@@ -15,6 +15,7 @@ import (
 // waitState is the state of a publisher that chooseWait depends on.
 type waitState struct {
 	fromEnv bool
+	lent    bool // it was given to SetDefault
 	unowned bool // no caller will close it
 	shed    bool
 	file    bool // the buffer is a file
@@ -33,6 +34,9 @@ func (s waitState) newPublisher(t *testing.T) *Publisher {
 	p.exit.expected.Store(s.exiting)
 	if !s.unowned {
 		p.ownership.refs.Store(1)
+	}
+	if s.lent {
+		p.ownership.state.Store(stateLent)
 	}
 	if s.shed {
 		p.cfg.Overflow = overflowShed
@@ -61,6 +65,9 @@ func TestChooseWait(t *testing.T) {
 		fromError  callWait
 	}{
 		{"New, memory", waitState{unowned: true}, waitNone, waitNone},
+		{"SetDefault, memory", waitState{lent: true, unowned: true}, waitNone, waitAckOrPrint},
+		{"SetDefault, memory, shed", waitState{lent: true, unowned: true, shed: true}, waitNone, waitNone},
+		{"SetDefault, file", waitState{lent: true, unowned: true, file: true}, waitNone, waitNone},
 		{"memory", waitState{fromEnv: true}, waitNone, waitAckOrPrint},
 		{"memory, shed", waitState{fromEnv: true, shed: true}, waitNone, waitNone},
 		{"memory, unowned", waitState{fromEnv: true, unowned: true}, waitFlush, waitFlush},
