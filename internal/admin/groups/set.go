@@ -106,20 +106,22 @@ type entry struct {
 }
 
 // parse parses a log line. ok is false if the line belongs in no group.
+//
+// It ignores colours in every field: the digits of an escape sequence would make the next word look like a value.
 func (s *Set) parse(line []byte) (e entry, ok bool) {
 	if level, _ := jsonline.ScanLevel(line); record.Level(level) < s.minLevel {
 		return e, false
 	}
-	r, err := record.Parse(line)
+	r, err := record.Parse(parse.JSONWithoutColours(line))
 	if err != nil || r.Logger == wire.OwnLogger && strings.HasPrefix(r.Msg, "level changed") { // requested by the user, not a problem
 		return e, false
 	}
 	ending := outcome.Of(&r)
 	if ending.Scope == outcome.Task { // one group, even if a task has a field such as status or err
+		r.Line = line
 		return entry{record: r, ending: ending, signature: signature{kind{app: r.App, logger: r.Logger, level: r.Level}, r.Msg}}, true
 	}
-	r.Error = parse.WithoutColours(r.Cause())
-	r.Msg = parse.WithoutColours(r.Msg) // their digits would make the next word a value
+	r.Error = r.Cause()
 	r.Stack = stackOf(&r)
 	status := httpStatusOf(&r)
 	reduceToMessage(&r)
@@ -136,6 +138,7 @@ func (s *Set) parse(line []byte) (e entry, ok bool) {
 		separate = ""
 	}
 	words := s.textCache.get(func() string { return strings.Join(foldedWords(&r), " ") }, firstLine(r.Msg), separate)
+	r.Line = line // an example shows the record as it is stored
 	return entry{r, ending, o, signature{k, words}}, true
 }
 

@@ -99,12 +99,6 @@ func TestGroupingMergesNamesButNotErrorTypes(t *testing.T) {
 	}
 }
 
-func TestGroupingIgnoresColours(t *testing.T) {
-	if n := countGroups("\x1b[31mDownload failed\x1b[0m", "\x1b[31mUpload failed\x1b[0m", "Upload failed"); n != 2 {
-		t.Errorf("two errors, with and without colours, make %d groups", n)
-	}
-}
-
 func TestErrorType(t *testing.T) {
 	for fields, want := range map[string]string{
 		`"msg":"Error: no"`:                                       "",

@@ -84,7 +84,6 @@ func TestLevelsOfOtherLibraries(t *testing.T) {
 		`"s":"D2","ctx":"a"`:                              record.Debug,
 		`"level":"E","ctx":"a"`:                           record.Error,
 		`"severity":"W","ctx":"a"`:                        record.Warn,
-		`"level":"\u001b[31mERROR\u001b[0m"`:              record.Error,
 		`"level":40,"lineno":3`:                           record.Error,
 		`"level":40,"lineno":3,"pid":1,"hostname":"h"`:    record.Error,
 		`"level":40,"lineno":3,"time":1700000000,"pid":1`: record.Error,
@@ -95,6 +94,21 @@ func TestLevelsOfOtherLibraries(t *testing.T) {
 		for way, r := range parseEachWay(t, `{`+fields+`,"msg":"x"}`) {
 			if r.Level != want {
 				t.Errorf("%s as %s: got %v, want %v", fields, way, r.Level, want)
+			}
+		}
+	}
+}
+
+func TestColouredLevelInJSON(t *testing.T) {
+	for line, want := range map[string]record.Level{
+		`{"level":"\u001b[31mERROR\u001b[0m","msg":"x"}`:               record.Error,
+		`{"L":"\u001b[33mWARN\u001b[0m","M":"x"}`:                      record.Warn, // zap's keys for development
+		`{"Level":"top","level":"\u001b[31merror\u001b[0m","msg":"x"}`: record.Error,
+		`{"level":"\u001b[31mDEBUG\u001b[0m","msg":"x"}`:               record.Debug, // the name counts, not the colour
+	} {
+		for way, r := range parseEachWay(t, line) {
+			if r.Level != want || r.Msg != "x" {
+				t.Errorf("%s as %s: got %v %q, want %v and the message x", line, way, r.Level, r.Msg, want)
 			}
 		}
 	}

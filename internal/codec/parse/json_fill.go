@@ -89,7 +89,7 @@ func (o *object) fillSlot(k jsonKey, v []byte) bool {
 }
 
 // levelOf parses a level by name or number. A number depends on the dialect: 50 is error in pino and fatal in Python, 3 is
-// error in syslog.
+// error in syslog. A name may be coloured, since zap's colour encoders also apply to JSON.
 func (o *object) levelOf(k jsonKey, v []byte) record.Level {
 	n, number := parseUint(v)
 	switch {
@@ -98,7 +98,7 @@ func (o *object) levelOf(k jsonKey, v []byte) record.Level {
 	case k.key == "level" && n >= 10 && o.isPino():
 		return levelByPinoNumber(n)
 	case !number || o.dialect&python != 0:
-		l, _ := record.ParseLevel(unsafeString(withoutColours(v))) // zap colours a level in JSON too
+		l, _ := record.ParseLevel(unsafeString(withoutColours(v)))
 		return l
 	case o.dialect&syslog != 0:
 		if n <= 7 {

@@ -79,7 +79,7 @@ func (o *object) preferLowercaseKeys(raw []byte) {
 			lowercase[i] = value
 		}
 	})
-	isLevelName := func(v []byte) bool { return v != nil && levelByWord(jsonline.Unquote(v)) != 0 }
+	isLevelName := func(v []byte) bool { return v != nil && levelByWord(withoutColours(jsonline.Unquote(v))) != 0 }
 	level, msg := keyIndexBySlot[slotLevel], keyIndexBySlot[slotMsg]
 	if !isLevelName(lowercase[level]) {
 		return
@@ -127,7 +127,7 @@ func detectKeys(raw []byte, given *Keys) *Keys {
 	if given != nil {
 		return given
 	}
-	if hasPrefix(raw, `{"L":"`) && levelByWord(member(raw, "L")) != 0 && member(raw, "M") != nil {
+	if hasPrefix(raw, `{"L":"`) && levelByWord(withoutColours(member(raw, "L"))) != 0 && member(raw, "M") != nil {
 		return &zapDevelopment
 	}
 	return nil

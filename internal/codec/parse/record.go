@@ -59,9 +59,15 @@ func (d Defaults) parseLine(dst *encode.Line, raw []byte) {
 	e.addFields(dst)
 }
 
-// colourPattern matches the escape sequences that only colour text: ESC [ ... m, and the ESC [ K that some programs put after
-// each. All others may move or hide text, and are kept.
-var colourPattern = lazyregexp.New("\x1b\\[([0-9;:]*m|K)")
+// colourAfterEscape matches the escape sequences that only colour text, without their first byte: ESC [ ... m, and the ESC [ K that
+// some programs put after each. All others may move or hide text, and are kept.
+const colourAfterEscape = `\[(?:[0-9;:]*m|K)`
+
+var (
+	colourPattern = lazyregexp.New("\x1b" + colourAfterEscape)
+	// jsonColourPattern also matches an escaped backslash, whose second half does not begin an escape.
+	jsonColourPattern = lazyregexp.New(`(\\\\)|\\u001[bB]` + colourAfterEscape)
+)
 
 // withoutColours returns line without its colours.
 func withoutColours(line []byte) []byte {
@@ -71,9 +77,12 @@ func withoutColours(line []byte) []byte {
 	return colourPattern.ReplaceAll(line, nil)
 }
 
-// WithoutColours returns text without its colours. It allocates only if there are any.
-func WithoutColours(text string) string {
-	return unsafeString(withoutColours(jsonline.UnsafeBytes(text)))
+// JSONWithoutColours returns a JSON line without the colours in its strings. It does not modify line.
+func JSONWithoutColours(line []byte) []byte {
+	if !bytes.Contains(line, []byte(`\u001`)) {
+		return line
+	}
+	return jsonColourPattern.ReplaceAll(line, []byte("$1"))
 }
 
 // leadingControls matches a byte order mark and terminal commands at the start of a line. They stay in the message, but are skipped
