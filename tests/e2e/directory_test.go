@@ -66,9 +66,9 @@ func TestJobRunAsRootKeepsFileOwner(t *testing.T) {
 	for i, who := range []*syscall.Credential{nil, {Uid: user, Gid: user}, nil, {Uid: user, Gid: user}} {
 		s.user = who
 		s.run("LOGBRAID_DELIVERY=" + []string{"direct", "stream"}[i/2] + " " + job)
-		err := filepath.WalkDir(filepath.Join(s.home, "logs"), func(path string, entry fs.DirEntry, err error) error {
+		err := filepath.WalkDir(filepath.Join(s.home, "logs"), func(path string, _ fs.DirEntry, err error) error {
 			var st syscall.Stat_t
-			if err = errors.Join(err, syscall.Lstat(path, &st)); err == nil && st.Uid != user && entry.Type() != fs.ModeSocket { // each start replaces that
+			if err = errors.Join(err, syscall.Lstat(path, &st)); err == nil && st.Uid != user {
 				t.Errorf("%s belongs to user %d", path, st.Uid)
 			}
 			return err

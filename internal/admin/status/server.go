@@ -139,8 +139,8 @@ func Listen(dir string) (net.Listener, error) {
 		done()
 		return nil, fmt.Errorf("listen for status: %w", err)
 	}
-	// Do not unlink on close: by then the path may be gone, or be a successor's socket. The directory's Close removes it under
-	// the lock, and clients treat a stale one like a missing one.
+	// Do not unlink on close: by then the path may be gone, or be a successor's socket. Package logdir removes the socket
+	// while it still holds the lock. After a crash the socket stays, and clients treat it like a missing one.
 	l.SetUnlinkOnClose(false)
 	err = os.Chmod(path, 0o600)
 	done()

@@ -437,8 +437,8 @@ func (d *Dir) Path() string { return d.path }
 // absPath returns the absolute path of a name in the directory.
 func (d *Dir) absPath(name string) string { return filepath.Join(d.path, filepath.FromSlash(name)) }
 
-// Close discards uncommitted lines, syncs any commits that still await their sync, and releases the lock. A second call does
-// nothing.
+// Close discards uncommitted lines, syncs any commits that still await their sync, removes the control socket, and releases the
+// lock. A second call does nothing.
 func (d *Dir) Close() error {
 	if d.err == ErrClosed {
 		return nil
@@ -451,12 +451,18 @@ func (d *Dir) Close() error {
 	d.err = ErrClosed
 	d.housekeeper.close()
 	d.closeHandles()
-	if d.root != nil && d.checkDirectory() == nil { // otherwise the socket may be a successor's
-		_ = d.root.Remove(layout.StatePath("", layout.SocketFile)) // archivers fail on a socket
-	}
+	d.removeSocket()
 	d.release()
 	if err != nil {
 		return fmt.Errorf("close log directory: %w", err)
 	}
 	return nil
+}
+
+// removeSocket removes the control socket, because zip and docker build fail on a socket. Once the lock is lost, the socket may
+// belong to a successor, and stays.
+func (d *Dir) removeSocket() {
+	if d.root != nil && d.checkDirectory() == nil {
+		_ = d.root.Remove(layout.StatePath("", layout.SocketFile)) // clients treat a stale socket like a missing one
+	}
 }

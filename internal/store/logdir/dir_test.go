@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -331,22 +332,32 @@ func TestRunTableSurvivesDeletedDirectory(t *testing.T) {
 	s.expectEvents(DirectoryLost, FilesMissing)
 }
 
-// TestFileRejectsOutsideAndReservedNames checks that File rejects paths outside the directory and reserved names.
-func TestCloseRemovesSocketOnlyUnderItsLock(t *testing.T) {
-	for _, locked := range []bool{true, false} {
-		s := newFixture(t, Options{})
-		socket := layout.StatePath(s.dirPath, layout.SocketFile)
-		s.must(os.WriteFile(socket, nil, 0o600))
-		if !locked && os.Remove(layout.StatePath(s.dirPath, layout.LockFile)) != nil {
-			continue // Windows keeps an open file
-		}
-		s.must(s.Close())
-		if _, err := os.Lstat(socket); os.IsNotExist(err) != locked {
-			t.Errorf("locked %v: the socket after Close: %v", locked, err)
-		}
+func TestCloseRemovesSocket(t *testing.T) {
+	s := newFixture(t, Options{})
+	socket := layout.StatePath(s.dirPath, layout.SocketFile)
+	s.must(os.WriteFile(socket, nil, 0o600))
+	s.must(s.Close())
+	if _, err := os.Lstat(socket); !os.IsNotExist(err) {
+		t.Errorf("got %v for the socket, want it to be gone", err)
 	}
 }
 
+// Once the lock file is gone, a successor can take the directory and create its own socket.
+func TestCloseKeepsSocketAfterLosingTheLock(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("on Windows a test cannot remove an open file")
+	}
+	s := newFixture(t, Options{})
+	s.must(os.Remove(layout.StatePath(s.dirPath, layout.LockFile)))
+	socket := layout.StatePath(s.dirPath, layout.SocketFile)
+	s.must(os.WriteFile(socket, nil, 0o600))
+	s.must(s.Close())
+	if _, err := os.Lstat(socket); err != nil {
+		t.Errorf("the successor's socket is gone: %v", err)
+	}
+}
+
+// TestFileRejectsOutsideAndReservedNames checks that File rejects paths outside the directory and reserved names.
 func TestFileRejectsOutsideAndReservedNames(t *testing.T) {
 	s := newFixture(t, Options{})
 	for name, want := range map[string]error{
