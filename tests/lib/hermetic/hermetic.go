@@ -10,6 +10,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
 	"runtime"
 	"strconv"
 	"strings"
@@ -23,7 +24,7 @@ const markVariable = "HERMETIC_RUN"
 
 // Run runs the tests and exits with their exit code. It first removes logbraid's and NATS's settings, CDPATH and XDG_STATE_HOME from
 // the environment, gives children the default action for every signal, and sets the umask to 022. Other programs print their messages
-// in English, and reach loopback without a proxy. The time zone and the rest of the locale stay.
+// in English, and reach loopback without a proxy. The time zone and the rest of the locale stay, if that is installed.
 //
 // A test binary that is re-executed by a test keeps its environment, signals and umask, since that test chose them.
 func Run(tests func() int) {
@@ -40,6 +41,7 @@ func Run(tests func() int) {
 	os.Unsetenv("CDPATH")         // with it, cd prints its target, and may choose one outside the test's directory
 	os.Unsetenv("XDG_STATE_HOME") // it would override the HOME that a test gives a process
 	useEnglishMessages()
+	unsetMissingLocales()
 	bypassProxyOnLoopback()
 	resetProcess()
 	mark := rand.Text()
@@ -85,6 +87,28 @@ func useEnglishMessages() {
 	}
 	os.Unsetenv("LANGUAGE")
 	os.Setenv("LC_MESSAGES", "C")
+}
+
+// unsetMissingLocales unsets the variables that name a locale that is not installed, as is common after ssh. With such a locale
+// initdb fails, and Perl adds warnings to the output that a test reads.
+func unsetMissingLocales() {
+	for _, entry := range os.Environ() {
+		name, locale, _ := strings.Cut(entry, "=")
+		if (name == "LANG" || strings.HasPrefix(name, "LC_")) && isMissingLocale(locale) {
+			os.Unsetenv(name)
+		}
+	}
+}
+
+// isMissingLocale asks bash, which warns of a missing locale. The list of "locale -a" lacks those in LOCPATH.
+func isMissingLocale(locale string) bool {
+	if locale == "C" {
+		return false
+	}
+	cmd := exec.Command("bash", "-c", ":")
+	cmd.Env = append(os.Environ(), "LC_ALL="+locale)
+	out, _ := cmd.CombinedOutput() // without bash, the locale stays
+	return strings.Contains(string(out), "setlocale")
 }
 
 // bypassProxyOnLoopback makes curl and Python do what Go does by itself.

@@ -40,6 +40,26 @@ func TestChildrenGetCleanEnvSignalsAndUmask(t *testing.T) {
 	}
 }
 
+func TestOnlyMissingLocalesAreUnset(t *testing.T) {
+	if os.Getenv(scenario) != "" {
+		fmt.Printf("[%s,%s,%s]\n", os.Getenv("LANG"), os.Getenv("LC_TIME"), os.Getenv("LC_ALL"))
+		return
+	}
+	if exec.Command("getconf", "GNU_LIBC_VERSION").Run() != nil {
+		t.Skip("needs glibc: musl accepts any locale")
+	}
+	for setup, want := range map[string]string{
+		"LANG=xx_XX.UTF-8 LC_TIME=POSIX": "[,POSIX,]",
+		"LANG=POSIX LC_TIME=xx_XX.UTF-8": "[POSIX,,]",
+		"LC_ALL=xx_XX.UTF-8":             "[,,]",
+	} {
+		out, err := rerun(t, "unset LC_TIME; export "+setup, "child").Output()
+		if err != nil || !strings.HasPrefix(string(out), want) {
+			t.Errorf("%s: got %q and %v, want %s", setup, out, err, want)
+		}
+	}
+}
+
 func TestNoProcessIsLeft(t *testing.T) {
 	if name := os.Getenv(scenario); name != "" {
 		leaveOrphan(t, name)
