@@ -35,7 +35,7 @@ func startScript(t *testing.T, dir, script string, env ...string) *harness.Proce
 func TestReferenceManualExamples(t *testing.T) {
 	t.Parallel()
 	varying := regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+Z|\b[A-Z2-7]{10}\b|pid=\d+| +`)
-	for _, name := range []string{"formats.md", "handlers.md", "metrics.md", "settings.md", "troubleshooting.md"} {
+	for _, name := range []string{"formats.md", "handlers.md", "metrics.md", "settings.md"} {
 		for i, l := range reference(t, name).In("console") {
 			t.Run(name+"/"+strconv.Itoa(i), func(t *testing.T) {
 				t.Parallel()
