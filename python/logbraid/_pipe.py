@@ -225,15 +225,19 @@ def _send_locked(data: bytes, kind: int, retry: bool = True) -> bool:
     except OSError as error:
         if error.errno not in _BROKEN:
             raise
-    if retry and _replace_stdout():
+    if retry and _replace_closed_pipe():
         return _send_locked(data, kind, retry=False)
     _give_up(_KILLED)
     disconnect()
     return False
 
 
-def _replace_stdout() -> bool:
-    """Get a pipe for records alone. A wrapper closes our stdout when its own reader has left, as in "| head"."""
+def _replace_closed_pipe() -> bool:
+    """Ask a wrapper for a pipe that carries only records, and report whether the wrapper is still there.
+
+    Records normally share stdout, which a wrapper closes when the reader of its own output exits, as in "| head".
+    The old pipe is kept until the new one arrives, so that the next record asks again if Ctrl-C interrupts this call.
+    """
     try:
         return _relay.directory == _relay.WRAPPER and _request()
     except OSError as error:

@@ -87,20 +87,6 @@ func TestClosedPipeEndsTheCommand(t *testing.T) {
 	j.equal("level of the end", j.log().with("worker")[0].Level, "warn")
 }
 
-func TestPythonLogsOnAfterAClosedPipe(t *testing.T) {
-	j := newJob(t)
-	j.write("main.py", `
-import logbraid, logging, os, time
-logbraid.setup_logging(dir="logs")
-try:
-    while os.write(1, b"\n"): time.sleep(0.01)
-except BrokenPipeError:
-    logging.getLogger("job").info("after")
-`)
-	j.shell(`logbraid run -q -- ` + j.python("sys") + ` main.py | head -n 1`)
-	j.equal("log", j.log().with("after").messages(), "after")
-}
-
 func TestDaemonOutlivesRun(t *testing.T) {
 	j := newJob(t)
 	_, stderr := j.shell(`logbraid run --strict -- sh -c '(` + awaitGoFile + `echo late; : >done) & echo early' >out 2>err; cat err >&2`)

@@ -163,13 +163,15 @@ func (r *Reader) drainAndCloseStreams(streams []*stream) {
 	}
 }
 
-// cutOff reads what a Python process has written since catchUp. Its logging calls have returned.
+// cutOff makes further writes to a process's own pipe fail, and publishes what the process has written since catchUp.
+// Those logging calls have returned, so closing the pipe would lose their records without an error.
 func (r *Reader) cutOff(s *stream) {
 	if s.pid == 0 {
 		return
 	}
+	// The Python module asks for a pipe as soon as a write fails, and must not be told to use this one again.
 	r.mu.Lock()
-	delete(r.byWriteEndID, s.WriteEndID) // the module asks for another pipe as soon as a write fails
+	delete(r.byWriteEndID, s.WriteEndID)
 	r.mu.Unlock()
 	if rest := r.watcher.cutOff(s); len(rest) > 0 {
 		r.feed(chunk{stream: s, pid: s.pid, data: rest})

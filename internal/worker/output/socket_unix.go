@@ -25,7 +25,7 @@ import (
 // STDOUT and STDERR identify its descriptors 1 and 2, as "device:inode". The reply is one line, with the writing ends of new
 // pipes attached (SCM_RIGHTS). The reply to "streams" has a word for each pipe, which lists the descriptors to replace: "1
 // 2", or "12" after 2>&1. A descriptor that was redirected elsewhere is not replaced. The reply to "records" is "stdout" if
-// that is already the process's own pipe, and "pipe" otherwise.
+// that is already the process's own pipe, and "pipe" otherwise. The module repeats the request if we close its stdout.
 //
 // A Go program that prints copies of its records requests a pipe that is forwarded like STREAM, but not logged. The reply is
 // "pipe", or empty if we do not read STREAM.

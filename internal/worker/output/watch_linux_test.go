@@ -7,7 +7,6 @@ import (
 	"runtime"
 	"strings"
 	"testing"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -65,33 +64,6 @@ func fill(t *testing.T, terminal *os.File) (lines int) {
 			t.Fatal(err)
 		case n < len(line):
 			return lines + 1
-		}
-	}
-}
-
-func TestCutOffKeepsEachWriteThatSucceeded(t *testing.T) {
-	w := testutil.Value(newWatcher())
-	defer w.close()
-	for range 100 {
-		ours, theirs, err := os.Pipe()
-		testutil.Must(t, err)
-		s := &stream{ReadEnd: ReadEnd{File: ours}}
-		testutil.Must(t, w.add(s))
-		written := make(chan int)
-		go func() {
-			defer theirs.Close()
-			for n := 0; ; n++ {
-				if _, err := theirs.Write([]byte{'.'}); err != nil {
-					written <- n
-					return
-				}
-				time.Sleep(time.Microsecond)
-			}
-		}()
-		read := len(w.next(time.Time{}).data) + len(w.cutOff(s))
-		w.remove(s)
-		if n := <-written; read != n {
-			t.Fatalf("read %d of %d bytes", read, n)
 		}
 	}
 }

@@ -55,7 +55,8 @@ func (w *watcher) remove(s *stream) {
 	s.input.close()
 }
 
-// cutOff does nothing: only Linux can reopen a pipe. What is written between the last read and remove is lost.
+// cutOff does nothing, because only Linux can reopen a pipe. A write between the last read and remove is therefore lost.
+// On Windows the Python module's records have their own pipe, which stays open when a reader of the Tee exits.
 func (w *watcher) cutOff(*stream) []byte { return nil }
 
 // next returns the next chunk, or an empty one at the deadline. A zero deadline means none.
