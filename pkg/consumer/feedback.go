@@ -10,10 +10,10 @@ import (
 	"github.com/logbraid/logbraid/internal/query/feedback"
 )
 
-// A feedbackWarner warns a follower that is given its own worker's records.
+// A feedbackWarner notifies a follower that is given its own worker's records.
 type feedbackWarner struct {
 	*feedback.Detector
-	log *slog.Logger // nil for standard error: the loop fills the disk, so the warning is never discarded
+	log *slog.Logger // nil for standard error: the loop fills the disk, so the notice is never discarded
 }
 
 // newFeedbackWarner takes a Config with defaults, and the Diagnostics that the program has set.
@@ -30,11 +30,11 @@ func newFeedbackWarner(ctx context.Context, cfg Config, diagnostics *slog.Logger
 }
 
 func (w feedbackWarner) check(ctx context.Context, line []byte) {
-	switch warning := w.Check(line); {
-	case warning == "":
-	case w.log != nil:
-		w.log.WarnContext(problem.AsNote(ctx), warning)
-	default:
-		fmt.Fprintln(os.Stderr, "logbraid:", warning)
+	switch notice := w.Check(line); {
+	case notice == "":
+	case w.log != nil && w.log.Enabled(ctx, slog.LevelInfo):
+		w.log.InfoContext(problem.AsNote(ctx), notice)
+	case w.log == nil || w.log.Enabled(ctx, slog.LevelWarn): // a logger for warnings only would discard the notice
+		fmt.Fprintln(os.Stderr, "logbraid: info:", notice)
 	}
 }

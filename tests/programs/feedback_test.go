@@ -5,6 +5,7 @@ package programs
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"os"
 	"strings"
 	"testing"
@@ -14,7 +15,10 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-func init() { roles["printing follower"] = printingFollowerRole }
+func init() {
+	roles["printing follower"] = printingFollowerRole
+	roles["silent follower"] = silentFollowerRole
+}
 
 // Each follower reads $DIR, or else NATS, with $FILTER. It prints the records of the app "seed" as JSON, so that they keep their
 // time when they are logged again. It does not print its own, which keeps the log small.
@@ -41,6 +45,22 @@ func printingFollowerRole(*harness.Role) error {
 		if err == nil && rec.App == "seed" {
 			fmt.Printf("%s\n", rec.Line)
 		}
+	}
+	return nil
+}
+
+// silentFollowerRole waits for one record, and prints nothing. Its Diagnostics take only warnings, which must not hide
+// the notice.
+func silentFollowerRole(*harness.Role) error {
+	warnings := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	cfg := consumer.Config{Dir: "logs", Follow: true, FilterExpr: "msg=result", Diagnostics: warnings}
+	c, err := consumer.Start(context.Background(), cfg)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	for _, err := range c.Records(context.Background()) {
+		return err
 	}
 	return nil
 }
@@ -116,11 +136,37 @@ func TestFollowerOfItsOwnOutputIsWarnedOnce(t *testing.T) {
 					long.Costly(t)
 				}
 				stderr := followOwnOutput(t, language, setup, "")
-				if strings.Count(stderr, "logbraid: this follower reads its own") != 1 || !setup.remote && !strings.Contains(stderr, advice) {
-					t.Errorf("want one warning with a filter, got:\n%s", stderr)
+				if strings.Count(stderr, "logbraid: info: this follower reads its own") != 1 || !setup.remote && !strings.Contains(stderr, advice) {
+					t.Errorf("want one notice with a filter, got:\n%s", stderr)
 				}
 			})
 		}
+	}
+}
+
+// The notice is only a precaution: it must not make a healthy job's log look bad, or cause an alert.
+func TestHarmlessFollowerLeavesNoWarning(t *testing.T) {
+	t.Parallel()
+	for _, language := range []string{"go", "python", "shell"} {
+		t.Run(language, func(t *testing.T) {
+			j := newScript(t)
+			follower := harness.Command{Args: j.underRun("sh", "-c", `echo result; exec "$@"`, "sh"), Env: j.env, Dir: j.dir}
+			switch language {
+			case "go":
+				follower.Role = "silent follower"
+			case "python":
+				follower.Args = append(follower.Args, j.python("sys"), "-c",
+					`import logbraid; next(logbraid.read(follow=True, filter="msg=result"))`)
+			default:
+				follower.Args = append(follower.Args, "sh", "-c", `logbraid logs -f --filter msg=result >followed &
+					until [ -s followed ]; do sleep 0.01; done; kill $!; wait`)
+			}
+			harness.Start(t, follower).WaitOK()
+			j.equal("notices", len(j.log().with("this follower reads its own")), 1)
+			for _, r := range j.log() {
+				j.equal("level of "+r.String(), r.Level, "info")
+			}
+		})
 	}
 }
 

@@ -1,7 +1,10 @@
 // Package feedback detects a follower that may be in a feedback loop: it reads the log into which its own output goes.
 //
-// It only warns. The processes of a worker share one name and one output, so skipping that worker's records would hide those of
-// the follower's siblings.
+// It only gives a notice. The processes of a worker share one name and one output, so skipping that worker's records would
+// hide those of the follower's siblings.
+//
+// Callers report the notice at the level info. A follower that prints nothing for the records gets it too, and a warning
+// would be stored in the log of that healthy job, and cause an alert.
 package feedback
 
 import (
@@ -18,13 +21,13 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// A Detector examines the records that one follower is given. It is not safe for concurrent use. A nil Detector never warns.
+// A Detector examines the records that one follower is given. It is not safe for concurrent use. A nil Detector reports nothing.
 type Detector struct {
 	app, worker string
 	job         string // "" if run IDs do not name it
 	startedAt   time.Time
 	caughtUp    bool
-	warned      bool
+	reported    bool
 }
 
 type disabledKey struct{}
@@ -53,12 +56,12 @@ func (d *Detector) CaughtUp() {
 	}
 }
 
-// Check returns a warning for the first line that may be the follower's own output, and "" for every other line.
-func (d *Detector) Check(line []byte) (warning string) {
-	if d == nil || d.warned || !d.isOwn(line) {
+// Check returns a notice for the first line that may be the follower's own output, and "" for every other line.
+func (d *Detector) Check(line []byte) (notice string) {
+	if d == nil || d.reported || !d.isOwn(line) {
 		return ""
 	}
-	d.warned = true
+	d.reported = true
 	return fmt.Sprintf("this follower reads its own worker's records, so whatever it prints or logs for them comes back without end; "+
 		"if it does either, add the filter not (app=%q and worker=%q)", d.app, d.worker)
 }

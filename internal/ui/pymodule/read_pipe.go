@@ -48,7 +48,7 @@ func (w *lineWriter) flush() error {
 	return w.out.Flush()
 }
 
-// A readHandler passes a consumer's warnings to the module as hints, or as notes.
+// A readHandler passes a consumer's warnings to the module as hints, and its notes as notes.
 type readHandler struct {
 	slog.Handler // of hints
 	notes        slog.Handler
@@ -59,19 +59,23 @@ func newReadHandler(out *lineWriter) readHandler {
 	notes := diagnostics.Texts(func(text string) {
 		line, _ := json.Marshal("note: " + text)
 		_ = out.writeLine(line)
-	}, slog.LevelWarn)
+	}, slog.LevelInfo)
 	return readHandler{hints.Handler(), notes.Handler()}
+}
+
+func (h readHandler) Enabled(ctx context.Context, level slog.Level) bool {
+	return h.notes.Enabled(ctx, level)
 }
 
 func (h readHandler) WithAttrs([]slog.Attr) slog.Handler { return h }
 func (h readHandler) WithGroup(string) slog.Handler      { return h }
 
 func (h readHandler) Handle(ctx context.Context, r slog.Record) error {
-	if r.Level < slog.LevelWarn { // the end of an outage: it is no warning, and a note would bypass the filters that hid its start
-		return nil
-	}
 	if problem.IsNote(ctx) {
 		return h.notes.Handle(ctx, r)
+	}
+	if r.Level < slog.LevelWarn { // the end of an outage: it is no warning, and a note would bypass the filters that hid its start
+		return nil
 	}
 	if note := diagnostics.NoteOf(ctx); note.Cause != "" { // Python shows a warning under the name of the script
 		note.Msg = "logbraid.read: " + cmp.Or(note.Msg, r.Message)

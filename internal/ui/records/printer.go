@@ -153,16 +153,16 @@ func (pr *Printer) AddDerivedFields(line []byte) []byte {
 	return pr.extendedLine
 }
 
-// WarnOfFeedback makes the Printer of a follower warn once if it prints a record of its own worker. The follower calls caughtUp
-// at the end of the backlog.
+// WarnOfFeedback makes the Printer of a follower print one notice if it prints a record of its own worker. The follower calls
+// caughtUp at the end of the backlog.
 func (pr *Printer) WarnOfFeedback(ctx context.Context) (caughtUp func()) {
 	pr.feedback = feedback.FromEnv(ctx)
 	return pr.feedback.CaughtUp
 }
 
 func (pr *Printer) printRecord(line []byte) error {
-	if warning := pr.feedback.Check(line); warning != "" {
-		if err := pr.PrintNotes(warning); err != nil {
+	if notice := pr.feedback.Check(line); notice != "" {
+		if err := pr.PrintNotes("info: " + notice); err != nil {
 			return err
 		}
 	}
