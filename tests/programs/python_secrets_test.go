@@ -152,3 +152,50 @@ with logbraid.setup_logging("INFO", dir="logs", handlers=handlers):
 		})
 	}
 }
+
+// The exceptions are real: they end a thread, a forked and a spawned child, and at last leave the with block.
+func TestPythonMasksUncaughtExceptions(t *testing.T) {
+	t.Parallel()
+	for _, place := range []string{"handlers=", "logger", "handler"} {
+		t.Run(place, func(t *testing.T) {
+			j := newScript(t)
+			j.write("main.py", `
+import logbraid, logging, multiprocessing, sys, threading
+
+def mask(record):
+    logging.Formatter().format(record)
+    record.exc_text = record.exc_text and record.exc_text.replace("s3cret", "***")
+    return True
+
+def fail():
+    raise OSError("403 for key=s3cret")
+
+def fail_elsewhere():
+    workers = [multiprocessing.get_context(method).Process(target=fail) for method in ("fork", "spawn")]
+    # Python 3.7 has no hook for a thread's exception, so there a third child stands in.
+    workers.append((threading.Thread if hasattr(threading, "excepthook") else multiprocessing.Process)(target=fail))
+    for worker in workers:
+        worker.start()
+        worker.join()
+
+if __name__ == "__main__":
+    app, console = logging.getLogger("app"), logging.StreamHandler()
+    (app if sys.argv[1] == "logger" else console).addFilter(mask)
+    if sys.argv[1] == "handler":
+        app.addHandler(console)
+    handlers = [console] if sys.argv[1] == "handlers=" else []
+    logbraid.setup_logging(dir="logs", handlers=handlers).listener.stop()
+    fail_elsewhere()
+    with logbraid.setup_logging(dir="logs", handlers=handlers):
+        fail()
+`)
+			j.equal("exit code", j.program(append(j.mainWith("sys"), place)...).Wait(), 1)
+			uncaught := j.log().with("uncaught exception")
+			j.equal("uncaught exceptions", len(uncaught), 4)
+			for _, r := range uncaught {
+				j.equal("masked: "+r.String(), r.has(`"error":"OSError: 403 for key=***"`), true)
+			}
+			j.equal("the key is in the log", strings.Contains(j.read("logs/app.jsonl")+j.read("logs/app.log"), "s3cret"), false)
+		})
+	}
+}
