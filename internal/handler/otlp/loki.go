@@ -113,17 +113,28 @@ func countWithinSpan(lines [][]byte, span time.Duration) int {
 }
 
 // sendToLoki sends lines in the requests of splitByStream, and stops at the first that fails. The exporter then retries all of
-// the lines, including those that Loki has accepted.
+// the lines, so those that Loki has accepted are remembered and left out. Their copies would stay, and use up its rate limit.
 func (s *sink) sendToLoki(ctx context.Context, lines [][]byte) (export.Result, error) {
 	total := export.Result{Durable: true} // Loki's write-ahead log is on by default
-	for _, part := range splitByStream(lines) {
+	rest := slices.DeleteFunc(slices.Clone(lines), func(line []byte) bool { return s.accepted[string(line)] })
+	if len(rest) == 0 { // the exporter takes a success as proof that Loki works, so it needs a request
+		rest = lines
+	}
+	parts := splitByStream(rest)
+	for i, part := range parts {
 		r, err := s.post(ctx, part)
 		total.Bytes += r.Bytes
 		if err != nil {
+			for _, line := range slices.Concat(parts[:i]...) {
+				s.accepted[string(line)] = true
+			}
 			return total, err
 		}
 		total.Rejected += r.Rejected
 		total.Message = cmp.Or(r.Message, total.Message)
+	}
+	for _, line := range lines {
+		delete(s.accepted, string(line))
 	}
 	return total, nil
 }

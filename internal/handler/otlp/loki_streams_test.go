@@ -155,8 +155,19 @@ func TestOutageWithinALokiBatchLosesNothing(t *testing.T) {
 		r.stageInTurns(10, 3, 1)
 		r.respondNext(reply{}, down)
 		r.runJob()
-		if s := r.Stats(); s.Records != 30 || len(r.stored) != 30 {
-			t.Errorf("got %+v and %d stored, want all 30", s, len(r.stored))
+		r.wantStored(0, 1)
+	})
+}
+
+func TestBacklogAtLokiRateLimitArrivesOnce(t *testing.T) {
+	withStoppedRig(t, func(r *rig) {
+		r.stageInTurns(10, 4, 1000)
+		loki := r.respondAsLoki()
+		loki.rate, loki.burst = 400_000, 600_000
+		r.runJob()
+		r.wantStored(0, 1)
+		if r.Stats().Errors == 0 {
+			t.Error("the rate limit was too weak to show anything")
 		}
 	})
 }

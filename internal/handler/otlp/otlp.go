@@ -27,11 +27,12 @@ type sink struct {
 	*export.Client
 	request    request
 	gzipWriter *gzip.Writer
+	accepted   map[string]bool // lines that Loki accepted in a Send that then failed
 }
 
 // NewSink returns a Sink that posts gzipped protobuf.
 func NewSink(e export.Endpoint) export.Sink {
-	s := &sink{Client: export.NewClient(e), request: request{toLoki: hasLokiPath(e.URL)}}
+	s := &sink{Client: export.NewClient(e), request: request{toLoki: hasLokiPath(e.URL)}, accepted: map[string]bool{}}
 	s.gzipWriter, _ = gzip.NewWriterLevel(nil, gzip.BestSpeed)
 	s.ParseReason = func(r export.Response) []byte {
 		const messageTag = "\x12" // Loki's Status begins with it, and is not labelled as protobuf
