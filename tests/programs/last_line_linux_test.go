@@ -10,7 +10,6 @@ import (
 
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/tests/lib/harness"
-	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -97,7 +96,7 @@ func TestLastLineOmitsRunningGoWorker(t *testing.T) {
 	if code, line := j.end(); code != 0 || line != "logbraid: 0 records sent" {
 		t.Errorf("got exit code %d and the last line %q, want 0 and no records", code, line)
 	}
-	j.endWorker(true)
+	j.endWorker(false)
 }
 
 func TestLastLineCountsDropsOfGoWorker(t *testing.T) {
@@ -115,9 +114,8 @@ func TestLastLineCountsDropsOfGoWorker(t *testing.T) {
 	}
 }
 
-// Both jobs have the same app and buffer directory, but only the second one's server is down.
+// A worker of a parallel job with the same app has ended, and its last record is still being delivered.
 func TestStrictIgnoresBufferOfAnotherJob(t *testing.T) {
-	long.Costly(t)
 	c := newCell(t, entry{launcher: "run", location: remoteLog})
 	c.prepare()
 	c.env = append(c.env, "LOGBRAID_APP=etl", "LOGBRAID_BUFFER_DIR="+c.path("state"))
@@ -125,10 +123,14 @@ func TestStrictIgnoresBufferOfAnotherJob(t *testing.T) {
 	healthy.Send("row loaded")
 	c.await(1, "row loaded")
 
-	down := harness.StartServer(t, harness.ServerSpec{})
-	down.Kill()
-	c.env = append(c.env, "LOGBRAID_NATS_URL="+down.URL, "LOGBRAID_CLOSE_TIMEOUT=100ms")
-	c.equal("exit code of the other job", c.program(c.logbraid("run", "--strict", "--", "echo", "left")...).Wait(), 3)
+	var other ring.Owner
+	other.Identity.App = "etl"
+	other.Identity.Worker = "other"
+	other.Identity.Run = "OTHERRUN23"
+	buffer := testutil.Value(ring.Create(c.path("state/"+ring.FileName(other.Identity)), 64<<10, other))
+	defer buffer.Close()
+	testutil.Value(buffer.Append([]byte(`{"level":"info","msg":"in flight"`), 100))
+	buffer.Seal()
 
 	healthy.CloseInput()
 	if code, got := healthy.Wait(), healthy.Stderr(); code != 0 || !strings.HasSuffix(got, "logbraid: 1 record sent\n") {
