@@ -24,18 +24,21 @@ import (
 
 func init() { otherRoles["two runs"] = roleTwoRuns }
 
-// roleTwoRuns prints its two runs, and leaves the first open. With $FAIL it exits in a task, and leaves both open.
+// roleTwoRuns prints its two runs, and ends as $END says. It never closes the first run.
 func roleTwoRuns() {
 	first := publisher.Default()
 	cfg := testutil.Value(publisher.ConfigFromEnv(nil))
-	cfg.Worker += os.Getenv("SUFFIX")
+	cfg.Worker = "w1"
 	second := testutil.Value(publisher.New(cfg))
 	defer second.Close(context.Background())
 	first.Logger("work").Info("first run")
 	second.Logger("work").Info("second run")
 	fmt.Println(first.Identity().Run, second.Identity().Run)
 	_, _ = io.ReadAll(os.Stdin)
-	if os.Getenv("FAIL") != "" {
+	switch os.Getenv("END") {
+	case "exit":
+		os.Exit(0)
+	case "fail":
 		_ = publisher.Do(context.Background(), func(context.Context) error {
 			os.Exit(1)
 			return nil
@@ -70,19 +73,20 @@ func lockBuffer(t *testing.T, m *Master, run string) (held *ring.Ring) {
 
 func TestProcessWithTwoRunsHasOneEnding(t *testing.T) {
 	t.Parallel()
-	const none, first, second = -1, 0, 1
+	const first, second = 0, 1
+	const failed = "error worker failed 17" // with the field of the open task
 	for name, c := range map[string]struct {
 		env      string
-		expected bool // a supervisor reports the exit, so the status 0 is no death
-		late     int  // the run whose buffer is drained after the exit is known
+		expected bool  // a supervisor reports the exit, so the status 0 is no death
+		late     []int // the runs whose buffers are drained after the exit is known
 		want     string
 	}{
-		"failure":                  {"FAIL=1", false, none, "error worker failed 17"},
-		"failure, first run late":  {"FAIL=1", false, first, "error worker failed 17"},
-		"failure, second run late": {"FAIL=1", false, second, "error worker failed 17"},
-		"success":                  {"FAIL=", true, first, ""},
-		"success, two names":       {"SUFFIX=b", true, first, ""},
-		"run left open":            {"FAIL=", false, first, "warn " + wire.MsgWorkerUnclosed},
+		"failure":                  {"END=fail", false, nil, failed},
+		"failure, first run late":  {"END=fail", false, []int{first}, failed},
+		"failure, second run late": {"END=fail", false, []int{second}, failed},
+		"success":                  {"END=exit", true, []int{first, second}, ""},
+		"success, two names":       {"LOGBRAID_WORKER=early", true, []int{first}, ""},
+		"run left open":            {"END=close", false, []int{first}, "warn " + wire.MsgWorkerUnclosed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -97,10 +101,13 @@ func TestProcessWithTwoRunsHasOneEnding(t *testing.T) {
 			exit := ending.Of(w.Wait())
 			exit.Expected = c.expected
 			m.handleExit(exitState{Worker: "w1", PID: w.Cmd.Process.Pid, Exit: exit})
-			if c.late != none {
-				held := lockBuffer(t, m, runs[c.late])
-				scanOnce(t, m)
-				testutil.Must(t, held.Close())
+			var held []*ring.Ring
+			for _, i := range c.late {
+				held = append(held, lockBuffer(t, m, runs[i]))
+			}
+			scanOnce(t, m)
+			for _, buffer := range held {
+				testutil.Must(t, buffer.Close())
 			}
 			for _, run := range runs { // a child of another test may have inherited the lock, until its exec
 				awaitDrain(t, m, run)

@@ -12,8 +12,6 @@ import (
 
 // A program with its own main function, its own signal handling, and settings in code.
 func ExampleFromEnvWith() {
-	db := publisher.Default().Logger("db") // usually a package variable
-
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
 
@@ -33,7 +31,7 @@ func ExampleFromEnvWith() {
 	}
 	defer pub.Close(ctx) // delivers the records, even after a signal has cancelled ctx
 
-	db.Debug("connecting", slog.String("password", "s3cret"))
+	pub.Logger("db").Debug("connecting", slog.String("password", "s3cret"))
 	// Output:
 	// DEBUG db[w1] connecting password=***
 }
