@@ -50,8 +50,8 @@ type Config struct {
 	// "text" are reserved.
 	//
 	// One goroutine at a time calls a formatter. Its output is written unchanged, with a newline added if needed. Empty
-	// output skips the record. If the formatter fails or panics, the record is written as text, and the failure is
-	// reported. A formatter must not call runtime.Goexit, as t.Fatal does.
+	// output skips the record. If the formatter fails or panics, the record is written as text. The failure is
+	// reported, except on logbraid's own records. A formatter must not call runtime.Goexit, as t.Fatal does.
 	//
 	// The entry is rebuilt from the stored record. Its Data has JSON values: an error is a string, a struct a map, and
 	// a number an int64, uint64 or float64. Data also has app, worker, run, seq, logger, caller and stack.

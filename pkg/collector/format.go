@@ -21,7 +21,8 @@ import (
 // handler has its own, and only the writer calls it.
 type renderer func(dst, line []byte) []byte
 
-// builtInFormats are the names that Config.Formats cannot replace.
+// builtInFormats are the names that Config.Formats cannot replace. A formatter with such a name is not used, and
+// Config.Diagnostics gets a warning.
 var builtInFormats = []string{"json", "text"}
 
 // A customFormat is a handler's formatter from Config.Formats, and where its failures go.

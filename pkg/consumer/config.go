@@ -119,9 +119,9 @@ type Config struct {
 	// position, called the checkpoint, under this name. Durable needs Dir or stream delivery. Use each name in only one
 	// process at a time. Since applies only to the first start.
 	//
-	// A record counts as handled when the loop moves on to the next one. The checkpoint is saved every second, and when
-	// a loop ends. So after a restart, you get the record at which you left the loop again. After a kill, you get about
-	// the last second again.
+	// Delivery is at-least-once. A record counts as handled when the loop moves on to the next one. So after a restart,
+	// you get the record at which you left the loop again. The checkpoint is saved every second, and when a loop ends.
+	// In a stream, short loops save it at most once a second. After a kill, you get about the last second again.
 	//
 	// Records that are deleted before they are read give a [Gap]. For how long a stream keeps unread records, see
 	// https://github.com/logbraid/logbraid/blob/main/docs/reference/consumers.md#what-the-stream-keeps.

@@ -116,9 +116,9 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 // loop. So "continue" is correct after every error.
 //
 // The loop ends at the end of [Config.Dir], unless you set [Config.Follow]. Over NATS it keeps waiting, even after the
-// master has closed. To stop when a job ends, set [Config.UntilEnd].
+// master has closed. To stop when a job ends, set Dir, Job and [Config.UntilEnd].
 //
-// The loop also ends when ctx ends or the consumer is closed, without an error. So check ctx.Err() before you treat the
+// The loop ends without an error when ctx ends or the consumer is closed. So check ctx.Err() before treating the
 // result as complete.
 //
 // After a break, the next call resumes at the next record. Avoid breaking after each batch: each call decompresses a

@@ -19,8 +19,8 @@
 // certificates are read only from files. Write such a secret to a file with mode 0600 on a memory file system, such as
 // /dev/shm on Linux, and put its path into the Config.
 //
-// Keep the file while the program runs, because it is read again at each attempt to connect. Unlike a value in memory,
-// a file also reaches the workers that your program starts.
+// Keep the file while the program runs, because it is read again at each attempt to connect. Any process of the same
+// user can read the file, so you can also pass its path to the workers that your program starts.
 package natsserver
 
 import "github.com/nats-io/nats.go"

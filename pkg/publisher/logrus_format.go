@@ -184,7 +184,7 @@ func (h *logrusHook) detectFormat(f logrus.Formatter) {
 	}
 }
 
-// warnIfCustom warns, once, of a formatter that may redact.
+// warnIfCustom warns, once, of a formatter that may redact, unless Config.ReplaceAttr is set.
 func (h *logrusHook) warnIfCustom(f logrus.Formatter) {
 	switch f.(type) {
 	case *logrus.JSONFormatter, *logrus.TextFormatter, nil:

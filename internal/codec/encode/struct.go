@@ -173,6 +173,7 @@ func (w *valueWriter) declaredFields(path []reflect.Type, index []int, promoted 
 }
 
 // parseTag returns the name and options in a json tag. kind is that of the field, or of what it points to.
+// The name may contain any character but a comma.
 func parseTag(tag string, kind reflect.Kind) structField {
 	name, options, _ := strings.Cut(tag, ",")
 	f := structField{name: name}
