@@ -56,6 +56,11 @@ const goInThisModule = `go() {
 	done
 }`
 
+// lsOneRotation hides every rotated file after the first. A file is rotated early if the next commit does not fit, so the large
+// commits of a busy machine cause more rotations than the tutorial shows.
+const lsOneRotation = `
+ls() { command ls "$@" | grep -v '\.00000[2-9]$'; }`
+
 // The tutorial's steps with a master run as listed. tests/compose has those with containers.
 func TestSweepTutorial(t *testing.T) {
 	long.Costly(t)
@@ -65,7 +70,7 @@ func TestSweepTutorial(t *testing.T) {
 	page := sweepPage(t)
 	const varying = `\b(window|gain|with trial)[= ]-?\d+|\[w\d\]|\b\d+ (records|lines|trades)\b|\b[0-9a-f]{6}\b`
 	sh := &listing.Shell{
-		T: t, Dir: t.TempDir(), Setup: goInThisModule, Strict: true, Mask: listing.Varying(varying),
+		T: t, Dir: t.TempDir(), Setup: goInThisModule + lsOneRotation, Strict: true, Mask: listing.Varying(varying),
 		Env: append(installedEnv(t), "EXAMPLES="+testutil.Value(filepath.Abs(".")), "SWEEP_PAUSE=1ms", "LOGBRAID_CLOSE_TIMEOUT=5m"),
 	}
 	expect := func(script, want string) {
