@@ -25,25 +25,25 @@ import (
 // Fields and Where are other forms of such conditions, and all that are set must hold. Add Filter only to have the NATS
 // server leave out other apps or workers.
 type Config struct {
-	// Dir is the log directory to read, or one JSON file in it. The consumer reads its committed records, from the
-	// oldest on. That works while the log is written and afterwards, and needs no server and no credentials. So NATS,
-	// Prefix, Buffer, Delivery and Stream are not used. "" reads over NATS.
+	// Dir is the log directory to read, or one JSON file in it. The consumer reads the records from the oldest on. That
+	// works while the log is written and afterwards, and needs no server and no credentials. So NATS, Prefix, Buffer,
+	// Delivery and Stream are not used. "" reads over NATS.
 	//
 	// Start resolves a relative Dir, Dirs or StateDir, so the program may change its working directory afterwards.
 	//
-	// To read from another machine, set Dir to the URL of the log's status page. That does not work with Durable. The
-	// page's token comes from the URL, or else from LOGBRAID_HTTP_TOKEN or LOGBRAID_HTTP_TOKEN_FILE. An interrupted
-	// read resumes by itself. If the page stays unavailable, the loop ends with an error, and the next loop resumes at
-	// the same record.
+	// To read from another machine, set Dir to the URL of the web page that the master or collector serves. That does
+	// not work with Durable. The page's token comes from the URL, or else from LOGBRAID_HTTP_TOKEN or
+	// LOGBRAID_HTTP_TOKEN_FILE. An interrupted read resumes by itself. If the page stays unavailable, the loop ends
+	// with an error, and the next loop resumes at the same record.
 	Dir string `logbraid:"url"`
-	// Dirs are several directories or URLs, which are merged with each other and with Dir as the commands do it. So are the
-	// logs of a page that serves several. A merge cannot be combined with Durable or UntilEnd, and is read once: the next
-	// loop continues after a break, but not after the end or an error.
+	// Dirs are further directories or URLs to read together with Dir, as one log. Their records are merged by time. The
+	// same happens if Dir is the URL of a status page that serves several logs.
 	//
-	// The path of another program's file stays relative if it leaves a symlinked working directory through "..".
+	// A merged log cannot be combined with Durable or UntilEnd, and can be read only once. After a break, the next loop
+	// continues. After the end or an error, start a new consumer.
 	Dirs []string `logbraid:"url"`
 	// Follow waits at the end of Dir for more records, across rotations and restarts, and for a log that does not exist
-	// yet. Without it the loop ends there. A consumer over NATS always follows.
+	// yet. Without Follow, the loop ends after the last record. A consumer over NATS always follows.
 	Follow bool
 	// RetryFor is how long a consumer that follows a URL retries once the page has become unavailable. 0 means a minute,
 	// a negative value not at all, and [Forever] sets no limit. Diagnostics gets a message; a retry is no Gap.
@@ -52,21 +52,20 @@ type Config struct {
 	// "last", "previous", or a number or ID from "logbraid jobs". "" means all jobs. "last" and "previous" count only
 	// the jobs of Filter.Apps.
 	//
-	// "last" is resolved at the first loop over Records, and a checkpoint stores that job once it has passed a record.
-	// A consumer that follows or resumes continues from there into later jobs, unless UntilEnd is set, and leaves out
-	// older ones.
+	// "last" means the newest job at the time of the first loop over Records. A Durable consumer remembers that job as
+	// soon as it has handled a record. A consumer that follows or resumes also reads the jobs that start later, unless
+	// UntilEnd is set.
 	//
 	// A Durable consumer that changes its Job gets a Gap for the records that it has already passed. To read concurrent
 	// jobs completely, use a Durable name for each, or leave Job unset.
 	Job string
-	// UntilEnd follows Job until it has ended or died, and ends the loop when all its records are read. It implies Follow,
-	// but the job must exist, as that of an embedded master does once it has started. A loop inside the job never ends
-	// under embedded.Main or "logbraid run", since the job waits for it.
+	// UntilEnd follows Job until it has ended or died, and ends the loop when all its records are read. It implies
+	// Follow, but the job must exist, as that of an embedded master does once it has started. Do not follow your own
+	// job under embedded.Main or "logbraid run": the job waits for the loop, so the loop never ends.
 	UntilEnd bool
-	// StateDir is where a Durable consumer of Dir keeps its checkpoint; "" means in the log directory. Set it where that
-	// is read-only, or belongs to another user. Log directories that share a StateDir each need their own Durable name.
-	//
-	// A user who cannot read the log's journal gets each complete line as it is written, shortly before its commit.
+	// StateDir is where a Durable consumer of Dir saves its position; "" means in the log directory. Set it if the log
+	// directory is read-only, or belongs to another user. Log directories that share a StateDir each need their own
+	// Durable name.
 	StateDir string
 
 	// NATS configures the connection; the zero value means nats://127.0.0.1:4222. The consumer has its own connection,
@@ -76,9 +75,9 @@ type Config struct {
 	// Prefix is the first token of the subjects; "" means "logs".
 	Prefix string `envconfig:"LOGBRAID_PREFIX"`
 
-	// Filter and Fields select the records to yield. A filter that names one app or worker, without * and ?, also keeps
-	// the others' records from being sent here at all (and with them foreign records on subjects that are not
-	// PREFIX.app.worker).
+	// Filter selects records by level, logger, app and worker. If it names one app or worker, without * and ?, the NATS
+	// server sends only those records. Records of plain NATS clients then arrive only if their subject has the form
+	// PREFIX.app.worker.
 	Filter record.Filter
 	// Fields are keys and the values that they must have: a string's text, or any other value's JSON. Numbers
 	// are compared as numbers. Dots lead into objects, as in [record.Record.Get].
@@ -89,14 +88,16 @@ type Config struct {
 	// `level>=error or (status=500,502 and not "health check")`. "" passes everything.
 	FilterExpr string
 
-	// Group shares the work among all consumers with the same group name: each message goes to one of them. A member
-	// cannot know what is missing, so it gets no Gap between batches. A resent batch can go to another member, so it
-	// may be yielded twice. A run's records are spread over several members, each of which gets its share in order. In
-	// stream delivery the server keeps the group's position, and redelivers a member's unfinished messages to another.
-	// A member prefetches about what it handles in a second, and keeps that for as long as it is connected.
+	// Group shares the work among all consumers with the same group name: each message goes to one member. A run's
+	// records are thus spread over the members, and each member gets its share in order. A member gets no Gap between
+	// two messages, since another member may have the missing records. If a worker resends a message, two members may
+	// get it.
 	//
-	// A max_ack_pending on the group's NATS consumer limits the uncommitted messages, so end batches by time as well as
-	// by size. Members remove a limit of exactly 1,000, which is the server's default.
+	// In stream delivery, the server keeps the group's position, and redelivers a member's unfinished messages to
+	// another member. A member prefetches about one second of work, and keeps it while connected.
+	//
+	// An operator can limit the group's uncommitted messages with max_ack_pending on its NATS consumer. So commit by
+	// time as well as by count. A limit of exactly 1,000 is taken for the server's default, and removed.
 	Group string
 
 	// Buffer is how many bytes may wait to be read, in direct delivery; 0 means 64 MiB. When it is full, arriving
@@ -106,22 +107,23 @@ type Config struct {
 	// Delivery must match the log's delivery mode: "direct" reads what is published now, "stream" what the stream holds
 	// as well. "" means direct.
 	Delivery string `envconfig:"LOGBRAID_DELIVERY"`
-	// Stream is the stream to read, in stream delivery; "" means LOGS. The streams LOGS@x of collectors that share the
-	// work are merged with it.
+	// Stream is the name of the JetStream stream to read, in stream delivery; "" means LOGS. If several collectors
+	// divide the log among them, the consumer also reads their streams, whose names begin with this name and "@".
 	Stream string `envconfig:"LOGBRAID_STREAM"`
 	// Since skips the records that were logged before this time, by their workers' clocks. It needs Dir or stream
-	// delivery. To read a whole stream, use time.Unix(0, 0). In a stream, records may be missed if a worker's clock is
-	// more than a minute ahead of the server's.
+	// delivery. With the zero Time, a directory is read from its beginning, and a stream from now on. To read a whole
+	// stream, use time.Unix(0, 0). In a stream, records may be missed if a worker's clock is more than a minute ahead
+	// of the server's.
 	//
 	// A Durable consumer or a Group stores the Since of its first start, and ignores later values.
 	Since time.Time
 	// Durable makes the consumer resume where it stopped, even after the program restarts. The consumer saves its
 	// position, called the checkpoint, under this name. Durable needs Dir or stream delivery. Use each name in only one
-	// process at a time. Since applies only to the first start.
+	// process at a time. The field Since applies only to the first start.
 	//
-	// Delivery is at-least-once. A record counts as handled when the loop moves on to the next one. So after a restart,
-	// you get the record at which you left the loop again. The checkpoint is saved every second, and when a loop ends.
-	// In a stream, short loops save it at most once a second. After a kill, you get about the last second again.
+	// Delivery is at-least-once. A record counts as handled when the loop moves on to the next one. So a restart
+	// repeats the record at which you left the loop. The checkpoint is saved every second, and when a loop ends. In a
+	// stream, short loops save it at most once a second. After a kill, you get about the last second again.
 	//
 	// Records that are deleted before they are read give a [Gap]. For how long a stream keeps unread records, see
 	// https://github.com/logbraid/logbraid/blob/main/docs/reference/consumers.md#what-the-stream-keeps.
@@ -131,13 +133,14 @@ type Config struct {
 	// soon as the loop continues.
 	ManualCommit bool
 
-	// Diagnostics receives the consumer's own warnings, such as a lost connection, or a filter for Dir that is probably
-	// mistyped. After the warning of an outage, it also gets the end of the outage, at the level info. Nil discards the
-	// warnings, but [Start] may still print on standard error why it is waiting for the server.
+	// Diagnostics receives the consumer's own messages. It gets a warning if the connection is lost, or if a filter for
+	// Dir is probably mistyped. It gets an info message when the connection is back. Nil discards the messages,
+	// although [Start] may still print to standard error why it is waiting.
 	//
-	// A program that follows the log and logs each record can feed on its own output forever. So a consumer that reads
-	// its own worker's records gives one notice, at the level info. The notice goes to standard error if Diagnostics is
-	// nil, or takes only warnings and errors.
+	// A consumer may follow the log into which its own program writes. If that program prints or logs each record, it
+	// reads its own output forever. The consumer does not stop such a loop. It reports the risk once, at the level
+	// info, and names a filter that prevents the loop. That message goes to standard error if Diagnostics is nil or
+	// discards info messages.
 	Diagnostics *slog.Logger `ignored:"true"`
 }
 

@@ -56,19 +56,19 @@ type Consumer struct {
 	window *readahead.Window // nil unless the loop reads a stream ahead of another process
 }
 
-// Start opens a consumer. If cfg is invalid, the error lists every problem ([ErrInvalidConfig]). The error may name a
-// field by its flag in "logbraid logs".
+// Start opens a consumer. If cfg is invalid, the error matches [ErrInvalidConfig], and lists every problem.
 //
-// With [Config.Dir], Start does not wait. If the directory has no log, see [ErrNoLog].
+// To read a directory, Start does not wait. If the directory has no log, Start or the loop fails with [ErrNoLog],
+// unless you set [Config.Follow].
 //
-// Over NATS, Start waits for the server and the stream until ctx ends. ctx limits only that wait. The consumer then
-// receives everything that is published afterwards, or that the stream holds.
+// To read over NATS, Start keeps retrying until it is connected or ctx ends, even if the password is refused. Give ctx
+// a deadline to limit that wait. Start reports the cause of the wait to [Config.Diagnostics], and in its error. With
+// neither Diagnostics nor a deadline, Start prints the cause to standard error after five seconds. ctx has no effect
+// after Start returns.
 //
-// The cause of a wait, such as a refused password, goes to [Config.Diagnostics] and into the error. With neither
-// Diagnostics nor a deadline, Start prints the cause once after five seconds, on standard error.
-//
-// In a NATS cluster or with leaf nodes, the other servers learn of the consumer shortly after Start returns. In direct
-// delivery, the consumer misses what is published at those servers until then.
+// The consumer receives what is published from then on. For earlier records, see [Config.Since]. In a NATS cluster or
+// with leaf nodes, the subscription takes a moment to reach the other servers. Without a stream, records that are
+// published there in that moment are missed.
 func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 	var notice *natsconn.WaitNotice
 	if cfg.Diagnostics == nil {
@@ -112,8 +112,8 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 //
 //	for rec, err := range c.Records(ctx) { ... }
 //
-// An error comes with an empty record. A [*Gap] reports missing records, and the loop goes on. Any other error ends the
-// loop. So "continue" is correct after every error.
+// An error comes with an empty record. A [*Gap] reports missing records, and the loop goes on. After any other error
+// the iterator stops, so "continue" is always safe.
 //
 // The loop ends at the end of [Config.Dir], unless you set [Config.Follow]. Over NATS it keeps waiting, even after the
 // master has closed. To stop when a job ends, set Dir, Job and [Config.UntilEnd].
@@ -124,7 +124,7 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 // After a break, the next call resumes at the next record. Avoid breaking after each batch: each call decompresses a
 // rotated file from its start.
 //
-// You may keep records. If you keep only a few, clone their Line, which may be part of a large NATS message.
+// You may keep records. If you keep only a few, clone their Line, which may hold a large NATS message in memory.
 func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] {
 	return func(yield func(record.Record, error) bool) {
 		if !c.busy.CompareAndSwap(false, true) {
@@ -281,8 +281,13 @@ func (c *Consumer) nextLine() ([]byte, *Gap) {
 	return line, nil
 }
 
-// Close ends the loop and closes the connection. It is idempotent. A durable consumer saves its checkpoint, and a
-// member of a group returns its unfinished messages to the server. Close does not commit.
+// Close ends the loop and closes the connection. Calling it again does nothing.
+//
+// A consumer with [Config.Durable] saves its position, so that it can resume there. Close does not advance that
+// position: the record at which you left the loop is yielded again after a restart. With [Config.ManualCommit], so is
+// everything since your last [Consumer.Commit]. To avoid such repeats, call Commit before Close.
+//
+// A member of a [Config.Group] returns its unfinished messages to the server, for the other members.
 func (c *Consumer) Close() error {
 	switch {
 	case !c.closed.CompareAndSwap(false, true):
@@ -298,8 +303,8 @@ func (c *Consumer) Close() error {
 // [Consumer.Records] yields it as an error where the records would have been, and then continues. Use errors.As to
 // recognize it.
 //
-// Missed and Dropped count the missing records. They can include records that your filter would have left out, unless
-// the cause is that this consumer was too slow. If the loss cannot be counted, Err describes it.
+// Missed and Dropped count the missing records. The counts can include records that your filter would have left out.
+// Only the count for a consumer that was too slow respects the filter. If the loss cannot be counted, Err describes it.
 //
 // With [Config.Dir], Missed counts the records in files that are deleted or damaged by now. Dropped counts all records
 // that were never written to the log.
@@ -316,7 +321,7 @@ type Gap struct {
 	First, Last uint64
 
 	// Missed counts records that were sent, but that this consumer did not receive. Over NATS, the consumer was too
-	// slow or not connected, or the stream had removed the records. The log files still have them.
+	// slow or not connected, or the stream had removed the records; in those cases the log files still have them.
 	Missed uint64
 	// Dropped counts records that their worker dropped, for example because its buffer was full. No log has them.
 	Dropped uint64

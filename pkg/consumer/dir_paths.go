@@ -48,8 +48,8 @@ func mayBeExternal(path string) bool {
 	return err == nil && file.NamedByUser && !file.Handler.JSON
 }
 
-// absoluteExternalPath keeps the run of such a file, which derives from filepath.Abs. If that leads elsewhere, path stays
-// relative.
+// absoluteExternalPath keeps the run of such a file, which derives from filepath.Abs. If that leads elsewhere, as when ".."
+// leaves a symlinked working directory, path stays relative.
 func absoluteExternalPath(path string) string {
 	absolute, err := filepath.Abs(path)
 	if err != nil || !filesystem.SameFile(filepath.Dir(absolute), filepath.Dir(path)) {

@@ -23,7 +23,7 @@
 //     and call [Consumer.Commit] after each batch.
 //   - To follow one job until it ends, set [Config.Job] and [Config.UntilEnd]. A job is one start of a master or of
 //     "logbraid run", with all its workers.
-//   - To read from another machine, set [Config.Dir] to the URL of the log's status page.
+//   - To read from another machine, set [Config.Dir] to the URL of the status page that the master or collector serves.
 //   - To receive records as they are published, set [Config.NATS] instead of Dir. Several consumers can then share the
 //     work as a [Config.Group].
 //
@@ -31,8 +31,8 @@
 //
 // # What arrives
 //
-// A run is one life of a worker process. The records of a run arrive in order, each once. From the first record that
-// arrives, each later one of that run is yielded, filtered out, or counted in a Gap.
+// A run is one life of a worker process. The records of a run arrive in order. Each arrives once, except after a
+// restart or in a group. If records of a run are missing between two that arrive, a Gap counts them.
 //
 // There is no order between runs, and a record's time comes from its worker's own clock.
 //

@@ -88,10 +88,10 @@ type Cmd struct {
 // When ctx ends, the worker gets SIGTERM, and 10 s later SIGKILL. WaitDelay changes that time. If the worker exits
 // after the SIGTERM, it is logged as stopped, whatever its status.
 //
-// The worker keeps running if the master is killed or closed, and the next master on the directory gets its records.
-// For that, Command starts a relay process, which the package comment describes.
+// Only ctx stops the worker. If the master is killed or closed, the worker keeps running, and the next master on the
+// directory gets its records. For that, Command starts a relay process, which the package comment describes.
 //
-// There are a few [differences from os/exec].
+// Waiting, signals and slow writers have [differences from os/exec].
 //
 // [differences from os/exec]: https://github.com/logbraid/logbraid/blob/main/docs/reference/go.md#differences-from-osexec
 func (m *Master) Command(ctx context.Context, name, path string, args ...string) *Cmd {

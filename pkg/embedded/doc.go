@@ -57,7 +57,7 @@
 // # Workers
 //
 // To start a process without Master.Command, give it [Master.WorkerEnv], and report its end with [Master.Exited]. If a
-// library starts your workers, call [Master.Setenv].
+// library starts your workers, call [Master.Setenv] first, so that they inherit their settings from this process.
 //
 // The server listens on 127.0.0.1. Each worker gets a token that lets it publish its own records, and nothing else.
 // With [Config.Listen], workers on other machines can join over TLS.

@@ -26,9 +26,9 @@
 //   - [Publisher.Writer] connects zap, zerolog and other loggers that write lines.
 //   - [Publisher.Logger] needs no logging library, and is the fastest.
 //
-// Start your program with "logbraid run", or from a master, which is a program that uses package embedded. Both provide
-// a NATS server, a buffer file, and the collector, which writes the log. If the environment names no server, records go
-// to standard error.
+// Start your program with "logbraid run", or from a master, which is a program that uses package embedded. Either way,
+// your program gets a NATS server, a buffer file, and a collector that writes the log. If the environment names no
+// server, records go to standard error.
 //
 // A process that logs is a worker, and one life of a worker is a run. The manual defines the other [terms].
 //
@@ -45,7 +45,7 @@
 //
 //   - [MainWith] and [FromEnvWith] take settings in code, such as the redaction rule [Config.ReplaceAttr].
 //   - [Publisher.SetLevel] sets levels by logger name.
-//   - [WithFields] adds fields to a context. [Do] also logs those fields if the process dies.
+//   - [WithFields] adds fields to a context. If the process dies inside [Do], those fields are logged.
 //   - [Default] returns the process's publisher, for example for a package variable. [Info] and the other package-level
 //     functions log through it.
 //   - [New] starts an independent publisher.

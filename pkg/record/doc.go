@@ -15,7 +15,7 @@
 //   - [Record.Str], [Record.Int], [Record.Float] and [Record.Fields] read its fields.
 //   - [Level] is its severity, such as [Info] or [Error]. Publishers use the same type.
 //   - [Filter] selects records.
-//   - [AppendText] formats a line as the console shows it, and [NewTextAppender] by your own layout.
+//   - [AppendText] formats a line as the console shows it. [NewTextAppender] formats it with your own layout.
 //
 // To read or follow a whole log, use package [github.com/logbraid/logbraid/pkg/consumer].
 //

@@ -9,8 +9,8 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// A Level is the severity of a record. Levels are ordered: Trace < Debug < ... < Panic. The zero value means "not set".
-// A record that is logged with it gets the level Info.
+// A Level is the severity of a record. From lowest to highest, the levels are Trace, Debug, Info, Warn, Error, Fatal
+// and Panic. The zero value means "not set". A record that is logged with it gets the level Info.
 type Level int8
 
 // The levels, least severe first. Their names in a record are lower case.

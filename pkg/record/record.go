@@ -26,7 +26,7 @@ type Record struct {
 	Caller string // the call site, such as load/load.go:88
 	Identity
 	Seq     uint64 // counts 1, 2, 3, ... within a run; 0 for a foreign record that was read over NATS
-	Foreign bool   // sent without logbraid's header, so a missing one cannot be detected
+	Foreign bool   // sent by a plain NATS client; the loss of such a record cannot be detected
 
 	// Line is the record as it is stored in the log, without its newline. It is the slice that the record was read
 	// from, not a copy; [Record.Get] and [Record.Fields] return parts of it.
