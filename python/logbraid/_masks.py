@@ -94,10 +94,10 @@ def among(each: Filter, filters: Iterable[Filter]) -> bool:
 
 
 def apply(record: logging.LogRecord, filters: Iterable[Filter], applied: list[Filter],
-          queued: Sequence[Filter] = ()) -> logging.LogRecord:
+          queued: Sequence[Filter] = (), *, may_fail: Sequence[Filter] = ()) -> logging.LogRecord:
     """Return the record as it is after those filters that are not in applied. Other handlers keep the original.
 
-    The filters in queued also get the finished text.
+    The filters in queued also get the finished text. If one in may_fail raises, the record is not withheld.
     """
     original = record
     dropped = False
@@ -118,6 +118,8 @@ def apply(record: logging.LogRecord, filters: Iterable[Filter], applied: list[Fi
             result = _filters.run_watched(each, record, read, both=among(each, queued))
         except Exception as error:
             _signals.reraise(error)
+            if among(each, may_fail):
+                continue
             # Any other filter counts on what its handler's level or an earlier filter would have kept from it.
             if may_mask and (read & _filters.TEXT or not dropped and _runs_in_listener(each, record)):
                 applied.append(Failure(each, type(error)))
@@ -208,13 +210,14 @@ def of_fields(fields: dict[str, object], filters: list[Filter]) -> dict[str, obj
 def mask_exception(record: logging.LogRecord, filters: list[Filter]) -> None:
     """Mask a record's traceback with the filters of other loggers.
 
-    Only the traceback is taken from their result, so that a library's filter cannot lower or remove the exception.
+    Only the traceback is taken from their result, so that a library's filter cannot lower the exception. A result that
+    is just the end of the traceback, or empty, is ignored: that filter shortens its own logger's records.
     """
     for each in _copies(filters):
         before = _text.of(record)
         after = _text.of(apply(record, [each], []))
         masked = after.exception or before.split(after.message).exception  # a mask may move it into the message
-        if masked and masked != before.exception:
+        if not before.exception.endswith(masked):
             _text.set_exception(record, masked)
 
 

@@ -152,8 +152,21 @@ def test_marked_filter_of_a_second_block_gets_only_its_handlers_records(logged: 
     assert messages(logged) == ["***"]
 
 
-def test_mask_that_fails_on_the_message_withholds_the_record(logged: list[Any]) -> None:
-    logbraid.setup_logging(handlers=[handler_with(lambda record: record.msg.replace(record.token, "***"))]).stop()
+def label_with_request(record: logging.LogRecord) -> bool:
+    record.msg = f"{record.getMessage()} for {getattr(record, 'request')}"
+    return True
+
+
+def test_filter_that_reads_the_message_and_needs_a_request_hides_nothing_after_the_block(logged: list[Any]) -> None:
+    logbraid.setup_logging(handlers=[handler_with(label_with_request, mask)]).stop()
+    logging.info("summary of %s", "secret")
+    assert messages(logged) == ["summary of ***"]
+
+
+def test_same_filter_withholds_the_record_once_its_handler_runs_again(logged: list[Any]) -> None:
+    handler = handler_with(label_with_request, level=logging.ERROR)
+    logbraid.setup_logging(handlers=[handler]).stop()
+    logbraid.setup_logging(handlers=[handler])
     logging.info("secret")
     assert messages(logged)[-1].startswith("record withheld")
     assert "secret" not in messages(logged)

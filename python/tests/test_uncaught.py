@@ -73,3 +73,15 @@ def test_other_filter_of_a_library_leaves_the_exception(logged: list[Any], other
     _uncaught._log(OSError("disk full"), "uncaught exception")
     assert [(each["level"], each["msg"], each["error"]) for each in logged] == [
         (logging.ERROR, "uncaught exception", "OSError: disk full")]
+
+
+@pytest.mark.parametrize("short", ["OSError: 403 for /?key=1", "OSError: 403 for /"], ids=["shortens", "masks"])
+def test_one_line_traceback_of_a_library_counts_only_if_it_masks(logged: list[Any], short: str) -> None:
+    logging.getLogger("library").addFilter(lambda record: vars(record).update(exc_info=None, exc_text=short))
+    logbraid.setup_logging()
+    try:
+        raise OSError("403 for /?key=1")
+    except OSError as raised:
+        _uncaught._log(raised, "uncaught exception")
+    assert [each["error"] for each in logged] == [short]
+    assert (__file__ in logged[0]["stack"]) == ("key=1" in short)
