@@ -126,6 +126,35 @@ func TestProcessWithTwoRunsHasOneEnding(t *testing.T) {
 	}
 }
 
+func TestEndingOfTwoOpenRunsNamesTheNewerAndHasTheFields(t *testing.T) {
+	t.Parallel()
+	const fields = `,"shard":7`
+	for _, newerIsListedFirst := range []bool{false, true} {
+		for _, newerHasFields := range []bool{false, true} {
+			m := startWithoutScans(t, t.TempDir())
+			older := &workerRun{name: "w1", pid: 42, run: m.newRunID(), created: m.startedAt, drainState: &exitState{ID: "a"}}
+			newer := &workerRun{name: "w1", pid: 42, run: m.newRunID(), created: m.startedAt.Add(1), drainState: &exitState{ID: "b"}}
+			if newerHasFields {
+				newer.fields = fields
+			} else {
+				older.fields = fields
+			}
+			m.reaper.workers = []*workerRun{older, newer}
+			if newerIsListedFirst {
+				slices.Reverse(m.reaper.workers)
+			}
+			m.reaper.assignExit(exitState{
+				ID: m.newRunID(), Worker: "w1", PID: 42, Time: m.startedAt.Add(2), Exit: &ending.ProcessEnd{Status: 1},
+			})
+			m.reaper.workers = nil
+			if newer.exit == nil || newer.fields != fields || older.hasUnloggedDeath() {
+				t.Errorf("newer listed first: %v; got the newer run %+v and the older %+v, want the exit and the fields on the newer",
+					newerIsListedFirst, newer, older)
+			}
+		}
+	}
+}
+
 // awaitDrain scans until the run's buffer is gone.
 func awaitDrain(t *testing.T, m *Master, run string) {
 	testutil.Until(t, "the drain", func() bool {
