@@ -21,91 +21,94 @@ import (
 // Config selects which log to read, and which of its records. Most programs set Dir. The zero value is valid: it
 // receives all records that are published from now on at the NATS server on this machine.
 //
-// To select records, use FilterExpr, which takes the same expressions as the commands and the Python module. Filter,
-// Fields and Where are other forms of such conditions, and all that are set must hold. Add Filter only to have the NATS
-// server leave out other apps or workers.
+// To select records, set FilterExpr to an expression such as "level>=warn". Filter, Fields and Where are other ways to
+// select them. If you set several of these fields, a record must pass all of them.
 type Config struct {
-	// Dir is the log directory to read, or one JSON file in it. The consumer reads the records from the oldest on. That
-	// works while the log is written and afterwards, and needs no server and no credentials. So NATS, Prefix, Buffer,
-	// Delivery and Stream are not used. "" reads over NATS.
+	// Dir is the log directory to read, or one JSON file in it. The consumer reads the records from the oldest on,
+	// while the log is written or afterwards. No NATS server is needed, so the fields NATS, Prefix, Buffer, Delivery
+	// and Stream are ignored. If Dir is "", the consumer reads over NATS instead.
 	//
-	// Start resolves a relative Dir, Dirs or StateDir, so the program may change its working directory afterwards.
+	// Start makes Dir, Dirs and StateDir absolute, so the program may change its working directory afterwards.
 	//
-	// To read from another machine, set Dir to the URL of the web page that the master or collector serves. That does
-	// not work with Durable. The page's token comes from the URL, or else from LOGBRAID_HTTP_TOKEN or
-	// LOGBRAID_HTTP_TOKEN_FILE. An interrupted read resumes by itself. If the page stays unavailable, the loop ends
-	// with an error, and the next loop resumes at the same record.
+	// To [read a log on another machine], start its master or collector with LOGBRAID_HTTP=0.0.0.0:9464, and set Dir to
+	// a URL such as "http://logs.example.com:9464". Give both programs the same secret in LOGBRAID_HTTP_TOKEN. A URL
+	// does not work with Durable.
+	//
+	// [read a log on another machine]: https://github.com/logbraid/logbraid/blob/main/docs/reference/remote.md
 	Dir string `logbraid:"url"`
-	// Dirs are further directories or URLs to read together with Dir, as one log. Their records are merged by time. The
-	// same happens if Dir is the URL of a status page that serves several logs.
+	// Dirs are further directories or URLs to read together with Dir, as one log. Their records are merged by time. If
+	// one URL serves several logs, those are merged too.
 	//
-	// A merged log cannot be combined with Durable or UntilEnd, and can be read only once. After a break, the next loop
-	// continues. After the end or an error, start a new consumer.
+	// A merged log works with Follow, but not with Durable or UntilEnd. After the loop has reached the end of a merged
+	// log, or has failed, start a new consumer to read more.
 	Dirs []string `logbraid:"url"`
-	// Follow waits at the end of Dir for more records, across rotations and restarts, and for a log that does not exist
-	// yet. Without Follow, the loop ends after the last record. A consumer over NATS always follows.
+	// Follow makes the loop wait at the end of Dir for more records, like tail -F. The loop continues if files are
+	// rotated or the writing program restarts. It also waits for a log that does not exist yet. Without Follow, the
+	// loop ends after the last record. A consumer over NATS always follows.
 	Follow bool
-	// RetryFor is how long a consumer that follows a URL retries once the page has become unavailable. 0 means a minute,
-	// a negative value not at all, and [Forever] sets no limit. Diagnostics gets a message; a retry is no Gap.
+	// RetryFor is how long a consumer that follows a URL keeps retrying if the status page is unavailable. 0 means a
+	// minute, a negative value means no retry, and [Forever] sets no limit. Retries are reported to Diagnostics, and
+	// give no Gap.
 	RetryFor time.Duration
-	// Job limits Dir to one job, which is one start of a master or of "logbraid run" with all its workers. It is
-	// "last", "previous", or a number or ID from "logbraid jobs". "" means all jobs. "last" and "previous" count only
-	// the jobs of Filter.Apps.
+	// Job restricts the records of Dir to a job. A job is one start of a master or of "logbraid run", with all its
+	// workers. The value is "last", "previous", or a number or ID from the command "logbraid jobs". "" means all jobs.
 	//
-	// "last" means the newest job at the time of the first loop over Records. A Durable consumer remembers that job as
-	// soon as it has handled a record. A consumer that follows or resumes also reads the jobs that start later, unless
-	// UntilEnd is set.
+	// With Follow or Durable, "last" means the newest job and all future jobs. To stop at the end of the newest job,
+	// set UntilEnd. The manual describes [how jobs and checkpoints combine].
 	//
-	// A Durable consumer that changes its Job gets a Gap for the records that it has already passed. To read concurrent
-	// jobs completely, use a Durable name for each, or leave Job unset.
+	// [how jobs and checkpoints combine]: https://github.com/logbraid/logbraid/blob/main/docs/reference/consumers.md#jobs
 	Job string
-	// UntilEnd follows Job until it has ended or died, and ends the loop when all its records are read. It implies
-	// Follow, but the job must exist, as that of an embedded master does once it has started. Do not follow your own
-	// job under embedded.Main or "logbraid run": the job waits for the loop, so the loop never ends.
+	// UntilEnd follows the selected Job until that job has ended or died, and then ends the loop. It implies Follow,
+	// but does not wait for the job to start. Do not follow your own job under embedded.Main or "logbraid run": the job
+	// waits for the loop, so the loop never ends.
 	UntilEnd bool
 	// StateDir is where a Durable consumer of Dir saves its position; "" means in the log directory. Set it if the log
 	// directory is read-only, or belongs to another user. Log directories that share a StateDir each need their own
 	// Durable name.
 	StateDir string
 
-	// NATS configures the connection; the zero value means nats://127.0.0.1:4222. The consumer has its own connection,
-	// because the server disconnects a slow one, and that must affect nothing else.
+	// NATS configures the connection; the zero value means nats://127.0.0.1:4222. The consumer opens its own
+	// connection, so that nothing else is affected if the server disconnects it for being slow.
 	NATS natsserver.Config
 
-	// Prefix is the first token of the subjects; "" means "logs".
+	// Prefix begins each NATS subject of the log, as in logs.APP.WORKER; "" means "logs".
 	Prefix string `envconfig:"LOGBRAID_PREFIX"`
 
-	// Filter selects records by level, logger, app and worker. If it names one app or worker, without * and ?, the NATS
-	// server sends only those records. Records of plain NATS clients then arrive only if their subject has the form
-	// PREFIX.app.worker.
+	// Filter selects records by level, logger, app and worker. If Filter names exactly one app or worker, the NATS
+	// server does the filtering, which saves traffic. The server goes by subject, so it also leaves out messages whose
+	// subject is not of the form PREFIX.app.worker.
 	Filter record.Filter
-	// Fields are keys and the values that they must have: a string's text, or any other value's JSON. Numbers
-	// are compared as numbers. Dots lead into objects, as in [record.Record.Get].
+	// Fields selects the records in which each of these keys has the given value. Write a string as its text, and any
+	// other value as JSON. Numbers are compared as numbers. A key with dots, such as "request.status", names a nested
+	// field.
 	Fields map[string]string
-	// Where are conditions that must all hold, as the commands' --where takes them: "gain<=0", "request.status>=500".
+	// Where are comparisons that must all hold, such as "gain<=0" and "request.status>=500".
 	Where []string
-	// FilterExpr is an expression that must hold, as the commands' --filter takes it:
-	// `level>=error or (status=500,502 and not "health check")`. "" passes everything.
+	// FilterExpr is a [filter expression] that a record must match. "" matches every record. For example:
+	//
+	//	level>=error or (status=500,502 and not "health check")
+	//
+	// [filter expression]: https://github.com/logbraid/logbraid/blob/main/docs/reference/query.md
 	FilterExpr string
 
-	// Group shares the work among all consumers with the same group name: each message goes to one member. A run's
-	// records are thus spread over the members, and each member gets its share in order. A member gets no Gap between
-	// two messages, since another member may have the missing records. If a worker resends a message, two members may
-	// get it.
+	// Group shares the work among all consumers with the same group name. Workers send their records in batches, and
+	// each batch goes to one member of the group. Each member gets its share of a run's records in order. A member
+	// cannot notice that a whole batch is lost, so such a loss gives no Gap. If a worker resends a batch, two members
+	// may get it.
 	//
-	// In stream delivery, the server keeps the group's position, and redelivers a member's unfinished messages to
-	// another member. A member prefetches about one second of work, and keeps it while connected.
+	// In stream delivery, the server keeps the group's position. If a member exits, the server redelivers its
+	// unfinished batches to another member. The manual describes [prefetching and limits].
 	//
-	// An operator can limit the group's uncommitted messages with max_ack_pending on its NATS consumer. So commit by
-	// time as well as by count. A limit of exactly 1,000 is taken for the server's default, and removed.
+	// [prefetching and limits]: https://github.com/logbraid/logbraid/blob/main/docs/reference/consumers.md#groups
 	Group string
 
-	// Buffer is how many bytes may wait to be read, in direct delivery; 0 means 64 MiB. When it is full, arriving
-	// records are dropped, and a Gap in their place counts them.
+	// Buffer is how many bytes may wait to be read, in direct delivery; 0 means 64 MiB. When it is full, the consumer
+	// misses the arriving records, and a Gap counts those that would have passed the filter.
 	Buffer int
 
-	// Delivery must match the log's delivery mode: "direct" reads what is published now, "stream" what the stream holds
-	// as well. "" means direct.
+	// Delivery must match the delivery mode of the log. With "direct", the default, the consumer gets only what is
+	// published while it is connected. With "stream", it can also read earlier records from the server's JetStream
+	// stream.
 	Delivery string `envconfig:"LOGBRAID_DELIVERY"`
 	// Stream is the name of the JetStream stream to read, in stream delivery; "" means LOGS. If several collectors
 	// divide the log among them, the consumer also reads their streams, whose names begin with this name and "@".
@@ -121,9 +124,9 @@ type Config struct {
 	// position, called the checkpoint, under this name. Durable needs Dir or stream delivery. Use each name in only one
 	// process at a time. The field Since applies only to the first start.
 	//
-	// Delivery is at-least-once. A record counts as handled when the loop moves on to the next one. So a restart
-	// repeats the record at which you left the loop. The checkpoint is saved every second, and when a loop ends. In a
-	// stream, short loops save it at most once a second. After a kill, you get about the last second again.
+	// Each record arrives at least once. A record counts as handled when the loop moves on to the next one. So a
+	// restart repeats the record at which you left the loop. The checkpoint is saved about once a second, and by
+	// [Consumer.Close]. If the program is killed, the restart also repeats about the last second of records.
 	//
 	// Records that are deleted before they are read give a [Gap]. For how long a stream keeps unread records, see
 	// https://github.com/logbraid/logbraid/blob/main/docs/reference/consumers.md#what-the-stream-keeps.
@@ -133,14 +136,14 @@ type Config struct {
 	// soon as the loop continues.
 	ManualCommit bool
 
-	// Diagnostics receives the consumer's own messages. It gets a warning if the connection is lost, or if a filter for
-	// Dir is probably mistyped. It gets an info message when the connection is back. Nil discards the messages,
-	// although [Start] may still print to standard error why it is waiting.
+	// Diagnostics receives the consumer's own messages. For example, it gets a warning when the connection is lost, and
+	// an info message when the connection is back.
 	//
-	// A consumer may follow the log into which its own program writes. If that program prints or logs each record, it
-	// reads its own output forever. The consumer does not stop such a loop. It reports the risk once, at the level
-	// info, and names a filter that prevents the loop. That message goes to standard error if Diagnostics is nil or
-	// discards info messages.
+	// If Diagnostics is nil, most messages are discarded. Two kinds go to standard error instead: why [Start] is still
+	// waiting for the server, and the notice of a possible feedback loop.
+	//
+	// A feedback loop happens if your program follows its own log, and logs each record that it reads. The notice
+	// suggests an expression for FilterExpr that leaves out your program's records.
 	Diagnostics *slog.Logger `ignored:"true"`
 }
 
@@ -280,10 +283,15 @@ func singleName(patterns []string) string {
 	return patterns[0]
 }
 
-// ConfigFromEnv returns the settings for reading over NATS from the LOGBRAID_ variables, falling back to NATS_URL and
-// the like. Add your filter and starting point, and pass the result to [Start].
+// ConfigFromEnv returns a Config for reading over NATS. It takes the server from LOGBRAID_NATS_URL, credentials from
+// LOGBRAID_NATS_CREDS, and [other settings] likewise. It falls back to the variables of the nats command, such as
+// NATS_URL.
 //
-// environ has the form of os.Environ. Pass nil for the process's environment. The error lists every problem.
+// Set other fields as you need them, such as [Config.FilterExpr], and pass the result to [Start].
+//
+// environ has the form of [os.Environ]. Pass nil for the process's environment. The error lists every invalid setting.
+//
+// [other settings]: https://github.com/logbraid/logbraid/blob/main/docs/reference/settings.md
 func ConfigFromEnv(environ []string) (Config, error) {
 	var cfg Config
 	loaded := settings.Load(settings.Source{Environ: environ}, &cfg)

@@ -34,7 +34,7 @@ type source interface {
 // at the end.
 //
 // Its methods are safe for concurrent use, but only one loop over Records may run at a time. Call Commit only from that
-// loop, or between two loops.
+// loop, or while no loop runs.
 type Consumer struct {
 	source source        // over NATS
 	stream *streamSource // source, in stream delivery
@@ -58,17 +58,17 @@ type Consumer struct {
 
 // Start opens a consumer. If cfg is invalid, the error matches [ErrInvalidConfig], and lists every problem.
 //
-// To read a directory, Start does not wait. If the directory has no log, Start or the loop fails with [ErrNoLog],
-// unless you set [Config.Follow].
+// If [Config.Dir] is set, the consumer reads that directory. A directory without a log gives [ErrNoLog], unless you set
+// [Config.Follow].
 //
-// To read over NATS, Start keeps retrying until it is connected or ctx ends, even if the password is refused. Give ctx
-// a deadline to limit that wait. Start reports the cause of the wait to [Config.Diagnostics], and in its error. With
-// neither Diagnostics nor a deadline, Start prints the cause to standard error after five seconds. ctx has no effect
-// after Start returns.
+// If Dir is empty, Start connects to NATS. The consumer then receives the records that are published from that moment
+// on. For earlier records, see [Config.Since].
 //
-// The consumer receives what is published from then on. For earlier records, see [Config.Since]. In a NATS cluster or
-// with leaf nodes, the subscription takes a moment to reach the other servers. Without a stream, records that are
-// published there in that moment are missed.
+// If Start cannot connect, it retries until ctx ends, even if the password is refused. So give ctx a deadline. The
+// error then says why the connection failed. ctx has no effect after Start returns.
+//
+// While Start retries, it reports each problem to [Config.Diagnostics]. Without Diagnostics and without a deadline, it
+// prints the problem to standard error after five seconds.
 func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 	var notice *natsconn.WaitNotice
 	if cfg.Diagnostics == nil {
@@ -121,11 +121,11 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 // The loop ends without an error when ctx ends or the consumer is closed. So check ctx.Err() before treating the
 // result as complete.
 //
-// After a break, the next call resumes at the next record. Avoid breaking after each batch: each call decompresses a
-// rotated file from its start.
+// If you leave the loop early, the next call resumes at the next record. Resuming can be slow, so prefer one long loop.
 //
-// You may keep records. If you keep only a few, clone their Line, which may hold a large NATS message in memory.
+// Records stay valid after the loop. A record's Line may keep a large buffer alive, so clone Line if memory matters.
 func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] {
+	// Resuming within a compressed file is slow, because each call decompresses that file from its start.
 	return func(yield func(record.Record, error) bool) {
 		if !c.busy.CompareAndSwap(false, true) {
 			yield(record.Record{}, errBusy)
@@ -283,11 +283,12 @@ func (c *Consumer) nextLine() ([]byte, *Gap) {
 
 // Close ends the loop and closes the connection. Calling it again does nothing.
 //
-// A consumer with [Config.Durable] saves its position, so that it can resume there. Close does not advance that
-// position: the record at which you left the loop is yielded again after a restart. With [Config.ManualCommit], so is
-// everything since your last [Consumer.Commit]. To avoid such repeats, call Commit before Close.
+// A consumer with [Config.Durable] saves its position, so that it can resume there. The record at which you left the
+// loop does not count as handled, so a restart repeats that record. To avoid the repeat, call [Consumer.Commit] before
+// Close. With [Config.ManualCommit], a restart repeats every record since your last Commit.
 //
-// A member of a [Config.Group] returns its unfinished messages to the server, for the other members.
+// If the consumer reads a stream as a member of a [Config.Group], the other members get the records that it has not
+// handled.
 func (c *Consumer) Close() error {
 	switch {
 	case !c.closed.CompareAndSwap(false, true):
@@ -303,11 +304,8 @@ func (c *Consumer) Close() error {
 // [Consumer.Records] yields it as an error where the records would have been, and then continues. Use errors.As to
 // recognize it.
 //
-// Missed and Dropped count the missing records. The counts can include records that your filter would have left out.
-// Only the count for a consumer that was too slow respects the filter. If the loss cannot be counted, Err describes it.
-//
-// With [Config.Dir], Missed counts the records in files that are deleted or damaged by now. Dropped counts all records
-// that were never written to the log.
+// Missed and Dropped count the missing records. If the loss cannot be counted, Err describes it. The counts may include
+// records that your filter would have left out anyway.
 //
 // The manual describes [the causes of gaps], and some [losses that may give no gap].
 //
@@ -320,14 +318,16 @@ type Gap struct {
 	// First and Last are the range of sequence numbers ([record.Record.Seq]) that contains the missing records.
 	First, Last uint64
 
-	// Missed counts records that were sent, but that this consumer did not receive. Over NATS, the consumer was too
-	// slow or not connected, or the stream had removed the records; in those cases the log files still have them.
+	// Missed counts records that reached the log, but not this consumer. In a directory, the cause is a deleted or
+	// damaged file. Over NATS, the consumer was too slow or not connected, or the stream had removed the records; the
+	// log files then still have them.
 	Missed uint64
-	// Dropped counts records that their worker dropped, for example because its buffer was full. No log has them.
+	// Dropped counts records that never reached the log, usually because their worker's buffer was full. Over NATS, it
+	// counts only the drops that the worker has reported.
 	Dropped uint64
 
-	// Err describes a loss that cannot be counted (yet): the connection was down for a while, or a message failed
-	// validation.
+	// Err describes a loss whose size is unknown: the connection was down for a while, or a message failed validation.
+	// A later Gap may count the same records, once their worker's next record arrives.
 	Err error
 }
 

@@ -31,22 +31,22 @@
 //
 // # What arrives
 //
-// A run is one life of a worker process. The records of a run arrive in order. Each arrives once, except after a
-// restart or in a group. If records of a run are missing between two that arrive, a Gap counts them.
+// A run is one life of a worker process. The records of a run arrive in order. Only a durable consumer or a group can
+// get a record twice. If records of a run are missing between two that arrive, a Gap counts them.
 //
 // There is no order between runs, and a record's time comes from its worker's own clock.
 //
 // # Reading over NATS
 //
 // By default, a consumer over NATS sees only what is published while it is connected. That is direct delivery. If the
-// consumer is too slow, records are dropped for this consumer only, and counted in a Gap. A consumer never slows the
+// consumer is too slow, it misses records, which a Gap counts. The log still has them. A consumer never slows the
 // collector down, and acknowledges nothing to a worker.
 //
 // In stream delivery, the server stores the records in a JetStream stream. If your log works that way, set
-// [Config.Delivery]. The consumer can then begin in the past, or resume after a restart.
+// [Config.Delivery] to "stream". The consumer can then begin in the past, or resume after a restart.
 //
 // To connect to an embedded master, pass the result of its ReaderEnv method to [ConfigFromEnv]. The master's URL alone
-// lacks the token.
+// is not enough, because its server requires a token.
 //
 // The collector's own records, such as the start and end of a job and "worker vanished", are not published. They arrive
 // only with Config.Dir, and no Gap reports them.

@@ -75,8 +75,8 @@ type Cmd struct {
 	err       error
 }
 
-// Command prepares a worker process in any language, as [exec.CommandContext] does. The worker's output and a failed
-// exit are logged under name.
+// Command prepares a worker process in any language, as exec.CommandContext does. The worker's output and a failed exit
+// are logged with name as the worker name.
 //
 //	cmd := m.Command(ctx, "load", "./worker", "--table", "orders")
 //	cmd.Env = append(cmd.Env, "LOGBRAID_FIELDS=trial=17") // added to each record
@@ -85,13 +85,13 @@ type Cmd struct {
 // If you set Stdout or Stderr, that output is not logged, unless you also set [Cmd.Tee]. [Config.ReplaceAttr] does not
 // redact the lines that a worker prints.
 //
-// When ctx ends, the worker gets SIGTERM, and 10 s later SIGKILL. WaitDelay changes that time. If the worker exits
-// after the SIGTERM, it is logged as stopped, whatever its status.
+// To stop the worker, cancel ctx. The worker then gets SIGTERM, and 10 s later SIGKILL. cmd.WaitDelay changes that
+// time. If the worker exits after the SIGTERM, it is logged as stopped, whatever its status.
 //
-// Only ctx stops the worker. If the master is killed or closed, the worker keeps running, and the next master on the
-// directory gets its records. For that, Command starts a relay process, which the package comment describes.
+// If the master is killed or closed, the worker keeps running. A helper process, the relay, keeps buffering the
+// worker's output, and the next master on the directory logs it.
 //
-// Waiting, signals and slow writers have [differences from os/exec].
+// Wait with cmd.Wait, never with cmd.Process.Wait. The manual lists the [differences from os/exec].
 //
 // [differences from os/exec]: https://github.com/logbraid/logbraid/blob/main/docs/reference/go.md#differences-from-osexec
 func (m *Master) Command(ctx context.Context, name, path string, args ...string) *Cmd {

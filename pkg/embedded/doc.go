@@ -28,7 +28,7 @@
 // defines the other [terms].
 //
 // The [embedding guide] has more examples. To read the log, use package [github.com/logbraid/logbraid/pkg/consumer].
-// Before you import this package, read the next two sections.
+// Before you import this package, read the sections on debug routes and on the relay.
 //
 // # Debug routes on the default HTTP mux
 //
@@ -51,8 +51,8 @@
 //   - the packages of a module that is named like a directory of the standard library, such as crypto
 //
 // To read the output in the master instead, set [Config.NoRelay]. The build tag logbraid_norelay does that for every
-// master, and also leaves the code that uses go:linkname out of the binary. Without a relay, a worker's output ends
-// with the master. Records that a worker logs with package publisher are not affected.
+// master, and also leaves the code that uses go:linkname out of the binary. Without a relay, a worker's output is
+// lost once the master has ended. Records that a worker logs with package publisher are not affected.
 //
 // # Workers
 //

@@ -26,8 +26,8 @@ import (
 // Main closes its master itself. Otherwise call [Master.Close] when the workers have ended. All methods are safe for
 // concurrent use.
 //
-// While a master writes the log, its process holds 32 MiB of extra heap, which makes garbage collection rarer. See
-// [collector.Start].
+// While a master writes the log, its process holds 32 MiB of extra heap, which makes garbage collection rarer. Setting
+// GOMEMLIMIT turns that off.
 type Master struct {
 	cfg                 Config
 	rawConfig           Config // cfg without the defaults

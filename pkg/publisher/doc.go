@@ -11,7 +11,7 @@
 //		return work(ctx)
 //	}
 //
-// A program that handles signals and its exit itself uses [FromEnv] instead. So does a library:
+// Use [FromEnv] instead in a library, or in a program that handles signals and its exit itself:
 //
 //	pub, err := publisher.FromEnv()
 //	if err != nil {
@@ -45,7 +45,8 @@
 //
 //   - [MainWith] and [FromEnvWith] take settings in code, such as the redaction rule [Config.ReplaceAttr].
 //   - [Publisher.SetLevel] sets levels by logger name.
-//   - [WithFields] adds fields to a context. If the process dies inside [Do], those fields are logged.
+//   - [WithFields] adds fields to a context. The function [Do] marks a unit of work, so that the log can say
+//     which work a crash interrupted.
 //   - [Default] returns the process's publisher, for example for a package variable. [Info] and the other package-level
 //     functions log through it.
 //   - [New] starts an independent publisher.

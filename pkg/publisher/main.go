@@ -22,13 +22,13 @@ import (
 // If run returns an error, Main logs the error and exits with code 1. If run panics, Main logs the stack, and the
 // program crashes as usual.
 //
-// The first SIGINT or SIGTERM cancels ctx, and a second signal kills the process. After a signal, return ctx.Err() to
-// exit with code 0. If unfinished work is a failure, return context.Cause(ctx) to exit with code 1.
+// The first SIGINT or SIGTERM cancels ctx, and a second signal kills the process. To exit with 0 after a signal, return
+// ctx.Err(). If unfinished work is a failure, return context.Cause(ctx), which gives 1.
 //
-// Avoid os.Exit in run, because the log can report it as an error, like a kill. So parse flags before you call Main.
+// Avoid os.Exit in run, because the log can report it as a crash. Flag parsing may exit, so do it before Main.
 //
-// You may load a .env file before Main. Its LOGBRAID_ settings then apply even to loggers that exist already, as
-// [FromEnvWith] describes.
+// You may load a .env file before Main. Its LOGBRAID_ settings then apply even to loggers that were created during
+// package initialization.
 func Main(run func(ctx context.Context, pub *Publisher) error) { MainWith(nil, run) }
 
 // MainWith is like [Main], but lets you change the settings, for example to add redaction rules. It starts the

@@ -10,7 +10,7 @@ import (
 )
 
 // A Level is the severity of a record. From lowest to highest, the levels are Trace, Debug, Info, Warn, Error, Fatal
-// and Panic. The zero value means "not set". A record that is logged with it gets the level Info.
+// and Panic. The zero value means "not set". A record that is logged without a level gets the level Info.
 type Level int8
 
 // The levels, least severe first. Their names in a record are lower case.

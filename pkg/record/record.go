@@ -11,8 +11,8 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// A Record is one log event, decoded from its line in the log. If the line lacks a field, that field is zero. To read
-// the fields that the program added, use [Record.Str], [Record.Int], [Record.Float] or [Record.Fields].
+// A Record is one log event, decoded from its line in the log. A struct field is zero if the line lacks its key. To
+// read the attributes that the program added, use [Record.Str], [Record.Int], [Record.Float] or [Record.Fields].
 //
 // To write a Record as JSON, use json.RawMessage(r.Line). Do not pass the Record itself to json.Marshal, which would
 // hide the program's fields in the base64 of Line.
@@ -21,7 +21,7 @@ type Record struct {
 	Level  Level
 	Logger string // dotted, such as etl.load
 	Msg    string
-	Error  string // the error's text; the JSON of one that is not text. See also [Record.Cause]
+	Error  string // the error's text, or its JSON if it is stored as an object. See also [Record.Cause]
 	Stack  string // a stack trace
 	Caller string // the call site, such as load/load.go:88
 	Identity
