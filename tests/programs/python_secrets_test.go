@@ -172,7 +172,7 @@ def fail():
 
 def fail_elsewhere():
     workers = [multiprocessing.get_context(method).Process(target=fail) for method in ("fork", "spawn")]
-    # Python 3.7 has no hook for a thread's exception, so there a third child stands in.
+    # Python 3.7 has no hook for a thread's exception, so there a third child raises it instead.
     workers.append((threading.Thread if hasattr(threading, "excepthook") else multiprocessing.Process)(target=fail))
     for worker in workers:
         worker.start()
