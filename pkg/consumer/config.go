@@ -103,7 +103,7 @@ type Config struct {
 	Group string
 
 	// Buffer is how many bytes may wait to be read, in direct delivery; 0 means 64 MiB. When it is full, the consumer
-	// misses the arriving records, and a Gap counts those that would have passed the filter.
+	// misses the arriving records, and a Gap in their place counts them.
 	Buffer int
 
 	// Delivery must match the delivery mode of the log. With "direct", the default, the consumer gets only what is

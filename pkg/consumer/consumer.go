@@ -64,8 +64,8 @@ type Consumer struct {
 // If Dir is empty, Start connects to NATS. The consumer then receives the records that are published from that moment
 // on. For earlier records, see [Config.Since].
 //
-// If Start cannot connect, it retries until ctx ends, even if the password is refused. So give ctx a deadline. The
-// error then says why the connection failed. ctx has no effect after Start returns.
+// Start waits for the server and the stream until ctx ends, and retries even if the password is refused. So give ctx a
+// deadline. The error then says why Start was waiting. ctx has no effect after Start returns.
 //
 // While Start retries, it reports each problem to [Config.Diagnostics]. Without Diagnostics and without a deadline, it
 // prints the problem to standard error after five seconds.
@@ -318,16 +318,17 @@ type Gap struct {
 	// First and Last are the range of sequence numbers ([record.Record.Seq]) that contains the missing records.
 	First, Last uint64
 
-	// Missed counts records that reached the log, but not this consumer. In a directory, the cause is a deleted or
-	// damaged file. Over NATS, the consumer was too slow or not connected, or the stream had removed the records; the
-	// log files then still have them.
+	// Missed counts records that reached the log, but not this consumer. In a directory, the usual cause is a deleted
+	// or damaged file. Over NATS, the consumer was too slow or not connected, or the stream had removed the records;
+	// the log files then still have them.
 	Missed uint64
 	// Dropped counts records that never reached the log, usually because their worker's buffer was full. Over NATS, it
 	// counts only the drops that the worker has reported.
 	Dropped uint64
 
 	// Err describes a loss whose size is unknown: the connection was down for a while, or a message failed validation.
-	// A later Gap may count the same records, once their worker's next record arrives.
+	// A later Gap may count the same records, once their worker's next record arrives. In a directory, a Gap with a
+	// count can have an Err too, which gives the cause.
 	Err error
 }
 

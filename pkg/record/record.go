@@ -21,7 +21,7 @@ type Record struct {
 	Level  Level
 	Logger string // dotted, such as etl.load
 	Msg    string
-	Error  string // the error's text, or its JSON if it is stored as an object. See also [Record.Cause]
+	Error  string // the error's text, or its JSON if it is not a string. See also [Record.Cause]
 	Stack  string // a stack trace
 	Caller string // the call site, such as load/load.go:88
 	Identity
