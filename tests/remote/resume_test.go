@@ -168,6 +168,11 @@ func TestReadsSurviveCutsAndRestarts(t *testing.T) {
 	untilEnd := start(t, "logs", "--json", "--app", "etl", "--job", "last", "--until-end", "--retry-for", "forever",
 		startFlakyLink(t, l.url, l.random, 40_000).url)
 	awaitOutput(t, untilEnd, "first mark")
+	// The first job ends with no batch in flight. The next collector could write such a batch before its start record, and
+	// the batch would then count under the first job, after --until-end has seen that job end.
+	l.log(3000)
+	l.commit("end of the first job")
+	l.restart()
 	for range long.Or(3, 30) {
 		l.log(l.random.IntN(3000))
 		l.restart()
