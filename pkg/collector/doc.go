@@ -79,7 +79,6 @@ package collector
 //	part.go        recording which part of the log this is, and the logs that had its partitions before
 //	handover.go    closing runs that have ended in those logs
 //	errors.go      the errors of a start, for errors.Is
-//	deprecated.go  names that are kept for compatibility
 //
 // Handlers:
 //

@@ -3,9 +3,7 @@ package collector
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"sync"
 	"sync/atomic"
 
@@ -21,7 +19,6 @@ type asyncHandler struct {
 	maxQueuedBytes int                        // bytes that may wait
 	maxRecords     int                        // in one call of deliver; 0: no limit
 	isUserHandler  bool                       // is a UserHandler
-	closer         io.Closer                  // of the destination; nil: none
 	render         renderer                   // nil: lines are passed unchanged
 	accepts        func(record.Identity) bool // nil: all runs
 	skipsShown     bool                       // is text on standard error, where a diagnostic can stand for a record
@@ -220,13 +217,10 @@ func (h *asyncHandler) close(ctx context.Context) error {
 				left, english.Plural(left, "is", "are"), ctx.Err())
 		case left > 0:
 			return fmt.Errorf("up to %d of its records %s not handled: %w", left, english.Plural(left, "is", "are"), ctx.Err())
-		case h.closer != nil, h.finish != nil: // it might block
+		case h.finish != nil: // it might block
 			return ctx.Err()
 		}
 		return nil
-	}
-	if h.closer != nil {
-		return errors.Join(h.finishErr, catchPanic(nil, h.closer.Close))
 	}
 	return h.finishErr
 }

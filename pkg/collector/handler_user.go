@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io"
 	"iter"
 	"log/slog"
 	"slices"
@@ -60,9 +59,6 @@ type UserHandler struct {
 	// MaxRecords limits the records of one call; 0 means no limit. A master's Close waits only as long as calls return
 	// within its CloseTimeout, so set it to 1 if Handle spends its time per record, and not per call.
 	MaxRecords int
-	// Deprecated: Set Handle and Close. Handler is used if Handle is nil, and closed after its last records if it is an
-	// io.Closer.
-	Handler Handler
 
 	// FilterExpr is an expression as for "logbraid logs --filter", such as "tenant=acme and level>=warn". A record must pass
 	// it as well as Filter; "" passes all. It cannot use ~ or !~, or compare time or logbraid_job.
@@ -111,10 +107,6 @@ func newUserHandler(index int, u UserHandler, failures *failureReporter) *asyncH
 	reporter := failures.reporter
 	o := &asyncHandler{index: index, maxQueuedBytes: cmp.Or(max(u.Queue, 0), userQueueLimit), isUserHandler: true}
 	o.maxRecords = max(u.MaxRecords, 0)
-	if u.Handle == nil {
-		u.Handle = u.Handler.Handle
-		o.closer, _ = u.Handler.(io.Closer)
-	}
 	if u.Close != nil {
 		o.finish = func() {
 			o.finishErr = errGoexit // unless the call returns

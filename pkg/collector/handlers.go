@@ -56,7 +56,7 @@ func (rc *resolvedConfig) resolveHandlers(l *problem.List) {
 		switch {
 		case u.refusal != "":
 			l.Add("Config.Extra", u.Name, u.refusal, "")
-		case u.Name == "" || u.Handle == nil && u.Handler == nil:
+		case u.Name == "" || u.Handle == nil:
 			l.Add("Config.Extra", u.Name, fmt.Sprintf("handler %d lacks a name or a function", i), "")
 		case slices.ContainsFunc(rc.Extra[:i], func(o UserHandler) bool { return o.Name == u.Name }):
 			l.Add("Config.Extra", u.Name, "is the name of two handlers", "")

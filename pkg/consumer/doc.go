@@ -89,4 +89,3 @@ package consumer
 //	dir_merge.go               reading several directories or pages as one log
 //	readahead.go               checkpoints for a loop that passes its records on to another process
 //	errors.go                  the errors of a start, for errors.Is
-//	deprecated.go              names that are kept for compatibility

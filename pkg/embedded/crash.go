@@ -174,7 +174,6 @@ func (r *reaper) reportCrashes(ctx context.Context) {
 			r.addCrashes(path)
 		default:
 			if crashed {
-				r.orphanStats.deaths.Add(1)
 				r.earlier.markLogged(run, pid)
 			}
 			_ = os.Remove(path)

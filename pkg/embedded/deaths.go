@@ -169,7 +169,6 @@ func (r *reaper) logEnding(ctx context.Context, w *workerRun) error {
 	}
 	err := r.send(ctx, record.Identity{App: n.App, Worker: w.name, Run: r.earlier.runFor(n.ID)}, lines...)
 	if err == nil && w.needsEndingRecord() {
-		r.orphanStats.deaths.Add(1)
 		r.earlier.markLogged(n.ID, w.pid)
 	}
 	return err

@@ -82,7 +82,7 @@ package embedded
 //	master.go                   Master and Start
 //	host_adapter.go             what the logbraid command needs of a Master beyond its public API
 //	close.go                    waiting for delivery, and shutting down
-//	errors.go, deprecated.go    the errors; names kept for compatibility
+//	errors.go                   the errors
 //
 // The four modes, which differ in where the log is:
 //

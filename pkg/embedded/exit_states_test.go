@@ -4,7 +4,6 @@ package embedded
 
 import (
 	"bytes"
-	"errors"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -78,12 +77,7 @@ func TestDeathIsLoggedOnceAcrossRestart(t *testing.T) {
 		testutil.Must(t, os.CopyFS(filepath.Join(saved, name), os.DirFS(layout.StatePath(dir, name))))
 	}
 	m = start(t, testConfig(dir))
-	_, err := Start(t.Context(), testConfig(dir))
 	testutil.Must(t, m.Close(testutil.Context(t)))
-	if running, ok := errors.AsType[*RunningError](err); !ok || running.PID != os.Getpid() || m.Stats().Orphans.Records != 10 {
-		t.Errorf("the first release's names: got %v, %+v; want a RunningError with PID %v, and 10 orphaned records",
-			err, m.Stats().Orphans, os.Getpid())
-	}
 	testutil.Must(t, os.CopyFS(layout.StatePath(dir), os.DirFS(saved)))
 	testutil.Must(t, start(t, testConfig(dir)).Close(testutil.Context(t)))
 	all := readLog(t, dir)

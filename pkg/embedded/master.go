@@ -157,8 +157,6 @@ type Stats struct {
 	Earlier map[string]collector.Totals
 	// Buffered are the records in the workers' buffers, which are not acknowledged yet.
 	Buffered uint64
-	// Deprecated: Read the log, which has a record of each death.
-	Orphans OrphanStats
 }
 
 // Stats returns the current counters, which are not one atomic snapshot. With Config.Share they come from the master
@@ -168,7 +166,6 @@ func (m *Master) Stats() Stats {
 	current := m.mode()
 	s := current.stats()
 	s.URL = current.url()
-	s.Orphans = m.reaper.orphanStats.stats()
 	for _, b := range current.listJobBuffers() {
 		s.Buffered += b.Stats.Pending
 	}

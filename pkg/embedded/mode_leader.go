@@ -89,7 +89,7 @@ func (lm *localMode) lead(ctx context.Context, run string) (err error) {
 			err = context.Cause(startCtx)
 		}
 		if errors.Is(err, filesystem.ErrLocked) {
-			err = runningError(cfg.Dir, err)
+			err = fmt.Errorf("%w: %w", ErrRunning, err)
 		}
 		return err
 	}

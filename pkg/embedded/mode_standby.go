@@ -62,7 +62,7 @@ type standby struct {
 func (lm *localMode) join(ctx, patience context.Context, holder filesystem.LockHolder, held bool) (retry bool, err error) {
 	m := lm.master
 	refused := func(reason string) error {
-		return runningError(m.cfg.Dir, fmt.Errorf("%s has %s, and %s", holder, m.stateDir.logDir, reason))
+		return fmt.Errorf("%w: %s has %s, and %s", ErrRunning, holder, m.stateDir.logDir, reason)
 	}
 	m.jobID = wire.NewRunID()
 	settings, published := m.stateDir.loadSettings(holder)

@@ -97,7 +97,6 @@ package publisher
 //	crash.go            capturing panics and the runtime's crash output
 //	death.go            what a drainer needs to log the death of a process without a supervisor
 //	errors.go           the errors of a start, for errors.Is
-//	deprecated.go       names that are kept for compatibility
 //
 // Delivery:
 //

@@ -95,17 +95,6 @@ func (s *levelSet) changes() map[string]record.Level {
 	return maps.Clone(s.changed)
 }
 
-// replace is set that also takes away the levels of all other loggers.
-func (s *levelSet) replace(levels map[string]record.Level) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.changed = maps.Clone(levels)
-	for name := range s.configured {
-		s.changed[name] = levels[name]
-	}
-	s.rebuildLocked()
-}
-
 // setOverrides replaces the overrides. Later ones take precedence.
 func (s *levelSet) setOverrides(overrides []map[string]record.Level) {
 	s.mu.Lock()

@@ -138,12 +138,6 @@ func (e exitWrapper) exit(status int) {
 	e.original(status)
 }
 
-// exitThroughLogrus is logrus.Exit with a status that our exit handler can see.
-func exitThroughLogrus(status int) {
-	logrusExit.status.Store(&status)
-	logrus.Exit(status)
-}
-
 func funcName(f func(int)) string { return runtime.FuncForPC(reflect.ValueOf(f).Pointer()).Name() }
 
 // isCalledBy reports whether f is among the nearest callers.

@@ -18,8 +18,4 @@
 //   - [AppendText] formats a line as the console shows it. [NewTextAppender] formats it with your own layout.
 //
 // To read or follow a whole log, use package [github.com/logbraid/logbraid/pkg/consumer].
-//
-// The names that are marked as deprecated belong to the [wire format]. A reader of the log needs none of them.
-//
-// [wire format]: https://github.com/logbraid/logbraid/blob/main/docs/reference/wire-format.md
 package record
