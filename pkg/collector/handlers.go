@@ -121,10 +121,6 @@ func (rc *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*ro
 		}
 	}
 	for i, h := range rc.handlers {
-		for _, option := range h.IgnoredOptions {
-			reporter.log.Warn("handler option is deprecated and has no effect",
-				"option", option, "use", handlerurl.DeprecatedOptions[option], "handler", h.URL)
-		}
 		if ineffective := h.OptionsNeedingRotation(); len(ineffective) > 0 {
 			reporter.log.Warn("the file grows without limit unless another program rotates it: these options apply to rotated files; add rotate= or every=",
 				"options", strings.Join(ineffective, ","), "handler", h.URL)

@@ -159,7 +159,7 @@ func (s *surface) probeCollector() {
 		s.route("http://"+address, path)
 	}
 	for _, line := range []string{
-		"collector stats --json", "collector stats --json " + flag + " " + address, "collector config --json", "collector version --json",
+		"collector stats --json", "collector stats --json " + flag + " " + address, "collector config --json",
 		"collector verify --json logs/app.jsonl", "collector errors --json", "collector logs --json", "collector drain --json --buffer-dir buffer",
 		"embedded --json --dir other -- sh job.sh",
 	} {

@@ -33,7 +33,7 @@ func TestReleaseBuildReportsItsTag(t *testing.T) {
 	if len(programs) != 1 {
 		t.Fatalf("built %q\n%s", programs, out)
 	}
-	if version := run(t, programs[0], "version"); !strings.HasPrefix(version, "logbraid collector v0.9.0 ") {
+	if version := run(t, programs[0], "--version"); !strings.HasPrefix(version, "logbraid collector v0.9.0 ") {
 		t.Error(version)
 	}
 }

@@ -44,7 +44,7 @@ func TestWheel(t *testing.T) {
 	j.pip(python, "install", wheels[0])
 	licenses, _ := filepath.Glob(j.path("venv/lib/*/site-packages/logbraid-*.dist-info/THIRD_PARTY_LICENSES"))
 	j.equal("files with the linked modules' licences", len(licenses), 1)
-	j.program(j.path("venv/bin/logbraid"), "version").WaitOK()
+	j.program(j.path("venv/bin/logbraid"), "--version").WaitOK()
 
 	type program struct {
 		args, module string
@@ -101,5 +101,5 @@ func TestInstallFromGit(t *testing.T) {
 	long.Only(t)
 	j := newJob(t)
 	j.pip(j.newVenv(), "install", "git+file://"+j.source("../..")+"#subdirectory=python")
-	j.program(j.path("venv/bin/logbraid"), "version").WaitOK()
+	j.program(j.path("venv/bin/logbraid"), "--version").WaitOK()
 }

@@ -30,9 +30,6 @@ func (s *Spec) setOptions(kind handler.Kind, query string, l *problem.List) {
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		o, known := findOption(key)
 		switch {
-		case DeprecatedOptions[key] != "" && kind.Target == handler.TargetFile:
-			s.IgnoredOptions = append(s.IgnoredOptions, key)
-			continue
 		case !known:
 			unknown = append(unknown, key)
 			continue
@@ -155,6 +152,3 @@ func (s Spec) OptionsNeedingRotation() (names []string) {
 	}
 	return names
 }
-
-// DeprecatedOptions maps each file handler option that no longer has an effect to the setting that replaces it.
-var DeprecatedOptions = map[string]string{"fsync": "LOGBRAID_FSYNC"}

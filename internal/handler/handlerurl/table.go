@@ -32,7 +32,6 @@ type Spec struct {
 
 	ShowRepeats bool // console: do not fold repeated records on a terminal
 
-	IgnoredOptions []string // keys of [DeprecatedOptions] that the URL has
 }
 
 // An option is a key of a URL's query.

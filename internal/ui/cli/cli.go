@@ -117,7 +117,6 @@ func configureRoot(root *cobra.Command) {
 	root.SetVersionTemplate(text)
 	root.SetHelpFunc(func(c *cobra.Command, _ []string) { _, _ = io.WriteString(c.OutOrStdout(), Help(c)) })
 	root.SetFlagErrorFunc(flagError)
-	root.AddCommand(versionCommand(text))
 	for _, c := range append(root.Commands(), root) {
 		c.Version = v.Version
 		c.InitDefaultVersionFlag()

@@ -82,7 +82,6 @@ signal N, 126 and 127 if it cannot be run). Otherwise 0 success, 1 failure,
 		cfg := session.Config{Master: o.Config, Command: o.command, Workers: o.Workers, Diagnostics: o.Diagnostics, JSON: o.json}
 		return session.Run(c.Context(), cfg, c.OutOrStdout(), c.ErrOrStderr())
 	}
-	addDeprecated(c)
 	return c
 }
 

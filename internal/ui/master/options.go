@@ -104,20 +104,3 @@ func (o *options) noteUnusedServer(c *cobra.Command) {
 		c.PrintErrln(c.Root().Name()+":", notice)
 	}
 }
-
-// addDeprecated keeps the flags and variables of earlier releases working. Help shows none of them.
-func addDeprecated(c *cobra.Command) {
-	const why = "the demo reads no files"
-	cli.AddIgnoredFlag(c, "input", why)
-	cli.DeprecatedDefaultFromEnv(c, "seed", "LOGBRAID_SEED")
-	preRun := c.PreRunE
-	c.PreRunE = func(c *cobra.Command, command []string) error {
-		if len(command) > 0 { // both variables apply only to the demo
-			return nil
-		}
-		if os.Getenv("LOGBRAID_INPUT") != "" {
-			c.PrintErrln("embedded: warning: LOGBRAID_INPUT is deprecated and ignored:", why)
-		}
-		return preRun(c, command)
-	}
-}
