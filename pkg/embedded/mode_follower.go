@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -22,7 +21,6 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/pkg/collector"
-	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // statsTimeout is how long Master.Stats waits for a leader that has answered so far.
@@ -93,9 +91,6 @@ func (f *follower) refreshStats(ctx context.Context, final bool) error {
 	requestedAt := time.Now()
 	var answer statsResponse
 	err := f.askLeader(ctx, statsRoute, statsRequest{Job: f.master.jobID, Joined: f.master.startedAt, CatchUp: final}, &answer)
-	if err == nil && !answer.JobScoped {
-		limitToJob(&answer.Stats, f.job)
-	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	outdated := !final && (f.statsAreFinal || requestedAt.Before(f.requestedAt))
@@ -107,20 +102,6 @@ func (f *follower) refreshStats(ctx context.Context, final bool) error {
 		f.cachedStats = answer.Stats
 	}
 	return err
-}
-
-// limitToJob filters an older leader's stats, best-effort: they name neither the run nor the time of an incident.
-func limitToJob(s *collector.Stats, job collector.Job) {
-	s.Runs = slices.DeleteFunc(s.Runs, func(r collector.RunStats) bool {
-		return !job.Owns(record.Identity{App: r.App, Worker: r.Worker, Run: r.Run})
-	})
-	s.Totals, s.Before = collector.Totals{}, collector.Totals{}
-	findings := slices.DeleteFunc(s.SinceStart.Findings, func(f verdict.Finding) bool { return !f.Cause.IsDirectoryWide() })
-	for _, r := range s.Runs {
-		s.Totals = s.Totals.Add(r.Totals)
-		findings = append(findings, verdict.SummarizeRun(status.RunCounts(r)).Findings()...)
-	}
-	s.SinceStart = verdict.OfUnordered(findings)
 }
 
 // stats returns this job's counters from the current leader. They no longer change after close.

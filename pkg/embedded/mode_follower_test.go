@@ -9,7 +9,6 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -41,24 +40,5 @@ func TestKilledRelayCountsAgainstItsJobOnly(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-func TestOlderLeadersStatsAreLimitedToJob(t *testing.T) {
-	job := collector.Job{ID: wire.NewRunID()}
-	ours := collector.Totals{Logged: 3, Written: 2, Dropped: 1}
-	s := collector.Stats{
-		Totals: collector.Totals{Logged: 90, Written: 80, Dropped: 10},
-		Runs: []collector.RunStats{
-			{App: "etl", Worker: "w1", Run: wire.JobRunID(job.ID, wire.NewRunID()), Totals: ours, Ended: true},
-			{App: "logbraid", Worker: wire.JobWorkerName, Run: wire.JobRunID(job.ID, wire.NewRunID()), Totals: collector.Totals{Logged: 1, Written: 1}},
-		},
-		SinceStart: verdict.Of(verdict.Finding{Cause: verdict.Dropped, Count: 10}, verdict.Finding{Cause: verdict.StreamGap, Count: 1}),
-	}
-	limitToJob(&s, job)
-	if s.Totals != ours || len(s.Runs) != 1 || s.SinceStart.String() != "incomplete: 1 record dropped by workers; 1 gap in the stream" {
-		t.Errorf("got %+v in %d runs: %v, want %+v in 1 run, "+
-			"incomplete for 1 record dropped by workers and 1 gap in the stream",
-			s.Totals, len(s.Runs), s.SinceStart, ours)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"log/slog"
 	"maps"
 	"net/http"
 	"slices"
@@ -35,25 +34,24 @@ type joinRequest struct {
 	App  string    `json:"app"`
 	PID  int       `json:"pid"`
 	Time time.Time `json:"time"`
-	// RecordsStart means that the job records its own start in the log. One of release 0.4.0 leaves that to the leader.
+	// RecordsStart is always true. Without it, a leader of 0.16.0 logs the job's start a second time.
 	RecordsStart bool `json:"marks,omitempty"`
 }
 
 type joinResponse struct {
-	Settings leaderSettings  `json:"terms"`
-	Page     string          `json:"page,omitempty"`
-	Stats    collector.Stats `json:"stats"`
+	Settings leaderSettings `json:"terms"`
+	Page     string         `json:"page,omitempty"`
 }
 
 type statsRequest struct {
 	Job     string    `json:"job"`
-	Joined  time.Time `json:"joined,omitzero"`  // zero from a standby of release 0.4.0, which subtracts earlier findings itself
+	Joined  time.Time `json:"joined,omitzero"`
 	CatchUp bool      `json:"settle,omitempty"` // the leader first commits what its stream holds
 }
 
 type statsResponse struct {
 	collector.Stats
-	JobScoped bool `json:"of_job"` // false from a leader of release 0.4.0, whose totals and SinceStart cover all jobs
+	JobScoped bool `json:"of_job"` // always true; without it, a standby of 0.16.0 filters the stats again
 }
 
 func (l *leader) registerShareRoutes(mux *http.ServeMux) {
@@ -81,24 +79,15 @@ func registerRoute[Request, Answer any](l *leader, mux *http.ServeMux, path stri
 }
 
 // handleJoin answers a job that has not found the leader's settings in their file.
-func (l *leader) handleJoin(ctx context.Context, q joinRequest) (answer joinResponse, err error) {
+func (l *leader) handleJoin(_ context.Context, q joinRequest) (answer joinResponse, err error) {
 	m := l.master
 	switch {
 	case m.isClosing():
 		return answer, ErrClosed
 	case time.Since(q.Time) > leaderTimeout:
 		return answer, errors.New("the join request has expired")
-	case !q.RecordsStart:
-		start, err := m.createJobBuffer(q.Job)
-		if err == nil {
-			err = m.saveJobStart(ctx, start, q.Time, []slog.Attr{slog.String("of_app", q.App), slog.Int("pid", q.PID)})
-		}
-		if err != nil {
-			m.cfg.Diagnostics.Warn("cannot log the start of a job that shares the directory", "error", err)
-		}
-		m.reaper.scanNow()
 	}
-	return joinResponse{Settings: m.settings(), Page: l.pageURL(), Stats: l.statsOf(q.Job)}, nil
+	return joinResponse{Settings: m.settings(), Page: l.pageURL()}, nil
 }
 
 func (l *leader) handleStats(ctx context.Context, q statsRequest) (answer statsResponse, err error) {
@@ -109,15 +98,7 @@ func (l *leader) handleStats(ctx context.Context, q statsRequest) (answer statsR
 	if q.Job == l.master.jobID { // a nested master
 		return statsResponse{l.admin.Collector.JobStats(l.job), true}, err
 	}
-	if q.Joined.IsZero() {
-		return statsResponse{l.statsOf(q.Job), true}, err
-	}
 	return statsResponse{l.admin.Collector.JobStats(collector.Job{ID: q.Job, Joined: q.Joined}), true}, err
-}
-
-// statsOf is for a standby that does not send the time of its start.
-func (l *leader) statsOf(job string) collector.Stats {
-	return l.admin.Collector.JobStats(collector.Job{ID: job, Joined: l.master.startedAt})
 }
 
 // leaderSettings are the settings of a leader, which apply to the jobs that share its directory.

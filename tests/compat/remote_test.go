@@ -84,33 +84,3 @@ func checkResumedRead(t *testing.T, writer, reader tree) {
 		t.Errorf("the follower differs from the directory in %s", firstDifference(got, want))
 	}
 }
-
-// The page of 0.9.0 has no positions. A consumer has its cursor.
-func TestOnlyConsumersResumeAtAPageWithoutPositions(t *testing.T) {
-	eachRelease(t, "0.9.0", func(t *testing.T, old tree) {
-		dir := t.TempDir()
-		if strings.Contains(old.mustRun(t, dir, "logbraid logs --help").stdout, "--retry-for") {
-			t.Skip("this release has positions")
-		}
-		old.mustRun(t, dir, "logbraid run --dir served -- echo before-the-cut")
-		address := fmt.Sprint("127.0.0.1:", freeport.Get(t))
-		old.start(t, dir, "logbraid serve --dir served --http "+address, pageToken)
-		harness.Until(t, "the page", func() bool { return old.run(t, dir, "logbraid jobs --dir http://"+address, pageToken).code == 0 })
-		proxy := harness.StartProxy(t, address)
-		command := current(t).start(t, dir, "logbraid logs -f --retry-for forever --dir http://"+proxy.Addr(), pageToken)
-		consumer := current(t).start(t, dir, "logbraid python read --follow --dir http://"+proxy.Addr(), pageToken)
-		const first = `"msg":"before-the-cut"`
-		harness.Until(t, "the first record", func() bool {
-			return strings.Contains(command.Stdout(), "before-the-cut") && strings.Contains(consumer.Stdout(), first)
-		})
-		proxy.Cut()
-		if code := command.Wait(); code != 1 {
-			t.Errorf("got exit code %d, want 1: %s", code, command.Stderr())
-		}
-		old.mustRun(t, dir, "logbraid run --dir served -- echo after-the-cut")
-		harness.Until(t, "the next record", func() bool { return strings.Contains(consumer.Stdout(), "after-the-cut") })
-		if got := consumer.Stdout(); strings.Count(got, first) != 1 || strings.Contains(got, `["gap"`) {
-			t.Errorf("got a repeat or a gap:\n%s", got)
-		}
-	})
-}

@@ -24,8 +24,6 @@ import (
 // It names the workers that have not answered by then, but may not know one that has never logged.
 const tasksTimeout = 10 * time.Second
 
-var errTasksUnsupported = errors.New("the collector is older than 0.6.0 and cannot list tasks")
-
 // A TaskList is the open tasks of some collectors.
 type TaskList struct {
 	wire.TaskList
@@ -64,8 +62,6 @@ func TasksIn(ctx context.Context, dirs []string, limit int) (TaskList, error) {
 			parts = append(parts, part)
 		case status.IsStandbyError(err):
 			standby = err
-		case status.IsNotFound(err):
-			return TaskList{}, fmt.Errorf("%s: %w", dirs[i], errTasksUnsupported)
 		case !errors.Is(err, status.ErrNotRunning):
 			return TaskList{}, err
 		}
@@ -92,9 +88,6 @@ func (c *Client) tasksOverNATS(ctx context.Context, limit int) (TaskList, error)
 		lists = append(lists, list)
 		return len(lists) < len(collectors), err
 	})
-	if refused, ok := errors.AsType[*serviceError](err); ok && refused.code == "400" {
-		err = errTasksUnsupported // an old collector treats the request as a malformed level change
-	}
 	if err != nil {
 		return TaskList{}, err
 	}

@@ -15,11 +15,10 @@ import (
 
 // The calls that a page answers besides those of package reader, with their arguments and results.
 const (
-	callState  = "state"  // stateArguments; logState
-	callFiles  = "files"  // none; []FileUsage
-	callScan   = "scan"   // verifyArguments; frames of runs, then the rest of a verify.Scan
-	callVerify = "verify" // verifyArguments; a whole verify.Scan, for version 0.9.0
-	callTasks  = "tasks"  // tasksArguments; control.TaskList
+	callState = "state" // stateArguments; logState
+	callFiles = "files" // none; []FileUsage
+	callScan  = "scan"  // verifyArguments; frames of runs, then the rest of a verify.Scan
+	callTasks = "tasks" // tasksArguments; control.TaskList
 )
 
 // codeNoCollector is the error code of callTasks for a finished log or a standby.
@@ -50,8 +49,7 @@ func (c Config) Handlers(
 		callFiles: remote.Handler(func(ctx context.Context, _ struct{}, _ *remote.Writer) (any, error) {
 			return append(listFiles(c.Dirs), fetchFiles(ctx, c.Dirs)...), nil
 		}),
-		callScan:   scans.handler(sendInBatches),
-		callVerify: scans.handler(sendWhole),
+		callScan: scans.handler(),
 		callTasks: remote.Handler(func(ctx context.Context, a tasksArguments, _ *remote.Writer) (any, error) {
 			list, err := Tasks(ctx, c.Dirs, a.Limit)
 			if hasNoCollector(err) {

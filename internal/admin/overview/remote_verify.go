@@ -36,10 +36,7 @@ type scanServer struct {
 	turn     chan struct{} // has room for one
 }
 
-// A scanSender sends a scan in the format of one call, and returns the call's result.
-type scanSender func(s verify.Scan, out *remote.Writer, pace func()) (any, error)
-
-func (s scanServer) handler(send scanSender) http.HandlerFunc {
+func (s scanServer) handler() http.HandlerFunc {
 	return remote.Handler(func(ctx context.Context, a verifyArguments, out *remote.Writer) (any, error) {
 		select {
 		case s.turn <- struct{}{}:
@@ -53,7 +50,7 @@ func (s scanServer) handler(send scanSender) http.HandlerFunc {
 		if err != nil {
 			return nil, err
 		}
-		return send(result, out, pace)
+		return sendInBatches(result, out, pace)
 	})
 }
 
@@ -73,14 +70,6 @@ func sendInBatches(s verify.Scan, out *remote.Writer, pace func()) (any, error) 
 		debug.FreeOSMemory() // the runs
 	}
 	return s, err
-}
-
-func sendWhole(s verify.Scan, out *remote.Writer, _ func()) (any, error) {
-	write, err := s.WholeEncoder()
-	if err != nil {
-		return nil, err
-	}
-	return nil, out.SendResult(write)
 }
 
 func scan(ctx context.Context, dirs []string, a verifyArguments, pace func()) (verify.Scan, error) {
@@ -127,9 +116,6 @@ func fetchScan(ctx context.Context, page remote.Page, a verifyArguments) (verify
 	runs, err := receiveRuns(page, stream)
 	stream.Close()
 	s.Runs = runs
-	if errors.Is(err, remote.ErrUnknownCall) {
-		err = page.Call(ctx, callVerify, a, &s)
-	}
 	return s, err
 }
 

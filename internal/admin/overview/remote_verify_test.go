@@ -32,26 +32,20 @@ func writeRunsWithGaps(t *testing.T, runs int) (dirs []string) {
 	return []string{dir}
 }
 
-func TestVerifyWorksWithEitherCall(t *testing.T) {
+func TestVerifyByURLGivesTheRowsOfTheDirectory(t *testing.T) {
 	dirs := writeRunsWithGaps(t, 2500)
 	want, err := Verify(t.Context(), dirs, verify.Options{})
 	testutil.Must(t, err)
 	handlers := Config{Dirs: dirs}.Handlers(t.Context(), func(context.Context, *remote.Writer) func() { return func() {} })
-	for _, call := range []string{callScan, callVerify} {
-		page := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			w.Header().Set(remote.VersionHeader, "1")
-			if r.URL.Path != remote.Route+call {
-				w.WriteHeader(http.StatusMethodNotAllowed)
-				return
-			}
-			handlers[call](w, r)
-		}))
-		defer page.Close()
-		got, err := Verify(t.Context(), []string{page.URL}, verify.Options{})
-		testutil.Must(t, err)
-		if got.Lost != 1250 || !reflect.DeepEqual(slices.Collect(got.Runs.All()), slices.Collect(want.Runs.All())) {
-			t.Errorf("%s: got %d runs and %d lost, want the rows of the directory", call, got.Runs.Len(), got.Lost)
-		}
+	page := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set(remote.VersionHeader, "1")
+		handlers[callScan](w, r)
+	}))
+	defer page.Close()
+	got, err := Verify(t.Context(), []string{page.URL}, verify.Options{})
+	testutil.Must(t, err)
+	if got.Lost != 1250 || !reflect.DeepEqual(slices.Collect(got.Runs.All()), slices.Collect(want.Runs.All())) {
+		t.Errorf("got %d runs and %d lost, want the rows of the directory", got.Runs.Len(), got.Lost)
 	}
 }
 
@@ -74,7 +68,7 @@ func TestScansTakeTurns(t *testing.T) {
 		}
 		call(t.Context(), callScan)
 		call(abandoned, callScan)
-		call(t.Context(), callVerify)
+		call(t.Context(), callScan)
 		time.Sleep(time.Minute)
 		if started.Load() != 1 || heartbeats.Load() < 3*59 {
 			t.Errorf("got %d scans and %d heartbeats, want 1 scan and heartbeats for all readers", started.Load(), heartbeats.Load())

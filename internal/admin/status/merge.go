@@ -43,14 +43,10 @@ func PartsOf(reports []Report) (parts []verdict.Part) {
 		return nil
 	}
 	for _, r := range reports {
-		switch {
-		case len(r.Parts) > 0:
-			parts = append(parts, r.Parts...)
-		case r.Partitions != nil: // a release up to 0.8.0
-			parts = append(parts, verdict.Part{PartitionCount: r.Partitions.Of, Partitions: r.Partitions.Taken})
-		default:
+		if len(r.Parts) == 0 {
 			parts = append(parts, verdict.Part{})
 		}
+		parts = append(parts, r.Parts...)
 	}
 	return parts
 }

@@ -18,15 +18,12 @@ import (
 // ErrUnavailable is wrapped by the error for a page that is down, refuses a call, stalls or breaks off.
 var ErrUnavailable = errors.New("cannot read")
 
-// ErrUnknownCall is wrapped, besides ErrUnavailable, by the error for a call that a page does not have.
-var ErrUnknownCall = errors.New("the URL's path is not the page's, or the page is too old for this question")
+// errUnknownCall is the cause for a call that a page does not have.
+var errUnknownCall = errors.New("the URL's path is not the page's, or the page is too old for this question")
 
-// Unavailable returns the error for a page that gave no usable answer. It wraps no cause but ErrUnknownCall: a command
+// Unavailable returns the error for a page that gave no usable answer. It does not wrap the cause: a command
 // takes a broken pipe for the end of its own output, and would succeed.
 func (p Page) Unavailable(cause error) error {
-	if cause == ErrUnknownCall {
-		return fmt.Errorf("%w %s: %w", ErrUnavailable, p, cause)
-	}
 	err := fmt.Errorf("%w %s: %s", ErrUnavailable, p, p.printable(cause.Error()))
 	if IsBusy(cause) {
 		err = busy{err}
@@ -140,7 +137,7 @@ func (p Page) explainRefusal(r *http.Response) error {
 	case wantsToken:
 		return errors.New("it refuses the token")
 	case r.StatusCode == http.StatusMethodNotAllowed:
-		return ErrUnknownCall
+		return errUnknownCall
 	}
 	reason, _ := io.ReadAll(io.LimitReader(r.Body, 1024)) // the status is enough without it
 	err := fmt.Errorf("%s (%s)", bytes.TrimSpace(reason), r.Status)

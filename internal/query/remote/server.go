@@ -106,32 +106,6 @@ func (w *Writer) Send(kind byte, payload []byte) error {
 	return err
 }
 
-// SendResult sends a result that is too large to hold in memory, in place of the one that the answer returns. It calls write
-// twice, first to measure the JSON.
-func (w *Writer) SendResult(write func(io.Writer) error) error {
-	var length payloadLength
-	if err := write(&length); err != nil {
-		return err
-	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if err := w.beginFrameLocked(kindResult, int(length)); err != nil {
-		return err
-	}
-	return write(w.encoder)
-}
-
-// A payloadLength counts the bytes that are written to it.
-type payloadLength int
-
-func (n *payloadLength) Write(p []byte) (int, error) {
-	*n += payloadLength(len(p))
-	if *n > maxPayloadLen {
-		return 0, errResultTooLarge
-	}
-	return len(p), nil
-}
-
 func (w *Writer) beginFrameLocked(kind byte, length int) error {
 	if w.ended {
 		return errEnded
@@ -188,7 +162,7 @@ func (w *Writer) startHeartbeats(ctx context.Context) (stop func()) {
 	}
 }
 
-// end sends the last frame, unless SendResult has. If that fails, the reader notices its absence.
+// end sends the last frame. If that fails, the reader notices its absence.
 func (w *Writer) end(payload []byte, err error) {
 	defer w.buffer.Flush()
 	defer w.encoder.Close()

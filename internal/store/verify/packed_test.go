@@ -3,8 +3,6 @@
 package verify
 
 import (
-	"bytes"
-	"encoding/json"
 	"os"
 	"testing"
 
@@ -21,19 +19,9 @@ func TestPackedRunsAreComparedWithTheFiles(t *testing.T) {
 	testutil.Must(t, err)
 	scan.Dirs[0].PackedRuns = "BBBBBBBBBB,3,1,logs.etl.w2 CCCCCCCCCC,4,1,logs.etl.w3"
 
-	write, err := scan.WholeEncoder()
-	testutil.Must(t, err)
-	var encoded bytes.Buffer
-	testutil.Must(t, write(&encoded))
-	var whole Scan
-	testutil.Must(t, json.Unmarshal(encoded.Bytes(), &whole))
-	whole.Dirs[0].PackedRuns = "" // as an older reader ignores them
-
-	for _, scan := range []Scan{scan, whole} {
-		scan.Label = func(text string) string { return text }
-		rows := rowsOf(expectVerdict(t, "incomplete: 5 records missing", Options{Scans: []Scan{scan}}))
-		if len(rows) != 3 || rows[1].LostAtEnd != 1 || rows[2].Worker != "w3" {
-			t.Errorf("got %+v, want the end of w2 and all of w3 missing", rows)
-		}
+	scan.Label = func(text string) string { return text }
+	rows := rowsOf(expectVerdict(t, "incomplete: 5 records missing", Options{Scans: []Scan{scan}}))
+	if len(rows) != 3 || rows[1].LostAtEnd != 1 || rows[2].Worker != "w3" {
+		t.Errorf("got %+v, want the end of w2 and all of w3 missing", rows)
 	}
 }

@@ -2,12 +2,6 @@ package verify
 
 import (
 	"encoding/json"
-	"fmt"
-	"io"
-	"maps"
-	"slices"
-
-	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
 // ScannedRuns are the runs of a Scan. They travel in batches, each a JSON object with the runs by ID.
@@ -58,51 +52,6 @@ func (s *ScannedRuns) UnmarshalJSON(encoded []byte) error {
 		s.table.merge(r.state(id), 0)
 	}
 	return nil
-}
-
-// WholeEncoder returns a function that writes the scan as the one JSON object that version 0.9.0 reads: with its runs, and
-// with none of them packed.
-func (s Scan) WholeEncoder() (func(io.Writer) error, error) {
-	runs := s.Runs
-	s.Runs = ScannedRuns{}
-	s.Dirs = slices.Clone(s.Dirs)
-	for i := range s.Dirs {
-		s.Dirs[i].unpackRuns()
-	}
-	rest, err := json.Marshal(s)
-	return func(w io.Writer) error { return runs.writeInto(w, rest) }, err
-}
-
-// writeInto writes a JSON object with the runs as its last member.
-func (s ScannedRuns) writeInto(w io.Writer, object []byte) error {
-	if _, err := w.Write(object[:len(object)-1]); err != nil {
-		return err
-	}
-	if _, err := io.WriteString(w, `,"runs":{`); err != nil {
-		return err
-	}
-	separator := ""
-	err := s.EachBatch(func(batch []byte) error {
-		_, err := fmt.Fprintf(w, "%s%s", separator, batch[1:len(batch)-1])
-		separator = ","
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	_, err = io.WriteString(w, "}}")
-	return err
-}
-
-func (s *scannedDir) unpackRuns() {
-	state := journal.NewState()
-	maps.Copy(state.Runs, s.Runs)
-	state.PackedRuns = s.PackedRuns
-	state.VerdictHistory = s.History
-	state.UnpackRuns()
-	s.Runs = state.Runs
-	s.PackedRuns = state.PackedRuns
-	s.History = state.VerdictHistory
 }
 
 type scannedRun struct {

@@ -73,17 +73,11 @@ type scriptProcess struct {
 	Dir   string
 	PID   int
 	Child bool // of multiprocessing; it ends without a closeRequest
-
-	announcesExit bool // false for an older Python module
 }
 
 // scriptFromEnv returns the script and its job.
 func scriptFromEnv() (s scriptProcess, j job.Job) {
-	s.announcesExit = json.Unmarshal([]byte(os.Getenv(scriptEnvVar)), &s) == nil
-	if !s.announcesExit {
-		j.Name = "python"
-		s.PID = os.Getpid()
-	}
+	_ = json.Unmarshal([]byte(os.Getenv(scriptEnvVar)), &s) // the module has written it
 	j.StartedAt = time.Now()
 	j.Args = s.Args
 	j.Dir = s.Dir
@@ -267,7 +261,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 			closeCtx, cancel = awake.WithTimeout(ctx, pipeCloseWait)
 			defer cancel()
 		}
-	case exited.IsZero() && r.script.announcesExit:
+	case exited.IsZero():
 		closed := time.Now()
 		if awaitDetachOrExit(r.script.PID, module.Dir()) {
 			r.endReporter.SetJobEnded(closed)

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"os"
 	"runtime"
-	"slices"
 	"sync"
 	"time"
 
@@ -101,16 +100,10 @@ func (c *childTracker) OnExit(exit output.ExitReport) *encode.Line {
 		end.AttachState(p.state)
 		return end.Record(ending.Child, slog.Int("pid", exit.PID)).On(ending.LocalHost()).Line(time.Now())
 	}
-	// Version 0.5.0 leaves the tasks of daemon threads open on a clean exit.
-	leftovers := end.Success() && hasUntimedTasks(p.state)
-	if !accounted && !leftovers {
+	if !accounted {
 		c.addCutShortLocked(cutShortTasks{pid: exit.PID, process: p, at: p.endedAt, state: p.state})
 	}
 	return nil
-}
-
-func hasUntimedTasks(s *ending.State) bool {
-	return s != nil && slices.ContainsFunc(s.Tasks, func(t task.Task) bool { return t.Start.IsZero() })
 }
 
 // takeEnding returns what is known of the ending of a process that has no parent to report it. The caller logs it.

@@ -81,7 +81,7 @@ func (e environment) withoutOuterRelay() environment {
 		return e
 	}
 	path := slices.DeleteFunc(filepath.SplitList(e.get("PYTHONPATH")), func(dir string) bool {
-		return strings.HasPrefix(filepath.Base(dir), sourcesPrefix) || dir == outer // older versions use one directory for both
+		return strings.HasPrefix(filepath.Base(dir), sourcesPrefix)
 	})
 	return e.with("PYTHONPATH", strings.Join(path, string(os.PathListSeparator)))
 }

@@ -79,7 +79,7 @@ func repeat[R any](ctx context.Context, begin func() *answer[R], handle frameHan
 			return result, err
 		}
 		delay, ok := retry.Next()
-		if !ok || !a.source.info.Resumes || !replays.rewind() {
+		if !ok || !replays.rewind() {
 			return result, a.source.fail(err)
 		}
 		if !backoff.Wait(ctx, delay) {

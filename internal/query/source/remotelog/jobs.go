@@ -1,7 +1,6 @@
 package remotelog
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/logbraid/logbraid/internal/query/source"
@@ -11,8 +10,7 @@ import (
 func (s *Source) Jobs(ctx context.Context, w source.JobWindow) (jobs []source.Job, notes []string, err error) {
 	list, err := ask(ctx, s, callJobs, jobsArguments{s.arguments(), w.Since, w.Last})
 	jobs = make([]source.Job, 0, len(list.Jobs))
-	for i, j := range list.Jobs {
-		j.Number = cmp.Or(j.Number, i+1) // an older page sends all jobs, without numbers
+	for _, j := range list.Jobs {
 		jobs = append(jobs, s.decodeJob(j))
 	}
 	for _, note := range list.Notes {

@@ -55,11 +55,11 @@ func (s *Source) Start(ctx context.Context, req source.Request, out source.Sink)
 		r.Last = min(r.Last, 0)
 		r.TrailersOnly = false
 	}
-	if r.refiner != nil || !s.info.Projects {
+	if r.refiner != nil {
 		r.OnlyFields = nil
 	}
 	r.args = newRecordsArguments(s.arguments(), r.Request, r.Wait != nil)
-	r.args.Positions = s.info.Resumes
+	r.args.Positions = true
 	answer := r.call(ctx)
 	return func() error {
 		skipped, err := r.receiveAll(ctx, answer)
