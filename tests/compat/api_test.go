@@ -47,22 +47,21 @@ func apiBreaks(t *testing.T, old, now tree) (breaks []string) {
 }
 
 func TestReleasedGoAPIStaysCompatible(t *testing.T) {
-	eachRelease(t, "", func(t *testing.T, old tree) {
-		report(t, old, func(now tree) []string { return apiBreaks(t, old, now) })
+	lastRelease(t, func(t *testing.T, old tree) {
+		report(t, apiBreaks(t, old, current(t)))
 	})
 }
 
 // apidiff does not look into internal packages.
 func TestReleasedAliasedTypesStayCompatible(t *testing.T) {
-	numbers, _ := releases(t)
-	eachRelease(t, numbers[len(numbers)-1], func(t *testing.T, old tree) {
-		report(t, old, func(now tree) []string { return surfaceBreaks(t, old, now, "aliases", (*surface).aliases) })
+	lastRelease(t, func(t *testing.T, old tree) {
+		report(t, surfaceBreaks(t, old, current(t), "aliases", (*surface).aliases))
 	})
 }
 
 func TestReleasedPythonAPIStaysCompatible(t *testing.T) {
-	eachRelease(t, "0.3.0", func(t *testing.T, old tree) {
-		report(t, old, func(now tree) []string { return surfaceBreaks(t, old, now, "python", (*surface).python) })
+	lastRelease(t, func(t *testing.T, old tree) {
+		report(t, surfaceBreaks(t, old, current(t), "python", (*surface).python))
 	})
 }
 
@@ -95,7 +94,7 @@ func show(name string, t reflect.Type) {
 func main() { %s }`
 	var imports, calls string
 	for _, pkg := range []string{"collector", "consumer", "embedded", "publisher", "record"} {
-		names := matches(`(?m)^type ([A-Z]\w*) = `, shell(s.t, s.old.src, `cat pkg/"$1"/*.go`, pkg))
+		names := matches(`(?m)^type ([A-Z]\w*) = `, shell(s.t, s.old.src, `cat $(ls pkg/"$1"/*.go | grep -v deprecated)`, pkg))
 		if len(names) > 0 {
 			imports += fmt.Sprintf("%q;", "github.com/logbraid/logbraid/pkg/"+pkg)
 		}

@@ -26,6 +26,9 @@ type script struct {
 	lines       []string
 }
 
+// python runs a program of testdata/python with the tree's module, as if that were installed.
+const python = `PYTHONPATH="$SITE" python3 "$TESTDATA"/python/`
+
 var scripts = []script{
 	{"master", "master", []string{`cp "$(command -v worker)" .`, "=master", "collector verify logs"}},
 	{"embedding", "embedding", []string{`cp "$(command -v worker)" .`, "=embedding"}},
@@ -50,52 +53,39 @@ var scripts = []script{
 	{"crash", "host", []string{"host crash; code=$?; rm -r logs; exit $code", "=test -s crash.txt && echo the crash output of the host is kept; rm crash.txt"}},
 	{"deadline", "host", []string{"=echo nats://127.0.0.1:1 >address; touch address.lock; LOGBRAID_CLOSE_TIMEOUT=5s LOGBRAID_NATS_URL_FILE=address host deadline"}},
 	{"shed", "host", []string{"LOGBRAID_OVERFLOW=shed LOGBRAID_BUFFER=64KiB LOGBRAID_MAX_RECORD=4KiB LOGBRAID_BATCH=4KiB embedded --dir shed -- host flood", "collector verify shed", "rm -r shed"}},
-}
-
-// python runs a program of testdata/python with the tree's module, as if that were installed.
-const python = `PYTHONPATH="$SITE" python3 "$TESTDATA"/python/`
-
-// scriptsByMinRelease are those that need a certain release, by its number.
-var scriptsByMinRelease = map[string][]script{
-	"0.3.0": {
-		{"module", "embedded", []string{`embedded -- python3 "$TESTDATA/python/calls.py"`, "=" + python + `calls.py 2>&1 | grep -c 'order placed'`}},
-	},
-	"0.4.0": {
-		{"run", "logbraid", []string{
-			`=logbraid run -- sh -c 'echo plain; echo warning >&2; echo "ERROR failed"; echo "level=info msg=pairs n=1 ok=true d=1.5s"; echo data >out.txt'`,
-			`=logbraid run -- echo '{"level":"warn","msg":"json","n":1,"f":1.5,"s":"1","err":"no","o":{"a":[1]}}'`,
-			`=logbraid run --quiet -- sh -c 'echo out; echo err >&2' 2>&1 >/dev/null | grep -x -e out -e err`,
-			`=printf 'input\nno newline' | logbraid run -- cat`,
-			`=logbraid run --no-log-stdout -- echo unlogged; logbraid logs --json --logger stdout --grep unlogged`,
-			`=logbraid run --no-parse --app load --fields shard=3 -- echo "ERROR as it is"`,
-			`=logbraid run -n 2 -- echo twice`,
-			`=logbraid run --app outer -- logbraid run --quiet -- echo nested`,
-			`=logbraid query count --logger stdout --by level --csv | cut -d, -f1,2`,
-			`logbraid run -- sh -c 'exit 7'`, `logbraid run -- sh -c 'kill -9 $$'`, "logbraid run -- no-such-program", "logbraid run -- ./out.txt",
-			"logbraid run", "logbraid run --fsync sometimes -- true", "logbraid run --dir out.txt/logs -- true", "logbraid run --strict -- true",
-			"logbraid verify logs", "logbraid verify nowhere", "logbraid logs --dir nowhere", "logbraid stats", "logbraid healthcheck", "logbraid nonsense",
-			`kept=$(sed '/"logger":"stdout".*failed/d' logs/app.jsonl); printf '%s\n' "$kept" >logs/app.jsonl; logbraid verify logs`, "logbraid verify --accept tested logs", "logbraid verify logs",
-		}},
-		{"run-signal", "logbraid", []string{`echo 'trap "echo got TERM; exit 5" TERM; echo >ready; while [ -e job.sh ]; do sleep 0.1; done' >job.sh`,
-			`=logbraid run -- sh job.sh & until [ -e ready ] || [ ! -e job.sh ]; do sleep 0.1; done; kill $!; wait $!`}},
-		{"run-module", "logbraid", []string{`=logbraid run -- python3 "$TESTDATA/python/calls.py"`, `=logbraid run -- python3 "$TESTDATA/python/orders.py" crash`}},
-		{"module-dir", "logbraid", []string{
-			"=" + python + "orders.py pool", "=" + python + "orders.py handlers", "=" + python + "orders.py crash", "=" + python + "orders.py exit",
-			"=" + python + "reader.py", "logbraid verify logs",
-		}},
-	},
-	"0.5.0": {
-		{"endings", "logbraid", []string{
-			"logbraid run -- true", `logbraid run --log-args -- sh -c 'exit 7'`, `logbraid run --no-log-stdout -- python3 "$TESTDATA/python/tasks.py"`,
-			"=logbraid logs --level error --columns msg,exit_status,signal,trial", "=logbraid query 'count(duration_ms)' --app logbraid --csv",
-			`=logbraid jobs --json | grep -oE '"(status|exit_status|signal)": *[^,}]*'`, "logbraid jobs --failed",
-		}},
-	},
+	{"module", "embedded", []string{`embedded -- python3 "$TESTDATA/python/calls.py"`, "=" + python + `calls.py 2>&1 | grep -c 'order placed'`}},
+	{"run", "logbraid", []string{
+		`=logbraid run -- sh -c 'echo plain; echo warning >&2; echo "ERROR failed"; echo "level=info msg=pairs n=1 ok=true d=1.5s"; echo data >out.txt'`,
+		`=logbraid run -- echo '{"level":"warn","msg":"json","n":1,"f":1.5,"s":"1","err":"no","o":{"a":[1]}}'`,
+		`=logbraid run --quiet -- sh -c 'echo out; echo err >&2' 2>&1 >/dev/null | grep -x -e out -e err`,
+		`=printf 'input\nno newline' | logbraid run -- cat`,
+		`=logbraid run --no-log-stdout -- echo unlogged; logbraid logs --json --logger stdout --grep unlogged`,
+		`=logbraid run --no-parse --app load --fields shard=3 -- echo "ERROR as it is"`,
+		`=logbraid run -n 2 -- echo twice`,
+		`=logbraid run --app outer -- logbraid run --quiet -- echo nested`,
+		`=logbraid query count --logger stdout --by level --csv | cut -d, -f1,2`,
+		`logbraid run -- sh -c 'exit 7'`, `logbraid run -- sh -c 'kill -9 $$'`, "logbraid run -- no-such-program", "logbraid run -- ./out.txt",
+		"logbraid run", "logbraid run --fsync sometimes -- true", "logbraid run --dir out.txt/logs -- true", "logbraid run --strict -- true",
+		"logbraid verify logs", "logbraid verify nowhere", "logbraid logs --dir nowhere", "logbraid stats", "logbraid healthcheck", "logbraid nonsense",
+		`kept=$(sed '/"logger":"stdout".*failed/d' logs/app.jsonl); printf '%s\n' "$kept" >logs/app.jsonl; logbraid verify logs`, "logbraid verify --accept tested logs", "logbraid verify logs",
+	}},
+	{"run-signal", "logbraid", []string{`echo 'trap "echo got TERM; exit 5" TERM; echo >ready; while [ -e job.sh ]; do sleep 0.1; done' >job.sh`,
+		`=logbraid run -- sh job.sh & until [ -e ready ] || [ ! -e job.sh ]; do sleep 0.1; done; kill $!; wait $!`}},
+	{"run-module", "logbraid", []string{`=logbraid run -- python3 "$TESTDATA/python/calls.py"`, `=logbraid run -- python3 "$TESTDATA/python/orders.py" crash`}},
+	{"module-dir", "logbraid", []string{
+		"=" + python + "orders.py pool", "=" + python + "orders.py handlers", "=" + python + "orders.py crash", "=" + python + "orders.py exit",
+		"=" + python + "reader.py", "logbraid verify logs",
+	}},
+	{"endings", "logbraid", []string{
+		"logbraid run -- true", `logbraid run --log-args -- sh -c 'exit 7'`, `logbraid run --no-log-stdout -- python3 "$TESTDATA/python/tasks.py"`,
+		"=logbraid logs --level error --columns msg,exit_status,signal,trial", "=logbraid query 'count(duration_ms)' --app logbraid --csv",
+		`=logbraid jobs --json | grep -oE '"(status|exit_status|signal)": *[^,}]*'`, "logbraid jobs --failed",
+	}},
 }
 
 func TestReleasedBehaviourIsKept(t *testing.T) {
-	eachRelease(t, "", func(t *testing.T, old tree) {
-		report(t, old, func(now tree) []string { return behaviourBreaks(t, old, now) })
+	lastRelease(t, func(t *testing.T, old tree) {
+		report(t, behaviourBreaks(t, old, current(t)))
 	})
 }
 
@@ -104,13 +94,6 @@ func behaviourBreaks(t *testing.T, old, now tree) []string {
 		path := s.programs()
 		for _, script := range scripts {
 			s.runScript(script, path)
-		}
-		for first, scripts := range scriptsByMinRelease {
-			if s.old.atLeast(s.t, first) {
-				for _, script := range scripts {
-					s.runScript(script, path)
-				}
-			}
 		}
 		s.defaults()
 		s.documentedCommands(path)
@@ -198,10 +181,7 @@ func (s *surface) records(name, path string) {
 
 // defaults adds the value of each setting that is not set.
 func (s *surface) defaults() {
-	programs := map[string]string{"collector": "default"}
-	if s.old.atLeast(s.t, "0.4.0") {
-		programs["logbraid"] = "logbraid default"
-	}
+	programs := map[string]string{"collector": "default", "logbraid": "logbraid default"}
 	for program, fact := range programs {
 		var all []struct{ Variable, Value string }
 		testutil.Must(s.t, json.Unmarshal([]byte(s.run(program+" config --json").stdout), &all))

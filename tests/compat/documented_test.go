@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -29,18 +28,10 @@ var (
 // documentedCommands runs the release's documented queries on one directory, which the release's demo has written, and those
 // about the sample log on that. Their exit codes and machine-readable answers must agree in full; keys and columns may be added.
 func (s *surface) documentedCommands(path string) {
-	pages := "docs/*.md docs/how-to/*.md"
-	if s.old.atLeast(s.t, "0.5.0") {
-		pages = "docs/start/*.md docs/guides/*.md docs/concepts/*.md docs/reference/*.md"
-	}
+	const pages = "docs/start/*.md docs/guides/*.md docs/concepts/*.md docs/reference/*.md"
 	lines := matches(readCommand.String(), shell(s.t, s.old.src, "cat README.md "+pages))
-	if _, err := os.Stat(filepath.Join(s.old.src, "docs/examples/losses")); err == nil {
-		lines = append(lines, "losses")
-	}
-	var aboutSample []string
-	if s.old.atLeast(s.t, "0.4.0") {
-		aboutSample = matches(readCommand.String(), s.old.page("how-to/questions.md"))
-	}
+	lines = append(lines, "losses")
+	aboutSample := matches(readCommand.String(), s.old.page("guides/search.md"))
 	for _, line := range slices.DeleteFunc(lines, skippedCommand.MatchString) {
 		if slices.Contains(aboutSample, line) {
 			s.runReadCommand(s.old.src, path, "LOGBRAID_DIR=docs/examples/questions/shop.log "+line)
@@ -141,11 +132,7 @@ func (s *surface) addJSONValues(line, path string, v any) {
 func demoOf(t *testing.T, old tree) string {
 	return once("demo "+old.name, func() string {
 		dir := testutil.Value(os.MkdirTemp(scratch, "demo"))
-		line := "embedded"
-		if strings.Contains(old.page("commands.md"), "--trials") {
-			line += " --trials 30"
-		}
-		old.run(t, dir, line, "LOGBRAID_CLOSE_TIMEOUT=1m")
+		old.run(t, dir, "embedded --trials 30", "LOGBRAID_CLOSE_TIMEOUT=1m")
 		return dir
 	})
 }

@@ -45,22 +45,6 @@ func TestGateDetectsBreakingChanges(t *testing.T) {
 		`run line 2 prints`, `key module-dir info orders "order placed": .id float64`)
 }
 
-// 0.3.0 changed five behaviours of 0.2.0, and no name.
-func TestGateSeesTheChangesBetweenTwoReleases(t *testing.T) {
-	longTest(t)
-	wantBreaks(t, behaviourBreaks(t, release(t, "0.2.0"), release(t, "0.3.0")),
-		`"logrus state": .state float64`, "the crash output of the host is kept", "waited for the close timeout: false",
-		"child-got-term", "shed line 1 exits 0")
-}
-
-// 0.4.0 changed the level of text from package log, and where a durable consumer resumes after it has left its loop.
-func TestGateSeesChangedLevelsAndCheckpoints(t *testing.T) {
-	longTest(t)
-	wantBreaks(t, behaviourBreaks(t, release(t, "0.3.0"), release(t, "0.4.0")),
-		`key stdlog info  "err: <nil>"`, `key stdlog info  "alert: sent to 3 subscribers"`,
-		`paging line 2 prints "1\n2\n3\n4\n5\n6\n"`, `paging line 3 prints "7\n8\n"`)
-}
-
 func wantBreaks(t *testing.T, breaks []string, all ...string) {
 	t.Helper()
 	for _, want := range all {

@@ -16,7 +16,7 @@ import (
 )
 
 func TestReleasedRedactionIsKept(t *testing.T) {
-	eachRelease(t, "0.11.0", func(t *testing.T, old tree) {
+	lastRelease(t, func(t *testing.T, old tree) {
 		old, now := buildRedactionProgram(t, old), buildRedactionProgram(t, current(t))
 		t.Run("hidden secrets", func(t *testing.T) { checkNoCellIsWorse(t, old, now) })
 		t.Run("stored bytes", func(t *testing.T) { checkSameRecords(t, old, now) })

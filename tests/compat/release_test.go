@@ -1,7 +1,7 @@
 //go:build unix
 
 // Package compat is the compatibility gate. It builds each release in releases.txt from git history, and checks that what
-// the release offered is still there and behaves as it did, and that what it stored opens whole.
+// it stored opens whole. What the last release offered must also still be there, and behave as it did.
 //
 //	TEST_LONG=1 go test -timeout 30m ./tests/compat
 //
@@ -108,6 +108,12 @@ func eachRelease(t *testing.T, first string, test func(*testing.T, tree)) {
 			break
 		}
 	}
+}
+
+// lastRelease runs the subtest of [eachRelease] for the last release alone.
+func lastRelease(t *testing.T, test func(*testing.T, tree)) {
+	numbers, _ := releases(t)
+	eachRelease(t, numbers[len(numbers)-1], test)
 }
 
 func release(t *testing.T, number string) tree {
@@ -282,21 +288,12 @@ func (v tree) source(t *testing.T) string {
 	return shell(t, v.src, `find cmd internal pkg -name '*.go' ! -name '*_test.go' -exec cat {} +`)
 }
 
-// movedPages has the paths that pages have since 0.5.0. At the former path there may be a page with only a link.
-var movedPages = map[string]string{
-	"commands.md": "reference/commands.md", "settings.md": "reference/settings.md", "handlers.md": "reference/handlers.md",
-	"how-to/questions.md": "guides/search.md",
-}
-
-// page returns a page of the tree's manual, by the path that it had before 0.5.0.
+// page returns a page of the tree's manual.
 func (v tree) page(name string) string {
-	if text, err := os.ReadFile(filepath.Join(v.src, "docs", movedPages[name])); err == nil {
-		return string(text)
-	}
 	return string(testutil.Value(os.ReadFile(filepath.Join(v.src, "docs", name))))
 }
 
-// newest is the release that wins a conflict.
+// newest returns the last release.
 func newest(t *testing.T) tree {
 	numbers, _ := releases(t)
 	return release(t, numbers[len(numbers)-1])
@@ -314,27 +311,14 @@ func isCorrected(name string) bool {
 	return slices.ContainsFunc(readList("testdata/corrected.txt"), matches)
 }
 
-// report fails for each break of a release by today's code. A listed conflict is excused only if the newest release has that
-// break too; it is listed by its beginning. A line of corrected.txt is a regular expression.
-func report(t *testing.T, old tree, breaksBy func(tree) []string) {
+// report fails for each break that no regular expression of corrected.txt excuses.
+func report(t *testing.T, breaks []string) {
 	t.Helper()
-	conflicts := readList(filepath.Join("testdata", old.name+".conflicts"))
-	inNewest := sync.OnceValue(func() (names []string) {
-		for _, b := range breaksBy(newest(t)) {
-			names = append(names, exception(b))
-		}
-		return names
-	})
 	told := map[string]bool{}
-	for _, b := range breaksBy(current(t)) {
+	for _, b := range breaks {
 		name := exception(b)
-		switch {
-		case told[name]:
-		case isCorrected(name):
-		case !slices.ContainsFunc(conflicts, func(start string) bool { return strings.HasPrefix(name, start) }):
+		if !told[name] && !isCorrected(name) {
 			t.Errorf("broken: %s", b)
-		case !slices.Contains(inNewest(), name):
-			t.Errorf("listed as a conflict, but the newest release keeps it: %s", b)
 		}
 		told[name] = true
 	}

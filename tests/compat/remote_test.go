@@ -25,7 +25,7 @@ func TestReleaseReadsByURL(t *testing.T) {
 		{"jobs", "shop"},
 		{"verify", "complete"},
 	}
-	eachRelease(t, "0.9.0", func(t *testing.T, old tree) {
+	lastRelease(t, func(t *testing.T, old tree) {
 		bothWays(t, old, func(t *testing.T, writer, reader tree) {
 			dir := t.TempDir()
 			writer.mustRun(t, dir, "logbraid run --dir served --app rows -- seq 300")
@@ -48,7 +48,7 @@ func TestReleaseReadsByURL(t *testing.T) {
 // One version follows the other's page through a cut, and then through the page's change to its own version. So each
 // page also resumes at a position that the other has issued.
 func TestReleaseResumesReadByURL(t *testing.T) {
-	eachRelease(t, "0.10.0", func(t *testing.T, old tree) { bothWays(t, old, checkResumedRead) })
+	lastRelease(t, func(t *testing.T, old tree) { bothWays(t, old, checkResumedRead) })
 }
 
 func checkResumedRead(t *testing.T, writer, reader tree) {

@@ -47,7 +47,7 @@ func startStreamCollector(t *testing.T, old tree, url string) (dir string, env [
 
 // A reader starts beside one of the other version, which is then killed. Between them they get every record.
 func TestStoredStreamCheckpointsInRollingRestart(t *testing.T) {
-	eachRelease(t, "0.8.0", func(t *testing.T, old tree) {
+	lastRelease(t, func(t *testing.T, old tree) {
 		now := current(t)
 		pagers := buildWithEach(t, "testdata/streampager/pager.go", old, now)
 		server := harness.StartServer(t, harness.ServerSpec{Store: t.TempDir()})

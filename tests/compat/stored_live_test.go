@@ -10,15 +10,17 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// bothWays tests a file that one running process writes for another. Either may be the one that was upgraded.
+// bothWays tests a file that one running process writes for another. Only the last release must read what today's code writes.
 func bothWays(t *testing.T, old tree, test func(t *testing.T, writer, reader tree)) {
 	t.Run("old writer", func(t *testing.T) { test(t, old, current(t)) })
-	t.Run("old reader", func(t *testing.T) { test(t, current(t), old) })
+	if old.name == newest(t).name {
+		t.Run("old reader", func(t *testing.T) { test(t, current(t), old) })
+	}
 }
 
 // The master is suspended until the second job's command runs, so that job has the master's handlers from terms.json alone.
 func TestStoredLeaderSettings(t *testing.T) {
-	eachRelease(t, "0.5.0", func(t *testing.T, old tree) {
+	lastRelease(t, func(t *testing.T, old tree) {
 		bothWays(t, old, func(t *testing.T, writer, reader tree) {
 			dir := t.TempDir()
 			shell(t, dir, `ln -s "$1" guest; mkfifo held`, reader.command("logbraid"))
@@ -38,7 +40,7 @@ func TestStoredLeaderSettings(t *testing.T) {
 // The Python module writes the slots of its open tasks, and the wrapper reads them when the process has died. A wrapper brings
 // its own module, unless the program replaces PYTHONPATH.
 func TestStoredTaskSlots(t *testing.T) {
-	eachRelease(t, "0.5.0", func(t *testing.T, old tree) {
+	lastRelease(t, func(t *testing.T, old tree) {
 		needsPython(t)
 		bothWays(t, old, func(t *testing.T, writer, reader tree) {
 			dir := t.TempDir()

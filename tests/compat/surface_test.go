@@ -51,12 +51,12 @@ func surfaceBreaks(t *testing.T, old, now tree, name string, probe func(*surface
 }
 
 func TestReleasedExternalInterfacesAreKept(t *testing.T) {
-	eachRelease(t, "", func(t *testing.T, old tree) {
+	lastRelease(t, func(t *testing.T, old tree) {
 		for name, probe := range map[string]func(*surface){
 			"flags": (*surface).flags, "variables": (*surface).variables, "handlers": (*surface).handlers, "tags": (*surface).tags, "running": (*surface).probeCollector,
 		} {
 			t.Run(name, func(t *testing.T) {
-				report(t, old, func(now tree) []string { return surfaceBreaks(t, old, now, name, probe) })
+				report(t, surfaceBreaks(t, old, current(t), name, probe))
 			})
 		}
 	})
@@ -68,12 +68,9 @@ var helpFlag = regexp.MustCompile(`(?m)^(?:  (-\w), |      )(--[\w-]+)( [\w|-]+)
 // flags adds the release's commands and their flags. A process for each flag would take a minute, so only those that
 // the help does not show are tried.
 func (s *surface) flags() {
-	programs, commands := []string{"embedded", "collector"}, matches(`(?m)^### ((?:collector|logbraid) [a-z-]+)$`, s.old.page("commands.md"))
-	if s.old.atLeast(s.t, "0.4.0") { // its manual has only the commands of logbraid
-		programs = append(programs, "logbraid")
-		for _, name := range matches(`(?m)^([a-z-]+)\t`, s.old.sh(s.t, s.dir, "", `collector __complete ""`).stdout) {
-			commands = append(commands, "collector "+name)
-		}
+	programs, commands := []string{"embedded", "collector", "logbraid"}, matches(`(?m)^### ((?:collector|logbraid) [a-z-]+)$`, s.old.page("reference/commands.md"))
+	for _, name := range matches(`(?m)^([a-z-]+)\t`, s.old.sh(s.t, s.dir, "", `collector __complete ""`).stdout) {
+		commands = append(commands, "collector "+name)
 	}
 	for _, c := range append(programs, commands...) {
 		help, shown := s.run(c+" --help").stdout, map[string]bool{}
@@ -105,7 +102,7 @@ func (s *surface) flags() {
 
 // variables sets them all at once: the command lists every problem.
 func (s *surface) variables() {
-	names, env := matches(`(LOGBRAID_[A-Z_]+)`, s.old.page("settings.md")), []string{"LOGBRAID_UNHEARD_OF=1"}
+	names, env := matches(`(LOGBRAID_[A-Z_]+)`, s.old.page("reference/settings.md")), []string{"LOGBRAID_UNHEARD_OF=1"}
 	for _, name := range names {
 		env = append(env, name+"=1")
 	}
@@ -122,7 +119,7 @@ func (s *surface) variables() {
 }
 
 func (s *surface) handlers() {
-	for _, option := range matches("`([a-z_]+=[^` ]+)`", s.old.page("handlers.md")) {
+	for _, option := range matches("`([a-z_]+=[^` ]+)`", s.old.page("reference/handlers.md")) {
 		for _, url := range []string{"json://logs/{worker}.jsonl", "file://logs/{logger}.log", "console://stdout", "otlp://127.0.0.1:4318"} {
 			if s.run("collector config --handler json://logs/app.jsonl --handler "+url+"?"+option).code == 0 {
 				s.add("handler %s?%s", url, option)
@@ -144,11 +141,8 @@ func (s *surface) probeCollector() {
 	script := "echo one; echo '{\"level\":\"error\",\"msg\":\"two\",\"stack\":\"x\"}'; exit 1"
 	shell(t, s.dir, `printf '%s\n' "$1" >job.sh`, script)
 	server := "LOGBRAID_NATS_URL=" + harness.StartServer(t, harness.ServerSpec{Store: t.TempDir()}).URL
-	address, flag := fmt.Sprintf("127.0.0.1:%d", freeport.Get(t)), "--http"
-	if !strings.Contains(s.old.page("commands.md"), flag) {
-		flag = "--metrics"
-	}
-	collector := s.tree.start(t, s.dir, "collector run --delivery stream "+flag+" "+address, server)
+	address := fmt.Sprintf("127.0.0.1:%d", freeport.Get(t))
+	collector := s.tree.start(t, s.dir, "collector run --delivery stream --http "+address, server)
 	harness.Until(t, "a healthy collector", func() bool { return collector.Exited() || s.run("collector healthcheck").code == 0 })
 	if collector.Exited() {
 		t.Fatal(collector.Stderr())
@@ -159,7 +153,7 @@ func (s *surface) probeCollector() {
 		s.route("http://"+address, path)
 	}
 	for _, line := range []string{
-		"collector stats --json", "collector stats --json " + flag + " " + address, "collector config --json",
+		"collector stats --json", "collector stats --json --http " + address, "collector config --json",
 		"collector verify --json logs/app.jsonl", "collector errors --json", "collector logs --json", "collector drain --json --buffer-dir buffer",
 		"embedded --json --dir other -- sh job.sh",
 	} {

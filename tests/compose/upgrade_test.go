@@ -14,8 +14,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// releaseCommit is 0.8.0, whose docker-compose.yml defined every service itself.
-const releaseCommit = "68c5528"
+// releaseCommit is the last release, 0.16.0.
+const releaseCommit = "ce8931f"
 
 // releaseSource returns a directory with the source of that release.
 func releaseSource(t *testing.T) string {

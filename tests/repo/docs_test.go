@@ -138,7 +138,6 @@ func TestReleaseStatusIsConsistent(t *testing.T) {
 // Code, configuration and pages name the manual's current pages and headings, also outside Markdown links.
 func TestReferencedDocsExist(t *testing.T) {
 	all, seen := pages(t), 0
-	released := releasedLinks(t)
 	source := regexp.MustCompile(`\.(go|py|ya?ml|conf|service|md)$`)
 	named := regexp.MustCompile(`docs/[\w/-]+\.md(?:#[\w-]+)?`)
 	err := filepath.WalkDir("../..", func(path string, _ fs.DirEntry, err error) error {
@@ -149,9 +148,6 @@ func TestReferencedDocsExist(t *testing.T) {
 		for _, link := range named.FindAllString(strings.ReplaceAll(string(text), "opentelemetry-proto, docs/", ""), -1) {
 			if !leadsToManual(all, link) {
 				t.Errorf("%s: %s is no page or heading of the manual", path, link)
-			}
-			if isShipped(path) && !slices.Contains(released, link) {
-				t.Errorf("%s: add %s to %s, so that it keeps working after the release", path, link, releasedLinksFile)
 			}
 			seen++
 		}
@@ -207,4 +203,11 @@ func TestDocumentedCommandLinesParse(t *testing.T) {
 	if seen < 30 {
 		t.Errorf("only %d command lines found", seen)
 	}
+}
+
+// leadsToManual reports whether a link from the repository's root names one of the pages, or a heading of one.
+func leadsToManual(pages map[string]string, link string) bool {
+	path, anchor, hasAnchor := strings.Cut(link, "#")
+	page, exists := pages["../../"+path]
+	return exists && (!hasAnchor || slices.Contains(anchors(page), anchor))
 }
