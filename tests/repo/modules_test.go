@@ -26,7 +26,6 @@ var unstableModules = map[string]string{
 	"github.com/prometheus/procfs":       "Prometheus's client",
 	"github.com/rivo/uniseg":             "tcell, and the widths of table cells",
 	"golang.org/x/sync":                  "an example",
-	"golang.org/x/text":                  "tcell",
 }
 
 func TestUnstableModulesThatOnlyCommandsNeedAreListed(t *testing.T) {

@@ -2,10 +2,10 @@
 package textfile
 
 import (
-	"bytes"
-	"encoding/binary"
 	"strings"
-	"unicode/utf16"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
@@ -14,20 +14,6 @@ import (
 // UTF-16, which Windows PowerShell writes.
 func Read(path string) (string, error) {
 	data, err := filesystem.ReadFile(path)
-	text := string(data)
-	switch {
-	case bytes.HasPrefix(data, []byte{0xff, 0xfe}):
-		text = decodeUTF16(data, binary.LittleEndian)
-	case bytes.HasPrefix(data, []byte{0xfe, 0xff}):
-		text = decodeUTF16(data, binary.BigEndian)
-	}
-	return strings.TrimSpace(strings.TrimPrefix(text, "\ufeff")), err
-}
-
-func decodeUTF16(data []byte, order binary.ByteOrder) string {
-	units := make([]uint16, len(data)/2)
-	for i := range units {
-		units[i] = order.Uint16(data[2*i:])
-	}
-	return string(utf16.Decode(units))
+	text, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), data) // invalid UTF-16 becomes U+FFFD
+	return strings.TrimSpace(string(text)), err
 }

@@ -2,79 +2,15 @@ package parse
 
 import (
 	"bytes"
-	"encoding/binary"
-	"unicode/utf16"
-	"unicode/utf8"
 )
 
-// A transcoder converts UTF-16 to UTF-8 and passes other text through. The first bytes decide: a byte order mark, or two
-// Latin-1 characters in UTF-16.
-type transcoder struct {
-	decided bool
-	order   binary.ByteOrder // nil if not UTF-16
-	rest    []byte           // the first bytes, or an incomplete character
-	out     []byte
-}
+// A textWriter passes decoded text to its FileParser.
+type textWriter struct{ *FileParser }
 
-// convert returns the text that b completes, valid until the next call. If end is set, nothing stays buffered.
-func (t *transcoder) convert(b []byte, end bool) []byte {
-	if t.decided && t.order == nil {
-		return b
-	}
-	b, t.rest = append(t.rest, b...), nil
-	if !t.decided {
-		// In UTF-16 a newline is next to a zero byte. A short line without one need not wait for the next.
-		endsLine := len(b) > 1 && b[len(b)-1] == '\n'
-		shortLine := endsLine && bytes.IndexByte(b, 0) < 0 && b[0] < 0xfe
-		if len(b) < 4 && !end && !shortLine {
-			t.rest = b
-			return nil
-		}
-		t.decided = true
-		t.order, b = sniffUTF16(b)
-		if t.order == nil {
-			return b
-		}
-	}
-	t.out = t.out[:0]
-	for len(b) >= 2 {
-		r, size := rune(t.order.Uint16(b)), 2
-		if utf16.IsSurrogate(r) {
-			if len(b) < 4 {
-				break
-			}
-			r = utf16.DecodeRune(r, rune(t.order.Uint16(b[2:])))
-			if r != utf8.RuneError {
-				size = 4
-			}
-		}
-		t.out, b = utf8.AppendRune(t.out, r), b[size:]
-	}
-	if end && len(b) > 0 {
-		return utf8.AppendRune(t.out, utf8.RuneError)
-	}
-	t.rest = bytes.Clone(b)
-	return t.out
+func (w textWriter) Write(text []byte) (int, error) {
+	w.feed(text, false)
+	return len(text), nil
 }
-
-// sniffUTF16 returns the byte order of a text, nil if it is not UTF-16, and the text without its byte order mark.
-func sniffUTF16(b []byte) (binary.ByteOrder, []byte) {
-	switch {
-	case hasPrefix(b, "\xff\xfe"):
-		return binary.LittleEndian, b[2:]
-	case hasPrefix(b, "\xfe\xff"):
-		return binary.BigEndian, b[2:]
-	case len(b) < 4:
-	case isLatin1Unit(b[1], b[0]) && isLatin1Unit(b[3], b[2]):
-		return binary.LittleEndian, b
-	case isLatin1Unit(b[0], b[1]) && isLatin1Unit(b[2], b[3]):
-		return binary.BigEndian, b
-	}
-	return nil, b
-}
-
-// isLatin1Unit reports whether two bytes are the UTF-16 code unit of a Latin-1 character other than NUL.
-func isLatin1Unit(high, low byte) bool { return high == 0 && low != 0 }
 
 // lineEndSampleSize is how many bytes without a newline are enough to conclude that a text's lines do not end in one.
 const lineEndSampleSize = 64 << 10

@@ -88,7 +88,7 @@ func TestFilesAndPipesReadAlike(t *testing.T) {
 		func(s string) []byte { return []byte(s) },
 		func(s string) []byte { return inUTF16(binary.LittleEndian, "\ufeff"+s) },
 		func(s string) []byte { return inUTF16(binary.BigEndian, "\ufeff"+s) },
-		func(s string) []byte { return inUTF16(binary.LittleEndian, s) },
+		func(s string) []byte { return []byte("\ufeff" + s) },
 	}
 	for seed := range uint64(6) {
 		random := rand.New(rand.NewPCG(seed, 57))

@@ -83,7 +83,8 @@ func (r *externalReader) isRunOfRef(run string) bool { return r.Ref.Seq > 0 && r
 // reportNULs reports the NUL bytes that a parser has skipped in a source.
 func (r *externalReader) reportNULs(parser *parse.FileParser, name string) {
 	if n := parser.SkippedNULs(); n > 0 && r.err == nil {
-		r.err = source.ShowInfo(r.Show, fmt.Sprintf("skipped %d NUL bytes in %s; rotation with copytruncate can leave them", n, name))
+		r.err = source.ShowInfo(r.Show, fmt.Sprintf("skipped %d NUL bytes in %s; rotation with copytruncate can leave them. "+
+			"If it is UTF-16 without a byte order mark, its records are misread: convert it with iconv", n, name))
 	}
 }
 

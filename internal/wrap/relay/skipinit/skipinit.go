@@ -52,7 +52,7 @@ var neededPrefixes = [...]string{
 	"github.com/creack/pty", "github.com/gofrs/flock", "github.com/kelseyhightower/envconfig",
 	"github.com/klauspost/compress", "github.com/nats-io/nkeys", "github.com/nats-io/nuid", "github.com/sirupsen/logrus",
 	"github.com/nats-io/nats.go", "github.com/nats-io/nats%2ego", // as symbol names spell it
-	"golang.org/x/crypto", "golang.org/x/sys", "golang.org/x/term",
+	"golang.org/x/crypto", "golang.org/x/sys", "golang.org/x/term", "golang.org/x/text",
 
 	modulePrefix + "internal/base", modulePrefix + "internal/codec", modulePrefix + "internal/config",
 	modulePrefix + "internal/broker/destination", modulePrefix + "internal/broker/join",
