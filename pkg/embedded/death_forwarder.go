@@ -138,7 +138,7 @@ func (f *deathForwarder) deliver(ctx context.Context) (pending int) {
 	deaths := f.list()
 	l := f.master.reaper
 	// What cannot be delivered stays in its file, and Close reports it.
-	cfg := sender.DrainConfig{Dir: f.master.stateDir.bufferDir(), SameLog: true, Target: l.target, AckCount: &l.leftoverAcks}
+	cfg := sender.DrainConfig{Dir: f.master.stateDir.bufferDir(), Target: l.target, AckCount: &l.leftoverAcks}
 	_, _ = sender.Drain(ctx, cfg)
 	for _, d := range deaths {
 		unacked := slices.ContainsFunc(d.buffers, func(b ring.FileStatus) bool { return b.RecountUnacked() > 0 })

@@ -57,8 +57,9 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target, startWaits bool)
 		if cfg.BufferDir == "" || p.supervision.hasMaster() || p.supervision.deliversAfterOutage() {
 			return
 		}
-		drain := sender.DrainConfig{Dir: cfg.BufferDir, SameLog: true, Target: to, AckCount: &l.progress}
+		drain := sender.DrainConfig{Dir: cfg.BufferDir, Target: to, AckCount: &l.progress}
 		drain.ExtraDirs = cfg.siblingBufferDirs()
+		drain.FoundDirs = sender.UnkeyedDirs(cfg.BufferDir, cfg.NATS, cfg.Prefix)
 		deferred := false
 		drain.OneAttempt = startWaits
 		drain.OnDeferred = func() { deferred = true }

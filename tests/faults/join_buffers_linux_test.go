@@ -128,7 +128,7 @@ func TestDrainSendsToAnotherLogOnlyWhenAsked(t *testing.T) {
 	}
 	testutil.ReadFile(t, unrelated) // it was not set aside
 
-	u.run(env, "drain", "--same-log", filepath.Dir(left[0]))
+	u.run(env, "drain", filepath.Dir(left[0]))
 	u.checkResults("tuesday", 50)
 	u.run(env, "drain", filepath.Dir(left[0]))
 	u.checkResults("tuesday", 100)

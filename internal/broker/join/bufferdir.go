@@ -17,9 +17,18 @@ import (
 const joinDirPrefix = "join-"
 
 var (
-	keyedDirPattern = lazyregexp.New(`^` + joinDirPrefix + `log-([0-9a-f]{12})-`)
-	unsafeInName    = lazyregexp.New(`[^A-Za-z0-9._]+`)
+	keyedDirPattern  = lazyregexp.New(`^` + joinDirPrefix + `log-([0-9a-f]{12})-`)
+	serverDirPattern = lazyregexp.New(`^` + ServerDirPrefix + `[0-9a-f]{12}-`)
+	unsafeInName     = lazyregexp.New(`[^A-Za-z0-9._]+`)
 )
+
+// ServerDirPrefix begins the name of the default buffer directory of a worker that has a server and no join token.
+const ServerDirPrefix = "server-"
+
+// IsServerDir reports whether dir is such a directory.
+func IsServerDir(dir string) bool {
+	return serverDirPattern.MatchString(filepath.Base(dir))
+}
 
 func joinDirName(log, app string) string {
 	return DirName(joinDirPrefix + log + "-" + machine.HostName() + "-" + app)

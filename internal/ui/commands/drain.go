@@ -43,10 +43,10 @@ removed once it is fully acknowledged, by a collector or, in stream delivery, by
 the stream. Files of running processes are skipped. On a shared file system, a
 process on another machine counts as running for a minute after its last heartbeat.
 
-Buffers in DIR itself go to the log that you name, even if they were written for
-another, unless you pass --same-log. Drain also searches the directories below DIR.
-There it delivers only buffers that are known to belong to that log, and keeps and
-names the others. Kept buffers do not change the exit code.
+Buffers that are known to belong to another log are kept, unless you pass
+--any-log. Drain also searches the directories below DIR. There it delivers only
+buffers that are known to belong to the log that you name. It names the others,
+which do not change the exit code.
 
 It waits for the NATS server and the collector. It is safe to interrupt or kill
 it and run it again: no record is written twice.
@@ -67,7 +67,7 @@ Exit codes: 0 everything was delivered, 1 not everything, 2 usage or settings,
 	asJSON := addJSONFlag(c.Flags())
 	atEnd := c.Flags().Bool("at-end", false, "drain on SIGTERM, not now; a second signal interrupts")
 	ephemeral := c.Flags().Bool("ephemeral", false, "print undelivered records, and retry refusals")
-	sameLog := c.Flags().Bool("same-log", false, "keep buffers that were written with another log's join token")
+	anyLog := c.Flags().Bool("any-log", false, "also send the buffers in DIR that were written for another log")
 	noSearch := c.Flags().Bool("no-search", false, "do not search below DIR, except for a master's buffers")
 	cli.AddSettingFlags(c.Flags(), new(sender.DrainConfig))
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -75,7 +75,11 @@ Exit codes: 0 everything was delivered, 1 not everything, 2 usage or settings,
 		if err != nil {
 			return err
 		}
-		cfg.SameLog = *sameLog
+		cfg.AnyLog = *anyLog
+		if dir, _ := filepath.Abs(cfg.Dir); !cfg.AnyLog && join.IsServerDir(dir) && filepath.Base(dir) != sender.DefaultDirName(cfg.NATS, cfg.Prefix) {
+			return problem.Problem{Setting: "DIR", Value: args[0],
+				Reason: "belongs to another server, user or prefix: use the worker's settings, or pass --any-log"}
+		}
 		return runDrain(c.Context(), cfg, drainOptions{
 			WaitForSignal: *atEnd,
 			Ephemeral:     *ephemeral,

@@ -177,12 +177,12 @@ func TestDrainKeepsUnidentifiedBuffersBelowDir(t *testing.T) {
 	unrelated := testutil.WriteFile(t, filepath.Join(below, "keys.ring"), "another program's")
 
 	code, _, stderr := runProgram(t, parent, nil, "drain", "--nats-url", server.URL, parent)
-	if left := bufferFiles(t, below); code != 0 || len(left) != 2 || !strings.Contains(stderr, "drain --same-log '"+below+"'") {
+	if left := bufferFiles(t, below); code != 0 || len(left) != 2 || !strings.Contains(stderr, "drain '"+below+"'") {
 		t.Fatalf("got exit code %d and the files %v, want 0, both files and a command in:\n%s", code, left, stderr)
 	}
 
 	testutil.Must(t, os.Remove(unrelated))
-	code, _, stderr = runProgram(t, parent, nil, "drain", "--nats-url", server.URL, "--same-log", below)
+	code, _, stderr = runProgram(t, parent, nil, "drain", "--nats-url", server.URL, below)
 	if left := bufferFiles(t, below); code != 0 || len(left) != 0 {
 		t.Errorf("the advised command: got exit code %d and the files %v, want 0 and none:\n%s", code, left, stderr)
 	}

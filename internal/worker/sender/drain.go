@@ -30,8 +30,8 @@ type DrainConfig struct {
 	Dir string
 	// ExtraDirs lists additional buffer directories, which need not exist.
 	ExtraDirs []string
-	// SameLog keeps the buffers in Dir and ExtraDirs that are known to belong to another log than the target.
-	SameLog bool
+	// AnyLog also delivers the buffers in Dir and ExtraDirs that are known to belong to another log than the target.
+	AnyLog bool
 	// FoundDirs lists, by absolute path, directories that the user has not named. Buffers in them are kept unless they are
 	// known to belong to the target.
 	FoundDirs []string

@@ -43,11 +43,11 @@ func WarnOfKept(log *slog.Logger, buffers []KeptBuffer) {
 		records[filepath.Dir(b.Path)] += b.Records
 	}
 	for _, dir := range slices.Sorted(maps.Keys(records)) {
-		drain := program.RewriteCommands("logbraid drain --same-log ") + shell.QuoteInField(dir)
+		drain := program.RewriteCommands("logbraid drain ") + shell.QuoteInField(dir)
 		log.Warn("dead workers have left buffers that may be for another log: keeping them",
 			"records", records[dir],
-			"do", "with the join token or server of their log, run: "+drain,
-			"or", "omit --same-log to send them to a different log")
+			"do", "with the join token, or the server and user, of their log, run: "+drain,
+			"or", "add --any-log to send them to a different log")
 	}
 }
 
@@ -69,7 +69,7 @@ func refusedBufferOf(err error) (RefusedBuffer, bool) {
 
 // Warn logs the buffer with the remedies. Deleting the buffer loses records, so that remedy comes last.
 func (b RefusedBuffer) Warn(log *slog.Logger) {
-	drain := program.RewriteCommands("logbraid drain ") + shell.QuoteInField(filepath.Dir(b.Path))
+	drain := program.RewriteCommands("logbraid drain --any-log ") + shell.QuoteInField(filepath.Dir(b.Path))
 	files := strings.TrimSuffix(filepath.Base(b.Path), ring.Suffix) + ".*" // with its segments and crash output
 	log.Warn("the NATS server does not permit this user to deliver a dead worker's buffer: keeping it",
 		"records", b.Records,
