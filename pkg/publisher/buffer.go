@@ -16,7 +16,7 @@ import (
 // segmentSize is the step in which an unlimited buffer grows and shrinks. Two segments are in memory.
 const segmentSize = 8 << 20
 
-// newBuffer creates the buffer, in a file if there is a directory for it.
+// newBuffer creates the buffer, in a file unless the default directory cannot hold one.
 func (p *Publisher) newBuffer() (_ *ring.Ring, err error) {
 	size := p.cfg.Buffer
 	token, _ := natsconn.JoinToken(p.cfg.NATS)
@@ -27,22 +27,25 @@ func (p *Publisher) newBuffer() (_ *ring.Ring, err error) {
 	if size == Unlimited {
 		size = max(segmentSize, 2*p.cfg.MaxRecord)
 		owner.UnlimitedBuffer = true
-		if p.cfg.BufferDir == "" {
-			p.cfg.BufferDir, err = sender.MakeDefaultBufferDir(p.cfg.NATS, p.cfg.Prefix)
-			if err != nil {
-				return nil, err
-			}
+	}
+	p.dirIsDefault = p.cfg.BufferDir == ""
+	// The server at NATS_URL may be the program's own, so that no start would ever deliver a file.
+	if p.dirIsDefault && p.cfg.NATS.InProcess == nil && (!p.cfg.usesGenericNATSURL || p.cfg.Buffer == Unlimited) {
+		p.cfg.BufferDir, _ = sender.MakeDefaultBufferDir(p.cfg.NATS, p.cfg.Prefix)
+	}
+	if p.cfg.BufferDir != "" && p.cfg.BufferDir != NoBufferDir {
+		// The files are used by name for as long as the program runs, and it may change its directory.
+		p.cfg.BufferDir, err = filepath.Abs(p.cfg.BufferDir)
+		if err != nil {
+			return nil, fmt.Errorf("create buffer directory: %w", err)
+		}
+		r, err := ring.CreateOrSpill(filepath.Join(p.cfg.BufferDir, ring.FileName(p.id)), size, owner)
+		if err == nil || !p.dirIsDefault {
+			return r, err
 		}
 	}
-	if p.cfg.BufferDir == "" {
-		return ring.New(size, p.id)
-	}
-	// The files are used by name for as long as the program runs, and it may change its directory.
-	p.cfg.BufferDir, err = filepath.Abs(p.cfg.BufferDir)
-	if err != nil {
-		return nil, fmt.Errorf("create buffer directory: %w", err)
-	}
-	return ring.CreateOrSpill(filepath.Join(p.cfg.BufferDir, ring.FileName(p.id)), size, owner)
+	p.cfg.BufferDir = ""
+	return ring.New(size, p.id)
 }
 
 // onJoining assigns the buffer to the log that is about to get its records, so that a kill leaves the rest to the same log.

@@ -3,6 +3,7 @@ package publisher
 import (
 	"context"
 	"math"
+	"os"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
@@ -108,6 +109,9 @@ func (p *Publisher) watchAndCleanUp() {
 	p.unsetCrashOutput()
 	if p.sendLoop.endDelivered {
 		p.logIfError("remove buffer", p.ring.Remove())
+		if p.dirIsDefault {
+			_ = os.Remove(p.cfg.BufferDir) // fails unless it is empty
+		}
 	} else {
 		p.ring.Seal() // shows a drainer that the process did not crash
 		p.dumpUnacked()

@@ -51,7 +51,7 @@ func TestOnlyALoneWorkersEarlyErrorWaits(t *testing.T) {
 				t.Error("a warning has waited")
 			}
 			p.Logger("").Error("no database")
-			if got, want := p.ErrorHasWaited(), name == "lone"; got != want || printed.String() != "" {
+			if got, want := p.ErrorHasWaited(), name == "lone" || name == "late" || name == "New"; got != want || printed.String() != "" {
 				t.Errorf("the error has waited: %v, and printed %q; want %v and nothing", got, printed, want)
 			}
 		})

@@ -72,9 +72,6 @@ func (o *ownership) unrefLocked() bool {
 	return true
 }
 
-// isProcessPublisher reports whether p was started as the process's publisher, or is lent to the process by SetDefault.
-func (p *Publisher) isProcessPublisher() bool { return p.cfg.fromEnv || p.ownership.is(stateLent) }
-
 // hasNoOwner reports whether only Default or a package-level function has asked for p. The owner of a publisher from New
 // holds no reference.
 func (p *Publisher) hasNoOwner() bool { return p.cfg.fromEnv && p.ownership.refs.Load() == 0 }

@@ -26,8 +26,7 @@ const (
 	waitNone       callWait = iota
 	waitExit                // flush, and notify the exit watcher
 	waitFlush               // flush
-	waitAckOrPrint          // wait briefly, then write an unacknowledged record to the console; rate-limited
-	waitEarlyError          // wait briefly, if connected and within earlyPeriod; rate-limited
+	waitAckOrPrint          // wait briefly, then print an unacknowledged record that no file keeps; rate-limited
 )
 
 // chooseWait decides whether a log call waits, and how; see docs/adr/0003-a-publisher-assumes-that-the-process-may-exit.md.
@@ -40,17 +39,11 @@ func (p *Publisher) chooseWait(level record.Level, from recordOrigin) callWait {
 		return waitExit
 	case p.exit.expected.Load() && !p.supervision.willDrain(): // any call may be the last
 		return waitExit
-	case p.isProcessPublisher() && p.ring.Path() == "": // the buffer would not survive os.Exit
-		switch {
-		case p.cfg.Overflow == overflowShed:
-			return waitNone
-		case p.hasNoOwner(): // Close will not be called
-			return waitFlush
-		case level >= record.Error:
-			return waitAckOrPrint
-		}
-	case level >= record.Error && p.earlyErrorsWait.Load(): // see guardsEarlyExit
-		return waitEarlyError
+	case !p.guardsExit:
+	case p.dirIsDefault && p.hasNoOwner(): // Close will not be called
+		return waitFlush
+	case level >= record.Error:
+		return waitAckOrPrint
 	}
 	return waitNone
 }
@@ -65,16 +58,16 @@ func (p *Publisher) awaitRecord(wait callWait, body []byte) {
 	case waitFlush:
 		p.flushBeforeExit()
 	case waitAckOrPrint:
-		if p.ackWaits.allow(time.Now()) && !p.awaitErrorAck() {
+		kept := p.ring.Durable()
+		inVain := kept && (!p.connected.Load() || p.longOutage.Load())
+		if !inVain && p.ackWaits.allow(time.Now()) && !p.awaitErrorAck() && !kept {
 			p.fallback.writeUnnumbered(body)
 		}
-	case waitEarlyError:
-		p.awaitEarlyError()
 	}
 }
 
-// An error is often the last record before os.Exit, which a buffer in memory does not survive. So the
-// process's publisher waits briefly for its acknowledgement. A program that logs errors all the time is
+// An error is often the last record before os.Exit, and there may be no next start to deliver it. So a
+// publisher waits briefly for its acknowledgement. A program that logs errors all the time is
 // held up for at most errorAckWait in each errorAckEvery. LOGBRAID_OVERFLOW=shed turns the wait off.
 const (
 	errorAckWait  = 20 * time.Millisecond
@@ -104,36 +97,14 @@ func (l *ackWaitLimiter) allow(now time.Time) bool {
 	return l.limiter.AllowBurst(now, errorAckEvery, errorAckBurst)
 }
 
-// guardsEarlyExit reports whether the buffer is a file that no master or wrapper looks after, and the program accepts waits.
+// guardsEarlyExit reports whether the buffer is one that no master or wrapper looks after, and the program accepts waits.
 //
 // A buffer file is delivered only if some process lives long enough to drain it, and in a crash loop none does. So a start
-// waits for the files of its predecessors, and an early error for its acknowledgement.
+// waits for the files of its predecessors, and an error for its acknowledgement.
 //
 // The start waits for at most a second, all of which a hanging collector uses up. With a round trip of about 150 ms
 // or more, that is too short to deliver a file. Nothing waits with LOGBRAID_OVERFLOW=shed, or while the server is
 // unreachable. In these cases the files stay until a worker lives long enough or calls Close, or until "logbraid drain".
 func (p *Publisher) guardsEarlyExit() bool {
-	if p.ring.Path() == "" || p.cfg.Overflow == overflowShed {
-		return false
-	}
-	return p.supervision.isAbsent()
-}
-
-// earlyPeriod is how long errors count as early, from the start of the process's first run.
-const earlyPeriod = 10 * time.Second
-
-// awaitEarlyError waits briefly for the error just buffered. After a timeout the file has it, so nothing is printed.
-func (p *Publisher) awaitEarlyError() {
-	if !p.connected.Load() || p.longOutage.Load() {
-		return
-	}
-	now := time.Now()
-	switch {
-	case now.Sub(p.cfg.firstRunAt) >= earlyPeriod:
-		p.earlyErrorsWait.Store(false)
-	case p.ackWaits.allow(now):
-		p.awaitErrorAck()
-	case p.earlyErrorsWait.Swap(false): // spares a flood the clock and the lock
-		time.AfterFunc(errorAckEvery, func() { p.earlyErrorsWait.Store(true) })
-	}
+	return p.cfg.Overflow != overflowShed && (p.ring.Path() == "" || p.supervision.isAbsent())
 }

@@ -3,11 +3,8 @@ package publisher
 import (
 	"path/filepath"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -19,7 +16,6 @@ type waitState struct {
 	unowned bool // no caller will close it
 	shed    bool
 	file    bool // the buffer is a file
-	early   bool
 	exiting bool
 	master  bool // a master is running
 }
@@ -28,9 +24,9 @@ type waitState struct {
 func (s waitState) newPublisher(t *testing.T) *Publisher {
 	t.Helper()
 	dir := t.TempDir()
+	t.Setenv("XDG_STATE_HOME", dir)
 	p := &Publisher{cfg: Config{fromEnv: s.fromEnv, Overflow: overflowBlock}}
 	p.supervision.pub = p
-	p.earlyErrorsWait.Store(s.early)
 	p.exit.expected.Store(s.exiting)
 	if !s.unowned {
 		p.ownership.refs.Store(1)
@@ -54,6 +50,7 @@ func (s waitState) newPublisher(t *testing.T) *Publisher {
 	p.cfg.Buffer = minBuffer
 	p.ring = testutil.Value(p.newBuffer())
 	t.Cleanup(func() { _ = p.ring.Close() })
+	p.guardsExit = !s.shed && !s.master
 	return p
 }
 
@@ -64,22 +61,17 @@ func TestChooseWait(t *testing.T) {
 		belowError callWait
 		fromError  callWait
 	}{
-		{"New, memory", waitState{unowned: true}, waitNone, waitNone},
-		{"SetDefault, memory", waitState{lent: true, unowned: true}, waitNone, waitAckOrPrint},
-		{"SetDefault, memory, shed", waitState{lent: true, unowned: true, shed: true}, waitNone, waitNone},
-		{"SetDefault, file", waitState{lent: true, unowned: true, file: true}, waitNone, waitNone},
-		{"memory", waitState{fromEnv: true}, waitNone, waitAckOrPrint},
-		{"memory, shed", waitState{fromEnv: true, shed: true}, waitNone, waitNone},
-		{"memory, unowned", waitState{fromEnv: true, unowned: true}, waitFlush, waitFlush},
-		{"memory, unowned, shed", waitState{fromEnv: true, unowned: true, shed: true}, waitNone, waitNone},
-		{"file", waitState{fromEnv: true, file: true}, waitNone, waitNone},
-		{"file, unowned", waitState{fromEnv: true, file: true, unowned: true}, waitNone, waitNone},
-		{"file, early", waitState{fromEnv: true, file: true, early: true}, waitNone, waitEarlyError},
+		{"New", waitState{unowned: true}, waitNone, waitAckOrPrint},
+		{"default", waitState{fromEnv: true}, waitNone, waitAckOrPrint},
+		{"shed", waitState{fromEnv: true, shed: true}, waitNone, waitNone},
+		{"unowned", waitState{fromEnv: true, unowned: true}, waitFlush, waitFlush},
+		{"unowned, shed", waitState{fromEnv: true, unowned: true, shed: true}, waitNone, waitNone},
+		{"file, unowned", waitState{fromEnv: true, file: true, unowned: true}, waitNone, waitAckOrPrint},
 		{"file, master", waitState{fromEnv: true, file: true, master: true}, waitNone, waitNone},
 		{"exiting, memory", waitState{exiting: true, fromEnv: true}, waitExit, waitExit},
 		{"exiting, memory, shed", waitState{exiting: true, fromEnv: true, shed: true}, waitExit, waitExit},
 		{"exiting, memory, master", waitState{exiting: true, master: true}, waitExit, waitExit},
-		{"exiting, file, early", waitState{exiting: true, fromEnv: true, file: true, early: true}, waitExit, waitExit},
+		{"exiting, file", waitState{exiting: true, fromEnv: true, file: true}, waitExit, waitExit},
 		{"exiting, file, master", waitState{exiting: true, file: true, master: true}, waitNone, waitNone},
 	}
 	for _, tt := range tests {
@@ -106,29 +98,4 @@ func TestChooseWait(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestEarlyErrorsKeepToTheAllowance(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		p := &Publisher{cfg: Config{firstRunAt: time.Now()}} // without a sender, so each wait times out
-		p.ring = testutil.Value(ring.New(minBuffer, record.Identity{App: "etl", Worker: "w1", Run: "0000000000"}))
-		defer p.ring.Close()
-		testutil.Value(p.ring.Append([]byte(`{"msg":"failed"`), 100))
-		p.connected.Store(true)
-		p.earlyErrorsWait.Store(true)
-		waitsWithin := func(d time.Duration) (waits int) {
-			for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(time.Millisecond) {
-				began := time.Now()
-				if p.earlyErrorsWait.Load() {
-					p.awaitEarlyError()
-				}
-				waits += int(time.Since(began) / errorAckWait)
-			}
-			return waits
-		}
-		got := [3]int{waitsWithin(time.Second), waitsWithin(9 * time.Second), waitsWithin(10 * time.Second)}
-		if want := [3]int{10, 9, 0}; got != want {
-			t.Errorf("got %v waits in the first second, in the next nine and later, want %v", got, want)
-		}
-	})
 }

@@ -52,6 +52,9 @@ func CreateOrSpill(path string, size int, owner Owner) (r *Ring, fault error) {
 	} else {
 		r, fault = Create(path, size, owner)
 	}
+	if errors.Is(fault, fs.ErrNotExist) && filesystem.MkdirAll(filepath.Dir(path), 0o700) == nil {
+		return CreateOrSpill(path, size, owner) // another worker has ended, and removed the empty directory
+	}
 	if !errors.Is(fault, ErrNoSpace) {
 		return r, fault
 	}

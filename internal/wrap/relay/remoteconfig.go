@@ -30,7 +30,7 @@ func RemoteConfig(cfg publisher.Config) (_ publisher.Config, env []string) {
 		}
 	}
 	dir := cfg.BufferDir
-	if absolute, err := filepath.Abs(dir); dir != "" && err == nil { // the command may change its working directory
+	if absolute, err := filepath.Abs(dir); dir != "" && dir != publisher.NoBufferDir && err == nil { // the command may change its working directory
 		dir = absolute
 	}
 	return cfg, append(env, "LOGBRAID_APP="+cfg.App, "LOGBRAID_BUFFER_DIR="+dir)
