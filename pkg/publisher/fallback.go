@@ -18,10 +18,13 @@ type consoleFallback struct {
 	dumpedSeq uint64 // the last seq of the buffer that was written
 }
 
+// isKept reports whether the buffered records outlive the process, or are a supervisor's to print (I33).
+func (p *Publisher) isKept() bool { return p.ring.Durable() && !p.diskEnds }
+
 // dumpUnacked writes the unacknowledged records that no file holds to the console, each once. They stay in the
 // buffer, and are still delivered if the process lives long enough.
 func (p *Publisher) dumpUnacked() {
-	if p.console != nil || p.ring.Durable() {
+	if p.console != nil || p.isKept() {
 		return
 	}
 	f := &p.fallback

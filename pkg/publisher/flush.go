@@ -58,7 +58,7 @@ func (p *Publisher) unackedError(left uint64, cause error) error {
 		err.Lost += lost
 		err.cause = cause
 		err.connectionErr = p.connectionError()
-		if err.Records > 0 && p.ring.Durable() {
+		if err.Records > 0 && p.isKept() {
 			err.Kept = p.ring.Path()
 		}
 		if refusal := p.sendLoop.sender.Refusal(); refusal != nil && cause != nil {

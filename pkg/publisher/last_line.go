@@ -22,7 +22,7 @@ func (p *Publisher) printCloseError(err error) {
 	case unacked.Kept == "":
 		remedy := "set LOGBRAID_BUFFER_DIR to keep them for the next start"
 		if p.cfg.BufferDir != "" {
-			remedy = "check the disk of " + p.cfg.BufferDir
+			remedy = "put " + p.cfg.BufferDir + " on a disk that has room and outlives the container"
 		}
 		records := english.Count(unacked.Records, "record could not be delivered, and is", "records could not be delivered, and are")
 		log.Warn(records+" only on the console", "error", err, "do", remedy)

@@ -1,6 +1,11 @@
 package sender
 
-import "github.com/logbraid/logbraid/internal/store/ring"
+import (
+	"io"
+	"log/slog"
+
+	"github.com/logbraid/logbraid/internal/store/ring"
+)
 
 // shouldPrint reports whether undelivered records of the buffer at path still have to go to DrainConfig.Fallback.
 func (d *drainer) shouldPrint(path string) bool { return d.cfg.Fallback != nil && !d.printed[path] }
@@ -10,20 +15,23 @@ func (d *drainer) printPending(path string) {
 	if !d.shouldPrint(path) {
 		return
 	}
+	d.printed[path] = PrintPending(path, d.cfg.Fallback, d.cfg.Diagnostics)
+}
+
+// PrintPending writes the pending records of a dead process's buffer to w. It reports false if the file cannot be opened.
+func PrintPending(path string, w io.Writer, log *slog.Logger) bool {
 	r, _, err := ring.OpenLeftover(path)
 	if err != nil {
-		return // it is delivered or in use, or the drain reports it
+		return false // it is delivered or in use, or a drain reports it
 	}
 	defer func() { _ = r.Close() }()
-	d.printed[path] = true
-	pending := r.Stats().Pending
-	if pending == 0 {
-		return
+	if pending := r.Stats().Pending; pending > 0 {
+		log.Warn("printing undelivered records, since their buffer will be deleted", "records", pending, "file", path)
 	}
-	d.cfg.Diagnostics.Warn("printing undelivered records, since their buffer will be deleted", "records", pending, "file", path)
-	if err := r.WritePending(d.cfg.Fallback); err != nil {
-		d.cfg.Diagnostics.Error("cannot print all undelivered records", "file", path, "error", err)
+	if err := r.WritePending(w); err != nil {
+		log.Error("cannot print all undelivered records", "file", path, "error", err)
 	}
+	return true
 }
 
 // printRejected writes a record that was rejected permanently to DrainConfig.Fallback.
