@@ -7,14 +7,23 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/outagelog"
+	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 )
 
-// segmentSize is the step in which an unlimited buffer grows and shrinks. Two segments are in memory.
-const segmentSize = 8 << 20
+// maxDefaultGrowth is how far a buffer grows in a directory that the user has not chosen.
+const maxDefaultGrowth = 512 << 20
+
+// growthLimit returns how much a growing buffer may hold. space is what it holds plus what is free on its disk.
+func (c *Config) growthLimit(space int) int {
+	if c.Buffer != Unlimited && join.IsDefaultDir(c.BufferDir) {
+		return min(maxDefaultGrowth, space/10)
+	}
+	return space / 2
+}
 
 // newBuffer creates the buffer, in a file unless the default directory cannot hold one.
 func (p *Publisher) newBuffer() (_ *ring.Ring, err error) {
@@ -24,8 +33,8 @@ func (p *Publisher) newBuffer() (_ *ring.Ring, err error) {
 	if p.cfg.ReplaceAttr != nil {
 		owner.Fields = redact.Func(p.cfg.ReplaceAttr).ApplyToFields(p.constantAttrs, maxFieldsLen)
 	}
-	if size == Unlimited {
-		size = max(segmentSize, 2*p.cfg.MaxRecord)
+	if size == Unlimited || p.cfg.growsInOutage {
+		size = max(defaultBufferSize, 2*p.cfg.MaxRecord)
 		owner.UnlimitedBuffer = true
 	}
 	p.dirIsDefault = p.cfg.BufferDir == ""
@@ -40,6 +49,9 @@ func (p *Publisher) newBuffer() (_ *ring.Ring, err error) {
 			return nil, fmt.Errorf("create buffer directory: %w", err)
 		}
 		r, err := ring.CreateOrSpill(filepath.Join(p.cfg.BufferDir, ring.FileName(p.id)), size, owner)
+		if err == nil {
+			r.LimitGrowth(p.cfg.growthLimit)
+		}
 		if err == nil || !p.dirIsDefault {
 			return r, err
 		}

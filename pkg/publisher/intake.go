@@ -1,7 +1,6 @@
 package publisher
 
 import (
-	"context"
 	"log/slog"
 	"sync/atomic"
 	"time"
@@ -25,8 +24,7 @@ func init() {
 
 // intakeAdapter implements [bridge.Intake] and [bridge.TaskReporter].
 type intakeAdapter struct {
-	pub                *Publisher
-	minAckedToThrottle uint64 // Throttle waits once this many records are acknowledged
+	pub *Publisher
 
 	lastFilteredStderr atomic.Pointer[encode.Line] // for EmitLastFilteredStderr
 }
@@ -57,28 +55,6 @@ func (in *intakeAdapter) setLastFilteredStderr(l *encode.Line) {
 func (in *intakeAdapter) EmitLastFilteredStderr() {
 	if l := in.lastFilteredStderr.Swap(nil); l != nil {
 		in.pub.acceptWithoutFlush(l)
-	}
-}
-
-// throttleTimeout is how long a collector may be silent before it counts as unavailable.
-const throttleTimeout = time.Second
-
-func (in *intakeAdapter) Throttle() {
-	p := in.pub
-	if p.cfg.Buffer != Unlimited || !p.connected.Load() || p.ring.ApproxUsedBytes() < segmentSize/4 {
-		return
-	}
-	admitted, released := p.ring.Progress()
-	if released < in.minAckedToThrottle {
-		return
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), throttleTimeout)
-	defer cancel()
-	if left, _ := p.flushWaiters.wait(ctx, p.senderDone, p.sendLoop.wake, func() (uint64, uint64) {
-		_, now := p.ring.Progress()
-		return min(admitted, released+1), now
-	}); left > 0 {
-		in.minAckedToThrottle = released + 1
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"log/slog"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -14,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/ratelimit"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -24,12 +26,18 @@ import (
 // overtaken, however many goroutines log. They all time out together once BlockTimeout has passed without any
 // acknowledgement. From then on no call blocks, and each level is limited to its quota of the buffer, as it always is
 // in mode shed. The outage ends when half of the buffer is free.
+//
+// A buffer that may grow does so only in an outage. Until then calls wait at its first size, so that a worker does not run ahead
+// of a slower collector.
 type overflowGate struct {
 	ring          *ring.Ring
 	blockWhenFull bool
 	timeout       time.Duration
 	diag          *slog.Logger
 	wakeSender    func() // makes the sender send at once
+
+	firstPace int64        // the value of pace without an outage
+	pace      atomic.Int64 // calls wait while the buffer holds more bytes; unpaced in an outage
 
 	shedding     atomic.Bool  // each level is limited to its quota; always set in mode shed
 	dropping     atomic.Bool  // from the first drop until all drops are reported and there is room again
@@ -60,9 +68,30 @@ func newOverflowGate(r *ring.Ring, cfg Config, wakeSender func()) *overflowGate 
 		timeout:       cfg.BlockTimeout,
 		diag:          cfg.Diagnostics,
 		wakeSender:    wakeSender,
+		firstPace:     unpaced,
 	}
+	if cfg.growsInOutage && o.blockWhenFull && r.Path() != "" {
+		o.firstPace = defaultBufferSize * 7 / 8 // within the first segment
+	}
+	o.pace.Store(o.firstPace)
 	o.shedding.Store(!o.blockWhenFull)
 	return o
+}
+
+const (
+	unpaced = math.MaxInt64
+	// outageAfter is how long calls wait without an acknowledgement before the buffer grows.
+	outageAfter = time.Second
+)
+
+func (o *overflowGate) isAhead() bool { return int64(o.ring.ApproxUsedBytes()) > o.pace.Load() }
+
+// restartCountdownLocked times the wait for an acknowledgement.
+func (o *overflowGate) restartCountdownLocked() {
+	o.countdown = awake.NewCountdown(o.timeout)
+	if o.pace.Load() != unpaced {
+		o.countdown = awake.NewCountdown(min(o.timeout, outageAfter))
+	}
 }
 
 // maxFillPercent returns the percentage of the buffer that may be in use after a record of this level is appended.
@@ -81,7 +110,7 @@ func (o *overflowGate) maxFillPercent(level record.Level) int {
 // put buffers or drops the record, and blocks until one of the two is possible. An error means that the run is over,
 // and neither happened.
 func (o *overflowGate) put(level record.Level, body []byte) error {
-	if o.blockedCount.Load() == 0 {
+	if o.blockedCount.Load() == 0 && !o.isAhead() {
 		if _, err := o.ring.Append(body, o.maxFillPercent(level)); !errors.Is(err, ring.ErrFull) && !errors.Is(err, ring.ErrTooLong) {
 			return err
 		}
@@ -97,7 +126,7 @@ func (o *overflowGate) put(level record.Level, body []byte) error {
 			}
 			return err
 		}
-		o.countdown = awake.NewCountdown(o.timeout)
+		o.restartCountdownLocked()
 		if o.timer == nil {
 			o.timer = time.AfterFunc(o.countdown.Next(), o.onTimeout)
 		} else {
@@ -115,6 +144,9 @@ func (o *overflowGate) put(level record.Level, body []byte) error {
 // tryPutLocked puts the record into the buffer. If there is no room, it reports false if the call may block, and
 // otherwise drops the record for the given reason.
 func (o *overflowGate) tryPutLocked(level record.Level, body []byte, reason ring.DropReason) (done bool, err error) {
+	if o.isAhead() && !o.closed && !o.shedding.Load() {
+		return false, nil
+	}
 	quota := o.maxFillPercent(level)
 	if reason == ring.DropTimeout && !o.shedding.Load() {
 		quota = 100 // it has waited, and there is progress
@@ -139,7 +171,10 @@ func (o *overflowGate) tryPutLocked(level record.Level, body []byte, reason ring
 func (o *overflowGate) onProgress() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.countdown = awake.NewCountdown(o.timeout)
+	// After an outage the program goes on at half the speed of delivery, instead of waiting for the whole backlog.
+	used := int64(o.ring.ApproxUsedBytes())
+	o.pace.Store(max(o.firstPace, used+(min(o.pace.Load(), used+sender.DefaultBatchSize)-used)/2))
+	o.restartCountdownLocked()
 	o.admitLocked()
 }
 
@@ -161,6 +196,10 @@ func (o *overflowGate) admitLocked() {
 // onTimeout unblocks all calls if nothing was acknowledged for BlockTimeout.
 func (o *overflowGate) onTimeout() {
 	o.mu.Lock()
+	if len(o.queue) > 0 && o.countdown.Next() == 0 && o.pace.Swap(unpaced) != unpaced {
+		o.restartCountdownLocked()
+		o.admitLocked()
+	}
 	next := o.countdown.Next()
 	stuck := len(o.queue) > 0 && next == 0
 	if stuck {

@@ -66,8 +66,26 @@ func (r *Ring) segmentsLocked(yield func(*segment, span) bool) {
 	}
 }
 
+// LimitGrowth bounds an unlimited ring. limitOf gets the bytes that the ring holds plus those that are free on its disk.
+func (r *Ring) LimitGrowth(limitOf func(space int) int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.limitOf = limitOf
+	r.updateLimitLocked()
+}
+
+// updateLimitLocked follows the free space. A limit that falls stays above what is held, so that errors still find room.
+func (r *Ring) updateLimitLocked() {
+	if r.limitOf != nil {
+		used := r.usedBytesLocked()
+		free, _ := filesystem.FreeSpace(filepath.Dir(r.Path()))
+		r.limit = max(maxSpillBytes, r.limitOf(used+int(min(free, uint64(maxInt-used)))), min(r.limit, used+used/8))
+	}
+}
+
 // growLocked adds a segment whose first record has this ordinal: in a file, or else spilled.
 func (r *Ring) growLocked(ordinal uint64) (*segment, error) {
+	r.updateLimitLocked()
 	s := &segment{layout: r.info.layout, first: ordinal, filePath: segmentPath(r.Path(), ordinal), reserver: r.headerSegment.reserver}
 	header, fault := r.header[:staticHeaderSize], r.spillErr
 	if !r.headerSpilled { // a drainer ignores files beyond the header's tail

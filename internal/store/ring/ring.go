@@ -45,8 +45,10 @@ type Ring struct {
 	trailer      []byte // the identity that precedes the seq in every line; constant
 	hasChecksums bool   // records have checksums; false in memory, which no drainer reads
 
-	growable      bool // it is unlimited, and not a drainer's copy
-	maxSpillBytes int  // see the constant
+	growable      bool                // it is unlimited, and not a drainer's copy
+	maxSpillBytes int                 // see the constant
+	limit         int                 // bytes that a growable ring may hold now; guarded by mu
+	limitOf       func(space int) int // see LimitGrowth; nil: no limit
 
 	path            atomic.Pointer[string]
 	renameMu        sync.Mutex // held while files are renamed, or opened by name; acquire before mu
@@ -140,6 +142,9 @@ func (r *Ring) appendLocked(body []byte, sum uint32, quota int) (seq uint64, err
 	segmentQuota := quota
 	if r.growable {
 		segmentQuota = 100
+		if r.limitOf != nil && r.ApproxUsedBytes() > r.limit/100*quota {
+			return 0, ErrFull
+		}
 	}
 	off, err := to.findSpace(max(r.counter(counterHead), to.first), ordinal, n, uint64(segmentQuota))
 	if err == ErrFull && r.growable {

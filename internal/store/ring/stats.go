@@ -1,5 +1,7 @@
 package ring
 
+import "cmp"
+
 // Stats are a snapshot of a ring's counters.
 type Stats struct {
 	LastSeq   uint64 // the last seq assigned
@@ -92,7 +94,7 @@ func (r *Ring) fillPercentLocked() int {
 		return min(100, r.spilledBytesLocked()/(r.maxSpillBytes/100))
 	}
 	if r.growable {
-		return 0
+		return min(100, r.usedBytesLocked()/(cmp.Or(r.limit, maxInt)/100))
 	}
 	held := r.counter(counterTail) - r.counter(counterHead)
 	return min(100, max(r.usedBytesLocked()*100/len(r.data), int(held*100/r.info.layout.slots)))

@@ -22,9 +22,6 @@ type Intake interface {
 	// EmitLastFilteredStderr publishes the last record of the logger "stderr" that was filtered out by level, unless
 	// an error followed it. A failing program prints its reason there, often without a level, as Go's log.Fatal does.
 	EmitLastFilteredStderr()
-	// Throttle applies backpressure if the buffer is unlimited, so that it grows only while nothing is acknowledged. Call it
-	// from one goroutine, after each piece of input.
-	Throttle()
 	// MaxRecord returns the size in bytes beyond which a record is truncated.
 	MaxRecord() int
 	// CloseTimeout returns how long Close waits without an acknowledgement.

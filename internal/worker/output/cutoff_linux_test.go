@@ -22,8 +22,6 @@ type racingIntake struct {
 	onError func() // called after that write
 }
 
-func (in *racingIntake) Throttle() {}
-
 func (in *racingIntake) Emit(l *encode.Line, attrs []slog.Attr) {
 	in.slowIntake.Emit(l, attrs)
 	in.writeRecord()

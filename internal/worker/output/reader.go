@@ -184,7 +184,6 @@ func (r *Reader) step() {
 	r.busy.Store(true)
 	if len(c.data) > 0 {
 		r.feed(c)
-		r.intake.Throttle()
 		r.chunkCount.Add(1)
 	}
 	if c.err != nil {

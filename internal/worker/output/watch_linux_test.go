@@ -23,8 +23,13 @@ type slowIntake struct {
 	records int
 }
 
-func (in *slowIntake) Emit(l *encode.Line, _ []slog.Attr)            { in.records++; l.Free() }
-func (in *slowIntake) Throttle()                                     { <-in.resume }
+func (in *slowIntake) Emit(l *encode.Line, _ []slog.Attr) {
+	if in.resume != nil {
+		<-in.resume
+	}
+	in.records++
+	l.Free()
+}
 func (*slowIntake) MaxRecord() int                                   { return 1 << 20 }
 func (*slowIntake) WatchLevels(func(map[string]record.Level) string) {}
 

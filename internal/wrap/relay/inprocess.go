@@ -120,11 +120,6 @@ func newPublisher(env environment, log *slog.Logger) (*publisher.Publisher, erro
 	if err != nil {
 		return nil, err
 	}
-	// The master may be down for the rest of the command's life, so the buffer is unlimited, unless the user has set a limit
-	// or an overflow policy.
-	if cfg.Buffer == 0 && cfg.Overflow == "" && cfg.BufferDir != "" {
-		cfg.Buffer = publisher.Unlimited
-	}
 	cfg.Diagnostics = log
 	cfg.NoCrashOutput = true
 	bridge.MarkWrapperConfig(&cfg)
