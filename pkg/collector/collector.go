@@ -1,11 +1,9 @@
 package collector
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"sync"
 	"time"
@@ -77,10 +75,6 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	}()
 	hooks := w.presence.hooks(wire.LevelsSubject(p.Prefix))
 	hooks.IsOptional = func(subject string) bool { return source.IsOptionalLookup(p.Stream.Name, subject) }
-	if cfg.Diagnostics == nil {
-		hooks.WaitNotice = natsconn.NewWaitNotice(ctx, "collector.Start", cmp.Or[io.Writer](cfg.ConsoleErr, os.Stderr))
-		defer hooks.WaitNotice.Stop()
-	}
 	c.conn, err = natsconn.Connect(p.NATS, w.reporter.log, hooks)
 	if err != nil {
 		return nil, err

@@ -114,7 +114,7 @@ type Config struct {
 	// the result as its own record, without retrying. See
 	// https://github.com/logbraid/logbraid/blob/main/docs/reference/records.md#own-records.
 	LastRecord func() (level record.Level, msg string, fields []slog.Attr)
-	// Diagnostics receives the collector's messages about itself; nil discards them. Those that concern the log (damage, lost
+	// Diagnostics receives the collector's messages about itself; nil: warnings go to ConsoleErr. Those that concern the log (damage, lost
 	// records) are also written to the log. For a start that waits, see [Start].
 	Diagnostics *slog.Logger `ignored:"true"`
 

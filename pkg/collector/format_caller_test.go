@@ -3,6 +3,7 @@ package collector
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -61,7 +62,7 @@ func TestCallerIsChosenOnceForEachHandler(t *testing.T) {
 			calls++
 			return tt.format(e)
 		})
-		custom := customFormat{counted, &failureReporter{reporter: newReporter(nil)}, new(atomic.Uint64)}
+		custom := customFormat{counted, &failureReporter{reporter: newReporter(slog.New(slog.DiscardHandler))}, new(atomic.Uint64)}
 		if tt.embeds {
 			custom.formatter = &embeddingFormatter{format: counted}
 		}
@@ -88,7 +89,7 @@ func TestFormatterKeepsTheCallerAfterAnUnrelatedError(t *testing.T) {
 		//lint:ignore SA1019 Formatters still call it.
 		return fmt.Append(nil, e.HasCaller()), nil
 	})
-	custom := customFormat{failsOnce, &failureReporter{reporter: newReporter(nil)}, new(atomic.Uint64)}
+	custom := customFormat{failsOnce, &failureReporter{reporter: newReporter(slog.New(slog.DiscardHandler))}, new(atomic.Uint64)}
 	render := newRenderer(handlerurl.Spec{Format: "own"}, false, custom)
 	line := fmt.Appendf(nil, lineWithCaller, "info", "", "a.go:7")
 	render(nil, line)
@@ -99,7 +100,7 @@ func TestFormatterKeepsTheCallerAfterAnUnrelatedError(t *testing.T) {
 
 func TestFormatterFailureOnOwnRecordIsNotReported(t *testing.T) {
 	for logger, want := range map[string]int{"logbraid": 0, "etl": 1} {
-		reporter := newReporter(nil)
+		reporter := newReporter(slog.New(slog.DiscardHandler))
 		custom := customFormat{formatFunc(formatCallerLine), &failureReporter{reporter: reporter}, new(atomic.Uint64)}
 		line := fmt.Appendf(nil, lineWithCaller, "info", logger, "")
 		got := newRenderer(handlerurl.Spec{Format: "own"}, false, custom)(nil, line)

@@ -56,7 +56,7 @@ func TestUserCodeFailuresAreLoggedWithoutDiagnostics(t *testing.T) {
 func TestFailureReportsAreLimitedAndDoNotFeedThemselves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		buggy := func([]string, slog.Attr) slog.Attr { panic("bug") }
-		f := &failureReporter{handler: "db", reporter: newReporter(nil), redactor: buggy}
+		f := &failureReporter{handler: "db", reporter: newReporter(slog.New(slog.DiscardHandler)), redactor: buggy}
 		fail := func(app, msg string, wantReports int) {
 			t.Helper()
 			line := makeLine(record.Identity{App: app, Worker: "w", Run: "r"}, 1, record.Warn, "logbraid", msg)
@@ -76,7 +76,7 @@ func TestFailureReportsAreLimitedAndDoNotFeedThemselves(t *testing.T) {
 
 func TestPanicAfterRecoveryIsAnErrorAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &failureReporter{handler: "db", reporter: newReporter(nil)}
+		f := &failureReporter{handler: "db", reporter: newReporter(slog.New(slog.DiscardHandler))}
 		h := newUserHandler(0, UserHandler{Handle: func(lines Lines) error {
 			if strings.Contains(string(lines), "bad") {
 				panic("bug")

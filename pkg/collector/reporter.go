@@ -43,9 +43,6 @@ type throttle struct {
 const logThrottleInterval = 10 * time.Second
 
 func newReporter(log *slog.Logger) *reporter {
-	if log == nil {
-		log = slog.New(slog.DiscardHandler)
-	}
 	return &reporter{ready: make(chan struct{}, 1), log: log, throttles: make(map[string]throttle)}
 }
 

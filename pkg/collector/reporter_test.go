@@ -2,6 +2,7 @@ package collector
 
 import (
 	"errors"
+	"log/slog"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -19,7 +20,7 @@ func takeBodies(r *reporter) (bodies []string) {
 
 func TestFindingsOfTheStartGetItsTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newReporter(nil)
+		r := newReporter(slog.New(slog.DiscardHandler))
 		r.reportError("found", "path", "app.log", "error", errors.New("damaged"))
 		found := r.take(nil)
 		r.queueRecord(record.Info, "other")

@@ -189,7 +189,7 @@ func TestFormattersGetTheCaller(t *testing.T) {
 		{&logrus.JSONFormatter{DisableTimestamp: true}, "a.go:1", `{"caller":"a.go:1","level":"info","msg":"m","seq":0}`},
 	} {
 		const line = `{"time":"2026-11-21T10:00:00.000000000Z","level":"info","logger":"","msg":"m","caller":%q}`
-		custom := customFormat{tt.formatter, &failureReporter{reporter: newReporter(nil)}, new(atomic.Uint64)}
+		custom := customFormat{tt.formatter, &failureReporter{reporter: newReporter(slog.New(slog.DiscardHandler))}, new(atomic.Uint64)}
 		got := newRenderer(handlerurl.Spec{Format: "own"}, false, custom)(nil, fmt.Appendf(nil, line, tt.caller))
 		if strings.TrimSpace(string(got)) != tt.want {
 			t.Errorf("%T with %q: got %q, want %q", tt.formatter, tt.caller, got, tt.want)

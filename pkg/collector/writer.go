@@ -92,7 +92,7 @@ func newWriter(ctx context.Context, p *resolvedConfig) (*writer, error) {
 		failover:            p.Failover,
 		queueStartRecord:    func() {},
 		queue:               source.NewQueue(p.Backlog),
-		reporter:            newReporter(p.Diagnostics),
+		reporter:            newReporter(cmp.Or(p.Diagnostics, diagnostics.Logfmt(p.consoleWriter("stderr"), slog.LevelWarn))),
 		table:               newRunTable(p),
 		finalRecordFunc:     p.LastRecord,
 		commitNow:           make(chan chan struct{}),

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"log/slog"
 	"math"
+	"os"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/config/settings"
@@ -139,8 +141,7 @@ type Config struct {
 	// Diagnostics receives the consumer's own messages. For example, it gets a warning when the connection is lost, and
 	// an info message when the connection is back.
 	//
-	// If Diagnostics is nil, most messages are discarded. Two kinds go to standard error instead: why [Start] is still
-	// waiting for the server, and the notice of a possible feedback loop.
+	// If Diagnostics is nil, warnings go to standard error.
 	//
 	// A feedback loop happens if your program follows its own log, and logs each record that it reads. The notice
 	// suggests an expression for FilterExpr that leaves out your program's records.
@@ -172,7 +173,7 @@ func (c Config) withDefaults() Config {
 	}
 	c.NATS.Name = cmp.Or(c.NATS.Name, "logbraid consumer")
 	if c.Diagnostics == nil {
-		c.Diagnostics = slog.New(slog.DiscardHandler)
+		c.Diagnostics = diagnostics.Logfmt(os.Stderr, slog.LevelWarn)
 	}
 	return c
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"os"
 	"sync"
 	"sync/atomic"
 
@@ -67,15 +66,10 @@ type Consumer struct {
 // Start waits for the server and the stream until ctx ends, and retries even if the password is refused. So give ctx a
 // deadline. The error then says why Start was waiting. ctx has no effect after Start returns.
 //
-// While Start retries, it reports each problem to [Config.Diagnostics]. Without Diagnostics and without a deadline, it
-// prints the problem to standard error after five seconds.
+// While Start retries, it reports each problem to [Config.Diagnostics].
 func Start(ctx context.Context, cfg Config) (*Consumer, error) {
-	var notice *natsconn.WaitNotice
-	if cfg.Diagnostics == nil {
-		notice = natsconn.NewWaitNotice(ctx, "consumer.Start", os.Stderr)
-	}
-	warner := newFeedbackWarner(ctx, cfg.withDefaults(), cfg.Diagnostics)
 	cfg = cfg.withDefaults()
+	warner := newFeedbackWarner(ctx, cfg)
 	if err := cfg.problems().Err(); err != nil {
 		return nil, err
 	}
@@ -90,13 +84,13 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 	c := &Consumer{canCommit: cfg.canCommit(), parser: newParser(), feedback: warner}
 	var err error
 	if cfg.Delivery == "stream" {
-		c.stream, err = newStreamSource(ctx, cfg, notice)
+		c.stream, err = newStreamSource(ctx, cfg)
 		c.source = c.stream
 		if c.canCommit { // a live reader has no reason to wait for the receiver
 			c.window = readahead.FromContext(ctx)
 		}
 	} else {
-		c.source, err = newDirectSource(ctx, cfg, notice)
+		c.source, err = newDirectSource(ctx, cfg)
 	}
 	if err != nil {
 		return nil, err

@@ -31,7 +31,7 @@ type directSource struct {
 	dropped        map[*nats.Subscription]int // messages that nats.go had no room for, as reported so far
 }
 
-func newDirectSource(ctx context.Context, cfg Config, notice *natsconn.WaitNotice) (source, error) {
+func newDirectSource(ctx context.Context, cfg Config) (source, error) {
 	d := &directSource{cfg: cfg, queue: newQueue(cfg.Buffer), dropped: map[*nats.Subscription]int{}}
 	d.tracker = newTracker(cfg.Prefix, cfg.Filter, cfg.Group != "", d.queue.push)
 	subject := cfg.subject()
@@ -39,7 +39,6 @@ func newDirectSource(ctx context.Context, cfg Config, notice *natsconn.WaitNotic
 
 	refused := make(chan error, 1)
 	hooks := d.hooks(refused)
-	hooks.WaitNotice = notice
 	var err error
 	d.nc, err = connect(cfg, hooks)
 	if err != nil {

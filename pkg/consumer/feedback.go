@@ -13,16 +13,16 @@ import (
 // A feedbackWarner notifies a follower that is given its own worker's records.
 type feedbackWarner struct {
 	*feedback.Detector
-	log *slog.Logger // nil for standard error: the loop fills the disk, so the notice is never discarded
+	log *slog.Logger
 }
 
-// newFeedbackWarner takes a Config with defaults, and the Diagnostics that the program has set.
-func newFeedbackWarner(ctx context.Context, cfg Config, diagnostics *slog.Logger) feedbackWarner {
+// newFeedbackWarner takes a Config with defaults.
+func newFeedbackWarner(ctx context.Context, cfg Config) feedbackWarner {
 	overNATS := cfg.Dir == ""
 	if !overNATS && !cfg.Follow && !cfg.UntilEnd {
 		return feedbackWarner{}
 	}
-	w := feedbackWarner{feedback.FromEnv(ctx), diagnostics}
+	w := feedbackWarner{feedback.FromEnv(ctx), cfg.Diagnostics}
 	if overNATS {
 		w.CaughtUp() // a stream does not show where its backlog ends
 	}
@@ -32,9 +32,9 @@ func newFeedbackWarner(ctx context.Context, cfg Config, diagnostics *slog.Logger
 func (w feedbackWarner) check(ctx context.Context, line []byte) {
 	switch notice := w.Check(line); {
 	case notice == "":
-	case w.log != nil && w.log.Enabled(ctx, slog.LevelInfo):
+	case w.log.Enabled(ctx, slog.LevelInfo):
 		w.log.InfoContext(problem.AsNote(ctx), notice)
-	case w.log == nil || w.log.Enabled(ctx, slog.LevelWarn): // a logger for warnings only would discard the notice
+	case w.log.Enabled(ctx, slog.LevelWarn): // a logger for warnings only would discard the notice
 		fmt.Fprintln(os.Stderr, "logbraid: info:", notice)
 	}
 }

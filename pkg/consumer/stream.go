@@ -69,7 +69,7 @@ const (
 	requestTimeout = 5 * time.Second
 )
 
-func newStreamSource(ctx context.Context, cfg Config, notice *natsconn.WaitNotice) (*streamSource, error) {
+func newStreamSource(ctx context.Context, cfg Config) (*streamSource, error) {
 	s := &streamSource{
 		cfg:       cfg,
 		since:     cfg.Since,
@@ -85,7 +85,6 @@ func newStreamSource(ctx context.Context, cfg Config, notice *natsconn.WaitNotic
 		Received:   func(n int) { s.receivedBytes.Add(int64(n)) },
 		Error:      s.onError,
 		IsOptional: s.isOptional,
-		WaitNotice: notice,
 	}
 	var err error
 	s.nc, err = connect(cfg, hooks)

@@ -15,7 +15,7 @@ import (
 // ctx limits the wait. If ctx has no deadline, or has already ended as after a signal, Close gives up after
 // [Config.CloseTimeout] without an acknowledgement.
 //
-// Close returns an [*UnackedError] if records remain, or if any were rejected or lost. The remaining records stay in
+// Close returns an [*UnackedError] if records remain, or if any were dropped, rejected or lost. The remaining records stay in
 // the buffer file, and the next publisher with the same [Config.BufferDir] delivers them. Without a buffer file, they
 // go to Config.Console.
 //
@@ -91,7 +91,8 @@ func (p *Publisher) close(ctx context.Context) error {
 	default:
 	}
 	admitted, released := p.ring.Progress()
-	return p.unackedError(admitted-released, cause)
+	stats := p.ring.Stats()
+	return p.unackedError(admitted-released, stats.TotalDropped()-p.ring.RejectedCount(), cause)
 }
 
 // watchAndCleanUp cleans up after the sender has stopped: the delivery of leftovers, the crash output and the buffer. The buffer

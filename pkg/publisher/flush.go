@@ -46,11 +46,12 @@ func (p *Publisher) Flush(ctx context.Context) error {
 	if p.console != nil {
 		return nil
 	}
-	return p.unackedError(p.flushWaiters.wait(ctx, p.senderDone, p.sendLoop.wake, p.ring.Progress))
+	left, cause := p.flushWaiters.wait(ctx, p.senderDone, p.sendLoop.wake, p.ring.Progress)
+	return p.unackedError(left, 0, cause)
 }
 
-func (p *Publisher) unackedError(left uint64, cause error) error {
-	err := &UnackedError{Records: left, Rejected: p.ring.RejectedCount(), Lost: p.ring.LostCount()}
+func (p *Publisher) unackedError(left, dropped uint64, cause error) error {
+	err := &UnackedError{Records: left, Dropped: dropped, Rejected: p.ring.RejectedCount(), Lost: p.ring.LostCount()}
 	switch {
 	case left > 0:
 		lost := min(left, p.ring.LostHeldCount())
@@ -66,7 +67,7 @@ func (p *Publisher) unackedError(left uint64, cause error) error {
 		} else if refusal != nil {
 			err.cause = refusal
 		}
-	case err.Rejected == 0 && err.Lost == 0:
+	case err.Rejected+err.Lost+err.Dropped == 0:
 		return nil
 	}
 	return err
@@ -170,6 +171,8 @@ type UnackedError struct {
 	// Rejected is how many records of this run the collector has rejected permanently. The log has only their count;
 	// see also [Publisher.Stats].
 	Rejected uint64
+	// Dropped is how many records of this run found no room in the buffer. Only Close sets it.
+	Dropped uint64
 	// Lost is how many records of this run could not be sent, because another program truncated or damaged their buffer
 	// file. The log reports them as lost.
 	Lost uint64
@@ -183,6 +186,9 @@ type UnackedError struct {
 
 func (e *UnackedError) Error() string {
 	s := fmt.Sprintf("deliver records: %d not acknowledged, %d rejected by the collector", e.Records, e.Rejected)
+	if e.Dropped > 0 {
+		s += fmt.Sprintf(", %d dropped", e.Dropped)
+	}
 	if e.Lost > 0 {
 		s += fmt.Sprintf(", %d lost from a damaged buffer file", e.Lost)
 	}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"log/slog"
 	"sync/atomic"
 
 	"github.com/sirupsen/logrus"
@@ -193,10 +192,6 @@ func (h *logrusHook) warnIfCustom(f logrus.Formatter) {
 	if h.pub.current().replaceAttr() != nil || h.warned.Swap(true) {
 		return
 	}
-	diag := h.pub.cfg.Diagnostics
-	if diag.Handler() == slog.DiscardHandler { // secrets may be at stake
-		diag = defaultDiagnostics()
-	}
-	diag.Warn("records bypass the custom logrus formatter: if it redacts values, do that in a hook or in Config.ReplaceAttr",
+	h.pub.cfg.Diagnostics.Warn("records bypass the custom logrus formatter: if it redacts values, do that in a hook or in Config.ReplaceAttr",
 		"formatter", fmt.Sprintf("%T", f))
 }

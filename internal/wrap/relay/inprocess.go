@@ -236,6 +236,9 @@ func (b *inProcessBackend) closePublisher(ctx context.Context) error {
 	}
 	err := b.closeWithGrace(ctx)
 	unacked, ok := errors.AsType[*publisher.UnackedError](err)
+	if ok && unacked.Records+unacked.Rejected+unacked.Lost == 0 {
+		return nil // the result counts the drops
+	}
 	if !ok || unacked.Records == 0 {
 		return err
 	}
