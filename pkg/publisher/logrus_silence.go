@@ -118,8 +118,8 @@ func formatHooked(e *logrus.Entry) ([]byte, error) {
 	return e.Bytes()
 }
 
-// A silentOutput gets text only if the program has replaced the formatter. It discards that text unless our hook is
-// gone too.
+// A silentOutput logs the text that the program writes to it. It gets the text of the logger's own entries only if the program has
+// replaced the formatter, and discards that unless our hook is gone too.
 type silentOutput struct {
 	hook   *logrusHook
 	writer *Writer
@@ -128,8 +128,11 @@ type silentOutput struct {
 	original   io.Writer
 }
 
-// Write gets one entry. logrus calls it with the lock that guards the logger's hooks.
+// Write gets any text, or one entry. logrus calls it with the lock that guards the logger's hooks.
 func (o *silentOutput) Write(text []byte) (int, error) {
+	if len(text) > 0 && !calledBy("github.com/sirupsen/logrus.(*Entry).write") {
+		return o.writer.Write(text)
+	}
 	if len(text) == 0 || !slices.ContainsFunc(logrus.AllLevels, o.lacksHook) {
 		return len(text), nil
 	}
