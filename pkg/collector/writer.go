@@ -307,6 +307,11 @@ func (w *writer) onCommit(g *commitGroup) {
 	for _, h := range w.router.handlers {
 		h.onCommit(g)
 	}
+	for _, h := range w.router.handlers {
+		if c, ok := h.(*console); ok && w.router.files == 0 { // no file has the records, so they are safe only once printed
+			c.awaitIdle(w.abortCtx)
+		}
+	}
 	w.table.onCommit(g, w.counts)
 	w.clearDamageDue = false
 	w.findingsExpired = g.expiresFindings
