@@ -6,11 +6,13 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/origin"
 	"github.com/logbraid/logbraid/internal/base/outagelog"
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 )
 
@@ -74,6 +76,7 @@ func (p *Publisher) watchBuffer() {
 	}
 	p.checkAndLogSpill()
 	defer p.checkAndLogSpill()
+	defer p.noteForWrapper()
 	tick := time.NewTicker(ring.MaintainInterval)
 	defer tick.Stop()
 	defer processEvidence.remove(p)
@@ -85,10 +88,21 @@ func (p *Publisher) watchBuffer() {
 			processEvidence.remove(p)
 		case <-tick.C:
 			p.maintainBuffer()
+			if p.overflow.dropping.Load() {
+				p.noteForWrapper()
+			}
 			processEvidence.maintain()
 		case <-p.senderDone:
 			return
 		}
+	}
+}
+
+// noteForWrapper lets a wrapper without a collector of its own count this run in its verdict.
+func (p *Publisher) noteForWrapper() {
+	if p.supervision.outageLockPath() != "" && !p.supervision.hasMaster() {
+		stats := p.ring.Stats()
+		task.NoteWorker(origin.RelayDirFromEnv(), p.id.Run, stats.TotalDropped())
 	}
 }
 

@@ -12,9 +12,9 @@ import (
 	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
-	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/internal/store/undelivered"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/worker/output"
@@ -59,9 +59,10 @@ type inProcessBackend struct {
 	keepsTasks  bool   // see taskKeeper
 	stopKeeping func() // nil unless one runs
 
-	children *childTracker // nil without dir
-	stalled  bool          // see Result.Stalled
-	lost     uint64        // see Result.Lost
+	children *childTracker     // nil without dir
+	stalled  bool              // see Result.Stalled
+	workers  map[string]uint64 // see Result.Workers
+	lost     uint64            // see Result.Lost
 }
 
 // openInProcess starts reading into pub. If pub is nil, it creates a publisher from the command's environment.
@@ -182,6 +183,9 @@ func (b *inProcessBackend) close(ctx context.Context, failed bool) (Result, erro
 	if b.stopKeeping != nil {
 		b.stopKeeping()
 	}
+	if b.dir != nil {
+		b.workers = task.ReadWorkers(b.dir.path)
+	}
 	b.dir.remove()
 	if b.stalled {
 		var cancel context.CancelFunc
@@ -222,8 +226,8 @@ func (b *inProcessBackend) result() Result {
 		HungUp:   b.output.TeeHungUp(),
 	}
 	r.Stalled = b.stalled
-	r.Unreachable = natsconn.IsUnreachable(b.intake.ConnectionError())
 	r.Lost = b.lost
+	r.Workers = b.workers
 	if err := b.output.TeeError(); err != nil {
 		r.TeeError = err.Error()
 	}
