@@ -58,7 +58,7 @@ func (p *Publisher) awaitRecord(wait callWait, body []byte) {
 	case waitFlush:
 		p.flushBeforeExit()
 	case waitAckOrPrint:
-		kept := p.isKept()
+		kept := p.isKept() && !p.dirIsDefault // nobody looks for an error in a directory that they have not named
 		inVain := kept && (!p.connected.Load() || p.longOutage.Load())
 		if !inVain && p.ackWaits.allow(time.Now()) && !p.awaitErrorAck() && !kept {
 			p.fallback.writeUnnumbered(body)
