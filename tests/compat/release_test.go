@@ -2,6 +2,7 @@
 
 // Package compat is the compatibility gate. It builds each release in releases.txt from git history, and checks that what
 // it stored opens whole. What the last release offered must also still be there, and behave as it did.
+// testdata/breaks.txt lists the deliberate exceptions, each with its upgrade step.
 //
 //	TEST_LONG=1 go test -timeout 30m ./tests/compat
 //
@@ -297,29 +298,4 @@ func (v tree) page(name string) string {
 func newest(t *testing.T) tree {
 	numbers, _ := releases(t)
 	return release(t, numbers[len(numbers)-1])
-}
-
-// exception is a break as the lists name it: without values and positions, which differ from run to run.
-func exception(fact string) string {
-	name, _, _ := strings.Cut(fact, " = ")
-	return regexp.MustCompile(`\[\d+\]`).ReplaceAllString(name, "[]")
-}
-
-// isCorrected reports whether corrected.txt excuses a break.
-func isCorrected(name string) bool {
-	matches := func(pattern string) bool { return regexp.MustCompile(pattern).MatchString(name) }
-	return slices.ContainsFunc(readList("testdata/corrected.txt"), matches)
-}
-
-// report fails for each break that no regular expression of corrected.txt excuses.
-func report(t *testing.T, breaks []string) {
-	t.Helper()
-	told := map[string]bool{}
-	for _, b := range breaks {
-		name := exception(b)
-		if !told[name] && !isCorrected(name) {
-			t.Errorf("broken: %s", b)
-		}
-		told[name] = true
-	}
 }

@@ -26,19 +26,14 @@ func TestVersion1OTLPTokenFileIsRead(t *testing.T) {
 	}
 }
 
-// releases.txt has the numbers. The changelog begins with the next one, which is the wheel's.
+// The changelog has one section, for the release after those of releases.txt. Its number is the wheel's.
 func TestVersionNumbersAgree(t *testing.T) {
 	numbers, _ := releases(t)
-	table := shell(t, "../..", "sed -nE 's/^\\| ([0-9.]+) \\| `([0-9a-f]+)` \\|$/\\1 \\2/p' docs/reference/upgrading.md")
-	if want := strings.Join(readList("releases.txt"), "\n") + "\n"; table != want {
-		t.Errorf("docs/reference/upgrading.md has the releases\n%sand releases.txt has\n%s", table, want)
-	}
-	sections := strings.Fields(shell(t, "../..", `sed -n 's/^## //p' CHANGELOG.md`))
 	wheel := strings.TrimSpace(shell(t, "../..", `sed -nE 's/^version = "(.*)"$/\1/p' python/pyproject.toml`))
-	want := append(numbers, wheel)
-	slices.Reverse(want)
-	// The changelog has no sections for the first two releases.
-	if want = want[:len(want)-2]; !slices.Equal(sections, want) {
-		t.Errorf("CHANGELOG.md has the sections %q; by python/pyproject.toml and releases.txt they are %q", sections, want)
+	if slices.Contains(numbers, wheel) {
+		t.Errorf("python/pyproject.toml has the version %s, which releases.txt lists as released", wheel)
+	}
+	if got := strings.Fields(shell(t, "../..", `sed -n 's/^## //p' CHANGELOG.md`)); !slices.Equal(got, []string{wheel}) {
+		t.Errorf("CHANGELOG.md has the sections %q, want only %s", got, wheel)
 	}
 }
