@@ -57,6 +57,7 @@ def hermetic(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     for name in list(os.environ):
         if name.startswith(("LOGBRAID_", "_LOGBRAID_", "NATS_", "PYTHONUNBUFFERED")):
             monkeypatch.delenv(name)
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
     monkeypatch.setenv("PYTHONPATH", str(Path(logbraid.__file__).parents[1]))
 
 

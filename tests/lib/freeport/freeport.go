@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"runtime"
+	"sync"
 	"syscall"
 	"testing"
 )
@@ -27,10 +28,16 @@ func Get(t testing.TB) int {
 	return port
 }
 
+// tried keeps a process from getting a port twice. A worker would deliver the buffers that an earlier test has left for it.
+var tried sync.Map
+
 // Reserve is Get for a caller that closes the reservation itself.
 func Reserve() (int, io.Closer, error) {
 	for range 1000 {
 		port := 12_000 + rand.IntN(20_000)
+		if _, seen := tried.LoadOrStore(port, true); seen {
+			continue
+		}
 		claim, err := claimPort(port)
 		if err != nil {
 			continue

@@ -102,7 +102,7 @@ func (p *Process) start() {
 	args := c.Args
 	// An exiting program stops flushing after LOGBRAID_CLOSE_TIMEOUT. Make it long, so that a slow machine does not fail
 	// tests. Tests of that timeout set their own.
-	env := slices.Concat(os.Environ(), []string{"LOGBRAID_CLOSE_TIMEOUT=5m", p.envMarker}, c.Env)
+	env := slices.Concat(os.Environ(), []string{"LOGBRAID_CLOSE_TIMEOUT=5m", p.envMarker, hermetic.StateEnv(p.t)}, c.Env)
 	if c.Role != "" {
 		self, err := os.Executable()
 		if err != nil {

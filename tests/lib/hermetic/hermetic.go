@@ -22,9 +22,10 @@ import (
 // markVariable identifies one run of a test binary. Every process that the tests start inherits it, or a longer mark from Env.
 const markVariable = "HERMETIC_RUN"
 
-// Run runs the tests and exits with their exit code. It first removes logbraid's and NATS's settings, CDPATH and XDG_STATE_HOME from
+// Run runs the tests and exits with their exit code. It first removes logbraid's and NATS's settings and CDPATH from
 // the environment, gives children the default action for every signal, and sets the umask to 022. Other programs print their messages
 // in English, and reach loopback without a proxy. The time zone and the rest of the locale stay, if that is installed.
+// XDG_STATE_HOME names a temporary directory, so that no buffer file is left in the home directory.
 //
 // A test binary that is re-executed by a test keeps its environment, signals and umask, since that test chose them.
 func Run(tests func() int) {
@@ -38,8 +39,11 @@ func Run(tests func() int) {
 			os.Unsetenv(name)
 		}
 	}
-	os.Unsetenv("CDPATH")         // with it, cd prints its target, and may choose one outside the test's directory
-	os.Unsetenv("XDG_STATE_HOME") // it would override the HOME that a test gives a process
+	os.Unsetenv("CDPATH") // with it, cd prints its target, and may choose one outside the test's directory
+	if err := makeStateDir(); err != nil {
+		fmt.Fprintln(os.Stderr, "create the state directory of the tests:", err)
+		os.Exit(1)
+	}
 	useEnglishMessages()
 	unsetMissingLocales()
 	bypassProxyOnLoopback()
@@ -58,6 +62,7 @@ func Run(tests func() int) {
 	code := tests()
 	runtime.KeepAlive(ballast)
 	sweep()
+	os.RemoveAll(stateDir)
 	os.Exit(code)
 }
 

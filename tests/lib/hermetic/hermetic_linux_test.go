@@ -24,19 +24,37 @@ func rerun(t *testing.T, setup, name string) *exec.Cmd {
 
 func TestChildrenGetCleanEnvSignalsAndUmask(t *testing.T) {
 	if os.Getenv(scenario) != "" {
-		child := exec.Command("sh", "-c", `umask; grep SigIgn /proc/self/status; echo "[$LOGBRAID_LEVELS$_LOGBRAID_X$NATS_URL$CDPATH$XDG_STATE_HOME$OTHER]"`)
+		child := exec.Command("sh", "-c", `umask; grep SigIgn /proc/self/status; echo "[$LOGBRAID_LEVELS$_LOGBRAID_X$NATS_URL$CDPATH$OTHER]"`)
 		child.Stdout = os.Stdout
 		if err := child.Run(); err != nil {
 			t.Fatal(err)
 		}
 		return
 	}
-	setup := `trap '' HUP INT QUIT PIPE TSTP TTIN TTOU; umask 077; export LOGBRAID_LEVELS=warn _LOGBRAID_X=1 NATS_URL=x CDPATH=. XDG_STATE_HOME=/x OTHER=kept`
+	setup := `trap '' HUP INT QUIT PIPE TSTP TTIN TTOU; umask 077; export LOGBRAID_LEVELS=warn _LOGBRAID_X=1 NATS_URL=x CDPATH=. OTHER=kept`
 	out, err := rerun(t, setup, "child").Output()
 	// Signals from 32 on belong to the C library.
 	got := strings.Fields(string(out))
 	if err != nil || len(got) < 4 || got[0] != "0022" || !slices.Contains([]string{"00000000", "80000000"}, got[2][8:]) || got[3] != "[kept]" {
 		t.Errorf("%v:\n%s", err, out)
+	}
+}
+
+func TestStateDirectoryIsTemporary(t *testing.T) {
+	if os.Getenv(scenario) != "" {
+		dir := os.Getenv(stateVariable)
+		fmt.Println(dir, os.WriteFile(dir+"/left", nil, 0o600))
+		return
+	}
+	tmp := t.TempDir()
+	cmd := rerun(t, "export XDG_STATE_HOME=/x", "child")
+	cmd.Env = append(cmd.Env, "TMPDIR="+tmp)
+	out, err := cmd.Output()
+	if err != nil || !strings.HasPrefix(string(out), tmp+"/") || !strings.Contains(string(out), "<nil>") {
+		t.Errorf("got %q and %v, want a writable directory below %s", out, err, tmp)
+	}
+	if left, _ := os.ReadDir(tmp); len(left) > 0 {
+		t.Errorf("the tests have left %v", left)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 
+	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -15,6 +16,9 @@ func Start(t testing.TB, change func(*server.Options)) *server.Server {
 	opts := &server.Options{Host: "127.0.0.1", Port: -1, NoSigs: true, NoLog: true}
 	if change != nil {
 		change(opts)
+	}
+	if opts.Port == -1 && !opts.DontListen { // the kernel may choose a port for which an earlier test has left buffers
+		opts.Port = freeport.Get(t)
 	}
 	var s *server.Server
 	// Between fork and exec, another test's child keeps the port's previous listener open.
