@@ -27,6 +27,7 @@ package logtest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"log"
 	"log/slog"
@@ -63,6 +64,7 @@ func New(t testing.TB, configure ...func(*publisher.Config)) *Logs {
 		f(&cfg)
 	}
 	cfg.Console, cfg.ConsoleJSON = (*recordCapture)(l), true
+	cfg.BufferDir = cmp.Or(cfg.BufferDir, publisher.NoBufferDir) // with a server, the default is in the home directory
 	var err error
 	l.pub, err = publisher.New(cfg)
 	if err != nil {

@@ -5,14 +5,17 @@ import (
 	"fmt"
 	"log"
 	"log/slog"
+	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/sirupsen/logrus"
 
 	"github.com/logbraid/logbraid/pkg/logtest"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/natsserver"
 )
 
 func TestRecordsOfEachFrontEnd(t *testing.T) {
@@ -83,5 +86,20 @@ func TestFailedTestShowsWhatWasLogged(t *testing.T) {
 	}
 	if !strings.HasPrefix(f.output, "logged:\n") || !strings.Contains(f.output, `ERROR etl[w1] cannot load error="no such file"`) {
 		t.Errorf("said %q", f.output)
+	}
+}
+
+func TestPublisherWithServerLeavesNoFiles(t *testing.T) {
+	state := t.TempDir()
+	t.Setenv("XDG_STATE_HOME", state)
+	t.Run("user's test", func(t *testing.T) {
+		logs := logtest.New(t, func(c *publisher.Config) {
+			c.NATS.URL = natsserver.Start(t, nil).ClientURL()
+			c.CloseTimeout = time.Millisecond // there is no collector
+		})
+		logs.Publisher().Logger("").Info("undelivered")
+	})
+	if left, _ := os.ReadDir(state); len(left) > 0 {
+		t.Errorf("the state directory has %v, want nothing", left)
 	}
 }
