@@ -11,6 +11,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/platform"
+	"github.com/logbraid/logbraid/internal/base/sigpipe"
 	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 )
@@ -29,7 +30,7 @@ type console struct {
 
 func newConsole(index int, h handlerurl.Spec, p *resolvedConfig, failures *failureReporter) *console {
 	out := p.consoleWriter(h.Destination)
-	c := &console{asyncHandler: &asyncHandler{index: index, maxQueuedBytes: consoleQueueLimit}, out: out, json: h.Format == "json"}
+	c := &console{asyncHandler: &asyncHandler{index: index, maxQueuedBytes: consoleQueueLimit}, out: sigpipe.Suppress(out), json: h.Format == "json"}
 	color := useColor(h.Color, out, p.NoColor)
 	c.render = newRenderer(h, color, customFormat{p.Formats[h.Format], failures, &c.errorCount})
 	if render := c.render; h.Format == "text" && h.Layout == "" { // files keep every field, since programs parse them

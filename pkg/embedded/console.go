@@ -10,6 +10,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/guard"
+	"github.com/logbraid/logbraid/internal/base/sigpipe"
 	kinds "github.com/logbraid/logbraid/internal/config/handler"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
@@ -108,7 +109,7 @@ func (m *Master) printToConsole(consoles []localConsole, id record.Identity, bod
 	defer m.consoleMu.Unlock()
 	for _, c := range consoles {
 		if c.accepts(line) {
-			_, _ = cmp.Or(m.cfg.ConsoleErr, out).Write(c.appendText(nil, line))
+			_, _ = sigpipe.Suppress(cmp.Or(m.cfg.ConsoleErr, out)).Write(c.appendText(nil, line))
 			return
 		}
 	}

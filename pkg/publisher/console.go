@@ -11,6 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/logbraid/logbraid/internal/base/sigpipe"
 	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -33,6 +34,10 @@ type console struct {
 func newConsole(cfg Config, id record.Identity) *console {
 	c := &console{w: cfg.Console, json: cfg.ConsoleJSON, discard: cfg.Console == io.Discard, trailer: wire.AppendTrailer(nil, id)}
 	c.relayed = cfg.accessErr != nil && cfg.stderrLogged && cfg.Console == os.Stderr
+	// In a program without a log the console is its logger's output, and a closed pipe ends the program as it would with any logger.
+	if cfg.NATS.Configured() || cfg.accessErr != nil {
+		c.w = sigpipe.Suppress(c.w)
+	}
 	return c
 }
 

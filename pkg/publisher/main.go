@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 
+	"github.com/logbraid/logbraid/internal/base/sigpipe"
 	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/worker/ending"
@@ -38,7 +39,7 @@ func Main(run func(ctx context.Context, pub *Publisher) error) { MainWith(nil, r
 func MainWith(configure func(cfg *Config), run func(ctx context.Context, pub *Publisher) error) {
 	pub, err := FromEnvWith(configure)
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "logbraid:", err)
+		fmt.Fprintln(sigpipe.Suppress(os.Stderr), "logbraid:", err)
 		os.Exit(2)
 	}
 	os.Exit(pub.main(run))
@@ -80,7 +81,7 @@ func (p *Publisher) reportMainError(level record.Level, msg string, err error) {
 	log := p.Logger("")
 	if !log.Enabled(level) {
 		rules := redact.Rules{Original: p.current().replaceOriginal(), Func: p.current().replaceAttr()}
-		fmt.Fprintln(os.Stderr, msg+":", rules.ErrorText(err))
+		fmt.Fprintln(sigpipe.Suppress(os.Stderr), msg+":", rules.ErrorText(err))
 		return
 	}
 	p.allowRestart()

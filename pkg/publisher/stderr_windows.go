@@ -1,15 +1,11 @@
 package publisher
 
 import (
-	"io"
 	"os"
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/base/platform"
 )
-
-// stderr is standard error; there is no SIGPIPE here.
-func stderr() io.Writer { return os.Stderr }
 
 // stderrIsLogged reports whether standard error is still the pipe that a supervisor reads into the log.
 func stderrIsLogged(environ []string) bool {

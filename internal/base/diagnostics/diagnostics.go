@@ -14,6 +14,8 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+
+	"github.com/logbraid/logbraid/internal/base/sigpipe"
 )
 
 // Logfmt returns the default logger of a Go program.
@@ -23,7 +25,7 @@ func Logfmt(w io.Writer, level slog.Level) *slog.Logger {
 
 // Verbatim is [Logfmt] without notes. It is for the log of a service, whose messages people query.
 func Verbatim(w io.Writer, level slog.Level) *slog.Logger {
-	return slog.New(slog.NewTextHandler(namingWriter{w}, &slog.HandlerOptions{Level: level, ReplaceAttr: inUTC}))
+	return slog.New(slog.NewTextHandler(namingWriter{sigpipe.Suppress(w)}, &slog.HandlerOptions{Level: level, ReplaceAttr: inUTC}))
 }
 
 // A namingWriter adds the name at the end of each line, where it parts no two keys that a script matches together. The key is not
@@ -37,7 +39,8 @@ func (w namingWriter) Write(line []byte) (int, error) {
 
 // Sentences returns the default logger of a command. Each line has its level, for an outer wrapper and for systemd's journal.
 func Sentences(w io.Writer, level slog.Level) *slog.Logger {
-	write := func(level slog.Level, text string) { fmt.Fprintf(w, "logbraid: %s: %s\n", levelWord(level), text) }
+	out := sigpipe.Suppress(w)
+	write := func(level slog.Level, text string) { fmt.Fprintf(out, "logbraid: %s: %s\n", levelWord(level), text) }
 	return slog.New(noteHandler{sentenceHandler{level: level, emit: write}, w})
 }
 

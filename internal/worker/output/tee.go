@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"slices"
 	"sync/atomic"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/platform"
+	"github.com/logbraid/logbraid/internal/base/sigpipe"
 )
 
 // TeeVariable is 1 in the environment of a command whose output is forwarded.
@@ -97,7 +99,7 @@ func (r *Reader) forward(stderr bool, text []byte) {
 	if d.file == nil || d.hungUp.Load() {
 		return
 	}
-	err := WriteAll(d.file, text)
+	err := WriteAll(sigpipe.Suppress(d.file), text)
 	switch {
 	case err == nil:
 	case platform.IsBrokenPipe(err):
@@ -140,7 +142,7 @@ func (src *source) Forward(text []byte, stderr bool) {
 }
 
 // WriteAll writes all of p to a file that another process may have made non-blocking.
-func WriteAll(f *os.File, p []byte) error {
+func WriteAll(f io.Writer, p []byte) error {
 	for {
 		n, err := f.Write(p)
 		if !errors.Is(err, syscall.EAGAIN) {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/sigpipe"
 	"github.com/logbraid/logbraid/internal/worker/output"
 )
 
@@ -214,7 +215,7 @@ func (b *subprocessBackend) forwardDiagnostics(from *os.File, log *slog.Logger) 
 			return
 		}
 		if !forwardJSON(line, log) {
-			_, _ = os.Stderr.Write(line) // records that could be neither delivered nor kept, or a panic
+			_, _ = sigpipe.Suppress(os.Stderr).Write(line) // records that could be neither delivered nor kept, or a panic
 		}
 	}
 }
