@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io"
 	"log/slog"
 	"net/http"
 	"os"
@@ -92,8 +91,7 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 	if absolute, err := filepath.Abs(dir); err == nil { // the program may change its working directory
 		dir = absolute
 	}
-	userLog := cfg.Diagnostics
-	log := cmp.Or(userLog, slog.New(slog.DiscardHandler))
+	log := cmp.Or(cfg.Diagnostics, diagnostics.Logfmt(os.Stderr, slog.LevelWarn))
 	start := newStartup()
 	cfg.Diagnostics = start.withWarningRecorder(log)
 	endpoints := start.gate(s.endpoints(o), func() bool { return s.routes.Load() != nil })
@@ -114,8 +112,7 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 		}
 		log.Info("serving the status page and metrics", "address", s.page.URLForLog())
 		if s.page.IsUnauthenticated() {
-			warnings := diagnostics.Logfmt(cmp.Or[io.Writer](cfg.ConsoleErr, os.Stderr), slog.LevelInfo)
-			cmp.Or(userLog, warnings).Warn(page.NoAuthWarning)
+			log.Warn(page.NoAuthWarning)
 		}
 	}
 	cfg.Locked = func() {
@@ -168,7 +165,7 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 			Level:            o.AlertLevel,
 			AlertOnNewCauses: o.AlertCauses,
 			Stats:            s.Collector.Summary,
-			Diagnostics:      userLog,
+			Diagnostics:      log,
 		})
 	}
 	return s, nil

@@ -39,8 +39,7 @@ type Collector struct {
 // succeeds, the collector receives everything that is published from then on. ctx has no effect after Start returns.
 //
 // While the server is down, refuses the credentials or lacks JetStream where that is needed, Start retries until ctx
-// ends. It reports the cause to [Config.Diagnostics], and in its error. With neither Diagnostics nor a deadline, Start
-// prints the cause once after five seconds, to [Config.ConsoleErr] or standard error.
+// ends. It reports the cause to [Config.Diagnostics], and in its error.
 //
 // The error lists every invalid setting ([ErrInvalidConfig]), or names the process that has locked the log directory
 // ([ErrLocked]). After an error, nothing is left running or locked.

@@ -114,8 +114,8 @@ type Config struct {
 	// the result as its own record, without retrying. See
 	// https://github.com/logbraid/logbraid/blob/main/docs/reference/records.md#own-records.
 	LastRecord func() (level record.Level, msg string, fields []slog.Attr)
-	// Diagnostics receives the collector's messages about itself; nil: warnings go to ConsoleErr. Those that concern the log (damage, lost
-	// records) are also written to the log. For a start that waits, see [Start].
+	// Diagnostics receives the collector's messages about itself. Those that concern the log (damage, lost records) are also
+	// written to the log. If it is nil, warnings go to standard error. To discard them, use slog.New(slog.DiscardHandler).
 	Diagnostics *slog.Logger `ignored:"true"`
 
 	// ConsoleOut and ConsoleErr are where console://stdout and console://stderr write; nil means os.Stdout and os.Stderr.

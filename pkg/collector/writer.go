@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"sync"
 	"time"
 
@@ -92,7 +93,7 @@ func newWriter(ctx context.Context, p *resolvedConfig) (*writer, error) {
 		failover:            p.Failover,
 		queueStartRecord:    func() {},
 		queue:               source.NewQueue(p.Backlog),
-		reporter:            newReporter(cmp.Or(p.Diagnostics, diagnostics.Logfmt(p.consoleWriter("stderr"), slog.LevelWarn))),
+		reporter:            newReporter(cmp.Or(p.Diagnostics, diagnostics.Logfmt(os.Stderr, slog.LevelWarn))),
 		table:               newRunTable(p),
 		finalRecordFunc:     p.LastRecord,
 		commitNow:           make(chan chan struct{}),

@@ -141,7 +141,7 @@ type Config struct {
 	// Diagnostics receives the consumer's own messages. For example, it gets a warning when the connection is lost, and
 	// an info message when the connection is back.
 	//
-	// If Diagnostics is nil, warnings go to standard error.
+	// If Diagnostics is nil, warnings go to standard error. To discard them, use slog.New(slog.DiscardHandler).
 	//
 	// A feedback loop happens if your program follows its own log, and logs each record that it reads. The notice
 	// suggests an expression for FilterExpr that leaves out your program's records.

@@ -235,7 +235,7 @@ func (c *Cmd) awaitOutput(output *relay.Relay, linger time.Duration) relay.Resul
 	result, err := output.Wait(linger, c.master.linger)
 	if err != nil {
 		note := diagnostics.Note{Msg: "a worker's output is not fully logged"}
-		c.master.rawConfig.warningLogger().WarnContext(note.In(context.Background()), "log the output of a worker",
+		c.master.cfg.Diagnostics.WarnContext(note.In(context.Background()), "log the output of a worker",
 			"worker", c.name, "error", err)
 	}
 	return result

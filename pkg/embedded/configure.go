@@ -28,7 +28,7 @@ func (c configChange) changed(fields ...string) []string {
 // warnOfUnused gives one notice for those of the fields that the program has changed.
 func (c configChange) warnOfUnused(reason string, fields ...string) {
 	if unused := c.changed(fields...); len(unused) > 0 {
-		log := c.after.warningLogger()
+		log := c.after.withDefaults().Diagnostics
 		log.Warn("these fields of Config are not used: "+reason, "fields", strings.Join(unused, ","))
 	}
 }

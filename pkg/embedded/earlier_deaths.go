@@ -162,11 +162,8 @@ func (e earlierDeaths) report(m *Master) {
 			advice += " --job " + job
 		}
 	}
-	log := m.cfg.Diagnostics
-	if len(m.cfg.localConsoles()) > 0 { // the line stands in for what the console would show
-		log = m.rawConfig.warningLogger()
-	}
-	log.Warn("processes of an earlier job died; their deaths and buffered records are now in the log", "count", len(e.pids), "do", advice)
+	m.cfg.Diagnostics.Warn("processes of an earlier job died; their deaths and buffered records are now in the log",
+		"count", len(e.pids), "do", advice)
 	clear(e.pids)
 	clear(e.jobs)
 }

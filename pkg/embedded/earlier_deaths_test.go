@@ -5,11 +5,13 @@ package embedded
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -39,6 +41,7 @@ func startWatched(t *testing.T, cfg Config) watchedJob {
 	t.Helper()
 	stderr := new(testutil.Buffer)
 	cfg.App, cfg.FSync, cfg.CloseTimeout, cfg.ConsoleErr = "etl", "never", testutil.Timeout, stderr
+	cfg.Diagnostics = diagnostics.Logfmt(stderr, slog.LevelWarn)
 	return watchedJob{start(t, cfg), t, stderr}
 }
 
@@ -195,7 +198,7 @@ func TestPanicOfMasterCountsUnderItsJob(t *testing.T) {
 	expectEndings(t, dir, "panic: boom", 1, crashed)
 }
 
-// The console leaves out only what "logbraid errors" can show. Without a console, a master that has no Diagnostics stays silent.
+// The console leaves out only what "logbraid errors" can show.
 func TestConsoleAfterEarlierDeaths(t *testing.T) {
 	t.Parallel()
 	for handlers, want := range map[string]struct{ lines, deaths, records int }{
@@ -204,7 +207,7 @@ func TestConsoleAfterEarlierDeaths(t *testing.T) {
 		"json://app.jsonl?level=info console://stderr?level=warn": {lines: 1},
 		"json://app.jsonl?level=warn console://stderr?level=warn": {lines: 1},
 		"json://app.jsonl console://stdout":                       {lines: 1, records: 1},
-		"json://app.jsonl":                                        {},
+		"json://app.jsonl":                                        {lines: 1},
 		"console://stderr":                                        {deaths: 1, records: 1},
 		"console://stdout":                                        {deaths: 1, records: 1},
 		"file://app.log console://stderr":                         {deaths: 1, records: 1},

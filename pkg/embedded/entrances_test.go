@@ -32,7 +32,6 @@ type entrance struct {
 	run    func(work func(*Master)) // starts logging, calls work with its master or nil, and closes
 	master bool
 
-	silent     bool   // it prints no warnings, since its Config is a literal
 	falseAlarm string // what the log reports after a clean exit, if a package variable has a logger
 	exitStatus bool   // the log has the job's exit status
 	levels     bool   // the levels in the code reach a logger in a package variable
@@ -45,11 +44,11 @@ var entrances = map[string]entrance{
 	"FromEnvWith": {run: withFromEnvWith, levels: true, redaction: true},
 
 	"ConfigFromEnv, SetDefault": {run: withConfigFromEnv, falseAlarm: earlyRunLeftOpen, redaction: true},
-	"literal, SetDefault":       {run: withLiteral, silent: true, falseAlarm: earlyRunLeftOpen, redaction: true},
+	"literal, SetDefault":       {run: withLiteral, falseAlarm: earlyRunLeftOpen, redaction: true},
 
 	"embedded.MainWith": {run: withMasterMainWith, master: true, exitStatus: true, levels: true, redaction: true},
 	"embedded.FromEnv":  {run: withMasterFromEnv, master: true},
-	"embedded.Start":    {run: withMasterStart, master: true, silent: true, levels: true, redaction: true},
+	"embedded.Start":    {run: withMasterStart, master: true, levels: true, redaction: true},
 }
 
 const earlyRunLeftOpen = "warn " + wire.MsgWorkerUnclosed
@@ -86,10 +85,10 @@ func checkWarnings(t *testing.T, e entrance, cmd *exec.Cmd) {
 	cmd.Stderr = &stderr
 	await := func(warning string) {
 		t.Helper()
-		testutil.Until(t, "a warning with "+warning, func() bool { return e.silent || strings.Contains(stderr.String(), warning) })
+		testutil.Until(t, "a warning with "+warning, func() bool { return strings.Contains(stderr.String(), warning) })
 	}
 	defer func() {
-		if t.Failed() || e.silent && stderr.String() != "" {
+		if t.Failed() {
 			t.Errorf("got on standard error:\n%s", &stderr)
 		}
 	}()
@@ -115,10 +114,8 @@ func checkWarnings(t *testing.T, e entrance, cmd *exec.Cmd) {
 func checkWarningOfFullDisk(t *testing.T, e entrance, cmd *exec.Cmd) {
 	cmd.Env = append(cmd.Env, "WORK=fill the disk")
 	stderr := runForStderr(t, cmd, 0)
-	warned := strings.Contains(stderr, "cannot write the log")
-	if warned == e.silent || !strings.Contains(stderr, syscall.EFBIG.Error()) {
-		t.Errorf("got a warning during the failure: %t, want %t; the console must show the cause in any case:\n%s",
-			warned, !e.silent, stderr)
+	if !strings.Contains(stderr, "cannot write the log") || !strings.Contains(stderr, syscall.EFBIG.Error()) {
+		t.Errorf("want a warning during the failure, and its cause, got:\n%s", stderr)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -92,9 +93,9 @@ func TestFromEnv(t *testing.T) {
 }
 
 func TestStartReportsIgnoredVariablesAndHidesSecrets(t *testing.T) {
-	var diagnostics strings.Builder
+	var warnings strings.Builder
 	cfg := testConfig(t.TempDir())
-	cfg.ConsoleErr = &diagnostics
+	cfg.Diagnostics = diagnostics.Logfmt(&warnings, slog.LevelWarn)
 	for name, value := range map[string]string{
 		"FSYNC": "always", "ALERT": "http://127.0.0.1:1/s3cret", "HANDLERS": "otlp://u:s3cret@127.0.0.1:1", "NATS_PASSWORD": "s3cret", "FSINK": "1s",
 		"JOIN": "s3cret", "DIR": cfg.Dir, "DELIVERY": "direct", "LEVELS": "debug", "FIELDS": "trial=17",
@@ -102,8 +103,8 @@ func TestStartReportsIgnoredVariablesAndHidesSecrets(t *testing.T) {
 		t.Setenv("LOGBRAID_"+name, value)
 	}
 	m := start(t, cfg)
-	if want := "variables=LOGBRAID_HANDLERS,LOGBRAID_FSYNC,LOGBRAID_ALERT,LOGBRAID_NATS_PASSWORD,LOGBRAID_JOIN,LOGBRAID_FSINK from=logbraid\n"; !strings.HasSuffix(diagnostics.String(), want) {
-		t.Errorf("got %swant %s", &diagnostics, want)
+	if want := "variables=LOGBRAID_HANDLERS,LOGBRAID_FSYNC,LOGBRAID_ALERT,LOGBRAID_NATS_PASSWORD,LOGBRAID_JOIN,LOGBRAID_FSINK from=logbraid\n"; !strings.HasSuffix(warnings.String(), want) {
+		t.Errorf("got %swant %s", &warnings, want)
 	}
 	for _, env := range [][]string{m.WorkerEnv("w1"), m.ReaderEnv(), m.Command(t.Context(), "w1", "true").Env} {
 		for name, value := range environment(append(os.Environ(), env...)) {
@@ -116,9 +117,10 @@ func TestStartReportsIgnoredVariablesAndHidesSecrets(t *testing.T) {
 
 func TestMastersOwnRecordsAreRedacted(t *testing.T) {
 	t.Setenv("LOGBRAID_FSYNC", "never")
-	var diagnostics strings.Builder
+	var warnings strings.Builder
 	cfg := testConfig(t.TempDir())
-	cfg.FSync, cfg.ConsoleErr = "never", &diagnostics
+	cfg.FSync = "never"
+	cfg.Diagnostics = diagnostics.Logfmt(&warnings, slog.LevelWarn)
 	cfg.ReplaceAttr = func(_ []string, a slog.Attr) slog.Attr {
 		if a.Key == "msg" {
 			a.Value = slog.StringValue("***")
@@ -137,8 +139,8 @@ func TestMastersOwnRecordsAreRedacted(t *testing.T) {
 	testutil.Must(t, err)
 	slog.New(pub.SlogHandler()).InfoContext(t.Context(), "s3cret")
 	testutil.Must(t, m.Close(testutil.Context(t)))
-	if all := readLog(t, cfg.Dir); count(all, func(e entry) bool { return e.Msg == "***" && e.Trial == 17 }) != 1 || diagnostics.Len() > 0 {
+	if all := readLog(t, cfg.Dir); count(all, func(e entry) bool { return e.Msg == "***" && e.Trial == 17 }) != 1 || warnings.Len() > 0 {
 		t.Errorf("want 1 record \"***\" with trial 17 and no diagnostics, got %+v and diagnostics:\n%s",
-			all, &diagnostics)
+			all, &warnings)
 	}
 }

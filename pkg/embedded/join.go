@@ -72,7 +72,7 @@ func (l *leader) issueJoinToken(at *net.TCPAddr) error {
 		return l.master.stateDir.keyStore().RemoveToken()
 	}
 	if at.IP.IsLoopback() && net.ParseIP(host) == nil { // Debian gives a host's own name 127.0.1.1
-		l.master.rawConfig.warningLogger().Warn(
+		l.master.cfg.Diagnostics.Warn(
 			"other machines cannot join: the listen host resolves to a loopback address; use an IP address or 0.0.0.0",
 			"name", host, "address", at.IP)
 	}

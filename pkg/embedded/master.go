@@ -86,7 +86,7 @@ type Master struct {
 func Start(ctx context.Context, cfg Config) (*Master, error) {
 	where := destination.FromEnv(destination.Request{Entry: destination.Start, Dir: cfg.withDefaults().Dir, OwnJob: job.InContext(ctx)})
 	if ignored := cfg.ignoredVarsFromEnv(where); len(ignored) > 0 && !cfg.NoEnvWarning {
-		cfg.warningLogger().Warn("the embedded master ignores these variables; embedded.FromEnv reads a master's settings from the environment, embedded.Start does not, "+
+		cfg.withDefaults().Diagnostics.Warn("the embedded master ignores these variables; embedded.FromEnv reads a master's settings from the environment, embedded.Start does not, "+
 			"and only embedded.Main sends to another server",
 			"variables", strings.Join(ignored, ","))
 	}

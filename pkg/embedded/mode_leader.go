@@ -82,7 +82,6 @@ func (lm *localMode) lead(ctx context.Context, run string) (err error) {
 	options := cfg.adminOptions()
 	options.AlertWorkDir = m.workDir
 	options.Control = l.registerShareRoutes
-	collectorCfg.Diagnostics = m.rawConfig.Diagnostics // without any, alerts report their failures on standard error
 	l.admin, err = admin.Start(startCtx, collectorCfg, options)
 	if err != nil {
 		if startCtx.Err() != nil && ctx.Err() == nil {

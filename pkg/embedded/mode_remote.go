@@ -52,7 +52,7 @@ func startRemoteFromEnv(env *envSettings, change configChange) (*Master, error) 
 	}
 	cfg := env.Master
 	if unused := collectorOnlyVars(loaded); len(unused) > 0 && !stderrIsLogged() {
-		cfg.warningLogger().Warn("these variables are not used: the records go to another server",
+		cfg.withDefaults().Diagnostics.Warn("these variables are not used: the records go to another server",
 			"variables", strings.Join(unused, ","))
 	}
 	change.warnOfUnused("the records go to another server", "Handlers", "Extra", "Formats", "Share", "LogArgs", "FSync",

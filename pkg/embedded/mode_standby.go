@@ -89,7 +89,7 @@ func (lm *localMode) join(ctx, patience context.Context, holder filesystem.LockH
 	m.setMode(s)
 	m.beginSharedJob(ctx)
 	if err := s.announce(); err != nil {
-		m.rawConfig.warningLogger().Warn("workers on other machines cannot join under this job's app; retrying", "error", err)
+		m.cfg.Diagnostics.Warn("workers on other machines cannot join under this job's app; retrying", "error", err)
 	}
 	go s.awaitTakeover(waitCtx)
 	return false, nil
@@ -169,7 +169,7 @@ func (s *standby) awaitTakeover(ctx context.Context) {
 			failures.Reset()
 		}
 		if !warned && time.Since(failingSince) > portBusyTimeout {
-			m.rawConfig.warningLogger().Warn("cannot take over the log directory; retrying", "error", err)
+			m.cfg.Diagnostics.Warn("cannot take over the log directory; retrying", "error", err)
 			warned = true
 		}
 		pause = failures.NextJittered()

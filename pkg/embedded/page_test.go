@@ -2,11 +2,13 @@ package embedded_test
 
 import (
 	"bytes"
+	"log/slog"
 	"net/http"
 	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/admin/page"
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -18,7 +20,8 @@ func TestStatusPageAuthIsOptionalOnLoopback(t *testing.T) {
 	for _, auth := range []bool{false, true, true} {
 		var stderr bytes.Buffer
 		m, err := embedded.Start(t.Context(), embedded.Config{
-			Dir: dir, Handlers: []string{"json://" + dir + "/app.jsonl"}, FSync: "never", HTTP: "0", HTTPAuth: auth, ConsoleErr: &stderr,
+			Dir: dir, Handlers: []string{"json://" + dir + "/app.jsonl"}, FSync: "never", HTTP: "0", HTTPAuth: auth,
+			Diagnostics: diagnostics.Logfmt(&stderr, slog.LevelWarn),
 		})
 		testutil.Must(t, err)
 		address, token, _ := strings.Cut(m.PageURL(), "?")

@@ -56,7 +56,7 @@ func (m *Master) Setenv(name string) {
 		change.after = value
 		processEnv.changes[variable] = change
 		if err := os.Setenv(variable, value); err != nil {
-			m.rawConfig.warningLogger().Warn("set a worker's variable", "variable", variable, "error", err)
+			m.cfg.Diagnostics.Warn("set a worker's variable", "variable", variable, "error", err)
 		}
 	}
 }

@@ -185,7 +185,7 @@ func (m *Master) settings() leaderSettings {
 // adoptSettings takes from the leader what workers must agree on, and warns of settings that have no effect while it leads.
 // The default handlers are such a setting only if this master may take over.
 func (m *Master) adoptSettings(leader leaderSettings, mayTakeOver bool) {
-	own, log := m.settings(), m.rawConfig.warningLogger()
+	own, log := m.settings(), m.cfg.Diagnostics
 	wantsOwn := mayTakeOver || len(m.cfg.Handlers)+len(m.cfg.Extra) > 0
 	if wantsOwn && !slices.Equal(own.Handlers, leader.Handlers) {
 		log.Warn("the master of the log directory has other handlers; they get this job's records while it runs",

@@ -3,11 +3,14 @@ package embedded
 import (
 	"context"
 	"errors"
+	"io"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -18,7 +21,8 @@ func TestMastersShareALogDirectory(t *testing.T) {
 	dir := t.TempDir()
 	start := func(cfg Config) (*Master, *strings.Builder) {
 		warnings := new(strings.Builder)
-		cfg.Dir, cfg.Share, cfg.ConsoleErr, cfg.FSync, cfg.NoEnvWarning = dir, true, warnings, "never", true
+		cfg.Dir, cfg.Share, cfg.ConsoleErr, cfg.FSync, cfg.NoEnvWarning = dir, true, io.Discard, "never", true
+		cfg.Diagnostics = diagnostics.Logfmt(warnings, slog.LevelWarn)
 		m, err := Start(t.Context(), cfg)
 		testutil.Must(t, err)
 		t.Cleanup(func() { _ = m.Close(t.Context()) })

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/needs"
@@ -98,7 +99,8 @@ func TestJobsThatShareALogCompareWhatTheirHandlersMean(t *testing.T) {
 	dir := t.TempDir()
 	start := func(urls string) (*embedded.Master, *strings.Builder) {
 		warnings := new(strings.Builder)
-		cfg := embedded.Config{Dir: dir, Share: true, ConsoleErr: warnings, FSync: "never"}
+		cfg := embedded.Config{Dir: dir, Share: true, FSync: "never"}
+		cfg.Diagnostics = diagnostics.Logfmt(warnings, slog.LevelWarn)
 		for url := range strings.FieldsSeq(urls) {
 			cfg.Handlers = append(cfg.Handlers, strings.Replace(url, "DIR", dir, 1))
 		}
