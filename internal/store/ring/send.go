@@ -1,7 +1,6 @@
 package ring
 
 import (
-	"iter"
 	"slices"
 	"sort"
 
@@ -187,47 +186,4 @@ func (r *Ring) RejectOldest() bool {
 		r.countDropLocked(level, DropRejected)
 	})
 	return true
-}
-
-// PendingRecords yields the records with a seq above after that are held in memory now. A line is valid until the next one.
-func (r *Ring) PendingRecords(after uint64) iter.Seq2[uint64, []byte] {
-	return func(yield func(uint64, []byte) bool) {
-		var line []byte
-		for until := r.Stats().LastSeq; after < until; {
-			after, line = r.copyNext(after, line[:0])
-			if after == 0 || !yield(after, line) {
-				return
-			}
-		}
-	}
-}
-
-// copyNext appends the first line with a seq above after. The seq is 0 if there is none.
-func (r *Ring) copyNext(after uint64, dst []byte) (seq uint64, line []byte) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	_ = r.accessOrSpill(func() { seq, line = r.copyNextLocked(after, dst) })
-	return seq, line
-}
-
-func (r *Ring) copyNextLocked(after uint64, dst []byte) (seq uint64, line []byte) {
-	if r.data == nil {
-		return 0, nil
-	}
-	for in, held := range r.segmentsLocked {
-		if in.data == nil {
-			continue
-		}
-		o := in.searchSlots(held.from, held.end, func(s slot) bool { return s.seq > after })
-		for o = in.skipDamaged(o, held.end); o < held.end; o = in.skipDamaged(o+1, held.end) {
-			if s := in.slotOf(o); s.seq > after {
-				line = in.data[s.off : s.off+s.len]
-				if in.isMapped() {
-					checkLines(line)
-				}
-				return s.seq, append(dst, line...)
-			}
-		}
-	}
-	return 0, nil
 }
