@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/shell"
+	"github.com/logbraid/logbraid/internal/base/sigpipe"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
@@ -62,15 +63,17 @@ func startRemoteFromEnv(env *envSettings, change configChange) (*Master, error) 
 	cfg.Stream.Name = own.Stream
 	cfg.Handlers = nil // unused, so they do not turn off the console either
 	own.Diagnostics = cfg.Diagnostics
-	if completed, _ := relay.RemoteConfig(own); completed.BufferDir != "" {
-		own.BufferDir, err = filepath.Abs(completed.BufferDir)
+	state := stateDir{bufferDirs: []string{""}, inMemory: own.BufferDir == publisher.NoBufferDir}
+	if completed, _ := relay.RemoteConfig(own); completed.BufferDir != "" && !state.inMemory {
+		state.bufferDirs[0], err = filepath.Abs(completed.BufferDir)
 		if err != nil {
 			return nil, problem.Problem{Setting: "LOGBRAID_BUFFER_DIR", Reason: err.Error()}
 		}
 	}
+	own.BufferDir = state.publisherBufferDir()
 
 	ctx := context.Background()
-	m := newMaster(ctx, cfg, stateDir{bufferDirs: []string{own.BufferDir}})
+	m := newMaster(ctx, cfg, state)
 	r := &remoteMode{master: m, nats: natsconn.WithAbsolutePaths(own.NATS), deaths: newDeathForwarder(m)}
 	r.firstToken, _ = natsconn.JoinToken(r.nats)
 	m.jobID = own.Job
@@ -191,9 +194,25 @@ func (r *remoteMode) close(ctx context.Context) error {
 	closeCtx, cancel := relay.GraceContext(ctx)
 	defer cancel()
 	errs = append(errs, r.master.closePublishers(closeCtx))
+	r.printIfLastHolder()
 	err := undeliveredError(buffers, ring.FileStatus.RecountUnacked, r.waitError(ctx))
 	if _, kept := errors.AsType[*UndeliveredError](err); kept {
 		err = fmt.Errorf("%w; the next start sends them, or: logbraid drain %s", err, shell.Quote(r.master.stateDir.bufferDir()))
 	}
 	return errors.Join(append(errs, err)...)
+}
+
+// printIfLastHolder prints what the workers have left on a disk that may end with the container.
+func (r *remoteMode) printIfLastHolder() {
+	m := r.master
+	if !sender.IsLastHolderFromEnv(m.stateDir.bufferDir(), r.nats) {
+		return
+	}
+	left := sender.JobBuffers{Dir: m.stateDir.bufferDir(), Since: m.startedAt}
+	m.mu.Lock()
+	for _, p := range m.publishers { // each has printed its own
+		left.Shown = append(left.Shown, p.Identity().Run)
+	}
+	m.mu.Unlock()
+	left.Print(sigpipe.Suppress(os.Stderr), m.cfg.Diagnostics)
 }

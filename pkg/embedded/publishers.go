@@ -61,7 +61,7 @@ func (m *Master) openPublisher(name string, base publisher.Config) (*publisher.P
 	if err != nil {
 		return nil, fmt.Errorf("create publisher %q: %w", name, err)
 	}
-	cfg.BufferDir = m.stateDir.bufferDir() // a master that is killed leaves it to its successor
+	cfg.BufferDir = m.stateDir.publisherBufferDir() // a master that is killed leaves it to its successor
 	flusher := &errorFlusher{master: m}
 	cfg.AfterError = flusher.flushIfAllowed
 	p, err := publisher.New(cfg)

@@ -19,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -37,6 +38,7 @@ import (
 type stateDir struct {
 	logDir     string   // the log directory
 	bufferDirs []string // the current one, then those of earlier masters
+	inMemory   bool     // publishers get no buffer directory; the master's own files are still in the current one
 }
 
 // stateDirOf uses absolute paths: a worker may have another working directory.
@@ -46,7 +48,8 @@ func stateDirOf(dir, bufferDir string) (s stateDir, err error) {
 		return s, err
 	}
 	s.bufferDirs = layout.BufferDirs(s.logDir)
-	if bufferDir == "" {
+	s.inMemory = bufferDir == publisher.NoBufferDir
+	if bufferDir == "" || s.inMemory {
 		return s, nil
 	}
 	// Several logs may share the disk, and must not deliver each other's buffers.
@@ -61,6 +64,14 @@ func (s stateDir) deathsDir() string       { return layout.StatePath(s.logDir, l
 func (s stateDir) streamStoreDir() string  { return layout.StatePath(s.logDir, layout.StreamDir) }
 func (s stateDir) keyStore() join.KeyStore { return join.KeyStoreIn(layout.StatePath(s.logDir)) }
 func (s stateDir) bufferDir() string       { return s.bufferDirs[0] }
+
+// publisherBufferDir returns the BufferDir of the master's publishers and workers.
+func (s stateDir) publisherBufferDir() string {
+	if s.inMemory {
+		return publisher.NoBufferDir
+	}
+	return s.bufferDir()
+}
 
 // create makes the directories. Only the holder of the lock calls it.
 func (s stateDir) create() error {

@@ -41,7 +41,7 @@ func (m *Master) workerEnv(name string) []string {
 		destination.MasterPIDVariable+"="+pid,
 		"LOGBRAID_APP="+m.cfg.App,
 		"LOGBRAID_WORKER="+name,
-		"LOGBRAID_BUFFER_DIR="+m.stateDir.bufferDir(),
+		"LOGBRAID_BUFFER_DIR="+m.stateDir.publisherBufferDir(),
 		task.PathPrefixVariable+"="+taskPrefix,
 		task.PathPrefixVariable+origin.Suffix+"="+origin.Stamp(taskPrefix),
 		wire.JobVariable+"="+m.jobID,

@@ -1,7 +1,9 @@
 package publisher
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"path/filepath"
 	"time"
@@ -27,8 +29,8 @@ func (c *Config) growthLimit(space int) int {
 	return space / 2
 }
 
-// newBuffer creates the buffer, in a file unless the default directory cannot hold one.
-func (p *Publisher) newBuffer() (_ *ring.Ring, err error) {
+// newBuffer creates the buffer, and sets Config.BufferDir to the directory of its file, or to "" if it is in memory.
+func (p *Publisher) newBuffer() (*ring.Ring, error) {
 	size := p.cfg.Buffer
 	token, _ := natsconn.JoinToken(p.cfg.NATS)
 	owner := ring.Owner{Identity: p.id, SubjectPrefix: p.cfg.Prefix, Fields: p.cfg.Fields, LogKey: token.LogKey()}
@@ -39,27 +41,52 @@ func (p *Publisher) newBuffer() (_ *ring.Ring, err error) {
 		size = max(defaultBufferSize, 2*p.cfg.MaxRecord)
 		owner.UnlimitedBuffer = true
 	}
-	p.dirIsDefault = p.cfg.BufferDir == ""
-	// The server at NATS_URL may be the program's own, so that no start would ever deliver a file.
-	if p.dirIsDefault && p.cfg.NATS.InProcess == nil && (!p.cfg.usesGenericNATSURL || p.cfg.Buffer == Unlimited) {
-		p.cfg.BufferDir, _ = sender.MakeDefaultBufferDir(p.cfg.NATS, p.cfg.Prefix)
-	}
-	if p.cfg.BufferDir != "" && p.cfg.BufferDir != NoBufferDir {
-		// The files are used by name for as long as the program runs, and it may change its directory.
-		p.cfg.BufferDir, err = filepath.Abs(p.cfg.BufferDir)
-		if err != nil {
-			return nil, fmt.Errorf("create buffer directory: %w", err)
-		}
-		r, err := ring.CreateOrSpill(filepath.Join(p.cfg.BufferDir, ring.FileName(p.id)), size, owner)
-		if err == nil {
-			r.LimitGrowth(p.cfg.growthLimit)
-		}
-		if err == nil || !p.dirIsDefault {
+	switch {
+	case p.cfg.BufferDir == NoBufferDir:
+	case p.cfg.BufferDir != "":
+		return p.newBufferFile(size, owner)
+	case p.cfg.Buffer == Unlimited || p.cfg.wantsDefaultDir():
+		r, err := p.newDefaultBufferFile(size, owner)
+		if err == nil || p.cfg.Buffer == Unlimited {
 			return r, err
 		}
 	}
 	p.cfg.BufferDir = ""
 	return ring.New(size, p.id)
+}
+
+// wantsDefaultDir reports whether a later start is likely to deliver a file. It is not if the server ends with this process, or
+// is that of NATS_URL: that one may be the program's own, without a collector, and the files would pile up.
+func (c *Config) wantsDefaultDir() bool { return c.NATS.InProcess == nil && !c.usesGenericNATSURL }
+
+// defaultDirAttempts bounds the race with workers that remove the default directory, which they do when they leave it empty.
+const defaultDirAttempts = 10
+
+func (p *Publisher) newDefaultBufferFile(size int, owner ring.Owner) (r *ring.Ring, err error) {
+	for range defaultDirAttempts {
+		p.cfg.BufferDir, err = sender.MakeDefaultBufferDir(p.cfg.NATS, p.cfg.Prefix)
+		if err == nil {
+			r, err = p.newBufferFile(size, owner)
+		}
+		if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrExist) {
+			break
+		}
+	}
+	p.dirIsDefault = err == nil
+	return r, err
+}
+
+func (p *Publisher) newBufferFile(size int, owner ring.Owner) (r *ring.Ring, err error) {
+	// The files are used by name for as long as the program runs, and it may change its directory.
+	p.cfg.BufferDir, err = filepath.Abs(p.cfg.BufferDir)
+	if err != nil {
+		return nil, fmt.Errorf("create buffer directory: %w", err)
+	}
+	r, err = ring.CreateOrSpill(filepath.Join(p.cfg.BufferDir, ring.FileName(p.id)), size, owner)
+	if err == nil {
+		r.LimitGrowth(p.cfg.growthLimit)
+	}
+	return r, err
 }
 
 // onJoining assigns the buffer to the log that is about to get its records, so that a kill leaves the rest to the same log.

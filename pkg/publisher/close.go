@@ -16,8 +16,8 @@ import (
 // [Config.CloseTimeout] without an acknowledgement.
 //
 // Close returns an [*UnackedError] if records remain, or if any were dropped, rejected or lost. The remaining records stay in
-// the buffer file, and the next publisher with the same [Config.BufferDir] delivers them. Without a buffer file, they
-// go to Config.Console.
+// the buffer file, and the next publisher with the same [Config.BufferDir] delivers them. They go to Config.Console if
+// there is no file, or if the file may be deleted with its container.
 //
 // Write "defer pub.Close(ctx)" directly, without a function around it. Close then logs a panic with its stack trace,
 // before the panic continues.

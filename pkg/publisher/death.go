@@ -44,6 +44,9 @@ func (e *deathEvidence) setExitPolicy(policy ring.UnclosedPolicy) {
 	e.update(func() { e.exitPolicy = policy })
 }
 
+// noteOwner is called when a publisher has got a user that should close it.
+func (e *deathEvidence) noteOwner() { e.update(func() {}) }
+
 func (e *deathEvidence) publishers() []*Publisher {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -77,6 +80,8 @@ func (e *deathEvidence) policyLocked() ring.UnclosedPolicy {
 		return ring.UnclosedIgnored
 	case e.inMain:
 		return ring.UnclosedIsDeath
+	case !slices.ContainsFunc(e.open, func(p *Publisher) bool { return !p.hasNoOwner() }):
+		return ring.UnclosedIsExpected
 	}
 	return ring.UnclosedMayBeDeath
 }

@@ -38,8 +38,7 @@
 // acknowledged. So an outage loses nothing that fits into the buffer. [Config.Overflow] decides what happens when the
 // buffer is full.
 //
-// A buffer file survives kill -9, but a buffer in memory does not. So set [Config.BufferDir] if you use neither
-// "logbraid run" nor a master.
+// The buffer is a file, which survives kill -9. The master or the next start delivers it; see [Config.BufferDir].
 //
 // # Going further
 //

@@ -59,7 +59,7 @@ func (p *Publisher) unackedError(left, dropped uint64, cause error) error {
 		err.Lost += lost
 		err.cause = cause
 		err.connectionErr = p.connectionError()
-		if err.Records > 0 && p.isKept() {
+		if err.Records > 0 && p.ring.Durable() {
 			err.Kept = p.ring.Path()
 		}
 		if refusal := p.sendLoop.sender.Refusal(); refusal != nil && cause != nil {
@@ -177,7 +177,8 @@ type UnackedError struct {
 	// file. The log reports them as lost.
 	Lost uint64
 	// Kept is the buffer file that still holds the Records, for the next publisher that starts in
-	// its directory. Empty: they are in memory, and Close has written them to Config.Console.
+	// its directory. Empty: they are in memory, and Close has written them to Config.Console. Close also does that if
+	// the file is on an overlay or a tmpfs, which may be deleted with the container.
 	Kept string
 
 	cause         error

@@ -22,13 +22,13 @@ func (p *Publisher) printCloseError(err error) {
 	case unacked.Kept == "":
 		remedy := "set LOGBRAID_BUFFER_DIR to keep them for the next start"
 		if p.cfg.BufferDir != "" {
-			remedy = "put " + p.cfg.BufferDir + " on a disk that has room and outlives the container"
+			remedy = "check the disk of " + p.cfg.BufferDir
 		}
 		records := english.Count(unacked.Records, "record could not be delivered, and is", "records could not be delivered, and are")
 		log.Warn(records+" only on the console", "error", err, "do", remedy)
 	case !p.isCountedByWrapper(unacked):
 		remedy := "the next start sends them, or: logbraid drain " + shell.QuoteInField(filepath.Dir(unacked.Kept))
-		if p.supervision.hasMaster() {
+		if p.supervision.hasMaster() && !p.dirIsDefault {
 			remedy = "the master sends them, or its next start"
 		}
 		records := english.Count(unacked.Records, "record is not delivered yet, and waits", "records are not delivered yet, and wait")

@@ -85,6 +85,7 @@ func (p *Publisher) reportMainError(level record.Level, msg string, err error) {
 		return
 	}
 	p.allowRestart()
+	p.current().ackWaits.reset() // the reason for the exit must be shown, however many errors have preceded it
 	log.Log(level, msg, ending.WithHost(ending.LocalHost(), slog.Any("error", err))...)
 }
 

@@ -26,7 +26,7 @@ const (
 	waitNone       callWait = iota
 	waitExit                // flush, and notify the exit watcher
 	waitFlush               // flush
-	waitAckOrPrint          // wait briefly, then print an unacknowledged record that no file keeps; rate-limited
+	waitAckOrPrint          // wait briefly, then print an unacknowledged record unless a named directory keeps it; rate-limited
 )
 
 // chooseWait decides whether a log call waits, and how; see docs/adr/0003-a-publisher-assumes-that-the-process-may-exit.md.
@@ -40,7 +40,7 @@ func (p *Publisher) chooseWait(level record.Level, from recordOrigin) callWait {
 	case p.exit.expected.Load() && !p.supervision.willDrain(): // any call may be the last
 		return waitExit
 	case !p.guardsExit:
-	case p.dirIsDefault && p.hasNoOwner(): // Close will not be called
+	case p.hasNoOwner() && !p.hasNamedDir(): // Close will not be called
 		return waitFlush
 	case level >= record.Error:
 		return waitAckOrPrint
@@ -48,19 +48,28 @@ func (p *Publisher) chooseWait(level record.Level, from recordOrigin) callWait {
 	return waitNone
 }
 
-// awaitRecord performs the wait for the record just buffered.
-func (p *Publisher) awaitRecord(wait callWait, body []byte) {
+// hasNamedDir reports whether the buffer is a file in a directory that the user or a supervisor has chosen.
+func (p *Publisher) hasNamedDir() bool { return p.cfg.BufferDir != "" && !p.dirIsDefault }
+
+// awaitRecord performs the wait for the record just buffered. An error that is not acknowledged goes to the console too, even
+// if the default directory keeps it: it may be the reason for an exit, and nobody would look for it there.
+func (p *Publisher) awaitRecord(wait callWait, level record.Level, body []byte) {
 	switch wait {
 	case waitNone:
-	case waitExit:
-		p.flushBeforeExit()
-		p.exit.notifyOfLateRecord()
-	case waitFlush:
-		p.flushBeforeExit()
+	case waitExit, waitFlush:
+		p.flushBeforeExit() // prints all records unless they are kept
+		onlyInDefaultDir := p.dirIsDefault && p.isKept() && p.hasUnacked()
+		if onlyInDefaultDir && level >= record.Error {
+			p.fallback.writeUnnumbered(body)
+		}
+		if wait == waitExit {
+			p.exit.notifyOfLateRecord()
+		}
 	case waitAckOrPrint:
-		kept := p.isKept() && !p.dirIsDefault // nobody looks for an error in a directory that they have not named
-		inVain := kept && (!p.connected.Load() || p.longOutage.Load())
-		if !inVain && p.ackWaits.allow(time.Now()) && !p.awaitErrorAck() && !kept {
+		prints := p.dirIsDefault || !p.isKept()
+		mayBeAcked := p.connected.Load() && !p.longOutage.Load()
+		waits := (prints || mayBeAcked) && p.ackWaits.allow(time.Now())
+		if waits && !p.awaitErrorAck() && prints {
 			p.fallback.writeUnnumbered(body)
 		}
 	}
@@ -97,6 +106,13 @@ func (l *ackWaitLimiter) allow(now time.Time) bool {
 	return l.limiter.AllowBurst(now, errorAckEvery, errorAckBurst)
 }
 
+// reset restores the whole allowance.
+func (l *ackWaitLimiter) reset() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.limiter = ratelimit.Limiter{}
+}
+
 // guardsEarlyExit reports whether the buffer is one that no master or wrapper looks after, and the program accepts waits.
 //
 // A buffer file is delivered only if some process lives long enough to drain it, and in a crash loop none does. So a start
@@ -106,5 +122,5 @@ func (l *ackWaitLimiter) allow(now time.Time) bool {
 // or more, that is too short to deliver a file. Nothing waits with LOGBRAID_OVERFLOW=shed, or while the server is
 // unreachable. In these cases the files stay until a worker lives long enough or calls Close, or until "logbraid drain".
 func (p *Publisher) guardsEarlyExit() bool {
-	return p.cfg.Overflow != overflowShed && (p.ring.Path() == "" || p.supervision.isAbsent())
+	return p.cfg.Overflow != overflowShed && (!p.hasNamedDir() || p.supervision.isAbsent())
 }

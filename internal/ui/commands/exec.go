@@ -32,10 +32,12 @@ Undelivered records stay in the buffer directory: by default one in
 $XDG_STATE_HOME/logbraid (~/.local/state/logbraid) for each prefix and server URL,
 or path of --nats-url-file. They are sent by "logbraid drain" or by the next worker
 that starts there. At exit that worker waits for them, and gives up after
---close-timeout without an acknowledgement.
+--close-timeout without an acknowledgement. Exec also prints the records if their
+buffer is in memory, on a tmpfs, or on a container's own disk.
 
 The exit code is the command's (128 + N for signal N, 126 and 127 if it cannot
-be run), or 2 if the settings are invalid.`,
+be run), or 2 if the settings are invalid. It is 3 if the command succeeded, but
+records are left in such a buffer.`,
 		Example: `  logbraid exec --app etl --nats-url nats://10.0.0.7:4222 -- python3 load.py --all`,
 		Args:    requireCommandAfterDash,
 	}
@@ -64,6 +66,9 @@ func runExec(c *cobra.Command, args []string) error {
 	}
 	if code := process.ExitCode(end.State); code != 0 {
 		return &cli.ExitError{Code: code, Err: end.Err}
+	}
+	if end.OnlyOnConsole && end.Err == nil {
+		return &cli.ExitError{Code: cli.ExitLoss}
 	}
 	return end.Err
 }

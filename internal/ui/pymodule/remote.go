@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/destination"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -49,7 +50,8 @@ func serveRemote(ctx context.Context, app string, requests <-chan byte, out *rep
 	cfg.App = cmp.Or(cfg.App, app)
 	cfg.Diagnostics = diagnostics.Texts(warn, slog.LevelWarn)
 	cfg, env := relay.RemoteConfig(cfg)
-	deadline := time.Now().Add(firstConnectionWait)
+	began := time.Now()
+	deadline := began.Add(firstConnectionWait)
 	module, err := relay.StartPythonRelay(append(os.Environ(), env...), cfg.Diagnostics)
 	if err != nil {
 		return err
@@ -65,6 +67,9 @@ func serveRemote(ctx context.Context, app string, requests <-chan byte, out *rep
 	r := scriptRelay{
 		pythonRelay: module, endReporter: ending, script: script,
 		remote: true, bufferDir: cfg.BufferDir, flushTimeout: module.CloseTimeout(),
+	}
+	if sender.IsLastHolderFromEnv(cfg.BufferDir, cfg.NATS) {
+		defer sender.JobBuffers{Dir: cfg.BufferDir, Since: began}.Print(os.Stderr, cfg.Diagnostics)
 	}
 	return r.run(ctx, requests, out)
 }

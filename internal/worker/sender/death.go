@@ -73,6 +73,9 @@ func (s *Sender) reportDeath(ctx context.Context, run Run, tasks *ending.State) 
 	if policy != ring.UnclosedIsDeath && !tasks.HasTasks() {
 		death.Level, death.Msg = record.Warn, wire.MsgWorkerUnclosed
 		death.Fields = append(death.Fields, slog.Any("error", errKilledOrUnclosed))
+		if policy == ring.UnclosedIsExpected {
+			death.Level = record.Info
+		}
 	}
 	return s.sendAboutRun(ctx, DeathRunID(run.Run), death.On(run.Host).Line(timeOfDeath(s.ring)))
 }

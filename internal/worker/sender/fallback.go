@@ -15,18 +15,20 @@ func (d *drainer) printPending(path string) {
 	if !d.shouldPrint(path) {
 		return
 	}
-	d.printed[path] = PrintPending(path, d.cfg.Fallback, d.cfg.Diagnostics)
+	d.printed[path] = printLeftover(path, d.cfg.Fallback, d.cfg.Diagnostics,
+		"printing undelivered records, since their buffer will be deleted")
 }
 
-// PrintPending writes the pending records of a dead process's buffer to w. It reports false if the file cannot be opened.
-func PrintPending(path string, w io.Writer, log *slog.Logger) bool {
+// printLeftover writes the pending records of a dead process's buffer to w, after a warning. It reports false if the file cannot
+// be opened.
+func printLeftover(path string, w io.Writer, log *slog.Logger, warning string) bool {
 	r, _, err := ring.OpenLeftover(path)
 	if err != nil {
 		return false // it is delivered or in use, or a drain reports it
 	}
 	defer func() { _ = r.Close() }()
 	if pending := r.Stats().Pending; pending > 0 {
-		log.Warn("printing undelivered records, since their buffer will be deleted", "records", pending, "file", path)
+		log.Warn(warning, "records", pending, "file", path)
 	}
 	if err := r.WritePending(w); err != nil {
 		log.Error("cannot print all undelivered records", "file", path, "error", err)

@@ -57,6 +57,8 @@ type ChildEnd struct {
 	Output relay.Result
 	// BufferDir holds the records that Output counts as buffered. Only [Exec] sets it, and not if they are in memory.
 	BufferDir string
+	// OnlyOnConsole is set if records are neither delivered nor in a file that outlives the container. Only [Exec] sets it.
+	OnlyOnConsole bool
 	// Err is set if the output may not have been read to the end.
 	Err error
 }

@@ -44,6 +44,7 @@ func Run(tests func() int) {
 		fmt.Fprintln(os.Stderr, "create the state directory of the tests:", err)
 		os.Exit(1)
 	}
+	os.Setenv("_LOGBRAID_LASTING_DISKS", "1") // the temporary directory may be on an overlay or a tmpfs
 	useEnglishMessages()
 	unsetMissingLocales()
 	bypassProxyOnLoopback()
