@@ -265,8 +265,8 @@ const (
 	DeliveryStream = "stream" // JetStream stores and acknowledges; the collector reads
 )
 
-// StreamConfig describes the stream that the collector creates if there is none. A stream that an operator created keeps its
-// own size limit and compression. The collector refuses it if its settings could lose records.
+// StreamConfig describes the stream that the collector creates if there is none. A stream that an operator created needs the
+// metadata made-by=logbraid, and keeps its own size limit and compression. The collector refuses it if its settings could lose records.
 type StreamConfig struct {
 	// Name of the stream; "" means LOGS.
 	Name string `envconfig:"LOGBRAID_STREAM"`

@@ -290,7 +290,10 @@ func TestStreamSettingsAreCheckedAndApplied(t *testing.T) {
 	}
 	// A stream that an operator created keeps its settings.
 	testutil.Must(t, r.js.DeleteStream(t.Context(), "LOGS"))
-	testutil.Must(t, r.createStream(jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>", "other.>"}, Discard: jetstream.DiscardNew, MaxBytes: 5 << 20}))
+	testutil.Must(t, r.createStream(jetstream.StreamConfig{
+		Name: "LOGS", Subjects: []string{"logs.>", "other.>"}, Discard: jetstream.DiscardNew, MaxBytes: 5 << 20,
+		Metadata: map[string]string{"made-by": "logbraid"},
+	}))
 	c := r.collector()
 	if got := r.info().Config.MaxBytes; got != 5<<20 {
 		t.Errorf("got MaxBytes %d, want 5 MiB", got)

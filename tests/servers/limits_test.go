@@ -76,7 +76,8 @@ func TestSupportedServerSetups(t *testing.T) {
 		"inactive threshold": func(t *testing.T) {
 			url := serve(t, "").URL
 			_, err := jetStream(t, url).CreateStream(timeoutContext(t), jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"},
-				Discard: jetstream.DiscardNew, ConsumerLimits: jetstream.StreamConsumerLimits{InactiveThreshold: 30 * time.Second}})
+				Discard: jetstream.DiscardNew, ConsumerLimits: jetstream.StreamConsumerLimits{InactiveThreshold: 30 * time.Second},
+				Metadata: map[string]string{"made-by": "logbraid"}})
 			testutil.Must(t, err)
 			newTestCollector(t, url, "stream").checkEndToEnd()
 		},

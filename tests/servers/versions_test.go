@@ -52,7 +52,9 @@ func TestOlderNATSServerVersions(t *testing.T) {
 		},
 		"2.9 with the stream that an earlier release left": func(t *testing.T) {
 			s := newTestCollector(t, serveVersion(t, "2.9"), "direct")
-			_, err := jetStream(t, s.NATS.URL).CreateStream(timeoutContext(t), jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}, Discard: jetstream.DiscardNew})
+			_, err := jetStream(t, s.NATS.URL).CreateStream(timeoutContext(t), jetstream.StreamConfig{
+				Name: "LOGS", Subjects: []string{"logs.>"}, Discard: jetstream.DiscardNew, Description: "log records on their way to the collector",
+			})
 			testutil.Must(t, err)
 			s.log(100)
 			s.start().log(100)

@@ -264,6 +264,7 @@ func TestStreamFullOfOtherSubjects(t *testing.T) {
 		js := w.jetStream()
 		st, err := js.CreateStream(w.Context(), jetstream.StreamConfig{
 			Name: "LOGS", Subjects: []string{"logs.>", "other"}, Discard: jetstream.DiscardNew, MaxBytes: 4 << 20,
+			Metadata: map[string]string{"made-by": "logbraid"},
 		})
 		testutil.Must(w, err)
 		for range 4 {

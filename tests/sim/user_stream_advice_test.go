@@ -15,6 +15,7 @@ import (
 
 const (
 	ownStreamSteps = "docs/reference/nats.md#a-stream-of-your-own"
+	markAdvice     = "give it the metadata made-by=logbraid"
 	mayHoldRecords = "may hold records that the log lacks"
 )
 
@@ -35,6 +36,7 @@ func (s *sharedServer) stepsToMoveStream() []func() {
 			s.edit("LOGS", func(c *jetstream.StreamConfig) {
 				c.Discard = jetstream.DiscardNew
 				c.MaxAge = 0
+				markForLogbraid(c)
 			})
 		},
 		func() { s.start("stream", keepForADay) },
@@ -87,6 +89,7 @@ func TestAdviceToMoveStreamWhileWorkersRun(t *testing.T) {
 	}{
 		"direct":              {"direct", obviousStream(), 6},
 		"direct, discard new": {"direct", losslessStream(), 6},
+		"stream, discard new": {"stream", losslessStream(), 3},
 		"stream, max age":     {"stream", expiring, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -136,7 +139,7 @@ func TestAdviceToRecreateStream(t *testing.T) {
 		followSteps(steps[:1])
 		s.edit("ANALYTICS", func(c *jetstream.StreamConfig) { c.Sources = nil })
 		testutil.Must(s, s.js.DeleteStream(s.Context(), "LOGS"))
-		replacement := losslessStream()
+		replacement := operatorStream()
 		replacement.Sources = []*jetstream.StreamSource{{Name: "ANALYTICS", FilterSubject: "logs.>"}}
 		s.create(replacement)
 		s.awaitSource("LOGS")
@@ -172,16 +175,21 @@ func TestAdviceToEditStreamMadeForLogbraid(t *testing.T) {
 	simulateSharedServer(t, func(s *sharedServer) {
 		s.create(obviousStream())
 		s.runJob()
-		s.expectRefusal(collector.Config{Delivery: "stream"}, "purges what it has read, change it", "discard must be new")
+		s.expectRefusal(collector.Config{Delivery: "stream"}, "purges what it has read, change it", "discard must be new", markAdvice)
 		s.edit("LOGS", func(c *jetstream.StreamConfig) { c.Discard = jetstream.DiscardNew })
+		s.expectRefusal(collector.Config{Delivery: "stream"}, markAdvice)
+		s.edit("LOGS", markForLogbraid)
 		s.start("stream")
 		s.expectCompleteLog(20)
+		if got := s.snapshot()["LOGS"].Config.MaxBytes; got != -1 {
+			s.Errorf("got a size limit of %d, want the operator's, which is none", got)
+		}
 	})
 }
 
 func TestAdviceToKeepStreamDelivery(t *testing.T) {
 	simulateSharedServer(t, func(s *sharedServer) {
-		s.create(losslessStream("orders"))
+		s.create(operatorStream("orders"))
 		s.storeOrder()
 		s.start("stream")
 		s.expectRefusal(collector.Config{}, "keep LOGBRAID_DELIVERY=stream")

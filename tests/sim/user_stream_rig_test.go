@@ -166,14 +166,36 @@ func obviousStream() jetstream.StreamConfig {
 	return jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}}
 }
 
-// losslessStream is a hand-made stream that stream delivery accepts.
+// losslessStream is a user's stream with the settings that stream delivery needs.
 func losslessStream(moreSubjects ...string) jetstream.StreamConfig {
 	return jetstream.StreamConfig{Name: "LOGS", Subjects: append(moreSubjects, "logs.>"), Discard: jetstream.DiscardNew}
 }
 
+func markForLogbraid(c *jetstream.StreamConfig) {
+	c.Metadata = map[string]string{"made-by": "logbraid"}
+}
+
+// operatorStream is a hand-made stream that stream delivery accepts.
+func operatorStream(moreSubjects ...string) jetstream.StreamConfig {
+	c := losslessStream(moreSubjects...)
+	markForLogbraid(&c)
+	return c
+}
+
 // collectorStream is a stream as another log's collector leaves it.
 func collectorStream() jetstream.StreamConfig {
-	c := losslessStream()
-	c.Metadata = map[string]string{"made-by": "logbraid"}
+	c := operatorStream()
+	c.Description = "log records on their way to the collector"
 	return c
+}
+
+// createReadStream creates a stream without any mark that a collector has read, as releases up to 0.16.0 did.
+func (s *sharedServer) createReadStream(c jetstream.StreamConfig) {
+	markForLogbraid(&c)
+	s.create(c)
+	s.start("stream")
+	s.runJob()
+	s.quiesce()
+	s.stopCollector()
+	s.edit("LOGS", func(c *jetstream.StreamConfig) { c.Metadata = nil })
 }

@@ -146,52 +146,65 @@ func TestCollectorIsHealthyOnceCollectorStreamIsGone(t *testing.T) {
 	})
 }
 
-func TestUserStreamIsDrainedOnceACollectorHasReadIt(t *testing.T) {
-	for _, log := range []string{"same log", "new log"} {
-		t.Run(log, func(t *testing.T) {
-			simulateSharedServer(t, func(s *sharedServer) {
-				s.create(losslessStream())
-				s.start("stream")
-				s.stopCollector()
-				s.runJob()
-				if log == "new log" {
-					s.settings = func(c *collector.Config) { c.Delivery = "direct" }
-					s.nextDirectory()
-				}
-				s.start("direct")
-				s.expectCompleteLog(20)
+func TestUserStreamStaysOursOnceACollectorHasReadIt(t *testing.T) {
+	for _, delivery := range []string{"direct", "stream"} {
+		for _, evidence := range []string{"both", "position consumer", "log"} {
+			t.Run(delivery+"/"+evidence, func(t *testing.T) {
+				simulateSharedServer(t, func(s *sharedServer) {
+					s.createReadStream(losslessStream())
+					s.runJob()
+					switch evidence {
+					case "position consumer":
+						s.settings = func(c *collector.Config) { c.Delivery = delivery }
+						s.nextDirectory()
+					case "log":
+						for name := range testutil.Value(s.js.Stream(s.Context(), "LOGS")).ConsumerNames(s.Context()).Name() {
+							testutil.Must(s, s.js.DeleteConsumer(s.Context(), "LOGS", name))
+						}
+					}
+					s.start(delivery)
+					s.quiesce()
+					if missing := s.missingRecords(); len(missing) > 0 {
+						s.Errorf("the logs lack %v", missing)
+					}
+				})
 			})
-		})
+		}
 	}
 }
 
-func TestUserStreamAdoptionIsReportedOnce(t *testing.T) {
+func TestStreamFromAServerWithoutMetadataStaysOurs(t *testing.T) {
 	simulateSharedServer(t, func(s *sharedServer) {
-		expectWarnings := func(want int) {
-			s.Helper()
-			text := string(testutil.Value(os.ReadFile(s.diagnostics.Name())))
-			if got := strings.Count(text, "adopting a stream that no collector created: the collector purges"); got != want {
-				s.Fatalf("got %d warnings, want %d:\n%s", got, want, text)
-			}
-		}
-		s.create(losslessStream())
-		for _, delivery := range []string{"stream", "stream", "direct", "stream"} {
-			s.start(delivery)
-			s.start(delivery)
-			s.runJob()
-			expectWarnings(1)
-		}
+		c := collectorStream()
+		c.Metadata = nil
+		s.create(c)
+		s.runJob()
+		s.start("stream")
+		s.expectCompleteLog(20)
+	})
+}
 
-		s.links[0].cut(5 * time.Second) // the user replaces it under the running collector
+func TestUserStreamThatReplacesOursIsLeftAlone(t *testing.T) {
+	simulateSharedServer(t, func(s *sharedServer) {
+		s.start("stream")
+		s.runJob()
+		s.quiesce()
+		s.links[0].cut(5 * time.Second) // or the running collector would create its own again
 		testutil.Must(s, s.js.DeleteStream(s.Context(), "LOGS"))
 		s.create(losslessStream())
-		time.Sleep(20 * time.Second)
-		expectWarnings(2)
-
-		s.stopCollector()
-		testutil.Must(s, s.js.DeleteStream(s.Context(), "LOGS"))
-		s.start("stream") // creates its own
-		expectWarnings(2)
+		for range 5 {
+			testutil.Value(s.js.Publish(s.Context(), "logs.shop.orders", []byte(`{"msg":"order"}`)))
+		}
+		time.Sleep(time.Minute)
+		if trouble := s.collector.Stats().Stream.Trouble; !strings.Contains(trouble, markAdvice) {
+			s.Errorf("got the trouble %q, want %q", trouble, markAdvice)
+		}
+		if got := s.countLogged("the stream may lose records"); got != 1 {
+			s.Errorf("the log has %d errors about the stream, want 1", got)
+		}
+		s.expectRefusal(collector.Config{Delivery: "stream"}, markAdvice)
+		s.expectRefusal(collector.Config{Delivery: "direct"}, ownStreamSteps)
+		s.expectStored("LOGS", "order", 5)
 	})
 }
 

@@ -2,35 +2,48 @@ package source
 
 import (
 	"context"
+	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/internal/broker/streams"
 )
 
-// This file handles a stream that has our name, but that no collector created. Stream delivery adopts it, because operators
-// create streams by hand. Direct delivery has no use for a stream, so it takes one that no collector has read for a user's.
+// This file decides whether the stream that has our name is ours. A collector purges what it has read, so it must not read,
+// change or save a position in any other stream: the position would make that stream ours.
 
-// isUserStream reports whether nothing on the server shows that a collector has used the stream. It is false with
-// partitions, whose stream names are claimed, and before nats-server 2.10, which has no metadata to show it.
-func (s *Stream) isUserStream(c jetstream.StreamConfig, usage streamUsage) bool {
-	read := usage.readByAnyLog || usage.readByThisLog
-	return !read && !createdByCollector(c) && !s.isOldServer()
+// isMadeForLogbraid reports whether a stream's settings show that it is ours. Only the description does for a stream
+// that was created before nats-server 2.10, which has no metadata.
+func isMadeForLogbraid(c jetstream.StreamConfig) bool {
+	return hasCreatorMark(c) || c.Description == streamDescription || isClosed(c) || streams.IsPartitioned(c)
 }
 
-// reportAdoption warns when this log begins to read a stream that no collector created. At a start it must be called before
-// the log's position is saved, which keeps later starts from repeating the warning.
-func (s *Stream) reportAdoption(ctx context.Context, info *jetstream.StreamInfo) {
+// isUserStream reports whether a stream was neither made for logbraid nor read by a collector. at is the log's position, which
+// still shows that after the server has deleted an inactive position consumer.
+func isUserStream(info *jetstream.StreamInfo, usage streamUsage, at Position) bool {
+	return !isMadeForLogbraid(info.Config) && !usage.readByAnyLog && !info.Created.Equal(at.Created)
+}
+
+// checkOwnership returns a *RefusedError for a user's stream. One may replace ours at any time.
+func (s *Stream) checkOwnership(ctx context.Context, info *jetstream.StreamInfo) error {
+	if isMadeForLogbraid(info.Config) || info.Created.Equal(s.lastAdopted()) {
+		return nil
+	}
+	usage, err := s.fetchUsage(ctx)
+	if err != nil {
+		return err
+	}
+	if isUserStream(info, usage, s.copyCursor().start) {
+		return unmarkedStreamError(s.Name, s.checkLosslessSettings(info.Config, s.config))
+	}
 	s.mu.Lock()
-	known := info.Created.Equal(s.lastOpened) || info.Created.Equal(s.cursor.start.Created)
-	s.lastOpened = info.Created
-	s.mu.Unlock()
-	if known || createdByCollector(info.Config) || s.isOldServer() {
-		return
-	}
-	if !s.started { // later on, purgeLoop may already have saved a position in a stream that replaced ours
-		if usage, err := s.fetchUsage(ctx); err == nil && usage.readByThisLog {
-			return
-		}
-	}
-	s.Diagnostics.Warn("adopting a stream that no collector created: the collector purges the messages that it has read",
-		"stream", s.Name, "messages", info.State.Msgs)
+	defer s.mu.Unlock()
+	s.adopted = info.Created
+	return nil
+}
+
+func (s *Stream) lastAdopted() time.Time {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.adopted
 }

@@ -2,6 +2,7 @@ package source
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,9 +17,7 @@ import (
 //	renaming only the collector's       workers still accept the acknowledgements of the old name
 //	editing it until it is accepted     the collector then purges it
 //
-// Direct delivery cannot always recognize a user's stream. If the log has ever had a stream, or the server is older
-// than 2.10, the collector treats LOGS as its own backlog. With partitions, the same applies to its LOGS@x. A collector
-// whose role may not publish to $JS.API.STREAM.INFO.LOGS detects no stream at all.
+// A collector whose role may not publish to $JS.API.STREAM.INFO.LOGS detects no stream at all in direct delivery.
 //
 // When the collector reads a user's stream, it skips a run's records up to the last that its log has. So it duplicates
 // foreign records, and those of runs that are in another log or have expired from this one.
@@ -66,6 +65,16 @@ func userStreamError(name string) error {
 		Reason: "it takes this log's subjects under a name that workers trust, and no collector has created or read it",
 		Do:     adviceMove,
 	}
+}
+
+// unmarkedStreamError refuses a user's stream in stream delivery. settingsErr is what else is wrong with it, or nil.
+func unmarkedStreamError(name string, settingsErr error) error {
+	const reason = "no collector has created or read it"
+	mark := fmt.Sprintf("give it the metadata %s=%s (nats stream edit %s)", creatorKey, creator, name)
+	if bad, ok := errors.AsType[*RefusedError](settingsErr); ok {
+		return &RefusedError{Stream: name, Reason: reason + "; " + bad.Reason, Do: cmp.Or(bad.Do, adviceIfOurs("change it and "+mark))}
+	}
+	return &RefusedError{Stream: name, Reason: reason, Do: adviceIfOurs(mark)}
 }
 
 // otherSubjectsError refuses to close a stream that also serves other publishers.

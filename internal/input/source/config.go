@@ -56,18 +56,25 @@ func Subjects(prefix string, apps []string) []string {
 	return slices.Compact(subjects)
 }
 
-// creatorKey is the metadata key that marks a stream as created by a collector. A collector may update such a stream when its
-// settings change.
-const creatorKey = "made-by"
+// The marks of a stream that a collector creates. An operator who makes a stream for logbraid gives it only the metadata.
+const (
+	creatorKey, creator = "made-by", "logbraid"
+	streamDescription   = "log records on their way to the collector"
+)
 
-func createdByCollector(c jetstream.StreamConfig) bool { return c.Metadata[creatorKey] == "logbraid" }
+func hasCreatorMark(c jetstream.StreamConfig) bool { return c.Metadata[creatorKey] == creator }
+
+// createdByCollector reports whether a collector may update the stream when its settings change.
+func createdByCollector(c jetstream.StreamConfig) bool {
+	return hasCreatorMark(c) && c.Description == streamDescription
+}
 
 // config returns the stream that the collector creates. It never discards a message on its own. When it is full it rejects new
 // ones, and the publishers keep their records.
 func (o StreamOptions) config() jetstream.StreamConfig {
 	c := jetstream.StreamConfig{
 		Name:        o.Name,
-		Description: "log records on their way to the collector",
+		Description: streamDescription,
 		Subjects:    Subjects(o.Prefix, o.Apps),
 		Retention:   jetstream.LimitsPolicy,
 		Storage:     jetstream.FileStorage,
@@ -75,7 +82,7 @@ func (o StreamOptions) config() jetstream.StreamConfig {
 		MaxBytes:    o.MaxBytes,
 		Replicas:    o.Replicas,
 		Duplicates:  o.DuplicateWindow,
-		Metadata:    map[string]string{creatorKey: "logbraid"},
+		Metadata:    map[string]string{creatorKey: creator},
 	}
 	if o.Compression == "s2" {
 		c.Compression = jetstream.S2Compression

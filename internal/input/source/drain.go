@@ -78,7 +78,7 @@ func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 		if !usage.readByAnyLog && !s.isOldServer() {
 			return s.markDrained() // all its messages are in a log
 		}
-	case !used && s.isUserStream(found.Config, usage):
+	case isUserStream(found, usage, at):
 		return userStreamError(s.Name)
 	case !slices.Equal(found.Config.Subjects, s.config.Subjects) && !(usage.readByThisLog && createdByCollector(found.Config)):
 		return otherSubjectsError(found.Config)

@@ -37,7 +37,7 @@ func (s *Stream) findOrCreate(ctx context.Context) (info *jetstream.StreamInfo, 
 	st, err := s.js.Stream(ctx, s.Name)
 	if err == nil {
 		want.MaxBytes = s.maxBytesFor(st.CachedInfo())
-		return st.CachedInfo(), want, nil
+		return st.CachedInfo(), want, s.checkOwnership(ctx, st.CachedInfo())
 	}
 	if !errors.Is(err, jetstream.ErrStreamNotFound) {
 		return nil, want, err

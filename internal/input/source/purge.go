@@ -112,6 +112,10 @@ func (s *Stream) purgeSynced(ctx context.Context) error {
 		return fmt.Errorf("find stream: %w", err)
 	}
 	info := st.CachedInfo()
+	if err := s.checkOwnership(ctx, info); err != nil {
+		s.reportBadSettings(err)
+		return err
+	}
 	s.mu.Lock()
 	s.info = info
 	s.mu.Unlock()

@@ -103,7 +103,6 @@ func (s *Stream) read(ctx context.Context) error {
 		return err
 	}
 	s.reportBadSettings(err) // with info, an error is about the stream's settings
-	s.reportAdoption(ctx, info)
 	from, generation, err := s.findResumeSeq(ctx, info)
 	if err != nil {
 		return err

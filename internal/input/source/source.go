@@ -24,7 +24,7 @@
 //	positions.go   several collectors on one stream; finding a log's position in it
 //	failover.go    an active and a standby collector on one stream, and what each skips
 //	drain.go       switching from stream delivery to direct delivery
-//	adopt.go       a stream that no collector created
+//	adopt.go       whether a stream is ours
 //	bypass.go      detecting a stream that appears beside direct delivery
 //	advice.go      the refusals of a stream, and their remedies
 //	limits.go      the limits of a server or an account; its size limit, capped by the free disk space

@@ -28,7 +28,9 @@ func newUnstartedStream(t *testing.T, nc *nats.Conn) *Stream {
 func TestStalledStreamIsUnhealthy(t *testing.T) {
 	_, nc := connect(t)
 	s := newUnstartedStream(t, nc)
-	if _, err := s.js.CreateStream(testutil.Context(t), jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>", "other"}, Discard: jetstream.DiscardNew}); err != nil {
+	if _, err := s.js.CreateStream(testutil.Context(t), jetstream.StreamConfig{
+		Name: "LOGS", Subjects: []string{"logs.>", "other"}, Discard: jetstream.DiscardNew, Metadata: map[string]string{"made-by": "logbraid"},
+	}); err != nil {
 		t.Fatal(err)
 	}
 	for _, step := range []struct {

@@ -57,7 +57,7 @@ type Stream struct {
 	info          *jetstream.StreamInfo              // the stream's configuration and state; nil before the first reply
 	lastConsumers map[string]*jetstream.ConsumerInfo // the stream's consumers, by name
 	liveReaders   []LiveReaderStats                  // how far each live reader is behind
-	lastOpened    time.Time                          // the creation time of the stream that reportAdoption last saw
+	adopted       time.Time                          // the creation time of a stream that is ours because a collector has read it
 	replacedAt    time.Time                          // when the stream was last found to have been replaced
 
 	// Current problems, kept for Stats and to report each only once.
@@ -180,7 +180,6 @@ func (s *Stream) open(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		s.reportAdoption(ctx, info)
 		return s.savePositionConsumer(ctx, s.syncedPosition(info).Seq)
 	})
 }
