@@ -29,22 +29,23 @@ func TestRepeatsAreFoldedOnlyOnTerminal(t *testing.T) {
 	defer ours.Close()
 	defer terminal.Close()
 	for _, tt := range []struct {
-		url   string
-		out   io.Writer
-		lines int
+		handlers string
+		out      io.Writer
+		lines    int
 	}{
-		{"console://stdout", &fakeTerminal{fd: terminal.Fd()}, maxShownRepeats + 1},
-		{"console://stdout?repeats=all", &fakeTerminal{fd: terminal.Fd()}, 100},
-		{"console://stdout", &testutil.Buffer{}, 100},
+		{"json://DIR/app.jsonl console://stdout", &fakeTerminal{fd: terminal.Fd()}, maxShownRepeats + 1},
+		{"json://DIR/app.jsonl console://stdout?repeats=all", &fakeTerminal{fd: terminal.Fd()}, 100},
+		{"json://DIR/app.jsonl console://stdout", &testutil.Buffer{}, 100},
+		{"console://stdout", &fakeTerminal{fd: terminal.Fd()}, 100},
 	} {
-		r := newRigWith(t, Config{Dir: t.TempDir(), Handlers: []string{"json://DIR/app.jsonl", tt.url}, ConsoleOut: tt.out})
+		r := newRigWith(t, Config{Dir: t.TempDir(), Handlers: strings.Fields(tt.handlers), ConsoleOut: tt.out})
 		p := newPublisher("etl", "w1")
 		p.log(100, record.Error, "l", "refused")
 		r.enqueue(p, 1, 100)
 		r.commitNext()
 		testutil.Must(t, r.router.close(t.Context()))
 		if shown := tt.out.(interface{ String() string }).String(); strings.Count(shown, "refused") != tt.lines {
-			t.Errorf("%s on a %T: want \"refused\" %v times, got:\n%s", tt.url, tt.out, tt.lines, shown)
+			t.Errorf("%s on a %T: want \"refused\" %v times, got:\n%s", tt.handlers, tt.out, tt.lines, shown)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"runtime"
 	"strings"
@@ -183,5 +184,72 @@ func TestConsoleFormatsAndColors(t *testing.T) {
 	}
 	if got := show("console://stderr?level=error", Config{}); got != "" {
 		t.Errorf("filtered: got %q, want no output", got)
+	}
+}
+
+func newConsoleOnlyRig(t *testing.T, options string, out io.Writer) *rig {
+	return newRigWith(t, Config{Dir: t.TempDir(), Handlers: []string{"console://stdout" + options}, ConsoleOut: out, ConsoleErr: io.Discard})
+}
+
+func TestOnlyConsolePrintsAGroupLargerThanItsQueue(t *testing.T) {
+	t.Parallel()
+	out := &testutil.Buffer{}
+	r := newConsoleOnlyRig(t, "?layout={msg}{msg}{msg}", out)
+	p := newPublisher("etl", "w1")
+	const batches, each = 10, 10
+	p.log(batches*each, record.Info, "l", strings.Repeat("m", 64<<10))
+	for i := range uint64(batches) {
+		r.enqueue(p, i*each+1, (i+1)*each)
+	}
+	r.commitNext()
+	if shown, acks := strings.Count(out.String(), "\n"), len(r.acks()); shown != batches*each || acks != batches {
+		t.Errorf("got %d records and %d answers after the commit, want %d and %d", shown, acks, batches*each, batches)
+	}
+}
+
+// A record that was not printed is neither acknowledged nor taken for a duplicate when it is resent.
+func TestOnlyConsoleThatIsBlockedLeavesRecordsToTheNextStart(t *testing.T) {
+	blocked := &blockedWriter{released: make(chan struct{})}
+	defer blocked.release()
+	cfg := Config{Dir: t.TempDir(), Handlers: []string{"console://stdout"}, ConsoleOut: blocked, ConsoleErr: io.Discard}
+	r := newRigWith(t, cfg)
+	aborted, abort := context.WithCancel(t.Context())
+	abort()
+	r.abortCtx = aborted
+	p := newPublisher("etl", "w1")
+	p.log(3, record.Info, "l", "m")
+	r.enqueue(p, 1, 3)
+	r.commitNext()
+	if acks := r.acks(); len(acks) > 0 {
+		t.Errorf("got the answers %v, want none", acks)
+	}
+	blocked.release()
+	r.close()
+
+	out := &testutil.Buffer{}
+	cfg.ConsoleOut = out
+	r = newRigWith(t, cfg)
+	r.enqueue(p, 1, 3)
+	r.commitNext()
+	if got := strings.Count(out.String(), "l[w1] m"); got != 3 {
+		t.Errorf("got %d records after the restart, want 3:\n%s", got, out)
+	}
+}
+
+type erringWriter struct{ err error }
+
+func (w erringWriter) Write([]byte) (int, error) { return 0, w.err }
+
+func TestOnlyConsoleStallsOnAWriteErrorUnlessItsReaderHasLeft(t *testing.T) {
+	for err, wantAcks := range map[error]int{syscall.ENOSPC: 0, syscall.EPIPE: 1} {
+		r := newConsoleOnlyRig(t, "", erringWriter{err})
+		p := newPublisher("etl", "w1")
+		p.log(1, record.Info, "l", "m")
+		r.enqueue(p, 1, 1)
+		r.commitNext()
+		_, stalled := r.health.currentStall()
+		if acks := len(r.acks()); acks != wantAcks || errors.Is(stalled, err) != (wantAcks == 0) {
+			t.Errorf("%v: got %d answers and the stall %v, want %d answers", err, acks, stalled, wantAcks)
+		}
 	}
 }

@@ -12,8 +12,8 @@ import (
 )
 
 // An asyncHandler is a handler that may be slow: a console or a user handler. It delivers from its own goroutine, and the
-// writer never waits for it. Records that do not fit in its queue are skipped and counted, and the count is passed to the
-// destination at the position of the gap.
+// writer waits only for the console of a log without a file. Records that do not fit in its queue are skipped and counted, and the
+// count is passed to the destination at the position of the gap.
 type asyncHandler struct {
 	index          int                        // of the handler, in commitGroup.handlerBatches
 	maxQueuedBytes int                        // bytes that may wait
@@ -186,7 +186,7 @@ func (h *asyncHandler) awaitIdle(ctx context.Context) (pending int) {
 	})()
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for h.queuedBytes > 0 && ctx.Err() == nil {
+	for h.queuedRecords > 0 && ctx.Err() == nil {
 		h.changed.Wait()
 	}
 	return h.queuedRecords

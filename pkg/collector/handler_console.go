@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
+	"slices"
 	"syscall"
 	"time"
 
@@ -21,11 +23,14 @@ const consoleQueueLimit = 2 * maxGroupBytes
 
 // console prints records on standard output or error. It may be slow or block indefinitely (a terminal stopped with Ctrl-S, a
 // pipe that is not read), and never delays the files.
+//
+// In a log without a file it has the only copy of a record. It then skips and folds nothing, and the writer waits for it.
 type console struct {
 	*asyncHandler
-	out             io.Writer
-	json            bool
-	lastWriteFailed bool // the last write failed, perhaps in the middle of a line; owned by the handler's goroutine
+	out        io.Writer
+	json       bool
+	isOnlyCopy bool
+	writeErr   error // of the last write, which may have ended within a line; the handler's goroutine owns it unless it is idle
 }
 
 func newConsole(index int, h handlerurl.Spec, p *resolvedConfig, failures *failureReporter) *console {
@@ -37,7 +42,10 @@ func newConsole(index int, h handlerurl.Spec, p *resolvedConfig, failures *failu
 		c.render = func(dst, line []byte) []byte { return render(dst, outcome.WithoutRepeatedTask(line)) }
 	}
 	c.asyncHandler.deliver = c.deliver
-	if !h.ShowRepeats && isTerminal(out) {
+	c.isOnlyCopy = !slices.ContainsFunc(p.handlers, handlerurl.Spec.WritesFiles)
+	if c.isOnlyCopy {
+		c.maxQueuedBytes = math.MaxInt // it never has more than one group
+	} else if !h.ShowRepeats && isTerminal(out) {
 		c.enableFolding()
 	}
 	c.start()
@@ -66,14 +74,30 @@ func (c *console) deliver(data []byte, _, skipped int) {
 			data = fmt.Appendf(data, "-- %s %s --\n", english.Count(skipped, "line", "lines"), why)
 		}
 	}
-	if c.lastWriteFailed {
+	if c.writeErr != nil {
 		data = append([]byte{'\n'}, data...) // end the torn line first
 	}
-	err := writeAll(c.out, data)
-	c.lastWriteFailed = err != nil
-	if c.lastWriteFailed {
+	c.writeErr = writeAll(c.out, data)
+	if c.writeErr != nil {
 		c.errorCount.Add(1)
 	}
+}
+
+// printNow prints a group's records before its commit, after which a resent record would count as a duplicate. So a failed
+// commit repeats records, but loses none. A reader that has left, as head does, wants no more: that is no failure.
+func (c *console) printNow(ctx context.Context, g *commitGroup) error {
+	if g.handlerBatches[c.index].recordCount == 0 {
+		return nil
+	}
+	c.onCommit(g)
+	g.handlerBatches[c.index] = handlerBatch{}
+	if c.awaitIdle(ctx) > 0 {
+		return errors.New("the output is blocked")
+	}
+	if platform.IsBrokenPipe(c.writeErr) {
+		return nil
+	}
+	return c.writeErr
 }
 
 // writeAll writes all of p. A non-blocking pipe accepts only a part, and returns EAGAIN when it is full.

@@ -235,10 +235,7 @@ func (w *writer) commitNext() {
 		return
 	}
 	w.health.beginCommit(g.messages)
-	err := w.fillGroup(g)
-	if err == nil {
-		err = w.dir.Commit(g.toCommit())
-	}
+	err := w.writeGroup(g)
 	w.decoded = w.decoded[:0]
 	if cap(w.decoded) > 2*maxGroupBytes {
 		w.decoded = nil // release the memory after an unusually large group
@@ -251,6 +248,21 @@ func (w *writer) commitNext() {
 	}
 	w.onCommit(g)
 	w.compactIfDue()
+}
+
+// writeGroup passes the group's records to the handlers that store them, and commits it.
+func (w *writer) writeGroup(g *commitGroup) error {
+	if err := w.fillGroup(g); err != nil {
+		return err
+	}
+	for i, h := range w.router.handlers {
+		if c, ok := h.(*console); ok && c.isOnlyCopy {
+			if err := c.printNow(w.abortCtx, g); err != nil {
+				return fmt.Errorf("print to %s: %w", w.router.names[i], err)
+			}
+		}
+	}
+	return w.dir.Commit(g.toCommit())
 }
 
 // fillGroup appends the group's records to the files' buffers.
@@ -307,11 +319,6 @@ func (w *writer) onCommit(g *commitGroup) {
 	w.counts.Delays.add(g.delaySamples)
 	for _, h := range w.router.handlers {
 		h.onCommit(g)
-	}
-	for _, h := range w.router.handlers {
-		if c, ok := h.(*console); ok && w.router.files == 0 { // no file has the records, so they are safe only once printed
-			c.awaitIdle(w.abortCtx)
-		}
 	}
 	w.table.onCommit(g, w.counts)
 	w.clearDamageDue = false
