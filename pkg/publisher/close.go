@@ -54,6 +54,7 @@ func (p *Publisher) withCloseTimeout(ctx context.Context) (context.Context, cont
 // close ends the run.
 func (p *Publisher) close(ctx context.Context) error {
 	p.closeOnce.Do(func() {
+		p.logrus.flushOutputs()
 		p.closed.Store(true)
 		p.withdrawPromise()
 		p.outage.setPath("")

@@ -82,6 +82,7 @@ func (p *loggerProxy) Format(e *logrus.Entry) ([]byte, error) {
 	e.Logger = p.logger
 	text, err := formatHooked(e)
 	if len(text) > 0 { // the program has set a formatter since
+		p.hook.sawText.Store(true)
 		p.hook.detectFormatOnce(p.logger)
 	}
 	if p.hook.logger != nil { // otherwise Fire has made the record

@@ -19,8 +19,9 @@ import (
 // the formatter, the record is parsed from that formatter's text.
 //
 // A later clone with the logger's Hooks, Formatter and Out logs at that logger's levels, and only prints more verbose
-// entries. One with the Formatter but not the Hooks only prints, since it skips the hooks that may redact. One with only
-// Out loses its entries. A clone that was made before InstallLogrus is not connected at all.
+// entries. One with the Formatter but not the Hooks only prints, since it skips the hooks that may redact. The text of one with
+// only Out is logged, unless the program has replaced the installed logger's formatter: it then looks like that logger's own.
+// A clone that was made before InstallLogrus is not connected at all.
 
 // silenceLogger keeps the logger from formatting and writing.
 func (h *logrusHook) silenceLogger() {
@@ -33,7 +34,14 @@ func (h *logrusHook) silenceLogger() {
 	if earlier, ok := out.(*silentOutput); ok {
 		out = earlier.original
 	}
-	h.logger.SetOutput(&silentOutput{hook: h, writer: h.pub.Writer(LineOptions{}), original: out})
+	h.logger.SetOutput(&silentOutput{hook: h, original: out})
+}
+
+// flushOutputs logs the unfinished last line of each installed logger's output.
+func (s *logrusState) flushOutputs() {
+	for _, h := range s.hooks() {
+		h.output.flushLine()
+	}
 }
 
 // A silentFormatter formats nothing for the logger's output. But a hook may ask for an entry's
@@ -118,31 +126,43 @@ func formatHooked(e *logrus.Entry) ([]byte, error) {
 	return e.Bytes()
 }
 
-// A silentOutput logs the text that the program writes to it. It gets the text of the logger's own entries only if the program has
-// replaced the formatter, and discards that unless our hook is gone too.
+// A silentOutput logs the text that is written to it, except that of an entry whose record our hook makes.
 type silentOutput struct {
-	hook   *logrusHook
-	writer *Writer
+	hook *logrusHook
 
 	originalMu sync.Mutex // logrus holds no lock while a formatter runs
 	original   io.Writer
 }
 
-// Write gets any text, or one entry. logrus calls it with the lock that guards the logger's hooks.
+// Write gets any text. For an entry of the installed logger, logrus calls it with the lock that guards the hooks and the formatter.
 func (o *silentOutput) Write(text []byte) (int, error) {
-	if len(text) > 0 && !calledBy("github.com/sirupsen/logrus.(*Entry).write") {
-		return o.writer.Write(text)
+	if len(text) == 0 {
+		return 0, nil
 	}
-	if len(text) == 0 || !slices.ContainsFunc(logrus.AllLevels, o.lacksHook) {
+	writer := o.hook.output
+	if !o.mayBeOwnEntry() {
+		_, _ = writer.Write(text) // after Close it goes to the console, which is no failure
 		return len(text), nil
 	}
-	line := o.writer.parseLine(encode.RedactURLBytes(bytes.TrimRight(text, "\r\n")), false)
+	if !slices.ContainsFunc(logrus.AllLevels, o.lacksHook) {
+		return len(text), nil
+	}
+	line := writer.parseLine(encode.RedactURLBytes(bytes.TrimRight(text, "\r\n")), false)
 	if o.lacksHook(toLogrus(line.Level())) {
-		o.writer.submit(line)
+		writer.submit(line)
 	} else {
 		line.Free()
 	}
 	return len(text), nil
+}
+
+// mayBeOwnEntry reports whether logrus is writing, and a logger with our hook has a formatter that returns text.
+func (o *silentOutput) mayBeOwnEntry() bool {
+	if !calledBy("github.com/sirupsen/logrus.(*Entry).write") {
+		return false
+	}
+	_, silent := o.hook.logger.Formatter.(*silentFormatter)
+	return !silent || o.hook.sawText.Load()
 }
 
 func (o *silentOutput) lacksHook(level logrus.Level) bool {

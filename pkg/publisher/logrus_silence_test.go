@@ -2,6 +2,10 @@ package publisher
 
 import (
 	"context"
+	"fmt"
+	"io"
+	"log"
+	"slices"
 	"strings"
 	"testing"
 
@@ -75,4 +79,56 @@ func TestLogrusLoggerThatBorrowsOurFormatterPrintsAsAlone(t *testing.T) {
 		installed.Info("the only record")
 		testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "the only record"})
 	}
+}
+
+func TestTextWrittenToLogrusOutputIsLogged(t *testing.T) {
+	for name, change := range map[string]func(*logrus.Logger){
+		"as installed":    func(*logrus.Logger) {},
+		"later formatter": func(l *logrus.Logger) { l.SetFormatter(&logrus.JSONFormatter{}) },
+		"later formatter and wrapped output": func(l *logrus.Logger) {
+			l.SetFormatter(&logrus.JSONFormatter{})
+			l.SetOutput(io.MultiWriter(io.MultiWriter(l.Out), io.Discard))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p, c := newCapture(t, Config{})
+			l, _ := newLogrus()
+			p.InstallLogrus(l)
+			change(l)
+			l.Warn("entry")
+			log.New(l.Out, "", 0).Print("package log")
+			func() {
+				defer func() { _ = recover() }()
+				log.New(l.Out, "", 0).Panic("gave up")
+			}()
+			fmt.Fprint(l.Out, "in ")
+			fmt.Fprint(l.Out, "pieces\nno newline")
+			testutil.Must(t, p.Close(t.Context()))
+			want := []string{"warn entry", "info package log", "panic gave up", "info in pieces", "info no newline"}
+			if got := levelsAndMessages(c.received(t)); !slices.Equal(got, want) {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+func levelsAndMessages(records []map[string]any) (all []string) {
+	for _, r := range records {
+		all = append(all, fmt.Sprint(r["level"], " ", r["msg"]))
+	}
+	return all
+}
+
+func TestLogrusLoggerThatSharesOurOutputLogsOnce(t *testing.T) {
+	p, c := newCapture(t, Config{})
+	installed, _ := newLogrus()
+	p.InstallLogrus(installed)
+	l := logrus.New()
+	l.SetOutput(installed.Out)
+	l.SetFormatter(&logrus.JSONFormatter{})
+	l.WithField("table", "orders").Warn("only the output")
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"level": "warn", "msg": "only the output", "table": "orders"})
+	l.ReplaceHooks(installed.Hooks)
+	l.Warn("the hooks too")
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "the hooks too"})
 }
