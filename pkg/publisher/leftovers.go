@@ -59,7 +59,7 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target, startWaits bool)
 		}
 		drain := sender.DrainConfig{Dir: cfg.BufferDir, Target: to, AckCount: &l.progress}
 		drain.ExtraDirs = cfg.siblingBufferDirs()
-		drain.FoundDirs = sender.UnkeyedDirs(cfg.BufferDir, cfg.NATS, cfg.Prefix)
+		drain.FoundDirs = sender.SiblingDirs(cfg.BufferDir)
 		deferred := false
 		drain.OneAttempt = startWaits
 		drain.OnDeferred = func() { deferred = true }

@@ -82,7 +82,15 @@ func TestStoredKeyedBuffer(t *testing.T) {
 			for _, c := range []struct{ log, want string }{{"other", ""}, {"own", "left in default\nleft in chosen\n"}} {
 				reader.withJoinedJob(t, dir, c.log, func(join string) {
 					reader.mustRun(t, dir, "logbraid drain .local/state/logbraid", join, "LOGBRAID_CLOSE_TIMEOUT=1m")
-					reader.mustRun(t, dir, "logbraid drain --same-log chosen", join, "LOGBRAID_CLOSE_TIMEOUT=1m")
+					line, wantCode := "logbraid drain chosen", 0
+					if strings.Contains(reader.mustRun(t, dir, "logbraid drain --help").stdout, "--same-log") {
+						line = "logbraid drain --same-log chosen"
+					} else if c.log == "other" {
+						wantCode = 1
+					}
+					if r := reader.run(t, dir, line, join, "LOGBRAID_CLOSE_TIMEOUT=1m"); r.code != wantCode {
+						t.Errorf("%s for the log %q: got %+v, want exit code %d", line, c.log, r, wantCode)
+					}
 				})
 				r := reader.mustRun(t, dir, "logbraid logs --logger stdout --grep left --columns msg --dir "+c.log)
 				if got := strings.TrimPrefix(r.stdout, "msg\n"); got != c.want {
@@ -92,4 +100,36 @@ func TestStoredKeyedBuffer(t *testing.T) {
 			}
 		})
 	})
+}
+
+// Up to 0.16.0 all users of a server had one default directory. A worker without credentials adopts its buffers. A worker with
+// credentials cannot tell whose they are, so it names the command that sends them.
+func TestStoredBufferInDefaultDirectory(t *testing.T) {
+	longTest(t)
+	old, now := release(t, "0.16.0"), current(t)
+	for name, login := range map[string][]string{"anonymous": nil, "user": {"LOGBRAID_NATS_USER=etl", "LOGBRAID_NATS_PASSWORD=p"}} {
+		t.Run("0.16.0-newest/"+name, func(t *testing.T) {
+			dir := t.TempDir()
+			var spec harness.ServerSpec
+			if login != nil {
+				spec.Args = []string{"--user", "etl", "--pass", "p"}
+			}
+			env := append(login, "LOGBRAID_NATS_URL="+harness.StartServer(t, spec).URL, "XDG_STATE_HOME="+dir)
+			old.mustRun(t, dir, "logbraid exec --close-timeout 10ms -- echo left behind", env...)
+			now.start(t, dir, "collector --handler json://logs/app.jsonl", env...)
+			harness.Until(t, "the collector", func() bool { return now.run(t, dir, "logbraid stats", env...).code == 0 })
+
+			next := now.mustRun(t, dir, "logbraid exec --close-timeout 1m -- echo next", env...)
+			advice := matches(`run: (logbraid drain [^ "]+)"`, next.stderr)
+			if (len(advice) == 1) != (login != nil) {
+				t.Fatalf("want a drain command if and only if the worker has credentials, got:\n%s", next.stderr)
+			}
+			for _, line := range advice {
+				now.mustRun(t, dir, line, env...)
+			}
+			if r := now.mustRun(t, dir, "logbraid logs --grep behind --columns msg"); r.stdout != "msg\nleft behind\n" {
+				t.Errorf("got %q in the log, want the record that 0.16.0 has left", r.stdout)
+			}
+		})
+	}
 }

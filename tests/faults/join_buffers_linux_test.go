@@ -128,9 +128,12 @@ func TestDrainSendsToAnotherLogOnlyWhenAsked(t *testing.T) {
 	}
 	testutil.ReadFile(t, unrelated) // it was not set aside
 
-	u.run(env, "drain", filepath.Dir(left[0]))
+	refused := u.start(env, "drain", filepath.Dir(left[0]))
+	if code := refused.Wait(); code != 1 || !strings.Contains(refused.Stderr(), "drain --any-log ") {
+		t.Errorf("got exit code %d, want 1 and a command with --any-log in:\n%s", code, refused.Stderr())
+	}
 	u.checkResults("tuesday", 50)
-	u.run(env, "drain", filepath.Dir(left[0]))
+	u.run(env, "drain", "--any-log", filepath.Dir(left[0]))
 	u.checkResults("tuesday", 100)
 	endJob(job)
 }

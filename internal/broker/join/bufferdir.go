@@ -18,17 +18,25 @@ const joinDirPrefix = "join-"
 
 var (
 	keyedDirPattern  = lazyregexp.New(`^` + joinDirPrefix + `log-([0-9a-f]{12})-`)
-	serverDirPattern = lazyregexp.New(`^` + ServerDirPrefix + `[0-9a-f]{12}-`)
+	serverDirPattern = lazyregexp.New(`^server-([0-9a-f]{12})-(.*)`)
 	unsafeInName     = lazyregexp.New(`[^A-Za-z0-9._]+`)
 )
 
-// ServerDirPrefix begins the name of the default buffer directory of a worker that has a server and no join token.
-const ServerDirPrefix = "server-"
+// ServerDirName returns the name of the default buffer directory of a worker that has a server and no join token.
+func ServerDirName(key, label string) string { return DirName("server-" + key + "-" + label) }
 
-// IsServerDir reports whether dir is such a directory.
-func IsServerDir(dir string) bool {
-	return serverDirPattern.MatchString(filepath.Base(dir))
+// SplitServerDir returns the arguments of [ServerDirName] for dir. For any other directory it returns "" and the whole name.
+func SplitServerDir(dir string) (key, label string) {
+	name := filepath.Base(dir)
+	match := serverDirPattern.FindStringSubmatch(name)
+	if match == nil {
+		return "", name
+	}
+	return match[1], match[2]
 }
+
+// IsServerDir reports whether dir is named by [ServerDirName].
+func IsServerDir(dir string) bool { return serverDirPattern.MatchString(filepath.Base(dir)) }
 
 // IsDefaultDir reports whether dir is the default buffer directory of a server or of a join token.
 func IsDefaultDir(dir string) bool { return IsServerDir(dir) || LogKeyOfDir(dir) != 0 }

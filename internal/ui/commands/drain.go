@@ -43,10 +43,13 @@ removed once it is fully acknowledged, by a collector or, in stream delivery, by
 the stream. Files of running processes are skipped. On a shared file system, a
 process on another machine counts as running for a minute after its last heartbeat.
 
-Buffers that are known to belong to another log are kept, unless you pass
---any-log. Drain also searches the directories below DIR. There it delivers only
-buffers that are known to belong to the log that you name. It names the others,
-which do not change the exit code.
+Drain refuses the buffers in DIR that were written for another log, unless you
+pass --any-log. It recognizes them by their join token, or by the name of a
+default directory, which covers the server, the user and the prefix.
+
+Drain also searches the directories below DIR. There it delivers only buffers that
+are known to belong to the log that you name. It names the others, which do not
+change the exit code.
 
 It waits for the NATS server and the collector. It is safe to interrupt or kill
 it and run it again: no record is written twice.
@@ -76,20 +79,32 @@ Exit codes: 0 everything was delivered, 1 not everything, 2 usage or settings,
 			return err
 		}
 		cfg.AnyLog = *anyLog
-		if dir, _ := filepath.Abs(cfg.Dir); !cfg.AnyLog && join.IsServerDir(dir) && filepath.Base(dir) != sender.DefaultDirName(cfg.NATS, cfg.Prefix) {
-			return problem.Problem{Setting: "DIR", Value: args[0],
-				Reason: "belongs to another server, user or prefix: use the worker's settings, or pass --any-log"}
-		}
 		return runDrain(c.Context(), cfg, drainOptions{
 			WaitForSignal: *atEnd,
 			Ephemeral:     *ephemeral,
 			NoSearch:      *noSearch,
 			JSON:          *asJSON,
+			SettingFlags:  givenSettingFlags(c),
 			Stdout:        c.OutOrStdout(),
 			Stderr:        c.ErrOrStderr(),
 		})
 	}
 	return c
+}
+
+// givenSettingFlags returns the flags that have set the target. No flag takes a secret.
+func givenSettingFlags(c *cobra.Command) (flags []string) {
+	given := cli.FlagLookup(c.Flags())
+	for _, s := range settings.Settings(new(sender.DrainConfig)) {
+		for _, value := range given(s.FlagName()) {
+			if s.Kind == "true|false" {
+				flags = append(flags, "--"+s.FlagName()+"="+value)
+			} else {
+				flags = append(flags, "--"+s.FlagName(), value)
+			}
+		}
+	}
+	return flags
 }
 
 // loadDrainConfig reads the settings for draining a buffer directory, or a master's log directory.
@@ -139,6 +154,7 @@ type drainOptions struct {
 	Ephemeral      bool // the buffers are about to be deleted
 	NoSearch       bool // drain only the directories that the config names
 	JSON           bool
+	SettingFlags   []string // for a command that repeats this one
 	Stdout, Stderr io.Writer
 }
 
@@ -184,7 +200,7 @@ func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) er
 	})
 	report, err := sender.Drain(ctx, cfg)
 	stopProgress()
-	sender.WarnOfKept(cfg.Diagnostics, report.OtherLogs)
+	sender.WarnOfKept(cfg.Diagnostics, report.OtherLogs, o.SettingFlags...)
 	if report.Leased > 0 {
 		cfg.Diagnostics.Warn("buffers of other machines were left alone: if their workers are dead, drain again in a minute",
 			"files", report.Leased)
@@ -192,7 +208,17 @@ func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) er
 	if printErr := printDrainReport(o.Stdout, report, err, o.JSON); printErr != nil {
 		return printErr
 	}
-	return drainExitError(ctx, report, err)
+	return drainExitError(ctx, report, errors.Join(err, otherLogError(cfg, report.OtherLogs)))
+}
+
+// otherLogError returns an error if a directory that the user has named keeps buffers of another log.
+func otherLogError(cfg sender.DrainConfig, kept []sender.KeptBuffer) error {
+	for _, b := range kept {
+		if dir := filepath.Dir(b.Path); !slices.Contains(cfg.FoundDirs, dir) {
+			return fmt.Errorf("%s has buffers of another log; they were not sent", dir)
+		}
+	}
+	return nil
 }
 
 // drainExitError converts the outcome of a drain to the command's error. Damaged files take precedence over any other failure.

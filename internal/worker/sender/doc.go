@@ -12,7 +12,8 @@
 //	drain.go      buffer files without an owner
 //	leftover.go   the delivery and removal of one of them
 //	report.go     what a drain returns
-//	select.go     which of them belong to the target's log; the default buffer directory
+//	select.go     which of them belong to the target's log
+//	defaultdir.go the default buffer directory of a log
 //	kept.go       warning of those that stay behind
 //	fallback.go   printing those that cannot be delivered and will be deleted
 //	crash.go      the crash output of their owners

@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/base/shell"
+	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/store/ring"
 )
@@ -36,19 +37,26 @@ func (b KeptBuffer) ClaimWarning() bool {
 	return !errors.Is(err, fs.ErrExist)
 }
 
-// WarnOfKept logs one warning for each directory of the buffers.
-func WarnOfKept(log *slog.Logger, buffers []KeptBuffer) {
+// WarnOfKept logs one warning for each directory of the buffers. flags are those with which the user has named this log.
+func WarnOfKept(log *slog.Logger, buffers []KeptBuffer, flags ...string) {
 	records := map[string]uint64{}
 	for _, b := range buffers {
 		records[filepath.Dir(b.Path)] += b.Records
 	}
 	for _, dir := range slices.Sorted(maps.Keys(records)) {
-		drain := program.RewriteCommands("logbraid drain ") + shell.QuoteInField(dir)
 		log.Warn("dead workers have left buffers that may be for another log: keeping them",
 			"records", records[dir],
-			"do", "with the join token, or the server and user, of their log, run: "+drain,
-			"or", "add --any-log to send them to a different log")
+			"do", "with the join token, or the server and user, of their log, run: "+drainCommand(dir),
+			"or", "to send them to this log anyway, run with the same settings: "+drainCommand(dir, append([]string{"--any-log"}, flags...)...))
 	}
+}
+
+func drainCommand(dir string, flags ...string) string {
+	command := program.RewriteCommands("logbraid drain")
+	for _, word := range append(flags, dir) {
+		command += " " + shell.QuoteInField(word)
+	}
+	return command
 }
 
 // A RefusedBuffer is kept because the server does not permit this user to publish to its subject.
@@ -69,7 +77,11 @@ func refusedBufferOf(err error) (RefusedBuffer, bool) {
 
 // Warn logs the buffer with the remedies. Deleting the buffer loses records, so that remedy comes last.
 func (b RefusedBuffer) Warn(log *slog.Logger) {
-	drain := program.RewriteCommands("logbraid drain --any-log ") + shell.QuoteInField(filepath.Dir(b.Path))
+	dir := filepath.Dir(b.Path)
+	drain := drainCommand(dir)
+	if join.IsServerDir(dir) { // it is named after this user
+		drain = drainCommand(dir, "--any-log")
+	}
 	files := strings.TrimSuffix(filepath.Base(b.Path), ring.Suffix) + ".*" // with its segments and crash output
 	log.Warn("the NATS server does not permit this user to deliver a dead worker's buffer: keeping it",
 		"records", b.Records,

@@ -2,7 +2,6 @@ package sender
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,36 +10,8 @@ import (
 
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
-	"github.com/logbraid/logbraid/pkg/natsserver"
 )
-
-// MakeDefaultBufferDir creates the default buffer directory for a worker that needs one. Each server, user and prefix has its own,
-// so that a dead worker's records do not end up in another log.
-func MakeDefaultBufferDir(server natsserver.Config, prefix string) (string, error) {
-	return join.MakeUserBufferDir(DefaultDirName(server, prefix))
-}
-
-// DefaultDirName returns a name such as server-1f0c9a2b77d4-logs-nats-127.0.0.1-4222. The part after the hash is for people.
-func DefaultDirName(server natsserver.Config, prefix string) string {
-	server = natsconn.WithAbsolutePaths(server)
-	name := unkeyedDirName(server, prefix)
-	return join.DirName(fmt.Sprintf("%s%.6x-%s", join.ServerDirPrefix, sha256.Sum256([]byte(name+"\x00"+natsconn.UserIdentity(server))), name))
-}
-
-// unkeyedDirName returns the name that releases up to 0.16.0 have used, for all users of a server alike.
-func unkeyedDirName(server natsserver.Config, prefix string) string {
-	return cmp.Or(prefix, wire.DefaultPrefix) + "-" + cmp.Or(server.URLFile, natsconn.Redact(server.URL), natsconn.DefaultURL)
-}
-
-// UnkeyedDirs returns the directory in which earlier releases may have left buffers, if own is the default directory of a server.
-func UnkeyedDirs(own string, server natsserver.Config, prefix string) []string {
-	if !join.IsServerDir(own) {
-		return nil
-	}
-	return []string{filepath.Join(filepath.Dir(own), join.DirName(unkeyedDirName(server, prefix)))}
-}
 
 // logKeyOf returns the key of a buffer's log, or 0. A worker of an earlier release stores none, but may have got its directory
 // from a newer wrapper.
@@ -57,19 +28,18 @@ func IsOfOtherLog(path string, info ring.Info, token join.Token) bool {
 // mayDeliver reports whether a buffer is to go to the target.
 func (d *drainer) mayDeliver(path string, info ring.Info) bool {
 	dir := filepath.Dir(path)
+	absolute, _ := filepath.Abs(dir) // the name of "." says nothing
 	named := !slices.Contains(d.cfg.FoundDirs, dir)
+	prefix := cmp.Or(d.cfg.Prefix, info.SubjectPrefix) // as in the subject that it would be sent to
 	switch {
-	case IsOfOtherLog(path, info, d.token):
-		return named && d.cfg.AnyLog
-	case named, logKeyOf(path, info) != 0:
+	case named && d.cfg.AnyLog:
 		return true
+	case logKeyOf(path, info) != 0:
+		return !IsOfOtherLog(path, info, d.token)
+	case join.IsServerDir(absolute):
+		return !isDirOfOtherLog(absolute, d.cfg.NATS, prefix)
 	}
-	// Only an external server is identified by its address. A master's may have been another log's before.
-	if natsconn.UsesJoinToken(d.cfg.NATS) {
-		return false
-	}
-	unkeyed := natsconn.UserIdentity(d.cfg.NATS) == "" && filepath.Base(dir) == join.DirName(unkeyedDirName(d.cfg.NATS, d.cfg.Prefix))
-	return unkeyed || filepath.Base(dir) == DefaultDirName(d.cfg.NATS, d.cfg.Prefix)
+	return named || isUnkeyedDirOf(dir, d.cfg.NATS, prefix)
 }
 
 // selectFiles lists the files to deliver, oldest first, so that a worker's runs reach the log in order. Some of them may

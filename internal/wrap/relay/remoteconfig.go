@@ -22,6 +22,7 @@ func RemoteConfig(cfg publisher.Config) (_ publisher.Config, env []string) {
 		cfg.NATS.URL = natsconn.DefaultURL
 		env = append(env, "LOGBRAID_NATS_URL="+cfg.NATS.URL)
 	}
+	cfg.BufferDir = sender.UsableBufferDir(cfg.BufferDir, cfg.NATS, cfg.Prefix)
 	if cfg.BufferDir == "" {
 		var err error
 		cfg.BufferDir, err = sender.MakeDefaultBufferDir(cfg.NATS, cfg.Prefix)
