@@ -30,7 +30,7 @@ const (
 	unreachable   = `cannot reach NATS (` + dialError + `); records are buffered; ` + checkURL
 	refused       = `cannot use NATS (` + refusalError + `); records are buffered; ` + checkSecret
 	textLogGone   = `log file deleted by someone else; writing continues in a new one; path: logs/app.log; expected: ...; found: 0; ` + runVerify
-	sentNextTime  = `; the next start sends ... from state/logbraid/logs-nats-...ADDRESS, or run logbraid drain on that directory`
+	sentNextTime  = `; the next start sends ... from state/logbraid/server-...-logs-nats-...ADDRESS, or run logbraid drain on that directory`
 	oneRecordKept = `logbraid: incomplete: 1 record not delivered yet` + sentNextTime
 	noSpace       = `: no space left on device`
 	dumping       = `records are not acknowledged and no buffer file holds them: writing them to the console`
@@ -188,7 +188,7 @@ var situations = []struct {
 		s.stop()
 	}, want: `
 		logbraid: warning: ` + unreachable + `
-		? logbraid: warning: a dead worker's buffer is kept for the next start; file: state/logbraid/logs-nats-ADDRESS/w-...; records: 3
+		? logbraid: warning: a dead worker's buffer is kept for the next start; file: state/logbraid/server-...-logs-nats-ADDRESS/w-...; records: 3
 		logbraid: incomplete: 3 records not delivered yet` + sentNextTime},
 
 	{name: "run/password refused", play: func(s *scene) {
@@ -266,17 +266,17 @@ var situations = []struct {
 		logbraid: cannot write the log in logs: ...: no space left on device; logging to stderr
 		(rows)`},
 
-	{name: "consumer/server down", tier: long.Full, play: func(s *scene) {
+	{name: "consumer/server down", play: func(s *scene) {
 		s.serverIsDown()
 		s.role("consumer")
 		s.awaitLine("\n")
-	}, want: "logbraid: consumer.Start is waiting, and keeps retrying: " + dialError},
+	}, want: `time=UTC level=WARN msg="cannot reach NATS; retrying" error="` + dialError + `" do="` + checkURL + `"`},
 
-	{name: "consumer/password refused", tier: long.Full, play: func(s *scene) {
+	{name: "consumer/password refused", play: func(s *scene) {
 		s.passwordIsRefused()
 		s.role("consumer")
 		s.awaitLine("\n")
-	}, want: "logbraid: consumer.Start is waiting, and keeps retrying: ..."},
+	}, want: `time=UTC level=WARN msg="cannot use NATS; retrying" error="` + refusalError + `" do="` + checkSecret + `"`},
 
 	{name: "python reader/server down", play: func(s *scene) {
 		s.serverIsDown()

@@ -29,8 +29,8 @@ The output of each Python process is captured separately with its pid, and
 to its process group; a second Ctrl-C kills it.
 
 Undelivered records stay in the buffer directory: by default one in
-$XDG_STATE_HOME/logbraid (~/.local/state/logbraid) for each prefix and server URL,
-or path of --nats-url-file. They are sent by "logbraid drain" or by the next worker
+$XDG_STATE_HOME/logbraid (~/.local/state/logbraid) for each server, user and
+prefix. They are sent by "logbraid drain" or by the next worker
 that starts there. At exit that worker waits for them, and gives up after
 --close-timeout without an acknowledgement. Exec also prints the records if their
 buffer is in memory, on a tmpfs, or on a container's own disk.
