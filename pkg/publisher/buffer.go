@@ -10,24 +10,12 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/origin"
 	"github.com/logbraid/logbraid/internal/base/outagelog"
-	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 )
-
-// maxDefaultGrowth is how far a buffer grows in a directory that the user has not chosen.
-const maxDefaultGrowth = 512 << 20
-
-// growthLimit returns how much a growing buffer may hold. space is what it holds plus what is free on its disk.
-func (c *Config) growthLimit(space int) int {
-	if c.Buffer != Unlimited && join.IsDefaultDir(c.BufferDir) {
-		return min(maxDefaultGrowth, space/10)
-	}
-	return space / 2
-}
 
 // newBuffer creates the buffer, and sets Config.BufferDir to the directory of its file, or to "" if it is in memory.
 func (p *Publisher) newBuffer() (*ring.Ring, error) {
@@ -82,11 +70,7 @@ func (p *Publisher) newBufferFile(size int, owner ring.Owner) (r *ring.Ring, err
 	if err != nil {
 		return nil, fmt.Errorf("create buffer directory: %w", err)
 	}
-	r, err = ring.CreateOrSpill(filepath.Join(p.cfg.BufferDir, ring.FileName(p.id)), size, owner)
-	if err == nil {
-		r.LimitGrowth(p.cfg.growthLimit)
-	}
-	return r, err
+	return ring.CreateOrSpill(filepath.Join(p.cfg.BufferDir, ring.FileName(p.id)), size, owner)
 }
 
 // onJoining assigns the buffer to the log that is about to get its records, so that a kill leaves the rest to the same log.
@@ -139,7 +123,7 @@ func (p *Publisher) maintainBuffer() {
 	restored, err := p.ring.Maintain()
 	if spilled && p.ring.SpillErr() == nil {
 		p.diskOutageLog.End("the buffer is on disk again", slog.String("file", p.ring.Path()))
-		p.overflow.onProgress() // an unlimited one has room again
+		p.overflow.onRoom() // a growing buffer has room again
 	}
 	switch {
 	case restored:

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"log/slog"
-	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -15,7 +14,6 @@ import (
 	"github.com/logbraid/logbraid/internal/base/ratelimit"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/store/ring"
-	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -27,17 +25,14 @@ import (
 // acknowledgement. From then on no call blocks, and each level is limited to its quota of the buffer, as it always is
 // in mode shed. The outage ends when half of the buffer is free.
 //
-// A buffer that may grow does so only in an outage. Until then calls wait at its first size, so that a worker does not run ahead
-// of a slower collector.
+// Calls also wait in that queue while the backlog of a growing buffer is too large (backpressure.go).
 type overflowGate struct {
 	ring          *ring.Ring
 	blockWhenFull bool
 	timeout       time.Duration
 	diag          *slog.Logger
 	wakeSender    func() // makes the sender send at once
-
-	firstPace int64        // the value of pace without an outage
-	pace      atomic.Int64 // calls wait while the buffer holds more bytes; unpaced in an outage
+	backlog       backlogLimit
 
 	shedding     atomic.Bool  // each level is limited to its quota; always set in mode shed
 	dropping     atomic.Bool  // from the first drop until all drops are reported and there is room again
@@ -68,30 +63,10 @@ func newOverflowGate(r *ring.Ring, cfg Config, wakeSender func()) *overflowGate 
 		timeout:       cfg.BlockTimeout,
 		diag:          cfg.Diagnostics,
 		wakeSender:    wakeSender,
-		firstPace:     unpaced,
 	}
-	if cfg.growsInOutage && o.blockWhenFull && r.Path() != "" {
-		o.firstPace = defaultBufferSize * 7 / 8 // within the first segment
-	}
-	o.pace.Store(o.firstPace)
+	o.backlog.init(r, cfg)
 	o.shedding.Store(!o.blockWhenFull)
 	return o
-}
-
-const (
-	unpaced = math.MaxInt64
-	// outageAfter is how long calls wait without an acknowledgement before the buffer grows.
-	outageAfter = time.Second
-)
-
-func (o *overflowGate) isAhead() bool { return int64(o.ring.ApproxUsedBytes()) > o.pace.Load() }
-
-// restartCountdownLocked times the wait for an acknowledgement.
-func (o *overflowGate) restartCountdownLocked() {
-	o.countdown = awake.NewCountdown(o.timeout)
-	if o.pace.Load() != unpaced {
-		o.countdown = awake.NewCountdown(min(o.timeout, outageAfter))
-	}
 }
 
 // maxFillPercent returns the percentage of the buffer that may be in use after a record of this level is appended.
@@ -110,7 +85,7 @@ func (o *overflowGate) maxFillPercent(level record.Level) int {
 // put buffers or drops the record, and blocks until one of the two is possible. An error means that the run is over,
 // and neither happened.
 func (o *overflowGate) put(level record.Level, body []byte) error {
-	if o.blockedCount.Load() == 0 && !o.isAhead() {
+	if o.blockedCount.Load() == 0 && !o.backlog.isExceeded() {
 		if _, err := o.ring.Append(body, o.maxFillPercent(level)); !errors.Is(err, ring.ErrFull) && !errors.Is(err, ring.ErrTooLong) {
 			return err
 		}
@@ -126,7 +101,7 @@ func (o *overflowGate) put(level record.Level, body []byte) error {
 			}
 			return err
 		}
-		o.restartCountdownLocked()
+		o.countdown = awake.NewCountdown(o.timeout)
 		if o.timer == nil {
 			o.timer = time.AfterFunc(o.countdown.Next(), o.onTimeout)
 		} else {
@@ -144,7 +119,8 @@ func (o *overflowGate) put(level record.Level, body []byte) error {
 // tryPutLocked puts the record into the buffer. If there is no room, it reports false if the call may block, and
 // otherwise drops the record for the given reason.
 func (o *overflowGate) tryPutLocked(level record.Level, body []byte, reason ring.DropReason) (done bool, err error) {
-	if o.isAhead() && !o.closed && !o.shedding.Load() {
+	mayBlock := !o.shedding.Load() && !o.closed
+	if mayBlock && o.backlog.isExceeded() {
 		return false, nil
 	}
 	quota := o.maxFillPercent(level)
@@ -157,7 +133,7 @@ func (o *overflowGate) tryPutLocked(level record.Level, body []byte, reason ring
 		reason = ring.DropTooLong
 	case !errors.Is(err, ring.ErrFull):
 		return true, err
-	case !o.shedding.Load() && !o.closed:
+	case mayBlock:
 		return false, nil
 	}
 	_, err = o.ring.CountDrop(level, reason)
@@ -167,14 +143,24 @@ func (o *overflowGate) tryPutLocked(level record.Level, body []byte, reason ring
 	return true, err
 }
 
-// onProgress is called when there is more room: records were released, or have moved to disk.
+// onProgress is called when records were released.
 func (o *overflowGate) onProgress() {
+	o.backlog.tighten()
+	o.onRoom()
+}
+
+// onOutage is called when there seems to be no collector.
+func (o *overflowGate) onOutage() {
+	if o.backlog.lift() {
+		o.onRoom()
+	}
+}
+
+// onRoom is called when there is more room: records were released or have moved to disk, or the buffer may grow.
+func (o *overflowGate) onRoom() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	// After an outage the program goes on at half the speed of delivery, instead of waiting for the whole backlog.
-	used := int64(o.ring.ApproxUsedBytes())
-	o.pace.Store(max(o.firstPace, used+(min(o.pace.Load(), used+sender.DefaultBatchSize)-used)/2))
-	o.restartCountdownLocked()
+	o.countdown = awake.NewCountdown(o.timeout)
 	o.admitLocked()
 }
 
@@ -193,11 +179,10 @@ func (o *overflowGate) admitLocked() {
 	o.blockedCount.Store(int32(len(o.queue)))
 }
 
-// onTimeout unblocks all calls if nothing was acknowledged for BlockTimeout.
+// onTimeout unblocks all calls if nothing was acknowledged for BlockTimeout. The buffer grows if it can, and otherwise sheds.
 func (o *overflowGate) onTimeout() {
 	o.mu.Lock()
-	if len(o.queue) > 0 && o.countdown.Next() == 0 && o.pace.Swap(unpaced) != unpaced {
-		o.restartCountdownLocked()
+	if len(o.queue) > 0 && o.countdown.Expired() && o.backlog.lift() {
 		o.admitLocked()
 	}
 	next := o.countdown.Next()

@@ -50,7 +50,7 @@ func (p *Publisher) Stats() Stats {
 		BufferSize: r.Capacity,
 		Connected:  p.connected.Load(),
 	}
-	if p.cfg.Buffer == Unlimited {
+	if p.ring.Info().UnlimitedBuffer {
 		s.BufferSize = Unlimited
 	}
 	s.Acked = s.Logged - s.Dropped - s.Buffered - s.Lost

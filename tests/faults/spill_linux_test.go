@@ -19,7 +19,7 @@ type spillRig struct {
 }
 
 func newSpillRig(t *testing.T) spillRig {
-	disk := tmpfs(t, 64<<20)
+	disk := tmpfs(t, 128<<20)
 	return spillRig{harness.External(t, harness.CollectorSpec{Delivery: "direct"}), disk}
 }
 

@@ -81,6 +81,9 @@ func newUnmapped(path string, size int, owner Owner) (*Ring, error) {
 	r := newRing(info, path)
 	r.reserver = filesystem.ReserverFor(filepath.Dir(path))
 	r.hasChecksums, r.growable = true, owner.UnlimitedBuffer
+	if r.growable {
+		r.share = &diskShare{dir: filepath.Dir(path)}
+	}
 	r.header, err = info.encodeHeader()
 	if err != nil {
 		return nil, err

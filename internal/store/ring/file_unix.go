@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 )
@@ -41,6 +42,9 @@ func explainError(err error, path string) error {
 	}
 	return err
 }
+
+// diskUsage returns the space that a sparse file takes.
+func diskUsage(info os.FileInfo) uint64 { return uint64(info.Sys().(*syscall.Stat_t).Blocks) * 512 }
 
 // touch sets the modification time by the file system's own clock.
 func touch(f *os.File) { _ = unix.Utimes(f.Name(), nil) }

@@ -64,6 +64,9 @@ func explainError(err error, path string) error {
 	return err
 }
 
+// diskUsage returns the most space that a file can take: a listing does not show how much of it is sparse.
+func diskUsage(info os.FileInfo) uint64 { return uint64(info.Size()) }
+
 // touch sets the modification time, which writes to a mapping do not update.
 func touch(f *os.File) {
 	now := windows.NsecToFiletime(time.Now().UnixNano())

@@ -22,7 +22,7 @@ import (
 //	w3-RUN.ring.66020    ...
 //
 // Only the oldest segment, which the sender reads, and the newest, which is appended to, are in memory, and those
-// that have spilled (spill.go).
+// that have spilled (spill.go). The files leave room on their disk (share.go).
 
 func segmentPath(path string, first uint64) string { return path + "." + strconv.FormatUint(first, 10) }
 
@@ -66,27 +66,10 @@ func (r *Ring) segmentsLocked(yield func(*segment, span) bool) {
 	}
 }
 
-// LimitGrowth bounds an unlimited ring. limitOf gets the bytes that the ring holds plus those that are free on its disk.
-func (r *Ring) LimitGrowth(limitOf func(space int) int) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.limitOf = limitOf
-	r.updateLimitLocked()
-}
-
-// updateLimitLocked follows the free space. A limit that falls stays above what is held, so that errors still find room.
-func (r *Ring) updateLimitLocked() {
-	if r.limitOf != nil {
-		used := r.usedBytesLocked()
-		free, _ := filesystem.FreeSpace(filepath.Dir(r.Path()))
-		r.limit = max(maxSpillBytes, r.limitOf(used+int(min(free, uint64(maxInt-used)))), min(r.limit, used+used/8))
-	}
-}
-
 // growLocked adds a segment whose first record has this ordinal: in a file, or else spilled.
 func (r *Ring) growLocked(ordinal uint64) (*segment, error) {
-	r.updateLimitLocked()
-	s := &segment{layout: r.info.layout, first: ordinal, filePath: segmentPath(r.Path(), ordinal), reserver: r.headerSegment.reserver}
+	s := &segment{layout: r.info.layout, first: ordinal, filePath: segmentPath(r.Path(), ordinal)}
+	s.reserver, s.share = r.headerSegment.reserver, r.headerSegment.share
 	header, fault := r.header[:staticHeaderSize], r.spillErr
 	if !r.headerSpilled { // a drainer ignores files beyond the header's tail
 		fault = s.createFile(header)

@@ -52,7 +52,7 @@ func (r *Ring) Maintain() (restored bool, err error) {
 	r.spillIfTruncated()
 	r.writeBack()
 	r.mu.Lock()
-	r.updateLimitLocked()
+	r.headerSegment.share.expire()
 	f, faulty := r.headerSegment.file, r.spillErr != nil
 	r.mu.Unlock()
 	if f == nil {

@@ -57,6 +57,11 @@ func (s *segment) growTo(indexEnd, linesEnd uint64) error {
 	if !s.isMapped() {
 		return nil
 	}
+	size := max(indexEnd, s.indexRegion.allocated) + max(linesEnd, s.lineRegion.allocated)
+	if err := s.share.take(s.untaken(size)); err != nil {
+		return err
+	}
+	s.takenBytes = max(s.takenBytes, size)
 	steps := smallSteps
 	if s.reserver != nil {
 		steps = syncedSteps

@@ -45,10 +45,8 @@ type Ring struct {
 	trailer      []byte // the identity that precedes the seq in every line; constant
 	hasChecksums bool   // records have checksums; false in memory, which no drainer reads
 
-	growable      bool                // it is unlimited, and not a drainer's copy
-	maxSpillBytes int                 // see the constant
-	limit         int                 // bytes that a growable ring may hold now; guarded by mu
-	limitOf       func(space int) int // see LimitGrowth; nil: no limit
+	growable      bool // it is unlimited, and not a drainer's copy
+	maxSpillBytes int  // see the constant
 
 	path            atomic.Pointer[string]
 	renameMu        sync.Mutex // held while files are renamed, or opened by name; acquire before mu
@@ -119,8 +117,8 @@ func (r *Ring) Info() Info { return r.info }
 func (r *Ring) Path() string { return *r.path.Load() }
 
 // Append assigns the next seq to a record, and copies in its body, identity and seq. If more than quota percent of the
-// ring would then be in use, it returns ErrFull and consumes no seq. An unlimited ring is full only when its disk is,
-// and quota then applies to maxSpillBytes.
+// ring would then be in use, it returns ErrFull and consumes no seq. An unlimited ring is full only when its disk has no
+// more room for it, and quota then applies to maxSpillBytes.
 func (r *Ring) Append(body []byte, quota int) (seq uint64, err error) {
 	sum := r.checksumBody(body)
 	r.mu.Lock()
@@ -142,9 +140,6 @@ func (r *Ring) appendLocked(body []byte, sum uint32, quota int) (seq uint64, err
 	segmentQuota := quota
 	if r.growable {
 		segmentQuota = 100
-		if r.limitOf != nil && r.ApproxUsedBytes() > r.limit/100*quota {
-			return 0, ErrFull
-		}
 	}
 	off, err := to.findSpace(max(r.counter(counterHead), to.first), ordinal, n, uint64(segmentQuota))
 	if err == ErrFull && r.growable {

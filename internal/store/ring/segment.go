@@ -19,6 +19,9 @@ type segment struct {
 	file     *os.File            // while it is mapped
 	reserver filesystem.Reserver // follows the writes to file
 
+	share      *diskShare // of an unlimited ring
+	takenBytes uint64     // the most that its index and lines have taken from share
+
 	mem, index, data        []byte          // nil while it is on disk only
 	begin                   uint64          // offset in data of the oldest line held
 	end                     uint64          // offset in data after the newest line

@@ -1,7 +1,5 @@
 package ring
 
-import "cmp"
-
 // Stats are a snapshot of a ring's counters.
 type Stats struct {
 	LastSeq   uint64 // the last seq assigned
@@ -79,7 +77,7 @@ func (r *Ring) UsedBytes() int {
 // ApproxUsedBytes returns UsedBytes to within a page. It takes no lock, so it is cheap enough for every log call.
 func (r *Ring) ApproxUsedBytes() int { return int(r.approxUsedBytes.Load()) }
 
-// FillPercent returns the percentage of the ring that is in use.
+// FillPercent returns the percentage of the ring that is in use. In an unlimited ring only what has spilled counts.
 func (r *Ring) FillPercent() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -90,11 +88,8 @@ func (r *Ring) fillPercentLocked() int {
 	if r.data == nil { // closed
 		return 0
 	}
-	if r.growable && r.newestSegment().spilled {
-		return min(100, r.spilledBytesLocked()/(r.maxSpillBytes/100))
-	}
 	if r.growable {
-		return min(100, r.usedBytesLocked()/(cmp.Or(r.limit, maxInt)/100))
+		return min(100, r.spilledBytesLocked()/(r.maxSpillBytes/100))
 	}
 	held := r.counter(counterTail) - r.counter(counterHead)
 	return min(100, max(r.usedBytesLocked()*100/len(r.data), int(held*100/r.info.layout.slots)))

@@ -88,6 +88,7 @@ func (s *segment) writeBack(held span) (err error) {
 	if err != nil {
 		s.indexRegion, s.lineRegion = region{}, region{}
 	}
+	s.takenBytes = max(s.takenBytes, s.indexRegion.allocated+s.lineRegion.allocated)
 	s.spilled = err != nil
 	return err
 }
@@ -135,6 +136,10 @@ func (s *segment) overwrite() error {
 // attempt. So there the last byte goes ahead, to find out whether the server has room.
 func (s *segment) writeLines(f *os.File) error {
 	lines, base := s.data[:s.lineRegion.allocated], int64(s.layout.dataOffset())
+	rest := s.untaken(s.indexRegion.allocated + s.lineRegion.allocated)
+	if err := s.share.take(rest); err != nil {
+		return err
+	}
 	if s.reserver != nil && len(lines) > 0 {
 		last := len(lines) - 1
 		_, err := f.WriteAt(lines[last:], base+int64(last))
@@ -142,6 +147,18 @@ func (s *segment) writeLines(f *os.File) error {
 			return err
 		}
 	}
-	_, err := f.WriteAt(lines, base)
-	return err
+	// Other workers may be writing back too, so check after each piece that the rest still has room.
+	written := 0
+	for piece := range slices.Chunk(lines, writeBackPiece) {
+		if _, err := f.WriteAt(piece, base+int64(written)); err != nil {
+			return err
+		}
+		written += len(piece)
+		if err := s.share.take(min(rest, uint64(len(lines)-written))); err != nil {
+			return err
+		}
+	}
+	return nil
 }
+
+const writeBackPiece = 256 << 10

@@ -63,7 +63,6 @@ signal N, 126 and 127 if it cannot be run). Otherwise 0 success, 1 failure,
 		"level":         "info, or the command's own",
 		"diagnostics":   "warn",
 		"close-timeout": "10s",
-		"buffer":        "16MiB; unlimited for a command's output",
 		"buffer-dir":    "in the log directory",
 	} {
 		c.Flags().Lookup(name).DefValue = text

@@ -62,7 +62,7 @@ settings, 1 if the log cannot be opened or the output cannot be written. With
 	}
 	for name, text := range map[string]string{ // see newOptions
 		"app": "the command's name", "workers": "1", "level": "info, or the command's own", "diagnostics": "warn", "close-timeout": "10s",
-		"buffer": "16MiB; unlimited for a command's output", "buffer-dir": "in the log directory",
+		"buffer-dir": "in the log directory",
 	} {
 		fs.Lookup(name).DefValue = text
 	}

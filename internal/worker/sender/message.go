@@ -61,6 +61,9 @@ func (s *Sender) deliver(out *batchMessage, tries int, stop <-chan struct{}) (wi
 		s.OnNoAck(time.Since(s.waitingSince))
 		if d.probing {
 			s.window.onOutage()
+			if s.OnOutage != nil {
+				s.OnOutage()
+			}
 			if d.shouldShrink() {
 				return wire.Ack{}, errShrinkBatch
 			}

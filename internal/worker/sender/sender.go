@@ -26,6 +26,8 @@ type Sender struct {
 	OnDrop          func()                    // called when a record is discarded
 	OnNoAck         func(since time.Duration) // called after each failed attempt, with the time spent waiting
 	OnAck           func()                    // called after each acknowledgement; may be nil
+	OnOutage        func()                    // called after each failed attempt while there seems to be no collector; may be nil
+	FillPercent     func() int                // how close log calls are to blocking, if the buffer alone cannot tell; may be nil
 	OnDroppedLine   func(line []byte)         // receives each discarded record; may be nil
 	SendsHeartbeats bool                      // the caller promises to call Heartbeat
 	ResendCount     atomic.Uint64             // resent messages; any goroutine may read it
@@ -129,6 +131,9 @@ func (s *Sender) nextBatch() (out *batchMessage, tries int) {
 		tries = 1
 	}
 	b.Alive = s.SendsHeartbeats
+	if s.FillPercent != nil {
+		b.Full = max(b.Full, s.FillPercent())
+	}
 	if len(lines) > limit {
 		// An oversized record blocks all later ones, so it is sent truncated, identically on every retry.
 		s.truncateBuf = encode.Truncate(s.truncateBuf[:0], lines, limit)

@@ -1,0 +1,74 @@
+package ring
+
+import (
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+)
+
+// A diskShare keeps a growing ring from filling its disk: the buffer files of a directory together take at most as much
+// space as they leave free. That is half of what would be free without them, however many workers share the directory,
+// and whenever they start. A ring that reaches this bound spills, as it does on a full disk (spill.go).
+//
+// The workers do not coordinate. Each measures the directory, and then takes only a small part of the room that is left.
+// The ring's mu guards a diskShare. A nil one has no bound.
+type diskShare struct {
+	dir   string
+	spare uint64 // bytes that the ring may take without measuring again; Maintain resets it
+}
+
+const (
+	// unmeasuredBytes is how much a segment takes without measuring, so that a short-lived worker does not read the directory.
+	unmeasuredBytes = 32 << 10
+	// spareDivisor limits the error: if 64 workers use their spare bytes at once, they exceed the bound by a sixteenth.
+	spareDivisor = 1024
+)
+
+// take returns an error that wraps ErrNoSpace unless the buffer files may grow by n bytes.
+func (d *diskShare) take(n uint64) error {
+	if d == nil {
+		return nil
+	}
+	if n <= d.spare {
+		d.spare -= n
+		return nil
+	}
+	free, err := filesystem.FreeSpace(d.dir)
+	if err != nil {
+		return nil // the write shows whether there is room
+	}
+	room := (free - min(free, bufferBytesIn(d.dir))) / 2
+	if n > room {
+		return fmt.Errorf("%w: the buffers in %s may take only half of the free space", ErrNoSpace, d.dir)
+	}
+	d.spare = (room - n) / spareDivisor
+	return nil
+}
+
+// expire makes the next take measure again, since other programs use the disk too.
+func (d *diskShare) expire() {
+	if d != nil {
+		d.spare = 0
+	}
+}
+
+// bufferBytesIn returns the disk space of all buffer files in dir, whether or not their owners are alive.
+func bufferBytesIn(dir string) (n uint64) {
+	entries, _ := os.ReadDir(dir) // the write reports a directory that cannot be used
+	for _, e := range entries {
+		if !strings.Contains(e.Name(), Suffix) {
+			continue
+		}
+		if info, err := e.Info(); err == nil {
+			n += diskUsage(info)
+		}
+	}
+	return n
+}
+
+// untaken returns how much of size, the bytes of the segment's index and lines, its file has not taken from the share yet.
+func (s *segment) untaken(size uint64) uint64 {
+	return size - min(size, max(s.takenBytes, unmeasuredBytes))
+}
