@@ -34,6 +34,10 @@ type Sink interface {
 	// Send makes one attempt to deliver lines of the log, given without newlines. It must not retain them. With no lines it
 	// makes an empty request. A [StatusError] is classified by its HTTP status; any other error counts as an outage.
 	Send(ctx context.Context, lines [][]byte) (Result, error)
+	// Accepted describes the lines that the receiver took in a Send that then failed, and that a retry leaves out. It is
+	// saved with the cursor, and passed to SetAccepted at the next start. "" means none.
+	Accepted() string
+	SetAccepted(string)
 	// PeerClosed and Close behave as in [Client].
 	PeerClosed() bool
 	Close()
@@ -219,6 +223,9 @@ func (e *Exporter) step(ctx context.Context, committed layout.Cursor) (more bool
 	}
 	if err == nil && len(e.batch.lines) == 0 {
 		e.advanceToTail()
+		if !more {
+			e.Sink.SetAccepted("") // any that remain were in a file that has been deleted
+		}
 	} else if isUnreachable(err) && ctx.Err() == nil {
 		e.handleNoResponse(ctx)
 		e.rewind()

@@ -36,7 +36,8 @@ type state struct {
 	File string `json:"file"` // the file that the cursor refers to
 	ID   string `json:"id"`   // Config.ID
 
-	Cutoff cutoff `json:"cutoff,omitzero"`
+	Cutoff   cutoff `json:"cutoff,omitzero"`
+	Accepted string `json:"accepted,omitempty"` // Sink.Accepted: lines after the cursor
 
 	// Skipped records that are not reported in the log yet. They are saved because the log accepts no records once the
 	// collector is closing.
@@ -169,6 +170,7 @@ func (e *Exporter) load(committed layout.Cursor) {
 		e.state.Cursor = layout.Cursor{}
 		e.state.Cutoff = cutoff{}
 	}
+	e.Sink.SetAccepted(e.state.Accepted)
 	e.saved = e.state
 	e.state.Version, e.state.File, e.state.ID = version, e.File, e.ID
 	e.tail = ResumeTail(filepath.Join(e.Dir, filepath.FromSlash(e.File)), e.Filter, e.state.Cursor, committed)
@@ -178,6 +180,7 @@ func (e *Exporter) load(committed layout.Cursor) {
 
 func (e *Exporter) save() {
 	e.state.Cursor = e.window.durable.cursor
+	e.state.Accepted = e.Sink.Accepted()
 	if e.state == e.saved {
 		return
 	}

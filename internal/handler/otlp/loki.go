@@ -4,12 +4,16 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/base64"
 	"errors"
 	"hash/crc32"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
@@ -116,7 +120,8 @@ func countWithinSpan(lines [][]byte, span time.Duration) int {
 // the lines, so those that Loki has accepted are remembered and left out. Their copies would stay, and use up its rate limit.
 func (s *sink) sendToLoki(ctx context.Context, lines [][]byte) (export.Result, error) {
 	total := export.Result{Durable: true} // Loki's write-ahead log is on by default
-	rest := slices.DeleteFunc(slices.Clone(lines), func(line []byte) bool { return s.accepted[string(line)] })
+	isRetry := len(s.accepted) > 0        // otherwise no digest is computed
+	rest := slices.DeleteFunc(slices.Clone(lines), func(line []byte) bool { return isRetry && s.accepted[digest(line)] })
 	if len(rest) == 0 { // the exporter takes a success as proof that Loki works, so it needs a request
 		rest = lines
 	}
@@ -126,17 +131,36 @@ func (s *sink) sendToLoki(ctx context.Context, lines [][]byte) (export.Result, e
 		total.Bytes += r.Bytes
 		if err != nil {
 			for _, line := range slices.Concat(parts[:i]...) {
-				s.accepted[string(line)] = true
+				s.accepted[digest(line)] = true
 			}
 			return total, err
 		}
 		total.Rejected += r.Rejected
 		total.Message = cmp.Or(r.Message, total.Message)
 	}
-	for _, line := range lines {
-		delete(s.accepted, string(line))
+	if isRetry {
+		for _, line := range lines {
+			delete(s.accepted, digest(line))
+		}
 	}
 	return total, nil
+}
+
+// digest identifies a line. It is short, because the state file may hold one for each line of a batch.
+func digest(line []byte) string {
+	sum := sha256.Sum256(line)
+	return base64.RawStdEncoding.EncodeToString(sum[:12])
+}
+
+// Accepted implements export.Sink.
+func (s *sink) Accepted() string { return strings.Join(slices.Sorted(maps.Keys(s.accepted)), " ") }
+
+// SetAccepted implements export.Sink.
+func (s *sink) SetAccepted(digests string) {
+	clear(s.accepted)
+	for d := range strings.FieldsSeq(digests) {
+		s.accepted[d] = true
+	}
 }
 
 // splitByStream divides lines into requests, and keeps the order within each stream.

@@ -3,9 +3,12 @@ package otlp
 import (
 	"bytes"
 	"fmt"
+	"os"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // stageInTurns adds rounds in which each of a number of workers logs n records.
@@ -35,6 +38,23 @@ func TestRefusedLokiStreamIsRetried(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRestartResendsNoStreamThatLokiAccepted(t *testing.T) {
+	withStoppedRig(t, func(r *rig) {
+		r.stageInTurns(10, 4, 5)
+		loki := r.respondAsLoki()
+		loki.overLimit = "w3"
+		r.runJob()
+		r.runJob()
+		r.wantStored(50, 1)
+		loki.overLimit = ""
+		r.runJob()
+		r.wantStored(0, 1)
+		if state := testutil.Value(os.ReadFile(r.statePath())); bytes.Contains(state, []byte("accepted")) {
+			t.Errorf("the state still lists accepted lines: %s", state)
+		}
+	})
 }
 
 // Another machine has moved one stream two hours ahead.

@@ -27,7 +27,7 @@ type sink struct {
 	*export.Client
 	request    request
 	gzipWriter *gzip.Writer
-	accepted   map[string]bool // lines that Loki accepted in a Send that then failed
+	accepted   map[string]bool // the digests of lines that Loki accepted in a Send that then failed
 }
 
 // NewSink returns a Sink that posts gzipped protobuf.
