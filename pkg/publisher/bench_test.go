@@ -74,7 +74,7 @@ func BenchmarkEmit(b *testing.B) {
 	for _, kind := range []string{"memory", "file"} {
 		for _, goroutines := range []int{1, 2, 8} {
 			b.Run(fmt.Sprintf("%s/goroutines=%d", kind, goroutines), func(b *testing.B) {
-				dir := ""
+				dir := NoBufferDir
 				if kind == "file" {
 					dir = b.TempDir()
 				}
@@ -105,7 +105,7 @@ func TestEmitAllocatesNothing(t *testing.T) {
 	}
 	for _, kind := range []string{"memory", "file"} {
 		t.Run(kind, func(t *testing.T) {
-			dir := ""
+			dir := NoBufferDir
 			if kind == "file" {
 				dir = t.TempDir()
 			}

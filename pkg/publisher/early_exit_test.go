@@ -18,18 +18,15 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func TestOnlyALoneWorkersEarlyErrorWaits(t *testing.T) {
-	for _, name := range []string{"lone", "late", "shed", "no server", "master", "wrapper", "New"} {
+func TestOnlyALoneWorkersErrorWaits(t *testing.T) {
+	for _, name := range []string{"lone", "shed", "no server", "master", "wrapper", "New"} {
 		t.Run(name, func(t *testing.T) {
 			b := startServer(t)
 			printed := new(testutil.Buffer)
 			cfg := config(b)
 			cfg.BufferDir = t.TempDir()
 			cfg.Console = printed
-			firstRunAt := time.Now().Add(time.Hour) // however slow the machine is
 			switch name {
-			case "late":
-				firstRunAt = time.Now().Add(-10 * time.Second)
 			case "shed":
 				cfg.Overflow = "shed"
 			case "no server":
@@ -40,7 +37,7 @@ func TestOnlyALoneWorkersEarlyErrorWaits(t *testing.T) {
 				t.Setenv(origin.RelayVariable, t.TempDir())
 			}
 			if name != "New" {
-				publisher.SetFromEnv(&cfg, firstRunAt)
+				publisher.SetFromEnv(&cfg)
 			}
 			p := open(t, cfg)
 			if name != "no server" {
@@ -51,7 +48,7 @@ func TestOnlyALoneWorkersEarlyErrorWaits(t *testing.T) {
 				t.Error("a warning has waited")
 			}
 			p.Logger("").Error("no database")
-			if got, want := p.ErrorHasWaited(), name == "lone" || name == "late" || name == "New"; got != want || printed.String() != "" {
+			if got, want := p.ErrorHasWaited(), name == "lone" || name == "New"; got != want || printed.String() != "" {
 				t.Errorf("the error has waited: %v, and printed %q; want %v and nothing", got, printed, want)
 			}
 		})

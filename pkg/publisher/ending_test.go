@@ -156,7 +156,7 @@ func TestUnsavedRecordsFallBackToConsole(t *testing.T) {
 		p.Logger("").Info("late")
 		fmt.Fprint(p.Writer(publisher.LineOptions{}), "late")
 		held := 2
-		if dir != "" {
+		if dir != publisher.NoBufferDir {
 			held = 0
 		}
 		if out := console.String(); strings.Count(out, "held") != held || strings.Count(out, "late") != 2 {

@@ -33,10 +33,7 @@ func SetLeftoverPause(cfg *Config, d time.Duration) { cfg.leftoverScanEvery = d 
 func SetStartWait(cfg *Config, d time.Duration) { cfg.startWait = d }
 
 // SetFromEnv gives cfg the behaviour of the process's publisher.
-func SetFromEnv(cfg *Config, firstRunAt time.Time) {
-	cfg.fromEnv = true
-	cfg.firstRunAt = firstRunAt
-}
+func SetFromEnv(cfg *Config) { cfg.fromEnv = true }
 
 // ErrorHasWaited reports whether an error has used the allowance of waits.
 func (p *Publisher) ErrorHasWaited() bool { return p.ackWaits.limiter != ratelimit.Limiter{} }

@@ -30,7 +30,7 @@ func fatalDuringOutage(cfg publisher.Config) error {
 }
 
 func TestLogrusExitDuringOutageTimesOutOnce(t *testing.T) {
-	w := start(t, "logrus outage", "", startServer(t).url()) // no collector answers
+	w := start(t, "logrus outage", publisher.NoBufferDir, startServer(t).url()) // no collector answers
 	printed := strings.Count(strings.Join(w.Rest(), "\n"), "rolled back")
 	if status := w.Wait().ExitCode(); printed != exitHandlerRecords || status != 1 {
 		t.Errorf("got %d records on the console and status %d, want %d and 1", printed, status, exitHandlerRecords)

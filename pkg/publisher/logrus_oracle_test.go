@@ -38,8 +38,8 @@ func TestLogrusAloneIsTheOracle(t *testing.T) {
 			want := entryPattern.FindAllString(transcript, -1)
 			wantStatus := alone.Wait().ExitCode()
 
-			for _, dir := range []string{"", t.TempDir()} {
-				if dir == "" && strings.Contains(transcript, "# os.Exit") { // only a buffer file survives it
+			for _, dir := range []string{publisher.NoBufferDir, t.TempDir()} {
+				if dir == publisher.NoBufferDir && strings.Contains(transcript, "# os.Exit") { // only a buffer file survives it
 					continue
 				}
 				result := runWithPublisher(t, dir, scenario)
@@ -97,7 +97,7 @@ func runWithPublisher(t *testing.T, dir, scenario string) (result logrusResult) 
 	w := start(t, "random logrus", dir, b.url(), scenario)
 	result.printed = strings.Join(w.Rest(), "\n")
 	result.status = w.Wait().ExitCode()
-	if dir != "" {
+	if dir != publisher.NoBufferDir {
 		drain(t, dir, b)
 	}
 	c.mu.Lock()

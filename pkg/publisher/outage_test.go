@@ -201,7 +201,7 @@ func TestOutageWaitIsSkippedOnlyWithLiveMaster(t *testing.T) {
 			case "closed master":
 				_ = master.Close(timeoutContext(t, 50*time.Millisecond))
 			case "memory":
-				cfg.BufferDir = ""
+				cfg.BufferDir = publisher.NoBufferDir
 			case "other directory":
 				cfg.BufferDir = t.TempDir()
 			case "other app":

@@ -32,6 +32,7 @@ var roles = map[string]func(cfg publisher.Config) error{
 	"hang":          hangInTask,
 	"random logrus": runRandomLogrus,
 	"logrus outage": fatalDuringOutage,
+	"defaults":      runWithDefaults,
 }
 
 // TestHelperProcess is not a test but the entry point of a child process. The role runs in its own goroutine, so that the test

@@ -43,7 +43,7 @@ func mustClose(t testing.TB, p *publisher.Publisher) {
 // forEachBufferKind runs f with a buffer in memory and with one in a file.
 func forEachBufferKind(t *testing.T, f func(t *testing.T, dir string)) {
 	t.Helper()
-	t.Run("memory", func(t *testing.T) { f(t, "") })
+	t.Run("memory", func(t *testing.T) { f(t, publisher.NoBufferDir) })
 	t.Run("file", func(t *testing.T) { f(t, t.TempDir()) })
 }
 
@@ -285,8 +285,8 @@ func TestCloseWithDeadline(t *testing.T) {
 		}
 		err := p.Close(timeoutContext(t, 50*time.Millisecond))
 		var unacked *publisher.UnackedError
-		if !errors.As(err, &unacked) || unacked.Records != 7 || (unacked.Kept != "") != (dir != "") {
-			t.Fatalf("close: got %v, want 7 unacknowledged records, with kept=%v", err, dir != "")
+		if !errors.As(err, &unacked) || unacked.Records != 7 || (unacked.Kept != "") != (dir != publisher.NoBufferDir) {
+			t.Fatalf("close: got %v, want 7 unacknowledged records, with kept=%v", err, dir != publisher.NoBufferDir)
 		}
 		if err := p.Close(context.Background()); !errors.As(err, &unacked) || unacked.Records != 7 {
 			t.Errorf("second close: got %v, want 7 unacknowledged records", err)
@@ -298,7 +298,7 @@ func TestCloseWithDeadline(t *testing.T) {
 		if s := p.Stats(); s.Refused != 1 || s.Logged != 7 || s.Buffered != 7 {
 			t.Errorf("got %+v, want 1 refused, 7 logged and 7 buffered", s)
 		}
-		if dir == "" {
+		if dir == publisher.NoBufferDir {
 			return
 		}
 		c := startCollector(t, b, nil)

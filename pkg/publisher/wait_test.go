@@ -3,8 +3,11 @@ package publisher
 import (
 	"path/filepath"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -15,7 +18,8 @@ type waitState struct {
 	lent    bool // it was given to SetDefault
 	unowned bool // no caller will close it
 	shed    bool
-	file    bool // the buffer is a file
+	file    bool // the buffer is in a named directory
+	memory  bool
 	exiting bool
 	master  bool // a master is running
 }
@@ -47,10 +51,13 @@ func (s waitState) newPublisher(t *testing.T) *Publisher {
 		t.Cleanup(func() { _ = lock.Close() })
 	}
 	p.id = record.Identity{App: "etl", Worker: "w1", Run: "0000000000"}
+	if s.memory {
+		p.cfg.BufferDir = NoBufferDir
+	}
 	p.cfg.Buffer = minBuffer
 	p.ring = testutil.Value(p.newBuffer())
 	t.Cleanup(func() { _ = p.ring.Close() })
-	p.guardsExit = !s.shed && !s.master
+	p.guardsExit = p.guardsEarlyExit()
 	return p
 }
 
@@ -65,12 +72,17 @@ func TestChooseWait(t *testing.T) {
 		{"default", waitState{fromEnv: true}, waitNone, waitAckOrPrint},
 		{"shed", waitState{fromEnv: true, shed: true}, waitNone, waitNone},
 		{"unowned", waitState{fromEnv: true, unowned: true}, waitFlush, waitFlush},
+		{"SetDefault", waitState{lent: true, unowned: true}, waitNone, waitAckOrPrint},
+		{"default, master", waitState{fromEnv: true, master: true}, waitNone, waitAckOrPrint},
+		{"memory", waitState{fromEnv: true, memory: true}, waitNone, waitAckOrPrint},
+		{"memory, unowned", waitState{fromEnv: true, memory: true, unowned: true}, waitFlush, waitFlush},
 		{"unowned, shed", waitState{fromEnv: true, unowned: true, shed: true}, waitNone, waitNone},
 		{"file, unowned", waitState{fromEnv: true, file: true, unowned: true}, waitNone, waitAckOrPrint},
 		{"file, master", waitState{fromEnv: true, file: true, master: true}, waitNone, waitNone},
-		{"exiting, memory", waitState{exiting: true, fromEnv: true}, waitExit, waitExit},
-		{"exiting, memory, shed", waitState{exiting: true, fromEnv: true, shed: true}, waitExit, waitExit},
-		{"exiting, memory, master", waitState{exiting: true, master: true}, waitExit, waitExit},
+		{"exiting, memory", waitState{exiting: true, memory: true, fromEnv: true}, waitExit, waitExit},
+		{"exiting, memory, shed", waitState{exiting: true, memory: true, fromEnv: true, shed: true}, waitExit, waitExit},
+		{"exiting, memory, master", waitState{exiting: true, memory: true, master: true}, waitExit, waitExit},
+		{"exiting, default, master", waitState{exiting: true, master: true}, waitExit, waitExit},
 		{"exiting, file", waitState{exiting: true, fromEnv: true, file: true}, waitExit, waitExit},
 		{"exiting, file, master", waitState{exiting: true, file: true, master: true}, waitNone, waitNone},
 	}
@@ -98,4 +110,27 @@ func TestChooseWait(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestErrorsKeepToTheAllowance(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &Publisher{} // without a sender, so each wait times out
+		p.fallback.console = &console{w: new(testutil.Buffer), json: true}
+		p.ring = testutil.Value(ring.New(minBuffer, record.Identity{App: "etl", Worker: "w1", Run: "0000000000"}))
+		defer p.ring.Close()
+		body := []byte(`{"msg":"failed"`)
+		testutil.Value(p.ring.Append(body, 100))
+		waitsWithin := func(d time.Duration) (waits int) {
+			for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(time.Millisecond) {
+				began := time.Now()
+				p.awaitRecord(waitAckOrPrint, record.Error, body)
+				waits += int(time.Since(began) / errorAckWait)
+			}
+			return waits
+		}
+		got := [2]int{waitsWithin(900 * time.Millisecond), waitsWithin(20 * time.Second)}
+		if want := [2]int{10, 20}; got != want {
+			t.Errorf("got %v waits in the first second and in the next twenty, want %v", got, want)
+		}
+	})
 }

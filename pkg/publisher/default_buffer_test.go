@@ -1,0 +1,189 @@
+package publisher_test
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"strings"
+	"testing"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+// runWithDefaults is a program that takes its settings from the environment, and never calls Close itself.
+func runWithDefaults(cfg publisher.Config) error {
+	os.Setenv("LOGBRAID_NATS_URL", cfg.NATS.URL)
+	os.Setenv("LOGBRAID_BUFFER_DIR", cfg.BufferDir)
+	os.Stderr = os.Stdout
+	switch os.Getenv(scenarioEnv) {
+	case "no owner":
+		publisher.Info("routine")
+	case "owner":
+		publisher.Info("routine")
+		testutil.Value(publisher.FromEnv())
+	case "error without owner":
+		publisher.Info("routine")
+		publisher.Error("the reason")
+	case "error":
+		log := testutil.Value(publisher.New(testutil.Value(publisher.ConfigFromEnv(nil)))).Logger("")
+		log.Info("routine")
+		log.Error("the reason")
+	case "Fatal":
+		testutil.Value(publisher.FromEnv()).InstallLogrus(nil)
+		logrus.Info("routine")
+		logrus.Fatal("the reason")
+	case "Main":
+		publisher.Main(func(_ context.Context, pub *publisher.Publisher) error {
+			pub.Logger("").Info("routine")
+			for range 50 {
+				pub.Logger("").Error("retrying")
+			}
+			return errors.New("the reason")
+		})
+	case "crash output":
+		own := testutil.Value(os.Create(filepath.Join(os.Getenv("XDG_STATE_HOME"), "crash.txt")))
+		_ = debug.SetCrashOutput(own, debug.CrashOptions{})
+		_ = testutil.Value(publisher.FromEnv()).Close(context.Background())
+		testutil.Value(publisher.FromEnv())
+		panic("the reason")
+	}
+	return nil
+}
+
+// runScenario runs runWithDefaults to its end, and returns its state directory and what it has printed.
+func runScenario(t *testing.T, b *natsServer, scenario, dir, closeTimeout string) (state, printed string) {
+	state = t.TempDir()
+	w := start(t, "defaults", dir, b.url(), scenarioEnv+"="+scenario, "XDG_STATE_HOME="+state, "LOGBRAID_CLOSE_TIMEOUT="+closeTimeout)
+	printed = strings.Join(w.Rest(), "\n")
+	w.Wait()
+	return state, printed
+}
+
+// levelsOf returns the levels of the records with this message.
+func (c *fakeCollector) levelsOf(msg string) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var levels []string
+	for _, run := range c.runs {
+		for _, line := range run.lines {
+			if r := parse(c.t, line); r.Msg == msg {
+				levels = append(levels, r.Level.String())
+			}
+		}
+	}
+	return strings.Join(levels, " ")
+}
+
+func TestProgramWithoutCloseDeliversBeforeItExits(t *testing.T) {
+	for _, dir := range []string{"", publisher.NoBufferDir} {
+		b := startServer(t)
+		c := startCollector(t, b, nil)
+		_, printed := runScenario(t, b, "no owner", dir, "1m")
+		if got := c.levelsOf("routine"); got != "info" || printed != "" {
+			t.Errorf("directory %q: got the levels %q and the output %q, want one record and no output", dir, got, printed)
+		}
+	}
+}
+
+// A program that has called FromEnv should call Close, so without that it may have been killed.
+func TestEndingWithoutCloseIsAWarningOnlyWithAnOwner(t *testing.T) {
+	for scenario, want := range map[string]string{"no owner": "info", "owner": "warn"} {
+		b := startServer(t)
+		c := startCollector(t, b, nil)
+		state, _ := runScenario(t, b, scenario, "", "1m")
+		drain(t, filesIn(state, "logbraid/*")[0], b)
+		if got := c.levelsOf(wire.MsgWorkerUnclosed); got != want {
+			t.Errorf("%s: got the ending at the levels %q, want %s", scenario, got, want)
+		}
+	}
+}
+
+func TestReasonForAnExitInAnOutageIsPrintedAndKept(t *testing.T) {
+	for _, scenario := range []string{"error", "error without owner", "Fatal", "Main"} {
+		for _, away := range []string{"server", "collector"} {
+			t.Run(scenario+"/"+away, func(t *testing.T) {
+				t.Parallel()
+				b := startServer(t)
+				if away == "server" {
+					b.stop()
+				}
+				state, printed := runScenario(t, b, scenario, "", "50ms")
+				if strings.Count(printed, "the reason") != 1 || strings.Contains(printed, "routine") {
+					t.Errorf("want the reason once, and no routine record, got:\n%s", printed)
+				}
+				if away == "server" {
+					b.start()
+				}
+				c := startCollector(t, b, nil)
+				drain(t, filesIn(state, "logbraid/*")[0], b)
+				if got := c.levelsOf("routine"); got != "info" {
+					t.Errorf("got the routine record at the levels %q, want it once", got)
+				}
+			})
+		}
+	}
+}
+
+func TestDeliveredFatalRecordIsNotPrinted(t *testing.T) {
+	b := startServer(t)
+	c := startCollector(t, b, nil)
+	_, printed := runScenario(t, b, "Fatal", "", "1m")
+	if got := c.levelsOf("the reason"); got != "fatal" || printed != "" {
+		t.Errorf("got the levels %q and the output %q, want one fatal record and no output", got, printed)
+	}
+}
+
+func TestProgramKeepsItsOwnCrashOutput(t *testing.T) {
+	b := startServer(t)
+	startCollector(t, b, nil)
+	state, _ := runScenario(t, b, "crash output", "", "1m")
+	if got := testutil.ReadFile(t, filepath.Join(state, "crash.txt")); !strings.Contains(got, "panic: the reason") {
+		t.Errorf("got the crash output %q, want the panic", got)
+	}
+}
+
+func TestWhereTheBufferIs(t *testing.T) {
+	b := startServer(t)
+	startCollector(t, b, nil)
+	url := "LOGBRAID_NATS_URL=" + b.url()
+	for name, tt := range map[string]struct {
+		env   []string
+		files int
+	}{
+		"default":       {[]string{url}, 1},
+		"none":          {[]string{url, "LOGBRAID_BUFFER_DIR=none"}, 0},
+		"unusable home": {[]string{url}, 0},
+		"NATS_URL":      {[]string{"NATS_URL=" + b.url()}, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			state := t.TempDir()
+			t.Chdir(state)
+			t.Setenv("XDG_STATE_HOME", state)
+			if name == "unusable home" {
+				t.Setenv("XDG_STATE_HOME", testutil.WriteFile(t, filepath.Join(t.TempDir(), "file"), ""))
+			}
+			p := open(t, testutil.Value(publisher.ConfigFromEnv(append(tt.env, "LOGBRAID_CLOSE_TIMEOUT=1m"))))
+			p.Logger("").Info("m")
+			if got := filesIn(state, "logbraid/*/*.ring"); len(got) != tt.files {
+				t.Errorf("got the buffer files %q, want %d", got, tt.files)
+			}
+			mustClose(t, p)
+			if left := append(filesIn(state, "logbraid/*"), filesIn(state, "none")...); len(left) > 0 {
+				t.Errorf("Close has left %q", left)
+			}
+		})
+	}
+}
+
+func TestUnlimitedBufferNeedsAFile(t *testing.T) {
+	_, err := publisher.ConfigFromEnv([]string{"LOGBRAID_BUFFER=unlimited", "LOGBRAID_BUFFER_DIR=none"})
+	if err == nil || !strings.Contains(err.Error(), "needs a file") {
+		t.Errorf("got %v, want the contradiction", err)
+	}
+}
