@@ -8,12 +8,10 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/base/origin"
 	"github.com/logbraid/logbraid/internal/base/outagelog"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/codec/redact"
 	"github.com/logbraid/logbraid/internal/store/ring"
-	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 )
 
@@ -87,7 +85,6 @@ func (p *Publisher) watchBuffer() {
 	}
 	p.checkAndLogSpill()
 	defer p.checkAndLogSpill()
-	defer p.noteForWrapper()
 	tick := time.NewTicker(ring.MaintainInterval)
 	defer tick.Stop()
 	defer processEvidence.remove(p)
@@ -100,20 +97,12 @@ func (p *Publisher) watchBuffer() {
 		case <-tick.C:
 			p.maintainBuffer()
 			if p.overflow.dropping.Load() {
-				p.noteForWrapper()
+				p.newNote().Save(p.relayDir)
 			}
 			processEvidence.maintain()
 		case <-p.senderDone:
 			return
 		}
-	}
-}
-
-// noteForWrapper lets a wrapper without a collector of its own count this run in its verdict.
-func (p *Publisher) noteForWrapper() {
-	if p.supervision.outageLockPath() != "" && !p.supervision.hasMaster() {
-		stats := p.ring.Stats()
-		task.NoteWorker(origin.RelayDirFromEnv(), p.id.Run, stats.TotalDropped())
 	}
 }
 

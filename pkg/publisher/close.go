@@ -92,8 +92,11 @@ func (p *Publisher) close(ctx context.Context) error {
 	default:
 	}
 	admitted, released := p.ring.Progress()
+	rejected := p.ring.RejectedCount() // first, because the total includes it
 	stats := p.ring.Stats()
-	return p.unackedError(admitted-released, stats.TotalDropped()-p.ring.RejectedCount(), cause)
+	err := p.unackedError(admitted-released, stats.TotalDropped()-rejected, cause)
+	p.noteClose(err)
+	return err
 }
 
 // watchAndCleanUp cleans up after the sender has stopped: the delivery of leftovers, the crash output and the buffer. The buffer

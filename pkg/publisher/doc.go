@@ -111,6 +111,7 @@ package publisher
 // Masters and wrappers:
 //
 //	supervision.go  the worker's side: who supervises it, and what it can leave to that process
+//	note.go         what a worker tells a wrapper about its drops and its buffer
 //	workers.go      the supervisor's side: its outage lock, and its promise to drain its workers' buffers
 //
 // Tasks:

@@ -171,7 +171,7 @@ type UnackedError struct {
 	// Rejected is how many records of this run the collector has rejected permanently. The log has only their count;
 	// see also [Publisher.Stats].
 	Rejected uint64
-	// Dropped is how many records of this run found no room in the buffer. Only Close sets it.
+	// Dropped is how many records of this run were dropped, usually because the buffer was full. Only Close sets it.
 	Dropped uint64
 	// Lost is how many records of this run could not be sent, because another program truncated or damaged their buffer
 	// file. The log reports them as lost.

@@ -28,6 +28,7 @@ type leftoverDrainer struct {
 	promised  atomic.Bool   // likewise, with retries only if workers rely on it
 	timeout   time.Duration
 	diag      *slog.Logger
+	relayDir  string
 	stop      context.CancelFunc
 	done      chan struct{}
 	lastError string          // the last error logged
@@ -45,6 +46,7 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target, startWaits bool)
 	cfg := p.cfg
 	l.timeout = cmp.Or(cfg.drainTimeout, leftoversTimeout)
 	l.diag = cfg.Diagnostics
+	l.relayDir = p.relayDir
 	l.done = make(chan struct{})
 	l.firstPassDone = make(chan struct{})
 	endFirstPass := sync.OnceFunc(func() { close(l.firstPassDone) })
@@ -121,6 +123,7 @@ func (l *leftoverDrainer) deliver(ctx context.Context, cfg sender.DrainConfig) (
 	report, err := sender.Drain(ctx, cfg)
 	for _, run := range report.Runs {
 		l.diag.Info("delivered a dead worker's buffer", "worker", run.Worker, "run", run.Run, "records", run.Sent, "crash", run.Crash)
+		sender.CloseNote(l.relayDir, run)
 	}
 	l.warnOfOtherLogs(ctx, report.OtherLogs)
 	var kept *sender.UndeliveredError

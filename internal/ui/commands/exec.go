@@ -30,10 +30,10 @@ to its process group; a second Ctrl-C kills it.
 
 Undelivered records stay in the buffer directory: by default one in
 $XDG_STATE_HOME/logbraid (~/.local/state/logbraid) for each server, user and
-prefix. They are sent by "logbraid drain" or by the next worker
-that starts there. At exit that worker waits for them, and gives up after
---close-timeout without an acknowledgement. Exec also prints the records if their
-buffer is in memory, on a tmpfs, or on a container's own disk.
+prefix. They are sent by "logbraid drain" or by the next worker that starts there.
+At exit that worker waits for them, and gives up after --close-timeout without an
+acknowledgement. Exec also prints the records if their buffer is in memory, on a
+tmpfs, or on a container's own disk.
 
 The exit code is the command's (128 + N for signal N, 126 and 127 if it cannot
 be run), or 2 if the settings are invalid. It is 3 if the command succeeded, but

@@ -121,6 +121,10 @@ func RunWithRemoteLog(ctx context.Context, command process.Command, cfg publishe
 	if end.Err != nil {
 		findings = append(findings, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: end.Err.Error()})
 	}
+	if end.UnclosedRuns > 0 {
+		const detail = "a worker that buffers in memory has not closed its publisher"
+		findings = append(findings, verdict.Finding{Cause: verdict.Unproven, Count: end.UnclosedRuns, Detail: detail})
+	}
 	v := verdict.Of(findings...)
 	code := process.ExitCode(end.State)
 	if sent := verdict.SubSat(out.Logged, out.Dropped+out.Buffered); !policy.Quiet && (sent > 0 || v.Complete()) {

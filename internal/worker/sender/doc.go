@@ -15,6 +15,7 @@
 //	select.go     which of them belong to the target's log
 //	defaultdir.go the default buffer directory of a log
 //	kept.go       warning of those that stay behind
+//	notes.go      what a wrapper learns about the workers of its command
 //	fallback.go   printing those that cannot be delivered and will be deleted
 //	crash.go      the crash output of their owners
 //	death.go      the death and the tasks of an owner that no parent watched

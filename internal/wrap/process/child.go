@@ -55,8 +55,10 @@ type ChildEnd struct {
 	StopRequested bool
 	// Output describes the output that was published.
 	Output relay.Result
-	// BufferDir holds the records that Output counts as buffered. Only [Exec] sets it, and not if they are in memory.
+	// BufferDir names, for a message, the directories with the records that Output counts as buffered. Only [Exec] sets it.
 	BufferDir string
+	// UnclosedRuns counts the workers that have neither a buffer file nor closed their publisher. Only [Exec] sets it.
+	UnclosedRuns uint64
 	// OnlyOnConsole is set if records are neither delivered nor in a file that outlives the container. Only [Exec] sets it.
 	OnlyOnConsole bool
 	// Err is set if the output may not have been read to the end.

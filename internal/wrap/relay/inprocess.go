@@ -12,9 +12,10 @@ import (
 	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/origin"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
-	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/internal/store/undelivered"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/worker/output"
@@ -59,10 +60,10 @@ type inProcessBackend struct {
 	keepsTasks  bool   // see taskKeeper
 	stopKeeping func() // nil unless one runs
 
-	children *childTracker     // nil without dir
-	stalled  bool              // see Result.Stalled
-	workers  map[string]uint64 // see Result.Workers
-	lost     uint64            // see Result.Lost
+	children *childTracker // nil without dir
+	stalled  bool          // see Result.Stalled
+	notes    []sender.Note // see Result.Notes
+	lost     uint64        // see Result.Lost
 }
 
 // openInProcess starts reading into pub. If pub is nil, it creates a publisher from the command's environment.
@@ -151,6 +152,7 @@ func (b *inProcessBackend) flush(ctx context.Context, failed bool) (Result, erro
 		b.intake.EmitLastFilteredStderr()
 	}
 	b.stalled = b.awaitAcks(ctx)
+	b.collectNotesFromEnv()
 	return b.result(), err
 }
 
@@ -183,9 +185,7 @@ func (b *inProcessBackend) close(ctx context.Context, failed bool) (Result, erro
 	if b.stopKeeping != nil {
 		b.stopKeeping()
 	}
-	if b.dir != nil {
-		b.workers = task.ReadWorkers(b.dir.path)
-	}
+	b.collectNotesFromEnv()
 	b.dir.remove()
 	if b.stalled {
 		var cancel context.CancelFunc
@@ -195,6 +195,18 @@ func (b *inProcessBackend) close(ctx context.Context, failed bool) (Result, erro
 	err = errors.Join(err, b.closePublisher(ctx))
 	b.stalled = b.stalled || b.intake.CloseTimedOut()
 	return b.result(), err
+}
+
+// collectNotesFromEnv reads the notes of the command's workers, and passes them on to an outer wrapper, whose workers they are too.
+func (b *inProcessBackend) collectNotesFromEnv() {
+	if b.dir == nil {
+		return
+	}
+	b.notes = sender.ReadNotes(b.dir.path)
+	outer := origin.RelayDirFromEnv()
+	for _, n := range b.notes {
+		n.Save(outer)
+	}
 }
 
 func (b *inProcessBackend) closeOutput(ctx context.Context) error {
@@ -226,8 +238,9 @@ func (b *inProcessBackend) result() Result {
 		HungUp:   b.output.TeeHungUp(),
 	}
 	r.Stalled = b.stalled
+	r.Unreachable = natsconn.IsUnreachable(b.intake.ConnectionError())
 	r.Lost = b.lost
-	r.Workers = b.workers
+	r.Notes = b.notes
 	if err := b.output.TeeError(); err != nil {
 		r.TeeError = err.Error()
 	}

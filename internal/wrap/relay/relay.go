@@ -18,6 +18,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/worker/output"
+	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
@@ -57,10 +58,11 @@ type Result struct {
 	Lost              uint64 // of Buffered: in no file when the relay closed, and written to its console
 	Left              bool   // a descendant holds the output open; it is still being read
 	Stalled           bool   // a whole close timeout passed without an acknowledgement, so the caller should not wait again
+	Unreachable       bool   // the last attempt to connect has failed; unlike Stalled, this needs no waiting record
 	HungUp            bool   // the reader of the forwarded output has closed its pipe
 	TeeError          string // why some output was not forwarded
 
-	Workers map[string]uint64 // the runs of the command that publish by themselves, each with its dropped records
+	Notes []sender.Note // of the runs of the command that publish by themselves
 }
 
 // A Relay reads the output of one command. Call Attach, cmd.Start, CloseWriteEnds and cmd.Wait in that order, and then Wait,
