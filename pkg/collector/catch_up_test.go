@@ -17,6 +17,7 @@ func TestCatchUpIgnoresOtherSubjects(t *testing.T) {
 	t.Parallel()
 	r := newStreamRig(t)
 	config := jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>", "orders.>"}, Discard: jetstream.DiscardNew}
+	config.Metadata = map[string]string{"made-by": "logbraid"}
 	testutil.Must(t, r.createStream(config))
 	fs := newFaultFS()
 	r.cfg.fs = fs
