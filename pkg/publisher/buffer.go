@@ -1,9 +1,7 @@
 package publisher
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"path/filepath"
 	"time"
@@ -45,19 +43,12 @@ func (p *Publisher) newBuffer() (*ring.Ring, error) {
 // is that of NATS_URL: that one may be the program's own, without a collector, and the files would pile up.
 func (c *Config) wantsDefaultDir() bool { return c.NATS.InProcess == nil && !c.usesGenericNATSURL }
 
-// defaultDirAttempts bounds the race with workers that remove the default directory, which they do when they leave it empty.
-const defaultDirAttempts = 10
-
 func (p *Publisher) newDefaultBufferFile(size int, owner ring.Owner) (r *ring.Ring, err error) {
-	for range defaultDirAttempts {
-		p.cfg.BufferDir, err = sender.MakeDefaultBufferDir(p.cfg.NATS, p.cfg.Prefix)
-		if err == nil {
-			r, err = p.newBufferFile(size, owner)
-		}
-		if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrExist) {
-			break
-		}
+	p.cfg.BufferDir, err = sender.MakeDefaultBufferDir(p.cfg.NATS, p.cfg.Prefix)
+	if err != nil {
+		return nil, err
 	}
+	r, err = p.newBufferFile(size, owner)
 	p.dirIsDefault = err == nil
 	return r, err
 }

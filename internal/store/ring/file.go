@@ -47,13 +47,11 @@ func Create(path string, size int, owner Owner) (*Ring, error) {
 // CreateOrSpill is Create for an owner that calls Maintain, and also creates the directory. If there is no room for either,
 // the ring begins in memory, and SpillErr returns the reason.
 func CreateOrSpill(path string, size int, owner Owner) (r *Ring, fault error) {
-	if err := filesystem.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		fault = fmt.Errorf("create buffer directory: %w", explainError(err, path))
-	} else {
-		r, fault = Create(path, size, owner)
-	}
-	if errors.Is(fault, fs.ErrNotExist) && filesystem.MkdirAll(filepath.Dir(path), 0o700) == nil {
-		return CreateOrSpill(path, size, owner) // another worker has ended, and removed the empty directory
+	for range createAttempts {
+		r, fault = createWithDir(path, size, owner)
+		if !errors.Is(fault, fs.ErrNotExist) {
+			break
+		}
 	}
 	if !errors.Is(fault, ErrNoSpace) {
 		return r, fault
@@ -68,6 +66,16 @@ func CreateOrSpill(path string, size int, owner Owner) (r *Ring, fault error) {
 	r.spillErr = fault
 	r.spillHeaderLocked()
 	return r, nil
+}
+
+// createAttempts bounds the race with other workers, which remove a default directory when they leave it empty.
+const createAttempts = 10
+
+func createWithDir(path string, size int, owner Owner) (*Ring, error) {
+	if err := filesystem.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return nil, fmt.Errorf("create buffer directory: %w", explainError(err, path))
+	}
+	return Create(path, size, owner)
 }
 
 // newUnmapped returns a ring for path that has neither file nor memory yet.
