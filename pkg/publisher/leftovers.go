@@ -56,7 +56,8 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target, startWaits bool)
 	go func() {
 		defer close(l.done)
 		defer endFirstPass()
-		if cfg.BufferDir == "" || p.supervision.hasMaster() || p.supervision.deliversAfterOutage() {
+		masterDrains := p.supervision.hasMaster() && !p.dirIsDefault
+		if cfg.BufferDir == "" || masterDrains || p.supervision.deliversAfterOutage() {
 			return
 		}
 		drain := sender.DrainConfig{Dir: cfg.BufferDir, Target: to, AckCount: &l.progress}
