@@ -33,20 +33,27 @@ var invoice = regexp.MustCompile(`invoice (\d)`)
 // invoiceWriters returns the ways to log three invoices to the job's log.
 func (j *job) invoiceWriters() map[string]harness.Command {
 	shell := []string{"seq", "-f", "invoice %g", "3"}
-	j.write("main.py", "import logging, logbraid\nlogbraid.setup_logging()\nfor i in 1, 2, 3: logging.info('invoice %d', i)")
+	j.write("main.py", `
+import logging, logbraid
+logbraid.setup_logging()
+logbraid.Handler.format = lambda self, record: "not on the console"
+for i in 1, 2, 3: logging.info("invoice %d", i)`)
 	return map[string]harness.Command{
-		"Go":            {Role: "invoices"},
-		"exec":          {Args: j.logbraid(append([]string{"exec", "--"}, shell...)...)},
-		"exec with tee": {Args: j.logbraid(append([]string{"exec", "--tee", "--"}, shell...)...)},
-		"Go under exec": {Role: "invoices", Args: j.logbraid("exec", "--")},
-		"run":           {Args: j.logbraid(append([]string{"run", "--"}, shell...)...)},
-		"Go under run":  {Role: "invoices", Args: j.logbraid("run", "--")},
-		"Go master":     {Role: "go main", Spec: shell},
-		"Python":        {Args: []string{j.python("sys"), "main.py"}},
+		"Go":               {Role: "invoices"},
+		"exec":             {Args: j.logbraid(append([]string{"exec", "--"}, shell...)...)},
+		"exec with tee":    {Args: j.logbraid(append([]string{"exec", "--tee", "--"}, shell...)...)},
+		"Go under exec":    {Role: "invoices", Args: j.logbraid("exec", "--")},
+		"run":              {Args: j.logbraid(append([]string{"run", "--"}, shell...)...)},
+		"Go under run":     {Role: "invoices", Args: j.logbraid("run", "--")},
+		"Go master":        {Role: "go main", Spec: shell},
+		"Python":           {Args: []string{j.python("sys"), "main.py"}},
+		"Python under run": {Args: j.logbraid("run", "--", j.python("sys"), "main.py")},
 	}
 }
 
-var invoiceWriterNames = []string{"Go", "exec", "exec with tee", "Go under exec", "run", "Go under run", "Go master", "Python"}
+var invoiceWriterNames = []string{
+	"Go", "exec", "exec with tee", "Go under exec", "run", "Go under run", "Go master", "Python", "Python under run",
+}
 
 // writeInvoices runs a command, and returns its exit code and the numbers of the invoices that it has printed.
 func (j *job) writeInvoices(c harness.Command, env ...string) (code int, printed string) {

@@ -31,6 +31,9 @@ func (r *Reader) ServePython(dir string) (err error) {
 	return nil
 }
 
+// PythonModuleUsed reports whether a process has logged through the Python module. The Tee does not get those records.
+func (r *Reader) PythonModuleUsed() bool { return r.pythonModuleUsed.Load() }
+
 // filterOnlyNote is the reply to "collector level" for a program whose levels cannot be changed.
 const filterOnlyNote = "cannot change what the program prints, only filter it"
 

@@ -238,6 +238,7 @@ func (b *inProcessBackend) result() Result {
 		HungUp:   b.output.TeeHungUp(),
 	}
 	r.Stalled = b.stalled
+	r.UsedPython = b.output.PythonModuleUsed()
 	r.Unreachable = natsconn.IsUnreachable(b.intake.ConnectionError())
 	r.Lost = b.lost
 	r.Notes = b.notes

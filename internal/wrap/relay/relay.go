@@ -60,6 +60,7 @@ type Result struct {
 	Stalled           bool   // a whole close timeout passed without an acknowledgement, so the caller should not wait again
 	Unreachable       bool   // the last attempt to connect has failed; unlike Stalled, this needs no waiting record
 	HungUp            bool   // the reader of the forwarded output has closed its pipe
+	UsedPython        bool   // some records came from the Python module, and so were not forwarded
 	TeeError          string // why some output was not forwarded
 
 	Notes []sender.Note // of the runs of the command that publish by themselves
