@@ -146,7 +146,7 @@ func workerEnv(e programEnding, bufferDir bool) []string {
 	if bufferDir {
 		return []string{"ENDING=" + e.name}
 	}
-	return []string{"ENDING=" + e.name, "LOGBRAID_BUFFER_DIR="}
+	return []string{"ENDING=" + e.name, "LOGBRAID_BUFFER_DIR=none"}
 }
 
 // buildWithEndings builds an example in which only the context and the last statement are replaced.

@@ -32,10 +32,9 @@ type entrance struct {
 	run    func(work func(*Master)) // starts logging, calls work with its master or nil, and closes
 	master bool
 
-	falseAlarm string // what the log reports after a clean exit, if a package variable has a logger
-	exitStatus bool   // the log has the job's exit status
-	levels     bool   // the levels in the code reach a logger in a package variable
-	redaction  bool   // so do the redaction rules
+	exitStatus bool // the log has the job's exit status
+	levels     bool // the levels in the code reach a logger in a package variable
+	redaction  bool // so do the redaction rules
 }
 
 var entrances = map[string]entrance{
@@ -43,15 +42,13 @@ var entrances = map[string]entrance{
 	"FromEnv":     {run: withFromEnv},
 	"FromEnvWith": {run: withFromEnvWith, levels: true, redaction: true},
 
-	"ConfigFromEnv, SetDefault": {run: withConfigFromEnv, falseAlarm: earlyRunLeftOpen, redaction: true},
-	"literal, SetDefault":       {run: withLiteral, falseAlarm: earlyRunLeftOpen, redaction: true},
+	"ConfigFromEnv, SetDefault": {run: withConfigFromEnv, redaction: true},
+	"literal, SetDefault":       {run: withLiteral, redaction: true},
 
 	"embedded.MainWith": {run: withMasterMainWith, master: true, exitStatus: true, levels: true, redaction: true},
 	"embedded.FromEnv":  {run: withMasterFromEnv, master: true},
 	"embedded.Start":    {run: withMasterStart, master: true, levels: true, redaction: true},
 }
-
-const earlyRunLeftOpen = "warn " + wire.MsgWorkerUnclosed
 
 func TestEntrances(t *testing.T) {
 	t.Parallel()
@@ -149,8 +146,8 @@ func checkEarlyLoggerAndEnding(t *testing.T, e entrance, cmd *exec.Cmd) {
 	if got := !strings.Contains(log, cardNumber); got != e.redaction {
 		t.Errorf("got redaction: %t, want %t:\n%s", got, e.redaction, log)
 	}
-	if got, _ := problemsAndDeaths(log); got != e.falseAlarm {
-		t.Errorf("got the problems %q, want %q:\n%s", got, e.falseAlarm, log)
+	if got, _ := problemsAndDeaths(log); got != "" {
+		t.Errorf("got the problems %q, want none:\n%s", got, log)
 	}
 	if got := strings.Contains(log, `"exit_status":0`); got != e.exitStatus {
 		t.Errorf("got the exit status: %t, want %t:\n%s", got, e.exitStatus, log)

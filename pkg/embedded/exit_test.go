@@ -217,7 +217,7 @@ func runLogrusExit(t *testing.T, entry, ending string) string {
 		cfg.Listen = "127.0.0.1:0"
 		m = start(t, cfg)
 		if entry == "lone in memory" { // a join token implies a buffer directory
-			env = append(append(m.WorkerEnv("w1"), env...), "LOGBRAID_BUFFER_DIR=", task.PathPrefixVariable+"=")
+			env = append(append(m.WorkerEnv("w1"), env...), "LOGBRAID_BUFFER_DIR=none", task.PathPrefixVariable+"=")
 		} else {
 			env = append(env, "LOGBRAID_JOIN="+testutil.Value(m.JoinToken()), "LOGBRAID_DIR=unused", "LOGBRAID_BUFFER_DIR=buffers")
 		}

@@ -52,7 +52,7 @@ func TestExitHandlersWaitUnlessASupervisorDrains(t *testing.T) {
 		"exec":                       {wrapper: "exec"},
 		"run, in another directory":  {wrapper: "run", local: true, prefix: ownBuffer, waits: true},
 		"exec, in another directory": {wrapper: "exec", prefix: ownBuffer, waits: true},
-		"run, in memory":             {wrapper: "run", local: true, prefix: []string{"env", "LOGBRAID_BUFFER_DIR="}, waits: true},
+		"run, in memory":             {wrapper: "run", local: true, prefix: []string{"env", "LOGBRAID_BUFFER_DIR=none"}, waits: true},
 		"variables of a killed exec": {waits: true},
 	} {
 		t.Run(name, func(t *testing.T) {
