@@ -12,16 +12,22 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// fillDisk starts a controlled process, and fills the disk of the log and the buffers after the first ten rows.
-func (c *cell) fillDisk() (s *controlledProcess, filler string) {
+// mountDisk puts the log and the buffers on a disk of their own.
+func (c *cell) mountDisk(size int) *harness.Tmpfs {
 	if err := harness.CanMount(); err != nil {
 		c.Skip(err)
 	}
-	disk := harness.MountTmpfs(c.T, 96<<20)
+	disk := harness.MountTmpfs(c.T, size)
 	for _, name := range []string{"logs", "state"} {
 		c.equal("mkdir", os.Mkdir(filepath.Join(disk.Dir, name), 0o700), nil)
 		c.equal("link", os.Symlink(filepath.Join(disk.Dir, name), c.path(name)), nil)
 	}
+	return disk
+}
+
+// fillDisk starts a controlled process, and fills the disk of the log and the buffers after the first ten rows.
+func (c *cell) fillDisk() (s *controlledProcess, filler string) {
+	disk := c.mountDisk(96 << 20)
 	c.env = append(c.env, "LOGBRAID_BLOCK_TIMEOUT=1ms") // a full buffer drops at once
 	c.prepare()
 	s = c.startControlled()

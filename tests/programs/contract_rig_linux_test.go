@@ -20,6 +20,8 @@ type cell struct {
 	*job
 	entry
 	dirOwner *harness.Process // has the directory, unless that is the entry point's own
+
+	launchPrefix []string // a command that runs a direct Go worker
 }
 
 func newCell(t *testing.T, e entry) *cell {
@@ -30,7 +32,7 @@ func newCell(t *testing.T, e entry) *cell {
 
 // forSubtest is the cell in a subtest.
 func (c *cell) forSubtest(t *testing.T) *cell {
-	return &cell{&job{t, c.dir, c.env}, c.entry, c.dirOwner}
+	return &cell{job: &job{t, c.dir, c.env}, entry: c.entry, dirOwner: c.dirOwner}
 }
 
 // prepare starts what the entry point needs around it.
@@ -83,6 +85,8 @@ func (c *cell) command(app string, s source) harness.Command {
 	case loneWorker:
 		start.Role, start.Spec = "lone worker", s.golang
 		start.Env = append([]string{"LOGBRAID_BUFFER_DIR=" + c.path("state")}, start.Env...)
+	case "publisher.Main", "publisher.FromEnv", "publisher.New":
+		start.Role, start.Spec, start.Args = "direct worker", c.launcher, c.launchPrefix
 	case "python":
 		setup := `import logbraid, os, sys; logbraid.setup_logging(dir="logs")`
 		if c.location == remoteLog {
@@ -232,11 +236,14 @@ func (c *cell) wantComplete() {
 	c.equal(report, complete, true)
 }
 
+func (c *cell) bufferFiles() []ring.FileStatus {
+	dirs, _ := filepath.Glob(c.path("state/logbraid/*"))
+	return ring.ListReadable(append(dirs, c.path("state"), c.path("logs/.logbraid/buffer")), "")
+}
+
 // hasOwnedBuffer reports whether a process still has a buffer file.
 func (c *cell) hasOwnedBuffer() bool {
-	dirs, _ := filepath.Glob(c.path("state/logbraid/*"))
-	files := ring.ListReadable(append(dirs, c.path("state"), c.path("logs/.logbraid/buffer")), "")
-	return slices.ContainsFunc(files, ring.FileStatus.InUse)
+	return slices.ContainsFunc(c.bufferFiles(), ring.FileStatus.InUse)
 }
 
 // drainBuffers delivers what the workers without a parent have left.

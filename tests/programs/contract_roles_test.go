@@ -12,8 +12,10 @@ import (
 	"os/signal"
 	"sync"
 	"syscall"
+	"time"
 
 	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/pkg/natsserver"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
@@ -63,7 +65,33 @@ func goWorkerRole(*harness.Role) error {
 	return nil
 }
 
-func init() { roles["lone worker"] = loneWorkerRole }
+func init() {
+	roles["lone worker"] = loneWorkerRole
+	roles["direct worker"] = directWorkerRole
+}
+
+// directWorkerRole takes orders through the function that its spec names.
+func directWorkerRole(r *harness.Role) error {
+	var function string
+	if err := r.Spec(&function); err != nil {
+		return err
+	}
+	open := func() (*publisher.Publisher, error) { return publisher.FromEnv() }
+	switch function {
+	case "publisher.Main":
+		return goWorkerRole(r)
+	case "publisher.New":
+		open = func() (*publisher.Publisher, error) {
+			timeout, _ := time.ParseDuration(os.Getenv("LOGBRAID_CLOSE_TIMEOUT"))
+			return publisher.New(publisher.Config{App: "etl", NATS: natsserver.Config{URL: os.Getenv("LOGBRAID_NATS_URL")}, CloseTimeout: timeout})
+		}
+	}
+	pub, err := open()
+	if err != nil {
+		return err
+	}
+	return errors.Join(serveOrders(pub.Logger("")), pub.Close(context.Background()))
+}
 
 // loneWorkerRole ends in the way that its spec names, or takes orders. Unlike goWorkerRole it does that in a task.
 func loneWorkerRole(r *harness.Role) error {
