@@ -27,6 +27,7 @@ import (
 var (
 	seed   = flag.Uint64("seed", long.Seed(), "of the first log of TestRandomChanges; it decides what changes, and when who is killed")
 	rounds = flag.Int("rounds", long.Or(16, 5000), "how many times TestRandomChanges changes something")
+	growth = flag.Int("growth", long.Or(0, 20), "in how many percent of TestRandomChanges' worker kills a buffer of several files is left")
 )
 
 // Random settings and files change between kills. At the end every accepted record is in the log once and in order, no
@@ -279,11 +280,26 @@ func (w *world) settings(command ...string) []string {
 // worker starts a worker with a random app and a random, possibly reused, name.
 func (w *world) worker() *harness.Worker {
 	w.t.Helper()
+	return w.workerWith(harness.WorkerSpec{Ledger: w.ledgers, Serve: true, Burst: 20, Every: time.Millisecond, Payload: 60,
+		Levels: []string{"info", "info", "warn"}, Loggers: []string{"etl.load", "etl.sql"}})
+}
+
+func (w *world) workerWith(spec harness.WorkerSpec) *harness.Worker {
+	w.t.Helper()
 	name := fmt.Sprintf("w%d", w.random.IntN(8))
-	spec := harness.WorkerSpec{Ledger: w.ledgers, Serve: true, Burst: 20, Every: time.Millisecond, Payload: 60,
-		Levels: []string{"info", "info", "warn"}, Loggers: []string{"etl.load", "etl.sql"}}
 	return harness.StartWorker(w.t, name, spec,
 		harness.PlainEnv(w.server.URL, name, "LOGBRAID_APP="+pick(w, apps...), "LOGBRAID_PREFIX="+w.prefix, "LOGBRAID_OVERFLOW=block", "LOGBRAID_BLOCK_TIMEOUT=10m", "LOGBRAID_BUFFER_DIR="+w.buffers))
+}
+
+// leaveGrownBuffer kills a worker whose buffer has grown to two or three files while the server was down.
+func (w *world) leaveGrownBuffer() {
+	w.t.Helper()
+	w.server.Kill()
+	bulk := w.workerWith(harness.WorkerSpec{Ledger: w.ledgers, Serve: true, Payload: 10_000})
+	bulk.Log(1700 + w.random.IntN(1800))
+	w.t.Logf("a killed worker leaves %d MiB", bulk.Stats().BufferUsed>>20)
+	bulk.Kill()
+	w.server.Restart()
 }
 
 // A restored journal has an old position in the stream. Nothing proves that the messages purged since then had been read, so
@@ -327,6 +343,9 @@ func (w *world) round() {
 	}
 	if w.second != nil {
 		w.second.Kill()
+	}
+	if victim < len(w.workers) && *growth > 0 && w.random.IntN(100) < *growth {
+		w.leaveGrownBuffer() // the victim's successor delivers it
 	}
 	if err := c.do(w); err != nil {
 		w.t.Fatalf("change %s: %v", c.what, err)

@@ -25,15 +25,22 @@ var seed = flag.Uint64("seed", long.Seed(), "decides which process is killed and
 // order or torn, in any file of the handlers that the seed draws.
 func TestKilledUnderLoad(t *testing.T) {
 	t.Parallel()
-	for i := range long.Or(uint64(4), 40) {
+	for i := range long.Or(uint64(8), 40) {
 		s := *seed + i
 		delivery, layout := []string{"stream", "direct"}[s/2%2], []string{"embedded", "external"}[s%2]
 		t.Run(fmt.Sprintf("%s %s seed %d", delivery, layout, s), func(t *testing.T) {
 			if i > 1 {
 				long.Costly(t)
 			}
+			grows := i > 3
+			if grows {
+				long.Full(t)
+			}
 			r := newKillRig(t, delivery, layout, s)
-			for range long.Or(2*len(r.victims), 50) {
+			for n := range long.Or(2*len(r.victims), 50) {
+				if grows && n%25 == 1 {
+					r.killGrownBuffer()
+				}
 				r.cycle()
 			}
 			r.finish()
@@ -55,7 +62,8 @@ type killRig struct {
 	random     *rand.Rand
 	group      *harness.Group
 	workers    []*harness.Worker
-	names      []string // of the components, in start order
+	successors []*harness.Worker // of killGrownBuffer's workers; they only deliver
+	names      []string          // of the components, in start order
 	components map[string]component
 	victims    []string // killed in turn, in an order that the seed chooses
 	cycles     int
@@ -147,9 +155,40 @@ func (r *killRig) cycle() {
 	}
 }
 
+// killGrownBuffer lets a new worker's buffer grow in an outage, and kills that worker while the buffer grows or shrinks. The
+// kills of the next cycles hit the delivery of the rest.
+func (r *killRig) killGrownBuffer() {
+	name := fmt.Sprint("bulk", r.cycles)
+	spec := harness.WorkerSpec{Ledger: r.Ledgers, Serve: true, Goroutines: 2, Payload: 10_000}
+	w := harness.StartWorker(r.T, name, spec, r.Env(name, "LOGBRAID_BUFFER_DIR="+r.Buffers))
+	for _, name := range r.names {
+		r.components[name].Kill()
+	}
+	w.Log(750) // almost the first file
+	before := r.LedgerBytes()
+	w.BeginLog(1000) // into the third
+	if pick(r, "grows", "shrinks") == "grows" {
+		share := int64(r.random.Float64() * 0.9 * 20 * 2000)
+		harness.Until(r.T, "the buffer to grow", func() bool { return r.LedgerBytes()-before >= share })
+		w.Kill()
+	} else {
+		w.WaitLogged()
+	}
+	for _, name := range r.names {
+		r.components[name].Restart()
+	}
+	if !w.Exited() {
+		left := r.random.Uint64N(3500)
+		harness.Until(r.T, "the buffer to shrink", func() bool { return w.Stats().Buffered <= left })
+		w.Kill()
+	}
+	w.Restart()
+	r.successors = append(r.successors, w)
+}
+
 // finish stops the workers, drains the buffers of dead ones, and checks the log and the collector's counters.
 func (r *killRig) finish() {
-	r.Finish(r.workers...)
+	r.Finish(append(r.workers, r.successors...)...)
 	if r.Master == nil { // a master drains them automatically
 		ctx, cancel := context.WithTimeout(context.Background(), harness.HangTimeout)
 		defer cancel()
