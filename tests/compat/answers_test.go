@@ -57,7 +57,7 @@ func TestAnswersEqualNewestRelease(t *testing.T) {
 // runsInSummary is the count of runs that the summary of verify has in 0.12.0. It is text for people.
 var runsInSummary = regexp.MustCompile(`(?m)^(\d+ records?, )\d+ runs?, `)
 
-// compareAnswers fails for a difference, unless corrected.txt lists it as "stdout of COMMAND".
+// compareAnswers fails for a difference, unless breaks.txt lists it as "stdout of COMMAND".
 func compareAnswers(t *testing.T, what string, got, want result) {
 	t.Helper()
 	got.stdout = runsInSummary.ReplaceAllString(got.stdout, "$1")
@@ -65,7 +65,7 @@ func compareAnswers(t *testing.T, what string, got, want result) {
 	switch {
 	case got.code != want.code:
 		t.Errorf("%s\n got exit code %d: %s\nwant exit code %d: %s", what, got.code, got.stderr, want.code, want.stderr)
-	case got.stdout != want.stdout && !isCorrected("stdout of "+what):
+	case got.stdout != want.stdout && !isDeliberate("stdout of "+what):
 		t.Errorf("%s\nstdout, %s", what, firstDifference(got.stdout, want.stdout))
 	case got.stderr != want.stderr:
 		t.Errorf("%s\nstderr, %s", what, firstDifference(got.stderr, want.stderr))
