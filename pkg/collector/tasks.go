@@ -21,7 +21,7 @@ import (
 type Task = wire.Task
 
 // A TaskList has the open Tasks, oldest first. More counts, by APP/WORKER, those that were left out. Unanswered names the
-// workers that did not answer: they are stopped, disconnected, backlogged or older than 0.6.0. Its first ten are those
+// workers that did not answer: they are stopped, disconnected or backlogged. Its first ten are those
 // that were heard last. SeveralHosts is set if a worker of the log has run on another host than its collector.
 type TaskList = wire.TaskList
 

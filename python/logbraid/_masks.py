@@ -6,7 +6,6 @@ handler that setup_logging has removed or stopped, or in the parent of a spawned
 """
 from __future__ import annotations
 
-import itertools
 import logging
 import sys
 from typing import Iterable, Iterator, List, NamedTuple, Sequence, Tuple
@@ -265,9 +264,9 @@ def pack(own: logging.Handler, listener: list[logging.Handler]) -> Packed:
     packed: Packed = []
     for place, logger, each in _all(own, listener):
         may_mask = _mark.may_mask(each)
-        forms = [each] if may_mask else [_mark.Pickled(each), each]  # a child before 0.10.0 can load only the second
+        form = each if may_mask else _mark.Pickled(each)
         pickles = []
-        for form, pickler in itertools.product(forms, picklers):
+        for pickler in picklers:
             try:
                 pickles.append(pickler.dumps(form))
             except Exception as error:
@@ -295,7 +294,7 @@ def unpack(packed: Packed, own: logging.Handler) -> None:
             filters = detached.setdefault(name, []) if filters is None else filters
             filters += missing([each], filters)
             if place == LISTENER:
-                _note_level(each, int(name) if name else sys.maxsize)  # 0.8.0 sends no level
+                _note_level(each, int(name))
             break
         else:
             if description not in map(_name, made_here):

@@ -69,8 +69,7 @@ func TestHungTaskAtEveryEntryPoint(t *testing.T) {
 	}
 }
 
-// Version 0.5.0 refuses the variable, so no child may get it.
-func TestStuckAfterVariableIsNotInherited(t *testing.T) {
+func TestStuckAfterAsFlagOrArgument(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ wrapper, arguments string }{
 		"flag":             {"run --stuck-after 1s --", ""},
@@ -87,7 +86,6 @@ func TestStuckAfterVariableIsNotInherited(t *testing.T) {
 				command = slices.Concat(j.logbraid(strings.Fields(c.wrapper)...), command)
 			}
 			j.wantHung(j.program(command...))
-			j.equal("exported", strings.Contains(j.read("env"), "LOGBRAID_STUCK_AFTER"), false)
 		})
 	}
 }

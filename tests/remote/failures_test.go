@@ -148,14 +148,12 @@ func TestFailingPartsAreNamed(t *testing.T) {
 	var followed atomic.Bool
 	elsewhere := serveFunc(t, func(http.ResponseWriter, *http.Request) { followed.Store(true) })
 	redirect := serveFunc(t, http.RedirectHandler(withToken(elsewhere), http.StatusTemporaryRedirect).ServeHTTP)
-	old := serveFunc(t, func(w http.ResponseWriter, _ *http.Request) {
-		http.Error(w, "the address needs ?token="+token, http.StatusForbidden)
-	})
+	other := serveFunc(t, http.NotFound)
 	down := serveFunc(t, func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 	good := servePage(t, writeLog(t, line(1, "row")))
 	for _, command := range []string{"errors", "tasks"} {
-		got := ask(t, withDirs([]string{command}, good, redirect, old, withToken(down))...)
-		got.expect(t, 1, redirect+": it redirects", old+": it is older than", "cannot read "+down+": ")
+		got := ask(t, withDirs([]string{command}, good, redirect, other, withToken(down))...)
+		got.expect(t, 1, redirect+": it redirects", other+": it is not a status page", "cannot read "+down+": ")
 		if got.stdout != "" || followed.Load() {
 			t.Errorf("%s: stdout %q; followed the redirect: %v", command, got.stdout, followed.Load())
 		}
@@ -170,7 +168,7 @@ func TestProxysRefusalIsNotBlamedOnThePage(t *testing.T) {
 		401: refuses + "(401 Unauthorized); a reader sends only",
 		403: refuses + "(403",
 		429: refuses + "(429",
-		405: "it is older than",
+		405: "it is not a status page",
 		502: "it answers 502",
 	} {
 		proxy := serveFunc(t, func(w http.ResponseWriter, _ *http.Request) { http.Error(w, token, code) })

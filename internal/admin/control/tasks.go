@@ -116,5 +116,5 @@ func UnansweredNote(list TaskList) string {
 	if rest := len(list.Unanswered) - maxNamedWorkers; rest > 0 {
 		names += fmt.Sprintf(" and %d more", rest)
 	}
-	return "no answer from " + text.Printable(names) + ": stopped, disconnected, backlogged, or older than 0.6.0"
+	return "no answer from " + text.Printable(names) + ": stopped, disconnected or backlogged"
 }

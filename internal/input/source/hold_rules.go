@@ -24,7 +24,7 @@ const (
 	noHold        holdKind = iota // a collector's consumer, or the cursor of a durable reader
 	durableHold                   // a durable reader or a group
 	liveHold                      // a live reader with a checkpoint
-	ephemeralHold                 // one without: it has a narrow role, is older than 0.8.0, or is another client
+	ephemeralHold                 // one without: it has a narrow role, or is another client
 )
 
 const (
@@ -104,16 +104,12 @@ func (h *hold) observe(c *jetstream.ConsumerInfo, round holdRound) {
 // KiB.
 func (h *hold) hasProgressed(c *jetstream.ConsumerInfo, round holdRound) bool {
 	changed := func(key string) bool { return c.Config.Metadata[key] != h.consumer.Config.Metadata[key] }
-	delivered := c.Delivered.Consumer != h.consumer.Delivered.Consumer
 	if h.kind != liveHold {
-		return delivered || changed(streams.CheckpointKey)
+		return c.Delivered.Consumer != h.consumer.Delivered.Consumer || changed(streams.CheckpointKey)
 	}
 	// A live reader moves its checkpoint over purged messages even while its program reads nothing.
 	if checkpoint, _ := streams.Checkpoint(c); changed(streams.CheckpointKey) && checkpoint > round.removedSeq {
 		return true
-	}
-	if c.Config.Metadata[streams.ProgressKey] == "" { // release 0.8.0, which prefetches only 16 messages
-		return delivered
 	}
 	return changed(streams.ProgressKey)
 }

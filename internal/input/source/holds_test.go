@@ -87,25 +87,18 @@ func TestLiveReaderHoldFollowsProgress(t *testing.T) {
 	for name, tt := range map[string]struct {
 		event func(*watchedReader)
 		want  string
-		old   bool // release 0.8.0
 	}{
 		"takes a record":              {event: set(streams.ProgressKey, "1"), want: progress},
 		"skips other apps":            {event: set(streams.CheckpointKey, "100"), want: progress},
 		"follows the purge":           {event: set(streams.CheckpointKey, "99"), want: none},
 		"only prefetches":             {event: deliver, want: none},
 		"catches up":                  {event: set(streams.CheckpointKey, "1000"), want: "3/4 3/4 3/4"},
-		"0.8.0 finishes a message":    {event: set(streams.CheckpointKey, "100"), want: progress, old: true},
-		"0.8.0 fetches":               {event: deliver, want: progress, old: true},
-		"0.8.0 follows the purge":     {event: set(streams.CheckpointKey, "99"), want: none, old: true},
 		"the server is down":          {event: func(*watchedReader) { time.Sleep(time.Hour) }, want: none},
 		"its consumer is deleted":     {event: func(r *watchedReader) { r.deleted = true }, want: "3/4 1/4 0"},
 		"its consumer is unreachable": {event: func(r *watchedReader) { r.missing = true }, want: "3/4 1/4 0"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			r := watchReader(t)
-			if tt.old {
-				delete(r.metadata, streams.ProgressKey)
-			}
 			r.after(30)
 			tt.event(r)
 			if got := fmt.Sprintf("%s %s %s", r.after(30), r.after(20), r.after(20)); got != tt.want {

@@ -152,12 +152,11 @@ func explainOtherServer(r *http.Response) error {
 	body, _ := io.ReadAll(io.LimitReader(r.Body, 1024)) // the status is enough without it
 	code := r.StatusCode
 	lacksRoute := code == http.StatusNotFound || code == http.StatusMethodNotAllowed || code/100 == 2
-	isOldPage := bytes.HasPrefix(body, []byte("the address needs ?token=")) || bytes.HasPrefix(body, []byte("open this page as"))
 	switch {
 	case code/100 == 5:
 		return fmt.Errorf("it answers %s", r.Status)
-	case lacksRoute || isOldPage:
-		return fmt.Errorf("it is older than logbraid 0.9.0, or not a status page (%s)", r.Status)
+	case lacksRoute:
+		return fmt.Errorf("it is not a status page (%s)", r.Status)
 	}
 	hint := ""
 	if code == http.StatusUnauthorized {

@@ -14,7 +14,6 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/wrap/process"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
@@ -45,12 +44,8 @@ func WrappedCommand(fs *pflag.FlagSet, args []string, inherited []settings.Setti
 	c.Plain, c.TTY, c.PerProcess, c.NoPythonHook = on("no-parse"), on("tty"), on("per-process"), on("no-python-hook")
 	c.Tee, c.NoLogStdout = on("tee"), on("no-log-stdout")
 	for _, s := range inherited {
-		variable := s.Variable
-		if variable == bridge.StuckAfterVariable {
-			variable = bridge.StuckAfterFlagVariable
-		}
 		if texts := FlagLookup(fs)(s.FlagName()); texts != nil {
-			c.Env = append(c.Env, variable+"="+texts[len(texts)-1])
+			c.Env = append(c.Env, s.Variable+"="+texts[len(texts)-1])
 		}
 	}
 	var l problem.List

@@ -63,16 +63,16 @@ func (d *StuckDetector) Check(tables map[int]task.Table, limit time.Duration, no
 const (
 	// StuckAfterVariable is the environment variable that sets the limit.
 	StuckAfterVariable = "LOGBRAID_STUCK_AFTER"
-	// StuckAfterFlagVariable passes the flag's value to children, because version 0.5.0 refuses to start if StuckAfterVariable is set.
-	StuckAfterFlagVariable = "_LOGBRAID_TASK_LIMIT"
+	// stuckAfterFlagVariable is how a wrapper of 0.16.0 passes its flag to the command.
+	stuckAfterFlagVariable = "_LOGBRAID_TASK_LIMIT"
 
 	// stuckAfterFile, in a relay's directory, holds the limit that the relay applies. python/logbraid/_stuck.py writes it too.
 	stuckAfterFile = "stuck-after"
 )
 
-// StuckAfterFlagFromEnv returns the limit that a wrapper got as a flag, or 0. A nil environ means the process's own.
+// StuckAfterFlagFromEnv returns the limit that a wrapper of 0.16.0 got as a flag, or 0. A nil environ means the process's own.
 func StuckAfterFlagFromEnv(environ []string) time.Duration {
-	return parseStuckAfter(wire.Getenv(environ, StuckAfterFlagVariable))
+	return parseStuckAfter(wire.Getenv(environ, stuckAfterFlagVariable))
 }
 
 // WriteRelayStuckAfter sets the limit of the relay with that directory.

@@ -94,7 +94,6 @@ func (c *childTracker) OnExit(exit output.ExitReport) *encode.Line {
 	c.takeStateLocked(exit.PID, p)
 	p.parentPID = exit.Parent
 	p.daemon = exit.Daemon
-	p.stopRequested = p.stopRequested || exit.Expected && exit.Code < 0 // version 0.5.0 leaves no marker file
 	if !end.Success() && !exit.Expected {
 		c.recordDeathLocked(p)
 		end.AttachState(p.state)

@@ -15,9 +15,7 @@ const subprocessSupported = true
 // The relay takes over before main, so that a program that embeds a master needs neither a special call in its main function
 // nor a logbraid binary.
 func init() {
-	// The check of argv[0] covers a supervisor from an earlier release whose executable was replaced by this one. No
-	// initializers are skipped then, but main must not run a second time.
-	if skipinit.IsRelay() || len(os.Args) > 0 && os.Args[0] == processName {
+	if skipinit.IsRelay() {
 		done := make(chan struct{})
 		go func() { serve(skipinit.Skipped()); close(done) }() // init is locked to its thread
 		<-done

@@ -67,8 +67,8 @@ type sourceInfo struct {
 	Handler     layout.FileHandler `json:"handler"`
 	NamedByUser bool               `json:"named,omitempty"`
 	External    bool               `json:"external,omitempty"`
-	Resumes     bool               `json:"resumes,omitempty"`  // the page takes resumeArguments
-	Projects    bool               `json:"projects,omitempty"` // the page takes recordsArguments.OnlyFields
+	Resumes     bool               `json:"resumes,omitempty"`  // always true; without it, a reader of 0.16.0 does not resume
+	Projects    bool               `json:"projects,omitempty"` // always true; without it, a reader of 0.16.0 asks for whole records
 	source.Coverage
 }
 

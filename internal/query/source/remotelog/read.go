@@ -128,7 +128,6 @@ func (r *remoteReader) handleRecord(frame remote.Frame) error {
 		return errBadFrame
 	}
 	r.begun = true
-	r.cursor = f.Cursor
 	r.Arrivals.Record = frame.Arrived
 	switch {
 	case !r.seen.Add(f.Line):

@@ -18,8 +18,7 @@ type resumption struct {
 	seen    *emit.SeenSet // of a follower: a new call does not know which records crash recovery has written twice
 
 	first, latest source.Position
-	cursor        source.Cursor // after the latest record, with Request.Committed
-	begun         bool          // a record or a pause has arrived
+	begun         bool // a record or a pause has arrived
 }
 
 func newResumption(req source.Request, out source.Sink) resumption {
@@ -70,19 +69,14 @@ func (r *remoteReader) receiveAll(ctx context.Context, a *answer[source.SkipCoun
 // rewind sets the arguments that continue the read exactly, and reports whether there are any.
 // A continued read keeps its job, tail and context: it resumes before the records that may still become context.
 func (r *remoteReader) rewind() bool {
-	cursorSuffices := r.Committed && r.Job == "" && r.Last == 0 && r.ContextRecords == 0 && !r.source.info.External
 	switch {
 	case r.latest != nil:
 		r.args.Resume = r.latest
 		if r.needsFilterNotes() {
 			r.args.Origin = r.first
 		}
-	case r.args.Positions && !r.begun:
-	case !cursorSuffices:
+	case r.begun: // the source has no positions
 		return false
-	case r.cursor.HeadHash != 0: // a consumer of an older page
-		r.args.From, r.args.SkipTo = r.cursor, time.Time{}
-		r.replays.mark()
 	}
 	return r.replays.rewind()
 }

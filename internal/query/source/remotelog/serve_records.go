@@ -30,21 +30,17 @@ func (a *answerer) sendHints(ctx context.Context, args hintsArguments) (any, err
 }
 
 func (a *answerer) sendRecords(ctx context.Context, args recordsArguments) (source.SkipCounts, error) {
-	send := func(f source.Result) error {
-		f.OnFilter = f.OnFilter && args.Positions
-		return a.send(f)
-	}
 	if args.Origin == nil {
-		return a.search(ctx, args, send)
+		return a.search(ctx, args, a.send)
 	}
 	// The notes on the filter count what the whole search has met, which no position holds. A second search recovers them.
-	skipped, err := a.search(ctx, args, onlyIfOnFilter(false, send))
+	skipped, err := a.search(ctx, args, onlyIfOnFilter(false, a.send))
 	if err != nil {
 		return skipped, err
 	}
 	again := args
 	again.resumeArguments = resumeArguments{Resume: args.Origin}
-	_, err = a.search(ctx, again, onlyIfOnFilter(true, send))
+	_, err = a.search(ctx, again, onlyIfOnFilter(true, a.send))
 	return skipped, err
 }
 
@@ -73,9 +69,7 @@ func (a *answerer) search(
 	if args.Follow {
 		out.Wait = a.newWaitFunc(ctx)
 	}
-	if args.Positions {
-		out.Mark = func(p source.Position) error { return a.out.Send(framePosition, p) }
-	}
+	out.Mark = func(p source.Position) error { return a.out.Send(framePosition, p) }
 	err = a.source.Read(ctx, req, out)
 	return skipped, err
 }
