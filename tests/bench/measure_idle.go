@@ -21,14 +21,8 @@ const (
 	idleWindow  = 10 * time.Second // two roll calls
 )
 
-// idleWorkersCost measures what connected, silent workers cost a collector, against the release in $TEST_OLD_COMMANDS. That one asks for
-// no heartbeats, so the same workers serve both.
+// idleWorkersCost measures what connected, silent workers cost a collector.
 func idleWorkersCost(ctx context.Context, b *Bench) ([]Result, error) {
-	old := os.Getenv("TEST_OLD_COMMANDS")
-	if old == "" {
-		fmt.Fprintln(b.Progress, "skipped: TEST_OLD_COMMANDS names no directory with a released collector")
-		return nil, nil
-	}
 	current := filepath.Join(b.Dir, "idle-collector")
 	build := exec.CommandContext(ctx, "go", "build", "-o", current, "./cmd/collector")
 	build.Dir = "../.."
@@ -37,16 +31,13 @@ func idleWorkersCost(ctx context.Context, b *Bench) ([]Result, error) {
 	}
 	var results []Result
 	for _, delivery := range []string{"direct", "stream"} {
-		var percent [2]float64
-		for i, program := range []string{filepath.Join(old, "collector"), current} {
-			var err error
-			if percent[i], err = idleCost(ctx, b, program, delivery); err != nil {
-				return nil, err
-			}
+		percent, err := idleCost(ctx, b, current, delivery)
+		if err != nil {
+			return nil, err
 		}
 		results = append(results, Result{
-			What: "percent of a core that heartbeats of 1,000 idle workers cost the collector, " + delivery + " delivery",
-			Got:  percent[1] - percent[0], Limit: 5, AtMost: true, Detail: fmt.Sprintf("%.2f %% with them, %.2f %% without", percent[1], percent[0]),
+			What: "percent of a core that 1,000 idle workers cost the collector, " + delivery + " delivery",
+			Got:  percent, Limit: 5, AtMost: true,
 		})
 	}
 	return results, nil
