@@ -149,7 +149,6 @@ func (p Page) explainRefusal(r *http.Response) error {
 
 // explainOtherServer explains a response that is not from a page with the readers' routes.
 func explainOtherServer(r *http.Response) error {
-	body, _ := io.ReadAll(io.LimitReader(r.Body, 1024)) // the status is enough without it
 	code := r.StatusCode
 	lacksRoute := code == http.StatusNotFound || code == http.StatusMethodNotAllowed || code/100 == 2
 	switch {
