@@ -47,7 +47,7 @@ func TestProblemsReportsInvalidSettings(t *testing.T) {
 		{"token file missing", Config{URL: url, TokenFile: missing}, "LOGBRAID_NATS_TOKEN_FILE", "open: "},
 		{"token file empty", Config{URL: url, TokenFile: empty}, "LOGBRAID_NATS_TOKEN_FILE", "empty"},
 		{"token file is a directory", Config{URL: url, TokenFile: t.TempDir()}, "LOGBRAID_NATS_TOKEN_FILE", "read: "},
-		{"creds", Config{URL: url, Creds: garbage}, "LOGBRAID_NATS_CREDS", "holds no user"},
+		{"creds", Config{URL: url, Creds: garbage}, "LOGBRAID_NATS_CREDS", "holds no nkey seed"},
 		{"nkey", Config{URL: url, NKey: garbage}, "LOGBRAID_NATS_NKEY", "no nkey seed"},
 		{"account nkey", Config{URL: url, NKey: accountSeed}, "LOGBRAID_NATS_NKEY", "not a user's"},
 		{"two credentials", Config{URL: url, Token: secret, User: "u", Password: secret}, "LOGBRAID_NATS_TOKEN", "more than one"},

@@ -169,22 +169,27 @@ func options(cfg config, d *dialer) ([]nats.Option, string, error) {
 		o.Secure = secure
 		return nil
 	})
-	if cfg.CA != "" {
-		opts = append(opts, nats.ClientTLSConfig(nil, cfg.rootCAs))
-	}
+	var certificate nats.TLSCertHandler
 	if cfg.Cert != "" {
-		opts = append(opts, nats.ClientCert(cfg.Cert, cfg.Key))
+		certificate = cfg.clientCertificate
+	}
+	var roots nats.RootCAsHandler
+	if cfg.CA != "" {
+		roots = cfg.rootCAs
+	}
+	if certificate != nil || roots != nil {
+		opts = append(opts, nats.ClientTLSConfig(certificate, roots))
 	}
 
 	switch {
 	case cfg.Creds != "":
-		opts = append(opts, nats.UserCredentials(cfg.Creds))
+		opts = append(opts, nats.UserJWT(cfg.userJWT, cfg.sign))
 	case cfg.NKey != "":
-		key, err := nats.NkeyOptionFromSeed(cfg.NKey)
+		key, err := readPublicKey(cfg.NKey)
 		if err != nil {
 			return nil, "", fmt.Errorf("read nkey: %w", err)
 		}
-		opts = append(opts, key)
+		opts = append(opts, nats.Nkey(key, cfg.sign))
 	default:
 		opts = append(opts, nats.UserInfoHandler(cfg.userInfo), nats.TokenHandler(cfg.token))
 	}

@@ -2,13 +2,13 @@ package natsconn
 
 import (
 	"cmp"
+	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
 
 	"github.com/nats-io/nkeys"
 
-	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/textfile"
 )
 
@@ -92,18 +92,59 @@ func readCA(path string) (*x509.CertPool, error) {
 	return pool, nil
 }
 
-// readPublicKey derives the user's public key from a seed file.
-func readPublicKey(path string) (string, error) {
-	text, err := filesystem.ReadFile(path)
+// clientCertificate is nats.go's callback for the certificate that identifies the user.
+func (c config) clientCertificate() (tls.Certificate, error) {
+	cert, err := textfile.Read(c.Cert)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	key, err := textfile.Read(c.Key)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair([]byte(cert), []byte(key))
+}
+
+// userJWT is nats.go's callback for the JWT in a credentials file.
+func (c config) userJWT() (string, error) {
+	text, err := textfile.Read(c.Creds)
 	if err != nil {
 		return "", err
 	}
-	defer clear(text)
-	kp, err := nkeys.ParseDecoratedNKey(text)
-	if err != nil {
-		return "", errors.New("holds no nkey seed (a line that begins with SU)")
+	jwt, err := nkeys.ParseDecoratedJWT([]byte(text))
+	if err != nil || jwt == "" {
+		return "", errors.New("holds no user JWT")
 	}
-	defer kp.Wipe()
+	return jwt, nil
+}
+
+// sign is nats.go's callback that signs the server's nonce with the seed in a credentials or seed file.
+func (c config) sign(nonce []byte) ([]byte, error) {
+	kp, err := readSeed(cmp.Or(c.Creds, c.NKey))
+	if err != nil {
+		return nil, err
+	}
+	return kp.Sign(nonce)
+}
+
+func readSeed(path string) (nkeys.KeyPair, error) {
+	text, err := textfile.Read(path)
+	if err != nil {
+		return nil, err
+	}
+	kp, err := nkeys.ParseDecoratedNKey([]byte(text))
+	if err != nil {
+		return nil, errors.New("holds no nkey seed (a line that begins with SU)")
+	}
+	return kp, nil
+}
+
+// readPublicKey derives the user's public key from a credentials or seed file.
+func readPublicKey(path string) (string, error) {
+	kp, err := readSeed(path)
+	if err != nil {
+		return "", err
+	}
 	public, err := kp.PublicKey()
 	if err != nil {
 		return "", fmt.Errorf("derive public key: %w", err)
@@ -114,19 +155,10 @@ func readPublicKey(path string) (string, error) {
 	return public, nil
 }
 
-func checkCreds(path string) error {
-	text, err := filesystem.ReadFile(path)
-	if err != nil {
+func (c config) checkCreds(path string) error {
+	if _, err := c.userJWT(); err != nil {
 		return err
 	}
-	defer clear(text)
-	if jwt, err := nkeys.ParseDecoratedJWT(text); err != nil || jwt == "" {
-		return errors.New("holds no user JWT")
-	}
-	kp, err := nkeys.ParseDecoratedUserNKey(text)
-	if err != nil {
-		return errors.New("holds no user seed")
-	}
-	kp.Wipe()
-	return nil
+	_, err := readPublicKey(path)
+	return err
 }

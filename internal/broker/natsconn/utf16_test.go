@@ -1,12 +1,14 @@
 package natsconn
 
 import (
+	"crypto/tls"
 	"encoding/binary"
 	"strings"
 	"testing"
 	"unicode/utf16"
 
 	"github.com/nats-io/nats-server/v2/server"
+	"github.com/nats-io/nkeys"
 
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/tests/lib/authority"
@@ -44,6 +46,31 @@ func TestConnectionFileInUTF16(t *testing.T) {
 	testutil.Until(t, "the refusal of the server's certificate", func() bool {
 		return strings.Contains(wait(t, "error", calls.errors).Error(), "certificate is not accepted")
 	})
+}
+
+func TestKeysWithByteOrderMark(t *testing.T) {
+	t.Parallel()
+	ca := authority.New(t, "ca")
+	cert, key := ca.Issue(t, "127.0.0.1")
+	user := testutil.Value(nkeys.CreateUser())
+	seed := string(testutil.Value(user.Seed()))
+	s := natsserver.Start(t, func(o *server.Options) {
+		serverTLS(t, ca)(o)
+		o.TLSConfig.ClientAuth = tls.RequireAnyClientCert
+		o.Nkeys = []*server.NkeyUser{{Nkey: testutil.Value(user.PublicKey())}}
+	})
+	writeUTF8 := func(t *testing.T, text string) string { return write(t, "saved", "\ufeff"+text+"\r\n") }
+	for _, save := range []func(*testing.T, string) string{writeUTF8, writeUTF16} {
+		connect(t, Config{URL: s.ClientURL(), CA: save(t, ca.PEM), Cert: save(t, cert), Key: save(t, key), NKey: save(t, seed)})
+
+		creds := config{Config{URL: s.ClientURL(), Creds: save(t, "-----BEGIN NATS USER JWT-----\na.b.c\n------END NATS USER JWT------\n\n"+
+			"-----BEGIN USER NKEY SEED-----\n"+seed+"\n------END USER NKEY SEED------")}}
+		testutil.Must(t, Problems(creds.Config).Err())
+		if jwt := testutil.Value(creds.userJWT()); jwt != "a.b.c" {
+			t.Errorf("got the JWT %q, want a.b.c", jwt)
+		}
+		testutil.Must(t, user.Verify([]byte("nonce"), testutil.Value(creds.sign([]byte("nonce")))))
+	}
 }
 
 func TestJoinTokenInUTF16(t *testing.T) {
