@@ -1,8 +1,6 @@
 package parse
 
-import (
-	"bytes"
-)
+import "bytes"
 
 // A textWriter passes decoded text to its FileParser.
 type textWriter struct{ *FileParser }
@@ -69,6 +67,9 @@ func endsLinesWithCR(sample []byte) bool {
 type nulFilter struct {
 	midLine bool
 	skipped int64
+	runs    int64 // of NULs, wherever they are
+	others  int64 // bytes other than NUL
+	inRun   bool
 	out     []byte
 }
 
@@ -76,10 +77,18 @@ type nulFilter struct {
 func (f *nulFilter) convert(b []byte) []byte {
 	if len(b) > 0 && bytes.IndexByte(b, 0) < 0 {
 		f.midLine = b[len(b)-1] != '\n'
+		f.others += int64(len(b))
+		f.inRun = false
 		return b
 	}
 	f.out = f.out[:0]
 	for _, c := range b {
+		if c != 0 {
+			f.others++
+		} else if !f.inRun {
+			f.runs++
+		}
+		f.inRun = c == 0
 		if c == 0 && !f.midLine {
 			f.skipped++
 			continue

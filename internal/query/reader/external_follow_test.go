@@ -249,7 +249,7 @@ func TestExternalFollowerOfAWriterThatKeepsItsOffset(t *testing.T) {
 					testutil.Must(l.t, os.Remove(l.path+".3"+ext))
 					l.rotations--
 				}
-				const note = "skipped %d NUL bytes in FILE.1%s; rotation with copytruncate can leave them. If it is UTF-16 without a byte order mark, its records are misread: convert it with iconv"
+				const note = "skipped %d NUL bytes in FILE.1%s; rotation with copytruncate can leave them"
 				l.want = append(l.want, fmt.Sprintf(note, hole, ext))
 				hole = offset
 				offset = l.writeAt(offset)

@@ -129,6 +129,35 @@ func TestFilesAndPipesReadAlike(t *testing.T) {
 	}
 }
 
+func TestUTF16WithoutMarkIsRefused(t *testing.T) {
+	for _, text := range []string{externalLines(1, 2), "ERROR no cash", "失敗しました: 接続が拒否されました 2026-03-10 10:00:00\r\n"} {
+		for _, order := range []binary.AppendByteOrder{binary.LittleEndian, binary.BigEndian} {
+			path := filepath.Join(t.TempDir(), "app.log")
+			testutil.Must(t, os.WriteFile(path, inUTF16(order, text), 0o600))
+			piped, w := openStdin(t)
+			w.Write(inUTF16(order, text))
+			w.Close()
+			for _, log := range []*Log{open(t, path), piped} {
+				err := log.Read(t.Context(), Request{}, func(f Result) error { return fmt.Errorf("got the result %q", f.Line) })
+				if err == nil || !strings.Contains(err.Error(), "UTF-16 without a byte order mark") {
+					t.Errorf("%q in %v: got %v, want an error that names the cause", text, order, err)
+				}
+			}
+		}
+	}
+}
+
+func TestNULsInUTF8AreNotTakenForUTF16(t *testing.T) {
+	const line = "2026-03-10 10:00:00 ERROR failed: "
+	for _, text := range []string{line + "sh\x00-c\x00ls\x00\n", line + strings.Repeat("\x00", 4096) + "\n"} {
+		path := filepath.Join(t.TempDir(), "app.log")
+		testutil.Must(t, os.WriteFile(path, []byte(text), 0o600))
+		if got := contents(t, open(t, path)); len(got) != 1 || !strings.HasPrefix(got[0], `level="error"`) {
+			t.Errorf("got %.200q, want one error record", got)
+		}
+	}
+}
+
 func TestTruncatedCompressedPipeIsReported(t *testing.T) {
 	log, w := openStdin(t)
 	stored := compressed("gzip", []byte(externalLines(1, 2)))

@@ -66,6 +66,9 @@ func (r *externalReader) pause(d time.Duration) error {
 
 // emitRecord shows a record, after a note if it is the first whose time is not in the zone that the user named.
 func (r *externalReader) emitRecord(parser *parse.FileParser, name string, line []byte) {
+	if r.err == nil && parser.HasScatteredNULs() {
+		r.err = fmt.Errorf("%s is not UTF-8 text; if it is UTF-16 without a byte order mark, convert it, as with iconv -f UTF-16LE -t UTF-8", name)
+	}
 	if r.err == nil && r.TimeZone != nil && parser.AssumedZoneDiffers(r.TimeZone) {
 		r.err = source.ShowInfo(r.Show, fmt.Sprintf("times without a zone in %s are read as local; if they are in %s, set TZ=%[2]s",
 			name, r.TimeZone))
@@ -83,8 +86,7 @@ func (r *externalReader) isRunOfRef(run string) bool { return r.Ref.Seq > 0 && r
 // reportNULs reports the NUL bytes that a parser has skipped in a source.
 func (r *externalReader) reportNULs(parser *parse.FileParser, name string) {
 	if n := parser.SkippedNULs(); n > 0 && r.err == nil {
-		r.err = source.ShowInfo(r.Show, fmt.Sprintf("skipped %d NUL bytes in %s; rotation with copytruncate can leave them. "+
-			"If it is UTF-16 without a byte order mark, its records are misread: convert it with iconv", n, name))
+		r.err = source.ShowInfo(r.Show, fmt.Sprintf("skipped %d NUL bytes in %s; rotation with copytruncate can leave them", n, name))
 	}
 }
 
