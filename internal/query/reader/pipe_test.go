@@ -170,7 +170,7 @@ func TestTruncatedCompressedPipeIsReported(t *testing.T) {
 
 func TestFollowedPipeShowsAShortLineWithoutATime(t *testing.T) {
 	log, w := openStdin(t)
-	w.WriteString("a\n")
+	w.WriteString("ok\n") // as long as a byte order mark
 	shown := errors.New("shown")
 	if err := log.Follow(t.Context(), Request{}, func(Result) error { return shown }, func() error { return nil }); !errors.Is(err, shown) {
 		t.Error(err)
