@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestTinyRotateSizeGetsWarning(t *testing.T) {
@@ -52,5 +54,16 @@ func TestFormatterWithReservedNameGetsWarning(t *testing.T) {
 		if got := strings.Count(out.String(), "formatter is not used"); got != want {
 			t.Errorf("format=%s: got %d warnings, want %d: %s", name, got, want, &out)
 		}
+	}
+}
+
+func TestWarningsGoToStderrWithoutDiagnostics(t *testing.T) {
+	stderr := testutil.Value(os.Create(filepath.Join(t.TempDir(), "stderr")))
+	defer stderr.Close()
+	defer func(original *os.File) { os.Stderr = original }(os.Stderr)
+	os.Stderr = stderr
+	newRigWith(t, Config{Dir: t.TempDir(), Handlers: []string{"json://DIR/app.jsonl?rotate=100"}})
+	if got := testutil.ReadFile(t, stderr.Name()); strings.Count(got, "\n") != 1 || !strings.Contains(got, "is in bytes") {
+		t.Errorf("got %q on standard error, want only the warning about the size", got)
 	}
 }

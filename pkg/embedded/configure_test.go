@@ -50,7 +50,7 @@ func roleConfiguredMaster() {
 func TestMainWithInEachMode(t *testing.T) {
 	t.Parallel()
 	for name, notice := range map[string]string{
-		"leader":            `log handler failed logbraid_handler=db`,
+		"leader":            `msg="log handler failed" records=1 error="bad token ***" about=db`,
 		"standby":           "has other handlers",
 		"nested":            "fields=Handlers,Extra",
 		"remote":            "fields=Handlers,Extra",

@@ -74,7 +74,7 @@ func TestChaos(t *testing.T) {
 				})
 			}
 			wg.Wait()
-			mustClose(t, p)
+			closeAfterDrops(t, p)
 
 			r := c.check(p)
 			last := map[string]int{}

@@ -40,6 +40,21 @@ func mustClose(t testing.TB, p *publisher.Publisher) {
 	testutil.Must(t, p.Close(testutil.Context(t)))
 }
 
+// closeAfterDrops expects Close to deliver the buffer, and to fail if and only if records were dropped.
+func closeAfterDrops(t *testing.T, p *publisher.Publisher) {
+	t.Helper()
+	err := p.Close(testutil.Context(t))
+	dropped := p.Stats().Dropped
+	if dropped == 0 {
+		testutil.Must(t, err)
+		return
+	}
+	unacked, ok := errors.AsType[*publisher.UnackedError](err)
+	if !ok || unacked.Dropped != dropped || unacked.Records+unacked.Rejected+unacked.Lost != 0 {
+		t.Fatalf("Close returned %v, want an UnackedError with only %d dropped records", err, dropped)
+	}
+}
+
 // forEachBufferKind runs f with a buffer in memory and with one in a file.
 func forEachBufferKind(t *testing.T, f func(t *testing.T, dir string)) {
 	t.Helper()
@@ -243,7 +258,7 @@ func TestOverflowSheds(t *testing.T) {
 			t.Errorf("got %+v, want at least 3000 logged, each dropped or buffered", s)
 		}
 		c := startCollector(t, b, nil)
-		mustClose(t, p)
+		closeAfterDrops(t, p)
 		r := c.check(p)
 		reportedDrops, records := r.reportedDrops(t)
 		if reportedDrops != s.Dropped || records == 0 {

@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -37,7 +39,7 @@ func TestStrictCountsAllWorkers(t *testing.T) {
 		"remote/drops":              {prefix: small, want: dropped},
 		"remote/drops in memory":    {prefix: small + "LOGBRAID_BUFFER_DIR=none", want: dropped},
 		"remote/drops of other app": {prefix: small + "LOGBRAID_APP=other", want: dropped},
-		"remote/drops, nested":      {prefix: small + "logbraid exec --", want: dropped},
+		"remote/drops, nested":      {prefix: small + `"$0" exec --`, want: dropped},
 		"remote/drops, killed":      {prefix: small, killed: true, want: dropped},
 		"remote/waiting":            {killed: true, stalled: true, want: waiting},
 		"remote/waiting elsewhere":  {prefix: "LOGBRAID_BUFFER_DIR=own", killed: true, stalled: true, want: waiting + "DIR/own,"},
@@ -50,10 +52,7 @@ func TestStrictCountsAllWorkers(t *testing.T) {
 		"local/waiting elsewhere":   {local: true, prefix: "LOGBRAID_BUFFER_DIR=own", killed: true, want: "unknown"},
 		"local/killed in memory":    {local: true, prefix: "LOGBRAID_BUFFER_DIR=none", killed: true, want: "unknown"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			tt.check(t)
-		})
+		t.Run(name, tt.check)
 	}
 }
 
@@ -71,18 +70,20 @@ func (tt strictCase) check(t *testing.T) {
 	orders := testutil.Value(os.OpenFile(c.path("orders"), os.O_RDWR, 0))
 	defer orders.Close()
 	script := `exec >/dev/null 2>&1; ORDERS=orders ` + tt.prefix + ` sh -c 'echo $$ >pid; exec "$@"' sh "$@"; exit 0`
-	args := c.logbraid("run", "--strict", "--close-timeout", timeout, "--", "sh", "-c", script, "sh")
-	run := harness.Start(t, harness.Command{Dir: c.dir, Env: c.env, Role: "go worker", Args: args})
+	args := c.logbraid("run", "--strict", "--close-timeout", timeout, "--", "sh", "-c", script, harness.Program(t, "logbraid"))
+	run := harness.Start(t, harness.Command{Dir: c.dir, Env: c.env, Role: "strict worker", Args: args})
 	collector := run
 	if !tt.local {
 		collector = c.dirOwner
 	}
 
-	testutil.Value(fmt.Fprintln(orders, "rows 1 1\nflush"))
-	c.awaitOrder("flush")
-	collector.Stop()
-	testutil.Value(fmt.Fprintln(orders, "rows 2", rows))
-	c.awaitOrder(fmt.Sprint("rows 2 ", rows))
+	order := func(line string) {
+		testutil.Value(fmt.Fprintln(orders, line))
+		harness.Until(t, line, func() bool { return c.read("orders.done") == line+"\n" })
+	}
+	order("start")
+	collector.Pause()
+	order(fmt.Sprint("rows 2 ", rows))
 	if tt.killed {
 		pid := testutil.Value(strconv.Atoi(strings.TrimSpace(c.read("pid"))))
 		testutil.Must(t, syscall.Kill(pid, syscall.SIGKILL))
@@ -104,10 +105,16 @@ func (tt strictCase) check(t *testing.T) {
 	}
 }
 
-// awaitOrder waits until serveOrders has carried out an order.
-func (c *cell) awaitOrder(order string) {
-	harness.Until(c.T, order, func() bool {
-		done, _ := os.ReadFile(c.path("orders.done"))
-		return string(done) == order+"\n"
+func init() { roles["strict worker"] = strictWorkerRole }
+
+// strictWorkerRole takes orders once its first row is acknowledged.
+func strictWorkerRole(*harness.Role) error {
+	publisher.Main(func(ctx context.Context, pub *publisher.Publisher) error {
+		pub.Logger("").Info("row 1")
+		if err := pub.Flush(ctx); err != nil {
+			return err
+		}
+		return serveOrders(pub.Logger(""))
 	})
+	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nkeys"
 
 	"github.com/logbraid/logbraid/pkg/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/authority"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -35,6 +36,11 @@ func TestDefaultDirBelongsToOneLog(t *testing.T) {
 	const url = "nats://127.0.0.1:4222"
 	newAccount := func() nkeys.KeyPair { return testutil.Value(nkeys.CreateAccount()) }
 	prod, test := newAccount(), newAccount()
+	issuer := authority.New(t, "clients")
+	withCert := func(host string) natsserver.Config {
+		cert, key := issuer.Issue(t, host)
+		return natsserver.Config{URL: url, Cert: writeTemp(t, cert), Key: writeTemp(t, key)}
+	}
 	longName := strings.Repeat("host.", 50)
 	logs := map[string][]natsserver.Config{ // the first of each makes the directory
 		"anonymous":    {{URL: url}, {}, {URL: "127.0.0.1"}, {URLFile: writeTemp(t, url)}},
@@ -46,13 +52,15 @@ func TestDefaultDirBelongsToOneLog(t *testing.T) {
 			{URL: url, User: "prod", Password: "s3cret"}, {URL: url, User: "prod", Password: "new"},
 			{URL: "nats://prod:s3cret@127.0.0.1:4222"}, {URLFile: writeTemp(t, "nats://prod:s3cret@127.0.0.1:4222")},
 		},
-		"other user":    {{URL: "nats://test:s3cret@127.0.0.1:4222"}},
-		"token":         {{URL: "nats://s3cret@127.0.0.1:4222"}, {URL: url, Token: "s3cret"}, {URL: url, TokenFile: writeTemp(t, "s3cret\n")}},
-		"other token":   {{URL: url, Token: "other"}},
-		"nkey":          {{URL: url, NKey: writeTemp(t, string(newSeed()))}},
-		"other nkey":    {{URL: url, NKey: writeTemp(t, string(newSeed()))}},
-		"account":       {{URL: url, Creds: newCreds(t, prod, prod)}, {URL: url, Creds: newCreds(t, prod, newAccount())}},
-		"other account": {{URL: url, Creds: newCreds(t, test, test)}},
+		"other user":        {{URL: "nats://test:s3cret@127.0.0.1:4222"}},
+		"token":             {{URL: "nats://s3cret@127.0.0.1:4222"}, {URL: url, Token: "s3cret"}, {URL: url, TokenFile: writeTemp(t, "s3cret\n")}},
+		"other token":       {{URL: url, Token: "other"}},
+		"nkey":              {{URL: url, NKey: writeTemp(t, string(newSeed()))}},
+		"other nkey":        {{URL: url, NKey: writeTemp(t, string(newSeed()))}},
+		"certificate":       {withCert("prod.example"), withCert("prod.example")},
+		"other certificate": {withCert("test.example")},
+		"account":           {{URL: url, Creds: newCreds(t, prod, prod)}, {URL: url, Creds: newCreds(t, prod, newAccount())}},
+		"other account":     {{URL: url, Creds: newCreds(t, test, test)}},
 	}
 	for owner, configs := range logs {
 		dir := testutil.Value(MakeDefaultBufferDir(configs[0], ""))

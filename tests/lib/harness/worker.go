@@ -39,7 +39,7 @@ type WorkerReport struct {
 	Logged  uint64
 	Dropped uint64
 	Acked   uint64
-	Close   string          // the error of Close
+	Close   string          // the error of Close, unless it is only about drops
 	Unacked uint64          // set if Close returned an UnackedError
 	Latency Latency         // of the log calls
 	Stats   json.RawMessage // the complete publisher.Stats
@@ -312,6 +312,9 @@ func (w *workerRole) close() error {
 		var unacked *publisher.UnackedError
 		if errors.As(err, &unacked) {
 			report.Unacked = unacked.Records
+			if unacked.Records+unacked.Rejected+unacked.Lost == 0 {
+				report.Close = "" // tests check report.Dropped
+			}
 		}
 	}
 	stats := w.pub.Stats()
