@@ -9,7 +9,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"log/slog"
 	"os"
 	"os/signal"
 	"strconv"
@@ -93,7 +92,6 @@ type analyst struct {
 }
 
 func run(ctx context.Context, cfg consumer.Config, o options) error {
-	cfg.Diagnostics = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	if cfg.Dir != "" || cfg.Delivery == "stream" {
 		cfg.Since = time.Now().Add(-o.window) // start with a full window
 	}

@@ -8,7 +8,6 @@ import (
 	"flag"
 	"fmt"
 	"log"
-	"log/slog"
 	"os"
 	"os/signal"
 	"syscall"
@@ -19,7 +18,7 @@ import (
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	cfg := consumer.Config{Dir: "logs", FilterExpr: "gain<0", Diagnostics: slog.Default()}
+	cfg := consumer.Config{Dir: "logs", FilterExpr: "gain<0"}
 	flag.BoolVar(&cfg.Follow, "follow", false, "wait for more records")
 	flag.StringVar(&cfg.Durable, "durable", "", "resume where the last reader of this `name` stopped")
 	flag.Parse()

@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"log"
-	"log/slog"
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/consumer"
@@ -20,8 +19,7 @@ func main() {
 	}
 	cfg.Dir = flag.Arg(0) // if empty, it reads over NATS
 	cfg.FilterExpr = "logger=trades"
-	cfg.Since = time.Unix(0, 0)      // replay all that is stored
-	cfg.Diagnostics = slog.Default() // warn if the server has purged older records
+	cfg.Since = time.Unix(0, 0) // replay all that is stored
 	ctx := context.Background()
 	c, err := consumer.Start(ctx, cfg)
 	if err != nil {
