@@ -122,7 +122,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: A worker's buffer is {{ $value | humanizePercentage }} full. It will drop records.
+          summary: A worker's buffer is {{ $value | humanizePercentage }} full. Its log calls will block or drop records.
       - alert: LogbraidLag
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(logbraid_delay_seconds_bucket[5m]))) > 10
         for: 5m
