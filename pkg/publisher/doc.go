@@ -67,6 +67,7 @@ package publisher
 //	slog.go, logrus.go, logger.go, writer.go  a log call becomes an encode.Line
 //	publisher.go                              accept receives it
 //	overflow.go                               it goes into the buffer, waits for room, or is dropped
+//	backpressure.go                           how far the program may run ahead of the collector
 //	wait.go                                   whether the log call waits for its delivery, in case the process exits
 //	sender.go                                 one goroutine sends the buffered records
 //	flush.go                                  calls that wait until it is acknowledged
