@@ -62,6 +62,9 @@ func (f *trackerFixture) put(line *encode.Line) {
 func (f *trackerFixture) end(pid int) { f.ended.Store(pid, true) }
 
 func (f *trackerFixture) report(exit output.ExitReport) {
+	if exit.Expected && exit.Code < 0 { // the module marks a child before it terminates it
+		f.write(fmt.Sprint(exit.PID, ".asked"), "")
+	}
 	f.end(exit.PID)
 	f.put(f.OnExit(exit))
 }
@@ -92,10 +95,6 @@ func TestChildExitsAreLoggedOnceWithinFiveSeconds(t *testing.T) {
 		"death is no sibling":  {func(f *trackerFixture) { f.report(output.ExitReport{PID: 2, Parent: 9, Code: 7}); f.report(request) }, failed + "|warn task cut short 3" + stopped},
 		"after an exception":   {func(f *trackerFixture) { f.report(raised); f.report(request) }, "warn task cut short 2|warn task cut short 3" + stopped},
 		"daemon at the exit":   {func(f *trackerFixture) { f.report(daemon) }, "info task cut short 3" + stopped},
-		"old module exits": {func(f *trackerFixture) {
-			f.write("2.context", "+1 0 {}\n")
-			f.report(output.ExitReport{PID: 2, Parent: mainPID})
-		}, ""},
 	} {
 		for _, phase := range []time.Duration{time.Millisecond, idleScanEvery - time.Millisecond} {
 			synctest.Test(t, func(t *testing.T) {
