@@ -133,3 +133,19 @@ func TestStoredBufferInDefaultDirectory(t *testing.T) {
 		})
 	}
 }
+
+// In an outage, a worker leaves it to its wrapper to report the records that wait, whichever of the two is older.
+func TestReleasedWorkerIsCountedByWrapper(t *testing.T) {
+	lastRelease(t, func(t *testing.T, old tree) {
+		workers := buildWithEach(t, "testdata/lone/worker.go", old, current(t))
+		server := harness.StartServer(t, harness.ServerSpec{})
+		server.Kill()
+		bothWays(t, old, func(t *testing.T, worker, wrapper tree) {
+			line := "logbraid run --strict --close-timeout 100ms -- " + workers.command(worker.name) + " return"
+			r := wrapper.run(t, t.TempDir(), line, "LOGBRAID_NATS_URL="+server.URL)
+			if r.code != 3 || !strings.Contains(r.stderr, "not delivered yet; the next start sends") {
+				t.Errorf("got %+v, want exit code 3 and the undelivered records", r)
+			}
+		})
+	})
+}

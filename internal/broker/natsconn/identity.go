@@ -2,15 +2,33 @@ package natsconn
 
 import (
 	"cmp"
-	"crypto/tls"
+	"crypto/x509"
 	"encoding/base64"
 	"encoding/json"
+	"fmt"
+	"slices"
 	"strings"
-
-	"github.com/nats-io/nkeys"
-
-	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
+
+// Identities returns the texts that identify the server and the account of cfg, which has no join token. Two configurations
+// have the same destination if they share one. The first is the most durable: a URL file is identified by its path, and then by
+// the addresses that it has now. The texts may contain a secret, so only their hashes may be stored.
+func Identities(cfg Config) (identities []string) {
+	cfg = WithAbsolutePaths(cfg)
+	if HasMaster(cfg) { // each of its workers has another token
+		return []string{cfg.URLFile + "\x00"}
+	}
+	user := "\x00" + UserIdentity(cfg)
+	if cfg.URLFile != "" {
+		identities = append(identities, cfg.URLFile+user)
+	} else {
+		cfg.URL = cmp.Or(cfg.URL, DefaultURL)
+	}
+	s, _ := config{cfg}.loadServers() // Problems reports the error
+	addresses := strings.Split(s.commaSeparated(), ",")
+	slices.Sort(addresses)
+	return append(identities, strings.Join(addresses, ",")+user)
+}
 
 // UserIdentity returns what selects the account on the server, or "" without credentials. It survives a new password, a renewed
 // certificate and a new user JWT of the same account. It may be a secret, so only its hash may be stored.
@@ -18,19 +36,25 @@ func UserIdentity(cfg Config) string {
 	c := config{cfg}
 	user, _ := c.userInfo()
 	key, _ := readPublicKey(c.NKey)
-	var subject string
-	if pair, err := tls.LoadX509KeyPair(c.Cert, c.Key); err == nil {
-		names := pair.Leaf
-		subject = names.Subject.String() + strings.Join(names.EmailAddresses, ",") + strings.Join(names.DNSNames, ",")
-	}
-	return cmp.Or(user, key, accountOfCreds(c.Creds), c.token(), subject)
+	return cmp.Or(user, key, c.accountOfCreds(), c.token(), c.namesInCertificate())
 }
 
-// accountOfCreds returns the account that has issued the user JWT in a credentials file, or "".
-func accountOfCreds(path string) string {
-	text, _ := filesystem.ReadFile(path)
-	defer clear(text)
-	jwt, _ := nkeys.ParseDecoratedJWT(text)
+// namesInCertificate returns all the names that a server may map to a user, or "" without a certificate.
+func (c config) namesInCertificate() string {
+	pair, err := c.clientCertificate()
+	if err != nil {
+		return ""
+	}
+	cert, err := x509.ParseCertificate(pair.Certificate[0])
+	if err != nil {
+		return ""
+	}
+	return fmt.Sprint(cert.Subject, cert.EmailAddresses, cert.DNSNames, cert.URIs)
+}
+
+// accountOfCreds returns the account that has issued the user JWT in the credentials file, or "".
+func (c config) accountOfCreds() string {
+	jwt, _ := c.userJWT()
 	_, rest, _ := strings.Cut(jwt, ".")
 	encoded, _, _ := strings.Cut(rest, ".")
 	payload, _ := base64.RawURLEncoding.DecodeString(encoded)
