@@ -35,7 +35,7 @@ func TestURLPasswordsAreRedactedOnlyInExceptions(t *testing.T) {
 	} {
 		for _, severity := range []int{0, 17} {
 			record := fmt.Sprintf(`{"severityNumber":%d,"body":%s,"attributes":[%s]}`, severity, c.body, c.attribute)
-			sent := request(stringAttr("process.command_args", kept), "", record)
+			sent := request(stringAttr("db.url", kept), "", record)
 			body, err := fromJSON([]byte(sent))
 			testutil.Must(t, err)
 			messages, err := convertAll(body, 1<<20)

@@ -159,6 +159,8 @@ func (c *converter) readResource(message []byte) {
 			return c.app == string(p.value.bytes)
 		case "service.instance.id":
 			return c.worker == string(p.value.bytes)
+		case "process.command_args", "process.command_line", "container.command_args", "container.command_line":
+			return true // SDKs add these unasked, and arguments may hold secrets
 		}
 		return strings.HasPrefix(p.key, "telemetry.sdk.") || strings.HasPrefix(p.key, "telemetry.distro.")
 	})
