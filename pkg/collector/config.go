@@ -141,7 +141,7 @@ type Config struct {
 // Dir and Formats.
 func ConfigFromEnv(environ []string) (Config, error) {
 	var cfg Config
-	loaded := settings.Load(settings.Source{Environ: environ}, &cfg)
+	loaded := settings.Load(settings.Source{Environ: environ, NATSCLI: true}, &cfg)
 	cfg.NoColor = wire.Getenv(environ, "NO_COLOR") != ""
 	return cfg, loaded.JoinProblems(loaded.Unknown.Err())
 }

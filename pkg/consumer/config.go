@@ -295,7 +295,7 @@ func singleName(patterns []string) string {
 // [other settings]: https://github.com/logbraid/logbraid/blob/main/docs/reference/settings.md
 func ConfigFromEnv(environ []string) (Config, error) {
 	var cfg Config
-	loaded := settings.Load(settings.Source{Environ: environ}, &cfg)
+	loaded := settings.Load(settings.Source{Environ: environ, NATSCLI: true}, &cfg)
 	return cfg, loaded.JoinProblems(loaded.Unknown.Err(), cfg.Validate())
 }
 

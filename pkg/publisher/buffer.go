@@ -29,7 +29,7 @@ func (p *Publisher) newBuffer() (*ring.Ring, error) {
 	case p.cfg.BufferDir == NoBufferDir:
 	case p.cfg.BufferDir != "":
 		return p.newBufferFile(size, owner)
-	case p.cfg.Buffer == Unlimited || p.cfg.wantsDefaultDir():
+	case p.cfg.Buffer == Unlimited || p.cfg.NATS.InProcess == nil: // no later start could reach a server in this process
 		r, err := p.newDefaultBufferFile(size, owner)
 		if err == nil || p.cfg.Buffer == Unlimited {
 			return r, err
@@ -38,10 +38,6 @@ func (p *Publisher) newBuffer() (*ring.Ring, error) {
 	p.cfg.BufferDir = ""
 	return ring.New(size, p.id)
 }
-
-// wantsDefaultDir reports whether a later start is likely to deliver a file. It is not if the server ends with this process, or
-// is that of NATS_URL: that one may be the program's own, without a collector, and the files would pile up.
-func (c *Config) wantsDefaultDir() bool { return c.NATS.InProcess == nil && !c.usesGenericNATSURL }
 
 func (p *Publisher) newDefaultBufferFile(size int, owner ring.Owner) (r *ring.Ring, err error) {
 	p.cfg.BufferDir, err = sender.MakeDefaultBufferDir(p.cfg.NATS, p.cfg.Prefix)

@@ -62,7 +62,7 @@ func TestMaxRecordIsAtMostHalfTheBuffer(t *testing.T) {
 
 func TestConfigFromEnv(t *testing.T) {
 	cfg, err := ConfigFromEnv([]string{
-		"NATS_URL=nats://127.0.0.1:4222", "LOGBRAID_APP=etl", "LOGBRAID_WORKER=w3", "LOGBRAID_BUFFER=128KiB",
+		"LOGBRAID_NATS_URL=nats://127.0.0.1:4222", "LOGBRAID_APP=etl", "LOGBRAID_WORKER=w3", "LOGBRAID_BUFFER=128KiB",
 		"LOGBRAID_BUFFER_DIR=/var/lib/etl", "LOGBRAID_OVERFLOW=shed", "LOGBRAID_BLOCK_TIMEOUT=250ms",
 		"LOGBRAID_LEVELS=warn,etl=debug", "LOGBRAID_NATS_INBOX=_INBOX_w3",
 	})

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/awake"
-	"github.com/logbraid/logbraid/internal/base/outagelog"
 )
 
 // flushWaiters are the calls that wait for acknowledgements.
@@ -117,18 +116,7 @@ func (p *Publisher) onNoAck(since time.Duration) {
 	if since >= p.exitFlushTimeout() {
 		p.longOutage.Store(true)
 	}
-	if !p.cfg.usesGenericNATSURL || since < noCollectorAfter {
-		return
-	}
-	if _, released := p.ring.Progress(); released == 0 && !p.noCollectorWarned.Swap(true) {
-		p.cfg.Diagnostics.WarnContext(outagelog.Warning(), "no collector answers at NATS_URL, so records are only buffered: "+
-			"set LOGBRAID_NATS_URL to the log's server, or unset NATS_URL to log to standard error")
-	}
 }
-
-// noCollectorAfter is how long the server at NATS_URL may go without a reply before it is assumed to be the
-// application's own server rather than the log's.
-const noCollectorAfter = time.Second
 
 // wait blocks until all records admitted so far are released. If it stops early, it returns how many are left, and why.
 // progress returns the buffer's admitted and released counts; ended is closed when the sender has stopped.

@@ -121,7 +121,7 @@ func TestUnlimitedBuffer(t *testing.T) {
 	state := t.TempDir()
 	t.Setenv("XDG_STATE_HOME", state)
 	b := startServer(t)
-	cfg, err := publisher.ConfigFromEnv([]string{"LOGBRAID_BUFFER=unlimited", "LOGBRAID_OVERFLOW=shed", "NATS_URL=" + b.url()})
+	cfg, err := publisher.ConfigFromEnv([]string{"LOGBRAID_BUFFER=unlimited", "LOGBRAID_OVERFLOW=shed", "LOGBRAID_NATS_URL=" + b.url()})
 	testutil.Must(t, err)
 	dead, running := open(t, cfg), open(t, cfg)
 	const records = 2000

@@ -210,7 +210,7 @@ func loadCollectOptions(fs *pflag.FlagSet) (*collectOptions, []settings.Value, e
 		CloseTimeout: 5 * time.Second,
 		Admin:        admin.Options{Endpoints: newEndpoints},
 	}
-	loaded := settings.Load(settings.Source{FlagValues: cli.FlagLookup(fs)}, p)
+	loaded := settings.Load(settings.Source{FlagValues: cli.FlagLookup(fs), NATSCLI: true}, p)
 	p.Config.HandlersOrigin = loaded.OriginOf(handlerurl.EnvVar)
 	return p, loaded.Values, loaded.JoinProblems(loaded.Unknown.Err(), p.Admin.Validate(p.Config))
 }

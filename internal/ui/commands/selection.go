@@ -122,7 +122,7 @@ func addDirsFlag(fs *pflag.FlagSet, others ...any) {
 // caller must check loaded for errors.
 func loadDirsSetting(fs *pflag.FlagSet, others ...any) (dirs []string, loaded *settings.Result) {
 	s := dirSetting{Dir: "logs"}
-	loaded = settings.Load(settings.Source{FlagValues: cli.FlagLookup(fs)}, append([]any{&s}, others...)...)
+	loaded = settings.Load(settings.Source{FlagValues: cli.FlagLookup(fs), NATSCLI: true}, append([]any{&s}, others...)...)
 	dirs = slices.Clone(cli.FlagLookup(fs)("dir"))
 	if len(dirs) < 2 {
 		return []string{s.Dir}, loaded
