@@ -68,6 +68,13 @@ var conversions = []struct{ name, request, want string }{
 				{"key":"o","value":{"kvlistValue":{"values":[{"key":"l","value":{"arrayValue":{"values":[{"boolValue":true},{},{"bytesValue":"aGk="}]}}}]}}}]}`),
 		`{"time":"2023-11-14T22:13:20.123456789Z","level":"error","logger":"orders","msg":"failed","error_type":"IOException","error":"full","stack":"a\nb",
 		"id":9007199254740993,"n":1000,"x":"NaN","o":{"l":[true,null,"aGk="]},"host":"h","trace_id":"5b8efff798038103d269b633813fc60c","app":"shop","worker":"i1"}`},
+	{"a resource's command line is left out",
+		request(strings.Join([]string{
+			stringAttr("process.executable.name", "node"), stringAttr("process.command_line", "app.js --password=x"),
+			`{"key":"process.command_args","value":{"arrayValue":{"values":[{"stringValue":"--password=x"}]}}}`,
+			stringAttr("container.command_args", "--password=x"), stringAttr("container.command_line", "app --password=x"),
+		}, ","), "", `{`+timeMember+`,"body":{"stringValue":"m"}}`),
+		`{"time":"2023-11-14T22:13:20.123456789Z","level":"info","logger":"","msg":"m","process.executable.name":"node","app":"unknown_service","worker":"otlp"}`},
 	{"a line from a file",
 		request(stringAttr("host.name", "h"), "", `{"observedTimeUnixNano":1700000000123456789,"body":{"stringValue":"{\"level\":\"warn\",\"msg\":\"slow\",\"ms\":812}"},"attributes":[`+stringAttr("log.file.name", "a.log")+`]}`),
 		`{"time":"2023-11-14T22:13:20.123456789Z","level":"warn","logger":"","msg":"slow","ms":812,"log.file.name":"a.log","host":"h","app":"unknown_service","worker":"h"}`},
