@@ -133,8 +133,9 @@ type Config struct {
 	stableAfter time.Duration // 0: see health
 }
 
-// ConfigFromEnv returns the configuration from the environment: the LOGBRAID_ variables that the tags of [Config] name,
-// falling back to the NATS_ ones. environ has the form of os.Environ; nil means the process's environment.
+// ConfigFromEnv returns the configuration from the environment: the LOGBRAID_ variables that the tags of [Config] name.
+// If they name no server, it uses NATS_URL, together with the other variables of the nats command.
+// environ has the form of os.Environ; nil means the process's environment.
 //
 // The error lists every value that cannot be parsed, and every LOGBRAID_ variable that logbraid does not know. The other
 // checks are those of [Config.Validate] and [Start], since they depend on fields that the caller may still set, such as

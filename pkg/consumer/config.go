@@ -285,8 +285,8 @@ func singleName(patterns []string) string {
 }
 
 // ConfigFromEnv returns a Config for reading over NATS. It takes the server from LOGBRAID_NATS_URL, credentials from
-// LOGBRAID_NATS_CREDS, and [other settings] likewise. It falls back to the variables of the nats command, such as
-// NATS_URL.
+// LOGBRAID_NATS_CREDS, and [other settings] likewise. If neither LOGBRAID_NATS_URL nor its _FILE form is set, it uses
+// NATS_URL, together with the other variables of the nats command.
 //
 // Set other fields as you need them, such as [Config.FilterExpr], and pass the result to [Start].
 //

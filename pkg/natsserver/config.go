@@ -27,8 +27,7 @@ import "github.com/nats-io/nats.go"
 
 // Config holds the address of a NATS server and the credentials for it. The zero value means no server.
 //
-// The tags name the environment variables for the fields. If one is not set, the variable of the nats CLI applies:
-// NATS_URL for LOGBRAID_NATS_URL, and so on.
+// The tags name the environment variables for the fields.
 //
 // Every file named here is read again at each attempt to connect: a changed credential needs no restart.
 type Config struct {

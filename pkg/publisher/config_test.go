@@ -60,6 +60,17 @@ func TestMaxRecordIsAtMostHalfTheBuffer(t *testing.T) {
 	}
 }
 
+// The variables of the nats CLI belong to the server that the program uses for its own work.
+func TestWorkerIgnoresNATSVariables(t *testing.T) {
+	own := []string{"NATS_URL=nats://127.0.0.1:1", "NATS_USER=billing", "NATS_PASSWORD=hunter2", "NATS_CA=/no/such"}
+	for _, url := range []string{"", "nats://127.0.0.1:2"} {
+		cfg, err := ConfigFromEnv(append(own, "LOGBRAID_NATS_URL="+url))
+		if want := (natsserver.Config{URL: url}); err != nil || cfg.NATS != want {
+			t.Errorf("got %+v, %v; want %+v", cfg.NATS, err, want)
+		}
+	}
+}
+
 func TestConfigFromEnv(t *testing.T) {
 	cfg, err := ConfigFromEnv([]string{
 		"LOGBRAID_NATS_URL=nats://127.0.0.1:4222", "LOGBRAID_APP=etl", "LOGBRAID_WORKER=w3", "LOGBRAID_BUFFER=128KiB",

@@ -159,7 +159,6 @@ func TestWhereTheBufferIs(t *testing.T) {
 		"default":       {[]string{url}, 1},
 		"none":          {[]string{url, "LOGBRAID_BUFFER_DIR=none"}, 0},
 		"unusable home": {[]string{url}, 0},
-		"NATS_URL":      {[]string{"NATS_URL=" + b.url()}, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			state := t.TempDir()

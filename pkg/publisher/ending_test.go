@@ -111,7 +111,8 @@ func TestLastRecordReachesLogOrStderr(t *testing.T) {
 			b := startServer(t)
 			run := func(timeout time.Duration) string {
 				cmd := exec.Command(os.Args[0], "-test.run=^TestLastRecordReachesLogOrStderr$")
-				cmd.Env = append(os.Environ(), endingEnv+"="+name, "NATS_URL="+b.url(), "LOGBRAID_LEVELS=warn", "LOGBRAID_CLOSE_TIMEOUT="+timeout.String())
+				cmd.Env = append(os.Environ(), endingEnv+"="+name, "LOGBRAID_NATS_URL="+b.url(), "LOGBRAID_BUFFER_DIR=none",
+					"LOGBRAID_LEVELS=warn", "LOGBRAID_CLOSE_TIMEOUT="+timeout.String())
 				out, _ := cmd.CombinedOutput()
 				return string(out)
 			}

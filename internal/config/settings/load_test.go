@@ -86,6 +86,7 @@ func TestFlagOverridesEnvironment(t *testing.T) {
 	l := Load(Source{
 		Environ:    []string{"LOGBRAID_APP=env", "LOGBRAID_HANDLERS=file://env", "LOGBRAID_BUFFER=1MiB", "NATS_URL=nats://fallback"},
 		FlagValues: func(name string) []string { return flags[name] },
+		NATSCLI:    true,
 	}, &c)
 	if err := l.JoinProblems(); err != nil || c.App != "second" || !slices.Equal(c.Handlers, flags["handler"]) || c.Buffer != 1<<20 {
 		t.Errorf("%+v, %v", c, err)
@@ -152,9 +153,12 @@ func TestCheckReportsAllProblems(t *testing.T) {
 func TestProblemsNameTheFlagOrVariable(t *testing.T) {
 	var c config
 	l := Load(Source{
-		Environ: []string{"NATS_CREDS=/no/such", "NATS_USER=u", "NATS_PASSWORD=p", "LOGBRAID_BUFFER=lots", "LOGBRAID_HNADLERS=x"},
+		Environ: []string{
+			"NATS_URL=http://h", "NATS_CREDS=/no/such", "NATS_USER=u", "NATS_PASSWORD=p", "LOGBRAID_BUFFER=lots", "LOGBRAID_HNADLERS=x",
+		},
+		NATSCLI: true,
 		FlagValues: func(name string) []string {
-			return map[string][]string{"nats-url": {"http://h"}, "handler": {"syslog://"}}[name]
+			return map[string][]string{"handler": {"syslog://"}}[name]
 		},
 	}, &c)
 	var more problem.List
@@ -163,7 +167,7 @@ func TestProblemsNameTheFlagOrVariable(t *testing.T) {
 	more.Add("LOGBRAID_BUFFER", "0", "judges the default", "")
 	text := l.JoinProblems(l.Unknown.Err(), natsconn.Problems(c.NATS).Err(), more.Err()).Error()
 	for _, want := range []string{
-		`--nats-url="http://h"`, `NATS_CREDS="/no/such"`, "(NATS_CREDS, NATS_USER)",
+		`NATS_URL="http://h"`, `NATS_CREDS="/no/such"`, "(NATS_CREDS, NATS_USER)",
 		`--handler="syslog://": first`, `--handler="syslog://": second; --handler`,
 		`LOGBRAID_BUFFER="lots": not a size`, "LOGBRAID_HNADLERS: there is no such setting; did you mean LOGBRAID_HANDLERS?",
 	} {
@@ -179,6 +183,7 @@ func TestProblemsNameTheFlagOrVariable(t *testing.T) {
 func TestNATSVariablesDoNotMixWithLogbraidSettings(t *testing.T) {
 	token := filepath.Join(t.TempDir(), "token")
 	testutil.WriteFile(t, token, "t")
+	address := testutil.WriteFile(t, filepath.Join(t.TempDir(), "address"), "nats://b")
 	for _, tt := range []struct {
 		name    string
 		environ []string
@@ -187,7 +192,10 @@ func TestNATSVariablesDoNotMixWithLogbraidSettings(t *testing.T) {
 		{"all fallbacks", []string{"NATS_URL=nats://a", "NATS_USER=u", "NATS_PASSWORD=p"},
 			natsconn.Config{URL: "nats://a", User: "u", Password: "p"}},
 		{"our server, their credential", []string{"LOGBRAID_NATS_URL=nats://b", "NATS_URL=nats://a", "NATS_TOKEN=t"},
-			natsconn.Config{URL: "nats://b", Token: "t"}},
+			natsconn.Config{URL: "nats://b"}},
+		{"our server in a file", []string{"LOGBRAID_NATS_URL_FILE=" + address, "NATS_URL=nats://a", "NATS_TOKEN=t"},
+			natsconn.Config{URLFile: address}},
+		{"the default server", []string{"NATS_USER=u", "NATS_PASSWORD=p"}, natsconn.Config{}},
 		{"our credential hides theirs", []string{"NATS_URL=nats://a", "NATS_USER=u", "NATS_PASSWORD=p", "LOGBRAID_NATS_TOKEN=t"},
 			natsconn.Config{URL: "nats://a", Token: "t"}},
 		{"an embedded master's worker", []string{"LOGBRAID_NATS_URL=nats://b", "LOGBRAID_NATS_TOKEN_FILE=" + token,
@@ -198,11 +206,24 @@ func TestNATSVariablesDoNotMixWithLogbraidSettings(t *testing.T) {
 		{"empty of ours", []string{"LOGBRAID_NATS_URL=", "NATS_URL=nats://a"}, natsconn.Config{URL: "nats://a"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			c, l := load(t, tt.environ...)
+			var c config
+			l := Load(Source{Environ: tt.environ, NATSCLI: true}, &c)
 			if err := l.JoinProblems(l.Unknown.Err(), natsconn.Problems(c.NATS).Err()); err != nil || c.NATS != tt.want {
 				t.Errorf("got  %+v, %v\nwant %+v", c.NATS, err, tt.want)
 			}
 		})
+	}
+}
+
+func TestServerFlagDisablesNATSVariables(t *testing.T) {
+	var c config
+	Load(Source{
+		Environ:    []string{"NATS_URL=nats://a", "NATS_TOKEN=t"},
+		FlagValues: func(name string) []string { return map[string][]string{"nats-url": {"nats://b"}}[name] },
+		NATSCLI:    true,
+	}, &c)
+	if want := (natsconn.Config{URL: "nats://b"}); c.NATS != want {
+		t.Errorf("got %+v, want %+v", c.NATS, want)
 	}
 }
 

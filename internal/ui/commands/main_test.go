@@ -85,7 +85,7 @@ func TestShellCompletion(t *testing.T) {
 
 func TestConfigCommandShowsValuesAndOrigins(t *testing.T) {
 	const secret = "s3cr3t"
-	env := []string{"LOGBRAID_FSYNC=always", "NATS_USER=u", "NATS_PASSWORD=" + secret, "LOGBRAID_NATS_URL=nats://127.0.0.1:4333", "LOGBRAID_BUFFER=16MiB"}
+	env := []string{"LOGBRAID_FSYNC=always", "NATS_USER=u", "NATS_PASSWORD=" + secret, "NATS_URL=nats://127.0.0.1:4333", "LOGBRAID_BUFFER=16MiB"}
 	dir := t.TempDir() // config checks that it can be written to
 	args := []string{"config", "--dir", dir, "--handler", "json://" + dir + "/a.jsonl", "--handler", "console://stderr"}
 
@@ -102,7 +102,7 @@ func TestConfigCommandShowsValuesAndOrigins(t *testing.T) {
 		"LOGBRAID_DIR":           dir + " --dir",
 		"LOGBRAID_HANDLERS":      "json://" + dir + "/a.jsonl console://stderr --handler",
 		"LOGBRAID_FSYNC":         "always LOGBRAID_FSYNC",
-		"LOGBRAID_NATS_URL":      "nats://127.0.0.1:4333 LOGBRAID_NATS_URL",
+		"LOGBRAID_NATS_URL":      "nats://127.0.0.1:4333 NATS_URL",
 		"LOGBRAID_NATS_USER":     "u NATS_USER",
 		"LOGBRAID_NATS_PASSWORD": "xxxxx NATS_PASSWORD",
 		"LOGBRAID_PREFIX":        "logs default",
