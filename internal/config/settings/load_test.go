@@ -126,7 +126,7 @@ func TestCheckReportsAllProblems(t *testing.T) {
 		got[p.Setting] = p
 	}
 	for name, want := range map[string]string{
-		"LOGBRAID_BUFFER":        "16 megs|not a size|16MiB",
+		"LOGBRAID_BUFFER":        "16 megs|not a size|64MiB",
 		"LOGBRAID_BATCH":         "0|more than 0|1MiB",
 		"LOGBRAID_BLOCK_TIMEOUT": "5|not a duration|5s",
 		"LOGBRAID_DIAGNOSTICS":   "loud|debug, info, warn, error|info",
