@@ -59,6 +59,7 @@ func measures() []Measure {
 		{"idle", "1,000 idle workers", idleWorkersCost},
 		{"query", "a group-by beside DuckDB, on 500 MB and 5 GB", groupBy},
 		{"release", "throughput beside that of -release", writeAgainstRelease},
+		{"release-direct", "throughput, start and end of Go workers without a master, beside those of -release", directAgainstRelease},
 		{"release-latency", "latency beside that of -release", latencyAgainstRelease},
 		{"release-steady", "CPU time and slowdown at everyday rates, beside those of -release", steadyAgainstRelease},
 		{"release-calls", "call costs beside those of -release", callsAgainstRelease},

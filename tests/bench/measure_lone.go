@@ -62,7 +62,7 @@ func loneWorker(ctx context.Context, b *Bench) (results []Result, _ error) {
 func (c loneCase) compare(ctx context.Context, b *Bench, oldWorker string) (Pair, error) {
 	dir := filepath.Join(b.Dir, "lone")
 	defer os.RemoveAll(dir)
-	address, stop, err := startPipeline(ctx, filepath.Join(dir, "logs"))
+	address, stop, err := startPipeline(ctx, filepath.Join(dir, "logs"), "json://"+dir+"/logs/app.jsonl?rotate=100MiB&keep=1")
 	if err != nil {
 		return Pair{}, err
 	}
@@ -115,7 +115,7 @@ func (c loneCase) run(ctx context.Context, worker string, env ...string) (time.D
 }
 
 // startPipeline runs a NATS server and a collector in this process.
-func startPipeline(ctx context.Context, logs string) (address string, stop func(), _ error) {
+func startPipeline(ctx context.Context, logs, handler string) (address string, stop func(), _ error) {
 	s, err := server.NewServer(&server.Options{Host: "127.0.0.1", Port: -1, NoSigs: true, NoLog: true})
 	if err != nil {
 		return "", nil, err
@@ -127,7 +127,7 @@ func startPipeline(ctx context.Context, logs string) (address string, stop func(
 	}
 	c, err := collector.Start(ctx, collector.Config{
 		Dir:         logs,
-		Handlers:    []string{"json://" + logs + "/app.jsonl?rotate=100MiB&keep=1"},
+		Handlers:    []string{handler},
 		FSync:       "never",
 		NATS:        natsserver.Config{URL: s.ClientURL()},
 		Diagnostics: slog.New(slog.DiscardHandler),
