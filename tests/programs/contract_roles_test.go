@@ -100,6 +100,9 @@ func loneWorkerRole(r *harness.Role) error {
 		return err
 	}
 	if ending == "unclosed" || ending == "abandoned" { // without Main
+		if _, err := publisher.FromEnv(); err != nil { // so a Close is due
+			return err
+		}
 		publisher.Info("last words of " + ending)
 		inTask(context.Background(), 16, func() {})
 		if ending == "abandoned" {

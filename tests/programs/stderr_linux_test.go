@@ -26,6 +26,8 @@ const (
 	goOutageEnd    = `time=UTC level=INFO msg="connected to NATS; the outage is over" outage_lasted=...`
 	goNotDelivered = `time=UTC level=WARN msg="3 records could not be delivered, and are only on the console" ` +
 		`error="deliver records: 3 not acknowledged, ..." do="set LOGBRAID_BUFFER_DIR to keep them for the next start"`
+	goKept = `time=UTC level=WARN msg="3 records are not delivered yet, and wait in a buffer file" ` +
+		`error="...kept in state/logbraid/server-..." do="the next start sends them, or: logbraid drain ..."`
 
 	unreachable   = `cannot reach NATS (` + dialError + `); records are buffered; ` + checkURL
 	refused       = `cannot use NATS (` + refusalError + `); records are buffered; ` + checkSecret
@@ -49,9 +51,17 @@ var situations = []struct {
 		s.role("worker")
 		s.awaitLine("dial tcp")
 		s.stop()
+	}, want: goUnreachable + "\n" + goKept},
+
+	{name: "worker/server down, without a buffer file", play: func(s *scene) {
+		s.serverIsDown()
+		s.setenv("LOGBRAID_BUFFER_DIR=none")
+		s.role("worker")
+		s.awaitLine("dial tcp")
+		s.stop()
 	}, want: goUnreachable + "\n(rows)\n" + goNotDelivered},
 
-	{name: "worker/server down, with a buffer file", play: func(s *scene) {
+	{name: "worker/server down, with a named directory", play: func(s *scene) {
 		s.serverIsDown()
 		s.setenv("LOGBRAID_BUFFER_DIR=" + s.path("buffer"))
 		s.role("worker")
@@ -62,6 +72,7 @@ var situations = []struct {
 
 	{name: "worker/server down, with its own logger", play: func(s *scene) {
 		s.serverIsDown()
+		s.setenv("LOGBRAID_BUFFER_DIR=none")
 		s.role("worker with a logger")
 		s.awaitLine("dial tcp")
 		s.stop()
@@ -91,8 +102,7 @@ var situations = []struct {
 		s.stop()
 	}, want: `
 		time=UTC level=WARN msg="cannot use NATS; records are buffered" error="` + refusalError + `" do="` + checkSecret + `"
-		(rows)
-		` + goNotDelivered},
+		` + goKept},
 
 	{name: "worker/no collector", play: func(s *scene) {
 		s.startServer()
@@ -100,7 +110,7 @@ var situations = []struct {
 		s.role("worker")
 		s.awaitLine("no collector")
 		s.stop()
-	}, want: goNoCollector + "\n(rows)\n" + goNotDelivered},
+	}, want: goNoCollector + "\n" + goKept},
 
 	{name: "worker/no destination", play: func(s *scene) {
 		s.role("worker")
