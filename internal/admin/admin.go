@@ -32,8 +32,7 @@ import (
 
 // Options select what runs alongside the collector. The zero value enables only the control socket.
 type Options struct {
-	HTTP        string `envconfig:"LOGBRAID_HTTP"`      // address of the page; "" disables it
-	HTTPAuth    bool   `envconfig:"LOGBRAID_HTTP_AUTH"` // require the page's token on a loopback address too
+	HTTP        string `envconfig:"LOGBRAID_HTTP"` // address of the page; "" disables it
 	HTTPToken   remote.TokenSettings
 	Alert       string       `envconfig:"LOGBRAID_ALERT"`        // webhook or command; "" disables alerts
 	AlertLevel  record.Level `envconfig:"LOGBRAID_ALERT_LEVEL"`  // zero means warn
@@ -45,6 +44,9 @@ type Options struct {
 	Endpoints func(report func() (status.Report, bool)) *http.ServeMux
 	// Control, if not nil, adds routes that only the socket serves.
 	Control func(*http.ServeMux)
+
+	// DiagnosticsOnTerminal lets the diagnostic that announces the page show its token.
+	DiagnosticsOnTerminal bool `ignored:"true"`
 }
 
 // Validate returns all problems in the options and the collector's configuration.
@@ -106,19 +108,16 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 			return nil, err
 		}
 		watched := overview.Config{Dirs: []string{dir}, Report: s.Report, Summary: s.summary}
-		s.page, err = page.Serve(page.ListenConfig{Address: address, Auth: o.HTTPAuth, Token: token}, watched, endpoints)
+		s.page, err = page.Serve(page.ListenConfig{Address: address, Token: token}, watched, endpoints)
 		if err != nil {
 			return nil, err
 		}
-		log.Info("serving the status page and metrics", "address", s.page.URLForLog())
-		if s.page.IsUnauthenticated() {
-			log.Warn(page.NoAuthWarning)
-		}
+		s.announcePage(log, o.DiagnosticsOnTerminal)
 	}
 	cfg.Locked = func() {
 		if s.page != nil {
 			if err := s.page.SaveAccess(); err != nil {
-				log.Warn("cannot save the status page's token; it changes at the next start", "error", err)
+				log.Warn("cannot save the status page's address and token; set LOGBRAID_HTTP_TOKEN to open the page", "error", err)
 			}
 		}
 		var err error
@@ -217,7 +216,16 @@ func (s *Service) Progress() uint64 {
 	return n
 }
 
-// PageURL returns the address of the status page, with its token if it needs one. It returns "" if there is no page.
+func (s *Service) announcePage(log *slog.Logger, onTerminal bool) {
+	address, hint := s.page.Text(onTerminal)
+	attrs := []any{"address", address}
+	if hint != "" {
+		attrs = append(attrs, "hint", hint)
+	}
+	log.Info("serving the status page and metrics", attrs...)
+}
+
+// PageURL returns the address of the status page, with its token. It returns "" if there is no page.
 func (s *Service) PageURL() string {
 	if s.page == nil {
 		return ""

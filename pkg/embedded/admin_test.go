@@ -95,7 +95,8 @@ func TestShortJobAlertsOnce(t *testing.T) {
 func TestPageAddressServesMetrics(t *testing.T) {
 	cfg := testConfig(t.TempDir())
 	cfg.HTTP = "127.0.0.1:0"
-	answer, err := http.Get(start(t, cfg).PageURL() + "metrics")
+	address, _, _ := strings.Cut(start(t, cfg).PageURL(), "?")
+	answer, err := http.Get(address + "metrics")
 	testutil.Must(t, err)
 	defer answer.Body.Close()
 	if text, _ := io.ReadAll(answer.Body); !strings.Contains(string(text), "\nlogbraid_connected 1\n") {

@@ -115,7 +115,8 @@ func newMaster(ctx context.Context, given Config, state stateDir) *Master {
 // if [Main] sends to another server: the job is then the collector's.
 func (m *Master) Job() string { return m.mode().jobID() }
 
-// PageURL returns the URL of the status page, or "" without Config.HTTP.
+// PageURL returns the URL of the status page, or "" without Config.HTTP. The URL has the page's token in its query, so keep it
+// out of logs, and append a path with [net/url.JoinPath].
 func (m *Master) PageURL() string { return m.mode().pageURL() }
 
 // URL returns the server's address on this machine, by default nats://127.0.0.1:PORT. Clients need a token; see

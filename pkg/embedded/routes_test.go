@@ -34,7 +34,7 @@ func TestDebugRoutesAreNeverServed(t *testing.T) {
 	t.Parallel()
 	needs.Sockets(t)
 	cfg := testConfig(t.TempDir())
-	cfg.HTTP, cfg.HTTPAuth, cfg.OTLPListen, cfg.OTLPToken = "0", true, "0", strings.Repeat("t", 16)
+	cfg.HTTP, cfg.OTLPListen, cfg.OTLPToken = "0", "0", strings.Repeat("t", 16)
 	m := start(t, cfg)
 	page, token, _ := strings.Cut(m.PageURL(), "/?")
 	otlp, _, _ := strings.Cut(environment(m.WorkerEnv("w1"))["OTEL_EXPORTER_OTLP_LOGS_ENDPOINT"], "/v1/")

@@ -94,11 +94,11 @@ func readers(ctx context.Context, b *Bench) ([]Result, error) {
 // niced, they would not while the workers log. "logs" ends when its output is closed.
 func runReaders() error {
 	page := os.Getenv("BENCH_PAGE")
-	view, err := http.Get(page + "view")
+	view, err := http.Get(routeURL(page, "view"))
 	if err != nil {
 		return err
 	}
-	live, err := http.Get(page + "live")
+	live, err := http.Get(routeURL(page, "live"))
 	if err != nil {
 		return err
 	}

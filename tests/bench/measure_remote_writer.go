@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"os/exec"
+	"strings"
 	"sync"
 	"time"
 )
@@ -92,9 +93,16 @@ func logsCommand(logbraid string, args ...string) pageReader {
 	}
 }
 
+// routeURL returns the URL of a page's route, with the page's token. The route may have a query.
+func routeURL(page, route string) string {
+	address, token, _ := strings.Cut(page, "?")
+	path, query, _ := strings.Cut(route, "?")
+	return address + path + "?" + token + "&" + query
+}
+
 func pageRoute(route string) pageReader {
 	return func(ctx context.Context, page string) error {
-		request, err := http.NewRequestWithContext(ctx, http.MethodGet, page+route, nil)
+		request, err := http.NewRequestWithContext(ctx, http.MethodGet, routeURL(page, route), nil)
 		if err != nil {
 			return err
 		}

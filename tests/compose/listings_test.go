@@ -4,7 +4,6 @@ package compose
 
 import (
 	"net/http"
-	"net/http/cookiejar"
 	"os/exec"
 	"regexp"
 	"strings"
@@ -155,9 +154,8 @@ func (p *project) read() {
 	id := p.containers("collector")[0]
 	docker(p.t, "restart", id)
 	address := strings.Replace(strings.TrimSpace(out["page"]), "127.0.0.1:9464", docker(p.t, "port", id, "9464"), 1)
-	jar, _ := cookiejar.New(nil)
 	harness.Until(p.t, "the status page", func() bool {
-		answer, err := (&http.Client{Jar: jar}).Get(address)
+		answer, err := http.Get(address)
 		if err != nil {
 			return false
 		}

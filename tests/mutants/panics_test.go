@@ -99,10 +99,11 @@ func (p plantedPanic) check(t *testing.T, logbraid string) {
 		}
 	}))
 	defer receiver.Close()
+	const token = "0123456789abcdef"
 	start := func(args ...string) *harness.Process {
 		env := []string{"PLANTED=" + p.function}
 		if args[0] == "run" {
-			env = append(env, "LOGBRAID_ALERT=cat >>alerts.txt", "LOGBRAID_HTTP=127.0.0.1:0",
+			env = append(env, "LOGBRAID_ALERT=cat >>alerts.txt", "LOGBRAID_HTTP=127.0.0.1:0", "LOGBRAID_HTTP_TOKEN="+token,
 				"LOGBRAID_HANDLERS=json://logs/app.jsonl file://logs/app.log?filter=msg=* otlp://"+receiver.Listener.Addr().String()+"/v1/logs")
 		}
 		return harness.Start(t, harness.Command{Args: append([]string{logbraid}, args...), Dir: dir, Env: env})
@@ -110,13 +111,13 @@ func (p plantedPanic) check(t *testing.T, logbraid string) {
 
 	const output = "ERROR before\nlevel=ERROR msg=poison kind=poison\nlevel=ERROR msg=poison kind=poison\nERROR after\n"
 	job := start("run", "--", "sh", "-c", `printf %s "$1"; read x; exit 7`, "sh", output)
-	address := regexp.MustCompile(`(http://[\d.:]+/)\?(token=\S+)\n`)
+	address := regexp.MustCompile(`browser: (http://[\d.:]+/) `)
 	harness.Until(t, "the records on the page", func() bool {
 		url := address.FindStringSubmatch(job.Stderr())
 		if url == nil {
 			return false
 		}
-		answer, err := http.Get(url[1] + "records?" + url[2])
+		answer, err := http.Get(url[1] + "records?token=" + token)
 		testutil.Must(t, err)
 		defer answer.Body.Close()
 		body, _ := io.ReadAll(answer.Body)

@@ -20,7 +20,7 @@ import (
 func startPart(t *testing.T, nats natsserver.Config, partitions string) (url string, stop func()) {
 	dir := t.TempDir()
 	cfg := collector.Config{Dir: dir, Handlers: []string{"json://" + dir + "/app.jsonl"}, NATS: nats, Partitions: partitions}
-	service, err := admin.Start(t.Context(), cfg, admin.Options{HTTP: "127.0.0.1:0", HTTPAuth: true})
+	service, err := admin.Start(t.Context(), cfg, admin.Options{HTTP: "127.0.0.1:0"})
 	testutil.Must(t, err)
 	stop = sync.OnceFunc(func() {
 		service.Collector.Close(context.Background())

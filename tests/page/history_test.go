@@ -53,7 +53,7 @@ func finishedLog(t *testing.T) string {
 
 // serve serves a finished log as "logbraid serve" does, and returns its address with the token.
 func serve(t *testing.T, dirs ...string) string {
-	s, err := ui.ServeDirs(t.Context(), ui.ListenConfig{Address: "127.0.0.1:0", Auth: true}, dirs)
+	s, err := ui.ServeDirs(t.Context(), ui.ListenConfig{Address: "127.0.0.1:0"}, dirs)
 	testutil.Must(t, err)
 	t.Cleanup(func() { s.Close() })
 	return s.URL

@@ -30,7 +30,7 @@ func TestStatusPageThroughOutage(t *testing.T) {
 			logError(healthy, "refused")
 			logError(failing, "timeout")
 			logError(failing, "denied")
-			listen := ui.ListenConfig{Address: fmt.Sprint("127.0.0.1:", freeport.Get(t))}
+			listen := ui.ListenConfig{Address: fmt.Sprint("127.0.0.1:", freeport.Get(t)), Token: "0123456789abcdef"}
 			part := testutil.Value(ui.ServeDirs(t.Context(), listen, []string{failing}))
 			b.do(chromedp.Navigate(serve(t, serve(t, healthy), part.URL) + "#mode=" + mode))
 			awaitErrors(3)

@@ -325,9 +325,11 @@ type statusPage func(path string) *bufio.Reader
 
 func (j *job) serve() statusPage {
 	p := harness.Start(j.T, harness.Command{Args: []string{harness.Program(j.T, "collector"), "serve", "--http", "0"}, Dir: j.dir})
-	harness.Until(j.T, "the page", func() bool { return strings.HasSuffix(p.Stdout(), "/") })
+	harness.Until(j.T, "the page", func() bool { return strings.Contains(p.Stdout(), "/?token=") })
+	address, token, _ := strings.Cut(p.Stdout(), "?")
 	return func(path string) *bufio.Reader {
-		response, err := (&http.Client{Timeout: harness.HangTimeout}).Get(p.Stdout() + path)
+		route, query, _ := strings.Cut(path, "?")
+		response, err := (&http.Client{Timeout: harness.HangTimeout}).Get(address + route + "?" + token + "&" + query)
 		j.equal(path, err, nil)
 		j.Cleanup(func() { response.Body.Close() })
 		return bufio.NewReader(response.Body)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/page"
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/pkg/consumer"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
@@ -62,7 +63,7 @@ func TestFollowerOfAPartThatIsDown(t *testing.T) {
 
 	another := testutil.Value(page.ServeDirs(t.Context(), page.ListenConfig{Address: "127.0.0.1:0", Token: "another-" + token}, dirs[:1]))
 	defer another.Close()
-	part.moveTo(another.URLForLog())
+	part.moveTo(remote.Name(another.URL))
 	answer{code: patient.Wait(), stderr: patient.Stderr()}.expect(t, 1, "refuses the token")
 }
 

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/page"
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/natsserver"
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -110,7 +111,7 @@ func servePage(t *testing.T, dirs ...string) string {
 	server, err := page.ServeDirs(t.Context(), page.ListenConfig{Address: "127.0.0.1:0", Token: token}, dirs)
 	testutil.Must(t, err)
 	t.Cleanup(func() { server.Close() })
-	return strings.TrimSuffix(server.URLForLog(), "/")
+	return remote.Name(server.URL)
 }
 
 // line returns a record of the run r.

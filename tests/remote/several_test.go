@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/page"
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/pkg/consumer"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/needs"
@@ -80,7 +81,7 @@ func TestMergingConsumerContinuesAfterABreakAndReportsAFailedPart(t *testing.T) 
 	}
 	second.Close()
 	for range 2 {
-		if got := next(); !strings.Contains(got, strings.TrimSuffix(second.URLForLog(), "/")) {
+		if got := next(); !strings.Contains(got, remote.Name(second.URL)) {
 			t.Errorf("got %q, want an error that names the page", got)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/admin/page"
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/needs"
@@ -60,5 +61,5 @@ func TestAnswersMatchSQLite(t *testing.T) {
 	server, err := page.ServeDirs(t.Context(), listen, []string{filepath.Join(dir, "a")})
 	testutil.Must(t, err)
 	defer server.Close()
-	t.Logf("%s", run("questions.py", fmt.Sprint(*questions), server.URLForLog()))
+	t.Logf("%s", run("questions.py", fmt.Sprint(*questions), remote.Name(server.URL)))
 }

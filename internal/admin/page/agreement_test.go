@@ -210,7 +210,9 @@ func checkScenario(t *testing.T, s *scenario) {
 	ask := func(path string, answer any) {
 		t.Helper()
 		w := httptest.NewRecorder()
-		p.Handler("").ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), "GET", "http://localhost"+path, nil))
+		r := httptest.NewRequestWithContext(t.Context(), "GET", "http://localhost"+path, nil)
+		r.Header.Set("Authorization", "Bearer "+testToken)
+		p.Handler(testToken).ServeHTTP(w, r)
 		testutil.Must(t, json.Unmarshal(w.Body.Bytes(), answer))
 	}
 	log, err := reader.Open(s.dir)

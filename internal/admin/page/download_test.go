@@ -18,8 +18,8 @@ func TestDownloadsFailWithoutPart(t *testing.T) {
 		w.WriteHeader(http.StatusBadGateway)
 	}))
 	t.Cleanup(down.Close)
-	up := newPage(t, "")
-	dirs := []string{up.URL, down.URL}
+	up := newPage(t)
+	dirs := []string{up.URL + "/?token=" + testToken, down.URL}
 	availability := overview.ProbePages(t.Context(), dirs)
 	if parts := availability.Parts(); parts.Err == nil {
 		unchanged, cancel := parts.UntilChange(t.Context())
@@ -27,7 +27,7 @@ func TestDownloadsFailWithoutPart(t *testing.T) {
 		<-unchanged.Done()
 	}
 	p := Start(overview.Config{Dirs: dirs, Report: availability.NewReportFunc(t.Context()), Availability: availability})
-	merged := httptest.NewServer(p.Handler(""))
+	merged := httptest.NewServer(p.Handler(testToken))
 	t.Cleanup(func() { p.Close(); merged.Close() })
 
 	check := func(url string, status int, text string) {

@@ -30,7 +30,6 @@ import (
 	"embed"
 	"fmt"
 	"io/fs"
-	"net"
 	"net/http"
 	"strings"
 
@@ -76,8 +75,7 @@ func (p *Page) Close() {
 // sharesWriterProcess reports whether this is a collector's own page.
 func (p *Page) sharesWriterProcess() bool { return !p.watcher.Since.IsZero() }
 
-// Handler serves the page. If token is not empty, every request must have it: first in the URL as ?token=..., and after that
-// in a cookie, or else as a bearer token.
+// Handler serves the page. Every request must have the token, except those for its scripts and its style sheet.
 func (p *Page) Handler(token string) http.Handler {
 	mux := http.NewServeMux()
 	static, _ := fs.Sub(staticFiles, "static") // cannot fail: the directory is embedded
@@ -115,27 +113,20 @@ func (p *Page) Handler(token string) http.Handler {
 		if strings.HasSuffix(r.URL.Path, ".js") { // browsers reject a module of another MIME type, and the Windows registry may set one
 			h.Set("Content-Type", "text/javascript; charset=utf-8")
 		}
-		if token == "" && !isLocalhostOrIP(r.Host) {
-			// Prevent DNS rebinding: a site whose name resolves to this address could read the log.
-			http.Error(w,
-				"open this page as http://127.0.0.1 or http://localhost; a proxy must send one of them as Host",
-				http.StatusForbidden)
-			return
-		}
-		if token != "" && !authenticate(w, r, token) {
+		if !isAsset(r.URL.Path) && !hasToken(r, token) {
 			h.Set("WWW-Authenticate", "Bearer")
-			http.Error(w, program.RewriteCommands(`the address needs ?token=...; "logbraid page" prints it`), http.StatusForbidden)
+			http.Error(w, program.RewriteCommands(`the address needs the current ?token=...; "logbraid page" prints it`), http.StatusForbidden)
 			return
 		}
 		mux.ServeHTTP(w, r)
 	})
 }
 
-func isLocalhostOrIP(host string) bool {
-	if name, _, err := net.SplitHostPort(host); err == nil {
-		host = name
-	}
-	return strings.EqualFold(host, "localhost") || net.ParseIP(strings.Trim(host, "[]")) != nil
+// isAsset reports whether a path names a script or the style sheet. A browser loads those without the page's query, and they
+// are the same for every log.
+func isAsset(path string) bool {
+	_, err := fs.Stat(staticFiles, "static"+path)
+	return err == nil && path != "/index.html"
 }
 
 // limitReaders rejects requests beyond maxReaders, and cancels the others at Close.

@@ -17,22 +17,26 @@ import (
 
 const record1 = `{"time":"2026-11-21T10:00:00.123456789Z","level":"error","logger":"etl","msg":"<b>","app":"etl","worker":"w1","run":"RUN0000001","seq":1}`
 
+const testToken = "0123456789abcdef"
+
 // newPage serves the page of a log with one record.
-func newPage(t *testing.T, token string) *httptest.Server {
+func newPage(t *testing.T) *httptest.Server {
 	dir := t.TempDir()
 	testutil.WriteFile(t, filepath.Join(dir, "app.jsonl"), record1+"\n")
 	p := Start(overview.Config{Dirs: []string{dir}, Report: func() (status.Report, bool) {
 		return status.NewReport(collector.Stats{Connected: true, Dir: dir}), true
 	}})
-	s := httptest.NewServer(p.Handler(token))
+	s := httptest.NewServer(p.Handler(testToken))
 	t.Cleanup(func() { p.Close(); s.Close() }) // in this order: Close ends the open responses
 	return s
 }
 
+// get sends testToken as a bearer token. change may be nil.
 func get(t *testing.T, url string, change func(*http.Request)) *http.Response {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
 	testutil.Must(t, err)
+	r.Header.Set("Authorization", "Bearer "+testToken)
 	if change != nil {
 		change(r)
 	}
@@ -42,32 +46,34 @@ func get(t *testing.T, url string, change func(*http.Request)) *http.Response {
 	return resp
 }
 
-// Without a token the page requires a local host name. Otherwise it requires the token, which a cookie then keeps.
-func TestPageRequiresLocalHostOrToken(t *testing.T) {
-	local := newPage(t, "")
-	if a := get(t, local.URL, nil); a.StatusCode != http.StatusOK || !strings.Contains(a.Header.Get("Content-Security-Policy"), "script-src 'self'") {
-		t.Errorf("%s, %v", a.Status, a.Header)
-	}
-	if a := get(t, local.URL, func(r *http.Request) { r.Host = "evil.example" }); a.StatusCode != http.StatusForbidden {
-		t.Errorf("another site's name: %s", a.Status)
-	}
-	open := newPage(t, "secret")
-	for _, query := range []string{"", "?token=", "?token=guess"} {
-		if a := get(t, open.URL+query, nil); a.StatusCode != http.StatusForbidden {
-			t.Errorf("%q: %s", query, a.Status)
+func TestPageRequiresTokenAndSetsNoCookie(t *testing.T) {
+	s := newPage(t)
+	noHeader := func(r *http.Request) { r.Header.Del("Authorization") }
+	for path, want := range map[string]int{
+		"/?token=" + testToken:         http.StatusOK,
+		"/download?token=" + testToken: http.StatusOK,
+		"/page.js":                     http.StatusOK,
+		"/page.css":                    http.StatusOK,
+		"/":                            http.StatusForbidden,
+		"/index.html":                  http.StatusForbidden,
+		"/?token=":                     http.StatusForbidden,
+		"/?token=guess":                http.StatusForbidden,
+		"/download":                    http.StatusForbidden,
+		"/download/a.js":               http.StatusForbidden,
+		"/page.js/../download":         http.StatusForbidden,
+	} {
+		a := get(t, s.URL+path, noHeader)
+		if a.StatusCode != want || len(a.Cookies()) != 0 {
+			t.Errorf("%s: got %s and the cookies %v, want %d and none", path, a.Status, a.Cookies(), want)
 		}
-	}
-	a := get(t, open.URL+"?token=secret", nil)
-	if a.StatusCode != http.StatusOK || len(a.Cookies()) != 1 {
-		t.Fatalf("with the token: %s, %v", a.Status, a.Cookies())
-	}
-	if b := get(t, open.URL+"/page.js", func(r *http.Request) { r.AddCookie(a.Cookies()[0]) }); b.StatusCode != http.StatusOK {
-		t.Errorf("with the cookie: %s", b.Status)
+		if !strings.Contains(a.Header.Get("Content-Security-Policy"), "script-src 'self'") || a.Header.Get("Referrer-Policy") != "no-referrer" {
+			t.Errorf("%s: got the headers %v, want a content security policy and no referrer", path, a.Header)
+		}
 	}
 }
 
 func TestLiveAndContextRoutes(t *testing.T) {
-	s := newPage(t, "")
+	s := newPage(t)
 	line, err := bufio.NewReader(get(t, s.URL+"/live?level=error&worker=w*&text=%3CB", nil).Body).ReadString('\n')
 	if err != nil || !strings.Contains(line, `"text":"etl[w1] \u003cb\u003e"`) || strings.Contains(line, "<b>") {
 		t.Errorf("%v: %s", err, line)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -22,10 +23,10 @@ func serveFields(t *testing.T, members ...string) (address string) {
 	}
 	dir := t.TempDir()
 	testutil.AppendFile(t, filepath.Join(dir, "app.jsonl"), log.String())
-	s, err := ServeDirs(t.Context(), ListenConfig{Address: "127.0.0.1:0"}, []string{dir})
+	s, err := ServeDirs(t.Context(), ListenConfig{Address: "127.0.0.1:0", Token: testToken}, []string{dir})
 	testutil.Must(t, err)
 	t.Cleanup(func() { s.Close() })
-	return s.URL
+	return remote.Name(s.URL) + "/"
 }
 
 func TestOnlyNumericKeyGivesCurve(t *testing.T) {

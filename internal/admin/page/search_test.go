@@ -2,9 +2,7 @@ package page
 
 import (
 	"bufio"
-	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -18,8 +16,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/histogram"
 	"github.com/logbraid/logbraid/internal/admin/overview"
-	"github.com/logbraid/logbraid/internal/admin/status"
-	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -38,10 +35,10 @@ func serveHistory(t *testing.T) (address string) {
 	}
 	dir := t.TempDir()
 	testutil.Must(t, os.WriteFile(filepath.Join(dir, "app.jsonl"), log, 0o600))
-	s, err := ServeDirs(t.Context(), ListenConfig{Address: "127.0.0.1:0"}, []string{dir})
+	s, err := ServeDirs(t.Context(), ListenConfig{Address: "127.0.0.1:0", Token: testToken}, []string{dir})
 	testutil.Must(t, err)
 	t.Cleanup(func() { s.Close() })
-	return s.URL
+	return remote.Name(s.URL) + "/"
 }
 
 // getJSON decodes a response, or the first event of a stream.
@@ -99,7 +96,7 @@ func TestFailedWorkerSortsFirstByDefault(t *testing.T) {
 }
 
 func TestConcurrentViewersAreLimited(t *testing.T) {
-	s := newPage(t, "")
+	s := newPage(t)
 	var last *http.Response
 	for range maxReaders {
 		last = get(t, s.URL+"/live", nil)
@@ -110,26 +107,6 @@ func TestConcurrentViewersAreLimited(t *testing.T) {
 	}
 	last.Body.Close()
 	testutil.Until(t, "a free stream", func() bool { return get(t, s.URL+"/view", nil).StatusCode == http.StatusOK })
-}
-
-func TestTokenSurvivesRestarts(t *testing.T) {
-	dir := t.TempDir()
-	if _, err := LoadURL(dir, ""); err == nil || os.Mkdir(layout.StatePath(dir), 0o700) != nil {
-		t.Fatal("an address before there was a page")
-	}
-	token := ""
-	for range 2 {
-		log := overview.Config{Dirs: []string{dir}, Report: func() (status.Report, bool) { return status.Report{}, false }}
-		s, err := Serve(ListenConfig{Address: "127.0.0.1:0"}, log, http.NotFoundHandler())
-		testutil.Must(t, err)
-		token, s.access.Address = cmp.Or(token, s.access.Token), "[::]:9464" // as in a container
-		testutil.Must(t, errors.Join(s.SaveAccess(), s.Close()))
-		for host, want := range map[string]string{"": "127.0.0.1:9464", "a.test": "a.test:9464", "a.test:80": "a.test:80", "::1": "[::1]:9464"} {
-			if got, err := LoadURL(dir, host); got != "http://"+want+"/?token="+token || len(token) < 26 {
-				t.Errorf("%q: %s, %v", host, got, err)
-			}
-		}
-	}
 }
 
 func TestSearchReturnsFilterNotes(t *testing.T) {

@@ -2,7 +2,6 @@ package page
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"net"
@@ -15,7 +14,6 @@ import (
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/query/reader"
-	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
@@ -54,16 +52,12 @@ func NormalizeAddress(text string) (string, error) {
 // A ListenConfig configures where the page is served and who can access it.
 type ListenConfig struct {
 	Address string // as returned by [NormalizeAddress]
-	Auth    bool   // require the token on a loopback address too; other addresses always require it
-	Token   string // replaces the generated token, and implies Auth
+	Token   string // replaces the generated token
 }
-
-// NoAuthWarning is logged at startup if [Server.IsUnauthenticated] is true.
-const NoAuthWarning = "every account of this machine can read the log on the status page; to require a token, set LOGBRAID_HTTP_AUTH=true, --http-auth or Config.HTTPAuth"
 
 // A Server serves the page and the collector's other endpoints until Close.
 type Server struct {
-	URL    string // to open in a browser, with the token if one is needed
+	Announcement
 	access accessState
 	page   *Page
 	http   *status.Server
@@ -95,36 +89,19 @@ func serve(cfg ListenConfig, log overview.Config, mux *http.ServeMux) (*Server, 
 	if err != nil {
 		return nil, fmt.Errorf("serve the status page: %w; choose another address with --http", err)
 	}
-	access := accessState{Version: accessVersion, Token: rand.Text(), Address: l.Addr().String(), Auth: cfg.Auth}
-	s := &Server{page: Start(log), access: access}
-	// Reuse a saved token only for a single directory, because it must not grant access to others. Do not reuse it on a
-	// loopback address with Auth: between two starts any local user can take the port, and a tab that was left open would
-	// send them the old token.
-	reuse := len(log.Dirs) == 1 && !(cfg.Auth && s.access.isLoopback())
-	if saved, err := loadAccess(log.Dirs[0]); err == nil && saved.isReusable() && reuse {
-		s.access.Token = saved.Token
+	var saved accessState
+	if len(log.Dirs) == 1 { // a directory's token must not grant access to others
+		saved, _ = loadAccess(log.Dirs[0]) // without it the page gets a new token
 	}
-	if cfg.Token != "" {
-		s.access.Token = cfg.Token
-		s.access.Auth = true
-		s.access.Given = true
+	s := &Server{page: Start(log), access: newAccess(l.Addr().String(), cfg.Token, saved)}
+	s.Announcement = Announcement{URL: s.access.url(""), Given: s.access.Given}
+	if s.page.sharesWriterProcess() || s.access.Token == saved.Token {
+		s.Dir = log.Dirs[0]
 	}
-	s.URL = s.access.url("")
-	mux.Handle("/", s.page.Handler(s.access.requiredToken()))
+	mux.Handle("/", s.page.Handler(s.access.Token))
 	s.http = status.Serve(l, mux)
 	return s, nil
 }
-
-// URLForLog returns URL without a token that is a setting: the user knows it, and it may open a whole cluster.
-func (s *Server) URLForLog() string {
-	if s.access.Given {
-		return remote.Name(s.URL) + "/"
-	}
-	return s.URL
-}
-
-// IsUnauthenticated reports whether the page needs no token.
-func (s *Server) IsUnauthenticated() bool { return s.access.requiredToken() == "" }
 
 // SaveAccess saves the address and token in the log directory, for the next start and for [LoadURL]. The caller must hold the
 // directory's lock.

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/internal/store/verify"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -68,14 +69,14 @@ func TestJobThatDiedIsShown(t *testing.T) {
 	const start = `{"time":"2020-03-10T03:00:00.000000000Z","level":"info","logger":"logbraid","msg":"logbraid collector started","command":"./etl",` +
 		`"app":"logbraid","worker":"collector","run":%q,"seq":1}` + "\n"
 	testutil.Must(t, os.WriteFile(filepath.Join(dir, "app.jsonl"), fmt.Appendf(nil, start+start, "AAAAAAAAAA", "BBBBBBBBBB"), 0o600))
-	s, err := ServeDirs(t.Context(), ListenConfig{Address: "127.0.0.1:0"}, []string{dir})
+	s, err := ServeDirs(t.Context(), ListenConfig{Address: "127.0.0.1:0", Token: testToken}, []string{dir})
 	testutil.Must(t, err)
 	defer s.Close()
-	if list := getJSON[[]jobRow](t, s.URL+"jobs"); len(list) != 2 || list[1].Status != "died" || list[1].Command != "./etl" {
+	if list := getJSON[[]jobRow](t, remote.Name(s.URL)+"/jobs"); len(list) != 2 || list[1].Status != "died" || list[1].Command != "./etl" {
 		t.Errorf("%+v", list)
 	}
 	for query, want := range map[string]int{"": 1, "job=1": 1, "job=last": 0, "app=other": 0} {
-		if lines := getJSON[[]string](t, s.URL+"endings?"+query); len(lines) != want {
+		if lines := getJSON[[]string](t, remote.Name(s.URL)+"/endings?"+query); len(lines) != want {
 			t.Errorf("%s: %q", query, lines)
 		}
 	}
@@ -95,11 +96,11 @@ func TestSplitAggregates(t *testing.T) {
 func TestExternalLogIsNotReportedAsDamaged(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "other.log")
 	testutil.WriteFile(t, path, "2026-03-10 10:00:00 ERROR disk full\n")
-	s, err := ServeDirs(t.Context(), ListenConfig{Address: "127.0.0.1:0"}, []string{path})
+	s, err := ServeDirs(t.Context(), ListenConfig{Address: "127.0.0.1:0", Token: testToken}, []string{path})
 	testutil.Must(t, err)
 	defer s.Close()
 	v := testutil.Value(overview.ReadVerdict(t.Context(), []string{path}, verify.Options{})).String()
-	if groups := getJSON[summary](t, s.URL+"summary").Groups; len(groups) != 1 || !strings.HasPrefix(v, "unknown") {
+	if groups := getJSON[summary](t, remote.Name(s.URL)+"/summary").Groups; len(groups) != 1 || !strings.HasPrefix(v, "unknown") {
 		t.Errorf("%d groups; %s", len(groups), v)
 	}
 }

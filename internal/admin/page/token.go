@@ -2,7 +2,7 @@ package page
 
 import (
 	"cmp"
-	"crypto/sha256"
+	"crypto/rand"
 	"crypto/subtle"
 	"fmt"
 	"net"
@@ -18,21 +18,12 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// authenticate reports whether a request has the token. It stores a valid token from the URL in a cookie.
-func authenticate(w http.ResponseWriter, r *http.Request, token string) bool {
-	cookie := fmt.Sprintf("logbraid-%.4x", sha256.Sum256([]byte(token))) // one name per token: all ports of a host share their cookies
+// hasToken reports whether a request has the token, in its URL or as a bearer token. There is no cookie, since a browser would
+// send that to every port of the host.
+func hasToken(r *http.Request, token string) bool {
 	same := func(given string) bool { return subtle.ConstantTimeCompare([]byte(given), []byte(token)) == 1 }
-	if c, err := r.Cookie(cookie); err == nil && same(c.Value) {
-		return true
-	}
-	if given, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer "); ok && same(given) {
-		return true
-	}
-	if !same(remote.TokenOf(r.URL)) {
-		return false
-	}
-	http.SetCookie(w, &http.Cookie{Name: cookie, Value: token, HttpOnly: true, SameSite: http.SameSiteStrictMode})
-	return true
+	bearer, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
+	return ok && same(bearer) || same(remote.TokenOf(r.URL))
 }
 
 const accessVersion = 1
@@ -42,7 +33,7 @@ type accessState struct {
 	Version int    `json:"version"`
 	Token   string `json:"token"`
 	Address string `json:"address"`        // the most recent listen address
-	Auth    bool   `json:"auth,omitempty"` // see ListenConfig
+	Auth    bool   `json:"auth,omitempty"` // always set: without it, "logbraid page" of 0.16.0 omits the token on loopback
 	// Given means that Token is a setting. It may open other pages too, so a start without the setting does not reuse it.
 	Given bool `json:"given,omitempty"`
 }
@@ -52,19 +43,22 @@ func loadAccess(dir string) (a accessState, err error) {
 	return a, err
 }
 
-func (a accessState) isReusable() bool { return a.Token != "" && !a.Given }
-
-func (a accessState) isLoopback() bool {
-	addr, err := netip.ParseAddrPort(a.Address)
-	return err == nil && addr.Addr().IsLoopback()
+// newAccess returns the state of a page that listens on address. given is the token of the settings, if there is one.
+//
+// A token on a loopback address serves a single start. Between two starts any local account can take the port, and a tab that
+// was left open would send it the old token.
+func newAccess(address, given string, saved accessState) accessState {
+	a := accessState{Version: accessVersion, Token: cmp.Or(given, rand.Text()), Address: address, Auth: true, Given: given != ""}
+	if saved.Token != "" && saved.survivesRestarts() && a.survivesRestarts() {
+		a.Token = saved.Token
+	}
+	return a
 }
 
-// requiredToken returns the token, or "" if the page is open to every user of this machine.
-func (a accessState) requiredToken() string {
-	if a.isLoopback() && !a.Auth {
-		return ""
-	}
-	return a.Token
+// survivesRestarts reports whether the token is a generated one that serves more than one start.
+func (a accessState) survivesRestarts() bool {
+	addr, err := netip.ParseAddrPort(a.Address)
+	return err == nil && !addr.Addr().IsLoopback() && !a.Given
 }
 
 // url returns the address to open. A non-empty host, with or without a port, replaces the listen address.
@@ -76,13 +70,10 @@ func (a accessState) url(host string) string {
 	if _, _, err := net.SplitHostPort(host); err != nil {
 		host = net.JoinHostPort(cmp.Or(strings.Trim(host, "[]"), name), port)
 	}
-	if a.requiredToken() == "" {
-		return "http://" + host + "/"
-	}
 	return "http://" + host + "/?token=" + url.QueryEscape(a.Token)
 }
 
-// LoadURL returns the address at which a log directory's collector last served its page, with the token if it needs one. A
+// LoadURL returns the address at which a log directory's collector last served its page, with the token. A
 // non-empty host replaces the host, or the host and port.
 func LoadURL(dir, host string) (string, error) {
 	if strings.ContainsAny(host, "/?#@ ") {
@@ -97,13 +88,4 @@ func LoadURL(dir, host string) (string, error) {
 			program.RewriteCommands(`no collector has served a page for %s: start it with --http 9464, or use "logbraid serve"`), dir)
 	}
 	return a.url(host), nil
-}
-
-// GivenTokenHint accompanies a URL that is printed without its token, because that is a setting.
-const GivenTokenHint = "append ?token= and the configured token"
-
-// HasGivenToken reports whether a log directory's collector last served its page with a token that is a setting.
-func HasGivenToken(dir string) bool {
-	a, err := loadAccess(dir)
-	return err == nil && a.Given
 }

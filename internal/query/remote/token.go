@@ -40,7 +40,7 @@ func (s TokenSettings) Resolve() (string, error) {
 	return token, checkToken(fileVariable, token)
 }
 
-// checkToken refuses a token that could be guessed, or that a cookie cannot hold.
+// checkToken refuses a token that could be guessed, or that a header cannot hold unquoted.
 func checkToken(setting, token string) error {
 	unfit := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`",;\`, r) }
 	if len(token) >= minTokenLen && !strings.ContainsFunc(token, unfit) {

@@ -92,6 +92,7 @@ func (o *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 
 	log := diagnostics.Verbatim(stderr, o.Diagnostics)
 	o.Config.Diagnostics = log
+	o.Admin.DiagnosticsOnTerminal = cli.IsUnloggedTerminalFromEnv(stderr)
 	o.Config.ConsoleOut, o.Config.ConsoleErr = stdout, stderr
 
 	service, err := admin.Start(signalCtx, o.Config, o.Admin)

@@ -47,7 +47,7 @@ func TestTimeZoneAndColor(t *testing.T) {
 	}
 	testutil.Must(t, os.WriteFile(dir+"/h.log", hourly, 0o600))
 	server := startProgram(t, dir, nil, "serve", "logs", "--http", "0", "--tz", "Etc/GMT+5")
-	harness.Until(t, "the URL with the zone", func() bool { return strings.HasSuffix(server.Stdout(), "/#tz=Etc%2FGMT%2B5") })
+	harness.Until(t, "the URL with the zone", func() bool { return strings.HasSuffix(server.Stdout(), "#tz=Etc%2FGMT%2B5") })
 	const query = "logbraid query h.log --csv --tz Europe/Berlin "
 	const note = `\S+ times without a zone in \S+ are read as local; if they are in Europe/Berlin, set TZ=Europe/Berlin$`
 	read := func(line, local string) string {

@@ -81,7 +81,7 @@ func TestSignalFailsOnlyAFiniteRead(t *testing.T) {
 	testutil.WriteFile(t, filepath.Join(dir, "logs", "app.jsonl"), manyErrors(true))
 	file := testutil.WriteFile(t, filepath.Join(dir, "other.log"), manyErrors(false))
 	page := startProgram(t, dir, nil, "serve", "--http", "0")
-	harness.Until(t, "the page's address", func() bool { return strings.HasSuffix(page.Stdout(), "/") })
+	harness.Until(t, "the page's address", func() bool { return strings.Contains(page.Stdout(), "/?token=") })
 
 	// No output is read after the signal, so no read can finish first. They all wait for their output at the same time.
 	var checks []func()

@@ -76,9 +76,9 @@ func TestJobFlagSelectsWithinApp(t *testing.T) {
 	})
 
 	server := startProgram(t, dir, nil, "serve", "logs", "--http", "0")
-	harness.Until(t, "the address", func() bool { return strings.HasSuffix(server.Stdout(), "/") })
+	harness.Until(t, "the address", func() bool { return strings.Contains(server.Stdout(), "/?token=") })
 	for query, want := range map[string]string{"search?job=last": "logs3", "query?by=at&job=previous": "logs1", "query?job=2": "has no record of the app"} {
-		response, err := http.Get(strings.TrimSpace(server.Stdout()) + query + "&app=backup")
+		response, err := http.Get(strings.Replace(strings.TrimSpace(server.Stdout()), "?", query+"&app=backup&", 1))
 		must(err)
 		body, err := io.ReadAll(response.Body)
 		if errors.Join(err, response.Body.Close()) != nil || !strings.Contains(string(body), want) {

@@ -205,7 +205,7 @@ except OSError:
 }
 
 func TestStatusPageGuideExamples(t *testing.T) {
-	const url = `http://127.0.0.1:\d+/\?token=\w+`
+	const url = `http://127.0.0.1:\d+/ .* page --dir \S+`
 	sh := pythonShell(t, map[string]string{"logbraid run": url + `\n(.*\n)*done\n`, "logbraid collect": url + "^C"})
 	sh.Env = []string{"LOGBRAID_HTTP=0"}
 	sh.Write("job.py", "print('done')\n")

@@ -21,7 +21,7 @@ func newServeCommand() *cobra.Command {
 		Short: "Browse a finished or running log: search, charts, error groups",
 		Long: `Serve shows the status page for log directories, with or without a running
 collector, until it is interrupted. It writes only the log's index, a cache.
-Open the URL that it prints: it holds the token, unless you have set that.
+Open the URL that it prints.
 
 Given the URLs of several collectors' pages, it is the page of their whole log.`,
 		Example: `  logbraid serve logs
@@ -30,7 +30,6 @@ Given the URLs of several collectors' pages, it is the page of their whole log.`
 	}
 	s := struct {
 		HTTP  string `envconfig:"LOGBRAID_HTTP"`
-		Auth  bool   `envconfig:"LOGBRAID_HTTP_AUTH"`
 		Token remote.TokenSettings
 	}{HTTP: "9464"}
 	fs := c.Flags()
@@ -51,17 +50,15 @@ Given the URLs of several collectors' pages, it is the page of their whole log.`
 		}
 		ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
 		defer stop()
-		server, err := page.ServeDirs(ctx, page.ListenConfig{Address: address, Auth: s.Auth, Token: token}, remote.WithToken(dirs, token))
+		server, err := page.ServeDirs(ctx, page.ListenConfig{Address: address, Token: token}, remote.WithToken(dirs, token))
 		if err != nil {
 			return err
 		}
-		if server.IsUnauthenticated() {
-			c.PrintErrln(c.Root().Name()+": warning:", page.NoAuthWarning)
+		shown, hint := server.Text(cli.IsUnloggedTerminalFromEnv(c.OutOrStdout()))
+		if hint != "" {
+			printNotes(c.ErrOrStderr(), hint)
 		}
-		if token != "" {
-			printNotes(c.ErrOrStderr(), "to open this URL in a browser, "+page.GivenTokenHint)
-		}
-		fmt.Fprintln(c.OutOrStdout(), server.URLForLog()+zoneFragment(zone))
+		fmt.Fprintln(c.OutOrStdout(), shown+zoneFragment(zone))
 		<-ctx.Done()
 		return server.Close()
 	}

@@ -40,8 +40,8 @@ func TestServe(t *testing.T) {
 	}
 	before := listing()
 	p := startProgram(t, dir, nil, "serve", "--dir", "logs", "--dir", "other", "--http", "0")
-	harness.Until(t, "the address", func() bool { return strings.HasSuffix(p.Stdout(), "/") })
-	response, err := http.Get(strings.TrimSpace(p.Stdout()) + "view")
+	harness.Until(t, "the address", func() bool { return strings.Contains(p.Stdout(), "/?token=") })
+	response, err := http.Get(strings.Replace(strings.TrimSpace(p.Stdout()), "?", "view?", 1))
 	testutil.Must(t, err)
 	defer response.Body.Close()
 	events := bufio.NewReader(response.Body)

@@ -111,7 +111,7 @@ func (o *options) runDemo(c *cobra.Command) error {
 	began := time.Now()
 	fmt.Fprintf(display, "%s of a trading strategy on %s; the log is in %s\n",
 		english.Count(o.trials, "trial", "trials"), english.Count(o.Workers, "worker", "workers"), cfg.Dir)
-	if hint := session.PageHint(master, cfg); hint != "" {
+	if hint := session.PageHint(master, cfg, stderr); hint != "" {
 		fmt.Fprintln(display, hint)
 	}
 	if hint := master.JoinHint(); hint != "" {

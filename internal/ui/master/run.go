@@ -122,7 +122,7 @@ func hasServerFlag(fs *pflag.FlagSet) bool {
 func runWithRemoteLog(c *cobra.Command, args []string, policy session.ExitPolicy) error {
 	fs := c.Flags()
 	local := slices.DeleteFunc(flagsUniqueTo(localSettings(), remoteSettings()), func(name string) bool {
-		return name == "http-auth" || name == "share" || name == "diagnostics" // the first is always set
+		return name == "share" || name == "diagnostics"
 	})
 	flagErr := rejectFlags(fs, append(local, "json"),
 		"applies only to a log directory, but LOGBRAID_JOIN or LOGBRAID_NATS_URL sends the records elsewhere; add --dir to write one")

@@ -131,7 +131,6 @@ func newServeCommand() *cobra.Command {
 		_ = os.Unsetenv("LOGBRAID_HANDLERS") // the script's handlers= are not for an alert command
 		_ = os.Unsetenv(handlersOriginEnvVar)
 		cfg.Share = true
-		cfg.HTTPAuth = true
 		cfg.NoEnvWarning = true
 		cfg.NoColor = os.Getenv("NO_COLOR") != ""
 		cfg.Version = program.ReadBuildInfo().Version

@@ -23,7 +23,6 @@ import (
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/input/otlpin"
 	"github.com/logbraid/logbraid/internal/query/reader"
-	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/internal/query/source/directory"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/wrap/host"
@@ -184,7 +183,7 @@ func (s *session) printStartup() {
 	if !s.Command.Transparent {
 		s.printNote(fmt.Sprintf("%d x %s; the log is in %s", s.Workers, s.Command.Args[0], s.Master.Dir))
 	}
-	if hint := PageHint(s.master, s.Master); hint != "" {
+	if hint := PageHint(s.master, s.Master, s.stderr); hint != "" {
 		s.printNote(hint)
 	}
 	if hint := s.master.JoinHint(); hint != "" {
@@ -198,20 +197,21 @@ func (s *session) printStartup() {
 	}
 }
 
-// PageHint returns the line that announces a master's page, or "" if it has none. It omits a token that is a setting, of this
-// job or of the one whose directory it shares: a job's output is often kept, and the token may open a whole cluster.
-func PageHint(master *embedded.Master, cfg embedded.Config) string {
-	const prefix = "watch it in a browser: "
-	url := master.PageURL()
+// PageHint returns the line that announces a master's page on out, or "" if it has none. The page may be that of another job, whose
+// directory the master shares.
+func PageHint(master *embedded.Master, cfg embedded.Config, out io.Writer) string {
+	a := page.Announcement{URL: master.PageURL(), Dir: cfg.Dir}
+	if a.URL == "" {
+		return ""
+	}
 	isOwnPage := master.Collector() != nil
 	hasOwnToken := cfg.HTTPToken != "" || cfg.HTTPTokenFile != ""
-	switch {
-	case url == "":
-		return ""
-	case isOwnPage && hasOwnToken, page.HasGivenToken(cfg.Dir):
-		return prefix + remote.Name(url) + "/ (" + page.GivenTokenHint + ")"
+	a.Given = isOwnPage && hasOwnToken || page.HasGivenToken(cfg.Dir)
+	address, hint := a.Text(cli.IsUnloggedTerminalFromEnv(out))
+	if hint != "" {
+		address += " (" + hint + ")"
 	}
-	return prefix + url
+	return "watch it in a browser: " + address
 }
 
 // startWorkers starts the workers. A worker's output is logged under the same name as any records that it publishes itself.

@@ -61,6 +61,12 @@ async function lastEvent(response, progress) {
   }
 }
 
+// withToken adds the token of the page's own address to a relative URL. Behind a proxy that supplies the token, there is none.
+export function withToken(url) {
+  const token = new URLSearchParams(location.search).get("token")
+  return token ? `${url}${url.includes("?") ? "&" : "?"}token=${encodeURIComponent(token)}` : url
+}
+
 // reading says how far a scan has come.
 export const reading = (percent, verb = "reading") => `${verb} ...` + (percent ? ` ${percent} %` : "")
 
@@ -72,7 +78,7 @@ export async function ask(element, url, {show, fail, quiet, progress}) {
   element.ariaBusy = !quiet
   let answer, problem
   try {
-    const response = await fetch(url + (progress ? "&progress" : ""), {signal})
+    const response = await fetch(withToken(url) + (progress ? "&progress" : ""), {signal})
     if (!response.ok) problem = (await response.text()).trimEnd() || response.statusText
     else if (progress) ({answer, problem} = await lastEvent(response, percent => signal.aborted || progress(percent)))
     else answer = await response.json()

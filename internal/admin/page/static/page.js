@@ -13,7 +13,7 @@
 import {addWorkers} from "./apps.js"
 import {refreshContext} from "./context.js"
 import {copyRecords} from "./copy.js"
-import {$, ask, button, visible} from "./dom.js"
+import {$, ask, button, visible, withToken} from "./dom.js"
 import {clock, counted, day, iso} from "./format.js"
 import {refreshHints} from "./hints.js"
 import {move} from "./line.js"
@@ -72,7 +72,7 @@ function showToolbar() {
   if (filter !== shownFilter) $("filter").value = shownFilter = filter // or else what is being typed stays
   for (const id of ["level", "job"]) choose($(id), state.get(id) || "")
   for (const key of timeKeys) $("times").elements[key].value = state.get(key) || ""
-  for (const format of ["json", "csv"]) $(format).href = `download?${format === "csv" ? withColumns() : selection()}&format=${format}`
+  for (const format of ["json", "csv"]) $(format).href = withToken(`download?${format === "csv" ? withColumns() : selection()}&format=${format}`)
   const chip = (text, remove) => button("", visible(text), "Remove this filter", () => go(remove))
   const relatedChip = field => field === jobField ? chip("same job", () => state.delete("related", field))
     : chip("related " + field, () => state.delete("related"))

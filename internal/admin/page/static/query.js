@@ -1,6 +1,6 @@
 // The query panel: it asks for an aggregate of the matches, and repeats that while the page is live.
 
-import {$, ask, cancel, make, note, reading, refill} from "./dom.js"
+import {$, ask, cancel, make, note, reading, refill, withToken} from "./dom.js"
 import {clock} from "./format.js"
 import {chartLines, forgetCursor} from "./query-lines.js"
 import {chartRows} from "./query-table.js"
@@ -33,7 +33,7 @@ export function refreshQuery(again) {
   clearTimeout(timer)
   cancel(result)
   if (!key) return clear()
-  $("query-csv").href = queryURL() + "&format=csv"
+  $("query-csv").href = withToken(queryURL() + "&format=csv")
   note("query-note", "Reading ...")
   run(false)
 }

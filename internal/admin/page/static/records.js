@@ -1,6 +1,6 @@
 // The log: the live tail, or a window into the matches of a search that moves as one scrolls.
 
-import {$, ask, button, cancel, make, note, reading, refusal, visible} from "./dom.js"
+import {$, ask, button, cancel, make, note, reading, refusal, visible, withToken} from "./dom.js"
 import {counted} from "./format.js"
 import {align, dates, line, searched} from "./line.js"
 import {go, state, toggle, withColumns} from "./state.js"
@@ -107,7 +107,7 @@ export function listen() {
   source?.close()
   paused = matched = false
   lines.classList.remove("answered")
-  const stream = source = new EventSource("live?" + withColumns())
+  const stream = source = new EventSource(withToken("live?" + withColumns()))
   let anew
   showMode()
   stream.onopen = () => { // each connection begins with the newest records

@@ -1,6 +1,6 @@
 // The headline, from a view that the server sends each second.
 
-import {$, make, refusal} from "./dom.js"
+import {$, make, refusal, withToken} from "./dom.js"
 import {clock, count, plural, rate, size, span} from "./format.js"
 import {zone} from "./zone.js"
 
@@ -12,7 +12,7 @@ export function watch(callback = listener, newOrder = order) {
   listener = callback
   order = newOrder
   stream?.close()
-  stream = new EventSource("view?sort=" + order)
+  stream = new EventSource(withToken("view?sort=" + order))
   stream.onerror = async () => { refused = await refusal(stream) }
   stream.onmessage = message => {
     heard = Date.now()
