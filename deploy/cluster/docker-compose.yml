@@ -8,6 +8,7 @@
 # PARTITIONS_4 is for a fourth collector, which --profile fourth starts.
 # The status pages are not published. To open one on the host, give its collector ports: ["127.0.0.1:9464:9464"] in
 # deploy/cluster/docker-compose.override.yml. Then run Compose in that directory: with --file it reads no override file.
+# "docker compose exec SERVICE logbraid page" prints the address of that collector's page, with its token.
 # For a failover pair, set FAILOVER=true and STREAM_1=LOGS@1, and add --profile failover.
 # The collectors write to 1/, 2/ and 3/ in the volume "logs". Confinement and passwords are those of ../compose/services.yml.
 
