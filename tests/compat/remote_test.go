@@ -84,3 +84,19 @@ func checkResumedRead(t *testing.T, writer, reader tree) {
 		t.Errorf("the follower differs from the directory in %s", firstDifference(got, want))
 	}
 }
+
+// One version collects, and generates its page's token. The other prints the page's address, and reads from it.
+func TestReleaseOpensPageWithGeneratedToken(t *testing.T) {
+	lastRelease(t, func(t *testing.T, old tree) {
+		bothWays(t, old, func(t *testing.T, writer, reader tree) {
+			dir := t.TempDir()
+			server := harness.StartServer(t, harness.ServerSpec{})
+			collector := writer.start(t, dir, "collector run --dir served --http 0 --nats-url "+server.URL)
+			harness.Until(t, "the collector", func() bool { return strings.Contains(collector.Stderr(), "collecting") })
+			url := strings.TrimSpace(reader.mustRun(t, dir, "logbraid page --dir served").stdout)
+			harness.Until(t, "a record from "+url, func() bool {
+				return strings.Contains(reader.mustRun(t, dir, "logbraid logs --dir "+url).stdout, "collector started")
+			})
+		})
+	})
+}
