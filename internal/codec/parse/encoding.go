@@ -67,7 +67,7 @@ func endsLinesWithCR(sample []byte) bool {
 type nulFilter struct {
 	midLine bool
 	skipped int64
-	runs    int64 // of NULs, wherever they are
+	runs    int64 // of NULs within lines
 	others  int64 // bytes other than NUL
 	inRun   bool
 	out     []byte
@@ -85,7 +85,7 @@ func (f *nulFilter) convert(b []byte) []byte {
 	for _, c := range b {
 		if c != 0 {
 			f.others++
-		} else if !f.inRun {
+		} else if f.midLine && !f.inRun {
 			f.runs++
 		}
 		f.inRun = c == 0

@@ -130,7 +130,10 @@ func TestFilesAndPipesReadAlike(t *testing.T) {
 }
 
 func TestUTF16WithoutMarkIsRefused(t *testing.T) {
-	for _, text := range []string{externalLines(1, 2), "ERROR no cash", "失敗しました: 接続が拒否されました 2026-03-10 10:00:00\r\n"} {
+	for _, text := range []string{
+		externalLines(1, 2), "ERROR no cash", "失敗しました: 接続が拒否されました 2026-03-10 10:00:00\r\n",
+		"2026-03-10 10:00:00 ERROR " + strings.Repeat("невозможно установить соединение ", 4) + "\n",
+	} {
 		for _, order := range []binary.AppendByteOrder{binary.LittleEndian, binary.BigEndian} {
 			path := filepath.Join(t.TempDir(), "app.log")
 			testutil.Must(t, os.WriteFile(path, inUTF16(order, text), 0o600))

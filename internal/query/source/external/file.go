@@ -84,6 +84,7 @@ func (r *externalReader) newFile(p logfile.File, path string, runNumber int) *ex
 	f.parser = newExternalParser(filepath.Base(path), run, func() time.Time { return f.modTime }, func(line []byte, fromText bool) {
 		r.InRunOfRef = r.isRunOfRef(run)
 		r.FromText = fromText
+		r.refuseUTF16(f.parser, f.archive, p.Path)
 		r.emitRecord(f.parser, p.Path, line)
 	})
 	return f

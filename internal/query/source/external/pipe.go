@@ -82,6 +82,7 @@ func (r *externalReader) readPipe(ctx context.Context, p *pipe) error {
 	for shown, quiet, due := 0, false, false; ; {
 		for ; shown < len(p.records); shown++ {
 			r.FromText = p.records[shown].fromText
+			r.refuseUTF16(p.parser, p.archive, p.name())
 			r.emitRecord(p.parser, p.name(), p.records[shown].line)
 		}
 		if p.parsedBytes > maxReplayBytes {

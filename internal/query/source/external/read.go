@@ -64,11 +64,16 @@ func (r *externalReader) pause(d time.Duration) error {
 	return r.Wait(d)
 }
 
+// refuseUTF16 ends the read if the text has no byte order mark and needs one. The headers of an archive are padded with NULs too.
+func (r *externalReader) refuseUTF16(parser *parse.FileParser, archive archiveCheck, name string) {
+	if r.err == nil && parser.HasScatteredNULs() && !archive.found() {
+		r.err = fmt.Errorf("%s is not UTF-8 text; if it is UTF-16 without a byte order mark, "+
+			"convert it with iconv -t UTF-8 and -f UTF-16LE or -f UTF-16BE", name)
+	}
+}
+
 // emitRecord shows a record, after a note if it is the first whose time is not in the zone that the user named.
 func (r *externalReader) emitRecord(parser *parse.FileParser, name string, line []byte) {
-	if r.err == nil && parser.HasScatteredNULs() {
-		r.err = fmt.Errorf("%s is not UTF-8 text; if it is UTF-16 without a byte order mark, convert it, as with iconv -f UTF-16LE -t UTF-8", name)
-	}
 	if r.err == nil && r.TimeZone != nil && parser.AssumedZoneDiffers(r.TimeZone) {
 		r.err = source.ShowInfo(r.Show, fmt.Sprintf("times without a zone in %s are read as local; if they are in %s, set TZ=%[2]s",
 			name, r.TimeZone))
