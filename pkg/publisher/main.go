@@ -26,6 +26,9 @@ import (
 // The first SIGINT or SIGTERM cancels ctx, and a second signal kills the process. To exit with 0 after a signal, return
 // ctx.Err(). If unfinished work is a failure, return context.Cause(ctx), which gives 1.
 //
+// A SIGTERM within a second of the first signal counts as the same request. To raise SIGTERM again yourself, first call
+// signal.Reset(syscall.SIGTERM).
+//
 // Avoid os.Exit in run, because the log can report it as a crash. Flag parsing may exit, so do it before Main.
 //
 // You may load a .env file before Main. Its LOGBRAID_ settings then apply even to loggers that were created during
@@ -45,10 +48,8 @@ func MainWith(configure func(cfg *Config), run func(ctx context.Context, pub *Pu
 	os.Exit(pub.main(run))
 }
 
-// main calls run, closes p, and returns the exit code. Two details of a signal:
-//
-//   - A SIGTERM within a second of the first signal counts as the same request, and does not kill the process.
-//   - If run returns ctx.Err() joined with another error, the code is still 0, and the error is logged as a warning.
+// main calls run, closes p, and returns the exit code.
+// If run returns ctx.Err() joined with another error, the code is still 0, and the error is logged as a warning.
 func (p *Publisher) main(run func(context.Context, *Publisher) error) (code int) {
 	processEvidence.setInMain(true)
 	defer processEvidence.setInMain(false)

@@ -11,8 +11,15 @@ import (
 
 const breaksFile = "testdata/breaks.txt"
 
-// stepPrefix begins a line of breaksFile that quotes an upgrade step. The lines after it are the patterns of that step's breaks.
-const stepPrefix = "step: "
+// A heading in breaksFile begins with one of these. The lines after it are the patterns of its breaks.
+const (
+	stepPrefix     = "step: "     // before the words of an upgrade step
+	internalPrefix = "internal: " // before the reason why no program notices
+)
+
+func isHeading(line string) bool {
+	return strings.HasPrefix(line, stepPrefix) || strings.HasPrefix(line, internalPrefix)
+}
 
 var position = regexp.MustCompile(`\[\d+\]`)
 
@@ -24,7 +31,7 @@ func breakName(fact string) string {
 
 func isDeliberate(name string) bool {
 	return slices.ContainsFunc(readList(breaksFile), func(line string) bool {
-		return !strings.HasPrefix(line, stepPrefix) && regexp.MustCompile(line).MatchString(name)
+		return !isHeading(line) && regexp.MustCompile(line).MatchString(name)
 	})
 }
 
@@ -54,7 +61,7 @@ func TestEachDeliberateBreakHasUpgradeStep(t *testing.T) {
 		switch {
 		case isStep && !strings.Contains(steps, step):
 			t.Errorf("upgrading.md has no step %q in the section %q", step, heading)
-		case !isStep && i == 0:
+		case i == 0 && !isHeading(line):
 			t.Errorf("the break %q has no step before it", line)
 		}
 	}
