@@ -280,11 +280,11 @@ func TestConsumerGuideExamples(t *testing.T) {
 		}
 		return text
 	}
-	const waiting = "WARN waiting for the log dir=logs\n"
+	const waiting = `level=WARN msg="waiting for the log" dir=logs from=logbraid` + "\n"
 	want := func(p *harness.Process, text, diagnostic string) {
 		t.Helper()
 		p.WaitOK()
-		output := regexp.MustCompile(`^[0-9/: ]+`).ReplaceAllString(p.Stderr(), "")
+		output := regexp.MustCompile(`^time=\S+ `).ReplaceAllString(p.Stderr(), "")
 		if p.Stdout()+"\n" != text || output != diagnostic {
 			t.Errorf("%s%swant\n%s", p.Stdout(), p.Stderr(), text)
 		}
