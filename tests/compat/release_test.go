@@ -208,7 +208,7 @@ func (v tree) run(t *testing.T, dir, line string, env ...string) result {
 	var stdout, stderr strings.Builder
 	cmd := exec.CommandContext(ctx, v.command(args[0]), args[1:]...)
 	cmd.Dir = dir
-	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, hermetic.Env(t)}, env...)
+	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, hermetic.Env(t), hermetic.LastingDisks}, env...)
 	cmd.Stdout = &stdout
 	cmd.Stderr = &stderr
 	if err := cmd.Run(); cmd.ProcessState == nil || ctx.Err() != nil {
@@ -246,6 +246,7 @@ func (v tree) sh(t *testing.T, dir, path, line string) result {
 	cmd.Env = []string{
 		"PATH=" + strings.TrimPrefix(path+":"+v.bin+":"+os.Getenv("PATH"), ":"), "HOME=" + home, "LOGBRAID_CLOSE_TIMEOUT=1m",
 		"SITE=" + v.site(t), "TESTDATA=" + testutil.Value(filepath.Abs("testdata")), "PYTHONDONTWRITEBYTECODE=1", hermetic.Env(t),
+		hermetic.LastingDisks,
 	}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }

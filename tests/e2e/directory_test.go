@@ -39,7 +39,10 @@ func (s *terminal) run(line string) string {
 	s.t.Helper()
 	cmd := exec.Command("sh", "-ec", line)
 	cmd.Dir, cmd.SysProcAttr = s.home, &syscall.SysProcAttr{Credential: s.user}
-	cmd.Env = []string{hermetic.Env(s.t), "HOME=" + s.home, "PATH=" + s.bin + ":" + os.Getenv("PATH"), "LOGBRAID_CLOSE_TIMEOUT=2m"}
+	cmd.Env = []string{
+		hermetic.Env(s.t), hermetic.LastingDisks,
+		"HOME=" + s.home, "PATH=" + s.bin + ":" + os.Getenv("PATH"), "LOGBRAID_CLOSE_TIMEOUT=2m",
+	}
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		s.t.Fatalf("%s: %v\n%s", line, err, out)

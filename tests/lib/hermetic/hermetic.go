@@ -22,6 +22,12 @@ import (
 // markVariable identifies one run of a test binary. Every process that the tests start inherits it, or a longer mark from Env.
 const markVariable = "HERMETIC_RUN"
 
+const lastingDisksVariable = "_LOGBRAID_LASTING_DISKS"
+
+// LastingDisks is the environment entry with which a worker trusts its buffer file, even if the temporary directory is on an overlay
+// or a tmpfs. Run sets it, so only a process that does not inherit the test's environment needs it.
+const LastingDisks = lastingDisksVariable + "=1"
+
 // Run runs the tests and exits with their exit code. It first removes logbraid's and NATS's settings and CDPATH from
 // the environment, gives children the default action for every signal, and sets the umask to 022. Other programs print their messages
 // in English, and reach loopback without a proxy. The time zone and the rest of the locale stay, if that is installed.
@@ -44,7 +50,7 @@ func Run(tests func() int) {
 		fmt.Fprintln(os.Stderr, "create the state directory of the tests:", err)
 		os.Exit(1)
 	}
-	os.Setenv("_LOGBRAID_LASTING_DISKS", "1") // the temporary directory may be on an overlay or a tmpfs
+	os.Setenv(lastingDisksVariable, "1")
 	useEnglishMessages()
 	unsetMissingLocales()
 	bypassProxyOnLoopback()
