@@ -2,8 +2,8 @@ package publisher
 
 import (
 	"bytes"
-	"fmt"
 	"io"
+	"sync"
 	"sync/atomic"
 
 	"github.com/sirupsen/logrus"
@@ -18,8 +18,7 @@ import (
 // If a later hook replaces both the formatter and the output, or the entry's logger, the entry is not logged.
 //
 // A later hook can log through the substitute, but changes to it do not reach the installed logger: an output that the
-// hook sets gets nothing, and a formatter that it sets is not used for the record, and may keep the entry from the
-// logger's output.
+// hook sets gets nothing, and a formatter that it sets may keep the entry from the logger's output.
 type loggerProxy struct {
 	hook       *logrusHook
 	logger     *logrus.Logger
@@ -71,22 +70,23 @@ func (p *loggerProxy) release(e *logrus.Entry) {
 
 // Format makes the record, and returns the text for the logger's own output.
 func (p *loggerProxy) Format(e *logrus.Entry) ([]byte, error) {
-	if e.Buffer == nil { // a hook asks for the entry's text
+	attached := proxyOf(e.Logger)
+	if e.Buffer == nil || attached == nil && probeEntries.has(e.Buffer) { // a hook or a maskProbe asks for the entry's text
 		entry := *e
 		entry.Logger = p.logger
 		return entry.Bytes()
 	}
-	if attached := proxyOf(e.Logger); attached != nil { // not p if a hook has kept an earlier entry's formatter
+	if attached != nil { // not p if a hook has kept an earlier entry's formatter
 		attached.release(e)
 	}
 	e.Logger = p.logger
-	text, err := formatHooked(e)
+	formatter := formatterOf(p.logger)
+	text, err := formatHooked(formatter, e)
 	if len(text) > 0 { // the program has set a formatter since
 		p.hook.sawText.Store(true)
-		p.hook.detectFormatOnce(p.logger)
 	}
 	if p.hook.logger != nil { // otherwise Fire has made the record
-		p.hook.log(e)
+		p.hook.log(e, formatter)
 	}
 	if len(text) == 0 || err != nil {
 		return text, err
@@ -109,9 +109,8 @@ func (p *loggerProxy) Write(text []byte) (int, error) {
 	for attached := p; attached != nil; attached = proxyOf(e.Logger) { // one for each publisher
 		attached.entry.Store(nil)
 		e.Logger = attached.logger
-		attached.hook.warnIfCustom(formatter)
 		if attached.hook.logger != nil {
-			attached.hook.log(e)
+			attached.hook.log(e, formatter)
 		}
 	}
 	if out := p.hook.unloggedOutput(e.Logger); out != nil {
@@ -161,38 +160,51 @@ func (h *logrusHook) unloggedOutput(l *logrus.Logger) io.Writer {
 	return unloggedWriterFor(l.Out)
 }
 
-// detectFormatOnce looks at a logger's formatter, once. logrus offers no lock for that.
-func (h *logrusHook) detectFormatOnce(l *logrus.Logger) {
-	if l != nil {
-		h.detectOnce.Do(func() { h.detectFormat(l.Formatter) })
+// formatterOf returns a logger's formatter, which another goroutine may be setting. l may be nil.
+func formatterOf(l *logrus.Logger) logrus.Formatter {
+	if l == nil {
+		return nil
 	}
+	r := formatterReaders.Get().(*formatterReader)
+	r.logger = l
+	l.AddHook(r)
+	f := r.formatter
+	*r = formatterReader{}
+	formatterReaders.Put(r)
+	return f
 }
 
-// detectFormat records the formatter that the hook replaces.
-func (h *logrusHook) detectFormat(f logrus.Formatter) {
+// A formatterReader works as underLoggerLock does, but is reused, because every entry needs one.
+type formatterReader struct {
+	logger    *logrus.Logger
+	formatter logrus.Formatter
+}
+
+var formatterReaders = sync.Pool{New: func() any { return new(formatterReader) }}
+
+func (r *formatterReader) Fire(*logrus.Entry) error { return nil }
+
+func (r *formatterReader) Levels() []logrus.Level {
+	r.formatter = r.logger.Formatter
+	return nil
+}
+
+// programFormatter returns the formatter that f stands for, if f is one of ours, and otherwise f.
+func programFormatter(f logrus.Formatter) logrus.Formatter {
 	switch f := f.(type) {
 	case *silentFormatter:
-		h.silenced.Store(f.hook.pub == h.pub)
-		h.detectFormat(f.original)
+		return programFormatter(f.original)
 	case *loggerProxy: // of another hook of ours
-		h.detectFormat(f.logger.Formatter)
-	case *logrus.JSONFormatter:
-		h.json.Store(true)
-	default:
-		h.json.Store(false)
-		h.warnIfCustom(f)
+		return programFormatter(formatterOf(f.logger))
 	}
+	return f
 }
 
-// warnIfCustom warns, once, of a formatter that may redact, unless Config.ReplaceAttr is set.
-func (h *logrusHook) warnIfCustom(f logrus.Formatter) {
-	switch f.(type) {
-	case *logrus.JSONFormatter, *logrus.TextFormatter, nil:
-		return
+// isOwnSilence reports whether f is a silentFormatter of h's publisher, which must learn that h makes the record.
+func (h *logrusHook) isOwnSilence(f logrus.Formatter) bool {
+	if p, ok := f.(*loggerProxy); ok {
+		return h.isOwnSilence(formatterOf(p.logger))
 	}
-	if h.pub.current().replaceAttr() != nil || h.warned.Swap(true) {
-		return
-	}
-	h.pub.cfg.Diagnostics.Warn("records bypass the custom logrus formatter: if it redacts values, do that in a hook or in Config.ReplaceAttr",
-		"formatter", fmt.Sprintf("%T", f))
+	silent, ok := f.(*silentFormatter)
+	return ok && silent.hook.pub == h.pub
 }

@@ -158,8 +158,8 @@ func TestLaterLogrusHookSetsTheFormatterConcurrently(t *testing.T) {
 		t.Errorf("got %d records, %d of them distinct, want %d", len(records), len(distinct), want)
 	}
 	testutil.Must(t, p.Close(t.Context()))
-	if strings.Count(warnings.String(), "bypass the custom logrus formatter") != 1 {
-		t.Errorf("got the warnings %q, want one about the formatter", &warnings)
+	if warnings.Len() > 0 {
+		t.Errorf("got the warnings %q, want none", &warnings)
 	}
 }
 

@@ -55,10 +55,11 @@ type silentFormatter struct {
 }
 
 func (f *silentFormatter) Format(e *logrus.Entry) ([]byte, error) {
-	if e.Buffer == nil && f.original != nil {
+	wantsText := e.Buffer == nil || probeEntries.has(e.Buffer)
+	if wantsText && f.original != nil {
 		return f.original.Format(e)
 	}
-	if e.Buffer == nil || hookedEntries.has(e.Buffer) {
+	if wantsText || hookedEntries.has(e.Buffer) {
 		return nil, nil
 	}
 	if proxy := proxyOf(e.Logger); proxy != nil { // a hook has set the installed logger's formatter on the substitute
@@ -69,7 +70,7 @@ func (f *silentFormatter) Format(e *logrus.Entry) ([]byte, error) {
 		return f.formatForBorrower(e)
 	}
 	if h.allows(e) {
-		h.log(e)
+		h.log(e, f.original)
 	}
 	return nil, nil
 }
@@ -119,11 +120,14 @@ func (s *entrySet) has(buffer *bytes.Buffer) bool {
 	return slices.Contains(s.buffers, buffer)
 }
 
-// formatHooked calls the logger's formatter for an entry whose record the caller makes.
-func formatHooked(e *logrus.Entry) ([]byte, error) {
+// formatHooked calls a logger's formatter for an entry whose record the caller makes.
+func formatHooked(f logrus.Formatter, e *logrus.Entry) ([]byte, error) {
+	if _, silent := f.(*silentFormatter); silent {
+		return nil, nil
+	}
 	hookedEntries.add(e.Buffer)
 	defer hookedEntries.remove(e.Buffer)
-	return e.Bytes()
+	return f.Format(e)
 }
 
 // A silentOutput logs the text that is written to it, except that of an entry whose record our hook makes.

@@ -76,8 +76,8 @@ func TestLogrusHooksAndFormattersAddedAfterInstall(t *testing.T) {
 		l.SetOutput(out)
 	}
 	p.Close(t.Context())
-	if strings.Count(warnings.String(), "countingFormatter") != 1 {
-		t.Errorf("warnings: got %s, want countingFormatter named once", &warnings)
+	if warnings.Len() > 0 {
+		t.Errorf("got the warnings %q, want none", &warnings)
 	}
 }
 
