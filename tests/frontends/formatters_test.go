@@ -1,0 +1,331 @@
+package frontends
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	nested "github.com/antonfisher/nested-logrus-formatter"
+	"github.com/sirupsen/logrus"
+	prefixed "github.com/x-cray/logrus-prefixed-formatter"
+
+	"github.com/logbraid/logbraid/pkg/logtest"
+	"github.com/logbraid/logbraid/pkg/publisher"
+)
+
+const formatterSecret = "hunter2secret"
+
+// A layout is a formatter that cannot fail.
+type layout func(*logrus.Entry) string
+
+func (f layout) Format(e *logrus.Entry) ([]byte, error) { return []byte(f(e) + "\n"), nil }
+
+// A wrapper changes an entry before another formatter gets it, or the text afterwards.
+type wrapper struct {
+	inner  logrus.Formatter
+	before func(*logrus.Entry)
+	after  func(string) string
+}
+
+func (w wrapper) Format(e *logrus.Entry) ([]byte, error) {
+	if w.before != nil {
+		w.before(e)
+	}
+	text, err := w.inner.Format(e)
+	if w.after != nil {
+		text = []byte(w.after(string(text)))
+	}
+	return text, err
+}
+
+func onEntry(change func(*logrus.Entry)) wrapper {
+	return wrapper{inner: new(logrus.TextFormatter), before: change}
+}
+
+// onField changes the text of one field.
+func onField(key string, change func(string) string) wrapper {
+	return onEntry(func(e *logrus.Entry) {
+		if v, ok := e.Data[key]; ok {
+			e.Data[key] = change(fmt.Sprint(v))
+		}
+	})
+}
+
+// withPairs prints the message and the sorted fields.
+func withPairs(value func(any) string) layout {
+	return func(e *logrus.Entry) string {
+		text := e.Message
+		for _, key := range slices.Sorted(maps.Keys(e.Data)) {
+			text += " " + key + "=" + value(e.Data[key])
+		}
+		return text
+	}
+}
+
+// unstable prints a counter in place of a clock, and the fields in the order of their map.
+func unstable() layout {
+	var calls atomic.Int64
+	return func(e *logrus.Entry) string {
+		text := fmt.Sprint("#", calls.Add(1), " ", e.Message)
+		for key, value := range e.Data {
+			text += fmt.Sprint(" ", key, "=", value)
+		}
+		return text
+	}
+}
+
+func starSecret(text string) string { return strings.ReplaceAll(text, formatterSecret, "***") }
+
+type account struct {
+	Name, Key string
+	Limit     *int
+}
+
+// logSamples logs entries whose texts a layout may quote, escape, cut or repeat.
+func logSamples(l *logrus.Logger) {
+	l.Info("started")
+	l.WithFields(logrus.Fields{"rows": 7, "table": "orders", "logger": "etl.load", "ok": true}).Info("loaded 7 rows of orders")
+	l.WithFields(logrus.Fields{"path": `C:\new\table.csv`, "query": "a < 1 && b = \"x\"", "empty": "", "sign": "<=>"}).Warn("größe\tüber 日本語")
+	l.WithError(errors.New("dial tcp 10.0.0.1:5432: refused")).Error("first line of an error\n\nand its third line")
+	l.WithFields(logrus.Fields{"took": 1234567 * time.Microsecond, "at": time.Unix(1e9, 0).UTC(), "loss": 0.123456, "none": nil}).Info("epoch")
+	l.WithFields(logrus.Fields{"account": account{"ada", "k1", new(5)}, "ids": []int{1, 2}, "tags": map[string]string{"a": "b"}}).Info("")
+	l.WithField("id", "Zq81zqj").Info(strings.Repeat("a long message that goes on ", 8))
+	l.WithField("loss", math.NaN()).Info("diverged")
+}
+
+// formatterSetups are the ways in which a logger gets a formatter and a publisher.
+var formatterSetups = map[string]func(*logrus.Logger, logrus.Formatter, *publisher.Publisher){
+	"before InstallLogrus": func(l *logrus.Logger, f logrus.Formatter, p *publisher.Publisher) {
+		l.SetFormatter(f)
+		p.InstallLogrus(l)
+	},
+	"after InstallLogrus": func(l *logrus.Logger, f logrus.Formatter, p *publisher.Publisher) {
+		p.InstallLogrus(l)
+		l.SetFormatter(f)
+	},
+	"hooks replaced": func(l *logrus.Logger, f logrus.Formatter, p *publisher.Publisher) {
+		l.SetFormatter(f)
+		p.InstallLogrus(l)
+		l.ReplaceHooks(logrus.LevelHooks{})
+	},
+	"LogrusHook": func(l *logrus.Logger, f logrus.Formatter, p *publisher.Publisher) {
+		l.AddHook(p.LogrusHook())
+		l.SetFormatter(f)
+	},
+}
+
+var recordTime = regexp.MustCompile(`"time":"[^"]*",`)
+
+// storedLines returns the records that use logs, without their times and origins.
+func storedLines(t *testing.T, setup string, f logrus.Formatter, use func(*logrus.Logger)) (lines []string) {
+	t.Run(setup, func(t *testing.T) {
+		logs := logtest.New(t)
+		l := logrus.New()
+		l.SetOutput(io.Discard)
+		formatterSetups[setup](l, f, logs.Publisher())
+		use(l)
+		for _, r := range logs.Records() {
+			line, _, _ := bytes.Cut(recordTime.ReplaceAll(r.Line, nil), []byte(`,"app":`))
+			lines = append(lines, string(line))
+		}
+	})
+	return lines
+}
+
+func TestHarmlessLogrusFormatters(t *testing.T) {
+	plain := withPairs(func(v any) string { return fmt.Sprint(v) })
+	for name, tt := range map[string]struct {
+		formatter logrus.Formatter
+		old, new  string // a change that cannot be told from a mask
+	}{
+		"nested":               {formatter: &nested.Formatter{}},
+		"nested, without keys": {formatter: &nested.Formatter{HideKeys: true, NoFieldsSpace: true, TrimMessages: true}},
+		"prefixed":             {formatter: &prefixed.TextFormatter{}},
+		"prefixed, in colour":  {formatter: &prefixed.TextFormatter{ForceColors: true, ForceFormatting: true}},
+		"text in UTC":          {formatter: onEntry(func(e *logrus.Entry) { e.Time = e.Time.UTC() })},
+		"text in colour":       {formatter: wrapper{inner: &logrus.TextFormatter{ForceColors: true}}},
+		"JSON":                 {formatter: wrapper{inner: &logrus.JSONFormatter{}}},
+		"indented JSON":        {formatter: wrapper{inner: &logrus.JSONFormatter{PrettyPrint: true, DataKey: "data"}}},
+		"upper case":           {formatter: wrapper{inner: plain, after: strings.ToUpper}},
+		"no fields":            {formatter: layout(func(e *logrus.Entry) string { return e.Level.String() + e.Message })},
+		"no message":           {formatter: layout(func(e *logrus.Entry) string { return fmt.Sprint(e.Data) })},
+		"one field":            {formatter: layout(func(e *logrus.Entry) string { return fmt.Sprint(e.Data["table"], ": ", e.Message) })},
+		"nothing":              {formatter: layout(func(*logrus.Entry) string { return "" })},
+		"short message":        {formatter: layout(func(e *logrus.Entry) string { return fmt.Sprintf("%.20s...", e.Message) })},
+		"short values":         {formatter: withPairs(func(v any) string { return fmt.Sprintf("%.12s", fmt.Sprint(v)) })},
+		"first line":           {formatter: layout(func(e *logrus.Entry) string { return strings.Split(e.Message, "\n")[0] })},
+		"unstable":             {formatter: unstable()},
+		"values as JSON": {formatter: withPairs(func(v any) string {
+			text, _ := json.Marshal(v)
+			return string(text)
+		})},
+		"rounded numbers": {formatter: withPairs(func(v any) string {
+			if f, ok := v.(float64); ok {
+				return fmt.Sprintf("%.2f", f)
+			}
+			return fmt.Sprint(v)
+		})},
+		"writes to the buffer": {formatter: layout(func(e *logrus.Entry) string {
+			e.Buffer.WriteString(plain(e))
+			return e.Buffer.String()
+		})},
+		"asserts a type": {formatter: layout(func(e *logrus.Entry) string {
+			if rows, ok := e.Data["rows"]; ok {
+				return strings.Repeat("#", rows.(int)) + " " + e.Message
+			}
+			return e.Message
+		})},
+		"drops a noisy field": {onEntry(func(e *logrus.Entry) { delete(e.Data, "table") }), `"table":"orders"`, `"table":"***"`},
+		"abbreviates": {
+			wrapper{inner: plain, after: strings.NewReplacer("started", "up").Replace}, `"msg":"started"`, `"msg":"up"`,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for setup := range formatterSetups {
+				if setup == "after InstallLogrus" && name == "drops a noisy field" { // it changes the entry itself
+					continue
+				}
+				want := strings.Join(storedLines(t, setup, new(logrus.TextFormatter), logSamples), "\n")
+				want = strings.ReplaceAll(want, tt.old, tt.new)
+				if got := strings.Join(storedLines(t, setup, tt.formatter, logSamples), "\n"); got != want {
+					t.Errorf("%s: got\n%s\nwant\n%s", setup, got, want)
+				}
+			}
+		})
+	}
+}
+
+type apiKey string
+
+func TestMaskingLogrusFormatters(t *testing.T) {
+	const secret = formatterSecret
+	everywhere := func(l *logrus.Logger) {
+		l.WithField("rows", 7).Info("login with " + secret + " failed\n\"twice\"")
+		l.WithFields(logrus.Fields{"rows": 7, "password": secret, "user": "ada"}).Info("login")
+		l.WithField("rows", 7).WithError(fmt.Errorf("key %s refused", secret)).Error("login")
+		l.WithFields(logrus.Fields{"rows": 7, "account": &account{Name: "ada", Key: secret}, "keys": []string{secret}}).Info("login")
+		l.WithFields(logrus.Fields{"rows": 7, "loss": math.NaN()}).Info("login " + secret)
+	}
+	everywhereWant := []string{`"msg":"login with *** failed\n\"twice\""`, `"password":"***"`, `"user":"ada"`, `"error":"key *** refused"`}
+	field := func(value any) func(*logrus.Logger) {
+		return func(l *logrus.Logger) { l.WithFields(logrus.Fields{"rows": 7, "password": value}).Info("login") }
+	}
+	message := func(text string) func(*logrus.Logger) {
+		return func(l *logrus.Logger) { l.WithField("rows", 7).Info(text) }
+	}
+	replace := func(pattern, with string) func(string) string {
+		re := regexp.MustCompile(pattern)
+		return func(text string) string { return re.ReplaceAllString(text, with) }
+	}
+	starred := []string{`"msg":"login"`, `"password":"***"`}
+	cutMessage := onEntry(func(e *logrus.Entry) { e.Message = fmt.Sprintf("%.30s", starSecret(e.Message)) })
+	for name, tt := range map[string]struct {
+		formatter logrus.Formatter
+		use       func(*logrus.Logger)
+		want      []string
+	}{
+		"in text":            {wrapper{inner: new(logrus.TextFormatter), after: starSecret}, everywhere, everywhereWant},
+		"in JSON":            {wrapper{inner: new(logrus.JSONFormatter), after: starSecret}, everywhere, everywhereWant},
+		"in nested":          {wrapper{inner: new(nested.Formatter), after: starSecret}, everywhere, everywhereWant},
+		"in prefixed":        {wrapper{inner: &prefixed.TextFormatter{ForceColors: true, ForceFormatting: true}, after: starSecret}, everywhere, everywhereWant},
+		"in unstable":        {wrapper{inner: unstable(), after: starSecret}, everywhere, everywhereWant},
+		"by key":             {onField("password", func(string) string { return "***" }), field(secret), starred},
+		"a number":           {onField("password", func(string) string { return "***" }), field(7), starred},
+		"only symbols":       {onField("password", func(string) string { return "***" }), field("!?#"), starred},
+		"the key's own word": {onField("password", func(string) string { return "***" }), field("password"), starred},
+		"keeps the end": {
+			onField("password", func(v string) string { return "***" + v[max(0, len(v)-3):] }),
+			field(secret), []string{`***`},
+		},
+		"keeps the start": {
+			onField("password", func(v string) string { return fmt.Sprintf("%.3s***", v) }),
+			field(secret), []string{`***`},
+		},
+		"hashes":             {onField("password", func(v string) string { return fmt.Sprint(sha256.Sum256([]byte(v))) }), field(secret), starred},
+		"deletes the field":  {onEntry(func(e *logrus.Entry) { delete(e.Data, "password") }), field(secret), nil},
+		"a whole value":      {onField("password", replace(`^hunter\w+$`, "***")), field(secret), starred},
+		"a pair in the text": {wrapper{inner: new(logrus.TextFormatter), after: replace(`password=\S+`, "password=***")}, field(secret), starred},
+		"the rest of a line": {
+			onEntry(func(e *logrus.Entry) { e.Message = replace(`Bearer .*`, "Bearer ***")(e.Message) }),
+			message("sent Bearer " + secret), []string{`"msg":"sent Bearer ***"`},
+		},
+		"by type": {withPairs(func(v any) string {
+			if _, isKey := v.(apiKey); isKey {
+				return "***"
+			}
+			return fmt.Sprint(v)
+		}), field(apiKey(secret)), starred},
+		"all but known keys": {onEntry(func(e *logrus.Entry) {
+			for key := range e.Data {
+				if key != "rows" {
+					e.Data[key] = "***"
+				}
+			}
+		}), field(secret), starred},
+		"drops the entry": {layout(func(e *logrus.Entry) string {
+			if strings.Contains(e.Message, secret) {
+				return ""
+			}
+			return e.Message
+		}), message("login " + secret), []string{`"msg":"***"`}},
+		"also cuts": {cutMessage, message("login " + secret + strings.Repeat(" and more", 9)), []string{`"msg":"login *** and more`}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for setup := range formatterSetups {
+				lines := storedLines(t, setup, tt.formatter, tt.use)
+				all := strings.Join(lines, "\n")
+				if strings.Contains(all, secret) || len(lines) == 0 || strings.Count(all, `"rows":7`) != len(lines) {
+					t.Errorf("%s: want no secret, and rows in each record, got\n%s", setup, all)
+				}
+				for _, want := range tt.want {
+					if !strings.Contains(all, want) {
+						t.Errorf("%s: %s is missing in\n%s", setup, want, all)
+					}
+				}
+			}
+		})
+	}
+}
+
+// The end of a text that the formatter cuts off is stored, since no mask can be observed there.
+func TestMaskDoesNotReachWhatItsFormatterCutsOff(t *testing.T) {
+	f := layout(func(e *logrus.Entry) string { return fmt.Sprintf("%.12s", starSecret(e.Message)) })
+	const message = "a long way to the key " + formatterSecret
+	lines := storedLines(t, "before InstallLogrus", f, func(l *logrus.Logger) { l.Info(message) })
+	if len(lines) != 1 || !strings.Contains(lines[0], message) {
+		t.Errorf("got %q, want one record with the whole message", lines)
+	}
+}
+
+// After InstallLogrus, the formatter that a program wraps is logbraid's.
+func TestMaskAroundInstalledFormatter(t *testing.T) {
+	lines := storedLines(t, "before InstallLogrus", new(logrus.JSONFormatter), func(l *logrus.Logger) {
+		l.SetFormatter(wrapper{inner: l.Formatter, after: starSecret})
+		l.Info("login with " + formatterSecret)
+	})
+	if len(lines) != 1 || !strings.Contains(lines[0], `"msg":"login with ***"`) {
+		t.Errorf("got %q, want one masked record", lines)
+	}
+}
+
+func TestValueThatFormatterNeverPrintsMayContainItself(t *testing.T) {
+	cycle := map[string]any{}
+	cycle["self"] = cycle
+	for _, f := range []logrus.Formatter{layout(func(e *logrus.Entry) string { return e.Message }), wrapper{inner: new(logrus.JSONFormatter)}} {
+		lines := storedLines(t, "before InstallLogrus", f, func(l *logrus.Logger) { l.WithField("cycle", cycle).Info("m") })
+		if len(lines) != 1 || !strings.Contains(lines[0], `"cycle":{"self":`) {
+			t.Errorf("got %q, want one record with the field", lines)
+		}
+	}
+}
