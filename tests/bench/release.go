@@ -64,14 +64,14 @@ func latencyAgainstRelease(ctx context.Context, b *Bench) ([]Result, error) {
 	return compareLatency(ctx, b, asReleased(logbraidContestants()[0], dir), 1.05)
 }
 
-// writeAgainstRelease runs the native logger and slog in turns with those of the release.
+// writeAgainstRelease runs the native logger, slog and logrus in turns with those of the release.
 func writeAgainstRelease(ctx context.Context, b *Bench) (results []Result, err error) {
 	dir := releaseDir(b)
 	if dir == "" {
 		return nil, nil
 	}
 	var all []Contestant
-	for _, now := range []Contestant{logbraidContestants()[0], slogLibrary.ours()} {
+	for _, now := range []Contestant{logbraidContestants()[0], slogLibrary.ours(), logrusLibrary.ours()} {
 		all = append(all, now, asReleased(now, dir))
 	}
 	t, err := b.Run(ctx, all)
