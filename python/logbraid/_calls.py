@@ -352,8 +352,7 @@ def _finish(call: _Call, loggers: list[logging.Logger], handlers: list[logging.H
     if _masks.detached:
         detached = [each for one in loggers for each in _masks.detached.get(one.name, ())]
         filters += _masks.missing(detached, list(_masks.of_handlers([*handlers, handler])))
-    current, stopped = _listener_handlers.current_and_stopped(handlers)
-    queued = current + stopped
+    queued = _listener_handlers.filters(handlers)
     masked = _masks.apply(call.record, filters, call.applied, queued) if filters else call.record
     try:
         if _listener.active:
@@ -361,8 +360,8 @@ def _finish(call: _Call, loggers: list[logging.Logger], handlers: list[logging.H
             if _listener.handlers():
                 run_listener(masked, _listener.handle, call.applied)
     finally:
-        if queued:  # a stopped filter may need the request that has ended with its block
-            masked = _masks.apply(masked, queued, call.applied, queued, may_fail=stopped)
+        if queued:
+            masked = _masks.apply(masked, queued, call.applied, queued)
         if call.log_handler or _cut_off(call):
             log(call.log_handler or handler, _for_log(masked, call.applied) if call.applied else masked)
 

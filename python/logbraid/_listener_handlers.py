@@ -34,16 +34,10 @@ def filters(handlers: list[logging.Handler]) -> list[_masks.Filter]:
 
     handlers are those of a record's loggers, where a child may have its copies.
     """
-    current, stopped = current_and_stopped(handlers)
-    return current + stopped
-
-
-def current_and_stopped(handlers: list[logging.Handler]) -> tuple[list[_masks.Filter], list[_masks.Filter]]:
-    """Return the result of filters in two parts: the filters of running handlers, and the masks of stopped ones."""
     current = list(_masks.of_handlers([*_listener.handlers(), *filter(has, handlers)]))
     if _masks.of_listener:
         current += _masks.missing(_masks.of_listener, current)
-    return current, _masks.of_stopped(current)
+    return current + _masks.of_stopped(current)
 
 
 def keys() -> list[str]:

@@ -93,10 +93,10 @@ def among(each: Filter, filters: Iterable[Filter]) -> bool:
 
 
 def apply(record: logging.LogRecord, filters: Iterable[Filter], applied: list[Filter],
-          queued: Sequence[Filter] = (), *, may_fail: Sequence[Filter] = ()) -> logging.LogRecord:
+          queued: Sequence[Filter] = ()) -> logging.LogRecord:
     """Return the record as it is after those filters that are not in applied. Other handlers keep the original.
 
-    The filters in queued also get the finished text. If one in may_fail raises, the record is not withheld.
+    The filters in queued also get the finished text.
     """
     original = record
     dropped = False
@@ -117,8 +117,6 @@ def apply(record: logging.LogRecord, filters: Iterable[Filter], applied: list[Fi
             result = _filters.run_watched(each, record, read, both=among(each, queued))
         except Exception as error:
             _signals.reraise(error)
-            if among(each, may_fail):
-                continue
             # Any other filter counts on what its handler's level or an earlier filter would have kept from it.
             if may_mask and (read & _filters.TEXT or not dropped and _runs_in_listener(each, record)):
                 applied.append(Failure(each, type(error)))

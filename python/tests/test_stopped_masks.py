@@ -157,7 +157,17 @@ def label_with_request(record: logging.LogRecord) -> bool:
     return True
 
 
-def test_filter_that_reads_the_message_and_needs_a_request_hides_nothing_after_the_block(logged: list[Any]) -> None:
+def test_filter_that_fails_on_the_message_withholds_the_record_after_the_block(logged: list[Any]) -> None:
+    logbraid.setup_logging(handlers=[handler_with(label_with_request)]).stop()
+    logging.info("secret")
+    logging.info("summary", extra={"request": 7})
+    assert messages(logged)[-2:] == [
+        "record withheld: the filter label_with_request has raised AttributeError", "summary for 7"]
+    assert "secret" not in messages(logged)
+
+
+def test_marked_filter_that_needs_a_request_hides_nothing_after_the_block(logged: list[Any]) -> None:
+    setattr(label_with_request, "logbraid_masks", False)
     logbraid.setup_logging(handlers=[handler_with(label_with_request, mask)]).stop()
     logging.info("summary of %s", "secret")
     assert messages(logged) == ["summary of ***"]
