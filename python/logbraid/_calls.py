@@ -17,7 +17,7 @@ from types import FunctionType
 from typing import Any, Callable
 
 from . import _console, _filter_failures, _filters, _frames, _listener, _listener_handlers, _masks, _pipe, _relay
-from . import _mark, _signals, _unlogged
+from . import _formatters, _mark, _signals, _unlogged
 from ._encode import SENT, encode
 from ._handler import Handler, chain, handler, note_error_record, wraps_ours
 
@@ -110,7 +110,7 @@ def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any
         of_listener = _listener.active and _listener.handlers()  # before _masks.stopped: another thread may call stop
         fast_path = top is root and unwrapped and not (
             _masks.detached or _masks.stopped or _calls or SENT in record.__dict__ or "filter" in handler.__dict__
-            or _listener.active and _masks.of_listener
+            or _listener.active and _masks.of_listener or type(handler.formatter) not in _formatters.layouts
             or _console.muting and _console.thread.muted is not None)
         only_ours = fast_path and root.handlers == alone and not handler.filters  # no filter has to be tracked
         if only_ours and not of_listener:
@@ -156,7 +156,7 @@ def _all_standard(handlers: list[logging.Handler], handle: object) -> bool:
                  or kind.__module__ == "logging.handlers" and issubclass(kind, logging.FileHandler))
                 and kind.handle is handle and "handle" not in each.__dict__
                 and kind.filter is logging.Filterer.filter and "filter" not in each.__dict__
-                and type(each.formatter) in _masks.layouts):
+                and type(each.formatter) in _formatters.layouts):
             return False
     return handler in handlers
 
@@ -246,7 +246,7 @@ def _begin(record: logging.LogRecord, loggers: list[logging.Logger], handlers: l
     call.requeued = SENT in record.__dict__
     call.captured = _is_captured(record)
     for each in handlers + _listener.handlers():
-        if each is handler and type(each.formatter) in _masks.layouts:
+        if each is handler:
             continue
         if _pipe.wants_relay():
             _masks.check(each)
@@ -353,6 +353,8 @@ def _finish(call: _Call, loggers: list[logging.Logger], handlers: list[logging.H
         detached = [each for one in loggers for each in _masks.detached.get(one.name, ())]
         filters += _masks.missing(detached, list(_masks.of_handlers([*handlers, handler])))
     queued = _listener_handlers.filters(handlers)
+    if filters or queued:
+        filters, queued = _masks.formatters_last(filters, queued)
     masked = _masks.apply(call.record, filters, call.applied, queued) if filters else call.record
     try:
         if _listener.active:

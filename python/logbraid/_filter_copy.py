@@ -37,6 +37,13 @@ def of(each: Any) -> Any:
         return each
 
 
+def instance(kind: type, attributes: dict[str, Any]) -> Any:
+    """Return an object with copies of the attributes. None of its class's code runs."""
+    new: Any = object.__new__(kind)
+    vars(new).update({name: _of_value(value) for name, value in attributes.items()})
+    return new
+
+
 def _of_function(function: types.FunctionType) -> types.FunctionType:
     scope = function.__globals__.copy()
     scope.update({name: _of_value(scope[name]) for name in function.__code__.co_names if name in scope})

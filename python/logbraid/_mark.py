@@ -24,6 +24,17 @@ _MAIN = "__main__", "__mp_main__"  # the second in a spawned child
 _HEAP_TYPE, _IMMUTABLE_TYPE = 1 << 9, 1 << 8  # of type.__flags__
 
 
+class Wrapper:
+    """A filter of ours that stands for an object of the program, and goes by its name."""
+
+    def __init__(self, wrapped: Any) -> None:
+        self.wrapped = wrapped
+
+
+def unwrap(each: Any) -> Any:
+    return each.wrapped if issubclass(type(each), Wrapper) else each
+
+
 def may_mask(each: Any) -> bool:
     """Report whether a filter lacks the mark. It is not inherited: a subclass of a throttle may add a mask."""
     if not hasattr(each, _MARK) and type(each) is not functools.partial:
@@ -37,6 +48,7 @@ def may_mask(each: Any) -> bool:
 
 def _places(each: Any) -> list[Any]:
     """Return the objects that can have a filter's mark. The first one wins; the last is its function or class."""
+    each = unwrap(each)
     if isinstance(each, types.MethodType):
         return _places(each.__func__)
     if type(each) is functools.partial:

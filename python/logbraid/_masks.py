@@ -3,6 +3,7 @@
 A mask cannot be told from any other filter, so the log gets each record as all filters on its way would leave it. That
 includes filters that logging itself does not run: behind a level, behind a filter that has dropped the record, on a
 handler that setup_logging has removed or stopped, or in the parent of a spawned child. _mark.py has the exception.
+A handler's formatter counts as its last filter; see _formatters.py.
 """
 from __future__ import annotations
 
@@ -10,7 +11,7 @@ import logging
 import sys
 from typing import Iterable, Iterator, List, NamedTuple, Sequence, Tuple
 
-from . import _early_loggers, _filter_copy, _filters, _mark, _notice, _signals, _text
+from . import _early_loggers, _filter_copy, _filters, _formatters, _mark, _notice, _signals, _text
 from ._filters import Filter as Filter, missing as missing
 
 Packed = List[Tuple[str, str, str, List[bytes]]]  # place, logger (for LISTENER a level), description, pickles
@@ -23,11 +24,6 @@ of_listener: list[Filter] = []  # in a child
 _levels: dict[int, int] = {}  # by the id of each of those: the lowest level of its handlers
 stopped: dict[str, list[Filter]] = {}  # by _mark.key: the masks of handlers= that were stopped or replaced
 _STOPPED_LEVEL = str(sys.maxsize)  # marks those in Packed; no record has this level
-
-# Packages whose formatters only lay a record out.
-_LAYOUTS = frozenset("""logging absl celery colorlog coloredlogs dill django gunicorn kombu optuna _pytest
-    pythonjsonlogger rich structlog tornado traitlets uvicorn""".split())
-layouts: set[type] = {type(None), logging.Formatter}  # formatters that are known not to mask
 
 
 class Failure(NamedTuple):
@@ -114,7 +110,11 @@ def apply(record: logging.LogRecord, filters: Iterable[Filter], applied: list[Fi
             record = _filters.copy_record(original)
         read: set[str] = set()
         try:
-            result = _filters.run_watched(each, record, read, both=among(each, queued))
+            if type(each) is _formatters.Mask:  # one call covers the finished text too
+                read.add("msg")
+                result = each.filter(record)
+            else:
+                result = _filters.run_watched(each, record, read, both=among(each, queued))
         except Exception as error:
             _signals.reraise(error)
             # Any other filter counts on what its handler's level or an earlier filter would have kept from it.
@@ -138,22 +138,12 @@ def _runs_in_listener(each: Filter, record: logging.LogRecord) -> bool:
 
 
 def _name(thing: object) -> str:
+    thing = _mark.unwrap(thing)
     return str(getattr(thing, "__qualname__", type(thing).__qualname__))
 
 
 def check(handler: logging.Handler) -> None:
     """Warn if a handler may mask by means that cannot be repeated for the log."""
-    formatter = getattr(handler, "formatter", None)  # logging needs only handle and level of a handler
-    if type(formatter) not in layouts and getattr(formatter, "logbraid_masks", True):
-        parts = [getattr(formatter, name, None) for name in ("format", "formatMessage", "formatException")]
-        modules = {getattr(part, "__module__", None) or "logging" for part in
-                   parts + list(getattr(formatter, "processors", None) or ())}
-        if any(module.partition(".")[0] not in _LAYOUTS for module in modules):
-            text = f"the log does not pass through the formatter {_name(formatter)}"
-            if _notice.first(text):
-                _notice.write(f"{text}. If it masks secrets, do that in a filter; if not, {_mark.advice(formatter)}")
-        elif not hasattr(formatter, "processors"):
-            layouts.add(type(formatter))
     if is_queue(handler) and not getattr(getattr(handler, "queue"), "logbraid_queue", False):
         _notice.once("the log does not pass through the filters behind a QueueHandler. Give the listener's handlers to"
                      " setup_logging(handlers=...), and remove the queue")
@@ -164,11 +154,24 @@ def is_queue(handler: logging.Handler) -> bool:
 
 
 def of_handlers(handlers: Iterable[logging.Handler]) -> Iterator[Filter]:
+    """Yield the filters of handlers, and one for each formatter that may mask."""
     for handler in handlers:
         yield from getattr(handler, "filters", ())
+        formatter = getattr(handler, "formatter", None)  # logging needs only handle and level of a handler
+        if type(formatter) not in _formatters.layouts and _formatters.may_mask(formatter):
+            yield _formatters.Mask(formatter)
         target = getattr(handler, "target", None)  # of a MemoryHandler
         if isinstance(target, logging.Handler):
-            yield from target.filters
+            yield from of_handlers([target])
+
+
+def formatters_last(filters: list[Filter], queued: list[Filter]) -> tuple[list[Filter], list[Filter]]:
+    """Move the formatters to the end of queued, each once. They change the log, but no other handler's record."""
+    formatters = {id(each.wrapped): each for each in filters + queued if type(each) is _formatters.Mask}
+    if not formatters:
+        return filters, queued
+    filters, queued = ([each for each in part if type(each) is not _formatters.Mask] for part in (filters, queued))
+    return filters, [*queued, *formatters.values()]
 
 
 def loggers() -> list[logging.Logger]:

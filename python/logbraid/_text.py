@@ -88,6 +88,12 @@ def set_exception(record: logging.LogRecord, masked: str) -> None:
         record.exc_info = kind, _stand_in(kind, text).with_traceback(trace), trace
 
 
+def exc_info_with(record: logging.LogRecord, text: str) -> Any:
+    """Return an exc_info without frames, for an exception that is like the record's but has another text."""
+    kind = record.exc_info and record.exc_info[0] or Exception
+    return kind, _stand_in(kind, text), None
+
+
 def _stand_in(kind: type[BaseException], text: str) -> Any:
     """Return an exception that prints as a kind with that text, and is one unless the class makes its own text."""
     try:

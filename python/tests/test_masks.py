@@ -70,32 +70,3 @@ def test_filter_in_handlers_masks_in_a_forked_child(logged):
 def test_fields_of_a_task_are_masked():
     logging.getLogger("orders").addFilter(lambda record: setattr(record, "token", "***"))
     assert _state.masked({"token": "secret", "trial": 7}) == {"token": "***", "trial": 7}
-
-
-@pytest.mark.parametrize("masks, warnings", [(True, 1), (False, 0)])
-def test_formatter_that_may_mask_is_reported_once(logged, capfd, masks, warnings):
-    class Redacting(logging.Formatter):
-        logbraid_masks = masks
-
-        def format(self, record):
-            return "***"
-
-    handler = handler_with()
-    handler.setFormatter(Redacting())
-    with logbraid.setup_logging(handlers=[handler]):
-        logging.info("secret")
-    assert capfd.readouterr().err.count("does not pass through the formatter") == warnings
-
-
-@pytest.mark.parametrize("module, warnings", [("dill.logger", 0), ("dillon", 1)])
-def test_formatter_of_a_known_library_is_not_reported(logged, capfd, module, warnings):
-    class TraceFormatter(logging.Formatter):
-        def format(self, record):
-            return super().format(record)
-
-    TraceFormatter.format.__module__ = module
-    handler = handler_with()
-    handler.setFormatter(TraceFormatter())
-    logging.getLogger("dill").addHandler(handler)
-    logbraid.setup_logging()
-    assert capfd.readouterr().err.count("does not pass through the formatter") == warnings

@@ -105,26 +105,19 @@ func TestPythonWarnsOfUnsupportedSetup(t *testing.T) {
 	j := newScript(t)
 	p := j.script(`
 import logbraid, logging, logging.handlers, multiprocessing, queue
-class Redacting(logging.Formatter):
-    def format(self, record): return super().format(record).replace("s3cret", "***")
-class Coloured(Redacting):
-    logbraid_masks = False
 def work(): logging.getLogger("orders").error("apart")
 if __name__ == "__main__":
-    for name, formatter in ("a", Redacting()), ("b", Coloured()):
-        logging.getLogger(name).addHandler(logging.FileHandler(name + ".log"))
-        logging.getLogger(name).handlers[0].setFormatter(formatter)
     logging.getLogger("queued").addHandler(logging.handlers.QueueHandler(queue.Queue()))
     logbraid.setup_logging(dir="logs")
     orders = logging.getLogger("orders"); orders.propagate = False; orders.addHandler(logging.FileHandler("orders.log"))
-    logging.root.handlers[0].addFilter(lambda record: True)
+    logging.root.handlers[0].addFilter(lambda record, file=open("orders.log"): True)
     for method in "fork", "fork", "spawn", "spawn":
         child = multiprocessing.get_context(method).Process(target=work if method == "fork" else int)
         child.start(); child.join()
 `)
 	lines := strings.Split(strings.TrimSpace(p.Stderr()), "\n")
-	j.equal(p.Stderr(), len(lines), 4)
-	for i, want := range []string{"formatter Redacting", "QueueHandler", `'orders' are not in the log.*/orders.log`, "filter <lambda> cannot be pickled"} {
+	j.equal(p.Stderr(), len(lines), 3)
+	for i, want := range []string{"QueueHandler", `'orders' are not in the log.*/orders.log`, "filter <lambda> cannot be pickled"} {
 		j.equal(lines[i], regexp.MustCompile("^logbraid: .*"+want).MatchString(lines[i]), true)
 	}
 	j.equal("own file", j.read("orders.log"), "apart\napart\n")

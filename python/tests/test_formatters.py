@@ -1,0 +1,172 @@
+"""What a formatter of the program masks is masked in the log, and a formatter that only lays out changes nothing."""
+from __future__ import annotations
+
+import datetime
+import io
+import json
+import logging
+import logging.handlers
+from typing import Any
+
+import pytest
+
+import logbraid
+from formatters import HARMLESS, MASKING, MASKING_KEYS, REWRITING, SECRET, STOCK
+from formatters import Numbered, after, by_key, custom, extras, hide, need
+from logbraid import _handler, _masks, _state, _uncaught
+
+
+def handler_with(formatter: Any, level: int = 0) -> Any:
+    handler = formatter
+    if not isinstance(formatter, logging.Handler):
+        handler = logging.StreamHandler(io.StringIO())
+        handler.setFormatter(formatter)
+    handler.setLevel(level)
+    return handler
+
+
+def log_samples() -> None:
+    log = logging.getLogger("shop")
+    pair = "password=" + SECRET
+    log.info('Zoë opens "%s" in C:\\new with %s today 🙂', "db", pair)
+    log.info("a long report " + "of many rows, " * 20 + pair)
+    log.info("first line\n\tthen %s\nlast line", pair)
+    log.info("%d arguments do not fit", pair)
+    log.info({"event": "login", "url": "/?" + pair})
+    log.info("paid", extra={"user": "ada", "took": 0.256, "url": "/?" + pair, "tags": ["a", None], "_own": "x",
+                            "day": datetime.datetime(2020, 2, 3), "inner": {"rows": 3, "url": "/?" + pair}})
+    log.handle(log.makeRecord("shop", logging.INFO, "", 0, "here", (), None, sinfo=f"Stack:\n  connect('{pair}')"))
+    try:
+        raise OSError("refused: " + pair)
+    except OSError:
+        log.exception("no connection")
+
+
+def stored(logged: list[Any], formatter: Any) -> list[Any]:
+    """Return the samples as the log gets them. The handler's level keeps the formatter from changing them itself."""
+    logbraid.setup_logging()
+    logging.getLogger("shop").handlers = [handler_with(formatter, logging.CRITICAL)] if formatter else []
+    logged.clear()
+    log_samples()
+    return [{**each, "time": 0} for each in logged]
+
+
+def messages(logged: list[Any]) -> list[str]:
+    return [each["msg"] for each in logged]
+
+
+@pytest.mark.parametrize("name", HARMLESS)
+def test_harmless_formatter_changes_no_record(logged: list[Any], name: str) -> None:
+    assert stored(logged, HARMLESS[name]()) == stored(logged, None)
+
+
+@pytest.mark.parametrize("name", REWRITING)
+def test_formatter_that_replaces_words_changes_only_their_record(logged: list[Any], name: str) -> None:
+    pairs = zip(stored(logged, REWRITING[name]()), stored(logged, None))
+    assert sum(got != plain for got, plain in pairs) == 1
+
+
+@pytest.mark.parametrize("name", [*MASKING, *MASKING_KEYS])
+def test_mask_leaks_nothing(logged: list[Any], name: str) -> None:
+    records = stored(logged, {**MASKING, **MASKING_KEYS}[name]())
+    assert [each for each in records if SECRET in json.dumps(each)] == []
+    assert len(records) == 8
+    assert messages(records)[-3:] == ["paid", "here", "no connection"]
+    assert (records[5]["fields"]["user"], records[5]["fields"]["took"]) == ("ada", 0.256)
+
+
+@pytest.mark.parametrize("name", ["pattern", "and colours", "needs a field", "wrapper", *MASKING_KEYS])
+def test_mask_leaves_the_rest_of_a_text(logged: list[Any], name: str) -> None:
+    got = stored(logged, {**MASKING, **MASKING_KEYS}[name]())
+    want = json.loads(json.dumps(stored(logged, None)).replace(SECRET, "***"))
+    for key in "msg", "stack", "error":
+        assert [each.get(key) for each in got[:3] + got[4:]] == [each.get(key) for each in want[:3] + want[4:]]
+
+
+@pytest.mark.parametrize("name", MASKING_KEYS)
+def test_field_that_is_hidden_by_its_key(logged: list[Any], name: str) -> None:
+    logbraid.setup_logging(handlers=[handler_with(MASKING_KEYS[name]())])
+    logging.info("admin", extra={"user": "admin", "password": "admin", "db": {"port": 5432, "password": 5432}})
+    assert logged[0]["fields"] == {"user": "admin", "password": "***", "db": {"port": 5432, "password": "***"}}
+    assert _state.masked({"password": SECRET, "trial": 7}) == {"password": "***", "trial": 7}
+
+
+def test_secret_that_the_layout_has_too(logged: list[Any]) -> None:
+    logbraid.setup_logging(handlers=[handler_with(after(hide, layout="%(levelno)s %(message)s %(levelno)s"))])
+    logging.info("password=20")
+    assert messages(logged) == ["password=***"]
+
+
+def test_mask_of_tracebacks_only(logged: list[Any]) -> None:
+    records = stored(logged, custom(lambda self, info: hide(logging.Formatter().formatException(info)),
+                                    "formatException"))
+    assert records[-1]["error"] == "OSError: refused: password=***"
+    assert records[:-1] == stored(logged, None)[:-1]
+
+
+def test_mask_of_arguments(logged: list[Any]) -> None:
+    logbraid.setup_logging(handlers=[handler_with(custom(lambda self, record: record.msg % by_key(record.args)))])
+    logging.info("%(user)s has %(password)s", {"user": "ada", "password": SECRET})
+    assert messages(logged) == ["ada has [hidden]"]
+
+
+@pytest.mark.parametrize("change, query", [(hide, "password=***"), (str.strip, "password=" + SECRET)])
+def test_access_log_of_uvicorn(logged: list[Any], change: Any, query: str) -> None:
+    formatter = after(change, need("uvicorn.logging").AccessFormatter, "%(request_line)s %(status_code)s")
+    logbraid.setup_logging(handlers=[handler_with(formatter)])
+    logging.info('%s - "%s %s HTTP/%s" %d', "client:1", "GET", "/?password=" + SECRET, "1.1", 200)
+    assert messages(logged) == [f'client:1 - "GET /?{query} HTTP/1.1" 200']
+
+
+@pytest.mark.parametrize("place", ["root", "removed", "ours", "handlers=", "stopped", "replaced", "buffered"])
+def test_mask_applies_wherever_its_handler_is(logged: list[Any], capfd: Any, place: str) -> None:
+    handler = handler_with(after(hide))
+    if place in ("root", "removed"):
+        logging.root.addHandler(handler)
+    if place == "buffered":
+        logging.root.addHandler(logging.handlers.MemoryHandler(10, target=handler))
+    setup = logbraid.setup_logging(handlers=[handler] if place in ("handlers=", "stopped", "replaced") else [],
+                                   keep_handlers=place != "removed", level="INFO")
+    if place == "ours":
+        _handler.handler.setFormatter(after(hide))
+    if place == "stopped":
+        setup.stop()
+    if place == "replaced":
+        logbraid.setup_logging(handlers=[handler_with(Numbered())])
+    logging.info("password=%s", SECRET)
+    _uncaught._log(OSError("password=" + SECRET), "uncaught exception")
+    assert (logged[0]["msg"], logged[1]["error"]) == ("password=***", "OSError: password=***")
+    assert "formatter" not in capfd.readouterr().err
+
+
+def test_mask_of_any_logger_covers_an_uncaught_exception(logged: list[Any]) -> None:
+    logging.getLogger("orders").addHandler(handler_with(MASKING["needs a field"]()))
+    logbraid.setup_logging()
+    _uncaught._log(OSError("password=" + SECRET), "uncaught exception")
+    assert logged[0]["error"] == "OSError: password=***"
+
+
+def test_output_of_the_program_stays_as_it_is(logged: list[Any]) -> None:
+    numbered = handler_with(Numbered())
+    logging.root.addHandler(handler_with(after(hide)))
+    logbraid.setup_logging(handlers=[numbered], keep_handlers=True, level="INFO")
+    logging.info("password=x", extra={"user": "ada"})
+    logging.info("again")
+    assert numbered.stream.getvalue() == "1 password=x\n2 again\n"
+    assert messages(logged) == ["password=***", "again"]
+
+
+@pytest.mark.parametrize("name", STOCK)
+def test_stock_formatter_is_not_tried(name: str) -> None:
+    assert list(_masks.of_handlers([handler_with(STOCK[name]())])) == []
+
+
+@pytest.mark.parametrize("marked, fields, want", [(True, {}, 1), (False, {}, 2), (False, {"a": 1, "b": "x"}, 4)])
+def test_calls_of_a_custom_formatter(logged: list[Any], marked: bool, fields: Any, want: int) -> None:
+    calls = []
+    formatter = custom(lambda self, record: calls.append(extras(record)) or record.getMessage())
+    if marked:
+        formatter.logbraid_masks = False
+    logbraid.setup_logging(handlers=[handler_with(formatter)])
+    logging.info("paid", extra=fields)
+    assert len(calls) == want
