@@ -8,7 +8,6 @@ attributes equal those of the parent's filter. Otherwise both run.
 """
 from __future__ import annotations
 
-import io
 import logging
 from typing import Any, NamedTuple
 
@@ -36,17 +35,6 @@ def get(name: str = "") -> logging.Logger:
         _unclaimed[name] = _Defaults(logger.handlers[:], logger.propagate)
         vars(manager).setdefault("getLogger", _claim)
         return logger
-
-
-def unpickle(data: bytes) -> Any:
-    """Like pickle.loads, but without claiming the loggers that the object refers to."""
-    import pickle
-
-    class Unpickler(pickle.Unpickler):
-        def find_class(self, module: str, name: str) -> Any:
-            return get if (module, name) == ("logging", "getLogger") else super().find_class(module, name)
-
-    return Unpickler(io.BytesIO(data)).load()
 
 
 def _registry_lock() -> Any:

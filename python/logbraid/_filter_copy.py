@@ -48,13 +48,13 @@ def _of_function(function: types.FunctionType) -> types.FunctionType:
     scope = function.__globals__.copy()
     scope.update({name: _of_value(scope[name]) for name in function.__code__.co_names if name in scope})
     defaults = tuple(map(_of_value, function.__defaults__ or ()))
-    closure = tuple(_cell(_of_value(cell.cell_contents)) for cell in function.__closure__ or ())
+    closure = tuple(cell(_of_value(each.cell_contents)) for each in function.__closure__ or ())
     new = types.FunctionType(function.__code__, scope, function.__name__, defaults, closure)
     new.__kwdefaults__ = _of_value(function.__kwdefaults__)
     return new
 
 
-def _cell(value: object) -> Any:
+def cell(value: object) -> Any:
     """Python 3.7 has no types.CellType."""
     holder: Any = lambda: value
     return holder.__closure__[0]

@@ -15,6 +15,7 @@ from __future__ import annotations
 import functools
 import logging
 import traceback
+import types
 from typing import Any, Callable, Iterable
 
 from . import _filter_copy, _mark, _notice, _signals, _text
@@ -25,6 +26,7 @@ Filter = Any  # an object with a filter method, or a function
 _RAW_TEXT = frozenset(["msg", "message", "__dict__", "__reduce_ex__"])  # the last is for copy.copy
 TEXT = _RAW_TEXT | {"getMessage"}  # the attributes through which a filter reads the message
 _PARTS = "msg", "args", "exc_info", "exc_text", "stack_info"
+_MAX_DEPTH, _MAX_PARTS = 8, 32  # limit the cost of comparing two filters, which a child does for each record
 _TRACEBACK = "Traceback (most recent call last):"
 
 _shifted: set[int] = set()  # the ids of the filters to which _shift_turn added a call last time
@@ -90,10 +92,44 @@ def missing(filters: Iterable[Filter], present: list[Filter]) -> list[Filter]:
 
 def equal(a: Filter, b: Filter) -> bool:
     try:
-        return a is b or type(a) is type(b) and hasattr(a, "filter") and bool(vars(a) == vars(b))
+        return _is_alike(a, b, _MAX_DEPTH)
     except Exception as error:
         _signals.reraise(error)
         return False
+
+
+def _is_alike(a: Any, b: Any, depth: int) -> bool:
+    """Compare functions and classes by their definition, since one of them may be a copy from the parent process."""
+    if a is b:
+        return True
+    if type(a) is not type(b) and _definition(type(a)) != _definition(type(b)):
+        return False
+    if a == b:
+        return True
+    first, second = _parts(a), _parts(b)
+    if not (depth and first and second):
+        return False
+    return len(first) == len(second) and all(_is_alike(x, y, depth - 1) for x, y in zip(first, second))
+
+
+def _definition(thing: Any) -> tuple[str, str]:
+    return str(thing.__module__).replace("__mp_main__", "__main__"), thing.__qualname__
+
+
+def _parts(value: Any) -> list[Any]:
+    """Return what a value is compared by, if the == operator is too strict for it."""
+    kind = type(value)
+    if issubclass(kind, types.FunctionType):
+        cells = [cell.cell_contents for cell in value.__closure__ or ()]
+        return [_definition(value), value.__code__, value.__defaults__, value.__kwdefaults__, *cells]
+    if kind is functools.partial:
+        return [value.func, value.keywords, *value.args]
+    if kind in (dict, list, tuple) and len(value) <= _MAX_PARTS:
+        return [list(value), *value.values()] if kind is dict else list(value)
+    if issubclass(kind, type):
+        return [_definition(value)]
+    is_part = hasattr(kind, "filter") or issubclass(kind, (logging.Formatter, logging.PercentStyle))
+    return [vars(value)] if is_part else []
 
 
 def has_raised(error: BaseException) -> bool:

@@ -66,8 +66,8 @@ def _restore(kind: type, attributes: dict[str, Any]) -> Mask:
 
 
 def _copy(formatter: Any) -> Any:
-    """Copy a formatter, so that a line counter, or a format that it sets for each level, stays as the program has it."""
-    kind = type(formatter)
+    """Copy a formatter, so that its line counter, or a format that it sets for each level, stays as it is."""
+    kind: Any = type(formatter)
     if hasattr(kind, "__del__") or hasattr(kind, "__slots__") or kind.__new__ is not object.__new__:
         return formatter
     new = _filter_copy.instance(kind, vars(formatter))
@@ -105,7 +105,7 @@ class _Trial:
         if out is None:
             fields = {key: _plain(value) for key, value in fields.items()}
             out = self._simplify(record, text.message, fields)
-        if fields or type(record.msg) is dict:
+        if fields or not isinstance(record.msg, str):
             self._letters = _twin.letters(out or "") + " " + _twin.letters(_twin.unescape(out or ""))
         if out is not None and text.message not in out:
             self._mask_message(record, text.message, out)
@@ -141,7 +141,7 @@ class _Trial:
         return show
 
     def _simplify(self, record: logging.LogRecord, message: str, fields: _Members) -> str | None:
-        """Remove the usual causes of a failure: arguments that do not fit, odd values, a field that the record lacks."""
+        """Remove the usual causes of a failure: arguments that do not fit, odd values, a missing field."""
         vars(self._record).update(fields, msg=message, args=())
         out = self._show({})
         if out is None and record.exc_info:  # the handler may get only such records
@@ -153,11 +153,11 @@ class _Trial:
         return out
 
     def _mask_message(self, record: logging.LogRecord, message: str, out: str) -> None:
-        members = record.msg
+        members: Any = record.msg
         if type(members) is dict and _twin.has_twin(self._show({"msg": {**members, _twin.WORD: _twin.WORD}})):
             hidden = self._hidden(members, lambda new: self._show({"msg": new}), 0)
             if hidden:
-                record.msg = {**members, **hidden}
+                vars(record).update(msg={**members, **hidden})
             return
         masked = _twin.masked(message, self._as_message, out)
         if masked is None and not _twin.shows(out, message) and self._as_message(_twin.WORD) is None:
@@ -169,13 +169,14 @@ class _Trial:
         """Mask the message of a formatter that needs its arguments, as that of Uvicorn's access log does."""
         if type(record.args) is not tuple:
             return message
-        arguments = dict(enumerate(record.args))
+        arguments = list(record.args)
         for index, value in enumerate(record.args):
             if isinstance(value, str):
-                masked = _twin.masked(value, lambda new: self._show({"args": (*{**arguments, index: new}.values(),)}))
+                before, after = record.args[:index], record.args[index + 1:]
+                masked = _twin.masked(value, lambda new: self._show({"args": (*before, new, *after)}))
                 arguments[index] = value if masked is None else masked
         changed = _filters.copy_record(record)
-        changed.args = tuple(arguments.values())
+        changed.args = tuple(arguments)
         return _text.message(changed)
 
     def _in_place(self, text: str, show: _twin.Show) -> str:

@@ -7,7 +7,7 @@ repeats pass a duplicate filter that keeps its state in its class. A filter that
 process has raises in a spawned child, whose records are then withheld. A child runs its own copy of a marked filter
 too, so that a label reaches the log.
 
-A filter that cannot be pickled, such as a lambda, must be marked where a spawned child defines it again.
+A filter that cannot be pickled, such as a closure over a file, must be marked where a spawned child defines it again.
 """
 from __future__ import annotations
 

@@ -9,9 +9,10 @@ from __future__ import annotations
 
 import logging
 import sys
-from typing import Iterable, Iterator, List, NamedTuple, Sequence, Tuple
+from typing import Any, Iterable, Iterator, List, NamedTuple, Sequence, Tuple
 
-from . import _early_loggers, _filter_copy, _filters, _formatters, _mark, _notice, _signals, _text
+from . import _early_loggers, _filter_copy, _filters, _formatters, _mark, _notice, _signals, _text, _twin
+from ._encode import safe_str, type_name
 from ._filters import Filter as Filter, missing as missing
 
 Packed = List[Tuple[str, str, str, List[bytes]]]  # place, logger (for LISTENER a level), description, pickles
@@ -34,6 +35,26 @@ class Failure(NamedTuple):
 
     def __str__(self) -> str:
         return f"the filter {_name(self.filter)} has raised {self.error.__name__}"
+
+
+class _Copy(_mark.Wrapper):
+    """A logger's filter that a spawned child has by value. It may need the parent's state, but must not end a call."""
+
+    def __init__(self, wrapped: Filter, logger: logging.Logger) -> None:
+        super().__init__(wrapped)
+        self._logger = logger
+
+    def filter(self, record: logging.LogRecord) -> object:
+        if not missing([self.wrapped], self._logger.filters):
+            return True  # the child has defined it again
+        try:
+            return _filters.run(self.wrapped, record)
+        except Exception as error:
+            _signals.reraise(error)
+        # From now on it only masks the log, where its failure withholds a record.
+        detached.setdefault(self._logger.name, []).append(self.wrapped)
+        self._logger.filters = [each for each in self._logger.filters if not among(each, [self])]
+        return True
 
 
 def failures(applied: list[Filter]) -> list[Failure]:
@@ -181,12 +202,12 @@ def loggers() -> list[logging.Logger]:
 
 def of_loggers() -> list[Filter]:
     """Return the filters that only the records of some loggers pass, for a value that any of them could have logged."""
-    found = logging.root.filters[:]
+    found = list(map(_mark.unwrap, logging.root.filters))
     for name, filters in detached.items():
         found += filters if name != "root" else []
     for logger in list(logging.root.manager.loggerDict.values()):
         if isinstance(logger, logging.Logger) and (logger.filters or logger.handlers):
-            found += logger.filters
+            found += map(_mark.unwrap, logger.filters)
             found += of_handlers(logger.handlers)
     return found
 
@@ -210,15 +231,41 @@ def of_fields(fields: dict[str, object], filters: list[Filter]) -> dict[str, obj
 def mask_exception(record: logging.LogRecord, filters: list[Filter]) -> None:
     """Mask a record's traceback with the filters of other loggers.
 
-    Only the traceback is taken from their result, so that a library's filter cannot lower the exception. A result that
-    is just the end of the traceback, or empty, is ignored: that filter shortens its own logger's records.
+    Only the traceback is taken from their result, so that a library's filter cannot lower the exception. A filter that
+    shows no more of a neutral traceback only shortens its own logger's records, and is ignored.
     """
     for each in _copies(filters):
-        before = _text.of(record)
-        after = _text.of(apply(record, [each], []))
-        masked = after.exception or before.split(after.message).exception  # a mask may move it into the message
-        if not before.exception.endswith(masked):
+        before = _text.exception(record)
+        masked = _without_shortening(record, each, before)
+        if masked != before:
             _text.set_exception(record, masked)
+
+
+def _without_shortening(record: logging.LogRecord, each: Filter, before: str) -> str:
+    """Return a record's traceback with what a filter masks, but not with what it cuts."""
+    def show(text: str) -> str:
+        other = _filters.copy_record(record)
+        vars(other).update(exc_info=_text.exc_info_with(record, text), exc_text=None)
+        return _filtered_exception(other, each)
+
+    after = _filtered_exception(record, each)
+    lines, kept = before.split("\n"), after.split("\n")
+    drops_only_frames = set(kept) <= set(lines) and all(line[:1] == " " for line in set(lines) - set(kept))
+    if drops_only_frames or type(each) is _formatters.Mask:  # which has told a mask from a layout already
+        return before if drops_only_frames else after
+    masked = _twin.masked(before, show)
+    if masked not in (None, before):
+        return after if len(kept) == len(lines) else str(masked)
+    # A mask may go by the exception's attributes, or replace any text.
+    kind, error, _ = record.exc_info or (Exception, None, None)
+    replaces_text = f"{type_name(kind or Exception)}: " in after and not _twin.shows(after, safe_str(error))
+    is_whole = len(kept) == len(lines) and masked is not None
+    return after if (replaces_text or is_whole) and not _twin.is_cut(before, show) else before
+
+
+def _filtered_exception(record: logging.LogRecord, each: Filter) -> str:
+    after = _text.of(apply(record, [each], []))
+    return after.exception or _text.of(record).split(after.message).exception  # a mask may move it into the message
 
 
 def of_text(text: str, about: logging.LogRecord, listener: list[logging.Handler]) -> str | None:
@@ -251,40 +298,50 @@ def _all(own: logging.Handler, listener: list[logging.Handler]) -> list[tuple[st
     found += [(LISTENER, _STOPPED_LEVEL, each) for each in of_stopped([*of_handlers(listener), *of_listener])]
     found += [(HANDLER, name, each) for name, filters in detached.items() for each in filters]
     for logger in loggers():
-        found += [(LOGGER, logger.name, each) for each in logger.filters]
+        found += [(LOGGER, logger.name, _mark.unwrap(each)) for each in logger.filters]
         found += [(HANDLER, logger.name, each) for each in of_handlers(h for h in logger.handlers if h is not own)]
     return found
 
 
 def pack(own: logging.Handler, listener: list[logging.Handler]) -> Packed:
     """Pickle each filter apart, so that one that fails costs neither the others nor the start of the child."""
-    import pickle
-
-    # Where cloudpickle is in use, the child does not import the main module.
-    picklers = [pickle, *filter(None, map(sys.modules.get, ("cloudpickle", "joblib.externals.cloudpickle")))]
     packed: Packed = []
     for place, logger, each in _all(own, listener):
         may_mask = _mark.may_mask(each)
         form = each if may_mask else _mark.Pickled(each)
         pickles = []
-        for pickler in picklers:
+        for pickler in _picklers():
             try:
                 pickles.append(pickler.dumps(form))
             except Exception as error:
                 _signals.reraise(error)
+        pickles = list(filter(None, pickles))
         if pickles or may_mask:
             packed.append((place, logger, _name(each), pickles))
     return packed
 
 
+def _picklers() -> list[Any]:
+    import pickle
+
+    from . import _by_value
+
+    # Where cloudpickle is in use, the child does not import the main module.
+    return [pickle, *filter(None, map(sys.modules.get, ("cloudpickle", "joblib.externals.cloudpickle"))), _by_value]
+
+
 def unpack(packed: Packed, own: logging.Handler) -> None:
     """Install the parent's filters, and warn of each that neither came along nor was made here again."""
+    if not packed:
+        return
+    from . import _by_value
+
     made_here = [each for _, _, each in _all(own, [])]
     for place, name, description, pickles in packed:
         logger = logging.root if place == LISTENER or name in ("", "root") else _early_loggers.get(name)
         for data in pickles:
             try:
-                each = _early_loggers.unpickle(data)
+                each, by_value = _by_value.loads(data)
             except Exception:
                 continue
             for other in made_here:
@@ -293,11 +350,12 @@ def unpack(packed: Packed, own: logging.Handler) -> None:
             if place == LISTENER and name == _STOPPED_LEVEL:
                 filters = stopped.setdefault(_mark.key(each), [])
             filters = detached.setdefault(name, []) if filters is None else filters
-            filters += missing([each], filters)
+            new = missing([each], list(map(_mark.unwrap, filters)) if place == LOGGER else filters)
+            filters += [_Copy(each, logger)] if new and by_value and place == LOGGER else new
             if place == LISTENER:
                 _note_level(each, int(name))
             break
         else:
             if description not in map(_name, made_here):
                 _notice.once(f"the filter {description} cannot be pickled, so it masks nothing in spawned children."
-                             " Define it at the top level of a module")
+                             " Define it, and any file or ContextVar that it uses, at the top level of a module")

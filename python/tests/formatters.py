@@ -169,6 +169,7 @@ HARMLESS: dict[str, Callable[[], Any]] = {
 # They hide no secret, but replace words as a mask does, so the log gets their text.
 REWRITING: dict[str, Callable[[], Any]] = {
     "translator": lambda: after(lambda text: text.replace("today", "heute")),
+    "drops a field": lambda: json_logger(lambda members: {key: members[key] for key in members if key != "tags"}),
     "path shortener": lambda: after(lambda text: re.sub(r'File "[^"]*/', 'File "', text)),
 }
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 import dataclasses
 import logging
 import multiprocessing
+import traceback
 from typing import Any
 
 import pytest
@@ -85,3 +86,59 @@ def test_one_line_traceback_of_a_library_counts_only_if_it_masks(logged: list[An
         _uncaught._log(raised, "uncaught exception")
     assert [each["error"] for each in logged] == [short]
     assert (__file__ in logged[0]["stack"]) == ("key=1" in short)
+
+
+def whole(info: Any) -> str:
+    return logging.Formatter().formatException(info)
+
+
+SHORTENINGS = {
+    "start": lambda info: whole(info)[:80],
+    "end": lambda info: whole(info)[-60:],
+    "repr": lambda info: repr(info[1]),
+    "text": lambda info: str(info[1]),
+    "start of the last line": lambda info: f"{info[0].__name__}: {str(info[1])[:15]}...",
+    "type": lambda info: info[0].__name__,
+    "pointer": lambda info: "(traceback: see errors.log)",
+    "one frame": lambda info: "".join(traceback.format_exception(*info, limit=1)),
+    "no source lines": lambda info: "\n".join(line for line in whole(info).split("\n") if line[:4] != "    "),
+}
+
+
+def log_uncaught(logged: list[Any], change: Any) -> Any:
+    """Log an exception while a filter of another logger replaces tracebacks by change(exc_info)."""
+    def load_table() -> None:
+        raise OSError("disk full on the volume of " + "s3" + "cret")
+
+    logging.getLogger("alerts").filters = [
+        lambda record: vars(record).update(exc_text=change(record.exc_info), exc_info=None)]
+    logbraid.setup_logging()
+    try:
+        load_table()
+    except OSError as raised:
+        _uncaught._log(raised, "uncaught exception")
+    return {**logged[-1], "time": 0}
+
+
+@pytest.mark.parametrize("name", SHORTENINGS)
+def test_filter_that_shortens_tracebacks_leaves_the_exception_whole(logged: list[Any], name: str) -> None:
+    assert log_uncaught(logged, SHORTENINGS[name]) == log_uncaught(logged, whole)
+
+
+def test_limit_within_the_last_line_leaves_the_exception_whole(logged: list[Any]) -> None:
+    want = log_uncaught(logged, whole)
+    assert log_uncaught(logged, lambda info: whole(info)[:len(want["stack"]) - 12] + "...") == want
+
+
+@pytest.mark.parametrize("name", ["start", "end", "repr", "text", "one frame", "no source lines"])
+def test_filter_that_shortens_and_masks_hides_the_secret(logged: list[Any], name: str) -> None:
+    def change(info: Any) -> str:
+        return str(SHORTENINGS[name]((info[0], info[0](str(info[1]).replace("s3cret", "***")), info[2])))
+
+    assert "s3cret" not in str(log_uncaught(logged, change))
+
+
+def test_mask_that_needs_the_real_exception_applies(logged: list[Any]) -> None:
+    record = log_uncaught(logged, lambda info: whole(info).replace(info[2].tb_frame and "s3cret", "***"))
+    assert record["error"] == "OSError: disk full on the volume of ***"
+    assert "in load_table" in record["stack"]
