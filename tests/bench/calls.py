@@ -4,6 +4,9 @@ usage: calls.py CASE CALLS FILE [CALLS_PER_SECOND [child]]
 
 logbraid  a call after setup_logging(dir=...)
 handlers  a call after setup_logging(dir=..., handlers=[FileHandler])
+root      a call after setup_logging(dir=...), with a FileHandler on the root logger
+named     the same with the FileHandler on a named logger
+custom    as root, with a subclass of Formatter that colours a text line
 file      a call to a plain FileHandler, without logbraid
 queue     a call to a FileHandler behind a QueueListener, without logbraid
 context   entering and leaving logbraid.context; nothing is logged
@@ -23,6 +26,11 @@ def file_handler():
         '{"time":"%(asctime)s","level":"%(levelname)s","logger":"%(name)s","msg":"%(message)s",'
         '"rows":%(rows)d,"table":"%(table)s","took":%(took)s}'))
     return handler
+
+
+class Coloured(logging.Formatter):
+    def format(self, record):
+        return f"\x1b[32m{super().format(record)}\x1b[0m"
 
 
 def paced(count, per_second):
@@ -65,6 +73,10 @@ else:
         logbraid.setup_logging(dir="logs/braid", handlers=[file_handler()])
     else:
         logbraid.setup_logging(dir="logs")
+    if case in ("root", "named", "custom"):
+        own = logging.FileHandler("logs/own.txt")
+        own.setFormatter((Coloured if case == "custom" else logging.Formatter)("%(asctime)s %(levelname)s %(message)s"))
+        logging.getLogger("etl" if case == "named" else "").addHandler(own)
 
 numbers = paced(calls, int(sys.argv[4])) if sys.argv[4:] else range(calls)
 if sys.argv[5:] == ["child"]:

@@ -55,6 +55,7 @@ func measures() []Measure {
 		{"python-handlers", "a FileHandler in handlers=, and behind a QueueListener", pythonHandlers},
 		{"python-steady", "1,000 records/s with dir=, beside a FileHandler and a QueueListener", pythonSteady},
 		{"python-release", "the rows of the three Python measures, and a call with handlers=, beside -release", pythonAgainstRelease},
+		{"python-formatters", "a call with a stock and with a custom formatter, beside -release", pythonFormatters},
 		{"listing", "logbraid tasks with 100 workers", listTasks},
 		{"idle", "1,000 idle workers", idleWorkersCost},
 		{"query", "a group-by beside DuckDB, on 500 MB and 5 GB", groupBy},

@@ -49,7 +49,12 @@ func pythonAgainstRelease(ctx context.Context, b *Bench) ([]Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	calls, err := comparePythonCalls(ctx, b, pythons)
+	calls, err := comparePythonCalls(ctx, b, pythons, []callRow{
+		{"logbraid", "a logging call: CPU time of the calling thread", timePythonCalls, 1.03},
+		{"handlers", "a call in the main process with handlers=[FileHandler]: CPU time", timePythonCalls, pythonCostLimit},
+		{"context", "entering and leaving logbraid.context: CPU time", timePythonCalls, pythonCostLimit},
+		{"logbraid", pythonSteadyRow, timeSteadyCalls, pythonCostLimit},
+	})
 	return append(pools, calls...), err
 }
 
@@ -104,18 +109,29 @@ func comparePythonPools(ctx context.Context, b *Bench, pythons [][]string) ([]Re
 	return results, nil
 }
 
-// comparePythonCalls runs the cases of calls.py with both Pythons.
-func comparePythonCalls(ctx context.Context, b *Bench, pythons [][]string) (results []Result, err error) {
-	for _, row := range []struct {
-		name, what string
-		measure    func(context.Context, *Bench, []callCase) ([]float64, error)
-		limit      float64
-	}{
-		{"logbraid", "a logging call: CPU time of the calling thread", timePythonCalls, 1.03},
-		{"handlers", "a call in the main process with handlers=[FileHandler]: CPU time", timePythonCalls, pythonCostLimit},
-		{"context", "entering and leaving logbraid.context: CPU time", timePythonCalls, pythonCostLimit},
-		{"logbraid", pythonSteadyRow, timeSteadyCalls, pythonCostLimit},
-	} {
+// A callRow is a case of calls.py, and how many times the release's cost it may have.
+type callRow struct {
+	name, what string
+	measure    func(context.Context, *Bench, []callCase) ([]float64, error)
+	limit      float64
+}
+
+// pythonFormatters compares calls that also reach a handler of the program with those of the release.
+func pythonFormatters(ctx context.Context, b *Bench) ([]Result, error) {
+	pythons, err := bothPythons(ctx, b)
+	if pythons == nil {
+		return nil, err
+	}
+	return comparePythonCalls(ctx, b, pythons, []callRow{
+		{"root", "a call with a stock formatter on the root logger: CPU time", timePythonCalls, 1.03},
+		{"named", "a call with a stock formatter on a named logger: CPU time", timePythonCalls, 1.03},
+		{"custom", "a call with three fields and a custom formatter: CPU time", timePythonCalls, noLimit},
+	})
+}
+
+// comparePythonCalls runs cases of calls.py with both Pythons.
+func comparePythonCalls(ctx context.Context, b *Bench, pythons [][]string, rows []callRow) (results []Result, err error) {
+	for _, row := range rows {
 		cpu, err := row.measure(ctx, b, []callCase{{pythons[0], row.name}, {pythons[1], row.name}})
 		if err != nil {
 			return nil, err
