@@ -18,7 +18,7 @@ import (
 //
 //  1. Format a copy of the entry. If the output has every word of the message or of a field, keep that.
 //  2. Otherwise format a neutral text of the same length in its place. If that is cut or omitted too, keep the original.
-//  3. Otherwise store what the formatter shows there. A field that is hidden by its key becomes hiddenText.
+//  3. Otherwise store what the formatter shows there. A container, or a field that is hidden by its key, becomes hiddenText.
 
 const hiddenText = "***"
 
@@ -179,6 +179,9 @@ func (p *maskProbe) maskField(key, text string) string {
 		}
 	} else if showsWords(shown, fmt.Sprint(value)) {
 		return text
+	}
+	if _, isBytes := value.([]byte); isContainer(value) && !isBytes {
+		return hiddenText // as text, its other members would escape their tags and the publisher's rules
 	}
 	return shown
 }

@@ -298,6 +298,19 @@ func TestMaskingLogrusFormatters(t *testing.T) {
 	}
 }
 
+// The formatter's text of a struct has the members that a tag or a rule keeps out of the log.
+func TestMaskedStructRevealsNoOtherMember(t *testing.T) {
+	login := struct {
+		Password string
+		Token    string `json:"-"`
+	}{formatterSecret, "t0p"}
+	f := wrapper{inner: new(logrus.TextFormatter), after: starSecret}
+	lines := storedLines(t, "before InstallLogrus", f, func(l *logrus.Logger) { l.WithField("login", login).Info("m") })
+	if len(lines) != 1 || !strings.Contains(lines[0], `"login":"***"`) {
+		t.Errorf("got %q, want one record whose struct is hidden", lines)
+	}
+}
+
 // The end of a text that the formatter cuts off is stored, since no mask can be observed there.
 func TestMaskDoesNotReachWhatItsFormatterCutsOff(t *testing.T) {
 	f := layout(func(e *logrus.Entry) string { return fmt.Sprintf("%.12s", starSecret(e.Message)) })
