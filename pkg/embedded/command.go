@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -73,6 +74,8 @@ type Cmd struct {
 	tee       copiers       // from the relay to them
 	done      chan struct{} // nil: not started; closed when err is set
 	err       error
+
+	killedToStop atomic.Bool // the system has no SIGTERM
 }
 
 // Command prepares a worker process in any language, as exec.CommandContext does. The worker's output and a failed exit
@@ -114,7 +117,15 @@ func (c *Cmd) terminate() error {
 	if err := c.Process.Signal(syscall.SIGTERM); err == nil || errors.Is(err, os.ErrProcessDone) {
 		return err
 	}
+	c.killedToStop.Store(true)
 	return c.Process.Kill() // Windows has no other signal
+}
+
+// diedOfStop reports whether a worker that its context has stopped ended by that request, and not by a failure of its
+// own. A shell, a container and a Go worker on Windows report the signal as an exit status.
+func (c *Cmd) diedOfStop(exit *ending.ProcessEnd) bool {
+	asStatus := exit.Status == 128+int(syscall.SIGTERM) || exit.Status == 128+int(syscall.SIGINT)
+	return exit.StopRequested || asStatus || c.killedToStop.Load()
 }
 
 // Start starts the worker. A failure is logged, too. After the master's Close it returns [ErrClosed].
@@ -150,6 +161,9 @@ func (c *Cmd) Start() error {
 			exit.StopCause = c.master.cfg.redactor().ErrorText(cause)
 			exit.Shutdown = cause == context.Canceled || causedByAnySignal(cause)
 			exit.AfterSiblingDeath = c.master.reaper.sawRecentDeath()
+			if c.diedOfStop(exit) { // it did as it was asked, like one that exits with 0
+				c.err = c.ctx.Err()
+			}
 		}
 		output.AttachState(exit)
 		result := c.awaitOutput(output, linger)
@@ -253,6 +267,8 @@ func (c *Cmd) outputReaderClosed() bool {
 
 // Wait returns when the worker has ended and its output is delivered. The error is that of [exec.Cmd.Wait], such as an
 // [*exec.ExitError]. ProcessState may be read from then on. Later calls return the same result.
+//
+// If the context has stopped the worker, and the worker exits with 0 or dies of that signal, the error is the context's.
 //
 // After an exit status other than 0, the last line of standard error is logged even if LOGBRAID_LEVELS would filter it,
 // since log.Fatal prints no level.

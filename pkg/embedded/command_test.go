@@ -238,16 +238,18 @@ func TestStoppedWorkerRecordHasCancelCause(t *testing.T) {
 	m.linger = time.Hour
 	const loop = "echo up; while sleep 0.02; do :; done"
 	workers := map[string]struct{ script, want string }{
-		"obeys":   {"trap 'exit 0' TERM; " + loop, "warn worker stopped "},
-		"exits 3": {"trap 'exit 3' TERM; " + loop, "warn worker stopped "},
-		"crashes": {"ulimit -c 0; trap 'kill -SEGV $$' TERM; " + loop, "fatal worker killed SIGSEGV"},
-		"ignores": {"trap '' TERM; " + loop, "fatal worker killed SIGKILL"},
+		"obeys":     {"trap 'exit 0' TERM; " + loop, "warn worker stopped "},
+		"exits 3":   {"trap 'exit 3' TERM; " + loop, "warn worker stopped "},
+		"exits 143": {"trap 'exit 143' TERM; " + loop, "warn worker stopped "},
+		"crashes":   {"ulimit -c 0; trap 'kill -SEGV $$' TERM; " + loop, "fatal worker killed SIGSEGV"},
+		"ignores":   {"trap '' TERM; " + loop, "fatal worker killed SIGKILL"},
 		// cat outlives the shell, and holds standard error.
-		"dies": {"exec 3<&0; cat <&3 & echo up; wait", "warn worker ended by signal SIGTERM"},
+		"dies": {"exec 3<&0; cat <&3 & echo up; wait", "warn worker stopped SIGTERM"},
 		// So does a loop that prints until cat has ended. Its empty lines are no records, which Close would find undelivered.
 		"is noisy": {"exec 3<&0; (while sleep 0.02; do echo; done >&2 & echo up; cat <&3; kill $!) & wait",
-			"warn worker ended by signal SIGTERM"},
+			"warn worker stopped SIGTERM"},
 	}
+	failsItself := map[string]bool{"exits 3": true, "crashes": true, "ignores": true}
 	for name, w := range workers {
 		ctx, cancel := context.WithCancelCause(t.Context())
 		cmd := m.Command(ctx, name, "sh", "-c", w.script)
@@ -264,9 +266,13 @@ func TestStoppedWorkerRecordHasCancelCause(t *testing.T) {
 		testutil.Must(t, err)
 		cancel(errors.New("out of time"))
 		hangs := time.AfterFunc(testutil.Timeout, func() { filesystem.CloseAll(hold) })
-		if err := cmd.Wait(); err == nil || !hangs.Stop() {
+		err = cmd.Wait()
+		if err == nil || !hangs.Stop() {
 			t.Errorf("%s: Wait returned %v, want an error without waiting for the process that was left behind",
 				name, err)
+		}
+		if errors.Is(err, context.Canceled) == failsItself[name] {
+			t.Errorf("%s: Wait returned %v, want the context's error only if the worker has obeyed", name, err)
 		}
 	}
 	testutil.Must(t, m.Close(testutil.Context(t)))

@@ -69,14 +69,14 @@ func (e *ProcessEnd) LevelAndMessage() (record.Level, string) {
 		return record.Error, wire.MsgWorkerDied
 	case e.Error != "":
 		return record.Error, wire.MsgWorkerNotStarted
-	case e.StopRequested: // it was asked to exit, so this is not an error
-		return record.Warn, wire.MsgWorkerSignalled
-	case e.Signal != "":
+	case e.Signal != "" && !e.StopRequested:
 		return record.Fatal, wire.MsgWorkerKilled
 	case e.Shutdown: // with any status: many programs exit 1 when they are stopped
 		return record.Info, wire.MsgWorkerStopped
 	case e.StopCause != "":
 		return record.Warn, wire.MsgWorkerStopped
+	case e.StopRequested: // it was asked to exit, so this is not an error
+		return record.Warn, wire.MsgWorkerSignalled
 	case !e.Success():
 		return record.Error, wire.MsgWorkerFailed
 	}
