@@ -21,10 +21,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// consoleVariable identifies the standard error of a master whose console shows its workers' records.
-const consoleVariable = "_LOGBRAID_CONSOLE"
-
-// consoleID returns the value of consoleVariable for this master's workers; "" if it has no console.
+// consoleID returns the value of bridge.ConsoleVariable for this master's workers; "" if it has no console.
 func (m *Master) consoleID() string {
 	if !m.mode().hasConsole() || len(m.cfg.localConsoles()) == 0 {
 		return ""
@@ -34,7 +31,7 @@ func (m *Master) consoleID() string {
 
 // stderrIsOuterConsole reports whether this process shares its standard error with such a master.
 func stderrIsOuterConsole() bool {
-	id := os.Getenv(consoleVariable)
+	id := os.Getenv(bridge.ConsoleVariable)
 	return id != "" && id == output.FileID(os.Stderr)
 }
 
@@ -83,8 +80,7 @@ func completeLine(id record.Identity, body []byte) []byte {
 // Main then prints the error itself, so that the program does not fail silently.
 func (m *Master) noteFilteredFailure(consoles []localConsole, id record.Identity, body []byte) {
 	const before = `"logger":"","msg":"`
-	if !bytes.Contains(body, []byte(before+bridge.MsgProgramFailed+`"`)) &&
-		!bytes.Contains(body, []byte(before+bridge.MsgErrorWhileStopping+`"`)) {
+	if !bytes.Contains(body, []byte(before+bridge.MsgProgramFailed+`"`)) {
 		return
 	}
 	line := completeLine(id, body)

@@ -24,6 +24,9 @@ func init() {
 		if text := a.Value.String(); strings.Contains(text, "s3cret") {
 			return slog.String(a.Key, strings.ReplaceAll(text, "s3cret", "***"))
 		}
+		if a.Key == "user" { // like a hash, it gives another result if it is applied twice
+			return slog.String(a.Key, "#"+a.Value.String())
+		}
 		return a
 	}
 	run := func(ctx context.Context, pub *publisher.Publisher) error {
@@ -46,11 +49,17 @@ const redactedReason = "bad ***"
 var mainFailures = map[string]struct {
 	run      func(context.Context, *publisher.Publisher) error
 	code     int
-	problems string // the records at warn and above, without a master's "program stopped"
+	problems string // the records at warn and above, without "program stopped"
 	job      string // its status, for a master
 }{
 	"error": {
 		run:  func(context.Context, *publisher.Publisher) error { return errWithSecret },
+		code: 1, problems: "error program failed", job: "failed",
+	},
+	"error of a task": {
+		run: func(ctx context.Context, _ *publisher.Publisher) error {
+			return publisher.Do(ctx, func(context.Context) error { return errWithSecret }, "user", "ann")
+		},
 		code: 1, problems: "error program failed", job: "failed",
 	},
 	"Close": {
@@ -82,13 +91,13 @@ var mainFailures = map[string]struct {
 		run: func(ctx context.Context, _ *publisher.Publisher) error {
 			return fmt.Errorf("save: %w", errors.Join(terminateSelf(ctx), errWithSecret))
 		},
-		problems: "warn error while stopping", job: "killed",
+		code: 1, problems: "error program failed", job: "failed",
 	},
 	"joined cancellations": {
 		run: func(ctx context.Context, _ *publisher.Publisher) error {
 			return errors.Join(fmt.Errorf("load: %w", terminateSelf(ctx)), context.Cause(ctx))
 		},
-		job: "killed",
+		code: -1, job: "killed",
 	},
 }
 
@@ -146,6 +155,9 @@ func TestMainLogsTheReason(t *testing.T) {
 				if want.problems != "" && !strings.Contains(log, redactedReason) || strings.Contains(log, "s3cret") {
 					t.Errorf("want the reason as %q, got:\n%s", redactedReason, log)
 				}
+				if strings.Contains(log, `"user":"#ann","contexts":[{"user":"#ann"}]`) != (name == "error of a task") {
+					t.Errorf("want a task only with its error, and redacted once, got:\n%s", log)
+				}
 			})
 		}
 	}
@@ -169,7 +181,9 @@ func TestMainPrintsTheReasonOnce(t *testing.T) {
 		{"sharing master", "error", layout},
 		{"sharing master", "error", twoConsoles},
 		{"remote master", "error", "LOGBRAID_LEVELS=fatal"},
+		{"worker", "error", "LOGBRAID_LEVELS=info"},
 		{"worker", "error", "LOGBRAID_LEVELS=fatal"},
+		{"worker", "error after Close", "LOGBRAID_LEVELS=info"},
 		{"worker", "error joined with a cancellation", "LOGBRAID_LEVELS=error"},
 	} {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {

@@ -45,7 +45,7 @@ func (m *Master) workerEnv(name string) []string {
 		task.PathPrefixVariable+"="+taskPrefix,
 		task.PathPrefixVariable+origin.Suffix+"="+origin.Stamp(taskPrefix),
 		wire.JobVariable+"="+m.jobID,
-		consoleVariable+"="+m.consoleID(),
+		bridge.ConsoleVariable+"="+m.consoleID(),
 	)
 	if m.ownPublisher != nil {
 		env = append(env, bridge.SupervisorVariable+"="+bridge.IntakeOf(m.ownPublisher).EnableOutageLock())

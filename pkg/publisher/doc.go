@@ -120,4 +120,5 @@ package publisher
 // Tasks:
 //
 //	do.go            Do, and the process's open tasks
+//	failed_tasks.go  finding the tasks that the error of Main came from
 //	tasks.go         replying to "logbraid tasks"; warning of tasks that run too long

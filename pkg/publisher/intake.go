@@ -15,6 +15,7 @@ func init() {
 	bridge.IntakeOf = func(p any) bridge.Intake { return &intakeAdapter{pub: p.(*Publisher)} }
 	bridge.TaskReporterOf = func(p any) bridge.TaskReporter { return &intakeAdapter{pub: p.(*Publisher)} }
 	bridge.LogPanicWithTasks = logMasterPanicWithTasks
+	bridge.LogMainError = func(p any, err error) bool { return p.(*Publisher).logMainError(err) }
 	bridge.SwapDefault = func(p any) func() { return swapDefault(p.(*Publisher)) }
 	bridge.HandOver = func(p any) func() { return handOver(earlyPublishers(), p.(*Publisher)) }
 	bridge.IsClosed = func(p any) bool { return p.(*Publisher).closed.Load() }

@@ -2,12 +2,16 @@ package publisher
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 
 	"github.com/logbraid/logbraid/internal/base/sigpipe"
+	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/codec/redact"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -20,11 +24,12 @@ import (
 //
 //	func run(ctx context.Context, pub *publisher.Publisher) error { ... }
 //
-// If run returns an error, Main logs the error and exits with code 1. If run panics, Main logs the stack, and the
-// program crashes as usual.
+// If run returns nil, the exit code is 0. If it returns an error, Main logs and prints the error, and exits with code 1.
+// If run panics, Main logs the stack, and the program crashes as usual.
 //
-// The first SIGINT or SIGTERM cancels ctx, and a second signal kills the process. To exit with 0 after a signal, return
-// ctx.Err(). If unfinished work is a failure, return context.Cause(ctx), which gives 1.
+// The first SIGINT or SIGTERM cancels ctx, and a second signal kills the process. If run then returns ctx's error, its
+// work is unfinished, and the process ends by that signal. On Windows, and as a container's first process, it exits with
+// 130 or 143 instead. A service whose normal end is a stop should return nil.
 //
 // A SIGTERM within a second of the first signal counts as the same request. To raise SIGTERM again yourself, first call
 // signal.Reset(syscall.SIGTERM).
@@ -45,12 +50,11 @@ func MainWith(configure func(cfg *Config), run func(ctx context.Context, pub *Pu
 		fmt.Fprintln(sigpipe.Suppress(os.Stderr), "logbraid:", err)
 		os.Exit(2)
 	}
-	os.Exit(pub.main(run))
+	pub.main(run).Now()
 }
 
-// main calls run, closes p, and returns the exit code.
-// If run returns ctx.Err() joined with another error, the code is still 0, and the error is logged as a warning.
-func (p *Publisher) main(run func(context.Context, *Publisher) error) (code int) {
+// main calls run, and closes p.
+func (p *Publisher) main(run func(context.Context, *Publisher) error) bridge.Exit {
 	processEvidence.setInMain(true)
 	defer processEvidence.setInMain(false)
 	defer p.Close(context.Background()) // for a panic; after the Close below it does nothing
@@ -64,30 +68,83 @@ func (p *Publisher) main(run func(context.Context, *Publisher) error) (code int)
 	}()
 	err := run(ctx, p)
 	returned = true
-	if bridge.MainFailed(ctx, err) {
-		code = 1
-		p.reportMainError(record.Error, bridge.MsgProgramFailed, err)
-	} else if bridge.HasMoreThanCancellation(err) {
-		p.reportMainError(record.Warn, bridge.MsgErrorWhileStopping, err)
+	exit := bridge.ExitFor(ctx, err)
+	if exit.Signal != 0 {
+		p.logStop(exit)
 	}
+	printAfterClose := exit.Failed && p.reportMainError(err)
 	p.fallback.lastLineFollows.Store(true)
-	if err := p.Close(context.Background()); err != nil {
-		p.printCloseError(err)
+	closeErr := p.Close(context.Background())
+	if printAfterClose && !p.printedUndelivered(closeErr) {
+		p.printMainError(Unlogged(os.Stderr), err)
 	}
-	return code
+	if closeErr != nil {
+		p.printCloseError(closeErr)
+	}
+	return exit
 }
 
-// reportMainError logs the error that run has returned, or prints it if its level is disabled.
-func (p *Publisher) reportMainError(level record.Level, msg string, err error) {
-	log := p.Logger("")
-	if !log.Enabled(level) {
-		rules := redact.Rules{Original: p.current().replaceOriginal(), Func: p.current().replaceAttr()}
-		fmt.Fprintln(sigpipe.Suppress(os.Stderr), msg+":", rules.ErrorText(err))
-		return
+// logStop logs that run has returned an error after a signal. Only a supervisor knows whether it has asked for the stop,
+// so the warning is left to the supervisor, if there is one.
+func (p *Publisher) logStop(exit bridge.Exit) {
+	level := record.Warn
+	if isSupervisedFromEnv() {
+		level = record.Info
 	}
 	p.allowRestart()
-	p.current().ackWaits.reset() // the reason for the exit must be shown, however many errors have preceded it
-	log.Log(level, msg, ending.WithHost(ending.LocalHost(), slog.Any("error", err))...)
+	p.Logger(wire.OwnLogger).Log(level, bridge.MsgProgramStopped, exit.StopAttrs()...)
+}
+
+// reportMainError logs the error that run has returned, and prints it unless a console shows the record. It leaves the
+// printing to the caller if Close may print the record, as one that is neither delivered nor kept.
+func (p *Publisher) reportMainError(err error) (printAfterClose bool) {
+	p.allowRestart()
+	logged := p.logMainError(err)
+	switch current := p.current(); {
+	case !logged:
+		p.printMainError(os.Stderr, err) // a supervisor logs this line instead
+	case current.console != nil && current.cfg.Console == os.Stderr, stderrLeadsToConsoleFromEnv():
+	case current.console == nil && !current.isKept():
+		return true
+	default:
+		p.printMainError(Unlogged(os.Stderr), err)
+	}
+	return false
+}
+
+// logMainError logs the error of either Main, with the tasks that returned it. It reports whether the level is enabled.
+func (p *Publisher) logMainError(err error) bool {
+	if !p.Logger("").Enabled(record.Error) {
+		return false
+	}
+	attrs := ending.WithHost(ending.LocalHost(), slog.Any("error", err))
+	line := encode.GetLine()
+	line.Start(p.clock.now(), record.Error, "", bridge.MsgProgramFailed)
+	line.AddPrefix(p.encodedFields)
+	line.Attrs(p.recipient().replaceOriginal().Attrs(nil, attrs))
+	p.accept(line, originMain, failedTasks.fieldsFor(err)...)
+	return true
+}
+
+func (p *Publisher) printMainError(w io.Writer, err error) {
+	rules := redact.Rules{Original: p.current().replaceOriginal(), Func: p.current().replaceAttr()}
+	fmt.Fprintln(sigpipe.Suppress(w), bridge.MsgProgramFailed+":", rules.ErrorText(err))
+}
+
+// printedUndelivered reports whether the Close that returned closeErr has written the last records to standard error.
+func (p *Publisher) printedUndelivered(closeErr error) bool {
+	unacked, ok := errors.AsType[*UnackedError](closeErr)
+	return ok && unacked.Records > 0 && unacked.Kept == "" && p.current().cfg.Console == os.Stderr
+}
+
+// stderrLeadsToConsoleFromEnv reports whether a master's console shows this process's errors, and standard error has not
+// been redirected away from that master.
+func stderrLeadsToConsoleFromEnv() bool {
+	console := os.Getenv(bridge.ConsoleVariable)
+	if console == "" {
+		return false
+	}
+	return console == stderrID() || stderrIsLogged(nil) || unloggedWriterFor(os.Stderr) != nil
 }
 
 // allowRestart takes back Main's reference if run has closed p. The error or panic of run is then logged in a new run.

@@ -57,19 +57,24 @@ func runChild(as string) {
 			return errors.New("bad luck")
 		case "main panics":
 			panicsHere("boom")
-		case "context", "context hangs", "cause", "both", "ignored":
+		case "context", "context hangs", "cause", "both", "ignored", "ignores later", "joined", "service":
 			started()
 			<-ctx.Done()
 			log.Info("shut down", slog.Any("cause", context.Cause(ctx)), slog.Bool("canceled", errors.Is(context.Cause(ctx), context.Canceled)))
-			if as == "context hangs" {
+			switch as {
+			case "context hangs":
 				started()
 				select {}
-			}
-			if as == "cause" { // as net/http does
+			case "cause": // as net/http does
 				return fmt.Errorf("get: %w", context.Cause(ctx))
-			}
-			if as == "both" {
+			case "both":
 				return fmt.Errorf("%w: %w", context.Cause(ctx), ctx.Err())
+			case "joined":
+				return errors.Join(ctx.Err(), errors.New("bad luck"))
+			case "service":
+				return nil
+			case "ignores later":
+				signal.Ignore(syscall.SIGTERM)
 			}
 			return ctx.Err()
 		}
@@ -191,12 +196,15 @@ func TestMainAndSignals(t *testing.T) {
 	for _, tt := range []struct {
 		as      string
 		signals []os.Signal // the last one ends the context
-		code    int
+		want    string
 	}{
-		{"context", []os.Signal{syscall.SIGTERM}, 0},
-		{"cause", []os.Signal{syscall.SIGTERM}, 1},
-		{"both", []os.Signal{os.Interrupt}, 0},
-		{"ignored", []os.Signal{os.Interrupt, syscall.SIGTERM}, 0},
+		{"service", []os.Signal{syscall.SIGTERM}, "exit status 0"},
+		{"context", []os.Signal{syscall.SIGTERM}, "signal: terminated"},
+		{"cause", []os.Signal{syscall.SIGTERM}, "signal: terminated"},
+		{"both", []os.Signal{os.Interrupt}, "signal: interrupt"},
+		{"joined", []os.Signal{syscall.SIGTERM}, "exit status 1"},
+		{"ignored", []os.Signal{os.Interrupt, syscall.SIGTERM}, "signal: terminated"},
+		{"ignores later", []os.Signal{syscall.SIGTERM}, "exit status 143"},
 	} {
 		t.Run(fmt.Sprint(tt.as, tt.signals), func(t *testing.T) {
 			c := startChild(t, tt.as)
@@ -205,8 +213,12 @@ func TestMainAndSignals(t *testing.T) {
 				c.Cmd.Process.Signal(sig)
 			}
 			want := fmt.Sprintf(`shut down cause="%v signal received" canceled=true`, tt.signals[len(tt.signals)-1])
-			if code, stderr := c.result(); code != tt.code || !strings.Contains(stderr, want) {
-				t.Errorf("got exit code %d, want %v and %q on standard error:\n%s", code, tt.code, want, stderr)
+			state, stderr := c.Wait().String(), c.stderr.String()
+			if state != tt.want || !strings.Contains(stderr, want) {
+				t.Errorf("ended with %q, want %q and %q on standard error:\n%s", state, tt.want, want, stderr)
+			}
+			if strings.Contains(stderr, "program stopped") == (tt.as == "service") {
+				t.Errorf("want a record of the stop only after an error, got:\n%s", stderr)
 			}
 		})
 	}

@@ -21,6 +21,15 @@ func stderrIsLogged(environ []string) bool {
 	if environ == nil {
 		environ = os.Environ()
 	}
+	id := stderrID()
+	return id != "" && slices.Contains(environ, "_LOGBRAID_STDERR="+id)
+}
+
+// stderrID returns the name by which a supervisor's variables refer to standard error, or "".
+func stderrID() string {
 	var st unix.Stat_t
-	return unix.Fstat(2, &st) == nil && slices.Contains(environ, fmt.Sprintf("_LOGBRAID_STDERR=%d:%d", st.Dev, st.Ino))
+	if unix.Fstat(2, &st) != nil {
+		return ""
+	}
+	return fmt.Sprintf("%d:%d", st.Dev, st.Ino)
 }

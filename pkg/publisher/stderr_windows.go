@@ -15,6 +15,9 @@ func stderrIsLogged(environ []string) bool {
 	if environ == nil {
 		environ = os.Environ()
 	}
-	pipe := platform.PipeIdentity(os.Stderr)
+	pipe := stderrID()
 	return pipe != "" && slices.Contains(environ, "_LOGBRAID_STDERR="+pipe)
 }
+
+// stderrID returns the name by which a supervisor's variables refer to standard error, or "".
+func stderrID() string { return platform.PipeIdentity(os.Stderr) }

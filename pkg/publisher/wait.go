@@ -15,6 +15,7 @@ type recordOrigin int
 
 const (
 	originOther     recordOrigin = iota // no: it is another program's output, or logbraid's own record
+	originMain                          // no: it is the error of Main, which goes on to print it and to call Close
 	originLogCall                       // os.Exit may follow an error
 	originFatalCall                     // the process is about to exit
 )
@@ -33,7 +34,7 @@ const (
 // It runs for every record. Until an exit is expected, it must not allocate, lock, read the clock or make a system call.
 func (p *Publisher) chooseWait(level record.Level, from recordOrigin) callWait {
 	switch {
-	case from == originOther:
+	case from == originOther, from == originMain:
 		return waitNone
 	case from == originFatalCall:
 		return waitExit
@@ -104,13 +105,6 @@ func (l *ackWaitLimiter) allow(now time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.limiter.AllowBurst(now, errorAckEvery, errorAckBurst)
-}
-
-// reset restores the whole allowance.
-func (l *ackWaitLimiter) reset() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.limiter = ratelimit.Limiter{}
 }
 
 // guardsEarlyExit reports whether the buffer is one that no master or wrapper looks after, and the program accepts waits.

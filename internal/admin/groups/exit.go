@@ -32,13 +32,15 @@ func IntField(r *record.Record, key string) int {
 }
 
 // describeExit returns the signal or exit status in the record of a failed process, with the crash location and open tasks.
-// For a task record, a panic or an uncaught exception it describes the task, and for any other record it returns "". The result is not
-// part of a group's ID or title, which scripts and alerts.json store.
+// For a task record, a panic, an error of Main or an uncaught exception it describes the task, and for any other record it
+// returns "". The result is not part of a group's ID or title, which scripts and alerts.json store.
 func describeExit(r *record.Record, e *outcome.Ending) string {
 	if e.Scope == outcome.Task {
 		return describeTask(r)
 	}
-	if _, hasTasks := r.Get("contexts"); hasTasks && e.Failure == outcome.Crashed && r.Stack != "" { // a Go panic
+	panicked := e.Failure == outcome.Crashed && r.Stack != ""
+	returned := r.Logger == "" && r.Msg == wire.MsgProgramFailed
+	if _, hasTasks := r.Get("contexts"); hasTasks && (panicked || returned) { // a Go program's own record
 		return strings.TrimSpace(withTasks("", r))
 	}
 	if r.Logger == wire.OwnLogger && (r.Msg == wire.MsgOutputMissing || r.Msg == wire.MsgPowerLoss) {

@@ -80,7 +80,7 @@ const WatchedExitKey = "logbraid_watched"
 
 // A Go program logs its own bad ending to the root logger.
 const (
-	MsgProgramFailed = "program failed" // with the error that it has returned; it has no task, since Do has returned too
+	MsgProgramFailed = "program failed" // with the error that it has returned, and the tasks that the error came from
 	PanicMsgPrefix   = "panic: "
 )
 

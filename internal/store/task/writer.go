@@ -1,6 +1,7 @@
 package task
 
 import (
+	"bytes"
 	"encoding/binary"
 	"runtime/debug"
 	"strconv"
@@ -40,6 +41,11 @@ type Entry struct {
 
 	offset     int    // offset of its slot
 	prev, next *Entry // nil once it has a slot
+}
+
+// Task returns a copy of the task that may be used after End.
+func (e *Entry) Task() Task {
+	return Task{ID: e.ID, ParentID: e.parentID, Fields: bytes.Clone(e.fields), Start: time.Unix(0, e.start)}
 }
 
 // NewInMemory returns a Writer without a file.

@@ -2,12 +2,9 @@ package bridge
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"log/slog"
 	"os"
 	"os/signal"
-	"slices"
 	"syscall"
 	"time"
 
@@ -17,8 +14,14 @@ import (
 // MsgProgramFailed is the message of the record with the error that a program has returned.
 const MsgProgramFailed = wire.MsgProgramFailed
 
-// MsgErrorWhileStopping replaces MsgProgramFailed for an error that the program has joined with its context's.
-const MsgErrorWhileStopping = "error while stopping"
+// ConsoleVariable identifies the standard error of a master whose console shows its workers' records.
+const ConsoleVariable = "_LOGBRAID_CONSOLE"
+
+// signalCause is the cause of a context of [SignalContext].
+type signalCause struct{ signal syscall.Signal }
+
+func (c signalCause) Error() string { return c.signal.String() + " signal received" }
+func (signalCause) Unwrap() error   { return context.Canceled }
 
 // SignalContext returns a context that is cancelled by the first SIGINT or SIGTERM, with a cause like that of
 // [signal.NotifyContext]: it names the signal, and matches [context.Canceled]. The next signal has its default effect,
@@ -35,7 +38,7 @@ func SignalContext() (context.Context, context.CancelCauseFunc) {
 		sig := <-signals
 		IgnoreRepeatedTerm()
 		signal.Stop(signals) // first, so that the next signal has its default effect; NotifyContext would swallow it
-		cancel(fmt.Errorf("%v signal received%.0w", sig, context.Canceled))
+		cancel(signalCause{sig.(syscall.Signal)})
 	}()
 	return ctx, cancel
 }
@@ -55,37 +58,13 @@ func IgnoreRepeatedTerm() {
 	time.AfterFunc(RepeatedTermWindow, func() { signal.Stop(repeats) })
 }
 
-// MainFailed reports whether err is a failure of a program that was run with ctx. After a signal ctx.Err() is none. The
-// context's cause alone is one, although it matches ctx.Err(): programs rely on both exit codes.
-func MainFailed(ctx context.Context, err error) bool {
-	stopped := ctx.Err() != nil && isCanceledIgnoringCause(err, context.Cause(ctx))
-	return err != nil && !stopped
-}
-
-// isCanceledIgnoringCause reports whether err matches [context.Canceled] other than by wrapping cause.
-func isCanceledIgnoringCause(err, cause error) bool {
-	if !errors.Is(err, cause) {
-		return errors.Is(err, context.Canceled)
-	}
-	if joined, ok := err.(interface{ Unwrap() []error }); ok {
-		return slices.ContainsFunc(joined.Unwrap(), func(e error) bool { return isCanceledIgnoringCause(e, cause) })
-	}
-	return err != cause && isCanceledIgnoringCause(errors.Unwrap(err), cause)
-}
-
-// HasMoreThanCancellation reports whether err, or any error that is joined into it, does not match [context.Canceled].
-func HasMoreThanCancellation(err error) bool {
-	for inner := err; inner != nil; inner = errors.Unwrap(inner) {
-		if joined, ok := inner.(interface{ Unwrap() []error }); ok {
-			return slices.ContainsFunc(joined.Unwrap(), HasMoreThanCancellation)
-		}
-	}
-	return err != nil && !errors.Is(err, context.Canceled)
-}
-
 // LogPanicWithTasks logs the calling goroutine's panic through a master's own *publisher.Publisher, with the task to
 // blame. It logs nothing and reports false if there are no tasks, or a wrapper logs them. Package publisher sets it.
 var LogPanicWithTasks func(publisher any, message string, attrs []slog.Attr) bool
+
+// LogMainError logs the error of Main through a *publisher.Publisher, with the tasks that returned it. It reports whether
+// the level is enabled. Package publisher sets it.
+var LogMainError func(publisher any, err error) bool
 
 // HasLoggedPanic reports whether a deferred Close has logged a panic through a *publisher.Publisher. Package publisher
 // sets it.
