@@ -142,7 +142,7 @@ func (s *surface) probeCollector() {
 	shell(t, s.dir, `printf '%s\n' "$1" >job.sh`, script)
 	server := "LOGBRAID_NATS_URL=" + harness.StartServer(t, harness.ServerSpec{Store: t.TempDir()}).URL
 	address := fmt.Sprintf("127.0.0.1:%d", freeport.Get(t))
-	collector := s.tree.start(t, s.dir, "collector run --delivery stream --http "+address, server)
+	collector := s.tree.start(t, s.dir, "collector run --delivery stream --http "+address, server, pageToken)
 	harness.Until(t, "a healthy collector", func() bool { return collector.Exited() || s.run("collector healthcheck").code == 0 })
 	if collector.Exited() {
 		t.Fatal(collector.Stderr())
@@ -151,6 +151,7 @@ func (s *surface) probeCollector() {
 	harness.Until(t, "the end of the run", func() bool { return strings.Contains(s.run("collector stats --json").stdout, `"ended": true`) })
 	for _, path := range matches(`"(?:GET )?(/[a-z.]*)(?:\{\$\})?"`, s.old.source(t)) {
 		s.route("http://"+address, path)
+		s.route("http://"+address, path+"?token="+strings.TrimPrefix(pageToken, "LOGBRAID_HTTP_TOKEN="))
 	}
 	for _, line := range []string{
 		"collector stats --json", "collector stats --json --http " + address, "collector config --json",
