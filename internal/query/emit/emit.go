@@ -75,7 +75,17 @@ func (e *Emitter) Validate(line []byte) bool {
 	return false
 }
 
-// ShowNote shows a note.
+// ShowFilterNotes shows what the matchers have met, such as values that they could not compare.
+func (e *Emitter) ShowFilterNotes(matchers ...*filter.Matcher) error {
+	for _, note := range filter.Warnings(matchers...) {
+		if err := e.Show(source.Result{Notice: note, OnFilter: true}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ShowNote shows a note that the answer is partial.
 func (e *Emitter) ShowNote(note string) error { return e.Show(source.Result{Notice: note}) }
 
 // isNew adds the current line to Seen, and reports whether it is new.

@@ -35,6 +35,7 @@ func (l *Log) Read(ctx context.Context, req Request, show func(Result) error) er
 // Follow returns when ctx ends, or with an error from the disk, show or idle. It also returns at the end of the requested
 // job if a later job had already started.
 func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, idle func() error) error {
+	show = req.Answer.Watch(show)
 	needsHints := !req.Throttled && req.Last >= 0
 	hints := filter.NewHints(req.Filter)
 	if err := source.ShowInfo(show, req.Filter.Period().UntilNote()); err != nil {
@@ -50,7 +51,7 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, 
 		}
 		needsHints = false
 		notes, err := l.ResolveHints(ctx, hints)
-		return errors.Join(err, source.ShowNotes(show, notes))
+		return errors.Join(err, source.ShowHints(show, notes))
 	}
 	var wait func(time.Duration) error
 	if idle != nil {
@@ -118,7 +119,7 @@ func (l *Log) ScanParallel(ctx context.Context, req Request, newBatch func() Bat
 	held := 0
 	req.Unordered = true
 	req.SkipValidation = true
-	out := source.Sink{Skipped: &skipped, Show: func(f Result) error {
+	show := req.Answer.Watch(func(f Result) error {
 		if f.Notice != "" {
 			notes = append(notes, f.Notice)
 		} else if !rest.Add(f.Line) {
@@ -130,14 +131,16 @@ func (l *Log) ScanParallel(ctx context.Context, req Request, newBatch func() Bat
 		}
 		held = 0
 		return rest.Flush()
-	}}
+	})
+	out := source.Sink{Skipped: &skipped, Show: show}
 	if req.Last == 0 {
 		out.NewBatch = newBatch
 	}
 	if err := l.walk(ctx, req, out); err != nil {
 		return nil, err
 	}
-	return append(notes, skipped.Notes()...), rest.Flush()
+	err = errors.Join(source.ShowNotes(show, skipped.Notes()), rest.Flush())
+	return notes, err
 }
 
 func (l *Log) walk(ctx context.Context, req Request, out source.Sink) (err error) {

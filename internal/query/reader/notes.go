@@ -68,6 +68,9 @@ func (l *Log) InfoNotes(f filter.Filter) (notes []string) {
 // Notes returns the Caveats and InfoNotes, for a caller that only shows them.
 func (l *Log) Notes(f filter.Filter) []string { return append(l.Caveats(), l.InfoNotes(f)...) }
 
+// NotesOn returns the Notes for a question.
+func (l *Log) NotesOn(_ context.Context, req Request) []string { return l.Notes(req.Filter) }
+
 // OutOfRangeNote explains an empty result. It returns a note if the filter's time range lies outside the log's, and otherwise
 // "". It reads only the first and last record, so that an empty --since stays as fast as the time index makes it.
 func (l *Log) OutOfRangeNote(ctx context.Context, f filter.Filter) string {

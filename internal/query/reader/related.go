@@ -12,7 +12,7 @@ import (
 
 // collectRelatedValues resolves Filter.Related with one search for the matches. The notes describe what it skipped. The error
 // may be [filter.ErrTooManyRelated].
-func (l *Log) collectRelatedValues(ctx context.Context, req Request) (related *filter.RelatedValues, notes []string, err error) {
+func (l *Log) collectRelatedValues(ctx context.Context, req Request) (related *filter.RelatedValues, notes []Result, err error) {
 	req.Filter, err = l.AttachJobResolver(ctx, req.Filter)
 	if err != nil {
 		return nil, nil, err
@@ -30,10 +30,13 @@ func (l *Log) collectRelatedValues(ctx context.Context, req Request) (related *f
 		if f.Notice == "" {
 			return related.Add(f.Line)
 		}
-		notes = append(notes, f.Notice)
+		notes = append(notes, f)
 		return nil
 	}})
-	return related, append(notes, related.Notes()...), err
+	for _, note := range related.Notes() {
+		notes = append(notes, Result{Notice: note, Informational: true})
+	}
+	return related, notes, err
 }
 
 // walkRelated is walk for a request with Filter.Related.
@@ -43,14 +46,17 @@ func (l *Log) walkRelated(ctx context.Context, req Request, out source.Sink) err
 		return err
 	}
 	if out.Wait != nil {
-		notes = append(notes, fmt.Sprintf("following only the values of %s that have matched so far", related.DescribeFields()))
+		note := fmt.Sprintf("following only the values of %s that have matched so far", related.DescribeFields())
+		notes = append(notes, Result{Notice: note, Informational: true})
 	}
 	show := out.Show
-	if err := source.ShowNotes(show, notes); err != nil {
-		return err
+	for _, note := range notes {
+		if err := show(note); err != nil {
+			return err
+		}
 	}
 	out.Show = func(f Result) error {
-		if slices.Contains(notes, f.Notice) { // both searches report the same damage
+		if slices.ContainsFunc(notes, func(note Result) bool { return note.Notice == f.Notice }) { // both searches report the same damage
 			return nil
 		}
 		return show(f)
@@ -59,5 +65,5 @@ func (l *Log) walkRelated(ctx context.Context, req Request, out source.Sink) err
 	if err := l.walk(ctx, req, out); err != nil {
 		return err
 	}
-	return source.ShowNotes(show, related.JobNotes())
+	return source.ShowHints(show, related.JobNotes())
 }

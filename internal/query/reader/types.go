@@ -12,6 +12,7 @@ type (
 	Selection   = source.Selection
 	ReadOptions = source.ReadOptions
 	Result      = source.Result
+	Answer      = source.Answer
 	Batch       = source.Batch
 	Cursor      = source.Cursor
 	Ref         = source.Ref

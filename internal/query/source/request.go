@@ -39,6 +39,8 @@ type ReadOptions struct {
 	SkipZonesBelowLevel record.Level
 	// OmitMatchHints means that the caller produces the hints for a non-empty result itself, with [filter.NewHintsForMatches].
 	OmitMatchHints bool
+	// Answer, if set, gets the notes of the read.
+	Answer *Answer
 	// TimeZone is the zone that the user named, or nil. It is only for a note on another program's times.
 	TimeZone *time.Location
 	// Progress is called periodically with the bytes read and the total, both in stored bytes of the current source.

@@ -97,7 +97,17 @@ func (s SkipCounts) Notes() (notes []string) {
 	return notes
 }
 
-// ShowNotes shows each note as a Result.
+// ShowHints shows each note as an informational Result.
+func ShowHints(show func(Result) error, notes []string) error {
+	for _, note := range notes {
+		if err := ShowInfo(show, note); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ShowNotes shows each note as a Result that fails the answer.
 func ShowNotes(show func(Result) error, notes []string) error {
 	for _, note := range notes {
 		if err := show(Result{Notice: note}); err != nil {

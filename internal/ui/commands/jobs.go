@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -50,16 +51,16 @@ The status is one of:
 	}
 	var q tableFlags
 	var failed bool
-	var last int
 	fs := c.Flags()
 	fs.BoolVar(&failed, "failed", false, "only the jobs that failed, were killed or died")
 	fs.StringVar(&q.spec.Since, "since", "", "the jobs that ran at or after a `time`: 15m, 2w, yesterday, 10:30, 2026-11-22T10:00")
 	fs.StringArrayVar(&q.spec.Apps, "app", nil, "only the jobs of applications that match these `patterns`")
-	fs.IntVarP(&last, "tail", "n", 0, "show only the newest `number` jobs")
+	fs.IntVarP(&q.tail, "tail", "n", 0, "show only the newest `number` jobs")
 	addZoneFlag(fs, &q.zone)
 	q.addTableFlags(fs)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		q.files = args
+		last := q.tail
 		var problems problem.List
 		if last < 0 {
 			problems.Add("--tail", strconv.Itoa(last), "must not be negative", "10")
@@ -72,7 +73,10 @@ The status is one of:
 		if !failed && len(req.Filter.Apps) == 0 { // --tail applies after these
 			window.Last = last
 		}
-		jobs, err := log.JobsIn(c.Context(), window, func(note string) { printNotes(c.ErrOrStderr(), note) })
+		jobs, err := log.JobsIn(c.Context(), window, func(note string) {
+			req.Answer.Add(reader.Result{Notice: note, Informational: last > 0})
+			printNotes(c.ErrOrStderr(), note)
+		})
 		if err != nil {
 			return err
 		}
@@ -89,11 +93,13 @@ The status is one of:
 		}
 		switch {
 		case q.json:
-			return writeJSONRows(c.OutOrStdout(), slices.Values(jobs))
+			err = writeJSONRows(c.OutOrStdout(), slices.Values(jobs))
 		case q.csv:
-			return jobsCSVTable(jobs).WriteCSV(c.OutOrStdout())
+			err = jobsCSVTable(jobs).WriteCSV(c.OutOrStdout())
+		default:
+			err = jobsTable(jobs, timezone.Convert(time.Now(), q.zone)).WriteText(c.OutOrStdout())
 		}
-		return jobsTable(jobs, timezone.Convert(time.Now(), q.zone)).WriteText(c.OutOrStdout())
+		return cmp.Or(err, answerError(req.Answer))
 	}
 	return c
 }

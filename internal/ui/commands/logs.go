@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -34,6 +35,7 @@ type logsFlags struct {
 	sorting              sortFlags
 	logsSettings
 
+	answer  reader.Answer
 	endless atomic.Bool // a signal is the normal end of this read
 }
 
@@ -97,7 +99,8 @@ the same effect if you name no log, and the log directory has none.`,
 		})
 		read := cli.Read{Stdout: c.OutOrStdout(), Stderr: c.ErrOrStderr(), Endless: l.endless.Load}
 		return read.Run(c.Context(), func(ctx context.Context) error {
-			return errors.Join(l.show(ctx, c, args, out), out.Flush())
+			err := errors.Join(l.show(ctx, c, args, out), out.Flush())
+			return cmp.Or(err, answerError(&l.answer))
 		})
 	}
 	return c
@@ -108,6 +111,7 @@ const defaultColumns = csvline.RecordColumns
 // buildRequest builds the read request from the flags, and adds any invalid ones to problems.
 func (l *logsFlags) buildRequest(fs *pflag.FlagSet, problems *problem.List) reader.Request {
 	req := l.request(problems)
+	req.Answer = &l.answer
 	req.Last = l.tail
 	req.RetryFor = l.retry.parse(problems)
 	req.ContextRecords = l.contextRecords
@@ -187,7 +191,7 @@ func (l *logsFlags) show(ctx context.Context, c *cobra.Command, args []string, o
 		return openErr
 	}
 	noteIgnoredFlags(c, "the log's files are read; to read from a server, use --nats-url", natsFlags()...)
-	if err := out.PrintNotes(log.Notes(req.Filter)...); err != nil {
+	if err := out.PrintNotes(log.NotesOn(ctx, req)...); err != nil {
 		return err
 	}
 	if l.group != "" {

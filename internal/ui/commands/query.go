@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -93,12 +94,13 @@ the fields.`,
 			return err
 		}
 		defer printNotes(c.ErrOrStderr(), r.Notes...)
-		return q.write(c.OutOrStdout(), &table.Table{
+		err = q.write(c.OutOrStdout(), &table.Table{
 			Columns:       r.Columns,
 			Rows:          r.Rows,
 			NumKeyColumns: r.NumKeyColumns,
 			BarColumn:     query.ChartColumn(),
 		})
+		return cmp.Or(err, answerError(req.Answer))
 	}
 	return c
 }
@@ -139,7 +141,7 @@ the examples are truncated, then the types omitted; piped output has everything.
 			}
 		}
 		if q.json {
-			return cli.WriteJSON(c.OutOrStdout(), fields)
+			return cmp.Or(cli.WriteJSON(c.OutOrStdout(), fields), answerError(req.Answer))
 		}
 		t := &table.Table{
 			Columns:             []string{"name", "types", "count", "examples"},
@@ -154,7 +156,7 @@ the examples are truncated, then the types omitted; piped output has everything.
 			}
 			t.Add(f.Name, strings.Join(f.Types, ", "), f.Count, strings.Join(examples, ", "))
 		}
-		return q.write(c.OutOrStdout(), t)
+		return cmp.Or(q.write(c.OutOrStdout(), t), answerError(req.Answer))
 	}
 	return c
 }
@@ -163,6 +165,7 @@ the examples are truncated, then the types omitted; piped output has everything.
 type tableFlags struct {
 	selectionFlags
 	json, csv bool
+	tail      int      // of "jobs"
 	files     []string // from the arguments; they replace --dir
 }
 
@@ -192,8 +195,13 @@ func (f *tableFlags) openLog(c *cobra.Command, otherErr error) (*reader.Log, rea
 		return nil, req, err
 	}
 	printNotes(c.ErrOrStderr(), f.overrideNotes...)
-	log, err := openLog(argsOrDirs(c, f.files, dirs), req.Filter, c.ErrOrStderr())
-	return log, req, err
+	log, err := reader.OpenWithPipes(argsOrDirs(c, f.files, dirs)...)
+	if err != nil {
+		return nil, req, err
+	}
+	req.Last = f.tail
+	printNotes(c.ErrOrStderr(), log.NotesOn(c.Context(), req)...)
+	return log, req, nil
 }
 
 func (f *tableFlags) write(w io.Writer, t *table.Table) error {

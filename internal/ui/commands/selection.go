@@ -92,7 +92,7 @@ func (s *selectionFlags) request(problems *problem.List) reader.Request {
 	*problems = append(*problems, problem.FromError(err)...)
 	return reader.Request{
 		Selection:   reader.Selection{Filter: f, Job: s.job, JobApps: f.Apps},
-		ReadOptions: reader.ReadOptions{TimeZone: s.zone},
+		ReadOptions: reader.ReadOptions{TimeZone: s.zone, Answer: new(reader.Answer)},
 	}
 }
 
@@ -177,15 +177,6 @@ func splitFileArgs(args []string, isOther func(string) bool) (files, others []st
 		}
 	}
 	return files, others
-}
-
-// openLog opens directories as one log, and prints notes on any records that their files lack.
-func openLog(dirs []string, f filter.Filter, stderr io.Writer) (*reader.Log, error) {
-	log, err := reader.OpenWithPipes(dirs...)
-	if err == nil {
-		printNotes(stderr, log.Notes(f)...)
-	}
-	return log, err
 }
 
 // printPartNote prints a note if the answer to a question needs more than these parts of the log.

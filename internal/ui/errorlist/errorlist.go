@@ -107,6 +107,7 @@ func (l *lister) readPreviousJob(ctx context.Context) error {
 	if err == nil {
 		req := reader.Request{Selection: reader.Selection{Job: job, JobApps: l.Request.JobApps}}
 		req.Filter.Level = l.Request.Filter.Level
+		req.Answer = l.Request.Answer
 		err = l.log.Read(ctx, req, func(f reader.Result) error {
 			if f.Notice != "" {
 				return l.Show(reader.Result{Notice: "in the previous job: " + f.Notice})
@@ -122,9 +123,16 @@ func (l *lister) readPreviousJob(ctx context.Context) error {
 		err = l.warnIfAppsDiffer(ctx, job)
 	}
 	if _, evicted := l.previousGroups.Snapshot(); err == nil && evicted > 0 {
-		return l.Show(reader.Result{Notice: fmt.Sprintf("the previous job has too many groups; %d of them may be shown as new", evicted)})
+		note := fmt.Sprintf("the previous job has too many groups; %d of them may be shown as new", evicted)
+		return l.showOwnNote(reader.Result{Notice: note})
 	}
 	return err
+}
+
+// showOwnNote shows a note that may fail the answer, and that the log has not added to it.
+func (l *lister) showOwnNote(note reader.Result) error {
+	l.Request.Answer.Add(note)
+	return l.handleResult(note)
 }
 
 func (l *lister) handleResult(f reader.Result) error {
@@ -136,7 +144,7 @@ func (l *lister) handleResult(f reader.Result) error {
 	if g == nil && !l.sawInvalid {
 		if _, err := record.Parse(f.Line); err != nil { // such as "seq":7.0, after another tool has rewritten the file
 			l.sawInvalid = true
-			return l.handleResult(reader.Result{Notice: "invalid records are left out; the first: " + text.Printable(err.Error())})
+			return l.showOwnNote(reader.Result{Notice: "invalid records are left out; the first: " + text.Printable(err.Error())})
 		}
 	}
 	if g != nil {
@@ -207,7 +215,7 @@ func (l *lister) onlyNew(list []groups.Group) ([]groups.Group, error) {
 	if len(inconclusiveIDs) == 0 {
 		return fresh, nil
 	}
-	return fresh, l.handleResult(reader.Result{
+	return fresh, l.showOwnNote(reader.Result{
 		Notice: "too many different messages to detect a new cause in: " + strings.Join(inconclusiveIDs, ", "),
 	})
 }

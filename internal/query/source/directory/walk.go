@@ -100,12 +100,7 @@ func (r *reader) read(ctx context.Context) error {
 			matchers = append(matchers, w.matcher)
 		}
 	}
-	for _, note := range filter.Warnings(matchers...) {
-		if err := r.Show(source.Result{Notice: note, OnFilter: true}); err != nil {
-			return err
-		}
-	}
-	return nil
+	return r.ShowFilterNotes(matchers...)
 }
 
 // readExisting reads the files that exist now, from the start of the request's span.

@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/parse"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/logfile"
+	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
@@ -119,7 +120,7 @@ func (r *externalReader) finishFile(f *externalFile, err error) error {
 	case err != nil:
 		return r.ShowNote("records are missing here: " + err.Error())
 	case f.bytesRead > 0 && !f.archive.found() && !f.parser.HasTimestamp():
-		return r.ShowNote("no time was recognised in " + f.Path + "; its records get the file's modification time")
+		return source.ShowInfo(r.Show, "no time was recognised in "+f.Path+"; its records get the file's modification time")
 	}
 	return nil
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/emit"
-	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -44,7 +43,7 @@ func (s Source) Read(ctx context.Context, req source.Request, out source.Sink) e
 	if err != nil {
 		return err
 	}
-	return source.ShowNotes(r.Show, filter.Warnings(r.Matcher))
+	return r.ShowFilterNotes(r.Matcher)
 }
 
 // flushHeld flushes the held records. It is called on reaching the current end of the input.

@@ -1,0 +1,45 @@
+package source
+
+import "slices"
+
+// FailsAnswer reports whether the result is a note that the answer is partial or wrong. Any other note is a hint.
+func (r Result) FailsAnswer() bool { return r.Notice != "" && !r.Informational && !r.OnFilter }
+
+// An Answer collects what the notes of one question say about its answer. It is not safe for concurrent use. A nil Answer
+// collects nothing.
+type Answer struct {
+	partial bool
+	caveats []string
+}
+
+// Add takes a note that the user is shown.
+func (a *Answer) Add(note Result) {
+	if a != nil && note.FailsAnswer() {
+		a.partial = true
+	}
+}
+
+// AddCaveat is Add for a note that is shown before the read, which then does not repeat it.
+func (a *Answer) AddCaveat(note Result) {
+	a.Add(note)
+	if a != nil && note.FailsAnswer() {
+		a.caveats = append(a.caveats, note.Notice)
+	}
+}
+
+// Partial reports whether the answer lacks, or may lack, records that the question asked for.
+func (a *Answer) Partial() bool { return a != nil && a.partial }
+
+// Watch returns a function that adds each note to the answer, and passes the results on to show.
+func (a *Answer) Watch(show func(Result) error) func(Result) error {
+	if a == nil {
+		return show
+	}
+	return func(f Result) error {
+		if f.Notice != "" && slices.Contains(a.caveats, f.Notice) {
+			return nil
+		}
+		a.Add(f)
+		return show(f)
+	}
+}
