@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -34,6 +35,13 @@ func init() {
 	}
 	otherRoles["failing worker"] = func() {
 		publisher.MainWith(func(cfg *publisher.Config) { cfg.ReplaceAttr = hide }, run)
+	}
+	otherRoles["waiting worker"] = func() {
+		publisher.Main(func(ctx context.Context, _ *publisher.Publisher) error {
+			fmt.Println("up")
+			<-ctx.Done()
+			return fmt.Errorf("after 3 files: %w", ctx.Err())
+		})
 	}
 	otherRoles["failing master"] = func() {
 		MainWith(func(cfg *Config) { cfg.ReplaceAttr = hide }, func(ctx context.Context, _ *Master) error {
@@ -192,5 +200,74 @@ func TestMainPrintsTheReasonOnce(t *testing.T) {
 				t.Errorf("%+v: want %q once, got:\n%s", c, redactedReason, output)
 			}
 		})
+	}
+}
+
+func TestWorkerPrintsTheReasonOnceInAnOutage(t *testing.T) {
+	t.Parallel()
+	for _, buffer := range []string{"", "none", "buffers"} {
+		t.Run("dir="+buffer, func(t *testing.T) {
+			t.Parallel()
+			cmd := testutil.Self(hermetic.Env(t), "EMBEDDED_TEST_ROLE=failing worker", "CASE=error", "LOGBRAID_BUFFER_DIR="+buffer,
+				"LOGBRAID_NATS_URL=nats://"+silentAddress(t), "LOGBRAID_CLOSE_TIMEOUT=50ms")
+			cmd.Dir = t.TempDir()
+			if printed, _ := cmd.CombinedOutput(); strings.Count(string(printed), redactedReason) != 1 {
+				t.Errorf("want %q once, got:\n%s", redactedReason, printed)
+			}
+		})
+	}
+}
+
+// silentAddress returns the address of a server that never answers.
+func silentAddress(t *testing.T) string {
+	listener := testutil.Value(net.Listen("tcp", "127.0.0.1:0"))
+	t.Cleanup(func() { _ = listener.Close() })
+	return listener.Addr().String()
+}
+
+func TestReasonOfMastersWorkerIsLoggedOnceAndReachesItsStderr(t *testing.T) {
+	t.Parallel()
+	for _, redirected := range []bool{false, true} {
+		dir := t.TempDir()
+		m := start(t, Config{Dir: dir, FSync: "never", ConsoleErr: io.Discard})
+		cmd := m.Command(t.Context(), "w1", testutil.Value(os.Executable()))
+		cmd.Env = append(cmd.Env, "EMBEDDED_TEST_ROLE=failing worker", "CASE=error")
+		var stderr strings.Builder
+		if redirected {
+			cmd.Stderr = &stderr
+		}
+		if err := cmd.Run(); fmt.Sprint(err) != "exit status 1" {
+			t.Errorf("got %v, want exit status 1", err)
+		}
+		testutil.Must(t, m.Close(testutil.Context(t)))
+		if log := testutil.ReadFile(t, filepath.Join(dir, "app.jsonl")); strings.Count(log, redactedReason) != 1 {
+			t.Errorf("redirected %v: want %q once in the log, got:\n%s", redirected, redactedReason, log)
+		}
+		if redirected && strings.Count(stderr.String(), redactedReason) != 1 {
+			t.Errorf("want %q once on the worker's standard error, got:\n%s", redactedReason, &stderr)
+		}
+	}
+}
+
+func TestStoppingUnfinishedWorkerIsNoProblem(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	m := start(t, testConfig(dir))
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	cmd := m.Command(ctx, "w1", testutil.Value(os.Executable()))
+	cmd.Env = append(cmd.Env, "EMBEDDED_TEST_ROLE=waiting worker")
+	out := testutil.Value(cmd.StdoutPipe())
+	testutil.Must(t, cmd.Start())
+	testutil.Value(out.Read(make([]byte, 1)))
+	cancel()
+	if err := cmd.Wait(); err != context.Canceled || cmd.ProcessState.String() != "signal: terminated" {
+		t.Errorf("got %v after %v, want context.Canceled after SIGTERM", err, cmd.ProcessState)
+	}
+	testutil.Must(t, m.Close(testutil.Context(t)))
+	log := testutil.ReadFile(t, filepath.Join(dir, "app.jsonl"))
+	problems, deaths := problemsAndDeaths(log)
+	if problems != "" || deaths > 0 || !strings.Contains(log, "after 3 files") {
+		t.Errorf("got the problems %q and %d deaths, want none, and the worker's progress:\n%s", problems, deaths, log)
 	}
 }

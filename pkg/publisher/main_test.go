@@ -48,6 +48,8 @@ func runChild(as string) {
 		dotenvMain(as)
 	case "ignored":
 		signal.Ignore(os.Interrupt)
+	case "notified":
+		signal.Notify(make(chan os.Signal, 1), os.Interrupt)
 	}
 	Main(func(ctx context.Context, pub *Publisher) error {
 		log := pub.Logger("")
@@ -57,7 +59,7 @@ func runChild(as string) {
 			return errors.New("bad luck")
 		case "main panics":
 			panicsHere("boom")
-		case "context", "context hangs", "cause", "both", "ignored", "ignores later", "joined", "service":
+		case "context", "context hangs", "cause", "both", "ignored", "ignores later", "joined", "notified", "service":
 			started()
 			<-ctx.Done()
 			log.Info("shut down", slog.Any("cause", context.Cause(ctx)), slog.Bool("canceled", errors.Is(context.Cause(ctx), context.Canceled)))

@@ -91,10 +91,21 @@ var (
 		if name != "killed" {
 			x.code, x.status = min(len(x.group), 1), "ended"
 		}
+		if name == "stopped" { // the master has stopped its worker, which is logged at info
+			x.group, x.cause = "", ""
+		}
 	})
-	mainEndings = deriveEndings(goMasterEndings, func(name string, x *expectedEnding) {
+	wrappedGoEndings = deriveEndings(goMasterEndings, func(name string, x *expectedEnding) {
 		if name != "killed" {
 			x.status = []string{"ok", "failed 1"}[x.code]
+		}
+		if name == "stopped" { // the program itself exits with 1 after a cancellation
+			x.group, x.cause, x.failure = "error worker failed", "exit status 1", "failed"
+		}
+	})
+	mainEndings = deriveEndings(wrappedGoEndings, func(name string, x *expectedEnding) {
+		if name == "stopped" {
+			*x = expectedEnding{-1, "killed SIGTERM", "warn program stopped", "terminated signal", ""}
 		}
 	})
 	sentMainEndings = deriveEndings(mainEndings, func(name string, x *expectedEnding) {
@@ -143,7 +154,7 @@ var (
 	loneDied    = expectedEnding{-1, "", "error worker died", unknown, "died"}
 	loneEndings = map[string]expectedEnding{
 		"ok":        {0, "", "", "", ""},
-		"stopped":   {0, "", "", "", ""},
+		"stopped":   {-1, "", "warn program stopped", "terminated signal", ""},
 		"exception": {1, "", "error program failed", "bad row", ""},
 		"code":      {7, "", "error worker died", unknown, "died"},
 		"panic":     {2, "", "fatal panic: bad row", "task=17", "crashed"},
@@ -278,7 +289,8 @@ func (c *cell) checkEnding(e programEnding, want expectedEnding) {
 		c.equal(want.cause+" in "+said, strings.Contains(said, want.cause), true)
 	}
 	ownDeath := c.goMaster() && c.location == remoteLog && e.name == "killed" // the last words are its worker's
-	if group >= 0 && e.program == "" && !ownDeath {
+	ownStop := c.goMaster() && e.name == "stopped"                            // here too
+	if group >= 0 && e.program == "" && !ownDeath && !ownStop {
 		if c.wrapped() { // the master's own failure is in the same group
 			scope += " --worker " + goWorker
 		}

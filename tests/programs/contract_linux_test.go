@@ -75,9 +75,8 @@ var (
 	scriptMaster = limitation{"Python with `dir=`", "the master is also the script's relay. If it is killed, the script logs to stderr from then on, " +
 		"and the verdict is `unknown`"}
 	ownKill    = limitation{"a collector", "it cannot log what killed it. `errors` reports that its job died, without the signal"}
-	wrappedJob = limitation{"a Go master under a wrapper", "the job has the status of the process: `ok` if `run` returns `ctx.Err()`, and never `died`. " +
-		"`errors` still has the signal"}
-	sentJob = limitation{"a Go master that sends to another server", "it is part of the collector's job, so `errors` shows its exit and `jobs` does not"}
+	wrappedJob = limitation{"a Go master under a wrapper", "the job has the status of the process, and is never listed as `died`"}
+	sentJob    = limitation{"a Go master that sends to another server", "it is part of the collector's job, so `errors` shows its exit and `jobs` does not"}
 )
 
 var entries = []entry{
@@ -92,7 +91,7 @@ var entries = []entry{
 	{launcher: "wrapped main", location: ownLog, endings: mainEndings, limits: map[string]limitation{masterEnding: wrappedJob}, tier: long.Full},
 	{launcher: "wrapped main", location: sharedLog, limits: map[string]limitation{masterEnding: wrappedJob}},
 	{launcher: "wrapped main", location: remoteLog, limits: map[string]limitation{masterEnding: sentJob}},
-	{launcher: "wrapped go", location: ownLog, endings: mainEndings, tier: long.Full},
+	{launcher: "wrapped go", location: ownLog, endings: wrappedGoEndings, tier: long.Full},
 	{launcher: "python", location: ownLog, covers: []string{"python"}, endings: pythonEndings,
 		limits: map[string]limitation{"endings": noParent, "kill": scriptMaster}, tier: long.Costly},
 	{launcher: "python", location: sharedLog, endings: pythonEndings, limits: map[string]limitation{"endings": noParent}, tier: long.Full},

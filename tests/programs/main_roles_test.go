@@ -36,6 +36,7 @@ var mainScenarios = map[string]func(context.Context, *embedded.Master) error{
 	"ctrl-c":   signalSelf(syscall.SIGINT, context.Context.Err),
 	"service":  signalSelf(syscall.SIGTERM, func(context.Context) error { return nil }),
 	"batch":    signalSelf(syscall.SIGTERM, context.Cause),
+	"bad stop": signalSelf(syscall.SIGTERM, func(ctx context.Context) error { return errors.Join(ctx.Err(), errors.New("no table")) }),
 	"abort":    signalSelf(syscall.SIGABRT, nil),
 	"killed":   signalSelf(syscall.SIGKILL, nil),
 	"task": func(ctx context.Context, _ *embedded.Master) error {

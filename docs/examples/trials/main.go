@@ -48,7 +48,8 @@ func run(ctx context.Context, pub *publisher.Publisher) error {
 	}
 
 	log := slog.New(pub.SlogHandler()).With("logger", "trials.price")
-	for n := 1; (rounds == 0 || n <= rounds) && ctx.Err() == nil; n++ {
+	n := 1
+	for ; (rounds == 0 || n <= rounds) && ctx.Err() == nil; n++ {
 		id := fmt.Sprintf("%s.0.%d", pub.Identity().Run, n)
 		// Each round is a task: "logbraid tasks" lists it, and the log names it if the worker dies in it.
 		err := publisher.Do(ctx, func(ctx context.Context) error {
@@ -67,7 +68,10 @@ func run(ctx context.Context, pub *publisher.Publisher) error {
 		case <-ctx.Done():
 		}
 	}
-	return nil
+	if n <= rounds {
+		return ctx.Err() // the job is unfinished
+	}
+	return nil // without a number of rounds, a stop is the normal end
 }
 
 // settings reads this program's own environment variables.

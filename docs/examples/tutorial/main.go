@@ -24,7 +24,7 @@ func work(ctx context.Context, pub *publisher.Publisher) error {
 	for row := 0; row < 100 && ctx.Err() == nil; row++ {
 		slog.Info("row loaded", "row", row)
 	}
-	return nil
+	return ctx.Err() // after a signal, the work is unfinished
 }
 
 // master starts this executable three times as a worker, and waits for all three.
