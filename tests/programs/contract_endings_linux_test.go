@@ -100,7 +100,7 @@ var (
 			x.status = []string{"ok", "failed 1"}[x.code]
 		}
 		if name == "stopped" { // the program itself exits with 1 after a cancellation
-			x.group, x.cause, x.failure = "error worker failed", "exit status 1", "failed"
+			x.group, x.cause = "error worker failed", "exit status 1"
 		}
 	})
 	mainEndings = deriveEndings(wrappedGoEndings, func(name string, x *expectedEnding) {

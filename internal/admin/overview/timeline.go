@@ -78,8 +78,10 @@ func (t *Timeline) Add(line []byte) {
 	}
 	ms, _ := strconv.Atoi(string(t.timestamp[secondPrefixLen+1:][:3]))
 	at, own := 1000*t.second+int64(ms), string(t.trailer.App) == wire.OwnLogger
+	run := t.lastRun
+	sameRun := run != nil && run.ID != "" && run.ID == string(t.trailer.Run)
 	var end outcome.Ending
-	if level >= record.Warn || own {
+	if level >= record.Warn || own || !sameRun { // a worker's stop is logged at info, in a run of its own
 		end = endingOf(line)
 	}
 	if own {
@@ -92,8 +94,6 @@ func (t *Timeline) Add(line []byte) {
 		}
 		return
 	}
-	run := t.lastRun
-	sameRun := run != nil && run.ID != "" && run.ID == string(t.trailer.Run)
 	if end.Run != "" || !sameRun { // a death may have a run ID of its own, which must not get a bar
 		run = t.findOrAddRun(cmp.Or(end.Run, string(t.trailer.Run)), string(t.trailer.App), string(t.trailer.Worker), at)
 	}
