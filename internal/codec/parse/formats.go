@@ -26,10 +26,8 @@ type Format struct {
 	Shape string
 }
 
-// Formats are the known formats. The table is also their test and documentation: go generate builds
-// docs/reference/formats.md from it. To add a format, add a row; TestFormats checks that it is recognized.
-//
-//go:generate go test . -run TestFormats -update
+// Formats are the known formats. The table is also their test and documentation: docs/reference/formats.md links to it.
+// To add a format, add a row; TestFormats checks that it is recognized.
 var Formats = []Format{
 	// Recognized by the rules of readHead.
 	{Name: "Python, basicConfig", Example: "WARNING:etl.load:disk almost full", Level: record.Warn, Logger: "etl.load"},
