@@ -74,7 +74,11 @@ func (s distantSetup) String() string {
 	return fmt.Sprintf("%d ms%s", s.roundTrip.Milliseconds(), s.label)
 }
 
-// distance measures each client with a hundredth of the load: by default 40,000 records.
+// distance measures each client with a hundredth of the load: by default 40,000 records. A proxy on loopback adds the
+// delay, without limiting bandwidth.
+//
+// Our pull requests start at 64 KiB, to suit slow links, and are bounded in bytes. The peer requests 500 messages of any size
+// at once, so a short backlog or large messages favour it.
 func distance(ctx context.Context, b *Bench) (results []Result, _ error) {
 	for _, setup := range distantSetups() {
 		samples := make([][]Sample, 1+len(setup.clients))

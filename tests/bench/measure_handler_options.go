@@ -9,7 +9,8 @@ import (
 
 var optionFigure = regexp.MustCompile(`([\d.]+) (\w+)-ns/record`)
 
-// handlerOptionCosts takes the figures of pkg/collector's BenchmarkHandlerOptions.
+// handlerOptionCosts takes the figures of pkg/collector's BenchmarkHandlerOptions: the writer's CPU time for each
+// record of one text file. Records have 250 bytes, all pass the filter, and there is no fsync.
 func handlerOptionCosts(ctx context.Context, b *Bench) (results []Result, err error) {
 	text, err := goOutput(ctx, "../../pkg/collector", "test", "-run", "^$", "-bench", "^BenchmarkHandlerOptions$",
 		"-benchtime", "101x", "-count", strconv.Itoa(b.Rounds))

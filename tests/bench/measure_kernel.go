@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// kernelCosts measures the two operations on which the cost of everyday rates depends most.
+// kernelCosts measures the two operations on which the cost of everyday rates depends most. A hypervisor can raise both.
 func kernelCosts(_ context.Context, b *Bench) ([]Result, error) {
 	const batchesPerRound = 100
 	var calls, wakeUps []float64

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// oneJob measures questions about the middle job of a log, once the index is built.
+// oneJob measures questions about the middle job of a log, once the index is built. Bytes read are rchar of /proc/PID/io.
 func oneJob(n logSpec) func(context.Context, *Bench) ([]Result, error) {
 	return func(ctx context.Context, b *Bench) ([]Result, error) {
 		alone, err1 := oneNight.open(ctx, b)

@@ -33,6 +33,7 @@ var remoteQuestions = []struct {
 const flatMemory = 1.5
 
 // remoteReading compares questions over the URL of a running master with the same questions over its directory.
+// Times are wall times, over loopback.
 func remoteReading(ctx context.Context, b *Bench) (results []Result, err error) {
 	if *remoteSize < 10 {
 		return nil, fmt.Errorf("-remote-mb is %d, want at least 10", *remoteSize)

@@ -9,6 +9,8 @@ import (
 const slowdownRate = 100
 
 // slowdown measures how much longer CPU-bound workers take if they log, with each system of the measure "steady".
+// The workers spin on the clock between records, and add up that time without gaps over 2 µs. That loop does not show the
+// cost of cache misses.
 func slowdown(ctx context.Context, b *Bench) ([]Result, error) {
 	busy := b.withBusyWorkers()
 	row := steadyGoRow(busy, slowdownRate, noLimit)

@@ -23,6 +23,7 @@ const (
 )
 
 // yearOfRuns measures a collector and the commands on a year of short runs, and on a tenth as many. It takes one round.
+// Each run has two records and a new worker name, and is delivered directly; 3 % vanish and 1 % are killed.
 func yearOfRuns(ctx context.Context, b *Bench) ([]Result, error) {
 	tenth, err := b.measureYear(ctx, *yearRuns/10)
 	if err != nil {

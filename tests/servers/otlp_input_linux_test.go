@@ -108,7 +108,7 @@ func TestOTLPInputFromAgentSurvivesFaults(t *testing.T) {
 }
 
 // BenchmarkInput sends the same requests to us and to the OpenTelemetry Collector, which writes them to a file. Ours includes its
-// NATS server.
+// NATS server. The peer is otelcol in PATH, built with only the OTLP receiver and the file exporter. Run it with -benchtime 1x.
 func BenchmarkInput(b *testing.B) {
 	otelcol, err := exec.LookPath("otelcol")
 	if err != nil {
