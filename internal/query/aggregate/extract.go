@@ -7,14 +7,14 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // A batch holds the keys and values that an extractor read from some lines of the log.
 type batch struct {
-	keys          []byte  // for each record: its keys as JSON, each followed by a tab, then a newline
-	values        []value // for each record: the query's arguments
-	valueText     []byte  // the text of the values
-	jobEndOffsets []int   // the offsets in keys of job end records, if the query reads a job's duration
+	keys      []byte  // for each record: its keys as JSON, each followed by a tab, then a newline
+	values    []value // for each record: the query's arguments
+	valueText []byte  // the text of the values
 }
 
 // An extractor does the costly part of a query, the parsing. It is a [reader.Batch].
@@ -54,7 +54,7 @@ func (q *Query) neededFields(derived *filter.DerivedFields) []string {
 // Flush adds the batch to the groups.
 func (e *extractor) Flush() error {
 	err := e.groups.addBatch(&e.batch)
-	e.batch = batch{e.batch.keys[:0], e.batch.values[:0], e.batch.valueText[:0], e.batch.jobEndOffsets[:0]}
+	e.batch = batch{e.batch.keys[:0], e.batch.values[:0], e.batch.valueText[:0]}
 	return err
 }
 
@@ -68,8 +68,10 @@ func (e *extractor) Add(line []byte) (valid bool) {
 	if !e.picker.Pick(line) {
 		return false
 	}
-	if e.groups.jobEnds != nil && filter.IsJobEnd(line) {
-		b.jobEndOffsets = append(b.jobEndOffsets, len(b.keys))
+	own := levelIfOwn(line)
+	if own != 0 && own < e.groups.ownFrom {
+		e.groups.leftOutOwn.Store(true)
+		return true
 	}
 	stamp := line[len(jsonline.HeadOpen):][:jsonline.TimeLen]
 	for i := range e.numKeys {
@@ -89,7 +91,9 @@ func (e *extractor) Add(line []byte) (valid bool) {
 	for i, condition := range e.conditions {
 		b.values = append(b.values, value{})
 		v := &b.values[len(b.values)-1]
-		if t := &e.terms[e.numKeys+i]; condition == nil {
+		if t := &e.terms[e.numKeys+i]; own != 0 && t.numeric && e.groups.ownFrom > record.Trace {
+			continue // it counts as an event, but its figures are not the program's
+		} else if condition == nil {
 			v.parse(t.read(e.picker.Values[t.fieldIndex], &b.valueText))
 			if v.raw != nil {
 				start := len(b.valueText)

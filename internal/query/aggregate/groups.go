@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"hash/maphash"
+	"sync/atomic"
 
 	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // DefaultMaxGroups is the default limit on a query's groups. A higher limit raises the other limits in proportion.
@@ -23,10 +25,11 @@ var ErrTooLarge = errors.New("query too large")
 // groups is the state of one query. Batches are added in log order, so results do not depend on the scheduler.
 type groups struct {
 	*Query
-	byKey    map[string][]accumulator
-	keyBytes int
-	distinct valueSet
-	jobEnds  *heldJobEnds // nil unless the query reads a job's duration
+	byKey      map[string][]accumulator
+	keyBytes   int
+	distinct   valueSet
+	ownFrom    record.Level // see Query.ownLevel
+	leftOutOwn atomic.Bool
 
 	recordCount int
 	tallies     []tally // by argument
@@ -64,21 +67,15 @@ func (g *groups) ensureGroup(key []byte) []accumulator {
 }
 
 func (g *groups) addBatch(b *batch) error {
-	values, ends, width := b.values, b.jobEndOffsets, len(g.tallies)
+	values, width := b.values, len(g.tallies)
 	var last []byte
 	var group []accumulator
-	at := 0
 	for key := range bytes.Lines(b.keys) {
-		if len(ends) > 0 && ends[0] == at {
-			g.jobEnds.hold(key, values[:width])
-			ends = ends[1:]
-		} else {
-			if !bytes.Equal(key, last) {
-				last, group = key, g.ensureGroup(key)
-			}
-			g.addRecord(group, values)
+		if !bytes.Equal(key, last) {
+			last, group = key, g.ensureGroup(key)
 		}
-		values, at = values[width:], at+len(key)
+		g.addRecord(group, values)
+		values = values[width:]
 	}
 	return g.checkLimits()
 }

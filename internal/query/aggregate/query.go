@@ -9,7 +9,7 @@
 //	interval.go      time intervals in a time zone
 //	bucket.go        numeric intervals
 //	groups.go        the groups and their limits
-//	job_duration.go  keeps a job's duration separate from the program's own duration_ms
+//	own.go           which of logbraid's own records count
 //	function.go      parses functions
 //	func_*.go        the accumulators of the functions
 //	formula.go       arithmetic between functions
@@ -263,9 +263,8 @@ func (q *Query) functionColumn(want function) int {
 
 // Run executes a query over the records that req selects.
 func Run(ctx context.Context, log *reader.Log, req reader.Request, q Query) (*Result, error) {
-	ends := q.separateJobDuration(req.Filter.Derived.JobDurationFields())
 	g := newGroups(&q)
-	g.jobEnds = ends
+	g.ownFrom = q.ownLevel(req.Filter)
 	req.Filter = req.Filter.WithOutputFields(q.fields...)
 	for _, t := range q.arguments() {
 		if slices.Contains(t.condition.Fields(), wire.JobField) {
@@ -282,9 +281,5 @@ func Run(ctx context.Context, log *reader.Log, req reader.Request, q Query) (*Re
 	if err != nil {
 		return nil, err
 	}
-	leftOut, err := g.addJobEnds()
-	if err != nil {
-		return nil, err
-	}
-	return g.result(ctx, log, req.Filter, slices.Concat(notes, conditionNotes(extractors), leftOut))
+	return g.result(ctx, log, req.Filter, slices.Concat(notes, conditionNotes(extractors)))
 }

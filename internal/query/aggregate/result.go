@@ -95,6 +95,9 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 		checks = filter.NewHints(f, g.possiblyMissingFields(rows)...)
 		period = append(period, log.OutOfRangeNote(ctx, f))
 	}
+	if g.leftOutOwn.Load() && (g.recordCount == 0 || len(g.possiblyMissingFields(rows)) > 0) {
+		notes = append(notes, "logbraid's own records are left out; --logger logbraid selects them")
+	}
 	hints, err := log.ResolveHints(ctx, checks)
 	rows, havingNotes := g.applyHaving(rows)
 	if g.limit > 0 {

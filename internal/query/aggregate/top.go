@@ -24,6 +24,8 @@ type Top struct {
 	jobEnds *Top // ranks job end records separately; nil unless the field is the job's duration
 }
 
+const jobDurationNote = `left out the "` + filter.JobDurationKey + `" of job end records, which is the job's length; --logger logbraid selects them`
+
 type rankedRecord struct {
 	value
 	line []byte
