@@ -112,6 +112,7 @@ func (l *lexer) name() token {
 	if l.lookingAt(`"`) || l.lookingAt("'") {
 		return l.quoted(true)
 	}
+	l.refuseCurlyQuote()
 	start, rest := l.at, l.rest()
 	for rest != "" {
 		r, size := utf8.DecodeRuneInString(rest)
@@ -130,6 +131,13 @@ func (l *lexer) name() token {
 	}
 	l.at = len(l.text) - len(rest)
 	return token{text: l.text[start:l.at], at: start}
+}
+
+// refuseCurlyQuote fails if a token begins with a quote of a word processor, which would be searched for as text.
+func (l *lexer) refuseCurlyQuote() {
+	if r, _ := utf8.DecodeRuneInString(l.rest()); strings.ContainsRune("“”„‘’", r) {
+		l.fail(l.at, `curly quote; write a straight one, or put the text in "..." to search for it`)
+	}
 }
 
 // BracketEnd returns the offset after the bracket that closes the one at the start of text, or -1 if there is none. Brackets
@@ -207,6 +215,7 @@ func (l *lexer) value(regexp bool) token {
 		}
 		return t
 	}
+	l.refuseCurlyQuote()
 	start, depth, escaped := l.at, 0, false
 	for _, r := range l.rest() {
 		unmatchedBracket := r == ')' && depth == 0 && !escaped
