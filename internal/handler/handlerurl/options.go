@@ -115,8 +115,8 @@ func setBool(field *bool, value string) (err error) {
 
 func setFileCount(field *int, value string) (err error) {
 	*field, err = strconv.Atoi(value)
-	if err != nil || *field < 0 {
-		return fmt.Errorf("%q is not a number of files", value)
+	if err != nil || *field < 1 {
+		return fmt.Errorf("%q is not a number of files from 1 up; without keep, all files are kept", value)
 	}
 	return nil
 }
