@@ -171,6 +171,7 @@ head:
 			level = true
 		case !logger && v.isLoggerItem(item, after, level):
 			logger, redundant = true, true
+			after = withoutLineNumber(after)
 		case !hasTime && !bracketed, level && isProseWord(item, after):
 			break head // the message has begun
 		}
@@ -215,6 +216,15 @@ func (v *recordView) isLevelItem(msg, b []byte, n int, hasTime bool) bool {
 // isLoggerItem reports whether item is the record's logger. After the level it must be set apart from the text after it.
 func (v *recordView) isLoggerItem(item, after []byte, afterLevel bool) bool {
 	return bytes.Equal(item, v.logger) && (!afterLevel || startsWithDelimiter(after))
+}
+
+// withoutLineNumber cuts the number between the logger and the bracket that ends Tornado's head: "web:1875]".
+func withoutLineNumber(b []byte) []byte {
+	number, hasColon := bytes.CutPrefix(b, []byte(":"))
+	if rest := bytes.TrimLeft(number, "0123456789"); hasColon && bytes.HasPrefix(rest, []byte("]")) {
+		return rest
+	}
+	return b
 }
 
 // isProseWord reports whether item is a word of a sentence: it is not set apart, and does not begin like a number.

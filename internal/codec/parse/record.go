@@ -62,7 +62,7 @@ func (d Defaults) parseLine(dst *encode.Line, raw []byte) {
 // colourAfterEscape matches the escape sequences that only colour text, without their first byte: ESC [ ... m, and the ESC [ K that
 // some programs put after each. Terminfo's reset also selects the character set: with ESC ( B before it, or with SI after it.
 // All others may move or hide text, and are kept.
-const colourAfterEscape = `(?:\[[0-9;:]*m(?:\x0f|\\u000[fF])?|\[K|[()][0AB])`
+const colourAfterEscape = `(?:\[[0-9;:]*m(?:\x0f|\\u000[fF])?|\[K|\(B)`
 
 var (
 	colourPattern = lazyregexp.New("\x1b" + colourAfterEscape)
