@@ -7,7 +7,6 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
-	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // A batch holds the keys and values that an extractor read from some lines of the log.
@@ -15,6 +14,8 @@ type batch struct {
 	keys      []byte  // for each record: its keys as JSON, each followed by a tab, then a newline
 	values    []value // for each record: the query's arguments
 	valueText []byte  // the text of the values
+
+	omittedOwnRecord, omittedOwnFigure bool
 }
 
 // An extractor does the costly part of a query, the parsing. It is a [reader.Batch].
@@ -54,7 +55,7 @@ func (q *Query) neededFields(derived *filter.DerivedFields) []string {
 // Flush adds the batch to the groups.
 func (e *extractor) Flush() error {
 	err := e.groups.addBatch(&e.batch)
-	e.batch = batch{e.batch.keys[:0], e.batch.values[:0], e.batch.valueText[:0]}
+	e.batch = batch{keys: e.batch.keys[:0], values: e.batch.values[:0], valueText: e.batch.valueText[:0]}
 	return err
 }
 
@@ -68,10 +69,14 @@ func (e *extractor) Add(line []byte) (valid bool) {
 	if !e.picker.Pick(line) {
 		return false
 	}
-	own := levelIfOwn(line)
-	if own != 0 && own < e.groups.ownFrom {
-		e.groups.leftOutOwn.Store(true)
+	head, _, _ := e.picker.Ends()
+	counts, withFigures := e.groups.own.admits(head, line)
+	if !counts {
+		e.batch.omittedOwnRecord = true
 		return true
+	}
+	if !withFigures {
+		e.dropFigures()
 	}
 	stamp := line[len(jsonline.HeadOpen):][:jsonline.TimeLen]
 	for i := range e.numKeys {
@@ -91,9 +96,7 @@ func (e *extractor) Add(line []byte) (valid bool) {
 	for i, condition := range e.conditions {
 		b.values = append(b.values, value{})
 		v := &b.values[len(b.values)-1]
-		if t := &e.terms[e.numKeys+i]; own != 0 && t.numeric && e.groups.ownFrom > record.Trace {
-			continue // it counts as an event, but its figures are not the program's
-		} else if condition == nil {
+		if t := &e.terms[e.numKeys+i]; condition == nil {
 			v.parse(t.read(e.picker.Values[t.fieldIndex], &b.valueText))
 			if v.raw != nil {
 				start := len(b.valueText)
@@ -105,6 +108,17 @@ func (e *extractor) Add(line []byte) (valid bool) {
 		}
 	}
 	return true
+}
+
+// dropFigures removes the picked values that the query reads as numbers, unless it also groups by them.
+func (e *extractor) dropFigures() {
+	for _, t := range e.arguments() {
+		isPlainKey := func(key term) bool { return key.field == t.field && !key.numeric }
+		if t.numeric && e.picker.Values[t.fieldIndex] != nil && !slices.ContainsFunc(e.terms[:e.numKeys], isPlainKey) {
+			e.picker.Values[t.fieldIndex] = nil
+			e.batch.omittedOwnFigure = true
+		}
+	}
 }
 
 // trueValue is the value of a condition that holds.

@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"hash/maphash"
-	"sync/atomic"
 
 	"github.com/logbraid/logbraid/internal/format/text"
-	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // DefaultMaxGroups is the default limit on a query's groups. A higher limit raises the other limits in proportion.
@@ -25,11 +23,12 @@ var ErrTooLarge = errors.New("query too large")
 // groups is the state of one query. Batches are added in log order, so results do not depend on the scheduler.
 type groups struct {
 	*Query
-	byKey      map[string][]accumulator
-	keyBytes   int
-	distinct   valueSet
-	ownFrom    record.Level // see Query.ownLevel
-	leftOutOwn atomic.Bool
+	byKey    map[string][]accumulator
+	keyBytes int
+	distinct valueSet
+
+	own                                ownRecords
+	omittedOwnRecord, omittedOwnFigure bool
 
 	recordCount int
 	tallies     []tally // by argument
@@ -67,6 +66,8 @@ func (g *groups) ensureGroup(key []byte) []accumulator {
 }
 
 func (g *groups) addBatch(b *batch) error {
+	g.omittedOwnRecord = g.omittedOwnRecord || b.omittedOwnRecord
+	g.omittedOwnFigure = g.omittedOwnFigure || b.omittedOwnFigure
 	values, width := b.values, len(g.tallies)
 	var last []byte
 	var group []accumulator

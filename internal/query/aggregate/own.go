@@ -3,30 +3,51 @@ package aggregate
 import (
 	"slices"
 
+	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// ownLevel returns the level from which logbraid's own records count in an aggregate (I18). All count if the filter names the
-// logger or app logbraid. Warnings and errors count if the question is about levels or selects by content, since a count of errors
-// must not omit a worker's death.
-func (q *Query) ownLevel(f filter.Filter) record.Level {
-	readsLevel := slices.ContainsFunc(q.terms, func(t term) bool { return t.field == "level" || t.condition != nil })
+const ownRecordsNote = "left out logbraid's own records, or their figures; --logger logbraid selects them"
+
+// An ownRecords says which of logbraid's own records count in an aggregate.
+type ownRecords uint8
+
+const (
+	ownNone     ownRecords = iota
+	ownProblems            // warnings and errors, without their figures: a count of errors must not omit a worker's death
+	ownAll
+)
+
+// ownRecordsFor returns ownAll if the question asks for logbraid's records by name, and ownProblems if it is about levels or
+// selects by content.
+func (q *Query) ownRecordsFor(f filter.Filter) ownRecords {
+	asksForOwn := func(t term) bool { return t.condition.NamesOwnRecords() || filter.IsOwnField(t.field) }
+	mayReadLevel := func(t term) bool { return t.field == "level" || t.condition != nil }
+	byContent := f.Expr != nil || f.Grep != nil
 	switch {
-	case f.Names(wire.OwnLogger):
-		return record.Trace
-	case readsLevel || f.Level != 0 || f.Expr != nil || f.Grep != nil:
-		return record.Warn
+	case f.NamesOwnRecords() || slices.ContainsFunc(q.terms, asksForOwn):
+		return ownAll
+	case f.Level != 0 || byContent || slices.ContainsFunc(q.terms, mayReadLevel):
+		return ownProblems
 	}
-	return record.Panic + 1
+	return ownNone
 }
 
-// levelIfOwn returns the level of a record of logbraid's own, and 0 for any other.
-func levelIfOwn(line []byte) record.Level {
-	if head, ok := jsonline.ScanHead(line); ok && string(head.Logger) == wire.OwnLogger {
-		return record.Level(head.Level)
+// admits reports whether a record counts in an aggregate, and whether its figures do.
+func (o ownRecords) admits(head *jsonline.Head, line []byte) (counts, withFigures bool) {
+	if o == ownAll || !isOwn(head, line) {
+		return true, true
 	}
-	return 0
+	return o == ownProblems && record.Level(head.Level) >= record.Warn, false
+}
+
+// isOwn reports whether logbraid wrote a record. A program may have a logger with the name of the wrapper's.
+func isOwn(head *jsonline.Head, line []byte) bool {
+	if string(head.Logger) == wire.CommandLogger {
+		return outcome.OfLine(line).Scope != 0
+	}
+	return string(head.Logger) == wire.OwnLogger
 }

@@ -264,7 +264,7 @@ func (q *Query) functionColumn(want function) int {
 // Run executes a query over the records that req selects.
 func Run(ctx context.Context, log *reader.Log, req reader.Request, q Query) (*Result, error) {
 	g := newGroups(&q)
-	g.ownFrom = q.ownLevel(req.Filter)
+	g.own = q.ownRecordsFor(req.Filter)
 	req.Filter = req.Filter.WithOutputFields(q.fields...)
 	for _, t := range q.arguments() {
 		if slices.Contains(t.condition.Fields(), wire.JobField) {

@@ -2,7 +2,6 @@ package filter
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
@@ -68,19 +67,6 @@ func (e *Expr) Fields() (names []string) {
 		}
 	})
 	return names
-}
-
-// Names reports whether the filter selects a logger or an app by this name, or a value that begins with this word.
-func (f Filter) Names(name string) bool {
-	found := slices.Contains(f.Loggers, name) || slices.Contains(f.Apps, name)
-	f.Expr.walk(func(e *Expr) {
-		if e.op == exprField {
-			for _, v := range e.field.values {
-				found = found || v.text == name || strings.HasPrefix(v.text, name+" ")
-			}
-		}
-	})
-	return found
 }
 
 var bareWordPattern = lazyregexp.New(`^[\pL_/][\pL\pN_./:@-]*$`)

@@ -8,6 +8,7 @@
 //	compute.go     fields computed by arithmetic
 //	formula.go     the parser for arithmetic
 //	job.go         the derived field logbraid_job, and the duration_ms of a job's end record
+//	own.go         whether a filter asks for logbraid's own records
 //	related.go     the records that share a field's value with a match
 //	portable.go    a filter as JSON, for a log on another machine
 //	matcher.go     applies a filter to one line at a time
