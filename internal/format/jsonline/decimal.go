@@ -111,3 +111,12 @@ func EqualsText(value []byte, text string) bool {
 	}
 	return len(value) > 0 && string(value) == text
 }
+
+// IsPlainNumber reports whether the text of a string is a decimal number, such as 12, -1.50, 007 or 1e-05. An exponent needs a sign
+// or a point before it, because 12e345 is more likely a hash.
+func IsPlainNumber(text []byte) bool {
+	if _, ok := ParseDecimal(text); !ok {
+		return false
+	}
+	return !bytes.ContainsAny(text, "eE") || bytes.ContainsAny(text[1:], ".+-")
+}

@@ -146,7 +146,7 @@ func (t *tally) notes(of *term) []string {
 		text.FormatCount(t.nonNumbers), text.FormatCount(t.numbers+t.nonNumbers),
 		of.field, text.Printable(text.Clip(string(t.example), 40)))
 	if of.unit == 0 && t.example[0] == '"' {
-		note += fmt.Sprintf("; number(%s) reads text such as 1.50 and 1.5s", of.field)
+		note += fmt.Sprintf("; number(%s) reads durations such as 1.5s", of.field)
 	}
 	return []string{note}
 }

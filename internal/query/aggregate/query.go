@@ -199,15 +199,15 @@ func (q *Query) addFunction(column string, f function) {
 	q.columns = append(q.columns, column)
 }
 
-// ensureArgument returns the index of a term among the arguments, adding the term if it is new.
+// ensureArgument returns the index of a term among the arguments, adding the term if it is new. A field that is read both as a
+// number and as it is makes two arguments, since "007" is 7 for sum, but not for distinct.
 func (q *Query) ensureArgument(t term, numeric bool) int {
-	i := slices.IndexFunc(q.arguments(), func(a term) bool { return a.text == t.text && a.field == t.field })
+	t.numeric = numeric
+	i := slices.IndexFunc(q.arguments(), func(a term) bool { return a.text == t.text && a.field == t.field && a.numeric == numeric })
 	if i < 0 {
 		i = len(q.arguments())
 		q.addTerm(t)
 	}
-	a := &q.arguments()[i]
-	a.numeric = a.numeric || numeric
 	return i
 }
 

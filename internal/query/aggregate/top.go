@@ -34,6 +34,7 @@ type rankedRecord struct {
 // NewTop returns a Top that ranks by FIELD or number(FIELD).
 func NewTop(field string, limit int, smallest bool) (*Top, error) {
 	by, err := parseTerm(field)
+	by.numeric = true
 	t := &Top{term: by, sign: -1, limit: limit}
 	if smallest {
 		t.sign = 1

@@ -70,6 +70,8 @@ type comparisonState struct {
 	unit      time.Duration
 	numberBuf []byte
 
+	ordersNumbers bool // a string that is a plain number is compared as that number
+
 	evaluatedCount, presentCount uint64 // record counts; present excludes a missing or null field
 	_                            cacheLinePad
 }
@@ -77,6 +79,7 @@ type comparisonState struct {
 func newComparisonState(c *comparison) *comparisonState {
 	t := &comparisonState{comparison: c}
 	t.unit, _ = units.FieldUnit(c.key)
+	t.ordersNumbers = c.isOrdering() && c.values[0].number != nil
 	if c.regexp != nil {
 		t.dfa = newDFA(c.regexp)
 	}
@@ -117,7 +120,7 @@ func (s *comparisonState) testValue(value []byte) truth {
 	if value[0] == '"' {
 		text = jsonline.Unescape(value[1 : len(value)-1])
 	}
-	if s.asNumber && value[0] == '"' {
+	if value[0] == '"' && (s.asNumber || s.ordersNumbers && jsonline.IsPlainNumber(text)) {
 		s.numberBuf, duration = units.AppendNumber(s.numberBuf[:0], text, s.unit)
 		if len(s.numberBuf) == 0 {
 			return unknown

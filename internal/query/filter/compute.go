@@ -29,7 +29,7 @@ type computation struct {
 // A formulaInput is an operand of a computation: FIELD or number(FIELD).
 type formulaInput struct {
 	key       string
-	unit      time.Duration // if not 0, strings are parsed too, and durations converted to this unit
+	unit      time.Duration // if not 0, durations are parsed too, and converted to this unit
 	notNumber atomic.Bool   // a record had a value of another type
 }
 
@@ -97,8 +97,10 @@ func (in *formulaInput) read(object []byte) arith.Number {
 	if value == nil || string(value) == "null" {
 		return arith.Number{}
 	}
-	if in.unit != 0 && value[0] == '"' {
-		value, _ = units.AppendNumber(nil, jsonline.Unescape(value[1:len(value)-1]), in.unit)
+	if value[0] == '"' {
+		if text := jsonline.Unquote(value); in.unit != 0 || jsonline.IsPlainNumber(text) {
+			value, _ = units.AppendNumber(nil, text, in.unit)
+		}
 	}
 	n := arith.Parse(value)
 	if !n.Valid() {
@@ -125,7 +127,7 @@ func (c *computation) notes() (notes []string) {
 		if in.key == "time" {
 			note += "; span(time) in a query gives the seconds from the first record to the last"
 		} else if in.unit == 0 {
-			note += fmt.Sprintf("; number(%s) reads text such as 1.50 and 1.5s", Quote(in.key))
+			note += fmt.Sprintf("; number(%s) reads durations such as 1.5s", Quote(in.key))
 		}
 		notes = append(notes, note)
 	}

@@ -43,7 +43,7 @@ func (c *comparison) numberAdvice(v Condition, example string) string {
 	case example != "" && !isDuration(example):
 		return quantityAdvice
 	case !c.asNumber:
-		return fmt.Sprintf("number(%s) in --filter reads text such as 1.50 and 1.5s", Quote(c.key))
+		return fmt.Sprintf("number(%s) in --filter reads durations such as 1.5s", Quote(c.key))
 	}
 	return ""
 }
