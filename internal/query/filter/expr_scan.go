@@ -135,10 +135,14 @@ func (l *lexer) name() token {
 
 // refuseCurlyQuote fails if a token begins with a quote of a word processor, which would be searched for as text.
 func (l *lexer) refuseCurlyQuote() {
-	if r, _ := utf8.DecodeRuneInString(l.rest()); strings.ContainsRune("“”„‘’", r) {
-		l.fail(l.at, `curly quote; write a straight one, or put the text in "..." to search for it`)
+	if startsWithCurlyQuote(l.rest()) {
+		l.fail(l.at, msgCurlyQuote)
 	}
 }
+
+const msgCurlyQuote = `curly quote; write a straight one, or put the text in "..." to search for it`
+
+func startsWithCurlyQuote(text string) bool { return strings.IndexAny(text, "“”„‘’") == 0 }
 
 // BracketEnd returns the offset after the bracket that closes the one at the start of text, or -1 if there is none. Brackets
 // in quotes or after a backslash do not count.

@@ -20,7 +20,7 @@ var (
 	relativeTimePattern = lazyregexp.New(`(?i)^(now|today|yesterday|@)| ago$`)
 )
 
-// A timeSpan is the day, minute, second or fraction of a second that a value names. Only notes use it.
+// A timeSpan is the day, minute, second or fraction of a second that a value names.
 type timeSpan struct {
 	start time.Time
 	end   time.Time // exclusive
@@ -63,6 +63,9 @@ func splitISOTime(value string) (isoTime, bool) {
 	}
 	return isoTime{separator: parts[1], clock: parts[2], fraction: parts[3], zone: parts[4]}, true
 }
+
+// isInstant reports whether a stored time has the seconds and the zone that it needs to be ordered against a time in any zone.
+func (iso isoTime) isInstant() bool { return iso.zone != "" && len(iso.clock) == len(time.TimeOnly) }
 
 // prefixOf returns t in the form and zone of iso, without the zone's text. It sorts before every stored form of t.
 func (iso isoTime) prefixOf(t time.Time) string {
@@ -160,16 +163,16 @@ func (c *Condition) timeAsTextNote(name, example string) string {
 	return note + "write the expression " + shell.Quote(expr)
 }
 
-// hasFormOf reports whether the value is written like a stored time, so that comparing the texts compares the times.
+// hasFormOf reports whether the value is written like a stored time, so that the times are compared.
 func (c *Condition) hasFormOf(stored isoTime) bool {
 	typed, ok := splitISOTime(c.text)
 	switch {
 	case !ok:
 		return false
 	case !c.isOrdering():
-		return typed.separator == stored.separator && len(typed.clock) == len(stored.clock) && typed.zone == stored.zone
+		return len(typed.clock) == len(stored.clock) && typed.zone == stored.zone
 	case typed.clock == "":
 		return true
 	}
-	return typed.separator == stored.separator && (typed.zone == "" || typed.zone == stored.zone)
+	return stored.clock != "" && (typed.zone == "" || typed.zone == stored.zone || stored.isInstant())
 }

@@ -214,7 +214,7 @@ func (c Condition) portable() portableCondition {
 	if c.number != nil {
 		p.Number = string(c.number.Append(nil))
 	}
-	if c.span != nil && c.span.end.Year() <= 9999 { // JSON has no later time, and only notes use the span
+	if c.span != nil && c.span.end.Year() <= 9999 { // JSON has no later time
 		p.Start, p.End = c.span.start, c.span.end
 		p.IsDay = c.span.isDay
 	}
@@ -240,5 +240,6 @@ func (p portableCondition) condition() Condition {
 	if !p.End.IsZero() {
 		c.span = &timeSpan{start: p.Start, end: p.End, isDay: p.IsDay}
 	}
+	c.readClock(c.key)
 	return c
 }

@@ -95,11 +95,19 @@ func comparisonPrefilter(c *comparison) prefilter {
 	if !literal || c.key == wire.JobField {
 		return keyPrefilter(c.key)
 	}
+	return prefilter{all: []prefilter{rightSidePrefilter(c), keyPrefilter(c.key)}}
+}
+
+// rightSidePrefilter is for the lines in which one of the values, the patterns or the regular expression matches.
+func rightSidePrefilter(c *comparison) prefilter {
+	if c.regexp != nil {
+		return grepPrefilter(c.regexp)
+	}
 	values := oneOf(c.values, valuePrefilter)
 	for _, parts := range c.globs {
 		values.oneOf = append(values.oneOf, textPrefilter(strings.Join(parts, " ")))
 	}
-	return prefilter{all: []prefilter{values, keyPrefilter(c.key)}}
+	return values
 }
 
 func levelPrefilter(passes func(record.Level) bool) prefilter {
@@ -134,6 +142,9 @@ func valuePrefilter(c Condition) prefilter {
 		return prefilter{}
 	}
 	texts := slices.Compact([]string{c.text, c.raw})
+	if c.clock != nil {
+		texts = append(texts, withOtherSeparator(c.text))
+	}
 	if c.number == nil {
 		return oneOf(texts, textPrefilter)
 	}
