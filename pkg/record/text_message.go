@@ -16,18 +16,41 @@ import (
 
 // appendMessage appends the message without quotes: it is there to be read.
 func (v *recordView) appendMessage(dst []byte, fields []field) []byte {
-	msg := v.msg
+	if out, ok := v.appendShortened(dst, fields); ok {
+		return out
+	}
+	return appendEscaped(dst, v.msg, false)
+}
+
+// Used by logbraid itself, for filters. Most programs want [AppendText].
+//
+// AppendShownMessage appends a line's message as AppendText shows it, and reports true, if that omits a part of the message.
+// Otherwise it returns dst and false.
+func AppendShownMessage(dst, line []byte) ([]byte, bool) {
+	head, _ := jsonline.ScanHead(line)
+	msg, isFirst := bytes.CutPrefix(line[head.RestOffset:], []byte(`,"msg":"`))
+	if isFirst && startsWithProse(msg, head.Logger) && !bytes.Contains(msg, []byte(`"prefix"`)) { // saves parsing the record
+		return dst, false
+	}
+	var buf [8]field
+	v := recordView{level: Info}
+	fields, _ := v.parse(buf[:0], line)
+	if out, ok := v.appendShortened(dst, fields); ok {
+		return out, true
+	}
+	return dst, false
+}
+
+// appendShortened appends the message without what it repeats. It reports false if it repeats nothing.
+func (v *recordView) appendShortened(dst []byte, fields []field) ([]byte, bool) {
 	for _, f := range fields {
-		if string(f.key) == "prefix" && bytes.HasPrefix(msg, jsonline.Unquote(f.value)) { // a launcher's
-			if out, ok := v.appendWithoutHead(dst, bytes.TrimLeft(msg[len(jsonline.Unquote(f.value)):], " |"), fields); ok {
-				return out
+		if string(f.key) == "prefix" && bytes.HasPrefix(v.msg, jsonline.Unquote(f.value)) { // a launcher's
+			if out, ok := v.appendWithoutHead(dst, bytes.TrimLeft(v.msg[len(jsonline.Unquote(f.value)):], " |"), fields); ok {
+				return out, true
 			}
 		}
 	}
-	if out, ok := v.appendWithoutHead(dst, msg, fields); ok {
-		return out
-	}
-	return appendEscaped(dst, msg, false)
+	return v.appendWithoutHead(dst, v.msg, fields)
 }
 
 // startsWithProse reports whether a message begins with an ordinary word, as most do, and so has no head.

@@ -26,8 +26,8 @@ type Matcher struct {
 	logger, app, worker          string
 	loggerPasses, identityPasses bool
 
-	trailer                     jsonline.TrailerScanner
-	text, extendedLine, jobJSON []byte
+	trailer                                jsonline.TrailerScanner
+	text, extendedLine, jobJSON, shownJSON []byte
 }
 
 // NewMatcher returns a matcher for f.
@@ -209,6 +209,7 @@ type node struct {
 	field     *comparisonState
 	text      *dfa
 	wordCheck *wordCheck // for an unquoted word
+	shownMsg  *prefilter // for = and ~ on msg, and their negations: what the stored message has if the shown one matches
 }
 
 func (m *Matcher) compile(e *Expr) *node {
@@ -219,6 +220,9 @@ func (m *Matcher) compile(e *Expr) *node {
 		n.prefilter = keyPrefilter(e.field.key)
 		if e.field.wholeList { // never inside an "or" or a "not", whose notes need the other values too
 			n.prefilter = comparisonPrefilter(e.field)
+		}
+		if c := e.field; c.key == "msg" && !c.isColumn && !c.isOrdering() {
+			n.shownMsg = new(rightSidePrefilter(c))
 		}
 		m.comparisons = append(m.comparisons, n.field)
 	case exprText:
@@ -269,7 +273,11 @@ func (m *Matcher) evaluate(n *node, line []byte) (result truth, cause *compariso
 				t.observeSuffix(value)
 			}
 		}
-		return t.test(value), t
+		result = t.test(value)
+		if n.shownMsg != nil && value != nil {
+			result = m.alsoTestShown(n, line, value, result)
+		}
+		return result, t
 	case exprText:
 		if m.matchText(n, line) {
 			return yes, nil
@@ -293,6 +301,22 @@ func (m *Matcher) evaluate(n *node, line []byte) (result truth, cause *compariso
 		}
 	}
 	return result, cause
+}
+
+// alsoTestShown tests the message as "logs" shows it, without the head of a parsed line, unless the stored one has matched. msg is
+// the stored message's JSON, and result is the result for it.
+func (m *Matcher) alsoTestShown(n *node, line, msg []byte, result truth) truth {
+	matched := (result == yes) != n.field.negated
+	if matched || !n.shownMsg.passes(msg) {
+		return result
+	}
+	var shortened bool
+	m.text, shortened = record.AppendShownMessage(m.text[:0], line)
+	if !shortened {
+		return result
+	}
+	m.shownJSON = jsonline.AppendString(m.shownJSON[:0], string(m.text))
+	return n.field.test(m.shownJSON)
 }
 
 // MatchRow reports whether a JSON object passes the filter's Expr, which must come from [ParseRowExpr].
