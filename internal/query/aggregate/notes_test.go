@@ -145,11 +145,11 @@ func TestSearchMatchesUnescapedFieldText(t *testing.T) {
 		{filter.Spec{Filters: []string{`'c:\data'`}}, "1"},
 		{filter.Spec{Filters: []string{`not 'C:\data'`}}, "5"},
 		{filter.Spec{Filters: []string{`'C:\\data'`}}, "1"}, // as displayed
-		{filter.Spec{Grep: `\bC:\\data\\in`}, "1"},
+		{filter.Spec{Grep: []string{`\bC:\\data\\in`}}, "1"},
 		{filter.Spec{Text: `CORP\bob`}, "1"},
 		{filter.Spec{Filters: []string{`"left\tright" or "up\ndown" or "zero\u200bwidth"`}}, "3"},
-		{filter.Spec{Grep: `left\sright`}, "1"},
-		{filter.Spec{Grep: `^left`}, "0"}, // ^ is the start of the line
+		{filter.Spec{Grep: []string{`left\sright`}}, "1"},
+		{filter.Spec{Grep: []string{`^left`}}, "0"}, // ^ is the start of the line
 		{filter.Spec{Text: "C:\tdata"}, "0"},
 	} {
 		if got := string(runQuery(t, log, tt.spec, Spec{}).Rows[0][0]); got != tt.count {

@@ -68,26 +68,38 @@ func FastMatchFunc(re *regexp.Regexp) func(text []byte) bool { return newDFA(re)
 // A Spec is a filter as the user typed it. Empty parts pass everything.
 type Spec struct {
 	Level, Since, Until, Run      string
-	Grep                          string // a regular expression
-	Text                          string // case-insensitive literal text; an alternative to Grep
+	Grep                          []string // regular expressions, all of which must match
+	Text                          string   // case-insensitive literal text
 	Loggers, Apps, Workers, Where []string
 	Filters                       []string // expressions, all of which must hold
 	Extract                       []string // regular expressions whose named groups become fields
 	Compute                       []string // NAME=FORMULA; evaluated in this order, after Extract
 	Related                       []string // fields; see [Filter.RelatedFields]
+
+	repeated problem.List // URL parameters that were given several values
 }
 
-// SpecFromURL reads query parameters, which have the same names as the flags.
+// RepeatedReason is why a flag or a URL parameter that takes one value is refused if it has several.
+const RepeatedReason = "takes one value, and was given several"
+
+// SpecFromURL reads query parameters, which have the same names as the flags. Parse refuses the Spec if a parameter that takes one
+// value has several, including those of a query.
 func SpecFromURL(v url.Values) Spec {
 	all := func(name string) []string {
 		return slices.DeleteFunc(slices.Clone(v[name]), func(s string) bool { return s == "" })
+	}
+	var repeated problem.List
+	for _, name := range []string{"level", "since", "until", "run", "text", "job", "group", "every", "sort"} {
+		if len(slices.Compact(all(name))) > 1 {
+			repeated.Add("--"+name, "", RepeatedReason, "")
+		}
 	}
 	return Spec{
 		Level:   v.Get("level"),
 		Since:   v.Get("since"),
 		Until:   v.Get("until"),
 		Run:     v.Get("run"),
-		Grep:    v.Get("grep"),
+		Grep:    all("grep"),
 		Text:    v.Get("text"),
 		Loggers: all("logger"),
 		Apps:    all("app"),
@@ -97,13 +109,15 @@ func SpecFromURL(v url.Values) Spec {
 		Extract: all("extract"),
 		Compute: all("compute"),
 		Related: all("related"),
+
+		repeated: repeated,
 	}
 }
 
 // Parse returns the filter, with times relative to now and in its zone. The error is a [problem.List] of all invalid parts,
 // labelled by flag name.
 func (s Spec) Parse(now time.Time) (Filter, error) {
-	var problems problem.List
+	problems := slices.Clone(s.repeated)
 	parseTime := func(text string) (time.Time, error) { return units.ParseTime(text, now) }
 	parseWhere := func(text string) (*Expr, error) { return parseCondition(text, now) }
 	patterns := func(flag string, given []string) (all []string) {
@@ -150,13 +164,19 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 		}
 		f.Derived.computations = append(f.Derived.computations, c)
 	}
-	if s.Text != "" && s.Grep != "" {
-		problems.Add("--grep", s.Grep, "cannot be combined with a search for literal text", "")
-	} else if s.Text != "" {
-		s.Grep = "(?i)" + regexp.QuoteMeta(strings.ToValidUTF8(s.Text, ""))
+	if s.Text != "" {
+		s.Grep = append(slices.Clip(s.Grep), "(?i)"+regexp.QuoteMeta(strings.ToValidUTF8(s.Text, "")))
 	}
-	if s.Grep != "" {
-		f.Grep = parseOption(&problems, option{"--grep", `"timeout|refused"`}, s.Grep, regexp.Compile)
+	for _, text := range s.Grep {
+		if text == "" {
+			continue
+		}
+		re := parseOption(&problems, option{"--grep", `"timeout|refused"`}, text, regexp.Compile)
+		if f.Grep == nil {
+			f.Grep = re
+		} else {
+			f.Expr = And(f.Expr, &Expr{op: exprText, text: re})
+		}
 	}
 	if s.Since != "" {
 		f.Since = parseOption(&problems, option{"--since", times}, s.Since, parseTime)

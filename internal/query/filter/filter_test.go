@@ -62,11 +62,11 @@ func TestGrepMatchesDisplayedText(t *testing.T) {
 		expressions = append(expressions, "^"+regexp.QuoteMeta(text)+"$")
 	}
 	for _, expression := range expressions {
-		if !NewMatcher(parseSpec(t, Spec{Grep: expression})).Match(l) {
+		if !NewMatcher(parseSpec(t, Spec{Grep: []string{expression}})).Match(l) {
 			t.Errorf("%s is not found in %q", expression, shown)
 		}
 	}
-	if NewMatcher(parseSpec(t, Spec{Grep: `"no" said`})).Match(l) {
+	if NewMatcher(parseSpec(t, Spec{Grep: []string{`"no" said`}})).Match(l) {
 		t.Error("what is not there is found")
 	}
 }

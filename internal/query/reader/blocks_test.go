@@ -63,8 +63,8 @@ func randomLog(r *rand.Rand, size, rareOneIn int) []byte {
 }
 
 var searches = []filter.Spec{
-	{}, {Grep: "refused"}, {Grep: "(?i)refused|ärger"}, {Grep: "Ärger"}, {Grep: `a/b`}, {Grep: `say "no"`}, {Grep: `FATAL`}, {Grep: `21T1[12]:.*rare`},
-	{Grep: `INFO .*rare`}, {Text: "REFUSED"}, {Level: "warn"}, {Level: "fatal", Grep: "x"}, {Workers: []string{"ra*", "w2"}}, {Loggers: []string{"*.sql"}},
+	{}, {Grep: []string{"refused"}}, {Grep: []string{"(?i)refused|ärger"}}, {Grep: []string{"Ärger"}}, {Grep: []string{`a/b`}}, {Grep: []string{`say "no"`}}, {Grep: []string{`FATAL`}}, {Grep: []string{`21T1[12]:.*rare`}},
+	{Grep: []string{`INFO .*rare`}}, {Text: "REFUSED"}, {Level: "warn"}, {Level: "fatal", Grep: []string{"x"}}, {Workers: []string{"ra*", "w2"}}, {Loggers: []string{"*.sql"}},
 	{Workers: []string{"!w1"}}, {Run: "RUN0000rare"}, {Where: []string{"x=1717"}}, {Where: []string{"x=01717"}}, {Where: []string{"x=-1717"}},
 	{Where: []string{"x=0.25"}}, {Where: []string{"x=0"}}, {Where: []string{"x=1e30"}}, {Where: []string{"x=True"}}, {Where: []string{"x=null"}},
 	{Where: []string{"x=a/b"}}, {Where: []string{"a/b!=1"}}, {Where: []string{"x>1000"}}, {Where: []string{"x.x=1717"}}, {Where: []string{`x={"k":1}`}},

@@ -39,7 +39,7 @@ func TestJobField(t *testing.T) {
 		"eBCC":    {Filters: []string{"logbraid_job!=" + jobA}},
 		"BA":      {Filters: []string{"logbraid_job=B* or late"}},
 		"C":       {Filters: []string{"logbraid_job=C* and twice=14"}, Compute: []string{"twice=trial*2"}},
-		"AA":      {Grep: "late", Related: []string{"trial", wire.JobField}},
+		"AA":      {Grep: []string{"late"}, Related: []string{"trial", wire.JobField}},
 	} {
 		f, err := spec.Parse(noon)
 		testutil.Must(l.t, err)

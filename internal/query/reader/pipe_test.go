@@ -190,7 +190,7 @@ func TestTimeFilterOnPipeWithoutTimesGetsANote(t *testing.T) {
 		{undated, filter.Spec{Since: "2000-01-01"}, true},
 		{undated, filter.Spec{Until: "2200-01-01"}, true},
 		{undated, filter.Spec{Filters: []string{"not time<2000-01-01"}}, true},
-		{undated, filter.Spec{Grep: "03/13/2026"}, false}, // what the note suggests
+		{undated, filter.Spec{Grep: []string{"03/13/2026"}}, false}, // what the note suggests
 		{"2026-03-13 13:20:10 ERROR no cash\n", filter.Spec{Since: "2000-01-01"}, false},
 	} {
 		log, w := openStdin(t)

@@ -85,6 +85,7 @@ the same effect if you name no log, and the log directory has none.`,
 	fs.StringVar(&l.group, "group", "", "the records of one error group, by its `ID` from \"logbraid errors\"")
 	fs.IntVarP(&l.contextRecords, "context", "C", 0, "also show this `number` of records before and after each match")
 	l.sorting.addFlags(fs)
+	refuseRepeats(fs, "tail", "group", "context", "sort", "limit")
 	fs.BoolVar(&l.json, "json", false, "write the records as stored, in JSON Lines")
 	fs.BoolVar(&l.csv, "csv", false, "write CSV with a header")
 	fs.StringArrayVar(&l.columns, "columns", nil,
@@ -164,9 +165,6 @@ func (l *logsFlags) show(ctx context.Context, c *cobra.Command, args []string, o
 	req := l.buildRequest(fs, &problems)
 	log, openErr := reader.OpenWithPipes(files...)
 	out.UseDerivedFields(req.Filter.Derived)
-	if err := out.PrintNotes(l.overrideNotes...); err != nil {
-		return err
-	}
 	hasServer := l.Consumer.NATS.URL != "" || l.Consumer.NATS.URLFile != ""
 	fallBackToNATS := errors.Is(openErr, reader.ErrNoLog) && hasServer && !explicitPaths
 	if fs.Changed("nats-url") || fallBackToNATS {

@@ -74,6 +74,7 @@ number(FIELD) reads durations such as 1.5s. "logbraid fields" lists the fields.`
 	fs.BoolVar(&spec.Reverse, "reverse", false, "reverse the sort order")
 	fs.IntVar(&spec.Limit, "limit", 0, "show at most this `number` of rows")
 	fs.IntVar(&spec.MaxGroups, "max-groups", aggregate.DefaultMaxGroups, "refuse a query with more than this `number` of groups")
+	refuseRepeats(fs, "every", "sort", "limit")
 	q.addFlags(fs)
 	q.addRelatedFlag(fs)
 	q.addTableFlags(fs)
@@ -193,7 +194,6 @@ func (f *tableFlags) openLog(c *cobra.Command, otherErr error) (*reader.Log, rea
 	if err := loaded.JoinProblems(otherErr, problems.Err()); err != nil {
 		return nil, req, err
 	}
-	printNotes(c.ErrOrStderr(), f.overrideNotes...)
 	log, err := reader.OpenWithPipes(argsOrDirs(c, f.files, dirs)...)
 	if err != nil {
 		return nil, req, err

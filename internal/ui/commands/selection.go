@@ -27,35 +27,37 @@ import (
 
 // A selectionFlags holds the flags that choose which records a command reads.
 type selectionFlags struct {
-	spec          filter.Spec
-	job           string
-	zone          *time.Location // nil without --tz
-	overrideNotes []string       // a note for each flag value that a later one replaced
+	spec filter.Spec
+	job  string
+	zone *time.Location // nil without --tz
 }
 
-// A lastWinsFlag is a string flag that keeps its last value, and adds a note for each value that it replaces.
-type lastWinsFlag struct {
-	value *string
-	name  string
-	notes *[]string
+// A singleValue is the value of a flag that refuses a second, different value, which would silently change the question.
+type singleValue struct {
+	pflag.Value
+	name, given string
 }
 
-func (f lastWinsFlag) String() string { return *f.value }
-func (f lastWinsFlag) Type() string   { return "string" }
-
-func (f lastWinsFlag) Set(text string) error {
-	if *f.value != "" && *f.value != text {
-		*f.notes = append(*f.notes, fmt.Sprintf(
-			`--%s %q is ignored: only the last --%[1]s counts; --filter combines conditions with "and" and "or"`,
-			f.name, *f.value))
+func (v *singleValue) Set(text string) error {
+	if v.given != "" && v.given != text {
+		return problem.Problem{Setting: "--" + v.name, Reason: filter.RepeatedReason}
 	}
-	*f.value = text
-	return nil
+	v.given = text
+	return v.Value.Set(text)
+}
+
+// refuseRepeats makes each of these flags a [singleValue].
+func refuseRepeats(fs *pflag.FlagSet, names ...string) {
+	for _, name := range names {
+		flag := fs.Lookup(name)
+		flag.Value = &singleValue{Value: flag.Value, name: name}
+	}
 }
 
 func (s *selectionFlags) addFlags(fs *pflag.FlagSet) {
 	single := func(value *string, name, shorthand, usage string) {
-		fs.VarP(lastWinsFlag{value, name, &s.overrideNotes}, name, shorthand, usage)
+		fs.StringVarP(value, name, shorthand, "", usage)
+		refuseRepeats(fs, name)
 	}
 	fs.StringArrayVar(&s.spec.Filters, "filter", nil,
 		"an `expression` with and, or, not, comparisons and words to search for: \"level>=error or status=500,502 route=/api/*\"")
@@ -71,7 +73,7 @@ func (s *selectionFlags) addFlags(fs *pflag.FlagSet) {
 	single(&s.spec.Run, "run", "", "one run of a worker, by its `id`")
 	fs.StringArrayVar(&s.spec.Where, "where", nil,
 		"a `condition` on a field, with = != < <= > >=: trial=17, \"request.status>=500\"; if repeated, all must match")
-	single(&s.spec.Grep, "grep", "e", "records whose text matches this regular `expression`")
+	fs.StringArrayVarP(&s.spec.Grep, "grep", "e", nil, "records whose text matches this regular `expression`; if repeated, all must match")
 	fs.StringArrayVar(&s.spec.Extract, "extract", nil,
 		"extract fields from the message with the named groups of a regular `expression`: \"took (?<ms>\\d+) ms\"")
 	fs.StringArrayVar(&s.spec.Compute, "compute", nil,
