@@ -15,7 +15,7 @@ import (
 )
 
 // serveDownload sends all matches as a file. With format=json they are sent as stored. With format=csv they are formatted as
-// by "logs --csv", with each "column" after the default columns.
+// by "logs --csv", with each "column" before the last one.
 func (p *Page) serveDownload(w http.ResponseWriter, r *http.Request) {
 	format := cmp.Or(r.URL.Query().Get("format"), "json")
 	if format != "json" && format != "csv" {
@@ -48,9 +48,9 @@ func (p *Page) serveDownload(w http.ResponseWriter, r *http.Request) {
 		write = func(line []byte) []byte {
 			cells.Pick(line)
 			timezone.ConvertRow(columns, cells.Values, zone)
-			return csvline.Append(out.AvailableBuffer(), cells.Values, false)
+			return csvline.Append(out.AvailableBuffer(), append(slices.Clip(cells.Values), csvline.OtherFields(line, columns)), false)
 		}
-		_, _ = out.Write(csvline.AppendHeader(nil, columns)) // Flush returns the error
+		_, _ = out.Write(csvline.AppendHeader(nil, append(slices.Clip(columns), csvline.OtherFieldsColumn))) // Flush returns the error
 	}
 	err = log.Read(r.Context(), req, func(f reader.Result) (err error) {
 		if f.Notice == "" { // the page shows those notes for the same search

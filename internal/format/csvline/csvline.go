@@ -2,6 +2,7 @@
 package csvline
 
 import (
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -10,8 +11,28 @@ import (
 	"github.com/logbraid/logbraid/internal/format/text"
 )
 
-// RecordColumns are the default columns for records.
+// RecordColumns are the default columns for records. OtherFieldsColumn follows them.
 const RecordColumns = "time,level,logger,worker,msg,error"
+
+// OtherFieldsColumn is the name of the column for [OtherFields].
+const OtherFieldsColumn = "fields"
+
+// OtherFields returns the fields of a record that have no column, as a JSON object, or nil if there are none. Like the text
+// format, it omits app, run and seq.
+func OtherFields(line []byte, columns []string) (object []byte) {
+	for key, value := range jsonline.Fields(line) {
+		if name := string(key); name == "app" || name == "run" || name == "seq" || slices.Contains(columns, name) {
+			continue
+		}
+		object = append(append(object, `,"`...), key...)
+		object = append(append(object, `":`...), value...)
+	}
+	if object == nil {
+		return nil
+	}
+	object[0] = '{'
+	return append(object, '}')
+}
 
 // AppendHeader appends a line of names.
 func AppendHeader(dst []byte, names []string) []byte {

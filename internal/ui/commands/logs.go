@@ -87,9 +87,9 @@ the same effect if you name no log, and the log directory has none.`,
 	l.sorting.addFlags(fs)
 	refuseRepeats(fs, "tail", "group", "context", "sort", "limit")
 	fs.BoolVar(&l.json, "json", false, "write the records as stored, in JSON Lines")
-	fs.BoolVar(&l.csv, "csv", false, "write CSV with a header")
+	fs.BoolVar(&l.csv, "csv", false, "write CSV with the columns "+csvline.RecordColumns+", and a last one with the other fields as JSON")
 	fs.StringArrayVar(&l.columns, "columns", nil,
-		"show only these `fields`: aligned on a terminal, otherwise as CSV (default for --csv: "+defaultColumns+")")
+		"show only these `fields`: aligned on a terminal, otherwise as CSV")
 	color := addColorFlag(fs)
 	addDirsFlag(fs, &l.logsSettings)
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -107,7 +107,13 @@ the same effect if you name no log, and the log directory has none.`,
 	return c
 }
 
-const defaultColumns = csvline.RecordColumns
+func (l *logsFlags) chooseColumns(out *records.Printer) {
+	if l.csv && l.columns == nil {
+		out.UseDefaultCSV()
+	} else {
+		out.UseColumns(l.columns, l.csv)
+	}
+}
 
 // buildRequest builds the read request from the flags, and adds any invalid ones to problems.
 func (l *logsFlags) buildRequest(fs *pflag.FlagSet, problems *problem.List) reader.Request {
@@ -123,14 +129,11 @@ func (l *logsFlags) buildRequest(fs *pflag.FlagSet, problems *problem.List) read
 		problems.Add("--context", strconv.Itoa(l.contextRecords), "must not be negative", "3")
 	}
 	l.sorting.check(fs, problems)
-	if l.csv && l.columns == nil {
-		l.columns = []string{defaultColumns}
-	}
 	l.columns = aggregate.SplitNames(l.columns)
 	if slices.Contains(l.columns, "") {
 		problems.Add("--columns", "", "has an empty field name", "time,worker,gain")
 	}
-	if l.json && l.columns != nil {
+	if l.json && (l.csv || l.columns != nil) {
 		problems.Add("--json", "", "cannot be combined with --csv or --columns", "")
 	}
 	if l.untilEnd && l.job == "" {
@@ -179,7 +182,7 @@ func (l *logsFlags) show(ctx context.Context, c *cobra.Command, args []string, o
 		if err := loaded.JoinProblems(problems.Err(), l.Consumer.Validate()); err != nil {
 			return err
 		}
-		out.UseColumns(l.columns, l.csv)
+		l.chooseColumns(out)
 		out.ShowAppNames()
 		return out.PrintFromNATS(ctx, l.Consumer, filter.NewMatcher(req.Filter))
 	}
@@ -202,7 +205,7 @@ func (l *logsFlags) show(ctx context.Context, c *cobra.Command, args []string, o
 	if log.HasPipe() && !fs.Changed("tail") {
 		req.Last = 0
 	}
-	out.UseColumns(l.columns, l.csv)
+	l.chooseColumns(out)
 	out.ShowAppNames()
 	req.OmitMatchHints = !l.follow
 	if fs.Changed("columns") {

@@ -9,6 +9,8 @@ import (
 	"hash/fnv"
 	"io"
 	"log/slog"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/diagnostics"
@@ -45,10 +47,11 @@ type Printer struct {
 	feedback *feedback.Detector // nil unless a follower runs in a job
 
 	// For CSV and aligned columns.
-	columns  []string
-	picker   *jsonline.Picker
-	hasValue []bool
-	aligner  *table.RowAligner // nil for CSV
+	columns     []string
+	picker      *jsonline.Picker
+	hasValue    []bool
+	otherFields bool              // CSV has a last column with the remaining fields
+	aligner     *table.RowAligner // nil for CSV
 }
 
 // Options control how records are written. The zero value gives plain text in UTC.
@@ -120,6 +123,14 @@ func (pr *Printer) UseColumns(columns []string, csv bool) {
 	}
 }
 
+// UseDefaultCSV writes CSV with the default columns, and all other fields in a last one.
+func (pr *Printer) UseDefaultCSV() {
+	columns := strings.Split(csvline.RecordColumns, ",")
+	pr.columns, pr.picker, pr.hasValue = columns, jsonline.NewPicker(columns...), make([]bool, len(columns))
+	pr.otherFields = true
+	pr.w.Write(csvline.AppendHeader(nil, append(slices.Clip(columns), csvline.OtherFieldsColumn)))
+}
+
 // row returns a record's values for the columns. They are valid until the next call.
 func (pr *Printer) row(line []byte) [][]byte {
 	pr.picker.Pick(line)
@@ -127,6 +138,9 @@ func (pr *Printer) row(line []byte) [][]byte {
 		pr.hasValue[i] = pr.hasValue[i] || cell != nil
 	}
 	timezone.ConvertRow(pr.columns, pr.picker.Values, pr.zone)
+	if pr.otherFields {
+		return append(slices.Clip(pr.picker.Values), csvline.OtherFields(line, pr.columns))
+	}
 	return pr.picker.Values
 }
 
