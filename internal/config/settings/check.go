@@ -30,6 +30,14 @@ func CheckChoice(l *problem.List, variable, value, one, other string) {
 	}
 }
 
+// CheckUnquoted returns an error for a name in quotes. A file for "docker run --env-file" keeps them, unlike a shell.
+func CheckUnquoted(name string) error {
+	if unquote(name) != name {
+		return errors.New("the quotes would be part of the name; remove them")
+	}
+	return nil
+}
+
 func validPrefix(s string) bool {
 	for token := range strings.SplitSeq(s, ".") {
 		if token == "" || strings.ContainsFunc(token, func(r rune) bool { return !isPrefixRune(r) }) {
