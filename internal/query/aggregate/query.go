@@ -281,5 +281,9 @@ func Run(ctx context.Context, log *reader.Log, req reader.Request, q Query) (*Re
 	if err != nil {
 		return nil, err
 	}
-	return g.result(ctx, log, req.Filter, slices.Concat(notes, conditionNotes(extractors)))
+	r, err := g.result(ctx, log, req.Filter, slices.Concat(notes, conditionNotes(extractors)))
+	if r != nil {
+		req.Answer.AddFilterNotes(r.Notes...)
+	}
+	return r, err
 }

@@ -72,7 +72,7 @@ func (f Filter) jobNameNotes() []string {
 		_, err := strconv.ParseUint(c.text, 10, 24) // an ID is longer
 		isName := err == nil || c.text == "last" || c.text == "previous"
 		if c.key == wire.JobField && isName {
-			return []string{fmt.Sprintf("%s is a job's ID, never %q; --job %[2]s selects that job", wire.JobField, c.text)}
+			return []string{misread(fmt.Sprintf("%s is a job's ID, never %q; --job %[2]s selects that job", wire.JobField, c.text))}
 		}
 	}
 	return nil
@@ -86,7 +86,8 @@ func (h *Hints) MarkJobFieldPresent() {
 // JobDurationKey is the key of the job's duration in its end record. Programs also use this key for their own durations.
 const JobDurationKey = "duration_ms"
 
-const jobEndNote = `a job's end record matches: its "` + JobDurationKey + `" is the job's length; --filter "logger!=logbraid" leaves it out`
+// JobEndNote is the warning that a comparison of the duration has matched a job's end record.
+const JobEndNote = `a job's end record matches: its "` + JobDurationKey + `" is the job's length; --filter "logger!=logbraid" leaves it out`
 
 // IsJobEnd reports whether a line is the record with which logbraid ends a job.
 func IsJobEnd(line []byte) bool { return outcome.OfLine(line).Scope == outcome.Job }

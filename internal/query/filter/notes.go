@@ -105,7 +105,7 @@ func Warnings(matchers ...*Matcher) (notes []string) {
 		}
 	}
 	if slices.ContainsFunc(matchers, func(m *Matcher) bool { return m.matchedJobEnd }) {
-		add(jobEndNote)
+		add(JobEndNote)
 	}
 	add(matchers[0].filter.Expr.singleQuoteNotes()...)
 	for i := range matchers[0].wordChecks {
@@ -135,7 +135,8 @@ func (c *comparison) notes(t observations, seesAllLines bool) (notes []string) {
 		notes = append(notes, v.notes(t, c.numberAdvice(v, t.exampleQuantity))...)
 		notes = append(notes, c.suffixNotes(v, t.exampleQuantity)...)
 		if meant := v.meaningInExpr(); meant != "" && !t.sawEqual {
-			notes = append(notes, fmt.Sprintf("--where takes all of %q as one literal value; for %s use --filter", v.text, meant))
+			notes = append(notes, misreadIf(meant == severalConditions,
+				fmt.Sprintf("--where takes all of %q as one literal value; for %s use --filter", v.text, meant)))
 		} else if sawWholeList && !strings.HasPrefix(v.text, "[") && v.text != "null" {
 			notes = append(notes, v.listNote())
 		} else if note := c.timeNote(v, t, representative); note != "" {
@@ -155,7 +156,7 @@ func (c *Condition) notes(t observations, mismatchAdvice string) (notes []string
 		if mismatchAdvice != "" {
 			note += "; " + mismatchAdvice
 		}
-		notes = append(notes, note)
+		notes = append(notes, misreadIf(c.number == nil && t.types == numberType, note))
 	}
 	if t.unitGuessed && c.unitGuessed {
 		notes = append(notes, fmt.Sprintf(
@@ -163,7 +164,7 @@ func (c *Condition) notes(t observations, mismatchAdvice string) (notes []string
 			c.key, c.text, c.number.Append(nil)))
 	}
 	if c.isOrdering() && c.number == nil && versionPattern.MatchString(c.text) {
-		notes = append(notes, fmt.Sprintf("%q is ordered as text, in which 1.9 comes after 1.10", c.key))
+		notes = append(notes, misreadIf(c.unquoted, fmt.Sprintf("%q is ordered as text, in which 1.9 comes after 1.10", c.key)))
 	}
 	return notes
 }
@@ -178,9 +179,10 @@ func (c *Condition) valueNotes(t observations, representative bool) (notes []str
 	cidr := c.cidrNote()
 	switch {
 	case c.misspellsNonFinite() && !t.sawEqualNonFiniteText:
-		notes = append(notes, fmt.Sprintf("%q was compared as text; %s", c.text, c.nonFiniteAdvice()))
+		note := fmt.Sprintf("%q was compared as text; %s", c.text, c.nonFiniteAdvice())
+		notes = append(notes, misreadIf(t.types&numberType != 0, note))
 	case cidr != "" && !t.sawEqual:
-		notes = append(notes, cidr)
+		notes = append(notes, misread(cidr))
 	case !representative:
 	case t.valueNamingField != "" && t.valueNamingField == c.text && !t.sawEqual:
 		notes = append(notes, c.fieldNote(t.types))
@@ -195,10 +197,12 @@ func (c *Condition) valueNotes(t observations, representative bool) (notes []str
 }
 
 func (c *Condition) listNote() string {
-	return fmt.Sprintf("%q is a list, which --where compares as a whole; --filter compares its elements", c.key)
+	return misread(fmt.Sprintf("%q is a list, which --where compares as a whole; --filter compares its elements", c.key))
 }
 
 var extraConditionPattern = lazyregexp.New(`(?i)(?: |&&|\|\||,)\s*[\pL_][\pL\d_.]*\s*(?:!=|[=<>])| (?:and|or) `)
+
+const severalConditions = "several conditions"
 
 // meaningInExpr describes what a --where value would mean in an expression, or returns "" if the meaning would be the same.
 func (c *Condition) meaningInExpr() string {
@@ -206,7 +210,7 @@ func (c *Condition) meaningInExpr() string {
 	case !c.unquotedWhere:
 		return ""
 	case extraConditionPattern.MatchString(c.text):
-		return "several conditions"
+		return severalConditions
 	case c.isOrdering():
 		return ""
 	case strings.HasPrefix(c.text, "~"):

@@ -33,7 +33,7 @@ func (c *comparison) suffixNotes(v Condition, example string) []string {
 	if isDuration(v.text) && isDuration(example) && !c.isColumn {
 		advice = "--filter can compare durations, as in number(took)>1.5s" + shellQuotesAdvice
 	}
-	return []string{fmt.Sprintf("%q is ordered as text, in which 9 comes after 10; %s", c.key, advice)}
+	return []string{misreadIf(v.unquoted, fmt.Sprintf("%q is ordered as text, in which 9 comes after 10; %s", c.key, advice))}
 }
 
 // numberAdvice returns what to do if v is a number but the field is not, or "". example is a value with a suffix, if any.

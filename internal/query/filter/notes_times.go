@@ -127,8 +127,8 @@ func (c *comparison) timeNote(v Condition, seen observations, representative boo
 		return ""
 	}
 	start, end := v.span.start.Format(time.RFC3339Nano), v.span.end.Format(time.RFC3339Nano)
-	return fmt.Sprintf("%q is compared with one instant, to the nanosecond; for a range write the expression %s",
-		c.key, shell.Quote(v.rangeExpr(name, start, end)))
+	return misread(fmt.Sprintf("%q is compared with one instant, to the nanosecond; for a range write the expression %s",
+		c.key, shell.Quote(v.rangeExpr(name, start, end))))
 }
 
 // rangeExpr returns the expression that does for a range what the condition's = or != does for a value.
@@ -142,7 +142,7 @@ func (c *Condition) rangeExpr(name, start, end string) string {
 // timeAsTextNote returns a note if the value is a time in another form than example, which is a value of the field.
 // name is the field as an expression spells it.
 func (c *Condition) timeAsTextNote(name, example string) string {
-	note := fmt.Sprintf("%q holds text such as %q, so %q is not read as a time; ", c.key, text.Clip(example, 40), c.text)
+	note := misread(fmt.Sprintf("%q holds text such as %q, so %q is not read as a time; ", c.key, text.Clip(example, 40), c.text))
 	stored, ok := splitISOTime(example)
 	if !ok {
 		if example != "" && c.isOrdering() && relativeTimePattern.MatchString(c.text) {

@@ -90,16 +90,17 @@ func (s *comparisonState) observeTrailingWords(text []byte) {
 // trailingWordNotes returns a note if words after the comparison seem to belong to it.
 func (s *comparisonState) trailingWordNotes(seen observations) []string {
 	if word := s.strayAlternative(seen); word != "" {
-		return []string{fmt.Sprintf(`%q after "or" was searched for as text in the whole record, not compared with %q; `+
-			"= and != take a list, as in status=404,429", word, s.key)}
+		return []string{misread(fmt.Sprintf(`%q after "or" was searched for as text in the whole record, not compared with %q; `+
+			"= and != take a list, as in status=404,429", word, s.key))}
 	}
 	if s.splitsPhrase(seen) {
 		advice := "quote the whole value, as in city='Le Havre'"
-		if !seen.sawPhrase && !s.isOrdering() { // the phrase only begins a value, so quotes alone would not match it
+		isWholeValue := seen.sawPhrase || s.isOrdering()
+		if !isWholeValue { // the phrase only begins a value, so quotes alone would not match it
 			advice = "~ matches a part of a value, as in error~'read timeout'"
 		}
-		return []string{fmt.Sprintf("%q was compared with %q alone, because a space ends a value without quotes; %s",
-			s.key, s.values[len(s.values)-1].raw, advice+shellQuotesAdvice)}
+		return []string{misreadIf(isWholeValue, fmt.Sprintf("%q was compared with %q alone, because a space ends a value without quotes; %s",
+			s.key, s.values[len(s.values)-1].raw, advice+shellQuotesAdvice))}
 	}
 	return nil
 }

@@ -74,8 +74,10 @@ func (c *Condition) typeNote(types typeSet) string {
 		note += "; compare it with true or false"
 	case types == objectType:
 		note += fmt.Sprintf("; it is an object, whose fields are named %s.NAME", c.key)
+	case c.meaningInExpr() == "":
+		return note // the field may have such a value in another log
 	}
-	return note
+	return misread(note)
 }
 
 var fieldNamePattern = lazyregexp.New(`^[\pL_][\pL\d_.]*$`)
@@ -98,7 +100,7 @@ func (c *Condition) valueNamesField(line []byte) bool {
 func (c *Condition) fieldNote(types typeSet) string {
 	note := fmt.Sprintf("%q is compared with the text %q, not with the field of that name; ", c.key, c.text)
 	if types&numberType != 0 {
-		return note + c.subtractionAdvice(c.text)
+		return misread(note + c.subtractionAdvice(c.text))
 	}
 	return note + fmt.Sprintf("a query with --by %s,%s lists the pairs", c.key, c.text)
 }
@@ -106,8 +108,8 @@ func (c *Condition) fieldNote(types typeSet) string {
 var functionPattern = lazyregexp.New(`^(count$|[\w.]+\()`)
 
 func (c *Condition) functionNote() string {
-	return fmt.Sprintf("%q is compared with the text %q; to compare two functions in --having write %s",
-		c.key, c.text, shell.Quote(c.key+"-"+c.text+c.op+"0"))
+	return misread(fmt.Sprintf("%q is compared with the text %q; to compare two functions in --having write %s",
+		c.key, c.text, shell.Quote(c.key+"-"+c.text+c.op+"0")))
 }
 
 // isArithmetic reports whether the value parses as a formula with a field, such as b/2.
@@ -120,7 +122,7 @@ func (c *Condition) isArithmetic() bool {
 }
 
 func (c *Condition) arithmeticNote() string {
-	return fmt.Sprintf("%q is compared with the text %q; %s", c.key, c.text, c.subtractionAdvice("("+c.text+")"))
+	return misread(fmt.Sprintf("%q is compared with the text %q; %s", c.key, c.text, c.subtractionAdvice("("+c.text+")")))
 }
 
 func (c *Condition) subtractionAdvice(operand string) string {

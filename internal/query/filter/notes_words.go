@@ -75,8 +75,8 @@ func (e *Expr) singleQuoteNotes() (notes []string) {
 		text, _ := unquote(e.word)
 		inner, err := ParseExpr(text, time.Now())
 		if err == nil && slices.ContainsFunc(inner.Fields(), usualKeyPattern.MatchString) {
-			notes = append(notes, fmt.Sprintf(
-				"%s was searched for as text, because of its single quotes (cmd.exe needs double ones); to compare write %s", e.word, text))
+			notes = append(notes, misread(fmt.Sprintf(
+				"%s was searched for as text, because of its single quotes (cmd.exe needs double ones); to compare write %s", e.word, text)))
 		}
 	})
 	return notes

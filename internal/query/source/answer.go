@@ -1,6 +1,10 @@
 package source
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/query/filter"
+)
 
 // FailsAnswer reports whether the result is a note that the answer is partial or wrong. Any other note is a hint.
 func (r Result) FailsAnswer() bool { return r.Notice != "" && !r.Informational && !r.OnFilter }
@@ -9,6 +13,7 @@ func (r Result) FailsAnswer() bool { return r.Notice != "" && !r.Informational &
 // collects nothing.
 type Answer struct {
 	partial bool
+	misread bool
 	caveats []string
 }
 
@@ -17,7 +22,18 @@ func (a *Answer) Add(note Result) {
 	if a != nil && note.FailsAnswer() {
 		a.partial = true
 	}
+	a.AddFilterNotes(note.Notice)
 }
+
+// AddFilterNotes takes notes on the question, which never make an answer partial.
+func (a *Answer) AddFilterNotes(notes ...string) {
+	if a != nil && slices.ContainsFunc(notes, filter.IsMisread) {
+		a.misread = true
+	}
+}
+
+// Misread reports whether the question was not understood, so that the answer is to another one.
+func (a *Answer) Misread() bool { return a != nil && a.misread }
 
 // AddCaveat is Add for a note that is shown before the read, which then does not repeat it.
 func (a *Answer) AddCaveat(note Result) {

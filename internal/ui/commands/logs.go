@@ -230,6 +230,7 @@ func (l *logsFlags) show(ctx context.Context, c *cobra.Command, args []string, o
 		req.Filter = filter.Filter{}
 	}
 	notes, err := log.ResolveHints(ctx, filter.NewHintsForMatches(req.Filter, absent...))
+	req.Answer.AddFilterNotes(notes...)
 	return errors.Join(err, out.PrintNotes(notes...))
 }
 

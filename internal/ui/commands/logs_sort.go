@@ -111,7 +111,9 @@ func (s *sortFlags) printRecords(
 		return err
 	}, idle)
 	if errors.Is(err, errLimitReached) && matcher != nil {
-		return found, out.PrintNotes(filter.Warnings(matcher)...)
+		notes := filter.Warnings(matcher)
+		req.Answer.AddFilterNotes(notes...)
+		return found, out.PrintNotes(notes...)
 	} else if errors.Is(err, errLimitReached) {
 		return found, nil
 	} else if err != nil || s.top == nil {

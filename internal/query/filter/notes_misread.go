@@ -1,0 +1,19 @@
+package filter
+
+import "strings"
+
+// misreadPrefix begins a note that the filter does not ask what the user meant, so that the answer is wrong. It is part of the text
+// because notes reach the reader as text, also from another machine. A note about a filter that may well be meant literally has none.
+const misreadPrefix = "not understood: "
+
+// IsMisread reports whether a note says that the question was not understood.
+func IsMisread(note string) bool { return strings.HasPrefix(note, misreadPrefix) }
+
+func misread(note string) string { return misreadPrefix + note }
+
+func misreadIf(certain bool, note string) string {
+	if certain {
+		return misread(note)
+	}
+	return note
+}
