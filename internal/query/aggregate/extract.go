@@ -15,7 +15,7 @@ type batch struct {
 	values    []value // for each record: the query's arguments
 	valueText []byte  // the text of the values
 
-	omittedOwnRecord, omittedOwnFigure bool
+	ownSeen ownSeen
 }
 
 // An extractor does the costly part of a query, the parsing. It is a [reader.Batch].
@@ -72,10 +72,11 @@ func (e *extractor) Add(line []byte) (valid bool) {
 	head, _, _ := e.picker.Ends()
 	counts, withFigures := e.groups.own.admits(head, line)
 	if !counts {
-		e.batch.omittedOwnRecord = true
+		b.ownSeen |= omittedRecord
 		return true
 	}
 	if !withFigures {
+		b.ownSeen |= countedProblem
 		e.dropFigures()
 	}
 	stamp := line[len(jsonline.HeadOpen):][:jsonline.TimeLen]
@@ -116,7 +117,7 @@ func (e *extractor) dropFigures() {
 		isPlainKey := func(key term) bool { return key.field == t.field && !key.numeric }
 		if t.numeric && e.picker.Values[t.fieldIndex] != nil && !slices.ContainsFunc(e.terms[:e.numKeys], isPlainKey) {
 			e.picker.Values[t.fieldIndex] = nil
-			e.batch.omittedOwnFigure = true
+			e.batch.ownSeen |= omittedFigure
 		}
 	}
 }

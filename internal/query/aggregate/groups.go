@@ -27,8 +27,8 @@ type groups struct {
 	keyBytes int
 	distinct valueSet
 
-	own                                ownRecords
-	omittedOwnRecord, omittedOwnFigure bool
+	own     ownRecords
+	ownSeen ownSeen
 
 	recordCount int
 	tallies     []tally // by argument
@@ -66,8 +66,7 @@ func (g *groups) ensureGroup(key []byte) []accumulator {
 }
 
 func (g *groups) addBatch(b *batch) error {
-	g.omittedOwnRecord = g.omittedOwnRecord || b.omittedOwnRecord
-	g.omittedOwnFigure = g.omittedOwnFigure || b.omittedOwnFigure
+	g.ownSeen |= b.ownSeen
 	values, width := b.values, len(g.tallies)
 	var last []byte
 	var group []accumulator

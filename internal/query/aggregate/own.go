@@ -1,6 +1,7 @@
 package aggregate
 
 import (
+	"encoding/json"
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/codec/outcome"
@@ -50,4 +51,26 @@ func isOwn(head *jsonline.Head, line []byte) bool {
 		return outcome.OfLine(line).Scope != 0
 	}
 	return string(head.Logger) == wire.OwnLogger
+}
+
+// An ownSeen has a bit for each thing that a query has done with logbraid's own records.
+type ownSeen uint8
+
+const (
+	omittedRecord ownSeen = 1 << iota
+	omittedFigure
+	countedProblem
+)
+
+// withOwnNotes adds a note if the user may miss what was left out. It removes the filter's note on an end record that did not count.
+func (g *groups) withOwnNotes(notes []string, rows [][]json.RawMessage) []string {
+	if g.own != ownAll && g.ownSeen&countedProblem == 0 {
+		notes = slices.DeleteFunc(notes, func(note string) bool { return note == filter.JobEndNote })
+	}
+	missing := g.possiblyMissingFields(rows)
+	foundNothing := g.recordCount == 0 || slices.ContainsFunc(g.fields, func(name string) bool { return slices.Contains(missing, name) })
+	if g.ownSeen&omittedFigure != 0 || g.ownSeen&omittedRecord != 0 && foundNothing {
+		notes = append(notes, ownRecordsNote)
+	}
+	return notes
 }

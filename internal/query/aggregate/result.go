@@ -82,12 +82,6 @@ func (g *groups) possiblyMissingFields(rows [][]json.RawMessage) (names []string
 	return names
 }
 
-// foundNothing reports whether no record counted, or one of the keys and arguments had no value in any.
-func (g *groups) foundNothing(rows [][]json.RawMessage) bool {
-	missing := g.possiblyMissingFields(rows)
-	return g.recordCount == 0 || slices.ContainsFunc(g.fields, func(name string) bool { return slices.Contains(missing, name) })
-}
-
 // result builds the Result, once the extractors have added all records. notes are those collected while reading.
 func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, notes []string) (*Result, error) {
 	unfilled, err := g.fillGaps(f)
@@ -101,9 +95,7 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 		checks = filter.NewHints(f, g.possiblyMissingFields(rows)...)
 		period = append(period, log.OutOfRangeNote(ctx, f))
 	}
-	if g.omittedOwnFigure || g.omittedOwnRecord && g.foundNothing(rows) {
-		notes = append(notes, ownRecordsNote)
-	}
+	notes = g.withOwnNotes(notes, rows)
 	hints, err := log.ResolveHints(ctx, checks)
 	rows, havingNotes := g.applyHaving(rows)
 	if g.limit > 0 {
