@@ -150,7 +150,8 @@ func TestConstantFieldsAreOnEveryRecord(t *testing.T) {
 			t.Error("a number became text")
 		}
 	}
-	for _, bad := range []string{"trial", "=17", "trial=17 fold", `note="open`, `a b=1`} {
+	for _, bad := range []string{"trial", "=17", "trial=17 fold", `note="open`, `a b=1`,
+		"env=prod,region=eu", "env=prod, region=eu", `env="prod",region=eu`, "env='prod'", "'a=1 b=2'", `"a=1 b=2"`} {
 		if _, err := New(Config{Fields: bad}); err == nil || !strings.Contains(err.Error(), "LOGBRAID_FIELDS") {
 			t.Errorf("%s: got %v, want an error that names LOGBRAID_FIELDS", bad, err)
 		}

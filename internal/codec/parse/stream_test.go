@@ -264,6 +264,17 @@ func TestAmbiguousLoggerNameIsResolvedByEarlierLines(t *testing.T) {
 	}
 }
 
+func TestResetOfTputHidesNoLevel(t *testing.T) {
+	for _, reset := range []string{"\x1b(B\x1b[m", "\x1b[m\x0f", "\x1b[0;10m"} {
+		s := newStream(t, 1<<10)
+		s.feed("[\x1b[31mERROR" + reset + "] disk full\n")
+		s.pipeline.end()
+		if len(s.records) != 1 || s.records[0].Level.String() != "error" || s.records[0].Msg != "[ERROR] disk full" {
+			t.Errorf("%q: got %+v, want one error without the escapes", reset, s.records)
+		}
+	}
+}
+
 // A line with only colour codes is empty, however long.
 func TestColourOnlyLineIsEmpty(t *testing.T) {
 	for _, plain := range []bool{false, true} {

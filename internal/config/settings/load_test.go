@@ -276,3 +276,12 @@ func TestClosestMatch(t *testing.T) {
 		}
 	}
 }
+
+func TestNameInQuotesIsRefused(t *testing.T) {
+	for name, refused := range map[string]bool{`"etl"`: true, `'etl'`: true, `etl`: false, `ann's`: false} {
+		_, l := load(t, "LOGBRAID_APP="+name)
+		if err := l.JoinProblems(); refused != (err != nil && strings.Contains(err.Error(), "quotes")) {
+			t.Errorf("%s: got %v, want refused to be %v", name, err, refused)
+		}
+	}
+}

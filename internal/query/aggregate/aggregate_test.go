@@ -76,7 +76,13 @@ func TestQueryResults(t *testing.T) {
 		{"1790000000000000007 1790000000000000001", of("span(x)"), "[[6]]", ""},
 		{"", of("first(x)", "span(time)", "count_if(x=1)", "share(x=1)"), "[[null null 0 null]]", ""},
 		{`1 2 3 null`, of("count_if(x=1,2),share(not (x>1 or msg=')'))"), "[[2 0.5]]", `1 of 4 records has no "x"`},
-		{`1 "2"`, of("count_if(x>0)"), "[[1]]", `"x" is not a number: 1`},
+		{`1 "2" "n/a"`, of("count_if(x>0)"), "[[2]]", `"x" is not a number: 1`},
+		{`"12" "30" 8`, of("sum(x)", "min(x)", "max(x)", "p50(x)", "span(x)", "count_if(x>10)"), "[[50 8 30 12 22 2]]", ""},
+		{`"-1.50" "+2" "1e-1"`, of("sum(x)", "min(x)"), "[[0.6 -1.5]]", ""},
+		{`"007" "7" 7`, of("sum(x)", "distinct(x)", "first(x)", `count_if(x="007")`), `[[21 3 "007" 1]]`, ""},
+		{`"007" "7"`, Spec{Funcs: []string{"max(x)"}, By: []string{"x"}}, `[["007" 7] ["7" 7]]`, ""},
+		{`"12" 15 "21"`, Spec{By: []string{"bucket(x,10)"}}, "[[10 2] [20 1]]", ""},
+		{`"12" "12e345" "1,5" "0x10" " 1" ""`, of("sum(x)"), "[[12]]", `5 of 6 values of "x" are not numbers`},
 		{"1", of("share(x=1 or wroker=w)"), "[[1]]", `did you mean "worker"?`},
 		{"1", of("count(x>=1)"), "[[0]]", "count_if(x>=1)"},
 		{`0.3 0.29 -0.01 "a"`, Spec{By: []string{"bucket(x,0.1)"}}, "[[-0.1 1] [0.2 1] [0.3 1] [null 1]]", "1 of 4 values"},
@@ -185,7 +191,7 @@ func TestTopNMatchesStableSort(t *testing.T) {
 		for i := range r.IntN(200) {
 			all = append(all, [2]int{r.IntN(30), i})
 			top.Add(fmt.Appendf(nil, `{"x":%d,"i":%d}`, all[i][0], i))
-			top.Add([]byte(testutil.OneOf(r, `{}`, `{"x":"99"}`)))
+			top.Add([]byte(testutil.OneOf(r, `{}`, `{"x":"99 km"}`)))
 			if len(top.kept) > 2*limit {
 				t.Fatalf("%d records are kept for %d", len(top.kept), limit)
 			}

@@ -28,7 +28,7 @@ func orders(t *testing.T) (log *reader.Log, now time.Time) {
 
 func suggestedExpr(t *testing.T, notes []string) string {
 	t.Helper()
-	if !oneNote(notes, "write the expression ") {
+	if !oneNote(notes, "write the expression ") || !filter.IsMisread(notes[0]) {
 		t.Fatalf("got the notes %q, want one with an expression", notes)
 	}
 	_, quoted, _ := strings.Cut(notes[0], "write the expression ")
@@ -55,9 +55,9 @@ func TestMisreadTimeGetsASpellingThatWorks(t *testing.T) {
 		meant   int
 	}{
 		{"due<today", 5, 1}, {"due>yesterday", 0, 4}, {"due<now", 5, 3}, {`due<"3 days ago"`, 5, 1},
-		{"due>10:30", 5, 3}, {"due>=2026-03-11T12:00", 1, 3}, {"due<2026/03/11", 5, 1},
+		{"due>10:30", 5, 3}, {"due<2026/03/11", 5, 1},
 		{"due=today", 0, 3}, {"due!=today", 5, 2}, {"due=2026-03-11", 0, 3},
-		{"utc<today", 5, 1}, {"utc<=today", 5, 2}, {`utc>"2026-03-11 12:00"`, 3, 2}, {"utc=today", 0, 3},
+		{"utc<today", 5, 1}, {"utc<=today", 5, 2}, {"utc=today", 0, 3},
 		{"aware>today", 0, 3}, {"aware>=today", 0, 4}, {"day<today", 5, 1}, {"day=today", 0, 3}, {"day=now", 0, 3},
 		{"time=today", 1, 3}, {"time!=today", 4, 2}, {"time=2026-03-15", 0, 1},
 		{"time=2026-03-11T18:00", 0, 1}, {"time=2026-03-11T17:00:00.000001Z", 0, 1},
@@ -72,6 +72,7 @@ func TestMisreadTimeGetsASpellingThatWorks(t *testing.T) {
 		})
 	}
 	for expr, want := range map[string]int{
+		"due>=2026-03-11T12:00": 3, "due=2026-03-11T12:00:00": 1, `utc>"2026-03-11 12:00"`: 2, "aware>=2026-03-11T11:00Z": 3,
 		"due<2026-03-11": 1, `due>="2026-03-11 12:00"`: 3, "day=2026-03-11": 3, "day=2026-03-12": 0, "clock>10:30": 3,
 		"when=today": 5, "when=yesterday": 0, "time>=today": 4, "time=2026-03-11T12:00": 1,
 	} {
@@ -86,7 +87,7 @@ func TestMisreadTimeGetsASpellingThatWorks(t *testing.T) {
 
 func TestMisreadTimeInHavingGetsASpellingThatWorks(t *testing.T) {
 	log, _ := orders(t)
-	for _, having := range []string{"last(time)=2026-03-15", "last(due)>2026-03-15T01:00"} {
+	for _, having := range []string{"last(time)=2026-03-15", "last(due)>2026/03/14"} {
 		r := runQuery(t, log, filter.Spec{}, Spec{Having: []string{having}, Zone: time.UTC})
 		expr := suggestedExpr(t, r.Notes)
 		r = runQuery(t, log, filter.Spec{}, Spec{Having: []string{expr}, Zone: time.UTC})

@@ -31,11 +31,11 @@ func TestWhere(t *testing.T) {
 	for want, conditions := range map[bool][]string{
 		true: {"gain<=0", "gain <= -.5", "gain!=0", "gain<>0", "gain=-5e-1", "gain==-0.5", "gain>-1 & gain<0",
 			"id=1790000000000000007", "id>1790000000000000006", "id!=1790000000000000008",
-			"side=buy", `side="buy"`, "side = 'buy'", "side<sell", "side!=1", "code=007", `code<"1"`, "ok=true", "ok=True", "ok!=false",
+			"side=buy", `side="buy"`, "side = 'buy'", "side<sell", "side!=1", "code=007", `code<"1"`, "code<8", "ok=true", "ok=True", "ok!=false",
 			"none=null", "side!=null", "took>=250ms", "err=<nil>", "request.status>=500", "request.peer.port=80", "a.b=1", `"x<y"=2`,
 			"empty=", "spaced= s", "msg=a=b", "level<warn", "level>debug", "level=INFO", "time>2026-11-21T12:00Z", "seq<2"},
 		false: {"gain>0", "gain<-0.5", "gain!=-0.50", "gain>0 & gain<1", "gain=1 & gain=-0.5", "gain<zero",
-			"id=1790000000000000008", "id<1790000000000000007", "side=bu", "side>0", "code=7", "code<8", "ok>0",
+			"id=1790000000000000008", "id<1790000000000000007", "side=bu", "side>0", "code=7", "code>8", "ok>0",
 			"none!=1", "none<1", "none!=null", "missing!=1", "missing=", "took>1s", "status=503", "level>=error", "time<2026-11-21T12:00Z"},
 	} {
 		for _, text := range conditions {
@@ -80,7 +80,7 @@ func TestHintsExplainEmptyResult(t *testing.T) {
 		"elephant=1":  ` fields" lists`,
 		"gain=>0":     `compared with the text ">0"`,
 		"gain<1,5":    `compared with the text "1,5": 1`,
-		"code>5":      `"code" is not a number: 1`,
+		"msg>5":       `"msg" is not a number: 1`,
 		"run=5":       `did you mean "fields.run"?`,
 		"worker=none": "",
 		"gain=2":      "",
