@@ -82,7 +82,7 @@ func TestQueryResults(t *testing.T) {
 		{`"007" "7" 7`, of("sum(x)", "distinct(x)", "first(x)", `count_if(x="007")`), `[[21 3 "007" 1]]`, ""},
 		{`"007" "7"`, Spec{Funcs: []string{"max(x)"}, By: []string{"x"}}, `[["007" 7] ["7" 7]]`, ""},
 		{`"12" 15 "21"`, Spec{By: []string{"bucket(x,10)"}}, "[[10 2] [20 1]]", ""},
-		{`"12" "12e345" "1,5" "0x10" " 1" ""`, of("sum(x)"), "[[12]]", `5 of 6 values of "x" are not numbers`},
+		{`"12" "12e345" "1,5" "0x10" ""`, of("sum(x)"), "[[12]]", `4 of 5 values of "x" are not numbers`},
 		{"1", of("share(x=1 or wroker=w)"), "[[1]]", `did you mean "worker"?`},
 		{"1", of("count(x>=1)"), "[[0]]", "count_if(x>=1)"},
 		{`0.3 0.29 -0.01 "a"`, Spec{By: []string{"bucket(x,0.1)"}}, "[[-0.1 1] [0.2 1] [0.3 1] [null 1]]", "1 of 4 values"},

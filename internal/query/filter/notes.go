@@ -180,7 +180,7 @@ func (c *Condition) valueNotes(t observations, representative bool) (notes []str
 	switch {
 	case c.misspellsNonFinite() && !t.sawEqualNonFiniteText:
 		note := fmt.Sprintf("%q was compared as text; %s", c.text, c.nonFiniteAdvice())
-		notes = append(notes, misreadIf(t.types&numberType != 0, note))
+		notes = append(notes, misreadIf(c.unquoted, note))
 	case cidr != "" && !t.sawEqual:
 		notes = append(notes, misread(cidr))
 	case !representative:

@@ -7,7 +7,7 @@ import (
 
 // A seat, a version or a hash can look like a quantity, so the note must not derive a filter from its suffix.
 func TestSuffixNoteDoesNotDependOnTheSuffix(t *testing.T) {
-	const note = `"x" is ordered as text, in which 9 comes after 10; if it is a quantity, log a plain number, such as 80 for 80%`
+	const note = `not understood: "x" is ordered as text, in which 9 comes after 10; if it is a quantity, log a plain number, such as 80 for 80%`
 	for _, c := range []struct{ filter, value, want string }{
 		{"x>=14A", "15C", note},
 		{"x>1.2a", "1.3b", note},
