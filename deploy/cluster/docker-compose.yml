@@ -117,7 +117,7 @@ services:
       LOGBRAID_STREAM: ${STREAM_1:-LOGS}
       LOGBRAID_FAILOVER: ${FAILOVER:-false}
       LOGBRAID_DIR: /var/log/logbraid/1
-      LOGBRAID_HANDLERS: json://1/app.jsonl?rotate=100MiB&keep=10&compress=zstd console://stdout?level=warn ${EXTRA_HANDLERS:-}
+      LOGBRAID_HANDLERS: json://1/app.jsonl?rotate=100MiB&compress=zstd&max_total=4GiB console://stdout?level=warn ${EXTRA_HANDLERS:-}
 
   collector1b:
     <<: *collector
@@ -129,7 +129,7 @@ services:
       LOGBRAID_STREAM: ${STREAM_1:-LOGS}
       LOGBRAID_FAILOVER: "true"
       LOGBRAID_DIR: /var/log/logbraid/1b
-      LOGBRAID_HANDLERS: json://1b/app.jsonl?rotate=100MiB&keep=10&compress=zstd console://stdout?level=warn ${EXTRA_HANDLERS:-}
+      LOGBRAID_HANDLERS: json://1b/app.jsonl?rotate=100MiB&compress=zstd&max_total=4GiB console://stdout?level=warn ${EXTRA_HANDLERS:-}
 
   collector2:
     <<: *collector
@@ -138,7 +138,7 @@ services:
       <<: *collector-environment
       LOGBRAID_PARTITIONS: ${PARTITIONS_2:-4-7}/12
       LOGBRAID_DIR: /var/log/logbraid/2
-      LOGBRAID_HANDLERS: json://2/app.jsonl?rotate=100MiB&keep=10&compress=zstd console://stdout?level=warn ${EXTRA_HANDLERS:-}
+      LOGBRAID_HANDLERS: json://2/app.jsonl?rotate=100MiB&compress=zstd&max_total=4GiB console://stdout?level=warn ${EXTRA_HANDLERS:-}
 
   collector3:
     <<: *collector
@@ -147,7 +147,7 @@ services:
       <<: *collector-environment
       LOGBRAID_PARTITIONS: ${PARTITIONS_3:-8-11}/12
       LOGBRAID_DIR: /var/log/logbraid/3
-      LOGBRAID_HANDLERS: json://3/app.jsonl?rotate=100MiB&keep=10&compress=zstd console://stdout?level=warn ${EXTRA_HANDLERS:-}
+      LOGBRAID_HANDLERS: json://3/app.jsonl?rotate=100MiB&compress=zstd&max_total=4GiB console://stdout?level=warn ${EXTRA_HANDLERS:-}
 
   collector4:
     <<: *collector
@@ -158,7 +158,7 @@ services:
       <<: *collector-environment
       LOGBRAID_PARTITIONS: ${PARTITIONS_4:-none}/12
       LOGBRAID_DIR: /var/log/logbraid/4
-      LOGBRAID_HANDLERS: json://4/app.jsonl?rotate=100MiB&keep=10&compress=zstd console://stdout?level=warn ${EXTRA_HANDLERS:-}
+      LOGBRAID_HANDLERS: json://4/app.jsonl?rotate=100MiB&compress=zstd&max_total=4GiB console://stdout?level=warn ${EXTRA_HANDLERS:-}
 
   worker:
     <<: *service

@@ -82,8 +82,8 @@ services:
       _LOGBRAID_DEFAULT_ALERT: ${ALERT:-} # a webhook: the image has no shell for a command
       _LOGBRAID_DEFAULT_ALERT_LEVEL: ${ALERT_LEVEL:-}
       LOGBRAID_HANDLERS: >-
-        json:///var/log/logbraid/app.jsonl?rotate=100MiB&keep=10&compress=zstd
-        file:///var/log/logbraid/app.log?rotate=100MiB&keep=10&compress=zstd
+        json:///var/log/logbraid/app.jsonl?rotate=100MiB&compress=zstd&max_total=4GiB
+        file:///var/log/logbraid/app.log?rotate=100MiB&compress=zstd&max_total=1GiB
         console://stdout
         ${EXTRA_HANDLERS:-}
       LOGBRAID_HTTP: 0.0.0.0:9464

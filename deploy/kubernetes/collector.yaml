@@ -22,7 +22,7 @@ spec:
         image: logbraid/collector
         env:
         - {name: LOGBRAID_DIR, value: /var/log/logbraid}
-        - {name: LOGBRAID_HANDLERS, value: "json:///var/log/logbraid/app.jsonl?rotate=100MiB&keep=50&compress=zstd console://stdout"}
+        - {name: LOGBRAID_HANDLERS, value: "json:///var/log/logbraid/app.jsonl?rotate=100MiB&compress=zstd&max_total=4GiB console://stdout"}
         - {name: LOGBRAID_HTTP, value: "0.0.0.0:9464"}
         - {name: LOGBRAID_CLOSE_TIMEOUT, value: 20s}
         - {name: LOGBRAID_DELIVERY, value: stream}

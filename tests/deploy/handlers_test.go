@@ -39,3 +39,20 @@ func TestHandlerRecipesExtendTheShippedLists(t *testing.T) {
 		}
 	}
 }
+
+// A count of files says little about the disk: compressed files are small, so the log would be deleted with the disk still empty.
+func TestShippedHandlersAreBoundBySize(t *testing.T) {
+	for _, file := range []string{
+		"compose/services.yml", "cluster/docker-compose.yml", "kubernetes/collector.yaml", "systemd/logbraid-collector.service",
+	} {
+		urls := regexp.MustCompile(`(json|file)://[^\s"]*`).FindAllString(testutil.ReadFile(t, "../../deploy/"+file), -1)
+		if len(urls) == 0 {
+			t.Errorf("%s has no file handler", file)
+		}
+		for _, url := range urls {
+			if !strings.Contains(url, "max_total=") || strings.Contains(url, "keep=") {
+				t.Errorf("%s has %s, want max_total and no keep", file, url)
+			}
+		}
+	}
+}
