@@ -5,6 +5,7 @@ metadata: {name: logbraid}
 spec:
   serviceName: logbraid
   replicas: 1 # a second collector would write a second log
+  podManagementPolicy: Parallel # with the default, an update does not replace a pod that is not ready
   selector: {matchLabels: {app: logbraid}}
   template:
     metadata: {labels: {app: logbraid}}

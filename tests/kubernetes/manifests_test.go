@@ -124,6 +124,12 @@ func TestPrometheusFindsAStalledCollector(t *testing.T) {
 	}
 }
 
+func TestUpdateReplacesABrokenCollector(t *testing.T) {
+	if got := load(t, deploy+"kubernetes").set.Spec.PodManagementPolicy; got != appsv1.ParallelPodManagement {
+		t.Errorf("got the policy %q, which waits for a broken pod to become ready; want Parallel", got)
+	}
+}
+
 func relative(t *testing.T, from, to string) string {
 	t.Helper()
 	to, err := filepath.Abs(to)
