@@ -5,10 +5,12 @@
 FROM golang:1.26 AS build
 WORKDIR /src
 COPY . .
+# The build has no git history, from which Go would take the version.
 # "empty" becomes the directories that volumes are mounted on: a new named volume takes over their owner and mode.
 RUN programs='./cmd/logbraid ./cmd/collector ./docs/examples/trials ./docs/examples/analyst' \
 	&& export CGO_ENABLED=0 \
-	&& go build -trimpath -ldflags='-s -w' -o /out/bin/ $programs \
+	&& version=$(sed -n 's/^version = "\(.*\)"$/v\1/p' python/pyproject.toml) \
+	&& go build -trimpath -ldflags="-s -w -X github.com/logbraid/logbraid/internal/base/program.packagedVersion=$version" -o /out/bin/ $programs \
 	&& go build -trimpath -ldflags='-s -w' -o /out/bin/ /usr/local/go/src/crypto/tls/generate_cert.go \
 	&& go run -trimpath ./deploy/release/licenses -o /out/THIRD_PARTY_LICENSES $programs \
 	&& mkdir -p -m 0750 /out/empty

@@ -145,7 +145,7 @@ func goImage(t *testing.T, box string) *rootFS {
 		return toolchain(t, box)
 	}
 	r := newRootFS(t)
-	r.shell(box, "sh", "mkdir", "cp", "basename")
+	r.shell(box, "sh", "mkdir", "sed", "cp", "basename")
 	dir := t.TempDir()
 	for _, pkg := range imagePrograms {
 		program := buildProgram(t, filepath.Join("../..", pkg))
@@ -182,7 +182,7 @@ func toolchain(t *testing.T, box string) *rootFS {
 	testutil.Must(t, err)
 	goroot := strings.TrimSpace(string(out))
 	r := newRootFS(t)
-	r.shell(box, "sh", "mkdir")
+	r.shell(box, "sh", "mkdir", "sed")
 	skip := map[string]bool{"test": true, "doc": true, "api": true, "misc": true, "testdata": true}
 	err = filepath.WalkDir(goroot, func(path string, d fs.DirEntry, err error) error {
 		rel, _ := filepath.Rel(goroot, path)

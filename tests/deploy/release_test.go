@@ -5,10 +5,12 @@ package deploy
 import (
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // What goreleaser builds of a tag says so: the tag, without "+dirty" for files that goreleaser itself has made.
@@ -35,5 +37,17 @@ func TestReleaseBuildReportsItsTag(t *testing.T) {
 	}
 	if version := run(t, programs[0], "--version"); !strings.HasPrefix(version, "logbraid collector v0.9.0 ") {
 		t.Error(version)
+	}
+}
+
+// The Dockerfile's build step runs with a "go" that links the collector with the first call's flags, and asks it for its version.
+func TestImagesReportTheirVersion(t *testing.T) {
+	step := regexp.MustCompile(`(?ms)^RUN (.*?)\n\n`).FindStringSubmatch(testutil.ReadFile(t, "../../Dockerfile"))[1]
+	const goStub = `go() { for flag; do case $flag in -ldflags=*) exec go run -buildvcs=false "$flag" ./cmd/collector --version; esac; done; exit 1; }`
+	got := run(t, "sh", "-c", "cd ../..\n"+goStub+"\n"+step)
+	module := testutil.ReadFile(t, "../../python/logbraid/__init__.py")
+	want := "v" + regexp.MustCompile(`__version__ = "(.*)"`).FindStringSubmatch(module)[1]
+	if !strings.Contains(got, " "+want+" ") {
+		t.Errorf("got %q, want the version %s", got, want)
 	}
 }

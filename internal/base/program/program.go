@@ -64,8 +64,8 @@ func RewriteCommandsFor(name, text string) string {
 
 const module = "github.com/logbraid/logbraid"
 
-// packagedVersion is the version of a source distribution, which has no git history for Go to derive one from.
-// python/build_wheel.py sets it with the linker's -X flag.
+// packagedVersion is the version of a source distribution or an image, which has no git history for Go to derive one from.
+// python/build_wheel.py and the Dockerfile set it with the linker's -X flag.
 var packagedVersion string
 
 // BuildInfo describes how the binary was built.
