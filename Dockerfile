@@ -29,12 +29,13 @@ ENTRYPOINT ["/usr/local/bin/collector"]
 # The example worker: docs/examples/trials. A worker of your own looks the same.
 FROM gcr.io/distroless/static-debian13:nonroot AS worker
 COPY --from=build /src/LICENSE /out/THIRD_PARTY_LICENSES /usr/share/doc/logbraid/
-COPY --from=build /out/bin/trials /usr/local/bin/trials
+COPY --from=build /out/bin/logbraid /out/bin/trials /usr/local/bin/
 COPY --from=build --chown=65532:65532 /out/empty /var/lib/logbraid
 COPY --from=build --chown=65532:65532 /out/empty /var/lib/trials
 USER 65532:65532
 HEALTHCHECK --interval=5s --timeout=30s --start-period=30s --retries=5 CMD ["/usr/local/bin/trials", "-healthcheck"]
-ENTRYPOINT ["/usr/local/bin/trials"]
+# Only a parent can log a crash before the container is gone.
+ENTRYPOINT ["/usr/local/bin/logbraid", "exec", "--tee", "--", "/usr/local/bin/trials"]
 
 # The example analyst: docs/examples/analyst. Whether it does its work shows in what it prints.
 FROM gcr.io/distroless/static-debian13:nonroot AS analyst

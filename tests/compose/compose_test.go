@@ -100,16 +100,20 @@ func (p *project) test(port int) {
 	p.read()
 	p.shell(analyst[0])
 	p.awaitHealthy("worker", 3)
-	replicas, runs := 3, 5 // the replicas, w1 and the wrapped program
+	replicas := 3
 	if long.Wanted() {
 		p.injectFaults()
-		replicas, runs = replicas+3, runs+3
+		replicas += 3
 	}
 	p.follow(start[1])
 	p.copyLog()
 	p.checkNoPasswords()
 	p.do("stop", "worker")
+	runs := 2*replicas + 2 // each replica and its wrapper, w1 and the wrapped program
 	harness.Until(p.t, "the ends of all runs", func() bool { return p.countEndedRuns() == runs })
+	if long.Wanted() { // the output of the killed wrapper may be missing; check compares the records with the results
+		p.do("exec", "-T", "collector", "logbraid", "verify", "--accept", "killed by the test")
+	}
 	p.do("run", "--rm", "-T", "--no-deps", "collector", "verify", "/var/log/logbraid/app.jsonl")
 	p.shell(analyst[1])
 	p.check(replicas)

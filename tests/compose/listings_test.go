@@ -28,6 +28,14 @@ func pushImages(t *testing.T) string {
 // wrapper is the guide's Dockerfile for a program that only prints.
 func wrapper(t *testing.T) string { return guide(t).With("FROM alpine:").Text }
 
+// goDockerfile is the guide's Dockerfile for a Go worker.
+func goDockerfile(t *testing.T) string { return guide(t).With(`CMD ["/worker"]`).Text }
+
+// withoutWrapper returns a Dockerfile whose program is the container's first process.
+func withoutWrapper(dockerfile string) string {
+	return regexp.MustCompile(`(?m)^(COPY --from|ENTRYPOINT).*\n`).ReplaceAllString(dockerfile, "")
+}
+
 // goWorker is the program to which the guide's section on Go workers links.
 func goWorker(t *testing.T) string { return testutil.ReadFile(t, "../../docs/examples/pricer/main.go") }
 

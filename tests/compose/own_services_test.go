@@ -15,7 +15,7 @@ import (
 )
 
 // ownServices are the services' names, by their row in the reference's table.
-var ownServices = map[string]string{"Go": "go", "Go under `exec`": "goexec", "Python": "script", "shell": "shell"}
+var ownServices = map[string]string{"Go": "goexec", "Go without `exec`": "go", "Python": "script", "shell": "shell"}
 
 // These take the place of the work in the guide's programs. Each stays in its first task until a file in /fault says
 // how to fail. It removes the file, so that the restarted container is healthy.
@@ -59,13 +59,11 @@ func ownServiceFiles(t *testing.T) (composeFile string, files map[string]string)
 		composeFile += "    scale: 4\n    mem_limit: 128m\n    memswap_limit: 128m\n"
 	}
 	goMain := replace(goWorker(t), "time.Sleep(time.Second)", goWork)
-	goImage := page.With(`CMD ["/worker"]`).Text
-	recipe := strings.Join(strings.SplitAfter(wrapper(t), "\n")[1:3], "")
 	pythonMain := replace(page.With("import logbraid").Text, "time.sleep(1)", pythonWork)
 	return composeFile, map[string]string{
 		"pricer/main.go":    replace(goMain, `"time"`, `"time"; "os"`),
-		"go/Dockerfile":     goImage,
-		"goexec/Dockerfile": goImage + recipe,
+		"go/Dockerfile":     withoutWrapper(goDockerfile(t)),
+		"goexec/Dockerfile": goDockerfile(t),
 		"script/Dockerfile": page.With("FROM python:").Text,
 		"script/main.py":    replace(pythonMain, "import time", "import glob, os, time"),
 		"shell/Dockerfile":  replace(wrapper(t), "sleep 1", shellWork),

@@ -125,11 +125,12 @@ func (m *machines) fetchFile(p *project, role string) {
 	m.shell(p.dir, "umask 077\n"+strings.ReplaceAll(m.fetch, "worker", role))
 }
 
-// startWorkers runs two replicas of the example worker, whose results show what it has logged.
+// startWorkers runs two replicas of the example worker, whose results show what it has logged. They have no wrapper,
+// so the log must be complete even after a kill.
 func (m *machines) startWorkers() {
 	m.workers = m.newMachine("worker")
 	m.workers.write(map[string]string{
-		"pricer/Dockerfile": guide(m.t).With(`CMD ["/worker"]`).Text,
+		"pricer/Dockerfile": withoutWrapper(goDockerfile(m.t)),
 		"docker-compose.override.yml": `services:
   worker:
     scale: 2

@@ -44,10 +44,10 @@ func TestReleaseBuildReportsItsTag(t *testing.T) {
 func TestImagesReportTheirVersion(t *testing.T) {
 	step := regexp.MustCompile(`(?ms)^RUN (.*?)\n\n`).FindStringSubmatch(testutil.ReadFile(t, "../../Dockerfile"))[1]
 	const goStub = `go() { for flag; do case $flag in -ldflags=*) exec go run -buildvcs=false "$flag" ./cmd/collector --version; esac; done; exit 1; }`
-	got := run(t, "sh", "-c", "cd ../..\n"+goStub+"\n"+step)
+	got, err := exec.Command("sh", "-c", "cd ../..\n"+goStub+"\n"+step).CombinedOutput()
 	module := testutil.ReadFile(t, "../../python/logbraid/__init__.py")
 	want := "v" + regexp.MustCompile(`__version__ = "(.*)"`).FindStringSubmatch(module)[1]
-	if !strings.Contains(got, " "+want+" ") {
-		t.Errorf("got %q, want the version %s", got, want)
+	if err != nil || !strings.Contains(string(got), " "+want+" ") {
+		t.Errorf("got %q and %v, want the version %s", got, err, want)
 	}
 }

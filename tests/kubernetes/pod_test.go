@@ -2,6 +2,7 @@ package kubernetes
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -172,8 +173,8 @@ func (p *pod) volume(name string) string {
 func (p *pod) start(c corev1.Container) {
 	p.t.Helper()
 	image := []string{c.Image}
-	if program, shipped := map[string]string{"collector:1": "collector", "worker:1": "trials"}[path.Base(c.Image)]; shipped {
-		image = []string{p.name, bin + program}
+	if stage, shipped := strings.CutSuffix(path.Base(c.Image), ":1"); shipped && (stage == "collector" || stage == "worker") {
+		image = append([]string{p.name}, entryPoint(p.t, stage)...)
 	}
 	args := []string{"run", "--detach", "--name", p.name + "-" + c.Name, "--network", p.name, "--read-only", "--cap-drop", "ALL",
 		"--security-opt", "no-new-privileges", "--user", fmt.Sprintf("%d:%d", *p.spec.SecurityContext.RunAsUser, *p.spec.SecurityContext.RunAsGroup),
@@ -193,4 +194,13 @@ func (p *pod) start(c corev1.Container) {
 		args = append(args, "--env", v)
 	}
 	p.docker(append(append(args, image...), c.Args...)...)
+}
+
+// entryPoint returns that of a stage of the shipped Dockerfile.
+func entryPoint(t *testing.T, stage string) (command []string) {
+	t.Helper()
+	_, rest, _ := strings.Cut(testutil.ReadFile(t, "../../Dockerfile"), " AS "+stage+"\n")
+	_, rest, _ = strings.Cut(rest, "\nENTRYPOINT ")
+	testutil.Must(t, json.NewDecoder(strings.NewReader(rest)).Decode(&command))
+	return command
 }
