@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -73,6 +74,11 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 		}
 	}()
 	hooks := w.presence.hooks(wire.LevelsSubject(p.Prefix))
+	onError := hooks.Error
+	hooks.Error = func(nc *nats.Conn, err error) {
+		onError(nc, err)
+		w.acks.onError(err)
+	}
 	hooks.IsOptional = func(subject string) bool { return source.IsOptionalLookup(p.Stream.Name, subject) }
 	c.conn, err = natsconn.Connect(p.NATS, w.reporter.log, hooks)
 	if err != nil {
@@ -145,6 +151,7 @@ func (c *Collector) stats(fillFromTable func(*Stats)) Stats {
 	}
 	w.addStreamStats(&s)
 	s.Blocked, s.Partitions = w.sourceState()
+	s.Blocked = cmp.Or(s.Blocked, w.acks.problem())
 	s.Role = w.role()
 	s.Handlers = w.router.stats()
 	fillFromTable(&s)

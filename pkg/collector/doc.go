@@ -100,6 +100,7 @@ package collector
 //	runs.go                            the run table
 //	compact.go                         when its closed runs are packed, and its oldest forgotten
 //	health.go                          stalls after failed commits, and their backoff; detecting a full disk
+//	denied_acks.go                     detecting that the server refuses acknowledgements
 //	reporter.go                        queueing the collector's own records and diagnostics
 //	own_record.go                      encoding those records
 //	local_runs.go                      assigning seqs to them and to foreign records, and writing both

@@ -30,7 +30,7 @@ type Stats struct {
 	Consumers   []ConsumerStats   `json:"consumers,omitempty"`    // the stream's durable consumers and groups
 	LiveReaders []LiveReaderStats `json:"live_readers,omitempty"` // its other readers, while they hold messages
 
-	Blocked    string          `json:"blocked,omitempty"`    // why records cannot arrive despite a connection; "" if they can
+	Blocked    string          `json:"blocked,omitempty"`    // why records cannot arrive or be acknowledged despite a connection
 	Rejecting  string          `json:"rejecting,omitempty"`  // why a worker's batches keep being rejected; "" if none are
 	Partitions *PartitionStats `json:"partitions,omitempty"` // nil without partitions
 	// Parts describes which part of the log this is, with an entry for each collector. It is empty if the log has always been whole.

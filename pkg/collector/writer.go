@@ -51,6 +51,7 @@ type writer struct {
 	presence    presence
 	taskQueries sync.Map // of *taskQuery, by the ID of its question
 	health      health   // shared with Stats and Close
+	acks        ackWatch
 	refusals    refusalCounter
 
 	// Owned by the goroutine.
@@ -325,6 +326,7 @@ func (w *writer) onCommit(g *commitGroup) {
 	w.findingsExpired = g.expiresFindings
 	w.presence.committedCount += uint64(len(g.messages))
 	if w.source != nil { // nil in Recover
+		w.acks.onSend(g.replies)
 		w.source.OnCommit(g.messages, g.replies)
 	}
 	w.health.onCommit(g)
