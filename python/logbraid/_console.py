@@ -12,6 +12,7 @@ from __future__ import annotations
 import io
 import logging
 import os
+import select
 import stat
 import sys
 import threading
@@ -203,6 +204,26 @@ def returns_to_log(stream: Any) -> bool:
     except OSError as error:
         _signals.reraise(error)
         return False  # the program has closed it
+
+
+def print_is_logged() -> bool:
+    """Report whether a wrapper logs what is printed to sys.stderr. A tee or the like is taken to pass its text on."""
+    is_plain = sys.stderr is None or isinstance(sys.stderr, (io.TextIOWrapper, io.StringIO))
+    stream = sys.stderr if is_plain else sys.__stderr__
+    try:
+        return _pipe.wrapped() and _logged(stream) and not _is_broken(_fd(stream))
+    except OSError as error:
+        _signals.reraise(error)
+        return False  # the program has closed it
+
+
+def _is_broken(fd: int) -> bool:
+    """A wrapper closes the pipe when the reader of its own output exits."""
+    if sys.platform == "win32" or not hasattr(select, "poll"):  # eventlet removes it
+        return False
+    poll = select.poll()
+    poll.register(fd, select.POLLOUT)
+    return any(events & (select.POLLERR | select.POLLHUP) for _, events in poll.poll(0))
 
 
 def _logged(stream: Any) -> bool:

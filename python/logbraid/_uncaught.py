@@ -1,4 +1,4 @@
-"""Logs uncaught exceptions, which Python goes on to print as ever. Under a wrapper, that print is the record.
+"""Logs uncaught exceptions, which Python goes on to print as ever. If a wrapper reads that print, it is the record.
 
 Under a remote wrapper the print would be a second record, so it is left out.
 
@@ -24,16 +24,18 @@ _child_error: BaseException | None = None  # ends this child of multiprocessing,
 
 def install() -> None:
     _processes.for_each_package(_wrap_bootstrap)
-    if _pipe.job:
+    atexit.unregister(_log_at_exit)
+    atexit.register(_log_at_exit)  # after the handler that tells the relay of the exit, so that it runs before it
+    if _pipe.job or not _console.print_is_logged():
         _wrap_hooks()
-    else:  # the hooks would have nothing to add yet, and libraries look whether there are any
+    else:  # sys.excepthook would have nothing to add yet, and libraries look whether there is one
+        _wrap_thread_hook()  # stderr may yet be redirected, and no exit handler sees a thread's exception
         _context.on_exception(_wrap_hooks)
 
 
 @functools.lru_cache(None)
 def _wrap_hooks() -> None:
     of_process = sys.excepthook
-    of_thread: Any = getattr(threading, "excepthook", None)
 
     def excepthook(kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
         _after(lambda: of_process(kind, error, trace), error, "uncaught exception", of_process is sys.__excepthook__)
@@ -41,8 +43,12 @@ def _wrap_hooks() -> None:
             _interrupts.logged(error)
 
     sys.excepthook = excepthook
-    atexit.register(_log_at_exit)
-    if of_thread:  # since Python 3.8
+    _wrap_thread_hook()
+
+
+def _wrap_thread_hook() -> None:
+    of_thread: Any = getattr(threading, "excepthook", None)  # since Python 3.8
+    if of_thread and getattr(of_thread, "__module__", "") != __name__:
         is_default = of_thread is getattr(_thread, "_excepthook", None)
         setattr(threading, "excepthook", lambda args: _after(
             lambda: of_thread(args), args.exc_value, "uncaught exception in a thread", is_default))
@@ -88,7 +94,7 @@ def _log_once(error: BaseException, message: str) -> None:
 
 def _prints_take_fields() -> bool:
     hook = sys.modules.get("_logbraid_relay")
-    return bool(hook and hook.owns(2) and _pipe.wrapped() and _state.path(0))
+    return bool(hook and hook.owns(2) and _console.print_is_logged() and _state.path(0))
 
 
 def _add_to_prints(fields: dict[str, object]) -> bool:
@@ -185,7 +191,7 @@ def _child_raised(error: BaseException, trace: TracebackType | None) -> bool:
 
 
 def _can_log(error: BaseException) -> bool:
-    return not isinstance(error, SystemExit) and bool(_pipe.job) and not _pipe.wrapped() and _pipe.connect()
+    return not isinstance(error, SystemExit) and _pipe.connect() and not _console.print_is_logged()
 
 
 def _log(error: BaseException, message: str, trace: TracebackType | None = None) -> bool:
