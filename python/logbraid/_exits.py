@@ -1,7 +1,10 @@
-"""Wraps the functions that end a process without running its exit handlers.
+"""Wraps the functions that end a process.
 
 A function that was imported by name before setup_logging, as in "from os import _exit", is not wrapped. raise_signal
 is reported for TERM, HUP and INT with their default action, and not on Windows.
+
+Python gives the status of a SystemExit to no hook or exit handler, so sys.exit is wrapped to learn it. The status
+stays unknown after "raise SystemExit", and if something keeps the exception, as asyncio.run does.
 """
 from __future__ import annotations
 
@@ -9,9 +12,18 @@ import functools
 import os
 import signal
 import sys
+import threading
 from typing import Any, Callable, ContextManager
 
 _STOP_SIGNALS = () if sys.platform == "win32" else (signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
+
+code: object = None  # the argument of the sys.exit that is ending the program
+_exit_calls = 0
+
+
+def status() -> int:
+    """Return the exit status that code stands for."""
+    return code if isinstance(code, int) else int(code is not None)
 
 
 @functools.lru_cache(None)
@@ -91,3 +103,39 @@ class _RaiseSignal(_BuiltIn):
         except KeyboardInterrupt as error:
             error.with_traceback(error.__traceback__ and error.__traceback__.tb_next)  # without this frame
             raise
+
+
+class _SysExit(_BuiltIn):
+    def __init__(self) -> None:
+        super().__init__(sys, "exit")
+
+    def __call__(self, *args: object) -> None:
+        try:
+            self._plain(*args)
+        except SystemExit as error:
+            main = threading.main_thread()
+            if threading.get_ident() == main.ident and main.is_alive():  # an exit handler cannot set the status
+                setattr(error, "_logbraid_exit", _PendingExit(error.code))
+            error.with_traceback(error.__traceback__ and error.__traceback__.tb_next)  # without this frame
+            raise
+
+
+class _PendingExit:
+    """Lives as long as a SystemExit. If no Python code is running when that ends, the program has not caught it."""
+
+    def __init__(self, argument: object) -> None:
+        global _exit_calls
+        _exit_calls += 1
+        self._call = _exit_calls
+        self._argument = argument
+
+    def __del__(self, getframe: Any = sys._getframe) -> None:  # the names of modules may be gone
+        global code
+        if self._call == _exit_calls and getframe().f_back is None:
+            code = self._argument
+
+    def __reduce__(self) -> tuple[type[int], tuple[()]]:
+        return int, ()  # the exception can be pickled, and its copy ends nothing
+
+
+setattr(sys, "exit", _SysExit())  # at import, since "sys.exit(main())" looks it up before main calls setup_logging

@@ -89,6 +89,12 @@ def _escape_spaces(url: str) -> str:
     return re.sub(r"\s(?!\s*\w+://)", lambda space: "".join(f"%{byte:02X}" for byte in space[0].encode()), url.strip())
 
 
+def exit_request(status: int) -> bytes:
+    """Return the request that announces an exit with this status."""
+    status %= 2**32 if sys.platform == "win32" else 256
+    return b"%ds" % status if status else b"e"
+
+
 class Master:
     """The process that start has made. It runs while any process has a pipe to it or, after a fork, the lifeline."""
 
@@ -190,9 +196,8 @@ class Master:
 
     def announce_exit(self, status: int) -> None:
         """Report the status of os._exit. This never waits, since programs call that when all else hangs."""
-        status %= 2**32 if sys.platform == "win32" else 256
         if self._usable():
-            self._write(self._lifeline.fd, b"%ds" % status if status else b"e")
+            self._write(self._lifeline.fd, exit_request(status))
         else:
             self.leave()
 

@@ -11,10 +11,10 @@ import os
 import signal
 import sys
 
-from . import _fork, _levels, _notice, _processes, _relay, _signals
+from . import _exits, _fork, _levels, _notice, _processes, _relay, _signals
 from ._descriptor import Descriptor
 from ._locks import WriteLock
-from ._master import Job, Master, is_wrappers_log
+from ._master import Job, Master, exit_request, is_wrappers_log
 
 if sys.platform == "darwin":
     import fcntl
@@ -175,7 +175,7 @@ def _start(new: Job) -> None:
 
 def _exit() -> None:
     interrupted = isinstance(getattr(sys, "last_value", None), KeyboardInterrupt)
-    flush((b"i" if interrupted else b"x") if ends_by_exception() else b"e")
+    flush((b"i" if interrupted else b"x") if ends_by_exception() else exit_request(_exits.status()))
     _levels.unfollow()
 
 

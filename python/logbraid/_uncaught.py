@@ -17,7 +17,7 @@ from types import TracebackType
 from typing import Any, Callable
 
 from . import _calls, _console, _context, _encode, _factory, _fork, _handler, _interrupts, _listener, _masks, _pipe
-from . import _processes, _relay, _state
+from . import _exits, _processes, _relay, _state
 
 _child_error: BaseException | None = None  # ends this child of multiprocessing, and is logged
 
@@ -59,6 +59,8 @@ def _log_at_exit() -> None:
 
     A hook that logs an error has reported the exception in its own way, and one may mean to be silent about Ctrl-C.
     """
+    if _exits.status():
+        _before_failing_exit()
     error = getattr(sys, "last_value", None)
     if not isinstance(error, Exception) or _handler.thread.errors_after == id(error):
         return
@@ -66,6 +68,13 @@ def _log_at_exit() -> None:
         return
     _calls.forget_last_error()
     _log_once(error, "uncaught exception")
+
+
+def _before_failing_exit() -> None:
+    """Log the reason of sys.exit("reason"), which Python has printed. Daemon threads are not to blame for the exit."""
+    _state.exiting(None)
+    if not isinstance(_exits.code, int) and _print_is_lost() and not _console.returns_to_log(sys.stderr):
+        _log(SystemExit(_exits.code), "uncaught exception")
 
 
 def _after(hook: Callable[[], object], error: BaseException | None, message: str, only_prints: bool) -> None:
@@ -191,7 +200,12 @@ def _child_raised(error: BaseException, trace: TracebackType | None) -> bool:
 
 
 def _can_log(error: BaseException) -> bool:
-    return not isinstance(error, SystemExit) and _pipe.connect() and not _console.print_is_logged()
+    return not isinstance(error, SystemExit) and _print_is_lost()
+
+
+def _print_is_lost() -> bool:
+    """Report whether there is a log, and no local wrapper brings sys.stderr there."""
+    return _pipe.connect() and not _console.print_is_logged()
 
 
 def _log(error: BaseException, message: str, trace: TracebackType | None = None) -> bool:

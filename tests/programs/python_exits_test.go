@@ -10,7 +10,6 @@ import (
 )
 
 func TestExceptionIsLoggedOnceWhereverStderrLeads(t *testing.T) {
-	t.Parallel()
 	j := newScript(t)
 	j.write("main.py", `
 import io, logbraid, multiprocessing, os, sys, threading
@@ -53,7 +52,6 @@ elif where in ("thread", "child"): multiprocessing.get_context("fork").Process(t
 
 // The wrapper closes the program's stderr once the reader of its own output has gone.
 func TestExceptionIsLoggedAfterTheOutputsReaderHasExited(t *testing.T) {
-	t.Parallel()
 	j := newScript(t)
 	j.write("main.py", `
 import logbraid, os
@@ -68,4 +66,60 @@ raise ValueError("bad " + "row")
 	j.program(append([]string{"sh", "-c", `"$@" 2>&1 | head -1`, "sh"}, run...)...).WaitOK()
 	found := slices.DeleteFunc(j.log(), func(r record) bool { return !r.has("ValueError: bad row") })
 	j.equal("records of the exception", len(found), 1)
+}
+
+// Each program ends through sys.exit(main()), which looks up sys.exit before setup_logging runs.
+func TestSysExitDecidesWhetherAScriptFails(t *testing.T) {
+	t.Parallel()
+	const caught = "try: sys.exit(3)\n    except SystemExit as error: "
+	for name, c := range map[string]struct {
+		body   string
+		status int
+	}{
+		"returned":     {"return 2", 2},
+		"reason":       {`sys.exit("no input " + "s3cret")`, 1},
+		"argparse":     {`import argparse; argparse.ArgumentParser().parse_args(["-z"])`, 2},
+		"finally":      {"try: sys.exit(3)\n    finally: logging.info('cleaned')", 3},
+		"replaced":     {caught + "sys.exit(0)", 0},
+		"daemon":       {"threading.Thread(target=idle, daemon=True).start(); idling.wait(); return 4", 4},
+		"wraps to 0":   {"return 256", 0},
+		"caught":       {caught + "import pickle; assert pickle.loads(pickle.dumps(error)).code == 3", 0},
+		"thread":       {"threading.Timer(0, sys.exit, [3]).start()", 0},
+		"exit handler": {"import atexit; atexit.register(sys.exit, 3)", 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			j := newScript(t)
+			j.write("main.py", `
+import logbraid, logging, sys, threading
+idling = threading.Event()
+def idle():
+    with logbraid.context(trial=17): idling.set(); threading.Event().wait()
+def mask(record):
+    record.exc_text = record.exc_info and logging.Formatter().formatException(record.exc_info).replace("s3cret", "***")
+    return True
+def main():
+    logging.root.addFilter(mask)
+    logbraid.setup_logging(dir="logs")
+    logging.info("begun")
+    `+c.body+`
+sys.exit(main())
+`)
+			p := j.program(j.python("sys"), "main.py")
+			j.equal("exit code; "+p.Stderr(), p.Wait(), c.status)
+			failed := j.program(j.logbraid("jobs", "--failed", "--json")...)
+			failed.Wait()
+			j.equal("the job is listed as failed: "+failed.Output(), strings.Contains(failed.Stdout(), "failed"), c.status != 0)
+
+			errors := slices.DeleteFunc(j.log(), func(r record) bool { return !r.has(`"level":"error"`) })
+			if name == "reason" {
+				j.equal("stderr", p.Stderr(), "no input s3cret\n")
+				j.equal(fmt.Sprint("the masked reason in ", errors), errors[0].has("no input ***") && !errors[0].has("s3cret"), true)
+				errors = errors[1:]
+			}
+			j.equal(fmt.Sprint("errors in ", errors), len(errors), min(c.status, 1))
+			for _, r := range errors {
+				j.equal("the status, and no task, in "+r.String(), r.has(fmt.Sprint(`"exit_status":`, c.status)) && !r.has("trial"), true)
+			}
+		})
+	}
 }

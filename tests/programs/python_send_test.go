@@ -63,7 +63,7 @@ func TestScriptSendsToServer(t *testing.T) {
 	alone := j.runMain(4)
 	sending := j.withEnv("LOGBRAID_JOIN_FILE=token")
 	j.equal("console", sending.runMain(4), alone)
-	j.equal("log at the script's end", j.log().messages(), "setup_logging changed the root logger's level to INFO|first|child fork|child spawn|last")
+	j.equal("log at the script's end", j.log().messages(), "setup_logging changed the root logger's level to INFO|first|child fork|child spawn|last|worker failed")
 	j.equal("app", j.log()[0].App, "etl")
 	j.equal("field", j.log()[1].has(`"trial":7`), true)
 
@@ -76,7 +76,7 @@ func TestScriptSendsToServer(t *testing.T) {
 	}
 	master.CloseInput()
 	master.WaitOK()
-	j.equal("records", len(j.log()), 5)
+	j.equal("records", len(j.log()), 6)
 	complete, report := j.isComplete()
 	j.equal(report, complete, true)
 }
