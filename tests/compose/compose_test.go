@@ -109,8 +109,8 @@ func (p *project) test(port int) {
 	p.copyLog()
 	p.checkNoPasswords()
 	p.do("stop", "worker")
-	runs := 2*replicas + 2 // each replica and its wrapper, w1 and the wrapped program
-	harness.Until(p.t, "the ends of all runs", func() bool { return p.countEndedRuns() == runs })
+	runs := replicas + 2 // and w1 and the wrapped program. A replica's wrapper has a run only if it logs, as after a kill
+	harness.Until(p.t, "the ends of all runs", func() bool { n := p.countEndedRuns(); return n >= runs && n == len(p.runs()) })
 	if long.Wanted() { // the output of the killed wrapper may be missing; check compares the records with the results
 		p.do("exec", "-T", "collector", "logbraid", "verify", "--accept", "killed by the test")
 	}
