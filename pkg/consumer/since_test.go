@@ -2,6 +2,7 @@ package consumer
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -38,6 +39,39 @@ func TestStreamKeepsFirstSince(t *testing.T) {
 			c := start(t, s, cfg)
 			expectNext(t, c, want)
 			c.Close()
+		}
+	}
+}
+
+func TestSinceBeforeTheStreamsStartGivesOneGap(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, nil)
+	st := makeStream(t, s)
+	w := newSender(t, s, "w1")
+	past := w.at.Add(-time.Hour)
+	w.store(1)
+	expectNext(t, start(t, s, Config{Delivery: "stream", Since: past}), "w1 1") // nothing is purged yet
+	testutil.Must(t, st.Purge(t.Context()))
+	w.store(2)
+	keptFrom := testutil.Value(st.Info(t.Context())).State.FirstTime
+	w.at = keptFrom
+	w.store(3)
+
+	expectNext(t, start(t, s, Config{Delivery: "stream", Since: time.Unix(0, 0)}), "w1 2")
+	expectNext(t, start(t, s, Config{Delivery: "stream", Since: keptFrom}), "w1 3")
+	for _, cfg := range []Config{{}, {Durable: "d"}, {Group: "g"}} {
+		cfg.Delivery = "stream"
+		cfg.Since = past
+		c := start(t, s, cfg)
+		if got := take(t, c, 2); !strings.Contains(got[0], "does not reach back") || got[1] != "w1 2" {
+			t.Errorf("%q%q: got %q, want a gap and then record 2", cfg.Durable, cfg.Group, got)
+		}
+		c.Close()
+		if cfg.Durable+cfg.Group == "" {
+			continue
+		}
+		if got := take(t, start(t, s, cfg), 1); !strings.HasPrefix(got[0], "w1 ") {
+			t.Errorf("%q%q: got %q at the second start, want a record", cfg.Durable, cfg.Group, got)
 		}
 	}
 }

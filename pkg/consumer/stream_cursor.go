@@ -102,7 +102,7 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from star
 	}
 	if !from.time.IsZero() { // otherwise the server has skipped only what was purged meanwhile, which is a gap
 		from.afterSeq = max(from.afterSeq, resumeAfterSeq(consumer))
-		f.warnIfSincePurged()
+		f.checkSinceIsKept()
 	}
 	// The consumer goes away with its stream. But it may be of a stream that was made after info.
 	if current, err := f.fetchStreamInfo(ctx); err != nil {

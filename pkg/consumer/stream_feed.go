@@ -53,6 +53,7 @@ type feed struct {
 	unsavedPartial       runSeq           // the position within a message that checkpoints save, until the holder shows it
 	uncommittedAcks      []string         // the reply subjects of finished messages that await a commit
 	committedAcks        []string         // and of committed ones, until the server has confirmed them
+	sinceGap             *Gap             // for the records from Config.Since on that were gone at the start, until it is reported
 	unreportedPurgeCount uint64           // purged messages not yet reported to the reader
 	streamChangeReason   string           // why the stream is not the one that was read, until that is reported
 	closed               bool             // the collector has switched to direct delivery
@@ -114,6 +115,11 @@ func (f *feed) isFiltered() bool { return f.subject != f.source.cfg.Prefix+".>" 
 func (f *feed) poll() (*pulledMessage, *Gap, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if gap := f.sinceGap; gap != nil {
+		f.sinceGap = nil
+		f.source.markYielded()
+		return nil, gap, nil
+	}
 	if reason := f.streamChangeReason; reason != "" {
 		f.streamChangeReason = ""
 		f.source.markYielded() // before a checkpoint can pass the gap

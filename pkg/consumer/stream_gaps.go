@@ -128,16 +128,22 @@ func closedStreamError(name string) error {
 		"set LOGBRAID_DELIVERY=direct here, too", name)
 }
 
-// warnIfSincePurged warns if a new feed's stream may have purged records from Config.Since on.
-func (f *feed) warnIfSincePurged() {
+// checkSinceIsKept makes a gap the first item of a new feed, if its stream may have purged records from Config.Since on.
+// time.Unix(0, 0) asks for what is kept, and gets only a warning.
+func (f *feed) checkSinceIsKept() {
 	state := f.stream.CachedInfo().State
 	keptFrom := state.FirstTime
 	if state.Msgs == 0 {
 		keptFrom = state.LastTime
 	}
-	if streams.LastRemovedSeq(state) > 0 && f.source.since.Before(keptFrom) {
-		f.source.cfg.Diagnostics.Warn("the stream does not reach back to the start time: "+
-			"read the log directory for older records, or raise the collector's LOGBRAID_STREAM_KEEP",
-			"stream", f.name, "kept_from", keptFrom)
+	if streams.LastRemovedSeq(state) == 0 || !f.source.since.Before(keptFrom) {
+		return
 	}
+	const problem = "the stream does not reach back to the start time: " +
+		"read the log directory for older records, or raise the collector's LOGBRAID_STREAM_KEEP"
+	if f.source.since.Unix() <= 0 {
+		f.source.cfg.Diagnostics.Warn(problem, "stream", f.name, "kept_from", keptFrom)
+		return
+	}
+	f.sinceGap = &Gap{Err: fmt.Errorf("%s (%s begins at %s)", problem, f.name, keptFrom.Format(time.RFC3339))}
 }

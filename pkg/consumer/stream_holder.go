@@ -39,7 +39,7 @@ func (f *feed) ensureHolder(ctx context.Context, from startPoint) error {
 	c, err := f.stream.Consumer(ctx, f.durableName)
 	if errors.Is(err, jetstream.ErrConsumerNotFound) {
 		if !from.time.IsZero() {
-			f.warnIfSincePurged()
+			f.checkSinceIsKept()
 		}
 		c, err = f.stream.CreateConsumer(ctx, f.holderConfig(from))
 		if errors.Is(err, jetstream.ErrConsumerExists) { // another member was quicker
