@@ -135,7 +135,7 @@ var (
 	scriptDied    = expectedEnding{-1, "died", "error logbraid job died", unknown, "died"}
 	pythonEndings = map[string]expectedEnding{
 		"ok": {0, "ended", "", "", ""}, "daemon": {0, "ended", "", "", ""},
-		"code":      {7, "ended", "", unknown, ""},
+		"code":      {7, "failed 7", "error worker failed", "exit status 7", "failed"},
 		"exception": {1, "failed", "error uncaught exception: ZeroDivisionError", "failed: uncaught exception", "failed"},
 		"quit":      {7, "failed 7", "error worker failed", "exit status 7", "failed"},
 		"hook":      {1, "failed", "error uncaught exception: ZeroDivisionError", "failed: uncaught exception", "failed"},
@@ -147,7 +147,7 @@ var (
 		switch {
 		case x.failure == "died":
 			x.group = "error worker died"
-		case x.failure == "failed" && name != "quit":
+		case x.failure == "failed" && name != "quit" && name != "code":
 			x.group, x.cause = "error command failed", "uncaught exception"
 		}
 	})
@@ -208,7 +208,7 @@ func TestErrorsCommandNeedsExitStatusToReportSuccess(t *testing.T) {
 	for way, want := range map[string]string{"run": "nothing went wrong", "main": "nothing went wrong", "go": unseen, "python": unseen} {
 		t.Run(way, func(t *testing.T) {
 			c := newCell(t, entry{launcher: way, location: ownLog})
-			harness.Start(t, c.command("etl", source{shell: "true", python: "sys.exit(3)"})).Wait()
+			harness.Start(t, c.command("etl", source{shell: "true", python: "raise SystemExit(3)"})).Wait()
 			c.awaitScriptMasters()
 			said, _ := c.shell("logbraid errors 2>&1")
 			c.equal("errors", strings.TrimSpace(said), want)
