@@ -57,11 +57,16 @@ func TestAnswersEqualNewestRelease(t *testing.T) {
 // runsInSummary is the count of runs that the summary of verify has in 0.12.0. It is text for people.
 var runsInSummary = regexp.MustCompile(`(?m)^(\d+ records?, )\d+ runs?, `)
 
+// rewordedNotes gives the notes of 0.16.0 today's words.
+var rewordedNotes = strings.NewReplacer("reads text such as 1.50 and 1.5s", "reads durations such as 1.5s")
+
 // compareAnswers fails for a difference, unless breaks.txt lists it as "stdout of COMMAND".
 func compareAnswers(t *testing.T, what string, got, want result) {
 	t.Helper()
 	got.stdout = runsInSummary.ReplaceAllString(got.stdout, "$1")
 	want.stdout = runsInSummary.ReplaceAllString(want.stdout, "$1")
+	got.stderr = rewordedNotes.Replace(got.stderr)
+	want.stderr = rewordedNotes.Replace(want.stderr)
 	switch {
 	case got.code != want.code:
 		t.Errorf("%s\n got exit code %d: %s\nwant exit code %d: %s", what, got.code, got.stderr, want.code, want.stderr)

@@ -117,7 +117,7 @@ func TestStatusPageOfFinishedLog(t *testing.T) {
 	b.click(`[data-key="|trial"]`)
 	b.until(`document.querySelector("#live .line .cell")?.title.startsWith("trial=") && !document.querySelector("#live .line .text").textContent.includes("trial=")`)
 	b.until(`window.asked ||= fetch(document.querySelector("#csv").href).then(r => r.text()).then(text => { window.csv = text.trim().split("\n") })`)
-	b.until(`window.csv?.length === 801 && csv[0] === "time,level,logger,worker,msg,error,trial"`)
+	b.until(`window.csv?.length === 801 && csv[0] === "time,level,logger,worker,msg,error,trial,fields"`)
 
 	b.until(`location.hash = location.hash.replace("by=trial", "by=worker&every=1m").replace("count+", "")`)
 	b.until(`document.querySelectorAll("#result path").length === 4 && document.querySelectorAll("#result circle").length === 60`)

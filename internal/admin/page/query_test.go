@@ -37,7 +37,7 @@ func TestOnlyNumericKeyGivesCurve(t *testing.T) {
 	}
 	for query, want := range map[string]shape{
 		"by=gain":                    {true, false, 50},
-		"by=gain&curve=1":            {true, true, 700},
+		"by=gain&curve=1":            {true, true, 699}, // w600's record is logbraid's own
 		"by=bucket(gain,10)&curve=1": {true, true, 70},
 		"by=worker,gain&curve=1":     {false, false, 50},
 		"every=1h&curve=1":           {false, false, 12},

@@ -44,10 +44,10 @@ func TestRecordsRoutePaginatesByBookmark(t *testing.T) {
 func TestQuerySortsBothWays(t *testing.T) {
 	address := serveHistory(t) + "query?by=id&func=" + url.QueryEscape("count min(gain)")
 	for query, want := range map[string]string{
-		"&sort=min(gain)":         "689 2 true [the largest 50 of 700 groups]",
-		"&sort=min(gain)&reverse": "-10 2 false [the smallest 50 of 700 groups]",
-		"&sort=id":                "-10 0 false [the first 50 of 700 groups]",
-		"&sort=id&reverse=1":      "689 0 true [the last 50 of 700 groups]",
+		"&sort=min(gain)":         "689 2 true [the largest 50 of 699 groups]",
+		"&sort=min(gain)&reverse": "-10 2 false [the smallest 50 of 699 groups]",
+		"&sort=id":                "-10 0 false [the first 50 of 699 groups]",
+		"&sort=id&reverse=1":      "689 0 true [the last 50 of 699 groups]",
 	} {
 		q := getJSON[queryResult](t, address+query)
 		if got := fmt.Sprint(q.Rows[0][2].Text, " ", q.SortColumn, q.Descending, q.Notes); got != want {

@@ -71,7 +71,7 @@ func TestSearchAndQueryRoutes(t *testing.T) {
 		t.Errorf("%d in a range", f.Total)
 	}
 	q := getJSON[queryResult](t, address+"query?func=sum(gain)+count&by=id")
-	if got := fmt.Sprint(q.Rows[0], len(q.Rows), q.Notes); got != "[{1790000000000000699 id id=1790000000000000699 id=1790000000000000699} {689   } {1   }] 50 [the largest 50 of 700 groups]" {
+	if got := fmt.Sprint(q.Rows[0], len(q.Rows), q.Notes); got != "[{1790000000000000699 id id=1790000000000000699 id=1790000000000000699} {689   } {1   }] 50 [the largest 50 of 699 groups]" {
 		t.Error(got)
 	}
 	if q = getJSON[queryResult](t, address+"query?every=1h"); q.Interval != 3_600_000 || len(q.Rows) != 12 || q.Rows[0][1].Text != "60" {

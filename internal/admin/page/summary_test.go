@@ -58,7 +58,8 @@ func TestFieldsAndColumns(t *testing.T) {
 		t.Errorf("%d records, from %+v", len(f.Records), f.Records[0])
 	}
 	a := get(t, address+"download?format=csv&column=gain&column=msg&worker=w1", nil)
-	const want = "time,level,logger,worker,msg,error,gain\n2020-11-21T12:01:00.000000000Z,info,trades,w1,closed,,-9\n"
+	const want = "time,level,logger,worker,msg,error,gain,fields\n2020-11-21T12:01:00.000000000Z,info,trades,w1,closed,,-9," +
+		`"{""id"":1790000000000000001,""a=\""b"":""<1 \""""}"` + "\n"
 	if file, _ := io.ReadAll(a.Body); string(file) != want || !strings.Contains(a.Header.Get("Content-Disposition"), "log.csv") {
 		t.Errorf("%v: %s", a.Header, file)
 	}

@@ -31,13 +31,14 @@ import (
 // rareLine returns a line that a search for literal bytes would get wrong.
 func rareLine(r *rand.Rand, n int) string {
 	text := line(testutil.OneOf(r, "w1", "w2", "rare"), n, testutil.OneOf(r, record.Debug, record.Info, record.Warn, record.Error, record.Fatal), "MSG")
-	msg := testutil.OneOf(r, `refused`, `REFUSED`, `\u0072efused`, `re\nfused`, `Ärger`, `\u00c4rger`, `a\/b`, `a/b`, `say \"no\"`, `x`, `1717`)
+	msg := testutil.OneOf(r, `refused`, `REFUSED`, `\u0072efused`, `re\nfused`, `Ärger`, `\u00c4rger`, `a\/b`, `a/b`, `say \"no\"`, `x`, `1717`,
+		`ERROR:etl.load:refused`)
 	if r.IntN(300) == 0 {
 		msg = strings.Repeat("long ", 60_000) + msg
 	}
 	field := testutil.OneOf(r, `"x":`, `"x":`, `"x" : `, `"\u0078":`, `"y":`, `"a\/b":`) + testutil.OneOf(r, `1717`, `1717.0`, `1.717e3`, `17170E-1`, `171.7e+1`, `"1717"`,
 		`17171`, `-1717`, `0.25`, `25e-2`, `0`, `-0.0`, `1e30`, `1000000000000000000000000000000`, `[1, 1717]`, `{"x":1717}`, `{"k": 1}`,
-		`true`, `"True"`, `null`, `"a\/b"`, `"250ms"`, `"\u0031717"`, `""`)
+		`true`, `"True"`, `null`, `"a\/b"`, `"250ms"`, `"2027-03-10 12:00"`, `"\u0031717"`, `""`)
 	text = strings.Replace(text, `"MSG"`, `"`+msg+`",`+field, 1)
 	edits := [][2]string{{`"fatal"`, `"CRITICAL"`}, {`"warn"`, `"W"`}, {`"level":"info",`, ""}, {`T12`, ` 12`}, {`000000Z`, `0+01:00`}, {"}\n", "}\r\n"},
 		{`{"time"`, "\ufeff{\"time\""}, {`"app":"etl",`, ""}, {`"msg"`, `"said"`}, {"etl.load", "db.sql"}, {"}\n", "}\n\n"}, {`{"time"`, `text {"time"`}}
@@ -71,6 +72,8 @@ var searches = []filter.Spec{
 	{Where: []string{"msg="}}, {Where: []string{"x="}}, {Where: []string{"level=debug"}}, {Where: []string{"n=17"}},
 	{Filters: []string{"x=1717,0 or refused"}}, {Filters: []string{"level>=error or (x=a/* and not x)"}}, {Filters: []string{"not (loaded or y=0)"}},
 	{Filters: []string{"x=250ms"}}, {Filters: []string{"number(x)=0.25"}}, {Filters: []string{`x~^17 level!=info`}}, {Filters: []string{"y>0 or ärger"}},
+	{Grep: []string{"refused", "x"}}, {Where: []string{"msg=refused"}}, {Filters: []string{"msg!=refused x>0"}},
+	{Filters: []string{"x=2027-03-10T12:00"}}, {Filters: []string{"x<2027-03-10T12:30"}},
 	{Filters: []string{"z=r*"}, Extract: []string{`(?<z>r.f)`}},
 }
 
@@ -183,7 +186,7 @@ func TestMissingFieldHintSearchesWholeLog(t *testing.T) {
 func FuzzBlockScan(f *testing.F) {
 	r := rand.New(rand.NewPCG(4, 4))
 	for _, spec := range searches {
-		f.Add(rareLine(r, 1)+rareLine(r, 2), spec.Grep, strings.Join(spec.Where, ""), strings.Join(spec.Filters, ""))
+		f.Add(rareLine(r, 1)+rareLine(r, 2), strings.Join(spec.Grep, ""), strings.Join(spec.Where, ""), strings.Join(spec.Filters, ""))
 	}
 	path := filepath.Join(f.TempDir(), "app.jsonl")
 	filler := line("w0", 1, record.Info, strings.Repeat("-", 1000))

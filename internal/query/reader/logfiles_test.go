@@ -240,7 +240,7 @@ func TestFollowReportsTypeMismatches(t *testing.T) {
 		var notes []string
 		req := Request{Selection: Selection{Filter: f}}
 		_ = log.Follow(ctx, req, func(f Result) error { notes = append(notes, f.Notice); return nil }, func() error { return nil })
-		if want := `records left out because "msg" is not a number: 30; number(msg) in --filter reads text such as 1.50 and 1.5s`; !slices.Equal(notes, []string{want}) {
+		if want := `records left out because "msg" is not a number: 30; number(msg) in --filter reads durations such as 1.5s`; !slices.Equal(notes, []string{want}) {
 			t.Errorf("%q, want %s", notes, want)
 		}
 	})

@@ -56,6 +56,7 @@ The status is one of:
 	fs.StringVar(&q.spec.Since, "since", "", "the jobs that ran at or after a `time`: 15m, 2w, yesterday, 10:30, 2026-11-22T10:00")
 	fs.StringArrayVar(&q.spec.Apps, "app", nil, "only the jobs of applications that match these `patterns`")
 	fs.IntVarP(&q.tail, "tail", "n", 0, "show only the newest `number` jobs")
+	refuseRepeats(fs, "since", "tail")
 	addZoneFlag(fs, &q.zone)
 	q.addTableFlags(fs)
 	c.RunE = func(c *cobra.Command, args []string) error {

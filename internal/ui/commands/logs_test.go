@@ -337,7 +337,7 @@ func TestEachCommandReportsTypeMismatchOnce(t *testing.T) {
 	for _, command := range []string{"logs", "logs --limit 1", "logs --tail 1", "query", "fields", "errors"} {
 		for _, expression := range []string{"code!=5xx", "code=5xx or failed"} {
 			code, stdout, stderr := runProgram(t, dir, nil, append(strings.Fields(command), "shop.log", "--filter", expression)...)
-			if code != 0 || strings.Contains(stdout, note) || strings.Count(stderr, note) != 1 {
+			if code != 2 || strings.Contains(stdout, note) || strings.Count(stderr, note) != 1 {
 				t.Errorf("%s --filter %q: exit code %d\n%s%s", command, expression, code, stdout, stderr)
 			}
 		}
@@ -361,7 +361,8 @@ func TestReadCommandsAcceptExternalLogs(t *testing.T) {
 		`cat web.log | logbraid query 'sum(size)' --filter 'not statsu=1' -`:   `11326.*did you mean "status"`,
 		`logbraid logs --json web.log | logbraid query --csv --by worker -d -`: `web.log,3$`,
 		`logbraid logs web.log --sort size --limit 1 --columns path`:           `^path\n/b$`,
-		`logbraid logs web.log -e /a -e /b --columns path`:                     `^path\n/b.*--grep "/a" is ignored.*--filter`,
+		`logbraid logs web.log -e 404 -e GET --columns path`:                   `^path\n/b$`,
+		`echo '{"msg":"order","customer":"acme"}' | logbraid logs --csv -`:     `^time,level,logger,worker,msg,error,fields\n.*,order,,"{""customer"":""acme""}"$`,
 		`sed 1d web.log | sed s/404/502/ | logbraid errors -`:                  `ERROR request failed: GET /b \(status 502\)$`,
 		// The writer does not exit until the reader has exited.
 		`mkfifo done; (cat web.log; cat done) | (logbraid logs - --filter status=404 --limit 1; : >done)`: `^[^\n]*path=/b[^\n]*$`,
