@@ -54,9 +54,10 @@ too. It takes the files and the filters of "logbraid logs". The functions are:
 Functions combine with + - * /, brackets, abs, round and log10, also in --having
 and --sort: "sum(gain)/count()". --compute does the same with a record's fields.
 
+Functions cover your program's records; --logger logbraid selects logbraid's own.
 Values that are not numbers are left out and counted on standard error;
 number(FIELD) reads durations such as 1.5s. "logbraid fields" lists the fields.`,
-		Example: `  logbraid query count "sum(gain)" --by trial --sort "sum(gain)" --limit 10
+		Example: `  logbraid query "sum(gain)" --by trial,run --sort "sum(gain)" --limit 10
   logbraid query "p50(bars)" "p99(bars)" --by worker --csv
   logbraid query count "share(level>=error)" --every 1m
   logbraid query "span(time)" --by trial --having "count>100"
