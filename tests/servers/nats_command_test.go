@@ -13,7 +13,19 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
-// The listings of docs/guides/own-nats.md#the-nats-command, run with the real nats command.
+// inspection has everyday uses of the nats command, which the shipped roles must permit.
+const inspection = `nats service ls
+nats sub --raw --count 1 'logs.>'
+nats stream ls
+nats stream info LOGS
+nats consumer ls LOGS
+nats server check connection
+nats server check jetstream
+NATS_USER=system nats server ls
+NATS_USER=system nats server check server --name logbraid
+`
+
+// Those commands and the listing of docs/guides/own-nats.md#the-nats-command, run with the real nats command.
 func TestNATSCommand(t *testing.T) {
 	needs.Program(t, "nats")
 	t.Parallel()
@@ -27,10 +39,9 @@ func TestNATSCommand(t *testing.T) {
 	})
 
 	page := listing.Read(t, "../../docs/guides/own-nats.md")
-	script := "set -ex\n" + page.With("nats service ls").Text + page.With("nats server check connection").Text + page.With("nats server ls").Text
-	script = strings.NewReplacer("nats://127.0.0.1:4222", server.URL, "NATS_PASSWORD=...", "NATS_PASSWORD="+operatorPassword).Replace(script)
+	script := "set -ex\n" + inspection + page.With("nats service req").Text
 	cmd := exec.Command("bash", "-c", script)
-	cmd.Env = append(os.Environ(), "HOME="+t.TempDir(), "NATS_USER=operator", "NATS_PASSWORD="+operatorPassword)
+	cmd.Env = append(os.Environ(), "HOME="+t.TempDir(), "NATS_URL="+server.URL, "NATS_USER=operator", "NATS_PASSWORD="+operatorPassword)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Errorf("%v\n%s", err, out)
