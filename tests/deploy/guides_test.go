@@ -174,14 +174,21 @@ func TestGuideHub(t *testing.T) {
 	}
 }
 
-// The drill of docs/guides/operate.md, as it is written there.
+// The drill of docs/guides/operate.md, as it is written there, after an outage from a full disk.
 func TestGuideFailureDrill(t *testing.T) {
 	s := newShell(t, "operate.md")
 	s.must("unset LOGBRAID_CLOSE_TIMEOUT") // the harness raises it, and the last worker outlives the server
-	s.runListings("mount -t tmpfs", "head -c 30m", "rm disk/other", "mkdir -m 750 backup", "cp -a disk/logs moved")
+	s.must("mkdir disk && mount -t tmpfs -o size=24m tmpfs disk")
+	s.runListings("--app drill")
+	s.must("! head -c 30m /dev/zero >disk/other")
+	s.awaitOutput("! logbraid healthcheck --dir disk/logs", "logbraid: cannot commit: ... no space left on device\n")
+	s.must("rm disk/other")
+	s.until("logbraid healthcheck --dir disk/logs")
+	s.runListings("mkdir -m 750 backup", "cp -a disk/logs moved")
 	// The restore must lose something.
 	s.until("[ $(wc -l <moved/app.jsonl) -gt $(($(wc -l <backup/app.jsonl) + 9)) ]")
 	s.runListings("cp -a backup moved")
 	s.until("logbraid verify moved | grep 'NOT whole: [1-9][0-9]* lost, 0 twice, 0 out of order, 0 torn'")
-	s.runListings("umount disk")
+	s.runListings("kill $(jobs -p)")
+	s.must("umount disk")
 }
