@@ -117,7 +117,7 @@ func TestGuideExportCluster(t *testing.T) {
 	c := newCluster(t, "a", "a2", "b", "c")
 	c.must("victoria-logs &")
 	c.until("curl -f http://victoria:9428/health")
-	c.runListings("LOGBRAID_HANDLERS")
+	c.must("export LOGBRAID_HANDLERS=otlp://victoria:9428/insert/opentelemetry/v1/logs")
 	c.must("export LOGBRAID_DELIVERY=stream LOGBRAID_STREAM_MAX_BYTES=64MiB")
 	const pair = "--stream LOGS@a --failover"
 	c.startCollector("a", pair)
@@ -125,7 +125,8 @@ func TestGuideExportCluster(t *testing.T) {
 	c.startCollector("b")
 	c.startCollector("c")
 	c.runWorkers()
-	c.runListings("count_uniq")
+	const byWorker = "service.name:=etl | stats by (service.instance.id) count_uniq(log.record.uid) n | sort by (service.instance.id)"
+	c.awaitOutput("curl -s http://victoria:9428/select/logsql/query -d 'query="+byWorker+"' | jq -r .n", "1\n2\n1\n")
 
 	// A worker logs numbered rows while its collector is killed, and until the standby has taken over.
 	exported := func(pipes string) int {
