@@ -139,7 +139,11 @@ func (p *Page) scanHandler(lock scanLock, compute scanFunc) http.HandlerFunc {
 				return nil, err
 			}
 			result, err := compute(r, log, req)
-			return withNotes(result, parts.Notes()), err
+			if err != nil {
+				return result, err
+			}
+			add := func(notes []string) []string { return withLosses(r, log, req, append(notes, parts.Notes()...)) }
+			return withNotes(result, add), nil
 		}
 		if r.URL.Query().Has("progress") {
 			withProgress(w, read)
@@ -156,20 +160,30 @@ func (p *Page) scanHandler(lock scanLock, compute scanFunc) http.HandlerFunc {
 	}
 }
 
+// withLosses puts the notes on the losses that concern a request before those of its read. A live page asks only for the newest
+// records.
+func withLosses(r *http.Request, log *reader.Log, req reader.Request, notes []string) []string {
+	if r.URL.Query().Has("live") {
+		return notes
+	}
+	losses := slices.DeleteFunc(log.LossNotes(r.Context(), req), func(note string) bool { return slices.Contains(notes, note) })
+	return slices.Insert(notes, 0, losses...)
+}
+
 // withNotes adds notes to a result that has a place for them. For the others the page has the view's notice.
-func withNotes(result any, notes []string) any {
+func withNotes(result any, add func(notes []string) []string) any {
 	switch r := result.(type) {
 	case searchResult:
-		r.Notes = append(r.Notes, notes...)
+		r.Notes = add(r.Notes)
 		return r
 	case queryResult:
-		r.Notes = append(r.Notes, notes...)
+		r.Notes = add(r.Notes)
 		return r
 	case summary:
-		r.Notes = append(r.Notes, notes...)
+		r.Notes = add(r.Notes)
 		return r
 	case timelineResult:
-		r.Notes = append(r.Notes, notes...)
+		r.Notes = add(r.Notes)
 		return r
 	}
 	return result

@@ -17,6 +17,7 @@
 //	around.go    one record and its context
 //	jobs.go      questions about jobs
 //	notes.go     caveats and other notes; hints.go has those on an empty result
+//	losses.go    the caveats that concern one question
 //	describe.go  properties of the whole log
 //	types.go     the names from package source
 package reader

@@ -37,7 +37,9 @@ func (l *Log) BufferCaveats() []string {
 }
 
 func (l *Log) caveats(req source.CaveatRequest, pick func(source.Info, source.Caveats) []string) (notes []string) {
-	ask := func(_ context.Context, t source.Target) (source.Caveats, error) { return t.Source.Caveats(req), nil }
+	ask := func(ctx context.Context, t source.Target) (source.Caveats, error) {
+		return t.Source.Caveats(ctx, req), nil
+	}
 	all, _ := source.AskAll(context.Background(), source.Targets(l.sources), ask)
 	for i, s := range l.sources {
 		for _, note := range pick(s.Describe(), all[i]) {
@@ -67,9 +69,6 @@ func (l *Log) InfoNotes(f filter.Filter) (notes []string) {
 
 // Notes returns the Caveats and InfoNotes, for a caller that only shows them.
 func (l *Log) Notes(f filter.Filter) []string { return append(l.Caveats(), l.InfoNotes(f)...) }
-
-// NotesOn returns the Notes for a question.
-func (l *Log) NotesOn(_ context.Context, req Request) []string { return l.Notes(req.Filter) }
 
 // OutOfRangeNote explains an empty result. It returns a note if the filter's time range lies outside the log's, and otherwise
 // "". It reads only the first and last record, so that an empty --since stays as fast as the time index makes it.

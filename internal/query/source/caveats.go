@@ -3,6 +3,7 @@ package source
 import (
 	"fmt"
 	"os"
+	"time"
 )
 
 // A CaveatRequest says what [Source.Caveats] checks. A source may check more.
@@ -12,6 +13,24 @@ type CaveatRequest struct {
 
 	Paths []string // of all sources that are read, whose files are not unrecognized
 	Dirs  DirCache
+
+	// Asked, if set, adds the Lost and Expired notes, and leaves out the losses that cannot concern the question.
+	Asked *Question
+}
+
+// A Question is the part of a request that decides which losses concern its answer. The zero value asks for all retained records.
+type Question struct {
+	Since   time.Time `json:"since,omitzero"`
+	Until   time.Time `json:"until,omitzero"`
+	AnyTime bool      `json:"any_time,omitempty"` // the answer also has related records, which may be outside the period
+	Apps    []string  `json:"apps,omitempty"`
+	Workers []string  `json:"workers,omitempty"`
+	Run     string    `json:"run,omitempty"`
+
+	Job         string `json:"job,omitempty"`          // "last", "previous" or an ID
+	ImplicitJob bool   `json:"implicit_job,omitempty"` // see ReadOptions
+
+	SkipLate bool `json:"skip_late,omitempty"` // do not wait for the buffers while a collector runs
 }
 
 // NewCaveatRequest returns the request for all caveats of sources that are read together.
@@ -29,6 +48,9 @@ type Caveats struct {
 	Unrecognized string `json:"unrecognized,omitempty"`
 	Truncated    string `json:"truncated,omitempty"`
 	Undelivered  string `json:"undelivered,omitempty"`
+	Late         bool   `json:"late,omitempty"` // a running collector may yet get the undelivered records
+	Lost         string `json:"lost,omitempty"`
+	Expired      string `json:"expired,omitempty"`
 }
 
 // OmissionsNote returns a note on the records of the directory that the source never received. It returns "" if the source received

@@ -41,6 +41,8 @@ type ReadOptions struct {
 	OmitMatchHints bool
 	// Answer, if set, gets the notes of the read.
 	Answer *Answer
+	// ImplicitJob means that the user has not named Job, and so asks only for what retention has left of it.
+	ImplicitJob bool
 	// TimeZone is the zone that the user named, or nil. It is only for a note on another program's times.
 	TimeZone *time.Location
 	// Progress is called periodically with the bytes read and the total, both in stored bytes of the current source.

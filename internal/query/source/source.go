@@ -40,7 +40,7 @@ type Source interface {
 	Coverage() Coverage
 
 	// Caveats returns the reasons why the files hold only part of what was logged.
-	Caveats(req CaveatRequest) Caveats
+	Caveats(ctx context.Context, req CaveatRequest) Caveats
 
 	// Err returns the failure that has made the source unusable. A caller checks it before it calls an answer whole, since
 	// Caveats and a filter's job field cannot return one.

@@ -215,15 +215,11 @@ var catalogKeys = [][]byte{
 func ParseCatalog(text []byte, path string) *State {
 	s := NewState()
 	lines := bytes.Split(text, newline)
-	if len(lines) < 3 {
-		return s
-	}
-	var head Header
-	if parseLine(lines[0], &head) != nil || head.Format != Format || head.Version != Version {
+	if len(lines) < 3 || !isCurrentHeader(lines[0]) {
 		return s
 	}
 	lines = lines[1 : len(lines)-1]
-	if e, ok := ParseEntry(lines[len(lines)-1]); !ok || e.SyncedUpTo != e.Number {
+	if e, ok := parseWithoutRuns(lines[len(lines)-1]); !ok || e.SyncedUpTo != e.Number {
 		lines = lines[:len(lines)-1] // an entry is written before its bytes
 	}
 	quoted, _ := json.Marshal(path)
@@ -240,18 +236,47 @@ func ParseCatalog(text []byte, path string) *State {
 		needed, appended = append(needed, line), appends
 	}
 	for _, line := range needed {
-		var e struct {
-			Entry
-			Runs      skippedJSON `json:"runs"` // there may be thousands, and decoding them would be most of the work
-			Packed    skippedJSON `json:"packed"`
-			Forgotten skippedJSON `json:"forgotten_runs"`
-		}
-		if parseLine(line, &e) != nil || e.Number == 0 {
+		e, ok := parseWithoutRuns(line)
+		if !ok {
 			return NewState()
 		}
-		s.Apply(&e.Entry)
+		s.Apply(e)
 	}
 	return s
+}
+
+// parseWithoutRuns is ParseEntry without the runs. There may be thousands, and even scanning them as JSON would be most of the
+// work. Of the keys that the catalog needs, "files" is the first after them.
+func parseWithoutRuns(line []byte) (*Entry, bool) {
+	if !hasValidChecksum(line) {
+		return nil, false
+	}
+	line = withoutPacked(line)
+	runs, files := bytes.Index(line, []byte(`,"runs":[`)), bytes.Index(line, []byte(`,"files":[`))
+	if 0 <= runs && runs < files {
+		line = slices.Concat(line[:runs], line[files:])
+	}
+	var e struct {
+		Entry
+		Runs      skippedJSON `json:"runs"`
+		Packed    skippedJSON `json:"packed"`
+		Forgotten skippedJSON `json:"forgotten_runs"`
+	}
+	err := json.Unmarshal(line, &e)
+	return &e.Entry, err == nil && e.Number > 0
+}
+
+// withoutPacked removes the packed runs from the first entry. It leaves them if they have an escaped quote.
+func withoutPacked(line []byte) []byte {
+	if !bytes.HasPrefix(line, []byte(`{"n":1,`)) {
+		return line
+	}
+	before, rest, found := bytes.Cut(line, []byte(`,"packed":"`))
+	packed, after, _ := bytes.Cut(rest, []byte(`"`))
+	if !found || bytes.HasSuffix(packed, []byte(`\`)) {
+		return line
+	}
+	return slices.Concat(before, after)
 }
 
 type skippedJSON struct{}

@@ -130,15 +130,25 @@ var errBadLine = errors.New("the line's checksum is wrong")
 
 // parseLine verifies the checksum of a line, given without its newline, and decodes it into v.
 func parseLine(line []byte, v any) error {
-	at := len(line) - len(crcKey) - len(`00000000"}`)
-	if at < 0 || !bytes.HasPrefix(line[at:], []byte(crcKey)) || !bytes.HasSuffix(line, []byte(`"}`)) {
-		return errBadLine
-	}
-	sum, err := strconv.ParseUint(string(line[at+len(crcKey):len(line)-2]), 16, 32)
-	if err != nil || uint32(sum) != crc32.Checksum(line[:at], castagnoli) {
+	if !hasValidChecksum(line) {
 		return errBadLine
 	}
 	return json.Unmarshal(line, v)
+}
+
+func hasValidChecksum(line []byte) bool {
+	at := len(line) - len(crcKey) - len(`00000000"}`)
+	if at < 0 || !bytes.HasPrefix(line[at:], []byte(crcKey)) || !bytes.HasSuffix(line, []byte(`"}`)) {
+		return false
+	}
+	sum, err := strconv.ParseUint(string(line[at+len(crcKey):len(line)-2]), 16, 32)
+	return err == nil && uint32(sum) == crc32.Checksum(line[:at], castagnoli)
+}
+
+// isCurrentHeader reports whether a line is the header of a journal of this version.
+func isCurrentHeader(line []byte) bool {
+	var head Header
+	return parseLine(line, &head) == nil && head.Format == Format && head.Version == Version
 }
 
 // ParseEntry parses one line of a journal, given without its newline, and reports whether it is a valid entry.

@@ -126,9 +126,9 @@ func Find(
 	return stuck, unreadable
 }
 
-// CountInDir returns the number of records in the buffers that Find returns, using the directory's own journal. It waits only
-// while a collector is running. If there are such records, it also reports whether one is.
-func CountInDir(dir string, timeout time.Duration) (n uint64, running bool) {
+// FindInDir returns the buffers that Find returns, using the directory's own journal. It waits only
+// while a collector is running. If there are such buffers, it also reports whether one is.
+func FindInDir(dir string, timeout time.Duration) (stuck []Buffer, running bool) {
 	var state *journal.State
 	committed := func(run string) journal.Run {
 		if state == nil {
@@ -139,18 +139,15 @@ func CountInDir(dir string, timeout time.Duration) (n uint64, running bool) {
 		}
 		return state.Run(run)
 	}
-	stuck, _ := Find(context.Background(), dir, committed, 0)
+	stuck, _ = Find(context.Background(), dir, committed, 0)
 	if len(stuck) == 0 {
-		return 0, false
+		return nil, false
 	}
 	_, running = filesystem.ReadLockHolder(layout.StatePath(dir, layout.LockFile))
 	if running {
 		stuck, _ = Find(context.Background(), dir, committed, timeout)
 	}
-	for _, b := range stuck {
-		n += b.RecordCount
-	}
-	return n, running
+	return stuck, running
 }
 
 // ErrSeveralLogs is returned by Dirs for a directory in which the masters of several logs keep buffers.

@@ -75,8 +75,13 @@ func Run(ctx context.Context, o Options) (err error) {
 		return err
 	}
 	l.groups.Hosts.AddSeveral(l.log.HasSeveralHosts())
-	for _, caveat := range l.log.Caveats() {
-		err = cmp.Or(err, l.handleResult(reader.Result{Notice: caveat}))
+	if o.OnlyNew && o.Request.Job == "" {
+		l.Request.Job = "last"
+		l.Request.ImplicitJob = true
+	}
+	for _, caveat := range l.log.CaveatsOn(ctx, l.Request) {
+		l.partial = true // even a hint means that the files are not the whole log
+		err = cmp.Or(err, l.Show(caveat))
 	}
 	for _, note := range l.log.InfoNotes(l.Request.Filter) {
 		err = cmp.Or(err, l.handleResult(reader.Result{Notice: note, Informational: true}))
@@ -102,7 +107,6 @@ func Run(ctx context.Context, o Options) (err error) {
 // readPreviousJob collects the groups of the previous job. It ignores all filters but the level: an error is not new just
 // because a different worker logged it last time.
 func (l *lister) readPreviousJob(ctx context.Context) error {
-	l.Request.Job = cmp.Or(l.Request.Job, "last")
 	job, err := l.previousJob(ctx)
 	if err == nil {
 		req := reader.Request{Selection: reader.Selection{Job: job, JobApps: l.Request.JobApps}}
@@ -261,7 +265,11 @@ func (l *lister) listOnce(ctx context.Context) error {
 			return err
 		}
 		if !v.Complete() { // missing records may have been errors
-			if err := l.handleResult(reader.Result{Notice: "verdict: " + v.String()}); err != nil {
+			l.partial = true
+			// The verdict is on the whole log, and also counts what a running collector or another log may yet explain.
+			certain := v.Without(verdict.Unfinished, verdict.Unseen, verdict.Replaced, verdict.Unproven, verdict.Undelivered)
+			note := reader.Result{Notice: "verdict: " + v.String(), Informational: l.filtered || certain.Complete()}
+			if err := l.showOwnNote(note); err != nil {
 				return err
 			}
 		}

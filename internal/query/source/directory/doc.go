@@ -5,7 +5,9 @@
 //
 //	source.go     finding and describing a log
 //	caveats.go    reasons why the files may hold only part of it
+//	evidence.go   what the journal shows of losses; question.go decides which concern a question
 //	truncated.go  files that are missing or shorter than the journal records
+//	lost.go       records that have never reached the log
 //
 // Choosing what to read:
 //
@@ -17,6 +19,7 @@
 // Reading:
 //
 //	walk.go      reading the files of one source in order
+//	damage.go    reporting the damage that a read meets
 //	blocks.go    searching many lines at a time; parallel.go does so on all processors
 //	follow.go    reading the new text that package follow finds
 //	page.go      paging from a bookmark, and the state that pages share

@@ -49,7 +49,7 @@ func (s Source) newJobTallies() *jobTallies {
 // The strings of a summary share the memory of its whole cache file, so those that are kept are cloned.
 func (t *jobTallies) countIndex(ctx context.Context) (notes []string, err error) {
 	return t.count(ctx, func(ctx context.Context, req source.Request, out source.Sink) error {
-		r := &reader{source: t.finder.source, Emitter: emit.New(req, out)}
+		r := &reader{source: t.finder.source, Emitter: emit.New(req, out), jobsSince: t.pruner.Since}
 		r.visitFile = func(p logfile.File) error {
 			_, err := t.finder.index.walkForward(ctx, p, func(z *timeindex.Summary) {
 				t.add(z)

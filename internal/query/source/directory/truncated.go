@@ -1,87 +1,95 @@
 package directory
 
 import (
-	"fmt"
-	"maps"
 	"slices"
-	"sync"
 
-	"github.com/logbraid/logbraid/internal/base/filesystem"
-	"github.com/logbraid/logbraid/internal/base/program"
-	"github.com/logbraid/logbraid/internal/base/shell"
-	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/query/logfile"
 	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// truncatedNote returns a note that names a file that is missing or holds less than was committed to it. It returns "" if there
-// is no such file, or no readable journal.
-func (s Source) truncatedNote() string {
-	first := s.truncatedFiles()
+// A lackingFile is a generation whose file is missing, or holds less than was committed to it.
+type lackingFile struct {
+	layout.CatalogMatch
+	name      string
+	renamedTo string // the path of the file or a copy, if it has a name that is not recognized
+	inGap     bool   // a read from the oldest file on finds that the file is missing
+}
+
+// truncatedNote returns a note that names a lacking file for which concerns is true, unless its loss is accepted. It returns ""
+// if there is no such file, or no readable journal.
+func (e evidence) truncatedNote(concerns func(lackingFile) bool) string {
+	first := slices.DeleteFunc(e.lackingFiles(), func(f lackingFile) bool { return e.isAccepted(f.CatalogMatch) || !concerns(f) })
 	if len(first) == 0 {
 		return ""
 	}
-	again := s.truncatedFiles() // rotation or retention may have run between reading the journal and listing the files
-	for _, generation := range slices.Sorted(maps.Keys(again)) {
-		if first[generation] != "" {
-			return fmt.Sprintf(program.RewriteCommands(
-				"records are missing: %s is gone or shorter than what was committed to it; run: logbraid verify %s"),
-				again[generation], shell.Quote(s.Dir))
+	// Rotation or retention may have run between reading the journal and listing the files.
+	for _, f := range e.source.readEvidence().lackingFiles() {
+		if slices.ContainsFunc(first, func(earlier lackingFile) bool { return earlier.Gen == f.Gen }) {
+			return e.source.missingNote(f.name)
 		}
 	}
 	return ""
 }
 
-// truncatedFiles names the missing and shortened files, by generation.
+func (s Source) missingNote(file string) string {
+	return s.withAdvice("records are missing: " + file + " is gone or shorter than what was committed to it")
+}
+
+// lackingFiles returns the missing and shortened files, oldest first.
 // Comparing sizes misses edits that do not shrink a file, losses in compressed files, in logrotate's files or in the
 // last commit, and any truncation if the journal is unreadable.
-func (s Source) truncatedFiles() map[uint64]string {
-	// Read before the listing, so that it is not newer than the files.
-	text, err := filesystem.ReadFile(layout.StatePath(s.Dir, layout.JournalFile))
-	if err != nil {
+func (e evidence) lackingFiles() (lacking []lackingFile) {
+	s, state := e.source, e.catalog()
+	generations := slices.DeleteFunc(state.CatalogEntries(s.Name), func(g journal.CatalogEntry) bool {
+		return g.Gen <= state.RetiredUpTo[s.Name] || g.HeadHash == 0
+	})
+	if len(generations) == 0 {
 		return nil
 	}
+	// Listed after the journal was read, so that the journal is not newer than the files.
 	all, done, _ := logfile.List(s.Path) // reading the files reports the error
 	defer done()
 	if len(all) == 0 {
 		return nil
 	}
-	state := journal.ParseCatalog(text, s.Name)
-	generations := slices.DeleteFunc(state.CatalogEntries(s.Name), func(g journal.CatalogEntry) bool {
-		return g.Gen <= state.RetiredUpTo[s.Name] || g.HeadHash == 0
-	})
 	var files []layout.FileStats
 	for _, p := range all {
 		files = append(files, quickStats(p, generations))
 	}
-	// Another caveat reports these, so they must not count as missing
-	for _, path := range s.unrecognizedFiles(source.DirCache{}) {
-		files = append(files, quickStats(logfile.File{File: layout.File{Path: path}}, generations))
-	}
-	history := sync.OnceValue(func() verdict.History { return journal.Parse(text).ApplyAll().VerdictHistory })
 	expected, _ := layout.MatchFiles(generations, state.Files[s.Name], files)
-	short := map[uint64]string{}
 	for _, m := range expected {
-		if !m.LacksRecords() || history().AcceptedCount(verdict.FilesMissing, m.Key()) > 0 {
+		if m.File != nil && m.LacksRecords() && m.AdoptedSize == 0 { // a reformatted file may have fewer bytes but all its lines
+			m.File.Lines = logfile.File{File: m.File.File}.CountLines()
+		}
+		if !m.LacksRecords() {
 			continue
 		}
-		switch active := m.Gen == state.Files[s.Name].Gen; {
-		case m.File != nil:
-			if m.AdoptedSize == 0 { // a reformatted file may have fewer bytes but all its lines
-				m.File.Lines = logfile.File{File: m.File.File}.CountLines()
+		f := lackingFile{CatalogMatch: m, name: s.Path}
+		if m.File != nil {
+			f.name = m.File.Path
+		} else if m.Gen != state.Files[s.Name].Gen && all[0].Scheme == layout.SchemeNative {
+			f.name = layout.DescribeMissing(s.Path, m.Gen, all[0].RotatedInfo)
+			f.inGap = m.Gen >= all[0].Number
+		}
+		lacking = append(lacking, f)
+	}
+	if len(lacking) > 0 {
+		s.markRenamed(lacking)
+	}
+	return lacking
+}
+
+func (s Source) markRenamed(lacking []lackingFile) {
+	for _, path := range s.unrecognizedFiles(source.DirCache{}) {
+		head := logfile.File{File: layout.File{Path: path}}.Head()
+		for i, f := range lacking {
+			if f.HeadHash == head {
+				lacking[i].renamedTo = path
 			}
-			if m.LacksRecords() {
-				short[m.Gen] = m.File.Path
-			}
-		case active || all[0].Scheme != layout.SchemeNative:
-			short[m.Gen] = s.Path
-		case m.Gen < all[0].Number: // the walk reports a gap after the oldest file
-			short[m.Gen] = layout.DescribeMissing(s.Path, m.Gen, all[0].RotatedInfo)
 		}
 	}
-	return short
 }
 
 // quickStats returns the file's size, unless it is compressed, and its head, unless its name identifies it.

@@ -9,6 +9,7 @@ import (
 	"math"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/query/emit"
 	"github.com/logbraid/logbraid/internal/query/filter"
@@ -16,6 +17,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/logfile"
 	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/undelivered"
 )
 
 const fellBehindNote = "records skipped: live tail cannot keep up"
@@ -29,6 +31,7 @@ type reader struct {
 	byteLimit int64 // the walk ends once bytesRead exceeds it; 0 for no limit
 
 	visitFile func(logfile.File) error // if set, it is called for each file instead of searching it
+	jobsSince time.Time                // a count of jobs visits all files, but reports only the damage from this time on
 
 	// Created on first use.
 	searcher     *searcher
@@ -57,6 +60,10 @@ type reader struct {
 
 // Read implements [source.Source].
 func (s Source) Read(ctx context.Context, req source.Request, out source.Sink) error {
+	if total := out.Skipped; out.Wait == nil { // excuseSkipped must not see the counts of other sources
+		out.Skipped = new(source.SkipCounts)
+		defer total.MoveFrom(out.Skipped)
+	}
 	r := &reader{source: s, Emitter: emit.New(req, out)}
 	if r.Mark != nil && r.ContextRecords > 0 {
 		r.Show = r.discardingDeferred(r.Show)
@@ -88,7 +95,7 @@ func (r *reader) read(ctx context.Context) error {
 		return err
 	}
 	if r.jobWatch != nil && r.jobWatch.stranded {
-		if note := r.source.undeliveredNote(); note != "" {
+		if note, _ := r.source.undeliveredNote(func(undelivered.Buffer) bool { return true }); note != "" {
 			if err := r.ShowNote(note); err != nil {
 				return err
 			}
@@ -176,7 +183,7 @@ func (s Source) open() (all []logfile.File, done func(), err error) {
 func (r *reader) readFiles(ctx context.Context, all []logfile.File, from, to int64) error {
 	for i, p := range all {
 		if r.sequence.Enter(all, i) {
-			if err := r.reportDeletedFile(); err != nil {
+			if err := r.reportGapBefore(all, i); err != nil {
 				return err
 			}
 		}
@@ -188,9 +195,11 @@ func (r *reader) readFiles(ctx context.Context, all []logfile.File, from, to int
 		if r.Throttled && p.ActiveHandle == nil && follow.ExceedsBacklog(all[i:], from) {
 			err = r.ShowNote(fellBehindNote)
 		} else {
+			skipped := *r.Skipped
 			err = r.readFile(ctx, p, from)
+			r.excuseSkipped(p, skipped)
 			if errors.Is(err, logfile.ErrDamaged) {
-				err = r.ShowNote("records are missing here: " + err.Error())
+				err = r.reportDamage(p, err)
 			}
 		}
 		if err != nil {
@@ -202,10 +211,6 @@ func (r *reader) readFiles(ctx context.Context, all []logfile.File, from, to int
 		}
 	}
 	return nil
-}
-
-func (r *reader) reportDeletedFile() error {
-	return r.ShowNote("records may be missing here: a log file was deleted from " + r.source.Dir)
 }
 
 func (r *reader) readFile(ctx context.Context, p logfile.File, offset int64) error {

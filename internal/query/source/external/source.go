@@ -52,7 +52,7 @@ func (Source) Coverage() source.Coverage { return source.Coverage{} }
 func (Source) Err() error { return nil }
 
 // Caveats names the backups of a file that are not read.
-func (s Source) Caveats(req source.CaveatRequest) source.Caveats {
+func (s Source) Caveats(_ context.Context, req source.CaveatRequest) source.Caveats {
 	if s.pipe != nil || req.SkipFiles {
 		return source.Caveats{}
 	}

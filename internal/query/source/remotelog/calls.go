@@ -16,7 +16,7 @@ type call[A, R any] struct{ name string }
 // does not know. So a new argument must be omitted while it is unused.
 var (
 	callSources     = call[struct{}, []sourceInfo]{"sources"}
-	callCaveats     = call[sourceArguments, source.Caveats]{"caveats"}
+	callCaveats     = call[caveatsArguments, source.Caveats]{"caveats"}
 	callRecords     = call[recordsArguments, source.SkipCounts]{"records"} // with frames
 	callHints       = call[hintsArguments, any]{"hints"}                   // with frames
 	callJobs        = call[jobsArguments, jobList]{"jobs"}
@@ -39,6 +39,11 @@ type sourceArguments struct {
 
 func (a sourceArguments) sourcePath() string { return a.Source }
 func (sourceArguments) jobName() string      { return "" }
+
+type caveatsArguments struct {
+	sourceArguments
+	Asked *source.Question `json:"asked,omitempty"` // for a page that has announced it
+}
 
 type jobArguments struct {
 	sourceArguments
@@ -69,6 +74,7 @@ type sourceInfo struct {
 	External    bool               `json:"external,omitempty"`
 	Resumes     bool               `json:"resumes,omitempty"`  // always true; without it, a reader of 0.16.0 does not resume
 	Projects    bool               `json:"projects,omitempty"` // always true; without it, a reader of 0.16.0 asks for whole records
+	Scopes      bool               `json:"scopes,omitempty"`   // it takes caveatsArguments.Asked, which a page of 0.16.0 refuses
 	source.Coverage
 }
 

@@ -98,6 +98,7 @@ func (s Server) describeSources(context.Context, struct{}, *remote.Writer) (any,
 			External:    info.External,
 			Resumes:     true,
 			Projects:    true,
+			Scopes:      true,
 			Coverage:    opened.Coverage(),
 		})
 	}
@@ -114,8 +115,10 @@ type answerer struct {
 	payload []byte
 }
 
-func (a *answerer) caveats(context.Context, sourceArguments) (source.Caveats, error) {
-	return a.source.Caveats(source.NewCaveatRequest(a.all)), nil
+func (a *answerer) caveats(ctx context.Context, args caveatsArguments) (source.Caveats, error) {
+	req := source.NewCaveatRequest(a.all)
+	req.Asked = args.Asked
+	return a.source.Caveats(ctx, req), nil
 }
 
 func (a *answerer) jobs(ctx context.Context, args jobsArguments) (jobList, error) {

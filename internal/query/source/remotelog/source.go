@@ -73,12 +73,16 @@ func (s *Source) fail(err error) error {
 }
 
 // Caveats implements [source.Source]. The page checks everything.
-func (s *Source) Caveats(source.CaveatRequest) source.Caveats {
-	c, err := ask(context.Background(), s, callCaveats, s.arguments())
+func (s *Source) Caveats(ctx context.Context, req source.CaveatRequest) source.Caveats {
+	args := caveatsArguments{sourceArguments: s.arguments()}
+	if s.info.Scopes {
+		args.Asked = req.Asked
+	}
+	c, err := ask(ctx, s, callCaveats, args)
 	if err != nil {
 		_ = s.fail(err) // Err returns it
 	}
-	for _, note := range []*string{&c.TextCopy, &c.Unrecognized, &c.Truncated, &c.Undelivered} {
+	for _, note := range []*string{&c.TextCopy, &c.Unrecognized, &c.Truncated, &c.Undelivered, &c.Lost, &c.Expired} {
 		if *note != "" {
 			*note = s.page.Label(*note)
 		}

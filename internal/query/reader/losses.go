@@ -1,0 +1,114 @@
+package reader
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/query/source"
+)
+
+// CaveatsOn returns the notes that a command shows before its answer to req, and adds them to req.Answer. A note fails the answer
+// if a loss may concern the question. The notes for a tail are all hints, since it asks only for the newest records that the
+// log has.
+func (l *Log) CaveatsOn(ctx context.Context, req Request) (notes []Result) {
+	add := func(note string, hint bool) {
+		f := Result{Notice: note, Informational: hint}
+		if note != "" && !slices.ContainsFunc(notes, func(old Result) bool { return old.Notice == note }) {
+			notes = append(notes, f)
+			req.Answer.AddCaveat(f)
+		}
+	}
+	if req.Last != 0 {
+		for _, note := range l.Caveats() {
+			add(note, true)
+		}
+		return notes
+	}
+	for _, c := range l.askCaveats(ctx, req, questionOf(req)) {
+		for _, hint := range []string{c.TextCopy, c.omissions, c.Unrecognized} {
+			add(hint, true)
+		}
+		for _, note := range []string{c.Expired, c.Truncated, c.Lost} {
+			add(note, false)
+		}
+		add(c.Undelivered, c.Late)
+	}
+	return notes
+}
+
+// NotesOn returns the text of CaveatsOn and InfoNotes.
+func (l *Log) NotesOn(ctx context.Context, req Request) (notes []string) {
+	for _, f := range l.CaveatsOn(ctx, req) {
+		notes = append(notes, f.Notice)
+	}
+	return append(notes, l.InfoNotes(req.Filter)...)
+}
+
+// LossNotes returns those of CaveatsOn that fail the answer, unless req.Answer has them already. It does not wait.
+func (l *Log) LossNotes(ctx context.Context, req Request) (notes []string) {
+	if req.Last != 0 {
+		return nil
+	}
+	q := questionOf(req)
+	q.SkipLate = true
+	show := req.Answer.Watch(func(f Result) error {
+		notes = append(notes, f.Notice)
+		return nil
+	})
+	for _, c := range l.askCaveats(ctx, req, q) {
+		if c.Late {
+			c.Undelivered = ""
+		}
+		found := []string{c.Expired, c.Truncated, c.Lost, c.Undelivered}
+		_ = source.ShowNotes(show, slices.DeleteFunc(found, func(note string) bool { return note == "" })) // show cannot fail
+	}
+	return notes
+}
+
+// RetentionNote returns a note if the request's period or job begins in files that retention has deleted, and otherwise "".
+func (l *Log) RetentionNote(ctx context.Context, req Request) (note string) {
+	if req.Job == "" && req.Filter.Since.Unix() <= 0 {
+		return ""
+	}
+	for _, c := range l.askCaveats(ctx, req, source.Question{Since: req.Filter.Since, SkipLate: true}) {
+		note = cmp.Or(note, c.Expired)
+	}
+	return note
+}
+
+// questionOf returns the question of a request, without its Job.
+func questionOf(req Request) source.Question {
+	f := req.Filter
+	q := source.Question{Since: f.Since, Until: f.Until, ImplicitJob: req.ImplicitJob}
+	if len(f.RelatedFields) > 0 {
+		q.AnyTime = true
+		return q
+	}
+	q.Apps, q.Workers, q.Run = f.RequiredApps(), f.Workers, f.Run
+	if req.Job == "" {
+		q.Job = f.Expr.RequiredJob()
+	}
+	return q
+}
+
+type sourceCaveats struct {
+	source.Caveats
+	omissions string
+}
+
+// askCaveats returns the caveats on a question of each source that has the request's job.
+func (l *Log) askCaveats(ctx context.Context, req Request, q source.Question) []sourceCaveats {
+	targets, err := l.catalog().Select(ctx, &req, false)
+	if err != nil {
+		return nil // the read reports it
+	}
+	common := source.NewCaveatRequest(l.sources)
+	all, _ := source.AskAll(ctx, targets, func(ctx context.Context, t source.Target) (sourceCaveats, error) {
+		ask, asked := common, q
+		asked.Job = cmp.Or(t.Job(req), q.Job)
+		ask.Asked = &asked
+		return sourceCaveats{t.Source.Caveats(ctx, ask), t.Source.Describe().OmissionsNote()}, nil
+	})
+	return all
+}

@@ -1,0 +1,100 @@
+package directory
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/query/logfile"
+	"github.com/logbraid/logbraid/internal/query/source"
+	"github.com/logbraid/logbraid/internal/store/journal"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// A read does not report damage that a person has accepted, or that is outside its period. It looks that up in the journal, and
+// only once it meets damage. A consumer is told of all damage, since it promises each record or a gap.
+
+// reportGapBefore reports the files that are missing before all[i].
+func (r *reader) reportGapBefore(all []logfile.File, i int) error {
+	if r.Committed || i == 0 {
+		return r.reportDeletedFile()
+	}
+	after, before := all[i-1].Generation, all[i].Generation
+	if before == 0 {
+		before = math.MaxUint64
+	}
+	e := r.source.readEvidence()
+	missing := slices.DeleteFunc(e.lackingFiles(), func(f lackingFile) bool {
+		return f.File != nil || f.Gen <= after || f.Gen >= before
+	})
+	if len(missing) == 0 {
+		return r.reportDeletedFile()
+	}
+	outside := r.outsidePeriod(e)
+	for _, f := range missing {
+		if !e.isAccepted(f.CatalogMatch) && !outside(f.CatalogEntry) {
+			return r.ShowNote(r.source.missingNote(f.name))
+		}
+	}
+	return nil
+}
+
+func (r *reader) reportDeletedFile() error {
+	return r.ShowNote("records may be missing here: a log file was deleted from " + r.source.Dir)
+}
+
+// reportDamage reports that a compressed file cannot be read to its end.
+func (r *reader) reportDamage(p logfile.File, damage error) error {
+	note := "records are missing here: " + damage.Error()
+	if r.Committed {
+		return r.ShowNote(note)
+	}
+	e := r.source.readEvidence()
+	g, listed := e.generationOf(p)
+	switch {
+	case !listed:
+		return r.ShowNote(note)
+	case e.acceptedCount(verdict.FilesMissing, g.Key()) > 0 || r.outsidePeriod(e)(g):
+		return nil
+	}
+	return r.ShowNote(r.source.withAdvice(note))
+}
+
+// excuseSkipped takes back the lines that were skipped in a file, unless they concern the read. before has the counts from
+// before the file.
+func (r *reader) excuseSkipped(p logfile.File, before source.SkipCounts) {
+	count := r.Skipped.Invalid + r.Skipped.TooLong - before.Invalid - before.TooLong
+	if count <= 0 || r.Committed || r.Wait != nil {
+		return
+	}
+	e := r.source.readEvidence()
+	g, listed := e.generationOf(p)
+	accepted := e.acceptedCount(verdict.Corrupt, fmt.Sprintf("%08x", p.Head()))
+	if uint64(count) <= accepted || listed && r.outsidePeriod(e)(g) {
+		*r.Skipped = before
+	}
+}
+
+func (r *reader) outsidePeriod(e evidence) func(journal.CatalogEntry) bool {
+	if !r.jobsSince.IsZero() {
+		return e.outsidePeriod(r.jobsSince, r.Filter.Until)
+	}
+	return e.outsidePeriod(r.Filter.Since, r.Filter.Until)
+}
+
+// generationOf returns the catalog's entry for a file.
+func (e evidence) generationOf(p logfile.File) (g journal.CatalogEntry, listed bool) {
+	head := p.Head()
+	all := e.catalog().CatalogEntries(e.source.Name)
+	i := slices.IndexFunc(all, func(g journal.CatalogEntry) bool {
+		if p.Scheme == layout.SchemeNative && p.ActiveHandle == nil { // damage may have changed its head
+			return g.Gen == p.Number
+		}
+		return g.HeadHash == head
+	})
+	if i < 0 {
+		return g, false
+	}
+	return all[i], true
+}

@@ -1,0 +1,84 @@
+package directory
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/base/shell"
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/store/journal"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/timeindex"
+	"github.com/logbraid/logbraid/internal/store/undelivered"
+)
+
+// evidence is what one reading of the journal shows of a source's losses. Without a readable journal it shows none. Each part
+// is decoded on first use, and none decodes the whole table of runs.
+type evidence struct {
+	source   Source
+	catalog  func() *journal.State // see journal.ParseCatalog
+	findings func() *journal.State // see journal.ParseFindings
+}
+
+func (s Source) readEvidence() evidence {
+	text := sync.OnceValue(func() []byte {
+		text, _ := filesystem.ReadFile(layout.StatePath(s.Dir, layout.JournalFile)) // the verdict reports the error
+		return text
+	})
+	return evidence{
+		source:   s,
+		catalog:  sync.OnceValue(func() *journal.State { return journal.ParseCatalog(text(), s.Name) }),
+		findings: sync.OnceValue(func() *journal.State { return journal.ParseFindings(text()) }),
+	}
+}
+
+func (e evidence) acceptedCount(cause verdict.Cause, key string) uint64 {
+	return e.findings().VerdictHistory.AcceptedCount(cause, key)
+}
+
+// isAccepted reports whether a person has accepted what a generation lacks. Accepting a cut does not accept a later deletion.
+func (e evidence) isAccepted(m layout.CatalogMatch) bool {
+	accepted := e.acceptedCount(verdict.FilesMissing, m.Key())
+	if m.File == nil {
+		return accepted > m.LineCount
+	}
+	return accepted > 0
+}
+
+func (e evidence) isBufferAccepted(b undelivered.Buffer) bool {
+	return !slices.ContainsFunc(b.Findings(), func(f verdict.Finding) bool { return f.Count > e.acceptedCount(f.Cause, b.Key()) })
+}
+
+// outsidePeriod returns a function that reports whether a generation has never held a record from since up to until.
+func (e evidence) outsidePeriod(since, until time.Time) func(journal.CatalogEntry) bool {
+	period := timeindex.PeriodOf(since, until)
+	index := sync.OnceValue(func() timeindex.Index { return timeindex.LoadSkippable(e.source.Dir, e.source.Name, period, 0) })
+	return func(g journal.CatalogEntry) bool {
+		if period == (timeindex.Period{}) {
+			return false
+		}
+		var covered int64
+		for _, z := range index()[g.HeadHash] {
+			if z.From == covered {
+				covered = z.To
+			}
+		}
+		return covered >= g.Size || isBefore(g.ClosedAt, since)
+	}
+}
+
+// endOfSecond returns a time after the event that the journal has dated at, since its times are truncated to the second.
+func endOfSecond(at int64) time.Time { return time.Unix(at/1000+1, 0) }
+
+// isBefore reports whether an event that the journal has dated at is certainly before t. An undated event is not.
+func isBefore(at int64, t time.Time) bool { return at != 0 && !t.Before(endOfSecond(at)) }
+
+// withAdvice adds to a note on a loss the command that explains and accepts it.
+func (s Source) withAdvice(note string) string {
+	return note + fmt.Sprintf(program.RewriteCommands("; run: logbraid verify %s, and add --accept REASON to accept the loss"),
+		shell.Quote(s.Dir))
+}
