@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/store/task"
@@ -44,9 +45,6 @@ func (e *deathEvidence) setExitPolicy(policy ring.UnclosedPolicy) {
 	e.update(func() { e.exitPolicy = policy })
 }
 
-// noteOwner is called when a publisher has got a user that should close it.
-func (e *deathEvidence) noteOwner() { e.update(func() {}) }
-
 func (e *deathEvidence) publishers() []*Publisher {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -67,12 +65,16 @@ func (e *deathEvidence) update(change func()) {
 		previous.ring.SetUnclosedPolicy(ring.UnclosedIgnored)
 	}
 	if holder != nil {
-		holder.ring.SetUnclosedPolicy(e.policyLocked())
+		holder.ring.SetUnclosedPolicy(e.policyLocked(holder))
 	}
 	e.placeTasksLocked()
 }
 
-func (e *deathEvidence) policyLocked() ring.UnclosedPolicy {
+// longRun is the age from which an ending without Close is worth a warning. A kill leaves the same file as os.Exit(0), so
+// only the age tells a service that has died from a script that has finished.
+const longRun = time.Minute
+
+func (e *deathEvidence) policyLocked(holder *Publisher) ring.UnclosedPolicy {
 	switch {
 	case e.exitPolicy != ring.UnclosedIgnored:
 		return e.exitPolicy
@@ -80,18 +82,14 @@ func (e *deathEvidence) policyLocked() ring.UnclosedPolicy {
 		return ring.UnclosedIgnored
 	case e.inMain:
 		return ring.UnclosedIsDeath
-	case !slices.ContainsFunc(e.open, func(p *Publisher) bool { return !p.hasNoOwner() }):
+	case holder.dirIsDefault && time.Since(holder.ring.Info().Created) < longRun:
 		return ring.UnclosedIsExpected
 	}
 	return ring.UnclosedMayBeDeath
 }
 
-// maintain recreates the task file after a full disk, and follows a buffer file that has got a new name.
-func (e *deathEvidence) maintain() {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.placeTasksLocked()
-}
+// maintain recreates the task file after a full disk, follows a buffer file that has got a new name, and notices a long run.
+func (e *deathEvidence) maintain() { e.update(func() {}) }
 
 func (e *deathEvidence) placeTasksLocked() {
 	if e.tasks == nil {

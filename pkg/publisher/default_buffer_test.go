@@ -3,6 +3,7 @@ package publisher_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"runtime/debug"
@@ -34,6 +35,16 @@ func runWithDefaults(cfg publisher.Config) error {
 		log := testutil.Value(publisher.New(testutil.Value(publisher.ConfigFromEnv(nil)))).Logger("")
 		log.Info("routine")
 		log.Error("the reason")
+	case "errors and Close", "errors and Close, shed":
+		if strings.HasSuffix(os.Getenv(scenarioEnv), "shed") {
+			os.Setenv("LOGBRAID_OVERFLOW", "shed")
+		}
+		pub := testutil.Value(publisher.FromEnv())
+		for i := range 30 {
+			pub.Logger("").Info("routine")
+			pub.Logger("").Error(fmt.Sprintf("reason %d.", i))
+		}
+		_ = pub.Close(context.Background())
 	case "Fatal":
 		testutil.Value(publisher.FromEnv()).InstallLogrus(nil)
 		logrus.Info("routine")
@@ -91,15 +102,30 @@ func TestProgramWithoutCloseDeliversBeforeItExits(t *testing.T) {
 	}
 }
 
-// A program that has called FromEnv should call Close, so without that it may have been killed.
-func TestEndingWithoutCloseIsAWarningOnlyWithAnOwner(t *testing.T) {
-	for scenario, want := range map[string]string{"no owner": "info", "owner": "warn"} {
-		b := startServer(t)
-		c := startCollector(t, b, nil)
-		state, _ := runScenario(t, b, scenario, "", "1m")
-		drain(t, filesIn(state, "logbraid/*")[0], b)
-		if got := c.levelsOf(wire.MsgWorkerUnclosed); got != want {
-			t.Errorf("%s: got the ending at the levels %q, want %s", scenario, got, want)
+func TestEndingWithoutCloseIsAWarningOnlyInANamedDirectory(t *testing.T) {
+	for _, scenario := range []string{"no owner", "owner"} {
+		for dir, want := range map[string]string{"": "info", t.TempDir(): "warn"} {
+			b := startServer(t)
+			c := startCollector(t, b, nil)
+			state, _ := runScenario(t, b, scenario, dir, "1m")
+			drain(t, append(filesIn(state, "logbraid/*"), dir)[0], b)
+			if got := c.levelsOf(wire.MsgWorkerUnclosed); got != want {
+				t.Errorf("%s, directory %q: got the ending at the levels %q, want %s", scenario, dir, got, want)
+			}
+		}
+	}
+}
+
+func TestClosePrintsEachUndeliveredErrorOnce(t *testing.T) {
+	b := startServer(t)
+	for _, scenario := range []string{"errors and Close", "errors and Close, shed"} {
+		for dir, want := range map[string]int{"": 1, t.TempDir(): 0} {
+			_, printed := runScenario(t, b, scenario, dir, "50ms")
+			for i := range 30 {
+				if got := strings.Count(printed, fmt.Sprintf("reason %d.", i)); got != want || strings.Contains(printed, "routine") {
+					t.Fatalf("%s, directory %q: got error %d %d times, want %d and no routine record:\n%s", scenario, dir, i, got, want, printed)
+				}
+			}
 		}
 	}
 }

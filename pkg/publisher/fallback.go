@@ -1,12 +1,16 @@
 package publisher
 
 import (
+	"bytes"
+	"hash/crc32"
 	"sync"
 	"sync/atomic"
 
 	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/outagelog"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/worker/sender"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // consoleFallback writes records to the console that would otherwise be lost with the process: a record that cannot be
@@ -15,8 +19,11 @@ type consoleFallback struct {
 	*console
 	lastLineFollows atomic.Bool // Main is closing the publisher, and will say why records were written here
 
-	dumpMu sync.Mutex
-	dumped uint64 // the cursor after the last record of the buffer that was written
+	dumpMu       sync.Mutex
+	dumped       uint64         // the cursor after the last record of the buffer that was written
+	errorsDumped uint64         // likewise, for dumpErrors
+	shown        map[uint32]int // counts the errors that dumpErrors must skip, by the checksum of their body
+	shownUpTo    uint64         // they are among this many admitted records
 }
 
 // isKept reports whether the buffered records are in a file that outlives the process, or that a supervisor will print.
@@ -25,7 +32,11 @@ func (p *Publisher) isKept() bool { return p.ring.Durable() && !p.isLastHolder }
 // dumpUnacked writes the unacknowledged records that are not kept to the console, each once. They stay in the
 // buffer, and are still delivered if the process lives long enough.
 func (p *Publisher) dumpUnacked() {
-	if p.console != nil || p.isKept() {
+	if p.console != nil {
+		return
+	}
+	if p.isKept() {
+		p.dumpErrors()
 		return
 	}
 	f := &p.fallback
@@ -45,4 +56,40 @@ func (p *Publisher) dumpUnacked() {
 		f.writeLine(line)
 		f.dumped = cursor
 	}
+}
+
+// dumpErrors writes the unacknowledged errors that only the default directory keeps to the console, each once. They may be the
+// reason for an exit, and nobody would look for them there. It does not read the segments that are only on disk.
+func (p *Publisher) dumpErrors() {
+	if !p.dirIsDefault || p.cfg.isWrapper {
+		return
+	}
+	f := &p.fallback
+	f.dumpMu.Lock()
+	defer f.dumpMu.Unlock()
+	for cursor, line := range p.ring.PendingRecords(f.errorsDumped) {
+		f.errorsDumped = cursor
+		if level, _ := jsonline.ScanLevel(line); record.Level(level) < record.Error {
+			continue
+		}
+		body := line[:max(0, bytes.LastIndex(line, f.trailer))]
+		if sum := crc32.ChecksumIEEE(body); f.shown[sum] > 0 {
+			f.shown[sum]--
+		} else {
+			f.writeLine(line)
+		}
+	}
+}
+
+// markShown keeps dumpErrors from writing an error that was just buffered, because the user sees it in another way.
+func (p *Publisher) markShown(body []byte) {
+	f := &p.fallback
+	f.dumpMu.Lock()
+	defer f.dumpMu.Unlock()
+	admitted, released := p.ring.Progress()
+	if released >= f.shownUpTo {
+		f.shown = map[uint32]int{}
+	}
+	f.shown[crc32.ChecksumIEEE(body)]++
+	f.shownUpTo = admitted
 }

@@ -126,7 +126,6 @@ func (p *Publisher) restart() *Publisher {
 // setSuccessorLocked sends p's records to next, and moves p's reference there from the previous successor.
 func (p *Publisher) setSuccessorLocked(next *Publisher) {
 	next.ownership.refs.Add(1)
-	processEvidence.noteOwner()
 	next.adoptLevels(p)
 	if last := p.ownership.successor.Swap(next); last != nil {
 		last.ownership.unrefLocked()

@@ -54,15 +54,11 @@ func (p *Publisher) hasNamedDir() bool { return p.cfg.BufferDir != "" && !p.dirI
 
 // awaitRecord performs the wait for the record just buffered. An error that is not acknowledged goes to the console too, even
 // if the default directory keeps it: it may be the reason for an exit, and nobody would look for it there.
-func (p *Publisher) awaitRecord(wait callWait, level record.Level, body []byte) {
+func (p *Publisher) awaitRecord(wait callWait, body []byte) {
 	switch wait {
 	case waitNone:
 	case waitExit, waitFlush:
-		p.flushBeforeExit() // prints all records unless they are kept
-		onlyInDefaultDir := p.dirIsDefault && p.isKept() && p.hasUnacked()
-		if onlyInDefaultDir && level >= record.Error {
-			p.fallback.writeUnnumbered(body)
-		}
+		p.flushBeforeExit() // prints what it cannot deliver
 		if wait == waitExit {
 			p.exit.notifyOfLateRecord()
 		}
@@ -71,6 +67,7 @@ func (p *Publisher) awaitRecord(wait callWait, level record.Level, body []byte) 
 		mayBeAcked := p.connected.Load() && !p.longOutage.Load()
 		waits := (prints || mayBeAcked) && p.ackWaits.allow(time.Now())
 		if waits && !p.awaitErrorAck() && prints {
+			p.markShown(body)
 			p.fallback.writeUnnumbered(body)
 		}
 	}

@@ -123,7 +123,7 @@ func TestErrorsKeepToTheAllowance(t *testing.T) {
 		waitsWithin := func(d time.Duration) (waits int) {
 			for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(time.Millisecond) {
 				began := time.Now()
-				p.awaitRecord(waitAckOrPrint, record.Error, body)
+				p.awaitRecord(waitAckOrPrint, body)
 				waits += int(time.Since(began) / errorAckWait)
 			}
 			return waits

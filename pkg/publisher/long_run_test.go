@@ -1,0 +1,24 @@
+package publisher
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/store/ring"
+)
+
+func TestUnclosedEndingOfALongRunIsAWarning(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := waitState{fromEnv: true}.newPublisher(t)
+		var e deathEvidence
+		e.add(p)
+		for _, want := range []ring.UnclosedPolicy{ring.UnclosedIsExpected, ring.UnclosedMayBeDeath} {
+			time.Sleep(longRun - time.Second)
+			e.maintain()
+			if got := p.ring.UnclosedPolicy(); got != want {
+				t.Errorf("after %v: got the policy %d, want %d", time.Since(p.ring.Info().Created), got, want)
+			}
+		}
+	})
+}
