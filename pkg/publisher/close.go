@@ -110,7 +110,7 @@ func (p *Publisher) watchAndCleanUp() {
 	if p.outage.reliedOn.Load() {
 		p.leftovers.timeout = math.MaxInt64 // its workers rely on this wait, so only the timeout of Close ends it
 	}
-	p.leftovers.await(p.abort)
+	p.leftovers.await(p.abort, p.retriesLeftoversAtClose())
 	p.unsetCrashOutput()
 	if p.sendLoop.endDelivered {
 		p.logIfError("remove buffer", p.ring.Remove())

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -30,6 +31,8 @@ type leftoverDrainer struct {
 	diag      *slog.Logger
 	relayDir  string
 	stop      context.CancelFunc
+	ending    context.Context // ends when Close waits for nothing else, and must not wait for an outage to end
+	end       context.CancelFunc
 	done      chan struct{}
 	lastError string          // the last error logged
 	seenKept  map[string]bool // files that are refused or of other logs, by path
@@ -53,6 +56,7 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target, startWaits bool)
 	l.seenKept = map[string]bool{}
 	ctx, cancel := context.WithCancel(context.Background())
 	l.stop = cancel
+	l.ending, l.end = context.WithCancel(context.Background())
 	go func() {
 		defer close(l.done)
 		defer endFirstPass()
@@ -63,6 +67,9 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target, startWaits bool)
 		drain := sender.DrainConfig{Dir: cfg.BufferDir, Target: to, AckCount: &l.progress}
 		drain.ExtraDirs = cfg.siblingBufferDirs()
 		drain.FoundDirs = sender.SiblingDirs(cfg.BufferDir)
+		if p.dirIsDefault && !cfg.isWrapper { // unrelated programs share it
+			drain.OwnApp = cfg.App
+		}
 		deferred := false
 		drain.OneAttempt = startWaits
 		drain.OnDeferred = func() { deferred = true }
@@ -70,9 +77,9 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target, startWaits bool)
 		for {
 			inUse := l.deliver(ctx, drain)
 			endFirstPass()
+			hasMore := drain.OneAttempt && deferred
 			drain.OneAttempt = false
-			if deferred && ctx.Err() == nil {
-				deferred = false
+			if hasMore && ctx.Err() == nil {
 				continue
 			}
 			drain.Diagnostics = slog.New(slog.DiscardHandler) // from here on, deliver logs only new errors
@@ -81,7 +88,7 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target, startWaits bool)
 			select {
 			case <-time.After(pause):
 			case <-p.closing:
-				retries := p.outage.reliedOn.Load() || l.atClose.Load()
+				retries := p.retriesLeftoversAtClose()
 				drain.OneAttempt = !retries
 				if ctx.Err() == nil && (retries || l.promised.Load()) {
 					l.deliver(ctx, drain)
@@ -90,6 +97,11 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target, startWaits bool)
 			}
 		}
 	}()
+}
+
+// retriesLeftoversAtClose reports whether the publisher is responsible for the files of its own workers.
+func (p *Publisher) retriesLeftoversAtClose() bool {
+	return p.outage.reliedOn.Load() || p.leftovers.atClose.Load()
 }
 
 // maxStartWait is how long a start waits for leftovers; see guardsEarlyExit.
@@ -121,7 +133,17 @@ func (c *Config) siblingBufferDirs() []string {
 
 // deliver returns the number of files whose owner is alive, or may yet turn out to be dead.
 func (l *leftoverDrainer) deliver(ctx context.Context, cfg sender.DrainConfig) (inUse int) {
-	report, err := sender.Drain(ctx, cfg)
+	retrying, stopRetries := context.WithCancel(ctx)
+	defer stopRetries()
+	cfg.OnOutage = sync.OnceFunc(func() { context.AfterFunc(l.ending, stopRetries) })
+	report, err := sender.Drain(retrying, cfg)
+	interrupted := retrying.Err() != nil
+	if interrupted && ctx.Err() == nil { // the outage may have ended since the last retry
+		cfg.OneAttempt = true
+		cfg.OnOutage = nil
+		last, _ := sender.Drain(ctx, cfg)
+		report.Runs = append(report.Runs, last.Runs...)
+	}
 	for _, run := range report.Runs {
 		l.diag.Info("delivered a dead worker's buffer", "worker", run.Worker, "run", run.Run, "records", run.Sent, "crash", run.Crash)
 		sender.CloseNote(l.relayDir, run)
@@ -129,9 +151,11 @@ func (l *leftoverDrainer) deliver(ctx context.Context, cfg sender.DrainConfig) (
 	l.warnOfOtherLogs(ctx, report.OtherLogs)
 	var kept *sender.UndeliveredError
 	switch {
-	case errors.As(err, &kept) && ctx.Err() != nil:
-		l.diag.Warn("a dead worker's buffer is kept for the next start", "records", kept.Records, "file", kept.Path)
-	case err != nil && ctx.Err() == nil && err.Error() != l.lastError:
+	case errors.As(err, &kept) && interrupted:
+		if _, err := os.Stat(kept.Path); err == nil {
+			l.diag.Warn("a dead worker's buffer is kept for the next start", "records", kept.Records, "file", kept.Path)
+		}
+	case err != nil && !interrupted && err.Error() != l.lastError:
 		l.lastError = err.Error()
 		l.diag.Error("deliver the buffers of dead workers", "error", err)
 	}
@@ -151,7 +175,7 @@ func (l *leftoverDrainer) claimWarning(ctx context.Context, b sender.KeptBuffer)
 func (l *leftoverDrainer) warnOfOtherLogs(ctx context.Context, buffers []sender.KeptBuffer) {
 	var unreported []sender.KeptBuffer
 	for _, b := range buffers {
-		if l.claimWarning(ctx, b) {
+		if b.Records > 0 && l.claimWarning(ctx, b) {
 			unreported = append(unreported, b)
 		}
 	}
@@ -166,8 +190,15 @@ func (l *leftoverDrainer) warnOfRefused(ctx context.Context, b sender.RefusedBuf
 }
 
 // await lets the delivery continue during Close, until abort is closed. Otherwise a short-lived worker would never
-// finish a large leftover, however often it is started.
-func (l *leftoverDrainer) await(abort <-chan struct{}) {
+// finish a large leftover, however often it is started. Without retries, it does not wait for a server or a collector.
+func (l *leftoverDrainer) await(abort <-chan struct{}, retries bool) {
+	select {
+	case <-abort:
+	default:
+		if !retries {
+			l.end()
+		}
+	}
 	ctx, cancel := backoff.WithStallTimeout(context.Background(), l.timeout, l.progress.Load)
 	defer cancel()
 	select {

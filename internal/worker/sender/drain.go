@@ -44,6 +44,10 @@ type DrainConfig struct {
 	// that is left for a later drain, as are the newer ones of its app, or only of its worker if it was refused.
 	// Progress within a buffer is stored in its file.
 	OneAttempt bool
+	// OwnApp applies OneAttempt to the buffers of all other apps, which may have no collector. It may be empty.
+	OwnApp string
+	// OnOutage is called when a buffer is about to be retried for lack of a connection or a collector. It may be nil.
+	OnOutage func()
 	// OnDeferred is called when OneAttempt leaves a buffer, in place of an error and a warning. It may be nil.
 	OnDeferred func()
 	// OnRefused is called for a buffer that this user may not publish, in place of an error and a warning. It may be nil.
@@ -119,6 +123,7 @@ func (d *drainer) drainAll(ctx context.Context) error {
 	d.report.InUse = 0
 	d.report.Leased = 0
 	d.report.OtherLogs = nil
+	clear(d.deferred)
 	d.reloadToken()
 	files, err := d.selectFiles()
 	errs := []error{err}
@@ -182,6 +187,10 @@ type drainer struct {
 
 // A workerName without a worker stands for the whole app.
 type workerName struct{ app, worker string }
+
+func (d *drainer) getsOneAttempt(id record.Identity) bool {
+	return d.cfg.OneAttempt || (d.cfg.OwnApp != "" && id.App != d.cfg.OwnApp)
+}
 
 // deferNewer leaves the buffers that would fail like this one to a later drain. Permissions may differ between workers, but
 // an absent collector would cost an attempt for each name that the app has had.

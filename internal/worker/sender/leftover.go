@@ -44,7 +44,7 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 	}
 
 	run, err := d.deliver(ctx, r)
-	if d.cfg.OneAttempt && ctx.Err() == nil && errors.As(err, new(*UndeliveredError)) {
+	if d.getsOneAttempt(run.Identity) && ctx.Err() == nil && errors.As(err, new(*UndeliveredError)) {
 		d.deferNewer(run.Identity, err)
 		return nil
 	}
@@ -123,10 +123,21 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	s.OnAck = d.cfg.OnAck
 	s.OnDrop = func() {} // the buffer counts it
 	s.OnDroppedLine = func(line []byte) { d.printRejected(r.Path(), line) }
+	oneAttempt := d.getsOneAttempt(r.Info().Identity)
+	s.OnOutage = func() {
+		if oneAttempt {
+			cancel(errNoAck)
+		} else if d.cfg.OnOutage != nil {
+			d.cfg.OnOutage()
+		}
+	}
+	if !d.link.nc.IsConnected() {
+		s.OnOutage()
+	}
 	s.OnNoAck = func(since time.Duration) {
 		if err := s.Refusal(); err != nil {
 			cancel(err)
-		} else if d.cfg.OneAttempt || since >= d.ackTimeout(r.Path()) {
+		} else if oneAttempt || since >= d.ackTimeout(r.Path()) {
 			cancel(errNoAck)
 		}
 	}
