@@ -55,7 +55,9 @@ func (e Exit) SignalAttr() slog.Attr {
 }
 
 // StopAttrs returns the fields of the record [MsgProgramStopped].
-func (e Exit) StopAttrs() []slog.Attr { return []slog.Attr{slog.Any("error", e.reason), e.SignalAttr()} }
+func (e Exit) StopAttrs() []slog.Attr {
+	return []slog.Attr{slog.Any("error", e.reason), e.SignalAttr()}
+}
 
 // Now ends the process. Unfinished work ends by its signal, since a shell leaves a loop on Ctrl-C only if its child has
 // died of it. Where the signal cannot kill the process, the exit code is the one that a shell would report.
