@@ -86,9 +86,9 @@ func TestCompose(t *testing.T) {
 }
 
 func (p *project) test(port int) {
-	start := guide(p.t).With("logs --follow").Steps()
+	start := exampleCommands(p.t)
 	analyst := strings.SplitAfter(guide(p.t).With("analyst down").Text, "\n")
-	p.shell(start[0].Command)
+	p.shell(start[0])
 	p.awaitHealthy("nats", 1)
 	p.awaitHealthy("collector", 1)
 	p.awaitHealthy("worker", 3)

@@ -88,8 +88,7 @@ func TestGuideCodeBlocksAreFound(t *testing.T) {
 		{guide(t).With("passwords rotate").Text, `^docker compose run .*\ndocker compose restart nats\n$`},
 		{guide(t).With("/run/secrets/w1/password").Text, `^docker compose run .*\n$`},
 		{guide(t).With("docker cp").Text, `^docker cp .*/app.jsonl \.\n$`},
-		{guide(t).With("logs --follow").Script(), `^docker compose up .*\ndocker compose logs .*\n$`},
-		{guide(t).With("logs --follow").Script(), "^" + regexp.QuoteMeta(listing.Read(t, "../../README.md").With("logs --follow").Text) + "$"},
+		{strings.Join(exampleCommands(t), ""), `^docker compose up .*\ndocker compose logs .*\n$`},
 		{guide(t).With("analyst down").Text, `^docker compose .* up .*\ndocker compose .* down\n$`},
 		{pushImages(t), exampleRegistry},
 		{clusterGuide(t).With("build: pricer").Text, `^services:\n  pricer:\n`},
@@ -114,15 +113,19 @@ func (p *project) adapt(script string) string {
 	return strings.NewReplacer("docker compose run", compose+" run -T", "docker compose", compose).Replace(script)
 }
 
-// follow runs a command that does not exit, until it has printed each line that the page shows.
-func (p *project) follow(step listing.Step) {
+// exampleCommands returns the README's commands that start the example and follow its log.
+func exampleCommands(t *testing.T) []string {
+	return strings.SplitAfter(listing.Read(t, "../../README.md").With("logs --follow").Text, "\n")
+}
+
+// follow runs a command until it has printed an error and an info record of the example workers.
+func (p *project) follow(command string) {
 	p.t.Helper()
-	logs := harness.Start(p.t, harness.Command{Name: "logs", Args: []string{"sh", "-c", "exec " + p.adapt(step.Command)}, Dir: p.dir, Env: p.env})
+	logs := harness.Start(p.t, harness.Command{Name: "logs", Args: []string{"sh", "-c", "exec " + p.adapt(command)}, Dir: p.dir, Env: p.env})
 	defer logs.Kill()
-	for line := range strings.Lines(step.Output) {
-		_, record, _ := strings.Cut(line, "Z ") // the container's name, the time and the worker vary
-		want := regexp.MustCompile(regexp.MustCompile(`\\\[\w+\\\]|(\\\.){3}\n`).ReplaceAllString(regexp.QuoteMeta(record), ".*"))
-		harness.Until(p.t, step.Command+"to print "+record, func() bool { return want.MatchString(logs.Stdout()) })
+	for _, record := range []string{`ERROR trials\.price.* round does not converge `, `INFO  trials\.price.* round priced `} {
+		want := regexp.MustCompile(record)
+		harness.Until(p.t, command+"to print "+record, func() bool { return want.MatchString(logs.Stdout()) })
 	}
 }
 
