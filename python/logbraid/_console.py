@@ -5,7 +5,8 @@ this way lacks those lines. A call may become two records if its handler writes 
 writes bytes.
 
 A print from inside a console handler, or from a signal handler that interrupts it, may be missing from the log after
-colorama.init(), or if a library has wrapped Handler.handle before setup_logging.
+colorama.init(), or if a library has wrapped Handler.handle before setup_logging. That includes the report of a logging
+error, whose arguments no later filter has masked yet.
 """
 from __future__ import annotations
 

@@ -58,6 +58,7 @@ def _log_at_exit() -> None:
     """Log the exception that ends the program, if a later hook such as Rich's has taken the place of ours.
 
     A hook that logs an error has reported the exception in its own way, and one may mean to be silent about Ctrl-C.
+    An audit hook would see the exception sooner, but would slow every audited call of the program.
     """
     if _exits.status():
         _before_failing_exit()
