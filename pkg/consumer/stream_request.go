@@ -10,6 +10,9 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
+// A reader sends its pull requests itself, because the iterator of nats.go has a fixed size, and hides the messages that wait in
+// it. One request is open at a time, since a message does not name its request.
+//
 // These are the statuses that nats-server sends for a pull request (server/consumer.go), and what a reader does:
 //
 //	100 Idle Heartbeat                            keeps waiting

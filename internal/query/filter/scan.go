@@ -13,6 +13,10 @@ import (
 
 // A Scanner searches blocks of stored lines for the candidates to pass to a Matcher. It is not safe for concurrent use. Of all
 // that the prefilter requires, it searches for what is cheapest in a sample of the log. See docs/adr/0018.
+//
+// A line is also a candidate without a hit if it has \u, or if it has a number with an exponent in a search for a number: 1.717e3
+// is 1717. So is a line that does not begin and end as the collector writes it. Another tool may have rewritten its time or level,
+// or it is torn and must be reported. That last check is a second pass, and takes about an eighth of a search.
 type Scanner struct {
 	prefilter   prefilter
 	escape      *needle.Needle // finds \u, which can encode any character

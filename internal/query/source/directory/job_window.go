@@ -6,6 +6,10 @@ import "github.com/logbraid/logbraid/internal/query/source"
 // Only the job's boundaries remain, which give the other jobs their numbers.
 //
 // Later records can show that a forgotten job is in the window after all. The listing then pins that job and counts again.
+//
+// A listing holds the index of one file at a time: about 40 bytes for each run and, if the file is compressed, about 2 kB for each
+// job. A forgotten job takes about 300 bytes. Every job's start and end are still read, since an earlier job may fail within the
+// window. A query over several directories keeps all jobs.
 type jobPruner struct {
 	source.JobWindow
 	pinned map[string]bool // the jobs that an earlier pass forgot too soon
