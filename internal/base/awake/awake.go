@@ -3,6 +3,8 @@
 // A plain timer fires as soon as the process continues, before the reply that has been waiting is read. So use this package
 // for a timeout that drops, kills or gives up, and package time for a lease or a retry. See
 // docs/adr/0029-timeouts-do-not-count-a-pause.md.
+//
+// The Python module waits for its relay in steps too. embedded.Cmd applies Cancel and WaitDelay itself, since os/exec uses a plain timer.
 package awake
 
 import "time"

@@ -7,6 +7,9 @@ import (
 )
 
 // This file bounds the run table. See docs/adr/0025-the-run-table-forgets-the-oldest.md.
+//
+// Compaction runs between two commits, whenever the table has grown by a sixteenth. It syncs the log, changes the journal's state
+// and replaces the journal. A crash leaves the old journal or the new one, and both have the same totals.
 
 const (
 	// MaxRuns is how many of the newest runs the table always keeps.

@@ -12,6 +12,7 @@ import (
 // RunHashes holds the CRC32C of the ID of each run that was forgotten before it had ended: four bytes each, big-endian, sorted.
 // It tells a forgotten run that returns from a new run that has lost its start. It is never modified in place.
 // The earlier records of a run that returns count as unseen, or as lost if the run had closed.
+// A false match turns lost into unseen, never into complete.
 type RunHashes []byte
 
 const (

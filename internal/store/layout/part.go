@@ -15,6 +15,8 @@ import (
 )
 
 // PartFile is the file in StateDir that holds the directory's verdict.Part. A log that has always been whole has none.
+// A partition's next owner saves its predecessor here before it overwrites the handover message. The file is separate from the
+// journal because every reader opens it, and it must outlive a rebuild.
 // If it is deleted, readers do not warn of a partial log until the collector's next start.
 const PartFile = "part.json"
 

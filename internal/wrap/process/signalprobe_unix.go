@@ -27,6 +27,8 @@ const (
 // Like the command, the shell is either in our process group or in one of its own. There it is reached only by a sender that
 // signals every process, as Slurm and systemd do.
 //
+// Without /bin/sh, all signals are forwarded, except INT and QUIT while we are in the terminal's foreground.
+//
 // The command still gets a signal twice if:
 //
 //   - there is no /bin/sh, or the sender selects processes by name and so misses the shell;

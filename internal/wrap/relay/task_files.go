@@ -8,6 +8,10 @@ import (
 	"github.com/logbraid/logbraid/internal/store/task"
 )
 
+// A relay that sends to a server keeps the open tasks next to its buffer file, so that they survive a kill. On Linux with ext4,
+// XFS or tmpfs, each process maps a file for them, since a system call for each task would make the program wait for the disk.
+// On other file systems, a store to a mapping can raise SIGBUS when the disk is full. There the relay saves a snapshot each second.
+
 // copyOnWriteMarker is a file in the relay's directory. If it exists, a Python process maps no file there, and requests a
 // file from NewTaskFile instead: Python cannot catch the SIGBUS of a full disk.
 const copyOnWriteMarker = "copy-on-write"
