@@ -6,6 +6,17 @@
 // directory, reader and pkg/embedded. The other tests that Wine can run have run outside CI, among them random kills
 // and a large Python job (TEST_LONG=1), and a pool from the Windows wheel.
 //
+// These have not run:
+//
+//   - The control socket, and what needs it: sharing a directory, the simulation, and "stats", "healthcheck" and "level"
+//     without --http.
+//   - PowerShell, and cmd.exe other than Wine's.
+//   - Closing the console, and its colours.
+//   - Inherited ACLs, a second account's access to the named pipes, and NTFS's rules for deleting and replacing open files.
+//   - The crash of a Python child, Python before 3.14, pythonw and "pip install".
+//   - PeekNamedPipe, zero-byte reads and named pipes, other than Wine's.
+//   - The tests of real processes outside this package, which need Unix, and the build of the Windows archives.
+//
 // On Windows, a killed worker is logged with its exit status, and a terminated Python child as "child process failed".
 // A log file that another program renames or replaces is reported as deleted or shortened.
 package windows
