@@ -55,13 +55,14 @@ func render(t *testing.T, root *cobra.Command) string {
 	sections := ""
 	top := section("## ", root, printedHelp(t, root))
 	for _, c := range commands {
-		var settings, others []string
+		var others []string
+		takesSettings := false
 		c.Flags().VisitAll(func(f *pflag.Flag) {
 			switch listed := shared.Lookup(f.Name); {
 			case f.Hidden || uses[words(f)] < 2:
 				return
 			case strings.Contains(f.Usage, "[$LOGBRAID_") && f.Name != "dir":
-				settings = append(settings, "`--"+f.Name+"`")
+				takesSettings = true
 			case listed == nil && shared.ShorthandLookup(f.Shorthand) == nil:
 				visible := *f
 				shared.AddFlag(&visible)
@@ -79,8 +80,8 @@ func render(t *testing.T, root *cobra.Command) string {
 		if len(others) > 0 {
 			sections += "\n[Shared flags](#shared-flags): " + strings.Join(others, ", ") + ".\n"
 		}
-		if len(settings) > 0 {
-			sections += "\n[Settings](settings.md): " + strings.Join(settings, ", ") + ".\n"
+		if takesSettings {
+			sections += "\nIt also takes [settings](settings.md).\n"
 		}
 	}
 	return top + "\n### Shared flags\n\n```text\n" + cli.FlagUsages(shared, 100) + "```\n" + sections
