@@ -243,7 +243,9 @@ func countByJob(all []record) question {
 	}
 	want := map[string]int{}
 	for _, r := range all {
-		want[r.job]++
+		if r.Logger != "logbraid" {
+			want[r.job]++
+		}
 	}
 	return question{"query count --csv --by logbraid_job", ofJobsWithStart(want), func(stdout string) string {
 		got := map[string]int{}
@@ -334,6 +336,8 @@ func (s selection) logs() question {
 }
 
 func (s selection) count() question {
+	countsOwnProblems := strings.Contains(s.flags, "--level") || strings.Contains(s.flags, "--filter")
+	s = s.where("", func(r record) bool { return r.Logger != "logbraid" || countsOwnProblems && r.Level != "info" })
 	return s.question("query count --csv", fmt.Sprint("count\n", len(s.records)), strings.TrimSpace)
 }
 

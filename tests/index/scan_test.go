@@ -20,9 +20,9 @@ import (
 )
 
 type record struct {
-	Time            time.Time
-	Level, Msg, Run string
-	Seq, N          int
+	Time                    time.Time
+	Level, Logger, Msg, Run string
+	Seq, N                  int
 
 	job string // "": its run names none, and retention has deleted the start of its collector
 }

@@ -29,6 +29,14 @@ func writeShipments(t *testing.T) (dir string) {
 // A counter returns the number of records that match a filter, and the notes.
 type counter func(filter string) (count, notes string)
 
+// exitCodeFor returns the exit code that goes with a command's notes.
+func exitCodeFor(notes string) int {
+	if strings.Contains(notes, "not understood") {
+		return 2
+	}
+	return 0
+}
+
 // forEachEntryPoint runs check with each way to apply a filter to the shipments.
 func forEachEntryPoint(t *testing.T, check func(*testing.T, counter)) {
 	dir := writeShipments(t)
@@ -49,7 +57,7 @@ func forEachEntryPoint(t *testing.T, check func(*testing.T, counter)) {
 			long.Costly(t)
 			check(t, func(filter string) (count, notes string) {
 				a := ask(t, "logs", "--json", "--tail", "9", "--dir", source, "--filter", filter)
-				a.expect(t, 0)
+				a.expect(t, exitCodeFor(a.stderr))
 				return fmt.Sprint(strings.Count(a.stdout, "\n")), strings.TrimSpace(a.stderr)
 			})
 		})
@@ -57,7 +65,7 @@ func forEachEntryPoint(t *testing.T, check func(*testing.T, counter)) {
 			long.Costly(t)
 			check(t, func(filter string) (count, notes string) {
 				a := ask(t, "query", "--csv", "--dir", source, "count_if("+filter+")")
-				a.expect(t, 0)
+				a.expect(t, exitCodeFor(a.stderr))
 				_, count, _ = strings.Cut(strings.TrimSpace(a.stdout), "\n")
 				return count, strings.TrimSpace(a.stderr)
 			})

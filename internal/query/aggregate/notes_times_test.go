@@ -28,7 +28,7 @@ func orders(t *testing.T) (log *reader.Log, now time.Time) {
 
 func suggestedExpr(t *testing.T, notes []string) string {
 	t.Helper()
-	if !oneNote(notes, "write the expression ") || !filter.IsMisread(notes[0]) {
+	if !oneNote(notes, "write the expression ") {
 		t.Fatalf("got the notes %q, want one with an expression", notes)
 	}
 	_, quoted, _ := strings.Cut(notes[0], "write the expression ")
@@ -64,7 +64,11 @@ func TestMisreadTimeGetsASpellingThatWorks(t *testing.T) {
 	} {
 		t.Run(tt.expr, func(t *testing.T) {
 			for _, spec := range []filter.Spec{{Filters: []string{tt.expr}}, {Where: []string{tt.expr}}} {
-				expr := suggestedExpr(t, count(t, spec, tt.literal))
+				notes := count(t, spec, tt.literal)
+				expr := suggestedExpr(t, notes)
+				if isInstant := strings.HasSuffix(tt.expr, "Z"); filter.IsMisread(notes[0]) == isInstant {
+					t.Errorf("got %q, want it to fail the answer unless the time has seconds", notes[0])
+				}
 				if notes := count(t, filter.Spec{Filters: []string{expr}}, tt.meant); len(notes) > 0 {
 					t.Errorf("%s: got the notes %q, want none", expr, notes)
 				}

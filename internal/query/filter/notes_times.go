@@ -127,7 +127,8 @@ func (c *comparison) timeNote(v Condition, seen observations, representative boo
 		return ""
 	}
 	start, end := v.span.start.Format(time.RFC3339Nano), v.span.end.Format(time.RFC3339Nano)
-	return misread(fmt.Sprintf("%q is compared with one instant, to the nanosecond; for a range write the expression %s",
+	namesPeriod := v.span.end.Sub(v.span.start) > time.Second // some logs have times in whole seconds
+	return misreadIf(namesPeriod, fmt.Sprintf("%q is compared with one instant, to the nanosecond; for a range write the expression %s",
 		c.key, shell.Quote(v.rangeExpr(name, start, end))))
 }
 

@@ -32,7 +32,7 @@ class Conditions:
 
     def expression(self, depth: int) -> Condition:
         if depth == 0 or self.rng.random() < 0.35:
-            comparison = self.rng.choice([self.on_number, self.on_text, self.on_record])
+            comparison = self.rng.choice([self.on_number, self.on_text, self.on_spelling, self.on_record])
             text, sql = comparison(self.rng.choice(OPERATORS))
             return text, f"coalesce({sql}, 0)"  # a comparison with a missing field is false
         left, left_sql = self.expression(depth - 1)
@@ -65,6 +65,15 @@ class Conditions:
             (f"{name}={glob}", f"[{name}] glob {literal(glob)}"),
             (f"{name}~'{pattern}'", f"[{name}] regexp {literal(pattern)}"),
             (f"tags={self.quote(other)}", f"exists(select 1 from json_each(tags) where value = {literal(other)})"),
+        ])
+
+    def on_spelling(self, operator: str) -> Condition:
+        """Compare a field whose values are written in two ways."""
+        qty = self.rng.choice(self.values["qty"])
+        due = self.rng.choice(self.values["due"])
+        return self.rng.choice([
+            (f"qty{operator}{qty}", f"cast(qty as integer) {operator} {qty}"),
+            (f"due{operator}{self.quote(due)}", f"datetime(due) {operator} datetime({literal(due)})"),
         ])
 
     def on_record(self, operator: str) -> Condition:

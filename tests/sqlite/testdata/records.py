@@ -31,7 +31,7 @@ MESSAGES = [
 LEVELS = ["debug", "info", "warn", "error"]
 NUMBER_FIELDS = ["status", "gain", "oid", "took_ms", "req.size", "größe"]
 TEXT_FIELDS = ["user", "route", "req.city"]
-FIELDS = NUMBER_FIELDS + TEXT_FIELDS + ["ok", "n"]
+FIELDS = NUMBER_FIELDS + TEXT_FIELDS + ["ok", "n", "qty", "due"]
 
 
 class Record(NamedTuple):
@@ -52,6 +52,8 @@ def random_fields(rng: random.Random) -> Dict[str, Any]:
         ("user", rng.choice(NAMES)),
         ("route", rng.choice(ROUTES)),
         ("tags", rng.sample(NAMES, rng.randrange(3))),
+        ("qty", rng.choice([str, int])(rng.randrange(-5, 120))),
+        ("due", f"2027-03-1{rng.randrange(3)}{rng.choice('T ')}{rng.randrange(24):02}:00:00"),
         ("ok", rng.random() < 0.5),
         ("req", {"size": rng.randrange(50), "city": rng.choice(NAMES), "status": 1}),
     ]
