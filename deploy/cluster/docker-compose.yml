@@ -176,6 +176,7 @@ services:
       LOGBRAID_BUFFER_DIR: /var/lib/logbraid/buffer
       _LOGBRAID_DEFAULT_BATCH_WAIT: ${BATCH_WAIT:-}
       _LOGBRAID_DEFAULT_STUCK_AFTER: ${STUCK_AFTER:-}
+      LOGBRAID_CLOSE_TIMEOUT: 10s # the worker waits this long, and then its wrapper
       TRIALS_PAUSE: ${TRIALS_PAUSE:-250ms}
       TRIALS_RESULTS: /var/lib/trials
     volumes:
