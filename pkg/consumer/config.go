@@ -120,6 +120,9 @@ type Config struct {
 	// stream, use time.Unix(0, 0). In a stream, records may be missed if a worker's clock is more than a minute ahead
 	// of the server's.
 	//
+	// If records from this time on may have been deleted already, the first loop begins with a [Gap]. time.Unix(0, 0) asks
+	// for what is kept, and gives none.
+	//
 	// A Durable consumer or a Group stores the Since of its first start, and ignores later values.
 	Since time.Time
 	// Durable makes the consumer resume where it stopped, even after the program restarts. The consumer saves its

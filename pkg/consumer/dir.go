@@ -218,6 +218,8 @@ func (d *dirReader) readLog(ctx context.Context, log *reader.Log, out deliverFun
 	}
 	if req.From.HeadHash != 0 {
 		req.SkipTo = time.Time{}
+	} else if err := d.reportDeletedStart(ctx, log, req.Selection, out); err != nil {
+		return err
 	}
 	handle := func(found reader.Result) error {
 		if found.OnConnection {
@@ -252,6 +254,13 @@ func (d *dirReader) readLog(ctx context.Context, log *reader.Log, out deliverFun
 		}
 	}
 	return log.Err()
+}
+
+// reportDeletedStart yields a gap if Config.Since or the selected job begins in files that retention has deleted. No hole in a
+// run's seqs shows that, since such a read may begin anywhere in a run.
+func (d *dirReader) reportDeletedStart(ctx context.Context, log *reader.Log, selection reader.Selection, out deliverFunc) error {
+	selection.Filter.Since = d.cfg.Since
+	return out.reportOnce(d.reportedNotices, log.RetentionNote(ctx, reader.Request{Selection: selection}))
 }
 
 // warnAboutFilter warns, as the commands do, of values that a condition could not compare and of names that no record has.
