@@ -124,6 +124,9 @@ type Config struct {
 	// console's URL. ConsoleFilter, if not nil, reports whether the console handlers get the records of a run. The
 	// writer calls it for each batch, so it must not block.
 	ConsoleFilter func(record.Identity) bool
+	// Used by logbraid itself, so that a job finishes under "| head". ConsoleReaderMayLeave acknowledges records that cannot
+	// be printed to a closed pipe, although no file has them. Otherwise they wait in their workers' buffers.
+	ConsoleReaderMayLeave bool `ignored:"true"`
 	// NoColor makes color=auto mean never. Programs set it when the environment variable NO_COLOR is not
 	// empty (https://no-color.org).
 	NoColor bool

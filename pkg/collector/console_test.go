@@ -240,16 +240,23 @@ type erringWriter struct{ err error }
 
 func (w erringWriter) Write([]byte) (int, error) { return 0, w.err }
 
-func TestOnlyConsoleStallsOnAWriteErrorUnlessItsReaderHasLeft(t *testing.T) {
-	for err, wantAcks := range map[error]int{syscall.ENOSPC: 0, syscall.EPIPE: 1} {
-		r := newConsoleOnlyRig(t, "", erringWriter{err})
+func TestOnlyConsoleStallsOnAWriteErrorUnlessAJobsReaderHasLeft(t *testing.T) {
+	for _, tt := range []struct {
+		err      error
+		ofJob    bool
+		wantAcks int
+	}{{syscall.ENOSPC, true, 0}, {syscall.EPIPE, true, 1}, {syscall.EPIPE, false, 0}} {
+		r := newRigWith(t, Config{
+			Dir: t.TempDir(), Handlers: []string{"console://stdout"},
+			ConsoleOut: erringWriter{tt.err}, ConsoleErr: io.Discard, ConsoleReaderMayLeave: tt.ofJob,
+		})
 		p := newPublisher("etl", "w1")
 		p.log(1, record.Info, "l", "m")
 		r.enqueue(p, 1, 1)
 		r.commitNext()
 		_, stalled := r.health.currentStall()
-		if acks := len(r.acks()); acks != wantAcks || errors.Is(stalled, err) != (wantAcks == 0) {
-			t.Errorf("%v: got %d answers and the stall %v, want %d answers", err, acks, stalled, wantAcks)
+		if acks := len(r.acks()); acks != tt.wantAcks || errors.Is(stalled, tt.err) != (tt.wantAcks == 0) {
+			t.Errorf("%+v: got %d answers and the stall %v", tt, acks, stalled)
 		}
 	}
 }

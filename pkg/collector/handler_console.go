@@ -27,10 +27,11 @@ const consoleQueueLimit = 2 * maxGroupBytes
 // In a log without a file it has the only copy of a record. It then skips and folds nothing, and the writer waits for it.
 type console struct {
 	*asyncHandler
-	out        io.Writer
-	json       bool
-	isOnlyCopy bool
-	writeErr   error // of the last write, which may have ended within a line; the handler's goroutine owns it unless it is idle
+	out            io.Writer
+	json           bool
+	isOnlyCopy     bool
+	readerMayLeave bool
+	writeErr       error // of the last write, which may have ended within a line; the handler's goroutine owns it unless it is idle
 }
 
 func newConsole(index int, h handlerurl.Spec, p *resolvedConfig, failures *failureReporter) *console {
@@ -43,6 +44,7 @@ func newConsole(index int, h handlerurl.Spec, p *resolvedConfig, failures *failu
 	}
 	c.asyncHandler.deliver = c.deliver
 	c.isOnlyCopy = !slices.ContainsFunc(p.handlers, handlerurl.Spec.WritesFiles)
+	c.readerMayLeave = p.ConsoleReaderMayLeave
 	if c.isOnlyCopy {
 		c.maxQueuedBytes = math.MaxInt // it never has more than one group
 	} else if !h.ShowRepeats && isTerminal(out) {
@@ -84,7 +86,7 @@ func (c *console) deliver(data []byte, _, skipped int) {
 }
 
 // printNow prints a group's records before its commit, after which a resent record would count as a duplicate. So a failed
-// commit repeats records, but loses none. A reader that has left, as head does, wants no more: that is no failure.
+// commit repeats records, but loses none. If the reader of a job has left, as head does, it wants no more.
 func (c *console) printNow(ctx context.Context, g *commitGroup) error {
 	if g.handlerBatches[c.index].recordCount == 0 {
 		return nil
@@ -94,7 +96,7 @@ func (c *console) printNow(ctx context.Context, g *commitGroup) error {
 	if c.awaitIdle(ctx) > 0 {
 		return errors.New("the output is blocked")
 	}
-	if platform.IsBrokenPipe(c.writeErr) {
+	if c.readerMayLeave && platform.IsBrokenPipe(c.writeErr) {
 		return nil
 	}
 	return c.writeErr
