@@ -21,7 +21,9 @@ const OtherFieldsColumn = "fields"
 // format, it omits app, run and seq.
 func OtherFields(line []byte, columns []string) (object []byte) {
 	for key, value := range jsonline.Fields(line) {
-		if name := string(key); name == "app" || name == "run" || name == "seq" || slices.Contains(columns, name) {
+		name := string(key)
+		inTrailer := name == "app" || name == "run" || name == "seq"
+		if inTrailer || slices.Contains(columns, name) {
 			continue
 		}
 		object = append(append(object, `,"`...), key...)

@@ -120,7 +120,7 @@ func (s *comparisonState) testValue(value []byte) truth {
 	if value[0] == '"' {
 		text = jsonline.Unescape(value[1 : len(value)-1])
 	}
-	if value[0] == '"' && (s.asNumber || s.ordersNumbers && jsonline.IsPlainNumber(text)) {
+	if value[0] == '"' && s.readsAsNumber(text) {
 		s.numberBuf, duration = units.AppendNumber(s.numberBuf[:0], text, s.unit)
 		if len(s.numberBuf) == 0 {
 			return unknown
@@ -157,6 +157,11 @@ func (s *comparisonState) testValue(value []byte) truth {
 		return yes
 	}
 	return result
+}
+
+// readsAsNumber reports whether the comparison takes a string's text for a number.
+func (s *comparisonState) readsAsNumber(text []byte) bool {
+	return s.asNumber || s.ordersNumbers && jsonline.IsPlainNumber(text)
 }
 
 // isLoneStar reports whether a pattern, split at *, is a single *.
