@@ -61,8 +61,8 @@ func (c *yearCollector) questions() []yearQuestion {
 	verdict := fmt.Sprintf(`in order, each once\nunknown: .*\b%s relays killed`, withSeparators)
 	return []yearQuestion{
 		{"verify", []string{"verify", c.dir}, 3, verdict},
-		{"errors", []string{"errors", "--dir", c.dir}, 0, fmt.Sprintf(`\n%d .*output may be missing`, killed)},
-		{"errors --since 1d", []string{"errors", "--dir", c.dir, "--since", "1d"}, 0, `output may be missing`},
+		{"errors", []string{"errors", "--dir", c.dir}, 3, fmt.Sprintf(`\n%d .*output may be missing`, killed)},
+		{"errors --since 1d", []string{"errors", "--dir", c.dir, "--since", "1d"}, 3, `output may be missing`},
 		{"stats", []string{"stats", "--dir", c.dir}, 0, fmt.Sprintf(` %d +%[1]d +0 +0 +total`, c.runs*recordsPerShortRun)},
 		{"verify URL", []string{"verify", c.page.String()}, 3, verdict},
 	}

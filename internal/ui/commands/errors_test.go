@@ -56,7 +56,11 @@ func TestErrorsCommandAcrossJobsAndDirectories(t *testing.T) {
 		"--dir clean --dir emptied --json": `(?s)^\[\]\n.*incomplete`,
 	} {
 		code, stdout, stderr := runProgram(t, dir, []string{"TZ=Asia/Tokyo"}, strings.Fields("errors "+args)...)
-		if code != 0 || !regexp.MustCompile(want).MatchString(strings.TrimSpace(stdout+"\n"+stderr)) {
+		wantCode := 0
+		if strings.Contains(args, "floats") || strings.Contains(args, "emptied") {
+			wantCode = 3
+		}
+		if code != wantCode || !regexp.MustCompile(want).MatchString(strings.TrimSpace(stdout+"\n"+stderr)) {
 			t.Errorf("errors %s: exit code %d, want %s in\n%s%s", args, code, want, stdout, stderr)
 		}
 	}

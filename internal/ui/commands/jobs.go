@@ -74,9 +74,12 @@ The status is one of:
 		if !failed && len(req.Filter.Apps) == 0 { // --tail applies after these
 			window.Last = last
 		}
+		show := req.Answer.Watch(func(f reader.Result) error {
+			printNotes(c.ErrOrStderr(), f.Notice)
+			return nil
+		})
 		jobs, err := log.JobsIn(c.Context(), window, func(note string) {
-			req.Answer.Add(reader.Result{Notice: note, Informational: last > 0})
-			printNotes(c.ErrOrStderr(), note)
+			_ = show(reader.Result{Notice: note, Informational: last > 0}) // it cannot fail
 		})
 		if err != nil {
 			return err

@@ -212,6 +212,9 @@ func (l *logsFlags) show(ctx context.Context, c *cobra.Command, args []string, o
 		req.Filter = req.Filter.WithOutputFields(l.columns...)
 	}
 	found, err := l.sorting.printRecords(ctx, log, req, out, l.follow)
+	if err == nil && req.UntilJobEnd { // the job may have lost records meanwhile
+		return out.PrintNotes(log.LossNotes(ctx, req)...)
+	}
 	if err != nil || l.follow {
 		return err
 	}

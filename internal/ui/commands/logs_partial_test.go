@@ -69,8 +69,8 @@ func TestReadCommandsReportDeletedRotatedFile(t *testing.T) {
 		t.Errorf("of a whole log: %s", stderr)
 	}
 	testutil.Must(t, os.Remove(dir+"/logs/app.jsonl.000003"))
-	if _, _, stderr := runProgram(t, dir, nil, "query"); !strings.Contains(stderr, "a log file was deleted") {
-		t.Errorf("stderr: %q", stderr)
+	if code, _, stderr := runProgram(t, dir, nil, "query"); code != 3 || !strings.Contains(stderr, "app.jsonl.000003 is gone") {
+		t.Errorf("got exit code %d and %q, want 3 and the file's name", code, stderr)
 	}
 }
 
@@ -87,7 +87,7 @@ func TestGapsBeforeFirstStartAreNoDeletedFiles(t *testing.T) {
 		}
 	})
 	testutil.Must(t, os.Remove(dir+"/logs/app.jsonl.202602"))
-	if _, _, stderr := runProgram(t, dir, nil, "query"); strings.Contains(stderr, "deleted") {
+	if _, _, stderr := runProgram(t, dir, nil, "query"); strings.Contains(stderr, "missing") {
 		t.Errorf("with all of our files: %s", stderr)
 	}
 	tail := follow.NewTail(dir+"/logs/app.jsonl", record.Filter{}, layout.Cursor{})
@@ -100,7 +100,7 @@ func TestGapsBeforeFirstStartAreNoDeletedFiles(t *testing.T) {
 		t.Errorf("an export ended with %v, and missed %d files", err, tail.MissedFiles)
 	}
 	testutil.Must(t, os.Remove(dir+"/logs/app.jsonl.202603"))
-	if _, _, stderr := runProgram(t, dir, nil, "query"); !strings.Contains(stderr, "a log file was deleted") {
+	if _, _, stderr := runProgram(t, dir, nil, "query"); !strings.Contains(stderr, "app.jsonl.202603 is gone") {
 		t.Errorf("without our first file: got %q, want a note", stderr)
 	}
 }
@@ -115,7 +115,7 @@ func TestReadCommandsReportUndeliveredBuffers(t *testing.T) {
 	w.Log(10)
 	w.Kill()
 	const want = "10 records are not in the log yet: they stay in buffer files until the master of logs runs again"
-	if code, _, stderr := runProgram(t, dir, nil, "query"); code != 0 || !strings.Contains(stderr, want) {
+	if code, _, stderr := runProgram(t, dir, nil, "query"); code != 3 || !strings.Contains(stderr, want) {
 		t.Errorf("exit code %d, %s", code, stderr)
 	}
 }

@@ -13,11 +13,15 @@ import (
 )
 
 // A read does not report damage that a person has accepted, or that is outside its period. It looks that up in the journal, and
-// only once it meets damage. A consumer is told of all damage, since it promises each record or a gap.
+// only once it meets damage.
+
+// needsAllDamage reports whether the read is a consumer's that goes on across jobs. It must learn of every gap, since a job's
+// start record may be in it.
+func (r *reader) needsAllDamage() bool { return r.Committed && !r.UntilJobEnd }
 
 // reportGapBefore reports the files that are missing before all[i].
 func (r *reader) reportGapBefore(all []logfile.File, i int) error {
-	if r.Committed || i == 0 {
+	if r.needsAllDamage() || i == 0 {
 		return r.reportDeletedFile()
 	}
 	after, before := all[i-1].Generation, all[i].Generation
@@ -47,7 +51,7 @@ func (r *reader) reportDeletedFile() error {
 // reportDamage reports that a compressed file cannot be read to its end.
 func (r *reader) reportDamage(p logfile.File, damage error) error {
 	note := "records are missing here: " + damage.Error()
-	if r.Committed {
+	if r.needsAllDamage() {
 		return r.ShowNote(note)
 	}
 	e := r.source.readEvidence()
@@ -65,7 +69,7 @@ func (r *reader) reportDamage(p logfile.File, damage error) error {
 // before the file.
 func (r *reader) excuseSkipped(p logfile.File, before source.SkipCounts) {
 	count := r.Skipped.Invalid + r.Skipped.TooLong - before.Invalid - before.TooLong
-	if count <= 0 || r.Committed || r.Wait != nil {
+	if count <= 0 || r.needsAllDamage() || r.Wait != nil {
 		return
 	}
 	e := r.source.readEvidence()

@@ -71,6 +71,9 @@ type suspect struct {
 	seq          uint64
 	time         string // of the record with that seq
 	holeInPeriod bool
+	missing      uint64 // seqs between its records
+	// startInPeriod is set if its first seqs are missing, and may be from the period. Retention may have deleted them.
+	startInPeriod bool
 }
 
 func newSuspect(q question, id string, run journal.Run) *suspect {
@@ -119,7 +122,9 @@ func (e evidence) dateLosses(ctx context.Context, q question, suspects map[strin
 		endsInPeriod := failed || s.period.Until == "" || s.time < s.period.Until
 		lacksEnd := endsInPeriod && s.seq < s.lastSeq
 		var found []verdict.Finding
-		if failed || s.holeInPeriod || lacksEnd {
+		lacksStart := s.startInPeriod && s.missing < verdict.Of(s.within...).Missing
+		inPeriod := s.holeInPeriod || lacksStart || lacksEnd
+		if failed || inPeriod {
 			found = s.within
 		}
 		if endsInPeriod {
@@ -153,8 +158,13 @@ func (e evidence) findHoles(ctx context.Context, suspects map[string]*suspect) e
 // add takes the run's next record.
 func (s *suspect) add(seq uint64, time string) {
 	reachesPeriod := time >= s.period.Since && (s.period.Until == "" || s.time < s.period.Until)
-	if seq > s.seq+1 && reachesPeriod {
-		s.holeInPeriod = true
+	switch {
+	case seq <= s.seq+1:
+	case s.seq == 0:
+		s.startInPeriod = reachesPeriod
+	default:
+		s.holeInPeriod = s.holeInPeriod || reachesPeriod
+		s.missing += seq - s.seq - 1
 	}
 	s.seq, s.time = seq, time
 }

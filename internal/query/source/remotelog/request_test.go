@@ -16,6 +16,8 @@ import (
 var staysWithReader = map[string]string{
 	"JobApps":             "package jobs turns it into PickedJob",
 	"TimeZone":            "its note advises a setting of the reader's machine",
+	"Answer":              "it gets the notes as they arrive",
+	"ImplicitJob":         "it travels in the call for the caveats",
 	"Unordered":           "it concerns the merge",
 	"OmitMatchHints":      "hints are a call of their own",
 	"Progress":            "it is called for the page's progress frames",
