@@ -41,6 +41,26 @@ func TestSummaryCountsRecordsThatReachNoFile(t *testing.T) {
 	j.equal(table, strings.HasSuffix(table, "complete: every accepted record reached the collector"), true)
 }
 
+func TestScriptIsWarnedIfItsLogHasNoFile(t *testing.T) {
+	const script = `import logging, sys, logbraid
+logbraid.setup_logging(dir="logs", handlers=sys.argv[1:])
+logging.info("red")
+logging.info("blue")
+`
+	const console = "console://stderr?level=error"
+	j := newScript(t)
+	for _, tt := range []struct {
+		handlers []string
+		want     string
+	}{
+		{[]string{console, "default://"}, ""},
+		{[]string{console}, "logbraid: 2 records reached no file: no file handler matches them" + defaultHandlerHint},
+		{[]string{console, "file://errors.log?level=error"}, ""},
+	} {
+		j.equal(strings.Join(tt.handlers, " "), strings.TrimSpace(j.script(script, tt.handlers...).Stderr()), tt.want)
+	}
+}
+
 func TestSharedJobsCountTheirOwnRecordsThatReachNoFile(t *testing.T) {
 	j := newJob(t, "LOGBRAID_HANDLERS=file://logs/third.log?filter=msg=*3")
 	first := j.printer("a")

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -25,6 +26,7 @@ import (
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/internal/worker/output"
@@ -160,7 +162,15 @@ func serve(ctx context.Context, log localLog, requests <-chan byte, out *replyWr
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, master.Close(ctx)) }()
+	defer func() {
+		err = errors.Join(err, master.Close(ctx))
+		if hasFile(cfg.Dir) {
+			return
+		}
+		if n := master.Stats().Collector.NoFile; n > 0 {
+			out.writeMessage(cli.DescribeNoFile(n, cfg.Dir))
+		}
+	}()
 	// Report only errors. The relay warns when another master takes over the directory, but that is over by the time the
 	// script reads the warning.
 	moduleLog := diagnostics.Texts(out.writeMessage, slog.LevelError)
@@ -174,6 +184,13 @@ func serve(ctx context.Context, log localLog, requests <-chan byte, out *replyWr
 	flushTimeout := cmp.Or(max(cfg.CloseTimeout, 0), embedded.DefaultCloseTimeout)
 	runner := scriptRelay{pythonRelay: module, endReporter: host.Of(master), script: script, flushTimeout: flushTimeout}
 	return runner.run(ctx, requests, out)
+}
+
+// hasFile reports whether any handler of a log directory writes a file. If so, the records that it leaves out get no warning: the
+// script has chosen its filter, and has no way to silence one.
+func hasFile(dir string) bool {
+	handlers, _ := layout.ReadHandlers(dir)
+	return slices.ContainsFunc(handlers, func(h layout.FileHandler) bool { return !h.Former })
 }
 
 // A scriptEndReporter records how the script ends. Its methods are those of [host.Master].
