@@ -29,8 +29,8 @@ func TestDocsCiteOnlyExistingTests(t *testing.T) {
 		return err
 	})
 	testutil.Must(t, err)
-	named := regexp.MustCompile("`((?:Test|Fuzz)[A-Z0-9]\\w*)`")
-	for _, page := range []string{"README.md", "docs/adr/evidence.md"} {
+	named := regexp.MustCompile(`\b((?:Test|Fuzz)[A-Z0-9]\w*)`)
+	for _, page := range []string{"README.md", "docs/adr/evidence.md", "tests/faults/doc_test.go"} {
 		text, err := os.ReadFile(filepath.Join(root, page))
 		testutil.Must(t, err)
 		all := named.FindAllSubmatch(text, -1)
