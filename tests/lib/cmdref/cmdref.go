@@ -52,6 +52,10 @@ func render(t *testing.T, root *cobra.Command) string {
 		c.Flags().VisitAll(func(f *pflag.Flag) { uses[words(f)]++ })
 	}
 	shared := pflag.NewFlagSet("shared", pflag.ContinueOnError)
+	readers := pflag.NewFlagSet("readers", pflag.ContinueOnError) // --dir has another meaning there
+	logs := slices.IndexFunc(commands, func(c *cobra.Command) bool { return c.Name() == "logs" })
+	readersDir := *commands[logs].Flags().Lookup("dir")
+	readers.AddFlag(&readersDir)
 	sections := ""
 	top := section("## ", root, printedHelp(t, root))
 	for _, c := range commands {
@@ -69,6 +73,8 @@ func render(t *testing.T, root *cobra.Command) string {
 				fallthrough
 			case listed != nil && words(listed) == words(f):
 				others = append(others, "`--"+f.Name+"`")
+			case f.Name == "dir" && words(f) == words(&readersDir):
+				others = append(others, "`--dir` for reading")
 			default: // the name means something else here
 				return
 			}
@@ -84,7 +90,8 @@ func render(t *testing.T, root *cobra.Command) string {
 			sections += "\nIt also takes [settings](settings.md).\n"
 		}
 	}
-	return top + "\n### Shared flags\n\n```text\n" + cli.FlagUsages(shared, 100) + "```\n" + sections
+	return top + "\n### Shared flags\n\n```text\n" + cli.FlagUsages(shared, 100) + "\nFor reading:\n" +
+		cli.FlagUsages(readers, 100) + "```\n" + sections
 }
 
 // printedHelp returns what the program prints for --help. It runs the program, because the command "completion" and the
