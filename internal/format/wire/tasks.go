@@ -110,6 +110,16 @@ func (l TaskList) Unlisted() (sum int) {
 	return sum
 }
 
+// For "logbraid tasks", a roll call has "tasks":{"id":"TB3XN6K7QJ","limit":20}. A worker answers with a heartbeat as soon as no
+// batch is in flight. It adds the header Logbraid-Tasks, with its oldest tasks as JSON in base64:
+//
+//	{"id":"TB3XN6K7QJ","total":1,"tasks":[{"pid":7,"started":"2026-11-21T10:00:00Z","age":252.1,"fields":{"trial":5}}]}
+//
+// "age" is in seconds, and "more" counts the tasks that are left out. An answer beyond 60 KiB is split: "total" counts the tasks of
+// all parts, and "offset" those of the earlier ones. A relay adds "relay":true, and a worker's own answer for the same task wins.
+// Before its first acknowledged batch, a worker answers only if it has tasks, with last=0 and without alive=1. Answers never enter
+// the log, but a stream stores them as it does heartbeats.
+
 // TasksHeader is the NATS header that carries a [TaskAnswer], as JSON in base64. The rest of the message is a heartbeat,
 // so older receivers accept it; they would reject a payload.
 const TasksHeader = "Logbraid-Tasks"
