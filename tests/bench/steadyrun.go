@@ -13,6 +13,11 @@ import (
 )
 
 // A steady run is measured in a window in its middle, so that start and exit do not count.
+//
+// The CPU time includes the workers' own pacing. Work that recurs less often, such as a heartbeat, may fall outside the
+// window. Bytes are write_bytes of /proc/PID/io: log files, journal and buffers, in whole pages. A page counts again if
+// it changes after an fsync, which the peers never call. On tmpfs the figure is 0, so give -scratch a directory on a
+// disk.
 const (
 	steadyLead   = job.Lead
 	steadyWindow = job.Window
