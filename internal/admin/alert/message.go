@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	maxMessageLen = 1850 // bytes; Discord allows 2,000 characters
-	maxLineLen    = groups.MaxBriefLen
-	maxNamesLen   = 100 // of the app, and of the list of workers
+	maxMessageLen = 1850               // bytes; Discord allows 2,000 characters
+	maxLineLen    = groups.MaxBriefLen // a long record loses its other fields before its message and error
+	maxNamesLen   = 100                // of the app, and of the list of workers
 )
 
 // FormatMessage formats the text of an alert. It also returns the groups that fit into it.
