@@ -6,6 +6,20 @@
 //   - remotelog: the URL of a status page
 //
 // Package reader decides the kind when it opens a log. Packages merge, jobs and hintsearch use only the interface.
+//
+// # Adding a reading flag
+//
+// A flag that selects records is a field of filter.Spec, which Spec.Parse turns into a condition, and a flag in
+// internal/ui/commands/selection.go. A new field of Filter also goes into internal/query/filter/portable.go. For the
+// status page, add it to SpecFromURL and state.js.
+//
+// A flag that changes how the log is read is a field of [ReadOptions], applied in internal/query/emit or in each kind of
+// source. Add it to remotelog/request.go, omitted while unused; a test fails until it travels. State that must survive a
+// reconnect goes into resumePoint. If the flag cannot work with --sort or --limit, add it to conflicts in
+// internal/ui/commands/logs_sort.go.
+//
+// For either kind, run "go generate ./...", and add the flag to docs/reference/query.md and to the generator in
+// tests/remote/oracle_test.go.
 package source
 
 import (
