@@ -9,7 +9,8 @@ import (
 )
 
 // ackWait is when the server gives a message to another member of a group. While a member is connected, it keeps its
-// messages in progress.
+// messages in progress, so a slow handler causes no redelivery. It gives them back only when it closes or reconnects,
+// because another member would get them out of order.
 const ackWait = 6 * time.Second
 
 // An ackType is what is sent to a message's reply subject. The subject alone is kept of a message that awaits a commit.

@@ -11,6 +11,10 @@ import (
 
 // purgeHolds tracks the readers that hold back the purge. Unlike a collector, a reader must never cause backpressure on
 // the workers, so its hold is bounded: see holdKind. Owned by purgeLoop.
+//
+// Deliveries and checkpoints cannot show a reader that is slow within one message. So a live reader also saves a count
+// of what its loop has taken. A reader whose role forbids a checkpoint pulls a message every ten seconds while it works
+// through its prefetch.
 type purgeHolds struct {
 	readers     map[string]*hold // by the name of their consumer
 	updatedAt   time.Time

@@ -4,6 +4,16 @@
 // other lines. The index therefore describes each zone, a range of whole lines in one file. It is only a cache: readers read
 // whatever it does not cover.
 //
+// The writer appends a line to its index for each zone, at rotation and at shutdown, and does not sync it. The line has
+// the byte range, its oldest and newest time, and its most severe level, which serves a job's final report. A reader
+// recognizes a file by its first line, and checks that an uncompressed range still ends in the same record. The index
+// does not cover files with placeholders in their path, the last range before a kill, or its own older half once it
+// reaches 4 MiB.
+//
+// A reader's summaries are saved in one checksummed file for each log file, for committed text only. A reader checks
+// that they still match the log file, and otherwise counts it again. The state files jobs and starts are separate, since
+// they hold facts that the log does not.
+//
 //	index.go    zones, and the lookup of those that a reader can skip
 //	writer.go   the log's writer records the times of large zones, and merges small ones
 //	summary.go  a reader summarizes the zones that it needs, with counts by job; runlist.go lists their runs
