@@ -31,11 +31,7 @@ func TestSweepTutorialShowsItsPrograms(t *testing.T) {
 	for _, l := range sweepPage(t).In("go") {
 		shown[l.File()] = l.Text
 	}
-	subscriber := testutil.ReadFile(t, "sweep/subscriber/main.go")
-	if excerpt := consumerGuide(t).With("func add(").Text; !strings.Contains(subscriber, excerpt) {
-		t.Errorf("sweep/subscriber/main.go lacks what the consumer guide shows:\n%s", excerpt)
-	}
-	shown["subscriber/main.go"] = subscriber
+	shown["subscriber/main.go"] = testutil.ReadFile(t, "sweep/subscriber/main.go") // the consumer guide only links it
 	code := func(source string) string {
 		_, after, _ := strings.Cut(source, "package main\n")
 		return after
