@@ -53,15 +53,6 @@ func AppendSeqEnd(dst []byte, seq uint64) []byte {
 	return append(strconv.AppendUint(dst, seq, 10), "}\n"...)
 }
 
-// SeqEndLen returns the number of bytes that [AppendSeqEnd] appends for seq.
-func SeqEndLen(seq uint64) int {
-	n := len("0}\n")
-	for ; seq >= 10; seq /= 10 {
-		n++
-	}
-	return n
-}
-
 // MaxSeqEndLen is the maximum number of bytes that [AppendSeqEnd] appends: 20 digits, a brace and a newline.
 const MaxSeqEndLen = 22
 

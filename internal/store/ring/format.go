@@ -290,8 +290,8 @@ func decodeSlot(b []byte) slot {
 func (s slot) encode(b []byte, ordinal uint64) {
 	_ = b[slotSize-1]
 	binary.LittleEndian.PutUint64(b, s.seq)
-	binary.LittleEndian.PutUint32(b[8:], uint32(ordinal))
-	binary.LittleEndian.PutUint32(b[12:], s.off)
+	// One store for both: the checksum reads eight bytes at a time, and a load that spans two stores stalls the CPU.
+	binary.LittleEndian.PutUint64(b[8:], uint64(uint32(ordinal))|uint64(s.off)<<32)
 	binary.LittleEndian.PutUint32(b[16:], s.len)
 }
 

@@ -66,6 +66,7 @@ type Ring struct {
 	dropped         uint64               // seqs without a record: all drops except the DropRejected ones
 	damagedCount    int                  // corrupt or missing records in the files
 	lostCount       uint64               // damaged records that the head has passed
+	lineEnd         wire.LineEnd
 	sealed          bool
 	spillErr        error    // why the ring has spilled; nil once everything is on disk again
 	headerSpilled   bool     // the file lacks the current header
@@ -77,6 +78,7 @@ type Ring struct {
 func newRing(info Info, path string) *Ring {
 	s := &segment{layout: info.layout, filePath: path}
 	r := &Ring{info: info, trailer: wire.AppendTrailer(nil, info.Identity), segment: s, headerSegment: s, maxSpillBytes: maxSpillBytes}
+	r.lineEnd = wire.NewLineEnd(info.Identity)
 	r.path.Store(&path)
 	return r
 }
@@ -135,7 +137,8 @@ func (r *Ring) appendLocked(body []byte, sum uint32, quota int) (seq uint64, err
 	}
 	ordinal := r.counter(counterTail)
 	seq = ordinal + r.dropped + 1
-	n := uint64(len(body) + len(r.trailer) + wire.SeqEndLen(seq))
+	end := r.lineEnd.For(seq)
+	n := uint64(len(body) + len(end))
 	to := r.newestSegment()
 	segmentQuota := quota
 	if r.growable {
@@ -158,9 +161,8 @@ func (r *Ring) appendLocked(body []byte, sum uint32, quota int) (seq uint64, err
 		}
 	}
 	line := to.data[off : off+n : off+n]
-	copied := copy(line, body)
-	copied += copy(line[copied:], r.trailer)
-	wire.AppendSeqEnd(line[:copied], seq) // in place: n counts it
+	copy(line, body)
+	copy(line[len(body):], end)
 	s := slot{seq: seq, off: uint32(off), len: uint32(n)}
 	index := to.index[at : at+slotSize]
 	s.encode(index, ordinal)

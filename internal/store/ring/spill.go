@@ -87,8 +87,13 @@ func (r *Ring) spillNextLocked() (spilled bool, err error) {
 
 // catchFault runs f, and returns a memory fault or a filePanic as an error. Other panics continue.
 func catchFault(f func()) (err error) {
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	before := debug.SetPanicOnFault(true)
+	returned := false
 	defer func() {
+		debug.SetPanicOnFault(before)
+		if returned {
+			return
+		}
 		switch v := recover().(type) {
 		case nil:
 		case filePanic:
@@ -100,6 +105,7 @@ func catchFault(f func()) (err error) {
 		}
 	}()
 	f()
+	returned = true
 	return nil
 }
 

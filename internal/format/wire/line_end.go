@@ -1,0 +1,28 @@
+package wire
+
+import "github.com/logbraid/logbraid/pkg/record"
+
+// A LineEnd makes what follows the body in each line of a run: the trailer and the seq. Consecutive seqs mostly differ in their last
+// digit only, so it keeps the text. It is not safe for concurrent use.
+type LineEnd struct {
+	text       []byte
+	trailerLen int
+	seq        uint64 // in text
+}
+
+// NewLineEnd returns the LineEnd of a run.
+func NewLineEnd(id record.Identity) LineEnd {
+	trailer := AppendTrailer(nil, id)
+	return LineEnd{text: AppendSeqEnd(trailer, 0), trailerLen: len(trailer)}
+}
+
+// For returns the end of the line with this seq. It is valid until the next call.
+func (e *LineEnd) For(seq uint64) []byte {
+	if seq == e.seq+1 && seq%10 != 0 {
+		e.text[len(e.text)-len("0}\n")]++
+	} else {
+		e.text = AppendSeqEnd(e.text[:e.trailerLen], seq)
+	}
+	e.seq = seq
+	return e.text
+}
