@@ -27,27 +27,26 @@ import (
 )
 
 // An entrance is a way to start logging, and what a program can expect of it. Every entrance keeps the error before
-// os.Exit.
+// os.Exit, and applies its settings to the loggers in package variables.
 type entrance struct {
 	run    func(work func(*Master)) // starts logging, calls work with its master or nil, and closes
 	master bool
 
 	exitStatus bool // the log has the job's exit status
-	levels     bool // the levels in the code reach a logger in a package variable
-	redaction  bool // so do the redaction rules
+	envOnly    bool // it takes no settings in code
 }
 
 var entrances = map[string]entrance{
-	"MainWith":    {run: withMainWith, levels: true, redaction: true},
-	"FromEnv":     {run: withFromEnv},
-	"FromEnvWith": {run: withFromEnvWith, levels: true, redaction: true},
+	"MainWith":    {run: withMainWith},
+	"FromEnv":     {run: withFromEnv, envOnly: true},
+	"FromEnvWith": {run: withFromEnvWith},
 
-	"ConfigFromEnv, SetDefault": {run: withConfigFromEnv, redaction: true},
-	"literal, SetDefault":       {run: withLiteral, redaction: true},
+	"ConfigFromEnv, SetDefault": {run: withConfigFromEnv},
+	"literal, SetDefault":       {run: withLiteral},
 
-	"embedded.MainWith": {run: withMasterMainWith, master: true, exitStatus: true, levels: true, redaction: true},
-	"embedded.FromEnv":  {run: withMasterFromEnv, master: true},
-	"embedded.Start":    {run: withMasterStart, master: true, levels: true, redaction: true},
+	"embedded.MainWith": {run: withMasterMainWith, master: true, exitStatus: true},
+	"embedded.FromEnv":  {run: withMasterFromEnv, master: true, envOnly: true},
+	"embedded.Start":    {run: withMasterStart, master: true},
 }
 
 func TestEntrances(t *testing.T) {
@@ -134,17 +133,20 @@ func checkLastErrorInOutage(t *testing.T, _ entrance, cmd *exec.Cmd) {
 func checkEarlyLoggerAndEnding(t *testing.T, e entrance, cmd *exec.Cmd) {
 	readLog := e.provideLog(t, cmd)
 	cmd.Env = append(cmd.Env, "WORK=use an early logger")
+	if e.envOnly {
+		cmd.Env = append(cmd.Env, "LOGBRAID_LEVELS=debug")
+	}
 	if !e.master {
 		cmd.Env = append(cmd.Env, "LOGBRAID_BUFFER_DIR=buffers")
 	}
 	runForStderr(t, cmd, 0)
 	log := readLog()
-	testutil.Must(t, checkOneLine(log, "early info", nil))
-	if got := strings.Contains(log, "early debug"); got != e.levels {
-		t.Errorf("got the debug record: %t, want %t:\n%s", got, e.levels, log)
+	for _, from := range []string{"Default", "FromEnv"} {
+		testutil.Must(t, checkOneLine(log, "info of "+from, nil))
+		testutil.Must(t, checkOneLine(log, "debug of "+from, nil))
 	}
-	if got := !strings.Contains(log, cardNumber); got != e.redaction {
-		t.Errorf("got redaction: %t, want %t:\n%s", got, e.redaction, log)
+	if !e.envOnly && strings.Contains(log, cardNumber) {
+		t.Errorf("got the card number, want it redacted:\n%s", log)
 	}
 	if got, _ := problemsAndDeaths(log); got != "" {
 		t.Errorf("got the problems %q, want none:\n%s", got, log)
@@ -214,10 +216,15 @@ func roleEntrance() {
 			os.Exit(1)
 		})
 	case "use an early logger":
-		early := publisher.Default().Logger("db")
+		early := map[string]*publisher.Logger{
+			"Default": publisher.Default().Logger("db"),
+			"FromEnv": testutil.Value(publisher.FromEnv()).Logger("db"),
+		}
 		run(func(*Master) {
-			early.Debug("early debug")
-			early.Info("early info", slog.String("card", cardNumber))
+			for from, log := range early {
+				log.Debug("debug of " + from)
+				log.Info("info of "+from, slog.String("card", cardNumber))
+			}
 		})
 	}
 }

@@ -107,27 +107,26 @@ func roleEarlyPublisherAndSetDefault() {
 	configured := testutil.Value(publisher.New(cfg))
 	defer configured.Close(context.Background())
 
-	early := publisher.Default()
-	publisher.SetDefault(configured)
-	early.Logger("").Info("of Default", card)
-	publisher.SetDefault(early)
-	early.Logger("").Info("restored", card)
-
+	ofDefault := publisher.Default().Logger("")
 	held := testutil.Value(publisher.FromEnv())
 	defer held.Close(context.Background())
+	ofFromEnv := held.Logger("")
 	publisher.SetDefault(configured)
-	held.Logger("").Info("of FromEnv", card)
+	ofDefault.Info("of Default", card)
+	ofFromEnv.Info("of FromEnv", card)
+	publisher.SetDefault(held)
+	ofDefault.Info("of its own default", card)
 }
 
-func TestSetDefaultRedactsLoggersOfDefault(t *testing.T) {
+func TestSetDefaultRedactsEarlyLoggers(t *testing.T) {
 	t.Parallel()
 	for _, rule := range []string{"ReplaceAttr", "ReplaceOriginal"} {
 		t.Run(rule, func(t *testing.T) {
 			cmd, logPath := habitColumn{"worker", "external"}.command(t, "early publisher, SetDefault")
 			cmd.Env = append(cmd.Env, "RULE="+rule)
 			runForStderr(t, cmd, 0)
-			for msg, want := range map[string]string{"of Default": "***", "restored": cardNumber, "of FromEnv": cardNumber} {
-				testutil.Must(t, checkOneLine(testutil.ReadFile(t, logPath), msg, []string{want}))
+			for _, msg := range []string{"of Default", "of FromEnv", "of its own default"} {
+				testutil.Must(t, checkOneLine(testutil.ReadFile(t, logPath), msg, []string{"***", "configured"}))
 			}
 		})
 	}
@@ -136,15 +135,23 @@ func TestSetDefaultRedactsLoggersOfDefault(t *testing.T) {
 // roleSetDefaultWithoutClose relies on the loggers of Default, which need no Close.
 func roleSetDefaultWithoutClose() {
 	early := publisher.Default().Logger("")
-	publisher.SetDefault(testutil.Value(publisher.New(publisher.Config{ReplaceAttr: hideCard})))
-	early.Error("last words", slog.String("card", cardNumber))
+	cfg := testutil.Value(publisher.ConfigFromEnv(nil))
+	cfg.ReplaceAttr = hideCard
+	publisher.SetDefault(testutil.Value(publisher.New(cfg)))
+	for range 100 {
+		early.Info("row", slog.String("card", cardNumber))
+	}
 	os.Exit(1)
 }
 
-func TestSetDefaultLeavesEarlyLoggersTheirServer(t *testing.T) {
+func TestEarlyLoggersDeliverWithoutClose(t *testing.T) {
 	t.Parallel()
-	cmd, logPath := habitColumn{"worker", "external"}.command(t, "early publisher, no Close")
-	cmd.Env = append(cmd.Env, "LOGBRAID_BUFFER_DIR=")
-	runForStderr(t, cmd, 1)
-	testutil.Must(t, checkOneLine(testutil.ReadFile(t, logPath), "last words", []string{"***"}))
+	for _, dir := range []string{"", publisher.NoBufferDir} {
+		cmd, logPath := habitColumn{"worker", "external"}.command(t, "early publisher, no Close")
+		cmd.Env = append(cmd.Env, "LOGBRAID_BUFFER_DIR="+dir)
+		runForStderr(t, cmd, 1)
+		if got := strings.Count(testutil.ReadFile(t, logPath), `"card":"***"`); got != 100 {
+			t.Errorf("buffer directory %q: got %d redacted records, want 100", dir, got)
+		}
+	}
 }

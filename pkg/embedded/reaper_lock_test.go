@@ -8,7 +8,6 @@ import (
 
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/ending"
-	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -78,7 +77,6 @@ func joinWithLockedBuffer(t *testing.T, dir string, lockTimeout time.Duration) (
 	t.Setenv("LOGBRAID_BUFFER_DIR", t.TempDir())
 	joined, err := startForMain(t.Context(), nil)
 	testutil.Must(t, err)
-	t.Cleanup(func() { publisher.SetDefault(nil) })
 	joined.reaper.lockTimeout = lockTimeout
 
 	id := record.Identity{App: "etl", Worker: "w1", Run: joined.newRunID()}

@@ -44,7 +44,7 @@ func TestSetDefaultsCapturesTheProcessPublisher(t *testing.T) {
 		publisher.Info("after")
 		wantMessages(t, outer, "before", "after")
 	})
-	if publisher.Default() == ended {
+	if publisher.Default().Identity() == ended.Identity() {
 		t.Error("the publisher of a test that has ended is still the default")
 	}
 }

@@ -20,42 +20,43 @@ import (
 func newDiscardPublisher(tb testing.TB, dir string) *Publisher {
 	tb.Helper()
 	cfg := Config{App: "etl", Worker: "w3", BufferDir: dir, Diagnostics: slog.New(slog.DiscardHandler)}.withDefaults()
-	p := &Publisher{
+	r := &run{
 		cfg: cfg, id: record.Identity{App: "etl", Worker: "w3", Run: wire.NewRunID()}, maxLineLen: cfg.MaxRecord,
 		closing: make(chan struct{}), senderDone: make(chan struct{}),
 	}
-	p.supervision.pub = p
-	p.sendLoop.pub = p
-	p.sendLoop.wakeUp = make(chan struct{}, 1)
+	r.attachHandle()
+	r.supervision.run = r
+	r.sendLoop.run = r
+	r.sendLoop.wakeUp = make(chan struct{}, 1)
 	levels, err := units.ParseLevels("info")
 	testutil.Must(tb, err)
-	p.levels.set(levels)
-	if p.ring, err = p.newBuffer(); err != nil {
+	r.levels.set(levels)
+	if r.ring, err = r.newBuffer(); err != nil {
 		tb.Fatal(err)
 	}
-	p.overflow = newOverflowGate(p.ring, cfg, p.sendLoop.wake)
+	r.overflow = newOverflowGate(r.ring, cfg, r.sendLoop.wake)
 	go func() {
-		defer close(p.senderDone)
-		for !p.closed.Load() {
-			_, b, ok := p.ring.PeekBatch(2<<20, 1<<20)
+		defer close(r.senderDone)
+		for !r.closed.Load() {
+			_, b, ok := r.ring.PeekBatch(2<<20, 1<<20)
 			if !ok {
-				p.sendLoop.park(senderIdle, nil, p.hasUnacked)
+				r.sendLoop.park(senderIdle, nil, r.hasUnacked)
 				continue
 			}
 			time.Sleep(100 * time.Microsecond) // the round trip to the collector
-			p.ring.Release(b.Last)
-			p.overflow.onProgress()
+			r.ring.Release(b.Last)
+			r.overflow.onProgress()
 		}
 	}()
 	tb.Cleanup(func() {
-		p.closed.Store(true)
-		close(p.closing)
-		<-p.senderDone
-		if err := p.ring.Remove(); err != nil {
+		r.closed.Store(true)
+		close(r.closing)
+		<-r.senderDone
+		if err := r.ring.Remove(); err != nil {
 			tb.Error(err)
 		}
 	})
-	return p
+	return r.handle
 }
 
 const benchMessage = "a message of about eighty characters, as in the other benchmarks of the project"

@@ -14,101 +14,101 @@ import (
 )
 
 // newBuffer creates the buffer, and sets Config.BufferDir to the directory of its file, or to "" if it is in memory.
-func (p *Publisher) newBuffer() (*ring.Ring, error) {
-	size := p.cfg.Buffer
-	token, _ := natsconn.JoinToken(p.cfg.NATS)
-	owner := ring.Owner{Identity: p.id, SubjectPrefix: p.cfg.Prefix, Fields: p.cfg.Fields, LogKey: token.LogKey()}
-	if p.cfg.ReplaceAttr != nil {
-		owner.Fields = redact.Func(p.cfg.ReplaceAttr).ApplyToFields(p.constantAttrs, maxFieldsLen)
+func (r *run) newBuffer() (*ring.Ring, error) {
+	size := r.cfg.Buffer
+	token, _ := natsconn.JoinToken(r.cfg.NATS)
+	owner := ring.Owner{Identity: r.id, SubjectPrefix: r.cfg.Prefix, Fields: r.cfg.Fields, LogKey: token.LogKey()}
+	if r.cfg.ReplaceAttr != nil {
+		owner.Fields = redact.Func(r.cfg.ReplaceAttr).ApplyToFields(r.constantAttrs, maxFieldsLen)
 	}
-	if size == Unlimited || p.cfg.growsInOutage {
-		size = max(defaultBufferSize, 2*p.cfg.MaxRecord)
+	if size == Unlimited || r.cfg.growsInOutage {
+		size = max(defaultBufferSize, 2*r.cfg.MaxRecord)
 		owner.UnlimitedBuffer = true
 	}
 	switch {
-	case p.cfg.BufferDir == NoBufferDir:
-	case p.cfg.BufferDir != "":
-		return p.newBufferFile(size, owner)
-	case p.cfg.Buffer == Unlimited || p.cfg.NATS.InProcess == nil: // no later start could reach a server in this process
-		r, err := p.newDefaultBufferFile(size, owner)
-		if err == nil || p.cfg.Buffer == Unlimited {
-			return r, err
+	case r.cfg.BufferDir == NoBufferDir:
+	case r.cfg.BufferDir != "":
+		return r.newBufferFile(size, owner)
+	case r.cfg.Buffer == Unlimited || r.cfg.NATS.InProcess == nil: // no later start could reach a server in this process
+		buffer, err := r.newDefaultBufferFile(size, owner)
+		if err == nil || r.cfg.Buffer == Unlimited {
+			return buffer, err
 		}
 	}
-	p.cfg.BufferDir = ""
-	return ring.New(size, p.id)
+	r.cfg.BufferDir = ""
+	return ring.New(size, r.id)
 }
 
-func (p *Publisher) newDefaultBufferFile(size int, owner ring.Owner) (r *ring.Ring, err error) {
-	p.cfg.BufferDir, err = sender.MakeDefaultBufferDir(p.cfg.NATS, p.cfg.Prefix)
+func (r *run) newDefaultBufferFile(size int, owner ring.Owner) (buffer *ring.Ring, err error) {
+	r.cfg.BufferDir, err = sender.MakeDefaultBufferDir(r.cfg.NATS, r.cfg.Prefix)
 	if err != nil {
 		return nil, err
 	}
-	r, err = p.newBufferFile(size, owner)
-	p.dirIsDefault = err == nil
-	return r, err
+	buffer, err = r.newBufferFile(size, owner)
+	r.dirIsDefault = err == nil
+	return buffer, err
 }
 
-func (p *Publisher) newBufferFile(size int, owner ring.Owner) (r *ring.Ring, err error) {
+func (r *run) newBufferFile(size int, owner ring.Owner) (buffer *ring.Ring, err error) {
 	// The files are used by name for as long as the program runs, and it may change its directory.
-	p.cfg.BufferDir, err = filepath.Abs(p.cfg.BufferDir)
+	r.cfg.BufferDir, err = filepath.Abs(r.cfg.BufferDir)
 	if err != nil {
 		return nil, fmt.Errorf("create buffer directory: %w", err)
 	}
-	return ring.CreateOrSpill(filepath.Join(p.cfg.BufferDir, ring.FileName(p.id)), size, owner)
+	return ring.CreateOrSpill(filepath.Join(r.cfg.BufferDir, ring.FileName(r.id)), size, owner)
 }
 
 // onJoining assigns the buffer to the log that is about to get its records, so that a kill leaves the rest to the same log.
-func (p *Publisher) onJoining(logKey uint64) error {
-	p.ring.SetLogKey(logKey)
+func (r *run) onJoining(logKey uint64) error {
+	r.ring.SetLogKey(logKey)
 	return nil
 }
 
 // watchBuffer checks the buffer file periodically until the sender has stopped.
-func (p *Publisher) watchBuffer() {
-	if p.ring.Path() == "" {
-		<-p.senderDone
+func (r *run) watchBuffer() {
+	if r.ring.Path() == "" {
+		<-r.senderDone
 		return
 	}
-	p.checkAndLogSpill()
-	defer p.checkAndLogSpill()
+	r.checkAndLogSpill()
+	defer r.checkAndLogSpill()
 	tick := time.NewTicker(ring.MaintainInterval)
 	defer tick.Stop()
-	defer processEvidence.remove(p)
-	closing := p.closing
+	defer processEvidence.remove(r)
+	closing := r.closing
 	for {
 		select {
 		case <-closing: // a kill while Close waits for the server is no death
 			closing = nil
-			processEvidence.remove(p)
+			processEvidence.remove(r)
 		case <-tick.C:
-			p.maintainBuffer()
-			if p.overflow.dropping.Load() {
-				p.newNote().Save(p.relayDir)
+			r.maintainBuffer()
+			if r.overflow.dropping.Load() {
+				r.newNote().Save(r.relayDir)
 			}
 			processEvidence.maintain()
-		case <-p.senderDone:
+		case <-r.senderDone:
 			return
 		}
 	}
 }
 
-func (p *Publisher) maintainBuffer() {
-	durable := p.ring.Durable()
-	spilled := p.checkAndLogSpill()
-	restored, err := p.ring.Maintain()
-	if spilled && p.ring.SpillErr() == nil {
-		p.diskOutageLog.End("the buffer is on disk again", slog.String("file", p.ring.Path()))
-		p.overflow.onRoom() // a growing buffer has room again
+func (r *run) maintainBuffer() {
+	durable := r.ring.Durable()
+	spilled := r.checkAndLogSpill()
+	restored, err := r.ring.Maintain()
+	if spilled && r.ring.SpillErr() == nil {
+		r.diskOutageLog.End("the buffer is on disk again", slog.String("file", r.ring.Path()))
+		r.overflow.onRoom() // a growing buffer has room again
 	}
 	switch {
 	case restored:
-		p.cfg.Diagnostics.Warn("the buffer file was removed and has been rewritten; if machines share its directory, set LOGBRAID_BUFFER_DIR to a local disk",
-			"file", p.ring.Path())
-		p.setCrashOutput()
+		r.cfg.Diagnostics.Warn("the buffer file was removed and has been rewritten; if machines share its directory, set LOGBRAID_BUFFER_DIR to a local disk",
+			"file", r.ring.Path())
+		r.setCrashOutput()
 	case err != nil && durable:
-		p.cfg.Diagnostics.Error("the buffer file was removed: unacknowledged records are lost if the process is killed",
-			"file", p.ring.Path(), "error", err)
+		r.cfg.Diagnostics.Error("the buffer file was removed: unacknowledged records are lost if the process is killed",
+			"file", r.ring.Path(), "error", err)
 	}
 }
 
@@ -117,16 +117,16 @@ func (p *Publisher) maintainBuffer() {
 const spillWarnInterval = time.Minute
 
 // checkAndLogSpill reports whether the buffer keeps records in memory because its file cannot be written, and logs that.
-func (p *Publisher) checkAndLogSpill() bool {
-	err := p.ring.SpillErr()
+func (r *run) checkAndLogSpill() bool {
+	err := r.ring.SpillErr()
 	if err == nil {
 		return false
 	}
-	if time.Since(p.spilledAt) >= spillWarnInterval {
-		p.diskOutageLog.Logger().ErrorContext(outagelog.Warning(),
+	if time.Since(r.spilledAt) >= spillWarnInterval {
+		r.diskOutageLog.Logger().ErrorContext(outagelog.Warning(),
 			"the buffer file cannot be written: records are kept in memory until it can, and lost if the process is killed",
-			"file", p.ring.Path(), "error", err)
+			"file", r.ring.Path(), "error", err)
 	}
-	p.spilledAt = time.Now()
+	r.spilledAt = time.Now()
 	return true
 }

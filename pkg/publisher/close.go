@@ -29,10 +29,20 @@ func (p *Publisher) Close(ctx context.Context) error {
 		p.logPanic(v)
 		defer panic(v)
 	}
-	if !p.cfg.stderrLogged {
+	if !p.current().cfg.stderrLogged {
 		markPanickedTask()
 	}
-	return p.release(ctx)
+	r := p.release()
+	ctx, cancel := r.withCloseTimeout(ctx)
+	defer cancel()
+	if p == r.handle || r.cfg.fromEnv || r.closed.Load() {
+		return r.close(ctx)
+	}
+	err := r.flush(ctx) // the run belongs to a master, or to the caller of SetDefault
+	if err != nil {
+		r.dumpUnacked() // the process may end now
+	}
+	return err
 }
 
 // withCloseTimeout limits the wait of Close, unless ctx has a deadline that is still ahead.
@@ -41,37 +51,39 @@ func (p *Publisher) Close(ctx context.Context) error {
 // close timeout. That process will deliver the worker's buffer file. So a long outage delays a job by about two
 // timeouts, however many workers it has. If the server is up and only the collector is down, each worker waits for its
 // own timeout.
-func (p *Publisher) withCloseTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+func (r *run) withCloseTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	if ctx.Err() != nil {
 		ctx = context.WithoutCancel(ctx)
 	}
 	if _, bounded := ctx.Deadline(); bounded {
 		return ctx, func() {}
 	}
-	return p.supervision.cancelInOutage(backoff.WithStallTimeout(ctx, p.cfg.CloseTimeout, p.deliveredCount))
+	return r.supervision.cancelInOutage(backoff.WithStallTimeout(ctx, r.cfg.CloseTimeout, r.deliveredCount))
 }
 
 // close ends the run.
-func (p *Publisher) close(ctx context.Context) error {
-	p.closeOnce.Do(func() {
-		p.logrus.flushOutputs()
-		p.closed.Store(true)
-		p.withdrawPromise()
-		p.outage.setPath("")
-		close(p.closing)
-		if p.overflow != nil {
-			p.overflow.close()
+func (r *run) close(ctx context.Context) error {
+	r.closeOnce.Do(func() {
+		for _, p := range r.handles() {
+			p.logrus.flushOutputs()
+		}
+		r.closed.Store(true)
+		r.withdrawPromise()
+		r.outage.setPath("")
+		close(r.closing)
+		if r.overflow != nil {
+			r.overflow.close()
 		}
 	})
-	if p.console != nil {
+	if r.console != nil {
 		return nil
 	}
 	select {
-	case <-p.cleanupDone:
+	case <-r.cleanupDone:
 	case <-ctx.Done():
-		p.abortOnce.Do(func() {
-			p.abortCause = context.Cause(ctx)
-			close(p.abort)
+		r.abortOnce.Do(func() {
+			r.abortCause = context.Cause(ctx)
+			close(r.abort)
 		})
 		timer := time.NewTimer(closeGrace)
 		defer timer.Stop()
@@ -79,63 +91,63 @@ func (p *Publisher) close(ctx context.Context) error {
 			timer.Reset(0) // the sender may be in a connection attempt
 		}
 		select {
-		case <-p.cleanupDone:
+		case <-r.cleanupDone:
 		case <-timer.C:
-			p.ring.Seal() // as watchAndCleanUp would: the process may end now, and it was closed
-			p.dumpUnacked()
+			r.ring.Seal() // as watchAndCleanUp would: the process may end now, and it was closed
+			r.dumpUnacked()
 		}
 	}
 	var cause error
 	select {
-	case <-p.abort: // perhaps by an earlier call
-		cause = p.abortCause
+	case <-r.abort: // perhaps by an earlier call
+		cause = r.abortCause
 	default:
 	}
-	admitted, released := p.ring.Progress()
-	rejected := p.ring.RejectedCount() // first, because the total includes it
-	stats := p.ring.Stats()
-	err := p.unackedError(admitted-released, stats.TotalDropped()-rejected, cause)
-	p.noteClose(err)
+	admitted, released := r.ring.Progress()
+	rejected := r.ring.RejectedCount() // first, because the total includes it
+	stats := r.ring.Stats()
+	err := r.unackedError(admitted-released, stats.TotalDropped()-rejected, cause)
+	r.noteClose(err)
 	return err
 }
 
 // watchAndCleanUp cleans up after the sender has stopped: the delivery of leftovers, the crash output and the buffer. The buffer
 // file is kept unless the end of the run was delivered.
-func (p *Publisher) watchAndCleanUp() {
-	defer close(p.cleanupDone)
-	p.watchBuffer()
-	if !p.sendLoop.endDelivered {
-		p.maintainBuffer()
+func (r *run) watchAndCleanUp() {
+	defer close(r.cleanupDone)
+	r.watchBuffer()
+	if !r.sendLoop.endDelivered {
+		r.maintainBuffer()
 	}
-	if p.outage.reliedOn.Load() {
-		p.leftovers.timeout = math.MaxInt64 // its workers rely on this wait, so only the timeout of Close ends it
+	if r.outage.reliedOn.Load() {
+		r.leftovers.timeout = math.MaxInt64 // its workers rely on this wait, so only the timeout of Close ends it
 	}
-	p.leftovers.await(p.abort, p.retriesLeftoversAtClose())
-	p.unsetCrashOutput()
-	if p.sendLoop.endDelivered {
-		p.logIfError("remove buffer", p.ring.Remove())
-		if p.dirIsDefault {
-			_ = os.Remove(p.cfg.BufferDir) // fails unless it is empty
+	r.leftovers.await(r.abort, r.retriesLeftoversAtClose())
+	r.unsetCrashOutput()
+	if r.sendLoop.endDelivered {
+		r.logIfError("remove buffer", r.ring.Remove())
+		if r.dirIsDefault {
+			_ = os.Remove(r.cfg.BufferDir) // fails unless it is empty
 		}
 	} else {
-		p.ring.Seal() // shows a drainer that the process did not crash
-		p.dumpUnacked()
-		p.logIfError("close buffer", p.ring.Close())
+		r.ring.Seal() // shows a drainer that the process did not crash
+		r.dumpUnacked()
+		r.logIfError("close buffer", r.ring.Close())
 	}
 }
 
 // deliveredCount grows with each acknowledgement.
-func (p *Publisher) deliveredCount() uint64 {
-	if p.console != nil {
+func (r *run) deliveredCount() uint64 {
+	if r.console != nil {
 		return 0
 	}
-	_, released := p.ring.Progress()
-	return released - min(released, p.ring.RejectedCount()+p.ring.LostCount()) + p.leftovers.progress.Load()
+	_, released := r.ring.Progress()
+	return released - min(released, r.ring.RejectedCount()+r.ring.LostCount()) + r.leftovers.progress.Load()
 }
 
-func (p *Publisher) logIfError(what string, err error) {
+func (r *run) logIfError(what string, err error) {
 	if err != nil {
-		p.cfg.Diagnostics.Error(what, "error", err)
+		r.cfg.Diagnostics.Error(what, "error", err)
 	}
 }
 

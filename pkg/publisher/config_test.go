@@ -160,8 +160,8 @@ func TestLongAppAndWorkerNamesFitMaxRecord(t *testing.T) {
 	testutil.Must(t, err)
 	line := encode.GetLine()
 	line.Start(time.Now(), record.Info, "x", strings.Repeat("m", 20<<10))
-	body := line.Finish(p.maxLineLen)
-	if n := len(wire.AppendSeqEnd(wire.AppendTrailer(bytes.Clone(body), p.id), 1<<62)); n > 8<<10 {
+	body := line.Finish(p.current().maxLineLen)
+	if n := len(wire.AppendSeqEnd(wire.AppendTrailer(bytes.Clone(body), p.current().id), 1<<62)); n > 8<<10 {
 		t.Errorf("got %d bytes, want at most 8 KiB", n)
 	}
 	line.Free()

@@ -14,21 +14,21 @@ type connectionFailure struct {
 }
 
 // recordConnectionError keeps err if it is a failed attempt to connect, or a denial of the records' subject or the inbox.
-func (p *Publisher) recordConnectionError(err error) {
-	blocksDelivery := !p.connected.Load()
+func (r *run) recordConnectionError(err error) {
+	blocksDelivery := !r.connected.Load()
 	if denied, ok := errors.AsType[*natsconn.PermissionError](err); ok {
-		isInbox := denied.Action == "subscribe to" && denied.Subject != wire.LevelsSubject(p.cfg.Prefix)
-		blocksDelivery = isInbox || denied.Subject == wire.Subject(p.cfg.Prefix, p.id.App, p.id.Worker)
+		isInbox := denied.Action == "subscribe to" && denied.Subject != wire.LevelsSubject(r.cfg.Prefix)
+		blocksDelivery = isInbox || denied.Subject == wire.Subject(r.cfg.Prefix, r.id.App, r.id.Worker)
 	}
 	if blocksDelivery {
-		p.connectionFailure.Store(&connectionFailure{err: err, delivered: p.deliveredCount()})
+		r.connectionFailure.Store(&connectionFailure{err: err, delivered: r.deliveredCount()})
 	}
 }
 
 // connectionError returns the last such error, or nil if a connection or an acknowledgement has followed it. The server can
 // grant a permission without a reconnect.
-func (p *Publisher) connectionError() error {
-	if failure := p.connectionFailure.Load(); failure != nil && failure.delivered == p.deliveredCount() {
+func (r *run) connectionError() error {
+	if failure := r.connectionFailure.Load(); failure != nil && failure.delivered == r.deliveredCount() {
 		return failure.err
 	}
 	return nil

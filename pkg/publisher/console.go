@@ -109,27 +109,27 @@ func (c Config) withStderrFallback(reason error) Config {
 }
 
 // logStderrFallback logs why a publisher of withStderrFallback does not publish.
-func (p *Publisher) logStderrFallback() {
-	switch reason := slog.Any("reason", p.cfg.accessErr); {
-	case p.console.relayed:
-		p.Logger(wire.OwnLogger).Info("no access to the supervisor's files: records reach the log through standard error", reason)
-	case p.cfg.accessErr != nil:
-		p.Logger(wire.OwnLogger).Warn("no access to the supervisor's files: records go to this console only", reason)
+func (r *run) logStderrFallback() {
+	switch reason := slog.Any("reason", r.cfg.accessErr); {
+	case r.console.relayed:
+		r.handle.Logger(wire.OwnLogger).Info("no access to the supervisor's files: records reach the log through standard error", reason)
+	case r.cfg.accessErr != nil:
+		r.handle.Logger(wire.OwnLogger).Warn("no access to the supervisor's files: records go to this console only", reason)
 	}
 }
 
 // logConsoleNoticeIfDue precedes the first record of a process that has no server. At the start the notice could be
 // false, since Main may still give the process a log.
-func (p *Publisher) logConsoleNoticeIfDue() {
+func (r *run) logConsoleNoticeIfDue() {
 	due := &processDefault.consoleNoticeDue
-	if !p.cfg.fromEnv || !due.Load() || !due.Swap(false) {
+	if !r.cfg.fromEnv || due.Load() == nil {
 		return
 	}
-	if p.levels.allows(wire.OwnLogger, record.Info) {
+	if since := due.Swap(nil); since != nil && r.levels.allows(wire.OwnLogger, record.Info) {
 		line := encode.GetLine()
-		line.Start(p.cfg.firstRunAt, record.Info, wire.OwnLogger,
+		line.Start(*since, record.Info, wire.OwnLogger,
 			"no NATS server is configured (LOGBRAID_NATS_URL): records go to this console only")
-		line.AddPrefix(p.encodedFields)
-		p.acceptWithoutFlush(line)
+		line.AddPrefix(r.encodedFields)
+		r.handle.acceptWithoutFlush(line)
 	}
 }

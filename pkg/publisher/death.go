@@ -15,10 +15,10 @@ import (
 // wrapper watches: a [ring.UnclosedPolicy], and the tasks. One death must be one record, so only one buffer file has
 // them: that of the oldest open publisher.
 type deathEvidence struct {
-	holder atomic.Pointer[Publisher] // the first of open, or nil
+	holder atomic.Pointer[run] // the first of open, or nil
 
 	mu     sync.Mutex
-	open   []*Publisher // those with a buffer file, oldest first
+	open   []*run       // those with a buffer file, oldest first
 	inMain bool         // Main is running, and will close its publisher
 	tasks  *task.Writer // nil before the first call of Do
 
@@ -28,14 +28,14 @@ type deathEvidence struct {
 // processEvidence belongs to the process, as its death does.
 var processEvidence deathEvidence
 
-func (e *deathEvidence) add(p *Publisher) {
-	if p.ring.Path() != "" && !p.cfg.isWrapper { // a relay leaves a message of its own
-		e.update(func() { e.open = append(e.open, p) })
+func (e *deathEvidence) add(r *run) {
+	if r.ring.Path() != "" && !r.cfg.isWrapper { // a relay leaves a message of its own
+		e.update(func() { e.open = append(e.open, r) })
 	}
 }
 
-func (e *deathEvidence) remove(p *Publisher) {
-	e.update(func() { e.open = slices.DeleteFunc(e.open, func(other *Publisher) bool { return other == p }) })
+func (e *deathEvidence) remove(r *run) {
+	e.update(func() { e.open = slices.DeleteFunc(e.open, func(other *run) bool { return other == r }) })
 }
 
 func (e *deathEvidence) setInMain(inMain bool)   { e.update(func() { e.inMain = inMain }) }
@@ -45,7 +45,7 @@ func (e *deathEvidence) setExitPolicy(policy ring.UnclosedPolicy) {
 	e.update(func() { e.exitPolicy = policy })
 }
 
-func (e *deathEvidence) publishers() []*Publisher {
+func (e *deathEvidence) runs() []*run {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return slices.Clone(e.open)
@@ -56,7 +56,7 @@ func (e *deathEvidence) update(change func()) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	change()
-	var holder *Publisher
+	var holder *run
 	if len(e.open) > 0 {
 		holder = e.open[0]
 	}
@@ -74,7 +74,7 @@ func (e *deathEvidence) update(change func()) {
 // only the age tells a service that has died from a script that has finished.
 const longRun = time.Minute
 
-func (e *deathEvidence) policyLocked(holder *Publisher) ring.UnclosedPolicy {
+func (e *deathEvidence) policyLocked(holder *run) ring.UnclosedPolicy {
 	switch {
 	case e.exitPolicy != ring.UnclosedIgnored:
 		return e.exitPolicy

@@ -35,7 +35,7 @@ func TestDoAddsFieldsToTaskAndRecords(t *testing.T) {
 		return a
 	}})
 	testutil.Must(t, err)
-	defer swapDefault(p)()
+	defer swapDefault(p.current())()
 	for want, args := range map[string][]any{
 		`{"study":"a"}`:                           nil,
 		`{"study":"b","trial":17}`:                {"trial", 17, "study", "b"},

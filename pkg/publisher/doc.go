@@ -66,6 +66,7 @@ package publisher
 //
 //	slog.go, logrus.go, logger.go, writer.go  a log call becomes an encode.Line
 //	publisher.go                              accept receives it
+//	run.go                                    the publisher's current run takes it
 //	overflow.go                               it goes into the buffer, waits for room, or is dropped
 //	backpressure.go                           how far the program may run ahead of the collector
 //	wait.go                                   whether the log call waits for its delivery, in case the process exits
@@ -83,6 +84,7 @@ package publisher
 //	logrus_silence.go            silencing logrus's own output; making the record if our hook was removed
 //	stdlog.go                    recognising calls from package log, such as log.Fatal
 //	intake.go                    the entry point for logbraid's own internal packages
+//	fields.go                    the fields that With has given a logger
 //	context.go, clock.go         a record's fields from its context; its time
 //	levels.go, levels_remote.go  levels by logger name; their temporary overrides by "logbraid level"
 //
@@ -91,8 +93,7 @@ package publisher
 //	config.go, join.go  Config and its validation; completing it from a join token
 //	env.go, main.go     the process's shared publisher; Main
 //	last_line.go        what Main prints if records are undelivered
-//	ownership.go        its states: where a logger's records go, whose redaction rules apply, and what Close does
-//	handover.go         moving the loggers that were made before Main to its publisher
+//	process.go          the handle behind that publisher, and how its run is replaced
 //	close.go            Close
 //	logrus_exit.go      observing an exit through logrus
 //	exit.go             delivering the last records and ending the run at such an exit

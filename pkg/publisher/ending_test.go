@@ -181,7 +181,6 @@ func TestSetDefaultLeavesCloseToCaller(t *testing.T) {
 	publisher.Debug("m")
 	publisher.Error("m")
 	early.Logger("early").Info("m")
-	publisher.SetDefault(nil)
 	mustClose(t, p)
 	r := c.check(p)
 	if len(r.lines) != 4 || errorsSeen != 1 || !strings.Contains(r.lines[0], "publisher/ending_test.go:") {

@@ -14,17 +14,18 @@ import (
 func withoutDefault(t *testing.T) {
 	processDefault.Lock()
 	defer processDefault.Unlock()
-	pub, config, variables := processDefault.pub, processDefault.config, processDefault.variables
-	root := processDefault.root.Swap(nil)
+	config, variables := processDefault.config, processDefault.variables
+	last := processHandle.run.Swap(nil)
+	users := processDefault.users.Swap(0)
 	implicit := processDefault.implicit.Swap(false)
-	noticeDue := processDefault.consoleNoticeDue.Load()
-	processDefault.pub = nil
+	noticeDue := processDefault.consoleNoticeDue.Swap(nil)
 	processDefault.config = nil
 	t.Cleanup(func() {
 		processDefault.Lock()
 		defer processDefault.Unlock()
-		processDefault.pub, processDefault.config, processDefault.variables = pub, config, variables
-		processDefault.root.Store(root)
+		processDefault.config, processDefault.variables = config, variables
+		processHandle.run.Store(last)
+		processDefault.users.Store(users)
 		processDefault.implicit.Store(implicit)
 		processDefault.consoleNoticeDue.Store(noticeDue)
 	})
@@ -69,8 +70,9 @@ func TestFromEnvWithNilKeepsThePublisher(t *testing.T) {
 	withoutDefault(t)
 	first := testutil.Value(FromEnvWith(logTo(io.Discard)))
 	defer first.Close(t.Context())
-	if testutil.Value(FromEnvWith(nil)) != first {
-		t.Error("got a new publisher, although no setting has changed")
+	id := first.Identity()
+	if testutil.Value(FromEnvWith(nil)).Identity() != id {
+		t.Error("got a new run, although no setting has changed")
 	}
 }
 
@@ -84,7 +86,7 @@ func TestFromEnvWithInvalidSettingChangesNothing(t *testing.T) {
 	if !errors.Is(err, ErrInvalidConfig) {
 		t.Errorf("got %v, want ErrInvalidConfig", err)
 	}
-	if running.closed.Load() {
+	if running.current().closed.Load() {
 		t.Error("the running publisher was closed")
 	}
 	testutil.Must(t, testutil.Value(FromEnv()).Close(t.Context()))
@@ -106,7 +108,7 @@ func TestFromEnvWithAfterSetDefault(t *testing.T) {
 	}
 	borrowed := testutil.Value(FromEnvWith(nil))
 	testutil.Must(t, borrowed.Close(t.Context()))
-	if borrowed != own || own.closed.Load() {
+	if borrowed.Identity() != own.Identity() || own.current().closed.Load() {
 		t.Error("without settings, want the publisher of SetDefault, and a Close that only flushes")
 	}
 

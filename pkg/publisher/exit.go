@@ -36,31 +36,31 @@ func (e plannedExit) failed() bool { return e.status != nil && *e.status != 0 }
 
 // expectExit delivers what the publishers hold, and makes their later log calls wait for delivery too, unless a
 // supervisor will deliver them.
-func expectExit(open []*Publisher) {
+func expectExit(open []*run) {
 	var flushes sync.WaitGroup // together, so that an outage costs one timeout
-	for _, p := range open {
-		p.exit.expected.Store(true)
-		flushes.Go(p.flushBeforeExit)
+	for _, r := range open {
+		r.exit.expected.Store(true)
+		flushes.Go(r.flushBeforeExit)
 	}
 	flushes.Wait()
 }
 
 // announceExit is expectExit that also keeps the exit from looking like a kill.
-func announceExit(open []*Publisher, exit plannedExit) {
+func announceExit(open []*run, exit plannedExit) {
 	if len(open) == 0 || open[0].exit.endsRun.Load() { // another goroutine is exiting
 		return
 	}
 	if recordExit(open, exit) {
-		for _, p := range open {
-			p.ring.SetExiting(true)
-			p.exit.endsRun.Store(exit.certain)
+		for _, r := range open {
+			r.ring.SetExiting(true)
+			r.exit.endsRun.Store(exit.certain)
 		}
 	}
 	expectExit(open)
-	for _, p := range open {
-		if watch := p.exit.watch.Load(); watch != nil && exit.certain {
+	for _, r := range open {
+		if watch := r.exit.watch.Load(); watch != nil && exit.certain {
 			(*watch)(exit.status)
-			p.exit.watched.Store(true)
+			r.exit.watched.Store(true)
 		}
 	}
 }
@@ -74,12 +74,12 @@ func (e *exitState) notifyOfLateRecord() {
 
 // recordExit logs an exit, or leaves that to the drainer if the exit is not certain. It reports false if the exit needs
 // the usual record of a death, as its only error or to name its tasks.
-func recordExit(open []*Publisher, exit plannedExit) bool {
+func recordExit(open []*run, exit plannedExit) bool {
 	supervised := isSupervisedFromEnv()
 	if tasks, _ := currentTasks(); supervised && ending.StateOf(tasks, "").HasTasks() {
 		return false
 	}
-	fatal := slices.IndexFunc(open, func(p *Publisher) bool { return p.exit.fatalLogged.Load() })
+	fatal := slices.IndexFunc(open, func(r *run) bool { return r.exit.fatalLogged.Load() })
 	level := record.Info
 	if exit.failed() && fatal < 0 {
 		if supervised || !exit.certain {
@@ -92,61 +92,61 @@ func recordExit(open []*Publisher, exit plannedExit) bool {
 	case exit.failed() && !exit.certain:
 		policy = ring.UnclosedIsFatalExit
 	case exit.failed(), exit.status == nil:
-		p := open[max(fatal, 0)]
+		r := open[max(fatal, 0)]
 		exited := ending.ExitRecord(level, exit.status)
 		if exit.status == nil && stderrIsLogged(nil) { // a parent that only uses WorkerEnv may never report the exit
 			exited.Fields = append(exited.Fields, slog.Bool(wire.WatchedExitKey, true))
 		}
 		line := exited.On(ending.LocalHost()).Line(time.Now())
-		line.MergeAttrs(p.constantAttrs)
-		p.acceptWithoutFlush(line)
+		line.MergeAttrs(r.constantAttrs)
+		r.handle.acceptWithoutFlush(line)
 	}
 	processEvidence.setExitPolicy(policy)
 	return true
 }
 
 // cancelExit undoes expectExit and announceExit for a process that continues.
-func cancelExit(open []*Publisher) {
+func cancelExit(open []*run) {
 	if len(open) == 0 || open[0].exit.endsRun.Load() { // another goroutine is exiting
 		return
 	}
 	processEvidence.setExitPolicy(ring.UnclosedIgnored)
-	for _, p := range open {
-		p.ring.SetExiting(false)
-		p.exit.expected.Store(false)
-		p.exit.fatalLogged.Store(false)
+	for _, r := range open {
+		r.ring.SetExiting(false)
+		r.exit.expected.Store(false)
+		r.exit.fatalLogged.Store(false)
 	}
 }
 
 // endProgress returns the number of admitted records, and how many of them an end of the run has followed.
-func (p *Publisher) endProgress() (admitted, ended uint64) {
-	admitted, _ = p.ring.Progress()
-	return admitted, p.exit.endedAfter.Load()
+func (r *run) endProgress() (admitted, ended uint64) {
+	admitted, _ = r.ring.Progress()
+	return admitted, r.exit.endedAfter.Load()
 }
 
-func (p *Publisher) isEndDue() bool {
-	if !p.exit.endsRun.Load() {
+func (r *run) isEndDue() bool {
+	if !r.exit.endsRun.Load() {
 		return false
 	}
-	admitted, ended := p.endProgress()
+	admitted, ended := r.endProgress()
 	return ended < admitted
 }
 
 // sendEndIfDue runs in the sending goroutine.
-func (p *Publisher) sendEndIfDue() {
-	if !p.isEndDue() {
+func (r *run) sendEndIfDue() {
+	if !r.isEndDue() {
 		return
 	}
-	admitted, _ := p.ring.Progress()
-	if p.sendLoop.sender.EndRunSoFar(p.abort) {
-		p.exit.endedAfter.Store(admitted)
-		p.flushWaiters.notify()
+	admitted, _ := r.ring.Progress()
+	if r.sendLoop.sender.EndRunSoFar(r.abort) {
+		r.exit.endedAfter.Store(admitted)
+		r.flushWaiters.notify()
 	}
 }
 
 // awaitEndIfDue waits for sendEndIfDue. If ctx ends first, the collector reports the run as vanished.
-func (p *Publisher) awaitEndIfDue(ctx context.Context) {
-	if p.isEndDue() {
-		_, _ = p.flushWaiters.wait(ctx, p.senderDone, p.sendLoop.wake, p.endProgress)
+func (r *run) awaitEndIfDue(ctx context.Context) {
+	if r.isEndDue() {
+		_, _ = r.flushWaiters.wait(ctx, r.senderDone, r.sendLoop.wake, r.endProgress)
 	}
 }

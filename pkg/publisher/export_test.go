@@ -14,17 +14,17 @@ func SetAckTimeout(cfg *Config, d time.Duration) { cfg.ackTimeout = d }
 func SetDrainTimeout(cfg *Config, d time.Duration) { cfg.drainTimeout = d }
 
 // SenderEnded returns a channel that is closed when all records and the end of the run are acknowledged.
-func (p *Publisher) SenderEnded() <-chan struct{} { return p.senderDone }
+func (p *Publisher) SenderEnded() <-chan struct{} { return p.current().senderDone }
 
 // Abort closes p without waiting for the collector.
 func Abort(p *Publisher) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	_ = p.close(ctx)
+	_ = p.current().close(ctx)
 }
 
 // Finished returns a channel that is closed when the buffer is closed.
-func (p *Publisher) Finished() <-chan struct{} { return p.cleanupDone }
+func (p *Publisher) Finished() <-chan struct{} { return p.current().cleanupDone }
 
 // SetLeftoverPause sets the interval between two scans for dead workers' buffers.
 func SetLeftoverPause(cfg *Config, d time.Duration) { cfg.leftoverScanEvery = d }
@@ -36,13 +36,13 @@ func SetStartWait(cfg *Config, d time.Duration) { cfg.startWait = d }
 func SetFromEnv(cfg *Config) { cfg.fromEnv = true }
 
 // ErrorHasWaited reports whether an error has used the allowance of waits.
-func (p *Publisher) ErrorHasWaited() bool { return p.ackWaits.limiter != ratelimit.Limiter{} }
+func (p *Publisher) ErrorHasWaited() bool { return p.current().ackWaits.limiter != ratelimit.Limiter{} }
 
 // RelyOnSupervisor does what a log call in an exit handler does before it decides not to wait.
-func (p *Publisher) RelyOnSupervisor() bool { return p.supervision.willDrain() }
+func (p *Publisher) RelyOnSupervisor() bool { return p.current().supervision.willDrain() }
 
 // SetSupervisor sets what a worker inherits from its wrapper.
 func SetSupervisor(cfg *Config, spec string) { cfg.supervisorLockSpec = spec }
 
 // FirstScanDone returns a channel that is closed after the first scan for dead workers' buffers.
-func (p *Publisher) FirstScanDone() <-chan struct{} { return p.leftovers.firstPassDone }
+func (p *Publisher) FirstScanDone() <-chan struct{} { return p.current().leftovers.firstPassDone }

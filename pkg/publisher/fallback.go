@@ -27,30 +27,30 @@ type consoleFallback struct {
 }
 
 // isKept reports whether the buffered records are in a file that outlives the process, or that a supervisor will print.
-func (p *Publisher) isKept() bool { return p.ring.Durable() && !p.isLastHolder }
+func (r *run) isKept() bool { return r.ring.Durable() && !r.isLastHolder }
 
 // dumpUnacked writes the unacknowledged records that are not kept to the console, each once. They stay in the
 // buffer, and are still delivered if the process lives long enough.
-func (p *Publisher) dumpUnacked() {
-	if p.console != nil {
+func (r *run) dumpUnacked() {
+	if r.console != nil {
 		return
 	}
-	if p.isKept() {
-		p.dumpErrors()
+	if r.isKept() {
+		r.dumpErrors()
 		return
 	}
-	f := &p.fallback
+	f := &r.fallback
 	f.dumpMu.Lock()
 	defer f.dumpMu.Unlock()
-	pending := p.ring.PendingRecords(f.dumped)
+	pending := r.ring.PendingRecords(f.dumped)
 	warning := "records are not acknowledged and no buffer file holds them: writing them to the console"
 	note := diagnostics.Note{Omit: f.lastLineFollows.Load()}
-	if p.isLastHolder {
-		pending = p.ring.AllPendingRecords(f.dumped)
+	if r.isLastHolder {
+		pending = r.ring.AllPendingRecords(f.dumped)
 		warning = sender.MsgPrintingUndelivered
 		note.Omit = false
 	}
-	warn := sync.OnceFunc(func() { p.cfg.Diagnostics.WarnContext(note.In(outagelog.Warning()), warning) })
+	warn := sync.OnceFunc(func() { r.cfg.Diagnostics.WarnContext(note.In(outagelog.Warning()), warning) })
 	for cursor, line := range pending {
 		warn()
 		f.writeLine(line)
@@ -60,14 +60,14 @@ func (p *Publisher) dumpUnacked() {
 
 // dumpErrors writes the unacknowledged errors that only the default directory keeps to the console, each once. They may be the
 // reason for an exit, and nobody would look for them there. It does not read the segments that are only on disk.
-func (p *Publisher) dumpErrors() {
-	if !p.dirIsDefault || p.cfg.isWrapper {
+func (r *run) dumpErrors() {
+	if !r.dirIsDefault || r.cfg.isWrapper {
 		return
 	}
-	f := &p.fallback
+	f := &r.fallback
 	f.dumpMu.Lock()
 	defer f.dumpMu.Unlock()
-	for cursor, line := range p.ring.PendingRecords(f.errorsDumped) {
+	for cursor, line := range r.ring.PendingRecords(f.errorsDumped) {
 		f.errorsDumped = cursor
 		if level, _ := jsonline.ScanLevel(line); record.Level(level) < record.Error {
 			continue
@@ -82,11 +82,11 @@ func (p *Publisher) dumpErrors() {
 }
 
 // markShown keeps dumpErrors from writing an error that was just buffered, because the user sees it in another way.
-func (p *Publisher) markShown(body []byte) {
-	f := &p.fallback
+func (r *run) markShown(body []byte) {
+	f := &r.fallback
 	f.dumpMu.Lock()
 	defer f.dumpMu.Unlock()
-	admitted, released := p.ring.Progress()
+	admitted, released := r.ring.Progress()
 	if released >= f.shownUpTo {
 		f.shown = map[uint32]int{}
 	}

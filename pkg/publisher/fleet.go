@@ -66,10 +66,10 @@ func (f *fleet) batchInterval(now time.Time) time.Duration {
 }
 
 // onConnectionError records the error, and notices that the server does not let roll calls through.
-func (p *Publisher) onConnectionError(_ *nats.Conn, err error) {
-	p.recordConnectionError(err)
+func (r *run) onConnectionError(_ *nats.Conn, err error) {
+	r.recordConnectionError(err)
 	var refusal *natsconn.PermissionError
-	if errors.As(err, &refusal) && refusal.Subject == wire.LevelsSubject(p.cfg.Prefix) || errors.Is(err, nats.ErrMaxSubscriptionsExceeded) {
-		p.sendLoop.fleet.rollCallsDenied.Store(true)
+	if errors.As(err, &refusal) && refusal.Subject == wire.LevelsSubject(r.cfg.Prefix) || errors.Is(err, nats.ErrMaxSubscriptionsExceeded) {
+		r.sendLoop.fleet.rollCallsDenied.Store(true)
 	}
 }

@@ -38,30 +38,34 @@ func (f *flushWaiters) nextAck() <-chan struct{} {
 // before that, or any record of this run was rejected by the collector or lost from the buffer file, it returns an
 // [*UnackedError]. Without a server there is nothing to wait for.
 func (p *Publisher) Flush(ctx context.Context) error {
-	if current := p.current(); current.closed.Load() && !p.needsRestart(current) {
+	r := p.current()
+	if r.closed.Load() && !p.needsRestart(r) {
 		return ErrClosed
 	}
-	p = p.current()
-	if p.console != nil {
-		return nil
-	}
-	left, cause := p.flushWaiters.wait(ctx, p.senderDone, p.sendLoop.wake, p.ring.Progress)
-	return p.unackedError(left, 0, cause)
+	return r.flush(ctx)
 }
 
-func (p *Publisher) unackedError(left, dropped uint64, cause error) error {
-	err := &UnackedError{Records: left, Dropped: dropped, Rejected: p.ring.RejectedCount(), Lost: p.ring.LostCount()}
+func (r *run) flush(ctx context.Context) error {
+	if r.console != nil {
+		return nil
+	}
+	left, cause := r.flushWaiters.wait(ctx, r.senderDone, r.sendLoop.wake, r.ring.Progress)
+	return r.unackedError(left, 0, cause)
+}
+
+func (r *run) unackedError(left, dropped uint64, cause error) error {
+	err := &UnackedError{Records: left, Dropped: dropped, Rejected: r.ring.RejectedCount(), Lost: r.ring.LostCount()}
 	switch {
 	case left > 0:
-		lost := min(left, p.ring.LostHeldCount())
+		lost := min(left, r.ring.LostHeldCount())
 		err.Records -= lost
 		err.Lost += lost
 		err.cause = cause
-		err.connectionErr = p.connectionError()
-		if err.Records > 0 && p.ring.Durable() {
-			err.Kept = p.ring.Path()
+		err.connectionErr = r.connectionError()
+		if err.Records > 0 && r.ring.Durable() {
+			err.Kept = r.ring.Path()
 		}
-		if refusal := p.sendLoop.sender.Refusal(); refusal != nil && cause != nil {
+		if refusal := r.sendLoop.sender.Refusal(); refusal != nil && cause != nil {
 			err.cause = fmt.Errorf("%w: %w", cause, refusal)
 		} else if refusal != nil {
 			err.cause = refusal
@@ -73,48 +77,47 @@ func (p *Publisher) unackedError(left, dropped uint64, cause error) error {
 }
 
 // flushBeforeExit is Flush for a process that may be about to end.
-func (p *Publisher) flushBeforeExit() {
-	p = p.current()
-	if p.closed.Load() {
+func (r *run) flushBeforeExit() {
+	if r.closed.Load() {
 		return
 	}
-	ctx, cancel := p.exitFlushContext()
+	ctx, cancel := r.exitFlushContext()
 	defer cancel()
-	deliveredBefore := p.deliveredCount()
-	if err := p.Flush(ctx); err != nil {
-		p.cfg.Diagnostics.Error("flush before the process ends", "error", err)
-		p.dumpUnacked()
+	deliveredBefore := r.deliveredCount()
+	if err := r.flush(ctx); err != nil {
+		r.cfg.Diagnostics.Error("flush before the process ends", "error", err)
+		r.dumpUnacked()
 	}
-	p.awaitEndIfDue(ctx)
-	if ctx.Err() == context.DeadlineExceeded && p.deliveredCount() == deliveredBefore {
-		p.longOutage.Store(true) // the sender reports it only with its next attempt
+	r.awaitEndIfDue(ctx)
+	if ctx.Err() == context.DeadlineExceeded && r.deliveredCount() == deliveredBefore {
+		r.longOutage.Store(true) // the sender reports it only with its next attempt
 	}
 }
 
 // exitFlushContext bounds the flush of a process that may be about to exit. The timeout is spent only once per outage:
 // a program that continues after a fatal record must not stall at each one.
-func (p *Publisher) exitFlushContext() (context.Context, context.CancelFunc) {
-	exitFlushTimeout := p.exitFlushTimeout()
-	if p.longOutage.Load() {
+func (r *run) exitFlushContext() (context.Context, context.CancelFunc) {
+	exitFlushTimeout := r.exitFlushTimeout()
+	if r.longOutage.Load() {
 		exitFlushTimeout = 0
 	}
-	return p.supervision.cancelInOutage(awake.WithTimeout(context.Background(), exitFlushTimeout))
+	return r.supervision.cancelInOutage(awake.WithTimeout(context.Background(), exitFlushTimeout))
 }
 
-func (p *Publisher) exitFlushTimeout() time.Duration {
-	if p.cfg.Overflow == overflowShed {
-		return min(shedFlushTimeout, p.cfg.CloseTimeout)
+func (r *run) exitFlushTimeout() time.Duration {
+	if r.cfg.Overflow == overflowShed {
+		return min(shedFlushTimeout, r.cfg.CloseTimeout)
 	}
-	return p.cfg.CloseTimeout
+	return r.cfg.CloseTimeout
 }
 
 // shedFlushTimeout is for programs that would rather lose records than wait. A running collector replies within it.
 const shedFlushTimeout = time.Second
 
 // onNoAck is called with how long the sender has been waiting for an acknowledgement.
-func (p *Publisher) onNoAck(since time.Duration) {
-	if since >= p.exitFlushTimeout() {
-		p.longOutage.Store(true)
+func (r *run) onNoAck(since time.Duration) {
+	if since >= r.exitFlushTimeout() {
+		r.longOutage.Store(true)
 	}
 }
 

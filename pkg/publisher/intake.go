@@ -12,34 +12,33 @@ import (
 )
 
 func init() {
-	bridge.IntakeOf = func(p any) bridge.Intake { return &intakeAdapter{pub: p.(*Publisher)} }
-	bridge.TaskReporterOf = func(p any) bridge.TaskReporter { return &intakeAdapter{pub: p.(*Publisher)} }
+	bridge.IntakeOf = func(p any) bridge.Intake { return &intakeAdapter{run: p.(*Publisher).current()} }
+	bridge.TaskReporterOf = func(p any) bridge.TaskReporter { return &intakeAdapter{run: p.(*Publisher).current()} }
 	bridge.LogPanicWithTasks = logMasterPanicWithTasks
 	bridge.LogMainError = func(p any, err error) bool { return p.(*Publisher).logMainError(err) }
-	bridge.SwapDefault = func(p any) func() { return swapDefault(p.(*Publisher)) }
-	bridge.HandOver = func(p any) func() { return handOver(earlyPublishers(), p.(*Publisher)) }
-	bridge.IsClosed = func(p any) bool { return p.(*Publisher).closed.Load() }
-	bridge.HasLoggedPanic = func(p any) bool { return p.(*Publisher).panicLogged.Load() }
+	bridge.SwapDefault = func(p any) func() { return swapDefault(p.(*Publisher).current()) }
+	bridge.IsClosed = func(p any) bool { return p.(*Publisher).current().closed.Load() }
+	bridge.HasLoggedPanic = func(p any) bool { return p.(*Publisher).current().panicLogged.Load() }
 	bridge.MarkWrapperConfig = func(cfg any) { cfg.(*Config).isWrapper = true }
 }
 
 // intakeAdapter implements [bridge.Intake] and [bridge.TaskReporter].
 type intakeAdapter struct {
-	pub *Publisher
+	run *run
 
 	lastFilteredStderr atomic.Pointer[encode.Line] // for EmitLastFilteredStderr
 }
 
 func (in *intakeAdapter) Emit(l *encode.Line, attrs []slog.Attr) {
 	switch {
-	case !in.pub.isFiltered(l):
+	case !in.run.isFiltered(l):
 		if l.Level() >= record.Error {
 			in.setLastFilteredStderr(nil) // this record gives the reason
 		}
-		in.pub.addDefaultAttrs(l, attrs)
-		in.pub.acceptWithoutFlush(l)
+		in.run.addDefaultAttrs(l, attrs)
+		in.run.handle.acceptWithoutFlush(l)
 	case string(l.Logger()) == "stderr":
-		in.pub.addDefaultAttrs(l, attrs)
+		in.run.addDefaultAttrs(l, attrs)
 		l.CloneKeys()
 		in.setLastFilteredStderr(l)
 	default:
@@ -55,50 +54,50 @@ func (in *intakeAdapter) setLastFilteredStderr(l *encode.Line) {
 
 func (in *intakeAdapter) EmitLastFilteredStderr() {
 	if l := in.lastFilteredStderr.Swap(nil); l != nil {
-		in.pub.acceptWithoutFlush(l)
+		in.run.handle.acceptWithoutFlush(l)
 	}
 }
 
-func (in *intakeAdapter) MaxRecord() int { return in.pub.cfg.MaxRecord }
+func (in *intakeAdapter) MaxRecord() int { return in.run.cfg.MaxRecord }
 
-func (in *intakeAdapter) CloseTimeout() time.Duration { return in.pub.cfg.CloseTimeout }
+func (in *intakeAdapter) CloseTimeout() time.Duration { return in.run.cfg.CloseTimeout }
 
-func (in *intakeAdapter) DrainAtClose() { in.pub.leftovers.atClose.Store(true) }
+func (in *intakeAdapter) DrainAtClose() { in.run.leftovers.atClose.Store(true) }
 
 func (in *intakeAdapter) CloseTimedOut() bool {
 	select {
-	case <-in.pub.abort:
+	case <-in.run.abort:
 		return true
 	default:
 		return false
 	}
 }
 
-func (in *intakeAdapter) ConnectionError() error { return in.pub.connectionError() }
+func (in *intakeAdapter) ConnectionError() error { return in.run.connectionError() }
 
 func (in *intakeAdapter) BufferPath() string {
-	if in.pub.ring == nil {
+	if in.run.ring == nil {
 		return ""
 	}
-	return in.pub.ring.Path()
+	return in.run.ring.Path()
 }
 
-func (in *intakeAdapter) WatchWarnings(watch func(record.Level, []byte)) { in.pub.onWarning = watch }
+func (in *intakeAdapter) WatchWarnings(watch func(record.Level, []byte)) { in.run.onWarning = watch }
 
-func (in *intakeAdapter) WatchExit(watch func(status *int)) { in.pub.exit.watch.Store(&watch) }
+func (in *intakeAdapter) WatchExit(watch func(status *int)) { in.run.exit.watch.Store(&watch) }
 
 func (in *intakeAdapter) WatchLevels(watch func(map[string]record.Level) string) {
-	r := &in.pub.remoteLevels
+	r := &in.run.remoteLevels
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.onChange = func() string { return watch(in.pub.levels.table().byLogger) }
+	r.onChange = func() string { return watch(in.run.levels.table().byLogger) }
 	r.onChange()
 }
 
 func (in *intakeAdapter) SetTaskSource(open func() map[int]task.Table) {
-	in.pub.sendLoop.taskAnswers.source.Store(&open)
+	in.run.sendLoop.taskAnswers.source.Store(&open)
 }
 
-func (in *intakeAdapter) StuckAfter() time.Duration { return in.pub.cfg.StuckAfter }
+func (in *intakeAdapter) StuckAfter() time.Duration { return in.run.cfg.StuckAfter }
 
-func (in *intakeAdapter) WarnStuck(fields []slog.Attr) { in.pub.warnStuck(fields) }
+func (in *intakeAdapter) WarnStuck(fields []slog.Attr) { in.run.warnStuck(fields) }

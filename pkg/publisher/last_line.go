@@ -13,7 +13,7 @@ import (
 )
 
 // printCloseError writes the last line of [Main], whatever Config.Diagnostics is. It is a warning, as a wrapper stores it.
-func (p *Publisher) printCloseError(err error) {
+func (r *run) printCloseError(err error) {
 	log := diagnostics.Logfmt(os.Stderr, slog.LevelWarn)
 	unacked, ok := errors.AsType[*UnackedError](err)
 	switch {
@@ -21,14 +21,14 @@ func (p *Publisher) printCloseError(err error) {
 		log.Warn("the log is incomplete", "error", err)
 	case unacked.Kept == "":
 		remedy := "set LOGBRAID_BUFFER_DIR to keep them for the next start"
-		if p.cfg.BufferDir != "" {
-			remedy = "check the disk of " + p.cfg.BufferDir
+		if r.cfg.BufferDir != "" {
+			remedy = "check the disk of " + r.cfg.BufferDir
 		}
 		records := english.Count(unacked.Records, "record could not be delivered, and is", "records could not be delivered, and are")
 		log.Warn(records+" only on the console", "error", err, "do", remedy)
-	case !p.isCountedByWrapper(unacked):
+	case !r.isCountedByWrapper(unacked):
 		remedy := "the next start sends them, or: logbraid drain " + shell.QuoteInField(filepath.Dir(unacked.Kept))
-		if p.supervision.hasMaster() && !p.dirIsDefault {
+		if r.supervision.hasMaster() && !r.dirIsDefault {
 			remedy = "the master sends them, or its next start"
 		}
 		records := english.Count(unacked.Records, "record is not delivered yet, and waits", "records are not delivered yet, and wait")
@@ -38,7 +38,7 @@ func (p *Publisher) printCloseError(err error) {
 
 // isCountedByWrapper reports whether the last line of a wrapper will have all that e says. A wrapper that cannot reach the
 // server either waits for the buffer files of its workers, and counts what remains.
-func (p *Publisher) isCountedByWrapper(e *UnackedError) bool {
+func (r *run) isCountedByWrapper(e *UnackedError) bool {
 	unreachable := natsconn.IsUnreachable(e.connectionErr) || errors.Is(e, errSupervisorDelivers)
-	return unreachable && e.Rejected+e.Lost == 0 && p.supervision.hasWrapper()
+	return unreachable && e.Rejected+e.Lost == 0 && r.supervision.hasWrapper()
 }

@@ -45,11 +45,11 @@ type leftoverDrainer struct {
 const leftoversTimeout = 2 * time.Second
 
 // start starts the goroutine. With startWaits, that begins with a pass in which no buffer holds up the others.
-func (l *leftoverDrainer) start(p *Publisher, to sender.Target, startWaits bool) {
-	cfg := p.cfg
+func (l *leftoverDrainer) start(r *run, to sender.Target, startWaits bool) {
+	cfg := r.cfg
 	l.timeout = cmp.Or(cfg.drainTimeout, leftoversTimeout)
 	l.diag = cfg.Diagnostics
-	l.relayDir = p.relayDir
+	l.relayDir = r.relayDir
 	l.done = make(chan struct{})
 	l.firstPassDone = make(chan struct{})
 	endFirstPass := sync.OnceFunc(func() { close(l.firstPassDone) })
@@ -60,14 +60,14 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target, startWaits bool)
 	go func() {
 		defer close(l.done)
 		defer endFirstPass()
-		masterDrains := p.supervision.hasMaster() && !p.dirIsDefault
-		if cfg.BufferDir == "" || masterDrains || p.supervision.deliversAfterOutage() {
+		masterDrains := r.supervision.hasMaster() && !r.dirIsDefault
+		if cfg.BufferDir == "" || masterDrains || r.supervision.deliversAfterOutage() {
 			return
 		}
 		drain := sender.DrainConfig{Dir: cfg.BufferDir, Target: to, AckCount: &l.progress}
 		drain.ExtraDirs = cfg.siblingBufferDirs()
 		drain.FoundDirs = sender.SiblingDirs(cfg.BufferDir)
-		if p.dirIsDefault && !cfg.isWrapper { // unrelated programs share it
+		if r.dirIsDefault && !cfg.isWrapper { // unrelated programs share it
 			drain.OwnApp = cfg.App
 		}
 		deferred := false
@@ -87,8 +87,8 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target, startWaits bool)
 			pause := cmp.Or(cfg.leftoverScanEvery, max(ring.LeaseDuration/2, time.Duration(inUse)*time.Second))
 			select {
 			case <-time.After(pause):
-			case <-p.closing:
-				retries := p.retriesLeftoversAtClose()
+			case <-r.closing:
+				retries := r.retriesLeftoversAtClose()
 				drain.OneAttempt = !retries
 				if ctx.Err() == nil && (retries || l.promised.Load()) {
 					l.deliver(ctx, drain)
@@ -100,26 +100,26 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target, startWaits bool)
 }
 
 // retriesLeftoversAtClose reports whether the publisher is responsible for the files of its own workers.
-func (p *Publisher) retriesLeftoversAtClose() bool {
-	return p.outage.reliedOn.Load() || p.leftovers.atClose.Load()
+func (r *run) retriesLeftoversAtClose() bool {
+	return r.outage.reliedOn.Load() || r.leftovers.atClose.Load()
 }
 
 // maxStartWait is how long a start waits for leftovers; see guardsEarlyExit.
 const maxStartWait = time.Second
 
 // canDrainFirst reports whether the start has leftovers to wait for, and a server to send them to.
-func (p *Publisher) canDrainFirst() bool {
-	if !p.connected.Load() || p.cfg.predecessorDone != nil { // a successor starts within a log call
+func (r *run) canDrainFirst() bool {
+	if !r.connected.Load() || r.cfg.predecessorDone != nil { // a successor starts within a log call
 		return false
 	}
-	return ring.MayHaveLeftovers(p.cfg.BufferDir) || slices.ContainsFunc(p.cfg.siblingBufferDirs(), ring.MayHaveLeftovers)
+	return ring.MayHaveLeftovers(r.cfg.BufferDir) || slices.ContainsFunc(r.cfg.siblingBufferDirs(), ring.MayHaveLeftovers)
 }
 
 // awaitLeftovers waits for the first pass over the buffer directory. After a timeout that continues in the background.
-func (p *Publisher) awaitLeftovers() {
+func (r *run) awaitLeftovers() {
 	select {
-	case <-p.leftovers.firstPassDone:
-	case <-time.After(cmp.Or(p.cfg.startWait, maxStartWait)):
+	case <-r.leftovers.firstPassDone:
+	case <-time.After(cmp.Or(r.cfg.startWait, maxStartWait)):
 	}
 }
 

@@ -24,7 +24,7 @@ type levelSet struct {
 	current atomic.Pointer[levelTable] // nil: none was set
 
 	mu         sync.Mutex              // of the rest, and serialises writers
-	configured map[string]record.Level // Config.Levels of the publisher that takes the records
+	configured map[string]record.Level // Config.Levels
 	changed    map[string]record.Level // by SetLevel
 	// overrides temporarily replace the program's own levels; see remoteLevels.
 	overrides []map[string]record.Level
@@ -32,12 +32,15 @@ type levelSet struct {
 
 // A levelTable is one state of a levelSet. It never changes.
 type levelTable struct {
-	gen      uint64 // 1, 2, 3, ...: lets a Logger detect that its cached level is stale
+	gen      uint64 // unique in the process: lets a Logger detect that its cached level is stale
 	byLogger map[string]record.Level
 	lowest   record.Level // of all loggers
 }
 
 var defaultLevelTable = levelTable{gen: 1, lowest: defaultLevel}
+
+// levelTablesMade numbers the tables of all runs together, because a Logger can move from one run to the next.
+var levelTablesMade atomic.Uint64
 
 func (s *levelSet) table() *levelTable {
 	if t := s.current.Load(); t != nil {
@@ -88,6 +91,14 @@ func (s *levelSet) set(levels map[string]record.Level) {
 	s.rebuildLocked()
 }
 
+// inherit takes over the changes of an earlier run, which the caller gives up. Those of s take precedence.
+func (s *levelSet) inherit(changes map[string]record.Level) {
+	if len(changes) > 0 {
+		maps.Copy(changes, s.changes())
+		s.set(changes)
+	}
+}
+
 // changes returns the levels that the program has set.
 func (s *levelSet) changes() map[string]record.Level {
 	s.mu.Lock()
@@ -111,7 +122,7 @@ func (s *levelSet) rebuildLocked() {
 		maps.Copy(names, levels)
 	}
 	maps.DeleteFunc(names, func(_ string, level record.Level) bool { return level == 0 })
-	t := &levelTable{gen: s.table().gen + 1, byLogger: names}
+	t := &levelTable{gen: defaultLevelTable.gen + levelTablesMade.Add(1), byLogger: names}
 	t.lowest, _ = t.lookup("")
 	for _, level := range names {
 		t.lowest = min(t.lowest, level)
@@ -125,19 +136,20 @@ func (s *levelSet) rebuildLocked() {
 // A level that you set applies to every logging library. If you set none, [Publisher.Logger] and slog use info, while
 // logrus, zap and other libraries use their own levels.
 func (p *Publisher) SetLevel(logger string, level record.Level) {
-	p.changeLevels(func(s *levelSet) { s.set(map[string]record.Level{logger: level}) })
+	r := p.current()
+	r.levels.set(map[string]record.Level{logger: level})
+	r.syncLogrusLevels()
 }
 
-// changeLevels changes the levels of p, and of the earlier publishers whose loggers continue in p.
-func (p *Publisher) changeLevels(change func(*levelSet)) {
-	for _, q := range append(p.remoteLevels.attachedPublishers(), p) {
-		change(&q.levels)
-		q.logrus.syncLevels()
+// syncLogrusLevels applies a change of r's levels to the logrus loggers that log to r.
+func (r *run) syncLogrusLevels() {
+	for _, p := range r.handles() {
+		p.logrus.syncLevels()
 	}
 }
 
 // Level returns a logger's effective level.
 func (p *Publisher) Level(logger string) record.Level {
-	level, _ := p.levels.table().lookup(logger)
+	level, _ := p.current().levels.table().lookup(logger)
 	return level
 }

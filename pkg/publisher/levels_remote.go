@@ -19,13 +19,12 @@ import (
 // remoteLevels are temporary level overrides set with "logbraid level". They expire even if the server is gone by then.
 // Each change is logged.
 type remoteLevels struct {
-	pub *Publisher
+	run *run
 
 	mu       sync.Mutex
 	conn     *nats.Conn // the connection that has the subscription
 	active   []remoteChange
 	expiry   *time.Timer
-	attached []*Publisher         // whose front ends log through p
 	onChange func() (note string) // is called after each change; the note goes into the record of the change
 }
 
@@ -45,15 +44,15 @@ func (r *remoteLevels) subscribe(nc *nats.Conn) {
 		return
 	}
 	// If it is not permitted, the connection logs the error.
-	_, _ = nc.Subscribe(wire.LevelsSubject(r.pub.cfg.Prefix), func(m *nats.Msg) {
+	_, _ = nc.Subscribe(wire.LevelsSubject(r.run.cfg.Prefix), func(m *nats.Msg) {
 		var changes []wire.LevelChange
 		if call, ok := wire.ParseRollCall(m.Data); ok {
 			if call.TaskQuery.Valid() {
-				r.pub.queueTaskAnswer(call.TaskQuery)
-				r.pub.sendLoop.expedite() // the answer follows the next batch, and the collector waits only briefly
+				r.run.queueTaskAnswer(call.TaskQuery)
+				r.run.sendLoop.expedite() // the answer follows the next batch, and the collector waits only briefly
 			}
-			r.pub.sendLoop.fleet.recordRollCall(call, time.Now())
-			r.pub.sendLoop.onAppend()
+			r.run.sendLoop.fleet.recordRollCall(call, time.Now())
+			r.run.sendLoop.onAppend()
 		} else if json.Unmarshal(m.Data, &changes) == nil {
 			r.apply(changes, time.Now())
 		}
@@ -64,7 +63,7 @@ func (r *remoteLevels) subscribe(nc *nats.Conn) {
 func (r *remoteLevels) apply(changes []wire.LevelChange, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	id := r.pub.id
+	id := r.run.id
 	var active []remoteChange
 	if len(changes) > 0 {
 		active = slices.Clone(r.active)
@@ -97,7 +96,7 @@ func (r *remoteLevels) expire() {
 }
 
 func (r *remoteLevels) replaceLocked(active []remoteChange, now time.Time) {
-	if r.pub.closed.Load() {
+	if r.run.closed.Load() {
 		return
 	}
 	before := r.active
@@ -114,10 +113,12 @@ func (r *remoteLevels) replaceLocked(active []remoteChange, now time.Time) {
 	if len(begun)+len(ended) == 0 {
 		return
 	}
-	r.pushOverridesLocked(r.pub)
-	for _, p := range r.attached {
-		r.pushOverridesLocked(p)
+	overrides := make([]map[string]record.Level, len(active))
+	for i, c := range active {
+		overrides[i] = c.levels
 	}
+	r.run.levels.setOverrides(overrides)
+	r.run.syncLogrusLevels()
 	var note slog.Attr
 	if r.onChange != nil {
 		if text := r.onChange(); text != "" {
@@ -136,40 +137,15 @@ func (r *remoteLevels) replaceLocked(active []remoteChange, now time.Time) {
 func (r *remoteLevels) logChange(msg string, c remoteChange, more ...slog.Attr) {
 	line := encode.GetLine()
 	line.Start(time.Now(), record.Warn, wire.OwnLogger, msg)
-	line.AddPrefix(r.pub.encodedFields)
+	line.AddPrefix(r.run.encodedFields)
 	line.Str("change", c.ID)
 	line.Str("levels", c.Levels)
 	line.Attrs(more)
-	if r.pub.cfg.ReplaceAttr != nil {
-		line = redact.Func(r.pub.cfg.ReplaceAttr).ApplyToRecord(line)
+	if r.run.cfg.ReplaceAttr != nil {
+		line = redact.Func(r.run.cfg.ReplaceAttr).ApplyToRecord(line)
 	}
-	r.pub.bufferRecord(record.Warn, line.Finish(r.pub.maxLineLen), originOther)
+	r.run.bufferRecord(record.Warn, line.Finish(r.run.maxLineLen), originOther)
 	line.Free()
-}
-
-// attach applies the changes to p's front ends as well, from now on.
-func (r *remoteLevels) attach(p *Publisher) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if !slices.Contains(r.attached, p) {
-		r.attached = append(r.attached, p)
-	}
-	r.pushOverridesLocked(p)
-}
-
-func (r *remoteLevels) attachedPublishers() []*Publisher {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return slices.Clone(r.attached)
-}
-
-func (r *remoteLevels) pushOverridesLocked(p *Publisher) {
-	overrides := make([]map[string]record.Level, len(r.active))
-	for i, c := range r.active {
-		overrides[i] = c.levels
-	}
-	p.levels.setOverrides(overrides)
-	p.logrus.syncLevels()
 }
 
 // changesNotIn returns those of list that are not in other.

@@ -12,7 +12,7 @@ import (
 func TestLevelChangeReplacesOneWithItsID(t *testing.T) {
 	p, c := newCapture(t, Config{})
 	for _, levels := range []string{"debug", "trace", "trace"} {
-		p.remoteLevels.apply([]wire.LevelChange{{ID: "a", Levels: levels, SecondsLeft: 3600}}, time.Now())
+		p.current().remoteLevels.apply([]wire.LevelChange{{ID: "a", Levels: levels, SecondsLeft: 3600}}, time.Now())
 	}
 	if got := p.Level(""); got != record.Trace {
 		t.Errorf("got level %v, want trace", got)

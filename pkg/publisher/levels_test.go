@@ -172,7 +172,7 @@ func TestLevelsFromTheEnvironment(t *testing.T) {
 // Level changes from two collectors apply together, each until it expires or an empty list ends all.
 func TestLevelChangesOfTwoCollectorsCombine(t *testing.T) {
 	p, _ := newCapture(t, Config{})
-	r, now := &p.remoteLevels, time.Now()
+	r, now := &p.current().remoteLevels, time.Now()
 	one, other := wire.LevelChange{ID: "1", Levels: "a=debug", SecondsLeft: 1000}, wire.LevelChange{ID: "2", Levels: "b=debug", SecondsLeft: 1000}
 	holds := func(wantA, wantB bool) {
 		t.Helper()

@@ -159,17 +159,20 @@ func TestConstantFieldsAreOnEveryRecord(t *testing.T) {
 }
 
 func TestFromEnvTwiceIsOnePublisher(t *testing.T) {
+	withoutDefault(t)
 	first, err := FromEnv()
 	testutil.Must(t, err)
-	if again, err := FromEnv(); err != nil || again != first {
-		t.Errorf("got publisher %p (error %v), want %p again", again, err, first)
+	id := first.Identity()
+	if again, err := FromEnv(); err != nil || again != first || again.Identity() != id {
+		t.Errorf("got publisher %p (error %v), want %p again, with the same run", again, err, first)
 	}
 	first.Close(context.Background())
 	after, err := FromEnv()
-	if err != nil || after == first {
-		t.Errorf("after Close: got publisher %p (error %v), want one other than %p", after, err, first)
+	if err != nil || after.Identity() == id {
+		t.Errorf("after Close: got the error %v, or the same run %v", err, id)
 	}
 	after.Close(context.Background())
+	after.Close(context.Background()) // each call of FromEnv is now matched
 	if _, err := io.WriteString(after.Writer(LineOptions{}), "m\n"); !errors.Is(err, ErrClosed) {
 		t.Errorf("got %v, want ErrClosed", err)
 	}

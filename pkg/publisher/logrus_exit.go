@@ -37,8 +37,7 @@ type exitWatcher struct {
 
 	mu         sync.Mutex
 	registered bool
-	// connected are the publishers of logrus loggers. A closed one may pass records on to a successor, so it stays for
-	// as long as a logger refers to it.
+	// connected are the publishers of logrus loggers. Each stays for as long as a logger refers to it.
 	connected []weak.Pointer[Publisher]
 }
 
@@ -71,7 +70,7 @@ func (w *exitWatcher) connectedLocked() (publishers []*Publisher) {
 func (w *exitWatcher) handleExit() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	open := w.openPublishersLocked()
+	open := w.openRunsLocked()
 	if len(open) == 0 {
 		return
 	}
@@ -90,12 +89,15 @@ func (w *exitWatcher) handleExit() {
 	expectExit(open)
 }
 
-// openPublishersLocked returns the runs that an exit would leave open: those of logrus, and any with a buffer file.
-func (w *exitWatcher) openPublishersLocked() (open []*Publisher) {
-	for _, p := range slices.Concat(w.connectedLocked(), processEvidence.publishers()) {
-		p = p.recipient()
-		if p.console == nil && !p.closed.Load() && !slices.Contains(open, p) {
-			open = append(open, p)
+// openRunsLocked returns the runs that an exit would leave open: those of logrus, and any with a buffer file.
+func (w *exitWatcher) openRunsLocked() (open []*run) {
+	var runs []*run
+	for _, p := range w.connectedLocked() {
+		runs = append(runs, p.recipient())
+	}
+	for _, r := range slices.Concat(runs, processEvidence.runs()) {
+		if r.console == nil && !r.closed.Load() && !slices.Contains(open, r) {
+			open = append(open, r)
 		}
 	}
 	return open
@@ -126,7 +128,7 @@ func (e exitWrapper) exit(status int) {
 	defer w.status.Store(nil)
 
 	w.mu.Lock()
-	open := w.openPublishersLocked()
+	open := w.openRunsLocked()
 	announceExit(open, plannedExit{status: &status, certain: funcName(e.original) == funcName(os.Exit)})
 	w.mu.Unlock()
 

@@ -154,7 +154,7 @@ func (f entryForwarder) Format(e *logrus.Entry) ([]byte, error) {
 
 // unloggedOutput returns where a logger's own output goes instead of a stream that is logged, or nil.
 func (h *logrusHook) unloggedOutput(l *logrus.Logger) io.Writer {
-	if !h.pub.cfg.underRelay { // logrus offers no lock for Out: look only where it matters
+	if !h.pub.current().cfg.underRelay { // logrus offers no lock for Out: look only where it matters
 		return nil
 	}
 	return unloggedWriterFor(l.Out)
@@ -206,5 +206,5 @@ func (h *logrusHook) isOwnSilence(f logrus.Formatter) bool {
 		return h.isOwnSilence(formatterOf(p.logger))
 	}
 	silent, ok := f.(*silentFormatter)
-	return ok && silent.hook.pub == h.pub
+	return ok && silent.hook.pub.current() == h.pub.current()
 }

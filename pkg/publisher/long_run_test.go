@@ -10,14 +10,14 @@ import (
 
 func TestUnclosedEndingOfALongRunIsAWarning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := waitState{fromEnv: true}.newPublisher(t)
+		r := waitState{fromEnv: true}.newRun(t)
 		var e deathEvidence
-		e.add(p)
+		e.add(r)
 		for _, want := range []ring.UnclosedPolicy{ring.UnclosedIsExpected, ring.UnclosedMayBeDeath} {
 			time.Sleep(longRun - time.Second)
 			e.maintain()
-			if got := p.ring.UnclosedPolicy(); got != want {
-				t.Errorf("after %v: got the policy %d, want %d", time.Since(p.ring.Info().Created), got, want)
+			if got := r.ring.UnclosedPolicy(); got != want {
+				t.Errorf("after %v: got the policy %d, want %d", time.Since(r.ring.Info().Created), got, want)
 			}
 		}
 	})

@@ -62,8 +62,8 @@ func (p *Publisher) main(run func(context.Context, *Publisher) error) bridge.Exi
 	defer cancel(nil)
 	returned := false
 	defer func() {
-		if !returned && !p.panicLogged.Load() {
-			p.allowRestart()
+		if !returned && !p.current().panicLogged.Load() {
+			allowRestart()
 		}
 	}()
 	err := run(ctx, p)
@@ -73,13 +73,14 @@ func (p *Publisher) main(run func(context.Context, *Publisher) error) bridge.Exi
 		p.logStop(exit)
 	}
 	printAfterClose := exit.Failed && p.reportMainError(err)
-	p.fallback.lastLineFollows.Store(true)
-	closeErr := p.Close(context.Background())
-	if printAfterClose && !p.printedUndelivered(closeErr) {
-		p.printMainError(Unlogged(os.Stderr), err)
+	last := p.current()
+	last.fallback.lastLineFollows.Store(true)
+	closeErr := last.handle.Close(context.Background()) // also ends a run from SetDefault, since the process ends
+	if printAfterClose && !last.printedUndelivered(closeErr) {
+		last.printMainError(Unlogged(os.Stderr), err)
 	}
 	if closeErr != nil {
-		p.printCloseError(closeErr)
+		last.printCloseError(closeErr)
 	}
 	return exit
 }
@@ -91,23 +92,23 @@ func (p *Publisher) logStop(exit bridge.Exit) {
 	if isSupervisedFromEnv() {
 		level = record.Info
 	}
-	p.allowRestart()
+	allowRestart()
 	p.Logger(wire.OwnLogger).Log(level, bridge.MsgProgramStopped, exit.StopAttrs()...)
 }
 
 // reportMainError logs the error that run has returned, and prints it unless a console shows the record. It leaves the
 // printing to the caller if Close may print the record, as one that is neither delivered nor kept.
 func (p *Publisher) reportMainError(err error) (printAfterClose bool) {
-	p.allowRestart()
+	allowRestart()
 	logged := p.logMainError(err)
 	switch current := p.current(); {
 	case !logged:
-		p.printMainError(os.Stderr, err) // a supervisor logs this line instead
+		current.printMainError(os.Stderr, err) // a supervisor logs this line instead
 	case current.console != nil && current.cfg.Console == os.Stderr, stderrLeadsToConsoleFromEnv():
 	case current.console == nil && !current.isKept():
 		return true
 	default:
-		p.printMainError(Unlogged(os.Stderr), err)
+		current.printMainError(Unlogged(os.Stderr), err)
 	}
 	return false
 }
@@ -118,23 +119,24 @@ func (p *Publisher) logMainError(err error) bool {
 		return false
 	}
 	attrs := ending.WithHost(ending.LocalHost(), slog.Any("error", err))
+	to := p.recipient()
 	line := encode.GetLine()
 	line.Start(p.clock.now(), record.Error, "", bridge.MsgProgramFailed)
-	line.AddPrefix(p.encodedFields)
-	line.Attrs(p.recipient().replaceOriginal().Attrs(nil, attrs))
-	p.accept(line, originMain, failedTasks.fieldsFor(err)...)
+	line.AddPrefix(to.encodedFields)
+	line.Attrs(to.replaceOriginal().Attrs(nil, attrs))
+	p.accept(to, line, originMain, failedTasks.fieldsFor(err)...)
 	return true
 }
 
-func (p *Publisher) printMainError(w io.Writer, err error) {
-	rules := redact.Rules{Original: p.current().replaceOriginal(), Func: p.current().replaceAttr()}
+func (r *run) printMainError(w io.Writer, err error) {
+	rules := redact.Rules{Original: r.replaceOriginal(), Func: r.replaceAttr()}
 	fmt.Fprintln(sigpipe.Suppress(w), bridge.MsgProgramFailed+":", rules.ErrorText(err))
 }
 
 // printedUndelivered reports whether the Close that returned closeErr has written the last records to standard error.
-func (p *Publisher) printedUndelivered(closeErr error) bool {
+func (r *run) printedUndelivered(closeErr error) bool {
 	unacked, ok := errors.AsType[*UnackedError](closeErr)
-	return ok && unacked.Records > 0 && unacked.Kept == "" && p.current().cfg.Console == os.Stderr
+	return ok && unacked.Records > 0 && unacked.Kept == "" && r.cfg.Console == os.Stderr
 }
 
 // stderrLeadsToConsoleFromEnv reports whether a master's console shows this process's errors, and standard error has not
@@ -147,11 +149,10 @@ func stderrLeadsToConsoleFromEnv() bool {
 	return console == stderrID() || stderrIsLogged(nil) || unloggedWriterFor(os.Stderr) != nil
 }
 
-// allowRestart takes back Main's reference if run has closed p. The error or panic of run is then logged in a new run.
-func (p *Publisher) allowRestart() {
-	processDefault.Lock()
-	defer processDefault.Unlock()
-	if p.cfg.fromEnv && p.closed.Load() {
-		p.ownership.refs.CompareAndSwap(0, 1)
+// allowRestart counts Main as a user again if run has closed the publisher. The error or panic of run is then logged in a
+// new run.
+func allowRestart() {
+	if processHandle.current().closed.Load() {
+		processDefault.users.CompareAndSwap(0, 1)
 	}
 }

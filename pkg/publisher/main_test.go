@@ -124,12 +124,13 @@ func dotenvMain(as string) {
 		Default().SetLevel("", record.Debug)
 	}
 	early := Default()
+	earlyRun := early.Identity().Run
 	log := slog.New(early.SlogHandler())
 	os.Setenv(variable, value)
 	Main(func(_ context.Context, pub *Publisher) error {
 		log.Debug("early detail")
 		pub.Logger("").Debug("late detail")
-		log.Info("publisher", "kept", pub == early)
+		log.Info("publisher", "kept", pub.Identity().Run == earlyRun)
 		return nil
 	})
 }

@@ -8,26 +8,26 @@ import (
 )
 
 // newNote returns the state of the run, for the verdict of a wrapper.
-func (p *Publisher) newNote() sender.Note {
-	stats := p.ring.Stats()
-	return sender.Note{Run: p.id.Run, Log: p.logName, Buffer: p.ring.Path(), Dropped: stats.TotalDropped()}
+func (r *run) newNote() sender.Note {
+	stats := r.ring.Stats()
+	return sender.Note{Run: r.id.Run, Log: r.logName, Buffer: r.ring.Path(), Dropped: stats.TotalDropped()}
 }
 
 // noteStartFromEnv announces the run to a wrapper, in case the process is killed. A master drains such a buffer at once.
-func (p *Publisher) noteStartFromEnv() {
-	p.relayDir = origin.RelayDirFromEnv()
-	if p.relayDir == "" {
+func (r *run) noteStartFromEnv() {
+	r.relayDir = origin.RelayDirFromEnv()
+	if r.relayDir == "" {
 		return
 	}
-	p.logName = sender.LogName(p.cfg.NATS, p.cfg.Prefix)
-	if !p.supervision.hasMaster() {
-		p.newNote().Save(p.relayDir)
+	r.logName = sender.LogName(r.cfg.NATS, r.cfg.Prefix)
+	if !r.supervision.hasMaster() {
+		r.newNote().Save(r.relayDir)
 	}
 }
 
 // noteClose passes the result of Close on to a wrapper.
-func (p *Publisher) noteClose(err error) {
-	note := p.newNote()
+func (r *run) noteClose(err error) {
+	note := r.newNote()
 	note.Closed = true
 	note.Buffer = ""
 	if unacked, ok := errors.AsType[*UnackedError](err); ok {
@@ -37,5 +37,5 @@ func (p *Publisher) noteClose(err error) {
 			note.Lost += unacked.Records
 		}
 	}
-	note.Save(p.relayDir)
+	note.Save(r.relayDir)
 }

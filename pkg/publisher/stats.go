@@ -33,28 +33,28 @@ type Drop struct {
 
 // Stats returns the current counters. It can be called at any time, even after Close.
 func (p *Publisher) Stats() Stats {
-	p = p.current()
-	if p.console != nil {
-		n := p.console.count()
-		return Stats{Logged: n, Acked: n, Refused: p.loggedAfterClose.Load()}
+	r := p.current()
+	if r.console != nil {
+		n := r.console.count()
+		return Stats{Logged: n, Acked: n, Refused: r.loggedAfterClose.Load()}
 	}
-	r := p.ring.Stats()
+	buffer := r.ring.Stats()
 	s := Stats{
-		Logged:     r.LastSeq,
-		Dropped:    r.TotalDropped(),
-		Buffered:   r.Pending,
-		Lost:       r.Lost,
-		Refused:    p.loggedAfterClose.Load(),
-		Resent:     p.sendLoop.sender.ResendCount.Load(),
-		BufferUsed: r.UsedBytes,
-		BufferSize: r.Capacity,
-		Connected:  p.connected.Load(),
+		Logged:     buffer.LastSeq,
+		Dropped:    buffer.TotalDropped(),
+		Buffered:   buffer.Pending,
+		Lost:       buffer.Lost,
+		Refused:    r.loggedAfterClose.Load(),
+		Resent:     r.sendLoop.sender.ResendCount.Load(),
+		BufferUsed: buffer.UsedBytes,
+		BufferSize: buffer.Capacity,
+		Connected:  r.connected.Load(),
 	}
-	if p.ring.Info().UnlimitedBuffer {
+	if r.ring.Info().UnlimitedBuffer {
 		s.BufferSize = Unlimited
 	}
 	s.Acked = s.Logged - s.Dropped - s.Buffered - s.Lost
-	for level, reasons := range r.Dropped {
+	for level, reasons := range buffer.Dropped {
 		for reason, n := range reasons {
 			if n > 0 {
 				s.Drops = append(s.Drops, Drop{record.Level(level), ring.DropReason(reason).String(), n})

@@ -37,7 +37,7 @@ import (
 //
 // Variables and files outlive the process that made them, so only a lock proves that a supervisor is running.
 type supervision struct {
-	pub *Publisher
+	run *run
 
 	mu             sync.Mutex // guards the cached result of willDrain
 	drains         bool
@@ -54,7 +54,7 @@ func supervisorTaskPrefixFromEnv() string {
 }
 
 // hasMaster reports whether the server is that of an embedded master, running or not.
-func (s *supervision) hasMaster() bool { return natsconn.HasMaster(s.pub.cfg.NATS) }
+func (s *supervision) hasMaster() bool { return natsconn.HasMaster(s.run.cfg.NATS) }
 
 // isAbsent reports whether there is no sign of a master or wrapper.
 func (s *supervision) isAbsent() bool {
@@ -63,7 +63,7 @@ func (s *supervision) isAbsent() bool {
 
 // isBetweenMasters reports whether the master has ended, and no other has taken over its directory yet.
 func (s *supervision) isBetweenMasters() bool {
-	return s.hasMaster() && !natsconn.IsAddressLocked(s.pub.cfg.NATS.URLFile)
+	return s.hasMaster() && !natsconn.IsAddressLocked(s.run.cfg.NATS.URLFile)
 }
 
 // hasWrapper reports whether a wrapper with the same destination, app and buffer directory is running. It sees the same outages,
@@ -80,14 +80,14 @@ func (s *supervision) otherReportsOutage() bool { return s.hasWrapper() || s.par
 // A relay's warnings are printed by its parent. If the parent sends to the same server, it reports the outage itself.
 // If the parent runs the server, the usual cause is a pause of the parent, which is over by the time that it can print.
 func (s *supervision) parentKnowsOutage() bool {
-	return s.pub.cfg.isWrapper && (s.parentRunsServer() || s.parentSendsToSameServer())
+	return s.run.cfg.isWrapper && (s.parentRunsServer() || s.parentSendsToSameServer())
 }
 
 func (s *supervision) parentRunsServer() bool {
 	if !s.hasMaster() {
 		return false
 	}
-	stateDir := filepath.Dir(s.pub.cfg.NATS.URLFile)
+	stateDir := filepath.Dir(s.run.cfg.NATS.URLFile)
 	leader, held := filesystem.ReadLockHolder(filepath.Join(stateDir, statefile.LockName))
 	return held && leader.PID == os.Getppid()
 }
@@ -102,14 +102,14 @@ func (s *supervision) parentSendsToSameServer() bool {
 }
 
 // hasLockSpec reports whether a supervisor has passed down the name of its outageLock, for any destination.
-func (s *supervision) hasLockSpec() bool { return s.pub.cfg.supervisorLockSpec != "" }
+func (s *supervision) hasLockSpec() bool { return s.run.cfg.supervisorLockSpec != "" }
 
 // outageLockPath returns the path of the outageLock of a supervisor with the same destination and buffer directory, or "".
 func (s *supervision) outageLockPath() string {
 	if !s.hasLockSpec() {
 		return ""
 	}
-	c := &s.pub.cfg
+	c := &s.run.cfg
 	if path, ok := strings.CutPrefix(c.supervisorLockSpec, c.destinationKey()); ok && filepath.Dir(path) == c.BufferDir {
 		return path
 	}
@@ -119,7 +119,7 @@ func (s *supervision) outageLockPath() string {
 // deliversAfterOutage reports whether the server is unreachable, and all records are in a file that a running supervisor
 // will deliver.
 func (s *supervision) deliversAfterOutage() bool {
-	if !s.hasLockSpec() || s.pub.connected.Load() || !s.pub.ring.Durable() {
+	if !s.hasLockSpec() || s.run.connected.Load() || !s.run.ring.Durable() {
 		return false
 	}
 	_, held := filesystem.ReadLockHolder(s.outageLockPath())
@@ -130,7 +130,7 @@ var errSupervisorDelivers = fmt.Errorf("the server is unreachable, so the master
 
 // cancelInOutage ends a wait early, with errSupervisorDelivers, once deliversAfterOutage is true.
 func (s *supervision) cancelInOutage(ctx context.Context, stop context.CancelFunc) (context.Context, context.CancelFunc) {
-	if !s.hasLockSpec() || s.pub.console != nil {
+	if !s.hasLockSpec() || s.run.console != nil {
 		return ctx, stop
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -151,7 +151,7 @@ const drainCheckEvery = 10 * time.Millisecond
 // willDrain reports whether the records are in a file that another, running process will drain. Call it only before an
 // exit, since it makes a wrapper wait; see relyOnWrapper.
 func (s *supervision) willDrain() bool {
-	if !s.pub.ring.Durable() {
+	if !s.run.ring.Durable() {
 		return false
 	}
 	s.mu.Lock()
@@ -166,7 +166,7 @@ func (s *supervision) willDrain() bool {
 // masterDrainsFromEnv reports whether this process was started for a master that still runs, and uses its buffer directory.
 // A master that sends to another server does not count, so its workers always wait for their acknowledgements at an exit.
 func (s *supervision) masterDrainsFromEnv() bool {
-	c := &s.pub.cfg
+	c := &s.run.cfg
 	address := c.NATS.URLFile
 	if address == "" || c.NATS.InProcess != nil || address != os.Getenv("LOGBRAID_NATS_URL_FILE") {
 		return false

@@ -28,31 +28,27 @@ type taskAnswers struct {
 	queue  chan *wire.TaskAnswer
 }
 
-// ownsTasks reports whether p speaks for this process's tasks: it is the process's publisher, or none has a server.
-func (p *Publisher) ownsTasks() bool {
-	if p.cfg.isWrapper {
+// ownsTasks reports whether r speaks for this process's tasks: it is the process's publisher, or none has a server.
+func (r *run) ownsTasks() bool {
+	if r.cfg.isWrapper {
 		return false
 	}
-	root := processDefault.root.Load()
-	if root == nil {
-		return true
-	}
-	current := root.pub.current()
-	return current == p || current.closed.Load() || current.console != nil
+	current := processHandle.run.Load()
+	return current == nil || current == r || current.closed.Load() || current.console != nil
 }
 
 // queueTaskAnswer runs outside the sender, which must not wait for a relay's files or locks.
 //
 // A process answers for itself even under a relay, and the collector drops the duplicates. A relay that has logged nothing
 // is unknown to the collector, which would not miss its answer.
-func (p *Publisher) queueTaskAnswer(q wire.TaskQuery) {
+func (r *run) queueTaskAnswer(q wire.TaskQuery) {
 	a := &wire.TaskAnswer{ID: q.ID}
 	now := time.Now()
 	tables := map[int]task.Table{}
-	if watched := p.sendLoop.taskAnswers.source.Load(); watched != nil {
+	if watched := r.sendLoop.taskAnswers.source.Load(); watched != nil {
 		a.FromRelay = true
 		tables = (*watched)()
-	} else if p.ownsTasks() {
+	} else if r.ownsTasks() {
 		tables[os.Getpid()], _ = currentTasks()
 	}
 	for pid, table := range tables {
@@ -70,7 +66,7 @@ func (p *Publisher) queueTaskAnswer(q wire.TaskQuery) {
 		a.Tasks[i].Fields = renameReservedKeys(t.Fields)
 	}
 	select {
-	case p.sendLoop.taskAnswers.queue <- a:
+	case r.sendLoop.taskAnswers.queue <- a:
 	default: // the sender is stalled, and the collector reports this run as unanswered
 	}
 }
@@ -87,9 +83,9 @@ func renameReservedKeys(fields []byte) []byte {
 }
 
 // sendTaskAnswers runs in the sender, between two batches.
-func (p *Publisher) sendTaskAnswers() {
-	for range len(p.sendLoop.taskAnswers.queue) {
-		p.sendLoop.sender.SendTaskAnswer(p.id.Run, *<-p.sendLoop.taskAnswers.queue)
+func (r *run) sendTaskAnswers() {
+	for range len(r.sendLoop.taskAnswers.queue) {
+		r.sendLoop.sender.SendTaskAnswer(r.id.Run, *<-r.sendLoop.taskAnswers.queue)
 	}
 }
 
@@ -97,48 +93,48 @@ func (p *Publisher) sendTaskAnswers() {
 var stuckDetector bridge.StuckDetector
 
 // watchStuck warns of this process's old tasks until Close, unless a relay does.
-func (p *Publisher) watchStuck() {
-	if p.cfg.StuckAfter == 0 || p.cfg.isWrapper {
+func (r *run) watchStuck() {
+	if r.cfg.StuckAfter == 0 || r.cfg.isWrapper {
 		return
 	}
 	go func() {
 		for tick := time.Tick(bridge.StuckCheckInterval); ; {
 			select {
-			case <-p.closing:
+			case <-r.closing:
 				return
 			case <-tick:
-				p.checkStuck()
+				r.checkStuck()
 			}
 		}
 	}()
 }
 
-func (p *Publisher) checkStuck() {
+func (r *run) checkStuck() {
 	table, relayed := currentTasks()
 	if relayed && relayWarnsOfStuckFromEnv() {
 		return
 	}
-	for _, fields := range stuckDetector.Check(map[int]task.Table{os.Getpid(): table}, p.cfg.StuckAfter, time.Now()) {
-		p.current().warnStuck(fields)
+	for _, fields := range stuckDetector.Check(map[int]task.Table{os.Getpid(): table}, r.cfg.StuckAfter, time.Now()) {
+		r.warnStuck(fields)
 	}
 }
 
 func relayWarnsOfStuckFromEnv() bool { return bridge.ReadRelayStuckAfter(origin.RelayDirFromEnv()) > 0 }
 
 // warnStuck logs whatever the levels are, since the user has asked for this warning.
-func (p *Publisher) warnStuck(fields []slog.Attr) {
+func (r *run) warnStuck(fields []slog.Attr) {
 	line := encode.GetLine()
 	line.Start(time.Now(), record.Warn, wire.OwnLogger, wire.MsgTaskStuck)
-	line.AddPrefix(p.encodedFields)
-	p.logWithTaskFields(line, ending.WithHost(ending.LocalHost(), fields...), originOther)
+	line.AddPrefix(r.encodedFields)
+	r.logWithTaskFields(line, ending.WithHost(ending.LocalHost(), fields...), originOther)
 }
 
 // logWithTaskFields adds the fields of tasks to a record, logs it whatever the levels are, and frees it.
-func (p *Publisher) logWithTaskFields(line *encode.Line, fields []slog.Attr, from recordOrigin) {
-	if p.cfg.ReplaceAttr != nil {
-		line = redact.Func(p.cfg.ReplaceAttr).ApplyToRecord(line)
+func (r *run) logWithTaskFields(line *encode.Line, fields []slog.Attr, from recordOrigin) {
+	if r.cfg.ReplaceAttr != nil {
+		line = redact.Func(r.cfg.ReplaceAttr).ApplyToRecord(line)
 	}
 	line.Attrs(fields) // ReplaceAttr saw them when the task began
-	p.bufferRecord(line.Level(), line.Finish(p.maxLineLen), from)
+	r.bufferRecord(line.Level(), line.Finish(r.maxLineLen), from)
 	line.Free()
 }

@@ -49,9 +49,9 @@ func wrapperIsOnOtherMachine(environ []string) bool {
 
 // announceRunFromEnv lets a wrapper name this run in the record of the process's death. Of several publishers, the
 // process's counts, or else the first that was configured from the environment.
-func (p *Publisher) announceRunFromEnv(isDefault bool) {
-	if p.cfg.underRelay && !p.cfg.isWrapper {
-		_ = task.WriteRun(origin.RelayDirFromEnv(), p.id.Run, isDefault) // the death is logged without it too
+func (r *run) announceRunFromEnv(isDefault bool) {
+	if r.cfg.underRelay && !r.cfg.isWrapper {
+		_ = task.WriteRun(origin.RelayDirFromEnv(), r.id.Run, isDefault) // the death is logged without it too
 	}
 }
 
@@ -69,14 +69,14 @@ func unloggedWriterFor(out io.Writer) io.Writer {
 
 // warnOfDoubleLogging warns if slog's default logger prints each record into the log a second time. Unlike a logrus hook, a
 // slog handler cannot redirect the output of another one.
-func (p *Publisher) warnOfDoubleLogging() {
+func (r *run) warnOfDoubleLogging() {
 	multi, ok := slog.Default().Handler().(*slog.MultiHandler)
 	if !ok {
 		return
 	}
 	for _, f := range []*os.File{os.Stdout, os.Stderr} {
 		if containsFile(reflect.ValueOf(multi), f) && unloggedWriterFor(f) != nil {
-			p.cfg.Diagnostics.Warn("records are logged twice, since a slog handler prints them and the output is logged too: "+
+			r.cfg.Diagnostics.Warn("records are logged twice, since a slog handler prints them and the output is logged too: "+
 				"wrap that handler's stream in publisher.Unlogged", "stream", f.Name())
 		}
 	}

@@ -17,6 +17,7 @@ const (
 	originOther     recordOrigin = iota // no: it is another program's output, or logbraid's own record
 	originMain                          // no: it is the error of Main, which goes on to print it and to call Close
 	originLogCall                       // os.Exit may follow an error
+	originNoClose                       // os.Exit may follow any record, since the logger was made without a promise to call Close
 	originFatalCall                     // the process is about to exit
 )
 
@@ -32,16 +33,16 @@ const (
 
 // chooseWait decides whether a log call waits, and how; see docs/adr/0003-a-publisher-assumes-that-the-process-may-exit.md.
 // It runs for every record. Until an exit is expected, it must not allocate, lock, read the clock or make a system call.
-func (p *Publisher) chooseWait(level record.Level, from recordOrigin) callWait {
+func (r *run) chooseWait(level record.Level, from recordOrigin) callWait {
 	switch {
 	case from == originOther, from == originMain:
 		return waitNone
 	case from == originFatalCall:
 		return waitExit
-	case p.exit.expected.Load() && !p.supervision.willDrain(): // any call may be the last
+	case r.exit.expected.Load() && !r.supervision.willDrain(): // any call may be the last
 		return waitExit
-	case !p.guardsExit:
-	case p.hasNoOwner() && !p.hasNamedDir(): // Close will not be called
+	case !r.guardsExit:
+	case (from == originNoClose || r.hasNoOwner()) && !r.hasNamedDir(): // Close will not be called
 		return waitFlush
 	case level >= record.Error:
 		return waitAckOrPrint
@@ -50,25 +51,25 @@ func (p *Publisher) chooseWait(level record.Level, from recordOrigin) callWait {
 }
 
 // hasNamedDir reports whether the buffer is a file in a directory that the user or a supervisor has chosen.
-func (p *Publisher) hasNamedDir() bool { return p.cfg.BufferDir != "" && !p.dirIsDefault }
+func (r *run) hasNamedDir() bool { return r.cfg.BufferDir != "" && !r.dirIsDefault }
 
 // awaitRecord performs the wait for the record just buffered. An error that is not acknowledged goes to the console too, even
 // if the default directory keeps it: it may be the reason for an exit, and nobody would look for it there.
-func (p *Publisher) awaitRecord(wait callWait, body []byte) {
+func (r *run) awaitRecord(wait callWait, body []byte) {
 	switch wait {
 	case waitNone:
 	case waitExit, waitFlush:
-		p.flushBeforeExit() // prints what it cannot deliver
+		r.flushBeforeExit() // prints what it cannot deliver
 		if wait == waitExit {
-			p.exit.notifyOfLateRecord()
+			r.exit.notifyOfLateRecord()
 		}
 	case waitAckOrPrint:
-		prints := p.dirIsDefault || !p.isKept()
-		mayBeAcked := p.connected.Load() && !p.longOutage.Load()
-		waits := (prints || mayBeAcked) && p.ackWaits.allow(time.Now())
-		if waits && !p.awaitErrorAck() && prints {
-			p.markShown(body)
-			p.fallback.writeUnnumbered(body)
+		prints := r.dirIsDefault || !r.isKept()
+		mayBeAcked := r.connected.Load() && !r.longOutage.Load()
+		waits := (prints || mayBeAcked) && r.ackWaits.allow(time.Now())
+		if waits && !r.awaitErrorAck() && prints {
+			r.markShown(body)
+			r.fallback.writeUnnumbered(body)
 		}
 	}
 }
@@ -85,10 +86,10 @@ const (
 // awaitErrorAck reports whether the buffered records are acknowledged within errorAckWait.
 //
 // If the acknowledgement is merely late and stderr is logged too, the copy on stderr puts the error in the log twice.
-func (p *Publisher) awaitErrorAck() bool {
+func (r *run) awaitErrorAck() bool {
 	ctx, cancel := awake.WithTimeout(context.Background(), errorAckWait)
 	defer cancel()
-	left, _ := p.flushWaiters.wait(ctx, p.senderDone, p.sendLoop.wake, p.ring.Progress)
+	left, _ := r.flushWaiters.wait(ctx, r.senderDone, r.sendLoop.wake, r.ring.Progress)
 	return left == 0
 }
 
@@ -112,6 +113,6 @@ func (l *ackWaitLimiter) allow(now time.Time) bool {
 // The start waits for at most a second, all of which a hanging collector uses up. With a round trip of about 150 ms
 // or more, that is too short to deliver a file. Nothing waits with LOGBRAID_OVERFLOW=shed, or while the server is
 // unreachable. In these cases the files stay until a worker lives long enough or calls Close, or until "logbraid drain".
-func (p *Publisher) guardsEarlyExit() bool {
-	return p.cfg.Overflow != overflowShed && (!p.hasNamedDir() || p.supervision.isAbsent())
+func (r *run) guardsEarlyExit() bool {
+	return r.cfg.Overflow != overflowShed && (!r.hasNamedDir() || r.supervision.isAbsent())
 }

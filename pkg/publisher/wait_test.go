@@ -15,7 +15,6 @@ import (
 // waitState is the state of a publisher that chooseWait depends on.
 type waitState struct {
 	fromEnv bool
-	lent    bool // it was given to SetDefault
 	unowned bool // no caller will close it
 	shed    bool
 	file    bool // the buffer is in a named directory
@@ -24,41 +23,39 @@ type waitState struct {
 	master  bool // a master is running
 }
 
-// newPublisher returns a publisher in that state, without a connection.
-func (s waitState) newPublisher(t *testing.T) *Publisher {
+// newRun returns a run in that state, without a connection.
+func (s waitState) newRun(t *testing.T) *run {
 	t.Helper()
 	dir := t.TempDir()
 	t.Setenv("XDG_STATE_HOME", dir)
-	p := &Publisher{cfg: Config{fromEnv: s.fromEnv, Overflow: overflowBlock}}
-	p.supervision.pub = p
-	p.exit.expected.Store(s.exiting)
+	r := &run{cfg: Config{fromEnv: s.fromEnv, Overflow: overflowBlock}}
+	r.supervision.run = r
+	r.exit.expected.Store(s.exiting)
+	withoutDefault(t)
 	if !s.unowned {
-		p.ownership.refs.Store(1)
-	}
-	if s.lent {
-		p.ownership.state.Store(stateLent)
+		processDefault.users.Store(1)
 	}
 	if s.shed {
-		p.cfg.Overflow = overflowShed
+		r.cfg.Overflow = overflowShed
 	}
 	if s.file {
-		p.cfg.BufferDir = filepath.Join(dir, "buffer")
+		r.cfg.BufferDir = filepath.Join(dir, "buffer")
 	}
 	if s.master {
-		p.cfg.NATS.URLFile = filepath.Join(dir, "url")
-		t.Setenv("LOGBRAID_NATS_URL_FILE", p.cfg.NATS.URLFile)
-		lock := testutil.Value(natsconn.LockAddress(p.cfg.NATS.URLFile))
+		r.cfg.NATS.URLFile = filepath.Join(dir, "url")
+		t.Setenv("LOGBRAID_NATS_URL_FILE", r.cfg.NATS.URLFile)
+		lock := testutil.Value(natsconn.LockAddress(r.cfg.NATS.URLFile))
 		t.Cleanup(func() { _ = lock.Close() })
 	}
-	p.id = record.Identity{App: "etl", Worker: "w1", Run: "0000000000"}
+	r.id = record.Identity{App: "etl", Worker: "w1", Run: "0000000000"}
 	if s.memory {
-		p.cfg.BufferDir = NoBufferDir
+		r.cfg.BufferDir = NoBufferDir
 	}
-	p.cfg.Buffer = minBuffer
-	p.ring = testutil.Value(p.newBuffer())
-	t.Cleanup(func() { _ = p.ring.Close() })
-	p.guardsExit = p.guardsEarlyExit()
-	return p
+	r.cfg.Buffer = minBuffer
+	r.ring = testutil.Value(r.newBuffer())
+	t.Cleanup(func() { _ = r.ring.Close() })
+	r.guardsExit = r.guardsEarlyExit()
+	return r
 }
 
 func TestChooseWait(t *testing.T) {
@@ -72,7 +69,6 @@ func TestChooseWait(t *testing.T) {
 		{"default", waitState{fromEnv: true}, waitNone, waitAckOrPrint},
 		{"shed", waitState{fromEnv: true, shed: true}, waitNone, waitNone},
 		{"unowned", waitState{fromEnv: true, unowned: true}, waitFlush, waitFlush},
-		{"SetDefault", waitState{lent: true, unowned: true}, waitNone, waitAckOrPrint},
 		{"default, master", waitState{fromEnv: true, master: true}, waitNone, waitAckOrPrint},
 		{"memory", waitState{fromEnv: true, memory: true}, waitNone, waitAckOrPrint},
 		{"memory, unowned", waitState{fromEnv: true, memory: true, unowned: true}, waitFlush, waitFlush},
@@ -88,24 +84,24 @@ func TestChooseWait(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			p := tt.state.newPublisher(t)
+			r := tt.state.newRun(t)
 			check := func(level record.Level, from recordOrigin, want callWait) {
 				t.Helper()
-				if got := p.chooseWait(level, from); got != want {
+				if got := r.chooseWait(level, from); got != want {
 					t.Errorf("chooseWait(%v, origin %d) = %d, want %d", level, from, got, want)
 				}
 			}
 
 			check(record.Fatal, originOther, waitNone)
 			check(record.Fatal, originFatalCall, waitExit)
-			if !p.supervision.drainCheckedAt.IsZero() {
+			if !r.supervision.drainCheckedAt.IsZero() {
 				t.Error("the supervisor's locks were checked, although the origin alone decides")
 			}
 
 			check(record.Warn, originLogCall, tt.belowError)
 			check(record.Error, originLogCall, tt.fromError)
 			check(record.Fatal, originLogCall, tt.fromError)
-			if !tt.state.exiting && !p.supervision.drainCheckedAt.IsZero() {
+			if !tt.state.exiting && !r.supervision.drainCheckedAt.IsZero() {
 				t.Error("the supervisor's locks were checked, although no exit is expected")
 			}
 		})
@@ -114,16 +110,16 @@ func TestChooseWait(t *testing.T) {
 
 func TestErrorsKeepToTheAllowance(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := &Publisher{} // without a sender, so each wait times out
-		p.fallback.console = &console{w: new(testutil.Buffer), json: true}
-		p.ring = testutil.Value(ring.New(minBuffer, record.Identity{App: "etl", Worker: "w1", Run: "0000000000"}))
-		defer p.ring.Close()
+		r := &run{} // without a sender, so each wait times out
+		r.fallback.console = &console{w: new(testutil.Buffer), json: true}
+		r.ring = testutil.Value(ring.New(minBuffer, record.Identity{App: "etl", Worker: "w1", Run: "0000000000"}))
+		defer r.ring.Close()
 		body := []byte(`{"msg":"failed"`)
-		testutil.Value(p.ring.Append(body, 100))
+		testutil.Value(r.ring.Append(body, 100))
 		waitsWithin := func(d time.Duration) (waits int) {
 			for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(time.Millisecond) {
 				began := time.Now()
-				p.awaitRecord(waitAckOrPrint, body)
+				r.awaitRecord(waitAckOrPrint, body)
 				waits += int(time.Since(began) / errorAckWait)
 			}
 			return waits

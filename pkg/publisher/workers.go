@@ -52,30 +52,30 @@ func (o *outageLock) update(change func()) {
 
 // onUnreachable notes a failed attempt to connect. A restart of the server is worth the wait, so it counts as down only
 // after a close timeout. The time between two masters of a directory does not count: the next one is about to take over.
-func (p *Publisher) onUnreachable() {
+func (r *run) onUnreachable() {
 	now := time.Now()
-	if p.supervision.isBetweenMasters() {
-		p.outage.endOutage()
+	if r.supervision.isBetweenMasters() {
+		r.outage.endOutage()
 		return
 	}
-	p.outage.update(func() {
-		p.outage.since = cmp.Or(p.outage.since, now)
-		p.outage.serverDown = now.Sub(p.outage.since) >= p.cfg.CloseTimeout
+	r.outage.update(func() {
+		r.outage.since = cmp.Or(r.outage.since, now)
+		r.outage.serverDown = now.Sub(r.outage.since) >= r.cfg.CloseTimeout
 	})
 }
 
 // EnableOutageLock passes on an outer supervisor's lock if there is one, since that already knows of an outage.
 func (in *intakeAdapter) EnableOutageLock() string {
-	p := in.pub
-	if p.supervision.outageLockPath() != "" {
-		return p.cfg.supervisorLockSpec
+	r := in.run
+	if r.supervision.outageLockPath() != "" {
+		return r.cfg.supervisorLockSpec
 	}
-	if in.BufferPath() == "" || p.closed.Load() {
+	if in.BufferPath() == "" || r.closed.Load() {
 		return ""
 	}
-	path := sender.OutageLockPath(p.ring.Path())
-	p.outage.setPath(path)
-	return p.cfg.destinationKey() + path
+	path := sender.OutageLockPath(r.ring.Path())
+	r.outage.setPath(path)
+	return r.cfg.destinationKey() + path
 }
 
 // destinationKey identifies where records are sent. It includes the app, since a server may permit a supervisor only its own.
@@ -85,25 +85,25 @@ func (c *Config) destinationKey() string {
 
 // PromiseDrain does nothing below a master or another supervisor, since workers look at that one.
 func (in *intakeAdapter) PromiseDrain() {
-	p := in.pub
-	if in.BufferPath() == "" || p.supervision.outageLockPath() != "" || p.supervision.hasMaster() {
+	r := in.run
+	if in.BufferPath() == "" || r.supervision.outageLockPath() != "" || r.supervision.hasMaster() {
 		return
 	}
-	p.leftovers.promised.Store(true)
-	p.ring.SetDrainsWorkers(true)
+	r.leftovers.promised.Store(true)
+	r.ring.SetDrainsWorkers(true)
 }
 
-func (in *intakeAdapter) WithdrawPromise() { in.pub.withdrawPromise() }
+func (in *intakeAdapter) WithdrawPromise() { in.run.withdrawPromise() }
 
 // withdrawPromise precedes the last scan. It notes whether a worker has called relyOnWrapper.
-func (p *Publisher) withdrawPromise() {
-	if !p.leftovers.promised.Load() {
+func (r *run) withdrawPromise() {
+	if !r.leftovers.promised.Load() {
 		return
 	}
-	p.ring.SetDrainsWorkers(false)
-	p.outage.update(func() {
-		if _, err := os.Lstat(p.outage.path); err == nil {
-			p.outage.reliedOn.Store(true)
+	r.ring.SetDrainsWorkers(false)
+	r.outage.update(func() {
+		if _, err := os.Lstat(r.outage.path); err == nil {
+			r.outage.reliedOn.Store(true)
 		}
 	})
 }

@@ -62,23 +62,39 @@ func (c *CrashClaim) Release(panicLogged bool) error {
 		return nil
 	}
 	path := crashOutput.path
-	for _, next := range crashOutput.claims {
-		if !panicLogged && next.takeLocked() == nil {
-			return removeIfPresent(path)
-		}
+	if !panicLogged && passOnLocked() {
+		return removeIfPresent(path)
 	}
 	return errors.Join(debug.SetCrashOutput(nil, debug.CrashOptions{}), removeIfPresent(path))
 }
 
-// Abandon withdraws the claim, but leaves the runtime's setting and the file as they are. It returns the file's path, or
-// "" if c was not the holder.
-func (c *CrashClaim) Abandon() string {
+// PassOn is Release, except that it leaves the runtime's setting as it is if no claim inherits the crash output.
+func (c *CrashClaim) PassOn() error {
 	crashOutput.Lock()
 	defer crashOutput.Unlock()
 	if !c.withdrawLocked() {
-		return ""
+		return nil
 	}
-	return crashOutput.path
+	path := crashOutput.path
+	passOnLocked()
+	return removeIfPresent(path)
+}
+
+// passOnLocked gives the crash output to the first claim that can create its file, and reports whether there is one.
+func passOnLocked() bool {
+	for _, next := range crashOutput.claims {
+		if next.takeLocked() == nil {
+			return true
+		}
+	}
+	return false
+}
+
+// Abandon withdraws the claim, but leaves the runtime's setting and the file as they are.
+func (c *CrashClaim) Abandon() {
+	crashOutput.Lock()
+	defer crashOutput.Unlock()
+	c.withdrawLocked()
 }
 
 // withdrawLocked reports whether c was the holder.

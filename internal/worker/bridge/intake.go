@@ -77,9 +77,5 @@ var MarkWrapperConfig func(config any)
 // it.
 var SwapDefault func(publisher any) (restore func())
 
-// HandOver is publisher.SetDefault for a master's Main. It also takes over the loggers that initializers have made, and
-// ends their run. Call wait before the process exits. Package publisher sets it.
-var HandOver func(publisher any) (wait func())
-
 // IsClosed reports whether a *publisher.Publisher has ended its run, or is ending it. Package publisher sets it.
 var IsClosed func(publisher any) bool

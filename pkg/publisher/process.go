@@ -1,0 +1,180 @@
+package publisher
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// processHandle is the publisher that Default, FromEnv, FromEnvWith and Main return. Its loggers load its run for each
+// record, so they follow the default; see docs/adr/0026-loggers-stay-and-their-records-are-redirected.md.
+//
+// Close cannot know whether another Close will follow, since a library may call FromEnv and never Close. So each Close
+// ends a run that the handle has started, and the next record starts another if users remain.
+var processHandle = new(Publisher)
+
+// processDefault is what processHandle needs to start its runs. The lock is held while the handle's run changes.
+var processDefault struct {
+	sync.Mutex
+	config    *Config  // from FromEnvWith, for every later run; nil: that of the environment
+	variables []string // variablesFromEnv at the last attempt to start a run
+	stopgap   *run     // the run that Default has started on standard error, because the settings are invalid
+
+	// Read without the lock.
+	users            atomic.Int64              // the calls of FromEnv that no Close has matched
+	implicit         atomic.Bool               // Default or a package-level function has started a run, and restarts it after a Close
+	consoleNoticeDue atomic.Pointer[time.Time] // the time for the notice that there is no server, until that is logged
+}
+
+// installLocked makes r the run of processHandle. It returns the previous run if the handle has started that, and it is
+// still open. Pass the result to endReplaced, without the lock.
+func installLocked(r *run) (replaced *run) {
+	last := processHandle.run.Load()
+	if last == r {
+		return nil
+	}
+	if last != nil {
+		r.levels.inherit(last.levels.changes())
+		// The loggers of Default have needed no Close so far, and the program may never close its own publisher either.
+		waited := last.console == nil && last.hasNoOwner() || last.defaultWaits.Load()
+		r.defaultWaits.Store(waited && !r.cfg.fromEnv)
+	}
+	processHandle.run.Store(r)
+	r.syncLogrusLevels()
+	if last == nil || !last.cfg.fromEnv || last.closed.Load() {
+		return nil
+	}
+	return last
+}
+
+// endReplaced delivers what initializers have logged to r, which may be nil. The crash output and the evidence of a death
+// pass to the next run.
+func endReplaced(r *run) {
+	if r == nil {
+		return
+	}
+	r.replaced.Store(true)
+	processEvidence.remove(r)
+	ctx, stop := r.withCloseTimeout(context.Background())
+	defer stop()
+	err := r.close(ctx)
+	if unacked, ok := errors.AsType[*UnackedError](err); ok && unacked.Kept == "" && unacked.Rejected+unacked.Lost+unacked.Dropped == 0 {
+		return // the records are on the console, with a warning
+	}
+	if err != nil {
+		processHandle.current().leftovers.atClose.Store(true) // its first scan found r's file in use
+	}
+	r.logIfError("cannot close the earlier publisher", err)
+}
+
+// openRunLocked starts a run for processHandle, unless that has an open one.
+func openRunLocked() error {
+	if r := processHandle.run.Load(); r != nil && r != processDefault.stopgap && !r.closed.Load() {
+		return nil
+	}
+	processDefault.variables = variablesFromEnv()
+	cfg, err := ConfigFromEnv(nil)
+	if processDefault.config != nil {
+		cfg, err = *processDefault.config, nil
+	}
+	if err != nil {
+		return err
+	}
+	r, err := newProcessRunLocked(cfg)
+	if err == nil {
+		installLocked(r) // it replaces at most the stopgap, which holds nothing
+	}
+	return err
+}
+
+// newProcessRunLocked starts the next run of processHandle.
+func newProcessRunLocked(cfg Config) (*run, error) {
+	cfg.fromEnv = true
+	last := processHandle.run.Load()
+	if last != nil && last.console == nil && last.closed.Load() {
+		cfg.predecessorDone = last.cleanupDone
+	}
+	r, err := newRun(cfg)
+	isFirst := last == nil || last == processDefault.stopgap
+	if err == nil && isFirst && r.console != nil && cfg.accessErr == nil {
+		processDefault.consoleNoticeDue.Store(new(time.Now()))
+	}
+	return r, err
+}
+
+// ensureDefaultRun returns the run of processHandle for a caller that will not close it. It starts one if there is none,
+// or if a library has closed the one that such a caller had started.
+func ensureDefaultRun() *run {
+	isDue := func(r *run) bool {
+		return r == nil || r.closed.Load() && r.cfg.fromEnv && processDefault.implicit.Load()
+	}
+	if r := processHandle.run.Load(); !isDue(r) {
+		return r
+	}
+	processDefault.Lock()
+	defer processDefault.Unlock()
+	if isDue(processHandle.run.Load()) {
+		processDefault.implicit.Store(true)
+		restartLocked()
+	}
+	return processHandle.run.Load()
+}
+
+// needsRestart reports whether p's next record starts a run, given that r has ended. Only a run of the handle's own is
+// restarted: after any other, a run from the environment would lack the program's redaction rules.
+func (p *Publisher) needsRestart(r *run) bool {
+	return p == processHandle && r.cfg.fromEnv && processDefault.users.Load() > 0
+}
+
+// restart starts a run for a record that follows a Close, and returns the record's recipient.
+func restart() *run {
+	processDefault.Lock()
+	defer processDefault.Unlock()
+	if r := processHandle.run.Load(); r != nil && r.closed.Load() && processHandle.needsRestart(r) {
+		restartLocked()
+	}
+	return processHandle.run.Load()
+}
+
+// restartLocked is openRunLocked for a caller that cannot return an error.
+func restartLocked() {
+	if err := openRunLocked(); err != nil {
+		defaultDiagnostics().Error("cannot start the publisher: records go to standard error", "error", err)
+		cfg := Config{fromEnv: true}
+		if saved := processDefault.config; saved != nil {
+			cfg.ReplaceAttr, cfg.ReplaceOriginal = saved.ReplaceAttr, saved.ReplaceOriginal
+		}
+		processDefault.stopgap, _ = newRun(cfg) // the defaults are valid
+		installLocked(processDefault.stopgap)
+	}
+}
+
+// release matches a call of FromEnv with a Close, and returns the run to close or flush.
+func (p *Publisher) release() *run {
+	if p == processHandle {
+		processDefault.Lock()
+		processDefault.users.Store(max(0, processDefault.users.Load()-1))
+		processDefault.Unlock()
+	}
+	return p.current()
+}
+
+// swapDefault makes r the run of processHandle until restore is called. Unlike SetDefault it ends no run, and if there is
+// none, there is none afterwards. Calls may be nested, as tests are.
+func swapDefault(r *run) (restore func()) {
+	processDefault.Lock()
+	defer processDefault.Unlock()
+	last, users := processHandle.run.Load(), processDefault.users.Load()
+	installLocked(r)
+	return func() {
+		processDefault.Lock()
+		defer processDefault.Unlock()
+		processHandle.run.Store(last)
+		processDefault.users.Store(users)
+		if last != nil {
+			last.syncLogrusLevels()
+		}
+	}
+}

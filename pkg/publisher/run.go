@@ -1,0 +1,282 @@
+package publisher
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"math"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/internal/base/outagelog"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/codec/redact"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
+	"github.com/logbraid/logbraid/internal/worker/sender"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A run is one life of a publisher, from its start to its Close. It has the settings, the levels, the buffer and the sender.
+type run struct {
+	cfg        Config
+	id         record.Identity
+	maxLineLen int // of a record, for Line.Finish
+
+	handle *Publisher // the private one, which New returns
+	root   *Logger    // of handle
+
+	levels        levelSet
+	remoteLevels  remoteLevels
+	encodedFields *encode.FieldPrefix // Config.Fields
+	constantAttrs []slog.Attr         // the same, for lines that are parsed first
+
+	defaultWaits atomic.Bool // log calls through the process's handle wait for delivery; see installLocked
+	replaced     atomic.Bool // another run has become the default, and this one is ended for that
+
+	exit      exitState
+	fallback  consoleFallback
+	ackWaits  ackWaitLimiter
+	onWarning func(record.Level, []byte) // see Intake.WatchWarnings; may be nil
+
+	console *console // set in single-process mode; there is then no buffer and no sender
+
+	ring         *ring.Ring
+	dirIsDefault bool // the file is in a directory that neither the user nor a supervisor has named
+	isLastHolder bool // the file may end with the container, and no other process looks after it
+	guardsExit   bool // see guardsEarlyExit
+	overflow     *overflowGate
+	flushWaiters flushWaiters
+	crashClaim   bridge.CrashClaim
+
+	spilledAt time.Time // when the buffer was last seen in memory; owned by watchAndCleanUp
+
+	closed            atomic.Bool
+	panicLogged       atomic.Bool // a Close has logged a panic through this publisher
+	loggedAfterClose  atomic.Uint64
+	connected         atomic.Bool
+	connectionFailure atomic.Pointer[connectionFailure]
+	longOutage        atomic.Bool // the outage already exceeds the exit flush timeout, so skip that wait
+
+	supervision supervision // this process as a worker
+	outage      outageLock  // this process as a supervisor
+
+	sendLoop sendLoop // the goroutine that delivers the buffered records
+
+	closing     chan struct{} // Close was called
+	abort       chan struct{} // Close has timed out
+	senderDone  chan struct{} // the sender has stopped
+	cleanupDone chan struct{} // cleanup is complete
+	closeOnce   sync.Once
+	abortOnce   sync.Once
+	abortCause  error // set before abort is closed
+
+	leftovers leftoverDrainer
+
+	outageLog     *outagelog.Tracker // of delivery; cfg.Diagnostics is its logger
+	relayDir      string             // of the wrapper that gets the notes of this run, or ""
+	logName       string             // for those notes
+	diskOutageLog *outagelog.Tracker // of the buffer file
+}
+
+func newRun(cfg Config) (*run, error) {
+	cfg = cfg.withDefaults()
+	if err := cfg.problems().Err(); err != nil {
+		return nil, err
+	}
+	for _, v := range cfg.unknownVars {
+		cfg.Diagnostics.Warn("ignored: " + v.Error())
+	}
+	r := &run{
+		cfg:         cfg,
+		id:          record.Identity{App: cfg.App, Worker: cfg.Worker, Run: wire.JobRunID(cfg.Job, wire.NewRunID())},
+		maxLineLen:  cfg.MaxRecord,
+		closing:     make(chan struct{}),
+		abort:       make(chan struct{}),
+		senderDone:  make(chan struct{}),
+		cleanupDone: make(chan struct{}),
+	}
+	r.attachHandle()
+	r.supervision.run = r
+	r.sendLoop.run = r
+	r.sendLoop.wakeUp = make(chan struct{}, 1)
+	r.flushWaiters.next = make(chan struct{})
+	r.levels.setConfigured(cfg.Levels)
+	if fields, _ := encode.ParseFields(cfg.Fields); len(fields) > 0 { // validated above
+		r.constantAttrs = fields
+		r.encodedFields = encode.NewFieldPrefix(nil, func(l *encode.Line) { l.Attrs(fields) })
+	}
+	if tail := len(wire.AppendTrailer(nil, r.id)) + wire.MaxSeqEndLen; tail > encode.TrailerReserve {
+		r.maxLineLen -= tail - encode.TrailerReserve
+	}
+	if !cfg.NATS.Configured() {
+		r.console = newConsole(cfg, r.id)
+		r.fallback.console = r.console
+		r.logStderrFallback()
+		r.watchStuck()
+		return r, nil
+	}
+	r.fallback.console = newConsole(cfg, r.id)
+	if err := r.start(); err != nil {
+		return nil, fmt.Errorf("start publisher: %w", err)
+	}
+	return r, nil
+}
+
+func (r *run) attachHandle() {
+	r.handle = new(Publisher)
+	r.handle.run.Store(r)
+	r.root = r.handle.Logger("")
+}
+
+// handles returns the publishers whose loggers log to r.
+func (r *run) handles() []*Publisher {
+	if processHandle.run.Load() == r {
+		return []*Publisher{r.handle, processHandle}
+	}
+	return []*Publisher{r.handle}
+}
+
+// hasNoOwner reports whether only Default or a package-level function has asked for r, so that no Close will follow.
+func (r *run) hasNoOwner() bool { return r.cfg.fromEnv && processDefault.users.Load() == 0 }
+
+func (r *run) replaceAttr() redact.Func         { return r.cfg.ReplaceAttr }
+func (r *run) replaceOriginal() redact.Original { return r.cfg.ReplaceOriginal }
+
+// start creates the buffer and the connection, and starts the goroutines.
+func (r *run) start() (err error) {
+	r.diskOutageLog = outagelog.NewTracker(r.cfg.Diagnostics)
+	r.outageLog = outagelog.NewTracker(r.cfg.Diagnostics)
+	r.outageLog.OtherReportsUnreachable = r.supervision.otherReportsOutage
+	r.cfg.Diagnostics = r.outageLog.Logger()
+	r.ring, err = r.newBuffer()
+	if err != nil {
+		return err
+	}
+	r.isLastHolder = !r.cfg.isWrapper && sender.IsLastHolderFromEnv(r.cfg.BufferDir, r.cfg.NATS) // a wrapper prints for its whole job
+	r.cfg.NATS = natsconn.WithAbsolutePaths(r.cfg.NATS)
+	r.sendLoop.sendThreshold = min(r.cfg.Batch, r.cfg.Buffer/2)
+	r.overflow = newOverflowGate(r.ring, r.cfg, r.sendLoop.wake)
+	to := r.target()
+	if r.cfg.Job != "" {
+		to.Diagnostics = natsconn.QuietDuringHandover(to.Diagnostics)
+	}
+	r.remoteLevels.run = r
+	r.sendLoop.taskAnswers.queue = make(chan *wire.TaskAnswer, maxQueuedAnswers)
+	var firstStatus sync.Once // the hooks are asynchronous, and the program's first record must find the status set
+	link, ready, err := sender.ConnectWithin(r.connectWait(), to, natsconn.Hooks{
+		Connected:    r.onConnected,
+		Disconnected: func(*nats.Conn, error) { firstStatus.Do(func() {}); r.connected.Store(false) },
+		Joining:      r.onJoining,
+		Unreachable:  r.onUnreachable,
+		Error:        r.onConnectionError,
+	})
+	if err != nil {
+		return errors.Join(err, r.ring.Remove())
+	}
+	if link.UpAtStart() {
+		firstStatus.Do(func() { r.connected.Store(true) })
+	}
+	r.sendLoop.sender = r.newSender(link)
+	r.setCrashOutput()
+	r.noteStartFromEnv()
+	processEvidence.add(r)
+	go r.sendLoop.deliver(link, ready)
+	r.guardsExit = r.guardsEarlyExit()
+	drainsFirst := r.guardsExit && r.canDrainFirst()
+	r.leftovers.start(r, to, drainsFirst)
+	go r.watchAndCleanUp()
+	r.watchStuck()
+	r.announceRunFromEnv(r.cfg.fromEnv)
+	if drainsFirst {
+		r.awaitLeftovers()
+	}
+	return nil
+}
+
+func (r *run) newSender(link *sender.Link) *sender.Sender {
+	s := link.NewSender(r.ring)
+	s.MaxBatch = r.cfg.Batch
+	s.AckTimeout = r.cfg.ackTimeout
+	s.OnDrop = r.overflow.onDrop
+	s.OnNoAck = r.onNoAck
+	s.OnOutage = r.overflow.onOutage
+	s.FillPercent = r.overflow.backlog.fillPercent
+	s.OnAck = r.logOutageEnd
+	s.OnDroppedLine = r.fallback.writeLine
+	s.SendsHeartbeats = true
+	return s
+}
+
+func (r *run) onConnected(nc *nats.Conn) {
+	r.connectionFailure.Store(nil)
+	r.connected.Store(true)
+	r.outage.endOutage()
+	r.remoteLevels.subscribe(nc)
+	if !r.hasUnacked() { // otherwise only an acknowledgement shows that the outage is over
+		r.logOutageEnd()
+	}
+}
+
+func (r *run) logOutageEnd() { r.outageLog.End(natsconn.MsgOutageOver) }
+
+// connectWait is how long New waits for the first attempt to connect. A suspended master accepts the connection and does
+// not answer, which must not delay a wrapped command or a job that shares its directory.
+func (r *run) connectWait() time.Duration {
+	if r.supervision.deliversAfterOutage() {
+		return 0
+	}
+	if r.cfg.isWrapper || r.cfg.Job != "" {
+		return 200 * time.Millisecond
+	}
+	return math.MaxInt64
+}
+
+func (r *run) target() sender.Target {
+	return sender.Target{
+		NATS: r.cfg.NATS, Prefix: r.cfg.Prefix, Stream: r.cfg.Stream,
+		BatchCompression: r.cfg.BatchCompression, Diagnostics: r.cfg.Diagnostics,
+	}
+}
+
+// bufferRecord buffers a record, or drops and counts it. It reports false if the run is over.
+func (r *run) bufferRecord(level record.Level, body []byte, from recordOrigin) bool {
+	switch {
+	case r.closed.Load():
+		return false
+	case r.console != nil:
+		r.logConsoleNoticeIfDue()
+		r.console.write(body)
+	case r.overflow.put(level, body) != nil:
+		return false
+	default:
+		if level >= record.Error {
+			r.sendLoop.expedite()
+		}
+		r.sendLoop.onAppend()
+		if level >= record.Warn && from != originOther && r.onWarning != nil {
+			r.onWarning(level, body)
+		}
+		if level >= record.Fatal && r.overflow.dropping.Load() {
+			r.fallback.writeUnnumbered(body) // it may have been dropped
+		}
+		if level == record.Fatal && from != originOther {
+			r.exit.fatalLogged.Store(true)
+		}
+		if from == originMain {
+			r.markShown(body)
+		}
+		if wait := r.chooseWait(level, from); wait != waitNone {
+			r.awaitRecord(wait, body)
+		}
+	}
+	if level >= record.Error && from != originOther && r.cfg.AfterError != nil {
+		r.cfg.AfterError()
+	}
+	return true
+}
