@@ -53,7 +53,7 @@ func (m *Master) openPublisherAsWorker(cfg publisher.Config, deathMessage string
 	if err := m.openOwnPublisher(cfg); err != nil {
 		return err
 	}
-	if buffer := bridge.IntakeOf(m.ownPublisher).BufferPath(); buffer != "" {
+	if buffer := bridge.Of(m.ownPublisher).BufferPath(); buffer != "" {
 		m.setCrashOutput(sender.CrashPath(buffer), deathMessage)
 	}
 	return nil
@@ -94,7 +94,7 @@ func (m *Master) logPanic(recovered any) (unlogged bool) {
 	if m.ownPublisher != nil && !m.isClosing() {
 		attrs := []slog.Attr{slog.Int("pid", os.Getpid()), slog.String("stack", stack)}
 		pub := m.reopenOwnPublisher()
-		if !bridge.LogPanicWithTasks(pub, message, attrs) {
+		if !bridge.Of(pub).LogPanicWithTasks(message, attrs) {
 			pub.Logger(wire.OwnLogger).Log(record.Fatal, message, attrs...)
 		}
 		return false
@@ -118,7 +118,7 @@ func (m *Master) isPanicInLog(stack string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, p := range m.publishers {
-		if bridge.HasLoggedPanic(p.Publisher) {
+		if bridge.Of(p.Publisher).HasLoggedPanic() {
 			return true
 		}
 	}

@@ -154,7 +154,7 @@ func (r *remoteMode) waitError(ctx context.Context) error {
 	if cause == nil || r.master.ownPublisher == nil {
 		return cause
 	}
-	if err := bridge.IntakeOf(r.master.ownPublisher).ConnectionError(); err != nil {
+	if err := bridge.Of(r.master.ownPublisher).ConnectionError(); err != nil {
 		return fmt.Errorf("%w; %v", cause, err)
 	}
 	return cause

@@ -48,7 +48,7 @@ func (m *Master) openPublisher(name string, base publisher.Config) (*publisher.P
 		return nil, fmt.Errorf("create publisher: %w", ErrClosed)
 	}
 	if last, ok := m.publishers[name]; ok {
-		if !bridge.IsClosed(last.Publisher) {
+		if !bridge.Of(last.Publisher).IsClosed() {
 			return last.Publisher, nil
 		}
 		base = last.base
@@ -70,9 +70,9 @@ func (m *Master) openPublisher(name string, base publisher.Config) (*publisher.P
 	}
 	flusher.pub = p
 	m.publishers[name] = localPublisher{p, base}
-	bridge.IntakeOf(p).WatchExit(m.endJobAtExit)
+	bridge.Of(p).WatchExit(m.endJobAtExit)
 	if consoles := m.cfg.localConsoles(); len(consoles) > 0 {
-		bridge.IntakeOf(p).WatchWarnings(func(_ record.Level, body []byte) {
+		bridge.Of(p).WatchWarnings(func(_ record.Level, body []byte) {
 			m.noteFilteredFailure(consoles, p.Identity(), body)
 			if !m.mode().hasConsole() {
 				m.printToConsole(consoles, p.Identity(), body)
@@ -91,7 +91,7 @@ func (m *Master) releaseClosedLocked() {
 	for name, p := range m.publishers {
 		id := p.Identity()
 		isOwn := m.ownPublisher != nil && m.ownPublisher.Identity().Worker == id.Worker
-		if isOwn || !bridge.IsClosed(p.Publisher) {
+		if isOwn || !bridge.Of(p.Publisher).IsClosed() {
 			continue
 		}
 		if _, err := os.Stat(filepath.Join(m.stateDir.bufferDir(), ring.FileName(id))); err == nil {

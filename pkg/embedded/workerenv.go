@@ -48,7 +48,7 @@ func (m *Master) workerEnv(name string) []string {
 		bridge.ConsoleVariable+"="+m.consoleID(),
 	)
 	if m.ownPublisher != nil {
-		env = append(env, bridge.SupervisorVariable+"="+bridge.IntakeOf(m.ownPublisher).EnableOutageLock())
+		env = append(env, bridge.SupervisorVariable+"="+bridge.Of(m.ownPublisher).EnableOutageLock())
 	}
 	if m.cfg.Buffer > 0 {
 		env = append(env, "LOGBRAID_BUFFER="+strconv.Itoa(m.cfg.Buffer))

@@ -104,7 +104,7 @@ func (l *Logs) SetDefaults() {
 		std.ReplaceHooks(old.Hooks)
 		std.SetLevel(old.Level)
 	})
-	l.t.Cleanup(bridge.SwapDefault(l.pub))
+	l.t.Cleanup(bridge.Of(l.pub).SwapDefault())
 	slog.SetDefault(slog.New(l.pub.SlogHandler()))
 	l.pub.InstallLogrus(std)
 }

@@ -325,7 +325,7 @@ func TestCloseAbandonsStalledDrain(t *testing.T) {
 			cfg.Diagnostics = slog.New(slog.NewTextHandler(diagnostics, nil))
 			p := open(t, cfg)
 			p.Logger("test").Info("hello")
-			bridge.IntakeOf(p).DrainAtClose() // as exec does after a failure
+			bridge.Of(p).DrainAtClose() // as exec does after a failure
 			coll.await("the earlier run's record", func() bool {
 				return slices.ContainsFunc(coll.batches, func(b wire.Batch) bool { return b.Run == earlier.Run })
 			})

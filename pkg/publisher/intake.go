@@ -12,17 +12,11 @@ import (
 )
 
 func init() {
-	bridge.IntakeOf = func(p any) bridge.Intake { return &intakeAdapter{run: p.(*Publisher).current()} }
-	bridge.TaskReporterOf = func(p any) bridge.TaskReporter { return &intakeAdapter{run: p.(*Publisher).current()} }
-	bridge.LogPanicWithTasks = logMasterPanicWithTasks
-	bridge.LogMainError = func(p any, err error) bool { return p.(*Publisher).logMainError(err) }
-	bridge.SwapDefault = func(p any) func() { return swapDefault(p.(*Publisher).current()) }
-	bridge.IsClosed = func(p any) bool { return p.(*Publisher).current().closed.Load() }
-	bridge.HasLoggedPanic = func(p any) bool { return p.(*Publisher).current().panicLogged.Load() }
+	bridge.Of = func(p any) bridge.Publisher { return &intakeAdapter{run: p.(*Publisher).current()} }
 	bridge.MarkWrapperConfig = func(cfg any) { cfg.(*Config).isWrapper = true }
 }
 
-// intakeAdapter implements [bridge.Intake] and [bridge.TaskReporter].
+// intakeAdapter implements [bridge.Publisher].
 type intakeAdapter struct {
 	run *run
 
@@ -101,3 +95,11 @@ func (in *intakeAdapter) SetTaskSource(open func() map[int]task.Table) {
 func (in *intakeAdapter) StuckAfter() time.Duration { return in.run.cfg.StuckAfter }
 
 func (in *intakeAdapter) WarnStuck(fields []slog.Attr) { in.run.warnStuck(fields) }
+
+func (in *intakeAdapter) IsClosed() bool { return in.run.closed.Load() }
+
+func (in *intakeAdapter) SwapDefault() (restore func()) { return swapDefault(in.run) }
+
+func (in *intakeAdapter) LogMainError(err error) bool { return in.run.handle.logMainError(err) }
+
+func (in *intakeAdapter) HasLoggedPanic() bool { return in.run.panicLogged.Load() }

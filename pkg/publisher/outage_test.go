@@ -186,8 +186,8 @@ func TestOutageWaitIsSkippedOnlyWithLiveMaster(t *testing.T) {
 				b.stop()
 			}
 			master := open(t, cfg)
-			value := bridge.IntakeOf(master).EnableOutageLock()
-			lock := sender.OutageLockPath(bridge.IntakeOf(master).BufferPath())
+			value := bridge.Of(master).EnableOutageLock()
+			lock := sender.OutageLockPath(bridge.Of(master).BufferPath())
 			b.stop()
 			testutil.Until(t, "the outage lock", func() bool { _, held := filesystem.ReadLockHolder(lock); return held })
 			switch name {

@@ -35,8 +35,8 @@ func TestWrapperRetriesOnlyIfAWorkerReliedOnIt(t *testing.T) {
 			}
 			wrapper := open(t, cfg)
 			<-wrapper.FirstScanDone()
-			publisher.SetSupervisor(&cfg, bridge.IntakeOf(wrapper).EnableOutageLock())
-			bridge.IntakeOf(wrapper).PromiseDrain()
+			publisher.SetSupervisor(&cfg, bridge.Of(wrapper).EnableOutageLock())
+			bridge.Of(wrapper).PromiseDrain()
 			worker := open(t, cfg)
 			if relies && !worker.RelyOnSupervisor() {
 				t.Fatal("the worker does not see the promise")

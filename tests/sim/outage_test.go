@@ -29,7 +29,7 @@ func (j outageJob) run(w *world) (failed int, took time.Duration) {
 	supervisor := w.newWorker(func(cfg *publisher.Config) {
 		cfg.BufferDir, cfg.CloseTimeout = buffers, defaultCloseTimeout
 	})
-	env := []string{bridge.SupervisorVariable + "=" + bridge.IntakeOf(supervisor.Publisher).EnableOutageLock()}
+	env := []string{bridge.SupervisorVariable + "=" + bridge.Of(supervisor.Publisher).EnableOutageLock()}
 	inherited := testutil.Value(publisher.ConfigFromEnv(env))
 
 	began := time.Now()

@@ -14,6 +14,27 @@ import (
 // SupervisorVariable passes the result of [Intake.EnableOutageLock] to workers.
 const SupervisorVariable = "_LOGBRAID_SUPERVISOR"
 
+// Of returns the internal methods of a *publisher.Publisher, bound to its current run. Package publisher sets it.
+var Of func(publisher any) Publisher
+
+// A Publisher is what this module needs from a publisher beyond the public API. It is safe for concurrent use.
+type Publisher interface {
+	Intake
+	TaskReporter
+
+	// IsClosed reports whether the publisher has ended its run, or is ending it.
+	IsClosed() bool
+	// SwapDefault makes it the process's default publisher until restore is called.
+	SwapDefault() (restore func())
+	// LogMainError logs the error of Main, with the tasks that returned it. It reports whether the level is enabled.
+	LogMainError(err error) bool
+	// LogPanicWithTasks logs the calling goroutine's panic through a master's own publisher, with the task to blame. It
+	// logs nothing and reports false if there are no tasks, or a wrapper logs them.
+	LogPanicWithTasks(message string, attrs []slog.Attr) bool
+	// HasLoggedPanic reports whether a deferred Close has logged a panic through the publisher.
+	HasLoggedPanic() bool
+}
+
 // An Intake feeds a publisher with encoded records. It is safe for concurrent use.
 type Intake interface {
 	// Emit adds attrs and the constant fields to l, publishes it if its level is enabled, and frees it. It may block, like a
@@ -53,9 +74,6 @@ type Intake interface {
 	WatchLevels(watch func(levels map[string]record.Level) (note string))
 }
 
-// IntakeOf returns the Intake of a *publisher.Publisher. Package publisher sets it.
-var IntakeOf func(publisher any) Intake
-
 // TaskReporter is what a relay needs from its publisher to report the tasks of other processes. It is safe for concurrent use.
 type TaskReporter interface {
 	// SetTaskSource sets the source of the replies to "logbraid tasks". open returns tables by PID; any goroutine may call it.
@@ -66,16 +84,6 @@ type TaskReporter interface {
 	WarnStuck(fields []slog.Attr)
 }
 
-// TaskReporterOf returns the TaskReporter of a *publisher.Publisher. Package publisher sets it.
-var TaskReporterOf func(publisher any) TaskReporter
-
 // MarkWrapperConfig marks a *publisher.Config as belonging to a wrapper, whose command must not wait for an unresponsive server.
 // Package publisher sets it.
 var MarkWrapperConfig func(config any)
-
-// SwapDefault makes a *publisher.Publisher the process's default publisher until restore is called. Package publisher sets
-// it.
-var SwapDefault func(publisher any) (restore func())
-
-// IsClosed reports whether a *publisher.Publisher has ended its run, or is ending it. Package publisher sets it.
-var IsClosed func(publisher any) bool

@@ -2,7 +2,6 @@ package bridge
 
 import (
 	"context"
-	"log/slog"
 	"os"
 	"os/signal"
 	"syscall"
@@ -57,15 +56,3 @@ func IgnoreRepeatedTerm() {
 	signal.Notify(repeats, syscall.SIGTERM)
 	time.AfterFunc(RepeatedTermWindow, func() { signal.Stop(repeats) })
 }
-
-// LogPanicWithTasks logs the calling goroutine's panic through a master's own *publisher.Publisher, with the task to
-// blame. It logs nothing and reports false if there are no tasks, or a wrapper logs them. Package publisher sets it.
-var LogPanicWithTasks func(publisher any, message string, attrs []slog.Attr) bool
-
-// LogMainError logs the error of Main through a *publisher.Publisher, with the tasks that returned it. It reports whether
-// the level is enabled. Package publisher sets it.
-var LogMainError func(publisher any, err error) bool
-
-// HasLoggedPanic reports whether a deferred Close has logged a panic through a *publisher.Publisher. Package publisher
-// sets it.
-var HasLoggedPanic func(publisher any) bool

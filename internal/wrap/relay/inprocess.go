@@ -75,7 +75,7 @@ func openInProcess(sp spec, pub *publisher.Publisher, log *slog.Logger) (_ *inPr
 			return nil, err
 		}
 	}
-	in := bridge.IntakeOf(l.pub)
+	in := bridge.Of(l.pub)
 	l.intake = in
 	l.keepsTasks = sp.keepsTasks() && in.BufferPath() != ""
 	l.output, err = output.Start(in, sp.Ends, sp.Tee, sp.Options)

@@ -17,7 +17,7 @@ import (
 // Those tasks are exact only if the buffer is on ext4, XFS or tmpfs, and is drained on the same Linux machine
 // without a reboot. Otherwise they come from a snapshot that is saved each second, and "errors" shows "last seen".
 func (b *inProcessBackend) startTaskReporting(c *childTracker, dir string) (checkLimit func()) {
-	pub := bridge.TaskReporterOf(b.pub)
+	pub := bridge.Of(b.pub)
 	pub.SetTaskSource(c.currentTasks)
 	start := sync.OnceFunc(func() { go c.warnAboutStuckTasks(b.output.Done(), pub, dir) })
 	if limit := pub.StuckAfter(); limit > 0 {
