@@ -27,18 +27,29 @@ func (v *recordView) appendMessage(dst []byte, fields []field) []byte {
 // AppendShownMessage appends a line's message as AppendText shows it, and reports true, if that omits a part of the message.
 // Otherwise it returns dst and false.
 func AppendShownMessage(dst, line []byte) ([]byte, bool) {
-	head, _ := jsonline.ScanHead(line)
-	msg, isFirst := bytes.CutPrefix(line[head.RestOffset:], []byte(`,"msg":"`))
-	if isFirst && startsWithProse(msg, head.Logger) && !bytes.Contains(msg, []byte(`"prefix"`)) { // saves parsing the record
-		return dst, false
-	}
 	var buf [8]field
 	v := recordView{level: Info}
-	fields, _ := v.parse(buf[:0], line)
+	fields := buf[:0]
+	if !v.parseUpToMessage(line) {
+		fields, _ = v.parse(fields, line)
+	}
 	if out, ok := v.appendShortened(dst, fields); ok {
 		return out, true
 	}
 	return dst, false
+}
+
+// parseUpToMessage parses the beginning of a line. It reports false if the fields are needed to show the message: it may be
+// logfmt, have a tab, or have a launcher's prefix.
+func (v *recordView) parseUpToMessage(line []byte) bool {
+	head, ok := jsonline.ScanHead(line)
+	rest, isFirst := bytes.CutPrefix(line[head.RestOffset:], []byte(`,"msg":"`))
+	end := jsonline.PlainEnd(rest, 0)
+	if !ok || !isFirst || !bytes.HasPrefix(rest[end:], []byte(`"`)) {
+		return false
+	}
+	v.time, v.level, v.logger, v.msg = head.Time, Level(head.Level), head.Logger, rest[:end]
+	return bytes.IndexByte(v.msg, '=') < 0 && !bytes.Contains(rest[end:], []byte("prefix"))
 }
 
 // appendShortened appends the message without what it repeats. It reports false if it repeats nothing.

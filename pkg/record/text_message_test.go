@@ -11,6 +11,8 @@ func TestAppendShownMessage(t *testing.T) {
 		{"[E 270104 10:00:00 web:1875] no cash", "", "no cash"},
 		{"ERROR:web:1875 orders", "", "1875 orders"},
 		{"shop | ERROR:web:no cash", `,"prefix":"shop"`, "no cash"},
+		{"level=error msg=failed id=7", `,"id":7`, "failed"},
+		{"ERROR\tweb\tfailed\t{\"id\":7}", `,"id":7`, "failed"},
 		{"no cash", "", ""},
 		{"GET /orders", "", ""},
 	} {

@@ -19,17 +19,26 @@ const OtherFieldsColumn = "fields"
 
 // OtherFields returns the fields of a record that have no column, as a JSON object, or nil if there are none. Like the text
 // format, it omits app, run and seq.
-func OtherFields(line []byte, columns []string) (object []byte) {
-	for key, value := range jsonline.Fields(line) {
-		name := string(key)
-		inTrailer := name == "app" || name == "run" || name == "seq"
-		if inTrailer || slices.Contains(columns, name) {
-			continue
-		}
-		object = append(append(object, `,"`...), key...)
-		object = append(append(object, `":`...), value...)
+func OtherFields(line []byte, columns []string) []byte {
+	fields, end := jsonline.Scanner{Data: line}, len(line)
+	if head, ok := jsonline.ScanHead(line); ok {
+		fields.Offset, fields.Count = head.RestOffset, 3
 	}
-	if object == nil {
+	if trailer, ok := jsonline.ScanTrailer(line); ok {
+		end = trailer.Start
+	}
+	object := make([]byte, 0, max(0, end-fields.Offset)+1)
+	for fields.Offset < end {
+		key, value, ok := fields.Next()
+		if !ok {
+			break
+		}
+		if !slices.Contains(columns, string(key)) {
+			object = append(append(object, `,"`...), key...)
+			object = append(append(object, `":`...), value...)
+		}
+	}
+	if len(object) == 0 {
 		return nil
 	}
 	object[0] = '{'
@@ -66,11 +75,23 @@ func Append[Cell ~[]byte](dst []byte, row []Cell, terminal bool) []byte {
 			s = text.Printable(s)
 		}
 		if strings.ContainsAny(s, ",;\t\"\r\n") || s == "" && len(row) == 1 {
-			s = `"` + strings.ReplaceAll(s, `"`, `""`) + `"`
+			dst = appendQuoted(dst, s)
+		} else {
+			dst = append(dst, s...)
 		}
-		dst = append(dst, s...)
 	}
 	return append(dst, '\n')
+}
+
+func appendQuoted(dst []byte, s string) []byte {
+	dst = append(dst, '"')
+	for i := range len(s) {
+		if s[i] == '"' {
+			dst = append(dst, '"')
+		}
+		dst = append(dst, s[i])
+	}
+	return append(dst, '"')
 }
 
 func isFormula(s string) bool {
