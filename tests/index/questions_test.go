@@ -89,8 +89,9 @@ func (h *history) listJobsKeepingIndex() []listedJob {
 
 func (h *history) againstScan(q question) error { return q.verify(h.ask(h.program, q.line)) }
 
+const mayBeIncomplete = 3 // an exit code
+
 func (q question) verify(got answer) error {
-	const mayBeIncomplete = 3
 	switch {
 	case q.summary == nil:
 		return nil
@@ -100,7 +101,7 @@ func (q question) verify(got answer) error {
 	return q.diff(q.summary(got.stdout), "the scan", q.want)
 }
 
-const deletedFileNote = "logbraid: records may be missing here: a log file was deleted from logs\n"
+var lossNote = regexp.MustCompile(`(?m)^logbraid: records (are|may be) missing.*\n`)
 
 func (h *history) againstNoIndex(q question, got answer) error {
 	defer h.setIndex(h.index())
@@ -109,9 +110,13 @@ func (h *history) againstNoIndex(q question, got answer) error {
 	if h.hasRunningJobs() { // notes on open runs and their buffers change at any time
 		got.stderr, without.stderr = "", ""
 	}
-	// A reader reports the deleted files that it passes, and with --since the index lets it begin after some.
-	if strings.Contains(q.line, "--since") && !strings.Contains(got.stderr, deletedFileNote) {
-		without.stderr = strings.ReplaceAll(without.stderr, deletedFileNote, "")
+	// The index can show that a lost file had no record of the period.
+	if strings.Contains(q.line, "--since") || strings.Contains(q.line, "--until") {
+		got.stderr = lossNote.ReplaceAllString(got.stderr, "")
+		without.stderr = lossNote.ReplaceAllString(without.stderr, "")
+		if got.code == 0 && without.code == mayBeIncomplete {
+			without.code = 0
+		}
 	}
 	return q.diff(q.normalize(got), "without the index", q.normalize(without))
 }
@@ -124,7 +129,10 @@ func (h *history) againstRelease(q question, got answer) error {
 		return nil
 	}
 	old := h.ask(*release, q.line)
-	got.stderr, old.stderr = "", "" // notes may be reworded
+	got.stderr, old.stderr = "", ""                   // notes may be reworded
+	if got.code == mayBeIncomplete && old.code == 0 { // up to 0.16.0 a partial answer exits with 0
+		got.code = 0
+	}
 	return q.diff(q.normalize(got), "the release", q.normalize(old))
 }
 
