@@ -176,6 +176,12 @@ func isFiltered(source reader.SourceInfo) bool {
 
 func (d *dirReader) readLog(ctx context.Context, log *reader.Log, out deliverFunc) error {
 	ctx = reader.AsFollower(ctx, d.retry.For)
+	sawGap := false
+	deliver := out
+	out = func(r record.Record, err error) error {
+		sawGap = sawGap || err != nil
+		return deliver(r, err)
+	}
 	sources := log.Sources()
 	d.isMerge = len(sources) > 1
 	d.logIsUnfiltered = !slices.ContainsFunc(sources, isFiltered)
@@ -237,19 +243,42 @@ func (d *dirReader) readLog(ctx context.Context, log *reader.Log, out deliverFun
 		return d.handleResult(ctx, found, out)
 	}
 	if d.cfg.Follow || d.cfg.UntilEnd {
-		return log.Follow(ctx, req, handle, func() error {
+		err = log.Follow(ctx, req, handle, func() error {
 			d.feedback.CaughtUp()
 			return d.checkpoint.saveIfDue()
 		})
+	} else {
+		err = log.Read(ctx, req, handle)
+		if err == nil {
+			err = d.finishRead(ctx, log, out)
+		}
 	}
-	if err := log.Read(ctx, req, handle); err != nil {
+	if err != nil || sawGap || req.From.HeadHash != 0 {
 		return err
 	}
+	return d.reportLosses(ctx, log, req.Selection, out)
+}
+
+// finishRead reports what shows only at the end of the log.
+func (d *dirReader) finishRead(ctx context.Context, log *reader.Log, out deliverFunc) error {
 	if err := d.warnAboutFilter(ctx, log); err != nil {
 		return err
 	}
 	for _, caveat := range log.BufferCaveats() {
 		if err := out.reportOnce(d.reportedNotices, caveat); err != nil {
+			return err
+		}
+	}
+	return log.Err()
+}
+
+// reportLosses yields a gap for each loss that would fail a command's answer. It is for a read that has met no gap: a vanished
+// worker, for one, leaves no hole in its run's seqs.
+func (d *dirReader) reportLosses(ctx context.Context, log *reader.Log, selection reader.Selection, out deliverFunc) error {
+	selection.Filter = d.cfg.filter()
+	selection.Filter.Since = d.cfg.Since
+	for _, note := range log.LossNotes(ctx, reader.Request{Selection: selection}) {
+		if err := out.reportOnce(d.reportedNotices, note); err != nil {
 			return err
 		}
 	}

@@ -15,8 +15,10 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -313,6 +315,18 @@ func TestDirYieldsGapForDeletedOldestFile(t *testing.T) {
 	l.expect(Config{}, "A1 B1 C1")
 	testutil.Must(l.t, os.Remove(layout.RotatedName(l.path, 1)))
 	l.expect(Config{}, "gap B1 C1")
+}
+
+// A vanished worker leaves no hole in its run.
+func TestDirYieldsGapForVanishedWorker(t *testing.T) {
+	l := newFileLog(t)
+	testutil.Must(t, l.commit(logdir.FileOptions{}, "A", 1, 2))
+	d, err := logdir.Open(t.Context(), l.dir, logdir.Options{})
+	testutil.Must(t, err)
+	vanished := journal.RunWithID{ID: "A", Run: journal.Run{Subject: "logs.etl.w1", LastSeq: 2, Vanished: true}}
+	testutil.Must(t, errors.Join(d.Commit(logdir.Commit{Runs: []journal.RunWithID{vanished}}), d.Close()))
+	l.expect(Config{}, "A1 A2 gap")
+	l.expect(Config{Filter: record.Filter{Apps: []string{"other"}}}, "")
 }
 
 func TestDirReportsNoTruncationDuringWrites(t *testing.T) {

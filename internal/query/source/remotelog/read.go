@@ -1,6 +1,7 @@
 package remotelog
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/binary"
@@ -109,7 +110,7 @@ func (r *remoteReader) handleFrame(frame remote.Frame, more func() bool) error {
 		return r.handlePosition(p)
 	case frame.Kind == frameNote, frame.Kind == frameInfo, frame.Kind == frameFilterNote:
 		note := r.source.page.Label(string(p))
-		return r.Show(source.Result{Notice: note, Informational: frame.Kind == frameInfo, OnFilter: frame.Kind == frameFilterNote})
+		return r.Show(source.Result{Notice: note, Informational: r.isHint(frame), OnFilter: frame.Kind == frameFilterNote})
 	case frame.Kind == framePause && r.Wait != nil && len(p) == pauseLen:
 		r.begun = true
 		polled := r.began.Add(time.Duration(binary.BigEndian.Uint64(p)))
@@ -117,6 +118,14 @@ func (r *remoteReader) handleFrame(frame remote.Frame, more func() bool) error {
 		return r.pause(frame.Arrived.Add(-age), more)
 	}
 	return r.handleRecord(frame)
+}
+
+// isHint reports whether a note is informational. On another program's file, a page of 0.16.0 sends hints as notes too.
+func (r *remoteReader) isHint(frame remote.Frame) bool {
+	if frame.Kind == frameNote && r.source.info.External && !r.source.info.Scopes {
+		return !bytes.Contains(frame.Payload, []byte(" missing here: "))
+	}
+	return frame.Kind == frameInfo
 }
 
 func (r *remoteReader) handleRecord(frame remote.Frame) error {
