@@ -15,6 +15,8 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -23,6 +25,7 @@ func init() {
 	otherRoles["early publisher, crash"] = roleEarlyPublisherAndCrash
 	otherRoles["early publisher, SetDefault"] = roleEarlyPublisherAndSetDefault
 	otherRoles["early publisher, no Close"] = roleSetDefaultWithoutClose
+	otherRoles["early publisher, outage"] = roleEarlyLoggerInOutage
 }
 
 func roleEarlyPublisher() {
@@ -152,6 +155,42 @@ func TestEarlyLoggersDeliverWithoutClose(t *testing.T) {
 		runForStderr(t, cmd, 1)
 		if got := strings.Count(testutil.ReadFile(t, logPath), `"card":"***"`); got != 100 {
 			t.Errorf("buffer directory %q: got %d redacted records, want 100", dir, got)
+		}
+	}
+}
+
+func roleEarlyLoggerInOutage() {
+	early := publisher.Default().Logger("")
+	entrance := func(work func(*Master)) { withConfigFromEnv(func(*Master) { withMain(work) }) }
+	if name := os.Getenv("ENTRANCE"); name != "SetDefault, Main" {
+		entrance = entrances[name].run
+	}
+	entrance(func(*Master) { early.Info("row") })
+}
+
+func withMain(work func(*Master)) {
+	publisher.Main(func(context.Context, *publisher.Publisher) error {
+		work(nil)
+		return nil
+	})
+}
+
+// The server has no collector, so a log call that waits for delivery reports that it has given up.
+func TestEarlyLoggerWaitsOnlyIfCloseIsUncertain(t *testing.T) {
+	t.Parallel()
+	url := natsserver.Start(t, nil).ClientURL()
+	for name, want := range map[string]bool{
+		"ConfigFromEnv, SetDefault": true,
+		"SetDefault, Main":          false,
+		"MainWith":                  false,
+		"embedded.MainWith":         false,
+	} {
+		cmd := testutil.Self(hermetic.Env(t), "EMBEDDED_TEST_ROLE=early publisher, outage", "ENTRANCE="+name,
+			"LOGBRAID_NATS_URL="+url, "LOGBRAID_BUFFER_DIR=none", "LOGBRAID_CLOSE_TIMEOUT=10ms")
+		cmd.Dir = t.TempDir()
+		stderr := runForStderr(t, cmd, 0)
+		if got := strings.Contains(stderr, "flush before the process ends"); got != want {
+			t.Errorf("%s: the log call has waited: %t, want %t:\n%s", name, got, want, stderr)
 		}
 	}
 }

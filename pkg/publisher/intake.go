@@ -98,6 +98,8 @@ func (in *intakeAdapter) WarnStuck(fields []slog.Attr) { in.run.warnStuck(fields
 
 func (in *intakeAdapter) IsClosed() bool { return in.run.closed.Load() }
 
+func (in *intakeAdapter) PromiseClose() { in.run.promiseClose() }
+
 func (in *intakeAdapter) SwapDefault() (restore func()) { return swapDefault(in.run) }
 
 func (in *intakeAdapter) LogMainError(err error) bool { return in.run.handle.logMainError(err) }

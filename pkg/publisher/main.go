@@ -55,6 +55,7 @@ func MainWith(configure func(cfg *Config), run func(ctx context.Context, pub *Pu
 
 // main calls run, and closes p.
 func (p *Publisher) main(run func(context.Context, *Publisher) error) bridge.Exit {
+	p.current().promiseClose()
 	processEvidence.setInMain(true)
 	defer processEvidence.setInMain(false)
 	defer p.Close(context.Background()) // for a panic; after the Close below it does nothing

@@ -49,6 +49,9 @@ func installLocked(r *run) (replaced *run) {
 	return last
 }
 
+// promiseClose tells r that a Main function will close it, so that early loggers need not wait.
+func (r *run) promiseClose() { r.defaultWaits.Store(false) }
+
 // endReplaced delivers what initializers have logged to r, which may be nil. The crash output and the evidence of a death
 // pass to the next run.
 func endReplaced(r *run) {
@@ -60,7 +63,8 @@ func endReplaced(r *run) {
 	ctx, stop := r.withCloseTimeout(context.Background())
 	defer stop()
 	err := r.close(ctx)
-	if unacked, ok := errors.AsType[*UnackedError](err); ok && unacked.Kept == "" && unacked.Rejected+unacked.Lost+unacked.Dropped == 0 {
+	unacked, ok := errors.AsType[*UnackedError](err)
+	if ok && unacked.Kept == "" && unacked.Rejected+unacked.Lost+unacked.Dropped == 0 {
 		return // the records are on the console, with a warning
 	}
 	if err != nil {
@@ -97,11 +101,14 @@ func newProcessRunLocked(cfg Config) (*run, error) {
 		cfg.predecessorDone = last.cleanupDone
 	}
 	r, err := newRun(cfg)
+	if err != nil {
+		return nil, err
+	}
 	isFirst := last == nil || last == processDefault.stopgap
-	if err == nil && isFirst && r.console != nil && cfg.accessErr == nil {
+	if isFirst && r.console != nil && cfg.accessErr == nil {
 		processDefault.consoleNoticeDue.Store(new(time.Now()))
 	}
-	return r, err
+	return r, nil
 }
 
 // ensureDefaultRun returns the run of processHandle for a caller that will not close it. It starts one if there is none,

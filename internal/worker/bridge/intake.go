@@ -24,6 +24,8 @@ type Publisher interface {
 
 	// IsClosed reports whether the publisher has ended its run, or is ending it.
 	IsClosed() bool
+	// PromiseClose tells the default publisher that Main will close it, so that its early loggers need not wait for delivery.
+	PromiseClose()
 	// SwapDefault makes it the process's default publisher until restore is called.
 	SwapDefault() (restore func())
 	// LogMainError logs the error of Main, with the tasks that returned it. It reports whether the level is enabled.
