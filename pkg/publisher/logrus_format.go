@@ -24,6 +24,7 @@ type loggerProxy struct {
 	logger     *logrus.Logger
 	substitute logrus.Logger
 	entry      atomic.Pointer[logrus.Entry] // nil once its record is made
+	unlogged   *logrus.Entry                // a copy of entry, if a hook of LogrusHook has left the record to Format
 }
 
 func newLoggerProxy(h *logrusHook, l *logrus.Logger) *loggerProxy {
@@ -76,6 +77,11 @@ func (p *loggerProxy) Format(e *logrus.Entry) ([]byte, error) {
 		entry.Logger = p.logger
 		return entry.Bytes()
 	}
+	var call ownCall
+	if unlogged := p.unlogged; unlogged != nil {
+		p.unlogged = nil
+		defer func() { p.hook.log(unlogged, formatterOf(p.logger), call) }() // even if the formatter panics
+	}
 	if attached != nil { // not p if a hook has kept an earlier entry's formatter
 		attached.release(e)
 	}
@@ -84,9 +90,13 @@ func (p *loggerProxy) Format(e *logrus.Entry) ([]byte, error) {
 	text, err := formatHooked(formatter, e)
 	if len(text) > 0 { // the program has set a formatter since
 		p.hook.sawText.Store(true)
+		if mayMask(formatter) {
+			text = bytes.Clone(text) // the formatter may use its buffer again for a probe
+			call.text = text
+		}
 	}
-	if p.hook.logger != nil { // otherwise Fire has made the record
-		p.hook.log(e, formatter)
+	if p.hook.logger != nil {
+		p.hook.log(e, formatter, call)
 	}
 	if len(text) == 0 || err != nil {
 		return text, err
@@ -110,7 +120,7 @@ func (p *loggerProxy) Write(text []byte) (int, error) {
 		attached.entry.Store(nil)
 		e.Logger = attached.logger
 		if attached.hook.logger != nil {
-			attached.hook.log(e, formatter)
+			attached.hook.log(e, formatter, ownCall{})
 		}
 	}
 	if out := p.hook.unloggedOutput(e.Logger); out != nil {

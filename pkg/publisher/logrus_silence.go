@@ -70,7 +70,7 @@ func (f *silentFormatter) Format(e *logrus.Entry) ([]byte, error) {
 		return f.formatForBorrower(e)
 	}
 	if h.allows(e) {
-		h.log(e, f.original)
+		h.log(e, f.original, ownCall{})
 	}
 	return nil, nil
 }

@@ -99,6 +99,45 @@ func cutAround(output, word string) (before, middle, after string) {
 	return output[:start], output[start:end], output[end:]
 }
 
+// bareCut reports whether output has the first n bytes of twin, which repeats word, and puts nothing in place of the rest.
+func bareCut(output, twin, word string) (n int, isCut bool) {
+	_, middle, after := cutAround(output, word)
+	rest := lowerASCII(middle + after)
+	for n < len(twin) && n < len(rest) && twin[n] == rest[n] {
+		n++
+	}
+	if n < len(middle) {
+		return 0, false
+	}
+	if strings.HasSuffix(rest[:n], " ") { // the space may be the layout's
+		return n - 1, !strings.HasPrefix(rest[n:], "...")
+	}
+	return n, n == len(rest) || strings.ContainsRune(" \t\n\"'),:]|}", rune(rest[n]))
+}
+
+func addsStars(output, other string) bool {
+	return strings.Count(output, "*") > strings.Count(other, "*")
+}
+
+// A shape counts the bytes of a text, and each number as one '0'. So a clock or the order of a map does not change it.
+type shape [256]int32
+
+func shapeOf(text string) (s shape) {
+	inNumber := false
+	for _, c := range []byte(text) {
+		isDigit := '0' <= c && c <= '9'
+		if !isDigit {
+			s[c]++
+		} else if !inNumber {
+			s['0']++
+		}
+		inNumber = isDigit
+	}
+	return s
+}
+
+func (s shape) numbers() int32 { return s['0'] }
+
 // between returns output without the start that it shares with before, and the end that it shares with after.
 func between(output, before, after string) string {
 	for output != "" && before != "" && output[0] == before[0] {

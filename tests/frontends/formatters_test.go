@@ -18,6 +18,7 @@ import (
 
 	nested "github.com/antonfisher/nested-logrus-formatter"
 	"github.com/sirupsen/logrus"
+	"github.com/sirupsen/logrus/hooks/test"
 	prefixed "github.com/x-cray/logrus-prefixed-formatter"
 
 	"github.com/logbraid/logbraid/pkg/logtest"
@@ -85,6 +86,71 @@ func unstable() layout {
 	}
 }
 
+// withoutRepeats prints notice in place of an entry whose message is that of the last entry, or of any earlier one.
+func withoutRepeats(inner logrus.Formatter, notice string, onlyLast bool) logrus.Formatter {
+	return &repeatDropper{inner, notice, onlyLast, map[string]bool{}}
+}
+
+type repeatDropper struct {
+	inner    logrus.Formatter
+	notice   string
+	onlyLast bool
+	seen     map[string]bool
+}
+
+func (f *repeatDropper) Format(e *logrus.Entry) ([]byte, error) {
+	if f.seen[e.Message] {
+		return []byte(f.notice), nil
+	}
+	if f.onlyLast {
+		clear(f.seen)
+	}
+	f.seen[e.Message] = true
+	return f.inner.Format(e)
+}
+
+// onlyStrings prints the message, the time of day and those fields that are strings.
+func onlyStrings(e *logrus.Entry) string {
+	text := time.Now().Format("15:04:05.000 ") + e.Message
+	for key, value := range e.Data {
+		if s, ok := value.(string); ok {
+			text += " " + key + "=" + s
+		}
+	}
+	return text
+}
+
+// fillTemplate replaces placeholders with the fields that are strings or ints.
+func fillTemplate(e *logrus.Entry) string {
+	text := "%rows% %took% %error% %ids% " + e.Message
+	for key, value := range e.Data {
+		switch value.(type) {
+		case string, int:
+			text = strings.Replace(text, "%"+key+"%", fmt.Sprint(value), 1)
+		}
+	}
+	return text
+}
+
+// onTyped changes one field, and panics if that has another type.
+func onTyped[T any](key string, change func(T) any) wrapper {
+	return onEntry(func(e *logrus.Entry) {
+		if v, ok := e.Data[key]; ok {
+			e.Data[key] = change(v.(T))
+		}
+	})
+}
+
+// onCopy keeps a formatter from changing the program's entry.
+func onCopy(f logrus.Formatter) layout {
+	return func(e *logrus.Entry) string {
+		c := *e
+		c.Data = maps.Clone(e.Data)
+		text, _ := f.Format(&c)
+		return string(text)
+	}
+}
+
 func starSecret(text string) string { return strings.ReplaceAll(text, formatterSecret, "***") }
 
 type account struct {
@@ -102,6 +168,10 @@ func logSamples(l *logrus.Logger) {
 	l.WithFields(logrus.Fields{"account": account{"ada", "k1", new(5)}, "ids": []int{1, 2}, "tags": map[string]string{"a": "b"}}).Info("")
 	l.WithField("id", "Zq81zqj").Info(strings.Repeat("a long message that goes on ", 8))
 	l.WithField("loss", math.NaN()).Info("diverged")
+	l.WithFields(logrus.Fields{"request": "3f2a9c1e-77aa-4b0c-9d11", "raw": []byte("hi"), "size": int64(77), "kind": apiKey("bulk")}).Info("sent")
+	for attempt := range 3 {
+		l.WithField("attempt", attempt).Info("retrying")
+	}
 }
 
 // formatterSetups are the ways in which a logger gets a formatter and a publisher.
@@ -118,6 +188,11 @@ var formatterSetups = map[string]func(*logrus.Logger, logrus.Formatter, *publish
 		l.SetFormatter(f)
 		p.InstallLogrus(l)
 		l.ReplaceHooks(logrus.LevelHooks{})
+	},
+	"LogrusHook before another hook": func(l *logrus.Logger, f logrus.Formatter, p *publisher.Publisher) {
+		l.AddHook(p.LogrusHook())
+		l.AddHook(new(test.Hook))
+		l.SetFormatter(f)
 	},
 	"LogrusHook": func(l *logrus.Logger, f logrus.Formatter, p *publisher.Publisher) {
 		l.AddHook(p.LogrusHook())
@@ -186,6 +261,20 @@ func TestHarmlessLogrusFormatters(t *testing.T) {
 			}
 			return e.Message
 		})},
+		"only strings":       {formatter: layout(onlyStrings)},
+		"template":           {formatter: layout(fillTemplate)},
+		"asserts a duration": {formatter: onCopy(onTyped("took", func(d time.Duration) any { return d.Round(time.Millisecond) }))},
+		"appends the error": {formatter: onCopy(onEntry(func(e *logrus.Entry) {
+			if err, ok := e.Data["error"].(error); ok {
+				e.Message += fmt.Sprintf(": %.12s", err)
+			}
+			delete(e.Data, "error")
+		}))},
+		"short ID":            {formatter: onCopy(onField("request", func(id string) string { return fmt.Sprintf("%.8s", id) }))},
+		"notes repeats":       {formatter: withoutRepeats(plain, "(repeated)\n", true)},
+		"drops repeats":       {formatter: withoutRepeats(plain, "", true)},
+		"each message once":   {formatter: withoutRepeats(plain, "", false)},
+		"opts out":            {formatter: optedOut{onCopy(onEntry(func(e *logrus.Entry) { delete(e.Data, "table") }))}},
 		"drops a noisy field": {onEntry(func(e *logrus.Entry) { delete(e.Data, "table") }), `"table":"orders"`, `"table":"***"`},
 		"abbreviates": {
 			wrapper{inner: plain, after: strings.NewReplacer("started", "up").Replace}, `"msg":"started"`, `"msg":"up"`,
@@ -203,6 +292,69 @@ func TestHarmlessLogrusFormatters(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+type optedOut struct{ logrus.Formatter }
+
+func (optedOut) LogbraidMasks() bool { return false }
+
+func TestLogrusHookKeepsOutputOfStatefulFormatter(t *testing.T) {
+	plain := withPairs(func(v any) string { return fmt.Sprint(v) })
+	numbered := func(inner layout) layout {
+		n := 0
+		return func(e *logrus.Entry) string {
+			n++
+			return fmt.Sprint(n, " ", inner(e))
+		}
+	}
+	for name, newFormatter := range map[string]func() logrus.Formatter{
+		"notes repeats":     func() logrus.Formatter { return withoutRepeats(plain, "(repeated)\n", true) },
+		"drops repeats":     func() logrus.Formatter { return withoutRepeats(plain, "", true) },
+		"each message once": func() logrus.Formatter { return withoutRepeats(plain, "", false) },
+		"masks":             func() logrus.Formatter { return withoutRepeats(wrapper{inner: plain, after: starSecret}, "", true) },
+		"line numbers":      func() logrus.Formatter { return numbered(plain) },
+		"opts out":          func() logrus.Formatter { return optedOut{numbered(func(e *logrus.Entry) string { return e.Message })} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			const entries = 6
+			output := func(hooks ...logrus.Hook) string {
+				var out strings.Builder
+				l := logrus.New()
+				l.SetOutput(&out)
+				l.SetFormatter(newFormatter())
+				for _, hook := range hooks {
+					l.AddHook(hook)
+				}
+				for _, message := range [entries]string{"started", "retrying", "retrying", "retrying", formatterSecret, "done"} {
+					l.WithFields(logrus.Fields{"rows": 700, "tags": []string{"a"}}).Info(message)
+				}
+				return out.String()
+			}
+			logs := logtest.New(t)
+			if got, want := output(logs.Publisher().LogrusHook()), output(); got != want {
+				t.Errorf("got output\n%s\nwant\n%s", got, want)
+			}
+			if got := len(logs.Records()); got != entries {
+				t.Errorf("got %d records, want %d", got, entries)
+			}
+			got := output(logs.Publisher().LogrusHook(), new(test.Hook))
+			for _, message := range []string{"started", "retrying", "done"} {
+				if !strings.Contains(got, message) {
+					t.Errorf("before another hook: %q is missing in\n%s", message, got)
+				}
+			}
+		})
+	}
+}
+
+func TestLogrusHookLogsEntryWhoseFormatterPanics(t *testing.T) {
+	lines := storedLines(t, "LogrusHook", layout(func(*logrus.Entry) string { panic("broken") }), func(l *logrus.Logger) {
+		defer func() { _ = recover() }()
+		l.Info("started")
+	})
+	if len(lines) != 1 || !strings.Contains(lines[0], `"msg":"started"`) {
+		t.Errorf("got %q, want one record", lines)
 	}
 }
 
@@ -229,6 +381,9 @@ func TestMaskingLogrusFormatters(t *testing.T) {
 		return func(text string) string { return re.ReplaceAllString(text, with) }
 	}
 	starred := []string{`"msg":"login"`, `"password":"***"`}
+	starredText := wrapper{inner: new(logrus.TextFormatter), after: starSecret}
+	id := func(l *logrus.Logger) { l.WithFields(logrus.Fields{"rows": 7, "id": secret}).Info("login") }
+	hashes := onField("password", func(v string) string { return fmt.Sprint(sha256.Sum256([]byte(v))) })
 	cutMessage := onEntry(func(e *logrus.Entry) { e.Message = fmt.Sprintf("%.30s", starSecret(e.Message)) })
 	for name, tt := range map[string]struct {
 		formatter logrus.Formatter
@@ -252,10 +407,11 @@ func TestMaskingLogrusFormatters(t *testing.T) {
 			onField("password", func(v string) string { return fmt.Sprintf("%.3s***", v) }),
 			field(secret), []string{`***`},
 		},
-		"hashes":             {onField("password", func(v string) string { return fmt.Sprint(sha256.Sum256([]byte(v))) }), field(secret), starred},
-		"deletes the field":  {onEntry(func(e *logrus.Entry) { delete(e.Data, "password") }), field(secret), nil},
-		"a whole value":      {onField("password", replace(`^hunter\w+$`, "***")), field(secret), starred},
-		"a pair in the text": {wrapper{inner: new(logrus.TextFormatter), after: replace(`password=\S+`, "password=***")}, field(secret), starred},
+		"hashes":              {onCopy(hashes), field(secret), starred},
+		"hashes in the entry": {hashes, field(secret), nil},
+		"deletes the field":   {onEntry(func(e *logrus.Entry) { delete(e.Data, "password") }), field(secret), nil},
+		"a whole value":       {onField("password", replace(`^hunter\w+$`, "***")), field(secret), starred},
+		"a pair in the text":  {wrapper{inner: new(logrus.TextFormatter), after: replace(`password=\S+`, "password=***")}, field(secret), starred},
 		"the rest of a line": {
 			onEntry(func(e *logrus.Entry) { e.Message = replace(`Bearer .*`, "Bearer ***")(e.Message) }),
 			message("sent Bearer " + secret), []string{`"msg":"sent Bearer ***"`},
@@ -279,7 +435,21 @@ func TestMaskingLogrusFormatters(t *testing.T) {
 			}
 			return e.Message
 		}), message("login " + secret), []string{`"msg":"***"`}},
-		"also cuts": {cutMessage, message("login " + secret + strings.Repeat(" and more", 9)), []string{`"msg":"login *** and more`}},
+		"drops repeats":     {withoutRepeats(starredText, "", true), everywhere, everywhereWant},
+		"each message once": {withoutRepeats(starredText, "(repeated)", false), everywhere, everywhereWant},
+		"only strings":      {wrapper{inner: layout(onlyStrings), after: starSecret}, field(secret), starred},
+		"omits its own type": {withPairs(func(v any) string {
+			if _, isKey := v.(apiKey); isKey {
+				return ""
+			}
+			return fmt.Sprint(v)
+		}), field(apiKey(secret)), starred},
+		"asserts a number":        {onTyped("password", func(int) any { return "hidden" }), field(4711), []string{`"password":"`}},
+		"keeps a number's end":    {onTyped("password", func(n int) any { return fmt.Sprint("***", n%100) }), field(4711), []string{`"password":"***`}},
+		"cuts a password":         {onField("password", func(v string) string { return fmt.Sprintf("%.4s", v) }), field(secret), nil},
+		"stars the end of an ID":  {onField("id", func(v string) string { return fmt.Sprintf("%.5s***", v) }), id, nil},
+		"elides the end of an ID": {onField("id", func(v string) string { return fmt.Sprintf("%.6s...", v) }), id, nil},
+		"also cuts":               {cutMessage, message("login " + secret + strings.Repeat(" and more", 9)), []string{`"msg":"login *** and more`}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for setup := range formatterSetups {

@@ -1,0 +1,141 @@
+package publisher
+
+import (
+	"bytes"
+	"maps"
+	"math/rand/v2"
+	"strings"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+)
+
+// A formatter may keep state, such as a line number or the last message, and Go cannot copy that. So the text that logrus has
+// got from the formatter is read first, and most entries need no further call.
+
+// An ownCall describes logrus's call of the formatter for an entry. The zero value means that there is none.
+type ownCall struct {
+	text    []byte // its result
+	follows bool   // it is still to come
+}
+
+// probeEntries are the copies that a maskProbe is formatting. A custom formatter may wrap ours, which must make no record of them.
+var probeEntries entrySet
+
+var secondFraction = lazyregexp.New(`:\d\d[.,]\d+`)
+
+// A maskProbe finds what a formatter hides of one entry.
+type maskProbe struct {
+	formatter logrus.Formatter
+	entry     logrus.Entry // a copy, of which each call of the formatter gets its own copy
+	output    string       // the formatter's text for entry
+	neutral   string       // a word that output lacks
+
+	dropsRepeats bool  // the formatter omits a message that it has had before
+	madeUpText   bool  // it has got a message other than that of entry
+	showsFields  *bool // the result of printsAnyField, once it is known
+}
+
+func newMaskProbe(f logrus.Formatter, e *logrus.Entry) *maskProbe {
+	p := &maskProbe{formatter: f, entry: *copyEntry(e)}
+	p.entry.Time = e.Time.Truncate(time.Second) // the fraction could be taken for a number that was masked
+	for proxy := proxyOf(e.Logger); proxy != nil; proxy = proxyOf(proxy.logger) {
+		p.entry.Logger = proxy.logger
+	}
+	return p
+}
+
+// readFirstOutput sets the output to the text that logrus has got, or else calls the formatter.
+func (p *maskProbe) readFirstOutput(printed []byte) {
+	if len(printed) == 0 {
+		p.output = p.format(unchanged)
+		return
+	}
+	p.output = withoutColors(string(printed))
+	if at := secondFraction.FindStringIndex(p.output); at != nil { // as in newMaskProbe
+		p.output = p.output[:at[0]+len(":00")] + p.output[at[1]:]
+	}
+}
+
+// prepare sets the output with which those of the probes are compared. If logrus has yet to format the entry, a formatter
+// that drops repeats must not get its message.
+func (p *maskProbe) prepare(beforeOwnCall bool) {
+	if !beforeOwnCall {
+		p.output = p.format(unchanged)
+	}
+	if beforeOwnCall || !showsWords(p.output, p.entry.Message) {
+		word := uniqueWord()
+		change := func(e *logrus.Entry) {
+			e.Message = word
+			clear(e.Data) // a value may fail the layout
+		}
+		p.dropsRepeats = strings.Contains(p.format(change), word) && !strings.Contains(p.format(change), word)
+	}
+	if beforeOwnCall || p.dropsRepeats {
+		p.output = p.format(unchanged)
+	}
+	if p.output == "" { // a value such as NaN fails a JSON layout, whose masks must still apply to the rest
+		for key, value := range p.entry.Data {
+			if _, isError := value.(error); !isError && jsonText(value) == "" {
+				p.entry.Data[key] = "unsupported"
+			}
+		}
+		p.output = p.format(unchanged)
+	}
+	p.neutral = "zq"
+	for lower := lowerASCII(p.output); strings.Contains(lower, p.neutral); {
+		p.neutral += "j"
+	}
+}
+
+// restoreLastEntry makes the entry the last that the formatter has got, so that it recognises a repeat.
+func (p *maskProbe) restoreLastEntry() {
+	if p.madeUpText {
+		p.dropsRepeats = false
+		p.format(unchanged)
+	}
+}
+
+func unchanged(*logrus.Entry) {}
+
+func uniqueWord() string {
+	word := make([]byte, 8)
+	for i := range word {
+		word[i] = 'g' + rand.N[byte](10) // neither a hexadecimal digit nor a letter that starts the neutral word
+	}
+	return string(word)
+}
+
+func copyEntry(e *logrus.Entry) *logrus.Entry {
+	c := *e
+	c.Data = make(logrus.Fields, len(e.Data))
+	maps.Copy(c.Data, e.Data)
+	return &c
+}
+
+// format returns the formatter's text for a changed copy of the entry, without colours, or "" if the formatter fails.
+func (p *maskProbe) format(change func(*logrus.Entry)) string {
+	e := copyEntry(&p.entry)
+	change(e)
+	suffix := ""
+	if p.dropsRepeats {
+		suffix = " " + uniqueWord()
+		e.Message += suffix
+	}
+	p.madeUpText = p.madeUpText || e.Message != p.entry.Message
+	e.Buffer = new(bytes.Buffer)
+	probeEntries.add(e.Buffer)
+	defer probeEntries.remove(e.Buffer)
+	defer func() { _ = recover() }() // it may assert the type of a value that was changed
+	text, err := p.formatter.Format(e)
+	if err != nil {
+		return ""
+	}
+	return strings.Replace(withoutColors(string(text)), suffix, "", 1)
+}
+
+func (p *maskProbe) countNeutral(output string) int {
+	return strings.Count(lowerASCII(output), p.neutral)
+}
