@@ -23,6 +23,8 @@ _STOCK = frozenset("""builtins logging absl celery colorlog coloredlogs dill dja
 _HARMLESS_METHODS = frozenset(["__init__", "converter", "formatTime"])  # they never get a record's text
 _NOT_FIELDS = NOT_EXTRA | {"_logger", "_name"}  # structlog attaches those two for its formatter
 _MAX_DEPTH = 8  # a dict that lies deeper counts as one text
+_REPEATS = 12  # a formatter that suppresses repeats may allow the first ten
+_UNSEEN = " qjzx"  # makes a text new to such a formatter
 
 layouts: set[type] = {type(None), logging.Formatter}  # classes of formatters that are known not to mask
 
@@ -86,6 +88,19 @@ def _as_text(value: object) -> str:
     return json.dumps(plain, ensure_ascii=False) if isinstance(plain, (dict, list)) else safe_str(plain)
 
 
+def _omits_type(members: _Members, key: Any, other: str, show: _ShowMembers) -> bool:
+    """Report whether a formatter omits any value of a member's type, as one does that prints only scalars."""
+    value = members[key]
+    if isinstance(value, str):
+        return False
+    for kind in dict, list, tuple, set, frozenset:
+        if isinstance(value, kind):
+            out = show({**members, key: kind({_twin.WORD: _twin.WORD})})
+            return out is not None and not _twin.has_twin(out)
+    # No twin can be made of any other type, so the value itself goes under the neutral key.
+    return not _twin.has_twin(show({**members, other: value})) and _twin.has_twin(show({**members, other: other}))
+
+
 class _Trial:
     """Finds out what a formatter hides in one record."""
 
@@ -95,6 +110,7 @@ class _Trial:
         vars(self._record).update(exc_info=None, exc_text=None, stack_info=None)
         self._only_message = False  # whether the formatter's format string is replaced
         self._letters = ""  # of the output for the record
+        self._calls = 1  # how often _show gives the record to one copy of the formatter
 
     def mask(self, record: logging.LogRecord) -> None:
         text = _text.of(record)
@@ -125,10 +141,27 @@ class _Trial:
             formatter = _copy(self._formatter)
             if self._only_message and formatter is not self._formatter and "_style" in vars(formatter):
                 formatter._style = logging.PercentStyle("%(message)s")
+            for _ in range(self._calls - 1):
+                formatter.format(_filters.copy_record(record))
             return str(formatter.format(record))
         except Exception as error:
             _signals.reraise(error)
             return None
+
+    def _masked(self, text: str, show: _twin.Show, out: str | None = None) -> str | None:
+        """Do as _twin.masked, but allow for a formatter that has seen the text before, and suppresses repeats."""
+        masked = _twin.masked(text, show, out)
+        if masked in (None, text) or not self._suppresses_repeats(show):
+            return masked
+        unseen = _twin.masked(text, lambda new: show(new + _UNSEEN))
+        vars(self._record).update(msg=_UNSEEN, args=())  # or the formatter would show none of the fields
+        return masked if unseen is None else unseen
+
+    def _suppresses_repeats(self, show: _twin.Show) -> bool:
+        self._calls = _REPEATS
+        out = show(_twin.WORD)
+        self._calls = 1
+        return out is not None and not _twin.has_twin(out)
 
     def _as_message(self, text: str) -> str | None:
         return self._show({"msg": text, "args": ()})
@@ -159,7 +192,7 @@ class _Trial:
             if hidden:
                 vars(record).update(msg={**members, **hidden})
             return
-        masked = _twin.masked(message, self._as_message, out)
+        masked = self._masked(message, self._as_message, out)
         if masked is None and not _twin.shows(out, message) and self._as_message(_twin.WORD) is None:
             masked = self._by_arguments(record, message)
         if masked not in (None, message):
@@ -173,7 +206,7 @@ class _Trial:
         for index, value in enumerate(record.args):
             if isinstance(value, str):
                 before, after = record.args[:index], record.args[index + 1:]
-                masked = _twin.masked(value, lambda new: self._show({"args": (*before, new, *after)}))
+                masked = self._masked(value, lambda new: self._show({"args": (*before, new, *after)}))
                 arguments[index] = value if masked is None else masked
         changed = _filters.copy_record(record)
         changed.args = tuple(arguments)
@@ -185,7 +218,7 @@ class _Trial:
             out = place(text)
             if out is not None and text in out:
                 return text
-            masked = _twin.masked(text, place, out)
+            masked = self._masked(text, place, out)
             if masked is not None:
                 return masked
         return text
@@ -223,9 +256,10 @@ class _Trial:
         if with_twin is not None and not _twin.has_twin(with_twin) and _twin.has_twin(show({**members, other: other})):
             return _twin.HIDDEN  # the formatter shows any other key, so it hides this one
         text = _as_text(value)
-        masked = _twin.masked(text, place, show(members)) if _twin.has_twin(with_twin) else None
+        is_shown = _twin.has_twin(with_twin) and not _omits_type(members, key, other, show)
+        masked = self._masked(text, place, show(members)) if is_shown else None
         if masked is None:
-            masked = _twin.masked(text, self._as_message)
+            masked = self._masked(text, self._as_message)
         if masked is None or masked == text:
             return value
         is_other_form = not isinstance(value, str) and _twin.shows(masked, safe_str(value, repr))  # as of a date

@@ -63,6 +63,27 @@ def masked(text: str, show: Show, out: str | None = None) -> str | None:
 
     out replaces show(text).
     """
+    result = _compare(text, show, out)
+    if result in (None, text) or text.isascii():
+        return result
+    # A letter that is dropped or escaped in a neutral text too is not masked, as by a formatter that prints only ASCII.
+    spelled = text.translate(_spellings(sorted({each for each in text if each.isalnum() and not each.isascii()}), show))
+    if spelled != text and _compare(spelled, show, show(text) if out is None else out) == spelled:
+        return text
+    return result
+
+
+def _spellings(characters: list[str], show: Show) -> dict[int, str]:
+    """Return what show puts in the place of each of the characters that it changes."""
+    out = show(WORD.join(["", *characters, ""])) or ""
+    parts = re.split(WORD, out, flags=re.IGNORECASE)[1:-1]
+    if len(parts) >= len(characters):
+        return {ord(each): part for each, part in zip(characters, parts) if not shows(part, each)}
+    half = len(characters) // 2  # the text was cut
+    return {**_spellings(characters[:half], show), **_spellings(characters[half:], show)} if half else {}
+
+
+def _compare(text: str, show: Show, out: str | None) -> str | None:
     twin = _twin(text)
     other = show(twin) or ""
     places = [match.span() for match in re.finditer(WORD, other, re.IGNORECASE)]

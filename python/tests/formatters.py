@@ -1,6 +1,7 @@
 """Formatters as programs write them. Each entry of a table returns a formatter, or a handler that has one."""
 from __future__ import annotations
 
+import collections
 import copy
 import datetime
 import html
@@ -10,6 +11,8 @@ import logging
 import re
 import textwrap
 import time
+import unicodedata
+import urllib.parse
 import uuid
 from typing import Any, Callable
 
@@ -82,6 +85,53 @@ class Numbered(logging.Formatter):
     def format(self, record):
         self.count += 1
         return f"{self.count} {super().format(record)}"
+
+
+class Ditto(logging.Formatter):
+    """Replaces a message that equals the last one."""
+    last = None
+
+    def __init__(self, notice, change=str):
+        super().__init__(LAYOUT)
+        self.notice, self.change = notice, change
+
+    def format(self, record):
+        if record.getMessage() == self.last:
+            return self.notice
+        self.last = record.getMessage()
+        return self.change(super().format(record))
+
+
+class Thrice(logging.Formatter):
+    """Shows each message three times at most."""
+
+    def __init__(self, show=logging.Formatter(LAYOUT).format):
+        super().__init__()
+        self.show, self.counts = show, collections.Counter()
+
+    def format(self, record):
+        self.counts[record.getMessage()] += 1
+        return self.show(record) if self.counts[record.getMessage()] <= 3 else "suppressed"
+
+
+class NewTracebacks(logging.Formatter):
+    last = None
+
+    def formatException(self, info):
+        last, self.last = self.last, super().formatException(info)
+        return "same traceback as above" if last == self.last else self.last
+
+
+def scalars(change: Callable[[Any], Any] = dict) -> Any:
+    def format(self, record):
+        fields = {key: value for key, value in extras(record).items() if isinstance(value, (str, int, float))}
+        return logfmt(change({"text": logging.Formatter.format(self, record), **fields}))
+
+    return custom(format)
+
+
+def in_ascii(text: str, errors: str = "ignore") -> str:
+    return text.encode("ascii", errors).decode()
 
 
 class UTC(logging.Formatter):
@@ -159,6 +209,18 @@ HARMLESS: dict[str, Callable[[], Any]] = {
     "needs a request": lambda: custom(lambda self, record: record.getMessage() + record.request.path),
     "format by level": ByLevel,
     "numbered": Numbered,
+    "last message repeated": lambda: Ditto("last message repeated 1 times"),
+    "ditto": lambda: Ditto("."),
+    "three times at most": Thrice,
+    "new tracebacks only": NewTracebacks,
+    "scalar fields only": scalars,
+    "ASCII only": lambda: after(in_ascii),
+    "ASCII message": lambda: custom(lambda self, record: in_ascii(record.getMessage())),
+    "ASCII and cut": lambda: on_message(lambda text: in_ascii(text)[:30]),
+    "question marks": lambda: after(lambda text: in_ascii(text, "replace")),
+    "character references": lambda: after(lambda text: in_ascii(text, "xmlcharrefreplace")),
+    "no accents": lambda: after(lambda text: in_ascii(unicodedata.normalize("NFKD", text))),
+    "percent-encoded": lambda: after(urllib.parse.quote),
     "colorlog subclass": lambda: after(str.strip, need("colorlog").ColoredFormatter, "%(log_color)s%(message)s"),
     "python-json-logger subclass": lambda: json_logger(lambda members: {**members, "service": "shop"}),
     "Rich with a formatter": lambda: rich(after(str.strip)),
@@ -181,6 +243,9 @@ MASKING: dict[str, Callable[[], Any]] = {
     "whole line": lambda: after(lambda text: "censored" if SECRET in text else text),
     "and colours": lambda: after(lambda text: f"\x1b[32m{hide(text)}\x1b[0m"),
     "and cuts": lambda: after(lambda text: hide(text)[:90]),
+    "and suppresses repeats": lambda: Ditto("last message repeated", hide),
+    "and drops letters": lambda: after(lambda text: in_ascii(hide(text))),
+    "and omits lists": lambda: scalars(by_key),
     "needs a field": lambda: after(hide, layout="%(request_id)s %(message)s"),
     "wrapper": lambda: Wrapping(logging.Formatter(LAYOUT)),
     "colorlog subclass": lambda: after(hide, need("colorlog").ColoredFormatter, "%(log_color)s%(message)s"),
@@ -193,6 +258,7 @@ MASKING_KEYS: dict[str, Callable[[], Any]] = {
     "JSON": lambda: custom(lambda self, record: json.dumps(by_key(as_dict(self, record)), default=str)),
     "JSON that fails on a date": lambda: custom(lambda self, record: json.dumps(by_key(as_dict(self, record)))),
     "logfmt": lambda: custom(lambda self, record: logfmt(by_key(as_dict(self, record)))),
+    "three times at most": lambda: Thrice(MASKING_KEYS["JSON"]().format),
     "python-json-logger subclass": lambda: json_logger(by_key),
     "structlog with a processor": lambda: structlog(by_key),
 }

@@ -1,6 +1,8 @@
 """What a formatter of the program masks is masked in the log, and a formatter that only lays out changes nothing."""
 from __future__ import annotations
 
+import contextlib
+import copy
 import datetime
 import io
 import json
@@ -12,7 +14,7 @@ import pytest
 
 import logbraid
 from formatters import HARMLESS, MASKING, MASKING_KEYS, REWRITING, SECRET, STOCK
-from formatters import Numbered, after, by_key, custom, extras, hide, need
+from formatters import Numbered, after, by_key, custom, extras, hide, in_ascii, need
 from logbraid import _handler, _masks, _state, _uncaught
 
 
@@ -34,6 +36,7 @@ def log_samples() -> None:
     log.info("%d arguments do not fit", pair)
     log.info({"event": "login", "url": "/?" + pair})
     log.info("paid", extra={"user": "ada", "took": 0.256, "url": "/?" + pair, "tags": ["a", None], "_own": "x",
+                            "city": "Zürich", "state": "заказ 17 оплачен",
                             "day": datetime.datetime(2020, 2, 3), "inner": {"rows": 3, "url": "/?" + pair}})
     log.handle(log.makeRecord("shop", logging.INFO, "", 0, "here", (), None, sinfo=f"Stack:\n  connect('{pair}')"))
     try:
@@ -42,10 +45,23 @@ def log_samples() -> None:
         log.exception("no connection")
 
 
-def stored(logged: list[Any], formatter: Any) -> list[Any]:
+class Rehearsing(logging.Handler):
+    """Formats copies of each record, so that the formatter has seen it often, but cannot change it."""
+
+    def emit(self, record: logging.LogRecord) -> None:
+        for _ in range(3):
+            with contextlib.suppress(Exception):
+                self.format(copy.copy(record))
+
+
+def stored(logged: list[Any], formatter: Any, seen: bool = False) -> list[Any]:
     """Return the samples as the log gets them. The handler's level keeps the formatter from changing them itself."""
     logbraid.setup_logging()
-    logging.getLogger("shop").handlers = [handler_with(formatter, logging.CRITICAL)] if formatter else []
+    handlers = [handler_with(formatter, logging.CRITICAL)] if formatter else []
+    if seen:
+        handlers.append(Rehearsing())
+        handlers[1].setFormatter(handlers[0].formatter)
+    logging.getLogger("shop").handlers = handlers
     logged.clear()
     log_samples()
     return [{**each, "time": 0} for each in logged]
@@ -57,7 +73,8 @@ def messages(logged: list[Any]) -> list[str]:
 
 @pytest.mark.parametrize("name", HARMLESS)
 def test_harmless_formatter_changes_no_record(logged: list[Any], name: str) -> None:
-    assert stored(logged, HARMLESS[name]()) == stored(logged, None)
+    for seen in False, True:
+        assert stored(logged, HARMLESS[name](), seen) == stored(logged, None)
 
 
 @pytest.mark.parametrize("name", REWRITING)
@@ -66,9 +83,10 @@ def test_formatter_that_replaces_words_changes_only_their_record(logged: list[An
     assert sum(got != plain for got, plain in pairs) == 1
 
 
-@pytest.mark.parametrize("name", [*MASKING, *MASKING_KEYS])
-def test_mask_leaks_nothing(logged: list[Any], name: str) -> None:
-    records = stored(logged, {**MASKING, **MASKING_KEYS}[name]())
+@pytest.mark.parametrize("seen", [False, True])
+@pytest.mark.parametrize("make", [*MASKING.values(), *MASKING_KEYS.values()], ids=[*MASKING, *MASKING_KEYS])
+def test_mask_leaks_nothing(logged: list[Any], make: Any, seen: bool) -> None:
+    records = stored(logged, make(), seen)
     assert [each for each in records if SECRET in json.dumps(each)] == []
     assert len(records) == 8
     assert messages(records)[-3:] == ["paid", "here", "no connection"]
@@ -89,6 +107,21 @@ def test_field_that_is_hidden_by_its_key(logged: list[Any], name: str) -> None:
     logging.info("admin", extra={"user": "admin", "password": "admin", "db": {"port": 5432, "password": 5432}})
     assert logged[0]["fields"] == {"user": "admin", "password": "***", "db": {"port": 5432, "password": "***"}}
     assert _state.masked({"password": SECRET, "trial": 7}) == {"password": "***", "trial": 7}
+
+
+def test_repeats_are_masked_like_the_first(logged: list[Any]) -> None:
+    logbraid.setup_logging(handlers=[handler_with(MASKING_KEYS["three times at most"]())])
+    for _ in range(5):
+        logging.info("login with password=%s today", SECRET, extra={"password": SECRET})
+    assert messages(logged) == ["login with password=*** today"] * 5
+    assert [each["fields"] for each in logged] == [{"password": "***"}] * 5
+
+
+@pytest.mark.parametrize("change", [str, lambda text: in_ascii(text, "xmlcharrefreplace")])
+def test_secret_that_is_not_ascii(logged: list[Any], change: Any) -> None:
+    logbraid.setup_logging(handlers=[handler_with(after(lambda text: change(hide(text))))])
+    logging.info("password=пароль")
+    assert messages(logged) == ["password=***"]
 
 
 def test_secret_that_the_layout_has_too(logged: list[Any]) -> None:
