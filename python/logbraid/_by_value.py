@@ -25,11 +25,14 @@ _LOCKS: dict[type, Callable[[], object]] = {
     type(threading.Lock()): threading.Lock, type(threading.RLock()): threading.RLock}
 _MADE_WITH_CLASS = "__dict__", "__weakref__", "__slot", "_abc_", "__abstractmethods__", "__dataclass_"  # prefixes
 _COPY = "_logbraid_copy"  # marks a class that _new_class has made
+_CONTAINERS = frozenset([dict, list, tuple, set, frozenset])
+_TEXTS = frozenset([str, bytes, bytearray])
+_BYTES_PER_OBJECT = 100  # a long text counts as several objects
 
 
-def dumps(thing: object) -> bytes | None:
-    """Return None if a plain pickle would be the same."""
-    scout = _Pickler(io.BytesIO())
+def dumps(thing: object, max_objects: int) -> bytes | None:
+    """Return None if a plain pickle would be the same. Fail early if thing refers to more than max_objects."""
+    scout = _Pickler(io.BytesIO(), max_objects)
     scout.dump(thing)
     for fill in scout.fills:  # the list grows meanwhile
         scout.dump(fill)
@@ -37,7 +40,7 @@ def dumps(thing: object) -> bytes | None:
         return None
     data = io.BytesIO()
     # What was found last is filled first, so that a class has its methods before it has instances.
-    _Pickler(data).dump(_Call(operator.getitem, [*reversed(scout.fills), thing], -1))
+    _Pickler(data, sys.maxsize).dump(_Call(operator.getitem, [*reversed(scout.fills), thing], -1))
     return data.getvalue()
 
 
@@ -58,12 +61,17 @@ class _Call:
 
 
 class _Pickler(pickle.Pickler):
-    def __init__(self, file: io.BytesIO) -> None:
+    def __init__(self, file: io.BytesIO, max_objects: int) -> None:
         super().__init__(file)
+        self._left = max_objects
         self.fills: list[_Call] = []
         self.needed: dict[int, tuple[object, _Call]] = {}  # by id; holding the object keeps its id taken
 
     def persistent_id(self, thing: Any) -> _Call | None:
+        kind = type(thing)
+        self._left -= 1 + (len(thing) // _BYTES_PER_OBJECT if kind in _TEXTS else 0)
+        if self._left < (len(thing) if kind in _CONTAINERS else 0):
+            raise pickle.PicklingError("the filter refers to too much data")
         if id(thing) not in self.needed:
             call = self._make(thing)
             if call is None:

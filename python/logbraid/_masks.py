@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import logging
 import sys
-from typing import Any, Iterable, Iterator, List, NamedTuple, Sequence, Tuple
+from typing import Callable, Iterable, Iterator, List, NamedTuple, Sequence, Tuple
 
 from . import _early_loggers, _filter_copy, _filters, _formatters, _mark, _notice, _signals, _text, _twin
 from ._encode import safe_str, type_name
@@ -25,6 +25,9 @@ of_listener: list[Filter] = []  # in a child
 _levels: dict[int, int] = {}  # by the id of each of those: the lowest level of its handlers
 stopped: dict[str, list[Filter]] = {}  # by _mark.key: the masks of handlers= that were stopped or replaced
 _STOPPED_LEVEL = str(sys.maxsize)  # marks those in Packed; no record has this level
+# What a filter may refer to if it is pickled by value, which delays the start of each child by about 2 µs per object.
+# The lower limit is for a spare: the child needs that only if the main module defines the filter under its guard.
+_MAX_OBJECTS, _MAX_OBJECTS_OF_SPARE = 100_000, 10_000
 
 
 class Failure(NamedTuple):
@@ -308,26 +311,34 @@ def pack(own: logging.Handler, listener: list[logging.Handler]) -> Packed:
     packed: Packed = []
     for place, logger, each in _all(own, listener):
         may_mask = _mark.may_mask(each)
-        form = each if may_mask else _mark.Pickled(each)
-        pickles = []
-        for pickler in _picklers():
-            try:
-                pickles.append(pickler.dumps(form))
-            except Exception as error:
-                _signals.reraise(error)
-        pickles = list(filter(None, pickles))
+        pickles = _pickles(each if may_mask else _mark.Pickled(each))
         if pickles or may_mask:
             packed.append((place, logger, _name(each), pickles))
     return packed
 
 
-def _picklers() -> list[Any]:
+def _pickles(each: Filter) -> list[bytes]:
+    """Return the forms of a filter, in the order in which the child tries them."""
     import pickle
 
     from . import _by_value
 
+    def attempt(dumps: Callable[..., bytes | None], *arguments: int) -> bytes | None:
+        try:
+            return dumps(each, *arguments)
+        except Exception as error:
+            _signals.reraise(error)
+            return None
+
+    plain = attempt(pickle.dumps)
     # Where cloudpickle is in use, the child does not import the main module.
-    return [pickle, *filter(None, map(sys.modules.get, ("cloudpickle", "joblib.externals.cloudpickle"))), _by_value]
+    clouds = filter(None, map(sys.modules.get, ("cloudpickle", "joblib.externals.cloudpickle")))
+    pickles = [plain, *(attempt(cloud.dumps) for cloud in clouds)]
+    if plain is None:
+        pickles.append(attempt(_by_value.dumps, _MAX_OBJECTS))
+    elif b"__main__" in plain or b"__mp_main__" in plain:
+        pickles.append(attempt(_by_value.dumps, _MAX_OBJECTS_OF_SPARE))
+    return list(filter(None, pickles))
 
 
 def unpack(packed: Packed, own: logging.Handler) -> None:
@@ -358,4 +369,5 @@ def unpack(packed: Packed, own: logging.Handler) -> None:
         else:
             if description not in map(_name, made_here):
                 _notice.once(f"the filter {description} cannot be pickled, so it masks nothing in spawned children."
-                             " Define it, and any file or ContextVar that it uses, at the top level of a module")
+                             " Define it, and any file, ContextVar or large data that it uses, at the top level of a"
+                             " module")

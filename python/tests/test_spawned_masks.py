@@ -154,3 +154,39 @@ def test_masks_reach_a_child(python: str, method: str, depth: int) -> None:
     }
     assert logged["logbraid"].startswith("records are withheld")
     assert done.stderr.count("the filter <lambda> cannot be pickled") == 1
+
+
+LARGE = """
+    import logging, sys
+    from logbraid import _masks
+
+    class Row:
+        pickled = 0
+        def __reduce__(self):
+            Row.pickled += 1
+            return int, ()
+
+    def rows(count): return [Row() for _ in range(count)]
+    def top_level(record): return bool(DATA)
+
+    DATA = eval(sys.argv[2])
+    own = logging.Handler()
+    own.addFilter(eval(sys.argv[1]))
+    [(_, _, _, pickles)] = _masks.pack(own, [])
+    print(len(pickles), Row.pickled)
+"""
+
+
+@pytest.mark.parametrize("each, data, forms, max_pickled", [
+    ("top_level", "rows(20_000)", 1, 0),
+    ("top_level", "rows(100)", 2, 200),
+    ("__import__('functools').partial(max, DATA)", "rows(100)", 1, 100),
+    ("lambda record: DATA", "rows(200_000)", 0, 0),
+    ("lambda record: DATA", "[rows(500) for _ in range(400)]", 0, 100_000),
+    ("lambda record: DATA", "bytes(20_000_000)", 0, 0),
+    ("lambda record: DATA", "list(map(str, range(50_000)))", 1, 0),
+], ids=["top level", "spare", "importable", "long list", "many lists", "long text", "within the limit"])
+def test_large_data_does_not_delay_a_child(script: Any, each: str, data: str, forms: int, max_pickled: int) -> None:
+    got_forms, pickled = map(int, script(LARGE, each, data).stdout.split())
+    assert got_forms == forms
+    assert pickled <= max_pickled
