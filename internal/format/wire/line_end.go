@@ -1,6 +1,6 @@
 package wire
 
-import "github.com/logbraid/logbraid/pkg/record"
+import "slices"
 
 // A LineEnd makes what follows the body in each line of a run: the trailer and the seq. Consecutive seqs mostly differ in their last
 // digit only, so it keeps the text. It is not safe for concurrent use.
@@ -10,10 +10,9 @@ type LineEnd struct {
 	seq        uint64 // in text
 }
 
-// NewLineEnd returns the LineEnd of a run.
-func NewLineEnd(id record.Identity) LineEnd {
-	trailer := AppendTrailer(nil, id)
-	return LineEnd{text: AppendSeqEnd(trailer, 0), trailerLen: len(trailer)}
+// NewLineEnd returns the LineEnd of a run. trailer is the result of [AppendTrailer].
+func NewLineEnd(trailer []byte) LineEnd {
+	return LineEnd{text: AppendSeqEnd(slices.Clone(trailer), 0), trailerLen: len(trailer)}
 }
 
 // For returns the end of the line with this seq. It is valid until the next call.

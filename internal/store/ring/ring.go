@@ -78,7 +78,7 @@ type Ring struct {
 func newRing(info Info, path string) *Ring {
 	s := &segment{layout: info.layout, filePath: path}
 	r := &Ring{info: info, trailer: wire.AppendTrailer(nil, info.Identity), segment: s, headerSegment: s, maxSpillBytes: maxSpillBytes}
-	r.lineEnd = wire.NewLineEnd(info.Identity)
+	r.lineEnd = wire.NewLineEnd(r.trailer)
 	r.path.Store(&path)
 	return r
 }
