@@ -20,6 +20,11 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
+// A sharing job sends no request to the leader. It reads the leader's settings from terms.json, marks the log's position
+// in the file jobs, and leaves its start record in a buffer file for the leader to drain. The lock on a second buffer
+// file, reserved for its end record, shows that the job is running. A leader that finds that file unsealed logs
+// "logbraid job died".
+
 // With Config.Share a directory has one leader, the master that holds its lock, and any number of standbys:
 //
 //	standby <── settings (a file) ──────────────────────────── leader: server, collector, reaper

@@ -12,6 +12,10 @@ import (
 	"golang.org/x/sys/windows"
 )
 
+// Files are opened with FILE_SHARE_DELETE, so a file that another process may rename is never opened with package os. A
+// file is renamed before it is removed. Otherwise a rotated file that a reader holds keeps its name after compression,
+// although it can no longer be opened. A rename or removal is retried for two seconds, which outlasts a virus scanner.
+
 // NoFollow is a flag of OpenFile: a symbolic link at the end of the path is not followed.
 const NoFollow = windows.FILE_FLAG_OPEN_REPARSE_POINT
 
