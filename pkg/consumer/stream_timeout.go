@@ -10,6 +10,10 @@ import (
 	"github.com/logbraid/logbraid/internal/base/backoff"
 )
 
+// A stream consumer works on links as slow as 50 kB/s, provided that the slow link is its own connection, and not one
+// between two servers. At that rate, messages of 1 MiB need a write_deadline of 30 seconds for each stream that is read.
+// The shipped nats.conf and an embedded master allow 2 seconds.
+
 // Replies and heartbeats share the connection with the messages, and one message of 1 MiB takes 21 seconds at 50 kB/s. A
 // ping distinguishes a late reply from a missing one: its pong arrives after everything that the server had sent before.
 
