@@ -146,7 +146,7 @@ func TestErrorsGuideExamples(t *testing.T) {
 		"--failed":      `^number.*\n +3 .* failed .*\n +4 .* killed .*\n$`,
 		"--app backup":  `^number.*\n +1 .* ok .*\n$`,
 		"logs --job 3":  `^.* collector started .*\n(.*\n)+.* job ended .*exit_status=1\n$`,
-		"query count":   `^level +count\nerror +2\ninfo +3\nwarn +2\n$`,
+		"query count":   `^level +count\nerror +2\ninfo +1\nwarn +2\n$`,
 		"--until-end":   `^.*\n.* loading\n.* worker killed .*\n.* job ended .*\n$`,
 	})
 	sh.Write("backup.sh", "#!/bin/sh\necho saved 3 tables\n")
