@@ -16,6 +16,11 @@ import (
 
 // exitState is the state of a publisher whose process is about to exit without Close. The publisher stays open, since
 // exit handlers may still log; see docs/adr/0003-a-publisher-assumes-that-the-process-may-exit.md.
+//
+// Once the exit is certain, the sender ends the run whenever it has caught up, and a later record reopens it. The buffer
+// file is marked as closed. The cost is up to two round trips for each record of an exit handler, and a file that stays
+// until the next drain. Log calls do not wait if a lock proves that a running master or wrapper will drain the file; see
+// supervision.go.
 type exitState struct {
 	fatalLogged atomic.Bool   // a fatal record gives the reason for an exit
 	expected    atomic.Bool   // any log call may be the last; see chooseWait
