@@ -14,9 +14,6 @@ import (
 	"github.com/logbraid/logbraid/internal/base/machine"
 )
 
-// A process on another machine is refused while a directory is in use. If locks are local to each machine, as on many
-// FUSE mounts, that refusal works only if opening a file shows what another machine has synced.
-//
 // After a crash, another machine can take the directory over in 10 seconds. Where the server keeps the locks, as NFS
 // does by default, it must also wait for the crashed machine's NFS 4 lease to expire or, with NFS 3, for that machine to
 // reboot.
