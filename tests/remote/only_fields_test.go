@@ -39,7 +39,11 @@ func TestQueryTransfersOnlyItsFields(t *testing.T) {
 		want := ask(t, withDirs(strings.Fields(command), dir)...)
 		got := ask(t, withDirs(strings.Fields(command), proxy.url)...)
 		got.stderr = strings.ReplaceAll(got.stderr, proxy.url+": ", "")
-		if got != want || got.code != 3 { // for the damaged line
+		wantCode := 3                               // for the damaged line
+		if strings.Contains(command, "--related") { // that line has another status
+			wantCode = 0
+		}
+		if got != want || got.code != wantCode {
 			t.Errorf("%s: got %+v, want %+v", command, got, want)
 		}
 		const compressedMessage = 32 // bytes, at least
