@@ -192,13 +192,13 @@ func TestLogrusOutput(t *testing.T) {
 	l.SetFormatter(f)
 	l.AddHook(p.LogrusHook())
 	l.Info("kept")
-	if !strings.Contains(out.String(), "kept") || f.n != 2 {
-		t.Errorf(`the hook alone: output %q, formatted %d times; want "kept", formatted for the output and for its masks`, out, f.n)
+	if !strings.Contains(out.String(), "kept") || f.n != 1 {
+		t.Errorf(`the hook alone: output %q, formatted %d times; want "kept", formatted once`, out, f.n)
 	}
 	p.InstallLogrus(l)
 	out.Reset()
 	l.Info("silent")
-	if out.Len() > 0 || f.n != 3 {
+	if out.Len() > 0 || f.n != 2 {
 		t.Errorf("got output %q, formatted %d times; want no output, and one more call for the masks", out, f.n)
 	}
 	if got := c.records(t, p); len(got) != 2 {
