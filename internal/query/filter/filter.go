@@ -55,10 +55,10 @@ type Filter struct {
 	InJob func(line []byte) bool
 	JobOf JobResolver // nil if no record has a job
 
-	prefilterKeys []string    // set by [Hints.StartNarrowedPass]; a Scanner skips most lines that have none of these keys
-	watch         *fieldWatch // set by [Hints.Watch]
-	outputFields  []string    // set by [Filter.WithOutputFields]
-	period        *Period
+	prefilterKeys []string // set by [Hints.StartNarrowedPass]; a Scanner skips most lines that have none of these keys
+
+	outputFields []string // set by [Filter.WithOutputFields]
+	period       *Period
 }
 
 // FastMatchFunc returns an equivalent of re.Match that is several times faster over many texts. It is not safe for concurrent

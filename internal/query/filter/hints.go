@@ -22,7 +22,6 @@ type Hints struct {
 	fieldNames  map[string]string // the field names seen, keyed by their lower case
 	lineCount   int
 	nameBuf     []byte
-	watch       *fieldWatch // nil unless Watch has set one up
 
 	derived      *DerivedFields
 	extendedLine []byte
@@ -166,13 +165,6 @@ func (h *Hints) CanNarrow() bool {
 	enough := h.lineCount > sampleNamesAfter || h.lineCount > narrowAfter && len(h.reservedKeyConds) == 0
 	onlyFieldsRemain := !h.Done() && len(h.nameChecks) == 0
 	return enough && onlyFieldsRemain && h.derived == nil
-}
-
-// OnlyAbsentFieldsRemain reports whether all remaining checks are for fields that a watched search has found in no record.
-func (h *Hints) OnlyAbsentFieldsRemain() bool {
-	absent := h.watch.unseenKeys()
-	return len(h.nameChecks)+len(h.reservedKeyConds) == 0 &&
-		!slices.ContainsFunc(h.fieldChecks, func(d fieldCheck) bool { return !slices.Contains(absent, d.key) })
 }
 
 // StartNarrowedPass returns a filter for the records that still matter: those that may have a field with a pending check, and a sample

@@ -54,9 +54,6 @@ func NewMatcher(f Filter) *Matcher {
 
 // Match reports whether a line, without its newline, passes the filter.
 func (m *Matcher) Match(line []byte) bool {
-	if m.filter.watch != nil {
-		m.filter.watch.observe(line)
-	}
 	switch {
 	case m.rejectsByLevel(line), !m.InScope(line), !m.matchLevelAndLogger(line):
 		return false

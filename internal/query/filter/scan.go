@@ -20,13 +20,11 @@ import (
 type Scanner struct {
 	prefilter   prefilter
 	escape      *needle.Needle // finds \u, which can encode any character
-	watch       *fieldWatch    // if not nil, lines that may have one of its keys are candidates too
 	narrowed    bool           // the lines sampled by nameSampler are candidates regardless of their content
 	nameSampler lineSampler
 
 	plan             plan
-	bytesUntilReplan int      // bytes until the next sample
-	watchedKeys      []string // the watched keys that the plan includes
+	bytesUntilReplan int // bytes until the next sample
 
 	// State of the current block.
 	newlines []int32
@@ -36,15 +34,14 @@ type Scanner struct {
 
 // NewScanner returns a Scanner for f.
 func NewScanner(f Filter) *Scanner {
-	return &Scanner{prefilter: newPrefilter(f), escape: needle.New(needle.AnyOf('\\'), needle.AnyOf('u')),
-		watch: f.watch, narrowed: f.prefilterKeys != nil}
+	return &Scanner{prefilter: newPrefilter(f), escape: needle.New(needle.AnyOf('\\'), needle.AnyOf('u')), narrowed: f.prefilterKeys != nil}
 }
 
 // Candidates yields the start offset and the newline offset of each candidate line in a block. A line is a candidate if it
 // may pass the filter, or if it does not begin and end in the collector's layout. The block must consist of whole lines.
 func (s *Scanner) Candidates(block []byte) iter.Seq2[int, int] {
 	return func(yield func(begin, end int) bool) {
-		if s.bytesUntilReplan <= 0 || len(s.watchedKeys) != len(s.watch.unseenKeys()) {
+		if s.bytesUntilReplan <= 0 {
 			s.replan(block)
 		}
 		s.bytesUntilReplan -= len(block)
@@ -56,9 +53,6 @@ func (s *Scanner) Candidates(block []byte) iter.Seq2[int, int] {
 		}
 		for range s.needles {
 			s.hits = append(s.hits, -1)
-		}
-		if len(s.watchedKeys) > 0 {
-			s.sampleFieldNames(block)
 		}
 		begin, hit, levels := 0, s.nextHit(block, 0), s.plan.levels|1
 		for _, newline := range s.newlines {
@@ -77,14 +71,16 @@ func (s *Scanner) Candidates(block []byte) iter.Seq2[int, int] {
 	}
 }
 
-func (s *Scanner) sampleFieldNames(block []byte) {
-	begin := 0
-	for _, newline := range s.newlines {
-		if line := block[begin:newline]; s.nameSampler.shouldSample(line) {
-			s.watch.addFieldNames(line)
-		}
-		begin = int(newline) + 1
-	}
+// A lineSampler picks the records whose field names feed "did you mean". It counts records by level and length, and always
+// picks the first of each kind: a record with an unusual field tends to differ in one of the two.
+type lineSampler [len(jsonline.LevelNames)][256]uint16
+
+func (s *lineSampler) shouldSample(line []byte) bool {
+	const step = 1024
+	level := storedLevel(line)
+	count := &s[level][len(line)%len(s[level])]
+	*count++
+	return level != 0 && *count%step == 1
 }
 
 // nextHit returns the offset of the first occurrence of any needle at or after from, or len(block) if there is none.
@@ -126,10 +122,8 @@ func (s *Scanner) replan(block []byte) {
 	for line := range bytes.Lines(sample.text) {
 		sample.byLevel[storedLevel(line[:len(line)-1])]++
 	}
-	s.watchedKeys = s.watch.unseenKeys()
-	wanted := oneOf(s.watchedKeys, keyPrefilter)
-	wanted.oneOf = append(wanted.oneOf, s.prefilter)
-	s.plan, s.bytesUntilReplan = sample.cheapestPlan(prefilter{all: []prefilter{{levels: allLevels}, wanted}}), 2000*len(sample.text)
+	s.plan = sample.cheapestPlan(prefilter{all: []prefilter{{levels: allLevels}, s.prefilter}})
+	s.bytesUntilReplan = 2000 * len(sample.text)
 }
 
 func (s *sample) cheapestPlan(c prefilter) (p plan) {

@@ -31,7 +31,7 @@ func (h Search) Run(ctx context.Context, sources []source.Source) error {
 	}
 	err := h.feed(ctx, others, filter.Filter{}, func() bool { return h.Done() || h.CanNarrow() })
 	if err == nil && h.CanNarrow() {
-		err = h.feed(ctx, others, h.StartNarrowedPass(), h.OnlyAbsentFieldsRemain)
+		err = h.feed(ctx, others, h.StartNarrowedPass(), h.Done)
 	}
 	for _, s := range searchers {
 		if err == nil && !h.Done() {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"sync"
 	"time"
 
@@ -42,9 +41,6 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, 
 		return err
 	}
 	matched := false
-	if needsHints && idle == nil && l.searchesEveryLine(req) {
-		req.Filter = hints.Watch(req.Filter)
-	}
 	explain := func() error {
 		if !needsHints {
 			return nil
@@ -74,7 +70,6 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, 
 		}
 		if !matched && f.Match {
 			matched = true
-			hints.StopWatching()
 			needsHints = needsHints && !req.OmitMatchHints && req.Last == 0
 			hints = filter.NewHintsForMatches(req.Filter)
 		}
@@ -98,16 +93,6 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, 
 // for a follower that attaches its own job resolver.
 func AsFollower(ctx context.Context, retryFor time.Duration) context.Context {
 	return remotelog.AsFollower(ctx, retryFor)
-}
-
-// searchesEveryLine reports whether a request without matches passes every line of the log through a Scanner and a Matcher, as
-// [filter.Hints.Watch] requires.
-func (l *Log) searchesEveryLine(req Request) bool {
-	allTimes := req.Filter.Since.IsZero() && req.Filter.Until.IsZero() && req.SkipTo.IsZero()
-	wholeLog := req.Job == "" && req.Marked == nil && req.Filter.Expr.RequiredJob() == "" && allTimes
-	plainSearch := req.ContextRecords == 0 && req.Ref.Seq == 0 && !req.Committed && req.SkipZonesBelowLevel == 0
-	unwatched := func(s source.Source) bool { return !s.Describe().Watchable }
-	return wholeLog && plainSearch && !slices.ContainsFunc(l.sources, unwatched)
 }
 
 // ScanParallel adds each selected record to a batch, in no particular order. It validates only the start and end of a line;

@@ -85,9 +85,9 @@ type Info struct {
 	Dir         string // the log directory
 	NamedByUser bool   // the user named this file, not its directory
 
-	External  bool // another program wrote it, so it has no verdict, and no other source has its runs
-	ReadOnce  bool // a second Read may fail with ErrReadOnce
-	Watchable bool // Read passes the lines through the filter's Scanner in this process, as filter.Hints.Watch requires
+	External bool // another program wrote it, so it has no verdict, and no other source has its runs
+	ReadOnce bool // a second Read may fail with ErrReadOnce
+
 }
 
 // MayBeExport reports whether the source may be the saved output of "logs --json": it has logbraid's records, but no handler is

@@ -27,7 +27,6 @@ type Options struct {
 // New returns the source for a log that [Locate] has found.
 func New(info source.Info, o Options) Source {
 	s := Source{Info: info, textCopyNote: o.TextCopyNote}
-	s.Watchable = true
 	if o.KeepIndex {
 		s.cache = new(indexCache)
 	}
