@@ -95,8 +95,8 @@ func ReadLockHolder(path string) (h LockHolder, held bool) {
 	}
 	defer f.Close()
 	h = readHolder(f)
-	if free, err := tryLock(f, false); free {
-		_ = unlock(f) // Close releases it anyway
+	if free, err := PlainLock.Try(f, false); free {
+		_ = PlainLock.Unlock(f) // Close releases it anyway
 	} else if err == nil {
 		return h, true
 	}

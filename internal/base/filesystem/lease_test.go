@@ -95,20 +95,20 @@ func TestRefusalNamesTheProcessThatHasTheLock(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				path := filepath.Join(t.TempDir(), "lock")
-				first := testutil.Value(lockWith("a", path, !c.localDisk, tryLock))
+				first := testutil.Value(lockWith("a", path, !c.localDisk, PlainLock.Try))
 				defer first.Close()
 				if c.frozen {
 					first.timer.Stop()
 				}
 				if c.dead {
-					testutil.Must(t, unlock(first.file))
+					testutil.Must(t, PlainLock.Unlock(first.file))
 					successor := make(chan *fileLock, 1)
-					go func() { successor <- testutil.Value(lockWith("b", path, true, tryLock)) }()
+					go func() { successor <- testutil.Value(lockWith("b", path, true, PlainLock.Try)) }()
 					defer func() { (<-successor).Close() }()
 					synctest.Wait()
 				}
 				began := time.Now()
-				_, err := lockWith("b", path, !c.localDisk, tryLock)
+				_, err := lockWith("b", path, !c.localDisk, PlainLock.Try)
 				if !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), "on host "+c.wantHost) {
 					t.Errorf("got %v, want ErrLocked by host %s", err, c.wantHost)
 				}
@@ -138,7 +138,7 @@ func TestLockExplainsUnsupportedFileSystem(t *testing.T) {
 func TestLockUsesOneDescriptor(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "lock")
 	l, err := acquireLock(path, newHolder(path), func(f *os.File, exclusive bool) (bool, error) {
-		ok, err := tryLock(f, exclusive)
+		ok, err := PlainLock.Try(f, exclusive)
 		return ok, errors.Join(err, os.Rename(path, path+".hidden"))
 	})
 	testutil.Must(t, err)

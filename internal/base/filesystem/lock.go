@@ -46,7 +46,7 @@ const (
 // The lock belongs to the open file, not to the process: a second caller in the same process is refused too, and a child
 // does not inherit it. The kernel releases it when the holder dies for any reason. If the holder was on another machine,
 // Lock waits for its lease to expire.
-func (OS) Lock(path string) (Lock, error) { return acquireLock(path, newHolder(path), tryLock) }
+func (OS) Lock(path string) (Lock, error) { return acquireLock(path, newHolder(path), PlainLock.Try) }
 
 // fileLock reads and writes through the descriptor that is locked: SMB refuses any other.
 type fileLock struct {
@@ -212,5 +212,5 @@ func (l *fileLock) Close() error {
 	l.renewLocked()
 	f := l.file
 	l.file = nil
-	return errors.Join(unlock(f), f.Close()) // unlock explicitly: a child that is about to exec still shares the descriptor
+	return errors.Join(PlainLock.Unlock(f), f.Close())
 }

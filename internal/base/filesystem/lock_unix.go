@@ -9,23 +9,28 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func tryLock(f *os.File, exclusive bool) (bool, error) {
+func (FileLock) acquire(f *os.File, exclusive, wait bool) (bool, error) {
 	how := unix.LOCK_SH
 	if exclusive {
 		how = unix.LOCK_EX
 	}
+	if !wait {
+		how |= unix.LOCK_NB
+	}
 	for {
-		switch err := unix.Flock(int(f.Fd()), how|unix.LOCK_NB); err {
+		switch err := unix.Flock(int(f.Fd()), how); err {
 		case unix.EINTR:
 		case unix.EWOULDBLOCK:
 			return false, nil
 		default:
-			return err == nil, err
+			return err == nil, os.NewSyscallError("flock", err)
 		}
 	}
 }
 
-func unlock(f *os.File) error { return unix.Flock(int(f.Fd()), unix.LOCK_UN) }
+// Unlock releases the lock. Call it before Close: a child that another goroutine is starting shares the open file until its
+// exec, and would keep the lock that long.
+func (FileLock) Unlock(f *os.File) error { return unix.Flock(int(f.Fd()), unix.LOCK_UN) }
 
 func isLockUnsupported(err error) bool {
 	return errors.Is(err, errors.ErrUnsupported) || errors.Is(err, unix.ENOLCK)

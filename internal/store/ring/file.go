@@ -173,7 +173,7 @@ func createAndLock(path string) (*os.File, error) {
 		if err != nil {
 			return nil, err
 		}
-		if err := lock(f, true); err != nil {
+		if err := filesystem.BufferLock.Wait(f); err != nil {
 			_ = os.Remove(path)
 			_ = f.Close()
 			return nil, err

@@ -63,36 +63,3 @@ func allocate(size int) (mem []byte, free func() error, err error) {
 	}
 	return mem, func() error { return unix.Munmap(mem) }, nil
 }
-
-// lock locks the file exclusively. If another process holds the lock, it waits or returns ErrInUse. The lock belongs to
-// the open file: an executed child does not inherit it, and the kernel releases it when the process is killed.
-func lock(f *os.File, wait bool) error {
-	how := unix.LOCK_EX
-	if !wait {
-		how |= unix.LOCK_NB
-	}
-	for {
-		switch err := unix.Flock(int(f.Fd()), how); {
-		case err == nil:
-			return nil
-		case errors.Is(err, unix.EINTR):
-		case errors.Is(err, unix.EWOULDBLOCK):
-			return ErrInUse
-		default:
-			return os.NewSyscallError("flock", err)
-		}
-	}
-}
-
-// unlock precedes Close. A child that another goroutine is starting shares the open file until its exec, and would keep
-// the lock that long: a drainer would skip the file as in use.
-func unlock(f *os.File) { _ = unix.Flock(int(f.Fd()), unix.LOCK_UN) }
-
-// lockedExclusively reports whether another open file holds the exclusive lock.
-func lockedExclusively(f *os.File) bool {
-	err := unix.Flock(int(f.Fd()), unix.LOCK_SH|unix.LOCK_NB)
-	if err == nil {
-		unlock(f)
-	}
-	return errors.Is(err, unix.EWOULDBLOCK)
-}

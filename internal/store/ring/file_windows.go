@@ -75,31 +75,3 @@ func touch(f *os.File) {
 
 // deviceOf is the same for all network drives: the server manages their locks, however a drive is connected.
 func deviceOf(string) string { return "network" }
-
-// lock locks the file exclusively. If another process holds the lock, it waits or returns ErrInUse. No child inherits
-// the lock, and the system releases it when the process is killed. It covers one byte far beyond the end of the file,
-// because other processes cannot read a locked byte.
-func lock(f *os.File, wait bool) error {
-	how := uint32(windows.LOCKFILE_EXCLUSIVE_LOCK)
-	if !wait {
-		how |= windows.LOCKFILE_FAIL_IMMEDIATELY
-	}
-	err := windows.LockFileEx(windows.Handle(f.Fd()), how, 0, 1, 0, &windows.Overlapped{OffsetHigh: 1 << 30})
-	if errors.Is(err, windows.ERROR_LOCK_VIOLATION) {
-		return ErrInUse
-	}
-	return os.NewSyscallError("LockFileEx", err)
-}
-
-// unlock precedes Close, which is enough here: no child shares the handle.
-func unlock(*os.File) {}
-
-// lockedExclusively reports whether another open file holds the exclusive lock.
-func lockedExclusively(f *os.File) bool {
-	at := windows.Overlapped{OffsetHigh: 1 << 30}
-	err := windows.LockFileEx(windows.Handle(f.Fd()), windows.LOCKFILE_FAIL_IMMEDIATELY, 0, 1, 0, &at)
-	if err == nil {
-		_ = windows.UnlockFileEx(windows.Handle(f.Fd()), 0, 1, 0, &at) // closing the file does it too
-	}
-	return errors.Is(err, windows.ERROR_LOCK_VIOLATION)
-}

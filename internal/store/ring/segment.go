@@ -108,7 +108,7 @@ func (s *segment) free() error {
 func (s *segment) close() error {
 	errs := []error{s.free()}
 	for _, f := range s.openFiles {
-		unlock(f)
+		_ = filesystem.BufferLock.Unlock(f)
 		errs = append(errs, f.Close())
 	}
 	s.openFiles = nil

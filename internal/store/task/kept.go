@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"strings"
 
@@ -133,5 +134,17 @@ func isInUse(path string) bool {
 		return false
 	}
 	defer f.Close()
-	return isLocked(f)
+	return filesystem.PlainLock.HeldExclusively(f)
+}
+
+// lockFile takes a lock that lasts until the new file is both closed and unmapped. Only on Linux does a mapping hold a lock.
+func lockFile(f *os.File) error {
+	if runtime.GOOS != "linux" {
+		return errors.ErrUnsupported
+	}
+	locked, err := filesystem.PlainLock.Try(f, true)
+	if !locked && err == nil {
+		return filesystem.ErrLocked
+	}
+	return err
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/machine"
 )
 
@@ -57,7 +58,10 @@ func removeIfAbandoned(path, stamp string) {
 	}
 	// The stamp is read first, so that this never takes the lock away from a relay that is starting.
 	found, _ := os.ReadFile(filepath.Join(path, stampFile))
-	if string(found) == stamp && syscall.Flock(int(dir.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil {
+	if string(found) != stamp {
+		return
+	}
+	if locked, _ := filesystem.PlainLock.Try(dir, true); locked {
 		_ = os.RemoveAll(path)
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"runtime"
 	"syscall"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
 // selfCommand returns the command for a relay. It runs in its own session, so that terminals and process group signals do
@@ -44,7 +46,10 @@ func ignoreStopSignals() {
 // It returns nil if that fails.
 func lockAgainstCleanup(dir string) *os.File {
 	f, err := os.Open(dir)
-	if err == nil && syscall.Flock(int(f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB) != nil {
+	if err != nil {
+		return nil
+	}
+	if locked, _ := filesystem.PlainLock.Try(f, false); !locked {
 		_ = f.Close()
 		return nil
 	}
