@@ -48,7 +48,7 @@ func TestPortableRefusesInvalidExpressions(t *testing.T) {
 // A field that Portable lacks would be ignored silently by a log on another machine.
 func TestPortableKnowsEveryField(t *testing.T) {
 	for value, want := range map[reflect.Type]int{
-		reflect.TypeFor[Filter](): 15, reflect.TypeFor[Expr](): 5, reflect.TypeFor[comparison](): 9, reflect.TypeFor[Condition](): 13,
+		reflect.TypeFor[Filter](): 14, reflect.TypeFor[Expr](): 5, reflect.TypeFor[comparison](): 9, reflect.TypeFor[Condition](): 13,
 	} {
 		if value.NumField() != want {
 			t.Errorf("%v has %d fields, not %d: update portable.go, and then this test", value, value.NumField(), want)
