@@ -4,6 +4,9 @@ It needs no other package, so it works offline. A release packs a program that i
 
     python3 build_wheel.py PROGRAM GOOS GOARCH VERSION OUTPUT_DIRECTORY [THIRD_PARTY_LICENSES]
     python3 build_wheel.py --sdist VERSION OUTPUT_DIRECTORY
+
+With setuptools, a platform wheel without an extension module takes a subclass of its wheel command and a download at
+build time. This backend also packs the programs that a release has cross-compiled.
 """
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""The functions that read a log, and their arguments."""
+"""The functions that read a log, and their arguments.
+
+Each record of a durable consumer is acknowledged. A checkpoint that moved when a line entered the pipe would skip up
+to a pipe's worth of records when the loop ends early.
+"""
 from __future__ import annotations
 
 import datetime

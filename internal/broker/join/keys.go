@@ -25,6 +25,10 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
+// Jobs that share a directory have one key, and a token file for each app. A takeover updates the address in those
+// files. A printed token cannot be updated, so it also lists the addresses at which the other jobs' masters would listen
+// after a takeover. Keeping the first job's address instead would open a port that the second job did not ask for.
+
 // secretSize is the length of a token's secret in bytes.
 const secretSize = 16
 
