@@ -18,6 +18,13 @@ import (
 )
 
 // TestCapacity measures the costs behind the model in docs/internals/performance.md#capacity-model. It asserts only that every record arrives.
+// Run it with TEST_LONG=1 and -v. The model uses these costs, in CPU seconds per million records of about 240 bytes, for three NATS
+// servers + collector. They are from nats-server 2.15.3 on loopback; other hardware has not been measured.
+//
+//	records per message   direct       stream       stream, 3 replicas
+//	5                     18.5 + 9.7   22.4 + 5.5   41.6 + 6.3
+//	100                   1.1 + 0.7    3.7 + 1.1    5.9 + 0.8
+//	1,000                 1.1 + 0.6    3.7 + 0.7    6.3 + 1.0
 func TestCapacity(t *testing.T) {
 	long.Only(t)
 	for _, setUp := range [][2]string{{"direct", "1"}, {"stream", "1"}, {"stream", "3"}} {
