@@ -3,7 +3,9 @@
 package compose
 
 import (
+	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -133,7 +135,9 @@ func TestEndingsOfOwnServices(t *testing.T) {
 		p.checkErrors(c)
 	}
 	all, err := p.logbraid("errors")
-	testutil.Must(t, err)
+	if !isPartial(err) {
+		t.Errorf("got %v, want exit status 3 for the killed wrappers", err)
+	}
 	for _, c := range cells {
 		if len(c.groups) > 0 && !regexp.MustCompile(" "+c.service+`/(\w+, )*`+c.container).MatchString(all) {
 			t.Errorf("got\n%swant %s under the app %s", all, c.container, c.service)
@@ -145,6 +149,12 @@ func TestEndingsOfOwnServices(t *testing.T) {
 func (p *project) logbraid(args ...string) (string, error) {
 	command := []string{"docker", "exec", p.containers("collector")[0], "logbraid"}
 	return execute("", nil, nil, append(command, args...)...)
+}
+
+// isPartial reports whether a reader has exited with 3, because records may be missing.
+func isPartial(err error) bool {
+	exit, ok := errors.AsType[*exec.ExitError](err)
+	return ok && exit.ExitCode() == 3
 }
 
 // awaitStarts waits until each container has entered its first task n times.
@@ -186,9 +196,11 @@ func (p *project) checkErrors(c *cell) {
 	harness.Until(p.t, "the errors of "+c.service+" after "+c.ending, func() bool {
 		var err error
 		out, err = p.logbraid("errors", "--worker", c.container)
-		testutil.Must(p.t, err)
+		if !isPartial(err) {
+			testutil.Must(p.t, err)
+		}
 		got = len(regexp.MustCompile(`(?m)^\d+ `).FindAllString(out, -1))
-		return got >= len(c.groups)
+		return got >= len(c.groups) && isPartial(err) == strings.Contains(out, "output may be missing")
 	})
 	p.t.Logf("%s, %s:\n%s", c.service, c.ending, out)
 	if got != len(c.groups) {

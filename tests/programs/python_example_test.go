@@ -22,6 +22,7 @@ func TestPoolExample(t *testing.T) {
 	j.equal("exit code", j.program(j.python("sys"), "pool.py").Wait(), 1)
 	p := j.program(harness.Program(t, "logbraid"), "errors")
 	p.WaitOK()
-	j.equal(p.Stdout(), strings.HasSuffix(p.Stdout(), want), true)
+	j.equal(p.Stdout(), strings.Contains(p.Stdout(), want+"\n"), true)
+	j.equal(p.Stdout(), strings.HasSuffix(p.Stdout(), "failed with exit status 1"), true)
 	j.equal("deaths", len(j.log().with("child process")), 1)
 }
