@@ -65,6 +65,7 @@ var noErrorsRead = strings.NewReplacer("none among the records read, which may n
 
 var (
 	lossNote      = regexp.MustCompile(`(?m)^.*(records (are|may be) missing|line skipped).*\n`)
+	appOfWorker   = regexp.MustCompile(`\[(etl|web|logbraid)/`)
 	narrowingFlag = regexp.MustCompile(` (--since|--until|--job|-n|--tail) `)
 )
 
@@ -78,6 +79,9 @@ func withoutLoss(what string, got, want result) (_, _ result) {
 	}
 	got.stderr = lossNote.ReplaceAllString(got.stderr, "")
 	want.stderr = lossNote.ReplaceAllString(want.stderr, "")
+	// In 0.16.0 the note came among the records, and ended the look-ahead that decides whether to show their apps.
+	got.stdout = appOfWorker.ReplaceAllString(got.stdout, "[")
+	want.stdout = appOfWorker.ReplaceAllString(want.stdout, "[")
 	return got, want
 }
 
