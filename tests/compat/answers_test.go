@@ -66,6 +66,7 @@ var noErrorsRead = strings.NewReplacer("none among the records read, which may n
 var (
 	lossNote      = regexp.MustCompile(`(?m)^.*(records (are|may be) missing|line skipped).*\n`)
 	appOfWorker   = regexp.MustCompile(`\[(etl|web|logbraid)/`)
+	appNote       = regexp.MustCompile(`(?m)^.*records below show their app.*\n`)
 	narrowingFlag = regexp.MustCompile(` (--since|--until|--job|-n|--tail) `)
 )
 
@@ -82,6 +83,8 @@ func withoutLoss(what string, got, want result) (_, _ result) {
 	// In 0.16.0 the note came among the records, and ended the look-ahead that decides whether to show their apps.
 	got.stdout = appOfWorker.ReplaceAllString(got.stdout, "[")
 	want.stdout = appOfWorker.ReplaceAllString(want.stdout, "[")
+	got.stderr = appNote.ReplaceAllString(got.stderr, "")
+	want.stderr = appNote.ReplaceAllString(want.stderr, "")
 	return got, want
 }
 
