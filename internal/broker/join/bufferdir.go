@@ -38,9 +38,6 @@ func SplitServerDir(dir string) (key, label string) {
 // IsServerDir reports whether dir is named by [ServerDirName].
 func IsServerDir(dir string) bool { return serverDirPattern.MatchString(filepath.Base(dir)) }
 
-// IsDefaultDir reports whether dir is the default buffer directory of a server or of a join token.
-func IsDefaultDir(dir string) bool { return IsServerDir(dir) || LogKeyOfDir(dir) != 0 }
-
 func joinDirName(log, app string) string {
 	return DirName(joinDirPrefix + log + "-" + machine.HostName() + "-" + app)
 }
