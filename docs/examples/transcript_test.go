@@ -128,7 +128,7 @@ func TestReadmeAnalytics(t *testing.T) {
 	dir := t.TempDir()
 	env := append(installedEnv(t), "LOGBRAID_CLOSE_TIMEOUT=5m")
 	shell(t, dir, env, "logbraid demo --trials 12")
-	want := regexp.MustCompile(`^(.* gain=(-|0\b).*\n){5}trial +count +sum\(gain\)\n( +\d+ +\d+ +\S+\n){10}.*each once\ncomplete$`)
+	want := regexp.MustCompile(`^(.* gain=(-|0\b).*\n){5}trial +run +count +sum\(gain\)\n( +\d+ +\w+ +\d+ +\S+\n){10}.*each once\ncomplete$`)
 	if got := shell(t, dir, env, script); !want.MatchString(got) {
 		t.Errorf("want five losing trades, ten trials and a complete log:\n%s", got)
 	}
