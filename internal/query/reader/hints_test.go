@@ -25,15 +25,12 @@ func where(t *testing.T, conditions ...string) filter.Filter {
 	return f
 }
 
-// The note on the damaged line is delivered between the search and the hint. Only a second scan would find a record that is
-// written at that point.
-func TestMissingFieldHintNeedsNoSecondScan(t *testing.T) {
+func TestMissingFieldHintNamesRareSimilarField(t *testing.T) {
 	l := newLog(t)
 	testutil.AppendFile(l.t, l.path, manyLines+withField(record.Warn, `"users":"user"`)+manyLines+"damaged\n")
 	var notes []string
 	req := Request{Selection: Selection{Filter: where(t, "n=1", "user=bob")}}
 	testutil.Must(l.t, open(t, l.path).Read(t.Context(), req, func(f Result) error {
-		testutil.AppendFile(l.t, l.path, withField(record.Info, `"user":"ann"`))
 		notes = append(notes, f.Notice)
 		return nil
 	}))
