@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"os"
 	"regexp"
+	"strconv"
 	"syscall"
 
 	"github.com/sirupsen/logrus"
@@ -29,6 +30,11 @@ const secretMark = "S3CRET"
 
 func secret(path string) string {
 	return secretMark + "-" + path + "-" + os.Getenv("SECRET") + secretMark
+}
+
+// secretField quotes the password, because the variable refuses some characters outside quotes.
+func secretField(path string) string {
+	return "LOGBRAID_FIELDS=password=" + strconv.Quote(secret(path))
 }
 
 func secretURL(path string) *url.URL {
@@ -112,13 +118,13 @@ func logSecrets(ctx context.Context, pub *publisher.Publisher) {
 // endWorkersWithSecrets has one worker fail to start, and stops another one in a task.
 func endWorkersWithSecrets(ctx context.Context, m *Master) {
 	unstarted := m.Command(ctx, "unstarted", "sh")
-	unstarted.Env = append(unstarted.Env, "LOGBRAID_FIELDS=password="+secret("constant"))
+	unstarted.Env = append(unstarted.Env, secretField("constant"))
 	unstarted.Err = secretError("start")
 	_ = unstarted.Run()
 
 	ctx, cancel := context.WithCancelCause(ctx)
 	stopped := m.Command(ctx, "stopped", testutil.Value(os.Executable()))
-	stopped.Env = append(stopped.Env, "EMBEDDED_TEST_ROLE=secret worker", "LOGBRAID_FIELDS=password="+secret("printing"))
+	stopped.Env = append(stopped.Env, "EMBEDDED_TEST_ROLE=secret worker", secretField("printing"))
 	ready := testutil.Value(stopped.StdoutPipe())
 	_ = stopped.Start() // the test looks for the record of its end
 	_, _ = ready.Read(make([]byte, 1))
@@ -129,7 +135,7 @@ func endWorkersWithSecrets(ctx context.Context, m *Master) {
 func roleSecretWorker() {
 	cfg := testutil.Value(publisher.ConfigFromEnv(nil))
 	cfg.ReplaceAttr = hideTestSecrets
-	cfg.Fields = "password=" + secret("worker-constant")
+	cfg.Fields = "password=" + strconv.Quote(secret("worker-constant"))
 	publisher.SetDefault(testutil.Value(publisher.New(cfg)))
 	_ = publisher.Do(context.Background(), func(context.Context) error {
 		fmt.Fprintln(os.Stderr, "a printed line")
