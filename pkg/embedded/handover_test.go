@@ -7,11 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sirupsen/logrus"
 
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -26,6 +29,10 @@ func init() {
 	otherRoles["early publisher, SetDefault"] = roleEarlyPublisherAndSetDefault
 	otherRoles["early publisher, no Close"] = roleSetDefaultWithoutClose
 	otherRoles["early publisher, outage"] = roleEarlyLoggerInOutage
+	otherRoles["later loggers"] = roleLaterLoggers
+	otherRoles["early publisher, after Close"] = roleEarlyLoggerAfterClose
+	otherRoles["SetDefault in Main"] = roleSetDefaultInMain
+	otherRoles["early record, no server"] = roleEarlyRecordWithoutServer
 }
 
 func roleEarlyPublisher() {
@@ -165,7 +172,10 @@ func roleEarlyLoggerInOutage() {
 	if name := os.Getenv("ENTRANCE"); name != "SetDefault, Main" {
 		entrance = entrances[name].run
 	}
-	entrance(func(*Master) { early.Info("row") })
+	entrance(func(*Master) {
+		early.Info("row")
+		early.Info("row")
+	})
 }
 
 func withMain(work func(*Master)) {
@@ -175,22 +185,119 @@ func withMain(work func(*Master)) {
 	})
 }
 
-// The server has no collector, so a log call that waits for delivery reports that it has given up.
+// The server has no collector, so a log call that waits for delivery reports that it has given up, once per outage.
 func TestEarlyLoggerWaitsOnlyIfCloseIsUncertain(t *testing.T) {
 	t.Parallel()
 	url := natsserver.Start(t, nil).ClientURL()
-	for name, want := range map[string]bool{
-		"ConfigFromEnv, SetDefault": true,
-		"SetDefault, Main":          false,
-		"MainWith":                  false,
-		"embedded.MainWith":         false,
+	for name, want := range map[string]int{
+		"ConfigFromEnv, SetDefault": 1,
+		"SetDefault, Main":          0,
+		"MainWith":                  0,
+		"embedded.MainWith":         0,
 	} {
 		cmd := testutil.Self(hermetic.Env(t), "EMBEDDED_TEST_ROLE=early publisher, outage", "ENTRANCE="+name,
 			"LOGBRAID_NATS_URL="+url, "LOGBRAID_BUFFER_DIR=none", "LOGBRAID_CLOSE_TIMEOUT=10ms")
 		cmd.Dir = t.TempDir()
 		stderr := runForStderr(t, cmd, 0)
-		if got := strings.Contains(stderr, "flush before the process ends"); got != want {
-			t.Errorf("%s: the log call has waited: %t, want %t:\n%s", name, got, want, stderr)
+		if got := strings.Count(stderr, "flush before the process ends"); got != want {
+			t.Errorf("%s: got %d reports of a wait, want %d:\n%s", name, got, want, stderr)
 		}
+	}
+}
+
+func setRedactingDefault() *publisher.Publisher {
+	cfg := testutil.Value(publisher.ConfigFromEnv(nil))
+	cfg.ReplaceAttr = hideCard
+	pub := testutil.Value(publisher.New(cfg))
+	publisher.SetDefault(pub)
+	return pub
+}
+
+func roleLaterLoggers() {
+	publisher.Default().Logger("unused")
+	publisher.Default().InstallLogrus(nil)
+	defer setRedactingDefault().Close(context.Background())
+	pub := publisher.Default()
+	pub.InstallLogrus(nil)
+	logrus.Info("row")
+	pub.Logger("").Info("row")
+	slog.New(pub.SlogHandler()).Info("row")
+	fmt.Fprintln(pub.Writer(publisher.LineOptions{}), `{"level":"info","msg":"row"}`)
+	publisher.Info("row")
+}
+
+func TestLoggersMadeAfterSetDefaultDoNotWait(t *testing.T) {
+	t.Parallel()
+	cmd := testutil.Self(hermetic.Env(t), "EMBEDDED_TEST_ROLE=later loggers", "LOGBRAID_BUFFER_DIR=none",
+		"LOGBRAID_NATS_URL="+natsserver.Start(t, nil).ClientURL(), "LOGBRAID_CLOSE_TIMEOUT=10ms")
+	cmd.Dir = t.TempDir()
+	if stderr := runForStderr(t, cmd, 0); strings.Contains(stderr, "flush before the process ends") {
+		t.Errorf("a log call has waited:\n%s", stderr)
+	}
+}
+
+func roleEarlyLoggerAfterClose() {
+	early := slog.New(publisher.Default().SlogHandler()).With("shard", 1)
+	var pub *publisher.Publisher
+	if os.Getenv("ENTRANCE") == "SetDefault" {
+		pub = setRedactingDefault()
+	} else {
+		pub = testutil.Value(publisher.FromEnvWith(func(cfg *publisher.Config) { cfg.ReplaceAttr = hideCard }))
+	}
+	_ = pub.Close(context.Background())
+	early.Info("first", "card", cardNumber)
+	early.Info("second", "card", cardNumber)
+}
+
+func TestEarlyLoggersOutliveClose(t *testing.T) {
+	t.Parallel()
+	for _, entrance := range []string{"SetDefault", "FromEnvWith"} {
+		cmd, logPath := habitColumn{"worker", "external"}.command(t, "early publisher, after Close")
+		cmd.Env = append(cmd.Env, "ENTRANCE="+entrance, "LOGBRAID_BUFFER_DIR=")
+		runForStderr(t, cmd, 0)
+		if got := strings.Count(testutil.ReadFile(t, logPath), `"card":"***"`); got != 2 {
+			t.Errorf("%s: got %d redacted records, want 2", entrance, got)
+		}
+	}
+}
+
+func roleSetDefaultInMain() {
+	publisher.Main(func(ctx context.Context, _ *publisher.Publisher) error {
+		defer setRedactingDefault().Close(ctx)
+		return errors.New("disk full")
+	})
+}
+
+func TestMainLogsTheErrorAfterRunHasClosedItsDefault(t *testing.T) {
+	t.Parallel()
+	cmd, logPath := habitColumn{"worker", "external"}.command(t, "SetDefault in Main")
+	runForStderr(t, cmd, 1)
+	testutil.Must(t, checkOneLine(testutil.ReadFile(t, logPath), "program failed", []string{"disk full"}))
+}
+
+func roleEarlyRecordWithoutServer() {
+	publisher.Info("from init")
+	setRedactingDefault()
+	fmt.Println("started")
+	select {} // until killed
+}
+
+func TestOutageDoesNotDelayTheChangeOfDefault(t *testing.T) {
+	t.Parallel()
+	broken := testutil.Value(net.Listen("tcp", "127.0.0.1:0"))
+	defer broken.Close()
+	go func() {
+		for conn, err := broken.Accept(); err == nil; conn, err = broken.Accept() {
+			conn.Close()
+		}
+	}()
+	dir := t.TempDir()
+	child := testutil.Start(t, testutil.Self(hermetic.Env(t), "EMBEDDED_TEST_ROLE=early record, no server",
+		"LOGBRAID_NATS_URL=nats://"+broken.Addr().String(), "LOGBRAID_BUFFER_DIR="+dir, "LOGBRAID_CLOSE_TIMEOUT=1h"))
+	if got := child.Line(); got != "started" {
+		t.Fatalf("got %q, want the program to start", got)
+	}
+	if files, _ := filepath.Glob(filepath.Join(dir, "*.ring")); len(files) != 2 {
+		t.Errorf("got the buffer files %q, want that of the early record too", files)
 	}
 }

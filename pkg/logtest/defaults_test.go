@@ -73,7 +73,7 @@ func TestSetDefaultsAppliesItsLevelsToPackageVariables(t *testing.T) {
 	early.InstallLogrus(ofLogrus)
 	logDebug := func() {
 		early.Logger("db").Debug("native")
-		early.Logger("quiet").Debug("below its own level")
+		early.Logger("quiet").Debug("quiet")
 		ofSlog.Debug("slog")
 		ofLogrus.Debug("logrus")
 	}
@@ -89,7 +89,7 @@ func TestSetDefaultsAppliesItsLevelsToPackageVariables(t *testing.T) {
 			wantMessages(t, inner, "inner")
 		})
 		logDebug()
-		wantMessages(t, outer, "native", "slog", "logrus")
+		wantMessages(t, outer, "native", "quiet", "slog", "logrus")
 	})
 
 	if ofSlog.Enabled(t.Context(), slog.LevelDebug) || ofLogrus.IsLevelEnabled(logrus.DebugLevel) {

@@ -112,3 +112,18 @@ func TestLogCallThroughTheDefaultDoesNotAllocate(t *testing.T) {
 		t.Errorf("got %v allocations, want 0", allocs)
 	}
 }
+
+func TestSecondInstallLogrusKeepsTheProgramsLevel(t *testing.T) {
+	withoutDefault(t)
+	l := logrus.New()
+	Default().InstallLogrus(l)
+	next, c := newCapture(t, Config{Levels: "db=debug"})
+	SetDefault(next)
+	next.InstallLogrus(l)
+	next.SetLevel("cache", record.Trace)
+	l.Debug("unwanted")
+	l.WithField(loggerKey, "db").Debug("query")
+	if got := c.one(t, next); got["msg"] != "query" {
+		t.Errorf("got %q, want the record of db", got["msg"])
+	}
+}

@@ -85,7 +85,9 @@ func (r *run) flushBeforeExit() {
 	defer cancel()
 	deliveredBefore := r.deliveredCount()
 	if err := r.flush(ctx); err != nil {
-		r.cfg.Diagnostics.Error("flush before the process ends", "error", err)
+		if at := 1 + r.deliveredCount(); r.flushFailedAt.Swap(at) != at { // once per outage
+			r.cfg.Diagnostics.Error("flush before the process ends", "error", err)
+		}
 		r.dumpUnacked()
 	}
 	r.awaitEndIfDue(ctx)

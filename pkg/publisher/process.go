@@ -40,6 +40,7 @@ func installLocked(r *run) (replaced *run) {
 		// The loggers of Default have needed no Close so far, and the program may never close its own publisher either.
 		waited := last.console == nil && last.hasNoOwner() || last.defaultWaits.Load()
 		r.defaultWaits.Store(waited && !r.cfg.fromEnv)
+		r.tookOver.Store(last.cfg.fromEnv && !last.closed.Load() || last.tookOver.Load())
 	}
 	processHandle.run.Store(r)
 	r.syncLogrusLevels()
@@ -47,6 +48,13 @@ func installLocked(r *run) (replaced *run) {
 		return nil
 	}
 	return last
+}
+
+// isEarly reports whether a logger that p makes now is an early one: it comes from Default before the program has set up
+// logging, and so relies on no Close.
+func (p *Publisher) isEarly() bool {
+	r := p.run.Load()
+	return p == processHandle && r != nil && r.hasNoOwner()
 }
 
 // promiseClose tells r that a Main function will close it, so that early loggers need not wait.
@@ -62,6 +70,9 @@ func endReplaced(r *run) {
 	processEvidence.remove(r)
 	ctx, stop := r.withCloseTimeout(context.Background())
 	defer stop()
+	if r.console == nil && (r.longOutage.Load() || r.isKept() && !r.connected.Load()) {
+		stop() // an outage must not delay the program's start
+	}
 	err := r.close(ctx)
 	unacked, ok := errors.AsType[*UnackedError](err)
 	if ok && unacked.Kept == "" && unacked.Rejected+unacked.Lost+unacked.Dropped == 0 {
@@ -86,11 +97,19 @@ func openRunLocked() error {
 	if err != nil {
 		return err
 	}
-	r, err := newProcessRunLocked(cfg)
+	r, err := newProcessRunLocked(withLastRules(cfg))
 	if err == nil {
 		installLocked(r) // it replaces at most the stopgap, which holds nothing
 	}
 	return err
+}
+
+// withLastRules gives cfg the redaction rules of the handle's last run, which may have come from SetDefault.
+func withLastRules(cfg Config) Config {
+	if last := processHandle.run.Load(); last != nil && (last.cfg.ReplaceAttr != nil || last.cfg.ReplaceOriginal != nil) {
+		cfg.ReplaceAttr, cfg.ReplaceOriginal = last.cfg.ReplaceAttr, last.cfg.ReplaceOriginal
+	}
+	return cfg
 }
 
 // newProcessRunLocked starts the next run of processHandle.
@@ -129,17 +148,19 @@ func ensureDefaultRun() *run {
 	return processHandle.run.Load()
 }
 
-// needsRestart reports whether p's next record starts a run, given that r has ended. Only a run of the handle's own is
-// restarted: after any other, a run from the environment would lack the program's redaction rules.
+// needsRestart reports whether p's next record starts a run, given that r has ended.
 func (p *Publisher) needsRestart(r *run) bool {
-	return p == processHandle && r.cfg.fromEnv && processDefault.users.Load() > 0
+	return p == processHandle && r.isRestartable() && processDefault.users.Load() > 0
 }
 
+// isRestartable is false for a publisher from SetDefault that has no server. Its console still works after Close.
+func (r *run) isRestartable() bool { return r.cfg.fromEnv || r.console == nil }
+
 // restart starts a run for a record that follows a Close, and returns the record's recipient.
-func restart() *run {
+func restart(isEarly bool) *run {
 	processDefault.Lock()
 	defer processDefault.Unlock()
-	if r := processHandle.run.Load(); r != nil && r.closed.Load() && processHandle.needsRestart(r) {
+	if r := processHandle.run.Load(); r != nil && r.closed.Load() && (isEarly || processHandle.needsRestart(r)) {
 		restartLocked()
 	}
 	return processHandle.run.Load()
@@ -149,11 +170,7 @@ func restart() *run {
 func restartLocked() {
 	if err := openRunLocked(); err != nil {
 		defaultDiagnostics().Error("cannot start the publisher: records go to standard error", "error", err)
-		cfg := Config{fromEnv: true}
-		if saved := processDefault.config; saved != nil {
-			cfg.ReplaceAttr, cfg.ReplaceOriginal = saved.ReplaceAttr, saved.ReplaceOriginal
-		}
-		processDefault.stopgap, _ = newRun(cfg) // the defaults are valid
+		processDefault.stopgap, _ = newRun(withLastRules(Config{fromEnv: true})) // the defaults are valid
 		installLocked(processDefault.stopgap)
 	}
 }
@@ -168,13 +185,14 @@ func (p *Publisher) release() *run {
 	return p.current()
 }
 
-// swapDefault makes r the run of processHandle until restore is called. Unlike SetDefault it ends no run, and if there is
-// none, there is none afterwards. Calls may be nested, as tests are.
+// swapDefault makes r the run of processHandle until restore is called. Unlike SetDefault it ends no run and passes on no
+// levels. If there is no run, there is none afterwards. Calls may be nested, as tests are.
 func swapDefault(r *run) (restore func()) {
 	processDefault.Lock()
 	defer processDefault.Unlock()
 	last, users := processHandle.run.Load(), processDefault.users.Load()
-	installLocked(r)
+	processHandle.run.Store(r)
+	r.syncLogrusLevels()
 	return func() {
 		processDefault.Lock()
 		defer processDefault.Unlock()

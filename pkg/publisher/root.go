@@ -9,12 +9,9 @@ import (
 // processRoot is the root logger of the process's handle.
 var processRoot = processHandle.Logger("")
 
-// rootLogger returns the logger of the package-level functions. A run that the program has made the default gets their
-// records through its own handle, which spares them the waits of early loggers.
+// rootLogger returns the logger of the package-level functions.
 func rootLogger() *Logger {
-	if r := ensureDefaultRun(); !r.cfg.fromEnv {
-		return r.root
-	}
+	ensureDefaultRun()
 	return processRoot
 }
 

@@ -29,14 +29,14 @@ type run struct {
 	maxLineLen int // of a record, for Line.Finish
 
 	handle *Publisher // the private one, which New returns
-	root   *Logger    // of handle
 
 	levels        levelSet
 	remoteLevels  remoteLevels
 	encodedFields *encode.FieldPrefix // Config.Fields
 	constantAttrs []slog.Attr         // the same, for lines that are parsed first
 
-	defaultWaits atomic.Bool // log calls through the process's handle wait for delivery; see installLocked
+	defaultWaits atomic.Bool // the calls of early loggers wait for delivery; see installLocked
+	tookOver     atomic.Bool // this run or a predecessor has replaced that of the early loggers, so they outlive its Close
 	replaced     atomic.Bool // another run has become the default, and this one is ended for that
 
 	exit      exitState
@@ -61,7 +61,8 @@ type run struct {
 	loggedAfterClose  atomic.Uint64
 	connected         atomic.Bool
 	connectionFailure atomic.Pointer[connectionFailure]
-	longOutage        atomic.Bool // the outage already exceeds the exit flush timeout, so skip that wait
+	longOutage        atomic.Bool   // the outage already exceeds the exit flush timeout, so skip that wait
+	flushFailedAt     atomic.Uint64 // 1 + deliveredCount at the last report of flushBeforeExit
 
 	supervision supervision // this process as a worker
 	outage      outageLock  // this process as a supervisor
@@ -131,7 +132,6 @@ func newRun(cfg Config) (*run, error) {
 func (r *run) attachHandle() {
 	r.handle = new(Publisher)
 	r.handle.run.Store(r)
-	r.root = r.handle.Logger("")
 }
 
 // handles returns the publishers whose loggers log to r.
