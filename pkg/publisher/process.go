@@ -70,7 +70,8 @@ func endReplaced(r *run) {
 	processEvidence.remove(r)
 	ctx, stop := r.withCloseTimeout(context.Background())
 	defer stop()
-	if r.console == nil && (r.longOutage.Load() || r.isKept() && !r.connected.Load()) {
+	keptInOutage := r.console == nil && r.isKept() && !r.connected.Load()
+	if keptInOutage || r.longOutage.Load() {
 		stop() // an outage must not delay the program's start
 	}
 	err := r.close(ctx)
@@ -160,7 +161,9 @@ func (r *run) isRestartable() bool { return r.cfg.fromEnv || r.console == nil }
 func restart(isEarly bool) *run {
 	processDefault.Lock()
 	defer processDefault.Unlock()
-	if r := processHandle.run.Load(); r != nil && r.closed.Load() && (isEarly || processHandle.needsRestart(r)) {
+	r := processHandle.run.Load()
+	hasEnded := r != nil && r.closed.Load()
+	if hasEnded && (isEarly || processHandle.needsRestart(r)) {
 		restartLocked()
 	}
 	return processHandle.run.Load()
