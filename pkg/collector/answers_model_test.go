@@ -218,6 +218,7 @@ func (m *answerModel) accept() {
 		r.settlement = &s
 		r.commitNext()
 	}
+	synctest.Wait() // a settlement's record may rotate the file, and retention deletes in the background
 	m.markMissing(expired)
 }
 
