@@ -57,6 +57,7 @@ type rig struct {
 	collector *harness.Process
 	program   string            // the collector command
 	args      []string          // its arguments
+	env       []string          // its additional variables
 	runs      map[string]string // by worker
 }
 
@@ -83,7 +84,8 @@ func prepare(t *testing.T, delivery, name, options string, flags ...string) *rig
 func (r *rig) start() {
 	r.t.Helper()
 	r.collector = harness.Start(r.t, harness.Command{
-		Name: "collector", Args: append([]string{r.program}, r.args...), Env: []string{"LOGBRAID_NATS_URL=" + r.server.URL},
+		Name: "collector", Args: append([]string{r.program}, r.args...),
+		Env: append([]string{"LOGBRAID_NATS_URL=" + r.server.URL}, r.env...),
 	})
 }
 

@@ -25,7 +25,9 @@ func TestOpenRunsUseBoundedMemory(t *testing.T) {
 	long.Costly(t)
 	needs.Linux(t, "/proc")
 	harness.EachDelivery(t, func(t *testing.T, delivery string) {
-		r := newRig(t, delivery, "app", "")
+		r := prepare(t, delivery, "app", "")
+		r.env = []string{"GOGC=100"} // the limit below assumes the default
+		r.start()
 		good := r.worker("w2")
 		r.log(good, 1000)
 		memory := func() int64 {
