@@ -22,6 +22,7 @@ type observations struct {
 	unitGuessed           bool // a number of unknown unit was compared with a duration
 	sawEqual              bool // a field equaled the value
 	sawEqualNonFiniteText bool // a field equaled the value, although that looks like a misspelt infinity or NaN
+	sawAddress            bool // a field that is compared with a CIDR range held a single address
 
 	types            typeSet // seen in the fields and in the elements of lists
 	valueNamingField string  // a value that is also the name of a field of the same record
@@ -68,6 +69,7 @@ func (o *observations) detectFieldNames(line []byte, values ...Condition) {
 func (o *observations) add(other observations) {
 	o.typeMismatches += other.typeMismatches
 	o.sawEqualNonFiniteText = o.sawEqualNonFiniteText || other.sawEqualNonFiniteText
+	o.sawAddress = o.sawAddress || other.sawAddress
 	o.unitGuessed = o.unitGuessed || other.unitGuessed
 	o.sawEqual = o.sawEqual || other.sawEqual
 	o.exampleText = betterExample(o.exampleText, other.exampleText)
@@ -135,7 +137,7 @@ func (c *comparison) notes(t observations, seesAllLines bool) (notes []string) {
 		notes = append(notes, v.notes(t, c.numberAdvice(v, t.exampleQuantity))...)
 		notes = append(notes, c.suffixNotes(v, t.exampleQuantity)...)
 		if meant := v.meaningInExpr(); meant != "" && !t.sawEqual {
-			notes = append(notes, misreadIf(meant == severalConditions,
+			notes = append(notes, misreadIf(extraConditionPattern.MatchString(v.text),
 				fmt.Sprintf("--where takes all of %q as one literal value; for %s use --filter", v.text, meant)))
 		} else if sawWholeList && !strings.HasPrefix(v.text, "[") && v.text != "null" {
 			notes = append(notes, v.listNote())
@@ -180,9 +182,9 @@ func (c *Condition) valueNotes(t observations, representative bool) (notes []str
 	switch {
 	case c.misspellsNonFinite() && !t.sawEqualNonFiniteText:
 		note := fmt.Sprintf("%q was compared as text; %s", c.text, c.nonFiniteAdvice())
-		notes = append(notes, misreadIf(c.unquoted, note))
+		notes = append(notes, misreadIf(c.unquoted && (c.isOrdering() || t.types&numberType != 0), note))
 	case cidr != "" && !t.sawEqual:
-		notes = append(notes, misread(cidr))
+		notes = append(notes, misreadIf(t.sawAddress, cidr))
 	case !representative:
 	case t.valueNamingField != "" && t.valueNamingField == c.text && !t.sawEqual:
 		notes = append(notes, c.fieldNote(t.types))
@@ -200,17 +202,18 @@ func (c *Condition) listNote() string {
 	return misread(fmt.Sprintf("%q is a list, which --where compares as a whole; --filter compares its elements", c.key))
 }
 
-var extraConditionPattern = lazyregexp.New(`(?i)(?: |&&|\|\||,)\s*[\pL_][\pL\d_.]*\s*(?:!=|[=<>])| (?:and|or) `)
-
-const severalConditions = "several conditions"
+var (
+	extraConditionPattern = lazyregexp.New(`(?: |&&|\|\||,)\s*[\pL_][\pL\d_.]*\s*(?:!=|[=<>])`)
+	conjunctionPattern    = lazyregexp.New(`(?i) (?:and|or) `) // common in literal values too
+)
 
 // meaningInExpr describes what a --where value would mean in an expression, or returns "" if the meaning would be the same.
 func (c *Condition) meaningInExpr() string {
 	switch {
 	case !c.unquotedWhere:
 		return ""
-	case extraConditionPattern.MatchString(c.text):
-		return severalConditions
+	case extraConditionPattern.MatchString(c.text), conjunctionPattern.MatchString(c.text):
+		return "several conditions"
 	case c.isOrdering():
 		return ""
 	case strings.HasPrefix(c.text, "~"):

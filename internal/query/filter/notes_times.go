@@ -3,6 +3,7 @@ package filter
 import (
 	"fmt"
 	"math"
+	"net/netip"
 	"strings"
 	"time"
 
@@ -89,11 +90,16 @@ func (iso isoTime) format(t time.Time) string {
 	return iso.prefixOf(t.Truncate(time.Second)) + fraction + iso.zone
 }
 
-// observeText keeps an example of a field's text, if the field is compared with a time. value is the field's JSON.
+// observeText keeps an example of a field's text, if the field is compared with a time. It also looks for an address, if
+// the field is compared with a CIDR range. value is the field's JSON.
 func (o *observations) observeText(value []byte, values []Condition) {
 	for i := range values {
 		if values[i].span != nil && value[0] == '"' {
 			o.exampleText = betterExample(o.exampleText, jsonline.Text(value))
+		}
+		if !o.sawAddress && value[0] == '"' && values[i].network().IsValid() {
+			_, err := netip.ParseAddr(jsonline.Text(value))
+			o.sawAddress = err == nil
 		}
 	}
 }

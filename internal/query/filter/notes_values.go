@@ -122,7 +122,8 @@ func (c *Condition) isArithmetic() bool {
 }
 
 func (c *Condition) arithmeticNote() string {
-	return misread(fmt.Sprintf("%q is compared with the text %q; %s", c.key, c.text, c.subtractionAdvice("("+c.text+")")))
+	note := fmt.Sprintf("%q is compared with the text %q; %s", c.key, c.text, c.subtractionAdvice("("+c.text+")"))
+	return misreadIf(c.isOrdering() || strings.ContainsAny(c.text, "*+"), note) // N/A and not-set may be values on another day
 }
 
 func (c *Condition) subtractionAdvice(operand string) string {
@@ -138,13 +139,18 @@ func (c *Condition) hasLeadingZeros() bool {
 	return c.text[0] == '0' && '0' <= c.text[1] && c.text[1] <= '9'
 }
 
+// network returns the value as a CIDR range. The result is invalid unless the value is an unquoted one.
+func (c *Condition) network() (network netip.Prefix) {
+	if c.unquoted && strings.Contains(c.text, "/") {
+		network, _ = netip.ParsePrefix(c.text)
+	}
+	return network
+}
+
 // cidrNote returns the note for a value that no field has equaled. It is "" unless the value is an unquoted CIDR range.
 func (c *Condition) cidrNote() string {
-	if !c.unquoted {
-		return ""
-	}
-	network, err := netip.ParsePrefix(c.text)
-	if err != nil {
+	network := c.network()
+	if !network.IsValid() {
 		return ""
 	}
 	note := fmt.Sprintf("%q was compared as text, not as a range of addresses; ", c.text)

@@ -138,6 +138,9 @@ func keyPrefilter(key string) prefilter {
 }
 
 func valuePrefilter(c Condition) prefilter {
+	if c.misspellsNonFinite() || c.network().IsValid() { // the field's other values show whether the text was meant
+		return prefilter{}
+	}
 	if c.op != "=" || c.unitGuessed { // Warnings reports a guessed unit even if no value is equal
 		return prefilter{}
 	}

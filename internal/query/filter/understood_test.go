@@ -97,3 +97,27 @@ func TestOnlyAMisreadQuestionIsCalledThat(t *testing.T) {
 		}
 	}
 }
+
+// A nightly check must not fail because no record has the value that it looks for.
+func TestAbsentValueIsNotMisread(t *testing.T) {
+	l := line("m", `"error":"denied","city":"Bonn","name":"Ann","route":"10.1.0.0/16","ip":"10.1.2.3","status":200,"loss":0.5`)
+	for want, conditions := range map[bool][]string{
+		false: {
+			"error=no such file or directory", "error!=no such file or directory", "city=Trinidad and Tobago",
+			"name=Nan", "route=10.0.0.0/8", "status=N/A", "status!=not-set",
+		},
+		true: {"city=Bonn and status>200", "status=404 or 429", "loss=nan", "ip=10.0.0.0/8", "status>loss/2", "status=loss*2"},
+	} {
+		for _, text := range conditions {
+			f := parseSpec(t, Spec{Where: []string{text}})
+			m, h := NewMatcher(f), NewHints(f)
+			if new(newPrefilter(f)).passes(l) {
+				m.Match(l)
+			}
+			h.Add(l)
+			if notes := append(Warnings(m), h.Notes()...); slices.ContainsFunc(notes, IsMisread) != want {
+				t.Errorf("%s: got the notes %q, want misread to be %v", text, notes, want)
+			}
+		}
+	}
+}
