@@ -3,11 +3,12 @@
 A function that was imported by name before setup_logging, as in "from os import _exit", is not wrapped. raise_signal
 is reported for TERM, HUP and INT with their default action, and not on Windows.
 
-Python gives the status of a SystemExit to no hook or exit handler, so sys.exit is wrapped to learn it. The status
-stays unknown after "raise SystemExit", and if something keeps the exception, as asyncio.run does.
+Python gives the status of a SystemExit to no hook or exit handler, so sys.exit, exit and quit are wrapped to learn it.
+The status stays unknown after "raise SystemExit", and if something keeps the exception, as asyncio.run does.
 """
 from __future__ import annotations
 
+import builtins
 import functools
 import os
 import signal
@@ -52,6 +53,9 @@ class _BuiltIn:
 
     def __reduce__(self) -> str:
         return self._name
+
+    def __repr__(self) -> str:
+        return repr(self._plain)
 
 
 class _Exit(_BuiltIn):
@@ -106,12 +110,9 @@ class _RaiseSignal(_BuiltIn):
 
 
 class _SysExit(_BuiltIn):
-    def __init__(self) -> None:
-        super().__init__(sys, "exit")
-
-    def __call__(self, *args: object) -> None:
+    def __call__(self, *args: object, **kwargs: object) -> None:
         try:
-            self._plain(*args)
+            self._plain(*args, **kwargs)
         except SystemExit as error:
             main = threading.main_thread()
             if threading.get_ident() == main.ident and main.is_alive():  # an exit handler cannot set the status
@@ -121,7 +122,11 @@ class _SysExit(_BuiltIn):
 
 
 class _PendingExit:
-    """Lives as long as a SystemExit. If no Python code is running when that ends, the program has not caught it."""
+    """Lives as long as a SystemExit. If no Python code is running when that ends, the program has not caught it.
+
+    A caught one also ends that way if it is the __context__ of the SystemExit that ends the program. So only the last
+    call counts. A "raise SystemExit" in the except block is no call, and goes unnoticed.
+    """
 
     def __init__(self, argument: object) -> None:
         global _exit_calls
@@ -138,4 +143,7 @@ class _PendingExit:
         return int, ()  # the exception can be pickled, and its copy ends nothing
 
 
-setattr(sys, "exit", _SysExit())  # at import, since "sys.exit(main())" looks it up before main calls setup_logging
+# At import, since "sys.exit(main())" looks the function up before main calls setup_logging.
+for _module, _name in (sys, "exit"), (builtins, "exit"), (builtins, "quit"):
+    if hasattr(_module, _name):  # "python -S" has only the first
+        setattr(_module, _name, _SysExit(_module, _name))
