@@ -155,7 +155,7 @@ func (c *cluster) testNotes(t *testing.T) {
 	if whole := ask(t, withDirs([]string{"errors"}, c.urls[:4]...)...); whole.stderr != "" {
 		t.Errorf("a note on the whole log: %s", whole.stderr)
 	}
-	ask(t, "query", c.urls[4]).expect(t, 0, c.urls[4]+": records are missing", "1 line skipped")
+	ask(t, "query", c.urls[4]).expect(t, 3, c.urls[4]+": records are missing", "1 line skipped")
 }
 
 func (c *cluster) testHints(t *testing.T) {

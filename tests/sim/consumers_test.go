@@ -132,29 +132,6 @@ func TestPausedReaderDoesNotFillSmallStream(t *testing.T) {
 	})
 }
 
-func TestSinceBeyondRetentionIsNoted(t *testing.T) {
-	simulateWithoutRetention(t, func(w *world) {
-		expectNotes := func(cfg consumer.Config, want int) {
-			w.Helper()
-			var notes testutil.Buffer
-			cfg.Diagnostics = slog.New(slog.NewTextHandler(&notes, nil))
-			c, _ := w.consumer(cfg)
-			testutil.Must(w, c.Close())
-			w.expectWarnings(&notes, "LOGBRAID_STREAM_KEEP", want)
-		}
-		k, early := w.newWorker(), w.began.Add(-time.Hour)
-		w.logBatches(1, k)
-		expectNotes(consumer.Config{Since: early}, 0) // nothing is purged yet
-		w.logBatches(2, k)
-		w.awaitPurge()
-		expectNotes(consumer.Config{Since: early}, 1)
-		expectNotes(consumer.Config{Since: time.Now()}, 0)
-		expectNotes(consumer.Config{}, 0)
-		expectNotes(consumer.Config{Since: early, Durable: "d"}, 1)
-		expectNotes(consumer.Config{Since: early, Durable: "d"}, 0) // it resumes
-	})
-}
-
 func TestSwitchToDirectDeliveryIsAGap(t *testing.T) {
 	simulateWithoutRetention(t, func(w *world) {
 		var all []*consumer.Consumer

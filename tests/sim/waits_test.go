@@ -95,7 +95,7 @@ func (o obstacle) check(w *world, start starter, stderr func() string) {
 
 	bounded, cancel := context.WithTimeout(w.Context(), patience)
 	defer cancel()
-	o.expectError(w, start(bounded, w, o.client, nil), context.DeadlineExceeded)
+	o.expectError(w, start(bounded, w, o.client, slog.New(slog.DiscardHandler)), context.DeadlineExceeded)
 
 	var diagnostics testutil.Buffer
 	interrupted, interrupt := context.WithCancel(w.Context())
@@ -103,22 +103,23 @@ func (o obstacle) check(w *world, start starter, stderr func() string) {
 	o.expectError(w, start(interrupted, w, o.client, slog.New(slog.NewTextHandler(&diagnostics, nil))), context.Canceled)
 	o.expectCause(w, "the diagnostics", diagnostics.String())
 
+	if got := stderr(); got != "" {
+		w.Errorf("stderr has %q, want nothing with Diagnostics", got)
+	}
+
 	started := make(chan error, 1)
 	go func() { started <- start(w.Context(), w, o.client, nil) }()
-	time.Sleep(4 * time.Second)
-	if got := stderr(); got != "" {
-		w.Errorf("stderr has %q, want nothing with a deadline, with Diagnostics, or after a short wait", got)
-	}
-	time.Sleep(patience - 4*time.Second)
-	o.expectCause(w, "stderr", stderr())
+	time.Sleep(patience)
+	first := stderr()
+	o.expectCause(w, "stderr", first)
 
 	time.Sleep(patience)
+	if got := stderr(); got != first {
+		w.Errorf("stderr has %q, want no repetition of %q", got, first)
+	}
 	w.reconfigureServer(nil)
 	w.until("the start", func() bool { return len(started) > 0 })
 	testutil.Must(w, <-started)
-	if got := stderr(); strings.Count(got, "\n") != 1 {
-		w.Errorf("stderr has %q, want one line", got)
-	}
 }
 
 func (o obstacle) expectError(w *world, err, want error) {

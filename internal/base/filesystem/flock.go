@@ -17,7 +17,9 @@ const (
 )
 
 // Try takes the lock, and reports false if another open file has it.
-func (l FileLock) Try(f *os.File, exclusive bool) (bool, error) { return l.acquire(f, exclusive, false) }
+func (l FileLock) Try(f *os.File, exclusive bool) (bool, error) {
+	return l.acquire(f, exclusive, false)
+}
 
 // Wait waits for the exclusive lock.
 func (l FileLock) Wait(f *os.File) error {
