@@ -185,7 +185,7 @@ func (d *dirReader) readLog(ctx context.Context, log *reader.Log, out deliverFun
 	sources := log.Sources()
 	d.isMerge = len(sources) > 1
 	d.logIsUnfiltered = !slices.ContainsFunc(sources, isFiltered)
-	for _, caveat := range log.FileCaveats() {
+	for _, caveat := range d.fileCaveats(ctx, log) {
 		if err := out.reportOnce(d.reportedNotices, caveat); err != nil {
 			return err
 		}
@@ -222,6 +222,9 @@ func (d *dirReader) readLog(ctx context.Context, log *reader.Log, out deliverFun
 	if !d.isMerge { // a merge reads other lines before it shows one
 		req.Checker = d.parser.picker
 	}
+	if d.isOneAnswer() && req.From.HeadHash == 0 && log.HasExpiredFiles(ctx) {
+		d.checkpoint.Partial = true // it asks for what is kept, which may begin anywhere in a run
+	}
 	if req.From.HeadHash != 0 {
 		req.SkipTo = time.Time{}
 	} else if err := d.reportDeletedStart(ctx, log, req.Selection, out); err != nil {
@@ -257,6 +260,23 @@ func (d *dirReader) readLog(ctx context.Context, log *reader.Log, out deliverFun
 		return err
 	}
 	return d.reportLosses(ctx, log, req.Selection, out)
+}
+
+// isOneAnswer reports whether the read is like a command's: it has an end, and no later read resumes from it.
+func (d *dirReader) isOneAnswer() bool {
+	return d.cfg.Durable == "" && !d.cfg.Follow && !d.cfg.UntilEnd
+}
+
+// fileCaveats returns the gaps that a loop begins with. One answer gets none for a file of another period or job.
+func (d *dirReader) fileCaveats(ctx context.Context, log *reader.Log) []string {
+	if !d.isOneAnswer() {
+		return log.FileCaveats()
+	}
+	var req reader.Request
+	req.Job = d.cfg.Job
+	req.JobApps = d.cfg.Filter.Apps
+	req.Filter.Since = d.cfg.Since
+	return log.FileCaveatsOn(ctx, req)
 }
 
 // finishRead reports what shows only at the end of the log.

@@ -60,6 +60,59 @@ print([record["id"] for record in read()], list(read()), os.path.exists("logs/.l
 	j.equal("output", p.Stdout()+p.Stderr(), "gap\n[40005] [] False")
 }
 
+// Python's read warns of missing records where the commands exit with 3, and not for another job's loss or for retention.
+func TestPythonReadAgreesWithTheCommandsOnPartialAnswers(t *testing.T) {
+	long.Costly(t)
+	j := newScript(t)
+	p := j.script(`
+import glob, logbraid, os, socket, subprocess, sys, warnings
+def command(*args, **env): return subprocess.run([*sys.argv[1:], *args], env={**os.environ, **env}, capture_output=True)
+def job(dir, rows, options=""):
+    handler = f"json://{dir}/app.jsonl?rotate=4KiB{options}"
+    command("run", "--dir", dir, "--", "seq", str(rows), LOGBRAID_HANDLERS=handler).check_returncode()
+def ask(what, dir, **question):
+    code = command("logs", dir, *(f"--{name}={value}" for name, value in question.items())).returncode
+    counts = []
+    for read in logbraid.read, logbraid.read_batches:
+        with warnings.catch_warnings(record=True) as caught:
+            warnings.simplefilter("always")
+            list(read(dir, **question))
+        counts.append(any(each.category is logbraid.MissedRecordsWarning for each in caught))
+    print(what, code, *counts)
+
+for rows in 60, 60, 60, 1: job("cut", rows)
+ask("whole", "cut")
+os.truncate(sorted(glob.glob("cut/app.jsonl.0*"))[0], 1000)
+ask("cut", "cut")
+ask("cut, a later job", "cut", job="last")
+
+for rows in 60, 60, 60, 1: job("kept", rows, "&keep=2")
+ask("kept", "kept")
+ask("kept, since before", "kept", since="1h")
+ask("kept, a later job", "kept", job="last")
+
+job("drops", 1)
+with socket.socket() as refusing:  # the worker's buffer overflows, and the next job recovers the rest
+    refusing.bind(("127.0.0.1", 0))
+    command("exec", "--nats-url=nats://127.0.0.1:%d" % refusing.getsockname()[1], "--buffer-dir=drops/.logbraid/buffer",
+            "--buffer=256KiB", "--overflow=shed", "--close-timeout=1ms", "--", "seq", "10000")
+ask("a waiting buffer", "drops")
+job("drops", 1)
+job("drops", 1)
+ask("drops", "drops")
+ask("drops, a later period", "drops", since="2099-01-01")
+`, j.logbraid()...)
+	j.equal("output", p.Stdout()+p.Stderr(), `whole 0 False False
+cut 3 True True
+cut, a later job 0 False False
+kept 0 False False
+kept, since before 3 True True
+kept, a later job 0 False False
+a waiting buffer 3 True True
+drops 3 True True
+drops, a later period 0 False False`)
+}
+
 func TestPythonReadsAStream(t *testing.T) {
 	long.Costly(t)
 	j := newScript(t)

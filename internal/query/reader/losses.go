@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/query/source"
 )
@@ -75,6 +76,22 @@ func (l *Log) RetentionNote(ctx context.Context, req Request) (note string) {
 		note = cmp.Or(note, c.Expired)
 	}
 	return note
+}
+
+// HasExpiredFiles reports whether retention has deleted any file of the log.
+func (l *Log) HasExpiredFiles(ctx context.Context) bool {
+	var req Request
+	req.Filter.Since = time.Unix(1, 0)
+	return l.RetentionNote(ctx, req) != ""
+}
+
+// FileCaveatsOn is FileCaveats without the note on a deleted or truncated file, unless such a file concerns the request.
+func (l *Log) FileCaveatsOn(ctx context.Context, req Request) []string {
+	q := questionOf(req)
+	q.SkipLate = true
+	return l.fileCaveats(func() bool {
+		return slices.ContainsFunc(l.askCaveats(ctx, req, q), func(c sourceCaveats) bool { return c.Truncated != "" })
+	})
 }
 
 // questionOf returns the question of a request, without its Job.

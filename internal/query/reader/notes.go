@@ -21,10 +21,15 @@ func (l *Log) Caveats() []string {
 }
 
 // FileCaveats returns the Caveats on omitted records, and on unrecognized and truncated files. It does not wait.
-func (l *Log) FileCaveats() []string {
+func (l *Log) FileCaveats() []string { return l.fileCaveats(func() bool { return true }) }
+
+func (l *Log) fileCaveats(truncationMatters func() bool) []string {
 	req := source.NewCaveatRequest(l.sources)
 	req.SkipBuffers = true
 	return l.caveats(req, func(s source.Info, c source.Caveats) []string {
+		if c.Truncated != "" && !truncationMatters() {
+			c.Truncated = ""
+		}
 		return []string{s.OmissionsNote(), c.Unrecognized, c.Truncated}
 	})
 }
