@@ -86,6 +86,8 @@ type answerModel struct {
 	jobIDs   []string
 	orders   []*order
 	accepted bool
+
+	startDamaged bool // the damaged file had a job's start record, which is a step later than the orders before it
 }
 
 func newAnswerModel(t *testing.T, seed uint64) *answerModel {
@@ -193,6 +195,7 @@ func (m *answerModel) damageFile() {
 	path := paths[m.random.IntN(len(paths))]
 	text, err := os.ReadFile(path)
 	testutil.Must(m.t, err)
+	m.startDamaged = bytes.Contains(text, []byte(wire.MsgCollectorStarted))
 	for _, o := range m.orders {
 		if bytes.Contains(text, []byte(o.msg)) {
 			o.fate = inDamagedFile
@@ -282,7 +285,7 @@ func (m *answerModel) ask(q modelQuestion) (got, notes []string, partial bool) {
 // lost file had, and a job ends where the next one's start record is. Retention dates a file by its rotation, a step later.
 func (m *answerModel) answer(q modelQuestion) (want []string, touched bool) {
 	asksForKept := q.since < 0 && q.job < 0
-	for _, o := range m.orders {
+	for i, o := range m.orders {
 		inPeriod := o.step >= q.since && (q.until < 0 || o.step < q.until)
 		inRun := (q.job < 0 || o.job == q.job) && (q.app == "" || o.app == q.app)
 		selected := inPeriod && inRun
@@ -293,12 +296,15 @@ func (m *answerModel) answer(q modelQuestion) (want []string, touched bool) {
 			// The records around a drop date it.
 			undated := slices.ContainsFunc(m.orders, func(other *order) bool { return other.job == o.job && other.fate >= destroyed })
 			touched = touched || inRun && (inPeriod || undated) && !m.accepted
-			wanted = selected && !m.accepted
+			beforeKept := i+1 < len(m.orders) && m.orders[i+1].fate == expired
+			wanted = selected && !m.accepted && !(asksForKept && beforeKept)
 		case inDamagedFile, destroyed:
-			touched = touched || inPeriod && nearJob && !m.accepted
+			startInPeriod := m.startDamaged && o.step+1 == q.since
+			touched = touched || (inPeriod || startInPeriod) && nearJob && !m.accepted
 			wanted = selected && (o.fate == inDamagedFile || !m.accepted)
 		case expired:
 			touched = touched || !asksForKept && (o.step+1 >= q.since || o.job == q.job) && nearJob
+			touched = touched || m.startDamaged && q.job >= 0 && o.step+1 >= q.since // the job may have begun at any time
 			wanted = selected && !asksForKept
 		}
 		if wanted {
