@@ -193,8 +193,8 @@ func consume(t *testing.T, cfg consumer.Config, dir string) string {
 }
 
 func (c *cluster) testConsumer(t *testing.T) {
-	configs := []consumer.Config{{}, {FilterExpr: "refused or trial=7"}, {Job: "last", UntilEnd: true}, {Since: c.times[0]}}
-	for _, part := range []int{1, 4} {
+	for part, since := range map[int]time.Time{1: c.times[0], 4: time.Unix(1, 0)} { // the damaged part ends before c.times[0]
+		configs := []consumer.Config{{}, {FilterExpr: "refused or trial=7"}, {Job: "last", UntilEnd: true}, {Since: since}}
 		for _, cfg := range configs {
 			want, got := consume(t, cfg, c.dirs[part]), consume(t, cfg, withToken(c.urls[part]))
 			if difference := firstDifference(c.asLocal(got), c.asLocal(want)); difference != "" || want == "" {
