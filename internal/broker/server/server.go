@@ -151,9 +151,10 @@ func stopServer(srv *natsd.Server) {
 
 // startLocked starts a nats-server and publishes its address. Only the first one may move to another port.
 func (s *Server) startLocked() error {
-	mayChangePort := s.opts.AnyPortIfTaken && s.srv == nil
+	mayChangePort := s.opts.AnyPortIfTaken && s.srv == nil && s.port != 0
 	srv, err := s.startOnPortLocked(cmp.Or(s.port, natsd.RANDOM_PORT))
-	if err != nil && mayChangePort && s.portInUseLocked() {
+	// The port is not checked again, since what held it may be gone by now. A failure with another cause recurs.
+	if err != nil && mayChangePort {
 		srv, err = s.startOnPortLocked(natsd.RANDOM_PORT)
 	}
 	if err != nil {
@@ -182,7 +183,6 @@ func (s *Server) awaitPortLocked() {
 }
 
 // portInUseLocked reports whether another program holds the port.
-// A server that fails to listen gives its reason only as text.
 func (s *Server) portInUseLocked() bool {
 	l, err := net.Listen("tcp", net.JoinHostPort(s.opts.listenHost(), strconv.Itoa(s.port)))
 	if err != nil {
