@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -95,7 +96,8 @@ func (tt strictCase) check(t *testing.T) {
 	code := run.Wait()
 
 	missing := rows - len(c.log().with("row "))
-	want := strings.NewReplacer("DROPPED", strconv.Itoa(missing), "DIR", c.dir).Replace(tt.want)
+	realDir := testutil.Value(filepath.EvalSymlinks(c.dir))
+	want := strings.NewReplacer("DROPPED", strconv.Itoa(missing), "DIR", realDir).Replace(tt.want)
 	lines := slices.Collect(strings.Lines(run.Stderr()))
 	if tt.want == "" && (code != 0 || missing != 0) {
 		t.Errorf("got exit code %d and %d missing rows, want 0 and none:\n%s", code, missing, run.Stderr())
