@@ -125,7 +125,8 @@ func (h *history) againstNoIndex(q question, got answer) error {
 func (h *history) againstRelease(q question, got answer) error {
 	// 0.5.0 forgets a job whose start is deleted, and groups errors differently.
 	changed := h.expired || strings.HasPrefix(q.line, "errors") || strings.Contains(q.line, "logbraid_job")
-	if *release == "" || changed {
+	countsOwnRecords := strings.HasPrefix(q.line, "query") // in releases up to 0.16.0; the scan checks the count
+	if *release == "" || changed || countsOwnRecords {
 		return nil
 	}
 	old := h.ask(*release, q.line)
