@@ -79,7 +79,7 @@ func TestBacklogOnSmallDisk(t *testing.T) {
 	p.awaitCatchUp(disk)
 	p.awaitHealthy("collector", 1)
 	p.do("stop", "worker")
-	harness.Until(t, "the ends of all runs", func() bool { return p.countEndedRuns() == 3 })
+	p.awaitEndOfAllRuns(3)
 	t.Log(p.do("exec", "-T", "collector", "/usr/local/bin/logbraid", "verify", "/var/log/logbraid")) // exits with 3 unless complete
 	p.do("stop", "collector")
 

@@ -109,9 +109,8 @@ func (p *project) test(port int) {
 	p.copyLog()
 	p.checkNoPasswords()
 	p.do("stop", "worker")
-	runs := replicas + 2 // and w1 and the wrapped program. A replica's wrapper has a run only if it logs, as after a kill
-	harness.Until(p.t, "the ends of all runs", func() bool { n := p.countEndedRuns(); return n >= runs && n == len(p.runs()) })
-	if long.Wanted() { // the output of the killed wrapper may be missing; check compares the records with the results
+	p.awaitEndOfAllRuns(replicas + 2) // and w1 and the wrapped program
+	if long.Wanted() {                // the output of the killed wrapper may be missing; check compares the records with the results
 		p.do("exec", "-T", "collector", "logbraid", "verify", "--accept", "killed by the test")
 	}
 	p.do("run", "--rm", "-T", "--no-deps", "collector", "verify", "/var/log/logbraid/app.jsonl")
@@ -282,6 +281,13 @@ func (p *project) awaitProgress(workers int) {
 		}
 		return n >= workers
 	})
+}
+
+// awaitEndOfAllRuns waits until at least so many runs have ended, and none is open. A worker's wrapper has a run of its own only if
+// it logs, as after a kill or a warning.
+func (p *project) awaitEndOfAllRuns(atLeast int) {
+	p.t.Helper()
+	harness.Until(p.t, "the ends of all runs", func() bool { n := p.countEndedRuns(); return n >= atLeast && n == len(p.runs()) })
 }
 
 // countEndedRuns counts the runs that are over, and known to be: their last record is written.

@@ -56,7 +56,7 @@ func TestUpgradeLosesNothing(t *testing.T) {
 	}
 	p.awaitProgress(2)
 	p.do("stop", "worker")
-	harness.Until(t, "the ends of the old and new runs", func() bool { return p.countEndedRuns() == 4 })
+	p.awaitEndOfAllRuns(4)
 
 	p.makeOwnRepository(includeLine(t) + "services: {idle: {image: 'alpine:3', command: echo}}\n")
 	defer func() { p.dir = filepath.Join(p.dir, "logbraid") }() // so that the example's volume is removed too
