@@ -24,7 +24,13 @@ func TestPythonService(t *testing.T) {
 	p.shell(tagCollector(t) + "cp -r python/logbraid pricer/; docker compose up --build --detach pricer")
 	pricer, collector := p.containers("pricer")[0], p.containers("collector")[0]
 	trials := func(text string) []string { return regexp.MustCompile(`trial \d+ priced`).FindAllString(text, -1) }
-	log := func() string { return docker(t, "exec", collector, "logbraid", "logs", "--json") }
+	log := func() string {
+		out, err := execute("", nil, nil, "docker", "exec", collector, "logbraid", "logs", "--json")
+		if !isPartial(err) {
+			testutil.Must(t, err)
+		}
+		return out
+	}
 	printMore := func() {
 		before := len(trials(p.containerLogs("pricer")))
 		harness.Until(t, "twenty more trials", func() bool { return len(trials(p.containerLogs("pricer"))) >= before+20 })

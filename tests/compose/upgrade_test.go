@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -97,7 +96,7 @@ func TestConfigEqualsRelease(t *testing.T) {
 				args := strings.Fields(flags + " --project-name same --profile analyst config")
 				config, err := execute(dir, nil, nil, slices.Concat(command, args)...)
 				testutil.Must(t, err)
-				config = withoutUnusedSettings(config)
+				config = withoutChangedSettings(config)
 				configs = append(configs, sortMounts(strings.ReplaceAll(config, dir, ".")))
 			}
 			if configs[1] != configs[0] {
@@ -107,19 +106,10 @@ func TestConfigEqualsRelease(t *testing.T) {
 	}
 }
 
-// withoutUnusedSettings removes what newer settings leave in a configuration while they are not set.
-func withoutUnusedSettings(config string) string {
-	for pattern, replacement := range map[string]string{
-		`(?m)^ +(_LOGBRAID_DEFAULT_BATCH_WAIT|REMOTE_LISTEN|REMOTE_ADDRESS): (''|"")\n`: "",
-		// The space before EXTRA_HANDLERS.
-		`(LOGBRAID_HANDLERS: )'([^']*) '`: "$1$2",
-		// The idle remote port, in Compose 1.29 and 2.
-		` +- 127\.0\.0\.1::4223/tcp\n`: "",
-		` +- mode: ingress\n +host_ip: 127\.0\.0\.1\n +target: 4223\n +protocol: tcp\n`: "",
-	} {
-		config = regexp.MustCompile(pattern).ReplaceAllString(config, replacement)
-	}
-	return config
+// withoutChangedSettings removes what differs from the last release on purpose: the bounds of the log files, and the close
+// timeout, which a worker now shares with its wrapper.
+func withoutChangedSettings(config string) string {
+	return regexp.MustCompile(`&keep=10|&max_total=\dGiB|LOGBRAID_CLOSE_TIMEOUT: [12]0s`).ReplaceAllString(config, "")
 }
 
 // sortMounts sorts each service's volumes in the output of Compose 1.29, which reorders those that are inherited.
