@@ -109,6 +109,7 @@ func TestConfigEqualsRelease(t *testing.T) {
 // withoutChangedSettings removes what differs from the last release on purpose: the bounds of the log files, and the close
 // timeout, which a worker now shares with its wrapper.
 func withoutChangedSettings(config string) string {
+	config = regexp.MustCompile(`\s+(file|console)://`).ReplaceAllString(config, " $1://") // Compose folds the list of handlers
 	return regexp.MustCompile(`&keep=10|&max_total=\dGiB|LOGBRAID_CLOSE_TIMEOUT: [12]0s`).ReplaceAllString(config, "")
 }
 
