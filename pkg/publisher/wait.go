@@ -54,7 +54,7 @@ func (r *run) chooseWait(level record.Level, from recordOrigin) callWait {
 func (r *run) hasNamedDir() bool { return r.cfg.BufferDir != "" && !r.dirIsDefault }
 
 // awaitRecord performs the wait for the record just buffered. An error that is not acknowledged goes to the console too, even
-// if the default directory keeps it: it may be the reason for an exit, and nobody would look for it there.
+// if the default directory keeps it: it may be the reason for an exit, and the user would not look for it there.
 func (r *run) awaitRecord(wait callWait, body []byte) {
 	switch wait {
 	case waitNone:
