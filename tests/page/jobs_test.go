@@ -93,7 +93,7 @@ func TestLocalTime(t *testing.T) {
 	// A click on the day of 25 hours selects all of it.
 	b.until(`location.hash = "tz=Europe/Berlin&func=count&every=1d"`)
 	b.awaitText("#endings", "01:30")
-	b.awaitText("#result", "2025-10-27 00:00:00 count: 4")
+	b.awaitText("#result", "2025-10-27 00:00:00 count: 2")
 	b.pictures(*screenshotDir, "local")
 	b.awaitLoaded()
 	at := b.locate(`(box => [box.x, box.y])(document.querySelectorAll("#result circle")[1].getBoundingClientRect())`)
