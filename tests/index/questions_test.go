@@ -252,7 +252,7 @@ func countByJob(all []record) question {
 	}
 	want := map[string]int{}
 	for _, r := range all {
-		if r.Logger != "logbraid" {
+		if !r.isOwn() {
 			want[r.job]++
 		}
 	}
@@ -346,7 +346,7 @@ func (s selection) logs() question {
 
 func (s selection) count() question {
 	countsOwnProblems := strings.Contains(s.flags, "--level") || strings.Contains(s.flags, "--filter")
-	s = s.where("", func(r record) bool { return r.Logger != "logbraid" || countsOwnProblems && r.Level != "info" })
+	s = s.where("", func(r record) bool { return !r.isOwn() || countsOwnProblems && r.Level != "info" })
 	return s.question("query count --csv", fmt.Sprint("count\n", len(s.records)), strings.TrimSpace)
 }
 

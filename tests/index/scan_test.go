@@ -108,3 +108,6 @@ func readText(path string) ([]byte, error) {
 	}
 	return stored, nil
 }
+
+// isOwn reports whether logbraid wrote the record. That includes the ending that exec logs for its command.
+func (r record) isOwn() bool { return r.Logger == "logbraid" || r.Logger == "exec" }
