@@ -1,0 +1,35 @@
+package logrusmask
+
+import (
+	"bytes"
+	"slices"
+	"sync"
+)
+
+// An EntrySet knows an entry by its buffer, because a formatter that wraps ours may copy the entry.
+type EntrySet struct {
+	mu      sync.Mutex
+	buffers []*bytes.Buffer
+}
+
+// Add inserts the entry that has the buffer.
+func (s *EntrySet) Add(buffer *bytes.Buffer) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.buffers = append(s.buffers, buffer)
+}
+
+// Remove undoes one call of Add.
+func (s *EntrySet) Remove(buffer *bytes.Buffer) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	i := slices.Index(s.buffers, buffer)
+	s.buffers = slices.Delete(s.buffers, i, i+1)
+}
+
+// Has reports whether the entry that has the buffer is in the set.
+func (s *EntrySet) Has(buffer *bytes.Buffer) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Contains(s.buffers, buffer)
+}
