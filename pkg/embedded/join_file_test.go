@@ -132,8 +132,8 @@ func TestBufferOfEarlierReleaseGoesToItsAddress(t *testing.T) {
 	cfg := testConfig(t.TempDir())
 	_, token := startListening(t, cfg)
 	for _, address := range []string{"elsewhere:4222", token.Addresses[0]} { // the older would be delivered first
-		dir, err := join.MakeUserBufferDir("join-" + address + "-" + testutil.Value(os.Hostname()) + "-etl")
-		testutil.Must(t, err)
+		name := join.DirName("join-" + address + "-" + testutil.Value(os.Hostname()) + "-etl")
+		dir := filepath.Join(os.Getenv("XDG_STATE_HOME"), "logbraid", name)
 		pub, err := publisher.New(publisher.Config{App: "etl", NATS: nobody, BufferDir: dir, NoCrashOutput: true})
 		testutil.Must(t, err)
 		leaveRecord(t, pub, address)

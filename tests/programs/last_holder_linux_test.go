@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/worker/sender"
+	"github.com/logbraid/logbraid/internal/worker/placement"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -70,7 +70,7 @@ func (j *job) writeInvoices(c harness.Command, env ...string) (code int, printed
 func (j *job) inOutage(bufferDir string) []string {
 	return []string{
 		"LOGBRAID_NATS_URL=" + harness.StartServer(j.T, harness.ServerSpec{}).URL, "LOGBRAID_CLOSE_TIMEOUT=200ms",
-		"LOGBRAID_BUFFER_DIR=" + bufferDir, sender.LastingDisksVariable + "=",
+		"LOGBRAID_BUFFER_DIR=" + bufferDir, placement.LastingDisksVariable + "=",
 	}
 }
 
@@ -99,7 +99,7 @@ func TestLastHolderPrintsEachUndeliveredRecordOnce(t *testing.T) {
 func TestLastHolderPrintsNothingThatIsDelivered(t *testing.T) {
 	j := newScript(t)
 	j.startRemoteMaster()
-	env := []string{"LOGBRAID_BUFFER_DIR=" + j.tmpfsDir(), sender.LastingDisksVariable + "="}
+	env := []string{"LOGBRAID_BUFFER_DIR=" + j.tmpfsDir(), placement.LastingDisksVariable + "="}
 	for _, name := range []string{"Go", "exec", "Go under exec"} {
 		code, printed := j.writeInvoices(j.invoiceWriters()[name], env...)
 		j.equal(name, fmt.Sprint(code, printed), "0")
@@ -108,7 +108,7 @@ func TestLastHolderPrintsNothingThatIsDelivered(t *testing.T) {
 
 func TestExecPrintsNothingFromALastingDisk(t *testing.T) {
 	j := newScript(t)
-	env := append(j.inOutage(j.path("buffer")), sender.LastingDisksVariable+"=1")
+	env := append(j.inOutage(j.path("buffer")), placement.LastingDisksVariable+"=1")
 	code, printed := j.writeInvoices(j.invoiceWriters()["exec"], env...)
 	j.equal("exit code and output", fmt.Sprint(code, printed), "0")
 }

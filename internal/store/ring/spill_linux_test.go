@@ -32,7 +32,7 @@ func newSpillRig(t *testing.T) *spillRig {
 func (g *spillRig) dir() string { return filepath.Join(g.disk, "buffers") }
 
 func (g *spillRig) create(size int, unlimited bool) {
-	r, err := CreateOrSpill(filepath.Join(g.dir(), FileName(testID)), size, Owner{Identity: testID, UnlimitedBuffer: unlimited})
+	r, err := CreateOrSpill(filepath.Join(g.dir(), FileName(testID)), size, Owner{Identity: testID, UnlimitedBuffer: unlimited, LeavesRoom: unlimited})
 	testutil.Must(g, err)
 	g.ring = r
 	g.Cleanup(func() { _ = r.Close() })

@@ -11,13 +11,6 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// EndRunSoFar is [Sender.EndRun] for a process that is exiting but may still log: a later record reopens the run at the
-// collector. It reports false if a record is unacknowledged, or stop is closed first.
-func (s *Sender) EndRunSoFar(stop <-chan struct{}) bool {
-	end, empty := s.ring.EndIfEmpty()
-	return empty && s.sendEnd(end, stop) == nil
-}
-
 // reportExit logs what the owner of a leftover could not know when it announced its exit: that the exit took place, and
 // which tasks were still open then.
 func (s *Sender) reportExit(ctx context.Context, run Run) error {
