@@ -2,9 +2,7 @@ package record
 
 import (
 	"fmt"
-	"log/slog"
 	"strconv"
-	"strings"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
@@ -59,43 +57,8 @@ func (l *Level) UnmarshalText(text []byte) error {
 // syslog and java.util.logging, single letters, and Python's numbers (10 debug to 50 critical).
 // Spaces around it and a trailing colon are ignored.
 func ParseLevel(s string) (Level, error) {
-	t := strings.TrimSuffix(strings.TrimSpace(s), ":")
-	if l := jsonline.LevelOf(jsonline.UnsafeBytes(t)); l != 0 {
+	if l := jsonline.ParseLevel(s); l != 0 {
 		return Level(l), nil
 	}
-	if n, err := strconv.ParseUint(t, 10, 31); err == nil {
-		if l := levelFromPythonNumber(int(n)); l != 0 {
-			return l, nil
-		}
-	} else if l := parseSlogLevel(t); l != 0 {
-		return l, nil
-	}
 	return 0, fmt.Errorf("%q is not a level (trace, debug, info, warn, error, fatal, panic)", jsonline.Clip(s, 64))
-}
-
-// levelFromPythonNumber reads Python's numbers. A custom level counts as the named one below it, as
-// logging.Logger.isEnabledFor orders them.
-func levelFromPythonNumber(n int) Level {
-	if n <= 0 || n > 100 {
-		return 0
-	}
-	return min(Trace+Level(n/10), Fatal)
-}
-
-// parseSlogLevel reads slog's form of a level between the named ones, "INFO+2", "DEBUG-4".
-func parseSlogLevel(s string) Level {
-	var l slog.Level
-	switch err := l.UnmarshalText([]byte(s)); {
-	case err != nil:
-		return 0
-	case l < slog.LevelDebug:
-		return Trace
-	case l < slog.LevelInfo:
-		return Debug
-	case l < slog.LevelWarn:
-		return Info
-	case l < slog.LevelError:
-		return Warn
-	}
-	return Error
 }

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/format/recordtext"
 	"github.com/logbraid/logbraid/internal/format/textline"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -39,7 +40,7 @@ func reduceToMessage(r *record.Record) {
 	case strings.Contains(r.Msg, "\n") && javaPrefix.matches(r.Msg):
 		r.Msg = r.Msg[len(javaPrefix.FindString(r.Msg)):]
 	case levelPrefix.matches(head) && !strings.Contains(r.Msg, "\n"):
-		r.Msg = cmp.Or(record.SplitText(r.Line).Msg, r.Msg) // a line of pairs alone has no other text
+		r.Msg = cmp.Or(recordtext.Split(r.Line).Msg, r.Msg) // a line of pairs alone has no other text
 	}
 	for _, key := range []string{" err=", " error="} { // after the message, as slog's default logger prints it
 		if i := strings.Index(r.Msg, key); i > 0 {

@@ -8,10 +8,10 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/format/recordtext"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/reader"
-	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // maxListedEndings is how many jobs are listed next to the error groups.
@@ -92,7 +92,7 @@ func FormatTaskAge(t wire.Task) string {
 // FormatTaskFields formats a task's fields as in a record's text.
 func FormatTaskFields(t wire.Task) string {
 	var texts []string
-	for _, f := range record.SplitText(t.Fields).Fields {
+	for _, f := range recordtext.Split(t.Fields).Fields {
 		texts = append(texts, f.Text)
 	}
 	return strings.Join(texts, " ")

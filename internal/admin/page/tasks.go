@@ -11,10 +11,10 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/control"
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/format/recordtext"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
-	"github.com/logbraid/logbraid/pkg/record"
 )
 
 const (
@@ -94,7 +94,7 @@ func newTaskRow(t wire.Task) taskRow {
 		Filter: "worker=" + filter.Quote(t.Worker),
 		Since:  t.Started.UTC().Truncate(time.Millisecond), // a record's time may be coarser than the task's
 	}
-	for _, f := range record.SplitText(t.Fields).Fields {
+	for _, f := range recordtext.Split(t.Fields).Fields {
 		if condition := newTextSpan(f.Text, f.Key, f.Value).Filter; condition != "" && f.Key != "pid" {
 			// In Python's records a task field "pid" is renamed.
 			row.Filter += " " + condition

@@ -1,18 +1,18 @@
-package record
+package recordtext
 
 import (
 	"strings"
 	"testing"
 )
 
-func TestSplitTextMatchesAppendText(t *testing.T) {
+func TestSplitMatchesAppend(t *testing.T) {
 	line := []byte(`{"level":"warn","logger":"a b","msg":"x\n\u202e","k\u001b":[1, 2],"error":"no no","stack":"a\n\tb","caller":"f.go:1","foreign":true,"original_length":9,"worker":"w]"}`)
-	p := SplitText(line)
+	p := Split(line)
 	got := p.Logger + "[" + p.Worker + "] " + p.Msg
 	for _, f := range p.Fields {
 		got += " " + f.Text
 	}
-	if _, want, _ := strings.Cut(string(AppendText(nil, line, TextOptions{Stack: true})), "WARN  "); got+"\n"+p.Stack != want {
+	if _, want, _ := strings.Cut(string(Append(nil, line, Options{Stack: true})), "WARN  "); got+"\n"+p.Stack != want {
 		t.Errorf("%+v\nwant %s", p, want)
 	}
 }

@@ -1,4 +1,4 @@
-package record
+package recordtext
 
 import (
 	"bytes"
@@ -9,15 +9,10 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// NewTextAppender returns a function like [AppendText] that arranges each record by a [layout], such as
-// "{date} {clock},{ms} {level:5} {logger}: {msg}{fields}". It fails only if the layout is invalid.
-//
-// An empty layout gives the line of AppendText; the options Worker and App apply only to that line. The function caches
-// the conversion to o.Zone, so it is not safe for concurrent use.
-//
-// [layout]: https://github.com/logbraid/logbraid/blob/main/docs/reference/handlers.md#your-own-layout
-func NewTextAppender(layout string, o TextOptions) (func(dst, line []byte) []byte, error) {
-	f := &textFormat{options: o, times: zoneCache{zone: o.Zone}}
+// NewAppender returns a function like [Append] that arranges each record by a layout, or as Append does if that is empty.
+// The function keeps caches, so it is not safe for concurrent use.
+func NewAppender(layout string, o Options) (func(dst, line []byte) []byte, error) {
+	f := &textFormat{options: o, times: zoneCache{zone: o.Zone}, trailers: new(jsonline.TrailerScanner)}
 	if layout != "" {
 		parsed, err := parseLayout(layout)
 		if err != nil {
@@ -31,10 +26,8 @@ func NewTextAppender(layout string, o TextOptions) (func(dst, line []byte) []byt
 // missingValue is shown for a placeholder whose value the record lacks.
 const missingValue = '-'
 
-// pythonLevelNames are the names of Python's logging. It has none for trace, which has loguru's.
-var pythonLevelNames = [...]string{
-	Trace: "TRACE", Debug: "DEBUG", Info: "INFO", Warn: "WARNING", Error: "ERROR", Fatal: "CRITICAL", Panic: "CRITICAL",
-}
+// pythonLevelNames are the names of Python's logging, by level. It has none for trace, which has loguru's.
+var pythonLevelNames = [...]string{"", "TRACE", "DEBUG", "INFO", "WARNING", "ERROR", "CRITICAL", "CRITICAL"}
 
 // appendLayout appends a record's first line by the layout, without its newline.
 func (f *textFormat) appendLayout(dst, line []byte, v *recordView, fields []field) []byte {
@@ -78,7 +71,7 @@ func (f *textFormat) appendLayout(dst, line []byte, v *recordView, fields []fiel
 }
 
 // colorOf returns the colour that the standard line gives to a placeholder's value, if any.
-func (p *palette) colorOf(kind placeholder, level Level) string {
+func (p *palette) colorOf(kind placeholder, level int8) string {
 	switch kind {
 	case placeTime, placeDate, placeClock, placeMillis:
 		return p.faint

@@ -1,4 +1,4 @@
-package record
+package recordtext
 
 import (
 	"fmt"
@@ -19,8 +19,8 @@ func TestAppendShownMessage(t *testing.T) {
 		line := fmt.Appendf(nil, `{"time":"2027-01-04T10:00:00.000000000Z","level":"error","logger":"web","msg":%q%s,`+
 			`"app":"a","worker":"w","run":"R","seq":1}`, tt.msg, tt.fields)
 		got, shortened := AppendShownMessage(nil, line)
-		if string(got) != tt.want || shortened != (tt.want != "") || shortened && SplitText(line).Msg != tt.want {
-			t.Errorf("%q: got %q, %v and the text %q, want %q", tt.msg, got, shortened, SplitText(line).Msg, tt.want)
+		if string(got) != tt.want || shortened != (tt.want != "") || shortened && Split(line).Msg != tt.want {
+			t.Errorf("%q: got %q, %v and the text %q, want %q", tt.msg, got, shortened, Split(line).Msg, tt.want)
 		}
 	}
 }
