@@ -12,6 +12,7 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/base/private"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -177,7 +178,7 @@ func TestReportRefusedReturnsAfterClose(t *testing.T) {
 	closeNow(t, c)
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
-	c.ReportRefused(ctx, "127.0.0.1", "malformed request")
+	private.Of(c).ReportRefused(ctx, "127.0.0.1", "malformed request")
 	if ctx.Err() != nil {
 		t.Error("ReportRefused waited until its context ended")
 	}

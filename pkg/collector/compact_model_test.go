@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
@@ -201,7 +202,7 @@ func (m *tableModel) compare() {
 		}
 	}
 	var job Stats
-	m.table.fillJobStats(&Job{}, &job)
+	m.table.fillJobStats(&layout.Job{}, &job)
 	if got, want := job.Totals.Sub(job.Before), m.totals.Sub(m.atStart); got != want || job.SinceStart.State != s.SinceStart.State {
 		m.t.Fatalf("the job has %+v and %v, want %+v and %v", got, job.SinceStart, want, s.SinceStart)
 	}
@@ -219,7 +220,7 @@ func (m *tableModel) compareFiles() {
 	}
 	m.killAll()
 	m.wait(20 * 365 * day)
-	m.closeRuns(Job{}, m.maxRuns)
+	m.closeRuns(layout.Job{}, m.maxRuns)
 	m.compact()
 	if got := m.stats().RunCount; got != m.maxRuns {
 		m.t.Errorf("the table has %d runs in the end, want %d", got, m.maxRuns)

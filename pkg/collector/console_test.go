@@ -246,10 +246,9 @@ func TestOnlyConsoleStallsOnAWriteErrorUnlessAJobsReaderHasLeft(t *testing.T) {
 		ofJob    bool
 		wantAcks int
 	}{{syscall.ENOSPC, true, 0}, {syscall.EPIPE, true, 1}, {syscall.EPIPE, false, 0}} {
-		r := newRigWith(t, Config{
-			Dir: t.TempDir(), Handlers: []string{"console://stdout"},
-			ConsoleOut: erringWriter{tt.err}, ConsoleErr: io.Discard, ConsoleReaderMayLeave: tt.ofJob,
-		})
+		cfg := Config{Dir: t.TempDir(), Handlers: []string{"console://stdout"}, ConsoleOut: erringWriter{tt.err}, ConsoleErr: io.Discard}
+		cfg.options().ConsoleReaderMayLeave = tt.ofJob
+		r := newRigWith(t, cfg)
 		p := newPublisher("etl", "w1")
 		p.log(1, record.Info, "l", "m")
 		r.enqueue(p, 1, 1)

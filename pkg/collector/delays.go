@@ -23,31 +23,6 @@ type Delays struct {
 	Seconds float64                 `json:"seconds"` // the sum of all delays
 }
 
-// Since returns the difference between d and an earlier snapshot.
-func (d Delays) Since(earlier Delays) Delays {
-	for i, n := range earlier.Records {
-		d.Records[i] -= n
-	}
-	d.Seconds -= earlier.Seconds
-	return d
-}
-
-// Within returns the latency quantile for share (0 to 1), rounded up to its bucket's bound. It returns 0 if there are no
-// records.
-func (d Delays) Within(share float64) time.Duration {
-	var all, sum uint64
-	for _, n := range d.Records {
-		all += n
-	}
-	for i, n := range d.Records {
-		sum += n
-		if all > 0 && float64(sum) >= share*float64(all) {
-			return DelaySteps[i]
-		}
-	}
-	return 0
-}
-
 // A delaySample is a batch that waits for its commit.
 type delaySample struct {
 	loggedAt    time.Time // the log call of its oldest record

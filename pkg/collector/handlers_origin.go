@@ -29,8 +29,8 @@ func (c Config) handlerOriginFromEnv(redactedURL string) string {
 	switch {
 	case len(urls) == 0:
 		return "default handler"
-	case c.HandlersOrigin != "":
-		return c.HandlersOrigin
+	case c.options().HandlersOrigin != "":
+		return c.options().HandlersOrigin
 	case slices.ContainsFunc(urls, isFromCode):
 		return "Config.Handlers"
 	}

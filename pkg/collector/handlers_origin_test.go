@@ -12,17 +12,18 @@ import (
 func TestHandlerErrorNamesItsOrigin(t *testing.T) {
 	const good, bad = "console://stderr", "file://elsewhere/a.log"
 	for _, tt := range []struct {
-		variable string
-		cfg      Config
-		want     string
+		variable, flag string
+		cfg            Config
+		want           string
 	}{
-		{"", Config{Handlers: []string{bad}}, "Config.Handlers"},
-		{good, Config{Handlers: []string{good, bad}}, "Config.Handlers"},
-		{bad, Config{Handlers: []string{good, bad}}, "LOGBRAID_HANDLERS"},
-		{bad, Config{Handlers: []string{bad}, HandlersOrigin: "--handler"}, "--handler"},
+		{"", "", Config{Handlers: []string{bad}}, "Config.Handlers"},
+		{good, "", Config{Handlers: []string{good, bad}}, "Config.Handlers"},
+		{bad, "", Config{Handlers: []string{good, bad}}, "LOGBRAID_HANDLERS"},
+		{bad, "--handler", Config{Handlers: []string{bad}}, "--handler"},
 	} {
 		t.Setenv("LOGBRAID_HANDLERS", tt.variable)
 		tt.cfg.Dir = t.TempDir()
+		tt.cfg.options().HandlersOrigin = tt.flag
 		if err := tt.cfg.Validate(); err == nil || !strings.HasPrefix(err.Error(), tt.want+`="`+bad) {
 			t.Errorf("variable %q, handlers %q: got %v, want an error about %s", tt.variable, tt.cfg.Handlers, err, tt.want)
 		}

@@ -16,7 +16,9 @@ func lastRecord() (record.Level, string, []slog.Attr) {
 func TestStartFieldsAndLastRecordAreWritten(t *testing.T) {
 	b, dir := startServer(t), t.TempDir()
 	log := &rig{t: t, logDir: dir}
-	c := b.start(t, Config{Dir: dir, StartFields: []slog.Attr{slog.String("command", "load")}, LastRecord: lastRecord})
+	cfg := Config{Dir: dir, StartFields: []slog.Attr{slog.String("command", "load")}}
+	cfg.options().LastRecord = lastRecord
+	c := b.start(t, cfg)
 	if got := log.read("app.jsonl"); !strings.Contains(got, `"command":"load"`) {
 		t.Errorf("when Start returns, the log has %q; want a record with the command load", got)
 	}
@@ -33,9 +35,10 @@ func TestStartFieldsAndLastRecordAreWritten(t *testing.T) {
 
 func TestCloseSucceedsIfLastRecordHitsFullDisk(t *testing.T) {
 	fs := newFaultFS()
-	c := startServer(t).start(t, Config{Dir: t.TempDir(), FSync: "never", fs: fs, LastRecord: func() (record.Level, string, []slog.Attr) {
+	cfg := Config{Dir: t.TempDir(), FSync: "never", fs: fs}
+	cfg.options().LastRecord = func() (record.Level, string, []slog.Attr) {
 		fs.failWith(syscall.ENOSPC)
 		return lastRecord()
-	}})
-	closeNow(t, c)
+	}
+	closeNow(t, startServer(t).start(t, cfg))
 }

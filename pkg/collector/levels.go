@@ -13,7 +13,6 @@ import (
 
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // A LevelChange temporarily sets the log levels of running workers.
@@ -38,7 +37,7 @@ func (change LevelChange) Validate() error {
 		err = errors.New("no level given, such as etl.load=debug")
 	}
 	for _, pattern := range slices.Concat(change.Apps, change.Workers) {
-		_, patternErr := record.ParsePatterns(pattern)
+		_, patternErr := units.ParsePatterns(pattern)
 		err = errors.Join(err, patternErr)
 	}
 	if change.For <= 0 || change.For > 24*time.Hour {

@@ -2,7 +2,6 @@ package collector
 
 import (
 	"cmp"
-	"context"
 	"log/slog"
 	"slices"
 	"strconv"
@@ -154,19 +153,6 @@ func (m rejectedMessage) appendJSON(dst []byte, now time.Time) []byte {
 	dst = append(dst, `,"payload":`...)
 	dst = jsonline.AppendString(dst, string(m.payload[:min(len(m.payload), m.limit)]))
 	return append(dst, '}', '\n')
-}
-
-// Used by logbraid itself, for the OTLP input.
-//
-// ReportRefused lets an input in front of the collector report a request whose records are lost: the input has refused
-// it, and the sender will not retry. The loss is logged, and counts against the verdict as "refused". Do not report
-// unauthenticated requests, or any client could spoil the verdict.
-//
-// It returns when the finding is committed, or when ctx ends. While the log cannot be written it returns at once, and
-// the finding waits in memory.
-func (c *Collector) ReportRefused(ctx context.Context, sender, reason string) {
-	c.writer.refusals.add(sender, reason)
-	c.writer.flushCollectorRecords(ctx)
 }
 
 // refusalCounter sums up refused requests until the writer takes them. Any goroutine may add one.

@@ -3,34 +3,12 @@ package collector
 import (
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
-
-// Used by logbraid itself, for masters that share a directory.
-//
-// A Job identifies one of the jobs that use a collector. The zero value is a master that does not share its directory.
-type Job struct {
-	ID      string            // the prefix of its run IDs; "" if they name no job
-	Joined  time.Time         // when it joined a directory that another job held; zero if it started the collector
-	Earlier map[string]Totals // its keys are the runs that began before the job
-}
-
-// Used by logbraid itself. A master's Stats has these counters for its own job.
-//
-// JobStats is Stats with Runs, Totals, Before, NoFile and SinceStart limited to one job.
-func (c *Collector) JobStats(j Job) Stats {
-	return c.stats(func(s *Stats) { c.writer.table.fillJobStats(&j, s) })
-}
-
-// Used by logbraid itself. Most programs want [Collector.Stats].
-//
-// TotalsByRun returns the committed totals of each publisher's run in the run table, by run ID, as for Job.Earlier. It
-// is cheaper than Stats. The caller owns the map.
-func (c *Collector) TotalsByRun() map[string]Totals { return c.writer.table.totalsByRun() }
 
 func (t *runTable) totalsByRun() map[string]Totals {
 	t.mu.Lock()
@@ -48,36 +26,8 @@ func (t *runTable) totalsByRun() map[string]Totals {
 	return totals
 }
 
-// Owns reports whether a run belongs to the job. A run that names no job, such as that of a worker on another machine, belongs
-// to the job that found the directory free. A job's own start and end records belong to no job.
-func (j *Job) Owns(id record.Identity) bool {
-	job := wire.JobOf(id.Run)
-	if job == "" {
-		return j.Joined.IsZero()
-	}
-	return job == j.ID && (id.App != ownApp || id.Worker != wire.JobWorkerName)
-}
-
-// covers reports whether a run counts in the job's numbers. A job that shares its directory leaves out earlier runs.
-func (j *Job) covers(id record.Identity) bool {
-	if j == nil {
-		return true
-	}
-	return j.Owns(id) && (j.ID == "" || !j.isEarlierRun(id))
-}
-
-func (j *Job) isEarlierRun(id record.Identity) bool {
-	_, earlier := j.Earlier[id.Run]
-	return earlier
-}
-
-// isJobOfRun reports whether a run names the job. All of such a run counts, also what an earlier collector has taken.
-func (j *Job) isJobOfRun(id record.Identity) bool {
-	return j != nil && j.ID != "" && wire.JobOf(id.Run) == j.ID
-}
-
 // fillJobStats is fillSummary with a row for each run of a job, and with the totals and SinceStart limited to it.
-func (t *runTable) fillJobStats(j *Job, s *Stats) {
+func (t *runTable) fillJobStats(j *layout.Job, s *Stats) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.fillSummaryLocked(s)
@@ -91,19 +41,19 @@ func (t *runTable) fillJobStats(j *Job, s *Stats) {
 	findings := []Finding{{Cause: verdict.Unfinished, Count: forgotten.unfinished}}
 	count := func(r *runState) {
 		s.Totals.add(r.committed)
-		if !j.isJobOfRun(r.id) {
+		if !j.IsNamedBy(r.id) {
 			s.Before = s.Before.Add(r.startTotals)
 		}
 		findings = append(findings, r.findingsSinceStart(j)...)
 	}
 	for _, r := range forgotten.failed {
-		if j.covers(r.id) {
+		if j.Covers(r.id) {
 			count(r)
 		}
 	}
 	s.Runs = []RunStats{}
 	for _, r := range t.runs {
-		if r.isListed() && j.covers(r.id) {
+		if r.isListed() && j.Covers(r.id) {
 			count(r)
 			s.Runs = append(s.Runs, r.row())
 		}
@@ -113,15 +63,15 @@ func (t *runTable) fillJobStats(j *Job, s *Stats) {
 }
 
 // addPackedRunsLocked adds a job's packed runs to the rows and the totals.
-func (t *runTable) addPackedRunsLocked(j *Job, s *Stats) {
+func (t *runTable) addPackedRunsLocked(j *layout.Job, s *Stats) {
 	if t.packed == t.startPacked && (j.ID == "" || !strings.Contains(string(t.packed), j.ID)) {
 		return // a short job does not pay for the age of its directory
 	}
 	for r := range t.packed.All() {
-		if !j.covers(record.Identity{Run: r.ID}) || !t.countsForJobs(r.ID) {
+		if !j.Covers(record.Identity{Run: r.ID}) || !t.countsForJobs(r.ID) {
 			continue
 		}
-		if row := t.packedRow(r); j.covers(record.Identity{App: row.App, Worker: row.Worker, Run: row.Run}) {
+		if row := t.packedRow(r); j.Covers(record.Identity{App: row.App, Worker: row.Worker, Run: row.Run}) {
 			s.Totals = s.Totals.Add(row.Totals)
 			s.Runs = append(s.Runs, row)
 		}
@@ -144,7 +94,7 @@ type forgottenRuns struct {
 }
 
 type forgottenOfJob struct {
-	// failed holds the newest closed runs with findings. Only Job.Earlier shows whose findings they are.
+	// failed holds the newest closed runs with findings. Only Job.IsEarlier shows whose findings they are.
 	failed []*runState
 	// The sums of the others.
 	before, added Totals
@@ -171,7 +121,7 @@ func (f *forgottenRuns) add(r *runState, running func(job string) bool) {
 	if !r.isListed() {
 		return
 	}
-	p, job := r.committed, Job{ID: strings.Clone(wire.JobOf(r.id.Run))}
+	p, job := r.committed, layout.Job{ID: strings.Clone(wire.JobOf(r.id.Run))}
 	heard := r.contact.wasHeard()
 	if !p.ended && heard {
 		f.unfinished++
@@ -195,16 +145,16 @@ func (f *forgottenRuns) add(r *runState, running func(job string) bool) {
 	f.byJob[job.ID] = runs
 }
 
-func (f *forgottenOfJob) addTotals(r *runState, j *Job) {
+func (f *forgottenOfJob) addTotals(r *runState, j *layout.Job) {
 	f.added.add(r.committed)
-	if !j.isJobOfRun(r.id) {
+	if !j.IsNamedBy(r.id) {
 		f.before = f.before.Add(r.startTotals)
 		f.added = f.added.Sub(r.startTotals)
 	}
 }
 
 // ofJob returns the forgotten runs that a job owns.
-func (f forgottenRuns) ofJob(j *Job) forgottenOfJob {
+func (f forgottenRuns) ofJob(j *layout.Job) forgottenOfJob {
 	runs := f.byJob[j.ID]
 	if unnamed := f.byJob[""]; j.ID != "" && j.Joined.IsZero() {
 		runs.failed = slices.Concat(runs.failed, unnamed.failed)

@@ -7,10 +7,11 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-func workerOf(j Job, app, worker string) *publisher {
+func workerOf(j layout.Job, app, worker string) *publisher {
 	p := newPublisher(app, worker)
 	p.id.Run = wire.JobRunID(j.ID, p.id.Run)
 	return p
@@ -24,7 +25,7 @@ func (r *rig) enqueueKilledRelay(p *publisher) {
 	r.commitNext()
 }
 
-func (r *rig) expectJob(j Job, written uint64, want counts) {
+func (r *rig) expectJob(j layout.Job, written uint64, want counts) {
 	r.t.Helper()
 	var s Stats
 	r.table.fillJobStats(&j, &s)
@@ -39,7 +40,7 @@ func (r *rig) expectJob(j Job, written uint64, want counts) {
 
 func TestVerdictsOfJobsThatShareACollector(t *testing.T) {
 	r, hourAgo := jsonRig(t).restart(), time.Now().Add(-time.Hour)
-	leader, killed, lossy := Job{ID: wire.NewRunID()}, Job{ID: wire.NewRunID(), Joined: hourAgo}, Job{ID: wire.NewRunID(), Joined: hourAgo}
+	leader, killed, lossy := layout.Job{ID: wire.NewRunID()}, layout.Job{ID: wire.NewRunID(), Joined: hourAgo}, layout.Job{ID: wire.NewRunID(), Joined: hourAgo}
 	r.enqueueKilledRelay(workerOf(killed, "etl", "w1"))
 	p, own := workerOf(lossy, "etl", "w1"), workerOf(lossy, ownApp, wire.JobWorkerName)
 	p.log(5, record.Info, "l", "m")
@@ -58,18 +59,18 @@ func TestVerdictsOfJobsThatShareACollector(t *testing.T) {
 
 	r.onStreamGap(3, "purged")
 	r.expectJob(killed, 1, counts{verdict.RelayKilled: 1, verdict.StreamGap: 1})
-	r.expectJob(Job{ID: wire.NewRunID(), Joined: time.Now().Add(time.Hour)}, 0, nil)
+	r.expectJob(layout.Job{ID: wire.NewRunID(), Joined: time.Now().Add(time.Hour)}, 0, nil)
 }
 
 func TestRelayKilledFindingOutlivesItsRun(t *testing.T) {
 	r, old := newTableRig(t, 128), newPublisher("etl", "cron")
-	job, neighbour := Job{Earlier: map[string]Totals{old.id.Run: {}}}, Job{ID: wire.NewRunID()}
+	job, neighbour := layout.Job{IsEarlier: func(run string) bool { return run == old.id.Run }}, layout.Job{ID: wire.NewRunID()}
 	r.enqueueKilledRelay(old)
 	r.expectJob(job, 1, nil)
 	r.enqueueKilledRelay(newPublisher("etl", "cron"))
 	for i := range 300 {
 		r.wait(time.Second)
-		p := workerOf([]Job{job, neighbour}[i%2], "etl", "cron")
+		p := workerOf([]layout.Job{job, neighbour}[i%2], "etl", "cron")
 		p.log(1, record.Info, "l", "m")
 		r.enqueue(p, 1, 1)
 		r.enqueueEnd(p)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -21,12 +22,12 @@ func TestNoFileCountsWhatTheFilesLack(t *testing.T) {
 			Handlers: []string{"json://DIR/a.jsonl?" + pick(filters...), "file://DIR/b.log?" + pick(filters...)},
 			Extra:    []UserHandler{{Name: "not a file", Handle: func(Lines) error { return nil }}},
 		})
-		holder, joiner := Job{ID: wire.NewRunID()}, Job{ID: wire.NewRunID(), Joined: time.Now()}
+		holder, joiner := layout.Job{ID: wire.NewRunID()}, layout.Job{ID: wire.NewRunID(), Joined: time.Now()}
 		var missing [4]uint64 // of the holder, the joiner, a run that names no job, and an earlier run
 		for i, prefix := range []string{holder.ID + "-", joiner.ID + "-", "", ""} {
 			p := newPublisher("etl", pick("w1", "w2"))
 			p.id.Run = prefix + wire.NewRunID()
-			holder.Earlier = map[string]Totals{p.id.Run: {}}
+			holder.IsEarlier = func(run string) bool { return run == p.id.Run }
 			for n := range 30 {
 				level := record.Info + record.Level(random.IntN(3))
 				p.log(1, level, pick("a", "b"), fmt.Sprintf("row-%d-%d %s", i, n, pick("red", "blue")))
@@ -66,7 +67,7 @@ func TestNoFileCountsOutliveTheirRuns(t *testing.T) {
 	r.commitNext()
 	c := &r.table.noFile
 	c.compact(nil, func(job string) bool { return job == running })
-	if got := c.ofJob(&Job{ID: running}); got != 5 || len(c.byRun)+len(c.byJob) != 2 {
+	if got := c.ofJob(&layout.Job{ID: running}); got != 5 || len(c.byRun)+len(c.byJob) != 2 {
 		t.Errorf("got %d from %+v, want 5 from two entries", got, c)
 	}
 }

@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"maps"
 	"reflect"
 	"testing"
 	"testing/synctest"
@@ -11,19 +12,19 @@ func TestDelaysHistogram(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ago := func(d time.Duration, n int) []delaySample { return []delaySample{{time.Now().Add(-d), n}} }
 		var d Delays
-		if d.Within(1) != 0 {
-			t.Errorf("with no records: got %v, want Within(1) to be 0", d)
-		}
 		d.add(ago(-time.Hour, 1)) // a clock that is ahead
 		d.add(ago(time.Millisecond, 98))
 		d.add(ago(time.Second+1, 1))
-		if half, most, all := d.Within(0.5), d.Within(0.99), d.Within(1); half != time.Millisecond || most != time.Millisecond || all != 2*time.Second {
-			t.Errorf("half within %v, 99 %% within %v, all within %v; want 1ms, 1ms and 2s", half, most, all)
-		}
-		before := d
 		d.add(ago(48*time.Hour, 1))
-		if newest := d.Since(before); newest.Within(0.5) != 24*time.Hour || newest.Seconds != 48*3600 {
-			t.Errorf("newest: got %+v, want half within 24h and a sum of 48h", newest)
+		got := map[time.Duration]uint64{}
+		for i, n := range d.Records {
+			if n > 0 {
+				got[DelaySteps[i]] = n
+			}
+		}
+		want := map[time.Duration]uint64{DelaySteps[0]: 1, time.Millisecond: 98, 2 * time.Second: 1, 24 * time.Hour: 1}
+		if !maps.Equal(got, want) || int(d.Seconds) != 48*3600+1 {
+			t.Errorf("got %v and a sum of %v s, want %v and a sum of 48h1s", got, d.Seconds, want)
 		}
 	})
 }

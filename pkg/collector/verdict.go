@@ -7,6 +7,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/internal/store/undelivered"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -92,19 +93,19 @@ func (p progress) runCounts() verdict.RunCounts {
 }
 
 // findingsSinceStart returns what a run counts against a job, or with nil against the collector, apart from its totals.
-func (r *runState) findingsSinceStart(j *Job) (findings []Finding) {
+func (r *runState) findingsSinceStart(j *layout.Job) (findings []Finding) {
 	add := func(cause verdict.Cause) {
 		findings = append(findings, Finding{Cause: cause, Count: 1, Detail: r.id.App + "/" + r.id.Worker})
 	}
 	switch {
 	case r.committed.ended || r.active():
-	case !r.contact.wasHeard() && !j.isJobOfRun(r.id): // not heard from, and not named after this job
+	case !r.contact.wasHeard() && !j.IsNamedBy(r.id): // not heard from, and not named after this job
 	case r.committed.vanished:
 		add(verdict.Vanished)
 	default:
 		add(verdict.Unfinished)
 	}
-	if cause := r.committed.verdictState.tailLossCause; cause != "" && j != nil && !j.isEarlierRun(r.id) {
+	if cause := r.committed.verdictState.tailLossCause; cause != "" && j != nil && !j.BeganAfter(r.id) {
 		add(cause)
 	}
 	return findings
@@ -114,7 +115,7 @@ func (r *runState) findingsSinceStart(j *Job) (findings []Finding) {
 // runs that j covers, and ofRuns their other findings.
 // For a directory-wide finding, each job that was running reports the total since the collector's start. An earlier
 // job's live workers and killed relays do not count, and neither does a power loss before the job's start.
-func (t *runTable) verdictSinceStartLocked(j *Job, s *Stats, ofRuns []Finding) Verdict {
+func (t *runTable) verdictSinceStartLocked(j *layout.Job, s *Stats, ofRuns []Finding) Verdict {
 	h := t.history.WithIncidents(t.pendingIncidents...)
 	current, before, old := s.Totals, s.Before, &t.startHistory
 	findings := []Finding{
@@ -134,7 +135,7 @@ func (t *runTable) verdictSinceStartLocked(j *Job, s *Stats, ofRuns []Finding) V
 		if i := rejectionIndex(old, r.Run); i >= 0 {
 			r.Records = verdict.SubSat(r.Records, old.Rejections[i].Records)
 		}
-		if j.covers(record.Identity{Run: r.Run}) {
+		if j.Covers(record.Identity{Run: r.Run}) {
 			findings = append(findings, Finding{Cause: verdict.Rejected, Count: r.Records, Detail: r.Reason})
 		}
 	}

@@ -60,11 +60,6 @@ func (m *Master) JoinToken() (string, error) {
 	return token.Encode(), nil
 }
 
-// Used by logbraid itself: the commands print the hint. Workers need [Master.JoinToken].
-//
-// JoinHint returns a human-readable line on how other machines join, without the secret, or "" if none can.
-func (m *Master) JoinHint() string { return m.mode().joinHint() }
-
 // issueJoinToken issues the join token for a server that listens at this address.
 func (l *leader) issueJoinToken(at *net.TCPAddr) error {
 	host := l.listenHost

@@ -1,7 +1,6 @@
 package record
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -31,19 +30,6 @@ func (f Filter) MatchIdentity(app, worker string) bool {
 
 // MatchLogger reports whether a logger passes the filter's Loggers.
 func (f Filter) MatchLogger(name string) bool { return matchList(f.Loggers, name, matchDottedName) }
-
-// ParsePatterns parses a comma-separated list of patterns for a Filter. Spaces around a pattern are ignored.
-func ParsePatterns(text string) ([]string, error) {
-	var patterns []string
-	for p := range strings.SplitSeq(text, ",") {
-		p = strings.TrimSpace(p)
-		if p == "" || p == "!" {
-			return nil, fmt.Errorf("%q has an empty pattern", text)
-		}
-		patterns = append(patterns, p)
-	}
-	return patterns, nil
-}
 
 func matchList(patterns []string, name string, match func(pattern, name string) bool) bool {
 	included := !slices.ContainsFunc(patterns, func(p string) bool { return !strings.HasPrefix(p, "!") })

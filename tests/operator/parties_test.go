@@ -16,6 +16,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin"
 	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/private"
 	"github.com/logbraid/logbraid/internal/input/otlpin"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/consumer"
@@ -111,7 +112,7 @@ func (s *site) startInput() {
 	s.input, err = otlpin.New(otlpin.Config{
 		NATS: s.login("otlp"), Prefix: "logs", Stream: "LOGS", Diagnostics: s.logger("otlp"),
 		Stalled:   func() bool { return s.collector.Summary().Stalled != "" },
-		OnRefused: s.collector.ReportRefused,
+		OnRefused: private.Of(s.collector).ReportRefused,
 	}, otlpToken)
 	testutil.Must(s, err)
 	s.Cleanup(func() { s.input.Close(context.Background()) })

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/private"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -167,7 +168,7 @@ func remoteScenario(ctx context.Context, m *embedded.Master) error {
 	_, noToken := m.JoinToken()
 	stats := m.Stats()
 	got := fmt.Sprint(errors.Is(noLevels, embedded.ErrNoCollector), errors.Is(noToken, embedded.ErrNoCollector), m.Collector() == nil,
-		m.Job()+m.PageURL()+m.JoinHint() == "", m.URL() == os.Getenv("LOGBRAID_NATS_URL"), stats.Unconfirmed, !stats.Collector.SinceStart.Complete())
+		m.Job()+m.PageURL()+private.Of(m).JoinHint() == "", m.URL() == os.Getenv("LOGBRAID_NATS_URL"), stats.Unconfirmed, !stats.Collector.SinceStart.Complete())
 	if got != "true true true true true true true" {
 		return errors.New(got)
 	}

@@ -113,8 +113,8 @@ func (w *Watcher) View() View {
 			w.delays = collector.Delays{} // a different collector, or a restart
 		}
 		v.P50, v.P99 = w.lastView.P50, w.lastView.P99 // keep the last values while nothing is logged
-		if newest := r.Delays.Since(w.delays); newest.Within(1) > 0 {
-			v.P50, v.P99 = newest.Within(0.5), newest.Within(0.99)
+		if newest := status.DelaysSince(r.Delays, w.delays); status.DelayQuantile(newest, 1) > 0 {
+			v.P50, v.P99 = status.DelayQuantile(newest, 0.5), status.DelayQuantile(newest, 0.99)
 		}
 		w.delays = r.Delays
 	}

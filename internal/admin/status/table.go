@@ -53,7 +53,7 @@ func (r Report) writeTable(w io.Writer, rows int) error {
 	if err := writeRuns(w, runs, r.Totals, rows); err != nil {
 		return err
 	}
-	fmt.Fprintln(w, "\n"+describeLatency(r.Delays.Within(0.5), r.Delays.Within(0.99)))
+	fmt.Fprintln(w, "\n"+describeLatency(DelayQuantile(r.Delays, 0.5), DelayQuantile(r.Delays, 0.99)))
 
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(t, "\nrecords\tbytes\tskipped\terrors\tfiles\t  handler")

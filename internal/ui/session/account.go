@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
+	"github.com/logbraid/logbraid/internal/base/private"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/store/undelivered"
-	"github.com/logbraid/logbraid/internal/wrap/host"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/embedded"
@@ -24,7 +24,7 @@ import (
 func (s *session) buildReport(closeErr error) *report {
 	stats := s.master.Stats()
 	r := &report{Job: s.master.Job(), Directory: s.Master.Dir, DirectoryVerdict: stats.Collector.Verdict, Unconfirmed: stats.Unconfirmed}
-	if !host.Of(s.master).Joined() { // they belong to the job that found the directory free
+	if !private.Of(s.master).Joined() { // they belong to the job that found the directory free
 		r.Foreign = stats.Collector.Foreign
 	}
 	r.NoFile = stats.Collector.NoFile
@@ -96,7 +96,7 @@ func (r *report) addProblem(text string) {
 // addErrorGroups adds the job's error groups to the report.
 func (s *session) addErrorGroups(ctx context.Context, r *report) {
 	var err error
-	req := s.mark.Request(s.master.Job(), host.Of(s.master).Joined())
+	req := s.mark.Request(s.master.Job(), private.Of(s.master).Joined())
 	r.ErrorGroups, r.ErrorsNote, err = groups.Summarize(ctx, r.Directory, req)
 	switch {
 	case ctx.Err() != nil:

@@ -10,17 +10,17 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/private"
 	"github.com/logbraid/logbraid/internal/broker/destination"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/ui/cli"
-	"github.com/logbraid/logbraid/internal/wrap/host"
 	"github.com/logbraid/logbraid/internal/wrap/process"
 )
 
 // close closes the master after the commands have ended. The job gets the status of the first command that failed, and the
 // time of the last exit.
 func (s *session) close(ctx context.Context) error {
-	master, attrs := host.Of(s.master), []slog.Attr{slog.Int("exit_status", 0)}
+	master, attrs := private.Of(s.master), []slog.Attr{slog.Int("exit_status", 0)}
 	var last time.Time
 	for _, m := range s.workers {
 		if exited := m.began.Add(m.Duration); exited.After(last) {
@@ -39,7 +39,7 @@ func (s *session) close(ctx context.Context) error {
 
 // abortStart ends a session in which a command could not be started.
 func (s *session) abortStart(ctx context.Context, supervisor *process.Supervisor, cause error) error {
-	master := host.Of(s.master)
+	master := private.Of(s.master)
 	exit, commandsFault := errors.AsType[*cli.ExitError](cli.WrapStartError(s.Command, cause))
 	if s.BestEffort && !commandsFault && len(s.workers) == 0 {
 		master.MarkStalled()
