@@ -54,14 +54,11 @@ func (q questions) selection() (flags string) {
 			"--filter logbraid_job="+q.oneOf(q.jobs...),
 		)
 		if name, _, _ := strings.Cut(flag, " "); name == "--filter" || name == "--where" || !strings.Contains(flags, name) {
-			flags += " " + flag // 0.16.0 ignores the first of two other flags with one name
+			flags += " " + flag // other flags may not be repeated
 		}
 	}
 	return flags
 }
-
-// programsRecords makes 0.16.0 aggregate only the program's records, as later releases do without it.
-const programsRecords = " --logger '!logbraid'"
 
 // command returns the i-th command. The kinds take turns.
 func (q questions) command(i int) string {
@@ -74,9 +71,9 @@ func (q questions) command(i int) string {
 		"logs -f --until-end --job " + q.oneOf("last", "1") + q.oneOf("", " -n 500", " --level warn", " --grep refused -C 1"),
 		"errors" + q.selection() + q.oneOf("", " --json", " --most"),
 		"errors" + q.oneOf("", " --new", " --level fatal", " "+group),
-		"query" + functions + programsRecords + q.selection() +
+		"query" + functions + q.selection() +
 			q.oneOf("", " --by worker", " --by logbraid_job,level", " --every 1s --json", " --related trial"),
-		"query 'first(gain)' 'last(trial)'" + programsRecords + q.selection() + q.oneOf(" --by route", " --by level --csv"),
+		"query 'first(gain)' 'last(trial)'" + q.selection() + q.oneOf(" --by route", " --by level --csv"),
 		"fields" + q.selection() + q.oneOf("", " --json"),
 		"jobs" + q.oneOf("", " --failed", " --app etl", " -n 2", " --since "+q.oneOf(q.times...)) + q.oneOf("", " --json", " --csv"),
 		"verify" + q.oneOf("", " --all", " --all --full", " --partial", " --json"),
