@@ -76,8 +76,9 @@ func pythonSources(hook bool) (map[string][]byte, error) {
 		sources["_logbraid_imports.py"] = "logbraid/_imports.py"
 		sources["_logbraid_calls.py"] = "hook/calls.py"
 	}
-	module, _ := fs.Glob(python.Files, "logbraid/*")
-	for _, name := range module {
+	top, _ := fs.Glob(python.Files, "logbraid/*.py")
+	subpackages, _ := fs.Glob(python.Files, "logbraid/*/*.py")
+	for _, name := range append(top, subpackages...) {
 		sources[name] = name
 	}
 	files := map[string][]byte{}
@@ -102,8 +103,7 @@ func writeSources(dir string, files map[string][]byte) (string, error) {
 	if filepath.Base(dir) != name {
 		return "", fmt.Errorf("%s is a symbolic link to %s", name, dir)
 	}
-	// Python would create its cache directories according to the umask, which may make them world-writable.
-	for _, sub := range []string{"__pycache__", "logbraid", "logbraid/__pycache__"} {
+	for _, sub := range sourceDirs(files) {
 		if err := mkdirReadable(filepath.Join(dir, sub)); err != nil {
 			return "", err
 		}
@@ -118,6 +118,16 @@ func writeSources(dir string, files map[string][]byte) (string, error) {
 		}
 	}
 	return dir, nil
+}
+
+// sourceDirs returns the directories that the files need, each after its parent. They include Python's cache directories, which
+// Python would create according to the umask, and so perhaps world-writable.
+func sourceDirs(files map[string][]byte) (dirs []string) {
+	for name := range files {
+		dirs = append(dirs, filepath.Dir(name), filepath.Join(filepath.Dir(name), "__pycache__"))
+	}
+	slices.Sort(dirs)
+	return slices.Compact(dirs)
 }
 
 // mkdirProtected creates a directory and its parents. It fails if another account could replace any of them.

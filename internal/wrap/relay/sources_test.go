@@ -3,6 +3,7 @@
 package relay
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -11,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-var someSources = map[string][]byte{"sitecustomize.py": []byte("ours"), "logbraid/__init__.py": nil}
+var someSources = map[string][]byte{"sitecustomize.py": []byte("ours"), "logbraid/__init__.py": nil, "logbraid/_tasks/__init__.py": nil}
 
 func TestPythonSourcePermissionsIgnoreUmask(t *testing.T) {
 	for _, umask := range []int{0, 0o027, 0o077} {
@@ -20,12 +21,25 @@ func TestPythonSourcePermissionsIgnoreUmask(t *testing.T) {
 		dir, err := writeSources(filepath.Join(base, "cache", "sources"), someSources)
 		syscall.Umask(was)
 		testutil.Must(t, err)
-		for name, want := range map[string]os.FileMode{"..": 0o755, ".": 0o755, "logbraid/__pycache__": 0o755, "sitecustomize.py": 0o644} {
+		for name, want := range map[string]os.FileMode{
+			"..": 0o755, ".": 0o755, "logbraid/__pycache__": 0o755, "logbraid/_tasks/__pycache__": 0o755, "sitecustomize.py": 0o644,
+		} {
 			if info, err := os.Stat(filepath.Join(dir, name)); err != nil || info.Mode().Perm() != want {
 				t.Errorf("umask %03o: %s: %v, %v", umask, name, info.Mode(), err)
 			}
 		}
 	}
+}
+
+// go:embed leaves out a name that begins with an underscore, unless a pattern matches it.
+func TestPythonSourcesHaveTheWholeModule(t *testing.T) {
+	files := testutil.Value(pythonSources(true))
+	testutil.Must(t, fs.WalkDir(os.DirFS("../../../python"), "logbraid", func(name string, _ fs.DirEntry, err error) error {
+		if filepath.Ext(name) == ".py" && len(files[name]) == 0 {
+			t.Errorf("%s is not embedded", name)
+		}
+		return err
+	}))
 }
 
 func TestDamagedPythonSourcesAreRewritten(t *testing.T) {
