@@ -4,8 +4,10 @@ from __future__ import annotations
 import mmap
 import os
 import sys
+from typing import Any
 
-from ._relay import system
+# The module behind os, whose functions a program may replace. _relay.py has its own, since it can import nothing.
+system: Any = sys.modules.get("posix") or sys.modules["nt"]
 
 
 class Descriptor:

@@ -14,7 +14,7 @@ import threading
 from typing import Callable
 
 from . import _locks
-from ._relay import system
+from ._descriptor import system
 
 _MADV_WIPEONFORK = 18  # of <sys/mman.h>, since Linux 4.14
 

@@ -11,15 +11,11 @@ import logging
 import os
 import time
 
-from . import _signals
+from . import _handler
 from ._table import Task
 
 _last = 0, ""  # the exception's id and its mark; signal handlers run in one thread
 _cancelled: collections.deque[tuple[float, Task]] = collections.deque(maxlen=64)  # the latest, with their times
-
-
-def is_interrupt(error: BaseException) -> bool:
-    return isinstance(error, KeyboardInterrupt) or isinstance(error, SystemExit) and _signals.from_handler(error)
 
 
 def mark(path: str, task: Task, error: BaseException | None = None, cancelled: float | None = None) -> None:
@@ -33,6 +29,7 @@ def mark(path: str, task: Task, error: BaseException | None = None, cancelled: f
             os.utime(name, (cancelled, cancelled))
     if error is not None:
         _last = id(error), name
+        _handler.on_exception_sent(_note_record)
 
 
 def note_cancelled(task: Task) -> None:
@@ -49,7 +46,7 @@ def take_cancelled() -> dict[Task, float]:
     return tasks
 
 
-def note_record(record: logging.LogRecord) -> None:
+def _note_record(record: logging.LogRecord) -> None:
     """Call logged for the exception of a record that "logbraid errors" shows."""
     if record.levelno >= logging.WARNING and isinstance(record.exc_info, tuple) and len(record.exc_info) == 3:
         logged(record.exc_info[1])

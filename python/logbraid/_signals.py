@@ -19,6 +19,10 @@ def from_handler(error: BaseException) -> bool:
     return False
 
 
+def is_interrupt(error: BaseException) -> bool:
+    return isinstance(error, KeyboardInterrupt) or isinstance(error, SystemExit) and from_handler(error)
+
+
 def reraise(error: BaseException) -> None:
     """Begin an except clause with this, also one for OSError: that includes TimeoutError."""
     if from_handler(error):

@@ -29,7 +29,7 @@ import threading
 from typing import Any, Callable, Iterator
 
 from . import _encode, _exits, _fork, _handler, _interrupts, _kept, _listener, _locks, _masks, _notice, _pipe
-from . import _processes, _relay
+from . import _processes, _relay, _signals
 from ._block import Block
 from ._descriptor import Descriptor, release
 from ._table import MOST_TEXT, Table, Task
@@ -290,7 +290,7 @@ def end(task: Task, error: BaseException | None) -> None:
     if table is None:
         return
     if error is not None and (task in table.overflow or task in table.open):
-        if _interrupts.is_interrupt(error):
+        if _signals.is_interrupt(error):
             _interrupts.mark(_path, task, error)
         if isinstance(error, _EXITS):
             _unwound = task

@@ -5,7 +5,7 @@ import logging
 import traceback
 from typing import Any, NamedTuple
 
-from . import _interrupts, _signals
+from . import _signals
 from ._encode import error_text, safe_str, type_name
 
 
@@ -81,7 +81,7 @@ def set_exception(record: logging.LogRecord, masked: str) -> None:
     kind, error, trace = record.exc_info
     name = type_name(kind)
     record.exc_text = masked or name
-    if not _interrupts.is_interrupt(error):  # which is recognized by its identity
+    if not _signals.is_interrupt(error):  # which is recognized by its identity
         if "".join(traceback.format_tb(trace)) not in masked:
             trace = None
         text = error_text(name, error, record.exc_text)[len(name + ": "):]
