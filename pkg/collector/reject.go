@@ -38,29 +38,33 @@ func (w *writer) reject(g *commitGroup, m *source.Message, b wire.Batch, lines [
 			payload = m.Data
 		}
 	}
-	if w.rejectedFile == nil {
-		var err error
-		w.rejectedFile, err = w.dir.OpenFile(rejectedFileName, logdir.FileOptions{RotateSize: maxRejectedFileSize, KeepFiles: 1})
-		if err != nil {
-			w.reporter.logThrottled(slog.LevelError, "cannot save rejected messages", "", "error", err)
-		}
-	}
 	ack := wire.Ack{Kind: wire.AckReject, Run: cmp.Or(b.Run, "-"), Reason: reason.Error()} // a reply must name a run
 	w.recordRejection(g, m, b, ack)
-	onlyCopy := m.FromStream() && b.Count > 0 && ack.RejectsRun() // the stream has acknowledged it
-	if w.rejectedFile != nil && (g.rejectedBytes < maxRejectedBytesPerCommit || onlyCopy) {
-		limit := maxRejectedPayload
-		if onlyCopy {
-			limit = maxGroupBytes
-		}
-		w.line = rejectedMessage{m, payload, limit, reason}.appendJSON(w.line[:0], time.Now())
-		w.rejectedFile.Append(w.line)
-		g.rejectedBytes += len(w.line)
+	switch {
+	case m.FromStream() && b.Count > 0 && ack.RejectsRun(): // the stream has acknowledged it, so this is the only copy
+		w.saveRejected(g, rejectedMessage{m, payload, maxGroupBytes, reason})
+	case g.rejectedBytes < maxRejectedBytesPerCommit:
+		w.saveRejected(g, rejectedMessage{m, payload, maxRejectedPayload, reason})
 	}
 	w.counts.Rejected++
 	w.reporter.logThrottled(slog.LevelWarn, "message rejected", "", "subject", m.Subject, "reason", reason)
 	g.addReply(m, ack)
 	return nil
+}
+
+// saveRejected appends a message to rejected.jsonl, if that file can be opened.
+func (w *writer) saveRejected(g *commitGroup, m rejectedMessage) {
+	if w.rejectedFile == nil {
+		var err error
+		w.rejectedFile, err = w.dir.OpenFile(rejectedFileName, logdir.FileOptions{RotateSize: maxRejectedFileSize, KeepFiles: 1})
+		if err != nil {
+			w.reporter.logThrottled(slog.LevelError, "cannot save rejected messages", "", "error", err)
+			return
+		}
+	}
+	w.line = m.appendJSON(w.line[:0], time.Now())
+	w.rejectedFile.Append(w.line)
+	g.rejectedBytes += len(w.line)
 }
 
 // maxRejectedRuns is for how many runs at a time rejected records are counted exactly.

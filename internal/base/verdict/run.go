@@ -2,10 +2,8 @@ package verdict
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"slices"
-	"strings"
 )
 
 // RunCounts holds one log's counts and state for a run.
@@ -188,20 +186,6 @@ func OfUnordered(findings []Finding) Verdict {
 // SubSat returns a - b, or 0 if b is greater.
 func SubSat(a, b uint64) uint64 { return a - min(a, b) }
 
-// SeqRanges are ascending ranges of a run's seqs, such as "1-94 201-350". The type is a string so that structs containing it are
-// comparable.
-type SeqRanges string
-
-// maxSeqRanges limits the size of SeqRanges, which the journal rewrites with each commit of a run. Older spans remain in the run's
-// counts.
-const maxSeqRanges = 16
-
-// With returns s with the range first-last appended, keeping the latest maxSeqRanges ranges.
-func (s SeqRanges) With(first, last uint64) SeqRanges {
-	all := append(strings.Fields(string(s)), fmt.Sprintf("%d-%d", first, last))
-	return SeqRanges(strings.Join(all[max(0, len(all)-maxSeqRanges):], " "))
-}
-
 // countSkippedByAll counts the seqs up to last that every log has either skipped or not reached. Counts alone cannot reveal them
 // when logs overlap: a record in two logs would cancel out a record in none.
 func countSkippedByAll(counts []RunCounts, last uint64) (n uint64) {
@@ -214,11 +198,8 @@ func countSkippedByAll(counts []RunCounts, last uint64) (n uint64) {
 	}
 	edges := []edge{{after: math.MaxUint64}}
 	for _, s := range counts {
-		for span := range strings.FieldsSeq(string(s.SkippedRanges)) {
-			var from, to uint64
-			if _, err := fmt.Sscanf(span, "%d-%d", &from, &to); err == nil && from > 0 {
-				edges = append(edges, edge{from - 1, 1}, edge{to, -1})
-			}
+		for first, last := range s.SkippedRanges.All {
+			edges = append(edges, edge{first - 1, 1}, edge{last, -1})
 		}
 		edges = append(edges, edge{s.LastSeq, 1})
 	}

@@ -22,12 +22,13 @@ type Run struct {
 	record.Identity
 	PID      int       `json:"pid"`
 	Started  time.Time `json:"started"`
-	Last     uint64    `json:"last"`             // the last seq of the run
-	Sent     uint64    `json:"sent"`             // records acknowledged in this drain; some may have been acknowledged before
-	Dropped  uint64    `json:"dropped"`          // of the whole run
-	Closed   bool      `json:"closed"`           // its publisher was closed before everything was delivered
-	Crash    string    `json:"crash,omitempty"`  // message of the crash record, if there was a crash output
-	Damage   string    `json:"damage,omitempty"` // what was wrong with the file; it was then set aside under SetAside
+	Last     uint64    `json:"last"`              // the last seq of the run
+	Sent     uint64    `json:"sent"`              // records acknowledged in this drain; some may have been acknowledged before
+	Skipped  uint64    `json:"skipped,omitempty"` // records that the log has skipped; the files are then kept
+	Dropped  uint64    `json:"dropped"`           // of the whole run
+	Closed   bool      `json:"closed"`            // its publisher was closed before everything was delivered
+	Crash    string    `json:"crash,omitempty"`   // message of the crash record, if there was a crash output
+	Damage   string    `json:"damage,omitempty"`  // what was wrong with the file; it was then set aside under SetAside
 	SetAside string    `json:"set_aside,omitempty"`
 	// PowerLoss is set if the file was open when its machine or disk went down, or the disk refused even its header. The
 	// run may then have gone beyond Last.
