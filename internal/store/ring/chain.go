@@ -36,24 +36,24 @@ func readLink(path string) uint64 {
 	return optionalCounter(binary.NativeEndian.Uint64(word[:]))
 }
 
-// missingFile returns the name of a missing file of the ring at path that has pending records, or "".
-func missingFile(path string, counters *[numCounters]uint64, extra []*segment) string {
+// MissingFile returns the name of a file with pending records that a newly opened leftover lacks. It returns "" if there is
+// none, or if a full disk or a reset of this machine explains it.
+func (r *Ring) MissingFile() string {
+	wasReset := r.info.Machine.Host == machine.This().Host && r.info.MayHaveLostTail(r.Path())
+	if wasReset || r.OwnerHadSpilled() {
+		return ""
+	}
 	isMissing := func(first, end uint64) bool {
-		hasPending := first > 0 && end > max(first, counters[counterHead]>>16)
-		return hasPending && !slices.ContainsFunc(extra, func(s *segment) bool { return s.first == first })
+		hasPending := first > 0 && end > max(first, r.openedHead)
+		return hasPending && !slices.ContainsFunc(r.extraSegments, func(s *segment) bool { return s.first == first })
 	}
-	if newest := optionalCounter(counters[counterNewestFile]); isMissing(newest, counters[counterTail]>>16) {
-		return segmentPath(path, newest)
+	if newest := optionalCounter(r.counters[counterNewestFile]); isMissing(newest, r.counter(counterTail)) {
+		return segmentPath(r.Path(), newest)
 	}
-	for _, s := range extra {
+	for _, s := range r.extraSegments {
 		if before := readLink(s.filePath); isMissing(before, s.first) {
-			return segmentPath(path, before)
+			return segmentPath(r.Path(), before)
 		}
 	}
 	return ""
-}
-
-// mayHaveLostFiles reports whether a full disk or a reset of this machine explains a missing file.
-func (i Info) mayHaveLostFiles(path string, counters *[numCounters]uint64) bool {
-	return counters[counterSpilled] == packCounter(1) || i.Machine.Host == machine.This().Host && i.MayHaveLostTail(path)
 }

@@ -4,14 +4,13 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func TestLeftoverWithoutOneOfItsFilesIsLeftAlone(t *testing.T) {
+func TestLeftoverNamesItsMissingFile(t *testing.T) {
 	const files = 3
 	for missing := range files {
 		path := filepath.Join(t.TempDir(), "w-R"+Suffix)
@@ -23,12 +22,19 @@ func TestLeftoverWithoutOneOfItsFilesIsLeftAlone(t *testing.T) {
 		name := r.extraSegments[missing].filePath
 		testutil.Must(t, r.Close())
 		testutil.Must(t, os.Remove(name))
-		if _, _, err := OpenLeftover(path); err == nil || !strings.Contains(err.Error(), name+" ") {
-			t.Fatalf("got %v, want an error that names %s", err, name)
+		if got := missingFileOf(t, path); got != name {
+			t.Errorf("got %q, want %s", got, name)
 		}
-		testutil.Must(t, os.WriteFile(name, nil, 0o600)) // as the error advises
-		r, _, err := OpenLeftover(path)
-		testutil.Must(t, err)
-		testutil.Must(t, r.Close())
+		testutil.Must(t, os.WriteFile(name, nil, 0o600)) // as drain advises for a file that is gone
+		if got := missingFileOf(t, path); got != "" {
+			t.Errorf("%s is still missing", got)
+		}
 	}
+}
+
+func missingFileOf(t *testing.T, path string) string {
+	r, _, err := OpenLeftover(path)
+	testutil.Must(t, err)
+	defer r.Close()
+	return r.MissingFile()
 }

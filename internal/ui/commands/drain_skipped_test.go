@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -91,8 +92,8 @@ func TestDrainKeepsABufferWithRecordsThatTheLogHasSkipped(t *testing.T) {
 			testutil.Must(t, os.WriteFile(sender.CrashPath(copied), []byte(tc.crash), 0o600))
 			drainBuffer(t, server.URL, copied)
 			collector.Signal(syscall.SIGTERM) // the gaps outlast a restart
-			collector.WaitOK()
-			collector = startProgram(t, dir, []string{"LOGBRAID_NATS_URL=" + server.URL})
+			collector.Wait()
+			startProgram(t, dir, []string{"LOGBRAID_NATS_URL=" + server.URL})
 			for range 2 {
 				if code, stderr := drainBuffer(t, server.URL, original); code != 3 || !strings.Contains(stderr, original+" is kept") {
 					t.Fatalf("got exit code %d, want 3 and the name of the buffer:\n%s", code, stderr)
@@ -156,7 +157,9 @@ func TestDrainDeletesABufferWhoseRecordsTheLogHas(t *testing.T) {
 
 func TestCollectorSavesSkippedRecordsThatAStreamHasAcknowledged(t *testing.T) {
 	t.Parallel()
-	_, server, dir := startCollector(t, []string{"LOGBRAID_DELIVERY=stream"})
+	server := harness.StartServer(t, harness.ServerSpec{Store: t.TempDir()})
+	dir := t.TempDir()
+	untilStderr(t, startProgram(t, dir, []string{"LOGBRAID_NATS_URL=" + server.URL, "LOGBRAID_DELIVERY=stream"}), "msg=collecting")
 	original, copied := leaveOriginalAndCopy(t, copiedRows)
 	damageRows(t, copied, 150)
 	drainBuffer(t, server.URL, copied)
@@ -164,4 +167,19 @@ func TestCollectorSavesSkippedRecordsThatAStreamHasAcknowledged(t *testing.T) {
 	testutil.Until(t, "the skipped row among the rejected messages", func() bool {
 		return rowsIn(dir, layout.RejectedLog, map[int]bool{})[150]
 	})
+}
+
+func TestDrainRefusesACopyThatLacksAFile(t *testing.T) {
+	t.Parallel()
+	_, server, dir := startCollector(t, nil)
+	original, copied := leaveOriginalAndCopy(t, copiedRows)
+	missing := testutil.Value(filepath.Glob(copied + ".*"))[0]
+	testutil.Must(t, os.Remove(missing))
+	if code, stderr := drainBuffer(t, server.URL, copied); code != 1 || !strings.Contains(stderr, missing+" is missing") {
+		t.Errorf("the copy: got exit code %d, want 1 and the name of the file:\n%s", code, stderr)
+	}
+	code, stderr := drainBuffer(t, server.URL, original)
+	if rows := rowsIn(dir, "app.jsonl", map[int]bool{}); code != 0 || len(rows) != copiedRows {
+		t.Errorf("the original: got exit code %d and %d rows, want 0 and %d:\n%s", code, len(rows), copiedRows, stderr)
+	}
 }
