@@ -48,7 +48,7 @@ func TestWaitForCancelledWorkersIsLimited(t *testing.T) {
 			if !c.running {
 				stop()
 			}
-			m := &Master{closing: c.closed}
+			m := &Master{masterState: &masterState{closing: c.closed}}
 			done := make(chan struct{})
 			defer close(done)
 			for range 3 {

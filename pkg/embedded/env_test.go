@@ -63,7 +63,7 @@ func TestConfigFromEnv(t *testing.T) {
 	}
 }
 
-// A library's FromEnv and Close leave the host's master running, and both log into one log.
+// A library's FromEnv and Close leave the host's master running, even if it closes twice. Both log into one log.
 func TestFromEnv(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("LOGBRAID_DIR", dir)
@@ -71,13 +71,13 @@ func TestFromEnv(t *testing.T) {
 	host, err := FromEnv(t.Context())
 	testutil.Must(t, err)
 	library, err := FromEnv(t.Context())
-	if testutil.Must(t, err); library != host {
+	if testutil.Must(t, err); library.Job() != host.Job() {
 		t.Error("the second call gives another master")
 	}
 	pub, err := publisher.FromEnv()
 	testutil.Must(t, err)
 	pub.Logger("library").Info("first")
-	testutil.Must(t, errors.Join(pub.Close(t.Context()), library.Close(t.Context())))
+	testutil.Must(t, errors.Join(pub.Close(t.Context()), library.Close(t.Context()), library.Close(t.Context())))
 	for range 5000 {
 		publisher.Info("later")
 	}
