@@ -3,11 +3,15 @@
 package examples
 
 import (
+	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
+	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/hermetic"
 	"github.com/logbraid/logbraid/tests/lib/listing"
 	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/natsclient"
@@ -156,4 +160,31 @@ func killWorker(t *testing.T, sh *listing.Shell, script string) {
 	sh.Write("bin/worker", "#!/bin/sh\n[ $LOGBRAID_WORKER != w4 ] || export SWEEP_TRIALS=1000000 SWEEP_PAUSE=50ms\nexec bin/program\n")
 	sh.Start("set -e\n" + strings.Replace(script, "sleep 2", freezeInTask, 1)).WaitOK()
 	shell(t, sh.Dir, nil, "mv bin/program bin/worker")
+}
+
+// A warning would alert at each "docker stop".
+func TestStopOfTheTutorialsWorkerIsQuiet(t *testing.T) {
+	needs.Program(t, "go")
+	t.Parallel()
+	worker := testutil.Build(t, filepath.Join(t.TempDir(), "worker"), "./sweep/worker")
+	for name, command := range map[string][]string{"alone": {worker}, "exec": {harness.Program(t, "logbraid"), "exec", "--tee", "--", worker}} {
+		t.Run(name, func(t *testing.T) {
+			server := harness.StartServer(t, harness.ServerSpec{})
+			collector := harness.StartCollector(t, harness.CollectorSpec{URL: server.URL, Dir: t.TempDir()})
+			readLog := func() string { return testutil.ReadFile(t, collector.Path("app.jsonl")) }
+			cmd := exec.Command(command[0], command[1:]...)
+			cmd.Env = []string{hermetic.Env(t), "LOGBRAID_NATS_URL=" + server.URL, "LOGBRAID_CLOSE_TIMEOUT=5m", "SWEEP_TRIALS=1000000"}
+			child := testutil.Start(t, cmd)
+			harness.Until(t, "the first trade", func() bool { return strings.Contains(readLog(), "trade closed") })
+			testutil.Must(t, cmd.Process.Signal(syscall.SIGTERM))
+			if state := child.Wait(); !state.Success() {
+				t.Errorf("got %v, want exit status 0", state)
+			}
+			for line := range strings.Lines(readLog()) {
+				if r := testutil.Value(record.Parse([]byte(line))); r.Level >= record.Warn && r.Msg != "order rejected" {
+					t.Errorf("want no warning of the stop, got %s", line)
+				}
+			}
+		})
+	}
 }

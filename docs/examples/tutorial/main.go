@@ -24,7 +24,7 @@ func work(ctx context.Context, pub *publisher.Publisher) error {
 	for row := 0; row < 100 && ctx.Err() == nil; row++ {
 		slog.Info("row loaded", "row", row)
 	}
-	return ctx.Err() // after a signal, the work is unfinished
+	return nil // also after a signal, which is an ordinary stop
 }
 
 // master starts this executable three times as a worker, and waits for all three.
