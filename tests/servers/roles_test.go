@@ -216,7 +216,7 @@ func TestNATSRolesEndToEnd(t *testing.T) {
 	w1 := s.worker("w1", harness.WorkerSpec{Records: 2_000, Payload: 50}, user("w1", w1Password)...)
 	replica := s.worker("4f1c", harness.WorkerSpec{Records: 2_000, Payload: 50}, append(user("worker", workerPassword), "LOGBRAID_APP=trials")...)
 	liar := s.impostor("w2", user("w1", w1Password)...)
-	awaitStderr(t, liar.Process, `does not permit this user to publish to \"logs.etl.w2\": with logbraid's Compose files, add the app to APPS`)
+	awaitStderr(t, liar.Process, `does not permit this user to publish to \"logs.etl.w2\": check the user's permissions`)
 	s.finishImpostor(liar)
 	deaf := harness.StartWorker(t, "w1", harness.WorkerSpec{Serve: true},
 		harness.PlainEnv(server.URL, "w1", append(user("w1", w1Password), "LOGBRAID_NATS_INBOX=_INBOX.w9")...))

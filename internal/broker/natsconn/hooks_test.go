@@ -15,18 +15,19 @@ import (
 
 func TestRefusalNamesAppsAndCountsAsOutage(t *testing.T) {
 	for _, tt := range []struct {
-		refused             string
+		user, refused       string
 		namesApps, isOutage bool
 	}{
-		{`Publish to "logs.pricer.w1"`, true, true},
-		{`Publish to "$JS.API.INFO"`, false, true},
-		{`Subscription to "_INBOX.abc.*"`, false, true},
-		{`Subscription to "logs.>"`, false, false},
+		{"worker", `Publish to "logs.pricer.w1"`, true, true},
+		{"collector", `Publish to "logs.pricer.w1"`, false, true},
+		{"worker", `Publish to "$JS.API.INFO"`, false, true},
+		{"worker", `Subscription to "_INBOX.abc.*"`, false, true},
+		{"worker", `Subscription to "logs.>"`, false, false},
 	} {
 		var out strings.Builder
 		tracker := outagelog.NewTracker(slog.New(slog.NewTextHandler(&out, nil)))
 		e := &eventHandler{log: tracker.Logger()}
-		e.logError(explainError(nil, fmt.Errorf("%w for %s", nats.ErrPermissionViolation, tt.refused)))
+		e.logError(config{Config{User: tt.user}}.explainError(nil, fmt.Errorf("%w for %s", nats.ErrPermissionViolation, tt.refused)))
 		tracker.End("it is over")
 		if got := out.String(); strings.Contains(got, " APPS ") != tt.namesApps || strings.Contains(got, "it is over") != tt.isOutage {
 			t.Errorf("want %+v, got:\n%s", tt, got)

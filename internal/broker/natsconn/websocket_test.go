@@ -50,7 +50,7 @@ func TestHangUpAfterWebsocketUpgradeBlamesNoCertificate(t *testing.T) {
 	err := fmt.Errorf("%w: connection closed by remote after TLS handshake: %w", nats.ErrTLS, failedWrite)
 	for _, websocket := range []bool{true, false} {
 		nc := &nats.Conn{Opts: nats.Options{CustomDialer: &dialer{websocket: websocket}}}
-		got := explainError(nil, new(eventHandler).explainAttempt(nc, err)).Error()
+		got := config{}.explainError(nil, new(eventHandler).explainAttempt(nc, err)).Error()
 		if strings.Contains(got, "credentials") != websocket || strings.Contains(got, "certificate") == websocket {
 			t.Errorf("with WebSocket %t: got %q, want the credentials blamed with it, and the certificate without", websocket, got)
 		}
