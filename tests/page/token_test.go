@@ -119,7 +119,7 @@ func TestTokenOpensThePageAndStaysWithItsOrigin(t *testing.T) {
 		t.Errorf("another port of the host received %s", request)
 	}
 	b.do(chromedp.Navigate(origin))
-	if text := b.text("body"); !strings.Contains(text, "needs the current ?token=") {
+	if text := b.text("body"); !strings.Contains(text, "needs the current ?token=") || !strings.Contains(text, "LOGBRAID_HTTP_TOKEN") {
 		t.Errorf("without the token the page shows %q", text)
 	}
 }
