@@ -87,6 +87,8 @@ func TestGuideCodeBlocksAreFound(t *testing.T) {
 		{subcommands(readCluster(t)), `^logs query stats $`},
 		{guide(t).With("passwords rotate").Text, `^docker compose run .*\ndocker compose restart nats\n$`},
 		{guide(t).With("/run/secrets/w1/password").Text, `^docker compose run .*\n$`},
+		{guide(t).With("worker drain").Text, `^docker compose run .*\n$`},
+		{guide(t).With("page.json").Text, `^docker compose run .* myproject_logs:.*\ndocker compose restart collector\n$`},
 		{guide(t).With("docker cp").Text, `^docker cp .*/app.jsonl \.\n$`},
 		{strings.Join(exampleCommands(t), ""), `^docker compose up .*\ndocker compose logs .*\n$`},
 		{guide(t).With("analyst down").Text, `^docker compose .* up .*\ndocker compose .* down\n$`},
