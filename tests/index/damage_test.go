@@ -67,8 +67,8 @@ func TestDamagedJobIsReportedIncomplete(t *testing.T) {
 			t.Fatalf("before the damage: %+v", got)
 		}
 		h.sh(damage)
-		if got := h.ask(h.program, "errors --job 1"); !strings.Contains(got.stderr, "verdict: incomplete") {
-			t.Errorf("%s: %+v", name, got)
+		if got := h.ask(h.program, "errors --job 1"); got.code != mayBeIncomplete || strings.Count(strings.TrimSpace(got.stderr), "\n") > 0 {
+			t.Errorf("%s: got %+v, want exit code 3 and one note", name, got)
 		}
 	}
 }

@@ -47,7 +47,7 @@ func (h *history) check() {
 	h.t.Helper()
 	h.compare(func(q question) error {
 		got := h.ask(h.program, q.line)
-		return cmp.Or(q.verify(got), h.againstNoIndex(q, got), h.againstRelease(q, got), h.againstVerify(q, got))
+		return cmp.Or(q.verify(got), h.againstNoIndex(q, got), h.againstRelease(q, got))
 	})
 }
 
@@ -137,17 +137,8 @@ func (h *history) againstRelease(q question, got answer) error {
 	return q.diff(q.normalize(got), "the release", q.normalize(old))
 }
 
-// noErrors has an empty answer, which comes with the log's verdict.
+// noErrors has an empty answer, which must not hide a loss.
 const noErrors = "errors --json --grep nowhere"
-
-// againstVerify compares the verdict from the index with that of a question about the whole log, which verifies each line.
-func (h *history) againstVerify(q question, got answer) error {
-	if !strings.HasPrefix(q.line, noErrors) || h.hasRunningJobs() {
-		return nil
-	}
-	verdict := regexp.MustCompile("verdict: .*").FindString
-	return q.diff(verdict(got.stderr), "of the whole log", verdict(h.ask(h.program, noErrors).stderr))
-}
 
 func (h *history) hasRunningJobs() bool {
 	return slices.ContainsFunc(h.jobs, func(j job) bool { return !j.Exited() })

@@ -15,7 +15,6 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/control"
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
-	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/query/remote"
@@ -79,44 +78,16 @@ func collectorHosts(dirs []string) string {
 	return strings.Join(slices.Compact(hosts), ", ")
 }
 
-// ReadVerdict returns the collectors' verdict if every directory has a running collector. Otherwise it verifies the files.
-// The error names the pages that did not answer.
-func ReadVerdict(ctx context.Context, dirs []string, o verify.Options) (verdict.Verdict, error) {
-	state, err := readState(ctx, dirs, nil)
+// verifyFiles returns the verdict on directories and files of this machine.
+func verifyFiles(ctx context.Context, paths []string) verdict.LogSummary {
+	if log, err := reader.Open(paths...); err == nil && log.AllExternal() {
+		return unprovenVerdict("another program has written this log")
+	}
+	r, err := verify.Check(ctx, paths, verify.Options{})
 	if err != nil {
-		return unprovenVerdict(err.Error()).Verdict, err
+		return unprovenVerdict(err.Error())
 	}
-	if !state.Finished {
-		return status.Merge(state.Reports).Stats.Verdict, nil
-	}
-	summary, err := verifyFiles(ctx, dirs, o)
-	return summary.Verdict, err
-}
-
-// verifyFiles returns an error only for a page that did not answer.
-func verifyFiles(ctx context.Context, dirs []string, o verify.Options) (verdict.LogSummary, error) {
-	if isExternal(dirs) {
-		return unprovenVerdict("another program has written this log"), nil
-	}
-	r, err := Verify(ctx, dirs, o)
-	switch {
-	case err == nil:
-		return r.LogSummary(), nil
-	case errors.Is(err, remote.ErrUnavailable):
-		return unprovenVerdict(err.Error()), err
-	case ctx.Err() != nil:
-		return unprovenVerdict(program.RewriteCommands(`the files were not verified; "logbraid verify" does that`)), nil
-	}
-	return unprovenVerdict(err.Error()), nil
-}
-
-// isExternal reports whether all paths are other programs' files on this machine.
-func isExternal(paths []string) bool {
-	if slices.ContainsFunc(paths, remote.IsURL) {
-		return false
-	}
-	log, err := reader.Open(paths...)
-	return err == nil && log.AllExternal()
+	return r.LogSummary()
 }
 
 func unprovenVerdict(reason string) verdict.LogSummary {
@@ -178,7 +149,7 @@ func (c *verdictCache) get(ctx context.Context, dirs []string) verdict.LogSummar
 	case !c.busy:
 		c.busy = true
 		go func() {
-			v, _ := verifyFiles(ctx, dirs, verify.Options{}) // dirs has no URL
+			v := verifyFiles(ctx, dirs)
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			c.busy = false

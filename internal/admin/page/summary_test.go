@@ -13,7 +13,6 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/query/remote"
-	"github.com/logbraid/logbraid/internal/store/verify"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -100,7 +99,13 @@ func TestExternalLogIsNotReportedAsDamaged(t *testing.T) {
 	s, err := ServeDirs(t.Context(), ListenConfig{Address: "127.0.0.1:0", Token: testToken}, []string{path})
 	testutil.Must(t, err)
 	defer s.Close()
-	v := testutil.Value(overview.ReadVerdict(t.Context(), []string{path}, verify.Options{})).String()
+	report := overview.NewReportFunc(t.Context(), []string{path})
+	var v string
+	testutil.Until(t, "the verdict", func() bool {
+		r, _ := report()
+		v = r.Verdict.String()
+		return !strings.Contains(v, "are being verified")
+	})
 	if groups := getJSON[summary](t, remote.Name(s.URL)+"/summary").Groups; len(groups) != 1 || !strings.HasPrefix(v, "unknown") {
 		t.Errorf("%d groups; %s", len(groups), v)
 	}

@@ -1,13 +1,11 @@
 package reader
 
 import (
-	"context"
 	"errors"
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/query/source"
-	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // Sources describes the log's sources.
@@ -47,15 +45,4 @@ func (l *Log) Parts() (parts []verdict.Part) {
 		parts = append(parts, s.Coverage().Parts...)
 	}
 	return parts
-}
-
-// FileStats returns the bytes and records of each file of one source, from the index. It returns nil if the log has no source
-// with that path, or if a file is unreadable or has a line that is not a record.
-func (l *Log) FileStats(ctx context.Context, path string) []layout.FileStats {
-	for _, s := range l.sources {
-		if counter, ok := s.(source.FileCounter); ok && s.Describe().Path == path {
-			return counter.FileStats(ctx)
-		}
-	}
-	return nil
 }

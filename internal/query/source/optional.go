@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/logbraid/logbraid/internal/query/filter"
-	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // A source implements these interfaces if it can answer with less work than a Read of everything.
@@ -45,10 +44,4 @@ type PageRecord struct {
 type HintSearcher interface {
 	// SearchHints passes add the records from which hints would learn something.
 	SearchHints(ctx context.Context, hints *filter.Hints, add func(line []byte) error) error
-}
-
-// A FileCounter has an index that counts its records.
-type FileCounter interface {
-	// FileStats returns the bytes and records of each file, or nil if one is unreadable or has a line that is not a record.
-	FileStats(ctx context.Context) []layout.FileStats
 }

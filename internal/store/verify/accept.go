@@ -2,6 +2,7 @@ package verify
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
@@ -40,6 +41,9 @@ func (t *acceptanceTracker) acceptedCount(cause verdict.Cause, key string) (n ui
 	}
 	return n
 }
+
+// tornLinesKey returns the key under which the torn lines of a file are accepted.
+func tornLinesKey(head uint32) string { return fmt.Sprintf("%08x", head) }
 
 // A Result is a report, plus the state that other parts of logbraid need to act on it.
 type Result struct {

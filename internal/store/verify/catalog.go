@@ -1,7 +1,6 @@
 package verify
 
 import (
-	"context"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -112,15 +111,14 @@ func (c *catalogCheck) checkCatalogued(standalone []layout.FileStats) (lines mis
 			m.AdoptedSize = m.Size // the journal predates the catalog, so no line was counted
 		}
 		c.lacksLineCounts = c.lacksLineCounts || m.AdoptedSize > 0
-		name, gone := fmt.Sprintf("generation %d of %s", m.Gen, c.Path), m.LineCount
+		name, gone := fmt.Sprintf("generation %d of %s", m.Gen, c.Path), missingLines(m)
 		if m.File != nil {
-			name, gone = m.File.Path, verdict.SubSat(m.LineCount, uint64(m.File.Lines))
+			name = m.File.Path
 		}
 		if !m.LacksRecords() && !m.ReportedMissing {
 			continue
 		}
-		// Count the file itself as well as its lines, because the lines may be uncounted.
-		unaccepted := c.acceptance.observe(verdict.FilesMissing, m.Key(), 1+gone)
+		unaccepted := c.acceptance.observe(verdict.FilesMissing, m.Key(), damageOf(m))
 		c.damaged = c.damaged || m.LacksRecords()
 		if m.LacksRecords() && unaccepted > 0 {
 			c.findings = append(c.findings, verdict.Finding{Cause: verdict.FilesMissing, Count: 1, Detail: name})
@@ -129,6 +127,21 @@ func (c *catalogCheck) checkCatalogued(standalone []layout.FileStats) (lines mis
 	}
 	return lines
 }
+
+// missingLines returns how many of a generation's lines its file is known to lack.
+func missingLines(m layout.CatalogMatch) uint64 {
+	switch {
+	case m.File == nil:
+		return m.LineCount
+	case m.File.Lines == layout.Unmeasured:
+		return 0
+	}
+	return verdict.SubSat(m.LineCount, uint64(m.File.Lines))
+}
+
+// damageOf returns the count under which a generation's damage is accepted, so that further damage is a new finding. It counts the
+// file itself as well as its lines, because the lines may be uncounted.
+func damageOf(m layout.CatalogMatch) uint64 { return 1 + missingLines(m) }
 
 // hasMixedRotation reports whether the log has logrotate's files next to ours, or ones older than what retention has deleted.
 func (c *catalogCheck) hasMixedRotation(all []journal.CatalogEntry) bool {
@@ -192,46 +205,4 @@ func (c *catalogCheck) checkUncatalogued() {
 		}
 		c.addMissingGenerations(unneededUpTo+1, gone, oldest)
 	}
-}
-
-// tryFileStats replaces read if each file has exactly the bytes and records that were committed to it. The verdict then
-// rests on the journal and the catalog, as a running collector's does. If it returns false, it has changed nothing.
-func (d *directory) tryFileStats(ctx context.Context, o Options) bool {
-	accountsForAll := d.hasJournal && !d.state.Rebuilt && d.runCount() > 0
-	if o.StatFiles == nil || !accountsForAll || len(d.logs) != 1 {
-		return false
-	}
-	l := *d.logs[0]
-	all := d.state.CatalogEntries(l.Name)
-	for _, m := range o.StatFiles(ctx, l.Path) {
-		i := slices.IndexFunc(all, func(g journal.CatalogEntry) bool { return matchesGeneration(m, g) })
-		switch {
-		case i >= 0:
-			l.files = append(l.files, m.File)
-			l.results = append(l.results, FileReport{
-				Name:         m.Path,
-				Bytes:        m.Bytes,
-				headHash:     all[i].HeadHash,
-				catalogLines: all[i].LineCount,
-			})
-			all = slices.Delete(all, i, i+1) // a second copy must not match
-		case m.Bytes > 0 || m.ActiveHandle == nil:
-			return false
-		}
-	}
-	if len(l.files) == 0 || len(all) > 0 {
-		return false
-	}
-	d.logs[0], d.coverage = &l, coverOrderOnly
-	return true
-}
-
-func matchesGeneration(m layout.FileStats, g journal.CatalogEntry) bool {
-	same := m.HeadHash == g.HeadHash
-	if m.Scheme == layout.SchemeNative {
-		same = m.Number == g.Gen
-	}
-	counted := g.AdoptedSize == 0 && !g.WrittenAfterTruncate
-	complete := m.Bytes == g.Size && uint64(m.Lines) == g.LineCount
-	return same && counted && complete
 }

@@ -19,7 +19,7 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 	t := v.tally(coverage, dirs)
 	r := v.report
 	for _, f := range r.Files {
-		t.corrupt += x.observe(verdict.Corrupt, fmt.Sprintf("%08x", f.headHash), f.Torn)
+		t.corrupt += x.observe(verdict.Corrupt, tornLinesKey(f.headHash), f.Torn)
 	}
 	r.sumFiles()
 	manyGaps := t.gapCount >= 10 && t.gapCount >= r.Records/100

@@ -53,7 +53,7 @@ func TestErrorsCommandAcrossJobsAndDirectories(t *testing.T) {
 		"--level fatal":                    `^no warnings or errors match the filters$`,
 		"--logger trades,!x --worker w*":   `^no warnings or errors match the filters$`,
 		"--dir filtered":                   `^none among the records read.*\n.*logger=trades`,
-		"--dir clean --dir emptied --json": `(?s)^\[\]\n.*incomplete`,
+		"--dir clean --dir emptied --json": `^\[\]\n.*records are missing.*$`,
 	} {
 		code, stdout, stderr := runProgram(t, dir, []string{"TZ=Asia/Tokyo"}, strings.Fields("errors "+args)...)
 		wantCode := 0

@@ -30,8 +30,6 @@ func memoryOf(zones []*timeindex.Summary) (size int) {
 // As far as they fit, summaries are thus loaded once, and counted once even where they cannot be saved. A nil indexCache caches
 // nothing.
 type indexCache struct {
-	totals sync.Map // fileTotals, by path
-
 	mu     sync.Mutex
 	byPath map[string]timeindex.FileSummaries
 	memory int // of byPath
@@ -67,23 +65,6 @@ func (c *indexCache) get(p logfile.File) (f timeindex.FileSummaries, ok bool) {
 	c.mu.Unlock()
 	f.Zones = slices.Clone(f.Zones)
 	return f, ok && isUnchanged(p, f)
-}
-
-func (c *indexCache) putTotals(p logfile.File, t fileTotals) {
-	if c != nil {
-		t.version.Zones = nil
-		c.totals.Store(p.Path, t)
-	}
-}
-
-// getTotals is get for a file's totals.
-func (c *indexCache) getTotals(p logfile.File) (t fileTotals, ok bool) {
-	if c == nil {
-		return t, false
-	}
-	cached, _ := c.totals.Load(p.Path)
-	t, ok = cached.(fileTotals)
-	return t, ok && isUnchanged(p, t.version)
 }
 
 // isUnchanged reports whether a file is as it was when f was loaded.

@@ -25,9 +25,16 @@ func TestSummariesOfShortJobsAreNotKept(t *testing.T) {
 	testutil.Must(t, err)
 	defer done()
 	idx := s.newIndex(nil)
-	totals, err := idx.walkForward(t.Context(), files[0], func(*timeindex.Summary) {})
-	if err != nil || totals.records != count || totals.bytes != int64(text.Len()) {
-		t.Errorf("got %d records in %d bytes, %v; want %d in %d", totals.records, totals.bytes, err, count, text.Len())
+	var records uint64
+	var end int64
+	err = idx.walkForward(t.Context(), files[0], func(z *timeindex.Summary) {
+		end = z.To
+		for _, counts := range z.Jobs {
+			records += counts.Records
+		}
+	})
+	if err != nil || records != count || end != int64(text.Len()) {
+		t.Errorf("got %d records in %d bytes, %v; want %d in %d", records, end, err, count, text.Len())
 	}
 	if kept := len(idx.newest.Zones); kept < 100 || kept >= count {
 		t.Errorf("got %d summaries, want a part of the %d", kept, count)

@@ -51,11 +51,10 @@ func (t *jobTallies) countIndex(ctx context.Context) (notes []string, err error)
 	return t.count(ctx, func(ctx context.Context, req source.Request, out source.Sink) error {
 		r := &reader{source: t.finder.source, Emitter: emit.New(req, out), jobsSince: t.pruner.Since}
 		r.visitFile = func(p logfile.File) error {
-			_, err := t.finder.index.walkForward(ctx, p, func(z *timeindex.Summary) {
+			return t.finder.index.walkForward(ctx, p, func(z *timeindex.Summary) {
 				t.add(z)
 				out.Skipped.MoveFrom(&source.SkipCounts{Invalid: z.InvalidLines, TooLong: z.TooLongLines})
 			})
-			return err
 		}
 		return r.readExisting(ctx)
 	})
