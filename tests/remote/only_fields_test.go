@@ -53,3 +53,22 @@ func TestQueryTransfersOnlyItsFields(t *testing.T) {
 		}
 	}
 }
+
+func TestMaxByOverADirectoryAndAURL(t *testing.T) {
+	t.Parallel()
+	logOf := func(run string, trials ...string) string {
+		var log strings.Builder
+		for i, fields := range trials {
+			const format = `{"time":"2026-03-10T10:00:00.000000000Z","level":"info","logger":"","msg":"done",%s,` +
+				`"app":"tune","worker":"w1","run":%q,"seq":%d}` + "\n"
+			fmt.Fprintf(&log, format, fields, run, i+1)
+		}
+		return writeLog(t, log.String())
+	}
+	here := logOf("HERE000000", `"strategy":"grid","trial":1,"score":0.9`, `"strategy":"random","trial":2,"score":0.1`)
+	there := logOf("THERE00000", `"strategy":"grid","trial":3,"score":0.5`, `"strategy":"random","trial":4,"score":0.7`)
+	got := ask(t, withDirs(strings.Fields("query max_by(trial,score) min_by(trial,score) --by strategy --csv"), here, servePage(t, there))...)
+	if got.code != 0 || !strings.HasSuffix(got.stdout, "\ngrid,1,3\nrandom,4,2\n") {
+		t.Errorf("got %+v, want the best trials 1 and 4, and the worst 3 and 2", got)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -64,6 +65,23 @@ func TestCurveSkipsEmptyKeysAndValues(t *testing.T) {
 	}
 	if want := "not drawn: 3 of 5 groups, where a key is missing or epoch is not a number"; !slices.Contains(q.Notes, want) {
 		t.Errorf("got notes %q, want %q", q.Notes, want)
+	}
+}
+
+func TestQueryShowsBestTrialOfEachStrategy(t *testing.T) {
+	address := serveFields(t,
+		`"strategy":"grid","trial":"a","score":0.5`,
+		`"strategy":"grid","trial":"b","score":0.9`,
+		`"strategy":"random","trial":"c","score":0.7`,
+	)
+	q := getJSON[queryResult](t, address+"query?by=strategy&func="+url.QueryEscape("max_by(trial, score), min_by(trial,score)"))
+	var got []string
+	for _, row := range q.Rows {
+		got = append(got, row[0].Text+" "+row[1].Text+" "+row[2].Text)
+	}
+	slices.Sort(got)
+	if want := []string{"grid b a", "random c c"}; !slices.Equal(got, want) || len(q.Notes) > 0 {
+		t.Errorf("got the rows %q and the notes %q, want %q", got, q.Notes, want)
 	}
 }
 

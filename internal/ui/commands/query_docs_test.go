@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -100,7 +101,31 @@ func TestSearchGuideExamples(t *testing.T) {
 		tradingJob(t, sh.Dir, 1, func() {})
 		tradingJob(t, sh.Dir, 7, func() {})
 		sh.Run(listings[1])
+		compareExtremesWithDuckDB(t, sh)
 	})
+}
+
+// compareExtremesWithDuckDB compares max_by and min_by on random trials. All have an ID, since DuckDB skips a row without one.
+func compareExtremesWithDuckDB(t *testing.T, sh *listing.Shell) {
+	random := rand.New(rand.NewPCG(1, 2))
+	var log strings.Builder
+	for trial, rank := range random.Perm(5000) { // no two scores are equal
+		score := testutil.OneOf(random, fmt.Sprint(float64(rank-2500)/7), fmt.Sprint(float64(rank-2500)/7), "null")
+		fmt.Fprintf(&log, `{"msg":"done","strategy":%d,"trial":%d,"name":"n%x","score":%s}`+"\n", random.IntN(100), trial, random.Uint32(), score)
+	}
+	sh.Write("trials.jsonl", log.String())
+	const functions = "max_by(trial,score), min_by(trial,score), max_by(name,score), min_by(name,trial)"
+	rowsOf := func(command string) string {
+		p := sh.Start(command)
+		p.WaitOK()
+		_, rows, _ := strings.Cut(p.Stdout(), "\n")
+		return rows
+	}
+	got := rowsOf(`logbraid query "` + functions + `" --by strategy --csv trials.jsonl`)
+	want := rowsOf(`duckdb -csv -c "SELECT strategy, ` + functions + ` FROM read_ndjson('trials.jsonl') GROUP BY 1 ORDER BY 1"`)
+	if got != want || strings.Count(got, "\n") < 99 {
+		t.Errorf("got\n%s\nDuckDB has\n%s", got, want)
+	}
 }
 
 // Each of the reference's examples of file formats parses as a warning.
