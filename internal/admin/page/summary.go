@@ -172,6 +172,7 @@ type jobRow struct {
 	Records uint64    `json:"records"`
 	Errors  uint64    `json:"errors"`
 	Apps    []string  `json:"apps"`
+	Partial bool      `json:"partial,omitempty"` // see source.Job
 
 	Command  string `json:"command"`
 	Status   string `json:"status"` // with the exit status or signal
@@ -190,6 +191,7 @@ func jobs(r *http.Request, log *reader.Log, _ reader.Request) (any, error) {
 			Records:  j.Records,
 			Errors:   j.Errors,
 			Apps:     j.Apps,
+			Partial:  j.Partial,
 			Command:  j.Title(),
 			Status:   j.Brief(),
 			Duration: overview.FormatJobDuration(j),

@@ -141,6 +141,7 @@ func withoutCounts(j source.Job) source.Job {
 	j.Warnings = 0
 	j.Errors = 0
 	j.Workers = 0
+	j.Partial = false
 	j.AllApps = j.Apps
 	j.Apps = []string{}
 	if j.StartApp != "" {

@@ -30,6 +30,7 @@ type Job struct {
 	Errors   uint64    `json:"errors"` // including more severe levels; a death counts once
 	Workers  int       `json:"workers"`
 	Apps     []string  `json:"apps"`
+	Partial  bool      `json:"partial,omitempty"` // its first records are gone, so the counts are lower bounds
 
 	Command string `json:"command,omitempty"`
 	Label   string `json:"label,omitempty"` // see Title

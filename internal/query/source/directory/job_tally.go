@@ -214,6 +214,7 @@ func (t *jobTallies) finalize() (boundaries, jobs []jobBoundary) {
 // jobs returns the listed jobs that are not forgotten. It consumes the tallies.
 func (t *jobTallies) jobs(listed, collectors []jobBoundary, live liveness) []source.Job {
 	jobs := make([]source.Job, 0, max(0, len(listed)-t.forgottenCount))
+	e := t.finder.source.readEvidence()
 	for i, b := range listed {
 		if t.isForgotten(b.id) {
 			continue
@@ -224,10 +225,23 @@ func (t *jobTallies) jobs(listed, collectors []jobBoundary, live liveness) []sou
 		live.fillJob(&j, b, collectors, l, timeOf(tally.LastOutputTime))
 		j.Number = i + 1
 		j.StartApp = l.App
+		j.Partial = t.lacksFirstRecords(b, e)
 		jobs = append(jobs, j)
 		t.forget(b.id)
 	}
 	return jobs
+}
+
+// lacksFirstRecords reports whether a job began before the oldest record of the files. A job with an entry may never have written a
+// start record to them, so the journal decides.
+func (t *jobTallies) lacksFirstRecords(b jobBoundary, e evidence) bool {
+	switch {
+	case t.finder.source.External:
+		return false
+	case !t.finder.hasEntry(b.id):
+		return b.startDeleted
+	}
+	return !t.finder.anchorFound[b.id] && !t.byID[b.id].hasStart && e.hasExpiredSince(b.started)
 }
 
 // A jobTally counts the records of one job.
