@@ -121,7 +121,7 @@ func compareExtremesWithDuckDB(t *testing.T, sh *listing.Shell) {
 		_, rows, _ := strings.Cut(p.Stdout(), "\n")
 		return rows
 	}
-	got := rowsOf(`logbraid query "` + functions + `" --by strategy --csv trials.jsonl`)
+	got := rowsOf(`logbraid query "` + functions + `" --by strategy --csv trials.jsonl 2>/dev/null`)
 	want := rowsOf(`duckdb -csv -c "SELECT strategy, ` + functions + ` FROM read_ndjson('trials.jsonl') GROUP BY 1 ORDER BY 1"`)
 	if got != want || strings.Count(got, "\n") < 99 {
 		t.Errorf("got\n%s\nDuckDB has\n%s", got, want)
