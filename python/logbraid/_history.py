@@ -19,7 +19,7 @@ class History:
         self.is_called = False  # whether a handler of this process has called it
         self.silent_levels: set[int] = set()  # for which our own first call has returned no text
         self._answers: dict[Hashable, bool] = {}
-        self._last: tuple[float | None, str] = None, ""  # a record's time, and the output for that record
+        self._last: tuple[float | None, str] = (None, "")  # a record's time, and the output for that record
 
     def recall(self, question: Hashable, find_out: Callable[[], bool]) -> bool:
         """Answer a question about the layout only once. What is masked by value can change, and is never recalled."""
