@@ -19,12 +19,15 @@ func (s *EntrySet) Add(buffer *bytes.Buffer) {
 	s.buffers = append(s.buffers, buffer)
 }
 
-// Remove undoes one call of Add.
-func (s *EntrySet) Remove(buffer *bytes.Buffer) {
+// Remove undoes one call of Add, and reports whether there was one.
+func (s *EntrySet) Remove(buffer *bytes.Buffer) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	i := slices.Index(s.buffers, buffer)
-	s.buffers = slices.Delete(s.buffers, i, i+1)
+	if i >= 0 {
+		s.buffers = slices.Delete(s.buffers, i, i+1)
+	}
+	return i >= 0
 }
 
 // Has reports whether the entry that has the buffer is in the set.

@@ -28,14 +28,19 @@ type fieldProbe struct {
 	isAlone bool   // the probes have no message and no other field, so that no cut of the line reaches this one
 	asError bool   // the formatter prints an error in this place, and perhaps nothing else
 	output  string
+	outputs map[string]string // the results of withText
 }
 
 func (p *maskProbe) field(key string, value any, isAlone bool) *fieldProbe {
 	f := &fieldProbe{maskProbe: p, key: key, value: value, text: storedText(value), isAlone: isAlone, output: p.output}
+	f.outputs = map[string]string{}
 	if isAlone {
 		f.output = f.with(key, value)
 	}
 	f.asError = isError(value) && countTwin(f.with(key, errors.New(twinWord))) > 0
+	if text, isString := value.(string); isString && !isAlone {
+		f.outputs[text] = p.output
+	}
 	return f
 }
 
@@ -54,7 +59,12 @@ func (f *fieldProbe) with(key string, value any) string {
 	})
 }
 
-func (f *fieldProbe) withText(text string) string { return f.with(f.key, textOrError(text, f.asError)) }
+func (f *fieldProbe) withText(text string) string {
+	if _, isKnown := f.outputs[text]; !isKnown {
+		f.outputs[text] = f.with(f.key, textOrError(text, f.asError))
+	}
+	return f.outputs[text]
+}
 
 func textOrError(text string, asError bool) any {
 	if asError {
@@ -95,6 +105,9 @@ func (f *fieldProbe) maskedText() string {
 // maskedInMessage masks a value that the formatter omits as it would in a message: after its key, or else alone.
 func (f *fieldProbe) maskedInMessage() string {
 	show, pair := place(f.withMessage), f.key+"="+f.text
+	if isContainer(f.value) && countTwin(show(f.key+"="+twinWord)) < countTwin(show(f.neutralKey()+"="+twinWord)) {
+		return hiddenText // a pattern for a pair may match no more than its bracket
+	}
 	text, _ := show.mask(f.text, show(f.text))
 	if masked, _ := show.mask(pair, show(pair)); !strings.HasSuffix(masked, text) {
 		return hiddenText
@@ -117,8 +130,11 @@ func (f *fieldProbe) hidesKey() bool {
 	if shown > 0 || countTwin(f.withText(twinWord)) > 0 {
 		return shown < countTwin(f.with(f.neutralKey(), twin))
 	}
-	needsType := out == "" || symbolsOf(out) == symbolsOf(without)
-	return countTwin(f.with(twinWord, twinWord)) > 0 && !(needsType && f.printsNumber())
+	if countTwin(f.with(twinWord, twinWord)) == 0 && !f.printsAnyField(nil) {
+		return false
+	}
+	needsType := f.printsNumber() && (out == "" || symbolsOf(out) == symbolsOf(without))
+	return !needsType
 }
 
 func (f *fieldProbe) neutralKey() string { return strings.Repeat("z", max(1, len(f.key))) }
@@ -177,5 +193,7 @@ func withoutType(out string, value any) string {
 
 // symbolsOf returns the sorted punctuation of an output, which neither a clock nor the order of a map changes.
 func symbolsOf(out string) string {
-	return string(slices.Sorted(slices.Values([]rune(wordPattern.ReplaceAllString(out, "")))))
+	symbols := slices.DeleteFunc([]rune(out), func(r rune) bool { return !isSeparator(r) })
+	slices.Sort(symbols)
+	return string(symbols)
 }

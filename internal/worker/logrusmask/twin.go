@@ -19,12 +19,9 @@ const (
 )
 
 var (
-	// wordPattern matches a word with its escapes, so that normalize can split it as it splits the output.
-	wordPattern    = lazyregexp.New(`(?:\x1b\[[0-9;]*m|\\*(?:[^\PL\x{3040}-\x{9fff}]|\p{Nd}))+|\pL`)
 	twinRunPattern = lazyregexp.New(`(?:` + twinWord + `\s?)+`)
 	// barePartPattern matches a part of the twin in abbreviates, and what follows if that can be the end of a value.
 	barePartPattern = lazyregexp.New(`([q/\\.]*qq[q/\\.]*)(\s\.\.\.|[^\s"'),:\]|}])?`)
-	linePattern     = lazyregexp.New(`.+`)
 	nonSeparator    = lazyregexp.New(`[^/\\.]`)
 )
 
@@ -40,12 +37,13 @@ func (show place) mask(text, out string) (masked string, isWhole bool) {
 	if countTwin(other) == 0 || showsLetters(out, text, other) {
 		return text, isWhole
 	}
-	lacking := wordCounts{}.add(out, -1).add(other, 1) // the words of other belong to the layout
+	shown := wordCounts{}.add(out, -1)
+	lacking := maps.Clone(shown).add(strings.ReplaceAll(other, twinWord+" ", ""), 1) // those words belong to the layout
 	maps.DeleteFunc(lacking, func(_ string, n int) bool { return n > 0 })
 	if !lacking.add(text, 1).hasAny(text, out) || !isWhole && show.onlyCuts(text, out, other) {
 		return text, isWhole
 	}
-	return withoutWords(text, lacking, out, other), isWhole
+	return comparison{out, other, shown, lacking}.withoutLacking(text), isWhole
 }
 
 // onlyCuts reports whether out shows one end of text, and the rest would be shown too if it came in pieces that fit.
@@ -69,10 +67,13 @@ func (show place) onlyCuts(text, out, other string) bool {
 func (show place) abbreviates(text, out string) bool {
 	twin := nonSeparator.ReplaceAllStringFunc(text, func(r string) string { return strings.Repeat("q", len(r)) })
 	other := show(twin)
-	match := longest(barePartPattern, other)
+	first, last := strings.Index(other, "qq"), strings.LastIndex(other, "qq")
+	if first < 0 || strings.Contains(other, "*") {
+		return false
+	}
+	match := longest(barePartPattern, other[max(0, first-len(twin)):min(len(other), last+len(twin)+len(" ..."))])
 	part, addition := match[1], match[2]
-	isBarePart := part != "" && part != twin && addition == ""
-	if !isBarePart || strings.Contains(other, "*") {
+	if part == twin || addition != "" {
 		return false
 	}
 	isBaseName := strings.HasSuffix(strings.ReplaceAll(twin, `\`, "/"), "/"+part) && showsText(out, text[len(text)-len(part):])
@@ -85,43 +86,60 @@ func longest(pattern lazyregexp.Regexp, text string) []string {
 	return slices.MaxFunc(matches, func(a, b []string) int { return len(a[0]) - len(b[0]) })
 }
 
-// withoutWords replaces each run of lacking words with hiddenText. One stays where out has it between its two neighbours.
-func withoutWords(text string, lacking wordCounts, out, other string) string {
-	isLackingSymbol := func(r rune) bool { return isSeparator(r) && !unicode.IsSpace(r) && !strings.ContainsRune(out, r) }
+// A comparison has the outputs for a text and for its twin.
+type comparison struct {
+	out, other string
+	shown      wordCounts // has the words of out
+	lacking    wordCounts
+}
+
+// withoutLacking replaces each run of lacking words with hiddenText. One stays where out has it between its two neighbours.
+func (c comparison) withoutLacking(text string) string {
 	unquoted := func(text string) string { return strings.ReplaceAll(normalize(text), `\`, "") }
-	shown, plainOut, plainOther := wordCounts{}.add(out, 1), unquoted(out), unquoted(other)
+	plainOut, plainOther := unquoted(c.out), unquoted(c.other)
 	isShown := func(word, context string) bool {
-		if !shown.hasAny(word, word) { // saves a search of out for each secret
-			return false
+		if n, isPlainWord := c.lacking[word]; isPlainWord && n <= 0 || !c.lacking.hasAny(word, text) {
+			return true
+		}
+		if !slices.ContainsFunc(slices.Collect(wordsOf(word)), func(part string) bool { return c.shown[part] != 0 }) {
+			return false // saves a search of out for each secret
 		}
 		context = unquoted(context)
 		return strings.Count(plainOut, context) > strings.Count(plainOther, context)
 	}
-	words := wordPattern.FindAllStringIndex(text, -1)
+	words := wordSpans(text)
+	if words == nil {
+		return hiddenText
+	}
 	var kept []string
 	start := 0
 	for i, word := range words {
 		before, after := words[max(i-1, 0)], words[min(i+1, len(words)-1)]
-		context := text[before[0]:after[1]]
-		if !lacking.hasAny(text[word[0]:word[1]], text) || isShown(text[word[0]:word[1]], context) {
+		if isShown(text[word[0]:word[1]], text[before[0]:after[1]]) {
 			continue
 		}
 		if kept == nil || before[1] > start {
-			kept = append(kept, strings.TrimFunc(text[start:word[0]], isLackingSymbol))
+			kept = append(kept, text[start:word[0]])
 		}
 		start = word[1]
 	}
-	if words == nil {
-		return hiddenText
+	kept = append(kept, text[start:])
+	isLackingSymbol := func(r rune) bool { return isSeparator(r) && !unicode.IsSpace(r) && !strings.ContainsRune(c.out, r) }
+	for i := 1; i < len(kept); i++ {
+		kept[i-1], kept[i] = strings.TrimRightFunc(kept[i-1], isLackingSymbol), strings.TrimLeftFunc(kept[i], isLackingSymbol)
 	}
-	return strings.Join(append(kept, strings.TrimFunc(text[start:], isLackingSymbol)), hiddenText)
+	return strings.Join(kept, hiddenText)
 }
 
 // twinOf returns a neutral text with about the same length and line breaks as text.
 func twinOf(text string) string {
-	return linePattern.ReplaceAllStringFunc(text, func(line string) string {
-		return strings.Repeat(twinWord+" ", len(line)/(len(twinWord)+1)) + twinWord
-	})
+	lines := strings.Split(text, "\n")
+	for i, line := range lines {
+		if line != "" {
+			lines[i] = strings.Repeat(twinWord+" ", len(line)/(len(twinWord)+1)) + twinWord
+		}
+	}
+	return strings.Join(lines, "\n")
 }
 
 func countTwin(out string) int { return strings.Count(strings.ToLower(out), twinWord) }

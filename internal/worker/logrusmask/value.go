@@ -6,6 +6,7 @@ import (
 	"math"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -14,16 +15,37 @@ import (
 
 var containerKinds = []reflect.Kind{reflect.Array, reflect.Map, reflect.Pointer, reflect.Slice, reflect.Struct}
 
-// printedText returns a value as the stock formatter of the same kind prints it. A container that the formatter has not
-// printed may be unsafe for fmt, as a map that contains itself is.
-func printedText(value any, isJSON, isPrinted bool) string {
-	if _, isDuration := value.(time.Duration); isJSON && (isDuration || isContainer(value)) {
-		return jsonText(value)
+// appendPrinted appends a value as the stock formatter prints it whose output is of the same kind as out.
+func appendPrinted(dst []byte, value any, out string) []byte {
+	switch v := value.(type) {
+	case string:
+		return append(dst, v...)
+	case int:
+		return strconv.AppendInt(dst, int64(v), 10)
+	case float64:
+		if isJSON(out) {
+			return encode.AppendValue(dst, value)
+		}
+		return strconv.AppendFloat(dst, v, 'g', -1, 64)
+	case time.Duration:
+		if isJSON(out) {
+			return strconv.AppendInt(dst, int64(v), 10)
+		}
+		return append(dst, v.String()...)
+	case []byte: // logrus prints it as text, and fmt as a list of numbers
+		if !isJSON(out) && !strings.Contains(out, strings.TrimSuffix(fmt.Sprint(v[:min(len(v), 2)]), "]")) {
+			return append(dst, v...)
+		}
 	}
-	if !isPrinted {
-		return storedText(value)
+	if isContainer(value) && isJSON(out) {
+		return append(dst, jsonText(value)...)
 	}
-	return fmt.Sprint(value)
+	return fmt.Append(dst, value)
+}
+
+func isJSON(out string) bool {
+	members, isObject := strings.CutPrefix(out, "{")
+	return isObject && strings.HasPrefix(strings.TrimSpace(members), `"`)
 }
 
 // storedText returns what a reader can get from a value in the log.
@@ -39,8 +61,15 @@ func storedText(value any) string {
 
 // isOpaque reports whether a value's printed text keeps a mask from seeing what the log stores, as an address does.
 func isOpaque(value any, text string) bool {
-	_, isBytes := value.([]byte)
-	return isBytes || isContainer(value) && strings.Contains(text, "0x")
+	switch value := value.(type) {
+	case string, int, float64:
+		return false
+	case []byte:
+		return text != string(value)
+	case json.RawMessage:
+		return text != string(value)
+	}
+	return isContainer(value) && strings.Contains(text, "0x")
 }
 
 // isEmpty reports whether a value is too plain to be a secret.
@@ -61,7 +90,7 @@ func isError(value any) bool {
 }
 
 func isContainer(value any) bool {
-	return !isError(value) && slices.Contains(containerKinds, reflect.ValueOf(value).Kind())
+	return slices.Contains(containerKinds, reflect.ValueOf(value).Kind()) && !isError(value)
 }
 
 // jsonText returns a value as JSON, or "" if it has no such form.

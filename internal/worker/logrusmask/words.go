@@ -1,62 +1,70 @@
 package logrusmask
 
 import (
-	"cmp"
 	"iter"
-	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
-
-	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 )
-
-var (
-	colorPattern = lazyregexp.New(`\x1b\[[0-9;]*m`)
-	// escapePattern takes all backslashes, so that it treats a text and its quoted form alike.
-	escapePattern = lazyregexp.New(`\\+(?:(?i:[abfnrtv])|x[0-9a-f]{2}|u[0-9a-fA-F]{4}|U[0-9a-f]{8})`)
-)
-
-func withoutColors(text string) string {
-	if !strings.Contains(text, "\x1b") {
-		return text
-	}
-	return colorPattern.ReplaceAllString(text, "")
-}
 
 // normalize returns text in lower case, without escapes and colours.
 func normalize(text string) string {
-	if strings.Contains(text, `\`) {
-		text = escapePattern.ReplaceAllStringFunc(text, func(escape string) string {
-			char, _ := strconv.Unquote(`"\` + strings.TrimLeft(escape, `\`) + `"`) // \xc3 is a byte, not a letter
-			return cmp.Or(char, " ")
-		})
+	if strings.Contains(text, `\`) || strings.Contains(text, "\x1b") {
+		text = asString(appendPlain(make([]byte, 0, len(text)), text))
 	}
-	return strings.ToLower(withoutColors(text))
+	return strings.ToLower(text)
 }
 
-func isSeparator(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
+func isSeparator(r rune) bool {
+	if r < utf8.RuneSelf {
+		return uint32(r|0x20-'a') > 'z'-'a' && uint32(r-'0') > 9
+	}
+	return !unicode.IsLetter(r) && !unicode.IsDigit(r)
+}
 
 // isUnspaced reports whether r is Chinese or Japanese. Their texts have no spaces, so each character counts as a word.
 func isUnspaced(r rune) bool { return 0x3040 <= r && r <= 0x9fff }
 
 func wordsOf(text string) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		for rest := range strings.FieldsFuncSeq(normalize(text), isSeparator) {
-			for rest != "" {
-				end := strings.IndexFunc(rest, isUnspaced)
-				if end < 0 {
-					end = len(rest)
-				} else if end == 0 {
-					_, end = utf8.DecodeRuneInString(rest)
-				}
-				if !yield(rest[:end]) {
+		text := normalize(text)
+		start, isSingle := -1, false
+		for i, r := range text {
+			inWord := !isSeparator(r)
+			if endsWord := !inWord || isSingle || isUnspaced(r); endsWord && start >= 0 {
+				if !yield(text[start:i]) {
 					return
 				}
-				rest = rest[end:]
+				start = -1
+			}
+			if inWord && start < 0 {
+				start, isSingle = i, isUnspaced(r)
 			}
 		}
+		if start >= 0 {
+			yield(text[start:])
+		}
 	}
+}
+
+// wordSpans returns where the words of text begin and end. A word has its escapes and colours, so that normalize can split it as
+// it splits an output.
+func wordSpans(text string) (spans [][2]int) {
+	canGrow := false // the last span
+	for at := 0; at < len(text); {
+		rest := strings.TrimLeft(text[at:], `\`)
+		r, size := utf8.DecodeRuneInString(rest)
+		color := colorLen(rest)
+		end := len(text) - len(rest) + max(size, color)
+		isPart := color > 0 || !isSeparator(r)
+		if isPart && canGrow && !isUnspaced(r) {
+			spans[len(spans)-1][1] = end
+		} else if isPart {
+			spans = append(spans, [2]int{at, end})
+		}
+		at, canGrow = end, isPart && !isUnspaced(r)
+	}
+	return spans
 }
 
 // wordCounts holds how many more times some texts have each word than an output has.
@@ -83,14 +91,23 @@ func (counts wordCounts) hasAny(text, out string) bool {
 
 // showsText reports whether out has all of text.
 func showsText(out, text string) bool {
-	return showsLetters(out, text, "") || !wordCounts{}.add(text, 1).add(out, -1).hasAny(text, out)
+	return strings.Contains(out, text) || showsLetters(out, text, "") || !wordCounts{}.add(text, 1).add(out, -1).hasAny(text, out)
 }
 
 // showsLetters reports whether out has text more often than other does, apart from spaces and punctuation other than stars.
 func showsLetters(out, text, other string) bool {
-	letters := func(text string) string {
-		return strings.Join(strings.FieldsFunc(normalize(text), func(r rune) bool { return r != '*' && isSeparator(r) }), "")
-	}
 	whole := letters(text)
-	return whole != "" && strings.Count(letters(out), whole) > strings.Count(letters(other), whole)
+	count := strings.Count(letters(out), whole)
+	return whole != "" && count > 0 && count > strings.Count(letters(other), whole)
+}
+
+func letters(text string) string {
+	text = normalize(text)
+	kept := make([]byte, 0, len(text))
+	for _, r := range text {
+		if r == '*' || !isSeparator(r) {
+			kept = utf8.AppendRune(kept, r)
+		}
+	}
+	return asString(kept)
 }
