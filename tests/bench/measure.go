@@ -16,6 +16,7 @@ type Measure struct {
 func measures() []Measure {
 	return []Measure{
 		{"libraries", "throughput with logrus and with slog, beside a shared file and rsyslog with the same library", byLibrary},
+		{"setups", "CPU time of logrus, slog, zap and zerolog as programs configure them, beside a shared file", setupCosts},
 		{"tuning", "CPU time of logrus workers and their master with GOGC=400, and without the text file", tuning},
 		{"calls", "the cost of a log call, beside zerolog's, slog's and logrus's own", callCosts},
 		{"do", "the cost of a task in Go", taskCost},

@@ -16,7 +16,8 @@ import (
 
 // logbraid connects a publisher, logs the load after "go", and delivers it.
 func (w worker) logbraid() error {
-	pub, err := publisher.FromEnv()
+	setup, fields := setupFromEnv()
+	pub, err := publisher.FromEnvWith(setup.configure)
 	if err != nil {
 		return err
 	}
@@ -52,6 +53,9 @@ func (w worker) logbraid() error {
 	if os.Getenv("BENCH_LOGRUS") != "" {
 		pub.InstallLogrus(logrus.StandardLogger())
 		log = logWithLogrus
+	}
+	if setup.connect != nil {
+		log = setup.connect(destination{pub: pub}, fields)
 	}
 	w.Each(log)
 	return pub.Close(ctx)

@@ -13,7 +13,9 @@ import (
 // logTo makes the worker's library write JSON to out, with one Write for each record, and returns the log call. logrus and
 // slog write only the fields of the call, and so less than logbraid, which adds app, worker, run and seq.
 func (w worker) logTo(out io.Writer) func(msg string, i int) {
-	switch {
+	switch setup, fields := setupFromEnv(); {
+	case setup.connect != nil:
+		return setup.connect(destination{file: out}, fields)
 	case os.Getenv("BENCH_LOGRUS") != "":
 		return logrusTo(out)
 	case os.Getenv("BENCH_SLOG") != "":
