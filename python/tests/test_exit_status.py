@@ -90,22 +90,22 @@ print(type(vars(SystemExit)["code"]).__name__)
     assert vars(SystemExit)["code"] is not plain
 
 
-@pytest.mark.parametrize("before_import, before_watch", [
-    pytest.param("sys.version_info = 3, 99, 0", "", id="a later version"),
-    pytest.param("sys.version += ' free-threading build'", "", id="free threading"),
-    pytest.param("", "gc.get_referents = lambda view: []", id="no dict behind the view"),
-    pytest.param("", "gc.get_referents = lambda view: [dict(view)]", id="a copy of the dict"),
-    pytest.param("", "gc.get_referents = lambda view: 1 / 0", id="the dict is refused"),
-    pytest.param("", "SystemExit().code; sys._clear_internal_caches = int", id="the cache stays"),
-    pytest.param("", "_exit_status._code._getframe = None", id="reading fails"),
+@pytest.mark.parametrize("surprise", [
+    pytest.param("sys.version_info = 3, 99, 0; reload(_exit_status)", id="a later version"),
+    pytest.param("sys.version += ' free-threading build'; reload(_exit_status)", id="free threading"),
+    pytest.param("gc.get_referents = lambda view: []", id="no dict behind the view"),
+    pytest.param("gc.get_referents = lambda view: [dict(view)]", id="a copy of the dict"),
+    pytest.param("gc.get_referents = lambda view: 1 / 0", id="the dict is refused"),
+    pytest.param("SystemExit().code; sys._clear_internal_caches = int", id="the cache stays"),
+    pytest.param("_exit_status._code._getframe = None", id="reading fails"),
 ])
-def test_failed_check_changes_nothing(before_import: str, before_watch: str) -> None:
+def test_failed_check_changes_nothing(surprise: str) -> None:
     done = run(f"""
-import gc, sys
+import gc
+from importlib import reload
 plain = vars(SystemExit)["code"]
-{before_import}
 {START}
-{before_watch}
+{surprise}
 {WATCH}
 assert vars(SystemExit)["code"] is plain and SystemExit(5).code == 5
 raise SystemExit(3)
