@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/slogtest"
@@ -209,4 +210,22 @@ func TestSlogHandlerWorksWithSetDefault(t *testing.T) {
 	slog.SetDefault(slog.New(p.SlogHandler()))
 	slog.Info("m", "k", bytes.NewBufferString("v"))
 	testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "m"})
+}
+
+func TestHugeValueIsNotCopiedWhole(t *testing.T) {
+	huge := strings.Repeat("x", 64<<20)
+	var console strings.Builder
+	pub, err := New(Config{App: "a", Console: &console, ConsoleJSON: true, BufferDir: NoBufferDir})
+	testutil.Must(t, err)
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	slog.New(pub.SlogHandler()).Info("loaded", "body", huge)
+	runtime.ReadMemStats(&after)
+	testutil.Must(t, pub.Close(t.Context()))
+	if got := after.TotalAlloc - before.TotalAlloc; got > uint64(len(huge)) {
+		t.Errorf("the call allocated %d bytes for a value of %d", got, len(huge))
+	}
+	if want := `"truncated":true,"original_length":67108`; !strings.Contains(console.String(), want) {
+		t.Errorf("got a record of %d bytes without %s", console.Len(), want)
+	}
 }

@@ -24,14 +24,14 @@ func Truncate(dst, line []byte, max int) []byte {
 	}
 	if t, ok := jsonline.ScanTrailer(line); ok {
 		trailer := line[t.Start:]
-		return append(truncateBody(dst, line[:t.Start], max-len(trailer)), trailer...)
+		return append(truncateBody(dst, line[:t.Start], max-len(trailer), 0), trailer...)
 	}
 	text, trailer := line, "}"
 	if n := len(line) - 1; line[n] == '\n' {
 		text, trailer = line[:n], "}\n"
 	}
 	body := jsonline.AppendQuoted([]byte(`{"msg":`), text)
-	return append(truncateBody(dst, body, max-len(trailer)), trailer...)
+	return append(truncateBody(dst, body, max-len(trailer), 0), trailer...)
 }
 
 const (
@@ -41,8 +41,9 @@ const (
 	minValueLen = len(`"2006-01-02T15:04:05.999999999Z"`)
 )
 
-// truncateBody appends body, truncated to limit bytes or minBodyLen, whichever is greater.
-func truncateBody(dst, body []byte, limit int) []byte {
+// truncateBody appends body, truncated to limit bytes or minBodyLen, whichever is greater. The body has already lost
+// clippedLen bytes.
+func truncateBody(dst, body []byte, limit, clippedLen int) []byte {
 	limit = max(limit, minBodyLen)
 	if len(body) <= limit {
 		return append(dst, body...)
@@ -52,7 +53,7 @@ func truncateBody(dst, body []byte, limit int) []byte {
 	size := func(f field, maxLen int) int { return len(f.key) + len(`"":,`) + min(len(f.value), maxLen) }
 
 	// Reserved fields are always kept, so count them first. User fields get the remaining room.
-	original := strconv.Itoa(len(body))
+	original := strconv.Itoa(len(body) + clippedLen)
 	room := limit - len(`{"truncated":true,"original_length":`) - len("18446744073709551615")
 	var reserved []string
 	for k, v := range jsonline.Fields(body) { // stops at the missing closing brace
