@@ -7,15 +7,16 @@ import (
 	"unicode/utf8"
 
 	"github.com/sirupsen/logrus"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
 // A checker recognises the common case with substring tests: an output that has the message, and each key and value, whole and
 // in a place of its own. It never passes an entry of which lackingParts would find a part missing.
 type checker struct {
-	rest    []byte   // the plain output, in which what was found is struck out
-	printed []byte   // one value
-	plain   []byte   // the memory of parts
-	parts   [][]byte // the plain message, keys and values
+	rest  []byte   // the plain output, in which what was found is struck out
+	texts []byte   // the memory of those parts that had to be made
+	parts [][]byte // the plain message, keys and values
 }
 
 var checkers = sync.Pool{New: func() any { return new(checker) }}
@@ -29,7 +30,7 @@ func showsWhole(out string, e *logrus.Entry) (isWhole, hasOpaque bool) {
 
 func (c *checker) showsWhole(out string, e *logrus.Entry) (isWhole, hasOpaque bool) {
 	c.rest = appendPlain(c.rest[:0], out)
-	c.plain, c.parts = c.plain[:0], c.parts[:0]
+	c.texts, c.parts = c.texts[:0], c.parts[:0]
 	if !c.strike(c.add(e.Message)) {
 		return false, false
 	}
@@ -38,9 +39,14 @@ func (c *checker) showsWhole(out string, e *logrus.Entry) (isWhole, hasOpaque bo
 		if isContainer(value) && (key == "" || c.find(plainKey) < 0) { // see lackingParts
 			return false, false
 		}
-		c.printed = appendPrinted(c.printed[:0], value, out)
-		c.add(asString(c.printed))
-		hasOpaque = hasOpaque || isOpaque(value, asString(c.printed))
+		text, isString := value.(string)
+		if !isString {
+			start := len(c.texts)
+			c.texts = appendPrinted(c.texts, value, out)
+			text = asString(c.texts[start:])
+			hasOpaque = hasOpaque || isOpaque(value, text)
+		}
+		c.add(text)
 	}
 	fieldParts := c.parts[1:]
 	slices.SortFunc(fieldParts, func(a, b []byte) int { return len(b) - len(a) }) // or id could be found in user_id
@@ -53,10 +59,14 @@ func (c *checker) showsWhole(out string, e *logrus.Entry) (isWhole, hasOpaque bo
 }
 
 func (c *checker) add(text string) (part []byte) {
-	start := len(c.plain)
-	c.plain = appendPlain(c.plain, text)
-	c.parts = append(c.parts, c.plain[start:])
-	return c.plain[start:]
+	part = jsonline.UnsafeBytes(text)
+	if jsonline.PlainEnd(part, 0) < len(part) {
+		start := len(c.texts)
+		c.texts = appendPlain(c.texts, text)
+		part = c.texts[start:]
+	}
+	c.parts = append(c.parts, part)
+	return part
 }
 
 // strike strikes out the first place that has part, and reports whether there is one.
@@ -87,8 +97,11 @@ func (c *checker) find(part []byte) int {
 }
 
 func isWordBoundary(text []byte, at int) bool {
-	if at == len(text) {
+	if at == 0 || at == len(text) {
 		return true
+	}
+	if text[at-1]|text[at] < utf8.RuneSelf {
+		return isSeparator(rune(text[at-1])) || isSeparator(rune(text[at]))
 	}
 	before, _ := utf8.DecodeLastRune(text[:at])
 	after, _ := utf8.DecodeRune(text[at:])

@@ -130,6 +130,10 @@ func (f *fieldProbe) hidesKey() bool {
 	if shown > 0 || countTwin(f.withText(twinWord)) > 0 {
 		return shown < countTwin(f.with(f.neutralKey(), twin))
 	}
+	hasOwnNotation := isContainer(f.value) || reflect.ValueOf(f.value).Kind() == reflect.Bool
+	if countLabels(out, f.key) > countLabels(without, f.key) && !hasOwnNotation && !f.printsNumber() {
+		return true
+	}
 	if countTwin(f.with(twinWord, twinWord)) == 0 && !f.printsAnyField(nil) {
 		return false
 	}
@@ -184,6 +188,11 @@ func (f *fieldProbe) printsNumber() bool {
 }
 
 func countNumbers(out string) int { return len(numberPattern.FindAllString(out, -1)) }
+
+// countLabels counts the places at which out has key as the label of a value.
+func countLabels(out, key string) int {
+	return strings.Count(out, key+"=") + strings.Count(out, key+":") + strings.Count(out, key+`":`)
+}
 
 func addsStars(out, other string) bool { return strings.Count(out, "*") > strings.Count(other, "*") }
 

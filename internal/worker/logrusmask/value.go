@@ -5,15 +5,12 @@ import (
 	"fmt"
 	"math"
 	"reflect"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
 )
-
-var containerKinds = []reflect.Kind{reflect.Array, reflect.Map, reflect.Pointer, reflect.Slice, reflect.Struct}
 
 // appendPrinted appends a value as the stock formatter prints it whose output is of the same kind as out.
 func appendPrinted(dst []byte, value any, out string) []byte {
@@ -90,7 +87,11 @@ func isError(value any) bool {
 }
 
 func isContainer(value any) bool {
-	return slices.Contains(containerKinds, reflect.ValueOf(value).Kind()) && !isError(value)
+	switch reflect.ValueOf(value).Kind() {
+	case reflect.Array, reflect.Map, reflect.Pointer, reflect.Slice, reflect.Struct:
+		return !isError(value)
+	}
+	return false
 }
 
 // jsonText returns a value as JSON, or "" if it has no such form.
