@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/logbraid/logbraid/internal/worker/blame"
 )
 
 type listOfErrors []string
@@ -53,7 +55,7 @@ func TestErrorNamesTheTasksThatReturnedIt(t *testing.T) {
 			ctx, cancel := context.WithCancelCause(ctx)
 			first := fail(ctx, 0, errors.New("a"))
 			cancel(first)
-			for trial := 1; trial <= maxFailedTasks; trial++ {
+			for trial := 1; trial <= blame.Limit; trial++ {
 				_ = fail(ctx, trial, fmt.Errorf("query: %w", ctx.Err()))
 				_ = fail(ctx, trial, fmt.Errorf("get: %w", context.Cause(ctx)))
 			}
@@ -61,17 +63,15 @@ func TestErrorNamesTheTasksThatReturnedIt(t *testing.T) {
 		}, `[{"trial":0}]`},
 		"forgotten": {func(ctx context.Context) error {
 			first := fail(ctx, 0, errors.New("a"))
-			for trial := 1; trial <= maxFailedTasks; trial++ {
+			for trial := 1; trial <= blame.Limit; trial++ {
 				_ = fail(ctx, trial, errors.New("b"))
 			}
 			return first
 		}, ""},
 	} {
-		failedTasks.mu.Lock()
-		failedTasks.latest = nil
-		failedTasks.mu.Unlock()
+		failedTasks = blame.Failures{}
 		got := ""
-		for _, field := range failedTasks.fieldsFor(c.run(t.Context())) {
+		for _, field := range failedTasks.FieldsFor(c.run(t.Context())) {
 			if field.Key == "contexts" {
 				got = fmt.Sprintf("%s", field.Value.Any())
 			}

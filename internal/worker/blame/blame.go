@@ -1,4 +1,5 @@
-package publisher
+// Package blame finds the tasks that an error came from.
+package blame
 
 import (
 	"context"
@@ -12,8 +13,8 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/ending"
 )
 
-// maxFailedTasks is how many of the latest failed tasks are remembered.
-const maxFailedTasks = 64
+// Limit is how many of the latest failed tasks are remembered.
+const Limit = 64
 
 // A failedTask is a task that has returned an error.
 type failedTask struct {
@@ -21,27 +22,25 @@ type failedTask struct {
 	err  error
 }
 
-// recentFailures lets Main name the tasks that its error came from. Do cannot wrap the error to carry the task, since
+// Failures lets Main name the tasks that its error came from. Do cannot wrap the error to carry the task, since
 // programs compare errors with ==. So a shared value such as io.EOF names every recent task that has returned it.
-type recentFailures struct {
+type Failures struct {
 	mu     sync.Mutex
 	latest []failedTask // oldest first
 }
 
-// failedTasks belongs to the process, as its tasks do.
-var failedTasks recentFailures
-
-func (r *recentFailures) add(t task.Task, err error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.latest = append(r.latest[max(0, len(r.latest)+1-maxFailedTasks):], failedTask{t, err})
+// Add remembers that t has returned err.
+func (f *Failures) Add(t task.Task, err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.latest = append(f.latest[max(0, len(f.latest)+1-Limit):], failedTask{t, err})
 }
 
-// fieldsFor returns the record fields for the innermost tasks whose errors are part of err. They are already redacted.
-func (r *recentFailures) fieldsFor(err error) []slog.Attr {
-	r.mu.Lock()
-	latest := slices.Clone(r.latest)
-	r.mu.Unlock()
+// FieldsFor returns the record fields for the innermost tasks whose errors are part of err. They are already redacted.
+func (f *Failures) FieldsFor(err error) []slog.Attr {
+	f.mu.Lock()
+	latest := slices.Clone(f.latest)
+	f.mu.Unlock()
 	var table task.Table
 	for _, failed := range latest {
 		if wraps(err, failed.err) {
@@ -51,9 +50,9 @@ func (r *recentFailures) fieldsFor(err error) []slog.Attr {
 	return ending.StateOf(table, "").Attrs()
 }
 
-// isCancellationOf reports whether a task has only passed on the cancellation of its context. Such a task is not to
+// IsCancellationOf reports whether a task has only passed on the cancellation of its context. Such a task is not to
 // blame, although in an errgroup the context's cause is the error of the task that failed first.
-func isCancellationOf(ctx context.Context, err error) bool {
+func IsCancellationOf(ctx context.Context, err error) bool {
 	return ctx.Err() == context.Canceled && (wraps(err, context.Canceled) || wraps(err, context.Cause(ctx)))
 }
 

@@ -1,4 +1,4 @@
-package publisher
+package fleet
 
 import (
 	"testing"
@@ -8,7 +8,7 @@ import (
 )
 
 func TestBatchIntervalGrowsWithBusyWorkers(t *testing.T) {
-	var f fleet
+	var f Fleet
 	now := time.Now()
 	for _, step := range []struct {
 		call  wire.RollCall
@@ -21,21 +21,8 @@ func TestBatchIntervalGrowsWithBusyWorkers(t *testing.T) {
 		{wire.RollCall{Collector: "a", ActiveWorkerCount: 4}, time.Minute, 5 * time.Millisecond}, // b is gone
 	} {
 		now = now.Add(step.after)
-		if f.recordRollCall(step.call, now); f.batchInterval(now) != step.want {
-			t.Errorf("after %+v: %v, want %v", step.call, f.batchInterval(now), step.want)
+		if f.RecordRollCall(step.call, now); f.BatchInterval(now) != step.want {
+			t.Errorf("after %+v: %v, want %v", step.call, f.BatchInterval(now), step.want)
 		}
-	}
-}
-
-func TestErrorAckWaitsAreRateLimited(t *testing.T) {
-	var limiter ackWaitLimiter
-	now, confirmed := time.Now(), 0
-	for i := range 5001 {
-		if limiter.allow(now.Add(time.Duration(i) * time.Millisecond)) {
-			confirmed++
-		}
-	}
-	if confirmed != errorAckBurst+5 {
-		t.Errorf("got %d confirmed in five seconds, want %v", confirmed, errorAckBurst+5)
 	}
 }

@@ -2,10 +2,47 @@ package publisher
 
 import (
 	"errors"
+	"math"
+	"time"
+
+	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
+
+func (r *run) onConnected(nc *nats.Conn) {
+	r.connectionFailure.Store(nil)
+	r.connected.Store(true)
+	r.outage.endOutage()
+	r.remoteLevels.subscribe(nc)
+	if !r.hasUnacked() { // otherwise only an acknowledgement shows that the outage is over
+		r.logOutageEnd()
+	}
+}
+
+func (r *run) logOutageEnd() { r.outageLog.End(natsconn.MsgOutageOver) }
+
+// connectWait is how long New waits for the first attempt to connect. A suspended master accepts the connection and does
+// not answer, which must not delay a wrapped command or a job that shares its directory.
+func (r *run) connectWait() time.Duration {
+	if r.supervision.deliversAfterOutage() {
+		return 0
+	}
+	if r.cfg.isWrapper || r.cfg.Job != "" {
+		return 200 * time.Millisecond
+	}
+	return math.MaxInt64
+}
+
+// onConnectionError records the error, and notices that the server does not let roll calls through.
+func (r *run) onConnectionError(_ *nats.Conn, err error) {
+	r.recordConnectionError(err)
+	var refusal *natsconn.PermissionError
+	if errors.As(err, &refusal) && refusal.Subject == wire.LevelsSubject(r.cfg.Prefix) || errors.Is(err, nats.ErrMaxSubscriptionsExceeded) {
+		r.sendLoop.rollCallsDenied.Store(true)
+	}
+}
 
 // A connectionFailure is an error of the connection that keeps records from being acknowledged.
 type connectionFailure struct {
