@@ -1,7 +1,6 @@
-package publisher
+package overflow
 
 import (
-	"log/slog"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -22,17 +21,18 @@ type flood struct {
 
 const floodRecordSize = 64 << 10
 
+var limited = Config{Block: true, MaxBacklog: 14 << 20}
+
 func startFlood(t *testing.T, cfg Config, total int64) *flood {
 	id := record.Identity{App: "etl", Worker: "w3", Run: "4fK9xQ2LmP"}
-	r, err := ring.Create(filepath.Join(t.TempDir(), ring.FileName(id)), defaultBufferSize, ring.Owner{Identity: id, UnlimitedBuffer: true})
+	r, err := ring.Create(filepath.Join(t.TempDir(), ring.FileName(id)), 16<<20, ring.Owner{Identity: id, UnlimitedBuffer: true})
 	testutil.Must(t, err)
-	cfg.Diagnostics = slog.New(slog.DiscardHandler)
-	f := &flood{harness: &harness{newOverflowGate(r, cfg.withDefaults(), func() {}), t}}
+	f := &flood{harness: &harness{newTestGate(r, cfg), t}}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		body := []byte(`{"msg":"` + strings.Repeat("x", floodRecordSize) + `"`)
-		for f.logged.Load() < total && f.put(record.Info, body) == nil {
+		for f.logged.Load() < total && f.Put(record.Info, body) == nil {
 			f.logged.Add(floodRecordSize)
 		}
 	}()
@@ -41,7 +41,7 @@ func startFlood(t *testing.T, cfg Config, total int64) *flood {
 			t.Errorf("got %d drops, want none", s.TotalDropped())
 		}
 		r.Seal()
-		f.close()
+		f.Close()
 		<-done
 		testutil.Must(t, r.Remove())
 	})
@@ -66,28 +66,26 @@ func (f *flood) wantBacklog(when string, leastMiB, mostMiB int) {
 }
 
 func TestSlowCollectorGivesBackpressure(t *testing.T) {
-	for name, cfg := range map[string]Config{"default": {}, "unlimited output of a command": {Buffer: Unlimited, isWrapper: true}} {
-		synctest.Test(t, func(t *testing.T) {
-			f := startFlood(t, cfg, 64<<20)
-			for range 20 {
-				time.Sleep(defaultTimeout - time.Second) // virtual
-				f.deliver(1)
-				f.wantBacklog(name, 13, 14)
-			}
-			if got := f.backlog.fillPercent(); got != 100 {
-				t.Errorf("%s: reported as %d%% full, want 100%%", name, got)
-			}
-		})
-	}
+	synctest.Test(t, func(t *testing.T) {
+		f := startFlood(t, limited, 64<<20)
+		for range 20 {
+			time.Sleep(blockTimeout - time.Second) // virtual
+			f.deliver(1)
+			f.wantBacklog("after a batch", 13, 14)
+		}
+		if got := f.BacklogPercent(); got != 100 {
+			t.Errorf("reported as %d%% full, want 100%%", got)
+		}
+	})
 }
 
 func TestBufferGrowsInOutage(t *testing.T) {
 	for name, beginOutage := range map[string]func(*flood){
-		"no collector":     (*flood).onOutage,
-		"silent collector": func(*flood) { time.Sleep(defaultTimeout) }, // virtual
+		"no collector":     (*flood).OnOutage,
+		"silent collector": func(*flood) { time.Sleep(blockTimeout) }, // virtual
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			f := startFlood(t, Config{}, 20<<20)
+			f := startFlood(t, limited, 20<<20)
 			f.wantBacklog("before "+name, 14, 14)
 			beginOutage(f)
 			synctest.Wait()
@@ -98,7 +96,7 @@ func TestBufferGrowsInOutage(t *testing.T) {
 
 func TestBacklogShrinksAfterOutageWhileCallsContinue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := startFlood(t, Config{}, 80<<20)
+		f := startFlood(t, limited, 80<<20)
 		body := []byte(`{"msg":"` + strings.Repeat("x", floodRecordSize) + `"`)
 		for f.ring.UsedBytes() < 24<<20 { // the records of an outage
 			_, err := f.ring.Append(body, 100)
@@ -116,7 +114,7 @@ func TestBacklogShrinksAfterOutageWhileCallsContinue(t *testing.T) {
 }
 
 func TestGrowingBufferDoesNotWaitIfAskedNotTo(t *testing.T) {
-	for name, cfg := range map[string]Config{"unlimited": {Buffer: Unlimited}, "shed": {Overflow: "shed"}} {
+	for name, cfg := range map[string]Config{"unlimited": {Block: true}, "shed": {MaxBacklog: limited.MaxBacklog}} {
 		synctest.Test(t, func(t *testing.T) {
 			startFlood(t, cfg, 20<<20).wantBacklog(name, 20, 20)
 		})

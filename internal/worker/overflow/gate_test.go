@@ -1,4 +1,4 @@
-package publisher
+package overflow
 
 import (
 	"errors"
@@ -17,9 +17,9 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// harness is an overflowGate without a sender: the test is the sender.
+// harness is a Gate without a sender: the test is the sender.
 type harness struct {
-	*overflowGate
+	*Gate
 	t *testing.T
 }
 
@@ -28,8 +28,15 @@ func newHarness(t *testing.T, mode string) *harness {
 	r, err := ring.New(64<<10, record.Identity{App: "etl", Worker: "w3", Run: "4fK9xQ2LmP"})
 	testutil.Must(t, err)
 	t.Cleanup(func() { _ = r.Close() })
-	cfg := Config{Overflow: mode, BlockTimeout: 5 * time.Second, Diagnostics: slog.New(slog.DiscardHandler)}
-	return &harness{newOverflowGate(r, cfg, func() {}), t}
+	cfg := Config{Block: mode == "block"}
+	return &harness{newTestGate(r, cfg), t}
+}
+
+const blockTimeout = 5 * time.Second
+
+func newTestGate(r *ring.Ring, cfg Config) *Gate {
+	cfg.BlockTimeout, cfg.Diagnostics, cfg.WakeSender = blockTimeout, slog.New(slog.DiscardHandler), func() {}
+	return NewGate(r, cfg)
 }
 
 func (h *harness) log(level record.Level) error {
@@ -37,7 +44,7 @@ func (h *harness) log(level record.Level) error {
 	defer l.Free()
 	l.Start(time.Now(), level, "test", "m")
 	l.Str("pad", strings.Repeat("x", 800))
-	return h.put(level, l.Finish(4<<10))
+	return h.Put(level, l.Finish(4<<10))
 }
 
 // fill leaves no room, not even for a short record.
@@ -63,8 +70,8 @@ func (h *harness) ack(n int) {
 	if _, b, ok := h.ring.PeekBatch(1<<20, n); ok {
 		h.ring.Release(b.Last)
 	}
-	h.onProgress()
-	h.reportDrops()
+	h.OnProgress()
+	h.ReportDrops()
 }
 
 // messages returns the messages of the publisher's own records in the ring.
@@ -203,7 +210,7 @@ func TestCloseUnblocksLogCall(t *testing.T) {
 		done := make(chan error)
 		go func() { done <- h.log(record.Info) }()
 		synctest.Wait()
-		h.close()
+		h.Close()
 		if err := <-done; err != nil || time.Since(start) != 0 {
 			t.Errorf("got %v after %v, want no error and no wait", err, time.Since(start))
 		}
@@ -248,7 +255,7 @@ func TestDropsAreReportedOnceThereIsRoom(t *testing.T) {
 		for range 7 {
 			_ = h.log(record.Info)
 		}
-		h.reportDrops()
+		h.ReportDrops()
 		if _, b, _ := h.ring.PeekBatch(1<<20, 1000); b.Dropped != 0 {
 			t.Errorf("got %v drops reported in a full buffer, want 0", b.Dropped)
 		}
@@ -280,7 +287,7 @@ func TestSealWaitsForDropReport(t *testing.T) {
 	h := newHarness(t, "shed")
 	mustNotSeal := func(reason string) {
 		t.Helper()
-		if h.trySeal() {
+		if h.TrySeal() {
 			t.Fatalf("sealed with %s, want the buffer still open", reason)
 		}
 	}
@@ -297,11 +304,11 @@ func TestSealWaitsForDropReport(t *testing.T) {
 			h.ring.Release(b.Last)
 		}
 	}
-	h.onProgress()
+	h.OnProgress()
 	mustNotSeal("an outage that is not over")
-	h.reportDrops()
-	if !h.trySeal() {
-		t.Fatal("trySeal returned false, want true")
+	h.ReportDrops()
+	if !h.TrySeal() {
+		t.Fatal("TrySeal returned false, want true")
 	}
 	if err := h.log(record.Info); !errors.Is(err, ring.ErrSealed) {
 		t.Errorf("after the end of the run: got %v, want ring.ErrSealed", err)
@@ -313,20 +320,20 @@ func TestSealWaitsForDropReport(t *testing.T) {
 func TestSealWaitsUntilRejectionIsReported(t *testing.T) {
 	h := newHarness(t, "block")
 	testutil.Must(t, h.log(record.Error))
-	if h.trySeal() {
+	if h.TrySeal() {
 		t.Fatal("sealed with a record held")
 	}
 	h.ring.RejectOldest()
-	h.onDrop()
-	if h.trySeal() {
+	h.OnDrop()
+	if h.TrySeal() {
 		t.Fatal("sealed with the rejection untold")
 	}
-	h.reportDrops()
+	h.ReportDrops()
 	if got := strings.Join(h.messages(), ", "); got != "records dropped 1" {
 		t.Errorf(`got messages %q, want "records dropped 1"`, got)
 	}
-	if !h.trySeal() {
-		t.Fatal("trySeal returned false, want true")
+	if !h.TrySeal() {
+		t.Fatal("TrySeal returned false, want true")
 	}
 	if count, _, _ := h.ring.UnreportedDrops(); count != 0 {
 		t.Errorf("got %d unreported drops, want 0", count)
@@ -335,8 +342,8 @@ func TestSealWaitsUntilRejectionIsReported(t *testing.T) {
 
 func TestRecordLargerThanBufferIsDropped(t *testing.T) {
 	h := newHarness(t, "block")
-	testutil.Must(t, h.put(record.Error, make([]byte, 65<<10)))
-	h.reportDrops()
+	testutil.Must(t, h.Put(record.Error, make([]byte, 65<<10)))
+	h.ReportDrops()
 	if got := strings.Join(h.messages(), ", "); got != "records dropped 1" {
 		t.Errorf(`got messages %q, want "records dropped 1"`, got)
 	}

@@ -1,4 +1,4 @@
-package publisher
+package overflow
 
 import (
 	"math"
@@ -16,28 +16,22 @@ type backlogLimit struct {
 	current atomic.Int64 // log calls wait while the buffer holds more bytes
 }
 
-const (
-	noBacklogLimit = math.MaxInt64
-	// normalBacklogLimit keeps the buffer within its first file.
-	normalBacklogLimit = defaultBufferSize * 7 / 8
-)
+const noBacklogLimit = math.MaxInt64
 
 func (b *backlogLimit) init(r *ring.Ring, cfg Config) {
 	b.ring = r
 	b.normal = noBacklogLimit
-	// With Unlimited a Go program has asked not to wait. A command's output has backpressure at any size.
-	wanted := cfg.Buffer != Unlimited || cfg.isWrapper
-	if wanted && r.Info().UnlimitedBuffer && cfg.Overflow == overflowBlock {
-		b.normal = normalBacklogLimit
+	if cfg.MaxBacklog > 0 && r.Info().UnlimitedBuffer && cfg.Block {
+		b.normal = cfg.MaxBacklog
 	}
 	b.current.Store(b.normal)
 }
 
 func (b *backlogLimit) isExceeded() bool { return int64(b.ring.ApproxUsedBytes()) > b.current.Load() }
 
-// fillPercent returns the backlog as a percentage of the normal limit.
-func (b *backlogLimit) fillPercent() int {
-	return int(min(100, int64(b.ring.ApproxUsedBytes())*100/b.normal))
+// BacklogPercent returns the backlog as a percentage of its normal limit.
+func (o *Gate) BacklogPercent() int {
+	return int(min(100, int64(o.ring.ApproxUsedBytes())*100/o.backlog.normal))
 }
 
 // lift removes the limit for an outage, and reports whether there was one.

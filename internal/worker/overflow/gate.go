@@ -1,4 +1,5 @@
-package publisher
+// Package overflow puts a worker's records into its buffer, with backpressure or shedding when that is full.
+package overflow
 
 import (
 	"cmp"
@@ -17,7 +18,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// overflowGate puts records into the buffer, and decides what happens to one that does not fit: the call blocks, or the
+// A Gate puts records into the buffer, and decides what happens to one that does not fit: the call blocks, or the
 // record is dropped, counted and reported.
 //
 // In mode block, calls wait in a queue. The sender admits them in order whenever it has released records, so none is
@@ -26,7 +27,7 @@ import (
 // in mode shed. The outage ends when half of the buffer is free.
 //
 // Calls also wait in that queue while the backlog of a growing buffer is too large (backpressure.go).
-type overflowGate struct {
+type Gate struct {
 	ring          *ring.Ring
 	blockWhenFull bool
 	timeout       time.Duration
@@ -53,24 +54,40 @@ type overflowGate struct {
 type blockedCall struct {
 	level record.Level
 	body  []byte
-	done  chan error // receives put's result once the record is buffered or dropped
+	done  chan error // receives Put's result once the record is buffered or dropped
 }
 
-func newOverflowGate(r *ring.Ring, cfg Config, wakeSender func()) *overflowGate {
-	o := &overflowGate{
+// Config holds the settings of a [Gate].
+type Config struct {
+	Block        bool          // log calls wait for room; otherwise they shed
+	BlockTimeout time.Duration // how long they wait without an acknowledgement
+	MaxBacklog   int64         // bytes beyond which they wait although the buffer could grow, except in an outage; 0: no limit
+	Diagnostics  *slog.Logger
+	WakeSender   func() // makes the sender send at once
+}
+
+// NewGate returns the gate of a buffer.
+func NewGate(r *ring.Ring, cfg Config) *Gate {
+	o := &Gate{
 		ring:          r,
-		blockWhenFull: cfg.Overflow == overflowBlock,
+		blockWhenFull: cfg.Block,
 		timeout:       cfg.BlockTimeout,
 		diag:          cfg.Diagnostics,
-		wakeSender:    wakeSender,
+		wakeSender:    cfg.WakeSender,
 	}
 	o.backlog.init(r, cfg)
 	o.shedding.Store(!o.blockWhenFull)
 	return o
 }
 
+// IsDropping reports whether there are drops to report, or no room has been made since the last.
+func (o *Gate) IsDropping() bool { return o.dropping.Load() }
+
+// HasBlockedCalls reports whether log calls wait for room.
+func (o *Gate) HasBlockedCalls() bool { return o.blockedCount.Load() > 0 }
+
 // maxFillPercent returns the percentage of the buffer that may be in use after a record of this level is appended.
-func (o *overflowGate) maxFillPercent(level record.Level) int {
+func (o *Gate) maxFillPercent(level record.Level) int {
 	switch {
 	case level < record.Warn && !o.shedding.Load():
 		return 95 // if the wait ends in shedding, warnings and errors still find room
@@ -82,9 +99,9 @@ func (o *overflowGate) maxFillPercent(level record.Level) int {
 	return 100
 }
 
-// put buffers or drops the record, and blocks until one of the two is possible. An error means that the run is over,
+// Put buffers or drops the record, and blocks until one of the two is possible. An error means that the run is over,
 // and neither happened.
-func (o *overflowGate) put(level record.Level, body []byte) error {
+func (o *Gate) Put(level record.Level, body []byte) error {
 	if o.blockedCount.Load() == 0 && !o.backlog.isExceeded() {
 		if _, err := o.ring.Append(body, o.maxFillPercent(level)); !errors.Is(err, ring.ErrFull) && !errors.Is(err, ring.ErrTooLong) {
 			return err
@@ -118,7 +135,7 @@ func (o *overflowGate) put(level record.Level, body []byte) error {
 
 // tryPutLocked puts the record into the buffer. If there is no room, it reports false if the call may block, and
 // otherwise drops the record for the given reason.
-func (o *overflowGate) tryPutLocked(level record.Level, body []byte, reason ring.DropReason) (done bool, err error) {
+func (o *Gate) tryPutLocked(level record.Level, body []byte, reason ring.DropReason) (done bool, err error) {
 	mayBlock := !o.shedding.Load() && !o.closed
 	if mayBlock && o.backlog.isExceeded() {
 		return false, nil
@@ -143,21 +160,21 @@ func (o *overflowGate) tryPutLocked(level record.Level, body []byte, reason ring
 	return true, err
 }
 
-// onProgress is called when records were released.
-func (o *overflowGate) onProgress() {
+// OnProgress is called when records were released.
+func (o *Gate) OnProgress() {
 	o.backlog.tighten()
-	o.onRoom()
+	o.OnRoom()
 }
 
-// onOutage is called when there seems to be no collector.
-func (o *overflowGate) onOutage() {
+// OnOutage is called when there seems to be no collector.
+func (o *Gate) OnOutage() {
 	if o.backlog.lift() {
-		o.onRoom()
+		o.OnRoom()
 	}
 }
 
-// onRoom is called when there is more room: records were released or have moved to disk, or the buffer may grow.
-func (o *overflowGate) onRoom() {
+// OnRoom is called when there is more room: records were released or have moved to disk, or the buffer may grow.
+func (o *Gate) OnRoom() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.countdown = awake.NewCountdown(o.timeout)
@@ -165,7 +182,7 @@ func (o *overflowGate) onRoom() {
 }
 
 // admitLocked unblocks, in order, the calls whose records can now be buffered or dropped.
-func (o *overflowGate) admitLocked() {
+func (o *Gate) admitLocked() {
 	n := 0
 	for _, call := range o.queue {
 		done, err := o.tryPutLocked(call.level, call.body, ring.DropTimeout)
@@ -180,7 +197,7 @@ func (o *overflowGate) admitLocked() {
 }
 
 // onTimeout unblocks all calls if nothing was acknowledged for BlockTimeout. The buffer grows if it can, and otherwise sheds.
-func (o *overflowGate) onTimeout() {
+func (o *Gate) onTimeout() {
 	o.mu.Lock()
 	if len(o.queue) > 0 && o.countdown.Expired() && o.backlog.lift() {
 		o.admitLocked()
@@ -201,26 +218,26 @@ func (o *overflowGate) onTimeout() {
 	}
 }
 
-// close unblocks all calls, and drops the records that do not fit.
-func (o *overflowGate) close() {
+// Close unblocks all calls, and drops the records that do not fit.
+func (o *Gate) Close() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.closed = true
 	o.admitLocked()
 }
 
-// onDrop is called when the collector has rejected a buffered record.
-func (o *overflowGate) onDrop() {
+// OnDrop is called when the collector has rejected a buffered record.
+func (o *Gate) OnDrop() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.dropping.Store(true)
 }
 
-// trySeal ends the run if nothing is pending: every record is acknowledged or discarded, every drop is reported, and the
+// TrySeal ends the run if nothing is pending: every record is acknowledged or discarded, every drop is reported, and the
 // outage is over. It checks this holding both mu and the buffer's lock, because a log call that began before Close may
 // still be in progress. Its record may be buffered, dropped, or sent and rejected; each of these needs seqs, so the run
 // must still be open.
-func (o *overflowGate) trySeal() bool {
+func (o *Gate) TrySeal() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return !o.dropping.Load() && o.ring.SealIfEmpty()
@@ -235,9 +252,9 @@ const (
 	warnEvery = 10 * time.Second
 )
 
-// reportDrops logs the drops as soon as there is room, and ends the outage when half of the buffer is free. The sender calls
+// ReportDrops logs the drops as soon as there is room, and ends the outage when half of the buffer is free. The sender calls
 // it after every acknowledgement, and when it is woken. Outside an outage it costs one atomic load.
-func (o *overflowGate) reportDrops() {
+func (o *Gate) ReportDrops() {
 	if !o.dropping.Load() {
 		return
 	}
