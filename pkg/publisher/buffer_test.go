@@ -9,7 +9,7 @@ func TestOnlyAProgramsUnlimitedBufferHasNoBackpressure(t *testing.T) {
 	}{
 		"default":                       {&run{}, 14 << 20},
 		"unlimited":                     {&run{cfg: Config{Buffer: Unlimited}}, 0},
-		"unlimited output of a command": {&run{cfg: Config{Buffer: Unlimited, isWrapper: true}}, 14 << 20},
+		"unlimited output of a command": {&run{cfg: Config{Buffer: Unlimited}, options: options{IsWrapper: true}}, 14 << 20},
 	} {
 		if got := tt.run.overflowConfig().MaxBacklog; got != tt.want {
 			t.Errorf("%s: got a backlog of at most %d bytes, want %d", name, got, tt.want)

@@ -14,7 +14,7 @@ import (
 func (r *run) onConnected(nc *nats.Conn) {
 	r.connectionFailure.Store(nil)
 	r.connected.Store(true)
-	r.outage.endOutage()
+	r.supervisor.EndOutage()
 	r.remoteLevels.subscribe(nc)
 	if !r.hasUnacked() { // otherwise only an acknowledgement shows that the outage is over
 		r.logOutageEnd()
@@ -26,10 +26,10 @@ func (r *run) logOutageEnd() { r.outageLog.End(natsconn.MsgOutageOver) }
 // connectWait is how long New waits for the first attempt to connect. A suspended master accepts the connection and does
 // not answer, which must not delay a wrapped command or a job that shares its directory.
 func (r *run) connectWait() time.Duration {
-	if r.supervision.deliversAfterOutage() {
+	if r.supervision.DeliversAfterOutage() {
 		return 0
 	}
-	if r.cfg.isWrapper || r.cfg.Job != "" {
+	if r.IsWrapper || r.Job != "" {
 		return 200 * time.Millisecond
 	}
 	return math.MaxInt64

@@ -20,7 +20,7 @@ import (
 func (r *run) newConsole() *console.Writer {
 	out := r.cfg.Console
 	// In a program without a log the console is its logger's output, and a closed pipe ends the program as it would with any logger.
-	if out != io.Discard && (r.cfg.NATS.Configured() || r.cfg.accessErr != nil) {
+	if out != io.Discard && (r.cfg.NATS.Configured() || r.inherited.accessErr != nil) {
 		out = sigpipe.Suppress(out)
 	}
 	return console.New(out, r.id, console.Options{JSON: r.cfg.ConsoleJSON, Relayed: r.isConsoleRelayed()})
@@ -28,13 +28,13 @@ func (r *run) newConsole() *console.Writer {
 
 // isConsoleRelayed reports whether the records reach a supervisor's log through standard error.
 func (r *run) isConsoleRelayed() bool {
-	return r.cfg.accessErr != nil && r.cfg.stderrLogged && r.cfg.Console == os.Stderr
+	return r.inherited.accessErr != nil && r.inherited.stderrLogged && r.cfg.Console == os.Stderr
 }
 
 // checkAccess returns the error of a process that may not use the files that its supervisor has named: it runs as
 // another user. Files that the user has named for a server of their own are no such case, but a wrong setting.
-func (c Config) checkAccess() error {
-	if !c.stderrLogged && filepath.Base(filepath.Dir(c.NATS.URLFile)) != statefile.DirName {
+func (c Config) checkAccess(stderrLogged bool) error {
+	if !stderrLogged && filepath.Base(filepath.Dir(c.NATS.URLFile)) != statefile.DirName {
 		return nil
 	}
 	for _, path := range []string{c.NATS.URLFile, c.NATS.TokenFile, c.NATS.JoinFile, c.NATS.PasswordFile, c.BufferDir} {
@@ -50,18 +50,12 @@ func (c Config) checkAccess() error {
 	return nil
 }
 
-// withStderrFallback returns the configuration with which such a process continues. Its supervisor logs what it prints.
-func (c Config) withStderrFallback(reason error) Config {
-	c.NATS, c.BufferDir, c.accessErr = Config{}.NATS, "", reason
-	return c
-}
-
-// logStderrFallback logs why a publisher of withStderrFallback does not publish.
+// logStderrFallback logs why such a process does not publish.
 func (r *run) logStderrFallback() {
-	switch reason := slog.Any("reason", r.cfg.accessErr); {
+	switch reason := slog.Any("reason", r.inherited.accessErr); {
 	case r.isConsoleRelayed():
 		r.handle.Logger(wire.OwnLogger).Info("no access to the supervisor's files: records reach the log through standard error", reason)
-	case r.cfg.accessErr != nil:
+	case r.inherited.accessErr != nil:
 		r.handle.Logger(wire.OwnLogger).Warn("no access to the supervisor's files: records go to this console only", reason)
 	}
 }
@@ -70,7 +64,7 @@ func (r *run) logStderrFallback() {
 // false, since Main may still give the process a log.
 func (r *run) logConsoleNoticeIfDue() {
 	due := &processDefault.consoleNoticeDue
-	if !r.cfg.fromEnv || due.Load() == nil {
+	if !r.fromEnv || due.Load() == nil {
 		return
 	}
 	if since := due.Swap(nil); since != nil && r.levels.allows(wire.OwnLogger, record.Info) {

@@ -15,10 +15,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/private"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
-	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -325,7 +325,7 @@ func TestCloseAbandonsStalledDrain(t *testing.T) {
 			cfg.Diagnostics = slog.New(slog.NewTextHandler(diagnostics, nil))
 			p := open(t, cfg)
 			p.Logger("test").Info("hello")
-			bridge.Of(p).DrainAtClose() // as exec does after a failure
+			private.Of(p).Supervisor().DrainAtClose() // as exec does after a failure
 			coll.await("the earlier run's record", func() bool {
 				return slices.ContainsFunc(coll.batches, func(b wire.Batch) bool { return b.Run == earlier.Run })
 			})

@@ -10,6 +10,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/worker/supervision"
 )
 
 // ErrInvalidConfig matches, with errors.Is, the error for invalid settings from [New], [FromEnv],
@@ -103,7 +104,7 @@ func (r *run) printCloseError(log *slog.Logger, err error) {
 		log.Warn(records+" only on the console", "error", err, "do", remedy)
 	case !r.isCountedByWrapper(unacked):
 		remedy := "the next start sends them, or: logbraid drain " + shell.QuoteInField(filepath.Dir(unacked.Kept))
-		if r.supervision.hasMaster() && !r.dirIsDefault {
+		if r.supervision.HasMaster() && !r.dirIsDefault {
 			remedy = "the master sends them, or its next start"
 		}
 		records := english.Count(unacked.Records, "record is not delivered yet, and waits", "records are not delivered yet, and wait")
@@ -114,6 +115,6 @@ func (r *run) printCloseError(log *slog.Logger, err error) {
 // isCountedByWrapper reports whether the last line of a wrapper will have all that e says. A wrapper that cannot reach the
 // server either waits for the buffer files of its workers, and counts what remains.
 func (r *run) isCountedByWrapper(e *UnackedError) bool {
-	unreachable := natsconn.IsUnreachable(e.connectionErr) || errors.Is(e, errSupervisorDelivers)
-	return unreachable && e.Rejected+e.Lost == 0 && r.supervision.hasWrapper()
+	unreachable := natsconn.IsUnreachable(e.connectionErr) || errors.Is(e, supervision.ErrSupervisorDelivers)
+	return unreachable && e.Rejected+e.Lost == 0 && r.supervision.HasWrapper()
 }

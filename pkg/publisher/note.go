@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/logbraid/logbraid/internal/base/origin"
+	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 )
 
@@ -20,7 +21,7 @@ func (r *run) noteStartFromEnv() {
 		return
 	}
 	r.logName = sender.LogName(r.cfg.NATS, r.cfg.Prefix)
-	if !r.supervision.hasMaster() {
+	if !r.supervision.HasMaster() {
 		r.newNote().Save(r.relayDir)
 	}
 }
@@ -38,4 +39,12 @@ func (r *run) noteClose(err error) {
 		}
 	}
 	note.Save(r.relayDir)
+}
+
+// announceRunFromEnv lets a wrapper name this run in the record of the process's death. Of several publishers, the
+// process's counts, or else the first that was configured from the environment.
+func (r *run) announceRunFromEnv(isDefault bool) {
+	if r.inherited.underRelay && !r.IsWrapper {
+		_ = task.WriteRun(origin.RelayDirFromEnv(), r.id.Run, isDefault) // the death is logged without it too
+	}
 }

@@ -18,10 +18,15 @@ import (
 
 func open(t testing.TB, cfg publisher.Config) *publisher.Publisher {
 	t.Helper()
+	return openWith(t, cfg, publisher.New)
+}
+
+func openWith(t testing.TB, cfg publisher.Config, start func(publisher.Config) (*publisher.Publisher, error)) *publisher.Publisher {
+	t.Helper()
 	if cfg.Console == nil {
 		cfg.Console = io.Discard
 	}
-	p, err := publisher.New(cfg)
+	p, err := start(cfg)
 	testutil.Must(t, err)
 	t.Cleanup(func() {
 		publisher.Abort(p)

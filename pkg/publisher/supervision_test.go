@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/private"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -35,8 +35,8 @@ func TestWrapperRetriesOnlyIfAWorkerReliedOnIt(t *testing.T) {
 			}
 			wrapper := open(t, cfg)
 			<-wrapper.FirstScanDone()
-			publisher.SetSupervisor(&cfg, bridge.Of(wrapper).EnableOutageLock())
-			bridge.Of(wrapper).PromiseDrain()
+			publisher.SetSupervisor(&cfg, private.Of(wrapper).Supervisor().EnableOutageLock())
+			private.Of(wrapper).Supervisor().PromiseDrain()
 			worker := open(t, cfg)
 			if relies && !worker.RelyOnSupervisor() {
 				t.Fatal("the worker does not see the promise")

@@ -30,7 +30,7 @@ type taskAnswers struct {
 
 // ownsTasks reports whether r speaks for this process's tasks: it is the process's publisher, or none has a server.
 func (r *run) ownsTasks() bool {
-	if r.cfg.isWrapper {
+	if r.IsWrapper {
 		return false
 	}
 	current := processHandle.run.Load()
@@ -94,7 +94,7 @@ var stuckDetector bridge.StuckDetector
 
 // watchStuck warns of this process's old tasks until Close, unless a relay does.
 func (r *run) watchStuck() {
-	if r.cfg.StuckAfter == 0 || r.cfg.isWrapper {
+	if r.cfg.StuckAfter == 0 || r.IsWrapper {
 		return
 	}
 	go func() {

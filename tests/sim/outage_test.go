@@ -8,7 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/worker/bridge"
+	"github.com/logbraid/logbraid/internal/base/origin"
+	"github.com/logbraid/logbraid/internal/base/private"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -29,7 +30,7 @@ func (j outageJob) run(w *world) (failed int, took time.Duration) {
 	supervisor := w.newWorker(func(cfg *publisher.Config) {
 		cfg.BufferDir, cfg.CloseTimeout = buffers, defaultCloseTimeout
 	})
-	env := []string{bridge.SupervisorVariable + "=" + bridge.Of(supervisor.Publisher).EnableOutageLock()}
+	env := []string{origin.SupervisorVariable + "=" + private.Of(supervisor.Publisher).Supervisor().EnableOutageLock()}
 	inherited := testutil.Value(publisher.ConfigFromEnv(env))
 
 	began := time.Now()

@@ -116,3 +116,6 @@ func locate(getenv func(string) string, variable, dir string) Place {
 	}
 	return Hidden // as a batch job on the wrapper's node
 }
+
+// SupervisorVariable names the outage lock of a master or wrapper to its workers; see package supervision.
+const SupervisorVariable = "_LOGBRAID_SUPERVISOR"

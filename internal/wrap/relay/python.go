@@ -9,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/english"
+	"github.com/logbraid/logbraid/internal/base/private"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/internal/worker/output"
@@ -69,7 +70,9 @@ func (e *StillBufferedError) Error() string {
 }
 
 // CloseTimeout returns the publisher's close timeout.
-func (r *PythonRelay) CloseTimeout() time.Duration { return r.backend.intake.CloseTimeout() }
+func (r *PythonRelay) CloseTimeout() time.Duration {
+	return private.Of(r.backend.pub).Config().CloseTimeout
+}
 
 // QueueWarning calls [output.Reader.QueueWarning].
 func (r *PythonRelay) QueueWarning(text string) error { return r.backend.output.QueueWarning(text) }

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/private"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
 )
 
@@ -17,10 +18,10 @@ import (
 // Those tasks are exact only if the buffer is on ext4, XFS or tmpfs, and is drained on the same Linux machine
 // without a reboot. Otherwise they come from a snapshot that is saved each second, and "errors" shows "last seen".
 func (b *inProcessBackend) startTaskReporting(c *childTracker, dir string) (checkLimit func()) {
-	pub := bridge.Of(b.pub)
+	pub := private.Of(b.pub)
 	pub.SetTaskSource(c.currentTasks)
-	start := sync.OnceFunc(func() { go c.warnAboutStuckTasks(b.output.Done(), pub, dir) })
-	if limit := pub.StuckAfter(); limit > 0 {
+	start := sync.OnceFunc(func() { go b.warnAboutStuckTasks(c, dir) })
+	if limit := pub.Config().StuckAfter; limit > 0 {
 		// The file tells Go workers that the relay warns for them. If it cannot be written, as on a full disk, a stuck
 		// task is reported twice. Nothing is lost, so the error needs no message.
 		_ = bridge.WriteRelayStuckAfter(dir, limit)
@@ -33,18 +34,19 @@ func (b *inProcessBackend) startTaskReporting(c *childTracker, dir string) (chec
 	}
 }
 
-func (c *childTracker) warnAboutStuckTasks(done <-chan struct{}, pub bridge.TaskReporter, dir string) {
+func (b *inProcessBackend) warnAboutStuckTasks(c *childTracker, dir string) {
+	pub := private.Of(b.pub)
 	var detector bridge.StuckDetector
 	tick := time.Tick(bridge.StuckCheckInterval)
 	for {
-		limit := cmp.Or(bridge.ReadRelayStuckAfter(dir), pub.StuckAfter())
+		limit := cmp.Or(bridge.ReadRelayStuckAfter(dir), pub.Config().StuckAfter)
 		if limit > 0 {
 			for _, fields := range detector.Check(c.currentTasks(), limit, time.Now()) {
 				pub.WarnStuck(fields)
 			}
 		}
 		select {
-		case <-done:
+		case <-b.output.Done():
 			return
 		case <-tick:
 		}
