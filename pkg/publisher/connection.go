@@ -1,6 +1,7 @@
 package publisher
 
 import (
+	"encoding/json"
 	"errors"
 	"math"
 	"time"
@@ -15,10 +16,37 @@ func (r *run) onConnected(nc *nats.Conn) {
 	r.connectionFailure.Store(nil)
 	r.connected.Store(true)
 	r.supervisor.EndOutage()
-	r.remoteLevels.subscribe(nc)
+	r.subscribe(nc)
 	if !r.hasUnacked() { // otherwise only an acknowledgement shows that the outage is over
 		r.logOutageEnd()
 	}
+}
+
+// subscribe subscribes to roll calls and level changes. The subscription survives a reconnect, but not a permanently closed
+// connection.
+func (r *run) subscribe(nc *nats.Conn) {
+	if r.subscribedOn.Swap(nc) == nc {
+		return
+	}
+	// If it is not permitted, the connection logs the error.
+	_, _ = nc.Subscribe(wire.LevelsSubject(r.cfg.Prefix), func(m *nats.Msg) {
+		var changes []wire.LevelChange
+		if call, ok := wire.ParseRollCall(m.Data); ok {
+			r.onRollCall(call)
+		} else if json.Unmarshal(m.Data, &changes) == nil {
+			r.remoteLevels.Apply(changes, time.Now())
+		}
+	})
+}
+
+func (r *run) onRollCall(call wire.RollCall) {
+	if call.TaskQuery.Valid() {
+		r.queueTaskAnswer(call.TaskQuery)
+		r.sendLoop.expedite() // the answer follows the next batch, and the collector waits only briefly
+	}
+	r.sendLoop.fleet.RecordRollCall(call, time.Now())
+	r.sendLoop.heartbeatDue.Store(true)
+	r.sendLoop.onAppend()
 }
 
 func (r *run) logOutageEnd() { r.outageLog.End(natsconn.MsgOutageOver) }

@@ -67,7 +67,7 @@ func (r *run) logConsoleNoticeIfDue() {
 	if !r.fromEnv || due.Load() == nil {
 		return
 	}
-	if since := due.Swap(nil); since != nil && r.levels.allows(wire.OwnLogger, record.Info) {
+	if since := due.Swap(nil); since != nil && r.levels.Allows(wire.OwnLogger, record.Info) {
 		line := encode.GetLine()
 		line.Start(*since, record.Info, wire.OwnLogger,
 			"no NATS server is configured (LOGBRAID_NATS_URL): records go to this console only")

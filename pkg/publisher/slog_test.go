@@ -12,6 +12,7 @@ import (
 	"testing/slogtest"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/worker/levels"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -42,7 +43,7 @@ func TestSlogLevels(t *testing.T) {
 		-8: record.Trace, -5: record.Trace, -4: record.Debug, -1: record.Debug, 0: record.Info, 2: record.Info,
 		4: record.Warn, 7: record.Warn, 8: record.Error, 11: record.Error, 12: record.Fatal, 100: record.Fatal,
 	} {
-		if got := fromSlog(level); got != want {
+		if got := levels.FromSlog(level); got != want {
 			t.Errorf("slog level %d becomes %v, want %v", level, got, want)
 		}
 	}

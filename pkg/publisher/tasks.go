@@ -126,11 +126,11 @@ func (r *run) warnStuck(fields []slog.Attr) {
 	line := encode.GetLine()
 	line.Start(time.Now(), record.Warn, wire.OwnLogger, wire.MsgTaskStuck)
 	line.AddPrefix(r.encodedFields)
-	r.logWithTaskFields(line, ending.WithHost(ending.LocalHost(), fields...), originOther)
+	r.logOwnRecord(line, ending.WithHost(ending.LocalHost(), fields...), originOther)
 }
 
-// logWithTaskFields adds the fields of tasks to a record, logs it whatever the levels are, and frees it.
-func (r *run) logWithTaskFields(line *encode.Line, fields []slog.Attr, from recordOrigin) {
+// logOwnRecord logs a record of logbraid's own whatever the levels are, and frees it. fields are those of tasks, if any.
+func (r *run) logOwnRecord(line *encode.Line, fields []slog.Attr, from recordOrigin) {
 	if r.cfg.ReplaceAttr != nil {
 		line = redact.Func(r.cfg.ReplaceAttr).ApplyToRecord(line)
 	}
