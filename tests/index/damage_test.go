@@ -67,8 +67,12 @@ func TestDamagedJobIsReportedIncomplete(t *testing.T) {
 			t.Fatalf("before the damage: %+v", got)
 		}
 		h.sh(damage)
-		if got := h.ask(h.program, "errors --job 1"); got.code != mayBeIncomplete || strings.Count(strings.TrimSpace(got.stderr), "\n") > 0 {
-			t.Errorf("%s: got %+v, want exit code 3 and one note", name, got)
+		for _, line := range []string{"errors --job 1", "errors"} {
+			got := h.ask(h.program, line)
+			oneNote := got.stderr != "" && !strings.Contains(strings.TrimSpace(got.stderr), "\n")
+			if !oneNote || !strings.HasPrefix(got.stdout, "none among") || line == "errors" && got.code != mayBeIncomplete {
+				t.Errorf("%s, %s: got %+v, want one note and no all-clear", name, line, got)
+			}
 		}
 	}
 }

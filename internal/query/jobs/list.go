@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/source"
@@ -42,6 +43,15 @@ func (c Catalog) List(ctx context.Context, w source.JobWindow, onNote func(strin
 		}
 	}
 	return mergeLists(lists), nil
+}
+
+// Unreadable returns the notes of the sources' indexes on what could not be read, from since on.
+func (c Catalog) Unreadable(ctx context.Context, since time.Time) ([]string, error) {
+	notes, err := source.AskAll(ctx, indexed(source.Targets(c.Sources)), func(ctx context.Context, t source.Target) ([]string, error) {
+		_, notes, err := t.Source.Jobs(ctx, source.JobWindow{Since: since, Last: 1})
+		return notes, err
+	})
+	return slices.Concat(notes...), err
 }
 
 // windowPerSource returns the window to apply to each source. Merging several needs all of their jobs, to recognize copies.

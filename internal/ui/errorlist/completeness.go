@@ -1,22 +1,38 @@
 package errorlist
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
-// showDoubts shows what keeps an empty list from proving that nothing went wrong, although it does not fail the answer.
-func (l *lister) showDoubts(ctx context.Context) error {
+// indexTimeout limits the search for damage if the question is about a part of the log, since the rest may not be indexed yet.
+const indexTimeout = 3 * time.Second
+
+// showDoubts shows what keeps an empty list from proving that nothing went wrong, unless a note has shown that already.
+func (l *lister) showDoubts(ctx context.Context) (err error) {
+	if l.Request.Answer.Partial() {
+		return nil
+	}
 	for _, doubt := range l.log.DoubtsOn(ctx, l.Request) {
 		l.partial = true
-		if err := l.Show(reader.Result{Notice: doubt, Informational: true}); err != nil {
-			return err
-		}
+		err = cmp.Or(err, l.Show(reader.Result{Notice: doubt, Informational: true}))
 	}
-	return nil
+	if l.filtered {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, indexTimeout)
+		defer cancel()
+	}
+	damage, _ := l.log.Unreadable(ctx, l.Request.Filter.Since) // the read has reported a log that fails
+	for _, note := range damage {
+		l.partial = true
+		err = cmp.Or(err, l.showOwnNote(reader.Result{Notice: note, Informational: l.filtered})) // it may be in another part
+	}
+	return err
 }
 
 // noteCompleteAgain adds a note if the groups warn of a vanished worker, and no record is missing any more. The worker may
