@@ -149,3 +149,26 @@ func TestReleasedWorkerIsCountedByWrapper(t *testing.T) {
 		})
 	})
 }
+
+// A worker of one version leaves a buffer of several files in the default directory, and the next one of the other delivers it.
+func TestStoredGrownBuffer(t *testing.T) {
+	lastRelease(t, func(t *testing.T, old tree) {
+		bothWays(t, old, func(t *testing.T, writer, reader tree) {
+			dir := t.TempDir()
+			env := []string{"LOGBRAID_NATS_URL=" + harness.StartServer(t, harness.ServerSpec{}).URL, "LOGBRAID_APP=job", "XDG_STATE_HOME=" + dir}
+			writer.mustRun(t, dir, "logbraid exec --close-timeout 10ms -- seq 250000", env...)
+			files := filepath.Join(dir, "logbraid", "*", "*.ring*")
+			if left := testutil.Value(filepath.Glob(files)); len(left) < 3 {
+				t.Fatalf("the first worker left %q, want at least three files", left)
+			}
+			writer.start(t, dir, "collector --handler json://logs/app.jsonl", env...)
+			harness.Until(t, "the collector", func() bool { return writer.run(t, dir, "logbraid stats", env...).code == 0 })
+			reader.mustRun(t, dir, "logbraid exec --close-timeout 1m -- true", env...)
+			reader.mustRun(t, dir, "logbraid drain logbraid", env...) // in case the worker has not waited for a slow collector
+			rows := shell(t, dir, `grep -cE '"msg":"[0-9]+"' logs/app.jsonl`)
+			if left := testutil.Value(filepath.Glob(files)); strings.TrimSpace(rows) != "250000" || len(left) > 0 {
+				t.Errorf("the log has %s of 250000 records, and %q is left", rows, left)
+			}
+		})
+	})
+}
