@@ -5,7 +5,8 @@
 //	verdict.go  the Verdict type and Of
 //	finding.go  findings and their causes
 //	losses.go   the loss counters of a run
-//	run.go      the findings of a run, and the combined verdict of several logs; ranges of skipped seqs, for logs that overlap
+//	run.go      the findings of a run, and the combined verdict of several logs
+//	ranges.go   ranges of the seqs that a log has skipped
 //	history.go  findings that are not in the run table; findings that a person has accepted
 //	dates.go    when the parts of a recurring finding were found
 //	part.go     which part of a cluster's log a directory holds, and the logs that it has replaced
