@@ -33,7 +33,7 @@ var panics = []plantedPanic{
 	{"internal/codec/parse", "joiner.kindOf", "line", false},
 	{"internal/codec/parse", "pipeline.routeToSubpipeline", "line", false},
 	{"internal/codec/parse", "Defaults.startJSON", "raw", false},
-	{"internal/format/recordtext", "textFormat.appendUnguarded", "line", true},
+	{"internal/format/recordtext", "textFormat.append", "line", true},
 	{"pkg/collector", "groupTally.addDeath", `"poison"`, false},       // strikes at the exit status of the job
 	{"internal/query/filter", "comparisonState.test", "value", false}, // in the filter of app.log
 	{"internal/admin/groups", "reduceToMessage", "r.Msg", true},

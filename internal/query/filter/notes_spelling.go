@@ -19,7 +19,8 @@ func (s *comparisonState) observeSpelling(text []byte) {
 
 // isSameNumber reports whether the condition is an equality with a number that was typed without quotes, and text is that number.
 func (c *Condition) isSameNumber(text []byte) bool {
-	if c.number == nil || !c.unquoted || c.isOrdering() || !jsonline.IsPlainNumber(text) {
+	isNumericEquality := c.number != nil && c.unquoted && !c.isOrdering()
+	if !isNumericEquality || !jsonline.IsPlainNumber(text) {
 		return false
 	}
 	number, ok := jsonline.ParseDecimal(text)

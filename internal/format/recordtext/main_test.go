@@ -1,0 +1,9 @@
+package recordtext
+
+import (
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/hermetic"
+)
+
+func TestMain(m *testing.M) { hermetic.Run(m.Run) }
