@@ -146,7 +146,7 @@ func (c *cell) retention() {
 		s.Signal(syscall.SIGKILL)
 	}
 	died := func() bool {
-		said, _ := c.shell("logbraid errors 2>&1")
+		said, _ := c.shell("logbraid errors 2>&1 || [ $? = 3 ]") // the dead job has open runs
 		return status() == "died" && strings.Contains(said, "job "+began.ID) && !strings.Contains(said, "nothing went wrong")
 	}
 	harness.Until(c.T, "the job's death", died)
