@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-from ._masks import Packed
 from ._master import Job
+from ._spawned_child import Packed
 
 
 class Destination(NamedTuple):

@@ -13,7 +13,7 @@ import logging
 import os
 from typing import Any, Iterable
 
-from . import _listener_handlers, _mark, _masks, _processes, _queues
+from . import _filters, _listener_handlers, _mark, _masks, _processes, _queues
 from ._handler import chain, handler
 from ._reach import reaches_log
 
@@ -45,7 +45,7 @@ def out_of_reach(listener: Any, loggers: list[logging.Logger], handlers: list[lo
     if not masks:
         return []
     applied = [*_listener_handlers.filters(list(listener.handlers)), *_masks.of_handlers([*handlers, handler])]
-    return _masks.missing(masks, applied + [each for one in loggers for each in _masks.detached.get(one.name, ())])
+    return _filters.missing(masks, applied + [each for one in loggers for each in _masks.detached.get(one.name, ())])
 
 
 def _is_running(listener: Any) -> bool:
@@ -66,7 +66,7 @@ def _refuse(listener: Any, feeders: list[logging.Logger], own: Iterable[logging.
     if _processes.is_child() or _processes.is_starting():
         return
     for loggers, handlers in map(chain, feeders):
-        masks = _masks.missing(out_of_reach(listener, loggers, handlers), list(_masks.of_handlers(own)))
+        masks = _filters.missing(out_of_reach(listener, loggers, handlers), list(_masks.of_handlers(own)))
         if masks and reaches_log(loggers, handlers):
             raise RuntimeError(
                 f"logbraid cannot run the filter {_mark.describe(masks[0])} behind a QueueListener, so the log would"

@@ -6,7 +6,7 @@ import logging.config
 from typing import Any
 
 import logbraid
-from logbraid import _handler, _masks
+from logbraid import _handler, _spawned_child
 
 
 class Suffix:
@@ -51,10 +51,10 @@ def test_only_the_first_call_decides() -> None:
 def test_inherited_filters_run_once(records: list[Any]) -> None:
     of_parent = get_as(Library)
     of_parent.addFilter(Suffix(of_parent, " parent"))
-    packed = _masks.pack(_handler.handler, [])
+    packed = _spawned_child.pack(_handler.handler, [])
     del logging.root.manager.loggerDict["lib"]
 
-    _masks.unpack(packed, _handler.handler)
+    _spawned_child.unpack(packed, _handler.handler)
     logger = get_as(Library)
     logger.error("row")
     assert (type(logger), [each.msg for each in records]) == (Library, ["row class parent"])

@@ -7,7 +7,7 @@ import multiprocessing
 import pytest
 
 import logbraid
-from logbraid import _handler, _masks
+from logbraid import _handler, _masks, _spawned_child
 
 SECRET = "s3cret"
 
@@ -224,8 +224,8 @@ def test_child_withholds_only_what_would_reach_the_filter(logged, level, earlier
 
     def as_if_spawned():
         _masks.of_listener.clear()
-        _masks._levels.clear()
-        _masks.unpack(_masks.pack(_handler.handler, [handler]), _handler.handler)
+        _masks.listener_levels.clear()
+        _spawned_child.unpack(_spawned_child.pack(_handler.handler, [handler]), _handler.handler)
         logging.info("row")
 
     with logbraid.setup_logging(handlers=[handler]):

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 import logbraid
-from logbraid import _handler, _listener, _masks, _state
+from logbraid import _handler, _listener, _masks, _spawned_child, _state
 
 
 def mask(record: logging.LogRecord) -> bool:
@@ -97,9 +97,9 @@ def test_mask_applies_in_a_child_that_starts_after_the_block(logged: list[Any], 
     def work() -> None:
         try:
             if spawned:
-                packed = _masks.pack(_handler.handler, [])
+                packed = _spawned_child.pack(_handler.handler, [])
                 _masks.stopped.clear()
-                _masks.unpack(packed, _handler.handler)
+                _spawned_child.unpack(packed, _handler.handler)
             logging.info("key %s", "secret")
         finally:
             results.put(logged)
