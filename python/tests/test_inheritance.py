@@ -58,3 +58,20 @@ def test_environment_variable_keeps_its_released_format():
     logbraid.setup_logging()
     assert _pipe.job == _master.Job(dir="logs", urls=("file:a.log",), cwd="cwd", app="app")
     assert os.environ["_LOGBRAID_PARENT"] == json.dumps(released)
+
+
+# What the pickles of the last release name. A process of that release loads ours by the same names.
+RELEASED_NAMES = {
+    "_master": ["Job"], "_context": ["context"], "_mark": ["_restore"], "_formatters": ["Mask", "_restore"],
+    "_by_value": ["_new_lock", "_new_function", "_fill_function", "_new_class", "_fill_class"],
+}
+
+
+def test_pickles_keep_their_released_names():
+    from logbraid import _by_value
+
+    for module, names in RELEASED_NAMES.items():
+        for name in names:
+            released = f"clogbraid.{module}\n{name}\n".encode()
+            definition, _ = _by_value.loads(released + b".")
+            assert pickle.dumps(definition, 0).startswith(released)
