@@ -4,7 +4,8 @@ package python
 
 import "embed"
 
-// Files are the logbraid module and the start-up hook.
+// Files are the logbraid module and the start-up hook. The patterns name files, since a directory would lose those that begin with
+// an underscore.
 //
-//go:embed logbraid/*.py hook/*.py
+//go:embed logbraid/*.py logbraid/*/*.py hook/*.py
 var Files embed.FS

@@ -17,12 +17,12 @@ if TYPE_CHECKING:
     from types import ModuleType, TracebackType
     from typing import Any
 
-_relay: Any = None  # the hook's copy of logbraid/_relay.py
-_frames = __import__("_logbraid_frames")  # and of logbraid/_frames.py
-_imports = __import__("_logbraid_imports")  # and of logbraid/_imports.py
+_relay: Any = None  # the hook's copy of logbraid/_transport/_relay.py
+_frames = __import__("_logbraid_frames")  # and of logbraid/_runtime/_frames.py
+_imports = __import__("_logbraid_imports")  # and of logbraid/_runtime/_imports.py
 _RLock = getattr(_thread, "RLock")
 _lock = _RLock()  # each handler has only its own
-_LOCK_TIMEOUT = 1.0  # seconds; its holder may be in a signal handler that waits for ours, see logbraid/_locks.py
+_LOCK_TIMEOUT = 1.0  # seconds; its holder may be in a signal handler that waits for ours, see _runtime/_locks.py
 
 
 def install(relay: ModuleType) -> None:

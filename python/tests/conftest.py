@@ -14,7 +14,7 @@ from typing import Any, Callable, Iterator
 import pytest
 
 import logbraid
-from logbraid import _pipe
+from logbraid._transport import _pipe
 
 _PYTEST_PID = os.getpid()
 

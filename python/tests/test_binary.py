@@ -4,12 +4,12 @@ import sys
 
 import pytest
 
-from logbraid import _binary
+from logbraid._transport import _binary
 
 
 @pytest.fixture
 def only_place(tmp_path, monkeypatch):
-    monkeypatch.setattr(_binary, "__file__", str(tmp_path / "logbraid" / "_binary.py"))
+    monkeypatch.setattr(_binary, "__file__", str(tmp_path / "logbraid" / "_transport" / "_binary.py"))
     monkeypatch.setattr(sys, "executable", str(tmp_path / "python"))
     monkeypatch.setenv("PATH", str(tmp_path))
     return tmp_path

@@ -13,7 +13,7 @@ def test_colorama_console_is_shown_and_not_logged(script, console):
     pytest.importorskip("colorama")
     done = script(f"""
         import colorama, logbraid, logging, sys
-        from logbraid import _console, _pipe, _relay
+        from logbraid._transport import _console, _pipe, _relay
 
         log = logging.getLogger("orders")
         {console}
@@ -38,7 +38,7 @@ def test_unprintable_message_does_not_end_the_program(script, console):
     pytest.importorskip("colorama")
     done = script(f"""
         import colorama, logbraid, logging
-        from logbraid import _pipe, _relay
+        from logbraid._transport import _pipe, _relay
 
         class Unprintable:
             def __str__(self):
@@ -64,7 +64,7 @@ def run_with_console(script, before, handler, calls):
     """Run calls with a console handler. The records and the shown text go to stdout."""
     return script(f"""
         import colorama, io, logbraid, logging, sys
-        from logbraid import _console, _pipe, _relay
+        from logbraid._transport import _console, _pipe, _relay
 
         class Alerting(logging.StreamHandler):
             def emit(self, record):

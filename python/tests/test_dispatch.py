@@ -7,7 +7,7 @@ from unittest import mock
 import pytest
 
 import logbraid
-from logbraid import _calls, _handler
+from logbraid._dispatch import _calls, _handler
 
 
 class Custom(logging.StreamHandler):

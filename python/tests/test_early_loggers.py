@@ -6,7 +6,8 @@ import logging.config
 from typing import Any
 
 import logbraid
-from logbraid import _handler, _spawned_child
+from logbraid._dispatch import _handler
+from logbraid._masking import _spawned_child
 
 
 class Suffix:

@@ -4,7 +4,7 @@ import logging
 import pytest
 
 import logbraid
-from logbraid import _encode
+from logbraid._records import _encode
 
 
 def test_numpy_scalars_keep_their_types():

@@ -12,7 +12,7 @@ import logbraid
 
 START = """
 import atexit, sys
-from logbraid import _exit_status
+from logbraid._runtime import _exit_status
 atexit.register(lambda: print(_exit_status.status()))
 """
 WATCH = "_exit_status.watch()\n"
@@ -187,7 +187,7 @@ def interpreters() -> list[str]:
 @pytest.mark.parametrize("python", interpreters())
 def test_system_exit_behaves_as_it_does_alone(python: str) -> None:
     alone = run("import os, sys\n" + USES, python)
-    watched = run("import os, sys; from logbraid import _exit_status; " + WATCH + USES, python)
+    watched = run("import os, sys; from logbraid._runtime import _exit_status; " + WATCH + USES, python)
     assert (alone.returncode, alone.stderr) == (3, "")
     assert (watched.returncode, watched.stderr) == (3, "")
     assert watched.stdout.splitlines() == alone.stdout.splitlines()
@@ -203,7 +203,7 @@ def test_status_is_known_in_each_version(python: str) -> None:
 def test_subinterpreter_leaves_the_status_to_the_main_one(python: str) -> None:
     if run("import _testcapi", python).returncode:
         pytest.skip("needs _testcapi")
-    inner = f"import sys\nfrom logbraid import _exit_status\n{WATCH}{CAUGHT}assert error.code == 3"
+    inner = f"import sys\nfrom logbraid._runtime import _exit_status\n{WATCH}{CAUGHT}assert error.code == 3"
     visit = f"_testcapi.run_in_subinterp({inner!r})\n"
     done = run(f"import _testcapi\n{START}{visit}{WATCH}{visit}sys.exit(4)", python)
     assert (done.returncode, done.stdout, done.stderr) == (4, "4\n", "")

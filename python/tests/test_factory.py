@@ -10,7 +10,8 @@ from typing import Any
 import pytest
 
 import logbraid
-from logbraid import _forwarded, _uncaught
+from logbraid._endings import _uncaught
+from logbraid._listening import _forwarded
 
 
 def with_place(*args: Any) -> logging.LogRecord:

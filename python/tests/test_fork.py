@@ -4,7 +4,7 @@ import os
 
 import pytest
 
-from logbraid import _fork
+from logbraid._runtime import _fork
 
 
 @pytest.mark.parametrize("in_c", [False, True])

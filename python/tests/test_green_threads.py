@@ -7,7 +7,7 @@ import textwrap
 
 import pytest
 
-from logbraid import _forwarded, _listener
+from logbraid._listening import _forwarded, _listener
 
 PATCH = {
     "gevent": "from gevent import monkey; monkey.patch_all()",

@@ -6,7 +6,10 @@ import os
 import pickle
 
 import logbraid
-from logbraid import _encode, _handler, _listener, _master, _pipe
+from logbraid._dispatch import _handler
+from logbraid._listening import _listener
+from logbraid._records import _encode
+from logbraid._transport import _master, _pipe
 
 
 def test_spawned_child_has_the_levels_filters_and_handlers_of_its_parent(script):
@@ -68,10 +71,10 @@ RELEASED_NAMES = {
 
 
 def test_pickles_keep_their_released_names():
-    from logbraid import _by_value
+    from logbraid._masking import _pickle_by_value
 
     for module, names in RELEASED_NAMES.items():
         for name in names:
             released = f"clogbraid.{module}\n{name}\n".encode()
-            definition, _ = _by_value.loads(released + b".")
+            definition, _ = _pickle_by_value.loads(released + b".")
             assert pickle.dumps(definition, 0).startswith(released)

@@ -30,7 +30,7 @@ def test_stop_is_whole_if_a_flush_raises() -> None:
     failing.flush = mock.Mock(side_effect=BrokenPipeError)
     other.flush = mock.Mock()
     setup = logbraid.setup_logging(handlers=[failing, other])
-    with mock.patch("logbraid._pipe.flush") as flush_log, pytest.raises(BrokenPipeError):
+    with mock.patch("logbraid._transport._pipe.flush") as flush_log, pytest.raises(BrokenPipeError):
         setup.stop()
     assert (other.flush.call_count, flush_log.call_count, setup.handlers) == (1, 1, ())
 

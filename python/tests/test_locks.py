@@ -4,7 +4,7 @@ import threading
 
 import pytest
 
-from logbraid import _locks
+from logbraid._runtime import _locks
 
 
 @pytest.mark.parametrize("raises", [False, True])

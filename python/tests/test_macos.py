@@ -2,7 +2,7 @@
 import socket
 import threading
 
-from logbraid import _listener
+from logbraid._listening import _listener
 
 
 def test_handlers_get_what_the_socket_holds_at_the_end(monkeypatch):
@@ -39,7 +39,7 @@ def test_dead_relay_raises_no_sigpipe(script):
     done = script("""
         import fcntl, sys
         platform, sys.platform = sys.platform, "darwin"
-        from logbraid import _pipe
+        from logbraid._transport import _pipe
 
         quiet = {}
         def control(fd, command, value):

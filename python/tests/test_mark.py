@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 import logbraid
-from logbraid import _state
+from logbraid._tasks import _state
 from test_queue_filters import SECRET, handler_with, in_child, mask, needs_user, raised
 
 
@@ -135,8 +135,8 @@ console = logging.StreamHandler()
 console.addFilter({each})
 logging.root.addHandler(console)
 def work():
-    logbraid._pipe.wants_relay = lambda: True
-    logbraid._pipe.send = lambda line, *_: not print(line.decode())
+    logbraid._transport._pipe.wants_relay = lambda: True
+    logbraid._transport._pipe.send = lambda line, *_: not print(line.decode())
     logging.info("scored")
 if __name__ == "__main__":
     {line}
@@ -182,7 +182,7 @@ def test_advice_for_filters_that_no_global_leads_to(logged: list[Any]) -> None:
 def test_advice_for_an_adapter_spares_one_with_a_mask(script: Any, adapter: str) -> None:
     done = script(f"""
         import functools, logging
-        from logbraid import _mark
+        from logbraid._masking import _opt_out
         def call(function, record): return function(record)
         class Callback:
             def __init__(self, function): self.function = function
@@ -191,7 +191,7 @@ def test_advice_for_an_adapter_spares_one_with_a_mask(script: Any, adapter: str)
         def mask(record): pass
         mail = logging.Handler()
         mail.filters = [{adapter.format("throttle")}, {adapter.format("mask")}]
-        exec(_mark.advice(mail.filters[0]).partition("set ")[2])
-        print(*map(_mark.may_mask, mail.filters), len(set(map(_mark.key, mail.filters))))
+        exec(_opt_out.advice(mail.filters[0]).partition("set ")[2])
+        print(*map(_opt_out.may_mask, mail.filters), len(set(map(_opt_out.key, mail.filters))))
     """)
     assert done.stdout == "False True 2\n"

@@ -10,7 +10,8 @@ from typing import Any
 import pytest
 
 import logbraid
-from logbraid import _encode, _forwarded
+from logbraid._listening import _forwarded
+from logbraid._records import _encode
 
 
 class Hidden(str):

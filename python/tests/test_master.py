@@ -1,4 +1,5 @@
-from logbraid import _binary, _descriptor, _master
+from logbraid._runtime import _descriptor
+from logbraid._transport import _binary, _master
 
 
 def test_last_error_has_one_prefix(tmp_path, monkeypatch, capfd):

@@ -12,7 +12,7 @@ from typing import Any, Callable
 import pytest
 
 import logbraid
-from logbraid import _forwarded
+from logbraid._listening import _forwarded
 
 
 class Wrapper:

@@ -8,7 +8,7 @@ import enum
 import random
 import uuid
 
-from logbraid import _encode, _plain_json
+from logbraid._records import _encode, _plain_json
 
 
 class Secret(str):

@@ -7,7 +7,8 @@ import multiprocessing
 import pytest
 
 import logbraid
-from logbraid import _handler, _masks, _spawned_child
+from logbraid._dispatch import _handler
+from logbraid._masking import _masks, _spawned_child
 
 SECRET = "s3cret"
 

@@ -6,7 +6,7 @@ import warnings
 import pytest
 
 import logbraid
-from logbraid._read import _retry_flags
+from logbraid._reading._read import _retry_flags
 
 
 def test_read_batches_takes_every_argument_of_read():

@@ -9,7 +9,7 @@ import threading
 
 import pytest
 
-from logbraid import _relay
+from logbraid._transport import _relay
 
 
 @pytest.fixture

@@ -9,7 +9,7 @@ import pytest
 
 import logbraid
 from formatters import SECRET, UTC, hide, need
-from logbraid import _masks
+from logbraid._masking import _masks
 from test_formatters import handler_with
 
 FORMATTERS = {
@@ -61,7 +61,7 @@ def test_replaced_by_main_in_a_spawned_child(script: Any, owner: str, method: st
     done = script(f"""
         import json, logging, multiprocessing, sys, types
         import logbraid
-        from logbraid import _pipe
+        from logbraid._transport import _pipe
 
         class Own(logging.Formatter):
             def format(self, record):

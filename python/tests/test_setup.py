@@ -7,7 +7,7 @@ import typing
 import pytest
 
 import logbraid
-from logbraid import _pipe
+from logbraid._transport import _pipe
 
 
 def test_capture_refuses_an_unknown_name():

@@ -9,7 +9,10 @@ from typing import Any
 import pytest
 
 import logbraid
-from logbraid import _handler, _listener, _masks, _spawned_child, _state
+from logbraid._dispatch import _handler
+from logbraid._listening import _listener
+from logbraid._masking import _masks, _spawned_child
+from logbraid._tasks import _state
 
 
 def mask(record: logging.LogRecord) -> bool:

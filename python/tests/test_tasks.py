@@ -13,7 +13,8 @@ from typing import Any
 
 import pytest
 
-from logbraid import _context, _state, _table, context
+from logbraid import context
+from logbraid._tasks import _context, _state, _table
 
 
 def listed() -> tuple[dict[int, int], int]:

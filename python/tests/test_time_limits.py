@@ -12,7 +12,7 @@ from typing import Any, Callable
 import pytest
 
 import logbraid
-from logbraid import _console, _pipe, _relay
+from logbraid._transport import _console, _pipe, _relay
 
 
 def expire(number: int, frame: object) -> None:

@@ -15,7 +15,7 @@ func TestTaskFilesAreRefusedBeforePipes(t *testing.T) {
 import logbraid, logging, multiprocessing, os, resource
 resource.setrlimit(resource.RLIMIT_NOFILE, (256, 256))
 logbraid.setup_logging(dir="logs")
-open(logbraid._relay.directory + "/copy-on-write", "w").close()  # as on overlayfs
+open(logbraid._transport._relay.directory + "/copy-on-write", "w").close()  # as on overlayfs
 (hold, release), (wait, started) = os.pipe(), os.pipe()
 def trial(n):
     with logbraid.context(trial=n):

@@ -23,7 +23,7 @@ entered.wait()
 
 func TestForkWaitsForHandlers(t *testing.T) {
 	newScript(t).script(busyHandler + `
-logbraid._listener._FORK_TIMEOUT = 600
+logbraid._listening._listener._FORK_TIMEOUT = 600
 os.register_at_fork(before=proceed.set)
 assert in_child(lock.locked) == 0, "the child has a lock that no thread will release"
 `)
@@ -32,7 +32,7 @@ assert in_child(lock.locked) == 0, "the child has a lock that no thread will rel
 func TestForkSurvivesStuckHandler(t *testing.T) {
 	j := newScript(t)
 	p := j.script(busyHandler + `
-logbraid._listener._FORK_TIMEOUT = .01
+logbraid._listening._listener._FORK_TIMEOUT = .01
 in_child(int)
 proceed.set()
 `)
@@ -42,7 +42,7 @@ proceed.set()
 func TestHandlerThatForks(t *testing.T) {
 	newScript(t).script(`
 import logbraid, logging, os, queue
-logbraid._listener._FORK_TIMEOUT = 600
+logbraid._listening._listener._FORK_TIMEOUT = 600
 children = queue.Queue()
 class Forking(logging.Handler):
     def emit(self, record):

@@ -141,7 +141,8 @@ func TestDestructorLogsWhileStoppedThreadHoldsLocks(t *testing.T) {
 import atexit, sys, threading
 def hold():
     go.wait()
-    from logbraid import _exception_fields, _pipe, _state
+    from logbraid._tasks import _exception_fields, _state
+    from logbraid._transport import _pipe
     hook = sys.modules.get("_logbraid_calls")
     for lock in [_pipe._lock._lock, _state._lock, _exception_fields._lock] + ([hook._lock] if hook else []):
         lock.acquire()

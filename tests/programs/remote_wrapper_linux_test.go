@@ -128,7 +128,7 @@ step("pause")
 `+setup+`
 logging.info("before the connection")
 step("continue")
-until(logbraid._pipe.has_reached_server)
+until(logbraid._transport._pipe.has_reached_server)
 step("pause")
 logging.error("in an outage")
 step("continue")
@@ -213,7 +213,7 @@ func TestUnsentRecordsOnAnotherNodeReachStderr(t *testing.T) {
 	c := newNodeCell(t)
 	c.write("task.py", `
 import logging, os, select, socket, struct, logbraid
-from logbraid import _pipe, _relay
+from logbraid._transport import _pipe, _relay
 logging.basicConfig()
 logbraid.setup_logging(keep_handlers=True)
 peer = socket.socket(socket.AF_UNIX); peer.connect(_relay.directory + "/socket")
@@ -387,7 +387,7 @@ func TestSandboxWithOwnHostNameIsLocalUnlessItHasRoute(t *testing.T) {
 			if out, err := exec.Command("unshare", "-rn", "sh", "-ec", test.network).CombinedOutput(); err != nil {
 				t.Skipf("needs ip and this kind of network: %v %s", err, out)
 			}
-			c.write("task.py", "from logbraid import _relay\nprint(str(not _relay.REMOTE).lower())")
+			c.write("task.py", "from logbraid._transport import _relay\nprint(str(not _relay.REMOTE).lower())")
 			c.write("sandbox.sh", `hostname sandbox; `+test.network+`"$@"; cat local; "$PYTHON" task.py`)
 			python := c.python("sys")
 			c.env = append(c.env, "PYTHON="+python)
@@ -425,7 +425,7 @@ func TestPythonAndGoAgreeOnWhereWrapperIs(t *testing.T) {
 		names = append(names, fmt.Sprint("CASE", i))
 		j.env = append(j.env, names[i]+"="+test.dir, names[i]+origin.Suffix+"="+test.stamp)
 	}
-	python := strings.Fields(j.script("import sys\nfrom logbraid import _relay\nprint(*map(_relay.is_remote, sys.argv[1:]))", names...).Stdout())
+	python := strings.Fields(j.script("import sys\nfrom logbraid._transport import _relay\nprint(*map(_relay.is_remote, sys.argv[1:]))", names...).Stdout())
 	for i, test := range tests {
 		env := map[string]string{origin.RelayVariable: test.dir, origin.RelayVariable + origin.Suffix: test.stamp}
 		j.equal(test.name, origin.OfRelay(func(name string) string { return env[name] }), test.want)

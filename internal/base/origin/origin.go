@@ -8,7 +8,7 @@
 // 1 is the version. BOOT is the kernel's boot ID, and MOUNTS and NETWORK are namespaces; each is empty if unknown.
 // PATH repeats the value, because an older wrapper replaces the variable and leaves the stamp.
 //
-// python/logbraid/_relay.py has the same rule; a test holds them equal. Outside Linux, Python has no boot ID.
+// python/logbraid/_transport/_relay.py has the same rule; a test holds them equal. Outside Linux, Python has no boot ID.
 //
 // A process on another machine uses neither the inherited relay nor the place for task files. Python's start-up hook does
 // nothing there, and setup_logging starts a relay of its own; a Go worker keeps its tasks beside its buffer.

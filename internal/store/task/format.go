@@ -1,5 +1,5 @@
 // Package task reads and writes the file in which a process keeps its open tasks: the blocks of logbraid.context
-// (python/logbraid/_state.py) and the calls of publisher.Do. The file is memory-mapped, so its content survives a kill, and
+// (python/logbraid/_tasks/_state.py) and the calls of publisher.Do. The file is memory-mapped, so its content survives a kill, and
 // reading it does not disturb the process.
 //
 // The file has 64 slots of 1,024 bytes. The first byte of a slot is its state. It is written last and cleared first, so a

@@ -20,7 +20,7 @@ import (
 //	BUFFER.snapshot.tasks   of the relay's other processes; see snapshot.go
 //
 // A watched process may outlive its relay, so it locks its file for as long as it has it mapped.
-// python/logbraid/_kept.py does the same.
+// python/logbraid/_tasks/_kept_table.py does the same.
 const (
 	keptSuffix = ".tasks"
 

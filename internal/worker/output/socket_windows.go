@@ -19,7 +19,7 @@ import (
 //
 // A file at the socket's path holds "NAME SECRET". We write SECRET to each connection once it is registered as a stream, and
 // the module waits for that. The secret also authenticates the listener: after this process exits, any account can create a
-// pipe with that name. The other side is python/logbraid/_windows.py.
+// pipe with that name. The other side is python/logbraid/_runtime/_windows.py.
 
 const acceptRetryDelay = 10 * time.Millisecond
 

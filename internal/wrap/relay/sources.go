@@ -71,9 +71,9 @@ func pythonSources(hook bool) (map[string][]byte, error) {
 	if hook {
 		sources["sitecustomize.py"] = "hook/sitecustomize.py"
 		sources["usercustomize.py"] = "hook/sitecustomize.py"
-		sources["_logbraid_relay.py"] = "logbraid/_relay.py"
-		sources["_logbraid_frames.py"] = "logbraid/_frames.py"
-		sources["_logbraid_imports.py"] = "logbraid/_imports.py"
+		sources["_logbraid_relay.py"] = "logbraid/_transport/_relay.py"
+		sources["_logbraid_frames.py"] = "logbraid/_runtime/_frames.py"
+		sources["_logbraid_imports.py"] = "logbraid/_runtime/_imports.py"
 		sources["_logbraid_calls.py"] = "hook/calls.py"
 	}
 	top, _ := fs.Glob(python.Files, "logbraid/*.py")

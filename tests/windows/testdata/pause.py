@@ -8,7 +8,7 @@ import logbraid
 if __name__ == "__main__":
     logbraid.setup_logging(dir="logs", handlers=[logging.NullHandler()])
     logging.info("before")
-    gates.tell("started", logbraid._listener.address)
+    gates.tell("started", logbraid._listening._listener.address)
     gates.wait("go")
     logging.info("after")
     child = multiprocessing.Process(target=logging.info, args=("late child",))
