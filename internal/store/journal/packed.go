@@ -119,7 +119,6 @@ func (p PackedRuns) merge(added, removed []string) PackedRuns {
 // isPackable reports whether a run can be packed without losing information.
 func (s *State) isPackable(r Run) bool {
 	r.Uncertain = r.Uncertain && !s.SplitAcrossLogs
-	r.Gaps = "" // without a loss they are only a drainer's records, which must not keep every crashed run in the table
 	return r == Run{Subject: r.Subject, LastSeq: r.LastSeq, LastSeen: r.LastSeen, Ended: true} &&
 		r.Subject != "" && !strings.Contains(r.Subject, " ")
 }

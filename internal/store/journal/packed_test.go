@@ -27,6 +27,7 @@ func TestPackingLosesNothing(t *testing.T) {
 		"open":    {Subject: "logs.a.w", LastSeq: 1},
 		"dropped": {Subject: "logs.a.w", LastSeq: 2, Losses: verdict.Losses{Dropped: 1}, Ended: true},
 		"doubted": {Subject: "logs.a.w", LastSeq: 1, Ended: true, Uncertain: true},
+		"crashed": {Subject: "logs.a.w", LastSeq: 2, Ended: true, Gaps: "2-2"}, // a drainer has added the last record
 		"kept":    {Subject: "logs.a.w", LastSeq: 1, Ended: true},
 	}
 	maps.Copy(s.Runs, stay)
@@ -46,6 +47,9 @@ func TestPackingLosesNothing(t *testing.T) {
 		if got := read.Run(id); got.LastSeq != want.LastSeq || got.Subject != want.Subject || read.Run(id+"!") != (Run{}) {
 			t.Errorf("%s: %+v, want %+v", id, got, want)
 		}
+	}
+	if got := read.Run("crashed").Gaps; got != "2-2" {
+		t.Errorf("got the gaps %q from the snapshot, want 2-2", got)
 	}
 	s.UnpackRuns()
 	if !maps.Equal(s.Runs, all) || s.VerdictHistory.Evicted.Runs+s.VerdictHistory.Evicted.Logged != 0 {
