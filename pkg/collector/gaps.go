@@ -11,7 +11,8 @@ import (
 
 // A run's records are written in order, so a record that arrives after the collector has passed its seq looks like a duplicate.
 // That happens if a damaged or older copy of a buffer was drained first, or if the log began in the middle of the run. The
-// collector therefore remembers such gaps, and tells a drainer, which then keeps its buffer.
+// collector therefore remembers such gaps, and tells a drainer, which then keeps its buffer. Only the journal has them, so a
+// rebuild forgets them.
 
 // gapsAfter returns the run's gaps once the batch of this decision is written.
 func (v decision) gapsAfter(b wire.Batch) verdict.SeqRanges {
@@ -45,7 +46,7 @@ type receivedBatch struct {
 var errLateRecords = errors.New("it has records that arrived after the log had skipped them")
 
 // saveLateRecords saves a batch from a stream with the rejected messages, if it has records of a gap. The stream has
-// acknowledged it, so the drainer has not learnt of the gap, and deletes its buffer.
+// acknowledged it, so the drainer has not learnt of the gap, and deletes its buffer. The size limit of that file applies.
 func (w *writer) saveLateRecords(g *commitGroup, b receivedBatch, r *runState) error {
 	if !b.message.FromStream() || !b.Drained || b.Added {
 		return nil

@@ -167,6 +167,10 @@ func TestCollectorSavesSkippedRecordsThatAStreamHasAcknowledged(t *testing.T) {
 	testutil.Until(t, "the skipped row among the rejected messages", func() bool {
 		return rowsIn(dir, layout.RejectedLog, map[int]bool{})[150]
 	})
+	testutil.Until(t, "the error that counts the row", func() bool {
+		text, _ := os.ReadFile(filepath.Join(dir, "logs", "app.jsonl"))
+		return bytes.Contains(text, []byte(`"msg":"`+wire.MsgRejected+`","of_run":"4FK7XQ2LMP","count":1,`))
+	})
 }
 
 func TestDrainRefusesACopyThatLacksAFile(t *testing.T) {
