@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -69,6 +70,15 @@ func (j *job) startSignalCounter(wrapper []string, shell ...string) (*harness.Pr
 	return p, pid
 }
 
+// codeAfterTerm returns the exit code of startSignalCounter's process if the command dies of SIGTERM. exec dies of it too, and setsid
+// then exits with the signal's number.
+func codeAfterTerm(wrapper []string) int {
+	if slices.Contains(wrapper, "exec") {
+		return int(syscall.SIGTERM)
+	}
+	return 128 + int(syscall.SIGTERM)
+}
+
 func TestSignalToEveryProcessArrivesOnce(t *testing.T) {
 	eachWrapper(t, func(j *job, wrapper []string) {
 		p, pid := j.startSignalCounter(wrapper)
@@ -90,7 +100,7 @@ func TestSignalToEveryProcessArrivesOnceBehindShell(t *testing.T) {
 		shell := "/proc/" + strings.TrimSpace(j.read("shell")) + "/stat"
 		harness.Until(j.T, "the shell to be reaped", func() bool { return len(statOfProcess(shell)) == 0 })
 		testutil.Must(j, syscall.Kill(pid, syscall.SIGXCPU))
-		j.equal("exit code", p.Wait(), 143)
+		j.equal("exit code", p.Wait(), codeAfterTerm(wrapper))
 		j.equal("signals", j.read("got"), "SIGTERM\n")
 	})
 }
@@ -108,7 +118,7 @@ func TestSignalToWrapperAndItsChildrenEndsTheGroup(t *testing.T) {
 		testutil.Must(j, syscall.Kill(pid, syscall.SIGTERM))
 		harness.Until(j.T, "the task's signal", func() bool { return j.read("got") != "" })
 		testutil.Must(j, syscall.Kill(pid, syscall.SIGXCPU))
-		j.equal("exit code", p.Wait(), 143)
+		j.equal("exit code", p.Wait(), codeAfterTerm(wrapper))
 		j.equal("signals", j.read("got"), "SIGTERM\n")
 	})
 }
