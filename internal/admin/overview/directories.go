@@ -78,6 +78,17 @@ func collectorHosts(dirs []string) string {
 	return strings.Join(slices.Compact(hosts), ", ")
 }
 
+// IsComplete reports whether directories and URLs are known to hold every record between them. It verifies their files, unless each
+// has a running collector.
+func IsComplete(ctx context.Context, dirs []string) bool {
+	state, err := readState(ctx, dirs, nil)
+	if err == nil && !state.Finished {
+		return status.Merge(state.Reports).Stats.Verdict.Complete()
+	}
+	r, err := Verify(ctx, dirs, verify.Options{})
+	return err == nil && r.Verdict.Complete()
+}
+
 // verifyFiles returns the verdict on directories and files of this machine.
 func verifyFiles(ctx context.Context, paths []string) verdict.LogSummary {
 	if log, err := reader.Open(paths...); err == nil && log.AllExternal() {

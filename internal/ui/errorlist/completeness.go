@@ -7,24 +7,25 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
+	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
-// indexTimeout limits the search for damage if the question is about a part of the log, since the rest may not be indexed yet.
-const indexTimeout = 3 * time.Second
+// checkTimeout limits a check that may have to read more of the log than the question does.
+const checkTimeout = 3 * time.Second
 
 // showDoubts shows what keeps an empty list from proving that nothing went wrong, unless a note has shown that already.
 func (l *lister) showDoubts(ctx context.Context) (err error) {
 	if l.Request.Answer.Partial() {
 		return nil
 	}
-	for _, doubt := range l.log.DoubtsOn(ctx, l.Request) {
+	for _, doubt := range l.doubts(ctx) {
 		l.partial = true
 		err = cmp.Or(err, l.Show(reader.Result{Notice: doubt, Informational: true}))
 	}
 	if l.filtered {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, indexTimeout)
+		ctx, cancel = context.WithTimeout(ctx, checkTimeout)
 		defer cancel()
 	}
 	damage, _ := l.log.Unreadable(ctx, l.Request.Filter.Since) // the read has reported a log that fails
@@ -33,6 +34,17 @@ func (l *lister) showDoubts(ctx context.Context) (err error) {
 		err = cmp.Or(err, l.showOwnNote(reader.Result{Notice: note, Informational: l.filtered})) // it may be in another part
 	}
 	return err
+}
+
+// doubts returns each log's doubts, unless the logs are complete together. After a failover, one has the rest of the other's runs.
+func (l *lister) doubts(ctx context.Context) []string {
+	doubts := l.log.DoubtsOn(ctx, l.Request)
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	if len(doubts) > 0 && len(l.log.Sources()) > 1 && overview.IsComplete(ctx, l.Dirs) {
+		return nil
+	}
+	return slices.Compact(doubts)
 }
 
 // noteCompleteAgain adds a note if the groups warn of a vanished worker, and no record is missing any more. The worker may
