@@ -199,6 +199,46 @@ def test_status_is_known_in_each_version(python: str) -> None:
     assert statuses(CAUGHT + "raise SystemExit(error.code + 1)", python) == (4, 4)
 
 
+# Each is run before the import of logbraid.
+FREE_THREADED = "import sys; sys.version += ' free-threading build'\n"
+LATER_VERSION = "import asyncio, sys, typing; sys.version_info = 3, 99, 0\n"
+IMPORT_IN_THREAD = "import threading; t = threading.Thread(target=__import__, args=['logbraid']); t.start(); t.join()\n"
+
+
+@pytest.mark.parametrize("before", [FREE_THREADED, LATER_VERSION, IMPORT_IN_THREAD])
+@pytest.mark.parametrize("ending, status", [
+    ("sys.exit(3)", 3),
+    ("exit(3)", 3),
+    ("sys.exit('reason')", 1),
+    ("try: sys.exit(3)\nfinally: pass", 3),
+    (CAUGHT + "pass", 0),
+    (CAUGHT + "sys.exit()", 0),
+    (CAUGHT + "kept = error", 0),
+    ("import threading; threading.Timer(0, sys.exit, [3]).start()", 0),
+    ("atexit.register(sys.exit, 3)", 0),
+])
+def test_call_of_exit_is_known_without_the_attribute(before: str, ending: str, status: int) -> None:
+    done = run(before + START + WATCH + ending)
+    assert (done.returncode, int(done.stdout)) == (status, status)
+
+
+@pytest.mark.parametrize("python", interpreters())
+def test_call_of_exit_behaves_as_it_does_alone_without_the_attribute(python: str) -> None:
+    source = """
+import copy, pickle
+try: sys.exit(3)
+except SystemExit as error:
+    print(type(vars(SystemExit)["code"]), type(error), vars(error))
+    error.reason = "no input"
+    for each in error, copy.copy(error), copy.deepcopy(error), pickle.loads(pickle.dumps(error)):
+        print(each.code, each.args, vars(each), b"logbraid" in pickle.dumps(each))
+    raise
+"""
+    alone = run("import sys" + source, python)
+    watched = run(FREE_THREADED + START + WATCH + source, python)
+    assert (watched.returncode, watched.stdout, watched.stderr) == (3, alone.stdout + "3\n", "")
+
+
 @pytest.mark.parametrize("python", interpreters())
 def test_subinterpreter_leaves_the_status_to_the_main_one(python: str) -> None:
     if run("import _testcapi", python).returncode:

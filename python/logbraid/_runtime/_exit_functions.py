@@ -5,13 +5,15 @@ is reported for TERM, HUP and INT with their default action, and not on Windows.
 """
 from __future__ import annotations
 
+import builtins
 import functools
 import os
 import signal
 import sys
 from typing import Any, Callable, ContextManager
 
-from ._exit_status import IS_TESTED_PYTHON
+from . import _exit_calls
+from ._exit_status import OWNS_CLASS
 
 _STOP_SIGNALS = () if sys.platform == "win32" else (signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
 
@@ -105,10 +107,16 @@ class _SysExit(_BuiltIn):
         try:
             self._plain(*args, **kwargs)
         except SystemExit as error:
+            if not OWNS_CLASS:
+                _exit_calls.follow(error)
             error.with_traceback(error.__traceback__ and error.__traceback__.tb_next)  # without this frame
             raise
 
 
 # At import, since "sys.exit(main())" looks the function up before main calls setup_logging.
-if IS_TESTED_PYTHON and sys.version_info < (3, 12):
+if OWNS_CLASS and sys.version_info < (3, 12):
     setattr(sys, "exit", _SysExit(sys, "exit"))
+elif not OWNS_CLASS and _exit_calls.COUNTS_REFERENCES:
+    for _module, _name in (sys, "exit"), (builtins, "exit"), (builtins, "quit"):
+        if hasattr(_module, _name):  # "python -S" has only the first
+            setattr(_module, _name, _SysExit(_module, _name))

@@ -2,9 +2,10 @@
 
 Python gives the status to no hook or exit handler. But it reads that attribute in order to exit, and only then is
 there no Python code running. Replacing it relies on how CPython stores a class's attributes, so it is done only on the
-tested versions, and undone unless it works. Otherwise the status is unknown, as is that of a subclass which defines
-its own "code". Before Python 3.12 it is also unknown if a thread other than the main one has imported logbraid, or if
-the program has looked up sys.exit before that import.
+tested versions, and undone unless it works. The status is unknown then, and for a subclass which defines its own
+"code". Before Python 3.12 it is also unknown if the program has looked up sys.exit before it imported logbraid.
+
+Where the class must be left alone, _exit_calls observes the calls of sys.exit instead.
 """
 from __future__ import annotations
 
@@ -17,10 +18,10 @@ import sys
 from types import MemberDescriptorType
 from typing import Any
 
-from . import _signals
+from . import _exit_calls, _signals
 
-IS_TESTED_PYTHON = (sys.implementation.name == "cpython" and (3, 7) <= sys.version_info[:2] <= (3, 14)
-                    and "free-threading" not in sys.version)
+_IS_TESTED_PYTHON = (sys.implementation.name == "cpython" and (3, 7) <= sys.version_info[:2] <= (3, 14)
+                     and "free-threading" not in sys.version)
 
 # A development server exits with this status to be started again. Its module sets the variable in that process.
 _RELOAD_STATUS = 3
@@ -66,12 +67,12 @@ def _in_main_thread_of_main_interpreter() -> bool:
 _code = _Code()
 # Before Python 3.12 all interpreters of a process share the class, so it is left to the main one. In 3.10 and 3.11
 # each has its own cache, which would point to the descriptor of an interpreter that has ended.
-_owns_class = IS_TESTED_PYTHON and (sys.version_info >= (3, 12) or _in_main_thread_of_main_interpreter())
+OWNS_CLASS = _IS_TESTED_PYTHON and (sys.version_info >= (3, 12) or _in_main_thread_of_main_interpreter())
 
 
 def code() -> object:
     """Return the code of the SystemExit that is ending the program, or None."""
-    return _code.at_exit
+    return _code.at_exit if OWNS_CLASS else _exit_calls.code
 
 
 def status() -> int:
@@ -86,7 +87,7 @@ def status() -> int:
 @functools.lru_cache(None)
 def watch() -> None:
     """Replace the attribute until the exit handlers run, if that works."""
-    if not _owns_class or type(_code.plain) is not MemberDescriptorType:
+    if not OWNS_CLASS or type(_code.plain) is not MemberDescriptorType:
         return
     try:
         clear_caches = getattr(sys, "_clear_internal_caches", None) or sys._clear_type_cache
