@@ -6,6 +6,7 @@
 //
 //	type Config struct {
 //		Dir string
+//		//lint:ignore U1000 private.Of reaches it
 //		privatePart
 //	}
 //

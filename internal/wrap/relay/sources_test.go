@@ -31,7 +31,7 @@ func TestPythonSourcePermissionsIgnoreUmask(t *testing.T) {
 	}
 }
 
-// go:embed leaves out a name that begins with an underscore, unless a pattern matches it.
+// An embed directive leaves out a name that begins with an underscore, unless a pattern matches it.
 func TestPythonSourcesHaveTheWholeModule(t *testing.T) {
 	files := testutil.Value(pythonSources(true))
 	testutil.Must(t, fs.WalkDir(os.DirFS("../../../python"), "logbraid", func(name string, _ fs.DirEntry, err error) error {

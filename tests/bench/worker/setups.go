@@ -61,7 +61,7 @@ func smallFields(dst []any, i int) []any {
 
 var (
 	longQuery  = strings.Repeat("SELECT \"id\", total FROM orders\n WHERE total < 100 AND region = 'eu-west' UNION ", 20)
-	errRefused = errors.New(`Get "https://pricing.internal/v2/rates?from=USD&to=EUR": dial tcp 10.0.3.7:443: connection refused`)
+	errRefused = errors.New(`get "https://pricing.internal/v2/rates?from=USD&to=EUR": dial tcp 10.0.3.7:443: connection refused`)
 	headers    = map[string]any{"accept": "application/json", "length": 5120, "via": []string{"edge-3", "gateway"}}
 )
 
