@@ -236,7 +236,13 @@ func TestStatusPageGuideExamples(t *testing.T) {
 	sh.Write("job.py", "print('done')\n")
 	tradingJob(t, sh.Dir, 1, func() {})
 	server := harness.StartServer(t, harness.ServerSpec{})
-	sh.Run(shellListings(t, strings.NewReplacer("--http 9464", "--http 0", "logbraid collect", "logbraid collect --nats-url "+server.URL).Replace(repositoryFile(t, "docs/guides/status-page.md")))...)
+	collect := "logbraid collect --nats-url " + server.URL
+	page, access := cutSection(t, repositoryFile(t, "docs/guides/status-page.md"), "Who can open it")
+	sh.Run(shellListings(t, strings.NewReplacer("--http 9464", "--http 0", "logbraid collect", collect).Replace(page))...)
+
+	collector := sh.Start("exec " + collect) // its token ends with it
+	harness.Until(t, "the collector's start", func() bool { return strings.Contains(collector.Stdout(), "msg=collecting") })
+	sh.Run(shellListings(t, access)...)
 }
 
 // The status page's search box takes the language of --filter.
