@@ -80,13 +80,13 @@ func collectorHosts(dirs []string) string {
 
 // IsComplete reports whether directories and URLs are known to hold every record between them. It verifies their files, unless each
 // has a running collector.
-func IsComplete(ctx context.Context, dirs []string) bool {
+func IsComplete(ctx context.Context, dirs []string) (bool, error) {
 	state, err := readState(ctx, dirs, nil)
 	if err == nil && !state.Finished {
-		return status.Merge(state.Reports).Stats.Verdict.Complete()
+		return status.Merge(state.Reports).Stats.Verdict.Complete(), nil
 	}
 	r, err := Verify(ctx, dirs, verify.Options{})
-	return err == nil && r.Verdict.Complete()
+	return err == nil && r.Verdict.Complete(), err
 }
 
 // verifyFiles returns the verdict on directories and files of this machine.

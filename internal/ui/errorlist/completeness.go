@@ -3,23 +3,29 @@ package errorlist
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/query/remote"
 )
 
 // checkTimeout limits a check that may have to read more of the log than the question does.
 const checkTimeout = 3 * time.Second
 
 // showDoubts shows what keeps an empty list from proving that nothing went wrong, unless a note has shown that already.
-func (l *lister) showDoubts(ctx context.Context) (err error) {
+func (l *lister) showDoubts(ctx context.Context) error {
 	if l.Request.Answer.Partial() {
 		return nil
 	}
-	for _, doubt := range l.doubts(ctx) {
+	doubts, err := l.doubts(ctx)
+	if err != nil {
+		return err
+	}
+	for _, doubt := range doubts {
 		l.partial = true
 		err = cmp.Or(err, l.Show(reader.Result{Notice: doubt, Informational: true}))
 	}
@@ -37,14 +43,21 @@ func (l *lister) showDoubts(ctx context.Context) (err error) {
 }
 
 // doubts returns each log's doubts, unless the logs are complete together. After a failover, one has the rest of the other's runs.
-func (l *lister) doubts(ctx context.Context) []string {
-	doubts := l.log.DoubtsOn(ctx, l.Request)
+func (l *lister) doubts(ctx context.Context) ([]string, error) {
+	doubts := slices.Compact(l.log.DoubtsOn(ctx, l.Request))
+	if len(doubts) == 0 || len(l.log.Sources()) == 1 {
+		return doubts, nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	if len(doubts) > 0 && len(l.log.Sources()) > 1 && overview.IsComplete(ctx, l.Dirs) {
-		return nil
+	complete, err := overview.IsComplete(ctx, l.Dirs)
+	switch {
+	case complete:
+		return nil, nil
+	case errors.Is(err, remote.ErrUnavailable) && ctx.Err() == nil: // a read that is cut short fails
+		return nil, err
 	}
-	return slices.Compact(doubts)
+	return doubts, nil
 }
 
 // noteCompleteAgain adds a note if the groups warn of a vanished worker, and no record is missing any more. The worker may
