@@ -201,7 +201,9 @@ def test_status_is_known_in_each_version(python: str) -> None:
 
 # Each is run before the import of logbraid.
 FREE_THREADED = "import sys; sys.version += ' free-threading build'\n"
-LATER_VERSION = "import asyncio, sys, typing; sys.version_info = 3, 99, 0\n"
+LATER_VERSION = pytest.param(
+    "import asyncio, sys, typing; sys.version_info = 3, 99, 0\n",
+    marks=pytest.mark.skipif(sys.version_info < (3, 11), reason="the module would use what this Python lacks"))
 IMPORT_IN_THREAD = "import threading; t = threading.Thread(target=__import__, args=['logbraid']); t.start(); t.join()\n"
 
 
