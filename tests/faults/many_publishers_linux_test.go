@@ -15,6 +15,9 @@ import (
 )
 
 // startPublishers starts n publishers at once in this process. Each logs, flushes, logs and closes.
+//
+// They buffer in memory. With one directory, each would first check the files of all the others, and those million checks take
+// longer than the timeout on a busy machine.
 func startPublishers(t *testing.T, r *harness.Rig, n int) (flushed time.Duration) {
 	t.Helper()
 	var all, served sync.WaitGroup
@@ -22,7 +25,7 @@ func startPublishers(t *testing.T, r *harness.Rig, n int) (flushed time.Duration
 	defer cancel()
 	one := func(i int, flushed func()) error {
 		pub, err := publisher.New(publisher.Config{App: "etl", Worker: fmt.Sprintf("p%d", i), NATS: natsconn.Config{URL: r.Server.URL},
-			Buffer: 64 << 10, BlockTimeout: harness.HangTimeout})
+			Buffer: 64 << 10, BufferDir: publisher.NoBufferDir, BlockTimeout: harness.HangTimeout})
 		if err != nil {
 			return err
 		}
