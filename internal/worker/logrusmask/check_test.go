@@ -13,6 +13,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestMain(m *testing.M) { hermetic.Run(m.Run) }
@@ -163,6 +164,9 @@ func TestHarmlessFormatterIsCalledOnceAndCheckedWithoutAllocation(t *testing.T) 
 		})
 		if result := new(Masker).Apply(counted, nil, e, Call{}); result != e || calls != 1 {
 			t.Errorf("%s: got %v after %d calls, want the entry after one", name, result, calls)
+		}
+		if testutil.Race { // the race detector empties the pools of fmt and encoding/json
+			continue
 		}
 		line, _ := layout(e)
 		var c checker
