@@ -94,11 +94,10 @@ func TestCheckNeverPassesWhatTheFullRuleMasks(t *testing.T) {
 	for seed := range uint64(5000) {
 		g := generator{rand.New(rand.NewPCG(seed, 1))}
 		e, f := g.entry(), g.formatter()
-		p := newMaskProbe(f, nil, e)
-		p.readFirstOutput(nil)
-		out := p.output
-		isWhole, hasOpaque := showsWhole(out, e)
-		result := p.maskEntry(e, Call{})
+		s := NewSnapshot(e)
+		out := firstOutput(f, nil, s, Call{}).text
+		isWhole, hasOpaque := s.isShownIn(out)
+		result := newMaskProbe(f, nil, s, out).maskEntry(e, Call{})
 		isMasked := fmt.Sprint(result.Message, result.Data) != fmt.Sprint(e.Message, e.Data)
 		if isMasked {
 			masked++
@@ -121,7 +120,7 @@ func TestResultIsWhatWasLoggedWithStars(t *testing.T) {
 		g := generator{rand.New(rand.NewPCG(seed, 2))}
 		e := g.entry()
 		before := fmt.Sprint(e.Message, e.Data)
-		result := new(Masker).Apply(g.formatter(), nil, e, Call{Follows: seed%2 == 0})
+		result := apply(g.formatter(), e, Call{Follows: seed%2 == 0})
 		isRight := hasOnlyStarsAdded(result.Message, e.Message) && len(result.Data) == len(e.Data) && fmt.Sprint(e.Message, e.Data) == before
 		for key, logged := range e.Data {
 			stored := result.Data[key]
@@ -134,6 +133,33 @@ func TestResultIsWhatWasLoggedWithStars(t *testing.T) {
 		if !isRight {
 			t.Fatalf("seed %d: logged %q, got %q %q", seed, before, result.Message, result.Data)
 		}
+	}
+}
+
+// apply returns what the log gets for e.
+func apply(f logrus.Formatter, e *logrus.Entry, call Call) *logrus.Entry {
+	s := NewSnapshot(e)
+	defer s.Free()
+	new(Masker).Apply(f, nil, s, call)
+	return &logrus.Entry{Message: s.Entry.Message, Data: s.data()}
+}
+
+func TestResultIsTheSameIfTheFormatterChangesTheEntrysOwnFields(t *testing.T) {
+	changed := 0
+	for seed := range uint64(5000) {
+		g := generator{rand.New(rand.NewPCG(seed, 3))}
+		e, f := g.entry(), g.formatter()
+		own := copyEntry(e)
+		got, want := apply(f, own, Call{IsDue: true}), apply(f, e, Call{})
+		if fmt.Sprint(got.Message, got.Data) != fmt.Sprint(want.Message, want.Data) {
+			t.Fatalf("seed %d: got %q %q, want %q %q", seed, got.Message, got.Data, want.Message, want.Data)
+		}
+		if fmt.Sprint(own.Data) != fmt.Sprint(e.Data) {
+			changed++
+		}
+	}
+	if changed < 300 {
+		t.Errorf("the formatter changed the fields of %d entries, want 300", changed)
 	}
 }
 
@@ -162,15 +188,18 @@ func TestHarmlessFormatterIsCalledOnceAndCheckedWithoutAllocation(t *testing.T) 
 			calls++
 			return layout(e)
 		})
-		if result := new(Masker).Apply(counted, nil, e, Call{}); result != e || calls != 1 {
+		if result := apply(counted, e, Call{}); result.Message != e.Message || !maps.Equal(result.Data, e.Data) || calls != 1 {
 			t.Errorf("%s: got %v after %d calls, want the entry after one", name, result, calls)
+		}
+		line, _ := layout(e)
+		s := NewSnapshot(e)
+		if isWhole, _ := s.isShownIn(asString(line)); !isWhole {
+			t.Errorf("%s: the check does not pass %q", name, line)
 		}
 		if testutil.Race { // the race detector empties the pools of fmt and encoding/json
 			continue
 		}
-		line, _ := layout(e)
-		var c checker
-		if allocations := testing.AllocsPerRun(100, func() { c.showsWhole(asString(line), e) }); allocations > 0 {
+		if allocations := testing.AllocsPerRun(100, func() { s.isShownIn(asString(line)) }); allocations > 0 {
 			t.Errorf("%s: the check made %v allocations, want none", name, allocations)
 		}
 	}

@@ -19,6 +19,8 @@ func appendPrinted(dst []byte, value any, out string) []byte {
 		return append(dst, v...)
 	case int:
 		return strconv.AppendInt(dst, int64(v), 10)
+	case bool:
+		return strconv.AppendBool(dst, v)
 	case float64:
 		if isJSON(out) {
 			return encode.AppendValue(dst, value)
@@ -59,7 +61,7 @@ func storedText(value any) string {
 // isOpaque reports whether a value's printed text keeps a mask from seeing what the log stores, as an address does.
 func isOpaque(value any, text string) bool {
 	switch value := value.(type) {
-	case string, int, float64:
+	case string, int, bool, float64:
 		return false
 	case []byte:
 		return text != string(value)

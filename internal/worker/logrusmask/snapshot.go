@@ -1,0 +1,70 @@
+package logrusmask
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/sirupsen/logrus"
+)
+
+// A Snapshot is what was logged in an entry, before a formatter could change it. It saves a copy of the entry's map, and further
+// passes over that map.
+type Snapshot struct {
+	Entry  logrus.Entry // its Data still belongs to the original entry
+	Fields []Field      // in the order of their keys, as logrus's formatters print them
+
+	buffer  bytes.Buffer // for the formatter's first output
+	checker checker
+}
+
+// A Field is a key of an entry with its value.
+type Field struct {
+	Key   string
+	Value any
+}
+
+var snapshots = sync.Pool{New: func() any { return new(Snapshot) }}
+
+// NewSnapshot takes a snapshot of e. Call Free when it is no longer needed.
+func NewSnapshot(e *logrus.Entry) *Snapshot {
+	s := snapshots.Get().(*Snapshot)
+	s.set(e)
+	return s
+}
+
+// Free releases s, which must not be used afterwards.
+func (s *Snapshot) Free() {
+	s.Entry = logrus.Entry{}
+	clear(s.Fields)
+	snapshots.Put(s)
+}
+
+func (s *Snapshot) set(e *logrus.Entry) {
+	s.Entry = *e
+	s.Fields = s.Fields[:0]
+	for key, value := range e.Data {
+		s.Fields = append(s.Fields, Field{key, value})
+	}
+	slices.SortFunc(s.Fields, func(a, b Field) int { return strings.Compare(a.Key, b.Key) })
+}
+
+// Lookup returns the value of a key, or nil.
+func (s *Snapshot) Lookup(key string) any {
+	for _, f := range s.Fields {
+		if f.Key == key {
+			return f.Value
+		}
+	}
+	return nil
+}
+
+// data returns the fields in a new map.
+func (s *Snapshot) data() logrus.Fields {
+	data := make(logrus.Fields, len(s.Fields))
+	for _, f := range s.Fields {
+		data[f.Key] = f.Value
+	}
+	return data
+}
