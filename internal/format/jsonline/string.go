@@ -82,6 +82,20 @@ func PlainEnd(s []byte, i int) int {
 	return i
 }
 
+// PrintableEnd is like [PlainEnd], but goes on past '"' and '\\'.
+func PrintableEnd(s []byte, i int) int {
+	for ; i+8 <= len(s); i += 8 {
+		x := binary.LittleEndian.Uint64(s[i:])
+		if (x|(x+lowBits)|(x-lowBits*' '))&highBits != 0 { // see nonPlainMask
+			break
+		}
+	}
+	for i < len(s) && ' ' <= s[i] && s[i] < 0x7f {
+		i++
+	}
+	return i
+}
+
 func isPlain(c byte) bool {
 	if c < ' ' || c >= 0x7f {
 		return false
