@@ -45,18 +45,19 @@ const maxCombining = 4
 // appendEscaped appends s with everything that is not printable escaped; inside quotes, those and
 // the backslash too.
 func appendEscaped(dst, s []byte, quoted bool) []byte {
+	unescapedEnd := jsonline.PrintableEnd
+	if quoted {
+		unescapedEnd = jsonline.PlainEnd
+	}
 	combining := 0
 	for i := 0; i < len(s); {
-		if n := jsonline.PlainEnd(s, i); n > i {
+		if n := unescapedEnd(s, i); n > i {
 			dst = append(dst, s[i:n]...)
 			i, combining = n, 0
 			continue
 		}
 		if c := s[i]; c == '"' || c == '\\' {
-			if quoted {
-				dst = append(dst, '\\')
-			}
-			dst = append(dst, c)
+			dst = append(dst, '\\', c)
 			i++
 			combining = 0
 			continue

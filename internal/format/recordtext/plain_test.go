@@ -2,18 +2,30 @@ package recordtext
 
 import (
 	"bytes"
+	"encoding/json"
+	"math/rand/v2"
+	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
 // FuzzPlainText checks that the fast path, where it applies, gives the same output as the general one.
 func FuzzPlainText(f *testing.F) {
 	const usual = `{"time":"2026-11-21T10:00:00.123456789Z","level":"info","logger":"etl","msg":"Rows loaded","n":-1.5,"a":"b","c":"d e","ok":true,"app":"x","worker":"w","run":"r","seq":7}`
+	failed := strings.Replace(usual, `"ok":true`, `"q":"a\n\"é\"","r":{"s":[1,"é"]},"error":"no disk","caller":"a/b.go:7"`, 1)
 	var plain textFormat
-	if _, ok := plain.appendFast(nil, []byte(usual)); !ok {
-		f.Fatal("the usual record takes the general way")
+	for _, line := range []string{usual, failed} {
+		if _, ok := plain.appendFast(nil, []byte(line)); !ok {
+			f.Fatalf("%s takes the general way", line)
+		}
 	}
 	for _, text := range []string{"", `"`, `\`, `\n`, " ", "=", ",", "\x7f", "é", "[1]", "error", `,"stack":1,`} {
 		f.Add(usual, text)
+		f.Add(failed, text)
+	}
+	for _, field := range []string{`,"error":1,`, `,"caller":1,`, `,"x":1,`} {
+		f.Add(failed, field)
 	}
 	f.Fuzz(func(t *testing.T, line, text string) {
 		for i := range min(len(line), 300) {
@@ -23,4 +35,32 @@ func FuzzPlainText(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestCopiedValueEqualsDecodedValue(t *testing.T) {
+	pieces := []string{
+		"a", "abcdefghijk", " ", "=", `\"`, `\\`, `\n`, `\t`, `\/`, `\b`, `\u0041`, `\u001b`, "\x7f", "é", "\u0301", "\u0301\u0301\u0301", "\u200b",
+		"\u202e", "\u0085", "\ufffd", "\U000e0041",
+	}
+	for seed := range uint64(5000) {
+		random := rand.New(rand.NewPCG(seed, 1))
+		text := `"`
+		for range random.IntN(8) {
+			text += pieces[random.IntN(len(pieces))]
+		}
+		text += `"`
+		var decoded string
+		if err := json.Unmarshal([]byte(text), &decoded); err != nil {
+			t.Fatal(err)
+		}
+		list := "[1, " + text + "]"
+		for value, want := range map[string][]byte{
+			text: appendMaybeQuoted(nil, []byte(decoded)),
+			list: appendEscaped(nil, jsonline.AppendCompact(nil, []byte(list)), false),
+		} {
+			if got := appendValue(nil, []byte(value)); !bytes.Equal(got, want) {
+				t.Fatalf("seed %d: %+q is shown as %+q, want %+q", seed, value, got, want)
+			}
+		}
+	}
 }
