@@ -95,9 +95,9 @@ func (b *block) restoreSyslogHeader() {
 func unwrapJournalEntry(line []byte) (e envelope, inner []byte, ok bool) {
 	var o object
 	var host, program, pid []byte
-	valid := jsonline.ScanObject(line, func(key, value []byte) {
-		o.addCandidate(key, value)
-		switch string(key) {
+	members, valid := o.scan(make([]jsonMember, 0, 48), line)
+	for _, m := range members {
+		switch value := m.value; string(m.key) {
 		case "MESSAGE":
 			inner, ok = journalText(value)
 		case "_HOSTNAME":
@@ -107,7 +107,7 @@ func unwrapJournalEntry(line []byte) (e envelope, inner []byte, ok bool) {
 		case "_PID":
 			pid = value
 		}
-	})
+	}
 	if !valid || !ok || o.dialect&syslog == 0 {
 		return e, nil, false
 	}
@@ -146,12 +146,12 @@ func journalText(value []byte) ([]byte, bool) {
 // another level.
 func addJournalFields(dst *encode.Line, entry []byte) {
 	var o object
-	jsonline.ScanObject(entry, o.addCandidate)
+	members, _ := o.scan(make([]jsonMember, 0, 48), entry)
 	o.fillSlots()
 	for i, k := range &jsonKeys {
 		if k.slot == slotMsg || k.slot == slotLevel {
 			o.used[i] = k.key == "message"
 		}
 	}
-	o.addRest(dst, entry)
+	o.addRest(dst, members)
 }

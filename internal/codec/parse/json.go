@@ -29,7 +29,8 @@ type object struct {
 // parseJSON starts dst as the record for raw. It returns false if raw is not a JSON object.
 func parseJSON(dst *encode.Line, raw []byte, d Defaults) bool {
 	o := object{keys: detectKeys(raw, d.Keys)}
-	if !jsonline.ScanObject(raw, o.addCandidate) {
+	members, ok := o.scan(make([]jsonMember, 0, 24), raw) // most lines need no memory for them
+	if !ok {
 		return false
 	}
 	o.preferLowercaseKeys(raw)
@@ -48,14 +49,14 @@ func parseJSON(dst *encode.Line, raw []byte, d Defaults) bool {
 	} else {
 		d.start(dst, o.head, withoutColours(o.msg))
 	}
-	o.addRest(dst, raw)
+	o.addRest(dst, members)
 	return true
 }
 
 // LevelOfObject returns the level of a JSON line, or 0. The line's beginning is enough.
 func LevelOfObject(raw []byte) record.Level {
 	o := object{keys: detectKeys(raw, nil)}
-	jsonline.ScanObject(raw, o.addCandidate)
+	o.scan(nil, raw)
 	o.fillSlots()
 	return o.level
 }

@@ -8,8 +8,8 @@ import (
 // This file writes the part of a JSON line's record that follows the message.
 
 // addRest adds everything that follows the message.
-func (o *object) addRest(dst *encode.Line, raw []byte) {
-	o.addFields(dst, raw)
+func (o *object) addRest(dst *encode.Line, members []jsonMember) {
+	o.addFields(dst, members)
 	if o.err == nil && o.stack != nil {
 		if exception := pythonException(o.stack); exception != nil {
 			o.err = jsonline.AppendString(nil, unsafeString(exception))
@@ -27,26 +27,24 @@ func (o *object) addRest(dst *encode.Line, raw []byte) {
 }
 
 // addFields adds the members that have not filled a slot.
-func (o *object) addFields(dst *encode.Line, raw []byte) {
-	jsonline.ScanObject(raw, func(key, value []byte) {
-		key = jsonline.Unescape(key)
-		if o.hasFilledSlot(key, value) {
-			if isSameMember(value, o.inlined) {
-				addInlinedFields(dst, value)
+func (o *object) addFields(dst *encode.Line, members []jsonMember) {
+	for _, m := range members {
+		switch {
+		case o.hasFilledSlot(m):
+			if isSameMember(m.value, o.inlined) {
+				addInlinedFields(dst, m.value)
 			}
-			return
+		case string(m.key) == "error": // the name is reserved for the record's error
+			dst.Raw("fields.error", m.value)
+		default:
+			dst.Raw(unsafeString(m.key), m.value)
 		}
-		if string(key) == "error" { // the name is reserved for the record's error
-			key = []byte("fields.error")
-		}
-		dst.Raw(unsafeString(key), value)
-	})
+	}
 }
 
 // hasFilledSlot reports whether a member of the line has filled a slot. Of duplicate keys, at most one has.
-func (o *object) hasFilledSlot(key, value []byte) bool {
-	i := o.keys.keyIndex(key)
-	return i >= 0 && o.used[i] && isSameMember(value, o.values[i])
+func (o *object) hasFilledSlot(m jsonMember) bool {
+	return m.index >= 0 && o.used[m.index] && isSameMember(m.value, o.values[m.index])
 }
 
 // isSameMember reports whether two values begin at the same byte of a line. Comparing their text would confuse duplicate keys

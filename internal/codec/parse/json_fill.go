@@ -9,11 +9,26 @@ import (
 
 // This file fills the slots from the members of a JSON line.
 
-func (o *object) addCandidate(key, value []byte) {
-	i := o.keys.keyIndex(jsonline.Unescape(key))
-	if i < 0 {
-		return
-	}
+// A jsonMember is a member of a JSON line.
+type jsonMember struct {
+	key, value []byte // unescaped, and JSON
+	index      int    // in jsonKeys, or -1
+}
+
+// scan finds the candidates for the slots, and appends the members of raw to dst. It reports whether raw is a JSON object.
+func (o *object) scan(dst []jsonMember, raw []byte) (members []jsonMember, ok bool) {
+	ok = jsonline.ScanObject(raw, func(key, value []byte) {
+		key = jsonline.Unescape(key)
+		i := o.keys.keyIndex(key)
+		dst = append(dst, jsonMember{key, value, i})
+		if i >= 0 {
+			o.addCandidate(i, value)
+		}
+	})
+	return dst, ok
+}
+
+func (o *object) addCandidate(i int, value []byte) {
 	o.candidateCounts[jsonKeys[i].slot]++
 	if o.values[i] == nil {
 		o.values[i] = value

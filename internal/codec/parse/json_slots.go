@@ -136,7 +136,8 @@ var logKeyIndex = keyIndex([]byte("log"))
 func keyIndex(key []byte) int {
 	if len(key) < len(keysByLen) {
 		for _, i := range keysByLen[len(key)] {
-			if k := jsonKeys[i].key; k == string(key) || bytes.EqualFold(key, jsonline.UnsafeBytes(k)) {
+			k := jsonKeys[i].key
+			if k[0]|0x20 == key[0]|0x20 && bytes.EqualFold(key, jsonline.UnsafeBytes(k)) {
 				return i
 			}
 		}
