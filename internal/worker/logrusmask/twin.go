@@ -37,7 +37,7 @@ func (show place) mask(text, out string) (masked string, isWhole bool) {
 	if countTwin(other) == 0 || showsLetters(out, text, other) {
 		return text, isWhole
 	}
-	shown := wordCounts{}.add(out, -1)
+	shown := countWords(out, -1)
 	lacking := maps.Clone(shown).add(strings.ReplaceAll(other, twinWord+" ", ""), 1) // those words belong to the layout
 	maps.DeleteFunc(lacking, func(_ string, n int) bool { return n > 0 })
 	if !lacking.add(text, 1).hasAny(text, out) || !isWhole && show.onlyCuts(text, out, other) {

@@ -70,6 +70,9 @@ func wordSpans(text string) (spans [][2]int) {
 // wordCounts holds how many more times some texts have each word than an output has.
 type wordCounts map[string]int
 
+// countWords returns counts with n for each word of text. They have room for the words of a usual line, since growing is slow.
+func countWords(text string, n int) wordCounts { return make(wordCounts, 28).add(text, n) }
+
 func (counts wordCounts) add(text string, n int) wordCounts {
 	for word := range wordsOf(text) {
 		counts[word] += n
@@ -91,7 +94,7 @@ func (counts wordCounts) hasAny(text, out string) bool {
 
 // showsText reports whether out has all of text.
 func showsText(out, text string) bool {
-	return strings.Contains(out, text) || showsLetters(out, text, "") || !wordCounts{}.add(text, 1).add(out, -1).hasAny(text, out)
+	return strings.Contains(out, text) || showsLetters(out, text, "") || !countWords(text, 1).add(out, -1).hasAny(text, out)
 }
 
 // showsLetters reports whether out has text more often than other does, apart from spaces and punctuation other than stars.
