@@ -18,8 +18,7 @@ WORD = "zqxj"  # twins consist of it
 _MAX_PIECES = 64  # of a text that is cut; each costs a call
 _COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 _UNSPACED = r"\u3040-\u9fff"  # Chinese and Japanese have no spaces, so each of their characters counts as a word
-_WORDS = re.compile(rf"[^\W_{_UNSPACED}]+|[^\W_]")
-_SPLIT = re.compile(f"({_WORDS.pattern})")
+_WORDS = rf"([^\W_{_UNSPACED}]+|[^\W_])"  # compiled on first use: its wide range would slow the import
 _NO_LETTERS = re.compile(rf"{_COLOUR.pattern}|[^\w*]|_")
 # For ASCII, bytes.translate does the same many times faster.
 _ALPHANUMERIC = bytes(each for each in range(128) if chr(each).isalnum())
@@ -144,7 +143,7 @@ def _words(text: str) -> collections.Counter[str]:
     text = _without_colours(text, " ")
     if text.isascii():
         return collections.Counter(text.lower().encode().translate(_TO_SPACES).decode().split())
-    return collections.Counter(map(str.casefold, _WORDS.findall(text)))
+    return collections.Counter(map(str.casefold, re.findall(_WORDS, text)))
 
 
 def _without_colours(text: str, replacement: str) -> str:
@@ -185,7 +184,7 @@ def _prints_only_ascii(text: str, show: Show) -> bool:
 
 def _without(lacking: set[str], text: str, out: str, other: str) -> str:
     """Replace each run of lacking words with ***. One stays where out has it between its two neighbours."""
-    parts = _SPLIT.split(_COLOUR.sub(lambda colour: " " * len(colour[0]), text))  # every second one is a word
+    parts = re.split(_WORDS, _COLOUR.sub(lambda colour: " " * len(colour[0]), text))  # every second one is a word
     ends = list(itertools.accumulate(map(len, parts)))
     is_lacking = map(lacking.__contains__, map(str.casefold, parts[1::2]))
     shown = _words(out)
