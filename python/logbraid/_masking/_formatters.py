@@ -44,21 +44,22 @@ class Mask(_opt_out.Wrapper):
     def filter(self, record: logging.LogRecord) -> bool:
         history = _history.of(self.wrapped)
         out = history.take_output(record)
-        if not (history.has_text or _Trial(self, record).returns_text()):
+        fields = _fields_of(record)
+        if not (history.has_text or _Trial(self, record, fields).returns_text()):
             return True
-        if not self._hides_nothing(record, out):
-            _Trial(self, record).mask(record)
+        if not self._hides_nothing(record, fields, out):
+            _Trial(self, record, fields).mask(record)
         return True
 
-    def _hides_nothing(self, record: logging.LogRecord, out: str | None) -> bool:
+    def _hides_nothing(self, record: logging.LogRecord, fields: dict[str, Any], out: str | None) -> bool:
         """Report cheaply that the full rule would change nothing. out is what the formatter's handler has got."""
         if record.exc_info or record.exc_text or record.stack_info:
             return False
-        frame = _frame(out or _Trial(self, record).output() or "", _text.message(record))
+        frame = _frame(out or _Trial(self, record, fields).output() or "", _text.message(record))
         if frame is None:
             return False
-        texts = _hidden_fields.lacking(_fields_of(record), frame)
-        return not texts or _Trial(self, record).passes(texts, frame)
+        texts = _hidden_fields.lacking(fields, frame)
+        return not texts or _Trial(self, record, fields).passes(texts, frame)
 
     def with_replaced_methods(self) -> Mask | None:
         """Return a mask whose formatter's class has the methods that the program has replaced, or None without any.
@@ -122,14 +123,14 @@ def _copy(formatter: Any) -> Any:
 class _Trial:
     """Finds out what a formatter hides in one record."""
 
-    def __init__(self, mask: Mask, record: logging.LogRecord) -> None:
+    def __init__(self, mask: Mask, record: logging.LogRecord, fields: dict[str, Any]) -> None:
         self._formatter = mask.wrapped
         self._behind_queue = mask.behind_queue
         self._record = _filters.copy_record(record)
         if self._behind_queue:
             vars(self._record).update(msg=_text.message(record), args=None)
         self._record.exc_info = self._record.exc_text = self._record.stack_info = None
-        self._fields = _fields_of(record)
+        self._fields = fields
         self._only_message = False  # whether the formatter's format string is replaced
         self._calls = 1  # how often _show gives the record to one copy of the formatter
 

@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import datetime
 import enum
+import functools
 import json
 import numbers
 import re
@@ -23,6 +24,7 @@ _ONE_WORD = re.compile(r"[\w.-]+")
 _TOKEN = WORD * 2  # a twin that any pattern for a value matches
 _LONG = WORD * 16  # a member that makes a line longer, unless the line is cut
 _UNKNOWN = type("Unknown", (), {"__repr__": lambda self: WORD})()  # no formatter has a case for its type
+_letters_of_key = functools.lru_cache(1024)(_twin.letters)
 
 
 def plain(value: object) -> Any:
@@ -45,12 +47,17 @@ def as_text(value: object) -> str:
 def lacking(members: Members, out: str) -> dict[Any, str]:
     """Return the texts of the members that an output does not have after their keys."""
     texts = {}
+    shown = ""
     for key, value in members.items():
         text = as_text(value) if key != "exc_info" else ""  # structlog's request
-        if text and not (f"{key}={text}" in out or f'{key}": {text}' in out or f'{key}": "{text}' in out):
+        has_text = text in out
+        if not text or has_text and (f"{key}={text}" in out or f'{key}": {text}' in out or f'{key}": "{text}' in out):
+            continue
+        shown = shown or _twin.all_letters(out)
+        may_have = has_text or _letters_of_key(f"{key}") in shown  # which rules out most omitted members cheaply
+        if not (may_have and _has(key, text, out, shown)):
             texts[key] = text
-    shown = _twin.all_letters(out) if texts else ""
-    return {key: text for key, text in texts.items() if not _has(key, text, out, shown)} if texts else texts
+    return texts
 
 
 def _has(key: object, text: str, out: str, shown: str) -> bool:
@@ -69,7 +76,7 @@ def are_omitted(members: Members, keys: Members, show: Show) -> bool:
 def pass_as_messages(texts: dict[Any, str], as_message: _twin.Show) -> bool:
     """Report that the formatter masks none of some members in a message, mostly with one call for all."""
     parts = [f"{text} {key}={text}" for key, text in texts.items()]
-    parts += [f"{key}={_TOKEN}" for key, text in texts.items() if not _ONE_WORD.fullmatch(text)]
+    parts += [f"{key}={_TOKEN}" for key, text in texts.items() if not (text.isalnum() or _ONE_WORD.fullmatch(text))]
     if len(texts) == 1 and not _pass(list(texts.values()), as_message):  # a pattern may need the whole message
         return False
     return _pass(parts, as_message)
