@@ -4,6 +4,7 @@ from __future__ import annotations
 import copy
 import logging
 import pickle
+import types
 from typing import Any
 
 import pytest
@@ -95,4 +96,12 @@ def test_record_that_is_passed_to_logging_is_logged_once(is_separate: bool, logg
     logbraid.setup_logging(capture=["loguru"])
     logger.add(Propagate(), format="{message}")
     logger.error("once")
+    assert [record["msg"] for record in logged] == ["once"]
+
+
+def test_record_that_a_stream_passes_to_loguru_is_logged_once(logged: list[Any]) -> None:
+    logger, _ = loggers("bind")
+    stream: Any = types.SimpleNamespace(write=logger.info)
+    logging.getLogger("shop").addHandler(logging.StreamHandler(stream))
+    logging.getLogger("shop").info("once")
     assert [record["msg"] for record in logged] == ["once"]

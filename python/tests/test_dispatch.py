@@ -1,12 +1,15 @@
 """The three paths of callHandlers: logbraid's handler alone, beside standard handlers, and beside any others."""
+import contextlib
 import io
 import logging
 import logging.handlers
+import random
 from unittest import mock
 
 import pytest
 
 import logbraid
+from formatters import SECRET, after, hide
 from logbraid._dispatch import _calls, _handler
 
 
@@ -156,3 +159,49 @@ def test_assigned_filter_method_of_our_handler_limits_the_log(logged, kind):
     logging.info("unwanted")
     logging.info("row")
     assert [each["msg"] for each in logged] == ["row"]
+
+
+def log_through_random_loggers(seed):
+    """Log one record below three loggers with random handlers. Return what each handler has written."""
+    generator = random.Random(seed)
+    streams = []
+
+    def make():
+        streams.append(io.StringIO())
+        handler = logging.StreamHandler(streams[-1])
+        handler.setLevel(generator.choice([logging.INFO, logging.ERROR]))
+        kind = generator.randrange(12)
+        if kind == 0:
+            handler.setFormatter(after(hide, layout="%(message)s"))
+        elif kind == 1:
+            handler.addFilter(lambda record: setattr(record, "msg", hide(record.msg)) or True)
+        elif kind == 2:
+            handler.addFilter(lambda record: logging.root.addHandler(make()))
+        elif kind == 3:
+            handler.emit = mock.Mock(side_effect=ConnectionError)
+        return handler
+
+    for name in "", "shop", "shop.db":
+        log = logging.getLogger(name)
+        log.handlers = [make() for _ in range(generator.randrange(3))]
+        log.propagate = generator.random() < 0.9
+        if generator.random() < (0.1 if name else 0.9):
+            log.handlers.insert(generator.randrange(3), _handler.handler)
+    with contextlib.suppress(ConnectionError):
+        log.info("password=" + SECRET)
+    return [each.getvalue() for each in streams]
+
+
+def test_short_path_does_what_the_general_path_does(logged, monkeypatch):
+    def outcomes():
+        for seed in range(500):
+            logged.clear()
+            yield log_through_random_loggers(seed), [each["msg"] for each in logged]
+
+    logbraid.setup_logging()
+    spy = mock.Mock(wraps=_calls._call_standard)
+    monkeypatch.setattr(_calls, "_call_standard", spy)
+    got = list(outcomes())
+    assert sum(bool(arguments[2]) for arguments, _ in spy.call_args_list) > 100, "named loggers avoid the short path"
+    monkeypatch.setattr(_calls, "_all_standard", lambda *_: False)
+    assert got == list(outcomes())
