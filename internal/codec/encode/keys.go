@@ -126,24 +126,27 @@ func renameDuplicateKeys(b []byte, at int) []byte {
 	scratch.reset()
 	scratch.buf = append(scratch.buf, b[at:]...)
 	b = b[:at]
-	for text := scratch.buf; len(text) > 0; {
-		n := 1
-		switch text[0] {
+	text := scratch.buf
+	start := 0 // of the bytes that have yet to be appended
+	for i := 0; i < len(text); i++ {
+		switch text[i] {
 		case '{':
 			scratch.pushGroup(0)
 		case '}':
 			scratch.popGroup(false)
 		case '"':
-			n, _ = jsonline.ScanValue(text, 0, 1)
-			if text[n] == ':' {
-				key := text[1 : n-1] // compact text has one spelling for each key
-				b = append(append(b, '"'), scratch.claimUnique(unsafe.String(unsafe.SliceData(key), len(key)))...)
-				text, n = text[n-1:], 1
+			end, _ := jsonline.ScanValue(text, i, 1)
+			if text[end] == ':' {
+				key := unsafe.String(&text[i+1], end-i-len(`""`)) // compact text has one spelling for each key
+				if name := scratch.claimUnique(key); name != key {
+					b = append(append(b, text[start:i+1]...), name...)
+					start = end - 1
+				}
 			}
+			i = end - 1
 		}
-		b, text = append(b, text[:n]...), text[n:]
 	}
-	return b
+	return append(b, text[start:]...)
 }
 
 // CloneKeys copies the keys that l references, so that more fields can be added after the bytes that they alias have been
