@@ -8,6 +8,8 @@ var librarySetups = []struct {
 	limit       float64
 }{
 	{"logrus-wrapper", "logrus, a wrapper around `JSONFormatter`", 1.25},
+	{"logrus-no-check", "logrus, that wrapper called once, without logbraid's check", noLimit},
+	{"logrus-opt-out", "logrus, that wrapper with `LogbraidMasks` returning false", noLimit},
 	{"logrus-layout", "logrus, its own text layout", 1.25},
 	{"logrus-hooks", "logrus, a hook and `ReportCaller`", noLimit},
 	{"slog", "slog, `ReplaceAttr`, a group and the caller", noLimit},

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -27,8 +28,10 @@ type setup struct {
 
 // setups are what BENCH_SETUP may be.
 var setups = map[string]setup{
-	"logrus-wrapper": {connect: logrusWith(func(l *logrus.Logger) { l.SetFormatter(new(utcFormatter)) })},
-	"logrus-layout":  {connect: logrusWith(func(l *logrus.Logger) { l.SetFormatter(textLayout{}) })},
+	"logrus-wrapper":  {connect: logrusWith(func(l *logrus.Logger) { l.SetFormatter(new(utcFormatter)) })},
+	"logrus-layout":   {connect: logrusWith(func(l *logrus.Logger) { l.SetFormatter(textLayout{}) })},
+	"logrus-opt-out":  {connect: logrusWith(func(l *logrus.Logger) { l.SetFormatter(new(optedOutFormatter)) })},
+	"logrus-no-check": {connect: wrapperWithoutCheck},
 	"logrus-hooks": {connect: logrusWith(func(l *logrus.Logger) {
 		l.SetFormatter(new(logrus.JSONFormatter))
 		l.SetReportCaller(true)
@@ -106,6 +109,36 @@ type utcFormatter struct{ logrus.JSONFormatter }
 func (f *utcFormatter) Format(e *logrus.Entry) ([]byte, error) {
 	e.Time = e.Time.UTC()
 	return f.JSONFormatter.Format(e)
+}
+
+type optedOutFormatter struct{ utcFormatter }
+
+func (*optedOutFormatter) LogbraidMasks() bool { return false }
+
+// wrapperWithoutCheck is the least that any check for masks could cost: a hook calls the formatter once, and ignores its text.
+func wrapperWithoutCheck(to destination, fields fieldsFunc) func(string, int) {
+	return logrusWith(func(l *logrus.Logger) {
+		l.SetFormatter(new(optedOutFormatter))
+		if to.pub != nil {
+			l.AddHook(&formatHook{formatter: l.Formatter})
+		}
+	})(to, fields)
+}
+
+// A formatHook serves one goroutine.
+type formatHook struct {
+	formatter logrus.Formatter
+	buffer    bytes.Buffer
+}
+
+func (*formatHook) Levels() []logrus.Level { return logrus.AllLevels }
+
+func (h *formatHook) Fire(e *logrus.Entry) error {
+	h.buffer.Reset()
+	e.Buffer = &h.buffer // as logrus does for its output
+	_, err := h.formatter.Format(e)
+	e.Buffer = nil
+	return err
 }
 
 type textLayout struct{}
