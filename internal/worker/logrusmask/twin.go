@@ -22,7 +22,6 @@ var (
 	twinRunPattern = lazyregexp.New(`(?:` + twinWord + `\s?)+`)
 	// barePartPattern matches a part of the twin in abbreviates, and what follows if that can be the end of a value.
 	barePartPattern = lazyregexp.New(`([q/\\.]*qq[q/\\.]*)(\s\.\.\.|[^\s"'),:\]|}])?`)
-	nonSeparator    = lazyregexp.New(`[^/\\.]`)
 )
 
 // A place formats the entry with a text in one place, such as the message. It returns "" if the formatter fails.
@@ -65,7 +64,7 @@ func (show place) onlyCuts(text, out, other string) bool {
 // abbreviates reports whether the formatter keeps the start or the base name of text and of its twin, and adds nothing for
 // the rest.
 func (show place) abbreviates(text, out string) bool {
-	twin := nonSeparator.ReplaceAllStringFunc(text, func(r string) string { return strings.Repeat("q", len(r)) })
+	twin := pathTwinOf(text)
 	other := show(twin)
 	first, last := strings.Index(other, "qq"), strings.LastIndex(other, "qq")
 	if first < 0 || strings.Contains(other, "*") {
@@ -142,4 +141,23 @@ func twinOf(text string) string {
 	return strings.Join(lines, "\n")
 }
 
-func countTwin(out string) int { return strings.Count(strings.ToLower(out), twinWord) }
+// pathTwinOf returns a text of the same length with a q for each byte that does not separate the parts of a path or a name.
+func pathTwinOf(text string) string {
+	twin := []byte(text)
+	for i, c := range twin {
+		if c != '/' && c != '\\' && c != '.' {
+			twin[i] = 'q'
+		}
+	}
+	return string(twin)
+}
+
+// countTwin counts twinWord in any case. It makes no copy of out, which may be long.
+func countTwin(out string) (n int) {
+	for i := range len(out) - len(twinWord) + 1 {
+		if out[i]|0x20 == twinWord[0] && strings.EqualFold(out[i:i+len(twinWord)], twinWord) {
+			n++
+		}
+	}
+	return n
+}
