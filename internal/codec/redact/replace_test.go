@@ -3,6 +3,7 @@ package redact
 import (
 	"log/slog"
 	"math"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -53,6 +54,31 @@ func TestRuleMayKeepWhatItGets(t *testing.T) {
 	if want := []string{"msg", "m", "name", "ada", "user", `{"name":"ada"}`}; !slices.Equal(kept, want) {
 		t.Errorf("the rule has kept %q, want %q", kept, want)
 	}
+}
+
+func TestStringThatRuleKeepsDoesNotKeepItsRecord(t *testing.T) {
+	const records, bodySize = 100, 1 << 20
+	var kept []string
+	keep := func(_ []string, a slog.Attr) slog.Attr {
+		if a.Key == "mail" {
+			kept = append(kept, a.Key, a.Value.String())
+		}
+		return a
+	}
+	body := strings.Repeat("x", bodySize)
+	for range records {
+		applied(keep, func(l *encode.Line) {
+			l.Str("mail", "ada@shop.example")
+			l.Str("body", body)
+		})
+	}
+	runtime.GC()
+	var memory runtime.MemStats
+	runtime.ReadMemStats(&memory)
+	if memory.HeapAlloc > records*bodySize/2 {
+		t.Errorf("%d strings keep %d bytes alive", len(kept), memory.HeapAlloc)
+	}
+	runtime.KeepAlive(kept)
 }
 
 func TestNestedValueKeepsTheLimitsOfAValue(t *testing.T) {
