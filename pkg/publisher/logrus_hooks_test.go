@@ -5,6 +5,7 @@ import (
 	"io"
 	"log/slog"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -258,5 +259,29 @@ func TestInstalledLogrusCloneKeepsItsLevel(t *testing.T) {
 	testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "handshake", "password": "masked"})
 	if out.Len() > 0 {
 		t.Errorf("got the output %q, want none", out)
+	}
+}
+
+// A hook may read an entry in another goroutine, where a write to its map would be fatal.
+func TestFormatterDoesNotChangeTheFieldsThatAHookHasKept(t *testing.T) {
+	for _, hookIsLater := range []bool{false, true} {
+		p, _ := newCapture(t, Config{})
+		l, _ := newLogrus()
+		l.SetFormatter(formatFunc(func(e *logrus.Entry) ([]byte, error) {
+			e.Data["region"] = "eu"
+			return new(logrus.JSONFormatter).Format(e)
+		}))
+		var kept logrus.Fields
+		steps := []func(){func() { l.AddHook(hookFunc(func(e *logrus.Entry) { kept = e.Data })) }, func() { p.InstallLogrus(l) }}
+		if hookIsLater {
+			slices.Reverse(steps)
+		}
+		for _, step := range steps {
+			step()
+		}
+		l.WithField("rows", 7).Info("loaded")
+		if len(kept) != 1 {
+			t.Errorf("hook added later: %t; its entry has %v, want only rows", hookIsLater, kept)
+		}
 	}
 }

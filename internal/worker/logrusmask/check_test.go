@@ -150,7 +150,7 @@ func TestResultIsTheSameIfTheFormatterChangesTheEntrysOwnFields(t *testing.T) {
 		g := generator{rand.New(rand.NewPCG(seed, 3))}
 		e, f := g.entry(), g.formatter()
 		own := copyEntry(e)
-		got, want := apply(f, own, Call{IsDue: true}), apply(f, e, Call{})
+		got, want := apply(f, own, Call{OwnsFields: true}), apply(f, e, Call{})
 		if fmt.Sprint(got.Message, got.Data) != fmt.Sprint(want.Message, want.Data) {
 			t.Fatalf("seed %d: got %q %q, want %q %q", seed, got.Message, got.Data, want.Message, want.Data)
 		}
@@ -201,6 +201,18 @@ func TestHarmlessFormatterIsCalledOnceAndCheckedWithoutAllocation(t *testing.T) 
 		}
 		if allocations := testing.AllocsPerRun(100, func() { s.isShownIn(asString(line)) }); allocations > 0 {
 			t.Errorf("%s: the check made %v allocations, want none", name, allocations)
+		}
+	}
+}
+
+func TestCheckPassesKeysThatArePartsOfOthers(t *testing.T) {
+	e := &logrus.Entry{Message: "done", Level: logrus.InfoLevel, Data: logrus.Fields{
+		"id": 7, "user_id": 8, "code": "ok", "status.code": 200, "a": "orders", "path": "/orders/7",
+	}}
+	for name, layout := range layouts {
+		line, _ := layout(e)
+		if isWhole, _ := NewSnapshot(e).isShownIn(asString(line)); !isWhole {
+			t.Errorf("%s: the check does not pass %q", name, line)
 		}
 	}
 }
