@@ -205,3 +205,24 @@ def test_short_path_does_what_the_general_path_does(logged, monkeypatch):
     assert sum(bool(arguments[2]) for arguments, _ in spy.call_args_list) > 100, "named loggers avoid the short path"
     monkeypatch.setattr(_calls, "_all_standard", lambda *_: False)
     assert got == list(outcomes())
+
+
+def test_named_loggers_handler_that_is_removed_during_a_call_gets_no_record(logged):
+    logbraid.setup_logging()
+    log, job_output = logging.getLogger("shop"), io.StringIO()
+    of_job = logging.StreamHandler(job_output)
+    log.addHandler(logging.StreamHandler(mock.Mock(write=lambda _: log.removeHandler(of_job))))  # as a thread may
+    log.addHandler(of_job)
+    log.info("row")
+    assert job_output.getvalue() == ""
+    assert [each["msg"] for each in logged] == ["row"]
+
+
+def test_mask_that_a_named_logger_gets_during_a_call_applies_to_the_log(logged):
+    logbraid.setup_logging()
+    log = logging.getLogger("shop")
+    masking = logging.StreamHandler(io.StringIO())
+    masking.addFilter(lambda record: setattr(record, "msg", hide(record.msg)) or True)
+    log.addHandler(logging.StreamHandler(mock.Mock(write=lambda _: log.addHandler(masking))))
+    log.info("password=" + SECRET)
+    assert [each["msg"] for each in logged] == [hide("password=" + SECRET)]
