@@ -205,14 +205,14 @@ func TestHarmlessFormatterIsCalledOnceAndCheckedWithoutAllocation(t *testing.T) 
 	}
 }
 
-func TestCheckPassesKeysThatArePartsOfOthers(t *testing.T) {
-	e := &logrus.Entry{Message: "done", Level: logrus.InfoLevel, Data: logrus.Fields{
-		"id": 7, "user_id": 8, "code": "ok", "status.code": 200, "a": "orders", "path": "/orders/7",
-	}}
-	for name, layout := range layouts {
-		line, _ := layout(e)
-		if isWhole, _ := NewSnapshot(e).isShownIn(asString(line)); !isWhole {
-			t.Errorf("%s: the check does not pass %q", name, line)
+func TestCheckPassesTextsThatArePartsOfOthers(t *testing.T) {
+	for _, data := range []logrus.Fields{{"id": 7, "user_id": 8}, {"code": "ok", "status.code": 200}, {"a": "orders", "path": "/orders/7"}} {
+		e := &logrus.Entry{Message: "done", Level: logrus.InfoLevel, Data: data}
+		for name, layout := range layouts {
+			line, _ := layout(e)
+			if isWhole, _ := NewSnapshot(e).isShownIn(asString(line)); !isWhole {
+				t.Errorf("%s: the check does not pass %q", name, line)
+			}
 		}
 	}
 }
