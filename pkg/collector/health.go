@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/input/source"
 )
 
@@ -21,6 +22,28 @@ const (
 	// roomMargin is what a commit may need beyond its lines, for the journal and for partly used blocks.
 	roomMargin = 256 << 10
 )
+
+// Health returns nil if the collector can do its work, and otherwise the reason that "logbraid healthcheck" prints.
+func (s Stats) Health() error {
+	switch {
+	case s.Stalled != "":
+		return errors.New("cannot commit: " + s.Stalled)
+	case s.ConnectionClosed != "":
+		return errors.New("not connected to NATS until the collector is restarted: " + s.ConnectionClosed)
+	case !s.Connected:
+		return errors.New("not connected to NATS")
+	case s.Stream != nil && s.Stream.Trouble != "":
+		if s.Blocked != "" { // it may be the cause
+			return errors.New("cannot read the stream: " + s.Stream.Trouble + "; " + s.Blocked)
+		}
+		return errors.New("cannot read the stream: " + s.Stream.Trouble)
+	case s.Blocked != "":
+		return errors.New(s.Blocked)
+	case s.Rejecting != "":
+		return errors.New("rejecting the records of " + text.Printable(s.Rejecting))
+	}
+	return nil
+}
 
 // A healthState is whether the writer is stalled, and what it takes to end the stall.
 //
@@ -242,6 +265,13 @@ func (h *health) currentStall() (since time.Time, cause error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.stalledSince, h.stallErr
+}
+
+// isFailing reports whether writes still fail. A stall lasts longer, until nothing has failed for stableAfter.
+func (h *health) isFailing() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.state == awaitingWrite || time.Since(h.lastFailure) <= maxRetryDelay
 }
 
 func (h *health) pendingCounts() (messages, foreign int) {

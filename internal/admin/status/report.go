@@ -5,12 +5,10 @@ package status
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
@@ -34,28 +32,6 @@ func NewReportFunc(c *collector.Collector) func() (r Report, ready bool) {
 	return func() (Report, bool) { return NewReport(c.Stats()), true }
 }
 
-// Health returns nil if the collector can do its work, and otherwise the reason.
-func (r Report) Health() error {
-	switch {
-	case r.Stalled != "":
-		return errors.New("cannot commit: " + r.Stalled)
-	case r.ConnectionClosed != "":
-		return r.Liveness()
-	case !r.Connected:
-		return errors.New("not connected to NATS")
-	case r.Stream != nil && r.Stream.Trouble != "":
-		if r.Blocked != "" { // it may be the cause
-			return errors.New("cannot read the stream: " + r.Stream.Trouble + "; " + r.Blocked)
-		}
-		return errors.New("cannot read the stream: " + r.Stream.Trouble)
-	case r.Blocked != "":
-		return errors.New(r.Blocked)
-	case r.Rejecting != "":
-		return errors.New("rejecting the records of " + text.Printable(r.Rejecting))
-	}
-	return nil
-}
-
 // hangTimeout is how long one iteration of the writer may take. A slow disk takes seconds. Only a restart helps a writer
 // that hangs.
 const hangTimeout = time.Minute
@@ -64,7 +40,7 @@ const hangTimeout = time.Minute
 // do not count.
 func (r Report) Liveness() error {
 	if r.ConnectionClosed != "" {
-		return errors.New("not connected to NATS until the collector is restarted: " + r.ConnectionClosed)
+		return collector.Stats{ConnectionClosed: r.ConnectionClosed}.Health()
 	}
 	if took := time.Since(r.Turned); took > hangTimeout {
 		return fmt.Errorf("the writer has been stalled for %s", took.Round(time.Second))

@@ -12,11 +12,11 @@ import (
 )
 
 // Caveats returns the reasons why the files hold only part of what was logged: a handler's filter, changed handlers, a
-// truncated file, a file with an unrecognized name, or records stuck in buffer files. It may wait briefly to distinguish
-// stuck records from those in transit.
+// truncated file, a file with an unrecognized name, an outage, or records stuck in buffer files. It may wait briefly to
+// distinguish stuck records from those in transit.
 func (l *Log) Caveats() []string {
 	return l.caveats(source.NewCaveatRequest(l.sources), func(s source.Info, c source.Caveats) []string {
-		return []string{c.TextCopy, s.OmissionsNote(), c.Unrecognized, c.Truncated, c.Undelivered}
+		return []string{c.TextCopy, s.OmissionsNote(), c.Unrecognized, c.Truncated, c.Undelivered, c.Outage}
 	})
 }
 
@@ -38,6 +38,13 @@ func (l *Log) fileCaveats(truncationMatters func() bool) []string {
 func (l *Log) BufferCaveats() []string {
 	return l.caveats(source.CaveatRequest{SkipFiles: true}, func(_ source.Info, c source.Caveats) []string {
 		return []string{c.Undelivered}
+	})
+}
+
+// OutageCaveats returns the Caveats on running collectors that cannot receive records. It does not wait.
+func (l *Log) OutageCaveats() []string {
+	return l.caveats(source.CaveatRequest{SkipFiles: true, SkipBuffers: true}, func(_ source.Info, c source.Caveats) []string {
+		return []string{c.Outage}
 	})
 }
 

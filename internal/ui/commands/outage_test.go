@@ -1,0 +1,49 @@
+//go:build unix
+
+package commands
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+)
+
+func TestReadersReportACollectorThatIsCutOff(t *testing.T) {
+	t.Parallel()
+	collector, server, dir := startCollector(t, nil, "run")
+	page := servePage(t, dir)
+	awaitOutage := func(want bool) {
+		t.Helper()
+		harness.Until(t, "the outage to begin or end", func() bool {
+			_, found := layout.ReadOutage(filepath.Join(dir, "logs"))
+			return found == want
+		})
+	}
+	check := func(wantCode int, commands ...string) {
+		t.Helper()
+		for _, args := range commands {
+			for _, log := range []string{"logs", page.String()} {
+				code, stdout, stderr := runProgram(t, dir, nil, append(strings.Fields(args), "--dir", log)...)
+				if code != wantCode || strings.Contains(stdout+stderr, "have not been arriving") != (wantCode == 3) {
+					t.Errorf("%s on %s: got exit code %d, want %d: %s%s", args, log, code, wantCode, stdout, stderr)
+				}
+			}
+		}
+	}
+	server.Kill()
+	awaitOutage(true)
+	check(3, "logs", "logs --job last", "query --since 1s", "errors", "jobs", "fields", "verify")
+	check(0, "query --until "+time.Now().Add(-time.Hour).Format(time.RFC3339))
+	server.Restart()
+	awaitOutage(false)
+	check(0, "query", "verify")
+
+	server.Kill()
+	awaitOutage(true)
+	collector.Kill()
+	check(0, "query")
+}
