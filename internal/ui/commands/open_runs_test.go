@@ -1,0 +1,22 @@
+//go:build unix
+
+package commands
+
+import (
+	"path/filepath"
+	"testing"
+)
+
+// A backup of a running collector's directory looks the same.
+func TestOpenRunOfAKilledCollectorDoesNotFailReaders(t *testing.T) {
+	t.Parallel()
+	collector, server, dir := startCollector(t, nil, "run")
+	env := []string{"LOGBRAID_NATS_URL=" + server.URL, "LOGBRAID_BUFFER_DIR=" + t.TempDir()}
+	startProgram(t, dir, env, "exec", "--", "sh", "-c", "echo waiting; cat")
+	untilFile(t, filepath.Join(dir, "logs", "app.jsonl"), `"msg":"waiting"`)
+	collector.Kill()
+	collector.Wait()
+	if code, _, stderr := runProgram(t, dir, nil, "query"); code != 0 {
+		t.Errorf("got exit code %d, want 0: %s", code, stderr)
+	}
+}
