@@ -195,6 +195,6 @@ func (a *Alerter) groupRecord(line []byte) {
 		if g.Count == 1 {
 			a.inheritReported(g)
 		}
-		a.commands.add(g, a.commandOf(line), line)
+		a.commands.add(g, a.commandOf(line).narrowToWorker(g, line), line)
 	})
 }

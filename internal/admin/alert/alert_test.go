@@ -2,6 +2,7 @@ package alert
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -31,6 +32,8 @@ type fakeCollector struct {
 	job    string // of each record
 	causes bool   // Config.AlertOnNewCauses
 	fields string // added to each record: JSON with a leading comma
+	logger string // of each record, if set
+	worker string // likewise
 
 	retryAfter  time.Duration // of a failure
 	diagnostics bytes.Buffer
@@ -79,8 +82,9 @@ func (l *fakeCollector) log(level record.Level, msg string) {
 	l.seq++
 	line := encode.GetLine()
 	defer line.Free()
-	line.Start(time.Now().Add(-l.recordAge), level, "orders", msg)
+	line.Start(time.Now().Add(-l.recordAge), level, cmp.Or(l.logger, "orders"), msg)
 	id := record.Identity{App: "shop", Worker: fmt.Sprint("w", l.seq%2), Run: wire.JobRunID(l.job, fmt.Sprint("RUN000000", l.seq%2))}
+	id.Worker = cmp.Or(l.worker, id.Worker)
 	text := wire.AppendSeqEnd(wire.AppendTrailer(bytes.Clone(line.Finish(1<<16)), id), l.seq)
 	text = bytes.Replace(text, []byte(`,"app"`), []byte(l.fields+`,"app"`), 1)
 	testutil.AppendFile(l.t, filepath.Join(l.dir, "app.jsonl"), string(text))

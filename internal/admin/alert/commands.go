@@ -55,6 +55,16 @@ func (a *Alerter) commandOf(line []byte) jobCommand {
 	return a.commandCache[key]
 }
 
+// narrowToWorker returns the command of a master's worker if the record is of that worker's failed exit, and otherwise c.
+func (c jobCommand) narrowToWorker(g *groups.Group, line []byte) jobCommand {
+	tail, _ := jsonline.ScanTrailer(line)
+	name := g.CommandName(string(tail.Worker))
+	if name == "" {
+		return c
+	}
+	return jobCommand{Hash: crc32.Update(c.Hash, crc32.IEEETable, []byte(name)), Name: name}
+}
+
 // add records the command of a record that the group has just counted.
 func (byGroup commandsByGroup) add(g *groups.Group, c jobCommand, line []byte) {
 	if c.Name == "" {

@@ -46,3 +46,22 @@ func TestErrorGroupTriggersOneAlertPerJobCommand(t *testing.T) {
 		l.wantAlerts("no route [./load]")
 	})
 }
+
+func TestFailedExitAlertsOnceForEachOfAMastersCommands(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newFakeCollector(t)
+		l.logger = wire.OwnLogger
+		fail := func(worker string, want ...string) {
+			t.Helper()
+			l.worker = worker
+			a := l.start()
+			l.logError(wire.MsgWorkerFailed)
+			a.Close()
+			l.wantAlerts(want...)
+		}
+		fail("cleanup", "cleanup")
+		fail("cleanup")
+		fail("backup-1", "backup")
+		fail("backup-2")
+	})
+}

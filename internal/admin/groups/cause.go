@@ -84,7 +84,7 @@ func (g *Group) MarkReported() {
 // CompareAndMarkNew compares a group from another Set with the groups of s that have the same bug. It sets IsNewCause on
 // the messages of group whose cause none of those has, and clears it on the others. Without such groups no cause is new.
 //
-// has reports whether s has the bug. For an error, warnings with the same stack do not count.
+// has reports whether s has the bug. For an error, warnings with the same stack do not count, nor do the exits of other commands.
 // inconclusive reports that a new cause may have gone undetected, because either side has unlisted messages.
 func (s *Set) CompareAndMarkNew(group *Group) (has, inconclusive bool) {
 	same := s.matchingGroups(group)
@@ -95,7 +95,7 @@ func (s *Set) CompareAndMarkNew(group *Group) (has, inconclusive bool) {
 	if len(same) == 0 {
 		return false, false
 	}
-	has = !group.IsError() || slices.ContainsFunc(same, (*Group).IsError)
+	has = (!group.IsError() || slices.ContainsFunc(same, (*Group).IsError)) && !group.hasNewCommand(same)
 	inconclusive = group.hasUnlisted() || slices.ContainsFunc(same, (*Group).hasUnlisted)
 	return has, inconclusive
 }

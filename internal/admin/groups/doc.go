@@ -14,6 +14,7 @@
 //	distinct.go    counts the distinct messages of a group
 //	cause.go       decides which of those messages shows a new cause
 //	exit.go        records of failed processes and their tasks; counts a death and its late report once
+//	command.go     tells apart the commands in a group of failed exits
 //	hosts.go       names the host of each ending, once the log has several
 //	members.go     selects the records of one group
 //	summary.go     the groups at the end of a job, in bounded time
