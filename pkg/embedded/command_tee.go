@@ -27,6 +27,7 @@ func (c *Cmd) startTee(o *relay.Options) (err error) {
 		o.TeeTo.Stderr, err = c.openTeeFile(stderr, o)
 	}
 	for i := range c.pipes {
+		o.TeeReaderPID = os.Getpid()
 		o.TeePipes, c.pipes[i][1] = append(o.TeePipes, c.pipes[i][1]), nil
 	}
 	return err

@@ -124,7 +124,11 @@ func TestCommandStdoutCaptureAndUsageErrors(t *testing.T) {
 }
 
 // A worker that prints more than a pipe holds outlives its master, and the next master has every line.
-func TestCommandOutlivesItsMaster(t *testing.T) {
+func TestCommandOutlivesItsMaster(t *testing.T) { testCommandOutlivesItsMaster(t, "") }
+
+func TestCommandWithTeeToPipeOutlivesItsMaster(t *testing.T) { testCommandOutlivesItsMaster(t, "1") }
+
+func testCommandOutlivesItsMaster(t *testing.T, teeToPipe string) {
 	needsRelay(t)
 	t.Parallel()
 	dir := t.TempDir()
@@ -134,7 +138,7 @@ func TestCommandOutlivesItsMaster(t *testing.T) {
 	testutil.Must(t, errors.Join(syscall.Mkfifo(begin, 0o600), syscall.Mkfifo(printed, 0o600)))
 	const lines = 20000
 	script := fmt.Sprintf(`cat "$BEGIN"; seq %d; : >"$PRINTED"`, lines)
-	master := startRole(t, "master", "LOGBRAID_DIR="+dir, "BEGIN="+begin, "PRINTED="+printed, "SCRIPT="+script)
+	master := startRole(t, "master", "LOGBRAID_DIR="+dir, "BEGIN="+begin, "PRINTED="+printed, "SCRIPT="+script, "TEE_TO_PIPE="+teeToPipe)
 	master.Line()
 	master.Kill()
 	master.Wait()

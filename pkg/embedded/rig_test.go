@@ -45,7 +45,12 @@ var otherRoles = map[string]func(){}
 func roleMaster() {
 	m, err := FromEnv(context.Background())
 	if script := os.Getenv("SCRIPT"); script != "" && err == nil {
-		err = m.Command(context.Background(), "w1", "sh", "-c", script).Start()
+		cmd := m.Command(context.Background(), "w1", "sh", "-c", script)
+		cmd.Tee = os.Getenv("TEE_TO_PIPE") != ""
+		if cmd.Tee {
+			testutil.Value(cmd.StdoutPipe())
+		}
+		err = cmd.Start()
 	}
 	if err != nil {
 		panic(err)

@@ -28,6 +28,8 @@ type Options struct {
 	// OutliveTee keeps the command's streams open when a reader of the Tee has closed its pipe, so that they are still
 	// logged.
 	OutliveTee bool
+	// TeeReaderPID, if not 0, is a process that reads the Tee. A pipe that is closed by its exit is treated as with OutliveTee.
+	TeeReaderPID int
 }
 
 // Validate returns an error if PerProcess is set and cannot be used.

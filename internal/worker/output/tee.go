@@ -114,12 +114,24 @@ func (r *Reader) forward(stderr bool, text []byte) {
 // onTeeHangUp closes the streams that are forwarded to d, unless OutliveTee is set. Their pending bytes are logged.
 func (r *Reader) onTeeHangUp(d *teeTarget) {
 	d.hungUp.Store(true)
-	if r.options.OutliveTee {
+	if r.options.OutliveTee || isExiting(r.options.TeeReaderPID) {
 		return
 	}
 	r.drainAndCloseStreams(slices.DeleteFunc(r.currentStreams(), func(s *stream) bool {
 		return s.recordsOnly || r.teeTarget(s.IsStderr) != d
 	}))
+}
+
+// isExiting reports whether the process that has just closed a pipe did so by exiting. The kernel closes its files first, so this
+// waits for up to 0.1 s.
+func isExiting(pid int) bool {
+	for tries := 0; pid != 0 && tries < 10; tries++ {
+		if platform.ProcessExited(pid) {
+			return true
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
+	return false
 }
 
 // TeeHungUp reports whether a reader of the Tee has closed its pipe.
