@@ -94,6 +94,9 @@ func recordsBeforeEnding(ctx context.Context, log *reader.Log, own []reader.Resu
 		}
 	case end.Run != "" && end.Run != r.Run:
 		dead.Run = end.Run
+	case isContainerDeath(&r): // the wrapper was killed too, so the record cannot name a Go worker's run
+		dead.Apps, dead.Workers = []string{r.App}, []string{r.Worker}
+		dead.Until = r.Time
 	case end.Scope == outcome.Child, end.Scope == outcome.Task:
 		dead = processHistoryFilter(&r)
 	default:
@@ -111,6 +114,12 @@ func recordsBeforeEnding(ctx context.Context, log *reader.Log, own []reader.Resu
 		slices.SortStableFunc(last, compareTimes)
 	}
 	return append(last, reader.Result{Line: line, Match: own[len(own)-1].Match}), err
+}
+
+// isContainerDeath reports whether a record is about the death of a container's first process.
+func isContainerDeath(r *record.Record) bool {
+	isDeath := r.Logger == wire.OwnLogger && (r.Msg == wire.MsgWorkerDied || r.Msg == wire.MsgOutputMissing)
+	return isDeath && max(groups.IntField(r, "pid"), groups.IntField(r, "relay_pid")) == 1
 }
 
 func compareTimes(a, b reader.Result) int {

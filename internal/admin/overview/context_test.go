@@ -43,3 +43,20 @@ func TestContextOfDeadChildHasOnlyItsRecords(t *testing.T) {
 		t.Errorf("records %v, %v", seqs, err)
 	}
 }
+
+func TestContextOfKilledContainerHasItsWorkersRecords(t *testing.T) {
+	const died = `"error","logger":"logbraid","msg":"worker died","pid":1`
+	file := fmt.Sprintf("%s\n%s\n%s\n%s\n",
+		recordAt(1, anInfo, "a", "w1", "DEAD"), recordAt(2, anInfo, "a", "w2", "OTHER"),
+		recordAt(4, anInfo, "a", "w1", "NEXT"), recordAt(3, died, "a", "w1", "WRAPPER"))
+	log := testutil.Value(reader.Open(testutil.WriteFile(t, filepath.Join(t.TempDir(), "app.jsonl"), file)))
+	var runs []string
+	err := ReadRecordContext(t.Context(), log, reader.Ref{Run: "WRAPPER", Seq: 1}, 5, func(f reader.Result) error {
+		r, err := record.Parse(f.Line)
+		runs = append(runs, r.Run)
+		return err
+	})
+	if want := "[DEAD WRAPPER]"; err != nil || fmt.Sprint(runs) != want {
+		t.Errorf("got the runs %v and %v, want %s", runs, err, want)
+	}
+}
