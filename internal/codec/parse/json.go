@@ -3,6 +3,7 @@ package parse
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
@@ -41,6 +42,8 @@ func parseJSON(dst *encode.Line, raw []byte, d Defaults) bool {
 			o.fillFromOTel(raw)
 		}
 		d.fileParser.trackLocalTime(o.time)
+	} else {
+		o.dropTimeOfOtherZone(d.Time)
 	}
 	if inner := o.wrappedLine(); inner != nil {
 		d.Time = cmp.Or(o.time, d.Time)
@@ -51,6 +54,21 @@ func parseJSON(dst *encode.Line, raw []byte, d Defaults) bool {
 	}
 	o.addRest(dst, members)
 	return true
+}
+
+// maxLocalDelay is less than the difference between any two zones.
+const maxLocalDelay = 15 * time.Minute
+
+// dropTimeOfOtherZone keeps a live line's time as a field if it names no zone, and its arrival does not confirm the local one. Many
+// programs print UTC without a zone. The record then gets the time of arrival.
+func (o *object) dropTimeOfOtherZone(arrival time.Time) {
+	if o.time.Location() != time.Local || arrival.Sub(o.time).Abs() < maxLocalDelay {
+		return
+	}
+	o.time = time.Time{}
+	for i, k := range &jsonKeys {
+		o.used[i] = o.used[i] && k.slot != slotTime
+	}
 }
 
 // LevelOfObject returns the level of a JSON line, or 0. The line's beginning is enough.

@@ -21,7 +21,9 @@ func parseToString(raw string) string {
 }
 
 func TestStartRecordParsesJSONAndText(t *testing.T) {
-	local := time.Date(2026, 3, 4, 5, 6, 7, 89e6, time.Local).UTC().Format("2006-01-02T15:04:05.000000000Z")
+	printed := func(beforeArrival time.Duration) string {
+		return noon.Add(-beforeArrival).Local().Format(time.DateTime)
+	}
 	for _, c := range []struct{ name, raw, want string }{
 		{"zap", `{"level":"info","ts":1700000000.1234567,"logger":"a.b","caller":"pkg/main.go:12","msg":"hi","n":1,"stacktrace":"main.main\n\t/x.go:1"}`,
 			`{"time":"2023-11-14T22:13:20.123456700Z","level":"info","logger":"a.b","msg":"hi","n":1,"stack":"main.main\n\t/x.go:1","caller":"pkg/main.go:12"}`},
@@ -37,8 +39,12 @@ func TestStartRecordParsesJSONAndText(t *testing.T) {
 			`{"time":"2023-11-14T22:13:20.123000000Z","level":"error","logger":"svc","msg":"hi","pid":1,"hostname":"h","error":"TypeError: x is null","stack":"TypeError: x\n  at f"}`},
 		{"pino, an error with more", `{"level":30,"pid":1,"hostname":"h","err":{"message":"no","code":"ENOENT"},"msg":"hi"}`,
 			`{"time":-,"level":"info","logger":"default","msg":"hi","pid":1,"hostname":"h","err":{"message":"no","code":"ENOENT"},"error":"no"}`},
-		{"python-json-logger", `{"asctime":"2026-03-04 05:06:07,089","name":"etl.load","levelname":"CRITICAL","message":"hi","pathname":"/a/b/c.py","lineno":7,"exc_info":"Traceback (most recent call last):\n  File \"x\"\nValueError: bad"}`,
-			`{"time":"` + local + `","level":"fatal","logger":"etl.load","msg":"hi","error":"ValueError: bad","stack":"Traceback (most recent call last):\n  File \"x\"\nValueError: bad","caller":"b/c.py:7"}`},
+		{"UTC without a zone, read an hour east", `{"timestamp":"` + printed(time.Hour) + `","level":"error","msg":"hi"}`,
+			`{"time":-,"level":"error","logger":"default","msg":"hi","timestamp":"` + printed(time.Hour) + `"}`},
+		{"UTC without a zone, read 8 hours west", `{"time":"` + printed(-8*time.Hour) + `","level":"error","msg":"hi"}`,
+			`{"time":-,"level":"error","logger":"default","msg":"hi","fields.time":"` + printed(-8*time.Hour) + `"}`},
+		{"python-json-logger", `{"asctime":"` + printed(time.Minute) + `,089","name":"etl.load","levelname":"CRITICAL","message":"hi","pathname":"/a/b/c.py","lineno":7,"exc_info":"Traceback (most recent call last):\n  File \"x\"\nValueError: bad"}`,
+			`{"time":"2026-11-21T11:59:00.089000000Z","level":"fatal","logger":"etl.load","msg":"hi","error":"ValueError: bad","stack":"Traceback (most recent call last):\n  File \"x\"\nValueError: bad","caller":"b/c.py:7"}`},
 		{"python numbers", `{"level":30,"message":"hi","exc_info":true}`, `{"time":-,"level":"warn","logger":"default","msg":"hi","exc_info":true}`},
 		{"structlog", `{"event":"hi","logger":"x","level":"error","timestamp":"2026-03-04T05:06:07.089Z","exception":"Traceback (most recent call last):\nKeyError: 1"}`,
 			`{"time":"2026-03-04T05:06:07.089000000Z","level":"error","logger":"x","msg":"hi","error":"KeyError: 1","stack":"Traceback (most recent call last):\nKeyError: 1"}`},
