@@ -211,6 +211,7 @@ func (l *logsFlags) show(ctx context.Context, c *cobra.Command, args []string, o
 	if fs.Changed("columns") {
 		req.Filter = req.Filter.WithOutputFields(l.columns...)
 	}
+	l.sorting.relaysPipe = relaysPipe
 	found, err := l.sorting.printRecords(ctx, log, req, out, l.follow)
 	if err == nil && req.UntilJobEnd { // the job may have lost records meanwhile
 		return out.PrintNotes(log.LossNotes(ctx, req)...)

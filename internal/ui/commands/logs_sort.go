@@ -6,9 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"sync"
+	"time"
 
 	"github.com/spf13/pflag"
 
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/query/aggregate"
@@ -26,7 +29,8 @@ type sortFlags struct {
 	reverse bool
 	limit   int
 
-	top *aggregate.Top // nil without --sort
+	top        *aggregate.Top // nil without --sort
+	relaysPipe bool           // the input may stay open for ever
 }
 
 func (s *sortFlags) addFlags(fs *pflag.FlagSet) {
@@ -92,7 +96,7 @@ func (s *sortFlags) printRecords(
 		}
 		matcher = filter.NewMatcher(req.Filter)
 	}
-	err = log.Follow(ctx, req, func(f reader.Result) error {
+	show := func(f reader.Result) error {
 		if f.Line == nil {
 			return out.PrintResult(f)
 		}
@@ -109,7 +113,12 @@ func (s *sortFlags) printRecords(
 			return errLimitReached
 		}
 		return err
-	}, idle)
+	}
+	if s.relaysPipe && !follow {
+		err = flushWhile(out, show, func(show showFunc) error { return log.Read(ctx, req, show) })
+	} else {
+		err = log.Follow(ctx, req, show, idle)
+	}
 	if errors.Is(err, errLimitReached) && matcher != nil {
 		notes := filter.Warnings(matcher)
 		req.Answer.AddFilterNotes(notes...)
@@ -129,4 +138,31 @@ func (s *sortFlags) printRecords(
 		notes = append(notes, fmt.Sprintf("the first %d of %s records; --limit shows more", defaultSortLimit, text.FormatCount(ranked)))
 	}
 	return found, out.PrintNotes(notes...)
+}
+
+type showFunc = func(reader.Result) error
+
+// pipeFlushEvery is how long a record from a pipe may wait in the output's buffer.
+const pipeFlushEvery = 200 * time.Millisecond
+
+// flushWhile calls read, and meanwhile flushes out between the calls of show. A follower would flush too, but it would also
+// wait for the files that are read beside the pipe.
+func flushWhile(out *records.Printer, show showFunc, read func(showFunc) error) error {
+	var mu sync.Mutex
+	var flushing sync.WaitGroup
+	defer flushing.Wait()
+	ctx, stop := context.WithCancel(context.Background())
+	defer stop()
+	flushing.Go(func() {
+		for backoff.Wait(ctx, pipeFlushEvery) {
+			mu.Lock()
+			_ = out.Flush() // the next write returns the error again
+			mu.Unlock()
+		}
+	})
+	return read(func(f reader.Result) error {
+		mu.Lock()
+		defer mu.Unlock()
+		return show(f)
+	})
 }
