@@ -45,7 +45,8 @@ func Run(tests func() int) {
 			os.Unsetenv(name)
 		}
 	}
-	os.Unsetenv("CDPATH") // with it, cd prints its target, and may choose one outside the test's directory
+	os.Unsetenv("CDPATH")          // with it, cd prints its target, and may choose one outside the test's directory
+	os.Unsetenv("STATE_DIRECTORY") // of a runner under systemd; a worker without a home would buffer there
 	if err := makeStateDir(); err != nil {
 		fmt.Fprintln(os.Stderr, "create the state directory of the tests:", err)
 		os.Exit(1)
