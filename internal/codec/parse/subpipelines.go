@@ -147,7 +147,8 @@ func (p *pipeline) flushOtherPipelines(next *pipeline) {
 func (p *pipeline) flushUnlessInTrace() {
 	j := &p.joiner
 	traceBegun := j.isTrace || j.isPythonTrace || j.inException
-	inProgress := j.tentativeCount > 0 || traceBegun && !j.afterException
+	mayBeginTrace := j.tentativeCount > 0 && !j.hasLooseText
+	inProgress := mayBeginTrace || traceBegun && !j.afterException
 	if !inProgress {
 		j.flush()
 	}

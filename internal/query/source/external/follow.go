@@ -189,6 +189,7 @@ func (r *follower) readMore(ctx context.Context, f *followedFile) error {
 	f.parser.StopBuffering()
 	if f.bytesRead > before {
 		f.grewAt = time.Now()
+		f.parser.ReleasePrints()
 	} else { // flush only when idle, since a stack trace may be half written
 		f.parser.Flush()
 	}

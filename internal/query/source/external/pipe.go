@@ -156,6 +156,8 @@ func (p *pipe) tick(quiet, following bool) {
 	}
 	if quiet {
 		p.parser.Flush()
+	} else {
+		p.parser.ReleasePrints()
 	}
 }
 

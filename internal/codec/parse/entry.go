@@ -1,0 +1,92 @@
+package parse
+
+import (
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// An entry is a warning or an error that a logger wrote into a file. It may have loose text: lines that have no head, and that
+// kindOf does not know as part of a trace. An example is the "future: <Task ...>" that asyncio puts before its traceback.
+//
+// Loose text looks like a print, so it is tentative. A trace that belongs to the entry confirms it. Otherwise the lines are
+// added again, as if there were no entry.
+
+// beginsEntry reports whether the block that has just been opened is an entry.
+func (j *joiner) beginsEntry() bool {
+	if !j.fromFile || j.head.level < record.Warn {
+		return false
+	}
+	isLogged := j.head.hasTime || len(j.head.logger) > 0
+	return isLogged && !j.head.isLogfmt && !j.isGinPanic
+}
+
+// advanceEntry takes the open entry's next line, to which kindOf gave the kind k. It returns the kind that applies instead.
+func (j *joiner) advanceEntry(line []byte, k lineKind) lineKind {
+	inFrames := j.isTrace && !j.afterException
+	indentedAfterTentative := k == continuation && j.tentativeCount > 0 && isSpace(line[0])
+	mayBeLoose := k == unrelated || j.hasLooseText || indentedAfterTentative
+	switch {
+	case inFrames, !mayBeLoose:
+		return k
+	case k == frameLine && !hasPrefix(trimIndent(line), "^"): // a caret may mark a place in an SQL statement
+		if j.ownsFrame(line) {
+			return frameLine
+		}
+		return unrelated
+	case !j.mayConfirm(line):
+		return unrelated
+	case j.beginsRecord(line, k):
+		return unrelated
+	}
+	j.hasLooseText = true
+	return tentative
+}
+
+// mayConfirm reports whether a later line could confirm this one as loose text. Unless the entry takes text, the line must be
+// in a chain of tracebacks, or in an exception that follows the entry directly.
+func (j *joiner) mayConfirm(line []byte) bool {
+	if j.takesText() || j.isTrace || isBlank(line) {
+		return true
+	}
+	return j.inException || isException(line)
+}
+
+// scriptLocation matches the forms of V8's "file:line" that isScriptLocation does not.
+var scriptLocation = lazyregexp.New(`^(node:\S+|\S+\.[cm]?[jt]s):\d+$`)
+
+// beginsRecord reports whether a line of kind k has a head, or is the first line of a crash.
+func (j *joiner) beginsRecord(line []byte, k lineKind) bool {
+	if isBlank(line) || isSpace(line[0]) && k != unrelated {
+		return false
+	}
+	h := j.readHead(line)
+	switch {
+	case h.hasTime, h.matchedShape, h.isLogfmt, hasPrefix(line, `{"`), j.hasTimestampGap():
+		return true
+	case h.level != 0:
+		return !isException(line)
+	case string(line) == tracebackHeader:
+		return j.isTrace && !chainsTraceback(j.prev)
+	case hasPrefix(line, "Exception in thread "), hasPrefix(line, "Exception ignored"), isProcessHeader(line):
+		return true
+	}
+	_, isRequest := readAccessLogEntry(line)
+	return isRequest || isScriptLocation(line) || scriptLocation.Match(line)
+}
+
+// ownsFrame reports whether a frame that follows loose text belongs to the entry, and not to a crash or a printed trace.
+func (j *joiner) ownsFrame(line []byte) bool {
+	if j.isTrace || hasPrefix(line, "\tat ") { // the next traceback of a chain, or Java, whose crash has a head
+		return true
+	}
+	return j.takesText() && !isTopLevelFrame(line)
+}
+
+// takesText reports whether the open block is an entry whose loose text is unlikely to be a print. That needs a file without
+// prints so far, and an error or an exception: a program that prints often begins with the warnings of its libraries.
+func (j *joiner) takesText() bool {
+	if !j.isEntry || j.hasRawOutput {
+		return false
+	}
+	return j.head.level >= record.Error || j.afterException
+}

@@ -1,0 +1,108 @@
+package parse
+
+import (
+	"testing"
+	"time"
+)
+
+const (
+	infoEntry  = "2026-12-22 10:00:00,100 INFO shop started\n"
+	warnEntry  = "2026-12-22 10:00:01,100 WARNING shop retrying\n"
+	errorEntry = "2026-12-22 10:00:02,100 ERROR shop order failed\n"
+
+	caughtTraceback = tracebackHeader + "\n  File \"shop.py\", line 5, in order\n    pay()\nValueError: no card\n"
+	javaException   = "java.io.IOException: cart is closed\n\tat shop.Cart.add(Cart.java:31)\n"
+)
+
+func checkFileOutline(t *testing.T, text, want string) {
+	t.Helper()
+	for _, size := range []int{len(text), 1} {
+		records := parseFile(t, text, noon, size)
+		if got := outline(records); got != want {
+			t.Errorf("in pieces of %d: got %q, want %q for:\n%s", size, got, want, text)
+		}
+		if err := checkText(text, records); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func TestEntryKeepsItsTrace(t *testing.T) {
+	const chain = "\nThe above exception was the direct cause of the following exception:\n\n"
+	for _, c := range []struct{ name, text, want string }{
+		{"asyncio", errorEntry + "future: <Task finished>\n" + caughtTraceback + infoEntry, "error+5 info"},
+		{"no time", "ERROR:asyncio:lost\nfuture: <Task finished>\n" + caughtTraceback, "error+5"},
+		{"chain", "hello\n" + errorEntry + caughtTraceback + "DETAIL: expired\n" + chain + caughtTraceback, "info error+12"},
+		{"Spring Boot", "banner\n" + errorEntry + "\n" + javaException + "\n" + infoEntry, "info error+2 info"},
+		{"Java warning", warnEntry + javaException + warnEntry + "\n" + javaException, "warn+2 warn+2"},
+		{"Java detail", errorEntry + "java.sql.SQLException: no table\n  Position: 7\n\tat shop.Db.get(Db.java:9)\n", "error+3"},
+	} {
+		t.Run(c.name, func(t *testing.T) { checkFileOutline(t, c.text, c.want) })
+	}
+}
+
+func TestCrashAfterEntryIsItsOwnRecord(t *testing.T) {
+	for _, c := range []struct{ name, crash, want string }{
+		{"Python", tracebackHeader + "\n  File \"shop.py\", line 9, in <module>\n    main()\nKeyError: 7\n", "error+4"},
+		{"thread", "Exception in thread Thread-1:\n" + caughtTraceback, "error+5"},
+		{"process", "Process Worker-1:\n" + caughtTraceback, "error+5"},
+		{"finalizer", "Exception ignored in: <function close>\n" + caughtTraceback, "error+5"},
+		{"panic", "panic: no card\n\ngoroutine 1 [running]:\nmain.main()\n\t/srv/main.go:9 +0x1d\n", "fatal+3"},
+		{"Go's runtime", "fatal error: deadlock\n\ngoroutine 1 [running]:\nmain.main()\n\t/srv/main.go:9 +0x1d\n", "fatal+3"},
+		{"Java", `Exception in thread "main" ` + javaException, "error+1"},
+		{"Node", "/srv/shop.js:3\n  pay()\n  ^\n\nTypeError: no card\n    at order (/srv/shop.js:3:1)\n", "error+6"},
+		{"Node's module", "file:///srv/shop.mjs:3\n  pay()\n  ^\n\nTypeError: no card\n    at file:///srv/shop.mjs:3:1\n", "error+6"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			for _, entry := range []string{warnEntry, errorEntry, warnEntry + caughtTraceback, errorEntry + caughtTraceback} {
+				text := entry + "3 orders left\n" + c.crash
+				records := parseFile(t, text, noon, len(text))
+				if got := outline(records[len(records)-1:]); got != c.want {
+					t.Errorf("the last record is %q, want %q for:\n%s", got, c.want, text)
+				}
+			}
+		})
+	}
+}
+
+func TestPrintedTraceAfterEntryIsItsOwnRecord(t *testing.T) {
+	for _, c := range []struct{ name, text, want string }{
+		{"after a warning", warnEntry + "3 orders left\n" + caughtTraceback, "warn info error+4"},
+		{"Java after a print", warnEntry + "3 orders left\n" + javaException, "warn info error+1"},
+		{"Node after a warning", warnEntry + "TypeError: no card\n    at order (/srv/shop.js:3:1)\n", "warn error+1"},
+		{"file with prints", "hello\n" + errorEntry + "3 orders left\n" + caughtTraceback, "info error info error+4"},
+		{"second traceback", errorEntry + caughtTraceback + caughtTraceback, "error+4 error+4"},
+	} {
+		t.Run(c.name, func(t *testing.T) { checkFileOutline(t, c.text, c.want) })
+	}
+}
+
+func TestLooseTextStaysInOrderAmongSources(t *testing.T) {
+	text := stampLines("web-1 | ", warnEntry+"3 orders left\n") + stampLines("db-1  | ", errorEntry+infoEntry)
+	if got, want := outline(parseFile(t, text, noon, 7)), "warn info error info"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestLiveOutputHasNoEntries(t *testing.T) {
+	s := newStream(t, 1<<20)
+	s.feed(errorEntry + "3 orders left\n")
+	if got := outline(s.records); got != "error" {
+		t.Errorf("got %q before any timeout, want the error alone", got)
+	}
+}
+
+func TestSteadyPrintsDoNotHoldBackAnError(t *testing.T) {
+	var emitted []string
+	f := NewFileParser(func() time.Time { return noon }, func(line []byte) { emitted = append(emitted, string(line)) })
+	for _, text := range []string{errorEntry + "step 1\n", "step 2\n"} {
+		if len(emitted) > 0 {
+			t.Errorf("got %q at the first poll, want the error to wait for its text", emitted)
+		}
+		f.Feed([]byte(text))
+		f.ReleasePrints()
+	}
+	if len(emitted) == 0 || !strings.Contains(emitted[0], "order failed") || strings.Contains(emitted[0], "step") {
+		t.Errorf("got %q at the second poll, want the error without the prints", emitted)
+	}
+}
