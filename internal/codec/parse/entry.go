@@ -1,6 +1,8 @@
 package parse
 
 import (
+	"bytes"
+
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -8,8 +10,8 @@ import (
 // An entry is a warning or an error that a logger wrote into a file. It may have loose text: lines that have no head, and that
 // kindOf does not know as part of a trace. An example is the "future: <Task ...>" that asyncio puts before its traceback.
 //
-// Loose text looks like a print, so it is tentative. A trace that belongs to the entry confirms it. Otherwise the lines are
-// added again, as if there were no entry.
+// Loose text looks like a print, so it is tentative. A trace that belongs to the entry confirms it, and so does the next record
+// if the entry takes text. Otherwise the lines are added again, as if there were no entry.
 
 // beginsEntry reports whether the block that has just been opened is an entry.
 func (j *joiner) beginsEntry() bool {
@@ -36,6 +38,7 @@ func (j *joiner) advanceEntry(line []byte, k lineKind) lineKind {
 	case !j.mayConfirm(line):
 		return unrelated
 	case j.beginsRecord(line, k):
+		j.confirmLooseText()
 		return unrelated
 	}
 	j.hasLooseText = true
@@ -89,4 +92,12 @@ func (j *joiner) takesText() bool {
 		return false
 	}
 	return j.head.level >= record.Error || j.afterException
+}
+
+// confirmLooseText is called at the end of a block. It confirms the loose text of an entry that takes text.
+func (j *joiner) confirmLooseText() {
+	if j.hasLooseText && j.takesText() {
+		j.confirmedLen = max(j.confirmedLen, len(bytes.TrimRight(j.rest, " \t\n")))
+		j.rest, j.tentativeCount = j.rest[:j.confirmedLen], 0
+	}
 }

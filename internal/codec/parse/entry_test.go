@@ -1,6 +1,7 @@
 package parse
 
 import (
+	"strings"
 	"testing"
 	"time"
 )
@@ -72,6 +73,24 @@ func TestPrintedTraceAfterEntryIsItsOwnRecord(t *testing.T) {
 		{"Node after a warning", warnEntry + "TypeError: no card\n    at order (/srv/shop.js:3:1)\n", "warn error+1"},
 		{"file with prints", "hello\n" + errorEntry + "3 orders left\n" + caughtTraceback, "info error info error+4"},
 		{"second traceback", errorEntry + caughtTraceback + caughtTraceback, "error+4 error+4"},
+	} {
+		t.Run(c.name, func(t *testing.T) { checkFileOutline(t, c.text, c.want) })
+	}
+}
+
+func TestEntryKeepsItsText(t *testing.T) {
+	const statement = "LINE 1: SELECT prize\n               ^\n\n[SQL: SELECT prize FROM cart]\n"
+	for _, c := range []struct{ name, text, want string }{
+		{"exception", errorEntry + caughtTraceback + "number\n  is missing\n" + infoEntry, "error+6 info"},
+		{"warning's exception", warnEntry + caughtTraceback + "number\n  is missing\n", "warn+6"},
+		{"statement", errorEntry + caughtTraceback + statement + "\n" + infoEntry, "error+8 info"},
+		{"message", errorEntry + strings.Repeat("no card\n", 20) + infoEntry, "error+20 info"},
+		{"after info", infoEntry + "3 orders left\n", "info info"},
+		{"after a warning", warnEntry + "3 orders left\n", "warn info"},
+		{"after frames", errorEntry + javaException + "3 orders left\n", "error+2 info"},
+		{"file with prints", "hello\n" + errorEntry + caughtTraceback + "3 orders left\n", "info error+4 info"},
+		{"too long", errorEntry + strings.Repeat("next\n", maxTextLines+1), "error" + strings.Repeat(" info", maxTextLines+1)},
+		{"request", errorEntry + `10.0.0.7 - - [22/Dec/2026:10:00:03 +0100] "GET / HTTP/1.1" 200 1` + "\n", "error info"},
 	} {
 		t.Run(c.name, func(t *testing.T) { checkFileOutline(t, c.text, c.want) })
 	}
