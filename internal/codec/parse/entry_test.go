@@ -42,6 +42,15 @@ func TestEntryKeepsItsTrace(t *testing.T) {
 	}
 }
 
+func TestChainedCrashAfterWarningIsItsOwnRecord(t *testing.T) {
+	const chain = "\nDuring handling of the above exception, another exception occurred:\n\n"
+	const uncaught = tracebackHeader + "\n  File \"shop.py\", line 9, in <module>\n    main()\nKeyError: 7\n"
+	checkFileOutline(t, warnEntry+caughtTraceback+chain+uncaught+infoEntry, "warn error+11 info")
+	checkFileOutline(t, warnEntry+caughtTraceback+"DETAIL: expired\n"+chain+uncaught, "warn error+12")
+	checkFileOutline(t, warnEntry+caughtTraceback+chain+caughtTraceback+infoEntry, "warn+11 info")
+	checkFileOutline(t, errorEntry+caughtTraceback+chain+uncaught+infoEntry, "error+11 info")
+}
+
 func TestCrashAfterEntryIsItsOwnRecord(t *testing.T) {
 	for _, c := range []struct{ name, crash, want string }{
 		{"Python", tracebackHeader + "\n  File \"shop.py\", line 9, in <module>\n    main()\nKeyError: 7\n", "error+4"},
