@@ -37,7 +37,7 @@ func (o *object) addFields(dst *encode.Line, members []jsonMember) {
 		case string(m.key) == "error": // the name is reserved for the record's error
 			dst.Raw("fields.error", m.value)
 		default:
-			dst.Raw(unsafeString(m.key), m.value)
+			dst.Scanned(unsafeString(m.key), m.value, m.canonical)
 		}
 	}
 }

@@ -13,19 +13,21 @@ import (
 type jsonMember struct {
 	key, value []byte // unescaped, and JSON
 	index      int    // in jsonKeys, or -1
+	canonical  bool   // as in jsonline.Scanner
 }
 
 // scan finds the candidates for the slots, and appends the members of raw to dst. It reports whether raw is a JSON object.
 func (o *object) scan(dst []jsonMember, raw []byte) (members []jsonMember, ok bool) {
-	ok = jsonline.ScanObject(raw, func(key, value []byte) {
+	s := jsonline.Scanner{Data: raw}
+	for key, value, ok := s.Next(); ok; key, value, ok = s.Next() {
 		key = jsonline.Unescape(key)
 		i := o.keys.keyIndex(key)
-		dst = append(dst, jsonMember{key, value, i})
+		dst = append(dst, jsonMember{key, value, i, s.Canonical})
 		if i >= 0 {
 			o.addCandidate(i, value)
 		}
-	})
-	return dst, ok
+	}
+	return dst, s.IsWhole()
 }
 
 func (o *object) addCandidate(i int, value []byte) {

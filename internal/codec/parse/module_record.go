@@ -62,11 +62,12 @@ func parsePythonRecord(dst *encode.Line, raw []byte) bool {
 }
 
 func addObjectFields(dst *encode.Line, object []byte) {
-	jsonline.ScanObject(object, func(key, value []byte) {
+	s := jsonline.Scanner{Data: object}
+	for key, value, ok := s.Next(); ok; key, value, ok = s.Next() {
 		name := unsafeString(jsonline.Unescape(key))
 		if name == "pid" { // the relay adds the real one
 			name = "fields.pid"
 		}
-		dst.Raw(name, value)
-	})
+		dst.Scanned(name, value, s.Canonical)
+	}
 }

@@ -73,7 +73,7 @@ func (p *Picker) Pick(line []byte) bool {
 		if c := line[begin]; c == '"' {
 			end = PlainEnd(line, begin+1) + 1
 			if end > len(line) || line[end-1] != '"' {
-				end, errText = scanString(line, begin)
+				end, _, errText = scanString(line, begin)
 			}
 		} else if c <= '9' {
 			end, errText = ScanNumber(line, begin)
@@ -149,7 +149,7 @@ func lookupRest(s Scanner, names []string, values [][]byte) bool {
 	for {
 		k, v, ok := s.Next()
 		if !ok {
-			return s.ErrText == "" && SkipSpace(s.Data, s.Offset) == len(s.Data)
+			return s.IsWhole()
 		}
 		storeIfWanted(Unescape(k), v, names, values)
 	}
