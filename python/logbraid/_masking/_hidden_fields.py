@@ -10,6 +10,7 @@ import re
 from typing import Any, Callable, Dict, NamedTuple, Optional
 
 from .._records._encode import safe_str, whole_value
+from .._runtime import _signals
 from . import _twin
 from ._twin import HIDDEN, WORD, count
 
@@ -24,6 +25,7 @@ _ONE_WORD = re.compile(r"[\w.-]+")
 _TOKEN = WORD * 2  # a twin that any pattern for a value matches
 _LONG = WORD * 16  # a member that makes a line longer, unless the line is cut
 _UNKNOWN = type("Unknown", (), {"__repr__": lambda self: WORD})()  # no formatter has a case for its type
+_decoder = json.JSONDecoder()
 _letters_of_key = functools.lru_cache(1024)(_twin.letters)
 
 
@@ -49,15 +51,34 @@ def lacking(members: Members, out: str) -> dict[Any, str]:
     texts = {}
     shown = ""
     for key, value in members.items():
+        if (type(value) is dict or type(value) is list) and _has_as_json(key, value, out):
+            continue
         text = as_text(value) if key != "exc_info" else ""  # structlog's request
         has_text = text in out
-        if not text or has_text and (f"{key}={text}" in out or f'{key}": {text}' in out or f'{key}": "{text}' in out):
+        if not text or has_text and _follows_key(f"{key}", text, out):
             continue
         shown = shown or _twin.all_letters(out)
         may_have = has_text or _letters_of_key(f"{key}") in shown  # which rules out most omitted members cheaply
         if not (may_have and _has(key, text, out, shown)):
             texts[key] = text
     return texts
+
+
+def _has_as_json(key: object, value: object, out: str) -> bool:
+    """Report whether a JSON output has a whole value after its key. For a large one, that is faster than _has."""
+    _, found, rest = out.partition(f'"{key}":')
+    try:
+        return bool(found) and _decoder.raw_decode(rest.lstrip())[0] == plain(value)
+    except (ValueError, RecursionError) as error:
+        _signals.reraise(error)
+        return False
+
+
+def _follows_key(key: str, text: str, out: str) -> bool:
+    for between in "=", '": "', '": ', '":"', '":':
+        if f"{key}{between}{text}" in out:
+            return True
+    return False
 
 
 def _has(key: object, text: str, out: str, shown: str) -> bool:

@@ -19,7 +19,7 @@ _MAX_PIECES = 64  # of a text that is cut; each costs a call
 _COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 _UNSPACED = r"\u3040-\u9fff"  # Chinese and Japanese have no spaces, so each of their characters counts as a word
 _WORDS = rf"([^\W_{_UNSPACED}]+|[^\W_])"  # compiled on first use: its wide range would slow the import
-_NO_LETTERS = re.compile(rf"{_COLOUR.pattern}|[^\w*]|_")
+_NO_LETTERS = re.compile(r"[^\w*]")
 # For ASCII, bytes.translate does the same many times faster.
 _ALPHANUMERIC = bytes(each for each in range(128) if chr(each).isalnum())
 _NOT_LETTERS_OR_STAR = bytes(set(range(128)) - set(_ALPHANUMERIC + b"*"))
@@ -60,9 +60,9 @@ def without_removed(text: str, before: str, after: str) -> str:
 
 def letters(text: str) -> str:
     """Return a text without its case, colours, spaces and punctuation, except stars."""
-    if text.isascii():
-        return _without_colours(text, "").encode().translate(None, _NOT_LETTERS_OR_STAR).decode().lower()
-    return _NO_LETTERS.sub("", text).casefold()
+    encoded = _without_colours(text, "").encode("utf-8", "surrogatepass")
+    kept = encoded.translate(None, _NOT_LETTERS_OR_STAR).decode("utf-8", "surrogatepass")
+    return (kept if kept.isascii() else _NO_LETTERS.sub("", kept)).casefold()
 
 
 def all_letters(out: str) -> str:
