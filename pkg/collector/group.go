@@ -1,6 +1,8 @@
 package collector
 
 import (
+	"slices"
+
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/input/source"
@@ -20,6 +22,9 @@ type commitGroup struct {
 	rejectedBytes    int            // bytes of rejected messages that are kept
 
 	noFile map[*runState]uint64 // how many of its records go to no file
+
+	merges    bool       // its batches are merged by time
+	heldLines []heldLine // the lines of those batches
 
 	hasReceivedRecords bool // its messages hold new records, not only heartbeats and duplicates
 	routingShown       bool // the record that is being routed is a collectorRecord that was shown
@@ -49,6 +54,7 @@ func (g *commitGroup) reset() {
 	clear(g.runs)
 	clear(g.replies)
 	clear(g.noFile)
+	g.heldLines = slices.Delete(g.heldLines, 0, len(g.heldLines))
 	clear(g.handlerBatches)
 	g.messages = g.messages[:0]
 	g.collectorRecords = g.collectorRecords[:0]
