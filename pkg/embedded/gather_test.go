@@ -2,11 +2,38 @@ package embedded
 
 import (
 	"context"
+	"os"
 	"testing"
 	"time"
 
+	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/hermetic"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
+
+func init() {
+	otherRoles["steady"] = func() {
+		pub := testutil.Value(publisher.FromEnv())
+		for logged := 0; logged < 100 || pub.Stats().Buffered < 10; logged++ {
+			pub.Logger("work").Info("step")
+			time.Sleep(2 * time.Millisecond)
+		}
+		pub.Logger("work").Info("last words")
+		os.Exit(3)
+	}
+}
+
+func TestWaitReturnsAfterWhatTheWorkerHadGathered(t *testing.T) {
+	dir := t.TempDir()
+	m := start(t, testConfig(dir))
+	cmd := m.Command(testutil.Context(t), "w1", testutil.Self().Path)
+	cmd.Env = append(cmd.Env, "EMBEDDED_TEST_ROLE=steady", hermetic.Env(t))
+	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	err := cmd.Run()
+	if _, found := find(readLog(t, dir), func(e entry) bool { return e.Msg == "last words" }); !found {
+		t.Errorf("Run has returned %v, and the log lacks the worker's last record", err)
+	}
+}
 
 func TestRecordOfAnotherWorkerFollowsWhatIsGathered(t *testing.T) {
 	dir := t.TempDir()
