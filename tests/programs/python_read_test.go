@@ -215,3 +215,18 @@ assert list(logbraid.read_batches(columns=["seq"])) == [[{"seq": 1}]]
 		t.Errorf("got %q on stderr, want %q", got, want)
 	}
 }
+
+// A script that logs steadily has its records gathered.
+func TestPythonReadYieldsTheScriptsOwnNewestRecords(t *testing.T) {
+	j := newScript(t)
+	p := j.script(`
+import logbraid, logging, time
+logbraid.setup_logging(dir="logs")
+for turn in range(1, 4):
+    for i in range(100):
+        time.sleep(0.01)
+        logging.info("step")
+    print(100 * turn - sum(r["msg"] == "step" for r in logbraid.read()), end=" ")
+`)
+	j.equal("missing records", p.Stdout(), "0 0 0 ")
+}
