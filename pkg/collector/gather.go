@@ -23,13 +23,18 @@ const (
 	suspectDeathAfter = 3 * time.Millisecond  // without an answer; a dead worker's buffer then answers for it
 	callTimeout       = 20 * time.Millisecond // a worker that takes longer is not called again until its next batch
 
+	// No offer is accepted for this long after a timeout has delayed a batch that was in a hurry. Otherwise one worker that is
+	// short of CPU time would slow down each Flush of the others.
+	gatherPause = 2 * time.Second
+
 	maxMergedBytes = 1 << 20 // a larger group is part of a flood, and neither waits nor is merged
 )
 
 // acknowledge prepares the acknowledgement of a batch, and accepts its offer to gather.
 func (w *writer) acknowledge(g *commitGroup, m *source.Message, b wire.Batch, a wire.Ack) {
-	a.Calls = b.Gathers && m.Reply != "" && w.drainNow != nil
+	a.Calls = b.Gathers && m.Reply != "" && w.drainNow != nil && time.Since(w.gatherPausedAt) >= gatherPause
 	g.addReply(m, a)
+	delete(w.gatherers, b.Run)
 	if a.Calls {
 		w.gatherers[b.Run] = g.replies[len(g.replies)-1]
 	}
@@ -43,11 +48,13 @@ func (w *writer) callGatherers(g *commitGroup) {
 		return
 	}
 	awaited, size := maps.Clone(w.gatherers), 0
+	isHurried := false
 	note := func(messages []source.Message) {
 		for _, m := range messages {
 			b, _ := wire.ParseBatch(m.Header)
 			delete(awaited, b.Run)
 			size += len(m.Data) + m.DecodedSize
+			isHurried = isHurried || m.Reply != "" && !b.Gathers
 		}
 		g.merges = size < maxMergedBytes
 	}
@@ -69,6 +76,9 @@ func (w *writer) callGatherers(g *commitGroup) {
 		case <-timeout.C:
 			for run := range awaited {
 				delete(w.gatherers, run)
+			}
+			if isHurried {
+				w.gatherPausedAt = time.Now()
 			}
 			return
 		}

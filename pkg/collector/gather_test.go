@@ -80,6 +80,29 @@ func TestSilentGathererIsCalledOnce(t *testing.T) {
 	}
 }
 
+func TestSlowGathererPausesGatheringOnlyIfItDelaysAHurriedBatch(t *testing.T) {
+	for _, isHurried := range []bool{true, false} {
+		r := newGatheringRig(t, Config{})
+		slow, other := newPublisher("etl", "slow"), newPublisher("etl", "other")
+		slow.log(2, record.Info, "l", "a")
+		other.log(1, record.Info, "l", "b")
+		r.offer(slow, 1, 1)
+		r.commitNext()
+		if isHurried {
+			r.enqueue(other, 1, 1)
+		} else {
+			r.offer(other, 1, 1)
+		}
+		r.commitNext() // the call times out
+		r.acks()
+		r.offer(slow, 2, 2)
+		r.commitNext()
+		if got := r.acks(); got[len(got)-1].Calls == isHurried {
+			t.Errorf("hurried %v: got %+v, want calls=%v in the last", isHurried, got, !isHurried)
+		}
+	}
+}
+
 // A call repeats an acknowledgement, so it must not follow a commit that has failed.
 func TestCallNeverAcknowledgesAFailedCommit(t *testing.T) {
 	fs := newFaultFS()
