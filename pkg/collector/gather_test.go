@@ -31,6 +31,7 @@ func TestOfferToGatherIsAcceptedOnlyWhereItIsSafe(t *testing.T) {
 	}{
 		"a master":     {newGatheringRig(t, Config{}), true},
 		"fsync always": {newGatheringRig(t, Config{FSync: "always"}), false},
+		"fsync 10ms":   {newGatheringRig(t, Config{FSync: "10ms"}), false},
 		"a console":    {newGatheringRig(t, Config{Handlers: []string{"console://stdout"}, ConsoleOut: io.Discard}), false},
 		"no master":    {newRig(t, t.TempDir(), "json://DIR/app.jsonl"), false},
 	} {
