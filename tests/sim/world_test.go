@@ -13,6 +13,7 @@
 //	parts_test.go     collectors that are replaced, moved or retired
 //	deadlines_test.go guarantees of the kind "within a second"
 //	batch_wait_test.go what waits for the next batch, and what does not
+//	gather_test.go    steady workers, which gather until the collector calls
 //	outage_test.go    what an outage of the server costs a job
 //	waits_test.go     a start that waits says why
 //	timeouts_test.go  pings, heartbeats, leases and other timeouts
