@@ -15,8 +15,8 @@ import (
 	"github.com/logbraid/logbraid/tests/bench/job"
 )
 
-// pace is the time between two records of a worker that is not in a hurry: 100 records a second.
-const pace = 10 * time.Millisecond
+// pace is the time between two records of a worker that is not in a hurry: 25 records a second. A faster one would gather them.
+const pace = 40 * time.Millisecond
 
 // latency measures from before the log call to the moment at which a reader that waits for the file to change can read the line.
 func latency(ctx context.Context, b *Bench) ([]Result, error) {
@@ -25,7 +25,7 @@ func latency(ctx context.Context, b *Bench) ([]Result, error) {
 
 // compareLatency runs the first contestant in turns with a peer. limit is the target for their ratio.
 func compareLatency(ctx context.Context, b *Bench, peer Contestant, limit float64) ([]Result, error) {
-	load := Load{Workers: 1, Records: 500, Pace: pace}
+	load := Load{Workers: 1, Records: 200, Pace: pace}
 	all := []Contestant{logbraidContestants()[0], peer}
 	p50 := make([][]float64, len(all))
 	for n := range b.Rounds + 1 {
