@@ -109,9 +109,20 @@ func FindMainLog(dir string) (Log, error) {
 		dir, ErrSeveralLogs, strings.Join(names, ", "))
 }
 
+// A NoLogError is [ErrNoLog] for a directory in which [FindMainLog] has found none.
+type NoLogError struct {
+	Dir    string
+	advice string
+}
+
+func (e NoLogError) Error() string { return fmt.Sprintf("%v in %s; %s", ErrNoLog, e.Dir, e.advice) }
+
+// Unwrap returns [ErrNoLog].
+func (NoLogError) Unwrap() error { return ErrNoLog }
+
 func noLogError(dir string) error {
 	if handlers, _ := ReadHandlers("."); slices.ContainsFunc(handlers, func(h FileHandler) bool { return h.Main }) {
-		return fmt.Errorf(`%w in %s; the current directory has one, which "--dir ." reads`, ErrNoLog, dir)
+		return NoLogError{dir, `the current directory has one, which "--dir ." reads`}
 	}
-	return fmt.Errorf("%w in %s; --dir names another directory", ErrNoLog, dir)
+	return NoLogError{dir, "--dir names another directory"}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 	"github.com/logbraid/logbraid/internal/base/shell"
-	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
@@ -37,14 +37,15 @@ func readOnly(build func() *cobra.Command) func() *cobra.Command {
 
 var comparisonPattern = lazyregexp.New(`^[\pL_][\pL\d_.]* *!?[=<>~]`)
 
-// suggestFilter adds a --filter suggestion to an error about an argument that is not a file, and that looks like a
-// comparison or a search word.
+// suggestFilter adds a --filter suggestion to a command's error if an argument was probably meant as a filter. Such an argument
+// names no file. It is a comparison, or a plain word that the command took for a log directory.
 func suggestFilter(err error, args []string) error {
+	noLog, isNoLog := errors.AsType[layout.NoLogError](err)
 	for _, arg := range args {
-		if _, statErr := os.Stat(arg); !errors.Is(statErr, fs.ErrNotExist) || !strings.Contains(err.Error(), arg) {
+		if _, statErr := os.Stat(arg); !errors.Is(statErr, fs.ErrNotExist) {
 			continue
 		}
-		isWord := errors.Is(err, reader.ErrNoLog) && strings.Contains(err.Error(), " "+arg+";") && !strings.ContainsAny(arg, `./\`)
+		isWord := isNoLog && noLog.Dir == arg && !strings.ContainsAny(arg, `./\`)
 		if isWord || comparisonPattern.MatchString(arg) {
 			return fmt.Errorf("%w\nTo search for it, use --filter %s", err, shell.Quote(arg))
 		}
