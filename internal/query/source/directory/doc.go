@@ -12,6 +12,7 @@
 // Choosing what to read:
 //
 //	span.go           the span of the files that a request covers, from the time index or estimated
+//	tail.go           where the newest matches begin
 //	index.go          zone summaries, loaded or computed; index_cache.go keeps them between queries
 //	index_forward.go  visiting all zones of a file, and the totals that they give
 //	skip.go           the zones that a request can skip

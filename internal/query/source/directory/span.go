@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/query/follow"
 	"github.com/logbraid/logbraid/internal/query/logfile"
 	"github.com/logbraid/logbraid/internal/store/timeindex"
@@ -100,47 +99,6 @@ func (r *reader) skipOutsidePeriod(k *skipper) {
 	if k.index == nil && r.Wait == nil && r.SkipZonesBelowLevel == 0 {
 		k.index = r.source.newIndex(nil)
 	}
-}
-
-// findTailStart searches backwards for a position before the newest r.Last matches. It sets r.MatchesToSkip to the
-// number of extra matches after that position.
-func (r *reader) findTailStart(ctx context.Context, s span) (position, error) {
-	found := s.from
-	matches := 0
-	read := int64(0)
-	readForContext := int64(0) // the part of read that precedes the oldest wanted match
-	gaveUp := false
-	want := max(0, r.Last)
-	if r.Wait == nil {
-		r.Remaining = want // the log may grow between counting and showing
-	}
-	err := s.eachChunkBackward(func(i int, begin, end int64) error {
-		n, size, err := r.countMatches(ctx, s.files[i], begin, end)
-		if matches >= want {
-			readForContext += size
-		}
-		matches += n
-		read += size
-		return err
-	}, func(begin position) bool {
-		found = begin
-		r.MatchesToSkip = max(0, matches-want)
-		if matches >= want {
-			return matches >= want+r.ContextRecords || readForContext > contextScanBytes
-		}
-		next := int64(0)
-		if begin.offset == 0 && begin.file > s.from.file {
-			if _, compressed := s.files[begin.file-1].Stat(); compressed {
-				next = s.files[begin.file-1].EstimateTextSize()
-			}
-		}
-		gaveUp = r.Throttled && read+next > follow.MaxBacklog/2 && begin != s.from
-		return gaveUp
-	})
-	if err == nil && gaveUp {
-		err = r.ShowNote(program.RewriteCommands(`older records were not searched; "logbraid logs" searches all`))
-	}
-	return found, err
 }
 
 // eachChunkBackward divides the span into chunks, newest first, starting with small ones. It calls read for each, and then
