@@ -11,6 +11,9 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
+// logbraid writes records of its own into the log, such as a job's end with its duration. Mixed into an aggregate, they would
+// falsify the program's counts and averages. This file decides which of them a query counts, and when it notes their absence.
+
 const ownRecordsNote = "left out logbraid's own records, or their figures; --logger logbraid selects them"
 
 // An ownRecords says which of logbraid's own records count in an aggregate.
@@ -22,27 +25,43 @@ const (
 	ownAll
 )
 
-// ownRecordsFor returns ownAll if the question asks for logbraid's records by name, and ownProblems if it is about levels or
-// selects by content.
+// ownRecordsFor chooses which of logbraid's own records count in the query, given its filter.
 func (q *Query) ownRecordsFor(f filter.Filter) ownRecords {
-	asksForOwn := func(t term) bool { return t.condition.NamesOwnRecords() || filter.IsOwnField(t.field) }
-	mayReadLevel := func(t term) bool { return t.field == "level" || t.condition != nil }
-	byContent := f.Expr != nil || f.Grep != nil
 	switch {
-	case f.NamesOwnRecords() || slices.ContainsFunc(q.terms, asksForOwn):
+	case f.NamesOwnRecords() || slices.ContainsFunc(q.terms, term.namesOwnRecords):
 		return ownAll
-	case f.Level != 0 || byContent || slices.ContainsFunc(q.terms, mayReadLevel):
+	case f.Level != 0 || slices.ContainsFunc(q.terms, term.mayReadLevel): // the question is about levels
+		return ownProblems
+	case f.Expr != nil || f.Grep != nil: // a search for a text or a value must find a worker's death too
 		return ownProblems
 	}
 	return ownNone
 }
 
-// admits reports whether a record counts in an aggregate, and whether its figures do.
-func (o ownRecords) admits(head *jsonline.Head, line []byte) (counts, withFigures bool) {
-	if o == ownAll || !isOwn(head, line) {
-		return true, true
+func (t term) namesOwnRecords() bool {
+	return t.condition.NamesOwnRecords() || filter.IsOwnField(t.field)
+}
+
+func (t term) mayReadLevel() bool { return t.field == "level" || t.condition != nil }
+
+// An admission says how much of a record counts in an aggregate.
+type admission uint8
+
+const (
+	admitNothing admission = iota
+	admitWithoutFigures
+	admitWhole
+)
+
+// admit decides how much of a record counts. A record of the program always counts whole.
+func (o ownRecords) admit(head *jsonline.Head, line []byte) admission {
+	switch {
+	case o == ownAll || !isOwn(head, line):
+		return admitWhole
+	case o == ownProblems && record.Level(head.Level) >= record.Warn:
+		return admitWithoutFigures
 	}
-	return o == ownProblems && record.Level(head.Level) >= record.Warn, false
+	return admitNothing
 }
 
 // isOwn reports whether logbraid wrote a record. A program may have a logger with the name of the wrapper's.
@@ -53,24 +72,34 @@ func isOwn(head *jsonline.Head, line []byte) bool {
 	return string(head.Logger) == wire.OwnLogger
 }
 
-// An ownSeen has a bit for each thing that a query has done with logbraid's own records.
-type ownSeen uint8
+// An ownSeen is what a query has done with logbraid's own records.
+type ownSeen struct {
+	omittedRecord  bool
+	omittedFigure  bool // a number that the query reads, in a record that counted
+	countedProblem bool // a warning or an error
+}
 
-const (
-	omittedRecord ownSeen = 1 << iota
-	omittedFigure
-	countedProblem
-)
+func (s *ownSeen) merge(other ownSeen) {
+	s.omittedRecord = s.omittedRecord || other.omittedRecord
+	s.omittedFigure = s.omittedFigure || other.omittedFigure
+	s.countedProblem = s.countedProblem || other.countedProblem
+}
 
-// withOwnNotes adds a note if the user may miss what was left out. It removes the filter's note on an end record that did not count.
+// withOwnNotes returns the result's notes, adjusted for what the query has done with logbraid's own records.
 func (g *groups) withOwnNotes(notes []string, rows [][]json.RawMessage) []string {
-	if g.own != ownAll && g.ownSeen&countedProblem == 0 {
+	countedOwn := g.own == ownAll || g.ownSeen.countedProblem
+	if !countedOwn { // the filter warns that a job's end record matches, but that record is not in the result
 		notes = slices.DeleteFunc(notes, func(note string) bool { return note == filter.JobEndNote })
 	}
-	missing := g.possiblyMissingFields(rows)
-	foundNothing := g.recordCount == 0 || slices.ContainsFunc(g.fields, func(name string) bool { return slices.Contains(missing, name) })
-	if g.ownSeen&omittedFigure != 0 || g.ownSeen&omittedRecord != 0 && foundNothing {
+	// An omitted record is worth a note only if it may be the reason for an empty answer.
+	if g.ownSeen.omittedFigure || g.ownSeen.omittedRecord && g.foundNothing(rows) {
 		notes = append(notes, ownRecordsNote)
 	}
 	return notes
+}
+
+// foundNothing reports whether no record has counted, or one of the query's fields may be missing from all that have.
+func (g *groups) foundNothing(rows [][]json.RawMessage) bool {
+	missing := g.possiblyMissingFields(rows)
+	return g.recordCount == 0 || slices.ContainsFunc(g.fields, func(name string) bool { return slices.Contains(missing, name) })
 }
