@@ -2,7 +2,6 @@ package filesystem
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
@@ -18,8 +17,8 @@ import (
 // does by default, it must also wait for the crashed machine's NFS 4 lease to expire or, with NFS 3, for that machine to
 // reboot.
 
-// A LockHolder identifies the process that holds a lock file. The file contains a human-readable line, which is all that older
-// versions write and read, followed by the LockHolder as JSON.
+// A LockHolder identifies the process that holds a lock file. The file contains a human-readable line, followed by the
+// LockHolder as JSON.
 type LockHolder struct {
 	ID             string          `json:"id"` // unique to each acquisition of the lock
 	PID            int             `json:"process"`
@@ -29,8 +28,6 @@ type LockHolder struct {
 	OnNetworkFS    bool            `json:"shared"` // see MayBeNetworkFS
 	HeartbeatCount uint64          `json:"beat"`
 	Released       bool            `json:"released,omitempty"`
-
-	description string // the human-readable line, if an older version wrote the file
 }
 
 const (
@@ -50,7 +47,7 @@ func newHolder(path string) LockHolder {
 
 func (h LockHolder) String() string {
 	if h.ID == "" {
-		return cmp.Or(h.description, "another process")
+		return "another process"
 	}
 	return fmt.Sprintf("process %d since %s on host %s", h.PID, time.Unix(h.Since, 0).UTC().Format(time.RFC3339), h.Machine.Host)
 }
@@ -63,9 +60,9 @@ func (h LockHolder) encode() []byte {
 func readHolder(f io.ReaderAt) (h LockHolder) {
 	text := make([]byte, holderSize)
 	n, _ := f.ReadAt(text, holderOffset) // the holder may not have written it yet
-	description, fields, _ := bytes.Cut(text[:n], []byte{'\n'})
+	_, fields, _ := bytes.Cut(text[:n], []byte{'\n'})
 	if json.Unmarshal(fields, &h) != nil {
-		return LockHolder{description: string(bytes.TrimSpace(description))}
+		return LockHolder{}
 	}
 	return h
 }

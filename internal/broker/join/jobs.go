@@ -82,7 +82,7 @@ func (k KeyStore) updateAppTokens(current Token) error {
 }
 
 // Announce issues the token of a standby's app, and records its addresses. It does nothing while the master does not listen.
-// A standby repeats the call, since the master may change, and one of an earlier release updates only its own token.
+// A standby repeats the call, since the master may change.
 func (k KeyStore) Announce(job string, s Standby) error {
 	current, err := k.Token()
 	if errors.Is(err, ErrNotListening) {
@@ -113,8 +113,7 @@ func loadStandby(path string) (s Standby, ok bool) {
 // TokenFileFor returns the token file for a process of a job and app, either of which may be "". That is the one of the job's
 // own app if the job is a standby, else the one of app if it has had a job here, else the master's.
 func (k KeyStore) TokenFileFor(job, app string) string {
-	s, isStandby := loadStandby(k.entryPath(standbysDir, job))
-	if isStandby {
+	if s, isStandby := loadStandby(k.entryPath(standbysDir, job)); isStandby {
 		app = s.App
 	}
 	current, err := k.Token()
@@ -122,12 +121,7 @@ func (k KeyStore) TokenFileFor(job, app string) string {
 		return k.TokenFile()
 	}
 	path := k.entryPath(appsDir, app)
-	saved, err := ReadToken("", path)
-	if err != nil {
-		return k.TokenFile()
-	}
-	// Under a master of an earlier release, only a standby keeps its file up to date.
-	if want, _ := k.forApp(current, app); !isStandby && saved.Encode() != want.Encode() {
+	if _, err := ReadToken("", path); err != nil {
 		return k.TokenFile()
 	}
 	return path

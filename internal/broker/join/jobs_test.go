@@ -39,13 +39,9 @@ func TestTokensOfJobsThatShareADirectory(t *testing.T) {
 	lead("beta", "n1:2")
 	keys.RemoveStandby("B")
 	check("A", "alpha", "alpha", "n1:2") // a task that starts after its job has ended
-	moved := check("B", "beta", "beta", "n1:2")
-
-	moved.Addresses = []string{"n1:3"}
-	testutil.WriteFile(t, keys.TokenFile(), moved.Encode()) // as release 0.8.0 does
-	check("A", "alpha", "beta", "n1:3")
+	check("B", "beta", "beta", "n1:2")
 	testutil.Must(t, keys.Announce("C", Standby{App: "alpha"}))
-	check("C", "alpha", "alpha", "n1:3")
+	check("C", "alpha", "alpha", "n1:2")
 
 	testutil.Must(t, keys.RemoveToken())
 	if _, err := keys.ExportToken("C", "alpha"); !errors.Is(err, ErrNotListening) {
