@@ -84,7 +84,7 @@ type partRecorder struct {
 	writer *writer
 	config *resolvedConfig
 	logID  string
-	// unrecorded is set if the directory was used before without a Part, as by a release up to 0.8.0.
+	// unrecorded is set if the directory was used before without a Part.
 	unrecorded bool
 }
 
@@ -157,7 +157,7 @@ func (r *partRecorder) recordPreviousOwner(o source.PreviousOwner) error {
 	err := w.part.update(func(p *Part) {
 		partner := p.Pair == r.config.Stream.Name
 		hadIt := slices.Contains(p.Partitions, o.Partition) || slices.Contains(p.FormerPartitions, o.Partition)
-		// An older release leaves no ID, and a location changes with each new container.
+		// Version 1 of an ownership may lack the ID, and a location changes with each new container.
 		mayBeThisLog := r.unrecorded || hadIt
 		if o.LogID == "" && mayBeThisLog {
 			return

@@ -35,7 +35,7 @@ type progress struct {
 	Lines       uint64                  `json:"lines"`   // passed so far
 	LastGapLine uint64                  `json:"break"`   // Lines when part of the log was last found missing
 	Partial     bool                    `json:"partial"` // a run that is not in Runs may have had records before
-	Since       *time.Time              `json:"since"`   // of the first start; nil in a file of an earlier release
+	Since       *time.Time              `json:"since"`   // of the first start; optional in version 1
 	Job         jobSelection            `json:"job,omitzero"`
 
 	dirty   bool // changed since it was saved

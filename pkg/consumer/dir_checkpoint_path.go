@@ -19,7 +19,7 @@ import (
 // A filePosition is the part of a checkpoint that ties it to a log file.
 type filePosition struct {
 	Cursor reader.Cursor `json:"cursor"`
-	File   string        `json:"file,omitempty"` // "" from an earlier release, or if the log did not exist yet
+	File   string        `json:"file,omitempty"` // optional in version 1; also "" if the log did not exist yet
 	IsMain bool          `json:"main,omitempty"` // it was read as the directory's main log, whose name may change
 }
 

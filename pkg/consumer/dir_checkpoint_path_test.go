@@ -21,7 +21,7 @@ func (l fileLog) setMain(name string) {
 	testutil.Must(l.t, layout.WriteHandlers(l.dir, handlers))
 }
 
-// downgradeCheckpoint leaves the checkpoint "d" as 0.11.0 writes it.
+// downgradeCheckpoint leaves the checkpoint "d" without the optional keys of version 1.
 func (l fileLog) downgradeCheckpoint() {
 	path := layout.StatePath(l.dir, layout.ConsumersDir, "d.json")
 	var saved map[string]json.RawMessage

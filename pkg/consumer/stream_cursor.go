@@ -82,7 +82,7 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from star
 			return f.attach(ctx, info, startPoint{afterSeq: removed, streamChangeReason: "it has lost its last messages"})
 		}
 		saved, known := streams.Checkpoint(f.holder)
-		if !known { // of an earlier release
+		if !known { // a stored holder may have only its acknowledgements
 			saved = max(f.holder.AckFloor.Stream, removed)
 		}
 		if from.isFirstAttach {

@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/streams"
 )
 
-// The holder of a Durable or a Group is the server's consumer of that name. Readers of earlier releases use it too.
+// The holder of a Durable or a Group is the server's consumer of that name.
 
 const (
 	// sinceKey is the metadata key for the Config.Since of the first start.
@@ -127,7 +127,7 @@ func storedSince(holder jetstream.ConsumerConfig) time.Time {
 	if since, err := time.Parse(time.RFC3339Nano, holder.Metadata[sinceKey]); err == nil {
 		return since
 	}
-	if holder.OptStartTime != nil { // of an earlier release
+	if holder.OptStartTime != nil { // a stored holder may lack sinceKey
 		return holder.OptStartTime.Add(maxClockSkew)
 	}
 	return time.Time{}
@@ -158,7 +158,7 @@ func (f *feed) liftAckLimit(ctx context.Context) {
 }
 
 // resetHolder moves the holder's own position to the checkpoint, if the server and the role allow that. A serial reader
-// and a reader of an earlier release resume from there, and the server's tools count the backlog from there.
+// resumes from there, and the server's tools count the backlog from there.
 func (f *feed) resetHolder(ctx context.Context) {
 	level, _ := strconv.Atoi(f.holder.Config.Metadata[apiLevelKey])
 	if level < resetAPILevel || f.resetUnanswered || f.source.resetting.current().isDenied() {

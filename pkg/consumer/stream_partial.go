@@ -128,8 +128,8 @@ func (f *feed) confirmPartialLocked() {
 	}
 }
 
-// partialKey returns the metadata key for the partial position. A group has its own, since a member of an earlier release
-// would apply the other to the whole run.
+// partialKey returns the metadata key for the partial position. A group has its own, since its position covers
+// only one message, and not the whole run.
 func (k readerKind) partialKey() string {
 	if k == groupMember {
 		return "logbraid-member-taken"

@@ -126,7 +126,7 @@ func (f *feed) createOrUseHolder(ctx context.Context, config jetstream.ConsumerC
 	return f.holder, nil
 }
 
-// isOptional reports whether a durable reader can do without a subject. Roles of earlier releases lack these, and in
+// isOptional reports whether a durable reader can do without a subject. A role of the user's own may lack these, and in
 // Python a warning may be fatal.
 func (s *streamSource) isOptional(subject string) bool {
 	_, request, _ := strings.Cut(subject, ".API.CONSUMER.")

@@ -125,7 +125,7 @@ func TestReplacedTokenTakesOnlyTheWorkersOwnBuffer(t *testing.T) {
 	}
 }
 
-// Up to release 0.8.0 a buffer had no key, and its directory was named after the master's address.
+// A stored buffer may have no key, and lie in a directory that is named after the master's address.
 func TestBufferOfEarlierReleaseGoesToItsAddress(t *testing.T) {
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	nobody := natsconn.Config{URL: fmt.Sprint("nats://127.0.0.1:", freeport.Get(t))}

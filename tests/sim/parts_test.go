@@ -175,7 +175,7 @@ func (m *member) move() {
 	m.dir += "-moved"
 }
 
-// downgradeState leaves the directory and the partitions' owners as 0.8.0 wrote them.
+// downgradeState leaves the directory and the partitions' owners without the optional log IDs of version 1.
 func (m *member) downgradeState() {
 	w := m.w
 	testutil.Must(w, os.Remove(layout.StatePath(m.dir, layout.PartFile)))

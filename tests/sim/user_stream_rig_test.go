@@ -189,7 +189,7 @@ func collectorStream() jetstream.StreamConfig {
 	return c
 }
 
-// createReadStream creates a stream without any mark that a collector has read, as releases up to 0.16.0 did.
+// createReadStream creates a stream without any mark that a collector has read.
 func (s *sharedServer) createReadStream(c jetstream.StreamConfig) {
 	markForLogbraid(&c)
 	s.create(c)

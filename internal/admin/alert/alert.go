@@ -12,7 +12,7 @@
 //	send.go       delivery to a webhook or a command
 //	cancel_*.go   ends a command that has timed out
 //	state.go      the state file
-//	upgrade.go    migrates groups that an older release has saved
+//	upgrade.go    migrates groups that were saved under another groups.RulesVersion
 //	check.go      validates the settings
 package alert
 

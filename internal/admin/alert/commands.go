@@ -70,7 +70,7 @@ func (byGroup commandsByGroup) add(g *groups.Group, c jobCommand, line []byte) {
 	if c.Name == "" {
 		return
 	}
-	// A group that an older release has alerted on, or that was merged from others, has no commands yet.
+	// A group has no commands yet if it was merged from others, or saved without them, as version 1 of alerts.json allows.
 	inherited := g.Reported && len(byGroup[g.Key()]) == 0
 	list := slices.DeleteFunc(byGroup[g.Key()], func(old jobCommand) bool {
 		return !old.Pending && g.Last.Sub(old.LastSeen).Abs() >= groups.QuietPeriod // a corrected clock moves Last back

@@ -51,7 +51,7 @@ func TestWarningDoesNotUseUpTheAlertOfItsStack(t *testing.T) {
 	})
 }
 
-// Release 0.12.0 has saved the commands of a stack's warnings under the group's ID alone.
+// Version 1 of alerts.json may have the commands of a stack's warnings under the group's ID alone.
 func TestCommandsOfWarningsSurviveTheUpgrade(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFakeCollector(t)

@@ -72,7 +72,7 @@ func describe(g *groups.Group, pending []jobCommand) string {
 	return fmt.Sprintf("%d times in %s on %s%s: %s", g.Count, formatDuration(g.Last.Sub(g.First)), workers, others, line)
 }
 
-// withoutTime returns the rest of an example. Only one that an older release has saved can be too long.
+// withoutTime returns the rest of an example. Versions 0 and 1 of alerts.json may hold one of any length.
 func withoutTime(example string) string {
 	_, line, _ := strings.Cut(example, " ")
 	return text.ClipMiddle(line, maxLineLen)

@@ -53,7 +53,7 @@ func (a *Alerter) load(start layout.Cursor) {
 	maps.Copy(a.commands, s.Commands)
 	for _, g := range s.Groups {
 		if _, saved := s.Commands[g.Key()]; !saved {
-			a.commands[g.Key()] = slices.Clone(s.Commands[g.ID]) // where 0.12.0 has those of a stack's warnings
+			a.commands[g.Key()] = slices.Clone(s.Commands[g.ID]) // version 1 may also key them by the ID alone
 		}
 	}
 	// A group that a panic leaves out counts as new.

@@ -36,7 +36,7 @@ func (m Message) String() string {
 var readableWord = mustCompile(`\pL\pL`)
 
 // UnlistedCount returns the number of records whose message the group has not kept. Either there were too many distinct messages,
-// or an older version counted the records.
+// or the group was loaded from an alerts.json (version 0 or 1) that has only its count.
 func (g *Group) UnlistedCount() uint64 {
 	n := g.Count
 	for _, m := range g.Messages {

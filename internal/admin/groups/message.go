@@ -67,7 +67,7 @@ func reduceAccessLog(r *record.Record) bool {
 }
 
 // reduceLogfmt replaces a message in the text format of logrus or slog with the message, error and stack that it contains.
-// It parses the line itself, because the records of older logs lack those fields.
+// It parses the line itself, because a stored record may hold it unparsed.
 func reduceLogfmt(r *record.Record) bool {
 	if !strings.Contains(r.Msg, "msg=") && !strings.Contains(r.Msg, "message=") && !strings.Contains(r.Msg, "event=") {
 		return false

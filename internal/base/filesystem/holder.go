@@ -116,8 +116,8 @@ func (OS) BootID(path string) string {
 	return boot + mountID(path)
 }
 
-// SameBoot implements [FS]. It accepts the mount id even where there is a session, because journals written by versions up
-// to 0.3.0 store the mount id on every file system.
+// SameBoot implements [FS]. It accepts the mount id even where there is a session, because a stored journal (binary,
+// or JSON version 1) may have the mount id on any file system.
 func (o OS) SameBoot(path, boot string) bool {
 	return machine.BootID() != "" && (boot == o.BootID(path) || boot == machine.BootID()+mountID(path))
 }

@@ -6,7 +6,7 @@
 //	1,BOOT,HOST,MOUNTS,NETWORK,PATH
 //
 // 1 is the version. BOOT is the kernel's boot ID, and MOUNTS and NETWORK are namespaces; each is empty if unknown.
-// PATH repeats the value, because an older wrapper replaces the variable and leaves the stamp.
+// PATH repeats the value, so that the stamp is void if a program replaces only the variable.
 //
 // python/logbraid/_transport/_relay.py has the same rule; a test holds them equal. Outside Linux, Python has no boot ID.
 //

@@ -25,7 +25,7 @@ type Part struct {
 // cleanly stopped collector in direct delivery, causes a warning but no finding. A Go consumer gets that warning in
 // Diagnostics, not as a Gap, and Python's logbraid.read prints it on stderr.
 type EarlierLog struct {
-	ID       string    `json:"id,omitempty"` // "" if its collector was older than 0.9.0
+	ID       string    `json:"id,omitempty"` // optional in version 1 of part.json
 	Location string    `json:"location"`
 	Until    time.Time `json:"until"` // when the Part last took a partition from it
 	// Replaced is set if it neither handed over nor was a failover partner, until a person accepts that.

@@ -59,7 +59,7 @@ const MaxSeqEndLen = 22
 // Jobs that share a log directory are distinguished by their run IDs, which have the form JOB-RANDOM. So a record, a buffer
 // file and a row of the collector's table each identify their job, and no format needs a field for it.
 
-// JobVariable is the environment variable that gives a worker the ID of its job. Older versions ignore it.
+// JobVariable is the environment variable that gives a worker the ID of its job.
 const JobVariable = "_LOGBRAID_JOB"
 
 // The messages of a job's lifecycle records. They have the app and logger "logbraid"; docs/reference/records.md lists their

@@ -14,11 +14,11 @@ type Task struct {
 	Worker string `json:"worker,omitempty"`
 	Run    string `json:"run,omitempty"`
 	PID    int    `json:"pid"`
-	// Started and Age (in seconds) use the clock of the worker's machine. A Python module before 0.6.0 leaves them zero.
+	// Started and Age (in seconds) use the clock of the worker's machine. They are zero if the task's slot has no start.
 	Started time.Time       `json:"started,omitzero"`
 	Age     float64         `json:"age,omitempty"`
-	Fields  json.RawMessage `json:"fields"`         // an object
-	Host    string          `json:"host,omitempty"` // empty for a worker of version 0.8.0 or older
+	Fields  json.RawMessage `json:"fields"` // an object
+	Host    string          `json:"host,omitempty"`
 }
 
 // SortTasks puts the oldest tasks first, and those without an age last.
@@ -121,7 +121,7 @@ func (l TaskList) Unlisted() (sum int) {
 // the log, but a stream stores them as it does heartbeats.
 
 // TasksHeader is the NATS header that carries a [TaskAnswer], as JSON in base64. The rest of the message is a heartbeat,
-// so older receivers accept it; they would reject a payload.
+// because receivers take any payload for records.
 const TasksHeader = "Logbraid-Tasks"
 
 const (
@@ -132,7 +132,7 @@ const (
 )
 
 // TasksRequestPrefix, followed by a limit, requests a [TaskList] from the collectors. It is sent on [ChangeLevelsSubject], which
-// operators are already permitted to use. It is not JSON, so an older collector rejects it.
+// operators are already permitted to use. It is not JSON, so it cannot be taken for a change of levels.
 const TasksRequestPrefix = "tasks "
 
 // A TaskQuery is the part of a [RollCall] that asks for the open tasks.
@@ -155,7 +155,7 @@ type TaskAnswer struct {
 }
 
 // TaskAnswerBatch returns the Logbraid header of a message with [TasksHeader]. A run without an acknowledged batch does not
-// announce heartbeats, because an older collector would report it as vanished.
+// announce heartbeats, because it has not begun to send them.
 func TaskAnswerBatch(run string, acked Batch) Batch {
 	b := Heartbeat(acked)
 	b.Run = run

@@ -57,7 +57,7 @@ type claim struct {
 
 const (
 	// commonInbox is the prefix that all collectors share, whatever their own inbox; the shipped NATS role permits it. They
-	// also listen under their own inbox, which every role permits, and which is the only one that earlier releases use.
+	// also listen under their own inbox, because a role of the user's own may permit no other.
 	commonInbox = "_INBOX.collector"
 	claimInfix  = ".collector-of."
 

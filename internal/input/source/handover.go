@@ -14,7 +14,7 @@ import (
 // A PreviousOwner is the log that had a partition last.
 type PreviousOwner struct {
 	Partition  int
-	LogID      string // "" if a release up to 0.8.0 wrote the entry; it may then be our own log
+	LogID      string // optional in version 1 of the entry; without it, this may be our own log
 	Location   string
 	HandedOver bool // otherwise we take the partition by using that log's stream name
 }

@@ -119,7 +119,7 @@ func (h *hold) lastReadSeq(c *jetstream.ConsumerInfo, round holdRound) uint64 {
 	if read, ok := streams.Checkpoint(c); ok {
 		return read
 	}
-	// A consumer of an earlier release, or of another client.
+	// A consumer without a checkpoint in its metadata, such as another client's.
 	read := c.AckFloor.Stream
 	if h.kind != durableHold {
 		read = c.Delivered.Stream

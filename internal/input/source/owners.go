@@ -29,7 +29,7 @@ type ownership struct {
 	PartitionCount int    `json:"of"`
 	Owner          string `json:"owner,omitempty"`  // the name of the collector's stream; "": free
 	LogLocation    string `json:"log,omitempty"`    // host and directory of the log that has it, or had it last
-	LogID          string `json:"log_id,omitempty"` // of that log; a release up to 0.8.0 removes it
+	LogID          string `json:"log_id,omitempty"` // of that log; optional in version 1
 	// Runs holds the last seq and the drop count of each run that was still open at the last handover.
 	Runs map[string][2]uint64 `json:"runs,omitempty"`
 	// RunEnds holds the runs that have closed since a handover, oldest first, for the logs in which they are still open.

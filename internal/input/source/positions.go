@@ -70,7 +70,7 @@ func loadPositionConsumerState(dir string) (positionConsumerState, error) {
 // savePositionConsumer records in the stream that our log has everything up to seq at.
 func (s *Stream) savePositionConsumer(ctx context.Context, at uint64) error {
 	if s.isOldServer() {
-		return nil // only DrainAndClose gets here, for a stream that an earlier release created and could not read
+		return nil // only DrainAndClose gets here, for a stream that already exists on such a server
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

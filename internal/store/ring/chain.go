@@ -10,7 +10,7 @@ import (
 )
 
 // The files of an unlimited ring form a chain. counterNewestFile in the header is the first ordinal of the newest further file.
-// In each further file, that counter is the first ordinal of the file before it. Up to release 0.17.0 it was always 0.
+// In each further file, that counter is the first ordinal of the file before it. Version 5 also allows 0, for unknown.
 //
 // So a drainer can tell a partial copy. Delivering one would declare the other records lost, and the log would then not take them
 // from the original.

@@ -1,7 +1,7 @@
 package ring
 
 // SetLogKey records in the header that the owner now sends to another log. Info keeps the key that the ring began with.
-// The key is a counter, so that one atomic store changes it, and so that versions up to 0.8.0 ignore it.
+// The key is a counter, so that one atomic store changes it.
 func (r *Ring) SetLogKey(key uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -13,7 +13,7 @@
 // enclosing tasks, and START is Unix time in nanoseconds. The last four bytes of the file count the open tasks that
 // wait for a slot, little-endian.
 //
-// Version 0.5.0 reads and writes only the first line of an open task, so that line and the sizes must not change.
+// The format is unversioned, so the first line and the sizes must not change. A stored slot may lack the line with START.
 package task
 
 import (
@@ -57,7 +57,7 @@ type Task struct {
 	ID       uint64          `json:"id"`              // unique in its process
 	ParentID uint64          `json:"outer,omitempty"` // ID of the enclosing task
 	Fields   json.RawMessage `json:"fields"`
-	Start    time.Time       `json:"start,omitzero"` // zero if version 0.5.0 wrote it
+	Start    time.Time       `json:"start,omitzero"` // zero if the slot has none
 }
 
 // Age returns how long the task has been open, and whether that is known.
@@ -137,7 +137,7 @@ func parseSlot(slot []byte) (t Task, ok bool) {
 		return t, false
 	}
 	t.Fields = bytes.Clone(fields)
-	// Version 0.5.0 writes no start, so the remainder of an earlier, longer line may follow. That ends in a brace, so it
+	// If the slot has no start, the remainder of an earlier, longer line may follow. That ends in a brace, so it
 	// does not parse as a number.
 	start, _ := cutNumber(rest, '\n')
 	if start != 0 {

@@ -8,8 +8,7 @@ import (
 )
 
 // A snapshot holds the tasks of the processes that cannot map a file next to their relay's buffer, as the relay last saw
-// them. It is JSON, in *.ring.snapshot.tasks. It also covers a process that found no room for its own *.ring.PID.tasks,
-// or has an older logbraid.
+// them. It is JSON, in *.ring.snapshot.tasks. It also covers a process that found no room for its own *.ring.PID.tasks.
 type snapshot struct {
 	Version int     `json:"version"`
 	Tables  []Table `json:"processes"`

@@ -54,7 +54,7 @@ type Zone struct {
 	Bounds
 	MaxLevel int8   `json:"worst,omitempty"` // the most severe level; 0 if unknown
 	EndsFile bool   `json:"last,omitempty"`  // the file ends here
-	Checksum uint32 `json:"sum,omitempty"`   // checksum of the other fields; older releases write neither it nor OldestTime
+	Checksum uint32 `json:"sum,omitempty"`   // of the other fields; in version 1 it is optional, as is OldestTime
 }
 
 // withChecksum returns the zone with Checksum set.

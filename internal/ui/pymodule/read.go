@@ -27,7 +27,7 @@ import (
 // acknowledgements before it sends the signal, but a forked child may keep the pipe open.
 const lastAcksTimeout = 250 * time.Millisecond
 
-// statusVariable asks for status lines. It is no flag, because an older program would refuse that.
+// statusVariable asks for status lines.
 const statusVariable = "_LOGBRAID_READ_STATUS"
 
 // readOptions are the arguments of logbraid.read and logbraid.read_batches.
@@ -44,7 +44,7 @@ type readOptions struct {
 }
 
 // newReadCommand returns the command that backs logbraid.read. Each line of its output is a record, ["gap", TEXT],
-// ["hint", TEXT] or "note: TEXT". A note is a string, because a module up to 0.8.0 makes a warning of any array.
+// ["hint", TEXT] or "note: TEXT".
 //
 // With --durable or --nats, each byte of input acknowledges one record or gap. The output runs ahead, but the
 // checkpoint does not, or it would skip lines that are still in the pipe. EOF on the input ends a durable read, because

@@ -11,8 +11,8 @@ import (
 	"github.com/logbraid/logbraid/internal/store/task"
 )
 
-// The Python module leaves three kinds of marker files in a StateDir. They are files rather than messages because an older
-// relay ignores unknown files, and because a watched process may have no pipe.
+// The Python module leaves three kinds of marker files in a StateDir. They are files rather than messages because a
+// watched process may have no pipe.
 //
 //	PID.asked    empty; its parent terminated it on purpose, and may never reap it
 //	PID.signal   the number of the INT, TERM or HUP that it is raising to end itself; removed if it survives

@@ -86,5 +86,5 @@ func addConstantFields(line *encode.Line, r *ring.Ring) {
 	line.MergeAttrs(fields)
 }
 
-// removeOrphanedTaskFiles removes the task files that an older drainer has left, or a process that outlived its relay.
+// removeOrphanedTaskFiles removes the task files whose buffer is gone, such as those of a process that outlived its relay.
 func removeOrphanedTaskFiles(dir string) { task.RemoveOrphans(dir, ring.Suffix) }

@@ -118,7 +118,7 @@ func (f *boundaryFinder) addLifecycle(r record.Record, at position) (boundaries 
 	case r.Msg == wire.MsgCollectorStarted && !f.hasEntry(r.Run):
 		return []jobBoundary{collectorBoundary(r.Run, r.Time, at)}
 	case r.Msg == wire.MsgJobStarted && !f.hasEntry(job):
-		_, late := r.Get("command") // older versions omit the command, and wait for this record before starting the job
+		_, late := r.Get("command") // a stored start record without a command precedes all records of its job
 		return []jobBoundary{{id: job, kind: kindJoined, started: r.Time, at: at, mayBeLate: late}}
 	}
 	return nil

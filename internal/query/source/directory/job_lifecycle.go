@@ -37,8 +37,8 @@ type lifecycle struct {
 	durationMS *int64 // nil without an end record, or if a master found the job dead
 }
 
-// expectsEnd reports whether the log should receive an end record for the job. Older versions record neither a command nor
-// an end.
+// expectsEnd reports whether the log should receive an end record for the job. A stored job whose start has no command
+// has no end record either.
 func (l lifecycle) expectsEnd() bool { return l.Command != "" && !l.fromEntry }
 
 // lifecycles maps job IDs to their lifecycles.
