@@ -14,7 +14,7 @@ func TestFormatVersions(t *testing.T) {
 		sed -E 's/:(const |	)/ /; s/ += / /' | LC_ALL=C sort`)
 	if want := strings.Join(readList("testdata/versions.txt"), "\n") + "\n"; got != want {
 		t.Errorf("format versions differ from testdata/versions.txt. Test that the former version still opens, "+
-			"then update that file and docs/reference/upgrading.md:\n%s", got)
+			"then update that file and docs/internals/releasing.md:\n%s", got)
 	}
 }
 
