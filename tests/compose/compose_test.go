@@ -1,4 +1,4 @@
-//go:build linux
+//go:build integration && linux
 
 // Package compose runs the shipped docker-compose.yml, as it is, and lets happen to it what happens: a killed collector, a
 // restarted server, replicas that come and go.

@@ -1,4 +1,4 @@
-//go:build linux
+//go:build integration && linux
 
 // Package deploy tests the files of the directory deploy with the tools that they are for.
 package deploy

@@ -3,5 +3,5 @@
 // Each test has a cluster of three hosts, made of Linux namespaces. Creating them needs root; the listings run as an ordinary
 // user. The namespaces have no names and no link to the machine's network, so they end with the test's processes.
 //
-//	TEST_FULL=1 go test -timeout 30m ./tests/launchers
+//	TEST_FULL=1 go test -tags integration -timeout 30m ./tests/launchers
 package launchers

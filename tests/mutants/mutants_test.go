@@ -113,7 +113,8 @@ func (m mutant) runTests(t *testing.T) (string, error) {
 	if !elsewhere {
 		in, run = m.pkg, m.caughtBy
 	}
-	cmd := exec.Command("go", "test", "-count=1", "-vet=off", "-failfast", "-timeout="+timeout, "-overlay="+list, "-run="+run, "./"+in)
+	cmd := exec.Command("go", "test", "-tags=integration", "-count=1", "-vet=off", "-failfast",
+		"-timeout="+timeout, "-overlay="+list, "-run="+run, "./"+in)
 	cmd.Dir = root
 	cmd.Env = append(cmd.Environ(), "TEST_LONG=", "TEST_FULL=", "CI=true")
 	out, err := cmd.CombinedOutput()

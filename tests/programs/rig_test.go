@@ -1,4 +1,4 @@
-//go:build unix
+//go:build integration && unix
 
 // Package programs wraps real programs in embedded and collector exec, and counts from the program's side.
 package programs

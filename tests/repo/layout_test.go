@@ -67,3 +67,19 @@ func TestReadmeOfTestsNamesEveryFolder(t *testing.T) {
 		}
 	}
 }
+
+// A file without the tag would break "go test ./...", and CI would not notice, because it sets the tag.
+func TestSuitesHaveIntegrationTagInAllFilesOrNone(t *testing.T) {
+	tag := regexp.MustCompile(`^//go:build integration\b`)
+	_, section, _ := strings.Cut(testutil.ReadFile(t, "../README.md"), "## The tag `integration`")
+	section, _, _ = strings.Cut(section, "\n## ")
+	files, err := filepath.Glob("../*/*_test.go")
+	testutil.Must(t, err)
+	for _, file := range files {
+		suite := "tests/" + filepath.Base(filepath.Dir(file))
+		listed := strings.Contains(section, "`"+suite+"`")
+		if tagged := tag.MatchString(testutil.ReadFile(t, file)); tagged != listed {
+			t.Errorf("%s: has the tag integration: %v; tests/README.md lists its suite as tagged: %v", file, tagged, listed)
+		}
+	}
+}

@@ -1,4 +1,4 @@
-//go:build unix
+//go:build integration && unix
 
 // Package servers runs logbraid against NATS as operators set it up: with limits, other versions, leaf nodes, and as a
 // partitioning cluster. Each set-up works, or the start is refused with the setting to change.

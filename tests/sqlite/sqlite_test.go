@@ -1,9 +1,9 @@
-//go:build unix
+//go:build integration && unix
 
 // Package sqlite compares the answers of the reading commands, and of Python's read, with SQLite's. The comparison is in
 // Python, whose standard library has SQLite.
 //
-//	TEST_FULL=1 go test -v ./tests/sqlite -seed 7 -questions 2000
+//	TEST_FULL=1 go test -tags integration -v ./tests/sqlite -seed 7 -questions 2000
 package sqlite
 
 import (

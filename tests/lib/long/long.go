@@ -1,7 +1,7 @@
 // Package long selects how thorough the tests are. The default short suite takes a few minutes for all packages.
 // tests/README.md says what each tier covers.
 //
-//	TEST_LONG=1 go test -timeout 0 ./...
+//	TEST_LONG=1 go test -tags integration -timeout 0 ./...
 //
 // runs everything, with the number of rounds required before a release. It is an environment variable because go test
 // rejects a flag that any of the packages does not define.
