@@ -13,19 +13,23 @@ import (
 // CommandName returns the command that a worker's name stands for, if the group is one of failed exits, and otherwise "". It omits
 // the parts of the name that have a digit: w1 and w2, or trial-7 and trial-8, are copies of one command.
 func (g *Group) CommandName(worker string) string {
-	exits := []string{wire.MsgWorkerFailed, wire.MsgWorkerKilled, wire.MsgWorkerNotStarted}
-	if g.Logger != wire.OwnLogger || !slices.ContainsFunc(exits, func(msg string) bool { return strings.HasPrefix(g.Text, msg) }) {
+	if !g.isOfFailedExits() {
 		return ""
 	}
 	parts := strings.FieldsFunc(worker, func(r rune) bool { return strings.ContainsRune("-_./: ", r) })
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return strings.ContainsAny(part, "0123456789") }), "-")
 }
 
-// hasNewCommand reports whether a command has failed in g, and in none of the known groups.
+func (g *Group) isOfFailedExits() bool {
+	exits := []string{wire.MsgWorkerFailed, wire.MsgWorkerKilled, wire.MsgWorkerNotStarted}
+	return g.Logger == wire.OwnLogger && slices.ContainsFunc(exits, func(msg string) bool { return strings.HasPrefix(g.Text, msg) })
+}
+
+// hasNewCommand reports whether a command has failed in g, and in none of the known groups. The workers whose CommandName is empty,
+// such as w1, are a command too.
 func (g *Group) hasNewCommand(known []*Group) bool {
-	return slices.ContainsFunc(g.Workers, func(worker string) bool {
-		name := g.CommandName(worker)
-		return name != "" && !slices.ContainsFunc(known, func(k *Group) bool { return k.mayHaveCommand(name) })
+	return g.isOfFailedExits() && slices.ContainsFunc(g.Workers, func(worker string) bool {
+		return !slices.ContainsFunc(known, func(k *Group) bool { return k.mayHaveCommand(g.CommandName(worker)) })
 	})
 }
 

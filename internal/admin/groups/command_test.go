@@ -17,6 +17,7 @@ func TestAnotherCommandsFailedExitIsNew(t *testing.T) {
 	}{
 		{"logbraid", "cleanup", "cleanup backup", true},
 		{"logbraid", "cleanup-db1", "backup-db1", true},
+		{"logbraid", "cleanup", "cleanup s3sync", true},
 		{"logbraid", "cleanup backup", "backup", false},
 		{"logbraid", "w1", "w2", false},
 		{"logbraid", "trial-7", "trial-8", false},
