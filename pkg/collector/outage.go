@@ -28,12 +28,13 @@ const (
 
 var errStarting = errors.New("the collector is still starting, and may be waiting for NATS")
 
+// An outageCheck returns why records cannot arrive, or nil. loggable is false if the log cannot take a record either.
+type outageCheck func() (loggable bool, cause error)
+
 // An outageWatch marks an outage in the log directory while it lasts, and logs its beginning and its end. One goroutine owns it.
 type outageWatch struct {
 	dir      string
 	reporter *reporter
-	// check returns why records cannot arrive, or nil. loggable is false if the log cannot take a record either.
-	check func() (loggable bool, cause error)
 
 	since     time.Time // the last check without an outage
 	checkedAt time.Time
@@ -44,13 +45,13 @@ type outageWatch struct {
 }
 
 // start runs the watch until stop is called. The caller must hold the directory's lock until stop returns.
-func (o *outageWatch) start() (stop func()) {
+func (o *outageWatch) start(check outageCheck) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	o.end()
 	running.Go(func() {
 		for backoff.Wait(ctx, outageCheckEvery) {
-			o.update()
+			o.update(check())
 		}
 		o.mark("")
 	})
@@ -60,8 +61,7 @@ func (o *outageWatch) start() (stop func()) {
 	}
 }
 
-func (o *outageWatch) update() {
-	loggable, cause := o.check()
+func (o *outageWatch) update(loggable bool, cause error) {
 	if cause == nil {
 		o.end()
 		return
@@ -110,11 +110,8 @@ func (o *outageWatch) mark(cause string) {
 	o.marked = cause
 }
 
-// checkOutage is outageWatch.check. It follows [Stats.Health], except where records do arrive.
+// checkOutage is the outageCheck of a collector that has started. It follows [Stats.Health], except where records do arrive.
 func (c *Collector) checkOutage() (loggable bool, cause error) {
-	if !c.started.Load() {
-		return false, errStarting
-	}
 	s := c.stats(func(*Stats) {})
 	s.Rejecting = "" // that concerns one run, and is a finding
 	if !c.writer.health.isFailing() {

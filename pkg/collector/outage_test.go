@@ -34,7 +34,6 @@ func TestOutageIsMarkedAndLoggedByItsLength(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				cause := errors.New("not connected to NATS")
 				o := outageWatch{dir: t.TempDir(), reporter: newReporter(slog.New(slog.DiscardHandler))}
-				o.check = func() (bool, error) { return c.loggable, cause }
 				testutil.Must(t, os.Mkdir(layout.StatePath(o.dir), 0o700))
 				expect := func(when string, wantMarked bool, want []string) {
 					t.Helper()
@@ -50,11 +49,10 @@ func TestOutageIsMarkedAndLoggedByItsLength(t *testing.T) {
 				o.end()
 				for range c.checks {
 					time.Sleep(c.every)
-					o.update()
+					o.update(c.loggable, cause)
 				}
 				expect("during the outage", c.wantMarked, c.wantDuring)
-				cause = nil
-				o.update()
+				o.update(true, nil)
 				expect("after it", false, c.wantAfter)
 			})
 		})
