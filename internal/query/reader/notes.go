@@ -41,13 +41,6 @@ func (l *Log) BufferCaveats() []string {
 	})
 }
 
-// OutageCaveats returns the Caveats on running collectors that cannot receive records. It does not wait.
-func (l *Log) OutageCaveats() []string {
-	return l.caveats(source.CaveatRequest{SkipFiles: true, SkipBuffers: true}, func(_ source.Info, c source.Caveats) []string {
-		return []string{c.Outage}
-	})
-}
-
 func (l *Log) caveats(req source.CaveatRequest, pick func(source.Info, source.Caveats) []string) (notes []string) {
 	ask := func(ctx context.Context, t source.Target) (source.Caveats, error) {
 		return t.Source.Caveats(ctx, req), nil

@@ -3,6 +3,7 @@
 package commands
 
 import (
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestReadersReportACollectorThatIsCutOff(t *testing.T) {
@@ -36,8 +38,16 @@ func TestReadersReportACollectorThatIsCutOff(t *testing.T) {
 	}
 	server.Kill()
 	awaitOutage(true)
-	check(3, "logs", "logs --job last", "query --since 1s", "errors", "jobs", "fields", "verify")
+	check(3, "logs", "logs --job last", "query --since 1s", "errors", "jobs", "jobs --tail 1", "logs --tail 1", "fields", "verify")
 	check(0, "query --until "+time.Now().Add(-time.Hour).Format(time.RFC3339))
+	if code, _, stderr := runProgram(t, dir, nil, "jobs", "--tail", "1", "--until", "1h"); code != 0 {
+		t.Errorf("the tail of an earlier period: got exit code %d, want 0: %s", code, stderr)
+	}
+	copied := t.TempDir()
+	testutil.Must(t, exec.Command("cp", "-R", filepath.Join(dir, "logs"), copied).Run())
+	if code, _, stderr := runProgram(t, copied, nil, "query"); code != 0 {
+		t.Errorf("a copy: got exit code %d, want 0: %s", code, stderr)
+	}
 	server.Restart()
 	awaitOutage(false)
 	check(0, "query", "verify")
@@ -45,5 +55,6 @@ func TestReadersReportACollectorThatIsCutOff(t *testing.T) {
 	server.Kill()
 	awaitOutage(true)
 	collector.Kill()
+	collector.Wait()
 	check(0, "query")
 }
