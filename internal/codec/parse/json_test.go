@@ -43,6 +43,8 @@ func TestStartRecordParsesJSONAndText(t *testing.T) {
 			`{"time":-,"level":"error","logger":"default","msg":"hi","timestamp":"` + printed(time.Hour) + `"}`},
 		{"UTC without a zone, read 8 hours west", `{"time":"` + printed(-8*time.Hour) + `","level":"error","msg":"hi"}`,
 			`{"time":-,"level":"error","logger":"default","msg":"hi","fields.time":"` + printed(-8*time.Hour) + `"}`},
+		{"an old time that names the local zone", `{"time":"` + noon.Add(-time.Hour).Local().Format(time.RFC1123Z) + `","msg":"hi"}`,
+			`{"time":"2026-11-21T11:00:00.000000000Z","level":"info","logger":"default","msg":"hi"}`},
 		{"python-json-logger", `{"asctime":"` + printed(time.Minute) + `,089","name":"etl.load","levelname":"CRITICAL","message":"hi","pathname":"/a/b/c.py","lineno":7,"exc_info":"Traceback (most recent call last):\n  File \"x\"\nValueError: bad"}`,
 			`{"time":"2026-11-21T11:59:00.089000000Z","level":"fatal","logger":"etl.load","msg":"hi","error":"ValueError: bad","stack":"Traceback (most recent call last):\n  File \"x\"\nValueError: bad","caller":"b/c.py:7"}`},
 		{"python numbers", `{"level":30,"message":"hi","exc_info":true}`, `{"time":-,"level":"warn","logger":"default","msg":"hi","exc_info":true}`},

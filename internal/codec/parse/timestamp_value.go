@@ -40,6 +40,9 @@ func parseTime(s string) (time.Time, bool) {
 			if name, offset := t.Zone(); offset == 0 { // package time gives that offset to a name that is not local
 				t = t.Add(-time.Duration(zoneOffsetHours[name]) * time.Hour)
 			}
+			if strings.Contains(layout, "MST") || layout == time.RFC1123Z { // time.Local would mean that it names no zone
+				t = t.UTC()
+			}
 			return t.Add(-ahead), true
 		}
 	}
