@@ -30,7 +30,7 @@ func TestRelayReportsStalledCollector(t *testing.T) {
 			err = cmd.Run()
 			r.CloseWriteEnds()
 			testutil.Must(t, err)
-			result, err := r.Detach(t.Context())
+			result, err := r.Detach(t.Context(), nil)
 			if err != nil || !result.Stalled || result.Buffered != 1 {
 				t.Errorf("%s: %+v, %v", script, result, err)
 			}
