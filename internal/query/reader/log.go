@@ -150,5 +150,11 @@ func (l *Log) walk(ctx context.Context, req Request, out source.Sink) (err error
 	if err != nil {
 		return err
 	}
-	return merge.Read(ctx, targets, req, out)
+	if out.Wait != nil { // a follower's read has no end
+		if err := source.ShowNotes(out.Show, req.Answer.FinishLossSearches(ctx)); err != nil {
+			return err
+		}
+	}
+	err = merge.Read(ctx, targets, req, out)
+	return cmp.Or(err, source.ShowNotes(out.Show, req.Answer.FinishLossSearches(ctx))) // also if Show has stopped the read
 }

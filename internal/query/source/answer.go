@@ -1,6 +1,8 @@
 package source
 
 import (
+	"context"
+	"maps"
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/query/filter"
@@ -15,6 +17,8 @@ type Answer struct {
 	partial bool
 	misread bool
 	caveats []string
+
+	lossSearches map[string]LossSearch // by the source's path
 }
 
 // Add takes a note that the user is shown.
@@ -58,4 +62,34 @@ func (a *Answer) Watch(show func(Result) error) func(Result) error {
 		a.Add(f)
 		return show(f)
 	}
+}
+
+// DeferLossSearch leaves the search of a source to the read for this answer.
+func (a *Answer) DeferLossSearch(path string, s LossSearch) {
+	if a.lossSearches == nil {
+		a.lossSearches = map[string]LossSearch{}
+	}
+	a.lossSearches[path] = s
+}
+
+// LossSearch returns the deferred search of a source, or nil.
+func (a *Answer) LossSearch(path string) LossSearch {
+	if a == nil {
+		return nil
+	}
+	return a.lossSearches[path]
+}
+
+// FinishLossSearches removes the deferred searches, and returns their notes. Each fails the answer once it is shown.
+func (a *Answer) FinishLossSearches(ctx context.Context) (notes []string) {
+	if a == nil {
+		return nil
+	}
+	for _, path := range slices.Sorted(maps.Keys(a.lossSearches)) {
+		if note := a.lossSearches[path].Note(ctx); note != "" && !slices.Contains(notes, note) {
+			notes = append(notes, note)
+		}
+	}
+	a.lossSearches = nil
+	return notes
 }

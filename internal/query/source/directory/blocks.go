@@ -52,6 +52,8 @@ func (r *reader) eachBlock(ctx context.Context, l *logfile.LineReader, end int64
 	return l.EachBlock(ctx, end, func(block []byte) error {
 		r.bytesRead += int64(len(block))
 		l.MoveSkippedTo(r.Skipped)
+		r.losses.search(block)
+		r.losses.flush()
 		if err := search(block); err != nil {
 			return err
 		}

@@ -7,7 +7,7 @@
 //	caveats.go    reasons why the files may hold only part of it
 //	evidence.go   what the journal shows of losses; question.go decides which concern a question
 //	truncated.go  files that are missing or shorter than the journal records
-//	lost.go       records that have never reached the log
+//	lost.go       records that have never reached the log; without a journal, loss_search.go finds them
 //
 // Choosing what to read:
 //

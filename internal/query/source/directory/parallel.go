@@ -45,6 +45,7 @@ type searchTask struct {
 
 	done    sync.WaitGroup // the worker owns the fields below until done
 	results source.Batch
+	losses  *lossFinder
 	skipped source.SkipCounts
 	err     error
 }
@@ -144,7 +145,11 @@ func (p *pool) stop() {
 
 func (p *pool) newTask() *searchTask {
 	if len(p.free) == 0 {
-		return &searchTask{results: p.out.MakeBatch()}
+		t := &searchTask{results: p.out.MakeBatch()}
+		if p.out.losses != nil {
+			t.losses = p.out.losses.of.newFinder()
+		}
+		return t
 	}
 	t := p.free[len(p.free)-1]
 	p.free, t.file, t.text = p.free[:len(p.free)-1], nil, t.text[:0]
@@ -154,6 +159,7 @@ func (p *pool) newTask() *searchTask {
 func (w *searchWorker) do(ctx context.Context, t *searchTask) error {
 	search := func(block []byte) error {
 		w.search(block, t.results, &t.skipped)
+		t.losses.search(block)
 		return nil
 	}
 	if t.file == nil {
@@ -173,6 +179,7 @@ func (p *pool) flushOldest() error {
 	t.done.Wait()
 	p.queue, p.free = p.queue[1:], append(p.free, t)
 	p.out.Skipped.MoveFrom(&t.skipped)
+	t.losses.flush()
 	err := cmp.Or(t.results.Flush(), t.err)
 	if err == nil && p.out.Mark != nil {
 		err = p.out.markAfter(t.lastBytes(), t.to)

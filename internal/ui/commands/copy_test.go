@@ -1,0 +1,91 @@
+//go:build unix
+
+package commands
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+// writeCopy writes a log without a journal, which is large enough for a parallel search. It has a record for each second of a day, and
+// the given messages of logbraid's own in place of some. A drop takes the seq before its report.
+func writeCopy(t *testing.T, own map[int]string) (path string) {
+	var text strings.Builder
+	for second := 1; second < 86400; second++ {
+		logger, msg := "orders", fmt.Sprint("order ", second, " shipped")
+		if own[second+1] == wire.MsgDropped {
+			continue
+		} else if own[second] != "" {
+			logger, msg = wire.OwnLogger, own[second]
+		}
+		fmt.Fprintf(&text, `{"time":"2026-03-02T%02d:%02d:%02d.000000000Z","level":"info","logger":%q,"msg":%q,"count":1,`+
+			`"app":"shop","worker":"w1","run":"QX3TJ6LM2A","seq":%d}`+"\n", second/3600, second/60%60, second%60, logger, msg, second)
+	}
+	return testutil.WriteFile(t, filepath.Join(t.TempDir(), "app.jsonl"), text.String())
+}
+
+func TestCopyAnswersForThePartThatIsRead(t *testing.T) {
+	t.Parallel()
+	const noon = 12 * 3600
+	logs := map[string]string{
+		"EARLY":    writeCopy(t, map[int]string{3: wire.MsgDropped}),
+		"NOON":     writeCopy(t, map[int]string{noon: wire.MsgDropped}),
+		"ACCEPTED": writeCopy(t, map[int]string{noon: wire.MsgDropped, 80000: wire.MsgFindingsAccepted}),
+	}
+	for command, want := range map[string]int{
+		"logs EARLY --limit 5":                    3,
+		"logs NOON --limit 5":                     0,
+		"logs NOON --grep 70000 --limit 1":        3,
+		"logs NOON --grep 70000":                  3,
+		"logs NOON --grep 70000 --context 1":      3,
+		"logs NOON --grep 70000 --related seq":    3,
+		"logs ACCEPTED EARLY --grep 70000":        3,
+		"logs ACCEPTED --grep 70000":              0,
+		"query NOON --worker w2":                  0,
+		"query NOON --since 2026-03-02T13:00:00Z": 0,
+		"query NOON --until 2026-03-02T11:00:00Z": 0,
+		"query NOON --until 2026-03-02T12:00:00Z": 3, // the report is after the period
+		"fields NOON":                             3,
+		"errors --dir NOON":                       3,
+		"jobs NOON":                               3,
+	} {
+		args := strings.Fields(command)
+		for i, arg := range args {
+			args[i] = cmp.Or(logs[arg], arg)
+		}
+		code, _, stderr := runProgram(t, t.TempDir(), nil, args...)
+		if code != want || strings.Count(stderr, "1 record dropped") != want/3 {
+			t.Errorf("%s: got exit code %d, want %d: %s", command, code, want, stderr)
+		}
+	}
+}
+
+func TestCopyIsReadOnce(t *testing.T) {
+	if _, err := os.Stat("/proc/self/io"); err != nil {
+		t.Skip("needs the I/O counters of Linux")
+	}
+	t.Parallel()
+	path := writeCopy(t, nil)
+	sh := newManualShell(t, nil)
+	sh.Env = []string{"COPY=" + path}
+	for question, wantPercent := range map[string]int64{
+		"logs --grep 70000":                  120,
+		"logs --limit 5":                     20,
+		"query --until 2026-03-02T23:00:00Z": 120,
+	} {
+		p := sh.Start("logbraid " + question + ` "$COPY" >/dev/null 2>&1 && head -1 /proc/$$/io`) // it counts a child that has ended
+		p.WaitOK()
+		var read int64
+		testutil.Value(fmt.Sscanf(p.Stdout(), "rchar: %d", &read))
+		if percent := 100 * read / testutil.Value(os.Stat(path)).Size(); percent > wantPercent {
+			t.Errorf("%s: read %d %% of the file, want at most %d", question, percent, wantPercent)
+		}
+	}
+}
