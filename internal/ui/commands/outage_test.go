@@ -11,6 +11,8 @@ import (
 
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/listing"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -40,7 +42,7 @@ func TestReadersReportACollectorThatIsCutOff(t *testing.T) {
 	awaitOutage(true)
 	check(3, "logs", "logs --job last", "query --since 1s", "errors", "jobs", "jobs --tail 1", "logs --tail 1", "fields", "verify")
 	check(0, "query --until "+time.Now().Add(-time.Hour).Format(time.RFC3339))
-	if code, _, stderr := runProgram(t, dir, nil, "jobs", "--tail", "1", "--until", "1h"); code != 0 {
+	if code, _, stderr := runProgram(t, dir, nil, "logs", "--tail", "1", "--until", "1h"); code != 0 {
 		t.Errorf("the tail of an earlier period: got exit code %d, want 0: %s", code, stderr)
 	}
 	copied := t.TempDir()
@@ -57,4 +59,43 @@ func TestReadersReportACollectorThatIsCutOff(t *testing.T) {
 	collector.Kill()
 	collector.Wait()
 	check(0, "query")
+}
+
+func TestErrorsGuideSilenceExamples(t *testing.T) {
+	long.Costly(t)
+	t.Parallel()
+	sh := newManualShell(t, nil)
+	sh.Mask = varyingText
+	_, section := cutSection(t, repositoryFile(t, "docs/guides/errors.md"), "Alert on silence")
+	page := listing.Parse(t, "the section", section)
+	expectMail := func(crontab string, want bool) {
+		t.Helper()
+		for line := range strings.Lines(page.With(crontab).Text) {
+			command := strings.SplitN(strings.ReplaceAll(line, "/srv/logs", "logs"), " ", 6)[5]
+			cron := sh.Start(command)
+			cron.Wait()
+			if mail := cron.Stdout() + cron.Stderr(); (mail != "") != want {
+				t.Errorf("%s printed %q, want a mail: %t", command, mail, want)
+			}
+		}
+	}
+	server := harness.StartServer(t, harness.ServerSpec{})
+	collector := sh.Start("exec logbraid collect --nats-url " + server.URL)
+	harness.Until(t, "the collector's start", func() bool { return strings.Contains(collector.Output(), "msg=collecting") })
+	expectMail("healthcheck", false)
+	server.Kill()
+	harness.Until(t, "the outage", func() bool {
+		_, found := layout.ReadOutage(filepath.Join(sh.Dir, "logs"))
+		return found
+	})
+	outage := page.With("$ logbraid errors")
+	sh.Check(strings.TrimSpace(outage.Script())+" || test $? = 3", outage.Output())
+	collector.Kill()
+	collector.Wait()
+	expectMail("healthcheck", true)
+
+	sh.Start("logbraid run --app backup -- false; logbraid run --app export -- echo exporting").Wait()
+	expectMail("--since 25h", true)
+	sh.Start("logbraid run --app backup -- true; logbraid run --app export -- echo export done").WaitOK()
+	expectMail("--since 25h", false)
 }
