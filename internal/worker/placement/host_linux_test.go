@@ -1,0 +1,68 @@
+package placement
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+// These stand for a directory on the root file system and for a volume, wherever the test's own directories are. NamedFromEnv
+// creates nothing, and /proc is a mount that counts neither as memory nor as an overlay.
+const (
+	onRoot = "/no-such-directory"
+	volume = "/proc"
+)
+
+// inNamespaces runs test in a new process, under unshare with these flags.
+func inNamespaces(t *testing.T, flags []string, test func()) {
+	const inside = "PLACEMENT_TEST_UNSHARED"
+	if os.Getenv(inside) != "" {
+		test()
+		return
+	}
+	if out, err := exec.Command("unshare", append(flags, "true")...).CombinedOutput(); err != nil {
+		t.Skipf("needs unshare and user namespaces: %v %s", err, out)
+	}
+	cmd := exec.Command("unshare", slices.Concat(flags, []string{os.Args[0], "-test.run=^" + t.Name() + "$"})...)
+	cmd.Env = append(os.Environ(), inside+"=1")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}
+
+var withOwnMounts = []string{"--map-root-user", "--mount"}
+
+func TestBufferDoesNotGrowOnAContainersVolumeForTemporaryFiles(t *testing.T) {
+	inNamespaces(t, withOwnMounts, func() {
+		hosts := testutil.WriteFile(t, filepath.Join(t.TempDir(), "hosts"), "")
+		t.Setenv(LastingDisksVariable, "")
+		t.Setenv("TMPDIR", volume+"/tmp")
+		withoutHome := filepath.Join(os.TempDir(), tempBaseName(), "log")
+		if !filesystem.IsContainer() && !NamedFromEnv(withoutHome, DefaultSize).Grows {
+			t.Error("the buffer does not grow outside a container")
+		}
+		testutil.Must(t, unix.Mount(hosts, "/etc/hosts", "", unix.MS_BIND, "")) // as a container runtime does
+		for _, c := range []struct {
+			name, state, dir string
+			want             bool
+		}{
+			{"no home, as a worker or a wrapper's command sees it", os.DevNull, withoutHome, false},
+			{"home in the temporary directory", volume + "/tmp/state", volume + "/tmp/state/logbraid/log", false},
+			{"home beside it", volume + "/tmp2/state", volume + "/tmp2/state/logbraid/log", true},
+			{"directory that the user has named in it", volume + "/tmp/state", volume + "/tmp/buffers/log", true},
+			{"no home, on the container's own disk", os.DevNull, filepath.Join(onRoot, tempBaseName(), "log"), !filesystem.IsInMemory("/")},
+		} {
+			t.Setenv("XDG_STATE_HOME", c.state)
+			if got := NamedFromEnv(c.dir, DefaultSize).Grows; got != c.want {
+				t.Errorf("%s: the buffer grows: %v, want %v", c.name, got, c.want)
+			}
+		}
+	})
+}
