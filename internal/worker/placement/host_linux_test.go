@@ -66,3 +66,36 @@ func TestBufferDoesNotGrowOnAContainersVolumeForTemporaryFiles(t *testing.T) {
 		}
 	})
 }
+
+func TestDirectoryOnAReadOnlyMountIsPassedOver(t *testing.T) {
+	inNamespaces(t, withOwnMounts, func() {
+		checkReadOnlyIsPassedOver(t, func(dir string) {
+			testutil.Must(t, unix.Mount("tmpfs", dir, "tmpfs", unix.MS_RDONLY, ""))
+			t.Cleanup(func() { _ = unix.Unmount(dir, 0) })
+		})
+	})
+}
+
+func TestDirectoryWithoutWritePermissionIsPassedOver(t *testing.T) {
+	inNamespaces(t, []string{"--map-user=4242", "--map-group=4242"}, func() { // root may write to any directory
+		checkReadOnlyIsPassedOver(t, func(dir string) { testutil.Must(t, os.Chmod(dir, 0o500)) })
+	})
+}
+
+// checkReadOnlyIsPassedOver makes each default directory read-only, after a start has created it.
+func checkReadOnlyIsPassedOver(t *testing.T, makeReadOnly func(dir string)) {
+	places := []string{t.TempDir(), t.TempDir(), t.TempDir()}
+	for i, name := range []string{"XDG_STATE_HOME", "STATE_DIRECTORY", "TMPDIR"} {
+		t.Setenv(name, places[i])
+	}
+	for _, want := range places {
+		dir := testutil.Value(MakeDefaultFromEnv("log", DefaultSize)).Dir
+		if filepath.Dir(filepath.Dir(dir)) != want {
+			t.Fatalf("got %s, want a directory in %s", dir, want)
+		}
+		makeReadOnly(dir)
+	}
+	if plan, err := MakeDefaultFromEnv("log", DefaultSize); err == nil {
+		t.Errorf("got %s, want an error, since every directory is read-only", plan.Dir)
+	}
+}
