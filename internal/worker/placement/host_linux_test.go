@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -97,5 +98,37 @@ func checkReadOnlyIsPassedOver(t *testing.T, makeReadOnly func(dir string)) {
 	}
 	if plan, err := MakeDefaultFromEnv("log", DefaultSize); err == nil {
 		t.Errorf("got %s, want an error, since every directory is read-only", plan.Dir)
+	}
+}
+
+func TestBufferDoesNotGrowOnCloudRunsOwnFileSystem(t *testing.T) {
+	const service = "K_SERVICE K_REVISION K_CONFIGURATION"
+	t.Setenv(LastingDisksVariable, "")
+	for _, name := range strings.Fields(service + " CLOUD_RUN_JOB CLOUD_RUN_WORKER_POOL KUBERNETES_SERVICE_HOST") {
+		t.Setenv(name, "")
+	}
+	inMemory := Plan{Dir: onRoot, LeavesRoom: true}
+	asElsewhere := NamedFromEnv(onRoot, DefaultSize)
+	for _, c := range []struct {
+		name, variables string
+		size            Size
+		want            Plan
+	}{
+		{"service", service, DefaultSize, inMemory},
+		{"job", "CLOUD_RUN_JOB", DefaultSize, inMemory},
+		{"worker pool", "CLOUD_RUN_WORKER_POOL", DefaultSize, inMemory},
+		{"the user asks for growth", service, UnlimitedSize, Plan{Dir: onRoot, Grows: true, LeavesRoom: true}},
+		{"mounted volume", service, DefaultSize, Plan{Dir: volume, Grows: true, LeavesRoom: true, Lasts: true}},
+		{"Knative", service + " KUBERNETES_SERVICE_HOST", DefaultSize, asElsewhere},
+		{"another host that names its service so", "K_SERVICE K_REVISION", DefaultSize, asElsewhere},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			for _, name := range strings.Fields(c.variables) {
+				t.Setenv(name, "x")
+			}
+			if got := NamedFromEnv(c.want.Dir, c.size); got != c.want {
+				t.Errorf("got %+v, want %+v", got, c.want)
+			}
+		})
 	}
 }
