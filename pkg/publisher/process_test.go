@@ -33,6 +33,7 @@ var roles = map[string]func(cfg publisher.Config) error{
 	"random logrus": runRandomLogrus,
 	"logrus outage": fatalDuringOutage,
 	"defaults":      runWithDefaults,
+	"busy panic":    panicBesideLibrary,
 }
 
 // TestHelperProcess is not a test but the entry point of a child process. The role runs in its own goroutine, so that the test
