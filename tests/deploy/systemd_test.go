@@ -131,3 +131,17 @@ func TestSystemdUnitReportsLossAndChangesLogDir(t *testing.T) {
 	u.must("(set -e\n" + u.page.With("ReadWritePaths").Text + ")")
 	u.checkCollects("/srv/log")
 }
+
+func TestSystemdServiceWithoutAHomeKeepsItsBufferOverAKill(t *testing.T) {
+	s := bootSystemd(t)
+	s.write("etl", "#!/bin/sh\necho row $INVOCATION_ID\nexec sleep infinity\n")
+	s.write("etl.service", s.page.With("StateDirectory=etl").Text)
+	s.must("install etl /usr/local/bin && install -m 644 etl.service /etc/systemd/system && systemctl start etl")
+	s.must("killed=$(systemctl show -P InvocationID etl)")
+	s.until(`grep -rl "row $killed" /var/lib/etl/ --include '*.ring'`)
+	s.must("systemctl kill --signal KILL etl")
+	s.until("systemctl is-failed etl")
+
+	s.must("nats-server --addr 127.0.0.1 & ./collector run --dir /srv/log --nats-url nats://127.0.0.1:4222 & systemctl start etl")
+	s.until(`grep "row $killed" /srv/log/app.jsonl`)
+}
