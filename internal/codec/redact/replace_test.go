@@ -1,8 +1,10 @@
 package redact
 
 import (
+	"encoding/json"
 	"log/slog"
 	"math"
+	"math/rand/v2"
 	"runtime"
 	"slices"
 	"strings"
@@ -12,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // applied returns the fields of a record after f, which may be nil.
@@ -38,6 +41,42 @@ func TestUnchangedValuesStayAsEncoded(t *testing.T) {
 	}
 	if got, want := applied(Func(nil).orIdentity(), addFields), applied(nil, addFields); got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+// Each level of a nested value is built in a pooled buffer, which the next one takes.
+func TestNestedValuesAreReplacedAsInADecodedTree(t *testing.T) {
+	hide := func(_ []string, a slog.Attr) slog.Attr {
+		if a.Key == "secret" {
+			a.Value = slog.StringValue("***")
+		}
+		return a
+	}
+	for seed := range uint64(300) {
+		random := rand.New(rand.NewPCG(seed, 34))
+		var object func(depth int) (given, want map[string]any)
+		object = func(depth int) (given, want map[string]any) {
+			given, want = map[string]any{}, map[string]any{}
+			for range 1 + random.IntN(4) {
+				key := []string{"a", "b\n", `"c"`, "é", "secret"}[random.IntN(5)]
+				given[key] = strings.Repeat([]string{"x", "\"\n", "é\\"}[random.IntN(3)], random.IntN(400))
+				want[key] = given[key]
+				if key == "secret" {
+					want[key] = "***"
+				} else if depth > 0 && random.IntN(2) == 0 {
+					inner, hidden := object(depth - 1)
+					given[key], want[key] = []any{inner, inner}, []any{hidden, hidden}
+				}
+			}
+			return given, want
+		}
+		given, want := object(2)
+		field := func(value any) func(*encode.Line) {
+			return func(l *encode.Line) { l.Raw("tree", testutil.Value(json.Marshal(value))) }
+		}
+		if got, want := applied(hide, field(given)), applied(nil, field(want)); got != want {
+			t.Fatalf("seed %d: got %s, want %s", seed, got, want)
+		}
 	}
 }
 

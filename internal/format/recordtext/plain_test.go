@@ -54,9 +54,11 @@ func TestCopiedValueEqualsDecodedValue(t *testing.T) {
 			t.Fatal(err)
 		}
 		list := "[1, " + text + "]"
+		compact := `{"k":[1,` + text + "]}"
 		for value, want := range map[string][]byte{
-			text: appendMaybeQuoted(nil, []byte(decoded)),
-			list: appendEscaped(nil, jsonline.AppendCompact(nil, []byte(list)), false),
+			compact: appendEscaped(nil, jsonline.AppendCompact(nil, []byte(compact)), false),
+			text:    appendMaybeQuoted(nil, []byte(decoded)),
+			list:    appendEscaped(nil, jsonline.AppendCompact(nil, []byte(list)), false),
 		} {
 			if got := appendValue(nil, []byte(value)); !bytes.Equal(got, want) {
 				t.Fatalf("seed %d: %+q is shown as %+q, want %+q", seed, value, got, want)
