@@ -11,7 +11,8 @@ import (
 //
 //	8 bytes  frameMagic, whose last byte is the version; no UTF-8 text contains it
 //	1 byte   flags. frameFirst, frameLast: the frame begins, ends a record; frameLogCall: it is from the hook;
-//	         frameForward: text to forward but not log, to stdout or, with frameStderr, to stderr
+//	         frameForward: text to forward but not log, to stdout or, with frameStderr, to stderr;
+//	         frameFlush: the program has flushed its handler. It comes with frameForward and no text, which older relays ignore
 //	2 bytes  length of the payload, big-endian
 //
 // A frame is one atomic write. Text from other threads and children may appear between the frames of a record, and so may a
@@ -24,6 +25,7 @@ const (
 	frameLogCall   = 4
 	frameForward   = 8
 	frameStderr    = 16
+	frameFlush     = 32
 
 	// maxPartialRecords limits the number of unfinished records. KeyboardInterrupt can abandon one.
 	maxPartialRecords = 8
@@ -35,6 +37,7 @@ type frameSink interface {
 	HandleRecord(raw []byte)
 	HandleLogCall(text []byte)
 	Forward(text []byte, stderr bool)
+	HandleFlush()
 }
 
 // frameDecoder separates records from text, regardless of how the stream is split into reads.
@@ -80,6 +83,10 @@ func nextFrameOffset(b []byte) int {
 }
 
 func (f *frameDecoder) handleFrame(flags byte, payload []byte, to frameSink) {
+	if flags&frameFlush != 0 {
+		to.HandleFlush()
+		return
+	}
 	if flags&frameForward != 0 {
 		to.Forward(payload, flags&frameStderr != 0)
 		return

@@ -17,6 +17,7 @@ type recordingReceiver struct {
 func (s *recordingReceiver) Feed(text []byte)        { s.text += string(text) }
 func (s *recordingReceiver) HandleRecord(raw []byte) { s.records = append(s.records, string(raw)) }
 func (s *recordingReceiver) HandleLogCall(b []byte)  { s.HandleRecord(append([]byte("call "), b...)) }
+func (s *recordingReceiver) HandleFlush()            { s.HandleRecord([]byte("flush")) }
 func (s *recordingReceiver) Forward(text []byte, stderr bool) {
 	s.HandleRecord(fmt.Appendf(nil, "show %s %t", text, stderr))
 }
@@ -28,7 +29,7 @@ func frame(flags byte, payload string) string {
 func TestFramesDecodeAcrossAnyReadBoundary(t *testing.T) {
 	stream := "a\x00\xffb" + strings.Repeat(frame(frameFirst, "interrupted"), 2*maxPartialRecords) +
 		frame(frameFirst, "ou") + "c\n" + frame(frameFirst, "in") + frame(frameLogCall|frameFirst, "te") +
-		frame(frameLast, "ner") + frame(0, "t") + frame(frameLogCall|frameLast, "xt") +
+		frame(frameForward|frameFlush, "") + frame(frameLast, "ner") + frame(0, "t") + frame(frameLogCall|frameLast, "xt") +
 		frame(frameFirst|frameLast, "short") + "\x00" + frame(frameLast, "er") + frame(frameFirst, "killed") + frame(frameForward|frameStderr, "it") + "d\x00\xff"
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 0))
@@ -41,7 +42,7 @@ func TestFramesDecodeAcrossAnyReadBoundary(t *testing.T) {
 			rest = rest[n:]
 		}
 		f.flush(&got)
-		if got.text != "a\x00\xffbc\n\x00d\x00\xff" || !slices.Equal(got.records, []string{"inner", "call text", "short", "outer", "show it true"}) || len(f.partialRecords) > maxPartialRecords {
+		if got.text != "a\x00\xffbc\n\x00d\x00\xff" || !slices.Equal(got.records, []string{"flush", "inner", "call text", "short", "outer", "show it true"}) || len(f.partialRecords) > maxPartialRecords {
 			t.Fatalf("seed %d: %q, %d begun", seed, got, len(f.partialRecords))
 		}
 	}

@@ -8,6 +8,7 @@ import _signal  # type: ignore[import]  # signal.getsignal takes longer than the
 import atexit
 import errno
 import os
+import select
 import signal
 import sys
 
@@ -207,8 +208,32 @@ def _leave() -> None:
 
 def flush(request: bytes = b"f") -> None:
     """Wait until the files have the job's records, if this process has started it. request may say that it exits."""
-    _fork.check()
+    end_gathering()  # all that another process of the job can do
     _lock.call(_flush_locked, request)
+
+
+def end_gathering() -> None:
+    """Have the relay send the records that it has gathered. This does not wait for the relay, or start one."""
+    _fork.check()
+    if _has_room():  # otherwise the relay is behind, and another thread may be waiting for it with the lock
+        _lock.call(_end_gathering_locked)
+
+
+def _has_room() -> bool:
+    try:
+        return _pipe.intact() and (os.name == "nt" or bool(select.select([], [_pipe.fd], [], 0)[1]))
+    except (OSError, ValueError) as error:  # select refuses a descriptor above 1023
+        _signals.reraise(error)
+        return False
+
+
+def _end_gathering_locked() -> bool:
+    try:
+        if _pipe.intact():
+            _write(b"", _relay.SHOW | _relay.FLUSH)
+    except OSError as error:  # the next record reports a relay that is gone
+        _signals.reraise(error)
+    return True
 
 
 def _flush_locked(request: bytes) -> bool:
@@ -230,10 +255,7 @@ def _send_locked(data: bytes, kind: int, retry: bool = True) -> bool:
     if not (_pipe.intact() or _connect_locked()):
         return False
     try:
-        if not _SIGPIPE or _signal.getsignal(_SIGPIPE) == _IGNORED:
-            _relay.send(_pipe.fd, data, kind)
-        else:
-            _send_without_sigpipe(data, kind)
+        _write(data, kind)
         return True
     except OSError as error:
         if error.errno not in _BROKEN:
@@ -258,8 +280,10 @@ def _replace_closed_pipe() -> bool:
         return False
 
 
-def _send_without_sigpipe(data: bytes, kind: int) -> None:
-    """The program wants to end when the reader of its output does, not when the relay does."""
+def _write(data: bytes, kind: int) -> None:
+    """Write without a SIGPIPE: the program wants to end when the reader of its output does, not when the relay does."""
+    if not _SIGPIPE or _signal.getsignal(_SIGPIPE) == _IGNORED:
+        return _relay.send(_pipe.fd, data, kind)
     if sys.platform == "darwin":  # there the signal goes to any thread that does not block it
         fcntl.fcntl(_pipe.fd, _F_SETNOSIGPIPE, 1)
         try:

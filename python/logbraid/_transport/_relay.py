@@ -124,7 +124,7 @@ _own: dict[int, tuple[int, str]] = {}  # by descriptor: which process the hook g
 # Records travel as frames in the process's output pipes, which keeps them in order with its prints. The kernel never
 # splits a write of up to PIPE_BUF bytes, so no other writer can tear a frame. See internal/worker/output/frames.go.
 _FRAME = b"\x00\xffbraid\x01%c%c%c%b"
-_FIRST, _LAST, TEXT, SHOW, STDERR = 1, 2, 4, 8, 16
+_FIRST, _LAST, TEXT, SHOW, STDERR, FLUSH = 1, 2, 4, 8, 16, 32
 _PAYLOAD = (4096 if sys.platform == "linux" else 512) - len(_FRAME % (0, 0, 0, b""))
 
 

@@ -1,0 +1,54 @@
+"""Handler.flush tells the relay to stop gathering, and never waits for it."""
+from __future__ import annotations
+
+import logging
+import os
+import signal
+import threading
+import weakref
+
+import pytest
+
+from logbraid._dispatch._handler import handler
+from logbraid._transport import _pipe
+
+FLUSH_FRAME = b"\x00\xffbraid\x01\x2b\x00\x00"
+
+
+def connect() -> tuple[int, int]:
+    """Give the module a pipe, and return the relay's end and the module's."""
+    relay_end, module_end = os.pipe()
+    _pipe._pipe.adopt(module_end)
+    return relay_end, _pipe._pipe.fd
+
+
+def test_flush_and_shutdown_each_send_one_frame() -> None:
+    relay_end, _ = connect()
+    handler.flush()
+    logging.shutdown([weakref.ref(handler)])
+    assert os.read(relay_end, 100) == 2 * FLUSH_FRAME
+
+
+def test_flush_starts_no_relay(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(_pipe, "_connect_locked", lambda: pytest.fail("flush has connected"))
+    handler.flush()
+
+
+def test_flush_does_not_wait_for_a_full_pipe_or_its_writer() -> None:
+    _, module_end = connect()
+    os.set_blocking(module_end, False)
+    with pytest.raises(BlockingIOError):
+        while True:
+            os.write(module_end, b"x")
+    os.set_blocking(module_end, True)
+    threading.Thread(target=_pipe.send, args=(b"{}",), daemon=True).start()
+    signal.alarm(60)  # ends a test that hangs
+    handler.flush()
+
+
+def test_flush_is_silent_if_the_relay_is_gone(capfd: pytest.CaptureFixture[str]) -> None:
+    relay_end, _ = connect()
+    os.close(relay_end)
+    signal.signal(signal.SIGPIPE, signal.SIG_DFL)
+    handler.flush()
+    assert not _pipe.failed and capfd.readouterr().err == ""
