@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"bytes"
 	"cmp"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -40,6 +41,10 @@ func (w *writer) writeLocalRecord(g *commitGroup, body []byte, r *runState) erro
 	w.line = append(w.line, r.trailer...)
 	w.line = wire.AppendSeqEnd(w.line, next.lastSeq)
 	g.tally.add(w.line, wire.SummaryOf(w.line))
+	if g.merges && r != w.collectorRun { // a foreign record must not overtake the gathered ones either
+		g.hold(bytes.Clone(w.line), r)
+		return nil
+	}
 	return w.router.route(g, w.line, 1, r)
 }
 

@@ -37,12 +37,8 @@ func TestBatchWaitIsPassedOnOnlyIfSet(t *testing.T) {
 		}
 		worker := testutil.Value(publisher.ConfigFromEnv(env))
 		own := m.cfg.publisherConfig("own", publisher.Config{})
-		if worker.BatchWait != wait {
-			t.Errorf("got %v for a worker, want %v", worker.BatchWait, wait)
-		}
-		// Without a wait of its own, the master would gather records, and a crash would keep them from the files.
-		if want := max(wait, 5*time.Millisecond); own.BatchWait != want {
-			t.Errorf("got %v in the master, want %v", own.BatchWait, want)
+		if worker.BatchWait != wait || own.BatchWait != wait {
+			t.Errorf("got %v for a worker and %v in the master, want %v", worker.BatchWait, own.BatchWait, wait)
 		}
 		testutil.Must(t, m.Close(testutil.Context(t)))
 	}

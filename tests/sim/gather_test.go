@@ -1,14 +1,20 @@
 package sim
 
 import (
+	"encoding/json"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/private"
+	"github.com/logbraid/logbraid/internal/broker/destination"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -17,7 +23,7 @@ import (
 )
 
 // newGatherers makes the collector call as a master's does, and returns workers that may gather.
-func (w *world) newGatherers(n int) (workers []*worker) {
+func (w *world) newGatherers(n int, change ...func(*publisher.Config)) (workers []*worker) {
 	w.reconfigure(func(c *collector.Config) { private.Of(c).DrainNow = func() {} })
 	address := layout.StatePath(w.socket.dir, "address")
 	testutil.Must(w, os.WriteFile(address+".lock", nil, 0o600))
@@ -26,6 +32,9 @@ func (w *world) newGatherers(n int) (workers []*worker) {
 			c.NATS.URLFile = address
 			c.BufferDir = layout.StatePath(w.socket.dir, layout.BufferDir)
 			c.Buffer = 1 << 20
+			for _, apply := range change {
+				apply(c)
+			}
 		}))
 	}
 	return workers
@@ -51,6 +60,8 @@ func TestSteadyWorkerGathersUntilAnotherLogs(t *testing.T) {
 		}
 		for name, act := range map[string]func(){
 			"another's record": func() { rare.log(1) },
+			"EndGathering":     private.Of(steady.Publisher).EndGathering,
+			"64 KiB":           func() { steady.log(1, slog.String("padding", strings.Repeat("x", 64<<10))) },
 			"a warning":        func() { steady.Logger("sim").Warn("slow") },
 		} {
 			for steady.Stats().Buffered != 3 {
@@ -63,6 +74,96 @@ func TestSteadyWorkerGathersUntilAnotherLogs(t *testing.T) {
 	})
 }
 
+func withBatchWait(wait time.Duration) func(*publisher.Config) {
+	return func(c *publisher.Config) { c.BatchWait = wait }
+}
+
+// The rule is in package gather. This shows that a worker finds the facts for it.
+func TestWorkerGathersOnlyWhereItIsSafe(t *testing.T) {
+	inProcessOf := func(pid int) func(*publisher.Config) {
+		return func(c *publisher.Config) {
+			fromEnv := testutil.Value(publisher.ConfigFromEnv([]string{destination.MasterPIDVariable + "=" + strconv.Itoa(pid)}))
+			*private.Of(c) = *private.Of(&fromEnv)
+		}
+	}
+	for name, c := range map[string]struct {
+		change func(*publisher.Config)
+		want   bool
+	}{
+		"a master's child":         {inProcessOf(os.Getppid()), true},
+		"the master's own process": {inProcessOf(os.Getpid()), false},
+		"BATCH_WAIT=5ms":           {withBatchWait(defaultBatchWait), false},
+		"no master":                {func(c *publisher.Config) { c.NATS.URLFile = "" }, false},
+		"a directory of its own":   {func(c *publisher.Config) { c.BufferDir = t.TempDir() }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, "direct", "", func(w *world) {
+				if most := logSteadily(2*time.Second, w.newGatherers(1, c.change)...); most > 5 != c.want {
+					w.Errorf("the worker has held up to %d records, want gathering: %v", most, c.want)
+				}
+			})
+		})
+	}
+}
+
+// countLate returns how many records of the log are more than 10 ms older than one before them.
+func (w *world) countLate() (late int) {
+	var newest time.Time
+	for line := range strings.Lines(testutil.ReadFile(w, filepath.Join(w.socket.dir, layout.DefaultLog))) {
+		var r struct{ Time time.Time }
+		testutil.Must(w, json.Unmarshal([]byte(line), &r))
+		if r.Time.After(newest) {
+			newest = r.Time
+		} else if newest.Sub(r.Time) > 10*time.Millisecond {
+			late++
+		}
+	}
+	return late
+}
+
+func TestLongBatchWaitIsCalledToo(t *testing.T) {
+	for _, wait := range []time.Duration{50 * time.Millisecond, 100 * time.Millisecond, longBatchWait} {
+		for _, fsync := range []string{"never", "100ms"} { // by default, nothing would be gathered with the second
+			simulate(t, "direct", "", func(w *world) {
+				workers := w.newGatherers(4, withBatchWait(wait))
+				w.reconfigure(func(c *collector.Config) {
+					private.Of(c).DrainNow = func() {}
+					c.FSync = fsync
+				})
+				if most, want := logSteadily(3*time.Second, workers...), uint64(wait/(10*time.Millisecond)); most < want-1 || most > want+1 {
+					w.Errorf("BatchWait %v, FSync %s: a worker has held up to %d records, want %d", wait, fsync, most, want)
+				}
+				if took := workers[0].timeToDeliver(func() { workers[0].Logger("sim").Warn("slow") }); took > defaultBatchWait {
+					w.Errorf("BatchWait %v, FSync %s: a warning took %v", wait, fsync, took)
+				}
+				for range 30 { // too few to gather
+					workers[0].log(1)
+					time.Sleep(wait / 4)
+					workers[1].log(1)
+					time.Sleep(wait / 2)
+				}
+				w.flush(workers...)
+				if late := w.countLate(); late > 0 {
+					w.Errorf("BatchWait %v, FSync %s: %d records are out of order", wait, fsync, late)
+				}
+			})
+		}
+	}
+}
+
+// So it is with an older master, and in stream delivery.
+func TestLongBatchWaitHoldsIfTheCollectorDoesNotCall(t *testing.T) {
+	simulate(t, "direct", "", func(w *world) {
+		k := w.newGatherers(1, withBatchWait(100*time.Millisecond))[0]
+		logSteadily(2*time.Second, k)
+		w.reconfigure(nil)
+		logSteadily(2*time.Second, k)
+		if most := logSteadily(time.Second, k); most < 9 || most > 11 {
+			w.Errorf("the worker has held up to %d records, want those of 100 ms", most)
+		}
+	})
+}
+
 // A call repeats an acknowledgement. Whatever fails, no worker may release a record that the file lacks.
 func TestGatheringUnderRandomFaults(t *testing.T) {
 	for seed := range long.Or(uint64(4), 200) {
@@ -70,7 +171,7 @@ func TestGatheringUnderRandomFaults(t *testing.T) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			simulate(t, "direct", "", func(w *world) {
 				trial := &trial{world: w, rand: rand.New(rand.NewPCG(seed, 0))}
-				workers := w.newGatherers(3)
+				workers := w.newGatherers(3, withBatchWait([]time.Duration{0, 0, longBatchWait}[seed%3]))
 				for range 8 {
 					logSteadily(time.Second+trial.randomDuration(time.Second), workers...)
 					trial.failWhileGathering(workers)

@@ -52,7 +52,7 @@ func serveRemote(ctx context.Context, app string, requests <-chan byte, out *rep
 	cfg, env := relay.RemoteConfig(cfg)
 	began := time.Now()
 	deadline := began.Add(firstConnectionWait)
-	module, err := relay.StartPythonRelay(append(os.Environ(), env...), cfg.Diagnostics)
+	module, err := relay.StartPythonRelay(append(os.Environ(), env...), false, cfg.Diagnostics)
 	if err != nil {
 		return err
 	}

@@ -23,9 +23,10 @@ type PythonRelay struct{ backend *inProcessBackend }
 // IgnoreStopSignals makes this process ignore the signals that end a job, as a relay process does.
 func IgnoreStopSignals() { ignoreStopSignals() }
 
-// StartPythonRelay starts a relay in this process, with a publisher configured from env.
-func StartPythonRelay(env []string, log *slog.Logger) (*PythonRelay, error) {
-	l, err := openInProcess(spec{Env: env}, nil, log)
+// StartPythonRelay starts a relay in this process, with a publisher configured from env. endsWithCollector reports that a
+// crash of the script kills the collector too.
+func StartPythonRelay(env []string, endsWithCollector bool, log *slog.Logger) (*PythonRelay, error) {
+	l, err := openInProcess(spec{Env: env, EndsWithCollector: endsWithCollector}, nil, log)
 	if err != nil {
 		return nil, err
 	}
