@@ -23,6 +23,7 @@ type MasterSpec struct {
 	MaxBytes int64  // of the stream; 0: the product's default
 	Hub      string // URL of the hub that it joins as a leaf node; "": none
 	Port     int    // of the server; 0: the port of the last master on Dir, or any free one
+	Share    bool   // if another master has Dir, it becomes a standby
 }
 
 // A Master is pkg/embedded in a child process: a collector with a built-in NATS server. Its workers are children of the
@@ -52,13 +53,19 @@ func (m *Master) WorkerEnv(name string, more ...string) Option {
 	return Env(append(env, more...)...)
 }
 
+// WaitLeading waits until a standby has taken the directory over. Only then does it have a collector.
+func (m *Master) WaitLeading() {
+	m.t.Helper()
+	Until(m.t, "the standby to take over", func() bool { return m.RequestRaw("leads") == "true" })
+}
+
 func masterMain(r *Role) error {
 	var spec MasterSpec
 	if err := r.Spec(&spec); err != nil {
 		return err
 	}
 	m, err := embedded.Start(context.Background(), embedded.Config{
-		Dir: spec.Dir, App: "etl", Handlers: spec.Handlers, FSync: spec.FSync, Port: spec.Port, Hub: spec.Hub,
+		Dir: spec.Dir, App: "etl", Handlers: spec.Handlers, FSync: spec.FSync, Port: spec.Port, Hub: spec.Hub, Share: spec.Share,
 		Delivery: spec.Delivery, Stream: collector.StreamConfig{MaxBytes: spec.MaxBytes},
 		Diagnostics: slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	})
@@ -67,8 +74,11 @@ func masterMain(r *Role) error {
 	}
 	r.Ready(CollectorStart{PID: os.Getpid()})
 	return serve(r, func(word, rest string) (any, error) {
-		if word == "env" {
+		switch word {
+		case "env":
 			return m.WorkerEnv(rest), nil
+		case "leads":
+			return m.Collector() != nil, nil
 		}
 		return handleCollectorCommand(m.Collector(), word)
 	}, func() error { return m.Close(context.Background()) })
