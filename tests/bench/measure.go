@@ -20,8 +20,9 @@ func measures() []Measure {
 		{"tuning", "CPU time of logrus workers and their master with GOGC=400, and without the text file", tuning},
 		{"calls", "the cost of a log call, beside zerolog's, slog's and logrus's own", callCosts},
 		{"do", "the cost of a task in Go", taskCost},
-		{"latency", "from the log call to the line in the file, at 100 records/s", latency},
-		{"steady", "CPU time and bytes written at 0 to 1,000 records/s, with the default batch wait and with 100 ms", steady},
+		{"latency", "from the log call to the line in the file, at 25 records/s", latency},
+		{"steady", "CPU time and bytes written at 0 to 1,000 records/s, with the default batch wait and with 100 ms, beside -release", steady},
+		{"steady-latency", "latency and order at 100 records/s, where workers gather, beside -release", steadyLatency},
 		{"slowdown", "how much 100 records/s slow CPU-bound workers, with the same systems", slowdown},
 		{"kernel", "the CPU time of a system call and of a wake-up on this machine", kernelCosts},
 		{"readers", "what the open status page and \"logbraid logs -f\" cost the writer", readers},
@@ -66,7 +67,7 @@ func measures() []Measure {
 		{"release", "throughput beside that of -release", writeAgainstRelease},
 		{"release-direct", "throughput, start and end of Go workers without a master, beside those of -release", directAgainstRelease},
 		{"release-latency", "latency beside that of -release", latencyAgainstRelease},
-		{"release-steady", "CPU time and slowdown at everyday rates, beside those of -release", steadyAgainstRelease},
+		{"release-slowdown", "the slowdown of CPU-bound workers, beside that of -release", slowdownAgainstRelease},
 		{"release-calls", "call costs beside those of -release", callsAgainstRelease},
 	}
 }

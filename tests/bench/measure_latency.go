@@ -25,7 +25,7 @@ func latency(ctx context.Context, b *Bench) ([]Result, error) {
 
 // compareLatency runs the first contestant in turns with a peer. limit is the target for their ratio.
 func compareLatency(ctx context.Context, b *Bench, peer Contestant, limit float64) ([]Result, error) {
-	load := Load{Workers: 1, Records: 200, Pace: pace}
+	load := Load{Workers: 1, Records: 100, Pace: pace}
 	all := []Contestant{logbraidContestants()[0], peer}
 	p50 := make([][]float64, len(all))
 	for n := range b.Rounds + 1 {
@@ -48,12 +48,28 @@ func compareLatency(ctx context.Context, b *Bench, peer Contestant, limit float6
 		Pair: Pair{peer.Name, 1e3 * median(p50[0]), 1e3 * median(p50[1]), "ms"}}}, nil
 }
 
+// An arrival is a record that could be read from the file.
+type arrival struct {
+	calledAt  time.Time
+	latency   time.Duration
+	isWarning bool
+}
+
 func quantile(v []time.Duration, q float64) time.Duration {
 	return slices.Sorted(slices.Values(v))[int(q*float64(len(v)-1))]
 }
 
 // measureLatencies runs a contestant once and reports when each of its records could be read, besides the usual figure.
-func (b *Bench) measureLatencies(ctx context.Context, c Contestant, load Load) ([]time.Duration, Sample, error) {
+func (b *Bench) measureLatencies(ctx context.Context, c Contestant, load Load) (latencies []time.Duration, _ Sample, _ error) {
+	arrivals, f, err := b.measureArrivals(ctx, c, load)
+	for _, a := range arrivals {
+		latencies = append(latencies, a.latency)
+	}
+	return latencies, f, err
+}
+
+// measureArrivals runs a contestant once, and returns its records in the order of the file.
+func (b *Bench) measureArrivals(ctx context.Context, c Contestant, load Load) ([]arrival, Sample, error) {
 	one := *b
 	one.Load = load
 	w := &watcher{want: load.Total(), found: make(chan string, 1), done: make(chan error, 1)}
@@ -61,7 +77,8 @@ func (b *Bench) measureLatencies(ctx context.Context, c Contestant, load Load) (
 	go w.run()
 	f, err := one.runOnce(ctx, c)
 	close(w.found)
-	return w.latencies, f, errors.Join(err, <-w.done)
+	err = errors.Join(err, <-w.done)
+	return w.arrivals, f, err
 }
 
 // stallTimeout is how long a file may stay as it is before its watcher gives up.
@@ -69,10 +86,10 @@ const stallTimeout = 20 * time.Second
 
 // A watcher follows one file.
 type watcher struct {
-	want      int
-	found     chan string // the file, once
-	latencies []time.Duration
-	done      chan error
+	want     int
+	found    chan string // the file, once
+	arrivals []arrival
+	done     chan error
 }
 
 func (w *watcher) run() {
@@ -101,7 +118,7 @@ func (w *watcher) follow(file string) error {
 	}
 	var rest []byte
 	buf, events := make([]byte, 64<<10), make([]byte, 4<<10)
-	for len(w.latencies) < w.want {
+	for len(w.arrivals) < w.want {
 		n, err := f.Read(buf)
 		if n == 0 && errors.Is(err, io.EOF) {
 			ready, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, int(stallTimeout.Milliseconds()))
@@ -109,7 +126,7 @@ func (w *watcher) follow(file string) error {
 				continue
 			}
 			if ready == 0 {
-				return fmt.Errorf("%s has %d of %d records and does not grow", file, len(w.latencies), w.want)
+				return fmt.Errorf("%s has %d of %d records and does not grow", file, len(w.arrivals), w.want)
 			}
 			if _, err := unix.Read(fd, events); err != nil {
 				return fmt.Errorf("wait for %s: %w", file, err)
@@ -128,7 +145,8 @@ func (w *watcher) follow(file string) error {
 			}
 			rest = after
 			if at, ok := job.CalledAt(line); ok {
-				w.latencies = append(w.latencies, now.Sub(at))
+				_, i, _, _ := job.Find(line)
+				w.arrivals = append(w.arrivals, arrival{at, now.Sub(at), job.IsWarning(i)})
 			}
 		}
 	}

@@ -13,7 +13,7 @@ const slowdownRate = 100
 // cost of cache misses.
 func slowdown(ctx context.Context, b *Bench) ([]Result, error) {
 	busy := b.withBusyWorkers()
-	row := steadyGoRow(busy, slowdownRate, noLimit)
+	row := steadyGoRow(busy, slowdownRate, noLimit, "")
 	percent, err := busy.slowdowns(ctx, steadyHeadings[:], row.runs[:])
 	if err != nil {
 		return nil, err
