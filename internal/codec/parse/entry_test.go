@@ -1,9 +1,13 @@
 package parse
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const (
@@ -121,16 +125,57 @@ func TestLiveOutputHasNoEntries(t *testing.T) {
 }
 
 func TestSteadyPrintsDoNotHoldBackAnError(t *testing.T) {
-	var emitted []string
-	f := NewFileParser(func() time.Time { return noon }, func(line []byte) { emitted = append(emitted, string(line)) })
-	for _, text := range []string{errorEntry + "step 1\n", "step 2\n"} {
-		if len(emitted) > 0 {
-			t.Errorf("got %q at the first poll, want the error to wait for its text", emitted)
+	for _, step := range []string{"step\n", "step:\n", "# step\n", "  step\n", "\n"} {
+		for _, entry := range []string{errorEntry, errorEntry + caughtTraceback, strings.TrimSpace(errorEntry) + ":\n"} {
+			polls := pollFile(t, entry+step, step)
+			if len(polls[0]) > 0 || len(polls[1]) == 0 || !strings.Contains(polls[1][0].Msg, "order failed") {
+				t.Errorf("got %q and %q, want the error at the second poll, for %q after:\n%s",
+					outline(polls[0]), outline(polls[1]), step, entry)
+			}
 		}
+	}
+}
+
+func TestPollsOfAnEntry(t *testing.T) {
+	const frame = "\tat shop.Cart.add(Cart.java:31)\n"
+	for _, c := range []struct {
+		name  string
+		texts []string
+		want  []string
+	}{
+		{"prints", []string{errorEntry + "step 1\n", "step 2\n"}, []string{"", "error info"}},
+		{"text", []string{errorEntry + "no card\n", ""}, []string{"", "error+1"}},
+		{"half a print", []string{errorEntry + "step 1\nste", ""}, []string{"", "error"}},
+		{"half a frame", []string{errorEntry + javaException + "\ta", "", "", frame[2:], ""}, []string{"", "", "", "", "error+3"}},
+		{"slow trace", []string{errorEntry + javaException, frame, frame, ""}, []string{"", "", "", "error+4"}},
+	} {
+		for i, records := range pollFile(t, c.texts...) {
+			if got := outline(records); got != c.want[i] {
+				t.Errorf("%s: got %q at poll %d, want %q", c.name, got, i+1, c.want[i])
+			}
+		}
+	}
+}
+
+// pollFile reads a file as a follower does, which finds the next of texts at each poll. It returns the records of each poll.
+func pollFile(t *testing.T, texts ...string) [][]record.Record {
+	var polls [][]record.Record
+	var records []record.Record
+	f := NewFileParser(func() time.Time { return noon }, func(line []byte) {
+		r, err := record.Parse(slices.Clone(line))
+		testutil.Must(t, err)
+		records = append(records, r)
+	})
+	for _, text := range texts {
+		records = nil
 		f.Feed([]byte(text))
-		f.ReleasePrints()
+		f.StopBuffering()
+		if text == "" {
+			f.Flush()
+		} else {
+			f.ReleasePrints()
+		}
+		polls = append(polls, records)
 	}
-	if len(emitted) == 0 || !strings.Contains(emitted[0], "order failed") || strings.Contains(emitted[0], "step") {
-		t.Errorf("got %q at the second poll, want the error without the prints", emitted)
-	}
+	return polls
 }
