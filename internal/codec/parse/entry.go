@@ -28,6 +28,9 @@ func (j *joiner) advanceEntry(line []byte, k lineKind) lineKind {
 	indentedAfterTentative := k == continuation && j.tentativeCount > 0 && isSpace(line[0])
 	mayBeLoose := k == unrelated || j.hasLooseText || indentedAfterTentative
 	switch {
+	case beginsCrash(line):
+		j.confirmLooseText()
+		return unrelated
 	case inFrames, !mayBeLoose:
 		return k
 	case k == frameLine && !hasPrefix(trimIndent(line), "^"): // a caret may mark a place in an SQL statement
@@ -54,24 +57,26 @@ func (j *joiner) mayConfirm(line []byte) bool {
 	return j.inException || isException(line)
 }
 
+// beginsCrash reports whether a line begins the report of a crashed process or thread. kindOf may take it for a part of a trace.
+func beginsCrash(line []byte) bool {
+	isGo := hasPrefix(line, "fatal error: ") || hasPrefix(line, "runtime: ")
+	return isGo || hasPrefix(line, "Exception in thread ") || hasPrefix(line, "Exception ignored") || isProcessHeader(line)
+}
+
 // scriptLocation matches the forms of V8's "file:line" that isScriptLocation does not.
 var scriptLocation = lazyregexp.New(`^(node:\S+|\S+\.[cm]?[jt]s):\d+$`)
 
-// beginsRecord reports whether a line of kind k has a head, or is the first line of a crash.
+// beginsRecord reports whether a line of kind k has a head, or begins a trace of its own.
 func (j *joiner) beginsRecord(line []byte, k lineKind) bool {
 	if isBlank(line) || isSpace(line[0]) && k != unrelated {
 		return false
 	}
 	h := j.readHead(line)
 	switch {
-	case h.hasTime, h.matchedShape, h.isLogfmt, hasPrefix(line, `{"`), j.hasTimestampGap():
+	case h.hasTime, h.matchedShape, h.isLogfmt, hasPrefix(line, `{"`), j.hasTimestampGap(), j.beginsSeparateTraceback(line):
 		return true
 	case h.level != 0:
 		return !isException(line)
-	case string(line) == tracebackHeader:
-		return j.isTrace && !chainsTraceback(j.prev)
-	case hasPrefix(line, "Exception in thread "), hasPrefix(line, "Exception ignored"), isProcessHeader(line):
-		return true
 	}
 	_, isRequest := readAccessLogEntry(line)
 	return isRequest || isScriptLocation(line) || scriptLocation.Match(line)

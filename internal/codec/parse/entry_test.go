@@ -17,6 +17,14 @@ const (
 
 	caughtTraceback = tracebackHeader + "\n  File \"shop.py\", line 5, in order\n    pay()\nValueError: no card\n"
 	javaException   = "java.io.IOException: cart is closed\n\tat shop.Cart.add(Cart.java:31)\n"
+	uncaughtGroup   = groupHeader + `
+  |   File "shop.py", line 9, in <module>
+  |     asyncio.run(main())
+  | ExceptionGroup: unhandled errors in a TaskGroup (1 sub-exception)
+  +-+---------------- 1 ----------------
+    | KeyError: 7
+    +------------------------------------
+`
 )
 
 func checkFileOutline(t *testing.T, text, want string) {
@@ -53,23 +61,32 @@ func TestChainedCrashAfterWarningIsItsOwnRecord(t *testing.T) {
 	checkFileOutline(t, warnEntry+caughtTraceback+"DETAIL: expired\n"+chain+uncaught, "warn error+12")
 	checkFileOutline(t, warnEntry+caughtTraceback+chain+caughtTraceback+infoEntry, "warn+11 info")
 	checkFileOutline(t, errorEntry+caughtTraceback+chain+uncaught+infoEntry, "error+11 info")
+	checkFileOutline(t, warnEntry+caughtTraceback+chain+uncaughtGroup, "warn error+14")
+	byLoguru := strings.Replace(uncaught, "\n", "\n\n", 1)
+	checkFileOutline(t, warnEntry+caughtTraceback+chain+byLoguru, "warn+12")
 }
 
 func TestCrashAfterEntryIsItsOwnRecord(t *testing.T) {
 	for _, c := range []struct{ name, crash, want string }{
 		{"Python", tracebackHeader + "\n  File \"shop.py\", line 9, in <module>\n    main()\nKeyError: 7\n", "error+4"},
+		{"group", uncaughtGroup, "error+7"},
 		{"thread", "Exception in thread Thread-1:\n" + caughtTraceback, "error+5"},
 		{"process", "Process Worker-1:\n" + caughtTraceback, "error+5"},
 		{"finalizer", "Exception ignored in: <function close>\n" + caughtTraceback, "error+5"},
 		{"panic", "panic: no card\n\ngoroutine 1 [running]:\nmain.main()\n\t/srv/main.go:9 +0x1d\n", "fatal+3"},
 		{"Go's runtime", "fatal error: deadlock\n\ngoroutine 1 [running]:\nmain.main()\n\t/srv/main.go:9 +0x1d\n", "fatal+3"},
+		{"Java with a colon", `Exception in thread "main" shop.Refused: no card:` + "\n\tat shop.Cart.add(Cart.java:31)\n", "error+1"},
 		{"Java", `Exception in thread "main" ` + javaException, "error+1"},
 		{"Node", "/srv/shop.js:3\n  pay()\n  ^\n\nTypeError: no card\n    at order (/srv/shop.js:3:1)\n", "error+6"},
 		{"Node's module", "file:///srv/shop.mjs:3\n  pay()\n  ^\n\nTypeError: no card\n    at file:///srv/shop.mjs:3:1\n", "error+6"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			for _, entry := range []string{warnEntry, errorEntry, warnEntry + caughtTraceback, errorEntry + caughtTraceback} {
-				text := entry + "3 orders left\n" + c.crash
+			before := []string{errorEntry + "3 orders left\n"}
+			for _, entry := range []string{warnEntry, warnEntry + caughtTraceback, warnEntry + javaException, errorEntry + caughtTraceback} {
+				before = append(before, entry, entry+"\n", entry+"3 orders left\n", "hello\n"+entry+"3 orders left\n")
+			}
+			for _, text := range before {
+				text += c.crash
 				records := parseFile(t, text, noon, len(text))
 				if got := outline(records[len(records)-1:]); got != c.want {
 					t.Errorf("the last record is %q, want %q for:\n%s", got, c.want, text)

@@ -96,8 +96,7 @@ func (j *joiner) kindOf(line []byte) lineKind {
 		}
 	}
 	switch {
-	case j.isTrace && string(line) == tracebackHeader && !chainsTraceback(j.prev),
-		!j.isTrace && j.tentativeCount > 0 && beginsException(line):
+	case j.beginsSeparateTraceback(line), !j.isTrace && j.tentativeCount > 0 && beginsException(line):
 		return unrelated // a separate trace
 	case j.isTrace && isRegisterLine(line), j.isTrace && j.isPythonException(line):
 		return continuation
@@ -121,6 +120,15 @@ func (j *joiner) beginsTraceback(line []byte) bool {
 		return true
 	}
 	return hasSuffix(line, "RemoteTraceback: ") && (j.expectsTrace || j.delimitsCrashes)
+}
+
+// beginsSeparateTraceback reports whether a line begins a Python traceback that is not chained to the open block's trace.
+func (j *joiner) beginsSeparateTraceback(line []byte) bool {
+	return j.isTrace && isTracebackHeader(line) && !chainsTraceback(j.prev)
+}
+
+func isTracebackHeader(line []byte) bool {
+	return string(line) == tracebackHeader || string(line) == groupHeader
 }
 
 // chainsTraceback reports whether a line is the one that Python prints between the tracebacks of chained exceptions.
@@ -159,7 +167,7 @@ func (j *joiner) mayBeException(line []byte) bool {
 func (j *joiner) kindOfIndented(line []byte) lineKind {
 	text := trimIndent(line)
 	switch {
-	case j.mayBeCrash(text), levelOfTAP(line) != 0:
+	case j.mayBeCrash(text), j.beginsSeparateTraceback(line), levelOfTAP(line) != 0:
 		return unrelated
 	case j.isStderr && isShellTrace(j.message): // the command's output must not become info
 		return unrelated

@@ -10,7 +10,8 @@ import (
 
 const (
 	tracebackHeader = "Traceback (most recent call last):"
-	stackInfoHeader = "Stack (most recent call last):" // of stack_info, where nothing was raised
+	groupHeader     = "  + Exception Group " + tracebackHeader // of the outermost ExceptionGroup
+	stackInfoHeader = "Stack (most recent call last):"         // of stack_info, where nothing was raised
 )
 
 // startBlock begins the record of a block. The first line is its message, and the others are its stack. If the first line of
