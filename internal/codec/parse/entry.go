@@ -38,7 +38,7 @@ func (j *joiner) advanceEntry(line []byte, k lineKind) lineKind {
 			return frameLine
 		}
 		return unrelated
-	case !j.mayConfirm(line):
+	case !j.mayConfirm(line), len(j.rest) > j.maxBytes:
 		return unrelated
 	case j.beginsRecord(line, k):
 		j.confirmLooseText()
@@ -84,7 +84,8 @@ func (j *joiner) beginsRecord(line []byte, k lineKind) bool {
 
 // ownsFrame reports whether a frame that follows loose text belongs to the entry, and not to a crash or a printed trace.
 func (j *joiner) ownsFrame(line []byte) bool {
-	if j.isTrace || hasPrefix(line, "\tat ") { // the next traceback of a chain, or Java, whose crash has a head
+	continuesChain := j.isTrace && (isTracebackHeader(j.prev) || isTracebackHeader(line))
+	if continuesChain || hasPrefix(line, "\tat ") { // Java's crash has a head
 		return true
 	}
 	return j.takesText() && !isTopLevelFrame(line)
@@ -99,9 +100,10 @@ func (j *joiner) takesText() bool {
 	return j.head.level >= record.Error || j.afterException
 }
 
-// confirmLooseText is called at the end of a block. It confirms the loose text of an entry that takes text.
+// confirmLooseText is called at the end of a block. It confirms the loose text of an entry that takes text, and the
+// lines that have waited in vain for its first frame, such as the brace that closes an indented object.
 func (j *joiner) confirmLooseText() {
-	if j.hasLooseText && j.takesText() {
+	if j.takesText() && (j.hasLooseText || !j.isTrace) {
 		j.confirmedLen = max(j.confirmedLen, len(bytes.TrimRight(j.rest, " \t\n")))
 		j.rest, j.tentativeCount = j.rest[:j.confirmedLen], 0
 	}

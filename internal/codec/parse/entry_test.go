@@ -102,6 +102,7 @@ func TestPrintedTraceAfterEntryIsItsOwnRecord(t *testing.T) {
 		{"Java after a print", warnEntry + "3 orders left\n" + javaException, "warn info error+1"},
 		{"Node after a warning", warnEntry + "TypeError: no card\n    at order (/srv/shop.js:3:1)\n", "warn error+1"},
 		{"file with prints", "hello\n" + errorEntry + "3 orders left\n" + caughtTraceback, "info error info error+4"},
+		{"data like a frame", "hello\n" + errorEntry + caughtTraceback + "Compose(\n    ToTensor()\n", "info error+4 info+1"},
 		{"second traceback", errorEntry + caughtTraceback + caughtTraceback, "error+4 error+4"},
 	} {
 		t.Run(c.name, func(t *testing.T) { checkFileOutline(t, c.text, c.want) })
@@ -115,6 +116,9 @@ func TestEntryKeepsItsText(t *testing.T) {
 		{"warning's exception", warnEntry + caughtTraceback + "number\n  is missing\n", "warn+6"},
 		{"statement", errorEntry + caughtTraceback + statement + "\n" + infoEntry, "error+8 info"},
 		{"message", errorEntry + strings.Repeat("no card\n", 20) + infoEntry, "error+20 info"},
+		{"object", errorEntry + "{\n  \"card\": null\n}\n" + errorEntry + "  card: null\n}\n" + infoEntry, "error+3 error+2 info"},
+		{"heading", errorEntry + "# no card\n" + errorEntry + "Missing fields:\n", "error+1 error+1"},
+		{"too large", errorEntry + strings.Repeat(strings.Repeat("x", maxFileRecordBytes/3)+"\n", 3), "error info info info"},
 		{"after info", infoEntry + "3 orders left\n", "info info"},
 		{"after a warning", warnEntry + "3 orders left\n", "warn info"},
 		{"after frames", errorEntry + javaException + "3 orders left\n", "error+2 info"},
