@@ -31,6 +31,8 @@ func (j *joiner) advanceEntry(line []byte, k lineKind) lineKind {
 	case beginsCrash(line):
 		j.confirmLooseText()
 		return unrelated
+	case k == unrelated && j.mayPrecedeGoFrame(line):
+		return tentative
 	case inFrames, !mayBeLoose:
 		return k
 	case k == frameLine && !hasPrefix(trimIndent(line), "^"): // a caret may mark a place in an SQL statement
@@ -49,12 +51,25 @@ func (j *joiner) advanceEntry(line []byte, k lineKind) lineKind {
 }
 
 // mayConfirm reports whether a later line could confirm this one as loose text. Unless the entry takes text, the line must be
-// in a chain of tracebacks, or in an exception that follows the entry directly.
+// in a chain of tracebacks, or in an exception or Go frame that follows the entry directly.
 func (j *joiner) mayConfirm(line []byte) bool {
 	if j.takesText() || j.isTrace || isBlank(line) {
 		return true
 	}
-	return j.inException || isException(line)
+	return j.inException || isException(line) || j.lineCount == 1 && isFunctionName(line)
+}
+
+// mayPrecedeGoFrame reports whether a line begins what debug.Stack returns, directly after the entry, or names the next function
+// in an error that was formatted with %+v.
+func (j *joiner) mayPrecedeGoFrame(line []byte) bool {
+	if j.lineCount == 1 {
+		return hasPrefix(line, "goroutine ") && hasSuffix(line, " [running]:")
+	}
+	return isGoPosition(j.prev) && isFunctionName(line)
+}
+
+func isGoPosition(line []byte) bool {
+	return hasPrefix(line, "\t") && (bytes.Contains(line, []byte(".go:")) || bytes.Contains(line, []byte(".s:")))
 }
 
 // beginsCrash reports whether a line begins the report of a crashed process or thread. kindOf may take it for a part of a trace.
@@ -85,7 +100,8 @@ func (j *joiner) beginsRecord(line []byte, k lineKind) bool {
 // ownsFrame reports whether a frame that follows loose text belongs to the entry, and not to a crash or a printed trace.
 func (j *joiner) ownsFrame(line []byte) bool {
 	continuesChain := j.isTrace && (isTracebackHeader(j.prev) || isTracebackHeader(line))
-	if continuesChain || hasPrefix(line, "\tat ") { // Java's crash has a head
+	isGo := j.lineCount == 2 && isGoPosition(line)
+	if continuesChain || isGo || hasPrefix(line, "\tat ") { // a crash of Go or Java has a head
 		return true
 	}
 	return j.takesText() && !isTopLevelFrame(line)

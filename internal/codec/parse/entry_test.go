@@ -17,6 +17,7 @@ const (
 
 	caughtTraceback = tracebackHeader + "\n  File \"shop.py\", line 5, in order\n    pay()\nValueError: no card\n"
 	javaException   = "java.io.IOException: cart is closed\n\tat shop.Cart.add(Cart.java:31)\n"
+	goFrames        = "main.order\n\t/srv/main.go:9\nruntime.goexit\n\t/go/src/runtime/asm_amd64.s:1700\n"
 	uncaughtGroup   = groupHeader + `
   |   File "shop.py", line 9, in <module>
   |     asyncio.run(main())
@@ -48,6 +49,9 @@ func TestEntryKeepsItsTrace(t *testing.T) {
 		{"chain", "hello\n" + errorEntry + caughtTraceback + "DETAIL: expired\n" + chain + caughtTraceback, "info error+12"},
 		{"Spring Boot", "banner\n" + errorEntry + "\n" + javaException + "\n" + infoEntry, "info error+2 info"},
 		{"Java warning", warnEntry + javaException + warnEntry + "\n" + javaException, "warn+2 warn+2"},
+		{"Go's stack", warnEntry + "goroutine 7 [running]:\nmain.order()\n\t/srv/main.go:9 +0x1d\n" + infoEntry, "warn+3 info"},
+		{"Go's error", "hello\n" + warnEntry + goFrames + errorEntry + goFrames + "result.txt\n", "info warn+4 error+4 info"},
+		{"Node", errorEntry + "TypeError: no card\n    at order (/srv/shop.js:3:1)\n" + infoEntry, "error+2 info"},
 		{"Java detail", errorEntry + "java.sql.SQLException: no table\n  Position: 7\n\tat shop.Db.get(Db.java:9)\n", "error+3"},
 	} {
 		t.Run(c.name, func(t *testing.T) { checkFileOutline(t, c.text, c.want) })
@@ -82,7 +86,10 @@ func TestCrashAfterEntryIsItsOwnRecord(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			before := []string{errorEntry + "3 orders left\n"}
-			for _, entry := range []string{warnEntry, warnEntry + caughtTraceback, warnEntry + javaException, errorEntry + caughtTraceback} {
+			for _, entry := range []string{
+				warnEntry, warnEntry + "result.txt\n", warnEntry + caughtTraceback, warnEntry + javaException, warnEntry + goFrames,
+				errorEntry + caughtTraceback,
+			} {
 				before = append(before, entry, entry+"\n", entry+"3 orders left\n", "hello\n"+entry+"3 orders left\n")
 			}
 			for _, text := range before {
