@@ -22,8 +22,19 @@ func (j *joiner) beginsEntry() bool {
 	return isLogged && !j.head.isLogfmt && !j.isGinPanic
 }
 
+// announcesText reports whether the block that has just been opened is a file's log line whose message goes on in the next lines.
+// It ends in a colon, or in the separator after its head because the message begins with a newline. Those lines do not show that
+// the file has prints. An error takes such lines, so that any that it leaves are prints.
+func (j *joiner) announcesText() bool {
+	if !j.fromFile || j.head.level >= record.Error {
+		return false
+	}
+	return hasSuffix(j.message, ":") || hasSuffix(j.message, ": ") || hasSuffix(j.message, " - ") || hasSuffix(j.message, " | ")
+}
+
 // advanceEntry takes the open entry's next line, to which kindOf gave the kind k. It returns the kind that applies instead.
 func (j *joiner) advanceEntry(line []byte, k lineKind) lineKind {
+	j.hasMyBatisText = j.hasMyBatisText || hasPrefix(line, "### Error ")
 	inFrames := j.isTrace && !j.afterException
 	indentedAfterTentative := k == continuation && j.tentativeCount > 0 && isSpace(line[0])
 	mayBeLoose := k == unrelated || j.hasLooseText || indentedAfterTentative
@@ -51,9 +62,9 @@ func (j *joiner) advanceEntry(line []byte, k lineKind) lineKind {
 }
 
 // mayConfirm reports whether a later line could confirm this one as loose text. Unless the entry takes text, the line must be
-// in a chain of tracebacks, or in an exception or Go frame that follows the entry directly.
+// in a chain of tracebacks, in the text of a MyBatis error, or in an exception or Go frame that follows the entry directly.
 func (j *joiner) mayConfirm(line []byte) bool {
-	if j.takesText() || j.isTrace || isBlank(line) {
+	if j.takesText() || j.isTrace || j.hasMyBatisText || isBlank(line) {
 		return true
 	}
 	return j.inException || isException(line) || j.lineCount == 1 && isFunctionName(line)

@@ -137,6 +137,34 @@ func TestEntryKeepsItsText(t *testing.T) {
 	}
 }
 
+func TestMultilineMessageIsNoPrint(t *testing.T) {
+	const head = "2026-12-22 10:00:00,100 INFO shop"
+	const later = errorEntry + "future: <Task finished>\n" + caughtTraceback
+	for _, c := range []struct{ name, text, want string }{
+		{"Spring Boot", head + " : \n\nThe shop is open.\nPort 80\n" + later, "info info info error+5"},
+		{"Logback", head + " - \n------\n" + later, "info info error+5"},
+		{"columns", head + " | \n------\n" + later, "info info error+5"},
+		{"colon", head + " prices:\ntea 3\n\ncake 4\n" + later, "info info error+5"},
+		{"later print", head + " - \n------\n" + infoEntry + "hello\n" + later, "info info info info error info error+4"},
+		{"earlier print", "hello\n" + head + " - \n------\n" + later, "info info info error info error+4"},
+	} {
+		t.Run(c.name, func(t *testing.T) { checkFileOutline(t, c.text, c.want) })
+	}
+}
+
+func TestMyBatisErrorKeepsItsTraceInAFileWithPrints(t *testing.T) {
+	text := "### Error in a query\n### SQL: select\n" + strings.Repeat("price,\n", 10) + "; no such table\n"
+	const frame = "\tat shop.Db.get(Db.java:9)\n"
+	for _, c := range []struct{ name, text, want string }{
+		{"in the message", errorEntry + text + "\n" + javaException, "info error+16"},
+		{"in the exception", warnEntry + "\nshop.QueryException: \n" + text + frame, "info warn+15"},
+		{"in both", errorEntry + text + "shop.QueryException: \n" + text + frame + "3 orders left\n", "info error+28 info"},
+		{"no trace", errorEntry + "### Error in a query\n3 orders left\n" + infoEntry, "info error info info info"},
+	} {
+		t.Run(c.name, func(t *testing.T) { checkFileOutline(t, "hello\n"+c.text, c.want) })
+	}
+}
+
 func TestLooseTextStaysInOrderAmongSources(t *testing.T) {
 	text := stampLines("web-1 | ", warnEntry+"3 orders left\n") + stampLines("db-1  | ", errorEntry+infoEntry)
 	if got, want := outline(parseFile(t, text, noon, 7)), "warn info error info"; got != want {
