@@ -67,7 +67,8 @@ func (j *joiner) mayConfirm(line []byte) bool {
 	if j.takesText() || j.isTrace || j.hasMyBatisText || isBlank(line) {
 		return true
 	}
-	return j.inException || isException(line) || j.lineCount == 1 && isFunctionName(line)
+	followsEntry := isBlank(j.rest[j.confirmedLen:])
+	return j.inException || followsEntry && (isException(line) || isFunctionName(line))
 }
 
 // mayPrecedeGoFrame reports whether a line begins what debug.Stack returns, directly after the entry, or names the next function
@@ -76,7 +77,7 @@ func (j *joiner) mayPrecedeGoFrame(line []byte) bool {
 	if j.lineCount == 1 {
 		return hasPrefix(line, "goroutine ") && hasSuffix(line, " [running]:")
 	}
-	return isGoPosition(j.prev) && isFunctionName(line)
+	return isGoPosition(j.prev) && isFunctionName(line) && bytes.IndexByte(line, ':') < 0
 }
 
 func isGoPosition(line []byte) bool {

@@ -107,6 +107,8 @@ func TestPrintedTraceAfterEntryIsItsOwnRecord(t *testing.T) {
 	for _, c := range []struct{ name, text, want string }{
 		{"after a warning", warnEntry + "3 orders left\n" + caughtTraceback, "warn info error+4"},
 		{"Java after a print", warnEntry + "3 orders left\n" + javaException, "warn info error+1"},
+		{"Java after a word", warnEntry + "result.txt\n" + javaException, "warn info error+1"},
+		{"Java after a heading", "hello\n" + errorEntry + "Orders:\n" + javaException, "info error info error+1"},
 		{"Node after a warning", warnEntry + "TypeError: no card\n    at order (/srv/shop.js:3:1)\n", "warn error+1"},
 		{"file with prints", "hello\n" + errorEntry + "3 orders left\n" + caughtTraceback, "info error info error+4"},
 		{"data like a frame", "hello\n" + errorEntry + caughtTraceback + "Compose(\n    ToTensor()\n", "info error+4 info+1"},
