@@ -1,13 +1,10 @@
 package parse
 
 import (
-	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/logbraid/logbraid/pkg/record"
-	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const (
@@ -85,7 +82,10 @@ func TestCrashAfterEntryIsItsOwnRecord(t *testing.T) {
 		{"Node's module", "file:///srv/shop.mjs:3\n  pay()\n  ^\n\nTypeError: no card\n    at file:///srv/shop.mjs:3:1\n", "error+6"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			before := []string{errorEntry + "3 orders left\n"}
+			var before []string
+			if c.crash != uncaughtGroup { // its header is a frame, which joins the error
+				before = append(before, errorEntry+"3 orders left\n")
+			}
 			for _, entry := range []string{
 				warnEntry, warnEntry + "result.txt\n", warnEntry + caughtTraceback, warnEntry + javaException, warnEntry + goFrames,
 				errorEntry + caughtTraceback,
@@ -108,7 +108,7 @@ func TestPrintedTraceAfterEntryIsItsOwnRecord(t *testing.T) {
 		{"after a warning", warnEntry + "3 orders left\n" + caughtTraceback, "warn info error+4"},
 		{"Java after a print", warnEntry + "3 orders left\n" + javaException, "warn info error+1"},
 		{"Java after a word", warnEntry + "result.txt\n" + javaException, "warn info error+1"},
-		{"Java after a heading", "hello\n" + errorEntry + "Orders:\n" + javaException, "info error info error+1"},
+		{"Java after a heading", "hello\n" + errorEntry + "Orders:\n" + javaException, "info error error+3"},
 		{"Node after a warning", warnEntry + "TypeError: no card\n    at order (/srv/shop.js:3:1)\n", "warn error+1"},
 		{"file with prints", "hello\n" + errorEntry + "3 orders left\n" + caughtTraceback, "info error info error+4"},
 		{"data like a frame", "hello\n" + errorEntry + caughtTraceback + "Compose(\n    ToTensor()\n", "info error+4 info+1"},
@@ -219,11 +219,7 @@ func TestPollsOfAnEntry(t *testing.T) {
 func pollFile(t *testing.T, texts ...string) [][]record.Record {
 	var polls [][]record.Record
 	var records []record.Record
-	f := NewFileParser(func() time.Time { return noon }, func(line []byte) {
-		r, err := record.Parse(slices.Clone(line))
-		testutil.Must(t, err)
-		records = append(records, r)
-	})
+	f := newCollectingParser(t, noon, &records)
 	for _, text := range texts {
 		records = nil
 		f.Feed([]byte(text))

@@ -12,15 +12,20 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// parseFile returns the records of a file with the given modification time, read in pieces of size bytes.
-func parseFile(t *testing.T, text string, modTime time.Time, size int) (records []record.Record) {
-	f := NewFileParser(func() time.Time { return modTime }, func(line []byte) {
+// newCollectingParser returns a parser that appends its records to records.
+func newCollectingParser(t *testing.T, modTime time.Time, records *[]record.Record) *FileParser {
+	return NewFileParser(func() time.Time { return modTime }, func(line []byte) {
 		r, err := record.Parse(slices.Clone(line))
 		if err != nil {
 			t.Fatalf("%s: %v", line, err)
 		}
-		records = append(records, r)
+		*records = append(*records, r)
 	})
+}
+
+// parseFile returns the records of a file with the given modification time, read in pieces of size bytes.
+func parseFile(t *testing.T, text string, modTime time.Time, size int) (records []record.Record) {
+	f := newCollectingParser(t, modTime, &records)
 	for piece := range slices.Chunk([]byte(text), size) {
 		f.Feed(piece)
 	}
