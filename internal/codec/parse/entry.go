@@ -90,8 +90,9 @@ func beginsCrash(line []byte) bool {
 	return isGo || hasPrefix(line, "Exception in thread ") || hasPrefix(line, "Exception ignored") || isProcessHeader(line)
 }
 
-// scriptLocation matches the forms of V8's "file:line" that isScriptLocation does not.
-var scriptLocation = lazyregexp.New(`^(node:\S+|\S+\.[cm]?[jt]s):\d+$`)
+// runtimeLocation matches the forms of V8's "file:line" that isScriptLocation does not, and a Python warning that readHead does
+// not recognize: "<string>:5: RuntimeWarning: ".
+var runtimeLocation = lazyregexp.New(`^(node:\S+|\S+\.[cm]?[jt]s):\d+$|^<[^>]+>:\d+: \w+Warning: `)
 
 // beginsRecord reports whether a line of kind k has a head, or begins a trace of its own.
 func (j *joiner) beginsRecord(line []byte, k lineKind) bool {
@@ -106,7 +107,7 @@ func (j *joiner) beginsRecord(line []byte, k lineKind) bool {
 		return !isException(line)
 	}
 	_, isRequest := readAccessLogEntry(line)
-	return isRequest || isScriptLocation(line) || scriptLocation.Match(line)
+	return isRequest || isScriptLocation(line) || runtimeLocation.Match(line)
 }
 
 // ownsFrame reports whether a frame that follows loose text belongs to the entry, and not to a crash or a printed trace.

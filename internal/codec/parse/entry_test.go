@@ -133,6 +133,7 @@ func TestEntryKeepsItsText(t *testing.T) {
 		{"after frames", errorEntry + javaException + "3 orders left\n", "error+2 info"},
 		{"file with prints", "hello\n" + errorEntry + caughtTraceback + "3 orders left\n", "info error+4 info"},
 		{"too long", errorEntry + strings.Repeat("next\n", maxTextLines+1), "error" + strings.Repeat(" info", maxTextLines+1)},
+		{"Python's warning", errorEntry + "<stdin>:1: UserWarning: old card\n", "error info"},
 		{"request", errorEntry + `10.0.0.7 - - [22/Dec/2026:10:00:03 +0100] "GET / HTTP/1.1" 200 1` + "\n", "error info"},
 	} {
 		t.Run(c.name, func(t *testing.T) { checkFileOutline(t, c.text, c.want) })
