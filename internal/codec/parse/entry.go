@@ -2,6 +2,7 @@ package parse
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -23,25 +24,29 @@ func (j *joiner) beginsEntry() bool {
 }
 
 // announcesText reports whether the block that has just been opened is a file's log line whose message goes on in the next lines.
-// It ends in a colon, or in the separator after its head because the message begins with a newline. Those lines do not show that
-// the file has prints. An error takes such lines, so that any that it leaves are prints.
+// It ends in a colon or a brace, or in the separator after its head because the message begins with a newline. Those lines do not
+// show that the file has prints. An error takes such lines, so any that it leaves are prints.
 func (j *joiner) announcesText() bool {
 	if !j.fromFile || j.head.level >= record.Error {
 		return false
 	}
-	return hasSuffix(j.message, ":") || hasSuffix(j.message, ": ") || hasSuffix(j.message, " - ") || hasSuffix(j.message, " | ")
+	return slices.ContainsFunc([]string{":", ": ", "{", " - ", " | "}, func(end string) bool { return hasSuffix(j.message, end) })
 }
 
 // advanceEntry takes the open entry's next line, to which kindOf gave the kind k. It returns the kind that applies instead.
 func (j *joiner) advanceEntry(line []byte, k lineKind) lineKind {
 	j.hasMyBatisText = j.hasMyBatisText || hasPrefix(line, "### Error ")
-	inFrames := j.isTrace && !j.afterException
+	inCause := j.inException && !j.isPythonTrace
+	inFrames := j.isTrace && !j.afterException && !inCause
+	closesObject := string(line) == "}" && hasSuffix(j.message, "{") && j.tentativeCount == 0
 	indentedAfterTentative := k == continuation && j.tentativeCount > 0 && isSpace(line[0])
 	mayBeLoose := k == unrelated || j.hasLooseText || indentedAfterTentative
 	switch {
 	case beginsCrash(line):
 		j.confirmLooseText()
 		return unrelated
+	case closesObject:
+		return continuation
 	case k == unrelated && j.mayPrecedeGoFrame(line):
 		return tentative
 	case inFrames, !mayBeLoose:

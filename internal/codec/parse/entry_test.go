@@ -49,6 +49,7 @@ func TestEntryKeepsItsTrace(t *testing.T) {
 		{"Go's stack", warnEntry + "goroutine 7 [running]:\nmain.order()\n\t/srv/main.go:9 +0x1d\n" + infoEntry, "warn+3 info"},
 		{"Go's error", "hello\n" + warnEntry + goFrames + errorEntry + goFrames + "result.txt\n", "info warn+4 error+4 info"},
 		{"Node", errorEntry + "TypeError: no card\n    at order (/srv/shop.js:3:1)\n" + infoEntry, "error+2 info"},
+		{"Java's cause", errorEntry + javaException + "Caused by: " + strings.Replace(javaException, "\n", "\n<p>\n  <b>\n", 1), "error+6"},
 		{"Java detail", errorEntry + "java.sql.SQLException: no table\n  Position: 7\n\tat shop.Db.get(Db.java:9)\n", "error+3"},
 	} {
 		t.Run(c.name, func(t *testing.T) { checkFileOutline(t, c.text, c.want) })
@@ -126,6 +127,7 @@ func TestEntryKeepsItsText(t *testing.T) {
 		{"statement", errorEntry + caughtTraceback + statement + "\n" + infoEntry, "error+8 info"},
 		{"message", errorEntry + strings.Repeat("no card\n", 20) + infoEntry, "error+20 info"},
 		{"object", errorEntry + "{\n  \"card\": null\n}\n" + errorEntry + "  card: null\n}\n" + infoEntry, "error+3 error+2 info"},
+		{"warning's object", "hello\n" + strings.TrimSpace(warnEntry) + " {\n  card: null\n}\n3 orders left\n", "info warn+2 info"},
 		{"heading", errorEntry + "# no card\n" + errorEntry + "Missing fields:\n", "error+1 error+1"},
 		{"too large", errorEntry + strings.Repeat(strings.Repeat("x", maxFileRecordBytes/3)+"\n", 3), "error info info info"},
 		{"after info", infoEntry + "3 orders left\n", "info info"},
@@ -148,6 +150,7 @@ func TestMultilineMessageIsNoPrint(t *testing.T) {
 		{"Logback", head + " - \n------\n" + later, "info info error+5"},
 		{"columns", head + " | \n------\n" + later, "info info error+5"},
 		{"colon", head + " prices:\ntea 3\n\ncake 4\n" + later, "info info error+5"},
+		{"object", head + " cart {\n  tea: 3\n}\n" + later, "info+1 info error+5"},
 		{"later print", head + " - \n------\n" + infoEntry + "hello\n" + later, "info info info info error info error+4"},
 		{"earlier print", "hello\n" + head + " - \n------\n" + later, "info info info error info error+4"},
 	} {
