@@ -89,7 +89,7 @@ func TestCrashAfterEntryIsItsOwnRecord(t *testing.T) {
 			}
 			for _, entry := range []string{
 				warnEntry, warnEntry + "result.txt\n", warnEntry + caughtTraceback, warnEntry + javaException, warnEntry + goFrames,
-				errorEntry + caughtTraceback,
+				strings.TrimSpace(warnEntry) + ": \n", errorEntry + caughtTraceback,
 			} {
 				before = append(before, entry, entry+"\n", entry+"3 orders left\n", "hello\n"+entry+"3 orders left\n")
 			}
