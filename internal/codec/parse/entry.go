@@ -134,8 +134,8 @@ func (j *joiner) takesText() bool {
 	return j.head.level >= record.Error || j.afterException
 }
 
-// confirmLooseText is called at the end of a block. It confirms the loose text of an entry that takes text, and the
-// lines that have waited in vain for its first frame, such as the brace that closes an indented object.
+// confirmLooseText is called at the end of a block. If an entry takes text, it confirms the loose text, and the lines that have
+// waited in vain for a first frame.
 func (j *joiner) confirmLooseText() {
 	if j.takesText() && (j.hasLooseText || !j.isTrace) {
 		j.confirmedLen = max(j.confirmedLen, len(bytes.TrimRight(j.rest, " \t\n")))
