@@ -69,11 +69,13 @@ func (j *joiner) advanceEntry(line []byte, k lineKind) lineKind {
 // mayConfirm reports whether a later line could confirm this one as loose text. Unless the entry takes text, the line must be
 // in a chain of tracebacks, in the text of a MyBatis error, or in an exception or Go frame that follows the entry directly.
 func (j *joiner) mayConfirm(line []byte) bool {
-	if j.takesText() || j.isTrace || j.hasMyBatisText || isBlank(line) {
+	awaitsFrames := j.isTrace || j.hasMyBatisText
+	if j.takesText() || awaitsFrames || isBlank(line) {
 		return true
 	}
 	followsEntry := isBlank(j.rest[j.confirmedLen:])
-	return j.inException || followsEntry && (isException(line) || isFunctionName(line))
+	mayBeginTrace := isException(line) || isFunctionName(line)
+	return j.inException || followsEntry && mayBeginTrace
 }
 
 // mayPrecedeGoFrame reports whether a line begins what debug.Stack returns, directly after the entry, or names the next function
