@@ -9,7 +9,7 @@ import (
 	"github.com/logbraid/logbraid/internal/config/settings"
 )
 
-// A configChange is what the function given to MainWith has done to the environment's configuration.
+// A configChange is what the function given to MainWith or FromEnvWith has done to the environment's configuration.
 type configChange struct {
 	before Config
 	after  Config

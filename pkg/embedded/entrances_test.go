@@ -44,9 +44,10 @@ var entrances = map[string]entrance{
 	"ConfigFromEnv, SetDefault": {run: withConfigFromEnv},
 	"literal, SetDefault":       {run: withLiteral},
 
-	"embedded.MainWith": {run: withMasterMainWith, master: true, exitStatus: true},
-	"embedded.FromEnv":  {run: withMasterFromEnv, master: true, envOnly: true},
-	"embedded.Start":    {run: withMasterStart, master: true},
+	"embedded.MainWith":    {run: withMasterMainWith, master: true, exitStatus: true},
+	"embedded.FromEnv":     {run: withMasterFromEnv, master: true, envOnly: true},
+	"embedded.FromEnvWith": {run: withMasterFromEnvWith, master: true},
+	"embedded.Start":       {run: withMasterStart, master: true},
 }
 
 func TestEntrances(t *testing.T) {
@@ -288,6 +289,12 @@ func withMasterMainWith(work func(*Master)) {
 
 func withMasterFromEnv(work func(*Master)) {
 	m := testutil.Value(FromEnv(context.Background()))
+	defer m.Close(context.Background())
+	work(m)
+}
+
+func withMasterFromEnvWith(work func(*Master)) {
+	m := testutil.Value(FromEnvWith(context.Background(), configureMaster))
 	defer m.Close(context.Background())
 	work(m)
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
@@ -90,6 +91,52 @@ func TestFromEnv(t *testing.T) {
 	next, err := FromEnv(t.Context())
 	testutil.Must(t, err)
 	testutil.Must(t, next.Close(t.Context()))
+}
+
+// The program's changes win over the variables without a warning. A variable that no master reads still gets one.
+func TestFromEnvWithOverridesVariables(t *testing.T) {
+	overridden, dir := filepath.Join(t.TempDir(), "unused"), t.TempDir()
+	t.Setenv("LOGBRAID_DIR", overridden)
+	t.Setenv("LOGBRAID_APP", "etl")
+	t.Setenv("LOGBRAID_NATS_PASSWORD", "s3cret")
+	var warnings testutil.Buffer
+	m, err := FromEnvWith(t.Context(), func(cfg *Config) {
+		cfg.Dir = dir
+		cfg.App += "-night"
+		cfg.Diagnostics = diagnostics.Logfmt(&warnings, slog.LevelWarn)
+	})
+	testutil.Must(t, err)
+	publisher.Info("started")
+	testutil.Must(t, m.Close(testutil.Context(t)))
+
+	testutil.Must(t, checkOneLine(testutil.ReadFile(t, filepath.Join(dir, "app.jsonl")), `"msg":"started","app":"etl-night"`, nil))
+	if _, err := os.Stat(overridden); err == nil {
+		t.Error("the directory of LOGBRAID_DIR exists, want only that of configure")
+	}
+	if want := " variables=LOGBRAID_NATS_PASSWORD "; !strings.Contains(warnings.String(), want) {
+		t.Errorf("got the warnings %q, want one with %q", &warnings, want)
+	}
+}
+
+// A refused call neither starts a master nor keeps one running.
+func TestFromEnvWithRefusesInvalidAndLateSettings(t *testing.T) {
+	t.Setenv("LOGBRAID_DIR", t.TempDir())
+	expectRefusal := func(configure func(*Config), reason string) {
+		t.Helper()
+		m, err := FromEnvWith(t.Context(), configure)
+		if m != nil || !errors.Is(err, ErrInvalidConfig) || !strings.Contains(err.Error(), reason) {
+			t.Fatalf("got the master %v and the error %v, want only an ErrInvalidConfig with %q", m, err, reason)
+		}
+	}
+	expectRefusal(func(cfg *Config) { cfg.FSync = "sometimes" }, "sometimes")
+
+	m := testutil.Value(FromEnv(t.Context()))
+	expectRefusal(func(cfg *Config) { cfg.Levels = "debug" }, "already started")
+	testutil.Value(m.Publisher("w1"))
+	testutil.Must(t, m.Close(testutil.Context(t)))
+	if _, err := m.Publisher("w1"); !errors.Is(err, ErrClosed) {
+		t.Errorf("got %v after Close of the only handle, want ErrClosed", err)
+	}
 }
 
 func TestStartReportsIgnoredVariablesAndHidesSecrets(t *testing.T) {

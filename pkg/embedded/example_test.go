@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"os/exec"
@@ -53,6 +54,27 @@ func ExampleMainWith() {
 	embedded.MainWith(configure, func(ctx context.Context, m *embedded.Master) error {
 		return m.Command(ctx, "load", "./worker").Run()
 	})
+}
+
+// A program with its own main function, which keeps printing its records as it did without a master.
+func ExampleFromEnvWith() {
+	ctx := context.Background()
+	m, err := embedded.FromEnvWith(ctx, func(cfg *embedded.Config) {
+		cfg.ConsoleErr = io.Discard // logrus already prints the warnings and errors
+	})
+	if err != nil {
+		logrus.Fatal(err)
+	}
+	defer m.Close(ctx)
+	logrus.AddHook(publisher.Default().LogrusHook())
+
+	if err := m.Command(ctx, "backup", "./backup.sh").Run(); err != nil {
+		logrus.WithError(err).Error("backup failed")
+		if err := m.Close(ctx); err != nil { // os.Exit skips the deferred call
+			fmt.Fprintln(os.Stderr, err)
+		}
+		os.Exit(3)
+	}
 }
 
 // A master that starts a worker process and logs its own records.
