@@ -36,6 +36,9 @@ const pollEvery = 10 * time.Millisecond
 //
 // Later calls return the same result. Under [Main], which closes the master itself, Close only waits for delivery.
 func (m *Master) Close(ctx context.Context) error {
+	if m.isNil() {
+		return fmt.Errorf("close master: %w", errNilMaster)
+	}
 	if ctx.Err() != nil {
 		ctx = context.WithoutCancel(ctx)
 	}

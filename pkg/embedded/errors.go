@@ -19,6 +19,9 @@ var ErrInvalidConfig = problem.ErrInvalid
 // ErrClosed is returned by calls after Close.
 var ErrClosed = errors.New("the master is closed")
 
+// errNilMaster is the error of a method that is called on a nil or zero Master, or its panic if it returns no error.
+var errNilMaster = errors.New("the *embedded.Master is nil: get one from embedded.FromEnv, or in a test from embedded.Start")
+
 // ErrRunning is returned by Start when another master or a collector has the directory. The error's text names its
 // process. It also matches collector.ErrLocked.
 var ErrRunning = errors.New("the log directory is in use")

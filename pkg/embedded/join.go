@@ -50,7 +50,7 @@ func (c Config) listenAddress() (host string, port int, err error) {
 // does not listen. After a takeover, a copy of the token leads to the new master if that has the same host, and the
 // same port or port 0. It leads to another address only if that job was running when the token was issued.
 func (m *Master) JoinToken() (string, error) {
-	if _, err := m.mode().logDir(); err != nil {
+	if _, err := m.logDir(); err != nil {
 		return "", fmt.Errorf("get join token: %w", err)
 	}
 	token, err := m.stateDir.keyStore().ExportToken(m.jobID, m.cfg.App)
