@@ -21,9 +21,10 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// consoleID returns the value of bridge.ConsoleVariable for this master's workers; "" if it has no console.
+// consoleID returns the value of bridge.ConsoleVariable for this master's workers; "" if it has no console, or
+// discards what that prints. A Go worker then prints its last error itself.
 func (m *Master) consoleID() string {
-	if !m.mode().hasConsole() || len(m.cfg.localConsoles()) == 0 {
+	if !m.mode().hasConsole() || len(m.cfg.localConsoles()) == 0 || m.cfg.ConsoleErr == io.Discard {
 		return ""
 	}
 	return output.FileID(os.Stderr)

@@ -227,10 +227,11 @@ func silentAddress(t *testing.T) string {
 
 func TestReasonOfMastersWorkerIsLoggedOnceAndReachesItsStderr(t *testing.T) {
 	t.Parallel()
-	for _, redirected := range []bool{false, true} {
-		dir := t.TempDir()
+	for _, stream := range []string{"unset", "redirected", "tee"} {
+		dir, redirected := t.TempDir(), stream != "unset"
 		m := start(t, Config{Dir: dir, FSync: "never", ConsoleErr: io.Discard})
 		cmd := m.Command(t.Context(), "w1", testutil.Value(os.Executable()))
+		cmd.Tee = stream == "tee"
 		cmd.Env = append(cmd.Env, "EMBEDDED_TEST_ROLE=failing worker", "CASE=error")
 		var stderr strings.Builder
 		if redirected {
@@ -241,10 +242,10 @@ func TestReasonOfMastersWorkerIsLoggedOnceAndReachesItsStderr(t *testing.T) {
 		}
 		testutil.Must(t, m.Close(testutil.Context(t)))
 		if log := testutil.ReadFile(t, filepath.Join(dir, "app.jsonl")); strings.Count(log, redactedReason) != 1 {
-			t.Errorf("redirected %v: want %q once in the log, got:\n%s", redirected, redactedReason, log)
+			t.Errorf("%s: want %q once in the log, got:\n%s", stream, redactedReason, log)
 		}
 		if redirected && strings.Count(stderr.String(), redactedReason) != 1 {
-			t.Errorf("want %q once on the worker's standard error, got:\n%s", redactedReason, &stderr)
+			t.Errorf("%s: want %q once on the worker's standard error, got:\n%s", stream, redactedReason, &stderr)
 		}
 	}
 }
