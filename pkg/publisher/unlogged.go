@@ -26,6 +26,9 @@ import (
 // The function and the writer are safe for concurrent use.
 func Unlogged(f *os.File) io.Writer { return stdio.Unlogged(f) }
 
+// mayLogTwice reports whether a record that the process also prints can reach the log a second time.
+func (r *run) mayLogTwice() bool { return r.inherited.underRelay || r.OutputSharesLog }
+
 // warnOfDoubleLogging warns if slog's default logger prints each record into the log a second time. Unlike a logrus hook, a
 // slog handler cannot redirect the output of another one.
 func (r *run) warnOfDoubleLogging() {
