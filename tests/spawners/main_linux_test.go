@@ -24,6 +24,7 @@ func TestMain(m *testing.M) {
 		"plugin":  pluginMain,
 		"exec":    execMain,
 		"setuid":  setuidMain,
+		"daemon":  daemonMain,
 	}
 	if main, ok := programs[os.Getenv(programVariable)]; ok {
 		main()
