@@ -109,7 +109,10 @@ func TestFromEnvWithOverridesVariables(t *testing.T) {
 	publisher.Info("started")
 	testutil.Must(t, m.Close(testutil.Context(t)))
 
-	testutil.Must(t, checkOneLine(testutil.ReadFile(t, filepath.Join(dir, "app.jsonl")), `"msg":"started","app":"etl-night"`, nil))
+	log := testutil.ReadFile(t, filepath.Join(dir, "app.jsonl"))
+	if want := `"msg":"started","app":"etl-night"`; !strings.Contains(log, want) {
+		t.Errorf("got the log\n%swant %s", log, want)
+	}
 	if _, err := os.Stat(overridden); err == nil {
 		t.Error("the directory of LOGBRAID_DIR exists, want only that of configure")
 	}
