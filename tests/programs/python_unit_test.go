@@ -15,7 +15,8 @@ func TestPythonUnitTests(t *testing.T) {
 	long.Costly(t)
 	j := newScript(t)
 	files, _ := filepath.Glob("../../python/*/*.py")
-	for _, file := range files {
+	nested, _ := filepath.Glob("../../python/*/*/*.py")
+	for _, file := range append(files, nested...) {
 		j.source(file) // so that a change invalidates go test's cached result
 	}
 	j.env = append(j.env, "PYTEST_DISABLE_PLUGIN_AUTOLOAD=1", "PYTEST_ADDOPTS=")

@@ -13,7 +13,7 @@ import logbraid
 from formatters import extras
 from test_formatters import handler_with
 
-TABLE = Path(__file__).resolve().parents[2] / "tests/secrets/testdata/formatter_cases.json"
+TABLE = Path(__file__).resolve().parents[3] / "tests/secrets/testdata/formatter_cases.json"
 CASES = {case["name"]: case for case in json.loads(TABLE.read_text("utf-8"))["cases"]}
 
 
