@@ -21,6 +21,7 @@ LAYERS = [
     "_dispatch",
     "_listening",
     "_masking",
+    "_probing",
     "_transport",
     "_records",
     "_runtime",

@@ -10,7 +10,7 @@ import (
 )
 
 // These functions compare a formatter's output for a text with its output for a twin, a neutral text of the same shape. They
-// compare words, so that quotes, escapes, case and line breaks make no difference. python/logbraid/_masking/_twin.py does the same.
+// compare words, so that quotes, escapes, case and line breaks make no difference. python/logbraid/_probing/_twin.py does the same.
 
 const (
 	hiddenText = "***"

@@ -1,6 +1,6 @@
 """Turns a formatter of the program into a filter, so that the log hides what the formatter hides.
 
-The formatter gets copies of the record, with a twin in place of each text that its output lacks; see _twin.py.
+The formatter gets copies of the record, with a twin in place of each text that its output lacks; see _probing.
 The log never gets the formatter's text, but what was logged, with *** for some words or for a whole value.
 
 A formatter that fails on a record hides nothing in it: logging prints the message of such a record to stderr.
@@ -13,11 +13,12 @@ import logging
 import re
 from typing import Any, Callable, Hashable
 
+from .._probing import _hidden_fields, _history, _layouts, _twin
 from .._records import _text
 from .._records._encode import NOT_EXTRA, without_methods
 from .._runtime import _signals
 from .._runtime._pickle_names import pickled_as
-from . import _filter_copy, _filters, _hidden_fields, _history, _layouts, _opt_out, _twin
+from . import _filter_copy, _filters, _opt_out
 
 _NOT_FIELDS = NOT_EXTRA | {"_logger", "_name"}  # structlog attaches those two for its formatter
 _PLACEHOLDER = re.compile(r"\{(\w*)[^{}\s]*\}")

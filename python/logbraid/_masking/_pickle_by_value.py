@@ -24,8 +24,9 @@ import types
 from types import FunctionType, MethodType, ModuleType
 from typing import Any, Callable, Iterator
 
+from .._probing import _layouts
 from .._runtime._pickle_names import pickled_as
-from . import _early_loggers, _filter_copy, _layouts
+from . import _early_loggers, _filter_copy
 
 _LOCKS: dict[type, Callable[[], object]] = {
     type(threading.Lock()): threading.Lock, type(threading.RLock()): threading.RLock}

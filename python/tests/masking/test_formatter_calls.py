@@ -11,7 +11,8 @@ import pytest
 
 import logbraid
 from formatters import HARMLESS, MASKING, MASKING_KEYS, SECRET, after, custom, extras, hide, logfmt
-from logbraid._masking import _formatters, _hidden_fields, _twin
+from logbraid._masking import _formatters
+from logbraid._probing import _hidden_fields, _twin
 from test_formatters import handler_with, messages
 
 
