@@ -1,7 +1,7 @@
 """A LogRecord as the line that a child sends to the handlers of handlers=.
 
-The line holds all attributes, as values that JSON has. In version 1 it is a JSON object. In version 2 it is the same
-dict from marshal, in base64, which is several times as fast. Only the program's own user can reach the socket.
+The line holds a dict of all attributes, as values that JSON has. It is written with marshal and base64, which is
+several times as fast as JSON. Only the program's own user can reach the socket.
 """
 from __future__ import annotations
 
@@ -13,17 +13,16 @@ import math
 from typing import Any
 
 from .._records import _text
-from .._records._encode import BUILT_IN, fields_object, safe_str, whole_value, without_methods
-from .._runtime import _signals
+from .._records._encode import BUILT_IN, safe_str, whole_value, without_methods
 
-VERSION_2 = "lines2"  # ends the address of a main process that reads both versions
+SOCKET_NAME = "lines2"  # names the format and its version, which a child of another release checks
 NO_PATH = "(unknown file)"  # for a record factory, as in logging; os.path.relpath refuses an empty path
 _MARSHAL_VERSION = 4  # a child may run another Python
 _PLAIN = frozenset([str, int, bool, type(None)])
 
 
-def encode(record: logging.LogRecord, address: str) -> bytes:
-    """Encode a record for the main process at an address, as a QueueHandler would prepare it."""
+def encode(record: logging.LogRecord) -> bytes:
+    """Encode a record for the main process, as a QueueHandler would prepare it."""
     attributes = record.__dict__.copy()
     if "getMessage" in attributes:
         attributes = without_methods(attributes)
@@ -36,18 +35,12 @@ def encode(record: logging.LogRecord, address: str) -> bytes:
             attributes[key] = json.loads(whole_value(value))
     if set(map(type, attributes)) != {str}:
         attributes = {safe_str(key): value for key, value in attributes.items()}
-    if address.endswith(VERSION_2):
-        return binascii.b2a_base64(marshal.dumps(attributes, _MARSHAL_VERSION))
-    try:
-        return json.dumps(attributes).encode() + b"\n"
-    except ValueError as error:  # an int with more digits than Python converts
-        _signals.reraise(error)
-        return fields_object(attributes).encode("utf-8", "backslashreplace") + b"\n"
+    return binascii.b2a_base64(marshal.dumps(attributes, _MARSHAL_VERSION))
 
 
 def decode(line: bytes) -> logging.LogRecord:
     """Raise ValueError or EOFError for a line that was cut."""
-    attributes = json.loads(line) if line[:1] == b"{" else marshal.loads(binascii.a2b_base64(line))
+    attributes = marshal.loads(binascii.a2b_base64(line))
     if logging.getLogRecordFactory() is not logging.LogRecord or not attributes.keys() >= BUILT_IN:
         return _from_factory(attributes)
     record = object.__new__(logging.LogRecord)  # all that __init__ computes would be overwritten

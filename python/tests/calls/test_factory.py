@@ -47,7 +47,7 @@ def test_record_is_logged(logged: list[Any], factory: Any, source: str, place: s
     (with_place, "etl.py", "load etl.py:7"), (with_place, "", "load (unknown file):7"),
     (needs_request, "etl.py", None), (lambda *_: sys.exit(1), "etl.py", None)])
 def test_record_of_a_child_arrives(factory: Any, path: str, place: str | None) -> None:
-    line = _forwarded.encode(logging.LogRecord("etl.load", 20, path, 7, "row %d", (3,), None), _forwarded.VERSION_2)
+    line = _forwarded.encode(logging.LogRecord("etl.load", 20, path, 7, "row %d", (3,), None))
     logging.setLogRecordFactory(factory)
     record = _forwarded.decode(line)
     assert (record.getMessage(), record.pathname, vars(record).get("place")) == ("row 3", path, place)

@@ -97,6 +97,6 @@ def test_connection_without_data_neither_blocks_nor_ends(monkeypatch):
     for client in clients:
         client.connect(server.address)
     for client in reversed(clients):
-        client.sendall(_forwarded.encode(logging.makeLogRecord({"msg": "sent"}), server.address))
+        client.sendall(_forwarded.encode(logging.makeLogRecord({"msg": "sent"})))
         assert handled.get(timeout=60).msg == "sent"
     server.close()

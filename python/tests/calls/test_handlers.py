@@ -1,7 +1,6 @@
 """The logging.Handlers of handlers=."""
 import decimal
 import http
-import json
 import logging
 import multiprocessing
 import os
@@ -88,14 +87,8 @@ def test_reused_descriptor_stays_the_programs():
     assert [each.msg for each in handled(work)] == ["before", "after", "size 0"]
 
 
-def test_older_main_process_gets_json():
-    record = logging.makeLogRecord({"msg": "row", "args": None})
-    assert json.loads(_forwarded.encode(record, "/tmp/logbraid-x/socket")) == vars(record)
-
-
-@pytest.mark.parametrize("address", ["socket", _forwarded.VERSION_2])
-def test_cut_lines_are_skipped(address):
-    line = _forwarded.encode(logging.makeLogRecord({"msg": "é"}), address)
+def test_cut_lines_are_skipped():
+    line = _forwarded.encode(logging.makeLogRecord({"msg": "é"}))
     seen = []
     _listener._take(b"".join(line[:size] + b"\n" for size in range(len(line))), seen.append)
     assert [each.msg for each in seen] == ["é"]

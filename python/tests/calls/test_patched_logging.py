@@ -202,7 +202,7 @@ def test_record_keeps_its_methods_after_a_filter_for_the_finished_text(logged: l
 def test_decorated_record_of_a_child_can_be_formatted() -> None:
     record = logging.makeLogRecord({"msg": "row %d", "args": (7,)})
     decorating(Proxy)(lambda *_: None, None, record)
-    received = _forwarded.decode(_forwarded.encode(record, _forwarded.VERSION_2))
+    received = _forwarded.decode(_forwarded.encode(record))
     assert logging.Formatter().format(received) == "row 7 linked"
     assert not hasattr(received, "_original_message")
 

@@ -50,7 +50,7 @@ def test_secret_stays_hidden(kind: str, logged: list[Any]) -> None:
     assert "hunter2" not in json.dumps(logged)
 
     assert json.loads(_encode.bounded({"v": value}, 100)) == {"v": text}
-    line = _forwarded.encode(logging.makeLogRecord({"v": value}), _forwarded.VERSION_2)
+    line = _forwarded.encode(logging.makeLogRecord({"v": value}))
     assert vars(_forwarded.decode(line))["v"] == text
 
 

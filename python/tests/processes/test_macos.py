@@ -1,8 +1,9 @@
 """Each test plays the part of the macOS kernel."""
+import logging
 import socket
 import threading
 
-from logbraid._listening import _listener
+from logbraid._listening import _forwarded, _listener
 
 
 def test_handlers_get_what_the_socket_holds_at_the_end(monkeypatch):
@@ -24,9 +25,9 @@ def test_handlers_get_what_the_socket_holds_at_the_end(monkeypatch):
     server = _listener._Server(receive)
     child = socket.socket(socket.AF_UNIX)
     child.connect(server.address)
-    child.sendall(b'{"msg": "first"}\n')
+    child.sendall(_forwarded.encode(logging.makeLogRecord({"msg": "first"})))
     busy.wait()
-    child.sendall(b'{"msg": "last"}\n')
+    child.sendall(_forwarded.encode(logging.makeLogRecord({"msg": "last"})))
 
     join = server._thread.join
     server._thread.join = lambda: (resume.set(), join())  # the handler goes on once the end has been asked for
