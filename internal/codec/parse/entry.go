@@ -3,8 +3,10 @@ package parse
 import (
 	"bytes"
 	"slices"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -106,6 +108,9 @@ func (j *joiner) beginsRecord(line []byte, k lineKind) bool {
 	if isBlank(line) || isSpace(line[0]) && k != unrelated {
 		return false
 	}
+	if j.repeatsDate(line) { // this saves reading most heads twice
+		return true
+	}
 	h := j.readHead(line)
 	switch {
 	case h.hasTime, h.matchedShape, h.isLogfmt, hasPrefix(line, `{"`), j.hasTimestampGap(), j.beginsSeparateTraceback(line):
@@ -115,6 +120,12 @@ func (j *joiner) beginsRecord(line []byte, k lineKind) bool {
 	}
 	_, isRequest := readAccessLogEntry(line)
 	return isRequest || isScriptLocation(line) || runtimeLocation.Match(line)
+}
+
+// repeatsDate reports whether a line begins with the digits of the same date as the entry.
+func (j *joiner) repeatsDate(line []byte) bool {
+	const n = len(time.DateOnly)
+	return len(line) > n && jsonline.IsDigit(line[0]) && bytes.HasPrefix(j.message, line[:n])
 }
 
 // ownsFrame reports whether a frame that follows loose text belongs to the entry, and not to a crash or a printed trace.
