@@ -2,6 +2,7 @@ package publisher
 
 import (
 	"cmp"
+	"sync/atomic"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
@@ -19,6 +20,11 @@ const (
 	// maxGatheredBytes ends the wait. A larger batch is efficient anyway, and the collector does not merge those of a flood.
 	maxGatheredBytes = 64 << 10
 	steadyAfter      = 500 * time.Millisecond // of steadiness
+
+	// Calls that fetch less than a record each cost more than they save, as beside a master that logs steadily itself. When they
+	// have outnumbered the records by maxWastedCalls, the worker makes no offer for wastePause.
+	maxWastedCalls = 10
+	wastePause     = 2 * time.Second
 )
 
 // gathering is the part of the sendLoop that decides when to offer, and how long to wait.
@@ -28,16 +34,21 @@ type gathering struct {
 	isAllowed bool          // by setup, as long as the buffer is in its file
 	wait      time.Duration // after an offer that is accepted
 
+	isHurried atomic.Bool // see hurry
+
 	// Owned by the goroutine.
-	dueAt      time.Time     // when the last message was due
-	steadiness time.Duration // see isSteady
-	isCallable bool          // the last offer was accepted
-	isCalled   bool          // the collector waits for an answer
+	dueAt       time.Time     // when the last message was due
+	steadiness  time.Duration // see isSteady
+	isCallable  bool          // the last offer was accepted
+	isCalled    bool          // the collector waits for an answer
+	wastedCalls int           // see maxWastedCalls
+	pausedAt    time.Time     // likewise
 }
 
-// newGathering is called once the run has its buffer. batchWait is the user's setting, or 0.
-func (r *run) newGathering(batchWait time.Duration) gathering {
-	setup := gather.Setup{
+// initGathering is called once the run has its buffer. batchWait is the user's setting, or 0.
+func (r *run) initGathering(batchWait time.Duration) {
+	g := &r.sendLoop.gathering
+	g.setup = gather.Setup{
 		NoLocalMaster:     !natsconn.HasMaster(r.cfg.NATS),
 		WaitsAnyway:       batchWait > fleet.MinBatchInterval,
 		WantsLeastWait:    batchWait == fleet.MinBatchInterval,
@@ -45,14 +56,38 @@ func (r *run) newGathering(batchWait time.Duration) gathering {
 		BufferIsElsewhere: !sender.IsOfMaster(r.cfg.BufferDir, r.cfg.NATS),
 		BufferMayVanish:   !placement.NamedFromEnv(r.cfg.BufferDir, placement.DefaultSize).Lasts,
 	}
-	return gathering{setup: setup, isAllowed: setup.IsAllowed(), wait: cmp.Or(batchWait, defaultGatherWait)}
+	g.isAllowed = g.setup.IsAllowed()
+	g.wait = cmp.Or(batchWait, defaultGatherWait)
+}
+
+// hurry is expedite for a message that makes no offer. So the one after it does not wait either, and the collector stops
+// waiting for slow workers if they delay it.
+func (s *sendLoop) hurry() {
+	s.gathering.isHurried.Store(true)
+	s.expedite()
+}
+
+// onCall is called when the collector calls for the gathered records.
+func (s *sendLoop) onCall() {
+	g := &s.gathering
+	g.isCalled = true
+	admitted, released := s.run.ring.Progress()
+	g.wastedCalls = max(g.wastedCalls+1-int(admitted-released), 0)
+	if g.wastedCalls >= maxWastedCalls {
+		g.wastedCalls = 0
+		g.pausedAt = time.Now()
+	}
 }
 
 // offersToGather is called once for each message, when it is due.
 func (s *sendLoop) offersToGather(now time.Time) bool {
 	g, buffer := &s.gathering, s.run.ring
 	admitted, released := buffer.Progress()
-	isWorthwhile := g.isSteady(now, admitted-released) && buffer.UsedBytes() < maxGatheredBytes
+	isSteady := g.isSteady(now, admitted-released)
+	if g.isHurried.Swap(false) || s.run.flushWaiters.count.Load() > 0 {
+		return false
+	}
+	isWorthwhile := isSteady && buffer.UsedBytes() < maxGatheredBytes && now.Sub(g.pausedAt) >= wastePause
 	waitsUncalled := g.setup.WaitsAnyway && !g.isCallable
 	setup := g.setup
 	setup.BufferMayVanish = setup.BufferMayVanish || !buffer.Durable() // on a full disk it moves into memory

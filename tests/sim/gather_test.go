@@ -74,6 +74,54 @@ func TestSteadyWorkerGathersUntilAnotherLogs(t *testing.T) {
 	})
 }
 
+// countMessages returns how many messages the clients send to the server during act.
+func (w *world) countMessages(act func()) int64 {
+	before := testutil.Value(w.server.Load().Varz(nil)).InMsgs
+	act()
+	return testutil.Value(w.server.Load().Varz(nil)).InMsgs - before
+}
+
+// A master's own records are never gathered, and each of them has the workers called.
+func TestGatheringBesideABusyMasterCostsNoMoreMessages(t *testing.T) {
+	var messages [2]int64
+	for i, batchWait := range []time.Duration{0, defaultBatchWait} {
+		simulate(t, "direct", "", func(w *world) {
+			workers := w.newGatherers(4, withBatchWait(batchWait))
+			master := w.newWorker()
+			messages[i] = w.countMessages(func() {
+				for n := range 1500 {
+					master.log(1)
+					if n%5 < len(workers) { // 40 records/s each
+						workers[n%5].log(1)
+					}
+					time.Sleep(5 * time.Millisecond)
+				}
+			})
+		})
+	}
+	if got, without := messages[0], messages[1]; got > without*11/10 {
+		t.Errorf("got %d messages, and %d without gathering", got, without)
+	}
+}
+
+func TestWarningCostsOneCall(t *testing.T) {
+	simulate(t, "direct", "", func(w *world) {
+		workers := w.newGatherers(4)
+		logSteadily(2*time.Second, workers...)
+		const warnings = 10
+		got := w.countMessages(func() {
+			for range warnings {
+				workers[0].Logger("sim").Warn("slow")
+				logSteadily(50*time.Millisecond, workers...)
+			}
+		})
+		// Each worker has a batch and an acknowledgement, and all but the first a call. One more round may have been due.
+		if limit := int64((warnings + 1) * (3*len(workers) - 1)); got > limit {
+			w.Errorf("got %d messages for %d warnings, want at most %d", got, warnings, limit)
+		}
+	})
+}
+
 func withBatchWait(wait time.Duration) func(*publisher.Config) {
 	return func(c *publisher.Config) { c.BatchWait = wait }
 }

@@ -18,7 +18,7 @@ type Setup struct {
 	// The collector knows these.
 	SyncsOften      bool // the files are synced more often than by default, whereas buffers never are
 	HasOtherHandler bool // a console, an exporter or a user's handler takes info, and its copy may be the only one that survives
-	HasSlowWorker   bool // a call has just timed out, and has delayed another worker's Flush or warning
+	HasSlowWorker   bool // a call has just timed out, and has delayed another worker's Flush or error
 }
 
 // IsAllowed reports whether the worker may gather.
