@@ -42,7 +42,7 @@ func (r *run) subscribe(nc *nats.Conn) {
 func (r *run) onRollCall(call wire.RollCall) {
 	if call.TaskQuery.Valid() {
 		r.queueTaskAnswer(call.TaskQuery)
-		r.sendLoop.expedite() // the answer follows the next batch, and the collector waits only briefly
+		r.sendLoop.hurry() // the answer follows the next batch, and the collector waits only briefly
 	}
 	r.sendLoop.fleet.RecordRollCall(call, time.Now())
 	r.sendLoop.heartbeatDue.Store(true)
