@@ -27,7 +27,7 @@ func ownDirectory(t *testing.T, role, base string) {
 		server := testutil.Value(net.Listen("tcp", "127.0.0.1:0")) // never answers
 		defer server.Close()
 		env := []string{"LOGBRAID_NATS_URL=nats://" + server.Addr().String()}
-		r := testutil.Value(StartPythonRelay(env, slog.New(slog.DiscardHandler)))
+		r := testutil.Value(StartPythonRelay(env, false, slog.New(slog.DiscardHandler)))
 		defer r.Close(t.Context())
 		if role == "relay-with-token" {
 			testutil.Value(environment{"LOGBRAID_NATS_TOKEN=secret"}.withoutSecrets(r.backend.dir.writeSecret))
