@@ -24,7 +24,8 @@ import (
 // consoleID returns the value of bridge.ConsoleVariable for this master's workers; "" if it has no console, or
 // discards what that prints. A Go worker then prints its last error itself.
 func (m *Master) consoleID() string {
-	if !m.mode().hasConsole() || len(m.cfg.localConsoles()) == 0 || m.cfg.ConsoleErr == io.Discard {
+	discards := m.cfg.ConsoleErr == io.Discard && !m.supervisorSharesLog // a supervisor has a console of its own
+	if discards || !m.mode().hasConsole() || len(m.cfg.localConsoles()) == 0 {
 		return ""
 	}
 	return output.FileID(os.Stderr)

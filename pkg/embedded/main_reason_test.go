@@ -43,6 +43,15 @@ func init() {
 			return fmt.Errorf("after 3 files: %w", ctx.Err())
 		})
 	}
+	otherRoles["master without a console"] = func() {
+		MainWith(func(cfg *Config) { cfg.ConsoleErr = io.Discard }, func(ctx context.Context, m *Master) error {
+			cmd := m.Command(ctx, "load", testutil.Value(os.Executable()))
+			cmd.Env = append(cmd.Env, "EMBEDDED_TEST_ROLE=failing worker", "CASE=error")
+			cmd.Stderr, cmd.Tee = os.Stderr, true
+			_ = cmd.Run() // the master logs the exit status
+			return nil
+		})
+	}
 	otherRoles["failing master"] = func() {
 		MainWith(func(cfg *Config) { cfg.ReplaceAttr = hide }, func(ctx context.Context, _ *Master) error {
 			return run(ctx, publisher.Default())
@@ -270,5 +279,20 @@ func TestStoppingUnfinishedWorkerIsNoProblem(t *testing.T) {
 	problems, deaths := problemsAndDeaths(log)
 	if problems != "" || deaths > 0 || !strings.Contains(log, "after 3 files") {
 		t.Errorf("got the problems %q and %d deaths, want none, and the worker's progress:\n%s", problems, deaths, log)
+	}
+}
+
+// The outer master logs what the inner one prints, so the worker must leave its error to the outer console.
+func TestReasonIsLoggedOnceUnderNestedMasterWithoutConsole(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	m := start(t, Config{Dir: dir, FSync: "never", ConsoleErr: io.Discard})
+	cmd := m.Command(t.Context(), "w1", testutil.Value(os.Executable()))
+	cmd.Dir = t.TempDir()
+	cmd.Env = append(cmd.Env, "EMBEDDED_TEST_ROLE=master without a console", "LOGBRAID_CLOSE_TIMEOUT=1m")
+	testutil.Must(t, cmd.Run())
+	testutil.Must(t, m.Close(testutil.Context(t)))
+	if log := testutil.ReadFile(t, filepath.Join(dir, "app.jsonl")); strings.Count(log, redactedReason) != 1 {
+		t.Errorf("want %q once in the log, got:\n%s", redactedReason, log)
 	}
 }
