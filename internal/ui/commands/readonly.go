@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/ui/cli"
@@ -46,9 +48,15 @@ func suggestFilter(err error, args []string) error {
 			continue
 		}
 		isWord := isNoLog && noLog.Dir == arg && !strings.ContainsAny(arg, `./\`)
-		if isWord || comparisonPattern.MatchString(arg) {
+		if isWord || comparisonPattern.MatchString(arg) && !blamesOtherInput(err, arg) {
 			return fmt.Errorf("%w\nTo search for it, use --filter %s", err, shell.Quote(arg))
 		}
 	}
 	return err
+}
+
+// blamesOtherInput reports whether err lists invalid flags or arguments, and arg is not among them.
+func blamesOtherInput(err error, arg string) bool {
+	problems := problem.FromError(err)
+	return problems != nil && !slices.ContainsFunc(problems, func(p problem.Problem) bool { return p.Value == arg })
 }

@@ -14,6 +14,7 @@ func TestBeginnerMistakesGetHints(t *testing.T) {
 		{`logbraid errors trial=17`, 1, `use --filter "trial=17"$`},
 		{`logbraid query 'gain>1'`, 2, `use --filter "gain>1"\nFor help`},
 		{`mkdir -p elsewhere; cd elsewhere; logbraid query count`, 1, `names another directory$`},
+		{`logbraid logs level=error --since bogus`, 2, `^\w+: --since="bogus": .*\nFor help: .*$`},
 		{`logbraid query count old/logs`, 1, `names another directory$`},
 		{`cd logs; logbraid jobs .`, 0, `^number .*\n +1 `},
 		{`logbraid jobs last`, 2, `"last": no such directory`},
