@@ -290,8 +290,17 @@ class _Trial:
         return _text.message(changed)
 
     def _in_place(self, text: str, show: _twin.Show) -> str:
-        """Mask a text as the formatter does in the place that show fills, or else as it would in a message."""
-        for place in show, self._as_message:
+        """Mask a text as the formatter does in the place that show fills, or else as it would in a message.
+
+        Behind a queue both count: a QueueHandler appends the text to the message, unless its prepare is overridden.
+        """
+        if self._behind_queue:
+            text = self._in_first_place(text, self._as_message)
+        return self._in_first_place(text, show, self._as_message)
+
+    def _in_first_place(self, text: str, *places: _twin.Show) -> str:
+        """Mask a text as the formatter does in the first of the places that it shows."""
+        for place in places:
             out = place(text)
             if out is not None and text in out:
                 return text

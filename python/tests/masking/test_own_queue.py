@@ -1,6 +1,7 @@
 """A QueueListener that the program keeps."""
 from __future__ import annotations
 
+import copy
 import gc
 import logging
 import logging.handlers
@@ -241,6 +242,32 @@ def test_formatter_masks_the_log(logged: list[Any], attribute: str) -> None:
     logbraid.setup_logging(keep_handlers=True)
     logging.info("key %s", "hunter2")
     assert [each["msg"] for each in logged] == ["key ***"]
+
+
+class OfMessage(logging.Formatter):
+    def format(self, record: logging.LogRecord) -> str:
+        record.msg, record.args = record.getMessage().replace("hunter2", "***"), None
+        return super().format(record)
+
+
+class OfException(logging.Formatter):
+    def formatException(self, info: Any) -> str:
+        return super().formatException(info).replace("hunter2", "***")
+
+
+@pytest.mark.parametrize("formatter, keeps_exc_info", [(OfMessage, False), (OfException, True)])
+def test_formatter_masks_the_traceback(logged: list[Any], formatter: Any, keeps_exc_info: bool) -> None:
+    listener = make_listener()
+    listener.handlers[0].setFormatter(formatter())
+    if keeps_exc_info:
+        setattr(logging.root.handlers[-1], "prepare", copy.copy)
+    logbraid.setup_logging(keep_handlers=True)
+    logging.error("failed", exc_info=OSError("key hunter2"))
+    listener.start()
+    listener.stop()
+    assert open("own.log").read() == "failed\nOSError: key ***\n"
+    assert logged[0]["error"] == "OSError: key ***"
+    assert "hunter2" not in str(logged)
 
 
 def test_subclass_keeps_the_warning(logged: list[Any], capfd: Any) -> None:
