@@ -142,6 +142,40 @@ def test_workers_feed_a_listener_with_the_handlers_of_the_root_logger(script: An
     assert [line for line in done.stderr.splitlines() if line.startswith("logged")] == ["logged key ***"]
 
 
+@pytest.mark.parametrize("method, kind", [("fork", "Queue"), ("spawn", "Queue"), ("forkserver", "Manager")])
+def test_formatter_masks_the_workers_that_alone_feed_its_listener(script: Any, method: str, kind: str) -> None:
+    done = script("""
+        import json, logging, logging.handlers, multiprocessing, sys
+        import logbraid
+        from logbraid._transport import _pipe
+
+        class Masking(logging.Formatter):
+            def format(self, record):
+                return super().format(record).replace("hunter2", "***")
+
+        def work(records):
+            _pipe.wants_relay = lambda: True
+            _pipe.send = lambda line, *_: sys.stderr.write("logged " + json.loads(line)["msg"] + "\\n")
+            logging.root.addHandler(logging.handlers.QueueHandler(records))
+            logging.info("key %s", "hunter2")
+
+        if __name__ == "__main__":
+            logbraid.setup_logging("INFO")
+            console = logging.StreamHandler(sys.stdout)
+            console.setFormatter(Masking())
+            context = multiprocessing.get_context(sys.argv[1])
+            records = context.Queue() if sys.argv[2] == "Queue" else context.Manager().Queue()
+            listener = logging.handlers.QueueListener(records, console)
+            listener.start()
+            child = context.Process(target=work, args=[records])
+            child.start()
+            child.join()
+            listener.stop()
+    """, method, kind)
+    assert done.stdout == "key ***\n"
+    assert [line for line in done.stderr.splitlines() if line.startswith("logged")] == ["logged key ***"]
+
+
 def test_mask_that_is_added_later_withholds_records(logged: list[Any], capfd: Any) -> None:
     logbraid.setup_logging()
     listener = make_listener()
