@@ -213,7 +213,9 @@ def test_harmless_filters_need_no_warning(logged: list[Any], capfd: Any) -> None
 
 
 @pytest.mark.parametrize("source", ["record.token = None", "record.args[0]['token'] = None", "del record.token",
-                                    "return hide(record)", "return 'password' not in record.msg"])
+                                    "return hide(record)", "return 'password' not in record.msg",
+                                    "record.name = record.name[:4]", "setattr(record, 'pathname', '***')",
+                                    "return logging.makeLogRecord({'name': record.name})"])
 def test_filter_that_does_more_than_compare_is_refused(source: str) -> None:
     listener = make_listener(filter_from(source))
     with pytest.raises(RuntimeError, match=REFUSAL):
@@ -221,14 +223,24 @@ def test_filter_that_does_more_than_compare_is_refused(source: str) -> None:
     assert listener.handlers
 
 
+@pytest.mark.parametrize("source", ["return record.name.startswith('root')",
+                                    "return record.levelno in {logging.INFO, logging.WARNING}"])
+def test_filter_that_only_reads_metadata_is_accepted(logged: list[Any], capfd: Any, source: str) -> None:
+    listener = make_listener(filter_from(source))
+    listener.start()
+    logbraid.setup_logging(keep_handlers=True)
+    logging.info("row")
+    assert [each["msg"] for each in logged] == ["row"]
+    assert "logbraid:" not in capfd.readouterr().err
+
+
 def filter_from(source: str) -> Any:
-    scope: dict[str, Any] = {"__name__": __name__, "hide": mask}
+    scope: dict[str, Any] = {"__name__": __name__, "hide": mask, "logging": logging}
     exec(f"def mask(record):\n    {source}", scope)
     return scope["mask"]
 
 
 @pytest.mark.parametrize("source, is_withheld", [
-    ("return not record.name.startswith('urllib3')", False),
     ("return 'health' not in record.getMessage()", False),
     ("service = 'shop'.upper(); record.service = service", False),
     ("record.user = getattr(record, 'user', '-')", False),
