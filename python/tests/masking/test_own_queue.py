@@ -7,6 +7,7 @@ import logging
 import logging.handlers
 import multiprocessing
 import queue
+import re
 import weakref
 from typing import Any
 
@@ -235,13 +236,30 @@ def test_filter_that_only_reads_metadata_is_accepted(logged: list[Any], capfd: A
 
 
 def filter_from(source: str) -> Any:
-    scope: dict[str, Any] = {"__name__": __name__, "hide": mask, "logging": logging}
+    scope: dict[str, Any] = {"__name__": __name__, "hide": mask, "logging": logging, "re": re, "WORDS": ["row"]}
     exec(f"def mask(record):\n    {source}", scope)
     return scope["mask"]
 
 
 @pytest.mark.parametrize("source, is_withheld", [
     ("return 'health' not in record.getMessage()", False),
+    ("return 'row' in record.msg", False),
+    ("return record.message.startswith('row')", False),
+    ("return getattr(record, 'audit', False)", False),
+    ("return abs(record.rows) > 1 and not record.exc_info", False),
+    ("return any(word in record.msg for word in WORDS) or record.levelno > logging.INFO", False),
+    ("return re.search('r.w', record.msg)", False),
+    ("return any(record.card.pop() for _ in WORDS)", True),
+    ("WORDS.append(record.msg)", True),
+    ("return hide(record.msg)", True),
+    ("logging.debug(record.msg[:1])", True),
+    ("record.short = record.msg[:1]", True),
+    ("record.msg += '!'", True),
+    ("record.rows = 0", True),
+    ("del record.rows", True),
+    ("getattr(record, 'card').clear()", True),
+    ("record.__setattr__('rows', 0)", True),
+    ("return logging.makeLogRecord({'msg': record.msg[:1]})", True),
     ("service = 'shop'.upper(); record.service = service", False),
     ("record.user = getattr(record, 'user', '-')", False),
     ("if hasattr(record, 'password'): record.password = '***'", False),
@@ -264,9 +282,38 @@ def test_only_a_record_that_the_filter_can_change_is_withheld(logged: list[Any],
     shop = logging.getLogger("shop")
     listener = make_listener(logger=shop)
     listener.handlers[0].addFilter(filter_from(source))
-    shop.info("row", extra={"card": ["4111"]})
+    shop.info("row", extra={"card": ["4111"], "audit": True, "rows": 12})
     assert logged[-1]["msg"] == ("record withheld: the filter mask is behind a QueueListener" if is_withheld else "row")
     assert "handlers=" in capfd.readouterr().err
+
+
+@pytest.mark.parametrize("is_flattened", [True, False])
+def test_filter_can_change_a_message_in_place_only_if_it_gets_the_object(logged: list[Any], is_flattened: bool) -> None:
+    logbraid.setup_logging()
+    listener = make_listener()
+    listener.handlers[0].addFilter(filter_from("return record.msg.count('row')"))
+    if not is_flattened:
+        setattr(logging.root.handlers[-1], "prepare", copy.copy)
+    logging.info(["row"])
+    assert logged[-1]["msg"].startswith("record withheld") != is_flattened
+
+
+class Masks(logging.Filter):
+    def filter(self, record: logging.LogRecord) -> bool:
+        return mask(record)
+
+
+@pytest.mark.parametrize("base, is_withheld", [(logging.Filter, False), (Masks, True)])
+def test_filter_that_inverts_its_base_class(logged: list[Any], base: Any, is_withheld: bool) -> None:
+    class Except(base):  # type: ignore[misc]
+        def filter(self, record: logging.LogRecord) -> bool:
+            return not super().filter(record)
+
+    logbraid.setup_logging()
+    listener = make_listener()
+    listener.handlers[0].addFilter(Except("urllib3"))
+    logging.info("row")
+    assert logged[-1]["msg"].startswith("record withheld" if is_withheld else "row")
 
 
 def test_logger_that_is_kept_apart_may_mask() -> None:
