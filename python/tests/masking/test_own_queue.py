@@ -189,6 +189,40 @@ def test_mask_that_is_added_later_withholds_records(logged: list[Any], capfd: An
     assert open("own.log").read() == "key ***\n"
 
 
+@pytest.mark.parametrize("make_queue", [queue.Queue, multiprocessing.Queue])
+@pytest.mark.parametrize("place", ["root", "named", "handlers="])
+def test_listener_that_starts_in_a_logging_call_withholds_records(logged: list[Any], capfd: Any, place: str,
+                                                                  make_queue: Any) -> None:
+    class Lazy(logging.handlers.QueueHandler):
+        listener: Any = None
+
+        def emit(self, record: logging.LogRecord) -> None:
+            self.listener = self.listener or start_unfed(self.queue)
+            super().emit(record)
+
+    lazy = Lazy(make_queue())
+    logbraid.setup_logging(handlers=[lazy] if place == "handlers=" else None)
+    if place != "handlers=":
+        logging.getLogger("shop" if place == "named" else None).addHandler(lazy)
+    for _ in range(2):
+        logging.getLogger("shop").info("key hunter2")
+    lazy.listener.stop()
+    assert [each["msg"] for each in logged if each["logger"] == "shop"] == [
+        "record withheld: the filter mask is behind a QueueListener"] * 2
+    assert "handlers=" in capfd.readouterr().err
+    assert open("own.log").read() == "key ***\n" * 2
+
+
+def test_handler_that_adds_the_queue_in_a_logging_call_does_not_raise(logged: list[Any]) -> None:
+    logbraid.setup_logging()
+    listener = start_unfed(queue.Queue())
+    first = logging.Handler()
+    setattr(first, "emit", lambda _: logging.root.addHandler(logging.handlers.QueueHandler(listener.queue)))
+    logging.root.addHandler(first)
+    logging.info("key hunter2")
+    assert logged[-1]["msg"] == "record withheld: the filter mask is behind a QueueListener"
+
+
 def test_handlers_of_the_listener_mask_the_log_and_run_once(logged: list[Any]) -> None:
     listener = make_listener(mask)
     listener.start()
