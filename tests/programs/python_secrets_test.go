@@ -103,9 +103,10 @@ func TestPythonStoresNoMaskedPassword(t *testing.T) {
 			}
 			j := newScript(t)
 			j.env = append(j.env, "PASSWORD="+password)
-			j.write("main.py", strings.ReplaceAll(mask, `"s3cret"`, "PASSWORD")+`
+			j.write("main.py", mask+`
 import contextlib, multiprocessing, os, sys
 PASSWORD = os.environ["PASSWORD"]
+mask = Mask(PASSWORD)
 def connect(): raise ConnectionError("refused " + PASSWORD)
 def needs_user(record): return record.name != "web" or record.user
 def mask_field(record):

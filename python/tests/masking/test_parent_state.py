@@ -158,3 +158,26 @@ def test_secret_that_the_filter_also_cuts_or_escapes(run: Run, change: str, mess
     record, _, _ = run("def mask(record):", " hide(record, SECRETS)", f" record.msg = record.getMessage(){change}",
                        " return True", f"def work(): log.info('{message}')")
     assert record["msg"] == want
+
+
+@pytest.mark.parametrize("method", ["spawn", "forkserver"])
+def test_mask_of_the_guide_hides_in_a_child_what_main_gives_it(script: Any, method: str) -> None:
+    guide = Path(__file__).parents[3].joinpath("docs/guides/python.md").read_text("utf-8")
+    done = script(guide.partition("# prices.py\n")[2].partition("logging.basicConfig")[0] + """
+import json, multiprocessing, sys
+from logbraid._transport import _pipe
+
+def work():
+    _pipe.wants_relay = lambda: True
+    _pipe.send = lambda line, *_: print(json.loads(line)["msg"])
+    logging.info("key %s", "hunter2")
+
+if __name__ == "__main__":
+    logging.basicConfig(level="INFO")
+    logging.root.handlers[0].addFilter(Mask("hunter2"))
+    logbraid.setup_logging(keep_handlers=True)
+    child = multiprocessing.get_context(sys.argv[1]).Process(target=work)
+    child.start()
+    child.join()
+""", method)
+    assert done.stdout == "key ***\n"
