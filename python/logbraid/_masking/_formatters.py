@@ -27,20 +27,25 @@ _UNSEEN = " qjzx"  # makes a text new to such a formatter
 _SEARCHED = 64  # characters of a message; a search for all of a long one is slow
 
 
-def mask_of(formatter: Any, behind_queue: bool = False) -> Mask | None:
+def mask_of(formatter: Any, behind_queue: bool = False, flattened: bool = False) -> Mask | None:
     if _layouts.is_layout(formatter):
         return None
     formatter = _layouts.or_default(formatter)
-    return Mask(formatter, behind_queue) if _opt_out.may_mask(formatter) and _layouts.is_custom(formatter) else None
+    may_mask = _opt_out.may_mask(formatter) and _layouts.is_custom(formatter)
+    return Mask(formatter, behind_queue, flattened) if may_mask else None
 
 
 @pickled_as("logbraid._formatters")
 class Mask(_opt_out.Wrapper):
-    """The filter that stands for a formatter. Behind a queue, a formatter gets a message without arguments."""
+    """The filter that stands for a formatter.
 
-    def __init__(self, wrapped: Any, behind_queue: bool = False) -> None:
+    Behind a queue, a formatter gets a message without arguments. With flattened, the traceback may be a part of it.
+    """
+
+    def __init__(self, wrapped: Any, behind_queue: bool = False, flattened: bool = False) -> None:
         super().__init__(wrapped)
         self.behind_queue = behind_queue
+        self.flattened = flattened
 
     def filter(self, record: logging.LogRecord) -> bool:
         history = _history.of(self.wrapped)
@@ -80,12 +85,13 @@ class Mask(_opt_out.Wrapper):
             return None
         base = type("Formatter.<replaced>", (logging.Formatter,), of_base)  # which super() reaches before the original
         new = type(kind.__name__ + ".<replaced>", (base,) if kind is logging.Formatter else (kind, base), own)
-        return Mask(_filter_copy.instance(new, attributes), self.behind_queue)
+        return Mask(_filter_copy.instance(new, attributes), self.behind_queue, self.flattened)
 
     def __reduce__(self) -> tuple[Any, ...]:
+        state = {"behind_queue": self.behind_queue, "flattened": self.flattened}
         if hasattr(type(self.wrapped), "__getattr__"):  # which would recurse when pickle asks the empty object
-            return _restore, (type(self.wrapped), vars(self.wrapped))
-        return Mask, (self.wrapped,), {"behind_queue": self.behind_queue}
+            return _restore, (type(self.wrapped), vars(self.wrapped)), state
+        return Mask, (self.wrapped,), state
 
 
 @pickled_as("logbraid._formatters")
@@ -127,6 +133,7 @@ class _Trial:
     def __init__(self, mask: Mask, record: logging.LogRecord, fields: dict[str, Any]) -> None:
         self._formatter = mask.wrapped
         self._behind_queue = mask.behind_queue
+        self._flattened = mask.flattened
         self._record = _filters.copy_record(record)
         if self._behind_queue:
             vars(self._record).update(msg=_text.message(record), args=None)
@@ -292,11 +299,13 @@ class _Trial:
     def _in_place(self, text: str, show: _twin.Show) -> str:
         """Mask a text as the formatter does in the place that show fills, or else as it would in a message.
 
-        Behind a queue both count: a QueueHandler appends the text to the message, unless its prepare is overridden.
+        If a QueueHandler appends the text to the message, both places count. Each gets the original text: in a masked
+        one, a pattern could miss its secret, or take the next word for it.
         """
-        if self._behind_queue:
-            text = self._in_first_place(text, self._as_message)
-        return self._in_first_place(text, show, self._as_message)
+        masked = self._in_first_place(text, show, self._as_message)
+        if not self._flattened:
+            return masked
+        return _twin.without_removed(self._in_first_place(text, self._as_message), text, masked)
 
     def _in_first_place(self, text: str, *places: _twin.Show) -> str:
         """Mask a text as the formatter does in the first of the places that it shows."""

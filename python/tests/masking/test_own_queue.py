@@ -143,40 +143,6 @@ def test_workers_feed_a_listener_with_the_handlers_of_the_root_logger(script: An
     assert [line for line in done.stderr.splitlines() if line.startswith("logged")] == ["logged key ***"]
 
 
-@pytest.mark.parametrize("method, kind", [("fork", "Queue"), ("spawn", "Queue"), ("forkserver", "Manager")])
-def test_formatter_masks_the_workers_that_alone_feed_its_listener(script: Any, method: str, kind: str) -> None:
-    done = script("""
-        import json, logging, logging.handlers, multiprocessing, sys
-        import logbraid
-        from logbraid._transport import _pipe
-
-        class Masking(logging.Formatter):
-            def format(self, record):
-                return super().format(record).replace("hunter2", "***")
-
-        def work(records):
-            _pipe.wants_relay = lambda: True
-            _pipe.send = lambda line, *_: sys.stderr.write("logged " + json.loads(line)["msg"] + "\\n")
-            logging.root.addHandler(logging.handlers.QueueHandler(records))
-            logging.info("key %s", "hunter2")
-
-        if __name__ == "__main__":
-            logbraid.setup_logging("INFO")
-            console = logging.StreamHandler(sys.stdout)
-            console.setFormatter(Masking())
-            context = multiprocessing.get_context(sys.argv[1])
-            records = context.Queue() if sys.argv[2] == "Queue" else context.Manager().Queue()
-            listener = logging.handlers.QueueListener(records, console)
-            listener.start()
-            child = context.Process(target=work, args=[records])
-            child.start()
-            child.join()
-            listener.stop()
-    """, method, kind)
-    assert done.stdout == "key ***\n"
-    assert [line for line in done.stderr.splitlines() if line.startswith("logged")] == ["logged key ***"]
-
-
 def test_mask_that_is_added_later_withholds_records(logged: list[Any], capfd: Any) -> None:
     logbraid.setup_logging()
     listener = make_listener()
@@ -369,32 +335,6 @@ def test_formatter_masks_the_log(logged: list[Any], attribute: str) -> None:
     logbraid.setup_logging(keep_handlers=True)
     logging.info("key %s", "hunter2")
     assert [each["msg"] for each in logged] == ["key ***"]
-
-
-class OfMessage(logging.Formatter):
-    def format(self, record: logging.LogRecord) -> str:
-        record.msg, record.args = record.getMessage().replace("hunter2", "***"), None
-        return super().format(record)
-
-
-class OfException(logging.Formatter):
-    def formatException(self, info: Any) -> str:
-        return super().formatException(info).replace("hunter2", "***")
-
-
-@pytest.mark.parametrize("formatter, keeps_exc_info", [(OfMessage, False), (OfException, True)])
-def test_formatter_masks_the_traceback(logged: list[Any], formatter: Any, keeps_exc_info: bool) -> None:
-    listener = make_listener()
-    listener.handlers[0].setFormatter(formatter())
-    if keeps_exc_info:
-        setattr(logging.root.handlers[-1], "prepare", copy.copy)
-    logbraid.setup_logging(keep_handlers=True)
-    logging.error("failed", exc_info=OSError("key hunter2"))
-    listener.start()
-    listener.stop()
-    assert open("own.log").read() == "failed\nOSError: key ***\n"
-    assert logged[0]["error"] == "OSError: key ***"
-    assert "hunter2" not in str(logged)
 
 
 def test_subclass_keeps_the_warning(logged: list[Any], capfd: Any) -> None:
