@@ -84,35 +84,102 @@ def test_mask_of_messages_does_not_defeat_that_of_exceptions(logged: list[Any], 
     assert "hunter2" not in str(logged)
 
 
-@pytest.mark.parametrize("method, kind", [("fork", "Queue"), ("spawn", "Queue"), ("forkserver", "Manager")])
-def test_formatter_masks_the_workers_that_alone_feed_its_listener(script: Any, method: str, kind: str) -> None:
-    done = script("""
-        import json, logging, logging.handlers, multiprocessing, sys
-        import logbraid
-        from logbraid._transport import _pipe
+WORKERS = """
+import json, logging, logging.handlers, multiprocessing, queue, re, sys
+import logbraid
+from logbraid._transport import _pipe
 
-        class Masking(logging.Formatter):
-            def format(self, record):
-                return super().format(record).replace("hunter2", "***")
+class Cards(logging.Formatter):
+    def formatMessage(self, record):
+        return re.sub(r"\\d{6,}", "***", record.message)
 
-        def work(records):
-            _pipe.wants_relay = lambda: True
-            _pipe.send = lambda line, *_: sys.stderr.write("logged " + json.loads(line)["msg"] + "\\n")
-            logging.root.addHandler(logging.handlers.QueueHandler(records))
-            logging.info("key %s", "hunter2")
+def feed(name, records):
+    logging.getLogger(name).addHandler(logging.handlers.QueueHandler(records))
 
-        if __name__ == "__main__":
-            logbraid.setup_logging("INFO")
-            console = logging.StreamHandler(sys.stdout)
-            console.setFormatter(Masking())
-            context = multiprocessing.get_context(sys.argv[1])
-            records = context.Queue() if sys.argv[2] == "Queue" else context.Manager().Queue()
-            listener = logging.handlers.QueueListener(records, console)
-            listener.start()
-            child = context.Process(target=work, args=[records])
-            child.start()
-            child.join()
-            listener.stop()
-    """, method, kind)
-    assert done.stdout == "key ***\n"
-    assert [line for line in done.stderr.splitlines() if line.startswith("logged")] == ["logged key ***"]
+def start(target, records):
+    child = multiprocessing.get_context(sys.argv[1]).Process(target=run, args=[target, records])
+    child.start()
+    child.join()
+
+def run(target, records):
+    _pipe.wants_relay = lambda: True
+    _pipe.send = lambda line, *_: print(json.loads(line).get("error") or json.loads(line)["msg"], flush=True)
+    target(records)
+
+def main(target, formatter, fed_by=None):
+    logbraid.setup_logging("INFO")
+    file = logging.FileHandler("own.log")
+    file.setFormatter(formatter)
+    context = multiprocessing.get_context(sys.argv[1])
+    records = context.Manager().Queue() if "Manager" in sys.argv else context.Queue()
+    listener = logging.handlers.QueueListener(records, file)
+    listener.start()
+    if fed_by:
+        feed(fed_by, records)
+    start(target, records)
+    listener.stop()
+"""
+
+
+@pytest.mark.parametrize("method, kind, fed_by", [
+    ("fork", "Queue", ""), ("spawn", "Queue", ""), ("forkserver", "Manager", ""), ("spawn", "Queue", "main")])
+def test_formatter_masks_the_workers_that_feed_its_listener(script: Any, method: str, kind: str, fed_by: str) -> None:
+    done = script(WORKERS + """
+def work(records):
+    feed("", records)
+    logging.info("card %s", 41111111)
+    logging.error("failed", exc_info=OSError("card 41111111"))
+
+if __name__ == "__main__":
+    main(work, Cards(), sys.argv[3])
+""", method, kind, fed_by)
+    assert Path("own.log").read_text() == "card ***\nfailed\nOSError: card ***\n"
+    assert done.stdout == "card ***\nOSError: card ***\n"
+
+
+def test_formatter_masks_a_grandchild(script: Any) -> None:
+    done = script(WORKERS + """
+def work(records):
+    feed("", records)
+    logging.info("card 41111111")
+
+def supervise(records):
+    start(work, records)
+
+if __name__ == "__main__":
+    main(supervise, Cards())
+""", "spawn")
+    assert done.stdout == Path("own.log").read_text() == "card ***\n"
+
+
+@pytest.mark.parametrize("method", ["fork", "spawn"])
+def test_formatter_masks_only_the_records_that_reach_its_queue(script: Any, method: str) -> None:
+    done = script(WORKERS + """
+def work(records):
+    feed("audit", records)
+    feed("local", queue.Queue())
+    feed("adapted", logbraid.Setup.queue)
+    for name in "audit", "shop", "local", "adapted":
+        logging.getLogger(name).info("%s 20270105", name)
+
+if __name__ == "__main__":
+    main(work, Cards())
+""", method)
+    assert done.stdout.splitlines() == ["audit ***", "shop 20270105", "local 20270105", "adapted 20270105"]
+
+
+@pytest.mark.parametrize("feeds", [True, False])
+def test_formatter_that_cannot_be_pickled_warns_only_a_child_that_feeds_it(script: Any, feeds: bool) -> None:
+    done = script(WORKERS + """
+def work(records):
+    if sys.argv[2] == "True":
+        feed("", records)
+    logging.info("row")
+
+if __name__ == "__main__":
+    formatter = Cards()
+    formatter.stream = open(__file__)
+    main(work, formatter)
+""", "spawn", str(feeds))
+    assert done.stdout == "row\n"
+    assert ("logbraid:" in done.stderr) == feeds
