@@ -155,17 +155,26 @@ def test_mask_that_is_added_later_withholds_records(logged: list[Any], capfd: An
     assert open("own.log").read() == "key ***\n"
 
 
-@pytest.mark.parametrize("make_queue", [queue.Queue, multiprocessing.Queue])
+class Lazy(logging.handlers.QueueHandler):
+    listener: Any = None
+
+    def emit(self, record: logging.LogRecord) -> None:
+        self.listener = self.listener or start_unfed(self.queue)
+        super().emit(record)
+
+
+def test_logging_call_refuses_a_listener_that_children_can_feed(logged: list[Any]) -> None:
+    logbraid.setup_logging()
+    logging.root.addHandler(Lazy(multiprocessing.Queue()))
+    with pytest.raises(RuntimeError, match=REFUSAL):
+        logging.info("key hunter2")
+    assert "hunter2" not in str(logged)
+
+
+@pytest.mark.parametrize("make_queue", [queue.Queue, queue.SimpleQueue])
 @pytest.mark.parametrize("place", ["root", "named", "handlers="])
 def test_listener_that_starts_in_a_logging_call_withholds_records(logged: list[Any], capfd: Any, place: str,
                                                                   make_queue: Any) -> None:
-    class Lazy(logging.handlers.QueueHandler):
-        listener: Any = None
-
-        def emit(self, record: logging.LogRecord) -> None:
-            self.listener = self.listener or start_unfed(self.queue)
-            super().emit(record)
-
     lazy = Lazy(make_queue())
     logbraid.setup_logging(handlers=[lazy] if place == "handlers=" else None)
     if place != "handlers=":
@@ -173,7 +182,7 @@ def test_listener_that_starts_in_a_logging_call_withholds_records(logged: list[A
     for _ in range(2):
         logging.getLogger("shop").info("key hunter2")
     lazy.listener.stop()
-    assert [each["msg"] for each in logged if each["logger"] == "shop"] == [
+    assert [record["msg"] for record in logged if record["logger"] == "shop"] == [
         "record withheld: the filter mask is behind a QueueListener"] * 2
     assert "handlers=" in capfd.readouterr().err
     assert open("own.log").read() == "key ***\n" * 2
