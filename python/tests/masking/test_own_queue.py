@@ -240,7 +240,7 @@ def test_filter_that_only_reads_metadata_is_accepted(logged: list[Any], capfd: A
     listener.start()
     logbraid.setup_logging(keep_handlers=True)
     logging.info("row")
-    assert [each["msg"] for each in logged] == ["row"]
+    assert [record["msg"] for record in logged] == ["row"]
     assert "logbraid:" not in capfd.readouterr().err
 
 
