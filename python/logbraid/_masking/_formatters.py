@@ -13,7 +13,7 @@ import logging
 import re
 from typing import Any, Callable, Hashable
 
-from .._probing import _hidden_fields, _history, _layouts, _twin
+from .._probing import _hidden_fields, _history, _layouts, _turns, _twin
 from .._records import _text
 from .._records._encode import NOT_EXTRA, without_methods
 from .._runtime import _signals
@@ -204,6 +204,7 @@ class _Trial:
         record.__dict__.update(changes)
         if self._behind_queue:
             record.message = _text.message(record)  # a QueueHandler sets it, so a formatter may rely on it
+        outer = _turns.switch(type(self._formatter))
         try:
             formatter = _copy(self._formatter)
             if self._only_message and formatter is not self._formatter and "_style" in vars(formatter):
@@ -215,6 +216,8 @@ class _Trial:
         except Exception as error:
             _signals.reraise(error)
             return None
+        finally:
+            _turns.switch(outer)
 
     def _with_fields(self, fields: dict[str, Any]) -> str | None:
         return self._show(fields, without=self._fields)

@@ -8,8 +8,6 @@ import logging
 import weakref
 from typing import Any, Callable, Hashable
 
-from . import _layouts
-
 _MAX_ANSWERS = 256  # for one formatter
 
 
@@ -59,8 +57,3 @@ def of(formatter: Any) -> History:
 
 def is_text(output: object) -> bool:
     return output is not None and not (isinstance(output, (str, bytes)) and (not output or output.isspace()))
-
-
-def note(formatter: Any, record: logging.LogRecord, output: object) -> None:
-    if not _layouts.is_layout(formatter):
-        of(formatter).note_output(record, output)

@@ -9,7 +9,7 @@ A thread takes locks in this order:
 
 A signal handler breaks any order. It may interrupt the main thread at 3 and log, and then waits at 2 for another
 thread. So every lock is reentrant, and no other thread that holds 2 waits for 3 without a time limit. The lock of
-python/hook/calls.py follows the same rule.
+python/hook/calls.py follows the same rule. A formatter's turn is outside this order; see _probing/_turns.py.
 
 After the exit handlers Python stops daemon threads wherever they are, and their locks stay taken. Destructors may
 still log then. They run in the only thread that is left, so they take no lock: see unless_finalizing.

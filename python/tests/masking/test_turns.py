@@ -1,0 +1,157 @@
+"""Probes of a formatter take turns with its handler's calls, so that the program's own file stays intact."""
+from __future__ import annotations
+
+import csv
+import io
+import logging
+import logging.handlers
+import os
+import queue
+import signal
+import sys
+import threading
+from pathlib import Path
+from typing import Any, Callable
+
+import pytest
+
+import logbraid
+from logbraid._probing import _turns
+
+DEADLINE = 60  # seconds; only a deadlock reaches it
+
+
+class Rows(logging.Formatter):
+    """Reuses one buffer, and calls a hook while the buffer is in use."""
+
+    def __init__(self, hook: Callable[[logging.LogRecord], object] = id) -> None:
+        super().__init__()
+        self.text = io.StringIO()
+        self.rows = csv.writer(self.text, lineterminator="")
+        self.hook = hook
+
+    def format(self, record: logging.LogRecord) -> str:
+        self.text.seek(0)
+        self.text.truncate()
+        self.rows.writerow([record.levelname, record.getMessage()])
+        self.hook(record)
+        return self.text.getvalue()
+
+
+def set_up(formatter: logging.Formatter, max_waits: float = float("inf")) -> Any:
+    """Return a listener that has not started. By default no thread gives up waiting, so a deadlock ends the test."""
+    setattr(_turns, "_MAX_WAITS", max_waits)
+    signal.alarm(DEADLINE)
+    file = logging.FileHandler("rows.csv")
+    file.setFormatter(formatter)
+    listener = logging.handlers.QueueListener(queue.Queue(), file)
+    logging.root.addHandler(logging.handlers.QueueHandler(listener.queue))
+    logbraid.setup_logging("INFO", keep_handlers=True)
+    return listener
+
+
+def rows() -> list[str]:
+    return Path("rows.csv").read_text().splitlines()
+
+
+def start(function: Callable[..., object], *args: object) -> threading.Thread:
+    thread = threading.Thread(target=function, args=args)
+    thread.start()
+    return thread
+
+
+def in_main_thread() -> bool:
+    return threading.current_thread() is threading.main_thread()
+
+
+@pytest.mark.parametrize("behind_queue", [True, False])
+def test_file_is_intact(logged: list[Any], behind_queue: bool) -> None:
+    listener = set_up(Rows(lambda _: os.sched_yield()))
+    if not behind_queue:
+        logging.root.handlers[0] = listener.handlers[0]
+    listener.start()
+    sys.setswitchinterval(1e-5)
+    messages = [[f"order {worker} {number}" for number in range(300)] for worker in range(3)]
+    for thread in [start(list, map(logging.info, part)) for part in messages]:
+        thread.join()
+    listener.stop()
+    want = sorted(message for part in messages for message in part)
+    assert sorted(rows()) == ["INFO," + message for message in want]
+    assert sorted(record["msg"] for record in logged) == want
+
+
+def test_logging_call_does_not_wait_for_the_output(logged: list[Any]) -> None:
+    writes, may_go_on = threading.Event(), threading.Event()
+    listener = set_up(Rows())
+    flush = listener.handlers[0].flush
+    setattr(listener.handlers[0], "flush", lambda: (writes.set(), may_go_on.wait(), flush()))
+    listener.start()
+    logging.info("first")
+    writes.wait()
+    logging.info("second")
+    may_go_on.set()
+    listener.stop()
+    assert rows() == ["INFO,first", "INFO,second"]
+
+
+def test_formatter_logs_to_a_handler_that_is_logging_too(logged: list[Any]) -> None:
+    """The listener's formatter waits for the lock of a handler, whose holder probes that formatter."""
+    formats = threading.Event()
+    side = logging.Handler()
+    setattr(side, "emit", id)
+    logging.getLogger("side").addHandler(side)
+
+    class Logs(Rows):
+        def format(self, record: logging.LogRecord) -> str:
+            if record.msg == "first" and not in_main_thread():
+                formats.set()
+                logging.getLogger("side").info("third")
+            return super().format(record)
+
+    listener = set_up(Logs())
+    logging.info("first")
+    side.acquire()
+    listener.start()
+    formats.wait()
+    logging.info("second")
+    side.release()
+    listener.queue.join()
+    listener.stop()
+    assert rows() == ["INFO,first", "INFO,second", "INFO,third"]
+    assert [record["msg"] for record in logged] == ["first", "second", "third"]
+
+
+def test_signal_handler_stops_the_listener_during_a_probe(logged: list[Any]) -> None:
+    def interrupt(record: logging.LogRecord) -> None:
+        if record.msg == "second" and in_main_thread():
+            os.kill(os.getpid(), signal.SIGUSR1)
+
+    def drain(*_: object) -> None:
+        signal.signal(signal.SIGUSR1, signal.SIG_IGN)
+        logging.info("stopping")
+        listener.start()
+        listener.stop()
+
+    listener = set_up(Rows(interrupt), max_waits=1)
+    signal.signal(signal.SIGUSR1, drain)
+    logging.info("first")
+    logging.info("second")
+    assert rows() == ["INFO,first", "INFO,second", "INFO,stopping"]
+    assert [record["msg"] for record in logged] == ["first", "stopping", "second"]
+
+
+def test_fork_while_the_listener_formats(logged: list[Any]) -> None:
+    formats, may_go_on = threading.Event(), threading.Event()
+    listener = set_up(Rows(lambda _: in_main_thread() or (formats.set(), may_go_on.wait())))
+    logging.info("parent")
+    listener.start()
+    formats.wait()
+    child = os.fork()
+    if not child:
+        signal.alarm(DEADLINE)
+        logging.info("child")
+        os._exit(logged[-1]["msg"] != "child")
+    may_go_on.set()
+    listener.stop()
+    assert os.waitpid(child, 0)[1] == 0
+    assert rows() == ["INFO,parent"]
