@@ -38,7 +38,8 @@ def test_handlers_get_what_the_socket_holds_at_the_end(monkeypatch):
 def test_dead_relay_raises_no_sigpipe(script):
     """SIGPIPE goes to the process, so blocking it in the thread that writes does not protect a program with threads."""
     done = script("""
-        import fcntl, sys
+        import fcntl, signal, sys
+        signal.signal(signal.SIGPIPE, signal.SIG_DFL)
         platform, sys.platform = sys.platform, "darwin"
         from logbraid._transport import _pipe
 
@@ -53,7 +54,7 @@ def test_dead_relay_raises_no_sigpipe(script):
         fcntl.fcntl, sys.modules["posix"].write = control, write
 
         try:
-            _pipe._send_without_sigpipe(b"record", 0)
+            _pipe._write(b"record", 0)
         except BrokenPipeError:
             print("alive", *quiet.values())
         sys.platform = platform
