@@ -26,13 +26,13 @@ func (j *joiner) beginsEntry() bool {
 }
 
 // announcesText reports whether the block that has just been opened is a file's log line whose message goes on in the next lines.
-// It ends in a colon or a brace, or in the separator after its head because the message begins with a newline. Those lines do not
+// It ends in a colon, or in the separator after its head because the message begins with a newline. Those lines do not
 // show that the file has prints. An error takes such lines, so any that it leaves are prints.
 func (j *joiner) announcesText() bool {
 	if !j.fromFile || j.head.level >= record.Error {
 		return false
 	}
-	return slices.ContainsFunc([]string{":", ": ", "{", " - ", " | "}, func(end string) bool { return hasSuffix(j.message, end) })
+	return slices.ContainsFunc([]string{":", ": ", " - ", " | "}, func(end string) bool { return hasSuffix(j.message, end) })
 }
 
 // advanceEntry takes the open entry's next line, to which kindOf gave the kind k. It returns the kind that applies instead.
@@ -116,7 +116,7 @@ func (j *joiner) beginsRecord(line []byte, k lineKind) bool {
 	case h.hasTime, h.matchedShape, h.isLogfmt, hasPrefix(line, `{"`), j.hasTimestampGap(), j.beginsSeparateTraceback(line):
 		return true
 	case h.level != 0:
-		return !isException(line)
+		return j.afterException || !isException(line) // a program may exit with "Error: ..." after it has logged an exception
 	}
 	_, isRequest := readAccessLogEntry(line)
 	return isRequest || isScriptLocation(line) || runtimeLocation.Match(line)

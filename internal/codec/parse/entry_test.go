@@ -68,6 +68,14 @@ func TestChainedCrashAfterWarningIsItsOwnRecord(t *testing.T) {
 	checkFileOutline(t, warnEntry+caughtTraceback+chain+byLoguru, "warn+12")
 }
 
+func TestWarningWithAColonKeepsItsTracebackFromTheTopLevel(t *testing.T) {
+	const chain = "\nThe above exception was the direct cause of the following exception:\n\n"
+	const atTopLevel = tracebackHeader + "\n  File \"shop.py\", line 9, in <module>\n    main()\nKeyError: 7\n"
+	warning := strings.TrimSpace(warnEntry) + ":\n"
+	checkFileOutline(t, warning+atTopLevel+infoEntry, "warn+4 info")
+	checkFileOutline(t, warning+caughtTraceback+chain+atTopLevel+infoEntry, "warn+11 info")
+}
+
 func TestCrashAfterEntryIsItsOwnRecord(t *testing.T) {
 	for _, c := range []struct{ name, crash, want string }{
 		{"Python", tracebackHeader + "\n  File \"shop.py\", line 9, in <module>\n    main()\nKeyError: 7\n", "error+4"},
@@ -124,6 +132,7 @@ func TestEntryKeepsItsText(t *testing.T) {
 	for _, c := range []struct{ name, text, want string }{
 		{"exception", errorEntry + caughtTraceback + "number\n  is missing\n" + infoEntry, "error+6 info"},
 		{"warning's exception", warnEntry + caughtTraceback + "number\n  is missing\n", "warn+6"},
+		{"exit message", warnEntry + caughtTraceback + "Error: giving up\n", "warn+4 error"},
 		{"statement", errorEntry + caughtTraceback + statement + "\n" + infoEntry, "error+8 info"},
 		{"message", errorEntry + strings.Repeat("no card\n", 20) + infoEntry, "error+20 info"},
 		{"object", errorEntry + "{\n  \"card\": null\n}\n" + errorEntry + "  card: null\n}\n" + infoEntry, "error+3 error+2 info"},
@@ -151,6 +160,7 @@ func TestMultilineMessageIsNoPrint(t *testing.T) {
 		{"columns", head + " | \n------\n" + later, "info info error+5"},
 		{"colon", head + " prices:\ntea 3\n\ncake 4\n" + later, "info info error+5"},
 		{"object", head + " cart {\n  tea: 3\n}\n" + later, "info+1 info error+5"},
+		{"print after an object", head + " cart {\n  tea: 3\n}\nhello\n" + errorEntry + "hello\n", "info+1 info info error info"},
 		{"later print", head + " - \n------\n" + infoEntry + "hello\n" + later, "info info info info error info error+4"},
 		{"earlier print", "hello\n" + head + " - \n------\n" + later, "info info info error info error+4"},
 	} {
