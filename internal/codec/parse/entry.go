@@ -151,7 +151,8 @@ func (j *joiner) takesText() bool {
 // waited in vain for a first frame.
 func (j *joiner) confirmLooseText() {
 	if j.takesText() && (j.hasLooseText || !j.isTrace) {
-		j.confirmedLen = max(j.confirmedLen, len(bytes.TrimRight(j.rest, " \t\n")))
+		j.looseLen = len(bytes.TrimRight(j.rest[j.confirmedLen:], " \t\n"))
+		j.confirmedLen += j.looseLen
 		j.rest, j.tentativeCount = j.rest[:j.confirmedLen], 0
 	}
 }

@@ -151,6 +151,16 @@ func TestEntryKeepsItsText(t *testing.T) {
 	}
 }
 
+func TestLooseTextIsNoPartOfTheErrorField(t *testing.T) {
+	text := errorEntry + caughtTraceback + "skipping tea\n" + errorEntry + caughtTraceback + "\nskipping cake\n\n"
+	checkFileOutline(t, text, "error+5 error+6")
+	for _, r := range parseFile(t, text, noon, len(text)) {
+		if want := "ValueError: no card"; r.Error != want {
+			t.Errorf("got the error %q, want %q", r.Error, want)
+		}
+	}
+}
+
 func TestMultilineMessageIsNoPrint(t *testing.T) {
 	const head = "2026-12-22 10:00:00,100 INFO shop"
 	const later = errorEntry + "future: <Task finished>\n" + caughtTraceback

@@ -77,7 +77,7 @@ func (b *block) exception() []byte {
 	if b.isGinPanic {
 		return ginMessage(b.rest)
 	}
-	text, _, _ := bytes.Cut(append(bytes.Clone(b.message), b.rest...), []byte("\n"+stackInfoHeader))
+	text, _, _ := bytes.Cut(append(bytes.Clone(b.message), b.rest[:len(b.rest)-b.looseLen]...), []byte("\n"+stackInfoHeader))
 	text, _, _ = bytes.Cut(text, []byte("\nCall stack:\n")) // of a logging call that failed
 	if i := bytes.Index(text, []byte("+ Exception Group Traceback")); i >= 0 {
 		for line := range bytes.SplitSeq(text[i:], []byte("\n")) {
