@@ -2,6 +2,7 @@ package publisher
 
 import (
 	"cmp"
+	"context"
 	"sync/atomic"
 	"time"
 
@@ -35,6 +36,7 @@ type gathering struct {
 	wait      time.Duration // after an offer that is accepted
 
 	isHurried atomic.Bool // see hurry
+	isActive  atomic.Bool // the collector has accepted the offer of the last message
 
 	// Owned by the goroutine.
 	dueAt       time.Time     // when the last message was due
@@ -65,6 +67,18 @@ func (r *run) initGathering(batchWait time.Duration) {
 func (s *sendLoop) hurry() {
 	s.gathering.isHurried.Store(true)
 	s.expedite()
+}
+
+func (r *run) awaitGathered() {
+	g := &r.sendLoop.gathering
+	if !g.isActive.Load() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), defaultGatherWait)
+	defer cancel()
+	if r.flush(ctx) != nil {
+		g.isActive.Store(false)
+	}
 }
 
 // onCall is called when the collector calls for the gathered records.
@@ -109,6 +123,7 @@ func (g *gathering) isSteady(now time.Time, records uint64) bool {
 func (s *sendLoop) scheduleNext() {
 	g, cfg := &s.gathering, &s.run.cfg
 	isAccepted := s.sender.Calls() != nil
+	g.isActive.Store(isAccepted)
 	if s.sender.OffersToGather {
 		g.isCallable = isAccepted
 	}

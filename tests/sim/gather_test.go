@@ -74,6 +74,28 @@ func TestSteadyWorkerGathersUntilAnotherLogs(t *testing.T) {
 	})
 }
 
+// Python's flush ends here.
+func TestAwaitGatheredWaitsOnceInAnOutage(t *testing.T) {
+	simulate(t, "direct", "", func(w *world) {
+		k := w.newGatherers(1)[0]
+		logSteadily(2*time.Second+50*time.Millisecond, k)
+		k.log(1)
+		private.Of(k.Publisher).AwaitGathered()
+		if n := k.Stats().Buffered; n > 0 {
+			w.Errorf("%d records are not acknowledged", n)
+		}
+		logSteadily(time.Second, k)
+		w.disk.full.Store(true)
+		began := time.Now()
+		for range 10 {
+			private.Of(k.log(1).Publisher).AwaitGathered()
+		}
+		if took := time.Since(began); took != 100*time.Millisecond {
+			w.Errorf("ten calls on a full disk took %v, want 100 ms", took)
+		}
+	})
+}
+
 // countMessages returns how many messages the clients send to the server during act.
 func (w *world) countMessages(act func()) int64 {
 	before := testutil.Value(w.server.Load().Varz(nil)).InMsgs

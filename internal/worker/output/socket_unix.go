@@ -36,6 +36,11 @@ import (
 //
 //	tasks PID STDOUT STDERR
 //
+// When a Python process flushes its handler, it may wait for the records that the relay has gathered. There is no reply; the
+// connection is closed when they are written.
+//
+//	flush PID STDOUT STDERR
+//
 // The Reader creates the pipes, so that a process never writes to a pipe that the Reader had no descriptor left for. After
 // an empty reply, or none, the process keeps its descriptors.
 
@@ -81,6 +86,10 @@ func (r *Reader) serveConn(conn *net.UnixConn, grantMu *sync.Mutex) {
 	var pid int
 	request := bufio.NewReaderSize(io.LimitReader(conn, 256), 256)
 	if _, err := fmt.Fscanln(request, &kind, &pid, &stdoutID, &stderrID); err != nil || pid <= 0 {
+		return
+	}
+	if kind == "flush" {
+		r.intake.AwaitGathered()
 		return
 	}
 	r.mu.Lock()

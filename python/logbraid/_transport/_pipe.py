@@ -11,6 +11,7 @@ import os
 import select
 import signal
 import sys
+import time
 
 from .._runtime import _exit_status, _fork, _processes, _signals
 from .._runtime._descriptor import Descriptor
@@ -30,6 +31,9 @@ _lock = WriteLock()
 _pipe = Descriptor()
 _tried = False  # to open it
 _connected_relay = ""  # the directory of the last relay that was seen to have reached its server
+_unflushed_since = 0.0  # when the first record after end_gathering was sent
+_BATCH_WAIT = 0.005  # seconds for which a relay holds a record if it does not gather
+_FLUSH_TIMEOUT = 0.2  # seconds; a relay answers sooner unless it is stopped
 _SIGPIPE = getattr(_signal, "SIGPIPE", 0)
 _IGNORED = _signal.SIG_IGN
 _F_SETNOSIGPIPE = 73  # of <sys/fcntl.h> on macOS
@@ -213,10 +217,22 @@ def flush(request: bytes = b"f") -> None:
 
 
 def end_gathering() -> None:
-    """Have the relay send the records that it has gathered. This does not wait for the relay, or start one."""
+    """Have the relay write the records that it has gathered. This starts no relay.
+
+    It waits only if a record would be in the files by now without gathering. So a flush after each record stays fast.
+    """
+    global _unflushed_since
     _fork.check()
-    if _has_room():  # otherwise the relay is behind, and another thread may be waiting for it with the lock
-        _lock.call(_end_gathering_locked)
+    is_overdue = _unflushed_since and time.monotonic() - _unflushed_since > _BATCH_WAIT
+    _unflushed_since = 0.0
+    if not _has_room():  # the relay is behind, and another thread may be waiting for it with the lock
+        return
+    if is_overdue and os.name != "nt":
+        try:
+            _relay.request("flush", timeout=_FLUSH_TIMEOUT)
+        except OSError as error:
+            _signals.reraise(error)
+    _lock.call(_end_gathering_locked)
 
 
 def _has_room() -> bool:
@@ -246,8 +262,11 @@ def _flush_locked(request: bytes) -> bool:
 
 def send(data: bytes, kind: int = 0, pid: int | None = None) -> bool:
     """Write frames, and report whether a relay has them. pid, that of a LogRecord, saves a system call."""
+    global _unflushed_since
     if pid != _fork.pid:
         _fork.check()
+    if not _unflushed_since:
+        _unflushed_since = time.monotonic()
     return _lock.call(_send_locked, data, kind)
 
 

@@ -145,7 +145,7 @@ def trusted() -> bool:
         return False
 
 
-def request(what: str, checked_directory: str = "") -> tuple[list[str], list[int]]:
+def request(what: str, checked_directory: str = "", timeout: float = 0) -> tuple[list[str], list[int]]:
     """Return the words of the relay's answer and the descriptors that came with it, which the caller closes.
 
     A caller that gives the relay's directory has checked its owner.
@@ -155,7 +155,7 @@ def request(what: str, checked_directory: str = "") -> tuple[list[str], list[int
     line = f"{what} {os.getpid()} {identity(1)} {identity(2)}\n"
     connection = _socket.socket(_socket.AF_UNIX, _socket.SOCK_STREAM)
     try:
-        connection.settimeout(_TIMEOUT / _TIMEOUT_STEPS)
+        connection.settimeout((timeout or _TIMEOUT) / _TIMEOUT_STEPS)
         connection.connect(os.path.join(checked_directory or directory, "socket"))
         connection.sendall(line.encode(), getattr(_socket, "MSG_NOSIGNAL", 0))
         words, ancillary, _, _ = _receive(connection)

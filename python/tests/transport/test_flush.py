@@ -1,16 +1,18 @@
-"""Handler.flush tells the relay to stop gathering, and never waits for it."""
+"""Handler.flush tells the relay to stop gathering, and waits only for records that are overdue."""
 from __future__ import annotations
 
 import logging
 import os
 import signal
+import socket
 import threading
+import time
 import weakref
 
 import pytest
 
 from logbraid._dispatch._handler import handler
-from logbraid._transport import _pipe
+from logbraid._transport import _pipe, _relay
 
 FLUSH_FRAME = b"\x00\xffbraid\x01\x2b\x00\x00"
 
@@ -27,6 +29,33 @@ def test_flush_and_shutdown_each_send_one_frame() -> None:
     handler.flush()
     logging.shutdown([weakref.ref(handler)])
     assert os.read(relay_end, 100) == 2 * FLUSH_FRAME
+
+
+@pytest.mark.parametrize("age, want", [(0.001, []), (0.05, ["flush"])], ids=["fresh", "overdue"])
+def test_flush_waits_once_for_a_record(age: float, want: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
+    requests: list[str] = []
+    monkeypatch.setattr(_relay, "request", lambda what, timeout: requests.append(what))
+    monkeypatch.setattr(time, "monotonic", lambda: 1.0)
+    connect()
+    _pipe.send(b"{}")
+    monkeypatch.setattr(time, "monotonic", lambda: 1.0 + age)
+    handler.flush()
+    handler.flush()
+    assert requests == want
+
+
+def test_flush_gives_up_on_a_stopped_relay(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(_relay, "_TIMEOUT", 3600)
+    monkeypatch.setattr(_pipe, "_unflushed_since", time.monotonic() - 1)
+    _relay.use(".")
+    relay_end, _ = connect()
+    with socket.socket(socket.AF_UNIX) as relay:
+        relay.bind("socket")
+        relay.listen()
+        signal.alarm(60)  # ends a test that hangs
+        handler.flush()
+        assert relay.accept()[0].recv(100).startswith(b"flush ")
+    assert os.read(relay_end, 100) == FLUSH_FRAME
 
 
 def test_flush_starts_no_relay(monkeypatch: pytest.MonkeyPatch) -> None:
