@@ -3,6 +3,8 @@ package publisher_test
 import (
 	"context"
 	"log/slog"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"slices"
 	"strings"
@@ -59,6 +61,14 @@ func panicBesideLibrary(given publisher.Config) error {
 		}
 		_ = new(bridge.CrashClaim).Release(false) // waits until the runtime has been given that file
 		panic("the later crash")
+	case "a handler, and a crash":
+		server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+			defer testutil.Value(publisher.FromEnv()).Close(ctx)
+			job()
+		}))
+		_, _ = server.Client().Get(server.URL) // fails when the server has recovered
+		poll()
+		panic("the later crash")
 	}
 	return nil
 }
@@ -71,6 +81,7 @@ func TestPanicBesideALibraryIsLoggedOnce(t *testing.T) {
 		"both":                         {redacted},
 		"both, one in a closure":       {redacted},
 		"recovered, and a later crash": {"panic: the later crash", redacted},
+		"a handler, and a crash":       {"panic: the later crash", redacted},
 	} {
 		t.Run(scenario, func(t *testing.T) {
 			t.Parallel()
