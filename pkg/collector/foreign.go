@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -29,7 +30,8 @@ func (w *writer) writeForeignMessage(g *commitGroup, m *source.Message) error {
 		w.runByForeignSubject[m.Subject] = r
 	}
 	before := w.counts.Foreign
-	for body := range decode.ForeignRecords(m.Data, time.Now()) {
+	arrival := cmp.Or(m.Position.Time, time.Now()) // a stream may have held the message for hours
+	for body := range decode.ForeignRecords(m.Data, arrival) {
 		w.counts.Foreign++
 		g.hasReceivedRecords = true
 		if err := w.writeLocalRecord(g, body, r); err != nil {

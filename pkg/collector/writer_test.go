@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/format/compress"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
@@ -351,6 +352,24 @@ func TestForeignSubjectsAreBounded(t *testing.T) {
 	}
 	if n := strings.Count(r.read("app.jsonl"), "\n"); n != 3*maxForeignSubjects {
 		t.Errorf("got %d records, want %v", n, 3*maxForeignSubjects)
+	}
+}
+
+func TestForeignRecordsOfABacklogKeepTheirTime(t *testing.T) {
+	r := jsonRig(t)
+	stored := time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
+	printed := stored.Add(-time.Second).Local().Format(time.DateTime)
+	r.queue.Push(source.Message{
+		Subject:  "logs.etl.x",
+		Data:     fmt.Appendf(nil, `[{"time":%q,"msg":"no zone"},"no time"]`, printed),
+		Position: source.Position{Stream: "LOGS", Seq: 1, Time: stored},
+	})
+	r.commitNext()
+	log := r.read("app.jsonl")
+	for _, want := range []string{`{"time":"2026-03-02T11:59:59.`, `{"time":"2026-03-02T12:00:00.`} {
+		if !strings.Contains(log, want) {
+			t.Errorf("got no record that begins with %s in:\n%s", want, log)
+		}
 	}
 }
 
