@@ -73,19 +73,24 @@ func TestCopyIsReadOnce(t *testing.T) {
 	}
 	t.Parallel()
 	path := writeCopy(t, nil)
-	sh := newManualShell(t, nil)
-	sh.Env = []string{"COPY=" + path}
 	for question, wantPercent := range map[string]int64{
 		"logs --grep 70000":                  120,
 		"logs --limit 5":                     20,
 		"query --until 2026-03-02T23:00:00Z": 120,
 	} {
-		p := sh.Start("logbraid " + question + ` "$COPY" >/dev/null 2>&1 && head -1 /proc/$$/io`) // it counts a child that has ended
-		p.WaitOK()
-		var read int64
-		testutil.Value(fmt.Sscanf(p.Stdout(), "rchar: %d", &read))
-		if percent := 100 * read / testutil.Value(os.Stat(path)).Size(); percent > wantPercent {
+		if percent := percentRead(t, question, path); percent > wantPercent {
 			t.Errorf("%s: read %d %% of the file, want at most %d", question, percent, wantPercent)
 		}
 	}
+}
+
+// percentRead returns how much a successful command reads, as a percentage of the log's size.
+func percentRead(t *testing.T, question, path string) int64 {
+	sh := newManualShell(t, nil)
+	sh.Env = []string{"LOG=" + path}
+	p := sh.Start("logbraid " + question + ` "$LOG" >/dev/null 2>&1 && head -1 /proc/$$/io`) // it counts a child that has ended
+	p.WaitOK()
+	var read int64
+	testutil.Value(fmt.Sscanf(p.Stdout(), "rchar: %d", &read))
+	return 100 * read / testutil.Value(os.Stat(path)).Size()
 }

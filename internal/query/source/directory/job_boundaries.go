@@ -284,8 +284,8 @@ func (f *boundaryFinder) findBackward(ctx context.Context, all []logfile.File, e
 }
 
 // Retention can delete the start record of a long-running job. So each collector also records its start in layout.JobStartsFile,
-// which is read only for the records that precede the oldest start in the files. It is separate from layout.JobsFile, where the
-// entries of jobs that join a service would evict the service's entry.
+// which is read for the records that precede the oldest start in the files, and for the job of an open run. It is separate from
+// layout.JobsFile, where the entries of jobs that join a service would evict the service's entry.
 
 // SaveJobStart saves the ID and the start fields of a collector's job. Call it once the start record is written.
 func SaveJobStart(dir, run string, fields []slog.Attr) error {

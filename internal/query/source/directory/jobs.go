@@ -71,7 +71,7 @@ func (s Source) Job(ctx context.Context, job string) (source.Job, error) {
 	}
 	scope.finder.decodeLifecycle(scope.id)
 	e.addBufferedTo(scope.finder.lifecycles)
-	j := source.Job{ID: scope.id, Dir: s.Dir, Started: scope.start.started, StartApp: scope.finder.lifecycles[scope.id].App}
+	j := source.Job{ID: scope.id, Dir: s.Dir, Started: scope.start.started}
 	e.fillJob(&j, scope.start, collectorStarts(scope.boundaries), scope.finder.lifecycles[scope.id], time.Time{})
 	return j, nil
 }
