@@ -20,7 +20,7 @@ import (
 func panicBesideLibrary(given publisher.Config) error {
 	ctx := context.Background()
 	own := testutil.Value(publisher.FromEnvWith(func(cfg *publisher.Config) {
-		cfg.NATS, cfg.BufferDir, cfg.CloseTimeout = given.NATS, given.BufferDir, testutil.Timeout
+		cfg.NATS, cfg.BufferDir, cfg.CloseTimeout = given.NATS, given.BufferDir, 2*testutil.Timeout
 		cfg.ReplaceAttr = func(_ []string, a slog.Attr) slog.Attr {
 			return slog.String(a.Key, strings.ReplaceAll(a.Value.String(), "hunter2", "***"))
 		}
@@ -61,6 +61,10 @@ func panicBesideLibrary(given publisher.Config) error {
 		}
 		_ = new(bridge.CrashClaim).Release(false) // waits until the runtime has been given that file
 		panic("the later crash")
+	case "outage":
+		closing := own.Closing()
+		go job()
+		<-closing
 	case "a handler, and a crash":
 		server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 			defer testutil.Value(publisher.FromEnv()).Close(ctx)
@@ -94,6 +98,15 @@ func TestPanicBesideALibraryIsLoggedOnce(t *testing.T) {
 				t.Errorf("got %q, want %q", got, want)
 			}
 		})
+	}
+}
+
+// A flush before that end would double the wait of a crashing program.
+func TestLibrarysCloseInAPanicEndsTheRunWithoutWaitingFirst(t *testing.T) {
+	t.Parallel()
+	withoutCollector := startServer(t)
+	if state := start(t, "busy panic", t.TempDir(), withoutCollector.url(), scenarioEnv+"=outage").Wait(); !state.Success() {
+		t.Errorf("got %v, want the run's end to begin before the timeout of Close", state)
 	}
 }
 
