@@ -14,6 +14,7 @@ from __future__ import annotations
 
 import sys
 import threading
+import traceback
 
 from .._runtime import _fork
 
@@ -58,6 +59,16 @@ def switch(kind: type | None) -> type | None:
         gate = _gates.get(kind.__qualname__) or _gates.setdefault(kind.__qualname__, _Gate())
         held[thread] = kind, gate.acquire()
     return outer
+
+
+def pause() -> type | None:
+    """Give up this thread's turn for a logging call. Return its class if a formatter's call is still to be finished.
+
+    A KeyboardInterrupt can skip the switch that ends a turn. Taken again, such a turn would stall others for good.
+    """
+    kind = switch(None)
+    callers = (frame.f_code.co_name for frame, _ in traceback.walk_stack(sys._getframe()))
+    return kind if kind and not {"format", "_show"}.isdisjoint(callers) else None  # those two functions take turns
 
 
 _fork.on_fork(_gates.clear)

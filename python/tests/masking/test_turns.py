@@ -155,3 +155,34 @@ def test_fork_while_the_listener_formats(logged: list[Any]) -> None:
     listener.stop()
     assert os.waitpid(child, 0)[1] == 0
     assert rows() == ["INFO,parent"]
+
+
+def test_interrupt_at_the_end_of_a_turn_does_not_block_the_listener(logged: list[Any]) -> None:
+    def interrupt(frame: Any, event: str, _: object) -> None:
+        if event == "call" and frame.f_code is _turns.switch.__code__ and _turns.held:
+            raise KeyboardInterrupt
+
+    listener = set_up(Rows())
+    sys.setprofile(interrupt)  # the exception also removes it
+    with pytest.raises(KeyboardInterrupt):
+        logging.info("first")
+    logging.info("second")
+    listener.start()
+    listener.stop()
+    assert rows() == ["INFO,first", "INFO,second"]
+
+
+@pytest.mark.parametrize("behind_queue", [True, False])
+def test_formatter_has_its_turn_again_after_it_has_logged(logged: list[Any], behind_queue: bool) -> None:
+    has_turn = []
+
+    def log(record: logging.LogRecord) -> None:
+        if record.msg == "outer":
+            logging.info("inner")
+            has_turn.append(threading.get_ident() in _turns.held)
+
+    listener = set_up(Rows(log))
+    if not behind_queue:
+        logging.root.handlers[0] = listener.handlers[0]
+    logging.info("outer")
+    assert set(has_turn) == {True}
