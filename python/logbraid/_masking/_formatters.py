@@ -24,6 +24,7 @@ _NOT_FIELDS = NOT_EXTRA | {"_logger", "_name"}  # structlog attaches those two f
 _PLACEHOLDER = re.compile(r"\{(\w*)[^{}\s]*\}")
 _REPEATS = 12  # a formatter that suppresses repeats may allow the first ten
 _UNSEEN = " qjzx"  # makes a text new to such a formatter
+_HEADING = "Traceback (most recent call last):"
 _SEARCHED = 64  # characters of a message; a search for all of a long one is slow
 
 
@@ -308,7 +309,10 @@ class _Trial:
         masked = self._in_first_place(text, show, self._as_message)
         if not self._flattened:
             return masked
-        return _twin.without_removed(self._in_first_place(text, self._as_message), text, masked)
+        # A formatter that cuts the message where a traceback begins only shortens its line, so it gets another heading.
+        heading = _HEADING if _twin.count(self._as_message(f"\n{_HEADING}\n{_twin.WORD}")) else _HEADING.upper()
+        in_message = self._in_first_place(text, lambda new: self._as_message(new.replace(_HEADING, heading)))
+        return _twin.without_removed(in_message, text, masked)
 
     def _in_first_place(self, text: str, *places: _twin.Show) -> str:
         """Mask a text as the formatter does in the first of the places that it shows."""

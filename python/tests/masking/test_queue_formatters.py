@@ -5,6 +5,7 @@ import logging
 import logging.handlers
 import queue
 import re
+import traceback
 from pathlib import Path
 from typing import Any
 
@@ -82,6 +83,31 @@ def test_mask_of_messages_does_not_defeat_that_of_exceptions(logged: list[Any], 
     log_error("no route to app:hunter2!9@db.local today", Replaces(r"\w+@[\w.]+", r"\S+(?=@)"), feeder)
     assert logged[0]["error"].replace("******", "***") == f"OSError: no route to {want} today"
     assert "hunter2" not in str(logged)
+
+
+@pytest.mark.parametrize("heading, keeps", [("Traceback", False), ("\nTraceback (most", False), ("Traceback", True)])
+def test_formatter_that_splits_at_a_traceback_hides_only_secrets(logged: list[Any], heading: str, keeps: bool) -> None:
+    class Splits(logging.Formatter):
+        def formatMessage(self, record: logging.LogRecord) -> str:
+            parts = record.message.partition(heading)
+            return parts[0] + parts[2].replace("hunter2", "***") if keeps else parts[0].replace("hunter2", "***")
+
+    file = logging.FileHandler("own.log")
+    file.setFormatter(Splits())
+    listener = logging.handlers.QueueListener(queue.Queue(), file)
+    logging.root.addHandler(logging.handlers.QueueHandler(listener.queue))
+    logbraid.setup_logging(keep_handlers=True)
+    reason = "db7 refuses hunter2"
+    try:
+        try:
+            raise KeyError("user")
+        except KeyError:
+            raise OSError(reason)
+    except OSError:
+        logging.exception("failed")
+        want = traceback.format_exc().rstrip().replace("hunter2", "***")
+    assert logged[0]["error"] == "OSError: db7 refuses ***"
+    assert logged[0]["stack"] == want
 
 
 WORKERS = """
