@@ -209,3 +209,21 @@ if __name__ == "__main__":
 """, "spawn", str(feeds))
     assert done.stdout == "row\n"
     assert ("logbraid:" in done.stderr) == feeds
+
+
+@pytest.mark.parametrize("method, kind", [("fork", "Queue"), ("spawn", "Queue"), ("forkserver", "Manager")])
+def test_formatter_does_not_mask_another_queue_of_the_parent(script: Any, method: str, kind: str) -> None:
+    done = script(WORKERS + """
+def work(shop, audit):
+    for name, records in ("shop", shop), ("audit", audit):
+        feed(name, records)
+        logging.getLogger(name).info("%s 20270105", name)
+
+if __name__ == "__main__":
+    import functools
+    context = multiprocessing.get_context(sys.argv[1])
+    shop = context.Manager().Queue() if "Manager" in sys.argv else context.Queue()
+    listener = logging.handlers.QueueListener(shop, logging.NullHandler())
+    main(functools.partial(work, shop), Cards())
+""", method, kind)
+    assert done.stdout == "shop 20270105\naudit ***\n"
