@@ -3,6 +3,8 @@ package embedded
 import (
 	"context"
 	"os"
+	"os/exec"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -10,6 +12,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
 	"github.com/logbraid/logbraid/tests/lib/natsclient"
+	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -31,16 +34,49 @@ func init() {
 }
 
 func TestWaitReturnsAfterWhatTheWorkerHadGathered(t *testing.T) {
-	dir := t.TempDir()
-	m := start(t, testConfig(dir))
-	m.lastRecordsTimeout = testutil.Timeout
-	cmd := m.Command(testutil.Context(t), "w1", testutil.Self().Path)
-	cmd.Env = append(cmd.Env, "EMBEDDED_TEST_ROLE=steady", hermetic.Env(t))
-	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
-	err := cmd.Run()
-	if _, found := find(readLog(t, dir), func(e entry) bool { return e.Msg == "last words" }); !found {
-		t.Errorf("Run has returned %v, and the log lacks the worker's last record", err)
+	role := []string{"EMBEDDED_TEST_ROLE=steady", hermetic.Env(t)}
+	run := func(m *Master, path string, args ...string) error {
+		cmd := m.Command(testutil.Context(t), "w1", path, args...)
+		cmd.Env = append(cmd.Env, role...)
+		cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+		return cmd.Run()
 	}
+	for name, runWorker := range map[string]func(*testing.T, Config) error{
+		"leader": func(t *testing.T, cfg Config) error { return run(startPatient(t, cfg), testutil.Self().Path) },
+		"standby": func(t *testing.T, cfg Config) error {
+			needs.Sockets(t)
+			cfg.Share = true
+			start(t, cfg)
+			return run(startPatient(t, cfg), testutil.Self().Path)
+		},
+		"below a shell": func(t *testing.T, cfg Config) error {
+			needs.Unix(t, "sh")
+			return run(startPatient(t, cfg), "sh", "-c", `"$0"; exit $?`, testutil.Self().Path)
+		},
+		"Exited": func(t *testing.T, cfg Config) error {
+			m := startPatient(t, cfg)
+			cmd := exec.Command(testutil.Self().Path)
+			cmd.Env = slices.Concat(os.Environ(), m.WorkerEnv("w1"), role)
+			err := cmd.Run()
+			m.Exited("w1", cmd.ProcessState)
+			return err
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			err := runWorker(t, testConfig(dir))
+			if _, found := find(readLog(t, dir), func(e entry) bool { return e.Msg == "last words" }); !found {
+				t.Errorf("Run has returned %v, and the log lacks the worker's last record", err)
+			}
+		})
+	}
+}
+
+// startPatient starts a master that waits for a worker's last records even on a busy machine.
+func startPatient(t *testing.T, cfg Config) *Master {
+	m := start(t, cfg)
+	m.lastRecordsTimeout = testutil.Timeout
+	return m
 }
 
 // A crash of the master's process ends the collector too. Gathered records would then be missing from the files.
