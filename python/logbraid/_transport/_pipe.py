@@ -119,6 +119,8 @@ def _connect_locked() -> bool:
         _give_up(str(error))
     if _relay.directory and _relay.trusted():
         _levels.follow(_relay.directory)
+    if not sys.is_finalizing() and _processes.is_child():  # it skips logging.shutdown, and its parent may read next
+        _processes.after_children(end_gathering, -200)
     return _pipe.fd >= 0
 
 

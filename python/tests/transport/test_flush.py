@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import logging
+import multiprocessing
 import os
 import signal
 import socket
@@ -81,3 +82,13 @@ def test_flush_is_silent_if_the_relay_is_gone(capfd: pytest.CaptureFixture[str])
     signal.signal(signal.SIGPIPE, signal.SIG_DFL)
     handler.flush()
     assert not _pipe.failed and capfd.readouterr().err == ""
+
+
+def test_a_child_of_multiprocessing_flushes_at_its_end(monkeypatch: pytest.MonkeyPatch) -> None:
+    relay_end, module_end = os.pipe()
+    monkeypatch.setattr(_pipe, "wants_relay", lambda: True)
+    monkeypatch.setattr(_pipe, "_open", lambda: _pipe._pipe.adopt(module_end))
+    child = multiprocessing.get_context("fork").Process(target=_pipe.send, args=(b"{}",))
+    child.start()
+    child.join()
+    assert os.read(relay_end, 100).endswith(b"{}" + FLUSH_FRAME)
