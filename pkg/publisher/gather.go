@@ -20,6 +20,7 @@ const (
 	defaultGatherWait = 100 * time.Millisecond
 	// maxGatheredBytes ends the wait. A larger batch is efficient anyway, and the collector does not merge those of a flood.
 	maxGatheredBytes = 64 << 10
+	minGatherBuffer  = 16 * maxGatheredBytes
 	steadyAfter      = 500 * time.Millisecond // of steadiness
 
 	// Calls that fetch less than a record each cost more than they save, as beside a master that logs steadily itself. When they
@@ -57,6 +58,7 @@ func (r *run) initGathering(batchWait time.Duration) {
 		EndsWithCollector: r.EndsWithCollector,
 		BufferIsElsewhere: !sender.IsOfMaster(r.cfg.BufferDir, r.cfg.NATS),
 		BufferMayVanish:   !placement.NamedFromEnv(r.cfg.BufferDir, placement.DefaultSize).Lasts,
+		BufferIsSmall:     r.cfg.Buffer < minGatherBuffer,
 	}
 	g.isAllowed = g.setup.IsAllowed()
 	g.wait = cmp.Or(batchWait, defaultGatherWait)

@@ -165,6 +165,7 @@ func TestWorkerGathersOnlyWhereItIsSafe(t *testing.T) {
 		"BATCH_WAIT=5ms":           {withBatchWait(defaultBatchWait), false},
 		"no master":                {func(c *publisher.Config) { c.NATS.URLFile = "" }, false},
 		"a directory of its own":   {func(c *publisher.Config) { c.BufferDir = t.TempDir() }, false},
+		"a small buffer":           {func(c *publisher.Config) { c.Buffer = 64 << 10 }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, "direct", "", func(w *world) {

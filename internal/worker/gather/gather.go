@@ -14,6 +14,7 @@ type Setup struct {
 	EndsWithCollector bool // a crash of the program ends the collector too, as in the master's own process
 	BufferIsElsewhere bool // the master does not deliver the buffers in this directory
 	BufferMayVanish   bool // the buffer is in memory, or on a disk that ends with the container
+	BufferIsSmall     bool // gathered records would take the room for a burst, and the buffer's end would split many batches
 
 	// The collector knows these.
 	SyncsOften      bool // the files are synced more often than by default, whereas buffers never are
@@ -29,7 +30,7 @@ func (s Setup) IsAllowed() bool {
 	if s.WaitsAnyway { // the user has accepted the risks of a wait, and calls only keep the log in time order
 		return true
 	}
-	bufferIsSafe := !s.EndsWithCollector && !s.BufferIsElsewhere && !s.BufferMayVanish
+	bufferIsSafe := !s.EndsWithCollector && !s.BufferIsElsewhere && !s.BufferMayVanish && !s.BufferIsSmall
 	logIsSafer := s.SyncsOften || s.HasOtherHandler
 	return bufferIsSafe && !logIsSafer
 }

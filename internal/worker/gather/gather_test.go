@@ -17,6 +17,7 @@ func TestEachReasonAgainstGathering(t *testing.T) {
 		"the master's process, a container's script": {Setup{EndsWithCollector: true}, false, true},
 		"a buffer directory of the user's":           {Setup{BufferIsElsewhere: true}, false, true},
 		"a buffer in memory or in a container":       {Setup{BufferMayVanish: true}, false, true},
+		"a small buffer":                             {Setup{BufferIsSmall: true}, false, true},
 		"FSYNC=always or 10ms, or NFS":               {Setup{SyncsOften: true}, false, true},
 		"a console or an exporter for info":          {Setup{HasOtherHandler: true}, false, true},
 	}
