@@ -297,7 +297,7 @@ def test_zero_is_never_hidden(logged: list[Any]) -> None:
 @pytest.mark.parametrize("pattern", [r"token=\S+", "token=.*"])
 def test_pair_that_the_format_does_not_show(logged: list[Any], pattern: str) -> None:
     logbraid.setup_logging(handlers=[handler_with(after(lambda text: re.sub(pattern, "token=<hidden>", text)))])
-    for token in 42, "Bearer " + SECRET:
+    for token in 424242, "Bearer " + SECRET:  # a short number could also be in the time of the line
         logging.info("m", extra={"token": token, "user": "ada"})
     assert [each["fields"] for each in logged] == [{"token": "***", "user": "ada"}] * 2
 
