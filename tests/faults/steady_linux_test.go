@@ -19,11 +19,15 @@ func TestDiskFullWhileGathering(t *testing.T) {
 	r := harness.Embedded(t, harness.MasterSpec{Dir: filepath.Join(disk.Dir, "logs")})
 	var workers []*harness.Worker
 	for _, name := range []string{"w1", "w2", "w3"} {
-		workers = append(workers, startSteadyWorker(r, name, r.Env(name, "LOGBRAID_BUFFER=2MiB"))) // its space is reserved
+		workers = append(workers, startSteadyWorker(r, name, r.Env(name)))
 	}
 	for _, w := range workers {
 		awaitGathering(r, w)
 	}
+	// What the victim logged on the full disk could stay in its memory, and the kill would lose that with or without gathering.
+	victim := workers[0]
+	awaitGathering(r, victim)
+	victim.Pause()
 	fill(t, disk.Dir)
 	harness.Until(t, "several commits to fail", func() bool { return r.Collector.Stats().Failures >= 3 })
 	for _, b := range ring.ListReadable([]string{r.Buffers}, "") {
@@ -32,7 +36,7 @@ func TestDiskFullWhileGathering(t *testing.T) {
 			t.Errorf("%s has released %d records, and the file has %d", b.Info.Identity.Worker, released, written)
 		}
 	}
-	workers[0].Kill()
+	victim.Kill()
 	testutil.Must(t, os.Remove(filepath.Join(disk.Dir, "filler")))
 	awaitGathering(r, workers[1])
 	r.Finish(workers[1:]...)
