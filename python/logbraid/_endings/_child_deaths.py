@@ -120,3 +120,4 @@ def _report(popen: Any) -> None:
     logged = code == 1 and _state.take_logged(popen.pid)
     how = {"pid": popen.pid, "code": code, "expected": asked or logged, "daemon": hasattr(popen, _DAEMON)}
     _pipe.send(json.dumps({"exit": how}).encode())
+    _pipe.await_gathered()  # a child ends without logging.shutdown, and the program may read its records next

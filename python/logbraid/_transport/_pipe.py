@@ -119,8 +119,6 @@ def _connect_locked() -> bool:
         _give_up(str(error))
     if _relay.directory and _relay.trusted():
         _levels.follow(_relay.directory)
-    if not sys.is_finalizing() and _processes.is_child():  # it skips logging.shutdown, and its parent may read next
-        _processes.after_children(end_gathering, -200)
     return _pipe.fd >= 0
 
 
@@ -229,12 +227,19 @@ def end_gathering() -> None:
     _unflushed_since = 0.0
     if not _has_room():  # the relay is behind, and another thread may be waiting for it with the lock
         return
-    if is_overdue and os.name != "nt":
-        try:
-            _relay.request("flush", timeout=_FLUSH_TIMEOUT)
-        except OSError as error:
-            _signals.reraise(error)
+    if is_overdue:
+        await_gathered()
     _lock.call(_end_gathering_locked)
+
+
+def await_gathered() -> None:
+    """Wait briefly until the relay has written the records that it has gathered, from any process. This starts no relay."""
+    if os.name == "nt" or not _pipe.intact():
+        return
+    try:
+        _relay.request("flush", timeout=_FLUSH_TIMEOUT)
+    except OSError as error:
+        _signals.reraise(error)
 
 
 def _has_room() -> bool:

@@ -13,6 +13,8 @@ import weakref
 import pytest
 
 from logbraid._dispatch._handler import handler
+from logbraid._endings import _child_deaths
+from logbraid._tasks import _state
 from logbraid._transport import _pipe, _relay
 
 FLUSH_FRAME = b"\x00\xffbraid\x01\x2b\x00\x00"
@@ -84,11 +86,18 @@ def test_flush_is_silent_if_the_relay_is_gone(capfd: pytest.CaptureFixture[str])
     assert not _pipe.failed and capfd.readouterr().err == ""
 
 
-def test_a_child_of_multiprocessing_flushes_at_its_end(monkeypatch: pytest.MonkeyPatch) -> None:
-    relay_end, module_end = os.pipe()
-    monkeypatch.setattr(_pipe, "wants_relay", lambda: True)
-    monkeypatch.setattr(_pipe, "_open", lambda: _pipe._pipe.adopt(module_end))
-    child = multiprocessing.get_context("fork").Process(target=_pipe.send, args=(b"{}",))
+@pytest.mark.parametrize("is_terminated", [False, True], ids=["exits", "terminated"])
+def test_join_waits_for_the_records_of_a_child(is_terminated: bool, monkeypatch: pytest.MonkeyPatch) -> None:
+    requests: list[str] = []
+    monkeypatch.setattr(_relay, "request", lambda what, timeout: requests.append(what))
+    monkeypatch.setattr(_state, "path", lambda pid: f"state-{pid}")
+    connect()
+    _child_deaths.install()
+    child = multiprocessing.get_context("fork").Process(target=signal.pause if is_terminated else None)
     child.start()
+    if is_terminated:
+        assert child.is_alive() and requests == []
+        child.terminate()
     child.join()
-    assert os.read(relay_end, 100).endswith(b"{}" + FLUSH_FRAME)
+    child.join()
+    assert requests == ["flush"]
