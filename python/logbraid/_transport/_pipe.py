@@ -32,7 +32,9 @@ _pipe = Descriptor()
 _tried = False  # to open it
 _connected_relay = ""  # the directory of the last relay that was seen to have reached its server
 _unflushed_since = 0.0  # when the first record after end_gathering was sent
+_flushed_at = 0.0  # when end_gathering was last called
 _BATCH_WAIT = 0.005  # seconds for which a relay holds a record if it does not gather
+_GATHER_WAIT = 0.1  # and if it does
 _FLUSH_TIMEOUT = 0.2  # seconds; a relay answers sooner unless it is stopped
 _SIGPIPE = getattr(_signal, "SIGPIPE", 0)
 _IGNORED = _signal.SIG_IGN
@@ -219,15 +221,19 @@ def flush(request: bytes = b"f") -> None:
 def end_gathering() -> None:
     """Have the relay write the records that it has gathered. This starts no relay.
 
-    It waits only if a record would be in the files by now without gathering. So a flush after each record stays fast.
+    It waits if a record of this process would be in the files by now without gathering. A rare flush always waits, since it
+    may ask for the records of a pool's workers. So only frequent flushes, each directly after its record, return at once.
     """
-    global _unflushed_since
+    global _unflushed_since, _flushed_at
     _fork.check()
-    is_overdue = _unflushed_since and time.monotonic() - _unflushed_since > _BATCH_WAIT
+    now = time.monotonic()
+    is_overdue = _unflushed_since and now - _unflushed_since > _BATCH_WAIT
+    is_rare = now - _flushed_at > _GATHER_WAIT
     _unflushed_since = 0.0
+    _flushed_at = now
     if not _has_room():  # the relay is behind, and another thread may be waiting for it with the lock
         return
-    if is_overdue:
+    if is_overdue or is_rare:
         await_gathered()
     _lock.call(_end_gathering_locked)
 

@@ -1,4 +1,4 @@
-"""Handler.flush tells the relay to stop gathering, and waits only for records that are overdue."""
+"""Handler.flush tells the relay to stop gathering, and waits only if records may be overdue."""
 from __future__ import annotations
 
 import logging
@@ -39,12 +39,25 @@ def test_flush_waits_once_for_a_record(age: float, want: list[str], monkeypatch:
     requests: list[str] = []
     monkeypatch.setattr(_relay, "request", lambda what, timeout: requests.append(what))
     monkeypatch.setattr(time, "monotonic", lambda: 1.0)
+    monkeypatch.setattr(_pipe, "_flushed_at", 1.0)
     connect()
     _pipe.send(b"{}")
     monkeypatch.setattr(time, "monotonic", lambda: 1.0 + age)
     handler.flush()
     handler.flush()
     assert requests == want
+
+
+@pytest.mark.parametrize("interval, want", [(0.01, 1), (1.0, 5)], ids=["frequent", "rare"])
+def test_rare_flush_waits_for_other_processes(interval: float, want: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    requests: list[str] = []
+    monkeypatch.setattr(_relay, "request", lambda what, timeout: requests.append(what))
+    connect()
+    for step in range(5):
+        monkeypatch.setattr(time, "monotonic", lambda: 1.0 + step * interval)
+        _pipe.send(b"{}")
+        handler.flush()
+    assert requests == want * ["flush"]
 
 
 def test_flush_gives_up_on_a_stopped_relay(monkeypatch: pytest.MonkeyPatch) -> None:
