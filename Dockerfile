@@ -2,7 +2,7 @@
 #
 #   docker build --target collector -t logbraid/collector .
 
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY . .
 # The build has no git history, from which Go would take the version.
@@ -45,7 +45,7 @@ USER 65532:65532
 ENTRYPOINT ["/usr/local/bin/analyst"]
 
 # The official image with the roles of deploy/nats, and with directories that a user other than root may write to.
-FROM nats:2.15.3-alpine AS nats
+FROM nats:2.15.4-alpine AS nats
 COPY --chown=65532:65532 deploy/nats /etc/logbraid
 # For remote.sh, since the image has no openssl. The program comes with Go.
 COPY --from=build /out/bin/generate_cert /usr/local/bin/

@@ -27,7 +27,7 @@ jobs:
       - uses: actions/setup-go@v6
         id: go
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
           cache: false
       - uses: goreleaser/goreleaser-action@v7
@@ -62,7 +62,7 @@ jobs:
       - uses: actions/setup-go@v6
         if: matrix.from == '--no-binary'
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           cache: false
       - uses: actions/download-artifact@v8
         with:

@@ -14,7 +14,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     container: # .ci/run needs Debian and root, and its tests mount file systems and make network namespaces
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init --cgroupns=host
     steps:
       - uses: actions/checkout@v5
@@ -28,9 +28,6 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
-        go: [1.26.x]
-        include:
-          - {os: ubuntu-latest, go: 1.27.x}
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     env:
@@ -42,6 +39,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: ${{ matrix.go }}
+          go-version: 1.27.x
       - run: go run ./cmd/logbraid demo
       - run: go test -tags integration ./...

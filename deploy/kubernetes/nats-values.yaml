@@ -13,7 +13,7 @@ config:
     $include: roles.conf # deploy/nats/nats.conf; what stands here and above counts for more
     http: 0.0.0.0:8222 # for the probes
 container:
-  image: {tag: 2.15.3-alpine} # the version that logbraid is tested with; the chart's own is older
+  image: {tag: 2.15.4-alpine} # the version that logbraid is tested with; the chart's own is older
   env: {STORE_DIR: /data}
   resources: {requests: {cpu: 100m, memory: 256Mi}} # without a request, busy workers on the same node starve the server
   merge:

@@ -1,6 +1,6 @@
 module github.com/logbraid/logbraid/tests/cpython
 
-go 1.26.0
+go 1.27.0
 
 require github.com/kluctl/go-embed-python v0.0.0-3.14.6-20260610-1
 

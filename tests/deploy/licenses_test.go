@@ -57,7 +57,7 @@ func TestModuleWithoutALicenceFailsTheBuildThatLinksIt(t *testing.T) {
 	tool, dir := buildLicenses(t), t.TempDir()
 	testutil.Must(t, os.Mkdir(filepath.Join(dir, "bare"), 0o755))
 	for name, text := range map[string]string{
-		"go.mod":          "module app\ngo 1.26\nrequire example.com/bare v1.0.0\nreplace example.com/bare => ./bare\n",
+		"go.mod":          "module app\ngo 1.27\nrequire example.com/bare v1.0.0\nreplace example.com/bare => ./bare\n",
 		"LICENSE":         "of the app alone",
 		"main.go":         "package main",
 		"main_windows.go": `package main; import _ "example.com/bare"`,

@@ -1,4 +1,4 @@
-//go:build unix && go1.27 && goexperiment.jsonv2
+//go:build unix && goexperiment.jsonv2
 
 package secrets
 

@@ -4,7 +4,7 @@
 // partitioning cluster. Each set-up works, or the start is refused with the setting to change.
 // The tests of roles, credentials and TLS use the configuration in deploy/nats. Those of OTLP export need VictoriaLogs:
 //
-//	go install github.com/VictoriaMetrics/VictoriaLogs/app/victoria-logs@v1.52.2
+//	go install github.com/VictoriaMetrics/VictoriaLogs/app/victoria-logs@v1.52.5
 package servers
 
 import (

@@ -10,7 +10,7 @@ import (
 func TestCheck(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod":       "module m\n\ngo 1.26\n",
+		"go.mod":       "module m\n\ngo 1.27\n",
 		"m.go":         "package m\n\nfunc F() int { return f() }\n",
 		"f_windows.go": "package m\n\nfunc f() int { return 1 }\n",
 		"f_linux.go":   "package m\n\nfunc f() int { return 2 }\n",

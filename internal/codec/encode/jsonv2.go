@@ -8,8 +8,8 @@ import (
 	"sync"
 )
 
-// An encoding/json that is built on json/v2, as by default since Go 1.27, also calls MarshalJSONTo and AppendText. This file
-// asks the package itself whether it is, because the build tag that says so belongs to an experiment, and will disappear with it.
+// encoding/json also calls MarshalJSONTo and AppendText, unless the program is built with GOEXPERIMENT=nojsonv2. This file
+// asks the package itself whether it does, because the build tag that says so belongs to an experiment, and will disappear with it.
 
 var usesJSONv2 = sync.OnceValue(func() bool {
 	text, _ := json.Marshal(appenderProbe{})
@@ -20,7 +20,7 @@ type appenderProbe struct{}
 
 func (appenderProbe) AppendText(b []byte) ([]byte, error) { return b, nil }
 
-// callsMarshalJSONTo reports whether encoding/json calls that method of t. Go 1.26 cannot import the type of its parameter.
+// callsMarshalJSONTo reports whether encoding/json calls that method of t. Under nojsonv2, jsontext cannot be imported.
 func callsMarshalJSONTo(t reflect.Type) bool {
 	method, has := t.MethodByName("MarshalJSONTo") // a name that is not constant would make the linker keep every method
 	return has && strings.HasSuffix(method.Type.String(), " *jsontext.Encoder) error") && usesJSONv2()

@@ -67,6 +67,9 @@ func TestTop(t *testing.T) {
 			}
 			terminal := startTop(t, dir, c.script)
 			terminal.WaitForScreen("●")
+			if out := terminal.Output(); strings.LastIndex(out, "\x1b=") > strings.LastIndex(out, "\x1b>") {
+				t.Error("the keypad is in application mode, where it types no digits")
+			}
 			terminal.Press("\x1b[200~q\x1b[201~") // pasted text is not a key
 			terminal.Press("/w1\r")
 			terminal.WaitForScreen("etl/w1")

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gdamore/tcell/v2"
+	"github.com/gdamore/tcell/v3"
 
 	"github.com/logbraid/logbraid/internal/admin/histogram"
 	"github.com/logbraid/logbraid/internal/admin/overview"

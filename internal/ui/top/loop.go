@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/gdamore/tcell/v2"
+	"github.com/gdamore/tcell/v3"
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/base/backoff"
@@ -44,11 +44,10 @@ func pollViews(ctx context.Context, watcher *overview.Watcher, views chan<- over
 
 // loop draws the screen and handles events until the user quits or ctx ends.
 func (s *topScreen) loop(ctx context.Context, terminal tcell.Screen, from updates) error {
-	events := make(chan tcell.Event)
-	go terminal.ChannelEvents(events, nil)
+	events := terminal.EventQ()
 	pasting := false // pasted text is ignored: its letters would act as keys
 	for {
-		if !pasting && !terminal.HasPendingEvent() {
+		if !pasting && len(events) == 0 {
 			s.draw(terminal)
 		}
 		var event tcell.Event

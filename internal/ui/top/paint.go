@@ -3,8 +3,10 @@ package top
 import (
 	"strings"
 
-	"github.com/gdamore/tcell/v2"
-	"github.com/rivo/uniseg"
+	"github.com/gdamore/tcell/v3"
+	"github.com/gdamore/tcell/v3/color"
+
+	"github.com/logbraid/logbraid/internal/ui/textwidth"
 )
 
 // Lines carry their styles as SGR escape sequences, since that is how record.AppendText colours a record.
@@ -33,12 +35,12 @@ func paintLine(terminal tcell.Screen, y int, line string) {
 			style = applySGR(style, codes, hasColors)
 			continue
 		}
-		cluster, rest, columns, _ := uniseg.FirstGraphemeClusterInString(line, -1)
-		line = rest
+		cluster, columns := textwidth.First(line)
+		line = line[len(cluster):]
 		switch {
 		case columns == 0: // tcell would pass a control character on to the terminal
 		case x+columns <= width:
-			terminal.Put(x, y, cluster, style)
+			_, columns = terminal.Put(x, y, cluster, style) // RUNEWIDTH_EASTASIAN can make it wider
 			previousX = x
 			x += columns
 		case x < width:
@@ -66,7 +68,7 @@ func applySGR(style tcell.Style, codes string, hasColors bool) tcell.Style {
 			style = style.Reverse(true)
 		case "30", "31", "32", "33", "34", "35", "36", "37":
 			if hasColors {
-				style = style.Foreground(tcell.PaletteColor(int(code[1] - '0')))
+				style = style.Foreground(color.PaletteColor(int(code[1] - '0')))
 			}
 		}
 	}

@@ -4,17 +4,24 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gdamore/tcell/v2"
+	"github.com/gdamore/tcell/v3"
+	"github.com/gdamore/tcell/v3/color"
+	"github.com/gdamore/tcell/v3/vt"
 
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func simulatedTerminal(t *testing.T, width, height int) tcell.SimulationScreen {
-	terminal := tcell.NewSimulationScreen("")
+func simulatedTerminal(t *testing.T, width, height int) tcell.Screen {
+	return screenOn(t, vt.NewMockTerm(vt.MockOptSize{X: vt.Col(width), Y: vt.Row(height)}))
+}
+
+func screenOn(t *testing.T, tty tcell.Tty) tcell.Screen {
+	t.Setenv("LC_ALL", "C.UTF-8")
+	terminal, err := tcell.NewTerminfoScreenFromTty(tty, tcell.OptNegotiation(false), tcell.OptColors(8))
+	testutil.Must(t, err)
 	testutil.Must(t, terminal.Init())
 	t.Cleanup(terminal.Fini)
-	terminal.SetSize(width, height)
 	return terminal
 }
 
@@ -64,17 +71,17 @@ func TestPaintStyles(t *testing.T) {
 		"":            plain,
 		bold + reset:  plain,
 		dim:           plain.Dim(true),
-		green:         plain.Foreground(tcell.ColorGreen),
-		yellow:        plain.Foreground(tcell.ColorOlive),
-		reverse + red: plain.Reverse(true).Foreground(tcell.ColorMaroon),
-		"\x1b[1;31m":  plain.Bold(true).Foreground(tcell.ColorMaroon),
+		green:         plain.Foreground(color.Green),
+		yellow:        plain.Foreground(color.Olive),
+		reverse + red: plain.Reverse(true).Foreground(color.Maroon),
+		"\x1b[1;31m":  plain.Bold(true).Foreground(color.Maroon),
 	} {
 		paint(terminal, []string{codes + "x"})
 		if _, got, _ := terminal.Get(0, 0); got != want {
 			t.Errorf("%q: got %v, want %v", codes, got, want)
 		}
 		paint(colorless{terminal}, []string{codes + "x"})
-		if _, got, _ := terminal.Get(0, 0); got != want.Foreground(tcell.ColorDefault) {
+		if _, got, _ := terminal.Get(0, 0); got != want.Foreground(color.Default) {
 			t.Errorf("%q without colours: got %v", codes, got)
 		}
 	}

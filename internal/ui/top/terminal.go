@@ -2,12 +2,15 @@ package top
 
 import (
 	"fmt"
+	"io"
 	"os"
 
-	"github.com/gdamore/tcell/v2"
-	"github.com/gdamore/tcell/v2/terminfo"
+	"github.com/gdamore/tcell/v3"
 	"golang.org/x/text/encoding/unicode"
 )
+
+// numericKeypad undoes the application mode that tcell gives the keypad, in which its digits would act as cursor keys.
+const numericKeypad = "\x1b>"
 
 // openTerminal takes over the terminal. The caller must call Fini to restore it.
 func openTerminal() (tcell.Screen, error) {
@@ -22,7 +25,12 @@ func openTerminal() (tcell.Screen, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the terminal: %w", err)
 	}
-	terminal, err := tcell.NewTerminfoScreenFromTtyTerminfo(tty, describeTerminal(terminalName(os.Getenv("TERM"))))
+	// Top needs no optional feature, and tcell would wait a second for a terminal that does not answer its queries.
+	options := []tcell.TerminfoScreenOption{tcell.OptNegotiation(false)}
+	if name := terminalName(os.Getenv("TERM")); name == "" || name == "dumb" {
+		options = append(options, tcell.OptColors(0))
+	}
+	terminal, err := tcell.NewTerminfoScreenFromTty(tty, options...)
 	if err == nil {
 		err = terminal.Init()
 	}
@@ -30,23 +38,8 @@ func openTerminal() (tcell.Screen, error) {
 		return nil, fmt.Errorf("set up the terminal: %w", err)
 	}
 	terminal.EnablePaste()
+	_, _ = io.WriteString(tty, numericKeypad) // as with tcell's own writes, a broken terminal shows in the next read
 	return terminal, nil
-}
-
-// describeTerminal returns the capabilities of the terminal that $TERM names. One that tcell does not know is taken for an xterm,
-// since containers and remote machines often lack the description.
-func describeTerminal(name string) *terminfo.Terminfo {
-	known, err := terminfo.LookupTerminfo(name)
-	if err != nil {
-		known, _ = terminfo.LookupTerminfo("xterm") // built into tcell
-	}
-	info := *known
-	info.EnterKeypad, info.ExitKeypad = "", "" // in that mode tcell drops the keypad's Enter, slash and digits
-	if name == "" || name == "dumb" {
-		info.Colors = 0
-		info.SetFgRGB, info.SetBgRGB, info.SetFgBgRGB = "", "", ""
-	}
-	return &info
 }
 
 var keyNames = map[tcell.Key]string{
@@ -63,8 +56,8 @@ func describeKey(event *tcell.EventKey) (name, text string) {
 		return "", ""
 	case event.Key() != tcell.KeyRune:
 		return keyNames[event.Key()], ""
-	case event.Rune() == ' ':
+	case event.Str() == " ":
 		return "space", " "
 	}
-	return string(event.Rune()), string(event.Rune())
+	return event.Str(), event.Str()
 }

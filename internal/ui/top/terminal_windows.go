@@ -3,7 +3,7 @@ package top
 import (
 	"cmp"
 
-	"github.com/gdamore/tcell/v2"
+	"github.com/gdamore/tcell/v3"
 )
 
 // terminalName returns term, or the terminal that a console emulates: Windows does not set $TERM.

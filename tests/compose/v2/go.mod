@@ -1,6 +1,6 @@
 module github.com/logbraid/logbraid/tests/compose/v2
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/docker/compose/v2/cmd
 
