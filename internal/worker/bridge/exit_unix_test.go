@@ -13,7 +13,6 @@ import (
 	"testing"
 )
 
-// In Go 1.26.0 the cause does not match context.Canceled, so ExitFor depends on IsNotifyContextCause there.
 func TestCauseOfTheProgramsOwnSignalContextIsAStop(t *testing.T) {
 	own, stop := signal.NotifyContext(t.Context(), syscall.SIGUSR1)
 	defer stop()
@@ -25,18 +24,15 @@ func TestCauseOfTheProgramsOwnSignalContextIsAStop(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(signalCause{syscall.SIGTERM})
 	for _, c := range []struct {
-		err              error
-		hasCause, failed bool
+		err    error
+		failed bool
 	}{
-		{cause, true, false},
-		{fmt.Errorf("get orders: %w", cause), true, false},
-		{errors.Join(nil, fmt.Errorf("get orders: %w", cause)), true, false},
-		{errors.Join(cause, io.ErrShortWrite), true, true},
-		{errors.New(cause.Error()), false, true},
+		{cause, false},
+		{fmt.Errorf("get orders: %w", cause), false},
+		{errors.Join(nil, fmt.Errorf("get orders: %w", cause)), false},
+		{errors.Join(cause, io.ErrShortWrite), true},
+		{errors.New(cause.Error()), true},
 	} {
-		if got := IsNotifyContextCause(c.err); got != c.hasCause {
-			t.Errorf("%q has the cause: %v, want %v", c.err, got, c.hasCause)
-		}
 		if got := ExitFor(ctx, c.err).Failed; got != c.failed {
 			t.Errorf("%q is a failure: %v, want %v", c.err, got, c.failed)
 		}
