@@ -90,7 +90,7 @@ func (d *dirReader) resolveJob(ctx context.Context, log *reader.Log, state jobSt
 	case lastResumed:
 		return d.checkpoint.Job, nil
 	}
-	req := reader.Request{Selection: reader.Selection{Job: d.cfg.Job, JobApps: d.cfg.Filter.Apps}}
+	req := reader.Request{Job: d.cfg.Job, JobApps: d.cfg.Filter.Apps}
 	start, err := log.JobStart(ctx, req, d.cfg.Follow || d.cfg.UntilEnd)
 	return jobSelection{Start: start, AndLater: state == lastUnread && start.ID != ""}, err
 }

@@ -74,8 +74,8 @@ func (a *Alerter) rereadRecords(alerted []groups.Group) {
 	ctx, cancel := context.WithTimeout(context.Background(), regroupTimeout)
 	defer cancel()
 	last := slices.MaxFunc(alerted, func(a, b groups.Group) int { return a.Last.Compare(b.Last) }).Last
-	f := filter.Filter{Filter: record.Filter{Level: a.Level}, Since: last.Add(-groups.QuietPeriod), Until: last.Add(1)}
-	a.logReadError(log.Read(ctx, reader.Request{Selection: reader.Selection{Filter: f}}, func(f reader.Result) error {
+	f := filter.Filter{Level: a.Level, Since: last.Add(-groups.QuietPeriod), Until: last.Add(1)}
+	a.logReadError(log.Read(ctx, reader.Request{Filter: f}, func(f reader.Result) error {
 		r, err := record.Parse(f.Line)
 		if err != nil || !slices.ContainsFunc(alerted, func(g groups.Group) bool {
 			sameSource := g.App == r.App && g.Logger == r.Logger && g.Level == r.Level

@@ -154,7 +154,7 @@ func (c *Client) readAcks(ctx context.Context, change string, listening chan<- s
 		if err != nil {
 			return err
 		}
-		req := reader.Request{Selection: reader.Selection{Last: -1, Filter: filter.Filter{Filter: own}}}
+		req := reader.Request{Last: -1, Filter: filter.Filter{Filter: own}}
 		for key, value := range fields {
 			req.Filter.Expr = filter.And(req.Filter.Expr, filter.Equal(key, value))
 		}

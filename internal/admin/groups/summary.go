@@ -31,7 +31,7 @@ var errBudgetExceeded = errors.New("the summary timed out")
 
 // SummarizeSince is [Summarize] for the records since the given time.
 func SummarizeSince(ctx context.Context, dir string, since time.Time) (list []Group, partial string, err error) {
-	return Summarize(ctx, dir, reader.Request{Selection: reader.Selection{Filter: filter.Filter{Since: since}}})
+	return Summarize(ctx, dir, reader.Request{Filter: filter.Filter{Since: since}})
 }
 
 // Summarize groups the warnings and errors that a request selects in a log directory, and returns the groups newest first.

@@ -179,7 +179,7 @@ func (a *Activity) findOrAddWorker(app, name string) *worker {
 		if len(a.workers) >= maxWorkers {
 			a.evictWorkers()
 		}
-		w = &worker{Worker: Worker{App: app, Name: name}, firstSecond: a.second}
+		w = &worker{App: app, Name: name, firstSecond: a.second}
 		a.workers[key] = w
 	}
 	return w

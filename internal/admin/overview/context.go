@@ -103,7 +103,7 @@ func recordsBeforeEnding(ctx context.Context, log *reader.Log, own []reader.Resu
 		return nil, nil
 	}
 	var last []reader.Result
-	err := log.Read(ctx, reader.Request{Selection: reader.Selection{Filter: dead, Last: n}}, func(f reader.Result) error {
+	err := log.Read(ctx, reader.Request{Filter: dead, Last: n}, func(f reader.Result) error {
 		f.Line = slices.Clone(f.Line)
 		f.Match = false
 		last = append(last, f)

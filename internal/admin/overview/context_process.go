@@ -61,7 +61,7 @@ func (p *Process) ReadHistory(ctx context.Context, log *reader.Log, n int) ([]re
 		return nil, err
 	}
 	var history []reader.Result
-	err = log.Read(ctx, reader.Request{Selection: reader.Selection{Filter: own, Last: n + 1}}, func(f reader.Result) error {
+	err = log.Read(ctx, reader.Request{Filter: own, Last: n + 1}, func(f reader.Result) error {
 		if !f.OnFilter { // the filter is not the user's
 			f.Line = slices.Clone(f.Line)
 			f.Match = bytes.Equal(f.Line, p.target.Line)

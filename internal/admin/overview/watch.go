@@ -114,7 +114,7 @@ func (w *Watcher) read(ctx context.Context) {
 // readParts counts the records of the available parts, and follows them until ctx ends. It retries after an error, such as
 // a missing log.
 func (w *Watcher) readParts(ctx context.Context, parts Parts) {
-	req := reader.Request{ReadOptions: reader.ReadOptions{Throttled: !w.Since.IsZero()}}
+	req := reader.Request{Throttled: !w.Since.IsZero()}
 	rereads := backoff.Backoff{First: time.Second, Max: 30 * time.Second}
 	for fromStart := true; ctx.Err() == nil; {
 		log, err := parts.Open()

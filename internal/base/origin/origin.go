@@ -92,7 +92,7 @@ func locate(getenv func(string) string, variable, dir string) Place {
 	var ours, theirs machine.Site // without a stamp, no difference is known
 	if len(stamp) == 6 && stamp[0] == version && stamp[5] == getenv(variable) {
 		ours = machine.ThisSite()
-		theirs = machine.Site{Machine: machine.Machine{Boot: stamp[1], Host: stamp[2]}, Mounts: stamp[3], Network: stamp[4]}
+		theirs = machine.Site{Boot: stamp[1], Host: stamp[2], Mounts: stamp[3], Network: stamp[4]}
 		if ours.KnownToDiffer(theirs.Machine) {
 			return OtherMachine
 		}

@@ -125,12 +125,10 @@ func Join(errs ...error) List {
 // FromError returns the problems that err carries, however deeply it is wrapped; nil
 // when it carries none.
 func FromError(err error) List {
-	var l List
-	if errors.As(err, &l) {
+	if l, ok := errors.AsType[List](err); ok {
 		return l
 	}
-	var p Problem
-	if errors.As(err, &p) {
+	if p, ok := errors.AsType[Problem](err); ok {
 		return List{p}
 	}
 	return nil

@@ -29,8 +29,8 @@ func (o *object) takeCaller(key string, v []byte) bool {
 // caller keeps only the end of its path.
 func isSourceFile(key string, file []byte) bool {
 	name := file[bytes.LastIndexAny(file, `/\`)+1:]
-	if colon := bytes.LastIndexByte(name, ':'); colon >= 0 {
-		_, hasLine := parseUint(name[colon+1:])
+	if _, line, ok := bytes.CutLast(name, []byte(":")); ok {
+		_, hasLine := parseUint(line)
 		return hasLine
 	}
 	switch path.Ext(unsafeString(name)) {

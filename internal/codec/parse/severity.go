@@ -62,7 +62,7 @@ func detectLevel(line string) record.Level {
 	if level := levelOfPartialLine(text); level != 0 {
 		return level
 	}
-	s := headScanner{head: head{hasTime: true}, rest: text[:min(len(text), maxHeadBytes)], last: timeItem}
+	s := headScanner{hasTime: true, rest: text[:min(len(text), maxHeadBytes)], last: timeItem}
 	for range maxHeadItems {
 		s.rest = trimIndent(s.rest)
 		if len(s.rest) == 0 || !s.scanItem() {

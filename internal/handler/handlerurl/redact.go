@@ -39,11 +39,11 @@ func Redact(url string) string {
 	if key, _, _ := strings.Cut(query, "="); strings.Contains(query, "@") && !isOption(key) {
 		return head + handler.Redacted // the '?' may be part of a password
 	}
-	if at := strings.LastIndexByte(location, '@'); at >= 0 {
-		if strings.Contains(location[:at], "header") {
+	if user, address, ok := strings.CutLast(location, "@"); ok {
+		if strings.Contains(user, "header") {
 			return head + handler.Redacted // the '@' may be part of a header
 		}
-		head, location = head+handler.Redacted+"@", location[at+1:]
+		head, location = head+handler.Redacted+"@", address
 	}
 	host, path, hasPath := strings.Cut(location, "/")
 	if !hostPortPattern.MatchString(host) {

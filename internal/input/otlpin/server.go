@@ -242,7 +242,7 @@ func readBody(r *http.Request, reserve func(int) error) (_ []byte, err error) {
 	if r.ContentLength > maxBody {
 		return nil, errBodyTooLong
 	}
-	sent := &rawBodyReader{LimitedReader: io.LimitedReader{R: r.Body, N: maxBody + 1}}
+	sent := &rawBodyReader{R: r.Body, N: maxBody + 1}
 	in := io.Reader(sent)
 	switch encoding := strings.ToLower(r.Header.Get("Content-Encoding")); encoding {
 	case "", "identity":

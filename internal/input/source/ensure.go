@@ -116,8 +116,7 @@ func (s *Stream) applyConfig(
 // reportBadSettings reports, once, that the stream was changed to settings that could lose records. Reading continues.
 func (s *Stream) reportBadSettings(err error) {
 	reason := ""
-	var refused *RefusedError
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*RefusedError](err); ok {
 		reason = refused.Reason
 	}
 	s.mu.Lock()

@@ -46,7 +46,7 @@ func (e *Emitter) ContextWindow() (begin, end int) {
 
 // New returns the emitter for one read.
 func New(req source.Request, out source.Sink) *Emitter {
-	s := &Emitter{Request: req, Sink: out, Matcher: filter.NewMatcher(req.Filter), State: State{Remaining: -1}}
+	s := &Emitter{Request: req, Sink: out, Matcher: filter.NewMatcher(req.Filter), Remaining: -1}
 	if s.Checker == nil {
 		s.Checker = new(jsonline.Picker)
 	}

@@ -11,7 +11,7 @@ import (
 // ParseRouteExpr is [ParseExpr] for a handler's filter, which the writer applies to each record as it arrives. It refuses
 // what would slow the writer down, or select other records than a later query does.
 func ParseRouteExpr(text string) (*Expr, error) {
-	p := &parser{lexer: lexer{text: text}, now: time.Now()}
+	p := &parser{text: text, now: time.Now()}
 	e, err := p.parse()
 	switch {
 	case p.regexpCount > 0:

@@ -30,7 +30,7 @@ type Operand struct {
 //	factor  = ("-" | "+") factor | "(" sum ")" | ("abs" | "log10") "(" sum ")" | "round(" sum ["," digits] ")" | number | operand
 //	operand = name | name "(" anything ")" | quoted
 func ParseFormula(text string) (*Formula, error) {
-	p := formulaParser{lexer: lexer{text: text}}
+	p := formulaParser{text: text}
 	switch {
 	case len(text) > MaxExprLength:
 		p.fail(MaxExprLength, fmt.Sprintf("longer than %d bytes", MaxExprLength))

@@ -47,7 +47,7 @@ type fieldCheck struct {
 }
 
 func existenceCheck(key string) fieldCheck {
-	return fieldCheck{Condition: Condition{key: key}, existenceOnly: true}
+	return fieldCheck{key: key, existenceOnly: true}
 }
 
 // fieldCheckOf returns the check for a comparison. It leaves the values to [Warnings], except for a plain "=", where the

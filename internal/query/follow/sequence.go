@@ -185,7 +185,7 @@ func (s *Sequence) writerSwitched(f *os.File) bool {
 		return true // the writer has begun a new active file
 	}
 	// The newest lines are in a rotated file. If that is neither f nor a finished file, the writer wrote it after f.
-	followed := logfile.File{File: layout.File{ActiveHandle: f}}
+	followed := logfile.File{ActiveHandle: f}
 	return head != followed.Head() && s.doneIndex(newest) < 0
 }
 

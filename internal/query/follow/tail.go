@@ -165,7 +165,7 @@ func (t *Tail) open(committed layout.Cursor) error {
 
 // extendReadLimit moves the read limit of the open file to the committed position, or lifts it if the file has been rotated.
 func (t *Tail) extendReadLimit(committed layout.Cursor) {
-	head := logfile.File{File: layout.File{ActiveHandle: t.lines.File()}}.Head()
+	head := logfile.File{ActiveHandle: t.lines.File()}.Head()
 	if t.headHash != 0 && head != t.headHash || t.Cursor.Generation > committed.Generation {
 		t.Close() // the file was emptied; the rest may be in a copy
 		return

@@ -5,7 +5,6 @@ import (
 
 	"github.com/logbraid/logbraid/internal/query/logfile"
 	"github.com/logbraid/logbraid/internal/query/source"
-	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // A follower reads in time slices. It pauses after one if it is Throttled, or if the log grew by more than twice what it read. In
@@ -37,7 +36,7 @@ func (t *Throttle) Begin(bytesRead int64) {
 	}
 	t.deadline = time.Now().Add(length)
 	t.startBytesRead = bytesRead
-	t.startFileSize = logfile.File{File: layout.File{Path: t.Path}}.Size()
+	t.startFileSize = logfile.File{Path: t.Path}.Size()
 }
 
 // Expired reports whether the time slice is over.

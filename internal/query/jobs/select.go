@@ -13,7 +13,6 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/source"
-	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // indexed returns the targets whose records can be selected by job.
@@ -70,7 +69,7 @@ func (c Catalog) selectIn(ctx context.Context, s source.Source, req source.Reque
 // there are any, and another job gets a note. A follower keeps a running last job, which the app may yet join.
 func resolveByApps(ctx context.Context, s source.Source, req source.Request, following bool) (source.Target, error) {
 	t := source.Target{Source: s}
-	apps := filter.Filter{Filter: record.Filter{Apps: req.JobApps}}
+	apps := filter.Filter{Apps: req.JobApps}
 	if len(apps.Apps) == 0 {
 		return t, nil
 	}
@@ -132,7 +131,7 @@ func (c Catalog) ResolveIDs(ctx context.Context, req source.Request, following b
 // Before returns the name of the job that ran before job in the same directory. An empty job means the last one. The
 // error is [ErrNoJob] if there was none.
 func (c Catalog) Before(ctx context.Context, job string) (string, error) {
-	req := source.Request{Selection: source.Selection{Job: cmp.Or(job, "last")}}
+	req := source.Request{Job: cmp.Or(job, "last")}
 	targets, err := c.Select(ctx, &req, false)
 	if err != nil {
 		return "", err

@@ -45,7 +45,7 @@ func Unrecognized(s source.Info, dirs source.DirCache) (paths []string) {
 		heads[p.Head()] = true
 	}
 	return slices.DeleteFunc(paths, func(path string) bool { // ignore copies and empty files
-		p := File{File: layout.File{Path: path}}
+		p := File{Path: path}
 		head := p.Head()
 		return head != 0 && heads[head] || p.Size() == 0
 	})

@@ -82,7 +82,7 @@ func (l *Log) OutOfRangeNote(ctx context.Context, f filter.Filter) string {
 		return ""
 	}
 	ends, _ := source.AskAll(ctx, source.Targets(l.sources), func(ctx context.Context, t source.Target) (times []time.Time, _ error) {
-		for _, req := range []Request{{}, {Selection: Selection{Last: 1}}} {
+		for _, req := range []Request{{}, {Last: 1}} {
 			if first, ok := source.ReadFirst(ctx, t.Source, req); ok {
 				times = append(times, first.Time)
 			}

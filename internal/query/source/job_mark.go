@@ -15,7 +15,7 @@ type JobMark struct {
 // Request selects the records of the job that started after the mark, for Read on its directory. joined means that the job has
 // used another job's collector.
 func (m JobMark) Request(id string, joined bool) Request {
-	return Request{Plan: Plan{Marked: &MarkedJob{Mark: m, ID: id, Joined: joined}}}
+	return Request{Marked: &MarkedJob{Mark: m, ID: id, Joined: joined}}
 }
 
 // A MarkedJob holds the arguments of [JobMark.Request].

@@ -83,7 +83,7 @@ func parsePacked(item string) RunWithID {
 	id, item, _ := strings.Cut(item, ",")
 	last, item, _ := strings.Cut(item, ",")
 	seen, subject, _ := strings.Cut(item, ",")
-	r := RunWithID{ID: id, Run: Run{Subject: subject, Ended: true}}
+	r := RunWithID{ID: id, Subject: subject, Ended: true}
 	r.LastSeq, _ = strconv.ParseUint(last, 10, 64) // both numbers are protected by the line's checksum
 	r.LastSeen, _ = strconv.ParseInt(seen, 10, 64)
 	return r

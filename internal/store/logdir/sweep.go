@@ -111,7 +111,7 @@ func (d *Dir) classifyLogs(templates []LogTemplate, listing listCache) []classif
 	for _, name := range slices.Compact(names) {
 		candidates := ownership.candidates(name)
 		if len(candidates) > 0 && d.isGone(name, listing) {
-			logs = append(logs, classifiedLog{name: name, logOwner: logOwner{status: logGone}})
+			logs = append(logs, classifiedLog{name: name, status: logGone})
 			continue
 		}
 		mayHaveWork := func(t LogTemplate) bool { return d.mayNeedHousekeeping(name, t.Options, listing) }

@@ -97,11 +97,11 @@ func RemoveWatched(buffer string) {
 func RemoveOrphans(dir, bufferSuffix string) {
 	entries, _ := os.ReadDir(dir)
 	for _, e := range entries {
-		at := strings.LastIndex(e.Name(), bufferSuffix+".")
-		if at < 0 || !strings.HasSuffix(e.Name(), keptSuffix) || !e.Type().IsRegular() {
+		buffer, _, found := strings.CutLast(e.Name(), bufferSuffix+".")
+		if !found || !strings.HasSuffix(e.Name(), keptSuffix) || !e.Type().IsRegular() {
 			continue
 		}
-		if _, err := os.Lstat(filepath.Join(dir, e.Name()[:at]+bufferSuffix)); errors.Is(err, fs.ErrNotExist) {
+		if _, err := os.Lstat(filepath.Join(dir, buffer+bufferSuffix)); errors.Is(err, fs.ErrNotExist) {
 			removeUnused(filepath.Join(dir, e.Name()))
 		}
 	}

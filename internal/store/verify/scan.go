@@ -188,7 +188,7 @@ func (s scannedDir) directory(label func(string) string) *directory {
 		d.notes = append(d.notes, labelPath(note))
 	}
 	for _, isJSON := range s.LogIsJSON {
-		d.logs = append(d.logs, &log{Log: layout.Log{Handler: layout.FileHandler{JSON: isJSON}}})
+		d.logs = append(d.logs, &log{Handler: layout.FileHandler{JSON: isJSON}})
 	}
 	return d
 }

@@ -90,7 +90,7 @@ func (r *runState) scanned() scannedRun {
 }
 
 func (s scannedRun) state(id string) runState {
-	r := runState{RunReport: RunReport{App: s.App, Worker: s.Worker, Run: id, Count: s.Count}, outOfOrder: s.OutOfOrder}
+	r := runState{App: s.App, Worker: s.Worker, Run: id, Count: s.Count, outOfOrder: s.OutOfOrder}
 	for _, p := range s.Segments {
 		r.segments = append(r.segments, segment{p.span(), int(p.File), p.OutOfOrder})
 	}

@@ -129,8 +129,7 @@ func flagError(c *cobra.Command, err error) error {
 	if problems := problem.FromError(err); problems != nil {
 		return problems
 	}
-	var invalid *pflag.InvalidValueError
-	if errors.As(err, &invalid) {
+	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		return fmt.Errorf("--%s=%q: not a valid %s", invalid.GetFlag().Name, invalid.GetValue(), invalid.GetFlag().Value.Type())
 	}
 	// In "embedded python3 x.py --fast" the stray argument is the first mistake, so report that.

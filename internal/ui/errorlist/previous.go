@@ -46,11 +46,11 @@ func (l *lister) warnIfAppsDiffer(ctx context.Context, previous string) error {
 	if len(l.Request.JobApps) > 0 {
 		return nil
 	}
-	before, err := l.log.JobStatuses(ctx, reader.Request{Selection: reader.Selection{Job: previous}})
+	before, err := l.log.JobStatuses(ctx, reader.Request{Job: previous})
 	if err != nil {
 		return err
 	}
-	current, err := l.log.JobStatuses(ctx, reader.Request{Selection: reader.Selection{Job: l.Request.Job}})
+	current, err := l.log.JobStatuses(ctx, reader.Request{Job: l.Request.Job})
 	for _, j := range current {
 		i := slices.IndexFunc(before, func(b reader.Job) bool { return b.Dir == j.Dir && len(b.Apps) > 0 })
 		bothKnown := i >= 0 && len(j.Apps) > 0

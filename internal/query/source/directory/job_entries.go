@@ -12,7 +12,6 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/logfile"
-	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
@@ -101,7 +100,7 @@ func appendToJobsFile(ctx context.Context, dir string, entry jobEntry) (err erro
 // anchorAndAppend anchors the entry at the last committed record, and appends it to layout.JobsFile. An uncommitted record would not do:
 // crash recovery may truncate it and write it again after the job's own records.
 func (e jobEntry) anchorAndAppend(ctx context.Context, dir string) error {
-	s := Source{Info: source.Info{Log: layout.Log{Path: filepath.Join(dir, e.Log), Name: e.Log}, Dir: dir}}
+	s := Source{Path: filepath.Join(dir, e.Log), Name: e.Log, Dir: dir}
 	all, done, err := logfile.List(s.Path)
 	if err != nil {
 		return err

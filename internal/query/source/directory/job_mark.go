@@ -29,7 +29,7 @@ func MarkJob(dir string) source.JobMark {
 	}
 	defer done()
 	m.LogName = log.Name
-	s := Source{Info: source.Info{Log: log, Dir: dir}}
+	s := Source{Log: log, Dir: dir}
 	for _, p := range slices.Backward(all) {
 		m.Rotated = p.ActiveHandle == nil
 		if m.Rotated {

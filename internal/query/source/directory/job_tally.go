@@ -66,7 +66,7 @@ func (t *jobTallies) count(
 ) (notes []string, err error) {
 	var damage source.SkipCounts
 	counter := new(timeindex.Summarizer)
-	req := source.Request{Plan: source.Plan{SkipValidation: true}}
+	req := source.Request{SkipValidation: true}
 	err = read(ctx, req, source.Sink{Skipped: &damage, Show: func(f source.Result) error {
 		if f.Notice != "" {
 			notes = append(notes, f.Notice)

@@ -35,8 +35,8 @@ func (s *lossSearch) request() source.Request {
 	if j := s.question.job(); j != nil && j.started.After(since) {
 		since = j.started
 	}
-	own := filter.Filter{Filter: record.Filter{Loggers: []string{wire.OwnLogger}}, Since: since}
-	return source.Request{Selection: source.Selection{Filter: own}, Plan: source.Plan{SkipValidation: true}}
+	own := filter.Filter{Loggers: []string{wire.OwnLogger}, Since: since}
+	return source.Request{Filter: own, SkipValidation: true}
 }
 
 func (s *lossSearch) sink() source.Sink {

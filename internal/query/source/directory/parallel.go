@@ -75,7 +75,7 @@ func (r *reader) preparePool() bool {
 func newPool(s *reader) *pool {
 	p := &pool{out: s}
 	for range min(runtime.GOMAXPROCS(0), maxSearchWorkers) {
-		w := &searchWorker{searcher: searcher{scanner: filter.NewScanner(s.Filter), matcher: filter.NewMatcher(s.Filter)}}
+		w := &searchWorker{scanner: filter.NewScanner(s.Filter), matcher: filter.NewMatcher(s.Filter)}
 		w.lines = logfile.NewLineReader()
 		p.workers = append(p.workers, w)
 	}

@@ -45,7 +45,7 @@ func Locate(path string) (source.Info, error) {
 	if err == nil && !info.Mode().IsRegular() {
 		return source.Info{}, fmt.Errorf("%s is neither a log directory nor a regular file; save its output to a file first", path)
 	}
-	s := source.Info{Log: layout.Log{Path: path, Name: filepath.Base(path)}, Dir: filepath.Dir(path), NamedByUser: true}
+	s := source.Info{Path: path, Name: filepath.Base(path), Dir: filepath.Dir(path), NamedByUser: true}
 	if dir, name, ok := layout.LogDirOf(path); ok {
 		outputs, _ := layout.ReadHandlers(dir)
 		s.Dir, s.Name = dir, name

@@ -61,7 +61,7 @@ func startsWithNativeRecord(in *layout.LineReader) (ours, empty bool) {
 
 // readFiles reads a log's rotated files and then its active file. A follower continues across rotations.
 func (r *externalReader) readFiles(ctx context.Context, path string) error {
-	if _, compressed := (logfile.File{File: layout.File{Path: path}}).Stat(); compressed {
+	if _, compressed := (logfile.File{Path: path}).Stat(); compressed {
 		r.Wait = nil // it cannot grow
 	}
 	if r.Wait != nil {

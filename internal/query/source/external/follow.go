@@ -7,7 +7,6 @@ import (
 
 	"github.com/logbraid/logbraid/internal/query/logfile"
 	"github.com/logbraid/logbraid/internal/query/source"
-	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // lateWriteWait is how long a renamed file stays open without growing, for the writers that have yet to reopen the log.
@@ -116,7 +115,7 @@ func (r *follower) newRun(file logfile.File) *externalFile {
 }
 
 func (r *follower) newFollowedFile(active *activeText) followedFile {
-	f := r.newRun(logfile.File{File: layout.File{Path: r.path, ActiveHandle: active.handle}})
+	f := r.newRun(logfile.File{Path: r.path, ActiveHandle: active.handle})
 	f.text = active
 	return followedFile{externalFile: f, active: active, grewAt: time.Now()}
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/logbraid/logbraid/internal/query/logfile"
 	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/internal/query/source/directory"
-	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // A Source is another program's log.
@@ -30,7 +29,7 @@ func NewFile(info source.Info) Source {
 
 // NewPipe returns the source for [Stdin] or a named pipe.
 func NewPipe(path string) Source {
-	info := source.Info{Log: layout.Log{Path: path}, External: true, ReadOnce: true}
+	info := source.Info{Path: path, External: true, ReadOnce: true}
 	return Source{Info: info, pipe: &pipe{path: path}}
 }
 
