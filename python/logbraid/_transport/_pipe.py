@@ -221,8 +221,9 @@ def flush(request: bytes = b"f") -> None:
 def end_gathering() -> None:
     """Have the relay write the records that it has gathered. This starts no relay.
 
-    It waits if a record of this process would be in the files by now without gathering. A rare flush always waits, since it
-    may ask for the records of a pool's workers. So only frequent flushes, each directly after its record, return at once.
+    It waits if a record of this process would be in the files by now without gathering. A rare flush always waits,
+    since it may ask for the records of a pool's workers. So only frequent flushes, each directly after its record,
+    return at once.
     """
     global _unflushed_since, _flushed_at
     _fork.check()
@@ -239,7 +240,10 @@ def end_gathering() -> None:
 
 
 def await_gathered() -> None:
-    """Wait briefly until the relay has written the records that it has gathered, from any process. This starts no relay."""
+    """Wait briefly until the relay has written the records that it has gathered, from any process.
+
+    This starts no relay.
+    """
     if os.name == "nt" or not _pipe.intact():
         return
     try:
