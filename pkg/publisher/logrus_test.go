@@ -138,6 +138,24 @@ func TestLogrusCaller(t *testing.T) {
 	}
 }
 
+// logrus logs the lines of a Writer in a goroutine of its own, whose stack has no frame of the program.
+func TestLogrusWriterHasNoCaller(t *testing.T) {
+	p, c := newCapture(t, Config{})
+	l, _ := newLogrus()
+	l.SetReportCaller(true)
+	l.AddHook(p.LogrusHook())
+	logged := make(chan struct{})
+	l.AddHook(&otherHook{fire: func(*logrus.Entry) error {
+		close(logged)
+		return nil
+	}})
+	w := l.Writer()
+	defer w.Close()
+	testutil.Value(w.Write([]byte("line\n")))
+	<-logged
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "line", "caller": nil})
+}
+
 func TestInstallLogrusTwice(t *testing.T) {
 	p, c := newCapture(t, Config{})
 	l, _ := newLogrus()

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	pkgerrors "github.com/pkg/errors"
 	"github.com/sirupsen/logrus"
 
 	"github.com/logbraid/logbraid/internal/base/diagnostics"
@@ -152,4 +153,31 @@ func TestReplaceAttrSeesKeysInText(t *testing.T) {
 	}
 	fmt.Fprint(p.Writer(LineOptions{}), "{\n \"msg\": \"no newline\",\n \"password\": \"t0p\"\n}")
 	testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "no newline", "password": "***"})
+}
+
+// selfMaskingError hides its text only from fmt.
+type selfMaskingError struct{ error }
+
+func (e selfMaskingError) Unwrap() error            { return e.error }
+func (selfMaskingError) Format(f fmt.State, _ rune) { fmt.Fprint(f, "refused ***") }
+
+func TestLogrusUsesAnErrorsFormatAsItsFormatterWould(t *testing.T) {
+	for want, formatter := range map[string]logrus.Formatter{"refused ***": &logrus.TextFormatter{}, "refused t0p": &logrus.JSONFormatter{}} {
+		p, c := newCapture(t, Config{})
+		l, out := newLogrus()
+		l.SetFormatter(formatter)
+		l.AddHook(p.LogrusHook())
+		err := selfMaskingError{pkgerrors.New("refused t0p")}
+		l.WithError(err).WithField("cause", err).Info("m")
+		if n := strings.Count(out.String(), want); n != 2 {
+			t.Fatalf("%T printed %q, want %q twice", formatter, out, want)
+		}
+		r := c.one(t, p)
+		testutil.CheckFields(t, r, map[string]any{"error": want, "cause": want})
+		if stack, _ := r["stack"].(string); !strings.Contains(stack, "redact_test.go") || strings.Contains(stack, "t0p") {
+			t.Errorf("%T: got the stack %q, want the error's frames alone", formatter, stack)
+		}
+		l.WithError((*selfMaskingError)(nil)).Info("m")
+		testutil.CheckFields(t, c.one(t, p), map[string]any{"error": "<nil>"})
+	}
 }
