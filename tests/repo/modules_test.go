@@ -17,7 +17,7 @@ import (
 // imports logbraid gets at least our version of each, and a v0 module may break its callers in any release. Before you add
 // one, read docs/internals/architecture.md#smaller-decisions.
 var unstableModules = map[string]string{
-	"github.com/clipperhouse/displaywidth": "tcell, and the widths of table cells",
+	"github.com/clipperhouse/displaywidth": "tcell",
 	"github.com/google/go-tpm":             "nats-server, on Windows",
 	"github.com/munnerz/goautoneg":         "Prometheus's client",
 	"github.com/pandatix/go-abnf":          "Prometheus's client",
@@ -25,6 +25,7 @@ var unstableModules = map[string]string{
 	"github.com/prometheus/client_model":   "Prometheus's client",
 	"github.com/prometheus/common":         "/metrics",
 	"github.com/prometheus/procfs":         "Prometheus's client",
+	"github.com/rivo/uniseg":               "the widths of table cells",
 	"golang.org/x/sync":                    "an example",
 }
 

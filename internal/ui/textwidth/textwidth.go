@@ -5,19 +5,17 @@ package textwidth
 import (
 	"strings"
 
-	"github.com/clipperhouse/displaywidth"
+	"github.com/rivo/uniseg"
 )
 
 // Of returns the width of text.
-func Of(text string) int { return displaywidth.String(text) }
-
-// First returns the first grapheme cluster of text, and its width.
-func First(text string) (cluster string, width int) {
-	clusters := displaywidth.StringGraphemes(text)
-	if !clusters.Next() {
-		return "", 0
+func Of(text string) int {
+	for i := range len(text) {
+		if text[i] < ' ' || text[i] > '~' {
+			return uniseg.StringWidth(text)
+		}
 	}
-	return clusters.Value(), clusters.Width()
+	return len(text) // most text is ASCII, and segmenting it would dominate the time to print a table
 }
 
 // Truncate returns text if it fits into width. Otherwise it returns as much of it as fits together with tail, or "" if tail does not fit.
@@ -37,7 +35,7 @@ func Wrap(text string, width int) (lines []string) {
 	words := strings.TrimLeft(text, " ")
 	indent := text[:len(text)-len(words)]
 	for {
-		first, _ := First(words)
+		first, _, _, _ := uniseg.FirstGraphemeClusterInString(words, -1)
 		end := max(len(first), fitting(words, width-len(indent)))
 		if end == len(words) {
 			return append(lines, indent+words)
@@ -52,9 +50,14 @@ func Wrap(text string, width int) (lines []string) {
 
 // fitting returns the length in bytes of the longest prefix of text that fits into width.
 func fitting(text string, width int) (length int) {
-	for clusters := displaywidth.StringGraphemes(text); clusters.Next() && clusters.Width() <= width; {
-		length += len(clusters.Value())
-		width -= clusters.Width()
+	for state := -1; length < len(text); {
+		cluster, _, columns, next := uniseg.FirstGraphemeClusterInString(text[length:], state)
+		if columns > width {
+			break
+		}
+		length += len(cluster)
+		width -= columns
+		state = next
 	}
 	return length
 }

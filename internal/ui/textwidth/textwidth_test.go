@@ -53,6 +53,7 @@ func TestWrap(t *testing.T) {
 		{"abcdefg", 5, []string{"abcde", "fg"}},
 		{"缺少缺", 5, []string{"缺少", "缺"}},
 		{"缺少", 1, []string{"缺", "少"}},
+		{"a\u2e3bb", 2, []string{"a", "\u2e3b", "b"}}, // a dash of four columns
 		{"ab", -1, []string{"a", "b"}},
 	} {
 		if got := Wrap(c.text, c.width); !slices.Equal(got, c.want) {

@@ -5,8 +5,7 @@ import (
 
 	"github.com/gdamore/tcell/v3"
 	"github.com/gdamore/tcell/v3/color"
-
-	"github.com/logbraid/logbraid/internal/ui/textwidth"
+	"github.com/rivo/uniseg"
 )
 
 // Lines carry their styles as SGR escape sequences, since that is how record.AppendText colours a record.
@@ -35,12 +34,13 @@ func paintLine(terminal tcell.Screen, y int, line string) {
 			style = applySGR(style, codes, hasColors)
 			continue
 		}
-		cluster, columns := textwidth.First(line)
-		line = line[len(cluster):]
+		// tcell's own clusters join Indic conjuncts, which terminals such as tmux draw wider than tcell expects.
+		cluster, rest, columns, _ := uniseg.FirstGraphemeClusterInString(line, -1)
+		line = rest
 		switch {
 		case columns == 0: // tcell would pass a control character on to the terminal
 		case x+columns <= width:
-			_, columns = terminal.Put(x, y, cluster, style) // RUNEWIDTH_EASTASIAN can make it wider
+			_, columns = terminal.Put(x, y, cluster, style) // the next cell is where tcell expects it
 			previousX = x
 			x += columns
 		case x < width:

@@ -61,6 +61,15 @@ func TestPaintTruncatesLongLines(t *testing.T) {
 	}
 }
 
+// A terminal that adds up the widths of code points takes three columns for this conjunct.
+func TestPaintLeavesRoomForAConjunct(t *testing.T) {
+	terminal := simulatedTerminal(t, 10, 1)
+	paint(terminal, []string{"स्थिx"})
+	if got, _, _ := terminal.Get(3, 0); got != "x" {
+		t.Errorf("got %q in the fourth column, want x", got)
+	}
+}
+
 type colorless struct{ tcell.Screen }
 
 func (colorless) Colors() int { return 0 }
