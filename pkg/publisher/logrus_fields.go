@@ -1,9 +1,6 @@
 package publisher
 
 import (
-	"fmt"
-	"strings"
-
 	"github.com/sirupsen/logrus"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
@@ -11,7 +8,9 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/logrusmask"
 )
 
-func appendLogrusFields(line *encode.Line, fields []logrusmask.Field, asJSON bool, replace redact.Original) {
+func appendLogrusFields(line *encode.Line, fields []logrusmask.Field, f logrus.Formatter, replace redact.Original) {
+	_, asJSON := f.(*logrus.JSONFormatter)
+	_, usesFormat := f.(*logrus.TextFormatter) // a custom formatter may print an error's own text
 	for _, field := range fields {
 		k, v := field.Key, field.Value
 		_, isText := v.(string)
@@ -19,8 +18,8 @@ func appendLogrusFields(line *encode.Line, fields []logrusmask.Field, asJSON boo
 		if kept && replace != nil {
 			k, v, kept = replace.Field(k, v)
 		}
-		if err, ok := v.(formattingError); ok && !asJSON {
-			v = printedError{err}
+		if usesFormat {
+			v = encode.WithFormattedError(v)
 		}
 		switch err, isError := v.(error); {
 		case !kept:
@@ -34,23 +33,3 @@ func appendLogrusFields(line *encode.Line, fields []logrusmask.Field, asJSON boo
 		}
 	}
 }
-
-type formattingError interface {
-	error
-	fmt.Formatter
-}
-
-// printedError has the text that TextFormatter prints for an error with a Format method, if that method hides a part of the
-// error's own text. What Format only adds, such as a stack, stays out of the text.
-type printedError struct{ err error }
-
-func (e printedError) Error() string {
-	printed := fmt.Sprint(e.err)
-	own := fmt.Sprint(struct{ error }{e.err}) // calls Error, and recovers if err is a nil pointer
-	if strings.Contains(printed, own) {
-		return own
-	}
-	return printed
-}
-
-func (e printedError) Unwrap() error { return e.err }

@@ -161,8 +161,26 @@ type selfMaskingError struct{ error }
 func (e selfMaskingError) Unwrap() error            { return e.error }
 func (selfMaskingError) Format(f fmt.State, _ rune) { fmt.Fprint(f, "refused ***") }
 
+func TestLogrusUsesTheFormatOfANestedError(t *testing.T) {
+	p, c := newCapture(t, Config{})
+	l, _ := newLogrus()
+	p.InstallLogrus(l)
+	err := selfMaskingError{pkgerrors.New("refused t0p")}
+	for _, v := range []any{[]error{err}, map[string]error{"a": err}, map[error]int{err: 1}, struct{ E error }{err}} {
+		l.WithField("v", v).Info("m")
+		if got := fmt.Sprint(c.one(t, p)["v"]); !strings.Contains(got, "refused ***") {
+			t.Errorf("%T: got %s, want refused *** in it", v, got)
+		}
+	}
+}
+
 func TestLogrusUsesAnErrorsFormatAsItsFormatterWould(t *testing.T) {
-	for want, formatter := range map[string]logrus.Formatter{"refused ***": &logrus.TextFormatter{}, "refused t0p": &logrus.JSONFormatter{}} {
+	type wrapper struct{ logrus.Formatter }
+	for formatter, want := range map[logrus.Formatter]string{
+		&logrus.TextFormatter{}:          "refused ***",
+		&logrus.JSONFormatter{}:          "refused t0p",
+		wrapper{&logrus.JSONFormatter{}}: "refused t0p",
+	} {
 		p, c := newCapture(t, Config{})
 		l, out := newLogrus()
 		l.SetFormatter(formatter)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"reflect"
+	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
@@ -25,6 +26,9 @@ func (w *valueWriter) appendByMethod(dst []byte, v reflect.Value, depth int) (ou
 	ok = true
 	value := v.Interface()
 	if w.asText {
+		if isNested := w.inKey || len(dst) > w.start; isNested { // for the outermost error, the caller decides
+			value = WithFormattedError(value)
+		}
 		if text, has := printedText(value); has {
 			return appendRedactedText(dst, value, text), ok
 		}
@@ -81,6 +85,33 @@ func printedText(v any) (text string, has bool) {
 	}
 	return "", false
 }
+
+// WithFormattedError returns v, unless v is an error with a Format method. For such an error it returns one whose text omits
+// what Format hides. What Format only adds, such as a stack, stays out of the text.
+func WithFormattedError(v any) any {
+	if err, ok := v.(formattingError); ok {
+		return formattedError{err}
+	}
+	return v
+}
+
+type formattingError interface {
+	error
+	fmt.Formatter
+}
+
+type formattedError struct{ err error }
+
+func (e formattedError) Error() string {
+	printed := fmt.Sprint(e.err)
+	own := fmt.Sprint(struct{ error }{e.err}) // calls Error, and recovers if err is a nil pointer
+	if strings.Contains(printed, own) {
+		return own
+	}
+	return printed
+}
+
+func (e formattedError) Unwrap() error { return e.err }
 
 func slogValue(v any) (slog.Value, bool) {
 	switch v := v.(type) {
