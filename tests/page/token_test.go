@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -44,12 +45,15 @@ func (b tab) download(selector, name string) string {
 	allow := cdpbrowser.SetDownloadBehaviorParams{Behavior: cdpbrowser.SetDownloadBehaviorBehaviorAllow, DownloadPath: dir}
 	testutil.Value(chromedp.CallBrowser(b.ctx, cdpbrowser.SetDownloadBehavior, allow))
 	b.click(selector)
-	var files []string
-	testutil.Until(b.t, "the download "+name, func() bool { // it has another name until it is complete
-		files, _ = filepath.Glob(filepath.Join(dir, name))
-		return len(files) == 1
+	var content []byte
+	// An incomplete download has another name, and the browser may reserve the final name with an empty file.
+	testutil.Until(b.t, "the download "+name, func() bool {
+		if files, _ := filepath.Glob(filepath.Join(dir, name)); len(files) == 1 {
+			content, _ = os.ReadFile(files[0])
+		}
+		return len(content) > 0
 	})
-	return testutil.ReadFile(b.t, files[0])
+	return string(content)
 }
 
 func TestTokenOpensThePageAndStaysWithItsOrigin(t *testing.T) {
