@@ -70,6 +70,6 @@ func TestUpgradeSearchFindsRevealedValues(t *testing.T) {
 	path := "PATH=" + filepath.Dir(harness.Program(t, "logbraid")) + ":" + os.Getenv("PATH")
 	shell := listing.Shell{T: t, Dir: t.TempDir(), Env: []string{path}}
 	shell.Write("logs/app.jsonl", revealed+harmless)
-	search := listing.Read(t, "../../docs/reference/advisories.md").With("!TYPE").Script()
+	search := listing.Read(t, "../../docs/reference/upgrading.md").With("!TYPE").Script()
 	shell.Check(search, revealed)
 }
