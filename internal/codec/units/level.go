@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -56,5 +58,19 @@ func ParseLevels(list string) (map[string]record.Level, error) {
 		}
 		levels[name] = level
 	}
+	if _, hasRoot := levels[""]; !hasRoot { // otherwise "error page=debug" can only name a logger
+		for _, name := range slices.Sorted(maps.Keys(levels)) {
+			if beginsWithLevel(name) {
+				add("%q: separate the levels with commas; if this is a logger's name, give the default level too", name)
+			}
+		}
+	}
 	return levels, errors.Join(problems...)
+}
+
+// beginsWithLevel reports whether a logger's name may really be a level and a name, as in "warn etl".
+func beginsWithLevel(name string) bool {
+	end := strings.IndexFunc(name, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(";|，；、", r) })
+	_, err := record.ParseLevel(name[:max(end, 0)])
+	return end > 0 && err == nil
 }

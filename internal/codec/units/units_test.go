@@ -102,3 +102,15 @@ func TestParseTimeAcrossDSTChanges(t *testing.T) {
 		}
 	}
 }
+
+func TestLevelListWithAnotherSeparatorIsRefused(t *testing.T) {
+	for list, valid := range map[string]bool{
+		"warn etl=debug": false, "WARN\tetl=debug,db=info": false, "warn;etl=debug": false, "warn，etl=debug": false,
+		"etl=debug warn": false, "etl=debug db=info": false,
+		"warn, etl=debug": true, "Order Book=debug": true, "error.page=debug": true, "info,Error Handler=debug": true,
+	} {
+		if levels, err := ParseLevels(list); (err == nil) != valid {
+			t.Errorf("%q: got %v and the error %v; want it accepted: %t", list, levels, err, valid)
+		}
+	}
+}
