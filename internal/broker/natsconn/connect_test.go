@@ -76,15 +76,15 @@ func TestReconnectDelayHasFullJitter(t *testing.T) {
 
 // Each credential first works, is then rotated on the server and in its file, and is picked up on reconnect.
 func TestRotatedCredentialsApplyOnReconnect(t *testing.T) {
-	newKey := func() (seed, public string) {
-		kp, err := nkeys.CreateUser()
+	newKey := func(alg nkeys.Alg) (seed, public string) {
+		kp, err := nkeys.CreatePairWithAlg(nkeys.PrefixByteUser, alg)
 		testutil.Must(t, err)
 		s, _ := kp.Seed()
 		public, _ = kp.PublicKey()
 		return string(s), public
 	}
-	firstSeed, firstPublic := newKey()
-	secondSeed, secondPublic := newKey()
+	firstSeed, firstPublic := newKey(nkeys.AlgEd25519)
+	secondSeed, secondPublic := newKey(nkeys.AlgMLDSA44) // post-quantum keys sign with a context
 
 	for _, tt := range []struct {
 		name          string

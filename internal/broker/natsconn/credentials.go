@@ -124,6 +124,9 @@ func (c config) sign(nonce []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	if kp.Algorithm().IsPostQuantum() {
+		return kp.SignWithContext(nonce, nkeys.ContextClientAuthNonceV1)
+	}
 	return kp.Sign(nonce)
 }
 
