@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -93,4 +94,26 @@ func percentRead(t *testing.T, question, path string) int64 {
 	var read int64
 	testutil.Value(fmt.Sscanf(p.Stdout(), "rchar: %d", &read))
 	return 100 * read / testutil.Value(os.Stat(path)).Size()
+}
+
+func TestCopyDoesNotBlameAJobForAnEarlierLoss(t *testing.T) {
+	t.Parallel()
+	var text strings.Builder
+	for _, line := range []string{
+		`10:00:01|orders|shipped|shop|w1|QX3TJ6LM2A|1`,
+		`10:00:02|logbraid|` + wire.MsgDropped + `|shop|w1|QX3TJ6LM2A|3`,
+	} {
+		f := strings.Split(line, "|")
+		fmt.Fprintf(&text, `{"time":"2026-03-02T%s.000000000Z","level":"info","logger":%q,"msg":%q,"count":1,`+
+			`"app":%q,"worker":%q,"run":%q,"seq":%s}`+"\n", f[0], f[1], f[2], f[3], f[4], f[5], f[6])
+	}
+	dir := t.TempDir()
+	jobWithHandler(t, dir, "app.jsonl", func(p *publisher.Publisher) { p.Logger("orders").Info("shipped") })
+	text.WriteString(testutil.ReadFile(t, filepath.Join(dir, "logs", "app.jsonl")))
+	path := testutil.WriteFile(t, filepath.Join(dir, "app.jsonl"), text.String())
+	for question, want := range map[string]int{"logs": 3, "logs --job last": 0, "query count --job last": 0} {
+		if code, _, stderr := runProgram(t, dir, nil, append(strings.Fields(question), path)...); code != want {
+			t.Errorf("%s: got exit code %d, want %d: %s", question, code, want, stderr)
+		}
+	}
 }

@@ -22,6 +22,7 @@ type lossSearch struct {
 
 // Note implements [source.LossSearch].
 func (s *lossSearch) Note(ctx context.Context) string {
+	s.question = s.newQuestion(ctx, s.question.Question) // the context of Caveats has ended, and the job is not looked up yet
 	if !s.joined {
 		_ = s.source.Read(ctx, s.request(), s.sink()) // the read for the answer reports the error
 	}
