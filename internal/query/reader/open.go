@@ -69,6 +69,12 @@ func openLog(paths []string, once bool) (*Log, error) {
 	l := new(Log)
 	copies, notes := findTextCopies(files)
 	repeated := findRepeatedFiles(files)
+	var ownLogs []string
+	for _, info := range files {
+		if info.Path != "" && !info.External {
+			ownLogs = append(ownLogs, info.Path)
+		}
+	}
 	for i, info := range files {
 		switch {
 		case info == source.Info{}:
@@ -81,7 +87,8 @@ func openLog(paths []string, once bool) (*Log, error) {
 		case !certain[i]:
 			l.sources = append(l.sources, awaitedFile{directory.New(info, directory.Options{KeepIndex: once})})
 		default:
-			l.sources = append(l.sources, directory.New(info, directory.Options{KeepIndex: once, TextCopyNote: notes[info]}))
+			options := directory.Options{KeepIndex: once, TextCopyNote: notes[info], ReadWith: ownLogs}
+			l.sources = append(l.sources, directory.New(info, options))
 		}
 	}
 	if once && len(l.sources) == 1 {

@@ -16,17 +16,21 @@ type Source struct {
 	source.Info
 	cache        *indexCache
 	textCopyNote string
+	readWith     []string
 }
 
 // Options are the optional settings of a [Source].
 type Options struct {
 	KeepIndex    bool   // keep the index's summaries in memory between requests
 	TextCopyNote string // is returned as Caveats.TextCopy
+
+	// ReadWith has the paths of the logs that are read together with this one. They may be rotated files that were moved away.
+	ReadWith []string
 }
 
 // New returns the source for a log that [Locate] has found.
 func New(info source.Info, o Options) Source {
-	s := Source{Info: info, textCopyNote: o.TextCopyNote}
+	s := Source{Info: info, textCopyNote: o.TextCopyNote, readWith: o.ReadWith}
 	if o.KeepIndex {
 		s.cache = new(indexCache)
 	}
