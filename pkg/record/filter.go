@@ -20,12 +20,15 @@ type Filter struct {
 	// etl.load.sql, too.
 	Loggers []string
 	Apps    []string // matched as a whole
-	Workers []string // matched as a whole
+	Workers []string // matched as a whole; a pattern with a slash also matches APP/WORKER, as tables show a worker
 }
 
 // MatchIdentity reports whether the records of a worker pass the filter's Apps and Workers.
 func (f Filter) MatchIdentity(app, worker string) bool {
-	return matchList(f.Apps, app, matchGlob) && matchList(f.Workers, worker, matchGlob)
+	matchWorker := func(pattern, name string) bool {
+		return matchGlob(pattern, name) || strings.Contains(pattern, "/") && matchGlob(pattern, app+"/"+name)
+	}
+	return matchList(f.Apps, app, matchGlob) && matchList(f.Workers, worker, matchWorker)
 }
 
 // MatchLogger reports whether a logger passes the filter's Loggers.

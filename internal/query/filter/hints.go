@@ -54,7 +54,7 @@ func existenceCheck(key string) fieldCheck {
 // search may skip the records that would reveal the field's types.
 func fieldCheckOf(c *comparison) fieldCheck {
 	isEquality := len(c.values) > 0 && c.values[0].op == "=" && !c.negated
-	if !isEquality || c.globs != nil || c.asNumber {
+	if !isEquality || c.globs != nil || c.asNumber || c.namesAppAndWorker() {
 		return existenceCheck(c.key)
 	}
 	return fieldCheck{Condition: c.values[0], otherValues: c.values[1:]}
@@ -186,7 +186,7 @@ func (h *Hints) Add(line []byte) {
 		h.extendedLine = h.derived.Append(h.extendedLine[:0], line)
 		line = h.extendedLine
 	}
-	h.nameChecks = slices.DeleteFunc(h.nameChecks, func(d nameCheck) bool { return d.observe(h.nameIn(line, d.key)) })
+	h.nameChecks = slices.DeleteFunc(h.nameChecks, func(d nameCheck) bool { return h.observeName(d, line) })
 	h.reservedKeyConds = slices.DeleteFunc(h.reservedKeyConds, func(c Condition) bool {
 		if bytes.Contains(line, []byte("fields.")) && jsonline.Lookup(line, "fields."+c.key) != nil {
 			h.renamedKeys = append(h.renamedKeys, c.key)

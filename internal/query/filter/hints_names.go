@@ -42,6 +42,14 @@ func (h *Hints) nameIn(line []byte, key string) []byte {
 	return h.trailer.Worker
 }
 
+// observeName reports whether a record has a name that the pattern matches.
+func (h *Hints) observeName(n nameCheck, line []byte) bool {
+	if n.key == "worker" && strings.Contains(n.pattern, "/") && n.observe(jsonline.Unescape(shownWorker(line))) {
+		return true
+	}
+	return n.observe(h.nameIn(line, n.key))
+}
+
 func (n nameCheck) observe(name []byte) bool {
 	if n.seen[string(name)] {
 		return false
