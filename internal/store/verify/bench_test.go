@@ -42,16 +42,12 @@ func benchFile(b *testing.B, size int) (path string, written int64) {
 // newlines.
 func BenchmarkFiles(b *testing.B) {
 	path, size := benchFile(b, 100<<20)
-	for name, o := range map[string]Options{"ends": {}, "full": {ParseAll: true}} {
-		b.Run(name, func(b *testing.B) {
-			b.SetBytes(size)
-			for b.Loop() {
-				r, err := CheckFiles(b.Context(), []string{path}, o)
-				if err != nil || !r.OK {
-					b.Fatal(err, r)
-				}
-			}
-			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(size/250), "ns/250B")
-		})
+	b.SetBytes(size)
+	for b.Loop() {
+		r, err := CheckFiles(b.Context(), []string{path}, Options{})
+		if err != nil || !r.OK {
+			b.Fatal(err, r)
+		}
 	}
+	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(size/250), "ns/250B")
 }

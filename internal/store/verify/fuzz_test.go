@@ -44,7 +44,7 @@ func FuzzFiles(f *testing.F) {
 				records++
 			}
 		}
-		r, err := CheckFiles(context.Background(), []string{"-"}, Options{Stdin: bytes.NewReader(b), ParseAll: true})
+		r, err := CheckFiles(context.Background(), []string{"-"}, Options{Stdin: bytes.NewReader(b)})
 		testutil.Must(t, err)
 		if r.Torn != torn || r.OtherLines != other || r.Records != records || int(r.Lines) != bytes.Count(b, []byte("\n"))+int(unterminatedLines(b)) {
 			t.Fatalf("%d torn, %d other, %d records, want %d, %d, %d", r.Torn, r.OtherLines, r.Records, torn, other, records)

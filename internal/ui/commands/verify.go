@@ -44,9 +44,6 @@ Other JSON files (plain, gzip or zstd; "-" for standard input) are checked by
 their sequence numbers alone, which cannot show that the end of a run is missing.
 For those, --partial allows for deleted old files and --filtered for a filter.
 
-A line counts as intact if it begins and ends like a record and no other record
-begins inside it; --full parses every line.
-
 Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 3 records are or may be missing, duplicated, out of order or torn.`,
 		Example: `  logbraid verify logs
@@ -62,7 +59,7 @@ Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 	o := verify.Options{Progress: &lines}
 	c.Flags().BoolVar(&o.Partial, "partial", false, "ignore gaps before each run's first retained record")
 	c.Flags().BoolVar(&o.Filtered, "filtered", false, "the files hold a selection of the records: ignore all gaps")
-	c.Flags().BoolVar(&o.ParseAll, "full", false, "parse every line (slower)")
+	c.Flags().Bool("full", true, "parse every line, which verify always does")
 	all := c.Flags().Bool("all", false, "list every run, not only those with a finding")
 	reason := c.Flags().String("accept", "", "accept the current findings of log directories, for this `reason`")
 	c.Args = cobra.ArbitraryArgs

@@ -57,7 +57,7 @@ func TestVerify(t *testing.T) {
 		{"text", []string{"-"}, "2026-11-21T10:00:00.123456Z INFO  x[w1] y\n", cli.ExitFailure, "verify the JSON files"},
 		{"a record twice", []string{one, "-"}, record("1"), cli.ExitLoss, "1 twice"},
 		{"a line torn", []string{one, "-"}, `{"time":`, cli.ExitLoss, "-:1: torn"},
-		{"damage inside", []string{one, "-"}, damaged, 0, "whole"},
+		{"damage inside", []string{one, "-"}, damaged, cli.ExitLoss, "1 torn"},
 		{"damage inside, full", []string{"--full", one, "-"}, damaged, cli.ExitLoss, "1 torn"},
 		{"the default directory", nil, "", cli.ExitLoss, "1 record, 1 line: NOT whole: 6 lost"},
 		{"all runs", []string{"--all", one}, "", 0, "AAAAAAAAAA"},

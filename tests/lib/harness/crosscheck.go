@@ -5,7 +5,6 @@ package harness
 import (
 	"context"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
@@ -28,31 +27,24 @@ func CrossCheck(t testing.TB, d checker.Destination, report *checker.Report) {
 			t.Fatalf("verify: %v", err)
 		}
 	}
-	size := int64(0)
-	for _, name := range files {
-		if info, err := os.Stat(name); err == nil {
-			size += info.Size()
-		}
-	}
-	full := size < 8<<20 // parse every line in full; in a large log, only the start and end of each
-	v, err := verify.CheckFiles(context.Background(), files, verify.Options{ParseAll: full})
+	v, err := verify.CheckFiles(context.Background(), files, verify.Options{})
 	if err != nil {
 		t.Fatalf("verify %s: %v", d.Path, err)
 	}
-	if diffs := DiffReports(v, report, full); diffs != "" {
+	if diffs := DiffReports(v, report); diffs != "" {
 		t.Errorf("%s: collector verify and the checker disagree: %s", d.Path, diffs)
 	}
 }
 
 // DiffReports describes how the two reports differ. It returns "" if they agree.
-func DiffReports(v *verify.Report, report *checker.Report, full bool) string {
+func DiffReports(v *verify.Report, report *checker.Report) string {
 	var diffs []string
 	differ := func(what string, v, c any) {
 		diffs = append(diffs, fmt.Sprintf("%s %v, not %v", what, v, c))
 	}
 	// verify counts every line that is not a record as torn; the checker distinguishes several kinds.
 	broken := report.Counts[checker.Torn] + report.Counts[checker.Invalid]
-	if (v.Torn > 0) != (broken > 0) && (full || v.Torn > 0) {
+	if (v.Torn > 0) != (broken > 0) {
 		differ("torn lines", v.Torn, broken)
 	}
 	if v.Lines != uint64(report.Lines) {
