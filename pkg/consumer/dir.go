@@ -128,18 +128,21 @@ func (d *dirReader) records(ctx context.Context, yield func(record.Record, error
 			d.cfg.Diagnostics.Warn("checkpoint not saved; records will be repeated", "error", err)
 		}
 	}()
-	ctx, cancel := context.WithCancel(ctx)
+	reading, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(d.closeCtx, cancel)()
-	err := d.read(ctx, func(rec record.Record, gap error) error {
+	err := d.read(reading, func(rec record.Record, gap error) error {
 		if !yield(rec, gap) {
 			return errStopped
 		}
 		return cmp.Or(ctx.Err(), d.closeCtx.Err())
 	})
-	failed := err != nil && !errors.Is(err, errStopped)
-	if failed && ctx.Err() == nil && d.closeCtx.Err() == nil {
+	switch {
+	case err == nil, errors.Is(err, errStopped), d.closeCtx.Err() != nil:
+	case ctx.Err() == nil:
 		yield(record.Record{}, err)
+	case !d.cfg.Follow:
+		yield(record.Record{}, fmt.Errorf("read cut short before the end of the log: %w", ctx.Err()))
 	}
 }
 

@@ -346,3 +346,20 @@ func TestDirReportsNoTruncationDuringWrites(t *testing.T) {
 	}
 	testutil.Must(l.t, <-done)
 }
+
+func TestDirReadThatIsCutShortYieldsAnError(t *testing.T) {
+	l := newFileLog(t)
+	l.write("A", 1, 2, 3)
+	for _, follow := range []bool{false, true} {
+		ctx, cancel := context.WithCancel(t.Context())
+		var last error
+		for _, err := range l.start(Config{Follow: follow}).Records(ctx) {
+			last = err
+			cancel()
+		}
+		cancel()
+		if errors.Is(last, context.Canceled) == follow {
+			t.Errorf("with Follow %t the loop ended with the error %v", follow, last)
+		}
+	}
+}
