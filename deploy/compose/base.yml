@@ -15,7 +15,7 @@ services:
       LOGBRAID_NATS_USER: worker
       LOGBRAID_NATS_PASSWORD_FILE: /run/secrets/password
       LOGBRAID_NATS_INBOX: _INBOX.worker
-      LOGBRAID_APP: trials # any other app must be in APPS
+      LOGBRAID_APP: trials
       # LOGBRAID_WORKER is not set: each replica has its container's host name.
       LOGBRAID_BUFFER_DIR: /var/lib/logbraid/buffer
       _LOGBRAID_DEFAULT_BATCH_WAIT: ${BATCH_WAIT:-} # a release without the setting ignores this name

@@ -49,7 +49,7 @@ services:
       # Compose has no optional port. Without REMOTE_LISTEN, nothing listens behind this one.
       - "${REMOTE_LISTEN:-127.0.0.1:}:4223"
     environment:
-      APPS: ${APPS:-} # that workers may log for, such as trials,etl; by default trials
+      APPS: ${APPS:-} # that workers may log for, such as trials,etl; by default any
       OTLP_LISTEN: ${OTLP_LISTEN:-}
       REMOTE_LISTEN: ${REMOTE_LISTEN:-}
       REMOTE_ADDRESS: ${REMOTE_ADDRESS:-}

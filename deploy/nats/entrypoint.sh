@@ -1,7 +1,7 @@
 #!/bin/sh
 # Starts a command, nats-server, with the passwords of nats.conf in its environment, read from files, and with watchdog.sh.
 #
-#   APPS   the apps that the user "worker" may log for, separated by commas; * is any
+#   APPS   the apps that the user "worker" may log for, separated by commas; by default any
 #   PEERS  for cluster.conf: the host names of all servers, separated by spaces
 #   OTLP_LISTEN  if set, the user "otlp" exists
 #   REMOTE_LISTEN  if set, port 4223 accepts other machines: see remote.sh
@@ -22,9 +22,12 @@ if [ -n "${PEERS:-}" ]; then
 	export ROUTES="[$routes]" ROUTE_LISTEN=6222
 fi
 
-# Puts @APP@ where APPS applies in the role WORKER: for trials in a list, or for the app of a single subject.
-# Other subjects in a list stay, and so does a publish with allow or deny.
+# Puts @APP@ where APPS applies in the role WORKER: for any app in an allow list, for trials in a plain list, or for the app
+# of a single subject. Other subjects stay.
 mark_apps='/^WORKER = /,/^}/{
+	:allow
+	s/^\([^#]*allow: \[[^]]*"logs\.\(\*\.\)\{0,1\}\)\*\.\*"/\1@APP@.*"/
+	t allow
 	/^[^#]*publish: \[/{
 		:read_list
 		/publish: \[[^]]*]/!{
@@ -56,7 +59,7 @@ if [ -n "$subjects" ]; then
 	edits="${edits:+$edits;}$mark_apps;s/\"\(logs\.[*.]*\)@APP@\.\*\"/$subjects/g"
 	case $(sed "$mark_apps" ./*.conf) in
 	*@APP@*) ;;
-	*) echo 'logbraid: APPS has no effect: no role WORKER has "logs.trials.*" in its publish list' >&2 ;;
+	*) echo 'logbraid: APPS has no effect: no role WORKER has allow: ["logs.*.*"]' >&2 ;;
 	esac
 fi
 if [ -n "${REMOTE_LISTEN:-}" ]; then

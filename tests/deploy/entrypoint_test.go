@@ -117,7 +117,7 @@ func (s roleServer) connect(user string) (*nats.Conn, error) {
 	return natsclient.Dial(s.server.ClientURL(), nats.UserInfo(user, string(password)), quiet)
 }
 
-// deliveredApps logs as a user for trials, etl and web, and returns the apps that reach the collector's user.
+// deliveredApps logs as a user for trials, etl, web and logbraid itself, and returns the apps that reach the collector's user.
 func (s roleServer) deliveredApps(user string) string {
 	sender, err := s.connect(user)
 	if err != nil {
@@ -126,7 +126,7 @@ func (s roleServer) deliveredApps(user string) string {
 	defer sender.Close()
 	receiver := testutil.Value(s.connect("collector"))
 	defer receiver.Close()
-	apps := []string{"trials", "etl", "web"}
+	apps := []string{"trials", "etl", "web", "logbraid"}
 	received := make(chan *nats.Msg, len(apps))
 	testutil.Value(receiver.ChanSubscribe("logs.>", received))
 	testutil.Must(s.t, natsclient.Flush(receiver))
@@ -148,8 +148,8 @@ func TestAppsDecideWhatWorkersMayLog(t *testing.T) {
 	image.runScript([]string{peers}, "passwords.sh")
 	for _, config := range []string{"nats.conf", "cluster.conf"} {
 		for apps, want := range map[string]string{
-			"":            "trials",
-			" , ":         "trials",
+			"":            "trials etl web",
+			" , ":         "trials etl web",
 			"etl":         "etl",
 			"trials, etl": "trials etl",
 			"*":           "trials etl web",
@@ -170,6 +170,7 @@ func TestAppsInAnEditedRole(t *testing.T) {
 		"added":        {"a,b", `["logs.web.*", "logs.trials.*"]`, `["logs.web.*", "logs.a.*", "logs.b.*"]`},
 		"partitions":   {"etl", `["logs.*.trials.*", "logs.trials.*"]`, `["logs.*.etl.*", "logs.etl.*"]`},
 		"line breaks":  {"etl", "[\n\"audit\"\n\"logs.trials.*\"\n]", "[\n\"audit\"\n\"logs.etl.*\"\n]"},
+		"any app":      {"a,b", `{ allow: ["logs.*.*"], deny: ["logs.*.*"] }`, `{ allow: ["logs.a.*", "logs.b.*"], deny: ["logs.*.*"] }`},
 		"other apps":   {"etl", `["logs.etl.*", "logs.billing.*"]`, ""},
 		"denied":       {"*", `{ allow: "logs.>", deny: "logs.audit.*" }`, ""},
 		"denied list":  {"*", `{ allow: ["logs.>"], deny: ["logs.trials.*"] }`, ""},

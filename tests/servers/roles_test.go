@@ -123,7 +123,8 @@ func checkRolePermissions(t *testing.T, server *harness.Server) {
 		{"w1", w1Password, "subscribe", "logs.etl.w1", no},
 		{"w1", w1Password, "subscribe", ">", no},
 		{"worker", workerPassword, "publish", "logs.trials.4f1c", yes},
-		{"worker", workerPassword, "publish", "logs.etl.w1", no},
+		{"worker", workerPassword, "publish", "logs.pricer.4f1c", yes},
+		{"worker", workerPassword, "publish", "logs.logbraid.collector", no},
 		{"worker", workerPassword, "publish", "$JS.API.STREAM.PURGE.LOGS", no},
 		{"worker", workerPassword, "subscribe", "logs.trials.*", no},
 		{"worker", workerPassword, "subscribe", "_INBOX.w1.>", no},
@@ -171,7 +172,7 @@ func checkRolePermissions(t *testing.T, server *harness.Server) {
 	testutil.Must(t, err)
 	info, err := s.Info(t.Context(), jetstream.WithSubjectFilter(">"))
 	testutil.Must(t, err)
-	if n := info.State.Subjects; len(n) != 2 || n["logs.etl.w1"] != 1 || n["logs.trials.4f1c"] != 1 {
+	if n := info.State.Subjects; len(n) != 3 || n["logs.pricer.4f1c"] != 1 || n["logs.etl.w1"] != 1 || n["logs.trials.4f1c"] != 1 {
 		t.Errorf("the stream holds %v", n)
 	}
 
