@@ -3,7 +3,10 @@
 //
 //	watch.go, view.go      follows a growing log, and takes snapshots of it; view_idle.go reuses its workers
 //	activity.go            records by level and by worker, over time
-//	workers.go             which workers failed, and their order; the jobs that a worker took part in
+//	worker_endings.go      which workers failed
+//	worker_jobs.go         the jobs that a worker took part in
+//	worker_order.go        the order of workers in a view
+//	worker_eviction.go     which workers are forgotten when there are too many
 //	timeline.go            the runs of each worker; the processes that share a run
 //	values.go              fields and their most common values
 //	directories.go         counters, verdict and files of directories, with or without a collector
