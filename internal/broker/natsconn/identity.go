@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 )
@@ -28,6 +29,26 @@ func Identities(cfg Config) (identities []string) {
 	addresses := strings.Split(s.commaSeparated(), ",")
 	slices.Sort(addresses)
 	return append(identities, strings.Join(addresses, ",")+user)
+}
+
+// ExternalAddresses returns the addresses that cfg names now, without scheme and credentials, and with one name for the loopback
+// interface. It returns nil for a master's server, whose address changes.
+func ExternalAddresses(cfg Config) (addresses []string) {
+	if cfg.InProcess != nil || UsesJoinToken(cfg) || HasMaster(cfg) {
+		return nil
+	}
+	if cfg.URLFile == "" {
+		cfg.URL = cmp.Or(cfg.URL, DefaultURL)
+	}
+	s, _ := config{cfg}.loadServers() // Problems reports the error
+	for _, u := range s.urls {
+		host := strings.ToLower(u.Hostname())
+		if host == "127.0.0.1" || host == "::1" {
+			host = "localhost"
+		}
+		addresses = append(addresses, net.JoinHostPort(host, u.Port())+u.Path)
+	}
+	return addresses
 }
 
 // UserIdentity returns what selects the account on the server, or "" without credentials. It survives a new password, a renewed
