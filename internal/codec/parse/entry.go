@@ -11,7 +11,7 @@ import (
 )
 
 // An entry is a warning or an error that a logger wrote into a file. It may have loose text: lines that have no head, and that
-// kindOf does not know as part of a trace. An example is the "future: <Task ...>" that asyncio puts before its traceback.
+// kindOf does not know as part of a trace. An example is the statement that SQLAlchemy puts after its exception.
 //
 // Loose text looks like a print, so it is tentative. A trace that belongs to the entry confirms it, and so does the next record
 // if the entry takes text. Otherwise the lines are added again, as if there were no entry.
@@ -47,7 +47,7 @@ func (j *joiner) advanceEntry(line []byte, k lineKind) lineKind {
 	case beginsCrash(line):
 		j.confirmLooseText()
 		return unrelated
-	case closesObject:
+	case closesObject, !j.isTrace && j.tentativeCount == 0 && isAsyncioContext(line):
 		return continuation
 	case k == unrelated && j.mayPrecedeGoFrame(line):
 		return tentative
@@ -68,6 +68,15 @@ func (j *joiner) advanceEntry(line []byte, k lineKind) lineKind {
 	return tentative
 }
 
+// isAsyncioContext recognizes the lines that asyncio logs between a message and its traceback, such as "future: <Task ...>".
+func isAsyncioContext(line []byte) bool {
+	switch key := nameBeforeColon(line); string(key) {
+	case "future", "task", "handle", "protocol", "transport", "socket", "asyncgen":
+		return hasPrefix(line[len(key):], ": <")
+	}
+	return false
+}
+
 // mayConfirm reports whether a later line could confirm this one as loose text. Unless the entry takes text, the line must be
 // in a chain of tracebacks, in the text of a MyBatis error, or in an exception or Go frame that follows the entry directly.
 func (j *joiner) mayConfirm(line []byte) bool {
@@ -84,7 +93,7 @@ func (j *joiner) mayConfirm(line []byte) bool {
 // in an error that was formatted with %+v.
 func (j *joiner) mayPrecedeGoFrame(line []byte) bool {
 	if j.lineCount == 1 {
-		return hasPrefix(line, "goroutine ") && hasSuffix(line, " [running]:")
+		return hasPrefix(line, "goroutine ") && bytes.Contains(line, []byte(" [running")) && hasSuffix(line, ":")
 	}
 	return isGoPosition(j.prev) && isFunctionName(line) && bytes.IndexByte(line, ':') < 0
 }
@@ -148,11 +157,33 @@ func (j *joiner) takesText() bool {
 }
 
 // confirmLooseText is called at the end of a block. If an entry takes text, it confirms the loose text, and the lines that have
-// waited in vain for a first frame.
+// waited in vain for a first frame. It stops before a line that is a record of its own.
 func (j *joiner) confirmLooseText() {
-	if j.takesText() && (j.hasLooseText || !j.isTrace) {
-		j.looseLen = len(bytes.TrimRight(j.rest[j.confirmedLen:], " \t\n"))
-		j.confirmedLen += j.looseLen
-		j.rest, j.tentativeCount = j.rest[:j.confirmedLen], 0
+	waiting := j.rest[j.confirmedLen:]
+	if isBlank(waiting) || j.isTrace && !j.hasLooseText || !j.takesText() {
+		return
 	}
+	end, prev := 0, j.message
+	for line := range bytes.SplitSeq(waiting[1:], []byte("\n")) {
+		if standsAlone(line, prev) {
+			break
+		}
+		end, prev = end+1+len(line), line
+		j.tentativeEnvelopes = j.tentativeEnvelopes[1:]
+		j.tentativeCount--
+	}
+	j.looseLen = len(bytes.TrimRight(waiting[:end], " \t\n"))
+	j.rest = slices.Delete(j.rest, j.confirmedLen+j.looseLen, j.confirmedLen+end)
+	j.confirmedLen += j.looseLen
+}
+
+// standsAlone reports whether a line that looks like an exception, and has got no frames, is a record of its own. It is then a log
+// line, or the "Error: ..." with which a program exits. A qualified name is neither: Java omits the frames of a frequent exception.
+func standsAlone(line, prev []byte) bool {
+	if !isException(line) || isSpace(line[0]) {
+		return false
+	}
+	h, name := readHead(line), nameBeforeColon(line)
+	isExitReason := len(name) > 0 && bytes.IndexByte(name, '.') < 0 && !hasSuffix(prev, ":")
+	return h.level != 0 && (h.hasTime || isExitReason)
 }

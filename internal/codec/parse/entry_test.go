@@ -1,6 +1,7 @@
 package parse
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -42,11 +43,15 @@ func TestEntryKeepsItsTrace(t *testing.T) {
 	const chain = "\nThe above exception was the direct cause of the following exception:\n\n"
 	for _, c := range []struct{ name, text, want string }{
 		{"asyncio", errorEntry + "future: <Task finished>\n" + caughtTraceback + infoEntry, "error+5 info"},
+		{"asyncio after a banner", "hello\n" + errorEntry + "future: <Task finished>\n" + caughtTraceback, "info error+5"},
+		{"asyncio's transport", "hello\n" + errorEntry + "protocol: <Echo>\ntransport: <Socket>\n" + caughtTraceback, "info error+6"},
 		{"no time", "ERROR:asyncio:lost\nfuture: <Task finished>\n" + caughtTraceback, "error+5"},
 		{"chain", "hello\n" + errorEntry + caughtTraceback + "DETAIL: expired\n" + chain + caughtTraceback, "info error+12"},
 		{"Spring Boot", "banner\n" + errorEntry + "\n" + javaException + "\n" + infoEntry, "info error+2 info"},
 		{"Java warning", warnEntry + javaException + warnEntry + "\n" + javaException, "warn+2 warn+2"},
 		{"Go's stack", warnEntry + "goroutine 7 [running]:\nmain.order()\n\t/srv/main.go:9 +0x1d\n" + infoEntry, "warn+3 info"},
+		{"Go's labels", warnEntry + "goroutine 7 [running] {job: load}:\nmain.order()\n\t/srv/main.go:9 +0x1d\n", "warn+3"},
+		{"Go's thread", warnEntry + "goroutine 1 [running, locked to thread]:\nmain.order()\n\t/srv/main.go:9 +0x1d\n", "warn+3"},
 		{"Go's error", "hello\n" + warnEntry + goFrames + errorEntry + goFrames + "result.txt\n", "info warn+4 error+4 info"},
 		{"Node", errorEntry + "TypeError: no card\n    at order (/srv/shop.js:3:1)\n" + infoEntry, "error+2 info"},
 		{"Java's cause", errorEntry + javaException + "Caused by: " + strings.Replace(javaException, "\n", "\n<p>\n  <b>\n", 1), "error+6"},
@@ -120,6 +125,8 @@ func TestPrintedTraceAfterEntryIsItsOwnRecord(t *testing.T) {
 		{"Java after a heading", "hello\n" + errorEntry + "Orders:\n" + javaException, "info error error+3"},
 		{"Node after a warning", warnEntry + "TypeError: no card\n    at order (/srv/shop.js:3:1)\n", "warn error+1"},
 		{"file with prints", "hello\n" + errorEntry + "3 orders left\n" + caughtTraceback, "info error info error+4"},
+		{"print like asyncio's", "hello\n" + errorEntry + "task: 7\n" + caughtTraceback, "info error info error+4"},
+		{"print like a pool's", "hello\n" + errorEntry + "'''Orders'''\n" + caughtTraceback, "info error info error+4"},
 		{"data like a frame", "hello\n" + errorEntry + caughtTraceback + "Compose(\n    ToTensor()\n", "info error+4 info+1"},
 		{"second traceback", errorEntry + caughtTraceback + caughtTraceback, "error+4 error+4"},
 	} {
@@ -151,6 +158,45 @@ func TestEntryKeepsItsText(t *testing.T) {
 	}
 }
 
+func TestExitReasonAfterAnErrorIsItsOwnRecord(t *testing.T) {
+	const reason = "Error: address already in use\n"
+	for _, c := range []struct{ name, text, want string }{
+		{"at the end", errorEntry + reason, "error error"},
+		{"before a restart", errorEntry + reason + infoEntry, "error error info"},
+		{"exception", errorEntry + "\nRuntimeError: no card\n" + infoEntry, "error error info"},
+		{"with usage", errorEntry + reason + "Usage:\n  shop [flags]\n" + infoEntry, "error error info+1 info"},
+		{"after a statement", errorEntry + "[SQL: SELECT prize]\n(Background: e3q8)\n\n" + reason + infoEntry, "error+2 error info"},
+		{"log line", errorEntry + strings.TrimSpace(warnEntry) + " (KeyError)\n" + infoEntry, "error warn info"},
+		{"Java without frames", errorEntry + "java.lang.NullPointerException: null\n" + infoEntry, "error+1 info"},
+		{"announced", strings.TrimSpace(errorEntry) + ":\nValueError: no card\n" + infoEntry, "error+1 info"},
+	} {
+		t.Run(c.name, func(t *testing.T) { checkFileOutline(t, c.text, c.want) })
+	}
+}
+
+func TestExitReasonKeepsTheTimeOfItsEnvelope(t *testing.T) {
+	text := "2026-12-22T10:00:02Z stderr F " + errorEntry +
+		"2026-12-22T10:00:02.1Z stderr F no card\n2026-12-22T10:00:02.2Z stderr F Error: giving up\n"
+	records := parseFile(t, text, noon, 7)
+	if got := outline(records); got != "error+1 error" || records[1].Time.Nanosecond() != 2e8 {
+		t.Errorf("got %q, want two errors, the second at 10:00:02.2: %+v", got, records)
+	}
+}
+
+func TestBrokenPoolIsOneRecord(t *testing.T) {
+	const chain = "\nThe above exception was the direct cause of the following exception:\n\n"
+	for _, dead := range []int{1, 12} {
+		deaths := strings.Repeat("\nProcess 4711 terminated abruptly with exit code 9", dead)
+		trace := "concurrent.futures.process._RemoteTraceback: \n'''" + deaths + "'''\n" + chain + caughtTraceback
+		want := fmt.Sprintf("error+%d", strings.Count(trace, "\n"))
+		checkOutlines(t, []outlineCase{
+			{"logged", want, errorEntry + trace},
+			{"logged after a print", "info " + want, "hello\n" + errorEntry + trace},
+			{"uncaught", want, trace},
+		})
+	}
+}
+
 func TestLooseTextIsNoPartOfTheErrorField(t *testing.T) {
 	text := errorEntry + caughtTraceback + "skipping tea\n" + errorEntry + caughtTraceback + "\nskipping cake\n\n"
 	checkFileOutline(t, text, "error+5 error+6")
@@ -163,7 +209,7 @@ func TestLooseTextIsNoPartOfTheErrorField(t *testing.T) {
 
 func TestMultilineMessageIsNoPrint(t *testing.T) {
 	const head = "2026-12-22 10:00:00,100 INFO shop"
-	const later = errorEntry + "future: <Task finished>\n" + caughtTraceback
+	const later = errorEntry + "order: 7\n" + caughtTraceback
 	for _, c := range []struct{ name, text, want string }{
 		{"Spring Boot", head + " : \n\nThe shop is open.\nPort 80\n" + later, "info info info error+5"},
 		{"Logback", head + " - \n------\n" + later, "info info error+5"},

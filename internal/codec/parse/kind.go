@@ -84,6 +84,10 @@ func (j *joiner) kindOf(line []byte) lineKind {
 		return tentative
 	case !expected:
 		return unrelated
+	case string(line) == "'''" && hasSuffix(j.prev, "RemoteTraceback: "):
+		return tentative
+	case isPoolDeath(line) && (string(j.prev) == "'''" || isPoolDeath(j.prev)):
+		return continuation
 	}
 	if markerFirstByte[line[0]] {
 		for _, m := range traceMarkers {
@@ -120,6 +124,11 @@ func (j *joiner) beginsTraceback(line []byte) bool {
 		return true
 	}
 	return hasSuffix(line, "RemoteTraceback: ") && (j.expectsTrace || j.delimitsCrashes)
+}
+
+// isPoolDeath recognizes a line of the cause that Python gives a BrokenProcessPool since 3.15. It has one for each dead process.
+func isPoolDeath(line []byte) bool {
+	return hasPrefix(line, "Process ") && bytes.Contains(line, []byte(" terminated abruptly with exit code "))
 }
 
 // beginsSeparateTraceback reports whether a line begins a Python traceback that is not chained to the open block's trace.
