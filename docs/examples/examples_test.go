@@ -15,16 +15,17 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// programs are those of the README's Go listings, in order.
+// programs are those that the README shows, in order, and then the one that it only links.
 var programs = []string{"worker", "master", "reader"}
 
 // The README's Go listings are in the programs, perhaps indented.
 func TestReadmeCodeMatchesExamples(t *testing.T) {
 	shown := listing.Read(t, "../../README.md").In("go")
-	if len(shown) != len(programs) {
-		t.Fatalf("%d listings in the README, want %d", len(shown), len(programs))
+	listed := programs[:len(programs)-1]
+	if len(shown) != len(listed) {
+		t.Fatalf("%d listings in the README, want %d", len(shown), len(listed))
 	}
-	for i, name := range programs {
+	for i, name := range listed {
 		if !strings.Contains(strings.ReplaceAll(source(t, name), "\t", ""), strings.ReplaceAll(shown[i].Text, "\t", "")) {
 			t.Errorf("docs/examples/%s/main.go lacks what the README shows:\n%s", name, shown[i].Text)
 		}

@@ -44,6 +44,12 @@ func installedEnv(t *testing.T) []string {
 
 func readme(t *testing.T) listing.Page { return listing.Read(t, "../../README.md") }
 
+func TestReadmeOwnProgram(t *testing.T) {
+	long.Costly(t)
+	t.Parallel()
+	replay(t, t.TempDir(), []listing.Listing{readme(t).With("$ logbraid run")})
+}
+
 func TestReadmePython(t *testing.T) {
 	long.Costly(t)
 	needs.Program(t, "python3")

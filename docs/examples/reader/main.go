@@ -1,4 +1,4 @@
-// Reader is the README's consumer as a whole program. It prints the warnings and errors in ./logs.
+// Reader is a consumer that prints the warnings and errors in ./logs.
 package main
 
 import (
