@@ -91,7 +91,7 @@ var jsonKeys = [...]jsonKey{
 	{slotLogger, "log.logger", 0, 0},
 	{slotLogger, "@module", 0, 0},
 	{slotLogger, "sourcecontext", 0, 0},
-	{slotLogger, "name", 0, python | bunyan},
+	{slotLogger, "name", 0, python | bunyan}, // no longer a field then, so a redaction rule for the key "name" misses it
 	{slotLogger, "category", 0, dotnet},
 	{slotLogger, "channel", 0, monolog},
 	{slotLogger, "c", 0, mongodb},
