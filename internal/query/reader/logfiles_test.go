@@ -158,6 +158,10 @@ func TestFollow(t *testing.T) {
 		go func() {
 			ended <- open(t, path).Follow(ctx, Request{Selection: Selection{Last: 1}}, collectNumbers(&got), func() error { return nil })
 		}()
+		poll := func(times time.Duration) {
+			time.Sleep(times * source.PollEvery)
+			synctest.Wait() // the follower wakes at the same instant
+		}
 		next := 3
 		for _, step := range []func(n int){
 			func(int) {},
@@ -165,7 +169,7 @@ func TestFollow(t *testing.T) {
 			func(n int) { // half a line, then the rest
 				text := line("w1", n, record.Info, "")
 				testutil.AppendFile(t, path, text[:50])
-				time.Sleep(2 * source.PollEvery)
+				poll(2)
 				testutil.AppendFile(t, path, text[50:])
 			},
 			func(n int) { testutil.AppendFile(t, path, line("w1", n, record.Info, "")); rotate(1) },
@@ -179,7 +183,7 @@ func TestFollow(t *testing.T) {
 			func(n int) { // an uncommitted record is truncated, and written again after another worker's record
 				cut := line("w1", n, record.Info, "")
 				testutil.AppendFile(t, path, cut)
-				time.Sleep(2 * source.PollEvery)
+				poll(2)
 				text, _ := os.ReadFile(path)
 				if err := os.Truncate(path, int64(len(text)-len(cut))); err != nil {
 					t.Error(err)
@@ -190,13 +194,13 @@ func TestFollow(t *testing.T) {
 				if err := os.Remove(path); err != nil {
 					t.Error(err)
 				}
-				time.Sleep(2 * source.PollEvery)
+				poll(2)
 				testutil.AppendFile(t, path, line("w1", n, record.Info, ""))
 			},
 		} {
 			step(next)
 			next++
-			time.Sleep(3 * source.PollEvery)
+			poll(3)
 		}
 		cancel()
 		if err := <-ended; !errors.Is(err, context.Canceled) {
