@@ -82,6 +82,42 @@ func PlainEnd(s []byte, i int) int {
 	return i
 }
 
+// TextEnd is like [PlainEnd], but goes on past letters of any script. It may also stop at a rare character that needs no escape.
+func TextEnd(s []byte, i int) int {
+	for {
+		i = PlainEnd(s, i)
+		start := i
+		for i < len(s) {
+			next := &letterStarts[s[i]]
+			if next.size == 0 || i+next.size > len(s) || s[i+1] < next.low || s[i+1] > next.high || utf8.RuneStart(s[i+next.size-1]) {
+				break
+			}
+			i += next.size
+		}
+		if i == start {
+			return i
+		}
+	}
+}
+
+// letterStarts has, for a first byte of UTF-8, the character's size and a range of second bytes. All characters that begin
+// with two such bytes are valid, and none is a display control.
+var letterStarts = func() (starts [256]struct {
+	size      int
+	low, high byte
+}) {
+	for c := 0xc2; c <= 0xef; c++ {
+		starts[c].size, starts[c].low, starts[c].high = 2+c/0xe0, 0x80, 0xbf
+	}
+	starts[0xc2].low = 0xa0  // C1 controls
+	starts[0xd8].low = 0x9d  // U+061C
+	starts[0xe0].low = 0xa0  // overlong forms
+	starts[0xe2].low = 0x82  // bidi marks and line separators
+	starts[0xed].high = 0x9f // surrogates
+	starts[0xef].low = 0xbc  // U+FEFF
+	return starts
+}()
+
 // PrintableEnd is like [PlainEnd], but goes on past '"' and '\\'.
 func PrintableEnd(s []byte, i int) int {
 	for ; i+8 <= len(s); i += 8 {
@@ -108,29 +144,21 @@ const lowerHex = "0123456789abcdef"
 // appendEscaped appends s, which is plain up to i, as the contents of a JSON string.
 func appendEscaped(dst, s []byte, i int) []byte {
 	start := 0
-	for ; i < len(s); i = PlainEnd(s, i) {
-		for i < len(s) && s[i] >= utf8.RuneSelf {
-			r, n := utf8.DecodeRune(s[i:])
-			if r == utf8.RuneError && n == 1 {
-				dst = append(dst, s[start:i]...)
-				dst = append(dst, "\ufffd"...)
-				start = i + n
-			} else if isDisplayControl(r) {
-				dst = append(dst, s[start:i]...)
-				dst = appendUnicodeEscape(dst, r)
-				start = i + n
-			}
+	for i = TextEnd(s, i); i < len(s); i = TextEnd(s, i) {
+		r, n := utf8.DecodeRune(s[i:])
+		switch {
+		case r < utf8.RuneSelf:
+			dst = appendASCIIEscape(append(dst, s[start:i]...), s[i])
+		case n == 1:
+			dst = append(append(dst, s[start:i]...), "\ufffd"...)
+		case isDisplayControl(r):
+			dst = appendUnicodeEscape(append(dst, s[start:i]...), r)
+		default:
 			i += n
+			continue
 		}
-		if i == len(s) {
-			break
-		}
-		if c := s[i]; !isPlain(c) { // c is ASCII here
-			dst = append(dst, s[start:i]...)
-			dst = appendASCIIEscape(dst, c)
-			i++
-			start = i
-		}
+		i += n
+		start = i
 	}
 	return append(dst, s[start:]...)
 }

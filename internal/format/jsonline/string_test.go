@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+	"unicode/utf8"
 )
 
 // TestPlainEnd tries every byte at every position of the words that PlainEnd loads, surrounded by plain bytes from the edges
@@ -96,6 +97,28 @@ func TestPlainEndFindsEveryByteAtEveryOffset(t *testing.T) {
 					}
 				}
 			}
+		}
+	}
+}
+
+func TestTextEndPassesOnlyWhatNeedsNoEscape(t *testing.T) {
+	for first := 0x80; first < 256; first++ {
+		for rest := range 1 << 9 {
+			s := []byte{byte(first), byte(rest), "a\xbf"[rest>>8]}
+			r, n := utf8.DecodeRune(s)
+			if end := TextEnd(s, 0); end > 0 && (end < n || n == 1 || isDisplayControl(r)) {
+				t.Fatalf("%+q: got the end %d, after a character that is invalid or needs an escape", s, end)
+			}
+		}
+	}
+	for r := rune(0x80); r <= 0xffff; r++ {
+		if isDisplayControl(r) && TextEnd([]byte(string(r)), 0) > 0 {
+			t.Errorf("got an end after %U, which needs an escape", r)
+		}
+	}
+	for _, text := range []string{"заказ 7 готов", "订单已加载，耗时12ms", "주문 확인", "طلب جديد", "आदेश मिला", "คำสั่งซื้อ", "größer"} {
+		if got := TextEnd([]byte(text+`"`), 0); got != len(text) {
+			t.Errorf("%s: got the end %d, want %d", text, got, len(text))
 		}
 	}
 }

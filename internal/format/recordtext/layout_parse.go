@@ -55,7 +55,7 @@ const maxLayoutWidth = 200
 
 // parseLayout parses a text such as "{date} {clock},{ms} {level:5} {msg}{fields}".
 func parseLayout(text string) (*textLayout, error) {
-	if !utf8.ValidString(text) || strings.ContainsFunc(text, func(r rune) bool { return !isPrintable(r) && r != '\t' }) {
+	if !utf8.ValidString(text) || strings.ContainsFunc(text, func(r rune) bool { return classOf(r) == escapedRune && r != '\t' }) {
 		return nil, fmt.Errorf("%q has an unprintable character", text)
 	}
 	if strings.IndexAny(text, " \t") == 0 {

@@ -66,3 +66,27 @@ func TestCopiedValueEqualsDecodedValue(t *testing.T) {
 		}
 	}
 }
+
+func TestAnyScriptTakesTheFastPath(t *testing.T) {
+	var plain textFormat
+	for _, msg := range []string{"Заказ №7 готов", "订单123已加载，耗时12ms", "größer als 7", "आदेश मिला", "คำสั่งซื้อ", "طَلَب جديد"} {
+		line := []byte(`{"time":"2026-11-21T10:00:00.123456789Z","level":"info","logger":"etl","msg":"` + msg +
+			`","app":"x","worker":"w","run":"r","seq":7}`)
+		if got, ok := plain.appendFast(nil, line); !ok || !bytes.HasSuffix(got, []byte("] "+msg+"\n")) {
+			t.Errorf("%s: got %q and %t from the fast path", msg, got, ok)
+		}
+	}
+}
+
+func TestEscapesBesideOtherScripts(t *testing.T) {
+	for text, want := range map[string]string{
+		"да\u202eнет\u0085\x1b":                       `да\u202eнет\u0085\x1b`,
+		"я\xffя\ufffd\u00a0\ue000\U000e0041":          `я\xffя` + "\ufffd\u00a0\ue000" + `\U000e0041`,
+		"e" + strings.Repeat("\u0301", 6) + "я\u0301": "e" + strings.Repeat("\u0301", 4) + `\u0301\u0301` + "я\u0301",
+		"\n" + strings.Repeat("\u0301", 5):            `\n` + strings.Repeat("\u0301", 4) + `\u0301`,
+	} {
+		if got := string(appendEscaped(nil, []byte(text), false)); got != want {
+			t.Errorf("%+q: got %+q, want %+q", text, got, want)
+		}
+	}
+}
