@@ -16,6 +16,17 @@ import (
 
 // This file decides which lines of a batch are new to a reader, and what is missing before them. The
 // collector does the same in its dedupe.go, but it can ask for what is missing.
+//
+// A consumer may notice the following losses only as a hole in a run's seqs, which needs records of that run before and after them:
+//   - A log file is damaged, or is deleted while the consumer follows the log.
+//   - In direct delivery, the server drops messages for a congested connection, or a master cannot reach its hub.
+//   - In direct delivery with a cluster or leaf nodes, a worker publishes to another server just after Start, before that server
+//     has learned of the consumer.
+//   - A power failure loses the stream's last messages while the consumer is not running.
+//   - Messages are removed from the middle of the stream, as happens if it also holds subjects other than the log's.
+//   - The collector changes to direct delivery and back while the consumer is disconnected.
+//   - The consumer has fewer permissions than the role "analyst", and either the collector changes to direct delivery, or records
+//     are purged while the consumer reads only one app or worker.
 
 // A message is what a source delivers. Nothing else refers to data.
 type message struct {

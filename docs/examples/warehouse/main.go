@@ -31,6 +31,7 @@ const (
 
 	createTable = "CREATE TABLE IF NOT EXISTS records (run TEXT, seq INTEGER, json TEXT, UNIQUE (run, seq))"
 	// A foreign record has no run. NULL keeps such records from counting as duplicates of each other.
+	// INSERT OR IGNORE would also silently drop a row that violates NOT NULL or CHECK.
 	insertRow = "INSERT INTO records VALUES (NULLIF(?, ''), NULLIF(?, 0), ?) ON CONFLICT (run, seq) DO NOTHING"
 )
 
