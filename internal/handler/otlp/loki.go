@@ -118,6 +118,8 @@ func countWithinSpan(lines [][]byte, span time.Duration) int {
 
 // sendToLoki sends lines in the requests of splitByStream, and stops at the first that fails. The exporter then retries all of
 // the lines, so those that Loki has accepted are remembered and left out. Their copies would stay, and use up its rate limit.
+// Loki drops a copy only while the original is in the stream's open block. Metric queries such as count_over_time count the other
+// copies, and log queries hide them unless Loki has sharded the stream.
 func (s *sink) sendToLoki(ctx context.Context, lines [][]byte) (export.Result, error) {
 	total := export.Result{Durable: true} // Loki's write-ahead log is on by default
 	isRetry := len(s.accepted) > 0        // otherwise no digest is computed
