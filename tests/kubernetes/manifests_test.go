@@ -1,6 +1,9 @@
 // Package kubernetes checks the files in deploy/kubernetes without a cluster: kustomize puts them together, Kubernetes' own types
 // decode them, its Pod Security admission judges them, and Docker runs their containers. It is a module of its own, so that nobody
 // else needs Kubernetes' packages.
+//
+// The manifests were also tried on one node of Kubernetes 1.36, with substitutes for the base images. Not tried on a node: the Job's
+// close timeout, the sidecar's --ephemeral, several nodes, cgroup v2, eviction, full volumes, liveness restarts, and Helm 3.
 package kubernetes
 
 import (
