@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/python"
@@ -17,6 +18,32 @@ import (
 
 // sourcesPrefix is the name prefix of the directory on PYTHONPATH. The hash of its files follows.
 const sourcesPrefix = "logbraid-python-"
+
+// checkedSources is a result of installPythonSources. Comparing all files is a fifth of a relay's start, so a master that starts
+// many workers hands one result on for a while.
+type checkedSources struct {
+	Dir  string
+	Hook bool
+	At   time.Time
+}
+
+// holds reports whether the check is recent, and the files have not been deleted since.
+func (s checkedSources) holds(hook bool, now time.Time) bool {
+	_, err := os.Stat(filepath.Join(s.Dir, "logbraid", "__init__.py"))
+	return err == nil && s.Hook == hook && now.Sub(s.At).Abs() < 10*time.Second
+}
+
+// renew returns s if it holds, and otherwise installs the sources again.
+func (s checkedSources) renew(hook bool, bufferDir string) (checkedSources, error) {
+	if s.holds(hook, time.Now()) {
+		return s, nil
+	}
+	dir, err := installPythonSources(hook, bufferDir)
+	if err != nil {
+		return checkedSources{}, err
+	}
+	return checkedSources{dir, hook, time.Now()}, nil
+}
 
 // installPythonSources returns a directory with the Python module and, if hook is set, the start-up hook.
 //

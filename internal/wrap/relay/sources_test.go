@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -68,6 +69,23 @@ func TestPythonSourcesAvoidInsecureDirectories(t *testing.T) {
 		testutil.Must(t, spoil(base))
 		if dir, err := writeSources(base+"/sources", someSources); err == nil {
 			t.Errorf("%s: the sources are in %s", name, dir)
+		}
+	}
+}
+
+func TestCheckedSourcesAreReusedOnlyWhileTheyHold(t *testing.T) {
+	dir := t.TempDir()
+	testutil.Must(t, os.Mkdir(filepath.Join(dir, "logbraid"), 0o755))
+	testutil.WriteFile(t, filepath.Join(dir, "logbraid", "__init__.py"), "")
+	now := time.Now()
+	for earlier, want := range map[checkedSources]bool{
+		{dir, true, now}:                 true,
+		{dir, false, now}:                false,
+		{dir, true, now.Add(-time.Hour)}: false,
+		{t.TempDir(), true, now}:         false,
+	} {
+		if got := earlier.holds(true, now); got != want {
+			t.Errorf("%+v: got %t, want %t", earlier, got, want)
 		}
 	}
 }
