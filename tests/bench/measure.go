@@ -16,6 +16,9 @@ type Measure struct {
 func measures() []Measure {
 	return []Measure{
 		{"libraries", "throughput with logrus and with slog, beside a shared file and rsyslog with the same library", byLibrary},
+		{"scripts", "writing and searching Russian and Chinese text, beside a shared file and an English word", otherScripts},
+		{"adapters", "a job with ToLogrus or ToSlog, beside one without and beside -release", adapters},
+		{"tracebacks", "\"logbraid errors\" on tracebacks whose message varies, beside equal ones and beside -release", tracebacks},
 		{"setups", "CPU time of logrus, slog, zap and zerolog as programs configure them, beside a shared file", setupCosts},
 		{"tuning", "CPU time of logrus workers and their master with GOGC=400, and without the text file", tuning},
 		{"calls", "the cost of a log call, beside zerolog's, slog's and logrus's own", callCosts},

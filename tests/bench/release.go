@@ -19,7 +19,7 @@ const oldCommands = "TEST_OLD_COMMANDS"
 // theRelease is the peer of comparisons that stay out of the page.
 const theRelease = "the release"
 
-// buildRelease builds the commands of a commit, its own bench, and today's worker against its packages. They are kept in the user's
+// buildRelease builds the commands of a commit, its own bench, and today's worker and adapter against its packages. They are kept in the user's
 // cache directory, so that Go's build cache serves the next run.
 func buildRelease(ctx context.Context, commit string) error {
 	cache, err := os.UserCacheDir()
@@ -28,9 +28,9 @@ func buildRelease(ctx context.Context, commit string) error {
 	}
 	dir := filepath.Join(cache, "logbraid-bench", "release")
 	const script = `rm -rf "$2/src"; mkdir -p "$2/src"; git -C ../.. archive "$1" | tar -x -C "$2/src"
-		cp job/*.go "$2/src/tests/bench/job/"; rm -r "$2/src/tests/bench/worker"; cp -r worker "$2/src/tests/bench/"
+		cp job/*.go "$2/src/tests/bench/job/"; rm -r "$2/src/tests/bench/worker"; cp -r worker adapter "$2/src/tests/bench/"
 		go -C "$2/src" build -buildvcs=false -o "$2/" ./cmd/...
-		go -C "$2/src/tests/bench" build -buildvcs=false -o "$2/" . ./worker`
+		go -C "$2/src/tests/bench" build -buildvcs=false -o "$2/" . ./worker ./adapter`
 	if out, err := exec.CommandContext(ctx, "sh", "-ec", script, "sh", commit, dir).CombinedOutput(); err != nil {
 		return fmt.Errorf("build release %s: %w: %s", commit, err, out)
 	}

@@ -2,6 +2,7 @@ package job
 
 import (
 	"math/rand/v2"
+	"os"
 	"strconv"
 	"strings"
 	"sync"
@@ -24,6 +25,25 @@ var templates = []string{
 	"retrying request $ to the pricing service in # ms (attempt #)",
 }
 
+// ScriptVariable selects the messages of [OtherScripts] by their key. Without it they are English.
+const ScriptVariable = "BENCH_SCRIPT"
+
+// OtherScripts are templates of about the same length in bytes.
+var OtherScripts = map[string][]string{
+	"Russian": {
+		"строка # загружена из таблицы @ и передана",
+		"пакет # клиента @ записан: добавлено строк: #",
+		"задача $ взята из очереди @ через # мс",
+		"повтор запроса $ к службе цен, попытка #",
+	},
+	"Chinese": {
+		"第#行已从暂存表@加载，并已交给下一个步骤",
+		"客户@的批次#已提交：插入#行，更新#行",
+		"任务$等待#毫秒后已从队列@中取出",
+		"正在重试对定价服务的请求$（第#次）",
+	},
+}
+
 // Texts returns the ends of all messages, the same in each process. Making them beforehand keeps their cost out of the figures.
 var Texts = sync.OnceValue(func() []string {
 	r, texts := rand.New(rand.NewPCG(1, 2)), make([]string, 4093)
@@ -36,6 +56,10 @@ var Texts = sync.OnceValue(func() []string {
 // Text makes the end of a message.
 func Text(r *rand.Rand) string {
 	var b strings.Builder
+	templates := templates
+	if other := OtherScripts[os.Getenv(ScriptVariable)]; other != nil {
+		templates = other
+	}
 	for _, c := range []byte(templates[r.IntN(len(templates))]) {
 		switch c {
 		case '#':
