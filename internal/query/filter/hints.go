@@ -54,7 +54,8 @@ func existenceCheck(key string) fieldCheck {
 // search may skip the records that would reveal the field's types.
 func fieldCheckOf(c *comparison) fieldCheck {
 	isEquality := len(c.values) > 0 && c.values[0].op == "=" && !c.negated
-	if !isEquality || c.globs != nil || c.asNumber || c.namesAppAndWorker() {
+	isLiteral := c.globs == nil && !c.asNumber && !c.namesAppAndWorker()
+	if !isEquality || !isLiteral {
 		return existenceCheck(c.key)
 	}
 	return fieldCheck{Condition: c.values[0], otherValues: c.values[1:]}
