@@ -16,7 +16,7 @@ func TestStoredBufferInVarTmp(t *testing.T) {
 	if out, err := exec.Command("unshare", "-rm", "true").CombinedOutput(); err != nil {
 		t.Skipf("needs unshare and user namespaces: %v %s", err, out)
 	}
-	t.Run("0.18.0-newest", func(t *testing.T) {
+	t.Run("0.18.0", func(t *testing.T) {
 		old, now, dir := release(t, "0.18.0"), current(t), t.TempDir()
 		workers := buildWithEach(t, "testdata/lone/worker.go", old, now)
 		shell(t, dir, `cp "$1" old; cp "$2" new; mkdir vartmp`, workers.command(old.name), workers.command(now.name))
