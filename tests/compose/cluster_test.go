@@ -44,7 +44,7 @@ func (p *project) testCluster() {
 
 // testOwnServiceInCluster adds the guide's service to the cluster. It goes on logging when the servers stop in turn.
 func (p *project) testOwnServiceInCluster() {
-	p.env = append(p.env, "APPS=trials,pricer", "WORKERS=0")
+	p.env = append(p.env, "WORKERS=0")
 	p.write(map[string]string{
 		"docker-compose.override.yml": clusterGuide(p.t).With("build: pricer").Text,
 		"pricer/Dockerfile":           wrapper(p.t),

@@ -80,7 +80,7 @@ func TestGuideCodeBlocksAreFound(t *testing.T) {
 	for _, c := range [][2]string{
 		{startOwnServices(t), `^docker build .* logbraid\ndocker compose up .*\n$`},
 		{includeLine(t), `^include: `},
-		{guide(t).With("APPS=").Text + guide(t).With("COMPOSE_FILE=").Text, `^(\w+=.*\n)+$`},
+		{guide(t).With("COMPOSE_FILE=").Text, `^(\w+=.*\n)+$`},
 		{guide(t).With("mem_limit: 1g").Text, `^services:\n  collector:\n`},
 		{guide(t).With("mod init").Text, `\nCGO_ENABLED.* -o worker\n$`},
 		{subcommands(readLog(t)), `^logs errors query top page $`},

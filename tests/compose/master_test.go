@@ -34,7 +34,7 @@ func TestExampleMasterOnHost(t *testing.T) {
 	}
 	t.Cleanup(p.remove)
 	run := `cd "$WORK"; ./tables ` + strings.Join(harness.Tables, " ") + ` || echo "exit $?"`
-	if out := p.shell(strings.NewReplacer("4222", port, "APPS=etl", "APPS=tables", "./etl", run).Replace(script)); !strings.HasSuffix(strings.TrimSpace(out), "exit 1") {
+	if out := p.shell(strings.NewReplacer("4222", port, "./etl", run).Replace(script)); !strings.HasSuffix(strings.TrimSpace(out), "exit 1") {
 		t.Errorf("the master has not failed:\n%s", out)
 	}
 	collector := p.containers("collector")[0]

@@ -27,7 +27,6 @@ func TestOwnRepository(t *testing.T) {
 			p.write(map[string]string{"pricer/Dockerfile": wrapper(t)})
 			p.shell(startOwnServices(t))
 			p.awaitHealthy("collector", 1)
-			// The server accepts this app only if it got APPS from the repository's .env.
 			harness.Until(t, "the worker's records", func() bool {
 				out, _ := p.logbraid("logs", "--where", "app=pricer")
 				return strings.Contains(out, "] pricing")
@@ -42,17 +41,17 @@ func TestOwnRepository(t *testing.T) {
 	}
 }
 
-// makeOwnRepository moves the project to a new directory that has logbraid as a subdirectory, the guide's .env, and
-// this Compose file. For Compose 1.29 it changes both files as the guide says.
+// makeOwnRepository moves the project to a new directory that has logbraid as a subdirectory, and this Compose file.
+// For Compose 1.29 it changes that file and adds a .env, as the guide says.
 func (p *project) makeOwnRepository(composeFile string) {
 	p.t.Helper()
 	p.moveBelowRepository()
-	dotEnv := guide(p.t).With("APPS=").Text
+	files := map[string]string{"docker-compose.yml": composeFile}
 	if strings.HasPrefix(p.do("version", "--short"), "1.") {
-		composeFile = strings.TrimPrefix(composeFile, includeLine(p.t))
-		dotEnv += guide(p.t).With("COMPOSE_FILE=").Text
+		files["docker-compose.yml"] = strings.TrimPrefix(composeFile, includeLine(p.t))
+		files[".env"] = guide(p.t).With("COMPOSE_FILE=").Text
 	}
-	p.write(map[string]string{"docker-compose.yml": composeFile, ".env": dotEnv})
+	p.write(files)
 }
 
 // moveBelowRepository makes the project's files the subdirectory logbraid of an otherwise empty project.

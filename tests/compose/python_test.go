@@ -72,6 +72,35 @@ func TestPythonService(t *testing.T) {
 	}
 }
 
+// The guide's service has no .env. Its app is not the example's, and it dies of an exception that holds a masked secret.
+func TestOwnPythonWorkerDiesWithoutALeak(t *testing.T) {
+	p := newPythonProject(t)
+	p.makeOwnRepository(strings.Replace(guide(t).With("build: pricer").Text, "unless-stopped", `"no"`, 1))
+	p.write(map[string]string{"pricer/Dockerfile": guide(t).With("FROM python:").Text, "pricer/main.py": `import logging
+import logbraid
+
+class Mask(logging.Formatter):
+    def format(self, record):
+        return super().format(record).replace(SECRET, "***")
+
+SECRET = "hunter" + "2000"
+console = logging.StreamHandler()
+console.setFormatter(Mask())
+logging.getLogger().addHandler(console)
+logbraid.setup_logging()
+raise RuntimeError("login refused for " + SECRET)
+`})
+	p.shell(startOwnServices(t))
+	p.awaitHealthy("collector", 1)
+	harness.Until(t, "the end of the worker's run", func() bool { return p.countEndedRuns() > 0 })
+	log, err := p.logbraid("logs", "--json")
+	testutil.Must(t, err)
+	exceptions := slices.DeleteFunc(strings.Split(log, "\n"), func(line string) bool { return !strings.Contains(line, "login refused for ***") })
+	if len(exceptions) != 1 || !strings.Contains(exceptions[0], `"app":"pricer"`) || strings.Contains(log, "hunter2000") {
+		t.Errorf("got the log\n%s\nwant the exception of the app pricer once, without the secret", log)
+	}
+}
+
 // newPythonProject prepares a project for the newest Compose on this machine, with Python among the base images.
 func newPythonProject(t *testing.T) *project {
 	t.Helper()

@@ -59,6 +59,7 @@ func TestJobAndSidecarOutlastARefusal(t *testing.T) {
 	collector := c.startPipeline()
 	written := func(part string) int { return count(t, collector.volume("log")+"/app.jsonl", part) }
 	harness.Until(t, "the collector to start", func() bool { return written("\n") > 0 })
+	c.allowApps("trials")
 	const rounds, round = 500, `"logger":"trials.price"`
 	finish := func(name string) *pod {
 		p := c.pod(load(t, deploy+"kubernetes/job"))
@@ -78,7 +79,7 @@ func TestJobAndSidecarOutlastARefusal(t *testing.T) {
 	c.docker("kill", "--signal", "TERM", c.name+"-drain")
 	harness.Until(t, "the printed records", func() bool { return printed(round) >= rounds })
 
-	c.allowAnyApp()
+	c.allowApps("*")
 	harness.Until(t, "both logs", func() bool { return written(round) >= 2*rounds })
 	if codes := c.docker("wait", c.name+"-waiting", c.name+"-drain"); codes != "0\n0\n" {
 		t.Errorf("got the exit codes %q, want 0 from the worker and the sidecar", codes)
